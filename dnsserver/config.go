@@ -11,20 +11,19 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Config is what an operator may set: the part "dns" of a node's file. The zero
-// value of each field is its default.
+// Config holds the operator's settings: the "dns" section of a node's configuration file. The zero value of each field
+// selects its default.
 type Config struct {
-	// Listen is the addresses to serve UDP and TCP on, each ADDRESS:PORT with
-	// an IP address, or :PORT for all addresses of both families. Default [":53"].
+	// Listen lists the addresses to serve UDP and TCP on. Each is ADDRESS:PORT with an IP address, or :PORT for all
+	// addresses of both families. Default [":53"].
 	Listen []string `json:"listen"`
-	// UDPSize is the largest UDP response, in octets, and the size of query that
-	// EDNS offers: 512 to 1400 (RFC 9715), default 1232.
+	// UDPSize is the largest UDP response in bytes, and the payload size advertised with EDNS: 512 to 1400 (RFC 9715),
+	// default 1232.
 	UDPSize int `json:"udpSize,omitempty"`
-	// NSID is told to resolvers that ask who answered (RFC 5001); at most 64
-	// octets. Default none.
+	// NSID identifies this server to resolvers that request it (RFC 5001); at most 64 bytes. Default none.
 	NSID string `json:"nsid,omitempty"`
-	// ReadBuffer is the kernel's buffer for each UDP socket, in octets: 64 KiB
-	// to 1 GiB, default 4 MiB. Without CAP_NET_ADMIN the kernel's own limit applies too.
+	// ReadBuffer is the size of each UDP socket's receive buffer in bytes: 64 KiB to 1 GiB, default 4 MiB. Without
+	// CAP_NET_ADMIN the kernel's own limit also applies.
 	ReadBuffer int           `json:"readBuffer,omitempty"`
 	TCP        TCPConfig     `json:"tcp,omitempty"`
 	TLS        TLSConfig     `json:"tls,omitzero"`
@@ -33,58 +32,56 @@ type Config struct {
 	Chaos      ChaosConfig   `json:"chaos,omitempty"`
 }
 
-// TCPConfig is the limits of TCP, with TLS and without (RFC 7766, RFC 9210).
+// TCPConfig holds the limits on TCP connections, with and without TLS (RFC 7766, RFC 9210).
 type TCPConfig struct {
-	// IdleTimeout ends a connection that has brought no whole query for so long;
-	// 100ms to 1h, default 10s. Parts of a query do not count, nor does a TLS
-	// handshake. Clients that ask (RFC 7828) are told.
+	// IdleTimeout closes a connection that has sent no complete query for this long: 100ms to 1h, default 10s. Partial
+	// queries and the TLS handshake do not reset it. It is advertised to clients that request it (RFC 7828).
 	IdleTimeout policy.Duration `json:"idleTimeout,omitempty"`
-	// WriteTimeout ends a connection whose client does not take an answer for
-	// so long; 100ms to 1m, default 2s.
+	// WriteTimeout closes a connection whose client does not read a response for this long: 100ms to 1m, default 2s.
 	WriteTimeout policy.Duration `json:"writeTimeout,omitempty"`
-	// MaxConns is how many connections there may be; 1 to 1,000,000, default
-	// 5000. Beyond it the one that has been idle for long makes room for a new one.
+	// MaxConns limits the open connections: 1 to 1,000,000, default 5000. At the limit, a long-idle connection is
+	// evicted for each new one.
 	MaxConns int `json:"maxConns,omitempty"`
-	// MaxConnsPerClient is how many of them one client may have: an IPv4 address
-	// or an IPv6 /64. 1 to 1,000,000, default 100 (at most MaxConns). More are closed at once.
+	// MaxConnsPerClient limits the connections from one IPv4 address or IPv6 /64: 1 to 1,000,000, default 100 (at most
+	// MaxConns). Further connections are closed at once.
 	MaxConnsPerClient int `json:"maxConnsPerClient,omitempty"`
 }
 
-// RateLimit is what bounds responses over UDP to clients whose address may be
-// forged: those without a good DNS cookie (S-01). TCP and who has one are never limited.
+// RateLimit limits UDP responses to clients whose address may be spoofed, which are those without a valid DNS cookie
+// (S-01). TCP clients and clients with a valid cookie are never limited.
 type RateLimit struct {
-	// ResponsesPerSecond is how many responses go to one network (an IPv4 /24
-	// or an IPv6 /56) of each class (answer, no data, no such name, referral,
-	// error) from each zone, in a second; a whole second's may go at once. 1 to
-	// 1,000,000, 0 for no limit, default 500; package limit says why.
+	// ResponsesPerSecond limits the responses to one network (an IPv4 /24 or an IPv6 /56), separately for each zone and
+	// response class (answer, NODATA, NXDOMAIN, referral, error). The burst is one second's worth. 1 to 1,000,000, 0
+	// for no limit, default 500; package limit explains the default.
 	ResponsesPerSecond *int `json:"responsesPerSecond,omitempty"`
-	// Slip is which of the responses beyond that is sent all the same,
-	// truncated, so that a resolver asks over TCP: every Slip-th. 1 to 10, 0 for
-	// none, default 2. The others are dropped. Errors, which are no larger than their queries, are not truncated.
+	// Slip makes the server send every Slip-th response over the limit truncated, so that a real resolver retries over
+	// TCP, and drop the others. 1 to 10, 0 to drop all, default 2. Errors are not truncated, because they are no larger
+	// than their queries.
 	Slip *int `json:"slip,omitempty"`
-	// Amplification is how many times larger than the query a response may not
-	// get, both counted with their IP and UDP headers; larger ones are truncated. 3 to 100, 0 for
-	// no such limit, default 4: a query of 44 octets then gets up to 259, 13 IPv4 addresses.
+	// Amplification is the ratio of response size to query size, including IP and UDP headers, at which responses are
+	// truncated. 3 to 100, 0 for no limit, default 4: a query of 44 bytes then gets up to 259 bytes, or 13 IPv4
+	// addresses.
 	Amplification *int `json:"amplification,omitempty"`
-	// SignedBytesPerSecond takes the place of Amplification for signed responses: it is how many bytes a second go to
-	// one network in responses beyond that factor. More are truncated. 2,000 to 100,000,000, 0 for no limit, default 250,000.
+	// SignedBytesPerSecond replaces Amplification for signed responses. It limits the bytes per second sent to one
+	// network in responses that exceed that ratio; further ones are truncated. 2,000 to 100,000,000, 0 for no limit,
+	// default 250,000.
 	SignedBytesPerSecond *int `json:"signedBytesPerSecond,omitempty"`
-	// Exempt is the networks whose addresses nobody can forge from outside,
-	// for whom no limit holds; at most 100. Default 127.0.0.0/8 and ::1/128. An empty list exempts nobody.
+	// Exempt lists up to 100 networks to which no limit applies, because their addresses cannot be spoofed from
+	// outside. Default 127.0.0.0/8 and ::1/128. An empty list exempts none.
 	Exempt []netip.Prefix `json:"exempt,omitempty"`
 }
 
-// ChaosConfig is the texts of class CH (RFC 4892); at most 64 octets each.
-// Without one its names are REFUSED, which is the default.
+// ChaosConfig holds the answers to identification queries of class CH (RFC 4892), at most 64 bytes each. Queries for an
+// empty field are REFUSED, which is the default.
 type ChaosConfig struct {
-	Version string `json:"version,omitempty"` // of version.bind and version.server
-	ID      string `json:"id,omitempty"`      // of id.server and hostname.bind
+	Version string `json:"version,omitempty"` // answers version.bind and version.server
+	ID      string `json:"id,omitempty"`      // answers id.server and hostname.bind
 }
 
-// maxExempt bounds what is looked through for each query.
+// maxExemptNetworks bounds the list that is scanned for each query.
 const maxExempt = 100
 
-// WithDefaults fills in what was left out.
+// WithDefaults returns a copy of c with defaults in the unset fields.
 func (c Config) WithDefaults() Config {
 	if len(c.Listen) == 0 {
 		c.Listen = []string{":53"}
@@ -106,6 +103,7 @@ func (c Config) WithDefaults() Config {
 	return c
 }
 
+// setDefault sets *field to value if it is zero.
 func setDefault[T comparable](field *T, value T) {
 	var zero T
 	if *field == zero {
@@ -113,8 +111,7 @@ func setDefault[T comparable](field *T, value T) {
 	}
 }
 
-// Validate tells every mistake at once, as a *policy.Error of kind Invalid
-// with pointers below /dns.
+// Validate reports all invalid settings at once, as a *policy.Error of kind Invalid with JSON pointers below /dns.
 func (c Config) Validate() error {
 	c = c.WithDefaults()
 	var problems policy.Problems
@@ -137,7 +134,8 @@ func (c Config) Validate() error {
 	return problems.Err("the dns settings are not valid")
 }
 
-// validateListen checks a list of addresses; refused is a port that must not be in it.
+// validateListen validates a list of listen addresses. An address with the forbidden port is reported with the given
+// reason.
 func validateListen(problems *policy.Problems, at string, list []string, refused uint16, why string) {
 	seen := map[string]bool{}
 	for i, text := range list {
@@ -155,6 +153,7 @@ func validateListen(problems *policy.Problems, at string, list []string, refused
 	}
 }
 
+// validate adds the invalid rate limit settings to problems. Defaults must have been applied.
 func (r RateLimit) check(problems *policy.Problems) {
 	for _, f := range []struct {
 		at          string
@@ -183,21 +182,21 @@ func (r RateLimit) check(problems *policy.Problems) {
 	}
 }
 
-// short wants a text that responses have room for.
+// validateTextLength adds a problem if text is too long to include in a response.
 func short(problems *policy.Problems, at, text string) {
 	if len(text) > answer.MaxText {
 		problems.Add(at, "has %d bytes; the limit is %d", len(text), answer.MaxText)
 	}
 }
 
+// validateRange adds a problem if v lies outside [lowest, highest].
 func inRange[T int | policy.Duration](problems *policy.Problems, at string, v, lowest, highest T) {
 	if v < lowest || v > highest {
 		problems.Add(at, "%v must be between %v and %v", v, lowest, highest)
 	}
 }
 
-// parseListen reads an element of Config.Listen into one address, or into the
-// two wildcard addresses for ":PORT".
+// parseListen parses an element of Config.Listen. It returns one address, or both wildcard addresses for ":PORT".
 func parseListen(text string) ([]netip.AddrPort, error) {
 	host, port, ok := cutLast(text, ":")
 	number, err := strconv.ParseUint(port, 10, 16)
@@ -217,6 +216,7 @@ func parseListen(text string) ([]netip.AddrPort, error) {
 	return []netip.AddrPort{netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port())}, nil
 }
 
+// cutLast is like strings.Cut, but cuts at the last occurrence of sep.
 func cutLast(s, sep string) (before, after string, found bool) {
 	i := strings.LastIndex(s, sep)
 	if i < 0 {

@@ -25,7 +25,7 @@ func TestConfigDefaults(t *testing.T) {
 	if r := c.RateLimit; *r.ResponsesPerSecond != 500 || *r.Slip != 2 || *r.Amplification != 4 || len(r.Exempt) != 2 {
 		t.Errorf("defaults are %+v", r)
 	}
-	// What is switched off stays off, and nobody exempt is nobody.
+	// Explicit zeros and an empty exemption list are not replaced by defaults.
 	c.RateLimit = RateLimit{ResponsesPerSecond: new(0), Slip: new(0), Amplification: new(0), Exempt: []netip.Prefix{}}
 	if r := c.WithDefaults().RateLimit; *r.ResponsesPerSecond != 0 || *r.Slip != 0 || *r.Amplification != 0 || len(r.Exempt) != 0 || c.Validate() != nil {
 		t.Errorf("what was switched off is %+v", r)
@@ -66,7 +66,7 @@ func TestListenTaken(t *testing.T) {
 	}
 }
 
-// Before the first view queries wait; Run ends all the same when its context does.
+// Queries wait for the first view, and Run returns on cancellation even if no view is ever published.
 func TestNoView(t *testing.T) {
 	s := start(t, Config{Listen: []string{"127.0.0.1:0"}})
 	answers := make(chan *dns.Msg, 1)

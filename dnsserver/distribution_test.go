@@ -16,7 +16,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// sharedState has services that share their clients out in several ways.
+// weightedState returns a state whose services split traffic by endpoint weight, by branch weight, and by both below a
+// nearest branch.
 func sharedState(t *testing.T) *policy.State {
 	t.Helper()
 	s := policy.NewState()
@@ -54,10 +55,9 @@ func sharedState(t *testing.T) *policy.State {
 	return s
 }
 
-// TestAnswersFitTheDistribution asks a real socket 10,000 times for each way to
-// share, and compares what comes with what explain states. The choice of
-// clients is always the same; that of answers is the server's own, so the test
-// fails by chance once in a million runs.
+// TestAnswersMatchExplainedDistribution sends 10,000 queries per service over a real socket, and compares the answers
+// with the distribution that explain reports. The choice of clients is seeded but the server's choice of answers is
+// not, so the test fails by chance once in a million runs.
 func TestAnswersFitTheDistribution(t *testing.T) {
 	table, err := geo.Embedded()
 	if err != nil {
@@ -103,7 +103,8 @@ func TestAnswersFitTheDistribution(t *testing.T) {
 	}
 }
 
-// subnetQuery asks for A on behalf of a subnet; none for loopback, which has no place.
+// subnetQuery returns a packed A query with an ECS option for client. It omits the option for loopback, which has no
+// location.
 func subnetQuery(t *testing.T, name string, client netip.Prefix) []byte {
 	t.Helper()
 	q := new(dns.Msg)
@@ -121,7 +122,7 @@ func subnetQuery(t *testing.T, name string, client netip.Prefix) []byte {
 	return packet
 }
 
-// askOnce gives the address that one query is answered with.
+// queryAddress sends one query and returns the single address in its answer.
 func askOnce(t *testing.T, conn net.Conn, packet []byte) string {
 	t.Helper()
 	_ = conn.SetDeadline(time.Now().Add(patience))
@@ -151,7 +152,8 @@ func first(list []dns.RR) dns.RR {
 	return list[0]
 }
 
-// fit is how likely counts at least as far from the stated distribution are (Pearson's chi-square).
+// chiSquareP returns the probability of counts at least this far from the explained distribution (Pearson's chi-square
+// test).
 func fit(t *testing.T, x *snapshot.Explanation, asked int, came map[string]int) float64 {
 	t.Helper()
 	sum, known := 0.0, 0
@@ -168,7 +170,7 @@ func fit(t *testing.T, x *snapshot.Explanation, asked int, came map[string]int) 
 	if k == 0 {
 		return 1
 	}
-	// Wilson and Hilferty: the cube root is nearly normal.
+	// Wilson-Hilferty approximation: the cube root is nearly normally distributed.
 	z := (math.Cbrt(sum/k) - (1 - 2/(9*k))) / math.Sqrt(2/(9*k))
 	return math.Erfc(z/math.Sqrt2) / 2
 }

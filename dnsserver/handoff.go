@@ -19,21 +19,22 @@ import (
 )
 
 const (
-	// maxParcels is how many requests over UDP are handled at once. More are dropped, and clients retry.
+	// maxUDPHandoffs limits the UDP requests that handlers serve at once. Further ones are dropped, and clients retry.
 	maxParcels = 512
-	// parcelsPerSecond is how many a UDP worker hands off. It bounds the CPU time that a flood takes from queries.
+	// udpHandoffsPerSecond limits the requests that one UDP worker hands off, to bound the CPU time that a flood takes
+	// from queries.
 	parcelsPerSecond = 5000
 	// handlerWriteTimeout is how long a client may take to accept one message. Secondaries pause to load records.
 	handlerWriteTimeout = 30 * time.Second
 )
 
-// Handler answers a request away from the path of queries, and may block. Its context ends when the server stops.
+// Handler serves a request outside the query path, and may block. Its context is canceled when the server stops.
 type Handler func(ctx context.Context, r *Request)
 
-// Handlers answer what a view cannot. Requests without a handler are refused.
+// Handlers serve the requests that a view cannot answer. Requests without a handler are refused.
 type Handlers struct {
 	Keys     func(name policy.Name) *tsig.Key   // returns nil for an unknown key
-	Rejected func(client netip.Addr, err error) // is told of bad signatures; may be nil
+	Rejected func(client netip.Addr, err error) // called for each bad TSIG signature; may be nil
 
 	Update Handler
 
@@ -45,7 +46,8 @@ type Handlers struct {
 // Handle sets the handlers. Call it before Run.
 func (s *Server) Handle(h Handlers) { s.handoff.Handlers = h }
 
-// SetHandOff turns the handlers on or off. While they are off, workers refuse their requests and ignore TSIG.
+// SetHandOff enables or disables the handlers. While they are disabled, workers refuse updates, NOTIFY and transfers,
+// and ignore TSIG.
 func (s *Server) SetHandOff(on bool) { s.handoff.on.Store(on) }
 
 // handoff passes requests from workers to handlers.
@@ -53,25 +55,26 @@ type handoff struct {
 	Handlers
 	on       atomic.Bool
 	ctx      context.Context
-	parcels  atomic.Int32 // being handled
+	parcels  atomic.Int32 // UDP requests being handled
 	running  sync.WaitGroup
 	counters [transports]*counters
 }
 
+// startHandOff sets the context and the counters that handlers use.
 func (s *Server) startHandOff(ctx context.Context) {
 	s.handoff.ctx = ctx
 	s.handoff.counters = [transports]*counters{udp: s.metrics.newUDPCounters(), tcp: &s.metrics.streams[tcp], dot: &s.metrics.streams[dot]}
 }
 
-// handing is a worker's part in the hand-off.
+// handoffState is a worker's private state for handing requests to handlers.
 type handing struct {
 	on      bool
-	pending bool  // the last request has no response, and is to be handed off
-	second  int64 // in which count requests were handed off
+	pending bool  // the last request must be handed off
+	second  int64 // the second to which count applies
 	count   int
 }
 
-// divert marks the last request for the hand-off, or drops it if there are too many.
+// markForHandOff marks the last request for a handler. It drops a UDP request that exceeds a rate or concurrency limit.
 func (w *worker) divert() {
 	h := &w.handing
 	if !w.request.TCP {
@@ -87,7 +90,7 @@ func (w *worker) divert() {
 	h.pending = true
 }
 
-// handOffUDP handles the worker's last request in the background.
+// handOffUDP passes the worker's last request to its handler in a new goroutine, which responds by calling write.
 func (w *worker) handOffUDP(write func(msg []byte) error) {
 	w.handing.pending = false
 	s, r := w.server, &Request{Packet: slices.Clone(w.request.Packet), Client: w.request.Client, write: write}
@@ -98,8 +101,8 @@ func (w *worker) handOffUDP(write func(msg []byte) error) {
 	})
 }
 
-// handOff handles the worker's last request, and reports whether the connection stays open.
-// It leaves the connection's view, so that a long transfer holds up no publication.
+// handOff passes the worker's last request to its handler, and reports whether the connection stays open. It leaves the
+// connection's view first, so that a long transfer does not delay a publication.
 func (c *tcpConn) handOff(w *tcpWorker) bool {
 	w.handing.pending = false
 	if !c.flush(w) {
@@ -115,6 +118,7 @@ func (c *tcpConn) handOff(w *tcpWorker) bool {
 	return r.answered && !r.aborted
 }
 
+// writeMessage sends one length-prefixed message for a handler.
 func (c *tcpConn) writeMessage(msg []byte) error {
 	c.SetWriteDeadline(time.Now().Add(handlerWriteTimeout))
 	if c.server.closing.Load() {
@@ -125,7 +129,7 @@ func (c *tcpConn) writeMessage(msg []byte) error {
 	return err
 }
 
-// handle verifies a request and passes it to its handler.
+// dispatch verifies a request and calls its handler, recovering from any panic.
 func (s *Server) handle(r *Request) {
 	h := &s.handoff
 	defer func() {
@@ -157,7 +161,8 @@ func (s *Server) handle(r *Request) {
 	handler(h.ctx, r)
 }
 
-// accept parses and verifies a request. It returns the response code of one that is to go no further.
+// parseRequest unpacks a request and verifies its TSIG signature. It returns the RCODE to reject the request with, or
+// RcodeSuccess.
 func (h *handoff) accept(r *Request) (rcode int) {
 	bare, session, err := tsig.Accept(r.Packet, h.Keys, time.Now())
 	r.Msg, r.session = new(dns.Msg), session
@@ -183,7 +188,7 @@ func (h *handoff) accept(r *Request) (rcode int) {
 	return dns.RcodeSuccess
 }
 
-// answerSigned answers an ordinary query that has a TSIG signature.
+// handleTSIGQuery answers an ordinary query that has a TSIG signature.
 func (s *Server) answerSigned(_ context.Context, r *Request) {
 	w := s.tcpWorker(tcp)
 	defer s.tcp.workers.Put(w)
@@ -198,7 +203,7 @@ func (s *Server) answerSigned(_ context.Context, r *Request) {
 		again = w.waits && w.awaitTurn()
 		w.waits = false
 	}
-	r.tally.panics, w.tally = w.tally.panics, tally{} // the request counts the rest
+	r.tally.panics, w.tally = w.tally.panics, tally{} // the Request counts everything else
 	if len(out) > 0 {
 		_ = r.SendPacked(out)
 	}

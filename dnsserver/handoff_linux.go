@@ -7,7 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// replier returns a function that answers the batch's i-th packet later, from the address that it was sent to.
+// replyFunc returns a function that responds to the batch's i-th packet later, from the address that the packet was
+// sent to.
 func (w *udpWorker) replier(i int) func(msg []byte) error {
 	in := &w.b.in[i].header
 	fd, to, toLen := w.socket.fd, w.b.from[i], in.Namelen

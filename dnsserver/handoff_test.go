@@ -15,6 +15,7 @@ import (
 
 var handOffKey = &tsig.Key{Name: policy.MustName("key"), Algorithm: "hmac-sha256", Secrets: [][]byte{[]byte("0123456789abcdef")}}
 
+// startWithHandlers starts a server with the given handlers and waits until it answers queries.
 func handingOff(t *testing.T, listen string, h Handlers) *started {
 	t.Helper()
 	config := Config{Listen: []string{listen}}
@@ -42,7 +43,7 @@ func TestHandOffSignsQueries(t *testing.T) {
 		secrets := map[string]string{"key.": base64.StdEncoding.EncodeToString(handOffKey.Secrets[0])}
 		client := dns.Client{Net: network, Timeout: patience, TsigSecret: secrets}
 		q := new(dns.Msg).SetQuestion(name, typ).SetTsig("key.", dns.HmacSHA256, 300, time.Now().Unix())
-		m, _, err := client.Exchange(q, "127.0.0.2:"+port) // it accepts a response only from that address
+		m, _, err := client.Exchange(q, "127.0.0.2:"+port) // the client accepts responses only from this address
 		if err != nil {
 			t.Fatal(err)
 		}

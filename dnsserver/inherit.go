@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// Files are the sockets for another process, which shares them with this one: what comes in while
-// neither reads waits for whoever reads first. The caller closes them.
+// Files returns duplicates of the sockets, to pass to another process. The sockets are shared, so packets that arrive
+// while neither process reads are queued for the next reader. The caller must close the files.
 func (s *Sockets) Files() (list []*os.File, err error) {
 	var all []func() (*os.File, error)
 	for _, c := range s.UDP {
@@ -30,7 +30,8 @@ func (s *Sockets) Files() (list []*os.File, err error) {
 	return list, nil
 }
 
-// inherit sorts sockets that others have opened, and closes the files. What is of no use to a DNS server is left out.
+// inheritSockets converts files opened by another process into UDP sockets and TCP listeners, and closes the files. It
+// discards sockets of other kinds.
 func inherit(files []*os.File) *Sockets {
 	s := &Sockets{}
 	for _, f := range files {
@@ -54,7 +55,7 @@ func inherit(files []*os.File) *Sockets {
 	return s
 }
 
-// take takes a socket that is bound to an address from a list.
+// takeSocket removes from list, and returns, a socket that is bound to addr.
 func take[S any](list *[]S, bound func(S) net.Addr, addr netip.AddrPort) (taken S, ok bool) {
 	i := slices.IndexFunc(*list, func(s S) bool { return bound(s).String() == addr.String() })
 	if i < 0 {
@@ -65,7 +66,7 @@ func take[S any](list *[]S, bound func(S) net.Addr, addr netip.AddrPort) (taken 
 	return taken, true
 }
 
-// sharing gives a socket to one more worker.
+// duplicateUDP returns a second descriptor for s, so that another worker can share the socket.
 func sharing(s *UDPSocket) (net.PacketConn, error) {
 	f, err := s.file()
 	if err != nil {

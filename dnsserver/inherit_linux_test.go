@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Servers take each other's place on the same sockets, and no query is lost over it.
+// Servers replace each other on the same sockets without losing a query.
 func TestSocketsAreHandedOn(t *testing.T) {
 	sockets, err := Listen(Config{Listen: []string{"127.0.0.1:0"}})
 	if err != nil {
@@ -75,7 +75,7 @@ func TestSocketsAreHandedOn(t *testing.T) {
 	t.Logf("%d queries over UDP, %d over TCP", asked[0].Load(), asked[1].Load())
 }
 
-// What is at none of the wanted addresses is closed.
+// Inherited sockets that match no configured address are closed.
 func TestSocketsThatNobodyWants(t *testing.T) {
 	old, err := Listen(Config{Listen: []string{"127.0.0.1:0"}})
 	if err != nil {
@@ -98,7 +98,8 @@ func TestSocketsThatNobodyWants(t *testing.T) {
 	}
 }
 
-// A socket that another user has opened, as systemd does, is shared by all workers: the kernel lets nobody else have one beside it.
+// A socket opened by another user, such as systemd, is shared by all workers, because the kernel does not let a
+// different user bind the same port.
 func TestSocketsOfAnotherUser(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("only root can be another user")
@@ -113,7 +114,7 @@ func TestSocketsOfAnotherUser(t *testing.T) {
 		t.Fatal(err)
 	}
 	addr := old.Addrs()[0].String()
-	for _, c := range old.UDP[1:] { // one, as of a .socket unit
+	for _, c := range old.UDP[1:] { // keep one, as a .socket unit provides
 		c.Close()
 	}
 	for i, f := range files {

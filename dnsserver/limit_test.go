@@ -13,7 +13,7 @@ import (
 	"github.com/miekg/dns"
 )
 
-// cookieQuery is a query with a COOKIE option; without a name it has no question.
+// cookieQuery returns a query with a COOKIE option. If name is empty, the query has no question.
 func cookieQuery(name, cookie string) *dns.Msg {
 	q := query(name, dns.TypeA)
 	if name == "" {
@@ -24,7 +24,7 @@ func cookieQuery(name, cookie string) *dns.Msg {
 	return q
 }
 
-// ask asks from an address.
+// queryFrom sends q from the given source address and returns the response.
 func (s *started) ask(t testing.TB, network, from string, q *dns.Msg) *dns.Msg {
 	t.Helper()
 	c := dns.Client{Net: network, Timeout: patience, UDPSize: 4096, Dialer: &net.Dialer{Timeout: patience, LocalAddr: &net.UDPAddr{IP: net.ParseIP(from)}}}
@@ -38,7 +38,7 @@ func (s *started) ask(t testing.TB, network, from string, q *dns.Msg) *dns.Msg {
 	return m
 }
 
-// learn is the whole cookie that a server gives to an address.
+// fetchCookie returns the client and server cookie that the server issues to an address.
 func (s *started) learn(t testing.TB, from string) string {
 	t.Helper()
 	m := s.ask(t, "tcp", from, cookieQuery("", "0102030405060708"))
@@ -49,7 +49,7 @@ func (s *started) learn(t testing.TB, from string) string {
 	return ""
 }
 
-// Each server has a key of its own until it is given one; then those that share one accept each other's cookies.
+// Each server starts with a random key. Servers that are given the same key accept each other's cookies.
 func TestSharedCookies(t *testing.T) {
 	config := Config{Listen: []string{"127.0.0.1:0"}}
 	a, b := serving(t, config), serving(t, config)
@@ -69,13 +69,14 @@ func TestSharedCookies(t *testing.T) {
 	b.SetCookieKeys(NewCookieKeys(after, before))
 	accepts(a, own, dns.RcodeBadCookie)
 	accepts(b, a.learn(t, "127.0.0.1"), dns.RcodeSuccess)
-	accepts(a, b.learn(t, "127.0.0.1"), dns.RcodeBadCookie) // a has not learned what b signs with, which is why learning comes first
+	accepts(a, b.learn(t, "127.0.0.1"), dns.RcodeBadCookie) // a lacks b's signing key, so keys must be distributed before they sign
 	a.SetCookieKeys(NewCookieKeys(before, after))
 	accepts(a, b.learn(t, "127.0.0.1"), dns.RcodeSuccess)
 	eventually(t, "good cookies are counted", func() bool { return a.metric(t, "meridian_dns_cookies_verified_total", "") == 4 })
 }
 
-// flood sends queries from an address without waiting, and gives the octets that went in and came out.
+// flood sends packets from an address without waiting for responses. It returns the bytes sent, the bytes received and
+// the number of responses.
 func (s *started) flood(t testing.TB, from string, packets [][]byte) (in, out, responses int) {
 	t.Helper()
 	to := s.Addrs()[0].(*net.TCPAddr)
@@ -90,12 +91,12 @@ func (s *started) flood(t testing.TB, from string, packets [][]byte) (in, out, r
 			t.Fatal(err)
 		}
 		in += len(p)
-		if i%50 == 49 { // let the server come after, so that nothing is lost in between
+		if i%50 == 49 { // let the server catch up, so that no packet is lost
 			eventually(t, "the queries are taken in", func() bool { return s.metric(t, "meridian_dns_queries_total", "udp") >= asked+float64(i+1) })
 		}
 	}
 	for b := make([]byte, 4096); ; responses++ {
-		conn.SetReadDeadline(time.Now().Add(100 * time.Millisecond)) // they are all here: the server counts after sending
+		conn.SetReadDeadline(time.Now().Add(100 * time.Millisecond)) // all responses have arrived: the server counts after sending
 		n, err := conn.Read(b)
 		if err != nil {
 			return in, out, responses
@@ -104,6 +105,7 @@ func (s *started) flood(t testing.TB, from string, packets [][]byte) (in, out, r
 	}
 }
 
+// packQueries returns n packed queries, built by calling a function with each index.
 func repeat(t testing.TB, n int, make func(i int) *dns.Msg) (packets [][]byte) {
 	t.Helper()
 	for i := range n {
@@ -116,15 +118,15 @@ func repeat(t testing.TB, n int, make func(i int) *dns.Msg) (packets [][]byte) {
 	return packets
 }
 
-// limited is a server with a limit that the passing of a test's time does not shift by much.
+// startRateLimited starts a server whose rate limit is so low that the test's duration hardly affects the counts.
 func limited(t testing.TB, change func(r *RateLimit)) *started {
 	r := RateLimit{ResponsesPerSecond: new(1), Exempt: []netip.Prefix{}}
 	change(&r)
 	return serving(t, Config{Listen: []string{"127.0.0.1:0"}, RateLimit: r})
 }
 
-// S-01: a flood from a forged address brings the one it belongs to less than
-// was sent, whatever is asked; who has a cookie, asks over TCP or lives elsewhere is answered as ever.
+// S-01: whatever the query, a flood from a spoofed address is not amplified towards the victim. Clients with a cookie,
+// over TCP or in other networks are answered as usual.
 func TestFlood(t *testing.T) {
 	for _, c := range []struct {
 		what string
@@ -169,7 +171,7 @@ func TestFlood(t *testing.T) {
 	}
 }
 
-// Exemption, no limit, and the extremes of slip.
+// Covers exempt networks, a disabled limit, and the extreme values of slip.
 func TestFloodSettings(t *testing.T) {
 	packets := repeat(t, 100, func(int) *dns.Msg { return query("www.example.test", dns.TypeA) })
 	for _, c := range []struct {
@@ -191,6 +193,7 @@ func TestFloodSettings(t *testing.T) {
 	}
 }
 
+// newTestWorker returns a UDP worker of a server that is not running, for calling respond directly.
 func quietWorker(t testing.TB, r RateLimit) *worker {
 	t.Helper()
 	sockets, err := Listen(Config{Listen: []string{"127.0.0.1:0"}})
@@ -207,7 +210,7 @@ func quietWorker(t testing.TB, r RateLimit) *worker {
 	return w
 }
 
-// S-03: random names below a zone, from random networks, leave nothing behind.
+// S-03: queries for random subdomains from random networks do not grow the heap.
 func TestRandomNamesAreForgotten(t *testing.T) {
 	w, view := quietWorker(t, RateLimit{}), viewAt(t, exampleZone+"*.wild IN A 192.0.2.1\n", 1)
 	buf := make([]byte, 0, 4096)

@@ -12,20 +12,22 @@ import (
 	"syscall"
 )
 
-// Sockets are what a server answers on.
+// Sockets holds the open sockets of a server.
 type Sockets struct {
-	UDP []*UDPSocket // each has a worker of its own
+	UDP []*UDPSocket // each has its own worker
 	TCP []*net.TCPListener
-	TLS []*net.TCPListener // TCP that must begin with a TLS handshake
+	TLS []*net.TCPListener // for DNS over TLS
 
-	shared bool // another process may have read from them until now
+	shared bool // another process may have been reading from them
 }
 
-// Listen opens the sockets of a Config: on every address one TCP listener (for TLS
-// that is all), and for UDP one socket for each processor (GOMAXPROCS) where the system shares
-// packets out among sockets (SO_REUSEPORT). With port 0 the system chooses one port
-// for both. Either all are opened or none. Sockets that are open already, such as another process's
-// (Files) or systemd's, are used where they are at one of the addresses, and else closed.
+// Listen opens the sockets that config names. Each plain address gets one TCP listener, and one UDP socket per
+// processor (GOMAXPROCS) if the system balances packets among them (SO_REUSEPORT). Each TLS address gets one TCP
+// listener. With port 0 the system chooses one port for both UDP and TCP. If any socket cannot be opened, none stays
+// open.
+//
+// The given files are sockets inherited from systemd or another process (see [Sockets.Files]). Listen uses those that
+// are bound to a configured address, and closes the rest.
 func Listen(config Config, given ...*os.File) (*Sockets, error) {
 	there := inherit(given)
 	defer there.Close()
@@ -49,7 +51,8 @@ func Listen(config Config, given ...*os.File) (*Sockets, error) {
 	return s, nil
 }
 
-// endReading leaves what is still to come to others who have the sockets. What was read can be answered.
+// stopReading stops accepting queries and connections, leaving them to any other process that shares the sockets.
+// Queries already read can still be answered.
 func (s *Sockets) endReading() {
 	for _, c := range s.UDP {
 		c.endReading()
@@ -69,10 +72,10 @@ func (s *Sockets) Close() {
 	}
 }
 
-// Addrs are the addresses that are listened on for UDP and TCP, each once.
+// Addrs returns the addresses served over UDP and TCP, each once.
 func (s *Sockets) Addrs() []net.Addr { return addrsOf(s.TCP) }
 
-// TLSAddrs are the addresses that are listened on for TLS.
+// TLSAddrs returns the addresses served over TLS.
 func (s *Sockets) TLSAddrs() []net.Addr { return addrsOf(s.TLS) }
 
 func addrsOf(listeners []*net.TCPListener) []net.Addr {
@@ -83,8 +86,8 @@ func addrsOf(listeners []*net.TCPListener) []net.Addr {
 	return list
 }
 
-// open calls openAddr for one element of a list of addresses. Of the two wildcard
-// addresses one is enough, on a system that has only one family.
+// openListenAddrs calls openAddr for each address in one element of a listen list. For ":PORT", one of the two wildcard
+// addresses suffices on a system with only one address family.
 func open(text string, openAddr func(netip.AddrPort) error) error {
 	addrs, err := parseListen(text)
 	if err != nil {
@@ -108,9 +111,11 @@ func open(text string, openAddr func(netip.AddrPort) error) error {
 	return nil
 }
 
-// portTries is how often another port is tried when the system's choice for TCP is taken for UDP.
+// maxPortAttempts limits the attempts to find an ephemeral port that is free for both TCP and UDP.
 const portTries = 20
 
+// openPlain opens the UDP sockets and the TCP listener for addr. With port 0, it retries if the chosen port is in use
+// for UDP.
 func (s *Sockets) openPlain(addr netip.AddrPort, buffer int, there *Sockets) error {
 	for try := 1; ; try++ {
 		opened, err := openPair(addr, buffer, there)
@@ -124,6 +129,7 @@ func (s *Sockets) openPlain(addr netip.AddrPort, buffer int, there *Sockets) err
 	}
 }
 
+// openTLS opens the listener for DNS over TLS on addr.
 func (s *Sockets) openTLS(addr netip.AddrPort, there *Sockets) error {
 	l, err := listenTCP(addr, there)
 	if err != nil {
@@ -133,7 +139,7 @@ func (s *Sockets) openTLS(addr netip.AddrPort, there *Sockets) error {
 	return nil
 }
 
-// family is what net calls the one family of an address.
+// networkSuffix returns "4" or "6", the suffix that restricts a network name in package net to a's family.
 func family(a netip.Addr) string {
 	if a.Is4() {
 		return "4"
@@ -141,6 +147,7 @@ func family(a netip.Addr) string {
 	return "6"
 }
 
+// listenTCP takes the inherited listener for addr, or opens a new one.
 func listenTCP(addr netip.AddrPort, there *Sockets) (*net.TCPListener, error) {
 	if l, ok := take(&there.TCP, (*net.TCPListener).Addr, addr); ok {
 		return l, nil
@@ -153,6 +160,7 @@ func listenTCP(addr netip.AddrPort, there *Sockets) (*net.TCPListener, error) {
 	return l.(*net.TCPListener), nil
 }
 
+// openUDPAndTCP opens a TCP listener and the UDP sockets on the same port, using inherited sockets where it can.
 func openPair(addr netip.AddrPort, buffer int, there *Sockets) (*Sockets, error) {
 	l, err := listenTCP(addr, there)
 	if err != nil {
@@ -171,7 +179,7 @@ func openPair(addr netip.AddrPort, buffer int, there *Sockets) (*Sockets, error)
 	taken := len(s.UDP)
 	for len(s.UDP) < udpSocketsEach() {
 		c, err := config.ListenPacket(context.Background(), "udp"+family(addr.Addr()), addr.String())
-		if taken > 0 && errors.Is(err, syscall.EADDRINUSE) { // another user, such as systemd, has opened those that are there
+		if taken > 0 && errors.Is(err, syscall.EADDRINUSE) { // another user, such as systemd, opened the inherited ones
 			c, err = sharing(s.UDP[len(s.UDP)%taken])
 		}
 		var own *UDPSocket
@@ -187,6 +195,7 @@ func openPair(addr netip.AddrPort, buffer int, there *Sockets) (*Sockets, error)
 	return s, nil
 }
 
+// udpSocketsPerAddr returns how many UDP sockets to open on each address.
 func udpSocketsEach() int {
 	if !sharesPort {
 		return 1

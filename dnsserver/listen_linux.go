@@ -9,10 +9,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// sharesPort says that the system shares packets out among the sockets of one address.
+// reusePortBalances is true because Linux distributes packets among the sockets that share an address with
+// SO_REUSEPORT.
 const sharesPort = true
 
-// prepareUDP sets the options of a UDP socket before it is bound.
+// setUDPOptions sets the options of a UDP socket that is about to be bound to addr, or was inherited.
 func prepareUDP(raw interface{ Control(func(fd uintptr)) error }, addr netip.Addr, buffer int) error {
 	var failed error
 	err := raw.Control(func(fd uintptr) {
@@ -26,7 +27,7 @@ func prepareUDP(raw interface{ Control(func(fd uintptr)) error }, addr netip.Add
 			set("SO_RCVBUF", unix.SOL_SOCKET, unix.SO_RCVBUF, buffer)
 		}
 		if addr.Is4() {
-			// Path MTUs that anybody may have spoofed are not believed, and none is discovered (RFC 9715).
+			// Disable path MTU discovery, and ignore path MTUs, which can be spoofed (RFC 9715).
 			set("IP_MTU_DISCOVER", unix.IPPROTO_IP, unix.IP_MTU_DISCOVER, unix.IP_PMTUDISC_OMIT)
 			if addr.IsUnspecified() {
 				set("IP_PKTINFO", unix.IPPROTO_IP, unix.IP_PKTINFO, 1)
@@ -45,7 +46,8 @@ func prepareUDP(raw interface{ Control(func(fd uintptr)) error }, addr netip.Add
 	return failed
 }
 
-// duplicate gives a socket another descriptor. Those of net's own File would make the socket block, for whoever has it.
+// dupSocket returns a duplicate of a socket's descriptor. The File methods of package net would put the socket in
+// blocking mode for every process that shares it.
 func duplicate(c syscall.Conn) (fd int, err error) {
 	raw, err := c.SyscallConn()
 	if err != nil {
@@ -61,6 +63,7 @@ func duplicate(c syscall.Conn) (fd int, err error) {
 	return fd, nil
 }
 
+// socketFile returns a duplicate of a socket as a file.
 func fileOf(c syscall.Conn) (*os.File, error) {
 	fd, err := duplicate(c)
 	if err != nil {

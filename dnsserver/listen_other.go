@@ -9,7 +9,8 @@ import (
 	"syscall"
 )
 
-// sharesPort: elsewhere SO_REUSEPORT gives all packets to one of the sockets, or does not exist.
+// reusePortBalances is false because on other systems SO_REUSEPORT delivers all packets to one socket, or does not
+// exist.
 const sharesPort = false
 
 func prepareUDP(any, netip.Addr, int) error { return nil }

@@ -12,39 +12,41 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// stripes is how many cells a count is spread over, so that workers seldom write to the same one. It is a power of two.
+// stripes is the number of counters that one count is spread over, so that workers rarely write to the same one. It is
+// a power of two.
 var stripes = min(1<<bits.Len(uint(runtime.GOMAXPROCS(0)-1)), 32)
 
-// cell fills a cache line.
+// paddedCounter is an atomic counter that fills a cache line, to avoid false sharing.
 type cell struct {
 	atomic.Uint64
 	_ [56]byte
 }
 
-// meter counts the queries of chosen services by the regions in their answers.
+// serviceMeter counts the queries for selected services, by the regions in their answers.
 type meter struct {
 	byID   map[string]*serviceCounts
-	places []atomic.Pointer[binding] // by index into Snapshot.Services; nil where nothing is counted
+	places []atomic.Pointer[binding] // by index into Snapshot.Services; nil if not counted
 }
 
-// serviceCounts outlives the compilations of its service.
+// serviceCounts holds the query counts of one service. It survives recompilations of the service.
 type serviceCounts struct {
-	byRegions sync.Map // regionCount, by its regions as text
+	byRegions sync.Map // regionCount values, keyed by the joined region names
 	bound     atomic.Pointer[binding]
 }
 
-// regionCount counts the answers that lie in exactly these regions.
+// regionCount counts the answers whose endpoints lie in exactly these regions.
 type regionCount struct {
 	regions []string
 	cells   []cell
 }
 
-// binding leads from the answer sets of one compilation to their counts.
+// counterBinding maps the answer sets of one compiled service to their counters.
 type binding struct {
 	service *snapshot.Service
 	cells   [][]cell // by Pick.Set + 1
 }
 
+// bind returns the binding for a compiled service, reusing the last one if the service has not been recompiled.
 func (c *serviceCounts) bind(service *snapshot.Service) *binding {
 	if b := c.bound.Load(); b != nil && b.service == service {
 		return b
@@ -57,6 +59,7 @@ func (c *serviceCounts) bind(service *snapshot.Service) *binding {
 	return b
 }
 
+// countersFor returns the striped counters for answers in exactly these regions, creating them if necessary.
 func (c *serviceCounts) cells(regions []string) []cell {
 	key := ""
 	if len(regions) > 0 { // an endpoint's region may be ""
@@ -69,6 +72,7 @@ func (c *serviceCounts) cells(regions []string) []cell {
 	return count.(regionCount).cells
 }
 
+// count counts one steering decision, if its service is selected.
 func (m *meter) count(p answer.Pick, stripe uint32) {
 	if int(p.At) >= len(m.places) {
 		return
@@ -77,7 +81,7 @@ func (m *meter) count(p answer.Pick, stripe uint32) {
 	if b == nil {
 		return
 	}
-	if b.service != p.Service { // the first query since the service changed, which has also had to pack it
+	if b.service != p.Service { // first query since the service changed; it already paid for packing
 		counts := m.byID[p.Service.ID]
 		if counts == nil {
 			return
@@ -89,8 +93,8 @@ func (m *meter) count(p answer.Pick, stripe uint32) {
 	cells[int(stripe)&(len(cells)-1)].Add(1)
 }
 
-// CountServices chooses the services whose queries are counted, by their indexes in a published snapshot.
-// Those that were chosen before keep their counts. One caller at a time.
+// CountServices selects the services whose queries are counted, by their indexes in a published snapshot. Services that
+// were already selected keep their counts. It must not be called concurrently.
 func (s *Server) CountServices(snap *snapshot.Snapshot, services []int32) {
 	if len(services) == 0 {
 		s.meter.Store(nil)
@@ -110,6 +114,7 @@ func (s *Server) CountServices(snap *snapshot.Snapshot, services []int32) {
 	s.meter.Store(m)
 }
 
+// find returns the counts of a service, or nil. m may be nil.
 func (m *meter) find(id string) *serviceCounts {
 	if m == nil {
 		return nil
@@ -117,7 +122,8 @@ func (m *meter) find(id string) *serviceCounts {
 	return m.byID[id]
 }
 
-// ServiceCounts gives how many queries reached a chosen service, and how many of its answers named each region.
+// ServiceCounts returns the number of queries for a selected service, and the number of its answers that included each
+// region.
 func (s *Server) ServiceCounts(id string) (queries uint64, answers map[string]uint64) {
 	counts := s.meter.Load().find(id)
 	if counts == nil {

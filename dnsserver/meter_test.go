@@ -15,7 +15,7 @@ import (
 
 const meteredService = "app.example.test"
 
-// meteredView has a service over the regions us and eu, with so many endpoints in each answer.
+// meteredView returns a view with one service in the regions us and eu, and the given number of endpoints per answer.
 func meteredView(t testing.TB, answers int) *View {
 	t.Helper()
 	state, zone := policy.NewState(), zoneOf(t, exampleZone+"alias IN CNAME app\n")
@@ -34,7 +34,7 @@ func meteredView(t testing.TB, answers int) *View {
 	return NewView(nil, snap)
 }
 
-// repeater gives a function that has a worker answer the same query.
+// queryFunc returns a function that makes w answer the same query on each call.
 func repeater(t testing.TB, w *worker, v *View, name string, typ uint16) func() []byte {
 	t.Helper()
 	packet, err := query(name, typ).Pack()

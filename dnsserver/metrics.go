@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
 )
 
+// transport identifies how a query arrived: over UDP, TCP or TLS.
 type transport int
 
 const (
@@ -22,7 +23,7 @@ const (
 
 var transportNames = [transports]string{"udp", "tcp", "dot"}
 
-// rcodes is how many RCODEs are counted: 0 to BADCOOKIE.
+// numRcodes is the number of RCODEs that are counted: 0 to BADCOOKIE.
 const rcodes = int(wire.BadCookie) + 1
 
 var rcodeNames = map[uint16]string{
@@ -30,14 +31,15 @@ var rcodeNames = map[uint16]string{
 	wire.NotImp: "NOTIMP", wire.Refused: "REFUSED", wire.YXDomain: "YXDOMAIN", wire.BadVers: "BADVERS", wire.BadCookie: "BADCOOKIE",
 }
 
-// tally is what a worker has counted since it last handed in. It needs no
-// atomic operation, because only the worker sees it.
+// tally holds a worker's counts since it last added them to the shared counters. Only that worker uses it, so it needs
+// no atomic operations.
 type tally struct {
 	queries, truncated, unanswerable, unsent, panics uint64
 	limited, slipped, verified, stale                uint64
 	responses                                        [rcodes]uint64
 }
 
+// count records the outcome of r's last response.
 func (t *tally) count(r *answer.Responder) {
 	o := &r.Outcome
 	if !o.Answered {
@@ -55,14 +57,14 @@ func (t *tally) count(r *answer.Responder) {
 	}
 }
 
-// counters is what workers have handed in.
+// counters accumulates the tallies of workers, for the metrics collector to read.
 type counters struct {
 	queries, truncated, unanswerable, unsent, panics atomic.Uint64
 	limited, slipped, verified, stale                atomic.Uint64
 	responses                                        [rcodes]atomic.Uint64
 }
 
-// take adds a tally and empties it.
+// drain adds t to c and resets t.
 func (c *counters) take(t *tally) {
 	add := func(to *atomic.Uint64, n uint64) {
 		if n > 0 {
@@ -84,13 +86,13 @@ func (c *counters) take(t *tally) {
 	*t = tally{}
 }
 
-// metrics sums the counters when it is asked to.
+// metrics is the Prometheus collector of a server. It sums the counters when it is scraped.
 type metrics struct {
 	server *Server
 
-	streams [transports]counters // of all connections; none of UDP
+	streams [transports]counters // shared by all connections; the UDP element is unused
 	mu      sync.Mutex
-	udp     []*counters // of each worker
+	udp     []*counters // one per UDP worker
 
 	conns             [transports]connMetrics
 	handshakesFull    atomic.Uint64
@@ -98,7 +100,7 @@ type metrics struct {
 	handshakesFailed  [handshakeFailures]atomic.Uint64
 }
 
-// connMetrics is the connections of one transport.
+// connMetrics counts the connections of one transport.
 type connMetrics struct {
 	open                                 atomic.Int64
 	accepted, refused, evicted, oversize atomic.Uint64
@@ -106,7 +108,7 @@ type connMetrics struct {
 
 func newMetrics(s *Server) *metrics { return &metrics{server: s} }
 
-// newUDPCounters are the counters of one more worker.
+// newUDPCounters registers and returns the counters for a new UDP worker.
 func (m *metrics) newUDPCounters() *counters {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -115,6 +117,7 @@ func (m *metrics) newUDPCounters() *counters {
 	return c
 }
 
+// newDesc returns the descriptor of a metric whose name begins with meridian_dns_.
 func describe(name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc("meridian_dns_"+name, help, labels, nil)
 }
@@ -167,7 +170,7 @@ func (m *metrics) Collect(ch chan<- prometheus.Metric) {
 		counter(descDropped, sum.unsent, name, "send")
 		counter(descDropped, sum.panics, name, "panic")
 		counter(descVerified, sum.verified, name)
-		if transport(t) == udp { // nothing else is limited
+		if transport(t) == udp { // only UDP is rate-limited
 			counter(descDropped, sum.limited, name, "limit")
 			counter(descDropped, sum.stale, name, "stale")
 			counter(descSlipped, sum.slipped)
@@ -201,7 +204,7 @@ func (m *metrics) Collect(ch chan<- prometheus.Metric) {
 	gauge(descAge, m.server.views.age().Seconds())
 }
 
-// sum adds up the counters of a transport.
+// sum returns the total of all counters of a transport.
 func (m *metrics) sum(t transport) (sum tally) {
 	all := []*counters{&m.streams[t]}
 	if t == udp {

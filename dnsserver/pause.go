@@ -6,12 +6,13 @@ import (
 )
 
 const (
-	// staleAfter is when whoever asked has given up, or asks another server.
+	// staleAfter is the age at which a query's sender has given up or moved on to another server.
 	staleAfter = 2 * time.Second
 	beatEvery  = staleAfter / 4
 )
 
-// watchPauses throws away what has queued up while this process stood still, until ctx ends.
+// watchStalls calls heartbeat periodically until ctx is done, to drop queries that queued up while the process was
+// stalled.
 func (s *Server) watchPauses(ctx context.Context, c *counters) {
 	tick := time.NewTicker(beatEvery)
 	defer tick.Stop()
@@ -25,8 +26,9 @@ func (s *Server) watchPauses(ctx context.Context, c *counters) {
 	}
 }
 
-// beat notes that this process runs. If it stood still until now, workers drop what they take in, and this helps them
-// until the queues are empty. The kernel does not say how old a query is, unless it is made to note that for each.
+// heartbeat records that the process is running. After a stall, workers drop the queries they receive, and heartbeat
+// helps them empty the sockets' queues. A stall stands in for a query's age, which the kernel reports only if it
+// timestamps every packet.
 func (s *Server) beat(c *counters) {
 	if s.now()-s.pulse.Load() > int64(staleAfter) {
 		for _, socket := range s.sockets.UDP {
@@ -38,5 +40,6 @@ func (s *Server) beat(c *counters) {
 	s.pulse.Store(s.now())
 }
 
-// leastPacket is less than any packet takes in a socket's buffer, so that nobody keeps a server busy by sending on.
+// minPacketFootprint is a lower bound on the bytes that a packet occupies in a socket's buffer. It caps how many
+// packets are discarded, so that a continuous sender cannot keep the server discarding.
 const leastPacket = 256

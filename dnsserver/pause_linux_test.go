@@ -9,7 +9,7 @@ import (
 	"github.com/miekg/dns"
 )
 
-// send puts queries into the server's queue.
+// sendQueries queues n queries at the server's socket.
 func send(t *testing.T, client *net.UDPConn, n int) {
 	t.Helper()
 	packet, err := query("www.example.test", dns.TypeA).Pack()
@@ -23,21 +23,21 @@ func send(t *testing.T, client *net.UDPConn, n int) {
 	}
 }
 
-// stand lets a server believe that so much time went by since it last ran.
+// simulateStall advances the server's clock by d, as if the process had been suspended.
 func (s *Server) stand(d time.Duration) { s.epoch = s.epoch.Add(-d) }
 
-// What has queued up while the process stood still is dropped and counted, by whoever runs first, and what comes then is
-// answered: a rate limit of one a second has not been touched.
+// Queries that queued up during a stall are dropped and counted, whether a worker or the heartbeat runs first. Later
+// queries are answered, which shows that the stale ones did not use up the rate limit of one per second.
 func TestStaleQueries(t *testing.T) {
 	const queued = batch + 36
 	limit := Config{Listen: []string{"127.0.0.1:0"}, RateLimit: RateLimit{ResponsesPerSecond: new(1), Exempt: []netip.Prefix{}}}
 	for name, c := range map[string]struct {
 		stood   time.Duration
-		first   string // who runs first then
-		answers int    // to the first batch
+		first   string // which goroutine runs first after the stall
+		answers int    // responses to the first batch
 		dropped uint64
 	}{
-		"a moment":                  {stood: staleAfter / 2, first: "worker", answers: batch / 2}, // every second one beyond the limit is sent
+		"a moment":                  {stood: staleAfter / 2, first: "worker", answers: batch / 2}, // every second response over the limit slips
 		"worker first":              {stood: 2 * staleAfter, first: "worker", dropped: queued},
 		"beat first":                {stood: 2 * staleAfter, first: "beat", dropped: queued},
 		"a worker, and never again": {stood: 2 * staleAfter, first: "workers", dropped: queued},
@@ -56,7 +56,7 @@ func TestStaleQueries(t *testing.T) {
 					t.Errorf("%d answers to the first batch, want %d", w.toSend, c.answers)
 				}
 				s.beat(pauses)
-			case "workers": // whatever keeps the beat from coming
+			case "workers": // the heartbeat never runs
 				for w.forgiven == 0 {
 					w.turn()
 				}
@@ -78,7 +78,8 @@ func TestStaleQueries(t *testing.T) {
 	}
 }
 
-// Queries that came in long before a server could answer are stale, too, unless another process has read from its sockets.
+// Queries that arrived long before the server started are stale too, unless another process has been reading from the
+// sockets.
 func TestStaleAtTheStart(t *testing.T) {
 	for name, taken := range map[string]bool{"new sockets": false, "sockets of another process": true} {
 		t.Run(name, func(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 	"github.com/miekg/dns"
 )
 
-// peer finds a real client's program, or skips the test and says so.
+// findProgram returns the path of a third-party client, or skips the test and names the Debian package to install.
 func peer(t *testing.T, name, debian string) string {
 	t.Helper()
 	for _, dir := range append(filepath.SplitList(os.Getenv("PATH")), "/usr/sbin") {
@@ -30,7 +30,7 @@ func peer(t *testing.T, name, debian string) string {
 	return ""
 }
 
-// authority writes the server's certificate where clients can find it.
+// writeCAFile writes the server's certificate to a file for clients to trust, and returns its path.
 func authority(t *testing.T) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "ca.pem")
@@ -41,7 +41,7 @@ func authority(t *testing.T) string {
 	return file
 }
 
-// run gives what a program prints; it fails the test only if the program cannot be run at all.
+// runProgram returns a program's combined output. It fails the test only if the program cannot be started.
 func run(t *testing.T, input, name string, args ...string) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
@@ -60,11 +60,11 @@ func TestKdig(t *testing.T) {
 	s := serving(t, withTLS(Config{Listen: withIPv6(t, "127.0.0.1:0")}))
 	for _, at := range s.everywhere() {
 		host, port, _ := net.SplitHostPort(at.addr)
-		args := []string{"@" + host, "-p", port} // what stands before the questions holds for both
+		args := []string{"@" + host, "-p", port} // options before the questions apply to both
 		switch at.network {
 		case "tcp":
 			args = append(args, "+tcp", "+keepopen")
-		case "tcp-tls": // strict: the name in the certificate is checked (RFC 8310 section 8.1)
+		case "tcp-tls": // strict: verifies the certificate's name (RFC 8310 section 8.1)
 			args = append(args, "+tls", "+tls-ca="+authority(t), "+tls-hostname=ns1.example.test", "+padding", "+keepopen")
 		}
 		out := run(t, "", kdig, append(args, "www.example.test", "A", "huge.example.test", "TXT")...)
@@ -94,7 +94,7 @@ func TestDig(t *testing.T) {
 	if out := run(t, "", dig, args...); !strings.Contains(out, "192.0.2.80") || !strings.Contains(out, "(TLS)") || strings.Contains(out, ";; Warning") {
 		t.Errorf("dig says\n%s", out)
 	}
-	// Without TLS the same port has nothing to say.
+	// The same port does not answer without TLS.
 	if out := run(t, "", dig, "@"+host, "-p", port, "+tcp", "+tries=1", "+timeout=2", "www.example.test", "A"); strings.Contains(out, "192.0.2.80") {
 		t.Errorf("without TLS dig says\n%s", out)
 	}
@@ -106,7 +106,7 @@ func TestOpenSSL(t *testing.T) {
 	session := filepath.Join(t.TempDir(), "session")
 	args := []string{"s_client", "-connect", s.addr("tcp-tls"), "-alpn", "dot", "-CAfile", authority(t), "-verify_return_error", "-servername", "ns1.example.test"}
 	for _, version := range []string{"-tls1_2", "-tls1_3"} {
-		// The query brings out the session ticket of TLS 1.3, which comes after the handshake.
+		// Sending a query makes openssl wait for the TLS 1.3 session ticket, which follows the handshake.
 		with := append(args[:len(args):len(args)], version, "-quiet")
 		out := run(t, string(message(query("www.example.test", dns.TypeA))), openssl, append(with, "-sess_out", session)...)
 		if !bytes.Contains([]byte(out), []byte{192, 0, 2, 80}) {
@@ -124,12 +124,12 @@ func TestOpenSSL(t *testing.T) {
 	}
 }
 
-// unbound asks over TLS only, checks the name in the certificate, and keeps its connection.
+// unbound forwards over TLS only, verifies the certificate's name, and reuses its connection.
 func TestUnboundOverTLS(t *testing.T) {
 	unbound := peer(t, "unbound", "unbound")
 	s := serving(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}}))
 	at := ""
-	for at == "" { // below the ports that clients are given, so that none takes it before unbound does
+	for at == "" { // below the ephemeral range, so that no client takes the port first
 		addr := fmt.Sprintf("127.0.0.1:%d", 10000+rand.IntN(22000))
 		if free, err := net.Listen("tcp", addr); err == nil {
 			free.Close()

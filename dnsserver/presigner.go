@@ -14,18 +14,19 @@ const (
 	presignPercent = 25 // of one core
 	presignNap     = 5 * time.Millisecond
 	longestSweep   = 10 * time.Minute
-	lookupCost     = time.Microsecond // of listing a set that is signed already
+	lookupCost     = time.Microsecond // of listing an RRset that is already signed
 )
 
-// presigner signs in the background what queries are likely to need. Answers never depend on it: what it has not
-// reached is signed when a query needs it.
+// presigner signs, in the background, the RRsets that queries are likely to need. Answers never depend on it: an RRset
+// that it has not reached is signed on demand.
 type presigner struct {
 	server *Server
 	budget *limit.Budget
-	done   *View // the last view whose likely sets are signed
+	done   *View // the last view that was fully presigned
 	swept  int64 // signing time of the last sweep, in Unix seconds
 }
 
+// runPresigner runs the presigner periodically until ctx is done.
 func (s *Server) presign(ctx context.Context) {
 	p := presigner{server: s, budget: limit.NewBudget(presignPercent)}
 	tick := time.NewTicker(presignEvery)
@@ -40,7 +41,8 @@ func (s *Server) presign(ctx context.Context) {
 	}
 }
 
-// round signs what is new in the current view. From time to time it also renews signatures before they are due.
+// runOnce signs the likely RRsets that are new in the current view. Once per sweep period it also renews signatures
+// before they are due.
 func (p *presigner) round(ctx context.Context) {
 	view, cache, now := p.server.View(), p.server.signing.cache, p.server.SigningTime().Unix()
 	if view == nil {
@@ -68,9 +70,11 @@ func (p *presigner) round(ctx context.Context) {
 	p.done = view
 }
 
+// currentKeys returns a zone's signing keys in the current view, or nil.
 func (p *presigner) currentKeys(zone policy.Name) *sigcache.Keys { return p.server.View().Keys(zone) }
 
-// sweepPeriod is the number of seconds between sweeps, and whether the view has any zone to sign.
+// sweepPeriod returns the seconds between sweeps of the signature cache, and reports whether the view has any zone to
+// sign.
 func sweepPeriod(v *View) (seconds int64, signs bool) {
 	period := longestSweep
 	for zone := range v.Signings {
@@ -79,7 +83,7 @@ func sweepPeriod(v *View) (seconds int64, signs bool) {
 	return max(1, int64(period/time.Second)), signs
 }
 
-// sign makes sure that a set has signatures for the given times, and pauses to stay within the budget.
+// sign ensures that an RRset has signatures for the given times, and sleeps to stay within the CPU budget.
 func (p *presigner) sign(ctx context.Context, s *sigcache.Subject, times ...int64) {
 	if ctx.Err() != nil {
 		return
@@ -87,7 +91,7 @@ func (p *presigner) sign(ctx context.Context, s *sigcache.Subject, times ...int6
 	cache, cost := p.server.signing.cache, lookupCost
 	for _, at := range times {
 		if !cache.Has(s, at) {
-			_, _ = cache.Sign(s, at) // CanSign reports keys that do not work
+			_, _ = cache.Sign(s, at) // [Server.CanSign] reports unusable keys
 			cost += s.Cost()
 		}
 	}

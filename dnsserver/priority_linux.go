@@ -12,15 +12,16 @@ import (
 const (
 	// niceSteps gives a worker nine times the share of a core that the other threads have.
 	niceSteps = 10
-	// floodAfter is how long a worker's queue must stay full before the worker gives up that share.
+	// floodAfter is how long a worker's queue must stay full before the worker gives up its raised priority.
 	floodAfter = 200 * time.Millisecond
-	// calmFactor is how many times as long it takes to make up for that time, so that a flood in pulses counts too.
+	// recoveryFactor is how many times longer it takes to pay back time spent backlogged, so that a pulsed flood is
+	// detected too.
 	calmFactor = 4
-	// A slice is how long a thread runs before the kernel picks again. A waking thread interrupts one whose slice is
+	// A slice is how long a thread runs before the kernel reschedules. A waking thread preempts one whose slice is
 	// longer. Kernels before 6.12 ignore both values.
 	workerSlice = 100 * time.Microsecond
 	otherSlice  = 250 * time.Microsecond
-	// spareProcessors are added to Go's processors, of which each busy worker keeps one.
+	// spareProcessors is added to GOMAXPROCS, because each busy worker keeps a processor to itself.
 	spareProcessors = 3
 )
 
@@ -41,19 +42,20 @@ func TuneProcess() {
 	}
 }
 
-// priority puts a worker's thread ahead of changes and the collector, so that answers do not wait for them. In a flood
-// that would only starve probes, Raft and the API, so the thread goes back to an equal share until it is calm again.
+// threadPriority schedules a worker's thread ahead of change processing and the garbage collector, so that answers do
+// not wait for them. In a flood that would starve probes, Raft and the API, so the thread returns to normal priority
+// until the flood ends.
 type priority struct {
 	usual, raised unix.SchedAttr
 	allowed       bool
 	flooded       bool
-	behind        bool  // after the last batch
-	last          int64 // when that was
-	strain        int64 // time spent behind that is not made up for, up to floodAfter
+	behind        bool  // the last batch was full
+	last          int64 // time of the last batch
+	strain        int64 // backlogged time not yet paid back, up to floodAfter
 }
 
-// raisePriority applies to the calling thread, which must be locked. A lower nice value needs RLIMIT_NICE or
-// CAP_SYS_NICE; without them the thread gets only the short slice.
+// raisePriority raises the priority of the calling thread, which must be locked. A lower nice value needs RLIMIT_NICE
+// or CAP_SYS_NICE; without them the thread gets only the short slice.
 func raisePriority() *priority {
 	p := new(priority)
 	current, err := unix.SchedGetAttr(0, 0)
@@ -64,12 +66,13 @@ func raisePriority() *priority {
 	p.usual, p.raised = *current, *current
 	p.raised.Nice = max(-20, current.Nice-niceSteps)
 	if p.allowed = unix.SchedSetAttr(0, &p.raised, 0) == nil; !p.allowed {
-		_ = unix.SchedSetAttr(0, &p.usual, 0) // the worker runs without it too
+		_ = unix.SchedSetAttr(0, &p.usual, 0) // the worker also runs without the short slice
 	}
 	return p
 }
 
-// follow is called after each batch. behind says that the batch was full; now is in nanoseconds.
+// adjust lowers the thread's priority when a flood begins and raises it when the flood ends. Call it after each batch.
+// backlogged reports whether the batch was full; now is in nanoseconds.
 func (p *priority) follow(behind bool, now int64) {
 	if passed := now - p.last; p.behind && behind {
 		p.strain = min(p.strain+passed, int64(floodAfter))

@@ -14,23 +14,23 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Request is an update, a NOTIFY or a transfer request. It is valid until its Handler returns.
-// Responses are signed if the request was.
+// Request is a dynamic update, NOTIFY, transfer request or TSIG-signed query that was handed to a [Handler]. It is
+// valid until the handler returns. Responses are signed if the request was.
 type Request struct {
 	Msg    *dns.Msg    // has one question, and no TSIG record
 	Packet []byte      // the message as it arrived
-	Name   policy.Name // of the question
+	Name   policy.Name // the question's name
 	Client netip.Addr
 	TCP    bool                 // with or without TLS
 	TLS    *tls.ConnectionState // nil without TLS
 	View   *View                // current when the request arrived
 
-	Key     policy.Name // that signed the request; "" if none did
-	MAC     []byte      // of the signature
+	Key     policy.Name // name of the TSIG key that signed the request, or ""
+	MAC     []byte      // the TSIG signature's MAC
 	Expires time.Time   // when the signature stops being accepted
 
 	transport transport
-	udpSize   uint16 // the server's
+	udpSize   uint16 // the server's largest UDP response
 	session   *tsig.Session
 	write     func(msg []byte) error
 	tally     tally
@@ -38,7 +38,7 @@ type Request struct {
 	aborted   bool
 }
 
-// Response starts a response: its header, the question, and an OPT record if the request had one.
+// Response returns a new response with the header, the question, and an OPT record if the request had one.
 func (r *Request) Response(rcode int) *dns.Msg {
 	m := new(dns.Msg).SetRcode(r.Msg, rcode)
 	m.Compress = true
@@ -55,7 +55,8 @@ func (r *Request) Reply(rcode int) error { return r.Send(r.Response(rcode)) }
 // maxReason is the longest text of an extended error, in bytes.
 const maxReason = 200
 
-// Fail is Reply with a reason (RFC 8914). A client whose address may be forged gets no more than it sent.
+// Fail is like Reply, but adds a reason as an extended DNS error (RFC 8914). It omits the reason if the client's
+// address may be spoofed, so that the response is no larger than the request.
 func (r *Request) Fail(rcode int, why string) error {
 	m := r.Response(rcode)
 	if opt := m.IsEdns0(); opt != nil && (r.TCP || r.Key != "") {
@@ -68,7 +69,7 @@ func (r *Request) Fail(rcode int, why string) error {
 	return r.Send(m)
 }
 
-// Room is the size of the largest message that can be sent.
+// Room returns the size of the largest message that can be sent to the client, less any TSIG overhead.
 func (r *Request) Room() int {
 	size := wire.MinUDP
 	if r.TCP {
@@ -88,8 +89,8 @@ func (r *Request) Send(m *dns.Msg) error {
 	return r.SendPacked(msg)
 }
 
-// SendPacked sends a message, which it neither changes nor keeps. A response over TCP may have many.
-// Over UDP, a message larger than Room is replaced by a truncated one.
+// SendPacked sends a packed message, which it neither modifies nor retains. A response over TCP may consist of many
+// messages. Over UDP, a message larger than [Request.Room] is replaced by a truncated one.
 func (r *Request) SendPacked(msg []byte) (err error) {
 	if len(msg) > r.Room() {
 		if r.TCP {

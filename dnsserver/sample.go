@@ -7,20 +7,20 @@ import (
 )
 
 const (
-	sampleSlots    = 256  // samples that wait to be taken away; beyond them samples are dropped
-	sampleQuery    = 512  // octets of a query that are kept
-	sampleResponse = 1232 // and of a response
+	sampleSlots    = 256  // samples awaiting collection; further ones are dropped
+	sampleQuery    = 512  // bytes of a query that are kept
+	sampleResponse = 1232 // bytes of a response that are kept
 )
 
-// Sample is a query and its response, as they were on the wire but for what is cut off at their ends.
+// Sample is a query and its response in wire format. Long messages are cut short.
 type Sample struct {
 	At              time.Time
 	Client          netip.Addr
-	Query, Response []byte // good until the next
+	Query, Response []byte // valid only until the next sample
 }
 
-// sampling is where workers leave samples. It is made when sampling is turned on and never grows. A worker takes
-// a slot or drops its sample; nobody waits for anybody.
+// sampleBuffer is a fixed-size ring in which workers store samples. A worker claims a free slot or drops its sample, so
+// it never waits for the reader.
 type sampling struct {
 	every   uint32
 	next    atomic.Uint32
@@ -28,7 +28,7 @@ type sampling struct {
 	slots   [sampleSlots]sampleSlot
 }
 
-// sampleSlot is empty, being written, or full.
+// sampleSlot holds one sample. Its state is slotEmpty, slotWriting or slotFull.
 type sampleSlot struct {
 	state        atomic.Uint32
 	at           int64 // by Server.now
@@ -44,7 +44,7 @@ const (
 	slotFull
 )
 
-// SetSampling has every so-manieth query of each worker kept for Samples; 0 ends it.
+// SetSampling makes each worker keep one in every so many queries for [Server.Samples]. Zero disables sampling.
 func (s *Server) SetSampling(every int) {
 	if every <= 0 {
 		s.sampling.Store(nil)
@@ -53,7 +53,7 @@ func (s *Server) SetSampling(every int) {
 	s.sampling.Store(&sampling{every: uint32(every)})
 }
 
-// sample leaves a query and its response, if it is this one's turn.
+// sample stores every n-th query and its response in the sample buffer.
 func (w *worker) sample(packet, response []byte, client netip.Addr) {
 	t := w.sampling
 	if w.asked++; w.asked%t.every != 0 {
@@ -69,7 +69,8 @@ func (w *worker) sample(packet, response []byte, client netip.Addr) {
 	slot.state.Store(slotFull)
 }
 
-// Samples takes away what workers have left, and says how many they had to drop since sampling began. One caller at a time.
+// Samples passes the buffered samples to yield and removes them. It returns how many samples were dropped since
+// sampling began. It must not be called concurrently.
 func (s *Server) Samples(yield func(Sample)) (dropped uint64) {
 	t := s.sampling.Load()
 	if t == nil {

@@ -7,7 +7,8 @@ import (
 	"github.com/miekg/dns"
 )
 
-// TestSampling takes every third query of a worker, drops what there is no room for, and allocates nothing either way.
+// TestSampling checks that a worker samples every third query, drops samples when the buffer is full, and never
+// allocates.
 func TestSampling(t *testing.T) {
 	w := quietWorker(t, RateLimit{ResponsesPerSecond: new(0)})
 	view := viewAt(t, exampleZone, 1)

@@ -21,14 +21,14 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// View is everything a query needs: a snapshot and its packed answers.
+// View holds everything needed to answer a query: a snapshot and its packed answers.
 type View = answer.View
 
-// NewView packs a snapshot for serving. What prev (which may be nil) has packed
-// is used again where a service has not changed.
+// NewView returns the view for serving a snapshot. It reuses the packed answers of services that have not changed since
+// prev, which may be nil.
 func NewView(prev *View, s *snapshot.Snapshot) *View { return answer.NewView(prev, s) }
 
-// Server answers DNS on the sockets it was given. Its metrics are at the registry.
+// Server answers DNS queries on a set of sockets, from the last published view.
 type Server struct {
 	config  Config
 	sockets *Sockets
@@ -38,27 +38,27 @@ type Server struct {
 	tcp     tcpConns
 	handoff handoff
 	closing atomic.Bool
-	epoch   time.Time // what monotonic stamps count from
+	epoch   time.Time // origin of monotonic timestamps
 	limiter *limit.Limiter
-	exempts [256]bool // by first octet: some such IPv4 address is exempt from limits
+	exempts [256]bool // first bytes of the exempt IPv4 networks
 	cookies atomic.Pointer[cookie.Keys]
 	silent  atomic.Bool
-	pulse   atomic.Int64 // when this process is known to have run, by now
+	pulse   atomic.Int64 // when the process was last known to run, by Server.now
 
-	sampling atomic.Pointer[sampling] // nil: nobody wants samples
+	sampling atomic.Pointer[sampling] // nil while sampling is off
 	meter    atomic.Pointer[meter]
 	tap      atomic.Pointer[Tap]
-	workers  atomic.Uint32 // made so far
+	workers  atomic.Uint32 // number created so far
 
 	signing signing
 
 	priorityLogged atomic.Bool
-	panicLogged    atomic.Int64 // nanoseconds since epoch of the last panic that was logged
+	panicLogged    atomic.Int64 // when a panic was last logged, by Server.now
 }
 
-// New makes a server for sockets, which it owns from now on. Metrics whose
-// names begin with meridian_dns_ are registered at reg; nil leaves that out. A nil log discards messages.
-// A wrong Config is an error of kind policy.Invalid, and leaves the sockets to the caller.
+// New returns a server that takes ownership of sockets. It registers its metrics with reg, unless that is nil. A nil
+// log discards messages. If config is invalid, New returns an error of kind policy.Invalid and the caller keeps the
+// sockets.
 func New(config Config, sockets *Sockets, log *slog.Logger, reg prometheus.Registerer) (*Server, error) {
 	if err := config.Validate(); err != nil {
 		return nil, err
@@ -91,31 +91,30 @@ func New(config Config, sockets *Sockets, log *slog.Logger, reg prometheus.Regis
 	return s, nil
 }
 
-// Publish makes v the view that queries are answered from, and says whether it
-// did: a view whose position is not later than the present one's is passed over (I-02).
-// left is closed when the last worker, TCP answers on their way out included, has left every earlier view.
+// Publish makes v the view that queries are answered from, and reports whether it did: it ignores a view whose position
+// is not later than the current one's (I-02). left is closed once no worker uses an earlier view, and no TCP response
+// from one is still being written.
 func (s *Server) Publish(v *View) (left <-chan struct{}, ok bool) { return s.views.publish(v) }
 
-// LastGiven calls yield for the endpoints in the answers of a service of a view
-// that were given, with when that was last, to about a millisecond. For a view that
-// every worker has left (Publish) it is final.
+// LastGiven calls yield for each endpoint of a service that v has included in an answer, with the time of the last such
+// answer, to about a millisecond. The times are final once every worker has left v; see [Server.Publish].
 func (s *Server) LastGiven(v *View, service int32, yield func(endpoint string, at time.Time)) {
 	v.LastGiven(service, func(endpoint string, at int64) { yield(endpoint, s.epoch.Add(time.Duration(at))) })
 }
 
-// CookieKey is a secret of DNS cookies.
+// CookieKey is a server secret for DNS cookies.
 type CookieKey = cookie.Key
 
-// CookieKeys is the secrets that a server makes and verifies DNS cookies with.
+// CookieKeys holds the secrets with which a server issues and verifies DNS cookies.
 type CookieKeys = cookie.Keys
 
-// NewCookieKeys gives keys of which the first makes cookies, and all are good to verify them.
+// NewCookieKeys returns a key set that issues cookies with sign, and accepts cookies from any of the keys.
 func NewCookieKeys(sign CookieKey, verify ...CookieKey) *CookieKeys {
 	return cookie.NewKeys(sign, verify...)
 }
 
-// SetCookieKeys makes a server share its cookies with others that have the same
-// keys (RFC 9018 section 5). Until then it has a random one of its own.
+// SetCookieKeys replaces the server's initial random cookie key. Servers with the same keys accept each other's cookies
+// (RFC 9018 section 5).
 func (s *Server) SetCookieKeys(k *CookieKeys) { s.cookies.Store(k) }
 
 func ownCookieKey() (k CookieKey) {
@@ -123,20 +122,20 @@ func ownCookieKey() (k CookieKey) {
 	return k
 }
 
-// SetSilent has a server drop every query, as one that is gone, or answer again.
+// SetSilent makes the server drop every query, as if it were down, or resume answering.
 func (s *Server) SetSilent(silent bool) { s.silent.Store(silent) }
 
-// View is the present view, or nil before the first.
+// View returns the current view, or nil before the first is published.
 func (s *Server) View() *View { return s.views.current.Load() }
 
-// Addrs are the addresses that are served over UDP and TCP.
+// Addrs returns the addresses served over UDP and TCP.
 func (s *Server) Addrs() []net.Addr { return s.sockets.Addrs() }
 
-// TLSAddrs are the addresses that are served over TLS.
+// TLSAddrs returns the addresses served over TLS.
 func (s *Server) TLSAddrs() []net.Addr { return s.sockets.TLSAddrs() }
 
-// Run answers queries until ctx ends, and returns when everything it started
-// has ended and the sockets are closed. Queries wait in the kernel until the first view is published, or until nobody waits for their answers.
+// Run answers queries until ctx is done. It returns after its goroutines have ended and the sockets are closed. Until
+// the first view is published, queries wait in the kernel; those that become stale there are dropped.
 func (s *Server) Run(ctx context.Context) error {
 	var wg sync.WaitGroup
 	stop := context.AfterFunc(ctx, s.close)
@@ -146,7 +145,7 @@ func (s *Server) Run(ctx context.Context) error {
 	case <-ctx.Done():
 	}
 	pauses := s.metrics.newUDPCounters()
-	if s.sockets.shared { // what waits there came in lately
+	if s.sockets.shared { // the queued packets are recent
 		s.pulse.Store(s.now())
 	}
 	s.beat(pauses)
@@ -169,20 +168,20 @@ func (s *Server) Run(ctx context.Context) error {
 	return nil
 }
 
-// close ends all reading; answers on their way out still go.
+// beginShutdown stops all reading. Responses in progress are still sent.
 func (s *Server) close() {
 	s.closing.Store(true)
 	s.sockets.endReading()
 	s.tcp.each((*tcpConn).hurry)
 }
 
-// ended says whether an error on a socket means that Run is to end.
+// isShutdown reports whether a socket error means that the server is stopping.
 func (s *Server) ended(err error) bool { return s.closing.Load() || errors.Is(err, net.ErrClosed) }
 
-// now is monotonic, in nanoseconds.
+// now returns the monotonic time since s.epoch, in nanoseconds.
 func (s *Server) now() int64 { return int64(time.Since(s.epoch)) }
 
-// options are what responders say of the server.
+// responderOptions returns the settings for each worker's Responder.
 func (s *Server) options() answer.Options {
 	o := answer.Options{
 		UDPSize:   uint16(s.config.UDPSize),
@@ -198,7 +197,7 @@ func (s *Server) options() answer.Options {
 	return o
 }
 
-// position is where the present view stands; zero before the first.
+// position returns the position of the current view, or the zero Position before the first.
 func (s *Server) position() policy.Position {
 	if v := s.View(); v != nil {
 		return v.Position()

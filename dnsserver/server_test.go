@@ -34,7 +34,7 @@ $GENERATE 1-40 big IN A 10.0.0.$
 $GENERATE 1-200 huge IN TXT "record number $ of a set that no UDP packet has room for"
 `
 
-// viewAt is a view of the zone example.test at an index.
+// viewAt returns a view at the given index, with the zone example.test parsed from a zone file.
 func viewAt(t testing.TB, zone string, index uint64) *View {
 	t.Helper()
 	state := policy.NewState()
@@ -48,7 +48,7 @@ func viewAt(t testing.TB, zone string, index uint64) *View {
 	return NewView(nil, s)
 }
 
-// zoneOf is the zone example.test.
+// parseZone parses the zone file of example.test.
 func zoneOf(t testing.TB, text string) *policy.Zone {
 	t.Helper()
 	z, _, err := zonefile.Parse(strings.NewReader(text), policy.MustName("example.test"), "example.test", zonefile.Limits{})
@@ -58,12 +58,13 @@ func zoneOf(t testing.TB, text string) *policy.Zone {
 	return z
 }
 
-// started is a server that runs until the test ends.
+// testServer is a Server with its own metrics registry.
 type started struct {
 	*Server
 	registry *prometheus.Registry
 }
 
+// startServer runs a server without a view until the test ends.
 func start(t testing.TB, config Config) *started {
 	t.Helper()
 	sockets, err := Listen(config)
@@ -73,6 +74,7 @@ func start(t testing.TB, config Config) *started {
 	return startOn(t, config, sockets)
 }
 
+// startOn is like startServer, but uses the given sockets.
 func startOn(t testing.TB, config Config, sockets *Sockets) *started {
 	t.Helper()
 	s := newOn(t, config, sockets)
@@ -80,7 +82,7 @@ func startOn(t testing.TB, config Config, sockets *Sockets) *started {
 	return s
 }
 
-// newOn is a server that does not run yet.
+// newTestServer returns a server that is not running yet.
 func newOn(t testing.TB, config Config, sockets *Sockets) *started {
 	t.Helper()
 	var err error
@@ -91,6 +93,7 @@ func newOn(t testing.TB, config Config, sockets *Sockets) *started {
 	return s
 }
 
+// run runs the server until the test ends, and checks that it then stops.
 func (s *started) run(t testing.TB) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -109,6 +112,7 @@ func (s *started) run(t testing.TB) {
 	})
 }
 
+// serveExampleZone starts a server and publishes exampleZone.
 func serving(t testing.TB, config Config) *started {
 	s := start(t, config)
 	if _, ok := s.Publish(viewAt(t, exampleZone, 1)); !ok {
@@ -117,7 +121,7 @@ func serving(t testing.TB, config Config) *started {
 	return s
 }
 
-// metric is the sum of a metric's values that have a label value, or of all for "".
+// metric returns the sum of a metric's series that have the given label value, or of all its series if label is "".
 func (s *started) metric(t testing.TB, name, label string) (sum float64) {
 	t.Helper()
 	families, err := s.registry.Gather()
@@ -141,7 +145,7 @@ func (s *started) metric(t testing.TB, name, label string) (sum float64) {
 	return sum
 }
 
-// addr is the first address to ask at over a network, as miekg/dns names it.
+// addr returns the server's first address for a miekg/dns network name.
 func (s *started) addr(network string) string {
 	if network == "tcp-tls" {
 		return s.TLSAddrs()[0].String()
@@ -149,7 +153,7 @@ func (s *started) addr(network string) string {
 	return s.Addrs()[0].String()
 }
 
-// eventually waits for something that another goroutine does.
+// eventually polls f until it returns true, and fails the test after testTimeout.
 func eventually(t testing.TB, what string, f func() bool) {
 	t.Helper()
 	tick := time.NewTicker(5 * time.Millisecond)
@@ -164,7 +168,7 @@ func eventually(t testing.TB, what string, f func() bool) {
 	}
 }
 
-// withIPv6 adds the IPv6 loopback where there is one.
+// withIPv6 appends the IPv6 loopback address to listen, if the machine has one.
 func withIPv6(t testing.TB, listen ...string) []string {
 	l, err := net.Listen("tcp6", "[::1]:0")
 	if err != nil {
@@ -175,7 +179,7 @@ func withIPv6(t testing.TB, listen ...string) []string {
 	return append(listen, "[::1]:0")
 }
 
-// patience is how long tests wait for what must happen.
+// testTimeout is how long tests wait for an expected event.
 const patience = 20 * time.Second
 
 func query(name string, typ uint16) *dns.Msg {
@@ -220,9 +224,9 @@ func TestEveryTransport(t *testing.T) {
 	}
 }
 
-// D-54: a response comes from the address that was asked.
+// D-54: a response comes from the address that the query was sent to.
 func TestWildcardAddress(t *testing.T) {
-	s := serving(t, Config{Listen: []string{":0"}}) // both families, where there are both
+	s := serving(t, Config{Listen: []string{":0"}}) // both families, if available
 	for _, addr := range s.Addrs() {
 		port := addr.(*net.TCPAddr).AddrPort().Port()
 		hosts := []string{"127.0.0.1", "127.9.8.7", "127.77.0.1"}
@@ -231,7 +235,7 @@ func TestWildcardAddress(t *testing.T) {
 		}
 		for _, host := range hosts {
 			to := netip.AddrPortFrom(netip.MustParseAddr(host), port)
-			conn, err := net.ListenUDP("udp", nil) // not connected, so that it takes packets from anywhere
+			conn, err := net.ListenUDP("udp", nil) // unconnected, to accept packets from any address
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -258,15 +262,15 @@ func TestTruncationThenTCP(t *testing.T) {
 	addr := s.Addrs()[0].String()
 	for _, c := range []struct {
 		name  string
-		size  uint16 // EDNS; 0 without
+		size  uint16 // EDNS buffer size; 0 for no EDNS
 		limit int
 		whole bool
 	}{
-		{"big.example.test", 0, 512, false},      // 40 addresses take 665 octets
+		{"big.example.test", 0, 512, false},      // 40 addresses take 665 bytes
 		{"big.example.test", 100, 512, false},    // a size below 512 is 512
 		{"big.example.test", 700, 700, true},     // 676 with OPT
 		{"big.example.test", 670, 670, false},    // the OPT counts
-		{"huge.example.test", 4096, 1232, false}, // our own limit
+		{"huge.example.test", 4096, 1232, false}, // the server's own limit
 	} {
 		q := query(c.name, dns.TypeA)
 		if strings.HasPrefix(c.name, "huge") {
@@ -323,7 +327,7 @@ func TestManyAtOnce(t *testing.T) {
 	}
 }
 
-// Nothing is answered for a packet that is no query, and the server goes on (D-20 to D-25).
+// A packet that is not a query gets no response, and the server keeps running (D-20 to D-25).
 func TestGarbage(t *testing.T) {
 	s := serving(t, Config{Listen: []string{"127.0.0.1:0"}})
 	addr := s.Addrs()[0].String()
@@ -360,7 +364,7 @@ func TestPanicLosesOneQuery(t *testing.T) {
 	w := s.newWorker(udp)
 	packet, _ := query("www.example.test", dns.TypeA).Pack()
 	before := []byte("before")
-	if out := w.respond(nil, before, packet, netip.MustParseAddr("192.0.2.1")); string(out) != "before" { // there is no view: a nil pointer
+	if out := w.respond(nil, before, packet, netip.MustParseAddr("192.0.2.1")); string(out) != "before" { // the nil view causes a panic
 		t.Errorf("a query that panics answers %q", out)
 	}
 	if w.tally.panics != 1 {

@@ -12,12 +12,13 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// SigningConfig limits what DNSSEC signing may cost.
+// SigningConfig limits the CPU time and memory of online DNSSEC signing.
 type SigningConfig struct {
 	// CPUPercent is the share of CPU time for signing while a query waits: 1 to 100, default 25. Beyond it, UDP
 	// responses that need a new signature are truncated and TCP queries wait. RateLimit.Exempt is not limited.
 	CPUPercent int `json:"cpuPercent,omitempty"`
-	// CacheMiB is the most memory for signatures: 4 to 65536, default 256, which holds about a million.
+	// CacheMiB limits the memory of the signature cache: 4 to 65536, default 256, which holds about a million
+	// signatures.
 	CacheMiB int `json:"cacheMiB,omitempty"`
 	// Unseal decrypts a private key from the state. Without it the server cannot sign.
 	Unseal func(name string, sealed []byte) ([]byte, error) `json:"-"`
@@ -33,14 +34,14 @@ func (c *SigningConfig) check(problems *policy.Problems) {
 	inRange(problems, "/dns/signing/cacheMiB", c.CacheMiB, 4, 1<<16)
 }
 
-// signing is what a server's workers share for signed zones.
+// signingState holds the signature cache, budgets and clock that a server's workers share for signed zones.
 type signing struct {
 	cache   *sigcache.Cache
-	streams *limit.Budget  // of all TCP connections; each UDP worker has its own
-	bytes   *limit.Limiter // nil: large responses are not limited
+	streams *limit.Budget  // shared by all TCP connections; each UDP worker has its own
+	bytes   *limit.Limiter // nil if large responses are not limited
 	origin  atomic.Int64   // the signing time at Server.epoch, in Unix nanoseconds; 0: use the wall clock
 
-	_         [64]byte // keeps a flood of obstacles off the cache line that every worker reads
+	_         [64]byte // keeps writes to obstacles off the cache line that every worker reads
 	obstacles [answer.Obstacles]atomic.Uint64
 }
 
@@ -56,9 +57,10 @@ func (s *signing) init(c Config) {
 	}
 }
 
-// SigningTime is the time by which signatures are made.
+// SigningTime returns the current time of the clock that dates signatures.
 func (s *Server) SigningTime() time.Time { return s.signingTimeAt(time.Now(), s.now()) }
 
+// signingTimeAt returns the signing time for the given readings of the wall and monotonic clocks.
 func (s *Server) signingTimeAt(wall time.Time, mono int64) time.Time {
 	if origin := s.signing.origin.Load(); origin != 0 {
 		return time.Unix(0, origin+mono)
@@ -66,8 +68,8 @@ func (s *Server) signingTimeAt(wall time.Time, mono int64) time.Time {
 	return wall
 }
 
-// SetSigningTime says what time it is now. Signing time runs on from there, whatever happens to the wall clock.
-// The zero time goes back to the wall clock.
+// SetSigningTime sets the clock that dates signatures. That clock then advances monotonically, whatever happens to the
+// wall clock. The zero time switches back to the wall clock.
 func (s *Server) SetSigningTime(now time.Time) {
 	if now.IsZero() {
 		s.signing.origin.Store(0)
@@ -76,13 +78,13 @@ func (s *Server) SetSigningTime(now time.Time) {
 	}
 }
 
-// CanSign returns why some zone of the current view cannot be signed, or nil.
+// CanSign returns an error if the keys of any signed zone in the current view are unusable.
 func (s *Server) CanSign() (problem error) {
 	view, now := s.View(), s.SigningTime().Unix()
 	if view == nil {
 		return nil
 	}
-	var first policy.Name // so that the message stays the same
+	var first policy.Name // report the first zone, so that the message is stable
 	for zone, keys := range view.Signings {
 		if err := s.signing.cache.Check(keys, now); err != nil && (problem == nil || zone.Zone < first) {
 			problem, first = err, zone.Zone
@@ -91,7 +93,8 @@ func (s *Server) CanSign() (problem error) {
 	return problem
 }
 
-// withinBytes truncates a signed response beyond the amplification factor if its network has had its share of bytes.
+// limitSignedBytes returns out, a signed response that exceeds the amplification factor, or a truncated response if the
+// client's network has used up its bytes per second.
 func (w *worker) withinBytes(dst, out []byte) []byte {
 	bytes := w.server.signing.bytes
 	if bytes == nil || bytes.TakeN(limit.Key{Client: w.request.Client}, w.now, len(out)-len(dst)) {
@@ -101,7 +104,8 @@ func (w *worker) withinBytes(dst, out []byte) []byte {
 	return w.responder.Slip(dst)
 }
 
-// meet counts an obstacle, and reports whether the query waits for it to pass. Only TCP queries can.
+// noteObstacle counts a signing obstacle, and reports whether the query must wait and be retried. Only TCP queries
+// wait.
 func (w *worker) meet(o answer.Obstacle) (waits bool) {
 	w.server.signing.obstacles[o].Add(1)
 	if w.waits = w.request.TCP && o != answer.NoKey; w.waits {
@@ -110,11 +114,12 @@ func (w *worker) meet(o answer.Obstacle) (waits bool) {
 	return w.waits
 }
 
-// waitStep is how often a waiting connection looks whether the server is closing, or an NSEC3 chain is ready.
+// signingPollInterval is how often a waiting connection checks whether the server is closing or an NSEC3 chain is
+// ready.
 const waitStep = 20 * time.Millisecond
 
-// awaitSigning sends the responses so far, leaves the view, and waits for the last query's turn to be signed. It is
-// false when the connection is to end.
+// awaitSigning sends the pending responses, leaves the view, and waits until the last query can be signed. It reports
+// whether the connection stays open.
 func (c *tcpConn) awaitSigning(w *tcpWorker) bool {
 	if w.waits = false; !c.flush(w) {
 		return false
@@ -123,12 +128,13 @@ func (c *tcpConn) awaitSigning(w *tcpWorker) bool {
 	return w.awaitTurn()
 }
 
-// awaitTurn waits until the last query may be tried again, or reports that it is to be dropped. Call it outside a view.
+// awaitRetry waits until the last query may be retried, and returns false if it must be dropped instead. The caller
+// must not be using a view.
 func (w *worker) awaitTurn() bool {
 	wait, outcome := waitStep, &w.responder.Outcome
 	if outcome.Obstacle == answer.OverBudget {
 		if w.request.Budget.Debt(w.server.now()) > time.Duration(w.server.config.TCP.IdleTimeout) {
-			return false // no client waits that long, and the queue must not grow without end
+			return false // no client waits that long, and the queue must stay bounded
 		}
 		wait = w.request.Budget.Spend(outcome.Cost, w.server.now())
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// servingSigned serves example.test signed, and treats loopback as a stranger.
+// serveSignedZone starts a server with example.test signed, and with loopback not exempt from limits.
 func servingSigned(t *testing.T, config Config, denial policy.Denial) *started {
 	private, record, err := sign.Generate(dns.ECDSAP256SHA256, 257)
 	if err != nil {
@@ -41,6 +41,7 @@ func servingSigned(t *testing.T, config Config, denial policy.Denial) *started {
 	return s
 }
 
+// querySigned sends an A query with the DO bit for a label below example.test.
 func (s *started) askSigned(t *testing.T, network, label string) *dns.Msg {
 	t.Helper()
 	return s.ask(t, network, "127.0.0.1", query(label+".example.test", dns.TypeA).SetEdns0(1232, true))

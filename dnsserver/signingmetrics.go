@@ -8,6 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/answer"
 )
 
+// newSigningDesc returns the descriptor of a metric whose name begins with meridian_dnssec_.
 func describeSigning(name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc("meridian_dnssec_"+name, help, labels, nil)
 }

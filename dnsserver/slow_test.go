@@ -18,7 +18,7 @@ import (
 	"github.com/miekg/dns"
 )
 
-// openFiles is how many descriptors this process has open.
+// countOpenFiles returns the number of descriptors that this process has open.
 func openFiles(t *testing.T) int {
 	t.Helper()
 	list, err := os.ReadDir("/proc/self/fd")
@@ -28,8 +28,8 @@ func openFiles(t *testing.T) int {
 	return len(list)
 }
 
-// S-06: well over a thousand clients that send an octet now and then, over TCP,
-// in a handshake and over TLS, keep no new client out; files and goroutines stay bounded.
+// S-06: 1,500 clients that trickle bytes over TCP, in a TLS handshake or over TLS do not lock out new clients.
+// Descriptors and goroutines stay bounded.
 func TestSlowClients(t *testing.T) {
 	const all, each, slow = 1000, 30, 1500
 	var limit syscall.Rlimit
@@ -67,16 +67,16 @@ func TestSlowClients(t *testing.T) {
 		for conn := range conns {
 			open = append(open, conn)
 		}
-		record := []byte{0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc, 3, 3} // a ClientHello begins so
+		record := []byte{0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc, 3, 3} // the start of a ClientHello
 		tick := time.NewTicker(100 * time.Millisecond)
 		defer tick.Stop()
 		for n := 0; ; n++ {
 			for i, conn := range open {
-				octet := []byte{0} // of a long message
+				octet := []byte{0} // part of a long message
 				if _, ok := conn.(*net.TCPConn); ok && i%2 == 0 && n < len(record) {
 					octet[0] = record[n]
 				}
-				conn.Write(octet) // errors are those of connections that had to make room
+				conn.Write(octet) // fails on evicted connections
 			}
 			select {
 			case <-stop:
@@ -97,7 +97,7 @@ func TestSlowClients(t *testing.T) {
 	if n := s.metric(t, "meridian_dns_tcp_connections", ""); n > all {
 		t.Errorf("%v connections are open, more than %d", n, all)
 	}
-	// This process has the clients' files too; they hold no goroutine.
+	// This process also holds the clients' descriptors, which have no goroutines.
 	if n := openFiles(t) - files; n > slow+all+50 {
 		t.Errorf("%d files were opened, more than %d of clients and %d", n, slow, all)
 	}
@@ -109,7 +109,7 @@ func TestSlowClients(t *testing.T) {
 	}
 }
 
-// Large queries that never come whole have a budget; queries of usual size need none of it.
+// Incomplete large queries share a memory budget, which queries of ordinary size do not need.
 func TestUnfinishedLargeQueries(t *testing.T) {
 	s := serving(t, Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{IdleTimeout: policy.Duration(time.Hour), MaxConnsPerClient: 1000}})
 	part := binary.BigEndian.AppendUint16(nil, 65535)
@@ -117,7 +117,7 @@ func TestUnfinishedLargeQueries(t *testing.T) {
 	var conns []net.Conn
 	for range maxGrown/(maxRead-firstRead) + 20 {
 		conn := dial(t, s.Addrs()[0], "")
-		conn.Write(part) // an error is that of a connection that was ended
+		conn.Write(part) // fails if the server closed the connection
 		conns = append(conns, conn)
 	}
 	eventually(t, "the budget is used up", func() bool { return s.metric(t, "meridian_dns_tcp_closed_early_total", "buffer") > 0 })
@@ -142,7 +142,7 @@ func TestUnfinishedLargeQueries(t *testing.T) {
 	eventually(t, "a large query that was answered holds nothing", func() bool { return s.tcp.grown.Load() == 0 })
 }
 
-// A client that sends no more still gets its answers; one that resets the connection is gone at once.
+// A client that half-closes still gets its responses. A connection that is reset is removed at once.
 func TestHalfClosedAndReset(t *testing.T) {
 	streams(t, TCPConfig{IdleTimeout: policy.Duration(time.Hour)}, func(t *testing.T, s *started, dial func(from string) net.Conn) {
 		conn := dial("")
@@ -173,13 +173,13 @@ func TestHalfClosedAndReset(t *testing.T) {
 	})
 }
 
-// However many answers a client has asked for and does not take, they hold the
-// view for one write: the answers after it are of the new view.
+// A client that does not read its pipelined responses holds the view for only one write. Later responses come from the
+// new view.
 func TestSlowReaderAndNewView(t *testing.T) {
 	s := serving(t, Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{WriteTimeout: policy.Duration(30 * time.Second)}})
 	conn := dial(t, s.Addrs()[0], "")
 	conn.SetReadBuffer(64 << 10)
-	large := query("www.example.test", dns.TypeA) // makes the server read all that follows at once
+	large := query("www.example.test", dns.TypeA) // grows the buffer, so the rest is read at once
 	large.SetEdns0(1232, false)
 	large.IsEdns0().Option = append(large.IsEdns0().Option, &dns.EDNS0_LOCAL{Code: 65001, Data: make([]byte, 34000)})
 	const n = 600 // answers of 13 KiB
@@ -210,7 +210,7 @@ func TestSlowReaderAndNewView(t *testing.T) {
 			old++
 		} else if len(m.Answer) == smaller {
 			if !closed(left) {
-				<-left // the switch rings a bell first
+				<-left // left is closed asynchronously
 			}
 			break
 		}

@@ -13,28 +13,30 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// UDPSocket is a UDP socket that Go's poller does not know, or else each packet that is sent would wake the poller.
-// A worker waits for packets in the very call that takes them, but not for long; if none comes, it waits in a poll of its own.
+// UDPSocket is a UDP socket that is not registered with Go's network poller, which every sent packet would otherwise
+// wake. A worker blocks briefly in the receive call itself, and then falls back to its own poll.
 type UDPSocket struct {
 	fd     int
 	local  net.Addr
 	ended  atomic.Bool
 	closed atomic.Bool
-	bell   int // an eventfd, which wakes who waits when reading ends
+	bell   int // an eventfd that wakes the worker when reading stops
 }
 
-// briefly is how long a worker waits for packets without telling Go, at least a tick of the kernel. To be told of waits
-// that are over at once keeps Go's monitor busy. A collector that wants the worker to stop meanwhile interrupts the call.
+// rawReceiveTimeout is how long a worker blocks in a receive call without notifying Go's scheduler; the kernel rounds
+// it up to a tick. Notifying the scheduler of very short waits would keep its monitor thread busy. If the garbage
+// collector needs to stop the worker, it interrupts the call.
 const briefly = time.Millisecond
 
-// ownUDP takes a socket from the poller. The connection is closed in any case.
+// detachUDP moves a socket out of Go's network poller. It always closes c.
 func ownUDP(c *net.UDPConn) (*UDPSocket, error) {
 	defer c.Close()
 	fd, err := duplicate(c)
 	if err != nil {
 		return nil, err
 	}
-	// Others who have the socket too, an earlier version among them, say in each call that it is not to block.
+	// Blocking mode is safe for other processes that share the socket, including earlier versions: they pass
+	// MSG_DONTWAIT in each call.
 	limit := unix.NsecToTimeval(int64(briefly))
 	err = errors.Join(unix.SetNonblock(fd, false), unix.SetsockoptTimeval(fd, unix.SOL_SOCKET, unix.SO_RCVTIMEO, &limit))
 	if err != nil {
@@ -49,13 +51,13 @@ func ownUDP(c *net.UDPConn) (*UDPSocket, error) {
 	return &UDPSocket{fd: fd, local: c.LocalAddr(), bell: bell}, nil
 }
 
-// LocalAddr is the address that the socket is bound to, a *net.UDPAddr.
+// LocalAddr returns the *net.UDPAddr that the socket is bound to.
 func (s *UDPSocket) LocalAddr() net.Addr { return s.local }
 
-// Control calls f with the descriptor.
+// Control calls f with the socket's descriptor.
 func (s *UDPSocket) Control(f func(fd uintptr)) error { f(uintptr(s.fd)); return nil }
 
-// file is another descriptor of the socket.
+// file returns a duplicate of the socket as a file.
 func (s *UDPSocket) file() (*os.File, error) {
 	fd, err := unix.FcntlInt(uintptr(s.fd), unix.F_DUPFD_CLOEXEC, 0)
 	if err != nil {
@@ -64,15 +66,15 @@ func (s *UDPSocket) file() (*os.File, error) {
 	return os.NewFile(uintptr(fd), "dns"), nil
 }
 
-// endReading has the worker read no more, and wakes it.
+// stopReading wakes the socket's worker and makes it stop reading.
 func (s *UDPSocket) endReading() {
 	s.ended.Store(true)
 	var one [8]byte
 	binary.NativeEndian.PutUint64(one[:], 1)
-	_, _ = unix.Write(s.bell, one[:]) // fails only when it rings already
+	_, _ = unix.Write(s.bell, one[:]) // fails only if a wakeup is already pending
 }
 
-// Close closes the socket, whose worker has to have ended.
+// Close closes the socket. Its worker must have ended.
 func (s *UDPSocket) Close() {
 	if !s.closed.Swap(true) {
 		s.ended.Store(true)
@@ -81,15 +83,15 @@ func (s *UDPSocket) Close() {
 	}
 }
 
-// waiter is what a worker waits with.
+// poller blocks a worker in poll(2) until its socket is ready.
 type waiter struct {
 	socket *UDPSocket
 	polled [2]unix.PollFd
 }
 
-// toRead waits until there may be something to read; it is false when reading has ended.
+// waitReadable blocks until the socket may have packets. It returns false once reading has stopped.
 func (w *waiter) toRead() bool {
-	runtime.Gosched() // who has run for long loses his processor as soon as he waits, and Go's monitor looks out for more such
+	runtime.Gosched() // else Go's monitor takes a long-running goroutine's processor at once, and polls more often
 	for !w.socket.ended.Load() {
 		w.polled[0] = unix.PollFd{Fd: int32(w.socket.fd), Events: unix.POLLIN}
 		w.polled[1] = unix.PollFd{Fd: int32(w.socket.bell), Events: unix.POLLIN}
@@ -100,13 +102,14 @@ func (w *waiter) toRead() bool {
 	return false
 }
 
-// toSend waits until the socket takes more.
+// waitWritable blocks until the socket accepts more packets.
 func (w *waiter) toSend() {
 	w.polled[0] = unix.PollFd{Fd: int32(w.socket.fd), Events: unix.POLLOUT}
 	for !w.poll(1) {
 	}
 }
 
+// poll waits on the first n descriptors, and reports whether the call succeeded.
 func (w *waiter) poll(n int) bool {
 	_, err := unix.Poll(w.polled[:n], -1)
 	if err != nil && err != unix.EINTR {
@@ -115,7 +118,7 @@ func (w *waiter) poll(n int) bool {
 	return err == nil
 }
 
-// discard throws away what waits at a socket, but no more than most packets, and says how many there were.
+// discard drops up to limit queued packets, and returns how many it dropped.
 func (s *UDPSocket) discard(most int) (n uint64) {
 	var octet [1]byte
 	for range most {

@@ -9,12 +9,12 @@ import (
 	"time"
 )
 
-// UDPSocket is a UDP socket.
+// UDPSocket is a UDP socket. On this platform it uses Go's network poller.
 type UDPSocket struct{ *net.UDPConn }
 
 func ownUDP(c *net.UDPConn) (*UDPSocket, error) { return &UDPSocket{c}, nil }
 
-// Control calls f with the descriptor.
+// Control calls f with the socket's descriptor.
 func (s *UDPSocket) Control(f func(fd uintptr)) error {
 	raw, err := s.SyscallConn()
 	if err != nil {
@@ -25,8 +25,8 @@ func (s *UDPSocket) Control(f func(fd uintptr)) error {
 
 func (s *UDPSocket) file() (*os.File, error) { return nil, syscall.ENOTSUP }
 
-// endReading has workers read no more.
+// stopReading makes the socket's workers stop reading.
 func (s *UDPSocket) endReading() { s.SetReadDeadline(time.Unix(1, 0)) }
 
-// discard does nothing here: queries that came in while the process stood still are answered.
+// discard does nothing on this platform, so queries that queued up during a stall are answered.
 func (s *UDPSocket) discard(int) uint64 { return 0 }

@@ -15,16 +15,16 @@ const (
 	tapResponse = 4096 // bytes of a response that are kept
 )
 
-// Tap is a random sample of queries with the decisions behind them. A worker takes a free slot or drops its sample,
-// so it never waits for the reader.
+// Tap collects a random sample of queries with their steering decisions, for dnstap. A worker claims a free slot or
+// drops its sample, so it never waits for the reader.
 type Tap struct {
-	chance  uint64 // of math.MaxUint64
+	chance  uint64 // sampling probability, scaled to math.MaxUint64
 	next    atomic.Uint32
 	dropped atomic.Uint64
 	slots   [tapSlots]tapSlot
 }
 
-// Tapped is a query that a Tap sampled.
+// Tapped is a query and response that a [Tap] sampled, with the steering decision behind the answer.
 type Tapped struct {
 	Sample
 	QuerySize, ResponseSize int // as on the wire; Sample may hold less
@@ -37,6 +37,7 @@ type Tapped struct {
 	Asked    snapshot.Query
 }
 
+// tapSlot holds one sample of a Tap, and the buffers that it points into.
 type tapSlot struct {
 	state atomic.Uint32
 	Tapped
@@ -44,19 +45,20 @@ type tapSlot struct {
 	response [tapResponse]byte
 }
 
-// Tap starts to sample one in so many queries, at least 1. It replaces any earlier Tap.
+// Tap starts sampling one in every so many queries, and returns the Tap that collects them. every must be at least 1.
+// It replaces any earlier Tap.
 func (s *Server) Tap(every int) *Tap {
 	t := &Tap{chance: math.MaxUint64 / uint64(every)}
 	s.tap.Store(t)
 	return t
 }
 
-// observe counts and samples the query that was just answered.
+// observe passes the query that was just answered to the service meter and the tap.
 func (w *worker) observe(v *View, response []byte) {
 	if w.meter != nil {
 		for _, p := range w.responder.Picks() {
 			if o := &w.responder.Outcome; o.Truncated || o.Rcode == wire.ServFail {
-				p.Set = -1 // the client did not get it
+				p.Set = -1 // the client did not receive the answer
 			}
 			w.meter.count(p, w.stripe)
 		}
@@ -67,6 +69,7 @@ func (w *worker) observe(v *View, response []byte) {
 	}
 }
 
+// put stores w's last query and its response in the next slot, or counts a drop if that slot is in use.
 func (t *Tap) put(w *worker, v *View, response []byte) {
 	slot := &t.slots[t.next.Add(1)%tapSlots]
 	if !slot.state.CompareAndSwap(slotEmpty, slotWriting) {
@@ -84,7 +87,8 @@ func (t *Tap) put(w *worker, v *View, response []byte) {
 	slot.state.Store(slotFull)
 }
 
-// Drain takes the waiting samples. Each is valid only during its call. One caller at a time.
+// Drain passes the buffered samples to take, oldest first, and removes them. Each is valid only during its call. Drain
+// must not be called concurrently.
 func (t *Tap) Drain(take func(*Tapped)) {
 	oldest := t.next.Load() + 1
 	for i := range uint32(tapSlots) {
@@ -96,5 +100,5 @@ func (t *Tap) Drain(take func(*Tapped)) {
 	}
 }
 
-// Dropped counts the samples that found no free slot.
+// Dropped returns the number of samples that were dropped because the buffer was full.
 func (t *Tap) Dropped() uint64 { return t.dropped.Load() }

@@ -13,41 +13,42 @@ import (
 )
 
 const (
-	firstRead  = 1 << 10 // octets of a connection's first read buffer; a longer query makes it grow
+	firstRead  = 1 << 10 // initial read buffer in bytes; it grows for longer queries
 	maxRead    = 2 + wire.MaxTCP
-	maxGrown   = 16 << 20 // octets that all read buffers together may have beyond their first
-	flushAt    = 4 << 10  // octets of responses that are written at once
-	keepBuffer = 32 << 10 // larger write buffers are not kept for later
-	// acceptPause is how long accepting rests after an error, such as having no file descriptor left.
+	maxGrown   = 16 << 20 // total bytes by which all read buffers may grow
+	flushAt    = 4 << 10  // bytes of pending responses that trigger a write
+	keepBuffer = 32 << 10 // larger write buffers are not pooled
+	// acceptBackoff is the pause after an accept error, such as running out of descriptors.
 	acceptPause = 50 * time.Millisecond
-	// firstQuery is how long a connection may take to bring its first query when the server ends.
+	// firstQueryGrace is how long a new connection may take to send its first query during shutdown.
 	firstQuery = 250 * time.Millisecond
 )
 
-// tcpConns is the open connections with TLS and without, and how many each client has.
+// tcpConns tracks the open TCP and TLS connections, and their number per client.
 type tcpConns struct {
 	mu      sync.Mutex
 	open    map[*tcpConn]struct{}
 	clients map[netip.Prefix]int
 	workers sync.Pool    // of *tcpWorker, so that idle connections hold none
-	grown   atomic.Int64 // octets of read buffers beyond their first
+	grown   atomic.Int64 // bytes by which all read buffers have grown
 }
 
-// tcpConn is one connection. Its queries are answered in the order they came,
-// and what has come in together is answered together.
+// tcpConn is one TCP or TLS connection. Its queries are answered in order, and those that arrive together are answered
+// with one write.
 type tcpConn struct {
-	net.Conn  // the socket, or the TLS on it
+	net.Conn  // the socket, or a TLS connection over it
 	socket    *net.TCPConn
 	transport transport
 	server    *Server
 	slot      *slot
 	from      netip.Addr
 	client    netip.Prefix
-	last      atomic.Int64 // when it opened or brought its last whole query, by Server.now
-	asked     atomic.Bool  // it has brought a query
-	in        []byte       // what has been read and not answered
+	last      atomic.Int64 // time of opening or of the last complete query, by Server.now
+	asked     atomic.Bool  // at least one query was answered
+	in        []byte       // bytes read but not yet answered
 }
 
+// tcpWorker is a worker with an output buffer, which a connection borrows while it answers queries.
 type tcpWorker struct {
 	worker
 	out []byte
@@ -66,8 +67,8 @@ func (t *tcpConns) each(f func(c *tcpConn)) {
 	}
 }
 
-// acceptTCP takes connections until the listener is closed; secure is nil for
-// DNS without TLS. Handshakes are left to the connections.
+// acceptTCP accepts connections until the listener is closed. tlsConfig is nil for plain TCP. Each connection performs
+// its own handshake.
 func (s *Server) acceptTCP(l *net.TCPListener, secure *tls.Config, wg *sync.WaitGroup) {
 	for {
 		conn, err := l.AcceptTCP()
@@ -89,7 +90,7 @@ func (s *Server) acceptTCP(l *net.TCPListener, secure *tls.Config, wg *sync.Wait
 	}
 }
 
-// clientOf is what counts as one client: an IPv4 address or an IPv6 /64.
+// clientPrefix returns the prefix that counts as one client: an IPv4 address or an IPv6 /64.
 func clientOf(a netip.Addr) netip.Prefix {
 	bits := 32
 	if a.Is6() {
@@ -99,7 +100,8 @@ func clientOf(a netip.Addr) netip.Prefix {
 	return p
 }
 
-// admit makes room for a connection and notes it, or closes it and is false.
+// admit registers a connection, evicting an idle one if the server is full. If the client is at its limit, admit closes
+// the connection and returns false.
 func (s *Server) admit(c *tcpConn) bool {
 	c.from = c.socket.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap().WithZone("")
 	c.client = clientOf(c.from)
@@ -124,14 +126,14 @@ func (s *Server) admit(c *tcpConn) bool {
 	return true
 }
 
-// evictAmong is how many connections, picked at random, are compared for the
-// one that has been idle for longest. Looking at all would make an attacker's work ours.
+// evictionSampleSize is how many random connections are compared to choose one for eviction. Scanning all of them would
+// let an attacker cause work cheaply.
 const evictAmong = 16
 
-// idlest is a connection that has been idle for long. The caller holds mu.
+// evictionCandidate returns the longest-idle connection in a random sample. The caller must hold t.mu.
 func (t *tcpConns) idlest() (oldest *tcpConn) {
 	n := 0
-	for c := range t.open { // a map's order is random
+	for c := range t.open { // map order is random
 		if oldest == nil || c.last.Load() < oldest.last.Load() {
 			oldest = c
 		}
@@ -142,12 +144,12 @@ func (t *tcpConns) idlest() (oldest *tcpConn) {
 	return oldest
 }
 
-// remove closes a connection's socket, without a word of TLS that might block,
-// and forgets the connection. The caller holds mu.
+// remove unregisters a connection and closes its socket, without a TLS close_notify that could block. The caller must
+// hold t.mu.
 func (t *tcpConns) remove(c *tcpConn) {
 	c.socket.Close()
 	if _, ok := t.open[c]; !ok {
-		return // it had to make room
+		return // already evicted
 	}
 	delete(t.open, c)
 	c.server.metrics.conns[c.transport].open.Add(-1)
@@ -175,8 +177,8 @@ func (c *tcpConn) serve() {
 	}
 }
 
-// end hangs up. TLS says goodbye first, so that the client knows that nothing was
-// cut off (RFC 8446 section 6.1); that may take no longer than an answer may.
+// shutdown closes and unregisters the connection. Over TLS it first sends close_notify, so that the client knows that
+// nothing was truncated (RFC 8446 section 6.1); WriteTimeout bounds that.
 func (c *tcpConn) end() {
 	s := c.server
 	s.views.part(c.slot)
@@ -191,18 +193,19 @@ func (c *tcpConn) end() {
 	s.tcp.mu.Unlock()
 }
 
-// await starts the idle timer, which only a whole query starts anew (RFC 9210
-// section 4.5). It is for writing too, because TLS may write in a read.
+// resetIdleTimeout restarts the idle timeout, and reports whether to keep reading. Only a complete query may restart it
+// (RFC 9210 section 4.5). The deadline also covers writes, because TLS may write during a read.
 func (c *tcpConn) await() bool {
 	c.SetDeadline(time.Now().Add(time.Duration(c.server.config.TCP.IdleTimeout)))
-	if !c.server.closing.Load() { // which hurries all connections after this became true
+	if !c.server.closing.Load() { // beginShutdown interrupts all connections after setting this
 		return true
 	}
 	c.hurry()
 	return !c.asked.Load()
 }
 
-// hurry ends a connection when the server ends: at once, or once it has brought what it was opened for.
+// interrupt shortens the connection's deadlines for shutdown. Reading stops at once, or after firstQueryGrace if the
+// connection has sent no query yet.
 func (c *tcpConn) hurry() {
 	now := time.Now()
 	c.SetWriteDeadline(now.Add(time.Duration(c.server.config.TCP.WriteTimeout))) // TLS may be writing in a read, or in its handshake
@@ -213,13 +216,13 @@ func (c *tcpConn) hurry() {
 	}
 }
 
-// whole says whether the read buffer begins with a whole message.
+// hasCompleteMessage reports whether the read buffer begins with a complete message.
 func (c *tcpConn) whole() bool {
 	return len(c.in) >= 2 && len(c.in) >= 2+int(binary.BigEndian.Uint16(c.in))
 }
 
-// read takes in what there is. Its buffer grows with what has come, not with
-// what was announced, so that announcing costs an attacker as much as us.
+// read appends available bytes to the read buffer, and reports whether the connection stays open. The buffer grows with
+// the bytes received, not with the announced length, so an attacker must send as much as the server allocates.
 func (c *tcpConn) read() bool {
 	if len(c.in) == cap(c.in) && !c.grow() {
 		return false
@@ -229,8 +232,8 @@ func (c *tcpConn) read() bool {
 	return n > 0 || err == nil
 }
 
-// grow doubles the read buffer, unless all connections together hold too much
-// of unfinished large queries: then this one goes, and queries of usual size stay served.
+// grow doubles the read buffer. It returns false if all connections together would exceed maxTotalGrowth; this
+// connection is then closed, so that queries of ordinary size are still served.
 func (c *tcpConn) grow() bool {
 	size := min(2*cap(c.in), maxRead)
 	more := int64(size - cap(c.in))
@@ -243,11 +246,11 @@ func (c *tcpConn) grow() bool {
 	return true
 }
 
-// grown is how much larger the read buffer is than at first.
+// bufferGrowth returns how many bytes the read buffer has grown beyond its initial size.
 func (c *tcpConn) grown() int64 { return int64(max(0, cap(c.in)-firstRead)) }
 
-// answer answers all whole messages in the read buffer. It is false when the
-// connection is to end: the client does not take its answers, or sends what is no query.
+// answerBuffered answers all complete messages in the read buffer. It returns false if the connection must be closed,
+// because the client does not read its responses or sent no valid query.
 func (c *tcpConn) answer() bool {
 	w := c.server.tcpWorker(c.transport)
 	defer c.server.tcpWorkerDone(w, c.transport)
@@ -279,7 +282,7 @@ func (c *tcpConn) answer() bool {
 			view, asked = views.enter(c.slot), true
 		}
 		if len(out) == at+2 {
-			continue // nothing to answer
+			continue // no response
 		}
 		binary.BigEndian.PutUint16(out[at:], uint16(len(out)-at-2))
 		w.out, asked = out, true
@@ -289,7 +292,7 @@ func (c *tcpConn) answer() bool {
 		if !c.flush(w) {
 			return false
 		}
-		// However slowly a client takes its answers, it holds a view for no longer than one write.
+		// Re-enter, so that a slow reader holds a view for at most one write.
 		views.leave(c.slot)
 		view = views.enter(c.slot)
 	}
@@ -306,7 +309,8 @@ func (c *tcpConn) answer() bool {
 	return c.flush(w)
 }
 
-// flush writes the responses: length and message of each in one segment (RFC 7766 section 8).
+// flush writes the pending responses and reports whether it succeeded. Each length prefix goes in the same write as its
+// message (RFC 7766 section 8).
 func (c *tcpConn) flush(w *tcpWorker) bool {
 	if len(w.out) == 0 {
 		return true
@@ -316,11 +320,12 @@ func (c *tcpConn) flush(w *tcpWorker) bool {
 	w.out = w.out[:0]
 	if err != nil {
 		w.tally.unsent++
-		c.socket.Close() // so that there is no goodbye to wait for
+		c.socket.Close() // so that shutdown does not wait to send close_notify
 	}
 	return err == nil
 }
 
+// getTCPWorker returns a pooled or new worker for the transport.
 func (s *Server) tcpWorker(t transport) *tcpWorker {
 	if w, ok := s.tcp.workers.Get().(*tcpWorker); ok {
 		w.serves(t)
@@ -329,6 +334,7 @@ func (s *Server) tcpWorker(t transport) *tcpWorker {
 	return &tcpWorker{worker: *s.newWorker(t), out: make([]byte, 0, flushAt+2+wire.MinUDP+wire.Slack)}
 }
 
+// putTCPWorker adds w's tally to the metrics and returns w to the pool, unless its buffer has grown large.
 func (s *Server) tcpWorkerDone(w *tcpWorker, t transport) {
 	s.metrics.streams[t].take(&w.tally)
 	if w.out = w.out[:0]; cap(w.out) <= keepBuffer {

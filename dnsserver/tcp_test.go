@@ -16,6 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
+// dial opens a TCP connection from the given source address, or from any if that is "".
 func dial(t testing.TB, to net.Addr, from string) *net.TCPConn {
 	t.Helper()
 	d := net.Dialer{Timeout: patience}
@@ -31,7 +32,7 @@ func dial(t testing.TB, to net.Addr, from string) *net.TCPConn {
 	return conn.(*net.TCPConn)
 }
 
-// socketOf is the socket below TLS, or without it.
+// socketOf returns the TCP connection underneath conn, which may use TLS.
 func socketOf(conn net.Conn) *net.TCPConn {
 	if secure, ok := conn.(*tls.Conn); ok {
 		conn = secure.NetConn()
@@ -39,6 +40,7 @@ func socketOf(conn net.Conn) *net.TCPConn {
 	return conn.(*net.TCPConn)
 }
 
+// frame returns q packed, with the length prefix that TCP needs.
 func message(q *dns.Msg) []byte {
 	packet, err := q.Pack()
 	if err != nil {
@@ -47,6 +49,7 @@ func message(q *dns.Msg) []byte {
 	return append(binary.BigEndian.AppendUint16(nil, uint16(len(packet))), packet...)
 }
 
+// receive reads one length-prefixed message.
 func receive(conn net.Conn) (*dns.Msg, error) {
 	var length [2]byte
 	if _, err := io.ReadFull(conn, length[:]); err != nil {
@@ -60,7 +63,7 @@ func receive(conn net.Conn) (*dns.Msg, error) {
 	return m, m.Unpack(b)
 }
 
-// answered asks over an open connection and says whether the answer came.
+// isAnswered sends a query over an open connection and reports whether an answer arrives.
 func answered(t testing.TB, conn net.Conn, name string) bool {
 	t.Helper()
 	if _, err := conn.Write(message(query(name, dns.TypeA))); err != nil {
@@ -70,7 +73,7 @@ func answered(t testing.TB, conn net.Conn, name string) bool {
 	return err == nil && len(m.Answer) > 0
 }
 
-// hungUp says whether the server has closed the connection, and fails if it never does.
+// expectClosed fails the test unless the server closes the connection.
 func hungUp(t testing.TB, conn net.Conn) {
 	t.Helper()
 	if _, err := conn.Read(make([]byte, 1)); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
@@ -103,7 +106,7 @@ func TestTCPPipelining(t *testing.T) {
 	})
 }
 
-// A message may come in any pieces (RFC 7766 section 8).
+// A message may arrive split at any byte (RFC 7766 section 8).
 func TestTCPPieces(t *testing.T) {
 	streams(t, TCPConfig{}, func(t *testing.T, s *started, dial func(from string) net.Conn) {
 		conn := dial("")
@@ -121,7 +124,7 @@ func TestTCPPieces(t *testing.T) {
 	})
 }
 
-// A long query: the read buffer grows.
+// The read buffer grows for a long query.
 func TestTCPLongQuery(t *testing.T) {
 	streams(t, TCPConfig{}, func(t *testing.T, s *started, dial func(from string) net.Conn) {
 		conn := dial("")
@@ -158,7 +161,7 @@ func TestTCPKeepalive(t *testing.T) {
 	}
 }
 
-// Parts of a query do not keep a connection open (RFC 9210 section 4.5).
+// Partial queries do not keep a connection open (RFC 9210 section 4.5).
 func TestTCPIdle(t *testing.T) {
 	streams(t, TCPConfig{IdleTimeout: policy.Duration(300 * time.Millisecond)}, func(t *testing.T, s *started, dial func(from string) net.Conn) {
 		silent, dripping := dial(""), dial("")
@@ -225,7 +228,7 @@ func TestTCPPerClient(t *testing.T) {
 	})
 }
 
-// S-06: connections that never finish a query do not keep others out.
+// S-06: connections that never complete a query do not lock out other clients.
 func TestTCPSlowloris(t *testing.T) {
 	const all = 64
 	streams(t, TCPConfig{MaxConns: all, MaxConnsPerClient: 16, IdleTimeout: policy.Duration(time.Hour)}, func(t *testing.T, s *started, dial func(from string) net.Conn) {
@@ -239,7 +242,7 @@ func TestTCPSlowloris(t *testing.T) {
 				t.Fatalf("fresh client %d is not served over TCP", i)
 			}
 			if i == 15 {
-				break // its own limit
+				break // the per-client limit
 			}
 		}
 		exchange(t, "udp", s.Addrs()[0].String(), query("www.example.test", dns.TypeA))
@@ -249,7 +252,7 @@ func TestTCPSlowloris(t *testing.T) {
 	})
 }
 
-// A client that does not take its answers is cut off.
+// A client that does not read its responses is disconnected.
 func TestTCPWriteTimeout(t *testing.T) {
 	streams(t, TCPConfig{WriteTimeout: policy.Duration(100 * time.Millisecond), IdleTimeout: policy.Duration(time.Hour)}, func(t *testing.T, s *started, dial func(from string) net.Conn) {
 		conn := dial("")
@@ -270,6 +273,6 @@ func TestRunEndsConnections(t *testing.T) {
 				t.Fatal("not served")
 			}
 		}
-		// The cleanup of serving fails if Run does not return although connections are open.
+		// The server's cleanup fails the test if open connections keep Run from returning.
 	})
 }

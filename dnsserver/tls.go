@@ -14,18 +14,18 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// TLSConfig is DNS over TLS (RFC 7858). It has the limits of TCPConfig, and
-// its connections count together with those of TCP.
+// TLSConfig configures DNS over TLS (RFC 7858). The limits of TCPConfig apply, and TLS and TCP connections count
+// towards them together.
 type TLSConfig struct {
-	// Listen is the addresses to serve DNS over TLS on, written like Config.Listen.
-	// Nothing else is spoken there. Default none; the port by convention is 853, and it may not be 53.
+	// Listen lists the addresses to serve DNS over TLS on, in the format of Config.Listen. They accept only TLS.
+	// Default none; the conventional port is 853, and 53 is not allowed.
 	Listen []string `json:"listen"`
-	// Cert and Key are the certificate with its chain, and its key, as PEM files.
-	// Whoever starts the server reads them.
+	// Cert and Key are the paths of PEM files with the certificate chain and its key. The caller loads them; this
+	// package does not.
 	Cert string `json:"cert"`
 	Key  string `json:"key"`
-	// Certificate is asked for the certificate at every full handshake, so that it
-	// can be replaced while connections are open. Sockets for TLS need it.
+	// Certificate is called for every full handshake, so that the certificate can be replaced while connections are
+	// open. It is required if there are TLS sockets.
 	Certificate func() *tls.Certificate `json:"-"`
 }
 
@@ -49,20 +49,20 @@ func (c Config) validateTLS(problems *policy.Problems) {
 	}
 }
 
-// tlsConfig makes sessions resumable by tickets (RFC 5077, RFC 8446 section 2.2), whose keys
-// crypto/tls changes every day. There is no early data, which could be replayed.
+// tlsConfig returns the server's TLS configuration. Sessions can be resumed with tickets (RFC 5077, RFC 8446 section
+// 2.2), whose keys crypto/tls rotates daily. Early data is not accepted, because it could be replayed.
 func (c TLSConfig) tlsConfig() *tls.Config {
 	return &tls.Config{
 		MinVersion:     tls.VersionTLS12,
-		NextProtos:     []string{"dot"}, // a client that names other protocols only is refused; one that names none is not
+		NextProtos:     []string{"dot"}, // refuses clients that offer only other protocols, but not those without ALPN
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return c.Certificate(), nil },
-		// Length and message are to leave together (RFC 7766 section 8): up to 16 KiB in one record.
+		// Send length and message together (RFC 7766 section 8), in records of up to 16 KiB.
 		DynamicRecordSizingDisabled: true,
 	}
 }
 
-// handshake ends within the idle time that began when the connection was
-// accepted. So a client that stalls in it costs what one that stalls in a query does.
+// handshake performs the TLS handshake, if any, and reports whether it succeeded. The idle timeout that began at accept
+// bounds it, so a stalled handshake costs no more than a stalled query.
 func (c *tcpConn) handshake() bool {
 	secure, ok := c.Conn.(*tls.Conn)
 	if !ok {
@@ -81,7 +81,7 @@ func (c *tcpConn) handshake() bool {
 	return true
 }
 
-// handshakeFailure is why a handshake came to nothing.
+// handshakeFailure classifies a failed TLS handshake for the metrics.
 type handshakeFailure int
 
 const (

@@ -23,7 +23,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// newCertificate is a certificate for ns1.example.test and 127.0.0.1 that signs itself.
+// newCertificate returns a self-signed certificate for ns1.example.test and 127.0.0.1.
 func newCertificate(t testing.TB, serial int64) *tls.Certificate {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -49,27 +49,27 @@ func newCertificate(t testing.TB, serial int64) *tls.Certificate {
 
 var theCertificate = sync.OnceValue(func() *tls.Certificate { return newCertificate(noTest{}, 1) })
 
-// noTest stands for a test where none can fail yet.
+// panicTB is a testing.TB for use outside a test. It panics on failure.
 type noTest struct{ testing.TB }
 
 func (noTest) Helper()           {}
 func (noTest) Fatal(args ...any) { panic(args) }
 
-// trusting is the settings of a client that trusts a certificate and speaks DNS over TLS.
+// clientTLSConfig returns the configuration of a DNS-over-TLS client that trusts c.
 func trusting(c *tls.Certificate) *tls.Config {
 	pool := x509.NewCertPool()
 	pool.AddCert(c.Leaf)
 	return &tls.Config{RootCAs: pool, ServerName: "ns1.example.test", NextProtos: []string{"dot"}}
 }
 
-// withTLS adds a listener for DNS over TLS on every address that has one without.
+// withTLS adds a DNS-over-TLS listener for each of c's listen addresses.
 func withTLS(c Config) Config {
 	c.TLS.Listen = c.Listen
 	c.TLS.Certificate = theCertificate
 	return c
 }
 
-// streams runs a test over TCP and over TLS; from "" is any address.
+// overTCPAndTLS runs test once over TCP and once over TLS. The dial function takes a source address, or "" for any.
 func streams(t *testing.T, limits TCPConfig, test func(t *testing.T, s *started, dial func(from string) net.Conn)) {
 	for _, secure := range []bool{false, true} {
 		t.Run(map[bool]string{false: "TCP", true: "TLS"}[secure], func(t *testing.T) {
@@ -105,7 +105,7 @@ func TestTLSVersionsAndProtocols(t *testing.T) {
 	for _, c := range []struct {
 		what    string
 		change  func(c *tls.Config)
-		version uint16 // 0 if there is to be no connection
+		version uint16 // 0 if the handshake must fail
 	}{
 		{"TLS 1.3 where the client has it", func(*tls.Config) {}, tls.VersionTLS13},
 		{"TLS 1.2", func(c *tls.Config) { c.MaxVersion = tls.VersionTLS12 }, tls.VersionTLS12},
@@ -131,7 +131,7 @@ func TestTLSVersionsAndProtocols(t *testing.T) {
 	})
 }
 
-// D-60: where TLS is spoken nothing else is.
+// D-60: a TLS port does not answer cleartext queries.
 func TestTLSRefusesCleartext(t *testing.T) {
 	s := serving(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}}))
 	conn := dial(t, s.TLSAddrs()[0], "")
@@ -147,8 +147,8 @@ func TestTLSRefusesCleartext(t *testing.T) {
 	})
 }
 
-// A client that comes again need not go through the whole handshake (RFC 7858 section 3.4),
-// even if the certificate has changed; one that has not been here sees the new one.
+// A returning client resumes its session (RFC 7858 section 3.4), even after the certificate has changed. A new client
+// sees the new certificate.
 func TestTLSResumption(t *testing.T) {
 	var certificate atomic.Pointer[tls.Certificate]
 	first, second := theCertificate(), newCertificate(t, 2)
@@ -175,7 +175,7 @@ func TestTLSResumption(t *testing.T) {
 	eventually(t, "resumed handshakes are counted", func() bool { return s.metric(t, "meridian_dns_tls_handshakes_total", "resumed") == 4 })
 }
 
-// A handshake that stalls ends as a query that stalls does, and meanwhile nobody else waits.
+// A stalled handshake times out like a stalled query, and does not delay other clients.
 func TestTLSStalledHandshake(t *testing.T) {
 	s := serving(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{IdleTimeout: policy.Duration(500 * time.Millisecond), MaxConnsPerClient: 3}}))
 	var stalled []net.Conn
@@ -187,8 +187,8 @@ func TestTLSStalledHandshake(t *testing.T) {
 		stalled = append(stalled, conn)
 	}
 	eventually(t, "all are open", func() bool { return s.metric(t, "meridian_dns_tcp_connections", "dot") == 3 })
-	hungUp(t, dial(t, s.TLSAddrs()[0], "127.0.0.2")) // they count as connections,
-	hungUp(t, dial(t, s.Addrs()[0], "127.0.0.2"))    // with TLS and without
+	hungUp(t, dial(t, s.TLSAddrs()[0], "127.0.0.2")) // they count towards the limit for TLS
+	hungUp(t, dial(t, s.Addrs()[0], "127.0.0.2"))    // and for plain TCP
 	if !answered(t, tls.Client(dial(t, s.TLSAddrs()[0], "127.0.0.3"), trusting(theCertificate())), "www.example.test") {
 		t.Error("another client is not served")
 	}
@@ -200,7 +200,7 @@ func TestTLSStalledHandshake(t *testing.T) {
 	})
 }
 
-// counted counts what is read from a connection.
+// countingConn counts the bytes read from a connection.
 type counted struct {
 	net.Conn
 	n int
@@ -212,8 +212,8 @@ func (c *counted) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// The server says goodbye, so that the client can tell an end from a cut. crypto/tls
-// does not tell them apart between two records, so the octets of the alert are looked for.
+// The server sends close_notify, so that the client can distinguish a clean close from truncation. crypto/tls reports
+// both as EOF between records, so the test looks for the alert's bytes.
 func TestTLSGoodbye(t *testing.T) {
 	s := serving(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{IdleTimeout: policy.Duration(200 * time.Millisecond)}}))
 	below := &counted{Conn: dial(t, s.TLSAddrs()[0], "")}
@@ -227,7 +227,7 @@ func TestTLSGoodbye(t *testing.T) {
 	}
 }
 
-// D-59: padding over TLS for who asks, and for nobody elsewhere.
+// D-59: responses are padded only over TLS, and only if the query was.
 func TestTLSPadding(t *testing.T) {
 	s := serving(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}}))
 	for _, c := range []struct {

@@ -2,17 +2,17 @@ package dnsserver
 
 import "github.com/meridian-gtm/meridian/dnsserver/wire"
 
-// Totals is what a server has taken in and answered since it began. No counter ever goes back.
+// Totals holds a server's counts of queries and responses since it started. They never decrease.
 type Totals struct {
 	UDP, TCP, DoT                               uint64 // queries
 	NoError, NXDomain, Refused, ServFail, Other uint64 // responses
 	Dropped                                     uint64 // queries without a response
 }
 
-// Queries is all that were taken in.
+// Queries returns the number of queries received over all transports.
 func (t Totals) Queries() uint64 { return t.UDP + t.TCP + t.DoT }
 
-// Totals reads the counters that workers have handed in. It holds up nobody who answers.
+// Totals returns the server's current counts. It does not block workers.
 func (s *Server) Totals() (t Totals) {
 	for transport, queries := range map[transport]*uint64{udp: &t.UDP, tcp: &t.TCP, dot: &t.DoT} {
 		sum := s.metrics.sum(transport)

@@ -2,7 +2,7 @@ package dnsserver
 
 import "testing"
 
-// TestTotals holds the sums against the metrics, which have their own test.
+// TestTotals checks the sums against the metrics' counters, which have their own test.
 func TestTotals(t *testing.T) {
 	s := serving(t, Config{Listen: []string{"127.0.0.1:0"}})
 	c := &s.metrics.streams[tcp]

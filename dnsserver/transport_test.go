@@ -8,7 +8,7 @@ import (
 	"github.com/miekg/dns"
 )
 
-// D-19: what RFC 8906 section 8 asks for holds on every transport, many at once.
+// D-19: the checks of RFC 8906 section 8 pass on every transport, with concurrent clients.
 func TestRFC8906Everywhere(t *testing.T) {
 	s := serving(t, withTLS(Config{Listen: withIPv6(t, "127.0.0.1:0")}))
 	plain := func(change func(q *dns.Msg)) *dns.Msg {
@@ -79,7 +79,7 @@ func TestRFC8906Everywhere(t *testing.T) {
 					if o == nil {
 						return
 					}
-					for _, option := range o.Option { // only what was asked for and is supported
+					for _, option := range o.Option { // only requested and supported options
 						cookie, isCookie := option.(*dns.EDNS0_COOKIE)
 						switch whole := isCookie && len(cookie.Cookie) == 48; {
 						case c.what == "D-18" && (whole || option.Option() == dns.EDNS0SUBNET), c.what == "no question, with a cookie" && whole:
@@ -97,9 +97,10 @@ func TestRFC8906Everywhere(t *testing.T) {
 	}
 }
 
+// listenAddr is an address with its miekg/dns network name.
 type place struct{ network, addr string }
 
-// everywhere is every address and transport, as miekg/dns names them.
+// listenAddrs returns every combination of address and transport that the server serves.
 func (s *started) everywhere() (list []place) {
 	for _, a := range s.Addrs() {
 		list = append(list, place{"udp", a.String()}, place{"tcp", a.String()})

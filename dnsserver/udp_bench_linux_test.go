@@ -8,8 +8,8 @@ import (
 	"github.com/miekg/dns"
 )
 
-// BenchmarkUDP is the time of a worker for a query, system calls included, with 32 that came in together.
-// That of the client, which sends them, is left out.
+// BenchmarkUDP measures a worker's time per query in a full batch, including system calls and excluding the client's
+// time.
 func BenchmarkUDP(b *testing.B) {
 	for _, listen := range []string{"127.0.0.1:0", "0.0.0.0:0"} {
 		b.Run(listen, func(b *testing.B) {
@@ -37,7 +37,8 @@ func BenchmarkUDP(b *testing.B) {
 	}
 }
 
-// aloneOn is a worker whose turns a test takes, and a client whose packets all come to it.
+// newManualUDPWorker returns a UDP worker that the test drives by calling serveBatch, and a client whose packets all
+// reach that worker.
 func aloneOn(t testing.TB, config Config) (*udpWorker, *net.UDPConn) {
 	t.Helper()
 	sockets, err := Listen(config)

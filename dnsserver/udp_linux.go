@@ -15,63 +15,62 @@ import (
 )
 
 const (
-	// batch is how many packets one system call takes or sends.
+	// batchSize is the most packets that one system call receives or sends.
 	batch = answer.AheadMost
-	// lead is how many answers ahead signatures are prefetched.
+	// prefetchDistance is how many answers ahead signatures are prefetched.
 	lead = 3
-	// maxQuery is the largest UDP query that is read whole. What is cut off
-	// there is malformed.
+	// maxQuery is the largest UDP query that is read in full. A longer one is cut short, and so is malformed.
 	maxQuery = 4096
-	// maxControl is room for one IP_PKTINFO or IPV6_PKTINFO.
+	// maxControl is the buffer size for one IP_PKTINFO or IPV6_PKTINFO control message.
 	maxControl = 64
-	// receivePause is how long a worker waits after an error that is not the end of its socket.
+	// receiveBackoff is how long a worker pauses after an unexpected receive error.
 	receivePause = 10 * time.Millisecond
 )
 
-// mmsghdr is the kernel's struct mmsghdr: a message, and how many octets it has.
+// mmsghdr is the kernel's struct mmsghdr: a message header and the message's length in bytes.
 type mmsghdr struct {
 	header unix.Msghdr
 	length uint32
 }
 
-// udpBatch is the memory of a worker: the kernel reads and writes it directly.
-// All pointers between its parts are set once.
+// udpBatch holds a worker's buffers for recvmmsg and sendmmsg, which the kernel reads and writes directly. The pointers
+// between its parts are set once.
 type udpBatch struct {
 	in, out   [batch]mmsghdr
 	inVec     [batch]unix.Iovec
 	outVec    [batch]unix.Iovec
-	from      [batch]unix.RawSockaddrInet6 // the larger of the two families
+	from      [batch]unix.RawSockaddrInet6 // large enough for both families
 	control   [batch][maxControl]byte
-	query     [batch][maxQuery + 64]byte // apart by no power of 2, so that they do not push each other out of the processor's cache
+	query     [batch][maxQuery + 64]byte // the stride is not a power of two, to avoid CPU cache conflicts
 	response  [batch][wire.Slack + 1536]byte
-	asked     [batch]int // which query an element of out answers
+	asked     [batch]int // the query that each element of out answers
 	shortened [batch]bool
 }
 
-// udpWorker serves one socket.
+// udpWorker serves one UDP socket in batches.
 type udpWorker struct {
 	worker
 	waiter
 	slot     *slot
 	counters *counters
-	forgiven int64 // the beat after which this process stood still, once that is over for this socket
+	forgiven int64 // the heartbeat before the last stall whose backlog was drained
 	view     *View
 	b        *udpBatch
 	ahead    answer.Ahead
-	control  int // room for control messages; 0 if the socket has one address
-	looked   int // ahead at so many queries
+	control  int // 0 unless the socket has a wildcard address
+	looked   int // queries of this batch that were added to batch
 
 	received, sent, toSend int
 }
 
-// serveUDP answers what comes in at a socket until it is closed.
+// serveUDP answers the queries on a socket until reading stops.
 func (s *Server) serveUDP(socket *UDPSocket) {
 	w, err := s.newUDPWorker(socket)
 	if err != nil {
-		return // closed already
+		return // already closed
 	}
 	defer s.views.part(w.slot)
-	runtime.LockOSThread() // for good: the thread ends with the worker
+	runtime.LockOSThread() // never unlocked: the thread ends with the worker
 	priority := raisePriority()
 	if !priority.allowed && !s.priorityLogged.Swap(true) {
 		s.log.Info("DNS threads run at normal priority; for steadier latency, raise the nice limit (LimitNICE=-10) and restart")
@@ -106,7 +105,8 @@ func (s *Server) newUDPWorker(socket *UDPSocket) (*udpWorker, error) {
 	return w, nil
 }
 
-// makeRoom sets the lengths of the first n messages, which the kernel writes over when it fills them.
+// resetHeaders restores the address and control lengths of the first n messages, which the kernel overwrites on
+// receive.
 func (w *udpWorker) makeRoom(n int) {
 	for i := range n {
 		w.b.in[i].header.Namelen = unix.SizeofSockaddrInet6
@@ -114,7 +114,8 @@ func (w *udpWorker) makeRoom(n int) {
 	}
 }
 
-// turn takes in a batch, answers it and sends the answers. It is false when reading has ended.
+// serveBatch receives a batch of queries, answers them and sends the responses. It returns false once reading has
+// stopped.
 func (w *udpWorker) turn() bool {
 	w.makeRoom(w.received)
 	if !w.receive() {
@@ -141,7 +142,8 @@ func (w *udpWorker) turn() bool {
 	return true
 }
 
-// lookAhead looks at what came in. Should it meet a bug, the rest is looked at one by one, and only one response is lost.
+// lookUpBatch parses and looks up all received queries together. If that panics, the remaining queries are looked up
+// one by one, so that at most one response is lost.
 func (w *udpWorker) lookAhead() {
 	defer func() {
 		if cause := recover(); cause != nil {
@@ -156,8 +158,8 @@ func (w *udpWorker) lookAhead() {
 	})
 }
 
-// stale says whether what came in has waited while this process stood still, and then counts it as dropped. It ends with
-// the queue, so that no query is lost to a beat that does not come.
+// dropIfStale reports whether the batch queued up during a stall of the process, and if so counts it as dropped.
+// Dropping stops once the queue is empty, so that a late heartbeat cannot cause fresh queries to be lost.
 func (w *udpWorker) stale() bool {
 	beat := w.server.pulse.Load()
 	if w.now-beat <= int64(staleAfter) || beat == w.forgiven {
@@ -172,7 +174,7 @@ func (w *udpWorker) stale() bool {
 	return true
 }
 
-// answer puts the response to a query in line for sending.
+// queueResponse answers query i and queues the response for sending. A nonzero maxUDP further limits its size.
 func (w *udpWorker) answer(i int, maxUDP uint16) {
 	b, j := w.b, w.toSend
 	in := &b.in[i]
@@ -203,7 +205,7 @@ func (w *udpWorker) answer(i int, maxUDP uint16) {
 	w.toSend++
 }
 
-// client is the address of a query's sender.
+// sourceAddr returns the IP address in a query's source socket address.
 func client(from *unix.RawSockaddrInet6) netip.Addr {
 	if from.Family == unix.AF_INET {
 		return netip.AddrFrom4((*unix.RawSockaddrInet4)(unsafe.Pointer(from)).Addr)
@@ -211,9 +213,9 @@ func client(from *unix.RawSockaddrInet6) netip.Addr {
 	return netip.AddrFrom16(from.Addr)
 }
 
-// replyFrom turns the control message of a query, which says at what address
-// it came in, into one that sends the response from there (D-54). The interface is left
-// to routing, except for link-local addresses, which mean nothing without.
+// setReplySource converts a query's control message, which holds its destination address, into one that sends the
+// response from that address (D-54). It leaves the interface to routing, except for link-local addresses, which need
+// one.
 func replyFrom(control []byte) {
 	if len(control) < unix.SizeofCmsghdr {
 		return
@@ -230,14 +232,14 @@ func replyFrom(control []byte) {
 	}
 }
 
-// call is a system call that Go is not told of. A batch takes longer than a call may keep its processor otherwise:
-// that would be a switch of threads or two for each.
+// rawSyscall calls recvmmsg or sendmmsg without notifying Go's scheduler. A batch takes longer than an ordinary system
+// call may keep its processor, which would cost one or two thread switches per batch.
 func (w *udpWorker) call(trap uintptr, from *mmsghdr, n int, flags uintptr) (int, syscall.Errno) {
 	done, _, errno := unix.RawSyscall6(trap, uintptr(w.socket.fd), uintptr(unsafe.Pointer(from)), uintptr(n), flags, 0, 0)
 	return int(done), errno
 }
 
-// receive takes what has come in, and waits for something. It is false when reading has ended.
+// receive blocks until it has read at least one packet. It returns false once reading has stopped.
 func (w *udpWorker) receive() bool {
 	for !w.socket.ended.Load() {
 		n, errno := w.call(unix.SYS_RECVMMSG, &w.b.in[0], batch, unix.MSG_WAITFORONE)
@@ -257,7 +259,7 @@ func (w *udpWorker) receive() bool {
 	return false
 }
 
-// send sends what is in line.
+// send sends the queued responses.
 func (w *udpWorker) send() {
 	for w.sent < w.toSend {
 		n, errno := w.call(unix.SYS_SENDMMSG, &w.b.out[w.sent], w.toSend-w.sent, unix.MSG_DONTWAIT)
@@ -276,7 +278,8 @@ func (w *udpWorker) send() {
 	}
 }
 
-// shorten answers again, with TC, what was too large for the path (RFC 9715 R4).
+// retryTruncated replaces a response that was too large for the path with a truncated one (RFC 9715 R4). It drops the
+// response if that fails too.
 func (w *udpWorker) shorten() {
 	j, end := w.sent, w.toSend
 	if w.b.shortened[j] {
@@ -284,7 +287,7 @@ func (w *udpWorker) shorten() {
 		w.sent++
 		return
 	}
-	counted := w.tally // it came in once, and is counted already
+	counted := w.tally // the query is already counted
 	w.toSend = j
 	w.answer(w.b.asked[j], wire.MinUDP)
 	w.toSend, w.b.shortened[j], w.tally = end, true, counted

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The whole way of a UDP query, from one system call to the next, allocates nothing.
+// The whole path of a UDP query, from receive to send, allocates nothing.
 func TestUDPAllocatesNothing(t *testing.T) {
 	for _, listen := range withIPv6(t, "127.0.0.1:0", "0.0.0.0:0") {
 		sockets, err := Listen(Config{Listen: []string{listen}})
@@ -28,7 +28,7 @@ func TestUDPAllocatesNothing(t *testing.T) {
 		}
 		s.Publish(viewAt(t, exampleZone, 1))
 		for _, extra := range sockets.UDP[1:] {
-			extra.Close() // so that all packets come to the first
+			extra.Close() // so that all packets reach the first socket
 		}
 		w, err := s.newUDPWorker(sockets.UDP[0])
 		if err != nil {
@@ -63,12 +63,11 @@ func TestUDPAllocatesNothing(t *testing.T) {
 	}
 }
 
-// D-53: over IPv6 a response is never sent in fragments; where it is too large
-// for the path it goes out again with TC.
+// D-53: a response over IPv6 is never fragmented. If it is too large for the path, it is resent with TC.
 func TestTooLargeForPath(t *testing.T) {
 	var zone strings.Builder
 	zone.WriteString("$TTL 300\n@ IN SOA ns1 h 7 3600 600 86400 60\n@ IN NS ns1\nns1 IN A 192.0.2.53\n")
-	for i := range 82 { // 16 octets each
+	for i := range 82 { // 16 bytes each
 		fmt.Fprintf(&zone, "many IN A 10.0.0.%d\n", i)
 	}
 	view := viewAt(t, zone.String(), 1)
@@ -77,7 +76,7 @@ func TestTooLargeForPath(t *testing.T) {
 	var client *net.UDPConn
 	done := make(chan struct{})
 	config := Config{Listen: []string{"[::1]:0"}, UDPSize: 1400}
-	go func() { // in a network namespace of its own, that ends with its thread and its sockets
+	go func() { // in a new network namespace, which ends with the thread and its sockets
 		defer close(done)
 		runtime.LockOSThread()
 		if skip = smallLoopback(); skip != nil {
@@ -120,7 +119,7 @@ func TestTooLargeForPath(t *testing.T) {
 	})
 }
 
-// smallLoopback puts the thread into a network namespace whose loopback takes the least that IPv6 allows.
+// enterMinMTUNamespace moves the thread into a new network namespace whose loopback has the minimum IPv6 MTU.
 func smallLoopback() error {
 	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 		return err
@@ -142,7 +141,7 @@ func smallLoopback() error {
 	return unix.IoctlIfreq(fd, unix.SIOCSIFFLAGS, lo)
 }
 
-// D-54 over IPv6: a response comes from the address that was asked, whichever the host would choose itself.
+// D-54 over IPv6: a response comes from the address that the query was sent to, not the one the host would choose.
 func TestWildcardAddressIPv6(t *testing.T) {
 	ip, err := exec.LookPath("ip")
 	if err != nil {
@@ -154,7 +153,7 @@ func TestWildcardAddressIPv6(t *testing.T) {
 	var client *net.UDPConn
 	done := make(chan struct{})
 	config := Config{Listen: []string{"[::]:0"}}
-	go func() { // in a network namespace of its own, that ends with its thread and its sockets
+	go func() { // in a new network namespace, which ends with the thread and its sockets
 		defer close(done)
 		runtime.LockOSThread()
 		if skip = smallLoopback(); skip != nil {
@@ -169,7 +168,7 @@ func TestWildcardAddressIPv6(t *testing.T) {
 		if sockets, skip = Listen(config); skip != nil {
 			return
 		}
-		client, skip = net.ListenUDP("udp6", nil) // not connected, so that it takes packets from anywhere
+		client, skip = net.ListenUDP("udp6", nil) // unconnected, to accept packets from any address
 	}()
 	if <-done; skip != nil {
 		t.Skipf("needs a network namespace with IPv6: %v", skip)
@@ -180,7 +179,7 @@ func TestWildcardAddressIPv6(t *testing.T) {
 	packet, _ := query("www.example.test", dns.TypeA).Pack()
 	for _, h := range hosts {
 		to := netip.AddrPortFrom(netip.MustParseAddr(h), s.Addrs()[0].(*net.TCPAddr).AddrPort().Port())
-		eventually(t, "there is an answer from "+h, func() bool { // a namespace just made loses a packet now and then
+		eventually(t, "there is an answer from "+h, func() bool { // a new namespace sometimes loses a packet
 			if _, err := client.WriteToUDPAddrPort(packet, to); err != nil {
 				t.Fatal(err)
 			}

@@ -16,16 +16,17 @@ import (
 
 const (
 	maxQuery     = 4096
-	workersEach  = 4 // of a socket, which all share
+	workersEach  = 4 // they share the socket
 	receivePause = 10 * time.Millisecond
 )
 
-// packetConn reads and writes packets with the local address of each.
+// packetConn reads and writes UDP packets together with their local address.
 type packetConn interface {
 	read(b []byte) (n int, local net.IP, from *net.UDPAddr, err error)
 	write(b []byte, local net.IP, to *net.UDPAddr) error
 }
 
+// conn4 is the packetConn for IPv4.
 type conn4 struct{ *ipv4.PacketConn }
 
 func (c conn4) read(b []byte) (int, net.IP, *net.UDPAddr, error) {
@@ -45,6 +46,7 @@ func (c conn4) write(b []byte, local net.IP, to *net.UDPAddr) error {
 	return err
 }
 
+// conn6 is the packetConn for IPv6.
 type conn6 struct{ *ipv6.PacketConn }
 
 func (c conn6) read(b []byte) (int, net.IP, *net.UDPAddr, error) {
@@ -69,7 +71,7 @@ func udpAddr(a net.Addr) *net.UDPAddr {
 	return u
 }
 
-// packets wraps a socket; one with a wildcard address tells where packets came in.
+// newPacketConn wraps a socket. For a wildcard address, it enables the reporting of each packet's destination.
 func packets(conn *net.UDPConn) packetConn {
 	local := conn.LocalAddr().(*net.UDPAddr).IP
 	if local.To4() != nil {
@@ -86,8 +88,7 @@ func packets(conn *net.UDPConn) packetConn {
 	return c
 }
 
-// serveUDP answers what comes in at a socket until it is closed, on systems
-// without recvmmsg: one packet for each system call.
+// serveUDP answers the queries on a socket until reading stops. Without recvmmsg, each system call handles one packet.
 func (s *Server) serveUDP(socket *UDPSocket) {
 	var wg sync.WaitGroup
 	for range workersEach {

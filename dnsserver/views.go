@@ -9,18 +9,17 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// views hands the present view to workers and knows when they have left the earlier ones.
+// viewTracker hands the current view to workers, and detects when they have all left earlier views.
 //
-// Each worker has a slot in which it says what view it is using. It enters by
-// writing the view there and looking whether that is still the present one: so
-// a publisher that first puts a new view in place and then reads the slots
-// misses nobody. Workers take no lock; only while somebody waits for them to leave
-// (draining) do they ring a bell on the way out.
+// Each worker has a slot that holds the view it is using, like a hazard pointer. To enter, it stores the view in its
+// slot and then checks that the view is still current. A publisher that swaps the view and then reads the slots
+// therefore misses no worker. Workers take no lock. They signal on leaving only while a publisher is waiting
+// (draining).
 type views struct {
 	current   atomic.Pointer[View]
 	draining  atomic.Bool
-	published atomic.Int64 // when current was, in nanoseconds since epoch
-	epoch     time.Time    // what monotonic time counts from
+	published atomic.Int64 // when current was published, in nanoseconds since epoch
+	epoch     time.Time    // origin of monotonic timestamps
 
 	bell  chan struct{}
 	ready chan struct{} // closed by the first publication
@@ -30,13 +29,13 @@ type views struct {
 	waiting []departure
 }
 
-// slot is one worker's. It fills a cache line, so that workers do not slow each other down.
+// viewSlot holds the view that one worker is using. It fills a cache line, to avoid false sharing.
 type slot struct {
 	using atomic.Pointer[View]
 	_     [56]byte
 }
 
-// departure is a wait for all workers to leave the views before a position.
+// drainWaiter waits for all workers to leave the views before a position.
 type departure struct {
 	before policy.Position
 	left   chan struct{}
@@ -49,6 +48,7 @@ func (vs *views) init() {
 	vs.slots = map[*slot]struct{}{}
 }
 
+// publish implements [Server.Publish].
 func (vs *views) publish(v *View) (<-chan struct{}, bool) {
 	vs.mu.Lock()
 	defer vs.mu.Unlock()
@@ -63,7 +63,7 @@ func (vs *views) publish(v *View) (<-chan struct{}, bool) {
 	}
 	d := departure{before: v.Position(), left: make(chan struct{})}
 	if vs.waiting = append(vs.waiting, d); len(vs.waiting) == 1 {
-		vs.draining.Store(true) // before the slots are read, and workers clear their slot before they look at this
+		vs.draining.Store(true) // set before reading the slots; workers clear their slot before reading this
 		if !vs.settle() {
 			go vs.watch()
 		}
@@ -71,7 +71,7 @@ func (vs *views) publish(v *View) (<-chan struct{}, bool) {
 	return d.left, true
 }
 
-// watch waits for workers to leave until nobody waits for that any more.
+// watchDrain releases waiters as workers leave old views, and returns when none remain.
 func (vs *views) watch() {
 	for range vs.bell {
 		vs.mu.Lock()
@@ -83,7 +83,8 @@ func (vs *views) watch() {
 	}
 }
 
-// settle ends the waits that are over and says whether all are. The caller holds mu.
+// releaseWaiters releases the waiters whose earlier views are no longer in use, and reports whether none remain. The
+// caller must hold vs.mu.
 func (vs *views) settle() bool {
 	var oldest *View
 	for s := range vs.slots {
@@ -105,7 +106,7 @@ func (vs *views) settle() bool {
 	return true
 }
 
-// join gives a worker its slot.
+// register returns a new slot for a worker.
 func (vs *views) join() *slot {
 	s := new(slot)
 	vs.mu.Lock()
@@ -114,7 +115,7 @@ func (vs *views) join() *slot {
 	return s
 }
 
-// part takes the slot of a worker that has ended.
+// unregister removes the slot of a worker that has ended.
 func (vs *views) part(s *slot) {
 	vs.leave(s)
 	vs.mu.Lock()
@@ -122,7 +123,7 @@ func (vs *views) part(s *slot) {
 	vs.mu.Unlock()
 }
 
-// enter is the present view, to be used until leave.
+// enter returns the current view, and marks it as in use until leave is called.
 func (vs *views) enter(s *slot) *View {
 	for {
 		v := vs.current.Load()
@@ -133,18 +134,18 @@ func (vs *views) enter(s *slot) *View {
 	}
 }
 
-// age is how long the present view has been that.
+// age returns the time since the current view was published.
 func (vs *views) age() time.Duration {
 	return time.Since(vs.epoch) - time.Duration(vs.published.Load())
 }
 
-// leave says that nothing of the view that enter gave is in use or on its way out any more.
+// leave marks the slot's view as no longer in use. Call it only after all responses from that view have been sent.
 func (vs *views) leave(s *slot) {
 	s.using.Store(nil)
 	if vs.draining.Load() {
 		select {
 		case vs.bell <- struct{}{}:
-		default: // it rings already
+		default: // a wakeup is already pending
 		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
+// emptyView returns a view of an empty state at position p.
 func viewWith(p policy.Position) *View {
 	return NewView(nil, &snapshot.Snapshot{Position: p, State: policy.NewState()})
 }
@@ -28,7 +29,7 @@ func closed(c <-chan struct{}) bool {
 	}
 }
 
-// I-02: a view is never replaced by one that is not later.
+// I-02: a view is replaced only by a later one.
 func TestPublishOnlyForward(t *testing.T) {
 	var vs views
 	vs.init()
@@ -66,7 +67,7 @@ func TestPublishWaitsForWorkers(t *testing.T) {
 	a, b := vs.join(), vs.join()
 	vs.enter(a)
 	left2, _ := vs.publish(viewWith(policy.Position{Index: 2}))
-	vs.enter(b) // has the second
+	vs.enter(b) // enters the second view
 	left3, _ := vs.publish(viewWith(policy.Position{Index: 3}))
 	if closed(left2) || closed(left3) {
 		t.Fatal("a worker is in the first view, and both publications are said to be through")
@@ -79,7 +80,7 @@ func TestPublishWaitsForWorkers(t *testing.T) {
 	if v := vs.enter(a); v.Position().Index != 3 {
 		t.Errorf("entered %v", v.Position())
 	}
-	vs.part(b) // a worker that ends has left
+	vs.part(b) // unregistering also leaves the view
 	<-left3
 	vs.leave(a)
 	vs.mu.Lock()
@@ -89,14 +90,14 @@ func TestPublishWaitsForWorkers(t *testing.T) {
 	}
 }
 
-// However workers come and go, none is in an older view once left is closed.
+// With workers entering and leaving concurrently, none is in an older view once left is closed.
 func TestPublishUnderLoad(t *testing.T) {
 	const last = 3000
 	var vs views
 	vs.init()
 	vs.publish(viewWith(policy.Position{Index: 1}))
 	stop := make(chan struct{})
-	var users [last + 1]atomic.Int32 // of each view, as the workers know it
+	var users [last + 1]atomic.Int32 // workers in each view, by their own count
 	var wg sync.WaitGroup
 	for range 4 {
 		wg.Go(func() {
@@ -117,7 +118,7 @@ func TestPublishUnderLoad(t *testing.T) {
 			t.Fatalf("view %d was not taken", i)
 		}
 		if i%3 == 0 {
-			continue // several may be waited for at once
+			continue // let several publications wait at once
 		}
 		<-left
 		if n := users[i-1].Load() + users[i-2].Load(); n != 0 {
@@ -128,7 +129,7 @@ func TestPublishUnderLoad(t *testing.T) {
 	wg.Wait()
 }
 
-// An answer that a TCP client does not take keeps its view in use until it is written or given up.
+// A response that a TCP client does not read keeps its view in use until the write completes or fails.
 func TestPublishWaitsForQueuedTCP(t *testing.T) {
 	s := serving(t, Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{WriteTimeout: policy.Duration(30 * time.Second)}})
 	conn, err := net.Dial("tcp", s.Addrs()[0].String())
@@ -139,7 +140,7 @@ func TestPublishWaitsForQueuedTCP(t *testing.T) {
 	packet, _ := query("huge.example.test", dns.TypeTXT).Pack()
 	message := append([]byte{byte(len(packet) >> 8), byte(len(packet))}, packet...)
 	go func() {
-		for { // until the server takes no more, because its answers are not taken
+		for { // until the server blocks on writing responses
 			if _, err := conn.Write(message); err != nil {
 				return
 			}
@@ -162,7 +163,7 @@ func TestPublishWaitsForQueuedTCP(t *testing.T) {
 	}
 }
 
-// stuck says whether a connection stays in one view while nothing of it moves.
+// isBlockedInView reports whether a connection holds a view without making progress.
 func stuck(s *started, c *tcpConn) bool {
 	before := c.last.Load()
 	for range 50 {

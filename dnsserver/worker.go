@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/limit"
 )
 
-// worker answers one query at a time.
+// worker holds the state for answering one query at a time, on any transport.
 type worker struct {
 	server    *Server
 	responder answer.Responder
@@ -19,20 +19,20 @@ type worker struct {
 	tally     tally
 	handing   handing
 
-	now  int64 // when it last looked, by Server.now
-	over int   // responses beyond the rate limit
+	now  int64 // time of the last refresh, by Server.now
+	over int   // responses over the rate limit so far, for slip
 
-	purse  *limit.Purse // nil: nothing is limited
+	purse  *limit.Purse // nil if responses are not rate-limited
 	random rand.PCG
-	silent bool // a drill wants no query answered
+	silent bool // a drill has silenced the server
 
-	waits  bool // the last query has to wait for signing, and has no response yet
-	waited bool // the next one has waited
+	waits  bool // the last query must wait for signing, and has no response yet
+	waited bool // the next query has already waited for the signing budget
 
-	sampling *sampling // nil: nobody wants samples
-	asked    uint32    // queries, for their turns
-	meter    *meter    // nil: no service is counted
-	stripe   uint32    // of the meter's counts
+	sampling *sampling // nil while sampling is off
+	asked    uint32    // counts queries, to sample every n-th
+	meter    *meter    // nil if no service is counted
+	stripe   uint32    // selects the meter's counter for this worker
 	tap      *Tap      // nil without dnstap
 }
 
@@ -50,13 +50,13 @@ func (s *Server) newWorker(transport transport) *worker {
 	return w
 }
 
-// serves says what transport the next queries come over.
+// setTransport sets the transport of the queries that follow.
 func (w *worker) serves(t transport) {
 	w.request.TCP, w.request.Encrypted = t != udp, t == dot
 }
 
-// look reads what is not of the query: the clock, the cookies' keys and whether to answer at all. It is
-// once for all queries that came in together.
+// refresh caches the clock and the server's changeable settings, such as the cookie keys. Call it once for each batch
+// of queries.
 func (w *worker) look() {
 	t := time.Now()
 	w.now, w.request.Now = int64(t.Sub(w.server.epoch)), uint32(t.Unix())
@@ -68,8 +68,8 @@ func (w *worker) look() {
 	w.meter, w.tap = w.server.meter.Load(), w.server.tap.Load()
 }
 
-// respond appends the response to dst; what it gives back is dst itself when
-// there is none. No query can do more harm than to lose its own response.
+// respond appends the response to a query to dst, after applying rate limits, and counts it. It returns dst unchanged
+// if there is no response. It recovers from panics, so a query can at worst lose its own response.
 func (w *worker) respond(v *View, dst, packet []byte, client netip.Addr) (out []byte) {
 	defer func() {
 		if cause := recover(); cause != nil {
@@ -106,7 +106,7 @@ func (w *worker) respond(v *View, dst, packet []byte, client netip.Addr) (out []
 	return out
 }
 
-// exempt says whether an address is taken for granted.
+// isExempt reports whether an address is exempt from rate and size limits.
 func (s *Server) exempt(client netip.Addr) bool {
 	if client.Is4() && !s.exempts[client.As4()[0]] {
 		return false
@@ -119,7 +119,8 @@ func (s *Server) exempt(client netip.Addr) bool {
 	return false
 }
 
-// limited says whether the response is one too many for an address that may be forged.
+// overRateLimit charges the last response to the rate limit, and reports whether it exceeds the limit. Only responses
+// to addresses that may be spoofed are charged.
 func (w *worker) limited() bool {
 	o := &w.responder.Outcome
 	if w.purse == nil || w.request.TCP || w.request.Trusted || o.Verified || !o.Answered {
@@ -128,7 +129,8 @@ func (w *worker) limited() bool {
 	return !w.purse.Take(limit.Key{Client: w.request.Client, Zone: o.Zone, Class: o.Class}, w.now)
 }
 
-// limit gives what is sent in place of a response that is one too many, or dst.
+// slipOrDrop returns the replacement for a response that exceeds the rate limit: a truncated response or small error
+// for every Slip-th one, and otherwise dst, to drop it.
 func (w *worker) limit(dst, out []byte) []byte {
 	w.over++
 	if slip := *w.server.config.RateLimit.Slip; slip == 0 || w.over%slip != 0 {
@@ -143,9 +145,10 @@ func (w *worker) limit(dst, out []byte) []byte {
 	return out
 }
 
-// panicLogEvery is how often a panic is logged; the metric counts them all (S-08).
+// panicLogInterval is the minimum time between logged panics. The metric counts them all (S-08).
 const panicLogEvery = time.Minute
 
+// logPanic logs a recovered panic with its stack, at most once per panicLogInterval.
 func (s *Server) logPanic(cause any) {
 	last, now := s.panicLogged.Load(), s.now()
 	if now-last < int64(panicLogEvery) || !s.panicLogged.CompareAndSwap(last, now) {

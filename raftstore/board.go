@@ -9,9 +9,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// board holds the newest state that this node has, from whichever source, and
-// never goes back (I-02): while a reopened Raft replays what the board already
-// has, nothing is shown.
+// stateHolder holds this node's newest state, from the journal or from Raft, and notifies watchers when it changes. It
+// never goes back to an older state (I-02): while a reopened Raft replays entries that it already has, nothing is
+// published.
 type board struct {
 	log       *slog.Logger
 	onCommit  func(Commit)
@@ -21,9 +21,9 @@ type board struct {
 	keeper    *Timekeeper
 	sums      sums
 
-	turn sync.Mutex    // of who changes what is shown
-	held bool          // what Raft brings is not shown yet
-	late *policy.State // the newest that it has brought meanwhile, or nil
+	turn sync.Mutex    // serializes changes to the published state
+	held bool          // states from Raft are not being published
+	late *policy.State // the newest state that arrived during the hold, or nil
 
 	mu       sync.Mutex
 	watchers map[chan struct{}]struct{}
@@ -45,14 +45,15 @@ func newBoard(cfg Config) *board {
 	return b
 }
 
-// show makes a state the newest one.
+// publish makes s the current state, and records its hash and clock.
 func (b *board) show(s *policy.State) {
 	b.state.Store(s)
 	b.sums.add(s)
 	b.keeper.Saw(s.Clock, b.clocks())
 }
 
-// advance takes the state after one entry. prev is the one before it.
+// advance publishes the state after one entry and calls OnCommit. If prev, the state before the entry, is not the
+// published one, or during a hold, it acts like restore.
 func (b *board) advance(prev *policy.State, c Commit) {
 	b.turn.Lock()
 	defer b.turn.Unlock()
@@ -67,21 +68,21 @@ func (b *board) advance(prev *policy.State, c Commit) {
 	b.wake()
 }
 
-// restored takes a state that does not follow on the one that is shown.
+// restore publishes a state that does not directly follow the published one, if it is newer, and calls OnRestore.
 func (b *board) restored(s *policy.State) {
 	b.turn.Lock()
 	defer b.turn.Unlock()
 	b.take(s)
 }
 
-// hold keeps what is shown as it is.
+// hold stops publishing new states until release is called.
 func (b *board) hold() {
 	b.turn.Lock()
 	defer b.turn.Unlock()
 	b.held = true
 }
 
-// release shows what has come while the board was held, and from now on what comes.
+// release ends a hold, and publishes the newest state that arrived during it.
 func (b *board) release() {
 	b.turn.Lock()
 	defer b.turn.Unlock()
@@ -99,7 +100,7 @@ func (b *board) holds() bool {
 	return b.held
 }
 
-// reached is the newest state there is, shown or not yet.
+// newest returns the newest state received, even if a hold keeps it unpublished.
 func (b *board) reached() *policy.State {
 	b.turn.Lock()
 	defer b.turn.Unlock()
@@ -109,22 +110,22 @@ func (b *board) reached() *policy.State {
 	return b.state.Load()
 }
 
-// take is restored, for who has the turn.
+// restoreLocked implements restore. The caller must hold publishMu.
 func (b *board) take(s *policy.State) {
 	shown := b.state.Load()
 	at, next := shown.Position(), s.Position()
 	if at == next {
 		if shown.Hash() == s.Hash() {
-			b.show(s) // replay has caught up: the next entry follows on this one
+			b.show(s) // replay has caught up, so the next entry follows this state
 		} else {
 			b.log.Error("this node's journal disagrees with the cluster's log; following the log from its next entry", "index", s.Index)
 		}
 	}
 	if !at.Before(next) {
-		return // replay of what is shown already
+		return // a replay of entries that are already published
 	}
 	if b.held {
-		if b.late == nil || b.late.Position().Before(next) { // Raft may have been opened again, and bring it all once more
+		if b.late == nil || b.late.Position().Before(next) { // a reopened Raft may replay older states
 			b.late = s
 		}
 		return
@@ -136,7 +137,7 @@ func (b *board) take(s *policy.State) {
 	b.wake()
 }
 
-// hook keeps a panic in the node's part from Raft's goroutine, where it would end the process.
+// callHook calls one of the node's hooks and logs any panic, which on Raft's goroutine would end the process.
 func (b *board) hook(name string, fn func()) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -146,17 +147,19 @@ func (b *board) hook(name string, fn func()) {
 	fn()
 }
 
+// notifyWatchers signals all watchers without blocking.
 func (b *board) wake() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for ch := range b.watchers {
 		select {
 		case ch <- struct{}{}:
-		default: // it has one waiting, and will see this state when it looks
+		default: // a signal is already pending
 		}
 	}
 }
 
+// watch registers a channel that is signaled after each publication, until stop is called.
 func (b *board) watch() (ch chan struct{}, stop func()) {
 	ch = make(chan struct{}, 1)
 	b.mu.Lock()
@@ -169,18 +172,18 @@ func (b *board) watch() (ch chan struct{}, stop func()) {
 	}
 }
 
-// State is the newest state this node has. It is never nil.
+// State returns this node's newest published state. It is never nil.
 func (s *Store) State() *policy.State { return s.board.state.Load() }
 
-// Watch gives a channel that has something in it after State has become
-// another, until ctx ends. Several states in a row may give one signal.
+// Watch returns a channel that is signaled after State changes, until ctx is done. Several changes in a row may give
+// one signal.
 func (s *Store) Watch(ctx context.Context) <-chan struct{} {
 	ch, stop := s.board.watch()
 	context.AfterFunc(ctx, stop)
 	return ch
 }
 
-// Wait waits until State has an index, or fails with policy.Unavailable when ctx ends.
+// Wait blocks until State has reached an index. It fails with policy.Unavailable if ctx is done first.
 func (s *Store) Wait(ctx context.Context, index uint64) error {
 	if s.State().Index >= index {
 		return nil
@@ -197,18 +200,18 @@ func (s *Store) Wait(ctx context.Context, index uint64) error {
 	return nil
 }
 
-// Hold leaves State as it is, whatever Raft brings, until Release or until this node leads.
+// Hold freezes State, whatever Raft applies, until Release is called or this node becomes the leader.
 func (s *Store) Hold() { s.board.hold() }
 
-// Release ends a hold: State becomes what Raft has brought meanwhile. Watch tells of it, too.
+// Release ends a hold: State becomes the newest state that Raft has applied, and watchers are signaled.
 func (s *Store) Release() { s.board.release() }
 
-// Held says whether State is held back.
+// Held reports whether State is frozen by a hold.
 func (s *Store) Held() bool { return s.board.holds() }
 
-// Reached is how far Raft has brought this node, though State may be held back. That is nowhere before there is a
-// state in which it is a member, since the others were further when they took it in; and for a node that
-// was opened without a state, before it has all again that was in its log.
+// Reached returns the position that Raft has brought this node to, even if State is held. It returns the zero Position
+// until the node is a member in its own state, because the cluster was further ahead when it admitted the node. For a
+// node opened without a state, it also does so until the node has reapplied its whole log.
 func (s *Store) Reached() policy.Position {
 	inst, newest := s.running.Load(), s.board.reached()
 	if !newest.Members.Has(s.cfg.ServerID) || s.cfg.Initial == nil && (inst == nil || inst.raft.AppliedIndex() < inst.last) {

@@ -12,12 +12,10 @@ import (
 	"syscall"
 )
 
-// bbolt maps its file and trusts it. Opening one that is cut short or damaged
-// faults or panics in a goroutine of bbolt's own, where nothing can catch it:
-// the process would die, and die again at every start, and DNS with it. So the
-// file's structure is read beforehand, by plain reads: the meta pages, the
-// length, and every page that the buckets reach. Opening reads the same pages
-// once more to find the free ones, so this costs no more disk time.
+// bbolt memory-maps its file and trusts it. Opening a truncated or damaged file faults or panics in one of bbolt's own
+// goroutines, where nothing can recover. The process, and DNS with it, would then crash at every start. This file
+// therefore validates the structure beforehand, with plain reads: the meta pages, the length, and every page that the
+// buckets reach. Opening reads the same pages again to find the free ones, so the check costs no extra disk time.
 
 const (
 	boltMagic      = 0xED0CDAED
@@ -25,12 +23,12 @@ const (
 	boltPageHeader = 16
 	boltBranch     = 0x01
 	boltLeaf       = 0x02
-	boltBucket     = 0x01 // flag of a leaf's element
+	boltBucket     = 0x01 // flag of a leaf element
 	boltDepth      = 64
 )
 
-// checkBolt says what is wrong with a bbolt file. One that is not there, or
-// that another process has locked, is not looked at.
+// validateBoltFile returns an error if a bbolt file is structurally damaged. It skips a file that is missing, or locked
+// by another process.
 func checkBolt(path string) error {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -58,16 +56,17 @@ func checkBolt(path string) error {
 	return nil
 }
 
+// boltWalker traverses the pages of a bbolt file to validate them.
 type boltWalk struct {
 	f        io.ReaderAt
 	size     uint64 // of the file
 	pageSize uint64
 	root     uint64 // page of the root bucket
-	limit    uint64 // pages in use are below it
+	limit    uint64 // page IDs in use are below this
 	seen     map[uint64]bool
 }
 
-// meta finds the newer of the two valid meta pages, as bbolt does.
+// readMeta reads the newer of the two valid meta pages, as bbolt does, and checks the file's length.
 func (w *boltWalk) meta() error {
 	found, newest := false, uint64(0)
 	try := func(at uint64) {
@@ -106,10 +105,10 @@ func (w *boltWalk) meta() error {
 	return nil
 }
 
-// keys is the range that the keys of a page must lie in; nil is open.
+// keyRange is the range that the keys of a page must lie in. A nil bound is open.
 type keys struct{ from, below []byte }
 
-// page checks a page of a bucket's tree and all below it.
+// validatePage validates a page of a bucket's tree, and all pages below it.
 func (w *boltWalk) page(id uint64, depth int, in keys) error {
 	if id < 2 || id >= w.limit || w.seen[id] || depth > boltDepth {
 		return fmt.Errorf("its tree leads to page %d, which cannot be (%d pages, depth %d)", id, w.limit, depth)
@@ -136,14 +135,14 @@ func (w *boltWalk) page(id uint64, depth int, in keys) error {
 	return w.elements(b, depth, id, in)
 }
 
-// elements checks the entries of a branch or leaf, which may be an inline bucket.
+// validateElements validates the elements of a branch or leaf page, which may be an inline bucket.
 func (w *boltWalk) elements(b []byte, depth int, id uint64, in keys) error {
 	le := binary.LittleEndian
 	flags, count := le.Uint16(b[8:]), uint64(le.Uint16(b[10:]))
 	if flags != boltBranch && flags != boltLeaf || boltPageHeader+16*count > uint64(len(b)) || flags == boltBranch && count == 0 {
 		return fmt.Errorf("page %d is no page of a tree (flags %#x, %d entries)", id, flags, count)
 	}
-	key := func(i uint64) []byte { // of an element that was checked, or would be empty
+	key := func(i uint64) []byte { // nil if the element is out of bounds
 		at := boltPageHeader + 16*i
 		pos, size := uint64(le.Uint32(b[at:])), uint64(le.Uint32(b[at+4:]))
 		if flags == boltLeaf {
@@ -185,6 +184,7 @@ func (w *boltWalk) elements(b []byte, depth int, id uint64, in keys) error {
 	return nil
 }
 
+// validateBucket validates the nested bucket in a leaf element's value.
 func (w *boltWalk) bucket(value []byte, depth int, id uint64) error {
 	if len(value) < 16 {
 		return fmt.Errorf("page %d holds half a bucket", id)

@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// boltFile makes a raft.db with a log in it, as large and ragged as a few snapshots leave it.
+// newBoltFile creates a raft.db whose log is as large and fragmented as it would be after a few snapshots.
 func boltFile(t *testing.T) (path string, content []byte) {
 	t.Helper()
 	dir := t.TempDir()
@@ -53,8 +53,8 @@ func TestCheckBoltAcceptsWhatBoltWrites(t *testing.T) {
 	}
 }
 
-// A file that is cut short or has a page damaged is refused or read, and never
-// ends the process (as it would this test).
+// A truncated file, or one with a damaged page, is either rejected or read. It never crashes the process, which would
+// end this test.
 func TestDamagedBoltDoesNotEndTheProcess(t *testing.T) {
 	path, content := boltFile(t)
 	dir := filepath.Dir(path)
@@ -92,6 +92,7 @@ func TestDamagedBoltDoesNotEndTheProcess(t *testing.T) {
 	}
 }
 
+// exerciseBolt opens the log in dir, and reads and writes it through a diskGuard.
 func useBolt(dir string) error {
 	d, err := openDisk(dir)
 	if err != nil {
@@ -99,7 +100,7 @@ func useBolt(dir string) error {
 	}
 	g := newGuard(d)
 	done := make(chan error, 1)
-	go func() { // where the guard may end it
+	go func() { // the guard may end this goroutine
 		err := fmt.Errorf("ended by the guard")
 		defer func() { done <- err }()
 		first, _ := g.FirstIndex()

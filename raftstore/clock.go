@@ -8,16 +8,16 @@ import (
 	"time"
 )
 
-// Reading is a look at the clocks of a machine.
+// Reading holds the values of a machine's clocks at one moment.
 type Reading struct {
-	Wall     int64         // nanoseconds of Unix time; it can be set
-	Mono     time.Duration // since some moment that is the same for all readings of a process; it only runs
-	Boot     string        // which run of the machine it is; "" where that is not known
-	Up       time.Duration // since that began
-	Unsynced bool          // the kernel knows of nobody who keeps the wall clock right; where it cannot be asked the clock is believed
+	Wall     int64         // Unix time in nanoseconds; it can be stepped
+	Mono     time.Duration // monotonic time, from the same origin throughout a process
+	Boot     string        // the machine's boot ID, or "" if unknown
+	Up       time.Duration // time since boot
+	Unsynced bool          // the kernel reports the wall clock as unsynchronized; false if it cannot be asked
 }
 
-// reader gives readings of this machine from now on.
+// newClockReader returns a function that reads this machine's clocks.
 func reader() func() Reading {
 	began, boot, ask := time.Now(), BootID(), askKernel()
 	return func() Reading {
@@ -26,42 +26,43 @@ func reader() func() Reading {
 	}
 }
 
-// Timekeeper is what one process knows of the State clock, so that it goes on from
-// where it is when this process leads. Setting the wall clock while processes run
-// moves it neither ahead, which would end drains early, nor holds it back (I-21).
+// Timekeeper tracks one process's knowledge of the State clock, so that the clock continues from the right value if
+// this process becomes the leader. Stepping the wall clock while processes run neither advances the State clock, which
+// would end drains early, nor holds it back (I-21).
 //
-// Who has led or followed a leader since then is in step, and knows the State clock by
-// monotonic time. Wall clocks are asked only where nobody is: all were off.
+// A process that has been the leader or followed one is in sync, and derives the State clock from monotonic time. Wall
+// clocks are used only if no member is in sync, which means that all were off.
 type Timekeeper struct {
 	mu     sync.Mutex
 	opened Reading
-	clock  int64         // that of a state seen
-	at     time.Duration // the monotonic clock when it was
-	inStep bool          // the State clock was there then, and not beyond
-	stands bool          // it did not count the time that this machine was off
+	clock  int64 // a lower bound on the State clock at monotonic time at
+	at     time.Duration
+	inStep bool // clock was exact, and not only a lower bound
+	stands bool // the State clock does not include this machine's downtime
 }
 
-// Told is what a member says of the State clock. The zero value is one who says nothing.
+// Told is a member's estimate of the State clock, as reported to a new leader. The zero value means that the member did
+// not respond.
 type Told struct {
-	Clock  int64 `json:"clock"`            // it is there or beyond
-	InStep bool  `json:"inStep,omitempty"` // it is there
-	Wall   int64 `json:"wall"`             // what it would be by the member's wall clock
+	Clock  int64 `json:"clock"`            // a lower bound on the State clock
+	InStep bool  `json:"inStep,omitempty"` // Clock is exact
+	Wall   int64 `json:"wall"`             // the estimate from the member's wall clock
 }
 
-// Mark is where the State clock was at a moment of a machine's run, for the next process there.
+// Mark records the State clock at a given uptime of one boot, for the next process on the machine.
 type Mark struct {
 	Clock int64
 	Up    time.Duration
 	Boot  string
 }
 
-// String is the mark with a checksum: one digit may be a year.
+// String encodes m with a checksum, because one damaged digit could shift the clock by a year.
 func (m Mark) String() string {
 	text := fmt.Sprintf("%d %d %q", m.Clock, m.Up, m.Boot)
 	return fmt.Sprintf("%s %08x\n", text, crc32.ChecksumIEEE([]byte(text)))
 }
 
-// ParseMark reads what String gives.
+// ParseMark parses the result of [Mark.String], and verifies its checksum.
 func ParseMark(text string) (m Mark, err error) {
 	if _, err = fmt.Sscanf(text, "%d %d %q", &m.Clock, &m.Up, &m.Boot); err == nil && m.String() != text {
 		err = errChecksum
@@ -69,11 +70,11 @@ func ParseMark(text string) (m Mark, err error) {
 	return m, err
 }
 
-// NewTimekeeper is one of a process that begins now.
+// NewTimekeeper returns the Timekeeper of a process that starts now.
 func NewTimekeeper(now Reading) *Timekeeper { return &Timekeeper{opened: now, at: now.Mono} }
 
-// Saw notes the clock of a state that has come up. By the time it came the State
-// clock was there or beyond; so that of all states seen which leads furthest counts.
+// Saw records the clock of a state that has just arrived, as a lower bound on the State clock. The highest lower bound,
+// advanced by monotonic time, is kept.
 func (k *Timekeeper) Saw(clock int64, now Reading) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -86,7 +87,7 @@ func (k *Timekeeper) saw(clock int64, now Reading) {
 	}
 }
 
-// Follow notes where the State clock is, by one who is in step.
+// Follow records an exact State clock, from a member that is in sync, and marks this process as in sync.
 func (k *Timekeeper) Follow(clock int64, now Reading) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -94,14 +95,15 @@ func (k *Timekeeper) Follow(clock int64, now Reading) {
 	k.inStep = true
 }
 
-// Mark is for Resume in the next process. There is none while this one is not in step.
+// Mark returns a checkpoint for Resume in the next process. ok is false while this process is not in sync.
 func (k *Timekeeper) Mark(now Reading) (m Mark, ok bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return Mark{Clock: k.runs(now), Boot: now.Boot, Up: now.Up}, k.inStep
 }
 
-// Resume takes up the mark of the process before. While the machine runs on, so does its knowledge of the State clock.
+// Resume restores the previous process's checkpoint. If the machine has not rebooted since, this process is in sync;
+// otherwise the checkpoint is only a lower bound.
 func (k *Timekeeper) Resume(m Mark, now Reading) {
 	if since := now.Up - m.Up; now.Boot != "" && now.Boot == m.Boot && since >= 0 {
 		k.Follow(m.Clock+int64(since), now)
@@ -110,29 +112,31 @@ func (k *Timekeeper) Resume(m Mark, now Reading) {
 	k.Saw(m.Clock, now)
 }
 
-// runs is the State clock by the states seen and the monotonic time since.
+// estimate returns the recorded State clock, advanced by the monotonic time since. The caller must hold k.mu.
 func (k *Timekeeper) runs(now Reading) int64 { return k.clock + int64(now.Mono-k.at) }
 
-// Tell is what this process can say to a member that comes to lead.
+// Tell returns this process's estimate of the State clock, for a new leader.
 func (k *Timekeeper) Tell(now Reading) Told {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.tell(now)
 }
 
-// tell takes a wall clock that was set since the process began for what it says, or for what
-// it would say had nobody set it, whichever is less: there is no telling which is right, and nothing must end early.
+// reportLocked returns the estimate for a new leader. If the wall clock was stepped since the process started, it uses
+// the earlier of the stepped and unstepped times: either may be right, and nothing must expire early. The caller must
+// hold k.mu.
 func (k *Timekeeper) tell(now Reading) Told {
 	unset := k.opened.Wall + int64(now.Mono-k.opened.Mono)
 	return Told{Clock: k.runs(now), InStep: k.inStep, Wall: min(now.Wall, unset)}
 }
 
-// Begin is the State clock at which a leader begins now, given what each of the other members has told.
+// Begin returns the State clock at which a new leader's term starts, given the other members' reports, and marks this
+// process as in sync.
 //
-// Whoever is in step knows it. If nobody is, the states seen say how late it is at least, and wall clocks
-// how long everybody was off: by that of this machine or by the median of all, whichever is less, so that no
-// single machine ends drains early. A machine that has a cluster to itself believes its wall clock
-// unless the kernel calls it unsynchronised; then the State clock has stood still.
+// If any member is in sync, its clock is used. Otherwise the states seen give a lower bound, and wall clocks give the
+// downtime: the earlier of this machine's and the median of all, so that no single machine ends drains early. A
+// single-node cluster trusts its wall clock, unless the kernel reports it as unsynchronized; then the downtime is not
+// counted.
 func (k *Timekeeper) Begin(now Reading, others ...Told) int64 {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -144,7 +148,7 @@ func (k *Timekeeper) Begin(now Reading, others ...Told) int64 {
 			walls = append(walls, o.Wall)
 		}
 	}
-	k.stands = !known && len(others) == 0 && now.Unsynced && k.clock != 0 // which it is in a new cluster
+	k.stands = !known && len(others) == 0 && now.Unsynced && k.clock != 0 // the clock is 0 in a new cluster
 	if !known && !k.stands {
 		slices.Sort(walls)
 		clock = max(clock, min(own.Wall, walls[(len(walls)-1)/2]))
@@ -153,15 +157,17 @@ func (k *Timekeeper) Begin(now Reading, others ...Told) int64 {
 	return clock
 }
 
-// Stands says whether the State clock did not count the time that this machine was off.
+// Stands reports whether the State clock omits the time that this machine was off, because its wall clock was
+// unsynchronized.
 func (k *Timekeeper) Stands() bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.stands
 }
 
-// CatchUp is that time, once the kernel calls the wall clock synchronised. It is given up for good
-// when somebody has changed something since: what he gave an hour would end at once.
+// CatchUp adds the uncounted downtime to the State clock and returns it, once the kernel reports the wall clock as
+// synchronized. If an operator has changed the state since, the downtime is never added, because a new one-hour drain
+// could expire at once.
 func (k *Timekeeper) CatchUp(now Reading, changed bool) time.Duration {
 	k.mu.Lock()
 	defer k.mu.Unlock()

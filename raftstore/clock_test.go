@@ -12,12 +12,12 @@ func TestTimekeeper(t *testing.T) {
 	const start = int64(1_700_000_000e9)
 	const s, m, h = int64(time.Second), int64(time.Minute), int64(time.Hour)
 	at := func(mono, set int64) Reading { return Reading{Wall: start + mono + set, Mono: time.Duration(mono)} }
-	type seen struct{ clock, mono int64 } // a state's clock after start, and when it came
+	type seen struct{ clock, mono int64 } // a state's clock relative to start, and when it arrived
 	for name, c := range map[string]struct {
-		booted int64 // by how much the wall clock was wrong when the process began
+		booted int64 // the wall clock's error when the process started
 		seen   []seen
 		now    Reading
-		want   int64 // after start
+		want   int64 // relative to start
 	}{
 		"nothing seen, nothing set":                  {0, nil, at(10*m, 0), 10 * m},
 		"in step":                                    {0, []seen{{5 * m, 5 * m}}, at(10*m, 0), 10 * m},
@@ -28,7 +28,7 @@ func TestTimekeeper(t *testing.T) {
 		"booted ahead, then put right":               {h, []seen{{5 * m, 5 * m}}, at(10*m, 0), 10 * m},
 		"booted behind, then put right":              {-h, []seen{{5 * m, 5 * m}}, at(10*m, 0), 10 * m},
 		"booted behind, and still is":                {-h, []seen{{5 * m, 5 * m}}, at(10*m, -h), 10 * m},
-		"booted ahead, and still is":                 {h, []seen{{5 * m, 5 * m}}, at(10*m, h), 10*m + h}, // believed
+		"booted ahead, and still is":                 {h, []seen{{5 * m, 5 * m}}, at(10*m, h), 10*m + h}, // the wall clock is trusted
 		"the State clock is ahead of the machines":   {0, []seen{{2 * h, 5 * m}}, at(10*m, 0), 2*h + 5*m},
 		"a replay tells less than the wall clock":    {0, []seen{{-10 * h, 1 * s}, {-9 * h, 2 * s}}, at(10*s, 0), 10 * s},
 		"caught up late, and then set ahead":         {0, []seen{{-2 * h, 1 * s}}, at(10*s, h), 10 * s},
@@ -44,16 +44,16 @@ func TestTimekeeper(t *testing.T) {
 	}
 }
 
-// Who comes to lead after all were off goes by the earlier of its own wall clock and the median of all.
+// After a full shutdown, a new leader uses the earlier of its own wall clock and the median of all.
 func TestBeginWithOthers(t *testing.T) {
 	const start = int64(1_700_000_000e9)
 	const m, h = int64(time.Minute), int64(time.Hour)
 	wall := func(after int64) Told { return Told{Clock: start, Wall: start + after} }
 	for name, c := range map[string]struct {
-		own      int64 // by how much the own wall clock is wrong
+		own      int64 // the error of the leader's wall clock
 		unsynced bool
 		others   []Told
-		want     int64 // after start, when everybody was off for ten hours
+		want     int64 // relative to start, after ten hours of downtime
 	}{
 		"all agree":                     {0, false, []Told{wall(10 * h), wall(10 * h)}, 10 * h},
 		"a leader ahead":                {3 * h, false, []Told{wall(10 * h), wall(10 * h)}, 10 * h},
@@ -73,7 +73,7 @@ func TestBeginWithOthers(t *testing.T) {
 		if got := k.Begin(now, c.others...) - start; got != c.want {
 			t.Errorf("%s: begins at %v after the start, want %v", name, time.Duration(got), time.Duration(c.want))
 		}
-		now.Wall, now.Mono = now.Wall+h, time.Minute // set by an hour: this one is in step from now on
+		now.Wall, now.Mono = now.Wall+h, time.Minute // a step of an hour, which is ignored now that it is in sync
 		if got := k.Begin(now) - start; got != c.want+m {
 			t.Errorf("%s: a minute later it begins at %v, want %v", name, time.Duration(got), time.Duration(c.want+m))
 		}
@@ -112,13 +112,13 @@ func TestMarks(t *testing.T) {
 	}
 }
 
-// I-21: leaders on machines whose wall clocks are set while they run go on with the
-// State clock where it was, whether they are set ahead or back.
+// I-21: if wall clocks are stepped forward or back while nodes run, the next leader continues the State clock
+// unaffected.
 func TestSettingWallClocks(t *testing.T) {
 	for _, set := range []time.Duration{time.Hour, -time.Hour} {
 		t.Run(fmt.Sprint(set), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var wrong atomic.Int64 // by how much wall clocks are
+				var wrong atomic.Int64 // the wall clocks' error
 				stores, stop := memoryCluster(t, func(c *Config) {
 					true_ := reader()
 					c.Clocks = func() Reading {

@@ -46,11 +46,11 @@ func eventually(t testing.TB, what string, ok func() bool) {
 	}
 }
 
-// faults is the seam in front of a node's disk.
+// diskFaults injects errors and delays into a test node's disk operations.
 type faults struct {
 	disk
 	mu   sync.Mutex
-	fail func(op string) error // asked before every operation; nil: none fails
+	fail func(op string) error // called before every operation; nil injects nothing
 }
 
 func (f *faults) set(fail func(op string) error) {
@@ -59,6 +59,7 @@ func (f *faults) set(fail func(op string) error) {
 	f.fail = fail
 }
 
+// inject calls the fault function, if any, for an operation.
 func (f *faults) ask(op string) error {
 	f.mu.Lock()
 	fail := f.fail
@@ -69,7 +70,7 @@ func (f *faults) ask(op string) error {
 	return fail(op)
 }
 
-// failing fails some operations with the error of a broken disk.
+// failOps returns a fault function that fails the named operations with an I/O error.
 func failing(ops ...string) func(string) error {
 	return func(op string) error {
 		for _, o := range ops {
@@ -81,7 +82,7 @@ func failing(ops ...string) func(string) error {
 	}
 }
 
-// faultyDisk is one opening of the disk; the faults outlive it.
+// faultyDisk wraps an open disk with diskFaults, which outlive it across reopens.
 type faultyDisk struct {
 	disk
 	faults *faults
@@ -122,7 +123,7 @@ func (d faultyDisk) LastIndex() (uint64, error) {
 	return d.disk.LastIndex()
 }
 
-// node is one member of a test cluster.
+// testNode is one member of a test cluster.
 type node struct {
 	t       testing.TB
 	cfg     Config
@@ -131,13 +132,14 @@ type node struct {
 	port    *peer.Port
 	store   *Store
 	cancel  context.CancelFunc
-	done    chan error // of the store
+	done    chan error // receives the result of Store.Run
 	portEnd chan error
 
 	mu      sync.Mutex
 	commits []uint64
 }
 
+// testCluster is a set of stores that communicate over real cluster ports on loopback.
 type cluster struct {
 	t         testing.TB
 	authority *peer.Authority
@@ -151,12 +153,13 @@ func testLog(t testing.TB) *slog.Logger {
 	return slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug})).With("test", t.Name())
 }
 
+// initChange returns the change that bootstraps cluster c1 with one member.
 func initChange(id, addr string) *change.Change {
 	return &change.Change{Request: "init", Actor: "test", Body: &change.InitCluster{
 		Cluster: policy.Cluster{ID: "c1"}, Member: policy.Member{ID: id, Node: id, Cluster: addr}, Token: policy.Token{ID: "t", Hash: []byte{1}, Role: "admin"}}}
 }
 
-// newCluster starts n nodes, the first by bootstrap, the others as voters.
+// newCluster starts n nodes. The first bootstraps the cluster, and the others join it as voters.
 func newCluster(t testing.TB, n int, adjust ...func(i int, c *Config)) *cluster {
 	t.Helper()
 	c := &cluster{t: t, authority: must(peer.NewAuthority("c1"))}
@@ -169,7 +172,7 @@ func newCluster(t testing.TB, n int, adjust ...func(i int, c *Config)) *cluster 
 		nd.start()
 	}
 	eventually(t, "the first change", func() bool { return first.store.State().Cluster.ID == "c1" })
-	for _, nd := range c.nodes[1:] { // as a node joins: without a vote until it has caught up
+	for _, nd := range c.nodes[1:] { // as in a real join: a nonvoter until it has caught up
 		eventually(t, "a new node", func() bool { return first.store.AddNonvoter(t.Context(), nd.cfg.ServerID, nd.cfg.LocalAddr) == nil })
 		eventually(t, "the new node to catch up", func() bool { return nd.store.State().Cluster.ID == "c1" })
 		eventually(t, "a new voter", func() bool { return first.store.AddVoter(t.Context(), nd.cfg.ServerID, nd.cfg.LocalAddr) == nil })
@@ -178,7 +181,7 @@ func newCluster(t testing.TB, n int, adjust ...func(i int, c *Config)) *cluster 
 	return c
 }
 
-// add takes in another node, without a vote.
+// addNonvoter starts another node, and adds it to the cluster as a nonvoter.
 func (c *cluster) add() *node {
 	c.t.Helper()
 	nd := newNode(c.t, c.authority, len(c.nodes))
@@ -190,9 +193,10 @@ func (c *cluster) add() *node {
 	return nd
 }
 
+// newNode returns a configured node that is not started yet.
 func newNode(t testing.TB, a *peer.Authority, i int, adjust ...func(i int, c *Config)) *node {
 	t.Helper()
-	l := must(net.Listen("tcp", "127.67.0.1:0")) // nobody dials from here, so the port stays free through a restart
+	l := must(net.Listen("tcp", "127.67.0.1:0")) // no connection originates from this address, so the port stays free across restarts
 	name := fmt.Sprintf("n%d", i+1)
 	key := must(peer.NewKey())
 	cert := must(a.Issue(must(peer.NewRequest(key, name)), name))
@@ -219,7 +223,7 @@ func newNode(t testing.TB, a *peer.Authority, i int, adjust ...func(i int, c *Co
 	return nd
 }
 
-// start runs the node's port and store, again at the same address.
+// start runs the node's port and store. A restart uses the same address.
 func (nd *node) start() {
 	nd.t.Helper()
 	var l net.Listener
@@ -243,7 +247,7 @@ func (nd *node) start() {
 	nd.cancel, nd.done, nd.portEnd = cancel, done, portEnd
 }
 
-// stop ends the node gracefully. It may be called twice.
+// stop stops the node gracefully. It may be called twice.
 func (nd *node) stop() {
 	if nd.cancel == nil {
 		return
@@ -259,7 +263,7 @@ func (nd *node) stop() {
 	nd.cancel = nil
 }
 
-// leader waits for one leader that the given nodes (default all) agree on.
+// leader waits until the given nodes, by default all, agree on a leader, and returns it.
 func (c *cluster) leader(among ...*node) *node {
 	c.t.Helper()
 	if among == nil {
@@ -295,7 +299,8 @@ func (c *cluster) followers() []*node {
 	return list
 }
 
-// settled waits until all nodes have one state, and checks that it is one.
+// awaitConvergence waits until the given nodes, by default all, are at the same index, and checks that their state
+// hashes match.
 func (c *cluster) settled(among ...*node) {
 	c.t.Helper()
 	if among == nil {
@@ -316,12 +321,12 @@ func (c *cluster) settled(among ...*node) {
 	})
 }
 
-// member is a small change.
+// putMember returns a small change, which adds a member.
 func member(request, id string) change.Change {
 	return change.Change{Request: request, Actor: "test", Body: &change.PutMember{Member: policy.Member{ID: id, Node: id, Cluster: "192.0.2.1:7300"}}}
 }
 
-// write proposes a small change at a node until it is taken.
+// write proposes a small change at the node, retrying until it is committed.
 func (nd *node) write(id string) policy.Outcome {
 	nd.t.Helper()
 	var o policy.Outcome

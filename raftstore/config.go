@@ -16,7 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// Streams is the part of the cluster port that carries Raft; *peer.Streams is one.
+// Streams is the part of the cluster port that carries Raft's connections. *peer.Streams implements it.
 type Streams interface {
 	Accept(ctx context.Context) (net.Conn, error)
 	Dial(id, addr string, timeout time.Duration) (net.Conn, error)
@@ -24,90 +24,90 @@ type Streams interface {
 	Mend()
 }
 
-// Calls is the part of the cluster port that carries calls between nodes; *peer.Port is one.
+// Calls is the part of the cluster port that carries RPCs between nodes. *peer.Port implements it.
 type Calls interface {
 	Handle(name string, fn peer.Handler)
 	Call(ctx context.Context, addr, name string, body []byte) ([]byte, error)
 }
 
-// Commit is one applied entry of the log.
+// Commit describes one applied log entry, with the resulting state and outcome.
 type Commit struct {
 	Index   uint64
-	Data    []byte // as change.Encode gave it; not to be written to
+	Data    []byte // from change.Encode; must not be modified
 	State   *policy.State
 	Outcome policy.Outcome
 }
 
-// Config is what a Store is made of. The zero value of an optional field is its default.
+// Config configures a Store. The zero value of an optional field selects its default.
 type Config struct {
 	Dir       string // Raft's own directory: raft.db and snapshots/
-	ServerID  string // random, never used again once its directory is lost
+	ServerID  string // random, and never reused once its directory is lost
 	LocalAddr string // host:port at which the other nodes reach this one's cluster port
 	Streams   Streams
 	Calls     Calls
 	Logger    *slog.Logger
-	Registry  prometheus.Registerer // nil: no metrics
-	Clocks    func() Reading        // nil: those of this machine
+	Registry  prometheus.Registerer // nil for no metrics
+	Clocks    func() Reading        // nil for this machine's clocks
 
-	// Bootstrap makes a cluster of this one node, and is its first change. It
-	// acts only where neither Dir nor Initial holds anything.
+	// Bootstrap, if set, creates a cluster of this one node, and is its first change. It applies only if Dir and
+	// Initial are both empty.
 	Bootstrap *change.Change
-	// Initial is the state this node's journal had; State never falls behind
-	// it. Having one beside an empty Dir means that the log was lost, and then
-	// Raft is not started: a wiped node may not vote under its old id.
+	// Initial is the state from this node's journal; State never falls behind it. If it is set and Dir is empty, the
+	// log was lost and Raft is not started, because a wiped node must not vote under its old ID.
 	Initial *policy.State
-	// Joined says that ServerID was issued just now and has never voted, so that
-	// Raft may start beside Initial with an empty Dir.
+	// Joined reports that ServerID was just issued and has never voted, so Raft may start with Initial and an empty
+	// Dir.
 	Joined bool
 
-	// Hold begins with Store.Hold: a node that was away goes through all that was true meanwhile.
+	// Hold starts the store as if [Store.Hold] had been called, so that a node that was down does not publish each
+	// outdated state as it catches up.
 	Hold bool
 
-	// Where is the address at which a server answers that Raft has at addr; nil for that.
+	// Where returns the current address of a server that Raft knows at addr. If it is nil, addr is used.
 	Where func(id, addr string) string
 
-	// OnCommit is called for each applied entry that is newer than what State
-	// had, in order, from Raft's goroutine: it must be quick. OnRestore is
-	// called instead when the state moved by other means than the one next
-	// entry, and takes the place of all before it.
+	// OnCommit is called in order for each applied entry that is newer than State was. It runs on Raft's goroutine, and
+	// must be fast. OnRestore is called instead when the state changes other than by the next entry, and supersedes all
+	// earlier calls.
 	OnCommit  func(Commit)
 	OnRestore func(*policy.State)
 
-	// OnLost is told that what this node had promised in Raft cannot be had any more, so
-	// that it may not vote under ServerID again. State stands.
+	// OnLost is called when this node's Raft log or votes are irrecoverably lost, so that it must not vote under
+	// ServerID again. State stays available.
 	OnLost func(error)
 
-	// Timing. Multiplier scales the first three, as a WAN needs: 1 (the
-	// default) is for round trips up to some 50 ms, 3 for 150 ms, 5 for 300 ms; 1 to 20.
+	// Multiplier scales the first three timeouts below for a WAN. It ranges from 1 to 20: 1, the default, suits
+	// round trips up to about 50 ms, 3 suits 150 ms, and 5 suits 300 ms.
 	Multiplier       float64
-	HeartbeatTimeout time.Duration // silence until a follower stands for election; default 500 ms
-	ElectionTimeout  time.Duration // until a candidate tries again; default 500 ms, at least HeartbeatTimeout
-	LeaseTimeout     time.Duration // without a quorum until a leader gives up; default 500 ms, at most HeartbeatTimeout
-	WriteTimeout     time.Duration // of one Propose, beside its context; default 4.5 s
-	LeaderWait       time.Duration // of a Propose for a leader; default 3 s
-	WatchInterval    time.Duration // between the leader's looks whether it can commit; default 2 s, times Multiplier
-	PromoteStable    time.Duration // that a non-voter must keep up before it may vote; default 2 s
+	HeartbeatTimeout time.Duration // silence before a follower starts an election; default 500 ms
+	ElectionTimeout  time.Duration // before a candidate retries; default 500 ms, at least HeartbeatTimeout
+	LeaseTimeout     time.Duration // without a quorum before a leader steps down; default 500 ms, at most HeartbeatTimeout
+	WriteTimeout     time.Duration // for one Propose, in addition to its context; default 4.5 s
+	LeaderWait       time.Duration // how long Propose waits for a leader; default 3 s
+	WatchInterval    time.Duration // between the leader's checks that it can commit; default 2 s, times Multiplier
+	PromoteStable    time.Duration // how long a nonvoter must keep up before promotion; default 2 s
 
-	// Raft snapshots. A lagging node is sent one when the log no longer reaches back to it.
-	SnapshotInterval  time.Duration // between looks; default 2 min
-	SnapshotThreshold uint64        // entries since the last one; default 65536: most are small
-	SnapshotBytes     int64         // or octets in them; default 64 MiB
-	TrailingLogs      uint64        // entries kept behind one; default 20480
+	// Raft snapshots. A lagging node is sent one when the log no longer has the entries that it needs.
+	SnapshotInterval  time.Duration // between checks whether one is due; default 2 min
+	SnapshotThreshold uint64        // entries since the last one; default 65536, because most are small
+	SnapshotBytes     int64         // or bytes in those entries; default 64 MiB
+	TrailingLogs      uint64        // entries kept before a snapshot's index; default 20480
 
 	seams seams
 }
 
-// seams are replaced by tests; the zero value is production.
+// testHooks lets tests replace parts of a store. The zero value is for production.
 type seams struct {
-	disk      func(disk) disk       // wraps the store on disk
-	transport func() raft.Transport // in place of a transport over Streams
-	backoff   time.Duration         // first wait before reopening; default 250 ms
-	noNudge   bool                  // no Barrier after commits, to measure what it brings
+	disk      func(disk) disk       // wraps the on-disk log store
+	transport func() raft.Transport // replaces the transport over Streams
+	backoff   time.Duration         // first delay before reopening; default 250 ms
+	noNudge   bool                  // omits the barrier after commits, to measure its effect
 }
 
-// Misses of the commit watchdog until the leader gives up.
+// maxWatchdogMisses is how many checks of the commit watchdog must fail in a row before the leader steps down.
 const watchMisses = 3
 
+// withDefaults returns a copy of c with defaults in the unset fields, and the timeouts scaled by Multiplier.
 func (c Config) withDefaults() Config {
 	def := func(d *time.Duration, v time.Duration) {
 		if *d == 0 {
@@ -140,7 +140,7 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// validate names every mistake. Timing relations are of a config with defaults.
+// validate reports all invalid settings at once. Defaults must have been applied.
 func (c Config) validate() error {
 	var errs []error
 	add := func(bad bool, format string, args ...any) {
@@ -166,15 +166,15 @@ func (c Config) validate() error {
 	return policy.Errorf(policy.Invalid, "the replicated store cannot be opened: %v", errors.Join(errs...))
 }
 
-// raftConfig is the library's configuration.
+// raftConfig returns the configuration for hashicorp/raft.
 func (c Config) raftConfig(logger *raftLog) *raft.Config {
 	r := raft.DefaultConfig()
 	r.LocalID = raft.ServerID(c.ServerID)
 	r.HeartbeatTimeout, r.ElectionTimeout, r.LeaderLeaseTimeout = c.HeartbeatTimeout, c.ElectionTimeout, c.LeaseTimeout
 	r.SnapshotInterval, r.SnapshotThreshold, r.TrailingLogs = c.SnapshotInterval, c.SnapshotThreshold, c.TrailingLogs
-	r.MaxAppendEntries = 32    // times a chunk of 128 KiB: what a slow line must carry within one RPC's timeout
-	r.ShutdownOnRemove = false // a removed node keeps answering DNS, and follows nobody
-	r.NoLegacyTelemetry = true // no metric names made of node ids
+	r.MaxAppendEntries = 32    // with 128 KiB chunks, a slow link must carry this within one RPC timeout
+	r.ShutdownOnRemove = false // a removed node keeps answering DNS, without a leader
+	r.NoLegacyTelemetry = true // keeps node IDs out of metric names
 	r.Logger = logger
 	return r
 }

@@ -1,12 +1,11 @@
-// Package raftstore keeps the replicated policy.State: the only room that
-// knows hashicorp/raft.
+// Package raftstore replicates the [policy.State] with Raft. It is the only package that imports hashicorp/raft, and
+// must not know about DNS, probes or the API.
 //
-// A Store runs one Raft node. Propose takes a change from any node to the
-// leader and answers with its outcome; State is the newest state this node
-// has; Watch and Wait tell of newer ones; Lead runs the leader's duties.
+// A [Store] runs one Raft node. [Store.Propose] takes a change from any node to the leader, and returns its outcome.
+// [Store.State] returns this node's newest state, [Store.Watch] and [Store.Wait] report newer ones, and [Store.Lead]
+// runs the leader's duties. Start reading at [Store.Run] in store.go, then propose.go and fsm.go.
 //
-// Raft panics when its disk fails, and a leader whose disk hangs stays leader.
-// Neither may touch the DNS server in the same process, so the stores are
-// wrapped (guard), commits are watched, and Run closes and reopens Raft while
-// State keeps what it had.
+// Raft panics when its disk fails, and a leader whose disk hangs stays leader. Neither may affect the DNS server in the
+// same process. A diskGuard therefore wraps Raft's stores, a watchdog checks that the leader can commit, and Run closes
+// and reopens Raft while State stays available.
 package raftstore

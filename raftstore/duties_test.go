@@ -13,8 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// Duties run on the leader, once a term, with all earlier terms applied, and
-// never twice at a time on one node.
+// Duties run on the leader once per term, after all earlier terms are applied, and never concurrently on one node.
 func TestLeadRunsDutiesOnTheLeader(t *testing.T) {
 	c := newCluster(t, 3)
 	type call struct {
@@ -59,7 +58,7 @@ func TestLeadRunsDutiesOnTheLeader(t *testing.T) {
 	group.Wait()
 }
 
-// A planned stop hands leadership over: the followers never time out.
+// A planned stop transfers leadership, so the followers never time out.
 func TestStopHandsOver(t *testing.T) {
 	c := newCluster(t, 3)
 	old := c.leader()
@@ -73,7 +72,7 @@ func TestStopHandsOver(t *testing.T) {
 	rest[0].write("a")
 }
 
-// a node joins without a vote, is told to be ready when it has caught up, and is promoted.
+// a node joins as a nonvoter, is reported as promotable once it has caught up, and is promoted.
 func TestNonvoterIsPromotedWhenItHasCaughtUp(t *testing.T) {
 	a := must(peer.NewAuthority("c1"))
 	first := newNode(t, a, 0)
@@ -122,7 +121,7 @@ func TestNonvoterIsPromotedWhenItHasCaughtUp(t *testing.T) {
 	}
 }
 
-// zone makes a zone of about size octets.
+// zoneOfSize returns a zone with about size bytes of records.
 func zone(name string, size int) *policy.Zone {
 	z := policy.NewZone(policy.MustName(name))
 	soa := policy.RRset{Type: policy.TypeSOA, TTL: 60, Data: [][]byte{append(append([]byte(policy.MustName("ns."+name)), []byte(policy.MustName("h."+name))...), make([]byte, 20)...)}}
@@ -141,8 +140,8 @@ func zone(name string, size int) *policy.Zone {
 	return z
 }
 
-// insist proposes a change; on a slow machine its time may run out with the
-// outcome unknown, and then the same request is made again.
+// proposeWithRetry proposes a change, and repeats the request if it times out with an unknown outcome, as it may on a
+// slow machine.
 func insist(t *testing.T, s *Store, c change.Change) (err error) {
 	for range 5 {
 		if _, err = s.Propose(t.Context(), c); policy.KindOf(err) != policy.Unavailable {
@@ -152,7 +151,7 @@ func insist(t *testing.T, s *Store, c change.Change) (err error) {
 	return err
 }
 
-// A big write goes in pieces between which small ones pass, and comes to be at once.
+// A large write is staged in chunks, between which small writes commit, and takes effect atomically.
 func TestBigWriteIsStaged(t *testing.T) {
 	c := newCluster(t, 3)
 	at := c.followers()[0]
@@ -204,7 +203,7 @@ func TestBigWriteIsStaged(t *testing.T) {
 	}
 }
 
-// A big write survives the loss of the leader in its midst.
+// A large write survives the loss of the leader between its chunks.
 func TestBigWriteAcrossLeaders(t *testing.T) {
 	c := newCluster(t, 3)
 	old := c.leader()
@@ -226,7 +225,8 @@ func TestBigWriteAcrossLeaders(t *testing.T) {
 	}
 }
 
-// many writers with retries across changes of leader; each request takes effect once, on every node alike.
+// with many writers retrying across leader changes, each request takes effect exactly once, identically on every
+// node.
 func TestEveryRequestTakesEffectOnce(t *testing.T) {
 	c := newCluster(t, 3)
 	const writers, each = 6, 15
@@ -252,7 +252,7 @@ func TestEveryRequestTakesEffectOnce(t *testing.T) {
 			default:
 			}
 			leader := c.leader()
-			// Let a reign do some work, or there is nothing to interrupt.
+			// Let the leader commit some entries, so that there is something to interrupt.
 			for at := leader.store.State().Index; leader.store.State().Index < at+5 && leader.store.Status().Role == "leader"; {
 				select {
 				case <-stop:

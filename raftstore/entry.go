@@ -9,7 +9,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// applyEntry is change.Apply on bytes. A panic is a bug, and stops like an unknown change.
+// applyEntry decodes a log entry and applies it to s. It returns a panic as an error, which stops the state machine as
+// an unknown change does.
 func applyEntry(s *policy.State, l *raft.Log) (next *policy.State, o policy.Outcome, err error) {
 	defer func() {
 		if r := recover(); r != nil {

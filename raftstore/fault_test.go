@@ -13,9 +13,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// whatever operation of the disk fails, on the leader or on a
-// follower, the process lives (this test would die), the others go on, the node
-// says what is wrong and keeps its state, and it comes back when the disk does.
+// whichever disk operation fails, on the leader or a follower, the process survives and the other nodes
+// continue. The node reports the problem, keeps its state, and recovers when the disk does.
 func TestDiskFailures(t *testing.T) {
 	for _, op := range []string{"StoreLogs", "Set", "GetLog"} {
 		for _, role := range []string{"leader", "follower"} {
@@ -39,7 +38,7 @@ func diskFailure(t *testing.T, op, role string) {
 	rest[0].write("before")
 	c.settled()
 	sick.faults.set(failing(op))
-	if op == "Set" { // happens when the term changes: make it
+	if op == "Set" { // Set is called when the term changes, so force an election
 		old := c.leader()
 		old.port.Streams().Cut()
 		if sick == old {
@@ -66,7 +65,7 @@ func diskFailure(t *testing.T, op, role string) {
 	c.leader(rest...)
 	rest[0].write("meanwhile")
 	if _, err := sick.store.Propose(t.Context(), member("sick", "sick")); err != nil && policy.KindOf(err) != policy.Unavailable {
-		t.Errorf("a write at the sick node: %v", err) // it may follow for moments, until it must store something
+		t.Errorf("a write at the sick node: %v", err) // it may follow briefly, until it must store something
 	}
 	sick.faults.set(nil)
 	eventually(t, "the node to be well", func() bool { return sick.store.Status().Problem == "" && sick.store.Status().Leader != "" })
@@ -74,7 +73,8 @@ func diskFailure(t *testing.T, op, role string) {
 	c.settled()
 }
 
-// hanging gives a fault that holds an operation up until release, and a channel that tells when it does.
+// hangOp returns a fault function that blocks an operation until release is called, and a channel that is signaled when
+// it blocks.
 func hanging(op string) (fault func(string) error, entered chan struct{}, release func()) {
 	entered, open := make(chan struct{}, 1024), make(chan struct{})
 	var once sync.Once
@@ -90,7 +90,7 @@ func hanging(op string) (fault func(string) error, entered chan struct{}, releas
 	}, entered, func() { once.Do(func() { close(open) }) }
 }
 
-// a leader whose disk hangs gives up, the others elect, and it comes back.
+// a leader whose disk hangs steps down, the others elect a new one, and it recovers with the disk.
 func TestHangingDiskOfLeader(t *testing.T) {
 	c := newCluster(t, 3)
 	sick := c.leader()
@@ -127,7 +127,7 @@ func TestHangingDiskOfLeader(t *testing.T) {
 	c.settled()
 }
 
-// A node whose disk hangs for ever still stops, in bounded time, and says why it is not whole.
+// A node whose disk hangs forever still stops in bounded time, and Run returns the reason.
 func TestStopWithHangingDisk(t *testing.T) {
 	c := newCluster(t, 1)
 	nd := c.nodes[0]
@@ -145,7 +145,7 @@ func TestStopWithHangingDisk(t *testing.T) {
 	nd.cancel = nil
 }
 
-// A directory that cannot be opened is tried again, and used when it can be.
+// If the log cannot be opened, the store retries until it can.
 func TestOpenFailsAndHeals(t *testing.T) {
 	c := newCluster(t, 1)
 	nd := c.nodes[0]
@@ -165,8 +165,8 @@ func TestOpenFailsAndHeals(t *testing.T) {
 	nd.write("b")
 }
 
-// A damaged newest raft snapshot makes Raft fall back to the one before; without
-// any, the node makes another from its journal. One whose whole log is damaged says so and serves on.
+// If the newest raft snapshot is damaged, Raft falls back to the previous one. If all are, the node creates one from
+// its journal. If the whole log is damaged, the node reports that and keeps serving.
 func TestDamagedFiles(t *testing.T) {
 	c := newCluster(t, 1, func(_ int, cfg *Config) {
 		cfg.SnapshotInterval, cfg.SnapshotThreshold, cfg.TrailingLogs = 20*time.Millisecond, 8, 100
@@ -216,7 +216,7 @@ func TestDamagedFiles(t *testing.T) {
 	})
 }
 
-// index reads the log index in the name of a raft snapshot's directory.
+// snapshotIndex returns the log index in the name of a raft snapshot's directory.
 func index(dir string) int {
 	var term, i, ms int
 	_, _ = fmt.Sscanf(filepath.Base(dir), "%d-%d-%d", &term, &i, &ms)

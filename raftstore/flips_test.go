@@ -23,7 +23,7 @@ type memoryDisk struct{ *raft.InmemStore }
 
 func (memoryDisk) Close() error { return nil }
 
-// memoryCalls carries calls between stores of one process.
+// memoryCalls implements Calls between stores in one process.
 type memoryCalls struct {
 	all  *sync.Map // address -> *memoryCalls
 	self string
@@ -52,7 +52,7 @@ func (m *memoryCalls) Call(ctx context.Context, addr, name string, body []byte) 
 	return fn(ctx, m.self, body)
 }
 
-// memoryCluster is three stores on Raft's in-memory transport, for virtual time.
+// newMemoryCluster starts three stores on Raft's in-memory transport, for tests in virtual time.
 func memoryCluster(t *testing.T, adjust ...func(*Config)) (stores []*Store, stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -96,13 +96,12 @@ func memoryCluster(t *testing.T, adjust ...func(*Config)) (stores []*Store, stop
 	return stores, func() {
 		cancel()
 		group.Wait()
-		time.Sleep(time.Minute) // virtual: Raft leaves RPCs behind until they time out
+		time.Sleep(time.Minute) // in virtual time: Raft leaves RPCs running until they time out
 	}
 }
 
-// leadership flips 200 times in a few virtual minutes, with duties that
-// write in every term; none is stuck, and nothing is left running (the bubble
-// would not end).
+// leadership changes 200 times in a few virtual minutes, with duties that write in every term. No term gets
+// stuck, and no goroutine leaks, which would keep the synctest bubble from ending.
 func TestLeadershipFlips(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		stores, stop := memoryCluster(t)
@@ -140,7 +139,7 @@ func TestLeadershipFlips(t *testing.T) {
 				}
 				lastTerm = r.term
 				flips++
-				if flips%3 != 0 { // every third flip at once, the others when the reign is ready
+				if flips%3 != 0 { // every third transfer is immediate; the others wait until the term is ready
 					select {
 					case <-r.ready:
 					case <-r.ctx.Done():
@@ -158,7 +157,7 @@ func TestLeadershipFlips(t *testing.T) {
 	})
 }
 
-// A raft snapshot that the disk did not take is tried again soon, and not when the next one is due.
+// A raft snapshot that failed to save is retried soon, not at the next regular interval.
 func TestFailedSnapshotIsTriedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		stores, stop := memoryCluster(t, func(c *Config) { c.SnapshotInterval = 24 * time.Hour })

@@ -12,14 +12,14 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// fsm applies the log to a state. One belongs to one run of Raft; what it makes
-// goes to the board, which outlives it.
+// fsm is Raft's state machine: it applies log entries to a state. Each Raft instance has its own, which publishes to
+// the longer-lived stateHolder.
 type fsm struct {
 	board   *board
-	state   *policy.State // only Raft's goroutine touches it
-	passed  uint64        // the entry that Raft gave last
+	state   *policy.State // used only on Raft's goroutine
+	passed  uint64        // index of the last entry that Raft delivered
 	stopped atomic.Pointer[policy.Error]
-	written atomic.Int64 // octets of the entries applied since the last raft snapshot
+	written atomic.Int64 // bytes of the entries applied since the last raft snapshot
 }
 
 func newFSM(b *board) *fsm {
@@ -29,16 +29,15 @@ func newFSM(b *board) *fsm {
 	return &fsm{board: b, state: policy.NewState()}
 }
 
-// Apply applies one entry. It answers with a policy.Outcome, or with an error
-// when this version cannot apply the entry or an earlier one: it then stops at
-// that place for good, since what comes after could mean something else.
+// Apply applies one entry and returns its policy.Outcome. If this version cannot apply it, Apply returns an error for
+// it and for all later entries, whose meaning may depend on it.
 func (f *fsm) Apply(l *raft.Log) any {
 	if err := f.stopped.Load(); err != nil {
 		return err
 	}
 	f.passed = l.Index
 	if l.Index <= f.state.Index {
-		return policy.Outcome{Index: l.Index} // nobody waits for it: it was applied before Raft was opened
+		return policy.Outcome{Index: l.Index} // applied before Raft was opened; no caller waits for it
 	}
 	f.written.Add(int64(len(l.Data)))
 	next, outcome, err := applyEntry(f.state, l)
@@ -53,9 +52,8 @@ func (f *fsm) Apply(l *raft.Log) any {
 	return outcome
 }
 
-// Snapshot captures the state, unless applying has stopped: the log must then
-// keep the entry that a later version can apply (I-12). Nor does it while the
-// state is ahead of Raft, which would apply again what the state has.
+// Snapshot captures the state. It fails if applying has stopped, because the log must keep the entry for a later
+// version (I-12). It also fails while the state is ahead of Raft, which would reapply entries to the snapshot.
 func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 	if err := f.stopped.Load(); err != nil {
 		return nil, err
@@ -66,7 +64,7 @@ func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 	return image{f.state, &f.written, f.written.Load()}, nil
 }
 
-// Restore replaces the state with one that another node, or an earlier run, has persisted, unless that is older.
+// Restore replaces the state with a raft snapshot's, unless that is no newer.
 func (f *fsm) Restore(r io.ReadCloser) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -83,7 +81,7 @@ func (f *fsm) Restore(r io.ReadCloser) (err error) {
 		return err
 	}
 	f.state, f.passed = s, s.Index
-	f.stopped.Store(nil) // the state is beyond the entry we stood before
+	f.stopped.Store(nil) // the state is now past the entry that could not be applied
 	f.board.restored(s)
 	return nil
 }

@@ -19,14 +19,15 @@ func testBoard(t testing.TB) *board {
 
 func encoded(c change.Change) []byte { return must(change.Encode(c)) }
 
+// bufferSink is a raft.SnapshotSink in memory.
 type sink struct{ bytes.Buffer }
 
 func (*sink) Close() error  { return nil }
 func (*sink) Cancel() error { return nil }
 func (*sink) ID() string    { return "test" }
 
-// I-12: an unknown change stops applying for good, whatever comes after, and
-// the log is not truncated over it; a raft snapshot from beyond it lifts the stop.
+// I-12: an unknown change stops the state machine for all later entries, and the log is not truncated past it. A raft
+// snapshot from beyond that entry resumes it.
 func TestUnknownChangeStopsApplying(t *testing.T) {
 	f := newFSM(testBoard(t))
 	if _, ok := f.Apply(&raft.Log{Index: 1, Data: encoded(*initChange("n1", "192.0.2.1:1"))}).(policy.Outcome); !ok {
@@ -69,7 +70,7 @@ func TestUnknownChangeStopsApplying(t *testing.T) {
 	}
 }
 
-// a raft snapshot is of its moment, whatever is applied while it is written.
+// a raft snapshot is unaffected by entries applied while it is being written.
 func TestSnapshotIsOfItsMoment(t *testing.T) {
 	f := newFSM(testBoard(t))
 	f.Apply(&raft.Log{Index: 1, Data: encoded(member("", "a"))})
@@ -92,7 +93,7 @@ func TestSameLogSameState(t *testing.T) {
 	var log [][]byte
 	log = append(log, encoded(*initChange("n1", "192.0.2.1:1")))
 	for i := range 200 {
-		c := member(fmt.Sprintf("r%d", i%150), fmt.Sprintf("m%d", i%40)) // retries and replacements among them
+		c := member(fmt.Sprintf("r%d", i%150), fmt.Sprintf("m%d", i%40)) // includes retries and replacements
 		if i%7 == 3 {
 			c.Body = &change.DeleteMember{ID: fmt.Sprintf("m%d", i%40)}
 		}
@@ -127,7 +128,7 @@ func TestSameLogSameState(t *testing.T) {
 	}
 }
 
-// A hook that panics is a bug of the node, not the end of the process.
+// A hook that panics does not crash the process.
 func TestHookPanics(t *testing.T) {
 	b := newBoard(Config{Logger: quietLog(), OnCommit: func(Commit) { panic("hook") }, OnRestore: func(*policy.State) { panic("hook") }})
 	f := newFSM(b)
@@ -141,7 +142,7 @@ func TestHookPanics(t *testing.T) {
 	}
 }
 
-// FuzzApply feeds the state machine any bytes: it answers or stops, and never panics.
+// FuzzApply feeds the state machine arbitrary bytes. It must apply them or stop, and never panic.
 func FuzzApply(f *testing.F) {
 	f.Add(encoded(*initChange("n1", "192.0.2.1:1")))
 	f.Add(encoded(member("r", "x")))
@@ -173,8 +174,8 @@ func FuzzApply(f *testing.F) {
 	})
 }
 
-// A node goes on from its journal: what the log and older raft snapshots say up to there changes nothing, and no
-// raft snapshot holds more than the log that it stands for.
+// A node resumes from its journal. Log entries and raft snapshots up to that index change nothing, and no raft snapshot
+// contains entries beyond its own index.
 func TestReplayUpToTheJournal(t *testing.T) {
 	first := newFSM(testBoard(t))
 	var early sink

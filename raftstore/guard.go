@@ -13,15 +13,13 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// guard stands between Raft and its disk. Raft panics on errors of its stores,
-// so they are not handed to it: the first one poisons the guard for good
-// and the goroutine of Raft that met it ends with runtime.Goexit, as
-// does every later one that comes by. Raft can be shut down then, which it
-// cannot when those goroutines are parked; the process lives on.
+// diskGuard wraps Raft's disk, to keep disk errors from reaching Raft, which would panic. The first error poisons the
+// guard permanently. The Raft goroutine that hit it ends with runtime.Goexit, as does every later one that uses
+// the guard. Raft can then be shut down, which it could not be if those goroutines were parked, and the process
+// survives.
 //
-// One place is different: a goroutine that replicates in a pipeline leaves a
-// second one behind when it ends this way, for which Shutdown would wait for
-// ever. It can take an error, and gets it.
+// There is one exception. A goroutine that replicates in a pipeline would leave a second one behind, for which Shutdown
+// would wait forever. It can handle an error, so it gets one.
 type guard struct {
 	disk
 	failed chan struct{} // closed when poisoned
@@ -32,6 +30,7 @@ type guard struct {
 	pending map[*operation]struct{}
 }
 
+// diskOp is a disk operation in progress.
 type operation struct {
 	name  string
 	since time.Time
@@ -41,7 +40,7 @@ func newGuard(d disk) *guard {
 	return &guard{disk: d, failed: make(chan struct{}), pending: map[*operation]struct{}{}}
 }
 
-// poison latches the first error.
+// poison marks the guard as failed. Only the first error is kept.
 func (g *guard) poison(err error) {
 	g.once.Do(func() {
 		g.err = err
@@ -49,7 +48,7 @@ func (g *guard) poison(err error) {
 	})
 }
 
-// poisoned is the error that poisoned the guard, or nil.
+// poisoned returns the error that poisoned the guard, or nil.
 func (g *guard) poisoned() error {
 	select {
 	case <-g.failed:
@@ -59,7 +58,7 @@ func (g *guard) poisoned() error {
 	}
 }
 
-// hanging names the operation that has taken longest, when that is longer than limit.
+// describeHang describes the longest operation in progress if it has taken longer than limit, and otherwise returns "".
 func (g *guard) hanging(limit time.Duration) string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -72,7 +71,8 @@ func (g *guard) hanging(limit time.Duration) string {
 	return worst
 }
 
-// do runs one operation. It returns an error only where Raft can take it, and otherwise not at all.
+// do runs one disk operation. An error that benign accepts is returned. Any other poisons the guard and ends the
+// calling goroutine; see exitOrReturn.
 func (g *guard) do(name string, benign func(error) bool, fn func() error) error {
 	if err := g.poisoned(); err != nil {
 		return leave(err)
@@ -88,13 +88,13 @@ func (g *guard) do(name string, benign func(error) bool, fn func() error) error 
 	if err != nil && (benign == nil || !benign(err)) {
 		g.poison(fmt.Errorf("the Raft store failed in %s: %w", name, err))
 	}
-	if err := g.poisoned(); err != nil { // also when the operation hung and the store was given up meanwhile
+	if err := g.poisoned(); err != nil { // also if the guard was poisoned while this operation hung
 		return leave(err)
 	}
 	return err
 }
 
-// leave ends the calling goroutine, or gives the error back in a pipeline.
+// exitOrReturn ends the calling goroutine, unless that is Raft's pipeline replication, to which it returns err.
 func leave(err error) error {
 	pcs := make([]uintptr, 32)
 	frames := runtime.CallersFrames(pcs[:runtime.Callers(2, pcs)])
@@ -109,8 +109,8 @@ func leave(err error) error {
 	}
 }
 
-// survive turns panics into errors: bbolt's on damaged pages, and the fault of
-// a mapped page that the disk cannot deliver.
+// catchPanic calls fn, and converts a panic into an error: bbolt's panic on a damaged page, or the fault on a mapped
+// page that the disk cannot read.
 func survive(fn func() error) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -121,7 +121,7 @@ func survive(fn func() error) (err error) {
 	return fn()
 }
 
-// FirstIndex and the methods below are raft.LogStore and raft.StableStore.
+// FirstIndex and the methods below implement raft.LogStore and raft.StableStore.
 func (g *guard) FirstIndex() (n uint64, err error) {
 	err = g.do("FirstIndex", nil, func() (err error) { n, err = g.disk.FirstIndex(); return })
 	return n, err
@@ -132,8 +132,8 @@ func (g *guard) LastIndex() (n uint64, err error) {
 	return n, err
 }
 
-// GetLog lets "not found" through for entries beyond the log's ends, which is
-// how Raft learns that a follower needs a snapshot. A hole is damage.
+// GetLog returns raft.ErrLogNotFound for an index beyond the ends of the log, which is how Raft learns that a follower
+// needs a snapshot. A gap within the log is damage, and poisons the guard.
 func (g *guard) GetLog(index uint64, log *raft.Log) error {
 	outside := func(err error) bool {
 		if !errors.Is(err, raft.ErrLogNotFound) {
@@ -167,7 +167,7 @@ func (g *guard) SetUint64(key []byte, value uint64) error {
 	return g.do("Set", nil, func() error { return g.disk.SetUint64(key, value) })
 }
 
-// absent is how raft itself recognizes a key that was never set.
+// isKeyNotFound reports whether err means that a key was never set. It compares the text, as Raft does.
 func absent(err error) bool { return err.Error() == "not found" }
 
 func (g *guard) Get(key []byte) (value []byte, err error) {
@@ -180,16 +180,15 @@ func (g *guard) GetUint64(key []byte) (value uint64, err error) {
 	return value, err
 }
 
-// snapshots guards the raft snapshots: one whose fsync failed may be on disk or
-// not, and Raft must not go on as if it knew. Failing to begin or to write one
-// (a full disk) harms nothing and is Raft's to log.
+// guardedSnapshots wraps Raft's snapshot store. A snapshot whose fsync failed may or may not be on disk, so that
+// poisons the guard. A failure to create or write one, as on a full disk, is harmless and is returned to Raft.
 type snapshots struct {
 	raft.SnapshotStore
 	guard   *guard
-	unsaved *atomic.Bool // set when the disk does not take one
+	unsaved *atomic.Bool // set when a snapshot cannot be saved
 }
 
-// Create begins a raft snapshot.
+// Create implements raft.SnapshotStore.
 func (s snapshots) Create(v raft.SnapshotVersion, index, term uint64, c raft.Configuration, ci uint64, t raft.Transport) (raft.SnapshotSink, error) {
 	sink, err := s.SnapshotStore.Create(v, index, term, c, ci, t)
 	if err != nil {
@@ -199,12 +198,13 @@ func (s snapshots) Create(v raft.SnapshotVersion, index, term uint64, c raft.Con
 	return guardedSink{sink, s}, nil
 }
 
+// guardedSink is the raft.SnapshotSink of guardedSnapshots.
 type guardedSink struct {
 	raft.SnapshotSink
 	of snapshots
 }
 
-// Write writes a part of the raft snapshot.
+// Write writes part of the raft snapshot, and records a failure for a retry.
 func (s guardedSink) Write(b []byte) (int, error) {
 	n, err := s.SnapshotSink.Write(b)
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// A node that is held shows nothing of what was true while it was away, however
-// often Raft brings it; once released it shows the newest of it, and then each change.
+// A held node publishes no intermediate state, however often Raft replays the log. Once released, it publishes the
+// newest state, and then each change.
 func TestHold(t *testing.T) {
 	var told []string
 	first := newFSM(testBoard(t))
@@ -26,7 +26,7 @@ func TestHold(t *testing.T) {
 		OnCommit:  func(c Commit) { told = append(told, fmt.Sprint("commit ", c.Index)) },
 		OnRestore: func(s *policy.State) { told = append(told, fmt.Sprint("restore ", s.Index)) },
 	})
-	for _, last := range []uint64{7, 5} { // the second run of Raft has not come as far yet
+	for _, last := range []uint64{7, 5} { // the second Raft instance has not replayed as far
 		f := newFSM(b)
 		for i := range last {
 			entry(f, i+1)
@@ -47,7 +47,7 @@ func TestHold(t *testing.T) {
 	}
 }
 
-// Who leads decides by all that there is, though nobody has released it.
+// Becoming the leader ends a hold, because a leader must decide on the newest state.
 func TestLeaderIsNotHeld(t *testing.T) {
 	c := newCluster(t, 1, func(_ int, cfg *Config) { cfg.Hold = true })
 	nd := c.nodes[0]
@@ -61,7 +61,8 @@ func TestLeaderIsNotHeld(t *testing.T) {
 	}
 }
 
-// A node without its journal has not got as far as it was by an old raft snapshot, nor by less than is in its log.
+// A node without its journal reports no position until it has reapplied its whole log; an old raft snapshot is not
+// enough.
 func TestReachedWithoutJournal(t *testing.T) {
 	c := newCluster(t, 3, func(_ int, cfg *Config) { cfg.TrailingLogs = 1 })
 	sick := c.leader()

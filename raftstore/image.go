@@ -9,14 +9,14 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// image is a raft snapshot in the making: a pointer to a state that never changes.
+// fsmSnapshot implements raft.FSMSnapshot. States are immutable, so it only needs a pointer to one.
 type image struct {
 	state   *policy.State
-	written *atomic.Int64 // of the fsm, and how much of that is in the state
+	written *atomic.Int64 // the fsm's counter; the state includes includedBytes of it
 	before  int64
 }
 
-// Persist writes the state out while Apply goes on.
+// Persist writes the state to sink. It may run concurrently with Apply.
 func (i image) Persist(sink raft.SnapshotSink) error {
 	err := change.WriteState(sink, i.state)
 	if err == nil {
@@ -25,5 +25,5 @@ func (i image) Persist(sink raft.SnapshotSink) error {
 	return err
 }
 
-// Release has nothing to release.
+// Release does nothing.
 func (i image) Release() {}

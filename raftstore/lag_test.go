@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// The Barrier after a commit is sent once, and nothing is logged at rest.
+// One barrier follows a commit, and an idle cluster then appends no entries.
 func TestNothingIsLoggedAtRest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		stores, stop := memoryCluster(t, func(cfg *Config) { cfg.WatchInterval = 24 * time.Hour })
@@ -35,7 +35,7 @@ func TestNothingIsLoggedAtRest(t *testing.T) {
 	})
 }
 
-// BenchmarkFollowerLag is the time from a commit's outcome on the leader until a follower has applied it.
+// BenchmarkFollowerLag measures the time from a commit on the leader until a follower has applied it.
 func BenchmarkFollowerLag(b *testing.B) {
 	for _, noNudge := range []bool{false, true} {
 		b.Run(fmt.Sprintf("barrier=%v", !noNudge), func(b *testing.B) {

@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// layer is the raft.StreamLayer of one run of Raft over the port's streams.
+// streamLayer is the raft.StreamLayer of one Raft instance, over the cluster port's streams.
 type layer struct {
 	Streams
 	addr string
@@ -27,50 +27,49 @@ func newLayer(s Streams, addr string) *layer {
 	return l
 }
 
-// Accept gives the next stream from another node.
+// Accept returns the next stream from another node.
 func (l *layer) Accept() (net.Conn, error) { return l.Streams.Accept(l.ctx) }
 
-// Dial opens a stream to another node, at an address that transport.at has made.
+// Dial opens a stream to another node, at an "id@addr" address from transport.dialAddress.
 func (l *layer) Dial(at raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	id, addr, _ := strings.Cut(string(at), "@")
 	return l.Streams.Dial(id, addr, timeout)
 }
 
-// Close ends Accept. The streams are the port's, and go on for the next run.
+// Close interrupts Accept. The streams belong to the port, and stay available for the next instance.
 func (l *layer) Close() error { l.end(); return nil }
 
-// Addr is the address at which others reach this node.
+// Addr returns the address at which other nodes reach this one.
 func (l *layer) Addr() net.Addr { return address(l.addr) }
 
+// tcpAddress is a net.Addr for a host:port string.
 type address string
 
 func (address) Network() string  { return "tcp" }
 func (a address) String() string { return string(a) }
 
-// transport is Raft's own, except in three places.
+// transport wraps raft.NetworkTransport, and changes it in three ways.
 //
-// It says for whom a connection is, and knows where a server is that has moved.
+// It names the expected server when it dials, and resolves the current address of a server that has moved.
 //
-// Asking for a vote, and handing over leadership, is tried again on another connection
-// when the first turns out to be dead. Connections for that lie in the pool from one
-// election to the next; when the other node was restarted meanwhile they are all dead, and a
-// candidate would lose its election, and a second of everybody's time, over it.
+// It retries vote requests and leadership transfers on another connection if the first is dead. Those connections sit
+// in the pool between elections, and are all dead if the other node has restarted. A candidate would otherwise lose its
+// election, which costs the cluster a second.
 //
-// And a follower that comes back is sent entries at once. After each failure Raft
-// doubles its pause, up to 10 s, and for as long a node that is back would go on
-// without the news. Heartbeats are sent all the time: a failure to send entries is
-// told to Raft only when one has been answered.
+// It resumes replication as soon as a follower returns. Raft doubles its backoff after each failure, up to 10 s, during
+// which a returned node would stay out of date. Heartbeats are sent continuously, so the transport reports a failure to
+// send entries only once a heartbeat has succeeded.
 type transport struct {
 	*raft.NetworkTransport
-	where   func(id, addr string) string // see Config
-	ended   <-chan struct{}              // of the run of Raft that it is of
-	follows func(id raft.ServerID) bool  // this node leads, and that one is to follow
+	where   func(id, addr string) string // see Config.Where
+	ended   <-chan struct{}              // closed when the Raft instance ends
+	follows func(id raft.ServerID) bool  // reports whether this node is the leader and id a member
 
 	mu       sync.Mutex
-	answered map[raft.ServerID]*signal // fires when a follower has answered a heartbeat
+	answered map[raft.ServerID]*signal // fires when a follower answers a heartbeat
 }
 
-// at is where layer.Dial finds a server.
+// dialAddress returns the "id@addr" address at which streamLayer.Dial reaches a server.
 func (t *transport) at(id raft.ServerID, addr raft.ServerAddress) raft.ServerAddress {
 	if t.where != nil {
 		addr = raft.ServerAddress(t.where(string(id), string(addr)))
@@ -83,7 +82,8 @@ func (t *transport) InstallSnapshot(id raft.ServerID, addr raft.ServerAddress, r
 	return t.NetworkTransport.InstallSnapshot(id, t.at(id, addr), req, resp, data)
 }
 
-// AppendEntries sends a follower entries, or a heartbeat.
+// AppendEntries sends a follower entries or a heartbeat. If sending entries fails, it returns the error only once the
+// follower is reachable again.
 func (t *transport) AppendEntries(id raft.ServerID, addr raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	err := t.NetworkTransport.AppendEntries(id, t.at(id, addr), req, resp)
 	heartbeat := req.PrevLogEntry == 0 && req.LeaderCommitIndex == 0 && len(req.Entries) == 0
@@ -96,7 +96,7 @@ func (t *transport) AppendEntries(id raft.ServerID, addr raft.ServerAddress, req
 	return err
 }
 
-// await returns when a follower answers heartbeats, or is not to be sent anything any more.
+// awaitHeartbeat blocks until a follower answers a heartbeat, or this node no longer replicates to it.
 func (t *transport) await(id raft.ServerID) {
 	answered := t.heartbeats(id).wait()
 	look := time.NewTicker(time.Second)
@@ -112,6 +112,7 @@ func (t *transport) await(id raft.ServerID) {
 	}
 }
 
+// heartbeatSignal returns the signal that fires when a follower answers a heartbeat.
 func (t *transport) heartbeats(id raft.ServerID) *signal {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -121,24 +122,26 @@ func (t *transport) heartbeats(id raft.ServerID) *signal {
 	return t.answered[id]
 }
 
+// poolSize is the number of idle connections kept to each node.
 const poolSize = 3
 
-// RequestVote asks for a vote.
+// RequestVote requests a vote, retrying on dead connections.
 func (t *transport) RequestVote(id raft.ServerID, addr raft.ServerAddress, req *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
 	return overDead(func() error { return t.NetworkTransport.RequestVote(id, t.at(id, addr), req, resp) })
 }
 
-// RequestPreVote asks whether a vote would be given.
+// RequestPreVote requests a pre-vote, retrying on dead connections.
 func (t *transport) RequestPreVote(id raft.ServerID, addr raft.ServerAddress, req *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	return overDead(func() error { return t.NetworkTransport.RequestPreVote(id, t.at(id, addr), req, resp) })
 }
 
-// TimeoutNow has another node lead.
+// TimeoutNow makes another node start an election, to transfer leadership to it. It retries on dead connections.
 func (t *transport) TimeoutNow(id raft.ServerID, addr raft.ServerAddress, req *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
 	return overDead(func() error { return t.NetworkTransport.TimeoutNow(id, t.at(id, addr), req, resp) })
 }
 
-// overDead tries until a connection was alive: each pooled one once, and a new one.
+// retryOnDeadConn calls rpc until it does not fail on a dead connection: at most once for each pooled connection, and
+// once for a new one.
 func overDead(rpc func() error) (err error) {
 	for range poolSize + 1 {
 		if err = rpc(); err == nil || !isDead(err) {
@@ -148,12 +151,13 @@ func overDead(rpc func() error) (err error) {
 	return err
 }
 
+// isDeadConn reports whether err means that the connection was closed or reset.
 func isDead(err error) bool {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, net.ErrClosed) ||
 		errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) {
 		return true
 	}
-	// The decoder of answers gives the text of what ended its reading, and not the error.
+	// The response decoder keeps only the text of a read error.
 	for _, dead := range []error{io.EOF, net.ErrClosed, syscall.ECONNRESET, syscall.EPIPE} {
 		if strings.Contains(err.Error(), dead.Error()) {
 			return true

@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// wire carries streams to one follower in memory.
+// memoryStreamLayer is a raft.StreamLayer that carries streams to one follower in memory.
 type wire struct {
 	conns  chan net.Conn
 	closed chan struct{}
@@ -41,7 +41,7 @@ func (w *wire) Dial(raft.ServerAddress, time.Duration) (net.Conn, error) {
 	return here, nil
 }
 
-// sender is the leader's end.
+// leaderStreamLayer is the leader's stream layer, which dials the follower's.
 type sender struct {
 	*wire
 	to *wire
@@ -49,7 +49,8 @@ type sender struct {
 
 func (s sender) Dial(a raft.ServerAddress, t time.Duration) (net.Conn, error) { return s.to.Dial(a, t) }
 
-// follower is a line to one that takes all entries, or refuses them all, and the transport of its leader.
+// newFakeFollower starts a follower that accepts all entries or rejects them all. It returns the follower's stream
+// layer and the leader's transport.
 func follower(t *testing.T, takes bool) (*wire, *transport) {
 	w := newWire()
 	config := func(s raft.StreamLayer) *raft.NetworkTransportConfig {
@@ -74,7 +75,7 @@ func follower(t *testing.T, takes bool) (*wire, *transport) {
 	return w, leader
 }
 
-// A follower that was away for an hour is sent entries as soon as it answers a heartbeat.
+// A follower that was down for an hour is sent entries as soon as it answers a heartbeat.
 func TestEntriesFollowTheFirstHeartbeat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		follows := atomic.Bool{}

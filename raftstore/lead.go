@@ -7,34 +7,35 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// reign is one term of this node as leader.
+// leaderTerm is one term in which this node is the leader.
 type reign struct {
 	term     uint64
-	ctx      context.Context // ends with leadership
+	ctx      context.Context // canceled when leadership ends
 	end      context.CancelFunc
 	ready    chan struct{} // closed when all entries of earlier terms are applied
-	base     int64         // State clock when that was so
-	began    time.Time     // and the local time, with its monotonic reading
-	revision uint64        // and how many changes operators had made
+	base     int64         // the State clock when the term became ready
+	began    time.Time     // the local time then, with its monotonic reading
+	revision uint64        // the state's revision then
 }
 
-// clock is the State clock now: the term's start plus monotonic time.
+// clock returns the current State clock: its value at the start of the term, plus the monotonic time since.
 func (r *reign) clock() int64 { return r.base + int64(time.Since(r.began)) }
 
-// Clock is the State clock now, as the leader stamps it: on another node it stands at the last change.
+// Clock returns the current State clock, as the leader stamps it on changes. On other nodes it returns the clock of the
+// last change.
 func (s *Store) Clock() int64 {
 	if r := s.reign.Load(); r != nil {
 		select {
 		case <-r.ready:
 			return r.clock()
-		default: // its clock is not set yet
+		default: // the term's clock is not set yet
 		}
 	}
 	return s.State().Clock
 }
 
-// watchLeadership keeps reign in step with Raft. LeaderCh keeps only its latest
-// signal, so signals are taken as hints to look.
+// watchLeadership keeps s.leaderTerm in line with Raft's role. LeaderCh keeps only its latest value, so each signal is
+// only a hint to check the role.
 func (s *Store) watchLeadership(ctx context.Context, inst *instance) {
 	defer s.dethrone()
 	s.resumeClock()
@@ -58,6 +59,7 @@ func (s *Store) watchLeadership(ctx context.Context, inst *instance) {
 	}
 }
 
+// stepDown ends the current leader term, if there is one.
 func (s *Store) dethrone() {
 	if r := s.reign.Swap(nil); r != nil {
 		r.end()
@@ -66,6 +68,7 @@ func (s *Store) dethrone() {
 	}
 }
 
+// becomeLeader starts a leader term, and prepares it in the background.
 func (s *Store) enthrone(ctx context.Context, inst *instance, term uint64) {
 	r := &reign{term: term, ready: make(chan struct{})}
 	r.ctx, r.end = context.WithCancel(ctx)
@@ -75,8 +78,8 @@ func (s *Store) enthrone(ctx context.Context, inst *instance, term uint64) {
 	s.moved.fire()
 }
 
-// prepare waits until everything that earlier leaders committed is applied
-// here, and sets the reign's clock after it. It ends with the reign.
+// prepareTerm waits until all entries that earlier leaders committed are applied, and then starts the term's clock and
+// marks it ready. It gives up if the term ends.
 func (s *Store) prepare(inst *instance, r *reign) {
 	for {
 		err := inst.barrier(r.ctx, s.cfg.WatchInterval)
@@ -92,14 +95,15 @@ func (s *Store) prepare(inst *instance, r *reign) {
 			return
 		}
 	}
-	s.board.release() // who leads decides by all that there is
+	s.board.release() // a leader must decide on the newest state
 	s.beginClock(r)
 	close(r.ready)
 	s.moved.fire()
 	s.firstChange(inst, r)
 }
 
-// firstChange proposes the change that begins the cluster, until it is in State.
+// commitBootstrap commits the cluster's first change, if the cluster is new. It retries until that succeeds or the term
+// ends.
 func (s *Store) firstChange(inst *instance, r *reign) {
 	if s.cfg.Bootstrap == nil || s.State().Cluster.ID != "" {
 		return
@@ -120,10 +124,9 @@ func (s *Store) firstChange(inst *instance, r *reign) {
 	}
 }
 
-// Lead runs duties whenever this node leads, until ctx ends, one call at a
-// time. duties is called once a term, when State holds everything of the terms
-// before, and its context ends with leadership; it should then return soon. It
-// may also return before, and is then not called again in that term.
+// Lead calls duties whenever this node becomes the leader, until ctx is done. Calls do not overlap. duties is called
+// once per term, when State includes all entries of earlier terms. Its context is canceled when leadership ends, and it
+// should then return promptly. If it returns early, it is not called again in that term.
 func (s *Store) Lead(ctx context.Context, duties func(ctx context.Context, term uint64)) error {
 	for {
 		r := s.nextReign(ctx)
@@ -143,7 +146,8 @@ func (s *Store) Lead(ctx context.Context, duties func(ctx context.Context, term 
 	}
 }
 
-// nextReign waits until this node leads and is ready, or gives nil when ctx ends.
+// awaitLeaderTerm waits until this node is the leader and ready, and returns the term. It returns nil if ctx is done
+// first.
 func (s *Store) nextReign(ctx context.Context) *reign {
 	for {
 		moved := s.moved.wait()

@@ -11,9 +11,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// raftLog lets Raft log through slog. Raft repeats itself for as long as a peer
-// is away, several times a second; a message comes at its own level once in
-// logQuiet and at debug in between.
+// raftLogger adapts slog to the hclog.Logger that Raft needs. Raft repeats its warnings several times a second while a
+// peer is down, so each message is logged at its own level once per logRepeatInterval, and at debug level in between.
 type raftLog struct {
 	*slog.Logger
 	name  string
@@ -24,18 +23,21 @@ type raftLog struct {
 
 const logQuiet = 30 * time.Second
 
+// logThrottle records when each of Raft's warnings was last logged.
 type repeats struct {
 	mu   sync.Mutex
-	last map[string]time.Time // by message: Raft has a fixed number of them
+	last map[string]time.Time // by message, of which Raft has a fixed number
 }
 
 func newRaftLog(l *slog.Logger) *raftLog {
 	return &raftLog{Logger: l, quiet: &repeats{last: map[string]time.Time{}}, stop: &plannedStop{}}
 }
 
+// level returns the level at which to log a message: debug, unless it is a warning or error that has not been logged
+// recently.
 func (r *repeats) level(l slog.Level, msg string) slog.Level {
 	if l < slog.LevelWarn {
-		return slog.LevelDebug // its everyday talk
+		return slog.LevelDebug // routine messages
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -59,7 +61,7 @@ func slogLevel(l hclog.Level) slog.Level {
 	return slog.LevelDebug
 }
 
-// Log and the methods below it are hclog.Logger.
+// Log and the methods below implement hclog.Logger.
 func (l *raftLog) Log(level hclog.Level, msg string, args ...any) {
 	if l.stop.explains(msg, args) {
 		level = hclog.Debug

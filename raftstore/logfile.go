@@ -15,19 +15,20 @@ import (
 	bolterrors "go.etcd.io/bbolt/errors"
 )
 
-// disk is what Raft keeps its log and votes in.
+// disk is the durable store for Raft's log and votes.
 type disk interface {
 	raft.LogStore
 	raft.StableStore
 	Close() error
 }
 
-// errLocked is a raft.db that another process has open.
+// errLocked means that another process has raft.db open.
 var errLocked = errors.New("another process has raft.db open; only one meridian may run on a data directory")
 
-// logName is the file of Raft's log and votes in its directory.
+// logFileName is the name of the file that holds Raft's log and votes.
 const logName = "raft.db"
 
+// openDisk validates and opens raft.db in dir, creating it if necessary.
 func openDisk(dir string) (disk, error) {
 	path := filepath.Join(dir, logName)
 	if err := checkBolt(path); err != nil {
@@ -36,11 +37,11 @@ func openDisk(dir string) (disk, error) {
 	b, err := raftboltdb.New(raftboltdb.Options{
 		Path: path,
 		BoltOptions: &bbolt.Options{
-			Timeout:        time.Second, // for the lock: a second process fails fast
+			Timeout:        time.Second, // for the file lock, so that a second process fails fast
 			NoFreelistSync: true,
 			FreelistType:   bbolt.FreelistMapType,
 		},
-		NoSync: false, // never: a vote or entry that is lost breaks Raft's promises
+		NoSync: false, // must stay false: losing a vote or entry breaks Raft's guarantees
 	})
 	if errors.Is(err, bolterrors.ErrTimeout) {
 		return nil, errLocked
@@ -48,13 +49,12 @@ func openDisk(dir string) (disk, error) {
 	return logFile{b}, err
 }
 
-// logFile is raft.db. Its pages have no checksums, so each entry of the log has
-// one, in Extensions, from when it is first stored. It goes with the entry to the
-// other nodes; versions that do not know it keep it and pass it on. An entry
-// without one was stored by such a version, and is taken as it is.
+// logFile is raft.db with a checksum on each log entry, because bbolt's pages have none. The checksum is put in
+// Extensions when the entry is first stored, and is replicated with it; older versions keep it and pass it on. An entry
+// without one was stored by such a version, and is accepted as it is.
 type logFile struct{ *raftboltdb.BoltStore }
 
-// damaged is an entry that is not what was stored.
+// corruptEntryError reports a log entry that is damaged or missing.
 type damaged struct {
 	index uint64
 	why   error
@@ -68,13 +68,13 @@ func (d *damaged) Unwrap() error { return d.why }
 
 var errChecksum = errors.New("it fails its checksum")
 
-// GetLog reads an entry. With errChecksum the entry is there as it was read.
+// GetLog reads an entry and verifies its checksum. After errChecksum, l holds the entry as it was read.
 func (f logFile) GetLog(index uint64, l *raft.Log) error {
 	err := f.BoltStore.GetLog(index, l)
 	switch {
 	case errors.Is(err, raft.ErrLogNotFound), errors.Is(err, bolterrors.ErrDatabaseNotOpen):
 		return err
-	case err != nil: // nothing else of it fails but the decoding
+	case err != nil: // any other error comes from decoding
 		return &damaged{index, err}
 	case l.Index != index || !sound(l):
 		return &damaged{index, errChecksum}
@@ -82,7 +82,7 @@ func (f logFile) GetLog(index uint64, l *raft.Log) error {
 	return nil
 }
 
-// StoreLogs stores entries with their checksums.
+// StoreLogs stores entries, adding checksums to new ones and verifying those of replicated ones.
 func (f logFile) StoreLogs(logs []*raft.Log) error {
 	for _, l := range logs {
 		if len(l.Extensions) == 0 {
@@ -94,11 +94,12 @@ func (f logFile) StoreLogs(logs []*raft.Log) error {
 	return f.BoltStore.StoreLogs(logs)
 }
 
-// sumMark is the first octet of Extensions that are a CRC-32C.
+// checksumTag is the first byte of an Extensions field that holds a CRC-32C.
 const sumMark = 1
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
+// checksum returns the Extensions field for an entry: checksumTag, and the CRC-32C of its index, term, type and data.
 func checksum(l *raft.Log) []byte {
 	head := binary.BigEndian.AppendUint64(make([]byte, 0, 17), l.Index)
 	head = append(binary.BigEndian.AppendUint64(head, l.Term), byte(l.Type))
@@ -106,7 +107,7 @@ func checksum(l *raft.Log) []byte {
 	return binary.BigEndian.AppendUint32([]byte{sumMark}, sum)
 }
 
-// sound says whether an entry has its checksum, if it has one.
+// checksumOK reports whether an entry matches its checksum, or has none.
 func sound(l *raft.Log) bool {
 	return len(l.Extensions) != 5 || l.Extensions[0] != sumMark || bytes.Equal(l.Extensions, checksum(l))
 }

@@ -10,18 +10,18 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// errLogLost keeps a node from voting under an id whose votes are forgotten.
+// errLogLost means that Raft's log or votes are lost, so the node must not vote under its ID again.
 var errLogLost = errors.New("this node has a state but its Raft log is lost, so it may not vote under its old id")
 
-// Remembers says whether dir holds what a node has promised in Raft, damaged or not. Where it
-// does not the node may have voted and has forgotten for whom, and must not vote under its id
-// again. One that was alone has promised nobody anything.
+// Remembers reports whether dir holds the node's Raft log and votes, damaged or not. If it does not, the node may have
+// voted and forgotten for whom, and must not vote under its ID again. For a single-node cluster, which has made
+// no promises to others, a raft snapshot is enough.
 func Remembers(dir string) bool {
 	info, err := os.Stat(filepath.Join(dir, logName))
 	if err == nil && info.Size() > 0 || err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return true
 	}
-	if _, err := os.Stat(filepath.Join(dir, "snapshots")); err != nil { // opening would make it
+	if _, err := os.Stat(filepath.Join(dir, "snapshots")); err != nil { // opening the store would create it
 		return false
 	}
 	snaps, err := raft.NewFileSnapshotStore(dir, keepSnapshots, io.Discard)

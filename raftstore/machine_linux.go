@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// BootID names the run of the machine since it was last switched on, or is "" where that is not known.
+// BootID returns an identifier of the machine's current boot, or "" if it is unknown.
 func BootID() string {
 	id, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil || Uptime() == 0 {
@@ -17,7 +17,7 @@ func BootID() string {
 	return strings.TrimSpace(string(id))
 }
 
-// Uptime is how long the machine has run since then, through all processes.
+// Uptime returns the time since the machine booted, or 0 if it is unknown.
 func Uptime() time.Duration {
 	var t unix.Timespec
 	if unix.ClockGettime(unix.CLOCK_BOOTTIME, &t) != nil {
@@ -26,14 +26,14 @@ func Uptime() time.Duration {
 	return time.Duration(t.Nano())
 }
 
-// askKernel says whether unsynced may ask. A filter of system calls, as containers and systemd's units have, may end
-// the process for the question.
+// canCallAdjtimex reports whether wallClockUnsynced is safe to call. A seccomp filter, as containers and systemd units
+// have, may kill the process for that system call.
 func askKernel() bool {
 	status, err := os.ReadFile("/proc/self/status")
 	return err == nil && strings.Contains(string(status), "\nSeccomp:\t0\n")
 }
 
-// unsynced says that the kernel knows of nobody who keeps the wall clock right.
+// wallClockUnsynced reports whether the kernel considers the wall clock unsynchronized.
 func unsynced() bool {
 	var t unix.Timex
 	_, err := unix.Adjtimex(&t)

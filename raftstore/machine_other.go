@@ -4,10 +4,10 @@ package raftstore
 
 import "time"
 
-// BootID is not known here.
+// BootID returns "", because the boot ID is unknown on this platform.
 func BootID() string { return "" }
 
-// Uptime is not known here.
+// Uptime returns 0, because the uptime is unknown on this platform.
 func Uptime() time.Duration { return 0 }
 
 func askKernel() bool { return false }

@@ -12,39 +12,39 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// What a non-voter must be like to be given a vote (R-17).
+// The conditions for promoting a nonvoter (R-17), and the timeouts of membership calls.
 const (
-	promoteTrailing = 250             // entries it may be behind the leader
-	promoteContact  = 2 * time.Second // since it heard the leader
-	memberTimeout   = 4 * time.Second // of one change of membership
-	askTimeout      = time.Second     // of asking a non-voter how it does
+	promoteTrailing = 250             // entries that it may lag behind the leader
+	promoteContact  = 2 * time.Second // since its last contact with the leader
+	memberTimeout   = 4 * time.Second // for one membership change
+	askTimeout      = time.Second     // for querying another node's status or clock
 )
 
+// membershipChange is a request to add, promote or remove a Raft server.
 type memberChange struct {
 	Op   string `json:"op"` // "nonvoter", "voter" or "remove"
 	ID   string `json:"id"`
 	Addr string `json:"addr,omitempty"`
 }
 
-// AddNonvoter lets a node receive the log without a vote, or changes a
-// server's address. It works on any node; see Propose for when it fails.
-// Doing it again changes nothing.
+// AddNonvoter adds a server that receives the log but does not vote, or changes a server's address. It is idempotent
+// and may be called on any node. It fails in the same cases as Propose.
 func (s *Store) AddNonvoter(ctx context.Context, id, addr string) error {
 	return s.member(ctx, memberChange{"nonvoter", id, addr})
 }
 
-// AddVoter gives a node a vote.
+// AddVoter adds a voting server, or promotes a nonvoter.
 func (s *Store) AddVoter(ctx context.Context, id, addr string) error {
 	return s.member(ctx, memberChange{"voter", id, addr})
 }
 
-// Remove takes a node out of the cluster. Its id must never be used again.
+// Remove removes a server from the cluster. Its ID must never be used again.
 func (s *Store) Remove(ctx context.Context, id string) error {
 	return s.member(ctx, memberChange{"remove", id, ""})
 }
 
-// member takes a change of membership to the leader. All of them may be
-// repeated, so that an unknown outcome is no obstacle.
+// proposeMembership sends a membership change to the leader, retrying until WriteTimeout. All such changes are
+// idempotent, so it can retry after an unknown outcome.
 func (s *Store) member(ctx context.Context, m memberChange) error {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.WriteTimeout)
 	defer cancel()
@@ -81,7 +81,7 @@ func (s *Store) member(ctx context.Context, m memberChange) error {
 	}
 }
 
-// changeMember does it as the leader.
+// applyMembership makes a membership change on the leader.
 func (s *Store) changeMember(ctx context.Context, inst *instance, m memberChange) error {
 	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 	defer cancel()
@@ -106,6 +106,7 @@ func (s *Store) changeMember(ctx context.Context, inst *instance, m memberChange
 	return policy.Errorf(policy.Conflict, "the membership of %s cannot be changed: %v", m.ID, err)
 }
 
+// handleMembership serves a membership change that another node forwarded.
 func (s *Store) answerMember(ctx context.Context, from string, body []byte) ([]byte, error) {
 	var m memberChange
 	if err := json.Unmarshal(body, &m); err != nil {
@@ -121,7 +122,7 @@ func (s *Store) answerMember(ctx context.Context, from string, body []byte) ([]b
 	return nil, s.changeMember(ctx, inst, m)
 }
 
-// progress is what a node says of itself to its leader.
+// statusResponse is a node's replication progress, as reported to other nodes.
 type progress struct {
 	Leader  string        `json:"leader"`
 	Last    uint64        `json:"last"`
@@ -130,20 +131,20 @@ type progress struct {
 	Problem string        `json:"problem,omitempty"`
 }
 
+// handleStatus serves another node's request for this node's statusResponse.
 func (s *Store) answerStatus(context.Context, string, []byte) ([]byte, error) {
 	st := s.Status()
 	return json.Marshal(progress{st.Leader, st.LastLog, st.Applied, st.LastContact, st.Problem})
 }
 
-// readiness remembers since when non-voters keep up.
+// promotionTracker records since when each nonvoter has kept up with the leader.
 type readiness struct {
 	mu    sync.Mutex
 	since map[string]time.Time
 }
 
-// PromoteReady lists the non-voters that have kept up with this leader for
-// PromoteStable, and may be given a vote by AddVoter. The leader's duty calls
-// it every second or so; what it remembers it forgets when it no longer holds.
+// PromoteReady returns the nonvoters that have kept up with this leader for PromoteStable, and may be promoted with
+// AddVoter. The leader's duties call it about once a second. A nonvoter that falls behind starts over.
 func (s *Store) PromoteReady(ctx context.Context) []Server {
 	inst := s.running.Load()
 	if inst == nil || s.reign.Load() == nil {
@@ -170,11 +171,13 @@ func (s *Store) PromoteReady(ctx context.Context) []Server {
 	return s.ready.update(candidates, keepsUp, s.cfg.PromoteStable)
 }
 
+// isCaughtUp reports whether a nonvoter is healthy, follows this leader, and is close to the last index.
 func (s *Store) keepsUp(p progress, last uint64) bool {
 	return p.Problem == "" && p.Leader == s.cfg.ServerID && p.Contact <= promoteContact &&
 		p.Last+promoteTrailing >= last && p.Applied+promoteTrailing >= last
 }
 
+// update records which candidates are caught up, and returns those that have been for at least stable.
 func (r *readiness) update(candidates []Server, keepsUp []bool, stable time.Duration) (ready []Server) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

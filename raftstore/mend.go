@@ -12,12 +12,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// mend makes a log whole again of which entries are damaged or missing, or
-// whose raft snapshot is. What they did is in the state that this node has
-// besides, which is its journal's after a start: the log then begins with that,
-// as a raft snapshot. An entry beyond that state is one that this node has
-// promised to keep, so without it the log is lost. A node that is alone has
-// promised nobody anything, and goes on with what can be read.
+// repairLog repairs a log whose entries or raft snapshot are damaged or missing. Their effects are in the node's
+// current state, which comes from the journal after a start. repairLog writes that state as a raft snapshot, and
+// deletes the entries that it covers.
+//
+// The node has promised to keep any entry beyond that state, so if one of those is damaged, repairLog returns
+// errLogLost. A single-node cluster has made no promises to others, and continues with the entries that can be read.
 func (s *Store) mend(d disk, snaps raft.SnapshotStore, trans raft.Transport) error {
 	first, err := d.FirstIndex()
 	if err != nil {
@@ -36,7 +36,7 @@ func (s *Store) mend(d disk, snaps raft.SnapshotStore, trans raft.Transport) err
 		first = next
 	}
 	m.holds = first <= next && (!m.stale || last >= m.at.Index)
-	if first > m.at.Index+1 { // the raft snapshot that the log goes on from is gone
+	if first > m.at.Index+1 { // the raft snapshot before the log is missing
 		m.bad, m.unsure = first-1, true
 	}
 	for i := first; i <= max(last, m.state.Index); i++ {
@@ -44,13 +44,13 @@ func (s *Store) mend(d disk, snaps raft.SnapshotStore, trans raft.Transport) err
 			return err
 		}
 	}
-	if !m.stale && m.bad <= m.snapshot { // nobody needs what is damaged
+	if !m.stale && m.bad <= m.snapshot { // a snapshot covers all damaged entries
 		return d.DeleteRange(first, m.bad)
 	}
 	if !m.holds || m.at.Term == 0 || (m.guessed || m.unsure) && !m.alone() {
 		return fmt.Errorf("%w: entry %d is damaged and cannot be recovered from the journal", errLogLost, m.bad)
 	}
-	if m.at.ConfigurationIndex == 0 { // it is alone
+	if m.at.ConfigurationIndex == 0 { // a single-node cluster
 		m.at.Configuration.Servers = []raft.Server{{ID: raft.ServerID(m.id), Address: raft.ServerAddress(s.cfg.LocalAddr)}}
 		m.at.ConfigurationIndex = m.at.Index
 	}
@@ -68,20 +68,20 @@ func (s *Store) mend(d disk, snaps raft.SnapshotStore, trans raft.Transport) err
 	return d.DeleteRange(first, m.at.Index)
 }
 
-// mending is a log as far as it was read.
+// logScan holds the progress of reading a possibly damaged log.
 type mending struct {
 	id       string
 	state    *policy.State
-	snapshot uint64            // up to where the newest raft snapshot goes
-	stale    bool              // that cannot be read, and another is needed
-	at       raft.SnapshotMeta // up to where the state holds all that the log did
-	holds    bool              // it does so up to the entry that was read last
-	guessed  bool              // the term of at is that of an earlier entry
-	bad      uint64            // the last damaged entry
-	unsure   bool              // what is damaged or missing may have changed who votes
+	snapshot uint64            // index of the newest readable raft snapshot
+	stale    bool              // the newest raft snapshot is unreadable, so a new one is needed
+	at       raft.SnapshotMeta // the last entry whose effects state includes
+	holds    bool              // state covers the log up to the last entry read
+	guessed  bool              // covered.Term comes from an earlier entry
+	bad      uint64            // index of the last damaged entry
+	unsure   bool              // a damaged or missing entry may have changed the voters
 }
 
-// begin takes the newest raft snapshot, and its state if that is newer than the node's.
+// loadSnapshot reads the newest raft snapshot, and adopts its state if that is newer than the node's.
 func (m *mending) begin(snaps raft.SnapshotStore) error {
 	list, err := snaps.List()
 	if err != nil || len(list) == 0 {
@@ -102,7 +102,7 @@ func (m *mending) begin(snaps raft.SnapshotStore) error {
 	return nil
 }
 
-// alone says whether the state knows of no other node.
+// isSingleNode reports whether this node is the state's only member, apart from agents.
 func (m *mending) alone() bool {
 	for id, other := range m.state.Members.All {
 		if id != m.id && !other.Agent {
@@ -112,7 +112,7 @@ func (m *mending) alone() bool {
 	return m.state.Members.Has(m.id)
 }
 
-// take reads the next entry.
+// scanEntry reads the next entry and updates the scan, rewriting the entry if only its header is damaged.
 func (m *mending) take(d disk, index uint64) error {
 	var l raft.Log
 	err := d.GetLog(index, &l)
@@ -155,7 +155,8 @@ func (m *mending) take(d disk, index uint64) error {
 	return nil
 }
 
-// heal undoes damage to the head of an entry, since there are few that it can have had.
+// repairHeader restores an entry's damaged index, term or type, by trying their few possible values against the
+// checksum. It reports whether it succeeded.
 func heal(l *raft.Log, index, before uint64) bool {
 	for _, term := range []uint64{l.Term, before} {
 		for kind := raft.LogCommand; kind <= raft.LogConfiguration; kind++ {
@@ -168,8 +169,8 @@ func heal(l *raft.Log, index, before uint64) bool {
 	return false
 }
 
-// mendable says whether Raft went down for what is in its files, and not for the disk.
+// isRepairable reports whether Raft failed because of the contents of its files, rather than a disk error.
 func mendable(err error) bool {
 	return errors.As(err, new(*damaged)) || errors.Is(err, raft.ErrLogNotFound) || errors.Is(err, errLogLost) ||
-		strings.Contains(err.Error(), "failed to load any existing snapshots") // as Raft says it
+		strings.Contains(err.Error(), "failed to load any existing snapshots") // Raft's wording
 }

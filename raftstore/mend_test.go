@@ -18,7 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// onDisk changes what raft.db holds of entries. Nil leaves one as it is.
+// editLogOnDisk rewrites the encoded entries in raft.db. If edit returns nil, the entry is unchanged.
 func onDisk(t *testing.T, dir string, edit func(index uint64, value []byte) []byte) {
 	t.Helper()
 	db, err := bbolt.Open(filepath.Join(dir, "raft.db"), 0o600, &bbolt.Options{NoSync: true})
@@ -46,7 +46,7 @@ func onDisk(t *testing.T, dir string, edit func(index uint64, value []byte) []by
 	}
 }
 
-// Whichever octet of an entry is damaged on disk: what was stored is read, or an error.
+// Whichever byte of an entry is damaged on disk, reading it returns the original entry or an error.
 func TestEveryOctetOfAnEntryCounts(t *testing.T) {
 	dir := t.TempDir()
 	stored := []*raft.Log{
@@ -89,7 +89,7 @@ func TestEveryOctetOfAnEntryCounts(t *testing.T) {
 	}
 }
 
-// damagedAfter stops a node, damages its log on disk and starts it with the journal that it had.
+// restartWithDamage stops a node, edits its log on disk, and restarts it with its last state as the journal.
 func (nd *node) damagedAfter(edit func(index uint64, value []byte) []byte) {
 	nd.t.Helper()
 	nd.stop()
@@ -98,12 +98,13 @@ func (nd *node) damagedAfter(edit func(index uint64, value []byte) []byte) {
 	nd.start()
 }
 
-// replaced is another text of the same length in every entry that has one.
+// replaceText returns an edit that replaces old with a text of the same length in every entry.
 func replaced(old, text string) func(uint64, []byte) []byte {
 	return func(_ uint64, value []byte) []byte { return bytes.ReplaceAll(value, []byte(old), []byte(text)) }
 }
 
-// A damaged entry does not come into the state, nor to nodes that are built from this one: it goes on from its journal, as the same member.
+// A damaged entry reaches neither the state nor nodes that replicate from this one. The node continues from its
+// journal, as the same member.
 func TestDamagedEntryStaysWhereItIs(t *testing.T) {
 	c := newCluster(t, 3)
 	c.nodes[0].write("right")
@@ -130,7 +131,7 @@ func TestDamagedEntryStaysWhereItIs(t *testing.T) {
 	}
 }
 
-// An earlier version stored entries without checksums: where the log differs, the journal is right.
+// An earlier version stored entries without checksums. Where such a log differs from the journal, the journal wins.
 func TestLogWithoutChecksums(t *testing.T) {
 	c := newCluster(t, 1)
 	nd := c.nodes[0]
@@ -138,7 +139,7 @@ func TestLogWithoutChecksums(t *testing.T) {
 	nd.write("later")
 	nd.damagedAfter(func(_ uint64, value []byte) []byte {
 		value = bytes.ReplaceAll(value, []byte("right"), []byte("wrong"))
-		return bytes.ReplaceAll(value, []byte("Extensions"), []byte("Extensionz")) // which nobody reads
+		return bytes.ReplaceAll(value, []byte("Extensions"), []byte("Extensionz")) // an unknown field is ignored
 	})
 	nd.write("after")
 	if s := nd.store.State(); !s.Members.Has("right") || !s.Members.Has("after") || s.Members.Has("wrong") {
@@ -146,7 +147,7 @@ func TestLogWithoutChecksums(t *testing.T) {
 	}
 }
 
-// The head of an entry is put right from its checksum, though no journal has what it was.
+// An entry's header is repaired from its checksum alone, without a journal.
 func TestDamagedHeadIsHealed(t *testing.T) {
 	for _, kind := range []raft.LogType{raft.LogCommand, raft.LogNoop, raft.LogBarrier, raft.LogConfiguration} {
 		l := raft.Log{Index: 7, Term: 3, Type: kind, Data: []byte("data")}
@@ -167,7 +168,8 @@ func TestDamagedHeadIsHealed(t *testing.T) {
 	}
 }
 
-// What is damaged beyond the journal this node has promised to keep: it may not go on as if it had not, unless it is alone.
+// A node has promised to keep the entries beyond its journal. If one is damaged, the node must not vote, unless it is
+// the only member.
 func TestDamageBeyondTheJournal(t *testing.T) {
 	t.Run("with others", func(t *testing.T) {
 		c := newCluster(t, 3)
@@ -190,7 +192,7 @@ func TestDamageBeyondTheJournal(t *testing.T) {
 		c := newCluster(t, 1)
 		nd := c.nodes[0]
 		early := nd.store.State()
-		put := func(name string) { // no member: that would be another node
+		put := func(name string) { // adding a member would make the cluster multi-node
 			if _, err := nd.store.Propose(t.Context(), change.Change{Request: name, Body: change.PutSecret{Secret: policy.Secret{Name: name, Sealed: []byte{1}}}}); err != nil {
 				t.Fatal(err)
 			}
@@ -209,7 +211,7 @@ func TestDamageBeyondTheJournal(t *testing.T) {
 	})
 }
 
-// A raft.db that is older than the journal has forgotten votes, too.
+// A raft.db that is older than the journal has lost votes too.
 func TestLogOlderThanTheJournal(t *testing.T) {
 	c := newCluster(t, 3)
 	c.nodes[0].write("early")

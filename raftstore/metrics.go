@@ -17,7 +17,7 @@ type metrics struct {
 	duration  prometheus.Histogram
 }
 
-// register makes the metrics and, with a registry, shows them. Most are read off Status when scraped.
+// registerMetrics creates the metrics, and registers them unless reg is nil. Most are read from Status when scraped.
 func (s *Store) register(reg prometheus.Registerer) error {
 	s.metrics = &metrics{
 		reopens: prometheus.NewCounter(prometheus.CounterOpts{
@@ -72,6 +72,7 @@ func (s *Store) register(reg prometheus.Registerer) error {
 	return nil
 }
 
+// observeProposal records the result and duration of one proposal.
 func (m *metrics) proposed(took time.Duration, o policy.Outcome, err error) {
 	result := "applied"
 	switch {

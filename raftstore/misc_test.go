@@ -17,8 +17,8 @@ import (
 
 func quietLog() *slog.Logger { return slog.New(slog.DiscardHandler) }
 
-// these three build and run together; others do not (raft-boltdb v2.3.1
-// lost an import), or were never tried here. Change them with care.
+// these three versions build and run together. Others do not (raft-boltdb v2.3.1 lost an import), or are
+// untested. Change them with care.
 func TestPinnedVersions(t *testing.T) {
 	mod, err := os.ReadFile("../go.mod")
 	if err != nil {
@@ -80,7 +80,7 @@ func TestConfigIsChecked(t *testing.T) {
 	}
 }
 
-// Raft repeats its warnings many times a second; they come through once in a while.
+// Raft repeats its warnings many times a second, and the logger throttles them.
 func TestLogQuietsRepeats(t *testing.T) {
 	var out strings.Builder
 	log := newRaftLog(slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: slog.LevelInfo})))

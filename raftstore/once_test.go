@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// A request whose answer was lost with its leader is answered by the next one, and not done again.
+// If a response is lost with its leader, the next leader answers the retry without applying it again.
 func TestRetryAtTheNextLeader(t *testing.T) {
 	c := newCluster(t, 3)
 	old := c.leader()
@@ -23,18 +23,18 @@ func TestRetryAtTheNextLeader(t *testing.T) {
 	old.port.Streams().Cut()
 	defer old.port.Streams().Mend()
 	next := c.leader(rest...)
-	for _, nd := range rest { // at the leader, and forwarded by the other
+	for _, nd := range rest { // one is the leader, and the other forwards
 		again, err := nd.store.Propose(t.Context(), member("once", "once"))
 		if err != nil || !again.Replayed || again.Index != first.Index || again.Revision != first.Revision {
 			t.Errorf("%s answers the retry with %+v, %v; want that of %+v", nd.cfg.ServerID, again, err, first)
 		}
 	}
-	if n := next.store.State().Members.Len(); n != 2 { // the first node's own, and this one
+	if n := next.store.State().Members.Len(); n != 2 { // the first node, and the one added here
 		t.Errorf("%d members", n)
 	}
 }
 
-// The leader writes what a follower sent into the log as it is, but for the clock: every octet of the body.
+// The leader appends a forwarded change byte for byte, except for the clock.
 func TestForwardedBodyIsNotEncodedAgain(t *testing.T) {
 	var mu sync.Mutex
 	logged := map[int][]byte{}
@@ -63,7 +63,7 @@ func TestForwardedBodyIsNotEncodedAgain(t *testing.T) {
 	}
 }
 
-// The State clock goes on from where it was, by monotonic time, whatever the machine's clock says.
+// The State clock continues by monotonic time, even if it is far ahead of the machine's wall clock.
 func TestClockIsAheadOfTheMachine(t *testing.T) {
 	future := time.Date(2200, 1, 1, 0, 0, 0, 0, time.UTC).UnixNano()
 	a := must(peer.NewAuthority("c1"))
@@ -71,7 +71,7 @@ func TestClockIsAheadOfTheMachine(t *testing.T) {
 	nd.cfg.Bootstrap = initChange(nd.cfg.ServerID, nd.cfg.LocalAddr)
 	nd.start()
 	nd.write("before")
-	// As if this leader were on a machine whose clock is wrong.
+	// Simulate a leader whose wall clock is wrong.
 	r := *nd.store.reign.Load()
 	r.base, r.began = future, time.Now()
 	nd.store.reign.Store(&r)

@@ -6,10 +6,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// pipeline is Raft's own, except that it closes after the first answer that is no
-// success. Raft reads none after that, but may send another request before it
-// notices, and wait for ever until that is taken: the follower is then sent
-// heartbeats and no more entries, and Raft cannot be shut down (hashicorp/raft#612).
+// pipeline wraps a raft.AppendPipeline, and closes it after the first unsuccessful response. Raft reads no responses
+// after that, but may send another request before it notices, and block forever. The follower would then get heartbeats
+// but no entries, and Raft could not be shut down (hashicorp/raft#612).
 type pipeline struct {
 	raft.AppendPipeline
 	answers chan raft.AppendFuture
@@ -17,7 +16,7 @@ type pipeline struct {
 	once    sync.Once
 }
 
-// AppendEntriesPipeline opens a way to send a follower entries before it has answered for the last ones.
+// AppendEntriesPipeline opens a pipeline, which sends a follower entries without waiting for earlier responses.
 func (t *transport) AppendEntriesPipeline(id raft.ServerID, addr raft.ServerAddress) (raft.AppendPipeline, error) {
 	inner, err := t.NetworkTransport.AppendEntriesPipeline(id, t.at(id, addr))
 	if err != nil {
@@ -28,7 +27,7 @@ func (t *transport) AppendEntriesPipeline(id raft.ServerID, addr raft.ServerAddr
 	return p, nil
 }
 
-// pass hands answers on.
+// forwardResponses passes responses on to Raft, and closes the pipeline after an unsuccessful one.
 func (p *pipeline) pass() {
 	for {
 		select {
@@ -48,10 +47,10 @@ func (p *pipeline) pass() {
 	}
 }
 
-// Consumer gives the answers.
+// Consumer returns the channel of responses.
 func (p *pipeline) Consumer() <-chan raft.AppendFuture { return p.answers }
 
-// Close ends the pipeline, and whatever waits in it.
+// Close closes the pipeline, and unblocks any pending calls.
 func (p *pipeline) Close() error {
 	p.once.Do(func() { close(p.closed) })
 	return p.AppendPipeline.Close()

@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// After a refusal, of which Raft reads none that follow, sending fails and does not wait for ever.
+// Raft reads no responses after a rejection, so sending must then fail rather than block forever.
 func TestPipelineEndsWithARefusal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, leader := follower(t, false)
@@ -25,7 +25,7 @@ func TestPipelineEndsWithARefusal(t *testing.T) {
 		if f := <-p.Consumer(); f.Response().Success {
 			t.Error("the refusal is lost")
 		}
-		for range 1000 { // more than are taken on the way
+		for range 1000 { // more than the buffers hold
 			if send() != nil {
 				return
 			}

@@ -14,32 +14,29 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// The calls between stores.
+// The names of the RPCs between stores.
 const (
 	callPropose = "raft.propose"
 	callMember  = "raft.member"
 	callStatus  = "raft.status"
 )
 
-// followWait bounds how long Propose waits for this node to apply what the leader has committed.
+// localApplyTimeout bounds how long Propose waits for this node to apply an entry that the leader has committed.
 const followWait = time.Second
 
-// unknownError is a proposal that may or may not take effect.
+// unknownOutcomeError marks a proposal that may or may not take effect.
 type unknownError struct{ cause error }
 
 func (e *unknownError) Error() string { return e.cause.Error() }
 func (e *unknownError) Unwrap() error { return e.cause }
 
-// Propose has a change committed, by this node or by the leader, and gives its
-// outcome when State here has it. A change that was refused gives the outcome
-// with its refusal, and the refusal as the error.
+// Propose commits a change, forwarding it to the leader if necessary, and returns its outcome once the local State
+// includes it. For a rejected change, it returns the outcome and also the rejection as the error.
 //
-// It fails with policy.Unavailable, within WriteTimeout, when there is no
-// leader or the outcome is unknown: the change may have been or be yet
-// committed. With a Request id the same call may be made again, and takes
-// effect once; Propose itself does so across changes of leadership. A change
-// without one is then not tried again. Bodies over 256 KiB go in chunks, and
-// then WriteTimeout is for each.
+// It fails with policy.Unavailable, within WriteTimeout, if there is no leader or the outcome is unknown; the change
+// may then still be committed. A change with a Request ID can be proposed again and takes effect only once, and Propose
+// itself retries it across leader changes. A change without one is not retried after an unknown outcome. Bodies over
+// 256 KiB are sent in chunks, each with its own WriteTimeout.
 func (s *Store) Propose(ctx context.Context, c change.Change) (policy.Outcome, error) {
 	c.Syntax = change.CheckSyntax(c.Body)
 	e, err := newEntry(c)
@@ -60,7 +57,7 @@ func (s *Store) Propose(ctx context.Context, c change.Change) (policy.Outcome, e
 	return o, err
 }
 
-// newEntry encodes a change, once for all tries and all nodes on its way.
+// newEntry encodes a change once, for all attempts and all nodes on its way.
 func newEntry(c change.Change) (change.Entry, error) {
 	e, err := change.NewEntry(c)
 	if err != nil {
@@ -69,8 +66,8 @@ func newEntry(c change.Change) (change.Entry, error) {
 	return e, err
 }
 
-// propose takes one entry to the leader, wherever it is. size is that of the
-// staged write that the entry brings in, if it does: applying that takes time.
+// proposeEntry commits one entry through the current leader, retrying where that is safe. size is that of the staged
+// write that the entry commits, or 0; it extends the timeout.
 func (s *Store) propose(ctx context.Context, e change.Entry, size int) (policy.Outcome, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.WriteTimeout+timeFor(size))
 	defer cancel()
@@ -95,7 +92,7 @@ func (s *Store) propose(ctx context.Context, e change.Entry, size int) (policy.O
 		}
 		select {
 		case <-moved:
-		case <-time.After(50 * time.Millisecond): // a leader that is not ready, or not known there yet
+		case <-time.After(50 * time.Millisecond): // the leader may not be ready, or not know yet that it leads
 		case <-leaderless.C:
 			if unknown != nil {
 				return o, outcomeUnknown(e, unknown)
@@ -110,9 +107,11 @@ func (s *Store) propose(ctx context.Context, e change.Entry, size int) (policy.O
 	}
 }
 
-// timeFor is how long a write of so many octets may take more than a small one: a second for each MiB, on a slow and busy machine.
+// extraTimeout returns the additional time that a write of size bytes may take: a second per MiB, for a slow and busy
+// machine.
 func timeFor(size int) time.Duration { return time.Duration(size) * time.Second >> 20 }
 
+// outcomeUnknown returns the error for a proposal that may have been committed, with advice on retrying.
 func outcomeUnknown(e change.Entry, cause error) error {
 	next := "it had no request id, so check whether it took effect before you retry"
 	if e.Request() != "" {
@@ -121,7 +120,7 @@ func outcomeUnknown(e change.Entry, cause error) error {
 	return policy.Errorf(policy.Unavailable, "outcome unknown (%v); %s", cause, next)
 }
 
-// attempt tries once. A NotLeader error means that nothing was proposed.
+// tryPropose makes one attempt to commit an entry. A NotLeader error means that nothing was proposed.
 func (s *Store) attempt(ctx context.Context, e change.Entry) (policy.Outcome, error) {
 	inst := s.running.Load()
 	if inst == nil {
@@ -137,7 +136,7 @@ func (s *Store) attempt(ctx context.Context, e change.Entry) (policy.Outcome, er
 	return s.forward(ctx, inst, string(addr), e)
 }
 
-// lead proposes as the leader.
+// proposeAsLeader commits an entry on this node, once its leader term is ready.
 func (s *Store) lead(ctx context.Context, e change.Entry) (policy.Outcome, error) {
 	inst, r := s.running.Load(), s.reign.Load()
 	if inst == nil || r == nil {
@@ -153,7 +152,7 @@ func (s *Store) lead(ctx context.Context, e change.Entry) (policy.Outcome, error
 	}
 }
 
-// commit stamps an entry, appends it and waits for its outcome.
+// commit stamps an entry with the State clock, appends it to the log and waits for its outcome.
 func (s *Store) commit(ctx context.Context, inst *instance, r *reign, e change.Entry) (policy.Outcome, error) {
 	if stopped := inst.fsm.stopped.Load(); stopped != nil {
 		return policy.Outcome{}, policy.Errorf(policy.Unsupported, "the leader is not accepting changes: %v", stopped)
@@ -185,7 +184,8 @@ func (s *Store) commit(ctx context.Context, inst *instance, r *reign, e change.E
 	return o, classify(err)
 }
 
-// landed notes that a commit is over, and has the followers told when none is left.
+// commitDone records that a proposal has finished. After the last one in flight, it requests a barrier to notify the
+// followers.
 func (i *instance) landed() {
 	if i.inFlight.Add(-1) == 0 {
 		select {
@@ -195,7 +195,8 @@ func (i *instance) landed() {
 	}
 }
 
-// classify tells errors after which nothing was proposed from those that leave it open.
+// classifyRaftError converts an error from Raft to NotLeader if nothing was proposed, or to an unknownOutcomeError. It
+// returns a policy.Error unchanged.
 func classify(err error) error {
 	switch {
 	case err == nil:
@@ -208,8 +209,8 @@ func classify(err error) error {
 	return &unknownError{err}
 }
 
-// forward has the leader propose. The call is given up, with the outcome
-// unknown, when another leader becomes known; a request without an id waits for its answer.
+// forward sends an entry to the leader. If the leader changes, it abandons the call with an unknown outcome, unless the
+// entry has no request ID and so cannot be retried.
 func (s *Store) forward(ctx context.Context, inst *instance, addr string, e change.Entry) (policy.Outcome, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -228,12 +229,13 @@ func (s *Store) forward(ctx context.Context, inst *instance, addr string, e chan
 		return o, policy.Errorf(policy.NotLeader, "%v", err)
 	case policy.KindOf(err) == policy.Unavailable:
 		return o, &unknownError{err}
-	case policy.KindOf(err) == policy.NotFound: // its store is not running
+	case policy.KindOf(err) == policy.NotFound: // the other node's store is not running
 		return o, policy.Errorf(policy.NotLeader, "%v", err)
 	}
 	return o, err
 }
 
+// cancelOnLeaderChange calls cancel once addr is no longer the leader, or inst has ended.
 func (s *Store) cancelWhenDeposed(ctx context.Context, inst *instance, addr string, cancel context.CancelFunc) {
 	for {
 		moved := s.moved.wait()
@@ -249,7 +251,7 @@ func (s *Store) cancelWhenDeposed(ctx context.Context, inst *instance, addr stri
 	}
 }
 
-// answerPropose proposes for another node. It does not forward.
+// handlePropose commits an entry that another node forwarded. It never forwards it again.
 func (s *Store) answerPropose(ctx context.Context, _ string, body []byte) ([]byte, error) {
 	e, err := change.ParseEntry(body)
 	if err != nil {
@@ -262,11 +264,11 @@ func (s *Store) answerPropose(ctx context.Context, _ string, body []byte) ([]byt
 	return json.Marshal(o)
 }
 
-// follow waits a while until this node has applied what was committed, so that
-// whoever wrote here reads it here.
+// awaitLocalApply waits briefly until this node has applied a committed index, so that clients can read their own
+// writes here.
 func (s *Store) follow(ctx context.Context, index uint64) {
 	if s.Held() {
-		return // it may take long
+		return // a hold may last long
 	}
 	ctx, cancel := context.WithTimeout(ctx, followWait)
 	defer cancel()

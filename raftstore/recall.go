@@ -12,16 +12,15 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Recall makes up for a damaged journal: it gives the state at an index, which
-// must be known to be committed, out of the files of a Raft that is not open. It
-// goes on from a state before that, nil for none. With an error the state is as
-// far as it came.
+// Recall rebuilds the state at an index from Raft's files, to replace a damaged journal. Raft must not be open, and the
+// index must be known to be committed. from is an earlier state to start from, or nil. After an error, the returned
+// state is as far as the replay got.
 func Recall(dir string, from *policy.State, index uint64, log *slog.Logger) (*policy.State, error) {
 	m := mending{state: from}
 	if from == nil {
 		m.state = policy.NewState()
 	}
-	if _, err := os.Stat(filepath.Join(dir, logName)); err != nil { // opening would make one
+	if _, err := os.Stat(filepath.Join(dir, logName)); err != nil { // opening would create it
 		return m.state, err
 	}
 	err := survive(func() error {
@@ -35,7 +34,8 @@ func Recall(dir string, from *policy.State, index uint64, log *slog.Logger) (*po
 	return m.state, err
 }
 
-// recall brings the state to an index, or to that of the last entry, by what Raft has on its disk.
+// replay advances the state from the newest raft snapshot and the log, until it reaches index or has applied entry
+// last.
 func (m *mending) recall(dir string, d disk, index, last uint64, log *slog.Logger) error {
 	snaps, err := openSnapshots(dir, newRaftLog(log))
 	if err != nil {

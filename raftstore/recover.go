@@ -15,17 +15,18 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// Remains are what a node has whose cluster is lost. Nothing else opens its log until they are closed.
+// Remains holds the state salvaged from a node whose cluster is lost. It keeps the log locked until it is closed.
 type Remains struct {
-	// State is after all that can be read of the log. Whether others had the last
-	// entries too nobody can say any more: what was acknowledged is among them.
+	// State includes every readable log entry. Whether the last ones were committed is unknown, but every write that
+	// this node acknowledged is among them.
 	State *policy.State
-	Last  uint64 // the last entry of the log
+	Last  uint64 // index of the last entry in the log
 	Short error  // why the log could not be read to its end, or nil
 	disk  disk
 }
 
-// Salvage reads the files of a Raft that is not open. It goes on from the state of the node's journal, nil for none.
+// Salvage reads all that it can from Raft's files, committed or not, starting from the journal's state, which may be
+// nil. Raft must not be open.
 func Salvage(dir string, journal *policy.State, log *slog.Logger) (*Remains, error) {
 	m := mending{state: journal}
 	if journal == nil {
@@ -33,7 +34,7 @@ func Salvage(dir string, journal *policy.State, log *slog.Logger) (*Remains, err
 	}
 	r := new(Remains)
 	r.Short = survive(func() error {
-		if _, err := os.Stat(filepath.Join(dir, logName)); err != nil { // opening would make one
+		if _, err := os.Stat(filepath.Join(dir, logName)); err != nil { // opening would create it
 			return err
 		}
 		var err error
@@ -49,14 +50,14 @@ func Salvage(dir string, journal *policy.State, log *slog.Logger) (*Remains, err
 		r.Close()
 		return nil, r.Short
 	}
-	if _, err := os.Stat(dir); err == nil && r.disk == nil { // the raft snapshots may be whole
+	if _, err := os.Stat(dir); err == nil && r.disk == nil { // the raft snapshots may be intact
 		_ = m.recall(dir, nil, 0, 0, log)
 	}
 	r.State, r.Last = m.state, max(r.Last, m.state.Index)
 	return r, nil
 }
 
-// Close lets others open the log.
+// Close unlocks the log.
 func (r *Remains) Close() {
 	if r.disk != nil {
 		_ = survive(r.disk.Close)
@@ -64,7 +65,7 @@ func (r *Remains) Close() {
 	}
 }
 
-// Found makes Raft's directory of a cluster of one node, which begins with a state.
+// Found creates the Raft directory of a new single-node cluster whose initial state is s.
 func Found(dir, id, addr string, s *policy.State, log *slog.Logger) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
@@ -85,16 +86,16 @@ func Found(dir, id, addr string, s *policy.State, log *slog.Logger) error {
 	return sink.Close()
 }
 
-// LedFor is how long a node counts as led after the last word of its leader.
+// LedFor is how long a node counts as having a leader after its last contact with one.
 const LedFor = promoteContact
 
-// Standing is what a node says of its part in Raft.
+// Standing is another node's Raft status: whether it has a leader, and how long its log is.
 type Standing struct {
-	Led  bool   // it leads, or has heard a leader within LedFor
-	Last uint64 // the last entry in its log
+	Led  bool   // it is the leader, or had contact with one within [LedFor]
+	Last uint64 // index of the last entry in its log
 }
 
-// Ask asks another node how it stands.
+// Ask requests the Raft status of the node at addr.
 func Ask(ctx context.Context, c Calls, addr string) (Standing, error) {
 	answer, err := c.Call(ctx, addr, callStatus, nil)
 	if err != nil {

@@ -9,13 +9,13 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// What a node had in its log when the others were lost is salvaged, and a cluster of that node alone goes on from it.
+// After the other nodes are lost, a node's whole log is salvaged, and a single-node cluster continues from it.
 func TestRecover(t *testing.T) {
 	c := newCluster(t, 3)
 	last := c.followers()[0]
 	last.write("a")
 	c.settled()
-	for _, nd := range c.nodes { // the others first: what comes then is acknowledged to nobody
+	for _, nd := range c.nodes { // stop the others, so that the next entry is never committed
 		if nd != last {
 			nd.stop()
 		}
@@ -50,7 +50,7 @@ func TestRecover(t *testing.T) {
 	}
 }
 
-// What is damaged ends what can be had, and is said.
+// Salvage stops at the damage, and reports it.
 func TestSalvageOfDamage(t *testing.T) {
 	c := newCluster(t, 1)
 	nd := c.nodes[0]

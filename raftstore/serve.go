@@ -9,15 +9,16 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// stopWait bounds how long Run waits for a hanging disk when the node stops.
+// stopTimeout bounds how long Run waits for a hanging disk when the node stops.
 const stopWait = 5 * time.Second
 
 var errStuck = errors.New("cannot stop Raft because the disk hangs")
 
-// errGone is a run of Raft that has ended while something waited for it.
+// errInstanceEnded means that the Raft instance was shut down during a call.
 var errGone = errors.New("this node's Raft was shut down meanwhile")
 
-// serve runs an open Raft until ctx ends or it must be given up, and closes it. The error says why.
+// runInstance runs an open Raft instance and its background tasks until ctx is done or the disk fails or hangs. It then
+// closes the instance, and returns the reason.
 func (s *Store) serve(ctx context.Context, inst *instance) error {
 	s.running.Store(inst)
 	s.down("")
@@ -56,8 +57,8 @@ func (s *Store) serve(ctx context.Context, inst *instance) error {
 	return s.waitClosed(ctx, inst, closed, why)
 }
 
-// waitClosed waits until a run of Raft has closed: only then may its files be
-// opened again. After ctx has ended it waits no longer than stopWait.
+// waitClosed waits until a Raft instance has closed, after which its files may be reopened, and returns why. Once ctx
+// is done, it waits no longer than stopTimeout.
 func (s *Store) waitClosed(ctx context.Context, inst *instance, closed chan struct{}, why error) error {
 	look := time.NewTicker(time.Second)
 	defer look.Stop()
@@ -79,14 +80,14 @@ func (s *Store) waitClosed(ctx context.Context, inst *instance, closed chan stru
 	}
 }
 
-// Yield has another node lead, if this one does.
+// Yield transfers leadership to another node, if this node is the leader.
 func (s *Store) Yield() {
 	if inst := s.running.Load(); inst != nil {
 		s.handOver(inst)
 	}
 }
 
-// handOver gives leadership to another node, as before a planned stop, within bounds.
+// transferLeadership transfers leadership to another node within a bounded time, as before a planned stop.
 func (s *Store) handOver(inst *instance) {
 	if inst.raft.State() != raft.Leader || len(inst.raft.GetConfiguration().Configuration().Servers) < 2 {
 		return
@@ -98,9 +99,8 @@ func (s *Store) handOver(inst *instance) {
 	}
 }
 
-// await waits for a call into Raft no longer than ctx, nor longer than the run
-// lasts: Raft's own futures may never complete. The call itself then
-// goes on behind; callers bound how many.
+// await runs a call into Raft, and waits for it until ctx is done or the instance ends, because Raft's futures may
+// never complete. An abandoned call keeps running, so callers must bound their number.
 func await[T any](ctx context.Context, i *instance, call func() (T, error)) (T, error) {
 	type result struct {
 		value T
@@ -119,7 +119,7 @@ func await[T any](ctx context.Context, i *instance, call func() (T, error)) (T, 
 		return none, ctx.Err()
 	case <-i.ended:
 		select {
-		case r := <-done: // it may have been answered at the very end
+		case r := <-done: // it may have completed at the last moment
 			return r.value, r.err
 		default:
 			return none, errGone
@@ -127,22 +127,21 @@ func await[T any](ctx context.Context, i *instance, call func() (T, error)) (T, 
 	}
 }
 
-// awaitFuture is await for futures without a value.
+// awaitFuture is like await, for a future without a value.
 func awaitFuture(ctx context.Context, i *instance, call func() raft.Future) error {
 	_, err := await(ctx, i, func() (struct{}, error) { return struct{}{}, call().Error() })
 	return err
 }
 
-// barrier commits an entry that does nothing, after all that came before.
+// barrier commits a no-op entry, and waits until all earlier entries are applied.
 func (i *instance) barrier(ctx context.Context, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	return awaitFuture(ctx, i, func() raft.Future { return i.raft.Barrier(timeout) })
 }
 
-// nudger commits one Barrier when commits have come to rest. Followers learn
-// what is committed from the leader's next message, and without one that is
-// some 75 ms later. Nothing is sent while nothing is proposed.
+// announceCommits commits one barrier after each burst of proposals. Followers learn the commit index from the leader's
+// next message, which would otherwise come about 75 ms later. An idle leader sends none.
 func (s *Store) nudger(ctx context.Context, inst *instance) {
 	for {
 		select {
@@ -151,19 +150,20 @@ func (s *Store) nudger(ctx context.Context, inst *instance) {
 			return
 		}
 		alone := len(inst.raft.GetConfiguration().Configuration().Servers) < 2
-		if alone || s.cfg.seams.noNudge || inst.inFlight.Load() > 0 { // the next proposal carries the news, and nudges again
+		if alone || s.cfg.seams.noNudge || inst.inFlight.Load() > 0 { // a proposal in flight carries the index, and signals again
 			continue
 		}
-		_ = inst.barrier(ctx, s.cfg.WatchInterval) // a failure means that leadership is lost or the watchdog is at it
+		_ = inst.barrier(ctx, s.cfg.WatchInterval) // a failure means lost leadership, or a hang for the watchdog
 	}
 }
 
-// restLooks is how many looks a leader at rest lets pass between two proofs: each is written to every node's disk.
+// idleProbeTicks is how many watchdog ticks pass between an idle leader's probes. Each probe is written to every node's
+// disk.
 const restLooks = 10
 
-// watchCommits makes the leader prove, while nothing else does, that it can
-// still commit: at every look while something waits for it, and now and then at rest. A leader whose disk hangs keeps its
-// followers by heartbeats: after three misses it gives itself up.
+// runCommitWatchdog checks that the leader can still commit, by committing a barrier when nothing else was committed:
+// at every tick while a proposal waits, and less often when idle. A leader whose disk hangs would keep its followers by
+// heartbeats, so after maxWatchdogMisses it reports the hang on hung.
 func (s *Store) watchCommits(ctx context.Context, inst *instance, hung chan<- error) {
 	tick := time.NewTicker(s.cfg.WatchInterval)
 	defer tick.Stop()
@@ -196,12 +196,11 @@ func (s *Store) watchCommits(ctx context.Context, inst *instance, hung chan<- er
 	}
 }
 
-// snapshotRetry is how soon a raft snapshot is tried again that the disk did not take.
+// snapshotRetry is the interval between attempts to save a raft snapshot that failed.
 const snapshotRetry = 10 * time.Second
 
-// compact makes a raft snapshot when much has been written since the last one,
-// or when that has failed. Raft itself counts entries, and most of them are
-// small; and after a failure it waits as long as after a success.
+// runSnapshots takes a raft snapshot when many bytes have been applied since the last one, or when the last one failed.
+// Raft itself counts only entries, most of which are small, and waits as long after a failure as after a success.
 func (s *Store) compact(ctx context.Context, inst *instance) {
 	tick, retry := time.NewTicker(s.cfg.SnapshotInterval), time.NewTicker(snapshotRetry)
 	defer tick.Stop()
@@ -228,7 +227,7 @@ func (s *Store) compact(ctx context.Context, inst *instance) {
 	}
 }
 
-// watchLeader tells waiting proposals when another leader becomes known.
+// watchLeaderChanges wakes waiting proposals when the known leader changes.
 func (s *Store) watchLeader(ctx context.Context, inst *instance) {
 	seen := make(chan raft.Observation, 1)
 	observer := raft.NewObserver(seen, false, func(o *raft.Observation) bool {

@@ -2,13 +2,13 @@ package raftstore
 
 import "sync"
 
-// signal wakes everybody who waits, each time it fires.
+// signal is a reusable broadcast: each fire wakes all goroutines that are waiting.
 type signal struct {
 	mu sync.Mutex
 	ch chan struct{}
 }
 
-// wait gives a channel that is closed at the next fire. Take it before looking at what is waited for.
+// wait returns a channel that the next fire closes. Call it before checking the condition, so that no wakeup is missed.
 func (s *signal) wait() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -10,17 +10,16 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// snapFiles are the raft snapshots in a directory. The library keeps a checksum of
-// the state in each, and none of what it says beside (meta.json): up to which entry
-// of the log that goes, and who votes. So there is a copy of that with a checksum,
-// which is put back in its place when the two differ. Earlier versions make none.
+// snapshotFiles is Raft's file snapshot store, with protection for the metadata. The library checksums a snapshot's
+// state, but not its meta.json, which has the log index and the voters. snapshotFiles keeps a checksummed copy of that,
+// and restores it if the two differ. Snapshots from earlier versions have no copy.
 type snapFiles struct {
 	*raft.FileSnapshotStore
 	dir string
 	log *raftLog
 }
 
-// keepSnapshots is how many raft snapshots are kept: one may be damaged.
+// keepSnapshots is how many raft snapshots are retained, in case one is damaged.
 const keepSnapshots = 3
 
 func openSnapshots(dir string, log *raftLog) (snapFiles, error) {
@@ -31,7 +30,7 @@ func openSnapshots(dir string, log *raftLog) (snapFiles, error) {
 func (f snapFiles) meta(id string) string { return filepath.Join(f.dir, id, "meta.json") }
 func (f snapFiles) copy(id string) string { return filepath.Join(f.dir, id, "meta.copy") }
 
-// List gives the raft snapshots there are, newest first.
+// List repairs any damaged metadata from its copy, and returns the raft snapshots, newest first.
 func (f snapFiles) List() ([]*raft.SnapshotMeta, error) {
 	dirs, err := os.ReadDir(f.dir)
 	if err != nil {
@@ -53,7 +52,7 @@ func (f snapFiles) List() ([]*raft.SnapshotMeta, error) {
 	return f.FileSnapshotStore.List()
 }
 
-// Create begins a raft snapshot.
+// Create starts a raft snapshot whose metadata is copied when it is closed.
 func (f snapFiles) Create(v raft.SnapshotVersion, index, term uint64, c raft.Configuration, ci uint64, t raft.Transport) (raft.SnapshotSink, error) {
 	sink, err := f.FileSnapshotStore.Create(v, index, term, c, ci, t)
 	if err != nil {
@@ -62,12 +61,14 @@ func (f snapFiles) Create(v raft.SnapshotVersion, index, term uint64, c raft.Con
 	return copiedSink{sink, f}, nil
 }
 
+// metaCopyingSink is a raft.SnapshotSink that writes the copy of meta.json on Close.
 type copiedSink struct {
 	raft.SnapshotSink
 	of snapFiles
 }
 
-// Close makes the raft snapshot durable. It is good without the copy, too, when the disk has no room for that.
+// Close makes the raft snapshot durable, and copies its metadata. A failure to copy is only logged, because the
+// snapshot is valid without it.
 func (s copiedSink) Close() error {
 	if err := s.SnapshotSink.Close(); err != nil {
 		return err

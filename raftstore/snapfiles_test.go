@@ -12,8 +12,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// What a raft snapshot says beside the state, who votes among it, outlives damage:
-// by its copy, or by the log; else the node has no vote, but never a wrong idea of who has.
+// A raft snapshot's metadata, including the voters, is recovered from its copy or from the log. Failing that, the node
+// stops voting rather than use a wrong list of voters.
 func TestDamagedMeta(t *testing.T) {
 	for _, c := range []struct {
 		what   string
@@ -27,7 +27,7 @@ func TestDamagedMeta(t *testing.T) {
 				cfg.SnapshotInterval, cfg.SnapshotThreshold, cfg.TrailingLogs = time.Hour, 1000, 1
 			})
 			sick := cl.nodes[c.nodes-1]
-			put := func(name string) { // no member: then it would not be alone
+			put := func(name string) { // adding a member would make the cluster multi-node
 				eventually(t, "a write of "+name, func() bool {
 					_, err := sick.store.Propose(t.Context(), change.Change{Request: name, Body: change.PutSecret{Secret: policy.Secret{Name: name, Sealed: []byte{1}}}})
 					return err == nil

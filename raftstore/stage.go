@@ -9,16 +9,16 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// Big bodies go to the log in pieces, so that a verdict never waits behind
-// megabytes in one entry: staged piece by piece, then swapped in by one small commit.
+// Large changes are staged in the log in chunks, and then applied by one small entry, so that a verdict never waits
+// behind an entry of megabytes.
 const (
-	stageOver  = 256 << 10 // octets of an encoded body from which it is staged
+	stageOver  = 256 << 10 // encoded bodies with more bytes are staged
 	stageChunk = 128 << 10
 	stageTries = 3
 )
 
-// stage brings a big change in. It runs on the node that has the change, so
-// that each piece may go to whichever node leads then.
+// proposeStaged commits a large change in chunks. It runs on the proposing node, so that each chunk can go to whichever
+// node is the leader at the time.
 func (s *Store) stage(ctx context.Context, c change.Change, e change.Entry) (policy.Outcome, error) {
 	body := e.Bare()
 	if len(body) > change.MaxStaged {
@@ -40,11 +40,11 @@ func (s *Store) stage(ctx context.Context, c change.Change, e change.Entry) (pol
 		if chunks, err = s.stageChunks(ctx, c.Actor, id, body); err == nil {
 			break
 		}
-		// A piece whose outcome was unknown may be there already when it is
-		// sent again, which then conflicts: from the beginning.
+		// A chunk whose outcome was unknown may have been committed, so that resending it conflicts. Start again from
+		// the first chunk.
 		retry := policy.KindOf(err) == policy.Conflict || policy.KindOf(err) == policy.Unavailable
 		if !retry || try == stageTries || ctx.Err() != nil {
-			if policy.KindOf(err) == policy.Unavailable { // pieces without their commit change nothing, whatever became of them
+			if policy.KindOf(err) == policy.Unavailable { // chunks have no effect without the final entry
 				err = policy.Errorf(policy.Unavailable, "nothing was changed: could not write all parts of a %d-byte change (%v); try again when the cluster has a leader with free disk space", len(body), err)
 			}
 			return policy.Outcome{}, err
@@ -58,6 +58,7 @@ func (s *Store) stage(ctx context.Context, c change.Change, e change.Entry) (pol
 	return s.propose(ctx, e, size)
 }
 
+// stageChunks commits body as a sequence of chunks, and returns their number.
 func (s *Store) stageChunks(ctx context.Context, actor, id string, body []byte) (chunks int, err error) {
 	for seq := 0; len(body) > 0; seq++ {
 		n := min(stageChunk, len(body))

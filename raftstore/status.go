@@ -15,29 +15,29 @@ type Server struct {
 	Voter bool
 }
 
-// Status is what a node knows of Raft now.
+// Status is a node's current view of Raft.
 type Status struct {
 	Role       string // "leader", "follower", "candidate", or "none" while Raft is not open
-	Leader     string // server id; "" when none is known
+	Leader     string // server ID, or "" if none is known
 	LeaderAddr string
 	Term       uint64
 	LastLog    uint64 // index of the last entry in this node's log
 	Commit     uint64
 	Applied    uint64
-	// LastContact is how long ago this node last heard a leader; 0 on the leader.
-	// It goes on growing while Raft is down. Before the first contact it is the time since Open.
+	// LastContact is the time since this node's last contact with a leader, or 0 on the leader. It keeps growing while
+	// Raft is down. Before the first contact it is the time since Open.
 	LastContact time.Duration
 	// Problem is why Raft is not open, or why it does not apply entries, or "".
 	Problem string
-	// Unsaved says that the disk did not take the last raft snapshot.
+	// Unsaved reports whether the last raft snapshot could not be saved.
 	Unsaved bool
 	Servers []Server
 }
 
-// hangAfter is when a disk operation is called hanging.
+// hangThreshold is how long a disk operation may take before Status reports a hang.
 const hangAfter = 5 * time.Second
 
-// Status looks at Raft without waiting for it.
+// Status returns the node's Raft status. It does not block on Raft or the disk.
 func (s *Store) Status() Status {
 	s.mu.Lock()
 	st := Status{Role: "none", Problem: s.problem, Unsaved: s.unsaved.Load(), LastContact: time.Since(s.heard)}
@@ -71,7 +71,7 @@ func (s *Store) Status() Status {
 	return st
 }
 
-// heardUntil keeps when a leader was last heard beyond the end of a run of Raft.
+// saveLastContact records an ending instance's last contact with a leader, for Status while Raft is down.
 func (s *Store) heardUntil(inst *instance) {
 	heard := inst.raft.LastContact()
 	if inst.raft.State() == raft.Leader {
@@ -84,7 +84,7 @@ func (s *Store) heardUntil(inst *instance) {
 	}
 }
 
-// String is the status in one line, for logs.
+// String formats the status on one line, for logs.
 func (st Status) String() string {
 	return fmt.Sprintf("%s in term %d, leader %q, applied %d of %d", st.Role, st.Term, st.Leader, st.Applied, st.Commit)
 }

@@ -12,11 +12,11 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// plannedStop tells the normal effects of stopping a node from faults. A stopping node hands
-// over leadership and closes its connections to interrupt calls in flight. Raft cannot know
-// that this is deliberate, and reports each as an error.
+// plannedStop distinguishes the normal effects of stopping a node from faults. A stopping node transfers leadership and
+// closes its connections to interrupt calls in flight. Raft cannot know that this is deliberate, and logs each as an
+// error.
 type plannedStop struct {
-	run atomic.Pointer[context.Context] // of Store.Run; it ends when the node is told to stop
+	run atomic.Pointer[context.Context] // of Store.Run; canceled when the node is stopping
 }
 
 // explains reports whether a log message of Raft is a normal effect of a stop in progress.

@@ -17,7 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Store is one node's part in the replicated state.
+// Store is one node's replica of the state, with its Raft server.
 type Store struct {
 	cfg     Config
 	log     *slog.Logger
@@ -27,20 +27,20 @@ type Store struct {
 
 	unsaved atomic.Bool              // the last raft snapshot could not be written
 	running atomic.Pointer[instance] // nil while Raft is not open
-	reign   atomic.Pointer[reign]    // nil while this node does not lead
-	moved   signal                   // fires when running, reign or the known leader changes
-	places  chan struct{}            // bounds proposals in flight
+	reign   atomic.Pointer[reign]    // nil while this node is not the leader
+	moved   signal                   // fires when running, leaderTerm or the known leader changes
+	places  chan struct{}            // a semaphore that bounds proposals in flight
 
 	mu      sync.Mutex
 	problem string    // why Raft is not open
-	heard   time.Time // when a leader was last heard, as of the last run of Raft
+	heard   time.Time // with a leader, as of the last Raft instance
 	ready   readiness
 }
 
-// maxInFlight bounds the proposals of one node that wait for a commit.
+// maxInFlight limits the proposals on one node that wait for a commit.
 const maxInFlight = 256
 
-// Open makes a store. Nothing is read or written until Run.
+// Open validates cfg and returns a store. It does not access the disk until Run is called.
 func Open(cfg Config) (*Store, error) {
 	cfg = cfg.withDefaults()
 	if err := cfg.validate(); err != nil {
@@ -57,10 +57,9 @@ func Open(cfg Config) (*Store, error) {
 	return s, nil
 }
 
-// Run keeps Raft running until ctx ends. Raft is opened again, after a pause
-// that grows to 10 s, whenever its disk fails or hangs; the error is then in
-// Status, and State stands. Run itself fails only when another process has the
-// directory, or when a hanging disk keeps it from ending within 5 s of ctx.
+// Run keeps Raft running until ctx is done. Whenever the disk fails or hangs, it reopens Raft with a backoff of up to
+// 10 s; Status reports the error meanwhile, and State stays available. Run fails only if another process has the
+// directory open, or if a hanging disk keeps it from stopping within 5 s.
 func (s *Store) Run(ctx context.Context) error {
 	s.raftLog.stop.run.Store(&ctx)
 	s.cfg.Calls.Handle(callPropose, s.answerPropose)
@@ -103,7 +102,7 @@ func (s *Store) Run(ctx context.Context) error {
 	}
 }
 
-// down notes why Raft is not open.
+// setProblem records why Raft is not open, for Status.
 func (s *Store) down(why string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -115,17 +114,17 @@ type instance struct {
 	raft     *raft.Raft
 	fsm      *fsm
 	guard    *guard
-	last     uint64 // entry of the log when it was opened
+	last     uint64 // the log's last index when it was opened
 	trans    raft.Transport
-	ended    chan struct{} // closed when nothing of it is to be waited for any more
-	nudge    chan struct{} // asks for a Barrier after commits
+	ended    chan struct{} // closed when the instance stops, to release waiting calls
+	nudge    chan struct{} // requests a barrier after commits
 	inFlight atomic.Int64
-	group    sync.WaitGroup // what serve and its children run
+	group    sync.WaitGroup // the goroutines started by runInstance and its tasks
 }
 
-// open opens disk and Raft, in a goroutine of its own that may panic or be
-// ended by the guard. With a disk that hangs it is left behind stopWait after
-// ctx has ended, and closes what it opens later by itself.
+// openInstance opens the disk and Raft, repairing the log first if repair is set. It does so in a separate goroutine,
+// which may panic or be ended by the guard. If the disk hangs, that goroutine is abandoned stopTimeout after ctx is
+// done, and later closes whatever it has opened.
 func (s *Store) open(ctx context.Context, mend bool) (*instance, error) {
 	type result struct {
 		inst *instance
@@ -178,7 +177,7 @@ func (s *Store) open(ctx context.Context, mend bool) (*instance, error) {
 	}
 }
 
-// build fills an instance in, part by part, so that cleanup knows how far it came.
+// initInstance opens the parts of an instance one by one, so that closeInstance can close a partial one.
 func (s *Store) build(inst *instance, mend bool) error {
 	if err := os.MkdirAll(s.cfg.Dir, 0o700); err != nil {
 		return fmt.Errorf("making Raft's directory: %w", err)
@@ -225,7 +224,7 @@ func (s *Store) build(inst *instance, mend bool) error {
 		}
 	}
 	inst.fsm = newFSM(s.board)
-	if existing && !s.cfg.Joined { // it is the log that State came from: where the two differ the log was damaged
+	if existing && !s.cfg.Joined { // State came from this log, so any difference is damage to the log
 		inst.fsm.state = s.State()
 	}
 	if s.cfg.Streams != nil {
@@ -238,7 +237,7 @@ func (s *Store) build(inst *instance, mend bool) error {
 	return nil
 }
 
-// checkEnd says whether the log reaches as far as what this node has applied from it.
+// validateLogEnd returns an error if the log ends before the last entry that this node has applied.
 func (s *Store) checkEnd(log raft.LogStore, snaps raft.SnapshotStore) error {
 	last, err := log.LastIndex()
 	if err != nil {
@@ -257,7 +256,7 @@ func (s *Store) checkEnd(log raft.LogStore, snaps raft.SnapshotStore) error {
 	return nil
 }
 
-// Raft's I/O deadline. It must cover a full AppendEntries over a slow line.
+// ioTimeout is Raft's I/O deadline. It must cover a full AppendEntries over a slow link.
 const ioTimeout = 10 * time.Second
 
 func (s *Store) transport(inst *instance) raft.Transport {
@@ -276,14 +275,14 @@ func (s *Store) transport(inst *instance) raft.Transport {
 	}
 }
 
-// replicatesTo says whether this node leads and another is in its configuration.
+// replicatesTo reports whether this node is the leader and id is in its configuration.
 func (i *instance) replicatesTo(id raft.ServerID) bool {
 	return i.raft.State() == raft.Leader &&
 		slices.ContainsFunc(i.raft.GetConfiguration().Configuration().Servers, func(s raft.Server) bool { return s.ID == id })
 }
 
-// cleanup closes what build made, in the order that lets each part end. It
-// waits for Raft, so with a hanging disk it waits for that.
+// closeInstance closes the parts of an instance, in an order that lets each one end. It waits for Raft, and so blocks
+// for as long as the disk hangs.
 func (s *Store) cleanup(inst *instance) {
 	if s.cfg.Streams != nil {
 		s.cfg.Streams.Cut()
@@ -302,7 +301,7 @@ func (s *Store) cleanup(inst *instance) {
 	}
 }
 
-// unavailable says why nothing can be proposed now.
+// noLeaderError returns an error that explains why no change can be proposed now.
 func (s *Store) unavailable() error {
 	st := s.Status()
 	if st.Problem != "" {

@@ -68,7 +68,7 @@ func TestWritesFromEveryNodeAndRestart(t *testing.T) {
 	}
 }
 
-// A killed leader is replaced; the old one comes back as a follower with the same state.
+// A partitioned leader is replaced, and returns as a follower with the same state.
 func TestLeaderCutOffIsReplaced(t *testing.T) {
 	c := newCluster(t, 3)
 	old := c.leader()
@@ -88,7 +88,7 @@ func TestLeaderCutOffIsReplaced(t *testing.T) {
 	}
 }
 
-// I-06: without a leader a write fails in time and says why; reading goes on.
+// I-06: without a leader, a write fails promptly with the reason, and reads continue.
 func TestNoLeaderFailsFast(t *testing.T) {
 	c := newCluster(t, 3)
 	c.nodes[0].write("a")
@@ -120,7 +120,7 @@ func TestNoLeaderFailsFast(t *testing.T) {
 	}
 }
 
-// A node that the log no longer reaches back to gets a raft snapshot, then follows.
+// A node that needs entries which the log no longer has gets a raft snapshot, and then follows.
 func TestInstallSnapshot(t *testing.T) {
 	t.Run("after so many entries", func(t *testing.T) {
 		testInstallSnapshot(t, func(cfg *Config) { cfg.SnapshotThreshold = 8 })
@@ -172,7 +172,7 @@ func testInstallSnapshot(t *testing.T, when func(*Config)) {
 	c.settled()
 }
 
-// Restarted nodes never show a state older than the journal's (I-02), and go on from it by OnCommit.
+// A restarted node never publishes a state older than its journal's (I-02), and continues from it through OnCommit.
 func TestStateNeverFallsBehindTheJournal(t *testing.T) {
 	restores := make(chan uint64, 64)
 	c := newCluster(t, 1, func(_ int, cfg *Config) { cfg.OnRestore = func(s *policy.State) { restores <- s.Index } })
@@ -196,7 +196,7 @@ func TestStateNeverFallsBehindTheJournal(t *testing.T) {
 	}
 }
 
-// a node whose log is gone does not vote again, does not bootstrap, and keeps its state.
+// a node whose log is lost does not vote or bootstrap again, and keeps its state.
 func TestLostLogIsNotReplacedByAnEmptyOne(t *testing.T) {
 	c := newCluster(t, 1)
 	nd := c.nodes[0]
@@ -244,8 +244,8 @@ func TestWatchAndWait(t *testing.T) {
 	}
 }
 
-// Connections for votes lie idle between elections. When the other node was
-// restarted meanwhile they are dead, and a vote is still asked for and given.
+// Connections for votes are idle between elections, and are dead if the other node has restarted. A vote request still
+// succeeds.
 func TestVotesOverDeadConnections(t *testing.T) {
 	a := must(peer.NewAuthority("c1"))
 	voter, candidate := newNode(t, a, 0), newNode(t, a, 1)

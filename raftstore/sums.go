@@ -8,33 +8,35 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Sum is the hash of State at a position. Nodes that apply alike have the same.
+// Sum is the hash of the state at a position. It is the same on all nodes unless one has diverged.
 type Sum struct {
 	At   policy.Position
 	Hash uint64
 }
 
 const (
-	keepSums = 1000        // changes back to which nodes can be compared
-	sumAge   = time.Second // after which the others have a change, too, unless they are behind
+	keepSums = 1000        // how many recent changes nodes can compare
+	sumAge   = time.Second // after this long, other nodes have a change too unless they lag
 )
 
-// sums are those of the states that were shown last, in order of positions.
+// hashHistory holds the hashes of the recently published states, in order of position.
 type sums struct {
 	mu   sync.Mutex
 	list []summed
 }
 
+// hashRecord is a state hash with the time at which the state was published.
 type summed struct {
 	Sum
 	on time.Time
 }
 
+// add records the hash of s, discarding the oldest records when the history is full.
 func (l *sums) add(s *policy.State) {
 	next := summed{Sum{s.Position(), s.Hash()}, time.Now()}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if n := len(l.list); n > 0 && l.list[n-1].At == next.At { // the same state once more
+	if n := len(l.list); n > 0 && l.list[n-1].At == next.At { // the same state again
 		return
 	}
 	if len(l.list) == 2*keepSums {
@@ -43,7 +45,8 @@ func (l *sums) add(s *policy.State) {
 	l.list = append(l.list, next)
 }
 
-// Sum is that of State at a position. It is false where State was never shown there, or too long ago.
+// Sum returns the hash of the state at a position. It returns false if this node never published that position, or did
+// so too long ago.
 func (s *Store) Sum(at policy.Position) (uint64, bool) {
 	l := &s.board.sums
 	l.mu.Lock()
@@ -63,7 +66,8 @@ func (s *Store) Sum(at policy.Position) (uint64, bool) {
 	return l.list[i].Hash, true
 }
 
-// Settled is the newest sum that other nodes should have by now. It is false when there is none yet.
+// Settled returns the newest state hash that other nodes should have reached by now. It returns false if there is none
+// yet.
 func (s *Store) Settled() (Sum, bool) {
 	l := &s.board.sums
 	l.mu.Lock()

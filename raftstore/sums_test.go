@@ -6,7 +6,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// All nodes have the same sums: one that was there all the time, one that was restarted, and one that is new.
+// A node that kept running, a restarted node and a new node all have the same state hashes.
 func TestSumsAreTheSameEverywhere(t *testing.T) {
 	c := newCluster(t, 3)
 	c.nodes[0].write("a")
@@ -32,7 +32,7 @@ func TestSumsAreTheSameEverywhere(t *testing.T) {
 	}
 }
 
-// As many sums are kept as are promised, and no more than twice as many; what is not known is not made up.
+// The history keeps between keepHashes and twice as many hashes, and has none for other positions.
 func TestSumsAreKept(t *testing.T) {
 	s := &Store{board: &board{}}
 	if _, ok := s.Settled(); ok {

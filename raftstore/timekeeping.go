@@ -10,13 +10,14 @@ import (
 	"time"
 )
 
-// callClock asks another member for the State clock.
+// callClock is the RPC that requests another member's estimate of the State clock.
 const callClock = "raft.clock"
 
-// clockFile keeps a Mark, beside Raft's files.
+// clockFile is the name of the file in Raft's directory that holds a [Mark].
 const clockFile = "clock"
 
-// beginClock sets the State clock of a reign that begins. Others are asked only by who has just started.
+// startTermClock sets the State clock of a new leader term. It queries the other members only if this process is not in
+// sync, as after a start.
 func (s *Store) beginClock(r *reign) {
 	keeper := s.board.keeper
 	var others []Told
@@ -30,7 +31,8 @@ func (s *Store) beginClock(r *reign) {
 	}
 }
 
-// askClocks asks all other members at once, and waits no longer than an election takes.
+// queryClocks requests the clock estimates of all other members concurrently. It waits no longer than an election
+// takes.
 func (s *Store) askClocks(ctx context.Context) []Told {
 	ctx, cancel := context.WithTimeout(ctx, 2*s.cfg.ElectionTimeout)
 	defer cancel()
@@ -49,7 +51,8 @@ func (s *Store) askClocks(ctx context.Context) []Told {
 	return told
 }
 
-// askClock asks one member, who may be of a version that says nothing.
+// queryClock requests one member's clock estimate. It returns the zero value if the call fails, as it does with older
+// versions.
 func (s *Store) askClock(ctx context.Context, addr string) Told {
 	var t Told
 	answer, err := s.cfg.Calls.Call(ctx, addr, callClock, nil)
@@ -59,12 +62,13 @@ func (s *Store) askClock(ctx context.Context, addr string) Told {
 	return t
 }
 
+// handleClock serves another member's request for this node's clock estimate.
 func (s *Store) answerClock(context.Context, string, []byte) ([]byte, error) {
 	return json.Marshal(s.board.keeper.Tell(s.board.clocks()))
 }
 
-// KeepClock keeps this node in step with the leader's clock, and notes on disk where that is, for
-// the next process. The node calls it every few seconds.
+// KeepClock synchronizes this node with the leader's State clock, and saves a checkpoint on disk for the next process.
+// The node calls it every few seconds.
 func (s *Store) KeepClock(ctx context.Context) error {
 	keeper := s.board.keeper
 	if r := s.reign.Load(); r != nil {
@@ -87,7 +91,7 @@ func (s *Store) KeepClock(ctx context.Context) error {
 	return os.Rename(path+".new", path)
 }
 
-// catchUp counts the time that a machine was off after all.
+// catchUpClock adds the machine's uncounted downtime to the term's clock, once the wall clock is synchronized.
 func (s *Store) catchUp(r *reign) {
 	select {
 	case <-r.ready:
@@ -102,7 +106,8 @@ func (s *Store) catchUp(r *reign) {
 	}
 }
 
-// resumeClock reads what the process before has noted. Without it the State clock is where the newest state has it, or beyond.
+// resumeClock loads the previous process's checkpoint. Without one, the newest state gives only a lower bound on the
+// State clock.
 func (s *Store) resumeClock() {
 	text, err := os.ReadFile(filepath.Join(s.cfg.Dir, clockFile))
 	if errors.Is(err, os.ErrNotExist) {

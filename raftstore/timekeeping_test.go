@@ -13,10 +13,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// machine is the clocks of a machine that a test switches off, and sets.
+// fakeClocks simulates the clocks of a machine that a test can reboot, advance and set wrong.
 type machine struct {
-	passed   atomic.Int64 // nanoseconds that a test lets go by
-	set      atomic.Int64 // by how much the wall clock is wrong
+	passed   atomic.Int64 // simulated elapsed time, in nanoseconds
+	set      atomic.Int64 // the wall clock's error
 	boots    atomic.Int64
 	unsynced atomic.Bool
 }
@@ -33,7 +33,7 @@ func (m *machine) clocks() func() Reading {
 	}
 }
 
-// machines gives each node of a cluster one.
+// newFakeClocks returns clocks for n nodes, and the option for newCluster that installs them.
 func machines(n int) ([]*machine, func(i int, c *Config)) {
 	list := make([]*machine, n)
 	for i := range list {
@@ -42,7 +42,7 @@ func machines(n int) ([]*machine, func(i int, c *Config)) {
 	return list, func(i int, c *Config) { c.Clocks = list[i].clocks() }
 }
 
-// went is how far the State clock goes while something happens.
+// clockAdvance returns how far the State clock advances while do runs.
 func (nd *node) went(request string, do func()) time.Duration {
 	nd.t.Helper()
 	nd.write(request + "-before")
@@ -52,10 +52,10 @@ func (nd *node) went(request string, do func()) time.Duration {
 	return time.Duration(nd.store.State().Clock - before)
 }
 
-// about allows for the time that a test takes.
+// roughlyEqual reports whether got is want plus at most the time that a test takes.
 func about(got, want time.Duration) bool { return got >= want && got < want+10*time.Minute }
 
-// A cluster that was switched off for a night knows that, and one machine with a wrong clock ends no drain early.
+// A cluster that was off for a night counts that time, and one wrong wall clock does not end drains early.
 func TestClusterOffForANight(t *testing.T) {
 	for name, c := range map[string]struct{ set, want time.Duration }{
 		"leader right":        {0, 10 * time.Hour},
@@ -69,7 +69,7 @@ func TestClusterOffForANight(t *testing.T) {
 			cl := newCluster(t, 3, clocks)
 			first, rest := cl.leader(), cl.followers()
 			got := first.went("night", func() {
-				for _, nd := range append(rest, first) { // who leads to the end has the whole log
+				for _, nd := range append(rest, first) { // the leader stops last, so it has the whole log
 					if err := nd.store.KeepClock(t.Context()); err != nil {
 						t.Fatal(err)
 					}
@@ -78,11 +78,11 @@ func TestClusterOffForANight(t *testing.T) {
 				for _, m := range list {
 					m.passed.Add(int64(10 * time.Hour))
 					m.boots.Add(1)
-					m.unsynced.Store(true) // which counts for who is alone
+					m.unsynced.Store(true) // matters only for a single node
 				}
 				list[slices.Index(cl.nodes, first)].set.Store(int64(c.set))
-				first.cfg.ElectionTimeout = patience / 10 // it waits for answers, however slow this machine is
-				for _, nd := range rest {                 // and these for it to lead
+				first.cfg.ElectionTimeout = patience / 10 // so that it waits for clock reports on a slow machine
+				for _, nd := range rest {                 // the others wait for it to lead
 					nd.cfg.HeartbeatTimeout, nd.cfg.ElectionTimeout = patience, patience
 					nd.start()
 				}
@@ -98,7 +98,7 @@ func TestClusterOffForANight(t *testing.T) {
 	}
 }
 
-// A node that has just started, with a wrong wall clock, leads on by the clock of those that were there.
+// A restarted node with a wrong wall clock becomes the leader, and continues the clock of the nodes that kept running.
 func TestRestartedNodeLeads(t *testing.T) {
 	list, clocks := machines(2)
 	c := newCluster(t, 2, clocks)
@@ -121,7 +121,7 @@ func TestRestartedNodeLeads(t *testing.T) {
 	}
 }
 
-// A follower keeps in step with its leader, and its note on disk lasts through a restart.
+// A follower synchronizes with its leader, and its checkpoint survives a restart.
 func TestFollowersAreInStep(t *testing.T) {
 	c := newCluster(t, 2)
 	nd := c.followers()[0]
@@ -142,11 +142,11 @@ func TestFollowersAreInStep(t *testing.T) {
 	eventually(t, "the follower is in step at once", func() bool { return nd.store.board.keeper.Tell(nd.store.board.clocks()).InStep })
 }
 
-// A node without others counts the time that it was off when the kernel vouches for its clock, and says so when not.
+// A single node counts its downtime only if the kernel reports its wall clock as synchronized.
 func TestAloneAndOff(t *testing.T) {
 	const off = 10 * time.Hour
 	for name, c := range map[string]struct {
-		boots, unsynced, damaged, changed, later bool // later: the clock is synchronised after a while
+		boots, unsynced, damaged, changed, later bool // later: the clock becomes synchronized after a while
 		want                                     time.Duration
 	}{
 		"synchronised":                         {boots: true, want: off},

@@ -5,14 +5,14 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Bounds on the additional data of one response, so that no RRset makes a query dear.
+// Limits on the additional data of one response, so that no RRset makes a query expensive.
 const (
-	maxTargets = 8 // of an SVCB or HTTPS RRset, whose targets are looked up
+	maxTargets = 8 // records of an SVCB or HTTPS RRset whose targets are looked up
 	maxVisited = 16
 )
 
-// answered notes that an RRset of the answer has been written, or does not
-// fit. What an SVCB or HTTPS RRset leads to is added once the answer is whole.
+// noteAnswer records the result of writing an RRset to the answer section: it sets TC if the RRset did not fit, and
+// returns fits. It remembers an SVCB or HTTPS RRset for addSVCBAdditionals.
 func (r *Responder) answered(name wire.Ref, fits bool, typ uint16, data [][]byte) bool {
 	if fits && (typ == policy.TypeSVCB || typ == policy.TypeHTTPS) && r.q.Type == typ {
 		r.leads.name, r.leads.data = name, data
@@ -20,11 +20,10 @@ func (r *Responder) answered(name wire.Ref, fits bool, typ uint16, data [][]byte
 	return r.required(fits)
 }
 
-// additional adds, for an answer of SVCB or HTTPS records, the addresses of
-// the targets that are in the zones here, and for AliasMode the target's own records of
-// the type (RFC 9460 section 4.1), with the CNAMEs between. All of it can be
-// done without: what does not fit is left out and TC stays as it is. A steered
-// target has the addresses that this very client would be given.
+// addSVCBAdditionals fills the additional section for an SVCB or HTTPS answer (RFC 9460 section 4.1). It adds the
+// addresses of targets in local zones, an AliasMode target's own records of the queried type, and any CNAMEs in
+// between. These records are optional: those that do not fit are omitted without setting TC. A steered target gets the
+// addresses that this client would be given.
 func (r *Responder) additional() {
 	if len(r.leads.data) > 0 && r.flags&wire.FlagTC == 0 {
 		r.visits = 0
@@ -32,20 +31,21 @@ func (r *Responder) additional() {
 	}
 }
 
-// targets adds what the records of an SVCB or HTTPS RRset lead to.
+// addTargets adds the additional records for each target of an SVCB or HTTPS RRset.
 func (r *Responder) targets(owner wire.Ref, data [][]byte) {
 	for _, d := range data[:min(len(data), maxTargets)] {
 		priority, target, _ := policy.ReadSVCB(d)
 		switch {
 		case len(target) > 1:
 			r.target(wire.Ref{Name: target}, priority == 0)
-		case priority > 0: // the owner; in AliasMode it says that there is no service (RFC 9460 section 2.5.1)
+		case priority > 0: // "." means the owner, or in AliasMode no service (RFC 9460 section 2.5.1)
 			r.target(owner, false)
 		}
 	}
 }
 
-// target adds what there is at a target, following CNAMEs; alias says that an AliasMode record led there.
+// addTarget adds the additional records of one target, following CNAMEs. alias reports whether an AliasMode record led
+// to it.
 func (r *Responder) target(name wire.Ref, alias bool) {
 	for len(name.Name) > 0 && r.visit(name.Name) {
 		r.other.set(name.Name)
@@ -71,7 +71,8 @@ func (r *Responder) target(name wire.Ref, alias bool) {
 	}
 }
 
-// visit says whether a name has not been looked at for this response, and may be.
+// markVisited records a name as looked up for additional data. It returns false if the name was already visited or
+// maxVisited is reached.
 func (r *Responder) visit(name []byte) bool {
 	for _, n := range r.seen[:r.visits] {
 		if sameName(n, name) {
@@ -86,14 +87,15 @@ func (r *Responder) visit(name []byte) bool {
 	return true
 }
 
-// added is what was written: records, or a CNAME and where its target stands.
+// addedRecords describes the records written to the additional section: an RRset's data, or a CNAME's target and its
+// offset in the message.
 type added struct {
 	data  [][]byte
 	cname []byte
 	off   int
 }
 
-// add writes the records of a type at a place, or the CNAME there, if they fit.
+// addAdditional writes the RRset of a type at p, or the CNAME there, to the additional section if it fits.
 func (r *Responder) add(p *place, name wire.Ref, typ uint16) added {
 	if r.signs(p.zone) {
 		return r.addSigned(p, name, typ)
@@ -116,6 +118,7 @@ func (r *Responder) add(p *place, name wire.Ref, typ uint16) added {
 	return added{}
 }
 
+// writeAdditional writes a CNAME, or data if cname is nil, to the additional section if it fits.
 func (r *Responder) write(name wire.Ref, typ uint16, ttl uint32, data [][]byte, cname []byte) (a added) {
 	if cname != nil {
 		if off, fits := r.b.Record(wire.Additional, name, policy.TypeCNAME, ttl, cname); fits {

@@ -11,32 +11,32 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// AheadMost is how many queries Ahead takes.
+// AheadMost is the largest number of queries in one batch.
 const AheadMost = 128
 
-// Ahead looks up a batch of queries before the first is answered. A lookup reads a chain of places all over memory. Ahead
-// takes each step for the whole batch and prefetches for the next one, so the processor seldom waits.
+// Ahead looks up a batch of queries before the first is answered. A lookup follows a chain of pointers across memory.
+// Taking each step for the whole batch, and prefetching for the next step, hides most cache misses.
 type Ahead struct {
-	Asked [AheadMost]Asked // for Request.Asked, with the same view
+	Asked [AheadMost]Asked // pass as Request.Asked, with the same view
 
 	steered  [AheadMost]steeredQuery
 	subjects [AheadMost]sigcache.Subject
 	address  [1][]byte
 }
 
-// Asked is what a packet asks, and what Ahead has found for it.
+// Asked is a parsed query in a batch, with the results of its lookup.
 type Asked struct {
 	query   wire.Query
 	verdict wire.Verdict
-	sum     uint64            // of name
-	seat    *seat             // of the name or its nearest ancestor; nil: none is known
-	depth   int               // labels of the seat's name
-	steered *steeredQuery     // nil: no service has decided
-	subject *sigcache.Subject // the answer, if it is a static address that needs signatures
+	sum     uint64            // hash of name
+	seat    *seat             // of the name or its closest ancestor; nil if unknown
+	depth   int               // labels in the entry's name
+	steered *steeredQuery     // nil unless a service has made a decision
+	subject *sigcache.Subject // set if the answer is one static address that needs signatures
 	name    wireName
 }
 
-// steeredQuery is a query for the addresses of a steered name.
+// steeredQuery holds the steering decision for a batch's A or AAAA query for a steered name.
 type steeredQuery struct {
 	asked    *Asked
 	service  *snapshot.Service
@@ -44,10 +44,10 @@ type steeredQuery struct {
 	place    geo.Prefetch
 	client   snapshot.Query
 	decision snapshot.Decision
-	use      *use // of the set decided on; nil: there is none
+	use      *use // of the chosen answer set; nil if there is none
 }
 
-// Look takes query i of a batch.
+// Look parses packet as query i of the batch, and prefetches its slot in the name index.
 func (a *Ahead) Look(v *View, i int, packet []byte) {
 	asked := &a.Asked[i]
 	asked.read(packet)
@@ -56,8 +56,8 @@ func (a *Ahead) Look(v *View, i int, packet []byte) {
 	}
 }
 
-// Reach looks up the first n queries. who returns a query's Request.Client, and a random number that takes the place of
-// Request.Rand.
+// Reach looks up the first n queries of the batch. clientOf returns a query's Request.Client, and a random number that
+// replaces Request.Rand.
 func (a *Ahead) Reach(v *View, n int, cache *sigcache.Cache, who func(i int) (netip.Addr, uint64)) {
 	names, steered := v.names, 0
 	var likely [AheadMost]*seat
@@ -89,7 +89,8 @@ func (a *Ahead) Reach(v *View, n int, cache *sigcache.Cache, who func(i int) (ne
 	decideAll(v, a.steered[:steered])
 }
 
-// find sets the seat, and reports whether it is the name's own. likely is what names.guess returned.
+// findEntry sets a.entry to the entry of the name or its closest ancestor, and reports whether it is the name's own.
+// likely is the result of nameIndex.candidate.
 func (a *Asked) find(names *names, likely *seat) bool {
 	if likely != nil && (likely.owner == nil || !likely.is(a.name.from(0), names)) {
 		likely = names.find(a.name.from(0), a.sum)
@@ -100,7 +101,7 @@ func (a *Asked) find(names *names, likely *seat) bool {
 	return likely != nil
 }
 
-// decideAll has each query's service choose its answer.
+// decideAll makes the steering decision for each query, in stages that prefetch for the next.
 func decideAll(v *View, list []steeredQuery) {
 	for i := range list {
 		s := &list[i]
@@ -132,7 +133,8 @@ func decideAll(v *View, list []steeredQuery) {
 	}
 }
 
-// describe notes the one address that answers a query, if Meridian signs its zone.
+// prepareSubject fills subject with the single static address that answers a query, and prefetches its slot in the
+// signature cache. It does nothing unless Meridian signs the zone.
 func (a *Ahead) describe(v *View, cache *sigcache.Cache, asked *Asked, subject *sigcache.Subject) {
 	s := asked.seat
 	if security := v.names.zones[s.zone].security; security != nil && security.keys != nil {
@@ -142,7 +144,8 @@ func (a *Ahead) describe(v *View, cache *sigcache.Cache, asked *Asked, subject *
 	}
 }
 
-// Soon prefetches the signatures for query i. Call it a few answers earlier: all at once would be too many loads.
+// Soon prefetches the signatures for query i. Call it a few answers earlier: prefetching for the whole batch at once
+// would issue too many loads.
 func (a *Ahead) Soon(i int, cache *sigcache.Cache) {
 	switch asked := &a.Asked[i]; {
 	case !asked.query.DO:
@@ -153,7 +156,8 @@ func (a *Ahead) Soon(i int, cache *sigcache.Cache) {
 	}
 }
 
-// Release lets go of the view, which the leftovers of a large batch would otherwise keep in memory.
+// Release clears the references of the first n queries, so that the leftovers of a large batch do not keep an old view
+// in memory.
 func (a *Ahead) Release(n int) {
 	for i := range n {
 		if a.Asked[i].seat = nil; a.Asked[i].subject != nil {

@@ -9,13 +9,14 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
 )
 
+// hotQuery describes a query for the allocation tests and benchmarks.
 type hotQuery struct {
 	what, name string
 	typ        uint16
 	ecs        string
 }
 
-// hot is queries of each kind that reach a busy server.
+// hotQueries has one query of each kind that a busy server receives, for steeredView.
 var hot = []hotQuery{
 	{"static", "ns1.example.test.", dns.TypeA, ""},
 	{"steered", "www.example.test.", dns.TypeA, ""},
@@ -27,7 +28,7 @@ var hot = []hotQuery{
 	{"refused", "www.elsewhere.example.", dns.TypeA, ""},
 }
 
-// hotRecords is queries of recordsView.
+// hotRecordQueries has queries for the other record types, for recordsView.
 var hotRecords = []hotQuery{
 	{"steered MX", "www.example.test.", dns.TypeMX, ""},
 	{"steered TXT", "x.wild.example.test.", dns.TypeTXT, ""},
@@ -110,7 +111,7 @@ func benchmark(b *testing.B, v *View, list []hotQuery) {
 			req := &Request{Packet: hotPacket(b, c.name, c.typ, c.ecs), Client: resolver, Rand: 1}
 			b.ReportAllocs()
 			for b.Loop() {
-				req.Mono += 1000 // as a batch of one would, so that it is noted now and then when an answer was given
+				req.Mono += 1000 // as with batches of one, so that the last-served time is sometimes written
 				r.Respond(v, buf, req)
 			}
 		})

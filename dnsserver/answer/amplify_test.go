@@ -8,7 +8,8 @@ import (
 	"github.com/miekg/dns"
 )
 
-// fatZone has what attackers look for: large sets of every kind at one name, and beside it what zones ordinarily have.
+// amplificationZone returns a zone file with ordinary records, and with the large RRsets that attackers seek for
+// amplification.
 func fatZone() string {
 	var z strings.Builder
 	z.WriteString(`$TTL 300
@@ -52,8 +53,8 @@ $GENERATE 1-30 fat2 IN TXT "record $ of a text that is as long as texts are wont
 	return z.String()
 }
 
-// S-02: without a good cookie no response over UDP is four times the query, of
-// any type, by EDNS or not.
+// S-02: without a valid cookie, every UDP response is less than four times the size of its query, for any type, with or
+// without EDNS.
 func TestAmplification(t *testing.T) {
 	v := viewOf(t, stateOf(t, map[string]string{"example.test": fatZone()}), noLocal)
 	r := newResponder()
@@ -104,13 +105,13 @@ func TestAmplification(t *testing.T) {
 	t.Logf("at most %.2f (%s); without IP headers a type's at most %.2f; %d truncated", worst, worstAt, worstBare, truncated)
 }
 
-// What zones ordinarily hold goes out whole, also to whom no cookie is known of.
+// Ordinary records are not truncated, even for clients without a cookie.
 func TestOrdinaryAnswersAreWhole(t *testing.T) {
 	v := viewOf(t, stateOf(t, map[string]string{"example.test": fatZone()}), noLocal)
 	for _, c := range []struct {
 		name  string
 		typ   uint16
-		whole bool // without EDNS, over UDP
+		whole bool // not truncated over UDP
 	}{
 		{"example.test", dns.TypeSOA, true},
 		{"example.test", dns.TypeNS, true},
@@ -144,7 +145,7 @@ func TestOrdinaryAnswersAreWhole(t *testing.T) {
 				r.Respond(v, nil, &req)
 				whole := c.whole || free.what == "TCP"
 				if free.what == "exempt" && !whole {
-					continue // its own limits hold, of 512 and 1232 octets
+					continue // the limits of 512 and 1232 bytes still apply
 				}
 				if r.Outcome.Truncated == whole {
 					t.Errorf("%s type %d, EDNS %v, %s: truncated %v", c.name, c.typ, edns, free.what, r.Outcome.Truncated)
@@ -152,7 +153,7 @@ func TestOrdinaryAnswersAreWhole(t *testing.T) {
 			}
 		}
 	}
-	// Thirteen addresses are what a query with EDNS is good for; a good cookie lifts the limit.
+	// A query with EDNS is large enough for thirteen addresses. A valid cookie lifts the limit.
 	const client = "0102030405060708"
 	for what, whole := range map[string]bool{"": true, option(client + goodCookie(client, now)): true} {
 		r := newResponder()

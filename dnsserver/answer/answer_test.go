@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// stateOf is a state with zones given as master files.
+// stateOf returns a state with the given zones, parsed from zone files.
 func stateOf(t testing.TB, zones map[string]string) *policy.State {
 	t.Helper()
 	state := policy.NewState()
@@ -29,6 +29,7 @@ func stateOf(t testing.TB, zones map[string]string) *policy.State {
 	return state
 }
 
+// viewOf compiles a state and returns its view.
 func viewOf(t testing.TB, state *policy.State, local snapshot.Local) *View {
 	t.Helper()
 	s, err := snapshot.Compile(nil, state, local)
@@ -42,7 +43,7 @@ var resolver = netip.MustParseAddr("192.88.99.53")
 
 var noLocal = snapshot.Local{}
 
-// keys and now are of the cookies in tests.
+// keys and now are the cookie keys and the current time in tests.
 var keys = cookie.NewKeys(cookie.Key{1})
 
 const now = 1_800_000_000
@@ -51,11 +52,12 @@ func newResponder() *Responder {
 	return &Responder{Options: Options{UDPSize: 1232}}
 }
 
-// raw asks with packed bytes and gives the response's bytes.
+// exchangeRaw answers a packed query and returns the packed response.
 func raw(v *View, packet []byte, tcp bool) []byte {
 	return newResponder().Respond(v, nil, &Request{Packet: packet, Client: resolver, TCP: tcp, Rand: rand.Uint64(), Keys: keys, Now: now})
 }
 
+// exchange answers q, and returns the parsed response after checking its header.
 func exchange(t testing.TB, v *View, q *dns.Msg, tcp bool) *dns.Msg {
 	t.Helper()
 	packet, err := q.Pack()
@@ -76,6 +78,7 @@ func exchange(t testing.TB, v *View, q *dns.Msg, tcp bool) *dns.Msg {
 	return m
 }
 
+// ask answers a plain UDP query for a name and type.
 func ask(t testing.TB, v *View, name string, typ uint16) *dns.Msg {
 	t.Helper()
 	q := new(dns.Msg)

@@ -7,10 +7,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Chaos is what the TXT records of class CH say that servers are asked for by
-// custom (RFC 4892); an empty one is not given away.
+// Chaos holds the answers to the conventional TXT queries of class CH that identify a server (RFC 4892). Queries for an
+// empty field are refused.
 type Chaos struct {
-	Version string // version.bind and version.server; at most MaxText octets
+	Version string // version.bind and version.server; at most MaxText bytes
 	ID      string // id.server and hostname.bind
 }
 
@@ -19,8 +19,7 @@ var (
 	idNames      = [][]byte{[]byte("\x02id\x06server\x00"), []byte("\x08hostname\x04bind\x00")}
 )
 
-// chaosText is what the question of class CH asks for, or "" if that is nothing
-// this server tells.
+// chaosText returns the answer to a question of class CH, or "" if the server has none.
 func (r *Responder) chaosText() string {
 	if r.q.Class != wire.ClassCH || r.q.Type != policy.TypeTXT && r.q.Type != policy.TypeANY {
 		return ""
@@ -36,7 +35,7 @@ func (r *Responder) chaosText() string {
 	return ""
 }
 
-// chaos answers with a text.
+// writeChaos writes text as the TXT answer to a question of class CH.
 func (r *Responder) chaos(text string) {
 	r.flags |= wire.FlagAA
 	data := append(append(r.made[0][:0], byte(len(text))), text...)

@@ -7,16 +7,17 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// client settles who the answer is for: the subnet that the query names, or
-// else the resolver. Of a private subnet each service decides for itself (snapshot.Query).
+// identifyClient sets the client that steering decisions are made for: the query's ECS subnet, or else the resolver.
+// Each service decides how to treat a private subnet; see [snapshot.Query].
 func (r *Responder) client() {
 	rand := r.req.Rand
 	if a := r.req.Asked; a != nil && a.steered != nil {
-		rand = a.steered.client.Rand // drawing again for what direct leaves would skew the shares
+		rand = a.steered.client.Rand // a second draw after the fast path gave up would skew the shares
 	}
 	describeClient(&r.asked, &r.q.Subnet, r.req.Client, rand)
 }
 
+// fillClientQuery sets the client fields of a from an ECS option, the resolver's address and a random number.
 func describeClient(a *snapshot.Query, s *wire.Subnet, resolver netip.Addr, rand uint64) {
 	a.Client, a.Bits, a.Rand, a.Told, a.Resolver = resolver, resolver.BitLen(), rand, false, resolver
 	if s.Present && s.Source > 0 {
@@ -24,10 +25,9 @@ func describeClient(a *snapshot.Query, s *wire.Subnet, resolver netip.Addr, rand
 	}
 }
 
-// scopeToTell is the SCOPE PREFIX-LENGTH. 0 where nothing looked at the
-// client, for delegations and negative answers (RFC 7871 section 7.4), and
-// without a SOURCE. Only where a service has no data for this client and may have
-// some for another, the scope holds for the negative answer too.
+// responseScope returns the ECS SCOPE PREFIX-LENGTH of the response. It is 0 if the answer does not depend on the
+// client, for referrals and negative answers (RFC 7871 section 7.4), and if SOURCE is 0. A negative answer has a scope
+// only if a service has no data for this client but may have some for another.
 func (r *Responder) scopeToTell() uint8 {
 	s, scope := &r.q.Subnet, r.withheld
 	if r.b.Records(wire.Answer) > 0 {

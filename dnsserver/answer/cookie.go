@@ -6,12 +6,12 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
 )
 
-// ipHeaders is what IPv4 and UDP add to a message, in octets; IPv6 adds more.
+// ipHeaders is the size of the IPv4 and UDP headers in bytes. IPv6 headers are larger.
 const ipHeaders = 28
 
-// cookie settles whether the client's address is its own, and what cookie it
-// gets. A query with a bad server cookie is answered all the same, with a good one:
-// an answer within amplification is worth no more than BADCOOKIE to an attacker, and a round trip to everybody else.
+// processCookie verifies the query's server cookie and prepares the cookie for the response. A query with an invalid
+// server cookie is still answered, with a valid cookie: an answer within the amplification limit is no more useful to
+// an attacker than BADCOOKIE, and saves other clients a round trip.
 func (r *Responder) cookie(verdict wire.Verdict) {
 	q, keys := r.q, r.req.Keys
 	if q.Cookie == nil || keys == nil || verdict == wire.BadOption {
@@ -21,8 +21,8 @@ func (r *Responder) cookie(verdict wire.Verdict) {
 	r.extra.Cookie = r.baked[:]
 }
 
-// cookieOnly is the RCODE of a query without a question, which asks for a
-// server cookie or whether it has a good one (RFC 7873 section 5.4).
+// cookieOnlyRcode returns the RCODE for a query without a question, which requests or checks a server cookie (RFC 7873
+// section 5.4).
 func (r *Responder) cookieOnly() uint16 {
 	if len(r.q.Cookie) > cookie.ClientSize && !r.Outcome.Verified {
 		return wire.BadCookie
@@ -30,12 +30,11 @@ func (r *Responder) cookieOnly() uint16 {
 	return wire.NoError
 }
 
-// forgeable says whether the client may not be who it seems.
+// spoofable reports whether the client's address may be spoofed: the query came over UDP without a valid cookie.
 func (r *Responder) forgeable() bool { return !r.req.TCP && !r.Outcome.Verified }
 
-// amplified is the largest response for a client whose address may be forged:
-// what he whose address it is gets is less than Amplification times what was
-// sent, counted as IP packets. It is never below what a response without records needs.
+// amplificationLimit lowers limit for a client whose address may be spoofed, so that the response stays below
+// Amplification times the query, both measured as IP packets. The result always allows a response without records.
 func (r *Responder) amplified(limit int) int {
 	if r.Amplification == 0 || r.req.Trusted || !r.forgeable() {
 		return limit
@@ -43,8 +42,8 @@ func (r *Responder) amplified(limit int) int {
 	return min(limit, r.Amplification*(ipHeaders+len(r.req.Packet))-ipHeaders-1)
 }
 
-// trim takes from an error what would make it larger than the query, if the
-// address may be forged (S-01). Only BADCOOKIE keeps the cookie that it is about.
+// trimErrorOptions removes the NSID and cookie from an error response that would be larger than the query, if the
+// client's address may be spoofed (S-01). BADCOOKIE keeps its cookie.
 func (r *Responder) trim() {
 	if r.Outcome.Class != limit.Error || !r.forgeable() || r.rcode == wire.BadCookie {
 		return
@@ -54,7 +53,7 @@ func (r *Responder) trim() {
 	}
 }
 
-// classify is the class of the response for rate limiting.
+// rateLimitClass returns the class of the response for rate limiting.
 func (r *Responder) classify() limit.Class {
 	switch {
 	case r.rcode == wire.NXDomain:
@@ -69,8 +68,8 @@ func (r *Responder) classify() limit.Class {
 	return limit.NoData
 }
 
-// Slip appends, in place of the response that Respond gave last, one that
-// says no more than to ask over TCP. Errors have nothing to leave out: for them it must not be called.
+// Slip appends to dst an empty truncated response, which makes the client retry over TCP, to replace the last response
+// from Respond. It must not be called for errors, which have nothing to omit.
 func (r *Responder) Slip(dst []byte) []byte {
 	r.Outcome.Truncated, r.Outcome.Rcode = true, wire.NoError
 	r.extra.NSID, r.extra.EDE, r.extra.Scope = nil, 0, 0

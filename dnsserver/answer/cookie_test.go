@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
 )
 
-// goodCookie is the server cookie, in hexadecimal, that the resolver was given with its own at a time.
+// goodCookie returns, in hexadecimal, the valid server cookie for the test resolver's client cookie at a given time.
 func goodCookie(client string, at uint32) string {
 	own, err := hex.DecodeString(client)
 	if err != nil {
@@ -23,10 +23,10 @@ func goodCookie(client string, at uint32) string {
 	return hex.EncodeToString(reply[cookie.ClientSize:])
 }
 
-// option is a COOKIE option in hexadecimal.
+// cookieOption returns a COOKIE option in hexadecimal.
 func option(data string) string { return fmt.Sprintf("000a%04x%s", len(data)/2, data) }
 
-// respond asks over UDP, or TCP, with the responder's Outcome at hand afterwards.
+// respond answers a packet with r, so that the caller can inspect r.Outcome.
 func respond(t *testing.T, r *Responder, packet []byte, tcp bool) (*dns.Msg, []byte) {
 	t.Helper()
 	b := r.Respond(steeredView(t), nil, &Request{Packet: packet, Client: resolver, TCP: tcp, Keys: keys, Now: now})
@@ -48,14 +48,14 @@ func cookieOf(m *dns.Msg) string {
 	return ""
 }
 
-// D-61: whatever the cookie of a query, its answer is the same, with a good cookie in it.
+// D-61: a query gets the same answer, with a valid cookie, whether or not its own server cookie is valid.
 func TestCookies(t *testing.T) {
 	const client = "0102030405060708"
 	fresh := client + goodCookie(client, now)
 	for _, c := range []struct {
 		what, data string
 		verified   bool
-		reply      string // "" stands for FORMERR
+		reply      string // "" means FORMERR
 	}{
 		{"client's alone", client, false, fresh},
 		{"good", fresh, true, fresh},
@@ -91,7 +91,7 @@ func TestCookies(t *testing.T) {
 	if m.Rcode != 0 || cookieOf(m) != fresh {
 		t.Errorf("with a second option: %v", m)
 	}
-	// What one query had must not be seen in the next.
+	// No cookie state leaks into the next query.
 	r := newResponder()
 	respond(t, r, message(0, 1, 0, 0, 1, soaQuestion, opt(0, 0, option(fresh))), false)
 	for _, packet := range [][]byte{message(0, 1, 0, 0, 1, soaQuestion, opt(0, 0, "")), message(0, 1, 0, 0, 0, soaQuestion)} {
@@ -101,7 +101,7 @@ func TestCookies(t *testing.T) {
 	}
 }
 
-// D-23: a query without a question is about the cookie alone.
+// D-23: a query without a question only requests or checks a cookie.
 func TestCookieOnly(t *testing.T) {
 	const client = "0102030405060708"
 	fresh := client + goodCookie(client, now)
@@ -123,8 +123,8 @@ func TestCookieOnly(t *testing.T) {
 	}
 }
 
-// S-01: to an address that may be forged no error is larger than the query, and
-// it is the cookie that has to go. A client that has a server cookie always gets one back.
+// S-01: an error sent to a spoofable address is no larger than the query, even if that drops the cookie. A client that
+// sent a server cookie always gets one back.
 func TestErrorsAreSmall(t *testing.T) {
 	const client = "0102030405060708"
 	for _, name := range []string{"example.org", "example.test"} {
@@ -155,7 +155,7 @@ func TestErrorsAreSmall(t *testing.T) {
 	}
 }
 
-// What a slipped response holds: nothing but where to go on, and a cookie.
+// A slipped response has TC and a cookie, but no records.
 func TestSlip(t *testing.T) {
 	const client = "0102030405060708"
 	r := newResponder()
@@ -176,7 +176,7 @@ func TestSlip(t *testing.T) {
 	}
 }
 
-// What rate limiting goes by: all names of a zone count together, by what became of them.
+// Rate limiting groups all names of a zone together, by response class.
 func TestClass(t *testing.T) {
 	r := newResponder()
 	zone := func(name string, typ uint16) (limit.Class, uint64) {
@@ -215,7 +215,7 @@ func TestClass(t *testing.T) {
 	}
 }
 
-// D-29: texts of class CH, off unless set.
+// D-29: queries of class CH are refused unless a text is configured.
 func TestChaos(t *testing.T) {
 	ask := func(c Chaos, name string, typ, class uint16) *dns.Msg {
 		r := newResponder()
@@ -262,7 +262,7 @@ func TestChaos(t *testing.T) {
 	}
 }
 
-// D-63: extended errors where something is to be said.
+// D-63: refusals carry an extended DNS error, and ordinary answers do not.
 func TestExtendedErrors(t *testing.T) {
 	for _, c := range []struct {
 		what string

@@ -8,7 +8,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// A presigned zone's NSEC3 iterations can cost more than a signature. Beyond these, they count against the budget.
+// A presigned zone's NSEC3 iterations can cost more than a signature. Hashes with more than freeIterations are charged
+// to the signing budget.
 const (
 	freeIterations = 100
 	iterationCost  = 150 * time.Nanosecond
@@ -19,14 +20,15 @@ const (
 type proof struct {
 	zone  *zone
 	owner *policy.Owner // nil for a name that does not exist
-	key   string        // of the owner
+	key   string        // the owner's sort key
 	hash  sign.Hash     // with NSEC3
 
-	covers   bool // it must reach to the next name in the chain
-	tailored bool // it is made for this answer of a steered name, and lists neither CNAME nor the type asked for
+	covers   bool // it must span the gap to the next name in the chain
+	tailored bool // built for this answer of a steered name; omits CNAME and the queried type
 }
 
-// deny writes a negative answer of a signed zone.
+// writeSignedDenial writes a negative answer from a signed zone: the SOA record and, if DO is set, its signatures. It
+// also collects the proofs.
 func (r *Responder) deny(p *place, name wire.Ref) {
 	ttl := r.negative(p, name)
 	if !r.q.DO {
@@ -42,7 +44,7 @@ func (r *Responder) deny(p *place, name wire.Ref) {
 	r.proveAbsent(p.zone, r.wildcardAt(r.name, encloser))
 }
 
-// proveLacking proves which types a place has.
+// proveNoData adds the proof of which types exist at p.
 func (r *Responder) proveLacking(p *place) {
 	z, from := p.zone, r.originOf(p, r.name)
 	tailored := p.kind == exists && p.service > 0 && r.view.services.At(p.service-1).mayAnswer(r.q.Type)
@@ -55,21 +57,22 @@ func (r *Responder) proveLacking(p *place) {
 		r.proveEncloser(z, max(p.depth-1, p.top))
 		return
 	}
-	link.covers, link.tailored = !matches, tailored // an NSEC chain covers an empty non-terminal
+	link.covers, link.tailored = !matches, tailored // in an NSEC chain, an empty non-terminal is covered
 	r.need(link)
 	if p.wild {
 		r.proveEncloser(z, int(p.encloser))
 	}
 }
 
-// mayAnswer reports whether the name's record in the chain would contradict NODATA for a type.
+// mayAnswer reports whether the service can answer with a type, in which case its ordinary NSEC or NSEC3 record would
+// contradict NODATA.
 func (p *packed) mayAnswer(typ uint16) bool {
 	_, ok := p.kind(typ)
 	return ok
 }
 
-// proveEncloser proves that no ancestor of r.name has more than so many labels. It returns the labels of the closest
-// provable encloser, which opt-out can make fewer (RFC 5155 section 7.2.1).
+// proveEncloser adds the proof that no existing ancestor of r.name has more than the given number of labels. It returns
+// the labels of the closest provable encloser, which may be fewer with opt-out (RFC 5155 section 7.2.1).
 func (r *Responder) proveEncloser(z *zone, labels int) int {
 	for ; z.security.hashes != nil; labels-- {
 		if link, matches := r.linkAt(z, ancestor(r.name.from(0), r.name.labels, labels)); matches || labels == z.labels {
@@ -81,14 +84,15 @@ func (r *Responder) proveEncloser(z *zone, labels int) int {
 	return labels
 }
 
-// proveAbsent proves that a name, in lower case, does not exist.
+// proveAbsent adds the proof that a lower-case name does not exist.
 func (r *Responder) proveAbsent(z *zone, name []byte) {
 	link, _ := r.linkAt(z, name)
 	link.covers = true
 	r.need(link)
 }
 
-// need adds a proof. Two different records at one owner would form a set that no signature covers, so they are merged.
+// addProof adds a proof to the response. It merges proofs with the same owner, because two different records there
+// would form an RRset that no signature covers.
 func (r *Responder) need(link proof) {
 	if link.owner == nil {
 		return // the chain is not ready, or a presigned zone came without one
@@ -102,7 +106,7 @@ func (r *Responder) need(link proof) {
 	r.proofs = append(r.proofs, link)
 }
 
-// needsNSECBeside reports whether the response needs an NSEC record of another zone than z.
+// needsNSECOutside reports whether the response needs an NSEC record from a zone other than z.
 func (r *Responder) needsNSECBeside(z *zone) bool {
 	for i := range r.proofs {
 		if have := &r.proofs[i]; have.zone != z && have.zone.security.hashes == nil {
@@ -112,7 +116,8 @@ func (r *Responder) needsNSECBeside(z *zone) bool {
 	return false
 }
 
-// linkAt returns the link of a zone's chain that matches or covers a name in lower case.
+// findProof returns the record of z's NSEC or NSEC3 chain that matches or covers a lower-case name, and reports whether
+// it matches.
 func (r *Responder) linkAt(z *zone, name []byte) (link proof, matches bool) {
 	link.zone = z
 	chain := z.security.hashes
@@ -133,7 +138,8 @@ func (r *Responder) linkAt(z *zone, name []byte) (link proof, matches bool) {
 	return link, link.hash == hash
 }
 
-// canHash reports whether a name can be looked up in a chain now, or notes the obstacle.
+// canHash reports whether the NSEC3 chain is ready and the budget allows hashing a name. If not, it records the
+// obstacle.
 func (r *Responder) canHash(chain *hashChain) bool {
 	if r.Outcome.Obstacle != NoObstacle {
 		return false
@@ -146,7 +152,7 @@ func (r *Responder) canHash(chain *hashChain) bool {
 	return n <= freeIterations || r.afford(time.Duration(n)*iterationCost, true)
 }
 
-// writeProofs writes the proofs collected so far.
+// writeProofs writes the proofs collected so far to the authority section.
 func (r *Responder) writeProofs() {
 	for i := 0; i < len(r.proofs) && r.flags&wire.FlagTC == 0; i++ {
 		link := &r.proofs[i]
@@ -163,6 +169,7 @@ func (r *Responder) writeProofs() {
 	r.proofs = r.proofs[:0]
 }
 
+// writeProof writes one signed NSEC or NSEC3 RRset, or sets TC.
 func (r *Responder) writeProof(from *origin, set policy.RRset) {
 	r.required(r.signed(wire.Authority, wire.Ref{Name: from.name}, from, set, set.TTL))
 }

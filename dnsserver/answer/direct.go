@@ -6,8 +6,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// direct writes the commonest responses straight from what Ahead has found: addresses, signed or not, and unsigned
-// NXDOMAIN. They are the same as resolve's, octet for octet. It returns false, with nothing written, for any other.
+// tryFastPath writes the most common responses directly from a batch lookup: addresses, signed or not, and unsigned
+// NXDOMAIN. They are byte for byte the same as those of resolve. For any other response it writes nothing and returns
+// false.
 func (r *Responder) direct(a *Asked) bool {
 	s, q := a.seat, &a.query
 	if s == nil || s.shape&isCut != 0 || q.Type != policy.TypeA && q.Type != policy.TypeAAAA || q.Class != wire.ClassIN || q.Version != 0 {
@@ -34,6 +35,7 @@ func (r *Responder) direct(a *Asked) bool {
 	return done
 }
 
+// fastPathSigned writes a signed address answer if its signatures are cached, and reports whether it did.
 func (r *Responder) directSigned(a *Asked, z *zone) bool {
 	signatures, ok := r.cachedSignatures(a, z.security.keys)
 	if !ok {
@@ -43,7 +45,7 @@ func (r *Responder) directSigned(a *Asked, z *zone) bool {
 	return r.directAddresses(a, signatures)
 }
 
-// cachedSignatures finds the signatures of the answer that Ahead has chosen.
+// cachedSignatures returns the cached signatures of the answer that the batch lookup chose.
 func (r *Responder) cachedSignatures(a *Asked, keys *sigcache.Keys) (sigcache.Signatures, bool) {
 	s, now := a.steered, r.req.SigningTime
 	if a.subject != nil {
@@ -60,7 +62,8 @@ func (r *Responder) cachedSignatures(a *Asked, keys *sigcache.Keys) (sigcache.Si
 	return r.Signatures.Mark(&s.use.signatures, &r.subject, now)
 }
 
-// directAddresses writes the addresses at the name, then any signatures.
+// fastPathAddresses writes the name's addresses followed by any signatures. It returns false, with nothing written, if
+// they are not prepacked or do not fit.
 func (r *Responder) directAddresses(a *Asked, signatures []byte) bool {
 	s, room := a.seat, r.b.Room()-len(signatures)
 	ttl := s.ttl
@@ -89,7 +92,8 @@ func (r *Responder) directAddresses(a *Asked, signatures []byte) bool {
 	return true
 }
 
-// ready writes the answer to the question if its seat has it packed, and it fits.
+// writePrepacked writes the answer to the question if the name's entry has it prepacked and it fits. It reports whether
+// it did.
 func (r *Responder) ready(s *seat, wild bool) bool {
 	switch typ := r.q.Type; {
 	case s.shape&oneAddress != 0 && typ == policy.TypeA:
@@ -98,7 +102,7 @@ func (r *Responder) ready(s *seat, wild bool) bool {
 		t := r.view.names.seat(s.target())
 		cname, _ := s.records(policy.TypeCNAME)
 		return t.shape&(oneAddress|isCut) == oneAddress && r.plain(r.view.names.zones[t.zone]) && r.b.Led(cname, t.ttl, t.address)
-	case typ == policy.TypeCNAME: // may be a wildcard's, and is not compressed for others
+	case typ == policy.TypeCNAME: // may belong to a wildcard, and is compressed only for its own name
 		return false
 	}
 	records, n := s.records(r.q.Type)

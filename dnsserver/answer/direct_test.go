@@ -16,14 +16,15 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// aheads are reused as a worker's is, with whatever the last batch left in them.
+// batchPool reuses batches as a worker does, with whatever the last use left in them.
 var aheads = sync.Pool{New: func() any { return new(Ahead) }}
 
-// sameAhead answers r's last request again through Ahead, and reports any difference. Every lab query goes through it.
+// compareWithBatch answers r's last request again through a batch, and returns an error if the response differs. Every
+// fixture query goes through it.
 func sameAhead(r *Responder, v *View, req Request, want []byte) error {
 	ahead, other := aheads.Get().(*Ahead), Responder{Options: r.Options}
 	defer aheads.Put(ahead)
-	const n = 2 // the second finds the bookmark of the first
+	const n = 2 // the second query finds the first one's bookmark
 	for i := range n {
 		ahead.Look(v, i, req.Packet)
 	}
@@ -65,7 +66,7 @@ func TestDirectAnswersAsResolveDoes(t *testing.T) {
 	}
 }
 
-// variedQuery asks at or below a name, mostly for addresses.
+// variedQuery returns a random query for name or a name below it, usually for addresses.
 func variedQuery(random *rand.Rand, name string) *dns.Msg {
 	oneIn := func(n int) bool { return random.IntN(n) == 0 }
 	name = []string{name, name, strings.ToUpper(name), "x.y." + name}[random.IntN(4)]

@@ -9,13 +9,14 @@ import (
 	"github.com/miekg/dns"
 )
 
-// subnetOption is an ECS option, with whatever one puts into it.
+// subnetOption returns an ECS option with arbitrary data.
 func subnetOption(data []byte) []byte {
 	b := binary.BigEndian.AppendUint16(nil, 8)
 	return append(binary.BigEndian.AppendUint16(b, uint16(len(data))), data...)
 }
 
-// wellFormed reads a subnet the plain way (RFC 7871 section 6).
+// parseSubnetReference is a simple reference parser for ECS option data (RFC 7871 section 6). It reports whether the
+// data is well formed.
 func wellFormed(data []byte) (netip.Prefix, bool) {
 	if len(data) < 4 || data[3] != 0 {
 		return netip.Prefix{}, false
@@ -33,7 +34,8 @@ func wellFormed(data []byte) (netip.Prefix, bool) {
 	return p, p.Masked() == p
 }
 
-// askSubnet asks with an ECS option, and gives the response and its option's data.
+// askSubnet answers a query with the given ECS option data. It returns the response and the data of the response's ECS
+// option.
 func askSubnet(t *testing.T, r *Responder, v *View, name string, option []byte) (*dns.Msg, []byte) {
 	t.Helper()
 	o := opt(0, 0, "")
@@ -47,12 +49,12 @@ func askSubnet(t *testing.T, r *Responder, v *View, name string, option []byte) 
 	if m.IsEdns0() == nil || len(m.IsEdns0().Option) != 1 || len(b) < len(o) || !bytes.Equal(b[len(b)-len(o):][:4], o[:4]) {
 		return m, nil
 	}
-	return m, b[len(b)-len(option):] // it is the last of the last record
+	return m, b[len(b)-len(option):] // the last option of the last record
 }
 
-// FuzzECS sends any octets as an ECS option (D-70 to D-73): FORMERR exactly where
-// the option is malformed; otherwise it comes back as it was, with a SCOPE within
-// the family, and everybody in the prefix of SCOPE gets the same answer.
+// FuzzECS sends arbitrary bytes as an ECS option (D-70 to D-73). The response is FORMERR exactly when the option is
+// malformed. Otherwise the option is echoed with a SCOPE that is valid for its family, and the whole SCOPE prefix gets
+// the same answer.
 func FuzzECS(f *testing.F) {
 	v := steeredView(f)
 	names := []string{"www.example.test", "example.test", "ext.example.test", "x.wild.example.test", "ns1.example.test", "none.example.test"}

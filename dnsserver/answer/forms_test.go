@@ -17,7 +17,7 @@ func putService(state *policy.State, name string, tree policy.Steering) {
 	state.Services.Set(s.ID(), policy.Object[policy.Service]{Rev: 1, Spec: s})
 }
 
-// Each client gets the hostname for every type or for none, and a tenth of the clients get it.
+// Each client gets the CNAME for every type or for none, and a tenth of the clients get it.
 func TestSplitHoldsOverClients(t *testing.T) {
 	state := steeredState(t)
 	putService(state, "split.example.test", policy.Steering{Weighted: []policy.Branch{
@@ -50,7 +50,8 @@ func TestSplitHoldsOverClients(t *testing.T) {
 	}
 }
 
-// withDatabase adds a pool whose primary is a, a name for its writers, and one for readers that falls back to the primary.
+// withDatabase adds a database pool whose primary is endpoint a, a service for writers, and a service for readers that
+// falls back to the primary.
 func withDatabase(state *policy.State, unconfirmed string) *policy.State {
 	pool := policy.Pool{Name: "db", Unconfirmed: unconfirmed, Endpoints: []policy.Endpoint{endpoint("a", "192.0.2.1"), endpoint("b", "192.0.2.2")}}
 	state.Pools.Set("db", policy.Object[policy.Pool]{Rev: 1, Spec: pool})

@@ -17,16 +17,17 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// hashedAtOnce is how many names are hashed while a view is made. A larger zone is hashed in the background.
+// maxSyncHashNames is the most names that are hashed while a view is being built. A larger zone is hashed in the
+// background.
 const hashedAtOnce = 1 << 14
 
-// hashLabel is the length of the first label of an NSEC3 record's owner.
+// hashLabelLen is the length of the first label of an NSEC3 record's owner.
 const hashLabel = 32
 
-// hashParams is the RDATA of an NSEC3PARAM record: algorithm, flags, iterations, salt length and salt.
+// nsec3Params is the RDATA of an NSEC3PARAM record: algorithm, flags, iterations, salt length and salt.
 type hashParams []byte
 
-// hashParamsOf returns the parameters of a zone's NSEC3 chain, or nil if it has none (RFC 5155 section 4.1).
+// nsec3ParamsOf returns the parameters of a zone's NSEC3 chain, or nil if it has none (RFC 5155 section 4.1).
 func hashParamsOf(z *snapshot.Zone) hashParams {
 	if set := z.Apex.Find(policy.TypeNSEC3PARAM); set != nil {
 		for _, p := range set.Data {
@@ -42,17 +43,18 @@ func (p hashParams) iterations() int { return int(binary.BigEndian.Uint16(p[2:])
 
 func (p hashParams) hash(name []byte) sign.Hash { return sign.HashWith(name, p[5:], p.iterations()) }
 
-// made reports whether an NSEC3 record has these parameters, whatever its flags.
+// matches reports whether an NSEC3 record has these parameters, ignoring its flags.
 func (p hashParams) made(record []byte) bool {
 	return len(record) > len(p) && record[0] == p[0] && bytes.HasPrefix(record[2:], p[2:])
 }
 
-// hashed is a link of an NSEC3 chain.
+// nsec3Link is one hashed name in an NSEC3 chain.
 type hashed struct {
 	hash sign.Hash
-	key  string // of the name; in a presigned zone, of the NSEC3 record's owner
+	key  string // sort key of the name, or in a presigned zone of the NSEC3 owner
 }
 
+// compareLinks orders links by hash.
 func compareHashed(a, b hashed) int {
 	if c := cmp.Compare(binary.BigEndian.Uint64(a.hash[:]), binary.BigEndian.Uint64(b.hash[:])); c != 0 {
 		return c
@@ -60,7 +62,7 @@ func compareHashed(a, b hashed) int {
 	return bytes.Compare(a.hash[8:], b.hash[8:])
 }
 
-// hashChain is a zone's names in the order of their hashes. Versions of a zone share most of it.
+// nsec3Chain holds a zone's names in the order of their NSEC3 hashes. Successive versions of a zone share most of it.
 type hashChain struct {
 	zone   *snapshot.Zone
 	top    int // length of the apex's sort key
@@ -68,10 +70,11 @@ type hashChain struct {
 	links  atomic.Pointer[btree.BTreeG[hashed]] // nil until done is closed
 	done   chan struct{}
 
-	copying sync.Mutex // copying links writes a mark that readers do not look at
+	copying sync.Mutex // copying links writes a marker, which readers ignore
 }
 
-// newHashChain starts making a zone's chain. before is that of an earlier version, or nil.
+// newNSEC3Chain returns a zone's chain, which may still be under construction in the background. before is the chain of
+// an earlier version, or nil.
 func newHashChain(z *snapshot.Zone, params hashParams, before *hashChain) *hashChain {
 	c := &hashChain{zone: z, top: len(z.Name.Key()), params: params, done: make(chan struct{})}
 	build, quick := c.build, z.Owners.Len() <= hashedAtOnce
@@ -88,6 +91,7 @@ func newHashChain(z *snapshot.Zone, params hashParams, before *hashChain) *hashC
 	return c
 }
 
+// build hashes all names of the zone and publishes the chain.
 func (c *hashChain) build() {
 	defer close(c.done)
 	list := make([]hashed, 0, c.zone.Owners.Len())
@@ -107,7 +111,7 @@ func (c *hashChain) build() {
 	c.links.Store(links)
 }
 
-// amend makes the chain from an earlier one and the keys that have changed since.
+// buildIncrementally builds the chain from an earlier one and the sort keys that have changed since.
 func (c *hashChain) amend(before *hashChain, changed []string) {
 	defer close(c.done)
 	<-before.done
@@ -136,7 +140,8 @@ func (c *hashChain) amend(before *hashChain, changed []string) {
 	c.links.Store(links)
 }
 
-// linkOf returns the link that a name has if it belongs in the chain.
+// linkOf returns the link for the name with the given sort key. In a presigned zone, it returns false for names that
+// cannot own an NSEC3 record.
 func (c *hashChain) linkOf(key string) (link hashed, ok bool) {
 	link.key = key
 	if !c.zone.Presigned {
@@ -153,6 +158,7 @@ func (c *hashChain) linkOf(key string) (link hashed, ok bool) {
 	return link, ok
 }
 
+// includes reports whether an owner belongs in the chain. occluded reports whether it lies below a delegation or DNAME.
 func (c *hashChain) belongs(o *policy.Owner, hidden bool) bool {
 	if !c.zone.Presigned {
 		return !hidden
@@ -161,7 +167,7 @@ func (c *hashChain) belongs(o *policy.Owner, hidden bool) bool {
 	return set != nil && slices.ContainsFunc(set.Data, c.params.made)
 }
 
-// at returns the link that matches or covers a hash. The chain must be ready.
+// find returns the link that matches or covers a hash. The chain must be ready.
 func (c *hashChain) at(hash sign.Hash) (link hashed, ok bool) {
 	links := c.links.Load()
 	links.Descend(hashed{hash: hash}, func(l hashed) bool {
@@ -174,7 +180,7 @@ func (c *hashChain) at(hash sign.Hash) (link hashed, ok bool) {
 	return link, true
 }
 
-// after returns the hash that follows one in the chain.
+// nextHash returns the hash that follows the given one in the chain, wrapping around at the end.
 func (c *hashChain) after(hash sign.Hash) sign.Hash {
 	links := c.links.Load()
 	next, _ := links.Min()
@@ -185,6 +191,7 @@ func (c *hashChain) after(hash sign.Hash) sign.Hash {
 	return next.hash
 }
 
+// incrementHash returns hash plus one, as a big-endian number that wraps around.
 func plusOne(hash sign.Hash) sign.Hash {
 	for i := len(hash) - 1; i >= 0; i-- {
 		if hash[i]++; hash[i] != 0 {

@@ -6,46 +6,47 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// maxKey is the longest sort key: escapes at most double a name's octets.
+// maxKey is the length of the longest sort key: escaping at most doubles a name's length.
 const maxKey = 2 * policy.MaxName
 
-// key is the sort key of a name with the places where its labels end, so that
-// the key of each ancestor is at hand: ends[d] octets of it, for depth d.
+// sortKey holds the sort key of a name and the offsets at which its labels end. The key of the ancestor at depth d is
+// the first ends[d] bytes.
 type key struct {
-	buf  [maxKey + 2]byte // room for the wildcard label
+	buf  [maxKey + 2]byte // 2 bytes for a wildcard label
 	ends [129]uint16
-	n    int // labels
+	n    int // number of labels
 }
 
+// set makes k the sort key of a wire-format name.
 func (k *key) set(name []byte) {
 	b := policy.AppendKey(k.buf[:0], name)
 	k.n = 0
 	for i, c := range b {
-		if c == 0 { // labels hold no zero octet in a key, it is escaped
+		if c == 0 { // zero bytes within labels are escaped
 			k.n++
 			k.ends[k.n] = uint16(i + 1)
 		}
 	}
 }
 
-// at is the key of the ancestor at a depth (0 is the root, n the name itself).
+// ancestor returns the key of the ancestor at a depth: 0 is the root, and k.labels is the name itself.
 func (k *key) at(depth int) []byte { return k.buf[:k.ends[depth]] }
 
-// text is at(depth) as a string that shares the key's memory. It is only for
-// looking things up, and ends with the next set.
+// ancestorString is like ancestor, but returns a string that aliases k's buffer. Use it only for lookups; it is valid
+// until k changes.
 func (k *key) text(depth int) string {
 	return unsafe.String(&k.buf[0], int(k.ends[depth]))
 }
 
-// wildcard is the key of the wildcard name below the ancestor at a depth. It
-// writes over the labels below, which nobody needs after finding that they do not exist.
+// wildcard returns the key of the wildcard below the ancestor at a depth. It overwrites the deeper labels, which are
+// not needed once they are known not to exist.
 func (k *key) wildcard(depth int) string {
 	end := int(k.ends[depth])
 	k.buf[end], k.buf[end+1] = '*', 0
 	return unsafe.String(&k.buf[0], end+2)
 }
 
-// ancestor is the suffix of a wire name that has n labels of the k it has itself.
+// ancestor returns the last n labels of a wire-format name that has k labels.
 func ancestor(name []byte, k, n int) []byte {
 	for ; k > n; k-- {
 		name = name[1+int(name[0]):]
@@ -53,7 +54,7 @@ func ancestor(name []byte, k, n int) []byte {
 	return name
 }
 
-// sameName says whether two wire names are the same, whatever the case of letters.
+// sameName reports whether two wire-format names are equal, ignoring case.
 func sameName(a, b []byte) bool {
 	if len(a) != len(b) {
 		return false

@@ -18,9 +18,10 @@ const validity = 14 * 24 * time.Hour
 
 var denials = []policy.Denial{policy.DenialNSEC, policy.DenialNSEC3, policy.DenialCompact}
 
+// unsealPlain is an unseal function for keys that are stored unencrypted.
 func unsealed(_ string, key []byte) ([]byte, error) { return key, nil }
 
-// lab is one node's state, view and signatures, for tests of signed zones. It starts from steeredState.
+// fixture holds one node's state, view and signature cache, for tests of signed zones. It starts from steeredState.
 type lab struct {
 	t interface {
 		Helper()
@@ -32,6 +33,7 @@ type lab struct {
 	request   Request
 }
 
+// newFixture returns a fixture with steeredState and the named zones, which have only SOA and NS records.
 func newLab(t testing.TB, moreZones ...string) *lab {
 	l := lab{t: t, state: steeredState(t), request: Request{Client: resolver, TCP: true, SigningTime: now, Mono: int64(time.Hour)}}
 	for _, zone := range moreZones {
@@ -41,7 +43,7 @@ func newLab(t testing.TB, moreZones ...string) *lab {
 	return l.restarted()
 }
 
-// signedLab has example.test and other.test signed.
+// newSignedFixture returns a fixture with example.test and other.test signed.
 func signedLab(t testing.TB, denial policy.Denial) *lab {
 	l := newLab(t)
 	l.sign("example.test.", denial, dns.ECDSAP256SHA256)
@@ -50,7 +52,7 @@ func signedLab(t testing.TB, denial policy.Denial) *lab {
 	return l
 }
 
-// restarted is a lab with the same state, and nothing else in common.
+// restarted returns a fixture with the same state, but a new view and an empty signature cache.
 func (l *lab) restarted() *lab {
 	other := &lab{t: l.t, state: l.state, request: l.request, responder: newResponder()}
 	other.responder.Signatures = sigcache.New(unsealed, 64<<20)
@@ -65,6 +67,7 @@ func (l *lab) must(err error) {
 	}
 }
 
+// publish compiles the state into a view that follows the current one.
 func (l *lab) publish() {
 	var before *snapshot.Snapshot
 	if l.view != nil {
@@ -75,12 +78,13 @@ func (l *lab) publish() {
 	l.view = NewView(l.view, s)
 }
 
+// setInCopy replaces *tree with a copy in which key is set to v.
 func with[V any](tree **policy.Tree[V], key string, v V) {
 	*tree = (*tree).Copy()
 	(*tree).Set(key, v)
 }
 
-// put replaces the records of a name with one record of each of some types.
+// put replaces all records of a name with the given ones, at most one per type.
 func (l *lab) put(zone, name string, records ...string) {
 	z, _ := l.state.Zones.Get(keyOf(zone))
 	z = z.Copy()
@@ -100,7 +104,7 @@ func (l *lab) put(zone, name string, records ...string) {
 	with(&l.state.Zones, keyOf(zone), z)
 }
 
-// steer spreads a name evenly over pools.
+// steer adds a service that splits a name's traffic evenly over pools.
 func (l *lab) steer(name string, pools ...string) {
 	s := policy.Service{Name: policy.MustName(name), TTL: seconds(30)}
 	for _, pool := range pools {
@@ -120,7 +124,7 @@ func (l *lab) sign(zone string, denial policy.Denial, algorithms ...uint8) {
 	with(&l.state.Signings, keyOf(zone), s)
 }
 
-// fetch has a zone come from a primary.
+// setSecondaryZone installs z as a secondary zone, which Meridian does not sign.
 func (l *lab) fetch(z *policy.Zone) {
 	with(&l.state.Zones, z.Name.Key(), z)
 	with(&l.state.Fetched, z.Name.Key(), policy.Fetched{Zone: z.Name})
@@ -128,6 +132,7 @@ func (l *lab) fetch(z *policy.Zone) {
 	l.state.Signings.Delete(z.Name.Key())
 }
 
+// validator returns a DNSSEC validator that trusts the keys in the current view.
 func (l *lab) validator() validator {
 	v := validator{keys: map[string][]*dns.DNSKEY{}, at: time.Unix(l.request.SigningTime, 0)}
 	for _, z := range l.view.snapshot.Zones() {
@@ -145,10 +150,12 @@ func (l *lab) validator() validator {
 	return v
 }
 
+// dnssecQuery returns a query with the DO bit set.
 func secureQuery(name string, typ uint16) *dns.Msg {
 	return new(dns.Msg).SetQuestion(dns.Fqdn(name), typ).SetEdns0(1232, true)
 }
 
+// exchangeRaw returns the packed response to q, after checking that the batch path gives the same one.
 func (l *lab) raw(q *dns.Msg) []byte {
 	var err error
 	l.request.Packet, err = q.Pack()
@@ -166,7 +173,7 @@ func (l *lab) exchange(q *dns.Msg) *dns.Msg {
 	return m
 }
 
-// valid returns the response to a query, which must validate.
+// exchangeValidated returns the response to q, and fails the test unless it passes DNSSEC validation.
 func (l *lab) valid(q *dns.Msg) *dns.Msg {
 	l.t.Helper()
 	m := l.exchange(q)

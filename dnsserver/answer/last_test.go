@@ -6,7 +6,7 @@ import (
 	"github.com/miekg/dns"
 )
 
-// given is when each endpoint of a service was answered last.
+// lastServed returns when each endpoint of a service was last included in an answer.
 func given(v *View, id string) map[string]int64 {
 	found := map[string]int64{}
 	for i, svc := range v.snapshot.Services.All() {
@@ -17,7 +17,8 @@ func given(v *View, id string) map[string]int64 {
 	return found
 }
 
-// Whatever names an endpoint's answers counts: the name itself, a static CNAME to it, a wildcard, an endpoint that is a host name.
+// Every way of reaching an endpoint updates its last-served time: the name itself, a static CNAME to it, a wildcard,
+// and a hostname endpoint.
 func TestLastGiven(t *testing.T) {
 	const ms = 1_000_000
 	for _, c := range []struct {
@@ -45,7 +46,7 @@ func TestLastGiven(t *testing.T) {
 		if at := given(v, c.service)[c.endpoint]; at != 5*ms {
 			t.Errorf("%s %s: %s was given at %d, not 5 ms", c.name, dns.TypeToString[c.typ], c.endpoint, at)
 		}
-		ask(5*ms + ms/2) // not worth a note
+		ask(5*ms + ms/2) // within lastServedResolution
 		ask(7 * ms)
 		if at := given(v, c.service)[c.endpoint]; at != 7*ms {
 			t.Errorf("%s %s: %s was given at %d, not 7 ms", c.name, dns.TypeToString[c.typ], c.endpoint, at)

@@ -14,70 +14,76 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// names is what there is at each name of all zones, by number. Numbers are found by a hash of the name, and stand for as
-// long as the name is in the table: another answer leaves the table alone, and copies no more than a chunk of seats.
-// What answers never look at is left out: whatever is below a cut or a DNAME, or in a zone below its own.
+// nameIndex maps every name in all zones to its nameEntry. A hash table maps each name to an ID, which stays the same
+// for as long as the name is in the table. Changing a name's records therefore leaves the table alone, and copies at
+// most one chunk of entries.
+//
+// Names that answers never reach are omitted: those below a zone cut or a DNAME, and those hidden by a child zone.
 type names struct {
 	table   *table
-	newer   *table // what has come since table was made; nil: nothing
+	newer   *table // names added since table was built; nil if none
 	chunks  []*seats
-	count   uint32 // of numbers
-	deepest int    // the most labels that a name has
+	count   uint32 // IDs assigned so far
+	deepest int    // the most labels in any name
 
-	zones   []*zone // by number; nil: gone
+	zones   []*zone // by zone ID
 	numbers map[string]uint32
 }
 
-// zone is a zone with what is said of all its names.
+// zone is a compiled zone with the values that answers for all its names need.
 type zone struct {
 	*snapshot.Zone
-	name   string // in wire form
+	name   string // in wire format
 	labels int
-	sum    uint64 // for rate limits
+	sum    uint64 // hash of the name, for rate limits
 	soa    *wire.Stencil
 
-	keyLen   int       // of the apex's sort key
+	keyLen   int       // length of the apex's sort key
 	security *security // nil unless the zone is signed
 }
 
-// seat is what there is at a name. It fills a cache line, so that the usual answer is found at one place in memory.
+// nameEntry holds the data of one name in the index. It fills one cache line, so that a typical answer needs one memory
+// access.
 type seat struct {
 	owner   *policy.Owner
-	text    string // the name, where it has no place in short, and then plain RRsets, as appendReady makes them
+	text    string // the prefix, if too long for inlinePrefix, then RRsets from appendPrepacked
 	zone    uint32
-	service int32   // as Owner has it
-	ttl     uint32  // of the one address
-	address [4]byte // or the number of the name that a CNAME leads to
-	below   uint8   // how many octets the name has before that of its zone
+	service int32   // copy of Owner.Service
+	ttl     uint32  // of the single A record
+	address [4]byte // of the single A record, or the ID of the CNAME's target
+	below   uint8   // bytes of the name before the zone's name
 	shape   shape
-	short   [22]byte // those octets, if they fit
+	short   [22]byte // those bytes, if they fit
 }
 
-// shape is what decides about the names below.
+// entryFlags describes a name's records, and its effect on the names below it.
 type shape uint8
 
 const (
 	isCut shape = 1 << iota
 	isDNAME
-	hasStar    // there is a wildcard directly below
-	oneAddress // all that there is of type A is ttl and address
-	leads      // there is a CNAME to a name that has a seat
+	hasStar    // a wildcard exists directly below
+	oneAddress // ttl and address hold the only A record
+	leads      // address holds the ID of the CNAME's target
 )
 
-// seatBits makes a chunk 32 KiB. Go puts a header before smaller ones, which would spread each seat over two cache lines.
+// chunkBits makes a chunk 32 KiB. Go puts a header before smaller allocations, which would spread each entry over two
+// cache lines.
 const seatBits = 9
 
+// entryChunk is the unit in which entries are copied on write.
 type seats [1 << seatBits]seat
 
-// table is a hash table of numbers. Whoever may see it finds it unchanged.
+// hashTable maps name hashes to IDs, with linear probing. It is immutable once a view refers to it.
 type table struct {
 	slots []slotOf
 	used  int
 }
 
-// slotOf has a part of a name's hash, and one more than its number; 0 is an empty slot.
+// hashSlot holds the low bits of a name's hash, and the name's ID plus one. An id of 0 marks an empty slot.
 type slotOf struct{ sum, number uint32 }
 
+// newHashTable returns a table that is at most two thirds full with n names.
 func newTable(n int) *table {
 	size := 16
 	for size*2 < n*3 {
@@ -96,7 +102,8 @@ func (t *table) put(sum uint64, number uint32) {
 	t.used++
 }
 
-// guess is one more than the number of the first name with a hash, or 0. It looks at no seat.
+// candidate returns the ID plus one of the first name with a matching hash, or 0. It reads no entry, so the name may
+// differ.
 func (t *table) guess(sum uint64) uint32 {
 	mask := uint32(len(t.slots) - 1)
 	for at := uint32(sum>>32) & mask; ; at = (at + 1) & mask {
@@ -106,11 +113,14 @@ func (t *table) guess(sum uint64) uint32 {
 	}
 }
 
+// prefetch starts loading the first slot for a hash into the CPU cache.
 func (t *table) prefetch(sum uint64) { prefetch.Line(&t.slots[uint32(sum>>32)&uint32(len(t.slots)-1)]) }
 
+// prefetchPacked starts loading the entry's prepacked records into the CPU cache.
 func (s *seat) prefetchText() { prefetch.Line(unsafe.StringData(s.text)) }
 
-// guess is the seat of the first name with a hash, or nil. It does not read the seat.
+// candidate returns the entry of the first name with a matching hash, or nil. It does not read the entry, so the caller
+// must compare the name.
 func (n *names) guess(sum uint64) *seat {
 	number := n.table.guess(sum)
 	if number == 0 && n.newer != nil {
@@ -122,11 +132,12 @@ func (n *names) guess(sum uint64) *seat {
 	return n.seat(number - 1)
 }
 
+// entry returns the entry with the given ID.
 func (n *names) seat(number uint32) *seat {
 	return &n.chunks[number>>seatBits][number&(1<<seatBits-1)]
 }
 
-// is says whether the seat is that of a name in lower case.
+// hasName reports whether the entry belongs to the given lower-case name.
 func (s *seat) is(name []byte, n *names) bool {
 	below := int(s.below)
 	if below > len(name) || string(name[below:]) != n.zones[s.zone].name {
@@ -138,7 +149,7 @@ func (s *seat) is(name []byte, n *names) bool {
 	return string(name[:below]) == string(s.short[:below])
 }
 
-// number finds a name in a table.
+// lookupID returns the ID of a name in t.
 func (n *names) number(t *table, name []byte, sum uint64) (number uint32, ok bool) {
 	mask := uint32(len(t.slots) - 1)
 	for at := uint32(sum>>32) & mask; ; at = (at + 1) & mask {
@@ -152,7 +163,7 @@ func (n *names) number(t *table, name []byte, sum uint64) (number uint32, ok boo
 	}
 }
 
-// find gives the seat of a name in lower case, or nil.
+// find returns the entry of a lower-case name, or nil.
 func (n *names) find(name []byte, sum uint64) *seat {
 	number, ok := n.number(n.table, name, sum)
 	if !ok && n.newer != nil {
@@ -164,10 +175,10 @@ func (n *names) find(name []byte, sum uint64) *seat {
 	if s := n.seat(number); s.owner != nil {
 		return s
 	}
-	return nil // it has gone
+	return nil // the name was deleted
 }
 
-// above gives the seat of a name's nearest ancestor that has one, or nil, and how many labels that has.
+// closestAncestor returns the entry of w's closest indexed ancestor and its number of labels, or nil.
 func (n *names) above(w *wireName) (*seat, int) {
 	for at, depth := 0, w.labels-1; depth >= 0; depth-- {
 		if at += 1 + int(w.buf[at]); depth > n.deepest {
@@ -180,14 +191,14 @@ func (n *names) above(w *wireName) (*seat, int) {
 	return nil, 0
 }
 
-// findKey is find by a sort key.
+// findKey is like find, but takes a sort key.
 func (n *names) findKey(key string) *seat {
 	var w wireName
 	w.setKey(key)
 	return n.find(w.from(0), w.sum(0))
 }
 
-// newNames finds out everything anew.
+// newNameIndex builds the index of all zones in s from scratch.
 func newNames(s *snapshot.Snapshot) *names {
 	all := s.Zones()
 	n := &names{numbers: make(map[string]uint32, len(all))}
@@ -200,13 +211,14 @@ func newNames(s *snapshot.Snapshot) *names {
 	for i, apex := range apexes {
 		n.add(all[apex], apexes[i+1:])
 	}
-	for number := range n.count { // now all are there
+	for number := range n.count { // all CNAME targets are indexed by now
 		n.lead(n.seat(number))
 	}
 	return n
 }
 
-// lead has a seat with a CNAME point to that of the name which it leads to. A name that comes later is looked up each time.
+// linkCNAME stores in an entry with a CNAME the ID of its target, if that is indexed. A target that is added later is
+// looked up for each query instead.
 func (n *names) lead(s *seat) {
 	if s.owner == nil || s.service > 0 || s.shape&oneAddress != 0 {
 		return
@@ -227,17 +239,18 @@ func (n *names) lead(s *seat) {
 	}
 }
 
-// target is the number of the name that a CNAME leads to.
+// cnameTarget returns the ID that linkCNAME stored.
 func (s *seat) target() uint32 { return binary.NativeEndian.Uint32(s.address[:]) }
 
-// add puts in all names of a zone but those in zones below, which are among those that come after it.
+// indexZone adds the names of a zone, except occluded names and those in child zones. after lists the sort keys of the
+// apexes that sort after this zone's, which include its children.
 func (n *names) add(z *snapshot.Zone, after []string) {
 	apex := z.Name.Key()
 	number := n.addZone(apex, z)
 	if z.Apex == nil {
 		n.sit(n.table, apex, seat{owner: new(policy.Owner), zone: number})
 	}
-	hidden := "" // below this name
+	hidden := "" // names below this key are skipped
 	for key, o := range z.Owners.All {
 		for len(after) > 0 && after[0] <= key {
 			if hidden == "" || !strings.HasPrefix(after[0], hidden) {
@@ -261,6 +274,7 @@ func (n *names) add(z *snapshot.Zone, after []string) {
 	}
 }
 
+// registerZone assigns and returns the ID of the zone whose apex has the given sort key.
 func (n *names) addZone(key string, z *snapshot.Zone) uint32 {
 	number := uint32(len(n.zones))
 	n.zones = append(n.zones, newZone(key, z))
@@ -268,7 +282,7 @@ func (n *names) addZone(key string, z *snapshot.Zone) uint32 {
 	return number
 }
 
-// zone is the zone whose apex has exactly this sort key, or nil.
+// zone returns the zone whose apex has exactly this sort key, or nil.
 func (n *names) zone(key []byte) *zone {
 	if number, ok := n.numbers[string(key)]; ok {
 		return n.zones[number]
@@ -284,7 +298,7 @@ func newZone(key string, z *snapshot.Zone) *zone {
 	return own
 }
 
-// shapeOf is the shape of an owner, without its wildcard.
+// flagsOf returns the isCut and isDNAME flags of an owner.
 func shapeOf(z *snapshot.Zone, key string, o *policy.Owner) (s shape) {
 	if o.Find(policy.TypeNS) != nil && key != z.Name.Key() {
 		s |= isCut
@@ -295,7 +309,8 @@ func shapeOf(z *snapshot.Zone, key string, o *policy.Owner) (s shape) {
 	return s
 }
 
-// sit gives a new name its number. Only before others see the last chunk may this write to it.
+// insert assigns the next ID to a new name, and adds it to t. It writes to the last chunk, which must not be shared
+// with a published view.
 func (n *names) sit(t *table, key string, s seat) {
 	if n.count&(1<<seatBits-1) == 0 {
 		n.chunks = append(n.chunks, new(seats))
@@ -309,7 +324,7 @@ func (n *names) sit(t *table, key string, s seat) {
 	n.count++
 }
 
-// fill makes the answers of a seat ready. The last octets of its name are that of its zone.
+// prepack stores the entry's name and packs its answers. The last zoneLen bytes of name are the zone's name.
 func (s *seat) fill(name []byte, zone int) {
 	below := name[:len(name)-zone]
 	s.below = uint8(len(below))
@@ -328,11 +343,12 @@ func (s *seat) fill(name []byte, zone int) {
 	s.text = string(appendReady(text, name, s.owner))
 }
 
-// maxReady is the largest RRset that is made ready, in octets. Larger ones hardly fit a response over UDP.
+// maxPrepacked is the size in bytes of the largest RRset that is prepacked. Larger ones rarely fit in a UDP response.
 const maxReady = 1024
 
-// appendReady appends an owner's RRsets as records of the question's name: each after its type, its count and its size, in two octets.
-// Of what has names that may be compressed only a CNAME is there, and nothing that a service decides about.
+// appendPrepacked appends an owner's RRsets in wire format, as records owned by the question's name. Each RRset follows
+// a header with its type (2 bytes), record count (1) and size (2). It skips steered names, and all types with
+// compressible names except CNAME.
 func appendReady(b, name []byte, o *policy.Owner) []byte {
 	if o.Service > 0 {
 		return b
@@ -364,7 +380,7 @@ func appendReady(b, name []byte, o *policy.Owner) []byte {
 
 const readyHead = 5
 
-// records are those of a type that are ready, and how many.
+// prepacked returns the entry's prepacked records of a type, and their count.
 func (s *seat) records(typ uint16) (records string, count int) {
 	b := s.text
 	if int(s.below) > len(s.short) {

@@ -12,7 +12,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// someName is a name of a few labels below example.test, which often meets another: plain ones, wildcards, and odd octets.
+// genName generates names below example.test from a few labels, so that they often collide. The labels include
+// wildcards and unusual bytes.
 func someName(most int) *rapid.Generator[policy.Name] {
 	label := rapid.SampledFrom([]string{"a", "b", "c", "*", "a-b", "longerthaneight", `\000`, `\001\002x`, "0"})
 	return rapid.Custom(func(t *rapid.T) policy.Name {
@@ -20,7 +21,7 @@ func someName(most int) *rapid.Generator[policy.Name] {
 	})
 }
 
-// same says how a place that was found by its seat differs from the one that a walk down the trees leads to.
+// compare returns an error if p, found through the name index, differs from the result of walking the zone trees.
 func (p *place) same(walked *place) error {
 	if p.zone != walked.zone || p.kind != walked.kind || p.wild != walked.wild {
 		return fmt.Errorf("zone, kind and wildcard are %v %d %v, not %v %d %v", p.zone, p.kind, p.wild, walked.zone, walked.kind, walked.wild)
@@ -35,7 +36,7 @@ func (p *place) same(walked *place) error {
 		return nil
 	}
 	for _, set := range p.owner.RRsets {
-		if set.Type == policy.TypeCNAME { // TestAliasesAreAsInChains
+		if set.Type == policy.TypeCNAME { // covered by TestPrepackedCNAMEsMatchChains
 			continue
 		}
 		if set.Type == policy.TypeA && len(set.Data) == 1 && p.owner.Service == 0 {
@@ -55,8 +56,8 @@ func (p *place) same(walked *place) error {
 	return nil
 }
 
-// Every name is found by its hash where a walk down the zones' trees leads, after any row of changes: of records, cuts,
-// DNAMEs, wildcards, zones in zones, and steered names.
+// The name index agrees with a walk down the zone trees after any sequence of changes to records, cuts, DNAMEs,
+// wildcards, child zones and services.
 func TestNamesAreWhereTheTreesHaveThem(t *testing.T) {
 	rebuilt, updated := 0, 0
 	rapid.Check(t, func(rt *rapid.T) {
@@ -127,7 +128,7 @@ func TestNamesAreWhereTheTreesHaveThem(t *testing.T) {
 			for range 40 {
 				name := someName(5).Draw(rt, "asked")
 				r.q.Type = rapid.SampledFrom([]uint16{policy.TypeA, policy.TypeNS}).Draw(rt, "asked for")
-				asked := []byte(strings.ToUpper(string(name))) // lengths of labels are no letters
+				asked := []byte(strings.ToUpper(string(name))) // label lengths are not letters
 				r.other.set(asked)
 				if got := string(r.other.from(0)); got != string(name) {
 					rt.Fatalf("%q becomes %q", name, got)
@@ -154,7 +155,8 @@ func TestNamesAreWhereTheTreesHaveThem(t *testing.T) {
 	}
 }
 
-// A CNAME is answered as it is at the end of a chain, where nothing of it is packed, whatever comes of what it leads to.
+// A prepacked CNAME gives the same answer as the same CNAME reached within a chain, where nothing is prepacked, however
+// its target changes.
 func TestAliasesAreAsInChains(t *testing.T) {
 	state := stateOf(t, map[string]string{
 		"example.test": `$TTL 300
@@ -224,7 +226,8 @@ via11 IN CNAME x.wild
 	}
 }
 
-// A change of answers copies a chunk, and a new name comes beside the table; neither touches what others read.
+// Changing records copies a chunk, and new names go to the overflow table. Neither modifies data that earlier views
+// read.
 func TestChangesLeaveTheTableAlone(t *testing.T) {
 	var zone strings.Builder
 	zone.WriteString("$TTL 300\n@ IN SOA ns1 h 7 3600 600 86400 60\n@ IN NS ns1\n$GENERATE 1-5000 n$ IN A 10.0.0.1\n")

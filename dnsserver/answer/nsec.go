@@ -10,7 +10,7 @@ import (
 // typeNXNAME marks, in a compact denial, a name that does not exist (RFC 9824 section 2).
 const typeNXNAME = 128
 
-// linked reports whether an owner has an NSEC record, unless something hides it.
+// inNSECChain reports whether an owner has an NSEC record, assuming that it is not occluded.
 func (z *zone) linked(o *policy.Owner) bool {
 	if z.Presigned {
 		return o.Find(policy.TypeNSEC) != nil
@@ -18,7 +18,7 @@ func (z *zone) linked(o *policy.Owner) bool {
 	return len(o.RRsets) > 0 || o.Service > 0
 }
 
-// linkedUpTo returns the last owner of the NSEC chain that does not come after a sort key, or nil.
+// nsecPredecessor returns the last owner in the NSEC chain whose sort key is not after last, or nil.
 func (z *zone) linkedUpTo(last string) (key string, owner *policy.Owner) {
 	z.Owners.Down(last, func(k string, o *policy.Owner) bool {
 		key, owner = k, o
@@ -33,7 +33,7 @@ func (z *zone) linkedUpTo(last string) (key string, owner *policy.Owner) {
 	return key, owner
 }
 
-// nextLinked returns the name that follows one in the NSEC chain.
+// nsecSuccessor returns the name that follows the given one in the NSEC chain.
 func (r *Responder) nextLinked(z *zone, name []byte, o *policy.Owner) []byte {
 	r.glue.set(name)
 	key, next := r.glue.text(r.glue.n), append(r.next.buf[:0], z.name...)
@@ -41,7 +41,7 @@ func (r *Responder) nextLinked(z *zone, name []byte, o *policy.Owner) []byte {
 		if o == z.Apex {
 			return next
 		}
-		r.glue.buf[len(key)-1] = 1 // in place of the 0 that ends the label, this sorts after all names below
+		r.glue.buf[len(key)-1] = 1 // replacing the label's final 0 sorts after all names below
 	}
 	z.Owners.From(key, func(k string, other *policy.Owner) bool {
 		if k == key || !z.linked(other) {
@@ -63,7 +63,7 @@ func (r *Responder) nsecAt(from *origin) (set policy.RRset, ok bool) {
 	return r.nsec(&proof{zone: z, owner: from.owner}, from.name), true
 }
 
-// nsec returns the NSEC record of a proof at a name. It is good until the next record is made.
+// buildNSEC returns the NSEC record for a proof at a name. It is valid until the next record is built.
 func (r *Responder) nsec(link *proof, name []byte) policy.RRset {
 	z := link.zone
 	compact := z.security.denial == policy.DenialCompact
@@ -82,7 +82,7 @@ func (r *Responder) nsec(link *proof, name []byte) policy.RRset {
 	return policy.RRset{Type: policy.TypeNSEC, TTL: r.proofTTL(link), Data: r.record[:]}
 }
 
-// nsec3 returns the NSEC3 record of a proof. It is good until the next record is made.
+// buildNSEC3 returns the NSEC3 record for a proof. It is valid until the next record is built.
 func (r *Responder) nsec3(link *proof) policy.RRset {
 	if link.zone.Presigned {
 		return *link.owner.Find(policy.TypeNSEC3)
@@ -95,6 +95,8 @@ func (r *Responder) nsec3(link *proof) policy.RRset {
 	return policy.RRset{Type: policy.TypeNSEC3, TTL: r.proofTTL(link), Data: r.record[:]}
 }
 
+// proofTTL returns the TTL of a proof's record: the service's if the record is tailored, and otherwise the zone's
+// negative TTL.
 func (r *Responder) proofTTL(link *proof) uint32 {
 	if link.tailored {
 		return r.view.services.At(link.owner.Service - 1).service.TTL
@@ -102,7 +104,7 @@ func (r *Responder) proofTTL(link *proof) uint32 {
 	return link.zone.NegativeTTL // RFC 9077
 }
 
-// listed returns the types in a proof's bitmap.
+// bitmapTypes returns the types to list in a proof's type bitmap.
 func (r *Responder) listed(link *proof) []uint16 {
 	z, o := link.zone, link.owner
 	r.types = sign.Listed(z.security.denial, r.typesAt(o), o != nil && cutAt(z.Zone, o))

@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// Views share what has not changed, and yet no view keeps those before it in memory, whatever was asked of them.
+// Views share unchanged data, but no view keeps an earlier snapshot in memory, whether or not it was queried.
 func TestOldViewsGo(t *testing.T) {
 	state := steeredState(t)
 	var view *View

@@ -5,14 +5,16 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// Prepared is the table of a snapshot's names and its NSEC3 chains, the slow parts of a view with a new, large zone.
+// Prepared holds a snapshot's name index and NSEC3 chains, built in advance. They are the slow parts of a view with a
+// new, large zone.
 type Prepared struct {
 	Snapshot *snapshot.Snapshot
 	names    *names
 	signed   map[policy.Name]*security
 }
 
-// Prepare builds them. It may run while other views are made and served.
+// Prepare builds the name index and NSEC3 chains of s, and waits until they are complete. It may run while other views
+// are built and served.
 func Prepare(prev *View, s *snapshot.Snapshot) *Prepared {
 	p := &Prepared{s, newNames(s), secure(s, prev.signed)}
 	for _, zone := range p.signed {
@@ -23,7 +25,7 @@ func Prepare(prev *View, s *snapshot.Snapshot) *Prepared {
 	return p
 }
 
-// View is NewView for a snapshot that was compiled from p.Snapshot. Call it once.
+// View is like NewView, but reuses the prepared parts. s must have been compiled from p.Snapshot. Call it only once.
 func (p *Prepared) View(_ *View, s *snapshot.Snapshot) *View {
 	v := &View{snapshot: s, services: packings{&s.Services}, signed: secure(s, p.signed), names: p.names.update(s)}
 	v.attach()

@@ -8,10 +8,11 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// Likely lists the record sets that are worth signing before anybody asks, the most urgent first: the answers and
-// standbys of services in use, then each apex, then the other services. A subject is good until the next one.
+// Likely yields the RRsets that are worth signing before they are queried, the most urgent first: the answers and
+// standbys of services in use, then each apex, then the other services. Each subject is valid until the next is
+// yielded.
 //
-// done is an earlier view whose sets were all listed, or nil. Most of what it shares with this view is left out.
+// done is an earlier view whose RRsets were all yielded, or nil. Most RRsets that it shares with this view are skipped.
 func (v *View) Likely(done *View) iter.Seq[*sigcache.Subject] {
 	return func(yield func(*sigcache.Subject) bool) {
 		l := lister{view: v, yield: yield}
@@ -28,7 +29,8 @@ func (v *View) Likely(done *View) iter.Seq[*sigcache.Subject] {
 	}
 }
 
-// changedServices lists all services, or those that differ from an earlier view's, by whether they were asked for.
+// changedServices returns the indexes of the services that differ from those in done, or of all services. Those that
+// have answered a query are hot, and the others cold.
 func (v *View) changedServices(done *View, all bool) (hot, cold []int32) {
 	for i := range int32(v.services.Len()) {
 		service, earlier := v.snapshot.Services.At(i), (*snapshot.Service)(nil)
@@ -46,7 +48,7 @@ func (v *View) changedServices(done *View, all bool) (hot, cold []int32) {
 	return hot, cold
 }
 
-// inUse reports whether any answer of a service has been given.
+// inUse reports whether a service has answered any query.
 func inUse(service *snapshot.Service) bool {
 	if p, ok := service.Memo.Load().(*packed); ok {
 		for i := range p.uses {
@@ -58,7 +60,7 @@ func inUse(service *snapshot.Service) bool {
 	return false
 }
 
-// lister yields record sets. Its methods report whether to go on.
+// subjectLister yields RRsets to presign. Its methods report whether to continue.
 type lister struct {
 	view    *View
 	yield   func(*sigcache.Subject) bool
@@ -99,6 +101,7 @@ func (l *lister) services(places []int32) bool {
 	return true
 }
 
+// likelySets returns the RRsets of a service's current and standby answers.
 func likelySets(service *snapshot.Service) (sets []policy.RRset) {
 	for _, set := range append(packSets(service.Sets), packSets(service.Standbys())...) {
 		sets = append(sets, set.rrset(service.TTL))

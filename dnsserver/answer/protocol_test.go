@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
 )
 
-// message is a query packet made by hand: the header's flags and counts, then what follows.
+// message returns a raw query packet with the given header flags and counts, followed by parts.
 func message(flags uint16, qd, an, ns, ar int, parts ...[]byte) []byte {
 	b := []byte{0xab, 0xcd}
 	for _, v := range []uint16{flags, uint16(qd), uint16(an), uint16(ns), uint16(ar)} {
@@ -22,7 +22,7 @@ func message(flags uint16, qd, an, ns, ar int, parts ...[]byte) []byte {
 	return append(b, bytes.Join(parts, nil)...)
 }
 
-// question is a question of class IN.
+// question returns a packed question of class IN.
 func question(name string, typ uint16) []byte {
 	b := make([]byte, 300)
 	n, err := dns.PackDomainName(dns.Fqdn(name), b, 0, nil, false)
@@ -32,7 +32,7 @@ func question(name string, typ uint16) []byte {
 	return append(b[:n], byte(typ>>8), byte(typ), 0, 1)
 }
 
-// opt is an OPT record: UDP size 1232, a version, flags and options in hexadecimal.
+// opt returns a packed OPT record with UDP size 1232, and the given version, flags and hexadecimal options.
 func opt(version uint8, flags uint16, options string) []byte {
 	data, err := hex.DecodeString(strings.ReplaceAll(options, " ", ""))
 	if err != nil {
@@ -46,10 +46,10 @@ var soaQuestion = question("example.test", dns.TypeSOA)
 
 const (
 	nothingAtAll = -1
-	headerOnly   = 1000 // added to the RCODE of a response of 12 octets
+	headerOnly   = 1000 // added to the RCODE of a 12-byte response
 )
 
-// malformed is D-20 to D-28: packets, and the RCODE they are answered with.
+// malformed lists the packets of D-20 to D-28, with their expected RCODEs.
 var malformed = []struct {
 	what   string
 	packet []byte
@@ -120,7 +120,7 @@ func TestMalformed(t *testing.T) {
 	}
 }
 
-// The list of RFC 8906 section 8 (D-01 to D-18).
+// The checks of RFC 8906 section 8 (D-01 to D-18).
 func TestRFC8906(t *testing.T) {
 	v := steeredView(t)
 	const (
@@ -135,7 +135,7 @@ func TestRFC8906(t *testing.T) {
 		rcode         int
 		soa, aa, doit bool
 		rdBack        bool
-		optBack       int // octets of options, or noOPT
+		optBack       int // bytes of options in the response, or noOPT
 	}{
 		{"D-01", 0, dns.TypeSOA, nil, 0, true, true, false, false, noOPT},
 		{"D-02", 0, 1000, nil, 0, false, true, false, false, noOPT},
@@ -194,7 +194,7 @@ func TestTruncatedKeepsOPT(t *testing.T) {
 	}
 }
 
-// Types and classes that are never data (D-29, D-31, D-36).
+// Types and classes that cannot be data are rejected (D-29, D-31, D-36).
 func TestRefused(t *testing.T) {
 	v := steeredView(t)
 	for _, c := range []struct {
@@ -233,7 +233,7 @@ func TestRefused(t *testing.T) {
 	}
 }
 
-// REFUSED says why, unless that makes it larger than the query (S-01).
+// REFUSED carries an extended error, unless that makes it larger than the query (S-01).
 func TestExtendedError(t *testing.T) {
 	v := steeredView(t)
 	for _, c := range []struct {
@@ -243,7 +243,7 @@ func TestExtendedError(t *testing.T) {
 	}{
 		{"", true, true},
 		{"", false, false},
-		{"000a 0008 0102030405060708", false, true}, // dig sends a cookie, which makes room
+		{"000a 0008 0102030405060708", false, true}, // dig sends a cookie, which makes the query large enough
 	} {
 		packet := message(0, 1, 0, 0, 1, question("example.org", dns.TypeA), opt(0, 0, c.options))
 		b := raw(v, packet, c.tcp)
@@ -262,7 +262,7 @@ func TestExtendedError(t *testing.T) {
 	}
 }
 
-// D-33: the question comes back bit by bit, and owners in the answer with it.
+// D-33: the question is echoed exactly, and owner names in the answer keep its case.
 func TestCase(t *testing.T) {
 	v := steeredView(t)
 	for _, name := range []string{"wWw.ExAmPlE.tEsT.", "NS1.EXAMPLE.TEST.", "X.wIlD.example.TEST."} {
@@ -271,13 +271,13 @@ func TestCase(t *testing.T) {
 			t.Errorf("%s is answered\n%v", name, m)
 		}
 	}
-	// The SOA's owner is the end of the question's name.
+	// The SOA record's owner is a suffix of the question's name.
 	if m := ask(t, v, "none.eXample.Test.", dns.TypeA); len(m.Ns) != 1 || m.Ns[0].Header().Name != "eXample.Test." {
 		t.Errorf("answered\n%v", m)
 	}
 }
 
-// D-71: an ECS option that is wrong in itself.
+// D-71: a malformed ECS option gets FORMERR.
 func TestMalformedECS(t *testing.T) {
 	v := steeredView(t)
 	for _, c := range []struct {
@@ -336,7 +336,7 @@ func TestNSID(t *testing.T) {
 	}
 }
 
-// D-59: padding only for who asks, and only where nobody can read along.
+// D-59: a response is padded only on request, and only over an encrypted transport.
 func TestPadding(t *testing.T) {
 	v := steeredView(t)
 	const padding, keepalive = "000c 0000", "000b 0000"
@@ -369,7 +369,7 @@ func TestPadding(t *testing.T) {
 			}
 		}
 	}
-	// Without an OPT, with another version of it, and where only a header goes back, there is none.
+	// There is no padding without OPT, with another EDNS version, or in a header-only response.
 	for _, packet := range [][]byte{
 		message(0, 1, 0, 0, 0, soaQuestion),
 		message(0, 1, 0, 0, 1, soaQuestion, opt(1, 0, padding)),
@@ -381,8 +381,8 @@ func TestPadding(t *testing.T) {
 	}
 }
 
-// FuzzServe sends any packet: no panic; a response within the limit, with the
-// query's id and, if it has one, its question; which parses (S-08, M-09).
+// FuzzServe sends arbitrary packets. Respond must not panic, and its response must parse, stay within the size limit,
+// and echo the query's ID and any question (S-08, M-09).
 func FuzzServe(f *testing.F) {
 	v := steeredView(f)
 	for _, c := range malformed {

@@ -48,6 +48,7 @@ srv IN SRV 1 1 1 self
 lb4 15 IN A 192.0.2.80
 `
 
+// recordsView returns a view whose endpoints carry MX, TXT, SRV, SVCB and HTTPS records.
 func recordsView(t testing.TB) *View {
 	t.Helper()
 	state := stateOf(t, map[string]string{"example.test": recordsZone, "other.test": otherZone})
@@ -85,7 +86,8 @@ func recordsView(t testing.TB) *View {
 
 const american, german = "8.8.8.8", "91.10.0.1"
 
-// askFrom asks as a resolver at an address, over UDP with room for 1232 octets or over TCP.
+// askFrom answers a UDP query from the given resolver address, with the given EDNS buffer size. It removes the OPT
+// record from the response.
 func askFrom(t testing.TB, v *View, name string, typ uint16, client string, size uint16) *dns.Msg {
 	t.Helper()
 	q := new(dns.Msg)
@@ -114,7 +116,7 @@ func TestSteeredRecords(t *testing.T) {
 	for _, c := range []struct{ name, typ, client, answer, additional string }{
 		{"www.example.test", "MX", american, "www.example.test. 30 MX 10 mail.us.example.test.; www.example.test. 30 MX 20 MAIL.eu.example.test.", ""},
 		{"www.example.test", "MX", german, "www.example.test. 30 MX 10 mail.eu.example.test.", ""},
-		{"www.example.test", "TXT", german, `www.example.test. 30 TXT "region=us"`, ""}, // eu carries none
+		{"www.example.test", "TXT", german, `www.example.test. 30 TXT "region=us"`, ""}, // eu has no TXT record
 		{"wWw.example.test", "SRV", american, "wWw.example.test. 30 SRV 1 2 443 us.example.test.", ""},
 		{"www.example.test", "SVCB", american, "", ""},
 		{"www.example.test", "ANY", american, "www.example.test. 30 A 203.0.113.1", ""},
@@ -148,7 +150,7 @@ func TestSteeredRecords(t *testing.T) {
 		{"lb.example.test", "HTTPS", american, "lb.example.test. 300 HTTPS 1 host.example.test.", "host.example.test. 30 CNAME self.example.test.; self.example.test. 300 A 192.0.2.10; self.example.test. 300 AAAA 2001:db8::10"},
 		{"host.example.test", "HTTPS", american, `host.example.test. 30 CNAME self.example.test.; self.example.test. 300 HTTPS 1 . alpn="h2"`, "self.example.test. 300 A 192.0.2.10; self.example.test. 300 AAAA 2001:db8::10"},
 
-		// Nothing else brings additional data (D-52).
+		// No other type gets additional data (D-52).
 		{"mx.example.test", "MX", american, "mx.example.test. 300 MX 10 self.example.test.", ""},
 		{"srv.example.test", "SRV", american, "srv.example.test. 300 SRV 1 1 1 self.example.test.", ""},
 		{"self.example.test", "A", american, "self.example.test. 300 A 192.0.2.10", ""},
@@ -160,7 +162,7 @@ func TestSteeredRecords(t *testing.T) {
 	}
 }
 
-// What is additional goes first when there is no room, and never sets TC.
+// Additional records are omitted first when space runs out, and never set TC.
 func TestAdditionalIsOptional(t *testing.T) {
 	v := recordsView(t)
 	whole := askFrom(t, v, "chain.example.test", dns.TypeHTTPS, american, 4096)
@@ -175,7 +177,7 @@ func TestAdditionalIsOptional(t *testing.T) {
 	if len(whole.Extra) != 6 || !seen[3] {
 		t.Errorf("%d records of a chain; %v of a direct answer", len(whole.Extra), seen)
 	}
-	// An RRset that leaves a certain room: with 512 octets, from nothing to all of the addresses.
+	// RRsets of increasing size leave space in 512 bytes for all, some or none of the addresses.
 	var zone strings.Builder
 	zone.WriteString("$TTL 300\n@ IN SOA ns1 h 7 3600 600 86400 60\n@ IN NS ns1\nns1 IN A 192.0.2.53\nns1 IN AAAA 2001:db8::53\n")
 	for n := range 250 {
@@ -199,7 +201,7 @@ func TestAdditionalIsOptional(t *testing.T) {
 	}
 }
 
-// An answer that is the same for everybody has a scope when its additional data has not.
+// A static answer has a nonzero ECS scope if its additional records are steered.
 func TestAdditionalCountsForTheScope(t *testing.T) {
 	v := recordsView(t)
 	for _, c := range []struct {

@@ -8,8 +8,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// update gives the names of another snapshot. It looks at no name that has not changed, unless zones have come
-// or gone, or what hides other names.
+// update returns the index for a later snapshot. It visits only the names that changed, but rebuilds the index if zones
+// were added or removed, or a cut or DNAME above other names changed.
 func (n *names) update(to *snapshot.Snapshot) *names {
 	u := &updating{names: *n, own: map[uint32]bool{}}
 	u.zones, u.chunks = slices.Clone(n.zones), slices.Clone(n.chunks)
@@ -26,14 +26,14 @@ func (n *names) update(to *snapshot.Snapshot) *names {
 	return &u.names
 }
 
-// updating is names that nobody else sees yet.
+// indexUpdate is a copy-on-write successor of a nameIndex that is not published yet.
 type updating struct {
 	names
-	own    map[uint32]bool // chunks that are not shared
-	adding bool            // newer is not shared
+	own    map[uint32]bool // chunks that were already copied
+	adding bool            // overflow was already copied
 }
 
-// zone puts in what has changed in a zone; it is false when everything has to be found out anew.
+// updateZone applies the changes in one zone. It returns false if the index must be rebuilt instead.
 func (u *updating) zone(number uint32, apex string, z *snapshot.Zone) bool {
 	old := u.zones[number].Zone
 	if old == z {
@@ -58,7 +58,8 @@ func (u *updating) zone(number uint32, apex string, z *snapshot.Zone) bool {
 	return true
 }
 
-// put seats the owner of a name, or takes its seat with nil.
+// setOwner sets the entry of a name to owner o, or marks it deleted if o is nil. It returns false if the index must be
+// rebuilt instead.
 func (u *updating) put(number uint32, z *snapshot.Zone, key string, o *policy.Owner) bool {
 	var w wireName
 	w.setKey(key)
@@ -67,9 +68,9 @@ func (u *updating) put(number uint32, z *snapshot.Zone, key string, o *policy.Ow
 	if !ok && u.newer != nil {
 		at, ok = u.number(u.newer, name, sum)
 	}
-	vacant := !ok || u.seat(at).owner == nil // a cut may have come above a name while it was gone
+	vacant := !ok || u.seat(at).owner == nil // a cut may have been added above a deleted name
 	if ok && u.seat(at).zone != number || vacant && (o == nil || u.hidden(number, &w)) {
-		return true // it belongs to a zone below, or nobody ever looks there
+		return true // in a child zone, occluded, or already absent
 	}
 	s := seat{owner: o, zone: number, shape: shapeIn(z, key, o)}
 	if o != nil && z.Owners.Has(key+"*\x00") {
@@ -84,13 +85,15 @@ func (u *updating) put(number uint32, z *snapshot.Zone, key string, o *policy.Ow
 	return u.seatNew(key, s)
 }
 
-// most is how many names newer may have, of those in table one in so many, before they are put together.
+// The index is rebuilt once the overflow table holds more than minOverflowLimit names, and more than 1/overflowDivisor
+// of those in the main table.
 const (
 	leastNewer = 1 << 12
 	partNewer  = 4
 )
 
-// seatNew gives a new name its number, unless there are so many that a new table is due.
+// insertNew adds a new name to the overflow table. It returns false if that table is so large that the index should be
+// rebuilt.
 func (u *updating) seatNew(key string, s seat) bool {
 	switch {
 	case u.newer == nil:
@@ -120,7 +123,7 @@ func (u *updating) seatNew(key string, s seat) bool {
 	return true
 }
 
-// write is a seat that may be written to.
+// mutableEntry returns the entry with the given ID, after copying its chunk if that is shared.
 func (u *updating) write(number uint32) *seat {
 	if c := number >> seatBits; !u.own[c] {
 		own := *u.chunks[c]
@@ -129,7 +132,7 @@ func (u *updating) write(number uint32) *seat {
 	return u.seat(number)
 }
 
-// sumOf is the hash of a name that has a seat.
+// hashOf returns the hash of the name with the given ID.
 func (u *updating) sumOf(number uint32) uint64 {
 	s := u.seat(number)
 	below := s.short[:min(int(s.below), len(s.short))]
@@ -141,7 +144,7 @@ func (u *updating) sumOf(number uint32) uint64 {
 	return w.sum(0)
 }
 
-// hidden says whether a name that has no seat is below what hides it.
+// isOccluded reports whether an unindexed name lies below a cut, a DNAME or a child zone.
 func (u *updating) hidden(number uint32, w *wireName) bool {
 	for at := 0; w.buf[at] != 0; {
 		at += 1 + int(w.buf[at])
@@ -152,6 +155,7 @@ func (u *updating) hidden(number uint32, w *wireName) bool {
 	return true
 }
 
+// flagsOrZero is like flagsOf, but accepts a nil owner.
 func shapeIn(z *snapshot.Zone, key string, o *policy.Owner) shape {
 	if o == nil {
 		return 0
@@ -159,7 +163,7 @@ func shapeIn(z *snapshot.Zone, key string, o *policy.Owner) shape {
 	return shapeOf(z, key, o)
 }
 
-// above says whether a zone has names below one.
+// hasDescendants reports whether a zone has names below the one with the given sort key.
 func above(z *snapshot.Zone, key string) (found bool) {
 	z.Owners.From(key, func(other string, _ *policy.Owner) bool {
 		found = other != key && strings.HasPrefix(other, key)

@@ -7,7 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// withRRset is the view that follows when one RRset is set, or deleted if it has no data.
+// withRRset returns the view that results from setting one RRset, or deleting it if it has no data.
 func withRRset(t *testing.T, view *View, name string, set policy.RRset) *View {
 	t.Helper()
 	state := view.snapshot.State.Clone()

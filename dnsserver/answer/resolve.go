@@ -8,38 +8,39 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// zoneSeed is of Outcome.Zone.
+// zoneSeed seeds the hash in Outcome.Zone.
 var zoneSeed = maphash.MakeSeed()
 
-// maxChain is how many CNAMEs, written or synthesised, one answer may have.
+// maxChain is the most CNAMEs, stored or synthesized, in one answer.
 const maxChain = 16
 
-// place is where a name stands.
+// match is the result of looking up a name: its zone, its owner, and how it matched.
 type place struct {
-	zone  *zone // nil: outside all zones
-	top   int   // labels of the zone's name
+	zone  *zone // nil if the name is outside all zones
+	top   int   // labels in the zone's name
 	owner *policy.Owner
-	seat  *seat // the owner's, if that is known
+	seat  *seat // the owner's entry, if known
 
-	service int32 // as the owner has it
-	depth   int   // labels of the owner's name, or of what a wildcard stands for
+	service int32 // copy of Owner.Service
+	depth   int   // labels in the owner's name; for a wildcard, in the queried name
 	kind    kind
-	wild    bool // owner is a wildcard that stands for the name
+	wild    bool // owner is a wildcard that matches the name
 
-	signed   bool  // signedStep answers
-	encloser uint8 // labels of the closest encloser, for a name that does not exist or that a wildcard stands for
+	signed   bool  // answerSignedLink writes the answer
+	encloser uint8 // labels in the closest encloser of a missing or wildcard-matched name
 }
 
+// matchKind classifies the result of a name lookup.
 type kind uint8
 
 const (
-	exists     kind = iota // owner is the name itself, or the wildcard that stands for it
-	nothing                // neither
+	exists     kind = iota // owner is the name itself, or a matching wildcard
+	nothing                // neither the name nor a matching wildcard exists
 	delegated              // owner is a zone cut at or above the name
 	redirected             // owner has a DNAME and is above the name
 )
 
-// resolve looks the question up and follows where it leads (RFC 1034 section 4.3.2).
+// resolve looks up the question and writes the answer, following CNAMEs and DNAMEs (RFC 1034 section 4.3.2).
 func (r *Responder) resolve() {
 	name := wire.Ref{Name: r.q.Name, Off: wire.HeaderLen}
 	r.links[0], r.given, r.leads.data = name.Off, 0, nil
@@ -57,20 +58,20 @@ func (r *Responder) resolve() {
 			r.Outcome.Zone = p.zone.sum
 		}
 		if p.zone == nil {
-			if link == 0 { // a chain that leads out of all zones ends as it stands
+			if link == 0 { // a chain that leaves all zones just ends
 				r.rcode, r.extra.EDE = wire.Refused, wire.NotAuthoritative
 			}
 			return
 		}
 		if r.secured && r.needsNSECBeside(p.zone) {
-			return // the resolver asks for the rest of the chain
+			return // the resolver queries for the rest of the chain
 		}
 		p.signed = p.zone.security != nil && r.enterSigned(&p)
 		if p.kind == delegated && !p.zone.Expired {
 			r.referral(&p, name, link == 0)
 			return
 		}
-		if !p.zone.usable() { // nothing can be said of what it lacks (D-35)
+		if !p.zone.usable() { // a broken or expired zone cannot deny anything (D-35)
 			if link == 0 {
 				r.rcode, r.extra.EDE = wire.ServFail, wire.InvalidData
 			}
@@ -85,8 +86,8 @@ func (r *Responder) resolve() {
 	}
 }
 
-// step writes what there is at a name. If that is an alias it gives the name to
-// go on with, and where that stands in the message.
+// answerLink writes the answer for one name in a chain. For a CNAME or DNAME, it returns the next name to resolve and
+// its offset in the message.
 func (r *Responder) step(p *place, name wire.Ref) (target []byte, off int) {
 	if p.signed {
 		return r.signedStep(p, name)
@@ -102,7 +103,7 @@ func (r *Responder) step(p *place, name wire.Ref) (target []byte, off int) {
 	return r.data(p, name)
 }
 
-// visited says whether the chain has been at a name before.
+// inChain reports whether name is among the first links of the CNAME chain, which would make a loop.
 func (r *Responder) visited(links int, name []byte) bool {
 	for _, off := range r.links[:links] {
 		if r.b.Same(off, name) {
@@ -112,7 +113,8 @@ func (r *Responder) visited(links int, name []byte) bool {
 	return false
 }
 
-// find is the place of a name: that of the nearest ancestor that has a seat, or of a wildcard below it. sum is the name's hash.
+// find looks up a name in the name index, falling back to its closest ancestor and any wildcard below that. hash is the
+// name's hash, or 0 to compute it.
 func (r *Responder) find(w *wireName, sum uint64) place {
 	if sum == 0 {
 		sum = w.sum(0)
@@ -126,7 +128,8 @@ func (r *Responder) find(w *wireName, sum uint64) place {
 	return place{}
 }
 
-// locate is find for every type. A DS is in the zone above, whose names have no seats.
+// locate is like find, but also handles DS queries. A DS record belongs to the parent zone, whose names at and below
+// the child's apex are not indexed.
 func (r *Responder) locate(w *wireName) place {
 	if r.q.Type != policy.TypeDS {
 		return r.find(w, 0)
@@ -134,7 +137,7 @@ func (r *Responder) locate(w *wireName) place {
 	return r.walked(w)
 }
 
-// walked is the place of a name as walk finds it.
+// findByWalk is like find, but uses walkZone instead of the name index.
 func (r *Responder) walked(w *wireName) place {
 	r.key.set(w.from(0))
 	p := r.walk(&r.key)
@@ -144,7 +147,8 @@ func (r *Responder) walked(w *wireName) place {
 	return p
 }
 
-// near is the place of a name whose nearest ancestor with a seat has so many labels.
+// matchFromEntry returns the match for a name, given the entry of the name or its closest ancestor, and the number of
+// labels in that entry's name.
 func (r *Responder) near(w *wireName, s *seat, depth int) place {
 	names := r.view.names
 	zone := names.zones[s.zone]
@@ -156,7 +160,7 @@ func (r *Responder) near(w *wireName, s *seat, depth int) place {
 	case s.shape&isDNAME != 0:
 		p.kind = redirected
 	default:
-		// The closest encloser is here; a wildcard counts only directly below it (RFC 4592 section 3.3.1).
+		// This is the closest encloser. Only a wildcard directly below it applies (RFC 4592 section 3.3.1).
 		p.depth, p.kind, p.owner, p.seat, p.service = w.labels, nothing, nil, nil, 0
 		p.encloser = uint8(depth)
 		if s.shape&hasStar != 0 {
@@ -165,7 +169,7 @@ func (r *Responder) near(w *wireName, s *seat, depth int) place {
 			star.set(r.wildcardAt(w, depth))
 			if p.seat = names.find(star.from(0), star.sum(0)); p.seat != nil && p.seat.zone == s.zone {
 				p.owner = p.seat.owner
-			} else { // a zone below has the same name
+			} else { // a child zone has the wildcard's name
 				p.seat = nil
 				r.glue.set(star.from(0))
 				p.owner, _ = zone.Owners.Get(r.glue.text(r.glue.n))
@@ -176,11 +180,12 @@ func (r *Responder) near(w *wireName, s *seat, depth int) place {
 	return p
 }
 
-// walk is locate without the seats, down from the apex.
+// walkZone looks up a name without the name index, descending label by label from its zone's apex.
 func (r *Responder) walk(k *key) place {
 	zone, top := r.zoneOf(k, k.n)
 	if r.q.Type == policy.TypeDS && zone != nil && top == k.n {
-		// A DS stands above the cut; only without the parent is its absence for the child to tell (RFC 4035 section 3.1.4.1).
+		// A DS record belongs to the parent. The child denies it only if the parent is not served here (RFC 4035
+		// section 3.1.4.1).
 		if parent, t := r.zoneOf(k, k.n-1); parent != nil {
 			zone, top = parent, t
 		}
@@ -214,8 +219,8 @@ func (r *Responder) walk(k *key) place {
 	}
 }
 
-// zoneOf is the zone with the longest name among the ancestors of the name in
-// k that have at most so many labels, and how many it has.
+// enclosingZone returns the deepest zone that contains the name in k and whose apex has at most the given number of
+// labels, and the apex's number of labels.
 func (r *Responder) zoneOf(k *key, labels int) (*zone, int) {
 	for ; labels >= 0; labels-- {
 		if z := r.view.names.zone(k.at(labels)); z != nil {
@@ -225,7 +230,8 @@ func (r *Responder) zoneOf(k *key, labels int) (*zone, int) {
 	return nil, 0
 }
 
-// data answers from the owner of a name that exists.
+// answerExisting writes the answer for a name that exists. For a CNAME, it returns the next name to resolve and its
+// offset.
 func (r *Responder) data(p *place, name wire.Ref) (target []byte, off int) {
 	if p.service > 0 {
 		if target, off, done := r.steered(p, name); done {
@@ -241,7 +247,7 @@ func (r *Responder) data(p *place, name wire.Ref) (target []byte, off int) {
 		return nil, 0
 	}
 	if set := p.owner.Find(r.q.Type); set != nil {
-		// A chain may lead to the DNAME that it came through.
+		// A chain may lead back to a DNAME that it already passed through.
 		if set.Type != policy.TypeDNAME || p.wild || !r.again(set) {
 			r.answer(name, set)
 		}
@@ -257,15 +263,15 @@ func (r *Responder) data(p *place, name wire.Ref) (target []byte, off int) {
 // usable reports whether a zone is neither broken nor expired.
 func (z *zone) usable() bool { return z.SOA != nil && !z.Expired }
 
-// plain reports whether a zone's records go out as they are.
+// servesUnsigned reports whether z is usable and its records go into this response without signatures.
 func (r *Responder) plain(z *zone) bool { return z.usable() && !r.signs(z) }
 
-// answer writes an RRset of the answer.
+// writeAnswer writes an RRset to the answer section, or sets TC. It reports whether the RRset fit.
 func (r *Responder) answer(name wire.Ref, set *policy.RRset) bool {
 	return r.answered(name, r.b.RRset(wire.Answer, name, set.Type, set.TTL, set.Data), set.Type, set.Data)
 }
 
-// required sets TC if something the response may not be without did not fit (RFC 2181 section 9).
+// truncateUnless sets TC unless required data fit in the response (RFC 2181 section 9). It returns fits.
 func (r *Responder) required(fits bool) bool {
 	if !fits {
 		r.flags |= wire.FlagTC
@@ -273,7 +279,8 @@ func (r *Responder) required(fits bool) bool {
 	return fits
 }
 
-// alias writes a CNAME and gives the name to go on with, unless it is the answer itself.
+// writeCNAME writes a CNAME record. It returns the target and its offset, or nil if the chain ends because the record
+// did not fit or is itself the answer.
 func (r *Responder) alias(name wire.Ref, ttl uint32, target []byte) ([]byte, int) {
 	off, fits := r.b.Record(wire.Answer, name, policy.TypeCNAME, ttl, target)
 	if !r.required(fits) || r.q.Type == policy.TypeCNAME || r.q.Type == policy.TypeANY {
@@ -282,7 +289,8 @@ func (r *Responder) alias(name wire.Ref, ttl uint32, target []byte) ([]byte, int
 	return target, off
 }
 
-// redirect answers below a DNAME (RFC 6672 section 3.2).
+// followDNAME writes a DNAME record and the CNAME synthesized from it (RFC 6672 section 3.2). It returns the next name
+// to resolve and its offset.
 func (r *Responder) redirect(p *place, name wire.Ref) (target []byte, off int) {
 	set := p.owner.Find(policy.TypeDNAME)
 	owner := r.ancestor(name, p.depth)
@@ -294,17 +302,17 @@ func (r *Responder) redirect(p *place, name wire.Ref) (target []byte, off int) {
 		r.rcode = wire.YXDomain
 		return nil, 0
 	}
-	r.turn ^= 1 // name may be what was made last
+	r.turn ^= 1 // name may be in the buffer that was used last
 	made := append(append(r.made[r.turn][:0], prefix...), to...)
 	target, off = r.alias(name, set.TTL, made)
 	r.key.set(name.Name)
 	if r.glue.set(to); bytes.HasPrefix(r.glue.at(r.glue.n), r.key.at(p.depth)) {
-		return nil, 0 // it leads below itself: there is no end to that, so one link will do
+		return nil, 0 // the DNAME points below itself and would never end, so stop after one link
 	}
 	return target, off
 }
 
-// again says whether a DNAME is in the response already; no record is there twice.
+// seenDNAME reports whether a DNAME is already in the response, and records it if not, so that no record appears twice.
 func (r *Responder) again(set *policy.RRset) bool {
 	for _, d := range r.dnames[:r.given] {
 		if d == set {
@@ -316,8 +324,8 @@ func (r *Responder) again(set *policy.RRset) bool {
 	return false
 }
 
-// negative writes the SOA that says for how long there is no such data (RFC
-// 2308 section 3). For a steered name that is never longer than its own TTL.
+// writeNegativeSOA writes the SOA record of a negative answer, and returns its TTL (RFC 2308 section 3). For a steered
+// name the TTL is capped at the service's.
 func (r *Responder) negative(p *place, name wire.Ref) (ttl uint32) {
 	ttl = p.zone.NegativeTTL
 	if p.kind == exists && p.service > 0 {
@@ -332,22 +340,21 @@ func (r *Responder) negative(p *place, name wire.Ref) (ttl uint32) {
 	return ttl
 }
 
-// ancestor is the ancestor of the name in r.name that has so many labels.
+// ancestorRef returns a reference to the ancestor of name, which must be r.name, that has the given number of labels.
 func (r *Responder) ancestor(name wire.Ref, labels int) wire.Ref {
 	if labels == r.name.labels {
 		return name
 	}
 	a := wire.Ref{Name: ancestor(name.Name, r.name.labels, labels)}
 	if name.Off == wire.HeaderLen && labels > 0 {
-		a.Off = wire.HeaderLen + len(name.Name) - len(a.Name) // the question's name is there in full
+		a.Off = wire.HeaderLen + len(name.Name) - len(a.Name) // the question's name is never compressed
 	}
 	return a
 }
 
-// referral writes a delegation: its NS records, and the addresses that the
-// zone has of them. Those within the delegated name are required, because nobody
-// else has them (RFC 9471 section 3.1); the rest is left out when there is no
-// room, as is all of it where it only says how a chain goes on.
+// writeReferral writes a delegation's NS records and the zone's addresses for them. In-domain glue is required, because
+// no other server has it (RFC 9471 section 3.1); other glue is omitted if it does not fit. If the referral only ends a
+// CNAME chain (isQuestion is false), all of it is optional.
 func (r *Responder) referral(p *place, name wire.Ref, alone bool) {
 	r.key.set(name.Name)
 	ns := p.owner.Find(policy.TypeNS)
@@ -360,7 +367,7 @@ func (r *Responder) referral(p *place, name wire.Ref, alone bool) {
 		r.secureReferral(p, cut)
 	}
 	if r.secured {
-		r.writeProofs() // glue comes after them
+		r.writeProofs() // they precede the glue
 	}
 	for _, within := range [...]bool{true, false} {
 		for _, target := range ns.Data {
@@ -380,8 +387,8 @@ func (r *Responder) referral(p *place, name wire.Ref, alone bool) {
 	}
 }
 
-// glueAt is the owner of a name server's addresses: the name in r.glue itself,
-// hidden by a cut or not, or a wildcard that stands for it.
+// glueOwner returns the owner of the addresses of the name server in r.scratchKey: that name, even if it is below a
+// cut, or a matching wildcard. It returns nil if there is none.
 func (r *Responder) glueAt(p *place) *policy.Owner {
 	k := &r.glue
 	if owner, ok := p.zone.Owners.Get(k.text(k.n)); ok {
@@ -389,7 +396,7 @@ func (r *Responder) glueAt(p *place) *policy.Owner {
 	}
 	for depth := k.n; depth >= p.top; depth-- {
 		if depth > p.top && r.view.names.zone(k.at(depth)) != nil {
-			return nil // another zone's name, which no wildcard of this one stands for
+			return nil // in another zone, so no wildcard of this one matches
 		}
 		if _, ok := p.zone.Owners.Get(k.text(depth)); ok {
 			owner, _ := p.zone.Owners.Get(k.wildcard(depth))
@@ -399,6 +406,8 @@ func (r *Responder) glueAt(p *place) *policy.Owner {
 	return nil
 }
 
+// writeGlue writes an owner's A and AAAA records to the additional section. If they are required and do not fit, it
+// sets TC.
 func (r *Responder) addresses(name []byte, owner *policy.Owner, required bool) {
 	for _, typ := range [...]uint16{policy.TypeA, policy.TypeAAAA} {
 		if set := owner.Find(typ); set != nil {

@@ -12,55 +12,55 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// MaxText is the longest NSID and text of Chaos, in octets: they go to clients
-// whose address may be forged.
+// MaxText limits the length in bytes of the NSID and the [Chaos] texts, which are sent to clients whose address may be
+// spoofed.
 const MaxText = 64
 
-// Options are what a server says of itself in its responses.
+// Options holds the server-wide settings that affect responses.
 type Options struct {
-	UDPSize   uint16 // the largest UDP response, and what OPT says this server takes
-	NSID      []byte // told to who asks (RFC 5001); nil for none
-	Keepalive uint16 // idle timeout of connections in units of 100 ms (RFC 7828); 0 says nothing
+	UDPSize   uint16 // the largest UDP response, also advertised in OPT
+	NSID      []byte // sent on request (RFC 5001); nil for none
+	Keepalive uint16 // TCP idle timeout in units of 100 ms (RFC 7828); 0 omits it
 	Chaos     Chaos
-	// Amplification is how many times larger than the query, as IP packets, a
-	// UDP response stays if the client's address may be forged; 3 or more, or 0 for no such limit.
+	// Amplification bounds the ratio of a UDP response's size to its query's, both measured as IP packets, if the
+	// client's address may be spoofed. It is 3 or more, or 0 for no limit.
 	Amplification int
 	Signatures    *sigcache.Cache // required for zones that Meridian signs
 }
 
-// Request is one query and where it came from.
+// Request is one query packet, with its source and the context needed to answer it.
 type Request struct {
 	Packet []byte
-	Client netip.Addr // the resolver; unmapped
-	TCP    bool       // a stream: over TLS too
-	// Encrypted says that nobody on the way can read the response; only then is padding of use.
+	Client netip.Addr // the resolver's address, not IPv4-mapped
+	TCP    bool       // with or without TLS
+	// Encrypted reports whether the transport is encrypted. Padding is useful only then.
 	Encrypted bool
-	MaxUDP    uint16 // further limit on a UDP response, for a path that takes no more; 0 for none
+	MaxUDP    uint16 // further limit on a UDP response, for a small path MTU; 0 for none
 	Rand      uint64 // uniformly random
-	Asked     *Asked // as Ahead has it; nil: not known yet
+	Asked     *Asked // the result of a batch lookup; nil if there was none
 
 	Now     uint32       // Unix time in seconds, modulo 2^32
 	Mono    int64        // monotonic time in nanoseconds, above 0
-	Keys    *cookie.Keys // nil: without cookies
-	Trusted bool         // the address is not forged, cookie or not
+	Keys    *cookie.Keys // nil disables cookies
+	Trusted bool         // the address is known not to be spoofed, even without a cookie
 
 	SigningTime int64         // Unix time in seconds
 	Budget      *limit.Budget // for new signatures, unless Trusted; nil: no limit
 	Waited      bool          // the query was over the budget before, and has waited and paid Outcome.Cost
 }
 
-// Responder answers queries, one at a time; each worker has its own. Buffers
-// that have wire.Slack octets to spare beyond the limit never grow.
+// Responder answers one query at a time; each worker has its own. It never grows an output buffer whose capacity
+// exceeds the size limit by wire.Slack bytes.
 type Responder struct {
 	Options
 
-	// What the last response was; Outcome is false when there was none.
+	// Outcome describes the last response. Answered is false if there was none.
 	Outcome struct {
 		Answered, Truncated bool
-		Verified            bool // the query had a good server cookie
+		Verified            bool // the query had a valid server cookie
 		Rcode               uint16
 		Class               limit.Class
-		Zone                uint64 // a hash of the name of the zone that the question led to; 0 for none
+		Zone                uint64 // hash of the name of the question's zone; 0 for none
 		Amplified           bool   // the response is signed, and larger than Amplification allows
 		Obstacle            Obstacle
 		Cost                time.Duration // of the work that was over the budget
@@ -71,13 +71,13 @@ type Responder struct {
 	q      *wire.Query
 	b      wire.Builder
 	extra  wire.Extra
-	baked  [cookie.Size]byte // extra.Cookie
-	name   *wireName         // that the answer has come to
-	own    wireName          // where it stands unless Ahead has it, and q likewise
+	baked  [cookie.Size]byte // backs extra.Cookie
+	name   *wireName         // the name being resolved
+	own    wireName          // backs name, as parsed backs q, without a batch lookup
 	parsed wire.Query
-	other  wireName // that is looked up besides
+	other  wireName // a second name, looked up for additional data
 	star   wireName
-	key    key // of name, where an answer goes by the order of names
+	key    key // of name, for lookups that need canonical order
 	glue   key
 
 	starred [policy.MaxName]byte
@@ -85,36 +85,36 @@ type Responder struct {
 	rcode    uint16
 	flags    uint16
 	scope    uint8
-	asked    snapshot.Query // Client and Bits of it are the same for a whole chain
-	withheld uint8          // scope of a service's having nothing for this client
+	asked    snapshot.Query // its Client and Bits are the same for a whole chain
+	withheld uint8          // ECS scope of a service that has no data for this client
 	picks    picks
 
-	links  [maxChain]int           // where the owners of a chain stand in the message
-	dnames [maxChain]*policy.RRset // in the answer already
+	links  [maxChain]int           // offsets in the message of the chain's owner names
+	dnames [maxChain]*policy.RRset // DNAMEs already in the answer
 	given  int                     // how many of them
-	made   [2][policy.MaxName]byte // synthesised names, in turns
+	made   [2][policy.MaxName]byte // synthesized names, used alternately
 	turn   int
 
 	leads struct { // the answer's SVCB or HTTPS RRset; data is nil for none
 		name wire.Ref
 		data [][]byte
 	}
-	seen   [maxVisited][]byte // names looked at for additional data
+	seen   [maxVisited][]byte // names looked up for additional data
 	visits int
 
-	fullSize, modestSize int // the limit on the response, without and with Amplification
+	fullSize, modestSize int // the size limit without and with Amplification
 
-	secured bool // the response has something of a signed zone
-	prepaid bool // the next signature is paid for
+	secured bool // the response includes data from a signed zone
+	prepaid bool // the next signature is already charged to the budget
 	proofs  []proof
 	subject sigcache.Subject
-	next    wireName  // of the NSEC record being made
-	types   []uint16  // likewise
-	record  [1][]byte // likewise
+	next    wireName  // next name of the NSEC record being built
+	types   []uint16  // its type bitmap
+	record  [1][]byte // its RDATA
 }
 
-// Respond appends the response to dst, or gives dst back when there is none
-// to give. It panics on nothing that a client can send; servers recover all the same.
+// Respond appends the response to a request to dst, or returns dst unchanged if there is none. No query should make it
+// panic, but servers recover from panics anyway.
 func (r *Responder) Respond(v *View, dst []byte, req *Request) []byte {
 	r.Outcome.Answered, r.Outcome.Truncated, r.Outcome.Verified = true, false, false
 	r.Outcome.Rcode, r.Outcome.Zone = wire.NoError, 0
@@ -161,15 +161,16 @@ func (r *Responder) Respond(v *View, dst []byte, req *Request) []byte {
 	return r.finish()
 }
 
-// padTo is the block that responses are padded to, in octets (RFC 8467 section 4.1).
+// paddingBlock is the block size in bytes that responses are padded to (RFC 8467 section 4.1).
 const padTo = 468
 
+// headerOnly appends an error response that consists of a header only.
 func (r *Responder) headerOnly(dst []byte, rcode uint16) []byte {
 	r.Outcome.Rcode, r.Outcome.Class = rcode, limit.Error
 	return wire.HeaderOnly(dst, r.q, rcode)
 }
 
-// begin starts the response message.
+// begin resets the responder, computes the size limit and the EDNS options, and starts the response message.
 func (r *Responder) begin(v *View, dst []byte, req *Request, verdict wire.Verdict) {
 	r.view, r.req = v, req
 	r.rcode, r.flags, r.scope, r.withheld = wire.NoError, r.q.Flags&wire.FlagRD, 0, 0
@@ -189,8 +190,8 @@ func (r *Responder) begin(v *View, dst []byte, req *Request, verdict wire.Verdic
 			r.extra.EDELimit = len(req.Packet)
 		}
 		if req.TCP {
-			// RFC 7828 section 3.3.2 lets a server tell whoever sent an OPT; RFC 8906
-			// section 8.2.1 wants no options that were not asked for. So it is told who asks.
+			// RFC 7828 section 3.3.2 allows this option in any response with OPT, but RFC 8906 section 8.2.1 forbids
+			// options that were not requested. It is therefore sent only on request.
 			if q.Keepalive {
 				r.extra.Keepalive = r.Keepalive
 			}
@@ -213,11 +214,12 @@ func (r *Responder) begin(v *View, dst []byte, req *Request, verdict wire.Verdic
 	r.b.Start(dst, q, r.modestSize, reserve)
 }
 
-// refusal is the RCODE of a query that is not looked up at all, or NoError.
+// rejectionRcode returns the RCODE for a query that is answered without a lookup, or NoError. It also sets any extended
+// error.
 func (r *Responder) refusal(verdict wire.Verdict) uint16 {
 	q := r.q
 	if q.EDNS && q.Version != 0 {
-		// Nothing is echoed: what the options and flags of another version mean is unknown.
+		// Nothing is echoed, because the options and flags of another version are unknown.
 		return wire.BadVers
 	}
 	if verdict == wire.BadOption {
@@ -241,7 +243,7 @@ func (r *Responder) refusal(verdict wire.Verdict) uint16 {
 	return wire.NoError
 }
 
-// The types that are questions only (RFC 6895 section 3.1): 128 to 255, and OPT.
+// Query and meta types (RFC 6895 section 3.1): 128 to 255, and OPT.
 const (
 	typeOPT   = 41
 	firstMeta = 128
@@ -251,12 +253,12 @@ const (
 	typeMAILA = 254
 )
 
-// finish writes the header and the OPT record.
+// finish sets r.Outcome, writes the header and the OPT record, and returns the response.
 func (r *Responder) finish() []byte {
 	r.Outcome.Rcode = r.rcode
 	r.Outcome.Truncated = r.flags&wire.FlagTC != 0
 	if r.Outcome.Class = r.classify(); r.Outcome.Class == limit.Error {
-		r.Outcome.Zone = 0 // errors are counted for the client alone
+		r.Outcome.Zone = 0 // errors are rate-limited per client network only
 	}
 	if !r.q.EDNS {
 		return r.b.Finish(r.flags, r.rcode, nil)

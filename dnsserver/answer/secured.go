@@ -6,15 +6,15 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// security is what a signed zone needs besides its records.
+// zoneSecurity holds the DNSSEC state of a signed zone: its keys, its kind of denial and any NSEC3 chain.
 type security struct {
 	of     *snapshot.Zone
 	denial policy.Denial
-	keys   *sigcache.Keys // nil if the zone came with its signatures
+	keys   *sigcache.Keys // nil if the zone is presigned
 	hashes *hashChain     // only with NSEC3
 }
 
-// secure returns the security of each signed zone, taking over from before what has not changed.
+// buildSecurity returns the DNSSEC state of each signed zone in s, reusing unchanged parts of before.
 func secure(s *snapshot.Snapshot, before map[policy.Name]*security) map[policy.Name]*security {
 	all := make(map[policy.Name]*security, len(before))
 	for _, z := range s.Zones() {
@@ -25,7 +25,7 @@ func secure(s *snapshot.Snapshot, before map[policy.Name]*security) map[policy.N
 	return all
 }
 
-// update returns the security of another version of the zone. s may be nil.
+// update returns the DNSSEC state for another version of the zone. s may be nil.
 func (s *security) update(z *snapshot.Zone) *security {
 	if s == nil {
 		s = &security{of: new(snapshot.Zone)}
@@ -46,7 +46,8 @@ func (s *security) update(z *snapshot.Zone) *security {
 	return next
 }
 
-// attach gives the zones that are new in this view their security. Other views may be reading the rest.
+// attachSecurity sets the DNSSEC state of the zones that are new in this view. It does not write to the others, which
+// earlier views may be reading.
 func (v *View) attach() {
 	for _, z := range v.names.zones {
 		if s := v.signed[z.Name]; z.security != s {
@@ -63,7 +64,7 @@ func (v *View) Keys(zone policy.Name) *sigcache.Keys {
 	return nil
 }
 
-// Signings lists the zones that Meridian signs, in no particular order.
+// Signings yields the signing state and keys of each zone that Meridian signs, in no particular order.
 func (v *View) Signings(yield func(*policy.Signing, *sigcache.Keys) bool) {
 	for _, s := range v.signed {
 		if s.keys != nil && !yield(s.of.Signing, s.keys) {
@@ -72,17 +73,18 @@ func (v *View) Signings(yield func(*policy.Signing, *sigcache.Keys) bool) {
 	}
 }
 
-// cutAt reports whether an owner is a delegation.
+// isDelegation reports whether an owner has NS records and is not the apex.
 func cutAt(z *snapshot.Zone, o *policy.Owner) bool {
 	return o != z.Apex && o.Find(policy.TypeNS) != nil
 }
 
-// hides reports whether the names below an owner are not the zone's own. The owner may be nil.
+// occludes reports whether an owner is a delegation or DNAME, which occludes the names below it. o may be nil.
 func hides(z *snapshot.Zone, o *policy.Owner) bool {
 	return o != nil && (cutAt(z, o) || o.Find(policy.TypeDNAME) != nil)
 }
 
-// hiddenBy returns the highest delegation or DNAME above a name, by sort key. top is the length of the apex's key.
+// occludedBy returns the sort key and owner of the highest delegation or DNAME above a name, or nil. apexLen is the
+// length of the apex's sort key.
 func hiddenBy(z *snapshot.Zone, top int, key string) (string, *policy.Owner) {
 	if len(key) > top && hides(z, z.Apex) {
 		return key[:top], z.Apex
@@ -98,8 +100,8 @@ func hiddenBy(z *snapshot.Zone, top int, key string) (string, *policy.Owner) {
 	return "", nil
 }
 
-// onlyHash reports whether an owner is there only for its NSEC3 record. Such a name does not exist (RFC 5155
-// section 7.2.8).
+// isNSEC3Only reports whether an owner holds only a signed NSEC3 record. Such a name does not exist (RFC 5155 section
+// 7.2.8).
 func onlyHash(o *policy.Owner) bool {
 	sets := o.RRsets
 	return len(sets) == 2 && sets[0].Type == policy.TypeRRSIG && sets[1].Type == policy.TypeNSEC3 && o.Children == 0

@@ -11,12 +11,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// cases are questions to a view, and the sections of the answers.
+// answerCases is a table of questions and their expected response sections.
 type cases []struct {
 	name, typ  string
 	rcode      int
 	answer     string // all records, in order
-	authority  string // prefix of all records
+	authority  string // a prefix of the section's text
 	additional string
 }
 
@@ -66,7 +66,7 @@ subdel IN NS ns.example.net.
 }
 
 func TestNames(t *testing.T) {
-	deep := strings.Repeat("a123456789.", 22) // 242 octets in wire form
+	deep := strings.Repeat("a123456789.", 22) // 242 bytes in wire format
 	v := viewOf(t, stateOf(t, map[string]string{
 		"example.test": `$TTL 300
 @ IN SOA ns1 hostmaster 7 3600 600 86400 60
@@ -127,7 +127,7 @@ www IN A 192.0.2.3
 @ IN SOA ns1.example.test. hostmaster 7 3600 600 86400 60
 @ IN NS ns1.example.test.
 `}), snapshot.Local{})
-	// Two DNAMEs that lead to each other: 16 links, and each DNAME once.
+	// Two DNAMEs that point to each other give 16 links, with each DNAME once.
 	pair := []string{"pair1.example.test. 300 DNAME x.pair2.example.test."}
 	name := "a.pair1.example.test."
 	for i := range maxChain {
@@ -143,7 +143,7 @@ www IN A 192.0.2.3
 	const glue = "ns.cut.example.test. 300 A 192.0.2.9; ns.cut.example.test. 300 AAAA 2001:db8::9; ns.sib.example.test. 300 A 192.0.2.10; ns1.example.test. 300 A 192.0.2.53"
 	cases{
 		{"b.c.example.test", "A", 0, "", soa, ""},                    // an empty non-terminal
-		{"x.b.c.example.test", "A", 3, "", soa, ""},                  // beside it
+		{"x.b.c.example.test", "A", 3, "", soa, ""},                  // below it, but missing
 		{"a.b.c.example.test", "MX", 0, "", soa, ""},                 // NODATA
 		{"www.second.test", "MX", 0, "", "second.test. 600 SOA", ""}, // the SOA's TTL, as it is below MINIMUM
 		{"alias.example.test", "A", 0, "alias.example.test. 300 CNAME a.b.c.example.test.; a.b.c.example.test. 300 A 192.0.2.1", "", ""},
@@ -165,9 +165,9 @@ www IN A 192.0.2.3
 		{"cut.example.test", "DS", 0, "cut.example.test. 300 DS 1 13 2 0000000000000000000000000000000000000000000000000000000000000000", "", ""},
 		{"x.cut.example.test", "DS", 0, "", cut, glue},
 		{"sib.example.test", "DS", 0, "", soa, ""},
-		// A name server that a wildcard stands for; below a cut there is no more than its glue.
+		// A name server that matches a wildcard gets its address. Below a cut, only glue is served.
 		{"towild.example.test", "A", 0, "", "towild.example.test. 300 NS ns.glued.example.test.", "ns.glued.example.test. 300 A 192.0.2.77"},
-		{"tozone.example.test", "A", 0, "", "tozone.example.test. 300 NS ns.zone.glued.example.test.", ""}, // that is another zone's
+		{"tozone.example.test", "A", 0, "", "tozone.example.test. 300 NS ns.zone.glued.example.test.", ""}, // the name is in another zone
 		{"toent.example.test", "A", 0, "", "toent.example.test. 300 NS x.glued.example.test.; toent.example.test. 300 NS y.x.glued.example.test.", ""},
 		{"child.example.test", "DS", 3, "", soa, ""}, // the parent is here and has no such delegation
 		{"orphan.net", "DS", 0, "", "orphan.net. 60 SOA", ""},
@@ -177,8 +177,8 @@ www IN A 192.0.2.3
 		{"b.old.example.test", "A", 3, "old.example.test. 300 DNAME new.example.test.; b.old.example.test. 300 CNAME b.new.example.test.", soa, ""},
 		{"a.old.example.test", "CNAME", 0, "old.example.test. 300 DNAME new.example.test.; a.old.example.test. 300 CNAME a.new.example.test.", "", ""},
 		{"old.example.test", "A", 0, "", soa, ""},
-		{"a.grow.example.test", "A", 0, "grow.example.test. 300 DNAME x.grow.example.test.; a.grow.example.test. 300 CNAME a.x.grow.example.test.", "", ""}, // no end to it
-		{"up.up.example.test", "DNAME", 0, "up.example.test. 300 DNAME example.test.; up.up.example.test. 300 CNAME up.example.test.", "", ""},              // once is enough (D-47)
+		{"a.grow.example.test", "A", 0, "grow.example.test. 300 DNAME x.grow.example.test.; a.grow.example.test. 300 CNAME a.x.grow.example.test.", "", ""}, // points below itself
+		{"up.up.example.test", "DNAME", 0, "up.example.test. 300 DNAME example.test.; up.up.example.test. 300 CNAME up.example.test.", "", ""},              // the DNAME appears once (D-47)
 		{"x.*.many.example.test", "DNAME", 0, "*.many.example.test. 300 DNAME many.example.test.; x.*.many.example.test. 300 CNAME x.many.example.test.; x.many.example.test. 300 DNAME many.example.test.", "", ""},
 		{"a.pair1.example.test", "TXT", 0, strings.Join(pair, "; "), "", ""}, // D-43
 		{"old.example.test", "DNAME", 0, "old.example.test. 300 DNAME new.example.test.", "", ""},
@@ -201,7 +201,7 @@ www IN A 192.0.2.3
 	}
 }
 
-// D-37: one RRset, and no more than that.
+// D-37: ANY is answered with exactly one RRset.
 func TestANY(t *testing.T) {
 	v := steeredView(t)
 	for name, want := range map[string]string{
@@ -217,7 +217,7 @@ func TestANY(t *testing.T) {
 	}
 }
 
-// D-51 and RFC 9471: required data that does not fit sets TC, optional data does not; no set is split.
+// D-51 and RFC 9471: required data that does not fit sets TC, and optional data does not. No RRset is split.
 func TestTruncation(t *testing.T) {
 	var zone strings.Builder
 	zone.WriteString("$TTL 300\n@ IN SOA ns1 h 7 3600 600 86400 60\n@ IN NS ns1\nns1 IN A 192.0.2.53\n")
@@ -234,10 +234,10 @@ func TestTruncation(t *testing.T) {
 	}{
 		{"many.example.test", true, 0, 0, 0, 40, 0, 0},
 		{"alias.example.test", true, 1, 0, 0, 41, 0, 0},
-		{"x.inside.example.test", true, 0, 1, 0, 0, 1, 40},   // its own glue is required
-		{"x.sibling.example.test", false, 0, 1, 0, 0, 1, 40}, // a sibling's is not
+		{"x.inside.example.test", true, 0, 1, 0, 0, 1, 40},   // in-domain glue is required
+		{"x.sibling.example.test", false, 0, 1, 0, 0, 1, 40}, // sibling glue is optional
 		{"x.wide.example.test", true, 0, 0, 0, 0, 40, 0},
-		{"towide.example.test", false, 1, 0, 0, 1, 40, 0}, // where a chain goes on is nothing that it lacks
+		{"towide.example.test", false, 1, 0, 0, 1, 40, 0}, // a referral after a CNAME is optional
 		{"toinside.example.test", false, 1, 1, 0, 1, 1, 40},
 	} {
 		q := new(dns.Msg)
@@ -252,7 +252,7 @@ func TestTruncation(t *testing.T) {
 	}
 }
 
-// A zone that cannot say what it lacks is broken: SERVFAIL, and only then (D-35).
+// A zone without an SOA record cannot give negative answers, so it returns SERVFAIL (D-35).
 func TestZoneWithoutSOA(t *testing.T) {
 	state := policy.NewState()
 	z := policy.NewZone(policy.MustName("broken.test"))

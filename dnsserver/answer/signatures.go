@@ -9,34 +9,35 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// The debt of the signing budget at which signing stops. Invented names stop first, so that a flood of them cannot
-// keep the zone's own records, such as the answer after a failover, from being signed.
+// The debts of the signing budget at which signing stops. It stops first for names that clients invent, so that a flood
+// of them cannot keep the zone's own records, such as the answer after a failover, from being signed.
 const (
 	inventedDebt = 20 * time.Millisecond
 	dataDebt     = 400 * time.Millisecond
 )
 
-// Obstacle is why a response could not be signed.
+// Obstacle is the reason why a response could not be signed.
 type Obstacle uint8
 
-// The obstacles. NoKey gives SERVFAIL. The others pass, and give a truncated response.
+// The obstacles. NoKey causes SERVFAIL. The others are temporary, and cause a truncated response.
 const (
 	NoObstacle Obstacle = iota
 	OverBudget
 	Hashing // the zone's NSEC3 chain is still being built
 	NoKey
-	Obstacles // how many there are
+	Obstacles // the number of values above
 )
 
-// origin is where a record set comes from, which decides its signatures.
+// signingContext identifies the zone and owner of an RRset, which determine its signatures.
 type origin struct {
 	zone     *zone
-	owner    *policy.Owner // has the signatures of a presigned zone
-	name     []byte        // that is signed, in lower case
+	owner    *policy.Owner // holds the signatures in a presigned zone
+	name     []byte        // the owner name that is signed, in lower case
 	invented bool          // the client chose the name
 }
 
-// originOf is the origin of the records at the place of a name. It is good until the next call.
+// signingContextOf returns the signing context of the records at p, the match for name. It is valid until the next
+// call.
 func (r *Responder) originOf(p *place, name *wireName) origin {
 	o := origin{zone: p.zone, owner: p.owner, name: ancestor(name.from(0), name.labels, p.depth)}
 	if p.expanded() {
@@ -47,16 +48,18 @@ func (r *Responder) originOf(p *place, name *wireName) origin {
 	return o
 }
 
-// expanded reports whether a signed place's records carry the signatures of a wildcard, which need a proof. Compact
-// denial signs them as if the name existed (RFC 9824 section 3.3).
+// needsWildcardProof reports whether the records at p, in a signed zone, carry a wildcard's signatures, which need a
+// proof that the name does not exist. Compact denial instead signs them as if the name existed (RFC 9824 section 3.3).
 func (p *place) expanded() bool { return p.wild && p.zone.security.denial != policy.DenialCompact }
 
-// wildcardAt is the wildcard below the ancestor with so many labels. It is good until the next call.
+// wildcardAt returns the wildcard below name's ancestor with the given number of labels. It is valid until the next
+// call.
 func (r *Responder) wildcardAt(name *wireName, labels int) []byte {
 	return append(append(r.starred[:0], 1, '*'), ancestor(name.from(0), name.labels, labels)...)
 }
 
-// signed writes a set and, if the client wants them, its signatures: all or nothing. set.TTL is the original TTL.
+// writeSigned writes an RRset and, if DO is set, its signatures. It writes both or neither, and reports which. set.TTL
+// is the original TTL, and ttl is the one to send.
 func (r *Responder) signed(section wire.Section, name wire.Ref, from *origin, set policy.RRset, ttl uint32) bool {
 	mark := r.b.Mark()
 	if r.b.RRset(section, name, set.Type, ttl, set.Data) && (!r.q.DO || r.signatures(section, name, from, set, ttl)) {
@@ -66,7 +69,8 @@ func (r *Responder) signed(section wire.Section, name wire.Ref, from *origin, se
 	return false
 }
 
-// signatures writes the RRSIG records of a set. It fails if they do not fit, or if there is an obstacle.
+// writeSignatures writes the RRSIG records of an RRset, signing it if they are not cached. It returns false if they do
+// not fit, or if there is an obstacle.
 func (r *Responder) signatures(section wire.Section, name wire.Ref, from *origin, set policy.RRset, ttl uint32) bool {
 	keys := from.zone.security.keys
 	if keys == nil {
@@ -81,7 +85,7 @@ func (r *Responder) signatures(section wire.Section, name wire.Ref, from *origin
 	return ok && r.b.Repacked(section, name, ttl, found)
 }
 
-// presigned writes the signatures that a zone came with.
+// writePresigned writes a presigned zone's stored RRSIG records for a type, and reports whether they fit.
 func (r *Responder) presigned(section wire.Section, name wire.Ref, o *policy.Owner, covered uint16, ttl uint32) bool {
 	all := o.Find(policy.TypeRRSIG)
 	if all == nil {
@@ -97,7 +101,7 @@ func (r *Responder) presigned(section wire.Section, name wire.Ref, o *policy.Own
 	return true
 }
 
-// signNow signs r.subject, if the budget allows it.
+// signNow signs r.subject if the budget allows it, and otherwise records the obstacle.
 func (r *Responder) signNow() (made sigcache.Signatures, ok bool) {
 	if r.Outcome.Obstacle != NoObstacle || !r.afford(r.subject.Cost(), r.subject.Invented) {
 		return made, false
@@ -109,7 +113,8 @@ func (r *Responder) signNow() (made sigcache.Signatures, ok bool) {
 	return made, err == nil
 }
 
-// afford charges work to the budget, or notes the obstacle.
+// chargeBudget charges cost to the signing budget. If the budget is exhausted, it records the obstacle and returns
+// false.
 func (r *Responder) afford(cost time.Duration, invented bool) bool {
 	budget, most := r.req.Budget, dataDebt
 	if invented {
@@ -137,7 +142,8 @@ func (r *Responder) beginSigned() {
 	}
 }
 
-// endSigned writes the proofs. A response that lacks something loses all its records, so that none goes out unproven.
+// endSigned writes the proofs. If the response is incomplete, it removes all records, so that none is sent without its
+// signature or proof.
 func (r *Responder) endSigned() {
 	r.writeProofs()
 	if r.flags&wire.FlagTC == 0 {

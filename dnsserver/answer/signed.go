@@ -7,13 +7,13 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// signs reports whether records from a zone go out with signatures.
+// wantsSignatures reports whether z is signed and the query has the DO bit.
 func (r *Responder) signs(z *zone) bool { return z.security != nil && r.q.DO }
 
-// enterSigned looks at a place in a signed zone, and reports whether the answer differs from an unsigned zone's.
+// enterSigned adjusts a match in a signed zone, and reports whether its answer differs from an unsigned zone's.
 func (r *Responder) enterSigned(p *place) bool {
 	if p.zone.Presigned && r.name.labels > p.top && ancestor(r.name.from(0), r.name.labels, p.top+1)[0] == hashLabel {
-		*p = r.walked(r.name) // the owners of NSEC3 records have seats, although they do not exist
+		*p = r.walked(r.name) // NSEC3 owners are indexed, although they do not exist as names
 	}
 	if !r.q.DO && !policy.IsProof(r.q.Type) && r.q.Type != policy.TypeANY {
 		return false
@@ -22,7 +22,7 @@ func (r *Responder) enterSigned(p *place) bool {
 	return true
 }
 
-// secureBy notes that the response has something of a signed zone.
+// markSigned records that the response includes data from the signed zone z.
 func (r *Responder) secureBy(z *zone) {
 	if !r.secured {
 		r.beginSigned()
@@ -32,7 +32,7 @@ func (r *Responder) secureBy(z *zone) {
 	}
 }
 
-// signedStep is step in a signed zone (RFC 4035 section 3.1).
+// answerSignedLink is like answerLink, for a signed zone (RFC 4035 section 3.1).
 func (r *Responder) signedStep(p *place, name wire.Ref) (target []byte, off int) {
 	if p.kind == redirected {
 		return r.redirect(p, name)
@@ -46,7 +46,7 @@ func (r *Responder) signedStep(p *place, name wire.Ref) (target []byte, off int)
 		r.proveAbsent(p.zone, ancestor(r.name.from(0), r.name.labels, int(p.encloser)+1))
 	}
 	if r.q.Type == policy.TypeDS && p.service > 0 && cutAt(p.zone.Zone, p.owner) {
-		p.service = 0 // the delegation hides it
+		p.service = 0 // the delegation occludes the service
 	}
 	if r.q.Type == policy.TypeRRSIG && r.allSignatures(p, name) || r.q.Type == policy.TypeNSEC && r.ownNSEC(p, name) {
 		return nil, 0
@@ -74,8 +74,8 @@ func (r *Responder) signedStep(p *place, name wire.Ref) (target []byte, off int)
 	return set.Data[0], r.b.Target()
 }
 
-// choose returns the set that answers a type at a place, which may be a CNAME, or one without data. The set has its
-// original TTL, and ttl is the one to send.
+// chooseRRset returns the steered or static RRset that answers a type at p. It may be a CNAME, and has no data if there
+// is no answer. The RRset has its original TTL, and ttl is the one to send.
 func (r *Responder) choose(p *place, typ uint16) (set policy.RRset, ttl uint32, scope uint8) {
 	if p.service > 0 {
 		if steered, ttl, scope := r.decide(p, typ); steered != nil {
@@ -96,7 +96,7 @@ func (r *Responder) choose(p *place, typ uint16) (set policy.RRset, ttl uint32, 
 	return set, set.TTL, 0
 }
 
-// ownNSEC answers a query for a name's NSEC record, if it has one.
+// answerNSECQuery answers a query of type NSEC, and reports whether the name has such a record.
 func (r *Responder) ownNSEC(p *place, name wire.Ref) bool {
 	from := r.originOf(p, r.name)
 	set, ok := r.nsecAt(&from)
@@ -106,7 +106,8 @@ func (r *Responder) ownNSEC(p *place, name wire.Ref) bool {
 	return ok
 }
 
-// allSignatures answers a query for a name's RRSIG records, if it has any: those of all that this client would get.
+// answerRRSIGQuery answers a query of type RRSIG with the signatures of all RRsets that this client would get. It
+// reports whether there are any.
 func (r *Responder) allSignatures(p *place, name wire.Ref) (found bool) {
 	from, aliased := r.originOf(p, r.name), false
 	types := r.typesAt(p.owner)
@@ -126,13 +127,13 @@ func (r *Responder) allSignatures(p *place, name wire.Ref) (found bool) {
 	return found
 }
 
-// signAt adds the signatures of a set of the place's owner that has just been written.
+// appendSignatures writes the signatures of an RRset of p's owner that was just written, or sets TC.
 func (r *Responder) signAt(p *place, section wire.Section, owner wire.Ref, set *policy.RRset) bool {
 	from := r.originOf(p, r.name)
 	return r.required(r.signatures(section, owner, &from, *set, set.TTL))
 }
 
-// secureReferral adds a delegation's DS records, or the proof that it has none (RFC 4035 section 3.1.4).
+// writeDSOrProof adds a delegation's DS records, or the proof that it has none (RFC 4035 section 3.1.4).
 func (r *Responder) secureReferral(p *place, cut wire.Ref) {
 	ds := p.owner.Find(policy.TypeDS)
 	if ds == nil {
@@ -142,8 +143,8 @@ func (r *Responder) secureReferral(p *place, cut wire.Ref) {
 	}
 }
 
-// addSigned is add for a place in a signed zone, whose name is in r.other. What cannot be signed at once is left
-// out, and so is what needs a wildcard proof.
+// addSignedAdditional is like addAdditional, for a match in a signed zone whose name is in r.other. It omits records
+// that cannot be signed at once or need a wildcard proof.
 func (r *Responder) addSigned(p *place, name wire.Ref, typ uint16) added {
 	if p.expanded() || r.Outcome.Obstacle != NoObstacle {
 		return added{}
@@ -161,7 +162,8 @@ func (r *Responder) addSigned(p *place, name wire.Ref, typ uint16) added {
 	return added{data: set.Data}
 }
 
-// signedAddresses adds a name server's addresses if they are a signed zone's own data, and not glue.
+// addSignedNSAddresses adds a name server's addresses with signatures if they are authoritative data of z, and not
+// glue. It reports whether they are.
 func (r *Responder) signedAddresses(z *zone, name []byte) bool {
 	r.other.set(name)
 	p := r.find(&r.other, 0)

@@ -16,13 +16,13 @@ import (
 
 var randomZones = []string{"one.test.", "sub.one.test.", "two.test."}
 
-// randomName draws from few labels, so that names meet.
+// randomName draws a name in zone from a few labels, so that names often collide.
 func randomName(t *rapid.T, zone string, least, most int) string {
 	labels := rapid.SliceOfN(rapid.SampledFrom([]string{"a", "*", "b", "z", `\000`}), least, most).Draw(t, "labels")
 	return strings.Join(append(labels, zone), ".")
 }
 
-// randomEdit puts a record set or a service at a name, or deletes its records.
+// randomEdit puts an RRset or a service at a random name, or deletes its records.
 func (l *lab) randomEdit(t *rapid.T, zone string, steered bool) {
 	name := randomName(t, zone, 1, 3)
 	target := randomName(t, rapid.SampledFrom(randomZones).Draw(t, "target"), 0, 2)
@@ -42,7 +42,7 @@ func (l *lab) randomEdit(t *rapid.T, zone string, steered bool) {
 	l.put(zone, name, strings.FieldsFunc(rapid.SampledFrom(choices).Draw(t, "records"), func(r rune) bool { return r == '|' })...)
 }
 
-// presign replaces a zone with its signed form, as if that came from a primary.
+// presign replaces a zone with its signed form, as if it had been transferred from a primary.
 func (l *lab) presign(zone string) {
 	key := keyOf(zone)
 	signer, err := sign.Open(l.state.Signings.Ref(key), unsealed)
@@ -61,7 +61,7 @@ func (l *lab) presign(zone string) {
 	l.fetch(signed)
 }
 
-// Random zones of every kind, edited at random, answer random questions so that they validate.
+// Random zones of every kind, edited at random, give valid DNSSEC answers to random questions.
 func TestSignedAnswersValidate(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		l := newLab(t, randomZones...)
@@ -96,6 +96,8 @@ func TestSignedAnswersValidate(t *testing.T) {
 	})
 }
 
+// checkRandomQuery validates the answer to a random query, and compares it with a restarted node's and with the answer
+// without DO.
 func (l *lab) randomQuestion(t *rapid.T, fresh *lab) {
 	name := randomName(t, rapid.SampledFrom(randomZones).Draw(t, "zone"), 0, 4)
 	if rapid.Bool().Draw(t, "capitals") {
@@ -130,7 +132,7 @@ func (l *lab) randomQuestion(t *rapid.T, fresh *lab) {
 	}
 }
 
-// lastTarget is where an answer leads if it ends with a CNAME, or "".
+// lastTarget returns the target of the CNAME that ends an answer, or "".
 func lastTarget(answer []dns.RR) string {
 	if len(answer) > 0 {
 		if alias, ok := answer[len(answer)-1].(*dns.CNAME); ok {

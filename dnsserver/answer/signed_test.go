@@ -19,7 +19,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// only is the text of the records of one type, with example.test. shortened to @.
+// formatType formats the records of one type, with example.test. shortened to @.
 func only(typ uint16, list []dns.RR) string {
 	list = slices.DeleteFunc(slices.Clone(list), func(rr dns.RR) bool { return rr.Header().Rrtype != typ })
 	return strings.ReplaceAll(text(list), "example.test.", "@")
@@ -123,7 +123,7 @@ func TestSignaturesAreRenewedAndFollowKeys(t *testing.T) {
 	l.valid(q)
 }
 
-// What Likely lists is enough for a failover, whatever else changes in between.
+// Presigning covers the answers after a failover, even if the zone changes in between.
 func TestFailoverNeedsNoSignature(t *testing.T) {
 	l, q := signedLab(t, policy.DenialNSEC), secureQuery("app.example.test", dns.TypeA)
 	order := func(first, second string) {
@@ -214,7 +214,7 @@ func TestExpiredZone(t *testing.T) {
 	}
 }
 
-// signedByBIND signs example.test with dnssec-signzone.
+// signedByBIND returns example.test as signed by dnssec-signzone.
 func signedByBIND(t *testing.T, zone, options string) *policy.Zone {
 	if _, err := exec.LookPath("dnssec-signzone"); err != nil {
 		t.Skip("dnssec-signzone is not installed (Debian: apt-get install bind9-utils)")
@@ -233,7 +233,7 @@ func signedByBIND(t *testing.T, zone, options string) *policy.Zone {
 	return z
 }
 
-// A zone validates with BIND's signatures, and again after Meridian has taken over.
+// A zone validates with BIND's signatures, and again after Meridian takes over signing.
 func TestZonesSignedByBIND(t *testing.T) {
 	zone := steeredZone + "*.wild 77 TXT x\na.b.deep NS ns1\nsafe NS ns1\nold DNAME wild\nsafe DS 1 13 2 " + strings.Repeat("ab", 32) + "\n"
 	for _, options := range []string{"", "-3 c0ffee -H 7", "-3 ab -H 1 -A"} {
@@ -274,7 +274,7 @@ func TestAheadDecidesForTheAnswer(t *testing.T) {
 	}
 }
 
-// repeater answers one query again and again.
+// queryFunc returns a function that answers the same query on each call.
 func (l *lab) repeater(name string) func() {
 	l.valid(secureQuery(name+".example.test", dns.TypeA))
 	buffer := make([]byte, 0, 1232+wire.Slack)

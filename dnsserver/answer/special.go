@@ -2,7 +2,8 @@ package answer
 
 import "github.com/meridian-gtm/meridian/dnsserver/wire"
 
-// Special reports whether the last request was an update, a NOTIFY, a transfer, or signed with TSIG.
+// Special reports whether the last request must be handed to a handler: it was a dynamic update, a NOTIFY, a transfer
+// request, or signed with TSIG.
 func (r *Responder) Special() bool {
 	q := r.q
 	return r.Outcome.Answered &&

@@ -6,10 +6,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// decide gives what the service at a place answers a type with, or nil where
-// it has no part in it: records of the type, or the CNAME of an endpoint that is
-// a host name. ANY gets one RRset. The decision is the same for one client and
-// one query, however often it is asked; whoever uses it owns its scope.
+// decide returns the answer set that the service at p chooses for a type: records of the type, or the CNAME of a
+// hostname endpoint. ANY gets one RRset. It returns nil if the service has no such answer. Repeated calls within one
+// query give the same decision. A caller that uses the answer must apply its scope to the response.
 func (r *Responder) decide(p *place, typ uint16) (set *packedSet, ttl uint32, scope uint8) {
 	service := r.view.services.At(p.service - 1)
 	pick := &r.picks.list[r.picks.n]
@@ -22,20 +21,20 @@ func (r *Responder) decide(p *place, typ uint16) (set *packedSet, ttl uint32, sc
 	d := service.service.Decide(&r.asked)
 	if d.Set < 0 {
 		r.withheld, pick.Set = max(r.withheld, d.Scope), d.Set
-		return nil, 0, 0 // no data, which static data of the type cannot contradict
+		return nil, 0, 0 // no data, which static records of the type cannot contradict
 	}
 	set = &service.sets[d.Set]
 	if set.cname == nil && set.typ != typ && typ != policy.TypeANY {
 		r.withheld = max(r.withheld, d.Scope)
-		return nil, 0, 0 // a CNAME would have been an answer, and this client gets none
+		return nil, 0, 0 // a CNAME would have answered this type, but this client gets none
 	}
 	service.given(d.Set, r.req.Mono)
 	pick.Set = d.Set
 	return set, d.TTL, d.Scope
 }
 
-// decline reports whether the last decision refused a writer. The response is then SERVFAIL, so that the resolver asks
-// another node (D-35). A chain of CNAMEs ends as it stands, and the resolver asks for the rest.
+// failIfDeclined reports whether the last decision declined to name a database primary. The response is then SERVFAIL,
+// so that the resolver tries another node (D-35). A CNAME chain just ends, and the resolver queries for the rest.
 func (r *Responder) decline(name wire.Ref) bool {
 	pick := &r.picks.list[r.picks.n]
 	if pick.Set != snapshot.Declined {
@@ -49,8 +48,8 @@ func (r *Responder) decline(name wire.Ref) bool {
 	return true
 }
 
-// steered answers what the service at the name decides, if it decides about
-// the type asked for.
+// answerSteered writes the answer of the service at p. done is false if the service has no answer for the queried type.
+// For a CNAME, it also returns the next name to resolve and its offset.
 func (r *Responder) steered(p *place, name wire.Ref) (target []byte, off int, done bool) {
 	set, ttl, scope := r.decide(p, r.q.Type)
 	if set == nil {

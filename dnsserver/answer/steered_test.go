@@ -45,11 +45,12 @@ func hostname(name, target string) policy.Endpoint {
 	return policy.Endpoint{Name: name, Hostname: policy.MustName(target)}
 }
 
+// fixedTTL returns a TTL range of exactly n seconds.
 func seconds(n uint32) *policy.TTL {
 	return &policy.TTL{Min: policy.Seconds(n), Max: policy.Seconds(n)}
 }
 
-// steeredState has zones, two regions, pools of each kind, and services on top.
+// steeredState returns a state with two zones, two regions, pools of each kind, and services that use them.
 func steeredState(t testing.TB) *policy.State {
 	t.Helper()
 	state := stateOf(t, map[string]string{"example.test": steeredZone, "other.test": otherZone})
@@ -86,6 +87,7 @@ func steeredState(t testing.TB) *policy.State {
 	return state
 }
 
+// steeredView returns the view of steeredState, with the embedded geolocation table.
 func steeredView(t testing.TB) *View {
 	t.Helper()
 	table, err := geo.Embedded()
@@ -95,7 +97,7 @@ func steeredView(t testing.TB) *View {
 	return viewOf(t, steeredState(t), snapshot.Local{Geo: table})
 }
 
-// text is the answer section, each record as "name TTL type data", in order.
+// formatRRs formats records in order, each as "name TTL type data".
 func text(list []dns.RR) string {
 	var out []string
 	for _, rr := range list {
@@ -122,7 +124,7 @@ func TestSteered(t *testing.T) {
 		{"a.wild.example.test", "A", 0, "a.wild.example.test. 20 A 203.0.113.4", ""},
 		{"a.b.wild.example.test", "ANY", 0, "a.b.wild.example.test. 20 A 203.0.113.4", ""},
 		{"a.wild.example.test", "AAAA", 0, "", "example.test. 20 SOA"},
-		{"wild.example.test", "A", 0, "", soa}, // an empty non-terminal that only the service makes
+		{"wild.example.test", "A", 0, "", soa}, // an empty non-terminal created by the service
 		{"ext.example.test", "A", 0, "ext.example.test. 25 CNAME lb.elsewhere.net.", ""},
 		{"ext.example.test", "AAAA", 0, "ext.example.test. 25 CNAME lb.elsewhere.net.", ""},
 		{"ext.example.test", "CNAME", 0, "ext.example.test. 25 CNAME lb.elsewhere.net.", ""},
@@ -146,7 +148,7 @@ func TestSteered(t *testing.T) {
 	}
 }
 
-// Two clients get what is near them, by ECS and by the resolver's address.
+// Clients get the nearest region's addresses, by ECS and by the resolver's address.
 func TestSteeredByPlace(t *testing.T) {
 	v := steeredView(t)
 	for _, c := range []struct{ client, want string }{
@@ -172,7 +174,7 @@ func TestSteeredByPlace(t *testing.T) {
 	}
 }
 
-// askECS asks with a subnet; bits below 0 is all of the address.
+// askECS answers a query with an ECS option. Negative bits means the full address length.
 func askECS(t testing.TB, v *View, name string, typ uint16, client string, bits int) *dns.Msg {
 	t.Helper()
 	a := netip.MustParseAddr(client)
@@ -207,14 +209,14 @@ func TestECSScope(t *testing.T) {
 		{"www.example.test", "10.1.2.0", 24, dns.TypeA, 24, 24},     // private: SCOPE is SOURCE
 		{"www.example.test", "192.168.0.0", 16, dns.TypeA, 16, 16},  // private
 		{"www.example.test", "fd00:1::", 48, dns.TypeAAAA, 48, 48},  // private
-		{"www.example.test", "::ffff:10.1.0.0", 128, 1, 128, 128},   // private inside
+		{"www.example.test", "::ffff:10.1.0.0", 128, 1, 128, 128},   // private, IPv4-mapped
 		{"www.example.test", "91.10.0.0", 24, dns.TypeSRV, 0, 0},    // negative
 		{"none.example.test", "91.10.0.0", 24, dns.TypeA, 0, 0},     // NXDOMAIN
 		{"ns1.example.test", "91.10.0.0", 24, dns.TypeA, 0, 0},      // not steered
 		{"ns1.example.test", "10.0.0.0", 24, dns.TypeA, 0, 0},       // not steered, private
 		{"below.cut.example.test", "91.10.0.0", 24, 1, 0, 0},        // delegation
-		{"a.wild.example.test", "91.10.0.0", 24, dns.TypeA, 0, 0},   // steered, but the same for everybody
-		{"a.wild.example.test", "10.10.0.0", 24, dns.TypeA, 0, 0},   // so for private ones too
+		{"a.wild.example.test", "91.10.0.0", 24, dns.TypeA, 0, 0},   // steered, but the same for all clients
+		{"a.wild.example.test", "10.10.0.0", 24, dns.TypeA, 0, 0},   // including private ones
 		{"example.test", "91.10.0.0", 24, dns.TypeSOA, 0, 0},        // not steered
 		{"outside.invalid", "91.10.0.0", 24, dns.TypeA, 0, 0},       // refused
 		{"www.example.test", "2003:12:34::", 48, dns.TypeA, 1, 128}, // IPv6
@@ -246,7 +248,7 @@ func TestECSScope(t *testing.T) {
 	}
 }
 
-// A view takes over what its predecessor packed, and knows the largest TTL of each region.
+// A view reuses its predecessor's packed answers, and reports the largest TTL of each region.
 func TestViewReuse(t *testing.T) {
 	state := steeredState(t)
 	s1, err := snapshot.Compile(nil, state, snapshot.Local{})

@@ -15,7 +15,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// subnets are drawn for configurations and clients alike, so that they meet: private ones of several lengths, and others.
+// genSubnet generates private and public subnets of several lengths. Configurations and clients both use it, so that
+// they overlap.
 func subnets() *rapid.Generator[netip.Prefix] {
 	return rapid.Custom(func(t *rapid.T) netip.Prefix {
 		base := netip.MustParseAddr(rapid.SampledFrom([]string{"10.0.0.0", "10.1.0.0", "10.1.2.0", "10.2.0.0", "172.16.4.0", "192.168.1.0", "100.64.0.0", "91.10.0.0", "8.8.8.0", "fd00:1::", "fd00:1:2::", "2003:1::"}).Draw(t, "net"))
@@ -27,7 +28,7 @@ func subnets() *rapid.Generator[netip.Prefix] {
 	})
 }
 
-// What a client is answered by DNS is what explain says of it, with the same scope, whatever the configuration knows of its network.
+// The DNS answer and its scope match what explain reports, whatever the configuration knows about the client's network.
 func TestExplainSaysWhatIsAnswered(t *testing.T) {
 	base := steeredState(t)
 	rapid.Check(t, func(rt *rapid.T) {
@@ -75,6 +76,7 @@ func TestExplainSaysWhatIsAnswered(t *testing.T) {
 	})
 }
 
+// sortedAddresses returns the A records of an answer, sorted and joined.
 func addresses(m *dns.Msg) string {
 	var list []string
 	for _, rr := range m.Answer {
@@ -84,6 +86,7 @@ func addresses(m *dns.Msg) string {
 	return strings.Join(list, " ")
 }
 
+// scopeOf returns the ECS scope of a response, or -1 if it has no ECS option.
 func scopeOf(m *dns.Msg) int {
 	for _, o := range m.IsEdns0().Option {
 		if s, ok := o.(*dns.EDNS0_SUBNET); ok {
@@ -93,7 +96,8 @@ func scopeOf(m *dns.Msg) int {
 	return -1
 }
 
-// A private network that the configuration names is answered by that; any other by who asks for it.
+// A private subnet that the configuration locates is steered by that location. Any other is steered by the resolver's
+// address.
 func TestPrivateSubnets(t *testing.T) {
 	state := steeredState(t)
 	for cidr, country := range map[string]string{"10.1.0.0/16": "DE", "10.2.0.0/16": "US"} {
@@ -109,7 +113,7 @@ func TestPrivateSubnets(t *testing.T) {
 	}{
 		{"10.1.2.0", 24, "203.0.113.2 203.0.113.3", 16},
 		{"10.2.2.0", 24, "203.0.113.1", 16},
-		{"10.3.2.0", 24, "203.0.113.1", 24}, // who asks is nowhere, and so is the first branch's
+		{"10.3.2.0", 24, "203.0.113.1", 24}, // the resolver has no location, so the first branch wins
 		{"10.0.0.0", 8, "203.0.113.1", 8},
 	} {
 		if m := askECS(t, v, "www.example.test", dns.TypeA, c.client, c.bits); addresses(m) != c.want || scopeOf(m) != c.scope {

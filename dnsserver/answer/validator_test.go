@@ -15,18 +15,20 @@ import (
 // validator checks a response as a resolver would (RFC 4035 section 5, RFC 5155 section 8). miekg/dns does the
 // cryptography and the hashing.
 type validator struct {
-	keys map[string][]*dns.DNSKEY // by zone; a zone without any is unsigned
+	keys map[string][]*dns.DNSKEY // by zone; a zone without keys is unsigned
 	at   time.Time
 }
 
+// keyOf returns the sort key of a name.
 func keyOf(name string) string { return policy.MustName(name).Key() }
 
-// suffix is the last n labels of a name.
+// suffix returns the last n labels of a name.
 func suffix(name string, n int) string {
 	labels := dns.SplitDomainName(name)
 	return strings.Join(labels[len(labels)-n:], ".") + "."
 }
 
+// findRRset returns the records of a name and type in a section, and their signatures.
 func setOf(section []dns.RR, name string, typ uint16) (set []dns.RR, signatures []*dns.RRSIG) {
 	for _, rr := range section {
 		if !strings.EqualFold(rr.Header().Name, name) {
@@ -41,7 +43,7 @@ func setOf(section []dns.RR, name string, typ uint16) (set []dns.RR, signatures 
 	return set, signatures
 }
 
-// zoneOf is the zone that answers a question, or "".
+// zoneOf returns the zone that is authoritative for a question, or "".
 func (v validator) zoneOf(name string, typ uint16) (zone string) {
 	for n := 1; n <= dns.CountLabel(name); n++ {
 		if _, ok := v.keys[suffix(name, n)]; ok && (typ != dns.TypeDS || n < dns.CountLabel(name) || zone == "") {
@@ -51,7 +53,7 @@ func (v validator) zoneOf(name string, typ uint16) (zone string) {
 	return zone
 }
 
-// verify wants a good signature of each of the zone's algorithms, and returns the labels that they count.
+// verify requires a valid signature for each of the zone's algorithms, and returns the signatures' label count.
 func (v validator) verify(zone string, section []dns.RR, name string, typ uint16) (labels int, err error) {
 	set, signatures := setOf(section, name, typ)
 	labels = dns.CountLabel(name)
@@ -71,7 +73,7 @@ func (v validator) verify(zone string, section []dns.RR, name string, typ uint16
 	return labels, nil
 }
 
-// check follows the chain of a response to its end.
+// validate validates each link of a response's CNAME chain.
 func (v validator) check(m *dns.Msg) error {
 	name, typ := strings.ToLower(m.Question[0].Name), m.Question[0].Qtype
 	for seen := map[string]bool{}; !seen[name] && len(seen) < maxChain; {
@@ -89,8 +91,8 @@ func (v validator) check(m *dns.Msg) error {
 	return nil
 }
 
-// endsBefore says whether a response is neither a denial nor a referral, and has an NSEC record of another zone than
-// this one. Its chain need not go on into this zone.
+// chainEndsBefore reports whether a response may end its chain before entering zone: it is neither a denial nor a
+// referral, and has an NSEC record from another zone.
 func endsBefore(m *dns.Msg, zone string) bool {
 	return only(dns.TypeSOA, m.Ns)+only(dns.TypeNS, m.Ns) == "" && slices.ContainsFunc(m.Ns, func(rr dns.RR) bool {
 		sig, ok := rr.(*dns.RRSIG)
@@ -98,11 +100,12 @@ func endsBefore(m *dns.Msg, zone string) bool {
 	})
 }
 
+// hasAnswerFor reports whether the answer section has a record owned by name.
 func answers(m *dns.Msg, name string) bool {
 	return slices.ContainsFunc(m.Answer, func(rr dns.RR) bool { return strings.EqualFold(rr.Header().Name, name) })
 }
 
-// link checks what a response says of one name, and returns where that leads.
+// validateLink validates a response's data for one name, and returns the next name in the chain, or "".
 func (v validator) link(m *dns.Msg, zone, name string, typ uint16) (next string, err error) {
 	if typ == dns.TypeANY && len(m.Answer) > 0 {
 		typ = m.Answer[0].Header().Rrtype
@@ -133,6 +136,7 @@ func (v validator) link(m *dns.Msg, zone, name string, typ uint16) (next string,
 	return next, err
 }
 
+// validateNegative validates the proof of an NXDOMAIN, NODATA or referral.
 func (v validator) negative(m *dns.Msg, p proofs, name string, typ uint16) error {
 	if i := slices.IndexFunc(m.Ns, func(rr dns.RR) bool { return rr.Header().Rrtype == dns.TypeNS }); i >= 0 {
 		return v.delegation(m, p, strings.ToLower(m.Ns[i].Header().Name))
@@ -159,6 +163,7 @@ func (v validator) negative(m *dns.Msg, p proofs, name string, typ uint16) error
 	return nil
 }
 
+// validateDelegation requires a signed DS RRset at cut, or a proof that there is none.
 func (v validator) delegation(m *dns.Msg, p proofs, cut string) error {
 	if _, signatures := setOf(m.Ns, cut, dns.TypeNS); signatures != nil {
 		return errors.New("a delegation is signed")
@@ -174,17 +179,19 @@ func (v validator) delegation(m *dns.Msg, p proofs, cut string) error {
 	return errors.New("the delegation is not proven to be insecure")
 }
 
+// isDelegationBitmap reports whether a type bitmap has NS but no SOA.
 func delegates(types []uint16) bool {
 	return slices.Contains(types, dns.TypeNS) && !slices.Contains(types, dns.TypeSOA)
 }
 
-// proofs are the verified denial records of one zone.
+// proofs holds the verified NSEC and NSEC3 records of one zone.
 type proofs struct {
 	zone  string
 	nsec  []*dns.NSEC
 	nsec3 []*dns.NSEC3
 }
 
+// proofsOf verifies a zone's signed records in the authority section, and returns its denial records.
 func (v validator) proofsOf(m *dns.Msg, zone string) (proofs, error) {
 	p := proofs{zone: zone}
 	for _, rr := range m.Ns {
@@ -210,7 +217,7 @@ func (p proofs) optOut() bool {
 	return slices.ContainsFunc(p.nsec3, func(n *dns.NSEC3) bool { return n.Flags&1 != 0 })
 }
 
-// covering is the NSEC record that a name lies within, or nil.
+// covering returns the NSEC record that covers a name, or nil.
 func (p proofs) covering(name string) *dns.NSEC {
 	for _, n := range p.nsec {
 		from, key, to := keyOf(n.Hdr.Name), keyOf(name), keyOf(n.NextDomain)
@@ -222,7 +229,7 @@ func (p proofs) covering(name string) *dns.NSEC {
 	return nil
 }
 
-// types are those of a name that is proven to exist.
+// types returns the type bitmap of a name, and reports whether the name is proven to exist.
 func (p proofs) types(name string) (types []uint16, exists bool) {
 	for _, n := range p.nsec {
 		if strings.EqualFold(n.Hdr.Name, name) {
@@ -238,12 +245,13 @@ func (p proofs) types(name string) (types []uint16, exists bool) {
 	return nil, n != nil && dns.IsSubDomain(name, n.NextDomain)
 }
 
+// absent reports whether a name is proven not to exist.
 func (p proofs) absent(name string) bool {
 	_, exists := p.types(name)
 	return !exists && (p.covering(name) != nil || slices.ContainsFunc(p.nsec3, func(n *dns.NSEC3) bool { return n.Cover(name) }))
 }
 
-// encloser is the proven closest encloser of a name that does not exist.
+// encloser returns the closest encloser of a nonexistent name, and reports whether it is proven.
 func (p proofs) encloser(name string) (string, bool) {
 	if n := p.covering(name); n != nil {
 		return suffix(name, max(dns.CompareDomainName(name, n.Hdr.Name), dns.CompareDomainName(name, n.NextDomain))), p.absent(name)

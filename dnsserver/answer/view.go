@@ -11,8 +11,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// View is everything a query needs: a snapshot, and the answers of its
-// services packed as records. It never changes.
+// View holds everything needed to answer a query: a snapshot, an index of its names, and its services' answers in wire
+// format. It is immutable.
 type View struct {
 	snapshot *snapshot.Snapshot
 	services packings
@@ -20,21 +20,21 @@ type View struct {
 	signed   map[policy.Name]*security
 }
 
-// packed is the answers of one service.
+// packedService holds the answer sets of one service in wire format.
 type packed struct {
 	service   *snapshot.Service
-	sets      []packedSet          // in common with services that are steered alike
-	uses      []use                // by set
-	addresses [2]policy.AnswerKind // that decides about A and AAAA; AnswerKinds: none does
+	sets      []packedSet          // shared with identically steered services
+	uses      []use                // by set index
+	addresses [2]policy.AnswerKind // the kinds that answer A and AAAA; AnswerKinds if none does
 }
 
-// use is what one service knows of giving a set.
+// setUsage records one service's use of an answer set.
 type use struct {
-	last       atomic.Int64 // about when it was given last, by Request.Mono; 0 never
+	last       atomic.Int64 // roughly when it was last served, by Request.Mono; 0 if never
 	signatures sigcache.Bookmark
 }
 
-// kind is [snapshot.Service.Kind], of the types that are asked for most without a look at the service.
+// kind is like [snapshot.Service.Kind], but does not read the service for A and AAAA, the most common types.
 func (p *packed) kind(typ uint16) (k policy.AnswerKind, ok bool) {
 	switch typ {
 	case policy.TypeA:
@@ -47,13 +47,13 @@ func (p *packed) kind(typ uint16) (k policy.AnswerKind, ok bool) {
 	return k, k < policy.AnswerKinds
 }
 
-// packedSet is a snapshot.AnswerSet as records, or else a CNAME's target.
+// packedSet is a snapshot.AnswerSet in wire format: records of one type, or a CNAME's target.
 type packedSet struct {
 	typ     uint16
-	single  bool // the answer is the one IPv4 address
+	single  bool // the answer is one IPv4 address, in address
 	address [4]byte
 	stride  int
-	records []byte // addresses only: what is written as it is
+	records []byte // A and AAAA only: complete records of stride bytes each
 	data    [][]byte
 	cname   []byte
 }
@@ -62,22 +62,22 @@ func (s *packedSet) rrset(ttl uint32) policy.RRset {
 	return policy.RRset{Type: s.typ, TTL: ttl, Data: s.data}
 }
 
-// lastEvery is how exactly it is known when a set was given last, in
-// nanoseconds: between two notes of it all workers share its cache line unchanged.
+// lastServedResolution is the precision of setUsage.lastServed, in nanoseconds. Between updates, all workers share its
+// cache line without writing to it.
 const lastEvery = 1e6
 
-// given notes that a set is given now.
+// markServed records that an answer set was served at now.
 func (p *packed) given(set int32, now int64) {
 	if last := &p.uses[set].last; now-last.Load() > lastEvery {
 		last.Store(now)
 	}
 }
 
-// NewView has the answers of a snapshot packed, each service's when it is first asked for. What was packed is used again
-// for as long as the service is the very same. prev is the view before, or nil.
+// NewView returns the view for a snapshot. It packs each service's answers on first use, and reuses them until the
+// service is recompiled. prev is the previous view, or nil.
 func NewView(prev *View, s *snapshot.Snapshot) *View {
 	v := &View{snapshot: s, services: packings{&s.Services}}
-	switch { // secure comes first, so that large zones are hashed while their names are seated
+	switch { // buildSecurity comes first, so that large zones are hashed while their names are indexed
 	case prev == nil:
 		v.signed, v.names = secure(s, nil), newNames(s)
 	case prev.snapshot.SameZones(s):
@@ -90,18 +90,18 @@ func NewView(prev *View, s *snapshot.Snapshot) *View {
 	return v
 }
 
-// packings are the answers of a snapshot's services, by Snapshot.Services.
+// packedServices gives access to the packed answers of a snapshot's services, by index into Snapshot.Services.
 type packings struct {
 	of *snapshot.List[snapshot.Service]
 }
 
-// At is the answers of a service.
+// At returns the packed answers of service i.
 func (p packings) At(i int32) *packed { return packedOf(p.of.At(i)) }
 
-// Len is how many services there are.
+// Len returns the number of services.
 func (p packings) Len() int { return p.of.Len() }
 
-// All goes through the answers of all services.
+// All yields the packed answers of all services.
 func (p packings) All() iter.Seq2[int, *packed] {
 	return func(yield func(int, *packed) bool) {
 		for i, service := range p.of.All() {
@@ -112,7 +112,7 @@ func (p packings) All() iter.Seq2[int, *packed] {
 	}
 }
 
-// packedOf is what every view has of a service.
+// packedOf returns a service's packed answers, packing them on first use. All views with that service share the result.
 func packedOf(service *snapshot.Service) *packed {
 	if p, ok := service.Memo.Load().(*packed); ok {
 		return p
@@ -121,6 +121,7 @@ func packedOf(service *snapshot.Service) *packed {
 	return service.Memo.Load().(*packed)
 }
 
+// packService packs a service's answers, sharing the records with identically steered services.
 func pack(service *snapshot.Service) *packed {
 	if service.Common.Load() == nil {
 		service.Common.CompareAndSwap(nil, packSets(service.Sets))
@@ -135,6 +136,7 @@ func pack(service *snapshot.Service) *packed {
 	return p
 }
 
+// packSets converts answer sets to wire format.
 func packSets(sets []snapshot.AnswerSet) []packedSet {
 	list := make([]packedSet, len(sets))
 	for i, set := range sets {
@@ -155,16 +157,15 @@ func packSets(sets []snapshot.AnswerSet) []packedSet {
 	return list
 }
 
-// Snapshot is what the view was made of.
+// Snapshot returns the snapshot that the view was built from.
 func (v *View) Snapshot() *snapshot.Snapshot { return v.snapshot }
 
-// Position orders views: a later one never gives way to an earlier one.
+// Position returns the position of the view's snapshot. A server never replaces a view with an earlier one.
 func (v *View) Position() policy.Position { return v.snapshot.Position }
 
-// MaxTTL is the largest TTL, in seconds, that this view hands out for answers
-// of a region, 0 if it has none. After the last worker has left the view, a
-// resolver may use such an answer for that long, and up to a second more.
-// It goes through all services.
+// MaxTTL returns the largest TTL, in seconds, of the view's answers that include a region, or 0 if there are none.
+// After the last worker has left the view, a resolver may use such an answer for that long, plus up to a second. MaxTTL
+// scans all services.
 func (v *View) MaxTTL(region string) (ttl uint32) {
 	for _, p := range v.services.All() {
 		for i := range p.service.Sets {
@@ -176,12 +177,11 @@ func (v *View) MaxTTL(region string) (ttl uint32) {
 	return ttl
 }
 
-// LastGiven calls yield for the endpoints in the answers of a service that the
-// view, or one before it with the very same answers, has given, with when that
-// was last, by Request.Mono, to about a millisecond.
+// LastGiven calls yield for each endpoint of a service that was included in an answer, by this view or an earlier one
+// with the same compiled service. at is the time of the last such answer, by Request.Mono, to about a millisecond.
 func (v *View) LastGiven(service int32, yield func(endpoint string, at int64)) {
 	p, ok := v.snapshot.Services.Last(service).Memo.Load().(*packed)
-	if !ok { // nobody has asked for it
+	if !ok { // never queried
 		return
 	}
 	for i := range p.sets {

@@ -9,29 +9,30 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// wireName is a name as a packet has it, in lower case, which makes it that of each ancestor too: they are its ends.
+// wireName holds a name in wire format and lower case. Each of its ancestors is a suffix of it.
 type wireName struct {
 	length int
 	labels int
-	buf    [policy.MaxName + 9]byte // room for whole words
+	buf    [policy.MaxName + 9]byte // padded for 8-byte access
 }
 
-// Hashes of names begin with a secret of this process, so that nobody can have many names in one place.
+// Name hashes are seeded with per-process secrets, so that an attacker cannot cause collisions.
 var (
 	sumSeed   = rand.Uint64()
 	sumFactor = rand.Uint64() | 1
 )
 
+// eachByte, multiplied by a byte, repeats that byte in all eight positions of a word.
 const eachOctet = 0x0101010101010101
 
-// lowerWord is eight octets in lower case. Lengths of labels are no letters.
+// lowerWord converts eight bytes to lower case. Label lengths are never letters, so they are unchanged.
 func lowerWord(w uint64) uint64 {
 	low := w & (0x7f * eachOctet)
 	letters := (low + (0x80-'A')*eachOctet) &^ (low + (0x80-'Z'-1)*eachOctet) &^ w & (0x80 * eachOctet)
 	return w | letters>>2
 }
 
-// set takes a name, which is whole.
+// set stores a complete, uncompressed wire-format name in lower case.
 func (w *wireName) set(name []byte) {
 	w.length, w.labels = len(name), 0
 	copy(w.buf[:], name)
@@ -43,10 +44,10 @@ func (w *wireName) set(name []byte) {
 	}
 }
 
-// from is the ancestor that begins at an octet.
+// suffix returns the ancestor that begins at byte offset at. Offset 0 gives the name itself.
 func (w *wireName) from(at int) []byte { return w.buf[at:w.length] }
 
-// sum is the hash of the ancestor that begins at an octet.
+// hash returns the hash of the ancestor that begins at byte offset at.
 func (w *wireName) sum(at int) uint64 {
 	sum := sumSeed
 	for ; at+8 <= w.length; at += 8 {
@@ -55,12 +56,14 @@ func (w *wireName) sum(at int) uint64 {
 	return sumWord(sum, binary.LittleEndian.Uint64(w.buf[at:])&(1<<(8*(w.length-at))-1))
 }
 
+// hashWord mixes eight more bytes into a hash.
 func sumWord(sum, word uint64) uint64 {
 	high, low := bits.Mul64(sum^word, sumFactor)
 	return high ^ low
 }
 
-// read takes in a packet. Where there is no question the name is that of one before.
+// parse parses a packet, and lowercases and hashes its name in one pass. If there is no question, the name keeps its
+// previous value.
 func (a *Asked) read(packet []byte) {
 	a.seat, a.steered, a.subject = nil, nil, nil
 	if a.verdict = a.query.Parse(packet); len(a.query.Name) == 0 {
@@ -68,7 +71,7 @@ func (a *Asked) read(packet []byte) {
 	}
 	w := &a.name
 	w.length, w.labels = len(a.query.Name), int(a.query.Labels)
-	if packet = packet[wire.HeaderLen:cap(packet)]; w.length+8 > len(packet) { // workers have room behind it
+	if packet = packet[wire.HeaderLen:cap(packet)]; w.length+8 > len(packet) { // workers' buffers have spare capacity after the name
 		w.set(packet[:w.length])
 		a.sum = w.sum(0)
 		return
@@ -84,7 +87,7 @@ func (a *Asked) read(packet []byte) {
 	a.sum = sumWord(sum, word&(1<<(8*(w.length-i))-1))
 }
 
-// setKey takes a name by its sort key.
+// setKey stores the name that has the given sort key.
 func (w *wireName) setKey(key string) {
 	w.length, w.labels = 0, 0
 	for end := len(key); end > 0; {

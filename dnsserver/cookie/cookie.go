@@ -1,21 +1,18 @@
-// Package cookie makes and verifies DNS server cookies (RFC 7873, RFC 9018):
-// values that only a client which receives what is sent to its address can
-// know, so that its address is not forged.
+// Package cookie issues and verifies DNS server cookies (RFC 7873, RFC 9018). Only a client that receives packets sent
+// to its address can know its cookie, so a valid one proves that the address is not spoofed.
 //
-// A server cookie is version 1 of RFC 9018: 16 octets of version, reserved,
-// timestamp and SipHash-2-4 over the client's cookie, those, and the client's
-// address. Servers that share a Key accept each other's. What the RFC leaves open:
+// A server cookie has version 1 of RFC 9018: 16 bytes that hold the version, reserved bytes, a timestamp, and a
+// SipHash-2-4 of the client cookie, those fields and the client's address. Servers that share a [Key] accept each
+// other's cookies. Where the RFC leaves a choice:
+//   - A cookie is valid for one hour, and up to five minutes before its timestamp, to allow for clock skew between
+//     servers (section 4.3).
+//   - A valid cookie from the signing key that is at most half an hour old is echoed. An older one, or one from another
+//     key, is replaced. The returned cookie is thus valid for at least another half hour, and a resolver's cookie
+//     changes twice an hour rather than with each response.
+//   - The reserved bytes of a query's cookie are hashed but otherwise ignored. They are zero in new cookies.
 //
-//   - A cookie is good for one hour, and up to five minutes before its time,
-//     for servers whose clocks differ (section 4.3).
-//   - A good cookie that is at most half an hour old, and that the signing key
-//     made, comes back as it is; a good one that is older, or of another key, is
-//     replaced. Either way what comes back is good for another half hour at
-//     least, and a resolver sees its cookie change twice an hour, not with each response.
-//   - The reserved octets of a query's cookie count in the hash and mean
-//     nothing; those of new cookies are zero.
-//
-// There is no clock here, nothing allocates, and everything may be used by many goroutines.
+// The package reads no clock, knows nothing of DNS messages, does not allocate, and is safe for concurrent use. Start
+// reading at [Keys.Answer].
 package cookie
 
 import (
@@ -25,9 +22,9 @@ import (
 	"github.com/dchest/siphash"
 )
 
-// The sizes of a COOKIE option's data (RFC 7873 section 4), in octets.
+// The sizes of a COOKIE option's data (RFC 7873 section 4), in bytes.
 const (
-	ClientSize = 8  // the client's cookie alone
+	ClientSize = 8  // the client cookie alone
 	Size       = 24 // with a server cookie of RFC 9018
 )
 
@@ -38,30 +35,29 @@ const (
 	renewFrom = 30 * 60
 )
 
-// KeySize is how many octets a server secret has.
+// KeySize is the size of a server secret in bytes.
 const KeySize = 16
 
 // Key is a server secret.
 type Key [KeySize]byte
 
-// Keys is the secrets that a server knows. It never changes; another takes its place.
+// Keys holds a server's signing secret and the other secrets that it accepts. It is immutable.
 type Keys struct {
 	sign   Key
-	verify []Key // besides sign
+	verify []Key // accepted in addition to sign
 }
 
-// NewKeys gives keys of which the first makes cookies, and all are good to verify them.
+// NewKeys returns a key set that issues cookies with sign, and accepts cookies from any of the keys.
 func NewKeys(sign Key, verify ...Key) *Keys { return &Keys{sign, verify} }
 
-// String keeps secrets out of logs.
+// String returns a fixed text, to keep secrets out of logs.
 func (k *Keys) String() string { return "cookie keys" }
 
-// GoString keeps them out of %#v too.
+// GoString returns a fixed text, to keep secrets out of %#v.
 func (k *Keys) GoString() string { return "cookie keys" }
 
-// Answer fills reply with the option's data to send to a client whose query had
-// the option data asked, and says whether that held a good server cookie. now is
-// Unix time in seconds, modulo 2^32. asked has at least ClientSize octets.
+// Answer fills reply with the COOKIE option data for the response, and reports whether option, the query's data, holds
+// a valid server cookie. option must have at least ClientSize bytes. now is Unix time in seconds, modulo 2^32.
 func (k *Keys) Answer(reply *[Size]byte, asked []byte, client netip.Addr, now uint32) (good bool) {
 	var renew bool
 	if good, renew = k.verified(asked, client, now); good && !renew {
@@ -75,7 +71,7 @@ func (k *Keys) Answer(reply *[Size]byte, asked []byte, client netip.Addr, now ui
 	return good
 }
 
-// verified says whether the option data holds a good server cookie, and whether it is to be replaced.
+// validate reports whether the option data holds a valid server cookie, and whether that should be replaced.
 func (k *Keys) verified(asked []byte, client netip.Addr, now uint32) (good, renew bool) {
 	if len(asked) != Size || asked[ClientSize] != version {
 		return false, false
@@ -85,7 +81,7 @@ func (k *Keys) verified(asked []byte, client netip.Addr, now uint32) (good, rene
 		return false, false
 	}
 	hash := binary.LittleEndian.Uint64(asked[16:])
-	if k.sign.hash(asked[:16], client) == hash { // one comparison of 64 bits takes the same time whatever they are
+	if k.sign.hash(asked[:16], client) == hash { // one 64-bit comparison takes constant time
 		return true, age > renewFrom
 	}
 	for i := range k.verify {
@@ -96,7 +92,7 @@ func (k *Keys) verified(asked []byte, client netip.Addr, now uint32) (good, rene
 	return false, false
 }
 
-// hash is of the option data before the hash, and the client's address.
+// hash returns the SipHash of the option data that precedes the hash, and the client's address.
 func (k *Key) hash(data []byte, client netip.Addr) uint64 {
 	var b [16 + 16]byte
 	n := copy(b[:], data)

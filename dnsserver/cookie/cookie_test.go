@@ -19,7 +19,7 @@ func unhex(t testing.TB, text string) []byte {
 
 func key(t testing.TB, text string) Key { return Key(unhex(t, text)) }
 
-// RFC 9018 appendix A.
+// The test vectors of RFC 9018 appendix A.
 func TestVectors(t *testing.T) {
 	const secret = "e5e973e5a6b2a43f48e7dc849e37bfcf"
 	old := key(t, "dd3bdf9344b678b185a6f5cb60fca715")
@@ -35,7 +35,7 @@ func TestVectors(t *testing.T) {
 		{"A.2", "198.51.100.100", NewKeys(key(t, secret)), "2464c4abcf10c957010000005cf79f111f8130c3eee29480", 1559734385, true, "2464c4abcf10c957010000005cf7a871d4a564a1442aca77"},
 		// The RFC's reply comes 1 h 52 min after the cookie was made, beyond the hour of its own section 4.3.
 		{"A.3", "203.0.113.203", NewKeys(key(t, secret)), "fc93fc62807ddb8601abcdef5cf78f71a314227b6679ebf5", 1559734700, false, "fc93fc62807ddb86010000005cf7a9acf73a7810aca2381e"},
-		// Within that, the cookie with its reserved bits set is good, and goes back as it is.
+		// Within that hour, the cookie is valid despite its reserved bits, and is echoed unchanged.
 		{"A.3 early", "203.0.113.203", NewKeys(key(t, secret)), "fc93fc62807ddb8601abcdef5cf78f71a314227b6679ebf5", 1559727985 + 60, true, "fc93fc62807ddb8601abcdef5cf78f71a314227b6679ebf5"},
 		{"A.4", "2001:db8:220:1:59de:d0f4:8769:82b8", NewKeys(key(t, "445536bcd2513298075a5d379663c962"), old),
 			"22681ab97d52c298010000005cf7c57926556bd0934c72f8", 1559741961, true, "22681ab97d52c298010000005cf7c609a6bb79d16625507a"},
@@ -50,8 +50,8 @@ func TestVectors(t *testing.T) {
 	}
 }
 
-// From an hour after to five minutes before its time a cookie is good, also
-// where the 32 bits of the timestamp run over; from half an hour on it is replaced.
+// A cookie is valid from five minutes before its timestamp until an hour after, even when the 32-bit timestamp wraps.
+// It is replaced after half an hour.
 func TestAge(t *testing.T) {
 	k, client, asked := NewKeys(Key{1}), netip.MustParseAddr("192.0.2.1"), []byte("12345678")
 	for _, made := range []uint32{1_800_000_000, 5, 0, 1<<32 - 1, 1<<32 - 1000, 1<<31 - 1, 1 << 31} {
@@ -78,7 +78,7 @@ func TestAge(t *testing.T) {
 	}
 }
 
-// Each octet of a cookie counts, and the address; other lengths and versions are never good.
+// Changing any byte of a cookie, or the client's address, invalidates it. Other lengths and versions are never valid.
 func TestForged(t *testing.T) {
 	k, client := NewKeys(Key{1}, Key{2}), netip.MustParseAddr("2001:db8::1")
 	var reply, other [Size]byte
@@ -101,7 +101,7 @@ func TestForged(t *testing.T) {
 	}
 }
 
-// Two servers that take the steps of a rollover one after the other never refuse each other's cookies.
+// Two servers that are one step apart in a key rollover accept each other's cookies.
 func TestRollover(t *testing.T) {
 	before, after := Key{1}, Key{2}
 	steps := []*Keys{NewKeys(before), NewKeys(before, after), NewKeys(after, before), NewKeys(after)}
@@ -127,7 +127,7 @@ func TestNoAllocation(t *testing.T) {
 	}
 }
 
-// A key is in no log line, however it is printed.
+// No fmt verb prints a key.
 func TestPrinted(t *testing.T) {
 	k := NewKeys(key(t, "e5e973e5a6b2a43f48e7dc849e37bfcf"))
 	for _, format := range []string{"%v", "%+v", "%#v", "%s", "%x"} {

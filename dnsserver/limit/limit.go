@@ -1,36 +1,29 @@
-// Package limit bounds how many responses of one kind go to one network (S-01):
-// response rate limiting, against the use of a server to flood somebody whose
-// address the queries bear.
+// Package limit implements response rate limiting (S-01), which keeps a server from being used to flood a victim whose
+// address is spoofed in queries. It also has [Budget], which limits CPU time. It must not know about DNS messages or
+// zones' contents, and reads no clock. Start reading at [Limiter.Take].
 //
-// What is counted together is a Key: the client's network (an IPv4 /24 or an
-// IPv6 /56), the zone and the class of the response. The zone, not the name,
-// because there is no end of names: random names, those under a wildcard among
-// them, would escape. A client subnet in the query is never part of it: who
-// sends queries can write there what he likes (D-77).
+// Responses are counted per [Key]: the client's network (an IPv4 /24 or an IPv6 /56), the zone and the response class.
+// The key has the zone rather than the name, because random names, including those under a wildcard, would otherwise
+// escape the limit. It never includes the query's ECS subnet, which the sender can choose freely (D-77).
 //
 // # Default
 //
-// 500 responses a second for each Key. Behind one /24 of resolvers without
-// cookies that is a cache entry used up every 2 ms; with a TTL of 30 s as many as
-// 15,000 steered names and client subnets in steady use, more than public
-// resolvers are known to ask of one zone from one /24. For the victim it is at
-// most 500 datagrams a second of each class, and with the default limit on
-// amplification about 1.2 Mbit/s. A full second's worth may come at once.
+// The default is 500 responses per second per key, with a burst of one second's worth. For a /24 of resolvers without
+// cookies, that allows one cache miss every 2 ms. With a TTL of 30 s, it supports 15,000 combinations of steered name
+// and client subnet in steady use, more than public resolvers are known to query in one zone from one /24. A victim
+// receives at most 500 datagrams per second of each class, or about 1.2 Mbit/s with the default amplification limit.
 //
-// A resolver is never shut out: every second response beyond the limit is sent
-// truncated, so that it asks again over TCP, which is not limited and proves its address;
-// and one that sends cookies is not limited from its second query on.
+// A real resolver is never locked out. Every second response over the limit is sent truncated, so the resolver retries
+// over TCP, which proves its address and is not limited. A resolver that sends cookies is not limited after its first
+// query.
 //
-// # How
+// # Algorithm
 //
-// A fixed table of cells, two of which, by a hash with a secret of this
-// process, belong to a Key. Each cell holds the time until which what was let
-// through is paid for (a token bucket, in the form that is one number), and the
-// earlier of the two counts: a count-min sketch. What passes is paid for in both. So no Key
-// gets more than its rate, but for one response for each other goroutine that takes at that very
-// moment; and one gets less only if both its cells are shared with Keys that are
-// beyond theirs, with N of those in a chance of about (N/65536)^2. There is no lock, nothing
-// allocates, and memory stays at 1 MiB whatever comes in.
+// The limiter is a count-min sketch of token buckets. A hash with a per-process secret maps each key to two cells of a
+// fixed table. Each cell holds the time until which past responses are paid for, and the earlier of the two decides. An
+// allowed response is charged to both. A key therefore never exceeds its rate, except by one response for each
+// concurrent caller. It gets less only if both its cells are shared with keys that are over their limits; with N such
+// keys, the probability is about (N/65536)^2. The limiter takes no lock, does not allocate, and always uses 1 MiB.
 package limit
 
 import (
@@ -43,10 +36,10 @@ import (
 	"github.com/dchest/siphash"
 )
 
-// Class is the kind of a response.
+// Class is the kind of a response. Each class is limited separately.
 type Class uint8
 
-// The classes. Errors are limited per network alone.
+// The response classes. Errors are limited per network, regardless of zone.
 const (
 	Answer Class = iota
 	NoData
@@ -55,7 +48,7 @@ const (
 	Error
 )
 
-// Key is what is counted together.
+// Key identifies a group of responses that share one rate limit.
 type Key struct {
 	Client netip.Addr
 	Zone   uint64 // a hash of the zone's name; 0 outside all zones
@@ -64,30 +57,30 @@ type Key struct {
 
 const cells = 1 << 17
 
-// Limiter is the table. Many goroutines may use one.
+// Limiter limits the rate of responses per Key. It is safe for concurrent use.
 type Limiter struct {
-	interval int64 // nanoseconds a response takes at the limit
+	interval int64 // nanoseconds per response at the limit
 	burst    int64
 	k0, k1   uint64
 	until    [cells]atomic.Int64
 }
 
-// New makes a limiter of so many responses a second for each Key; 1 to 100,000,000.
+// New returns a limiter that allows perSecond responses for each Key, from 1 to 100,000,000.
 func New(perSecond int) *Limiter {
 	return &Limiter{interval: int64(time.Second) / int64(perSecond), burst: int64(time.Second), k0: rand.Uint64(), k1: rand.Uint64()}
 }
 
-// Take says whether one more response with the key may go. now is monotonic
-// time in nanoseconds, from any origin.
+// Take reports whether one more response with the key may be sent, and if so charges for it. now is monotonic time in
+// nanoseconds, from any origin.
 func (l *Limiter) Take(k Key, now int64) bool { return l.TakeN(k, now, 1) }
 
-// TakeN takes n at once, or none. It serves a limiter that counts bytes.
+// TakeN is like Take, but takes n tokens or none. It suits a limiter that counts bytes.
 func (l *Limiter) TakeN(k Key, now int64, n int) bool {
 	a, b := l.cells(network(k.Client), k)
 	return l.take(a, b, now, int64(n))
 }
 
-// take pays for n responses in two cells, or for none.
+// takeFromCells charges n tokens to both cells and returns true, or charges nothing and returns false.
 func (l *Limiter) take(a, b *atomic.Int64, now, n int64) bool {
 	for {
 		low, high := a, b
@@ -106,9 +99,8 @@ func (l *Limiter) take(a, b *atomic.Int64, now, n int64) bool {
 	}
 }
 
-// pay counts responses in a cell as well, which is never more in debt than the limit allows.
-// It adds instead of copying what the other cell says: of two goroutines that took one each from the
-// two cells both count.
+// charge adds n tokens to a key's second cell, unless that would exceed the burst. It adds rather than copying the
+// first cell's value, so that two goroutines that each took from a different cell are both counted.
 func (l *Limiter) pay(cell *atomic.Int64, now, n int64) {
 	for {
 		was := cell.Load()
@@ -119,17 +111,17 @@ func (l *Limiter) pay(cell *atomic.Int64, now, n int64) {
 	}
 }
 
-// network is what a client is counted by.
+// networkID returns a number that identifies the client's IPv4 /24 or IPv6 /56.
 func network(client netip.Addr) uint64 {
 	if client.Is4() {
 		ip := client.As4()
-		return uint64(binary.BigEndian.Uint32(ip[:]) >> 8) // the first octets, 0, are no global IPv6 address's
+		return uint64(binary.BigEndian.Uint32(ip[:]) >> 8) // no global IPv6 address begins with these zero bytes
 	}
 	ip := client.As16()
 	return binary.BigEndian.Uint64(ip[:]) >> 8
 }
 
-// cells are the two of a key.
+// cellsFor returns the two cells of a key, whose client is in the given network.
 func (l *Limiter) cells(net uint64, k Key) (a, b *atomic.Int64) {
 	var data [8 + 8 + 1]byte
 	binary.LittleEndian.PutUint64(data[:], net)

@@ -12,7 +12,7 @@ func key(client string, zone uint64, class Class) Key {
 	return Key{netip.MustParseAddr(client), zone, class}
 }
 
-// taken is how many of n responses, evenly over a time, go through.
+// countAllowed returns how many of n responses, spread evenly over a duration, the limiter allows.
 func taken(l *Limiter, k Key, from, over time.Duration, n int) (passed int) {
 	for i := range n {
 		if l.Take(k, int64(from+over*time.Duration(i)/time.Duration(n))) {
@@ -26,26 +26,26 @@ func TestRate(t *testing.T) {
 	k := key("192.0.2.1", 7, Answer)
 	for _, c := range []struct {
 		what         string
-		asked, after int // a second, for ten seconds, and the most and least that may pass
+		asked, after int // asked is per second, for ten seconds
 		least, most  int
 	}{
 		{"within the limit", 90, 0, 900, 900},
 		{"just within", 100, 0, 1000, 1000},
-		{"twice the limit", 200, 0, 1090, 1110}, // and the second's worth that may come at once
+		{"twice the limit", 200, 0, 1090, 1110}, // includes the burst of one second
 		{"a hundred times", 10_000, 0, 1090, 1110},
 	} {
 		l := New(100)
 		if got := taken(l, k, time.Hour, 10*time.Second, 10*c.asked); got < c.least || got > c.most {
 			t.Errorf("%s: %d passed, want %d to %d", c.what, got, c.least, c.most)
 		}
-		// Whoever stays away for the burst has all of it again.
+		// After a pause, the full burst is available again.
 		if got := taken(l, k, time.Hour+12*time.Second, 0, 500); got != 100 {
 			t.Errorf("%s: then %d passed at once, want 100", c.what, got)
 		}
 	}
 }
 
-// What is told apart, and what is not.
+// Keys share a limit only if their network, zone and class are all equal.
 func TestKeys(t *testing.T) {
 	base := key("192.0.2.1", 7, Answer)
 	for _, c := range []struct {
@@ -77,7 +77,7 @@ func TestKeys(t *testing.T) {
 	}
 }
 
-// One key that others crowd in on keeps its rate; with none to spare they do not get more than theirs.
+// Among many keys that are over their limit, none exceeds its rate, and other keys are almost never limited.
 func TestCrowd(t *testing.T) {
 	l := New(10)
 	now := int64(time.Hour)
@@ -94,13 +94,12 @@ func TestCrowd(t *testing.T) {
 			lost++
 		}
 	}
-	if lost > 5 { // by chance about 0.2
+	if lost > 5 { // about 0.2 are expected by chance
 		t.Errorf("%d of 1000 networks suffer for the sins of 1000 others", lost)
 	}
 }
 
-// Whatever the order, nothing that passed goes uncounted: at most one for each goroutine that takes
-// at the moment when the limit is reached, however many have passed before.
+// Concurrent callers exceed the limit by at most one response each, however many passed before.
 func TestConcurrent(t *testing.T) {
 	const takers = 8
 	l := New(1000)

@@ -1,28 +1,29 @@
 package limit
 
-// Purse is one worker's way to a Limiter. Where responses to one Key follow each other closely it pays for several at once, so that
-// workers seldom write to what they share. What it has paid for and not used within a second is lost. So no Key gets
-// more than its rate, but for what each purse holds, a 32nd of a second's responses or 16.
+// Purse is one worker's private cache of tokens from a [Limiter]. When responses with one key come in quick succession,
+// it takes several tokens at once, so that workers rarely write to shared memory. Tokens that are not used within a
+// second are lost. A key therefore exceeds its rate only by the tokens that each cache holds: at most 16, or 1/32 of a
+// second's responses.
 type Purse struct {
 	limiter *Limiter
-	most    uint8 // responses that are paid for at once
+	most    uint8 // tokens taken at once
 	pockets [256]pocket
 }
 
-// pocket is what is paid for a Key. Keys that have one in common take it from each other.
+// tokenSlot holds the unused tokens of one Key. Keys that hash to the same slot evict each other.
 type pocket struct {
 	net, zone uint64
-	paid      int64 // when
+	paid      int64 // when the tokens were taken
 	class     Class
 	left      uint8
 }
 
-// Purse makes one more purse.
+// Purse returns a new token cache on l, for use by one goroutine.
 func (l *Limiter) Purse() *Purse {
 	return &Purse{limiter: l, most: uint8(max(1, min(16, l.burst/l.interval/32)))}
 }
 
-// Take says whether one more response with the key may go, as [Limiter.Take] does.
+// Take is like [Limiter.Take], but uses cached tokens if it has any.
 func (p *Purse) Take(k Key, now int64) bool {
 	net := network(k.Client)
 	slot := &p.pockets[(net^k.Zone+uint64(k.Class))*0x9e3779b97f4a7c15>>56]
@@ -32,7 +33,7 @@ func (p *Purse) Take(k Key, now int64) bool {
 			slot.left--
 			return true
 		}
-		if now-slot.paid < p.limiter.burst/int64(p.most) { // as fast it goes on for less than a second
+		if now-slot.paid < p.limiter.burst/int64(p.most) { // at this rate a full batch is used within a second
 			n = p.most
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Purses together let through what the limiter does, and a little that they had paid for.
+// Several token caches together allow the limiter's rate, plus at most the tokens that they hold.
 func TestPurses(t *testing.T) {
 	const rate, workers = 500, 4
 	l := New(rate)
@@ -32,7 +32,7 @@ func TestPurses(t *testing.T) {
 	if got := ask(k, 2*time.Hour+30*time.Second, 0, 10*rate); got < rate-16 || got > rate+workers*16 {
 		t.Errorf("%d passed at once after a rest, want about %d", got, rate)
 	}
-	// Those who have a pocket in common take nothing from each other but time.
+	// Keys that share a slot do not reduce each other's rate.
 	for i := range 1000 {
 		k := Key{netip.AddrFrom4([4]byte{10, byte(i >> 8), byte(i), 1}), 1, Answer}
 		if got := ask(k, 3*time.Hour, time.Second, 40); got != 40 {
@@ -41,7 +41,7 @@ func TestPurses(t *testing.T) {
 	}
 }
 
-// A purse of a limiter with a low rate is exact.
+// At a low rate a token cache takes one token at a time, and is exact.
 func TestPurseOfLowRate(t *testing.T) {
 	p := New(10).Purse()
 	passed := 0

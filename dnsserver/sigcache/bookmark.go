@@ -7,18 +7,19 @@ import (
 	"github.com/meridian-gtm/meridian/policy/prefetch"
 )
 
-// Bookmark leads to the signatures of one record set without hashing it. Its holder must always use it for the same
-// type, original TTL and records. The owner and keys may vary. It is safe for concurrent use.
+// Bookmark points to the cached signatures of one RRset, to find them without hashing it. Its holder must always use it
+// for the same type, original TTL and records. The owner and keys may vary. It is safe for concurrent use.
 type Bookmark struct{ entry atomic.Pointer[entry] }
 
-// Prefetch starts to load what Find will read.
+// Prefetch starts loading the bookmarked entry into the CPU cache.
 func (b *Bookmark) Prefetch() {
 	if e := b.entry.Load(); e != nil {
 		prefetch.Lines(e, smallLines)
 	}
 }
 
-// Find is [Cache.Find] for the set that was marked.
+// Find is like [Cache.Find], for the bookmarked RRset. It fails if the entry was evicted, or has another owner, other
+// keys or another period.
 func (b *Bookmark) Find(keys *Keys, owner []byte, now int64) (Signatures, bool) {
 	if e := b.entry.Load(); e != nil && !e.evicted.Load() && e.serves(keys, now) && bytes.HasPrefix(e.data, owner) {
 		return e.use(), true
@@ -26,8 +27,8 @@ func (b *Bookmark) Find(keys *Keys, owner []byte, now int64) (Signatures, bool) 
 	return nil, false
 }
 
-// Mark is Find, and points a bookmark at the result. A bookmark keeps its signatures in memory after eviction, so a
-// cache that is half full clears it instead.
+// Mark is like Find, but also points b at the result. A bookmark keeps its signatures in memory after eviction, so a
+// cache that is half full clears b instead.
 func (c *Cache) Mark(b *Bookmark, s *Subject, now int64) (Signatures, bool) {
 	e := c.tableOf(s).find(s, now)
 	if e == nil {

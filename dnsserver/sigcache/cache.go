@@ -1,8 +1,9 @@
-// Package sigcache signs record sets once and remembers the signatures.
+// Package sigcache signs RRsets and caches their signatures.
 //
-// A signature is found by what it covers: the keys, the owner, the type, the original TTL and the records. Nothing
-// therefore needs invalidating, and one cache serves all views. Finding a signature takes no lock and allocates
-// nothing. Times are Unix seconds, and come from the caller.
+// A signature is keyed by what it covers: the keys, the owner, the type, the original TTL and the records. Nothing
+// therefore needs invalidating, and one cache serves all views, of which it must know nothing. A lookup takes no lock
+// and does not allocate. Times are Unix seconds, and come from the caller. Start reading at [Cache.Find] and
+// [Cache.Sign].
 package sigcache
 
 import (
@@ -19,7 +20,7 @@ import (
 
 var seed = maphash.MakeSeed()
 
-// inventedPart is the fraction of the cache, as a divisor, for names that clients invent.
+// inventedDivisor reserves 1/inventedDivisor of the cache for names that clients invent.
 const inventedPart = 32
 
 // Cache holds signatures. It is safe for concurrent use.
@@ -37,18 +38,19 @@ func New(unseal sign.Unseal, size int64) *Cache {
 	return c
 }
 
-// Subject is a record set to be signed. Reusing one avoids allocation.
+// Subject identifies an RRset to sign or look up, and the keys to sign it with. Reusing one avoids allocation.
 type Subject struct {
-	// Invented marks an owner that the client chose. There is no end to those, so they only evict each other.
+	// Invented marks an owner name that the client chose. Such names are unlimited in number, so they evict only each
+	// other.
 	Invented bool
 
-	sum     uint32 // of content
+	sum     uint32 // hash of content
 	keys    *Keys
 	content []byte // the owner, then the set as policy.AppendRRset writes it
 	sorted  [][]byte
 }
 
-// Set describes the record set. The owner must be in lower case, and the set's TTL is the original TTL.
+// Set makes s identify an RRset. The owner must be in lower case, and the set's TTL is the original TTL.
 func (s *Subject) Set(keys *Keys, owner []byte, set policy.RRset) {
 	if len(set.Data) > 1 && !slices.IsSortedFunc(set.Data, bytes.Compare) {
 		s.sorted = append(s.sorted[:0], set.Data...)
@@ -59,13 +61,13 @@ func (s *Subject) Set(keys *Keys, owner []byte, set policy.RRset) {
 	s.sum = uint32(maphash.Bytes(seed, s.content))
 }
 
-// Forget lets go of the keys. Call Set before using s again.
+// Forget drops s's reference to the keys. Call Set before using s again.
 func (s *Subject) Forget() { s.keys = nil }
 
-// Cost is the estimated CPU time of signing the set.
+// Cost returns the estimated CPU time of signing the RRset.
 func (s *Subject) Cost() time.Duration { return s.keys.cost }
 
-// Signatures are RRSIG records as wire.AppendPacked writes them. Do not change them.
+// Signatures holds RRSIG records as wire.AppendPacked writes them. Callers must not modify it.
 type Signatures []byte
 
 func (c *Cache) tableOf(s *Subject) *table {
@@ -87,7 +89,7 @@ func (c *Cache) Find(s *Subject, now int64) (Signatures, bool) {
 // Has reports whether the cache has the signatures to serve at a time.
 func (c *Cache) Has(s *Subject, at int64) bool { return c.tableOf(s).find(s, at) != nil }
 
-// Sign makes and remembers the signatures to serve at a time.
+// Sign creates, caches and returns the signatures to serve at a time.
 func (c *Cache) Sign(s *Subject, at int64) (Signatures, error) {
 	signer, err := s.keys.open(c.unseal, at)
 	if err != nil {
@@ -110,14 +112,14 @@ func (c *Cache) Sign(s *Subject, at int64) (Signatures, error) {
 	return e.signatures(), nil
 }
 
-// Check returns why the keys cannot be used, or nil.
+// Check returns an error if the keys cannot be unsealed.
 func (c *Cache) Check(k *Keys, now int64) error {
 	_, err := k.open(c.unseal, now)
 	return err
 }
 
-// Sweep drops signatures that are past their time, or whose keys no longer sign. Before that it passes to renew each
-// set in use that needs new signatures by the time soon. current gives a zone's keys, or nil.
+// Sweep drops signatures that are due for renewal, or whose keys no longer sign. First it calls renew for each RRset in
+// use that needs new signatures by the time soon. current returns a zone's keys, or nil.
 func (c *Cache) Sweep(now, soon int64, current func(zone policy.Name) *Keys, renew func(*Subject)) {
 	outdated := func(e *entry, at int64) bool {
 		return e.renew <= at || !e.keys.Same(current(e.keys.signing.Zone))
@@ -137,11 +139,11 @@ func (c *Cache) Sweep(now, soon int64, current func(zone policy.Name) *Keys, ren
 	}
 }
 
-// Signed is how many signatures have been made.
+// Signed returns the number of signatures created so far.
 func (c *Cache) Signed() uint64 { return c.signed.Load() }
 
-// Size is about how many bytes the cache holds.
+// Size returns the approximate memory use of the cache in bytes.
 func (c *Cache) Size() int64 { return c.data.size.Load() + c.invented.size.Load() }
 
-// Roomy reports whether the cache is less than half full, so that signing ahead evicts nothing.
+// Roomy reports whether the cache is less than half full, so that presigning evicts nothing.
 func (c *Cache) Roomy() bool { return c.data.size.Load() < c.data.limit/2 }

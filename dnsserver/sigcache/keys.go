@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnskey"
 )
 
-// Keys are the keys that sign a zone. They are unsealed on first use, so that many zones do not delay a start.
+// Keys holds the keys that sign a zone. They are unsealed on first use, so that many zones do not delay startup.
 type Keys struct {
 	signing *policy.Signing
 	id      uint64 // equal for Keys that make the same signatures
@@ -19,7 +19,7 @@ type Keys struct {
 	opened  atomic.Pointer[opened]
 }
 
-// opened is the result of an attempt to unseal keys.
+// unsealResult is the cached result of an attempt to unseal keys.
 type opened struct {
 	signer *sign.Signer
 	err    error
@@ -42,10 +42,11 @@ func NewKeys(signing *policy.Signing) *Keys {
 	return k
 }
 
-// Same reports whether other, which may be nil, makes the same signatures.
+// Same reports whether other, which may be nil, makes the same signatures as k.
 func (k *Keys) Same(other *Keys) bool { return other != nil && k.id == other.id }
 
-// costOf estimates the CPU time of one signature by a DNSKEY. Measuring it would also count time spent preempted.
+// signatureCost estimates the CPU time of one signature by a DNSKEY. Measuring it would also count time spent
+// preempted.
 func costOf(record []byte) time.Duration {
 	if len(record) < 4 || record[3] != dnskey.RSASHA256 {
 		return 40 * time.Microsecond
@@ -54,7 +55,8 @@ func costOf(record []byte) time.Duration {
 	return time.Duration(size * size * size * float64(time.Millisecond))
 }
 
-// open unseals the keys. After a failure it tries again at most once a second.
+// signer returns the signer for the keys, unsealing them on first use. After a failure it retries at most once a
+// second.
 func (k *Keys) open(unseal sign.Unseal, now int64) (*sign.Signer, error) {
 	o := k.opened.Load()
 	if o == nil || o.err != nil && o.at != now {

@@ -2,14 +2,14 @@ package sigcache
 
 import "github.com/meridian-gtm/meridian/policy/prefetch"
 
-// PrefetchSlot starts to load the first place in memory that Find will read.
+// PrefetchSlot starts loading the first hash slot that Find will read for s into the CPU cache.
 func (c *Cache) PrefetchSlot(s *Subject) {
 	if slots := c.tableOf(s).shards[s.sum%shards].slots.Load(); slots != nil {
 		prefetch.Line(slots.at(s.sum, 0))
 	}
 }
 
-// PrefetchEntry follows PrefetchSlot, after some other work, and starts to load the rest.
+// PrefetchEntry starts loading the entry for s into the CPU cache. Call it some time after PrefetchSlot.
 func (c *Cache) PrefetchEntry(s *Subject) {
 	slots := c.tableOf(s).shards[s.sum%shards].slots.Load()
 	for probe := uint32(0); slots != nil; probe++ {

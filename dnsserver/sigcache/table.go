@@ -15,7 +15,7 @@ const (
 	smallLines    = 4   // cache lines of a smallEntry
 )
 
-// entry is the signatures of one set for one period. Only used and evicted ever change.
+// entry holds the signatures of one RRset for one validity period. Only used and evicted ever change.
 type entry struct {
 	keys         *Keys
 	data         []byte // the subject's content up to split, then the signatures
@@ -23,10 +23,11 @@ type entry struct {
 	split        int32
 	sum          uint32
 	used         atomic.Bool // found since it was made, or since the last eviction
-	evicted      atomic.Bool // Sweep will not renew it, so bookmarks must let go
+	evicted      atomic.Bool // Sweep will not renew it, so bookmarks must ignore it
 }
 
-// smallEntry has room for a typical address and its signature, so a lookup waits for one place in memory instead of two.
+// smallEntry is an entry with inline space for a typical address and its signature, so that a lookup has one cache miss
+// instead of two.
 type smallEntry struct {
 	entry
 	room [192]byte
@@ -45,6 +46,8 @@ func (e *entry) content() []byte        { return e.data[:e.split:e.split] }
 func (e *entry) signatures() Signatures { return e.data[e.split:] }
 func (e *entry) size() int              { return cap(e.data) + entryOverhead }
 
+// validFor reports whether the entry's signatures were made with equivalent keys and are to be served at the given
+// time.
 func (e *entry) serves(keys *Keys, at int64) bool {
 	return e.start <= at && at < e.renew && e.keys.Same(keys)
 }
@@ -72,20 +75,21 @@ type shard struct {
 	count, size int
 }
 
-// slots are a power of two in number, and at most half full.
+// slots is a shard's slot array. Its length is a power of two, and it is at most half full.
 type slots []slot
 
-// slot repeats its entry's hash, so that probing reads no other entries. sum is valid once entry is set.
+// slot repeats its entry's hash, so that probing reads no other entries. hash is valid once entry is set.
 type slot struct {
 	entry atomic.Pointer[entry]
 	sum   uint32
 }
 
-// at is the slot that a hash probes after so many others.
+// at returns the slot for a hash after the given number of probes.
 func (s slots) at(sum, probe uint32) *slot {
 	return &s[(sum/shards+probe)&uint32(len(s)-1)]
 }
 
+// find returns the entry for s that is valid at the given time, or nil.
 func (t *table) find(s *Subject, at int64) *entry {
 	sum := s.sum
 	slots := t.shards[sum%shards].slots.Load()
@@ -101,6 +105,7 @@ func (t *table) find(s *Subject, at int64) *entry {
 	}
 }
 
+// put adds an entry, first evicting others or growing its shard if necessary.
 func (t *table) put(e *entry) {
 	sh := &t.shards[e.sum%shards]
 	sh.mu.Lock()
@@ -114,7 +119,7 @@ func (t *table) put(e *entry) {
 	t.size.Add(int64(e.size()))
 }
 
-// drop removes the entries that are gone. It takes the lock only if there are any.
+// removeIf removes the entries of a shard for which gone returns true. It takes the lock only if there are any.
 func (t *table) drop(sh *shard, gone func(*entry) bool) {
 	for e := range sh.all {
 		if gone(e) {
@@ -126,7 +131,7 @@ func (t *table) drop(sh *shard, gone func(*entry) bool) {
 	}
 }
 
-// refill replaces a shard's entries, and leaves room for at least one more.
+// rebuild replaces a shard's entries, and leaves space for at least one more. The caller must hold sh.mu.
 func (t *table) refill(sh *shard, entries []*entry) {
 	next, before := make(slots, 2<<bits.Len(uint(len(entries)))), sh.size
 	sh.count, sh.size = 0, 0
@@ -137,6 +142,7 @@ func (t *table) refill(sh *shard, entries []*entry) {
 	t.size.Add(int64(sh.size - before))
 }
 
+// add stores e in its first free slot of to, and updates the shard's totals.
 func (sh *shard) add(to slots, e *entry) {
 	probe := uint32(0)
 	for to.at(e.sum, probe).entry.Load() != nil {
@@ -148,6 +154,7 @@ func (sh *shard) add(to slots, e *entry) {
 	sh.count, sh.size = sh.count+1, sh.size+e.size()
 }
 
+// all yields the shard's entries, without locking.
 func (sh *shard) all(yield func(*entry) bool) {
 	if slots := sh.slots.Load(); slots != nil {
 		for i := range *slots {
@@ -158,7 +165,8 @@ func (sh *shard) all(yield func(*entry) bool) {
 	}
 }
 
-// survivors picks entries that fit in room bytes, preferring those used since the last eviction.
+// evictTo chooses and returns the entries to keep within limit bytes, preferring those used since the last eviction. It
+// marks the others as evicted.
 func (sh *shard) survivors(room int) []*entry {
 	entries := slices.Collect(sh.all)
 	// In slot order the survivors would pile up at the start of the shard.

@@ -13,7 +13,7 @@ const (
 	typeA6  = 38
 )
 
-// layout locates the domain names in RDATA: they follow some fixed octets and some character strings.
+// rdataLayout locates the domain names in RDATA: they follow a number of fixed bytes and a number of character strings.
 type layout struct{ octets, strings, names int }
 
 // lowercased lists the types whose names are signed in lower case (RFC 4034 section 6.2, RFC 6840 section 5.1).
@@ -39,11 +39,11 @@ var lowercased = [...]layout{
 	33: {octets: 6, names: 1},             // SRV
 	35: {octets: 4, strings: 3, names: 1}, // NAPTR
 	36: {octets: 2, names: 1},             // KX
-	38: {octets: 17, names: 1},            // A6, less the octets of its prefix
+	38: {octets: 17, names: 1},            // A6, less the bytes of its prefix
 	39: {names: 1},                        // DNAME
 }
 
-// appendCanonical appends a set in the form and order that signatures cover (RFC 4034 sections 6.2 and 6.3).
+// appendCanonical appends an RRset in the form and order that signatures cover (RFC 4034 sections 6.2 and 6.3).
 func appendCanonical(b []byte, owner policy.Name, set policy.RRset) []byte {
 	records := make([][]byte, len(set.Data))
 	for i, data := range set.Data {
@@ -61,7 +61,7 @@ func appendCanonical(b []byte, owner policy.Name, set policy.RRset) []byte {
 	return b
 }
 
-// canonical returns RDATA with its names in lower case. It tolerates truncated data.
+// canonicalRDATA returns RDATA with its names in lower case. It tolerates truncated data.
 func canonical(typ uint16, data []byte) []byte {
 	if int(typ) >= len(lowercased) || lowercased[typ].names == 0 || len(data) == 0 {
 		return data

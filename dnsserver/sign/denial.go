@@ -29,8 +29,8 @@ func appendBitmap(b []byte, types []uint16) []byte {
 	return b
 }
 
-// Listed returns what the NSEC or NSEC3 record lists for a name with these types, which it overwrites. cut says that
-// the name is a delegation.
+// Listed returns the types for the NSEC or NSEC3 bitmap of a name that has the given types, whose slice it overwrites.
+// cut reports whether the name is a delegation.
 func Listed(denial policy.Denial, types []uint16, cut bool) []uint16 {
 	listed := slices.DeleteFunc(types, func(typ uint16) bool {
 		return policy.IsProof(typ) || cut && typ != policy.TypeNS && typ != policy.TypeDS
@@ -58,10 +58,10 @@ func AppendNSEC3(b []byte, next Hash, types []uint16) []byte {
 // Hash is the NSEC3 hash of a name.
 type Hash [sha1.Size]byte
 
-// HashName hashes a name without salt or extra iterations.
+// HashName returns the NSEC3 hash of a name, without salt or extra iterations.
 func HashName(name policy.Name) Hash { return HashWith([]byte(name), nil, 0) }
 
-// HashWith hashes a name in lower case (RFC 5155 section 5).
+// HashWith returns the NSEC3 hash of a lower-case name with a salt and extra iterations (RFC 5155 section 5).
 func HashWith(name, salt []byte, iterations int) Hash {
 	var buf [2 * policy.MaxName]byte
 	hash := sha1.Sum(append(append(buf[:0], name...), salt...))
@@ -71,10 +71,10 @@ func HashWith(name, salt []byte, iterations int) Hash {
 	return hash
 }
 
-// Owner is the name of the hash's NSEC3 record.
+// Owner returns the owner name of the hash's NSEC3 record in zone.
 func (h Hash) Owner(zone policy.Name) policy.Name { return policy.Name(h.AppendOwner(nil, zone)) }
 
-// AppendOwner appends Owner.
+// AppendOwner appends the result of Owner to b.
 func (h Hash) AppendOwner(b []byte, zone policy.Name) []byte {
 	b = append(b, byte(base32Hex.EncodedLen(len(h))))
 	return append(base32Hex.AppendEncode(b, h[:]), zone...)
@@ -89,7 +89,8 @@ func AppendSuccessor(b, name []byte, zone policy.Name) []byte {
 	return AppendSibling(b, name, zone)
 }
 
-// AppendSibling appends the first possible name after a name and all below it. After a zone's last comes its apex.
+// AppendSibling appends the first possible name that sorts after name and all its descendants. After a zone's last
+// name, it appends the apex.
 func AppendSibling(b, name []byte, zone policy.Name) []byte {
 	for len(name) > len(zone) {
 		label, parent := name[1:1+name[0]], name[1+name[0]:]
@@ -109,7 +110,7 @@ func AppendSibling(b, name []byte, zone policy.Name) []byte {
 	return append(b, zone...)
 }
 
-// appendChild appends the name below parent whose label is prefix and one more octet.
+// appendChild appends the name below parent whose label is prefix followed by the byte last.
 func appendChild(b, prefix []byte, last byte, parent []byte) []byte {
 	b = append(append(b, byte(len(prefix)+1)), prefix...)
 	return append(append(b, last), parent...)

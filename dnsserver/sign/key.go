@@ -19,10 +19,10 @@ import (
 
 const (
 	rsaBits    = 2048
-	scalarSize = 32 // of P-256, in octets
+	scalarSize = 32 // of P-256, in bytes
 )
 
-// Generate makes a private key, as PKCS #8, and the RDATA of its DNSKEY record.
+// Generate returns a new private key in PKCS #8 form, and the RDATA of its DNSKEY record.
 func Generate(algorithm uint8, flags uint16) (pkcs8, record []byte, err error) {
 	var private crypto.PrivateKey
 	switch algorithm {
@@ -42,7 +42,7 @@ func Generate(algorithm uint8, flags uint16) (pkcs8, record []byte, err error) {
 	return pair.PKCS8, pair.DNSKEY, err
 }
 
-// key is an unsealed private key.
+// signingKey is an unsealed private key.
 type key struct {
 	private   crypto.Signer
 	record    string // DNSKEY RDATA
@@ -63,7 +63,8 @@ func openKey(k *policy.ZoneKey, unseal Unseal) (key, error) {
 	return key{private: private, record: string(k.DNSKEY), tag: dnskey.Tag(k.DNSKEY), algorithm: pair.Algorithm()}, nil
 }
 
-// sign makes the signature field of an RRSIG record. Without a source of randomness, ECDSA follows RFC 6979.
+// sign returns the signature field of an RRSIG record over data. It passes no source of randomness, so ECDSA follows
+// RFC 6979.
 func (k key) sign(data []byte) ([]byte, error) {
 	if k.algorithm == dnskey.Ed25519 {
 		return k.private.Sign(nil, data, crypto.Hash(0))
@@ -76,7 +77,7 @@ func (k key) sign(data []byte) ([]byte, error) {
 	return fixedWidth(signature)
 }
 
-// fixedWidth converts an ECDSA signature from ASN.1 to the form of RFC 6605 section 4.
+// ecdsaToFixedWidth converts an ECDSA signature from ASN.1 to the form of RFC 6605 section 4.
 func fixedWidth(der cryptobyte.String) ([]byte, error) {
 	var pair cryptobyte.String
 	var r, s []byte

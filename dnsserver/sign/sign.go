@@ -1,7 +1,8 @@
-// Package sign makes DNSSEC signatures and denial records, for single record sets and for whole zones.
+// Package sign creates DNSSEC signatures and denial records, for single RRsets and for whole zones.
 //
-// A signature depends only on the key, the records and the time passed in, so all nodes produce the same octets
-// without exchanging any. Records are RDATA in uncompressed wire form. The package keeps no cache and reads no clock.
+// A signature depends only on the key, the records and the time passed in, so all nodes produce the same bytes without
+// coordinating. Records are RDATA in uncompressed wire format. The package must keep no cache and read no clock. Start
+// reading at [Signer.Sign].
 package sign
 
 import (
@@ -23,7 +24,7 @@ const (
 // Unseal decrypts a private key that was sealed under a name.
 type Unseal = func(name string, sealed []byte) ([]byte, error)
 
-// Signer signs for one zone. It is immutable, and safe for concurrent use.
+// Signer signs the RRsets of one zone. It is immutable, and safe for concurrent use.
 type Signer struct {
 	zone             policy.Name
 	denial           policy.Denial
@@ -31,7 +32,7 @@ type Signer struct {
 	forKeys, forZone []key
 }
 
-// Open unseals the keys that currently sign a zone.
+// Open unseals the keys that currently sign a zone, and returns their Signer.
 func Open(signing *policy.Signing, unseal Unseal) (*Signer, error) {
 	s := &Signer{zone: signing.Zone, denial: signing.Denial, validity: time.Duration(signing.Validity)}
 	for _, k := range signing.Keys {
@@ -59,7 +60,7 @@ func (s *Signer) Same(other *Signer) bool {
 		slices.EqualFunc(s.forKeys, other.forKeys, same) && slices.EqualFunc(s.forZone, other.forZone, same)
 }
 
-// Window is WindowAt with the zone's validity.
+// Window returns the validity period of the signatures that an owner has at a time; see [dnskey.WindowAt].
 func (s *Signer) Window(owner policy.Name, at time.Time) dnskey.Window {
 	return dnskey.WindowAt(owner, s.validity, at)
 }
@@ -87,6 +88,7 @@ func (s *Signer) Sign(owner policy.Name, set policy.RRset, at time.Time) ([][]by
 	return records, nil
 }
 
+// keysFor returns the KSKs for the zone's key RRsets, and the ZSKs for all others.
 func (s *Signer) keysFor(owner policy.Name, typ uint16) []key {
 	if dnskey.KeySet(s.zone, owner, typ) {
 		return s.forKeys
@@ -94,7 +96,7 @@ func (s *Signer) keysFor(owner policy.Name, typ uint16) []key {
 	return s.forZone
 }
 
-// header is an RRSIG record up to its signature, with the algorithm and key tag left zero.
+// rrsigHeader returns the RDATA of an RRSIG record up to its signature, with the algorithm and key tag left zero.
 func (s *Signer) header(owner policy.Name, set policy.RRset, w dnskey.Window) []byte {
 	labels := owner.Labels()
 	if owner.Wildcard() {

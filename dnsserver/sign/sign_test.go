@@ -31,9 +31,10 @@ func must[T any](v T, err error) T {
 	return v
 }
 
+// unsealPlain is an unseal function for keys that are stored unencrypted.
 func unsealed(_ string, key []byte) ([]byte, error) { return key, nil }
 
-// newSigning has one combined key for each algorithm.
+// newSigning returns a signing state with one combined key for each algorithm.
 func newSigning(denial policy.Denial, algorithms ...uint8) *policy.Signing {
 	s := &policy.Signing{Zone: apex, Denial: denial, Validity: policy.Duration(fortnight), KeyTTL: 60}
 	for _, algorithm := range algorithms {
@@ -43,6 +44,7 @@ func newSigning(denial policy.Denial, algorithms ...uint8) *policy.Signing {
 	return s
 }
 
+// toRRs converts RDATA to miekg/dns records.
 func parsed(owner policy.Name, typ uint16, data ...[]byte) (records []dns.RR) {
 	for _, d := range data {
 		records = append(records, must(dns.NewRR(fmt.Sprintf(`%s 1 TYPE%d \# %d %x`, owner.FQDN(), typ, len(d), d))))

@@ -12,14 +12,15 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Entry is a record set of a signed zone.
+// Entry is an RRset of a signed zone, without its signatures.
 type Entry struct {
 	Owner  policy.Name
 	Set    policy.RRset
-	Signed bool // false for delegations, glue and whatever else lies below a cut or DNAME
+	Signed bool // false for delegations, glue and other occluded records
 }
 
-// Zone streams the sets of Chained, each followed by its signatures, until yield returns false.
+// Zone signs a whole zone. It yields each RRset of [Signer.Chained], followed by its signatures, until yield returns
+// false.
 func (s *Signer) Zone(z *policy.Zone, at time.Time, yield func(policy.Name, policy.RRset) bool) error {
 	if z.SOA() == nil {
 		return fmt.Errorf("zone %s has no SOA record", z.Name)
@@ -42,10 +43,10 @@ func (s *Signer) Zone(z *policy.Zone, at time.Time, yield func(policy.Name, poli
 	return nil
 }
 
-// Chained lists a zone's record sets with its denial chain, and without signatures. The apex must already hold the keys.
+// Chained yields a zone's RRsets and its NSEC or NSEC3 chain, without signatures. The apex must already hold the keys.
 //
-// The SOA comes first, and names follow in canonical order. An NSEC record comes just before the name it points to,
-// and NSEC3 records come last. Compact denial needs the private key at query time, so it gets an NSEC chain here.
+// The SOA comes first, and names follow in canonical order. An NSEC record comes just before the name it points to, and
+// NSEC3 records come last. Compact denial needs the private key at query time, so it gets an NSEC chain here.
 func (s *Signer) Chained(z *policy.Zone) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		soa := z.SOA()
@@ -91,6 +92,7 @@ func (n node) types() []uint16 {
 	return types
 }
 
+// nodes yields the names of a zone that have records other than DNSSEC proofs, in canonical order.
 func nodes(z *policy.Zone) iter.Seq[node] {
 	return func(yield func(node) bool) {
 		var cover string // the key of the last delegation or DNAME
@@ -110,13 +112,13 @@ func nodes(z *policy.Zone) iter.Seq[node] {
 	}
 }
 
-// chain links the names of a zone, which it is given in canonical order.
+// denialChain builds a zone's NSEC or NSEC3 chain from its names, which must be added in canonical order.
 type chain interface {
 	add(name policy.Name, types []uint16) (more bool)
 	finish()
 }
 
-// emitter passes on the records of a chain.
+// emitter yields the records of a denial chain.
 type emitter struct {
 	zone  policy.Name
 	ttl   uint32
@@ -127,6 +129,7 @@ func (e emitter) emit(owner policy.Name, typ uint16, data []byte) bool {
 	return e.yield(Entry{owner, policy.RRset{Type: typ, TTL: e.ttl, Data: [][]byte{data}}, true})
 }
 
+// nsecChain is a denialChain that emits each NSEC record as soon as the next name is known.
 type nsecChain struct {
 	emitter
 	last  policy.Name
@@ -141,12 +144,14 @@ func (c *nsecChain) add(name policy.Name, types []uint16) bool {
 
 func (c *nsecChain) finish() { c.add(c.zone, nil) }
 
+// nsec3Chain is a denialChain that collects all hashes, and emits the NSEC3 records in finish.
 type nsec3Chain struct {
 	emitter
 	last  policy.Name
 	links []hashed
 }
 
+// nsec3Link is a hashed name with the types for its bitmap.
 type hashed struct {
 	hash  Hash
 	types []uint16

@@ -38,7 +38,7 @@ stale.chain NSEC example.com. A
 `
 )
 
-// randomNames adds to a zone, from so few labels that cuts, wildcards and empty non-terminals nest.
+// randomNames returns zone file lines drawn from so few labels that cuts, wildcards and empty non-terminals nest.
 func randomNames(r *rand.Rand) string {
 	var text strings.Builder
 	for range 300 {

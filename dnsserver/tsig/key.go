@@ -1,7 +1,8 @@
 // Package tsig signs and verifies DNS messages with shared secrets (RFC 8945), for servers and clients.
 //
 // It works on packed messages. The TSIG code of miekg/dns cannot sign those, verify a signed NOTAUTH response, or
-// accept the unsigned messages that a transfer may contain.
+// accept the unsigned messages that a transfer may contain. The package must not know how keys are stored, and reads no
+// clock. Start reading at [Sign] and [Accept] in session.go.
 package tsig
 
 import (
@@ -46,7 +47,7 @@ var algorithms = map[string]struct {
 	"hmac-sha512": {policy.MustName("hmac-sha512"), sha512.New},
 }
 
-// Error is why a signature was not accepted, here or by the peer.
+// Error is the reason why a signature was rejected, locally or by the peer.
 type Error uint16
 
 // The errors, with their codes on the wire.

@@ -26,7 +26,7 @@ type record struct {
 	mac, other      []byte
 }
 
-// split returns a message as it was before it was signed, and its TSIG record, which is nil if it has none.
+// splitTSIG returns a message as it was before it was signed, and its TSIG record, which is nil if it has none.
 func split(msg []byte) ([]byte, *record, error) {
 	if len(msg) < headerLen {
 		return nil, nil, Malformed
@@ -60,7 +60,7 @@ func split(msg []byte) ([]byte, *record, error) {
 	return msg, nil, nil
 }
 
-// skipName returns where the name at off ends, which is at or past the end of a message that is cut short.
+// skipName returns the offset after the name at off. For a truncated message, that is at or past the end.
 func skipName(msg []byte, off int) int {
 	for off < len(msg) && msg[off] != 0 {
 		if msg[off] >= 0xc0 {
@@ -71,7 +71,8 @@ func skipName(msg []byte, off int) int {
 	return off + 1
 }
 
-// parseRecord reads the TSIG record that ends msg, or returns nil.
+// parseRecord parses the TSIG record that ends msg, or returns nil if it is malformed. start and fixed are the offsets
+// of its name and its type.
 func parseRecord(msg []byte, start, fixed int) *record {
 	r := &record{key: nameAt(msg, start), algorithm: nameAt(msg, fixed+fixedLen)}
 	if r.key == "" || r.algorithm == "" || be.Uint16(msg[fixed+2:]) != dns.ClassANY || be.Uint32(msg[fixed+4:]) != 0 {
@@ -86,7 +87,7 @@ func parseRecord(msg []byte, start, fixed int) *record {
 	return r
 }
 
-// nameAt returns "" for a malformed name.
+// nameAt returns the name at off, or "" if it is malformed.
 func nameAt(msg []byte, off int) policy.Name {
 	text, _, err := dns.UnpackDomainName(msg, off)
 	if err != nil {
@@ -96,19 +97,22 @@ func nameAt(msg []byte, off int) policy.Name {
 	return name
 }
 
+// appendTime appends t as a 48-bit number.
 func appendTime(b []byte, t uint64) []byte {
 	return be.AppendUint32(be.AppendUint16(b, uint16(t>>32)), uint32(t))
 }
 
+// appendLengthPrefixed appends data after its 16-bit length.
 func appendSized(b, data []byte) []byte {
 	return append(be.AppendUint16(b, uint16(len(data))), data...)
 }
 
+// appendTimers appends the record's Time Signed and Fudge fields.
 func (r *record) appendTimers(b []byte) []byte {
 	return be.AppendUint16(appendTime(b, r.time), r.fudge)
 }
 
-// variables are the fields that a signature covers (RFC 8945 section 4.3.3).
+// variables returns the fields of the record that a signature covers (RFC 8945 section 4.3.3).
 func (r *record) variables() []byte {
 	b := append([]byte(r.key), 0, dns.ClassANY, 0, 0, 0, 0)
 	b = r.appendTimers(append(b, r.algorithm...))

@@ -15,14 +15,15 @@ import (
 
 const (
 	fudge       = 300 // seconds that clocks may differ (RFC 8945 section 10)
-	maxUnsigned = 99  // messages in a row within a transfer (section 5.3.1)
+	maxUnsigned = 99  // consecutive unsigned messages in a transfer (section 5.3.1)
 )
 
-// Session is a signed request and its responses. A nil Session is an unsigned exchange: it signs and checks nothing.
+// Session signs or verifies the responses to one signed request. A nil Session is an unsigned exchange: it signs and
+// checks nothing.
 type Session struct {
 	request  record
 	digest   hash.Hash // holds the last MAC and the unsigned messages since; nil if the response is not to be signed
-	failure  Error     // of the request, on a server
+	failure  Error     // on a server, why the request was rejected
 	signed   int       // messages so far, including the request
 	unsigned int       // messages since the last signed one
 }
@@ -89,7 +90,7 @@ func (s *Session) Sign(msg []byte, now time.Time) []byte {
 		return msg
 	}
 	r := record{key: s.request.key, algorithm: s.request.algorithm, time: uint64(now.Unix()), fudge: fudge, id: s.request.id, code: uint16(s.failure)}
-	if s.failure == BadTime { // the client can verify this by its own clock, and learns ours (section 5.2.3)
+	if s.failure == BadTime { // the client can verify this by its own clock, and learns the server's (section 5.2.3)
 		r.time, r.other = s.request.time, appendTime(nil, r.time)
 	}
 	if s.digest != nil {
@@ -127,7 +128,7 @@ func (s *Session) Verify(msg []byte, now time.Time) error {
 	return nil
 }
 
-// Done checks that the last response was signed.
+// Done returns an error if the last response was not signed.
 func (s *Session) Done() error {
 	if s != nil && (s.unsigned > 0 || s.signed == 1) {
 		return errors.New("the last message of the response has no TSIG signature")
@@ -135,7 +136,7 @@ func (s *Session) Done() error {
 	return nil
 }
 
-// check verifies a signature, in the order of section 5.2. It returns 0 for a good one.
+// verifyMAC verifies a signature, with the checks in the order of section 5.2. It returns 0 for a valid one.
 func (s *Session) check(msg []byte, r *record, now time.Time) Error {
 	want := s.sum(msg, r)
 	s.chain(r.mac)
@@ -155,7 +156,8 @@ func (s *Session) check(msg []byte, r *record, now time.Time) Error {
 	return 0
 }
 
-// sum is the MAC of the next message. After the first response it covers only the record's timers.
+// computeMAC returns the MAC of the next message. After the first response, the MAC covers only the timers of the TSIG
+// record.
 func (s *Session) sum(msg []byte, r *record) []byte {
 	s.digest.Write(be.AppendUint16(nil, r.id))
 	s.digest.Write(msg[2:])
@@ -167,7 +169,7 @@ func (s *Session) sum(msg []byte, r *record) []byte {
 	return s.digest.Sum(nil)
 }
 
-// chain starts the next digest with a MAC.
+// startDigest resets the digest for the next message, which covers the previous MAC.
 func (s *Session) chain(mac []byte) {
 	s.digest.Reset()
 	s.digest.Write(appendSized(nil, mac))

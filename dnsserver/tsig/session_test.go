@@ -22,6 +22,7 @@ func keyWith(name, algorithm string, secrets ...string) *Key {
 	return k
 }
 
+// rollingKey is a key in mid-rollover, with a new and an old secret.
 var rolling = keyWith("key", "hmac-sha256", "new", "old")
 
 func ring(name policy.Name) *Key { return map[policy.Name]*Key{rolling.Name: rolling}[name] }

@@ -4,57 +4,57 @@ import (
 	"encoding/binary"
 )
 
-// Section is where a record goes.
+// Section identifies the section of a message that a record is written to.
 type Section uint8
 
-// The sections that records are written to, in this order.
+// The sections, in the order in which they must be written.
 const (
 	Answer Section = iota
 	Authority
 	Additional
 )
 
-// Slack is how much larger than the limit a buffer's capacity should be: a
-// Builder then never makes it grow, because it sees only after writing a
-// record with compressed names whether the record fits.
+// Slack is how many bytes a buffer's capacity should exceed the size limit, so that a Builder never grows it. A Builder
+// learns whether a record with compressed names fits only after writing it.
 const Slack = 1024
 
-// Builder writes one response at a time; the zero value is ready for Start.
-// Each worker has its own.
+// Builder writes one response at a time, with name compression. The zero value is ready for Start. Each worker has its
+// own.
 type Builder struct {
 	buf    []byte
-	start  int // of the message in buf
+	start  int // offset of the message in buf
 	class  uint16
-	limit  int // the message's largest size without what Finish adds
+	limit  int // the largest size of the message before Finish
 	counts [3]uint16
-	n      int // of names in use
-	target int // what name gave for the last name in RDATA
-	asked  int // length of the question's name, whose suffixes are not among names
+	n      int // elements of names in use
+	target int // offset of the last name written in RDATA, or 0
+	asked  int // length of the question's name, whose suffixes are not in names
 	names  [48]suffix
 }
 
-// suffix is a name, or the end of one, that later names can point to.
+// suffix is a name or name suffix in the message that compression pointers can refer to.
 type suffix struct {
 	off uint16 // in the message; below 0x4000
-	len uint8  // in wire form, uncompressed
+	len uint8  // in wire format, uncompressed
 }
 
-// Mark is a point to go back to.
+// Mark is a position in a message that a Builder can roll back to.
 type Mark struct {
 	len    int
 	counts [3]uint16
 	n      int
 }
 
-// Ref is a name to own records. Off is where it already stands in the
-// message, or 0; the question's name stands at HeaderLen.
+// Ref is an owner name for records. Off is its offset in the message, or 0 if it is not there yet. The question's name
+// is at HeaderLen.
 type Ref struct {
 	Name []byte
 	Off  int
 }
 
-// Start begins a response to q after what dst holds, with the question copied
-// bit by bit; what is not packed ahead is of the question's class. limit is the largest size of the message, reserve how much of it Finish needs.
+// Start begins a response to q after the contents of dst, and copies the question exactly. Records that are not
+// prepacked get the question's class. limit is the largest size of the message, of which reserve bytes are kept for
+// Finish.
 func (b *Builder) Start(dst []byte, q *Query, limit, reserve int) {
 	b.start, b.limit, b.asked = len(dst), limit-reserve, len(q.Name)
 	b.counts, b.n, b.class = [3]uint16{}, 0, q.Class
@@ -63,32 +63,32 @@ func (b *Builder) Start(dst []byte, q *Query, limit, reserve int) {
 	b.buf = append(append(dst, 0, 0, 0, 0), q.Question...)
 }
 
-// Clear takes all records out of the response to q.
+// Clear removes all records from the response to q.
 func (b *Builder) Clear(q *Query) { b.Start(b.buf[:b.start], q, b.limit, 0) }
 
-// Widen raises the limit by so many octets.
+// Widen raises the size limit by the given number of bytes.
 func (b *Builder) Widen(by int) { b.limit += by }
 
-// Target is where the last name written in RDATA can be pointed at, or 0 if that is out of reach.
+// Target returns the offset of the last name written in RDATA, or 0 if a compression pointer cannot reach it.
 func (b *Builder) Target() int { return b.target }
 
-// Len is the size of the message so far.
+// Len returns the size of the message so far.
 func (b *Builder) Len() int { return len(b.buf) - b.start }
 
-// Room is how many octets still fit before what Finish adds.
+// Room returns how many more bytes of records fit in the message.
 func (b *Builder) Room() int { return b.limit - b.Len() }
 
-// Records is how many records a section has.
+// Records returns the number of records in a section.
 func (b *Builder) Records(s Section) int { return int(b.counts[s]) }
 
-// Mark is the present point.
+// Mark returns the current position, for [Builder.Back].
 func (b *Builder) Mark() Mark { return Mark{len(b.buf), b.counts, b.n} }
 
-// Back forgets what was written after the mark.
+// Back discards everything written after m.
 func (b *Builder) Back(m Mark) { b.buf, b.counts, b.n = b.buf[:m.len], m.counts, m.n }
 
-// RRset writes all records of a set, or, if they do not fit, none, and says
-// which. A set is never split (RFC 2181 section 9). data is uncompressed RDATA.
+// RRset writes all records of an RRset, or none if they do not all fit (RFC 2181 section 9). It reports whether it
+// wrote them. data is uncompressed RDATA.
 func (b *Builder) RRset(s Section, owner Ref, typ uint16, ttl uint32, data [][]byte) bool {
 	m := b.Mark()
 	for _, d := range data {
@@ -100,8 +100,8 @@ func (b *Builder) RRset(s Section, owner Ref, typ uint16, ttl uint32, data [][]b
 	return true
 }
 
-// Record writes one record, or none if it does not fit. target is where the
-// last name in its RDATA can be pointed at, or 0 if that is out of reach.
+// Record writes one record if it fits. target is the offset of the last name in its RDATA, or 0 if a compression
+// pointer cannot reach it.
 func (b *Builder) Record(s Section, owner Ref, typ uint16, ttl uint32, data []byte) (target int, ok bool) {
 	m := b.Mark()
 	if !b.record(s, &owner, typ, ttl, data) {
@@ -111,20 +111,21 @@ func (b *Builder) Record(s Section, owner Ref, typ uint16, ttl uint32, data []by
 	return b.target, true
 }
 
+// writeRecord writes one record and reports whether it fits. If not, the caller must roll back.
 func (b *Builder) record(s Section, owner *Ref, typ uint16, ttl uint32, data []byte) bool {
 	form := rdataForm[0]
 	if int(typ) < len(rdataForm) {
 		form = rdataForm[typ]
 	}
 	if form.names == 0 && b.Room() < 2+10+len(data) {
-		return false // no need to copy what cannot fit
+		return false // cannot fit, so skip the copy
 	}
 	b.owner(owner)
 	h := len(b.buf)
 	b.buf = append(b.buf, byte(typ>>8), byte(typ), byte(b.class>>8), byte(b.class),
 		byte(ttl>>24), byte(ttl>>16), byte(ttl>>8), byte(ttl), 0, 0)
 	if typ == typeDNAME {
-		// Not compressed itself (RFC 6672 section 2.5), but the CNAME made of it ends with it.
+		// The target is not compressed (RFC 6672 section 2.5), but the synthesized CNAME can point to it.
 		for i := 0; i < len(data) && data[i] != 0; i += 1 + int(data[i]) {
 			b.remember(b.Len()+i, len(data)-i)
 		}
@@ -135,7 +136,7 @@ func (b *Builder) record(s Section, owner *Ref, typ uint16, ttl uint32, data []b
 	return b.Room() >= 0
 }
 
-// owner writes the owner name and notes where it stands, for the next record of the set.
+// writeOwner writes an owner name, and stores its offset in r for the next record of the RRset.
 func (b *Builder) owner(r *Ref) {
 	if r.Off == 0 {
 		r.Off = b.name(r.Name)
@@ -144,13 +145,13 @@ func (b *Builder) owner(r *Ref) {
 	b.buf = append(b.buf, 0xc0|byte(r.Off>>8), byte(r.Off))
 }
 
-// form says where in RDATA names stand that may be compressed: only the types
-// of RFC 1035 have any (RFC 3597 section 4).
+// rdataLayout locates the compressible names in RDATA. Only the types of RFC 1035 have any (RFC 3597 section 4).
 type form struct {
-	skip  uint8 // octets before the first name
+	skip  uint8 // bytes before the first name
 	names uint8
 }
 
+// rdataLayouts is indexed by record type.
 var rdataForm = [16]form{
 	2:  {0, 1}, // NS
 	3:  {0, 1}, // MD
@@ -165,6 +166,7 @@ var rdataForm = [16]form{
 	15: {2, 1}, // MX
 }
 
+// writeRDATA writes RDATA, compressing the names that the layout allows.
 func (b *Builder) rdata(f form, data []byte) {
 	if f.names == 0 || len(data) < int(f.skip) {
 		b.buf = append(b.buf, data...)
@@ -175,7 +177,7 @@ func (b *Builder) rdata(f form, data []byte) {
 	for range f.names {
 		n := WireName(data)
 		if n == nil {
-			break // not what the type says; it goes out as it is
+			break // malformed for its type; write the rest unchanged
 		}
 		b.target = b.name(n)
 		data = data[len(n):]
@@ -183,7 +185,7 @@ func (b *Builder) rdata(f form, data []byte) {
 	b.buf = append(b.buf, data...)
 }
 
-// WireName is the uncompressed name that data begins with, or nil.
+// WireName returns the uncompressed name at the start of data, or nil if there is none.
 func WireName(data []byte) []byte {
 	for i := 0; i < len(data) && i < 255; i += 1 + int(data[i]) {
 		if data[i] == 0 {
@@ -196,8 +198,8 @@ func WireName(data []byte) []byte {
 	return nil
 }
 
-// name writes a name, compressed, and gives the offset where all of it can be
-// pointed at, or 0 if it is out of reach of pointers.
+// writeName writes a name with compression. It returns an offset at which the whole name can be pointed to, or 0 if
+// pointers cannot reach it.
 func (b *Builder) name(n []byte) int {
 	at := len(b.buf) - b.start
 	for i := 0; n[i] != 0; i += 1 + int(n[i]) {
@@ -215,6 +217,7 @@ func (b *Builder) name(n []byte) int {
 	return b.reach(at)
 }
 
+// pointerTarget returns at, or 0 if a compression pointer cannot reach that offset.
 func (b *Builder) reach(at int) int {
 	if at >= 0x4000 {
 		return 0
@@ -222,6 +225,7 @@ func (b *Builder) reach(at int) int {
 	return at
 }
 
+// rememberSuffix makes the name at off available for compression, if there is space and pointers can reach it.
 func (b *Builder) remember(off, length int) {
 	if b.n < len(b.names) && off < 0x4000 {
 		b.names[b.n] = suffix{uint16(off), uint8(length)}
@@ -229,7 +233,7 @@ func (b *Builder) remember(off, length int) {
 	}
 }
 
-// find is where a name stands already, or 0.
+// findSuffix returns the offset of a name that is already in the message, or 0.
 func (b *Builder) find(n []byte) int {
 	if want := HeaderLen + b.asked - len(n); want >= HeaderLen {
 		off := HeaderLen
@@ -248,7 +252,7 @@ func (b *Builder) find(n []byte) int {
 	return 0
 }
 
-// Same says whether the name in the message at off is n, whatever the case of letters.
+// Same reports whether the name at off in the message equals n, ignoring case.
 func (b *Builder) Same(off int, n []byte) bool {
 	msg := b.buf[b.start:]
 	for i := 0; ; {

@@ -1,11 +1,10 @@
-// Package wire reads DNS queries and writes DNS responses (RFC 1035 section 4,
-// RFC 6891) without allocating: a Query points into the packet it was read
-// from, and a Builder appends to a buffer of the caller's.
+// Package wire parses DNS queries and writes DNS responses (RFC 1035 section 4, RFC 6891) without allocating: a [Query]
+// points into its packet, and a [Builder] appends to the caller's buffer.
 //
-// It knows what a message looks like and nothing about zones.
+// It knows the message format, and must know nothing about zones. Start reading at [Query.Parse] and [Builder.Start].
 package wire
 
-// Header bits of the third and fourth octet (RFC 1035 section 4.1.1).
+// Flags in the third and fourth bytes of the header (RFC 1035 section 4.1.1).
 const (
 	FlagQR uint16 = 1 << 15
 	FlagAA uint16 = 1 << 10
@@ -20,7 +19,7 @@ const (
 	OpcodeUpdate = 5
 )
 
-// Response codes (IANA DNS parameters). BadVers and BadCookie are extended ones (RFC 6891 section 9).
+// Response codes (IANA DNS parameters). BadVers and BadCookie are extended RCODEs (RFC 6891 section 9).
 const (
 	NoError   uint16 = 0
 	FormErr   uint16 = 1
@@ -33,7 +32,7 @@ const (
 	BadCookie uint16 = 23
 )
 
-// The classes that Meridian tells apart.
+// The classes that Meridian distinguishes.
 const (
 	ClassIN  uint16 = 1
 	ClassCH  uint16 = 3
@@ -53,19 +52,19 @@ const (
 // Extended DNS errors (RFC 8914 section 4).
 const (
 	NotReady         = 14 // a signed zone whose keys this server cannot use
-	Prohibited       = 18 // this server does not do that, for this client
+	Prohibited       = 18 // the operation is not allowed for this client
 	NotAuthoritative = 20 // a name outside all zones
-	NotSupported     = 21 // an operation, a class or a meta type that Meridian does not know
-	InvalidData      = 24 // a zone that cannot be served as it is
+	NotSupported     = 21 // an unsupported operation, class or meta type
+	InvalidData      = 24 // a zone that is broken or expired
 )
 
-// HeaderLen is the length of a message header; a shorter packet is no DNS message.
+// HeaderLen is the length of a message header. A shorter packet is not a DNS message.
 const HeaderLen = 12
 
-// MinUDP is the size every client takes over UDP (RFC 1035 section 4.2.1).
+// MinUDP is the message size that every client accepts over UDP (RFC 1035 section 4.2.1).
 const MinUDP = 512
 
-// MaxTCP is the largest message there is (RFC 1035 section 4.2.2).
+// MaxTCP is the largest possible message size (RFC 1035 section 4.2.2).
 const MaxTCP = 65535
 
 const (

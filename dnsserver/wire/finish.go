@@ -2,27 +2,27 @@ package wire
 
 import "encoding/binary"
 
-// Extra is what the OPT record of a response says (RFC 6891 section 6.1). It
-// is written only if the query had one.
+// Extra holds the contents of a response's OPT record (RFC 6891 section 6.1), which is written only if the query had
+// one.
 type Extra struct {
-	Size      uint16  // the largest UDP packet this server takes
+	Size      uint16  // the largest UDP packet that this server accepts
 	DO        bool    // copied from the query (RFC 3225 section 3)
 	CO        bool    // RFC 9824 section 5.1
 	Subnet    *Subnet // the query's, echoed with Scope (RFC 7871 section 7.2.1); nil for none
 	Scope     uint8   // SCOPE PREFIX-LENGTH, in bits
 	NSID      []byte  // RFC 5001; nil for none
 	Keepalive uint16  // idle timeout in units of 100 ms (RFC 7828); 0 for none
-	Cookie    []byte  // client's and server's cookie (RFC 7873); nil for none
-	// EDE is an extended error (RFC 8914), 0 for none. It is the first to go:
-	// it is left out when it does not fit, or makes the message larger than EDELimit.
+	Cookie    []byte  // client and server cookie (RFC 7873); nil for none
+	// EDE is an extended error (RFC 8914), or 0 for none. It is omitted if it does not fit, or would make the message
+	// larger than EDELimit.
 	EDE      uint16
 	EDELimit int
-	// PadTo makes the message a multiple of so many octets, as far as the limit lets
-	// it (RFC 7830); 0 adds no padding. Records come before it: none is left out for it.
+	// PadTo pads the message to a multiple of this many bytes, as far as the size limit allows (RFC 7830); 0 adds no
+	// padding. Padding never displaces a record.
 	PadTo int
 }
 
-// Reserve is how many octets Finish adds for the OPT record, without EDE and padding.
+// Reserve returns the size in bytes of the OPT record, without EDE and padding.
 func (x *Extra) Reserve() int {
 	n := 11
 	if x.Subnet != nil {
@@ -40,9 +40,8 @@ func (x *Extra) Reserve() int {
 	return n
 }
 
-// Finish writes the header and the OPT record (x nil: none) and gives the
-// whole of dst as handed to Start with the message after it. flags are the
-// header bits besides QR and the RCODE, whose upper bits go into the OPT.
+// Finish writes the header and, unless x is nil, the OPT record. It returns the dst passed to Start with the message
+// appended. flags holds the header bits other than QR and the RCODE. The RCODE's upper bits go into the OPT record.
 func (b *Builder) Finish(flags, rcode uint16, x *Extra) []byte {
 	if x != nil {
 		b.opt(rcode, x)
@@ -55,6 +54,7 @@ func (b *Builder) Finish(flags, rcode uint16, x *Extra) []byte {
 	return b.buf
 }
 
+// writeOPT writes the OPT record with its options.
 func (b *Builder) opt(rcode uint16, x *Extra) {
 	end := b.limit + x.Reserve()
 	var do byte
@@ -94,7 +94,8 @@ func (b *Builder) opt(rcode uint16, x *Extra) {
 	b.counts[Additional]++
 }
 
-// pad adds the Padding option, which is the last thing in the message and all zeros (RFC 7830 section 3).
+// writePadding writes the Padding option, which is all zeros and comes last in the message (RFC 7830 section 3). end is
+// the size limit.
 func (b *Builder) pad(block, end int) {
 	bare := b.Len() + 4
 	if bare > end {
@@ -105,22 +106,22 @@ func (b *Builder) pad(block, end int) {
 	b.buf = append(b.buf, make([]byte, n)...)
 }
 
+// writeOptionHeader writes the code and length of an EDNS option.
 func (b *Builder) option(code, n int) {
 	b.buf = append(b.buf, byte(code>>8), byte(code), byte(n>>8), byte(n))
 }
 
-// HeaderOnly appends a response of nothing but a header.
+// HeaderOnly appends a response to q that consists of a header only.
 func HeaderOnly(dst []byte, q *Query, rcode uint16) []byte {
 	flags := FlagQR | uint16(q.Opcode)<<11 | q.Flags&FlagRD | rcode
 	return append(dst, byte(q.ID>>8), byte(q.ID), byte(flags>>8), byte(flags), 0, 0, 0, 0, 0, 0, 0, 0)
 }
 
-// Packed writes records that were packed ahead: each of stride octets, owned
-// by a pointer to the question, as Pack made them. Owner and TTL are put right
-// where they differ. Like RRset it writes all or none.
+// Packed writes answer records from [Pack], each of stride bytes, with the given owner and TTL. It writes all or none,
+// and reports which.
 func (b *Builder) Packed(owner Ref, ttl uint32, packed []byte, stride int) bool {
 	if owner.Off == 0 {
-		return false // out of reach of pointers; the caller uses RRset
+		return false // pointers cannot reach the owner; the caller uses RRset
 	}
 	if b.Room() < len(packed) {
 		return false
@@ -135,7 +136,8 @@ func (b *Builder) Packed(owner Ref, ttl uint32, packed []byte, stride int) bool 
 	return true
 }
 
-// Ready writes n records that are as they have to be: AppendPacked made them, for the question's name. Like RRset it writes all or none.
+// Ready writes n answer records from [AppendPacked] unchanged, so the question's name owns them. It writes all or none,
+// and reports which.
 func (b *Builder) Ready(records string, n int) bool {
 	if b.Room() < len(records) {
 		return false
@@ -145,7 +147,7 @@ func (b *Builder) Ready(records string, n int) bool {
 	return true
 }
 
-// Repacked writes records that AppendPacked made, with another owner and TTL. Like RRset it writes all or none.
+// Repacked writes records from [AppendPacked] with another owner and TTL. It writes all or none, and reports which.
 func (b *Builder) Repacked(s Section, owner Ref, ttl uint32, records []byte) bool {
 	m := b.Mark()
 	for len(records) > 0 {
@@ -162,7 +164,7 @@ func (b *Builder) Repacked(s Section, owner Ref, ttl uint32, records []byte) boo
 	return true
 }
 
-// Retimed writes answers that AppendPacked made, with another TTL. The caller makes sure that there is room.
+// Retimed writes answer records from [AppendPacked] with another TTL. The caller must ensure that they fit.
 func (b *Builder) Retimed(ttl uint32, records []byte) {
 	at := len(b.buf)
 	b.buf = append(b.buf, records...)
@@ -172,10 +174,10 @@ func (b *Builder) Retimed(ttl uint32, records []byte) {
 	}
 }
 
-// AddressLen is how many octets Address writes.
+// AddressLen is the number of bytes that Address writes.
 const AddressLen = 16
 
-// Address writes an A record of the question's name, if it fits.
+// Address writes an A record for the question's name, and reports whether it fit.
 func (b *Builder) Address(ttl uint32, a [4]byte) bool {
 	if b.Room() < AddressLen {
 		return false
@@ -185,14 +187,15 @@ func (b *Builder) Address(ttl uint32, a [4]byte) bool {
 	return true
 }
 
-// Led writes a CNAME, which Alias made, and the one address that it leads to: both, if they fit.
+// Led writes a CNAME record from [Alias], and one A record for its target. It writes both or neither, and reports
+// which.
 func (b *Builder) Led(cname string, ttl uint32, a [4]byte) bool {
 	at := b.Len()
 	if b.Room() < len(cname)+AddressLen {
 		return false
 	}
 	b.buf = append(b.buf, cname...)
-	owner := at + 12 // where the CNAME has its target
+	owner := at + 12 // offset of the CNAME's target
 	if cname[12] >= 0xc0 {
 		owner = int(cname[12]&0x3f)<<8 | int(cname[13])
 	}
@@ -201,7 +204,8 @@ func (b *Builder) Led(cname string, ttl uint32, a [4]byte) bool {
 	return true
 }
 
-// Plain says whether RDATA of a type stands for itself: no name in it may be compressed, and it leads nowhere.
+// Plain reports whether records of a type can be packed in advance and copied into any answer: their RDATA has no
+// compressible names, and they need no further processing, as DNAME, SVCB and HTTPS do.
 func Plain(typ uint16) bool {
 	switch typ {
 	case typeDNAME, typeSVCB, typeHTTPS:
@@ -210,7 +214,7 @@ func Plain(typ uint16) bool {
 	return int(typ) >= len(rdataForm) || rdataForm[typ].names == 0
 }
 
-// AppendPacked appends records of class IN that are owned by a pointer to the question.
+// AppendPacked appends records of class IN in wire format, whose owner is a compression pointer to the question.
 func AppendPacked(b []byte, typ uint16, ttl uint32, data [][]byte) []byte {
 	for _, d := range data {
 		b = append(b, 0xc0, HeaderLen, byte(typ>>8), byte(typ), 0, byte(ClassIN))
@@ -221,7 +225,7 @@ func AppendPacked(b []byte, typ uint16, ttl uint32, data [][]byte) []byte {
 	return b
 }
 
-// Pack makes records for Packed out of RDATA of one length, and says how long each is.
+// Pack packs records whose RDATA all have the same length, for [Builder.Packed]. stride is the size of each record.
 func Pack(typ uint16, data [][]byte) (packed []byte, stride int) {
 	if len(data) > 0 {
 		stride = 12 + len(data[0])

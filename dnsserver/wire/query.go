@@ -5,52 +5,53 @@ import (
 	"net/netip"
 )
 
-// Verdict is what a packet is good for.
+// Verdict is the result of parsing a packet, which determines how the server responds.
 type Verdict uint8
 
-// The verdicts. Together they take the place of the MsgAcceptFunc that servers
-// built on miekg/dns have: it decides from the header before anything is unpacked.
+// The results of parsing. They replace the MsgAcceptFunc of servers built on miekg/dns, which decides from the header
+// before anything is unpacked.
 const (
-	// Drop is a packet that must not be answered: shorter than a header, or
-	// itself a response, which answering would turn into ping-pong (D-20).
+	// Drop means that the packet must not be answered: it is shorter than a header, or is itself a response, and
+	// answering that could start a loop (D-20).
 	Drop Verdict = iota
-	// Malformed is answered FORMERR with nothing but a header: no question (and
-	// no cookie) or several (RFC 9619), names or records that do not fit, a second OPT (D-21 to D-25).
+	// Malformed gets a header-only FORMERR. The packet has no question and no cookie, several questions (RFC 9619),
+	// names or records that overrun it, or a second OPT record (D-21 to D-25).
 	Malformed
-	// OtherOpcode is answered with nothing but a header (D-07, D-27, D-28).
+	// OtherOpcode means an opcode other than QUERY, which gets a header-only response (D-07, D-27, D-28).
 	OtherOpcode
-	// BadOption is a whole query with an EDNS option that is wrong in itself: FORMERR with question and OPT (D-61, D-71).
+	// BadOption means a complete query with a malformed EDNS option. It gets FORMERR with the question and OPT (D-61,
+	// D-71).
 	BadOption
-	// NoQuestion is a query for nothing but a server cookie (RFC 7873 section 5.4, D-23).
+	// NoQuestion means a query that only requests a server cookie (RFC 7873 section 5.4, D-23).
 	NoQuestion
-	// OK is a query.
+	// OK means a well-formed query.
 	OK
 )
 
-// Query is what a packet asks. Its slices point into the packet.
+// Query is a parsed query. Its slices point into the packet.
 type Query struct {
 	ID     uint16
-	Flags  uint16 // the third and fourth octet
+	Flags  uint16 // the header's third and fourth bytes
 	Opcode uint8
 	Signed bool // there is a TSIG record
 
-	Name     []byte // of the question: wire form, letters as sent, never compressed
+	Name     []byte // of the question: wire format, original case, never compressed
 	Labels   uint8  // of Name, without the root
 	Type     uint16
 	Class    uint16
-	Question []byte // name, type and class, bit by bit
+	Question []byte // name, type and class, exactly as sent
 
 	EDNS    bool // there is an OPT record
 	UDPSize uint16
 	Version uint8
 	DO      bool
-	CO      bool // the client takes NXDOMAIN with a compact denial (RFC 9824 section 5.1)
+	CO      bool // the client accepts NXDOMAIN with a compact denial (RFC 9824 section 5.1)
 
 	Subnet    Subnet
-	Cookie    []byte // the option's data: 8 or 16 to 40 octets (RFC 7873 section 4); nil without
+	Cookie    []byte // the option's data: 8 or 16 to 40 bytes (RFC 7873 section 4); nil if absent
 	NSID      bool
 	Keepalive bool
-	Padding   bool // the option was there, of whatever length (RFC 7830)
+	Padding   bool // the option is present, with any length (RFC 7830)
 }
 
 // Subnet is an EDNS Client Subnet option (RFC 7871 section 6).
@@ -59,12 +60,11 @@ type Subnet struct {
 	Family  uint16 // 1 IPv4, 2 IPv6; 0 only with Source 0
 	Source  uint8  // SOURCE PREFIX-LENGTH, in bits
 	Addr    netip.Addr
-	raw     []byte // the address octets as sent
+	raw     []byte // the address bytes as sent
 }
 
-// Parse reads a packet into q, whatever q held before. Octets after the
-// message are ignored (D-26). After Malformed and OtherOpcode only ID, Flags
-// and Opcode of q mean something.
+// Parse parses a packet into q, replacing its contents. Bytes after the message are ignored (D-26). After Malformed and
+// OtherOpcode, only q's ID, Flags and Opcode are valid.
 func (q *Query) Parse(msg []byte) Verdict {
 	*q = Query{}
 	if len(msg) < HeaderLen {
@@ -102,7 +102,7 @@ func (q *Query) Parse(msg []byte) Verdict {
 
 const typeTSIG = 250
 
-// records goes through what follows the question; all it wants is OPT and TSIG.
+// parseRecords scans the records after the question for OPT and TSIG, and skips all others.
 func (q *Query) records(msg []byte, off int) Verdict {
 	before := int(binary.BigEndian.Uint16(msg[6:])) + int(binary.BigEndian.Uint16(msg[8:]))
 	count := before + int(binary.BigEndian.Uint16(msg[10:]))
@@ -136,7 +136,7 @@ func (q *Query) records(msg []byte, off int) Verdict {
 	return verdict
 }
 
-// options reads the options of the OPT record.
+// parseOptions parses the options of the OPT record.
 func (q *Query) options(data []byte) Verdict {
 	verdict := OK
 	for len(data) > 0 {
@@ -150,7 +150,7 @@ func (q *Query) options(data []byte) Verdict {
 		value := data[4 : 4+n : 4+n]
 		data = data[4+n:]
 		if q.Version != 0 {
-			continue // what options mean in another version is not for us to say
+			continue // options have no known meaning in other versions
 		}
 		switch code {
 		case optionECS:
@@ -176,8 +176,8 @@ func (q *Query) options(data []byte) Verdict {
 	return verdict
 }
 
-// parse reads the option of a query. Family 0 goes with SOURCE 0 only: it is
-// what dig's +subnet=0 sends, and BIND takes it too.
+// parse parses a query's ECS option data, and reports whether it is well formed. Family 0 is valid only with SOURCE 0:
+// dig sends that for +subnet=0, and BIND accepts it too.
 func (s *Subnet) parse(value []byte) bool {
 	if len(value) < 4 || value[3] != 0 {
 		return false // SCOPE must be 0 in queries (RFC 7871 section 6)
@@ -219,8 +219,8 @@ func (s *Subnet) parse(value []byte) bool {
 	return true
 }
 
-// questionName is where the name at the start of the question ends, or -1.
-// It may not be compressed: there is nothing before it to point at.
+// scanQuestionName returns the offset after the question's name, or -1 if it is malformed, and its number of labels.
+// The name must not be compressed, because nothing precedes it to point to.
 func questionName(msg []byte) (end int, labels uint8) {
 	for off := HeaderLen; off < len(msg); labels++ {
 		l := int(msg[off])
@@ -235,14 +235,14 @@ func questionName(msg []byte) (end int, labels uint8) {
 	return -1, 0
 }
 
-// maxHops is how many compression pointers a name may follow; each must lead
-// further back than the last, and no name has more labels than this.
+// maxHops limits the compression pointers followed in one name. Each must point further back than the last, and no name
+// has more labels than this.
 const maxHops = 127
 
-// skipName is where the name at off ends, or -1 if it is malformed.
+// skipName returns the offset after the name at off, or -1 if it is malformed.
 func skipName(msg []byte, off int) int {
 	end, hops, length := -1, 0, 1
-	floor := off // pointers must lead before the start of what was read last
+	floor := off // pointers must point before the part that was read last
 	for off < len(msg) {
 		l := int(msg[off])
 		switch {

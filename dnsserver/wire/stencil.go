@@ -2,20 +2,23 @@ package wire
 
 import "encoding/binary"
 
-// Stencil is a record packed ahead whose names are compressed: each pointer in it leads to the record's owner, or into the record.
+// Stencil is a record packed in advance with compressed names. Its pointers refer to the record's owner or into the
+// record itself, and are relocated when it is written.
 type Stencil struct {
 	data   []byte
 	fields []pointer
 }
 
-// pointer is where in a stencil a pointer stands, and what it adds to where the owner's name is, or the stencil itself.
+// relocation describes a compression pointer in a record template: its offset, and its target relative to the owner
+// name or, if internal, to the record.
 type pointer struct {
 	at     uint8
 	inside bool
 	to     uint8
 }
 
-// NewStencil packs a record, or gives nil where that does not pay: when it is large, or its owner the root.
+// NewStencil packs a record as a template. It returns nil if the record is large or malformed, or its owner is the
+// root.
 func NewStencil(owner []byte, typ uint16, data []byte) *Stencil {
 	f := rdataForm[typ]
 	if len(owner) == 1 || len(owner)+len(data) > 200 || len(data) < int(f.skip) {
@@ -25,7 +28,7 @@ func NewStencil(owner []byte, typ uint16, data []byte) *Stencil {
 	for range f.names {
 		n := WireName(rest)
 		if n == nil {
-			return nil // not what the type says
+			return nil // malformed for its type
 		}
 		rest = rest[len(n):]
 	}
@@ -49,7 +52,7 @@ func NewStencil(owner []byte, typ uint16, data []byte) *Stencil {
 	return s
 }
 
-// Alias packs a CNAME of the question's name, which is owner, as the first record of an answer.
+// Alias returns a packed CNAME record for owner, for use as the first answer to a question for that name.
 func Alias(owner []byte, ttl uint32, target []byte) []byte {
 	var b Builder
 	b.Start(nil, &Query{Name: owner, Question: append(owner[:len(owner):len(owner)], 0, 0, 0, 0), Class: ClassIN}, MaxTCP, 0)
@@ -58,6 +61,8 @@ func Alias(owner []byte, ttl uint32, target []byte) []byte {
 	return b.buf[start:]
 }
 
+// addRelocation records the compression pointer at offset at. start is the record's offset in the message in which it
+// was packed.
 func (s *Stencil) point(at, start int) {
 	to := int(binary.BigEndian.Uint16(s.data[at:]) & 0x3fff)
 	if to >= start {
@@ -67,7 +72,8 @@ func (s *Stencil) point(at, start int) {
 	}
 }
 
-// Stencil writes a record whose owner's name stands in the message at an offset, or, if it does not fit, nothing.
+// Stencil writes the record in s, whose owner name is at offset owner in the message. It reports whether the record
+// fit.
 func (b *Builder) Stencil(section Section, s *Stencil, owner int, ttl uint32) bool {
 	if b.Room() < len(s.data) {
 		return false

@@ -21,7 +21,7 @@ func name(text string) []byte {
 	return b[:n]
 }
 
-// rdata is a record's RDATA, uncompressed.
+// packRDATA returns the type and uncompressed RDATA of a record in presentation format.
 func rdata(t testing.TB, text string) (typ uint16, data []byte) {
 	t.Helper()
 	rr, err := dns.NewRR("x. 0 IN " + text)
@@ -71,7 +71,7 @@ func TestParse(t *testing.T) {
 	if s := q.Subnet; !s.Present || s.Family != 1 || s.Source != 20 || s.Addr != netip.MustParseAddr("91.10.16.0") {
 		t.Errorf("subnet %+v", s)
 	}
-	// What one packet had must not be seen in the next.
+	// No state leaks from one packet into the next.
 	m := new(dns.Msg)
 	m.SetQuestion(".", dns.TypeNS)
 	packet, _ := m.Pack()
@@ -84,7 +84,7 @@ func TestParse(t *testing.T) {
 func TestCompression(t *testing.T) {
 	for _, c := range []struct {
 		text string
-		want int // octets of RDATA, with everything that may be compressed pointing at the question
+		want int // bytes of RDATA, with all compressible names pointing to the question
 	}{
 		{"NS ns.example.test.", 3 + 2},
 		{"CNAME www.example.test.", 2},
@@ -120,7 +120,7 @@ func TestCompression(t *testing.T) {
 	}
 }
 
-// Broken RDATA goes out as it is.
+// Malformed RDATA is written unchanged.
 func TestRDATAWithoutName(t *testing.T) {
 	q := parsed(t, "www.example.test")
 	for _, data := range [][]byte{{}, {0}, {5, 'a'}, {0xc0, 12}, {0, 10}, {0, 10, 70}} {
@@ -133,7 +133,7 @@ func TestRDATAWithoutName(t *testing.T) {
 	}
 }
 
-// A set that does not fit leaves nothing behind, neither octets nor names to point to.
+// An RRset that does not fit leaves no bytes and no compression targets behind.
 func TestRRsetThatDoesNotFit(t *testing.T) {
 	q := parsed(t, "www.example.test")
 	for limit := 50; limit < 200; limit++ {
@@ -168,7 +168,7 @@ func TestReserve(t *testing.T) {
 	}
 }
 
-// Padding fills up to the block, or to the limit where that comes first, and never pushes anything out.
+// Padding fills up to the block size or the limit, whichever comes first, and never displaces anything.
 func TestPadding(t *testing.T) {
 	q := parsed(t, "www.example.test", &dns.EDNS0_PADDING{})
 	var b Builder
@@ -196,7 +196,7 @@ func TestPadding(t *testing.T) {
 	}
 }
 
-// Whatever is written comes out again, compressed no worse than not at all.
+// miekg/dns parses every record that the builder writes, with its compression, back to the original.
 func TestRoundTrip(t *testing.T) {
 	label := rapid.SampledFrom([]string{"a", "b", "A", "cc", "*", "xn--x"})
 	gen := rapid.Custom(func(t *rapid.T) string {
@@ -235,7 +235,7 @@ func TestRoundTrip(t *testing.T) {
 	})
 }
 
-// The parser agrees with miekg/dns about what a well-formed query is, and reads the same from it.
+// FuzzParse checks that Parse and miekg/dns read the same values from a well-formed query.
 func FuzzParse(f *testing.F) {
 	m := new(dns.Msg)
 	m.SetQuestion("www.example.test.", dns.TypeA)
@@ -251,7 +251,7 @@ func FuzzParse(f *testing.F) {
 		}
 		var m dns.Msg
 		if err := m.Unpack(packet); err != nil {
-			return // miekg/dns looks into RDATA too
+			return // miekg/dns also validates RDATA
 		}
 		if len(m.Question) != 1 || m.Question[0].Qtype != q.Type || m.Question[0].Qclass != q.Class || !bytes.Equal(name(m.Question[0].Name), q.Name) {
 			t.Errorf("question is %v, parsed as %+v", m.Question, q)

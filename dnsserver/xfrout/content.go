@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/edition"
 )
 
-// content is a version that is ready to be sent.
+// zoneContent is a zone version that is ready to be sent: its records, and the signer for them.
 type content struct {
 	edition.Version
 	zone   *policy.Zone
@@ -19,6 +19,7 @@ type content struct {
 	at     time.Time
 }
 
+// loadContent returns the content of a zone version, unsealing its keys if Meridian signs it.
 func open(v edition.Version, unseal sign.Unseal) (c *content, err error) {
 	c = &content{Version: v, zone: v.Records(), at: time.Unix(v.SignedAt, 0)}
 	if signing := v.Signing(); signing != nil {
@@ -27,7 +28,7 @@ func open(v edition.Version, unseal sign.Unseal) (c *content, err error) {
 	return c, err
 }
 
-// entries lists the record sets of the zone, or of an excerpt of it, without Meridian's signatures.
+// entries yields the RRsets of z, which is the zone or an excerpt of it, without Meridian's signatures.
 func (c *content) entries(z *policy.Zone) iter.Seq[sign.Entry] {
 	if c.signer != nil {
 		return c.signer.Chained(z)
@@ -37,8 +38,8 @@ func (c *content) entries(z *policy.Zone) iter.Seq[sign.Entry] {
 	}
 }
 
-// write sends a record set and its signatures, less the records that the client keeps.
-// The SOA record is left out, because it frames the transfer.
+// write writes an RRset and its signatures, except for the records in kept, which the client already has. It skips the
+// SOA record, which frames the transfer. It reports whether the transfer can continue.
 func (c *content) write(w *writer, e sign.Entry, kept policy.RRset) bool {
 	set := e.Set
 	if len(kept.Data) > 0 && kept.TTL == set.TTL {
@@ -58,12 +59,13 @@ func (c *content) write(w *writer, e sign.Entry, kept policy.RRset) bool {
 	return w.err == nil
 }
 
-// stream sends a version: as the difference from an earlier one if that is known and worthwhile, or else whole.
+// stream sends a zone version as an IXFR from an earlier one, if that is known and worthwhile, or else as an AXFR. It
+// returns the kind that it sent.
 func (s *Server) stream(w *writer, from *edition.Version, to edition.Version) (kind string, err error) {
 	s.cores.take()
 	defer s.cores.release()
 	send := w.send
-	w.send = func(msg []byte) error { // others compute while this one waits for its client
+	w.send = func(msg []byte) error { // free the CPU slot while waiting for the client
 		s.cores.release()
 		defer s.cores.take()
 		return send(msg)
@@ -86,8 +88,9 @@ func (s *Server) stream(w *writer, from *edition.Version, to edition.Version) (k
 	return kind, w.flush()
 }
 
-// writeDifference writes all changes since a version as one step (RFC 1995 section 6), or reports that it will not.
-// Signing is deterministic, so the signatures to delete are simply made again.
+// writeDifference writes all changes since a version as one IXFR step (RFC 1995 section 6). It returns false, with
+// nothing written, if an AXFR is needed. Signing is deterministic, so the signatures to delete are simply created
+// again.
 func (s *Server) writeDifference(w *writer, from edition.Version, next *content) bool {
 	old, err := open(from, s.cfg.Unseal)
 	if err != nil {

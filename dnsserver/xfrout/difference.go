@@ -11,19 +11,20 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// An IXFR may change as many record sets as the zone has records, within these bounds. Otherwise AXFR is cheaper.
+// An IXFR may change as many RRsets as the zone has records, within these bounds. Beyond that, AXFR is cheaper.
 const (
 	minChangeLimit = 1000
 	maxChangeLimit = 500_000
 )
 
-// turn is how many record sets are compared before other transfers get the processor.
+// yieldEvery is how many RRsets are compared before other transfers get the CPU slot.
 const turn = 4096
 
-// change is a record set before and after. The side on which it does not exist is zero.
+// rrsetChange holds an RRset before and after a change. The side on which it does not exist is zero.
 type change [2]sign.Entry
 
-// difference lists the record sets whose records or signatures differ. Not ok: most of them do.
+// diffZones returns the RRsets whose records or signatures differ between two versions. ok is false if so many differ
+// that an AXFR is cheaper.
 func difference(old, next *content, cpu cores) (changes []change, ok bool) {
 	if old.signer != next.signer && (old.signer == nil || !old.signer.Same(next.signer)) {
 		return nil, false
@@ -53,20 +54,24 @@ func difference(old, next *content, cpu cores) (changes []change, ok bool) {
 	return m.result(), m.size() <= limit
 }
 
+// rrsetID identifies an RRset within a zone.
 type setID struct {
 	owner policy.Name
 	typ   uint16
 }
 
-// matcher pairs the entries of two streams that are in nearly the same order. It keeps only those that differ.
+// matcher pairs the entries of two streams that are in nearly the same order, and keeps those that differ.
 type matcher struct {
 	old, next *content
 	open      map[setID]change // seen on one side so far
 	differing []change
 }
 
+// size returns the number of RRsets that are unpaired or differ.
 func (m *matcher) size() int { return len(m.open) + len(m.differing) }
 
+// add adds an entry from the old (side 0) or new (side 1) version, and compares it with its counterpart if that has
+// been seen.
 func (m *matcher) offer(side int, e sign.Entry) {
 	id := setID{e.Owner, e.Set.Type}
 	c, paired := m.open[id]
@@ -82,7 +87,7 @@ func (m *matcher) offer(side int, e sign.Entry) {
 	}
 }
 
-// result is sorted, so that all nodes send the same octets.
+// result returns the changes in sorted order, so that all nodes send the same bytes.
 func (m *matcher) result() []change {
 	changes := slices.AppendSeq(m.differing, maps.Values(m.open))
 	slices.SortFunc(changes, func(a, b change) int {
@@ -97,8 +102,9 @@ func sameSet(a, b policy.RRset) bool {
 	return a.Type == b.Type && a.TTL == b.TTL && slices.EqualFunc(a.Data, b.Data, bytes.Equal)
 }
 
-// narrow cuts two versions down to the names that differ, so that a failover or an edit costs the same in any size of
-// zone. It returns them whole if other names are affected too, through their signatures or the denial chain.
+// changedExcerpts reduces two versions to the names that differ, so that a failover or an edit costs the same in any
+// size of zone. It returns the whole zones if other names are affected too, through their signatures or the denial
+// chain.
 func narrow(old, next *content, limit int) (before, after *policy.Zone) {
 	keys, ok := next.Touched(old.Version)
 	signed := next.signer != nil
@@ -115,7 +121,7 @@ func narrow(old, next *content, limit int) (before, after *policy.Zone) {
 		if signed && !slices.EqualFunc(was, is, sameType) || after.Owners.Len() > limit {
 			return old.zone, next.zone
 		}
-		// Ancestors come along, because a delegation decides whether the name is signed.
+		// Include the ancestors, because a delegation determines whether the name is signed.
 		for name := policy.NameOfKey(key); len(name) >= len(next.Zone) && !after.Owners.Has(name.Key()); name = name.Parent() {
 			before.Owners.Set(name.Key(), &policy.Owner{RRsets: setsAt(old.zone, name.Key())})
 			after.Owners.Set(name.Key(), &policy.Owner{RRsets: setsAt(next.zone, name.Key())})
@@ -130,6 +136,7 @@ func sameChain(a, b *content) bool {
 	return a.Signing().Denial == b.Signing().Denial && ttl(a.SOA()) == ttl(b.SOA())
 }
 
+// setsAt returns the RRsets of the name with the given sort key, or nil.
 func setsAt(z *policy.Zone, key string) []policy.RRset {
 	if o, ok := z.Owners.Get(key); ok {
 		return o.RRsets

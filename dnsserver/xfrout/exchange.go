@@ -19,11 +19,11 @@ import (
 
 const exchangeTimeout = 2 * time.Second
 
-// notify tells a secondary that a zone has changed.
+// notify sends a secondary a NOTIFY for a zone, and returns an error unless it is acknowledged.
 func (s *Server) notify(ctx context.Context, to policy.Secondary, zone policy.Name, soa policy.RRset) error {
 	m := new(dns.Msg).SetNotify(zone.FQDN())
 	header := dns.RR_Header{Name: zone.FQDN(), Rrtype: dns.TypeSOA, Class: dns.ClassINET, Rdlength: uint16(len(soa.Data[0]))}
-	if hint, _, err := dns.UnpackRRWithHeader(header, soa.Data[0], 0); err == nil { // saves a current secondary the query
+	if hint, _, err := dns.UnpackRRWithHeader(header, soa.Data[0], 0); err == nil { // saves an up-to-date secondary the SOA query
 		m.Answer, m.Compress = []dns.RR{hint}, true
 	}
 	response, err := s.exchange(ctx, to, m)
@@ -37,7 +37,8 @@ func (s *Server) notify(ctx context.Context, to policy.Secondary, zone policy.Na
 	return nil
 }
 
-// Serial asks a secondary which version of a zone it serves. It asks as resolvers do, and with the key if refused.
+// Serial queries a secondary for the serial of a zone. It sends an unsigned query, as resolvers do, and retries with
+// the TSIG key if that is refused.
 func (s *Server) Serial(ctx context.Context, of policy.Secondary, zone policy.Name) (_ uint32, err error) {
 	defer func() {
 		if err != nil {
@@ -68,7 +69,7 @@ func serialIn(response *dns.Msg) (uint32, error) {
 	return 0, fmt.Errorf("it does not serve the zone (%s)", dns.RcodeToString[response.Rcode])
 }
 
-// exchange sends a request over UDP. While a key rolls, it tries both secrets.
+// exchange sends a request over UDP and returns the response. During a key rollover, it tries both secrets.
 func (s *Server) exchange(ctx context.Context, to policy.Secondary, m *dns.Msg) (response *dns.Msg, err error) {
 	var key *tsig.Key
 	if to.Key != "" {
@@ -95,7 +96,8 @@ func (s *Server) exchange(ctx context.Context, to policy.Secondary, m *dns.Msg) 
 	return response, err
 }
 
-// dial connects to a secondary. asServer sends from an address that DNS is served on, if there is a suitable one.
+// dial connects to a secondary. If asServer is set, it sends from an address that DNS is served on, if there is a
+// suitable one.
 func (s *Server) dial(to netip.AddrPort, asServer bool) (*net.UDPConn, error) {
 	if err := s.cfg.Guard(to); err != nil {
 		return nil, err
@@ -114,6 +116,8 @@ func (s *Server) dial(to netip.AddrPort, asServer bool) (*net.UDPConn, error) {
 	return conn, nil
 }
 
+// roundTrip sends m, signed with key unless that is nil, and returns the first matching response after verifying its
+// signature.
 func roundTrip(conn net.Conn, m *dns.Msg, key *tsig.Key) (*dns.Msg, error) {
 	packed, err := m.Pack()
 	if err != nil {

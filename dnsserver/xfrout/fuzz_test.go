@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// datagram is a secondary that sends one reply.
+// oneReplyConn is a fake connection to a secondary that returns one reply.
 type datagram struct {
 	net.Conn
 	reply []byte
@@ -29,7 +29,7 @@ func (d *datagram) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// FuzzReply reads replies to NOTIFY and SOA queries.
+// FuzzReply parses arbitrary replies to NOTIFY and SOA queries.
 func FuzzReply(f *testing.F) {
 	key := &tsig.Key{Name: policy.MustName("key"), Algorithm: "hmac-sha256", Secrets: [][]byte{[]byte("secret")}}
 	query := new(dns.Msg).SetQuestion("example.org.", dns.TypeSOA)

@@ -13,11 +13,11 @@ import (
 // Limits on the history. A secondary that is further behind gets the whole zone.
 const (
 	historyChanges = 2048
-	historyNames   = 500_000 // that only the history keeps in memory; the last change is kept whatever its size
+	historyNames   = 500_000 // kept in memory only by the history; the last change is always kept
 	historyAge     = 24 * time.Hour
 )
 
-// history keeps recent states, which share all that did not change, as the starting points of IXFR.
+// history keeps recent states as the starting points of IXFR. They share all unchanged data.
 type history struct {
 	mu     sync.Mutex
 	newest *policy.State
@@ -25,11 +25,14 @@ type history struct {
 	names  int
 }
 
+// pastState is a state in the history.
 type replaced struct {
 	state *policy.State
-	names int // that differ from the next state
+	names int // names that differ from the next state
 }
 
+// add makes s the newest state, unless it is not later. It keeps the previous state if a transferred zone changed, and
+// trims the history to its limits.
 func (h *history) add(s *policy.State) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -57,7 +60,7 @@ func (h *history) add(s *policy.State) {
 	}
 }
 
-// replacedNames estimates how many names of a state the next one no longer shares.
+// replacedNames estimates how many names of prev are not shared with next.
 func replacedNames(was, is *policy.State) int {
 	n := len(is.Flats.Touched(was.Flats)) + len(is.Editions.Touched(was.Editions))
 	for _, key := range is.Zones.Touched(was.Zones) {
@@ -76,8 +79,8 @@ func replacedNames(was, is *policy.State) int {
 	return n
 }
 
-// find returns the version of a zone that had a serial. It is nil if there is none, or if it is not clear which one the
-// client has: a zone that arrives signed takes its primary's serial, which may have been used before.
+// find returns the version of a zone that had a serial. It returns nil if there is none, or if the serial is ambiguous:
+// a presigned zone takes its primary's serial, which may have been used before.
 func (h *history) find(zone policy.Name, serial uint32) *edition.Version {
 	h.mu.Lock()
 	past := slices.Clone(h.past)

@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
-// passingOn transfers a secondary zone onwards.
+// newSecondaryZonePrimary returns a test primary that transfers a secondary zone onwards.
 func passingOn(t *testing.T) *rig {
 	r := newRig(t)
 	r.load(1, "")

@@ -8,7 +8,8 @@ import (
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
-// TestSignedChain has real secondaries follow a signed zone by IXFR, over TLS if they can.
+// TestRealSecondariesFollowSignedZone checks that BIND, NSD and Knot follow a signed zone by IXFR, over TLS if they
+// can.
 func TestSignedChain(t *testing.T) {
 	for _, program := range []string{peertest.BIND, peertest.NSD, peertest.Knot} {
 		t.Run(program, func(t *testing.T) {

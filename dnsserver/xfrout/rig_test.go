@@ -46,7 +46,7 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// rig is a DNS server that transfers zones, with a state that the test changes directly.
+// testPrimary is a DNS server that transfers zones, with a state that the test changes directly.
 type rig struct {
 	*Server
 	t             *testing.T
@@ -98,6 +98,7 @@ func newRig(t *testing.T) *rig {
 	return r
 }
 
+// change applies edit to a copy of the state, and publishes the result.
 func (r *rig) change(edit func(*policy.State)) {
 	r.lock.Lock()
 	defer r.lock.Unlock()
@@ -111,7 +112,7 @@ func (r *rig) change(edit func(*policy.State)) {
 	r.state, r.changed = next, make(chan struct{})
 }
 
-// load imports example.com with some hosts and more records.
+// load replaces example.com with a zone that has the given number of hosts and the extra records.
 func (r *rig) load(hosts int, more string) {
 	var text strings.Builder
 	text.WriteString("$TTL 300\n@ SOA ns hostmaster 1 3600 600 86400 60\n@ NS ns\nns A 127.0.0.1\n" + more + "\n")
@@ -122,6 +123,7 @@ func (r *rig) load(hosts int, more string) {
 	r.change(func(s *policy.State) { s.Zones.Set(apex.Key(), must(z, err)) })
 }
 
+// set sets one RRset of a name below example.com.
 func (r *rig) set(owner string, set policy.RRset) {
 	r.change(func(s *policy.State) {
 		z := (*s.Zones.Ref(apex.Key())).Copy()
@@ -129,6 +131,7 @@ func (r *rig) set(owner string, set policy.RRset) {
 	})
 }
 
+// enable sets the transfer settings for all zones.
 func (r *rig) enable(t policy.ZoneTransfer) {
 	t.Name, t.Zones = "all", []policy.Name{policy.MustName("*")}
 	r.change(func(s *policy.State) { s.ZoneTransfers.Set(t.Name, policy.Object[policy.ZoneTransfer]{Spec: t}) })
@@ -143,14 +146,14 @@ func (r *rig) signWith(denial policy.Denial) {
 	})
 }
 
-// renew lets a day pass for the signatures.
+// renew advances the zone's signing time by a day.
 func (r *rig) renew() {
 	r.change(func(s *policy.State) { edition.Renew(s, s.Editions.Ref(apex.Key()).SignedAt+86400) })
 }
 
 func (r *rig) serial() uint32 { return r.state.Editions.Ref(apex.Key()).Serial }
 
-// await waits until the first secondary is in a state.
+// await waits until the first secondary has the given state, and returns its status.
 func (r *rig) await(state string) (p policy.TransferPeer) {
 	r.t.Helper()
 	peertest.Await(r.t, "the secondary is "+state, func() error {

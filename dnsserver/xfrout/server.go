@@ -1,8 +1,9 @@
 // Package xfrout makes Meridian a primary for other name servers: it serves AXFR and IXFR (RFC 5936, 1995), sends
 // NOTIFY (RFC 1996) and watches the serials of secondaries.
 //
-// Every node does all of this by itself, so it works without a leader. A transfer streams from one immutable state
-// and holds no lock that a query or a write needs. Package edition decides what the content is.
+// Every node does all of this by itself, so it works without a leader, and the package must not know about Raft. A
+// transfer streams from one immutable state and holds no lock that a query or a write needs. Package [edition] decides
+// the content. Start reading at [Server.Serve] for transfers, and [Server.Run] for NOTIFY.
 package xfrout
 
 import (
@@ -30,24 +31,24 @@ import (
 
 const (
 	maxTransfers = 64               // at once
-	maxQueueing  = 10 * time.Second // how long another one waits for its turn
+	maxQueueing  = 10 * time.Second // how long a further transfer waits for a slot
 )
 
 // Config connects a Server to its node.
 type Config struct {
 	Node    string
-	State   func(context.Context) *policy.State // the newest, once queries are answered from it
-	Changed func() <-chan struct{}              // closed when there is a newer one
+	State   func(context.Context) *policy.State // returns the newest state, once queries are answered from it
+	Changed func() <-chan struct{}              // the channel is closed when there is a newer state
 	Unseal  sign.Unseal
 	Key     func(name policy.Name) *tsig.Key
 	Guard   func(to netip.AddrPort) error // refuses addresses that the node must not contact
-	Sources []netip.Addr                  // that DNS is served on; secondaries expect NOTIFY from these
+	Sources []netip.Addr                  // addresses that DNS is served on; secondaries expect NOTIFY from these
 	Log     *slog.Logger
 
-	AwaitZone func(context.Context, *policy.State, policy.Name) // a large zone may reach queries later than its State
+	AwaitZone func(context.Context, *policy.State, policy.Name) // waits until queries see the zone; a large one may lag State
 }
 
-// Server is one node's part as a primary.
+// Server serves outgoing zone transfers and notifies secondaries, for one node.
 type Server struct {
 	cfg       Config
 	history   history
@@ -63,11 +64,11 @@ type Server struct {
 	sent    map[policy.Name]map[netip.Addr]policy.SentTransfer
 	running sync.WaitGroup
 
-	followed  *policy.State                         // that withdrawn is up to date with
+	followed  *policy.State                         // the last state applied to withdrawn
 	withdrawn map[policy.Name]map[record]withdrawal // by zone
 }
 
-// New makes a server. It sends no NOTIFY until Run.
+// New returns a server. It sends no NOTIFY until Run is called.
 func New(cfg Config) *Server {
 	return &Server{
 		cfg: cfg, slots: make(chan struct{}, maxTransfers), cores: make(cores, max(1, runtime.GOMAXPROCS(0)/2)), requests: newRequestCounter(), failures: newFailureCounter(),
@@ -76,13 +77,14 @@ func New(cfg Config) *Server {
 	}
 }
 
-// cores limits how many transfers compute at once, so that the other processors stay free for queries.
+// cpuSlots is a semaphore that limits how many transfers compute at once, so that the other processors stay free for
+// queries.
 type cores chan struct{}
 
 func (c cores) take()    { c <- struct{}{} }
 func (c cores) release() { <-c }
 
-// Saw keeps the versions that a state replaces, for IXFR. It is quick, and should be told of every commit.
+// Saw adds a state to the history that IXFR starts from. It is fast, and should be called for every commit.
 func (s *Server) Saw(state *policy.State) { s.history.add(state) }
 
 // Serve answers an AXFR or IXFR request.
@@ -99,7 +101,8 @@ func (s *Server) Serve(ctx context.Context, r *dnsserver.Request) {
 	s.requests.WithLabelValues(strings.ToLower(dns.TypeToString[r.Msg.Question[0].Qtype]), result).Inc()
 }
 
-// refuse logs the reason, at most once a second. Only a client with a valid key is told.
+// refuse rejects a request and logs the reason, at most once a second. Only a client with a valid key is sent the
+// reason.
 func (s *Server) refuse(r *dnsserver.Request, rcode int, why string) {
 	if now := time.Now().Unix(); s.refusedAt.Swap(now) != now {
 		s.cfg.Log.Info("refused a zone transfer", "zone", r.Name.String(), "client", r.Client, "reason", why)
@@ -110,7 +113,7 @@ func (s *Server) refuse(r *dnsserver.Request, rcode int, why string) {
 	_ = r.Fail(rcode, why) // the DNS server counts failed writes
 }
 
-// admit returns the response code of a request that gets no transfer, and the reason.
+// authorize returns the RCODE and reason with which to reject a transfer request, or RcodeSuccess.
 func admit(state *policy.State, r *dnsserver.Request) (rcode int, why string) {
 	q, settings := r.Msg.Question[0], state.TransfersOf(r.Name)
 	switch {
@@ -141,7 +144,8 @@ func admit(state *policy.State, r *dnsserver.Request) (rcode int, why string) {
 	return dns.RcodeRefused, why
 }
 
-// clientSerial is the version that an IXFR request starts from.
+// clientSerial returns the serial that an IXFR request starts from. ok is false for any other request, or if the SOA
+// record is missing.
 func clientSerial(r *dnsserver.Request) (serial uint32, ok bool) {
 	if q := r.Msg.Question[0]; q.Qtype == dns.TypeIXFR && len(r.Msg.Ns) == 1 {
 		if soa, ok := r.Msg.Ns[0].(*dns.SOA); ok && strings.EqualFold(soa.Hdr.Name, q.Name) {
@@ -151,6 +155,8 @@ func clientSerial(r *dnsserver.Request) (serial uint32, ok bool) {
 	return 0, false
 }
 
+// transfer answers an authorized request, waiting for a free slot if it has records to send. After an error it sends
+// SERVFAIL and closes the connection.
 func (s *Server) transfer(ctx context.Context, state *policy.State, r *dnsserver.Request) (err error) {
 	w, err := newWriter(r)
 	if err != nil {
@@ -192,6 +198,7 @@ func (s *Server) transfer(ctx context.Context, state *policy.State, r *dnsserver
 	return err
 }
 
+// expired reports whether a secondary zone has expired in state.
 func expired(state *policy.State, zone policy.Name) bool {
 	f := state.Fetched.Ref(zone.Key())
 	return f != nil && f.Expired

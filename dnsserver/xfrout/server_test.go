@@ -22,6 +22,7 @@ var loopback = policy.ZoneTransfer{Allow: []string{"127.0.0.0/8"}}
 func axfr() *dns.Msg              { return new(dns.Msg).SetAxfr("eXample.com.") }
 func ixfr(serial uint32) *dns.Msg { return new(dns.Msg).SetIxfr("eXample.com.", serial, ".", ".") }
 
+// transfer performs an AXFR or IXFR, and returns all its records.
 func (r *rig) fetch(m *dns.Msg) (records []dns.RR) {
 	for e := range must((&dns.Transfer{ReadTimeout: time.Minute}).In(m, r.addr)) {
 		records = append(records, must(e.RR, e.Error)...)
@@ -37,7 +38,7 @@ func asSet(records []dns.RR) map[string]bool {
 	return set
 }
 
-// patched applies an IXFR as strictly as BIND does.
+// applyIXFR returns zone with an IXFR applied, as strictly as BIND does it.
 func patched(t *testing.T, zone map[string]bool, records []dns.RR) map[string]bool {
 	t.Helper()
 	zone = maps.Clone(zone)

@@ -13,9 +13,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// maxClients is how many addresses of one zone have their last transfer remembered.
+// maxClients is how many client addresses per zone have their last transfer recorded.
 const maxClients = 64
 
+// recordTransfer records a completed transfer, and schedules an early serial check of the secondary that received it.
 func (s *Server) noteSent(r *dnsserver.Request, t policy.SentTransfer) {
 	s.cfg.Log.Debug("sent a zone", "zone", r.Name.String(), "client", r.Client, "type", t.Type, "serial", t.Serial, "records", t.Records)
 	s.mu.Lock()
@@ -35,13 +36,13 @@ func (s *Server) noteSent(r *dnsserver.Request, t policy.SentTransfer) {
 	}
 }
 
-// Report is what one node knows of a zone's secondaries.
+// Report holds one node's observations of a zone's secondaries, and the last transfer that it sent to each client.
 type Report struct {
 	Seen []policy.TransferPeer              `json:"seen,omitempty"`
 	Sent map[netip.Addr]policy.SentTransfer `json:"sent,omitempty"`
 }
 
-// Reports has this node's report for each of the zones.
+// Reports returns this node's report for each of the zones.
 func (s *Server) Reports(zones []policy.Name) []Report {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -55,7 +56,7 @@ func (s *Server) Reports(zones []policy.Name) []Report {
 	return reports
 }
 
-// Status combines the reports of all nodes on a zone, taking the latest of each fact.
+// Status combines the reports of all nodes on a zone, using the latest check and transfer of each secondary.
 func Status(state *policy.State, zone policy.Name, reports []Report) policy.TransferStatus {
 	seen, sent := map[string]policy.TransferPeer{}, map[netip.Addr]*policy.SentTransfer{}
 	for _, r := range reports {
@@ -87,6 +88,7 @@ func Status(state *policy.State, zone policy.Name, reports []Report) policy.Tran
 	return status
 }
 
+// withPeerState returns p with its State set, by comparing its serial with the zone's.
 func judged(p policy.TransferPeer, serial uint32) policy.TransferPeer {
 	switch {
 	case p.CheckedAt.IsZero():

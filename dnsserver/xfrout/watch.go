@@ -10,27 +10,27 @@ import (
 	"github.com/meridian-gtm/meridian/policy/edition"
 )
 
-// The pace of each node towards each secondary.
+// The rates and intervals at which each node contacts each secondary.
 const (
 	visitGap   = 2 * time.Millisecond  // between zones: 500 a second
 	checkGap   = 10 * time.Millisecond // between checks and retries, which must not slow a secondary that is catching up
 	maxVisits  = 128                   // zones that await a response
 	notifyGap  = time.Second           // between the NOTIFYs of one zone
-	firstRetry = time.Second           // doubles while the secondary is not current
+	firstRetry = time.Second           // doubles while the secondary is behind
 	lastRetry  = time.Minute
-	recheck    = 10 * time.Minute       // of a secondary that is current
-	loadTime   = 200 * time.Millisecond // from the end of a transfer until the secondary is asked
+	recheck    = 10 * time.Minute       // for a secondary that is up to date
+	loadTime   = 200 * time.Millisecond // from the end of a transfer to the serial check
 )
 
-// peer is the queue of one secondary's zones. Server.mu guards it.
+// peerQueue holds the zones that wait for a NOTIFY or serial check at one secondary. Server.mu guards it.
 type peer struct {
-	urgent, routine []*watch // a new serial goes before checks
+	urgent, routine []*watch // new serials go before routine checks
 	zones           int
 	wake            chan struct{}
 	stop            context.CancelFunc
 }
 
-// watch follows one zone at one secondary. Server.mu guards it.
+// zoneWatch tracks one zone at one secondary: the serial it should have, and the last one seen. Server.mu guards it.
 type watch struct {
 	policy.Secondary
 	peer    *peer
@@ -43,13 +43,13 @@ type watch struct {
 	queued     bool
 	visiting   bool
 	removed    bool
-	announce   bool // want has not been notified yet
+	announce   bool // no NOTIFY was sent for wantSerial yet
 	notifiedAt time.Time
 	retry      time.Duration
 	seen       policy.TransferPeer
 }
 
-// Run notifies and watches secondaries until ctx ends.
+// Run notifies secondaries and checks their serials until ctx is done.
 func (s *Server) Run(ctx context.Context) error {
 	defer s.running.Wait()
 	for was := policy.NewState(); ; {
@@ -67,7 +67,7 @@ func (s *Server) Run(ctx context.Context) error {
 	}
 }
 
-// follow brings the watches in line with a state.
+// syncWatches updates the watches and withdrawals for the change from prev to next.
 func (s *Server) follow(ctx context.Context, was, is *policy.State) {
 	s.noteWithdrawals(was, is)
 	keys := is.Editions.Touched(was.Editions)
@@ -81,6 +81,8 @@ func (s *Server) follow(ctx context.Context, was, is *policy.State) {
 	}
 }
 
+// syncZoneWatches creates and removes the watches of a zone to match its secondaries, and schedules a NOTIFY if its
+// serial changed.
 func (s *Server) followZone(ctx context.Context, state *policy.State, zone policy.Name) {
 	version, transferred := edition.VersionOf(state, zone)
 	secondaries := state.Secondaries(zone)
@@ -112,6 +114,8 @@ func (s *Server) followZone(ctx context.Context, state *policy.State, zone polic
 	}
 }
 
+// newWatch returns a watch of a zone at a secondary, starting the secondary's queue if necessary. The caller must hold
+// s.mu.
 func (s *Server) newWatch(ctx context.Context, zone policy.Name, to policy.Secondary) *watch {
 	p := s.peers[to.Address]
 	if p == nil {
@@ -130,6 +134,7 @@ func (s *Server) newWatch(ctx context.Context, zone policy.Name, to policy.Secon
 	return w
 }
 
+// removeWatch stops a watch, and its secondary's queue if it was the last. The caller must hold s.mu.
 func (s *Server) remove(w *watch) {
 	w.removed = true
 	w.timer.Stop()
@@ -139,7 +144,7 @@ func (s *Server) remove(w *watch) {
 	}
 }
 
-// expect starts to announce a new version.
+// scheduleNotify makes v the version that the secondary should have, and schedules a NOTIFY for it.
 func (w *watch) expect(v edition.Version) {
 	w.want, w.soa, w.catalog, w.retry = v.Serial, v.SOA(), v.Catalog, firstRetry
 	if w.seen.BehindSince.IsZero() {
@@ -151,15 +156,16 @@ func (w *watch) expect(v edition.Version) {
 	}
 }
 
-// quiet is how long the next NOTIFY has to wait.
+// notifyDelay returns how long the next NOTIFY must wait to respect notifyInterval.
 func (w *watch) quiet() time.Duration { return max(0, time.Until(w.notifiedAt.Add(notifyGap))) }
 
+// enqueue adds the watch to its secondary's urgent or routine queue, unless it is already queued or being polled.
 func (w *watch) enqueue() {
 	p := w.peer
 	switch {
 	case w.queued || w.visiting:
 		return
-	case w.announce && w.catalog: // the secondary learns of new zones from it
+	case w.announce && w.catalog: // first, because the secondary learns of new zones from it
 		p.urgent = slices.Insert(p.urgent, 0, w)
 	case w.announce:
 		p.urgent = append(p.urgent, w)
@@ -173,7 +179,7 @@ func (w *watch) enqueue() {
 	}
 }
 
-// next takes a watch from a peer's queues, or returns nil.
+// dequeue removes and returns the next watch in a secondary's queues, or nil.
 func (s *Server) next(p *peer) (w *watch, urgent bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -189,7 +195,7 @@ func (s *Server) next(p *peer) (w *watch, urgent bool) {
 	return nil, false
 }
 
-// pace works through a peer's queues.
+// runQueue polls the watches in a secondary's queues at a limited rate, until ctx is done.
 func (s *Server) pace(ctx context.Context, p *peer) {
 	visits := make(chan struct{}, maxVisits)
 	tick := time.NewTicker(visitGap)
@@ -215,7 +221,8 @@ func (s *Server) pace(ctx context.Context, p *peer) {
 	}
 }
 
-// visit announces a new serial and asks for the secondary's. One that stays behind is notified again.
+// poll sends any pending NOTIFY, queries the secondary's serial, and schedules the next poll. A secondary that stays
+// behind is notified again.
 func (s *Server) visit(ctx context.Context, w *watch) {
 	s.mu.Lock()
 	announce, want, soa, mayNotify := w.announce, w.want, w.soa, w.quiet() == 0
@@ -256,7 +263,7 @@ func (s *Server) visit(ctx context.Context, w *watch) {
 	}
 }
 
-// record notes the result of a visit. A secondary that keeps advancing behind a busy zone does not accumulate lag.
+// recordPoll stores the result of a poll. A secondary that keeps advancing behind a busy zone does not accumulate lag.
 func (w *watch) record(serial uint32, err, refusal error) {
 	seen := &w.seen
 	advanced := err == nil && seen.Serial != nil && policy.SerialAfter(serial, *seen.Serial)

@@ -9,10 +9,11 @@ import (
 	"github.com/meridian-gtm/meridian/policy/edition"
 )
 
-// keepWithdrawals is how long a closed window keeps its end time.
+// withdrawalRetention is how long a withdrawal is remembered after its window closes.
 const keepWithdrawals = 24 * time.Hour
 
-// record is a steered record. The zero value stands for whatever secondaries served before this process watched them.
+// steeredRecord identifies a record of a steered name. The zero value stands for whatever secondaries served before
+// this process watched them.
 type record struct {
 	owner policy.Name
 	data  string
@@ -25,10 +26,13 @@ type withdrawal struct {
 	confirmed time.Time // when all secondaries had the serial; zero until then
 }
 
+// closesAt returns when resolvers' cached copies of the withdrawn record have expired. The withdrawal must be
+// confirmed.
 func (w withdrawal) closes() time.Time {
 	return w.confirmed.Add(time.Duration(w.ttl)*time.Second + time.Duration(policy.WindowSlack))
 }
 
+// closedBy reports whether the withdrawal is confirmed and its window closes before t.
 func (w withdrawal) closedBy(t time.Time) bool { return !w.confirmed.IsZero() && w.closes().Before(t) }
 
 // recordsOf maps the records of a name to their TTLs.
@@ -42,11 +46,13 @@ func recordsOf(owner policy.Name, sets []policy.RRset) map[record]uint32 {
 	return records
 }
 
+// transferredRecords returns the records of a steered name that secondaries get, with their TTLs.
 func transferredAt(s *policy.State, owner policy.Name) map[record]uint32 {
 	flat, _ := s.Flats.Get(owner.Key())
 	return recordsOf(owner, flat.Sets)
 }
 
+// endpointRecords returns the records with which an endpoint answers for a name.
 func answeredBy(s *policy.State, owner policy.Name, e *policy.Endpoint) map[record]uint32 {
 	if e.Alias() {
 		return map[record]uint32{{owner, string(e.Hostname)}: 0}
@@ -54,7 +60,8 @@ func answeredBy(s *policy.State, owner policy.Name, e *policy.Endpoint) map[reco
 	return recordsOf(owner, edition.Answers(s, e).Sets)
 }
 
-// noteWithdrawals remembers the steered records that a state takes away from secondaries.
+// recordWithdrawals records the steered records that the change from prev to next removes from secondaries, or whose
+// TTL it lowers.
 func (s *Server) noteWithdrawals(was, is *policy.State) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -79,7 +86,8 @@ func (s *Server) noteWithdrawals(was, is *policy.State) {
 	}
 }
 
-// confirm starts the TTL of the withdrawals that all of a zone's secondaries now have. The caller holds s.mu.
+// confirmWithdrawals starts the TTL of the withdrawals that all of a zone's secondaries now have, and forgets old ones.
+// The caller must hold s.mu.
 func (s *Server) confirm(zone policy.Name) {
 	watches, now := s.watches[zone], time.Now()
 	if len(watches) == 0 {
@@ -97,13 +105,14 @@ func (s *Server) confirm(zone policy.Name) {
 	}
 }
 
-// missingAt includes a secondary that is ahead, because its copy is not ours.
+// missingAt reports whether a secondary may still serve the withdrawn record. That includes a secondary whose serial is
+// ahead, because its copy is not Meridian's.
 func (w withdrawal) missingAt(secondary *watch) bool {
 	has := secondary.seen.Serial
 	return has == nil || policy.SerialAfter(w.serial, *has) || policy.SerialAfter(*has, secondary.want)
 }
 
-// Extend keeps the nodes' TTL window open until the listed secondaries have dropped its endpoints too, and their
+// Extend returns the nodes' TTL window, extended until the listed secondaries have dropped its endpoints too and their
 // answers have expired.
 func (s *Server) Extend(state *policy.State, q policy.WindowQuery, window policy.Window) policy.Window {
 	if window.ClosesAt.IsZero() {
@@ -133,8 +142,8 @@ func (s *Server) Extend(state *policy.State, q policy.WindowQuery, window policy
 	return window
 }
 
-// withdrawals lists what an endpoint waits for at one name. A record that is still transferred counts as unconfirmed,
-// unless another endpoint has it too: nodes go on serving such an address as well.
+// withdrawalsFor returns the withdrawals that must close before an endpoint has left one name. A record that is still
+// transferred counts as unconfirmed, unless another endpoint has it too: nodes keep serving such an address as well.
 func (s *Server) withdrawals(state *policy.State, c edition.Copy, e *policy.Endpoint) []withdrawal {
 	s.mu.Lock()
 	defer s.mu.Unlock()

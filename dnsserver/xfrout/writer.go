@@ -16,13 +16,14 @@ const (
 	recordFixed   = 10 // type, class, TTL and length
 	originalTTLAt = 4  // in an RRSIG record
 	pointer       = 0xc000
-	// messageSize is as far as a compression pointer reaches. Only a single large record makes a longer message.
+	// targetMessageSize is as far as a compression pointer reaches. Only a single large record makes a longer message.
 	messageSize = 1 << 14
 )
 
 var be = binary.BigEndian
 
-// writer packs records into the messages of a transfer. It copies RDATA as stored, and compresses owner names only.
+// messageWriter packs records into the messages of a transfer. It copies RDATA as stored, and compresses owner names
+// only.
 type writer struct {
 	zone policy.Name
 	send func(msg []byte) error
@@ -35,8 +36,8 @@ type writer struct {
 	ownerAt, zoneAt int
 	count, total    int
 
-	err    error // the first; nothing is added after it
-	broken bool  // the client is gone
+	err    error // the first error; nothing is added after it
+	broken bool  // sending failed
 }
 
 func newWriter(r *dnsserver.Request) (*writer, error) {
@@ -52,7 +53,7 @@ func newWriter(r *dnsserver.Request) (*writer, error) {
 	return w, nil
 }
 
-// add writes a record set, and reports whether the transfer can go on.
+// add writes an RRset, and reports whether the transfer can continue.
 func (w *writer) add(owner policy.Name, set policy.RRset) bool {
 	for _, data := range set.Data {
 		// Clients tell AXFR from IXFR by the second record, and take a first message with one record for "up to date".
@@ -79,7 +80,7 @@ func (w *writer) add(owner policy.Name, set policy.RRset) bool {
 	return w.err == nil
 }
 
-// name writes an owner. It never points to the question, whose case is the client's.
+// writeOwner writes a compressed owner name. It never points to the question, whose case the client chose.
 func (w *writer) name(owner policy.Name) {
 	at, labels := len(w.msg), owner[:len(owner)-len(w.zone)]
 	switch {
@@ -97,6 +98,7 @@ func (w *writer) name(owner policy.Name) {
 	w.owner, w.ownerAt = owner, at
 }
 
+// flush sends the current message, if it has any records, and starts the next.
 func (w *writer) flush() error {
 	if w.err != nil || w.count == 0 {
 		return w.err

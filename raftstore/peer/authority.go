@@ -13,23 +13,23 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Lifetimes of certificates. A node renews its own when a third is left.
+// Lifetimes of certificates. A node renews its own when a third of its lifetime is left.
 const (
 	AuthorityLifetime = 20 * 365 * 24 * time.Hour
 	NodeLifetime      = 365 * 24 * time.Hour
 	backdate          = time.Hour // for nodes whose clocks are behind the issuer's
 )
 
-// Authority is the cluster's own certificate authority (ECDSA P-256). It is
-// made once, at bootstrap, and lives in State with its key sealed.
+// Authority is the cluster's own certificate authority (ECDSA P-256). It is created once, at bootstrap, and stored in
+// the state with its key sealed.
 type Authority struct {
 	ClusterID   string
 	Certificate []byte           // DER, self-signed
 	Key         []byte           // PKCS #8
-	Now         func() time.Time // seam; nil is time.Now
+	Now         func() time.Time // for tests; nil means time.Now
 }
 
-// NewAuthority makes an authority for a cluster. The id must be a DNS label in lower case.
+// NewAuthority creates the certificate authority for a cluster. clusterID must be a lower-case DNS label.
 func NewAuthority(clusterID string) (*Authority, error) {
 	if err := checkLabel("cluster id", clusterID); err != nil {
 		return nil, err
@@ -64,9 +64,8 @@ func NewAuthority(clusterID string) (*Authority, error) {
 	return &Authority{ClusterID: clusterID, Certificate: cert, Key: pkcs8}, nil
 }
 
-// Issue signs a node's certificate: the server role and the node id, for both
-// ends of a connection, for NodeLifetime. Only the public key is taken from the
-// request; whatever names it asks for are ignored.
+// Issue returns a node's certificate, valid for NodeLifetime as both TLS client and server. It names the server role
+// and the node ID. Only the public key is taken from csr; any names in it are ignored.
 func (a *Authority) Issue(csr []byte, nodeID string) ([]byte, error) {
 	if err := checkLabel("node id", nodeID); err != nil {
 		return nil, err
@@ -74,7 +73,8 @@ func (a *Authority) Issue(csr []byte, nodeID string) ([]byte, error) {
 	return a.issue(csr, nodeID, []string{roleName(a.ClusterID), nodeName(nodeID, a.ClusterID)})
 }
 
-// IssueAgent signs an agent's certificate likewise. It is no good for Raft, nor for what only nodes may ask.
+// IssueAgent is like Issue, for an agent. The certificate is not accepted for Raft, or for calls that are restricted to
+// nodes.
 func (a *Authority) IssueAgent(csr []byte, id string) ([]byte, error) {
 	if err := checkLabel("agent id", id); err != nil {
 		return nil, err
@@ -82,6 +82,7 @@ func (a *Authority) IssueAgent(csr []byte, id string) ([]byte, error) {
 	return a.issue(csr, id, []string{agentName(a.ClusterID), nodeName(id, a.ClusterID)})
 }
 
+// issue signs a certificate with the given DNS names for the public key in csr.
 func (a *Authority) issue(csr []byte, nodeID string, names []string) ([]byte, error) {
 	request, err := x509.ParseCertificateRequest(csr)
 	if err != nil {
@@ -123,7 +124,7 @@ func (a *Authority) issue(csr []byte, nodeID string, names []string) ([]byte, er
 	return cert, nil
 }
 
-// NewKey makes a node's private key (ECDSA P-256), as PKCS #8.
+// NewKey returns a new private key for a node (ECDSA P-256), in PKCS #8 form.
 func NewKey() ([]byte, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -132,7 +133,7 @@ func NewKey() ([]byte, error) {
 	return x509.MarshalPKCS8PrivateKey(key)
 }
 
-// NewRequest makes the certificate request (DER) of a node from its key.
+// NewRequest returns a certificate signing request (DER) for a node's key.
 func NewRequest(key []byte, nodeID string) ([]byte, error) {
 	k, err := parseKey(key)
 	if err != nil {

@@ -18,32 +18,34 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// MaxBody bounds a call's request and answer, in octets.
+// MaxBody is the largest request or response of a call, in bytes.
 const MaxBody = 16 << 20
 
-// idleTimeout closes a connection for calls that is not used.
+// idleTimeout is how long an unused connection for calls stays open.
 const idleTimeout = 30 * time.Second
 
 const callPath = "/call/"
 
-// Handler answers a call. from is the id of the calling node, taken from its certificate.
+// Handler serves a call. from is the ID of the calling node, taken from its certificate.
 type Handler func(ctx context.Context, from string, body []byte) ([]byte, error)
 
+// callerKey is the context key for the caller of an incoming call.
 type callerKey struct{}
 
-// caller is who calls, by its certificate.
+// caller identifies the other end of a connection, by its certificate.
 type caller struct {
 	id    string
 	agent bool
 }
 
+// calls is the port's RPC client and server. Calls are HTTP requests over mutual TLS.
 type calls struct {
 	port   *Port
 	client atomic.Pointer[http.Transport]
 
 	mu       sync.RWMutex
 	handlers map[string]Handler
-	open     map[string]bool // that agents may call, too
+	open     map[string]bool // names of the calls that agents may make
 }
 
 func (c *calls) init(p *Port) {
@@ -51,7 +53,7 @@ func (c *calls) init(p *Port) {
 	c.begin()
 }
 
-// begin has all calls from here on go over connections that are opened anew.
+// resetClient makes all further calls use new connections.
 func (c *calls) begin() {
 	before := c.client.Swap(&http.Transport{
 		DialTLSContext: func(ctx context.Context, _, addr string) (net.Conn, error) {
@@ -59,7 +61,7 @@ func (c *calls) begin() {
 			if err != nil {
 				return nil, &unsentError{err}
 			}
-			return &callConn{Conn: conn}, nil // the wrapper keeps net/http from looking at the ALPN
+			return &callConn{Conn: conn}, nil // the wrapper hides the ALPN protocol from net/http
 		},
 		MaxIdleConnsPerHost:    4,
 		IdleConnTimeout:        idleTimeout,
@@ -73,8 +75,8 @@ func (c *calls) begin() {
 
 func (c *calls) close() { c.client.Load().CloseIdleConnections() }
 
-// Handle registers what answers a call. Registering a name again replaces it,
-// and nil takes it away.
+// Handle registers the handler for a call that only nodes may make. It replaces any earlier handler, and nil removes
+// it.
 func (p *Port) Handle(name string, fn Handler) {
 	p.calls.mu.Lock()
 	defer p.calls.mu.Unlock()
@@ -86,7 +88,7 @@ func (p *Port) Handle(name string, fn Handler) {
 	p.calls.handlers[name] = fn
 }
 
-// HandleAll registers what answers a call that agents may make, too.
+// HandleAll is like Handle, but agents may make the call too.
 func (p *Port) HandleAll(name string, fn Handler) {
 	p.Handle(name, fn)
 	p.calls.mu.Lock()
@@ -95,10 +97,9 @@ func (p *Port) HandleAll(name string, fn Handler) {
 	p.calls.open[name] = true
 }
 
-// Call asks the node at addr. A refusal by the other node comes back as its
-// policy.Error; a call that got no answer is policy.Unavailable, and then
-// Unsent tells whether the other node can have seen it. It takes no longer
-// than ctx; connecting takes 3 s at most.
+// Call makes an RPC to the node at addr and returns the response. If that node rejects the call, the error is its
+// policy.Error. If there is no response, the error is of kind policy.Unavailable, and [Unsent] reports whether the
+// request was never sent. Call returns when ctx is done, and takes at most 3 s to connect.
 func (p *Port) Call(ctx context.Context, addr, name string, body []byte) ([]byte, error) {
 	if len(body) > MaxBody {
 		return nil, policy.Errorf(policy.Invalid, "a call of %d bytes is over the limit of %d", len(body), MaxBody)
@@ -122,7 +123,7 @@ func (p *Port) Call(ctx context.Context, addr, name string, body []byte) ([]byte
 	if res.StatusCode == http.StatusOK {
 		return answer, nil
 	}
-	if ctx.Err() != nil { // the other end may only be reporting that the caller gave up
+	if ctx.Err() != nil { // the other end may only be reporting the cancellation
 		return nil, &CallError{Addr: addr, Name: name, Err: ctx.Err()}
 	}
 	var refusal policy.Error
@@ -132,7 +133,7 @@ func (p *Port) Call(ctx context.Context, addr, name string, body []byte) ([]byte
 	return nil, &CallError{Addr: addr, Name: name, Err: fmt.Errorf("status %s", res.Status)}
 }
 
-// CallError is a call that got no answer. Its kind is policy.Unavailable.
+// CallError is the error of a call that got no response. Its kind is policy.Unavailable.
 type CallError struct {
 	Addr, Name string
 	Err        error
@@ -142,21 +143,21 @@ func (e *CallError) Error() string {
 	return fmt.Sprintf("call %s to the node at %s got no answer: %v", e.Name, e.Addr, e.Err)
 }
 
-// Unwrap gives both the cause and the kind.
+// Unwrap returns both the kind and the cause.
 func (e *CallError) Unwrap() []error {
 	return []error{policy.Errorf(policy.Unavailable, "%s", e.Error()), e.Err}
 }
 
-// Unsent says that a call failed before the other node can have seen it, so
-// that it may be made again without a second thought.
+// Unsent reports whether a call failed before the other node could have received it, so that it is safe to retry.
 func Unsent(err error) bool { return errors.As(err, new(*unsentError)) }
 
+// unsentError wraps a failure to connect.
 type unsentError struct{ err error }
 
 func (e *unsentError) Error() string { return e.err.Error() }
 func (e *unsentError) Unwrap() error { return e.err }
 
-// serve is the HTTP handler of calls coming in.
+// serveHTTP authorizes an incoming call and passes it to its handler.
 func (c *calls) serve(w http.ResponseWriter, r *http.Request) {
 	from, _ := r.Context().Value(callerKey{}).(caller)
 	name, ok := strings.CutPrefix(r.URL.Path, callPath)
@@ -199,7 +200,7 @@ func (c *calls) serve(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(answer) // the caller is gone if this fails
 }
 
-// answer keeps a handler's panic from the node: it becomes the call's error.
+// callHandler calls fn, and converts a panic into the call's error.
 func (c *calls) answer(ctx context.Context, fn Handler, from, name string, body []byte) (answer []byte, err error) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -210,6 +211,7 @@ func (c *calls) answer(ctx context.Context, fn Handler, from, name string, body 
 	return fn(ctx, from, body)
 }
 
+// writeError sends err to the caller as a policy.Error in JSON.
 func refuse(w http.ResponseWriter, err error) {
 	var refusal *policy.Error
 	if !errors.As(err, &refusal) {

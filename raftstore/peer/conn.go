@@ -8,16 +8,16 @@ import (
 	"time"
 )
 
-// counted is a connection that came in and holds a place within the port's limits until it is closed.
+// trackedConn is an incoming connection that counts towards the port's limits until it is closed.
 type counted struct {
 	net.Conn
 	port  *Port
 	from  netip.Addr
 	once  sync.Once
-	timer *time.Timer // closes it at the end of the peer's certificate
+	timer *time.Timer // closes it when the peer's certificate expires
 }
 
-// count takes a connection in, or gives nil when there are too many.
+// track registers an incoming connection. It returns nil if a limit is reached or the port is closed.
 func (p *Port) count(raw net.Conn) *counted {
 	var from netip.Addr
 	if ap, err := netip.ParseAddrPort(raw.RemoteAddr().String()); err == nil {
@@ -34,7 +34,7 @@ func (p *Port) count(raw net.Conn) *counted {
 	return c
 }
 
-// closeAt closes the connection when the other end's certificate has expired.
+// closeAt schedules the connection to close when the peer's certificate expires.
 func (c *counted) closeAt(t time.Time) {
 	c.port.mu.Lock()
 	defer c.port.mu.Unlock()
@@ -43,7 +43,7 @@ func (c *counted) closeAt(t time.Time) {
 	}
 }
 
-// Close closes the connection and gives its place back.
+// Close closes the connection, and releases its share of the limits.
 func (c *counted) Close() error {
 	c.once.Do(func() {
 		c.port.mu.Lock()
@@ -59,14 +59,14 @@ func (c *counted) Close() error {
 	return c.Conn.Close()
 }
 
-// callConn is a connection for calls. It hides that it is TLS from net/http,
-// which would look for its own protocols in the ALPN.
+// callConn is a connection for calls. It hides the TLS connection from net/http, which would otherwise look for its own
+// protocols in the ALPN result.
 type callConn struct {
 	net.Conn
-	caller caller // who is at the other end; of calls coming in
+	caller caller // set only for incoming connections
 }
 
-// handoff is a listener whose connections come from the port's router.
+// chanListener is a net.Listener that yields the connections which the port routes to it.
 type handoff struct {
 	addr net.Addr
 	ch   chan net.Conn
@@ -78,6 +78,7 @@ func newHandoff(addr net.Addr) *handoff {
 	return &handoff{addr: addr, ch: make(chan net.Conn), done: make(chan struct{})}
 }
 
+// offer passes c to Accept, or closes it if the listener is closed or ctx is done first.
 func (h *handoff) offer(ctx context.Context, c net.Conn) {
 	select {
 	case h.ch <- c:
@@ -98,11 +99,11 @@ func (h *handoff) Accept() (net.Conn, error) {
 	}
 }
 
-// Close ends Accept.
+// Close makes Accept fail.
 func (h *handoff) Close() error {
 	h.once.Do(func() { close(h.done) })
 	return nil
 }
 
-// Addr is the port's address.
+// Addr returns the port's address.
 func (h *handoff) Addr() net.Addr { return h.addr }

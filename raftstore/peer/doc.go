@@ -1,14 +1,13 @@
-// Package peer is the one port over which the nodes of a cluster speak to each
-// other. It is TLS 1.3 only, and its connections are told apart by ALPN:
+// Package peer implements the cluster port, over which the members of a cluster communicate. It must not know what
+// Raft's streams or the calls contain. Start reading at [Port.Run] in port.go.
 //
-//   - "meridian-raft/1": streams for Raft (Streams), mutual TLS;
-//   - "meridian-call/1": calls from node to node (Handle, Call), mutual TLS;
-//   - "meridian-join/1": the exchange by which a node that has no certificate
-//     yet gets one (ServeJoin, Join).
+// The port accepts only TLS 1.3, and routes connections by ALPN:
+//   - "meridian-raft/1": streams for Raft ([Streams]), with mutual TLS;
+//   - "meridian-call/1": RPCs between members ([Port.Handle], [Port.Call]), with mutual TLS;
+//   - "meridian-join/1": the exchange in which a new node gets its certificate ([Port.ServeJoin], [Join]);
+//   - "meridian-vacant/1": a check whether a node has no cluster's data ([Vacant]).
 //
-// Both ends of a mutual connection must hold a certificate of the cluster's
-// own authority that carries the server role of this very cluster
-// ("server.<cluster-id>.meridian") and one node id
-// ("<node-id>.node.<cluster-id>.meridian"). No byte of a connection reaches a
-// decoder before that is settled.
+// With mutual TLS, both ends need a certificate from the cluster's own authority. It must carry this cluster's server
+// role ("server.<cluster-id>.meridian"), or for some calls its agent role, and one node ID
+// ("<node-id>.node.<cluster-id>.meridian"). No byte of a connection reaches a decoder before that is verified.
 package peer

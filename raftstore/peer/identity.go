@@ -11,24 +11,25 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// The protocols of the port.
+// The ALPN protocols of the port.
 const (
 	protoRaft = "meridian-raft/1"
 	protoCall = "meridian-call/1"
 	protoJoin = "meridian-join/1"
 )
 
-// Identity is what a node shows on the port, and by what it judges others.
+// Identity holds the certificate that a member presents on the cluster port, and the authority by which it verifies
+// others.
 type Identity struct {
-	NodeID      string // the Raft server id; of an agent, its member id
-	Agent       bool   // it is an agent's: good for calls that are open to agents, and for nothing else
+	NodeID      string // the Raft server ID, or an agent's member ID
+	Agent       bool   // an agent's identity, valid only for calls that are open to agents
 	ClusterID   string
 	Certificate tls.Certificate
 	CA          *x509.CertPool
 }
 
-// NewIdentity puts together the certificates (DER) and the key (PKCS #8) of a
-// node, and refuses ones that other nodes would refuse. Without a nodeID it is whose the certificate is.
+// NewIdentity returns the identity for a node's certificates (DER) and key (PKCS #8). It rejects those that other nodes
+// would reject. If nodeID is empty, it is taken from the certificate.
 func NewIdentity(nodeID, clusterID string, ca, cert, key []byte) (*Identity, error) {
 	caCert, err := x509.ParseCertificate(ca)
 	if err != nil {
@@ -69,23 +70,23 @@ func NewIdentity(nodeID, clusterID string, ca, cert, key []byte) (*Identity, err
 	return id, nil
 }
 
-// Expires is when the node's certificate ends.
+// Expires returns when the node's certificate expires.
 func (id *Identity) Expires() time.Time { return id.Certificate.Leaf.NotAfter }
 
-// serverConfig is for connections that come in with mutual TLS.
+// serverConfig returns the TLS configuration for incoming connections with mutual TLS.
 func (id *Identity) serverConfig() *tls.Config {
 	return &tls.Config{
 		MinVersion:             tls.VersionTLS13,
 		Certificates:           []tls.Certificate{id.Certificate},
-		ClientAuth:             tls.RequireAnyClientCert, // which verify looks at
+		ClientAuth:             tls.RequireAnyClientCert, // checked by verify
 		ClientCAs:              id.CA,
 		NextProtos:             []string{protoRaft, protoCall},
-		SessionTicketsDisabled: true, // every connection is judged by certificates
+		SessionTicketsDisabled: true, // so that every connection's certificate is verified
 		VerifyConnection:       func(cs tls.ConnectionState) error { return id.verify(cs, "", x509.ExtKeyUsageClientAuth) },
 	}
 }
 
-// joinConfig is for connections of nodes that have no certificate yet.
+// joinServerConfig returns the TLS configuration for incoming connections from nodes that have no certificate yet.
 func (id *Identity) joinConfig() *tls.Config {
 	return &tls.Config{
 		MinVersion:             tls.VersionTLS13,
@@ -95,7 +96,8 @@ func (id *Identity) joinConfig() *tls.Config {
 	}
 }
 
-// clientConfig is for connections going out, to a node or to an agent. expect is the id of the one that must answer, or "".
+// clientConfig returns the TLS configuration for an outgoing connection to a node or an agent. expect is the ID that
+// the other end must have, or "" for any.
 func (id *Identity) clientConfig(proto, expect string, agent bool) *tls.Config {
 	role := roleName(id.ClusterID)
 	if agent {
@@ -104,7 +106,7 @@ func (id *Identity) clientConfig(proto, expect string, agent bool) *tls.Config {
 	return &tls.Config{
 		MinVersion:             tls.VersionTLS13,
 		Certificates:           []tls.Certificate{id.Certificate},
-		InsecureSkipVerify:     true, // verify does it
+		InsecureSkipVerify:     true, // checked by verify instead
 		ServerName:             role,
 		NextProtos:             []string{proto},
 		SessionTicketsDisabled: true,
@@ -123,12 +125,12 @@ func (id *Identity) clientConfig(proto, expect string, agent bool) *tls.Config {
 	}
 }
 
-// clockTolerance is how far a certificate may be from its dates: its issuer's
-// clock may be off, or that of this node. Who is no member any more is turned away by id, and not by dates.
+// clockTolerance is how far outside its validity period a certificate is still accepted, because the issuer's or this
+// node's clock may be wrong. Removed members are rejected by ID, not by expiry.
 const clockTolerance = 24 * time.Hour
 
-// verify holds the other end's certificate against the cluster's authority, as
-// TLS would do but for clockTolerance, and checks role and cluster. name is one that must be in it, or "".
+// verify checks the peer's certificate against the cluster's authority, as TLS would but with clockTolerance, and
+// checks its role and cluster. name is a DNS name that it must have, or "".
 func (id *Identity) verify(cs tls.ConnectionState, name string, use x509.ExtKeyUsage) error {
 	if len(cs.PeerCertificates) == 0 {
 		return errors.New("the other end showed no certificate")
@@ -146,11 +148,17 @@ func (id *Identity) verify(cs tls.ConnectionState, name string, use x509.ExtKeyU
 	return err
 }
 
-func roleName(clusterID string) string         { return "server." + clusterID + ".meridian" }
-func agentName(clusterID string) string        { return "agent." + clusterID + ".meridian" }
+// serverRoleName returns the DNS name that marks a certificate as a node's.
+func roleName(clusterID string) string { return "server." + clusterID + ".meridian" }
+
+// agentRoleName returns the DNS name that marks a certificate as an agent's.
+func agentName(clusterID string) string { return "agent." + clusterID + ".meridian" }
+
+// nodeIDName returns the DNS name that carries a member's ID in its certificate.
 func nodeName(nodeID, clusterID string) string { return nodeID + ".node." + clusterID + ".meridian" }
 
-// nodeOf is the id in a certificate with the role of a node, or of an agent, in a cluster.
+// memberOf returns the member ID in a certificate, and whether it is an agent's. It fails unless the certificate has
+// exactly one ID and one role in the cluster.
 func nodeOf(cert *x509.Certificate, clusterID string) (node string, agent bool, err error) {
 	server := false
 	for _, name := range cert.DNSNames {
@@ -174,7 +182,7 @@ func nodeOf(cert *x509.Certificate, clusterID string) (node string, agent bool, 
 	return node, agent, nil
 }
 
-// checkLabel says whether an id can stand in a certificate's DNS name.
+// validateLabel returns an error unless id is a lower-case DNS label, as a certificate's names need.
 func checkLabel(what, id string) error {
 	ok := id != "" && len(id) <= 63 && id[0] != '-' && id[len(id)-1] != '-'
 	for _, c := range []byte(id) {

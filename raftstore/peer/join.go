@@ -17,63 +17,62 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// JoinRequest is what a node that wants to join says of itself.
+// JoinRequest describes a node or agent that wants to join the cluster.
 type JoinRequest struct {
-	NodeID      string   `json:"nodeID"` // random, made by the joiner, kept in its data directory
+	NodeID      string   `json:"nodeID"` // random, chosen by the joiner and kept in its data directory
 	NodeLabel   string   `json:"node"`
 	Region      string   `json:"region,omitempty"`
-	ClusterAddr string   `json:"cluster"` // where its own cluster port is reached
+	ClusterAddr string   `json:"cluster"` // the address of its cluster port
 	APIAddr     string   `json:"api,omitempty"`
 	DNS         []string `json:"dns,omitempty"`
 	CSR         []byte   `json:"csr"`     // from NewRequest
 	Feature     int      `json:"feature"` // highest feature level it can apply
-	// Replaces is the id that the joiner had in this cluster before it lost
-	// Raft's directory: that member is taken out, though its reports are still heard.
+	// Replaces is the ID that the joiner had in this cluster before it lost Raft's directory. That member is removed,
+	// although its reports are still accepted.
 	Replaces string `json:"replaces,omitempty"`
-	// Agent asks for the part of a vantage alone: no Raft, no state and no cluster key.
+	// Agent requests membership as a vantage only, without Raft, the state or the cluster key.
 	Agent  bool `json:"agent,omitempty"`
-	Budget int  `json:"budget,omitempty"` // probes a second that it makes at the most; 0: any
+	Budget int  `json:"budget,omitempty"` // the most probes per second that it sends; 0 for no limit
 
-	// Key is the join key that the joiner has proved to know. It is set by the
-	// serving side, for tokens that are good once.
+	// Key is the join key that the joiner proved it knows. The server sets it, to support single-use tokens.
 	Key []byte `json:"-"`
 }
 
-// JoinReply is what makes the joiner a node of the cluster.
+// JoinReply holds the certificate, cluster key and member list that a joiner needs to become a member.
 type JoinReply struct {
 	ClusterID   string          `json:"clusterID"`
 	CA          []byte          `json:"ca"`         // DER
 	Certificate []byte          `json:"cert"`       // DER
-	ClusterKey  []byte          `json:"clusterKey"` // opens the sealed secrets in State; not for agents
+	ClusterKey  []byte          `json:"clusterKey"` // unseals the secrets in the state; not sent to agents
 	Members     []policy.Member `json:"members"`
 }
 
-// JoinKey is the verifier of a join token: what a cluster keeps (sealed) in
-// place of the token. A token should be random: a short one can be guessed by
-// whoever stands in the middle of one exchange, without asking again.
+// JoinKey returns the verifier of a join token, which the cluster stores, sealed, instead of the token. Tokens should
+// be random: an attacker who intercepts one exchange can guess a short token offline.
 func JoinKey(token string) []byte {
 	m := hmac.New(sha256.New, []byte(token))
 	m.Write([]byte("meridian join"))
 	return m.Sum(nil)
 }
 
-// The exchange over TLS 1.3, whose exporter value is secret to its two ends
-// and different for every connection, so that nobody in the middle can pass a proof on:
+// The join exchange runs over TLS 1.3. Its proofs cover the exporter value, which only the two ends know and which
+// differs for every connection, so a man in the middle cannot relay a proof:
 //
 //	joiner -> server   nonce (32), proof (32) over "client", exporter, nonce
 //	server -> joiner   nonce (32), proof (32) over "server", exporter, both nonces
 //	joiner -> server   length (4), JoinRequest as JSON
 //	server -> joiner   status (1), length (4), JoinReply or policy.Error as JSON
 //
-// The server says nothing before it has seen the joiner's proof, and the
-// joiner says nothing of itself before it has seen the server's.
+// The server sends nothing before it has verified the joiner's proof, and the joiner sends nothing about itself before
+// it has verified the server's.
 const (
-	joinTimeout  = 60 * time.Second // the whole exchange: the reply waits for a commit
+	joinTimeout  = 60 * time.Second // the whole exchange, including a commit
 	proofTimeout = 10 * time.Second
 	maxJoin      = 4 << 20
 	exportLabel  = "EXPORTER-meridian-join"
 )
 
+// joinProof returns the HMAC by which one side proves that it knows key, bound to the TLS connection and the nonces.
 func proof(key []byte, who string, exporter []byte, nonces ...[]byte) []byte {
 	m := hmac.New(sha256.New, key)
 	m.Write([]byte(who))
@@ -84,10 +83,9 @@ func proof(key []byte, who string, exporter []byte, nonces ...[]byte) []byte {
 	return m.Sum(nil)
 }
 
-// Join asks the node at addr to take this one into its cluster. token is a
-// join token or the cluster's MERIDIAN_TOKEN. The error is policy.Unavailable
-// when the node cannot be reached, policy.Invalid when the two do not know the
-// same token, and otherwise what the node answered.
+// Join asks the node at addr to admit this one to its cluster. token is a join token or the cluster's MERIDIAN_TOKEN.
+// The error is of kind policy.Unavailable if the node is unreachable, and policy.Invalid if the two sides do not have
+// the same token. Otherwise it is the error that the node returned.
 func Join(ctx context.Context, addr, token string, request JoinRequest) (JoinReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
@@ -104,15 +102,16 @@ func Join(ctx context.Context, addr, token string, request JoinRequest) (JoinRep
 	return join(conn, addr, JoinKey(token), request)
 }
 
-// joinerConfig is of a node that has no certificate yet, and knows none to trust.
+// joinClientConfig returns the TLS configuration of a node that has no certificate yet, and no authority to trust.
 func joinerConfig() *tls.Config {
 	return &tls.Config{
 		MinVersion:         tls.VersionTLS13,
 		NextProtos:         []string{protoJoin},
-		InsecureSkipVerify: true, // who is at the other end is settled by the proofs
+		InsecureSkipVerify: true, // the proofs authenticate the server instead
 	}
 }
 
+// runJoinClient performs the joiner's side of the join exchange.
 func join(conn *tls.Conn, addr string, key []byte, request JoinRequest) (JoinReply, error) {
 	state := conn.ConnectionState()
 	exporter, err := state.ExportKeyingMaterial(exportLabel, nil, 32)
@@ -161,7 +160,7 @@ func join(conn *tls.Conn, addr string, key []byte, request JoinRequest) (JoinRep
 	return reply, nil
 }
 
-// serve is the exchange from the serving side.
+// serve performs the server's side of the join exchange.
 func (j *joinServer) serve(ctx context.Context, conn *tls.Conn, state tls.ConnectionState) {
 	from := addrOf(conn)
 	fn, keys := j.handler()
@@ -212,7 +211,8 @@ func (j *joinServer) serve(ctx context.Context, conn *tls.Conn, state tls.Connec
 	answer(conn, reply, err)
 }
 
-// match finds the key that a joiner has proved to know, in the same time whichever it is.
+// matchKey returns the key that a joiner's proof was made with, or nil. Its timing does not depend on which key
+// matches.
 func match(keys [][]byte, hello, exporter []byte) []byte {
 	var found []byte
 	for _, key := range keys {
@@ -223,6 +223,7 @@ func match(keys [][]byte, hello, exporter []byte) []byte {
 	return found
 }
 
+// writeJoinReply sends the status byte, followed by the reply or the error.
 func answer(conn net.Conn, reply JoinReply, err error) {
 	status, value := byte(0), any(reply)
 	if err != nil {
@@ -241,13 +242,12 @@ func answer(conn net.Conn, reply JoinReply, err error) {
 	}
 }
 
-// callRejoin is the call by which a member asks to be taken in under another id.
+// callRejoin is the RPC by which a member asks to be admitted under a new ID.
 const callRejoin = "rejoin"
 
-// Rejoin asks the node at addr to take this one back into their cluster, under
-// the id in the request. This node's certificate proves which member it was. The
-// error is policy.NotFound when the other does not know this call. Asked again,
-// with the same id, it is answered again.
+// Rejoin asks the node at addr to readmit this member under the ID in the request. This node's certificate proves its
+// former identity. The error is of kind policy.NotFound if the other node does not support the call. It is safe to
+// repeat with the same ID.
 func (p *Port) Rejoin(ctx context.Context, addr string, request JoinRequest) (reply JoinReply, err error) {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
@@ -265,7 +265,7 @@ func (p *Port) Rejoin(ctx context.Context, addr string, request JoinRequest) (re
 	return reply, nil
 }
 
-// ServeRejoin lets members come back through this port; from is the id by which the cluster knows one. With nil it lets none.
+// ServeRejoin sets the handler for Rejoin requests; from is the member's former ID. A nil fn removes the handler.
 func (p *Port) ServeRejoin(fn func(ctx context.Context, from string, r JoinRequest) (JoinReply, error)) {
 	if fn == nil {
 		p.Handle(callRejoin, nil)
@@ -284,11 +284,13 @@ func (p *Port) ServeRejoin(fn func(ctx context.Context, from string, r JoinReque
 	})
 }
 
+// writeFrame writes b after its 32-bit length.
 func writeFrame(w io.Writer, b []byte) error {
 	_, err := w.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(b))), b...))
 	return err
 }
 
+// readFrame reads a message from writeFrame, of at most maxJoinFrame bytes.
 func readFrame(r io.Reader) ([]byte, error) {
 	var size [4]byte
 	if _, err := io.ReadFull(r, size[:]); err != nil {

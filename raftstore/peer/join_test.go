@@ -16,6 +16,8 @@ import (
 
 const testToken = "mj_7f3a9c1e5b2d8064"
 
+// startJoinServer starts a port that accepts testToken. It also returns its authority, and a count of the requests
+// served.
 func joinable(t *testing.T) (*Port, *Authority, *atomic.Int32) {
 	t.Helper()
 	a := must(NewAuthority("c1"))
@@ -70,7 +72,7 @@ func TestJoin(t *testing.T) {
 	}
 }
 
-// A member comes back under another id, and is the new one in all that it calls from then on.
+// A member rejoins under a new ID, and makes all later calls with that ID.
 func TestRejoin(t *testing.T) {
 	server, a, _ := joinable(t)
 	server.Handle("echo", echo)
@@ -124,7 +126,7 @@ func TestJoinWithWrongTokenLearnsNothingAndIsLimited(t *testing.T) {
 		t.Errorf("after the window: %v, served %d", err, served.Load())
 	}
 
-	// On the wire: with a wrong proof, not one octet comes back.
+	// A wrong proof gets no bytes in response.
 	conn := must(tls.Dial("tcp", addr, &tls.Config{InsecureSkipVerify: true, NextProtos: []string{protoJoin}}))
 	_, _ = conn.Write(make([]byte, 64))
 	if b, _ := io.ReadAll(conn); len(b) != 0 {
@@ -133,8 +135,8 @@ func TestJoinWithWrongTokenLearnsNothingAndIsLimited(t *testing.T) {
 	_ = conn.Close()
 }
 
-// A relay between joiner and server that ends TLS on both sides, without the
-// token, learns nothing and cannot make either side go on.
+// A man in the middle that terminates TLS on both sides, without the token, learns nothing and cannot make either side
+// continue.
 func TestJoinThroughRelayFails(t *testing.T) {
 	server, _, served := joinable(t)
 	relay := identity(t, must(NewAuthority("c1")), "n1")
@@ -171,7 +173,7 @@ func TestJoinThroughRelayFails(t *testing.T) {
 	}
 }
 
-// A server that does not know the token cannot make a joiner talk: it may replay the joiner's own proof.
+// A server without the token cannot make a joiner send its request, even by replaying the joiner's own proof.
 func TestJoinerRefusesServerWithoutToken(t *testing.T) {
 	fake := identity(t, must(NewAuthority("c1")), "n1")
 	l := must(tls.Listen("tcp", "127.0.0.1:0", &tls.Config{Certificates: []tls.Certificate{fake.Certificate}, NextProtos: []string{protoJoin}}))

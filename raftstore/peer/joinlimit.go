@@ -8,25 +8,26 @@ import (
 	"time"
 )
 
-// Limits on guessing. An address that has failed maxFailures proofs within
-// failureWindow is not listened to until the window is over.
+// Limits on guessing tokens. An address with maxFailures failed proofs within failureWindow is ignored until the window
+// ends.
 const (
 	maxFailures   = 5
 	failureWindow = time.Minute
-	maxTracked    = 1024 // addresses; beyond it strangers share one count
-	maxJoining    = 16   // exchanges at a time, once proved
+	maxTracked    = 1024 // addresses; any further ones share one count
+	maxJoining    = 16   // concurrent exchanges after a valid proof
 )
 
-// joinServer is the serving side of the join exchange, and its limits.
+// joinServer is the server's side of the join exchange, with its limits.
 type joinServer struct {
 	mu       sync.Mutex
 	fn       func(context.Context, JoinRequest) (JoinReply, error)
 	keys     func() [][]byte
-	now      func() time.Time // seam
+	now      func() time.Time // replaced by tests
 	active   int
 	failures map[netip.Addr]*failures
 }
 
+// failureCount counts the failed proofs from one address in the current window.
 type failures struct {
 	count int
 	since time.Time
@@ -34,9 +35,8 @@ type failures struct {
 
 func (j *joinServer) init() { j.now, j.failures = time.Now, map[netip.Addr]*failures{} }
 
-// ServeJoin lets nodes join through this port. fn is called with a request
-// whose sender has proved to know one of the keys (from JoinKey); keys is asked
-// for each exchange.
+// ServeJoin lets nodes join through this port. fn is called for each request whose sender has proved that it knows one
+// of the keys (from JoinKey). keys is called for each exchange.
 func (p *Port) ServeJoin(fn func(context.Context, JoinRequest) (JoinReply, error), keys func() [][]byte) {
 	p.join.mu.Lock()
 	defer p.join.mu.Unlock()
@@ -49,7 +49,7 @@ func (j *joinServer) handler() (func(context.Context, JoinRequest) (JoinReply, e
 	return j.fn, j.keys
 }
 
-// allowed says whether an address is listened to.
+// allowed reports whether an address is below the limit of failed proofs.
 func (j *joinServer) allowed(from netip.Addr) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -58,7 +58,8 @@ func (j *joinServer) allowed(from netip.Addr) bool {
 	return f == nil || f.count < maxFailures
 }
 
-// enter says whether a proved joiner may go on; leave ends its exchange.
+// acquire reserves one of the concurrent exchanges, and reports whether one was free. The caller must then call
+// release.
 func (j *joinServer) enter() bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -75,6 +76,7 @@ func (j *joinServer) leave() {
 	j.active--
 }
 
+// recordFailure counts a failed proof from an address.
 func (j *joinServer) failed(from netip.Addr) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -85,7 +87,8 @@ func (j *joinServer) failed(from netip.Addr) {
 	j.failures[b].count++
 }
 
-// bucket is what an address is counted under: an IPv6 address under its /64.
+// failureKey returns the address under which failures are counted: the /64 for IPv6, or the zero Addr if too many
+// addresses are tracked.
 func (j *joinServer) bucket(from netip.Addr) netip.Addr {
 	if from.Is6() {
 		if p, err := from.Prefix(64); err == nil {
@@ -98,6 +101,7 @@ func (j *joinServer) bucket(from netip.Addr) netip.Addr {
 	return from
 }
 
+// expireFailures forgets the counts whose window has ended. The caller must hold j.mu.
 func (j *joinServer) forget() {
 	now := j.now()
 	for a, f := range j.failures {
@@ -107,6 +111,7 @@ func (j *joinServer) forget() {
 	}
 }
 
+// remoteIP returns the IP address of the other end of c, or the zero Addr.
 func addrOf(c net.Conn) netip.Addr {
 	ap, err := netip.ParseAddrPort(c.RemoteAddr().String())
 	if err != nil {

@@ -16,37 +16,37 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Limits of the port. They hold before anything about the other end is known.
+// Limits of the port. They apply before the other end is authenticated.
 const (
 	handshakeTimeout = 10 * time.Second
 	maxPerAddress    = 256  // open connections from one IP address
-	maxConnections   = 4096 // in all
+	maxConnections   = 4096 // in total
 	dialTimeout      = 3 * time.Second
-	identityWait     = 2 * time.Second // for the identity of a node that is being taken in
+	identityWait     = 2 * time.Second // how long a handshake waits for a joining node to get its identity
 )
 
-// Config is what a port is made of.
+// Config configures a Port.
 type Config struct {
-	Listener net.Listener // handed in, closed by Run
-	Identity *Identity    // nil while the node has not joined: see SetIdentity
+	Listener net.Listener // closed by Run
+	Identity *Identity    // nil until the node has joined; see SetIdentity
 	Logger   *slog.Logger
 
-	// Refuse says which nodes are turned away although their certificate is
-	// good, because they were removed. They are told so, see Removed. Nil refuses none.
+	// Refuse reports whether a member was removed, and must be rejected despite its valid certificate. Its calls fail
+	// with an error that [Removed] recognizes. Nil rejects none.
 	Refuse func(nodeID string) bool
-	// Behind says which of those may come back by Rejoin, because the cluster was
-	// recovered without them. They are told that instead, see LeftBehind. Nil: none.
+	// Behind reports whether a rejected member may come back with Rejoin, because the cluster was recovered without it.
+	// Its other calls fail with an error that [LeftBehind] recognizes. Nil means that none may.
 	Behind func(nodeID string) bool
-	// Agent says that an agent, and not a node, must answer at an address. Nil: nowhere.
+	// Agent reports whether the member at an address must be an agent rather than a node. Nil means that none is.
 	Agent func(addr string) bool
 }
 
-// Port is the cluster port of a node.
+// Port is a member's cluster port. It accepts and makes the TLS connections for Raft, calls and joins.
 type Port struct {
 	cfg      Config
 	log      *slog.Logger
 	identity atomic.Pointer[Identity]
-	known    chan struct{} // closed when identity is there
+	known    chan struct{} // closed when identity is first set
 	visitors chan Visitor
 	vacant   atomic.Pointer[tls.Config] // set by DeclareVacant
 	streams  *Streams
@@ -57,11 +57,11 @@ type Port struct {
 	open    map[*counted]struct{}
 	perAddr map[netip.Addr]int
 	closed  bool
-	told    map[string]time.Time // when the refusal of each id was last logged
+	told    map[string]time.Time // when the rejection of each ID was last logged
 	running sync.WaitGroup
 }
 
-// New makes a port. Nothing is accepted until Run.
+// New returns a port. It accepts no connections until Run is called.
 func New(cfg Config) (*Port, error) {
 	if cfg.Listener == nil || cfg.Logger == nil {
 		return nil, errors.New("peer: a port needs a listener and a logger")
@@ -76,8 +76,8 @@ func New(cfg Config) (*Port, error) {
 	return p, nil
 }
 
-// SetIdentity gives the port its identity, or another one after a renewal.
-// Connections that are open stay as they are, but no call goes out under an earlier id.
+// SetIdentity sets the port's identity, or replaces it after a renewal. Open connections are unaffected, but no further
+// call is made under an earlier node ID.
 func (p *Port) SetIdentity(id *Identity) {
 	if was := p.identity.Swap(id); was == nil {
 		close(p.known)
@@ -86,23 +86,23 @@ func (p *Port) SetIdentity(id *Identity) {
 	}
 }
 
-// Identity is the current one, or nil.
+// Identity returns the port's current identity, or nil.
 func (p *Port) Identity() *Identity { return p.identity.Load() }
 
-// Addr is the address the port listens on.
+// Addr returns the address that the port listens on.
 func (p *Port) Addr() net.Addr { return p.cfg.Listener.Addr() }
 
-// Streams is the part of the port that carries Raft.
+// Streams returns the part of the port that carries Raft.
 func (p *Port) Streams() *Streams { return p.streams }
 
-// Run accepts connections until ctx ends, and returns when all of them are closed.
+// Run accepts connections until ctx is done, and returns when all of them are closed.
 func (p *Port) Run(ctx context.Context) error {
 	listener := newHandoff(p.cfg.Listener.Addr())
 	server := &http.Server{
 		Handler:           http.HandlerFunc(p.calls.serve),
 		ReadHeaderTimeout: handshakeTimeout,
-		ReadTimeout:       2 * time.Minute, // a request of 16 MiB over a slow line
-		IdleTimeout:       2 * idleTimeout, // the calling side closes first
+		ReadTimeout:       2 * time.Minute, // for a request of 16 MiB over a slow link
+		IdleTimeout:       2 * idleTimeout, // so that the caller closes first
 		MaxHeaderBytes:    16 << 10,
 		ErrorLog:          slog.NewLogLogger(p.log.Handler(), slog.LevelDebug),
 		BaseContext:       func(net.Listener) context.Context { return ctx },
@@ -120,7 +120,7 @@ func (p *Port) Run(ctx context.Context) error {
 	return err
 }
 
-// close ends the listener, every connection and every call going out.
+// close closes the listener, all incoming connections and streams, and the idle outgoing connections for calls.
 func (p *Port) close() {
 	_ = p.cfg.Listener.Close()
 	p.mu.Lock()
@@ -137,6 +137,7 @@ func (p *Port) close() {
 	p.calls.close()
 }
 
+// acceptLoop accepts and routes connections until ctx is done, backing off after errors.
 func (p *Port) accept(ctx context.Context, listener *handoff) error {
 	delay := time.Duration(0)
 	for {
@@ -167,7 +168,7 @@ func (p *Port) accept(ctx context.Context, listener *handoff) error {
 	}
 }
 
-// route makes the handshake and hands the connection to whom it is for.
+// route performs the TLS handshake, and passes the connection to the handler of its ALPN protocol.
 func (p *Port) route(ctx context.Context, c *counted, listener *handoff) {
 	conn := tls.Server(c, &tls.Config{MinVersion: tls.VersionTLS13, GetConfigForClient: p.configFor})
 	hctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
@@ -192,11 +193,11 @@ func (p *Port) route(ctx context.Context, c *counted, listener *handoff) {
 	if err == nil && from.agent && state.NegotiatedProtocol == protoRaft {
 		err = fmt.Errorf("%s is an agent, and agents do not take part in Raft", from.id)
 	}
-	if err == nil && state.NegotiatedProtocol != protoCall && p.refuses(from.id) { // whoever calls is told, see calls.serve
+	if err == nil && state.NegotiatedProtocol != protoCall && p.refuses(from.id) { // calls get an error instead; see calls.serveHTTP
 		err = NotMember(from.id)
 	}
 	if err != nil {
-		level := slog.LevelDebug // who is turned away comes again at once
+		level := slog.LevelDebug // a rejected peer reconnects at once
 		if p.worthTelling(from.id, time.Now()) {
 			level = slog.LevelWarn
 		}
@@ -210,12 +211,12 @@ func (p *Port) route(ctx context.Context, c *counted, listener *handoff) {
 		p.streams.offer(ctx, conn)
 	case protoCall:
 		listener.offer(ctx, &callConn{Conn: conn, caller: from})
-	default: // no ALPN at all
+	default: // no ALPN
 		_ = c.Close()
 	}
 }
 
-// worthTelling is so once a minute for each id, of which there are as many as certificates were made.
+// shouldLogRejection returns true at most once a minute for each ID. There are only as many IDs as issued certificates.
 func (p *Port) worthTelling(id string, now time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -229,6 +230,7 @@ func (p *Port) worthTelling(id string, now time.Time) bool {
 	return true
 }
 
+// configFor returns the TLS configuration for an incoming handshake, by its ALPN protocols.
 func (p *Port) configFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 	if len(hello.SupportedProtos) == 1 && hello.SupportedProtos[0] == protoVacant {
 		if config := p.vacant.Load(); config != nil && p.identity.Load() == nil {
@@ -237,7 +239,7 @@ func (p *Port) configFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		return nil, errors.New("this node may hold a cluster's data")
 	}
 	joining := len(hello.SupportedProtos) == 1 && hello.SupportedProtos[0] == protoJoin
-	if !joining { // the leader calls as soon as it has taken this node in, a moment before this node has heard of that
+	if !joining { // the leader may connect just before this node receives its certificate
 		p.visited(hello)
 		select {
 		case <-p.known:
@@ -258,7 +260,7 @@ func (p *Port) configFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 	return id.serverConfig(), nil
 }
 
-// admit names who is at the other end of a mutual connection.
+// authenticate returns the member at the other end of a mutual TLS connection, and when the connection must close.
 func (p *Port) admit(state tls.ConnectionState) (from caller, expires time.Time, err error) {
 	id := p.identity.Load()
 	if id == nil || len(state.PeerCertificates) == 0 {
@@ -271,7 +273,8 @@ func (p *Port) admit(state tls.ConnectionState) (from caller, expires time.Time,
 	return from, cert.NotAfter.Add(clockTolerance), nil
 }
 
-// dial opens a mutual connection to a node: to the one with an id, or for "" to whichever is at addr.
+// dial opens a mutual TLS connection to the member expect at addr, or to any member if expect is "". It also returns
+// when the connection must close.
 func (p *Port) dial(ctx context.Context, expect, addr, proto string) (*tls.Conn, time.Time, error) {
 	id := p.identity.Load()
 	if id == nil {
@@ -291,5 +294,5 @@ func (p *Port) dial(ctx context.Context, expect, addr, proto string) (*tls.Conn,
 	return conn, conn.ConnectionState().PeerCertificates[0].NotAfter.Add(clockTolerance), nil
 }
 
-// dialer notices within about ten seconds that an idle connection is dead.
+// dialer uses keepalives that detect a dead idle connection within about ten seconds.
 var dialer = &net.Dialer{KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 5 * time.Second, Interval: 2 * time.Second, Count: 3}}

@@ -30,7 +30,7 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// identity makes a node's identity; names, when given, replace the names that Issue would sign.
+// newTestIdentity returns a node's identity. If names are given, they replace the DNS names that Issue would sign.
 func identity(t *testing.T, a *Authority, node string, names ...string) *Identity {
 	t.Helper()
 	key := must(NewKey())
@@ -47,7 +47,7 @@ func identity(t *testing.T, a *Authority, node string, names ...string) *Identit
 	return id
 }
 
-// aged is an authority that is older than its certificates may be.
+// backdated returns a copy of a whose certificate starts two node lifetimes earlier.
 func aged(a *Authority) *Authority {
 	cert, key := must(x509.ParseCertificate(a.Certificate)), must(parseKey(a.Key))
 	cert.NotBefore = cert.NotBefore.Add(-2 * NodeLifetime)
@@ -91,7 +91,7 @@ func TestCalls(t *testing.T) {
 	p2.Handle("panic", func(context.Context, string, []byte) ([]byte, error) { panic("handler") })
 	ctx, addr := t.Context(), p2.Addr().String()
 
-	for range 3 { // the second and third over the same connection
+	for range 3 { // the second and third reuse the connection
 		got, err := p1.Call(ctx, addr, "echo", []byte("hello"))
 		if err != nil || string(got) != "n1:hello" {
 			t.Fatalf("echo: %q, %v", got, err)
@@ -116,7 +116,7 @@ func TestCalls(t *testing.T) {
 	}
 }
 
-// A caller waits no longer than its context, whatever the other end does.
+// Call returns when its context is done, whatever the other end does.
 func TestCallEndsWithContext(t *testing.T) {
 	a := must(NewAuthority("c1"))
 	p1, p2 := startPort(t, identity(t, a, "n1")), startPort(t, identity(t, a, "n2"))
@@ -134,7 +134,7 @@ func TestCallEndsWithContext(t *testing.T) {
 	if policy.KindOf(err) != policy.Unavailable || Unsent(err) || !errors.Is(err, context.Canceled) {
 		t.Errorf("the call ended with %v", err)
 	}
-	<-ended // the other end is told
+	<-ended // the handler's context is canceled too
 
 	l := must(net.Listen("tcp", "127.0.0.1:0"))
 	closed := l.Addr().String()
@@ -148,7 +148,7 @@ func TestCallEndsWithContext(t *testing.T) {
 func TestCallAfterRestartOfOtherNode(t *testing.T) {
 	a := must(NewAuthority("c1"))
 	p1 := startPort(t, identity(t, a, "n1"))
-	addr := "127.66.0.1:0" // nobody dials from here, so the port stays free between two starts
+	addr := "127.66.0.1:0" // no connection originates from this address, so the port stays free across restarts
 	for i := range 3 {
 		p2 := must(New(Config{Listener: must(net.Listen("tcp", addr)), Identity: identity(t, a, "n2"), Logger: quiet()}))
 		p2.Handle("echo", echo)
@@ -157,7 +157,7 @@ func TestCallAfterRestartOfOtherNode(t *testing.T) {
 		go func() { done <- p2.Run(ctx) }()
 		addr = p2.Addr().String()
 		var err error
-		for range 3 { // net/http may meet the dead connection before its reader does
+		for range 3 { // net/http may use the dead connection before its reader notices
 			if _, err = p1.Call(t.Context(), addr, "echo", []byte("x")); err == nil {
 				break
 			}
@@ -170,10 +170,10 @@ func TestCallAfterRestartOfOtherNode(t *testing.T) {
 	}
 }
 
-// S-18: who is refused, on either side, and that no byte passes.
+// S-18: each kind of invalid certificate is rejected in both directions, before any data passes.
 func TestCertificateMatrix(t *testing.T) {
 	a, other := aged(must(NewAuthority("c1"))), must(NewAuthority("c2"))
-	impostor := must(NewAuthority("c1")) // same cluster id, another key
+	impostor := must(NewAuthority("c1")) // same cluster ID, another key
 	made := func(ago time.Duration) *Authority {
 		then := *a
 		then.Now = func() time.Time { return time.Now().Add(-ago) }
@@ -333,7 +333,7 @@ func TestConnectionsPerAddressAreBounded(t *testing.T) {
 	}
 }
 
-// Who is in no cluster learns from whoever calls that there is one, and can ask who is at an address.
+// A node without a cluster learns of one from an incoming call, and can ask which cluster is at an address.
 func TestStrangersMeet(t *testing.T) {
 	a := must(NewAuthority("c1"))
 	lost, member := startPort(t, nil), startPort(t, identity(t, a, "n1"))

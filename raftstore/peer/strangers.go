@@ -12,37 +12,40 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// refuses says whether a node was removed.
+// isRemoved reports whether a member was removed from the cluster.
 func (p *Port) refuses(id string) bool { return p.cfg.Refuse != nil && p.cfg.Refuse(id) }
 
-// NotMember is what a node that was removed is told. Older nodes go by its words and those of leftBehind.
+// NotMember returns the error sent to a removed member. Older nodes match its text and that of leftBehindError, so
+// neither may change.
 func NotMember(id string) *policy.Error {
 	return policy.Errorf(policy.Conflict, "%s is not a member any more", id).WithCode(message.NotMember)
 }
 
-// Removed says whether a call was refused because the node with this id was removed from the cluster.
+// Removed reports whether a call was rejected because the member with this ID was removed from the cluster.
 func Removed(err error, id string) bool { return refusedAs(err, message.NotMember, id) }
 
-// leftBehind is what a node is told without which the cluster was recovered.
+// leftBehindError returns the error sent to a member without which the cluster was recovered.
 func leftBehind(id string) *policy.Error {
 	return policy.Errorf(policy.Conflict, "the cluster was recovered without %s, which must rejoin it", id).WithCode(message.LeftBehind)
 }
 
-// LeftBehind says whether a call was refused because the cluster was recovered without the node with this id.
+// LeftBehind reports whether a call was rejected because the cluster was recovered without the member with this ID.
 func LeftBehind(err error, id string) bool { return refusedAs(err, message.LeftBehind, id) }
 
+// isRejection reports whether err is a policy.Error with the given code that names id.
 func refusedAs(err error, code, id string) bool {
 	var refusal *policy.Error
 	return errors.As(err, &refusal) && refusal.GetCode() == code && strings.Contains(refusal.Message, id)
 }
 
-// Visitor is a node of a cluster, met by one that is in none.
+// Visitor identifies an existing cluster, and the address of one of its nodes, as discovered by a node that has not
+// joined one. It is not authenticated.
 type Visitor struct {
-	Cluster string // its id
+	Cluster string // the cluster's ID
 	From    netip.Addr
 }
 
-// Visitor waits until a node calls, while this one has no identity; it is false when ctx ends before.
+// Visitor waits until a cluster's node connects while this one has no identity. It returns false if ctx is done first.
 func (p *Port) Visitor(ctx context.Context) (v Visitor, ok bool) {
 	select {
 	case v = <-p.visitors:
@@ -52,7 +55,7 @@ func (p *Port) Visitor(ctx context.Context) (v Visitor, ok bool) {
 	}
 }
 
-// visited notes who calls. Whoever does names the cluster in which it looks for this node.
+// recordContact records the cluster that an incoming handshake names in its SNI, if this node has no identity.
 func (p *Port) visited(hello *tls.ClientHelloInfo) {
 	cluster, ok := clusterOf(hello.ServerName)
 	if !ok || p.identity.Load() != nil {
@@ -60,11 +63,11 @@ func (p *Port) visited(hello *tls.ClientHelloInfo) {
 	}
 	select {
 	case p.visitors <- Visitor{cluster, addrOf(hello.Conn)}:
-	default: // one is enough
+	default: // one is already pending
 	}
 }
 
-// clusterOf takes the cluster out of the role in a node's certificate.
+// clusterOf returns the cluster ID in the DNS name of a server role.
 func clusterOf(name string) (id string, ok bool) {
 	if id, ok = strings.CutPrefix(name, "server."); ok {
 		id, ok = strings.CutSuffix(id, ".meridian")
@@ -72,7 +75,8 @@ func clusterOf(name string) (id string, ok bool) {
 	return id, ok && checkLabel("cluster id", id) == nil
 }
 
-// Visit says who the node at addr is. It fails when none is there, or when that is in no cluster yet.
+// Visit returns the cluster that the node at addr belongs to, from its unverified certificate. It fails if no node is
+// there, or the node has not joined a cluster.
 func Visit(ctx context.Context, addr string) (v Visitor, err error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()

@@ -9,24 +9,23 @@ import (
 	"time"
 )
 
-// ErrCut says that the streams are cut off from other nodes.
+// ErrCut is returned by Dial while the streams are cut off from other nodes.
 var ErrCut = errors.New("the Raft streams of this node are cut")
 
 const (
-	acceptWait = 5 * time.Second  // for somebody to take a stream that came in
-	stallLimit = 30 * time.Second // between two reads within one message of a stream that came in
+	acceptWait = 5 * time.Second  // for Raft to accept an incoming stream
+	stallLimit = 30 * time.Second // between two reads within one incoming message
 )
 
-// Streams makes and takes the connections that carry Raft. Cut closes all of
-// them and lets no new one through until Mend: that is how a leader whose disk
-// hangs is made to look dead to the others (it would keep heartbeating).
+// Streams dials and accepts the connections that carry Raft. Cut closes them all and blocks new ones until Mend. That
+// makes a leader whose disk hangs look dead to the others, although it would keep sending heartbeats.
 type Streams struct {
 	port     *Port
 	incoming chan net.Conn
 
 	mu    sync.Mutex
 	conns map[*stream]struct{}
-	whole context.Context // ends with Cut
+	whole context.Context // canceled by Cut
 	cut   context.CancelFunc
 }
 
@@ -36,7 +35,7 @@ func newStreams(p *Port) *Streams {
 	return s
 }
 
-// Cut closes every stream, fails what is being dialed, and refuses all new ones until Mend.
+// Cut closes every stream, aborts dials in progress, and refuses new streams until Mend is called.
 func (s *Streams) Cut() {
 	s.mu.Lock()
 	s.cut()
@@ -48,7 +47,7 @@ func (s *Streams) Cut() {
 	}
 }
 
-// Mend undoes Cut.
+// Mend allows streams again after Cut.
 func (s *Streams) Mend() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -57,8 +56,8 @@ func (s *Streams) Mend() {
 	}
 }
 
-// Accept gives the next stream that another node opened. It waits while the
-// streams are cut, and fails when ctx ends.
+// Accept returns the next stream that another node opened. It blocks while the streams are cut, and fails when ctx is
+// done.
 func (s *Streams) Accept(ctx context.Context) (net.Conn, error) {
 	for {
 		select {
@@ -72,8 +71,8 @@ func (s *Streams) Accept(ctx context.Context) (net.Conn, error) {
 	}
 }
 
-// Dial opens a stream to the node with an id within timeout, 3 s at most. It fails when another one answers at addr, which
-// may have that address now: it would be counted for two.
+// Dial opens a stream to the node with the given ID, within timeout and at most 3 s. It fails if another node now has
+// addr, because Raft would count that node twice.
 func (s *Streams) Dial(id, addr string, timeout time.Duration) (net.Conn, error) {
 	s.mu.Lock()
 	whole := s.whole
@@ -95,7 +94,7 @@ func (s *Streams) Dial(id, addr string, timeout time.Duration) (net.Conn, error)
 	return c, nil
 }
 
-// offer hands over a stream that came in, and closes it when nobody takes it.
+// offer passes an incoming stream to Accept, or closes it if it is not accepted in time.
 func (s *Streams) offer(ctx context.Context, conn *tls.Conn) {
 	s.mu.Lock()
 	whole := s.whole
@@ -114,7 +113,7 @@ func (s *Streams) offer(ctx context.Context, conn *tls.Conn) {
 	_ = conn.NetConn().Close()
 }
 
-// add notes a stream, or closes it and gives nil when the streams are cut.
+// add registers a stream. If the streams are cut, it closes the connection and returns nil.
 func (s *Streams) add(conn net.Conn, accepted bool) *stream {
 	c := &stream{Conn: conn, owner: s, accepted: accepted}
 	s.mu.Lock()
@@ -127,18 +126,17 @@ func (s *Streams) add(conn net.Conn, accepted bool) *stream {
 	return c
 }
 
-// stream is one connection of Raft.
+// stream is one Raft connection, which Cut can close.
 type stream struct {
 	net.Conn
 	owner    *Streams
 	accepted bool
-	inside   bool // a message has begun to come in and was not answered yet; only of accepted streams, which one goroutine reads and writes
+	inside   bool // a request has begun and is unanswered; only for accepted streams, which one goroutine uses
 	timer    *time.Timer
 }
 
-// Read bounds the wait for the rest of a message: a sender that stops in the
-// middle of a snapshot would otherwise hold up Raft's main loop for ever.
-// Between messages a stream may be silent for as long as it likes.
+// Read limits the wait for the rest of an incoming message. A sender that stalls in the middle of a snapshot would
+// otherwise block Raft's main loop forever. Between messages, a stream may be idle indefinitely.
 func (c *stream) Read(b []byte) (int, error) {
 	if c.accepted {
 		var limit time.Time
@@ -156,7 +154,7 @@ func (c *stream) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// Write sends; on an accepted stream that is the answer, which ends a message.
+// Write writes to the stream. On an accepted stream that is the response, which ends the message.
 func (c *stream) Write(b []byte) (int, error) {
 	if c.accepted {
 		c.inside = false
@@ -164,6 +162,7 @@ func (c *stream) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
+// closeAt schedules the stream to close when the peer's certificate expires.
 func (c *stream) closeAt(t time.Time) {
 	c.owner.mu.Lock()
 	defer c.owner.mu.Unlock()
@@ -172,7 +171,7 @@ func (c *stream) closeAt(t time.Time) {
 	}
 }
 
-// Close ends the stream.
+// Close closes and unregisters the stream.
 func (c *stream) Close() error {
 	c.owner.mu.Lock()
 	delete(c.owner.conns, c)
@@ -184,7 +183,7 @@ func (c *stream) Close() error {
 	return nil
 }
 
-// abort closes at once: a TLS goodbye could wait for a dead peer.
+// abort closes the socket at once, because sending a TLS close_notify could block on a dead peer.
 func (c *stream) abort() {
 	if t, ok := c.Conn.(*tls.Conn); ok {
 		_ = t.NetConn().Close()

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// pair opens a stream from one port to another and gives both ends.
+// openStream opens a stream from one port to another, and returns both ends.
 func pair(t *testing.T, from, to *Port) (out, in net.Conn) {
 	t.Helper()
 	accepted := make(chan net.Conn, 1)
@@ -70,7 +70,7 @@ func TestStreamsCutAndMend(t *testing.T) {
 	_ = in.Close()
 }
 
-// a stream ends with the certificate of the other end, and the time that clocks may be off.
+// a stream closes when the peer's certificate has been expired for clockTolerance.
 func TestStreamsEndWithTheCertificate(t *testing.T) {
 	a := aged(must(NewAuthority("c1")))
 	short := *a
