@@ -79,7 +79,7 @@ type ChaosConfig struct {
 }
 
 // maxExemptNetworks bounds the list that is scanned for each query.
-const maxExempt = 100
+const maxExemptNetworks = 100
 
 // WithDefaults returns a copy of c with defaults in the unset fields.
 func (c Config) WithDefaults() Config {
@@ -117,26 +117,26 @@ func (c Config) Validate() error {
 	var problems policy.Problems
 	validateListen(&problems, "/dns/listen", c.Listen, portDoT, "port 853 is for DNS over TLS only (RFC 7858 section 3.1); list it in dns.tls.listen")
 	c.validateTLS(&problems)
-	inRange(&problems, "/dns/udpSize", c.UDPSize, 512, 1400)
-	inRange(&problems, "/dns/readBuffer", c.ReadBuffer, 64<<10, 1<<30)
-	inRange(&problems, "/dns/tcp/idleTimeout", c.TCP.IdleTimeout, policy.Duration(100*time.Millisecond), policy.Duration(time.Hour))
-	inRange(&problems, "/dns/tcp/writeTimeout", c.TCP.WriteTimeout, policy.Duration(100*time.Millisecond), policy.Duration(time.Minute))
-	inRange(&problems, "/dns/tcp/maxConns", c.TCP.MaxConns, 1, 1_000_000)
-	inRange(&problems, "/dns/tcp/maxConnsPerClient", c.TCP.MaxConnsPerClient, 1, 1_000_000)
+	validateRange(&problems, "/dns/udpSize", c.UDPSize, 512, 1400)
+	validateRange(&problems, "/dns/readBuffer", c.ReadBuffer, 64<<10, 1<<30)
+	validateRange(&problems, "/dns/tcp/idleTimeout", c.TCP.IdleTimeout, policy.Duration(100*time.Millisecond), policy.Duration(time.Hour))
+	validateRange(&problems, "/dns/tcp/writeTimeout", c.TCP.WriteTimeout, policy.Duration(100*time.Millisecond), policy.Duration(time.Minute))
+	validateRange(&problems, "/dns/tcp/maxConns", c.TCP.MaxConns, 1, 1_000_000)
+	validateRange(&problems, "/dns/tcp/maxConnsPerClient", c.TCP.MaxConnsPerClient, 1, 1_000_000)
 	if c.TCP.MaxConnsPerClient > c.TCP.MaxConns {
 		problems.Add("/dns/tcp/maxConnsPerClient", "the per-client limit of %d connections exceeds maxConns (%d)", c.TCP.MaxConnsPerClient, c.TCP.MaxConns)
 	}
-	short(&problems, "/dns/nsid", c.NSID)
-	c.RateLimit.check(&problems)
-	c.Signing.check(&problems)
-	short(&problems, "/dns/chaos/version", c.Chaos.Version)
-	short(&problems, "/dns/chaos/id", c.Chaos.ID)
+	validateTextLength(&problems, "/dns/nsid", c.NSID)
+	c.RateLimit.validate(&problems)
+	c.Signing.validate(&problems)
+	validateTextLength(&problems, "/dns/chaos/version", c.Chaos.Version)
+	validateTextLength(&problems, "/dns/chaos/id", c.Chaos.ID)
 	return problems.Err("the dns settings are not valid")
 }
 
 // validateListen validates a list of listen addresses. An address with the forbidden port is reported with the given
 // reason.
-func validateListen(problems *policy.Problems, at string, list []string, refused uint16, why string) {
+func validateListen(problems *policy.Problems, at string, list []string, forbidden uint16, reason string) {
 	seen := map[string]bool{}
 	for i, text := range list {
 		at := fmt.Sprintf("%s/%d", at, i)
@@ -144,8 +144,8 @@ func validateListen(problems *policy.Problems, at string, list []string, refused
 		switch {
 		case err != nil:
 			problems.Add(at, "%v", err)
-		case addrs[0].Port() == refused:
-			problems.Add(at, "%s", why)
+		case addrs[0].Port() == forbidden:
+			problems.Add(at, "%s", reason)
 		case seen[text] && !strings.HasSuffix(text, ":0"):
 			problems.Add(at, "%s is listed twice", text)
 		}
@@ -154,8 +154,8 @@ func validateListen(problems *policy.Problems, at string, list []string, refused
 }
 
 // validate adds the invalid rate limit settings to problems. Defaults must have been applied.
-func (r RateLimit) check(problems *policy.Problems) {
-	for _, f := range []struct {
+func (r RateLimit) validate(problems *policy.Problems) {
+	for _, field := range []struct {
 		at          string
 		v           int
 		least, most int
@@ -165,12 +165,12 @@ func (r RateLimit) check(problems *policy.Problems) {
 		{"/dns/rateLimit/amplification", *r.Amplification, 3, 100},
 		{"/dns/rateLimit/signedBytesPerSecond", *r.SignedBytesPerSecond, 2000, 100_000_000},
 	} {
-		if f.v != 0 {
-			inRange(problems, f.at, f.v, f.least, f.most)
+		if field.v != 0 {
+			validateRange(problems, field.at, field.v, field.least, field.most)
 		}
 	}
-	if len(r.Exempt) > maxExempt {
-		problems.Add("/dns/rateLimit/exempt", "has %d networks; the limit is %d", len(r.Exempt), maxExempt)
+	if len(r.Exempt) > maxExemptNetworks {
+		problems.Add("/dns/rateLimit/exempt", "has %d networks; the limit is %d", len(r.Exempt), maxExemptNetworks)
 	}
 	for i, p := range r.Exempt {
 		switch {
@@ -183,14 +183,14 @@ func (r RateLimit) check(problems *policy.Problems) {
 }
 
 // validateTextLength adds a problem if text is too long to include in a response.
-func short(problems *policy.Problems, at, text string) {
+func validateTextLength(problems *policy.Problems, at, text string) {
 	if len(text) > answer.MaxText {
 		problems.Add(at, "has %d bytes; the limit is %d", len(text), answer.MaxText)
 	}
 }
 
 // validateRange adds a problem if v lies outside [lowest, highest].
-func inRange[T int | policy.Duration](problems *policy.Problems, at string, v, lowest, highest T) {
+func validateRange[T int | policy.Duration](problems *policy.Problems, at string, v, lowest, highest T) {
 	if v < lowest || v > highest {
 		problems.Add(at, "%v must be between %v and %v", v, lowest, highest)
 	}

@@ -32,7 +32,7 @@ func TestConfigDefaults(t *testing.T) {
 	}
 }
 
-func TestConfigMistakes(t *testing.T) {
+func TestConfigValidation(t *testing.T) {
 	c := Config{
 		Listen: []string{"127.0.0.1:53", "localhost:53", "127.0.0.1", "1.2.3.4:70000", "127.0.0.1:53", "[::1]:0", "[::1]:0"}, UDPSize: 1401, NSID: strings.Repeat("x", 65),
 		ReadBuffer: 1, TCP: TCPConfig{IdleTimeout: policy.Duration(time.Millisecond), WriteTimeout: policy.Duration(time.Hour), MaxConns: 10, MaxConnsPerClient: 11},
@@ -54,7 +54,7 @@ func TestConfigMistakes(t *testing.T) {
 	}
 }
 
-func TestListenTaken(t *testing.T) {
+func TestListenOnAddressInUse(t *testing.T) {
 	s, err := Listen(Config{Listen: []string{"127.0.0.1:0"}})
 	if err != nil {
 		t.Fatal(err)
@@ -67,11 +67,11 @@ func TestListenTaken(t *testing.T) {
 }
 
 // Queries wait for the first view, and Run returns on cancellation even if no view is ever published.
-func TestNoView(t *testing.T) {
-	s := start(t, Config{Listen: []string{"127.0.0.1:0"}})
+func TestQueriesWaitForFirstView(t *testing.T) {
+	s := startServer(t, Config{Listen: []string{"127.0.0.1:0"}})
 	answers := make(chan *dns.Msg, 1)
 	go func() {
-		c := dns.Client{Timeout: patience}
+		c := dns.Client{Timeout: testTimeout}
 		m, _, _ := c.Exchange(query("www.example.test", dns.TypeA), s.Addrs()[0].String())
 		answers <- m
 	}()
@@ -79,13 +79,13 @@ func TestNoView(t *testing.T) {
 	if m := <-answers; m == nil || len(m.Answer) != 1 {
 		t.Errorf("a query that came before the first view is answered %v", m)
 	}
-	idle := start(t, Config{Listen: []string{"127.0.0.1:0"}})
+	idle := startServer(t, Config{Listen: []string{"127.0.0.1:0"}})
 	if idle.View() != nil {
 		t.Error("there is a view from nowhere")
 	}
 }
 
-func TestRunWithEndedContext(t *testing.T) {
+func TestRunWithCanceledContext(t *testing.T) {
 	sockets, err := Listen(Config{Listen: []string{"127.0.0.1:0"}})
 	if err != nil {
 		t.Fatal(err)
@@ -102,7 +102,7 @@ func TestRunWithEndedContext(t *testing.T) {
 }
 
 func TestMetricNames(t *testing.T) {
-	s := serving(t, Config{Listen: []string{"127.0.0.1:0"}})
+	s := serveExampleZone(t, Config{Listen: []string{"127.0.0.1:0"}})
 	families, err := s.registry.Gather()
 	if err != nil {
 		t.Fatal(err)

@@ -18,11 +18,11 @@ import (
 
 // weightedState returns a state whose services split traffic by endpoint weight, by branch weight, and by both below a
 // nearest branch.
-func sharedState(t *testing.T) *policy.State {
+func weightedState(t *testing.T) *policy.State {
 	t.Helper()
 	s := policy.NewState()
 	s.Index = 1
-	z := zoneOf(t, exampleZone)
+	z := parseZone(t, exampleZone)
 	s.Zones.Set(z.Name.Key(), z)
 	for name, iata := range map[string]string{"us": "IAD", "eu": "FRA"} {
 		s.Regions.Set(name, policy.Object[policy.Region]{Rev: 1, Spec: policy.Region{Name: name, Place: &policy.Place{IATA: iata}}})
@@ -58,16 +58,16 @@ func sharedState(t *testing.T) *policy.State {
 // TestAnswersMatchExplainedDistribution sends 10,000 queries per service over a real socket, and compares the answers
 // with the distribution that explain reports. The choice of clients is seeded but the server's choice of answers is
 // not, so the test fails by chance once in a million runs.
-func TestAnswersFitTheDistribution(t *testing.T) {
+func TestAnswersMatchExplainedDistribution(t *testing.T) {
 	table, err := geo.Embedded()
 	if err != nil {
 		t.Fatal(err)
 	}
-	compiled, err := snapshot.Compile(nil, sharedState(t), snapshot.Local{Geo: table})
+	compiled, err := snapshot.Compile(nil, weightedState(t), snapshot.Local{Geo: table})
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := start(t, Config{Listen: []string{"127.0.0.1:0"}})
+	s := startServer(t, Config{Listen: []string{"127.0.0.1:0"}})
 	s.Publish(NewView(nil, compiled))
 	conn, err := net.Dial("udp", s.Addrs()[0].String())
 	if err != nil {
@@ -78,25 +78,25 @@ func TestAnswersFitTheDistribution(t *testing.T) {
 	chooser := rand.New(rand.NewPCG(1, 2))
 	for _, svc := range compiled.Services.All() {
 		t.Run(svc.ID, func(t *testing.T) {
-			asked := make([]int, len(clients))
-			came := make([]map[string]int, len(clients))
+			queries := make([]int, len(clients))
+			answers := make([]map[string]int, len(clients))
 			packets := make([][]byte, len(clients))
 			for i, c := range clients {
-				came[i], packets[i] = map[string]int{}, subnetQuery(t, svc.ID, c)
+				answers[i], packets[i] = map[string]int{}, subnetQuery(t, svc.ID, c)
 			}
 			for n := range 10_000 {
 				i := chooser.IntN(len(clients))
 				packets[i][0], packets[i][1] = byte(n>>8), byte(n)
-				asked[i]++
-				came[i][askOnce(t, conn, packets[i])]++
+				queries[i]++
+				answers[i][queryAddress(t, conn, packets[i])]++
 			}
 			for i, c := range clients {
 				x, err := compiled.Explain(snapshot.ExplainQuery{Name: svc.Spec().Name, Type: policy.TypeA, Client: c})
 				if err != nil {
 					t.Fatal(err)
 				}
-				if p := fit(t, x, asked[i], came[i]); p < 1e-6/9 {
-					t.Errorf("%s: %v of %d answers, which is one in %.0f\n%s", c, came[i], asked[i], 1/p, x.Text())
+				if p := chiSquareP(t, x, queries[i], answers[i]); p < 1e-6/9 {
+					t.Errorf("%s: %v of %d answers, which is one in %.0f\n%s", c, answers[i], queries[i], 1/p, x.Text())
 				}
 			}
 		})
@@ -123,9 +123,9 @@ func subnetQuery(t *testing.T, name string, client netip.Prefix) []byte {
 }
 
 // queryAddress sends one query and returns the single address in its answer.
-func askOnce(t *testing.T, conn net.Conn, packet []byte) string {
+func queryAddress(t *testing.T, conn net.Conn, packet []byte) string {
 	t.Helper()
-	_ = conn.SetDeadline(time.Now().Add(patience))
+	_ = conn.SetDeadline(time.Now().Add(testTimeout))
 	if _, err := conn.Write(packet); err != nil {
 		t.Fatal(err)
 	}
@@ -138,14 +138,14 @@ func askOnce(t *testing.T, conn net.Conn, packet []byte) string {
 	if err := m.Unpack(b[:n]); err != nil {
 		t.Fatal(err)
 	}
-	if a, ok := first(m.Answer).(*dns.A); ok && len(m.Answer) == 1 && [2]byte(b) == [2]byte(packet) {
+	if a, ok := firstRR(m.Answer).(*dns.A); ok && len(m.Answer) == 1 && [2]byte(b) == [2]byte(packet) {
 		return a.A.String()
 	}
 	t.Fatalf("not an answer with one address: %v", &m)
 	return ""
 }
 
-func first(list []dns.RR) dns.RR {
+func firstRR(list []dns.RR) dns.RR {
 	if len(list) == 0 {
 		return nil
 	}
@@ -154,17 +154,17 @@ func first(list []dns.RR) dns.RR {
 
 // chiSquareP returns the probability of counts at least this far from the explained distribution (Pearson's chi-square
 // test).
-func fit(t *testing.T, x *snapshot.Explanation, asked int, came map[string]int) float64 {
+func chiSquareP(t *testing.T, x *snapshot.Explanation, queries int, answers map[string]int) float64 {
 	t.Helper()
 	sum, known := 0.0, 0
 	for _, d := range x.Distribution {
-		want := d.Probability * float64(asked)
-		got := came[d.Answers[0]]
+		want := d.Probability * float64(queries)
+		got := answers[d.Answers[0]]
 		known += got
 		sum += (float64(got) - want) * (float64(got) - want) / want
 	}
-	if known != asked {
-		t.Errorf("%s: %d of %d answers are not of the distribution: %v\n%s", x.Client, asked-known, asked, came, x.Text())
+	if known != queries {
+		t.Errorf("%s: %d of %d answers are not of the distribution: %v\n%s", x.Client, queries-known, queries, answers, x.Text())
 	}
 	k := float64(len(x.Distribution) - 1)
 	if k == 0 {
@@ -175,21 +175,21 @@ func fit(t *testing.T, x *snapshot.Explanation, asked int, came map[string]int) 
 	return math.Erfc(z/math.Sqrt2) / 2
 }
 
-func TestFit(t *testing.T) {
+func TestChiSquareP(t *testing.T) {
 	x := &snapshot.Explanation{}
 	for i := range 5 {
 		x.Distribution = append(x.Distribution, snapshot.Share{Answers: []string{fmt.Sprint(i)}, Probability: .2})
 	}
 	even := map[string]int{"0": 200, "1": 200, "2": 200, "3": 200, "4": 200}
-	if p := fit(t, x, 1000, even); p < .9 {
+	if p := chiSquareP(t, x, 1000, even); p < .9 {
 		t.Errorf("as stated: %v", p)
 	}
 	even["0"], even["1"] = 300, 100 // chi-square 100 with 4 degrees of freedom
-	if p := fit(t, x, 1000, even); p > 1e-15 {
+	if p := chiSquareP(t, x, 1000, even); p > 1e-15 {
 		t.Errorf("far off: %v", p)
 	}
 	even["0"], even["1"] = 242, 158 // 17.64: one in 689
-	if p := fit(t, x, 1000, even); p < 1.2e-3 || p > 1.7e-3 {
+	if p := chiSquareP(t, x, 1000, even); p < 1.2e-3 || p > 1.7e-3 {
 		t.Errorf("a little off: %v", p)
 	}
 }

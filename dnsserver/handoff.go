@@ -20,10 +20,10 @@ import (
 
 const (
 	// maxUDPHandoffs limits the UDP requests that handlers serve at once. Further ones are dropped, and clients retry.
-	maxParcels = 512
+	maxUDPHandoffs = 512
 	// udpHandoffsPerSecond limits the requests that one UDP worker hands off, to bound the CPU time that a flood takes
 	// from queries.
-	parcelsPerSecond = 5000
+	udpHandoffsPerSecond = 5000
 	// handlerWriteTimeout is how long a client may take to accept one message. Secondaries pause to load records.
 	handlerWriteTimeout = 30 * time.Second
 )
@@ -48,40 +48,40 @@ func (s *Server) Handle(h Handlers) { s.handoff.Handlers = h }
 
 // SetHandOff enables or disables the handlers. While they are disabled, workers refuse updates, NOTIFY and transfers,
 // and ignore TSIG.
-func (s *Server) SetHandOff(on bool) { s.handoff.on.Store(on) }
+func (s *Server) SetHandOff(on bool) { s.handoff.enabled.Store(on) }
 
 // handoff passes requests from workers to handlers.
 type handoff struct {
 	Handlers
-	on       atomic.Bool
-	ctx      context.Context
-	parcels  atomic.Int32 // UDP requests being handled
-	running  sync.WaitGroup
-	counters [transports]*counters
+	enabled     atomic.Bool
+	ctx         context.Context
+	udpInFlight atomic.Int32 // UDP requests being handled
+	running     sync.WaitGroup
+	counters    [numTransports]*counters
 }
 
 // startHandOff sets the context and the counters that handlers use.
 func (s *Server) startHandOff(ctx context.Context) {
 	s.handoff.ctx = ctx
-	s.handoff.counters = [transports]*counters{udp: s.metrics.newUDPCounters(), tcp: &s.metrics.streams[tcp], dot: &s.metrics.streams[dot]}
+	s.handoff.counters = [numTransports]*counters{udp: s.metrics.newUDPCounters(), tcp: &s.metrics.streams[tcp], dot: &s.metrics.streams[dot]}
 }
 
 // handoffState is a worker's private state for handing requests to handlers.
-type handing struct {
-	on      bool
+type handoffState struct {
+	enabled bool
 	pending bool  // the last request must be handed off
 	second  int64 // the second to which count applies
 	count   int
 }
 
 // markForHandOff marks the last request for a handler. It drops a UDP request that exceeds a rate or concurrency limit.
-func (w *worker) divert() {
-	h := &w.handing
+func (w *worker) markForHandOff() {
+	h := &w.handoff
 	if !w.request.TCP {
 		if second := w.now / int64(time.Second); second != h.second {
 			h.second, h.count = second, 0
 		}
-		if w.limited() || h.count >= parcelsPerSecond || w.server.handoff.parcels.Load() >= maxParcels {
+		if w.overRateLimit() || h.count >= udpHandoffsPerSecond || w.server.handoff.udpInFlight.Load() >= maxUDPHandoffs {
 			w.tally.limited++
 			return
 		}
@@ -92,29 +92,29 @@ func (w *worker) divert() {
 
 // handOffUDP passes the worker's last request to its handler in a new goroutine, which responds by calling write.
 func (w *worker) handOffUDP(write func(msg []byte) error) {
-	w.handing.pending = false
+	w.handoff.pending = false
 	s, r := w.server, &Request{Packet: slices.Clone(w.request.Packet), Client: w.request.Client, write: write}
-	s.handoff.parcels.Add(1)
+	s.handoff.udpInFlight.Add(1)
 	s.handoff.running.Go(func() {
-		defer s.handoff.parcels.Add(-1)
-		s.handle(r)
+		defer s.handoff.udpInFlight.Add(-1)
+		s.dispatch(r)
 	})
 }
 
 // handOff passes the worker's last request to its handler, and reports whether the connection stays open. It leaves the
 // connection's view first, so that a long transfer does not delay a publication.
 func (c *tcpConn) handOff(w *tcpWorker) bool {
-	w.handing.pending = false
+	w.handoff.pending = false
 	if !c.flush(w) {
 		return false
 	}
 	c.server.views.leave(c.slot)
 	r := &Request{Packet: slices.Clone(w.request.Packet), Client: c.from, TCP: true, transport: c.transport, write: c.writeMessage}
-	if secure, ok := c.Conn.(*tls.Conn); ok {
-		r.TLS = new(secure.ConnectionState())
+	if tlsConn, ok := c.Conn.(*tls.Conn); ok {
+		r.TLS = new(tlsConn.ConnectionState())
 	}
-	c.server.handle(r)
-	w.look()
+	c.server.dispatch(r)
+	w.refresh()
 	return r.answered && !r.aborted
 }
 
@@ -124,13 +124,13 @@ func (c *tcpConn) writeMessage(msg []byte) error {
 	if c.server.closing.Load() {
 		return net.ErrClosed
 	}
-	c.last.Store(c.server.now())
+	c.lastActive.Store(c.server.now())
 	_, err := c.Write(append(binary.BigEndian.AppendUint16(nil, uint16(len(msg))), msg...))
 	return err
 }
 
 // dispatch verifies a request and calls its handler, recovering from any panic.
-func (s *Server) handle(r *Request) {
+func (s *Server) dispatch(r *Request) {
 	h := &s.handoff
 	defer func() {
 		if cause := recover(); cause != nil {
@@ -138,14 +138,14 @@ func (s *Server) handle(r *Request) {
 			r.tally.panics++
 			s.logPanic(cause)
 		}
-		h.counters[r.transport].take(&r.tally)
+		h.counters[r.transport].drain(&r.tally)
 	}()
 	r.View, r.udpSize = s.View(), uint16(s.config.UDPSize)
-	if rcode := h.accept(r); rcode != dns.RcodeSuccess {
+	if rcode := h.parseRequest(r); rcode != dns.RcodeSuccess {
 		_ = r.Reply(rcode) // a failure is counted
 		return
 	}
-	handler := s.answerSigned
+	handler := s.handleTSIGQuery
 	switch typ := r.Msg.Question[0].Qtype; {
 	case r.Msg.Opcode == dns.OpcodeUpdate:
 		handler = h.Update
@@ -163,7 +163,7 @@ func (s *Server) handle(r *Request) {
 
 // parseRequest unpacks a request and verifies its TSIG signature. It returns the RCODE to reject the request with, or
 // RcodeSuccess.
-func (h *handoff) accept(r *Request) (rcode int) {
+func (h *handoff) parseRequest(r *Request) (rcode int) {
 	bare, session, err := tsig.Accept(r.Packet, h.Keys, time.Now())
 	r.Msg, r.session = new(dns.Msg), session
 	if errors.Is(err, tsig.Malformed) || r.Msg.Unpack(bare) != nil || len(r.Msg.Question) != 1 {
@@ -189,19 +189,19 @@ func (h *handoff) accept(r *Request) (rcode int) {
 }
 
 // handleTSIGQuery answers an ordinary query that has a TSIG signature.
-func (s *Server) answerSigned(_ context.Context, r *Request) {
-	w := s.tcpWorker(tcp)
+func (s *Server) handleTSIGQuery(_ context.Context, r *Request) {
+	w := s.getTCPWorker(tcp)
 	defer s.tcp.workers.Put(w)
-	w.serves(r.transport)
-	w.look()
+	w.setTransport(r.transport)
+	w.refresh()
 	var out []byte
 	for again := true; again; {
-		w.handing.on = false
-		slot := s.views.join()
+		w.handoff.enabled = false
+		slot := s.views.register()
 		out = w.respond(s.views.enter(slot), w.out, r.Packet, r.Client)
-		s.views.part(slot)
-		again = w.waits && w.awaitTurn()
-		w.waits = false
+		s.views.unregister(slot)
+		again = w.mustWait && w.awaitRetry()
+		w.mustWait = false
 	}
 	r.tally.panics, w.tally = w.tally.panics, tally{} // the Request counts everything else
 	if len(out) > 0 {

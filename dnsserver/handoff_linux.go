@@ -9,11 +9,11 @@ import (
 
 // replyFunc returns a function that responds to the batch's i-th packet later, from the address that the packet was
 // sent to.
-func (w *udpWorker) replier(i int) func(msg []byte) error {
-	in := &w.b.in[i].header
-	fd, to, toLen := w.socket.fd, w.b.from[i], in.Namelen
-	control := bytes.Clone(w.b.control[i][:in.Controllen])
-	replyFrom(control)
+func (w *udpWorker) replyFunc(i int) func(msg []byte) error {
+	in := &w.buffers.in[i].header
+	fd, to, toLen := w.socket.fd, w.buffers.from[i], in.Namelen
+	control := bytes.Clone(w.buffers.control[i][:in.Controllen])
+	setReplySource(control)
 	return func(msg []byte) error {
 		data := unix.Iovec{Base: &msg[0]}
 		data.SetLen(len(msg))

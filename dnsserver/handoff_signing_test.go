@@ -12,19 +12,19 @@ import (
 )
 
 func TestTSIGQueryIsAnsweredOverTheSigningBudget(t *testing.T) {
-	s := servingSigned(t, Config{}, policy.DenialCompact)
-	s.askSigned(t, "tcp", "www")
+	s := serveSignedZone(t, Config{}, policy.DenialCompact)
+	s.querySigned(t, "tcp", "www")
 	s.handoff.Keys = func(policy.Name) *tsig.Key { return handOffKey }
 	packet, err := query("nx.example.test", dns.TypeA).SetEdns0(1232, true).Pack()
 	if err != nil {
 		t.Fatal(err)
 	}
 	packet, _ = tsig.Sign(packet, handOffKey, time.Now())
-	for s.signing.streams.Debt(s.now()) < 500*time.Millisecond {
-		s.signing.streams.Spend(10*time.Millisecond, s.now())
+	for s.signing.tcpBudget.Debt(s.now()) < 500*time.Millisecond {
+		s.signing.tcpBudget.Spend(10*time.Millisecond, s.now())
 	}
 	var response dns.Msg
-	s.handle(&Request{Packet: packet, Client: netip.MustParseAddr("127.0.0.1"), TCP: true, transport: tcp, write: response.Unpack})
+	s.dispatch(&Request{Packet: packet, Client: netip.MustParseAddr("127.0.0.1"), TCP: true, transport: tcp, write: response.Unpack})
 	if len(response.Ns) != 4 || response.IsTsig() == nil {
 		t.Errorf("the response is not whole:\n%v", &response)
 	}

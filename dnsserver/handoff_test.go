@@ -16,14 +16,14 @@ import (
 var handOffKey = &tsig.Key{Name: policy.MustName("key"), Algorithm: "hmac-sha256", Secrets: [][]byte{[]byte("0123456789abcdef")}}
 
 // startWithHandlers starts a server with the given handlers and waits until it answers queries.
-func handingOff(t *testing.T, listen string, h Handlers) *started {
+func startWithHandlers(t *testing.T, listen string, h Handlers) *testServer {
 	t.Helper()
 	config := Config{Listen: []string{listen}}
 	sockets, err := Listen(config)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := newOn(t, config, sockets)
+	s := newTestServer(t, config, sockets)
 	h.Keys = func(policy.Name) *tsig.Key { return handOffKey }
 	s.Handle(h)
 	s.SetHandOff(true)
@@ -37,11 +37,11 @@ func handingOff(t *testing.T, listen string, h Handlers) *started {
 }
 
 func TestHandOffSignsQueries(t *testing.T) {
-	s := handingOff(t, "0.0.0.0:0", Handlers{})
+	s := startWithHandlers(t, "0.0.0.0:0", Handlers{})
 	_, port, _ := net.SplitHostPort(s.addr("udp"))
 	ask := func(network, name string, typ uint16) *dns.Msg {
 		secrets := map[string]string{"key.": base64.StdEncoding.EncodeToString(handOffKey.Secrets[0])}
-		client := dns.Client{Net: network, Timeout: patience, TsigSecret: secrets}
+		client := dns.Client{Net: network, Timeout: testTimeout, TsigSecret: secrets}
 		q := new(dns.Msg).SetQuestion(name, typ).SetTsig("key.", dns.HmacSHA256, 300, time.Now().Unix())
 		m, _, err := client.Exchange(q, "127.0.0.2:"+port) // the client accepts responses only from this address
 		if err != nil {
@@ -67,7 +67,7 @@ func TestHandOffSignsQueries(t *testing.T) {
 }
 
 func TestHandOffBlocksNothing(t *testing.T) {
-	s := handingOff(t, "127.0.0.1:0", Handlers{
+	s := startWithHandlers(t, "127.0.0.1:0", Handlers{
 		Update:   func(ctx context.Context, _ *Request) { <-ctx.Done() },
 		Transfer: func(ctx context.Context, r *Request) { r.Reply(dns.RcodeSuccess); <-ctx.Done() },
 	})
@@ -83,8 +83,8 @@ func TestHandOffBlocksNothing(t *testing.T) {
 		}
 		return s.metric(t, "meridian_dns_dropped_total", "limit") > 0
 	})
-	if n := s.handoff.parcels.Load(); n != maxParcels {
-		t.Errorf("%d updates are being handled, want %d", n, maxParcels)
+	if n := s.handoff.udpInFlight.Load(); n != maxUDPHandoffs {
+		t.Errorf("%d updates are being handled, want %d", n, maxUDPHandoffs)
 	}
 	eventually(t, "queries are answered", func() bool {
 		m, err := dns.Exchange(query("www.example.test.", dns.TypeA), s.addr("udp"))
@@ -93,7 +93,7 @@ func TestHandOffBlocksNothing(t *testing.T) {
 	left, _ := s.Publish(viewAt(t, exampleZone, 2))
 	select {
 	case <-left:
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		t.Error("a handler holds up the publication")
 	}
 }

@@ -15,7 +15,7 @@ func (s *Sockets) Files() (list []*os.File, err error) {
 		all = append(all, c.file)
 	}
 	for _, l := range slices.Concat(s.TCP, s.TLS) {
-		all = append(all, func() (*os.File, error) { return fileOf(l) })
+		all = append(all, func() (*os.File, error) { return socketFile(l) })
 	}
 	for _, file := range all {
 		f, err := file()
@@ -32,12 +32,12 @@ func (s *Sockets) Files() (list []*os.File, err error) {
 
 // inheritSockets converts files opened by another process into UDP sockets and TCP listeners, and closes the files. It
 // discards sockets of other kinds.
-func inherit(files []*os.File) *Sockets {
+func inheritSockets(files []*os.File) *Sockets {
 	s := &Sockets{}
 	for _, f := range files {
 		if c, err := net.FilePacketConn(f); err == nil {
 			if udp, ok := c.(*net.UDPConn); ok {
-				if own, err := ownUDP(udp); err == nil {
+				if own, err := detachUDP(udp); err == nil {
 					s.UDP = append(s.UDP, own)
 				}
 			} else {
@@ -56,7 +56,7 @@ func inherit(files []*os.File) *Sockets {
 }
 
 // takeSocket removes from list, and returns, a socket that is bound to addr.
-func take[S any](list *[]S, bound func(S) net.Addr, addr netip.AddrPort) (taken S, ok bool) {
+func takeSocket[S any](list *[]S, bound func(S) net.Addr, addr netip.AddrPort) (taken S, ok bool) {
 	i := slices.IndexFunc(*list, func(s S) bool { return bound(s).String() == addr.String() })
 	if i < 0 {
 		return taken, false
@@ -67,7 +67,7 @@ func take[S any](list *[]S, bound func(S) net.Addr, addr netip.AddrPort) (taken 
 }
 
 // duplicateUDP returns a second descriptor for s, so that another worker can share the socket.
-func sharing(s *UDPSocket) (net.PacketConn, error) {
+func duplicateUDP(s *UDPSocket) (net.PacketConn, error) {
 	f, err := s.file()
 	if err != nil {
 		return nil, err

@@ -17,7 +17,7 @@ import (
 )
 
 // Servers replace each other on the same sockets without losing a query.
-func TestSocketsAreHandedOn(t *testing.T) {
+func TestSocketHandoverLosesNoQuery(t *testing.T) {
 	sockets, err := Listen(Config{Listen: []string{"127.0.0.1:0"}})
 	if err != nil {
 		t.Fatal(err)
@@ -41,7 +41,7 @@ func TestSocketsAreHandedOn(t *testing.T) {
 	for i, network := range []string{"udp", "tcp"} {
 		for range 4 {
 			asking.Go(func() {
-				client := dns.Client{Net: network, Timeout: patience}
+				client := dns.Client{Net: network, Timeout: testTimeout}
 				for !over.Load() {
 					if m, _, err := client.Exchange(query("www.example.test", dns.TypeA), addr); err != nil || len(m.Answer) != 1 {
 						t.Errorf("over %s, after %d queries: %v", network, asked[i].Load(), err)
@@ -76,7 +76,7 @@ func TestSocketsAreHandedOn(t *testing.T) {
 }
 
 // Inherited sockets that match no configured address are closed.
-func TestSocketsThatNobodyWants(t *testing.T) {
+func TestUnusedInheritedSocketsAreClosed(t *testing.T) {
 	old, err := Listen(Config{Listen: []string{"127.0.0.1:0"}})
 	if err != nil {
 		t.Fatal(err)

@@ -25,9 +25,9 @@ func cookieQuery(name, cookie string) *dns.Msg {
 }
 
 // queryFrom sends q from the given source address and returns the response.
-func (s *started) ask(t testing.TB, network, from string, q *dns.Msg) *dns.Msg {
+func (s *testServer) queryFrom(t testing.TB, network, from string, q *dns.Msg) *dns.Msg {
 	t.Helper()
-	c := dns.Client{Net: network, Timeout: patience, UDPSize: 4096, Dialer: &net.Dialer{Timeout: patience, LocalAddr: &net.UDPAddr{IP: net.ParseIP(from)}}}
+	c := dns.Client{Net: network, Timeout: testTimeout, UDPSize: 4096, Dialer: &net.Dialer{Timeout: testTimeout, LocalAddr: &net.UDPAddr{IP: net.ParseIP(from)}}}
 	if network == "tcp" {
 		c.Dialer.LocalAddr = &net.TCPAddr{IP: net.ParseIP(from)}
 	}
@@ -39,9 +39,9 @@ func (s *started) ask(t testing.TB, network, from string, q *dns.Msg) *dns.Msg {
 }
 
 // fetchCookie returns the client and server cookie that the server issues to an address.
-func (s *started) learn(t testing.TB, from string) string {
+func (s *testServer) fetchCookie(t testing.TB, from string) string {
 	t.Helper()
-	m := s.ask(t, "tcp", from, cookieQuery("", "0102030405060708"))
+	m := s.queryFrom(t, "tcp", from, cookieQuery("", "0102030405060708"))
 	if o := m.IsEdns0(); o != nil && len(o.Option) == 1 {
 		return o.Option[0].(*dns.EDNS0_COOKIE).Cookie
 	}
@@ -52,32 +52,32 @@ func (s *started) learn(t testing.TB, from string) string {
 // Each server starts with a random key. Servers that are given the same key accept each other's cookies.
 func TestSharedCookies(t *testing.T) {
 	config := Config{Listen: []string{"127.0.0.1:0"}}
-	a, b := serving(t, config), serving(t, config)
-	accepts := func(s *started, cookie string, want int) {
+	a, b := serveExampleZone(t, config), serveExampleZone(t, config)
+	accepts := func(s *testServer, cookie string, want int) {
 		t.Helper()
 		for _, network := range []string{"udp", "tcp"} {
-			if m := s.ask(t, network, "127.0.0.1", cookieQuery("", cookie)); m.Rcode != want {
+			if m := s.queryFrom(t, network, "127.0.0.1", cookieQuery("", cookie)); m.Rcode != want {
 				t.Errorf("over %s the cookie is answered %s, want %s", network, dns.RcodeToString[m.Rcode], dns.RcodeToString[want])
 			}
 		}
 	}
-	own := a.learn(t, "127.0.0.1")
+	own := a.fetchCookie(t, "127.0.0.1")
 	accepts(a, own, dns.RcodeSuccess)
 	accepts(b, own, dns.RcodeBadCookie)
 	before, after := CookieKey{1}, CookieKey{2}
 	a.SetCookieKeys(NewCookieKeys(before))
 	b.SetCookieKeys(NewCookieKeys(after, before))
 	accepts(a, own, dns.RcodeBadCookie)
-	accepts(b, a.learn(t, "127.0.0.1"), dns.RcodeSuccess)
-	accepts(a, b.learn(t, "127.0.0.1"), dns.RcodeBadCookie) // a lacks b's signing key, so keys must be distributed before they sign
+	accepts(b, a.fetchCookie(t, "127.0.0.1"), dns.RcodeSuccess)
+	accepts(a, b.fetchCookie(t, "127.0.0.1"), dns.RcodeBadCookie) // a lacks b's signing key, so keys must be distributed before they sign
 	a.SetCookieKeys(NewCookieKeys(before, after))
-	accepts(a, b.learn(t, "127.0.0.1"), dns.RcodeSuccess)
+	accepts(a, b.fetchCookie(t, "127.0.0.1"), dns.RcodeSuccess)
 	eventually(t, "good cookies are counted", func() bool { return a.metric(t, "meridian_dns_cookies_verified_total", "") == 4 })
 }
 
 // flood sends packets from an address without waiting for responses. It returns the bytes sent, the bytes received and
 // the number of responses.
-func (s *started) flood(t testing.TB, from string, packets [][]byte) (in, out, responses int) {
+func (s *testServer) flood(t testing.TB, from string, packets [][]byte) (in, out, responses int) {
 	t.Helper()
 	to := s.Addrs()[0].(*net.TCPAddr)
 	conn, err := net.DialUDP("udp", &net.UDPAddr{IP: net.ParseIP(from)}, &net.UDPAddr{IP: to.IP, Port: to.Port})
@@ -106,10 +106,10 @@ func (s *started) flood(t testing.TB, from string, packets [][]byte) (in, out, r
 }
 
 // packQueries returns n packed queries, built by calling a function with each index.
-func repeat(t testing.TB, n int, make func(i int) *dns.Msg) (packets [][]byte) {
+func packQueries(t testing.TB, n int, build func(i int) *dns.Msg) (packets [][]byte) {
 	t.Helper()
 	for i := range n {
-		b, err := make(i).Pack()
+		b, err := build(i).Pack()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -119,15 +119,15 @@ func repeat(t testing.TB, n int, make func(i int) *dns.Msg) (packets [][]byte) {
 }
 
 // startRateLimited starts a server whose rate limit is so low that the test's duration hardly affects the counts.
-func limited(t testing.TB, change func(r *RateLimit)) *started {
+func startRateLimited(t testing.TB, change func(r *RateLimit)) *testServer {
 	r := RateLimit{ResponsesPerSecond: new(1), Exempt: []netip.Prefix{}}
 	change(&r)
-	return serving(t, Config{Listen: []string{"127.0.0.1:0"}, RateLimit: r})
+	return serveExampleZone(t, Config{Listen: []string{"127.0.0.1:0"}, RateLimit: r})
 }
 
 // S-01: whatever the query, a flood from a spoofed address is not amplified towards the victim. Clients with a cookie,
 // over TCP or in other networks are answered as usual.
-func TestFlood(t *testing.T) {
+func TestSpoofedFloodIsRateLimited(t *testing.T) {
 	for _, c := range []struct {
 		what string
 		ask  func(i int) *dns.Msg
@@ -145,9 +145,9 @@ func TestFlood(t *testing.T) {
 		{"cookies only", func(int) *dns.Msg { return cookieQuery("", "0102030405060708") }},
 	} {
 		t.Run(c.what, func(t *testing.T) {
-			s := limited(t, func(*RateLimit) {})
+			s := startRateLimited(t, func(*RateLimit) {})
 			const n = 300
-			in, out, responses := s.flood(t, "127.1.2.3", repeat(t, n, c.ask))
+			in, out, responses := s.flood(t, "127.1.2.3", packQueries(t, n, c.ask))
 			if ratio := float64(out) / float64(in); ratio >= 1.2 || responses < n/2-10 || responses > n*3/4 {
 				t.Errorf("%d responses to %d queries; %d octets for %d: %.2f", responses, n, out, in, float64(out)/float64(in))
 			}
@@ -155,15 +155,15 @@ func TestFlood(t *testing.T) {
 			if int(dropped) != n-responses || slipped < dropped-2 || slipped > dropped+2 {
 				t.Errorf("%v dropped and %v slipped are counted", dropped, slipped)
 			}
-			if m := s.ask(t, "tcp", "127.1.2.3", query("www.example.test", dns.TypeA)); len(m.Answer) != 1 {
+			if m := s.queryFrom(t, "tcp", "127.1.2.3", query("www.example.test", dns.TypeA)); len(m.Answer) != 1 {
 				t.Errorf("over TCP:\n%v", m)
 			}
-			if m := s.ask(t, "udp", "127.1.3.3", query("ns1.example.test", dns.TypeA)); len(m.Answer) != 1 || m.Truncated {
+			if m := s.queryFrom(t, "udp", "127.1.3.3", query("ns1.example.test", dns.TypeA)); len(m.Answer) != 1 || m.Truncated {
 				t.Errorf("to another network:\n%v", m)
 			}
-			cookie := s.learn(t, "127.1.2.3")
+			cookie := s.fetchCookie(t, "127.1.2.3")
 			for range 50 {
-				if m := s.ask(t, "udp", "127.1.2.3", cookieQuery("www.example.test", cookie)); len(m.Answer) != 1 || m.Truncated {
+				if m := s.queryFrom(t, "udp", "127.1.2.3", cookieQuery("www.example.test", cookie)); len(m.Answer) != 1 || m.Truncated {
 					t.Fatalf("with a good cookie:\n%v", m)
 				}
 			}
@@ -172,8 +172,8 @@ func TestFlood(t *testing.T) {
 }
 
 // Covers exempt networks, a disabled limit, and the extreme values of slip.
-func TestFloodSettings(t *testing.T) {
-	packets := repeat(t, 100, func(int) *dns.Msg { return query("www.example.test", dns.TypeA) })
+func TestRateLimitSettings(t *testing.T) {
+	packets := packQueries(t, 100, func(int) *dns.Msg { return query("www.example.test", dns.TypeA) })
 	for _, c := range []struct {
 		what        string
 		change      func(r *RateLimit)
@@ -186,7 +186,7 @@ func TestFloodSettings(t *testing.T) {
 		{"slip all", func(r *RateLimit) { r.Slip = new(1) }, 100, 100},
 		{"slip none", func(r *RateLimit) { r.Slip = new(0) }, 1, 60},
 	} {
-		s := limited(t, c.change)
+		s := startRateLimited(t, c.change)
 		if _, _, responses := s.flood(t, "127.1.2.3", packets); responses < c.least || responses > c.most {
 			t.Errorf("%s: %d responses to 100 queries, want %d to %d", c.what, responses, c.least, c.most)
 		}
@@ -194,7 +194,7 @@ func TestFloodSettings(t *testing.T) {
 }
 
 // newTestWorker returns a UDP worker of a server that is not running, for calling respond directly.
-func quietWorker(t testing.TB, r RateLimit) *worker {
+func newTestWorker(t testing.TB, r RateLimit) *worker {
 	t.Helper()
 	sockets, err := Listen(Config{Listen: []string{"127.0.0.1:0"}})
 	if err != nil {
@@ -206,13 +206,13 @@ func quietWorker(t testing.TB, r RateLimit) *worker {
 		t.Fatal(err)
 	}
 	w := s.newWorker(udp)
-	w.look()
+	w.refresh()
 	return w
 }
 
 // S-03: queries for random subdomains from random networks do not grow the heap.
-func TestRandomNamesAreForgotten(t *testing.T) {
-	w, view := quietWorker(t, RateLimit{}), viewAt(t, exampleZone+"*.wild IN A 192.0.2.1\n", 1)
+func TestRandomNamesDoNotGrowHeap(t *testing.T) {
+	w, view := newTestWorker(t, RateLimit{}), viewAt(t, exampleZone+"*.wild IN A 192.0.2.1\n", 1)
 	buf := make([]byte, 0, 4096)
 	packet, err := query("r00000000.example.test", dns.TypeA).Pack()
 	if err != nil {
@@ -262,13 +262,13 @@ func TestWorkerNoAllocation(t *testing.T) {
 		"plain": query("www.example.test", dns.TypeA), "cookie": cookieQuery("www.example.test", "0102030405060708"),
 		"refused": query("example.org", dns.TypeA), "no question": cookieQuery("", "0102030405060708"),
 	} {
-		w := quietWorker(t, RateLimit{ResponsesPerSecond: new(1), Slip: new(2)})
+		w := newTestWorker(t, RateLimit{ResponsesPerSecond: new(1), Slip: new(2)})
 		packet, err := q.Pack()
 		if err != nil {
 			t.Fatal(err)
 		}
 		client := netip.MustParseAddr("2001:db8::1")
-		if n := testing.AllocsPerRun(100, func() { w.look(); w.respond(view, buf, packet, client) }); n != 0 {
+		if n := testing.AllocsPerRun(100, func() { w.refresh(); w.respond(view, buf, packet, client) }); n != 0 {
 			t.Errorf("%s: %v allocations a query", what, n)
 		}
 		if w.tally.limited == 0 || w.tally.slipped == 0 {

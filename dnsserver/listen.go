@@ -18,7 +18,7 @@ type Sockets struct {
 	TCP []*net.TCPListener
 	TLS []*net.TCPListener // for DNS over TLS
 
-	shared bool // another process may have been reading from them
+	inherited bool // another process may have been reading from them
 }
 
 // Listen opens the sockets that config names. Each plain address gets one TCP listener, and one UDP socket per
@@ -28,22 +28,22 @@ type Sockets struct {
 //
 // The given files are sockets inherited from systemd or another process (see [Sockets.Files]). Listen uses those that
 // are bound to a configured address, and closes the rest.
-func Listen(config Config, given ...*os.File) (*Sockets, error) {
-	there := inherit(given)
-	defer there.Close()
+func Listen(config Config, files ...*os.File) (*Sockets, error) {
+	inherited := inheritSockets(files)
+	defer inherited.Close()
 	if err := config.Validate(); err != nil {
 		return nil, err
 	}
 	config = config.WithDefaults()
-	s := &Sockets{shared: len(given) > 0}
+	s := &Sockets{inherited: len(files) > 0}
 	for _, text := range config.Listen {
-		if err := open(text, func(a netip.AddrPort) error { return s.openPlain(a, config.ReadBuffer, there) }); err != nil {
+		if err := openListenAddrs(text, func(a netip.AddrPort) error { return s.openPlain(a, config.ReadBuffer, inherited) }); err != nil {
 			s.Close()
 			return nil, fmt.Errorf("cannot listen for DNS on %s: %w", text, err)
 		}
 	}
 	for _, text := range config.TLS.Listen {
-		if err := open(text, func(a netip.AddrPort) error { return s.openTLS(a, there) }); err != nil {
+		if err := openListenAddrs(text, func(a netip.AddrPort) error { return s.openTLS(a, inherited) }); err != nil {
 			s.Close()
 			return nil, fmt.Errorf("cannot listen for DNS over TLS on %s: %w", text, err)
 		}
@@ -53,9 +53,9 @@ func Listen(config Config, given ...*os.File) (*Sockets, error) {
 
 // stopReading stops accepting queries and connections, leaving them to any other process that shares the sockets.
 // Queries already read can still be answered.
-func (s *Sockets) endReading() {
+func (s *Sockets) stopReading() {
 	for _, c := range s.UDP {
-		c.endReading()
+		c.stopReading()
 	}
 	for _, l := range slices.Concat(s.TCP, s.TLS) {
 		l.Close()
@@ -88,7 +88,7 @@ func addrsOf(listeners []*net.TCPListener) []net.Addr {
 
 // openListenAddrs calls openAddr for each address in one element of a listen list. For ":PORT", one of the two wildcard
 // addresses suffices on a system with only one address family.
-func open(text string, openAddr func(netip.AddrPort) error) error {
+func openListenAddrs(text string, openAddr func(netip.AddrPort) error) error {
 	addrs, err := parseListen(text)
 	if err != nil {
 		return err
@@ -112,26 +112,26 @@ func open(text string, openAddr func(netip.AddrPort) error) error {
 }
 
 // maxPortAttempts limits the attempts to find an ephemeral port that is free for both TCP and UDP.
-const portTries = 20
+const maxPortAttempts = 20
 
 // openPlain opens the UDP sockets and the TCP listener for addr. With port 0, it retries if the chosen port is in use
 // for UDP.
-func (s *Sockets) openPlain(addr netip.AddrPort, buffer int, there *Sockets) error {
+func (s *Sockets) openPlain(addr netip.AddrPort, buffer int, inherited *Sockets) error {
 	for try := 1; ; try++ {
-		opened, err := openPair(addr, buffer, there)
+		opened, err := openUDPAndTCP(addr, buffer, inherited)
 		if err == nil {
 			s.UDP, s.TCP = append(s.UDP, opened.UDP...), append(s.TCP, opened.TCP...)
 			return nil
 		}
-		if addr.Port() != 0 || try == portTries || !errors.Is(err, syscall.EADDRINUSE) {
+		if addr.Port() != 0 || try == maxPortAttempts || !errors.Is(err, syscall.EADDRINUSE) {
 			return err
 		}
 	}
 }
 
 // openTLS opens the listener for DNS over TLS on addr.
-func (s *Sockets) openTLS(addr netip.AddrPort, there *Sockets) error {
-	l, err := listenTCP(addr, there)
+func (s *Sockets) openTLS(addr netip.AddrPort, inherited *Sockets) error {
+	l, err := listenTCP(addr, inherited)
 	if err != nil {
 		return err
 	}
@@ -140,7 +140,7 @@ func (s *Sockets) openTLS(addr netip.AddrPort, there *Sockets) error {
 }
 
 // networkSuffix returns "4" or "6", the suffix that restricts a network name in package net to a's family.
-func family(a netip.Addr) string {
+func networkSuffix(a netip.Addr) string {
 	if a.Is4() {
 		return "4"
 	}
@@ -148,12 +148,12 @@ func family(a netip.Addr) string {
 }
 
 // listenTCP takes the inherited listener for addr, or opens a new one.
-func listenTCP(addr netip.AddrPort, there *Sockets) (*net.TCPListener, error) {
-	if l, ok := take(&there.TCP, (*net.TCPListener).Addr, addr); ok {
+func listenTCP(addr netip.AddrPort, inherited *Sockets) (*net.TCPListener, error) {
+	if l, ok := takeSocket(&inherited.TCP, (*net.TCPListener).Addr, addr); ok {
 		return l, nil
 	}
 	var config net.ListenConfig
-	l, err := config.Listen(context.Background(), "tcp"+family(addr.Addr()), addr.String())
+	l, err := config.Listen(context.Background(), "tcp"+networkSuffix(addr.Addr()), addr.String())
 	if err != nil {
 		return nil, err
 	}
@@ -161,30 +161,30 @@ func listenTCP(addr netip.AddrPort, there *Sockets) (*net.TCPListener, error) {
 }
 
 // openUDPAndTCP opens a TCP listener and the UDP sockets on the same port, using inherited sockets where it can.
-func openPair(addr netip.AddrPort, buffer int, there *Sockets) (*Sockets, error) {
-	l, err := listenTCP(addr, there)
+func openUDPAndTCP(addr netip.AddrPort, buffer int, inherited *Sockets) (*Sockets, error) {
+	l, err := listenTCP(addr, inherited)
 	if err != nil {
 		return nil, err
 	}
 	s := &Sockets{TCP: []*net.TCPListener{l}}
 	addr = netip.AddrPortFrom(addr.Addr(), l.Addr().(*net.TCPAddr).AddrPort().Port())
-	for c, ok := take(&there.UDP, (*UDPSocket).LocalAddr, addr); ok; c, ok = take(&there.UDP, (*UDPSocket).LocalAddr, addr) {
+	for c, ok := takeSocket(&inherited.UDP, (*UDPSocket).LocalAddr, addr); ok; c, ok = takeSocket(&inherited.UDP, (*UDPSocket).LocalAddr, addr) {
 		s.UDP = append(s.UDP, c)
-		if err := prepareUDP(c, addr.Addr(), buffer); err != nil {
+		if err := setUDPOptions(c, addr.Addr(), buffer); err != nil {
 			s.Close()
 			return nil, err
 		}
 	}
-	config := net.ListenConfig{Control: func(_, _ string, c syscall.RawConn) error { return prepareUDP(c, addr.Addr(), buffer) }}
+	config := net.ListenConfig{Control: func(_, _ string, c syscall.RawConn) error { return setUDPOptions(c, addr.Addr(), buffer) }}
 	taken := len(s.UDP)
-	for len(s.UDP) < udpSocketsEach() {
-		c, err := config.ListenPacket(context.Background(), "udp"+family(addr.Addr()), addr.String())
+	for len(s.UDP) < udpSocketsPerAddr() {
+		c, err := config.ListenPacket(context.Background(), "udp"+networkSuffix(addr.Addr()), addr.String())
 		if taken > 0 && errors.Is(err, syscall.EADDRINUSE) { // another user, such as systemd, opened the inherited ones
-			c, err = sharing(s.UDP[len(s.UDP)%taken])
+			c, err = duplicateUDP(s.UDP[len(s.UDP)%taken])
 		}
 		var own *UDPSocket
 		if err == nil {
-			own, err = ownUDP(c.(*net.UDPConn))
+			own, err = detachUDP(c.(*net.UDPConn))
 		}
 		if err != nil {
 			s.Close()
@@ -196,8 +196,8 @@ func openPair(addr netip.AddrPort, buffer int, there *Sockets) (*Sockets, error)
 }
 
 // udpSocketsPerAddr returns how many UDP sockets to open on each address.
-func udpSocketsEach() int {
-	if !sharesPort {
+func udpSocketsPerAddr() int {
+	if !reusePortBalances {
 		return 1
 	}
 	return runtime.GOMAXPROCS(0)

@@ -11,10 +11,10 @@ import (
 
 // reusePortBalances is true because Linux distributes packets among the sockets that share an address with
 // SO_REUSEPORT.
-const sharesPort = true
+const reusePortBalances = true
 
 // setUDPOptions sets the options of a UDP socket that is about to be bound to addr, or was inherited.
-func prepareUDP(raw interface{ Control(func(fd uintptr)) error }, addr netip.Addr, buffer int) error {
+func setUDPOptions(raw interface{ Control(func(fd uintptr)) error }, addr netip.Addr, buffer int) error {
 	var failed error
 	err := raw.Control(func(fd uintptr) {
 		set := func(what string, level, option, value int) {
@@ -48,7 +48,7 @@ func prepareUDP(raw interface{ Control(func(fd uintptr)) error }, addr netip.Add
 
 // dupSocket returns a duplicate of a socket's descriptor. The File methods of package net would put the socket in
 // blocking mode for every process that shares it.
-func duplicate(c syscall.Conn) (fd int, err error) {
+func dupSocket(c syscall.Conn) (fd int, err error) {
 	raw, err := c.SyscallConn()
 	if err != nil {
 		return 0, err
@@ -64,8 +64,8 @@ func duplicate(c syscall.Conn) (fd int, err error) {
 }
 
 // socketFile returns a duplicate of a socket as a file.
-func fileOf(c syscall.Conn) (*os.File, error) {
-	fd, err := duplicate(c)
+func socketFile(c syscall.Conn) (*os.File, error) {
+	fd, err := dupSocket(c)
 	if err != nil {
 		return nil, err
 	}

@@ -11,8 +11,8 @@ import (
 
 // reusePortBalances is false because on other systems SO_REUSEPORT delivers all packets to one socket, or does not
 // exist.
-const sharesPort = false
+const reusePortBalances = false
 
-func prepareUDP(any, netip.Addr, int) error { return nil }
+func setUDPOptions(any, netip.Addr, int) error { return nil }
 
-func fileOf(syscall.Conn) (*os.File, error) { return nil, errors.ErrUnsupported }
+func socketFile(syscall.Conn) (*os.File, error) { return nil, errors.ErrUnsupported }

@@ -17,67 +17,67 @@ import (
 var stripes = min(1<<bits.Len(uint(runtime.GOMAXPROCS(0)-1)), 32)
 
 // paddedCounter is an atomic counter that fills a cache line, to avoid false sharing.
-type cell struct {
+type paddedCounter struct {
 	atomic.Uint64
 	_ [56]byte
 }
 
 // serviceMeter counts the queries for selected services, by the regions in their answers.
-type meter struct {
-	byID   map[string]*serviceCounts
-	places []atomic.Pointer[binding] // by index into Snapshot.Services; nil if not counted
+type serviceMeter struct {
+	byID    map[string]*serviceCounts
+	byIndex []atomic.Pointer[counterBinding] // by index into Snapshot.Services; nil if not counted
 }
 
 // serviceCounts holds the query counts of one service. It survives recompilations of the service.
 type serviceCounts struct {
 	byRegions sync.Map // regionCount values, keyed by the joined region names
-	bound     atomic.Pointer[binding]
+	bound     atomic.Pointer[counterBinding]
 }
 
 // regionCount counts the answers whose endpoints lie in exactly these regions.
 type regionCount struct {
-	regions []string
-	cells   []cell
+	regions  []string
+	counters []paddedCounter
 }
 
 // counterBinding maps the answer sets of one compiled service to their counters.
-type binding struct {
-	service *snapshot.Service
-	cells   [][]cell // by Pick.Set + 1
+type counterBinding struct {
+	service  *snapshot.Service
+	counters [][]paddedCounter // by Pick.Set + 1
 }
 
 // bind returns the binding for a compiled service, reusing the last one if the service has not been recompiled.
-func (c *serviceCounts) bind(service *snapshot.Service) *binding {
+func (c *serviceCounts) bind(service *snapshot.Service) *counterBinding {
 	if b := c.bound.Load(); b != nil && b.service == service {
 		return b
 	}
-	b := &binding{service, [][]cell{c.cells(nil)}}
+	b := &counterBinding{service, [][]paddedCounter{c.countersFor(nil)}}
 	for i := range service.Sets {
-		b.cells = append(b.cells, c.cells(service.Sets[i].Regions))
+		b.counters = append(b.counters, c.countersFor(service.Sets[i].Regions))
 	}
 	c.bound.Store(b)
 	return b
 }
 
 // countersFor returns the striped counters for answers in exactly these regions, creating them if necessary.
-func (c *serviceCounts) cells(regions []string) []cell {
+func (c *serviceCounts) countersFor(regions []string) []paddedCounter {
 	key := ""
 	if len(regions) > 0 { // an endpoint's region may be ""
 		key = "," + strings.Join(slices.Sorted(slices.Values(regions)), ",")
 	}
 	count, ok := c.byRegions.Load(key)
 	if !ok {
-		count, _ = c.byRegions.LoadOrStore(key, regionCount{regions, make([]cell, stripes)})
+		count, _ = c.byRegions.LoadOrStore(key, regionCount{regions, make([]paddedCounter, stripes)})
 	}
-	return count.(regionCount).cells
+	return count.(regionCount).counters
 }
 
 // count counts one steering decision, if its service is selected.
-func (m *meter) count(p answer.Pick, stripe uint32) {
-	if int(p.At) >= len(m.places) {
+func (m *serviceMeter) count(p answer.Pick, stripe uint32) {
+	if int(p.At) >= len(m.byIndex) {
 		return
 	}
-	b := m.places[p.At].Load()
+	b := m.byIndex[p.At].Load()
 	if b == nil {
 		return
 	}
@@ -87,9 +87,9 @@ func (m *meter) count(p answer.Pick, stripe uint32) {
 			return
 		}
 		b = counts.bind(p.Service)
-		m.places[p.At].Store(b)
+		m.byIndex[p.At].Store(b)
 	}
-	cells := b.cells[p.Set+1]
+	cells := b.counters[p.Set+1]
 	cells[int(stripe)&(len(cells)-1)].Add(1)
 }
 
@@ -101,7 +101,7 @@ func (s *Server) CountServices(snap *snapshot.Snapshot, services []int32) {
 		return
 	}
 	old := s.meter.Load()
-	m := &meter{make(map[string]*serviceCounts, len(services)), make([]atomic.Pointer[binding], slices.Max(services)+1)}
+	m := &serviceMeter{make(map[string]*serviceCounts, len(services)), make([]atomic.Pointer[counterBinding], slices.Max(services)+1)}
 	for _, at := range services {
 		service := snap.Services.At(at)
 		counts := old.find(service.ID)
@@ -109,13 +109,13 @@ func (s *Server) CountServices(snap *snapshot.Snapshot, services []int32) {
 			counts = new(serviceCounts)
 		}
 		m.byID[service.ID] = counts
-		m.places[at].Store(counts.bind(service))
+		m.byIndex[at].Store(counts.bind(service))
 	}
 	s.meter.Store(m)
 }
 
 // find returns the counts of a service, or nil. m may be nil.
-func (m *meter) find(id string) *serviceCounts {
+func (m *serviceMeter) find(id string) *serviceCounts {
 	if m == nil {
 		return nil
 	}
@@ -132,8 +132,8 @@ func (s *Server) ServiceCounts(id string) (queries uint64, answers map[string]ui
 	answers = map[string]uint64{}
 	for _, value := range counts.byRegions.Range {
 		count, sum := value.(regionCount), uint64(0)
-		for i := range count.cells {
-			sum += count.cells[i].Load()
+		for i := range count.counters {
+			sum += count.counters[i].Load()
 		}
 		queries += sum
 		for _, region := range count.regions {

@@ -18,7 +18,7 @@ const meteredService = "app.example.test"
 // meteredView returns a view with one service in the regions us and eu, and the given number of endpoints per answer.
 func meteredView(t testing.TB, answers int) *View {
 	t.Helper()
-	state, zone := policy.NewState(), zoneOf(t, exampleZone+"alias IN CNAME app\n")
+	state, zone := policy.NewState(), parseZone(t, exampleZone+"alias IN CNAME app\n")
 	state.Zones.Set(zone.Name.Key(), zone)
 	state.Pools.Set("web", policy.Object[policy.Pool]{Spec: policy.Pool{Name: "web", Endpoints: []policy.Endpoint{
 		{Name: "a", Region: "us", Address: netip.MustParseAddr("192.0.2.1")},
@@ -35,26 +35,26 @@ func meteredView(t testing.TB, answers int) *View {
 }
 
 // queryFunc returns a function that makes w answer the same query on each call.
-func repeater(t testing.TB, w *worker, v *View, name string, typ uint16) func() []byte {
+func queryFunc(t testing.TB, w *worker, v *View, name string, typ uint16) func() []byte {
 	t.Helper()
 	packet, err := query(name, typ).Pack()
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.look()
+	w.refresh()
 	buf, client := make([]byte, 0, 4096), netip.MustParseAddr("127.0.0.1")
 	return func() []byte { return w.respond(v, buf, packet, client) }
 }
 
 func TestServiceCountsMatchTheAnswers(t *testing.T) {
-	w, single, double := quietWorker(t, RateLimit{}), meteredView(t, 1), meteredView(t, 2)
+	w, single, double := newTestWorker(t, RateLimit{}), meteredView(t, 1), meteredView(t, 2)
 	w.server.CountServices(single.Snapshot(), []int32{0})
 	want, regions := map[string]uint64{}, map[string]string{"192.0.2.1": "us", "192.0.2.2": "eu"}
 	for _, view := range []*View{single, double, single} { // queries see each view before the meter does
 		for range 20 {
 			for _, name := range []string{meteredService, "alias.example.test"} {
 				var m dns.Msg
-				if err := m.Unpack(repeater(t, w, view, name, dns.TypeA)()); err != nil {
+				if err := m.Unpack(queryFunc(t, w, view, name, dns.TypeA)()); err != nil {
 					t.Fatal(err)
 				}
 				for _, rr := range m.Answer {
@@ -63,8 +63,8 @@ func TestServiceCountsMatchTheAnswers(t *testing.T) {
 					}
 				}
 			}
-			repeater(t, w, view, meteredService, dns.TypeAAAA)()
-			repeater(t, w, view, "www.example.test", dns.TypeA)()
+			queryFunc(t, w, view, meteredService, dns.TypeAAAA)()
+			queryFunc(t, w, view, "www.example.test", dns.TypeA)()
 			w = w.server.newWorker(udp)
 		}
 		w.server.CountServices(view.Snapshot(), []int32{0})
@@ -78,7 +78,7 @@ func TestSignedAnswersAreCounted(t *testing.T) {
 	noKey := Config{}
 	noKey.Signing.Unseal = func(string, []byte) ([]byte, error) { return nil, errors.New("damaged") }
 	for want, config := range []Config{noKey, {}} {
-		s := servingSigned(t, config, policy.DenialCompact)
+		s := serveSignedZone(t, config, policy.DenialCompact)
 		state := meteredView(t, 1).Snapshot().State
 		state.Index, state.Signings = 1, s.View().Snapshot().State.Signings
 		snap, err := snapshot.Compile(nil, state, snapshot.Local{})
@@ -98,9 +98,9 @@ func TestSignedAnswersAreCounted(t *testing.T) {
 }
 
 func TestTapSamplesEndpointsEvenly(t *testing.T) {
-	w := quietWorker(t, RateLimit{})
+	w := newTestWorker(t, RateLimit{})
 	tap := w.server.Tap(10)
-	ask := repeater(t, w, meteredView(t, 1), meteredService, dns.TypeA)
+	ask := queryFunc(t, w, meteredView(t, 1), meteredService, dns.TypeA)
 	for range 10_000 {
 		ask()
 	}
@@ -111,11 +111,11 @@ func TestTapSamplesEndpointsEvenly(t *testing.T) {
 	}
 }
 
-func TestObservingNeitherAllocatesNorWaits(t *testing.T) {
-	w, view := quietWorker(t, RateLimit{}), meteredView(t, 1)
+func TestMeterAndTapNeitherAllocateNorBlock(t *testing.T) {
+	w, view := newTestWorker(t, RateLimit{}), meteredView(t, 1)
 	w.server.CountServices(view.Snapshot(), []int32{0})
 	tap := w.server.Tap(1)
-	ask := repeater(t, w, view, meteredService, dns.TypeA)
+	ask := queryFunc(t, w, view, meteredService, dns.TypeA)
 	for range 2 { // with free slots, then without; AllocsPerRun adds a run of its own
 		if n := testing.AllocsPerRun(tapSlots-1, func() { ask() }); n != 0 {
 			t.Errorf("%v allocations a query", n)
@@ -127,9 +127,9 @@ func TestObservingNeitherAllocatesNorWaits(t *testing.T) {
 }
 
 func BenchmarkObserve(b *testing.B) {
-	w, view := quietWorker(b, RateLimit{}), meteredView(b, 1)
+	w, view := newTestWorker(b, RateLimit{}), meteredView(b, 1)
 	run := func(b *testing.B) {
-		ask := repeater(b, w, view, meteredService, dns.TypeA)
+		ask := queryFunc(b, w, view, meteredService, dns.TypeA)
 		for b.Loop() {
 			ask()
 		}

@@ -18,13 +18,13 @@ const (
 	udp transport = iota
 	tcp
 	dot // DNS over TLS
-	transports
+	numTransports
 )
 
-var transportNames = [transports]string{"udp", "tcp", "dot"}
+var transportNames = [numTransports]string{"udp", "tcp", "dot"}
 
 // numRcodes is the number of RCODEs that are counted: 0 to BADCOOKIE.
-const rcodes = int(wire.BadCookie) + 1
+const numRcodes = int(wire.BadCookie) + 1
 
 var rcodeNames = map[uint16]string{
 	wire.NoError: "NOERROR", wire.FormErr: "FORMERR", wire.ServFail: "SERVFAIL", wire.NXDomain: "NXDOMAIN",
@@ -36,7 +36,7 @@ var rcodeNames = map[uint16]string{
 type tally struct {
 	queries, truncated, unanswerable, unsent, panics uint64
 	limited, slipped, verified, stale                uint64
-	responses                                        [rcodes]uint64
+	responses                                        [numRcodes]uint64
 }
 
 // count records the outcome of r's last response.
@@ -46,7 +46,7 @@ func (t *tally) count(r *answer.Responder) {
 		t.unanswerable++
 		return
 	}
-	if int(o.Rcode) < rcodes {
+	if int(o.Rcode) < numRcodes {
 		t.responses[o.Rcode]++
 	}
 	if o.Truncated {
@@ -61,11 +61,11 @@ func (t *tally) count(r *answer.Responder) {
 type counters struct {
 	queries, truncated, unanswerable, unsent, panics atomic.Uint64
 	limited, slipped, verified, stale                atomic.Uint64
-	responses                                        [rcodes]atomic.Uint64
+	responses                                        [numRcodes]atomic.Uint64
 }
 
 // drain adds t to c and resets t.
-func (c *counters) take(t *tally) {
+func (c *counters) drain(t *tally) {
 	add := func(to *atomic.Uint64, n uint64) {
 		if n > 0 {
 			to.Add(n)
@@ -90,14 +90,14 @@ func (c *counters) take(t *tally) {
 type metrics struct {
 	server *Server
 
-	streams [transports]counters // shared by all connections; the UDP element is unused
+	streams [numTransports]counters // shared by all connections; the UDP element is unused
 	mu      sync.Mutex
 	udp     []*counters // one per UDP worker
 
-	conns             [transports]connMetrics
+	conns             [numTransports]connMetrics
 	handshakesFull    atomic.Uint64
 	handshakesResumed atomic.Uint64
-	handshakesFailed  [handshakeFailures]atomic.Uint64
+	handshakesFailed  [numHandshakeFailures]atomic.Uint64
 }
 
 // connMetrics counts the connections of one transport.
@@ -118,35 +118,35 @@ func (m *metrics) newUDPCounters() *counters {
 }
 
 // newDesc returns the descriptor of a metric whose name begins with meridian_dns_.
-func describe(name, help string, labels ...string) *prometheus.Desc {
+func newDesc(name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc("meridian_dns_"+name, help, labels, nil)
 }
 
 var (
-	descQueries   = describe("queries_total", "Packets and messages received; dot is DNS over TLS.", "transport")
-	descResponses = describe("responses_total", "Responses by response code.", "transport", "rcode")
-	descTruncated = describe("responses_truncated_total", "Responses with the TC bit.", "transport")
-	descDropped   = describe("dropped_total", "Queries without a response: unanswerable (shorter than a header, or a response), send (network error), "+
+	descQueries   = newDesc("queries_total", "Packets and messages received; dot is DNS over TLS.", "transport")
+	descResponses = newDesc("responses_total", "Responses by response code.", "transport", "rcode")
+	descTruncated = newDesc("responses_truncated_total", "Responses with the TC bit.", "transport")
+	descDropped   = newDesc("dropped_total", "Queries without a response: unanswerable (shorter than a header, or a response), send (network error), "+
 		"panic (a bug), limit (rate-limited), stale (waited over 2 s while the server was stalled).", "transport", "reason")
-	descSlipped    = describe("slipped_total", "Rate-limited responses that were sent truncated, or as their original error, so that the client can retry over TCP.")
-	descVerified   = describe("cookies_verified_total", "Queries with a valid DNS server cookie.", "transport")
-	descPanics     = describe("panics_total", "Queries dropped because of a bug.")
-	descConns      = describe("tcp_connections", "TCP connections open now; dot is DNS over TLS.", "transport")
-	descAccepted   = describe("tcp_accepted_total", "TCP connections accepted.", "transport")
-	descConnsEnded = describe("tcp_closed_early_total", "TCP connections closed at a limit: client (per-client limit), idle (evicted for a new connection), buffer (out of memory for partial queries).", "transport", "reason")
-	descHandshakes = describe("tls_handshakes_total", "Successful TLS handshakes: full or resumed.", "kind")
-	descNoShake    = describe("tls_handshake_failures_total", "Failed TLS handshakes: cleartext (the client did not use TLS), timeout, closed (by the client, or evicted), protocol (no common version, cipher or ALPN, or an alert).", "reason")
-	descIndex      = describe("view_index", "Raft index of the state that queries are answered from.")
-	descEpoch      = describe("view_epoch", "Epoch of the state that queries are answered from.")
-	descGeneration = describe("view_generation", "Generation of the view at its index.")
-	descAge        = describe("view_age_seconds", "Time since the current view was published.")
+	descSlipped           = newDesc("slipped_total", "Rate-limited responses that were sent truncated, or as their original error, so that the client can retry over TCP.")
+	descVerified          = newDesc("cookies_verified_total", "Queries with a valid DNS server cookie.", "transport")
+	descPanics            = newDesc("panics_total", "Queries dropped because of a bug.")
+	descConns             = newDesc("tcp_connections", "TCP connections open now; dot is DNS over TLS.", "transport")
+	descAccepted          = newDesc("tcp_accepted_total", "TCP connections accepted.", "transport")
+	descConnsClosedEarly  = newDesc("tcp_closed_early_total", "TCP connections closed at a limit: client (per-client limit), idle (evicted for a new connection), buffer (out of memory for partial queries).", "transport", "reason")
+	descHandshakes        = newDesc("tls_handshakes_total", "Successful TLS handshakes: full or resumed.", "kind")
+	descHandshakeFailures = newDesc("tls_handshake_failures_total", "Failed TLS handshakes: cleartext (the client did not use TLS), timeout, closed (by the client, or evicted), protocol (no common version, cipher or ALPN, or an alert).", "reason")
+	descIndex             = newDesc("view_index", "Raft index of the state that queries are answered from.")
+	descEpoch             = newDesc("view_epoch", "Epoch of the state that queries are answered from.")
+	descGeneration        = newDesc("view_generation", "Generation of the view at its index.")
+	descAge               = newDesc("view_age_seconds", "Time since the current view was published.")
 )
 
 // Describe implements prometheus.Collector.
 func (m *metrics) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
-		descQueries, descResponses, descTruncated, descDropped, descSlipped, descVerified, descPanics, descConns, descAccepted, descConnsEnded,
-		descHandshakes, descNoShake, descIndex, descEpoch, descGeneration, descAge,
+		descQueries, descResponses, descTruncated, descDropped, descSlipped, descVerified, descPanics, descConns, descAccepted, descConnsClosedEarly,
+		descHandshakes, descHandshakeFailures, descIndex, descEpoch, descGeneration, descAge,
 	} {
 		ch <- d
 	}
@@ -184,15 +184,15 @@ func (m *metrics) Collect(ch chan<- prometheus.Metric) {
 		conns := &m.conns[t]
 		gauge(descConns, float64(conns.open.Load()), name)
 		counter(descAccepted, conns.accepted.Load(), name)
-		counter(descConnsEnded, conns.refused.Load(), name, "client")
-		counter(descConnsEnded, conns.evicted.Load(), name, "idle")
-		counter(descConnsEnded, conns.oversize.Load(), name, "buffer")
+		counter(descConnsClosedEarly, conns.refused.Load(), name, "client")
+		counter(descConnsClosedEarly, conns.evicted.Load(), name, "idle")
+		counter(descConnsClosedEarly, conns.oversize.Load(), name, "buffer")
 	}
 	counter(descPanics, panics)
 	counter(descHandshakes, m.handshakesFull.Load(), "full")
 	counter(descHandshakes, m.handshakesResumed.Load(), "resumed")
 	for i, reason := range handshakeFailureNames {
-		counter(descNoShake, m.handshakesFailed[i].Load(), reason)
+		counter(descHandshakeFailures, m.handshakesFailed[i].Load(), reason)
 	}
 	if m.server.View() == nil {
 		return

@@ -10,7 +10,7 @@ import (
 )
 
 // sendQueries queues n queries at the server's socket.
-func send(t *testing.T, client *net.UDPConn, n int) {
+func sendQueries(t *testing.T, client *net.UDPConn, n int) {
 	t.Helper()
 	packet, err := query("www.example.test", dns.TypeA).Pack()
 	if err != nil {
@@ -24,12 +24,12 @@ func send(t *testing.T, client *net.UDPConn, n int) {
 }
 
 // simulateStall advances the server's clock by d, as if the process had been suspended.
-func (s *Server) stand(d time.Duration) { s.epoch = s.epoch.Add(-d) }
+func (s *Server) simulateStall(d time.Duration) { s.epoch = s.epoch.Add(-d) }
 
 // Queries that queued up during a stall are dropped and counted, whether a worker or the heartbeat runs first. Later
 // queries are answered, which shows that the stale ones did not use up the rate limit of one per second.
 func TestStaleQueries(t *testing.T) {
-	const queued = batch + 36
+	const queued = batchSize + 36
 	limit := Config{Listen: []string{"127.0.0.1:0"}, RateLimit: RateLimit{ResponsesPerSecond: new(1), Exempt: []netip.Prefix{}}}
 	for name, c := range map[string]struct {
 		stood   time.Duration
@@ -37,28 +37,28 @@ func TestStaleQueries(t *testing.T) {
 		answers int    // responses to the first batch
 		dropped uint64
 	}{
-		"a moment":                  {stood: staleAfter / 2, first: "worker", answers: batch / 2}, // every second response over the limit slips
+		"a moment":                  {stood: staleAfter / 2, first: "worker", answers: batchSize / 2}, // every second response over the limit slips
 		"worker first":              {stood: 2 * staleAfter, first: "worker", dropped: queued},
 		"beat first":                {stood: 2 * staleAfter, first: "beat", dropped: queued},
 		"a worker, and never again": {stood: 2 * staleAfter, first: "workers", dropped: queued},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, client := aloneOn(t, limit)
+			w, client := newManualUDPWorker(t, limit)
 			s, pauses := w.server, new(counters)
-			s.beat(pauses)
-			send(t, client, queued)
-			s.stand(c.stood)
+			s.heartbeat(pauses)
+			sendQueries(t, client, queued)
+			s.simulateStall(c.stood)
 			switch c.first {
 			case "beat":
-				s.beat(pauses)
+				s.heartbeat(pauses)
 			case "worker":
-				if !w.turn() || w.toSend < c.answers || c.answers == 0 && w.toSend > 0 {
-					t.Errorf("%d answers to the first batch, want %d", w.toSend, c.answers)
+				if !w.serveBatch() || w.queued < c.answers || c.answers == 0 && w.queued > 0 {
+					t.Errorf("%d answers to the first batch, want %d", w.queued, c.answers)
 				}
-				s.beat(pauses)
+				s.heartbeat(pauses)
 			case "workers": // the heartbeat never runs
-				for w.forgiven == 0 {
-					w.turn()
+				for w.drainedStall == 0 {
+					w.serveBatch()
 				}
 			}
 			if n := w.counters.stale.Load() + pauses.stale.Load(); n != c.dropped {
@@ -70,9 +70,9 @@ func TestStaleQueries(t *testing.T) {
 			if n := w.counters.queries.Load() + pauses.queries.Load(); n != queued {
 				t.Errorf("%d queries are counted, want %d", n, queued)
 			}
-			send(t, client, 1)
-			if !w.turn() || w.toSend != 1 || w.counters.limited.Load()+w.counters.slipped.Load() > 0 {
-				t.Errorf("%d answers to a query that is not stale, %d limited", w.toSend, w.counters.limited.Load())
+			sendQueries(t, client, 1)
+			if !w.serveBatch() || w.queued != 1 || w.counters.limited.Load()+w.counters.slipped.Load() > 0 {
+				t.Errorf("%d answers to a query that is not stale, %d limited", w.queued, w.counters.limited.Load())
 			}
 		})
 	}
@@ -80,7 +80,7 @@ func TestStaleQueries(t *testing.T) {
 
 // Queries that arrived long before the server started are stale too, unless another process has been reading from the
 // sockets.
-func TestStaleAtTheStart(t *testing.T) {
+func TestStaleQueriesAtStartup(t *testing.T) {
 	for name, taken := range map[string]bool{"new sockets": false, "sockets of another process": true} {
 		t.Run(name, func(t *testing.T) {
 			config := Config{Listen: []string{"127.0.0.1:0"}}
@@ -89,16 +89,16 @@ func TestStaleAtTheStart(t *testing.T) {
 				t.Fatal(err)
 			}
 			if taken {
-				sockets.shared = true
+				sockets.inherited = true
 			}
 			client, err := net.DialUDP("udp", nil, sockets.UDP[0].LocalAddr().(*net.UDPAddr))
 			if err != nil {
 				t.Fatal(err)
 			}
 			defer client.Close()
-			send(t, client, 10)
-			s := newOn(t, config, sockets)
-			s.stand(2 * staleAfter)
+			sendQueries(t, client, 10)
+			s := newTestServer(t, config, sockets)
+			s.simulateStall(2 * staleAfter)
 			s.run(t)
 			s.Publish(viewAt(t, exampleZone, 1))
 			want := map[bool]string{false: "stale", true: "answered"}[taken]

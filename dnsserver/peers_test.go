@@ -19,7 +19,7 @@ import (
 )
 
 // findProgram returns the path of a third-party client, or skips the test and names the Debian package to install.
-func peer(t *testing.T, name, debian string) string {
+func findProgram(t *testing.T, name, debian string) string {
 	t.Helper()
 	for _, dir := range append(filepath.SplitList(os.Getenv("PATH")), "/usr/sbin") {
 		if file := filepath.Join(dir, name); exec.Command("test", "-x", file).Run() == nil {
@@ -31,10 +31,10 @@ func peer(t *testing.T, name, debian string) string {
 }
 
 // writeCAFile writes the server's certificate to a file for clients to trust, and returns its path.
-func authority(t *testing.T) string {
+func writeCAFile(t *testing.T) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "ca.pem")
-	block := &pem.Block{Type: "CERTIFICATE", Bytes: theCertificate().Certificate[0]}
+	block := &pem.Block{Type: "CERTIFICATE", Bytes: testCertificate().Certificate[0]}
 	if err := os.WriteFile(file, pem.EncodeToMemory(block), 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -42,9 +42,9 @@ func authority(t *testing.T) string {
 }
 
 // runProgram returns a program's combined output. It fails the test only if the program cannot be started.
-func run(t *testing.T, input, name string, args ...string) string {
+func runProgram(t *testing.T, input, name string, args ...string) string {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Stdin = strings.NewReader(input)
@@ -56,18 +56,18 @@ func run(t *testing.T, input, name string, args ...string) string {
 }
 
 func TestKdig(t *testing.T) {
-	kdig := peer(t, "kdig", "knot-dnsutils")
-	s := serving(t, withTLS(Config{Listen: withIPv6(t, "127.0.0.1:0")}))
-	for _, at := range s.everywhere() {
+	kdig := findProgram(t, "kdig", "knot-dnsutils")
+	s := serveExampleZone(t, withTLS(Config{Listen: withIPv6(t, "127.0.0.1:0")}))
+	for _, at := range s.listenAddrs() {
 		host, port, _ := net.SplitHostPort(at.addr)
 		args := []string{"@" + host, "-p", port} // options before the questions apply to both
 		switch at.network {
 		case "tcp":
 			args = append(args, "+tcp", "+keepopen")
 		case "tcp-tls": // strict: verifies the certificate's name (RFC 8310 section 8.1)
-			args = append(args, "+tls", "+tls-ca="+authority(t), "+tls-hostname=ns1.example.test", "+padding", "+keepopen")
+			args = append(args, "+tls", "+tls-ca="+writeCAFile(t), "+tls-hostname=ns1.example.test", "+padding", "+keepopen")
 		}
-		out := run(t, "", kdig, append(args, "www.example.test", "A", "huge.example.test", "TXT")...)
+		out := runProgram(t, "", kdig, append(args, "www.example.test", "A", "huge.example.test", "TXT")...)
 		want := []string{"192.0.2.80", `"record" "number" "200"`}
 		if at.network == "tcp-tls" {
 			want = append(want, "TLS1.3", "PADDING: ", "Received 468 B")
@@ -84,50 +84,50 @@ func TestKdig(t *testing.T) {
 }
 
 func TestDig(t *testing.T) {
-	dig := peer(t, "dig", "bind9-dnsutils")
-	if !strings.Contains(run(t, "", dig, "-h"), "+[no]tls ") {
+	dig := findProgram(t, "dig", "bind9-dnsutils")
+	if !strings.Contains(runProgram(t, "", dig, "-h"), "+[no]tls ") {
 		t.Skip("this dig is too old for DNS over TLS")
 	}
-	s := serving(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}}))
+	s := serveExampleZone(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}}))
 	host, port, _ := net.SplitHostPort(s.addr("tcp-tls"))
-	args := []string{"@" + host, "-p", port, "www.example.test", "A", "+tls-ca=" + authority(t), "+tls-hostname=ns1.example.test"}
-	if out := run(t, "", dig, args...); !strings.Contains(out, "192.0.2.80") || !strings.Contains(out, "(TLS)") || strings.Contains(out, ";; Warning") {
+	args := []string{"@" + host, "-p", port, "www.example.test", "A", "+tls-ca=" + writeCAFile(t), "+tls-hostname=ns1.example.test"}
+	if out := runProgram(t, "", dig, args...); !strings.Contains(out, "192.0.2.80") || !strings.Contains(out, "(TLS)") || strings.Contains(out, ";; Warning") {
 		t.Errorf("dig says\n%s", out)
 	}
 	// The same port does not answer without TLS.
-	if out := run(t, "", dig, "@"+host, "-p", port, "+tcp", "+tries=1", "+timeout=2", "www.example.test", "A"); strings.Contains(out, "192.0.2.80") {
+	if out := runProgram(t, "", dig, "@"+host, "-p", port, "+tcp", "+tries=1", "+timeout=2", "www.example.test", "A"); strings.Contains(out, "192.0.2.80") {
 		t.Errorf("without TLS dig says\n%s", out)
 	}
 }
 
 func TestOpenSSL(t *testing.T) {
-	openssl := peer(t, "openssl", "openssl")
-	s := serving(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{IdleTimeout: policy.Duration(300 * time.Millisecond)}}))
+	openssl := findProgram(t, "openssl", "openssl")
+	s := serveExampleZone(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{IdleTimeout: policy.Duration(300 * time.Millisecond)}}))
 	session := filepath.Join(t.TempDir(), "session")
-	args := []string{"s_client", "-connect", s.addr("tcp-tls"), "-alpn", "dot", "-CAfile", authority(t), "-verify_return_error", "-servername", "ns1.example.test"}
+	args := []string{"s_client", "-connect", s.addr("tcp-tls"), "-alpn", "dot", "-CAfile", writeCAFile(t), "-verify_return_error", "-servername", "ns1.example.test"}
 	for _, version := range []string{"-tls1_2", "-tls1_3"} {
 		// Sending a query makes openssl wait for the TLS 1.3 session ticket, which follows the handshake.
 		with := append(args[:len(args):len(args)], version, "-quiet")
-		out := run(t, string(message(query("www.example.test", dns.TypeA))), openssl, append(with, "-sess_out", session)...)
+		out := runProgram(t, string(frame(query("www.example.test", dns.TypeA))), openssl, append(with, "-sess_out", session)...)
 		if !bytes.Contains([]byte(out), []byte{192, 0, 2, 80}) {
 			t.Errorf("%s: openssl says\n%q", version, out)
 		}
-		if out := run(t, "", openssl, append(args[:len(args):len(args)], version, "-sess_in", session)...); !strings.Contains(out, "Reused, TLSv1") {
+		if out := runProgram(t, "", openssl, append(args[:len(args):len(args)], version, "-sess_in", session)...); !strings.Contains(out, "Reused, TLSv1") {
 			t.Errorf("%s: not resumed: openssl says\n%s", version, out)
 		}
 	}
-	if out := run(t, "", openssl, append(args[:len(args):len(args)], "-tls1_2")...); !strings.Contains(out, "ALPN protocol: dot") || !strings.Contains(out, "Secure Renegotiation IS supported") {
+	if out := runProgram(t, "", openssl, append(args[:len(args):len(args)], "-tls1_2")...); !strings.Contains(out, "ALPN protocol: dot") || !strings.Contains(out, "Secure Renegotiation IS supported") {
 		t.Errorf("openssl says\n%s", out)
 	}
-	if out := run(t, "", openssl, append(args[:len(args):len(args)], "-tls1_1", "-cipher", "ALL:@SECLEVEL=0")...); !strings.Contains(out, "alert protocol version") {
+	if out := runProgram(t, "", openssl, append(args[:len(args):len(args)], "-tls1_1", "-cipher", "ALL:@SECLEVEL=0")...); !strings.Contains(out, "alert protocol version") {
 		t.Errorf("with TLS 1.1 openssl says\n%s", out)
 	}
 }
 
 // unbound forwards over TLS only, verifies the certificate's name, and reuses its connection.
 func TestUnboundOverTLS(t *testing.T) {
-	unbound := peer(t, "unbound", "unbound")
-	s := serving(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}}))
+	unbound := findProgram(t, "unbound", "unbound")
+	s := serveExampleZone(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}}))
 	at := ""
 	for at == "" { // below the ephemeral range, so that no client takes the port first
 		addr := fmt.Sprintf("127.0.0.1:%d", 10000+rand.IntN(22000))
@@ -160,7 +160,7 @@ forward-zone:
   name: "example.test"
   forward-tls-upstream: yes
   forward-addr: %s@%s#ns1.example.test
-`, host, port, dir, authority(t), serverHost, serverPort)
+`, host, port, dir, writeCAFile(t), serverHost, serverPort)
 	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -179,7 +179,7 @@ forward-zone:
 	}()
 	ask := func(name string, typ uint16) *dns.Msg {
 		for _, network := range []string{"udp", "tcp"} {
-			m, _, err := (&dns.Client{Net: network, Timeout: patience}).Exchange(query(name, typ), at)
+			m, _, err := (&dns.Client{Net: network, Timeout: testTimeout}).Exchange(query(name, typ), at)
 			if err != nil {
 				return new(dns.Msg)
 			}

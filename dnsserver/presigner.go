@@ -10,64 +10,64 @@ import (
 )
 
 const (
-	presignEvery   = 250 * time.Millisecond
-	presignPercent = 25 // of one core
-	presignNap     = 5 * time.Millisecond
-	longestSweep   = 10 * time.Minute
-	lookupCost     = time.Microsecond // of listing an RRset that is already signed
+	presignInterval = 250 * time.Millisecond
+	presignPercent  = 25 // of one core
+	presignMaxDebt  = 5 * time.Millisecond
+	maxSweepPeriod  = 10 * time.Minute
+	lookupCost      = time.Microsecond // of listing an RRset that is already signed
 )
 
 // presigner signs, in the background, the RRsets that queries are likely to need. Answers never depend on it: an RRset
 // that it has not reached is signed on demand.
 type presigner struct {
-	server *Server
-	budget *limit.Budget
-	done   *View // the last view that was fully presigned
-	swept  int64 // signing time of the last sweep, in Unix seconds
+	server    *Server
+	budget    *limit.Budget
+	lastView  *View // the last view that was fully presigned
+	lastSweep int64 // signing time of the last sweep, in Unix seconds
 }
 
 // runPresigner runs the presigner periodically until ctx is done.
-func (s *Server) presign(ctx context.Context) {
+func (s *Server) runPresigner(ctx context.Context) {
 	p := presigner{server: s, budget: limit.NewBudget(presignPercent)}
-	tick := time.NewTicker(presignEvery)
+	tick := time.NewTicker(presignInterval)
 	defer tick.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
-			p.round(ctx)
+			p.runOnce(ctx)
 		}
 	}
 }
 
 // runOnce signs the likely RRsets that are new in the current view. Once per sweep period it also renews signatures
 // before they are due.
-func (p *presigner) round(ctx context.Context) {
+func (p *presigner) runOnce(ctx context.Context) {
 	view, cache, now := p.server.View(), p.server.signing.cache, p.server.SigningTime().Unix()
 	if view == nil {
 		return
 	}
 	period, signs := sweepPeriod(view)
 	soon := now + 2*period
-	if now < p.swept || now >= p.swept+period {
+	if now < p.lastSweep || now >= p.lastSweep+period {
 		cache.Sweep(now, soon, p.currentKeys, func(s *sigcache.Subject) { p.sign(ctx, s, now, soon) })
-		p.swept, p.done = now, nil
+		p.lastSweep, p.lastView = now, nil
 	}
 	if !signs {
-		p.done = nil
+		p.lastView = nil
 		return
 	}
-	if view == p.done {
+	if view == p.lastView {
 		return
 	}
-	for subject := range view.Likely(p.done) {
+	for subject := range view.Likely(p.lastView) {
 		if ctx.Err() != nil || !cache.Roomy() {
 			break
 		}
 		p.sign(ctx, subject, now, soon)
 	}
-	p.done = view
+	p.lastView = view
 }
 
 // currentKeys returns a zone's signing keys in the current view, or nil.
@@ -76,7 +76,7 @@ func (p *presigner) currentKeys(zone policy.Name) *sigcache.Keys { return p.serv
 // sweepPeriod returns the seconds between sweeps of the signature cache, and reports whether the view has any zone to
 // sign.
 func sweepPeriod(v *View) (seconds int64, signs bool) {
-	period := longestSweep
+	period := maxSweepPeriod
 	for zone := range v.Signings {
 		period, signs = min(period, time.Duration(zone.Validity)/16), true
 	}
@@ -95,7 +95,7 @@ func (p *presigner) sign(ctx context.Context, s *sigcache.Subject, times ...int6
 			cost += s.Cost()
 		}
 	}
-	if debt := p.budget.Spend(cost, p.server.now()); debt > presignNap {
+	if debt := p.budget.Spend(cost, p.server.now()); debt > presignMaxDebt {
 		time.Sleep(debt)
 	}
 }

@@ -16,7 +16,7 @@ const (
 	floodAfter = 200 * time.Millisecond
 	// recoveryFactor is how many times longer it takes to pay back time spent backlogged, so that a pulsed flood is
 	// detected too.
-	calmFactor = 4
+	recoveryFactor = 4
 	// A slice is how long a thread runs before the kernel reschedules. A waking thread preempts one whose slice is
 	// longer. Kernels before 6.12 ignore both values.
 	workerSlice = 100 * time.Microsecond
@@ -45,48 +45,48 @@ func TuneProcess() {
 // threadPriority schedules a worker's thread ahead of change processing and the garbage collector, so that answers do
 // not wait for them. In a flood that would starve probes, Raft and the API, so the thread returns to normal priority
 // until the flood ends.
-type priority struct {
-	usual, raised unix.SchedAttr
-	allowed       bool
-	flooded       bool
-	behind        bool  // the last batch was full
-	last          int64 // time of the last batch
-	strain        int64 // backlogged time not yet paid back, up to floodAfter
+type threadPriority struct {
+	normal, raised unix.SchedAttr
+	allowed        bool
+	flooded        bool
+	backlogged     bool  // the last batch was full
+	last           int64 // time of the last batch
+	backlogTime    int64 // backlogged time not yet paid back, up to floodAfter
 }
 
 // raisePriority raises the priority of the calling thread, which must be locked. A lower nice value needs RLIMIT_NICE
 // or CAP_SYS_NICE; without them the thread gets only the short slice.
-func raisePriority() *priority {
-	p := new(priority)
+func raisePriority() *threadPriority {
+	p := new(threadPriority)
 	current, err := unix.SchedGetAttr(0, 0)
 	if err != nil || current.Policy != unix.SCHED_NORMAL {
 		return p
 	}
 	current.Runtime = uint64(workerSlice)
-	p.usual, p.raised = *current, *current
+	p.normal, p.raised = *current, *current
 	p.raised.Nice = max(-20, current.Nice-niceSteps)
 	if p.allowed = unix.SchedSetAttr(0, &p.raised, 0) == nil; !p.allowed {
-		_ = unix.SchedSetAttr(0, &p.usual, 0) // the worker also runs without the short slice
+		_ = unix.SchedSetAttr(0, &p.normal, 0) // the worker also runs without the short slice
 	}
 	return p
 }
 
 // adjust lowers the thread's priority when a flood begins and raises it when the flood ends. Call it after each batch.
 // backlogged reports whether the batch was full; now is in nanoseconds.
-func (p *priority) follow(behind bool, now int64) {
-	if passed := now - p.last; p.behind && behind {
-		p.strain = min(p.strain+passed, int64(floodAfter))
+func (p *threadPriority) adjust(backlogged bool, now int64) {
+	if passed := now - p.last; p.backlogged && backlogged {
+		p.backlogTime = min(p.backlogTime+passed, int64(floodAfter))
 	} else {
-		p.strain = max(p.strain-passed/calmFactor, 0)
+		p.backlogTime = max(p.backlogTime-passed/recoveryFactor, 0)
 	}
-	p.behind, p.last = behind, now
-	flooded := p.strain == int64(floodAfter) || p.flooded && p.strain > 0
+	p.backlogged, p.last = backlogged, now
+	flooded := p.backlogTime == int64(floodAfter) || p.flooded && p.backlogTime > 0
 	if flooded == p.flooded || !p.allowed {
 		return
 	}
 	next := &p.raised
 	if p.flooded = flooded; flooded {
-		next = &p.usual
+		next = &p.normal
 	}
 	_ = unix.SchedSetAttr(0, next, 0) // it was allowed before
 }

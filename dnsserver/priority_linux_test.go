@@ -35,7 +35,7 @@ func TestAWorkerHasPriorityExceptInAFlood(t *testing.T) {
 		{1, true, usual},
 		{time.Hour, true, usual},
 		{floodAfter, false, usual},
-		{(calmFactor - 1) * floodAfter, false, raised},
+		{(recoveryFactor - 1) * floodAfter, false, raised},
 		{time.Hour, true, raised}, // in pulses
 		{floodAfter * 3 / 4, true, raised},
 		{floodAfter, false, raised},
@@ -43,7 +43,7 @@ func TestAWorkerHasPriorityExceptInAFlood(t *testing.T) {
 		{floodAfter / 2, true, usual},
 	} {
 		now += int64(step.after)
-		if p.follow(step.behind, now); nice() != step.want {
+		if p.adjust(step.behind, now); nice() != step.want {
 			t.Errorf("step %d: nice is %d, want %d", i, nice(), step.want)
 		}
 	}

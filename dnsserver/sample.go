@@ -7,9 +7,9 @@ import (
 )
 
 const (
-	sampleSlots    = 256  // samples awaiting collection; further ones are dropped
-	sampleQuery    = 512  // bytes of a query that are kept
-	sampleResponse = 1232 // bytes of a response that are kept
+	sampleSlots        = 256  // samples awaiting collection; further ones are dropped
+	maxSampledQuery    = 512  // bytes of a query that are kept
+	maxSampledResponse = 1232 // bytes of a response that are kept
 )
 
 // Sample is a query and its response in wire format. Long messages are cut short.
@@ -21,7 +21,7 @@ type Sample struct {
 
 // sampleBuffer is a fixed-size ring in which workers store samples. A worker claims a free slot or drops its sample, so
 // it never waits for the reader.
-type sampling struct {
+type sampleBuffer struct {
 	every   uint32
 	next    atomic.Uint32
 	dropped atomic.Uint64
@@ -30,12 +30,12 @@ type sampling struct {
 
 // sampleSlot holds one sample. Its state is slotEmpty, slotWriting or slotFull.
 type sampleSlot struct {
-	state        atomic.Uint32
-	at           int64 // by Server.now
-	client       netip.Addr
-	q, r         int
-	queryData    [sampleQuery]byte
-	responseData [sampleResponse]byte
+	state                 atomic.Uint32
+	at                    int64 // by Server.now
+	client                netip.Addr
+	queryLen, responseLen int
+	queryData             [maxSampledQuery]byte
+	responseData          [maxSampledResponse]byte
 }
 
 const (
@@ -47,39 +47,39 @@ const (
 // SetSampling makes each worker keep one in every so many queries for [Server.Samples]. Zero disables sampling.
 func (s *Server) SetSampling(every int) {
 	if every <= 0 {
-		s.sampling.Store(nil)
+		s.samples.Store(nil)
 		return
 	}
-	s.sampling.Store(&sampling{every: uint32(every)})
+	s.samples.Store(&sampleBuffer{every: uint32(every)})
 }
 
 // sample stores every n-th query and its response in the sample buffer.
 func (w *worker) sample(packet, response []byte, client netip.Addr) {
-	t := w.sampling
-	if w.asked++; w.asked%t.every != 0 {
+	buf := w.samples
+	if w.sampleCounter++; w.sampleCounter%buf.every != 0 {
 		return
 	}
-	slot := &t.slots[t.next.Add(1)%sampleSlots]
+	slot := &buf.slots[buf.next.Add(1)%sampleSlots]
 	if !slot.state.CompareAndSwap(slotEmpty, slotWriting) {
-		t.dropped.Add(1)
+		buf.dropped.Add(1)
 		return
 	}
 	slot.at, slot.client = w.now, client
-	slot.q, slot.r = copy(slot.queryData[:], packet), copy(slot.responseData[:], response)
+	slot.queryLen, slot.responseLen = copy(slot.queryData[:], packet), copy(slot.responseData[:], response)
 	slot.state.Store(slotFull)
 }
 
 // Samples passes the buffered samples to yield and removes them. It returns how many samples were dropped since
 // sampling began. It must not be called concurrently.
 func (s *Server) Samples(yield func(Sample)) (dropped uint64) {
-	t := s.sampling.Load()
+	t := s.samples.Load()
 	if t == nil {
 		return 0
 	}
 	for i := range t.slots {
 		slot := &t.slots[i]
 		if slot.state.Load() == slotFull {
-			yield(Sample{At: s.epoch.Add(time.Duration(slot.at)), Client: slot.client, Query: slot.queryData[:slot.q], Response: slot.responseData[:slot.r]})
+			yield(Sample{At: s.epoch.Add(time.Duration(slot.at)), Client: slot.client, Query: slot.queryData[:slot.queryLen], Response: slot.responseData[:slot.responseLen]})
 			slot.state.Store(slotEmpty)
 		}
 	}

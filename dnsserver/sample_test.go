@@ -10,14 +10,14 @@ import (
 // TestSampling checks that a worker samples every third query, drops samples when the buffer is full, and never
 // allocates.
 func TestSampling(t *testing.T) {
-	w := quietWorker(t, RateLimit{ResponsesPerSecond: new(0)})
+	w := newTestWorker(t, RateLimit{ResponsesPerSecond: new(0)})
 	view := viewAt(t, exampleZone, 1)
 	packet, err := query("www.example.test", dns.TypeA).Pack()
 	if err != nil {
 		t.Fatal(err)
 	}
 	buf, client := make([]byte, 0, 4096), netip.MustParseAddr("192.0.2.77")
-	ask := func() { w.look(); w.respond(view, buf, packet, client) }
+	ask := func() { w.refresh(); w.respond(view, buf, packet, client) }
 	taken := func() (n int, dropped uint64) {
 		dropped = w.server.Samples(func(s Sample) {
 			n++
@@ -35,7 +35,7 @@ func TestSampling(t *testing.T) {
 		}
 	}
 	w.server.SetSampling(3)
-	w.asked = 0
+	w.sampleCounter = 0
 	for range 30 {
 		ask()
 	}
@@ -65,11 +65,11 @@ func BenchmarkSampling(b *testing.B) {
 	buf, client := make([]byte, 0, 4096), netip.MustParseAddr("192.0.2.77")
 	for name, every := range map[string]int{"off": 0, "every100th": 100, "every": 1} {
 		b.Run(name, func(b *testing.B) {
-			w := quietWorker(b, RateLimit{ResponsesPerSecond: new(0)})
+			w := newTestWorker(b, RateLimit{ResponsesPerSecond: new(0)})
 			w.server.SetSampling(every)
 			b.ReportAllocs()
 			for b.Loop() {
-				w.look()
+				w.refresh()
 				w.respond(view, buf, packet, client)
 			}
 		})

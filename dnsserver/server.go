@@ -30,27 +30,27 @@ func NewView(prev *View, s *snapshot.Snapshot) *View { return answer.NewView(pre
 
 // Server answers DNS queries on a set of sockets, from the last published view.
 type Server struct {
-	config  Config
-	sockets *Sockets
-	log     *slog.Logger
-	views   views
-	metrics *metrics
-	tcp     tcpConns
-	handoff handoff
-	closing atomic.Bool
-	epoch   time.Time // origin of monotonic timestamps
-	limiter *limit.Limiter
-	exempts [256]bool // first bytes of the exempt IPv4 networks
-	cookies atomic.Pointer[cookie.Keys]
-	silent  atomic.Bool
-	pulse   atomic.Int64 // when the process was last known to run, by Server.now
+	config          Config
+	sockets         *Sockets
+	log             *slog.Logger
+	views           viewTracker
+	metrics         *metrics
+	tcp             tcpConns
+	handoff         handoff
+	closing         atomic.Bool
+	epoch           time.Time // origin of monotonic timestamps
+	limiter         *limit.Limiter
+	exemptFirstByte [256]bool // first bytes of the exempt IPv4 networks
+	cookies         atomic.Pointer[cookie.Keys]
+	silent          atomic.Bool
+	lastHeartbeat   atomic.Int64 // when the process was last known to run, by Server.now
 
-	sampling atomic.Pointer[sampling] // nil while sampling is off
-	meter    atomic.Pointer[meter]
-	tap      atomic.Pointer[Tap]
-	workers  atomic.Uint32 // number created so far
+	samples     atomic.Pointer[sampleBuffer] // nil while sampling is off
+	meter       atomic.Pointer[serviceMeter]
+	tap         atomic.Pointer[Tap]
+	workerCount atomic.Uint32 // number created so far
 
-	signing signing
+	signing signingState
 
 	priorityLogged atomic.Bool
 	panicLogged    atomic.Int64 // when a panic was last logged, by Server.now
@@ -73,11 +73,11 @@ func New(config Config, sockets *Sockets, log *slog.Logger, reg prometheus.Regis
 	if n := *s.config.RateLimit.ResponsesPerSecond; n > 0 {
 		s.limiter = limit.New(n)
 	}
-	for octet := range s.exempts {
-		all := netip.PrefixFrom(netip.AddrFrom4([4]byte{byte(octet)}), 8)
-		s.exempts[octet] = slices.ContainsFunc(s.config.RateLimit.Exempt, all.Overlaps)
+	for firstByte := range s.exemptFirstByte {
+		all := netip.PrefixFrom(netip.AddrFrom4([4]byte{byte(firstByte)}), 8)
+		s.exemptFirstByte[firstByte] = slices.ContainsFunc(s.config.RateLimit.Exempt, all.Overlaps)
 	}
-	s.SetCookieKeys(cookie.NewKeys(ownCookieKey()))
+	s.SetCookieKeys(cookie.NewKeys(randomCookieKey()))
 	s.panicLogged.Store(-int64(time.Hour))
 	s.signing.init(s.config)
 	s.views.init()
@@ -117,7 +117,7 @@ func NewCookieKeys(sign CookieKey, verify ...CookieKey) *CookieKeys {
 // (RFC 9018 section 5).
 func (s *Server) SetCookieKeys(k *CookieKeys) { s.cookies.Store(k) }
 
-func ownCookieKey() (k CookieKey) {
+func randomCookieKey() (k CookieKey) {
 	rand.Read(k[:]) // never fails (crypto/rand, Go 1.24)
 	return k
 }
@@ -138,29 +138,29 @@ func (s *Server) TLSAddrs() []net.Addr { return s.sockets.TLSAddrs() }
 // the first view is published, queries wait in the kernel; those that become stale there are dropped.
 func (s *Server) Run(ctx context.Context) error {
 	var wg sync.WaitGroup
-	stop := context.AfterFunc(ctx, s.close)
+	stop := context.AfterFunc(ctx, s.beginShutdown)
 	defer stop()
 	select {
 	case <-s.views.ready:
 	case <-ctx.Done():
 	}
-	pauses := s.metrics.newUDPCounters()
-	if s.sockets.shared { // the queued packets are recent
-		s.pulse.Store(s.now())
+	stallCounters := s.metrics.newUDPCounters()
+	if s.sockets.inherited { // the queued packets are recent
+		s.lastHeartbeat.Store(s.now())
 	}
-	s.beat(pauses)
+	s.heartbeat(stallCounters)
 	s.startHandOff(ctx)
-	wg.Go(func() { s.watchPauses(ctx, pauses) })
-	wg.Go(func() { s.presign(ctx) })
+	wg.Go(func() { s.watchStalls(ctx, stallCounters) })
+	wg.Go(func() { s.runPresigner(ctx) })
 	for _, conn := range s.sockets.UDP {
 		wg.Go(func() { s.serveUDP(conn) })
 	}
 	for _, l := range s.sockets.TCP {
 		wg.Go(func() { s.acceptTCP(l, nil, &wg) })
 	}
-	secure := s.config.TLS.tlsConfig()
+	tlsConfig := s.config.TLS.tlsConfig()
 	for _, l := range s.sockets.TLS {
-		wg.Go(func() { s.acceptTCP(l, secure, &wg) })
+		wg.Go(func() { s.acceptTCP(l, tlsConfig, &wg) })
 	}
 	wg.Wait()
 	s.handoff.running.Wait()
@@ -169,20 +169,20 @@ func (s *Server) Run(ctx context.Context) error {
 }
 
 // beginShutdown stops all reading. Responses in progress are still sent.
-func (s *Server) close() {
+func (s *Server) beginShutdown() {
 	s.closing.Store(true)
-	s.sockets.endReading()
-	s.tcp.each((*tcpConn).hurry)
+	s.sockets.stopReading()
+	s.tcp.each((*tcpConn).interrupt)
 }
 
 // isShutdown reports whether a socket error means that the server is stopping.
-func (s *Server) ended(err error) bool { return s.closing.Load() || errors.Is(err, net.ErrClosed) }
+func (s *Server) isShutdown(err error) bool { return s.closing.Load() || errors.Is(err, net.ErrClosed) }
 
 // now returns the monotonic time since s.epoch, in nanoseconds.
 func (s *Server) now() int64 { return int64(time.Since(s.epoch)) }
 
 // responderOptions returns the settings for each worker's Responder.
-func (s *Server) options() answer.Options {
+func (s *Server) responderOptions() answer.Options {
 	o := answer.Options{
 		UDPSize:   uint16(s.config.UDPSize),
 		Keepalive: uint16(min(time.Duration(s.config.TCP.IdleTimeout)/(100*time.Millisecond), 0xffff)),

@@ -39,7 +39,7 @@ func viewAt(t testing.TB, zone string, index uint64) *View {
 	t.Helper()
 	state := policy.NewState()
 	state.Index = index
-	z := zoneOf(t, zone)
+	z := parseZone(t, zone)
 	state.Zones.Set(z.Name.Key(), z)
 	s, err := snapshot.Compile(nil, state, snapshot.Local{})
 	if err != nil {
@@ -49,7 +49,7 @@ func viewAt(t testing.TB, zone string, index uint64) *View {
 }
 
 // parseZone parses the zone file of example.test.
-func zoneOf(t testing.TB, text string) *policy.Zone {
+func parseZone(t testing.TB, text string) *policy.Zone {
 	t.Helper()
 	z, _, err := zonefile.Parse(strings.NewReader(text), policy.MustName("example.test"), "example.test", zonefile.Limits{})
 	if err != nil {
@@ -59,13 +59,13 @@ func zoneOf(t testing.TB, text string) *policy.Zone {
 }
 
 // testServer is a Server with its own metrics registry.
-type started struct {
+type testServer struct {
 	*Server
 	registry *prometheus.Registry
 }
 
 // startServer runs a server without a view until the test ends.
-func start(t testing.TB, config Config) *started {
+func startServer(t testing.TB, config Config) *testServer {
 	t.Helper()
 	sockets, err := Listen(config)
 	if err != nil {
@@ -75,18 +75,18 @@ func start(t testing.TB, config Config) *started {
 }
 
 // startOn is like startServer, but uses the given sockets.
-func startOn(t testing.TB, config Config, sockets *Sockets) *started {
+func startOn(t testing.TB, config Config, sockets *Sockets) *testServer {
 	t.Helper()
-	s := newOn(t, config, sockets)
+	s := newTestServer(t, config, sockets)
 	s.run(t)
 	return s
 }
 
 // newTestServer returns a server that is not running yet.
-func newOn(t testing.TB, config Config, sockets *Sockets) *started {
+func newTestServer(t testing.TB, config Config, sockets *Sockets) *testServer {
 	t.Helper()
 	var err error
-	s := &started{registry: prometheus.NewPedanticRegistry()}
+	s := &testServer{registry: prometheus.NewPedanticRegistry()}
 	if s.Server, err = New(config, sockets, slog.New(slog.NewTextHandler(io.Discard, nil)), s.registry); err != nil {
 		t.Fatal(err)
 	}
@@ -94,7 +94,7 @@ func newOn(t testing.TB, config Config, sockets *Sockets) *started {
 }
 
 // run runs the server until the test ends, and checks that it then stops.
-func (s *started) run(t testing.TB) {
+func (s *testServer) run(t testing.TB) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
@@ -106,15 +106,15 @@ func (s *started) run(t testing.TB) {
 			if err != nil {
 				t.Errorf("Run: %v", err)
 			}
-		case <-time.After(patience):
+		case <-time.After(testTimeout):
 			t.Error("Run did not return")
 		}
 	})
 }
 
 // serveExampleZone starts a server and publishes exampleZone.
-func serving(t testing.TB, config Config) *started {
-	s := start(t, config)
+func serveExampleZone(t testing.TB, config Config) *testServer {
+	s := startServer(t, config)
 	if _, ok := s.Publish(viewAt(t, exampleZone, 1)); !ok {
 		t.Fatal("the first view was not taken")
 	}
@@ -122,7 +122,7 @@ func serving(t testing.TB, config Config) *started {
 }
 
 // metric returns the sum of a metric's series that have the given label value, or of all its series if label is "".
-func (s *started) metric(t testing.TB, name, label string) (sum float64) {
+func (s *testServer) metric(t testing.TB, name, label string) (sum float64) {
 	t.Helper()
 	families, err := s.registry.Gather()
 	if err != nil {
@@ -146,7 +146,7 @@ func (s *started) metric(t testing.TB, name, label string) (sum float64) {
 }
 
 // addr returns the server's first address for a miekg/dns network name.
-func (s *started) addr(network string) string {
+func (s *testServer) addr(network string) string {
 	if network == "tcp-tls" {
 		return s.TLSAddrs()[0].String()
 	}
@@ -158,7 +158,7 @@ func eventually(t testing.TB, what string, f func() bool) {
 	t.Helper()
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
-	late := time.After(patience)
+	late := time.After(testTimeout)
 	for !f() {
 		select {
 		case <-tick.C:
@@ -180,7 +180,7 @@ func withIPv6(t testing.TB, listen ...string) []string {
 }
 
 // testTimeout is how long tests wait for an expected event.
-const patience = 20 * time.Second
+const testTimeout = 20 * time.Second
 
 func query(name string, typ uint16) *dns.Msg {
 	q := new(dns.Msg)
@@ -190,7 +190,7 @@ func query(name string, typ uint16) *dns.Msg {
 
 func exchange(t testing.TB, network, addr string, q *dns.Msg) *dns.Msg {
 	t.Helper()
-	c := dns.Client{Net: network, Timeout: patience, UDPSize: 4096, TLSConfig: trusting(theCertificate())}
+	c := dns.Client{Net: network, Timeout: testTimeout, UDPSize: 4096, TLSConfig: clientTLSConfig(testCertificate())}
 	m, _, err := c.Exchange(q, addr)
 	if err != nil {
 		t.Fatalf("%s %s to %s: %v", network, q.Question[0].String(), addr, err)
@@ -200,12 +200,12 @@ func exchange(t testing.TB, network, addr string, q *dns.Msg) *dns.Msg {
 
 func TestEveryTransport(t *testing.T) {
 	listen := withIPv6(t, "127.0.0.1:0", "127.1.2.3:0")
-	s := serving(t, withTLS(Config{Listen: listen}))
+	s := serveExampleZone(t, withTLS(Config{Listen: listen}))
 	if len(s.Addrs()) != len(listen) || len(s.TLSAddrs()) != len(listen) {
 		t.Fatalf("listening on %v, with TLS on %v", s.Addrs(), s.TLSAddrs())
 	}
 	asked := 0
-	for _, at := range s.everywhere() {
+	for _, at := range s.listenAddrs() {
 		for range 20 {
 			m := exchange(t, at.network, at.addr, query("www.example.test", dns.TypeA))
 			asked++
@@ -225,8 +225,8 @@ func TestEveryTransport(t *testing.T) {
 }
 
 // D-54: a response comes from the address that the query was sent to.
-func TestWildcardAddress(t *testing.T) {
-	s := serving(t, Config{Listen: []string{":0"}}) // both families, if available
+func TestWildcardListenerRepliesFromQueriedAddress(t *testing.T) {
+	s := serveExampleZone(t, Config{Listen: []string{":0"}}) // both families, if available
 	for _, addr := range s.Addrs() {
 		port := addr.(*net.TCPAddr).AddrPort().Port()
 		hosts := []string{"127.0.0.1", "127.9.8.7", "127.77.0.1"}
@@ -244,7 +244,7 @@ func TestWildcardAddress(t *testing.T) {
 			if _, err := conn.WriteToUDPAddrPort(packet, to); err != nil {
 				t.Fatal(err)
 			}
-			conn.SetReadDeadline(time.Now().Add(patience))
+			conn.SetReadDeadline(time.Now().Add(testTimeout))
 			_, from, err := conn.ReadFromUDPAddrPort(make([]byte, 1500))
 			if err != nil {
 				t.Fatal(err)
@@ -258,7 +258,7 @@ func TestWildcardAddress(t *testing.T) {
 }
 
 func TestTruncationThenTCP(t *testing.T) {
-	s := serving(t, Config{Listen: []string{"127.0.0.1:0"}})
+	s := serveExampleZone(t, Config{Listen: []string{"127.0.0.1:0"}})
 	addr := s.Addrs()[0].String()
 	for _, c := range []struct {
 		name  string
@@ -295,8 +295,8 @@ func TestTruncationThenTCP(t *testing.T) {
 	eventually(t, "truncation is counted", func() bool { return s.metric(t, "meridian_dns_responses_truncated_total", "udp") == 4 })
 }
 
-func TestManyAtOnce(t *testing.T) {
-	s := serving(t, Config{Listen: []string{"127.0.0.1:0"}})
+func TestBurstOfUDPQueries(t *testing.T) {
+	s := serveExampleZone(t, Config{Listen: []string{"127.0.0.1:0"}})
 	conn, err := net.Dial("udp", s.Addrs()[0].String())
 	if err != nil {
 		t.Fatal(err)
@@ -311,7 +311,7 @@ func TestManyAtOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	conn.SetReadDeadline(time.Now().Add(patience))
+	conn.SetReadDeadline(time.Now().Add(testTimeout))
 	seen := map[uint16]bool{}
 	buf := make([]byte, 1500)
 	for len(seen) < n {
@@ -328,8 +328,8 @@ func TestManyAtOnce(t *testing.T) {
 }
 
 // A packet that is not a query gets no response, and the server keeps running (D-20 to D-25).
-func TestGarbage(t *testing.T) {
-	s := serving(t, Config{Listen: []string{"127.0.0.1:0"}})
+func TestNonQueriesAreDropped(t *testing.T) {
+	s := serveExampleZone(t, Config{Listen: []string{"127.0.0.1:0"}})
 	addr := s.Addrs()[0].String()
 	conn, err := net.Dial("udp", addr)
 	if err != nil {
@@ -347,7 +347,7 @@ func TestGarbage(t *testing.T) {
 	if _, err := conn.Write(append(question[:12:12], 0xc0, 12, 0, 1, 0, 1)); err != nil { // a name that points at itself
 		t.Fatal(err)
 	}
-	conn.SetReadDeadline(time.Now().Add(patience))
+	conn.SetReadDeadline(time.Now().Add(testTimeout))
 	buf := make([]byte, 1500)
 	n, err := conn.Read(buf)
 	if err != nil || n != 12 || buf[3]&0xf != dns.RcodeFormatError {
@@ -360,7 +360,7 @@ func TestGarbage(t *testing.T) {
 }
 
 func TestPanicLosesOneQuery(t *testing.T) {
-	s := serving(t, Config{Listen: []string{"127.0.0.1:0"}})
+	s := serveExampleZone(t, Config{Listen: []string{"127.0.0.1:0"}})
 	w := s.newWorker(udp)
 	packet, _ := query("www.example.test", dns.TypeA).Pack()
 	before := []byte("before")

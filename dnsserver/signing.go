@@ -29,31 +29,31 @@ func (c *SigningConfig) setDefaults() {
 	setDefault(&c.CacheMiB, 256)
 }
 
-func (c *SigningConfig) check(problems *policy.Problems) {
-	inRange(problems, "/dns/signing/cpuPercent", c.CPUPercent, 1, 100)
-	inRange(problems, "/dns/signing/cacheMiB", c.CacheMiB, 4, 1<<16)
+func (c *SigningConfig) validate(problems *policy.Problems) {
+	validateRange(problems, "/dns/signing/cpuPercent", c.CPUPercent, 1, 100)
+	validateRange(problems, "/dns/signing/cacheMiB", c.CacheMiB, 4, 1<<16)
 }
 
 // signingState holds the signature cache, budgets and clock that a server's workers share for signed zones.
-type signing struct {
-	cache   *sigcache.Cache
-	streams *limit.Budget  // shared by all TCP connections; each UDP worker has its own
-	bytes   *limit.Limiter // nil if large responses are not limited
-	origin  atomic.Int64   // the signing time at Server.epoch, in Unix nanoseconds; 0: use the wall clock
+type signingState struct {
+	cache       *sigcache.Cache
+	tcpBudget   *limit.Budget  // shared by all TCP connections; each UDP worker has its own
+	byteLimiter *limit.Limiter // nil if large responses are not limited
+	origin      atomic.Int64   // the signing time at Server.epoch, in Unix nanoseconds; 0: use the wall clock
 
 	_         [64]byte // keeps writes to obstacles off the cache line that every worker reads
 	obstacles [answer.Obstacles]atomic.Uint64
 }
 
-func (s *signing) init(c Config) {
+func (s *signingState) init(c Config) {
 	unseal := c.Signing.Unseal
 	if unseal == nil {
 		unseal = func(string, []byte) ([]byte, error) { return nil, errors.New("this server has no cluster key") }
 	}
 	s.cache = sigcache.New(unseal, int64(c.Signing.CacheMiB)<<20)
-	s.streams = limit.NewBudget(c.Signing.CPUPercent * max(1, runtime.GOMAXPROCS(0)/2))
+	s.tcpBudget = limit.NewBudget(c.Signing.CPUPercent * max(1, runtime.GOMAXPROCS(0)/2))
 	if n := *c.RateLimit.SignedBytesPerSecond; n > 0 {
-		s.bytes = limit.New(n)
+		s.byteLimiter = limit.New(n)
 	}
 }
 
@@ -95,8 +95,8 @@ func (s *Server) CanSign() (problem error) {
 
 // limitSignedBytes returns out, a signed response that exceeds the amplification factor, or a truncated response if the
 // client's network has used up its bytes per second.
-func (w *worker) withinBytes(dst, out []byte) []byte {
-	bytes := w.server.signing.bytes
+func (w *worker) limitSignedBytes(dst, out []byte) []byte {
+	bytes := w.server.signing.byteLimiter
 	if bytes == nil || bytes.TakeN(limit.Key{Client: w.request.Client}, w.now, len(out)-len(dst)) {
 		return out
 	}
@@ -106,44 +106,44 @@ func (w *worker) withinBytes(dst, out []byte) []byte {
 
 // noteObstacle counts a signing obstacle, and reports whether the query must wait and be retried. Only TCP queries
 // wait.
-func (w *worker) meet(o answer.Obstacle) (waits bool) {
+func (w *worker) noteObstacle(o answer.Obstacle) (waits bool) {
 	w.server.signing.obstacles[o].Add(1)
-	if w.waits = w.request.TCP && o != answer.NoKey; w.waits {
+	if w.mustWait = w.request.TCP && o != answer.NoKey; w.mustWait {
 		w.tally.queries-- // it is counted when it is answered
 	}
-	return w.waits
+	return w.mustWait
 }
 
 // signingPollInterval is how often a waiting connection checks whether the server is closing or an NSEC3 chain is
 // ready.
-const waitStep = 20 * time.Millisecond
+const signingPollInterval = 20 * time.Millisecond
 
 // awaitSigning sends the pending responses, leaves the view, and waits until the last query can be signed. It reports
 // whether the connection stays open.
 func (c *tcpConn) awaitSigning(w *tcpWorker) bool {
-	if w.waits = false; !c.flush(w) {
+	if w.mustWait = false; !c.flush(w) {
 		return false
 	}
 	c.server.views.leave(c.slot)
-	return w.awaitTurn()
+	return w.awaitRetry()
 }
 
 // awaitRetry waits until the last query may be retried, and returns false if it must be dropped instead. The caller
 // must not be using a view.
-func (w *worker) awaitTurn() bool {
-	wait, outcome := waitStep, &w.responder.Outcome
+func (w *worker) awaitRetry() bool {
+	wait, outcome := signingPollInterval, &w.responder.Outcome
 	if outcome.Obstacle == answer.OverBudget {
 		if w.request.Budget.Debt(w.server.now()) > time.Duration(w.server.config.TCP.IdleTimeout) {
 			return false // no client waits that long, and the queue must stay bounded
 		}
 		wait = w.request.Budget.Spend(outcome.Cost, w.server.now())
 	}
-	for ; wait > 0; wait -= waitStep {
-		if time.Sleep(min(wait, waitStep)); w.server.closing.Load() {
+	for ; wait > 0; wait -= signingPollInterval {
+		if time.Sleep(min(wait, signingPollInterval)); w.server.closing.Load() {
 			return false
 		}
 	}
-	w.look()
+	w.refresh()
 	w.waited = outcome.Obstacle == answer.OverBudget
 	return true
 }

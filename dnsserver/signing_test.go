@@ -16,12 +16,12 @@ import (
 )
 
 // serveSignedZone starts a server with example.test signed, and with loopback not exempt from limits.
-func servingSigned(t *testing.T, config Config, denial policy.Denial) *started {
+func serveSignedZone(t *testing.T, config Config, denial policy.Denial) *testServer {
 	private, record, err := sign.Generate(dns.ECDSAP256SHA256, 257)
 	if err != nil {
 		t.Fatal(err)
 	}
-	state, z := policy.NewState(), zoneOf(t, exampleZone)
+	state, z := policy.NewState(), parseZone(t, exampleZone)
 	state.Zones.Set(z.Name.Key(), z)
 	state.Signings.Set(z.Name.Key(), policy.Signing{
 		Zone: z.Name, Denial: denial, Validity: policy.Duration(14 * 24 * time.Hour),
@@ -35,54 +35,54 @@ func servingSigned(t *testing.T, config Config, denial policy.Denial) *started {
 	if config.Signing.Unseal == nil {
 		config.Signing.Unseal = func(_ string, key []byte) ([]byte, error) { return key, nil }
 	}
-	s := start(t, config)
+	s := startServer(t, config)
 	s.SetSigningTime(time.Unix(1_800_000_000, 0)) // so that no renewal falls into a test
 	s.Publish(NewView(nil, compiled))
 	return s
 }
 
 // querySigned sends an A query with the DO bit for a label below example.test.
-func (s *started) askSigned(t *testing.T, network, label string) *dns.Msg {
+func (s *testServer) querySigned(t *testing.T, network, label string) *dns.Msg {
 	t.Helper()
-	return s.ask(t, network, "127.0.0.1", query(label+".example.test", dns.TypeA).SetEdns0(1232, true))
+	return s.queryFrom(t, network, "127.0.0.1", query(label+".example.test", dns.TypeA).SetEdns0(1232, true))
 }
 
 func TestSignedResponsesAreLimitedByBytes(t *testing.T) {
-	s := servingSigned(t, Config{RateLimit: RateLimit{SignedBytesPerSecond: new(2000)}}, policy.DenialNSEC)
-	if m := s.askSigned(t, "udp", "nx"); len(m.Ns) != 6 {
+	s := serveSignedZone(t, Config{RateLimit: RateLimit{SignedBytesPerSecond: new(2000)}}, policy.DenialNSEC)
+	if m := s.querySigned(t, "udp", "nx"); len(m.Ns) != 6 {
 		t.Fatalf("a signed NXDOMAIN does not go by UDP:\n%v", m)
 	}
-	eventually(t, "large responses are truncated", func() bool { return s.askSigned(t, "udp", "big").Truncated })
-	if s.askSigned(t, "udp", "www").Truncated || s.askSigned(t, "tcp", "big").Truncated {
+	eventually(t, "large responses are truncated", func() bool { return s.querySigned(t, "udp", "big").Truncated })
+	if s.querySigned(t, "udp", "www").Truncated || s.querySigned(t, "tcp", "big").Truncated {
 		t.Error("a small response, or one over TCP, is limited")
 	}
 	q := query("big.example.test", dns.TypeA).SetEdns0(1232, true)
-	if s.ask(t, "udp", "127.0.1.1", q).Truncated {
+	if s.queryFrom(t, "udp", "127.0.1.1", q).Truncated {
 		t.Error("another network is limited")
 	}
-	if q.IsEdns0().SetDo(false); !s.ask(t, "udp", "127.0.2.1", q).Truncated {
+	if q.IsEdns0().SetDo(false); !s.queryFrom(t, "udp", "127.0.2.1", q).Truncated {
 		t.Error("the factor does not hold without DO")
 	}
 }
 
 func TestTCPWaitsForTheSigningBudget(t *testing.T) {
-	s := servingSigned(t, Config{}, policy.DenialCompact)
+	s := serveSignedZone(t, Config{}, policy.DenialCompact)
 	label := ""
 	eventually(t, "a query waits", func() bool {
-		for s.signing.streams.Debt(s.now()) < 200*time.Millisecond {
-			s.signing.streams.Spend(10*time.Millisecond, s.now())
+		for s.signing.tcpBudget.Debt(s.now()) < 200*time.Millisecond {
+			s.signing.tcpBudget.Spend(10*time.Millisecond, s.now())
 		}
-		if label += "x"; len(s.askSigned(t, "tcp", label).Ns) != 4 {
+		if label += "x"; len(s.querySigned(t, "tcp", label).Ns) != 4 {
 			t.Fatal("the response is not whole")
 		}
 		return s.metric(t, "meridian_dnssec_signing_deferred_total", "budget") > 0
 	})
 }
 
-func TestWaitingConnectionHoldsNothingUp(t *testing.T) {
-	s := servingSigned(t, Config{TCP: TCPConfig{IdleTimeout: policy.Duration(time.Hour)}}, policy.DenialCompact)
-	s.askSigned(t, "tcp", "www")
-	s.signing.streams.Spend(10*time.Minute, s.now())
+func TestSigningWaitDoesNotBlockPublish(t *testing.T) {
+	s := serveSignedZone(t, Config{TCP: TCPConfig{IdleTimeout: policy.Duration(time.Hour)}}, policy.DenialCompact)
+	s.querySigned(t, "tcp", "www")
+	s.signing.tcpBudget.Spend(10*time.Minute, s.now())
 	conn, err := dns.Dial("tcp", s.Addrs()[0].String())
 	if err != nil {
 		t.Fatal(err)
@@ -92,31 +92,31 @@ func TestWaitingConnectionHoldsNothingUp(t *testing.T) {
 		t.Fatal(err)
 	}
 	eventually(t, "the query waits", func() bool { return s.metric(t, "meridian_dnssec_signing_deferred_total", "budget") == 1 })
-	if m := s.askSigned(t, "tcp", "www"); len(m.Answer) != 2 {
+	if m := s.querySigned(t, "tcp", "www"); len(m.Answer) != 2 {
 		t.Errorf("a name that is signed already:\n%v", m)
 	}
 	left, _ := s.Publish(viewAt(t, exampleZone, 2))
 	select {
 	case <-left:
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		t.Error("the waiting connection holds the old view")
 	}
 }
 
 func TestServerThatCannotSign(t *testing.T) {
 	var repaired atomic.Bool
-	s := servingSigned(t, Config{Signing: SigningConfig{Unseal: func(_ string, key []byte) ([]byte, error) {
+	s := serveSignedZone(t, Config{Signing: SigningConfig{Unseal: func(_ string, key []byte) ([]byte, error) {
 		if !repaired.Load() {
 			return nil, errors.New("no cluster key")
 		}
 		return key, nil
 	}}}, policy.DenialNSEC)
 	for network, label := range map[string]string{"udp": "www", "tcp": "nx"} {
-		if m := s.askSigned(t, network, label); m.Rcode != dns.RcodeServerFailure || m.Truncated || len(m.Answer)+len(m.Ns) > 0 {
+		if m := s.querySigned(t, network, label); m.Rcode != dns.RcodeServerFailure || m.Truncated || len(m.Answer)+len(m.Ns) > 0 {
 			t.Errorf("want SERVFAIL:\n%v", m)
 		}
 	}
-	if m := s.ask(t, "udp", "127.0.0.1", query("www.example.test", dns.TypeA)); len(m.Answer) != 1 {
+	if m := s.queryFrom(t, "udp", "127.0.0.1", query("www.example.test", dns.TypeA)); len(m.Answer) != 1 {
 		t.Errorf("without DO:\n%v", m)
 	}
 	if err := s.CanSign(); err == nil || !strings.Contains(err.Error(), "example.test: no cluster key") {
@@ -126,16 +126,16 @@ func TestServerThatCannotSign(t *testing.T) {
 		t.Errorf("%v failures are counted", n)
 	}
 	repaired.Store(true)
-	eventually(t, "it signs", func() bool { return s.CanSign() == nil && len(s.askSigned(t, "udp", "www").Answer) == 2 })
+	eventually(t, "it signs", func() bool { return s.CanSign() == nil && len(s.querySigned(t, "udp", "www").Answer) == 2 })
 }
 
-func TestApexIsSignedAndRenewedUnasked(t *testing.T) {
-	s := servingSigned(t, Config{}, policy.DenialNSEC)
+func TestPresignerSignsAndRenewsApex(t *testing.T) {
+	s := serveSignedZone(t, Config{}, policy.DenialNSEC)
 	eventually(t, "SOA, NS and DNSKEY are signed", func() bool { return s.signing.cache.Signed() >= 3 })
 	later := s.SigningTime().AddDate(0, 2, 0)
 	s.SetSigningTime(later)
 	eventually(t, "they are renewed", func() bool { return s.signing.cache.Signed() >= 6 })
-	if sig := s.askSigned(t, "udp", "www").Answer[1].(*dns.RRSIG); !sig.ValidityPeriod(later) {
+	if sig := s.querySigned(t, "udp", "www").Answer[1].(*dns.RRSIG); !sig.ValidityPeriod(later) {
 		t.Errorf("not valid at %v: %v", later, sig)
 	}
 }

@@ -9,17 +9,17 @@ import (
 )
 
 // newSigningDesc returns the descriptor of a metric whose name begins with meridian_dnssec_.
-func describeSigning(name, help string, labels ...string) *prometheus.Desc {
+func newSigningDesc(name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc("meridian_dnssec_"+name, help, labels, nil)
 }
 
 var (
-	descSignatures = describeSigning("signatures_total", "Signatures that this node has made for its answers.")
-	descUnsigned   = describeSigning("signing_failures_total", "Queries that got SERVFAIL because they could not be signed: key (a private key cannot be used).", "reason")
-	descDeferred   = describeSigning("signing_deferred_total", "Times that a response was truncated, or waited on TCP: budget (signing is over its CPU budget), hashing (the NSEC3 chain is being built).", "reason")
-	descCacheSize  = describeSigning("signature_cache_bytes", "Memory used by cached signatures.")
-	descCorrection = describeSigning("clock_correction_seconds", "How far the time used for signing is ahead of this node's wall clock.")
-	descExpiry     = describeSigning("signature_expiry_timestamp_seconds", "Every signature that this node serves for the zone is valid until at least this time. It is the current time if the node cannot sign.", "zone")
+	descSignatures      = newSigningDesc("signatures_total", "Signatures that this node has made for its answers.")
+	descSigningFailures = newSigningDesc("signing_failures_total", "Queries that got SERVFAIL because they could not be signed: key (a private key cannot be used).", "reason")
+	descDeferred        = newSigningDesc("signing_deferred_total", "Times that a response was truncated, or waited on TCP: budget (signing is over its CPU budget), hashing (the NSEC3 chain is being built).", "reason")
+	descCacheSize       = newSigningDesc("signature_cache_bytes", "Memory used by cached signatures.")
+	descCorrection      = newSigningDesc("clock_correction_seconds", "How far the time used for signing is ahead of this node's wall clock.")
+	descExpiry          = newSigningDesc("signature_expiry_timestamp_seconds", "Every signature that this node serves for the zone is valid until at least this time. It is the current time if the node cannot sign.", "zone")
 )
 
 // signingMetrics collects the metrics of signed answers.
@@ -27,7 +27,7 @@ type signingMetrics struct{ server *Server }
 
 // Describe implements prometheus.Collector.
 func (signingMetrics) Describe(ch chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{descSignatures, descUnsigned, descDeferred, descCacheSize, descCorrection, descExpiry} {
+	for _, d := range []*prometheus.Desc{descSignatures, descSigningFailures, descDeferred, descCacheSize, descCorrection, descExpiry} {
 		ch <- d
 	}
 }
@@ -44,7 +44,7 @@ func (m signingMetrics) Collect(ch chan<- prometheus.Metric) {
 	gauge(descCorrection, time.Until(now).Round(time.Millisecond).Seconds())
 	gauge(descCacheSize, float64(s.cache.Size()))
 	counter(descSignatures, s.cache.Signed())
-	counter(descUnsigned, s.obstacles[answer.NoKey].Load(), "key")
+	counter(descSigningFailures, s.obstacles[answer.NoKey].Load(), "key")
 	counter(descDeferred, s.obstacles[answer.OverBudget].Load(), "budget")
 	counter(descDeferred, s.obstacles[answer.Hashing].Load(), "hashing")
 	view := m.server.View()

@@ -19,7 +19,7 @@ import (
 )
 
 // countOpenFiles returns the number of descriptors that this process has open.
-func openFiles(t *testing.T) int {
+func countOpenFiles(t *testing.T) int {
 	t.Helper()
 	list, err := os.ReadDir("/proc/self/fd")
 	if err != nil {
@@ -36,8 +36,8 @@ func TestSlowClients(t *testing.T) {
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil || limit.Cur < 2*slow {
 		t.Skipf("needs %d open files, may have %d (%v)", 2*slow, limit.Cur, err)
 	}
-	s := serving(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{MaxConns: all, MaxConnsPerClient: each, IdleTimeout: policy.Duration(time.Hour)}}))
-	files, goroutines := openFiles(t), runtime.NumGoroutine()
+	s := serveExampleZone(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{MaxConns: all, MaxConnsPerClient: each, IdleTimeout: policy.Duration(time.Hour)}}))
+	files, goroutines := countOpenFiles(t), runtime.NumGoroutine()
 	conns := make(chan net.Conn, slow)
 	var wg sync.WaitGroup
 	for worker := range 4 {
@@ -50,7 +50,7 @@ func TestSlowClients(t *testing.T) {
 				case 1:
 					conns <- dial(t, s.TLSAddrs()[0], from)
 				case 2:
-					conn := tls.Client(dial(t, s.TLSAddrs()[0], from), trusting(theCertificate()))
+					conn := tls.Client(dial(t, s.TLSAddrs()[0], from), clientTLSConfig(testCertificate()))
 					if err := conn.Handshake(); err != nil {
 						t.Errorf("the handshake of client %d: %v", i, err)
 					}
@@ -72,11 +72,11 @@ func TestSlowClients(t *testing.T) {
 		defer tick.Stop()
 		for n := 0; ; n++ {
 			for i, conn := range open {
-				octet := []byte{0} // part of a long message
+				oneByte := []byte{0} // part of a long message
 				if _, ok := conn.(*net.TCPConn); ok && i%2 == 0 && n < len(record) {
-					octet[0] = record[n]
+					oneByte[0] = record[n]
 				}
-				conn.Write(octet) // fails on evicted connections
+				conn.Write(oneByte) // fails on evicted connections
 			}
 			select {
 			case <-stop:
@@ -98,7 +98,7 @@ func TestSlowClients(t *testing.T) {
 		t.Errorf("%v connections are open, more than %d", n, all)
 	}
 	// This process also holds the clients' descriptors, which have no goroutines.
-	if n := openFiles(t) - files; n > slow+all+50 {
+	if n := countOpenFiles(t) - files; n > slow+all+50 {
 		t.Errorf("%d files were opened, more than %d of clients and %d", n, slow, all)
 	}
 	if n := runtime.NumGoroutine() - goroutines; n > all+50 {
@@ -111,42 +111,42 @@ func TestSlowClients(t *testing.T) {
 
 // Incomplete large queries share a memory budget, which queries of ordinary size do not need.
 func TestUnfinishedLargeQueries(t *testing.T) {
-	s := serving(t, Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{IdleTimeout: policy.Duration(time.Hour), MaxConnsPerClient: 1000}})
+	s := serveExampleZone(t, Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{IdleTimeout: policy.Duration(time.Hour), MaxConnsPerClient: 1000}})
 	part := binary.BigEndian.AppendUint16(nil, 65535)
 	part = append(part, make([]byte, 65000)...)
 	var conns []net.Conn
-	for range maxGrown/(maxRead-firstRead) + 20 {
+	for range maxTotalGrowth/(maxReadBuffer-initialReadBuffer) + 20 {
 		conn := dial(t, s.Addrs()[0], "")
 		conn.Write(part) // fails if the server closed the connection
 		conns = append(conns, conn)
 	}
 	eventually(t, "the budget is used up", func() bool { return s.metric(t, "meridian_dns_tcp_closed_early_total", "buffer") > 0 })
-	if n := s.tcp.grown.Load(); n > maxGrown {
+	if n := s.tcp.totalGrowth.Load(); n > maxTotalGrowth {
 		t.Errorf("%d octets are held", n)
 	}
-	if !answered(t, dial(t, s.Addrs()[0], "127.0.0.2"), "www.example.test") {
+	if !isAnswered(t, dial(t, s.Addrs()[0], "127.0.0.2"), "www.example.test") {
 		t.Error("a query of usual size is not answered")
 	}
 	for _, conn := range conns {
 		conn.Close()
 	}
-	eventually(t, "all of it is given back", func() bool { return s.tcp.grown.Load() == 0 })
+	eventually(t, "all of it is given back", func() bool { return s.tcp.totalGrowth.Load() == 0 })
 	large := query("www.example.test", dns.TypeA)
 	large.SetEdns0(1232, false)
 	large.IsEdns0().Option = append(large.IsEdns0().Option, &dns.EDNS0_LOCAL{Code: 65001, Data: make([]byte, 60000)})
 	conn := dial(t, s.Addrs()[0], "")
-	conn.Write(message(large))
+	conn.Write(frame(large))
 	if m, err := receive(conn); err != nil || len(m.Answer) != 1 {
 		t.Fatalf("%v\n%v", err, m)
 	}
-	eventually(t, "a large query that was answered holds nothing", func() bool { return s.tcp.grown.Load() == 0 })
+	eventually(t, "a large query that was answered holds nothing", func() bool { return s.tcp.totalGrowth.Load() == 0 })
 }
 
 // A client that half-closes still gets its responses. A connection that is reset is removed at once.
 func TestHalfClosedAndReset(t *testing.T) {
-	streams(t, TCPConfig{IdleTimeout: policy.Duration(time.Hour)}, func(t *testing.T, s *started, dial func(from string) net.Conn) {
+	overTCPAndTLS(t, TCPConfig{IdleTimeout: policy.Duration(time.Hour)}, func(t *testing.T, s *testServer, dial func(from string) net.Conn) {
 		conn := dial("")
-		packet := message(query("www.example.test", dns.TypeA))
+		packet := frame(query("www.example.test", dns.TypeA))
 		if _, err := conn.Write(append(packet, packet...)); err != nil {
 			t.Fatal(err)
 		}
@@ -163,7 +163,7 @@ func TestHalfClosedAndReset(t *testing.T) {
 		}
 		for range 10 {
 			conn := dial("")
-			if !answered(t, conn, "www.example.test") {
+			if !isAnswered(t, conn, "www.example.test") {
 				t.Fatal("not served")
 			}
 			socketOf(conn).SetLinger(0)
@@ -176,16 +176,16 @@ func TestHalfClosedAndReset(t *testing.T) {
 // A client that does not read its pipelined responses holds the view for only one write. Later responses come from the
 // new view.
 func TestSlowReaderAndNewView(t *testing.T) {
-	s := serving(t, Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{WriteTimeout: policy.Duration(30 * time.Second)}})
+	s := serveExampleZone(t, Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{WriteTimeout: policy.Duration(30 * time.Second)}})
 	conn := dial(t, s.Addrs()[0], "")
 	conn.SetReadBuffer(64 << 10)
 	large := query("www.example.test", dns.TypeA) // grows the buffer, so the rest is read at once
 	large.SetEdns0(1232, false)
 	large.IsEdns0().Option = append(large.IsEdns0().Option, &dns.EDNS0_LOCAL{Code: 65001, Data: make([]byte, 34000)})
 	const n = 600 // answers of 13 KiB
-	all := message(large)
+	all := frame(large)
 	for range n {
-		all = append(all, message(query("huge.example.test", dns.TypeTXT))...)
+		all = append(all, frame(query("huge.example.test", dns.TypeTXT))...)
 	}
 	if _, err := conn.Write(all); err != nil {
 		t.Fatal(err)
@@ -193,12 +193,12 @@ func TestSlowReaderAndNewView(t *testing.T) {
 	var busy *tcpConn
 	eventually(t, "the server is stuck writing", func() bool {
 		s.tcp.each(func(c *tcpConn) { busy = c })
-		return busy != nil && stuck(s, busy)
+		return busy != nil && isBlockedInView(s, busy)
 	})
 	const smaller = 100
 	left, ok := s.Publish(viewAt(t, strings.Replace(exampleZone, "1-200", "1-100", 1), 2))
-	if !ok || closed(left) {
-		t.Fatalf("published %v, left %v", ok, closed(left))
+	if !ok || isClosed(left) {
+		t.Fatalf("published %v, left %v", ok, isClosed(left))
 	}
 	old := 0
 	for range 1 + n {
@@ -209,7 +209,7 @@ func TestSlowReaderAndNewView(t *testing.T) {
 		if len(m.Answer) == 200 {
 			old++
 		} else if len(m.Answer) == smaller {
-			if !closed(left) {
+			if !isClosed(left) {
 				<-left // left is closed asynchronously
 			}
 			break

@@ -16,39 +16,39 @@ import (
 // UDPSocket is a UDP socket that is not registered with Go's network poller, which every sent packet would otherwise
 // wake. A worker blocks briefly in the receive call itself, and then falls back to its own poll.
 type UDPSocket struct {
-	fd     int
-	local  net.Addr
-	ended  atomic.Bool
-	closed atomic.Bool
-	bell   int // an eventfd that wakes the worker when reading stops
+	fd      int
+	local   net.Addr
+	stopped atomic.Bool
+	closed  atomic.Bool
+	wakeFD  int // an eventfd that wakes the worker when reading stops
 }
 
 // rawReceiveTimeout is how long a worker blocks in a receive call without notifying Go's scheduler; the kernel rounds
 // it up to a tick. Notifying the scheduler of very short waits would keep its monitor thread busy. If the garbage
 // collector needs to stop the worker, it interrupts the call.
-const briefly = time.Millisecond
+const rawReceiveTimeout = time.Millisecond
 
 // detachUDP moves a socket out of Go's network poller. It always closes c.
-func ownUDP(c *net.UDPConn) (*UDPSocket, error) {
+func detachUDP(c *net.UDPConn) (*UDPSocket, error) {
 	defer c.Close()
-	fd, err := duplicate(c)
+	fd, err := dupSocket(c)
 	if err != nil {
 		return nil, err
 	}
 	// Blocking mode is safe for other processes that share the socket, including earlier versions: they pass
 	// MSG_DONTWAIT in each call.
-	limit := unix.NsecToTimeval(int64(briefly))
+	limit := unix.NsecToTimeval(int64(rawReceiveTimeout))
 	err = errors.Join(unix.SetNonblock(fd, false), unix.SetsockoptTimeval(fd, unix.SOL_SOCKET, unix.SO_RCVTIMEO, &limit))
 	if err != nil {
 		unix.Close(fd)
 		return nil, fmt.Errorf("socket option SO_RCVTIMEO: %w", err)
 	}
-	bell, err := unix.Eventfd(0, unix.EFD_CLOEXEC|unix.EFD_NONBLOCK)
+	wakeFD, err := unix.Eventfd(0, unix.EFD_CLOEXEC|unix.EFD_NONBLOCK)
 	if err != nil {
 		unix.Close(fd)
 		return nil, fmt.Errorf("eventfd: %w", err)
 	}
-	return &UDPSocket{fd: fd, local: c.LocalAddr(), bell: bell}, nil
+	return &UDPSocket{fd: fd, local: c.LocalAddr(), wakeFD: wakeFD}, nil
 }
 
 // LocalAddr returns the *net.UDPAddr that the socket is bound to.
@@ -67,62 +67,62 @@ func (s *UDPSocket) file() (*os.File, error) {
 }
 
 // stopReading wakes the socket's worker and makes it stop reading.
-func (s *UDPSocket) endReading() {
-	s.ended.Store(true)
+func (s *UDPSocket) stopReading() {
+	s.stopped.Store(true)
 	var one [8]byte
 	binary.NativeEndian.PutUint64(one[:], 1)
-	_, _ = unix.Write(s.bell, one[:]) // fails only if a wakeup is already pending
+	_, _ = unix.Write(s.wakeFD, one[:]) // fails only if a wakeup is already pending
 }
 
 // Close closes the socket. Its worker must have ended.
 func (s *UDPSocket) Close() {
 	if !s.closed.Swap(true) {
-		s.ended.Store(true)
+		s.stopped.Store(true)
 		unix.Close(s.fd)
-		unix.Close(s.bell)
+		unix.Close(s.wakeFD)
 	}
 }
 
 // poller blocks a worker in poll(2) until its socket is ready.
-type waiter struct {
+type poller struct {
 	socket *UDPSocket
 	polled [2]unix.PollFd
 }
 
 // waitReadable blocks until the socket may have packets. It returns false once reading has stopped.
-func (w *waiter) toRead() bool {
+func (w *poller) waitReadable() bool {
 	runtime.Gosched() // else Go's monitor takes a long-running goroutine's processor at once, and polls more often
-	for !w.socket.ended.Load() {
+	for !w.socket.stopped.Load() {
 		w.polled[0] = unix.PollFd{Fd: int32(w.socket.fd), Events: unix.POLLIN}
-		w.polled[1] = unix.PollFd{Fd: int32(w.socket.bell), Events: unix.POLLIN}
+		w.polled[1] = unix.PollFd{Fd: int32(w.socket.wakeFD), Events: unix.POLLIN}
 		if w.poll(2) {
-			return !w.socket.ended.Load()
+			return !w.socket.stopped.Load()
 		}
 	}
 	return false
 }
 
 // waitWritable blocks until the socket accepts more packets.
-func (w *waiter) toSend() {
+func (w *poller) waitWritable() {
 	w.polled[0] = unix.PollFd{Fd: int32(w.socket.fd), Events: unix.POLLOUT}
 	for !w.poll(1) {
 	}
 }
 
 // poll waits on the first n descriptors, and reports whether the call succeeded.
-func (w *waiter) poll(n int) bool {
+func (w *poller) poll(n int) bool {
 	_, err := unix.Poll(w.polled[:n], -1)
 	if err != nil && err != unix.EINTR {
-		time.Sleep(receivePause) // the kernel is out of memory
+		time.Sleep(receiveBackoff) // the kernel is out of memory
 	}
 	return err == nil
 }
 
 // discard drops up to limit queued packets, and returns how many it dropped.
-func (s *UDPSocket) discard(most int) (n uint64) {
-	var octet [1]byte
-	for range most {
-		if _, _, err := unix.Recvfrom(s.fd, octet[:], unix.MSG_DONTWAIT); err == unix.EINTR {
+func (s *UDPSocket) discard(limit int) (n uint64) {
+	var buf [1]byte
+	for range limit {
+		if _, _, err := unix.Recvfrom(s.fd, buf[:], unix.MSG_DONTWAIT); err == unix.EINTR {
 			continue
 		} else if err != nil {
 			break

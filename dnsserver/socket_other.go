@@ -12,7 +12,7 @@ import (
 // UDPSocket is a UDP socket. On this platform it uses Go's network poller.
 type UDPSocket struct{ *net.UDPConn }
 
-func ownUDP(c *net.UDPConn) (*UDPSocket, error) { return &UDPSocket{c}, nil }
+func detachUDP(c *net.UDPConn) (*UDPSocket, error) { return &UDPSocket{c}, nil }
 
 // Control calls f with the socket's descriptor.
 func (s *UDPSocket) Control(f func(fd uintptr)) error {
@@ -26,7 +26,7 @@ func (s *UDPSocket) Control(f func(fd uintptr)) error {
 func (s *UDPSocket) file() (*os.File, error) { return nil, syscall.ENOTSUP }
 
 // stopReading makes the socket's workers stop reading.
-func (s *UDPSocket) endReading() { s.SetReadDeadline(time.Unix(1, 0)) }
+func (s *UDPSocket) stopReading() { s.SetReadDeadline(time.Unix(1, 0)) }
 
 // discard does nothing on this platform, so queries that queued up during a stall are answered.
 func (s *UDPSocket) discard(int) uint64 { return 0 }

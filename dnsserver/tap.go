@@ -11,17 +11,17 @@ import (
 )
 
 const (
-	tapSlots    = 2048
-	tapResponse = 4096 // bytes of a response that are kept
+	tapSlots          = 2048
+	maxTappedResponse = 4096 // bytes of a response that are kept
 )
 
 // Tap collects a random sample of queries with their steering decisions, for dnstap. A worker claims a free slot or
 // drops its sample, so it never waits for the reader.
 type Tap struct {
-	chance  uint64 // sampling probability, scaled to math.MaxUint64
-	next    atomic.Uint32
-	dropped atomic.Uint64
-	slots   [tapSlots]tapSlot
+	threshold uint64 // sampling probability, scaled to math.MaxUint64
+	next      atomic.Uint32
+	dropped   atomic.Uint64
+	slots     [tapSlots]tapSlot
 }
 
 // Tapped is a query and response that a [Tap] sampled, with the steering decision behind the answer.
@@ -41,14 +41,14 @@ type Tapped struct {
 type tapSlot struct {
 	state atomic.Uint32
 	Tapped
-	query    [sampleQuery]byte
-	response [tapResponse]byte
+	query    [maxSampledQuery]byte
+	response [maxTappedResponse]byte
 }
 
 // Tap starts sampling one in every so many queries, and returns the Tap that collects them. every must be at least 1.
 // It replaces any earlier Tap.
 func (s *Server) Tap(every int) *Tap {
-	t := &Tap{chance: math.MaxUint64 / uint64(every)}
+	t := &Tap{threshold: math.MaxUint64 / uint64(every)}
 	s.tap.Store(t)
 	return t
 }
@@ -64,7 +64,7 @@ func (w *worker) observe(v *View, response []byte) {
 		}
 	}
 	// Request.Rand chose the endpoint, so sampling by it would favor some.
-	if w.tap != nil && len(response) > 0 && w.random.Uint64() <= w.tap.chance {
+	if w.tap != nil && len(response) > 0 && w.random.Uint64() <= w.tap.threshold {
 		w.tap.put(w, v, response)
 	}
 }

@@ -13,39 +13,39 @@ import (
 )
 
 const (
-	firstRead  = 1 << 10 // initial read buffer in bytes; it grows for longer queries
-	maxRead    = 2 + wire.MaxTCP
-	maxGrown   = 16 << 20 // total bytes by which all read buffers may grow
-	flushAt    = 4 << 10  // bytes of pending responses that trigger a write
-	keepBuffer = 32 << 10 // larger write buffers are not pooled
+	initialReadBuffer = 1 << 10 // initial read buffer in bytes; it grows for longer queries
+	maxReadBuffer     = 2 + wire.MaxTCP
+	maxTotalGrowth    = 16 << 20 // total bytes by which all read buffers may grow
+	flushThreshold    = 4 << 10  // bytes of pending responses that trigger a write
+	maxPooledBuffer   = 32 << 10 // larger write buffers are not pooled
 	// acceptBackoff is the pause after an accept error, such as running out of descriptors.
-	acceptPause = 50 * time.Millisecond
+	acceptBackoff = 50 * time.Millisecond
 	// firstQueryGrace is how long a new connection may take to send its first query during shutdown.
-	firstQuery = 250 * time.Millisecond
+	firstQueryGrace = 250 * time.Millisecond
 )
 
 // tcpConns tracks the open TCP and TLS connections, and their number per client.
 type tcpConns struct {
-	mu      sync.Mutex
-	open    map[*tcpConn]struct{}
-	clients map[netip.Prefix]int
-	workers sync.Pool    // of *tcpWorker, so that idle connections hold none
-	grown   atomic.Int64 // bytes by which all read buffers have grown
+	mu          sync.Mutex
+	open        map[*tcpConn]struct{}
+	clients     map[netip.Prefix]int
+	workers     sync.Pool    // of *tcpWorker, so that idle connections hold none
+	totalGrowth atomic.Int64 // bytes by which all read buffers have grown
 }
 
 // tcpConn is one TCP or TLS connection. Its queries are answered in order, and those that arrive together are answered
 // with one write.
 type tcpConn struct {
-	net.Conn  // the socket, or a TLS connection over it
-	socket    *net.TCPConn
-	transport transport
-	server    *Server
-	slot      *slot
-	from      netip.Addr
-	client    netip.Prefix
-	last      atomic.Int64 // time of opening or of the last complete query, by Server.now
-	asked     atomic.Bool  // at least one query was answered
-	in        []byte       // bytes read but not yet answered
+	net.Conn   // the socket, or a TLS connection over it
+	socket     *net.TCPConn
+	transport  transport
+	server     *Server
+	slot       *viewSlot
+	from       netip.Addr
+	client     netip.Prefix
+	lastActive atomic.Int64 // time of opening or of the last complete query, by Server.now
+	queried    atomic.Bool  // at least one query was answered
+	in         []byte       // bytes read but not yet answered
 }
 
 // tcpWorker is a worker with an output buffer, which a connection borrows while it answers queries.
@@ -69,19 +69,19 @@ func (t *tcpConns) each(f func(c *tcpConn)) {
 
 // acceptTCP accepts connections until the listener is closed. tlsConfig is nil for plain TCP. Each connection performs
 // its own handshake.
-func (s *Server) acceptTCP(l *net.TCPListener, secure *tls.Config, wg *sync.WaitGroup) {
+func (s *Server) acceptTCP(l *net.TCPListener, tlsConfig *tls.Config, wg *sync.WaitGroup) {
 	for {
 		conn, err := l.AcceptTCP()
 		if err != nil {
-			if s.ended(err) {
+			if s.isShutdown(err) {
 				return
 			}
-			time.Sleep(acceptPause)
+			time.Sleep(acceptBackoff)
 			continue
 		}
 		c := &tcpConn{Conn: conn, socket: conn, transport: tcp, server: s}
-		if secure != nil {
-			c.Conn, c.transport = tls.Server(conn, secure), dot
+		if tlsConfig != nil {
+			c.Conn, c.transport = tls.Server(conn, tlsConfig), dot
 		}
 		s.metrics.conns[c.transport].accepted.Add(1)
 		if s.admit(c) {
@@ -91,7 +91,7 @@ func (s *Server) acceptTCP(l *net.TCPListener, secure *tls.Config, wg *sync.Wait
 }
 
 // clientPrefix returns the prefix that counts as one client: an IPv4 address or an IPv6 /64.
-func clientOf(a netip.Addr) netip.Prefix {
+func clientPrefix(a netip.Addr) netip.Prefix {
 	bits := 32
 	if a.Is6() {
 		bits = 64
@@ -104,8 +104,8 @@ func clientOf(a netip.Addr) netip.Prefix {
 // the connection and returns false.
 func (s *Server) admit(c *tcpConn) bool {
 	c.from = c.socket.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap().WithZone("")
-	c.client = clientOf(c.from)
-	c.last.Store(s.now())
+	c.client = clientPrefix(c.from)
+	c.lastActive.Store(s.now())
 	t := &s.tcp
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -115,11 +115,11 @@ func (s *Server) admit(c *tcpConn) bool {
 		return false
 	}
 	if len(t.open) >= s.config.TCP.MaxConns {
-		idlest := t.idlest()
-		s.metrics.conns[idlest.transport].evicted.Add(1)
-		t.remove(idlest)
+		victim := t.evictionCandidate()
+		s.metrics.conns[victim.transport].evicted.Add(1)
+		t.remove(victim)
 	}
-	c.slot = s.views.join()
+	c.slot = s.views.register()
 	t.open[c] = struct{}{}
 	t.clients[c.client]++
 	s.metrics.conns[c.transport].open.Add(1)
@@ -128,16 +128,16 @@ func (s *Server) admit(c *tcpConn) bool {
 
 // evictionSampleSize is how many random connections are compared to choose one for eviction. Scanning all of them would
 // let an attacker cause work cheaply.
-const evictAmong = 16
+const evictionSampleSize = 16
 
 // evictionCandidate returns the longest-idle connection in a random sample. The caller must hold t.mu.
-func (t *tcpConns) idlest() (oldest *tcpConn) {
+func (t *tcpConns) evictionCandidate() (oldest *tcpConn) {
 	n := 0
 	for c := range t.open { // map order is random
-		if oldest == nil || c.last.Load() < oldest.last.Load() {
+		if oldest == nil || c.lastActive.Load() < oldest.lastActive.Load() {
 			oldest = c
 		}
-		if n++; n == evictAmong {
+		if n++; n == evictionSampleSize {
 			break
 		}
 	}
@@ -160,18 +160,18 @@ func (t *tcpConns) remove(c *tcpConn) {
 
 // serve answers a connection's queries until it ends.
 func (c *tcpConn) serve() {
-	defer c.end()
-	if !c.await() || !c.handshake() {
+	defer c.shutdown()
+	if !c.resetIdleTimeout() || !c.handshake() {
 		return
 	}
-	c.in = make([]byte, 0, firstRead)
+	c.in = make([]byte, 0, initialReadBuffer)
 	for {
-		for !c.whole() {
+		for !c.hasCompleteMessage() {
 			if !c.read() {
 				return
 			}
 		}
-		if !c.answer() || !c.await() {
+		if !c.answerBuffered() || !c.resetIdleTimeout() {
 			return
 		}
 	}
@@ -179,15 +179,15 @@ func (c *tcpConn) serve() {
 
 // shutdown closes and unregisters the connection. Over TLS it first sends close_notify, so that the client knows that
 // nothing was truncated (RFC 8446 section 6.1); WriteTimeout bounds that.
-func (c *tcpConn) end() {
+func (c *tcpConn) shutdown() {
 	s := c.server
-	s.views.part(c.slot)
+	s.views.unregister(c.slot)
 	if c.transport == dot {
 		giveUp := time.AfterFunc(time.Duration(s.config.TCP.WriteTimeout), func() { c.socket.Close() })
 		c.Close()
 		giveUp.Stop()
 	}
-	s.tcp.grown.Add(-c.grown())
+	s.tcp.totalGrowth.Add(-c.bufferGrowth())
 	s.tcp.mu.Lock()
 	s.tcp.remove(c)
 	s.tcp.mu.Unlock()
@@ -195,29 +195,29 @@ func (c *tcpConn) end() {
 
 // resetIdleTimeout restarts the idle timeout, and reports whether to keep reading. Only a complete query may restart it
 // (RFC 9210 section 4.5). The deadline also covers writes, because TLS may write during a read.
-func (c *tcpConn) await() bool {
+func (c *tcpConn) resetIdleTimeout() bool {
 	c.SetDeadline(time.Now().Add(time.Duration(c.server.config.TCP.IdleTimeout)))
 	if !c.server.closing.Load() { // beginShutdown interrupts all connections after setting this
 		return true
 	}
-	c.hurry()
-	return !c.asked.Load()
+	c.interrupt()
+	return !c.queried.Load()
 }
 
 // interrupt shortens the connection's deadlines for shutdown. Reading stops at once, or after firstQueryGrace if the
 // connection has sent no query yet.
-func (c *tcpConn) hurry() {
+func (c *tcpConn) interrupt() {
 	now := time.Now()
 	c.SetWriteDeadline(now.Add(time.Duration(c.server.config.TCP.WriteTimeout))) // TLS may be writing in a read, or in its handshake
-	if c.asked.Load() {
+	if c.queried.Load() {
 		c.SetReadDeadline(time.Unix(1, 0))
 	} else {
-		c.SetReadDeadline(now.Add(firstQuery))
+		c.SetReadDeadline(now.Add(firstQueryGrace))
 	}
 }
 
 // hasCompleteMessage reports whether the read buffer begins with a complete message.
-func (c *tcpConn) whole() bool {
+func (c *tcpConn) hasCompleteMessage() bool {
 	return len(c.in) >= 2 && len(c.in) >= 2+int(binary.BigEndian.Uint16(c.in))
 }
 
@@ -235,10 +235,10 @@ func (c *tcpConn) read() bool {
 // grow doubles the read buffer. It returns false if all connections together would exceed maxTotalGrowth; this
 // connection is then closed, so that queries of ordinary size are still served.
 func (c *tcpConn) grow() bool {
-	size := min(2*cap(c.in), maxRead)
+	size := min(2*cap(c.in), maxReadBuffer)
 	more := int64(size - cap(c.in))
-	if c.server.tcp.grown.Add(more) > maxGrown {
-		c.server.tcp.grown.Add(-more)
+	if c.server.tcp.totalGrowth.Add(more) > maxTotalGrowth {
+		c.server.tcp.totalGrowth.Add(-more)
 		c.server.metrics.conns[c.transport].oversize.Add(1)
 		return false
 	}
@@ -247,19 +247,19 @@ func (c *tcpConn) grow() bool {
 }
 
 // bufferGrowth returns how many bytes the read buffer has grown beyond its initial size.
-func (c *tcpConn) grown() int64 { return int64(max(0, cap(c.in)-firstRead)) }
+func (c *tcpConn) bufferGrowth() int64 { return int64(max(0, cap(c.in)-initialReadBuffer)) }
 
 // answerBuffered answers all complete messages in the read buffer. It returns false if the connection must be closed,
 // because the client does not read its responses or sent no valid query.
-func (c *tcpConn) answer() bool {
-	w := c.server.tcpWorker(c.transport)
-	defer c.server.tcpWorkerDone(w, c.transport)
-	w.look()
+func (c *tcpConn) answerBuffered() bool {
+	w := c.server.getTCPWorker(c.transport)
+	defer c.server.putTCPWorker(w, c.transport)
+	w.refresh()
 	views := &c.server.views
 	view := views.enter(c.slot)
 	defer views.leave(c.slot)
 	rest := c.in
-	asked := false
+	answered := false
 	for len(rest) >= 2 {
 		n := int(binary.BigEndian.Uint16(rest))
 		if len(rest) < 2+n {
@@ -267,7 +267,7 @@ func (c *tcpConn) answer() bool {
 		}
 		at := len(w.out)
 		out := w.respond(view, append(w.out, 0, 0), rest[2:2+n], c.from)
-		if w.waits {
+		if w.mustWait {
 			if !c.awaitSigning(w) {
 				return false
 			}
@@ -275,18 +275,18 @@ func (c *tcpConn) answer() bool {
 			continue
 		}
 		rest = rest[2+n:]
-		if w.handing.pending {
+		if w.handoff.pending {
 			if !c.handOff(w) {
 				return false
 			}
-			view, asked = views.enter(c.slot), true
+			view, answered = views.enter(c.slot), true
 		}
 		if len(out) == at+2 {
 			continue // no response
 		}
 		binary.BigEndian.PutUint16(out[at:], uint16(len(out)-at-2))
-		w.out, asked = out, true
-		if len(w.out) < flushAt {
+		w.out, answered = out, true
+		if len(w.out) < flushThreshold {
 			continue
 		}
 		if !c.flush(w) {
@@ -296,16 +296,16 @@ func (c *tcpConn) answer() bool {
 		views.leave(c.slot)
 		view = views.enter(c.slot)
 	}
-	if cap(c.in) > firstRead && len(rest) <= firstRead {
-		c.server.tcp.grown.Add(-c.grown())
-		c.in = make([]byte, 0, firstRead)
+	if cap(c.in) > initialReadBuffer && len(rest) <= initialReadBuffer {
+		c.server.tcp.totalGrowth.Add(-c.bufferGrowth())
+		c.in = make([]byte, 0, initialReadBuffer)
 	}
 	c.in = append(c.in[:0], rest...)
-	if !asked {
+	if !answered {
 		return false
 	}
-	c.asked.Store(true)
-	c.last.Store(c.server.now())
+	c.queried.Store(true)
+	c.lastActive.Store(c.server.now())
 	return c.flush(w)
 }
 
@@ -326,18 +326,18 @@ func (c *tcpConn) flush(w *tcpWorker) bool {
 }
 
 // getTCPWorker returns a pooled or new worker for the transport.
-func (s *Server) tcpWorker(t transport) *tcpWorker {
+func (s *Server) getTCPWorker(t transport) *tcpWorker {
 	if w, ok := s.tcp.workers.Get().(*tcpWorker); ok {
-		w.serves(t)
+		w.setTransport(t)
 		return w
 	}
-	return &tcpWorker{worker: *s.newWorker(t), out: make([]byte, 0, flushAt+2+wire.MinUDP+wire.Slack)}
+	return &tcpWorker{worker: *s.newWorker(t), out: make([]byte, 0, flushThreshold+2+wire.MinUDP+wire.Slack)}
 }
 
 // putTCPWorker adds w's tally to the metrics and returns w to the pool, unless its buffer has grown large.
-func (s *Server) tcpWorkerDone(w *tcpWorker, t transport) {
-	s.metrics.streams[t].take(&w.tally)
-	if w.out = w.out[:0]; cap(w.out) <= keepBuffer {
+func (s *Server) putTCPWorker(w *tcpWorker, t transport) {
+	s.metrics.streams[t].drain(&w.tally)
+	if w.out = w.out[:0]; cap(w.out) <= maxPooledBuffer {
 		s.tcp.workers.Put(w)
 	}
 }

@@ -19,7 +19,7 @@ import (
 // dial opens a TCP connection from the given source address, or from any if that is "".
 func dial(t testing.TB, to net.Addr, from string) *net.TCPConn {
 	t.Helper()
-	d := net.Dialer{Timeout: patience}
+	d := net.Dialer{Timeout: testTimeout}
 	if from != "" {
 		d.LocalAddr = &net.TCPAddr{IP: net.ParseIP(from)}
 	}
@@ -28,7 +28,7 @@ func dial(t testing.TB, to net.Addr, from string) *net.TCPConn {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { conn.Close() })
-	conn.SetDeadline(time.Now().Add(patience))
+	conn.SetDeadline(time.Now().Add(testTimeout))
 	return conn.(*net.TCPConn)
 }
 
@@ -41,7 +41,7 @@ func socketOf(conn net.Conn) *net.TCPConn {
 }
 
 // frame returns q packed, with the length prefix that TCP needs.
-func message(q *dns.Msg) []byte {
+func frame(q *dns.Msg) []byte {
 	packet, err := q.Pack()
 	if err != nil {
 		panic(err)
@@ -64,9 +64,9 @@ func receive(conn net.Conn) (*dns.Msg, error) {
 }
 
 // isAnswered sends a query over an open connection and reports whether an answer arrives.
-func answered(t testing.TB, conn net.Conn, name string) bool {
+func isAnswered(t testing.TB, conn net.Conn, name string) bool {
 	t.Helper()
-	if _, err := conn.Write(message(query(name, dns.TypeA))); err != nil {
+	if _, err := conn.Write(frame(query(name, dns.TypeA))); err != nil {
 		return false
 	}
 	m, err := receive(conn)
@@ -74,7 +74,7 @@ func answered(t testing.TB, conn net.Conn, name string) bool {
 }
 
 // expectClosed fails the test unless the server closes the connection.
-func hungUp(t testing.TB, conn net.Conn) {
+func expectClosed(t testing.TB, conn net.Conn) {
 	t.Helper()
 	if _, err := conn.Read(make([]byte, 1)); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Errorf("the connection is still open (%v)", err)
@@ -82,14 +82,14 @@ func hungUp(t testing.TB, conn net.Conn) {
 }
 
 func TestTCPPipelining(t *testing.T) {
-	streams(t, TCPConfig{}, func(t *testing.T, s *started, dial func(from string) net.Conn) {
+	overTCPAndTLS(t, TCPConfig{}, func(t *testing.T, s *testServer, dial func(from string) net.Conn) {
 		conn := dial("")
 		const n = 500
 		var all []byte
 		for i := range n {
 			q := query([]string{"www.example.test", "huge.example.test", "none.example.test"}[i%3], []uint16{dns.TypeA, dns.TypeTXT, dns.TypeA}[i%3])
 			q.Id = uint16(i)
-			all = append(all, message(q)...)
+			all = append(all, frame(q)...)
 		}
 		go conn.Write(all)
 		seen := map[uint16]bool{}
@@ -107,10 +107,10 @@ func TestTCPPipelining(t *testing.T) {
 }
 
 // A message may arrive split at any byte (RFC 7766 section 8).
-func TestTCPPieces(t *testing.T) {
-	streams(t, TCPConfig{}, func(t *testing.T, s *started, dial func(from string) net.Conn) {
+func TestTCPQuerySplitAcrossWrites(t *testing.T) {
+	overTCPAndTLS(t, TCPConfig{}, func(t *testing.T, s *testServer, dial func(from string) net.Conn) {
 		conn := dial("")
-		for _, b := range message(query("www.example.test", dns.TypeA)) {
+		for _, b := range frame(query("www.example.test", dns.TypeA)) {
 			if _, err := conn.Write([]byte{b}); err != nil {
 				t.Fatal(err)
 			}
@@ -118,7 +118,7 @@ func TestTCPPieces(t *testing.T) {
 		if m, err := receive(conn); err != nil || len(m.Answer) != 1 {
 			t.Errorf("%v\n%v", err, m)
 		}
-		if !answered(t, conn, "www.example.test") {
+		if !isAnswered(t, conn, "www.example.test") {
 			t.Error("the connection takes no second query")
 		}
 	})
@@ -126,13 +126,13 @@ func TestTCPPieces(t *testing.T) {
 
 // The read buffer grows for a long query.
 func TestTCPLongQuery(t *testing.T) {
-	streams(t, TCPConfig{}, func(t *testing.T, s *started, dial func(from string) net.Conn) {
+	overTCPAndTLS(t, TCPConfig{}, func(t *testing.T, s *testServer, dial func(from string) net.Conn) {
 		conn := dial("")
 		for range 2 {
 			q := query("www.example.test", dns.TypeA)
 			q.SetEdns0(1232, false)
 			q.IsEdns0().Option = append(q.IsEdns0().Option, &dns.EDNS0_LOCAL{Code: 65001, Data: make([]byte, 60000)})
-			if _, err := conn.Write(message(q)); err != nil {
+			if _, err := conn.Write(frame(q)); err != nil {
 				t.Fatal(err)
 			}
 			if m, err := receive(conn); err != nil || len(m.Answer) != 1 {
@@ -143,7 +143,7 @@ func TestTCPLongQuery(t *testing.T) {
 }
 
 func TestTCPKeepalive(t *testing.T) {
-	s := serving(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{IdleTimeout: policy.Duration(7 * time.Second)}}))
+	s := serveExampleZone(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{IdleTimeout: policy.Duration(7 * time.Second)}}))
 	q := query("www.example.test", dns.TypeA)
 	q.SetEdns0(1232, false)
 	q.IsEdns0().Option = append(q.IsEdns0().Option, &dns.EDNS0_TCP_KEEPALIVE{Code: dns.EDNS0TCPKEEPALIVE})
@@ -162,8 +162,8 @@ func TestTCPKeepalive(t *testing.T) {
 }
 
 // Partial queries do not keep a connection open (RFC 9210 section 4.5).
-func TestTCPIdle(t *testing.T) {
-	streams(t, TCPConfig{IdleTimeout: policy.Duration(300 * time.Millisecond)}, func(t *testing.T, s *started, dial func(from string) net.Conn) {
+func TestTCPIdleTimeout(t *testing.T) {
+	overTCPAndTLS(t, TCPConfig{IdleTimeout: policy.Duration(300 * time.Millisecond)}, func(t *testing.T, s *testServer, dial func(from string) net.Conn) {
 		silent, dripping := dial(""), dial("")
 		stop := make(chan struct{})
 		defer close(stop)
@@ -179,48 +179,48 @@ func TestTCPIdle(t *testing.T) {
 				}
 			}
 		}()
-		hungUp(t, silent)
-		hungUp(t, dripping)
+		expectClosed(t, silent)
+		expectClosed(t, dripping)
 		eventually(t, "no connection is open", func() bool { return s.metric(t, "meridian_dns_tcp_connections", "") == 0 })
 	})
 }
 
-func TestTCPNoQuery(t *testing.T) {
-	streams(t, TCPConfig{IdleTimeout: policy.Duration(time.Minute)}, func(t *testing.T, s *started, dial func(from string) net.Conn) {
+func TestTCPClosesAfterNonQuery(t *testing.T) {
+	overTCPAndTLS(t, TCPConfig{IdleTimeout: policy.Duration(time.Minute)}, func(t *testing.T, s *testServer, dial func(from string) net.Conn) {
 		response := query("www.example.test", dns.TypeA)
 		response.Response = true
-		for _, b := range [][]byte{{0, 0}, {0, 3, 1, 2, 3}, message(response)} {
+		for _, b := range [][]byte{{0, 0}, {0, 3, 1, 2, 3}, frame(response)} {
 			conn := dial("")
 			if _, err := conn.Write(b); err != nil {
 				t.Fatal(err)
 			}
-			hungUp(t, conn)
+			expectClosed(t, conn)
 		}
 	})
 }
 
-func TestTCPPerClient(t *testing.T) {
-	streams(t, TCPConfig{MaxConnsPerClient: 3, IdleTimeout: policy.Duration(time.Minute)}, func(t *testing.T, s *started, dial func(from string) net.Conn) {
+func TestTCPPerClientLimit(t *testing.T) {
+	overTCPAndTLS(t, TCPConfig{MaxConnsPerClient: 3, IdleTimeout: policy.Duration(time.Minute)}, func(t *testing.T, s *testServer, dial func(from string) net.Conn) {
 		var conns []net.Conn
 		for range 3 {
 			conn := dial("127.0.0.2")
-			if !answered(t, conn, "www.example.test") {
+			if !isAnswered(t, conn, "www.example.test") {
 				t.Fatal("a connection within the limit is not served")
 			}
 			conns = append(conns, conn)
 		}
-		hungUp(t, dial("127.0.0.2"))
-		if !answered(t, dial("127.0.0.3"), "www.example.test") {
+		expectClosed(t, dial("127.0.0.2"))
+		if !isAnswered(t, dial("127.0.0.3"), "www.example.test") {
 			t.Error("another client is not served")
 		}
-		if !answered(t, conns[0], "www.example.test") {
+		if !isAnswered(t, conns[0], "www.example.test") {
 			t.Error("a connection that was there before is not served any more")
 		}
 		conns[1].Close()
 		eventually(t, "a closed connection makes room", func() bool {
 			conn := dial("127.0.0.2")
 			defer conn.Close()
-			return answered(t, conn, "www.example.test")
+			return isAnswered(t, conn, "www.example.test")
 		})
 		if n := s.metric(t, "meridian_dns_tcp_closed_early_total", "client"); n < 1 {
 			t.Errorf("%v refused connections are counted", n)
@@ -231,14 +231,14 @@ func TestTCPPerClient(t *testing.T) {
 // S-06: connections that never complete a query do not lock out other clients.
 func TestTCPSlowloris(t *testing.T) {
 	const all = 64
-	streams(t, TCPConfig{MaxConns: all, MaxConnsPerClient: 16, IdleTimeout: policy.Duration(time.Hour)}, func(t *testing.T, s *started, dial func(from string) net.Conn) {
+	overTCPAndTLS(t, TCPConfig{MaxConns: all, MaxConnsPerClient: 16, IdleTimeout: policy.Duration(time.Hour)}, func(t *testing.T, s *testServer, dial func(from string) net.Conn) {
 		for i := range 2 * all {
 			conn := dial(netip.AddrFrom4([4]byte{127, 2, 0, byte(1 + i/10)}).String())
 			conn.Write([]byte{0})
 		}
 		eventually(t, "the server is full", func() bool { return s.metric(t, "meridian_dns_tcp_connections", "") == all })
 		for i := range 20 {
-			if !answered(t, dial("127.3.0.1"), "www.example.test") {
+			if !isAnswered(t, dial("127.3.0.1"), "www.example.test") {
 				t.Fatalf("fresh client %d is not served over TCP", i)
 			}
 			if i == 15 {
@@ -254,10 +254,10 @@ func TestTCPSlowloris(t *testing.T) {
 
 // A client that does not read its responses is disconnected.
 func TestTCPWriteTimeout(t *testing.T) {
-	streams(t, TCPConfig{WriteTimeout: policy.Duration(100 * time.Millisecond), IdleTimeout: policy.Duration(time.Hour)}, func(t *testing.T, s *started, dial func(from string) net.Conn) {
+	overTCPAndTLS(t, TCPConfig{WriteTimeout: policy.Duration(100 * time.Millisecond), IdleTimeout: policy.Duration(time.Hour)}, func(t *testing.T, s *testServer, dial func(from string) net.Conn) {
 		conn := dial("")
 		socketOf(conn).SetReadBuffer(4 << 10)
-		m := message(query("huge.example.test", dns.TypeTXT))
+		m := frame(query("huge.example.test", dns.TypeTXT))
 		eventually(t, "writing fails", func() bool {
 			_, err := conn.Write(m)
 			return err != nil && !errors.Is(err, os.ErrDeadlineExceeded)
@@ -267,9 +267,9 @@ func TestTCPWriteTimeout(t *testing.T) {
 }
 
 func TestRunEndsConnections(t *testing.T) {
-	streams(t, TCPConfig{IdleTimeout: policy.Duration(time.Hour)}, func(t *testing.T, s *started, dial func(from string) net.Conn) {
+	overTCPAndTLS(t, TCPConfig{IdleTimeout: policy.Duration(time.Hour)}, func(t *testing.T, s *testServer, dial func(from string) net.Conn) {
 		for range 5 {
-			if !answered(t, dial(""), "www.example.test") {
+			if !isAnswered(t, dial(""), "www.example.test") {
 				t.Fatal("not served")
 			}
 		}

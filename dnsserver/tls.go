@@ -64,16 +64,16 @@ func (c TLSConfig) tlsConfig() *tls.Config {
 // handshake performs the TLS handshake, if any, and reports whether it succeeded. The idle timeout that began at accept
 // bounds it, so a stalled handshake costs no more than a stalled query.
 func (c *tcpConn) handshake() bool {
-	secure, ok := c.Conn.(*tls.Conn)
+	tlsConn, ok := c.Conn.(*tls.Conn)
 	if !ok {
 		return true
 	}
 	m := c.server.metrics
-	if err := secure.Handshake(); err != nil {
-		m.handshakesFailed[failureOf(err)].Add(1)
+	if err := tlsConn.Handshake(); err != nil {
+		m.handshakesFailed[classifyHandshakeError(err)].Add(1)
 		return false
 	}
-	if secure.ConnectionState().DidResume {
+	if tlsConn.ConnectionState().DidResume {
 		m.handshakesResumed.Add(1)
 	} else {
 		m.handshakesFull.Add(1)
@@ -89,12 +89,12 @@ const (
 	failedTimeout
 	failedClosed
 	failedProtocol
-	handshakeFailures
+	numHandshakeFailures
 )
 
-var handshakeFailureNames = [handshakeFailures]string{"cleartext", "timeout", "closed", "protocol"}
+var handshakeFailureNames = [numHandshakeFailures]string{"cleartext", "timeout", "closed", "protocol"}
 
-func failureOf(err error) handshakeFailure {
+func classifyHandshakeError(err error) handshakeFailure {
 	var header tls.RecordHeaderError
 	switch {
 	case errors.As(err, &header):

@@ -47,16 +47,16 @@ func newCertificate(t testing.TB, serial int64) *tls.Certificate {
 	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key, Leaf: leaf}
 }
 
-var theCertificate = sync.OnceValue(func() *tls.Certificate { return newCertificate(noTest{}, 1) })
+var testCertificate = sync.OnceValue(func() *tls.Certificate { return newCertificate(panicTB{}, 1) })
 
 // panicTB is a testing.TB for use outside a test. It panics on failure.
-type noTest struct{ testing.TB }
+type panicTB struct{ testing.TB }
 
-func (noTest) Helper()           {}
-func (noTest) Fatal(args ...any) { panic(args) }
+func (panicTB) Helper()           {}
+func (panicTB) Fatal(args ...any) { panic(args) }
 
 // clientTLSConfig returns the configuration of a DNS-over-TLS client that trusts c.
-func trusting(c *tls.Certificate) *tls.Config {
+func clientTLSConfig(c *tls.Certificate) *tls.Config {
 	pool := x509.NewCertPool()
 	pool.AddCert(c.Leaf)
 	return &tls.Config{RootCAs: pool, ServerName: "ns1.example.test", NextProtos: []string{"dot"}}
@@ -65,26 +65,26 @@ func trusting(c *tls.Certificate) *tls.Config {
 // withTLS adds a DNS-over-TLS listener for each of c's listen addresses.
 func withTLS(c Config) Config {
 	c.TLS.Listen = c.Listen
-	c.TLS.Certificate = theCertificate
+	c.TLS.Certificate = testCertificate
 	return c
 }
 
 // overTCPAndTLS runs test once over TCP and once over TLS. The dial function takes a source address, or "" for any.
-func streams(t *testing.T, limits TCPConfig, test func(t *testing.T, s *started, dial func(from string) net.Conn)) {
+func overTCPAndTLS(t *testing.T, limits TCPConfig, test func(t *testing.T, s *testServer, dial func(from string) net.Conn)) {
 	for _, secure := range []bool{false, true} {
 		t.Run(map[bool]string{false: "TCP", true: "TLS"}[secure], func(t *testing.T) {
-			s := serving(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}, TCP: limits}))
+			s := serveExampleZone(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}, TCP: limits}))
 			test(t, s, func(from string) net.Conn {
 				if !secure {
 					return dial(t, s.Addrs()[0], from)
 				}
-				return tls.Client(dial(t, s.TLSAddrs()[0], from), trusting(theCertificate()))
+				return tls.Client(dial(t, s.TLSAddrs()[0], from), clientTLSConfig(testCertificate()))
 			})
 		})
 	}
 }
 
-func TestTLSMistakes(t *testing.T) {
+func TestTLSConfigValidation(t *testing.T) {
 	c := Config{Listen: []string{"127.0.0.1:5300", ":853"}, TLS: TLSConfig{Listen: []string{"127.0.0.1:53", "localhost:853", "127.0.0.1:5300", "[::1]:853", "[::1]:853"}}}
 	var e *policy.Error
 	if !errors.As(c.Validate(), &e) || e.Kind != policy.Invalid {
@@ -101,7 +101,7 @@ func TestTLSMistakes(t *testing.T) {
 }
 
 func TestTLSVersionsAndProtocols(t *testing.T) {
-	s := serving(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}}))
+	s := serveExampleZone(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}}))
 	for _, c := range []struct {
 		what    string
 		change  func(c *tls.Config)
@@ -113,10 +113,10 @@ func TestTLSVersionsAndProtocols(t *testing.T) {
 		{"no ALPN", func(c *tls.Config) { c.NextProtos = nil }, tls.VersionTLS13},
 		{"ALPN of somebody else", func(c *tls.Config) { c.NextProtos = []string{"h2", "http/1.1"} }, 0},
 	} {
-		config := trusting(theCertificate())
+		config := clientTLSConfig(testCertificate())
 		c.change(config)
 		conn := tls.Client(dial(t, s.TLSAddrs()[0], ""), config)
-		ok := answered(t, conn, "www.example.test")
+		ok := isAnswered(t, conn, "www.example.test")
 		state := conn.ConnectionState()
 		if ok != (c.version != 0) || ok && state.Version != c.version {
 			t.Errorf("%s: answered %v in version %x", c.what, ok, state.Version)
@@ -133,9 +133,9 @@ func TestTLSVersionsAndProtocols(t *testing.T) {
 
 // D-60: a TLS port does not answer cleartext queries.
 func TestTLSRefusesCleartext(t *testing.T) {
-	s := serving(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}}))
+	s := serveExampleZone(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}}))
 	conn := dial(t, s.TLSAddrs()[0], "")
-	if _, err := conn.Write(message(query("www.example.test", dns.TypeA))); err != nil {
+	if _, err := conn.Write(frame(query("www.example.test", dns.TypeA))); err != nil {
 		t.Fatal(err)
 	}
 	got, _ := io.ReadAll(conn) // an alert, or nothing
@@ -151,24 +151,24 @@ func TestTLSRefusesCleartext(t *testing.T) {
 // sees the new certificate.
 func TestTLSResumption(t *testing.T) {
 	var certificate atomic.Pointer[tls.Certificate]
-	first, second := theCertificate(), newCertificate(t, 2)
+	first, second := testCertificate(), newCertificate(t, 2)
 	certificate.Store(first)
 	config := withTLS(Config{Listen: []string{"127.0.0.1:0"}})
 	config.TLS.Certificate = certificate.Load
-	s := serving(t, config)
+	s := serveExampleZone(t, config)
 	for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
 		certificate.Store(first)
-		client := trusting(first)
+		client := clientTLSConfig(first)
 		client.MaxVersion, client.ClientSessionCache = version, tls.NewLRUClientSessionCache(1)
 		for i := range 3 {
 			conn := tls.Client(dial(t, s.TLSAddrs()[0], ""), client)
-			if !answered(t, conn, "www.example.test") || conn.ConnectionState().DidResume != (i > 0) {
+			if !isAnswered(t, conn, "www.example.test") || conn.ConnectionState().DidResume != (i > 0) {
 				t.Errorf("version %x, connection %d: %+v", version, i, conn.ConnectionState())
 			}
 			conn.Close()
 			certificate.Store(second)
 		}
-		if !answered(t, tls.Client(dial(t, s.TLSAddrs()[0], ""), trusting(second)), "www.example.test") {
+		if !isAnswered(t, tls.Client(dial(t, s.TLSAddrs()[0], ""), clientTLSConfig(second)), "www.example.test") {
 			t.Error("a new client does not see the new certificate")
 		}
 	}
@@ -177,7 +177,7 @@ func TestTLSResumption(t *testing.T) {
 
 // A stalled handshake times out like a stalled query, and does not delay other clients.
 func TestTLSStalledHandshake(t *testing.T) {
-	s := serving(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{IdleTimeout: policy.Duration(500 * time.Millisecond), MaxConnsPerClient: 3}}))
+	s := serveExampleZone(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{IdleTimeout: policy.Duration(500 * time.Millisecond), MaxConnsPerClient: 3}}))
 	var stalled []net.Conn
 	for _, start := range []string{"", "\x16\x03\x01", "\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03"} {
 		conn := dial(t, s.TLSAddrs()[0], "127.0.0.2")
@@ -187,13 +187,13 @@ func TestTLSStalledHandshake(t *testing.T) {
 		stalled = append(stalled, conn)
 	}
 	eventually(t, "all are open", func() bool { return s.metric(t, "meridian_dns_tcp_connections", "dot") == 3 })
-	hungUp(t, dial(t, s.TLSAddrs()[0], "127.0.0.2")) // they count towards the limit for TLS
-	hungUp(t, dial(t, s.Addrs()[0], "127.0.0.2"))    // and for plain TCP
-	if !answered(t, tls.Client(dial(t, s.TLSAddrs()[0], "127.0.0.3"), trusting(theCertificate())), "www.example.test") {
+	expectClosed(t, dial(t, s.TLSAddrs()[0], "127.0.0.2")) // they count towards the limit for TLS
+	expectClosed(t, dial(t, s.Addrs()[0], "127.0.0.2"))    // and for plain TCP
+	if !isAnswered(t, tls.Client(dial(t, s.TLSAddrs()[0], "127.0.0.3"), clientTLSConfig(testCertificate())), "www.example.test") {
 		t.Error("another client is not served")
 	}
 	for _, conn := range stalled {
-		hungUp(t, conn)
+		expectClosed(t, conn)
 	}
 	eventually(t, "they are counted", func() bool {
 		return s.metric(t, "meridian_dns_tls_handshake_failures_total", "timeout") == 3 && s.metric(t, "meridian_dns_tcp_connections", "") == 0
@@ -201,12 +201,12 @@ func TestTLSStalledHandshake(t *testing.T) {
 }
 
 // countingConn counts the bytes read from a connection.
-type counted struct {
+type countingConn struct {
 	net.Conn
 	n int
 }
 
-func (c *counted) Read(b []byte) (int, error) {
+func (c *countingConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	c.n += n
 	return n, err
@@ -214,11 +214,11 @@ func (c *counted) Read(b []byte) (int, error) {
 
 // The server sends close_notify, so that the client can distinguish a clean close from truncation. crypto/tls reports
 // both as EOF between records, so the test looks for the alert's bytes.
-func TestTLSGoodbye(t *testing.T) {
-	s := serving(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{IdleTimeout: policy.Duration(200 * time.Millisecond)}}))
-	below := &counted{Conn: dial(t, s.TLSAddrs()[0], "")}
-	conn := tls.Client(below, trusting(theCertificate()))
-	if !answered(t, conn, "www.example.test") {
+func TestTLSSendsCloseNotify(t *testing.T) {
+	s := serveExampleZone(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{IdleTimeout: policy.Duration(200 * time.Millisecond)}}))
+	below := &countingConn{Conn: dial(t, s.TLSAddrs()[0], "")}
+	conn := tls.Client(below, clientTLSConfig(testCertificate()))
+	if !isAnswered(t, conn, "www.example.test") {
 		t.Fatal("not served")
 	}
 	before := below.n
@@ -229,7 +229,7 @@ func TestTLSGoodbye(t *testing.T) {
 
 // D-59: responses are padded only over TLS, and only if the query was.
 func TestTLSPadding(t *testing.T) {
-	s := serving(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}}))
+	s := serveExampleZone(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}}))
 	for _, c := range []struct {
 		network string
 		asks    bool

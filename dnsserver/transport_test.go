@@ -9,8 +9,8 @@ import (
 )
 
 // D-19: the checks of RFC 8906 section 8 pass on every transport, with concurrent clients.
-func TestRFC8906Everywhere(t *testing.T) {
-	s := serving(t, withTLS(Config{Listen: withIPv6(t, "127.0.0.1:0")}))
+func TestRFC8906OnAllTransports(t *testing.T) {
+	s := serveExampleZone(t, withTLS(Config{Listen: withIPv6(t, "127.0.0.1:0")}))
 	plain := func(change func(q *dns.Msg)) *dns.Msg {
 		q := query("example.test", dns.TypeSOA)
 		q.RecursionDesired = false
@@ -60,11 +60,11 @@ func TestRFC8906Everywhere(t *testing.T) {
 		{"notify", new(dns.Msg).SetNotify("example.test."), dns.RcodeRefused, false, false},
 		{"update", new(dns.Msg).SetUpdate("example.test."), dns.RcodeRefused, false, false},
 	} {
-		for _, at := range s.everywhere() {
+		for _, at := range s.listenAddrs() {
 			var wg sync.WaitGroup
 			for range 20 {
 				wg.Go(func() {
-					client := dns.Client{Net: at.network, Timeout: patience, TLSConfig: trusting(theCertificate())}
+					client := dns.Client{Net: at.network, Timeout: testTimeout, TLSConfig: clientTLSConfig(testCertificate())}
 					m, _, err := client.Exchange(c.q.Copy(), at.addr)
 					if err != nil {
 						t.Errorf("%s, %v: %v", c.what, at, err)
@@ -98,15 +98,15 @@ func TestRFC8906Everywhere(t *testing.T) {
 }
 
 // listenAddr is an address with its miekg/dns network name.
-type place struct{ network, addr string }
+type listenAddr struct{ network, addr string }
 
 // listenAddrs returns every combination of address and transport that the server serves.
-func (s *started) everywhere() (list []place) {
+func (s *testServer) listenAddrs() (list []listenAddr) {
 	for _, a := range s.Addrs() {
-		list = append(list, place{"udp", a.String()}, place{"tcp", a.String()})
+		list = append(list, listenAddr{"udp", a.String()}, listenAddr{"tcp", a.String()})
 	}
 	for _, a := range s.TLSAddrs() {
-		list = append(list, place{"tcp-tls", a.String()})
+		list = append(list, listenAddr{"tcp-tls", a.String()})
 	}
 	return list
 }

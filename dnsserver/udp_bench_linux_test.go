@@ -13,7 +13,7 @@ import (
 func BenchmarkUDP(b *testing.B) {
 	for _, listen := range []string{"127.0.0.1:0", "0.0.0.0:0"} {
 		b.Run(listen, func(b *testing.B) {
-			w, client := aloneOn(b, Config{Listen: []string{listen}})
+			w, client := newManualUDPWorker(b, Config{Listen: []string{listen}})
 			packet, err := query("www.example.test", dns.TypeA).Pack()
 			if err != nil {
 				b.Fatal(err)
@@ -21,25 +21,25 @@ func BenchmarkUDP(b *testing.B) {
 			var busy time.Duration
 			b.ReportAllocs()
 			for b.Loop() {
-				for range batch {
+				for range batchSize {
 					if _, err := client.Write(packet); err != nil {
 						b.Fatal(err)
 					}
 				}
 				began := time.Now()
-				if !w.turn() || w.toSend != batch {
-					b.Fatalf("%d answers to %d queries", w.toSend, batch)
+				if !w.serveBatch() || w.queued != batchSize {
+					b.Fatalf("%d answers to %d queries", w.queued, batchSize)
 				}
 				busy += time.Since(began)
 			}
-			b.ReportMetric(float64(busy.Nanoseconds())/float64(b.N)/batch, "ns/query")
+			b.ReportMetric(float64(busy.Nanoseconds())/float64(b.N)/batchSize, "ns/query")
 		})
 	}
 }
 
 // newManualUDPWorker returns a UDP worker that the test drives by calling serveBatch, and a client whose packets all
 // reach that worker.
-func aloneOn(t testing.TB, config Config) (*udpWorker, *net.UDPConn) {
+func newManualUDPWorker(t testing.TB, config Config) (*udpWorker, *net.UDPConn) {
 	t.Helper()
 	sockets, err := Listen(config)
 	if err != nil {
@@ -58,7 +58,7 @@ func aloneOn(t testing.TB, config Config) (*udpWorker, *net.UDPConn) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { s.views.part(w.slot) })
+	t.Cleanup(func() { s.views.unregister(w.slot) })
 	to := sockets.UDP[0].LocalAddr().(*net.UDPAddr)
 	if to.IP.IsUnspecified() {
 		to = &net.UDPAddr{IP: net.IPv4(127, 0, 0, 5), Port: to.Port}

@@ -34,7 +34,7 @@ func TestUDPAllocatesNothing(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer s.views.part(w.slot)
+		defer s.views.unregister(w.slot)
 		to := sockets.UDP[0].LocalAddr().(*net.UDPAddr)
 		if to.IP.IsUnspecified() {
 			to = &net.UDPAddr{IP: net.IPv4(127, 0, 0, 5), Port: to.Port}
@@ -44,14 +44,14 @@ func TestUDPAllocatesNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer client.Close()
-		client.SetDeadline(time.Now().Add(patience))
+		client.SetDeadline(time.Now().Add(testTimeout))
 		packet, _ := query("www.example.test", dns.TypeA).Pack()
 		buf := make([]byte, 1500)
 		if n := testing.AllocsPerRun(100, func() {
 			if _, err := client.Write(packet); err != nil {
 				t.Fatal(err)
 			}
-			if !w.turn() {
+			if !w.serveBatch() {
 				t.Fatal("the socket is closed")
 			}
 			if n, err := client.Read(buf); err != nil || n < len(packet) {
@@ -64,7 +64,7 @@ func TestUDPAllocatesNothing(t *testing.T) {
 }
 
 // D-53: a response over IPv6 is never fragmented. If it is too large for the path, it is resent with TC.
-func TestTooLargeForPath(t *testing.T) {
+func TestResponseOverPathMTUIsTruncated(t *testing.T) {
 	var zone strings.Builder
 	zone.WriteString("$TTL 300\n@ IN SOA ns1 h 7 3600 600 86400 60\n@ IN NS ns1\nns1 IN A 192.0.2.53\n")
 	for i := range 82 { // 16 bytes each
@@ -79,7 +79,7 @@ func TestTooLargeForPath(t *testing.T) {
 	go func() { // in a new network namespace, which ends with the thread and its sockets
 		defer close(done)
 		runtime.LockOSThread()
-		if skip = smallLoopback(); skip != nil {
+		if skip = enterMinMTUNamespace(); skip != nil {
 			return
 		}
 		if sockets, skip = Listen(config); skip != nil {
@@ -93,7 +93,7 @@ func TestTooLargeForPath(t *testing.T) {
 	s := startOn(t, config, sockets)
 	s.Publish(view)
 	defer client.Close()
-	client.SetDeadline(time.Now().Add(patience))
+	client.SetDeadline(time.Now().Add(testTimeout))
 	for _, c := range []struct {
 		size uint16
 		tc   bool
@@ -120,7 +120,7 @@ func TestTooLargeForPath(t *testing.T) {
 }
 
 // enterMinMTUNamespace moves the thread into a new network namespace whose loopback has the minimum IPv6 MTU.
-func smallLoopback() error {
+func enterMinMTUNamespace() error {
 	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 		return err
 	}
@@ -142,7 +142,7 @@ func smallLoopback() error {
 }
 
 // D-54 over IPv6: a response comes from the address that the query was sent to, not the one the host would choose.
-func TestWildcardAddressIPv6(t *testing.T) {
+func TestWildcardListenerRepliesFromQueriedAddressIPv6(t *testing.T) {
 	ip, err := exec.LookPath("ip")
 	if err != nil {
 		t.Skip("ip is not installed (Debian: apt-get install iproute2)")
@@ -156,7 +156,7 @@ func TestWildcardAddressIPv6(t *testing.T) {
 	go func() { // in a new network namespace, which ends with the thread and its sockets
 		defer close(done)
 		runtime.LockOSThread()
-		if skip = smallLoopback(); skip != nil {
+		if skip = enterMinMTUNamespace(); skip != nil {
 			return
 		}
 		for _, h := range hosts {

@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	maxQuery     = 4096
-	workersEach  = 4 // they share the socket
-	receivePause = 10 * time.Millisecond
+	maxQuery         = 4096
+	workersPerSocket = 4 // they share the socket
+	receiveBackoff   = 10 * time.Millisecond
 )
 
 // packetConn reads and writes UDP packets together with their local address.
@@ -72,7 +72,7 @@ func udpAddr(a net.Addr) *net.UDPAddr {
 }
 
 // newPacketConn wraps a socket. For a wildcard address, it enables the reporting of each packet's destination.
-func packets(conn *net.UDPConn) packetConn {
+func newPacketConn(conn *net.UDPConn) packetConn {
 	local := conn.LocalAddr().(*net.UDPAddr).IP
 	if local.To4() != nil {
 		c := conn4{ipv4.NewPacketConn(conn)}
@@ -91,37 +91,37 @@ func packets(conn *net.UDPConn) packetConn {
 // serveUDP answers the queries on a socket until reading stops. Without recvmmsg, each system call handles one packet.
 func (s *Server) serveUDP(socket *UDPSocket) {
 	var wg sync.WaitGroup
-	for range workersEach {
-		wg.Go(func() { s.serveUDPWorker(packets(socket.UDPConn)) })
+	for range workersPerSocket {
+		wg.Go(func() { s.serveUDPWorker(newPacketConn(socket.UDPConn)) })
 	}
 	wg.Wait()
 }
 
 func (s *Server) serveUDPWorker(conn packetConn) {
-	w, slot, counters := s.newWorker(udp), s.views.join(), s.metrics.newUDPCounters()
-	defer s.views.part(slot)
+	w, slot, counters := s.newWorker(udp), s.views.register(), s.metrics.newUDPCounters()
+	defer s.views.unregister(slot)
 	query, buffer := make([]byte, maxQuery), make([]byte, 0, wire.Slack+1536)
 	for {
 		n, local, from, err := conn.read(query)
-		if s.ended(err) {
+		if s.isShutdown(err) {
 			return
 		}
 		if err != nil {
-			time.Sleep(receivePause)
+			time.Sleep(receiveBackoff)
 			continue
 		}
 		client, _ := netip.AddrFromSlice(from.IP)
-		w.look()
+		w.refresh()
 		view := s.views.enter(slot)
 		if out := w.respond(view, buffer, query[:n], client.Unmap()); len(out) > 0 {
 			if conn.write(out, local, from) != nil {
 				w.tally.unsent++
 			}
 		}
-		if w.handing.pending {
+		if w.handoff.pending {
 			w.handOffUDP(func(msg []byte) error { return conn.write(msg, local, from) })
 		}
 		s.views.leave(slot)
-		counters.take(&w.tally)
+		counters.drain(&w.tally)
 	}
 }

@@ -15,41 +15,41 @@ import (
 // slot and then checks that the view is still current. A publisher that swaps the view and then reads the slots
 // therefore misses no worker. Workers take no lock. They signal on leaving only while a publisher is waiting
 // (draining).
-type views struct {
+type viewTracker struct {
 	current   atomic.Pointer[View]
 	draining  atomic.Bool
 	published atomic.Int64 // when current was published, in nanoseconds since epoch
 	epoch     time.Time    // origin of monotonic timestamps
 
-	bell  chan struct{}
+	wake  chan struct{}
 	ready chan struct{} // closed by the first publication
 
 	mu      sync.Mutex
-	slots   map[*slot]struct{}
-	waiting []departure
+	slots   map[*viewSlot]struct{}
+	waiters []drainWaiter
 }
 
 // viewSlot holds the view that one worker is using. It fills a cache line, to avoid false sharing.
-type slot struct {
+type viewSlot struct {
 	using atomic.Pointer[View]
 	_     [56]byte
 }
 
 // drainWaiter waits for all workers to leave the views before a position.
-type departure struct {
+type drainWaiter struct {
 	before policy.Position
 	left   chan struct{}
 }
 
-func (vs *views) init() {
+func (vs *viewTracker) init() {
 	vs.epoch = time.Now()
-	vs.bell = make(chan struct{}, 1)
+	vs.wake = make(chan struct{}, 1)
 	vs.ready = make(chan struct{})
-	vs.slots = map[*slot]struct{}{}
+	vs.slots = map[*viewSlot]struct{}{}
 }
 
 // publish implements [Server.Publish].
-func (vs *views) publish(v *View) (<-chan struct{}, bool) {
+func (vs *viewTracker) publish(v *View) (<-chan struct{}, bool) {
 	vs.mu.Lock()
 	defer vs.mu.Unlock()
 	old := vs.current.Load()
@@ -61,21 +61,21 @@ func (vs *views) publish(v *View) (<-chan struct{}, bool) {
 	if old == nil {
 		close(vs.ready)
 	}
-	d := departure{before: v.Position(), left: make(chan struct{})}
-	if vs.waiting = append(vs.waiting, d); len(vs.waiting) == 1 {
+	d := drainWaiter{before: v.Position(), left: make(chan struct{})}
+	if vs.waiters = append(vs.waiters, d); len(vs.waiters) == 1 {
 		vs.draining.Store(true) // set before reading the slots; workers clear their slot before reading this
-		if !vs.settle() {
-			go vs.watch()
+		if !vs.releaseWaiters() {
+			go vs.watchDrain()
 		}
 	}
 	return d.left, true
 }
 
 // watchDrain releases waiters as workers leave old views, and returns when none remain.
-func (vs *views) watch() {
-	for range vs.bell {
+func (vs *viewTracker) watchDrain() {
+	for range vs.wake {
 		vs.mu.Lock()
-		done := vs.settle()
+		done := vs.releaseWaiters()
 		vs.mu.Unlock()
 		if done {
 			return
@@ -85,21 +85,21 @@ func (vs *views) watch() {
 
 // releaseWaiters releases the waiters whose earlier views are no longer in use, and reports whether none remain. The
 // caller must hold vs.mu.
-func (vs *views) settle() bool {
+func (vs *viewTracker) releaseWaiters() bool {
 	var oldest *View
 	for s := range vs.slots {
 		if v := s.using.Load(); v != nil && (oldest == nil || v.Position().Before(oldest.Position())) {
 			oldest = v
 		}
 	}
-	vs.waiting = slices.DeleteFunc(vs.waiting, func(d departure) bool {
+	vs.waiters = slices.DeleteFunc(vs.waiters, func(d drainWaiter) bool {
 		over := oldest == nil || !oldest.Position().Before(d.before)
 		if over {
 			close(d.left)
 		}
 		return over
 	})
-	if len(vs.waiting) > 0 {
+	if len(vs.waiters) > 0 {
 		return false
 	}
 	vs.draining.Store(false)
@@ -107,8 +107,8 @@ func (vs *views) settle() bool {
 }
 
 // register returns a new slot for a worker.
-func (vs *views) join() *slot {
-	s := new(slot)
+func (vs *viewTracker) register() *viewSlot {
+	s := new(viewSlot)
 	vs.mu.Lock()
 	vs.slots[s] = struct{}{}
 	vs.mu.Unlock()
@@ -116,7 +116,7 @@ func (vs *views) join() *slot {
 }
 
 // unregister removes the slot of a worker that has ended.
-func (vs *views) part(s *slot) {
+func (vs *viewTracker) unregister(s *viewSlot) {
 	vs.leave(s)
 	vs.mu.Lock()
 	delete(vs.slots, s)
@@ -124,7 +124,7 @@ func (vs *views) part(s *slot) {
 }
 
 // enter returns the current view, and marks it as in use until leave is called.
-func (vs *views) enter(s *slot) *View {
+func (vs *viewTracker) enter(s *viewSlot) *View {
 	for {
 		v := vs.current.Load()
 		s.using.Store(v)
@@ -135,16 +135,16 @@ func (vs *views) enter(s *slot) *View {
 }
 
 // age returns the time since the current view was published.
-func (vs *views) age() time.Duration {
+func (vs *viewTracker) age() time.Duration {
 	return time.Since(vs.epoch) - time.Duration(vs.published.Load())
 }
 
 // leave marks the slot's view as no longer in use. Call it only after all responses from that view have been sent.
-func (vs *views) leave(s *slot) {
+func (vs *viewTracker) leave(s *viewSlot) {
 	s.using.Store(nil)
 	if vs.draining.Load() {
 		select {
-		case vs.bell <- struct{}{}:
+		case vs.wake <- struct{}{}:
 		default: // a wakeup is already pending
 		}
 	}

@@ -16,11 +16,11 @@ import (
 )
 
 // emptyView returns a view of an empty state at position p.
-func viewWith(p policy.Position) *View {
+func emptyView(p policy.Position) *View {
 	return NewView(nil, &snapshot.Snapshot{Position: p, State: policy.NewState()})
 }
 
-func closed(c <-chan struct{}) bool {
+func isClosed(c <-chan struct{}) bool {
 	select {
 	case <-c:
 		return true
@@ -31,7 +31,7 @@ func closed(c <-chan struct{}) bool {
 
 // I-02: a view is replaced only by a later one.
 func TestPublishOnlyForward(t *testing.T) {
-	var vs views
+	var vs viewTracker
 	vs.init()
 	for _, c := range []struct {
 		at policy.Position
@@ -47,7 +47,7 @@ func TestPublishOnlyForward(t *testing.T) {
 		{policy.Position{Index: 100}, false},
 	} {
 		before := vs.current.Load()
-		v := viewWith(c.at)
+		v := emptyView(c.at)
 		if _, ok := vs.publish(v); ok != c.ok {
 			t.Errorf("publishing %v: %v", c.at, ok)
 		}
@@ -58,34 +58,34 @@ func TestPublishOnlyForward(t *testing.T) {
 }
 
 func TestPublishWaitsForWorkers(t *testing.T) {
-	var vs views
+	var vs viewTracker
 	vs.init()
-	left1, _ := vs.publish(viewWith(policy.Position{Index: 1}))
-	if !closed(left1) {
+	left1, _ := vs.publish(emptyView(policy.Position{Index: 1}))
+	if !isClosed(left1) {
 		t.Error("nobody used a view, yet somebody is waited for")
 	}
-	a, b := vs.join(), vs.join()
+	a, b := vs.register(), vs.register()
 	vs.enter(a)
-	left2, _ := vs.publish(viewWith(policy.Position{Index: 2}))
+	left2, _ := vs.publish(emptyView(policy.Position{Index: 2}))
 	vs.enter(b) // enters the second view
-	left3, _ := vs.publish(viewWith(policy.Position{Index: 3}))
-	if closed(left2) || closed(left3) {
+	left3, _ := vs.publish(emptyView(policy.Position{Index: 3}))
+	if isClosed(left2) || isClosed(left3) {
 		t.Fatal("a worker is in the first view, and both publications are said to be through")
 	}
 	vs.leave(a)
 	<-left2
-	if closed(left3) {
+	if isClosed(left3) {
 		t.Error("a worker is in the second view, and the third is said to be through")
 	}
 	if v := vs.enter(a); v.Position().Index != 3 {
 		t.Errorf("entered %v", v.Position())
 	}
-	vs.part(b) // unregistering also leaves the view
+	vs.unregister(b) // unregistering also leaves the view
 	<-left3
 	vs.leave(a)
 	vs.mu.Lock()
 	defer vs.mu.Unlock()
-	if vs.draining.Load() || len(vs.waiting) > 0 {
+	if vs.draining.Load() || len(vs.waiters) > 0 {
 		t.Error("workers are still asked to ring")
 	}
 }
@@ -93,17 +93,17 @@ func TestPublishWaitsForWorkers(t *testing.T) {
 // With workers entering and leaving concurrently, none is in an older view once left is closed.
 func TestPublishUnderLoad(t *testing.T) {
 	const last = 3000
-	var vs views
+	var vs viewTracker
 	vs.init()
-	vs.publish(viewWith(policy.Position{Index: 1}))
+	vs.publish(emptyView(policy.Position{Index: 1}))
 	stop := make(chan struct{})
 	var users [last + 1]atomic.Int32 // workers in each view, by their own count
 	var wg sync.WaitGroup
 	for range 4 {
 		wg.Go(func() {
-			s := vs.join()
-			defer vs.part(s)
-			for !closed(stop) {
+			s := vs.register()
+			defer vs.unregister(s)
+			for !isClosed(stop) {
 				n := &users[vs.enter(s).Position().Index]
 				n.Add(1)
 				runtime.Gosched()
@@ -113,7 +113,7 @@ func TestPublishUnderLoad(t *testing.T) {
 		})
 	}
 	for i := uint64(2); i <= last; i++ {
-		left, ok := vs.publish(viewWith(policy.Position{Index: i}))
+		left, ok := vs.publish(emptyView(policy.Position{Index: i}))
 		if !ok {
 			t.Fatalf("view %d was not taken", i)
 		}
@@ -131,7 +131,7 @@ func TestPublishUnderLoad(t *testing.T) {
 
 // A response that a TCP client does not read keeps its view in use until the write completes or fails.
 func TestPublishWaitsForQueuedTCP(t *testing.T) {
-	s := serving(t, Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{WriteTimeout: policy.Duration(30 * time.Second)}})
+	s := serveExampleZone(t, Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{WriteTimeout: policy.Duration(30 * time.Second)}})
 	conn, err := net.Dial("tcp", s.Addrs()[0].String())
 	if err != nil {
 		t.Fatal(err)
@@ -149,26 +149,26 @@ func TestPublishWaitsForQueuedTCP(t *testing.T) {
 	var busy *tcpConn
 	eventually(t, "the server is stuck writing", func() bool {
 		s.tcp.each(func(c *tcpConn) { busy = c })
-		return busy != nil && stuck(s, busy)
+		return busy != nil && isBlockedInView(s, busy)
 	})
 	left, ok := s.Publish(viewAt(t, exampleZone, 2))
-	if !ok || closed(left) {
+	if !ok || isClosed(left) {
 		t.Fatalf("published: %v, and said to be left with answers of the old view queued", ok)
 	}
 	go io.Copy(io.Discard, conn)
 	select {
 	case <-left:
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		t.Error("the old view was never left")
 	}
 }
 
 // isBlockedInView reports whether a connection holds a view without making progress.
-func stuck(s *started, c *tcpConn) bool {
-	before := c.last.Load()
+func isBlockedInView(s *testServer, c *tcpConn) bool {
+	before := c.lastActive.Load()
 	for range 50 {
 		runtime.Gosched()
-		if c.slot == nil || c.slot.using.Load() == nil || c.last.Load() != before {
+		if c.slot == nil || c.slot.using.Load() == nil || c.lastActive.Load() != before {
 			return false
 		}
 	}

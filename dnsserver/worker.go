@@ -17,54 +17,54 @@ type worker struct {
 	responder answer.Responder
 	request   answer.Request
 	tally     tally
-	handing   handing
+	handoff   handoffState
 
-	now  int64 // time of the last refresh, by Server.now
-	over int   // responses over the rate limit so far, for slip
+	now       int64 // time of the last refresh, by Server.now
+	overLimit int   // responses over the rate limit so far, for slip
 
-	purse  *limit.Purse // nil if responses are not rate-limited
-	random rand.PCG
-	silent bool // a drill has silenced the server
+	limiter *limit.Purse // nil if responses are not rate-limited
+	random  rand.PCG
+	silent  bool // a drill has silenced the server
 
-	waits  bool // the last query must wait for signing, and has no response yet
-	waited bool // the next query has already waited for the signing budget
+	mustWait bool // the last query must wait for signing, and has no response yet
+	waited   bool // the next query has already waited for the signing budget
 
-	sampling *sampling // nil while sampling is off
-	asked    uint32    // counts queries, to sample every n-th
-	meter    *meter    // nil if no service is counted
-	stripe   uint32    // selects the meter's counter for this worker
-	tap      *Tap      // nil without dnstap
+	samples       *sampleBuffer // nil while sampling is off
+	sampleCounter uint32        // counts queries, to sample every n-th
+	meter         *serviceMeter // nil if no service is counted
+	stripe        uint32        // selects the meter's counter for this worker
+	tap           *Tap          // nil without dnstap
 }
 
 func (s *Server) newWorker(transport transport) *worker {
 	w := &worker{server: s, random: *rand.NewPCG(rand.Uint64(), rand.Uint64())}
 	if transport == udp && s.limiter != nil {
-		w.purse = s.limiter.Purse()
+		w.limiter = s.limiter.Purse()
 	}
-	if w.request.Budget = s.signing.streams; transport == udp {
+	if w.request.Budget = s.signing.tcpBudget; transport == udp {
 		w.request.Budget = limit.NewBudget(s.config.Signing.CPUPercent)
 	}
-	w.responder.Options = s.options()
-	w.stripe = s.workers.Add(1)
-	w.serves(transport)
+	w.responder.Options = s.responderOptions()
+	w.stripe = s.workerCount.Add(1)
+	w.setTransport(transport)
 	return w
 }
 
 // setTransport sets the transport of the queries that follow.
-func (w *worker) serves(t transport) {
+func (w *worker) setTransport(t transport) {
 	w.request.TCP, w.request.Encrypted = t != udp, t == dot
 }
 
 // refresh caches the clock and the server's changeable settings, such as the cookie keys. Call it once for each batch
 // of queries.
-func (w *worker) look() {
+func (w *worker) refresh() {
 	t := time.Now()
 	w.now, w.request.Now = int64(t.Sub(w.server.epoch)), uint32(t.Unix())
 	w.request.Mono, w.request.SigningTime = w.now, w.server.signingTimeAt(t, w.now).Unix()
 	w.request.Keys = w.server.cookies.Load()
 	w.silent = w.server.silent.Load()
-	w.handing.on = w.server.handoff.on.Load()
-	w.sampling = w.server.sampling.Load()
+	w.handoff.enabled = w.server.handoff.enabled.Load()
+	w.samples = w.server.samples.Load()
 	w.meter, w.tap = w.server.meter.Load(), w.server.tap.Load()
 }
 
@@ -83,32 +83,32 @@ func (w *worker) respond(v *View, dst, packet []byte, client netip.Addr) (out []
 		return dst
 	}
 	w.request.Packet, w.request.Client, w.request.Rand = packet, client, w.random.Uint64()
-	w.request.Trusted, w.request.Waited, w.waited = w.server.exempt(client), w.waited, false
+	w.request.Trusted, w.request.Waited, w.waited = w.server.isExempt(client), w.waited, false
 	out = w.responder.Respond(v, dst, &w.request)
-	if w.handing.on && w.responder.Special() {
-		w.divert()
+	if w.handoff.enabled && w.responder.Special() {
+		w.markForHandOff()
 		return dst
 	}
-	if o := w.responder.Outcome.Obstacle; o != answer.NoObstacle && w.meet(o) {
+	if o := w.responder.Outcome.Obstacle; o != answer.NoObstacle && w.noteObstacle(o) {
 		return dst
 	}
-	if w.limited() {
-		return w.limit(dst, out)
+	if w.overRateLimit() {
+		return w.slipOrDrop(dst, out)
 	}
 	if w.responder.Outcome.Amplified {
-		out = w.withinBytes(dst, out)
+		out = w.limitSignedBytes(dst, out)
 	}
 	w.tally.count(&w.responder)
 	w.observe(v, out[len(dst):])
-	if w.sampling != nil {
+	if w.samples != nil {
 		w.sample(packet, out[len(dst):], client)
 	}
 	return out
 }
 
 // isExempt reports whether an address is exempt from rate and size limits.
-func (s *Server) exempt(client netip.Addr) bool {
-	if client.Is4() && !s.exempts[client.As4()[0]] {
+func (s *Server) isExempt(client netip.Addr) bool {
+	if client.Is4() && !s.exemptFirstByte[client.As4()[0]] {
 		return false
 	}
 	for i := range s.config.RateLimit.Exempt {
@@ -121,19 +121,19 @@ func (s *Server) exempt(client netip.Addr) bool {
 
 // overRateLimit charges the last response to the rate limit, and reports whether it exceeds the limit. Only responses
 // to addresses that may be spoofed are charged.
-func (w *worker) limited() bool {
+func (w *worker) overRateLimit() bool {
 	o := &w.responder.Outcome
-	if w.purse == nil || w.request.TCP || w.request.Trusted || o.Verified || !o.Answered {
+	if w.limiter == nil || w.request.TCP || w.request.Trusted || o.Verified || !o.Answered {
 		return false
 	}
-	return !w.purse.Take(limit.Key{Client: w.request.Client, Zone: o.Zone, Class: o.Class}, w.now)
+	return !w.limiter.Take(limit.Key{Client: w.request.Client, Zone: o.Zone, Class: o.Class}, w.now)
 }
 
 // slipOrDrop returns the replacement for a response that exceeds the rate limit: a truncated response or small error
 // for every Slip-th one, and otherwise dst, to drop it.
-func (w *worker) limit(dst, out []byte) []byte {
-	w.over++
-	if slip := *w.server.config.RateLimit.Slip; slip == 0 || w.over%slip != 0 {
+func (w *worker) slipOrDrop(dst, out []byte) []byte {
+	w.overLimit++
+	if slip := *w.server.config.RateLimit.Slip; slip == 0 || w.overLimit%slip != 0 {
 		w.tally.limited++
 		return dst
 	}
@@ -146,12 +146,12 @@ func (w *worker) limit(dst, out []byte) []byte {
 }
 
 // panicLogInterval is the minimum time between logged panics. The metric counts them all (S-08).
-const panicLogEvery = time.Minute
+const panicLogInterval = time.Minute
 
 // logPanic logs a recovered panic with its stack, at most once per panicLogInterval.
 func (s *Server) logPanic(cause any) {
 	last, now := s.panicLogged.Load(), s.now()
-	if now-last < int64(panicLogEvery) || !s.panicLogged.CompareAndSwap(last, now) {
+	if now-last < int64(panicLogInterval) || !s.panicLogged.CompareAndSwap(last, now) {
 		return
 	}
 	s.log.Error("a DNS query could not be answered because of a bug; please report this",

@@ -12,146 +12,146 @@ import (
 // stateHolder holds this node's newest state, from the journal or from Raft, and notifies watchers when it changes. It
 // never goes back to an older state (I-02): while a reopened Raft replays entries that it already has, nothing is
 // published.
-type board struct {
-	log       *slog.Logger
-	onCommit  func(Commit)
-	onRestore func(*policy.State)
-	state     atomic.Pointer[policy.State]
-	clocks    func() Reading
-	keeper    *Timekeeper
-	sums      sums
+type stateHolder struct {
+	log        *slog.Logger
+	onCommit   func(Commit)
+	onRestore  func(*policy.State)
+	state      atomic.Pointer[policy.State]
+	clocks     func() Reading
+	timekeeper *Timekeeper
+	hashes     hashHistory
 
-	turn sync.Mutex    // serializes changes to the published state
-	held bool          // states from Raft are not being published
-	late *policy.State // the newest state that arrived during the hold, or nil
+	publishMu sync.Mutex    // serializes changes to the published state
+	held      bool          // states from Raft are not being published
+	pending   *policy.State // the newest state that arrived during the hold, or nil
 
 	mu       sync.Mutex
 	watchers map[chan struct{}]struct{}
 }
 
-func newBoard(cfg Config) *board {
-	b := &board{
+func newStateHolder(cfg Config) *stateHolder {
+	h := &stateHolder{
 		log: cfg.Logger, onCommit: cfg.OnCommit, onRestore: cfg.OnRestore, watchers: map[chan struct{}]struct{}{}, clocks: cfg.Clocks, held: cfg.Hold,
 	}
-	if b.clocks == nil {
-		b.clocks = reader()
+	if h.clocks == nil {
+		h.clocks = newClockReader()
 	}
-	b.keeper = NewTimekeeper(b.clocks())
+	h.timekeeper = NewTimekeeper(h.clocks())
 	s := cfg.Initial
 	if s == nil {
 		s = policy.NewState()
 	}
-	b.show(s)
-	return b
+	h.publish(s)
+	return h
 }
 
 // publish makes s the current state, and records its hash and clock.
-func (b *board) show(s *policy.State) {
-	b.state.Store(s)
-	b.sums.add(s)
-	b.keeper.Saw(s.Clock, b.clocks())
+func (h *stateHolder) publish(s *policy.State) {
+	h.state.Store(s)
+	h.hashes.add(s)
+	h.timekeeper.Saw(s.Clock, h.clocks())
 }
 
 // advance publishes the state after one entry and calls OnCommit. If prev, the state before the entry, is not the
 // published one, or during a hold, it acts like restore.
-func (b *board) advance(prev *policy.State, c Commit) {
-	b.turn.Lock()
-	defer b.turn.Unlock()
-	if b.held || b.state.Load() != prev {
-		b.take(c.State)
+func (h *stateHolder) advance(prev *policy.State, c Commit) {
+	h.publishMu.Lock()
+	defer h.publishMu.Unlock()
+	if h.held || h.state.Load() != prev {
+		h.restoreLocked(c.State)
 		return
 	}
-	b.show(c.State)
-	if b.onCommit != nil {
-		b.hook("OnCommit", func() { b.onCommit(c) })
+	h.publish(c.State)
+	if h.onCommit != nil {
+		h.callHook("OnCommit", func() { h.onCommit(c) })
 	}
-	b.wake()
+	h.notifyWatchers()
 }
 
 // restore publishes a state that does not directly follow the published one, if it is newer, and calls OnRestore.
-func (b *board) restored(s *policy.State) {
-	b.turn.Lock()
-	defer b.turn.Unlock()
-	b.take(s)
+func (h *stateHolder) restore(s *policy.State) {
+	h.publishMu.Lock()
+	defer h.publishMu.Unlock()
+	h.restoreLocked(s)
 }
 
 // hold stops publishing new states until release is called.
-func (b *board) hold() {
-	b.turn.Lock()
-	defer b.turn.Unlock()
-	b.held = true
+func (h *stateHolder) hold() {
+	h.publishMu.Lock()
+	defer h.publishMu.Unlock()
+	h.held = true
 }
 
 // release ends a hold, and publishes the newest state that arrived during it.
-func (b *board) release() {
-	b.turn.Lock()
-	defer b.turn.Unlock()
-	s := b.late
-	b.held, b.late = false, nil
+func (h *stateHolder) release() {
+	h.publishMu.Lock()
+	defer h.publishMu.Unlock()
+	s := h.pending
+	h.held, h.pending = false, nil
 	if s != nil {
-		b.take(s)
+		h.restoreLocked(s)
 	}
-	b.wake()
+	h.notifyWatchers()
 }
 
-func (b *board) holds() bool {
-	b.turn.Lock()
-	defer b.turn.Unlock()
-	return b.held
+func (h *stateHolder) isHeld() bool {
+	h.publishMu.Lock()
+	defer h.publishMu.Unlock()
+	return h.held
 }
 
 // newest returns the newest state received, even if a hold keeps it unpublished.
-func (b *board) reached() *policy.State {
-	b.turn.Lock()
-	defer b.turn.Unlock()
-	if b.late != nil {
-		return b.late
+func (h *stateHolder) newest() *policy.State {
+	h.publishMu.Lock()
+	defer h.publishMu.Unlock()
+	if h.pending != nil {
+		return h.pending
 	}
-	return b.state.Load()
+	return h.state.Load()
 }
 
 // restoreLocked implements restore. The caller must hold publishMu.
-func (b *board) take(s *policy.State) {
-	shown := b.state.Load()
-	at, next := shown.Position(), s.Position()
+func (h *stateHolder) restoreLocked(s *policy.State) {
+	published := h.state.Load()
+	at, next := published.Position(), s.Position()
 	if at == next {
-		if shown.Hash() == s.Hash() {
-			b.show(s) // replay has caught up, so the next entry follows this state
+		if published.Hash() == s.Hash() {
+			h.publish(s) // replay has caught up, so the next entry follows this state
 		} else {
-			b.log.Error("this node's journal disagrees with the cluster's log; following the log from its next entry", "index", s.Index)
+			h.log.Error("this node's journal disagrees with the cluster's log; following the log from its next entry", "index", s.Index)
 		}
 	}
 	if !at.Before(next) {
 		return // a replay of entries that are already published
 	}
-	if b.held {
-		if b.late == nil || b.late.Position().Before(next) { // a reopened Raft may replay older states
-			b.late = s
+	if h.held {
+		if h.pending == nil || h.pending.Position().Before(next) { // a reopened Raft may replay older states
+			h.pending = s
 		}
 		return
 	}
-	b.show(s)
-	if b.onRestore != nil {
-		b.hook("OnRestore", func() { b.onRestore(s) })
+	h.publish(s)
+	if h.onRestore != nil {
+		h.callHook("OnRestore", func() { h.onRestore(s) })
 	}
-	b.wake()
+	h.notifyWatchers()
 }
 
 // callHook calls one of the node's hooks and logs any panic, which on Raft's goroutine would end the process.
-func (b *board) hook(name string, fn func()) {
+func (h *stateHolder) callHook(name string, fn func()) {
 	defer func() {
 		if r := recover(); r != nil {
-			b.log.Error("a hook of the replicated store panicked; this is a bug", "hook", name, "panic", r)
+			h.log.Error("a hook of the replicated store panicked; this is a bug", "hook", name, "panic", r)
 		}
 	}()
 	fn()
 }
 
 // notifyWatchers signals all watchers without blocking.
-func (b *board) wake() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for ch := range b.watchers {
+func (h *stateHolder) notifyWatchers() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for ch := range h.watchers {
 		select {
 		case ch <- struct{}{}:
 		default: // a signal is already pending
@@ -160,25 +160,25 @@ func (b *board) wake() {
 }
 
 // watch registers a channel that is signaled after each publication, until stop is called.
-func (b *board) watch() (ch chan struct{}, stop func()) {
+func (h *stateHolder) watch() (ch chan struct{}, stop func()) {
 	ch = make(chan struct{}, 1)
-	b.mu.Lock()
-	b.watchers[ch] = struct{}{}
-	b.mu.Unlock()
+	h.mu.Lock()
+	h.watchers[ch] = struct{}{}
+	h.mu.Unlock()
 	return ch, func() {
-		b.mu.Lock()
-		delete(b.watchers, ch)
-		b.mu.Unlock()
+		h.mu.Lock()
+		delete(h.watchers, ch)
+		h.mu.Unlock()
 	}
 }
 
 // State returns this node's newest published state. It is never nil.
-func (s *Store) State() *policy.State { return s.board.state.Load() }
+func (s *Store) State() *policy.State { return s.holder.state.Load() }
 
 // Watch returns a channel that is signaled after State changes, until ctx is done. Several changes in a row may give
 // one signal.
 func (s *Store) Watch(ctx context.Context) <-chan struct{} {
-	ch, stop := s.board.watch()
+	ch, stop := s.holder.watch()
 	context.AfterFunc(ctx, stop)
 	return ch
 }
@@ -188,7 +188,7 @@ func (s *Store) Wait(ctx context.Context, index uint64) error {
 	if s.State().Index >= index {
 		return nil
 	}
-	ch, stop := s.board.watch()
+	ch, stop := s.holder.watch()
 	defer stop()
 	for s.State().Index < index {
 		select {
@@ -201,20 +201,20 @@ func (s *Store) Wait(ctx context.Context, index uint64) error {
 }
 
 // Hold freezes State, whatever Raft applies, until Release is called or this node becomes the leader.
-func (s *Store) Hold() { s.board.hold() }
+func (s *Store) Hold() { s.holder.hold() }
 
 // Release ends a hold: State becomes the newest state that Raft has applied, and watchers are signaled.
-func (s *Store) Release() { s.board.release() }
+func (s *Store) Release() { s.holder.release() }
 
 // Held reports whether State is frozen by a hold.
-func (s *Store) Held() bool { return s.board.holds() }
+func (s *Store) Held() bool { return s.holder.isHeld() }
 
 // Reached returns the position that Raft has brought this node to, even if State is held. It returns the zero Position
 // until the node is a member in its own state, because the cluster was further ahead when it admitted the node. For a
 // node opened without a state, it also does so until the node has reapplied its whole log.
 func (s *Store) Reached() policy.Position {
-	inst, newest := s.running.Load(), s.board.reached()
-	if !newest.Members.Has(s.cfg.ServerID) || s.cfg.Initial == nil && (inst == nil || inst.raft.AppliedIndex() < inst.last) {
+	inst, newest := s.running.Load(), s.holder.newest()
+	if !newest.Members.Has(s.cfg.ServerID) || s.cfg.Initial == nil && (inst == nil || inst.raft.AppliedIndex() < inst.lastIndexAtOpen) {
 		return policy.Position{}
 	}
 	return newest.Position()

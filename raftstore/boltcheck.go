@@ -24,12 +24,12 @@ const (
 	boltBranch     = 0x01
 	boltLeaf       = 0x02
 	boltBucket     = 0x01 // flag of a leaf element
-	boltDepth      = 64
+	boltMaxDepth   = 64
 )
 
 // validateBoltFile returns an error if a bbolt file is structurally damaged. It skips a file that is missing, or locked
 // by another process.
-func checkBolt(path string) error {
+func validateBoltFile(path string) error {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -45,10 +45,10 @@ func checkBolt(path string) error {
 	if err != nil || info.Size() == 0 {
 		return err
 	}
-	w := boltWalk{f: f, size: uint64(info.Size())}
-	err = w.meta()
+	w := boltWalker{f: f, size: uint64(info.Size())}
+	err = w.readMeta()
 	if err == nil {
-		err = w.page(w.root, 0, keys{})
+		err = w.validatePage(w.root, 0, keyRange{})
 	}
 	if err != nil {
 		return fmt.Errorf("%w: %s is damaged: %w", errLogLost, path, err)
@@ -57,7 +57,7 @@ func checkBolt(path string) error {
 }
 
 // boltWalker traverses the pages of a bbolt file to validate them.
-type boltWalk struct {
+type boltWalker struct {
 	f        io.ReaderAt
 	size     uint64 // of the file
 	pageSize uint64
@@ -67,7 +67,7 @@ type boltWalk struct {
 }
 
 // readMeta reads the newer of the two valid meta pages, as bbolt does, and checks the file's length.
-func (w *boltWalk) meta() error {
+func (w *boltWalker) readMeta() error {
 	found, newest := false, uint64(0)
 	try := func(at uint64) {
 		b := make([]byte, boltPageHeader+64)
@@ -106,11 +106,11 @@ func (w *boltWalk) meta() error {
 }
 
 // keyRange is the range that the keys of a page must lie in. A nil bound is open.
-type keys struct{ from, below []byte }
+type keyRange struct{ from, below []byte }
 
 // validatePage validates a page of a bucket's tree, and all pages below it.
-func (w *boltWalk) page(id uint64, depth int, in keys) error {
-	if id < 2 || id >= w.limit || w.seen[id] || depth > boltDepth {
+func (w *boltWalker) validatePage(id uint64, depth int, in keyRange) error {
+	if id < 2 || id >= w.limit || w.seen[id] || depth > boltMaxDepth {
 		return fmt.Errorf("its tree leads to page %d, which cannot be (%d pages, depth %d)", id, w.limit, depth)
 	}
 	w.seen[id] = true
@@ -132,11 +132,11 @@ func (w *boltWalk) page(id uint64, depth int, in keys) error {
 	if _, err := w.f.ReadAt(b, int64(id*w.pageSize)); err != nil {
 		return err
 	}
-	return w.elements(b, depth, id, in)
+	return w.validateElements(b, depth, id, in)
 }
 
 // validateElements validates the elements of a branch or leaf page, which may be an inline bucket.
-func (w *boltWalk) elements(b []byte, depth int, id uint64, in keys) error {
+func (w *boltWalker) validateElements(b []byte, depth int, id uint64, in keyRange) error {
 	le := binary.LittleEndian
 	flags, count := le.Uint16(b[8:]), uint64(le.Uint16(b[10:]))
 	if flags != boltBranch && flags != boltLeaf || boltPageHeader+16*count > uint64(len(b)) || flags == boltBranch && count == 0 {
@@ -173,9 +173,9 @@ func (w *boltWalk) elements(b []byte, depth int, id uint64, in keys) error {
 			if i+1 < count {
 				below = key(i + 1)
 			}
-			err = w.page(le.Uint64(e[8:]), depth+1, keys{k, below})
+			err = w.validatePage(le.Uint64(e[8:]), depth+1, keyRange{k, below})
 		} else if le.Uint32(e)&boltBucket != 0 {
-			err = w.bucket(b[at+pos+keySize:at+pos+keySize+valueSize], depth, id)
+			err = w.validateBucket(b[at+pos+keySize:at+pos+keySize+valueSize], depth, id)
 		}
 		if err != nil {
 			return err
@@ -185,15 +185,15 @@ func (w *boltWalk) elements(b []byte, depth int, id uint64, in keys) error {
 }
 
 // validateBucket validates the nested bucket in a leaf element's value.
-func (w *boltWalk) bucket(value []byte, depth int, id uint64) error {
+func (w *boltWalker) validateBucket(value []byte, depth int, id uint64) error {
 	if len(value) < 16 {
 		return fmt.Errorf("page %d holds half a bucket", id)
 	}
 	if root := binary.LittleEndian.Uint64(value); root != 0 {
-		return w.page(root, depth+1, keys{})
+		return w.validatePage(root, depth+1, keyRange{})
 	}
-	if len(value) < 16+boltPageHeader || depth > boltDepth {
+	if len(value) < 16+boltPageHeader || depth > boltMaxDepth {
 		return fmt.Errorf("page %d holds half an inline bucket", id)
 	}
-	return w.elements(value[16:], depth+1, id, keys{})
+	return w.validateElements(value[16:], depth+1, id, keyRange{})
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // newBoltFile creates a raft.db whose log is as large and fragmented as it would be after a few snapshots.
-func boltFile(t *testing.T) (path string, content []byte) {
+func newBoltFile(t *testing.T) (path string, content []byte) {
 	t.Helper()
 	dir := t.TempDir()
 	d := must(openDisk(dir))
@@ -38,12 +38,12 @@ func boltFile(t *testing.T) (path string, content []byte) {
 	return path, must(os.ReadFile(path))
 }
 
-func TestCheckBoltAcceptsWhatBoltWrites(t *testing.T) {
-	path, _ := boltFile(t)
-	if err := checkBolt(path); err != nil {
+func TestIntactBoltFileIsValid(t *testing.T) {
+	path, _ := newBoltFile(t)
+	if err := validateBoltFile(path); err != nil {
 		t.Error(err)
 	}
-	if err := checkBolt(path + ".absent"); err != nil {
+	if err := validateBoltFile(path + ".absent"); err != nil {
 		t.Error(err)
 	}
 	d := must(openDisk(filepath.Dir(path)))
@@ -56,7 +56,7 @@ func TestCheckBoltAcceptsWhatBoltWrites(t *testing.T) {
 // A truncated file, or one with a damaged page, is either rejected or read. It never crashes the process, which would
 // end this test.
 func TestDamagedBoltDoesNotEndTheProcess(t *testing.T) {
-	path, content := boltFile(t)
+	path, content := newBoltFile(t)
 	dir := filepath.Dir(path)
 	random := rand.New(rand.NewSource(1))
 	refused := 0
@@ -80,7 +80,7 @@ func TestDamagedBoltDoesNotEndTheProcess(t *testing.T) {
 		if err := os.WriteFile(path, b, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if err := survive(func() error { return useBolt(dir) }); err != nil {
+		if err := catchPanic(func() error { return exerciseBolt(dir) }); err != nil {
 			refused++
 			if errors.Is(err, errLocked) {
 				t.Fatal("an earlier opening left the file locked behind it")
@@ -93,12 +93,12 @@ func TestDamagedBoltDoesNotEndTheProcess(t *testing.T) {
 }
 
 // exerciseBolt opens the log in dir, and reads and writes it through a diskGuard.
-func useBolt(dir string) error {
+func exerciseBolt(dir string) error {
 	d, err := openDisk(dir)
 	if err != nil {
 		return err
 	}
-	g := newGuard(d)
+	g := newDiskGuard(d)
 	done := make(chan error, 1)
 	go func() { // the guard may end this goroutine
 		err := fmt.Errorf("ended by the guard")
@@ -112,7 +112,7 @@ func useBolt(dir string) error {
 		err = nil
 	}()
 	err = <-done
-	if e := survive(d.Close); e != nil && err == nil {
+	if e := catchPanic(d.Close); e != nil && err == nil {
 		err = e
 	}
 	return err

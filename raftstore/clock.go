@@ -18,11 +18,11 @@ type Reading struct {
 }
 
 // newClockReader returns a function that reads this machine's clocks.
-func reader() func() Reading {
-	began, boot, ask := time.Now(), BootID(), askKernel()
+func newClockReader() func() Reading {
+	began, boot, ask := time.Now(), BootID(), canCallAdjtimex()
 	return func() Reading {
 		now := time.Now()
-		return Reading{Wall: now.UnixNano(), Mono: now.Sub(began), Boot: boot, Up: Uptime(), Unsynced: ask && unsynced()}
+		return Reading{Wall: now.UnixNano(), Mono: now.Sub(began), Boot: boot, Up: Uptime(), Unsynced: ask && wallClockUnsynced()}
 	}
 }
 
@@ -33,12 +33,12 @@ func reader() func() Reading {
 // A process that has been the leader or followed one is in sync, and derives the State clock from monotonic time. Wall
 // clocks are used only if no member is in sync, which means that all were off.
 type Timekeeper struct {
-	mu     sync.Mutex
-	opened Reading
-	clock  int64 // a lower bound on the State clock at monotonic time at
-	at     time.Duration
-	inStep bool // clock was exact, and not only a lower bound
-	stands bool // the State clock does not include this machine's downtime
+	mu                sync.Mutex
+	started           Reading
+	clock             int64 // a lower bound on the State clock at monotonic time at
+	at                time.Duration
+	inSync            bool // clock was exact, and not only a lower bound
+	downtimeUncounted bool // the State clock does not include this machine's downtime
 }
 
 // Told is a member's estimate of the State clock, as reported to a new leader. The zero value means that the member did
@@ -71,18 +71,18 @@ func ParseMark(text string) (m Mark, err error) {
 }
 
 // NewTimekeeper returns the Timekeeper of a process that starts now.
-func NewTimekeeper(now Reading) *Timekeeper { return &Timekeeper{opened: now, at: now.Mono} }
+func NewTimekeeper(now Reading) *Timekeeper { return &Timekeeper{started: now, at: now.Mono} }
 
 // Saw records the clock of a state that has just arrived, as a lower bound on the State clock. The highest lower bound,
 // advanced by monotonic time, is kept.
 func (k *Timekeeper) Saw(clock int64, now Reading) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.saw(clock, now)
+	k.observeLocked(clock, now)
 }
 
-func (k *Timekeeper) saw(clock int64, now Reading) {
-	if clock > k.runs(now) {
+func (k *Timekeeper) observeLocked(clock int64, now Reading) {
+	if clock > k.estimate(now) {
 		k.clock, k.at = clock, now.Mono
 	}
 }
@@ -91,15 +91,15 @@ func (k *Timekeeper) saw(clock int64, now Reading) {
 func (k *Timekeeper) Follow(clock int64, now Reading) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.saw(clock, now)
-	k.inStep = true
+	k.observeLocked(clock, now)
+	k.inSync = true
 }
 
 // Mark returns a checkpoint for Resume in the next process. ok is false while this process is not in sync.
 func (k *Timekeeper) Mark(now Reading) (m Mark, ok bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return Mark{Clock: k.runs(now), Boot: now.Boot, Up: now.Up}, k.inStep
+	return Mark{Clock: k.estimate(now), Boot: now.Boot, Up: now.Up}, k.inSync
 }
 
 // Resume restores the previous process's checkpoint. If the machine has not rebooted since, this process is in sync;
@@ -113,21 +113,21 @@ func (k *Timekeeper) Resume(m Mark, now Reading) {
 }
 
 // estimate returns the recorded State clock, advanced by the monotonic time since. The caller must hold k.mu.
-func (k *Timekeeper) runs(now Reading) int64 { return k.clock + int64(now.Mono-k.at) }
+func (k *Timekeeper) estimate(now Reading) int64 { return k.clock + int64(now.Mono-k.at) }
 
 // Tell returns this process's estimate of the State clock, for a new leader.
 func (k *Timekeeper) Tell(now Reading) Told {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.tell(now)
+	return k.reportLocked(now)
 }
 
 // reportLocked returns the estimate for a new leader. If the wall clock was stepped since the process started, it uses
 // the earlier of the stepped and unstepped times: either may be right, and nothing must expire early. The caller must
 // hold k.mu.
-func (k *Timekeeper) tell(now Reading) Told {
-	unset := k.opened.Wall + int64(now.Mono-k.opened.Mono)
-	return Told{Clock: k.runs(now), InStep: k.inStep, Wall: min(now.Wall, unset)}
+func (k *Timekeeper) reportLocked(now Reading) Told {
+	unstepped := k.started.Wall + int64(now.Mono-k.started.Mono)
+	return Told{Clock: k.estimate(now), InStep: k.inSync, Wall: min(now.Wall, unstepped)}
 }
 
 // Begin returns the State clock at which a new leader's term starts, given the other members' reports, and marks this
@@ -140,7 +140,7 @@ func (k *Timekeeper) tell(now Reading) Told {
 func (k *Timekeeper) Begin(now Reading, others ...Told) int64 {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	own := k.tell(now)
+	own := k.reportLocked(now)
 	clock, known, walls := own.Clock, own.InStep, []int64{own.Wall}
 	for _, o := range others {
 		clock, known = max(clock, o.Clock), known || o.InStep
@@ -148,12 +148,12 @@ func (k *Timekeeper) Begin(now Reading, others ...Told) int64 {
 			walls = append(walls, o.Wall)
 		}
 	}
-	k.stands = !known && len(others) == 0 && now.Unsynced && k.clock != 0 // the clock is 0 in a new cluster
-	if !known && !k.stands {
+	k.downtimeUncounted = !known && len(others) == 0 && now.Unsynced && k.clock != 0 // the clock is 0 in a new cluster
+	if !known && !k.downtimeUncounted {
 		slices.Sort(walls)
 		clock = max(clock, min(own.Wall, walls[(len(walls)-1)/2]))
 	}
-	k.clock, k.at, k.inStep = clock, now.Mono, true
+	k.clock, k.at, k.inSync = clock, now.Mono, true
 	return clock
 }
 
@@ -162,7 +162,7 @@ func (k *Timekeeper) Begin(now Reading, others ...Told) int64 {
 func (k *Timekeeper) Stands() bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.stands
+	return k.downtimeUncounted
 }
 
 // CatchUp adds the uncounted downtime to the State clock and returns it, once the kernel reports the wall clock as
@@ -171,12 +171,12 @@ func (k *Timekeeper) Stands() bool {
 func (k *Timekeeper) CatchUp(now Reading, changed bool) time.Duration {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.stands = k.stands && !changed
-	if !k.stands || now.Unsynced {
+	k.downtimeUncounted = k.downtimeUncounted && !changed
+	if !k.downtimeUncounted || now.Unsynced {
 		return 0
 	}
-	k.stands = false
-	late := max(0, now.Wall-k.runs(now))
+	k.downtimeUncounted = false
+	late := max(0, now.Wall-k.estimate(now))
 	k.clock += late
 	return time.Duration(late)
 }

@@ -45,7 +45,7 @@ func TestTimekeeper(t *testing.T) {
 }
 
 // After a full shutdown, a new leader uses the earlier of its own wall clock and the median of all.
-func TestBeginWithOthers(t *testing.T) {
+func TestClockAfterFullShutdown(t *testing.T) {
 	const start = int64(1_700_000_000e9)
 	const m, h = int64(time.Minute), int64(time.Hour)
 	wall := func(after int64) Told { return Told{Clock: start, Wall: start + after} }
@@ -80,7 +80,7 @@ func TestBeginWithOthers(t *testing.T) {
 	}
 }
 
-func TestMarks(t *testing.T) {
+func TestClockCheckpoints(t *testing.T) {
 	m := Mark{Clock: 1_700_000_000e9, Up: time.Hour, Boot: "b1"}
 	if got, err := ParseMark(m.String()); err != nil || got != m {
 		t.Errorf("%q is read as %+v, %v", m, got, err)
@@ -114,15 +114,15 @@ func TestMarks(t *testing.T) {
 
 // I-21: if wall clocks are stepped forward or back while nodes run, the next leader continues the State clock
 // unaffected.
-func TestSettingWallClocks(t *testing.T) {
+func TestWallClockStepsDoNotMoveStateClock(t *testing.T) {
 	for _, set := range []time.Duration{time.Hour, -time.Hour} {
 		t.Run(fmt.Sprint(set), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var wrong atomic.Int64 // the wall clocks' error
-				stores, stop := memoryCluster(t, func(c *Config) {
-					true_ := reader()
+				stores, stop := newMemoryCluster(t, func(c *Config) {
+					realClocks := newClockReader()
 					c.Clocks = func() Reading {
-						now := true_()
+						now := realClocks()
 						now.Wall += wrong.Load()
 						return now
 					}
@@ -139,10 +139,10 @@ func TestSettingWallClocks(t *testing.T) {
 				write := func(request string) (at *Store, clock int64) {
 					for {
 						for _, s := range stores {
-							if r := s.reign.Load(); r == nil {
+							if r := s.leaderTerm.Load(); r == nil {
 								continue
 							}
-							if o, err := s.Propose(t.Context(), member(request, request)); err == nil && o.Refused == nil {
+							if o, err := s.Propose(t.Context(), putMember(request, request)); err == nil && o.Refused == nil {
 								return s, s.State().Clock
 							}
 						}

@@ -23,7 +23,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-const patience = 30 * time.Second
+const testTimeout = 30 * time.Second
 
 func must[T any](v T, err error) T {
 	if err != nil {
@@ -35,7 +35,7 @@ func must[T any](v T, err error) T {
 // eventually polls until ok, or fails the test.
 func eventually(t testing.TB, what string, ok func() bool) {
 	t.Helper()
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(testTimeout)
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
 	for !ok() {
@@ -47,20 +47,20 @@ func eventually(t testing.TB, what string, ok func() bool) {
 }
 
 // diskFaults injects errors and delays into a test node's disk operations.
-type faults struct {
+type diskFaults struct {
 	disk
 	mu   sync.Mutex
 	fail func(op string) error // called before every operation; nil injects nothing
 }
 
-func (f *faults) set(fail func(op string) error) {
+func (f *diskFaults) set(fail func(op string) error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.fail = fail
 }
 
 // inject calls the fault function, if any, for an operation.
-func (f *faults) ask(op string) error {
+func (f *diskFaults) inject(op string) error {
 	f.mu.Lock()
 	fail := f.fail
 	f.mu.Unlock()
@@ -71,7 +71,7 @@ func (f *faults) ask(op string) error {
 }
 
 // failOps returns a fault function that fails the named operations with an I/O error.
-func failing(ops ...string) func(string) error {
+func failOps(ops ...string) func(string) error {
 	return func(op string) error {
 		for _, o := range ops {
 			if o == op {
@@ -85,50 +85,50 @@ func failing(ops ...string) func(string) error {
 // faultyDisk wraps an open disk with diskFaults, which outlive it across reopens.
 type faultyDisk struct {
 	disk
-	faults *faults
+	faults *diskFaults
 }
 
 func (d faultyDisk) GetLog(i uint64, l *raft.Log) error {
-	if err := d.faults.ask("GetLog"); err != nil {
+	if err := d.faults.inject("GetLog"); err != nil {
 		return err
 	}
 	return d.disk.GetLog(i, l)
 }
 
 func (d faultyDisk) StoreLogs(l []*raft.Log) error {
-	if err := d.faults.ask("StoreLogs"); err != nil {
+	if err := d.faults.inject("StoreLogs"); err != nil {
 		return err
 	}
 	return d.disk.StoreLogs(l)
 }
 
 func (d faultyDisk) Set(k, v []byte) error {
-	if err := d.faults.ask("Set"); err != nil {
+	if err := d.faults.inject("Set"); err != nil {
 		return err
 	}
 	return d.disk.Set(k, v)
 }
 
 func (d faultyDisk) SetUint64(k []byte, v uint64) error {
-	if err := d.faults.ask("Set"); err != nil {
+	if err := d.faults.inject("Set"); err != nil {
 		return err
 	}
 	return d.disk.SetUint64(k, v)
 }
 
 func (d faultyDisk) LastIndex() (uint64, error) {
-	if err := d.faults.ask("LastIndex"); err != nil {
+	if err := d.faults.inject("LastIndex"); err != nil {
 		return 0, err
 	}
 	return d.disk.LastIndex()
 }
 
 // testNode is one member of a test cluster.
-type node struct {
+type testNode struct {
 	t       testing.TB
 	cfg     Config
 	id      *peer.Identity
-	faults  *faults
+	faults  *diskFaults
 	port    *peer.Port
 	store   *Store
 	cancel  context.CancelFunc
@@ -140,10 +140,10 @@ type node struct {
 }
 
 // testCluster is a set of stores that communicate over real cluster ports on loopback.
-type cluster struct {
+type testCluster struct {
 	t         testing.TB
 	authority *peer.Authority
-	nodes     []*node
+	nodes     []*testNode
 }
 
 func testLog(t testing.TB) *slog.Logger {
@@ -160,9 +160,9 @@ func initChange(id, addr string) *change.Change {
 }
 
 // newCluster starts n nodes. The first bootstraps the cluster, and the others join it as voters.
-func newCluster(t testing.TB, n int, adjust ...func(i int, c *Config)) *cluster {
+func newCluster(t testing.TB, n int, adjust ...func(i int, c *Config)) *testCluster {
 	t.Helper()
-	c := &cluster{t: t, authority: must(peer.NewAuthority("c1"))}
+	c := &testCluster{t: t, authority: must(peer.NewAuthority("c1"))}
 	for i := range n {
 		c.nodes = append(c.nodes, newNode(t, c.authority, i, adjust...))
 	}
@@ -177,12 +177,12 @@ func newCluster(t testing.TB, n int, adjust ...func(i int, c *Config)) *cluster 
 		eventually(t, "the new node to catch up", func() bool { return nd.store.State().Cluster.ID == "c1" })
 		eventually(t, "a new voter", func() bool { return first.store.AddVoter(t.Context(), nd.cfg.ServerID, nd.cfg.LocalAddr) == nil })
 	}
-	c.settled()
+	c.awaitConvergence()
 	return c
 }
 
 // addNonvoter starts another node, and adds it to the cluster as a nonvoter.
-func (c *cluster) add() *node {
+func (c *testCluster) addNonvoter() *testNode {
 	c.t.Helper()
 	nd := newNode(c.t, c.authority, len(c.nodes))
 	nd.start()
@@ -194,7 +194,7 @@ func (c *cluster) add() *node {
 }
 
 // newNode returns a configured node that is not started yet.
-func newNode(t testing.TB, a *peer.Authority, i int, adjust ...func(i int, c *Config)) *node {
+func newNode(t testing.TB, a *peer.Authority, i int, adjust ...func(i int, c *Config)) *testNode {
 	t.Helper()
 	l := must(net.Listen("tcp", "127.67.0.1:0")) // no connection originates from this address, so the port stays free across restarts
 	name := fmt.Sprintf("n%d", i+1)
@@ -202,7 +202,7 @@ func newNode(t testing.TB, a *peer.Authority, i int, adjust ...func(i int, c *Co
 	cert := must(a.Issue(must(peer.NewRequest(key, name)), name))
 	pool := x509.NewCertPool()
 	pool.AddCert(must(x509.ParseCertificate(a.Certificate)))
-	nd := &node{t: t, faults: &faults{}, id: &peer.Identity{NodeID: name, ClusterID: "c1", CA: pool, Certificate: tls.Certificate{
+	nd := &testNode{t: t, faults: &diskFaults{}, id: &peer.Identity{NodeID: name, ClusterID: "c1", CA: pool, Certificate: tls.Certificate{
 		Certificate: [][]byte{cert}, PrivateKey: must(x509.ParsePKCS8PrivateKey(key)), Leaf: must(x509.ParseCertificate(cert))}}}
 	nd.cfg = Config{
 		Dir: t.TempDir(), ServerID: name, LocalAddr: l.Addr().String(), Logger: testLog(t).With("node", name),
@@ -212,7 +212,7 @@ func newNode(t testing.TB, a *peer.Authority, i int, adjust ...func(i int, c *Co
 			defer nd.mu.Unlock()
 			nd.commits = append(nd.commits, c.Index)
 		},
-		seams: seams{backoff: 20 * time.Millisecond, disk: func(d disk) disk { return faultyDisk{d, nd.faults} }},
+		hooks: testHooks{backoff: 20 * time.Millisecond, disk: func(d disk) disk { return faultyDisk{d, nd.faults} }},
 	}
 	nd.cfg.ElectionTimeout, nd.cfg.LeaseTimeout = nd.cfg.HeartbeatTimeout, nd.cfg.HeartbeatTimeout
 	_ = l.Close()
@@ -224,7 +224,7 @@ func newNode(t testing.TB, a *peer.Authority, i int, adjust ...func(i int, c *Co
 }
 
 // start runs the node's port and store. A restart uses the same address.
-func (nd *node) start() {
+func (nd *testNode) start() {
 	nd.t.Helper()
 	var l net.Listener
 	eventually(nd.t, "the node's address", func() (ok bool) {
@@ -248,7 +248,7 @@ func (nd *node) start() {
 }
 
 // stop stops the node gracefully. It may be called twice.
-func (nd *node) stop() {
+func (nd *testNode) stop() {
 	if nd.cancel == nil {
 		return
 	}
@@ -264,12 +264,12 @@ func (nd *node) stop() {
 }
 
 // leader waits until the given nodes, by default all, agree on a leader, and returns it.
-func (c *cluster) leader(among ...*node) *node {
+func (c *testCluster) leader(among ...*testNode) *testNode {
 	c.t.Helper()
 	if among == nil {
 		among = c.nodes
 	}
-	var found *node
+	var found *testNode
 	eventually(c.t, "a leader", func() bool {
 		found = nil
 		for _, nd := range among {
@@ -287,10 +287,10 @@ func (c *cluster) leader(among ...*node) *node {
 	return found
 }
 
-func (c *cluster) followers() []*node {
+func (c *testCluster) followers() []*testNode {
 	c.t.Helper()
 	leader := c.leader()
-	var list []*node
+	var list []*testNode
 	for _, nd := range c.nodes {
 		if nd != leader {
 			list = append(list, nd)
@@ -301,7 +301,7 @@ func (c *cluster) followers() []*node {
 
 // awaitConvergence waits until the given nodes, by default all, are at the same index, and checks that their state
 // hashes match.
-func (c *cluster) settled(among ...*node) {
+func (c *testCluster) awaitConvergence(among ...*testNode) {
 	c.t.Helper()
 	if among == nil {
 		among = c.nodes
@@ -322,17 +322,17 @@ func (c *cluster) settled(among ...*node) {
 }
 
 // putMember returns a small change, which adds a member.
-func member(request, id string) change.Change {
+func putMember(request, id string) change.Change {
 	return change.Change{Request: request, Actor: "test", Body: &change.PutMember{Member: policy.Member{ID: id, Node: id, Cluster: "192.0.2.1:7300"}}}
 }
 
 // write proposes a small change at the node, retrying until it is committed.
-func (nd *node) write(id string) policy.Outcome {
+func (nd *testNode) write(id string) policy.Outcome {
 	nd.t.Helper()
 	var o policy.Outcome
 	eventually(nd.t, "a write of "+id, func() bool {
 		var err error
-		o, err = nd.store.Propose(nd.t.Context(), member("write-"+id, id))
+		o, err = nd.store.Propose(nd.t.Context(), putMember("write-"+id, id))
 		if err != nil && policy.KindOf(err) != policy.Unavailable {
 			nd.t.Fatalf("writing %s: %v", id, err)
 		}

@@ -93,19 +93,19 @@ type Config struct {
 	SnapshotBytes     int64         // or bytes in those entries; default 64 MiB
 	TrailingLogs      uint64        // entries kept before a snapshot's index; default 20480
 
-	seams seams
+	hooks testHooks
 }
 
 // testHooks lets tests replace parts of a store. The zero value is for production.
-type seams struct {
-	disk      func(disk) disk       // wraps the on-disk log store
-	transport func() raft.Transport // replaces the transport over Streams
-	backoff   time.Duration         // first delay before reopening; default 250 ms
-	noNudge   bool                  // omits the barrier after commits, to measure its effect
+type testHooks struct {
+	disk            func(disk) disk       // wraps the on-disk log store
+	transport       func() raft.Transport // replaces the transport over Streams
+	backoff         time.Duration         // first delay before reopening; default 250 ms
+	noCommitBarrier bool                  // omits the barrier after commits, to measure its effect
 }
 
 // maxWatchdogMisses is how many checks of the commit watchdog must fail in a row before the leader steps down.
-const watchMisses = 3
+const maxWatchdogMisses = 3
 
 // withDefaults returns a copy of c with defaults in the unset fields, and the timeouts scaled by Multiplier.
 func (c Config) withDefaults() Config {
@@ -126,7 +126,7 @@ func (c Config) withDefaults() Config {
 	def(&c.LeaderWait, 3*time.Second)
 	def(&c.PromoteStable, 2*time.Second)
 	def(&c.SnapshotInterval, 2*time.Minute)
-	def(&c.seams.backoff, 250*time.Millisecond)
+	def(&c.hooks.backoff, 250*time.Millisecond)
 	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaseTimeout = scale(c.HeartbeatTimeout), scale(c.ElectionTimeout), scale(c.LeaseTimeout)
 	if c.SnapshotThreshold == 0 {
 		c.SnapshotThreshold = 65536
@@ -153,7 +153,7 @@ func (c Config) validate() error {
 	add(c.LocalAddr == "", "LocalAddr is empty")
 	add(c.Logger == nil, "Logger is nil")
 	add(c.Calls == nil, "Calls is nil")
-	add(c.Streams == nil && c.seams.transport == nil, "Streams is nil")
+	add(c.Streams == nil && c.hooks.transport == nil, "Streams is nil")
 	add(c.Multiplier < 1 || c.Multiplier > 20, "Multiplier is %v; it must be between 1 and 20", c.Multiplier)
 	add(c.ElectionTimeout < c.HeartbeatTimeout, "ElectionTimeout %v is below HeartbeatTimeout %v", c.ElectionTimeout, c.HeartbeatTimeout)
 	add(c.LeaseTimeout > c.HeartbeatTimeout, "LeaseTimeout %v is above HeartbeatTimeout %v", c.LeaseTimeout, c.HeartbeatTimeout)
@@ -167,7 +167,7 @@ func (c Config) validate() error {
 }
 
 // raftConfig returns the configuration for hashicorp/raft.
-func (c Config) raftConfig(logger *raftLog) *raft.Config {
+func (c Config) raftConfig(logger *raftLogger) *raft.Config {
 	r := raft.DefaultConfig()
 	r.LocalID = raft.ServerID(c.ServerID)
 	r.HeartbeatTimeout, r.ElectionTimeout, r.LeaderLeaseTimeout = c.HeartbeatTimeout, c.ElectionTimeout, c.LeaseTimeout

@@ -17,7 +17,7 @@ import (
 func TestLeadRunsDutiesOnTheLeader(t *testing.T) {
 	c := newCluster(t, 3)
 	type call struct {
-		nd   *node
+		nd   *testNode
 		term uint64
 	}
 	calls := make(chan call, 16)
@@ -59,7 +59,7 @@ func TestLeadRunsDutiesOnTheLeader(t *testing.T) {
 }
 
 // A planned stop transfers leadership, so the followers never time out.
-func TestStopHandsOver(t *testing.T) {
+func TestStopTransfersLeadership(t *testing.T) {
 	c := newCluster(t, 3)
 	old := c.leader()
 	rest := c.followers()
@@ -81,7 +81,7 @@ func TestNonvoterIsPromotedWhenItHasCaughtUp(t *testing.T) {
 	first.write("a")
 	late := newNode(t, a, 1)
 	absent := newNode(t, a, 2)
-	for _, nd := range []*node{late, absent} {
+	for _, nd := range []*testNode{late, absent} {
 		if err := first.store.AddNonvoter(t.Context(), nd.cfg.ServerID, nd.cfg.LocalAddr); err != nil {
 			t.Fatal(err)
 		}
@@ -122,7 +122,7 @@ func TestNonvoterIsPromotedWhenItHasCaughtUp(t *testing.T) {
 }
 
 // zoneOfSize returns a zone with about size bytes of records.
-func zone(name string, size int) *policy.Zone {
+func zoneOfSize(name string, size int) *policy.Zone {
 	z := policy.NewZone(policy.MustName(name))
 	soa := policy.RRset{Type: policy.TypeSOA, TTL: 60, Data: [][]byte{append(append([]byte(policy.MustName("ns."+name)), []byte(policy.MustName("h."+name))...), make([]byte, 20)...)}}
 	if err := z.Set(z.Name, soa); err != nil {
@@ -142,7 +142,7 @@ func zone(name string, size int) *policy.Zone {
 
 // proposeWithRetry proposes a change, and repeats the request if it times out with an unknown outcome, as it may on a
 // slow machine.
-func insist(t *testing.T, s *Store, c change.Change) (err error) {
+func proposeWithRetry(t *testing.T, s *Store, c change.Change) (err error) {
 	for range 5 {
 		if _, err = s.Propose(t.Context(), c); policy.KindOf(err) != policy.Unavailable {
 			break
@@ -155,20 +155,20 @@ func insist(t *testing.T, s *Store, c change.Change) (err error) {
 func TestBigWriteIsStaged(t *testing.T) {
 	c := newCluster(t, 3)
 	at := c.followers()[0]
-	z := zone("big.example.", 5<<20)
+	z := zoneOfSize("big.example.", 5<<20)
 	put := change.Change{Request: "big", Actor: "test", Body: &change.PutZone{Zone: z}}
 	big := make(chan error, 1)
 	began := make(chan struct{})
 	go func() {
 		close(began)
-		big <- insist(t, at.store, put)
+		big <- proposeWithRetry(t, at.store, put)
 	}()
 	<-began
 	between, during := 0, true
 	for i := 0; during; i++ {
-		small := member("", fmt.Sprintf("s%d", i))
+		small := putMember("", fmt.Sprintf("s%d", i))
 		small.Request = fmt.Sprintf("small-%d", i)
-		if err := insist(t, c.nodes[i%3].store, small); err != nil {
+		if err := proposeWithRetry(t, c.nodes[i%3].store, small); err != nil {
 			t.Fatalf("a small write beside a big one: %v", err)
 		}
 		s := at.store.State()
@@ -190,7 +190,7 @@ func TestBigWriteIsStaged(t *testing.T) {
 	if between == 0 {
 		t.Error("no small write came between the pieces")
 	}
-	c.settled()
+	c.awaitConvergence()
 	for _, nd := range c.nodes {
 		s := nd.store.State()
 		if found := s.ZoneFor(z.Name); found == nil || found.Owners.Sum() != z.Owners.Sum() || s.Staged.Len() != 0 {
@@ -208,10 +208,10 @@ func TestBigWriteAcrossLeaders(t *testing.T) {
 	c := newCluster(t, 3)
 	old := c.leader()
 	at := c.followers()[0]
-	z := zone("big.example.", 8<<20)
+	z := zoneOfSize("big.example.", 8<<20)
 	result := make(chan error, 1)
 	go func() {
-		result <- insist(t, at.store, change.Change{Request: "big", Actor: "test", Body: &change.PutZone{Zone: z}})
+		result <- proposeWithRetry(t, at.store, change.Change{Request: "big", Actor: "test", Body: &change.PutZone{Zone: z}})
 	}()
 	eventually(t, "the first pieces", func() bool { return at.store.State().Staged.Len() > 0 })
 	old.port.Streams().Cut()
@@ -219,7 +219,7 @@ func TestBigWriteAcrossLeaders(t *testing.T) {
 		t.Fatal(err)
 	}
 	old.port.Streams().Mend()
-	c.settled()
+	c.awaitConvergence()
 	if found := old.store.State().ZoneFor(z.Name); found == nil || found.Owners.Sum() != z.Owners.Sum() {
 		t.Error("the zone is not whole")
 	}
@@ -262,7 +262,7 @@ func TestEveryRequestTakesEffectOnce(t *testing.T) {
 				}
 			}
 			leader.port.Streams().Cut()
-			var rest []*node
+			var rest []*testNode
 			for _, nd := range c.nodes {
 				if nd != leader {
 					rest = append(rest, nd)
@@ -275,7 +275,7 @@ func TestEveryRequestTakesEffectOnce(t *testing.T) {
 	group.Wait()
 	close(stop)
 	flipper.Wait()
-	c.settled()
+	c.awaitConvergence()
 	s := c.nodes[0].store.State()
 	if n := s.Members.Len(); n != 1+writers*each {
 		t.Errorf("%d members, want %d", n, 1+writers*each)

@@ -18,30 +18,30 @@ import (
 func TestDiskFailures(t *testing.T) {
 	for _, op := range []string{"StoreLogs", "Set", "GetLog"} {
 		for _, role := range []string{"leader", "follower"} {
-			t.Run(op+" on the "+role, func(t *testing.T) { t.Parallel(); diskFailure(t, op, role) })
+			t.Run(op+" on the "+role, func(t *testing.T) { t.Parallel(); testDiskFailure(t, op, role) })
 		}
 	}
 }
 
-func diskFailure(t *testing.T, op, role string) {
+func testDiskFailure(t *testing.T, op, role string) {
 	c := newCluster(t, 3)
-	sick := c.leader()
+	faulty := c.leader()
 	if role == "follower" {
-		sick = c.followers()[0]
+		faulty = c.followers()[0]
 	}
-	var rest []*node
+	var rest []*testNode
 	for _, nd := range c.nodes {
-		if nd != sick {
+		if nd != faulty {
 			rest = append(rest, nd)
 		}
 	}
 	rest[0].write("before")
-	c.settled()
-	sick.faults.set(failing(op))
+	c.awaitConvergence()
+	faulty.faults.set(failOps(op))
 	if op == "Set" { // Set is called when the term changes, so force an election
 		old := c.leader()
 		old.port.Streams().Cut()
-		if sick == old {
+		if faulty == old {
 			c.leader(rest...)
 			old.port.Streams().Mend()
 		} else {
@@ -51,12 +51,12 @@ func diskFailure(t *testing.T, op, role string) {
 	n := 0
 	eventually(t, "the disk's failure to be met", func() bool {
 		if op != "Set" {
-			_, _ = sick.store.Propose(t.Context(), member(fmt.Sprintf("r%d", n), fmt.Sprintf("x%d", n)))
+			_, _ = faulty.store.Propose(t.Context(), putMember(fmt.Sprintf("r%d", n), fmt.Sprintf("x%d", n)))
 			n++
 		}
-		return strings.Contains(sick.store.Status().Problem, "input/output error")
+		return strings.Contains(faulty.store.Status().Problem, "input/output error")
 	})
-	if !sick.store.State().Members.Has("before") {
+	if !faulty.store.State().Members.Has("before") {
 		t.Error("the state is gone with the disk")
 	}
 	for _, nd := range rest {
@@ -64,18 +64,18 @@ func diskFailure(t *testing.T, op, role string) {
 	}
 	c.leader(rest...)
 	rest[0].write("meanwhile")
-	if _, err := sick.store.Propose(t.Context(), member("sick", "sick")); err != nil && policy.KindOf(err) != policy.Unavailable {
+	if _, err := faulty.store.Propose(t.Context(), putMember("sick", "sick")); err != nil && policy.KindOf(err) != policy.Unavailable {
 		t.Errorf("a write at the sick node: %v", err) // it may follow briefly, until it must store something
 	}
-	sick.faults.set(nil)
-	eventually(t, "the node to be well", func() bool { return sick.store.Status().Problem == "" && sick.store.Status().Leader != "" })
-	sick.write("after")
-	c.settled()
+	faulty.faults.set(nil)
+	eventually(t, "the node to be well", func() bool { return faulty.store.Status().Problem == "" && faulty.store.Status().Leader != "" })
+	faulty.write("after")
+	c.awaitConvergence()
 }
 
 // hangOp returns a fault function that blocks an operation until release is called, and a channel that is signaled when
 // it blocks.
-func hanging(op string) (fault func(string) error, entered chan struct{}, release func()) {
+func hangOp(op string) (fault func(string) error, entered chan struct{}, release func()) {
 	entered, open := make(chan struct{}, 1024), make(chan struct{})
 	var once sync.Once
 	return func(o string) error {
@@ -93,51 +93,51 @@ func hanging(op string) (fault func(string) error, entered chan struct{}, releas
 // R-04: a leader whose disk hangs steps down, the others elect a new one, and it recovers with the disk.
 func TestHangingDiskOfLeader(t *testing.T) {
 	c := newCluster(t, 3)
-	sick := c.leader()
+	faulty := c.leader()
 	rest := c.followers()
 	rest[0].write("before")
-	fault, entered, release := hanging("StoreLogs")
+	fault, entered, release := hangOp("StoreLogs")
 	defer release()
-	sick.faults.set(fault)
+	faulty.faults.set(fault)
 	result := make(chan error, 1)
 	go func() {
-		_, err := sick.store.Propose(t.Context(), member("hung", "hung"))
+		_, err := faulty.store.Propose(t.Context(), putMember("hung", "hung"))
 		result <- err
 	}()
 	<-entered
 	next := c.leader(rest...)
-	if next == sick {
+	if next == faulty {
 		t.Fatal("the leader with a hanging disk still leads")
 	}
 	rest[1].write("meanwhile")
 	if err := <-result; policy.KindOf(err) != policy.Unavailable || !strings.Contains(err.Error(), `"hung"`) {
 		t.Errorf("the write that hung: %v; want an unknown outcome that names its request", err)
 	}
-	eventually(t, "the sick node to say so", func() bool { return strings.Contains(sick.store.Status().Problem, "hang") })
-	if !sick.store.State().Members.Has("before") {
+	eventually(t, "the sick node to say so", func() bool { return strings.Contains(faulty.store.Status().Problem, "hang") })
+	if !faulty.store.State().Members.Has("before") {
 		t.Error("the state is gone with the disk")
 	}
-	sick.faults.set(nil)
+	faulty.faults.set(nil)
 	release()
-	eventually(t, "the node to be well", func() bool { return sick.store.Status().Problem == "" && sick.store.Status().Leader != "" })
-	sick.write("hung2")
-	if _, err := sick.store.Propose(t.Context(), member("hung", "hung")); err != nil {
+	eventually(t, "the node to be well", func() bool { return faulty.store.Status().Problem == "" && faulty.store.Status().Leader != "" })
+	faulty.write("hung2")
+	if _, err := faulty.store.Propose(t.Context(), putMember("hung", "hung")); err != nil {
 		t.Errorf("retrying the request whose outcome was unknown: %v", err)
 	}
-	c.settled()
+	c.awaitConvergence()
 }
 
 // A node whose disk hangs forever still stops in bounded time, and Run returns the reason.
 func TestStopWithHangingDisk(t *testing.T) {
 	c := newCluster(t, 1)
 	nd := c.nodes[0]
-	fault, entered, release := hanging("StoreLogs")
+	fault, entered, release := hangOp("StoreLogs")
 	defer release()
 	nd.faults.set(fault)
-	go nd.store.Propose(t.Context(), member("r", "x"))
+	go nd.store.Propose(t.Context(), putMember("r", "x"))
 	<-entered
 	nd.cancel()
-	if err := <-nd.done; !errors.Is(err, errStuck) {
+	if err := <-nd.done; !errors.Is(err, errDiskHung) {
 		t.Errorf("Run ended with %v", err)
 	}
 	release()
@@ -146,16 +146,16 @@ func TestStopWithHangingDisk(t *testing.T) {
 }
 
 // If the log cannot be opened, the store retries until it can.
-func TestOpenFailsAndHeals(t *testing.T) {
+func TestOpenIsRetried(t *testing.T) {
 	c := newCluster(t, 1)
 	nd := c.nodes[0]
 	nd.write("a")
 	nd.stop()
-	nd.faults.set(failing("LastIndex"))
+	nd.faults.set(failOps("LastIndex"))
 	nd.cfg.Initial = nd.store.State()
 	nd.start()
 	eventually(t, "the failure to be told", func() bool { return strings.Contains(nd.store.Status().Problem, "input/output") })
-	if _, err := nd.store.Propose(t.Context(), member("r", "x")); policy.KindOf(err) != policy.Unavailable || !strings.Contains(err.Error(), "input/output") {
+	if _, err := nd.store.Propose(t.Context(), putMember("r", "x")); policy.KindOf(err) != policy.Unavailable || !strings.Contains(err.Error(), "input/output") {
 		t.Errorf("a write while Raft is down: %v", err)
 	}
 	if !nd.store.State().Members.Has("a") {
@@ -189,7 +189,7 @@ func TestDamagedFiles(t *testing.T) {
 	}
 	newest := ""
 	for _, d := range snaps() {
-		if newest == "" || index(d) > index(newest) {
+		if newest == "" || snapshotIndex(d) > snapshotIndex(newest) {
 			newest = d
 		}
 	}
@@ -217,7 +217,7 @@ func TestDamagedFiles(t *testing.T) {
 }
 
 // snapshotIndex returns the log index in the name of a raft snapshot's directory.
-func index(dir string) int {
+func snapshotIndex(dir string) int {
 	var term, i, ms int
 	_, _ = fmt.Sscanf(filepath.Base(dir), "%d-%d-%d", &term, &i, &ms)
 	return i

@@ -53,7 +53,7 @@ func (m *memoryCalls) Call(ctx context.Context, addr, name string, body []byte) 
 }
 
 // newMemoryCluster starts three stores on Raft's in-memory transport, for tests in virtual time.
-func memoryCluster(t *testing.T, adjust ...func(*Config)) (stores []*Store, stop func()) {
+func newMemoryCluster(t *testing.T, adjust ...func(*Config)) (stores []*Store, stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	var group sync.WaitGroup
@@ -67,8 +67,8 @@ func memoryCluster(t *testing.T, adjust ...func(*Config)) (stores []*Store, stop
 		calls := &memoryCalls{all: &all, self: addr, fns: map[string]peer.Handler{}}
 		all.Store(addr, calls)
 		cfg := Config{
-			Dir: fmt.Sprintf("%s/%d", dir, i), ServerID: fmt.Sprintf("n%d", i), LocalAddr: addr, Logger: quietLog(), Calls: calls,
-			seams: seams{
+			Dir: fmt.Sprintf("%s/%d", dir, i), ServerID: fmt.Sprintf("n%d", i), LocalAddr: addr, Logger: discardLogger(), Calls: calls,
+			hooks: testHooks{
 				transport: func() raft.Transport { return trans },
 				disk:      func(d disk) disk { _ = d.Close(); return memoryDisk{raft.NewInmemStore()} },
 			},
@@ -104,7 +104,7 @@ func memoryCluster(t *testing.T, adjust ...func(*Config)) (stores []*Store, stop
 // stuck, and no goroutine leaks, which would keep the synctest bubble from ending.
 func TestLeadershipFlips(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		stores, stop := memoryCluster(t)
+		stores, stop := newMemoryCluster(t)
 		defer stop()
 		ctx, cancel := context.WithCancel(context.Background())
 		for stores[0].State().Cluster.ID == "" {
@@ -120,7 +120,7 @@ func TestLeadershipFlips(t *testing.T) {
 		for _, s := range stores {
 			group.Go(func() {
 				_ = s.Lead(ctx, func(ctx context.Context, term uint64) {
-					if _, err := s.Propose(ctx, member(fmt.Sprintf("t%d", term), fmt.Sprintf("t%d", term))); err == nil {
+					if _, err := s.Propose(ctx, putMember(fmt.Sprintf("t%d", term), fmt.Sprintf("t%d", term))); err == nil {
 						written.Add(1)
 					}
 					<-ctx.Done()
@@ -133,7 +133,7 @@ func TestLeadershipFlips(t *testing.T) {
 				t.Fatalf("stuck after %d flips", flips)
 			}
 			for _, s := range stores {
-				inst, r := s.running.Load(), s.reign.Load()
+				inst, r := s.running.Load(), s.leaderTerm.Load()
 				if inst == nil || r == nil || r.term == lastTerm {
 					continue
 				}
@@ -160,7 +160,7 @@ func TestLeadershipFlips(t *testing.T) {
 // A raft snapshot that failed to save is retried soon, not at the next regular interval.
 func TestFailedSnapshotIsTriedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		stores, stop := memoryCluster(t, func(c *Config) { c.SnapshotInterval = 24 * time.Hour })
+		stores, stop := newMemoryCluster(t, func(c *Config) { c.SnapshotInterval = 24 * time.Hour })
 		defer stop()
 		s := stores[0]
 		for s.State().Cluster.ID == "" {

@@ -15,18 +15,18 @@ import (
 // fsm is Raft's state machine: it applies log entries to a state. Each Raft instance has its own, which publishes to
 // the longer-lived stateHolder.
 type fsm struct {
-	board   *board
-	state   *policy.State // used only on Raft's goroutine
-	passed  uint64        // index of the last entry that Raft delivered
-	stopped atomic.Pointer[policy.Error]
-	written atomic.Int64 // bytes of the entries applied since the last raft snapshot
+	holder       *stateHolder
+	state        *policy.State // used only on Raft's goroutine
+	delivered    uint64        // index of the last entry that Raft delivered
+	stopped      atomic.Pointer[policy.Error]
+	appliedBytes atomic.Int64 // bytes of the entries applied since the last raft snapshot
 }
 
-func newFSM(b *board) *fsm {
-	if s := b.state.Load(); s.Index == 0 {
-		return &fsm{board: b, state: s}
+func newFSM(h *stateHolder) *fsm {
+	if s := h.state.Load(); s.Index == 0 {
+		return &fsm{holder: h, state: s}
 	}
-	return &fsm{board: b, state: policy.NewState()}
+	return &fsm{holder: h, state: policy.NewState()}
 }
 
 // Apply applies one entry and returns its policy.Outcome. If this version cannot apply it, Apply returns an error for
@@ -35,11 +35,11 @@ func (f *fsm) Apply(l *raft.Log) any {
 	if err := f.stopped.Load(); err != nil {
 		return err
 	}
-	f.passed = l.Index
+	f.delivered = l.Index
 	if l.Index <= f.state.Index {
 		return policy.Outcome{Index: l.Index} // applied before Raft was opened; no caller waits for it
 	}
-	f.written.Add(int64(len(l.Data)))
+	f.appliedBytes.Add(int64(len(l.Data)))
 	next, outcome, err := applyEntry(f.state, l)
 	if err != nil {
 		stop := policy.Errorf(policy.Unsupported, "entry %d of the log cannot be applied, so this node has stopped applying changes: %v", l.Index, err)
@@ -48,7 +48,7 @@ func (f *fsm) Apply(l *raft.Log) any {
 	}
 	prev := f.state
 	f.state = next
-	f.board.advance(prev, Commit{Index: l.Index, Data: l.Data, State: next, Outcome: outcome})
+	f.holder.advance(prev, Commit{Index: l.Index, Data: l.Data, State: next, Outcome: outcome})
 	return outcome
 }
 
@@ -58,10 +58,10 @@ func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 	if err := f.stopped.Load(); err != nil {
 		return nil, err
 	}
-	if f.passed < f.state.Index {
-		return nil, fmt.Errorf("the state is at entry %d of the log, and Raft at %d", f.state.Index, f.passed)
+	if f.delivered < f.state.Index {
+		return nil, fmt.Errorf("the state is at entry %d of the log, and Raft at %d", f.state.Index, f.delivered)
 	}
-	return image{f.state, &f.written, f.written.Load()}, nil
+	return fsmSnapshot{f.state, &f.appliedBytes, f.appliedBytes.Load()}, nil
 }
 
 // Restore replaces the state with a raft snapshot's, unless that is no newer.
@@ -73,15 +73,15 @@ func (f *fsm) Restore(r io.ReadCloser) (err error) {
 	}()
 	in := bufio.NewReaderSize(r, 1<<16)
 	if h, ok := change.PeekHeader(in); ok && f.state.Index > 0 && !f.state.Position().Before(policy.Position{Epoch: h.Epoch, Index: h.Index}) {
-		f.passed = h.Index
+		f.delivered = h.Index
 		return nil
 	}
 	s, err := change.ReadState(in)
 	if err != nil {
 		return err
 	}
-	f.state, f.passed = s, s.Index
+	f.state, f.delivered = s, s.Index
 	f.stopped.Store(nil) // the state is now past the entry that could not be applied
-	f.board.restored(s)
+	f.holder.restore(s)
 	return nil
 }

@@ -13,46 +13,46 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-func testBoard(t testing.TB) *board {
-	return newBoard(Config{Logger: quietLog()})
+func newTestHolder(t testing.TB) *stateHolder {
+	return newStateHolder(Config{Logger: discardLogger()})
 }
 
 func encoded(c change.Change) []byte { return must(change.Encode(c)) }
 
 // bufferSink is a raft.SnapshotSink in memory.
-type sink struct{ bytes.Buffer }
+type bufferSink struct{ bytes.Buffer }
 
-func (*sink) Close() error  { return nil }
-func (*sink) Cancel() error { return nil }
-func (*sink) ID() string    { return "test" }
+func (*bufferSink) Close() error  { return nil }
+func (*bufferSink) Cancel() error { return nil }
+func (*bufferSink) ID() string    { return "test" }
 
 // I-12: an unknown change stops the state machine for all later entries, and the log is not truncated past it. A raft
 // snapshot from beyond that entry resumes it.
 func TestUnknownChangeStopsApplying(t *testing.T) {
-	f := newFSM(testBoard(t))
+	f := newFSM(newTestHolder(t))
 	if _, ok := f.Apply(&raft.Log{Index: 1, Data: encoded(*initChange("n1", "192.0.2.1:1"))}).(policy.Outcome); !ok {
 		t.Fatal("the first change is not applied")
 	}
-	before := f.board.state.Load()
+	before := f.holder.state.Load()
 	if err, ok := f.Apply(&raft.Log{Index: 2, Data: []byte{99, 1, 2}}).(error); !ok || policy.KindOf(err) != policy.Unsupported {
 		t.Fatalf("an unknown format gave %v", err)
 	}
-	if err, ok := f.Apply(&raft.Log{Index: 3, Data: encoded(member("", "x"))}).(error); !ok || policy.KindOf(err) != policy.Unsupported {
+	if err, ok := f.Apply(&raft.Log{Index: 3, Data: encoded(putMember("", "x"))}).(error); !ok || policy.KindOf(err) != policy.Unsupported {
 		t.Errorf("the entry after an unknown one gave %v", err)
 	}
-	if f.board.state.Load() != before {
+	if f.holder.state.Load() != before {
 		t.Error("the state moved past the unknown change")
 	}
 	if _, err := f.Snapshot(); err == nil {
 		t.Error("a raft snapshot can be taken, and the log truncated over the unknown change")
 	}
 
-	other := newFSM(testBoard(t))
+	other := newFSM(newTestHolder(t))
 	other.Apply(&raft.Log{Index: 1, Data: encoded(*initChange("n2", "192.0.2.2:1"))})
 	for i := range 4 {
-		other.Apply(&raft.Log{Index: uint64(i + 2), Data: encoded(member("", fmt.Sprintf("m%d", i+1)))})
+		other.Apply(&raft.Log{Index: uint64(i + 2), Data: encoded(putMember("", fmt.Sprintf("m%d", i+1)))})
 	}
-	var s sink
+	var s bufferSink
 	if err := must(other.Snapshot()).Persist(&s); err != nil {
 		t.Fatal(err)
 	}
@@ -65,19 +65,19 @@ func TestUnknownChangeStopsApplying(t *testing.T) {
 	if err := f.Restore(io.NopCloser(&s)); err != nil {
 		t.Fatal(err)
 	}
-	if _, ok := f.Apply(&raft.Log{Index: 6, Data: encoded(member("", "after"))}).(policy.Outcome); !ok || f.state.Members.Has("n1") || !f.state.Members.Has("m4") {
+	if _, ok := f.Apply(&raft.Log{Index: 6, Data: encoded(putMember("", "after"))}).(policy.Outcome); !ok || f.state.Members.Has("n1") || !f.state.Members.Has("m4") {
 		t.Error("after a raft snapshot applying does not go on, from what it held alone")
 	}
 }
 
 // a raft snapshot is unaffected by entries applied while it is being written.
-func TestSnapshotIsOfItsMoment(t *testing.T) {
-	f := newFSM(testBoard(t))
-	f.Apply(&raft.Log{Index: 1, Data: encoded(member("", "a"))})
+func TestSnapshotIgnoresLaterEntries(t *testing.T) {
+	f := newFSM(newTestHolder(t))
+	f.Apply(&raft.Log{Index: 1, Data: encoded(putMember("", "a"))})
 	snap := must(f.Snapshot())
 	want := f.state.Hash()
-	f.Apply(&raft.Log{Index: 2, Data: encoded(member("", "b"))})
-	var s sink
+	f.Apply(&raft.Log{Index: 2, Data: encoded(putMember("", "b"))})
+	var s bufferSink
 	if err := snap.Persist(&s); err != nil {
 		t.Fatal(err)
 	}
@@ -93,7 +93,7 @@ func TestSameLogSameState(t *testing.T) {
 	var log [][]byte
 	log = append(log, encoded(*initChange("n1", "192.0.2.1:1")))
 	for i := range 200 {
-		c := member(fmt.Sprintf("r%d", i%150), fmt.Sprintf("m%d", i%40)) // includes retries and replacements
+		c := putMember(fmt.Sprintf("r%d", i%150), fmt.Sprintf("m%d", i%40)) // includes retries and replacements
 		if i%7 == 3 {
 			c.Body = &change.DeleteMember{ID: fmt.Sprintf("m%d", i%40)}
 		}
@@ -105,19 +105,19 @@ func TestSameLogSameState(t *testing.T) {
 			f.Apply(&raft.Log{Index: uint64(i + 1), Data: log[i]})
 		}
 	}
-	whole := newFSM(testBoard(t))
+	whole := newFSM(newTestHolder(t))
 	apply(whole, 0)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	for _, at := range []int{1, 57, 160, 200} {
-		first := newFSM(testBoard(t))
+		first := newFSM(newTestHolder(t))
 		for i := range at {
 			first.Apply(&raft.Log{Index: uint64(i + 1), Data: log[i]})
 		}
-		var s sink
+		var s bufferSink
 		if err := must(first.Snapshot()).Persist(&s); err != nil {
 			t.Fatal(err)
 		}
-		second := newFSM(testBoard(t))
+		second := newFSM(newTestHolder(t))
 		if err := second.Restore(io.NopCloser(&s)); err != nil {
 			t.Fatal(err)
 		}
@@ -130,13 +130,13 @@ func TestSameLogSameState(t *testing.T) {
 
 // A hook that panics does not crash the process.
 func TestHookPanics(t *testing.T) {
-	b := newBoard(Config{Logger: quietLog(), OnCommit: func(Commit) { panic("hook") }, OnRestore: func(*policy.State) { panic("hook") }})
+	b := newStateHolder(Config{Logger: discardLogger(), OnCommit: func(Commit) { panic("hook") }, OnRestore: func(*policy.State) { panic("hook") }})
 	f := newFSM(b)
-	f.Apply(&raft.Log{Index: 1, Data: encoded(member("", "a"))})
+	f.Apply(&raft.Log{Index: 1, Data: encoded(putMember("", "a"))})
 	if b.state.Load().Index != 1 {
 		t.Error("the state did not move")
 	}
-	b.restored(func() *policy.State { s := policy.NewState(); s.Index = 9; return s }())
+	b.restore(func() *policy.State { s := policy.NewState(); s.Index = 9; return s }())
 	if b.state.Load().Index != 9 {
 		t.Error("the restored state is not there")
 	}
@@ -145,23 +145,23 @@ func TestHookPanics(t *testing.T) {
 // FuzzApply feeds the state machine arbitrary bytes. It must apply them or stop, and never panic.
 func FuzzApply(f *testing.F) {
 	f.Add(encoded(*initChange("n1", "192.0.2.1:1")))
-	f.Add(encoded(member("r", "x")))
+	f.Add(encoded(putMember("r", "x")))
 	f.Add(encoded(change.Change{Body: &change.StageChunk{ID: "s", Data: []byte("x")}}))
-	f.Add(encoded(change.Change{Body: &change.PutZone{Zone: zone("z.example.", 300)}}))
+	f.Add(encoded(change.Change{Body: &change.PutZone{Zone: zoneOfSize("z.example.", 300)}}))
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, data []byte) {
-		m := newFSM(testBoard(t))
+		m := newFSM(newTestHolder(t))
 		before := m.state
 		switch got := m.Apply(&raft.Log{Index: 1, Data: data}).(type) {
 		case policy.Outcome:
 			if m.state.Index != 1 {
 				t.Error("applied without an index")
 			}
-			var s sink
+			var s bufferSink
 			if err := must(m.Snapshot()).Persist(&s); err != nil {
 				t.Fatal(err)
 			}
-			if err := newFSM(testBoard(t)).Restore(io.NopCloser(&s)); err != nil {
+			if err := newFSM(newTestHolder(t)).Restore(io.NopCloser(&s)); err != nil {
 				t.Errorf("what was applied cannot be restored: %v", err)
 			}
 		case error:
@@ -177,10 +177,10 @@ func FuzzApply(f *testing.F) {
 // A node resumes from its journal. Log entries and raft snapshots up to that index change nothing, and no raft snapshot
 // contains entries beyond its own index.
 func TestReplayUpToTheJournal(t *testing.T) {
-	first := newFSM(testBoard(t))
-	var early sink
+	first := newFSM(newTestHolder(t))
+	var early bufferSink
 	for i := uint64(1); i <= 4; i++ {
-		first.Apply(&raft.Log{Index: i, Data: encoded(member("", fmt.Sprintf("m%d", i)))})
+		first.Apply(&raft.Log{Index: i, Data: encoded(putMember("", fmt.Sprintf("m%d", i)))})
 		if i == 2 {
 			if err := must(first.Snapshot()).Persist(&early); err != nil {
 				t.Fatal(err)
@@ -188,22 +188,22 @@ func TestReplayUpToTheJournal(t *testing.T) {
 		}
 	}
 	var commits []uint64
-	b := newBoard(Config{Logger: quietLog(), Initial: first.state, OnCommit: func(c Commit) { commits = append(commits, c.Index) },
+	b := newStateHolder(Config{Logger: discardLogger(), Initial: first.state, OnCommit: func(c Commit) { commits = append(commits, c.Index) },
 		OnRestore: func(*policy.State) { t.Error("the state was replaced") }})
 	f := newFSM(b)
 	f.state = first.state
 	if err := f.Restore(io.NopCloser(&early)); err != nil {
 		t.Fatal(err)
 	}
-	f.Apply(&raft.Log{Index: 3, Data: encoded(member("", "damaged"))})
+	f.Apply(&raft.Log{Index: 3, Data: encoded(putMember("", "damaged"))})
 	if _, err := f.Snapshot(); err == nil {
 		t.Error("there is a raft snapshot of entry 3 that holds entry 4")
 	}
-	f.Apply(&raft.Log{Index: 4, Data: encoded(member("", "m4"))})
-	if s := must(f.Snapshot()).(image).state; s != first.state {
+	f.Apply(&raft.Log{Index: 4, Data: encoded(putMember("", "m4"))})
+	if s := must(f.Snapshot()).(fsmSnapshot).state; s != first.state {
 		t.Errorf("the replay has changed the state to %+v", s.Header)
 	}
-	f.Apply(&raft.Log{Index: 5, Data: encoded(member("", "m5"))})
+	f.Apply(&raft.Log{Index: 5, Data: encoded(putMember("", "m5"))})
 	if s := b.state.Load(); !s.Members.Has("m5") || !s.Members.Has("m4") || s.Members.Has("damaged") || len(commits) != 1 {
 		t.Errorf("after the journal came %v, and the state is %+v", commits, s.Header)
 	}

@@ -13,37 +13,37 @@ import (
 // A held node publishes no intermediate state, however often Raft replays the log. Once released, it publishes the
 // newest state, and then each change.
 func TestHold(t *testing.T) {
-	var told []string
-	first := newFSM(testBoard(t))
+	var hookCalls []string
+	first := newFSM(newTestHolder(t))
 	entry := func(f *fsm, i uint64) {
-		f.Apply(&raft.Log{Index: i, Data: encoded(member("", fmt.Sprintf("m%d", i)))})
+		f.Apply(&raft.Log{Index: i, Data: encoded(putMember("", fmt.Sprintf("m%d", i)))})
 	}
 	for i := range uint64(3) {
 		entry(first, i+1)
 	}
-	b := newBoard(Config{
-		Logger: quietLog(), Initial: first.state, Hold: true,
-		OnCommit:  func(c Commit) { told = append(told, fmt.Sprint("commit ", c.Index)) },
-		OnRestore: func(s *policy.State) { told = append(told, fmt.Sprint("restore ", s.Index)) },
+	b := newStateHolder(Config{
+		Logger: discardLogger(), Initial: first.state, Hold: true,
+		OnCommit:  func(c Commit) { hookCalls = append(hookCalls, fmt.Sprint("commit ", c.Index)) },
+		OnRestore: func(s *policy.State) { hookCalls = append(hookCalls, fmt.Sprint("restore ", s.Index)) },
 	})
 	for _, last := range []uint64{7, 5} { // the second Raft instance has not replayed as far
 		f := newFSM(b)
 		for i := range last {
 			entry(f, i+1)
 		}
-		if b.state.Load().Index != 3 || len(told) > 0 || b.reached().Index != 7 || !b.holds() {
-			t.Fatalf("held at 3, it shows %d, has reached %d, and has told %v", b.state.Load().Index, b.reached().Index, told)
+		if b.state.Load().Index != 3 || len(hookCalls) > 0 || b.newest().Index != 7 || !b.isHeld() {
+			t.Fatalf("held at 3, it shows %d, has reached %d, and has told %v", b.state.Load().Index, b.newest().Index, hookCalls)
 		}
 	}
 	ch, stop := b.watch()
 	defer stop()
 	b.release()
 	<-ch
-	f := newFSM(testBoard(t))
-	f.board, f.state = b, b.state.Load()
+	f := newFSM(newTestHolder(t))
+	f.holder, f.state = b, b.state.Load()
 	entry(f, 8)
-	if b.holds() || b.state.Load().Index != 8 || !slices.Equal(told, []string{"restore 7", "commit 8"}) {
-		t.Errorf("released, it is at %d and has told %v", b.state.Load().Index, told)
+	if b.isHeld() || b.state.Load().Index != 8 || !slices.Equal(hookCalls, []string{"restore 7", "commit 8"}) {
+		t.Errorf("released, it is at %d and has told %v", b.state.Load().Index, hookCalls)
 	}
 }
 
@@ -63,27 +63,27 @@ func TestLeaderIsNotHeld(t *testing.T) {
 
 // A node without its journal reports no position until it has reapplied its whole log; an old raft snapshot is not
 // enough.
-func TestReachedWithoutJournal(t *testing.T) {
+func TestPositionWithoutJournal(t *testing.T) {
 	c := newCluster(t, 3, func(_ int, cfg *Config) { cfg.TrailingLogs = 1 })
-	sick := c.leader()
-	sick.write(sick.cfg.ServerID)
-	if err := sick.store.running.Load().raft.Snapshot().Error(); err != nil {
+	faulty := c.leader()
+	faulty.write(faulty.cfg.ServerID)
+	if err := faulty.store.running.Load().raft.Snapshot().Error(); err != nil {
 		t.Fatal(err)
 	}
-	last := sick.write("later").Index
+	last := faulty.write("later").Index
 	for _, nd := range c.nodes {
 		nd.stop()
 	}
-	sick.cfg.Hold = true
-	sick.start()
-	eventually(t, "Raft to have read its snapshot", func() bool { return sick.store.board.reached().Index > 0 && sick.store.running.Load() != nil })
-	if at := sick.store.Reached(); at.Index != 0 {
+	faulty.cfg.Hold = true
+	faulty.start()
+	eventually(t, "Raft to have read its snapshot", func() bool { return faulty.store.holder.newest().Index > 0 && faulty.store.running.Load() != nil })
+	if at := faulty.store.Reached(); at.Index != 0 {
 		t.Errorf("alone it is as far as %d, and was at %d", at.Index, last)
 	}
 	for _, nd := range c.nodes {
-		if nd != sick {
+		if nd != faulty {
 			nd.start()
 		}
 	}
-	eventually(t, "it is as far as it was", func() bool { return sick.store.Reached().Index >= last })
+	eventually(t, "it is as far as it was", func() bool { return faulty.store.Reached().Index >= last })
 }

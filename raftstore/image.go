@@ -10,20 +10,20 @@ import (
 )
 
 // fsmSnapshot implements raft.FSMSnapshot. States are immutable, so it only needs a pointer to one.
-type image struct {
-	state   *policy.State
-	written *atomic.Int64 // the fsm's counter; the state includes includedBytes of it
-	before  int64
+type fsmSnapshot struct {
+	state         *policy.State
+	appliedBytes  *atomic.Int64 // the fsm's counter; the state includes includedBytes of it
+	includedBytes int64
 }
 
 // Persist writes the state to sink. It may run concurrently with Apply.
-func (i image) Persist(sink raft.SnapshotSink) error {
-	err := change.WriteState(sink, i.state)
+func (s fsmSnapshot) Persist(sink raft.SnapshotSink) error {
+	err := change.WriteState(sink, s.state)
 	if err == nil {
-		i.written.Add(-i.before)
+		s.appliedBytes.Add(-s.includedBytes)
 	}
 	return err
 }
 
 // Release does nothing.
-func (i image) Release() {}
+func (s fsmSnapshot) Release() {}

@@ -8,9 +8,9 @@ import (
 )
 
 // One barrier follows a commit, and an idle cluster then appends no entries.
-func TestNothingIsLoggedAtRest(t *testing.T) {
+func TestIdleClusterAppendsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		stores, stop := memoryCluster(t, func(cfg *Config) { cfg.WatchInterval = 24 * time.Hour })
+		stores, stop := newMemoryCluster(t, func(cfg *Config) { cfg.WatchInterval = 24 * time.Hour })
 		defer stop()
 		leader := stores[0]
 		for leader.State().Cluster.ID == "" {
@@ -19,7 +19,7 @@ func TestNothingIsLoggedAtRest(t *testing.T) {
 		if err := leader.AddVoter(t.Context(), stores[1].cfg.ServerID, stores[1].cfg.LocalAddr); err != nil {
 			t.Fatal(err)
 		}
-		o, err := leader.Propose(t.Context(), member("", "a"))
+		o, err := leader.Propose(t.Context(), putMember("", "a"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -39,14 +39,14 @@ func TestNothingIsLoggedAtRest(t *testing.T) {
 func BenchmarkFollowerLag(b *testing.B) {
 	for _, noNudge := range []bool{false, true} {
 		b.Run(fmt.Sprintf("barrier=%v", !noNudge), func(b *testing.B) {
-			c := newCluster(b, 3, func(_ int, cfg *Config) { cfg.seams.noNudge = noNudge })
+			c := newCluster(b, 3, func(_ int, cfg *Config) { cfg.hooks.noCommitBarrier = noNudge })
 			leader := c.leader()
 			follower := c.followers()[0]
 			var lag time.Duration
 			i := 0
 			for b.Loop() {
 				i++
-				o, err := leader.store.Propose(b.Context(), member("", fmt.Sprintf("m%d", i%10)))
+				o, err := leader.store.Propose(b.Context(), putMember("", fmt.Sprintf("m%d", i%10)))
 				if err != nil {
 					b.Fatal(err)
 				}

@@ -14,39 +14,39 @@ import (
 )
 
 // streamLayer is the raft.StreamLayer of one Raft instance, over the cluster port's streams.
-type layer struct {
+type streamLayer struct {
 	Streams
-	addr string
-	ctx  context.Context
-	end  context.CancelFunc
+	addr   string
+	ctx    context.Context
+	cancel context.CancelFunc
 }
 
-func newLayer(s Streams, addr string) *layer {
-	l := &layer{Streams: s, addr: addr}
-	l.ctx, l.end = context.WithCancel(context.Background())
+func newStreamLayer(s Streams, addr string) *streamLayer {
+	l := &streamLayer{Streams: s, addr: addr}
+	l.ctx, l.cancel = context.WithCancel(context.Background())
 	return l
 }
 
 // Accept returns the next stream from another node.
-func (l *layer) Accept() (net.Conn, error) { return l.Streams.Accept(l.ctx) }
+func (l *streamLayer) Accept() (net.Conn, error) { return l.Streams.Accept(l.ctx) }
 
 // Dial opens a stream to another node, at an "id@addr" address from transport.dialAddress.
-func (l *layer) Dial(at raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+func (l *streamLayer) Dial(at raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	id, addr, _ := strings.Cut(string(at), "@")
 	return l.Streams.Dial(id, addr, timeout)
 }
 
 // Close interrupts Accept. The streams belong to the port, and stay available for the next instance.
-func (l *layer) Close() error { l.end(); return nil }
+func (l *streamLayer) Close() error { l.cancel(); return nil }
 
 // Addr returns the address at which other nodes reach this one.
-func (l *layer) Addr() net.Addr { return address(l.addr) }
+func (l *streamLayer) Addr() net.Addr { return tcpAddress(l.addr) }
 
 // tcpAddress is a net.Addr for a host:port string.
-type address string
+type tcpAddress string
 
-func (address) Network() string  { return "tcp" }
-func (a address) String() string { return string(a) }
+func (tcpAddress) Network() string  { return "tcp" }
+func (a tcpAddress) String() string { return string(a) }
 
 // transport wraps raft.NetworkTransport, and changes it in three ways.
 //
@@ -61,51 +61,51 @@ func (a address) String() string { return string(a) }
 // send entries only once a heartbeat has succeeded.
 type transport struct {
 	*raft.NetworkTransport
-	where   func(id, addr string) string // see Config.Where
-	ended   <-chan struct{}              // closed when the Raft instance ends
-	follows func(id raft.ServerID) bool  // reports whether this node is the leader and id a member
+	resolve      func(id, addr string) string // see Config.Where
+	ended        <-chan struct{}              // closed when the Raft instance ends
+	replicatesTo func(id raft.ServerID) bool  // reports whether this node is the leader and id a member
 
-	mu       sync.Mutex
-	answered map[raft.ServerID]*signal // fires when a follower answers a heartbeat
+	mu         sync.Mutex
+	heartbeats map[raft.ServerID]*signal // fires when a follower answers a heartbeat
 }
 
 // dialAddress returns the "id@addr" address at which streamLayer.Dial reaches a server.
-func (t *transport) at(id raft.ServerID, addr raft.ServerAddress) raft.ServerAddress {
-	if t.where != nil {
-		addr = raft.ServerAddress(t.where(string(id), string(addr)))
+func (t *transport) dialAddress(id raft.ServerID, addr raft.ServerAddress) raft.ServerAddress {
+	if t.resolve != nil {
+		addr = raft.ServerAddress(t.resolve(string(id), string(addr)))
 	}
 	return raft.ServerAddress(id) + "@" + addr
 }
 
 // InstallSnapshot sends a follower a raft snapshot.
 func (t *transport) InstallSnapshot(id raft.ServerID, addr raft.ServerAddress, req *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	return t.NetworkTransport.InstallSnapshot(id, t.at(id, addr), req, resp, data)
+	return t.NetworkTransport.InstallSnapshot(id, t.dialAddress(id, addr), req, resp, data)
 }
 
 // AppendEntries sends a follower entries or a heartbeat. If sending entries fails, it returns the error only once the
 // follower is reachable again.
 func (t *transport) AppendEntries(id raft.ServerID, addr raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	err := t.NetworkTransport.AppendEntries(id, t.at(id, addr), req, resp)
+	err := t.NetworkTransport.AppendEntries(id, t.dialAddress(id, addr), req, resp)
 	heartbeat := req.PrevLogEntry == 0 && req.LeaderCommitIndex == 0 && len(req.Entries) == 0
 	switch {
 	case heartbeat && err == nil:
-		t.heartbeats(id).fire()
+		t.heartbeatSignal(id).fire()
 	case !heartbeat && err != nil:
-		t.await(id)
+		t.awaitHeartbeat(id)
 	}
 	return err
 }
 
 // awaitHeartbeat blocks until a follower answers a heartbeat, or this node no longer replicates to it.
-func (t *transport) await(id raft.ServerID) {
-	answered := t.heartbeats(id).wait()
-	look := time.NewTicker(time.Second)
-	defer look.Stop()
-	for t.follows(id) {
+func (t *transport) awaitHeartbeat(id raft.ServerID) {
+	answered := t.heartbeatSignal(id).wait()
+	ticker := time.NewTicker(time.Second)
+	defer ticker.Stop()
+	for t.replicatesTo(id) {
 		select {
 		case <-answered:
 			return
-		case <-look.C:
+		case <-ticker.C:
 		case <-t.ended:
 			return
 		}
@@ -113,13 +113,13 @@ func (t *transport) await(id raft.ServerID) {
 }
 
 // heartbeatSignal returns the signal that fires when a follower answers a heartbeat.
-func (t *transport) heartbeats(id raft.ServerID) *signal {
+func (t *transport) heartbeatSignal(id raft.ServerID) *signal {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.answered[id] == nil {
-		t.answered[id] = new(signal)
+	if t.heartbeats[id] == nil {
+		t.heartbeats[id] = new(signal)
 	}
-	return t.answered[id]
+	return t.heartbeats[id]
 }
 
 // poolSize is the number of idle connections kept to each node.
@@ -127,24 +127,24 @@ const poolSize = 3
 
 // RequestVote requests a vote, retrying on dead connections.
 func (t *transport) RequestVote(id raft.ServerID, addr raft.ServerAddress, req *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	return overDead(func() error { return t.NetworkTransport.RequestVote(id, t.at(id, addr), req, resp) })
+	return retryOnDeadConn(func() error { return t.NetworkTransport.RequestVote(id, t.dialAddress(id, addr), req, resp) })
 }
 
 // RequestPreVote requests a pre-vote, retrying on dead connections.
 func (t *transport) RequestPreVote(id raft.ServerID, addr raft.ServerAddress, req *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	return overDead(func() error { return t.NetworkTransport.RequestPreVote(id, t.at(id, addr), req, resp) })
+	return retryOnDeadConn(func() error { return t.NetworkTransport.RequestPreVote(id, t.dialAddress(id, addr), req, resp) })
 }
 
 // TimeoutNow makes another node start an election, to transfer leadership to it. It retries on dead connections.
 func (t *transport) TimeoutNow(id raft.ServerID, addr raft.ServerAddress, req *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
-	return overDead(func() error { return t.NetworkTransport.TimeoutNow(id, t.at(id, addr), req, resp) })
+	return retryOnDeadConn(func() error { return t.NetworkTransport.TimeoutNow(id, t.dialAddress(id, addr), req, resp) })
 }
 
 // retryOnDeadConn calls rpc until it does not fail on a dead connection: at most once for each pooled connection, and
 // once for a new one.
-func overDead(rpc func() error) (err error) {
+func retryOnDeadConn(rpc func() error) (err error) {
 	for range poolSize + 1 {
-		if err = rpc(); err == nil || !isDead(err) {
+		if err = rpc(); err == nil || !isDeadConn(err) {
 			return err
 		}
 	}
@@ -152,7 +152,7 @@ func overDead(rpc func() error) (err error) {
 }
 
 // isDeadConn reports whether err means that the connection was closed or reset.
-func isDead(err error) bool {
+func isDeadConn(err error) bool {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, net.ErrClosed) ||
 		errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) {
 		return true

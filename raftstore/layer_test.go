@@ -12,15 +12,17 @@ import (
 )
 
 // memoryStreamLayer is a raft.StreamLayer that carries streams to one follower in memory.
-type wire struct {
+type memoryStreamLayer struct {
 	conns  chan net.Conn
 	closed chan struct{}
 	broken atomic.Bool
 }
 
-func newWire() *wire { return &wire{conns: make(chan net.Conn), closed: make(chan struct{})} }
+func newMemoryStreamLayer() *memoryStreamLayer {
+	return &memoryStreamLayer{conns: make(chan net.Conn), closed: make(chan struct{})}
+}
 
-func (w *wire) Accept() (net.Conn, error) {
+func (w *memoryStreamLayer) Accept() (net.Conn, error) {
 	select {
 	case c := <-w.conns:
 		return c, nil
@@ -29,10 +31,10 @@ func (w *wire) Accept() (net.Conn, error) {
 	}
 }
 
-func (w *wire) Close() error   { close(w.closed); return nil }
-func (w *wire) Addr() net.Addr { return address("follower") }
+func (w *memoryStreamLayer) Close() error   { close(w.closed); return nil }
+func (w *memoryStreamLayer) Addr() net.Addr { return tcpAddress("follower") }
 
-func (w *wire) Dial(raft.ServerAddress, time.Duration) (net.Conn, error) {
+func (w *memoryStreamLayer) Dial(raft.ServerAddress, time.Duration) (net.Conn, error) {
 	if w.broken.Load() {
 		return nil, errors.New("no route to host")
 	}
@@ -42,34 +44,36 @@ func (w *wire) Dial(raft.ServerAddress, time.Duration) (net.Conn, error) {
 }
 
 // leaderStreamLayer is the leader's stream layer, which dials the follower's.
-type sender struct {
-	*wire
-	to *wire
+type leaderStreamLayer struct {
+	*memoryStreamLayer
+	to *memoryStreamLayer
 }
 
-func (s sender) Dial(a raft.ServerAddress, t time.Duration) (net.Conn, error) { return s.to.Dial(a, t) }
+func (s leaderStreamLayer) Dial(a raft.ServerAddress, t time.Duration) (net.Conn, error) {
+	return s.to.Dial(a, t)
+}
 
 // newFakeFollower starts a follower that accepts all entries or rejects them all. It returns the follower's stream
 // layer and the leader's transport.
-func follower(t *testing.T, takes bool) (*wire, *transport) {
-	w := newWire()
+func newFakeFollower(t *testing.T, accepts bool) (*memoryStreamLayer, *transport) {
+	w := newMemoryStreamLayer()
 	config := func(s raft.StreamLayer) *raft.NetworkTransportConfig {
-		return &raft.NetworkTransportConfig{Stream: s, MaxPool: 1, Timeout: time.Second, Logger: newRaftLog(quietLog())}
+		return &raft.NetworkTransportConfig{Stream: s, MaxPool: 1, Timeout: time.Second, Logger: newRaftLogger(discardLogger())}
 	}
 	follower := raft.NewNetworkTransportWithConfig(config(w))
 	go func() {
 		for {
 			select {
 			case rpc := <-follower.Consumer():
-				rpc.Respond(&raft.AppendEntriesResponse{Success: takes}, nil)
+				rpc.Respond(&raft.AppendEntriesResponse{Success: accepts}, nil)
 			case <-w.closed:
 				return
 			}
 		}
 	}()
 	leader := &transport{
-		NetworkTransport: raft.NewNetworkTransportWithConfig(config(sender{newWire(), w})),
-		ended:            make(chan struct{}), follows: func(raft.ServerID) bool { return true }, answered: map[raft.ServerID]*signal{},
+		NetworkTransport: raft.NewNetworkTransportWithConfig(config(leaderStreamLayer{newMemoryStreamLayer(), w})),
+		ended:            make(chan struct{}), replicatesTo: func(raft.ServerID) bool { return true }, heartbeats: map[raft.ServerID]*signal{},
 	}
 	t.Cleanup(func() { _ = errors.Join(leader.Close(), follower.Close()) })
 	return w, leader
@@ -80,8 +84,8 @@ func TestEntriesFollowTheFirstHeartbeat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		follows := atomic.Bool{}
 		follows.Store(true)
-		w, leader := follower(t, true)
-		leader.follows = func(raft.ServerID) bool { return follows.Load() }
+		w, leader := newFakeFollower(t, true)
+		leader.replicatesTo = func(raft.ServerID) bool { return follows.Load() }
 		send := func(entry uint64) error {
 			return leader.AppendEntries("f", "follower", &raft.AppendEntriesRequest{PrevLogEntry: entry}, new(raft.AppendEntriesResponse))
 		}

@@ -8,26 +8,26 @@ import (
 )
 
 // leaderTerm is one term in which this node is the leader.
-type reign struct {
-	term     uint64
-	ctx      context.Context // canceled when leadership ends
-	end      context.CancelFunc
-	ready    chan struct{} // closed when all entries of earlier terms are applied
-	base     int64         // the State clock when the term became ready
-	began    time.Time     // the local time then, with its monotonic reading
-	revision uint64        // the state's revision then
+type leaderTerm struct {
+	term      uint64
+	ctx       context.Context // canceled when leadership ends
+	cancel    context.CancelFunc
+	ready     chan struct{} // closed when all entries of earlier terms are applied
+	baseClock int64         // the State clock when the term became ready
+	readyAt   time.Time     // the local time then, with its monotonic reading
+	revision  uint64        // the state's revision then
 }
 
 // clock returns the current State clock: its value at the start of the term, plus the monotonic time since.
-func (r *reign) clock() int64 { return r.base + int64(time.Since(r.began)) }
+func (lt *leaderTerm) clock() int64 { return lt.baseClock + int64(time.Since(lt.readyAt)) }
 
 // Clock returns the current State clock, as the leader stamps it on changes. On other nodes it returns the clock of the
 // last change.
 func (s *Store) Clock() int64 {
-	if r := s.reign.Load(); r != nil {
+	if lt := s.leaderTerm.Load(); lt != nil {
 		select {
-		case <-r.ready:
-			return r.clock()
+		case <-lt.ready:
+			return lt.clock()
 		default: // the term's clock is not set yet
 		}
 	}
@@ -37,9 +37,9 @@ func (s *Store) Clock() int64 {
 // watchLeadership keeps s.leaderTerm in line with Raft's role. LeaderCh keeps only its latest value, so each signal is
 // only a hint to check the role.
 func (s *Store) watchLeadership(ctx context.Context, inst *instance) {
-	defer s.dethrone()
+	defer s.stepDown()
 	s.resumeClock()
-	s.cfg.Calls.Handle(callClock, s.answerClock)
+	s.cfg.Calls.Handle(callClock, s.handleClock)
 	defer s.cfg.Calls.Handle(callClock, nil)
 	for {
 		select {
@@ -49,41 +49,41 @@ func (s *Store) watchLeadership(ctx context.Context, inst *instance) {
 		}
 		term := inst.raft.CurrentTerm()
 		leads := inst.raft.State() == raft.Leader
-		if r := s.reign.Load(); r != nil && leads && r.term == term {
+		if lt := s.leaderTerm.Load(); lt != nil && leads && lt.term == term {
 			continue
 		}
-		s.dethrone()
+		s.stepDown()
 		if leads {
-			s.enthrone(ctx, inst, term)
+			s.becomeLeader(ctx, inst, term)
 		}
 	}
 }
 
 // stepDown ends the current leader term, if there is one.
-func (s *Store) dethrone() {
-	if r := s.reign.Swap(nil); r != nil {
-		r.end()
-		s.log.Info("this node is no longer the leader", "term", r.term)
-		s.moved.fire()
+func (s *Store) stepDown() {
+	if lt := s.leaderTerm.Swap(nil); lt != nil {
+		lt.cancel()
+		s.log.Info("this node is no longer the leader", "term", lt.term)
+		s.changed.fire()
 	}
 }
 
 // becomeLeader starts a leader term, and prepares it in the background.
-func (s *Store) enthrone(ctx context.Context, inst *instance, term uint64) {
-	r := &reign{term: term, ready: make(chan struct{})}
-	r.ctx, r.end = context.WithCancel(ctx)
-	s.reign.Store(r)
+func (s *Store) becomeLeader(ctx context.Context, inst *instance, term uint64) {
+	lt := &leaderTerm{term: term, ready: make(chan struct{})}
+	lt.ctx, lt.cancel = context.WithCancel(ctx)
+	s.leaderTerm.Store(lt)
 	s.log.Info("this node is now the leader", "term", term)
-	inst.group.Go(func() { s.prepare(inst, r) })
-	s.moved.fire()
+	inst.group.Go(func() { s.prepareTerm(inst, lt) })
+	s.changed.fire()
 }
 
 // prepareTerm waits until all entries that earlier leaders committed are applied, and then starts the term's clock and
 // marks it ready. It gives up if the term ends.
-func (s *Store) prepare(inst *instance, r *reign) {
+func (s *Store) prepareTerm(inst *instance, lt *leaderTerm) {
 	for {
-		err := inst.barrier(r.ctx, s.cfg.WatchInterval)
-		if r.ctx.Err() != nil {
+		err := inst.barrier(lt.ctx, s.cfg.WatchInterval)
+		if lt.ctx.Err() != nil {
 			return
 		}
 		if err == nil {
@@ -91,27 +91,27 @@ func (s *Store) prepare(inst *instance, r *reign) {
 		}
 		select {
 		case <-time.After(10 * time.Millisecond):
-		case <-r.ctx.Done():
+		case <-lt.ctx.Done():
 			return
 		}
 	}
-	s.board.release() // a leader must decide on the newest state
-	s.beginClock(r)
-	close(r.ready)
-	s.moved.fire()
-	s.firstChange(inst, r)
+	s.holder.release() // a leader must decide on the newest state
+	s.startTermClock(lt)
+	close(lt.ready)
+	s.changed.fire()
+	s.commitBootstrap(inst, lt)
 }
 
 // commitBootstrap commits the cluster's first change, if the cluster is new. It retries until that succeeds or the term
 // ends.
-func (s *Store) firstChange(inst *instance, r *reign) {
+func (s *Store) commitBootstrap(inst *instance, lt *leaderTerm) {
 	if s.cfg.Bootstrap == nil || s.State().Cluster.ID != "" {
 		return
 	}
-	for r.ctx.Err() == nil {
+	for lt.ctx.Err() == nil {
 		e, err := newEntry(*s.cfg.Bootstrap)
 		if err == nil {
-			_, err = s.commit(r.ctx, inst, r, e)
+			_, err = s.commit(lt.ctx, inst, lt, e)
 		}
 		if err == nil {
 			return
@@ -119,7 +119,7 @@ func (s *Store) firstChange(inst *instance, r *reign) {
 		s.log.Error("the cluster's first change was not accepted", "error", err)
 		select {
 		case <-time.After(time.Second):
-		case <-r.ctx.Done():
+		case <-lt.ctx.Done():
 		}
 	}
 }
@@ -129,17 +129,17 @@ func (s *Store) firstChange(inst *instance, r *reign) {
 // should then return promptly. If it returns early, it is not called again in that term.
 func (s *Store) Lead(ctx context.Context, duties func(ctx context.Context, term uint64)) error {
 	for {
-		r := s.nextReign(ctx)
-		if r == nil {
+		lt := s.awaitLeaderTerm(ctx)
+		if lt == nil {
 			return nil
 		}
-		work, cancel := context.WithCancel(r.ctx)
+		work, cancel := context.WithCancel(lt.ctx)
 		stop := context.AfterFunc(ctx, cancel)
-		duties(work, r.term)
+		duties(work, lt.term)
 		stop()
 		cancel()
 		select {
-		case <-r.ctx.Done():
+		case <-lt.ctx.Done():
 		case <-ctx.Done():
 			return nil
 		}
@@ -148,18 +148,18 @@ func (s *Store) Lead(ctx context.Context, duties func(ctx context.Context, term 
 
 // awaitLeaderTerm waits until this node is the leader and ready, and returns the term. It returns nil if ctx is done
 // first.
-func (s *Store) nextReign(ctx context.Context) *reign {
+func (s *Store) awaitLeaderTerm(ctx context.Context) *leaderTerm {
 	for {
-		moved := s.moved.wait()
-		if r := s.reign.Load(); r != nil {
+		changed := s.changed.wait()
+		if lt := s.leaderTerm.Load(); lt != nil {
 			select {
-			case <-r.ready:
-				return r
+			case <-lt.ready:
+				return lt
 			default:
 			}
 		}
 		select {
-		case <-moved:
+		case <-changed:
 		case <-ctx.Done():
 			return nil
 		}

@@ -13,36 +13,36 @@ import (
 
 // raftLogger adapts slog to the hclog.Logger that Raft needs. Raft repeats its warnings several times a second while a
 // peer is down, so each message is logged at its own level once per logRepeatInterval, and at debug level in between.
-type raftLog struct {
+type raftLogger struct {
 	*slog.Logger
-	name  string
-	args  []any
-	quiet *repeats
-	stop  *plannedStop
+	name     string
+	args     []any
+	throttle *logThrottle
+	stop     *plannedStop
 }
 
-const logQuiet = 30 * time.Second
+const logRepeatInterval = 30 * time.Second
 
 // logThrottle records when each of Raft's warnings was last logged.
-type repeats struct {
+type logThrottle struct {
 	mu   sync.Mutex
 	last map[string]time.Time // by message, of which Raft has a fixed number
 }
 
-func newRaftLog(l *slog.Logger) *raftLog {
-	return &raftLog{Logger: l, quiet: &repeats{last: map[string]time.Time{}}, stop: &plannedStop{}}
+func newRaftLogger(l *slog.Logger) *raftLogger {
+	return &raftLogger{Logger: l, throttle: &logThrottle{last: map[string]time.Time{}}, stop: &plannedStop{}}
 }
 
 // level returns the level at which to log a message: debug, unless it is a warning or error that has not been logged
 // recently.
-func (r *repeats) level(l slog.Level, msg string) slog.Level {
+func (r *logThrottle) level(l slog.Level, msg string) slog.Level {
 	if l < slog.LevelWarn {
 		return slog.LevelDebug // routine messages
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	now := time.Now()
-	if last, ok := r.last[msg]; ok && now.Sub(last) < logQuiet {
+	if last, ok := r.last[msg]; ok && now.Sub(last) < logRepeatInterval {
 		return slog.LevelDebug
 	}
 	r.last[msg] = now
@@ -62,52 +62,52 @@ func slogLevel(l hclog.Level) slog.Level {
 }
 
 // Log and the methods below implement hclog.Logger.
-func (l *raftLog) Log(level hclog.Level, msg string, args ...any) {
-	if l.stop.explains(msg, args) {
+func (l *raftLogger) Log(level hclog.Level, msg string, args ...any) {
+	if l.stop.isExpected(msg, args) {
 		level = hclog.Debug
 	}
-	at := l.quiet.level(slogLevel(level), msg)
+	at := l.throttle.level(slogLevel(level), msg)
 	if l.Logger.Enabled(context.Background(), at) {
 		l.Logger.Log(context.Background(), at, "raft: "+msg, args...)
 	}
 }
 
-func (l *raftLog) Trace(msg string, args ...any) { l.Log(hclog.Trace, msg, args...) }
-func (l *raftLog) Debug(msg string, args ...any) { l.Log(hclog.Debug, msg, args...) }
-func (l *raftLog) Info(msg string, args ...any)  { l.Log(hclog.Info, msg, args...) }
-func (l *raftLog) Warn(msg string, args ...any)  { l.Log(hclog.Warn, msg, args...) }
-func (l *raftLog) Error(msg string, args ...any) { l.Log(hclog.Error, msg, args...) }
+func (l *raftLogger) Trace(msg string, args ...any) { l.Log(hclog.Trace, msg, args...) }
+func (l *raftLogger) Debug(msg string, args ...any) { l.Log(hclog.Debug, msg, args...) }
+func (l *raftLogger) Info(msg string, args ...any)  { l.Log(hclog.Info, msg, args...) }
+func (l *raftLogger) Warn(msg string, args ...any)  { l.Log(hclog.Warn, msg, args...) }
+func (l *raftLogger) Error(msg string, args ...any) { l.Log(hclog.Error, msg, args...) }
 
-func (l *raftLog) enabled(level slog.Level) bool {
+func (l *raftLogger) enabled(level slog.Level) bool {
 	return l.Enabled(context.Background(), level)
 }
 
-func (l *raftLog) IsTrace() bool { return false }
-func (l *raftLog) IsDebug() bool { return l.enabled(slog.LevelDebug) }
-func (l *raftLog) IsInfo() bool  { return l.enabled(slog.LevelDebug) }
-func (l *raftLog) IsWarn() bool  { return l.enabled(slog.LevelWarn) }
-func (l *raftLog) IsError() bool { return l.enabled(slog.LevelError) }
+func (l *raftLogger) IsTrace() bool { return false }
+func (l *raftLogger) IsDebug() bool { return l.enabled(slog.LevelDebug) }
+func (l *raftLogger) IsInfo() bool  { return l.enabled(slog.LevelDebug) }
+func (l *raftLogger) IsWarn() bool  { return l.enabled(slog.LevelWarn) }
+func (l *raftLogger) IsError() bool { return l.enabled(slog.LevelError) }
 
-func (l *raftLog) ImpliedArgs() []any { return l.args }
+func (l *raftLogger) ImpliedArgs() []any { return l.args }
 
-func (l *raftLog) With(args ...any) hclog.Logger {
-	return &raftLog{Logger: l.Logger.With(args...), name: l.name, args: append(l.args[:len(l.args):len(l.args)], args...), quiet: l.quiet, stop: l.stop}
+func (l *raftLogger) With(args ...any) hclog.Logger {
+	return &raftLogger{Logger: l.Logger.With(args...), name: l.name, args: append(l.args[:len(l.args):len(l.args)], args...), throttle: l.throttle, stop: l.stop}
 }
 
-func (l *raftLog) Name() string                   { return l.name }
-func (l *raftLog) Named(name string) hclog.Logger { return l.ResetNamed(name) }
-func (l *raftLog) SetLevel(hclog.Level)           {}
-func (l *raftLog) GetLevel() hclog.Level          { return hclog.NoLevel }
-func (l *raftLog) ResetNamed(name string) hclog.Logger {
+func (l *raftLogger) Name() string                   { return l.name }
+func (l *raftLogger) Named(name string) hclog.Logger { return l.ResetNamed(name) }
+func (l *raftLogger) SetLevel(hclog.Level)           {}
+func (l *raftLogger) GetLevel() hclog.Level          { return hclog.NoLevel }
+func (l *raftLogger) ResetNamed(name string) hclog.Logger {
 	c := *l
 	c.name = name
 	return &c
 }
 
-func (l *raftLog) StandardLogger(*hclog.StandardLoggerOptions) *log.Logger {
+func (l *raftLogger) StandardLogger(*hclog.StandardLoggerOptions) *log.Logger {
 	return slog.NewLogLogger(l.Handler(), slog.LevelDebug)
 }
 
-func (l *raftLog) StandardWriter(o *hclog.StandardLoggerOptions) io.Writer {
+func (l *raftLogger) StandardWriter(o *hclog.StandardLoggerOptions) io.Writer {
 	return l.StandardLogger(o).Writer()
 }

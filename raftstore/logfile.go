@@ -26,12 +26,12 @@ type disk interface {
 var errLocked = errors.New("another process has raft.db open; only one meridian may run on a data directory")
 
 // logFileName is the name of the file that holds Raft's log and votes.
-const logName = "raft.db"
+const logFileName = "raft.db"
 
 // openDisk validates and opens raft.db in dir, creating it if necessary.
 func openDisk(dir string) (disk, error) {
-	path := filepath.Join(dir, logName)
-	if err := checkBolt(path); err != nil {
+	path := filepath.Join(dir, logFileName)
+	if err := validateBoltFile(path); err != nil {
 		return nil, err
 	}
 	b, err := raftboltdb.New(raftboltdb.Options{
@@ -55,16 +55,16 @@ func openDisk(dir string) (disk, error) {
 type logFile struct{ *raftboltdb.BoltStore }
 
 // corruptEntryError reports a log entry that is damaged or missing.
-type damaged struct {
+type corruptEntryError struct {
 	index uint64
-	why   error
+	cause error
 }
 
-func (d *damaged) Error() string {
-	return fmt.Sprintf("entry %d of the log is damaged: %v", d.index, d.why)
+func (e *corruptEntryError) Error() string {
+	return fmt.Sprintf("entry %d of the log is damaged: %v", e.index, e.cause)
 }
 
-func (d *damaged) Unwrap() error { return d.why }
+func (e *corruptEntryError) Unwrap() error { return e.cause }
 
 var errChecksum = errors.New("it fails its checksum")
 
@@ -75,9 +75,9 @@ func (f logFile) GetLog(index uint64, l *raft.Log) error {
 	case errors.Is(err, raft.ErrLogNotFound), errors.Is(err, bolterrors.ErrDatabaseNotOpen):
 		return err
 	case err != nil: // any other error comes from decoding
-		return &damaged{index, err}
-	case l.Index != index || !sound(l):
-		return &damaged{index, errChecksum}
+		return &corruptEntryError{index, err}
+	case l.Index != index || !checksumOK(l):
+		return &corruptEntryError{index, errChecksum}
 	}
 	return nil
 }
@@ -87,7 +87,7 @@ func (f logFile) StoreLogs(logs []*raft.Log) error {
 	for _, l := range logs {
 		if len(l.Extensions) == 0 {
 			l.Extensions = checksum(l)
-		} else if !sound(l) {
+		} else if !checksumOK(l) {
 			return fmt.Errorf("rejected a damaged log entry (%d) from another node: %w", l.Index, errChecksum)
 		}
 	}
@@ -95,7 +95,7 @@ func (f logFile) StoreLogs(logs []*raft.Log) error {
 }
 
 // checksumTag is the first byte of an Extensions field that holds a CRC-32C.
-const sumMark = 1
+const checksumTag = 1
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
@@ -104,10 +104,10 @@ func checksum(l *raft.Log) []byte {
 	head := binary.BigEndian.AppendUint64(make([]byte, 0, 17), l.Index)
 	head = append(binary.BigEndian.AppendUint64(head, l.Term), byte(l.Type))
 	sum := crc32.Update(crc32.Checksum(head, castagnoli), castagnoli, l.Data)
-	return binary.BigEndian.AppendUint32([]byte{sumMark}, sum)
+	return binary.BigEndian.AppendUint32([]byte{checksumTag}, sum)
 }
 
 // checksumOK reports whether an entry matches its checksum, or has none.
-func sound(l *raft.Log) bool {
-	return len(l.Extensions) != 5 || l.Extensions[0] != sumMark || bytes.Equal(l.Extensions, checksum(l))
+func checksumOK(l *raft.Log) bool {
+	return len(l.Extensions) != 5 || l.Extensions[0] != checksumTag || bytes.Equal(l.Extensions, checksum(l))
 }

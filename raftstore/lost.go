@@ -17,7 +17,7 @@ var errLogLost = errors.New("this node has a state but its Raft log is lost, so 
 // voted and forgotten for whom, and must not vote under its ID again (R-16). For a single-node cluster, which has made
 // no promises to others, a raft snapshot is enough.
 func Remembers(dir string) bool {
-	info, err := os.Stat(filepath.Join(dir, logName))
+	info, err := os.Stat(filepath.Join(dir, logFileName))
 	if err == nil && info.Size() > 0 || err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return true
 	}

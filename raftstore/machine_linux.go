@@ -28,13 +28,13 @@ func Uptime() time.Duration {
 
 // canCallAdjtimex reports whether wallClockUnsynced is safe to call. A seccomp filter, as containers and systemd units
 // have, may kill the process for that system call.
-func askKernel() bool {
+func canCallAdjtimex() bool {
 	status, err := os.ReadFile("/proc/self/status")
 	return err == nil && strings.Contains(string(status), "\nSeccomp:\t0\n")
 }
 
 // wallClockUnsynced reports whether the kernel considers the wall clock unsynchronized.
-func unsynced() bool {
+func wallClockUnsynced() bool {
 	var t unix.Timex
 	_, err := unix.Adjtimex(&t)
 	return err == nil && t.Status&unix.STA_UNSYNC != 0

@@ -10,6 +10,6 @@ func BootID() string { return "" }
 // Uptime returns 0, because the uptime is unknown on this platform.
 func Uptime() time.Duration { return 0 }
 
-func askKernel() bool { return false }
+func canCallAdjtimex() bool { return false }
 
-func unsynced() bool { return false }
+func wallClockUnsynced() bool { return false }

@@ -14,13 +14,13 @@ import (
 
 // The conditions for promoting a nonvoter (R-17), and the timeouts of membership calls.
 const (
-	promoteTrailing = 250             // entries that it may lag behind the leader
-	promoteContact  = 2 * time.Second // since its last contact with the leader
-	memberTimeout   = 4 * time.Second // for one membership change
-	askTimeout      = time.Second     // for querying another node's status or clock
+	maxPromotionLag     = 250             // entries that it may lag behind the leader
+	maxPromotionSilence = 2 * time.Second // since its last contact with the leader
+	membershipTimeout   = 4 * time.Second // for one membership change
+	queryTimeout        = time.Second     // for querying another node's status or clock
 )
 
-// membershipChange is a request to add, promote or remove a Raft server.
+// memberChange is a request to add, promote or remove a Raft server.
 type memberChange struct {
 	Op   string `json:"op"` // "nonvoter", "voter" or "remove"
 	ID   string `json:"id"`
@@ -30,22 +30,22 @@ type memberChange struct {
 // AddNonvoter adds a server that receives the log but does not vote, or changes a server's address. It is idempotent
 // and may be called on any node. It fails in the same cases as Propose.
 func (s *Store) AddNonvoter(ctx context.Context, id, addr string) error {
-	return s.member(ctx, memberChange{"nonvoter", id, addr})
+	return s.proposeMembership(ctx, memberChange{"nonvoter", id, addr})
 }
 
 // AddVoter adds a voting server, or promotes a nonvoter.
 func (s *Store) AddVoter(ctx context.Context, id, addr string) error {
-	return s.member(ctx, memberChange{"voter", id, addr})
+	return s.proposeMembership(ctx, memberChange{"voter", id, addr})
 }
 
 // Remove removes a server from the cluster. Its ID must never be used again.
 func (s *Store) Remove(ctx context.Context, id string) error {
-	return s.member(ctx, memberChange{"remove", id, ""})
+	return s.proposeMembership(ctx, memberChange{"remove", id, ""})
 }
 
 // proposeMembership sends a membership change to the leader, retrying until WriteTimeout. All such changes are
 // idempotent, so it can retry after an unknown outcome.
-func (s *Store) member(ctx context.Context, m memberChange) error {
+func (s *Store) proposeMembership(ctx context.Context, m memberChange) error {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.WriteTimeout)
 	defer cancel()
 	body, err := json.Marshal(m)
@@ -53,12 +53,12 @@ func (s *Store) member(ctx context.Context, m memberChange) error {
 		return err
 	}
 	for {
-		moved := s.moved.wait()
+		changed := s.changed.wait()
 		err := policy.Errorf(policy.NotLeader, "Raft is not running here")
 		var failed error = err
 		if inst := s.running.Load(); inst != nil {
 			if addr, id := inst.raft.LeaderWithID(); id == raft.ServerID(s.cfg.ServerID) {
-				failed = s.changeMember(ctx, inst, m)
+				failed = s.applyMembership(ctx, inst, m)
 			} else if addr != "" {
 				_, failed = s.cfg.Calls.Call(ctx, string(addr), callMember, body)
 			}
@@ -70,11 +70,11 @@ func (s *Store) member(ctx context.Context, m memberChange) error {
 			return failed
 		}
 		select {
-		case <-moved:
+		case <-changed:
 		case <-time.After(100 * time.Millisecond):
 		case <-ctx.Done():
 			if st := s.Status(); st.Leader == "" {
-				return s.unavailable()
+				return s.noLeaderError()
 			}
 			return policy.Errorf(policy.Unavailable, "the membership of %s could not be changed in time; try again: %v", m.ID, failed)
 		}
@@ -82,32 +82,32 @@ func (s *Store) member(ctx context.Context, m memberChange) error {
 }
 
 // applyMembership makes a membership change on the leader.
-func (s *Store) changeMember(ctx context.Context, inst *instance, m memberChange) error {
-	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
+func (s *Store) applyMembership(ctx context.Context, inst *instance, m memberChange) error {
+	ctx, cancel := context.WithTimeout(ctx, membershipTimeout)
 	defer cancel()
 	r, id, addr := inst.raft, raft.ServerID(m.ID), raft.ServerAddress(m.Addr)
 	err := awaitFuture(ctx, inst, func() raft.Future {
 		switch m.Op {
 		case "nonvoter":
-			return r.AddNonvoter(id, addr, 0, memberTimeout)
+			return r.AddNonvoter(id, addr, 0, membershipTimeout)
 		case "voter":
-			return r.AddVoter(id, addr, 0, memberTimeout)
+			return r.AddVoter(id, addr, 0, membershipTimeout)
 		default:
-			return r.RemoveServer(id, 0, memberTimeout)
+			return r.RemoveServer(id, 0, membershipTimeout)
 		}
 	})
 	switch {
 	case err == nil:
 		s.log.Info("the membership was changed", "op", m.Op, "id", m.ID, "address", m.Addr)
 		return nil
-	case policy.KindOf(classify(err)) == policy.NotLeader, ctx.Err() != nil, err == errGone, err == raft.ErrLeadershipLost, err == raft.ErrRaftShutdown:
+	case policy.KindOf(classifyRaftError(err)) == policy.NotLeader, ctx.Err() != nil, err == errInstanceEnded, err == raft.ErrLeadershipLost, err == raft.ErrRaftShutdown:
 		return policy.Errorf(policy.NotLeader, "%v", err)
 	}
 	return policy.Errorf(policy.Conflict, "the membership of %s cannot be changed: %v", m.ID, err)
 }
 
 // handleMembership serves a membership change that another node forwarded.
-func (s *Store) answerMember(ctx context.Context, from string, body []byte) ([]byte, error) {
+func (s *Store) handleMembership(ctx context.Context, from string, body []byte) ([]byte, error) {
 	var m memberChange
 	if err := json.Unmarshal(body, &m); err != nil {
 		return nil, policy.Errorf(policy.Invalid, "a change of membership from %s cannot be read: %v", from, err)
@@ -119,10 +119,10 @@ func (s *Store) answerMember(ctx context.Context, from string, body []byte) ([]b
 	if inst == nil {
 		return nil, policy.Errorf(policy.NotLeader, "Raft is not running here")
 	}
-	return nil, s.changeMember(ctx, inst, m)
+	return nil, s.applyMembership(ctx, inst, m)
 }
 
-// statusResponse is a node's replication progress, as reported to other nodes.
+// progress is a node's replication progress, as reported to other nodes.
 type progress struct {
 	Leader  string        `json:"leader"`
 	Last    uint64        `json:"last"`
@@ -131,14 +131,14 @@ type progress struct {
 	Problem string        `json:"problem,omitempty"`
 }
 
-// handleStatus serves another node's request for this node's statusResponse.
-func (s *Store) answerStatus(context.Context, string, []byte) ([]byte, error) {
+// handleStatus serves another node's request for this node's progress.
+func (s *Store) handleStatus(context.Context, string, []byte) ([]byte, error) {
 	st := s.Status()
 	return json.Marshal(progress{st.Leader, st.LastLog, st.Applied, st.LastContact, st.Problem})
 }
 
 // promotionTracker records since when each nonvoter has kept up with the leader.
-type readiness struct {
+type promotionTracker struct {
 	mu    sync.Mutex
 	since map[string]time.Time
 }
@@ -147,10 +147,10 @@ type readiness struct {
 // AddVoter. The leader's duties call it about once a second. A nonvoter that falls behind starts over.
 func (s *Store) PromoteReady(ctx context.Context) []Server {
 	inst := s.running.Load()
-	if inst == nil || s.reign.Load() == nil {
+	if inst == nil || s.leaderTerm.Load() == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	var group sync.WaitGroup
 	var candidates []Server
@@ -159,32 +159,32 @@ func (s *Store) PromoteReady(ctx context.Context) []Server {
 			candidates = append(candidates, server)
 		}
 	}
-	keepsUp := make([]bool, len(candidates))
+	caughtUp := make([]bool, len(candidates))
 	for i, server := range candidates {
 		group.Go(func() {
 			answer, err := s.cfg.Calls.Call(ctx, server.Addr, callStatus, nil)
 			var p progress
-			keepsUp[i] = err == nil && json.Unmarshal(answer, &p) == nil && s.keepsUp(p, inst.raft.LastIndex())
+			caughtUp[i] = err == nil && json.Unmarshal(answer, &p) == nil && s.isCaughtUp(p, inst.raft.LastIndex())
 		})
 	}
 	group.Wait()
-	return s.ready.update(candidates, keepsUp, s.cfg.PromoteStable)
+	return s.promotions.update(candidates, caughtUp, s.cfg.PromoteStable)
 }
 
 // isCaughtUp reports whether a nonvoter is healthy, follows this leader, and is close to the last index.
-func (s *Store) keepsUp(p progress, last uint64) bool {
-	return p.Problem == "" && p.Leader == s.cfg.ServerID && p.Contact <= promoteContact &&
-		p.Last+promoteTrailing >= last && p.Applied+promoteTrailing >= last
+func (s *Store) isCaughtUp(p progress, last uint64) bool {
+	return p.Problem == "" && p.Leader == s.cfg.ServerID && p.Contact <= maxPromotionSilence &&
+		p.Last+maxPromotionLag >= last && p.Applied+maxPromotionLag >= last
 }
 
 // update records which candidates are caught up, and returns those that have been for at least stable.
-func (r *readiness) update(candidates []Server, keepsUp []bool, stable time.Duration) (ready []Server) {
+func (r *promotionTracker) update(candidates []Server, caughtUp []bool, stable time.Duration) (ready []Server) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	now := time.Now()
 	since := map[string]time.Time{}
 	for i, server := range candidates {
-		if !keepsUp[i] {
+		if !caughtUp[i] {
 			continue
 		}
 		t, ok := r.since[server.ID]

@@ -19,7 +19,7 @@ import (
 )
 
 // editLogOnDisk rewrites the encoded entries in raft.db. If edit returns nil, the entry is unchanged.
-func onDisk(t *testing.T, dir string, edit func(index uint64, value []byte) []byte) {
+func editLogOnDisk(t *testing.T, dir string, edit func(index uint64, value []byte) []byte) {
 	t.Helper()
 	db, err := bbolt.Open(filepath.Join(dir, "raft.db"), 0o600, &bbolt.Options{NoSync: true})
 	if err != nil {
@@ -47,11 +47,11 @@ func onDisk(t *testing.T, dir string, edit func(index uint64, value []byte) []by
 }
 
 // Whichever byte of an entry is damaged on disk, reading it returns the original entry or an error.
-func TestEveryOctetOfAnEntryCounts(t *testing.T) {
+func TestDamageToAnyByteIsDetected(t *testing.T) {
 	dir := t.TempDir()
 	stored := []*raft.Log{
 		{Index: 1, Term: 300, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(raft.Configuration{Servers: []raft.Server{{ID: "n1", Address: "192.0.2.1:1"}}})},
-		{Index: 2, Term: 300, Type: raft.LogCommand, Data: encoded(member("r", "x")), AppendedAt: time.Now()},
+		{Index: 2, Term: 300, Type: raft.LogCommand, Data: encoded(putMember("r", "x")), AppendedAt: time.Now()},
 		{Index: 3, Term: 301, Type: raft.LogBarrier, AppendedAt: time.Now()},
 	}
 	d := must(openDisk(dir))
@@ -59,11 +59,11 @@ func TestEveryOctetOfAnEntryCounts(t *testing.T) {
 		t.Fatal(err)
 	}
 	values := map[uint64][]byte{}
-	onDisk(t, dir, func(index uint64, value []byte) []byte { values[index] = value; return nil })
+	editLogOnDisk(t, dir, func(index uint64, value []byte) []byte { values[index] = value; return nil })
 	found := 0
 	for i, want := range stored {
 		for at := range values[want.Index] {
-			onDisk(t, dir, func(index uint64, _ []byte) []byte {
+			editLogOnDisk(t, dir, func(index uint64, _ []byte) []byte {
 				value := bytes.Clone(values[index])
 				if index == want.Index {
 					value[at] ^= 1 << (at % 8)
@@ -75,7 +75,7 @@ func TestEveryOctetOfAnEntryCounts(t *testing.T) {
 			err := d.GetLog(want.Index, &got)
 			_ = d.Close()
 			switch {
-			case errors.As(err, new(*damaged)):
+			case errors.As(err, new(*corruptEntryError)):
 				found++
 			case err != nil:
 				t.Errorf("octet %d of entry %d: %v", at, i+1, err)
@@ -90,41 +90,41 @@ func TestEveryOctetOfAnEntryCounts(t *testing.T) {
 }
 
 // restartWithDamage stops a node, edits its log on disk, and restarts it with its last state as the journal.
-func (nd *node) damagedAfter(edit func(index uint64, value []byte) []byte) {
+func (nd *testNode) restartWithDamage(edit func(index uint64, value []byte) []byte) {
 	nd.t.Helper()
 	nd.stop()
 	nd.cfg.Initial = nd.store.State()
-	onDisk(nd.t.(*testing.T), nd.cfg.Dir, edit)
+	editLogOnDisk(nd.t.(*testing.T), nd.cfg.Dir, edit)
 	nd.start()
 }
 
 // replaceText returns an edit that replaces old with a text of the same length in every entry.
-func replaced(old, text string) func(uint64, []byte) []byte {
+func replaceText(old, text string) func(uint64, []byte) []byte {
 	return func(_ uint64, value []byte) []byte { return bytes.ReplaceAll(value, []byte(old), []byte(text)) }
 }
 
 // A damaged entry reaches neither the state nor nodes that replicate from this one. The node continues from its
 // journal, as the same member.
-func TestDamagedEntryStaysWhereItIs(t *testing.T) {
+func TestDamagedEntryDoesNotSpread(t *testing.T) {
 	c := newCluster(t, 3)
 	c.nodes[0].write("right")
 	c.nodes[0].write("later")
-	c.settled()
-	sick := c.followers()[0]
-	sick.damagedAfter(replaced("right", "wrong"))
-	eventually(t, "the node to follow again", func() bool { return sick.store.Status().Problem == "" && sick.store.Status().Leader != "" })
-	sick.write("after")
-	c.settled()
-	if s := sick.store.State(); !s.Members.Has("right") || s.Members.Has("wrong") {
+	c.awaitConvergence()
+	faulty := c.followers()[0]
+	faulty.restartWithDamage(replaceText("right", "wrong"))
+	eventually(t, "the node to follow again", func() bool { return faulty.store.Status().Problem == "" && faulty.store.Status().Leader != "" })
+	faulty.write("after")
+	c.awaitConvergence()
+	if s := faulty.store.State(); !s.Members.Has("right") || s.Members.Has("wrong") {
 		t.Error("what was damaged came into the state")
 	}
 	eventually(t, "the node to lead", func() bool {
-		if l := c.leader(); l != sick {
-			_ = l.store.running.Load().raft.LeadershipTransferToServer(raft.ServerID(sick.cfg.ServerID), raft.ServerAddress(sick.cfg.LocalAddr)).Error()
+		if l := c.leader(); l != faulty {
+			_ = l.store.running.Load().raft.LeadershipTransferToServer(raft.ServerID(faulty.cfg.ServerID), raft.ServerAddress(faulty.cfg.LocalAddr)).Error()
 		}
-		return sick.store.Status().Role == "leader"
+		return faulty.store.Status().Role == "leader"
 	})
-	fresh := c.add()
+	fresh := c.addNonvoter()
 	eventually(t, "a new node to have all", func() bool { return fresh.store.State().Members.Has("after") })
 	if s := fresh.store.State(); !s.Members.Has("right") || s.Members.Has("wrong") {
 		t.Error("what was damaged came to a new node")
@@ -137,7 +137,7 @@ func TestLogWithoutChecksums(t *testing.T) {
 	nd := c.nodes[0]
 	nd.write("right")
 	nd.write("later")
-	nd.damagedAfter(func(_ uint64, value []byte) []byte {
+	nd.restartWithDamage(func(_ uint64, value []byte) []byte {
 		value = bytes.ReplaceAll(value, []byte("right"), []byte("wrong"))
 		return bytes.ReplaceAll(value, []byte("Extensions"), []byte("Extensionz")) // an unknown field is ignored
 	})
@@ -148,7 +148,7 @@ func TestLogWithoutChecksums(t *testing.T) {
 }
 
 // An entry's header is repaired from its checksum alone, without a journal.
-func TestDamagedHeadIsHealed(t *testing.T) {
+func TestDamagedHeaderIsRepaired(t *testing.T) {
 	for _, kind := range []raft.LogType{raft.LogCommand, raft.LogNoop, raft.LogBarrier, raft.LogConfiguration} {
 		l := raft.Log{Index: 7, Term: 3, Type: kind, Data: []byte("data")}
 		l.Extensions = checksum(&l)
@@ -157,12 +157,12 @@ func TestDamagedHeadIsHealed(t *testing.T) {
 			"index": func(l *raft.Log) { l.Index = 71 }, "term": func(l *raft.Log) { l.Term = 259 }, "type": func(l *raft.Log) { l.Type ^= 1 },
 		} {
 			got := l
-			if harm(&got); !heal(&got, 7, 3) || got.Index != want.Index || got.Term != want.Term || got.Type != want.Type {
+			if harm(&got); !repairHeader(&got, 7, 3) || got.Index != want.Index || got.Term != want.Term || got.Type != want.Type {
 				t.Errorf("%s of a %v: %+v", name, kind, got)
 			}
 		}
 		got := l
-		if got.Data = []byte("date"); heal(&got, 7, 3) {
+		if got.Data = []byte("date"); repairHeader(&got, 7, 3) {
 			t.Errorf("other data is healed: %+v", got)
 		}
 	}
@@ -174,17 +174,17 @@ func TestDamageBeyondTheJournal(t *testing.T) {
 	t.Run("with others", func(t *testing.T) {
 		c := newCluster(t, 3)
 		c.nodes[0].write("early")
-		c.settled()
-		sick := c.followers()[0]
-		early := sick.store.State()
+		c.awaitConvergence()
+		faulty := c.followers()[0]
+		early := faulty.store.State()
 		c.nodes[0].write("right")
-		c.settled()
-		sick.stop()
-		sick.cfg.Initial = early
-		onDisk(t, sick.cfg.Dir, replaced("right", "wrong"))
-		sick.start()
-		eventually(t, "the node to say that its log is lost", func() bool { return strings.Contains(sick.store.Status().Problem, "may not vote") })
-		if s := sick.store.State(); s.Members.Has("wrong") || !s.Members.Has("early") {
+		c.awaitConvergence()
+		faulty.stop()
+		faulty.cfg.Initial = early
+		editLogOnDisk(t, faulty.cfg.Dir, replaceText("right", "wrong"))
+		faulty.start()
+		eventually(t, "the node to say that its log is lost", func() bool { return strings.Contains(faulty.store.Status().Problem, "may not vote") })
+		if s := faulty.store.State(); s.Members.Has("wrong") || !s.Members.Has("early") {
 			t.Error("the journal's state is not kept")
 		}
 	})
@@ -201,7 +201,7 @@ func TestDamageBeyondTheJournal(t *testing.T) {
 		put("later")
 		nd.stop()
 		nd.cfg.Initial = early
-		onDisk(t, nd.cfg.Dir, replaced("right", "wrong"))
+		editLogOnDisk(t, nd.cfg.Dir, replaceText("right", "wrong"))
 		nd.start()
 		eventually(t, "the node to lead again", func() bool { return nd.store.Status().Role == "leader" })
 		put("after")
@@ -215,18 +215,18 @@ func TestDamageBeyondTheJournal(t *testing.T) {
 func TestLogOlderThanTheJournal(t *testing.T) {
 	c := newCluster(t, 3)
 	c.nodes[0].write("early")
-	c.settled()
-	sick := c.followers()[0]
-	sick.stop()
-	old := must(os.ReadFile(filepath.Join(sick.cfg.Dir, "raft.db")))
-	sick.start()
+	c.awaitConvergence()
+	faulty := c.followers()[0]
+	faulty.stop()
+	old := must(os.ReadFile(filepath.Join(faulty.cfg.Dir, "raft.db")))
+	faulty.start()
 	c.nodes[0].write("late")
-	c.settled()
-	sick.stop()
-	sick.cfg.Initial = sick.store.State()
-	if err := os.WriteFile(filepath.Join(sick.cfg.Dir, "raft.db"), old, 0o600); err != nil {
+	c.awaitConvergence()
+	faulty.stop()
+	faulty.cfg.Initial = faulty.store.State()
+	if err := os.WriteFile(filepath.Join(faulty.cfg.Dir, "raft.db"), old, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	sick.start()
-	eventually(t, "the node to say that its log is lost", func() bool { return strings.Contains(sick.store.Status().Problem, "may not vote") })
+	faulty.start()
+	eventually(t, "the node to say that its log is lost", func() bool { return strings.Contains(faulty.store.Status().Problem, "may not vote") })
 }

@@ -18,7 +18,7 @@ type metrics struct {
 }
 
 // registerMetrics creates the metrics, and registers them unless reg is nil. Most are read from Status when scraped.
-func (s *Store) register(reg prometheus.Registerer) error {
+func (s *Store) registerMetrics(reg prometheus.Registerer) error {
 	s.metrics = &metrics{
 		reopens: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "meridian_raft_restarts_total", Help: "Times Raft had to be reopened after a disk failure."}),
@@ -58,7 +58,7 @@ func (s *Store) register(reg prometheus.Registerer) error {
 			return float64(n)
 		}),
 		gauge("log_file_bytes", "Size of raft.db, which only grows.", func(Status) float64 {
-			info, err := os.Stat(filepath.Join(s.cfg.Dir, logName))
+			info, err := os.Stat(filepath.Join(s.cfg.Dir, logFileName))
 			if err != nil {
 				return 0
 			}
@@ -73,7 +73,7 @@ func (s *Store) register(reg prometheus.Registerer) error {
 }
 
 // observeProposal records the result and duration of one proposal.
-func (m *metrics) proposed(took time.Duration, o policy.Outcome, err error) {
+func (m *metrics) observeProposal(took time.Duration, o policy.Outcome, err error) {
 	result := "applied"
 	switch {
 	case policy.KindOf(err) == policy.Unavailable:

@@ -15,7 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-func quietLog() *slog.Logger { return slog.New(slog.DiscardHandler) }
+func discardLogger() *slog.Logger { return slog.New(slog.DiscardHandler) }
 
 // these three versions build and run together. Others do not (raft-boltdb v2.3.1 lost an import), or are
 // untested. Change them with care.
@@ -64,7 +64,7 @@ func TestMetrics(t *testing.T) {
 	}
 }
 
-func TestConfigIsChecked(t *testing.T) {
+func TestConfigValidation(t *testing.T) {
 	_, err := Open(Config{Multiplier: 0.5, HeartbeatTimeout: time.Second, ElectionTimeout: time.Millisecond, LeaseTimeout: 2 * time.Second})
 	if policy.KindOf(err) != policy.Invalid {
 		t.Fatalf("a config of mistakes: %v", err)
@@ -81,9 +81,9 @@ func TestConfigIsChecked(t *testing.T) {
 }
 
 // Raft repeats its warnings many times a second, and the logger throttles them.
-func TestLogQuietsRepeats(t *testing.T) {
+func TestRepeatedWarningsAreThrottled(t *testing.T) {
 	var out strings.Builder
-	log := newRaftLog(slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: slog.LevelInfo})))
+	log := newRaftLogger(slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: slog.LevelInfo})))
 	for range 10 {
 		log.With("peer", "n2").Named("x").Error("failed to heartbeat to", "error", "refused")
 		log.Info("entering follower state")

@@ -14,17 +14,17 @@ import (
 func TestRetryAtTheNextLeader(t *testing.T) {
 	c := newCluster(t, 3)
 	old := c.leader()
-	first, err := old.store.Propose(t.Context(), member("once", "once"))
+	first, err := old.store.Propose(t.Context(), putMember("once", "once"))
 	if err != nil || first.Replayed {
 		t.Fatalf("%+v, %v", first, err)
 	}
-	c.settled()
+	c.awaitConvergence()
 	rest := c.followers()
 	old.port.Streams().Cut()
 	defer old.port.Streams().Mend()
 	next := c.leader(rest...)
 	for _, nd := range rest { // one is the leader, and the other forwards
-		again, err := nd.store.Propose(t.Context(), member("once", "once"))
+		again, err := nd.store.Propose(t.Context(), putMember("once", "once"))
 		if err != nil || !again.Replayed || again.Index != first.Index || again.Revision != first.Revision {
 			t.Errorf("%s answers the retry with %+v, %v; want that of %+v", nd.cfg.ServerID, again, err, first)
 		}
@@ -48,12 +48,12 @@ func TestForwardedBodyIsNotEncodedAgain(t *testing.T) {
 			}
 		}
 	})
-	data := bytes.Replace(must(change.Encode(member("odd", "odd"))), []byte(`"cluster":`), odd, 1)
+	data := bytes.Replace(must(change.Encode(putMember("odd", "odd"))), []byte(`"cluster":`), odd, 1)
 	from := c.followers()[0]
 	if _, err := from.port.Call(t.Context(), c.leader().cfg.LocalAddr, callPropose, data); err != nil {
 		t.Fatal(err)
 	}
-	c.settled()
+	c.awaitConvergence()
 	mu.Lock()
 	defer mu.Unlock()
 	for i := range c.nodes {
@@ -72,9 +72,9 @@ func TestClockIsAheadOfTheMachine(t *testing.T) {
 	nd.start()
 	nd.write("before")
 	// Simulate a leader whose wall clock is wrong.
-	r := *nd.store.reign.Load()
-	r.base, r.began = future, time.Now()
-	nd.store.reign.Store(&r)
+	r := *nd.store.leaderTerm.Load()
+	r.baseClock, r.readyAt = future, time.Now()
+	nd.store.leaderTerm.Store(&r)
 	nd.write("wrong")
 	nd.stop()
 	nd.start()

@@ -11,29 +11,29 @@ import (
 // but no entries, and Raft could not be shut down (hashicorp/raft#612).
 type pipeline struct {
 	raft.AppendPipeline
-	answers chan raft.AppendFuture
-	closed  chan struct{}
-	once    sync.Once
+	responses chan raft.AppendFuture
+	closed    chan struct{}
+	once      sync.Once
 }
 
 // AppendEntriesPipeline opens a pipeline, which sends a follower entries without waiting for earlier responses.
 func (t *transport) AppendEntriesPipeline(id raft.ServerID, addr raft.ServerAddress) (raft.AppendPipeline, error) {
-	inner, err := t.NetworkTransport.AppendEntriesPipeline(id, t.at(id, addr))
+	inner, err := t.NetworkTransport.AppendEntriesPipeline(id, t.dialAddress(id, addr))
 	if err != nil {
 		return nil, err
 	}
-	p := &pipeline{AppendPipeline: inner, answers: make(chan raft.AppendFuture), closed: make(chan struct{})}
-	go p.pass()
+	p := &pipeline{AppendPipeline: inner, responses: make(chan raft.AppendFuture), closed: make(chan struct{})}
+	go p.forwardResponses()
 	return p, nil
 }
 
 // forwardResponses passes responses on to Raft, and closes the pipeline after an unsuccessful one.
-func (p *pipeline) pass() {
+func (p *pipeline) forwardResponses() {
 	for {
 		select {
 		case f := <-p.AppendPipeline.Consumer():
 			select {
-			case p.answers <- f:
+			case p.responses <- f:
 			case <-p.closed:
 				return
 			}
@@ -48,7 +48,7 @@ func (p *pipeline) pass() {
 }
 
 // Consumer returns the channel of responses.
-func (p *pipeline) Consumer() <-chan raft.AppendFuture { return p.answers }
+func (p *pipeline) Consumer() <-chan raft.AppendFuture { return p.responses }
 
 // Close closes the pipeline, and unblocks any pending calls.
 func (p *pipeline) Close() error {

@@ -8,9 +8,9 @@ import (
 )
 
 // Raft reads no responses after a rejection, so sending must then fail rather than block forever.
-func TestPipelineEndsWithARefusal(t *testing.T) {
+func TestPipelineClosesAfterRejection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		_, leader := follower(t, false)
+		_, leader := newFakeFollower(t, false)
 		p, err := leader.AppendEntriesPipeline("f", "follower")
 		if err != nil {
 			t.Fatal(err)

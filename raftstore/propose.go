@@ -22,13 +22,13 @@ const (
 )
 
 // localApplyTimeout bounds how long Propose waits for this node to apply an entry that the leader has committed.
-const followWait = time.Second
+const localApplyTimeout = time.Second
 
 // unknownOutcomeError marks a proposal that may or may not take effect.
-type unknownError struct{ cause error }
+type unknownOutcomeError struct{ cause error }
 
-func (e *unknownError) Error() string { return e.cause.Error() }
-func (e *unknownError) Unwrap() error { return e.cause }
+func (e *unknownOutcomeError) Error() string { return e.cause.Error() }
+func (e *unknownOutcomeError) Unwrap() error { return e.cause }
 
 // Propose commits a change, forwarding it to the leader if necessary, and returns its outcome once the local State
 // includes it. For a rejected change, it returns the outcome and also the rejection as the error.
@@ -45,12 +45,12 @@ func (s *Store) Propose(ctx context.Context, c change.Change) (policy.Outcome, e
 	}
 	began := time.Now()
 	var o policy.Outcome
-	if e.Size() > stageOver {
-		o, err = s.stage(ctx, c, e)
+	if e.Size() > stageThreshold {
+		o, err = s.proposeStaged(ctx, c, e)
 	} else {
-		o, err = s.propose(ctx, e, 0)
+		o, err = s.proposeEntry(ctx, e, 0)
 	}
-	s.metrics.proposed(time.Since(began), o, err)
+	s.metrics.observeProposal(time.Since(began), o, err)
 	if err == nil && o.Refused != nil {
 		err = o.Refused
 	}
@@ -68,20 +68,20 @@ func newEntry(c change.Change) (change.Entry, error) {
 
 // proposeEntry commits one entry through the current leader, retrying where that is safe. size is that of the staged
 // write that the entry commits, or 0; it extends the timeout.
-func (s *Store) propose(ctx context.Context, e change.Entry, size int) (policy.Outcome, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.cfg.WriteTimeout+timeFor(size))
+func (s *Store) proposeEntry(ctx context.Context, e change.Entry, size int) (policy.Outcome, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.cfg.WriteTimeout+extraTimeout(size))
 	defer cancel()
 	var unknown error
 	leaderless := time.NewTimer(s.cfg.LeaderWait)
 	defer leaderless.Stop()
 	for {
-		moved := s.moved.wait()
-		o, err := s.attempt(ctx, e)
+		changed := s.changed.wait()
+		o, err := s.tryPropose(ctx, e)
 		if err == nil {
-			s.follow(ctx, o.Index)
+			s.awaitLocalApply(ctx, o.Index)
 			return o, nil
 		}
-		if errors.As(err, new(*unknownError)) {
+		if errors.As(err, new(*unknownOutcomeError)) {
 			unknown = err
 			if e.Request() == "" {
 				return o, outcomeUnknown(e, unknown)
@@ -91,16 +91,16 @@ func (s *Store) propose(ctx context.Context, e change.Entry, size int) (policy.O
 			return o, err
 		}
 		select {
-		case <-moved:
+		case <-changed:
 		case <-time.After(50 * time.Millisecond): // the leader may not be ready, or not know yet that it leads
 		case <-leaderless.C:
 			if unknown != nil {
 				return o, outcomeUnknown(e, unknown)
 			}
-			return o, s.unavailable()
+			return o, s.noLeaderError()
 		case <-ctx.Done():
 			if unknown == nil {
-				return o, s.unavailable()
+				return o, s.noLeaderError()
 			}
 			return o, outcomeUnknown(e, unknown)
 		}
@@ -109,7 +109,7 @@ func (s *Store) propose(ctx context.Context, e change.Entry, size int) (policy.O
 
 // extraTimeout returns the additional time that a write of size bytes may take: a second per MiB, for a slow and busy
 // machine.
-func timeFor(size int) time.Duration { return time.Duration(size) * time.Second >> 20 }
+func extraTimeout(size int) time.Duration { return time.Duration(size) * time.Second >> 20 }
 
 // outcomeUnknown returns the error for a proposal that may have been committed, with advice on retrying.
 func outcomeUnknown(e change.Entry, cause error) error {
@@ -121,7 +121,7 @@ func outcomeUnknown(e change.Entry, cause error) error {
 }
 
 // tryPropose makes one attempt to commit an entry. A NotLeader error means that nothing was proposed.
-func (s *Store) attempt(ctx context.Context, e change.Entry) (policy.Outcome, error) {
+func (s *Store) tryPropose(ctx context.Context, e change.Entry) (policy.Outcome, error) {
 	inst := s.running.Load()
 	if inst == nil {
 		return policy.Outcome{}, policy.Errorf(policy.NotLeader, "Raft is not running here")
@@ -129,7 +129,7 @@ func (s *Store) attempt(ctx context.Context, e change.Entry) (policy.Outcome, er
 	addr, id := inst.raft.LeaderWithID()
 	switch {
 	case id == raft.ServerID(s.cfg.ServerID):
-		return s.lead(ctx, e)
+		return s.proposeAsLeader(ctx, e)
 	case addr == "":
 		return policy.Outcome{}, policy.Errorf(policy.NotLeader, "no leader is known here")
 	}
@@ -137,15 +137,15 @@ func (s *Store) attempt(ctx context.Context, e change.Entry) (policy.Outcome, er
 }
 
 // proposeAsLeader commits an entry on this node, once its leader term is ready.
-func (s *Store) lead(ctx context.Context, e change.Entry) (policy.Outcome, error) {
-	inst, r := s.running.Load(), s.reign.Load()
-	if inst == nil || r == nil {
+func (s *Store) proposeAsLeader(ctx context.Context, e change.Entry) (policy.Outcome, error) {
+	inst, lt := s.running.Load(), s.leaderTerm.Load()
+	if inst == nil || lt == nil {
 		return policy.Outcome{}, policy.Errorf(policy.NotLeader, "this node is not the leader")
 	}
 	select {
-	case <-r.ready:
-		return s.commit(ctx, inst, r, e)
-	case <-r.ctx.Done():
+	case <-lt.ready:
+		return s.commit(ctx, inst, lt, e)
+	case <-lt.ctx.Done():
 		return policy.Outcome{}, policy.Errorf(policy.NotLeader, "this node is no longer the leader")
 	case <-ctx.Done():
 		return policy.Outcome{}, policy.Errorf(policy.NotLeader, "this leader was not ready in time")
@@ -153,21 +153,21 @@ func (s *Store) lead(ctx context.Context, e change.Entry) (policy.Outcome, error
 }
 
 // commit stamps an entry with the State clock, appends it to the log and waits for its outcome.
-func (s *Store) commit(ctx context.Context, inst *instance, r *reign, e change.Entry) (policy.Outcome, error) {
+func (s *Store) commit(ctx context.Context, inst *instance, lt *leaderTerm, e change.Entry) (policy.Outcome, error) {
 	if stopped := inst.fsm.stopped.Load(); stopped != nil {
 		return policy.Outcome{}, policy.Errorf(policy.Unsupported, "the leader is not accepting changes: %v", stopped)
 	}
-	data := e.Stamped(r.clock())
+	data := e.Stamped(lt.clock())
 	select {
-	case s.places <- struct{}{}:
+	case s.proposalSlots <- struct{}{}:
 	case <-ctx.Done():
 		return policy.Outcome{}, policy.Errorf(policy.NotLeader, "%d writes are waiting here", maxInFlight)
 	}
 	inst.inFlight.Add(1)
 	o, err := await(ctx, inst, func() (policy.Outcome, error) {
 		defer func() {
-			inst.landed()
-			<-s.places
+			inst.commitDone()
+			<-s.proposalSlots
 		}()
 		future := inst.raft.Apply(data, s.cfg.WriteTimeout)
 		if err := future.Error(); err != nil {
@@ -181,15 +181,15 @@ func (s *Store) commit(ctx context.Context, inst *instance, r *reign, e change.E
 		}
 		return policy.Outcome{}, fmt.Errorf("the state machine answered %T", future.Response())
 	})
-	return o, classify(err)
+	return o, classifyRaftError(err)
 }
 
 // commitDone records that a proposal has finished. After the last one in flight, it requests a barrier to notify the
 // followers.
-func (i *instance) landed() {
+func (i *instance) commitDone() {
 	if i.inFlight.Add(-1) == 0 {
 		select {
-		case i.nudge <- struct{}{}:
+		case i.barrierWanted <- struct{}{}:
 		default:
 		}
 	}
@@ -197,7 +197,7 @@ func (i *instance) landed() {
 
 // classifyRaftError converts an error from Raft to NotLeader if nothing was proposed, or to an unknownOutcomeError. It
 // returns a policy.Error unchanged.
-func classify(err error) error {
+func classifyRaftError(err error) error {
 	switch {
 	case err == nil:
 		return nil
@@ -206,7 +206,7 @@ func classify(err error) error {
 	case policy.KindOf(err) != "":
 		return err
 	}
-	return &unknownError{err}
+	return &unknownOutcomeError{err}
 }
 
 // forward sends an entry to the leader. If the leader changes, it abandons the call with an unknown outcome, unless the
@@ -215,20 +215,20 @@ func (s *Store) forward(ctx context.Context, inst *instance, addr string, e chan
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if e.Request() != "" {
-		go s.cancelWhenDeposed(ctx, inst, addr, cancel)
+		go s.cancelOnLeaderChange(ctx, inst, addr, cancel)
 	}
 	answer, err := s.cfg.Calls.Call(ctx, addr, callPropose, e.Bytes())
 	var o policy.Outcome
 	switch {
 	case err == nil:
 		if err := json.Unmarshal(answer, &o); err != nil {
-			return o, &unknownError{fmt.Errorf("the leader's answer cannot be read: %w", err)}
+			return o, &unknownOutcomeError{fmt.Errorf("the leader's answer cannot be read: %w", err)}
 		}
 		return o, nil
 	case peer.Unsent(err):
 		return o, policy.Errorf(policy.NotLeader, "%v", err)
 	case policy.KindOf(err) == policy.Unavailable:
-		return o, &unknownError{err}
+		return o, &unknownOutcomeError{err}
 	case policy.KindOf(err) == policy.NotFound: // the other node's store is not running
 		return o, policy.Errorf(policy.NotLeader, "%v", err)
 	}
@@ -236,15 +236,15 @@ func (s *Store) forward(ctx context.Context, inst *instance, addr string, e chan
 }
 
 // cancelOnLeaderChange calls cancel once addr is no longer the leader, or inst has ended.
-func (s *Store) cancelWhenDeposed(ctx context.Context, inst *instance, addr string, cancel context.CancelFunc) {
+func (s *Store) cancelOnLeaderChange(ctx context.Context, inst *instance, addr string, cancel context.CancelFunc) {
 	for {
-		moved := s.moved.wait()
+		changed := s.changed.wait()
 		if now, _ := inst.raft.LeaderWithID(); string(now) != addr || s.running.Load() != inst {
 			cancel()
 			return
 		}
 		select {
-		case <-moved:
+		case <-changed:
 		case <-ctx.Done():
 			return
 		}
@@ -252,12 +252,12 @@ func (s *Store) cancelWhenDeposed(ctx context.Context, inst *instance, addr stri
 }
 
 // handlePropose commits an entry that another node forwarded. It never forwards it again.
-func (s *Store) answerPropose(ctx context.Context, _ string, body []byte) ([]byte, error) {
+func (s *Store) handlePropose(ctx context.Context, _ string, body []byte) ([]byte, error) {
 	e, err := change.ParseEntry(body)
 	if err != nil {
 		return nil, err
 	}
-	o, err := s.lead(ctx, e)
+	o, err := s.proposeAsLeader(ctx, e)
 	if err != nil {
 		return nil, err
 	}
@@ -266,11 +266,11 @@ func (s *Store) answerPropose(ctx context.Context, _ string, body []byte) ([]byt
 
 // awaitLocalApply waits briefly until this node has applied a committed index, so that clients can read their own
 // writes here.
-func (s *Store) follow(ctx context.Context, index uint64) {
+func (s *Store) awaitLocalApply(ctx context.Context, index uint64) {
 	if s.Held() {
 		return // a hold may last long
 	}
-	ctx, cancel := context.WithTimeout(ctx, followWait)
+	ctx, cancel := context.WithTimeout(ctx, localApplyTimeout)
 	defer cancel()
 	if err := s.Wait(ctx, index); err != nil {
 		s.log.Debug("a write is committed but not applied here yet", "error", err)

@@ -16,35 +16,35 @@ import (
 // index must be known to be committed. from is an earlier state to start from, or nil. After an error, the returned
 // state is as far as the replay got.
 func Recall(dir string, from *policy.State, index uint64, log *slog.Logger) (*policy.State, error) {
-	m := mending{state: from}
+	scan := logScan{state: from}
 	if from == nil {
-		m.state = policy.NewState()
+		scan.state = policy.NewState()
 	}
-	if _, err := os.Stat(filepath.Join(dir, logName)); err != nil { // opening would create it
-		return m.state, err
+	if _, err := os.Stat(filepath.Join(dir, logFileName)); err != nil { // opening would create it
+		return scan.state, err
 	}
-	err := survive(func() error {
+	err := catchPanic(func() error {
 		d, err := openDisk(dir)
 		if err != nil {
 			return err
 		}
 		defer func() { _ = d.Close() }()
-		return m.recall(dir, d, index, math.MaxUint64, log)
+		return scan.replay(dir, d, index, math.MaxUint64, log)
 	})
-	return m.state, err
+	return scan.state, err
 }
 
 // replay advances the state from the newest raft snapshot and the log, until it reaches index or has applied entry
 // last.
-func (m *mending) recall(dir string, d disk, index, last uint64, log *slog.Logger) error {
-	snaps, err := openSnapshots(dir, newRaftLog(log))
+func (scan *logScan) replay(dir string, d disk, index, last uint64, log *slog.Logger) error {
+	snaps, err := openSnapshots(dir, newRaftLogger(log))
 	if err != nil {
 		return err
 	}
-	if err := m.begin(snaps); err != nil {
+	if err := scan.loadSnapshot(snaps); err != nil {
 		return err
 	}
-	for i := max(m.snapshot, m.state.Index) + 1; m.state.Index < index && i <= last; i++ {
+	for i := max(scan.snapshotIndex, scan.state.Index) + 1; scan.state.Index < index && i <= last; i++ {
 		var l raft.Log
 		if err := d.GetLog(i, &l); err != nil {
 			return fmt.Errorf("reading entry %d of the log: %w", i, err)
@@ -52,11 +52,11 @@ func (m *mending) recall(dir string, d disk, index, last uint64, log *slog.Logge
 		if l.Type != raft.LogCommand {
 			continue
 		}
-		next, _, err := applyEntry(m.state, &l)
+		next, _, err := applyEntry(scan.state, &l)
 		if err != nil {
 			return err
 		}
-		m.state = next
+		scan.state = next
 	}
 	return nil
 }

@@ -28,13 +28,13 @@ type Remains struct {
 // Salvage reads all that it can from Raft's files, committed or not, starting from the journal's state, which may be
 // nil. Raft must not be open.
 func Salvage(dir string, journal *policy.State, log *slog.Logger) (*Remains, error) {
-	m := mending{state: journal}
+	scan := logScan{state: journal}
 	if journal == nil {
-		m.state = policy.NewState()
+		scan.state = policy.NewState()
 	}
 	r := new(Remains)
-	r.Short = survive(func() error {
-		if _, err := os.Stat(filepath.Join(dir, logName)); err != nil { // opening would create it
+	r.Short = catchPanic(func() error {
+		if _, err := os.Stat(filepath.Join(dir, logFileName)); err != nil { // opening would create it
 			return err
 		}
 		var err error
@@ -44,23 +44,23 @@ func Salvage(dir string, journal *policy.State, log *slog.Logger) (*Remains, err
 		if r.Last, err = r.disk.LastIndex(); err != nil {
 			return err
 		}
-		return m.recall(dir, r.disk, r.Last, r.Last, log)
+		return scan.replay(dir, r.disk, r.Last, r.Last, log)
 	})
 	if errors.Is(r.Short, errLocked) || policy.KindOf(r.Short) == policy.Unsupported {
 		r.Close()
 		return nil, r.Short
 	}
 	if _, err := os.Stat(dir); err == nil && r.disk == nil { // the raft snapshots may be intact
-		_ = m.recall(dir, nil, 0, 0, log)
+		_ = scan.replay(dir, nil, 0, 0, log)
 	}
-	r.State, r.Last = m.state, max(r.Last, m.state.Index)
+	r.State, r.Last = scan.state, max(r.Last, scan.state.Index)
 	return r, nil
 }
 
 // Close unlocks the log.
 func (r *Remains) Close() {
 	if r.disk != nil {
-		_ = survive(r.disk.Close)
+		_ = catchPanic(r.disk.Close)
 		r.disk = nil
 	}
 }
@@ -70,7 +70,7 @@ func Found(dir, id, addr string, s *policy.State, log *slog.Logger) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	snaps, err := openSnapshots(dir, newRaftLog(log))
+	snaps, err := openSnapshots(dir, newRaftLogger(log))
 	if err != nil {
 		return err
 	}
@@ -87,7 +87,7 @@ func Found(dir, id, addr string, s *policy.State, log *slog.Logger) error {
 }
 
 // LedFor is how long a node counts as having a leader after its last contact with one.
-const LedFor = promoteContact
+const LedFor = maxPromotionSilence
 
 // Standing is another node's Raft status: whether it has a leader, and how long its log is.
 type Standing struct {

@@ -14,22 +14,22 @@ func TestRecover(t *testing.T) {
 	c := newCluster(t, 3)
 	last := c.followers()[0]
 	last.write("a")
-	c.settled()
+	c.awaitConvergence()
 	for _, nd := range c.nodes { // stop the others, so that the next entry is never committed
 		if nd != last {
 			nd.stop()
 		}
 	}
-	if _, err := Salvage(last.cfg.Dir, nil, quietLog()); !errors.Is(err, errLocked) {
+	if _, err := Salvage(last.cfg.Dir, nil, discardLogger()); !errors.Is(err, errLocked) {
 		t.Fatalf("a log that is open is salvaged: %v", err)
 	}
 	last.stop()
 	d := must(openDisk(last.cfg.Dir))
 	end := must(d.LastIndex()) + 1
-	if err := errors.Join(d.StoreLog(&raft.Log{Index: end, Term: 99, Type: raft.LogCommand, Data: encoded(member("", "tail"))}), d.Close()); err != nil {
+	if err := errors.Join(d.StoreLog(&raft.Log{Index: end, Term: 99, Type: raft.LogCommand, Data: encoded(putMember("", "tail"))}), d.Close()); err != nil {
 		t.Fatal(err)
 	}
-	r := must(Salvage(last.cfg.Dir, nil, quietLog()))
+	r := must(Salvage(last.cfg.Dir, nil, discardLogger()))
 	defer r.Close()
 	if _, err := openDisk(last.cfg.Dir); !errors.Is(err, errLocked) {
 		t.Errorf("the log can be opened while its remains are in use: %v", err)
@@ -40,7 +40,7 @@ func TestRecover(t *testing.T) {
 	s := r.State.Clone()
 	s.Epoch, s.Index = s.Epoch+1, 2_000_000
 	last.cfg.Dir, last.cfg.Initial, last.cfg.ServerID = t.TempDir(), s, "n9"
-	if err := Found(last.cfg.Dir, "n9", last.cfg.LocalAddr, s, quietLog()); err != nil {
+	if err := Found(last.cfg.Dir, "n9", last.cfg.LocalAddr, s, discardLogger()); err != nil {
 		t.Fatal(err)
 	}
 	last.start()
@@ -58,8 +58,8 @@ func TestSalvageOfDamage(t *testing.T) {
 	journal := nd.store.State()
 	nd.write("later")
 	nd.stop()
-	onDisk(t, nd.cfg.Dir, replaced("later", "wrong"))
-	r := must(Salvage(nd.cfg.Dir, journal, quietLog()))
+	editLogOnDisk(t, nd.cfg.Dir, replaceText("later", "wrong"))
+	r := must(Salvage(nd.cfg.Dir, journal, discardLogger()))
 	r.Close()
 	if r.Short == nil || r.State.Index < journal.Index || r.State.Members.Has("wrong") {
 		t.Errorf("salvaged up to %d: %v", r.State.Index, r.Short)
@@ -72,7 +72,7 @@ func TestSalvageOfDamage(t *testing.T) {
 		if err := spoil(filepath.Join(nd.cfg.Dir, "raft.db")); err != nil && !errors.Is(err, os.ErrNotExist) {
 			t.Fatal(err)
 		}
-		r := must(Salvage(nd.cfg.Dir, journal, quietLog()))
+		r := must(Salvage(nd.cfg.Dir, journal, discardLogger()))
 		r.Close()
 		if r.Short == nil || r.State.Position() != journal.Position() {
 			t.Errorf("%s: salvaged up to %d: %v", what, r.State.Index, r.Short)

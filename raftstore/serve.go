@@ -10,49 +10,49 @@ import (
 )
 
 // stopTimeout bounds how long Run waits for a hanging disk when the node stops.
-const stopWait = 5 * time.Second
+const stopTimeout = 5 * time.Second
 
-var errStuck = errors.New("cannot stop Raft because the disk hangs")
+var errDiskHung = errors.New("cannot stop Raft because the disk hangs")
 
 // errInstanceEnded means that the Raft instance was shut down during a call.
-var errGone = errors.New("this node's Raft was shut down meanwhile")
+var errInstanceEnded = errors.New("this node's Raft was shut down meanwhile")
 
 // runInstance runs an open Raft instance and its background tasks until ctx is done or the disk fails or hangs. It then
 // closes the instance, and returns the reason.
-func (s *Store) serve(ctx context.Context, inst *instance) error {
+func (s *Store) runInstance(ctx context.Context, inst *instance) error {
 	s.running.Store(inst)
-	s.down("")
-	s.moved.fire()
+	s.setProblem("")
+	s.changed.fire()
 	s.log.Info("Raft is open", "id", s.cfg.ServerID, "address", s.cfg.LocalAddr, "index", s.State().Index)
 
 	work, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stop()
 	hung := make(chan error, 1)
-	inst.group.Go(func() { s.watchLeader(work, inst) })
+	inst.group.Go(func() { s.watchLeaderChanges(work, inst) })
 	inst.group.Go(func() { s.watchLeadership(work, inst) })
-	inst.group.Go(func() { s.nudger(work, inst) })
-	inst.group.Go(func() { s.watchCommits(work, inst, hung) })
-	inst.group.Go(func() { s.compact(work, inst) })
+	inst.group.Go(func() { s.announceCommits(work, inst) })
+	inst.group.Go(func() { s.runCommitWatchdog(work, inst, hung) })
+	inst.group.Go(func() { s.runSnapshots(work, inst) })
 
 	var why error
 	select {
 	case <-ctx.Done():
-		s.handOver(inst)
+		s.transferLeadership(inst)
 		why = ctx.Err()
 	case <-inst.guard.failed:
 		why = inst.guard.poisoned()
 	case why = <-hung:
 		inst.guard.poison(why)
 	}
-	s.down(why.Error())
-	s.heardUntil(inst)
+	s.setProblem(why.Error())
+	s.saveLastContact(inst)
 	s.running.Store(nil)
 	close(inst.ended)
 	stop()
-	s.moved.fire()
+	s.changed.fire()
 
 	closed := make(chan struct{})
-	go func() { s.cleanup(inst); close(closed) }()
+	go func() { s.closeInstance(inst); close(closed) }()
 	inst.group.Wait()
 	return s.waitClosed(ctx, inst, closed, why)
 }
@@ -60,8 +60,8 @@ func (s *Store) serve(ctx context.Context, inst *instance) error {
 // waitClosed waits until a Raft instance has closed, after which its files may be reopened, and returns why. Once ctx
 // is done, it waits no longer than stopTimeout.
 func (s *Store) waitClosed(ctx context.Context, inst *instance, closed chan struct{}, why error) error {
-	look := time.NewTicker(time.Second)
-	defer look.Stop()
+	ticker := time.NewTicker(time.Second)
+	defer ticker.Stop()
 	stopping := ctx.Done()
 	var last <-chan time.Time
 	for {
@@ -69,12 +69,12 @@ func (s *Store) waitClosed(ctx context.Context, inst *instance, closed chan stru
 		case <-closed:
 			return why
 		case <-stopping:
-			stopping, last = nil, time.After(stopWait)
+			stopping, last = nil, time.After(stopTimeout)
 		case <-last:
-			return fmt.Errorf("%w: %s", errStuck, inst.guard.hanging(0))
-		case <-look.C:
-			if h := inst.guard.hanging(time.Second); h != "" {
-				s.down(fmt.Sprintf("%v; %s", why, h))
+			return fmt.Errorf("%w: %s", errDiskHung, inst.guard.describeHang(0))
+		case <-ticker.C:
+			if h := inst.guard.describeHang(time.Second); h != "" {
+				s.setProblem(fmt.Sprintf("%v; %s", why, h))
 			}
 		}
 	}
@@ -83,16 +83,16 @@ func (s *Store) waitClosed(ctx context.Context, inst *instance, closed chan stru
 // Yield transfers leadership to another node, if this node is the leader.
 func (s *Store) Yield() {
 	if inst := s.running.Load(); inst != nil {
-		s.handOver(inst)
+		s.transferLeadership(inst)
 	}
 }
 
 // transferLeadership transfers leadership to another node within a bounded time, as before a planned stop.
-func (s *Store) handOver(inst *instance) {
+func (s *Store) transferLeadership(inst *instance) {
 	if inst.raft.State() != raft.Leader || len(inst.raft.GetConfiguration().Configuration().Servers) < 2 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), min(2*s.cfg.ElectionTimeout+time.Second, stopWait))
+	ctx, cancel := context.WithTimeout(context.Background(), min(2*s.cfg.ElectionTimeout+time.Second, stopTimeout))
 	defer cancel()
 	if err := awaitFuture(ctx, inst, inst.raft.LeadershipTransfer); err != nil {
 		s.log.Warn("could not transfer leadership; the other nodes will elect a leader", "error", err)
@@ -122,7 +122,7 @@ func await[T any](ctx context.Context, i *instance, call func() (T, error)) (T, 
 		case r := <-done: // it may have completed at the last moment
 			return r.value, r.err
 		default:
-			return none, errGone
+			return none, errInstanceEnded
 		}
 	}
 }
@@ -142,15 +142,15 @@ func (i *instance) barrier(ctx context.Context, timeout time.Duration) error {
 
 // announceCommits commits one barrier after each burst of proposals. Followers learn the commit index from the leader's
 // next message, which would otherwise come about 75 ms later. An idle leader sends none.
-func (s *Store) nudger(ctx context.Context, inst *instance) {
+func (s *Store) announceCommits(ctx context.Context, inst *instance) {
 	for {
 		select {
-		case <-inst.nudge:
+		case <-inst.barrierWanted:
 		case <-ctx.Done():
 			return
 		}
 		alone := len(inst.raft.GetConfiguration().Configuration().Servers) < 2
-		if alone || s.cfg.seams.noNudge || inst.inFlight.Load() > 0 { // a proposal in flight carries the index, and signals again
+		if alone || s.cfg.hooks.noCommitBarrier || inst.inFlight.Load() > 0 { // a proposal in flight carries the index, and signals again
 			continue
 		}
 		_ = inst.barrier(ctx, s.cfg.WatchInterval) // a failure means lost leadership, or a hang for the watchdog
@@ -159,15 +159,15 @@ func (s *Store) nudger(ctx context.Context, inst *instance) {
 
 // idleProbeTicks is how many watchdog ticks pass between an idle leader's probes. Each probe is written to every node's
 // disk.
-const restLooks = 10
+const idleProbeTicks = 10
 
 // runCommitWatchdog checks that the leader can still commit, by committing a barrier when nothing else was committed:
 // at every tick while a proposal waits, and less often when idle. A leader whose disk hangs would keep its followers by
 // heartbeats, so after maxWatchdogMisses it reports the hang on hung.
-func (s *Store) watchCommits(ctx context.Context, inst *instance, hung chan<- error) {
+func (s *Store) runCommitWatchdog(ctx context.Context, inst *instance, hung chan<- error) {
 	tick := time.NewTicker(s.cfg.WatchInterval)
 	defer tick.Stop()
-	misses, last, rested := 0, uint64(0), 0
+	misses, last, idleTicks := 0, uint64(0), 0
 	for {
 		select {
 		case <-tick.C:
@@ -178,19 +178,19 @@ func (s *Store) watchCommits(ctx context.Context, inst *instance, hung chan<- er
 		moved := commit != last
 		last = commit
 		if moved || inst.raft.State() != raft.Leader {
-			misses, rested = 0, 0
+			misses, idleTicks = 0, 0
 			continue
 		}
-		if rested++; misses == 0 && inst.inFlight.Load() == 0 && rested < restLooks {
+		if idleTicks++; misses == 0 && inst.inFlight.Load() == 0 && idleTicks < idleProbeTicks {
 			continue
 		}
 		err := inst.barrier(ctx, s.cfg.WatchInterval)
 		if err == nil || inst.raft.State() != raft.Leader || inst.raft.CommitIndex() != commit {
-			misses, rested, last = 0, 0, inst.raft.CommitIndex()
+			misses, idleTicks, last = 0, 0, inst.raft.CommitIndex()
 			continue
 		}
-		if misses++; misses >= watchMisses {
-			hung <- fmt.Errorf("this leader has committed nothing for %v and is stepping down; %s", time.Duration(misses)*2*s.cfg.WatchInterval, inst.guard.hanging(0))
+		if misses++; misses >= maxWatchdogMisses {
+			hung <- fmt.Errorf("this leader has committed nothing for %v and is stepping down; %s", time.Duration(misses)*2*s.cfg.WatchInterval, inst.guard.describeHang(0))
 			return
 		}
 	}
@@ -201,7 +201,7 @@ const snapshotRetry = 10 * time.Second
 
 // runSnapshots takes a raft snapshot when many bytes have been applied since the last one, or when the last one failed.
 // Raft itself counts only entries, most of which are small, and waits as long after a failure as after a success.
-func (s *Store) compact(ctx context.Context, inst *instance) {
+func (s *Store) runSnapshots(ctx context.Context, inst *instance) {
 	tick, retry := time.NewTicker(s.cfg.SnapshotInterval), time.NewTicker(snapshotRetry)
 	defer tick.Stop()
 	defer retry.Stop()
@@ -209,7 +209,7 @@ func (s *Store) compact(ctx context.Context, inst *instance) {
 		due := false
 		select {
 		case <-tick.C:
-			due = inst.fsm.written.Load() >= s.cfg.SnapshotBytes
+			due = inst.fsm.appliedBytes.Load() >= s.cfg.SnapshotBytes
 		case <-retry.C:
 			due = s.unsaved.Load()
 		case <-ctx.Done():
@@ -228,7 +228,7 @@ func (s *Store) compact(ctx context.Context, inst *instance) {
 }
 
 // watchLeaderChanges wakes waiting proposals when the known leader changes.
-func (s *Store) watchLeader(ctx context.Context, inst *instance) {
+func (s *Store) watchLeaderChanges(ctx context.Context, inst *instance) {
 	seen := make(chan raft.Observation, 1)
 	observer := raft.NewObserver(seen, false, func(o *raft.Observation) bool {
 		_, ok := o.Data.(raft.LeaderObservation)
@@ -239,7 +239,7 @@ func (s *Store) watchLeader(ctx context.Context, inst *instance) {
 	for {
 		select {
 		case <-seen:
-			s.moved.fire()
+			s.changed.fire()
 		case <-ctx.Done():
 			return
 		}

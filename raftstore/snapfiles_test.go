@@ -26,22 +26,22 @@ func TestDamagedMeta(t *testing.T) {
 			cl := newCluster(t, c.nodes, func(_ int, cfg *Config) {
 				cfg.SnapshotInterval, cfg.SnapshotThreshold, cfg.TrailingLogs = time.Hour, 1000, 1
 			})
-			sick := cl.nodes[c.nodes-1]
+			faulty := cl.nodes[c.nodes-1]
 			put := func(name string) { // adding a member would make the cluster multi-node
 				eventually(t, "a write of "+name, func() bool {
-					_, err := sick.store.Propose(t.Context(), change.Change{Request: name, Body: change.PutSecret{Secret: policy.Secret{Name: name, Sealed: []byte{1}}}})
+					_, err := faulty.store.Propose(t.Context(), change.Change{Request: name, Body: change.PutSecret{Secret: policy.Secret{Name: name, Sealed: []byte{1}}}})
 					return err == nil
 				})
 			}
 			put("a")
-			if err := sick.store.running.Load().raft.Snapshot().Error(); err != nil {
+			if err := faulty.store.running.Load().raft.Snapshot().Error(); err != nil {
 				t.Fatal(err)
 			}
 			put("b")
-			cl.settled()
-			sick.stop()
-			sick.cfg.Initial = sick.store.State()
-			metas := must(filepath.Glob(filepath.Join(sick.cfg.Dir, "snapshots", "*", "meta.json")))
+			cl.awaitConvergence()
+			faulty.stop()
+			faulty.cfg.Initial = faulty.store.State()
+			metas := must(filepath.Glob(filepath.Join(faulty.cfg.Dir, "snapshots", "*", "meta.json")))
 			if len(metas) != 1 {
 				t.Fatalf("the raft snapshots are %v", metas)
 			}
@@ -56,13 +56,13 @@ func TestDamagedMeta(t *testing.T) {
 			if err := os.WriteFile(metas[0], harmed, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			sick.start()
+			faulty.start()
 			if !c.votes {
-				eventually(t, "it says that it may not vote", func() bool { return strings.Contains(sick.store.Status().Problem, "may not vote") })
+				eventually(t, "it says that it may not vote", func() bool { return strings.Contains(faulty.store.Status().Problem, "may not vote") })
 				return
 			}
 			put("c")
-			if st := sick.store.Status(); len(st.Servers) != c.nodes {
+			if st := faulty.store.Status(); len(st.Servers) != c.nodes {
 				t.Errorf("it knows of %v", st.Servers)
 			}
 		})

@@ -12,14 +12,14 @@ import (
 // Large changes are staged in the log in chunks, and then applied by one small entry, so that a verdict never waits
 // behind an entry of megabytes.
 const (
-	stageOver  = 256 << 10 // encoded bodies with more bytes are staged
-	stageChunk = 128 << 10
-	stageTries = 3
+	stageThreshold   = 256 << 10 // encoded bodies with more bytes are staged
+	stageChunkSize   = 128 << 10
+	maxStageAttempts = 3
 )
 
 // proposeStaged commits a large change in chunks. It runs on the proposing node, so that each chunk can go to whichever
 // node is the leader at the time.
-func (s *Store) stage(ctx context.Context, c change.Change, e change.Entry) (policy.Outcome, error) {
+func (s *Store) proposeStaged(ctx context.Context, c change.Change, e change.Entry) (policy.Outcome, error) {
 	body := e.Bare()
 	if len(body) > change.MaxStaged {
 		return policy.Outcome{}, policy.Errorf(policy.Invalid, "a change of %d bytes is over the limit of %d", len(body), change.MaxStaged)
@@ -43,7 +43,7 @@ func (s *Store) stage(ctx context.Context, c change.Change, e change.Entry) (pol
 		// A chunk whose outcome was unknown may have been committed, so that resending it conflicts. Start again from
 		// the first chunk.
 		retry := policy.KindOf(err) == policy.Conflict || policy.KindOf(err) == policy.Unavailable
-		if !retry || try == stageTries || ctx.Err() != nil {
+		if !retry || try == maxStageAttempts || ctx.Err() != nil {
 			if policy.KindOf(err) == policy.Unavailable { // chunks have no effect without the final entry
 				err = policy.Errorf(policy.Unavailable, "nothing was changed: could not write all parts of a %d-byte change (%v); try again when the cluster has a leader with free disk space", len(body), err)
 			}
@@ -55,18 +55,18 @@ func (s *Store) stage(ctx context.Context, c change.Change, e change.Entry) (pol
 	if err != nil {
 		return policy.Outcome{}, err
 	}
-	return s.propose(ctx, e, size)
+	return s.proposeEntry(ctx, e, size)
 }
 
 // stageChunks commits body as a sequence of chunks, and returns their number.
 func (s *Store) stageChunks(ctx context.Context, actor, id string, body []byte) (chunks int, err error) {
 	for seq := 0; len(body) > 0; seq++ {
-		n := min(stageChunk, len(body))
+		n := min(stageChunkSize, len(body))
 		e, err := newEntry(change.Change{Actor: actor, Body: &change.StageChunk{ID: id, Seq: seq, Data: body[:n]}})
 		if err != nil {
 			return 0, err
 		}
-		o, err := s.propose(ctx, e, 0)
+		o, err := s.proposeEntry(ctx, e, 0)
 		if err != nil {
 			return 0, err
 		}

@@ -35,12 +35,12 @@ type Status struct {
 }
 
 // hangThreshold is how long a disk operation may take before Status reports a hang.
-const hangAfter = 5 * time.Second
+const hangThreshold = 5 * time.Second
 
 // Status returns the node's Raft status. It does not block on Raft or the disk.
 func (s *Store) Status() Status {
 	s.mu.Lock()
-	st := Status{Role: "none", Problem: s.problem, Unsaved: s.unsaved.Load(), LastContact: time.Since(s.heard)}
+	st := Status{Role: "none", Problem: s.problem, Unsaved: s.unsaved.Load(), LastContact: time.Since(s.lastContact)}
 	s.mu.Unlock()
 	inst := s.running.Load()
 	if inst == nil {
@@ -56,8 +56,8 @@ func (s *Store) Status() Status {
 		st.Role, st.LastContact = "leader", 0
 	default:
 		st.Role = strings.ToLower(role.String())
-		if heard := r.LastContact(); !heard.IsZero() {
-			st.LastContact = time.Since(heard)
+		if contact := r.LastContact(); !contact.IsZero() {
+			st.LastContact = time.Since(contact)
 		}
 	}
 	for _, server := range r.GetConfiguration().Configuration().Servers {
@@ -65,22 +65,22 @@ func (s *Store) Status() Status {
 	}
 	if stopped := inst.fsm.stopped.Load(); stopped != nil {
 		st.Problem = stopped.Error()
-	} else if h := inst.guard.hanging(hangAfter); h != "" && st.Problem == "" {
+	} else if h := inst.guard.describeHang(hangThreshold); h != "" && st.Problem == "" {
 		st.Problem = h
 	}
 	return st
 }
 
 // saveLastContact records an ending instance's last contact with a leader, for Status while Raft is down.
-func (s *Store) heardUntil(inst *instance) {
-	heard := inst.raft.LastContact()
+func (s *Store) saveLastContact(inst *instance) {
+	contact := inst.raft.LastContact()
 	if inst.raft.State() == raft.Leader {
-		heard = time.Now()
+		contact = time.Now()
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if heard.After(s.heard) {
-		s.heard = heard
+	if contact.After(s.lastContact) {
+		s.lastContact = contact
 	}
 }
 

@@ -19,8 +19,8 @@ type plannedStop struct {
 	run atomic.Pointer[context.Context] // of Store.Run; canceled when the node is stopping
 }
 
-// explains reports whether a log message of Raft is a normal effect of a stop in progress.
-func (p *plannedStop) explains(msg string, args []any) bool {
+// isExpected reports whether a log message of Raft is a normal effect of a stop in progress.
+func (p *plannedStop) isExpected(msg string, args []any) bool {
 	if run := p.run.Load(); run == nil || (*run).Err() == nil {
 		return false
 	}
@@ -32,14 +32,14 @@ func (p *plannedStop) explains(msg string, args []any) bool {
 		"failed to pipeline appendEntries", "failed to start pipeline replication to":
 		return slices.ContainsFunc(args, func(arg any) bool {
 			err, ok := arg.(error)
-			return ok && disconnected(err)
+			return ok && isDisconnect(err)
 		})
 	}
 	return false
 }
 
-// disconnected reports whether a call failed only because one end has closed.
-func disconnected(err error) bool {
-	return isDead(err) || errors.Is(err, peer.ErrCut) || errors.Is(err, syscall.ECONNREFUSED) ||
+// isDisconnect reports whether a call failed only because one end has closed.
+func isDisconnect(err error) bool {
+	return isDeadConn(err) || errors.Is(err, peer.ErrCut) || errors.Is(err, syscall.ECONNREFUSED) ||
 		errors.Is(err, context.Canceled) || errors.Is(err, raft.ErrTransportShutdown) || errors.Is(err, raft.ErrPipelineShutdown)
 }

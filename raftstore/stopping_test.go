@@ -25,7 +25,7 @@ func TestStoppingStillLogsFaults(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var out strings.Builder
-			log := newRaftLog(slog.New(slog.NewTextHandler(&out, nil)))
+			log := newRaftLogger(slog.New(slog.NewTextHandler(&out, nil)))
 			ctx, stop := context.WithCancel(t.Context())
 			defer stop()
 			log.stop.run.Store(&ctx)

@@ -19,22 +19,22 @@ import (
 
 // Store is one node's replica of the state, with its Raft server.
 type Store struct {
-	cfg     Config
-	log     *slog.Logger
-	raftLog *raftLog
-	board   *board
-	metrics *metrics
+	cfg        Config
+	log        *slog.Logger
+	raftLogger *raftLogger
+	holder     *stateHolder
+	metrics    *metrics
 
-	unsaved atomic.Bool              // the last raft snapshot could not be written
-	running atomic.Pointer[instance] // nil while Raft is not open
-	reign   atomic.Pointer[reign]    // nil while this node is not the leader
-	moved   signal                   // fires when running, leaderTerm or the known leader changes
-	places  chan struct{}            // a semaphore that bounds proposals in flight
+	unsaved       atomic.Bool                // the last raft snapshot could not be written
+	running       atomic.Pointer[instance]   // nil while Raft is not open
+	leaderTerm    atomic.Pointer[leaderTerm] // nil while this node is not the leader
+	changed       signal                     // fires when running, leaderTerm or the known leader changes
+	proposalSlots chan struct{}              // a semaphore that bounds proposals in flight
 
-	mu      sync.Mutex
-	problem string    // why Raft is not open
-	heard   time.Time // with a leader, as of the last Raft instance
-	ready   readiness
+	mu          sync.Mutex
+	problem     string    // why Raft is not open
+	lastContact time.Time // with a leader, as of the last Raft instance
+	promotions  promotionTracker
 }
 
 // maxInFlight limits the proposals on one node that wait for a commit.
@@ -47,11 +47,11 @@ func Open(cfg Config) (*Store, error) {
 		return nil, err
 	}
 	s := &Store{
-		cfg: cfg, log: cfg.Logger, raftLog: newRaftLog(cfg.Logger), board: newBoard(cfg),
-		places: make(chan struct{}, maxInFlight), heard: time.Now(), problem: "Raft is starting",
+		cfg: cfg, log: cfg.Logger, raftLogger: newRaftLogger(cfg.Logger), holder: newStateHolder(cfg),
+		proposalSlots: make(chan struct{}, maxInFlight), lastContact: time.Now(), problem: "Raft is starting",
 	}
-	s.ready.since = map[string]time.Time{}
-	if err := s.register(cfg.Registry); err != nil {
+	s.promotions.since = map[string]time.Time{}
+	if err := s.registerMetrics(cfg.Registry); err != nil {
 		return nil, err
 	}
 	return s, nil
@@ -61,49 +61,49 @@ func Open(cfg Config) (*Store, error) {
 // 10 s; Status reports the error meanwhile, and State stays available. Run fails only if another process has the
 // directory open, or if a hanging disk keeps it from stopping within 5 s.
 func (s *Store) Run(ctx context.Context) error {
-	s.raftLog.stop.run.Store(&ctx)
-	s.cfg.Calls.Handle(callPropose, s.answerPropose)
-	s.cfg.Calls.Handle(callMember, s.answerMember)
-	s.cfg.Calls.Handle(callStatus, s.answerStatus)
+	s.raftLogger.stop.run.Store(&ctx)
+	s.cfg.Calls.Handle(callPropose, s.handlePropose)
+	s.cfg.Calls.Handle(callMember, s.handleMembership)
+	s.cfg.Calls.Handle(callStatus, s.handleStatus)
 	defer func() {
 		for _, name := range []string{callPropose, callMember, callStatus} {
 			s.cfg.Calls.Handle(name, nil)
 		}
 	}()
-	pause, mend := s.cfg.seams.backoff, false
+	backoff, repair := s.cfg.hooks.backoff, false
 	for {
 		opened := time.Now()
-		inst, err := s.open(ctx, mend)
+		inst, err := s.openInstance(ctx, repair)
 		if err == nil {
-			err = s.serve(ctx, inst)
+			err = s.runInstance(ctx, inst)
 		}
 		if ctx.Err() != nil || errors.Is(err, errLocked) {
-			s.down("this node is stopping")
-			if ctx.Err() != nil && !errors.Is(err, errStuck) {
+			s.setProblem("this node is stopping")
+			if ctx.Err() != nil && !errors.Is(err, errDiskHung) {
 				return nil
 			}
 			return err
 		}
-		if mend && errors.Is(err, errLogLost) && s.cfg.OnLost != nil {
+		if repair && errors.Is(err, errLogLost) && s.cfg.OnLost != nil {
 			s.cfg.OnLost(err)
 		}
-		mend = mendable(err)
-		s.down(err.Error())
+		repair = isRepairable(err)
+		s.setProblem(err.Error())
 		s.metrics.reopens.Inc()
 		if time.Since(opened) > time.Minute {
-			pause = s.cfg.seams.backoff
+			backoff = s.cfg.hooks.backoff
 		}
-		s.log.Error("Raft is down; serving the current state while reopening it", "error", err, "in", pause)
+		s.log.Error("Raft is down; serving the current state while reopening it", "error", err, "in", backoff)
 		select {
 		case <-ctx.Done():
-		case <-time.After(pause/2 + rand.N(pause/2+1)):
+		case <-time.After(backoff/2 + rand.N(backoff/2+1)):
 		}
-		pause = min(2*pause, 10*time.Second)
+		backoff = min(2*backoff, 10*time.Second)
 	}
 }
 
 // setProblem records why Raft is not open, for Status.
-func (s *Store) down(why string) {
+func (s *Store) setProblem(why string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.problem = why
@@ -111,28 +111,28 @@ func (s *Store) down(why string) {
 
 // instance is one run of Raft, from opening to shutdown.
 type instance struct {
-	raft     *raft.Raft
-	fsm      *fsm
-	guard    *guard
-	last     uint64 // the log's last index when it was opened
-	trans    raft.Transport
-	ended    chan struct{} // closed when the instance stops, to release waiting calls
-	nudge    chan struct{} // requests a barrier after commits
-	inFlight atomic.Int64
-	group    sync.WaitGroup // the goroutines started by runInstance and its tasks
+	raft            *raft.Raft
+	fsm             *fsm
+	guard           *diskGuard
+	lastIndexAtOpen uint64 // the log's last index when it was opened
+	trans           raft.Transport
+	ended           chan struct{} // closed when the instance stops, to release waiting calls
+	barrierWanted   chan struct{} // requests a barrier after commits
+	inFlight        atomic.Int64
+	group           sync.WaitGroup // the goroutines started by runInstance and its tasks
 }
 
 // openInstance opens the disk and Raft, repairing the log first if repair is set. It does so in a separate goroutine,
 // which may panic or be ended by the guard. If the disk hangs, that goroutine is abandoned stopTimeout after ctx is
 // done, and later closes whatever it has opened.
-func (s *Store) open(ctx context.Context, mend bool) (*instance, error) {
+func (s *Store) openInstance(ctx context.Context, repair bool) (*instance, error) {
 	type result struct {
 		inst *instance
 		err  error
 	}
-	opened, left := make(chan result), make(chan struct{})
+	opened, abandoned := make(chan result), make(chan struct{})
 	go func() {
-		inst := &instance{ended: make(chan struct{}), nudge: make(chan struct{}, 1)}
+		inst := &instance{ended: make(chan struct{}), barrierWanted: make(chan struct{}, 1)}
 		r := result{err: errors.New("opening Raft ended early")}
 		defer func() { // runs on Goexit too
 			if p := recover(); p != nil {
@@ -145,17 +145,17 @@ func (s *Store) open(ctx context.Context, mend bool) (*instance, error) {
 				if inst.guard != nil && inst.guard.poisoned() != nil {
 					r.err = inst.guard.poisoned()
 				}
-				s.cleanup(inst)
+				s.closeInstance(inst)
 			}
 			select {
 			case opened <- r:
-			case <-left:
+			case <-abandoned:
 				if r.err == nil {
-					s.cleanup(inst)
+					s.closeInstance(inst)
 				}
 			}
 		}()
-		if err := s.build(inst, mend); err != nil {
+		if err := s.initInstance(inst, repair); err != nil {
 			r.err = err
 			return
 		}
@@ -166,19 +166,19 @@ func (s *Store) open(ctx context.Context, mend bool) (*instance, error) {
 		return r.inst, r.err
 	case <-ctx.Done():
 	}
-	late := time.NewTimer(stopWait)
+	late := time.NewTimer(stopTimeout)
 	defer late.Stop()
 	select {
 	case r := <-opened:
 		return r.inst, r.err
 	case <-late.C:
-		close(left)
-		return nil, fmt.Errorf("%w: it was being opened", errStuck)
+		close(abandoned)
+		return nil, fmt.Errorf("%w: it was being opened", errDiskHung)
 	}
 }
 
 // initInstance opens the parts of an instance one by one, so that closeInstance can close a partial one.
-func (s *Store) build(inst *instance, mend bool) error {
+func (s *Store) initInstance(inst *instance, repair bool) error {
 	if err := os.MkdirAll(s.cfg.Dir, 0o700); err != nil {
 		return fmt.Errorf("making Raft's directory: %w", err)
 	}
@@ -186,18 +186,18 @@ func (s *Store) build(inst *instance, mend bool) error {
 	if err != nil {
 		return fmt.Errorf("opening Raft's log in %s: %w", s.cfg.Dir, err)
 	}
-	if s.cfg.seams.disk != nil {
-		d = s.cfg.seams.disk(d)
+	if s.cfg.hooks.disk != nil {
+		d = s.cfg.hooks.disk(d)
 	}
-	inst.guard = newGuard(d)
-	files, err := openSnapshots(s.cfg.Dir, s.raftLog)
+	inst.guard = newDiskGuard(d)
+	files, err := openSnapshots(s.cfg.Dir, s.raftLogger)
 	if err != nil {
 		return fmt.Errorf("opening the raft snapshots in %s: %w", s.cfg.Dir, err)
 	}
-	snaps := snapshots{files, inst.guard, &s.unsaved}
-	inst.trans = s.transport(inst)
-	if mend {
-		if err := survive(func() error { return s.mend(d, files, inst.trans) }); err != nil {
+	snaps := guardedSnapshots{files, inst.guard, &s.unsaved}
+	inst.trans = s.newTransport(inst)
+	if repair {
+		if err := catchPanic(func() error { return s.repairLog(d, files, inst.trans) }); err != nil {
 			return err
 		}
 	}
@@ -209,21 +209,21 @@ func (s *Store) build(inst *instance, mend bool) error {
 		return errLogLost
 	}
 	if existing && !s.cfg.Joined {
-		if err := s.checkEnd(inst.guard, snaps); err != nil {
+		if err := s.validateLogEnd(inst.guard, snaps); err != nil {
 			return err
 		}
 	}
-	if inst.last, err = inst.guard.LastIndex(); err != nil {
+	if inst.lastIndexAtOpen, err = inst.guard.LastIndex(); err != nil {
 		return err
 	}
-	conf := s.cfg.raftConfig(s.raftLog)
+	conf := s.cfg.raftConfig(s.raftLogger)
 	if !existing && s.cfg.Bootstrap != nil {
 		self := raft.Server{Suffrage: raft.Voter, ID: conf.LocalID, Address: raft.ServerAddress(s.cfg.LocalAddr)}
 		if err := raft.BootstrapCluster(conf, inst.guard, inst.guard, snaps, inst.trans, raft.Configuration{Servers: []raft.Server{self}}); err != nil {
 			return fmt.Errorf("bootstrapping the cluster: %w", err)
 		}
 	}
-	inst.fsm = newFSM(s.board)
+	inst.fsm = newFSM(s.holder)
 	if existing && !s.cfg.Joined { // State came from this log, so any difference is damage to the log
 		inst.fsm.state = s.State()
 	}
@@ -238,7 +238,7 @@ func (s *Store) build(inst *instance, mend bool) error {
 }
 
 // validateLogEnd returns an error if the log ends before the last entry that this node has applied.
-func (s *Store) checkEnd(log raft.LogStore, snaps raft.SnapshotStore) error {
+func (s *Store) validateLogEnd(log raft.LogStore, snaps raft.SnapshotStore) error {
 	last, err := log.LastIndex()
 	if err != nil {
 		return err
@@ -251,7 +251,7 @@ func (s *Store) checkEnd(log raft.LogStore, snaps raft.SnapshotStore) error {
 		last = max(last, list[0].Index)
 	}
 	if applied := s.State().Index; last < applied {
-		return &damaged{last + 1, fmt.Errorf("the log ends before it, and the journal is at %d", applied)}
+		return &corruptEntryError{last + 1, fmt.Errorf("the log ends before it, and the journal is at %d", applied)}
 	}
 	return nil
 }
@@ -259,19 +259,19 @@ func (s *Store) checkEnd(log raft.LogStore, snaps raft.SnapshotStore) error {
 // ioTimeout is Raft's I/O deadline. It must cover a full AppendEntries over a slow link.
 const ioTimeout = 10 * time.Second
 
-func (s *Store) transport(inst *instance) raft.Transport {
-	if s.cfg.seams.transport != nil {
-		return s.cfg.seams.transport()
+func (s *Store) newTransport(inst *instance) raft.Transport {
+	if s.cfg.hooks.transport != nil {
+		return s.cfg.hooks.transport()
 	}
 	return &transport{
 		NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-			Stream:  newLayer(s.cfg.Streams, s.cfg.LocalAddr),
+			Stream:  newStreamLayer(s.cfg.Streams, s.cfg.LocalAddr),
 			MaxPool: poolSize,
 			Timeout: ioTimeout,
-			Logger:  s.raftLog,
+			Logger:  s.raftLogger,
 		}),
-		where: s.cfg.Where, ended: inst.ended, follows: func(id raft.ServerID) bool { return s.running.Load() == inst && inst.replicatesTo(id) },
-		answered: map[raft.ServerID]*signal{},
+		resolve: s.cfg.Where, ended: inst.ended, replicatesTo: func(id raft.ServerID) bool { return s.running.Load() == inst && inst.replicatesTo(id) },
+		heartbeats: map[raft.ServerID]*signal{},
 	}
 }
 
@@ -283,7 +283,7 @@ func (i *instance) replicatesTo(id raft.ServerID) bool {
 
 // closeInstance closes the parts of an instance, in an order that lets each one end. It waits for Raft, and so blocks
 // for as long as the disk hangs.
-func (s *Store) cleanup(inst *instance) {
+func (s *Store) closeInstance(inst *instance) {
 	if s.cfg.Streams != nil {
 		s.cfg.Streams.Cut()
 	}
@@ -295,14 +295,14 @@ func (s *Store) cleanup(inst *instance) {
 	}
 	if inst.guard != nil {
 		inst.guard.poison(errors.New("the Raft store is closed"))
-		if err := survive(inst.guard.disk.Close); err != nil {
+		if err := catchPanic(inst.guard.disk.Close); err != nil {
 			s.log.Error("closing Raft's log", "error", err)
 		}
 	}
 }
 
 // noLeaderError returns an error that explains why no change can be proposed now.
-func (s *Store) unavailable() error {
+func (s *Store) noLeaderError() error {
 	st := s.Status()
 	if st.Problem != "" {
 		return policy.Errorf(policy.Unavailable, "no leader: %s", st.Problem)

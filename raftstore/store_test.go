@@ -24,14 +24,14 @@ func TestWritesFromEveryNodeAndRestart(t *testing.T) {
 	c := newCluster(t, 3)
 	for i, nd := range c.nodes {
 		id := fmt.Sprintf("m%d", i)
-		o, err := nd.store.Propose(t.Context(), member("r"+id, id))
+		o, err := nd.store.Propose(t.Context(), putMember("r"+id, id))
 		if err != nil {
 			t.Fatalf("writing at %s: %v", nd.cfg.ServerID, err)
 		}
 		if !nd.store.State().Members.Has(id) {
 			t.Errorf("%s answered a write that it does not have", nd.cfg.ServerID)
 		}
-		again, err := nd.store.Propose(t.Context(), member("r"+id, id))
+		again, err := nd.store.Propose(t.Context(), putMember("r"+id, id))
 		if err != nil || !again.Replayed || again.Index != o.Index {
 			t.Errorf("a retry gave %+v, %v; first it was %+v", again, err, o)
 		}
@@ -40,7 +40,7 @@ func TestWritesFromEveryNodeAndRestart(t *testing.T) {
 			t.Errorf("a refused change gave %+v, %v", refused, err)
 		}
 	}
-	c.settled()
+	c.awaitConvergence()
 	before := c.nodes[0].store.State()
 
 	for _, nd := range c.nodes {
@@ -51,7 +51,7 @@ func TestWritesFromEveryNodeAndRestart(t *testing.T) {
 	}
 	c.leader()
 	c.nodes[1].write("after")
-	c.settled()
+	c.awaitConvergence()
 	after := c.nodes[2].store.State()
 	if after.Index <= before.Index || !after.Members.Has("m0") || !after.Members.Has("after") {
 		t.Errorf("after a restart of all: index %d after %d, %d members", after.Index, before.Index, after.Members.Len())
@@ -82,7 +82,7 @@ func TestLeaderCutOffIsReplaced(t *testing.T) {
 	rest[0].write("b")
 	rest[1].write("c")
 	old.port.Streams().Mend()
-	c.settled()
+	c.awaitConvergence()
 	if st := old.store.Status(); st.Problem != "" {
 		t.Errorf("the old leader has a problem: %s", st.Problem)
 	}
@@ -92,14 +92,14 @@ func TestLeaderCutOffIsReplaced(t *testing.T) {
 func TestNoLeaderFailsFast(t *testing.T) {
 	c := newCluster(t, 3)
 	c.nodes[0].write("a")
-	c.settled()
+	c.awaitConvergence()
 	for _, nd := range c.nodes {
 		nd.port.Streams().Cut()
 	}
 	nd := c.nodes[1]
 	eventually(t, "the leader to be gone", func() bool { return nd.store.Status().Leader == "" })
 	started := time.Now()
-	_, err := nd.store.Propose(t.Context(), member("r1", "b"))
+	_, err := nd.store.Propose(t.Context(), putMember("r1", "b"))
 	if took := time.Since(started); policy.KindOf(err) != policy.Unavailable || !strings.Contains(err.Error(), "no leader") || took > 5*time.Second {
 		t.Errorf("a write with no leader: %v after %v", err, took)
 	}
@@ -115,7 +115,7 @@ func TestNoLeaderFailsFast(t *testing.T) {
 		nd.port.Streams().Mend()
 	}
 	c.leader()
-	if _, err := nd.store.Propose(t.Context(), member("r1", "b")); err != nil {
+	if _, err := nd.store.Propose(t.Context(), putMember("r1", "b")); err != nil {
 		t.Errorf("after healing: %v", err)
 	}
 }
@@ -160,7 +160,7 @@ func testInstallSnapshot(t *testing.T, when func(*Config)) {
 	})
 	late.start()
 	eventually(t, "the late node to have all", func() bool { return late.store.State().Index >= last.Index })
-	c.settled()
+	c.awaitConvergence()
 	var s *policy.State
 	for len(restored) > 0 {
 		s = <-restored
@@ -169,7 +169,7 @@ func testInstallSnapshot(t *testing.T, when func(*Config)) {
 		t.Errorf("OnRestore was not called with a state beyond %d", at)
 	}
 	late.write("follows")
-	c.settled()
+	c.awaitConvergence()
 }
 
 // A restarted node never publishes a state older than its journal's (I-02), and continues from it through OnCommit.
@@ -211,7 +211,7 @@ func TestLostLogIsNotReplacedByAnEmptyOne(t *testing.T) {
 	if !nd.store.State().Members.Has("a") || nd.store.Status().Role != "none" {
 		t.Errorf("the node is %v", nd.store.Status())
 	}
-	if _, err := nd.store.Propose(t.Context(), member("r", "b")); policy.KindOf(err) != policy.Unavailable {
+	if _, err := nd.store.Propose(t.Context(), putMember("r", "b")); policy.KindOf(err) != policy.Unavailable {
 		t.Errorf("a write: %v", err)
 	}
 }
@@ -234,7 +234,7 @@ func TestWatchAndWait(t *testing.T) {
 	nd := c.nodes[0]
 	changed := nd.store.Watch(t.Context())
 	at := nd.store.State().Index
-	go nd.store.Propose(t.Context(), member("r", "a"))
+	go nd.store.Propose(t.Context(), putMember("r", "a"))
 	if err := nd.store.Wait(t.Context(), at+1); err != nil {
 		t.Fatal(err)
 	}
@@ -249,7 +249,7 @@ func TestWatchAndWait(t *testing.T) {
 func TestVotesOverDeadConnections(t *testing.T) {
 	a := must(peer.NewAuthority("c1"))
 	voter, candidate := newNode(t, a, 0), newNode(t, a, 1)
-	portOf := func(nd *node) (port *peer.Port, trans *transport, stop func()) {
+	portOf := func(nd *testNode) (port *peer.Port, trans *transport, stop func()) {
 		var l net.Listener
 		eventually(t, "the address", func() bool {
 			var err error
@@ -257,9 +257,9 @@ func TestVotesOverDeadConnections(t *testing.T) {
 			return err == nil
 		})
 		port = must(peer.New(peer.Config{Listener: l, Identity: nd.id, Logger: nd.cfg.Logger}))
-		s := &Store{cfg: nd.cfg, raftLog: newRaftLog(nd.cfg.Logger)}
+		s := &Store{cfg: nd.cfg, raftLogger: newRaftLogger(nd.cfg.Logger)}
 		s.cfg.Streams = port.Streams()
-		trans = s.transport(new(instance)).(*transport)
+		trans = s.newTransport(new(instance)).(*transport)
 		ctx, cancel := context.WithCancel(context.Background())
 		var group sync.WaitGroup
 		group.Go(func() { _ = port.Run(ctx) })

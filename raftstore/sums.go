@@ -15,32 +15,32 @@ type Sum struct {
 }
 
 const (
-	keepSums = 1000        // how many recent changes nodes can compare
-	sumAge   = time.Second // after this long, other nodes have a change too unless they lag
+	keepHashes      = 1000        // how many recent changes nodes can compare
+	hashStableAfter = time.Second // after this long, other nodes have a change too unless they lag
 )
 
 // hashHistory holds the hashes of the recently published states, in order of position.
-type sums struct {
+type hashHistory struct {
 	mu   sync.Mutex
-	list []summed
+	list []hashRecord
 }
 
 // hashRecord is a state hash with the time at which the state was published.
-type summed struct {
+type hashRecord struct {
 	Sum
-	on time.Time
+	publishedAt time.Time
 }
 
 // add records the hash of s, discarding the oldest records when the history is full.
-func (l *sums) add(s *policy.State) {
-	next := summed{Sum{s.Position(), s.Hash()}, time.Now()}
+func (l *hashHistory) add(s *policy.State) {
+	next := hashRecord{Sum{s.Position(), s.Hash()}, time.Now()}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if n := len(l.list); n > 0 && l.list[n-1].At == next.At { // the same state again
 		return
 	}
-	if len(l.list) == 2*keepSums {
-		l.list = append(l.list[:0], l.list[keepSums:]...)
+	if len(l.list) == 2*keepHashes {
+		l.list = append(l.list[:0], l.list[keepHashes:]...)
 	}
 	l.list = append(l.list, next)
 }
@@ -48,10 +48,10 @@ func (l *sums) add(s *policy.State) {
 // Sum returns the hash of the state at a position. It returns false if this node never published that position, or did
 // so too long ago.
 func (s *Store) Sum(at policy.Position) (uint64, bool) {
-	l := &s.board.sums
+	l := &s.holder.hashes
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	i, ok := slices.BinarySearchFunc(l.list, at, func(e summed, at policy.Position) int {
+	i, ok := slices.BinarySearchFunc(l.list, at, func(e hashRecord, at policy.Position) int {
 		switch {
 		case e.At == at:
 			return 0
@@ -69,11 +69,11 @@ func (s *Store) Sum(at policy.Position) (uint64, bool) {
 // Settled returns the newest state hash that other nodes should have reached by now. It returns false if there is none
 // yet.
 func (s *Store) Settled() (Sum, bool) {
-	l := &s.board.sums
+	l := &s.holder.hashes
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for i := len(l.list) - 1; i >= 0; i-- {
-		if e := l.list[i]; time.Since(e.on) >= sumAge || i == 0 || i <= len(l.list)-keepSums {
+		if e := l.list[i]; time.Since(e.publishedAt) >= hashStableAfter || i == 0 || i <= len(l.list)-keepHashes {
 			return e.Sum, e.At.Index > 0
 		}
 	}

@@ -7,19 +7,19 @@ import (
 )
 
 // A node that kept running, a restarted node and a new node all have the same state hashes.
-func TestSumsAreTheSameEverywhere(t *testing.T) {
+func TestStateHashesMatchOnAllNodes(t *testing.T) {
 	c := newCluster(t, 3)
 	c.nodes[0].write("a")
-	c.settled()
+	c.awaitConvergence()
 	away, stays := c.followers()[0], c.leader()
 	away.stop()
 	away.cfg.Initial = away.store.State()
 	stays.write("b")
 	away.start()
 	stays.write("c")
-	c.add()
+	c.addNonvoter()
 	stays.write("d")
-	c.settled()
+	c.awaitConvergence()
 	at := c.nodes[0].store.State().Position()
 	want, ok := c.nodes[0].store.Sum(at)
 	if !ok || want != c.nodes[0].store.State().Hash() {
@@ -33,20 +33,20 @@ func TestSumsAreTheSameEverywhere(t *testing.T) {
 }
 
 // The history keeps between keepHashes and twice as many hashes, and has none for other positions.
-func TestSumsAreKept(t *testing.T) {
-	s := &Store{board: &board{}}
+func TestHashHistoryIsBounded(t *testing.T) {
+	s := &Store{holder: &stateHolder{}}
 	if _, ok := s.Settled(); ok {
 		t.Error("there is a sum of nothing")
 	}
 	state := policy.NewState()
-	for i := uint64(0); i <= 10*keepSums; i += 2 { // Raft's own entries leave gaps
+	for i := uint64(0); i <= 10*keepHashes; i += 2 { // Raft's own entries leave gaps
 		state = state.Clone()
 		state.Index = i
-		s.board.sums.add(state)
-		s.board.sums.add(state)
+		s.holder.hashes.add(state)
+		s.holder.hashes.add(state)
 	}
 	last := state.Index
-	for i := last - 2*(keepSums-1); i <= last; i += 2 {
+	for i := last - 2*(keepHashes-1); i <= last; i += 2 {
 		state.Index = i
 		if got, ok := s.Sum(state.Position()); !ok || got != state.Hash() {
 			t.Fatalf("at %d of %d: %x, %v", i, last, got, ok)
@@ -57,10 +57,10 @@ func TestSumsAreKept(t *testing.T) {
 			t.Errorf("there is a sum at %d", i)
 		}
 	}
-	if n := len(s.board.sums.list); n > 2*keepSums {
+	if n := len(s.holder.hashes.list); n > 2*keepHashes {
 		t.Errorf("%d are kept", n)
 	}
-	if sum, ok := s.Settled(); !ok || sum.At.Index < last-2*keepSums || sum.At.Index >= last {
+	if sum, ok := s.Settled(); !ok || sum.At.Index < last-2*keepHashes || sum.At.Index >= last {
 		t.Errorf("others should have %v", sum.At)
 	}
 }

@@ -18,22 +18,22 @@ const clockFile = "clock"
 
 // startTermClock sets the State clock of a new leader term. It queries the other members only if this process is not in
 // sync, as after a start.
-func (s *Store) beginClock(r *reign) {
-	keeper := s.board.keeper
+func (s *Store) startTermClock(lt *leaderTerm) {
+	keeper := s.holder.timekeeper
 	var others []Told
-	if !keeper.Tell(s.board.clocks()).InStep {
-		others = s.askClocks(r.ctx)
+	if !keeper.Tell(s.holder.clocks()).InStep {
+		others = s.queryClocks(lt.ctx)
 	}
-	r.revision, r.began = s.State().Revision, time.Now()
-	r.base = keeper.Begin(s.board.clocks(), others...)
+	lt.revision, lt.readyAt = s.State().Revision, time.Now()
+	lt.baseClock = keeper.Begin(s.holder.clocks(), others...)
 	if keeper.Stands() {
-		s.log.Warn("this machine's clock is not synchronised (NTP), so its downtime is unknown and not counted: timed drains will last that much longer", "from", time.Unix(0, r.base).UTC())
+		s.log.Warn("this machine's clock is not synchronised (NTP), so its downtime is unknown and not counted: timed drains will last that much longer", "from", time.Unix(0, lt.baseClock).UTC())
 	}
 }
 
 // queryClocks requests the clock estimates of all other members concurrently. It waits no longer than an election
 // takes.
-func (s *Store) askClocks(ctx context.Context) []Told {
+func (s *Store) queryClocks(ctx context.Context) []Told {
 	ctx, cancel := context.WithTimeout(ctx, 2*s.cfg.ElectionTimeout)
 	defer cancel()
 	var others []string
@@ -42,18 +42,18 @@ func (s *Store) askClocks(ctx context.Context) []Told {
 			others = append(others, server.Addr)
 		}
 	}
-	told := make([]Told, len(others))
+	reports := make([]Told, len(others))
 	var all sync.WaitGroup
 	for i, addr := range others {
-		all.Go(func() { told[i] = s.askClock(ctx, addr) })
+		all.Go(func() { reports[i] = s.queryClock(ctx, addr) })
 	}
 	all.Wait()
-	return told
+	return reports
 }
 
 // queryClock requests one member's clock estimate. It returns the zero value if the call fails, as it does with older
 // versions.
-func (s *Store) askClock(ctx context.Context, addr string) Told {
+func (s *Store) queryClock(ctx context.Context, addr string) Told {
 	var t Told
 	answer, err := s.cfg.Calls.Call(ctx, addr, callClock, nil)
 	if err != nil || json.Unmarshal(answer, &t) != nil {
@@ -63,24 +63,24 @@ func (s *Store) askClock(ctx context.Context, addr string) Told {
 }
 
 // handleClock serves another member's request for this node's clock estimate.
-func (s *Store) answerClock(context.Context, string, []byte) ([]byte, error) {
-	return json.Marshal(s.board.keeper.Tell(s.board.clocks()))
+func (s *Store) handleClock(context.Context, string, []byte) ([]byte, error) {
+	return json.Marshal(s.holder.timekeeper.Tell(s.holder.clocks()))
 }
 
 // KeepClock synchronizes this node with the leader's State clock, and saves a checkpoint on disk for the next process.
 // The node calls it every few seconds.
 func (s *Store) KeepClock(ctx context.Context) error {
-	keeper := s.board.keeper
-	if r := s.reign.Load(); r != nil {
-		s.catchUp(r)
+	keeper := s.holder.timekeeper
+	if lt := s.leaderTerm.Load(); lt != nil {
+		s.catchUpClock(lt)
 	} else if leader := s.Status().LeaderAddr; leader != "" {
-		ctx, cancel := context.WithTimeout(ctx, askTimeout)
+		ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 		defer cancel()
-		if t := s.askClock(ctx, leader); t.InStep {
-			keeper.Follow(t.Clock, s.board.clocks())
+		if t := s.queryClock(ctx, leader); t.InStep {
+			keeper.Follow(t.Clock, s.holder.clocks())
 		}
 	}
-	mark, ok := keeper.Mark(s.board.clocks())
+	mark, ok := keeper.Mark(s.holder.clocks())
 	if !ok {
 		return nil
 	}
@@ -92,16 +92,16 @@ func (s *Store) KeepClock(ctx context.Context) error {
 }
 
 // catchUpClock adds the machine's uncounted downtime to the term's clock, once the wall clock is synchronized.
-func (s *Store) catchUp(r *reign) {
+func (s *Store) catchUpClock(lt *leaderTerm) {
 	select {
-	case <-r.ready:
+	case <-lt.ready:
 	default:
 		return
 	}
-	if late := s.board.keeper.CatchUp(s.board.clocks(), s.State().Revision != r.revision); late > 0 {
-		later := *r
-		later.base += int64(late)
-		s.reign.CompareAndSwap(r, &later)
+	if late := s.holder.timekeeper.CatchUp(s.holder.clocks(), s.State().Revision != lt.revision); late > 0 {
+		later := *lt
+		later.baseClock += int64(late)
+		s.leaderTerm.CompareAndSwap(lt, &later)
 		s.log.Info("this machine's clock is synchronised, so its downtime is counted", "time", late)
 	}
 }
@@ -118,5 +118,5 @@ func (s *Store) resumeClock() {
 		s.log.Warn("cannot read the saved cluster clock; using other members or the wall clock", "file", clockFile, "error", err)
 		return
 	}
-	s.board.keeper.Resume(mark, s.board.clocks())
+	s.holder.timekeeper.Resume(mark, s.holder.clocks())
 }

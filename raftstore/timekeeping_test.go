@@ -14,36 +14,36 @@ import (
 )
 
 // fakeClocks simulates the clocks of a machine that a test can reboot, advance and set wrong.
-type machine struct {
-	passed   atomic.Int64 // simulated elapsed time, in nanoseconds
-	set      atomic.Int64 // the wall clock's error
-	boots    atomic.Int64
-	unsynced atomic.Bool
+type fakeClocks struct {
+	elapsed   atomic.Int64 // simulated elapsed time, in nanoseconds
+	wallError atomic.Int64 // the wall clock's error
+	boots     atomic.Int64
+	unsynced  atomic.Bool
 }
 
-func (m *machine) clocks() func() Reading {
-	real := reader()
+func (m *fakeClocks) clocks() func() Reading {
+	real := newClockReader()
 	return func() Reading {
 		now := real()
-		passed := m.passed.Load()
+		passed := m.elapsed.Load()
 		return Reading{
-			Wall: now.Wall + passed + m.set.Load(), Mono: now.Mono + time.Duration(passed),
+			Wall: now.Wall + passed + m.wallError.Load(), Mono: now.Mono + time.Duration(passed),
 			Boot: fmt.Sprint(m.boots.Load()), Up: now.Mono + time.Duration(passed), Unsynced: m.unsynced.Load(),
 		}
 	}
 }
 
 // newFakeClocks returns clocks for n nodes, and the option for newCluster that installs them.
-func machines(n int) ([]*machine, func(i int, c *Config)) {
-	list := make([]*machine, n)
+func newFakeClocks(n int) ([]*fakeClocks, func(i int, c *Config)) {
+	list := make([]*fakeClocks, n)
 	for i := range list {
-		list[i] = new(machine)
+		list[i] = new(fakeClocks)
 	}
 	return list, func(i int, c *Config) { c.Clocks = list[i].clocks() }
 }
 
 // clockAdvance returns how far the State clock advances while do runs.
-func (nd *node) went(request string, do func()) time.Duration {
+func (nd *testNode) clockAdvance(request string, do func()) time.Duration {
 	nd.t.Helper()
 	nd.write(request + "-before")
 	before := nd.store.State().Clock
@@ -53,10 +53,10 @@ func (nd *node) went(request string, do func()) time.Duration {
 }
 
 // roughlyEqual reports whether got is want plus at most the time that a test takes.
-func about(got, want time.Duration) bool { return got >= want && got < want+10*time.Minute }
+func roughlyEqual(got, want time.Duration) bool { return got >= want && got < want+10*time.Minute }
 
 // A cluster that was off for a night counts that time, and one wrong wall clock does not end drains early.
-func TestClusterOffForANight(t *testing.T) {
+func TestClusterDowntimeIsCounted(t *testing.T) {
 	for name, c := range map[string]struct{ set, want time.Duration }{
 		"leader right":        {0, 10 * time.Hour},
 		"leader 3 h ahead":    {3 * time.Hour, 10 * time.Hour},
@@ -65,10 +65,10 @@ func TestClusterOffForANight(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			list, clocks := machines(3)
+			list, clocks := newFakeClocks(3)
 			cl := newCluster(t, 3, clocks)
 			first, rest := cl.leader(), cl.followers()
-			got := first.went("night", func() {
+			got := first.clockAdvance("night", func() {
 				for _, nd := range append(rest, first) { // the leader stops last, so it has the whole log
 					if err := nd.store.KeepClock(t.Context()); err != nil {
 						t.Fatal(err)
@@ -76,14 +76,14 @@ func TestClusterOffForANight(t *testing.T) {
 					nd.stop()
 				}
 				for _, m := range list {
-					m.passed.Add(int64(10 * time.Hour))
+					m.elapsed.Add(int64(10 * time.Hour))
 					m.boots.Add(1)
 					m.unsynced.Store(true) // matters only for a single node
 				}
-				list[slices.Index(cl.nodes, first)].set.Store(int64(c.set))
-				first.cfg.ElectionTimeout = patience / 10 // so that it waits for clock reports on a slow machine
-				for _, nd := range rest {                 // the others wait for it to lead
-					nd.cfg.HeartbeatTimeout, nd.cfg.ElectionTimeout = patience, patience
+				list[slices.Index(cl.nodes, first)].wallError.Store(int64(c.set))
+				first.cfg.ElectionTimeout = testTimeout / 10 // so that it waits for clock reports on a slow machine
+				for _, nd := range rest {                    // the others wait for it to lead
+					nd.cfg.HeartbeatTimeout, nd.cfg.ElectionTimeout = testTimeout, testTimeout
 					nd.start()
 				}
 				first.start()
@@ -91,7 +91,7 @@ func TestClusterOffForANight(t *testing.T) {
 					t.Fatal("another one leads")
 				}
 			})
-			if !about(got, c.want) {
+			if !roughlyEqual(got, c.want) {
 				t.Errorf("the State clock went on by %v, want %v", got, c.want)
 			}
 		})
@@ -99,15 +99,15 @@ func TestClusterOffForANight(t *testing.T) {
 }
 
 // A restarted node with a wrong wall clock becomes the leader, and continues the clock of the nodes that kept running.
-func TestRestartedNodeLeads(t *testing.T) {
-	list, clocks := machines(2)
+func TestRestartedLeaderKeepsClusterClock(t *testing.T) {
+	list, clocks := newFakeClocks(2)
 	c := newCluster(t, 2, clocks)
-	got := c.nodes[0].went("restart", func() {
+	got := c.nodes[0].clockAdvance("restart", func() {
 		nd := c.nodes[1]
 		nd.stop()
-		list[1].set.Store(int64(3 * time.Hour))
+		list[1].wallError.Store(int64(3 * time.Hour))
 		for _, m := range list {
-			m.passed.Add(int64(time.Hour))
+			m.elapsed.Add(int64(time.Hour))
 		}
 		list[1].boots.Add(1)
 		nd.start()
@@ -116,34 +116,34 @@ func TestRestartedNodeLeads(t *testing.T) {
 			return old == nd || old.store.running.Load().raft.LeadershipTransfer().Error() == nil && c.leader() == nd
 		})
 	})
-	if !about(got, time.Hour) {
+	if !roughlyEqual(got, time.Hour) {
 		t.Errorf("the State clock went on by %v in an hour", got)
 	}
 }
 
 // A follower synchronizes with its leader, and its checkpoint survives a restart.
-func TestFollowersAreInStep(t *testing.T) {
+func TestFollowersSyncTheirClock(t *testing.T) {
 	c := newCluster(t, 2)
 	nd := c.followers()[0]
-	if nd.store.board.keeper.Tell(nd.store.board.clocks()).InStep {
+	if nd.store.holder.timekeeper.Tell(nd.store.holder.clocks()).InStep {
 		t.Fatal("it has not asked yet")
 	}
 	eventually(t, "the follower is in step", func() bool {
 		if err := nd.store.KeepClock(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		return nd.store.board.keeper.Tell(nd.store.board.clocks()).InStep
+		return nd.store.holder.timekeeper.Tell(nd.store.holder.clocks()).InStep
 	})
 	nd.stop()
 	nd.start()
 	if BootID() == "" {
 		t.Skip("this machine does not say whether it was off")
 	}
-	eventually(t, "the follower is in step at once", func() bool { return nd.store.board.keeper.Tell(nd.store.board.clocks()).InStep })
+	eventually(t, "the follower is in step at once", func() bool { return nd.store.holder.timekeeper.Tell(nd.store.holder.clocks()).InStep })
 }
 
 // A single node counts its downtime only if the kernel reports its wall clock as synchronized.
-func TestAloneAndOff(t *testing.T) {
+func TestSingleNodeDowntime(t *testing.T) {
 	const off = 10 * time.Hour
 	for name, c := range map[string]struct {
 		boots, unsynced, damaged, changed, later bool // later: the clock becomes synchronized after a while
@@ -158,7 +158,7 @@ func TestAloneAndOff(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			list, clocks := machines(1)
+			list, clocks := newFakeClocks(1)
 			nd, m := newCluster(t, 1, clocks).nodes[0], list[0]
 			keep := func() {
 				t.Helper()
@@ -166,10 +166,10 @@ func TestAloneAndOff(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			got := nd.went("off", func() {
+			got := nd.clockAdvance("off", func() {
 				keep()
 				nd.stop()
-				m.passed.Add(int64(off))
+				m.elapsed.Add(int64(off))
 				m.unsynced.Store(c.unsynced)
 				if c.boots {
 					m.boots.Add(1)
@@ -183,7 +183,7 @@ func TestAloneAndOff(t *testing.T) {
 				nd.write("first")
 				if c.changed {
 					secret := change.PutSecret{Secret: policy.Secret{Name: "s", Sealed: []byte{1}}}
-					if err := insist(t, nd.store, change.Change{Request: "secret", Actor: "test", Body: secret}); err != nil {
+					if err := proposeWithRetry(t, nd.store, change.Change{Request: "secret", Actor: "test", Body: secret}); err != nil {
 						t.Fatal(err)
 					}
 				}
@@ -193,7 +193,7 @@ func TestAloneAndOff(t *testing.T) {
 				}
 				keep()
 			})
-			if !about(got, c.want) {
+			if !roughlyEqual(got, c.want) {
 				t.Errorf("the State clock went on by %v, want %v", got, c.want)
 			}
 		})

@@ -17,7 +17,7 @@ type hotQuery struct {
 }
 
 // hotQueries has one query of each kind that a busy server receives, for steeredView.
-var hot = []hotQuery{
+var hotQueries = []hotQuery{
 	{"static", "ns1.example.test.", dns.TypeA, ""},
 	{"steered", "www.example.test.", dns.TypeA, ""},
 	{"steered with ECS", "www.example.test.", dns.TypeA, "91.10.0.0"},
@@ -29,7 +29,7 @@ var hot = []hotQuery{
 }
 
 // hotRecordQueries has queries for the other record types, for recordsView.
-var hotRecords = []hotQuery{
+var hotRecordQueries = []hotQuery{
 	{"steered MX", "www.example.test.", dns.TypeMX, ""},
 	{"steered TXT", "x.wild.example.test.", dns.TypeTXT, ""},
 	{"steered HTTPS", "www.example.test.", dns.TypeHTTPS, "91.10.0.0"},
@@ -55,11 +55,11 @@ func hotPacket(t testing.TB, name string, typ uint16, ecs string) []byte {
 }
 
 func TestNoAllocation(t *testing.T) {
-	noAllocation(t, steeredView(t), hot)
-	noAllocation(t, recordsView(t), hotRecords)
+	checkNoAllocation(t, steeredView(t), hotQueries)
+	checkNoAllocation(t, recordsView(t), hotRecordQueries)
 }
 
-func noAllocation(t *testing.T, v *View, list []hotQuery) {
+func checkNoAllocation(t *testing.T, v *View, list []hotQuery) {
 	t.Helper()
 	r := newResponder()
 	buf := make([]byte, 0, 1232+wire.Slack)
@@ -79,11 +79,11 @@ func noAllocation(t *testing.T, v *View, list []hotQuery) {
 	chaos[len(chaos)-1] = 3
 	r.Chaos.Version, r.NSID, r.Amplification = "Meridian", []byte("ns1"), 4
 	for what, packet := range map[string][]byte{
-		"client's cookie": message(0, 1, 0, 0, 1, q, opt(0, 0, option(client))),
-		"good cookie":     message(0, 1, 0, 0, 1, q, opt(0, 0, option(client+goodCookie(client, now)))),
-		"old cookie":      message(0, 1, 0, 0, 1, q, opt(0, 0, option(client+goodCookie(client, now-2000)))),
-		"bad cookie":      message(0, 1, 0, 0, 1, q, opt(0, 0, option(client+goodCookie(client, now-4000)))),
-		"cookie only":     message(0, 0, 0, 0, 1, opt(0, 0, option(client))),
+		"client's cookie": message(0, 1, 0, 0, 1, q, opt(0, 0, cookieOption(client))),
+		"good cookie":     message(0, 1, 0, 0, 1, q, opt(0, 0, cookieOption(client+goodCookie(client, now)))),
+		"old cookie":      message(0, 1, 0, 0, 1, q, opt(0, 0, cookieOption(client+goodCookie(client, now-2000)))),
+		"bad cookie":      message(0, 1, 0, 0, 1, q, opt(0, 0, cookieOption(client+goodCookie(client, now-4000)))),
+		"cookie only":     message(0, 0, 0, 0, 1, opt(0, 0, cookieOption(client))),
 		"chaos":           message(0, 1, 0, 0, 0, chaos),
 	} {
 		req := &Request{Packet: packet, Client: resolver, Keys: keys, Now: now}
@@ -99,11 +99,11 @@ func noAllocation(t *testing.T, v *View, list []hotQuery) {
 }
 
 func BenchmarkRespond(b *testing.B) {
-	benchmark(b, steeredView(b), hot)
-	benchmark(b, recordsView(b), hotRecords)
+	benchmarkQueries(b, steeredView(b), hotQueries)
+	benchmarkQueries(b, recordsView(b), hotRecordQueries)
 }
 
-func benchmark(b *testing.B, v *View, list []hotQuery) {
+func benchmarkQueries(b *testing.B, v *View, list []hotQuery) {
 	for _, c := range list {
 		b.Run(c.what, func(b *testing.B) {
 			r := newResponder()

@@ -10,7 +10,7 @@ import (
 
 // amplificationZone returns a zone file with ordinary records, and with the large RRsets that attackers seek for
 // amplification.
-func fatZone() string {
+func amplificationZone() string {
 	var z strings.Builder
 	z.WriteString(`$TTL 300
 @ IN SOA ns1.example.test. hostmaster.example.test. 2026010101 3600 600 86400 60
@@ -56,7 +56,7 @@ $GENERATE 1-30 fat2 IN TXT "record $ of a text that is as long as texts are wont
 // S-02: without a valid cookie, every UDP response is less than four times the size of its query, for any type, with or
 // without EDNS.
 func TestAmplification(t *testing.T) {
-	v := viewOf(t, stateOf(t, map[string]string{"example.test": fatZone()}), noLocal)
+	v := viewOf(t, stateOf(t, map[string]string{"example.test": amplificationZone()}), noLocal)
 	r := newResponder()
 	r.Amplification, r.NSID = 4, []byte("ns1.us-east")
 	buf := make([]byte, 0, 65535+1024)
@@ -69,8 +69,8 @@ func TestAmplification(t *testing.T) {
 		{"EDNS", opt(0, 0, "")},
 		{"DO", opt(0, 0x8000, "")},
 		{"NSID", opt(0, 0, "00030000")},
-		{"client's cookie", opt(0, 0, option(client))},
-		{"bad cookie", opt(0, 0, option(client+"00112233445566778899aabbccddeeff"))},
+		{"client's cookie", opt(0, 0, cookieOption(client))},
+		{"bad cookie", opt(0, 0, cookieOption(client+"00112233445566778899aabbccddeeff"))},
 		{"ECS", opt(0, 0, "0008 0007 0001 18 00 5b0a00")},
 	}
 	worst, worstAt, worstBare, truncated := 0.0, "", 0.0, 0
@@ -106,8 +106,8 @@ func TestAmplification(t *testing.T) {
 }
 
 // Ordinary records are not truncated, even for clients without a cookie.
-func TestOrdinaryAnswersAreWhole(t *testing.T) {
-	v := viewOf(t, stateOf(t, map[string]string{"example.test": fatZone()}), noLocal)
+func TestOrdinaryAnswersAreNotTruncated(t *testing.T) {
+	v := viewOf(t, stateOf(t, map[string]string{"example.test": amplificationZone()}), noLocal)
 	for _, c := range []struct {
 		name  string
 		typ   uint16
@@ -155,7 +155,7 @@ func TestOrdinaryAnswersAreWhole(t *testing.T) {
 	}
 	// A query with EDNS is large enough for thirteen addresses. A valid cookie lifts the limit.
 	const client = "0102030405060708"
-	for what, whole := range map[string]bool{"": true, option(client + goodCookie(client, now)): true} {
+	for what, whole := range map[string]bool{"": true, cookieOption(client + goodCookie(client, now)): true} {
 		r := newResponder()
 		r.Amplification = 4
 		r.Respond(v, nil, &Request{Packet: message(0, 1, 0, 0, 1, question("thirteen.example.test", dns.TypeA), opt(0, 0, what)), Client: resolver, Keys: keys, Now: now})
@@ -165,7 +165,7 @@ func TestOrdinaryAnswersAreWhole(t *testing.T) {
 	}
 	r := newResponder()
 	r.Amplification = 4
-	r.Respond(v, nil, &Request{Packet: message(0, 1, 0, 0, 1, question("fat.example.test", dns.TypeTXT), opt(0, 0, option(client+goodCookie(client, now)))), Client: resolver, Keys: keys, Now: now})
+	r.Respond(v, nil, &Request{Packet: message(0, 1, 0, 0, 1, question("fat.example.test", dns.TypeTXT), opt(0, 0, cookieOption(client+goodCookie(client, now)))), Client: resolver, Keys: keys, Now: now})
 	if r.Outcome.Truncated || !r.Outcome.Verified {
 		t.Error("with a good cookie the limit on amplification holds all the same")
 	}

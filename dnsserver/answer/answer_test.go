@@ -53,7 +53,7 @@ func newResponder() *Responder {
 }
 
 // exchangeRaw answers a packed query and returns the packed response.
-func raw(v *View, packet []byte, tcp bool) []byte {
+func exchangeRaw(v *View, packet []byte, tcp bool) []byte {
 	return newResponder().Respond(v, nil, &Request{Packet: packet, Client: resolver, TCP: tcp, Rand: rand.Uint64(), Keys: keys, Now: now})
 }
 
@@ -64,7 +64,7 @@ func exchange(t testing.TB, v *View, q *dns.Msg, tcp bool) *dns.Msg {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := raw(v, packet, tcp)
+	b := exchangeRaw(v, packet, tcp)
 	if b == nil {
 		t.Fatalf("no response to\n%v", q)
 	}

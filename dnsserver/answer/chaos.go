@@ -36,9 +36,9 @@ func (r *Responder) chaosText() string {
 }
 
 // writeChaos writes text as the TXT answer to a question of class CH.
-func (r *Responder) chaos(text string) {
+func (r *Responder) writeChaos(text string) {
 	r.flags |= wire.FlagAA
-	data := append(append(r.made[0][:0], byte(len(text))), text...)
+	data := append(append(r.synthesized[0][:0], byte(len(text))), text...)
 	_, fits := r.b.Record(wire.Answer, wire.Ref{Name: r.q.Name, Off: wire.HeaderLen}, policy.TypeTXT, 0, data)
-	r.required(fits)
+	r.truncateUnless(fits)
 }

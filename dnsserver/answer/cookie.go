@@ -12,18 +12,18 @@ const ipHeaders = 28
 // processCookie verifies the query's server cookie and prepares the cookie for the response. A query with an invalid
 // server cookie is still answered, with a valid cookie: an answer within the amplification limit is no more useful to
 // an attacker than BADCOOKIE, and saves other clients a round trip.
-func (r *Responder) cookie(verdict wire.Verdict) {
+func (r *Responder) processCookie(verdict wire.Verdict) {
 	q, keys := r.q, r.req.Keys
 	if q.Cookie == nil || keys == nil || verdict == wire.BadOption {
 		return
 	}
-	r.Outcome.Verified = keys.Answer(&r.baked, q.Cookie, r.req.Client, r.req.Now)
-	r.extra.Cookie = r.baked[:]
+	r.Outcome.Verified = keys.Answer(&r.cookieBuf, q.Cookie, r.req.Client, r.req.Now)
+	r.extra.Cookie = r.cookieBuf[:]
 }
 
 // cookieOnlyRcode returns the RCODE for a query without a question, which requests or checks a server cookie (RFC 7873
 // section 5.4).
-func (r *Responder) cookieOnly() uint16 {
+func (r *Responder) cookieOnlyRcode() uint16 {
 	if len(r.q.Cookie) > cookie.ClientSize && !r.Outcome.Verified {
 		return wire.BadCookie
 	}
@@ -31,12 +31,12 @@ func (r *Responder) cookieOnly() uint16 {
 }
 
 // spoofable reports whether the client's address may be spoofed: the query came over UDP without a valid cookie.
-func (r *Responder) forgeable() bool { return !r.req.TCP && !r.Outcome.Verified }
+func (r *Responder) spoofable() bool { return !r.req.TCP && !r.Outcome.Verified }
 
 // amplificationLimit lowers limit for a client whose address may be spoofed, so that the response stays below
 // Amplification times the query, both measured as IP packets. The result always allows a response without records.
-func (r *Responder) amplified(limit int) int {
-	if r.Amplification == 0 || r.req.Trusted || !r.forgeable() {
+func (r *Responder) amplificationLimit(limit int) int {
+	if r.Amplification == 0 || r.req.Trusted || !r.spoofable() {
 		return limit
 	}
 	return min(limit, r.Amplification*(ipHeaders+len(r.req.Packet))-ipHeaders-1)
@@ -44,8 +44,8 @@ func (r *Responder) amplified(limit int) int {
 
 // trimErrorOptions removes the NSID and cookie from an error response that would be larger than the query, if the
 // client's address may be spoofed (S-01). BADCOOKIE keeps its cookie.
-func (r *Responder) trim() {
-	if r.Outcome.Class != limit.Error || !r.forgeable() || r.rcode == wire.BadCookie {
+func (r *Responder) trimErrorOptions() {
+	if r.Outcome.Class != limit.Error || !r.spoofable() || r.rcode == wire.BadCookie {
 		return
 	}
 	if r.b.Len()+r.extra.Reserve() > len(r.req.Packet) {
@@ -54,7 +54,7 @@ func (r *Responder) trim() {
 }
 
 // rateLimitClass returns the class of the response for rate limiting.
-func (r *Responder) classify() limit.Class {
+func (r *Responder) rateLimitClass() limit.Class {
 	switch {
 	case r.rcode == wire.NXDomain:
 		return limit.NXDomain

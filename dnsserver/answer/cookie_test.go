@@ -24,7 +24,7 @@ func goodCookie(client string, at uint32) string {
 }
 
 // cookieOption returns a COOKIE option in hexadecimal.
-func option(data string) string { return fmt.Sprintf("000a%04x%s", len(data)/2, data) }
+func cookieOption(data string) string { return fmt.Sprintf("000a%04x%s", len(data)/2, data) }
 
 // respond answers a packet with r, so that the caller can inspect r.Outcome.
 func respond(t *testing.T, r *Responder, packet []byte, tcp bool) (*dns.Msg, []byte) {
@@ -76,7 +76,7 @@ func TestCookies(t *testing.T) {
 	} {
 		for _, tcp := range []bool{false, true} {
 			r := newResponder()
-			m, _ := respond(t, r, message(0, 1, 0, 0, 1, soaQuestion, opt(0, 0, option(c.data))), tcp)
+			m, _ := respond(t, r, message(0, 1, 0, 0, 1, soaQuestion, opt(0, 0, cookieOption(c.data))), tcp)
 			rcode := dns.RcodeSuccess
 			if c.reply == "" {
 				rcode = dns.RcodeFormatError
@@ -87,13 +87,13 @@ func TestCookies(t *testing.T) {
 		}
 	}
 	// All but the first option are ignored, even malformed ones (RFC 7873 section 5.2).
-	m, _ := respond(t, newResponder(), message(0, 1, 0, 0, 1, soaQuestion, opt(0, 0, option(client)+option("01"))), false)
+	m, _ := respond(t, newResponder(), message(0, 1, 0, 0, 1, soaQuestion, opt(0, 0, cookieOption(client)+cookieOption("01"))), false)
 	if m.Rcode != 0 || cookieOf(m) != fresh {
 		t.Errorf("with a second option: %v", m)
 	}
 	// No cookie state leaks into the next query.
 	r := newResponder()
-	respond(t, r, message(0, 1, 0, 0, 1, soaQuestion, opt(0, 0, option(fresh))), false)
+	respond(t, r, message(0, 1, 0, 0, 1, soaQuestion, opt(0, 0, cookieOption(fresh))), false)
 	for _, packet := range [][]byte{message(0, 1, 0, 0, 1, soaQuestion, opt(0, 0, "")), message(0, 1, 0, 0, 0, soaQuestion)} {
 		if m, _ := respond(t, r, packet, false); cookieOf(m) != "" || r.Outcome.Verified {
 			t.Errorf("without a cookie: verified %v\n%v", r.Outcome.Verified, m)
@@ -115,7 +115,7 @@ func TestCookieOnly(t *testing.T) {
 		{"short", client + "0011223344556677", dns.RcodeBadCookie},
 	} {
 		for _, tcp := range []bool{false, true} {
-			m, b := respond(t, newResponder(), message(0, 0, 0, 0, 1, opt(0, 0, option(c.data))), tcp)
+			m, b := respond(t, newResponder(), message(0, 0, 0, 0, 1, opt(0, 0, cookieOption(c.data))), tcp)
 			if m.Rcode != c.rcode || len(m.Question)+len(m.Answer)+len(m.Ns) > 0 || cookieOf(m) != fresh || m.Authoritative || len(b) != 12+11+28 {
 				t.Errorf("%s, TCP %v: answered\n%v", c.what, tcp, m)
 			}
@@ -138,17 +138,17 @@ func TestErrorsAreSmall(t *testing.T) {
 		}{
 			{"plain", "", false, false},
 			{"NSID", "00030000", false, false},
-			{"client's cookie", option(client), false, false},
-			{"client's cookie and NSID", option(client) + "00030000", false, false},
-			{"client's cookie, TCP", option(client), true, true},
-			{"bad server cookie", option(client + "00112233445566778899aabbccddeeff"), false, true},
-			{"good server cookie", option(client + goodCookie(client, now)), false, true},
+			{"client's cookie", cookieOption(client), false, false},
+			{"client's cookie and NSID", cookieOption(client) + "00030000", false, false},
+			{"client's cookie, TCP", cookieOption(client), true, true},
+			{"bad server cookie", cookieOption(client + "00112233445566778899aabbccddeeff"), false, true},
+			{"good server cookie", cookieOption(client + goodCookie(client, now)), false, true},
 		} {
 			r := newResponder()
 			r.NSID = []byte("a name of a server")
 			packet := message(0, 1, 0, 0, 1, question(name, typ), opt(0, 0, c.options))
 			m, b := respond(t, r, packet, c.tcp)
-			if m.Rcode != dns.RcodeRefused || r.forgeable() && len(b) > len(packet) || (cookieOf(m) != "") != c.cookie || r.Outcome.Class != limit.Error || r.Outcome.Zone != 0 {
+			if m.Rcode != dns.RcodeRefused || r.spoofable() && len(b) > len(packet) || (cookieOf(m) != "") != c.cookie || r.Outcome.Class != limit.Error || r.Outcome.Zone != 0 {
 				t.Errorf("%s, %s: %d octets for %d\n%v", name, c.what, len(b), len(packet), m)
 			}
 		}
@@ -160,7 +160,7 @@ func TestSlip(t *testing.T) {
 	const client = "0102030405060708"
 	r := newResponder()
 	r.NSID = []byte("ns1")
-	respond(t, r, message(0x0100, 1, 0, 0, 1, question("www.example.test", dns.TypeA), opt(0, 0x8000, option(client)+"00030000"+"0008 0007 0001 18 00 5b0a00")), false)
+	respond(t, r, message(0x0100, 1, 0, 0, 1, question("www.example.test", dns.TypeA), opt(0, 0x8000, cookieOption(client)+"00030000"+"0008 0007 0001 18 00 5b0a00")), false)
 	m := new(dns.Msg)
 	if err := m.Unpack(r.Slip(nil)); err != nil {
 		t.Fatal(err)
@@ -177,7 +177,7 @@ func TestSlip(t *testing.T) {
 }
 
 // Rate limiting groups all names of a zone together, by response class.
-func TestClass(t *testing.T) {
+func TestRateLimitClass(t *testing.T) {
 	r := newResponder()
 	zone := func(name string, typ uint16) (limit.Class, uint64) {
 		respond(t, r, message(0, 1, 0, 0, 0, question(name, typ)), false)

@@ -29,15 +29,15 @@ type proof struct {
 
 // writeSignedDenial writes a negative answer from a signed zone: the SOA record and, if DO is set, its signatures. It
 // also collects the proofs.
-func (r *Responder) deny(p *place, name wire.Ref) {
-	ttl := r.negative(p, name)
+func (r *Responder) writeSignedDenial(p *match, name wire.Ref) {
+	ttl := r.writeNegativeSOA(p, name)
 	if !r.q.DO {
 		return
 	}
-	apex := origin{zone: p.zone, owner: p.zone.Apex, name: ancestor(r.name.from(0), r.name.labels, p.top)}
-	r.required(r.signatures(wire.Authority, r.ancestor(name, p.top), &apex, *p.zone.SOA, ttl))
-	if p.kind == exists || p.zone.security.denial == policy.DenialCompact {
-		r.proveLacking(p)
+	apex := signingContext{zone: p.zone, owner: p.zone.Apex, name: ancestor(r.name.suffix(0), r.name.labels, p.apexLabels)}
+	r.truncateUnless(r.writeSignatures(wire.Authority, r.ancestorRef(name, p.apexLabels), &apex, *p.zone.SOA, ttl))
+	if p.kind == nameExists || p.zone.security.denial == policy.DenialCompact {
+		r.proveNoData(p)
 		return
 	}
 	encloser := r.proveEncloser(p.zone, int(p.encloser))
@@ -45,28 +45,28 @@ func (r *Responder) deny(p *place, name wire.Ref) {
 }
 
 // proveNoData adds the proof of which types exist at p.
-func (r *Responder) proveLacking(p *place) {
-	z, from := p.zone, r.originOf(p, r.name)
-	tailored := p.kind == exists && p.service > 0 && r.view.services.At(p.service-1).mayAnswer(r.q.Type)
+func (r *Responder) proveNoData(p *match) {
+	z, from := p.zone, r.signingContextOf(p, r.name)
+	tailored := p.kind == nameExists && p.service > 0 && r.view.services.At(p.service-1).mayAnswer(r.q.Type)
 	if z.security.denial == policy.DenialCompact {
-		r.writeProof(&from, r.nsec(&proof{zone: z, owner: p.owner, tailored: tailored}, from.name))
+		r.writeProof(&from, r.buildNSEC(&proof{zone: z, owner: p.owner, tailored: tailored}, from.name))
 		return
 	}
-	link, matches := r.linkAt(z, from.name)
-	if !matches && z.security.hashes != nil { // left out by opt-out (RFC 5155 sections 7.2.4 and 7.2.7)
-		r.proveEncloser(z, max(p.depth-1, p.top))
+	link, matches := r.findProof(z, from.name)
+	if !matches && z.security.nsec3 != nil { // left out by opt-out (RFC 5155 sections 7.2.4 and 7.2.7)
+		r.proveEncloser(z, max(p.depth-1, p.apexLabels))
 		return
 	}
 	link.covers, link.tailored = !matches, tailored // in an NSEC chain, an empty non-terminal is covered
-	r.need(link)
-	if p.wild {
+	r.addProof(link)
+	if p.wildcard {
 		r.proveEncloser(z, int(p.encloser))
 	}
 }
 
 // mayAnswer reports whether the service can answer with a type, in which case its ordinary NSEC or NSEC3 record would
 // contradict NODATA.
-func (p *packed) mayAnswer(typ uint16) bool {
+func (p *packedService) mayAnswer(typ uint16) bool {
 	_, ok := p.kind(typ)
 	return ok
 }
@@ -74,26 +74,26 @@ func (p *packed) mayAnswer(typ uint16) bool {
 // proveEncloser adds the proof that no existing ancestor of r.name has more than the given number of labels. It returns
 // the labels of the closest provable encloser, which may be fewer with opt-out (RFC 5155 section 7.2.1).
 func (r *Responder) proveEncloser(z *zone, labels int) int {
-	for ; z.security.hashes != nil; labels-- {
-		if link, matches := r.linkAt(z, ancestor(r.name.from(0), r.name.labels, labels)); matches || labels == z.labels {
-			r.need(link)
+	for ; z.security.nsec3 != nil; labels-- {
+		if link, matches := r.findProof(z, ancestor(r.name.suffix(0), r.name.labels, labels)); matches || labels == z.labels {
+			r.addProof(link)
 			break
 		}
 	}
-	r.proveAbsent(z, ancestor(r.name.from(0), r.name.labels, labels+1))
+	r.proveAbsent(z, ancestor(r.name.suffix(0), r.name.labels, labels+1))
 	return labels
 }
 
 // proveAbsent adds the proof that a lower-case name does not exist.
 func (r *Responder) proveAbsent(z *zone, name []byte) {
-	link, _ := r.linkAt(z, name)
+	link, _ := r.findProof(z, name)
 	link.covers = true
-	r.need(link)
+	r.addProof(link)
 }
 
 // addProof adds a proof to the response. It merges proofs with the same owner, because two different records there
 // would form an RRset that no signature covers.
-func (r *Responder) need(link proof) {
+func (r *Responder) addProof(link proof) {
 	if link.owner == nil {
 		return // the chain is not ready, or a presigned zone came without one
 	}
@@ -107,9 +107,9 @@ func (r *Responder) need(link proof) {
 }
 
 // needsNSECOutside reports whether the response needs an NSEC record from a zone other than z.
-func (r *Responder) needsNSECBeside(z *zone) bool {
+func (r *Responder) needsNSECOutside(z *zone) bool {
 	for i := range r.proofs {
-		if have := &r.proofs[i]; have.zone != z && have.zone.security.hashes == nil {
+		if have := &r.proofs[i]; have.zone != z && have.zone.security.nsec3 == nil {
 			return true
 		}
 	}
@@ -118,20 +118,20 @@ func (r *Responder) needsNSECBeside(z *zone) bool {
 
 // findProof returns the record of z's NSEC or NSEC3 chain that matches or covers a lower-case name, and reports whether
 // it matches.
-func (r *Responder) linkAt(z *zone, name []byte) (link proof, matches bool) {
+func (r *Responder) findProof(z *zone, name []byte) (link proof, matches bool) {
 	link.zone = z
-	chain := z.security.hashes
+	chain := z.security.nsec3
 	if chain == nil {
-		r.glue.set(name)
-		key := r.glue.text(r.glue.n)
-		link.key, link.owner = z.linkedUpTo(key)
+		r.scratchKey.set(name)
+		key := r.scratchKey.ancestorString(r.scratchKey.labels)
+		link.key, link.owner = z.nsecPredecessor(key)
 		return link, link.key == key
 	}
-	if !r.required(r.canHash(chain)) {
+	if !r.truncateUnless(r.canHash(chain)) {
 		return link, false
 	}
 	hash := chain.params.hash(name)
-	if found, ok := chain.at(hash); ok {
+	if found, ok := chain.find(hash); ok {
 		link.key, link.hash = found.key, found.hash
 		link.owner, _ = z.Owners.Get(found.key)
 	}
@@ -140,7 +140,7 @@ func (r *Responder) linkAt(z *zone, name []byte) (link proof, matches bool) {
 
 // canHash reports whether the NSEC3 chain is ready and the budget allows hashing a name. If not, it records the
 // obstacle.
-func (r *Responder) canHash(chain *hashChain) bool {
+func (r *Responder) canHash(chain *nsec3Chain) bool {
 	if r.Outcome.Obstacle != NoObstacle {
 		return false
 	}
@@ -149,27 +149,27 @@ func (r *Responder) canHash(chain *hashChain) bool {
 		return false
 	}
 	n := chain.params.iterations()
-	return n <= freeIterations || r.afford(time.Duration(n)*iterationCost, true)
+	return n <= freeIterations || r.chargeBudget(time.Duration(n)*iterationCost, true)
 }
 
 // writeProofs writes the proofs collected so far to the authority section.
 func (r *Responder) writeProofs() {
 	for i := 0; i < len(r.proofs) && r.flags&wire.FlagTC == 0; i++ {
 		link := &r.proofs[i]
-		from := origin{zone: link.zone, owner: link.owner}
-		if link.zone.security.hashes != nil {
-			from.name = link.hash.AppendOwner(r.starred[:0], link.zone.Name)
-			r.writeProof(&from, r.nsec3(link))
+		from := signingContext{zone: link.zone, owner: link.owner}
+		if link.zone.security.nsec3 != nil {
+			from.name = link.hash.AppendOwner(r.wildcardBuf[:0], link.zone.Name)
+			r.writeProof(&from, r.buildNSEC3(link))
 			continue
 		}
-		r.star.setKey(link.key)
-		from.name = r.star.from(0)
-		r.writeProof(&from, r.nsec(link, from.name))
+		r.wildcardName.setKey(link.key)
+		from.name = r.wildcardName.suffix(0)
+		r.writeProof(&from, r.buildNSEC(link, from.name))
 	}
 	r.proofs = r.proofs[:0]
 }
 
 // writeProof writes one signed NSEC or NSEC3 RRset, or sets TC.
-func (r *Responder) writeProof(from *origin, set policy.RRset) {
-	r.required(r.signed(wire.Authority, wire.Ref{Name: from.name}, from, set, set.TTL))
+func (r *Responder) writeProof(from *signingContext, set policy.RRset) {
+	r.truncateUnless(r.writeSigned(wire.Authority, wire.Ref{Name: from.name}, from, set, set.TTL))
 }

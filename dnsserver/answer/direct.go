@@ -9,40 +9,40 @@ import (
 // tryFastPath writes the most common responses directly from a batch lookup: addresses, signed or not, and unsigned
 // NXDOMAIN. They are byte for byte the same as those of resolve. For any other response it writes nothing and returns
 // false.
-func (r *Responder) direct(a *Asked) bool {
-	s, q := a.seat, &a.query
-	if s == nil || s.shape&isCut != 0 || q.Type != policy.TypeA && q.Type != policy.TypeAAAA || q.Class != wire.ClassIN || q.Version != 0 {
+func (r *Responder) tryFastPath(a *Asked) bool {
+	s, q := a.entry, &a.query
+	if s == nil || s.flags&isCut != 0 || q.Type != policy.TypeA && q.Type != policy.TypeAAAA || q.Class != wire.ClassIN || q.Version != 0 {
 		return false
 	}
 	z, done := r.view.names.zones[s.zone], false
 	switch {
 	case !z.usable() || z.security != nil && z.Presigned:
-	case r.signs(z):
-		done = r.directSigned(a, z)
+	case r.wantsSignatures(z):
+		done = r.fastPathSigned(a, z)
 	case a.depth == a.name.labels && a.steered == nil:
-		done = r.ready(s, false)
+		done = r.writePrepacked(s, false)
 	case a.depth == a.name.labels:
-		done = r.directAddresses(a, nil)
-	case s.shape&(isDNAME|hasStar) == 0 && z.soa != nil:
+		done = r.fastPathAddresses(a, nil)
+	case s.flags&(isDNAME|hasWildcard) == 0 && z.soa != nil:
 		if done = r.b.Stencil(wire.Authority, z.soa, wire.HeaderLen+len(q.Name)-len(z.name), z.NegativeTTL); done {
 			r.rcode = wire.NXDomain
 		}
 	}
 	if done {
 		r.flags |= wire.FlagAA
-		r.Outcome.Zone = z.sum
+		r.Outcome.Zone = z.hash
 	}
 	return done
 }
 
 // fastPathSigned writes a signed address answer if its signatures are cached, and reports whether it did.
-func (r *Responder) directSigned(a *Asked, z *zone) bool {
+func (r *Responder) fastPathSigned(a *Asked, z *zone) bool {
 	signatures, ok := r.cachedSignatures(a, z.security.keys)
 	if !ok {
 		return false
 	}
-	r.secureBy(z)
-	return r.directAddresses(a, signatures)
+	r.markSigned(z)
+	return r.fastPathAddresses(a, signatures)
 }
 
 // cachedSignatures returns the cached signatures of the answer that the batch lookup chose.
@@ -51,37 +51,37 @@ func (r *Responder) cachedSignatures(a *Asked, keys *sigcache.Keys) (sigcache.Si
 	if a.subject != nil {
 		return r.Signatures.Find(a.subject, now)
 	}
-	if s == nil || s.use == nil || keys == nil {
+	if s == nil || s.usage == nil || keys == nil {
 		return nil, false
 	}
-	if found, ok := s.use.signatures.Find(keys, a.name.from(0), now); ok {
+	if found, ok := s.usage.signatures.Find(keys, a.name.suffix(0), now); ok {
 		return found, true
 	}
-	r.subject.Set(keys, a.name.from(0), s.by.sets[s.decision.Set].rrset(s.service.TTL))
+	r.subject.Set(keys, a.name.suffix(0), s.packed.sets[s.decision.Set].rrset(s.service.TTL))
 	r.subject.Invented = false
-	return r.Signatures.Mark(&s.use.signatures, &r.subject, now)
+	return r.Signatures.Mark(&s.usage.signatures, &r.subject, now)
 }
 
 // fastPathAddresses writes the name's addresses followed by any signatures. It returns false, with nothing written, if
 // they are not prepacked or do not fit.
-func (r *Responder) directAddresses(a *Asked, signatures []byte) bool {
-	s, room := a.seat, r.b.Room()-len(signatures)
+func (r *Responder) fastPathAddresses(a *Asked, signatures []byte) bool {
+	s, space := a.entry, r.b.Room()-len(signatures)
 	ttl := s.ttl
 	switch steered := a.steered; {
-	case steered != nil && steered.use != nil:
+	case steered != nil && steered.usage != nil:
 		d := &steered.decision
-		set := &steered.by.sets[d.Set]
-		if set.typ != a.query.Type || set.stride == 0 || len(set.records) > room {
+		set := &steered.packed.sets[d.Set]
+		if set.typ != a.query.Type || set.stride == 0 || len(set.records) > space {
 			return false
 		}
-		if ttl, r.scope, r.asked.Kind = d.TTL, d.Scope, steered.client.Kind; set.single {
+		if ttl, r.scope, r.clientQuery.Kind = d.TTL, d.Scope, steered.client.Kind; set.single {
 			r.b.Address(ttl, set.address)
 		} else {
 			r.b.Packed(wire.Ref{Off: wire.HeaderLen}, ttl, set.records, set.stride)
 		}
-		steered.by.given(d.Set, r.req.Mono)
+		steered.packed.markServed(d.Set, r.req.Mono)
 		r.picks.list[0], r.picks.n = Pick{steered.service, s.service - 1, d.Set}, 1
-	case s.shape&oneAddress != 0 && a.query.Type == policy.TypeA && room >= wire.AddressLen:
+	case s.flags&hasSingleA != 0 && a.query.Type == policy.TypeA && space >= wire.AddressLen:
 		r.b.Address(ttl, s.address)
 	default:
 		return false
@@ -94,17 +94,17 @@ func (r *Responder) directAddresses(a *Asked, signatures []byte) bool {
 
 // writePrepacked writes the answer to the question if the name's entry has it prepacked and it fits. It reports whether
 // it did.
-func (r *Responder) ready(s *seat, wild bool) bool {
+func (r *Responder) writePrepacked(s *nameEntry, wild bool) bool {
 	switch typ := r.q.Type; {
-	case s.shape&oneAddress != 0 && typ == policy.TypeA:
+	case s.flags&hasSingleA != 0 && typ == policy.TypeA:
 		return r.b.Address(s.ttl, s.address)
-	case s.shape&leads != 0 && typ == policy.TypeA && !wild:
-		t := r.view.names.seat(s.target())
-		cname, _ := s.records(policy.TypeCNAME)
-		return t.shape&(oneAddress|isCut) == oneAddress && r.plain(r.view.names.zones[t.zone]) && r.b.Led(cname, t.ttl, t.address)
+	case s.flags&hasLinkedCNAME != 0 && typ == policy.TypeA && !wild:
+		t := r.view.names.entry(s.cnameTarget())
+		cname, _ := s.prepacked(policy.TypeCNAME)
+		return t.flags&(hasSingleA|isCut) == hasSingleA && r.servesUnsigned(r.view.names.zones[t.zone]) && r.b.Led(cname, t.ttl, t.address)
 	case typ == policy.TypeCNAME: // may belong to a wildcard, and is compressed only for its own name
 		return false
 	}
-	records, n := s.records(r.q.Type)
+	records, n := s.prepacked(r.q.Type)
 	return n > 0 && r.b.Ready(records, n)
 }

@@ -17,13 +17,13 @@ import (
 )
 
 // batchPool reuses batches as a worker does, with whatever the last use left in them.
-var aheads = sync.Pool{New: func() any { return new(Ahead) }}
+var batchPool = sync.Pool{New: func() any { return new(Ahead) }}
 
 // compareWithBatch answers r's last request again through a batch, and returns an error if the response differs. Every
 // fixture query goes through it.
-func sameAhead(r *Responder, v *View, req Request, want []byte) error {
-	ahead, other := aheads.Get().(*Ahead), Responder{Options: r.Options}
-	defer aheads.Put(ahead)
+func compareWithBatch(r *Responder, v *View, req Request, want []byte) error {
+	ahead, other := batchPool.Get().(*Ahead), Responder{Options: r.Options}
+	defer batchPool.Put(ahead)
 	const n = 2 // the second query finds the first one's bookmark
 	for i := range n {
 		ahead.Look(v, i, req.Packet)
@@ -41,9 +41,9 @@ func sameAhead(r *Responder, v *View, req Request, want []byte) error {
 	return nil
 }
 
-func TestDirectAnswersAsResolveDoes(t *testing.T) {
+func TestFastPathMatchesResolve(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	l := newLab(t)
+	l := newFixture(t)
 	l.steer("mixed.example.test", "four", "out", "eu")
 	l.steer("*.mix.example.test", "four", "us")
 	l.put("example.test", "old.example.test", "DNAME wild.example.test.", "A 192.0.2.9")
@@ -59,7 +59,7 @@ func TestDirectAnswersAsResolveDoes(t *testing.T) {
 					l.request.TCP, l.request.Rand, l.request.Keys = i%7 == 0, random.Uint64(), keys
 					l.request.MaxUDP = uint16(random.IntN(2) * (60 + random.IntN(300)))
 					l.request.SigningTime += 86400 / 4
-					l.raw(variedQuery(random, policy.NameOfKey(key).FQDN()))
+					l.exchangeRaw(variedQuery(random, policy.NameOfKey(key).FQDN()))
 				}
 			}
 		}
@@ -91,20 +91,20 @@ func variedQuery(random *rand.Rand, name string) *dns.Msg {
 }
 
 func TestNamesOfOneServiceKeepTheirOwnSignatures(t *testing.T) {
-	l := signedLab(t, policy.DenialNSEC)
-	s := policy.Service{Name: policy.MustName("one.example.test"), TTL: seconds(30), Steer: policy.Steering{Pool: "four"}}
+	l := newSignedFixture(t, policy.DenialNSEC)
+	s := policy.Service{Name: policy.MustName("one.example.test"), TTL: fixedTTL(30), Steer: policy.Steering{Pool: "four"}}
 	s.Names = []policy.Name{policy.MustName("two.example.test")}
-	with(&l.state.Services, s.ID(), policy.Object[policy.Service]{Rev: 1, Spec: s})
+	setInCopy(&l.state.Services, s.ID(), policy.Object[policy.Service]{Rev: 1, Spec: s})
 	l.publish()
 	for _, name := range []string{"one", "two", "one"} {
-		if m := l.valid(secureQuery(name+".example.test", dns.TypeA)); len(m.Answer) != 2 {
+		if m := l.exchangeValidated(dnssecQuery(name+".example.test", dns.TypeA)); len(m.Answer) != 2 {
 			t.Errorf("want an address and its signature:\n%v", m)
 		}
 	}
 }
 
 func TestAliasOfGlueEndsInAReferral(t *testing.T) {
-	l := newLab(t)
+	l := newFixture(t)
 	l.state = stateOf(t, map[string]string{"other.test": otherZone + "to CNAME sub\nsub NS sub\nsub A 192.0.2.1\n"})
 	if m := l.restarted().exchange(new(dns.Msg).SetQuestion("to.other.test.", dns.TypeA)); len(m.Answer) != 1 || len(m.Ns) != 1 {
 		t.Errorf("want the CNAME and the delegation:\n%v", m)

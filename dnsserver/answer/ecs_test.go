@@ -17,7 +17,7 @@ func subnetOption(data []byte) []byte {
 
 // parseSubnetReference is a simple reference parser for ECS option data (RFC 7871 section 6). It reports whether the
 // data is well formed.
-func wellFormed(data []byte) (netip.Prefix, bool) {
+func parseSubnetReference(data []byte) (netip.Prefix, bool) {
 	if len(data) < 4 || data[3] != 0 {
 		return netip.Prefix{}, false
 	}
@@ -72,7 +72,7 @@ func FuzzECS(f *testing.F) {
 		}
 		name := names[int(which)%len(names)]
 		m, back := askSubnet(t, r, v, name, data)
-		prefix, ok := wellFormed(data)
+		prefix, ok := parseSubnetReference(data)
 		if !ok {
 			if m.Rcode != dns.RcodeFormatError || back != nil || len(m.Answer) > 0 {
 				t.Fatalf("%x is malformed, and answered\n%v", data, m)
@@ -91,8 +91,8 @@ func FuzzECS(f *testing.F) {
 		wide := netip.PrefixFrom(prefix.Addr(), scope).Masked()
 		again := append([]byte{data[0], data[1], byte(scope), 0}, wide.Addr().AsSlice()[:(scope+7)/8]...)
 		w, _ := askSubnet(t, r, v, name, again)
-		if text(w.Answer) != text(m.Answer) {
-			t.Fatalf("%v has scope %d and is answered %s; %v is answered %s", prefix, scope, text(m.Answer), wide, text(w.Answer))
+		if formatRRs(w.Answer) != formatRRs(m.Answer) {
+			t.Fatalf("%v has scope %d and is answered %s; %v is answered %s", prefix, scope, formatRRs(m.Answer), wide, formatRRs(w.Answer))
 		}
 	})
 }

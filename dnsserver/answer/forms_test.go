@@ -18,7 +18,7 @@ func putService(state *policy.State, name string, tree policy.Steering) {
 }
 
 // Each client gets the CNAME for every type or for none, and a tenth of the clients get it.
-func TestSplitHoldsOverClients(t *testing.T) {
+func TestCNAMESplitIsConsistentPerClient(t *testing.T) {
 	state := steeredState(t)
 	putService(state, "split.example.test", policy.Steering{Weighted: []policy.Branch{
 		{Steering: policy.Steering{Pool: "four"}, Weight: new(9)}, {Steering: policy.Steering{Pool: "out"}},
@@ -33,7 +33,7 @@ func TestSplitHoldsOverClients(t *testing.T) {
 		client, aliases := netip.AddrFrom4([4]byte{91, byte(i >> 8), byte(i), 0}).String(), 0
 		for _, typ := range []uint16{dns.TypeA, dns.TypeAAAA, dns.TypeHTTPS} {
 			m := askECS(t, v, "split.example.test", typ, client, 24)
-			if strings.Contains(text(m.Answer), "CNAME") {
+			if strings.Contains(formatRRs(m.Answer), "CNAME") {
 				aliases++
 			}
 			if scope := m.IsEdns0().Option[0].(*dns.EDNS0_SUBNET).SourceScope; scope != 24 {
@@ -79,17 +79,17 @@ func TestWritersWithoutLeader(t *testing.T) {
 	} {
 		v := viewOf(t, withDatabase(steeredState(t), c.unconfirmed), snapshot.Local{Writers: map[string]steer.Writers{"db": c.seen}})
 		m := ask(t, v, c.name+".example.test", dns.TypeA)
-		if m.Rcode != c.rcode || text(m.Answer) != c.want || len(m.Ns) > 0 || m.Authoritative != (c.rcode == 0) {
+		if m.Rcode != c.rcode || formatRRs(m.Answer) != c.want || len(m.Ns) > 0 || m.Authoritative != (c.rcode == 0) {
 			t.Errorf("%+v:\n%v", c, m)
 		}
 	}
 }
 
 func TestSignedZoneDeclinesWriters(t *testing.T) {
-	l := signedLab(t, policy.DenialNSEC)
+	l := newSignedFixture(t, policy.DenialNSEC)
 	local := snapshot.Local{Writers: map[string]steer.Writers{"db": {Unconfirmed: true}}}
 	l.view = viewOf(t, withDatabase(l.state.Clone(), policy.UnconfirmedRefuse), local)
-	if m := l.exchange(secureQuery("www.example.test.", dns.TypeA)); m.Rcode != dns.RcodeServerFailure || len(m.Answer)+len(m.Ns) > 0 {
+	if m := l.exchange(dnssecQuery("www.example.test.", dns.TypeA)); m.Rcode != dns.RcodeServerFailure || len(m.Answer)+len(m.Ns) > 0 {
 		t.Errorf("%v", m)
 	}
 }

@@ -19,16 +19,16 @@ import (
 
 // maxSyncHashNames is the most names that are hashed while a view is being built. A larger zone is hashed in the
 // background.
-const hashedAtOnce = 1 << 14
+const maxSyncHashNames = 1 << 14
 
 // hashLabelLen is the length of the first label of an NSEC3 record's owner.
-const hashLabel = 32
+const hashLabelLen = 32
 
 // nsec3Params is the RDATA of an NSEC3PARAM record: algorithm, flags, iterations, salt length and salt.
-type hashParams []byte
+type nsec3Params []byte
 
 // nsec3ParamsOf returns the parameters of a zone's NSEC3 chain, or nil if it has none (RFC 5155 section 4.1).
-func hashParamsOf(z *snapshot.Zone) hashParams {
+func nsec3ParamsOf(z *snapshot.Zone) nsec3Params {
 	if set := z.Apex.Find(policy.TypeNSEC3PARAM); set != nil {
 		for _, p := range set.Data {
 			if len(p) >= 5 && p[0] == 1 && p[1] == 0 && len(p) == 5+int(p[4]) {
@@ -39,23 +39,23 @@ func hashParamsOf(z *snapshot.Zone) hashParams {
 	return nil
 }
 
-func (p hashParams) iterations() int { return int(binary.BigEndian.Uint16(p[2:])) }
+func (p nsec3Params) iterations() int { return int(binary.BigEndian.Uint16(p[2:])) }
 
-func (p hashParams) hash(name []byte) sign.Hash { return sign.HashWith(name, p[5:], p.iterations()) }
+func (p nsec3Params) hash(name []byte) sign.Hash { return sign.HashWith(name, p[5:], p.iterations()) }
 
 // matches reports whether an NSEC3 record has these parameters, ignoring its flags.
-func (p hashParams) made(record []byte) bool {
+func (p nsec3Params) matches(record []byte) bool {
 	return len(record) > len(p) && record[0] == p[0] && bytes.HasPrefix(record[2:], p[2:])
 }
 
 // nsec3Link is one hashed name in an NSEC3 chain.
-type hashed struct {
+type nsec3Link struct {
 	hash sign.Hash
 	key  string // sort key of the name, or in a presigned zone of the NSEC3 owner
 }
 
 // compareLinks orders links by hash.
-func compareHashed(a, b hashed) int {
+func compareLinks(a, b nsec3Link) int {
 	if c := cmp.Compare(binary.BigEndian.Uint64(a.hash[:]), binary.BigEndian.Uint64(b.hash[:])); c != 0 {
 		return c
 	}
@@ -63,24 +63,24 @@ func compareHashed(a, b hashed) int {
 }
 
 // nsec3Chain holds a zone's names in the order of their NSEC3 hashes. Successive versions of a zone share most of it.
-type hashChain struct {
-	zone   *snapshot.Zone
-	top    int // length of the apex's sort key
-	params hashParams
-	links  atomic.Pointer[btree.BTreeG[hashed]] // nil until done is closed
-	done   chan struct{}
+type nsec3Chain struct {
+	zone    *snapshot.Zone
+	apexLen int // length of the apex's sort key
+	params  nsec3Params
+	links   atomic.Pointer[btree.BTreeG[nsec3Link]] // nil until done is closed
+	done    chan struct{}
 
-	copying sync.Mutex // copying links writes a marker, which readers ignore
+	copyMu sync.Mutex // copying links writes a marker, which readers ignore
 }
 
 // newNSEC3Chain returns a zone's chain, which may still be under construction in the background. before is the chain of
 // an earlier version, or nil.
-func newHashChain(z *snapshot.Zone, params hashParams, before *hashChain) *hashChain {
-	c := &hashChain{zone: z, top: len(z.Name.Key()), params: params, done: make(chan struct{})}
-	build, quick := c.build, z.Owners.Len() <= hashedAtOnce
+func newNSEC3Chain(z *snapshot.Zone, params nsec3Params, before *nsec3Chain) *nsec3Chain {
+	c := &nsec3Chain{zone: z, apexLen: len(z.Name.Key()), params: params, done: make(chan struct{})}
+	build, quick := c.build, z.Owners.Len() <= maxSyncHashNames
 	if before != nil && bytes.Equal(before.params, params) && before.zone.Presigned == z.Presigned {
 		if changed, ok := z.Owners.Since(before.zone.Owners); ok {
-			build, quick = func() { c.amend(before, changed) }, before.links.Load() != nil
+			build, quick = func() { c.buildIncrementally(before, changed) }, before.links.Load() != nil
 		}
 	}
 	if quick {
@@ -92,19 +92,19 @@ func newHashChain(z *snapshot.Zone, params hashParams, before *hashChain) *hashC
 }
 
 // build hashes all names of the zone and publishes the chain.
-func (c *hashChain) build() {
+func (c *nsec3Chain) build() {
 	defer close(c.done)
-	list := make([]hashed, 0, c.zone.Owners.Len())
+	list := make([]nsec3Link, 0, c.zone.Owners.Len())
 	var hiding *string // the last delegation or DNAME
 	for key, o := range c.zone.Owners.All {
-		if link, ok := c.linkOf(key); ok && c.belongs(o, hiding != nil && strings.HasPrefix(key, *hiding)) {
-			if list = append(list, link); hides(c.zone, o) {
+		if link, ok := c.linkOf(key); ok && c.includes(o, hiding != nil && strings.HasPrefix(key, *hiding)) {
+			if list = append(list, link); occludes(c.zone, o) {
 				hiding = new(key)
 			}
 		}
 	}
-	slices.SortFunc(list, compareHashed)
-	links := btree.NewBTreeGOptions(func(a, b hashed) bool { return compareHashed(a, b) < 0 }, btree.Options{NoLocks: true})
+	slices.SortFunc(list, compareLinks)
+	links := btree.NewBTreeGOptions(func(a, b nsec3Link) bool { return compareLinks(a, b) < 0 }, btree.Options{NoLocks: true})
 	for _, link := range list {
 		links.Load(link)
 	}
@@ -112,15 +112,15 @@ func (c *hashChain) build() {
 }
 
 // buildIncrementally builds the chain from an earlier one and the sort keys that have changed since.
-func (c *hashChain) amend(before *hashChain, changed []string) {
+func (c *nsec3Chain) buildIncrementally(before *nsec3Chain, changed []string) {
 	defer close(c.done)
 	<-before.done
-	before.copying.Lock()
+	before.copyMu.Lock()
 	links := before.links.Load().IsoCopy()
-	before.copying.Unlock()
-	settle := func(key string, o *policy.Owner) {
+	before.copyMu.Unlock()
+	updateLink := func(key string, o *policy.Owner) {
 		link, ok := c.linkOf(key)
-		if _, by := hiddenBy(c.zone, c.top, key); ok && o != nil && c.belongs(o, by != nil) {
+		if _, by := occludedBy(c.zone, c.apexLen, key); ok && o != nil && c.includes(o, by != nil) {
 			links.Set(link)
 		} else if ok {
 			links.Delete(link)
@@ -128,11 +128,11 @@ func (c *hashChain) amend(before *hashChain, changed []string) {
 	}
 	slices.Sort(changed)
 	for _, key := range slices.Compact(changed) {
-		was, _ := before.zone.Owners.Get(key)
-		is, _ := c.zone.Owners.Get(key)
-		if settle(key, is); hides(before.zone, was) != hides(c.zone, is) {
+		oldOwner, _ := before.zone.Owners.Get(key)
+		newOwner, _ := c.zone.Owners.Get(key)
+		if updateLink(key, newOwner); occludes(before.zone, oldOwner) != occludes(c.zone, newOwner) {
 			c.zone.Owners.From(key, func(below string, o *policy.Owner) bool {
-				settle(below, o)
+				updateLink(below, o)
 				return strings.HasPrefix(below, key)
 			})
 		}
@@ -142,35 +142,35 @@ func (c *hashChain) amend(before *hashChain, changed []string) {
 
 // linkOf returns the link for the name with the given sort key. In a presigned zone, it returns false for names that
 // cannot own an NSEC3 record.
-func (c *hashChain) linkOf(key string) (link hashed, ok bool) {
+func (c *nsec3Chain) linkOf(key string) (link nsec3Link, ok bool) {
 	link.key = key
 	if !c.zone.Presigned {
 		var name wireName
 		name.setKey(key)
-		link.hash = c.params.hash(name.from(0))
+		link.hash = c.params.hash(name.suffix(0))
 		return link, true
 	}
-	if len(key) != c.top+hashLabel+1 {
+	if len(key) != c.apexLen+hashLabelLen+1 {
 		return link, false
 	}
-	hash, err := base32.HexEncoding.DecodeString(strings.ToUpper(key[c.top : c.top+hashLabel]))
+	hash, err := base32.HexEncoding.DecodeString(strings.ToUpper(key[c.apexLen : c.apexLen+hashLabelLen]))
 	ok = err == nil && copy(link.hash[:], hash) == len(link.hash)
 	return link, ok
 }
 
 // includes reports whether an owner belongs in the chain. occluded reports whether it lies below a delegation or DNAME.
-func (c *hashChain) belongs(o *policy.Owner, hidden bool) bool {
+func (c *nsec3Chain) includes(o *policy.Owner, occluded bool) bool {
 	if !c.zone.Presigned {
-		return !hidden
+		return !occluded
 	}
 	set := o.Find(policy.TypeNSEC3)
-	return set != nil && slices.ContainsFunc(set.Data, c.params.made)
+	return set != nil && slices.ContainsFunc(set.Data, c.params.matches)
 }
 
 // find returns the link that matches or covers a hash. The chain must be ready.
-func (c *hashChain) at(hash sign.Hash) (link hashed, ok bool) {
+func (c *nsec3Chain) find(hash sign.Hash) (link nsec3Link, ok bool) {
 	links := c.links.Load()
-	links.Descend(hashed{hash: hash}, func(l hashed) bool {
+	links.Descend(nsec3Link{hash: hash}, func(l nsec3Link) bool {
 		link, ok = l, true
 		return false
 	})
@@ -181,10 +181,10 @@ func (c *hashChain) at(hash sign.Hash) (link hashed, ok bool) {
 }
 
 // nextHash returns the hash that follows the given one in the chain, wrapping around at the end.
-func (c *hashChain) after(hash sign.Hash) sign.Hash {
+func (c *nsec3Chain) nextHash(hash sign.Hash) sign.Hash {
 	links := c.links.Load()
 	next, _ := links.Min()
-	links.Ascend(hashed{hash: plusOne(hash)}, func(l hashed) bool {
+	links.Ascend(nsec3Link{hash: incrementHash(hash)}, func(l nsec3Link) bool {
 		next = l
 		return false
 	})
@@ -192,7 +192,7 @@ func (c *hashChain) after(hash sign.Hash) sign.Hash {
 }
 
 // incrementHash returns hash plus one, as a big-endian number that wraps around.
-func plusOne(hash sign.Hash) sign.Hash {
+func incrementHash(hash sign.Hash) sign.Hash {
 	for i := len(hash) - 1; i >= 0; i-- {
 		if hash[i]++; hash[i] != 0 {
 			break

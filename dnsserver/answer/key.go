@@ -11,36 +11,36 @@ const maxKey = 2 * policy.MaxName
 
 // sortKey holds the sort key of a name and the offsets at which its labels end. The key of the ancestor at depth d is
 // the first ends[d] bytes.
-type key struct {
-	buf  [maxKey + 2]byte // 2 bytes for a wildcard label
-	ends [129]uint16
-	n    int // number of labels
+type sortKey struct {
+	buf    [maxKey + 2]byte // 2 bytes for a wildcard label
+	ends   [129]uint16
+	labels int // number of labels
 }
 
 // set makes k the sort key of a wire-format name.
-func (k *key) set(name []byte) {
+func (k *sortKey) set(name []byte) {
 	b := policy.AppendKey(k.buf[:0], name)
-	k.n = 0
+	k.labels = 0
 	for i, c := range b {
 		if c == 0 { // zero bytes within labels are escaped
-			k.n++
-			k.ends[k.n] = uint16(i + 1)
+			k.labels++
+			k.ends[k.labels] = uint16(i + 1)
 		}
 	}
 }
 
 // ancestor returns the key of the ancestor at a depth: 0 is the root, and k.labels is the name itself.
-func (k *key) at(depth int) []byte { return k.buf[:k.ends[depth]] }
+func (k *sortKey) ancestor(depth int) []byte { return k.buf[:k.ends[depth]] }
 
 // ancestorString is like ancestor, but returns a string that aliases k's buffer. Use it only for lookups; it is valid
 // until k changes.
-func (k *key) text(depth int) string {
+func (k *sortKey) ancestorString(depth int) string {
 	return unsafe.String(&k.buf[0], int(k.ends[depth]))
 }
 
 // wildcard returns the key of the wildcard below the ancestor at a depth. It overwrites the deeper labels, which are
 // not needed once they are known not to exist.
-func (k *key) wildcard(depth int) string {
+func (k *sortKey) wildcard(depth int) string {
 	end := int(k.ends[depth])
 	k.buf[end], k.buf[end+1] = '*', 0
 	return unsafe.String(&k.buf[0], end+2)

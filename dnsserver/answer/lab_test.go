@@ -19,10 +19,10 @@ const validity = 14 * 24 * time.Hour
 var denials = []policy.Denial{policy.DenialNSEC, policy.DenialNSEC3, policy.DenialCompact}
 
 // unsealPlain is an unseal function for keys that are stored unencrypted.
-func unsealed(_ string, key []byte) ([]byte, error) { return key, nil }
+func unsealPlain(_ string, key []byte) ([]byte, error) { return key, nil }
 
 // fixture holds one node's state, view and signature cache, for tests of signed zones. It starts from steeredState.
-type lab struct {
+type fixture struct {
 	t interface {
 		Helper()
 		Fatalf(string, ...any)
@@ -34,8 +34,8 @@ type lab struct {
 }
 
 // newFixture returns a fixture with steeredState and the named zones, which have only SOA and NS records.
-func newLab(t testing.TB, moreZones ...string) *lab {
-	l := lab{t: t, state: steeredState(t), request: Request{Client: resolver, TCP: true, SigningTime: now, Mono: int64(time.Hour)}}
+func newFixture(t testing.TB, moreZones ...string) *fixture {
+	l := fixture{t: t, state: steeredState(t), request: Request{Client: resolver, TCP: true, SigningTime: now, Mono: int64(time.Hour)}}
 	for _, zone := range moreZones {
 		l.state.Zones.Set(keyOf(zone), policy.NewZone(policy.MustName(zone)))
 		l.put(zone, zone, "SOA ns.test. hostmaster.test. 1 3600 600 86400 60", "NS ns.test.")
@@ -44,8 +44,8 @@ func newLab(t testing.TB, moreZones ...string) *lab {
 }
 
 // newSignedFixture returns a fixture with example.test and other.test signed.
-func signedLab(t testing.TB, denial policy.Denial) *lab {
-	l := newLab(t)
+func newSignedFixture(t testing.TB, denial policy.Denial) *fixture {
+	l := newFixture(t)
 	l.sign("example.test.", denial, dns.ECDSAP256SHA256)
 	l.sign("other.test.", denial, dns.ECDSAP256SHA256)
 	l.publish()
@@ -53,89 +53,89 @@ func signedLab(t testing.TB, denial policy.Denial) *lab {
 }
 
 // restarted returns a fixture with the same state, but a new view and an empty signature cache.
-func (l *lab) restarted() *lab {
-	other := &lab{t: l.t, state: l.state, request: l.request, responder: newResponder()}
-	other.responder.Signatures = sigcache.New(unsealed, 64<<20)
+func (f *fixture) restarted() *fixture {
+	other := &fixture{t: f.t, state: f.state, request: f.request, responder: newResponder()}
+	other.responder.Signatures = sigcache.New(unsealPlain, 64<<20)
 	other.publish()
 	return other
 }
 
-func (l *lab) must(err error) {
-	l.t.Helper()
+func (f *fixture) must(err error) {
+	f.t.Helper()
 	if err != nil {
-		l.t.Fatalf("%v", err)
+		f.t.Fatalf("%v", err)
 	}
 }
 
 // publish compiles the state into a view that follows the current one.
-func (l *lab) publish() {
+func (f *fixture) publish() {
 	var before *snapshot.Snapshot
-	if l.view != nil {
-		before = l.view.snapshot
+	if f.view != nil {
+		before = f.view.snapshot
 	}
-	s, err := snapshot.Compile(before, new(*l.state), noLocal)
-	l.must(err)
-	l.view = NewView(l.view, s)
+	s, err := snapshot.Compile(before, new(*f.state), noLocal)
+	f.must(err)
+	f.view = NewView(f.view, s)
 }
 
 // setInCopy replaces *tree with a copy in which key is set to v.
-func with[V any](tree **policy.Tree[V], key string, v V) {
+func setInCopy[V any](tree **policy.Tree[V], key string, v V) {
 	*tree = (*tree).Copy()
 	(*tree).Set(key, v)
 }
 
 // put replaces all records of a name with the given ones, at most one per type.
-func (l *lab) put(zone, name string, records ...string) {
-	z, _ := l.state.Zones.Get(keyOf(zone))
+func (f *fixture) put(zone, name string, records ...string) {
+	z, _ := f.state.Zones.Get(keyOf(zone))
 	z = z.Copy()
 	if o := z.Owner(policy.MustName(name)); o != nil {
 		for _, set := range o.RRsets {
-			l.must(z.Set(policy.MustName(name), policy.RRset{Type: set.Type}))
+			f.must(z.Set(policy.MustName(name), policy.RRset{Type: set.Type}))
 		}
 	}
 	for _, record := range records {
 		rr, err := dns.NewRR(". " + record)
-		l.must(err)
+		f.must(err)
 		packed := make([]byte, 4096)
 		end, err := dns.PackRR(rr, packed, 0, nil, false)
-		l.must(err)
-		l.must(z.Set(policy.MustName(name), policy.RRset{Type: rr.Header().Rrtype, TTL: 300, Data: [][]byte{packed[11:end]}}))
+		f.must(err)
+		f.must(z.Set(policy.MustName(name), policy.RRset{Type: rr.Header().Rrtype, TTL: 300, Data: [][]byte{packed[11:end]}}))
 	}
-	with(&l.state.Zones, keyOf(zone), z)
+	setInCopy(&f.state.Zones, keyOf(zone), z)
 }
 
 // steer adds a service that splits a name's traffic evenly over pools.
-func (l *lab) steer(name string, pools ...string) {
-	s := policy.Service{Name: policy.MustName(name), TTL: seconds(30)}
+func (f *fixture) steer(name string, pools ...string) {
+	s := policy.Service{Name: policy.MustName(name), TTL: fixedTTL(30)}
 	for _, pool := range pools {
 		s.Steer.Weighted = append(s.Steer.Weighted, policy.Branch{Steering: policy.Steering{Pool: pool}})
 	}
-	with(&l.state.Services, s.ID(), policy.Object[policy.Service]{Rev: 1, Spec: s})
+	setInCopy(&f.state.Services, s.ID(), policy.Object[policy.Service]{Rev: 1, Spec: s})
 }
 
 // sign gives a zone a new combined key of each algorithm.
-func (l *lab) sign(zone string, denial policy.Denial, algorithms ...uint8) {
+func (f *fixture) sign(zone string, denial policy.Denial, algorithms ...uint8) {
 	s := policy.Signing{Zone: policy.MustName(zone), Denial: denial, Validity: policy.Duration(validity), KeyTTL: 3600}
 	for i, algorithm := range algorithms {
 		private, record, err := sign.Generate(algorithm, 257)
-		l.must(err)
+		f.must(err)
 		s.Keys = append(s.Keys, policy.ZoneKey{ID: fmt.Sprint(i), DNSKEY: record, Sealed: private, Published: true, SignsKeys: true, SignsZone: true})
 	}
-	with(&l.state.Signings, keyOf(zone), s)
+	setInCopy(&f.state.Signings, keyOf(zone), s)
 }
 
 // setSecondaryZone installs z as a secondary zone, which Meridian does not sign.
-func (l *lab) fetch(z *policy.Zone) {
-	with(&l.state.Zones, z.Name.Key(), z)
-	with(&l.state.Fetched, z.Name.Key(), policy.Fetched{Zone: z.Name})
-	l.state.Signings = l.state.Signings.Copy()
-	l.state.Signings.Delete(z.Name.Key())
+func (f *fixture) setSecondaryZone(z *policy.Zone) {
+	setInCopy(&f.state.Zones, z.Name.Key(), z)
+	setInCopy(&f.state.Fetched, z.Name.Key(), policy.Fetched{Zone: z.Name})
+	f.state.Signings = f.state.Signings.Copy()
+	f.state.Signings.Delete(z.Name.Key())
 }
 
 // validator returns a DNSSEC validator that trusts the keys in the current view.
-func (l *lab) validator() validator {
-	v := validator{keys: map[string][]*dns.DNSKEY{}, at: time.Unix(l.request.SigningTime, 0)}
-	for _, z := range l.view.snapshot.Zones() {
+func (f *fixture) validator() validator {
+	v := validator{keys: map[string][]*dns.DNSKEY{}, at: time.Unix(f.request.SigningTime, 0)}
+	for _, z := range f.view.snapshot.Zones() {
 		var keys []*dns.DNSKEY
 		if set := z.Apex.Find(policy.TypeDNSKEY); set != nil {
 			for _, d := range set.Data {
@@ -151,34 +151,34 @@ func (l *lab) validator() validator {
 }
 
 // dnssecQuery returns a query with the DO bit set.
-func secureQuery(name string, typ uint16) *dns.Msg {
+func dnssecQuery(name string, typ uint16) *dns.Msg {
 	return new(dns.Msg).SetQuestion(dns.Fqdn(name), typ).SetEdns0(1232, true)
 }
 
 // exchangeRaw returns the packed response to q, after checking that the batch path gives the same one.
-func (l *lab) raw(q *dns.Msg) []byte {
+func (f *fixture) exchangeRaw(q *dns.Msg) []byte {
 	var err error
-	l.request.Packet, err = q.Pack()
-	l.must(err)
-	out := l.responder.Respond(l.view, nil, &l.request)
-	if l.request.Asked == nil && l.request.Budget == nil && l.responder.Outcome.Obstacle == NoObstacle {
-		l.must(sameAhead(l.responder, l.view, l.request, out))
+	f.request.Packet, err = q.Pack()
+	f.must(err)
+	out := f.responder.Respond(f.view, nil, &f.request)
+	if f.request.Asked == nil && f.request.Budget == nil && f.responder.Outcome.Obstacle == NoObstacle {
+		f.must(compareWithBatch(f.responder, f.view, f.request, out))
 	}
 	return out
 }
 
-func (l *lab) exchange(q *dns.Msg) *dns.Msg {
+func (f *fixture) exchange(q *dns.Msg) *dns.Msg {
 	m := new(dns.Msg)
-	l.must(m.Unpack(l.raw(q)))
+	f.must(m.Unpack(f.exchangeRaw(q)))
 	return m
 }
 
 // exchangeValidated returns the response to q, and fails the test unless it passes DNSSEC validation.
-func (l *lab) valid(q *dns.Msg) *dns.Msg {
-	l.t.Helper()
-	m := l.exchange(q)
-	if err := l.validator().check(m); err != nil {
-		l.t.Fatalf("%v:\n%v", err, m)
+func (f *fixture) exchangeValidated(q *dns.Msg) *dns.Msg {
+	f.t.Helper()
+	m := f.exchange(q)
+	if err := f.validator().validate(m); err != nil {
+		f.t.Fatalf("%v:\n%v", err, m)
 	}
 	return m
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // lastServed returns when each endpoint of a service was last included in an answer.
-func given(v *View, id string) map[string]int64 {
+func lastServed(v *View, id string) map[string]int64 {
 	found := map[string]int64{}
 	for i, svc := range v.snapshot.Services.All() {
 		if svc.ID == id {
@@ -19,7 +19,7 @@ func given(v *View, id string) map[string]int64 {
 
 // Every way of reaching an endpoint updates its last-served time: the name itself, a static CNAME to it, a wildcard,
 // and a hostname endpoint.
-func TestLastGiven(t *testing.T) {
+func TestLastServed(t *testing.T) {
 	const ms = 1_000_000
 	for _, c := range []struct {
 		name string
@@ -39,21 +39,21 @@ func TestLastGiven(t *testing.T) {
 		ask := func(now int64) {
 			r.Respond(v, nil, &Request{Packet: hotPacket(t, c.name, c.typ, ""), Client: resolver, Mono: now})
 		}
-		if len(given(v, c.service)) != 0 {
+		if len(lastServed(v, c.service)) != 0 {
 			t.Fatalf("%s: given before it was asked for", c.name)
 		}
 		ask(5 * ms)
-		if at := given(v, c.service)[c.endpoint]; at != 5*ms {
+		if at := lastServed(v, c.service)[c.endpoint]; at != 5*ms {
 			t.Errorf("%s %s: %s was given at %d, not 5 ms", c.name, dns.TypeToString[c.typ], c.endpoint, at)
 		}
 		ask(5*ms + ms/2) // within lastServedResolution
 		ask(7 * ms)
-		if at := given(v, c.service)[c.endpoint]; at != 7*ms {
+		if at := lastServed(v, c.service)[c.endpoint]; at != 7*ms {
 			t.Errorf("%s %s: %s was given at %d, not 7 ms", c.name, dns.TypeToString[c.typ], c.endpoint, at)
 		}
 		next := *v.snapshot
 		next.Position.Index++
-		if at := given(NewView(v, &next), c.service)[c.endpoint]; at != 7*ms {
+		if at := lastServed(NewView(v, &next), c.service)[c.endpoint]; at != 7*ms {
 			t.Errorf("%s: a view that took the answers over does not know when they were given: %d", c.name, at)
 		}
 	}

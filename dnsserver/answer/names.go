@@ -19,15 +19,15 @@ import (
 // most one chunk of entries.
 //
 // Names that answers never reach are omitted: those below a zone cut or a DNAME, and those hidden by a child zone.
-type names struct {
-	table   *table
-	newer   *table // names added since table was built; nil if none
-	chunks  []*seats
-	count   uint32 // IDs assigned so far
-	deepest int    // the most labels in any name
+type nameIndex struct {
+	table     *hashTable
+	overflow  *hashTable // names added since table was built; nil if none
+	chunks    []*entryChunk
+	count     uint32 // IDs assigned so far
+	maxLabels int    // the most labels in any name
 
 	zones   []*zone // by zone ID
-	numbers map[string]uint32
+	zoneIDs map[string]uint32
 }
 
 // zone is a compiled zone with the values that answers for all its names need.
@@ -35,156 +35,158 @@ type zone struct {
 	*snapshot.Zone
 	name   string // in wire format
 	labels int
-	sum    uint64 // hash of the name, for rate limits
+	hash   uint64 // hash of the name, for rate limits
 	soa    *wire.Stencil
 
-	keyLen   int       // length of the apex's sort key
-	security *security // nil unless the zone is signed
+	keyLen   int           // length of the apex's sort key
+	security *zoneSecurity // nil unless the zone is signed
 }
 
 // nameEntry holds the data of one name in the index. It fills one cache line, so that a typical answer needs one memory
 // access.
-type seat struct {
-	owner   *policy.Owner
-	text    string // the prefix, if too long for inlinePrefix, then RRsets from appendPrepacked
-	zone    uint32
-	service int32   // copy of Owner.Service
-	ttl     uint32  // of the single A record
-	address [4]byte // of the single A record, or the ID of the CNAME's target
-	below   uint8   // bytes of the name before the zone's name
-	shape   shape
-	short   [22]byte // those bytes, if they fit
+type nameEntry struct {
+	owner        *policy.Owner
+	packed       string // the prefix, if too long for inlinePrefix, then RRsets from appendPrepacked
+	zone         uint32
+	service      int32   // copy of Owner.Service
+	ttl          uint32  // of the single A record
+	address      [4]byte // of the single A record, or the ID of the CNAME's target
+	prefixLen    uint8   // bytes of the name before the zone's name
+	flags        entryFlags
+	inlinePrefix [22]byte // those bytes, if they fit
 }
 
 // entryFlags describes a name's records, and its effect on the names below it.
-type shape uint8
+type entryFlags uint8
 
 const (
-	isCut shape = 1 << iota
+	isCut entryFlags = 1 << iota
 	isDNAME
-	hasStar    // a wildcard exists directly below
-	oneAddress // ttl and address hold the only A record
-	leads      // address holds the ID of the CNAME's target
+	hasWildcard    // a wildcard exists directly below
+	hasSingleA     // ttl and address hold the only A record
+	hasLinkedCNAME // address holds the ID of the CNAME's target
 )
 
 // chunkBits makes a chunk 32 KiB. Go puts a header before smaller allocations, which would spread each entry over two
 // cache lines.
-const seatBits = 9
+const chunkBits = 9
 
 // entryChunk is the unit in which entries are copied on write.
-type seats [1 << seatBits]seat
+type entryChunk [1 << chunkBits]nameEntry
 
 // hashTable maps name hashes to IDs, with linear probing. It is immutable once a view refers to it.
-type table struct {
-	slots []slotOf
+type hashTable struct {
+	slots []hashSlot
 	used  int
 }
 
 // hashSlot holds the low bits of a name's hash, and the name's ID plus one. An id of 0 marks an empty slot.
-type slotOf struct{ sum, number uint32 }
+type hashSlot struct{ hash, id uint32 }
 
 // newHashTable returns a table that is at most two thirds full with n names.
-func newTable(n int) *table {
+func newHashTable(n int) *hashTable {
 	size := 16
 	for size*2 < n*3 {
 		size *= 2
 	}
-	return &table{slots: make([]slotOf, size)}
+	return &hashTable{slots: make([]hashSlot, size)}
 }
 
-func (t *table) put(sum uint64, number uint32) {
+func (t *hashTable) put(hash uint64, id uint32) {
 	mask := uint32(len(t.slots) - 1)
-	at := uint32(sum>>32) & mask
-	for t.slots[at].number != 0 {
+	at := uint32(hash>>32) & mask
+	for t.slots[at].id != 0 {
 		at = (at + 1) & mask
 	}
-	t.slots[at] = slotOf{uint32(sum), number + 1}
+	t.slots[at] = hashSlot{uint32(hash), id + 1}
 	t.used++
 }
 
 // candidate returns the ID plus one of the first name with a matching hash, or 0. It reads no entry, so the name may
 // differ.
-func (t *table) guess(sum uint64) uint32 {
+func (t *hashTable) candidate(hash uint64) uint32 {
 	mask := uint32(len(t.slots) - 1)
-	for at := uint32(sum>>32) & mask; ; at = (at + 1) & mask {
-		if s := t.slots[at]; s.number == 0 || s.sum == uint32(sum) {
-			return s.number
+	for at := uint32(hash>>32) & mask; ; at = (at + 1) & mask {
+		if s := t.slots[at]; s.id == 0 || s.hash == uint32(hash) {
+			return s.id
 		}
 	}
 }
 
 // prefetch starts loading the first slot for a hash into the CPU cache.
-func (t *table) prefetch(sum uint64) { prefetch.Line(&t.slots[uint32(sum>>32)&uint32(len(t.slots)-1)]) }
+func (t *hashTable) prefetch(hash uint64) {
+	prefetch.Line(&t.slots[uint32(hash>>32)&uint32(len(t.slots)-1)])
+}
 
 // prefetchPacked starts loading the entry's prepacked records into the CPU cache.
-func (s *seat) prefetchText() { prefetch.Line(unsafe.StringData(s.text)) }
+func (e *nameEntry) prefetchPacked() { prefetch.Line(unsafe.StringData(e.packed)) }
 
 // candidate returns the entry of the first name with a matching hash, or nil. It does not read the entry, so the caller
 // must compare the name.
-func (n *names) guess(sum uint64) *seat {
-	number := n.table.guess(sum)
-	if number == 0 && n.newer != nil {
-		number = n.newer.guess(sum)
+func (n *nameIndex) candidate(hash uint64) *nameEntry {
+	id := n.table.candidate(hash)
+	if id == 0 && n.overflow != nil {
+		id = n.overflow.candidate(hash)
 	}
-	if number == 0 {
+	if id == 0 {
 		return nil
 	}
-	return n.seat(number - 1)
+	return n.entry(id - 1)
 }
 
 // entry returns the entry with the given ID.
-func (n *names) seat(number uint32) *seat {
-	return &n.chunks[number>>seatBits][number&(1<<seatBits-1)]
+func (n *nameIndex) entry(id uint32) *nameEntry {
+	return &n.chunks[id>>chunkBits][id&(1<<chunkBits-1)]
 }
 
 // hasName reports whether the entry belongs to the given lower-case name.
-func (s *seat) is(name []byte, n *names) bool {
-	below := int(s.below)
-	if below > len(name) || string(name[below:]) != n.zones[s.zone].name {
+func (e *nameEntry) hasName(name []byte, n *nameIndex) bool {
+	below := int(e.prefixLen)
+	if below > len(name) || string(name[below:]) != n.zones[e.zone].name {
 		return false
 	}
-	if below > len(s.short) {
-		return string(name[:below]) == s.text[:below]
+	if below > len(e.inlinePrefix) {
+		return string(name[:below]) == e.packed[:below]
 	}
-	return string(name[:below]) == string(s.short[:below])
+	return string(name[:below]) == string(e.inlinePrefix[:below])
 }
 
 // lookupID returns the ID of a name in t.
-func (n *names) number(t *table, name []byte, sum uint64) (number uint32, ok bool) {
+func (n *nameIndex) lookupID(t *hashTable, name []byte, hash uint64) (id uint32, ok bool) {
 	mask := uint32(len(t.slots) - 1)
-	for at := uint32(sum>>32) & mask; ; at = (at + 1) & mask {
+	for at := uint32(hash>>32) & mask; ; at = (at + 1) & mask {
 		s := t.slots[at]
-		if s.number == 0 {
+		if s.id == 0 {
 			return 0, false
 		}
-		if s.sum == uint32(sum) && n.seat(s.number-1).is(name, n) {
-			return s.number - 1, true
+		if s.hash == uint32(hash) && n.entry(s.id-1).hasName(name, n) {
+			return s.id - 1, true
 		}
 	}
 }
 
 // find returns the entry of a lower-case name, or nil.
-func (n *names) find(name []byte, sum uint64) *seat {
-	number, ok := n.number(n.table, name, sum)
-	if !ok && n.newer != nil {
-		number, ok = n.number(n.newer, name, sum)
+func (n *nameIndex) find(name []byte, hash uint64) *nameEntry {
+	id, ok := n.lookupID(n.table, name, hash)
+	if !ok && n.overflow != nil {
+		id, ok = n.lookupID(n.overflow, name, hash)
 	}
 	if !ok {
 		return nil
 	}
-	if s := n.seat(number); s.owner != nil {
+	if s := n.entry(id); s.owner != nil {
 		return s
 	}
 	return nil // the name was deleted
 }
 
 // closestAncestor returns the entry of w's closest indexed ancestor and its number of labels, or nil.
-func (n *names) above(w *wireName) (*seat, int) {
+func (n *nameIndex) closestAncestor(w *wireName) (*nameEntry, int) {
 	for at, depth := 0, w.labels-1; depth >= 0; depth-- {
-		if at += 1 + int(w.buf[at]); depth > n.deepest {
+		if at += 1 + int(w.buf[at]); depth > n.maxLabels {
 			continue
 		}
-		if s := n.find(w.from(at), w.sum(at)); s != nil {
+		if s := n.find(w.suffix(at), w.hash(at)); s != nil {
 			return s, depth
 		}
 	}
@@ -192,35 +194,35 @@ func (n *names) above(w *wireName) (*seat, int) {
 }
 
 // findKey is like find, but takes a sort key.
-func (n *names) findKey(key string) *seat {
+func (n *nameIndex) findKey(key string) *nameEntry {
 	var w wireName
 	w.setKey(key)
-	return n.find(w.from(0), w.sum(0))
+	return n.find(w.suffix(0), w.hash(0))
 }
 
 // newNameIndex builds the index of all zones in s from scratch.
-func newNames(s *snapshot.Snapshot) *names {
+func newNameIndex(s *snapshot.Snapshot) *nameIndex {
 	all := s.Zones()
-	n := &names{numbers: make(map[string]uint32, len(all))}
+	n := &nameIndex{zoneIDs: make(map[string]uint32, len(all))}
 	apexes := slices.Sorted(maps.Keys(all))
 	size := 0
 	for _, z := range all {
 		size += z.Owners.Len() + 1
 	}
-	n.table = newTable(size)
+	n.table = newHashTable(size)
 	for i, apex := range apexes {
-		n.add(all[apex], apexes[i+1:])
+		n.indexZone(all[apex], apexes[i+1:])
 	}
-	for number := range n.count { // all CNAME targets are indexed by now
-		n.lead(n.seat(number))
+	for id := range n.count { // all CNAME targets are indexed by now
+		n.linkCNAME(n.entry(id))
 	}
 	return n
 }
 
 // linkCNAME stores in an entry with a CNAME the ID of its target, if that is indexed. A target that is added later is
 // looked up for each query instead.
-func (n *names) lead(s *seat) {
-	if s.owner == nil || s.service > 0 || s.shape&oneAddress != 0 {
+func (n *nameIndex) linkCNAME(s *nameEntry) {
+	if s.owner == nil || s.service > 0 || s.flags&hasSingleA != 0 {
 		return
 	}
 	set := s.owner.Find(policy.TypeCNAME)
@@ -229,26 +231,26 @@ func (n *names) lead(s *seat) {
 	}
 	var w wireName
 	w.set(wire.WireName(set.Data[0]))
-	number, ok := n.number(n.table, w.from(0), w.sum(0))
-	if !ok && n.newer != nil {
-		number, ok = n.number(n.newer, w.from(0), w.sum(0))
+	id, ok := n.lookupID(n.table, w.suffix(0), w.hash(0))
+	if !ok && n.overflow != nil {
+		id, ok = n.lookupID(n.overflow, w.suffix(0), w.hash(0))
 	}
 	if ok {
-		s.shape |= leads
-		binary.NativeEndian.PutUint32(s.address[:], number)
+		s.flags |= hasLinkedCNAME
+		binary.NativeEndian.PutUint32(s.address[:], id)
 	}
 }
 
 // cnameTarget returns the ID that linkCNAME stored.
-func (s *seat) target() uint32 { return binary.NativeEndian.Uint32(s.address[:]) }
+func (e *nameEntry) cnameTarget() uint32 { return binary.NativeEndian.Uint32(e.address[:]) }
 
 // indexZone adds the names of a zone, except occluded names and those in child zones. after lists the sort keys of the
 // apexes that sort after this zone's, which include its children.
-func (n *names) add(z *snapshot.Zone, after []string) {
+func (n *nameIndex) indexZone(z *snapshot.Zone, after []string) {
 	apex := z.Name.Key()
-	number := n.addZone(apex, z)
+	id := n.registerZone(apex, z)
 	if z.Apex == nil {
-		n.sit(n.table, apex, seat{owner: new(policy.Owner), zone: number})
+		n.insert(n.table, apex, nameEntry{owner: new(policy.Owner), zone: id})
 	}
 	hidden := "" // names below this key are skipped
 	for key, o := range z.Owners.All {
@@ -259,39 +261,39 @@ func (n *names) add(z *snapshot.Zone, after []string) {
 			after = after[1:]
 		}
 		if above, ok := strings.CutSuffix(key, "*\x00"); ok && key != apex && (above == "" || above[len(above)-1] == 0) {
-			if s := n.findKey(above); s != nil && s.zone == number {
-				s.shape |= hasStar
+			if s := n.findKey(above); s != nil && s.zone == id {
+				s.flags |= hasWildcard
 			}
 		}
 		if hidden != "" && strings.HasPrefix(key, hidden) {
 			continue
 		}
-		shape := shapeOf(z, key, o)
-		if shape != 0 {
+		flags := flagsOf(z, key, o)
+		if flags != 0 {
 			hidden = key
 		}
-		n.sit(n.table, key, seat{owner: o, zone: number, shape: shape})
+		n.insert(n.table, key, nameEntry{owner: o, zone: id, flags: flags})
 	}
 }
 
 // registerZone assigns and returns the ID of the zone whose apex has the given sort key.
-func (n *names) addZone(key string, z *snapshot.Zone) uint32 {
-	number := uint32(len(n.zones))
+func (n *nameIndex) registerZone(key string, z *snapshot.Zone) uint32 {
+	id := uint32(len(n.zones))
 	n.zones = append(n.zones, newZone(key, z))
-	n.numbers[key] = number
-	return number
+	n.zoneIDs[key] = id
+	return id
 }
 
 // zone returns the zone whose apex has exactly this sort key, or nil.
-func (n *names) zone(key []byte) *zone {
-	if number, ok := n.numbers[string(key)]; ok {
-		return n.zones[number]
+func (n *nameIndex) zone(key []byte) *zone {
+	if id, ok := n.zoneIDs[string(key)]; ok {
+		return n.zones[id]
 	}
 	return nil
 }
 
 func newZone(key string, z *snapshot.Zone) *zone {
-	own := &zone{Zone: z, name: string(z.Name), labels: z.Name.Labels(), keyLen: len(key), sum: maphash.String(zoneSeed, key)}
+	own := &zone{Zone: z, name: string(z.Name), labels: z.Name.Labels(), keyLen: len(key), hash: maphash.String(zoneSeed, key)}
 	if z.SOA != nil {
 		own.soa = wire.NewStencil([]byte(z.Name), policy.TypeSOA, z.SOA.Data[0])
 	}
@@ -299,7 +301,7 @@ func newZone(key string, z *snapshot.Zone) *zone {
 }
 
 // flagsOf returns the isCut and isDNAME flags of an owner.
-func shapeOf(z *snapshot.Zone, key string, o *policy.Owner) (s shape) {
+func flagsOf(z *snapshot.Zone, key string, o *policy.Owner) (s entryFlags) {
 	if o.Find(policy.TypeNS) != nil && key != z.Name.Key() {
 		s |= isCut
 	}
@@ -311,52 +313,52 @@ func shapeOf(z *snapshot.Zone, key string, o *policy.Owner) (s shape) {
 
 // insert assigns the next ID to a new name, and adds it to t. It writes to the last chunk, which must not be shared
 // with a published view.
-func (n *names) sit(t *table, key string, s seat) {
-	if n.count&(1<<seatBits-1) == 0 {
-		n.chunks = append(n.chunks, new(seats))
+func (n *nameIndex) insert(t *hashTable, key string, s nameEntry) {
+	if n.count&(1<<chunkBits-1) == 0 {
+		n.chunks = append(n.chunks, new(entryChunk))
 	}
 	var w wireName
 	w.setKey(key)
-	s.fill(w.from(0), len(n.zones[s.zone].name))
-	*n.seat(n.count) = s
-	t.put(w.sum(0), n.count)
-	n.deepest = max(n.deepest, w.labels)
+	s.prepack(w.suffix(0), len(n.zones[s.zone].name))
+	*n.entry(n.count) = s
+	t.put(w.hash(0), n.count)
+	n.maxLabels = max(n.maxLabels, w.labels)
 	n.count++
 }
 
 // prepack stores the entry's name and packs its answers. The last zoneLen bytes of name are the zone's name.
-func (s *seat) fill(name []byte, zone int) {
-	below := name[:len(name)-zone]
-	s.below = uint8(len(below))
+func (e *nameEntry) prepack(name []byte, zoneLen int) {
+	prefix := name[:len(name)-zoneLen]
+	e.prefixLen = uint8(len(prefix))
 	var text []byte
-	if copy(s.short[:], below) < len(below) {
-		text = append(text, below...)
+	if copy(e.inlinePrefix[:], prefix) < len(prefix) {
+		text = append(text, prefix...)
 	}
-	if s.owner == nil {
-		s.text = string(text)
+	if e.owner == nil {
+		e.packed = string(text)
 		return
 	}
-	s.service = s.owner.Service
-	if set := s.owner.Find(policy.TypeA); set != nil && len(set.Data) == 1 && len(set.Data[0]) == 4 && s.service == 0 {
-		s.shape, s.ttl, s.address = s.shape|oneAddress, set.TTL, [4]byte(set.Data[0])
+	e.service = e.owner.Service
+	if set := e.owner.Find(policy.TypeA); set != nil && len(set.Data) == 1 && len(set.Data[0]) == 4 && e.service == 0 {
+		e.flags, e.ttl, e.address = e.flags|hasSingleA, set.TTL, [4]byte(set.Data[0])
 	}
-	s.text = string(appendReady(text, name, s.owner))
+	e.packed = string(appendPrepacked(text, name, e.owner))
 }
 
 // maxPrepacked is the size in bytes of the largest RRset that is prepacked. Larger ones rarely fit in a UDP response.
-const maxReady = 1024
+const maxPrepacked = 1024
 
 // appendPrepacked appends an owner's RRsets in wire format, as records owned by the question's name. Each RRset follows
 // a header with its type (2 bytes), record count (1) and size (2). It skips steered names, and all types with
 // compressible names except CNAME.
-func appendReady(b, name []byte, o *policy.Owner) []byte {
+func appendPrepacked(b, name []byte, o *policy.Owner) []byte {
 	if o.Service > 0 {
 		return b
 	}
 	for i := range o.RRsets {
 		set := &o.RRsets[i]
 		if set.Type == policy.TypeCNAME {
-			if record := wire.Alias(name, set.TTL, set.Data[0]); len(record) <= maxReady {
+			if record := wire.Alias(name, set.TTL, set.Data[0]); len(record) <= maxPrepacked {
 				b = append(b, 0, byte(set.Type), 1, byte(len(record)>>8), byte(len(record)))
 				b = append(b, record...)
 			}
@@ -368,8 +370,8 @@ func appendReady(b, name []byte, o *policy.Owner) []byte {
 		start := len(b)
 		b = append(b, byte(set.Type>>8), byte(set.Type), byte(len(set.Data)), 0, 0)
 		b = wire.AppendPacked(b, set.Type, set.TTL, set.Data)
-		size := len(b) - start - readyHead
-		if size > maxReady {
+		size := len(b) - start - prepackedHeaderLen
+		if size > maxPrepacked {
 			b = b[:start]
 			continue
 		}
@@ -378,20 +380,20 @@ func appendReady(b, name []byte, o *policy.Owner) []byte {
 	return b
 }
 
-const readyHead = 5
+const prepackedHeaderLen = 5
 
 // prepacked returns the entry's prepacked records of a type, and their count.
-func (s *seat) records(typ uint16) (records string, count int) {
-	b := s.text
-	if int(s.below) > len(s.short) {
-		b = b[s.below:]
+func (e *nameEntry) prepacked(typ uint16) (records string, count int) {
+	b := e.packed
+	if int(e.prefixLen) > len(e.inlinePrefix) {
+		b = b[e.prefixLen:]
 	}
-	for len(b) > readyHead {
+	for len(b) > prepackedHeaderLen {
 		size := int(b[3])<<8 | int(b[4])
 		if typ == uint16(b[0])<<8|uint16(b[1]) {
-			return b[readyHead : readyHead+size], int(b[2])
+			return b[prepackedHeaderLen : prepackedHeaderLen+size], int(b[2])
 		}
-		b = b[readyHead+size:]
+		b = b[prepackedHeaderLen+size:]
 	}
 	return "", 0
 }

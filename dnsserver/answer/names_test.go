@@ -14,7 +14,7 @@ import (
 
 // genName generates names below example.test from a few labels, so that they often collide. The labels include
 // wildcards and unusual bytes.
-func someName(most int) *rapid.Generator[policy.Name] {
+func genName(most int) *rapid.Generator[policy.Name] {
 	label := rapid.SampledFrom([]string{"a", "b", "c", "*", "a-b", "longerthaneight", `\000`, `\001\002x`, "0"})
 	return rapid.Custom(func(t *rapid.T) policy.Name {
 		return policy.MustName(strings.Join(append(rapid.SliceOfN(label, 0, most).Draw(t, "labels"), "example.test"), "."))
@@ -22,17 +22,17 @@ func someName(most int) *rapid.Generator[policy.Name] {
 }
 
 // compare returns an error if p, found through the name index, differs from the result of walking the zone trees.
-func (p *place) same(walked *place) error {
-	if p.zone != walked.zone || p.kind != walked.kind || p.wild != walked.wild {
-		return fmt.Errorf("zone, kind and wildcard are %v %d %v, not %v %d %v", p.zone, p.kind, p.wild, walked.zone, walked.kind, walked.wild)
+func (p *match) compare(walked *match) error {
+	if p.zone != walked.zone || p.kind != walked.kind || p.wildcard != walked.wildcard {
+		return fmt.Errorf("zone, kind and wildcard are %v %d %v, not %v %d %v", p.zone, p.kind, p.wildcard, walked.zone, walked.kind, walked.wildcard)
 	}
 	if p.zone == nil {
 		return nil
 	}
-	if p.top != walked.top || p.depth != walked.depth || p.kind != nothing && p.owner != walked.owner {
-		return fmt.Errorf("it is at %d of %d, %+v, not at %d of %d, %+v", p.depth, p.top, p.owner, walked.depth, walked.top, walked.owner)
+	if p.apexLabels != walked.apexLabels || p.depth != walked.depth || p.kind != nameMissing && p.owner != walked.owner {
+		return fmt.Errorf("it is at %d of %d, %+v, not at %d of %d, %+v", p.depth, p.apexLabels, p.owner, walked.depth, walked.apexLabels, walked.owner)
 	}
-	if p.seat == nil {
+	if p.entry == nil {
 		return nil
 	}
 	for _, set := range p.owner.RRsets {
@@ -40,12 +40,12 @@ func (p *place) same(walked *place) error {
 			continue
 		}
 		if set.Type == policy.TypeA && len(set.Data) == 1 && p.owner.Service == 0 {
-			if p.seat.shape&oneAddress == 0 || p.seat.ttl != set.TTL || string(p.seat.address[:]) != string(set.Data[0]) {
-				return fmt.Errorf("the address is ready as %v, not %+v", p.seat, set)
+			if p.entry.flags&hasSingleA == 0 || p.entry.ttl != set.TTL || string(p.entry.address[:]) != string(set.Data[0]) {
+				return fmt.Errorf("the address is ready as %v, not %+v", p.entry, set)
 			}
 			continue
 		}
-		records, n := p.seat.records(set.Type)
+		records, n := p.entry.prepacked(set.Type)
 		if n > 0 && records != string(wire.AppendPacked(nil, set.Type, set.TTL, set.Data)) {
 			return fmt.Errorf("type %d is ready as %x, not %+v", set.Type, records, set)
 		}
@@ -58,7 +58,7 @@ func (p *place) same(walked *place) error {
 
 // The name index agrees with a walk down the zone trees after any sequence of changes to records, cuts, DNAMEs,
 // wildcards, child zones and services.
-func TestNamesAreWhereTheTreesHaveThem(t *testing.T) {
+func TestNameIndexMatchesTreeWalk(t *testing.T) {
 	rebuilt, updated := 0, 0
 	rapid.Check(t, func(rt *rapid.T) {
 		state := policy.NewState()
@@ -79,7 +79,7 @@ func TestNamesAreWhereTheTreesHaveThem(t *testing.T) {
 			state = state.Clone()
 			state.Index++
 			for range rapid.IntRange(0, 6).Draw(rt, "changes") {
-				name := someName(3).Draw(rt, "name")
+				name := genName(3).Draw(rt, "name")
 				switch rapid.IntRange(0, 11).Draw(rt, "what") {
 				case 0:
 					if !state.Zones.Has(name.Key()) {
@@ -126,25 +126,25 @@ func TestNamesAreWhereTheTreesHaveThem(t *testing.T) {
 			view = next
 			r.view = view
 			for range 40 {
-				name := someName(5).Draw(rt, "asked")
+				name := genName(5).Draw(rt, "asked")
 				r.q.Type = rapid.SampledFrom([]uint16{policy.TypeA, policy.TypeNS}).Draw(rt, "asked for")
 				asked := []byte(strings.ToUpper(string(name))) // label lengths are not letters
 				r.other.set(asked)
-				if got := string(r.other.from(0)); got != string(name) {
+				if got := string(r.other.suffix(0)); got != string(name) {
 					rt.Fatalf("%q becomes %q", name, got)
 				}
 				packet := append(append(make([]byte, wire.HeaderLen), asked...), 0, 1, 0, 1)
 				packet[5] = 1
 				for _, packet := range [][]byte{packet[:len(packet):len(packet)], append(packet, make([]byte, 20)...)} {
 					var a Asked
-					if a.read(packet); a.sum != r.other.sum(0) || string(a.name.from(0)) != string(name) || a.name.labels != r.other.labels {
-						rt.Fatalf("%q is %q in a packet, or has another hash", name, a.name.from(0))
+					if a.parse(packet); a.hash != r.other.hash(0) || string(a.name.suffix(0)) != string(name) || a.name.labels != r.other.labels {
+						rt.Fatalf("%q is %q in a packet, or has another hash", name, a.name.suffix(0))
 					}
 				}
 				found := r.find(&r.other, 0)
 				r.key.set(asked)
-				walked := r.walk(&r.key)
-				if err := found.same(&walked); err != nil {
+				walked := r.walkZone(&r.key)
+				if err := found.compare(&walked); err != nil {
 					rt.Fatalf("%s: %v", name, err)
 				}
 			}
@@ -157,7 +157,7 @@ func TestNamesAreWhereTheTreesHaveThem(t *testing.T) {
 
 // A prepacked CNAME gives the same answer as the same CNAME reached within a chain, where nothing is prepacked, however
 // its target changes.
-func TestAliasesAreAsInChains(t *testing.T) {
+func TestPrepackedCNAMEsMatchChains(t *testing.T) {
 	state := stateOf(t, map[string]string{
 		"example.test": `$TTL 300
 @ IN SOA ns1 h 7 3600 600 86400 60
@@ -228,7 +228,7 @@ via11 IN CNAME x.wild
 
 // Changing records copies a chunk, and new names go to the overflow table. Neither modifies data that earlier views
 // read.
-func TestChangesLeaveTheTableAlone(t *testing.T) {
+func TestIndexUpdateIsCopyOnWrite(t *testing.T) {
 	var zone strings.Builder
 	zone.WriteString("$TTL 300\n@ IN SOA ns1 h 7 3600 600 86400 60\n@ IN NS ns1\n$GENERATE 1-5000 n$ IN A 10.0.0.1\n")
 	state := stateOf(t, map[string]string{"example.test": zone.String()})

@@ -11,7 +11,7 @@ import (
 const typeNXNAME = 128
 
 // inNSECChain reports whether an owner has an NSEC record, assuming that it is not occluded.
-func (z *zone) linked(o *policy.Owner) bool {
+func (z *zone) inNSECChain(o *policy.Owner) bool {
 	if z.Presigned {
 		return o.Find(policy.TypeNSEC) != nil
 	}
@@ -19,79 +19,79 @@ func (z *zone) linked(o *policy.Owner) bool {
 }
 
 // nsecPredecessor returns the last owner in the NSEC chain whose sort key is not after last, or nil.
-func (z *zone) linkedUpTo(last string) (key string, owner *policy.Owner) {
+func (z *zone) nsecPredecessor(last string) (key string, owner *policy.Owner) {
 	z.Owners.Down(last, func(k string, o *policy.Owner) bool {
 		key, owner = k, o
-		return len(o.RRsets) == 0 && o.Service == 0 || onlyHash(o)
+		return len(o.RRsets) == 0 && o.Service == 0 || isNSEC3Only(o)
 	})
-	if above, by := hiddenBy(z.Zone, z.keyLen, key); by != nil {
+	if above, by := occludedBy(z.Zone, z.keyLen, key); by != nil {
 		key, owner = above, by
 	}
-	if !z.linked(owner) {
+	if !z.inNSECChain(owner) {
 		return "", nil
 	}
 	return key, owner
 }
 
 // nsecSuccessor returns the name that follows the given one in the NSEC chain.
-func (r *Responder) nextLinked(z *zone, name []byte, o *policy.Owner) []byte {
-	r.glue.set(name)
-	key, next := r.glue.text(r.glue.n), append(r.next.buf[:0], z.name...)
-	if hides(z.Zone, o) {
+func (r *Responder) nsecSuccessor(z *zone, name []byte, o *policy.Owner) []byte {
+	r.scratchKey.set(name)
+	key, next := r.scratchKey.ancestorString(r.scratchKey.labels), append(r.next.buf[:0], z.name...)
+	if occludes(z.Zone, o) {
 		if o == z.Apex {
 			return next
 		}
-		r.glue.buf[len(key)-1] = 1 // replacing the label's final 0 sorts after all names below
+		r.scratchKey.buf[len(key)-1] = 1 // replacing the label's final 0 sorts after all names below
 	}
 	z.Owners.From(key, func(k string, other *policy.Owner) bool {
-		if k == key || !z.linked(other) {
+		if k == key || !z.inNSECChain(other) {
 			return true
 		}
 		r.next.setKey(k)
-		next = r.next.from(0)
+		next = r.next.suffix(0)
 		return false
 	})
 	return next
 }
 
 // nsecAt returns the NSEC record of a name, if it has one.
-func (r *Responder) nsecAt(from *origin) (set policy.RRset, ok bool) {
+func (r *Responder) nsecAt(from *signingContext) (set policy.RRset, ok bool) {
 	z := from.zone
-	if z.security.hashes != nil || z.security.denial != policy.DenialCompact && !z.linked(from.owner) {
+	if z.security.nsec3 != nil || z.security.denial != policy.DenialCompact && !z.inNSECChain(from.owner) {
 		return set, false
 	}
-	return r.nsec(&proof{zone: z, owner: from.owner}, from.name), true
+	return r.buildNSEC(&proof{zone: z, owner: from.owner}, from.name), true
 }
 
 // buildNSEC returns the NSEC record for a proof at a name. It is valid until the next record is built.
-func (r *Responder) nsec(link *proof, name []byte) policy.RRset {
+func (r *Responder) buildNSEC(link *proof, name []byte) policy.RRset {
 	z := link.zone
 	compact := z.security.denial == policy.DenialCompact
 	var next []byte
 	switch {
 	case z.Presigned:
 		return *link.owner.Find(policy.TypeNSEC)
-	case compact && link.owner != nil && cutAt(z.Zone, link.owner): // RFC 9824 section 3.4
+	case compact && link.owner != nil && isDelegation(z.Zone, link.owner): // RFC 9824 section 3.4
 		next = sign.AppendSibling(r.next.buf[:0], name, z.Name)
 	case compact || link.tailored && !link.covers:
 		next = sign.AppendSuccessor(r.next.buf[:0], name, z.Name)
 	default:
-		next = r.nextLinked(z, name, link.owner)
+		next = r.nsecSuccessor(z, name, link.owner)
 	}
-	r.record[0] = sign.AppendNSEC(r.record[0][:0], next, r.listed(link))
+	r.record[0] = sign.AppendNSEC(r.record[0][:0], next, r.bitmapTypes(link))
 	return policy.RRset{Type: policy.TypeNSEC, TTL: r.proofTTL(link), Data: r.record[:]}
 }
 
 // buildNSEC3 returns the NSEC3 record for a proof. It is valid until the next record is built.
-func (r *Responder) nsec3(link *proof) policy.RRset {
+func (r *Responder) buildNSEC3(link *proof) policy.RRset {
 	if link.zone.Presigned {
 		return *link.owner.Find(policy.TypeNSEC3)
 	}
-	next := plusOne(link.hash)
+	next := incrementHash(link.hash)
 	if !link.tailored || link.covers {
-		next = link.zone.security.hashes.after(link.hash)
+		next = link.zone.security.nsec3.nextHash(link.hash)
 	}
-	r.record[0] = sign.AppendNSEC3(r.record[0][:0], next, r.listed(link))
+	r.record[0] = sign.AppendNSEC3(r.record[0][:0], next, r.bitmapTypes(link))
 	return policy.RRset{Type: policy.TypeNSEC3, TTL: r.proofTTL(link), Data: r.record[:]}
 }
 
@@ -105,9 +105,9 @@ func (r *Responder) proofTTL(link *proof) uint32 {
 }
 
 // bitmapTypes returns the types to list in a proof's type bitmap.
-func (r *Responder) listed(link *proof) []uint16 {
+func (r *Responder) bitmapTypes(link *proof) []uint16 {
 	z, o := link.zone, link.owner
-	r.types = sign.Listed(z.security.denial, r.typesAt(o), o != nil && cutAt(z.Zone, o))
+	r.types = sign.Listed(z.security.denial, r.typesAt(o), o != nil && isDelegation(z.Zone, o))
 	if link.tailored {
 		r.types = slices.DeleteFunc(r.types, func(typ uint16) bool { return typ == policy.TypeCNAME || typ == r.q.Type })
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // Views share unchanged data, but no view keeps an earlier snapshot in memory, whether or not it was queried.
-func TestOldViewsGo(t *testing.T) {
+func TestOldViewsAreGarbageCollected(t *testing.T) {
 	state := steeredState(t)
 	var view *View
 	var old []weak.Pointer[snapshot.Snapshot]

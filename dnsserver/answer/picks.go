@@ -16,13 +16,13 @@ type picks struct {
 }
 
 // commit adds the last decision to the list.
-func (p *picks) keep() { p.n = min(p.n+1, maxChain) }
+func (p *picks) commit() { p.n = min(p.n+1, maxChain) }
 
 // Picks returns the steering decisions for the last query, in order. The result is valid until the next query.
 func (r *Responder) Picks() []Pick { return r.picks.list[:r.picks.n] }
 
 // Decided returns the query type and the client for which Picks were made. It must not be called if there are no picks.
 func (r *Responder) Decided() (typ uint16, client snapshot.Query) {
-	r.client()
-	return r.q.Type, r.asked
+	r.identifyClient()
+	return r.q.Type, r.clientQuery
 }

@@ -9,17 +9,17 @@ import (
 // new, large zone.
 type Prepared struct {
 	Snapshot *snapshot.Snapshot
-	names    *names
-	signed   map[policy.Name]*security
+	names    *nameIndex
+	signed   map[policy.Name]*zoneSecurity
 }
 
 // Prepare builds the name index and NSEC3 chains of s, and waits until they are complete. It may run while other views
 // are built and served.
 func Prepare(prev *View, s *snapshot.Snapshot) *Prepared {
-	p := &Prepared{s, newNames(s), secure(s, prev.signed)}
+	p := &Prepared{s, newNameIndex(s), buildSecurity(s, prev.signed)}
 	for _, zone := range p.signed {
-		if zone.hashes != nil {
-			<-zone.hashes.done
+		if zone.nsec3 != nil {
+			<-zone.nsec3.done
 		}
 	}
 	return p
@@ -27,7 +27,7 @@ func Prepare(prev *View, s *snapshot.Snapshot) *Prepared {
 
 // View is like NewView, but reuses the prepared parts. s must have been compiled from p.Snapshot. Call it only once.
 func (p *Prepared) View(_ *View, s *snapshot.Snapshot) *View {
-	v := &View{snapshot: s, services: packings{&s.Services}, signed: secure(s, p.signed), names: p.names.update(s)}
-	v.attach()
+	v := &View{snapshot: s, services: packedServices{&s.Services}, signed: buildSecurity(s, p.signed), names: p.names.update(s)}
+	v.attachSecurity()
 	return v
 }

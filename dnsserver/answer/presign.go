@@ -15,16 +15,16 @@ import (
 // done is an earlier view whose RRsets were all yielded, or nil. Most RRsets that it shares with this view are skipped.
 func (v *View) Likely(done *View) iter.Seq[*sigcache.Subject] {
 	return func(yield func(*sigcache.Subject) bool) {
-		l := lister{view: v, yield: yield}
-		var rekeyed []*security
+		l := subjectLister{view: v, yield: yield}
+		var rekeyed []*zoneSecurity
 		for name, s := range v.signed {
 			if s.keys != nil && (done == nil || !s.keys.Same(done.Keys(name))) {
 				rekeyed = append(rekeyed, s)
 			}
 		}
 		hot, cold := v.changedServices(done, len(rekeyed) > 0)
-		if l.services(hot) && l.apexes(rekeyed) {
-			l.services(cold)
+		if l.yieldServices(hot) && l.yieldApexes(rekeyed) {
+			l.yieldServices(cold)
 		}
 	}
 }
@@ -50,9 +50,9 @@ func (v *View) changedServices(done *View, all bool) (hot, cold []int32) {
 
 // inUse reports whether a service has answered any query.
 func inUse(service *snapshot.Service) bool {
-	if p, ok := service.Memo.Load().(*packed); ok {
-		for i := range p.uses {
-			if p.uses[i].last.Load() != 0 {
+	if p, ok := service.Memo.Load().(*packedService); ok {
+		for i := range p.usage {
+			if p.usage[i].lastServed.Load() != 0 {
 				return true
 			}
 		}
@@ -61,13 +61,13 @@ func inUse(service *snapshot.Service) bool {
 }
 
 // subjectLister yields RRsets to presign. Its methods report whether to continue.
-type lister struct {
+type subjectLister struct {
 	view    *View
 	yield   func(*sigcache.Subject) bool
 	subject sigcache.Subject
 }
 
-func (l *lister) sets(keys *sigcache.Keys, owner policy.Name, sets []policy.RRset) bool {
+func (l *subjectLister) yieldSets(keys *sigcache.Keys, owner policy.Name, sets []policy.RRset) bool {
 	for _, set := range sets {
 		if l.subject.Set(keys, []byte(owner), set); !l.yield(&l.subject) {
 			return false
@@ -76,24 +76,24 @@ func (l *lister) sets(keys *sigcache.Keys, owner policy.Name, sets []policy.RRse
 	return true
 }
 
-func (l *lister) apexes(zones []*security) bool {
+func (l *subjectLister) yieldApexes(zones []*zoneSecurity) bool {
 	for _, s := range zones {
-		if !l.sets(s.keys, s.of.Name, s.of.Apex.RRsets) {
+		if !l.yieldSets(s.keys, s.zone.Name, s.zone.Apex.RRsets) {
 			return false
 		}
 	}
 	return true
 }
 
-func (l *lister) services(places []int32) bool {
-	for _, i := range places {
+func (l *subjectLister) yieldServices(indexes []int32) bool {
+	for _, i := range indexes {
 		service := l.view.snapshot.Services.At(i)
 		for _, owner := range service.Spec().Owners() {
 			zone := l.view.snapshot.State.ZoneFor(owner)
 			if zone == nil {
 				continue
 			}
-			if keys := l.view.Keys(zone.Name); keys != nil && !l.sets(keys, owner, likelySets(service)) {
+			if keys := l.view.Keys(zone.Name); keys != nil && !l.yieldSets(keys, owner, likelySets(service)) {
 				return false
 			}
 		}

@@ -45,8 +45,8 @@ func opt(version uint8, flags uint16, options string) []byte {
 var soaQuestion = question("example.test", dns.TypeSOA)
 
 const (
-	nothingAtAll = -1
-	headerOnly   = 1000 // added to the RCODE of a 12-byte response
+	noResponse = -1
+	headerOnly = 1000 // added to the RCODE of a 12-byte response
 )
 
 // malformed lists the packets of D-20 to D-28, with their expected RCODEs.
@@ -55,9 +55,9 @@ var malformed = []struct {
 	packet []byte
 	want   int
 }{
-	{"empty", nil, nothingAtAll},
-	{"11 octets", make([]byte, 11), nothingAtAll},
-	{"a response", message(0x8000, 1, 0, 0, 0, soaQuestion), nothingAtAll},
+	{"empty", nil, noResponse},
+	{"11 octets", make([]byte, 11), noResponse},
+	{"a response", message(0x8000, 1, 0, 0, 0, soaQuestion), noResponse},
 	{"a header that promises a question", message(0, 1, 0, 0, 0), headerOnly + 1},
 	{"no question", message(0, 0, 0, 0, 0), headerOnly + 1},
 	{"no question, with OPT", message(0, 0, 0, 0, 1, opt(0, 0, "")), headerOnly + 1},
@@ -100,9 +100,9 @@ func TestMalformed(t *testing.T) {
 	v := steeredView(t)
 	for _, c := range malformed {
 		for _, tcp := range []bool{false, true} {
-			b := raw(v, c.packet, tcp)
+			b := exchangeRaw(v, c.packet, tcp)
 			switch {
-			case c.want == nothingAtAll:
+			case c.want == noResponse:
 				if len(b) > 0 {
 					t.Errorf("%s: answered %x", c.what, b)
 				}
@@ -164,7 +164,7 @@ func TestRFC8906(t *testing.T) {
 		packet := message(c.flags, 1, 0, 0, extra, question("example.test", c.typ), c.opt)
 		for _, tcp := range []bool{false, true} {
 			m := new(dns.Msg)
-			if err := m.Unpack(raw(v, packet, tcp)); err != nil {
+			if err := m.Unpack(exchangeRaw(v, packet, tcp)); err != nil {
 				t.Fatalf("%s: %v", c.id, err)
 			}
 			bits := m.RecursionAvailable || m.AuthenticatedData || m.CheckingDisabled || m.Zero || m.Truncated
@@ -195,7 +195,7 @@ func TestTruncatedKeepsOPT(t *testing.T) {
 }
 
 // Types and classes that cannot be data are rejected (D-29, D-31, D-36).
-func TestRefused(t *testing.T) {
+func TestMetaTypesAndOtherClassesAreRejected(t *testing.T) {
 	v := steeredView(t)
 	for _, c := range []struct {
 		typ, class uint16
@@ -246,7 +246,7 @@ func TestExtendedError(t *testing.T) {
 		{"000a 0008 0102030405060708", false, true}, // dig sends a cookie, which makes the query large enough
 	} {
 		packet := message(0, 1, 0, 0, 1, question("example.org", dns.TypeA), opt(0, 0, c.options))
-		b := raw(v, packet, c.tcp)
+		b := exchangeRaw(v, packet, c.tcp)
 		m := new(dns.Msg)
 		if err := m.Unpack(b); err != nil || m.Rcode != dns.RcodeRefused {
 			t.Fatalf("%v\n%v", err, m)
@@ -263,7 +263,7 @@ func TestExtendedError(t *testing.T) {
 }
 
 // D-33: the question is echoed exactly, and owner names in the answer keep its case.
-func TestCase(t *testing.T) {
+func TestQuestionCaseIsPreserved(t *testing.T) {
 	v := steeredView(t)
 	for _, name := range []string{"wWw.ExAmPlE.tEsT.", "NS1.EXAMPLE.TEST.", "X.wIlD.example.TEST."} {
 		m := ask(t, v, name, dns.TypeA)
@@ -302,7 +302,7 @@ func TestMalformedECS(t *testing.T) {
 		{"twice", "0008 0004 0001 00 00 0008 0004 0001 00 00", false},
 	} {
 		packet := message(0, 1, 0, 0, 1, question("www.example.test", dns.TypeA), opt(0, 0, c.options))
-		b := raw(v, packet, false)
+		b := exchangeRaw(v, packet, false)
 		m := new(dns.Msg)
 		if err := m.Unpack(b); err != nil {
 			t.Fatalf("%s: %v", c.what, err)
@@ -389,7 +389,7 @@ func FuzzServe(f *testing.F) {
 		f.Add(c.packet, true)
 		f.Add(c.packet, false)
 	}
-	for _, c := range hot {
+	for _, c := range hotQueries {
 		f.Add(hotPacket(f, c.name, c.typ, c.ecs), false)
 	}
 	f.Add(message(0, 1, 0, 0, 1, soaQuestion, opt(0, 0, "000c 0000")), true)

@@ -74,7 +74,7 @@ func recordsView(t testing.TB) *View {
 		"www.example.test": {Nearest: []policy.Branch{branch("us"), branch("eu")}}, "example.test": {Pool: "flat"},
 		"only.example.test": {Pool: "only"}, "host.example.test": {Pool: "host"}, "*.wild.example.test": {Pool: "us"},
 	} {
-		s := policy.Service{Name: policy.MustName(name), TTL: seconds(30), Steer: steer}
+		s := policy.Service{Name: policy.MustName(name), TTL: fixedTTL(30), Steer: steer}
 		state.Services.Set(s.ID(), policy.Object[policy.Service]{Rev: 1, Spec: s})
 	}
 	table, err := geo.Embedded()
@@ -156,8 +156,8 @@ func TestSteeredRecords(t *testing.T) {
 		{"self.example.test", "A", american, "self.example.test. 300 A 192.0.2.10", ""},
 	} {
 		m := askFrom(t, v, c.name, dns.StringToType[c.typ], c.client, 4096)
-		if m.Rcode != 0 || m.Truncated || text(m.Answer) != c.answer || text(m.Extra) != c.additional {
-			t.Errorf("%s %s for %s:\n got %s\n   + %s\nwant %s\n   + %s", c.name, c.typ, c.client, text(m.Answer), text(m.Extra), c.answer, c.additional)
+		if m.Rcode != 0 || m.Truncated || formatRRs(m.Answer) != c.answer || formatRRs(m.Extra) != c.additional {
+			t.Errorf("%s %s for %s:\n got %s\n   + %s\nwant %s\n   + %s", c.name, c.typ, c.client, formatRRs(m.Answer), formatRRs(m.Extra), c.answer, c.additional)
 		}
 	}
 }

@@ -10,32 +10,32 @@ import (
 
 // update returns the index for a later snapshot. It visits only the names that changed, but rebuilds the index if zones
 // were added or removed, or a cut or DNAME above other names changed.
-func (n *names) update(to *snapshot.Snapshot) *names {
-	u := &updating{names: *n, own: map[uint32]bool{}}
+func (n *nameIndex) update(to *snapshot.Snapshot) *nameIndex {
+	u := &indexUpdate{nameIndex: *n, copied: map[uint32]bool{}}
 	u.zones, u.chunks = slices.Clone(n.zones), slices.Clone(n.chunks)
 	all := to.Zones()
-	if len(all) != len(n.numbers) {
-		return newNames(to)
+	if len(all) != len(n.zoneIDs) {
+		return newNameIndex(to)
 	}
 	for apex, z := range all {
-		number, ok := n.numbers[apex]
-		if !ok || !u.zone(number, apex, z) {
-			return newNames(to)
+		id, ok := n.zoneIDs[apex]
+		if !ok || !u.updateZone(id, apex, z) {
+			return newNameIndex(to)
 		}
 	}
-	return &u.names
+	return &u.nameIndex
 }
 
 // indexUpdate is a copy-on-write successor of a nameIndex that is not published yet.
-type updating struct {
-	names
-	own    map[uint32]bool // chunks that were already copied
-	adding bool            // overflow was already copied
+type indexUpdate struct {
+	nameIndex
+	copied         map[uint32]bool // chunks that were already copied
+	overflowCopied bool            // overflow was already copied
 }
 
 // updateZone applies the changes in one zone. It returns false if the index must be rebuilt instead.
-func (u *updating) zone(number uint32, apex string, z *snapshot.Zone) bool {
-	old := u.zones[number].Zone
+func (u *indexUpdate) updateZone(id uint32, apex string, z *snapshot.Zone) bool {
+	old := u.zones[id].Zone
 	if old == z {
 		return true
 	}
@@ -43,15 +43,15 @@ func (u *updating) zone(number uint32, apex string, z *snapshot.Zone) bool {
 	if !ok || (z.Apex == nil) != (old.Apex == nil) {
 		return false
 	}
-	u.zones[number] = newZone(apex, z)
+	u.zones[id] = newZone(apex, z)
 	slices.Sort(changed)
 	for _, key := range slices.Compact(changed) {
-		was, _ := old.Owners.Get(key)
-		is, _ := z.Owners.Get(key)
-		if shapeIn(old, key, was) != shapeIn(z, key, is) && (above(old, key) || above(z, key)) {
+		oldOwner, _ := old.Owners.Get(key)
+		newOwner, _ := z.Owners.Get(key)
+		if flagsOrZero(old, key, oldOwner) != flagsOrZero(z, key, newOwner) && (hasDescendants(old, key) || hasDescendants(z, key)) {
 			return false
 		}
-		if !u.put(number, z, key, is) {
+		if !u.setOwner(id, z, key, newOwner) {
 			return false
 		}
 	}
@@ -60,111 +60,111 @@ func (u *updating) zone(number uint32, apex string, z *snapshot.Zone) bool {
 
 // setOwner sets the entry of a name to owner o, or marks it deleted if o is nil. It returns false if the index must be
 // rebuilt instead.
-func (u *updating) put(number uint32, z *snapshot.Zone, key string, o *policy.Owner) bool {
+func (u *indexUpdate) setOwner(id uint32, z *snapshot.Zone, key string, o *policy.Owner) bool {
 	var w wireName
 	w.setKey(key)
-	name, sum := w.from(0), w.sum(0)
-	at, ok := u.number(u.table, name, sum)
-	if !ok && u.newer != nil {
-		at, ok = u.number(u.newer, name, sum)
+	name, hash := w.suffix(0), w.hash(0)
+	at, ok := u.lookupID(u.table, name, hash)
+	if !ok && u.overflow != nil {
+		at, ok = u.lookupID(u.overflow, name, hash)
 	}
-	vacant := !ok || u.seat(at).owner == nil // a cut may have been added above a deleted name
-	if ok && u.seat(at).zone != number || vacant && (o == nil || u.hidden(number, &w)) {
+	vacant := !ok || u.entry(at).owner == nil // a cut may have been added above a deleted name
+	if ok && u.entry(at).zone != id || vacant && (o == nil || u.isOccluded(id, &w)) {
 		return true // in a child zone, occluded, or already absent
 	}
-	s := seat{owner: o, zone: number, shape: shapeIn(z, key, o)}
+	s := nameEntry{owner: o, zone: id, flags: flagsOrZero(z, key, o)}
 	if o != nil && z.Owners.Has(key+"*\x00") {
-		s.shape |= hasStar
+		s.flags |= hasWildcard
 	}
 	if ok {
-		s.fill(name, len(z.Name))
-		u.lead(&s)
-		*u.write(at) = s
+		s.prepack(name, len(z.Name))
+		u.linkCNAME(&s)
+		*u.mutableEntry(at) = s
 		return true
 	}
-	return u.seatNew(key, s)
+	return u.insertNew(key, s)
 }
 
 // The index is rebuilt once the overflow table holds more than minOverflowLimit names, and more than 1/overflowDivisor
 // of those in the main table.
 const (
-	leastNewer = 1 << 12
-	partNewer  = 4
+	minOverflowLimit = 1 << 12
+	overflowDivisor  = 4
 )
 
 // insertNew adds a new name to the overflow table. It returns false if that table is so large that the index should be
 // rebuilt.
-func (u *updating) seatNew(key string, s seat) bool {
+func (u *indexUpdate) insertNew(key string, s nameEntry) bool {
 	switch {
-	case u.newer == nil:
-		u.newer = newTable(leastNewer / 8)
-	case u.newer.used*3 > len(u.newer.slots)*2:
-		if u.newer.used > max(leastNewer, u.table.used/partNewer) {
+	case u.overflow == nil:
+		u.overflow = newHashTable(minOverflowLimit / 8)
+	case u.overflow.used*3 > len(u.overflow.slots)*2:
+		if u.overflow.used > max(minOverflowLimit, u.table.used/overflowDivisor) {
 			return false
 		}
-		larger := newTable(2 * len(u.newer.slots))
-		for _, slot := range u.newer.slots {
-			if slot.number > 0 {
-				larger.put(u.sumOf(slot.number-1), slot.number-1)
+		larger := newHashTable(2 * len(u.overflow.slots))
+		for _, slot := range u.overflow.slots {
+			if slot.id > 0 {
+				larger.put(u.hashOf(slot.id-1), slot.id-1)
 			}
 		}
-		u.newer = larger
-	case !u.adding:
-		u.newer = &table{slots: slices.Clone(u.newer.slots), used: u.newer.used}
+		u.overflow = larger
+	case !u.overflowCopied:
+		u.overflow = &hashTable{slots: slices.Clone(u.overflow.slots), used: u.overflow.used}
 	}
-	u.adding = true
-	if u.count&(1<<seatBits-1) != 0 {
-		u.write(u.count)
+	u.overflowCopied = true
+	if u.count&(1<<chunkBits-1) != 0 {
+		u.mutableEntry(u.count)
 	} else {
-		u.own[u.count>>seatBits] = true
+		u.copied[u.count>>chunkBits] = true
 	}
-	u.sit(u.newer, key, s)
-	u.lead(u.seat(u.count - 1))
+	u.insert(u.overflow, key, s)
+	u.linkCNAME(u.entry(u.count - 1))
 	return true
 }
 
 // mutableEntry returns the entry with the given ID, after copying its chunk if that is shared.
-func (u *updating) write(number uint32) *seat {
-	if c := number >> seatBits; !u.own[c] {
+func (u *indexUpdate) mutableEntry(id uint32) *nameEntry {
+	if c := id >> chunkBits; !u.copied[c] {
 		own := *u.chunks[c]
-		u.chunks[c], u.own[c] = &own, true
+		u.chunks[c], u.copied[c] = &own, true
 	}
-	return u.seat(number)
+	return u.entry(id)
 }
 
 // hashOf returns the hash of the name with the given ID.
-func (u *updating) sumOf(number uint32) uint64 {
-	s := u.seat(number)
-	below := s.short[:min(int(s.below), len(s.short))]
-	if int(s.below) > len(s.short) {
-		below = []byte(s.text[:s.below])
+func (u *indexUpdate) hashOf(id uint32) uint64 {
+	s := u.entry(id)
+	below := s.inlinePrefix[:min(int(s.prefixLen), len(s.inlinePrefix))]
+	if int(s.prefixLen) > len(s.inlinePrefix) {
+		below = []byte(s.packed[:s.prefixLen])
 	}
 	var w wireName
 	w.set(append(slices.Clone(below), u.zones[s.zone].name...))
-	return w.sum(0)
+	return w.hash(0)
 }
 
 // isOccluded reports whether an unindexed name lies below a cut, a DNAME or a child zone.
-func (u *updating) hidden(number uint32, w *wireName) bool {
+func (u *indexUpdate) isOccluded(id uint32, w *wireName) bool {
 	for at := 0; w.buf[at] != 0; {
 		at += 1 + int(w.buf[at])
-		if s := u.find(w.from(at), w.sum(at)); s != nil {
-			return s.zone != number || s.shape&(isCut|isDNAME) != 0
+		if s := u.find(w.suffix(at), w.hash(at)); s != nil {
+			return s.zone != id || s.flags&(isCut|isDNAME) != 0
 		}
 	}
 	return true
 }
 
 // flagsOrZero is like flagsOf, but accepts a nil owner.
-func shapeIn(z *snapshot.Zone, key string, o *policy.Owner) shape {
+func flagsOrZero(z *snapshot.Zone, key string, o *policy.Owner) entryFlags {
 	if o == nil {
 		return 0
 	}
-	return shapeOf(z, key, o)
+	return flagsOf(z, key, o)
 }
 
 // hasDescendants reports whether a zone has names below the one with the given sort key.
-func above(z *snapshot.Zone, key string) (found bool) {
+func hasDescendants(z *snapshot.Zone, key string) (found bool) {
 	z.Owners.From(key, func(other string, _ *policy.Owner) bool {
 		found = other != key && strings.HasPrefix(other, key)
 		return other == key

@@ -66,51 +66,51 @@ type Responder struct {
 		Cost                time.Duration // of the work that was over the budget
 	}
 
-	view   *View
-	req    *Request
-	q      *wire.Query
-	b      wire.Builder
-	extra  wire.Extra
-	baked  [cookie.Size]byte // backs extra.Cookie
-	name   *wireName         // the name being resolved
-	own    wireName          // backs name, as parsed backs q, without a batch lookup
-	parsed wire.Query
-	other  wireName // a second name, looked up for additional data
-	star   wireName
-	key    key // of name, for lookups that need canonical order
-	glue   key
+	view         *View
+	req          *Request
+	q            *wire.Query
+	b            wire.Builder
+	extra        wire.Extra
+	cookieBuf    [cookie.Size]byte // backs extra.Cookie
+	name         *wireName         // the name being resolved
+	nameBuf      wireName          // backs name, as parsed backs q, without a batch lookup
+	parsed       wire.Query
+	other        wireName // a second name, looked up for additional data
+	wildcardName wireName
+	key          sortKey // of name, for lookups that need canonical order
+	scratchKey   sortKey
 
-	starred [policy.MaxName]byte
+	wildcardBuf [policy.MaxName]byte
 
-	rcode    uint16
-	flags    uint16
-	scope    uint8
-	asked    snapshot.Query // its Client and Bits are the same for a whole chain
-	withheld uint8          // ECS scope of a service that has no data for this client
-	picks    picks
+	rcode       uint16
+	flags       uint16
+	scope       uint8
+	clientQuery snapshot.Query // its Client and Bits are the same for a whole chain
+	noDataScope uint8          // ECS scope of a service that has no data for this client
+	picks       picks
 
-	links  [maxChain]int           // offsets in the message of the chain's owner names
-	dnames [maxChain]*policy.RRset // DNAMEs already in the answer
-	given  int                     // how many of them
-	made   [2][policy.MaxName]byte // synthesized names, used alternately
-	turn   int
+	chainOffsets     [maxChain]int           // offsets in the message of the chain's owner names
+	dnames           [maxChain]*policy.RRset // DNAMEs already in the answer
+	dnameCount       int                     // how many of them
+	synthesized      [2][policy.MaxName]byte // synthesized names, used alternately
+	synthesizedIndex int
 
-	leads struct { // the answer's SVCB or HTTPS RRset; data is nil for none
+	svcb struct { // the answer's SVCB or HTTPS RRset; data is nil for none
 		name wire.Ref
 		data [][]byte
 	}
-	seen   [maxVisited][]byte // names looked up for additional data
-	visits int
+	visited      [maxVisited][]byte // names looked up for additional data
+	visitedCount int
 
-	fullSize, modestSize int // the size limit without and with Amplification
+	fullSize, amplificationSize int // the size limit without and with Amplification
 
-	secured bool // the response includes data from a signed zone
-	prepaid bool // the next signature is already charged to the budget
-	proofs  []proof
-	subject sigcache.Subject
-	next    wireName  // next name of the NSEC record being built
-	types   []uint16  // its type bitmap
-	record  [1][]byte // its RDATA
+	hasSignedData bool // the response includes data from a signed zone
+	prepaid       bool // the next signature is already charged to the budget
+	proofs        []proof
+	subject       sigcache.Subject
+	next          wireName  // next name of the NSEC record being built
+	types         []uint16  // its type bitmap
+	record        [1][]byte // its RDATA
 }
 
 // Respond appends the response to a request to dst, or returns dst unchanged if there is none. No query should make it
@@ -118,7 +118,7 @@ type Responder struct {
 func (r *Responder) Respond(v *View, dst []byte, req *Request) []byte {
 	r.Outcome.Answered, r.Outcome.Truncated, r.Outcome.Verified = true, false, false
 	r.Outcome.Rcode, r.Outcome.Zone = wire.NoError, 0
-	r.Outcome.Amplified, r.Outcome.Obstacle, r.secured, r.prepaid = false, NoObstacle, false, req.Waited
+	r.Outcome.Amplified, r.Outcome.Obstacle, r.hasSignedData, r.prepaid = false, NoObstacle, false, req.Waited
 	r.picks.n = 0
 	verdict := wire.OK
 	if a := req.Asked; a != nil {
@@ -144,25 +144,25 @@ func (r *Responder) Respond(v *View, dst []byte, req *Request) []byte {
 		}
 	}
 	r.begin(v, dst, req, verdict)
-	if req.Asked != nil && r.direct(req.Asked) {
+	if req.Asked != nil && r.tryFastPath(req.Asked) {
 		return r.finish()
 	}
-	if rcode := r.refusal(verdict); rcode != wire.NoError {
+	if rcode := r.rejectionRcode(verdict); rcode != wire.NoError {
 		r.rcode = rcode
 	} else if text := r.chaosText(); text != "" {
-		r.chaos(text)
+		r.writeChaos(text)
 	} else if verdict != wire.NoQuestion {
-		r.client()
-		if r.resolve(); r.secured {
+		r.identifyClient()
+		if r.resolve(); r.hasSignedData {
 			r.endSigned()
 		}
-		r.additional()
+		r.addSVCBAdditionals()
 	}
 	return r.finish()
 }
 
 // paddingBlock is the block size in bytes that responses are padded to (RFC 8467 section 4.1).
-const padTo = 468
+const paddingBlock = 468
 
 // headerOnly appends an error response that consists of a header only.
 func (r *Responder) headerOnly(dst []byte, rcode uint16) []byte {
@@ -173,7 +173,7 @@ func (r *Responder) headerOnly(dst []byte, rcode uint16) []byte {
 // begin resets the responder, computes the size limit and the EDNS options, and starts the response message.
 func (r *Responder) begin(v *View, dst []byte, req *Request, verdict wire.Verdict) {
 	r.view, r.req = v, req
-	r.rcode, r.flags, r.scope, r.withheld = wire.NoError, r.q.Flags&wire.FlagRD, 0, 0
+	r.rcode, r.flags, r.scope, r.noDataScope = wire.NoError, r.q.Flags&wire.FlagRD, 0, 0
 	q := r.q
 	limit, reserve := wire.MinUDP, 0
 	if req.TCP {
@@ -185,8 +185,8 @@ func (r *Responder) begin(v *View, dst []byte, req *Request, verdict wire.Verdic
 		}
 		r.extra = wire.Extra{}
 		r.extra.Size, r.extra.DO, r.extra.EDELimit = r.UDPSize, q.DO, wire.MaxTCP
-		r.cookie(verdict)
-		if r.forgeable() {
+		r.processCookie(verdict)
+		if r.spoofable() {
 			r.extra.EDELimit = len(req.Packet)
 		}
 		if req.TCP {
@@ -196,7 +196,7 @@ func (r *Responder) begin(v *View, dst []byte, req *Request, verdict wire.Verdic
 				r.extra.Keepalive = r.Keepalive
 			}
 			if q.Padding && req.Encrypted {
-				r.extra.PadTo = padTo
+				r.extra.PadTo = paddingBlock
 			}
 		}
 		if q.NSID {
@@ -210,13 +210,13 @@ func (r *Responder) begin(v *View, dst []byte, req *Request, verdict wire.Verdic
 	if req.MaxUDP > 0 && !req.TCP {
 		limit = min(limit, int(req.MaxUDP))
 	}
-	r.fullSize, r.modestSize = limit, r.amplified(limit)
-	r.b.Start(dst, q, r.modestSize, reserve)
+	r.fullSize, r.amplificationSize = limit, r.amplificationLimit(limit)
+	r.b.Start(dst, q, r.amplificationSize, reserve)
 }
 
 // rejectionRcode returns the RCODE for a query that is answered without a lookup, or NoError. It also sets any extended
 // error.
-func (r *Responder) refusal(verdict wire.Verdict) uint16 {
+func (r *Responder) rejectionRcode(verdict wire.Verdict) uint16 {
 	q := r.q
 	if q.EDNS && q.Version != 0 {
 		// Nothing is echoed, because the options and flags of another version are unknown.
@@ -227,7 +227,7 @@ func (r *Responder) refusal(verdict wire.Verdict) uint16 {
 	}
 	switch {
 	case verdict == wire.NoQuestion:
-		return r.cookieOnly()
+		return r.cookieOnlyRcode()
 	case q.Type == typeMAILA || q.Type == typeMAILB:
 		r.extra.EDE = wire.NotSupported
 		return wire.NotImp
@@ -257,14 +257,14 @@ const (
 func (r *Responder) finish() []byte {
 	r.Outcome.Rcode = r.rcode
 	r.Outcome.Truncated = r.flags&wire.FlagTC != 0
-	if r.Outcome.Class = r.classify(); r.Outcome.Class == limit.Error {
+	if r.Outcome.Class = r.rateLimitClass(); r.Outcome.Class == limit.Error {
 		r.Outcome.Zone = 0 // errors are rate-limited per client network only
 	}
 	if !r.q.EDNS {
 		return r.b.Finish(r.flags, r.rcode, nil)
 	}
-	r.trim()
-	r.Outcome.Amplified = r.secured && r.b.Room() < r.fullSize-r.modestSize && r.q.DO
-	r.extra.Scope = r.scopeToTell()
+	r.trimErrorOptions()
+	r.Outcome.Amplified = r.hasSignedData && r.b.Room() < r.fullSize-r.amplificationSize && r.q.DO
+	r.extra.Scope = r.responseScope()
 	return r.b.Finish(r.flags, r.rcode, &r.extra)
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // answerCases is a table of questions and their expected response sections.
-type cases []struct {
+type answerCases []struct {
 	name, typ  string
 	rcode      int
 	answer     string // all records, in order
@@ -20,14 +20,14 @@ type cases []struct {
 	additional string
 }
 
-func (cs cases) run(t *testing.T, v *View) {
+func (cs answerCases) run(t *testing.T, v *View) {
 	t.Helper()
 	for _, c := range cs {
 		m := ask(t, v, c.name, dns.StringToType[c.typ])
 		referral := c.answer == "" && strings.Contains(c.authority, " NS ")
 		switch {
-		case m.Rcode != c.rcode, text(m.Answer) != c.answer, text(m.Extra) != c.additional,
-			!strings.HasPrefix(text(m.Ns), c.authority), c.authority == "" && len(m.Ns) > 0,
+		case m.Rcode != c.rcode, formatRRs(m.Answer) != c.answer, formatRRs(m.Extra) != c.additional,
+			!strings.HasPrefix(formatRRs(m.Ns), c.authority), c.authority == "" && len(m.Ns) > 0,
 			m.Authoritative == (referral || c.rcode == dns.RcodeRefused), m.RecursionAvailable, m.Truncated:
 			t.Errorf("%s %s: want rcode %d\n  answer %s\n  authority %s\n  additional %s\ngot\n%v",
 				c.name, c.typ, c.rcode, c.answer, c.authority, c.additional, m)
@@ -51,7 +51,7 @@ subdel IN NS ns.example.com.
 subdel IN NS ns.example.net.
 `}), snapshot.Local{})
 	const soa = "example. 3600 SOA"
-	cases{
+	answerCases{
 		{"host3.example", "MX", 0, "host3.example. 3600 MX 10 host1.example.", "", ""},
 		{"host3.example", "A", 0, "", soa, ""},
 		{"foo.bar.example", "TXT", 0, `foo.bar.example. 3600 TXT "this is a wildcard"`, "", ""},
@@ -65,7 +65,7 @@ subdel IN NS ns.example.net.
 	}.run(t, v)
 }
 
-func TestNames(t *testing.T) {
+func TestChainsDelegationsAndDNAMEs(t *testing.T) {
 	deep := strings.Repeat("a123456789.", 22) // 242 bytes in wire format
 	v := viewOf(t, stateOf(t, map[string]string{
 		"example.test": `$TTL 300
@@ -141,7 +141,7 @@ www IN A 192.0.2.3
 	const soa = "example.test. 60 SOA"
 	const cut = "cut.example.test. 300 NS ns.cut.example.test.; cut.example.test. 300 NS ns.sib.example.test.; cut.example.test. 300 NS ns.other.org.; cut.example.test. 300 NS ns1.example.test."
 	const glue = "ns.cut.example.test. 300 A 192.0.2.9; ns.cut.example.test. 300 AAAA 2001:db8::9; ns.sib.example.test. 300 A 192.0.2.10; ns1.example.test. 300 A 192.0.2.53"
-	cases{
+	answerCases{
 		{"b.c.example.test", "A", 0, "", soa, ""},                    // an empty non-terminal
 		{"x.b.c.example.test", "A", 3, "", soa, ""},                  // below it, but missing
 		{"a.b.c.example.test", "MX", 0, "", soa, ""},                 // NODATA
@@ -211,7 +211,7 @@ func TestANY(t *testing.T) {
 		"other.test":       "other.test. 300 NS ns1.example.test.",
 		"ext.example.test": "ext.example.test. 25 CNAME lb.elsewhere.net.",
 	} {
-		if m := ask(t, v, name, dns.TypeANY); text(m.Answer) != want || m.Truncated || len(m.Ns) > 0 {
+		if m := ask(t, v, name, dns.TypeANY); formatRRs(m.Answer) != want || m.Truncated || len(m.Ns) > 0 {
 			t.Errorf("ANY %s: %v", name, m)
 		}
 	}

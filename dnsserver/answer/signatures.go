@@ -12,8 +12,8 @@ import (
 // The debts of the signing budget at which signing stops. It stops first for names that clients invent, so that a flood
 // of them cannot keep the zone's own records, such as the answer after a failover, from being signed.
 const (
-	inventedDebt = 20 * time.Millisecond
-	dataDebt     = 400 * time.Millisecond
+	maxInventedDebt = 20 * time.Millisecond
+	maxDataDebt     = 400 * time.Millisecond
 )
 
 // Obstacle is the reason why a response could not be signed.
@@ -29,7 +29,7 @@ const (
 )
 
 // signingContext identifies the zone and owner of an RRset, which determine its signatures.
-type origin struct {
+type signingContext struct {
 	zone     *zone
 	owner    *policy.Owner // holds the signatures in a presigned zone
 	name     []byte        // the owner name that is signed, in lower case
@@ -38,31 +38,33 @@ type origin struct {
 
 // signingContextOf returns the signing context of the records at p, the match for name. It is valid until the next
 // call.
-func (r *Responder) originOf(p *place, name *wireName) origin {
-	o := origin{zone: p.zone, owner: p.owner, name: ancestor(name.from(0), name.labels, p.depth)}
-	if p.expanded() {
+func (r *Responder) signingContextOf(p *match, name *wireName) signingContext {
+	o := signingContext{zone: p.zone, owner: p.owner, name: ancestor(name.suffix(0), name.labels, p.depth)}
+	if p.needsWildcardProof() {
 		o.name = r.wildcardAt(name, int(p.encloser))
 	} else {
-		o.invented = p.wild || p.kind == nothing
+		o.invented = p.wildcard || p.kind == nameMissing
 	}
 	return o
 }
 
 // needsWildcardProof reports whether the records at p, in a signed zone, carry a wildcard's signatures, which need a
 // proof that the name does not exist. Compact denial instead signs them as if the name existed (RFC 9824 section 3.3).
-func (p *place) expanded() bool { return p.wild && p.zone.security.denial != policy.DenialCompact }
+func (p *match) needsWildcardProof() bool {
+	return p.wildcard && p.zone.security.denial != policy.DenialCompact
+}
 
 // wildcardAt returns the wildcard below name's ancestor with the given number of labels. It is valid until the next
 // call.
 func (r *Responder) wildcardAt(name *wireName, labels int) []byte {
-	return append(append(r.starred[:0], 1, '*'), ancestor(name.from(0), name.labels, labels)...)
+	return append(append(r.wildcardBuf[:0], 1, '*'), ancestor(name.suffix(0), name.labels, labels)...)
 }
 
 // writeSigned writes an RRset and, if DO is set, its signatures. It writes both or neither, and reports which. set.TTL
 // is the original TTL, and ttl is the one to send.
-func (r *Responder) signed(section wire.Section, name wire.Ref, from *origin, set policy.RRset, ttl uint32) bool {
+func (r *Responder) writeSigned(section wire.Section, name wire.Ref, from *signingContext, set policy.RRset, ttl uint32) bool {
 	mark := r.b.Mark()
-	if r.b.RRset(section, name, set.Type, ttl, set.Data) && (!r.q.DO || r.signatures(section, name, from, set, ttl)) {
+	if r.b.RRset(section, name, set.Type, ttl, set.Data) && (!r.q.DO || r.writeSignatures(section, name, from, set, ttl)) {
 		return true
 	}
 	r.b.Back(mark)
@@ -71,10 +73,10 @@ func (r *Responder) signed(section wire.Section, name wire.Ref, from *origin, se
 
 // writeSignatures writes the RRSIG records of an RRset, signing it if they are not cached. It returns false if they do
 // not fit, or if there is an obstacle.
-func (r *Responder) signatures(section wire.Section, name wire.Ref, from *origin, set policy.RRset, ttl uint32) bool {
+func (r *Responder) writeSignatures(section wire.Section, name wire.Ref, from *signingContext, set policy.RRset, ttl uint32) bool {
 	keys := from.zone.security.keys
 	if keys == nil {
-		return r.presigned(section, name, from.owner, set.Type, ttl)
+		return r.writePresigned(section, name, from.owner, set.Type, ttl)
 	}
 	r.subject.Set(keys, from.name, set)
 	r.subject.Invented = from.invented
@@ -86,7 +88,7 @@ func (r *Responder) signatures(section wire.Section, name wire.Ref, from *origin
 }
 
 // writePresigned writes a presigned zone's stored RRSIG records for a type, and reports whether they fit.
-func (r *Responder) presigned(section wire.Section, name wire.Ref, o *policy.Owner, covered uint16, ttl uint32) bool {
+func (r *Responder) writePresigned(section wire.Section, name wire.Ref, o *policy.Owner, covered uint16, ttl uint32) bool {
 	all := o.Find(policy.TypeRRSIG)
 	if all == nil {
 		return true
@@ -103,7 +105,7 @@ func (r *Responder) presigned(section wire.Section, name wire.Ref, o *policy.Own
 
 // signNow signs r.subject if the budget allows it, and otherwise records the obstacle.
 func (r *Responder) signNow() (made sigcache.Signatures, ok bool) {
-	if r.Outcome.Obstacle != NoObstacle || !r.afford(r.subject.Cost(), r.subject.Invented) {
+	if r.Outcome.Obstacle != NoObstacle || !r.chargeBudget(r.subject.Cost(), r.subject.Invented) {
 		return made, false
 	}
 	made, err := r.Signatures.Sign(&r.subject, r.req.SigningTime)
@@ -115,16 +117,16 @@ func (r *Responder) signNow() (made sigcache.Signatures, ok bool) {
 
 // chargeBudget charges cost to the signing budget. If the budget is exhausted, it records the obstacle and returns
 // false.
-func (r *Responder) afford(cost time.Duration, invented bool) bool {
-	budget, most := r.req.Budget, dataDebt
+func (r *Responder) chargeBudget(cost time.Duration, invented bool) bool {
+	budget, maxDebt := r.req.Budget, maxDataDebt
 	if invented {
-		most = inventedDebt
+		maxDebt = maxInventedDebt
 	}
 	switch {
 	case budget == nil || r.req.Trusted:
 	case r.prepaid:
 		r.prepaid = false
-	case !r.req.Waited && budget.Debt(r.req.Mono) > most:
+	case !r.req.Waited && budget.Debt(r.req.Mono) > maxDebt:
 		r.Outcome.Obstacle, r.Outcome.Cost = OverBudget, cost
 		return false
 	default:
@@ -136,9 +138,9 @@ func (r *Responder) afford(cost time.Duration, invented bool) bool {
 // beginSigned prepares for the first signed zone that a response touches. With DO set, the amplification factor no
 // longer limits the size: the server limits such responses by bytes per second.
 func (r *Responder) beginSigned() {
-	r.secured, r.proofs = true, r.proofs[:0]
+	r.hasSignedData, r.proofs = true, r.proofs[:0]
 	if r.q.DO {
-		r.b.Widen(r.fullSize - r.modestSize)
+		r.b.Widen(r.fullSize - r.amplificationSize)
 	}
 }
 
@@ -150,7 +152,7 @@ func (r *Responder) endSigned() {
 		return
 	}
 	r.b.Clear(r.q)
-	r.leads.data = nil
+	r.svcb.data = nil
 	if r.Outcome.Obstacle == NoKey {
 		r.rcode, r.flags, r.extra.EDE = wire.ServFail, r.flags&wire.FlagRD, wire.NotReady
 	}

@@ -23,48 +23,48 @@ func randomName(t *rapid.T, zone string, least, most int) string {
 }
 
 // randomEdit puts an RRset or a service at a random name, or deletes its records.
-func (l *lab) randomEdit(t *rapid.T, zone string, steered bool) {
+func (f *fixture) randomEdit(t *rapid.T, zone string, steered bool) {
 	name := randomName(t, zone, 1, 3)
 	target := randomName(t, rapid.SampledFrom(randomZones).Draw(t, "target"), 0, 2)
 	choices := []string{"A 192.0.2.1", "TXT x", "CNAME " + target, "MX 1 Mail." + target, "HTTPS 1 " + target, "", "NSEC stale. A"}
 	if name[0] != '*' {
 		choices = append(choices, "NS "+target, "NS "+target+"|DS 1 13 2 "+strings.Repeat("ab", 32), "DNAME "+target)
 	}
-	if l.state.Services.Has(policy.MustName(name).String()) {
-		l.state.Services = l.state.Services.Copy()
-		l.state.Services.Delete(policy.MustName(name).String())
+	if f.state.Services.Has(policy.MustName(name).String()) {
+		f.state.Services = f.state.Services.Copy()
+		f.state.Services.Delete(policy.MustName(name).String())
 	}
 	if steered && rapid.IntRange(0, 3).Draw(t, "steer") == 0 {
-		l.put(zone, name)
-		l.steer(name, rapid.SliceOfNDistinct(rapid.SampledFrom([]string{"us", "four", "out"}), 1, 2, rapid.ID).Draw(t, "pools")...)
+		f.put(zone, name)
+		f.steer(name, rapid.SliceOfNDistinct(rapid.SampledFrom([]string{"us", "four", "out"}), 1, 2, rapid.ID).Draw(t, "pools")...)
 		return
 	}
-	l.put(zone, name, strings.FieldsFunc(rapid.SampledFrom(choices).Draw(t, "records"), func(r rune) bool { return r == '|' })...)
+	f.put(zone, name, strings.FieldsFunc(rapid.SampledFrom(choices).Draw(t, "records"), func(r rune) bool { return r == '|' })...)
 }
 
 // presign replaces a zone with its signed form, as if it had been transferred from a primary.
-func (l *lab) presign(zone string) {
+func (f *fixture) presign(zone string) {
 	key := keyOf(zone)
-	signer, err := sign.Open(l.state.Signings.Ref(key), unsealed)
-	l.must(err)
-	plain, _ := l.state.Zones.Get(key)
+	signer, err := sign.Open(f.state.Signings.Ref(key), unsealPlain)
+	f.must(err)
+	plain, _ := f.state.Zones.Get(key)
 	plain, signed := plain.Copy(), policy.NewZone(plain.Name)
-	for _, set := range l.state.ServedApex(plain) {
-		l.must(plain.Set(plain.Name, set))
+	for _, set := range f.state.ServedApex(plain) {
+		f.must(plain.Set(plain.Name, set))
 	}
-	l.must(signer.Zone(plain, time.Unix(now, 0), func(name policy.Name, set policy.RRset) bool {
+	f.must(signer.Zone(plain, time.Unix(now, 0), func(name policy.Name, set policy.RRset) bool {
 		if o := signed.Owner(name); o != nil && o.Find(set.Type) != nil {
 			set.Data = append(set.Data, o.Find(set.Type).Data...)
 		}
 		return signed.Set(name, set) == nil
 	}))
-	l.fetch(signed)
+	f.setSecondaryZone(signed)
 }
 
 // Random zones of every kind, edited at random, give valid DNSSEC answers to random questions.
 func TestSignedAnswersValidate(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		l := newLab(t, randomZones...)
+		l := newFixture(t, randomZones...)
 		l.t = rt
 		l.put("one.test.", "sub.one.test.", "NS ns.test.")
 		var editable []string
@@ -87,7 +87,7 @@ func TestSignedAnswersValidate(t *testing.T) {
 			l.publish()
 			fresh := l.restarted()
 			for range 8 {
-				l.randomQuestion(rt, fresh)
+				l.checkRandomQuery(rt, fresh)
 			}
 			for _, zone := range editable {
 				l.randomEdit(rt, zone, true)
@@ -98,36 +98,36 @@ func TestSignedAnswersValidate(t *testing.T) {
 
 // checkRandomQuery validates the answer to a random query, and compares it with a restarted node's and with the answer
 // without DO.
-func (l *lab) randomQuestion(t *rapid.T, fresh *lab) {
+func (f *fixture) checkRandomQuery(t *rapid.T, fresh *fixture) {
 	name := randomName(t, rapid.SampledFrom(randomZones).Draw(t, "zone"), 0, 4)
 	if rapid.Bool().Draw(t, "capitals") {
 		name = strings.ToUpper(name)
 	}
-	q := secureQuery(name, rapid.SampledFrom([]uint16{
+	q := dnssecQuery(name, rapid.SampledFrom([]uint16{
 		dns.TypeA, dns.TypeAAAA, dns.TypeTXT, dns.TypeMX, dns.TypeDS, dns.TypeCNAME, dns.TypeDNAME, dns.TypeNS, dns.TypeHTTPS,
 		dns.TypeANY, dns.TypeNSEC, dns.TypeRRSIG, dns.TypeNSEC3, dns.TypeDNSKEY,
 	}).Draw(t, "type"))
 	q.IsEdns0().SetCo(rapid.Bool().Draw(t, "CO"))
-	l.request.Rand = rapid.SampledFrom([]uint64{0, 1<<64 - 1}).Draw(t, "rand")
-	fresh.request = l.request
-	m := l.valid(q)
-	if !bytes.Equal(l.raw(q), fresh.raw(q)) {
+	f.request.Rand = rapid.SampledFrom([]uint64{0, 1<<64 - 1}).Draw(t, "rand")
+	fresh.request = f.request
+	m := f.exchangeValidated(q)
+	if !bytes.Equal(f.exchangeRaw(q), fresh.exchangeRaw(q)) {
 		t.Fatalf("a node that has just started answers\n%v\nand not\n%v", fresh.exchange(q), m)
 	}
 	for _, rr := range m.Extra {
 		if sig, ok := rr.(*dns.RRSIG); ok {
-			_, err := l.validator().verify(sig.SignerName, m.Extra, sig.Hdr.Name, sig.TypeCovered)
-			l.must(err)
+			_, err := f.validator().verify(sig.SignerName, m.Extra, sig.Hdr.Name, sig.TypeCovered)
+			f.must(err)
 		}
 	}
 	q.IsEdns0().SetDo(false)
 	data := slices.DeleteFunc(slices.Clone(m.Answer), func(rr dns.RR) bool { return rr.Header().Rrtype == dns.TypeRRSIG })
-	plain := l.exchange(q)
-	if end := lastTarget(data); end != "" && endsBefore(m, l.validator().zoneOf(end, q.Question[0].Qtype)) {
+	plain := f.exchange(q)
+	if end := lastTarget(data); end != "" && chainEndsBefore(m, f.validator().zoneOf(end, q.Question[0].Qtype)) {
 		plain.Answer, plain.Rcode = plain.Answer[:len(data)], m.Rcode
 	}
-	if !policy.IsProof(q.Question[0].Qtype) && !strings.EqualFold(text(plain.Answer), text(data)) ||
-		strings.Contains(text(plain.Ns)+text(plain.Extra), "RRSIG") || q.IsEdns0().Co() && plain.Rcode != m.Rcode {
+	if !policy.IsProof(q.Question[0].Qtype) && !strings.EqualFold(formatRRs(plain.Answer), formatRRs(data)) ||
+		strings.Contains(formatRRs(plain.Ns)+formatRRs(plain.Extra), "RRSIG") || q.IsEdns0().Co() && plain.Rcode != m.Rcode {
 		t.Fatalf("without DO the answer is\n%v\nand with it\n%v", plain, m)
 	}
 }

@@ -20,9 +20,9 @@ import (
 )
 
 // formatType formats the records of one type, with example.test. shortened to @.
-func only(typ uint16, list []dns.RR) string {
+func formatType(typ uint16, list []dns.RR) string {
 	list = slices.DeleteFunc(slices.Clone(list), func(rr dns.RR) bool { return rr.Header().Rrtype != typ })
-	return strings.ReplaceAll(text(list), "example.test.", "@")
+	return strings.ReplaceAll(formatRRs(list), "example.test.", "@")
 }
 
 func TestDenialRecords(t *testing.T) {
@@ -45,13 +45,13 @@ func TestDenialRecords(t *testing.T) {
 		{"compact", "x.wild", dns.TypeTXT, `x.wild.@ 60 NSEC \000.x.wild.@ A RRSIG NSEC`},
 		{"compact", "x.cut", dns.TypeA, `cut.@ 60 NSEC cut\000.@ NS RRSIG NSEC`},
 	} {
-		l := signedLab(t, c.denial)
+		l := newSignedFixture(t, c.denial)
 		l.steer("mixed.example.test", "four", "out")
 		l.steer("*.mix.example.test", "four", "out")
 		l.put("example.test", "stale.example.test", "NSEC www.example.test. A")
 		l.publish()
-		m := l.valid(secureQuery(c.name+".example.test", c.typ))
-		if got := only(dns.TypeNSEC, append(m.Answer, m.Ns...)); got != c.want {
+		m := l.exchangeValidated(dnssecQuery(c.name+".example.test", c.typ))
+		if got := formatType(dns.TypeNSEC, append(m.Answer, m.Ns...)); got != c.want {
 			t.Errorf("%s, %s %s:\n got %s\nwant %s", c.denial, c.name, dns.Type(c.typ), got, c.want)
 		}
 	}
@@ -71,69 +71,69 @@ func TestChainsWithNSECStayInTheirZone(t *testing.T) {
 		{parent, "z", parent, policy.DenialNSEC, false},
 		{child, "z", parent, policy.DenialNSEC3, false},
 	} {
-		l := newLab(t, parent, child)
+		l := newFixture(t, parent, child)
 		l.put(parent, child, "NS ns.test.")
 		l.put(c.zone, "*."+c.zone, "CNAME "+c.target)
 		l.publish()
 		l.sign(parent, policy.DenialNSEC, dns.ECDSAP256SHA256)
 		l.sign(child, c.denial, dns.ECDSAP256SHA256)
 		l.publish()
-		if m := l.valid(secureQuery(c.name+"."+c.zone, dns.TypeTXT)); (only(dns.TypeSOA, m.Ns) == "") != c.ends {
+		if m := l.exchangeValidated(dnssecQuery(c.name+"."+c.zone, dns.TypeTXT)); (formatType(dns.TypeSOA, m.Ns) == "") != c.ends {
 			t.Errorf("%+v:\n%v", c, m)
 		}
 	}
 }
 
 func TestCompactNameError(t *testing.T) {
-	l := signedLab(t, policy.DenialCompact)
+	l := newSignedFixture(t, policy.DenialCompact)
 	longest := strings.Repeat(strings.Repeat("x", 63)+".", 3) + strings.Repeat("y", 48) + ".example.test"
 	for co, want := range map[bool]int{false: dns.RcodeSuccess, true: dns.RcodeNameError} {
-		q := secureQuery(longest, dns.TypeA)
+		q := dnssecQuery(longest, dns.TypeA)
 		q.IsEdns0().SetCo(co)
-		if m := l.valid(q); m.Rcode != want || m.IsEdns0().Co() != co {
+		if m := l.exchangeValidated(q); m.Rcode != want || m.IsEdns0().Co() != co {
 			t.Errorf("with CO %t:\n%v", co, m)
 		}
 	}
 }
 
 func TestOriginalTTLIsTheServicesLargest(t *testing.T) {
-	l := signedLab(t, policy.DenialNSEC)
+	l := newSignedFixture(t, policy.DenialNSEC)
 	pool := policy.Pool{Name: "flat", Region: "us", Endpoints: []policy.Endpoint{hostname("lb", "target.other.test")}}
 	pool.Endpoints[0].Resolve = "flatten"
-	with(&l.state.Pools, pool.Name, policy.Object[policy.Pool]{Rev: 1, Spec: pool})
-	service := policy.Service{Name: policy.MustName("flat.example.test"), TTL: seconds(900), Steer: policy.Steering{Pool: "flat"}}
-	with(&l.state.Services, service.ID(), policy.Object[policy.Service]{Rev: 1, Spec: service})
+	setInCopy(&l.state.Pools, pool.Name, policy.Object[policy.Pool]{Rev: 1, Spec: pool})
+	service := policy.Service{Name: policy.MustName("flat.example.test"), TTL: fixedTTL(900), Steer: policy.Steering{Pool: "flat"}}
+	setInCopy(&l.state.Services, service.ID(), policy.Object[policy.Service]{Rev: 1, Spec: service})
 	l.publish()
-	if sig := l.valid(secureQuery(service.ID(), dns.TypeA)).Answer[1].(*dns.RRSIG); sig.Hdr.Ttl != 300 || sig.OrigTtl != 900 {
+	if sig := l.exchangeValidated(dnssecQuery(service.ID(), dns.TypeA)).Answer[1].(*dns.RRSIG); sig.Hdr.Ttl != 300 || sig.OrigTtl != 900 {
 		t.Errorf("want TTL 300 and original TTL 900: %v", sig)
 	}
 }
 
 func TestSignaturesAreRenewedAndFollowKeys(t *testing.T) {
-	l, q := signedLab(t, policy.DenialNSEC3), secureQuery("far.example.test", dns.TypeA)
+	l, q := newSignedFixture(t, policy.DenialNSEC3), dnssecQuery("far.example.test", dns.TypeA)
 	for range 3 * 14 {
 		l.request.SigningTime += 86400
-		left := int64(l.valid(q).Answer[1].(*dns.RRSIG).Expiration) - l.request.SigningTime
-		if left < 7*86400 || !bytes.Equal(l.raw(q), l.restarted().raw(q)) {
+		left := int64(l.exchangeValidated(q).Answer[1].(*dns.RRSIG).Expiration) - l.request.SigningTime
+		if left < 7*86400 || !bytes.Equal(l.exchangeRaw(q), l.restarted().exchangeRaw(q)) {
 			t.Fatalf("%d s are left, or another node differs", left)
 		}
 	}
 	l.sign("example.test", policy.DenialNSEC, dns.RSASHA256, dns.ED25519)
 	l.publish()
-	l.valid(q)
+	l.exchangeValidated(q)
 }
 
 // Presigning covers the answers after a failover, even if the zone changes in between.
 func TestFailoverNeedsNoSignature(t *testing.T) {
-	l, q := signedLab(t, policy.DenialNSEC), secureQuery("app.example.test", dns.TypeA)
+	l, q := newSignedFixture(t, policy.DenialNSEC), dnssecQuery("app.example.test", dns.TypeA)
 	order := func(first, second string) {
-		s := policy.Service{Name: policy.MustName("app.example.test"), TTL: seconds(30)}
+		s := policy.Service{Name: policy.MustName("app.example.test"), TTL: fixedTTL(30)}
 		s.Steer.Failover = []policy.Branch{{Steering: policy.Steering{Pool: first}}, {Steering: policy.Steering{Pool: second}}}
-		with(&l.state.Services, s.ID(), policy.Object[policy.Service]{Rev: 1, Spec: s})
+		setInCopy(&l.state.Services, s.ID(), policy.Object[policy.Service]{Rev: 1, Spec: s})
 		l.publish()
 	}
 	order("us", "eu")
-	l.valid(q)
+	l.exchangeValidated(q)
 	cache, listed := l.responder.Signatures, 0
 	for subject := range l.view.Likely(nil) {
 		if listed++; listed == 1 && !cache.Has(subject, now) {
@@ -144,65 +144,65 @@ func TestFailoverNeedsNoSignature(t *testing.T) {
 	}
 	before := cache.Signed()
 	l.put("example.test", "new.example.test", "TXT x")
-	with(&l.state.Signings, keyOf("example.test"), *l.state.Signings.Ref(keyOf("example.test")))
+	setInCopy(&l.state.Signings, keyOf("example.test"), *l.state.Signings.Ref(keyOf("example.test")))
 	order("eu", "us")
-	if m := l.valid(q); len(m.Answer) != 3 || cache.Signed() != before {
+	if m := l.exchangeValidated(q); len(m.Answer) != 3 || cache.Signed() != before {
 		t.Errorf("%d new signatures for\n%v", cache.Signed()-before, m)
 	}
 }
 
 func TestInventedNamesLoseTheBudgetFirst(t *testing.T) {
-	l := signedLab(t, policy.DenialCompact)
+	l := newSignedFixture(t, policy.DenialCompact)
 	l.request.TCP, l.request.Budget = false, limit.NewBudget(5)
-	invented := func(i int) *dns.Msg { return secureQuery(fmt.Sprintf("x%d.example.test", i), dns.TypeA) }
+	invented := func(i int) *dns.Msg { return dnssecQuery(fmt.Sprintf("x%d.example.test", i), dns.TypeA) }
 	for i := range 100 {
-		l.raw(invented(i))
+		l.exchangeRaw(invented(i))
 	}
 	if m := l.exchange(invented(100)); !m.Truncated || len(m.Ns) > 0 {
 		t.Errorf("beyond the budget:\n%v", m)
 	}
-	l.valid(invented(0))
-	l.valid(secureQuery("www.example.test", dns.TypeA))
+	l.exchangeValidated(invented(0))
+	l.exchangeValidated(dnssecQuery("www.example.test", dns.TypeA))
 	l.request.Mono += int64(time.Second)
-	l.valid(invented(100))
+	l.exchangeValidated(invented(100))
 }
 
 func TestSignedResponsesAreWholeOrTruncated(t *testing.T) {
-	l := signedLab(t, policy.DenialNSEC3)
+	l := newSignedFixture(t, policy.DenialNSEC3)
 	l.request.TCP = false
 	for _, name := range []string{"far", "x.wild", "no.ns1", "x.cut"} {
 		for l.request.MaxUDP = 60; l.request.MaxUDP < 900; l.request.MaxUDP += 13 {
-			q := secureQuery(name+".example.test", dns.TypeAAAA)
-			if m := l.exchange(q); len(l.raw(q)) > int(l.request.MaxUDP) || m.Truncated && len(m.Answer)+len(m.Ns) > 0 {
+			q := dnssecQuery(name+".example.test", dns.TypeAAAA)
+			if m := l.exchange(q); len(l.exchangeRaw(q)) > int(l.request.MaxUDP) || m.Truncated && len(m.Answer)+len(m.Ns) > 0 {
 				t.Fatalf("within %d octets:\n%v", l.request.MaxUDP, m)
 			} else if !m.Truncated {
-				l.valid(q)
+				l.exchangeValidated(q)
 			}
 		}
 	}
 }
 
 func TestLargeZoneIsHashedInTheBackground(t *testing.T) {
-	l := newLab(t)
-	zone := otherZone + fmt.Sprintf("$GENERATE 1-%d h$ A 192.0.2.1\n", hashedAtOnce)
+	l := newFixture(t)
+	zone := otherZone + fmt.Sprintf("$GENERATE 1-%d h$ A 192.0.2.1\n", maxSyncHashNames)
 	l.state = stateOf(t, map[string]string{"other.test": zone})
 	l.sign("other.test", policy.DenialNSEC3, dns.ED25519)
 	l.publish()
 	l.put("other.test", "new.other.test", "TXT x")
 	l.publish()
-	q := secureQuery("new.other.test", dns.TypeA)
+	q := dnssecQuery("new.other.test", dns.TypeA)
 	if m := l.exchange(q); l.responder.Outcome.Obstacle != Hashing || !m.Truncated {
-		l.must(l.validator().check(m))
+		l.must(l.validator().validate(m))
 	}
-	l.valid(secureQuery("h1.other.test", dns.TypeA))
-	<-l.view.signed[policy.MustName("other.test")].hashes.done
-	l.valid(q)
+	l.exchangeValidated(dnssecQuery("h1.other.test", dns.TypeA))
+	<-l.view.signed[policy.MustName("other.test")].nsec3.done
+	l.exchangeValidated(q)
 }
 
 func TestExpiredZone(t *testing.T) {
-	l := newLab(t)
+	l := newFixture(t)
 	l.put("other.test", "to.other.test", "CNAME ns1.example.test.")
-	with(&l.state.Fetched, keyOf("example.test"), policy.Fetched{Zone: policy.MustName("example.test"), Expired: true})
+	setInCopy(&l.state.Fetched, keyOf("example.test"), policy.Fetched{Zone: policy.MustName("example.test"), Expired: true})
 	l.publish()
 	for _, name := range []string{"ns1", "www", "no", "x.cut"} {
 		if m := ask(t, l.view, name+".example.test", dns.TypeA); m.Rcode != dns.RcodeServerFailure || len(m.Answer)+len(m.Ns) > 0 {
@@ -237,16 +237,16 @@ func signedByBIND(t *testing.T, zone, options string) *policy.Zone {
 func TestZonesSignedByBIND(t *testing.T) {
 	zone := steeredZone + "*.wild 77 TXT x\na.b.deep NS ns1\nsafe NS ns1\nold DNAME wild\nsafe DS 1 13 2 " + strings.Repeat("ab", 32) + "\n"
 	for _, options := range []string{"", "-3 c0ffee -H 7", "-3 ab -H 1 -A"} {
-		l, z := newLab(t), signedByBIND(t, zone, options)
+		l, z := newFixture(t), signedByBIND(t, zone, options)
 		l.state, l.request.SigningTime = policy.NewState(), time.Now().Unix()
-		l.fetch(z)
+		l.setSecondaryZone(z)
 		for range 2 {
 			l.publish()
 			for key, o := range z.Owners.All {
 				name := policy.NameOfKey(key).FQDN()
 				for _, typ := range []uint16{dns.TypeTXT, dns.TypeDS, dns.TypeANY} {
-					l.valid(secureQuery("x."+name, typ))
-					if m := l.valid(secureQuery(name, typ)); onlyHash(o) && m.Rcode != dns.RcodeNameError {
+					l.exchangeValidated(dnssecQuery("x."+name, typ))
+					if m := l.exchangeValidated(dnssecQuery(name, typ)); isNSEC3Only(o) && m.Rcode != dns.RcodeNameError {
 						t.Errorf("%q: the owner of an NSEC3 record exists:\n%v", options, m)
 					}
 				}
@@ -256,36 +256,36 @@ func TestZonesSignedByBIND(t *testing.T) {
 	}
 }
 
-func TestAheadDecidesForTheAnswer(t *testing.T) {
-	l := signedLab(t, policy.DenialNSEC)
+func TestBatchDecisionIsUsedForTheAnswer(t *testing.T) {
+	l := newSignedFixture(t, policy.DenialNSEC)
 	l.steer("both.example.test", "four", "us")
 	l.publish()
-	ahead, q := new(Ahead), secureQuery("both.example.test", dns.TypeA)
-	l.valid(q)
+	ahead, q := new(Ahead), dnssecQuery("both.example.test", dns.TypeA)
+	l.exchangeValidated(q)
 	for rand, want := range map[uint64]string{1: "203.0.113.4", 1<<64 - 1: "203.0.113.1"} {
 		allocations := testing.AllocsPerRun(3, func() {
 			ahead.Look(l.view, 0, l.request.Packet)
 			ahead.Reach(l.view, 1, l.responder.Signatures, func(int) (netip.Addr, uint64) { return resolver, rand })
 		})
 		l.request.Asked = &ahead.Asked[0]
-		if got := l.valid(q).Answer[0].(*dns.A).A.String(); got != want || allocations > 0 {
+		if got := l.exchangeValidated(q).Answer[0].(*dns.A).A.String(); got != want || allocations > 0 {
 			t.Errorf("%s with %v allocations, want %s with none", got, allocations, want)
 		}
 	}
 }
 
 // queryFunc returns a function that answers the same query on each call.
-func (l *lab) repeater(name string) func() {
-	l.valid(secureQuery(name+".example.test", dns.TypeA))
+func (f *fixture) queryFunc(name string) func() {
+	f.exchangeValidated(dnssecQuery(name+".example.test", dns.TypeA))
 	buffer := make([]byte, 0, 1232+wire.Slack)
-	return func() { l.responder.Respond(l.view, buffer, &l.request) }
+	return func() { f.responder.Respond(f.view, buffer, &f.request) }
 }
 
 func TestSignedAnswersDoNotAllocate(t *testing.T) {
 	for _, denial := range denials {
-		l := signedLab(t, denial)
+		l := newSignedFixture(t, denial)
 		for _, name := range []string{"www", "far", "ext", "x.wild", "wild", "no", "x.cut"} {
-			if n := testing.AllocsPerRun(20, l.repeater(name)); n > 0 {
+			if n := testing.AllocsPerRun(20, l.queryFunc(name)); n > 0 {
 				t.Errorf("%s, %s: %v allocations", denial, name, n)
 			}
 		}
@@ -296,7 +296,7 @@ func BenchmarkSigned(b *testing.B) {
 	for _, denial := range denials {
 		for kind, name := range map[string]string{"steered": "www", "nxdomain": "no"} {
 			b.Run(string(denial)+"/"+kind, func(b *testing.B) {
-				respond := signedLab(b, denial).repeater(name)
+				respond := newSignedFixture(b, denial).queryFunc(name)
 				for b.Loop() {
 					respond()
 				}

@@ -46,7 +46,7 @@ func hostname(name, target string) policy.Endpoint {
 }
 
 // fixedTTL returns a TTL range of exactly n seconds.
-func seconds(n uint32) *policy.TTL {
+func fixedTTL(n uint32) *policy.TTL {
 	return &policy.TTL{Min: policy.Seconds(n), Max: policy.Seconds(n)}
 }
 
@@ -73,14 +73,14 @@ func steeredState(t testing.TB) *policy.State {
 	branch := func(pool string) policy.Branch { return policy.Branch{Steering: policy.Steering{Pool: pool}} }
 	nearest := policy.Steering{Nearest: []policy.Branch{branch("us"), branch("eu")}}
 	for _, s := range []policy.Service{
-		{Name: policy.MustName("www.example.test"), TTL: seconds(30), Steer: nearest},
-		{Name: policy.MustName("example.test"), TTL: seconds(40), Steer: policy.Steering{Pool: "us"}},
-		{Name: policy.MustName("*.wild.example.test"), TTL: seconds(20), Steer: policy.Steering{Pool: "four"}},
-		{Name: policy.MustName("ext.example.test"), TTL: seconds(25), Steer: policy.Steering{Pool: "out"}},
-		{Name: policy.MustName("int.example.test"), TTL: seconds(25), Steer: policy.Steering{Pool: "in"}},
-		{Name: policy.MustName("lb.example.test"), TTL: seconds(25), Steer: policy.Steering{Pool: "round"}},
-		{Name: policy.MustName("cut.example.test"), TTL: seconds(25), Steer: policy.Steering{Pool: "four"}},
-		{Name: policy.MustName("below.cut.example.test"), TTL: seconds(25), Steer: policy.Steering{Pool: "four"}},
+		{Name: policy.MustName("www.example.test"), TTL: fixedTTL(30), Steer: nearest},
+		{Name: policy.MustName("example.test"), TTL: fixedTTL(40), Steer: policy.Steering{Pool: "us"}},
+		{Name: policy.MustName("*.wild.example.test"), TTL: fixedTTL(20), Steer: policy.Steering{Pool: "four"}},
+		{Name: policy.MustName("ext.example.test"), TTL: fixedTTL(25), Steer: policy.Steering{Pool: "out"}},
+		{Name: policy.MustName("int.example.test"), TTL: fixedTTL(25), Steer: policy.Steering{Pool: "in"}},
+		{Name: policy.MustName("lb.example.test"), TTL: fixedTTL(25), Steer: policy.Steering{Pool: "round"}},
+		{Name: policy.MustName("cut.example.test"), TTL: fixedTTL(25), Steer: policy.Steering{Pool: "four"}},
+		{Name: policy.MustName("below.cut.example.test"), TTL: fixedTTL(25), Steer: policy.Steering{Pool: "four"}},
 	} {
 		state.Services.Set(s.ID(), policy.Object[policy.Service]{Rev: 1, Spec: s})
 	}
@@ -98,7 +98,7 @@ func steeredView(t testing.TB) *View {
 }
 
 // formatRRs formats records in order, each as "name TTL type data".
-func text(list []dns.RR) string {
+func formatRRs(list []dns.RR) string {
 	var out []string
 	for _, rr := range list {
 		out = append(out, strings.Join(strings.Fields(strings.Replace(rr.String(), "\tIN\t", "\t", 1)), " "))
@@ -139,7 +139,7 @@ func TestSteered(t *testing.T) {
 		{"none.example.test", "A", 3, "", soa},
 	} {
 		m := ask(t, v, c.name, dns.StringToType[c.typ])
-		if m.Rcode != c.rcode || text(m.Answer) != c.answer || c.authority == "" && len(m.Ns) > 0 || !strings.HasPrefix(text(m.Ns), c.authority) {
+		if m.Rcode != c.rcode || formatRRs(m.Answer) != c.answer || c.authority == "" && len(m.Ns) > 0 || !strings.HasPrefix(formatRRs(m.Ns), c.authority) {
 			t.Errorf("%s %s: want rcode %d\n  %s\n  %s\ngot %v", c.name, c.typ, c.rcode, c.answer, c.authority, m)
 		}
 		if referral := strings.Contains(c.authority, " NS"); m.Authoritative == referral {
@@ -165,11 +165,11 @@ func TestSteeredByPlace(t *testing.T) {
 		if err := m.Unpack(b); err != nil {
 			t.Fatal(err)
 		}
-		if text(m.Answer) != c.want {
-			t.Errorf("resolver %s is answered %s", c.client, text(m.Answer))
+		if formatRRs(m.Answer) != c.want {
+			t.Errorf("resolver %s is answered %s", c.client, formatRRs(m.Answer))
 		}
-		if m = askECS(t, v, "www.example.test", dns.TypeA, c.client, -1); text(m.Answer) != c.want {
-			t.Errorf("subnet of %s is answered %s", c.client, text(m.Answer))
+		if m = askECS(t, v, "www.example.test", dns.TypeA, c.client, -1); formatRRs(m.Answer) != c.want {
+			t.Errorf("subnet of %s is answered %s", c.client, formatRRs(m.Answer))
 		}
 	}
 }
@@ -276,8 +276,8 @@ func TestViewReuse(t *testing.T) {
 	if kept != v2.services.Len()-3 { // three services use the pool
 		t.Errorf("%d of %d services were taken over", kept, v2.services.Len())
 	}
-	if m := ask(t, v2, "x.wild.example.test", dns.TypeA); text(m.Answer) != "x.wild.example.test. 20 A 203.0.113.9" {
-		t.Errorf("the new view answers %s", text(m.Answer))
+	if m := ask(t, v2, "x.wild.example.test", dns.TypeA); formatRRs(m.Answer) != "x.wild.example.test. 20 A 203.0.113.9" {
+		t.Errorf("the new view answers %s", formatRRs(m.Answer))
 	}
 	v := steeredView(t)
 	if v.MaxTTL("us") != 40 || v.MaxTTL("eu") != 30 || v.MaxTTL("none") != 0 {

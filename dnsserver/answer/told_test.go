@@ -17,7 +17,7 @@ import (
 
 // genSubnet generates private and public subnets of several lengths. Configurations and clients both use it, so that
 // they overlap.
-func subnets() *rapid.Generator[netip.Prefix] {
+func genSubnet() *rapid.Generator[netip.Prefix] {
 	return rapid.Custom(func(t *rapid.T) netip.Prefix {
 		base := netip.MustParseAddr(rapid.SampledFrom([]string{"10.0.0.0", "10.1.0.0", "10.1.2.0", "10.2.0.0", "172.16.4.0", "192.168.1.0", "100.64.0.0", "91.10.0.0", "8.8.8.0", "fd00:1::", "fd00:1:2::", "2003:1::"}).Draw(t, "net"))
 		bits := rapid.SampledFrom([]int{8, 12, 16, 20, 24, 32}).Draw(t, "bits")
@@ -29,11 +29,11 @@ func subnets() *rapid.Generator[netip.Prefix] {
 }
 
 // The DNS answer and its scope match what explain reports, whatever the configuration knows about the client's network.
-func TestExplainSaysWhatIsAnswered(t *testing.T) {
+func TestExplainMatchesAnswer(t *testing.T) {
 	base := steeredState(t)
 	rapid.Check(t, func(rt *rapid.T) {
 		state := base.Clone()
-		nets := rapid.SliceOfNDistinct(subnets(), 0, 4, netip.Prefix.String)
+		nets := rapid.SliceOfNDistinct(genSubnet(), 0, 4, netip.Prefix.String)
 		for i, p := range nets.Draw(rt, "places") {
 			o := policy.PlaceOverride{CIDR: p, Country: []string{"DE", "US"}[i%2]}
 			state.Places.Set(o.ID(), policy.Object[policy.PlaceOverride]{Rev: 1, Spec: o})
@@ -51,14 +51,14 @@ func TestExplainSaysWhatIsAnswered(t *testing.T) {
 		if half > 0 {
 			steer = policy.Steering{Geo: []policy.Branch{branch("us", cidrs[:half]), branch("eu", cidrs[half:])}, Default: &policy.Steering{Pool: "four"}, Fence: rapid.Bool().Draw(rt, "fence")}
 		}
-		s := policy.Service{Name: policy.MustName("www.example.test"), TTL: seconds(30), Steer: steer}
+		s := policy.Service{Name: policy.MustName("www.example.test"), TTL: fixedTTL(30), Steer: steer}
 		if rapid.Bool().Draw(rt, "sticky") {
 			s.Sticky = &policy.Sticky{IPv4: 24, IPv6: 56}
 		}
 		state.Services.Set(s.ID(), policy.Object[policy.Service]{Rev: 1, Spec: s})
 		v := viewOf(t, state, snapshot.Local{Geo: geo.Nowhere()})
 		for range 8 {
-			client := subnets().Draw(rt, "client")
+			client := genSubnet().Draw(rt, "client")
 			m := askECS(t, v, "www.example.test", dns.TypeA, client.Addr().String(), client.Bits())
 			x, err := v.snapshot.Explain(snapshot.ExplainQuery{Name: s.Name, Type: policy.TypeA, Client: client, Told: true, Resolver: resolver})
 			if err != nil {
@@ -69,7 +69,7 @@ func TestExplainSaysWhatIsAnswered(t *testing.T) {
 				slices.Sort(d.Answers)
 				want = append(want, strings.Join(d.Answers, " "))
 			}
-			if got := addresses(m); !slices.Contains(want, got) || scopeOf(m) != int(x.Scope) {
+			if got := sortedAddresses(m); !slices.Contains(want, got) || scopeOf(m) != int(x.Scope) {
 				rt.Fatalf("%v is answered %s with scope %d, and explained %q with scope %d: %q", client, got, scopeOf(m), want, x.Scope, x.Reasons)
 			}
 		}
@@ -77,7 +77,7 @@ func TestExplainSaysWhatIsAnswered(t *testing.T) {
 }
 
 // sortedAddresses returns the A records of an answer, sorted and joined.
-func addresses(m *dns.Msg) string {
+func sortedAddresses(m *dns.Msg) string {
 	var list []string
 	for _, rr := range m.Answer {
 		list = append(list, fmt.Sprint(rr.(*dns.A).A))
@@ -116,8 +116,8 @@ func TestPrivateSubnets(t *testing.T) {
 		{"10.3.2.0", 24, "203.0.113.1", 24}, // the resolver has no location, so the first branch wins
 		{"10.0.0.0", 8, "203.0.113.1", 8},
 	} {
-		if m := askECS(t, v, "www.example.test", dns.TypeA, c.client, c.bits); addresses(m) != c.want || scopeOf(m) != c.scope {
-			t.Errorf("%s/%d is answered %s with scope %d, want %s with %d", c.client, c.bits, addresses(m), scopeOf(m), c.want, c.scope)
+		if m := askECS(t, v, "www.example.test", dns.TypeA, c.client, c.bits); sortedAddresses(m) != c.want || scopeOf(m) != c.scope {
+			t.Errorf("%s/%d is answered %s with scope %d, want %s with %d", c.client, c.bits, sortedAddresses(m), scopeOf(m), c.want, c.scope)
 		}
 	}
 }

@@ -29,7 +29,7 @@ func suffix(name string, n int) string {
 }
 
 // findRRset returns the records of a name and type in a section, and their signatures.
-func setOf(section []dns.RR, name string, typ uint16) (set []dns.RR, signatures []*dns.RRSIG) {
+func findRRset(section []dns.RR, name string, typ uint16) (set []dns.RR, signatures []*dns.RRSIG) {
 	for _, rr := range section {
 		if !strings.EqualFold(rr.Header().Name, name) {
 			continue
@@ -55,7 +55,7 @@ func (v validator) zoneOf(name string, typ uint16) (zone string) {
 
 // verify requires a valid signature for each of the zone's algorithms, and returns the signatures' label count.
 func (v validator) verify(zone string, section []dns.RR, name string, typ uint16) (labels int, err error) {
-	set, signatures := setOf(section, name, typ)
+	set, signatures := findRRset(section, name, typ)
 	labels = dns.CountLabel(name)
 	for _, want := range v.keys[zone] {
 		i := slices.IndexFunc(signatures, func(sig *dns.RRSIG) bool {
@@ -74,15 +74,15 @@ func (v validator) verify(zone string, section []dns.RR, name string, typ uint16
 }
 
 // validate validates each link of a response's CNAME chain.
-func (v validator) check(m *dns.Msg) error {
+func (v validator) validate(m *dns.Msg) error {
 	name, typ := strings.ToLower(m.Question[0].Name), m.Question[0].Qtype
 	for seen := map[string]bool{}; !seen[name] && len(seen) < maxChain; {
 		seen[name] = true
 		zone := v.zoneOf(name, typ)
-		if zone == "" || endsBefore(m, zone) && len(seen) > 1 && !answers(m, name) {
+		if zone == "" || chainEndsBefore(m, zone) && len(seen) > 1 && !hasAnswerFor(m, name) {
 			return nil
 		}
-		next, err := v.link(m, zone, name, typ)
+		next, err := v.validateLink(m, zone, name, typ)
 		if err != nil || next == "" || typ == dns.TypeCNAME || typ == dns.TypeANY {
 			return err
 		}
@@ -93,28 +93,28 @@ func (v validator) check(m *dns.Msg) error {
 
 // chainEndsBefore reports whether a response may end its chain before entering zone: it is neither a denial nor a
 // referral, and has an NSEC record from another zone.
-func endsBefore(m *dns.Msg, zone string) bool {
-	return only(dns.TypeSOA, m.Ns)+only(dns.TypeNS, m.Ns) == "" && slices.ContainsFunc(m.Ns, func(rr dns.RR) bool {
+func chainEndsBefore(m *dns.Msg, zone string) bool {
+	return formatType(dns.TypeSOA, m.Ns)+formatType(dns.TypeNS, m.Ns) == "" && slices.ContainsFunc(m.Ns, func(rr dns.RR) bool {
 		sig, ok := rr.(*dns.RRSIG)
 		return ok && sig.TypeCovered == dns.TypeNSEC && sig.SignerName != zone
 	})
 }
 
 // hasAnswerFor reports whether the answer section has a record owned by name.
-func answers(m *dns.Msg, name string) bool {
+func hasAnswerFor(m *dns.Msg, name string) bool {
 	return slices.ContainsFunc(m.Answer, func(rr dns.RR) bool { return strings.EqualFold(rr.Header().Name, name) })
 }
 
 // validateLink validates a response's data for one name, and returns the next name in the chain, or "".
-func (v validator) link(m *dns.Msg, zone, name string, typ uint16) (next string, err error) {
+func (v validator) validateLink(m *dns.Msg, zone, name string, typ uint16) (next string, err error) {
 	if typ == dns.TypeANY && len(m.Answer) > 0 {
 		typ = m.Answer[0].Header().Rrtype
 	}
-	if alias, _ := setOf(m.Answer, name, dns.TypeCNAME); alias != nil {
+	if alias, _ := findRRset(m.Answer, name, dns.TypeCNAME); alias != nil {
 		next, typ = alias[0].(*dns.CNAME).Target, dns.TypeCNAME
 	}
 	for n := dns.CountLabel(zone); n < dns.CountLabel(name); n++ {
-		if set, _ := setOf(m.Answer, suffix(name, n), dns.TypeDNAME); set != nil {
+		if set, _ := findRRset(m.Answer, suffix(name, n), dns.TypeDNAME); set != nil {
 			_, err := v.verify(zone, m.Answer, suffix(name, n), dns.TypeDNAME)
 			return next, err
 		}
@@ -123,8 +123,8 @@ func (v validator) link(m *dns.Msg, zone, name string, typ uint16) (next string,
 	if err != nil || v.keys[zone] == nil {
 		return next, err
 	}
-	if set, _ := setOf(m.Answer, name, typ); set == nil {
-		return "", v.negative(m, p, name, typ)
+	if set, _ := findRRset(m.Answer, name, typ); set == nil {
+		return "", v.validateNegative(m, p, name, typ)
 	}
 	if typ == dns.TypeRRSIG {
 		return "", nil
@@ -137,9 +137,9 @@ func (v validator) link(m *dns.Msg, zone, name string, typ uint16) (next string,
 }
 
 // validateNegative validates the proof of an NXDOMAIN, NODATA or referral.
-func (v validator) negative(m *dns.Msg, p proofs, name string, typ uint16) error {
+func (v validator) validateNegative(m *dns.Msg, p proofs, name string, typ uint16) error {
 	if i := slices.IndexFunc(m.Ns, func(rr dns.RR) bool { return rr.Header().Rrtype == dns.TypeNS }); i >= 0 {
-		return v.delegation(m, p, strings.ToLower(m.Ns[i].Header().Name))
+		return v.validateDelegation(m, p, strings.ToLower(m.Ns[i].Header().Name))
 	}
 	if _, err := v.verify(p.zone, m.Ns, p.zone, dns.TypeSOA); err != nil {
 		return err
@@ -157,30 +157,30 @@ func (v validator) negative(m *dns.Msg, p proofs, name string, typ uint16) error
 			return nil
 		}
 	}
-	if !exists || slices.Contains(types, typ) || slices.Contains(types, dns.TypeCNAME) || delegates(types) && typ != dns.TypeDS {
+	if !exists || slices.Contains(types, typ) || slices.Contains(types, dns.TypeCNAME) || isDelegationBitmap(types) && typ != dns.TypeDS {
 		return errors.New("NODATA is not proven")
 	}
 	return nil
 }
 
 // validateDelegation requires a signed DS RRset at cut, or a proof that there is none.
-func (v validator) delegation(m *dns.Msg, p proofs, cut string) error {
-	if _, signatures := setOf(m.Ns, cut, dns.TypeNS); signatures != nil {
+func (v validator) validateDelegation(m *dns.Msg, p proofs, cut string) error {
+	if _, signatures := findRRset(m.Ns, cut, dns.TypeNS); signatures != nil {
 		return errors.New("a delegation is signed")
 	}
-	if ds, _ := setOf(m.Ns, cut, dns.TypeDS); ds != nil {
+	if ds, _ := findRRset(m.Ns, cut, dns.TypeDS); ds != nil {
 		_, err := v.verify(p.zone, m.Ns, cut, dns.TypeDS)
 		return err
 	}
 	types, _ := p.types(cut)
-	if _, enclosed := p.encloser(cut); enclosed && p.optOut() || delegates(types) && !slices.Contains(types, dns.TypeDS) {
+	if _, enclosed := p.encloser(cut); enclosed && p.optOut() || isDelegationBitmap(types) && !slices.Contains(types, dns.TypeDS) {
 		return nil
 	}
 	return errors.New("the delegation is not proven to be insecure")
 }
 
 // isDelegationBitmap reports whether a type bitmap has NS but no SOA.
-func delegates(types []uint16) bool {
+func isDelegationBitmap(types []uint16) bool {
 	return slices.Contains(types, dns.TypeNS) && !slices.Contains(types, dns.TypeSOA)
 }
 
@@ -202,7 +202,7 @@ func (v validator) proofsOf(m *dns.Msg, zone string) (proofs, error) {
 		if _, err := v.verify(zone, m.Ns, sig.Hdr.Name, sig.TypeCovered); err != nil {
 			return p, err
 		}
-		set, _ := setOf(m.Ns, sig.Hdr.Name, sig.TypeCovered)
+		set, _ := findRRset(m.Ns, sig.Hdr.Name, sig.TypeCovered)
 		switch record := set[0].(type) {
 		case *dns.NSEC:
 			p.nsec = append(p.nsec, record)
@@ -221,7 +221,7 @@ func (p proofs) optOut() bool {
 func (p proofs) covering(name string) *dns.NSEC {
 	for _, n := range p.nsec {
 		from, key, to := keyOf(n.Hdr.Name), keyOf(name), keyOf(n.NextDomain)
-		foreign := strings.HasPrefix(key, from) && (delegates(n.TypeBitMap) || slices.Contains(n.TypeBitMap, dns.TypeDNAME))
+		foreign := strings.HasPrefix(key, from) && (isDelegationBitmap(n.TypeBitMap) || slices.Contains(n.TypeBitMap, dns.TypeDNAME))
 		if from < key && (key < to || to <= from) && !foreign {
 			return n
 		}
@@ -258,7 +258,7 @@ func (p proofs) encloser(name string) (string, bool) {
 	}
 	for n := dns.CountLabel(name) - 1; n >= dns.CountLabel(p.zone); n-- {
 		if types, exists := p.types(suffix(name, n)); exists {
-			return suffix(name, n), p.absent(suffix(name, n+1)) && !delegates(types) && !slices.Contains(types, dns.TypeDNAME)
+			return suffix(name, n), p.absent(suffix(name, n+1)) && !isDelegationBitmap(types) && !slices.Contains(types, dns.TypeDNAME)
 		}
 	}
 	return "", false

@@ -15,32 +15,32 @@ import (
 // format. It is immutable.
 type View struct {
 	snapshot *snapshot.Snapshot
-	services packings
-	names    *names
-	signed   map[policy.Name]*security
+	services packedServices
+	names    *nameIndex
+	signed   map[policy.Name]*zoneSecurity
 }
 
 // packedService holds the answer sets of one service in wire format.
-type packed struct {
-	service   *snapshot.Service
-	sets      []packedSet          // shared with identically steered services
-	uses      []use                // by set index
-	addresses [2]policy.AnswerKind // the kinds that answer A and AAAA; AnswerKinds if none does
+type packedService struct {
+	service      *snapshot.Service
+	sets         []packedSet          // shared with identically steered services
+	usage        []setUsage           // by set index
+	addressKinds [2]policy.AnswerKind // the kinds that answer A and AAAA; AnswerKinds if none does
 }
 
 // setUsage records one service's use of an answer set.
-type use struct {
-	last       atomic.Int64 // roughly when it was last served, by Request.Mono; 0 if never
+type setUsage struct {
+	lastServed atomic.Int64 // roughly when it was last served, by Request.Mono; 0 if never
 	signatures sigcache.Bookmark
 }
 
 // kind is like [snapshot.Service.Kind], but does not read the service for A and AAAA, the most common types.
-func (p *packed) kind(typ uint16) (k policy.AnswerKind, ok bool) {
+func (p *packedService) kind(typ uint16) (k policy.AnswerKind, ok bool) {
 	switch typ {
 	case policy.TypeA:
-		k = p.addresses[0]
+		k = p.addressKinds[0]
 	case policy.TypeAAAA:
-		k = p.addresses[1]
+		k = p.addressKinds[1]
 	default:
 		return p.service.Kind(typ)
 	}
@@ -64,11 +64,11 @@ func (s *packedSet) rrset(ttl uint32) policy.RRset {
 
 // lastServedResolution is the precision of setUsage.lastServed, in nanoseconds. Between updates, all workers share its
 // cache line without writing to it.
-const lastEvery = 1e6
+const lastServedResolution = 1e6
 
 // markServed records that an answer set was served at now.
-func (p *packed) given(set int32, now int64) {
-	if last := &p.uses[set].last; now-last.Load() > lastEvery {
+func (p *packedService) markServed(set int32, now int64) {
+	if last := &p.usage[set].lastServed; now-last.Load() > lastServedResolution {
 		last.Store(now)
 	}
 }
@@ -76,35 +76,35 @@ func (p *packed) given(set int32, now int64) {
 // NewView returns the view for a snapshot. It packs each service's answers on first use, and reuses them until the
 // service is recompiled. prev is the previous view, or nil.
 func NewView(prev *View, s *snapshot.Snapshot) *View {
-	v := &View{snapshot: s, services: packings{&s.Services}}
+	v := &View{snapshot: s, services: packedServices{&s.Services}}
 	switch { // buildSecurity comes first, so that large zones are hashed while their names are indexed
 	case prev == nil:
-		v.signed, v.names = secure(s, nil), newNames(s)
+		v.signed, v.names = buildSecurity(s, nil), newNameIndex(s)
 	case prev.snapshot.SameZones(s):
 		v.signed, v.names = prev.signed, prev.names
 		return v
 	default:
-		v.signed, v.names = secure(s, prev.signed), prev.names.update(s)
+		v.signed, v.names = buildSecurity(s, prev.signed), prev.names.update(s)
 	}
-	v.attach()
+	v.attachSecurity()
 	return v
 }
 
 // packedServices gives access to the packed answers of a snapshot's services, by index into Snapshot.Services.
-type packings struct {
-	of *snapshot.List[snapshot.Service]
+type packedServices struct {
+	list *snapshot.List[snapshot.Service]
 }
 
 // At returns the packed answers of service i.
-func (p packings) At(i int32) *packed { return packedOf(p.of.At(i)) }
+func (p packedServices) At(i int32) *packedService { return packedOf(p.list.At(i)) }
 
 // Len returns the number of services.
-func (p packings) Len() int { return p.of.Len() }
+func (p packedServices) Len() int { return p.list.Len() }
 
 // All yields the packed answers of all services.
-func (p packings) All() iter.Seq2[int, *packed] {
-	return func(yield func(int, *packed) bool) {
-		for i, service := range p.of.All() {
+func (p packedServices) All() iter.Seq2[int, *packedService] {
+	return func(yield func(int, *packedService) bool) {
+		for i, service := range p.list.All() {
 			if !yield(i, packedOf(service)) {
 				return
 			}
@@ -113,24 +113,24 @@ func (p packings) All() iter.Seq2[int, *packed] {
 }
 
 // packedOf returns a service's packed answers, packing them on first use. All views with that service share the result.
-func packedOf(service *snapshot.Service) *packed {
-	if p, ok := service.Memo.Load().(*packed); ok {
+func packedOf(service *snapshot.Service) *packedService {
+	if p, ok := service.Memo.Load().(*packedService); ok {
 		return p
 	}
-	service.Memo.CompareAndSwap(nil, pack(service))
-	return service.Memo.Load().(*packed)
+	service.Memo.CompareAndSwap(nil, packService(service))
+	return service.Memo.Load().(*packedService)
 }
 
 // packService packs a service's answers, sharing the records with identically steered services.
-func pack(service *snapshot.Service) *packed {
+func packService(service *snapshot.Service) *packedService {
 	if service.Common.Load() == nil {
 		service.Common.CompareAndSwap(nil, packSets(service.Sets))
 	}
 	sets := service.Common.Load().([]packedSet)
-	p := &packed{service: service, sets: sets, uses: make([]use, len(sets)), addresses: [2]policy.AnswerKind{policy.AnswerKinds, policy.AnswerKinds}}
+	p := &packedService{service: service, sets: sets, usage: make([]setUsage, len(sets)), addressKinds: [2]policy.AnswerKind{policy.AnswerKinds, policy.AnswerKinds}}
 	for i, typ := range [...]uint16{policy.TypeA, policy.TypeAAAA} {
 		if k, ok := service.Kind(typ); ok {
-			p.addresses[i] = k
+			p.addressKinds[i] = k
 		}
 	}
 	return p
@@ -180,12 +180,12 @@ func (v *View) MaxTTL(region string) (ttl uint32) {
 // LastGiven calls yield for each endpoint of a service that was included in an answer, by this view or an earlier one
 // with the same compiled service. at is the time of the last such answer, by Request.Mono, to about a millisecond.
 func (v *View) LastGiven(service int32, yield func(endpoint string, at int64)) {
-	p, ok := v.snapshot.Services.Last(service).Memo.Load().(*packed)
+	p, ok := v.snapshot.Services.Last(service).Memo.Load().(*packedService)
 	if !ok { // never queried
 		return
 	}
 	for i := range p.sets {
-		if at := p.uses[i].last.Load(); at != 0 {
+		if at := p.usage[i].lastServed.Load(); at != 0 {
 			for _, e := range p.service.Sets[i].Endpoints {
 				yield(e, at)
 			}

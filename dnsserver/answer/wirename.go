@@ -18,17 +18,17 @@ type wireName struct {
 
 // Name hashes are seeded with per-process secrets, so that an attacker cannot cause collisions.
 var (
-	sumSeed   = rand.Uint64()
-	sumFactor = rand.Uint64() | 1
+	hashSeed   = rand.Uint64()
+	hashFactor = rand.Uint64() | 1
 )
 
 // eachByte, multiplied by a byte, repeats that byte in all eight positions of a word.
-const eachOctet = 0x0101010101010101
+const eachByte = 0x0101010101010101
 
 // lowerWord converts eight bytes to lower case. Label lengths are never letters, so they are unchanged.
 func lowerWord(w uint64) uint64 {
-	low := w & (0x7f * eachOctet)
-	letters := (low + (0x80-'A')*eachOctet) &^ (low + (0x80-'Z'-1)*eachOctet) &^ w & (0x80 * eachOctet)
+	low := w & (0x7f * eachByte)
+	letters := (low + (0x80-'A')*eachByte) &^ (low + (0x80-'Z'-1)*eachByte) &^ w & (0x80 * eachByte)
 	return w | letters>>2
 }
 
@@ -45,27 +45,27 @@ func (w *wireName) set(name []byte) {
 }
 
 // suffix returns the ancestor that begins at byte offset at. Offset 0 gives the name itself.
-func (w *wireName) from(at int) []byte { return w.buf[at:w.length] }
+func (w *wireName) suffix(at int) []byte { return w.buf[at:w.length] }
 
 // hash returns the hash of the ancestor that begins at byte offset at.
-func (w *wireName) sum(at int) uint64 {
-	sum := sumSeed
+func (w *wireName) hash(at int) uint64 {
+	hash := hashSeed
 	for ; at+8 <= w.length; at += 8 {
-		sum = sumWord(sum, binary.LittleEndian.Uint64(w.buf[at:]))
+		hash = hashWord(hash, binary.LittleEndian.Uint64(w.buf[at:]))
 	}
-	return sumWord(sum, binary.LittleEndian.Uint64(w.buf[at:])&(1<<(8*(w.length-at))-1))
+	return hashWord(hash, binary.LittleEndian.Uint64(w.buf[at:])&(1<<(8*(w.length-at))-1))
 }
 
 // hashWord mixes eight more bytes into a hash.
-func sumWord(sum, word uint64) uint64 {
-	high, low := bits.Mul64(sum^word, sumFactor)
+func hashWord(hash, word uint64) uint64 {
+	high, low := bits.Mul64(hash^word, hashFactor)
 	return high ^ low
 }
 
 // parse parses a packet, and lowercases and hashes its name in one pass. If there is no question, the name keeps its
 // previous value.
-func (a *Asked) read(packet []byte) {
-	a.seat, a.steered, a.subject = nil, nil, nil
+func (a *Asked) parse(packet []byte) {
+	a.entry, a.steered, a.subject = nil, nil, nil
 	if a.verdict = a.query.Parse(packet); len(a.query.Name) == 0 {
 		return
 	}
@@ -73,18 +73,18 @@ func (a *Asked) read(packet []byte) {
 	w.length, w.labels = len(a.query.Name), int(a.query.Labels)
 	if packet = packet[wire.HeaderLen:cap(packet)]; w.length+8 > len(packet) { // workers' buffers have spare capacity after the name
 		w.set(packet[:w.length])
-		a.sum = w.sum(0)
+		a.hash = w.hash(0)
 		return
 	}
-	sum, i := sumSeed, 0
+	hash, i := hashSeed, 0
 	for ; i+8 <= w.length; i += 8 {
 		word := lowerWord(binary.LittleEndian.Uint64(packet[i:]))
 		binary.LittleEndian.PutUint64(w.buf[i:], word)
-		sum = sumWord(sum, word)
+		hash = hashWord(hash, word)
 	}
 	word := lowerWord(binary.LittleEndian.Uint64(packet[i:]))
 	binary.LittleEndian.PutUint64(w.buf[i:], word)
-	a.sum = sumWord(sum, word&(1<<(8*(w.length-i))-1))
+	a.hash = hashWord(hash, word&(1<<(8*(w.length-i))-1))
 }
 
 // setKey stores the name that has the given sort key.

@@ -29,10 +29,10 @@ const (
 )
 
 const (
-	version   = 1
-	maxAge    = 60 * 60 // seconds, RFC 9018 section 4.3
-	maxAhead  = 5 * 60
-	renewFrom = 30 * 60
+	version      = 1
+	maxAge       = 60 * 60 // seconds, RFC 9018 section 4.3
+	maxClockSkew = 5 * 60
+	renewAfter   = 30 * 60
 )
 
 // KeySize is the size of a server secret in bytes.
@@ -58,13 +58,13 @@ func (k *Keys) GoString() string { return "cookie keys" }
 
 // Answer fills reply with the COOKIE option data for the response, and reports whether option, the query's data, holds
 // a valid server cookie. option must have at least ClientSize bytes. now is Unix time in seconds, modulo 2^32.
-func (k *Keys) Answer(reply *[Size]byte, asked []byte, client netip.Addr, now uint32) (good bool) {
+func (k *Keys) Answer(reply *[Size]byte, option []byte, client netip.Addr, now uint32) (good bool) {
 	var renew bool
-	if good, renew = k.verified(asked, client, now); good && !renew {
-		copy(reply[:], asked)
+	if good, renew = k.validate(option, client, now); good && !renew {
+		copy(reply[:], option)
 		return true
 	}
-	copy(reply[:ClientSize], asked)
+	copy(reply[:ClientSize], option)
 	copy(reply[ClientSize:], []byte{version, 0, 0, 0})
 	binary.BigEndian.PutUint32(reply[12:], now)
 	binary.LittleEndian.PutUint64(reply[16:], k.sign.hash(reply[:16], client))
@@ -72,20 +72,20 @@ func (k *Keys) Answer(reply *[Size]byte, asked []byte, client netip.Addr, now ui
 }
 
 // validate reports whether the option data holds a valid server cookie, and whether that should be replaced.
-func (k *Keys) verified(asked []byte, client netip.Addr, now uint32) (good, renew bool) {
-	if len(asked) != Size || asked[ClientSize] != version {
+func (k *Keys) validate(option []byte, client netip.Addr, now uint32) (good, renew bool) {
+	if len(option) != Size || option[ClientSize] != version {
 		return false, false
 	}
-	age := int32(now - binary.BigEndian.Uint32(asked[12:])) // serial arithmetic (RFC 1982)
-	if age > maxAge || age < -maxAhead {
+	age := int32(now - binary.BigEndian.Uint32(option[12:])) // serial arithmetic (RFC 1982)
+	if age > maxAge || age < -maxClockSkew {
 		return false, false
 	}
-	hash := binary.LittleEndian.Uint64(asked[16:])
-	if k.sign.hash(asked[:16], client) == hash { // one 64-bit comparison takes constant time
-		return true, age > renewFrom
+	hash := binary.LittleEndian.Uint64(option[16:])
+	if k.sign.hash(option[:16], client) == hash { // one 64-bit comparison takes constant time
+		return true, age > renewAfter
 	}
 	for i := range k.verify {
-		if k.verify[i].hash(asked[:16], client) == hash {
+		if k.verify[i].hash(option[:16], client) == hash {
 			return true, true
 		}
 	}

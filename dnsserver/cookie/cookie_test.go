@@ -52,11 +52,11 @@ func TestVectors(t *testing.T) {
 
 // A cookie is valid from five minutes before its timestamp until an hour after, even when the 32-bit timestamp wraps.
 // It is replaced after half an hour.
-func TestAge(t *testing.T) {
-	k, client, asked := NewKeys(Key{1}), netip.MustParseAddr("192.0.2.1"), []byte("12345678")
+func TestCookieLifetime(t *testing.T) {
+	k, client, option := NewKeys(Key{1}), netip.MustParseAddr("192.0.2.1"), []byte("12345678")
 	for _, made := range []uint32{1_800_000_000, 5, 0, 1<<32 - 1, 1<<32 - 1000, 1<<31 - 1, 1 << 31} {
 		var first [Size]byte
-		if k.Answer(&first, asked, client, made) {
+		if k.Answer(&first, option, client, made) {
 			t.Error("a client's cookie alone is good")
 		}
 		for _, c := range []struct {
@@ -79,7 +79,7 @@ func TestAge(t *testing.T) {
 }
 
 // Changing any byte of a cookie, or the client's address, invalidates it. Other lengths and versions are never valid.
-func TestForged(t *testing.T) {
+func TestForgedCookiesAreInvalid(t *testing.T) {
 	k, client := NewKeys(Key{1}, Key{2}), netip.MustParseAddr("2001:db8::1")
 	var reply, other [Size]byte
 	k.Answer(&reply, []byte("12345678"), client, 1000)
@@ -105,11 +105,11 @@ func TestForged(t *testing.T) {
 func TestRollover(t *testing.T) {
 	before, after := Key{1}, Key{2}
 	steps := []*Keys{NewKeys(before), NewKeys(before, after), NewKeys(after, before), NewKeys(after)}
-	client, asked := netip.MustParseAddr("192.0.2.1"), []byte("12345678")
+	client, option := netip.MustParseAddr("192.0.2.1"), []byte("12345678")
 	for i := range len(steps) - 1 {
 		for _, pair := range [][2]*Keys{{steps[i], steps[i+1]}, {steps[i+1], steps[i]}} {
 			var reply, second [Size]byte
-			pair[0].Answer(&reply, asked, client, 1000)
+			pair[0].Answer(&reply, option, client, 1000)
 			if !pair[1].Answer(&second, reply[:], client, 1001) {
 				t.Errorf("between steps %d and %d a cookie is refused", i, i+1)
 			}
@@ -120,15 +120,15 @@ func TestRollover(t *testing.T) {
 func TestNoAllocation(t *testing.T) {
 	k, client := NewKeys(Key{1}, Key{2}), netip.MustParseAddr("2001:db8::1")
 	var reply [Size]byte
-	asked := append([]byte("12345678"), make([]byte, 16)...)
-	asked[8], asked[15] = 1, 1
-	if n := testing.AllocsPerRun(100, func() { k.Answer(&reply, asked, client, 2) }); n != 0 {
+	option := append([]byte("12345678"), make([]byte, 16)...)
+	option[8], option[15] = 1, 1
+	if n := testing.AllocsPerRun(100, func() { k.Answer(&reply, option, client, 2) }); n != 0 {
 		t.Errorf("%v allocations", n)
 	}
 }
 
 // No fmt verb prints a key.
-func TestPrinted(t *testing.T) {
+func TestKeysAreNotPrinted(t *testing.T) {
 	k := NewKeys(key(t, "e5e973e5a6b2a43f48e7dc849e37bfcf"))
 	for _, format := range []string{"%v", "%+v", "%#v", "%s", "%x"} {
 		if text := fmt.Sprintf(format, k); strings.Contains(text, "e5") || strings.Contains(text, "229") {
@@ -141,16 +141,16 @@ func FuzzAnswer(f *testing.F) {
 	k, client := NewKeys(Key{1}), netip.MustParseAddr("192.0.2.1")
 	f.Add([]byte("12345678"), uint32(1))
 	f.Add([]byte("12345678\x01\x00\x00\x00\x00\x00\x00\x01abcdefgh"), uint32(1))
-	f.Fuzz(func(t *testing.T, asked []byte, now uint32) {
-		if len(asked) < ClientSize {
+	f.Fuzz(func(t *testing.T, option []byte, now uint32) {
+		if len(option) < ClientSize {
 			return
 		}
 		var reply, second [Size]byte
-		good := k.Answer(&reply, asked, client, now)
-		if good && len(asked) != Size {
-			t.Errorf("good with %d octets", len(asked))
+		good := k.Answer(&reply, option, client, now)
+		if good && len(option) != Size {
+			t.Errorf("good with %d octets", len(option))
 		}
-		if string(reply[:ClientSize]) != string(asked[:ClientSize]) {
+		if string(reply[:ClientSize]) != string(option[:ClientSize]) {
 			t.Errorf("the client's cookie came back as %x", reply)
 		}
 		if !k.Answer(&second, reply[:], client, now) {

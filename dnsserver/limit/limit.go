@@ -55,14 +55,14 @@ type Key struct {
 	Class  Class
 }
 
-const cells = 1 << 17
+const numCells = 1 << 17
 
 // Limiter limits the rate of responses per Key. It is safe for concurrent use.
 type Limiter struct {
-	interval int64 // nanoseconds per response at the limit
-	burst    int64
-	k0, k1   uint64
-	until    [cells]atomic.Int64
+	interval  int64 // nanoseconds per response at the limit
+	burst     int64
+	k0, k1    uint64
+	paidUntil [numCells]atomic.Int64
 }
 
 // New returns a limiter that allows perSecond responses for each Key, from 1 to 100,000,000.
@@ -76,12 +76,12 @@ func (l *Limiter) Take(k Key, now int64) bool { return l.TakeN(k, now, 1) }
 
 // TakeN is like Take, but takes n tokens or none. It suits a limiter that counts bytes.
 func (l *Limiter) TakeN(k Key, now int64, n int) bool {
-	a, b := l.cells(network(k.Client), k)
-	return l.take(a, b, now, int64(n))
+	a, b := l.cellsFor(networkID(k.Client), k)
+	return l.takeFromCells(a, b, now, int64(n))
 }
 
 // takeFromCells charges n tokens to both cells and returns true, or charges nothing and returns false.
-func (l *Limiter) take(a, b *atomic.Int64, now, n int64) bool {
+func (l *Limiter) takeFromCells(a, b *atomic.Int64, now, n int64) bool {
 	for {
 		low, high := a, b
 		was := low.Load()
@@ -93,7 +93,7 @@ func (l *Limiter) take(a, b *atomic.Int64, now, n int64) bool {
 			return false
 		}
 		if low.CompareAndSwap(was, paid) {
-			l.pay(high, now, n)
+			l.charge(high, now, n)
 			return true
 		}
 	}
@@ -101,7 +101,7 @@ func (l *Limiter) take(a, b *atomic.Int64, now, n int64) bool {
 
 // charge adds n tokens to a key's second cell, unless that would exceed the burst. It adds rather than copying the
 // first cell's value, so that two goroutines that each took from a different cell are both counted.
-func (l *Limiter) pay(cell *atomic.Int64, now, n int64) {
+func (l *Limiter) charge(cell *atomic.Int64, now, n int64) {
 	for {
 		was := cell.Load()
 		paid := max(was, now) + n*l.interval
@@ -112,7 +112,7 @@ func (l *Limiter) pay(cell *atomic.Int64, now, n int64) {
 }
 
 // networkID returns a number that identifies the client's IPv4 /24 or IPv6 /56.
-func network(client netip.Addr) uint64 {
+func networkID(client netip.Addr) uint64 {
 	if client.Is4() {
 		ip := client.As4()
 		return uint64(binary.BigEndian.Uint32(ip[:]) >> 8) // no global IPv6 address begins with these zero bytes
@@ -122,11 +122,11 @@ func network(client netip.Addr) uint64 {
 }
 
 // cellsFor returns the two cells of a key, whose client is in the given network.
-func (l *Limiter) cells(net uint64, k Key) (a, b *atomic.Int64) {
+func (l *Limiter) cellsFor(net uint64, k Key) (a, b *atomic.Int64) {
 	var data [8 + 8 + 1]byte
 	binary.LittleEndian.PutUint64(data[:], net)
 	binary.LittleEndian.PutUint64(data[8:], k.Zone)
 	data[16] = byte(k.Class)
 	hash := siphash.Hash(l.k0, l.k1, data[:])
-	return &l.until[hash%(cells/2)], &l.until[cells/2+hash>>32%(cells/2)]
+	return &l.paidUntil[hash%(numCells/2)], &l.paidUntil[numCells/2+hash>>32%(numCells/2)]
 }

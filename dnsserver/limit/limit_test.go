@@ -13,7 +13,7 @@ func key(client string, zone uint64, class Class) Key {
 }
 
 // countAllowed returns how many of n responses, spread evenly over a duration, the limiter allows.
-func taken(l *Limiter, k Key, from, over time.Duration, n int) (passed int) {
+func countAllowed(l *Limiter, k Key, from, over time.Duration, n int) (passed int) {
 	for i := range n {
 		if l.Take(k, int64(from+over*time.Duration(i)/time.Duration(n))) {
 			passed++
@@ -35,18 +35,18 @@ func TestRate(t *testing.T) {
 		{"a hundred times", 10_000, 0, 1090, 1110},
 	} {
 		l := New(100)
-		if got := taken(l, k, time.Hour, 10*time.Second, 10*c.asked); got < c.least || got > c.most {
+		if got := countAllowed(l, k, time.Hour, 10*time.Second, 10*c.asked); got < c.least || got > c.most {
 			t.Errorf("%s: %d passed, want %d to %d", c.what, got, c.least, c.most)
 		}
 		// After a pause, the full burst is available again.
-		if got := taken(l, k, time.Hour+12*time.Second, 0, 500); got != 100 {
+		if got := countAllowed(l, k, time.Hour+12*time.Second, 0, 500); got != 100 {
 			t.Errorf("%s: then %d passed at once, want 100", c.what, got)
 		}
 	}
 }
 
 // Keys share a limit only if their network, zone and class are all equal.
-func TestKeys(t *testing.T) {
+func TestWhichKeysShareALimit(t *testing.T) {
 	base := key("192.0.2.1", 7, Answer)
 	for _, c := range []struct {
 		what string
@@ -60,8 +60,8 @@ func TestKeys(t *testing.T) {
 		{"IPv6", key("2001:db8::1", 7, Answer), false},
 	} {
 		l := New(10)
-		taken(l, base, time.Hour, 0, 100)
-		if got := taken(l, c.k, time.Hour, 0, 100); got != map[bool]int{true: 0, false: 10}[c.same] {
+		countAllowed(l, base, time.Hour, 0, 100)
+		if got := countAllowed(l, c.k, time.Hour, 0, 100); got != map[bool]int{true: 0, false: 10}[c.same] {
 			t.Errorf("%s: %d passed", c.what, got)
 		}
 	}
@@ -70,20 +70,20 @@ func TestKeys(t *testing.T) {
 		same   bool
 	}{{"2001:db8:0:ff::1", true}, {"2001:db8:0:100::1", false}} {
 		l := New(10)
-		taken(l, key("2001:db8::1", 7, Answer), time.Hour, 0, 100)
-		if got := taken(l, key(c.client, 7, Answer), time.Hour, 0, 100); (got == 0) != c.same {
+		countAllowed(l, key("2001:db8::1", 7, Answer), time.Hour, 0, 100)
+		if got := countAllowed(l, key(c.client, 7, Answer), time.Hour, 0, 100); (got == 0) != c.same {
 			t.Errorf("%s: %d passed", c.client, got)
 		}
 	}
 }
 
 // Among many keys that are over their limit, none exceeds its rate, and other keys are almost never limited.
-func TestCrowd(t *testing.T) {
+func TestHashCollisionsAreRare(t *testing.T) {
 	l := New(10)
 	now := int64(time.Hour)
 	for i := range 1000 {
 		k := Key{netip.AddrFrom4([4]byte{10, byte(i >> 8), byte(i), 1}), 1, Answer}
-		if got := taken(l, k, time.Hour, 0, 20); got > 10 {
+		if got := countAllowed(l, k, time.Hour, 0, 20); got > 10 {
 			t.Fatalf("network %d: %d passed, the rate is 10", i, got)
 		}
 	}
@@ -108,7 +108,7 @@ func TestConcurrent(t *testing.T) {
 	var wg sync.WaitGroup
 	for range takers {
 		wg.Go(func() {
-			passed.Add(int64(taken(l, k, time.Hour, 0, 1000)))
+			passed.Add(int64(countAllowed(l, k, time.Hour, 0, 1000)))
 		})
 	}
 	wg.Wait()

@@ -7,7 +7,7 @@ import (
 )
 
 // Several token caches together allow the limiter's rate, plus at most the tokens that they hold.
-func TestPurses(t *testing.T) {
+func TestTokenCachesKeepTheRate(t *testing.T) {
 	const rate, workers = 500, 4
 	l := New(rate)
 	var purses [workers]*Purse
@@ -42,7 +42,7 @@ func TestPurses(t *testing.T) {
 }
 
 // At a low rate a token cache takes one token at a time, and is exact.
-func TestPurseOfLowRate(t *testing.T) {
+func TestTokenCacheIsExactAtLowRate(t *testing.T) {
 	p := New(10).Purse()
 	passed := 0
 	for range 100 {

@@ -21,7 +21,7 @@ func (b *Bookmark) Prefetch() {
 // Find is like [Cache.Find], for the bookmarked RRset. It fails if the entry was evicted, or has another owner, other
 // keys or another period.
 func (b *Bookmark) Find(keys *Keys, owner []byte, now int64) (Signatures, bool) {
-	if e := b.entry.Load(); e != nil && !e.evicted.Load() && e.serves(keys, now) && bytes.HasPrefix(e.data, owner) {
+	if e := b.entry.Load(); e != nil && !e.evicted.Load() && e.validFor(keys, now) && bytes.HasPrefix(e.data, owner) {
 		return e.use(), true
 	}
 	return nil, false

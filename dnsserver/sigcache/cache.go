@@ -21,7 +21,7 @@ import (
 var seed = maphash.MakeSeed()
 
 // inventedDivisor reserves 1/inventedDivisor of the cache for names that clients invent.
-const inventedPart = 32
+const inventedDivisor = 32
 
 // Cache holds signatures. It is safe for concurrent use.
 type Cache struct {
@@ -33,7 +33,7 @@ type Cache struct {
 // New returns a cache that holds up to about size bytes.
 func New(unseal sign.Unseal, size int64) *Cache {
 	c := &Cache{unseal: unseal}
-	c.invented.limit = size / inventedPart
+	c.invented.limit = size / inventedDivisor
 	c.data.limit = size - c.invented.limit
 	return c
 }
@@ -44,7 +44,7 @@ type Subject struct {
 	// other.
 	Invented bool
 
-	sum     uint32 // hash of content
+	hash    uint32 // hash of content
 	keys    *Keys
 	content []byte // the owner, then the set as policy.AppendRRset writes it
 	sorted  [][]byte
@@ -58,7 +58,7 @@ func (s *Subject) Set(keys *Keys, owner []byte, set policy.RRset) {
 		set.Data = s.sorted
 	}
 	s.keys, s.content = keys, policy.AppendRRset(append(s.content[:0], owner...), set)
-	s.sum = uint32(maphash.Bytes(seed, s.content))
+	s.hash = uint32(maphash.Bytes(seed, s.content))
 }
 
 // Forget drops s's reference to the keys. Call Set before using s again.
@@ -91,7 +91,7 @@ func (c *Cache) Has(s *Subject, at int64) bool { return c.tableOf(s).find(s, at)
 
 // Sign creates, caches and returns the signatures to serve at a time.
 func (c *Cache) Sign(s *Subject, at int64) (Signatures, error) {
-	signer, err := s.keys.open(c.unseal, at)
+	signer, err := s.keys.signer(c.unseal, at)
 	if err != nil {
 		return nil, err
 	}
@@ -107,14 +107,14 @@ func (c *Cache) Sign(s *Subject, at int64) (Signatures, error) {
 	c.signed.Add(uint64(len(records)))
 	window := signer.Window(owner, time.Unix(at, 0))
 	e := newEntry(s.content, wire.AppendPacked(make([]byte, 0, 256), policy.TypeRRSIG, 0, records))
-	e.keys, e.sum, e.start, e.renew = s.keys, s.sum, window.Start, window.Renew
+	e.keys, e.hash, e.start, e.renew = s.keys, s.hash, window.Start, window.Renew
 	c.tableOf(s).put(e)
 	return e.signatures(), nil
 }
 
 // Check returns an error if the keys cannot be unsealed.
 func (c *Cache) Check(k *Keys, now int64) error {
-	_, err := k.open(c.unseal, now)
+	_, err := k.signer(c.unseal, now)
 	return err
 }
 
@@ -124,17 +124,17 @@ func (c *Cache) Sweep(now, soon int64, current func(zone policy.Name) *Keys, ren
 	outdated := func(e *entry, at int64) bool {
 		return e.renew <= at || !e.keys.Same(current(e.keys.signing.Zone))
 	}
-	for i := range shards {
+	for i := range numShards {
 		for e := range c.data.shards[i].all {
 			if !e.used.Load() || !outdated(e, soon) {
 				continue
 			}
 			if keys := current(e.keys.signing.Zone); keys != nil {
-				renew(&Subject{sum: e.sum, keys: keys, content: e.content()})
+				renew(&Subject{hash: e.hash, keys: keys, content: e.content()})
 			}
 		}
 		for _, t := range []*table{&c.data, &c.invented} {
-			t.drop(&t.shards[i], func(e *entry) bool { return outdated(e, now) })
+			t.removeIf(&t.shards[i], func(e *entry) bool { return outdated(e, now) })
 		}
 	}
 }

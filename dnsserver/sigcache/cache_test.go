@@ -13,7 +13,7 @@ import (
 
 const now, hour = 1_800_000_000, 3600
 
-func setUp(t *testing.T, size int64) (*Cache, *Keys) {
+func newTestCache(t *testing.T, size int64) (*Cache, *Keys) {
 	private, record, err := sign.Generate(dnskey.ECDSAP256, dnskey.FlagsKSK)
 	if err != nil {
 		t.Fatal(err)
@@ -23,13 +23,13 @@ func setUp(t *testing.T, size int64) (*Cache, *Keys) {
 	})
 }
 
-func subject(keys *Keys, name int, data ...[]byte) *Subject {
+func newSubject(keys *Keys, name int, data ...[]byte) *Subject {
 	s := new(Subject)
 	s.Set(keys, []byte(policy.MustName(fmt.Sprint(name, ".test"))), policy.RRset{Type: policy.TypeA, Data: data})
 	return s
 }
 
-func signed(t *testing.T, c *Cache, s *Subject, at int64) *Subject {
+func mustSign(t *testing.T, c *Cache, s *Subject, at int64) *Subject {
 	if _, err := c.Sign(s, at); err != nil {
 		t.Error(err)
 	}
@@ -37,36 +37,36 @@ func signed(t *testing.T, c *Cache, s *Subject, at int64) *Subject {
 }
 
 func TestOrderOfRecordsDoesNotMatter(t *testing.T) {
-	c, keys := setUp(t, 1<<20)
+	c, keys := newTestCache(t, 1<<20)
 	a, b := []byte{192, 0, 2, 1}, []byte{192, 0, 2, 2}
-	signed(t, c, subject(keys, 1, b, a), now)
-	if !c.Has(subject(keys, 1, a, b), now) || c.Has(subject(keys, 1, a), now) {
+	mustSign(t, c, newSubject(keys, 1, b, a), now)
+	if !c.Has(newSubject(keys, 1, a, b), now) || c.Has(newSubject(keys, 1, a), now) {
 		t.Error("sets are not told apart by their records alone")
 	}
 }
 
 func TestEviction(t *testing.T) {
 	const size = 256 << 10
-	c, keys := setUp(t, size)
-	hot := signed(t, c, subject(keys, 0), now)
+	c, keys := newTestCache(t, size)
+	hot := mustSign(t, c, newSubject(keys, 0), now)
 	for i := range 3000 {
 		if _, ok := c.Find(hot, now); !ok || c.Size() > size {
 			t.Fatalf("after %d others: found %t, %d bytes", i, ok, c.Size())
 		}
-		signed(t, c, subject(keys, i+1), now)
+		mustSign(t, c, newSubject(keys, i+1), now)
 	}
 }
 
 func TestInventedNamesEvictNoOthers(t *testing.T) {
-	c, keys := setUp(t, 64<<10)
-	unused := signed(t, c, subject(keys, 0), now)
+	c, keys := newTestCache(t, 64<<10)
+	unused := mustSign(t, c, newSubject(keys, 0), now)
 	var flood sync.WaitGroup
 	for range 3 {
 		flood.Go(func() {
 			for i := range 1000 {
-				s := subject(keys, i+1)
+				s := newSubject(keys, i+1)
 				s.Invented = true
-				c.Find(signed(t, c, s, now), now)
+				c.Find(mustSign(t, c, s, now), now)
 			}
 		})
 	}
@@ -76,11 +76,11 @@ func TestInventedNamesEvictNoOthers(t *testing.T) {
 }
 
 func TestSweep(t *testing.T) {
-	c, keys := setUp(t, 1<<20)
-	hot, cold := signed(t, c, subject(keys, 1), now), signed(t, c, subject(keys, 2), now)
+	c, keys := newTestCache(t, 1<<20)
+	hot, cold := mustSign(t, c, newSubject(keys, 1), now), mustSign(t, c, newSubject(keys, 2), now)
 	c.Find(hot, now)
 	sweep := func(at int64, keys *Keys) {
-		c.Sweep(at, now+hour, func(policy.Name) *Keys { return keys }, func(s *Subject) { signed(t, c, s, now+hour) })
+		c.Sweep(at, now+hour, func(policy.Name) *Keys { return keys }, func(s *Subject) { mustSign(t, c, s, now+hour) })
 	}
 	if sweep(now, keys); !c.Has(hot, now) || !c.Has(hot, now+hour) || c.Has(cold, now+hour) {
 		t.Error("want the set in use renewed ahead of time, and no other")

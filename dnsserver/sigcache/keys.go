@@ -13,14 +13,14 @@ import (
 
 // Keys holds the keys that sign a zone. They are unsealed on first use, so that many zones do not delay startup.
 type Keys struct {
-	signing *policy.Signing
-	id      uint64 // equal for Keys that make the same signatures
-	cost    time.Duration
-	opened  atomic.Pointer[opened]
+	signing  *policy.Signing
+	id       uint64 // equal for Keys that make the same signatures
+	cost     time.Duration
+	unsealed atomic.Pointer[unsealResult]
 }
 
 // unsealResult is the cached result of an attempt to unseal keys.
-type opened struct {
+type unsealResult struct {
 	signer *sign.Signer
 	err    error
 	at     int64 // Unix seconds
@@ -35,7 +35,7 @@ func NewKeys(signing *policy.Signing) *Keys {
 			identity = fmt.Appendf(identity, " %x %t %t", key.DNSKEY, key.SignsKeys, key.SignsZone)
 		}
 		if key.SignsZone {
-			k.cost += costOf(key.DNSKEY)
+			k.cost += signatureCost(key.DNSKEY)
 		}
 	}
 	k.id = maphash.Bytes(seed, identity)
@@ -47,7 +47,7 @@ func (k *Keys) Same(other *Keys) bool { return other != nil && k.id == other.id 
 
 // signatureCost estimates the CPU time of one signature by a DNSKEY. Measuring it would also count time spent
 // preempted.
-func costOf(record []byte) time.Duration {
+func signatureCost(record []byte) time.Duration {
 	if len(record) < 4 || record[3] != dnskey.RSASHA256 {
 		return 40 * time.Microsecond
 	}
@@ -57,12 +57,12 @@ func costOf(record []byte) time.Duration {
 
 // signer returns the signer for the keys, unsealing them on first use. After a failure it retries at most once a
 // second.
-func (k *Keys) open(unseal sign.Unseal, now int64) (*sign.Signer, error) {
-	o := k.opened.Load()
+func (k *Keys) signer(unseal sign.Unseal, now int64) (*sign.Signer, error) {
+	o := k.unsealed.Load()
 	if o == nil || o.err != nil && o.at != now {
-		o = &opened{at: now}
+		o = &unsealResult{at: now}
 		o.signer, o.err = sign.Open(k.signing, unseal)
-		k.opened.Store(o)
+		k.unsealed.Store(o)
 	}
 	return o.signer, o.err
 }

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	shards        = 256
+	numShards     = 256
 	entryOverhead = 112 // bytes for the entry itself and its slots
 	smallLines    = 4   // cache lines of a smallEntry
 )
@@ -21,7 +21,7 @@ type entry struct {
 	data         []byte // the subject's content up to split, then the signatures
 	start, renew int64
 	split        int32
-	sum          uint32
+	hash         uint32
 	used         atomic.Bool // found since it was made, or since the last eviction
 	evicted      atomic.Bool // Sweep will not renew it, so bookmarks must ignore it
 }
@@ -30,15 +30,15 @@ type entry struct {
 // instead of two.
 type smallEntry struct {
 	entry
-	room [192]byte
+	inline [192]byte
 }
 
 func newEntry(content []byte, signatures Signatures) *entry {
-	if len(content)+len(signatures) > len(smallEntry{}.room) {
+	if len(content)+len(signatures) > len(smallEntry{}.inline) {
 		return &entry{data: slices.Concat(content, signatures), split: int32(len(content))}
 	}
 	e := new(smallEntry)
-	e.data, e.split = append(append(e.room[:0], content...), signatures...), int32(len(content))
+	e.data, e.split = append(append(e.inline[:0], content...), signatures...), int32(len(content))
 	return &e.entry
 }
 
@@ -48,7 +48,7 @@ func (e *entry) size() int              { return cap(e.data) + entryOverhead }
 
 // validFor reports whether the entry's signatures were made with equivalent keys and are to be served at the given
 // time.
-func (e *entry) serves(keys *Keys, at int64) bool {
+func (e *entry) validFor(keys *Keys, at int64) bool {
 	return e.start <= at && at < e.renew && e.keys.Same(keys)
 }
 
@@ -63,7 +63,7 @@ func (e *entry) use() Signatures {
 // table is a hash table whose readers take no lock. It is sharded so that growing or evicting is brief.
 type table struct {
 	limit  int64
-	shards [shards]shard
+	shards [numShards]shard
 	size   atomic.Int64
 }
 
@@ -81,25 +81,25 @@ type slots []slot
 // slot repeats its entry's hash, so that probing reads no other entries. hash is valid once entry is set.
 type slot struct {
 	entry atomic.Pointer[entry]
-	sum   uint32
+	hash  uint32
 }
 
 // at returns the slot for a hash after the given number of probes.
-func (s slots) at(sum, probe uint32) *slot {
-	return &s[(sum/shards+probe)&uint32(len(s)-1)]
+func (s slots) at(hash, probe uint32) *slot {
+	return &s[(hash/numShards+probe)&uint32(len(s)-1)]
 }
 
 // find returns the entry for s that is valid at the given time, or nil.
 func (t *table) find(s *Subject, at int64) *entry {
-	sum := s.sum
-	slots := t.shards[sum%shards].slots.Load()
+	hash := s.hash
+	slots := t.shards[hash%numShards].slots.Load()
 	if slots == nil {
 		return nil
 	}
 	for probe := uint32(0); ; probe++ {
-		slot := slots.at(sum, probe)
+		slot := slots.at(hash, probe)
 		e := slot.entry.Load()
-		if e == nil || slot.sum == sum && e.serves(s.keys, at) && bytes.Equal(e.content(), s.content) {
+		if e == nil || slot.hash == hash && e.validFor(s.keys, at) && bytes.Equal(e.content(), s.content) {
 			return e
 		}
 	}
@@ -107,24 +107,24 @@ func (t *table) find(s *Subject, at int64) *entry {
 
 // put adds an entry, first evicting others or growing its shard if necessary.
 func (t *table) put(e *entry) {
-	sh := &t.shards[e.sum%shards]
+	sh := &t.shards[e.hash%numShards]
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
-	if limit := int(t.limit / shards); sh.size+e.size() > limit {
-		t.refill(sh, sh.survivors(limit*3/4))
+	if limit := int(t.limit / numShards); sh.size+e.size() > limit {
+		t.rebuild(sh, sh.evictTo(limit*3/4))
 	} else if slots := sh.slots.Load(); slots == nil || 2*sh.count >= len(*slots) {
-		t.refill(sh, slices.Collect(sh.all))
+		t.rebuild(sh, slices.Collect(sh.all))
 	}
 	sh.add(*sh.slots.Load(), e)
 	t.size.Add(int64(e.size()))
 }
 
 // removeIf removes the entries of a shard for which gone returns true. It takes the lock only if there are any.
-func (t *table) drop(sh *shard, gone func(*entry) bool) {
+func (t *table) removeIf(sh *shard, gone func(*entry) bool) {
 	for e := range sh.all {
 		if gone(e) {
 			sh.mu.Lock()
-			t.refill(sh, slices.DeleteFunc(slices.Collect(sh.all), gone))
+			t.rebuild(sh, slices.DeleteFunc(slices.Collect(sh.all), gone))
 			sh.mu.Unlock()
 			return
 		}
@@ -132,7 +132,7 @@ func (t *table) drop(sh *shard, gone func(*entry) bool) {
 }
 
 // rebuild replaces a shard's entries, and leaves space for at least one more. The caller must hold sh.mu.
-func (t *table) refill(sh *shard, entries []*entry) {
+func (t *table) rebuild(sh *shard, entries []*entry) {
 	next, before := make(slots, 2<<bits.Len(uint(len(entries)))), sh.size
 	sh.count, sh.size = 0, 0
 	for _, e := range entries {
@@ -145,11 +145,11 @@ func (t *table) refill(sh *shard, entries []*entry) {
 // add stores e in its first free slot of to, and updates the shard's totals.
 func (sh *shard) add(to slots, e *entry) {
 	probe := uint32(0)
-	for to.at(e.sum, probe).entry.Load() != nil {
+	for to.at(e.hash, probe).entry.Load() != nil {
 		probe++
 	}
-	slot := to.at(e.sum, probe)
-	slot.sum = e.sum
+	slot := to.at(e.hash, probe)
+	slot.hash = e.hash
 	slot.entry.Store(e)
 	sh.count, sh.size = sh.count+1, sh.size+e.size()
 }
@@ -167,7 +167,7 @@ func (sh *shard) all(yield func(*entry) bool) {
 
 // evictTo chooses and returns the entries to keep within limit bytes, preferring those used since the last eviction. It
 // marks the others as evicted.
-func (sh *shard) survivors(room int) []*entry {
+func (sh *shard) evictTo(limit int) []*entry {
 	entries := slices.Collect(sh.all)
 	// In slot order the survivors would pile up at the start of the shard.
 	rand.Shuffle(len(entries), func(i, j int) { entries[i], entries[j] = entries[j], entries[i] })
@@ -179,7 +179,7 @@ func (sh *shard) survivors(room int) []*entry {
 		}
 	}
 	for i, e := range entries {
-		if room -= e.size(); room < 0 {
+		if limit -= e.size(); limit < 0 {
 			for _, e := range entries[i:] {
 				e.evicted.Store(true)
 			}

@@ -14,40 +14,40 @@ const (
 )
 
 // rdataLayout locates the domain names in RDATA: they follow a number of fixed bytes and a number of character strings.
-type layout struct{ octets, strings, names int }
+type rdataLayout struct{ fixed, strings, names int }
 
 // lowercased lists the types whose names are signed in lower case (RFC 4034 section 6.2, RFC 6840 section 5.1).
 // The list is closed: later types, such as HTTPS, keep their case (RFC 3597 section 7).
-var lowercased = [...]layout{
-	2:  {names: 1},                        // NS
-	3:  {names: 1},                        // MD
-	4:  {names: 1},                        // MF
-	5:  {names: 1},                        // CNAME
-	6:  {names: 2},                        // SOA
-	7:  {names: 1},                        // MB
-	8:  {names: 1},                        // MG
-	9:  {names: 1},                        // MR
-	12: {names: 1},                        // PTR
-	14: {names: 2},                        // MINFO
-	15: {octets: 2, names: 1},             // MX
-	17: {names: 2},                        // RP
-	18: {octets: 2, names: 1},             // AFSDB
-	21: {octets: 2, names: 1},             // RT
-	24: {octets: 18, names: 1},            // SIG
-	26: {octets: 2, names: 2},             // PX
-	30: {names: 1},                        // NXT
-	33: {octets: 6, names: 1},             // SRV
-	35: {octets: 4, strings: 3, names: 1}, // NAPTR
-	36: {octets: 2, names: 1},             // KX
-	38: {octets: 17, names: 1},            // A6, less the bytes of its prefix
-	39: {names: 1},                        // DNAME
+var lowercased = [...]rdataLayout{
+	2:  {names: 1},                       // NS
+	3:  {names: 1},                       // MD
+	4:  {names: 1},                       // MF
+	5:  {names: 1},                       // CNAME
+	6:  {names: 2},                       // SOA
+	7:  {names: 1},                       // MB
+	8:  {names: 1},                       // MG
+	9:  {names: 1},                       // MR
+	12: {names: 1},                       // PTR
+	14: {names: 2},                       // MINFO
+	15: {fixed: 2, names: 1},             // MX
+	17: {names: 2},                       // RP
+	18: {fixed: 2, names: 1},             // AFSDB
+	21: {fixed: 2, names: 1},             // RT
+	24: {fixed: 18, names: 1},            // SIG
+	26: {fixed: 2, names: 2},             // PX
+	30: {names: 1},                       // NXT
+	33: {fixed: 6, names: 1},             // SRV
+	35: {fixed: 4, strings: 3, names: 1}, // NAPTR
+	36: {fixed: 2, names: 1},             // KX
+	38: {fixed: 17, names: 1},            // A6, less the bytes of its prefix
+	39: {names: 1},                       // DNAME
 }
 
 // appendCanonical appends an RRset in the form and order that signatures cover (RFC 4034 sections 6.2 and 6.3).
 func appendCanonical(b []byte, owner policy.Name, set policy.RRset) []byte {
 	records := make([][]byte, len(set.Data))
 	for i, data := range set.Data {
-		records[i] = canonical(set.Type, data)
+		records[i] = canonicalRDATA(set.Type, data)
 	}
 	slices.SortFunc(records, bytes.Compare)
 	for _, data := range slices.CompactFunc(records, bytes.Equal) {
@@ -62,12 +62,12 @@ func appendCanonical(b []byte, owner policy.Name, set policy.RRset) []byte {
 }
 
 // canonicalRDATA returns RDATA with its names in lower case. It tolerates truncated data.
-func canonical(typ uint16, data []byte) []byte {
+func canonicalRDATA(typ uint16, data []byte) []byte {
 	if int(typ) >= len(lowercased) || lowercased[typ].names == 0 || len(data) == 0 {
 		return data
 	}
 	left := lowercased[typ]
-	at := left.octets
+	at := left.fixed
 	if typ == typeA6 {
 		at -= int(min(data[0], 128)) / 8
 	}

@@ -17,11 +17,11 @@ func appendBitmap(b []byte, types []uint16) []byte {
 	slices.Sort(types)
 	block := -1 // where the current block starts: its number, its length, then its bits
 	for _, typ := range types {
-		number, octet := byte(typ>>8), byte(typ)/8
+		number, index := byte(typ>>8), byte(typ)/8
 		if block < 0 || b[block] != number {
 			block, b = len(b), append(b, number, 0)
 		}
-		for ; b[block+1] <= octet; b[block+1]++ {
+		for ; b[block+1] <= index; b[block+1]++ {
 			b = append(b, 0)
 		}
 		b[len(b)-1] |= 0x80 >> (typ % 8)
@@ -97,12 +97,12 @@ func AppendSibling(b, name []byte, zone policy.Name) []byte {
 		if len(label) < maxLabel && len(name) < policy.MaxName {
 			return appendChild(b, label, 0, parent)
 		}
-		for i, octet := range slices.Backward(label) {
-			if octet == 'A'-1 { // capitals sort as lower case
-				octet = 'Z'
+		for i, c := range slices.Backward(label) {
+			if c == 'A'-1 { // capitals sort as lower case
+				c = 'Z'
 			}
-			if octet < 0xff {
-				return appendChild(b, label[:i], octet+1, parent)
+			if c < 0xff {
+				return appendChild(b, label[:i], c+1, parent)
 			}
 		}
 		name = parent

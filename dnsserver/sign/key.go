@@ -43,29 +43,29 @@ func Generate(algorithm uint8, flags uint16) (pkcs8, record []byte, err error) {
 }
 
 // signingKey is an unsealed private key.
-type key struct {
+type signingKey struct {
 	private   crypto.Signer
 	record    string // DNSKEY RDATA
 	tag       uint16
 	algorithm uint8
 }
 
-func openKey(k *policy.ZoneKey, unseal Unseal) (key, error) {
+func openKey(k *policy.ZoneKey, unseal Unseal) (signingKey, error) {
 	pkcs8, err := unseal(k.SealName(), k.Sealed)
 	if err != nil {
-		return key{}, err
+		return signingKey{}, err
 	}
 	pair := dnskey.Pair{DNSKEY: k.DNSKEY, PKCS8: pkcs8}
 	private, err := pair.Signer()
 	if err != nil {
-		return key{}, err
+		return signingKey{}, err
 	}
-	return key{private: private, record: string(k.DNSKEY), tag: dnskey.Tag(k.DNSKEY), algorithm: pair.Algorithm()}, nil
+	return signingKey{private: private, record: string(k.DNSKEY), tag: dnskey.Tag(k.DNSKEY), algorithm: pair.Algorithm()}, nil
 }
 
 // sign returns the signature field of an RRSIG record over data. It passes no source of randomness, so ECDSA follows
 // RFC 6979.
-func (k key) sign(data []byte) ([]byte, error) {
+func (k signingKey) sign(data []byte) ([]byte, error) {
 	if k.algorithm == dnskey.Ed25519 {
 		return k.private.Sign(nil, data, crypto.Hash(0))
 	}
@@ -74,11 +74,11 @@ func (k key) sign(data []byte) ([]byte, error) {
 	if err != nil || k.algorithm == dnskey.RSASHA256 {
 		return signature, err
 	}
-	return fixedWidth(signature)
+	return ecdsaToFixedWidth(signature)
 }
 
 // ecdsaToFixedWidth converts an ECDSA signature from ASN.1 to the form of RFC 6605 section 4.
-func fixedWidth(der cryptobyte.String) ([]byte, error) {
+func ecdsaToFixedWidth(der cryptobyte.String) ([]byte, error) {
 	var pair cryptobyte.String
 	var r, s []byte
 	if !der.ReadASN1(&pair, asn1.SEQUENCE) || !pair.ReadASN1Integer(&r) || !pair.ReadASN1Integer(&s) {

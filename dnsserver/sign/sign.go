@@ -17,8 +17,8 @@ import (
 
 // Offsets in the RDATA of an RRSIG record (RFC 4034 section 3.1).
 const (
-	algorithmAt = 2
-	tagAt       = 16
+	algorithmOffset = 2
+	tagOffset       = 16
 )
 
 // Unseal decrypts a private key that was sealed under a name.
@@ -26,10 +26,10 @@ type Unseal = func(name string, sealed []byte) ([]byte, error)
 
 // Signer signs the RRsets of one zone. It is immutable, and safe for concurrent use.
 type Signer struct {
-	zone             policy.Name
-	denial           policy.Denial
-	validity         time.Duration
-	forKeys, forZone []key
+	zone       policy.Name
+	denial     policy.Denial
+	validity   time.Duration
+	ksks, zsks []signingKey
 }
 
 // Open unseals the keys that currently sign a zone, and returns their Signer.
@@ -44,10 +44,10 @@ func Open(signing *policy.Signing, unseal Unseal) (*Signer, error) {
 			return nil, fmt.Errorf("cannot open key %d of %s: %w", dnskey.Tag(k.DNSKEY), s.zone, err)
 		}
 		if k.SignsKeys {
-			s.forKeys = append(s.forKeys, opened)
+			s.ksks = append(s.ksks, opened)
 		}
 		if k.SignsZone {
-			s.forZone = append(s.forZone, opened)
+			s.zsks = append(s.zsks, opened)
 		}
 	}
 	return s, nil
@@ -55,9 +55,9 @@ func Open(signing *policy.Signing, unseal Unseal) (*Signer, error) {
 
 // Same reports whether two signers make the same signatures.
 func (s *Signer) Same(other *Signer) bool {
-	same := func(a, b key) bool { return a.record == b.record }
+	same := func(a, b signingKey) bool { return a.record == b.record }
 	return other != nil && s.zone == other.zone && s.validity == other.validity &&
-		slices.EqualFunc(s.forKeys, other.forKeys, same) && slices.EqualFunc(s.forZone, other.forZone, same)
+		slices.EqualFunc(s.ksks, other.ksks, same) && slices.EqualFunc(s.zsks, other.zsks, same)
 }
 
 // Window returns the validity period of the signatures that an owner has at a time; see [dnskey.WindowAt].
@@ -72,13 +72,13 @@ func (s *Signer) Sign(owner policy.Name, set policy.RRset, at time.Time) ([][]by
 	if len(keys) == 0 {
 		return nil, fmt.Errorf("no key of %s signs type %d", s.zone, set.Type)
 	}
-	data := s.header(owner, set, s.Window(owner, at))
+	data := s.rrsigHeader(owner, set, s.Window(owner, at))
 	headerSize := len(data)
 	data = appendCanonical(data, owner, set)
 	records := make([][]byte, len(keys))
 	for i, k := range keys {
-		data[algorithmAt] = k.algorithm
-		binary.BigEndian.PutUint16(data[tagAt:], k.tag)
+		data[algorithmOffset] = k.algorithm
+		binary.BigEndian.PutUint16(data[tagOffset:], k.tag)
 		signature, err := k.sign(data)
 		if err != nil {
 			return nil, fmt.Errorf("cannot sign %s with key %d: %w", owner, k.tag, err)
@@ -89,15 +89,15 @@ func (s *Signer) Sign(owner policy.Name, set policy.RRset, at time.Time) ([][]by
 }
 
 // keysFor returns the KSKs for the zone's key RRsets, and the ZSKs for all others.
-func (s *Signer) keysFor(owner policy.Name, typ uint16) []key {
+func (s *Signer) keysFor(owner policy.Name, typ uint16) []signingKey {
 	if dnskey.KeySet(s.zone, owner, typ) {
-		return s.forKeys
+		return s.ksks
 	}
-	return s.forZone
+	return s.zsks
 }
 
 // rrsigHeader returns the RDATA of an RRSIG record up to its signature, with the algorithm and key tag left zero.
-func (s *Signer) header(owner policy.Name, set policy.RRset, w dnskey.Window) []byte {
+func (s *Signer) rrsigHeader(owner policy.Name, set policy.RRset, w dnskey.Window) []byte {
 	labels := owner.Labels()
 	if owner.Wildcard() {
 		labels--

@@ -32,7 +32,7 @@ func must[T any](v T, err error) T {
 }
 
 // unsealPlain is an unseal function for keys that are stored unencrypted.
-func unsealed(_ string, key []byte) ([]byte, error) { return key, nil }
+func unsealPlain(_ string, key []byte) ([]byte, error) { return key, nil }
 
 // newSigning returns a signing state with one combined key for each algorithm.
 func newSigning(denial policy.Denial, algorithms ...uint8) *policy.Signing {
@@ -45,7 +45,7 @@ func newSigning(denial policy.Denial, algorithms ...uint8) *policy.Signing {
 }
 
 // toRRs converts RDATA to miekg/dns records.
-func parsed(owner policy.Name, typ uint16, data ...[]byte) (records []dns.RR) {
+func toRRs(owner policy.Name, typ uint16, data ...[]byte) (records []dns.RR) {
 	for _, d := range data {
 		records = append(records, must(dns.NewRR(fmt.Sprintf(`%s 1 TYPE%d \# %d %x`, owner.FQDN(), typ, len(d), d))))
 	}
@@ -56,13 +56,13 @@ func TestSignaturesVerifyAndRepeat(t *testing.T) {
 	// One ECDSA signature in 128 has a short half that needs padding.
 	for algorithm, rounds := range map[uint8]int{dnskey.ECDSAP256: 1000, dnskey.Ed25519: 3, dnskey.RSASHA256: 3} {
 		signing, now := newSigning(policy.DenialNSEC, algorithm), time.Now()
-		here, there := must(Open(signing, unsealed)), must(Open(signing, unsealed))
-		key := parsed(apex, policy.TypeDNSKEY, signing.Keys[0].DNSKEY)[0].(*dns.DNSKEY)
+		here, there := must(Open(signing, unsealPlain)), must(Open(signing, unsealPlain))
+		key := toRRs(apex, policy.TypeDNSKEY, signing.Keys[0].DNSKEY)[0].(*dns.DNSKEY)
 		for i := range rounds {
 			wildcard, asked := policy.MustName(fmt.Sprintf("*.%d.example.com", i)), policy.MustName(fmt.Sprintf("a.b.%d.example.com", i))
 			got := must(here.Sign(wildcard, addresses, now))
-			rrsig := parsed(asked, policy.TypeRRSIG, got...)[0].(*dns.RRSIG)
-			if err := rrsig.Verify(key, parsed(asked, policy.TypeA, addresses.Data...)); err != nil || !rrsig.ValidityPeriod(now) {
+			rrsig := toRRs(asked, policy.TypeRRSIG, got...)[0].(*dns.RRSIG)
+			if err := rrsig.Verify(key, toRRs(asked, policy.TypeA, addresses.Data...)); err != nil || !rrsig.ValidityPeriod(now) {
 				t.Fatalf("%v: %v", rrsig, err)
 			}
 			if later := time.Unix(there.Window(wildcard, now).Renew-1, 0); !reflect.DeepEqual(got, must(there.Sign(wildcard, addresses, later))) {
@@ -75,21 +75,21 @@ func TestSignaturesVerifyAndRepeat(t *testing.T) {
 func TestKeyRoles(t *testing.T) {
 	signing := newSigning(policy.DenialNSEC, dnskey.ECDSAP256, dnskey.Ed25519)
 	signing.Keys[0].SignsZone, signing.Keys[1].SignsKeys = false, false
-	s := must(Open(signing, unsealed))
+	s := must(Open(signing, unsealPlain))
 	for typ, want := range map[uint16]uint8{policy.TypeDNSKEY: 13, policy.TypeCDS: 13, policy.TypeCDNSKEY: 13, policy.TypeA: 15} {
-		if got := must(s.Sign(apex, policy.RRset{Type: typ, Data: addresses.Data}, time.Now())); len(got) != 1 || got[0][algorithmAt] != want {
+		if got := must(s.Sign(apex, policy.RRset{Type: typ, Data: addresses.Data}, time.Now())); len(got) != 1 || got[0][algorithmOffset] != want {
 			t.Errorf("type %d has the signatures %x", typ, got)
 		}
 	}
 	signing.Keys[1].SignsZone = false
-	if _, err := must(Open(signing, unsealed)).Sign(apex, addresses, time.Now()); err == nil {
+	if _, err := must(Open(signing, unsealPlain)).Sign(apex, addresses, time.Now()); err == nil {
 		t.Error("a set went unsigned without an error")
 	}
 	if _, err := Open(signing, func(string, []byte) ([]byte, error) { return nil, errors.New("no key") }); err == nil {
 		t.Error("a key opened although it could not be unsealed")
 	}
 	signing.Keys[0].Sealed = signing.Keys[1].Sealed
-	if _, err := Open(signing, unsealed); err == nil {
+	if _, err := Open(signing, unsealPlain); err == nil {
 		t.Error("a private key opened for another key's DNSKEY")
 	}
 }
@@ -144,7 +144,7 @@ func TestSuccessor(t *testing.T) {
 func BenchmarkSign(b *testing.B) {
 	for _, algorithm := range algorithms {
 		b.Run(dns.AlgorithmToString[algorithm], func(b *testing.B) {
-			s, now := must(Open(newSigning(policy.DenialNSEC, algorithm), unsealed)), time.Now()
+			s, now := must(Open(newSigning(policy.DenialNSEC, algorithm), unsealPlain)), time.Now()
 			for b.Loop() {
 				must(s.Sign(apex, addresses, now))
 			}

@@ -55,7 +55,7 @@ func (s *Signer) Chained(z *policy.Zone) iter.Seq[Entry] {
 		}
 		minimum := binary.BigEndian.Uint32(soa.Data[0][len(soa.Data[0])-4:])
 		out := emitter{zone: z.Name, ttl: min(soa.TTL, minimum), yield: yield} // RFC 9077
-		var links chain = &nsecChain{emitter: out}
+		var links denialChain = &nsecChain{emitter: out}
 		if s.denial == policy.DenialNSEC3 {
 			links = &nsec3Chain{emitter: out}
 		}
@@ -113,7 +113,7 @@ func nodes(z *policy.Zone) iter.Seq[node] {
 }
 
 // denialChain builds a zone's NSEC or NSEC3 chain from its names, which must be added in canonical order.
-type chain interface {
+type denialChain interface {
 	add(name policy.Name, types []uint16) (more bool)
 	finish()
 }
@@ -148,27 +148,27 @@ func (c *nsecChain) finish() { c.add(c.zone, nil) }
 type nsec3Chain struct {
 	emitter
 	last  policy.Name
-	links []hashed
+	links []nsec3Link
 }
 
 // nsec3Link is a hashed name with the types for its bitmap.
-type hashed struct {
+type nsec3Link struct {
 	hash  Hash
 	types []uint16
 }
 
 func (c *nsec3Chain) add(name policy.Name, types []uint16) bool {
-	c.links = append(c.links, hashed{HashName(name), types})
+	c.links = append(c.links, nsec3Link{HashName(name), types})
 	// Ancestors that the previous name does not share are empty non-terminals (RFC 5155 section 7.1).
 	for above := name.Parent(); len(above) > len(c.zone) && !c.last.Under(above); above = above.Parent() {
-		c.links = append(c.links, hashed{hash: HashName(above)})
+		c.links = append(c.links, nsec3Link{hash: HashName(above)})
 	}
 	c.last = name
 	return true
 }
 
 func (c *nsec3Chain) finish() {
-	slices.SortFunc(c.links, func(a, b hashed) int { return bytes.Compare(a.hash[:], b.hash[:]) })
+	slices.SortFunc(c.links, func(a, b nsec3Link) int { return bytes.Compare(a.hash[:], b.hash[:]) })
 	for i, link := range c.links {
 		next := c.links[(i+1)%len(c.links)]
 		if !c.emit(link.hash.Owner(c.zone), policy.TypeNSEC3, AppendNSEC3(nil, next.hash, link.types)) {

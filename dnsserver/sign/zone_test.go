@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	someDS  = "DS 1 13 2 0123456789012345678901234567890123456789012345678901234567890123"
-	corners = `$TTL 300
+	someDS         = "DS 1 13 2 0123456789012345678901234567890123456789012345678901234567890123"
+	cornerCaseZone = `$TTL 300
 @ SOA NS1.Example.NET. Host.Master 1094795585 2 3 4 60
 @ NS NS1.Example.NET.
 @ MX 65 B
@@ -75,9 +75,9 @@ func TestPeersVerifyZones(t *testing.T) {
 	for i, denial := range []policy.Denial{policy.DenialNSEC, policy.DenialNSEC3, policy.DenialCompact} {
 		t.Run(string(denial), func(t *testing.T) {
 			signing := newSigning(denial, dnskey.ECDSAP256, dnskey.Ed25519)
-			z := zoneWithKeys(t, corners+randomNames(rand.New(rand.NewPCG(1, uint64(i)))), signing)
+			z := zoneWithKeys(t, cornerCaseZone+randomNames(rand.New(rand.NewPCG(1, uint64(i)))), signing)
 			var text strings.Builder
-			err := must(Open(signing, unsealed)).Zone(z, time.Now(), func(name policy.Name, set policy.RRset) bool {
+			err := must(Open(signing, unsealPlain)).Zone(z, time.Now(), func(name policy.Name, set policy.RRset) bool {
 				return zonefile.WriteRRset(&text, name, set) == nil
 			})
 			if err != nil || strings.Contains(text.String(), "stale") {
@@ -98,7 +98,7 @@ func TestPeersVerifyZones(t *testing.T) {
 func TestZoneStopsWhenAsked(t *testing.T) {
 	for _, denial := range []policy.Denial{policy.DenialNSEC, policy.DenialNSEC3} {
 		signing := newSigning(denial, dnskey.ECDSAP256)
-		s, z := must(Open(signing, unsealed)), zoneWithKeys(t, corners, signing)
+		s, z := must(Open(signing, unsealPlain)), zoneWithKeys(t, cornerCaseZone, signing)
 		for limit := 1; limit < 60; limit++ {
 			calls := 0
 			if err := s.Zone(z, time.Now(), func(policy.Name, policy.RRset) bool { calls++; return calls < limit }); err != nil || calls > limit {

@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	headerLen = 12
-	arcountAt = 10
-	fixedLen  = 10 // type, class, TTL and length of a record
+	headerLen     = 12
+	arcountOffset = 10
+	fixedLen      = 10 // type, class, TTL and length of a record
 )
 
 var be = binary.BigEndian
@@ -27,7 +27,7 @@ type record struct {
 }
 
 // splitTSIG returns a message as it was before it was signed, and its TSIG record, which is nil if it has none.
-func split(msg []byte) ([]byte, *record, error) {
+func splitTSIG(msg []byte) ([]byte, *record, error) {
 	if len(msg) < headerLen {
 		return nil, nil, Malformed
 	}
@@ -37,7 +37,7 @@ func split(msg []byte) ([]byte, *record, error) {
 			return nil, nil, Malformed
 		}
 	}
-	additional := be.Uint16(msg[arcountAt:])
+	additional := be.Uint16(msg[arcountOffset:])
 	for left := int(be.Uint16(msg[6:])) + int(be.Uint16(msg[8:])) + int(additional); left > 0; left-- {
 		start, fixed := off, skipName(msg, off)
 		if fixed+fixedLen > len(msg) {
@@ -54,7 +54,7 @@ func split(msg []byte) ([]byte, *record, error) {
 			return nil, nil, Malformed
 		}
 		bare := bytes.Clone(msg[:start])
-		be.PutUint16(bare[arcountAt:], additional-1)
+		be.PutUint16(bare[arcountOffset:], additional-1)
 		return bare, r, nil
 	}
 	return msg, nil, nil
@@ -103,7 +103,7 @@ func appendTime(b []byte, t uint64) []byte {
 }
 
 // appendLengthPrefixed appends data after its 16-bit length.
-func appendSized(b, data []byte) []byte {
+func appendLengthPrefixed(b, data []byte) []byte {
 	return append(be.AppendUint16(b, uint16(len(data))), data...)
 }
 
@@ -116,11 +116,11 @@ func (r *record) appendTimers(b []byte) []byte {
 func (r *record) variables() []byte {
 	b := append([]byte(r.key), 0, dns.ClassANY, 0, 0, 0, 0)
 	b = r.appendTimers(append(b, r.algorithm...))
-	return appendSized(be.AppendUint16(b, r.code), r.other)
+	return appendLengthPrefixed(be.AppendUint16(b, r.code), r.other)
 }
 
 func (r *record) pack() []byte {
-	data := appendSized(r.appendTimers([]byte(r.algorithm)), r.mac)
-	data = appendSized(be.AppendUint16(be.AppendUint16(data, r.id), r.code), r.other)
-	return appendSized(append([]byte(r.key), 0, byte(dns.TypeTSIG), 0, dns.ClassANY, 0, 0, 0, 0), data)
+	data := appendLengthPrefixed(r.appendTimers([]byte(r.algorithm)), r.mac)
+	data = appendLengthPrefixed(be.AppendUint16(be.AppendUint16(data, r.id), r.code), r.other)
+	return appendLengthPrefixed(append([]byte(r.key), 0, byte(dns.TypeTSIG), 0, dns.ClassANY, 0, 0, 0, 0), data)
 }

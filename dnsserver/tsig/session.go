@@ -44,7 +44,7 @@ func Sign(msg []byte, key *Key, now time.Time) ([]byte, *Session) {
 // Accept verifies a request, and returns it without its TSIG record. The session signs the responses. After any
 // error but Malformed the response must be NOTAUTH, and the session adds the reason to it.
 func Accept(msg []byte, keys func(policy.Name) *Key, now time.Time) ([]byte, *Session, error) {
-	bare, r, err := split(msg)
+	bare, r, err := splitTSIG(msg)
 	if r == nil {
 		return bare, nil, err
 	}
@@ -55,7 +55,7 @@ func Accept(msg []byte, keys func(policy.Name) *Key, now time.Time) ([]byte, *Se
 	}
 	for _, secret := range key.Secrets {
 		s.digest, s.signed = hmac.New(algorithms[key.Algorithm].hash, secret), 0
-		if s.failure = s.check(bare, r, now); s.failure != BadSig {
+		if s.failure = s.verifyMAC(bare, r, now); s.failure != BadSig {
 			break
 		}
 	}
@@ -94,11 +94,11 @@ func (s *Session) Sign(msg []byte, now time.Time) []byte {
 		r.time, r.other = s.request.time, appendTime(nil, r.time)
 	}
 	if s.digest != nil {
-		r.mac = s.sum(msg, &r)
-		s.chain(r.mac)
+		r.mac = s.computeMAC(msg, &r)
+		s.startDigest(r.mac)
 	}
 	out := slices.Concat(msg, r.pack())
-	be.PutUint16(out[arcountAt:], be.Uint16(out[arcountAt:])+1)
+	be.PutUint16(out[arcountOffset:], be.Uint16(out[arcountOffset:])+1)
 	return out
 }
 
@@ -107,7 +107,7 @@ func (s *Session) Verify(msg []byte, now time.Time) error {
 	if s == nil {
 		return nil
 	}
-	bare, r, err := split(msg)
+	bare, r, err := splitTSIG(msg)
 	switch {
 	case err != nil:
 		return err
@@ -122,7 +122,7 @@ func (s *Session) Verify(msg []byte, now time.Time) error {
 	case r.key != s.request.key || r.algorithm != s.request.algorithm:
 		return BadKey
 	}
-	if failure := s.check(bare, r, now); failure != 0 {
+	if failure := s.verifyMAC(bare, r, now); failure != 0 {
 		return failure
 	}
 	return nil
@@ -137,9 +137,9 @@ func (s *Session) Done() error {
 }
 
 // verifyMAC verifies a signature, with the checks in the order of section 5.2. It returns 0 for a valid one.
-func (s *Session) check(msg []byte, r *record, now time.Time) Error {
-	want := s.sum(msg, r)
-	s.chain(r.mac)
+func (s *Session) verifyMAC(msg []byte, r *record, now time.Time) Error {
+	want := s.computeMAC(msg, r)
+	s.startDigest(r.mac)
 	skew := now.Unix() - int64(r.time)
 	switch n := len(r.mac); {
 	case n == 0:
@@ -158,7 +158,7 @@ func (s *Session) check(msg []byte, r *record, now time.Time) Error {
 
 // computeMAC returns the MAC of the next message. After the first response, the MAC covers only the timers of the TSIG
 // record.
-func (s *Session) sum(msg []byte, r *record) []byte {
+func (s *Session) computeMAC(msg []byte, r *record) []byte {
 	s.digest.Write(be.AppendUint16(nil, r.id))
 	s.digest.Write(msg[2:])
 	if s.signed < 2 {
@@ -170,8 +170,8 @@ func (s *Session) sum(msg []byte, r *record) []byte {
 }
 
 // startDigest resets the digest for the next message, which covers the previous MAC.
-func (s *Session) chain(mac []byte) {
+func (s *Session) startDigest(mac []byte) {
 	s.digest.Reset()
-	s.digest.Write(appendSized(nil, mac))
+	s.digest.Write(appendLengthPrefixed(nil, mac))
 	s.signed, s.unsigned = s.signed+1, 0
 }

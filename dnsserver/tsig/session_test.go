@@ -23,9 +23,9 @@ func keyWith(name, algorithm string, secrets ...string) *Key {
 }
 
 // rollingKey is a key in mid-rollover, with a new and an old secret.
-var rolling = keyWith("key", "hmac-sha256", "new", "old")
+var rollingKey = keyWith("key", "hmac-sha256", "new", "old")
 
-func ring(name policy.Name) *Key { return map[policy.Name]*Key{rolling.Name: rolling}[name] }
+func lookupKey(name policy.Name) *Key { return map[policy.Name]*Key{rollingKey.Name: rollingKey}[name] }
 
 func TestAlgorithms(t *testing.T) {
 	for _, algorithm := range policy.TSIGAlgorithms {
@@ -44,32 +44,32 @@ func TestBothSidesLearnTheError(t *testing.T) {
 		skew time.Duration
 		want error
 	}{
-		"new secret":      {rolling.Each()[0], 300 * time.Second, nil},
-		"old secret":      {rolling.Each()[1], -300 * time.Second, nil},
-		"fast clock":      {rolling, 301 * time.Second, BadTime},
-		"slow clock":      {rolling.Each()[1], -301 * time.Second, BadTime},
+		"new secret":      {rollingKey.Each()[0], 300 * time.Second, nil},
+		"old secret":      {rollingKey.Each()[1], -300 * time.Second, nil},
+		"fast clock":      {rollingKey, 301 * time.Second, BadTime},
+		"slow clock":      {rollingKey.Each()[1], -301 * time.Second, BadTime},
 		"other secret":    {keyWith("key", "hmac-sha256", "other"), time.Hour, BadSig},
 		"other name":      {keyWith("other", "hmac-sha256", "new"), 0, BadKey},
 		"other algorithm": {keyWith("key", "hmac-sha1", "new"), 0, BadKey},
 	} {
 		request, client := Sign(message, test.key, now.Add(test.skew))
-		bare, server, err := Accept(request, ring, now)
+		bare, server, err := Accept(request, lookupKey, now)
 		response := server.Sign(message, now)
-		if told := client.Verify(response, now.Add(test.skew)); err != test.want || told != test.want || !bytes.Equal(bare, message) {
-			t.Errorf("%s: the server has %v and the client %v, want %v", name, err, told, test.want)
+		if clientErr := client.Verify(response, now.Add(test.skew)); err != test.want || clientErr != test.want || !bytes.Equal(bare, message) {
+			t.Errorf("%s: the server has %v and the client %v, want %v", name, err, clientErr, test.want)
 		}
-		if _, r, _ := split(response); (len(r.mac) == 0) != (err == BadSig || err == BadKey) {
+		if _, r, _ := splitTSIG(response); (len(r.mac) == 0) != (err == BadSig || err == BadKey) {
 			t.Errorf("%s: the response has a MAC of %d bytes", name, len(r.mac))
 		}
 	}
 }
 
 func TestTruncatedMAC(t *testing.T) {
-	request, _ := Sign(message, rolling, time.Now())
+	request, _ := Sign(message, rollingKey, time.Now())
 	for size, want := range map[int]Error{0: BadSig, 15: Malformed, 16: BadTrunc} {
-		_, r, _ := split(request)
+		_, r, _ := splitTSIG(request)
 		r.mac = r.mac[:size]
-		if _, _, err := Accept(append(bytes.Clone(request[:len(message)]), r.pack()...), ring, time.Now()); err != want {
+		if _, _, err := Accept(append(bytes.Clone(request[:len(message)]), r.pack()...), lookupKey, time.Now()); err != want {
 			t.Errorf("%d bytes: got %v, want %v", size, err, want)
 		}
 	}
@@ -77,9 +77,9 @@ func TestTruncatedMAC(t *testing.T) {
 
 func TestUnsignedMessagesInATransfer(t *testing.T) {
 	now := time.Now()
-	request, client := Sign(message, rolling, now)
-	_, server, _ := Accept(request, ring, now)
-	if _, fresh := Sign(message, rolling, now); fresh.Verify(message, now) == nil {
+	request, client := Sign(message, rollingKey, now)
+	_, server, _ := Accept(request, lookupKey, now)
+	if _, fresh := Sign(message, rollingKey, now); fresh.Verify(message, now) == nil {
 		t.Error("an unsigned first response is accepted")
 	}
 	err := client.Verify(server.Sign(message, now), now)
@@ -100,7 +100,7 @@ func TestUnsignedMessagesInATransfer(t *testing.T) {
 
 func FuzzAccept(f *testing.F) {
 	now := time.Unix(1_900_000_000, 0)
-	request, _ := Sign(message, rolling, now)
+	request, _ := Sign(message, rollingKey, now)
 	for i := range request {
 		damaged := bytes.Clone(request)
 		damaged[i] ^= 0xc1
@@ -108,7 +108,7 @@ func FuzzAccept(f *testing.F) {
 		f.Add(request[:i])
 	}
 	f.Fuzz(func(t *testing.T, msg []byte) {
-		if bare, s, err := Accept(msg, ring, now); s != nil && err == nil && !bytes.Equal(bare[2:], message[2:]) {
+		if bare, s, err := Accept(msg, lookupKey, now); s != nil && err == nil && !bytes.Equal(bare[2:], message[2:]) {
 			t.Errorf("accepted %x", msg)
 		}
 	})

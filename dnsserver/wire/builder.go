@@ -21,15 +21,15 @@ const Slack = 1024
 // Builder writes one response at a time, with name compression. The zero value is ready for Start. Each worker has its
 // own.
 type Builder struct {
-	buf    []byte
-	start  int // offset of the message in buf
-	class  uint16
-	limit  int // the largest size of the message before Finish
-	counts [3]uint16
-	n      int // elements of names in use
-	target int // offset of the last name written in RDATA, or 0
-	asked  int // length of the question's name, whose suffixes are not in names
-	names  [48]suffix
+	buf         []byte
+	start       int // offset of the message in buf
+	class       uint16
+	limit       int // the largest size of the message before Finish
+	counts      [3]uint16
+	n           int // elements of names in use
+	target      int // offset of the last name written in RDATA, or 0
+	questionLen int // length of the question's name, whose suffixes are not in names
+	names       [48]suffix
 }
 
 // suffix is a name or name suffix in the message that compression pointers can refer to.
@@ -56,7 +56,7 @@ type Ref struct {
 // prepacked get the question's class. limit is the largest size of the message, of which reserve bytes are kept for
 // Finish.
 func (b *Builder) Start(dst []byte, q *Query, limit, reserve int) {
-	b.start, b.limit, b.asked = len(dst), limit-reserve, len(q.Name)
+	b.start, b.limit, b.questionLen = len(dst), limit-reserve, len(q.Name)
 	b.counts, b.n, b.class = [3]uint16{}, 0, q.Class
 	questions := uint64(min(len(q.Question), 1))
 	dst = binary.BigEndian.AppendUint64(dst, uint64(q.ID)<<48|questions<<16)
@@ -92,7 +92,7 @@ func (b *Builder) Back(m Mark) { b.buf, b.counts, b.n = b.buf[:m.len], m.counts,
 func (b *Builder) RRset(s Section, owner Ref, typ uint16, ttl uint32, data [][]byte) bool {
 	m := b.Mark()
 	for _, d := range data {
-		if !b.record(s, &owner, typ, ttl, d) {
+		if !b.writeRecord(s, &owner, typ, ttl, d) {
 			b.Back(m)
 			return false
 		}
@@ -104,7 +104,7 @@ func (b *Builder) RRset(s Section, owner Ref, typ uint16, ttl uint32, data [][]b
 // pointer cannot reach it.
 func (b *Builder) Record(s Section, owner Ref, typ uint16, ttl uint32, data []byte) (target int, ok bool) {
 	m := b.Mark()
-	if !b.record(s, &owner, typ, ttl, data) {
+	if !b.writeRecord(s, &owner, typ, ttl, data) {
 		b.Back(m)
 		return 0, false
 	}
@@ -112,47 +112,47 @@ func (b *Builder) Record(s Section, owner Ref, typ uint16, ttl uint32, data []by
 }
 
 // writeRecord writes one record and reports whether it fits. If not, the caller must roll back.
-func (b *Builder) record(s Section, owner *Ref, typ uint16, ttl uint32, data []byte) bool {
-	form := rdataForm[0]
-	if int(typ) < len(rdataForm) {
-		form = rdataForm[typ]
+func (b *Builder) writeRecord(s Section, owner *Ref, typ uint16, ttl uint32, data []byte) bool {
+	layout := rdataLayouts[0]
+	if int(typ) < len(rdataLayouts) {
+		layout = rdataLayouts[typ]
 	}
-	if form.names == 0 && b.Room() < 2+10+len(data) {
+	if layout.names == 0 && b.Room() < 2+10+len(data) {
 		return false // cannot fit, so skip the copy
 	}
-	b.owner(owner)
+	b.writeOwner(owner)
 	h := len(b.buf)
 	b.buf = append(b.buf, byte(typ>>8), byte(typ), byte(b.class>>8), byte(b.class),
 		byte(ttl>>24), byte(ttl>>16), byte(ttl>>8), byte(ttl), 0, 0)
 	if typ == typeDNAME {
 		// The target is not compressed (RFC 6672 section 2.5), but the synthesized CNAME can point to it.
 		for i := 0; i < len(data) && data[i] != 0; i += 1 + int(data[i]) {
-			b.remember(b.Len()+i, len(data)-i)
+			b.rememberSuffix(b.Len()+i, len(data)-i)
 		}
 	}
-	b.rdata(form, data)
+	b.writeRDATA(layout, data)
 	binary.BigEndian.PutUint16(b.buf[h+8:], uint16(len(b.buf)-h-10))
 	b.counts[s]++
 	return b.Room() >= 0
 }
 
 // writeOwner writes an owner name, and stores its offset in r for the next record of the RRset.
-func (b *Builder) owner(r *Ref) {
+func (b *Builder) writeOwner(r *Ref) {
 	if r.Off == 0 {
-		r.Off = b.name(r.Name)
+		r.Off = b.writeName(r.Name)
 		return
 	}
 	b.buf = append(b.buf, 0xc0|byte(r.Off>>8), byte(r.Off))
 }
 
 // rdataLayout locates the compressible names in RDATA. Only the types of RFC 1035 have any (RFC 3597 section 4).
-type form struct {
+type rdataLayout struct {
 	skip  uint8 // bytes before the first name
 	names uint8
 }
 
 // rdataLayouts is indexed by record type.
-var rdataForm = [16]form{
+var rdataLayouts = [16]rdataLayout{
 	2:  {0, 1}, // NS
 	3:  {0, 1}, // MD
 	4:  {0, 1}, // MF
@@ -167,7 +167,7 @@ var rdataForm = [16]form{
 }
 
 // writeRDATA writes RDATA, compressing the names that the layout allows.
-func (b *Builder) rdata(f form, data []byte) {
+func (b *Builder) writeRDATA(f rdataLayout, data []byte) {
 	if f.names == 0 || len(data) < int(f.skip) {
 		b.buf = append(b.buf, data...)
 		return
@@ -179,7 +179,7 @@ func (b *Builder) rdata(f form, data []byte) {
 		if n == nil {
 			break // malformed for its type; write the rest unchanged
 		}
-		b.target = b.name(n)
+		b.target = b.writeName(n)
 		data = data[len(n):]
 	}
 	b.buf = append(b.buf, data...)
@@ -200,25 +200,25 @@ func WireName(data []byte) []byte {
 
 // writeName writes a name with compression. It returns an offset at which the whole name can be pointed to, or 0 if
 // pointers cannot reach it.
-func (b *Builder) name(n []byte) int {
+func (b *Builder) writeName(n []byte) int {
 	at := len(b.buf) - b.start
 	for i := 0; n[i] != 0; i += 1 + int(n[i]) {
-		if off := b.find(n[i:]); off > 0 {
+		if off := b.findSuffix(n[i:]); off > 0 {
 			b.buf = append(b.buf, 0xc0|byte(off>>8), byte(off))
 			if i == 0 {
 				return off
 			}
-			return b.reach(at)
+			return b.pointerTarget(at)
 		}
-		b.remember(len(b.buf)-b.start, len(n)-i)
+		b.rememberSuffix(len(b.buf)-b.start, len(n)-i)
 		b.buf = append(b.buf, n[i:i+1+int(n[i])]...)
 	}
 	b.buf = append(b.buf, 0)
-	return b.reach(at)
+	return b.pointerTarget(at)
 }
 
 // pointerTarget returns at, or 0 if a compression pointer cannot reach that offset.
-func (b *Builder) reach(at int) int {
+func (b *Builder) pointerTarget(at int) int {
 	if at >= 0x4000 {
 		return 0
 	}
@@ -226,7 +226,7 @@ func (b *Builder) reach(at int) int {
 }
 
 // rememberSuffix makes the name at off available for compression, if there is space and pointers can reach it.
-func (b *Builder) remember(off, length int) {
+func (b *Builder) rememberSuffix(off, length int) {
 	if b.n < len(b.names) && off < 0x4000 {
 		b.names[b.n] = suffix{uint16(off), uint8(length)}
 		b.n++
@@ -234,8 +234,8 @@ func (b *Builder) remember(off, length int) {
 }
 
 // findSuffix returns the offset of a name that is already in the message, or 0.
-func (b *Builder) find(n []byte) int {
-	if want := HeaderLen + b.asked - len(n); want >= HeaderLen {
+func (b *Builder) findSuffix(n []byte) int {
+	if want := HeaderLen + b.questionLen - len(n); want >= HeaderLen {
 		off := HeaderLen
 		for off < want {
 			off += 1 + int(b.buf[b.start+off])
@@ -268,7 +268,7 @@ func (b *Builder) Same(off int, n []byte) bool {
 			return true
 		}
 		for j := 1; j <= l; j++ {
-			if x, y := msg[off+j], n[i+j]; x != y && fold(x) != fold(y) {
+			if x, y := msg[off+j], n[i+j]; x != y && toLower(x) != toLower(y) {
 				return false
 			}
 		}
@@ -277,7 +277,7 @@ func (b *Builder) Same(off int, n []byte) bool {
 	}
 }
 
-func fold(c byte) byte {
+func toLower(c byte) byte {
 	if 'A' <= c && c <= 'Z' {
 		return c + 'a' - 'A'
 	}

@@ -44,7 +44,7 @@ func (x *Extra) Reserve() int {
 // appended. flags holds the header bits other than QR and the RCODE. The RCODE's upper bits go into the OPT record.
 func (b *Builder) Finish(flags, rcode uint16, x *Extra) []byte {
 	if x != nil {
-		b.opt(rcode, x)
+		b.writeOPT(rcode, x)
 	}
 	h := b.buf[b.start:]
 	binary.BigEndian.PutUint16(h[2:], FlagQR|flags|rcode&0xf)
@@ -55,7 +55,7 @@ func (b *Builder) Finish(flags, rcode uint16, x *Extra) []byte {
 }
 
 // writeOPT writes the OPT record with its options.
-func (b *Builder) opt(rcode uint16, x *Extra) {
+func (b *Builder) writeOPT(rcode uint16, x *Extra) {
 	end := b.limit + x.Reserve()
 	var do byte
 	if x.DO {
@@ -72,23 +72,23 @@ func (b *Builder) opt(rcode uint16, x *Extra) {
 	}
 	b.buf = buf
 	if x.NSID != nil {
-		b.option(optionNSID, len(x.NSID))
+		b.writeOptionHeader(optionNSID, len(x.NSID))
 		b.buf = append(b.buf, x.NSID...)
 	}
 	if x.Keepalive > 0 {
-		b.option(optionKeepalive, 2)
+		b.writeOptionHeader(optionKeepalive, 2)
 		b.buf = append(b.buf, byte(x.Keepalive>>8), byte(x.Keepalive))
 	}
 	if x.Cookie != nil {
-		b.option(optionCookie, len(x.Cookie))
+		b.writeOptionHeader(optionCookie, len(x.Cookie))
 		b.buf = append(b.buf, x.Cookie...)
 	}
 	if x.EDE != 0 && b.Len()+6 <= min(end, x.EDELimit) {
-		b.option(optionEDE, 2)
+		b.writeOptionHeader(optionEDE, 2)
 		b.buf = append(b.buf, byte(x.EDE>>8), byte(x.EDE))
 	}
 	if x.PadTo > 0 {
-		b.pad(x.PadTo, end)
+		b.writePadding(x.PadTo, end)
 	}
 	binary.BigEndian.PutUint16(b.buf[at+9:], uint16(len(b.buf)-at-11))
 	b.counts[Additional]++
@@ -96,18 +96,18 @@ func (b *Builder) opt(rcode uint16, x *Extra) {
 
 // writePadding writes the Padding option, which is all zeros and comes last in the message (RFC 7830 section 3). end is
 // the size limit.
-func (b *Builder) pad(block, end int) {
+func (b *Builder) writePadding(block, end int) {
 	bare := b.Len() + 4
 	if bare > end {
 		return
 	}
 	n := min((bare+block-1)/block*block, end) - bare
-	b.option(optionPadding, n)
+	b.writeOptionHeader(optionPadding, n)
 	b.buf = append(b.buf, make([]byte, n)...)
 }
 
 // writeOptionHeader writes the code and length of an EDNS option.
-func (b *Builder) option(code, n int) {
+func (b *Builder) writeOptionHeader(code, n int) {
 	b.buf = append(b.buf, byte(code>>8), byte(code), byte(n>>8), byte(n))
 }
 
@@ -152,7 +152,7 @@ func (b *Builder) Repacked(s Section, owner Ref, ttl uint32, records []byte) boo
 	m := b.Mark()
 	for len(records) > 0 {
 		size := 12 + int(binary.BigEndian.Uint16(records[10:]))
-		if b.owner(&owner); b.Room() < size-2 {
+		if b.writeOwner(&owner); b.Room() < size-2 {
 			b.Back(m)
 			return false
 		}
@@ -211,7 +211,7 @@ func Plain(typ uint16) bool {
 	case typeDNAME, typeSVCB, typeHTTPS:
 		return false
 	}
-	return int(typ) >= len(rdataForm) || rdataForm[typ].names == 0
+	return int(typ) >= len(rdataLayouts) || rdataLayouts[typ].names == 0
 }
 
 // AppendPacked appends records of class IN in wire format, whose owner is a compression pointer to the question.

@@ -81,7 +81,7 @@ func (q *Query) Parse(msg []byte) Verdict {
 	}
 	switch binary.BigEndian.Uint16(msg[4:]) {
 	case 0:
-		if q.records(msg, HeaderLen) != OK || q.Cookie == nil {
+		if q.parseRecords(msg, HeaderLen) != OK || q.Cookie == nil {
 			return Malformed
 		}
 		return NoQuestion
@@ -89,7 +89,7 @@ func (q *Query) Parse(msg []byte) Verdict {
 	default:
 		return Malformed
 	}
-	off, labels := questionName(msg)
+	off, labels := scanQuestionName(msg)
 	if off < 0 || off+4 > len(msg) {
 		return Malformed
 	}
@@ -97,13 +97,13 @@ func (q *Query) Parse(msg []byte) Verdict {
 	q.Type = binary.BigEndian.Uint16(msg[off:])
 	q.Class = binary.BigEndian.Uint16(msg[off+2:])
 	q.Question = msg[HeaderLen : off+4 : off+4]
-	return q.records(msg, off+4)
+	return q.parseRecords(msg, off+4)
 }
 
 const typeTSIG = 250
 
 // parseRecords scans the records after the question for OPT and TSIG, and skips all others.
-func (q *Query) records(msg []byte, off int) Verdict {
+func (q *Query) parseRecords(msg []byte, off int) Verdict {
 	before := int(binary.BigEndian.Uint16(msg[6:])) + int(binary.BigEndian.Uint16(msg[8:]))
 	count := before + int(binary.BigEndian.Uint16(msg[10:]))
 	verdict := OK
@@ -126,7 +126,7 @@ func (q *Query) records(msg []byte, off int) Verdict {
 			q.UDPSize = binary.BigEndian.Uint16(h[2:])
 			q.Version = h[5]
 			q.DO, q.CO = h[6]&0x80 != 0, h[6]&0x40 != 0
-			if verdict = q.options(msg[off+10 : end]); verdict == Malformed {
+			if verdict = q.parseOptions(msg[off+10 : end]); verdict == Malformed {
 				return Malformed
 			}
 		}
@@ -137,7 +137,7 @@ func (q *Query) records(msg []byte, off int) Verdict {
 }
 
 // parseOptions parses the options of the OPT record.
-func (q *Query) options(data []byte) Verdict {
+func (q *Query) parseOptions(data []byte) Verdict {
 	verdict := OK
 	for len(data) > 0 {
 		if len(data) < 4 {
@@ -204,8 +204,8 @@ func (s *Subnet) parse(value []byte) bool {
 	switch s.Family {
 	case 1:
 		var x uint32 // in a register: reading back a partial copy would stall the processor
-		for _, octet := range s.raw {
-			x = x<<8 | uint32(octet)
+		for _, b := range s.raw {
+			x = x<<8 | uint32(b)
 		}
 		var a [4]byte
 		binary.BigEndian.PutUint32(a[:], x<<(32-8*n))
@@ -221,7 +221,7 @@ func (s *Subnet) parse(value []byte) bool {
 
 // scanQuestionName returns the offset after the question's name, or -1 if it is malformed, and its number of labels.
 // The name must not be compressed, because nothing precedes it to point to.
-func questionName(msg []byte) (end int, labels uint8) {
+func scanQuestionName(msg []byte) (end int, labels uint8) {
 	for off := HeaderLen; off < len(msg); labels++ {
 		l := int(msg[off])
 		if l == 0 {

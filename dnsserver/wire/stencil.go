@@ -5,22 +5,22 @@ import "encoding/binary"
 // Stencil is a record packed in advance with compressed names. Its pointers refer to the record's owner or into the
 // record itself, and are relocated when it is written.
 type Stencil struct {
-	data   []byte
-	fields []pointer
+	data        []byte
+	relocations []relocation
 }
 
 // relocation describes a compression pointer in a record template: its offset, and its target relative to the owner
 // name or, if internal, to the record.
-type pointer struct {
-	at     uint8
-	inside bool
-	to     uint8
+type relocation struct {
+	at       uint8
+	internal bool
+	to       uint8
 }
 
 // NewStencil packs a record as a template. It returns nil if the record is large or malformed, or its owner is the
 // root.
 func NewStencil(owner []byte, typ uint16, data []byte) *Stencil {
-	f := rdataForm[typ]
+	f := rdataLayouts[typ]
 	if len(owner) == 1 || len(owner)+len(data) > 200 || len(data) < int(f.skip) {
 		return nil
 	}
@@ -37,7 +37,7 @@ func NewStencil(owner []byte, typ uint16, data []byte) *Stencil {
 	start := b.Len()
 	b.Record(Authority, Ref{owner, HeaderLen}, typ, 0, data)
 	s := &Stencil{data: b.buf[start:]}
-	s.point(0, start)
+	s.addRelocation(0, start)
 	for at, left := 12+int(f.skip), f.names; left > 0; left-- {
 		for s.data[at] != 0 && s.data[at] < 0xc0 {
 			at += 1 + int(s.data[at])
@@ -46,7 +46,7 @@ func NewStencil(owner []byte, typ uint16, data []byte) *Stencil {
 			at++
 			continue
 		}
-		s.point(at, start)
+		s.addRelocation(at, start)
 		at += 2
 	}
 	return s
@@ -63,12 +63,12 @@ func Alias(owner []byte, ttl uint32, target []byte) []byte {
 
 // addRelocation records the compression pointer at offset at. start is the record's offset in the message in which it
 // was packed.
-func (s *Stencil) point(at, start int) {
+func (s *Stencil) addRelocation(at, start int) {
 	to := int(binary.BigEndian.Uint16(s.data[at:]) & 0x3fff)
 	if to >= start {
-		s.fields = append(s.fields, pointer{uint8(at), true, uint8(to - start)})
+		s.relocations = append(s.relocations, relocation{uint8(at), true, uint8(to - start)})
 	} else {
-		s.fields = append(s.fields, pointer{uint8(at), false, uint8(to - HeaderLen)})
+		s.relocations = append(s.relocations, relocation{uint8(at), false, uint8(to - HeaderLen)})
 	}
 }
 
@@ -81,9 +81,9 @@ func (b *Builder) Stencil(section Section, s *Stencil, owner int, ttl uint32) bo
 	at := b.Len()
 	b.buf = append(b.buf, s.data...)
 	record := b.buf[b.start+at:]
-	for _, f := range s.fields {
+	for _, f := range s.relocations {
 		to := owner
-		if f.inside {
+		if f.internal {
 			to = at
 		}
 		binary.BigEndian.PutUint16(record[f.at:], 0xc000|uint16(to+int(f.to)))

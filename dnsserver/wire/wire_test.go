@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func name(text string) []byte {
+func packName(text string) []byte {
 	b := make([]byte, 256)
 	n, err := dns.PackDomainName(dns.Fqdn(text), b, 0, nil, false)
 	if err != nil {
@@ -22,7 +22,7 @@ func name(text string) []byte {
 }
 
 // packRDATA returns the type and uncompressed RDATA of a record in presentation format.
-func rdata(t testing.TB, text string) (typ uint16, data []byte) {
+func packRDATA(t testing.TB, text string) (typ uint16, data []byte) {
 	t.Helper()
 	rr, err := dns.NewRR("x. 0 IN " + text)
 	if err != nil {
@@ -36,7 +36,7 @@ func rdata(t testing.TB, text string) (typ uint16, data []byte) {
 	return rr.Header().Rrtype, b[3+10 : n]
 }
 
-func parsed(t testing.TB, qname string, edns ...dns.EDNS0) *Query {
+func parseQuery(t testing.TB, qname string, edns ...dns.EDNS0) *Query {
 	t.Helper()
 	m := new(dns.Msg)
 	m.SetQuestion(dns.Fqdn(qname), dns.TypeA)
@@ -56,13 +56,13 @@ func parsed(t testing.TB, qname string, edns ...dns.EDNS0) *Query {
 }
 
 func TestParse(t *testing.T) {
-	q := parsed(t, "WWW.example.test",
+	q := parseQuery(t, "WWW.example.test",
 		&dns.EDNS0_COOKIE{Code: dns.EDNS0COOKIE, Cookie: "0102030405060708"},
 		&dns.EDNS0_NSID{Code: dns.EDNS0NSID},
 		&dns.EDNS0_TCP_KEEPALIVE{Code: dns.EDNS0TCPKEEPALIVE},
 		&dns.EDNS0_PADDING{Padding: []byte{0}},
 		&dns.EDNS0_SUBNET{Code: dns.EDNS0SUBNET, Family: 1, SourceNetmask: 20, Address: []byte{91, 10, 16, 0}})
-	if !bytes.Equal(q.Name, name("WWW.example.test")) || q.Type != 1 || q.Class != 1 || len(q.Question) != len(q.Name)+4 {
+	if !bytes.Equal(q.Name, packName("WWW.example.test")) || q.Type != 1 || q.Class != 1 || len(q.Question) != len(q.Name)+4 {
 		t.Errorf("question %+v", q)
 	}
 	if !q.EDNS || q.UDPSize != 1400 || !q.DO || q.Version != 0 || !q.NSID || !q.Keepalive || !q.Padding || len(q.Cookie) != 8 {
@@ -100,8 +100,8 @@ func TestCompression(t *testing.T) {
 		{"HTTPS 1 www.example.test.", 2 + 18},
 		{"TXT \"x\"", 2},
 	} {
-		q := parsed(t, "www.example.test")
-		typ, data := rdata(t, c.text)
+		q := parseQuery(t, "www.example.test")
+		typ, data := packRDATA(t, c.text)
 		var b Builder
 		b.Start(nil, q, MaxTCP, 0)
 		before := b.Len()
@@ -122,7 +122,7 @@ func TestCompression(t *testing.T) {
 
 // Malformed RDATA is written unchanged.
 func TestRDATAWithoutName(t *testing.T) {
-	q := parsed(t, "www.example.test")
+	q := parseQuery(t, "www.example.test")
 	for _, data := range [][]byte{{}, {0}, {5, 'a'}, {0xc0, 12}, {0, 10}, {0, 10, 70}} {
 		var b Builder
 		b.Start(nil, q, MaxTCP, 0)
@@ -135,16 +135,16 @@ func TestRDATAWithoutName(t *testing.T) {
 
 // An RRset that does not fit leaves no bytes and no compression targets behind.
 func TestRRsetThatDoesNotFit(t *testing.T) {
-	q := parsed(t, "www.example.test")
+	q := parseQuery(t, "www.example.test")
 	for limit := 50; limit < 200; limit++ {
 		var b Builder
 		b.Start(make([]byte, 0, 2000), q, limit, 11)
 		var sets [][]byte
 		for i := range 5 {
-			sets = append(sets, name(fmt.Sprintf("ns%d.servers.example.net", i)))
+			sets = append(sets, packName(fmt.Sprintf("ns%d.servers.example.net", i)))
 		}
 		whole := b.RRset(Authority, Ref{q.Name, HeaderLen}, dns.TypeNS, 1, sets)
-		one := b.RRset(Additional, Ref{Name: name("ns4.servers.example.net")}, dns.TypeA, 1, [][]byte{{1, 2, 3, 4}})
+		one := b.RRset(Additional, Ref{Name: packName("ns4.servers.example.net")}, dns.TypeA, 1, [][]byte{{1, 2, 3, 4}})
 		msg := b.Finish(0, 0, &Extra{Size: 1232})
 		m := new(dns.Msg)
 		if err := m.Unpack(msg); err != nil {
@@ -157,7 +157,7 @@ func TestRRsetThatDoesNotFit(t *testing.T) {
 }
 
 func TestReserve(t *testing.T) {
-	q := parsed(t, "www.example.test", &dns.EDNS0_SUBNET{Code: dns.EDNS0SUBNET, Family: 2, SourceNetmask: 56, Address: netip.MustParseAddr("2003::").AsSlice()})
+	q := parseQuery(t, "www.example.test", &dns.EDNS0_SUBNET{Code: dns.EDNS0SUBNET, Family: 2, SourceNetmask: 56, Address: netip.MustParseAddr("2003::").AsSlice()})
 	for _, x := range []*Extra{{}, {Subnet: &q.Subnet}, {NSID: []byte("me")}, {Keepalive: 7}, {Subnet: &q.Subnet, NSID: []byte{}, Keepalive: 1}} {
 		var b Builder
 		b.Start(nil, q, 512, x.Reserve())
@@ -170,7 +170,7 @@ func TestReserve(t *testing.T) {
 
 // Padding fills up to the block size or the limit, whichever comes first, and never displaces anything.
 func TestPadding(t *testing.T) {
-	q := parsed(t, "www.example.test", &dns.EDNS0_PADDING{})
+	q := parseQuery(t, "www.example.test", &dns.EDNS0_PADDING{})
 	var b Builder
 	b.Start(nil, q, MaxTCP, new(Extra).Reserve())
 	bare := len(b.Finish(0, 0, &Extra{}))
@@ -216,8 +216,8 @@ func TestRoundTrip(t *testing.T) {
 		for range rapid.IntRange(0, 40).Draw(t, "records") {
 			owner, target := gen.Draw(t, "owner"), gen.Draw(t, "target")
 			typ := rapid.SampledFrom([]uint16{dns.TypeNS, dns.TypeCNAME, dns.TypeDNAME}).Draw(t, "type")
-			off, ok := b.Record(Answer, Ref{Name: name(owner)}, typ, 9, name(target))
-			if !ok || typ != dns.TypeDNAME && !b.Same(off, name(target)) {
+			off, ok := b.Record(Answer, Ref{Name: packName(owner)}, typ, 9, packName(target))
+			if !ok || typ != dns.TypeDNAME && !b.Same(off, packName(target)) {
 				t.Fatalf("record of %s: %d %v", owner, off, ok)
 			}
 			want = append(want, strings.ToLower(fmt.Sprintf("%s\t9\tIN\t%s\t%s", owner, dns.TypeToString[typ], target)))
@@ -253,7 +253,7 @@ func FuzzParse(f *testing.F) {
 		if err := m.Unpack(packet); err != nil {
 			return // miekg/dns also validates RDATA
 		}
-		if len(m.Question) != 1 || m.Question[0].Qtype != q.Type || m.Question[0].Qclass != q.Class || !bytes.Equal(name(m.Question[0].Name), q.Name) {
+		if len(m.Question) != 1 || m.Question[0].Qtype != q.Type || m.Question[0].Qclass != q.Class || !bytes.Equal(packName(m.Question[0].Name), q.Name) {
 			t.Errorf("question is %v, parsed as %+v", m.Question, q)
 		}
 		if o := m.IsEdns0(); (o != nil) != q.EDNS || o != nil && (o.UDPSize() != q.UDPSize || o.Do() != q.DO || o.Version() != q.Version) {

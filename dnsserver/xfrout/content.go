@@ -12,7 +12,7 @@ import (
 )
 
 // zoneContent is a zone version that is ready to be sent: its records, and the signer for them.
-type content struct {
+type zoneContent struct {
 	edition.Version
 	zone   *policy.Zone
 	signer *sign.Signer // nil unless Meridian signs the zone
@@ -20,8 +20,8 @@ type content struct {
 }
 
 // loadContent returns the content of a zone version, unsealing its keys if Meridian signs it.
-func open(v edition.Version, unseal sign.Unseal) (c *content, err error) {
-	c = &content{Version: v, zone: v.Records(), at: time.Unix(v.SignedAt, 0)}
+func loadContent(v edition.Version, unseal sign.Unseal) (c *zoneContent, err error) {
+	c = &zoneContent{Version: v, zone: v.Records(), at: time.Unix(v.SignedAt, 0)}
 	if signing := v.Signing(); signing != nil {
 		c.signer, err = sign.Open(signing, unseal)
 	}
@@ -29,7 +29,7 @@ func open(v edition.Version, unseal sign.Unseal) (c *content, err error) {
 }
 
 // entries yields the RRsets of z, which is the zone or an excerpt of it, without Meridian's signatures.
-func (c *content) entries(z *policy.Zone) iter.Seq[sign.Entry] {
+func (c *zoneContent) entries(z *policy.Zone) iter.Seq[sign.Entry] {
 	if c.signer != nil {
 		return c.signer.Chained(z)
 	}
@@ -40,7 +40,7 @@ func (c *content) entries(z *policy.Zone) iter.Seq[sign.Entry] {
 
 // write writes an RRset and its signatures, except for the records in kept, which the client already has. It skips the
 // SOA record, which frames the transfer. It reports whether the transfer can continue.
-func (c *content) write(w *writer, e sign.Entry, kept policy.RRset) bool {
+func (c *zoneContent) write(w *messageWriter, e sign.Entry, kept policy.RRset) bool {
 	set := e.Set
 	if len(kept.Data) > 0 && kept.TTL == set.TTL {
 		set.Data = slices.DeleteFunc(slices.Clone(set.Data), func(data []byte) bool {
@@ -61,16 +61,16 @@ func (c *content) write(w *writer, e sign.Entry, kept policy.RRset) bool {
 
 // stream sends a zone version as an IXFR from an earlier one, if that is known and worthwhile, or else as an AXFR. It
 // returns the kind that it sent.
-func (s *Server) stream(w *writer, from *edition.Version, to edition.Version) (kind string, err error) {
-	s.cores.take()
-	defer s.cores.release()
+func (s *Server) stream(w *messageWriter, from *edition.Version, to edition.Version) (kind string, err error) {
+	s.cpu.acquire()
+	defer s.cpu.release()
 	send := w.send
 	w.send = func(msg []byte) error { // free the CPU slot while waiting for the client
-		s.cores.release()
-		defer s.cores.take()
+		s.cpu.release()
+		defer s.cpu.acquire()
 		return send(msg)
 	}
-	next, err := open(to, s.cfg.Unseal)
+	next, err := loadContent(to, s.cfg.Unseal)
 	if err != nil {
 		return "", err
 	}
@@ -91,16 +91,16 @@ func (s *Server) stream(w *writer, from *edition.Version, to edition.Version) (k
 // writeDifference writes all changes since a version as one IXFR step (RFC 1995 section 6). It returns false, with
 // nothing written, if an AXFR is needed. Signing is deterministic, so the signatures to delete are simply created
 // again.
-func (s *Server) writeDifference(w *writer, from edition.Version, next *content) bool {
-	old, err := open(from, s.cfg.Unseal)
+func (s *Server) writeDifference(w *messageWriter, from edition.Version, next *zoneContent) bool {
+	old, err := loadContent(from, s.cfg.Unseal)
 	if err != nil {
 		return false
 	}
-	changes, ok := difference(old, next, s.cores)
+	changes, ok := diffZones(old, next, s.cpu)
 	if !ok {
 		return false
 	}
-	for side, c := range []*content{old, next} {
+	for side, c := range []*zoneContent{old, next} {
 		w.add(c.Zone, c.SOA())
 		for _, change := range changes {
 			c.write(w, change[side], change[1-side].Set)

@@ -18,69 +18,69 @@ const (
 )
 
 // yieldEvery is how many RRsets are compared before other transfers get the CPU slot.
-const turn = 4096
+const yieldEvery = 4096
 
 // rrsetChange holds an RRset before and after a change. The side on which it does not exist is zero.
-type change [2]sign.Entry
+type rrsetChange [2]sign.Entry
 
 // diffZones returns the RRsets whose records or signatures differ between two versions. ok is false if so many differ
 // that an AXFR is cheaper.
-func difference(old, next *content, cpu cores) (changes []change, ok bool) {
+func diffZones(old, next *zoneContent, cpu cpuSlots) (changes []rrsetChange, ok bool) {
 	if old.signer != next.signer && (old.signer == nil || !old.signer.Same(next.signer)) {
 		return nil, false
 	}
 	limit := min(max(next.zone.Records, minChangeLimit), maxChangeLimit)
-	before, after := narrow(old, next, limit)
-	m := matcher{old: old, next: next, open: map[setID]change{}}
+	before, after := changedExcerpts(old, next, limit)
+	m := matcher{old: old, next: next, unpaired: map[rrsetID]rrsetChange{}}
 	pull, stop := iter.Pull(old.entries(before))
 	defer stop()
 	compared := 0
 	for e := range next.entries(after) {
 		if was, more := pull(); more {
-			m.offer(0, was)
+			m.add(0, was)
 		}
-		m.offer(1, e)
-		if compared++; compared%turn == 0 {
+		m.add(1, e)
+		if compared++; compared%yieldEvery == 0 {
 			cpu.release()
-			cpu.take()
+			cpu.acquire()
 		}
 		if m.size() > limit {
 			return nil, false
 		}
 	}
 	for was, more := pull(); more && m.size() <= limit; was, more = pull() {
-		m.offer(0, was)
+		m.add(0, was)
 	}
 	return m.result(), m.size() <= limit
 }
 
 // rrsetID identifies an RRset within a zone.
-type setID struct {
+type rrsetID struct {
 	owner policy.Name
 	typ   uint16
 }
 
 // matcher pairs the entries of two streams that are in nearly the same order, and keeps those that differ.
 type matcher struct {
-	old, next *content
-	open      map[setID]change // seen on one side so far
-	differing []change
+	old, next *zoneContent
+	unpaired  map[rrsetID]rrsetChange // seen on one side so far
+	differing []rrsetChange
 }
 
 // size returns the number of RRsets that are unpaired or differ.
-func (m *matcher) size() int { return len(m.open) + len(m.differing) }
+func (m *matcher) size() int { return len(m.unpaired) + len(m.differing) }
 
 // add adds an entry from the old (side 0) or new (side 1) version, and compares it with its counterpart if that has
 // been seen.
-func (m *matcher) offer(side int, e sign.Entry) {
-	id := setID{e.Owner, e.Set.Type}
-	c, paired := m.open[id]
+func (m *matcher) add(side int, e sign.Entry) {
+	id := rrsetID{e.Owner, e.Set.Type}
+	c, paired := m.unpaired[id]
 	c[side] = e
 	if !paired {
-		m.open[id] = c
+		m.unpaired[id] = c
 		return
 	}
-	delete(m.open, id)
+	delete(m.unpaired, id)
 	renewed := e.Signed && m.old.SignedAt != m.next.SignedAt && m.old.signer.Window(e.Owner, m.old.at) != m.next.signer.Window(e.Owner, m.next.at)
 	if renewed || c[0].Signed != c[1].Signed || !sameSet(c[0].Set, c[1].Set) {
 		m.differing = append(m.differing, c)
@@ -88,9 +88,9 @@ func (m *matcher) offer(side int, e sign.Entry) {
 }
 
 // result returns the changes in sorted order, so that all nodes send the same bytes.
-func (m *matcher) result() []change {
-	changes := slices.AppendSeq(m.differing, maps.Values(m.open))
-	slices.SortFunc(changes, func(a, b change) int {
+func (m *matcher) result() []rrsetChange {
+	changes := slices.AppendSeq(m.differing, maps.Values(m.unpaired))
+	slices.SortFunc(changes, func(a, b rrsetChange) int {
 		return cmp.Or(
 			cmp.Compare(cmp.Or(a[0].Owner, a[1].Owner), cmp.Or(b[0].Owner, b[1].Owner)),
 			cmp.Compare(cmp.Or(a[0].Set.Type, a[1].Set.Type), cmp.Or(b[0].Set.Type, b[1].Set.Type)))
@@ -105,7 +105,7 @@ func sameSet(a, b policy.RRset) bool {
 // changedExcerpts reduces two versions to the names that differ, so that a failover or an edit costs the same in any
 // size of zone. It returns the whole zones if other names are affected too, through their signatures or the denial
 // chain.
-func narrow(old, next *content, limit int) (before, after *policy.Zone) {
+func changedExcerpts(old, next *zoneContent, limit int) (before, after *policy.Zone) {
 	keys, ok := next.Touched(old.Version)
 	signed := next.signer != nil
 	if !ok || signed && (old.SignedAt != next.SignedAt || !sameChain(old, next)) {
@@ -131,7 +131,7 @@ func narrow(old, next *content, limit int) (before, after *policy.Zone) {
 }
 
 // sameChain reports whether two signed versions have the same kind of denial records, with the same TTL.
-func sameChain(a, b *content) bool {
+func sameChain(a, b *zoneContent) bool {
 	ttl := func(soa policy.RRset) uint32 { return min(soa.TTL, be.Uint32(soa.Data[0][len(soa.Data[0])-4:])) }
 	return a.Signing().Denial == b.Signing().Denial && ttl(a.SOA()) == ttl(b.SOA())
 }

@@ -13,15 +13,15 @@ import (
 )
 
 // oneReplyConn is a fake connection to a secondary that returns one reply.
-type datagram struct {
+type oneReplyConn struct {
 	net.Conn
 	reply []byte
 }
 
-func (d *datagram) Write(p []byte) (int, error) { return len(p), nil }
-func (d *datagram) SetDeadline(time.Time) error { return nil }
+func (d *oneReplyConn) Write(p []byte) (int, error) { return len(p), nil }
+func (d *oneReplyConn) SetDeadline(time.Time) error { return nil }
 
-func (d *datagram) Read(p []byte) (int, error) {
+func (d *oneReplyConn) Read(p []byte) (int, error) {
 	n := copy(p, d.reply)
 	if d.reply = nil; n == 0 {
 		return 0, io.EOF
@@ -48,7 +48,7 @@ func FuzzReply(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, reply []byte) {
 		for _, key := range []*tsig.Key{nil, key} {
-			response, err := roundTrip(&datagram{reply: reply}, query, key)
+			response, err := roundTrip(&oneReplyConn{reply: reply}, query, key)
 			if err != nil {
 				continue
 			}

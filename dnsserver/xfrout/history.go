@@ -21,12 +21,12 @@ const (
 type history struct {
 	mu     sync.Mutex
 	newest *policy.State
-	past   []replaced // oldest first
+	past   []pastState // oldest first
 	names  int
 }
 
 // pastState is a state in the history.
-type replaced struct {
+type pastState struct {
 	state *policy.State
 	names int // names that differ from the next state
 }
@@ -36,40 +36,40 @@ type replaced struct {
 func (h *history) add(s *policy.State) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	was := h.newest
-	if was != nil && !was.Position().Before(s.Position()) {
+	prev := h.newest
+	if prev != nil && !prev.Position().Before(s.Position()) {
 		return
 	}
 	h.newest = s
-	if was == nil {
+	if prev == nil {
 		return
 	}
-	if slices.ContainsFunc(s.Editions.Touched(was.Editions), func(key string) bool { return was.Editions.Ref(key).Transferred() }) {
-		h.past = append(h.past, replaced{state: edition.Essence(was)})
+	if slices.ContainsFunc(s.Editions.Touched(prev.Editions), func(key string) bool { return prev.Editions.Ref(key).Transferred() }) {
+		h.past = append(h.past, pastState{state: edition.Essence(prev)})
 	}
 	if len(h.past) == 0 {
 		return
 	}
-	names := replacedNames(was, s)
+	names := replacedNames(prev, s)
 	h.past[len(h.past)-1].names += names
 	h.names += names
 	for len(h.past) > historyChanges || len(h.past) > 1 && h.names > historyNames ||
 		len(h.past) > 0 && time.Duration(s.Clock-h.past[0].state.Clock) > historyAge {
 		h.names -= h.past[0].names
-		h.past[0], h.past = replaced{}, h.past[1:]
+		h.past[0], h.past = pastState{}, h.past[1:]
 	}
 }
 
 // replacedNames estimates how many names of prev are not shared with next.
-func replacedNames(was, is *policy.State) int {
-	n := len(is.Flats.Touched(was.Flats)) + len(is.Editions.Touched(was.Editions))
-	for _, key := range is.Zones.Touched(was.Zones) {
-		before, existed := was.Zones.Get(key)
+func replacedNames(prev, next *policy.State) int {
+	n := len(next.Flats.Touched(prev.Flats)) + len(next.Editions.Touched(prev.Editions))
+	for _, key := range next.Zones.Touched(prev.Zones) {
+		before, existed := prev.Zones.Get(key)
 		if !existed {
 			continue
 		}
 		gone := before.Owners.Len()
-		if after, ok := is.Zones.Get(key); ok {
+		if after, ok := next.Zones.Get(key); ok {
 			if edited, related := after.Owners.Since(before.Owners); related {
 				gone = len(edited)
 			}

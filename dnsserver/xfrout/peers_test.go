@@ -10,11 +10,11 @@ import (
 
 // TestRealSecondariesFollowSignedZone checks that BIND, NSD and Knot follow a signed zone by IXFR, over TLS if they
 // can.
-func TestSignedChain(t *testing.T) {
+func TestRealSecondariesFollowSignedZone(t *testing.T) {
 	for _, program := range []string{peertest.BIND, peertest.NSD, peertest.Knot} {
 		t.Run(program, func(t *testing.T) {
 			t.Parallel()
-			ns, r := peertest.NewNameserver(t, program), newRig(t)
+			ns, r := peertest.NewNameserver(t, program), newTestPrimary(t)
 			zone := peertest.Zone{Name: "example.com", Primary: r.addr}
 			if ns.Key = peerKey; program != peertest.Knot {
 				zone.Primary, zone.TLSName, ns.CAFile = r.tlsAddr, "ns.example.com", peertest.OwnFile(t, "", r.certificate)

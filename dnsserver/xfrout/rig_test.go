@@ -47,7 +47,7 @@ func must[T any](v T, err error) T {
 }
 
 // testPrimary is a DNS server that transfers zones, with a state that the test changes directly.
-type rig struct {
+type testPrimary struct {
 	*Server
 	t             *testing.T
 	dns           *dnsserver.Server
@@ -60,7 +60,7 @@ type rig struct {
 	changed chan struct{}
 }
 
-func newRig(t *testing.T) *rig {
+func newTestPrimary(t *testing.T) *testPrimary {
 	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
 	template := &x509.Certificate{
 		DNSNames: []string{"ns.example.com"}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour), IsCA: true, BasicConstraintsValid: true,
@@ -70,7 +70,7 @@ func newRig(t *testing.T) *rig {
 	cfg, log := dnsserver.Config{}.WithDefaults(), slog.New(slog.DiscardHandler)
 	cfg.Listen, cfg.TLS.Listen = []string{"127.0.0.1:0"}, []string{"127.0.0.1:0"}
 	cfg.TLS.Certificate = func() *tls.Certificate { return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key} }
-	r := &rig{t: t, state: policy.NewState(), changed: make(chan struct{})}
+	r := &testPrimary{t: t, state: policy.NewState(), changed: make(chan struct{})}
 	r.certificate = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
 	r.state.Clock = time.Now().UnixNano()
 	r.dns = must(dnsserver.New(cfg, must(dnsserver.Listen(cfg)), log, prometheus.NewRegistry()))
@@ -99,65 +99,65 @@ func newRig(t *testing.T) *rig {
 }
 
 // change applies edit to a copy of the state, and publishes the result.
-func (r *rig) change(edit func(*policy.State)) {
-	r.lock.Lock()
-	defer r.lock.Unlock()
-	next := r.state.Clone()
+func (p *testPrimary) change(edit func(*policy.State)) {
+	p.lock.Lock()
+	defer p.lock.Unlock()
+	next := p.state.Clone()
 	next.Index++
 	edit(next)
-	edition.Settle(r.state, next)
-	r.dns.Publish(dnsserver.NewView(nil, must(snapshot.Compile(nil, next, snapshot.Local{}))))
-	r.Saw(next)
-	close(r.changed)
-	r.state, r.changed = next, make(chan struct{})
+	edition.Settle(p.state, next)
+	p.dns.Publish(dnsserver.NewView(nil, must(snapshot.Compile(nil, next, snapshot.Local{}))))
+	p.Saw(next)
+	close(p.changed)
+	p.state, p.changed = next, make(chan struct{})
 }
 
 // load replaces example.com with a zone that has the given number of hosts and the extra records.
-func (r *rig) load(hosts int, more string) {
+func (p *testPrimary) load(hosts int, more string) {
 	var text strings.Builder
 	text.WriteString("$TTL 300\n@ SOA ns hostmaster 1 3600 600 86400 60\n@ NS ns\nns A 127.0.0.1\n" + more + "\n")
 	for i := range hosts {
 		fmt.Fprintf(&text, "h%d A 10.0.%d.%d\n", i, i>>8&255, i&255)
 	}
 	z, _, err := zonefile.Parse(strings.NewReader(text.String()), apex, "test", zonefile.Limits{})
-	r.change(func(s *policy.State) { s.Zones.Set(apex.Key(), must(z, err)) })
+	p.change(func(s *policy.State) { s.Zones.Set(apex.Key(), must(z, err)) })
 }
 
 // set sets one RRset of a name below example.com.
-func (r *rig) set(owner string, set policy.RRset) {
-	r.change(func(s *policy.State) {
+func (p *testPrimary) set(owner string, set policy.RRset) {
+	p.change(func(s *policy.State) {
 		z := (*s.Zones.Ref(apex.Key())).Copy()
 		s.Zones.Set(apex.Key(), must(z, z.Set(policy.MustName(owner+".example.com"), set)))
 	})
 }
 
 // enable sets the transfer settings for all zones.
-func (r *rig) enable(t policy.ZoneTransfer) {
+func (p *testPrimary) enable(t policy.ZoneTransfer) {
 	t.Name, t.Zones = "all", []policy.Name{policy.MustName("*")}
-	r.change(func(s *policy.State) { s.ZoneTransfers.Set(t.Name, policy.Object[policy.ZoneTransfer]{Spec: t}) })
+	p.change(func(s *policy.State) { s.ZoneTransfers.Set(t.Name, policy.Object[policy.ZoneTransfer]{Spec: t}) })
 }
 
 // signWith signs the zone with a new key.
-func (r *rig) signWith(denial policy.Denial) {
+func (p *testPrimary) signWith(denial policy.Denial) {
 	private, public, err := sign.Generate(dnskey.ECDSAP256, dnskey.FlagsKSK)
 	key := policy.ZoneKey{ID: "k", DNSKEY: public, Sealed: must(private, err), Published: true, SignsKeys: true, SignsZone: true}
-	r.change(func(s *policy.State) {
+	p.change(func(s *policy.State) {
 		s.Signings.Set(apex.Key(), policy.Signing{Zone: apex, Denial: denial, Validity: policy.Duration(14 * 24 * time.Hour), KeyTTL: 300, Keys: []policy.ZoneKey{key}})
 	})
 }
 
 // renew advances the zone's signing time by a day.
-func (r *rig) renew() {
-	r.change(func(s *policy.State) { edition.Renew(s, s.Editions.Ref(apex.Key()).SignedAt+86400) })
+func (p *testPrimary) renew() {
+	p.change(func(s *policy.State) { edition.Renew(s, s.Editions.Ref(apex.Key()).SignedAt+86400) })
 }
 
-func (r *rig) serial() uint32 { return r.state.Editions.Ref(apex.Key()).Serial }
+func (p *testPrimary) serial() uint32 { return p.state.Editions.Ref(apex.Key()).Serial }
 
 // await waits until the first secondary has the given state, and returns its status.
-func (r *rig) await(state string) (p policy.TransferPeer) {
-	r.t.Helper()
-	peertest.Await(r.t, "the secondary is "+state, func() error {
-		if p = Status(r.state, apex, r.Reports([]policy.Name{apex})).Secondaries[0]; p.State != state {
+func (tp *testPrimary) await(state string) (p policy.TransferPeer) {
+	tp.t.Helper()
+	peertest.Await(tp.t, "the secondary is "+state, func() error {
+		if p = Status(tp.state, apex, tp.Reports([]policy.Name{apex})).Secondaries[0]; p.State != state {
 			return fmt.Errorf("%+v", p)
 		}
 		return nil

@@ -31,7 +31,7 @@ import (
 
 const (
 	maxTransfers = 64               // at once
-	maxQueueing  = 10 * time.Second // how long a further transfer waits for a slot
+	maxQueueWait = 10 * time.Second // how long a further transfer waits for a slot
 )
 
 // Config connects a Server to its node.
@@ -53,36 +53,36 @@ type Server struct {
 	cfg       Config
 	history   history
 	slots     chan struct{} // one for each running transfer
-	cores     cores
+	cpu       cpuSlots
 	requests  *prometheus.CounterVec
 	failures  *prometheus.CounterVec
 	refusedAt atomic.Int64 // Unix time of the last refusal that was logged
 
 	mu      sync.Mutex
-	peers   map[netip.AddrPort]*peer
-	watches map[policy.Name][]*watch
+	peers   map[netip.AddrPort]*peerQueue
+	watches map[policy.Name][]*zoneWatch
 	sent    map[policy.Name]map[netip.Addr]policy.SentTransfer
 	running sync.WaitGroup
 
-	followed  *policy.State                         // the last state applied to withdrawn
-	withdrawn map[policy.Name]map[record]withdrawal // by zone
+	syncedState *policy.State                                // the last state applied to withdrawn
+	withdrawn   map[policy.Name]map[steeredRecord]withdrawal // by zone
 }
 
 // New returns a server. It sends no NOTIFY until Run is called.
 func New(cfg Config) *Server {
 	return &Server{
-		cfg: cfg, slots: make(chan struct{}, maxTransfers), cores: make(cores, max(1, runtime.GOMAXPROCS(0)/2)), requests: newRequestCounter(), failures: newFailureCounter(),
-		peers: map[netip.AddrPort]*peer{}, watches: map[policy.Name][]*watch{}, sent: map[policy.Name]map[netip.Addr]policy.SentTransfer{},
-		followed: policy.NewState(), withdrawn: map[policy.Name]map[record]withdrawal{},
+		cfg: cfg, slots: make(chan struct{}, maxTransfers), cpu: make(cpuSlots, max(1, runtime.GOMAXPROCS(0)/2)), requests: newRequestCounter(), failures: newFailureCounter(),
+		peers: map[netip.AddrPort]*peerQueue{}, watches: map[policy.Name][]*zoneWatch{}, sent: map[policy.Name]map[netip.Addr]policy.SentTransfer{},
+		syncedState: policy.NewState(), withdrawn: map[policy.Name]map[steeredRecord]withdrawal{},
 	}
 }
 
 // cpuSlots is a semaphore that limits how many transfers compute at once, so that the other processors stay free for
 // queries.
-type cores chan struct{}
+type cpuSlots chan struct{}
 
-func (c cores) take()    { c <- struct{}{} }
-func (c cores) release() { <-c }
+func (c cpuSlots) acquire() { c <- struct{}{} }
+func (c cpuSlots) release() { <-c }
 
 // Saw adds a state to the history that IXFR starts from. It is fast, and should be called for every commit.
 func (s *Server) Saw(state *policy.State) { s.history.add(state) }
@@ -91,7 +91,7 @@ func (s *Server) Saw(state *policy.State) { s.history.add(state) }
 func (s *Server) Serve(ctx context.Context, r *dnsserver.Request) {
 	state, result := s.cfg.State(ctx), "ok"
 	s.Saw(state)
-	if rcode, why := admit(state, r); rcode != dns.RcodeSuccess {
+	if rcode, why := authorize(state, r); rcode != dns.RcodeSuccess {
 		result = "refused"
 		s.refuse(r, rcode, why)
 	} else if err := s.transfer(ctx, state, r); err != nil {
@@ -114,7 +114,7 @@ func (s *Server) refuse(r *dnsserver.Request, rcode int, why string) {
 }
 
 // authorize returns the RCODE and reason with which to reject a transfer request, or RcodeSuccess.
-func admit(state *policy.State, r *dnsserver.Request) (rcode int, why string) {
+func authorize(state *policy.State, r *dnsserver.Request) (rcode int, why string) {
 	q, settings := r.Msg.Question[0], state.TransfersOf(r.Name)
 	switch {
 	case q.Qclass != dns.ClassINET:
@@ -158,7 +158,7 @@ func clientSerial(r *dnsserver.Request) (serial uint32, ok bool) {
 // transfer answers an authorized request, waiting for a free slot if it has records to send. After an error it sends
 // SERVFAIL and closes the connection.
 func (s *Server) transfer(ctx context.Context, state *policy.State, r *dnsserver.Request) (err error) {
-	w, err := newWriter(r)
+	w, err := newMessageWriter(r)
 	if err != nil {
 		return err
 	}
@@ -182,7 +182,7 @@ func (s *Server) transfer(ctx context.Context, state *policy.State, r *dnsserver
 	select {
 	case s.slots <- struct{}{}:
 		defer func() { <-s.slots }()
-	case <-time.After(maxQueueing):
+	case <-time.After(maxQueueWait):
 		return fmt.Errorf("this node is already sending %d transfers", maxTransfers)
 	case <-ctx.Done():
 		return ctx.Err()
@@ -193,7 +193,7 @@ func (s *Server) transfer(ctx context.Context, state *policy.State, r *dnsserver
 	}
 	kind, err := s.stream(w, from, version)
 	if err == nil {
-		s.noteSent(r, policy.SentTransfer{At: time.Now().UTC(), Node: s.cfg.Node, Type: kind, Serial: version.Serial, Records: w.total})
+		s.recordTransfer(r, policy.SentTransfer{At: time.Now().UTC(), Node: s.cfg.Node, Type: kind, Serial: version.Serial, Records: w.total})
 	}
 	return err
 }

@@ -22,9 +22,9 @@ var loopback = policy.ZoneTransfer{Allow: []string{"127.0.0.0/8"}}
 func axfr() *dns.Msg              { return new(dns.Msg).SetAxfr("eXample.com.") }
 func ixfr(serial uint32) *dns.Msg { return new(dns.Msg).SetIxfr("eXample.com.", serial, ".", ".") }
 
-// transfer performs an AXFR or IXFR, and returns all its records.
-func (r *rig) fetch(m *dns.Msg) (records []dns.RR) {
-	for e := range must((&dns.Transfer{ReadTimeout: time.Minute}).In(m, r.addr)) {
+// requestTransfer performs an AXFR or IXFR, and returns all its records.
+func (p *testPrimary) requestTransfer(m *dns.Msg) (records []dns.RR) {
+	for e := range must((&dns.Transfer{ReadTimeout: time.Minute}).In(m, p.addr)) {
 		records = append(records, must(e.RR, e.Error)...)
 	}
 	return records
@@ -39,7 +39,7 @@ func asSet(records []dns.RR) map[string]bool {
 }
 
 // applyIXFR returns zone with an IXFR applied, as strictly as BIND does it.
-func patched(t *testing.T, zone map[string]bool, records []dns.RR) map[string]bool {
+func applyIXFR(t *testing.T, zone map[string]bool, records []dns.RR) map[string]bool {
 	t.Helper()
 	zone = maps.Clone(zone)
 	adding := true
@@ -59,7 +59,7 @@ func patched(t *testing.T, zone map[string]bool, records []dns.RR) map[string]bo
 
 func TestEveryIXFRLeadsToTheAXFR(t *testing.T) {
 	for _, denial := range []policy.Denial{"", policy.DenialNSEC, policy.DenialNSEC3} {
-		r, random := newRig(t), rand.New(rand.NewPCG(1, uint64(len(denial))))
+		r, random := newTestPrimary(t), rand.New(rand.NewPCG(1, uint64(len(denial))))
 		r.load(10, "")
 		if r.enable(loopback); denial != "" {
 			r.signWith(denial)
@@ -77,9 +77,9 @@ func TestEveryIXFRLeadsToTheAXFR(t *testing.T) {
 			default:
 				r.set(owner, set)
 			}
-			serials, zones = append(serials, r.serial()), append(zones, asSet(r.fetch(axfr())))
+			serials, zones = append(serials, r.serial()), append(zones, asSet(r.requestTransfer(axfr())))
 			for _, from := range []int{max(0, i-1), random.IntN(i + 1)} {
-				if !maps.Equal(patched(t, zones[from], r.fetch(ixfr(serials[from]))), zones[i]) {
+				if !maps.Equal(applyIXFR(t, zones[from], r.requestTransfer(ixfr(serials[from]))), zones[i]) {
 					t.Fatalf("denial %q: IXFR from %d to %d gives another zone than AXFR", denial, serials[from], serials[i])
 				}
 			}
@@ -88,12 +88,12 @@ func TestEveryIXFRLeadsToTheAXFR(t *testing.T) {
 }
 
 func TestIXFRIsSmall(t *testing.T) {
-	r := newRig(t)
+	r := newTestPrimary(t)
 	r.load(700, "")
 	r.enable(loopback)
 	expect := func(what string, least, most int) {
 		t.Helper()
-		if n := len(r.fetch(ixfr(r.serial() - 1))); n < least || n > most {
+		if n := len(r.requestTransfer(ixfr(r.serial() - 1))); n < least || n > most {
 			t.Errorf("%s takes %d records, want %d to %d", what, n, least, most)
 		}
 	}
@@ -109,11 +109,11 @@ func TestIXFRIsSmall(t *testing.T) {
 }
 
 func TestLargeRecords(t *testing.T) {
-	r := newRig(t)
+	r := newTestPrimary(t)
 	r.load(2000, "")
 	r.enable(loopback)
 	r.set("h7", policy.RRset{Type: 65280, Data: [][]byte{bytes.Repeat([]byte{1}, 65_000), bytes.Repeat([]byte{2}, 65_000)}})
-	if n := len(asSet(r.fetch(axfr().SetEdns0(1232, false)))); n != 2005 {
+	if n := len(asSet(r.requestTransfer(axfr().SetEdns0(1232, false)))); n != 2005 {
 		t.Errorf("%d records arrived", n)
 	}
 	r.set("h7", policy.RRset{Type: 65280, Data: [][]byte{make([]byte, policy.MaxData)}})
@@ -123,7 +123,7 @@ func TestLargeRecords(t *testing.T) {
 }
 
 func TestAccess(t *testing.T) {
-	r := newRig(t)
+	r := newTestPrimary(t)
 	r.load(1, "")
 	signed := func(key string, off int64) *dns.Msg {
 		return axfr().SetTsig(key, dns.HmacSHA256, 300, time.Now().Unix()+off)
@@ -157,14 +157,14 @@ func TestAccess(t *testing.T) {
 	}
 }
 
-func TestFetchedZoneGoesOnwards(t *testing.T) {
-	r := newRig(t)
+func TestSecondaryZoneIsTransferredOnwards(t *testing.T) {
+	r := newTestPrimary(t)
 	const signature = " 20300101000000 20200101000000 1 example.com. AAAA\n"
 	r.change(func(s *policy.State) { s.Fetched.Set(apex.Key(), policy.Fetched{Zone: apex}) })
 	r.enable(loopback)
 	r.load(1, "")
 	r.load(1, "@ DNSKEY 257 3 13 AAAA\n@ RRSIG SOA 13 2 300"+signature+"@ RRSIG NS 13 2 900"+signature)
-	records := r.fetch(axfr())
+	records := r.requestTransfer(axfr())
 	if r.serial() != 1 || !slices.ContainsFunc(records, func(rr dns.RR) bool { return rr.Header().Ttl == 900 }) {
 		t.Errorf("a presigned zone lost its serial or the TTL of a signature: %v", records)
 	}
@@ -175,7 +175,7 @@ func TestFetchedZoneGoesOnwards(t *testing.T) {
 }
 
 func TestHistoryIsBounded(t *testing.T) {
-	r := newRig(t)
+	r := newTestPrimary(t)
 	r.load(1, "")
 	r.enable(loopback)
 	for i := range uint32(historyChanges + 1) {
@@ -191,7 +191,7 @@ func TestHistoryIsBounded(t *testing.T) {
 }
 
 func TestNotifyIsPaced(t *testing.T) {
-	r, other, began := newRig(t), newRig(t), time.Now()
+	r, other, began := newTestPrimary(t), newTestPrimary(t), time.Now()
 	other.load(1, "")
 	r.enable(policy.ZoneTransfer{Secondaries: []string{other.addr}})
 	hosts := 0
@@ -202,13 +202,13 @@ func TestNotifyIsPaced(t *testing.T) {
 		}
 		return nil
 	})
-	if took := time.Since(began); took < 2*notifyGap { // a slow machine only makes it longer
+	if took := time.Since(began); took < 2*notifyInterval { // a slow machine only makes it longer
 		t.Errorf("three NOTIFYs within %v", took)
 	}
 }
 
 func TestStatusNamesProblems(t *testing.T) {
-	r, other := newRig(t), newRig(t)
+	r, other := newTestPrimary(t), newTestPrimary(t)
 	other.enable(loopback)
 	other.load(1, "")
 	other.load(2, "")

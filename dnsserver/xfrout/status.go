@@ -17,7 +17,7 @@ import (
 const maxClients = 64
 
 // recordTransfer records a completed transfer, and schedules an early serial check of the secondary that received it.
-func (s *Server) noteSent(r *dnsserver.Request, t policy.SentTransfer) {
+func (s *Server) recordTransfer(r *dnsserver.Request, t policy.SentTransfer) {
 	s.cfg.Log.Debug("sent a zone", "zone", r.Name.String(), "client", r.Client, "type", t.Type, "serial", t.Serial, "records", t.Records)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -29,9 +29,9 @@ func (s *Server) noteSent(r *dnsserver.Request, t policy.SentTransfer) {
 		delete(sent, slices.MinFunc(slices.Collect(maps.Keys(sent)), func(a, b netip.Addr) int { return sent[a].At.Compare(sent[b].At) }))
 	}
 	for _, w := range s.watches[r.Name] {
-		if w.Address.Addr() == r.Client && !w.announce && !w.catalog {
-			w.retry = firstRetry
-			w.timer.Reset(loadTime)
+		if w.Address.Addr() == r.Client && !w.notifyPending && !w.catalog {
+			w.retryDelay = minRetryDelay
+			w.timer.Reset(postTransferDelay)
 		}
 	}
 }
@@ -50,7 +50,7 @@ func (s *Server) Reports(zones []policy.Name) []Report {
 	for i, zone := range zones {
 		reports[i].Sent = maps.Clone(s.sent[zone])
 		for _, w := range s.watches[zone] {
-			reports[i].Seen = append(reports[i].Seen, w.seen)
+			reports[i].Seen = append(reports[i].Seen, w.status)
 		}
 	}
 	return reports
@@ -79,7 +79,7 @@ func Status(state *policy.State, zone policy.Name, reports []Report) policy.Tran
 	for _, secondary := range state.Secondaries(zone) {
 		p := seen[secondary.Address.String()]
 		p.Address, p.LastTransfer = secondary.Address.String(), sent[secondary.Address.Addr()]
-		status.Secondaries = append(status.Secondaries, judged(p, e.Serial))
+		status.Secondaries = append(status.Secondaries, withPeerState(p, e.Serial))
 		delete(unlisted, secondary.Address.Addr())
 	}
 	for _, client := range slices.SortedFunc(maps.Keys(unlisted), netip.Addr.Compare) {
@@ -89,7 +89,7 @@ func Status(state *policy.State, zone policy.Name, reports []Report) policy.Tran
 }
 
 // withPeerState returns p with its State set, by comparing its serial with the zone's.
-func judged(p policy.TransferPeer, serial uint32) policy.TransferPeer {
+func withPeerState(p policy.TransferPeer, serial uint32) policy.TransferPeer {
 	switch {
 	case p.CheckedAt.IsZero():
 		p.State = policy.PeerPending

@@ -12,102 +12,102 @@ import (
 
 // The rates and intervals at which each node contacts each secondary.
 const (
-	visitGap   = 2 * time.Millisecond  // between zones: 500 a second
-	checkGap   = 10 * time.Millisecond // between checks and retries, which must not slow a secondary that is catching up
-	maxVisits  = 128                   // zones that await a response
-	notifyGap  = time.Second           // between the NOTIFYs of one zone
-	firstRetry = time.Second           // doubles while the secondary is behind
-	lastRetry  = time.Minute
-	recheck    = 10 * time.Minute       // for a secondary that is up to date
-	loadTime   = 200 * time.Millisecond // from the end of a transfer to the serial check
+	pollInterval        = 2 * time.Millisecond  // between zones: 500 a second
+	routinePollInterval = 10 * time.Millisecond // between checks and retries, which must not slow a secondary that is catching up
+	maxConcurrentPolls  = 128                   // zones that await a response
+	notifyInterval      = time.Second           // between the NOTIFYs of one zone
+	minRetryDelay       = time.Second           // doubles while the secondary is behind
+	maxRetryDelay       = time.Minute
+	recheckInterval     = 10 * time.Minute       // for a secondary that is up to date
+	postTransferDelay   = 200 * time.Millisecond // from the end of a transfer to the serial check
 )
 
 // peerQueue holds the zones that wait for a NOTIFY or serial check at one secondary. Server.mu guards it.
-type peer struct {
-	urgent, routine []*watch // new serials go before routine checks
+type peerQueue struct {
+	urgent, routine []*zoneWatch // new serials go before routine checks
 	zones           int
 	wake            chan struct{}
 	stop            context.CancelFunc
 }
 
 // zoneWatch tracks one zone at one secondary: the serial it should have, and the last one seen. Server.mu guards it.
-type watch struct {
+type zoneWatch struct {
 	policy.Secondary
-	peer    *peer
-	zone    policy.Name
-	catalog bool
-	soa     policy.RRset
-	want    uint32
+	peer       *peerQueue
+	zone       policy.Name
+	catalog    bool
+	soa        policy.RRset
+	wantSerial uint32
 
-	timer      *time.Timer // queues the watch
-	queued     bool
-	visiting   bool
-	removed    bool
-	announce   bool // no NOTIFY was sent for wantSerial yet
-	notifiedAt time.Time
-	retry      time.Duration
-	seen       policy.TransferPeer
+	timer         *time.Timer // queues the watch
+	queued        bool
+	polling       bool
+	removed       bool
+	notifyPending bool // no NOTIFY was sent for wantSerial yet
+	notifiedAt    time.Time
+	retryDelay    time.Duration
+	status        policy.TransferPeer
 }
 
 // Run notifies secondaries and checks their serials until ctx is done.
 func (s *Server) Run(ctx context.Context) error {
 	defer s.running.Wait()
-	for was := policy.NewState(); ; {
+	for prev := policy.NewState(); ; {
 		changed := s.cfg.Changed()
-		is := s.cfg.State(ctx)
-		s.Saw(is)
-		s.follow(ctx, was, is)
-		was = is
+		next := s.cfg.State(ctx)
+		s.Saw(next)
+		s.syncWatches(ctx, prev, next)
+		prev = next
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			s.follow(ctx, was, policy.NewState())
+			s.syncWatches(ctx, prev, policy.NewState())
 			return nil
 		}
 	}
 }
 
 // syncWatches updates the watches and withdrawals for the change from prev to next.
-func (s *Server) follow(ctx context.Context, was, is *policy.State) {
-	s.noteWithdrawals(was, is)
-	keys := is.Editions.Touched(was.Editions)
-	if was.ZoneTransfers.Sum() != is.ZoneTransfers.Sum() {
-		for key := range is.Editions.Refs {
+func (s *Server) syncWatches(ctx context.Context, prev, next *policy.State) {
+	s.recordWithdrawals(prev, next)
+	keys := next.Editions.Touched(prev.Editions)
+	if prev.ZoneTransfers.Sum() != next.ZoneTransfers.Sum() {
+		for key := range next.Editions.Refs {
 			keys = append(keys, key)
 		}
 	}
 	for _, key := range keys {
-		s.followZone(ctx, is, policy.NameOfKey(key))
+		s.syncZoneWatches(ctx, next, policy.NameOfKey(key))
 	}
 }
 
 // syncZoneWatches creates and removes the watches of a zone to match its secondaries, and schedules a NOTIFY if its
 // serial changed.
-func (s *Server) followZone(ctx context.Context, state *policy.State, zone policy.Name) {
+func (s *Server) syncZoneWatches(ctx context.Context, state *policy.State, zone policy.Name) {
 	version, transferred := edition.VersionOf(state, zone)
 	secondaries := state.Secondaries(zone)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	old, watches := s.watches[zone], []*watch(nil)
+	old, watches := s.watches[zone], []*zoneWatch(nil)
 	for _, secondary := range secondaries {
-		var w *watch
-		if i := slices.IndexFunc(old, func(w *watch) bool { return w.Secondary == secondary }); i >= 0 {
+		var w *zoneWatch
+		if i := slices.IndexFunc(old, func(w *zoneWatch) bool { return w.Secondary == secondary }); i >= 0 {
 			w = old[i]
 		} else {
 			w = s.newWatch(ctx, zone, secondary)
 		}
-		if w.soa.Data == nil || w.want != version.Serial {
-			w.expect(version)
+		if w.soa.Data == nil || w.wantSerial != version.Serial {
+			w.scheduleNotify(version)
 		}
 		watches = append(watches, w)
 	}
 	for _, w := range old {
 		if !slices.Contains(watches, w) {
-			s.remove(w)
+			s.removeWatch(w)
 		}
 	}
 	s.watches[zone] = watches
-	s.confirm(zone)
+	s.confirmWithdrawals(zone)
 	if !transferred {
 		delete(s.watches, zone)
 		delete(s.sent, zone)
@@ -116,17 +116,17 @@ func (s *Server) followZone(ctx context.Context, state *policy.State, zone polic
 
 // newWatch returns a watch of a zone at a secondary, starting the secondary's queue if necessary. The caller must hold
 // s.mu.
-func (s *Server) newWatch(ctx context.Context, zone policy.Name, to policy.Secondary) *watch {
+func (s *Server) newWatch(ctx context.Context, zone policy.Name, to policy.Secondary) *zoneWatch {
 	p := s.peers[to.Address]
 	if p == nil {
-		p = &peer{wake: make(chan struct{}, 1)}
+		p = &peerQueue{wake: make(chan struct{}, 1)}
 		ctx, p.stop = context.WithCancel(ctx)
 		s.peers[to.Address] = p
-		s.running.Go(func() { s.pace(ctx, p) })
+		s.running.Go(func() { s.runQueue(ctx, p) })
 	}
 	p.zones++
-	w := &watch{Secondary: to, peer: p, zone: zone, seen: policy.TransferPeer{Address: to.Address.String()}}
-	w.timer = time.AfterFunc(recheck, func() {
+	w := &zoneWatch{Secondary: to, peer: p, zone: zone, status: policy.TransferPeer{Address: to.Address.String()}}
+	w.timer = time.AfterFunc(recheckInterval, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		w.enqueue()
@@ -135,7 +135,7 @@ func (s *Server) newWatch(ctx context.Context, zone policy.Name, to policy.Secon
 }
 
 // removeWatch stops a watch, and its secondary's queue if it was the last. The caller must hold s.mu.
-func (s *Server) remove(w *watch) {
+func (s *Server) removeWatch(w *zoneWatch) {
 	w.removed = true
 	w.timer.Stop()
 	if w.peer.zones--; w.peer.zones == 0 {
@@ -145,29 +145,31 @@ func (s *Server) remove(w *watch) {
 }
 
 // scheduleNotify makes v the version that the secondary should have, and schedules a NOTIFY for it.
-func (w *watch) expect(v edition.Version) {
-	w.want, w.soa, w.catalog, w.retry = v.Serial, v.SOA(), v.Catalog, firstRetry
-	if w.seen.BehindSince.IsZero() {
-		w.seen.BehindSince = time.Now().UTC()
+func (w *zoneWatch) scheduleNotify(v edition.Version) {
+	w.wantSerial, w.soa, w.catalog, w.retryDelay = v.Serial, v.SOA(), v.Catalog, minRetryDelay
+	if w.status.BehindSince.IsZero() {
+		w.status.BehindSince = time.Now().UTC()
 	}
-	if !w.announce {
-		w.announce, w.queued = true, false
-		w.timer.Reset(w.quiet())
+	if !w.notifyPending {
+		w.notifyPending, w.queued = true, false
+		w.timer.Reset(w.notifyDelay())
 	}
 }
 
 // notifyDelay returns how long the next NOTIFY must wait to respect notifyInterval.
-func (w *watch) quiet() time.Duration { return max(0, time.Until(w.notifiedAt.Add(notifyGap))) }
+func (w *zoneWatch) notifyDelay() time.Duration {
+	return max(0, time.Until(w.notifiedAt.Add(notifyInterval)))
+}
 
 // enqueue adds the watch to its secondary's urgent or routine queue, unless it is already queued or being polled.
-func (w *watch) enqueue() {
+func (w *zoneWatch) enqueue() {
 	p := w.peer
 	switch {
-	case w.queued || w.visiting:
+	case w.queued || w.polling:
 		return
-	case w.announce && w.catalog: // first, because the secondary learns of new zones from it
+	case w.notifyPending && w.catalog: // first, because the secondary learns of new zones from it
 		p.urgent = slices.Insert(p.urgent, 0, w)
-	case w.announce:
+	case w.notifyPending:
 		p.urgent = append(p.urgent, w)
 	default:
 		p.routine = append(p.routine, w)
@@ -180,15 +182,15 @@ func (w *watch) enqueue() {
 }
 
 // dequeue removes and returns the next watch in a secondary's queues, or nil.
-func (s *Server) next(p *peer) (w *watch, urgent bool) {
+func (s *Server) dequeue(p *peerQueue) (w *zoneWatch, urgent bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, queue := range []*[]*watch{&p.urgent, &p.routine} {
+	for _, queue := range []*[]*zoneWatch{&p.urgent, &p.routine} {
 		for len(*queue) > 0 {
 			w = (*queue)[0]
 			if *queue = (*queue)[1:]; w.queued && !w.removed {
-				w.queued, w.visiting = false, true
-				return w, w.announce
+				w.queued, w.polling = false, true
+				return w, w.notifyPending
 			}
 		}
 	}
@@ -196,12 +198,12 @@ func (s *Server) next(p *peer) (w *watch, urgent bool) {
 }
 
 // runQueue polls the watches in a secondary's queues at a limited rate, until ctx is done.
-func (s *Server) pace(ctx context.Context, p *peer) {
-	visits := make(chan struct{}, maxVisits)
-	tick := time.NewTicker(visitGap)
+func (s *Server) runQueue(ctx context.Context, p *peerQueue) {
+	polls := make(chan struct{}, maxConcurrentPolls)
+	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
 	for ctx.Err() == nil {
-		w, urgent := s.next(p)
+		w, urgent := s.dequeue(p)
 		if w == nil {
 			select {
 			case <-p.wake:
@@ -209,13 +211,13 @@ func (s *Server) pace(ctx context.Context, p *peer) {
 			}
 			continue
 		}
-		visits <- struct{}{}
+		polls <- struct{}{}
 		s.running.Go(func() {
-			defer func() { <-visits }()
-			s.visit(ctx, w)
+			defer func() { <-polls }()
+			s.poll(ctx, w)
 		})
 		if !urgent {
-			<-time.After(checkGap)
+			<-time.After(routinePollInterval)
 		}
 		<-tick.C
 	}
@@ -223,20 +225,20 @@ func (s *Server) pace(ctx context.Context, p *peer) {
 
 // poll sends any pending NOTIFY, queries the secondary's serial, and schedules the next poll. A secondary that stays
 // behind is notified again.
-func (s *Server) visit(ctx context.Context, w *watch) {
+func (s *Server) poll(ctx context.Context, w *zoneWatch) {
 	s.mu.Lock()
-	announce, want, soa, mayNotify := w.announce, w.want, w.soa, w.quiet() == 0
-	w.announce = false
+	announce, want, soa, mayNotify := w.notifyPending, w.wantSerial, w.soa, w.notifyDelay() == 0
+	w.notifyPending = false
 	s.mu.Unlock()
 	began := time.Now()
-	var refusal error
+	var notifyErr error
 	if announce {
-		refusal = s.notify(ctx, w.Secondary, w.zone, soa)
+		notifyErr = s.notify(ctx, w.Secondary, w.zone, soa)
 	}
 	serial, err := s.Serial(ctx, w.Secondary, w.zone)
 	again := !announce && mayNotify && (err != nil || policy.SerialAfter(want, serial))
 	if again {
-		refusal = s.notify(ctx, w.Secondary, w.zone, soa)
+		notifyErr = s.notify(ctx, w.Secondary, w.zone, soa)
 	}
 
 	s.mu.Lock()
@@ -244,37 +246,37 @@ func (s *Server) visit(ctx context.Context, w *watch) {
 	if announce || again {
 		w.notifiedAt = began
 	}
-	w.record(serial, err, refusal)
-	s.confirm(w.zone)
-	if err != nil && w.catalog && (announce || again) && refusal == nil { // most consumers refuse queries for a catalog
-		w.seen.Problem, w.seen.BehindSince = "", time.Time{}
+	w.recordPoll(serial, err, notifyErr)
+	s.confirmWithdrawals(w.zone)
+	if err != nil && w.catalog && (announce || again) && notifyErr == nil { // most consumers refuse queries for a catalog
+		w.status.Problem, w.status.BehindSince = "", time.Time{}
 	}
-	w.visiting = false
+	w.polling = false
 	switch {
 	case w.removed:
-	case w.announce:
-		w.timer.Reset(w.quiet())
-	case w.seen.BehindSince.IsZero():
-		w.retry = firstRetry
-		w.timer.Reset(recheck)
+	case w.notifyPending:
+		w.timer.Reset(w.notifyDelay())
+	case w.status.BehindSince.IsZero():
+		w.retryDelay = minRetryDelay
+		w.timer.Reset(recheckInterval)
 	default:
-		w.timer.Reset(w.retry)
-		w.retry = min(2*w.retry, lastRetry)
+		w.timer.Reset(w.retryDelay)
+		w.retryDelay = min(2*w.retryDelay, maxRetryDelay)
 	}
 }
 
 // recordPoll stores the result of a poll. A secondary that keeps advancing behind a busy zone does not accumulate lag.
-func (w *watch) record(serial uint32, err, refusal error) {
-	seen := &w.seen
+func (w *zoneWatch) recordPoll(serial uint32, err, notifyErr error) {
+	seen := &w.status
 	advanced := err == nil && seen.Serial != nil && policy.SerialAfter(serial, *seen.Serial)
 	seen.CheckedAt, seen.Serial, seen.Problem = time.Now().UTC(), nil, ""
 	if err == nil {
 		seen.Serial = &serial
 	}
-	if problem := cmp.Or(err, refusal); problem != nil {
+	if problem := cmp.Or(err, notifyErr); problem != nil {
 		seen.Problem = problem.Error()
 	}
-	if err == nil && serial == w.want {
+	if err == nil && serial == w.wantSerial {
 		seen.BehindSince = time.Time{}
 	} else if advanced || seen.BehindSince.IsZero() {
 		seen.BehindSince = seen.CheckedAt

@@ -10,11 +10,11 @@ import (
 )
 
 // withdrawalRetention is how long a withdrawal is remembered after its window closes.
-const keepWithdrawals = 24 * time.Hour
+const withdrawalRetention = 24 * time.Hour
 
 // steeredRecord identifies a record of a steered name. The zero value stands for whatever secondaries served before
 // this process watched them.
-type record struct {
+type steeredRecord struct {
 	owner policy.Name
 	data  string
 }
@@ -28,52 +28,54 @@ type withdrawal struct {
 
 // closesAt returns when resolvers' cached copies of the withdrawn record have expired. The withdrawal must be
 // confirmed.
-func (w withdrawal) closes() time.Time {
+func (w withdrawal) closesAt() time.Time {
 	return w.confirmed.Add(time.Duration(w.ttl)*time.Second + time.Duration(policy.WindowSlack))
 }
 
 // closedBy reports whether the withdrawal is confirmed and its window closes before t.
-func (w withdrawal) closedBy(t time.Time) bool { return !w.confirmed.IsZero() && w.closes().Before(t) }
+func (w withdrawal) closedBy(t time.Time) bool {
+	return !w.confirmed.IsZero() && w.closesAt().Before(t)
+}
 
 // recordsOf maps the records of a name to their TTLs.
-func recordsOf(owner policy.Name, sets []policy.RRset) map[record]uint32 {
-	records := map[record]uint32{}
+func recordsOf(owner policy.Name, sets []policy.RRset) map[steeredRecord]uint32 {
+	records := map[steeredRecord]uint32{}
 	for _, set := range sets {
 		for _, data := range set.Data {
-			records[record{owner, string(data)}] = set.TTL
+			records[steeredRecord{owner, string(data)}] = set.TTL
 		}
 	}
 	return records
 }
 
 // transferredRecords returns the records of a steered name that secondaries get, with their TTLs.
-func transferredAt(s *policy.State, owner policy.Name) map[record]uint32 {
+func transferredRecords(s *policy.State, owner policy.Name) map[steeredRecord]uint32 {
 	flat, _ := s.Flats.Get(owner.Key())
 	return recordsOf(owner, flat.Sets)
 }
 
 // endpointRecords returns the records with which an endpoint answers for a name.
-func answeredBy(s *policy.State, owner policy.Name, e *policy.Endpoint) map[record]uint32 {
+func endpointRecords(s *policy.State, owner policy.Name, e *policy.Endpoint) map[steeredRecord]uint32 {
 	if e.Alias() {
-		return map[record]uint32{{owner, string(e.Hostname)}: 0}
+		return map[steeredRecord]uint32{{owner, string(e.Hostname)}: 0}
 	}
 	return recordsOf(owner, edition.Answers(s, e).Sets)
 }
 
 // recordWithdrawals records the steered records that the change from prev to next removes from secondaries, or whose
 // TTL it lowers.
-func (s *Server) noteWithdrawals(was, is *policy.State) {
+func (s *Server) recordWithdrawals(prev, next *policy.State) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.followed = is
-	for _, key := range is.Flats.Touched(was.Flats) {
-		flat, _ := was.Flats.Get(key)
+	s.syncedState = next
+	for _, key := range next.Flats.Touched(prev.Flats) {
+		flat, _ := prev.Flats.Get(key)
 		withdrawn, owner := s.withdrawn[flat.Zone], policy.NameOfKey(key)
 		if withdrawn == nil {
 			continue
 		}
-		e, _ := is.Editions.Get(flat.Zone.Key())
-		kept := transferredAt(is, owner)
+		e, _ := next.Editions.Get(flat.Zone.Key())
+		kept := transferredRecords(next, owner)
 		for r, ttl := range recordsOf(owner, flat.Sets) {
 			if now, ok := kept[r]; ok && now >= ttl {
 				continue
@@ -88,18 +90,18 @@ func (s *Server) noteWithdrawals(was, is *policy.State) {
 
 // confirmWithdrawals starts the TTL of the withdrawals that all of a zone's secondaries now have, and forgets old ones.
 // The caller must hold s.mu.
-func (s *Server) confirm(zone policy.Name) {
+func (s *Server) confirmWithdrawals(zone policy.Name) {
 	watches, now := s.watches[zone], time.Now()
 	if len(watches) == 0 {
 		delete(s.withdrawn, zone)
 	} else if s.withdrawn[zone] == nil {
-		s.withdrawn[zone] = map[record]withdrawal{{}: {serial: watches[0].want}}
+		s.withdrawn[zone] = map[steeredRecord]withdrawal{{}: {serial: watches[0].wantSerial}}
 	}
 	for r, w := range s.withdrawn[zone] {
 		if w.confirmed.IsZero() && !slices.ContainsFunc(watches, w.missingAt) {
 			w.confirmed = now
 			s.withdrawn[zone][r] = w
-		} else if r != (record{}) && w.closedBy(now.Add(-keepWithdrawals)) {
+		} else if r != (steeredRecord{}) && w.closedBy(now.Add(-withdrawalRetention)) {
 			delete(s.withdrawn[zone], r)
 		}
 	}
@@ -107,9 +109,9 @@ func (s *Server) confirm(zone policy.Name) {
 
 // missingAt reports whether a secondary may still serve the withdrawn record. That includes a secondary whose serial is
 // ahead, because its copy is not Meridian's.
-func (w withdrawal) missingAt(secondary *watch) bool {
-	has := secondary.seen.Serial
-	return has == nil || policy.SerialAfter(w.serial, *has) || policy.SerialAfter(*has, secondary.want)
+func (w withdrawal) missingAt(secondary *zoneWatch) bool {
+	has := secondary.status.Serial
+	return has == nil || policy.SerialAfter(w.serial, *has) || policy.SerialAfter(*has, secondary.wantSerial)
 }
 
 // Extend returns the nodes' TTL window, extended until the listed secondaries have dropped its endpoints too and their
@@ -124,11 +126,11 @@ func (s *Server) Extend(state *policy.State, q policy.WindowQuery, window policy
 			continue
 		}
 		for id, e := range c.Leaving {
-			for _, w := range s.withdrawals(state, c, e) {
+			for _, w := range s.withdrawalsFor(state, c, e) {
 				if w.confirmed.IsZero() {
 					served[id] = true
-				} else if w.closes().After(window.ClosesAt) {
-					window.ClosesAt, window.MaxTTL = w.closes(), max(window.MaxTTL, w.ttl)
+				} else if w.closesAt().After(window.ClosesAt) {
+					window.ClosesAt, window.MaxTTL = w.closesAt(), max(window.MaxTTL, w.ttl)
 				}
 			}
 		}
@@ -144,15 +146,15 @@ func (s *Server) Extend(state *policy.State, q policy.WindowQuery, window policy
 
 // withdrawalsFor returns the withdrawals that must close before an endpoint has left one name. A record that is still
 // transferred counts as unconfirmed, unless another endpoint has it too: nodes keep serving such an address as well.
-func (s *Server) withdrawals(state *policy.State, c edition.Copy, e *policy.Endpoint) []withdrawal {
+func (s *Server) withdrawalsFor(state *policy.State, c edition.Copy, e *policy.Endpoint) []withdrawal {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	withdrawn, transferred := s.withdrawn[c.Edition.Zone], transferredAt(state, c.Name)
-	maps.Copy(transferred, transferredAt(s.followed, c.Name))
-	list := []withdrawal{{ttl: uint32(c.Service.TTLRange().Max), confirmed: withdrawn[record{}].confirmed}}
-	for r := range answeredBy(state, c.Name, e) {
+	withdrawn, transferred := s.withdrawn[c.Edition.Zone], transferredRecords(state, c.Name)
+	maps.Copy(transferred, transferredRecords(s.syncedState, c.Name))
+	list := []withdrawal{{ttl: uint32(c.Service.TTLRange().Max), confirmed: withdrawn[steeredRecord{}].confirmed}}
+	for r := range endpointRecords(state, c.Name, e) {
 		shares := func(other *policy.Endpoint) bool {
-			_, ok := answeredBy(state, c.Name, other)[r]
+			_, ok := endpointRecords(state, c.Name, other)[r]
 			return ok
 		}
 		if _, ok := transferred[r]; ok && (!c.Edition.Follows || !slices.ContainsFunc(c.Others, shares)) {

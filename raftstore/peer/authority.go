@@ -31,7 +31,7 @@ type Authority struct {
 
 // NewAuthority creates the certificate authority for a cluster. clusterID must be a lower-case DNS label.
 func NewAuthority(clusterID string) (*Authority, error) {
-	if err := checkLabel("cluster id", clusterID); err != nil {
+	if err := validateLabel("cluster id", clusterID); err != nil {
 		return nil, err
 	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -67,19 +67,19 @@ func NewAuthority(clusterID string) (*Authority, error) {
 // Issue returns a node's certificate, valid for NodeLifetime as both TLS client and server. It names the server role
 // and the node ID. Only the public key is taken from csr; any names in it are ignored.
 func (a *Authority) Issue(csr []byte, nodeID string) ([]byte, error) {
-	if err := checkLabel("node id", nodeID); err != nil {
+	if err := validateLabel("node id", nodeID); err != nil {
 		return nil, err
 	}
-	return a.issue(csr, nodeID, []string{roleName(a.ClusterID), nodeName(nodeID, a.ClusterID)})
+	return a.issue(csr, nodeID, []string{serverRoleName(a.ClusterID), nodeIDName(nodeID, a.ClusterID)})
 }
 
 // IssueAgent is like Issue, for an agent. The certificate is not accepted for Raft, or for calls that are restricted to
 // nodes.
 func (a *Authority) IssueAgent(csr []byte, id string) ([]byte, error) {
-	if err := checkLabel("agent id", id); err != nil {
+	if err := validateLabel("agent id", id); err != nil {
 		return nil, err
 	}
-	return a.issue(csr, id, []string{agentName(a.ClusterID), nodeName(id, a.ClusterID)})
+	return a.issue(csr, id, []string{agentRoleName(a.ClusterID), nodeIDName(id, a.ClusterID)})
 }
 
 // issue signs a certificate with the given DNS names for the public key in csr.

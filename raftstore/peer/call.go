@@ -43,18 +43,18 @@ type calls struct {
 	port   *Port
 	client atomic.Pointer[http.Transport]
 
-	mu       sync.RWMutex
-	handlers map[string]Handler
-	open     map[string]bool // names of the calls that agents may make
+	mu        sync.RWMutex
+	handlers  map[string]Handler
+	forAgents map[string]bool // names of the calls that agents may make
 }
 
 func (c *calls) init(p *Port) {
-	c.port, c.handlers, c.open = p, map[string]Handler{}, map[string]bool{}
-	c.begin()
+	c.port, c.handlers, c.forAgents = p, map[string]Handler{}, map[string]bool{}
+	c.resetClient()
 }
 
 // resetClient makes all further calls use new connections.
-func (c *calls) begin() {
+func (c *calls) resetClient() {
 	before := c.client.Swap(&http.Transport{
 		DialTLSContext: func(ctx context.Context, _, addr string) (net.Conn, error) {
 			conn, _, err := c.port.dial(ctx, "", addr, protoCall)
@@ -93,8 +93,8 @@ func (p *Port) HandleAll(name string, fn Handler) {
 	p.Handle(name, fn)
 	p.calls.mu.Lock()
 	defer p.calls.mu.Unlock()
-	p.calls.open = maps.Clone(p.calls.open)
-	p.calls.open[name] = true
+	p.calls.forAgents = maps.Clone(p.calls.forAgents)
+	p.calls.forAgents[name] = true
 }
 
 // Call makes an RPC to the node at addr and returns the response. If that node rejects the call, the error is its
@@ -158,42 +158,42 @@ func (e *unsentError) Error() string { return e.err.Error() }
 func (e *unsentError) Unwrap() error { return e.err }
 
 // serveHTTP authorizes an incoming call and passes it to its handler.
-func (c *calls) serve(w http.ResponseWriter, r *http.Request) {
+func (c *calls) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	from, _ := r.Context().Value(callerKey{}).(caller)
 	name, ok := strings.CutPrefix(r.URL.Path, callPath)
 	behind := c.port.cfg.Behind != nil && c.port.cfg.Behind(from.id)
 	switch {
 	case behind && name == callRejoin:
 	case behind:
-		refuse(w, leftBehind(from.id))
+		writeError(w, leftBehindError(from.id))
 		return
-	case c.port.refuses(from.id):
-		if c.port.worthTelling(from.id, time.Now()) {
+	case c.port.isRemoved(from.id):
+		if c.port.shouldLogRejection(from.id, time.Now()) {
 			c.port.log.Warn("rejected a call from a removed node", "id", from.id, "from", r.RemoteAddr)
 		}
-		refuse(w, NotMember(from.id))
+		writeError(w, NotMember(from.id))
 		return
 	}
 	c.mu.RLock()
-	handlers, open := c.handlers, c.open
+	handlers, forAgents := c.handlers, c.forAgents
 	c.mu.RUnlock()
 	fn := handlers[name]
 	if !ok || fn == nil || r.Method != http.MethodPost {
-		refuse(w, policy.Errorf(policy.NotFound, "this node does not support the call %q; it may run an older version or be starting", name))
+		writeError(w, policy.Errorf(policy.NotFound, "this node does not support the call %q; it may run an older version or be starting", name))
 		return
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, MaxBody))
 	if err != nil {
-		refuse(w, policy.Errorf(policy.Invalid, "the call %q could not be read: %v", name, err))
+		writeError(w, policy.Errorf(policy.Invalid, "the call %q could not be read: %v", name, err))
 		return
 	}
-	if from.agent && !open[name] {
-		refuse(w, policy.Errorf(policy.Conflict, "%s is an agent, and the call %q is for nodes", from.id, name))
+	if from.agent && !forAgents[name] {
+		writeError(w, policy.Errorf(policy.Conflict, "%s is an agent, and the call %q is for nodes", from.id, name))
 		return
 	}
-	answer, err := c.answer(r.Context(), fn, from.id, name, body)
+	answer, err := c.callHandler(r.Context(), fn, from.id, name, body)
 	if err != nil {
-		refuse(w, err)
+		writeError(w, err)
 		return
 	}
 	w.Header().Set("Content-Type", "application/octet-stream")
@@ -201,7 +201,7 @@ func (c *calls) serve(w http.ResponseWriter, r *http.Request) {
 }
 
 // callHandler calls fn, and converts a panic into the call's error.
-func (c *calls) answer(ctx context.Context, fn Handler, from, name string, body []byte) (answer []byte, err error) {
+func (c *calls) callHandler(ctx context.Context, fn Handler, from, name string, body []byte) (answer []byte, err error) {
 	defer func() {
 		if r := recover(); r != nil {
 			c.port.log.Error("a call's handler panicked; this is a bug", "call", name, "from", from, "panic", r)
@@ -212,7 +212,7 @@ func (c *calls) answer(ctx context.Context, fn Handler, from, name string, body 
 }
 
 // writeError sends err to the caller as a policy.Error in JSON.
-func refuse(w http.ResponseWriter, err error) {
+func writeError(w http.ResponseWriter, err error) {
 	var refusal *policy.Error
 	if !errors.As(err, &refusal) {
 		refusal = policy.Errorf(policy.Unavailable, "%v", err)

@@ -9,7 +9,7 @@ import (
 )
 
 // trackedConn is an incoming connection that counts towards the port's limits until it is closed.
-type counted struct {
+type trackedConn struct {
 	net.Conn
 	port  *Port
 	from  netip.Addr
@@ -18,7 +18,7 @@ type counted struct {
 }
 
 // track registers an incoming connection. It returns nil if a limit is reached or the port is closed.
-func (p *Port) count(raw net.Conn) *counted {
+func (p *Port) track(raw net.Conn) *trackedConn {
 	var from netip.Addr
 	if ap, err := netip.ParseAddrPort(raw.RemoteAddr().String()); err == nil {
 		from = ap.Addr().Unmap()
@@ -28,14 +28,14 @@ func (p *Port) count(raw net.Conn) *counted {
 	if p.closed || len(p.open) >= maxConnections || p.perAddr[from] >= maxPerAddress {
 		return nil
 	}
-	c := &counted{Conn: raw, port: p, from: from}
+	c := &trackedConn{Conn: raw, port: p, from: from}
 	p.open[c] = struct{}{}
 	p.perAddr[from]++
 	return c
 }
 
 // closeAt schedules the connection to close when the peer's certificate expires.
-func (c *counted) closeAt(t time.Time) {
+func (c *trackedConn) closeAt(t time.Time) {
 	c.port.mu.Lock()
 	defer c.port.mu.Unlock()
 	if _, open := c.port.open[c]; open {
@@ -44,7 +44,7 @@ func (c *counted) closeAt(t time.Time) {
 }
 
 // Close closes the connection, and releases its share of the limits.
-func (c *counted) Close() error {
+func (c *trackedConn) Close() error {
 	c.once.Do(func() {
 		c.port.mu.Lock()
 		defer c.port.mu.Unlock()
@@ -67,22 +67,22 @@ type callConn struct {
 }
 
 // chanListener is a net.Listener that yields the connections which the port routes to it.
-type handoff struct {
+type chanListener struct {
 	addr net.Addr
 	ch   chan net.Conn
 	once sync.Once
 	done chan struct{}
 }
 
-func newHandoff(addr net.Addr) *handoff {
-	return &handoff{addr: addr, ch: make(chan net.Conn), done: make(chan struct{})}
+func newChanListener(addr net.Addr) *chanListener {
+	return &chanListener{addr: addr, ch: make(chan net.Conn), done: make(chan struct{})}
 }
 
 // offer passes c to Accept, or closes it if the listener is closed or ctx is done first.
-func (h *handoff) offer(ctx context.Context, c net.Conn) {
+func (l *chanListener) offer(ctx context.Context, c net.Conn) {
 	select {
-	case h.ch <- c:
-	case <-h.done:
+	case l.ch <- c:
+	case <-l.done:
 		_ = c.Close()
 	case <-ctx.Done():
 		_ = c.Close()
@@ -90,20 +90,20 @@ func (h *handoff) offer(ctx context.Context, c net.Conn) {
 }
 
 // Accept waits for the next connection.
-func (h *handoff) Accept() (net.Conn, error) {
+func (l *chanListener) Accept() (net.Conn, error) {
 	select {
-	case c := <-h.ch:
+	case c := <-l.ch:
 		return c, nil
-	case <-h.done:
+	case <-l.done:
 		return nil, net.ErrClosed
 	}
 }
 
 // Close makes Accept fail.
-func (h *handoff) Close() error {
-	h.once.Do(func() { close(h.done) })
+func (l *chanListener) Close() error {
+	l.once.Do(func() { close(l.done) })
 	return nil
 }
 
 // Addr returns the port's address.
-func (h *handoff) Addr() net.Addr { return h.addr }
+func (l *chanListener) Addr() net.Addr { return l.addr }

@@ -54,7 +54,7 @@ func NewIdentity(nodeID, clusterID string, ca, cert, key []byte) (*Identity, err
 		Certificate: tls.Certificate{Certificate: [][]byte{cert}, PrivateKey: k, Leaf: leaf},
 	}
 	id.CA.AddCert(caCert)
-	got, agent, err := nodeOf(leaf, clusterID)
+	got, agent, err := memberOf(leaf, clusterID)
 	if err != nil {
 		return nil, err
 	}
@@ -87,7 +87,7 @@ func (id *Identity) serverConfig() *tls.Config {
 }
 
 // joinServerConfig returns the TLS configuration for incoming connections from nodes that have no certificate yet.
-func (id *Identity) joinConfig() *tls.Config {
+func (id *Identity) joinServerConfig() *tls.Config {
 	return &tls.Config{
 		MinVersion:             tls.VersionTLS13,
 		Certificates:           []tls.Certificate{id.Certificate},
@@ -99,9 +99,9 @@ func (id *Identity) joinConfig() *tls.Config {
 // clientConfig returns the TLS configuration for an outgoing connection to a node or an agent. expect is the ID that
 // the other end must have, or "" for any.
 func (id *Identity) clientConfig(proto, expect string, agent bool) *tls.Config {
-	role := roleName(id.ClusterID)
+	role := serverRoleName(id.ClusterID)
 	if agent {
-		role = agentName(id.ClusterID)
+		role = agentRoleName(id.ClusterID)
 	}
 	return &tls.Config{
 		MinVersion:             tls.VersionTLS13,
@@ -117,7 +117,7 @@ func (id *Identity) clientConfig(proto, expect string, agent bool) *tls.Config {
 			if err := id.verify(cs, role, x509.ExtKeyUsageServerAuth); err != nil {
 				return err
 			}
-			if got, _, _ := nodeOf(cs.PeerCertificates[0], id.ClusterID); expect != "" && got != expect {
+			if got, _, _ := memberOf(cs.PeerCertificates[0], id.ClusterID); expect != "" && got != expect {
 				return fmt.Errorf("node %s answers where node %s is expected", got, expect)
 			}
 			return nil
@@ -144,29 +144,29 @@ func (id *Identity) verify(cs tls.ConnectionState, name string, use x509.ExtKeyU
 	if _, err := cert.Verify(x509.VerifyOptions{Roots: id.CA, DNSName: name, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{use}}); err != nil {
 		return err
 	}
-	_, _, err := nodeOf(cert, id.ClusterID)
+	_, _, err := memberOf(cert, id.ClusterID)
 	return err
 }
 
 // serverRoleName returns the DNS name that marks a certificate as a node's.
-func roleName(clusterID string) string { return "server." + clusterID + ".meridian" }
+func serverRoleName(clusterID string) string { return "server." + clusterID + ".meridian" }
 
 // agentRoleName returns the DNS name that marks a certificate as an agent's.
-func agentName(clusterID string) string { return "agent." + clusterID + ".meridian" }
+func agentRoleName(clusterID string) string { return "agent." + clusterID + ".meridian" }
 
 // nodeIDName returns the DNS name that carries a member's ID in its certificate.
-func nodeName(nodeID, clusterID string) string { return nodeID + ".node." + clusterID + ".meridian" }
+func nodeIDName(nodeID, clusterID string) string { return nodeID + ".node." + clusterID + ".meridian" }
 
 // memberOf returns the member ID in a certificate, and whether it is an agent's. It fails unless the certificate has
 // exactly one ID and one role in the cluster.
-func nodeOf(cert *x509.Certificate, clusterID string) (node string, agent bool, err error) {
+func memberOf(cert *x509.Certificate, clusterID string) (node string, agent bool, err error) {
 	server := false
 	for _, name := range cert.DNSNames {
-		if name == roleName(clusterID) {
+		if name == serverRoleName(clusterID) {
 			server = true
-		} else if name == agentName(clusterID) {
+		} else if name == agentRoleName(clusterID) {
 			agent = true
-		} else if id, ok := strings.CutSuffix(name, nodeName("", clusterID)); ok {
+		} else if id, ok := strings.CutSuffix(name, nodeIDName("", clusterID)); ok {
 			if node != "" {
 				return "", false, errors.New("the certificate names two nodes")
 			}
@@ -176,14 +176,14 @@ func nodeOf(cert *x509.Certificate, clusterID string) (node string, agent bool, 
 	if server == agent {
 		return "", false, fmt.Errorf("the certificate (%s) lacks the role of a node, or of an agent, of cluster %s", strings.Join(cert.DNSNames, ", "), clusterID)
 	}
-	if err := checkLabel("node id", node); err != nil {
+	if err := validateLabel("node id", node); err != nil {
 		return "", false, err
 	}
 	return node, agent, nil
 }
 
 // validateLabel returns an error unless id is a lower-case DNS label, as a certificate's names need.
-func checkLabel(what, id string) error {
+func validateLabel(what, id string) error {
 	ok := id != "" && len(id) <= 63 && id[0] != '-' && id[len(id)-1] != '-'
 	for _, c := range []byte(id) {
 		ok = ok && (c >= 'a' && c <= 'z' || c >= '0' && c <= '9' || c == '-')

@@ -68,14 +68,14 @@ func JoinKey(token string) []byte {
 const (
 	joinTimeout  = 60 * time.Second // the whole exchange, including a commit
 	proofTimeout = 10 * time.Second
-	maxJoin      = 4 << 20
+	maxJoinFrame = 4 << 20
 	exportLabel  = "EXPORTER-meridian-join"
 )
 
 // joinProof returns the HMAC by which one side proves that it knows key, bound to the TLS connection and the nonces.
-func proof(key []byte, who string, exporter []byte, nonces ...[]byte) []byte {
+func joinProof(key []byte, side string, exporter []byte, nonces ...[]byte) []byte {
 	m := hmac.New(sha256.New, key)
-	m.Write([]byte(who))
+	m.Write([]byte(side))
 	m.Write(exporter)
 	for _, n := range nonces {
 		m.Write(n)
@@ -95,15 +95,15 @@ func Join(ctx context.Context, addr, token string, request JoinRequest) (JoinRep
 	}
 	defer func() { _ = raw.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = raw.Close() })()
-	conn := tls.Client(raw, joinerConfig())
+	conn := tls.Client(raw, joinClientConfig())
 	if err := conn.HandshakeContext(ctx); err != nil {
 		return JoinReply{}, policy.Errorf(policy.Unavailable, "the node at %s does not answer on its cluster port (it may not have joined itself yet): %v", addr, err)
 	}
-	return join(conn, addr, JoinKey(token), request)
+	return runJoinClient(conn, addr, JoinKey(token), request)
 }
 
 // joinClientConfig returns the TLS configuration of a node that has no certificate yet, and no authority to trust.
-func joinerConfig() *tls.Config {
+func joinClientConfig() *tls.Config {
 	return &tls.Config{
 		MinVersion:         tls.VersionTLS13,
 		NextProtos:         []string{protoJoin},
@@ -112,7 +112,7 @@ func joinerConfig() *tls.Config {
 }
 
 // runJoinClient performs the joiner's side of the join exchange.
-func join(conn *tls.Conn, addr string, key []byte, request JoinRequest) (JoinReply, error) {
+func runJoinClient(conn *tls.Conn, addr string, key []byte, request JoinRequest) (JoinReply, error) {
 	state := conn.ConnectionState()
 	exporter, err := state.ExportKeyingMaterial(exportLabel, nil, 32)
 	if err != nil {
@@ -122,14 +122,14 @@ func join(conn *tls.Conn, addr string, key []byte, request JoinRequest) (JoinRep
 	if _, err := rand.Read(mine); err != nil {
 		return JoinReply{}, err
 	}
-	if _, err := conn.Write(append(mine, proof(key, "client", exporter, mine)...)); err != nil {
+	if _, err := conn.Write(append(mine, joinProof(key, "client", exporter, mine)...)); err != nil {
 		return JoinReply{}, policy.Errorf(policy.Unavailable, "joining at %s: %v", addr, err)
 	}
 	theirs := make([]byte, 64)
 	if _, err := io.ReadFull(conn, theirs); err != nil {
 		return JoinReply{}, policy.Errorf(policy.Invalid, "the node at %s does not accept this join token (or is rate-limiting joins); create a new token and try again", addr)
 	}
-	if !hmac.Equal(theirs[32:], proof(key, "server", exporter, mine, theirs[:32])) {
+	if !hmac.Equal(theirs[32:], joinProof(key, "server", exporter, mine, theirs[:32])) {
 		return JoinReply{}, policy.Errorf(policy.Invalid, "the server at %s does not know the join token: it is not a node of this cluster, or the connection is being intercepted", addr)
 	}
 	body, err := json.Marshal(request)
@@ -162,7 +162,7 @@ func join(conn *tls.Conn, addr string, key []byte, request JoinRequest) (JoinRep
 
 // serve performs the server's side of the join exchange.
 func (j *joinServer) serve(ctx context.Context, conn *tls.Conn, state tls.ConnectionState) {
-	from := addrOf(conn)
+	from := remoteIP(conn)
 	fn, keys := j.handler()
 	if fn == nil || !j.allowed(from) {
 		return
@@ -179,20 +179,20 @@ func (j *joinServer) serve(ctx context.Context, conn *tls.Conn, state tls.Connec
 	if _, err := io.ReadFull(conn, theirs); err != nil {
 		return
 	}
-	key := match(keys(), theirs, exporter)
+	key := matchKey(keys(), theirs, exporter)
 	if key == nil {
-		j.failed(from)
+		j.recordFailure(from)
 		return
 	}
-	if !j.enter() {
+	if !j.acquire() {
 		return
 	}
-	defer j.leave()
+	defer j.release()
 	mine := make([]byte, 32)
 	if _, err := rand.Read(mine); err != nil {
 		return
 	}
-	if _, err := conn.Write(append(mine, proof(key, "server", exporter, theirs[:32], mine)...)); err != nil {
+	if _, err := conn.Write(append(mine, joinProof(key, "server", exporter, theirs[:32], mine)...)); err != nil {
 		return
 	}
 	body, err := readFrame(conn)
@@ -208,15 +208,15 @@ func (j *joinServer) serve(ctx context.Context, conn *tls.Conn, state tls.Connec
 		_ = conn.SetDeadline(time.Now().Add(joinTimeout))
 		reply, err = fn(ctx, request)
 	}
-	answer(conn, reply, err)
+	writeJoinReply(conn, reply, err)
 }
 
 // matchKey returns the key that a joiner's proof was made with, or nil. Its timing does not depend on which key
 // matches.
-func match(keys [][]byte, hello, exporter []byte) []byte {
+func matchKey(keys [][]byte, hello, exporter []byte) []byte {
 	var found []byte
 	for _, key := range keys {
-		if len(key) > 0 && hmac.Equal(hello[32:], proof(key, "client", exporter, hello[:32])) {
+		if len(key) > 0 && hmac.Equal(hello[32:], joinProof(key, "client", exporter, hello[:32])) {
 			found = key
 		}
 	}
@@ -224,7 +224,7 @@ func match(keys [][]byte, hello, exporter []byte) []byte {
 }
 
 // writeJoinReply sends the status byte, followed by the reply or the error.
-func answer(conn net.Conn, reply JoinReply, err error) {
+func writeJoinReply(conn net.Conn, reply JoinReply, err error) {
 	status, value := byte(0), any(reply)
 	if err != nil {
 		refusal := new(policy.Error)
@@ -297,8 +297,8 @@ func readFrame(r io.Reader) ([]byte, error) {
 		return nil, err
 	}
 	n := binary.BigEndian.Uint32(size[:])
-	if n > maxJoin {
-		return nil, fmt.Errorf("a message of %d bytes; %d are allowed", n, maxJoin)
+	if n > maxJoinFrame {
+		return nil, fmt.Errorf("a message of %d bytes; %d are allowed", n, maxJoinFrame)
 	}
 	b := make([]byte, n)
 	_, err := io.ReadFull(r, b)

@@ -18,10 +18,10 @@ const testToken = "mj_7f3a9c1e5b2d8064"
 
 // startJoinServer starts a port that accepts testToken. It also returns its authority, and a count of the requests
 // served.
-func joinable(t *testing.T) (*Port, *Authority, *atomic.Int32) {
+func startJoinServer(t *testing.T) (*Port, *Authority, *atomic.Int32) {
 	t.Helper()
 	a := must(NewAuthority("c1"))
-	p := startPort(t, identity(t, a, "n1"))
+	p := startPort(t, newTestIdentity(t, a, "n1"))
 	var served atomic.Int32
 	p.ServeJoin(func(_ context.Context, r JoinRequest) (JoinReply, error) {
 		served.Add(1)
@@ -39,7 +39,7 @@ func joinable(t *testing.T) (*Port, *Authority, *atomic.Int32) {
 }
 
 func TestJoin(t *testing.T) {
-	server, _, _ := joinable(t)
+	server, _, _ := startJoinServer(t)
 	server.Handle("echo", echo)
 	key := must(NewKey())
 	request := JoinRequest{NodeID: "n2", NodeLabel: "second", CSR: must(NewRequest(key, "n2"))}
@@ -74,7 +74,7 @@ func TestJoin(t *testing.T) {
 
 // A member rejoins under a new ID, and makes all later calls with that ID.
 func TestRejoin(t *testing.T) {
-	server, a, _ := joinable(t)
+	server, a, _ := startJoinServer(t)
 	server.Handle("echo", echo)
 	addr := server.Addr().String()
 	key := must(NewKey())
@@ -105,7 +105,7 @@ func TestRejoin(t *testing.T) {
 }
 
 func TestJoinWithWrongTokenLearnsNothingAndIsLimited(t *testing.T) {
-	server, _, served := joinable(t)
+	server, _, served := startJoinServer(t)
 	addr := server.Addr().String()
 	for range maxFailures {
 		if _, err := Join(t.Context(), addr, "wrong", JoinRequest{NodeID: "n2"}); policy.KindOf(err) != policy.Invalid {
@@ -138,8 +138,8 @@ func TestJoinWithWrongTokenLearnsNothingAndIsLimited(t *testing.T) {
 // A man in the middle that terminates TLS on both sides, without the token, learns nothing and cannot make either side
 // continue.
 func TestJoinThroughRelayFails(t *testing.T) {
-	server, _, served := joinable(t)
-	relay := identity(t, must(NewAuthority("c1")), "n1")
+	server, _, served := startJoinServer(t)
+	relay := newTestIdentity(t, must(NewAuthority("c1")), "n1")
 	l := must(tls.Listen("tcp", "127.0.0.1:0", &tls.Config{Certificates: []tls.Certificate{relay.Certificate}, NextProtos: []string{protoJoin}}))
 	defer func() { _ = l.Close() }()
 	seen := make(chan string, 1)
@@ -175,7 +175,7 @@ func TestJoinThroughRelayFails(t *testing.T) {
 
 // A server without the token cannot make a joiner send its request, even by replaying the joiner's own proof.
 func TestJoinerRefusesServerWithoutToken(t *testing.T) {
-	fake := identity(t, must(NewAuthority("c1")), "n1")
+	fake := newTestIdentity(t, must(NewAuthority("c1")), "n1")
 	l := must(tls.Listen("tcp", "127.0.0.1:0", &tls.Config{Certificates: []tls.Certificate{fake.Certificate}, NextProtos: []string{protoJoin}}))
 	defer func() { _ = l.Close() }()
 	rest := make(chan []byte, 1)
@@ -200,7 +200,7 @@ func TestJoinerRefusesServerWithoutToken(t *testing.T) {
 	}
 }
 
-func TestJoinNowhere(t *testing.T) {
+func TestJoinUnreachableNode(t *testing.T) {
 	l := must(net.Listen("tcp", "127.0.0.1:0"))
 	addr := l.Addr().String()
 	_ = l.Close()

@@ -43,22 +43,22 @@ type Config struct {
 
 // Port is a member's cluster port. It accepts and makes the TLS connections for Raft, calls and joins.
 type Port struct {
-	cfg      Config
-	log      *slog.Logger
-	identity atomic.Pointer[Identity]
-	known    chan struct{} // closed when identity is first set
-	visitors chan Visitor
-	vacant   atomic.Pointer[tls.Config] // set by DeclareVacant
-	streams  *Streams
-	calls    calls
-	join     joinServer
+	cfg         Config
+	log         *slog.Logger
+	identity    atomic.Pointer[Identity]
+	hasIdentity chan struct{} // closed when identity is first set
+	contacts    chan Visitor
+	vacant      atomic.Pointer[tls.Config] // set by DeclareVacant
+	streams     *Streams
+	calls       calls
+	join        joinServer
 
-	mu      sync.Mutex
-	open    map[*counted]struct{}
-	perAddr map[netip.Addr]int
-	closed  bool
-	told    map[string]time.Time // when the rejection of each ID was last logged
-	running sync.WaitGroup
+	mu              sync.Mutex
+	open            map[*trackedConn]struct{}
+	perAddr         map[netip.Addr]int
+	closed          bool
+	rejectionLogged map[string]time.Time // when the rejection of each ID was last logged
+	running         sync.WaitGroup
 }
 
 // New returns a port. It accepts no connections until Run is called.
@@ -66,7 +66,7 @@ func New(cfg Config) (*Port, error) {
 	if cfg.Listener == nil || cfg.Logger == nil {
 		return nil, errors.New("peer: a port needs a listener and a logger")
 	}
-	p := &Port{cfg: cfg, log: cfg.Logger, known: make(chan struct{}), visitors: make(chan Visitor, 1), open: map[*counted]struct{}{}, perAddr: map[netip.Addr]int{}}
+	p := &Port{cfg: cfg, log: cfg.Logger, hasIdentity: make(chan struct{}), contacts: make(chan Visitor, 1), open: map[*trackedConn]struct{}{}, perAddr: map[netip.Addr]int{}}
 	if cfg.Identity != nil {
 		p.SetIdentity(cfg.Identity)
 	}
@@ -80,9 +80,9 @@ func New(cfg Config) (*Port, error) {
 // call is made under an earlier node ID.
 func (p *Port) SetIdentity(id *Identity) {
 	if was := p.identity.Swap(id); was == nil {
-		close(p.known)
+		close(p.hasIdentity)
 	} else if was.NodeID != id.NodeID {
-		p.calls.begin()
+		p.calls.resetClient()
 	}
 }
 
@@ -97,9 +97,9 @@ func (p *Port) Streams() *Streams { return p.streams }
 
 // Run accepts connections until ctx is done, and returns when all of them are closed.
 func (p *Port) Run(ctx context.Context) error {
-	listener := newHandoff(p.cfg.Listener.Addr())
+	listener := newChanListener(p.cfg.Listener.Addr())
 	server := &http.Server{
-		Handler:           http.HandlerFunc(p.calls.serve),
+		Handler:           http.HandlerFunc(p.calls.serveHTTP),
 		ReadHeaderTimeout: handshakeTimeout,
 		ReadTimeout:       2 * time.Minute, // for a request of 16 MiB over a slow link
 		IdleTimeout:       2 * idleTimeout, // so that the caller closes first
@@ -113,7 +113,7 @@ func (p *Port) Run(ctx context.Context) error {
 	p.running.Go(func() { _ = server.Serve(listener) })
 	stop := context.AfterFunc(ctx, p.close)
 	defer stop()
-	err := p.accept(ctx, listener)
+	err := p.acceptLoop(ctx, listener)
 	p.close()
 	_ = server.Close()
 	p.running.Wait()
@@ -125,7 +125,7 @@ func (p *Port) close() {
 	_ = p.cfg.Listener.Close()
 	p.mu.Lock()
 	p.closed = true
-	open := make([]*counted, 0, len(p.open))
+	open := make([]*trackedConn, 0, len(p.open))
 	for c := range p.open {
 		open = append(open, c)
 	}
@@ -138,7 +138,7 @@ func (p *Port) close() {
 }
 
 // acceptLoop accepts and routes connections until ctx is done, backing off after errors.
-func (p *Port) accept(ctx context.Context, listener *handoff) error {
+func (p *Port) acceptLoop(ctx context.Context, listener *chanListener) error {
 	delay := time.Duration(0)
 	for {
 		raw, err := p.cfg.Listener.Accept()
@@ -159,7 +159,7 @@ func (p *Port) accept(ctx context.Context, listener *handoff) error {
 			continue
 		}
 		delay = 0
-		c := p.count(raw)
+		c := p.track(raw)
 		if c == nil {
 			_ = raw.Close()
 			continue
@@ -169,7 +169,7 @@ func (p *Port) accept(ctx context.Context, listener *handoff) error {
 }
 
 // route performs the TLS handshake, and passes the connection to the handler of its ALPN protocol.
-func (p *Port) route(ctx context.Context, c *counted, listener *handoff) {
+func (p *Port) route(ctx context.Context, c *trackedConn, listener *chanListener) {
 	conn := tls.Server(c, &tls.Config{MinVersion: tls.VersionTLS13, GetConfigForClient: p.configFor})
 	hctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	err := conn.HandshakeContext(hctx)
@@ -189,16 +189,16 @@ func (p *Port) route(ctx context.Context, c *counted, listener *handoff) {
 		_ = conn.Close()
 		return
 	}
-	from, expires, err := p.admit(state)
+	from, expires, err := p.authenticate(state)
 	if err == nil && from.agent && state.NegotiatedProtocol == protoRaft {
 		err = fmt.Errorf("%s is an agent, and agents do not take part in Raft", from.id)
 	}
-	if err == nil && state.NegotiatedProtocol != protoCall && p.refuses(from.id) { // calls get an error instead; see calls.serveHTTP
+	if err == nil && state.NegotiatedProtocol != protoCall && p.isRemoved(from.id) { // calls get an error instead; see calls.serveHTTP
 		err = NotMember(from.id)
 	}
 	if err != nil {
 		level := slog.LevelDebug // a rejected peer reconnects at once
-		if p.worthTelling(from.id, time.Now()) {
+		if p.shouldLogRejection(from.id, time.Now()) {
 			level = slog.LevelWarn
 		}
 		p.log.Log(ctx, level, "a connection to the cluster port was refused", "from", c.RemoteAddr(), "error", err)
@@ -217,16 +217,16 @@ func (p *Port) route(ctx context.Context, c *counted, listener *handoff) {
 }
 
 // shouldLogRejection returns true at most once a minute for each ID. There are only as many IDs as issued certificates.
-func (p *Port) worthTelling(id string, now time.Time) bool {
+func (p *Port) shouldLogRejection(id string, now time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if now.Sub(p.told[id]) < time.Minute {
+	if now.Sub(p.rejectionLogged[id]) < time.Minute {
 		return false
 	}
-	if p.told == nil || len(p.told) > 1000 {
-		p.told = map[string]time.Time{}
+	if p.rejectionLogged == nil || len(p.rejectionLogged) > 1000 {
+		p.rejectionLogged = map[string]time.Time{}
 	}
-	p.told[id] = now
+	p.rejectionLogged[id] = now
 	return true
 }
 
@@ -240,9 +240,9 @@ func (p *Port) configFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 	}
 	joining := len(hello.SupportedProtos) == 1 && hello.SupportedProtos[0] == protoJoin
 	if !joining { // the leader may connect just before this node receives its certificate
-		p.visited(hello)
+		p.recordContact(hello)
 		select {
-		case <-p.known:
+		case <-p.hasIdentity:
 		case <-time.After(identityWait):
 		case <-hello.Context().Done():
 		}
@@ -255,19 +255,19 @@ func (p *Port) configFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		if fn, _ := p.join.handler(); fn == nil {
 			return nil, errors.New("this node is not accepting joins yet")
 		}
-		return id.joinConfig(), nil
+		return id.joinServerConfig(), nil
 	}
 	return id.serverConfig(), nil
 }
 
 // authenticate returns the member at the other end of a mutual TLS connection, and when the connection must close.
-func (p *Port) admit(state tls.ConnectionState) (from caller, expires time.Time, err error) {
+func (p *Port) authenticate(state tls.ConnectionState) (from caller, expires time.Time, err error) {
 	id := p.identity.Load()
 	if id == nil || len(state.PeerCertificates) == 0 {
 		return from, expires, errors.New("no certificate was shown")
 	}
 	cert := state.PeerCertificates[0]
-	if from.id, from.agent, err = nodeOf(cert, id.ClusterID); err != nil {
+	if from.id, from.agent, err = memberOf(cert, id.ClusterID); err != nil {
 		return from, expires, err
 	}
 	return from, cert.NotAfter.Add(clockTolerance), nil

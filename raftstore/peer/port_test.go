@@ -21,7 +21,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func quiet() *slog.Logger { return slog.New(slog.DiscardHandler) }
+func discardLogger() *slog.Logger { return slog.New(slog.DiscardHandler) }
 
 func must[T any](v T, err error) T {
 	if err != nil {
@@ -31,7 +31,7 @@ func must[T any](v T, err error) T {
 }
 
 // newTestIdentity returns a node's identity. If names are given, they replace the DNS names that Issue would sign.
-func identity(t *testing.T, a *Authority, node string, names ...string) *Identity {
+func newTestIdentity(t *testing.T, a *Authority, node string, names ...string) *Identity {
 	t.Helper()
 	key := must(NewKey())
 	csr := must(NewRequest(key, node))
@@ -48,7 +48,7 @@ func identity(t *testing.T, a *Authority, node string, names ...string) *Identit
 }
 
 // backdated returns a copy of a whose certificate starts two node lifetimes earlier.
-func aged(a *Authority) *Authority {
+func backdated(a *Authority) *Authority {
 	cert, key := must(x509.ParseCertificate(a.Certificate)), must(parseKey(a.Key))
 	cert.NotBefore = cert.NotBefore.Add(-2 * NodeLifetime)
 	old := *a
@@ -59,7 +59,7 @@ func aged(a *Authority) *Authority {
 // startPort runs a port on loopback until the test ends.
 func startPort(t *testing.T, id *Identity, change ...func(*Config)) *Port {
 	t.Helper()
-	cfg := Config{Listener: must(net.Listen("tcp", "127.0.0.1:0")), Identity: id, Logger: quiet()}
+	cfg := Config{Listener: must(net.Listen("tcp", "127.0.0.1:0")), Identity: id, Logger: discardLogger()}
 	for _, c := range change {
 		c(&cfg)
 	}
@@ -82,7 +82,7 @@ func echo(_ context.Context, from string, body []byte) ([]byte, error) {
 
 func TestCalls(t *testing.T) {
 	a := must(NewAuthority("c1"))
-	p1, p2 := startPort(t, identity(t, a, "n1")), startPort(t, identity(t, a, "n2"))
+	p1, p2 := startPort(t, newTestIdentity(t, a, "n1")), startPort(t, newTestIdentity(t, a, "n2"))
 	p2.Handle("echo", echo)
 	p2.Handle("refuse", func(context.Context, string, []byte) ([]byte, error) {
 		return nil, &policy.Error{Kind: policy.Invalid, Message: "no", Problems: policy.Problems{{Pointer: "/a", Message: "b"}}}
@@ -119,7 +119,7 @@ func TestCalls(t *testing.T) {
 // Call returns when its context is done, whatever the other end does.
 func TestCallEndsWithContext(t *testing.T) {
 	a := must(NewAuthority("c1"))
-	p1, p2 := startPort(t, identity(t, a, "n1")), startPort(t, identity(t, a, "n2"))
+	p1, p2 := startPort(t, newTestIdentity(t, a, "n1")), startPort(t, newTestIdentity(t, a, "n2"))
 	entered := make(chan struct{})
 	ended := make(chan struct{})
 	p2.Handle("hang", func(ctx context.Context, _ string, _ []byte) ([]byte, error) {
@@ -147,10 +147,10 @@ func TestCallEndsWithContext(t *testing.T) {
 // A connection that died while idle does not fail the next call.
 func TestCallAfterRestartOfOtherNode(t *testing.T) {
 	a := must(NewAuthority("c1"))
-	p1 := startPort(t, identity(t, a, "n1"))
+	p1 := startPort(t, newTestIdentity(t, a, "n1"))
 	addr := "127.66.0.1:0" // no connection originates from this address, so the port stays free across restarts
 	for i := range 3 {
-		p2 := must(New(Config{Listener: must(net.Listen("tcp", addr)), Identity: identity(t, a, "n2"), Logger: quiet()}))
+		p2 := must(New(Config{Listener: must(net.Listen("tcp", addr)), Identity: newTestIdentity(t, a, "n2"), Logger: discardLogger()}))
 		p2.Handle("echo", echo)
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error, 1)
@@ -172,27 +172,27 @@ func TestCallAfterRestartOfOtherNode(t *testing.T) {
 
 // S-18: each kind of invalid certificate is rejected in both directions, before any data passes.
 func TestCertificateMatrix(t *testing.T) {
-	a, other := aged(must(NewAuthority("c1"))), must(NewAuthority("c2"))
+	a, other := backdated(must(NewAuthority("c1"))), must(NewAuthority("c2"))
 	impostor := must(NewAuthority("c1")) // same cluster ID, another key
 	made := func(ago time.Duration) *Authority {
 		then := *a
 		then.Now = func() time.Time { return time.Now().Add(-ago) }
 		return &then
 	}
-	good := identity(t, a, "n1")
+	good := newTestIdentity(t, a, "n1")
 
 	withCA := func(id *Identity) *Identity { id.CA = good.CA; id.ClusterID = "c1"; return id }
 	bare := withCA(&Identity{NodeID: "n3"})
 	cases := map[string]*Identity{
 		"no certificate":           bare,
-		"another authority":        withCA(identity(t, impostor, "n3")),
-		"another cluster":          withCA(identity(t, other, "n3")),
-		"another cluster, same CA": withCA(identity(t, a, "n3", roleName("c2"), nodeName("n3", "c2"))),
-		"no server role":           withCA(identity(t, a, "n3", "prober.c1.meridian", nodeName("n3", "c1"))),
-		"no node":                  withCA(identity(t, a, "n3", roleName("c1"))),
-		"two nodes":                withCA(identity(t, a, "n3", roleName("c1"), nodeName("n3", "c1"), nodeName("n1", "c1"))),
-		"expired":                  withCA(identity(t, made(NodeLifetime+clockTolerance+time.Minute), "n3")),
-		"not good yet":             withCA(identity(t, made(-clockTolerance-backdate-time.Minute), "n3")),
+		"another authority":        withCA(newTestIdentity(t, impostor, "n3")),
+		"another cluster":          withCA(newTestIdentity(t, other, "n3")),
+		"another cluster, same CA": withCA(newTestIdentity(t, a, "n3", serverRoleName("c2"), nodeIDName("n3", "c2"))),
+		"no server role":           withCA(newTestIdentity(t, a, "n3", "prober.c1.meridian", nodeIDName("n3", "c1"))),
+		"no node":                  withCA(newTestIdentity(t, a, "n3", serverRoleName("c1"))),
+		"two nodes":                withCA(newTestIdentity(t, a, "n3", serverRoleName("c1"), nodeIDName("n3", "c1"), nodeIDName("n1", "c1"))),
+		"expired":                  withCA(newTestIdentity(t, made(NodeLifetime+clockTolerance+time.Minute), "n3")),
+		"not good yet":             withCA(newTestIdentity(t, made(-clockTolerance-backdate-time.Minute), "n3")),
 	}
 	server := startPort(t, good)
 	var called atomic.Int32
@@ -201,7 +201,7 @@ func TestCertificateMatrix(t *testing.T) {
 		return echo(ctx, from, body)
 	})
 	for _, ago := range []time.Duration{0, NodeLifetime + clockTolerance - time.Minute, time.Minute - clockTolerance - backdate} { // clocks may differ
-		friend := startPort(t, identity(t, made(ago), "n2"))
+		friend := startPort(t, newTestIdentity(t, made(ago), "n2"))
 		if _, err := friend.Call(t.Context(), server.Addr().String(), "echo", nil); err != nil {
 			t.Errorf("a good node is refused whose certificate was made %v ago: %v", ago, err)
 		}
@@ -245,7 +245,7 @@ func TestCertificateMatrix(t *testing.T) {
 
 func TestPlainAndForeignBytesAreRefused(t *testing.T) {
 	a := must(NewAuthority("c1"))
-	p := startPort(t, identity(t, a, "n1"))
+	p := startPort(t, newTestIdentity(t, a, "n1"))
 	raw := must(net.Dial("tcp", p.Addr().String()))
 	_, _ = raw.Write([]byte("GET / HTTP/1.1\r\nHost: x\r\n\r\n"))
 	answer, _ := io.ReadAll(raw)
@@ -253,7 +253,7 @@ func TestPlainAndForeignBytesAreRefused(t *testing.T) {
 	if strings.Contains(string(answer), "HTTP/1.1 200") {
 		t.Errorf("plain HTTP was answered: %q", answer)
 	}
-	id := identity(t, a, "n2")
+	id := newTestIdentity(t, a, "n2")
 	for name, proto := range map[string][]string{"no ALPN": nil, "foreign ALPN": {"h2"}} {
 		cfg := id.clientConfig(protoRaft, "", false)
 		cfg.NextProtos, cfg.VerifyConnection = proto, nil
@@ -276,9 +276,9 @@ func TestPlainAndForeignBytesAreRefused(t *testing.T) {
 
 func TestRefusedAndUnexpectedNodes(t *testing.T) {
 	a := must(NewAuthority("c1"))
-	server := startPort(t, identity(t, a, "n1"), func(c *Config) { c.Refuse = func(node string) bool { return node == "gone" } })
+	server := startPort(t, newTestIdentity(t, a, "n1"), func(c *Config) { c.Refuse = func(node string) bool { return node == "gone" } })
 	server.Handle("echo", echo)
-	gone := startPort(t, identity(t, a, "gone"))
+	gone := startPort(t, newTestIdentity(t, a, "gone"))
 	for range 2 { // on one connection
 		if _, err := gone.Call(t.Context(), server.Addr().String(), "echo", nil); !Removed(err, "gone") || Removed(err, "n2") {
 			t.Errorf("a removed node is told %v", err)
@@ -291,7 +291,7 @@ func TestRefusedAndUnexpectedNodes(t *testing.T) {
 		}
 		_ = conn.Close()
 	}
-	if _, err := startPort(t, identity(t, a, "n2")).Streams().Dial("n9", server.Addr().String(), time.Second); err == nil || !strings.Contains(err.Error(), "where node n9 is expected") {
+	if _, err := startPort(t, newTestIdentity(t, a, "n2")).Streams().Dial("n9", server.Addr().String(), time.Second); err == nil || !strings.Contains(err.Error(), "where node n9 is expected") {
 		t.Errorf("n1 answers for n9: %v", err)
 	}
 }
@@ -299,20 +299,20 @@ func TestRefusedAndUnexpectedNodes(t *testing.T) {
 // The accept loop does not wait for a handshake that never comes.
 func TestSilentConnectionsDoNotBlock(t *testing.T) {
 	a := must(NewAuthority("c1"))
-	server := startPort(t, identity(t, a, "n1"))
+	server := startPort(t, newTestIdentity(t, a, "n1"))
 	server.Handle("echo", echo)
 	for range 20 {
 		raw := must(net.Dial("tcp", server.Addr().String()))
 		defer func() { _ = raw.Close() }()
 	}
-	p := startPort(t, identity(t, a, "n2"))
+	p := startPort(t, newTestIdentity(t, a, "n2"))
 	if _, err := p.Call(t.Context(), server.Addr().String(), "echo", nil); err != nil {
 		t.Error(err)
 	}
 }
 
 func TestConnectionsPerAddressAreBounded(t *testing.T) {
-	server := startPort(t, identity(t, must(NewAuthority("c1")), "n1"))
+	server := startPort(t, newTestIdentity(t, must(NewAuthority("c1")), "n1"))
 	var conns []net.Conn
 	for range maxPerAddress + 1 {
 		conns = append(conns, must(net.Dial("tcp", server.Addr().String())))
@@ -334,9 +334,9 @@ func TestConnectionsPerAddressAreBounded(t *testing.T) {
 }
 
 // A node without a cluster learns of one from an incoming call, and can ask which cluster is at an address.
-func TestStrangersMeet(t *testing.T) {
+func TestClusterDiscovery(t *testing.T) {
 	a := must(NewAuthority("c1"))
-	lost, member := startPort(t, nil), startPort(t, identity(t, a, "n1"))
+	lost, member := startPort(t, nil), startPort(t, newTestIdentity(t, a, "n1"))
 	for _, p := range []*Port{lost, member} {
 		p.ServeJoin(func(context.Context, JoinRequest) (JoinReply, error) { return JoinReply{}, nil }, func() [][]byte { return nil })
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // isRemoved reports whether a member was removed from the cluster.
-func (p *Port) refuses(id string) bool { return p.cfg.Refuse != nil && p.cfg.Refuse(id) }
+func (p *Port) isRemoved(id string) bool { return p.cfg.Refuse != nil && p.cfg.Refuse(id) }
 
 // NotMember returns the error sent to a removed member. Older nodes match its text and that of leftBehindError, so
 // neither may change.
@@ -22,18 +22,18 @@ func NotMember(id string) *policy.Error {
 }
 
 // Removed reports whether a call was rejected because the member with this ID was removed from the cluster.
-func Removed(err error, id string) bool { return refusedAs(err, message.NotMember, id) }
+func Removed(err error, id string) bool { return isRejection(err, message.NotMember, id) }
 
 // leftBehindError returns the error sent to a member without which the cluster was recovered.
-func leftBehind(id string) *policy.Error {
+func leftBehindError(id string) *policy.Error {
 	return policy.Errorf(policy.Conflict, "the cluster was recovered without %s, which must rejoin it", id).WithCode(message.LeftBehind)
 }
 
 // LeftBehind reports whether a call was rejected because the cluster was recovered without the member with this ID.
-func LeftBehind(err error, id string) bool { return refusedAs(err, message.LeftBehind, id) }
+func LeftBehind(err error, id string) bool { return isRejection(err, message.LeftBehind, id) }
 
 // isRejection reports whether err is a policy.Error with the given code that names id.
-func refusedAs(err error, code, id string) bool {
+func isRejection(err error, code, id string) bool {
 	var refusal *policy.Error
 	return errors.As(err, &refusal) && refusal.GetCode() == code && strings.Contains(refusal.Message, id)
 }
@@ -48,7 +48,7 @@ type Visitor struct {
 // Visitor waits until a cluster's node connects while this one has no identity. It returns false if ctx is done first.
 func (p *Port) Visitor(ctx context.Context) (v Visitor, ok bool) {
 	select {
-	case v = <-p.visitors:
+	case v = <-p.contacts:
 		return v, true
 	case <-ctx.Done():
 		return v, false
@@ -56,13 +56,13 @@ func (p *Port) Visitor(ctx context.Context) (v Visitor, ok bool) {
 }
 
 // recordContact records the cluster that an incoming handshake names in its SNI, if this node has no identity.
-func (p *Port) visited(hello *tls.ClientHelloInfo) {
+func (p *Port) recordContact(hello *tls.ClientHelloInfo) {
 	cluster, ok := clusterOf(hello.ServerName)
 	if !ok || p.identity.Load() != nil {
 		return
 	}
 	select {
-	case p.visitors <- Visitor{cluster, addrOf(hello.Conn)}:
+	case p.contacts <- Visitor{cluster, remoteIP(hello.Conn)}:
 	default: // one is already pending
 	}
 }
@@ -72,7 +72,7 @@ func clusterOf(name string) (id string, ok bool) {
 	if id, ok = strings.CutPrefix(name, "server."); ok {
 		id, ok = strings.CutSuffix(id, ".meridian")
 	}
-	return id, ok && checkLabel("cluster id", id) == nil
+	return id, ok && validateLabel("cluster id", id) == nil
 }
 
 // Visit returns the cluster that the node at addr belongs to, from its unverified certificate. It fails if no node is
@@ -85,13 +85,13 @@ func Visit(ctx context.Context, addr string) (v Visitor, err error) {
 		return v, err
 	}
 	defer func() { _ = raw.Close() }()
-	conn := tls.Client(raw, joinerConfig())
+	conn := tls.Client(raw, joinClientConfig())
 	if err := conn.HandshakeContext(ctx); err != nil {
 		return v, err
 	}
 	for _, name := range conn.ConnectionState().PeerCertificates[0].DNSNames {
 		if id, ok := clusterOf(name); ok {
-			return Visitor{id, addrOf(raw)}, nil
+			return Visitor{id, remoteIP(raw)}, nil
 		}
 	}
 	return v, fmt.Errorf("the server at %s is not a cluster node", addr)

@@ -13,8 +13,8 @@ import (
 var ErrCut = errors.New("the Raft streams of this node are cut")
 
 const (
-	acceptWait = 5 * time.Second  // for Raft to accept an incoming stream
-	stallLimit = 30 * time.Second // between two reads within one incoming message
+	acceptTimeout = 5 * time.Second  // for Raft to accept an incoming stream
+	stallTimeout  = 30 * time.Second // between two reads within one incoming message
 )
 
 // Streams dials and accepts the connections that carry Raft. Cut closes them all and blocks new ones until Mend. That
@@ -23,22 +23,22 @@ type Streams struct {
 	port     *Port
 	incoming chan net.Conn
 
-	mu    sync.Mutex
-	conns map[*stream]struct{}
-	whole context.Context // canceled by Cut
-	cut   context.CancelFunc
+	mu         sync.Mutex
+	conns      map[*stream]struct{}
+	connected  context.Context // canceled by Cut
+	disconnect context.CancelFunc
 }
 
 func newStreams(p *Port) *Streams {
 	s := &Streams{port: p, incoming: make(chan net.Conn), conns: map[*stream]struct{}{}}
-	s.whole, s.cut = context.WithCancel(context.Background())
+	s.connected, s.disconnect = context.WithCancel(context.Background())
 	return s
 }
 
 // Cut closes every stream, aborts dials in progress, and refuses new streams until Mend is called.
 func (s *Streams) Cut() {
 	s.mu.Lock()
-	s.cut()
+	s.disconnect()
 	conns := s.conns
 	s.conns = map[*stream]struct{}{}
 	s.mu.Unlock()
@@ -51,8 +51,8 @@ func (s *Streams) Cut() {
 func (s *Streams) Mend() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.whole.Err() != nil {
-		s.whole, s.cut = context.WithCancel(context.Background())
+	if s.connected.Err() != nil {
+		s.connected, s.disconnect = context.WithCancel(context.Background())
 	}
 }
 
@@ -75,12 +75,12 @@ func (s *Streams) Accept(ctx context.Context) (net.Conn, error) {
 // addr, because Raft would count that node twice.
 func (s *Streams) Dial(id, addr string, timeout time.Duration) (net.Conn, error) {
 	s.mu.Lock()
-	whole := s.whole
+	connected := s.connected
 	s.mu.Unlock()
-	if whole.Err() != nil {
+	if connected.Err() != nil {
 		return nil, ErrCut
 	}
-	ctx, cancel := context.WithTimeout(whole, timeout)
+	ctx, cancel := context.WithTimeout(connected, timeout)
 	defer cancel()
 	conn, expires, err := s.port.dial(ctx, id, addr, protoRaft)
 	if err != nil {
@@ -97,16 +97,16 @@ func (s *Streams) Dial(id, addr string, timeout time.Duration) (net.Conn, error)
 // offer passes an incoming stream to Accept, or closes it if it is not accepted in time.
 func (s *Streams) offer(ctx context.Context, conn *tls.Conn) {
 	s.mu.Lock()
-	whole := s.whole
+	connected := s.connected
 	s.mu.Unlock()
-	wait := time.NewTimer(acceptWait)
+	wait := time.NewTimer(acceptTimeout)
 	defer wait.Stop()
-	if whole.Err() == nil {
+	if connected.Err() == nil {
 		select {
 		case s.incoming <- conn:
 			return
 		case <-wait.C:
-		case <-whole.Done():
+		case <-connected.Done():
 		case <-ctx.Done():
 		}
 	}
@@ -118,7 +118,7 @@ func (s *Streams) add(conn net.Conn, accepted bool) *stream {
 	c := &stream{Conn: conn, owner: s, accepted: accepted}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.whole.Err() != nil {
+	if s.connected.Err() != nil {
 		c.abort()
 		return nil
 	}
@@ -129,10 +129,10 @@ func (s *Streams) add(conn net.Conn, accepted bool) *stream {
 // stream is one Raft connection, which Cut can close.
 type stream struct {
 	net.Conn
-	owner    *Streams
-	accepted bool
-	inside   bool // a request has begun and is unanswered; only for accepted streams, which one goroutine uses
-	timer    *time.Timer
+	owner     *Streams
+	accepted  bool
+	inMessage bool // a request has begun and is unanswered; only for accepted streams, which one goroutine uses
+	timer     *time.Timer
 }
 
 // Read limits the wait for the rest of an incoming message. A sender that stalls in the middle of a snapshot would
@@ -140,8 +140,8 @@ type stream struct {
 func (c *stream) Read(b []byte) (int, error) {
 	if c.accepted {
 		var limit time.Time
-		if c.inside {
-			limit = time.Now().Add(stallLimit)
+		if c.inMessage {
+			limit = time.Now().Add(stallTimeout)
 		}
 		if err := c.SetReadDeadline(limit); err != nil {
 			return 0, err
@@ -149,7 +149,7 @@ func (c *stream) Read(b []byte) (int, error) {
 	}
 	n, err := c.Conn.Read(b)
 	if c.accepted && n > 0 {
-		c.inside = true
+		c.inMessage = true
 	}
 	return n, err
 }
@@ -157,7 +157,7 @@ func (c *stream) Read(b []byte) (int, error) {
 // Write writes to the stream. On an accepted stream that is the response, which ends the message.
 func (c *stream) Write(b []byte) (int, error) {
 	if c.accepted {
-		c.inside = false
+		c.inMessage = false
 	}
 	return c.Conn.Write(b)
 }

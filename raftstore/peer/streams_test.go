@@ -9,7 +9,7 @@ import (
 )
 
 // openStream opens a stream from one port to another, and returns both ends.
-func pair(t *testing.T, from, to *Port) (out, in net.Conn) {
+func openStream(t *testing.T, from, to *Port) (out, in net.Conn) {
 	t.Helper()
 	accepted := make(chan net.Conn, 1)
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
@@ -30,10 +30,10 @@ func pair(t *testing.T, from, to *Port) (out, in net.Conn) {
 
 func TestStreamsCutAndMend(t *testing.T) {
 	a := must(NewAuthority("c1"))
-	p1, p2 := startPort(t, identity(t, a, "n1")), startPort(t, identity(t, a, "n2"))
+	p1, p2 := startPort(t, newTestIdentity(t, a, "n1")), startPort(t, newTestIdentity(t, a, "n2"))
 	p1.Handle("echo", echo)
-	out, in := pair(t, p1, p2)
-	in2, out2 := pair(t, p2, p1)
+	out, in := openStream(t, p1, p2)
+	in2, out2 := openStream(t, p2, p1)
 	if _, err := out.Write([]byte("x")); err != nil {
 		t.Fatal(err)
 	}
@@ -62,7 +62,7 @@ func TestStreamsCutAndMend(t *testing.T) {
 	}
 
 	p1.Streams().Mend()
-	out, in = pair(t, p1, p2)
+	out, in = openStream(t, p1, p2)
 	_ = out.Close()
 	if _, err := in.Read(b); err == nil {
 		t.Error("a closed stream is open")
@@ -72,11 +72,11 @@ func TestStreamsCutAndMend(t *testing.T) {
 
 // a stream closes when the peer's certificate has been expired for clockTolerance.
 func TestStreamsEndWithTheCertificate(t *testing.T) {
-	a := aged(must(NewAuthority("c1")))
+	a := backdated(must(NewAuthority("c1")))
 	short := *a
 	short.Now = func() time.Time { return time.Now().Add(2*time.Second - clockTolerance - NodeLifetime) }
-	p1, p2 := startPort(t, identity(t, a, "n1")), startPort(t, identity(t, &short, "n2"))
-	out, in := pair(t, p1, p2)
+	p1, p2 := startPort(t, newTestIdentity(t, a, "n1")), startPort(t, newTestIdentity(t, &short, "n2"))
+	out, in := openStream(t, p1, p2)
 	if _, err := out.Read(make([]byte, 1)); err == nil {
 		t.Error("the dialing side keeps the stream")
 	}

@@ -37,7 +37,7 @@ func (p *Port) DeclareVacant() error {
 func Vacant(ctx context.Context, addr string) bool {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
-	config := joinerConfig()
+	config := joinClientConfig()
 	config.NextProtos = []string{protoVacant}
 	conn, err := (&tls.Dialer{NetDialer: dialer, Config: config}).DialContext(ctx, "tcp", addr)
 	if err != nil {

@@ -14,7 +14,7 @@ func TestOnlyAnEmptyNodeIsVacant(t *testing.T) {
 	if !Vacant(t.Context(), addr) {
 		t.Error("an empty node is not vacant")
 	}
-	p.SetIdentity(identity(t, must(NewAuthority("c1")), "n1"))
+	p.SetIdentity(newTestIdentity(t, must(NewAuthority("c1")), "n1"))
 	if Vacant(t.Context(), addr) {
 		t.Error("a member is vacant")
 	}
