@@ -149,7 +149,7 @@ func TestSpoofedFloodIsRateLimited(t *testing.T) {
 			const n = 300
 			in, out, responses := s.flood(t, "127.1.2.3", packQueries(t, n, c.ask))
 			if ratio := float64(out) / float64(in); ratio >= 1.2 || responses < n/2-10 || responses > n*3/4 {
-				t.Errorf("%d responses to %d queries; %d octets for %d: %.2f", responses, n, out, in, float64(out)/float64(in))
+				t.Errorf("%d responses to %d queries; %d bytes for %d: %.2f", responses, n, out, in, float64(out)/float64(in))
 			}
 			dropped, slipped := s.metric(t, "meridian_dns_dropped_total", "limit"), s.metric(t, "meridian_dns_slipped_total", "")
 			if int(dropped) != n-responses || slipped < dropped-2 || slipped > dropped+2 {
@@ -247,7 +247,7 @@ func TestRandomNamesDoNotGrowHeap(t *testing.T) {
 	const names = 500_000
 	flood(1000, names)
 	if after := heap(); after > before+256<<10 {
-		t.Errorf("the heap grew from %d to %d octets over %d names", before, after, names)
+		t.Errorf("the heap grew from %d to %d bytes over %d names", before, after, names)
 	}
 	if answered < names/2 {
 		t.Errorf("only %d were answered", answered)

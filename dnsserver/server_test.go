@@ -282,7 +282,7 @@ func TestTruncationThenTCP(t *testing.T) {
 		m := exchange(t, "udp", addr, q)
 		m.Compress = true // for Len
 		if m.Truncated == c.whole || (len(m.Answer) > 0) != c.whole || m.Len() > c.limit {
-			t.Errorf("%s with %d: TC=%v, %d answers, %d octets", c.name, c.size, m.Truncated, len(m.Answer), m.Len())
+			t.Errorf("%s with %d: TC=%v, %d answers, %d bytes", c.name, c.size, m.Truncated, len(m.Answer), m.Len())
 		}
 		if (m.IsEdns0() != nil) != (c.size > 0) {
 			t.Errorf("%s with %d: OPT is %v", c.name, c.size, m.IsEdns0())

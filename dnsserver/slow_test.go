@@ -122,7 +122,7 @@ func TestUnfinishedLargeQueries(t *testing.T) {
 	}
 	eventually(t, "the budget is used up", func() bool { return s.metric(t, "meridian_dns_tcp_closed_early_total", "buffer") > 0 })
 	if n := s.tcp.totalGrowth.Load(); n > maxTotalGrowth {
-		t.Errorf("%d octets are held", n)
+		t.Errorf("%d bytes are held", n)
 	}
 	if !isAnswered(t, dial(t, s.Addrs()[0], "127.0.0.2"), "www.example.test") {
 		t.Error("a query of usual size is not answered")

@@ -223,7 +223,7 @@ func TestTLSSendsCloseNotify(t *testing.T) {
 	}
 	before := below.n
 	if n, err := conn.Read(make([]byte, 1)); err != io.EOF || below.n == before {
-		t.Errorf("the end is %d, %v after %d octets", n, err, below.n-before)
+		t.Errorf("the end is %d, %v after %d bytes", n, err, below.n-before)
 	}
 }
 

@@ -55,7 +55,7 @@ func TestUDPAllocatesNothing(t *testing.T) {
 				t.Fatal("the socket is closed")
 			}
 			if n, err := client.Read(buf); err != nil || n < len(packet) {
-				t.Fatalf("%d octets, %v", n, err)
+				t.Fatalf("%d bytes, %v", n, err)
 			}
 		}); n != 0 {
 			t.Errorf("%s: %v allocations a query", listen, n)

@@ -78,14 +78,14 @@ func TestDamageToAnyByteIsDetected(t *testing.T) {
 			case errors.As(err, new(*corruptEntryError)):
 				found++
 			case err != nil:
-				t.Errorf("octet %d of entry %d: %v", at, i+1, err)
+				t.Errorf("byte %d of entry %d: %v", at, i+1, err)
 			case got.Index != want.Index || got.Term != want.Term || got.Type != want.Type || !bytes.Equal(got.Data, want.Data):
-				t.Errorf("with octet %d damaged, entry %d is read as %+v", at, i+1, got)
+				t.Errorf("with byte %d damaged, entry %d is read as %+v", at, i+1, got)
 			}
 		}
 	}
 	if found < len(stored[1].Data) {
-		t.Errorf("%d damaged octets were found", found)
+		t.Errorf("%d damaged bytes were found", found)
 	}
 }
 

@@ -125,7 +125,7 @@ func TestInstallSnapshot(t *testing.T) {
 	t.Run("after so many entries", func(t *testing.T) {
 		testInstallSnapshot(t, func(cfg *Config) { cfg.SnapshotThreshold = 8 })
 	})
-	t.Run("after so many octets", func(t *testing.T) {
+	t.Run("after so many bytes", func(t *testing.T) {
 		testInstallSnapshot(t, func(cfg *Config) { cfg.SnapshotBytes = 1000 })
 	})
 }

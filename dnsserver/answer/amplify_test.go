@@ -86,7 +86,7 @@ func TestAmplification(t *testing.T) {
 				b := r.Respond(v, buf, &Request{Packet: packet, Client: resolver, Keys: keys, Now: now})
 				ratio := float64(len(b)+ipHeaders) / float64(len(packet)+ipHeaders)
 				if ratio >= 4 {
-					t.Errorf("%s type %d, %s: %d octets for %d", name, typ, o.text, len(b), len(packet))
+					t.Errorf("%s type %d, %s: %d bytes for %d", name, typ, o.text, len(b), len(packet))
 				}
 				if ratio > worst {
 					worst, worstAt = ratio, fmt.Sprintf("%s type %d, %s", name, typ, o.text)

@@ -69,10 +69,10 @@ func TestCookies(t *testing.T) {
 		{"of the least length", client + "0011223344556677", false, fresh},
 		{"of the greatest length", fresh + "00112233445566778899aabbccddeeff", false, fresh},
 		{"empty", "", false, ""},
-		{"7 octets", "01020304050607", false, ""},
-		{"9 octets", client + "01", false, ""},
-		{"15 octets", client + "01020304050607", false, ""},
-		{"41 octets", fresh + "00112233445566778899aabbccddeeff00", false, ""},
+		{"7 bytes", "01020304050607", false, ""},
+		{"9 bytes", client + "01", false, ""},
+		{"15 bytes", client + "01020304050607", false, ""},
+		{"41 bytes", fresh + "00112233445566778899aabbccddeeff00", false, ""},
 	} {
 		for _, tcp := range []bool{false, true} {
 			r := newResponder()
@@ -149,7 +149,7 @@ func TestErrorsAreSmall(t *testing.T) {
 			packet := message(0, 1, 0, 0, 1, question(name, typ), opt(0, 0, c.options))
 			m, b := respond(t, r, packet, c.tcp)
 			if m.Rcode != dns.RcodeRefused || r.spoofable() && len(b) > len(packet) || (cookieOf(m) != "") != c.cookie || r.Outcome.Class != limit.Error || r.Outcome.Zone != 0 {
-				t.Errorf("%s, %s: %d octets for %d\n%v", name, c.what, len(b), len(packet), m)
+				t.Errorf("%s, %s: %d bytes for %d\n%v", name, c.what, len(b), len(packet), m)
 			}
 		}
 	}

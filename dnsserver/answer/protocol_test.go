@@ -56,13 +56,13 @@ var malformed = []struct {
 	want   int
 }{
 	{"empty", nil, noResponse},
-	{"11 octets", make([]byte, 11), noResponse},
+	{"11 bytes", make([]byte, 11), noResponse},
 	{"a response", message(0x8000, 1, 0, 0, 0, soaQuestion), noResponse},
 	{"a header that promises a question", message(0, 1, 0, 0, 0), headerOnly + 1},
 	{"no question", message(0, 0, 0, 0, 0), headerOnly + 1},
 	{"no question, with OPT", message(0, 0, 0, 0, 1, opt(0, 0, "")), headerOnly + 1},
 	{"no question, with a cookie", message(0, 0, 0, 0, 1, opt(0, 0, "000a 0008 0102030405060708")), 0},
-	{"no question, with a cookie of 9 octets", message(0, 0, 0, 0, 1, opt(0, 0, "000a 0009 010203040506070809")), headerOnly + 1},
+	{"no question, with a cookie of 9 bytes", message(0, 0, 0, 0, 1, opt(0, 0, "000a 0009 010203040506070809")), headerOnly + 1},
 	{"no question, with a cookie of another EDNS version", message(0, 0, 0, 0, 1, opt(1, 0, "000a 0008 0102030405060708")), headerOnly + 1},
 	{"no question, with half a cookie", message(0, 0, 0, 0, 1, opt(0, 0, "000a 0008 01020304")), headerOnly + 1},
 	{"two questions", message(0, 2, 0, 0, 0, soaQuestion, soaQuestion), headerOnly + 1},
@@ -74,7 +74,7 @@ var malformed = []struct {
 	{"pointer into the header", message(0, 1, 0, 0, 0, []byte{0xc0, 4, 0, 1, 0, 1}), headerOnly + 1},
 	{"label type 01", message(0, 1, 0, 0, 0, []byte{0x41, 'a', 0, 0, 1, 0, 1}), headerOnly + 1},
 	{"label type 10", message(0, 1, 0, 0, 0, []byte{0x81, 'a', 0, 0, 1, 0, 1}), headerOnly + 1},
-	{"name of 257 octets", message(0, 1, 0, 0, 0, bytes.Repeat([]byte("\x01a"), 128), []byte{0, 0, 1, 0, 1}), headerOnly + 1},
+	{"name of 257 bytes", message(0, 1, 0, 0, 0, bytes.Repeat([]byte("\x01a"), 128), []byte{0, 0, 1, 0, 1}), headerOnly + 1},
 	{"two OPTs", message(0, 1, 0, 0, 2, soaQuestion, opt(0, 0, ""), opt(0, 0, "")), headerOnly + 1},
 	{"OPT with a name", message(0, 1, 0, 0, 1, soaQuestion, []byte("\x01a"), opt(0, 0, "")), headerOnly + 1},
 	{"OPT in the answer section", message(0, 1, 1, 0, 0, soaQuestion, opt(0, 0, "")), headerOnly + 1},
@@ -86,7 +86,7 @@ var malformed = []struct {
 	{"record with a pointer loop", message(0, 1, 0, 0, 1, soaQuestion, []byte{1, 'a', 0xc0, byte(12 + len(soaQuestion)), 0, 1, 0, 1, 0, 0, 0, 0, 0, 0}), headerOnly + 1},
 	{"records promised but absent", message(0, 1, 65535, 65535, 65535, soaQuestion), headerOnly + 1},
 	{"record with a good pointer", message(0, 1, 0, 0, 1, soaQuestion, []byte{0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 0, 0, 0}), 0},
-	{"octets after the message", message(0, 1, 0, 0, 0, soaQuestion, []byte("trailing")), 0},
+	{"bytes after the message", message(0, 1, 0, 0, 0, soaQuestion, []byte("trailing")), 0},
 	{"NOTIFY", message(4<<11, 1, 0, 0, 0, soaQuestion), headerOnly + 5},
 	{"UPDATE", message(5<<11, 1, 0, 0, 0, soaQuestion), headerOnly + 5},
 	{"IQUERY", message(1<<11, 0, 0, 0, 0), headerOnly + 4},
@@ -257,7 +257,7 @@ func TestExtendedError(t *testing.T) {
 			got = got || ok && e.InfoCode == 20
 		}
 		if got != c.ede || !c.tcp && len(b) > len(packet) {
-			t.Errorf("options %q, TCP %v: EDE %v, %d octets for %d", c.options, c.tcp, got, len(b), len(packet))
+			t.Errorf("options %q, TCP %v: EDE %v, %d bytes for %d", c.options, c.tcp, got, len(b), len(packet))
 		}
 	}
 }
@@ -297,7 +297,7 @@ func TestMalformedECS(t *testing.T) {
 		{"address too long", "0008 0008 0001 18 00 5b0a0000", false},
 		{"bits beyond SOURCE", "0008 0007 0001 14 00 5b0a18", false},
 		{"scope in a query", "0008 0007 0001 18 18 5b0a00", false},
-		{"three octets", "0008 0003 0001 00", false},
+		{"three bytes", "0008 0003 0001 00", false},
 		{"empty", "0008 0000", false},
 		{"twice", "0008 0004 0001 00 00 0008 0004 0001 00 00", false},
 	} {
@@ -365,7 +365,7 @@ func TestPadding(t *testing.T) {
 				padded = padded || o.Option() == dns.EDNS0PADDING
 			}
 			if padded != c.padded || padded != (len(b)%468 == 0) {
-				t.Errorf("%s with %q, TCP %v, encrypted %v: %d octets, padded %v", name, c.options, c.tcp, c.encrypted, len(b), padded)
+				t.Errorf("%s with %q, TCP %v, encrypted %v: %d bytes, padded %v", name, c.options, c.tcp, c.encrypted, len(b), padded)
 			}
 		}
 	}
@@ -376,7 +376,7 @@ func TestPadding(t *testing.T) {
 		message(0, 2, 0, 0, 1, soaQuestion, soaQuestion, opt(0, 0, padding)),
 	} {
 		if b := newResponder().Respond(v, nil, &Request{Packet: packet, Client: resolver, TCP: true, Encrypted: true}); len(b) > 200 {
-			t.Errorf("padded to %d octets", len(b))
+			t.Errorf("padded to %d bytes", len(b))
 		}
 	}
 }
@@ -419,7 +419,7 @@ func FuzzServe(f *testing.F) {
 			}
 		}
 		if len(b) > most || len(b) < 12 || !bytes.Equal(b[:2], packet[:2]) || b[2]&0x80 == 0 {
-			t.Fatalf("%d octets, limit %d: %x", len(b), most, b)
+			t.Fatalf("%d bytes, limit %d: %x", len(b), most, b)
 		}
 		if n := binary.BigEndian.Uint16(b[4:]); n == 1 {
 			if q := len(r.q.Question); len(b) < 12+q || !bytes.Equal(b[12:12+q], packet[12:12+q]) {
@@ -430,10 +430,10 @@ func FuzzServe(f *testing.F) {
 		}
 		if !tcp && !r.Outcome.Verified {
 			if len(b)+ipHeaders >= 4*(len(packet)+ipHeaders) {
-				t.Fatalf("%d octets for a query of %d", len(b), len(packet))
+				t.Fatalf("%d bytes for a query of %d", len(b), len(packet))
 			}
 			if rcode := r.Outcome.Rcode; rcode != 0 && rcode != wire.NXDomain && rcode != wire.YXDomain && rcode != wire.BadCookie && len(b) > len(packet) {
-				t.Fatalf("error %d of %d octets for a query of %d", rcode, len(b), len(packet))
+				t.Fatalf("error %d of %d bytes for a query of %d", rcode, len(b), len(packet))
 			}
 			if slip := r.Slip(prefix)[2:]; r.Outcome.Class != limit.Error && (len(slip) > len(packet)+16 || slip[2]&2 == 0 || new(dns.Msg).Unpack(slip) != nil) {
 				t.Fatalf("slipped %x", slip)

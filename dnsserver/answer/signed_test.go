@@ -174,7 +174,7 @@ func TestSignedResponsesAreWholeOrTruncated(t *testing.T) {
 		for l.request.MaxUDP = 60; l.request.MaxUDP < 900; l.request.MaxUDP += 13 {
 			q := dnssecQuery(name+".example.test", dns.TypeAAAA)
 			if m := l.exchange(q); len(l.exchangeRaw(q)) > int(l.request.MaxUDP) || m.Truncated && len(m.Answer)+len(m.Ns) > 0 {
-				t.Fatalf("within %d octets:\n%v", l.request.MaxUDP, m)
+				t.Fatalf("within %d bytes:\n%v", l.request.MaxUDP, m)
 			} else if !m.Truncated {
 				l.exchangeValidated(q)
 			}

@@ -87,7 +87,7 @@ func TestForgedCookiesAreInvalid(t *testing.T) {
 		forged := reply
 		forged[i] ^= 1
 		if k.Answer(&other, forged[:], client, 1000) {
-			t.Errorf("octet %d does not count", i)
+			t.Errorf("byte %d does not count", i)
 		}
 	}
 	if k.Answer(&other, reply[:], netip.MustParseAddr("2001:db8::2"), 1000) {
@@ -96,7 +96,7 @@ func TestForgedCookiesAreInvalid(t *testing.T) {
 	long := append(reply[:], 0)
 	for n := ClientSize; n <= len(long); n++ {
 		if good := k.Answer(&other, long[:n], client, 1000); good != (n == Size) {
-			t.Errorf("%d octets: good %v", n, good)
+			t.Errorf("%d bytes: good %v", n, good)
 		}
 	}
 }
@@ -148,7 +148,7 @@ func FuzzAnswer(f *testing.F) {
 		var reply, second [Size]byte
 		good := k.Answer(&reply, option, client, now)
 		if good && len(option) != Size {
-			t.Errorf("good with %d octets", len(option))
+			t.Errorf("good with %d bytes", len(option))
 		}
 		if string(reply[:ClientSize]) != string(option[:ClientSize]) {
 			t.Errorf("the client's cookie came back as %x", reply)

@@ -126,7 +126,7 @@ func TestBitmap(t *testing.T) {
 
 func TestSuccessor(t *testing.T) {
 	long := strings.Repeat("."+strings.Repeat("o", 59), 3) + ".example.com"
-	parent := strings.Repeat("p", 58) // leaves room for a label of two octets
+	parent := strings.Repeat("p", 58) // leaves room for a label of two bytes
 	for name, want := range map[string]string{
 		"www.example.com":           `\000.www.example.com`,
 		"a." + parent + long:        `a\000.` + parent + long,

@@ -110,7 +110,7 @@ func TestCompression(t *testing.T) {
 		}
 		msg := b.Finish(0, 0, nil)
 		if got := len(msg) - before - 12; got != c.want {
-			t.Errorf("%s takes %d octets of RDATA, want %d", c.text, got, c.want)
+			t.Errorf("%s takes %d bytes of RDATA, want %d", c.text, got, c.want)
 		}
 		want, _ := dns.NewRR("www.example.test. 1 IN " + c.text)
 		m := new(dns.Msg)
@@ -151,7 +151,7 @@ func TestRRsetThatDoesNotFit(t *testing.T) {
 			t.Fatalf("limit %d: %v\n%x", limit, err, msg)
 		}
 		if len(msg) > limit && limit > 50 || (len(m.Ns) == 5) != whole || !whole && len(m.Ns) != 0 || len(m.Extra) != 1+map[bool]int{true: 1}[one] {
-			t.Errorf("limit %d: %d octets\n%v", limit, len(msg), m)
+			t.Errorf("limit %d: %d bytes\n%v", limit, len(msg), m)
 		}
 	}
 }
@@ -188,7 +188,7 @@ func TestPadding(t *testing.T) {
 		out := b.Finish(0, 0, x)[len("before"):]
 		m := new(dns.Msg)
 		if err := m.Unpack(out); err != nil || len(out) != c.want {
-			t.Errorf("block %d, limit %d: %d octets, want %d (%v)", c.block, c.limit, len(out), c.want, err)
+			t.Errorf("block %d, limit %d: %d bytes, want %d (%v)", c.block, c.limit, len(out), c.want, err)
 		}
 		if pad := out[bare:]; len(pad) > 0 && (pad[1] != optionPadding || len(bytes.Trim(pad[4:], "\x00")) > 0) {
 			t.Errorf("block %d, limit %d: padded with %x", c.block, c.limit, pad)

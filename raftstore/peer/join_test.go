@@ -130,7 +130,7 @@ func TestJoinWithWrongTokenLearnsNothingAndIsLimited(t *testing.T) {
 	conn := must(tls.Dial("tcp", addr, &tls.Config{InsecureSkipVerify: true, NextProtos: []string{protoJoin}}))
 	_, _ = conn.Write(make([]byte, 64))
 	if b, _ := io.ReadAll(conn); len(b) != 0 {
-		t.Errorf("a wrong proof is answered with %d octets", len(b))
+		t.Errorf("a wrong proof is answered with %d bytes", len(b))
 	}
 	_ = conn.Close()
 }
@@ -166,7 +166,7 @@ func TestJoinThroughRelayFails(t *testing.T) {
 		t.Error("the join went through the relay")
 	}
 	if s := <-seen; len(s) != 64+1 || strings.Contains(s, "secret-label") {
-		t.Errorf("the relay saw %d octets, want the joiner's proof alone", len(s)-1)
+		t.Errorf("the relay saw %d bytes, want the joiner's proof alone", len(s)-1)
 	}
 	if served.Load() != 0 {
 		t.Error("the server served the relay")
@@ -196,7 +196,7 @@ func TestJoinerRefusesServerWithoutToken(t *testing.T) {
 		t.Errorf("the joiner took it for a node: %v", err)
 	}
 	if b := <-rest; len(b) != 0 {
-		t.Errorf("the joiner went on with %d octets", len(b))
+		t.Errorf("the joiner went on with %d bytes", len(b))
 	}
 }
 

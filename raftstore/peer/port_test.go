@@ -112,7 +112,7 @@ func TestCalls(t *testing.T) {
 	}
 	big := must(p1.Call(ctx, addr, "echo", make([]byte, MaxBody-3)))
 	if len(big) != MaxBody {
-		t.Errorf("a call of the full size answered %d octets", len(big))
+		t.Errorf("a call of the full size answered %d bytes", len(big))
 	}
 }
 
