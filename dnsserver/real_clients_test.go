@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/pem"
 	"fmt"
-	"github.com/meridian-gtm/meridian/policy"
 	"math/rand/v2"
 	"net"
 	"os"
@@ -14,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
 
 	"github.com/miekg/dns"
 )

@@ -3,7 +3,6 @@ package dnsserver
 import (
 	"crypto/tls"
 	"encoding/binary"
-	"github.com/meridian-gtm/meridian/policy"
 	"io"
 	"net"
 	"net/netip"
@@ -14,6 +13,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
 
 	"github.com/miekg/dns"
 )

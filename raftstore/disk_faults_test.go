@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -221,4 +222,31 @@ func snapshotIndex(dir string) int {
 	var term, i, ms int
 	_, _ = fmt.Sscanf(filepath.Base(dir), "%d-%d-%d", &term, &i, &ms)
 	return i
+}
+
+// A raft snapshot that failed to save is retried soon, not at the next regular interval.
+func TestFailedSnapshotIsTriedAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		stores, stop := newMemoryCluster(t, func(c *Config) { c.SnapshotInterval = 24 * time.Hour })
+		defer stop()
+		s := stores[0]
+		for s.State().Cluster.ID == "" {
+			time.Sleep(10 * time.Millisecond)
+		}
+		dir := filepath.Join(s.cfg.Dir, "snapshots")
+		if err := errors.Join(os.RemoveAll(dir), os.WriteFile(dir, nil, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		if err := s.running.Load().raft.Snapshot().Error(); err == nil {
+			t.Fatal("there is a raft snapshot, and nowhere to keep it")
+		}
+		time.Sleep(time.Minute)
+		if err := errors.Join(os.Remove(dir), os.Mkdir(dir, 0o700)); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(2 * snapshotRetry)
+		if list, err := os.ReadDir(dir); err != nil || len(list) != 1 {
+			t.Errorf("%v later there are %d raft snapshots, %v", 2*snapshotRetry, len(list), err)
+		}
+	})
 }

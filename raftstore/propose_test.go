@@ -2,6 +2,8 @@ package raftstore
 
 import (
 	"bytes"
+	"fmt"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -93,5 +95,69 @@ func TestClockIsAheadOfTheMachine(t *testing.T) {
 	}
 	if s := nd.store.State(); s.Clock == future {
 		t.Error("the clock stands still")
+	}
+}
+
+// with many writers retrying across leader changes, each request takes effect exactly once, identically on every
+// node.
+func TestEveryRequestTakesEffectOnce(t *testing.T) {
+	c := newCluster(t, 3)
+	const writers, each = 6, 15
+	var group sync.WaitGroup
+	for w := range writers {
+		group.Go(func() {
+			for i := range each {
+				c.nodes[w%3].write(fmt.Sprintf("w%d-%d", w, i))
+			}
+		})
+	}
+	stop := make(chan struct{})
+	var flipper sync.WaitGroup
+	changed := make([]<-chan struct{}, len(c.nodes))
+	for i, nd := range c.nodes {
+		changed[i] = nd.store.Watch(t.Context())
+	}
+	flipper.Go(func() {
+		for {
+			select {
+			case <-stop:
+				return
+			default:
+			}
+			leader := c.leader()
+			// Let the leader commit some entries, so that there is something to interrupt.
+			for at := leader.store.State().Index; leader.store.State().Index < at+5 && leader.store.Status().Role == "leader"; {
+				select {
+				case <-stop:
+					return
+				case <-changed[slices.Index(c.nodes, leader)]:
+				case <-time.After(time.Second):
+				}
+			}
+			leader.port.Streams().Cut()
+			var rest []*testNode
+			for _, nd := range c.nodes {
+				if nd != leader {
+					rest = append(rest, nd)
+				}
+			}
+			c.leader(rest...)
+			leader.port.Streams().Mend()
+		}
+	})
+	group.Wait()
+	close(stop)
+	flipper.Wait()
+	c.awaitConvergence()
+	s := c.nodes[0].store.State()
+	if n := s.Members.Len(); n != 1+writers*each {
+		t.Errorf("%d members, want %d", n, 1+writers*each)
+	}
+	seen := map[uint64]string{}
+	for id, o := range s.Requests.All {
+		if other, twice := seen[o.Index]; twice {
+			t.Errorf("%s and %s claim entry %d", id, other, o.Index)
+		}
+		seen[o.Index] = id
 	}
 }

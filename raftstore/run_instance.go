@@ -157,45 +157,6 @@ func (s *Store) announceCommits(ctx context.Context, inst *instance) {
 	}
 }
 
-// idleProbeTicks is how many watchdog ticks pass between an idle leader's probes. Each probe is written to every node's
-// disk.
-const idleProbeTicks = 10
-
-// runCommitWatchdog checks that the leader can still commit, by committing a barrier when nothing else was committed:
-// at every tick while a proposal waits, and less often when idle. A leader whose disk hangs would keep its followers by
-// heartbeats, so after maxWatchdogMisses it reports the hang on hung.
-func (s *Store) runCommitWatchdog(ctx context.Context, inst *instance, hung chan<- error) {
-	tick := time.NewTicker(s.cfg.WatchInterval)
-	defer tick.Stop()
-	misses, last, idleTicks := 0, uint64(0), 0
-	for {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
-		commit := inst.raft.CommitIndex()
-		moved := commit != last
-		last = commit
-		if moved || inst.raft.State() != raft.Leader {
-			misses, idleTicks = 0, 0
-			continue
-		}
-		if idleTicks++; misses == 0 && inst.inFlight.Load() == 0 && idleTicks < idleProbeTicks {
-			continue
-		}
-		err := inst.barrier(ctx, s.cfg.WatchInterval)
-		if err == nil || inst.raft.State() != raft.Leader || inst.raft.CommitIndex() != commit {
-			misses, idleTicks, last = 0, 0, inst.raft.CommitIndex()
-			continue
-		}
-		if misses++; misses >= maxWatchdogMisses {
-			hung <- fmt.Errorf("this leader has committed nothing for %v and is stepping down; %s", time.Duration(misses)*2*s.cfg.WatchInterval, inst.guard.describeHang(0))
-			return
-		}
-	}
-}
-
 // snapshotRetry is the interval between attempts to save a raft snapshot that failed.
 const snapshotRetry = 10 * time.Second
 

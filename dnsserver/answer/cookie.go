@@ -2,12 +2,8 @@ package answer
 
 import (
 	"github.com/meridian-gtm/meridian/dnsserver/cookie"
-	"github.com/meridian-gtm/meridian/dnsserver/limit"
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
 )
-
-// ipHeaders is the size of the IPv4 and UDP headers in bytes. IPv6 headers are larger.
-const ipHeaders = 28
 
 // processCookie verifies the query's server cookie and prepares the cookie for the response. A query with an invalid
 // server cookie is still answered, with a valid cookie: an answer within the amplification limit is no more useful to
@@ -28,55 +24,4 @@ func (r *Responder) cookieOnlyRcode() uint16 {
 		return wire.BadCookie
 	}
 	return wire.NoError
-}
-
-// spoofable reports whether the client's address may be spoofed: the query came over UDP without a valid cookie.
-func (r *Responder) spoofable() bool { return !r.req.TCP && !r.Outcome.Verified }
-
-// amplificationLimit lowers limit for a client whose address may be spoofed, so that the response stays below
-// Amplification times the query, both measured as IP packets. The result always allows a response without records.
-func (r *Responder) amplificationLimit(limit int) int {
-	if r.Amplification == 0 || r.req.Trusted || !r.spoofable() {
-		return limit
-	}
-	return min(limit, r.Amplification*(ipHeaders+len(r.req.Packet))-ipHeaders-1)
-}
-
-// trimErrorOptions removes the NSID and cookie from an error response that would be larger than the query, if the
-// client's address may be spoofed (S-01). BADCOOKIE keeps its cookie.
-func (r *Responder) trimErrorOptions() {
-	if r.Outcome.Class != limit.Error || !r.spoofable() || r.rcode == wire.BadCookie {
-		return
-	}
-	if r.b.Len()+r.extra.Reserve() > len(r.req.Packet) {
-		r.extra.NSID, r.extra.Cookie = nil, nil
-	}
-}
-
-// rateLimitClass returns the class of the response for rate limiting.
-func (r *Responder) rateLimitClass() limit.Class {
-	switch {
-	case r.rcode == wire.NXDomain:
-		return limit.NXDomain
-	case r.rcode != wire.NoError:
-		return limit.Error
-	case r.b.Records(wire.Answer) > 0 || r.flags&wire.FlagTC != 0:
-		return limit.Answer
-	case r.flags&wire.FlagAA == 0 && r.b.Records(wire.Authority) > 0:
-		return limit.Referral
-	}
-	return limit.NoData
-}
-
-// Slip appends to dst an empty truncated response, which makes the client retry over TCP, to replace the last response
-// from Respond. It must not be called for errors, which have nothing to omit.
-func (r *Responder) Slip(dst []byte) []byte {
-	r.Outcome.Truncated, r.Outcome.Rcode = true, wire.NoError
-	r.extra.NSID, r.extra.EDE, r.extra.Scope = nil, 0, 0
-	r.b.Start(dst, r.q, wire.MinUDP, 0)
-	extra := &r.extra
-	if !r.q.EDNS {
-		extra = nil
-	}
-	return r.b.Finish(r.q.Flags&wire.FlagRD|wire.FlagTC, wire.NoError, extra)
 }

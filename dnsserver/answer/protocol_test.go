@@ -448,3 +448,29 @@ func FuzzServe(f *testing.F) {
 		}
 	})
 }
+
+// D-63: refusals carry an extended DNS error, and ordinary answers do not.
+func TestExtendedErrors(t *testing.T) {
+	for _, c := range []struct {
+		what string
+		q    []byte
+		code uint16
+	}{
+		{"outside", question("example.org", dns.TypeA), wire.NotAuthoritative},
+		{"transfer", question("example.test", dns.TypeAXFR), wire.Prohibited},
+		{"MAILB", question("example.test", dns.TypeMAILB), wire.NotSupported},
+		{"class", append(question("example.test", dns.TypeA)[:16], 0, 3), wire.NotSupported},
+		{"answer", soaQuestion, 0},
+	} {
+		m, _ := respond(t, newResponder(), message(0, 1, 0, 0, 1, c.q, opt(0, 0, "")), true)
+		got := uint16(0)
+		for _, o := range m.IsEdns0().Option {
+			if e, ok := o.(*dns.EDNS0_EDE); ok {
+				got = e.InfoCode
+			}
+		}
+		if got != c.code {
+			t.Errorf("%s: extended error %d, want %d\n%v", c.what, got, c.code, m)
+		}
+	}
+}

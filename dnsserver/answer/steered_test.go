@@ -284,3 +284,41 @@ func TestViewReuse(t *testing.T) {
 		t.Errorf("largest TTLs are %d, %d and %d", v.MaxTTL("us"), v.MaxTTL("eu"), v.MaxTTL("none"))
 	}
 }
+
+func putService(state *policy.State, name string, tree policy.Steering) {
+	s := policy.Service{Name: policy.MustName(name), TTL: &policy.TTL{Min: 5, Max: 30}, Steer: tree}
+	state.Services.Set(s.ID(), policy.Object[policy.Service]{Rev: 1, Spec: s})
+}
+
+// Each client gets the CNAME for every type or for none, and a tenth of the clients get it.
+func TestCNAMESplitIsConsistentPerClient(t *testing.T) {
+	state := steeredState(t)
+	putService(state, "split.example.test", policy.Steering{Weighted: []policy.Branch{
+		{Steering: policy.Steering{Pool: "four"}, Weight: new(9)}, {Steering: policy.Steering{Pool: "out"}},
+	}})
+	v := viewOf(t, state, snapshot.Local{})
+	if warnings := strings.Join(v.Snapshot().ServiceWarnings("split.example.test"), "\n"); !strings.Contains(warnings, "resolve: flatten") {
+		t.Errorf("the warnings do not point to flatten: %q", warnings)
+	}
+	const clients = 2000
+	aliased := 0
+	for i := range clients {
+		client, aliases := netip.AddrFrom4([4]byte{91, byte(i >> 8), byte(i), 0}).String(), 0
+		for _, typ := range []uint16{dns.TypeA, dns.TypeAAAA, dns.TypeHTTPS} {
+			m := askECS(t, v, "split.example.test", typ, client, 24)
+			if strings.Contains(formatRRs(m.Answer), "CNAME") {
+				aliases++
+			}
+			if scope := m.IsEdns0().Option[0].(*dns.EDNS0_SUBNET).SourceScope; scope != 24 {
+				t.Fatalf("%s, type %d: scope /%d", client, typ, scope)
+			}
+		}
+		if aliases%3 != 0 {
+			t.Fatalf("%s gets the hostname for %d of 3 types", client, aliases)
+		}
+		aliased += aliases / 3
+	}
+	if aliased < clients*8/100 || aliased > clients*12/100 {
+		t.Errorf("%d of %d clients get the hostname", aliased, clients)
+	}
+}

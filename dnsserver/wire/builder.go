@@ -283,3 +283,23 @@ func toLower(c byte) byte {
 	}
 	return c
 }
+
+// Finish writes the header and, unless x is nil, the OPT record. It returns the dst passed to Start with the message
+// appended. flags holds the header bits other than QR and the RCODE. The RCODE's upper bits go into the OPT record.
+func (b *Builder) Finish(flags, rcode uint16, x *Extra) []byte {
+	if x != nil {
+		b.writeOPT(rcode, x)
+	}
+	h := b.buf[b.start:]
+	binary.BigEndian.PutUint16(h[2:], FlagQR|flags|rcode&0xf)
+	binary.BigEndian.PutUint16(h[6:], b.counts[Answer])
+	binary.BigEndian.PutUint16(h[8:], b.counts[Authority])
+	binary.BigEndian.PutUint16(h[10:], b.counts[Additional])
+	return b.buf
+}
+
+// HeaderOnly appends a response to q that consists of a header only.
+func HeaderOnly(dst []byte, q *Query, rcode uint16) []byte {
+	flags := FlagQR | uint16(q.Opcode)<<11 | q.Flags&FlagRD | rcode
+	return append(dst, byte(q.ID>>8), byte(q.ID), byte(flags>>8), byte(flags), 0, 0, 0, 0, 0, 0, 0, 0)
+}
