@@ -3,7 +3,7 @@
 // It owns the sockets and the path of a query, and must not know about Raft, probes or the API. [Listen] opens the
 // sockets, the node publishes views, package answer computes the responses, and package wire encodes them. The query
 // path takes no lock, blocks only on the socket, and over UDP allocates nothing. Start reading at [Server.Run] in
-// server.go, then worker.go.
+// server.go, then query_worker.go.
 //
 // UDP has a fixed number of workers, each with its own socket (SO_REUSEPORT), and never a goroutine per packet (S-07).
 // On Linux a worker receives or sends up to 128 packets with one system call that bypasses Go's scheduler and poller.
