@@ -591,3 +591,8 @@ type Duration = units.Duration
 
 // Deprecated: Use [units.Seconds].
 type Seconds = units.Seconds
+
+// FixedTTL returns a TTL that is always s.
+//
+// Deprecated: Use a [TTL] with equal Max and Min.
+func FixedTTL(s Seconds) *TTL { return &TTL{Max: s, Min: s} }

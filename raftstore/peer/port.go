@@ -39,6 +39,11 @@ type Config struct {
 	Behind func(nodeID string) bool
 	// Agent reports whether the member at an address must be an agent rather than a node. Nil means that none is.
 	Agent func(addr string) bool
+	// Expect returns the ID of the member that must answer at an address, or "" for any member. It applies to
+	// connections that are dialled without an ID.
+	//
+	// Deprecated: Pass the ID to [Streams.Dial].
+	Expect func(addr string) (nodeID string)
 }
 
 // Port is a member's cluster port. It accepts and makes the TLS connections for Raft, calls and joins.
@@ -279,6 +284,9 @@ func (p *Port) dial(ctx context.Context, expect, addr, proto string) (*tls.Conn,
 	id := p.identity.Load()
 	if id == nil {
 		return nil, time.Time{}, policy.Errorf(policy.Unavailable, "this node has not joined a cluster yet")
+	}
+	if expect == "" && p.cfg.Expect != nil {
+		expect = p.cfg.Expect(addr)
 	}
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
