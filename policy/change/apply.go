@@ -16,7 +16,14 @@ const MaxRequests = 8192
 // Apply returns the state after a change. The outcome says whether the change was accepted or rejected. A rejection
 // changes only the index, the clock and the records of the request. An error means that this version cannot apply the
 // change at all, and must not apply any later entry.
+//
+// Apply validates the whole configuration after every change to it. Use [ValidationCache.Apply] for a series of changes.
 func Apply(s *policy.State, index uint64, c Change) (*policy.State, policy.Outcome, error) {
+	return (*ValidationCache)(nil).Apply(s, index, c)
+}
+
+// Apply is like the function [Apply], but uses and updates the cache.
+func (cache *ValidationCache) Apply(s *policy.State, index uint64, c Change) (*policy.State, policy.Outcome, error) {
 	if c.Body == nil {
 		return s, policy.Outcome{}, policy.Errorf(policy.Unsupported, "a change without a body")
 	}
@@ -31,7 +38,7 @@ func Apply(s *policy.State, index uint64, c Change) (*policy.State, policy.Outco
 	next := stamp(s, index, c.Clock)
 	outcome := policy.Outcome{Request: c.Request, Index: index}
 	body := c.Body
-	tx := &txn{State: next, base: s, change: &c, outcome: &outcome, effectiveBody: &body, usedOverrides: map[string]bool{}}
+	tx := &txn{State: next, base: s, change: &c, outcome: &outcome, effectiveBody: &body, usedOverrides: map[string]bool{}, validated: cache}
 	err := tx.applyChecked(c.Body)
 	if err == nil && !tx.skipReview {
 		err = tx.checkReviewed()

@@ -8,12 +8,17 @@ import (
 
 // Drafted returns the state that publishing an open draft would produce.
 func Drafted(s *policy.State, v policy.Draft) (*policy.State, error) {
+	return (*ValidationCache)(nil).ApplyDraft(s, v)
+}
+
+// ApplyDraft is like [Drafted], but uses and updates the cache.
+func (cache *ValidationCache) ApplyDraft(s *policy.State, v policy.Draft) (*policy.State, error) {
 	body, err := decodeDraft(v.Body)
 	if err != nil {
 		return nil, err
 	}
 	c := Change{Actor: v.Author, Clock: s.Clock, Body: body, Reason: v.Title}
-	tx := &txn{State: stamp(s, s.Index, s.Clock), base: s, change: &c, outcome: &policy.Outcome{}, effectiveBody: &body, usedOverrides: map[string]bool{}}
+	tx := &txn{State: stamp(s, s.Index, s.Clock), base: s, change: &c, outcome: &policy.Outcome{}, effectiveBody: &body, usedOverrides: map[string]bool{}, validated: cache}
 	err = tx.applyChecked(body)
 	return tx.State, err
 }
@@ -22,6 +27,8 @@ func Drafted(s *policy.State, v policy.Draft) (*policy.State, error) {
 // verdicts, measurements and signals, which change constantly, affect neither whether a draft applies nor the objects
 // that it creates. Applying a large draft takes seconds, and a verdict must not wait for that.
 type Trial struct {
+	Validated *ValidationCache // speeds up applying the draft; may be nil
+
 	key   trialKey
 	after *policy.State
 	err   error
@@ -46,8 +53,8 @@ func (t *Trial) refresh(s *policy.State, v policy.Draft) {
 	if t.key == key {
 		return
 	}
-	*t = Trial{key: key}
-	if t.after, t.err = Drafted(s, v); t.err == nil {
+	*t = Trial{Validated: t.Validated, key: key}
+	if t.after, t.err = t.Validated.ApplyDraft(s, v); t.err == nil {
 		t.ds = changedDS(s, t.after)
 	}
 }
@@ -70,7 +77,7 @@ func (t *Trial) checkPublishable(s *policy.State, v policy.Draft) error {
 func (t *Trial) Canaried(s *policy.State, node string, now int64) (*policy.State, error) {
 	v, ok := canaryDraft(s, node)
 	if !ok || now >= v.Canary.EndsAt+int64(CanaryGrace) {
-		*t = Trial{}
+		*t = Trial{Validated: t.Validated}
 		return s, nil
 	}
 	if t.refresh(s, v); t.err != nil {

@@ -235,7 +235,7 @@ func (tx *txn) validateConfig(before *policy.State, objects, force bool) error {
 		tx.dropOrphanPrimaries()
 		tx.dropOrphanMeasured(before)
 		tx.dropOrphanNotified()
-		validated.add(tx.State)
+		tx.validated.add(tx.State)
 		return nil
 	}
 	whole := tx.Config()
@@ -267,6 +267,6 @@ func (tx *txn) validateConfig(before *policy.State, objects, force bool) error {
 	tx.dropOrphanPrimaries()
 	tx.dropOrphanMeasured(before)
 	tx.dropOrphanNotified()
-	validated.add(tx.State)
+	tx.validated.add(tx.State)
 	return nil
 }

@@ -129,7 +129,7 @@ func (b PutDraft) apply(tx *txn) error {
 func (tx *txn) dryRun(body Body) (*policy.State, error) {
 	c := *tx.change
 	c.IfMatch = nil
-	t := &txn{State: tx.State.Clone(), base: tx.base, change: &c, outcome: &policy.Outcome{}, effectiveBody: new(Body), usedOverrides: tx.usedOverrides}
+	t := &txn{State: tx.State.Clone(), base: tx.base, change: &c, outcome: &policy.Outcome{}, effectiveBody: new(Body), usedOverrides: tx.usedOverrides, validated: tx.validated}
 	err := t.applyChecked(body)
 	return t.State, err
 }

@@ -26,9 +26,13 @@ type testCluster struct {
 	t     testingT
 	s     *policy.State
 	index uint64
+
+	validated *ValidationCache
 }
 
-func newTestCluster(t testingT) *testCluster { return &testCluster{t: t, s: policy.NewState()} }
+func newTestCluster(t testingT) *testCluster {
+	return &testCluster{t: t, s: policy.NewState(), validated: new(ValidationCache)}
+}
 
 // apply applies a change and returns its outcome, after checking the invariants of all changes.
 func (cl *testCluster) apply(c Change) policy.Outcome {
@@ -43,7 +47,7 @@ func (cl *testCluster) apply(c Change) policy.Outcome {
 	}
 	before := cl.s.Hash()
 	cl.index++
-	next, o, err := Apply(cl.s, cl.index, d)
+	next, o, err := cl.validated.Apply(cl.s, cl.index, d)
 	if err != nil {
 		cl.t.Fatalf("Apply %s: %v", KindOf(c.Body), err)
 	}

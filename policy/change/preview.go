@@ -8,8 +8,13 @@ import (
 // Preview returns the state that a change would produce. Unlike Apply, it records nothing,
 // and a review rule only adds a warning: people need the preview before they create the draft.
 func Preview(s *policy.State, c Change) (*policy.State, policy.Outcome, error) {
+	return (*ValidationCache)(nil).Preview(s, c)
+}
+
+// Preview is like the function [Preview], but uses and updates the cache.
+func (cache *ValidationCache) Preview(s *policy.State, c Change) (*policy.State, policy.Outcome, error) {
 	var out policy.Outcome
-	tx := &txn{State: stamp(s, s.Index+1, c.Clock), base: s, change: &c, outcome: &out, effectiveBody: new(Body), usedOverrides: map[string]bool{}}
+	tx := &txn{State: stamp(s, s.Index+1, c.Clock), base: s, change: &c, outcome: &out, effectiveBody: new(Body), usedOverrides: map[string]bool{}, validated: cache}
 	if err := tx.applyChecked(c.Body); err != nil {
 		return nil, out, err
 	}

@@ -59,7 +59,7 @@ func readRecorded(t testing.TB, release string) (lines []recordedLine) {
 }
 
 // apply returns the line's own state, or applies its change to s.
-func (r recordedLine) apply(s *policy.State) (*policy.State, policy.Outcome, error) {
+func (r recordedLine) apply(cache *ValidationCache, s *policy.State) (*policy.State, policy.Outcome, error) {
 	if r.State != nil {
 		s, err := ReadState(bytes.NewReader(r.State))
 		return s, policy.Outcome{}, err
@@ -68,7 +68,7 @@ func (r recordedLine) apply(s *policy.State) (*policy.State, policy.Outcome, err
 	if err != nil {
 		return nil, policy.Outcome{}, err
 	}
-	return Apply(s, r.Index, c)
+	return cache.Apply(s, r.Index, c)
 }
 
 // outcomeText returns an outcome's rejection or its warnings.
@@ -94,12 +94,13 @@ func TestReplayReleasedLogs(t *testing.T) {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()
 			lines := readRecorded(t, release)
+			var cache ValidationCache
 			states := make([]*policy.State, len(lines)+1)
 			for i, r := range lines {
 				if r.State == nil && states[r.After] == nil {
 					continue // an earlier entry has failed
 				}
-				s, o, err := r.apply(states[r.After])
+				s, o, err := r.apply(&cache, states[r.After])
 				if err != nil {
 					t.Errorf("line %d (%s): %v", i+1, r.Test, err)
 					continue

@@ -26,14 +26,14 @@ func TestARestartedNodeAgreesAfterAPromotion(t *testing.T) {
 	cl.transferIn(z)
 	cl.accept(DeleteObject{Object: "secondary-zone/example.com"})
 	next := func() uint64 {
-		s, _, err := Apply(cl.s, cl.s.Index+1, Change{Actor: "test", Body: serviceAt("new.example.com")})
+		s, _, err := cl.validated.Apply(cl.s, cl.s.Index+1, Change{Actor: "test", Body: serviceAt("new.example.com")})
 		if err != nil {
 			t.Fatal(err)
 		}
 		return s.Hash()
 	}
 	running := next()
-	validated.recent = nil
+	cl.validated = nil
 	mustEqual(t, "hash after a restart", next(), running)
 }
 

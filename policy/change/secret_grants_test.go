@@ -41,7 +41,9 @@ pools:
 }
 
 // fork returns an independent copy of the cluster.
-func (cl *testCluster) fork() *testCluster { return &testCluster{t: cl.t, s: cl.s, index: cl.index} }
+func (cl *testCluster) fork() *testCluster {
+	return &testCluster{t: cl.t, s: cl.s, index: cl.index, validated: cl.validated}
+}
 
 // scopedChange returns a change by a caller with the given scopes.
 func scopedChange(b Body, scopes ...string) Change {

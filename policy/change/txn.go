@@ -28,6 +28,7 @@ type txn struct {
 	// emptyChecked identifies the last transition that is known to leave every service an undrained endpoint. See
 	// emptyCheckKey.
 	emptyChecked [2][9]uint64
+	validated    *ValidationCache // may be nil
 }
 
 // nextRevision returns the revision that the change will have if it changes anything.

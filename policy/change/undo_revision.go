@@ -20,6 +20,11 @@ func Undoable(edit policy.AuditEdit) bool {
 // Inverse builds a batch that undoes one revision and keeps later ones. Each part carries the revision it is
 // based on, so the batch cannot overwrite a concurrent write. Apply never calls it: its errors are not stored.
 func Inverse(s *policy.State, revision uint64, force bool) (Batch, error) {
+	return (*ValidationCache)(nil).Inverse(s, revision, force)
+}
+
+// Inverse is like the function [Inverse], but uses and updates the cache.
+func (cache *ValidationCache) Inverse(s *policy.State, revision uint64, force bool) (Batch, error) {
 	target, err := stateWithoutRevision(s, revision)
 	if err != nil {
 		return Batch{}, err
@@ -37,7 +42,7 @@ func Inverse(s *policy.State, revision uint64, force bool) (Batch, error) {
 		slices.Concat(zones.cleared, config, zones.edited),
 	} {
 		batch := Batch{Parts: slices.Concat(zones.created, middle, zones.deleted)}
-		_, out, err := Apply(s, s.Index+1, Change{Body: batch})
+		_, out, err := cache.Apply(s, s.Index+1, Change{Body: batch})
 		if err != nil {
 			return Batch{}, err
 		}

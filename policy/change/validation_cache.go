@@ -7,9 +7,11 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-var validated ValidationCache
-
-// ValidationCache remembers the most recent configurations that passed full validation.
+// ValidationCache remembers the most recent configurations that are known to be valid, so that a change to a few pools
+// or services need not validate all the others. It affects only speed: a change has the same result, and a rejection the
+// same text, with any cache or none.
+//
+// The zero value is an empty cache, and a nil *ValidationCache remembers nothing. It is safe for concurrent use.
 type ValidationCache struct {
 	mu     sync.Mutex
 	recent [][6]uint64 // least recently used first
@@ -24,20 +26,26 @@ func validationKey(s *policy.State) [6]uint64 {
 }
 
 // add records that the configuration of s is valid.
-func (c *ValidationCache) add(s *policy.State) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.recent = append(c.recent[max(0, len(c.recent)+1-validationCacheSize):], validationKey(s))
+func (cache *ValidationCache) add(s *policy.State) {
+	if cache == nil {
+		return
+	}
+	cache.mu.Lock()
+	defer cache.mu.Unlock()
+	cache.recent = append(cache.recent[max(0, len(cache.recent)+1-validationCacheSize):], validationKey(s))
 }
 
 // has reports whether the configuration of s is known to be valid, and marks it as recently used.
-func (c *ValidationCache) has(s *policy.State) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+func (cache *ValidationCache) has(s *policy.State) bool {
+	if cache == nil {
+		return false
+	}
+	cache.mu.Lock()
+	defer cache.mu.Unlock()
 	sum := validationKey(s)
-	i := slices.Index(c.recent, sum)
+	i := slices.Index(cache.recent, sum)
 	if i >= 0 {
-		c.recent = append(slices.Delete(c.recent, i, i+1), sum)
+		cache.recent = append(slices.Delete(cache.recent, i, i+1), sum)
 	}
 	return i >= 0
 }
@@ -46,7 +54,7 @@ func (c *ValidationCache) has(s *policy.State) bool {
 // That suffices if before is known to be valid and nothing else differs, apart from deleted services. If ok is false,
 // the caller must validate the whole configuration.
 func (tx *txn) validateIncrementally(before *policy.State) (part *policy.Config, ok bool) {
-	if !validated.has(before) || tx.isRestore || before.Zones.Sum() != tx.Zones.Sum() {
+	if !tx.validated.has(before) || tx.isRestore || before.Zones.Sum() != tx.Zones.Sum() {
 		return nil, false
 	}
 	part, ok = tx.ValidSince(before)
@@ -88,12 +96,12 @@ func (tx *txn) finishIncremental(before *policy.State, part *policy.Config) {
 // putEditedZone is like putZone for a zone whose edited names conflict with no service. Only flattened hostnames can
 // then make the configuration invalid, so it checks those and keeps the validation cache warm.
 func (tx *txn) putEditedZone(z *policy.Zone) error {
-	wasValid := validated.has(tx.State)
+	wasValid := tx.validated.has(tx.State)
 	if err := tx.putZone(z); err != nil {
 		return err
 	}
 	if wasValid && tx.checkFlattened() == nil {
-		validated.add(tx.State)
+		tx.validated.add(tx.State)
 	}
 	return nil
 }

@@ -25,19 +25,19 @@ func TestIncrementalValidationMatchesFull(t *testing.T) {
 				s.Verdicts.Set(check.ID, policy.Verdict{Check: check.ID, Status: policy.Up, Ramp: 100})
 			}
 			c := Change{Actor: "a", Clock: s.Clock + 1, Body: randomPoolOrServiceChange(r, s)}
-			validated.recent = nil
 			whole, want, err := Apply(s, s.Index+1, c)
 			if err != nil {
 				t.Fatal(err)
 			}
-			validated.add(s)
-			part, got, err := Apply(s, s.Index+1, c)
+			cache := new(ValidationCache)
+			cache.add(s)
+			part, got, err := cache.Apply(s, s.Index+1, c)
 			if err != nil || !reflect.DeepEqual(got, want) || part.Hash() != whole.Hash() {
 				t.Fatalf("seed %d, step %d: %s is refused with %v (%v), and as a whole with %v", seed, step, mustJSON(c.Body), got.Refused, err, want.Refused)
 			}
 			if want.Refused != nil {
 				refused++
-			} else if _, ok := (&txn{State: whole, base: s}).validateIncrementally(s); ok {
+			} else if _, ok := (&txn{State: whole, base: s, validated: cache}).validateIncrementally(s); ok {
 				short++
 			}
 			s = whole

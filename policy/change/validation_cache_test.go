@@ -37,22 +37,50 @@ func TestIncrementalValidationOfOneService(t *testing.T) {
 		edit(&spec)
 		body := PutObject{Config: policy.Config{Services: []policy.Service{spec}}}
 		c := Change{Request: "r", Actor: "a", Reason: "b", Clock: base.Clock + 1, Body: body}
-		validated.recent = nil
 		whole, want, err := Apply(base, base.Index+1, c)
 		if err != nil {
 			t.Fatal(err)
 		}
-		validated.add(base)
-		tx := &txn{State: whole, base: base}
+		cache := new(ValidationCache)
+		cache.add(base)
+		tx := &txn{State: whole, base: base, validated: cache}
 		if _, ok := tx.validateIncrementally(base); ok && want.Refused == nil {
 			taken++
 		}
-		one, got, err := Apply(base, base.Index+1, c)
+		one, got, err := cache.Apply(base, base.Index+1, c)
 		if err != nil || !reflect.DeepEqual(got, want) || one.Hash() != whole.Hash() {
 			t.Errorf("%s: %+v %v, and the whole gives %+v", name, got, err, want)
 		}
 	}
 	if taken < 4 {
 		t.Errorf("only %d changes took the short way", taken)
+	}
+}
+
+// Every entry point fills the cache that it is given.
+func TestValidationCacheIsPassedOn(t *testing.T) {
+	cl := reviewLevelCluster(t).withEditors()
+	put := putRegion("sa", 1)
+	id := cl.createDraft("anna", put)
+	cl.accept(StartCanary{ID: id, Nodes: []string{"ns1"}, For: policy.MinCanary}.withSpareNode(cl))
+	revision := cl.accept(putRegion("af", 2)).Revision
+	s := cl.s
+	for name, use := range map[string]func(*ValidationCache){
+		"Apply":   func(c *ValidationCache) { _, _, _ = c.Apply(s, s.Index+1, Change{Body: put}) },
+		"Preview": func(c *ValidationCache) { _, _, _ = c.Preview(s, Change{Body: put}) },
+		"Inverse": func(c *ValidationCache) { _, _ = c.Inverse(s, revision, false) },
+		"PutDraft": func(c *ValidationCache) {
+			_, _, _ = c.Apply(s, s.Index+1, Change{Body: PutDraft{Title: "x", Body: s.Drafts.Ref(id).Body}})
+		},
+		"canary": func(c *ValidationCache) {
+			trial := Trial{Validated: c}
+			_, _ = trial.Canaried(s, "ns2", s.Clock) // resets it
+			_, _ = trial.Canaried(s, "ns1", s.Clock)
+		},
+	} {
+		var cache ValidationCache
+		if use(&cache); len(cache.recent) == 0 {
+			t.Errorf("%s left the cache empty", name)
+		}
 	}
 }

@@ -61,14 +61,14 @@ func TestWordingDoesNotAffectHash(t *testing.T) {
 	states, differed := make([]*policy.State, len(lines)+1), 0
 	for i, r := range lines {
 		before := states[r.After]
-		s, o, err := r.apply(before)
+		s, o, err := r.apply(nil, before)
 		if err != nil {
 			t.Fatalf("line %d: %v", i+1, err)
 		}
 		if r.State == nil && before.Feature == policy.FeatureCodes {
 			other, n := reworded(t, before)
 			differed += n
-			if other, _, _ = r.apply(other); other.Hash() != s.Hash() {
+			if other, _, _ = r.apply(nil, other); other.Hash() != s.Hash() {
 				t.Errorf("line %d (%s): the hash depends on wording: %.300q", i+1, r.Test, r.Change)
 			}
 			if o.Refused != nil && s.AuditHead != before.AuditHead {
@@ -113,7 +113,7 @@ func TestCheckSyntaxAgreesWithValidation(t *testing.T) {
 	lines := readRecorded(t, "2cb4030")
 	states, invalid := make([]*policy.State, len(lines)+1), 0
 	for i, r := range lines {
-		s, o, err := r.apply(states[r.After])
+		s, o, err := r.apply(nil, states[r.After])
 		if states[i+1] = s; err != nil || r.State != nil || o.Replayed {
 			continue
 		}
