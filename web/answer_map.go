@@ -9,7 +9,6 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -100,7 +99,7 @@ func (s *server) GetAnswers(c *gin.Context, params api.GetAnswersParams) {
 		if params.Draft == "" {
 			return buildAnswerMap(snap, snap, service, typ, params)
 		}
-		next, err := change.Drafted(state, draft)
+		next, err := s.cfg.Validated.ApplyDraft(state, draft)
 		if next == nil {
 			return nil, err // other errors only mean that the draft cannot be published yet
 		}

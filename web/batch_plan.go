@@ -24,7 +24,7 @@ func (s *server) PlanChanges(c *gin.Context, params api.PlanChangesParams) {
 		return
 	}
 	ch.Clock = s.stateClock()
-	next, out, err := change.Preview(state, ch)
+	next, out, err := s.cfg.Validated.Preview(state, ch)
 	if err != nil {
 		s.writeError(c, document.Locate(in.data, "", in.relocateProblems(err, state)))
 		return

@@ -99,7 +99,7 @@ func (s *server) snapshotWarnings() []string {
 // planConfig responds with a preview of a configuration change, without proposing it.
 func (s *server) planConfig(c *gin.Context, ch change.Change, doc *policy.Config, merge bool, data []byte) {
 	state := s.cfg.Node.State()
-	next, out, err := dryRunOn(state, ch)
+	next, out, err := s.dryRunOn(state, ch)
 	if err != nil {
 		s.writeError(c, locateProblems(err, data, doc, state, merge))
 		return

@@ -49,7 +49,7 @@ func (s *server) putDraft(c *gin.Context, id string, status int, ifMatch, key st
 	if err == nil && (in.RollKeys != nil || in.Unsign != nil) {
 		body, err = s.encodeSigningDraft(in)
 	} else if err == nil {
-		body, err = in.encodeBody(c, data, s.cfg.Node.State())
+		body, err = in.encodeBody(c, data, s.cfg.Node.State(), s.cfg.Validated)
 	}
 	var ch change.Change
 	if err == nil {
@@ -98,9 +98,9 @@ func (s *server) encodeSigningDraft(in draftRequest) ([]byte, error) {
 }
 
 // encodeBody returns the encoded change of a draft that holds a batch, a rollback or an undo.
-func (in *draftRequest) encodeBody(c *gin.Context, data []byte, state *policy.State) ([]byte, error) {
+func (in *draftRequest) encodeBody(c *gin.Context, data []byte, state *policy.State, validated *change.ValidationCache) ([]byte, error) {
 	if in.Undo != nil && in.Rollback == nil && in.Changes == nil {
-		batch, err := change.Inverse(state, *in.Undo, in.Force)
+		batch, err := validated.Inverse(state, *in.Undo, in.Force)
 		if err != nil {
 			return nil, err
 		}
@@ -158,7 +158,7 @@ func (s *server) GetDraft(c *gin.Context, id api.DraftPath) {
 			resp.Fits = true
 		} else if p, known := problemOf(err); known {
 			resp.Problem, resp.Code = s.display(p.Detail), p.Code
-			next, _ = change.Drafted(state, v) // preview it as if it had been approved
+			next, _ = s.cfg.Validated.ApplyDraft(state, v) // preview it as if it had been approved
 		}
 		if next != nil {
 			err = s.addDraftPreview(&resp, state, next)

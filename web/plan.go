@@ -44,13 +44,13 @@ type planResponse struct {
 
 // dryRun applies ch to a copy of the current state and returns the result.
 func (s *server) dryRun(ch change.Change) (*policy.State, policy.Outcome, error) {
-	return dryRunOn(s.cfg.Node.State(), ch)
+	return s.dryRunOn(s.cfg.Node.State(), ch)
 }
 
 // dryRunOn applies ch to a copy of state and returns the result. A rejected change is an error.
-func dryRunOn(state *policy.State, ch change.Change) (*policy.State, policy.Outcome, error) {
+func (s *server) dryRunOn(state *policy.State, ch change.Change) (*policy.State, policy.Outcome, error) {
 	ch.Request = ""
-	next, out, err := change.Apply(state, state.Index+1, ch)
+	next, out, err := s.cfg.Validated.Apply(state, state.Index+1, ch)
 	if err == nil && out.Refused != nil {
 		err = out.Refused
 	}

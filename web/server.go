@@ -17,6 +17,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/budget"
+	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/routes"
 )
@@ -38,6 +39,8 @@ type Config struct {
 
 	MetricsNeedToken bool             // require a token for /metrics even from this machine
 	SigningTime      func() time.Time // the clock that DNS answers are signed by; nil: Now
+
+	Validated *change.ValidationCache // speeds up dry runs if the Raft store shares it; may be nil
 }
 
 // server implements routes.ServerInterface and the routes of configuration objects.

@@ -42,7 +42,7 @@ func (s *server) proposeUndo(c *gin.Context, ch change.Change, rev uint64, force
 	state := s.cfg.Node.State()
 	if state.Requests.Has(ch.Request) { // a retry gets the stored outcome, whatever its body
 		ch.Body = change.Batch{}
-	} else if ch.Body, err = change.Inverse(state, rev, force); err != nil {
+	} else if ch.Body, err = s.cfg.Validated.Inverse(state, rev, force); err != nil {
 		return out, err
 	}
 	encoded, err := change.EncodeBody(ch.Body)
@@ -60,8 +60,8 @@ func (s *server) planUndo(c *gin.Context, ch change.Change, rev uint64, force bo
 	defer func() { <-s.planSlots }()
 	state := s.cfg.Node.State()
 	attempt := func(force bool) (next *policy.State, out policy.Outcome, err error) {
-		if ch.Body, err = change.Inverse(state, rev, force); err == nil {
-			next, out, err = dryRunOn(state, ch)
+		if ch.Body, err = s.cfg.Validated.Inverse(state, rev, force); err == nil {
+			next, out, err = s.dryRunOn(state, ch)
 		}
 		return next, out, stripBatchDetails(err)
 	}
