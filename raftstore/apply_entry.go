@@ -11,7 +11,7 @@ import (
 
 // applyEntry decodes a log entry and applies it to s. It returns a panic as an error, which stops the state machine as
 // an unknown change does.
-func applyEntry(s *policy.State, l *raft.Log) (next *policy.State, o policy.Outcome, err error) {
+func applyEntry(validated *change.ValidationCache, s *policy.State, l *raft.Log) (next *policy.State, o policy.Outcome, err error) {
 	defer func() {
 		if r := recover(); r != nil {
 			err = fmt.Errorf("applying it panicked, which is a bug: %v", r)
@@ -21,5 +21,5 @@ func applyEntry(s *policy.State, l *raft.Log) (next *policy.State, o policy.Outc
 	if err != nil {
 		return nil, o, err
 	}
-	return change.Apply(s, l.Index, c)
+	return validated.Apply(s, l.Index, c)
 }

@@ -49,6 +49,10 @@ type Config struct {
 	Registry  prometheus.Registerer // nil for no metrics
 	Clocks    func() Reading        // nil for this machine's clocks
 
+	// Validated speeds up changes to the configuration. Share it with the code that makes dry runs on the store's
+	// states. If it is nil, the store uses a cache of its own.
+	Validated *change.ValidationCache
+
 	// Bootstrap, if set, creates a cluster of this one node, and is its first change. It applies only if Dir and
 	// Initial are both empty.
 	Bootstrap *change.Change

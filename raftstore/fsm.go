@@ -20,6 +20,8 @@ type fsm struct {
 	delivered    uint64        // index of the last entry that Raft delivered
 	stopped      atomic.Pointer[policy.Error]
 	appliedBytes atomic.Int64 // bytes of the entries applied since the last raft snapshot
+
+	validated *change.ValidationCache
 }
 
 func newFSM(h *stateHolder) *fsm {
@@ -40,7 +42,7 @@ func (f *fsm) Apply(l *raft.Log) any {
 		return policy.Outcome{Index: l.Index} // applied before Raft was opened; no caller waits for it
 	}
 	f.appliedBytes.Add(int64(len(l.Data)))
-	next, outcome, err := applyEntry(f.state, l)
+	next, outcome, err := applyEntry(f.validated, f.state, l)
 	if err != nil {
 		stop := policy.Errorf(policy.Unsupported, "entry %d of the log cannot be applied, so this node has stopped applying changes: %v", l.Index, err)
 		f.stopped.Store(stop)

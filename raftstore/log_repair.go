@@ -79,6 +79,8 @@ type logScan struct {
 	termGuessed        bool              // covered.Term comes from an earlier entry
 	lastDamaged        uint64            // index of the last damaged entry
 	votersUnknown      bool              // a damaged or missing entry may have changed the voters
+
+	validated change.ValidationCache
 }
 
 // loadSnapshot reads the newest raft snapshot, and adopts its state if that is newer than the node's.
@@ -137,7 +139,7 @@ func (scan *logScan) scanEntry(d disk, index uint64) error {
 		case !scan.isSingleNode():
 			scan.covers = false
 		case intact:
-			if scan.state, _, err = applyEntry(scan.state, &l); err != nil {
+			if scan.state, _, err = applyEntry(&scan.validated, scan.state, &l); err != nil {
 				return err
 			}
 		}

@@ -52,7 +52,7 @@ func (scan *logScan) replay(dir string, d disk, index, last uint64, log *slog.Lo
 		if l.Type != raft.LogCommand {
 			continue
 		}
-		next, _, err := applyEntry(scan.state, &l)
+		next, _, err := applyEntry(&scan.validated, scan.state, &l)
 		if err != nil {
 			return err
 		}

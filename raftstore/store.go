@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
 )
 
 // Store is one node's replica of the state, with its Raft server.
@@ -224,6 +226,7 @@ func (s *Store) initInstance(inst *instance, repair bool) error {
 		}
 	}
 	inst.fsm = newFSM(s.holder)
+	inst.fsm.validated = cmp.Or(s.cfg.Validated, new(change.ValidationCache))
 	if existing && !s.cfg.Joined { // State came from this log, so any difference is damage to the log
 		inst.fsm.state = s.State()
 	}

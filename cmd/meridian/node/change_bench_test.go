@@ -119,13 +119,15 @@ type bench struct {
 	t     *testing.T
 	state *policy.State
 	p     *publisher
+
+	validated change.ValidationCache // as the Raft store has
 }
 
 // apply applies a change as Raft has it done, and publishes what it made.
 func (b *bench) apply(body change.Body) time.Duration {
 	b.t.Helper()
 	start := time.Now()
-	next, out, err := change.Apply(b.state, b.state.Index+1, change.Change{Actor: "bench", Reason: "to measure", Clock: b.state.Clock + 1e9, Body: body})
+	next, out, err := b.validated.Apply(b.state, b.state.Index+1, change.Change{Actor: "bench", Reason: "to measure", Clock: b.state.Clock + 1e9, Body: body})
 	if err != nil || out.Refused != nil {
 		b.t.Fatal(err, out.Refused)
 	}

@@ -101,6 +101,7 @@ func (j *Journal) readLog(s *policy.State, base uint64) (*policy.State, error) {
 	if err != nil {
 		return s, err
 	}
+	var validated change.ValidationCache
 	for len(b) > 0 {
 		e, rest, err := parse(b)
 		if err != nil {
@@ -115,7 +116,7 @@ func (j *Journal) readLog(s *policy.State, base uint64) (*policy.State, error) {
 		if err != nil {
 			return s, err
 		}
-		next, _, err := change.Apply(s, e.index, c)
+		next, _, err := validated.Apply(s, e.index, c)
 		if err != nil {
 			return s, err
 		}
