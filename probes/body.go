@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// judgeHeaders wants each of the headers to have a value that matches.
+// checkHeaders returns an error unless each header in want has a value that matches its regular expression.
 func judgeHeaders(got http.Header, want map[string]string) error {
 	for _, name := range slices.Sorted(maps.Keys(want)) {
 		re, err := regexp.Compile(want[name])
@@ -30,6 +30,7 @@ func judgeHeaders(got http.Header, want map[string]string) error {
 	return nil
 }
 
+// checkBody returns an error unless the response body meets all conditions of c.
 func judgeBody(text []byte, c *policy.BodyCheck) error {
 	if !bytes.Contains(text, []byte(c.Contains)) {
 		return fail(policy.CauseContent, 0, "the body does not contain the expected text")
@@ -49,6 +50,7 @@ func judgeBody(text []byte, c *policy.BodyCheck) error {
 	return nil
 }
 
+// checkJSON returns an error unless text is JSON with the expected value at c.Path.
 func judgeJSON(text []byte, c *policy.JSONCheck) error {
 	steps, err := policy.ParseJSONPath(c.Path)
 	if err != nil {
@@ -82,7 +84,7 @@ func judgeJSON(text []byte, c *policy.JSONCheck) error {
 	return nil
 }
 
-// scalar is a JSON value that is no object and no list, as text.
+// scalarText formats a JSON scalar. ok is false for objects and arrays.
 func scalar(v any) (text string, ok bool) {
 	switch v := v.(type) {
 	case nil:

@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// The parts of Cassandra's native protocol, version 4, that a probe needs: ScyllaDB and every Cassandra from 2.2 speak it.
+// Constants of Cassandra's native protocol, version 4, which ScyllaDB and Cassandra 2.2 and later support.
 const (
 	cqlVersion      = 4
 	cqlError        = 0x00
@@ -21,15 +21,16 @@ const (
 	cqlResult       = 0x08
 	cqlAuthResponse = 0x0f
 	cqlAuthSuccess  = 0x10
-	cqlHasWarnings  = 0x08 // a flag of the frame
-	cqlPageSize     = 0x04 // a flag of the query
+	cqlHasWarnings  = 0x08 // a frame flag
+	cqlPageSize     = 0x04 // a query flag
 )
 
 const notCassandra = "not a Cassandra response"
 
 var errNotCassandra = fail(policy.CauseProtocol, 0, "%s", notCassandra)
 
-// probeCassandra asks one query on one connection. Drivers open several, to other nodes too.
+// probeCassandra logs in and runs one query on one connection. It uses no driver, because drivers open several
+// connections, including some to other nodes.
 func probeCassandra(ctx context.Context, t *Target) error {
 	c := t.Check.Monitor.Cassandra
 	password, err := t.open(c.Password)
@@ -53,7 +54,7 @@ func probeCassandra(ctx context.Context, t *Target) error {
 		if err := t.mayTellCassandra(c); err != nil {
 			return err
 		}
-		is, _, err = cqlCall(conn, cqlAuthResponse, cqlBytes(nil, "\x00"+c.User+"\x00"+password)) // SASL's PLAIN
+		is, _, err = cqlCall(conn, cqlAuthResponse, cqlBytes(nil, "\x00"+c.User+"\x00"+password)) // SASL PLAIN
 		if err == nil && is == cqlAuthSuccess {
 			is = cqlReady
 		}
@@ -66,7 +67,7 @@ func probeCassandra(ctx context.Context, t *Target) error {
 	}
 	sent := time.Now()
 	query := binary.BigEndian.AppendUint16(cqlBytes(nil, c.Query), policy.Consistencies[c.Consistency])
-	query = append(query, cqlPageSize, 0, 0, 0, 1) // a row is enough
+	query = append(query, cqlPageSize, 0, 0, 0, 1) // one row is enough
 	is, _, err = cqlCall(conn, cqlQuery, query)
 	t.Trace.FirstByte = time.Since(sent)
 	if err == nil && is != cqlResult {
@@ -75,7 +76,8 @@ func probeCassandra(ctx context.Context, t *Target) error {
 	return err
 }
 
-// mayTellCassandra refuses to send the password, which goes as it is, to whom it may not be told.
+// checkCassandraLogin returns an error if the monitor has no password, or if it uses TLS and the server's certificate
+// is invalid. Cassandra receives the password as plain text.
 func (t *Target) mayTellCassandra(c *policy.CassandraCheck) error {
 	if c.Password == nil {
 		return fail(policy.CauseContent, 0, "the server requires a user and a password")
@@ -86,15 +88,17 @@ func (t *Target) mayTellCassandra(c *policy.CassandraCheck) error {
 	return t.mayTell("the password", "set tls: verify, or tls: disable on a trusted network")
 }
 
+// appendCQLString appends text with a 16-bit length prefix.
 func cqlString(b []byte, text string) []byte {
 	return append(binary.BigEndian.AppendUint16(b, uint16(len(text))), text...)
 }
 
+// appendCQLBytes appends text with a 32-bit length prefix.
 func cqlBytes(b []byte, text string) []byte {
 	return append(binary.BigEndian.AppendUint32(b, uint32(len(text))), text...)
 }
 
-// cqlCall sends a frame and gives what comes back. An error that the server answers with is one here.
+// cqlCall sends a frame and returns the opcode and body of the response. An ERROR response is returned as an error.
 func cqlCall(conn net.Conn, opcode byte, body []byte) (is byte, answer []byte, err error) {
 	frame := binary.BigEndian.AppendUint32([]byte{cqlVersion, 0, 0, 0, opcode}, uint32(len(body)))
 	if _, err := conn.Write(append(frame, body...)); err != nil {
@@ -121,7 +125,7 @@ func cqlCall(conn net.Conn, opcode byte, body []byte) (is byte, answer []byte, e
 	return is, answer, nil
 }
 
-// afterWarnings leaves out the texts that stand before the body of a frame.
+// skipCQLWarnings returns a frame's body without its leading list of warnings, or nil if the list is malformed.
 func afterWarnings(b []byte) []byte {
 	if len(b) < 2 {
 		return nil
@@ -136,7 +140,7 @@ func afterWarnings(b []byte) []byte {
 	return b
 }
 
-// cassandraError has words for the server's errors by their codes; their text stays out.
+// cassandraError translates an ERROR response by its code. It does not quote the server's message.
 func cassandraError(body []byte) error {
 	if len(body) < 4 {
 		return errNotCassandra

@@ -11,8 +11,8 @@ import (
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
-// cassandra is a mock of a node, as version 4 of the native protocol is written down: it wants a user where password is
-// not empty, and answers a query with a row, or with an error and its code.
+// cassandraMock returns a handler that follows version 4 of the native protocol. It requires a login unless password is
+// empty. It answers queries with the error code, or if that is 0 with a row, and then sends the query to queries.
 func cassandra(password string, code uint32, asked chan<- string) func(net.Conn) {
 	return func(c net.Conn) {
 		defer waitClosed(c)
@@ -60,7 +60,7 @@ func TestCassandraMock(t *testing.T) {
 		code     uint32
 		check    policy.CassandraCheck
 		want     string
-		asked    string // the query, and its consistency in the protocol's numbers
+		asked    string // the query and its consistency code
 	}{
 		{"", 0, policy.CassandraCheck{}, "", "SELECT key FROM system.local 1"},
 		{peertest.Password, 0, policy.CassandraCheck{User: "probe", Password: password, Query: "SELECT id FROM shop.alive WHERE id = 1"}, "", "SELECT id FROM shop.alive WHERE id = 1 6"},

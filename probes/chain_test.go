@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
-// From a real server that breaks and heals to the verdict, over real sockets.
+// Verdicts follow a real HTTP server as it fails and recovers.
 func TestFromServerToVerdict(t *testing.T) {
 	broken := new(atomic.Bool)
 	at := serve(t, func(w http.ResponseWriter, _ *http.Request) {

@@ -8,24 +8,26 @@ import (
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
-// MaxExtraRate is the most extra probes a second that a vantage sends to confirm failures. It may save up one second's worth.
+// MaxExtraRate is the most extra probes per second that a vantage sends to confirm failures. Bursts may use one
+// second's worth.
 const MaxExtraRate = 200
 
-// confirmation is the state of a target whose monitor sets confirm.
+// confirmation tracks the extra probes of a job whose monitor sets confirm.
 type confirmation struct {
 	health.Confirmation
 	queued bool
 }
 
-// extras schedules the probes that confirm failures. The Prober's lock guards it. Times count from Prober.Base.
+// confirmScheduler schedules the extra probes that confirm failures. The Prober's lock guards it. Times count from
+// Prober.Base.
 type extras struct {
 	byKey    map[uint64]*task
 	byRegion map[string][]*work
 	queue    extraQueue
-	paid     time.Duration // when the rate limit has paid for all probes so far
+	paid     time.Duration // when the rate limiter's bucket is full again
 }
 
-// index lists the tasks whose monitors set confirm.
+// index rebuilds byKey and byRegion from the tasks whose monitors set confirm.
 func (x *extras) index(tasks []*task) {
 	x.byKey, x.byRegion = map[uint64]*task{}, map[string][]*work{}
 	for _, t := range tasks {
@@ -39,8 +41,8 @@ func (x *extras) index(tasks []*task) {
 	}
 }
 
-// need returns how many more failures would make every check of the target vote down. It includes checks without an
-// opinion yet, so that a vantage that has just started is as quick as the others.
+// failuresNeeded returns how many more failures would make every check of the job vote down. It includes checks without
+// an opinion yet, so that a vantage that has just started is as quick as the others.
 func (w *work) need() (n int) {
 	for _, t := range w.tasks {
 		if t.track.Status() != policy.Down {
@@ -50,7 +52,7 @@ func (w *work) need() (n int) {
 	return n
 }
 
-// nextExtra returns when the target wants its next extra probe.
+// nextExtra returns when the job's next extra probe is due. ok is false if it needs none.
 func (w *work) nextExtra() (at time.Duration, ok bool) {
 	if len(w.tasks) == 0 {
 		return 0, false
@@ -63,6 +65,7 @@ func (w *work) nextExtra() (at time.Duration, ok bool) {
 // endpoints of their regions at once, if their monitors set confirm. Unknown keys are ignored.
 func (p *Prober) Suspect(keys []uint64) { p.suspect(keys, time.Now()) }
 
+// suspect is like Suspect, but takes the current time.
 func (p *Prober) suspect(keys []uint64, now time.Time) {
 	if len(keys) == 0 {
 		return
@@ -96,7 +99,7 @@ func (p *Prober) suspectRegion(region string, now time.Time) {
 	}
 }
 
-// enqueue queues a target's next extra probe, if it wants one.
+// enqueueExtra queues a job's next extra probe, if it needs one.
 func (p *Prober) enqueue(w *work, now time.Time) {
 	if at, ok := w.nextExtra(); ok && !w.confirm.queued {
 		w.confirm.queued = true
@@ -125,6 +128,7 @@ func (p *Prober) dueExtras(list []start, now time.Time) (_ []start, wait time.Du
 	return list, time.Hour
 }
 
+// extraProbe is a queued confirmation probe, with the earliest time at which it may start.
 type extra struct {
 	at   time.Duration
 	work *work

@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
-// A fate is what happens to a simulated probe.
+// A simOutcome is the result of a simulated probe.
 type fate int
 
 const (
@@ -78,6 +78,7 @@ func newSimulation(t *testing.T, regions, perRegion int, confirm time.Duration) 
 	return s
 }
 
+// count returns how many verdicts have the given status.
 func (s *simulation) count(status policy.Status) (n int) {
 	for _, v := range s.state.Verdicts.All {
 		if v.Status == status {
@@ -87,12 +88,14 @@ func (s *simulation) count(status policy.Status) (n int) {
 	return n
 }
 
+// after schedules do to run after d of simulated time.
 func (s *simulation) after(d time.Duration, do func()) {
 	at := s.now.Add(d)
 	i := sort.Search(len(s.events), func(i int) bool { return !s.events[i].at.After(at) })
 	s.events = slices.Insert(s.events, i, simEvent{at, do})
 }
 
+// run advances the simulation by d.
 func (s *simulation) run(d time.Duration) {
 	for end := s.now.Add(d); s.now.Before(end); {
 		for n := len(s.events); n > 0 && !s.events[n-1].at.After(s.now); n = len(s.events) {
@@ -115,6 +118,7 @@ func (s *simulation) run(d time.Duration) {
 	}
 }
 
+// probe simulates a probe from vantage v, and schedules its result.
 func (s *simulation) probe(v int, d start) {
 	s.probes++
 	if s.sent != nil {
@@ -134,6 +138,7 @@ func (s *simulation) probe(v int, d start) {
 	})
 }
 
+// report delivers vantage v's report to the other vantages and the leader.
 func (s *simulation) report(v int) {
 	<-s.probers[v].changed
 	r := s.probers[v].Report()
@@ -158,7 +163,7 @@ func (s *simulation) report(v int) {
 	}
 }
 
-// until runs the simulation until n endpoints have a status, and returns how long that took.
+// runUntil runs the simulation until n endpoints have a status, and returns how long that took.
 func (s *simulation) until(t *testing.T, n int, status policy.Status) time.Duration {
 	t.Helper()
 	began := s.now
@@ -274,7 +279,7 @@ func TestConfirmSurvivesPacketLoss(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, random := newSimulation(t, 4, 25, 250*time.Millisecond), rand.New(rand.NewPCG(2, 100))
 		s.fate = func(int, *policy.Check) fate {
-			if request, reply := random.Float64(), random.Float64(); min(request, reply) < 0.02 { // nothing is sent again
+			if request, reply := random.Float64(), random.Float64(); min(request, reply) < 0.02 { // no retransmission
 				return hangs
 			}
 			return passes
@@ -313,7 +318,7 @@ func TestConfirmBoundsProbesPerEndpoint(t *testing.T) {
 	})
 }
 
-// nag tells every vantage ten times a second that the first check is failing.
+// keepSuspecting tells every vantage ten times a second that the first check is failing.
 func nag(s *simulation) {
 	for _, p := range s.probers {
 		p.suspect([]uint64{1}, s.now)

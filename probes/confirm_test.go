@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// confirming returns one check with interval 10s, timeout 1s, fall 3 and confirm 250ms.
+// confirmingChecks returns one check with interval 10s, timeout 1s, fall 3 and confirm 250ms.
 func confirming() []policy.Check {
 	c := checks(1)
 	m := &c[0].Monitor

@@ -72,7 +72,8 @@ func (c webCase) curl(t *testing.T, s site) (ok bool, output string) {
 	return err == nil && strings.HasSuffix(text, "\n200 "+c.Version) && (c.Body == nil || strings.Contains(text, `{"status": "UP"`)), text[max(0, len(text)-100):]
 }
 
-// deliberate lists how a probe may fail where curl succeeds, by a part of its error.
+// curlDifferences lists the cases in which a probe deliberately fails where curl succeeds, each with a part of its
+// error.
 var deliberate = []struct {
 	applies func(webCase) bool
 	says    string

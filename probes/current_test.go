@@ -51,7 +51,8 @@ func (m *realMySQL) sql(t *testing.T, statements string) string {
 	return strings.TrimSpace(peertest.Run(t, peertest.Command(t, "", m.dir, peertest.Current(t, "mysql"), "--no-defaults", "-S", m.dir+"/s", "-uroot", "-NBe", statements)))
 }
 
-// member also logs the probe's user in once, after which a proof of its password is enough.
+// member returns m as a pool member. It first logs the probe's user in, so that the server caches the password and
+// accepts a challenge response.
 func (m *realMySQL) member(t *testing.T) dbMember {
 	if err := mysqlExec(t, peertest.Host, m.port, "probe", "DO 1"); err != nil {
 		t.Fatal(err)

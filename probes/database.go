@@ -8,15 +8,15 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// session is the one connection of a probe of a database. Drivers are given its
-// dial, so that they can neither resolve a name nor connect to anything else.
+// dbSession holds the single connection of a database probe. Drivers are given its dial method, so that they can
+// neither resolve a name nor connect elsewhere.
 type session struct {
 	t    *Target
 	port int
 	conn net.Conn // nil before the first call of dial
 }
 
-// dial makes the connection, once: a driver that wants another one is refused it.
+// dial opens the connection. Further calls fail.
 func (s *session) dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	if s.conn != nil {
 		return nil, fail(policy.CauseOther, 0, "a probe has one connection")
@@ -29,14 +29,14 @@ func (s *session) dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	return conn, nil
 }
 
-// close cuts the connection, if it was made.
+// close closes the connection, if there is one.
 func (s *session) close() {
 	if s.conn != nil {
 		s.conn.Close()
 	}
 }
 
-// sessionTLS is what a monitor says of TLS: nil to do without.
+// databaseTLSConfig returns the configuration for a database monitor's TLS mode, or nil if TLS is disabled.
 func (t *Target) sessionTLS(mode, sni string) *tls.Config {
 	if mode == policy.TLSDisable {
 		return nil

@@ -68,7 +68,7 @@ func TestRedis(t *testing.T) {
 	wantStanding(t, at(t, replica, redisMonitor("observe", time.Minute)), policy.Standing{Role: policy.RoleReplica, Lagging: true})
 }
 
-// wantStanding wants a probe to succeed, and to tell what the server is.
+// wantReplication fails the test unless the probe succeeded with the given replication status.
 func wantStanding(t *testing.T, s policy.Sample, want policy.Standing) {
 	t.Helper()
 	wantOK(t, s)
@@ -117,7 +117,8 @@ func startMariaDB(t *testing.T, id int, more ...string) (port int, stop func(), 
 	return port, stop, func(sql string) string { t.Helper(); return peertest.Run(t, run(sql)) }
 }
 
-// TestMariaDBWithTLS logs in where the certificate is nobody's: what is sent there proves the password and does not tell it.
+// TestMariaDBWithTLS logs in despite an untrusted certificate, because the challenge response does not reveal the
+// password.
 func TestMariaDBWithTLS(t *testing.T) {
 	cert, _ := certificate(t, time.Hour)
 	key, err := x509.MarshalPKCS8PrivateKey(cert.PrivateKey)
@@ -138,7 +139,7 @@ func TestMariaDBWithTLS(t *testing.T) {
 	if s := at(t, port, m); s.OK {
 		t.Errorf("%+v", s)
 	}
-	// With its authority and a certificate of one's own it is as good as any.
+	// With the server's CA and a client certificate, both modes succeed.
 	m.MySQL.SNI, m.MySQL.CA, m.MySQL.ClientCertificate = "www.example.com", &policy.SecretRef{Secret: "pem"}, &policy.SecretRef{Secret: "pem"}
 	sql("ALTER USER probe@'%' IDENTIFIED BY '" + peertest.Password + "' REQUIRE X509")
 	for _, mode := range []string{policy.TLSVerify, policy.TLSRequire} {
@@ -187,7 +188,7 @@ func TestMariaDB(t *testing.T) {
 
 	replicaSQL("SET sql_log_bin = 0; " + user + "; " + grant + "; FLUSH PRIVILEGES")
 	replicaSQL("SET GLOBAL read_only = 1")
-	// A connection with a name is not shown where somebody asks for the nameless one alone.
+	// A named connection is missing from the plain SHOW REPLICA STATUS.
 	replicaSQL(fmt.Sprintf("CHANGE MASTER 'eu' TO MASTER_HOST='%s', MASTER_PORT=%d, MASTER_USER='probe', MASTER_PASSWORD='%s', MASTER_USE_GTID=no, "+
 		"MASTER_LOG_FILE='%s', MASTER_LOG_POS=%s, MASTER_CONNECT_RETRY=1; START SLAVE 'eu'", peertest.Host, primary, peertest.Password,
 		strings.Fields(sql("SHOW MASTER STATUS"))[0], strings.Fields(sql("SHOW MASTER STATUS"))[1]))
@@ -198,7 +199,7 @@ func TestMariaDB(t *testing.T) {
 		return nil
 	})
 	wantStanding(t, at(t, primary, mysqlMonitor("observe", 5*time.Second)), policy.Standing{Role: policy.RolePrimary})
-	for _, readOnly := range []string{"1", "0"} { // MariaDB's replicas take writes unless they are told not to
+	for _, readOnly := range []string{"1", "0"} { // MariaDB's replicas accept writes by default
 		replicaSQL("SET GLOBAL read_only = " + readOnly)
 		wantError(t, at(t, replica, mysqlMonitor("primary", 0)), "is a replica, expected the primary")
 		wantStanding(t, at(t, replica, mysqlMonitor("observe", 5*time.Second)), policy.Standing{Role: policy.RoleReplica})
@@ -215,7 +216,7 @@ func TestMariaDB(t *testing.T) {
 	if s.Lag != policy.LagUnknown {
 		t.Errorf("lag %v", s.Lag)
 	}
-	replicaSQL("STOP SLAVE 'eu'") // with read_only off that is a promotion, whether or not its source is forgotten
+	replicaSQL("STOP SLAVE 'eu'") // with read_only off this is a promotion, even with the source still configured
 	wantStanding(t, at(t, replica, mysqlMonitor("observe", 0)), policy.Standing{Role: policy.RolePrimary})
 	replicaSQL("SET GLOBAL read_only = 1")
 	wantStanding(t, at(t, replica, mysqlMonitor("observe", 0)), policy.Standing{Role: policy.RoleReplica, Lagging: true})
@@ -224,7 +225,7 @@ func TestMariaDB(t *testing.T) {
 	wantStanding(t, at(t, replica, mysqlMonitor("observe", 0)), policy.Standing{})
 }
 
-// TestGalera: a member that its cluster has left behind lets users in, and is no use to them.
+// TestGalera checks that a member that has left its cluster fails, although it still accepts logins.
 func TestGalera(t *testing.T) {
 	port, _, sql := startMariaDB(t, 1, "--wsrep-on=1", "--wsrep-provider="+peertest.Program(t, "libgalera_smm.so", "/usr/lib/galera"), "--wsrep-cluster-address=gcomm://",
 		"--wsrep-provider-options=gmcast.listen_addr=tcp://"+peertest.Host+":"+strconv.Itoa(peertest.Port(t)), "--wsrep-node-address="+peertest.Host, "--binlog-format=ROW")

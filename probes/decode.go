@@ -36,6 +36,7 @@ func readBody(resp *http.Response) ([]byte, error) {
 	return text, answerError(err)
 }
 
+// decompress returns a reader that decodes body according to its Content-Encoding.
 func decompress(body io.Reader, encoding string) (io.Reader, error) {
 	r := bufio.NewReader(body)
 	start, err := r.Peek(1)
@@ -65,8 +66,8 @@ func decompress(body io.Reader, encoding string) (io.Reader, error) {
 	return r, nil // identity, or a mistake such as UTF-8
 }
 
-// closeDelimited reads a body that ends with its connection. A server that does not read the request, such as a script
-// under xinetd, ends it with a reset.
+// closeDelimitedBody reads a body that ends with its connection, and treats a reset as the end. A server that does not
+// read the request, such as a script under xinetd, closes with a reset.
 type closeDelimited struct{ io.Reader }
 
 func (r closeDelimited) Read(b []byte) (int, error) {

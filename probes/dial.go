@@ -16,16 +16,15 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// dial connects to the check's host by TCP.
+// dial connects to the check's host over TCP, at the endpoint's own port or else at port.
 func (t *Target) dial(ctx context.Context, port int) (net.Conn, error) {
 	return t.dialTo(ctx, "tcp", t.Check.Host, t.port(port))
 }
 
-// dialTo connects to a host, whose name is resolved here and nowhere else. Every
-// address is judged at the moment its socket is about to connect. The connection
-// is cut at the deadline of ctx, and over TCP after maxSession bytes.
+// dialTo resolves host and connects to it. The Guard checks each address just before its socket connects, so the name
+// must not be resolved anywhere else. The connection fails at ctx's deadline, and over TCP after maxSessionBytes.
 func (t *Target) dialTo(ctx context.Context, network, host string, port int) (net.Conn, error) {
-	var attempted atomic.Bool // addresses of a name are tried side by side
+	var attempted atomic.Bool // a name's addresses are tried concurrently
 	d := net.Dialer{
 		Resolver: t.resolver(), KeepAlive: -1,
 		ControlContext: func(_ context.Context, _, address string, _ syscall.RawConn) error {
@@ -77,10 +76,9 @@ func (t *Target) dialTo(ctx context.Context, network, host string, port int) (ne
 	return conn, nil
 }
 
-// again connects, and begins anew beside the first attempt when nothing has come
-// back in a third of the time there is: a lost SYN, which the kernel sends again
-// only after a second (RFC 6298 section 2), is not a target that is down. Whatever
-// answers first counts, a refusal as well as a connection.
+// dialHedged calls dial, and starts a second, concurrent attempt if the first has no result after a third of the
+// remaining time. The kernel retransmits a lost SYN only after a second (RFC 6298 section 2), which would make a
+// healthy target look down. The first result wins, whether it is a connection or a refusal.
 func again(ctx context.Context, dial func(context.Context) (net.Conn, error)) (net.Conn, error) {
 	deadline, ok := ctx.Deadline()
 	if !ok {
@@ -89,7 +87,7 @@ func again(ctx context.Context, dial func(context.Context) (net.Conn, error)) (n
 	first, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var mu sync.Mutex
-	var over bool // the first attempt's answer has been taken
+	var over bool // the first attempt has returned
 	var second net.Conn
 	var failed error // of the second attempt
 	retry := time.AfterFunc(time.Until(deadline)/3, func() {
@@ -103,7 +101,7 @@ func again(ctx context.Context, dial func(context.Context) (net.Conn, error)) (n
 			return
 		}
 		if err != nil && !errors.Is(err, syscall.ECONNREFUSED) && !errors.Is(err, syscall.ECONNRESET) {
-			return // that is no answer of the target's: the first attempt may have one yet
+			return // not a reply from the target; the first attempt may still get one
 		}
 		second, failed = conn, err
 		cancel()
@@ -119,13 +117,13 @@ func again(ctx context.Context, dial func(context.Context) (net.Conn, error)) (n
 	case err != nil && second != nil:
 		return second, nil
 	case err != nil && failed != nil && ctx.Err() == nil:
-		return nil, failed // the first was cut short for it
+		return nil, failed // the second attempt cancelled the first
 	}
 	return conn, err
 }
 
-// cutAtEnd closes a connection when ctx ends, until stop is called. The connection is
-// the one given, whatever the caller's variable holds by then.
+// closeOnDone closes conn when ctx is done, unless stop is called first. It closes the connection that was passed, even
+// if the caller later reassigns its variable.
 func cutAtEnd(ctx context.Context, conn io.Closer) (stop func() bool) {
 	return context.AfterFunc(ctx, func() { conn.Close() })
 }

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// TestAgain: a lost SYN is tried once more beside the first, and whatever answers first counts.
+// TestDialHedged checks that a second attempt covers a lost SYN, and that the first result wins.
 func TestAgain(t *testing.T) {
 	refused := fmt.Errorf("dial: %w", syscall.ECONNREFUSED)
 	lookup := errors.New("lookup: server misbehaving")
@@ -24,8 +24,8 @@ func TestAgain(t *testing.T) {
 		answers []answer // of each attempt
 		took    time.Duration
 		err     error
-		conn    int // whose connection it is
-		made    int // attempts
+		conn    int // the attempt whose connection is returned
+		made    int // number of attempts
 	}{
 		"at once":                         {[]answer{{10 * time.Millisecond, nil}}, 10 * time.Millisecond, nil, 0, 1},
 		"refused at once":                 {[]answer{{10 * time.Millisecond, refused}}, 10 * time.Millisecond, refused, 0, 1},
@@ -79,6 +79,7 @@ func TestAgain(t *testing.T) {
 	}
 }
 
+// countedConn decrements open when it is closed.
 type counted struct {
 	net.Conn
 	open *atomic.Int32

@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// probeDNS asks one question and judges the answer.
+// probeDNS sends one query and checks the response's rcode and answers.
 func probeDNS(ctx context.Context, t *Target) error {
 	c := t.Check.Monitor.DNS
 	q := new(dns.Msg)
@@ -40,7 +40,7 @@ func probeDNS(ctx context.Context, t *Target) error {
 	return judgeDNS(resp, c, want)
 }
 
-// ask sends a query and waits for its answer; over UDP, what is none is passed over.
+// exchangeDNS sends a query and waits for its response. Over UDP it ignores datagrams that do not match the query.
 func (t *Target) ask(conn net.Conn, q *dns.Msg) (*dns.Msg, error) {
 	d := &dns.Conn{Conn: conn, UDPSize: 1232}
 	if err := d.WriteMsg(q); err != nil {
@@ -126,7 +126,7 @@ func sameQuestion(a, b dns.Question) bool {
 	return strings.EqualFold(a.Name, b.Name) && a.Qtype == b.Qtype && a.Qclass == b.Qclass
 }
 
-// wanted reads the answers that are wanted as records of the name asked for.
+// parseExpectedAnswers parses a monitor's expected answers as record data of the question's name and type.
 func wanted(q dns.Question, answers []string) ([]dns.RR, error) {
 	var list []dns.RR
 	for i, a := range answers {
@@ -139,6 +139,7 @@ func wanted(q dns.Question, answers []string) ([]dns.RR, error) {
 	return list, nil
 }
 
+// checkDNSResponse returns an error unless resp has an expected rcode and, if want is not empty, one of its records.
 func judgeDNS(resp *dns.Msg, c *policy.DNSCheck, want []dns.RR) error {
 	code, ok := dns.RcodeToString[resp.Rcode]
 	if !ok {
@@ -153,11 +154,11 @@ func judgeDNS(resp *dns.Msg, c *policy.DNSCheck, want []dns.RR) error {
 	of := 0
 	for _, rr := range resp.Answer {
 		if rr.Header().Rrtype != dns.StringToType[c.Type] {
-			continue // an alias on the way
+			continue // such as a CNAME record
 		}
 		of++
 		for _, w := range want {
-			*w.Header() = *rr.Header() // it is the data that counts
+			*w.Header() = *rr.Header() // compare only the record data
 			if dns.IsDuplicate(w, rr) {
 				return nil
 			}

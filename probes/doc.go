@@ -1,11 +1,12 @@
-// Package probes finds out, from where this node stands, which endpoints answer.
+// Package probes runs the health checks of one vantage.
 //
-// Prober runs one probe after the other for every check, at fixed intervals and
-// in random phases, and settles the results into opinions by the rules of
-// policy/health. Report gives the whole table of opinions, of the same size
-// whatever their state. References says when the node should abstain because it
-// seems to be cut off itself. Guard keeps probes from places where an operator of
-// services, who need not be an operator of nodes, should not be able to send them.
+// A [Prober] probes every check at a fixed interval with a random phase, and turns the samples into opinions by the
+// rules of policy/health. [Prober.Report] returns all opinions, in a table whose size does not depend on their status.
+// [References] decides when the vantage should abstain because its own network seems to be down. A [Guard] blocks
+// addresses that service operators, who need not be node operators, must not be able to reach.
 //
-// A kind of probe is a function in a file of its own and a line in the table of Kinds.
+// The package knows nothing of Raft, the API or the DNS server, and does not count votes.
+//
+// Start reading at prober.go and schedule.go. Each kind of probe is a function in a file named after its protocol, and
+// an entry in [Kinds].
 package probes

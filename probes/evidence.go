@@ -7,14 +7,14 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Remembered is how many samples of a target are kept for people.
+// Remembered is how many samples of each target are kept as evidence for operators.
 const Remembered = 10
 
-// recent is the last samples of a target, oldest first.
+// recentSamples holds a target's last samples, oldest first.
 type recent []policy.Sample
 
-// add takes a sample in. Texts that say the same again are kept once: a target
-// that fails for a day has one error, not ten.
+// add appends a sample, dropping the oldest if r is full, and carries FailingSince forward. Repeated strings share
+// their memory, so a target that keeps failing stores one error text instead of ten.
 func (r recent) add(s policy.Sample) recent {
 	if n := len(r); n > 0 {
 		if before := &r[n-1]; !s.OK && !s.Refused {
@@ -40,7 +40,7 @@ func (r recent) add(s policy.Sample) recent {
 	return r
 }
 
-// last is the newest sample; ok is false when there is none.
+// last returns the newest sample; ok is false if there is none.
 func (r recent) last() (s policy.Sample, ok bool) {
 	if len(r) == 0 {
 		return s, false
@@ -48,7 +48,7 @@ func (r recent) last() (s policy.Sample, ok bool) {
 	return r[len(r)-1], true
 }
 
-// into puts a trace into the sample of the probe that made it.
+// copyTo copies the trace's timings and findings into a sample.
 func (t *Trace) into(s *policy.Sample) {
 	s.Phases = policy.Phases{
 		DNS: policy.Duration(t.DNS), Connect: policy.Duration(t.Connect), TLS: policy.Duration(t.TLS), FirstByte: policy.Duration(t.FirstByte),
@@ -62,7 +62,8 @@ func (t *Trace) into(s *policy.Sample) {
 	}
 }
 
-// Certificates lists the checks whose target showed a certificate lately: when it ends, and when it was seen.
+// Certificates returns, for each check whose target presented a certificate in a recent sample, when it expires and
+// when it was seen.
 func (p *Prober) Certificates() []policy.SeenCertificate {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -80,8 +81,8 @@ func (p *Prober) Certificates() []policy.SeenCertificate {
 	return list
 }
 
-// Evidence lists the last samples that went into this vantage's opinion of a
-// check, newest first. There are none of a check that is not probed.
+// Evidence returns the recent samples behind this vantage's opinion of a check, newest first. The list is empty for a
+// check that this vantage does not probe.
 func (p *Prober) Evidence(check string) []policy.Evidence {
 	p.mu.Lock()
 	var kept recent

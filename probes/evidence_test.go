@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// A certificate is the last one that was shown, also after probes that were shown none, and no longer than probes are remembered.
+// Certificates reports the last certificate seen, even after failed probes, until its sample is dropped.
 func TestCertificates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, Config{Rand: fixed(0)})

@@ -14,10 +14,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// probeExec runs a program of the node's. The monitor names it, and the node's own
-// configuration says what the name stands for, so that whoever may configure
-// monitors cannot run what he likes. When it ends or its time is over, all that it
-// started in its process group is killed.
+// probeExec runs a local program. The monitor gives only a name, which the node's own configuration maps to a path, so
+// permission to edit monitors does not allow running arbitrary programs. When the program exits or times out, its
+// process group is killed.
 func probeExec(ctx context.Context, t *Target) error {
 	c := t.Check.Monitor.Exec
 	path, ok := t.Exec[c.Command[0]]
@@ -38,7 +37,7 @@ func probeExec(ctx context.Context, t *Target) error {
 		cmd.Env[len(cmd.Env)-1] += strconv.Itoa(t.Check.Port)
 	}
 	cmd.Dir, cmd.Stderr = "/", stderr
-	cmd.WaitDelay = 100 * time.Millisecond // for what left the group and holds stderr open
+	cmd.WaitDelay = 100 * time.Millisecond // in case a process left the group and holds stderr open
 	own(cmd)
 	if err := cmd.Start(); err != nil {
 		var errno syscall.Errno
@@ -69,7 +68,8 @@ func probeExec(ctx context.Context, t *Target) error {
 	return fail(policy.CauseExec, uint16(max(0, exit.ExitCode())), "%s exited with status %d: %s", c.Command[0], exit.ExitCode(), said)
 }
 
-// firstLine keeps the first line of what is written, up to a bound.
+// firstLineWriter keeps the first 256 bytes written to it. String returns their first line, with unprintable characters
+// replaced.
 type firstLine struct{ b []byte }
 
 func (f *firstLine) Write(b []byte) (int, error) {

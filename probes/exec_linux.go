@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// reap waits until the program has ended, and kills what it left behind in its
-// group. Before Wait takes the program away, its number cannot be given to another.
+// killGroupAfterExit waits until the program exits, then kills the rest of its process group. It must be called before
+// Wait, which would allow the process ID to be reused.
 func reap(cmd *exec.Cmd) {
 	for {
 		err := unix.Waitid(unix.P_PID, cmd.Process.Pid, nil, unix.WEXITED|unix.WNOWAIT, nil)
@@ -17,5 +17,5 @@ func reap(cmd *exec.Cmd) {
 			break
 		}
 	}
-	_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // it may well be empty
+	_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // the group may be empty
 }

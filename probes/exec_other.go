@@ -4,5 +4,5 @@ package probes
 
 import "os/exec"
 
-// reap does nothing here: what a program leaves behind in its group is killed on Linux only.
+// killGroupAfterExit does nothing here. Only on Linux are the processes killed that outlive the program.
 func reap(*exec.Cmd) {}

@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// own gives a program a process group of its own, which is killed when its context ends.
+// setProcessGroup makes cmd run in its own process group, which is killed when cmd's context is done.
 func own(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }

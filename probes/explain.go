@@ -17,7 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
-// failure is an error of a probe that knows its cause. Its text never quotes what the target sent.
+// failure is a probe error with a known cause. Its text never quotes the target's response.
 type failure struct {
 	cause  policy.Cause
 	detail uint16
@@ -26,13 +26,13 @@ type failure struct {
 
 func (f *failure) Error() string { return f.text }
 
-// fail makes an error of a known cause.
+// fail returns a failure with the given cause and a formatted message.
 func fail(cause policy.Cause, detail uint16, format string, args ...any) error {
 	return &failure{cause, detail, fmt.Sprintf(format, args...)}
 }
 
-// explain says why a probe failed: in a few words, and by its cause. It never
-// quotes what the target sent, nor a credential.
+// explainError returns the cause of a failed probe and a short message. The message never quotes the target's response
+// or a credential.
 func explain(err error, t *Target) failure {
 	f := reason(err, t)
 	if f.cause == policy.CauseTLS {
@@ -42,6 +42,7 @@ func explain(err error, t *Target) failure {
 	return f
 }
 
+// classifyError is like explainError, but adds no TLS advice and does not shorten the message.
 func reason(err error, t *Target) failure {
 	if f, ok := plainly(err, t); ok {
 		if f.cause == policy.CauseReset && inClear(t.Check.Monitor) {
@@ -49,22 +50,22 @@ func reason(err error, t *Target) failure {
 		}
 		return f
 	}
-	text := err.Error()                   // one of ours: what libraries say goes through known first
-	if strings.HasPrefix(text, "tls: ") { // crypto/tls has no type for what fails a handshake
+	text := err.Error()                   // safe to show: library errors pass through sanitizeError first
+	if strings.HasPrefix(text, "tls: ") { // crypto/tls has no types for handshake errors
 		return failure{cause: policy.CauseTLS, text: text}
 	}
 	return failure{cause: policy.CauseOther, text: text}
 }
 
-// inClear says whether a monitor does without TLS at a server that would have no words for wanting it.
+// mayNeedTLS reports whether a monitor disables TLS for a protocol whose servers just close the connection if they
+// require it.
 func inClear(m policy.Monitor) bool {
 	return m.Redis != nil && m.Redis.TLS == policy.TLSDisable ||
 		m.Cassandra != nil && m.Cassandra.TLS == policy.TLSDisable || m.MongoDB != nil && m.MongoDB.TLS == policy.TLSDisable
 }
 
-// known is the error itself when there are words for it that quote nothing of the
-// target's, and otherwise one that says otherwise. It is for libraries whose errors
-// may have in them what the target sent.
+// sanitizeError returns err if recognizeError can describe it without quoting the target, and otherwise a failure with
+// the given cause and fallback text. Use it for library errors, which may contain parts of the response.
 func known(err error, cause policy.Cause, otherwise string) error {
 	if _, ok := plainly(err, &Target{}); ok {
 		return err
@@ -77,7 +78,8 @@ func known(err error, cause policy.Cause, otherwise string) error {
 
 const unknownAuthority = "certificate signed by an unknown authority; to trust a private CA, set ca: {secret: NAME}"
 
-// plainly has words for errors of ours, of the system, of the network and of certificates.
+// recognizeError describes this package's errors, and system, network and certificate errors. It returns false for any
+// other.
 func plainly(err error, t *Target) (failure, bool) {
 	var (
 		ours      *failure
@@ -122,7 +124,7 @@ func plainly(err error, t *Target) (failure, bool) {
 	case errors.As(err, &record):
 		return of(policy.CauseTLS, "not a TLS response")
 	case errors.As(err, &op) && op.Err != nil:
-		if text := op.Err.Error(); strings.HasPrefix(text, "tls: ") { // an alert
+		if text := op.Err.Error(); strings.HasPrefix(text, "tls: ") { // a TLS alert
 			return of(policy.CauseTLS, text)
 		}
 		return of(policy.CauseOther, op.Err.Error())
@@ -130,7 +132,7 @@ func plainly(err error, t *Target) (failure, bool) {
 	return failure{}, false
 }
 
-// plain words for the errors that operators meet.
+// errnoFailure describes the system errors that operators commonly see.
 func plain(e syscall.Errno) failure {
 	switch e {
 	case syscall.ECONNREFUSED:

@@ -22,6 +22,7 @@ var (
 
 const replayName = "www.example.com"
 
+// databaseCheck returns a check that observes the role, over verified TLS if secure is set.
 func databaseCheck(secure bool) *policy.DatabaseCheck {
 	c := &policy.DatabaseCheck{User: "u", Password: replayPassword, TLS: policy.TLSDisable, Role: policy.RoleObserve, MaxLag: policy.Duration(time.Second)}
 	if secure {
@@ -30,9 +31,10 @@ func databaseCheck(secure bool) *policy.DatabaseCheck {
 	return c
 }
 
+// serveTLS sends the script after a TLS handshake.
 func serveTLS(c *replayConn, _ int, script []byte) { c.startTLS(); c.send(script) }
 
-// mysqlPackets numbers bodies from seq on.
+// mysqlPackets encodes bodies as packets, numbered from seq.
 func mysqlPackets(seq byte, bodies ...string) string {
 	var b []byte
 	for i, body := range bodies {
@@ -41,13 +43,14 @@ func mysqlPackets(seq byte, bodies ...string) string {
 	return string(b)
 }
 
+// mysqlHello returns a server greeting that offers an authentication plugin.
 func mysqlHello(plugin string) string {
 	return mysqlPackets(0, "\x0a9.6.0\x00\x01\x00\x00\x00abcdefgh\x00\x09\x8a\x2d\x02\x00\x08\x00\x15"+strings.Repeat("\x00", 10)+"ijklmnopqrst\x00"+plugin+"\x00")
 }
 
 const mysqlOKBody = "\x00\x00\x00\x02\x00\x00\x00"
 
-// mysqlTable is a result. The first row has the names of its columns.
+// mysqlTable encodes a result set. The first row holds the column names.
 func mysqlTable(rows ...[]string) string {
 	const eof = "\xfe\x00\x00\x02\x00"
 	texts := func(list ...string) (s string) {
@@ -67,6 +70,7 @@ func mysqlTable(rows ...[]string) string {
 	return mysqlPackets(1, append(bodies, eof)...)
 }
 
+// mysqlVariables encodes the result of SHOW VARIABLES from names and values.
 func mysqlVariables(pairs ...string) string {
 	rows := [][]string{{"Variable_name", "Value"}}
 	for ; len(pairs) > 0; pairs = pairs[2:] {
@@ -121,7 +125,7 @@ func postgresMessages(messages ...pgproto3.BackendMessage) string {
 	return string(b)
 }
 
-// postgresReply has a result of one row for each of rows.
+// postgresReply encodes a single-row result for each of rows, followed by ReadyForQuery.
 func postgresReply(rows ...[]string) (s string) {
 	for _, row := range rows {
 		var values [][]byte
@@ -143,11 +147,13 @@ var (
 		&pgproto3.BackendKeyData{ProcessID: 1, SecretKey: []byte("four")}, &pgproto3.ReadyForQuery{TxStatus: 'I'})
 )
 
+// postgresChallenge returns the server's side of a SCRAM login, with an invalid signature.
 func postgresChallenge(iterations int) string {
 	return postgresSASL + postgresMessages(&pgproto3.AuthenticationSASLContinue{Data: fmt.Appendf(nil, "r=%sx,s=c2FsdA==,i=%d", clientNonce, iterations)},
 		&pgproto3.AuthenticationSASLFinal{Data: []byte("v=AAAA")})
 }
 
+// servePostgres sends the script, with the client's SCRAM nonce filled in.
 func servePostgres(c *replayConn, _ int, script []byte) {
 	if rest, ok := bytes.CutPrefix(script, []byte(postgresSASL)); ok {
 		c.send([]byte(postgresSASL))
@@ -181,6 +187,7 @@ func FuzzPostgres(f *testing.F) {
 	)
 }
 
+// redisBulkStrings encodes each text as a RESP bulk string.
 func bulk(texts ...string) (s string) {
 	for _, text := range texts {
 		s += fmt.Sprintf("$%d\r\n%s\r\n", len(text), text)
@@ -240,6 +247,7 @@ func FuzzCassandra(f *testing.F) {
 		seed{0, login + cqlFrame(cqlHasWarnings, cqlError, "\x00\x01\x00\x01w\x00\x00\x10\x00"), false})
 }
 
+// mongoMessage wraps a BSON document in an OP_MSG.
 func mongoMessage(document []byte) string {
 	head := make([]byte, 21)
 	binary.LittleEndian.PutUint32(head, uint32(len(head)+len(document)))

@@ -24,6 +24,7 @@ import (
 
 const healthyJSON = `{"checks": [{"state": "ok"}]}`
 
+// replayHTTPMonitor returns a monitor that follows redirects and uses every kind of body check.
 func replayHTTP(version string, secure bool) policy.Monitor {
 	c := &policy.HTTPCheck{Version: version, Host: replayName, FollowRedirects: 2,
 		Body: &policy.BodyCheck{Contains: "checks", Matches: "s.*e", JSON: &policy.JSONCheck{Path: "$.checks[0].state", Equals: "ok"}}}
@@ -57,7 +58,7 @@ func FuzzHTTP(f *testing.F) {
 		seed{0, ok + "Content-Length: 99\r\n\r\n" + healthyJSON, false}, seed{2, ok + "Content-Length: 99\r\n\r\n", true})
 }
 
-// http2Response is a server's frames for one response. Headers and trailers are pairs of names and values.
+// http2Response encodes a server's frames for one response. Headers and trailers are pairs of names and values.
 func http2Response(headers []string, body string, trailers ...string) string {
 	var out, block bytes.Buffer
 	frames, encoder := http2.NewFramer(&out, nil), hpack.NewEncoder(&block)
@@ -154,7 +155,7 @@ var tlsReplayers = []replayer{
 		}},
 }
 
-// recorder keeps what is written to a connection.
+// writeRecorder records the bytes written to a connection.
 type recorder struct {
 	net.Conn
 	written []byte
@@ -216,7 +217,7 @@ func FuzzDNS(f *testing.F) {
 	fuzzReplayers(f, replayers, seeds...)
 }
 
-// FuzzUDP has a stream stand in for the datagram, which the probe reads in one call.
+// FuzzUDP uses a stream in place of the datagram, which the probe reads in one call.
 func FuzzUDP(f *testing.F) {
 	fuzzReplayers(f, []replayer{
 		{monitor: policy.Monitor{UDP: &policy.UDPCheck{Port: 1, Send: "ping", Matches: "^p(o+)ng"}}},

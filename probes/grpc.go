@@ -17,12 +17,11 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// healthPath is the method Check of the gRPC health checking protocol.
+// grpcHealthPath is the Check method of the gRPC health checking protocol.
 const healthPath = "/grpc.health.v1.Health/Check"
 
-// probeGRPC calls Health/Check. It is one request of HTTP/2 with two messages of a
-// single field each; gRPC's own client connects again by itself after a failure,
-// and goes on with it after the call.
+// probeGRPC calls Health/Check, which is one HTTP/2 request with two single-field messages. It avoids gRPC's own
+// client, which reconnects after a failure and keeps doing so after the call.
 func probeGRPC(ctx context.Context, t *Target) error {
 	c := t.Check.Monitor.GRPC
 	conn, err := t.dial(ctx, c.Port)
@@ -60,19 +59,19 @@ func probeGRPC(ctx context.Context, t *Target) error {
 	if err != nil {
 		return known(err, policy.CauseProtocol, notHTTP2)
 	}
-	// Without a message the status stands in the header.
+	// A response without a message has its status in the header.
 	if err := callError(cmp.Or(resp.Trailer.Get("Grpc-Status"), resp.Header.Get("Grpc-Status")), c.Service); err != nil {
 		return err
 	}
 	return t.judgeServing(body)
 }
 
-// frame puts the prefix of gRPC before a message: not compressed, and its length.
+// grpcFrame prefixes a message with gRPC's compression flag (unset) and its length.
 func frame(message []byte) []byte {
 	return append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(message))), message...)
 }
 
-// callError says what a gRPC status means. Its message is the target's, and is not shown.
+// grpcStatusError translates a Grpc-Status value, and returns nil for OK. The server's own message is not shown.
 func callError(status, service string) error {
 	code, err := strconv.ParseUint(status, 10, 8)
 	if err != nil {
@@ -93,15 +92,16 @@ func callError(status, service string) error {
 	return fail(policy.CauseContent, 0, "gRPC status %d", code)
 }
 
-// servings are the statuses of the protocol by number.
+// grpcServingStatuses names the health protocol's statuses by number.
 var servings = []string{"UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"}
 
+// checkGRPCServing parses a health response, and returns an error unless its status is SERVING.
 func (t *Target) judgeServing(body []byte) error {
 	not := fail(policy.CauseProtocol, 0, "not a gRPC health response")
 	if len(body) < 5 || body[0] != 0 || int64(binary.BigEndian.Uint32(body[1:])) != int64(len(body)-5) {
 		return not
 	}
-	status := uint64(0) // a field of 0 is left out
+	status := uint64(0) // protobuf omits zero values
 	for m := body[5:]; len(m) > 0; {
 		field, typ, n := protowire.ConsumeTag(m)
 		if n < 0 {

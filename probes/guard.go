@@ -7,39 +7,38 @@ import (
 	"slices"
 )
 
-// Guard says which addresses may be probed. A service's configuration names the
-// targets, so without it anybody who may configure services could make the nodes
-// knock on the doors of their own networks (SSRF).
+// Guard decides which addresses may be probed. Services name their own targets, so without it anyone who can configure
+// a service could make nodes send requests into their private networks (SSRF).
 //
-// An address is judged when the socket is about to connect, after any name was
-// resolved, so that a name cannot show one address to a test and another to the
-// probe. An address that embeds an IPv4 address (IPv4-mapped, NAT64, 6to4, Teredo
-// and their like) is judged by the embedded one.
+// An address is checked when the socket is about to connect, after name resolution, so a name cannot resolve to one
+// address for the check and another for the probe. For an address that embeds an IPv4 address (IPv4-mapped, NAT64,
+// 6to4, Teredo and so on), the embedded one is checked too.
 type Guard struct {
-	// Allow lists what may be probed although it is not public: probing.allow in the
-	// node's configuration. A cloud's metadata address must be listed alone (/32 or /128).
+	// Allow lists non-public prefixes that may be probed: probing.allow in the node's configuration. A cloud's metadata
+	// address must be listed alone (/32 or /128).
 	Allow []netip.Prefix
-	// Own are the node's own listeners, which are never probed. An unspecified
-	// address stands for every loopback address.
+	// Own lists the node's own listeners, which are never probed. An unspecified address matches every loopback
+	// address.
 	Own []netip.AddrPort
 }
 
-// A refusal is the reason why a probe was not sent at all. It says nothing about the target.
+// A notSentError gives the reason why this node did not send a probe. It implies nothing about the target's health.
 type refusal struct{ reason string }
 
 func (r *refusal) Error() string { return r.reason }
 
+// notSent returns a notSentError with a formatted reason.
 func refuse(format string, args ...any) error { return &refusal{fmt.Sprintf(format, args...)} }
 
-// metadata are the addresses at which clouds hand out credentials to the machines
-// they run: AWS and most others, AWS by IPv6, Alibaba, Oracle, Google by IPv6, Azure.
+// metadataAddrs lists the addresses at which clouds serve credentials to their machines: AWS and most others, AWS over
+// IPv6, Alibaba, Oracle, Google over IPv6, and Azure.
 var metadata = []netip.Addr{
 	netip.MustParseAddr("169.254.169.254"), netip.MustParseAddr("fd00:ec2::254"), netip.MustParseAddr("100.100.100.200"),
 	netip.MustParseAddr("192.0.0.192"), netip.MustParseAddr("fd20:ce::254"), netip.MustParseAddr("168.63.129.16"),
 }
 
-// special are the ranges of the IANA special-purpose registries (RFC 6890) from
-// behind which something private can answer; the first that matches names it.
+// specialRanges lists the ranges of the IANA special-purpose registries (RFC 6890) that can lead to private hosts. The
+// first match describes an address.
 var special = []struct {
 	prefix netip.Prefix
 	is     string
@@ -67,8 +66,7 @@ var special = []struct {
 	{netip.MustParsePrefix("ff00::/8"), "multicast"},
 }
 
-// Check is nil when the address may be probed, and otherwise an error that says
-// what it is and how to allow it.
+// Check returns nil if the address may be probed. Otherwise its error describes the address and how to allow it.
 func (g Guard) Check(to netip.AddrPort) error {
 	addr := to.Addr().WithZone("")
 	judged := append(embedded(addr), addr.Unmap())
@@ -93,12 +91,13 @@ func (g Guard) own(to netip.AddrPort) bool {
 	})
 }
 
+// isAllowed reports whether Allow covers a. Only a single-address prefix covers a metadata address.
 func (g Guard) allowed(a netip.Addr) bool {
 	whole := slices.Contains(metadata, a)
 	return slices.ContainsFunc(g.Allow, func(p netip.Prefix) bool { return p.Contains(a) && (!whole || p.IsSingleIP()) })
 }
 
-// what names the special purpose of an address, or gives "" for a public one.
+// specialPurpose describes a non-public address, and returns "" for a public one.
 func what(a netip.Addr) string {
 	if slices.Contains(metadata, a) {
 		return "a cloud's metadata service"
@@ -119,8 +118,8 @@ var (
 	sixToFour  = netip.MustParsePrefix("2002::/16")       // RFC 3056
 )
 
-// embedded lists the IPv4 addresses that packets to an IPv6 address may end up at.
-// IPv4-mapped addresses are not here: Unmap makes them what they are.
+// embeddedIPv4 returns the IPv4 addresses that packets to an IPv6 address may reach. It ignores IPv4-mapped addresses,
+// which Unmap handles.
 func embedded(a netip.Addr) []netip.Addr {
 	if !a.Is6() || a.Is4In6() {
 		return nil
@@ -129,7 +128,7 @@ func embedded(a netip.Addr) []netip.Addr {
 	at := func(i int) netip.Addr { return netip.AddrFrom4([4]byte(b[i : i+4])) }
 	switch {
 	case compatible.Contains(a):
-		if binary.BigEndian.Uint32(b[12:]) <= 1 { // :: and ::1 are themselves
+		if binary.BigEndian.Uint32(b[12:]) <= 1 { // :: and ::1 embed nothing
 			return nil
 		}
 		return []netip.Addr{at(12)}
@@ -137,7 +136,7 @@ func embedded(a netip.Addr) []netip.Addr {
 		return []netip.Addr{at(12)}
 	case sixToFour.Contains(a):
 		return []netip.Addr{at(2)}
-	case teredo.Contains(a): // the server, and the client with all bits turned
+	case teredo.Contains(a): // the server, and the client with its bits inverted
 		for i := 12; i < 16; i++ {
 			b[i] ^= 0xff
 		}

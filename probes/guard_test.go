@@ -42,7 +42,7 @@ func TestGuardRefuses(t *testing.T) {
 		{"fec0::1", "site-local"},
 		{"ff02::1", "multicast"},
 		{"64:ff9b:1::a00:1", "local NAT64"},
-		// One IPv4 address in another's clothes.
+		// IPv4 addresses embedded in IPv6 addresses.
 		{"::ffff:127.0.0.1", "loopback"},
 		{"::ffff:169.254.169.254", "metadata"},
 		{"::ffff:0a00:1", "private"},
@@ -117,7 +117,7 @@ func TestGuardOwnListeners(t *testing.T) {
 	}
 }
 
-// Whatever form carries an IPv4 address, it is judged as the address itself is.
+// An embedded IPv4 address gets the same decision as the plain one, in every form.
 func TestGuardSeesThroughForms(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var four [4]byte

@@ -18,20 +18,21 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Bounds on what is read of an answer, in octets.
+// Limits on how much of a response is read, in bytes.
 const (
 	maxHeader = 64 << 10
-	maxBody   = 64 << 10 // more is left unread; what is wanted must be in it
+	maxBody   = 64 << 10 // body checks see only this much
 )
 
 const userAgent = "meridian-probe/1 (+health check)"
 
-// probeHTTP makes a request in clear text.
+// probeHTTP makes an HTTP request without TLS.
 func probeHTTP(ctx context.Context, t *Target) error {
 	return t.http(ctx, "http", t.Check.Monitor.HTTP)
 }
 
-// http makes a request, or those that tell a role, and judges the answer.
+// runHTTPCheck makes the monitor's request, or the requests that detect a database role, and checks the response and
+// its latency.
 func (t *Target) http(ctx context.Context, scheme string, c *policy.HTTPCheck) error {
 	start, ask := time.Now(), t.follow
 	if c.Roles != nil {
@@ -46,8 +47,7 @@ func (t *Target) http(ctx context.Context, scheme string, c *policy.HTTPCheck) e
 	return nil
 }
 
-// follow makes a request, and those that redirects lead to, each on a connection of
-// its own, and judges the last answer.
+// followRedirects makes a request, follows redirects on a new connection each, and checks the final response.
 func (t *Target) follow(ctx context.Context, scheme string, c *policy.HTTPCheck) error {
 	h, err := t.firstHop(scheme, c, c.Path)
 	if err != nil {
@@ -80,7 +80,8 @@ func (t *Target) follow(ctx context.Context, scheme string, c *policy.HTTPCheck)
 	}
 }
 
-// visit makes one request, whose answer can be read until read returns.
+// roundTrip makes one request on a new connection and passes the response to read. The body is readable until read
+// returns.
 func (t *Target) visit(ctx context.Context, h hop, c *policy.HTTPCheck, read func(*http.Response) error) error {
 	conn, err := t.dialTo(ctx, "tcp", h.host, h.port)
 	if err != nil {
@@ -122,7 +123,7 @@ func (t *Target) visit(ctx context.Context, h hop, c *policy.HTTPCheck, read fun
 	return nil
 }
 
-// drain gives the rest of a body a moment to arrive. Closing with unread data sends a reset, which servers log.
+// drainBody briefly waits for the rest of a body. Closing with unread data sends a reset, which servers log.
 func (t *Target) drain(ctx context.Context, conn net.Conn, body io.Reader) {
 	start, wait := time.Now(), 50*time.Millisecond
 	if deadline, ok := ctx.Deadline(); ok {
@@ -134,8 +135,8 @@ func (t *Target) drain(ctx context.Context, conn net.Conn, body io.Reader) {
 	t.Trace.aside += time.Since(start)
 }
 
-// http1 speaks HTTP/1.1 by hand: http.Transport goes on dialling after its
-// request is given up, and drains bodies.
+// exchangeHTTP1 sends an HTTP/1.1 request on conn and reads the response header. It avoids http.Transport, which keeps
+// dialling after its request is cancelled, and drains bodies.
 func (t *Target) http1(_ context.Context, conn net.Conn, req *http.Request) (*http.Response, error) {
 	err := req.Write(conn)
 	if err != nil && !errors.Is(err, syscall.EPIPE) && !errors.Is(err, syscall.ECONNRESET) { // it may have responded without reading
@@ -158,11 +159,13 @@ func (t *Target) http1(_ context.Context, conn net.Conn, req *http.Request) (*ht
 		}
 		return nil, known(err, policy.CauseProtocol, "not an HTTP response")
 	}
-	// The body is not closed: that would read it to its end. The connection is, which ends all.
+	// Closing the body would read it to its end, so the caller closes only the connection.
 	limit.N = math.MaxInt64
 	return resp, nil
 }
 
+// newRequest builds the request for a hop. It adds the monitor's headers, body and credentials only at the monitor's
+// own origin.
 func (t *Target) request(h hop, c *policy.HTTPCheck) (*http.Request, error) {
 	req := &http.Request{
 		Method: h.method, URL: h.url, Host: h.url.Host, Close: true, // RFC 9112 section 9.6
@@ -188,11 +191,12 @@ func (t *Target) request(h hop, c *policy.HTTPCheck) (*http.Request, error) {
 	return req, nil
 }
 
+// hasExpectedStatus reports whether the monitor accepts the response's status code.
 func hasStatus(resp *http.Response, c *policy.HTTPCheck) bool {
 	return slices.ContainsFunc(c.Status, func(r policy.StatusRange) bool { return r.Has(resp.StatusCode) })
 }
 
-// judge says what is wrong with an answer.
+// checkHTTPResponse returns an error unless the status, headers and body meet the monitor's conditions.
 func judge(resp *http.Response, c *policy.HTTPCheck) error {
 	if !hasStatus(resp, c) {
 		return fail(policy.CauseStatus, uint16(resp.StatusCode), "status %d, expected %s", resp.StatusCode, either(c.Status))
@@ -201,7 +205,7 @@ func judge(resp *http.Response, c *policy.HTTPCheck) error {
 		return err
 	}
 	if c.Body == nil {
-		if c.MaxLatency > 0 { // which includes the body, however that ends
+		if c.MaxLatency > 0 { // latency includes the body, even a broken one
 			if _, err := io.CopyN(io.Discard, resp.Body, maxBody); os.IsTimeout(err) {
 				return err
 			}
@@ -215,8 +219,8 @@ func judge(resp *http.Response, c *policy.HTTPCheck) error {
 	return judgeBody(text, c.Body)
 }
 
-// answerError hides what the parser quotes: an answer's text, which may be that
-// of any service on any port, is nobody's business (S-16).
+// sanitizeHTTPError removes any response text that the parser quotes in err. That text could come from any service on
+// any port, and must not leak (S-16).
 func answerError(err error) error {
 	if err == nil {
 		return nil
@@ -224,7 +228,7 @@ func answerError(err error) error {
 	return known(err, policy.CauseProtocol, "not an HTTP response")
 }
 
-// either lists statuses as "200 or 204".
+// formatStatuses formats a list of statuses as "200 or 204".
 func either(list []policy.StatusRange) string {
 	text := make([]string, len(list))
 	for i, r := range list {

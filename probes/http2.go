@@ -12,14 +12,14 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// http2 makes one request by HTTP/2 on a connection of its own, which ends with
-// it: the transport has no other to dial, since the one it is given is all there is.
+// exchangeHTTP2 sends one HTTP/2 request on conn. The transport cannot dial any other connection, and ends when conn is
+// closed.
 func (t *Target) http2(ctx context.Context, conn net.Conn, req *http.Request) (*http.Response, error) {
 	cc, err := h2(ctx, conn, net.JoinHostPort(req.URL.Hostname(), strconv.Itoa(urlPort(req.URL))))
 	if err != nil {
 		return nil, err
 	}
-	req.Close = false // a header of HTTP/1.1
+	req.Close = false // only for HTTP/1.1
 	sent := time.Now()
 	resp, err := cc.RoundTrip(req.WithContext(ctx))
 	if err != nil {
@@ -34,7 +34,7 @@ const (
 	maxFrame = 16 << 10 // the protocol's default
 )
 
-// h2 speaks HTTP/2 on a connection. It ends when the connection is closed.
+// newHTTP2Conn starts an HTTP/2 client on conn. The client ends when conn is closed.
 func h2(ctx context.Context, conn net.Conn, address string) (*http.ClientConn, error) {
 	if secure, ok := conn.(*tls.Conn); ok && secure.ConnectionState().NegotiatedProtocol != "h2" {
 		return nil, fail(policy.CauseProtocol, 0, "the server does not speak HTTP/2 (ALPN)")

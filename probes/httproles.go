@@ -10,8 +10,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// httpRoles asks a database's agent what the server beside it is. Patroni says it in its answers' body, whatever their
-// status; of others the statuses of the two paths tell.
+// detectHTTPRole finds a database's role from the HTTP agent beside it. Patroni reports the role in its response body,
+// whatever the status code. For other agents, the status codes of the two paths decide.
 func (t *Target) httpRoles(ctx context.Context, scheme string, c *policy.HTTPCheck) error {
 	is, first, body, err := t.claims(ctx, scheme, c, c.Roles.Primary)
 	if err != nil {
@@ -44,11 +44,12 @@ func (t *Target) httpRoles(ctx context.Context, scheme string, c *policy.HTTPChe
 		s.why = "it has the tag noloadbalance"
 	}
 	err = t.judge(s, policy.RoleObserve, 0)
-	t.Trace.Standing.Lagging = !is // by the bound that its path has
+	t.Trace.Standing.Lagging = !is // the replica path applies its own lag limit
 	return err
 }
 
-// claims says whether a path answers with a status that is wanted.
+// getRolePath requests a role's path. It reports whether the monitor accepts the status code, and returns the status
+// and body.
 func (t *Target) claims(ctx context.Context, scheme string, c *policy.HTTPCheck, path string) (is bool, status int, body []byte, err error) {
 	h, err := t.firstHop(scheme, c, path)
 	if err != nil {
@@ -64,7 +65,7 @@ func (t *Target) claims(ctx context.Context, scheme string, c *policy.HTTPCheck,
 	return is, status, body, err
 }
 
-// patroni is what Patroni's REST API says of its PostgreSQL, at every path of a health check.
+// patroniStatus is the state of a PostgreSQL server, as Patroni's REST API returns it at every health check path.
 type patroni struct {
 	State       string `json:"state"`
 	Role        string `json:"role"`
@@ -80,12 +81,13 @@ type patroni struct {
 	} `json:"tags"`
 }
 
-// The roles that Patroni knows, by what they are here.
+// Patroni's role names, grouped into primary and replica roles.
 var (
 	patroniPrimary = []string{"master", "primary", "promoted"}
 	patroniReplica = []string{"replica", "standby_leader", "demoted", "uninitialized"}
 )
 
+// parsePatroniStatus parses a response body. ok is false if it is not from Patroni.
 func readPatroni(body []byte) (p patroni, ok bool) {
 	err := json.Unmarshal(body, &p)
 	return p, err == nil && p.State != "" && (p.primary() || slices.Contains(patroniReplica, p.Role))
@@ -93,6 +95,7 @@ func readPatroni(body []byte) (p patroni, ok bool) {
 
 func (p patroni) primary() bool { return slices.Contains(patroniPrimary, p.Role) }
 
+// replication converts Patroni's status to a replicationState.
 func (p patroni) standing() standing {
 	s := standing{Standing: policy.Standing{Role: policy.RolePrimary, Term: p.Timeline, Cluster: clusterOf(p.System)}}
 	if p.primary() {

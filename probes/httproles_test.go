@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// A mock of Patroni's REST API: bodies and statuses as its documentation and version 3.0.2 have them.
+// The mock's bodies and statuses follow Patroni's documentation and version 3.0.2.
 func TestHTTPRolesOfPatroni(t *testing.T) {
 	const member = `"server_version": 150005, "dcs_last_seen": 1766422113, "database_system_identifier": "7268616322854375442", "patroni": {"version": "3.0.2", "scope": "orders"}`
 	const replica = `{"state": "running", "role": "replica", "timeline": 3, "xlog": {"received_location": 67419584, "replayed_location": 67419584, "paused": false}, ` + member
@@ -55,7 +55,7 @@ func TestHTTPRolesOfPatroni(t *testing.T) {
 	}
 }
 
-// A replica of Patroni 3.1 and later says whether it streams, so that its lag is known.
+// From Patroni 3.1, a replica reports whether it is streaming, so its lag is known.
 func TestHTTPRolesLag(t *testing.T) {
 	for state, want := range map[string]policy.Duration{"streaming": 0, "in archive recovery": policy.LagUnknown} {
 		at := serve(t, func(w http.ResponseWriter, _ *http.Request) {

@@ -2,9 +2,8 @@ package probes
 
 import "context"
 
-// probeHTTPS makes an HTTP request over TLS. The certificate must be valid for the
-// server name asked for, which is the monitor's sni, host, or the endpoint's own
-// host or address, unless the monitor is insecure.
+// probeHTTPS makes an HTTP request over TLS. Unless the monitor is insecure, the certificate must be valid for the
+// server name: the monitor's sni, else its host, else the endpoint's host or address.
 func probeHTTPS(ctx context.Context, t *Target) error {
 	return t.http(ctx, "https", t.Check.Monitor.HTTPS)
 }

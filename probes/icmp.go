@@ -16,8 +16,8 @@ import (
 	"golang.org/x/net/ipv6"
 )
 
-// probeICMP sends an echo request and waits for its reply. Whoever may neither use
-// the kernel's ping sockets nor raw ones cannot know, and says so.
+// probeICMP sends an echo request and waits for its reply. If the process may use neither ping sockets nor raw sockets,
+// it reports that the probe was not sent.
 func probeICMP(ctx context.Context, t *Target) error {
 	addr, err := t.resolve(ctx, 0)
 	if err != nil {
@@ -35,7 +35,7 @@ func probeICMP(ctx context.Context, t *Target) error {
 		}
 	}
 	token := make([]byte, 24)
-	_, _ = rand.Read(token) // never fails: it ends the program rather
+	_, _ = rand.Read(token) // crashes rather than fail
 	id := int(token[0])<<8 | int(token[1])
 	m := icmp.Message{Type: ipv4.ICMPTypeEcho, Body: &icmp.Echo{ID: id, Seq: 1, Data: token}}
 	if addr.Is6() {
@@ -66,7 +66,7 @@ func probeICMP(ctx context.Context, t *Target) error {
 	}
 }
 
-// isEchoReply reports whether packet answers our request. It goes by the token, because ping sockets choose the id.
+// isEchoReply reports whether packet answers our request. It matches on the token, because ping sockets choose the ID.
 // Other messages are not parsed: a raw socket receives those of the whole host.
 func isEchoReply(packet []byte, v6 bool, token []byte) bool {
 	reply := byte(ipv4.ICMPTypeEchoReply)

@@ -22,9 +22,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
+// loopbackGuard allows probes of loopback addresses.
 var loopback = Guard{Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8"), netip.MustParsePrefix("::1/128")}}
 
-// target is a check of a listener on loopback that may be probed.
+// newTarget returns a Target that probes a loopback address with monitor m.
 func target(t *testing.T, address string, m policy.Monitor) Target {
 	t.Helper()
 	host, port, err := net.SplitHostPort(address)
@@ -44,7 +45,7 @@ func target(t *testing.T, address string, m policy.Monitor) Target {
 	}
 }
 
-// once makes one probe.
+// probeOnce runs one probe with the monitor's timeout.
 func once(t *testing.T, to Target) policy.Sample {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Duration(to.Check.Monitor.Timeout))
@@ -66,7 +67,7 @@ func wantError(t *testing.T, s policy.Sample, text string) {
 	}
 }
 
-// serve starts an HTTP server and gives its address.
+// serveHTTP starts an HTTP server and returns its address.
 func serve(t *testing.T, h http.HandlerFunc) string {
 	t.Helper()
 	s := httptest.NewServer(h)
@@ -74,7 +75,7 @@ func serve(t *testing.T, h http.HandlerFunc) string {
 	return s.Listener.Addr().String()
 }
 
-// talk starts a TCP server that does as told with each connection.
+// serveTCP starts a TCP server that passes each connection in turn to handle, and returns its address.
 func talk(t *testing.T, with func(net.Conn)) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -97,7 +98,7 @@ func talk(t *testing.T, with func(net.Conn)) string {
 	return l.Addr().String()
 }
 
-// closed is an address on which nothing listens.
+// closedAddr returns an address on which nothing listens.
 func closed(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -110,7 +111,7 @@ func closed(t *testing.T) string {
 
 var httpCheck = policy.Monitor{HTTP: &policy.HTTPCheck{}}
 
-// Every kind of monitor has its probe, but for signals, which come from outside.
+// Every kind of monitor has a probe, except signals, which come from outside.
 func TestEveryMonitorHasItsProbe(t *testing.T) {
 	monitor := reflect.TypeFor[policy.Monitor]()
 	for i := range monitor.NumField() {
@@ -224,7 +225,7 @@ func TestEachProbeHasItsConnection(t *testing.T) {
 	}
 	s.Start()
 	defer s.Close()
-	t.Setenv("HTTP_PROXY", "http://"+closed(t)) // must not be looked at
+	t.Setenv("HTTP_PROXY", "http://"+closed(t)) // must be ignored
 	for range 3 {
 		wantOK(t, once(t, target(t, s.Listener.Addr().String(), httpCheck)))
 	}
@@ -246,7 +247,7 @@ func TestRedirectsAreNotFollowed(t *testing.T) {
 	}
 }
 
-// skipRequest reads a request to its end.
+// skipRequest reads an HTTP request up to the end of its header.
 func skipRequest(c net.Conn) {
 	r := bufio.NewReader(c)
 	for {
@@ -257,7 +258,7 @@ func skipRequest(c net.Conn) {
 	}
 }
 
-// waitClosed blocks until the other side gives up.
+// waitClosed discards input until the peer closes the connection.
 func waitClosed(c net.Conn) { io.Copy(io.Discard, c) }
 
 func TestHTTPAnswers(t *testing.T) {
@@ -350,7 +351,7 @@ func TestHTTPS(t *testing.T) {
 			w.WriteHeader(http.StatusMisdirectedRequest)
 		}
 	}))
-	s.Config.ErrorLog = log.New(io.Discard, "", 0) // it complains of handshakes that are meant to fail
+	s.Config.ErrorLog = log.New(io.Discard, "", 0) // some handshakes are meant to fail
 	s.StartTLS()
 	defer s.Close()
 	at := s.Listener.Addr().String()

@@ -39,6 +39,7 @@ func rsaIdentity(t *testing.T, alternativeNames ...string) string {
 		string(pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(key)}))
 }
 
+// wantErrorContaining fails the test unless the probe failed with an error that contains all parts.
 func wantMention(t *testing.T, s policy.Sample, parts ...string) {
 	t.Helper()
 	for _, part := range parts {

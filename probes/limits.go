@@ -10,13 +10,13 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// maxSession is the most that a probe reads from one TCP connection, in bytes, including TLS.
-// Every length prefix is checked against it, or a lower limit, before anything is allocated.
+// maxSessionBytes is the most that a probe reads from one TCP connection, including TLS. Every length prefix is checked
+// against it, or a lower limit, before anything is allocated.
 const maxSession = 1 << 20
 
 var errTooMuch = fail(policy.CauseProtocol, 0, "the server sends more than %d KiB", maxSession>>10)
 
-// limitedConn fails with errTooMuch after maxSession bytes.
+// limitedConn fails with errSessionLimit after maxSessionBytes.
 type limitedConn struct {
 	net.Conn
 	read atomic.Int64 // drivers also read from their own goroutines
@@ -34,7 +34,7 @@ func (c *limitedConn) Read(b []byte) (int, error) {
 
 const parserFailed = "invalid response, which could not be parsed by "
 
-// contain calls f, and turns a panic into an error. It is the last defence: it cannot catch a failed allocation or a
+// catchPanic calls f, and turns a panic into an error. It is the last defence: it cannot catch a failed allocation or a
 // panic in another goroutine. The error names the function, but not the panic's value, which may quote the response.
 func contain(f func() error) (err error) {
 	defer func() {
@@ -57,7 +57,7 @@ func panicSite() string {
 	}
 }
 
-// failed is like explain, but also counts an invalid response under kind.
+// explainAndCount is like explainError, but also counts an invalid response in the metrics, under kind.
 func (t *Target) failed(kind string, err error) failure {
 	f := explain(err, t)
 	if f.cause == policy.CauseProtocol && t.prober != nil {

@@ -19,7 +19,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// TestHostileResponses plays the most expensive responses known. replayer.run checks the allocation bound.
+// TestHostileResponses replays the most expensive responses known. replayer.run checks the allocation bound.
 func TestHostileResponses(t *testing.T) {
 	const ok = "HTTP/1.1 200 OK\r\n"
 	hello := mysqlHello("mysql_native_password")

@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/document"
 )
 
-// Every kind has an example in the manual, and each example is one that can be applied.
+// docs/monitors.md has an example of every kind of probe, and each example is valid.
 func TestExamplesOfTheManual(t *testing.T) {
 	page, err := os.ReadFile("../docs/monitors.md")
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// metrics counts probes. Labels are the kinds of probes and three results: no
-// target has a series of its own, or a big configuration would be a big scrape.
+// metrics holds the Prober's Prometheus metrics. They are labelled by probe kind and result, never by target, so that a
+// large configuration does not cause a large scrape.
 type metrics struct {
 	samples    *prometheus.CounterVec
 	duration   *prometheus.HistogramVec
@@ -62,7 +62,7 @@ func newMetrics(kinds map[string]Kind, p *Prober) *metrics {
 	}
 	for kind := range kinds {
 		for _, result := range []string{"ok", "failed", "refused"} {
-			m.samples.WithLabelValues(kind, result) // there from the start, at zero
+			m.samples.WithLabelValues(kind, result) // export the series at zero from the start
 		}
 		m.duration.WithLabelValues(kind)
 		m.invalid.WithLabelValues(kind)
@@ -93,7 +93,7 @@ func (m *metrics) observe(kind string, s policy.Sample) {
 	}
 }
 
-// opinionCount counts opinions when it is asked.
+// opinionCollector counts the Prober's opinions by status at each scrape.
 type opinionCount struct {
 	p    *Prober
 	desc *prometheus.Desc

@@ -16,11 +16,11 @@ const notMongoDB = "not a MongoDB response"
 
 var errNotMongoDB = fail(policy.CauseProtocol, 0, "%s", notMongoDB)
 
-// hello is what a server answers to the command of that name, which it does without a login.
+// mongoHello is MongoDB's response to the hello command, which needs no login.
 type hello struct {
 	OK         float64       `bson:"ok"`
 	Writable   bool          `bson:"isWritablePrimary"`
-	Master     bool          `bson:"ismaster"` // its name before there was hello
+	Master     bool          `bson:"ismaster"` // the isMaster command's name for Writable
 	Secondary  bool          `bson:"secondary"`
 	Arbiter    bool          `bson:"arbiterOnly"`
 	Hidden     bool          `bson:"hidden"`
@@ -34,7 +34,8 @@ type hello struct {
 	} `bson:"lastWrite"`
 }
 
-// probeMongoDB asks a server what it is. Drivers would go on to all members of its replica set.
+// probeMongoDB asks one server for its role. It uses no driver, because drivers connect to all members of the replica
+// set.
 func probeMongoDB(ctx context.Context, t *Target) error {
 	c := t.Check.Monitor.MongoDB
 	conn, err := t.dial(ctx, c.Port)
@@ -50,7 +51,7 @@ func probeMongoDB(ctx context.Context, t *Target) error {
 	}
 	var h hello
 	sent := time.Now()
-	for _, command := range []string{"hello", "isMaster"} { // servers before 4.4.2 know the second alone
+	for _, command := range []string{"hello", "isMaster"} { // servers before 4.4.2 support only isMaster
 		if h, err = askMongoDB(conn, command); err != nil {
 			return err
 		}
@@ -76,6 +77,7 @@ func probeMongoDB(ctx context.Context, t *Target) error {
 	return t.judge(s, c.Role, c.MaxLag)
 }
 
+// replication derives the server's role, term and lag from the response.
 func (h *hello) standing() (s standing) {
 	if h.Set != "" {
 		s.Cluster = clusterOf("mongodb " + h.Set)
@@ -83,7 +85,7 @@ func (h *hello) standing() (s standing) {
 	switch {
 	case h.Writable || h.Master:
 		s.Role = policy.RolePrimary
-		s.Term = binary.BigEndian.Uint64(h.ElectionID[4:]) // the rest is the same in each election
+		s.Term = binary.BigEndian.Uint64(h.ElectionID[4:]) // the first four bytes never change
 	case h.Hidden:
 		s.why = "is a hidden member, which serves no clients; remove it from the pool"
 	case h.Secondary:
@@ -107,11 +109,11 @@ func (h *hello) standing() (s standing) {
 	return s
 }
 
-// askMongoDB sends a command in an OP_MSG, and reads the document that comes back in one.
+// sendMongoHello sends a hello or isMaster command in an OP_MSG, and parses the response.
 func askMongoDB(conn net.Conn, command string) (h hello, err error) {
 	const (
 		opMsg = 2013
-		head  = 16 + 4 + 1 // length, request, response and kind of message; flags; a section that is one document
+		head  = 16 + 4 + 1 // header (length, request ID, response ID, opcode), flags, section kind
 	)
 	document, err := bson.Marshal(bson.D{{Key: command, Value: 1}, {Key: "$db", Value: "admin"}})
 	if err != nil {
@@ -136,7 +138,7 @@ func askMongoDB(conn net.Conn, command string) (h hello, err error) {
 	if _, err := io.ReadFull(conn, document); err != nil {
 		return h, known(err, policy.CauseProtocol, notMongoDB)
 	}
-	if len(document) < 4 || uint64(order.Uint32(document)) > uint64(len(document)) { // a checksum may stand behind it
+	if len(document) < 4 || uint64(order.Uint32(document)) > uint64(len(document)) { // a checksum may follow
 		return h, errNotMongoDB
 	}
 	if err := bson.Unmarshal(document[:order.Uint32(document)], &h); err != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// mongo is a mock of a server that answers hello, or isMaster alone, with a document as MongoDB's manual has them.
+// mongoMock returns a handler that answers one command, hello or isMaster, with document, and rejects all others.
 func mongo(command string, document bson.D) func(net.Conn) {
 	return func(c net.Conn) {
 		defer waitClosed(c)
@@ -30,7 +30,7 @@ func mongo(command string, document bson.D) func(net.Conn) {
 			}
 			b, _ := bson.Marshal(answer)
 			binary.LittleEndian.PutUint32(head, uint32(21+len(b)))
-			copy(head[8:12], head[4:8]) // the request that it answers
+			copy(head[8:12], head[4:8]) // the ID of the request
 			_, _ = c.Write(append(head, b...))
 		}
 	}

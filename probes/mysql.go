@@ -37,7 +37,7 @@ func probeMySQL(ctx context.Context, t *Target) error {
 		filter.Conn, err = s.dial(ctx, network, addr)
 		return filter, err
 	}
-	cfg.Logger = &mysql.NopLogger{} // it would tell what the server sent
+	cfg.Logger = &mysql.NopLogger{} // the driver would log the server's data
 	connector, err := mysql.NewConnector(cfg)
 	if err != nil {
 		return refuse("not probed: the driver rejects the monitor's connection settings")
@@ -65,7 +65,7 @@ func probeMySQL(ctx context.Context, t *Target) error {
 // maxMySQLRows is the most replication channels that MySQL allows. No other result is as long.
 const maxMySQLRows = 256
 
-// mysqlRows gives the rows of a result by the names of their columns in lower case.
+// mysqlRows runs a query and returns each row as a map from lower-case column name to value.
 func mysqlRows(ctx context.Context, conn driver.Conn, query string) ([]map[string]string, error) {
 	rows, err := conn.(driver.QueryerContext).QueryContext(ctx, query, nil)
 	if err != nil {
@@ -103,7 +103,7 @@ func mysqlRows(ctx context.Context, conn driver.Conn, query string) ([]map[strin
 
 const notMySQL = "not a MySQL response"
 
-// serverError is an error that a MySQL server answered with, in our words.
+// mysqlServerError is an error response from a MySQL server, with its number and our own message.
 type serverError struct {
 	error
 	number uint16
@@ -111,12 +111,13 @@ type serverError struct {
 
 func (e *serverError) Unwrap() error { return e.error }
 
+// hasMySQLErrorNumber reports whether err is a server's error response with the given number.
 func isMySQL(err error, number uint16) bool {
 	var e *serverError
 	return errors.As(err, &e) && e.number == number
 }
 
-// mysqlError has words for the server's errors by their numbers; their text stays out.
+// mysqlError translates a driver error, or a server error by its number. It does not quote the server's message.
 func mysqlError(err error) error {
 	var e *mysql.MySQLError
 	switch {

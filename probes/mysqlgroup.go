@@ -37,7 +37,8 @@ func mysqlGroupMember(ctx context.Context, conn driver.Conn, standalone bool) (b
 	return false, fail(policy.CauseContent, 0, "the server is not an online member of its replication group, or cannot reach a majority")
 }
 
-// mysqlSecondary returns the standing of a group's secondary. Its lag is the age of the oldest transaction being applied.
+// mysqlSecondaryState returns the replication state of a group's secondary. Its lag is the age of the oldest
+// transaction being applied.
 func mysqlSecondary(ctx context.Context, conn driver.Conn) (standing, error) {
 	s := standing{Standing: policy.Standing{Role: policy.RoleReplica}}
 	s.why = "grant the user SELECT on performance_schema.replication_applier_status_by_worker"

@@ -13,10 +13,11 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// mysqlFilter is the driver's connection to a server. It handles TLS itself, so that it sees every packet, and has two jobs.
+// mysqlFilter is the driver's connection to a server. It handles TLS itself, so that it sees every packet, and has two
+// jobs.
 //
-// It keeps the password from unverified servers. The driver would send it to whoever asks, either inside TLS or encrypted
-// with a key of the server's choice.
+// It keeps the password from unverified servers. The driver would send it to any server that asks, either inside TLS or
+// encrypted with a key of the server's choice.
 //
 // It also rejects packets that the driver would trust: a short one panics during login, which leaks a goroutine even if
 // recovered, and a column count is allocated unchecked.
@@ -35,7 +36,7 @@ type mysqlFilter struct {
 	err       error  // why the filter ended the session; the driver reports only a bad connection
 }
 
-// mysqlPhase says what the server's next packet is.
+// mysqlPhase identifies the kind of packet that the server sends next.
 type mysqlPhase int
 
 const (
@@ -56,7 +57,7 @@ const (
 	mysqlErr        = 0xff
 
 	// What follows mysqlMoreData in caching_sha2_password.
-	mysqlFast = 0x03 // the proof was enough
+	mysqlFast = 0x03 // the challenge response was enough
 	mysqlFull = 0x04 // the server wants the password
 
 	maxLogin        = 16 << 10 // bytes in a login packet
@@ -84,7 +85,7 @@ func (c *mysqlFilter) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-// next reads a packet, and leaves it in c.rest if the driver is to see it.
+// readPacket reads and validates a packet, and leaves it in c.unread if the driver should see it.
 func (c *mysqlFilter) next() error {
 	var head [4]byte
 	if _, err := io.ReadFull(c.Conn, head[:]); err != nil {
@@ -106,7 +107,7 @@ func (c *mysqlFilter) next() error {
 	case c.phase == mysqlGreeting:
 		c.phase = mysqlLogin
 		body, err = c.greeting(body)
-	case body[0] == mysqlOK: // after two counts comes the status; no statement of ours has several results
+	case body[0] == mysqlOK: // the status follows two counts; no probe query has several results
 		if size < 5 || body[1] > 250 || body[2] > 250 || body[3]&mysqlMoreResults != 0 {
 			err = errNotMySQL
 		}
@@ -123,12 +124,13 @@ func (c *mysqlFilter) next() error {
 	return err
 }
 
+// mysqlPacket prefixes body with its length and sequence number.
 func mysqlPacket(seq byte, body []byte) []byte {
 	n := len(body)
 	return append(append(make([]byte, 0, 4+n), byte(n), byte(n>>8), byte(n>>16), seq), body...)
 }
 
-// greeting checks the server's first packet, and returns what the driver is to see of it.
+// filterGreeting validates the server's first packet, and returns the version to pass to the driver.
 func (c *mysqlFilter) greeting(body []byte) ([]byte, error) {
 	const capabilities, plugin = 13, 44 // offsets from the end of the server's version
 	_, rest, _ := bytes.Cut(body, []byte{0})
@@ -138,13 +140,13 @@ func (c *mysqlFilter) greeting(body []byte) ([]byte, error) {
 	if c.startTLS != nil && binary.LittleEndian.Uint16(rest[capabilities:])&mysqlSSL == 0 {
 		return nil, errNoTLS
 	}
-	if bytes.HasPrefix(rest[plugin:], []byte("sha256_password")) { // make the server ask for it in a switch, which login handles
+	if bytes.HasPrefix(rest[plugin:], []byte("sha256_password")) { // force an auth switch, which filterLogin handles
 		return append(body[:len(body)-len(rest)+plugin], "mysql_native_password\x00"...), nil
 	}
 	return body, nil
 }
 
-// login checks an authentication packet. It returns nil if it has answered the packet itself.
+// filterLogin validates an authentication packet. It returns nil if it has answered the packet itself.
 func (c *mysqlFilter) login(body []byte, seq byte) ([]byte, error) {
 	switch {
 	case body[0] == mysqlAuthSwitch:
@@ -182,7 +184,7 @@ func (c *mysqlFilter) login(body []byte, seq byte) ([]byte, error) {
 	return nil, errKeyNotPinned
 }
 
-// Write sends one packet of the driver's.
+// Write sends one packet from the driver, starting TLS or substituting the password as needed.
 func (c *mysqlFilter) Write(b []byte) (int, error) {
 	if len(b) < 4 {
 		return c.Conn.Write(b)
@@ -191,7 +193,7 @@ func (c *mysqlFilter) Write(b []byte) (int, error) {
 	switch {
 	case seq == 0: // a command
 		c.phase, c.ahead = mysqlResultHeader, 0
-	case c.startTLS != nil && len(body) >= 32: // the request for TLS is the start of the driver's first packet
+	case c.startTLS != nil && len(body) >= 32: // the TLS request is a prefix of the driver's first packet
 		binary.LittleEndian.PutUint32(body, binary.LittleEndian.Uint32(body)|mysqlSSL)
 		if _, err := c.Conn.Write(mysqlPacket(seq, body[:32])); err != nil {
 			return 0, err

@@ -10,8 +10,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// mysqlStanding asks for the role. Who replicates is a replica, whatever read_only says: MariaDB's replicas take writes by default.
-// The exception is the writable half of a pair that replicates both ways.
+// mysqlReplication queries a server's role and lag. A server that replicates counts as a replica regardless of
+// read_only, because MariaDB's replicas accept writes by default. The exception is the writable half of a pair that
+// replicates both ways.
 func (t *Target) mysqlStanding(ctx context.Context, conn driver.Conn, role string) (standing, error) {
 	var s standing
 	is, err := mysqlShow(ctx, conn, mysqlSelf)
@@ -21,7 +22,7 @@ func (t *Target) mysqlStanding(ctx context.Context, conn driver.Conn, role strin
 	if is["version"] == "" {
 		return s, errNotMySQL
 	}
-	if is["wsrep_on"] == "ON" { // a member that its cluster has left behind lets users in, and refuses to read tables
+	if is["wsrep_on"] == "ON" { // an out-of-sync Galera member accepts logins but refuses to read tables
 		status, err := mysqlShow(ctx, conn, "SHOW GLOBAL STATUS LIKE 'wsrep_ready'")
 		if err != nil {
 			return s, err
@@ -30,11 +31,11 @@ func (t *Target) mysqlStanding(ctx context.Context, conn driver.Conn, role strin
 			return s, fail(policy.CauseContent, 0, "the server is not part of its Galera cluster, or has not caught up")
 		}
 	}
-	writes := !mysqlOn(is["read_only"]) && !mysqlOn(is["innodb_read_only"]) // super_read_only sets the first; Aurora's readers have the second alone
+	writes := !mysqlOn(is["read_only"]) && !mysqlOn(is["innodb_read_only"]) // super_read_only sets the first; Aurora's readers set only the second
 	sources, err := mysqlSources(ctx, conn, strings.Contains(is["version"], "MariaDB"))
 	denied, rds := isMySQL(err, mysqlDenied), strings.HasPrefix(is["datadir"], "/rdsdbdata/")
 	switch {
-	case !writes && (is["aurora_version"] != "" || denied && rds): // Aurora's readers share its storage; RDS for MariaDB lets nobody ask
+	case !writes && (is["aurora_version"] != "" || denied && rds): // Aurora's readers share storage; RDS for MariaDB denies the query
 		s.Role, s.why = policy.RoleReplica, "the service does not report it"
 		return s, nil
 	case denied && (rds || role == policy.RolePrimary):
@@ -75,7 +76,7 @@ func (t *Target) mysqlStanding(ctx context.Context, conn driver.Conn, role strin
 	return s, nil
 }
 
-// mysqlSelf asks a server for what it is.
+// mysqlVariablesQuery reads the variables that determine a server's flavour and role.
 const mysqlSelf = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'read_only', 'innodb_read_only', 'wsrep_on', 'datadir', 'aurora_version', " +
 	"'server_id', 'group_replication_group_name')"
 
@@ -93,7 +94,7 @@ func mysqlID(text string) uint32 {
 	return uint32(id)
 }
 
-// mysqlShow gives what a SHOW answers that has names and values.
+// mysqlShow runs a SHOW statement that lists names and values, and returns them by lower-case name.
 func mysqlShow(ctx context.Context, conn driver.Conn, statement string) (map[string]string, error) {
 	rows, err := mysqlRows(ctx, conn, statement)
 	is := map[string]string{}
@@ -103,8 +104,8 @@ func mysqlShow(ctx context.Context, conn driver.Conn, statement string) (map[str
 	return is, err
 }
 
-// add takes a source of a server's into account. It reports whether the source makes the server a replica, and
-// whether replication from it is running.
+// addMySQLSource merges one replication source's status row into s. It reports whether the source makes the server a
+// replica, and whether replication from it is running.
 func (s *standing) add(source map[string]string, writes bool) (counts, running bool) {
 	state := func(thread string) string {
 		return source["replica_"+thread+"_running"] + source["slave_"+thread+"_running"]
@@ -112,12 +113,12 @@ func (s *standing) add(source map[string]string, writes bool) (counts, running b
 	io, sql := state("io"), state("sql")
 	failed := source["last_sql_errno"] != "" && source["last_sql_errno"] != "0"
 	if writes && io == "No" && sql == "No" && !failed {
-		return false, false // somebody has stopped it and opened the server for writes: it is promoted, and has its source in its memory still
+		return false, false // promoted: stopped and made writable, though the source is still configured
 	}
 	s.Role = policy.RoleReplica
 	seconds, err := strconv.Atoi(source["seconds_behind_source"] + source["seconds_behind_master"])
 	switch {
-	case s.why != "": // by another source
+	case s.why != "": // another source has set it
 	case io != "Yes" || sql != "Yes":
 		s.why = "its replication is not running"
 		s.stopped = fail(policy.CauseRole, 0, "%s", s.why)
@@ -130,7 +131,8 @@ func (s *standing) add(source map[string]string, writes bool) (counts, running b
 	return true, io == "Yes" && sql == "Yes"
 }
 
-// mysqlSources lists what a server replicates from: named connections of MariaDB's too, which the plain statements leave out.
+// mysqlSources returns a server's replication sources. It includes MariaDB's named connections, which the plain
+// statements omit.
 func mysqlSources(ctx context.Context, conn driver.Conn, maria bool) (rows []map[string]string, err error) {
 	statements := []string{"SHOW REPLICA STATUS", "SHOW SLAVE STATUS"} // MySQL from 8.0.22, and before
 	if maria {
@@ -143,14 +145,14 @@ func mysqlSources(ctx context.Context, conn driver.Conn, maria bool) (rows []map
 	}
 	list := rows[:0]
 	for _, r := range rows {
-		if !strings.HasPrefix(r["channel_name"], "group_replication_") { // with it a member of a group once caught up
+		if !strings.HasPrefix(r["channel_name"], "group_replication_") { // Group Replication's own channels, such as for recovery
 			list = append(list, r)
 		}
 	}
 	return list, err
 }
 
-// Numbers of errors of MySQL's.
+// MySQL error numbers.
 const (
 	mysqlUnknown = 1064 // the server does not know the statement
 	mysqlDenied  = 1227

@@ -17,7 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
-// TestNginx probes HTTP/1.1, HTTP/2 in clear and over TLS, and redirects.
+// TestNginx probes HTTP/1.1, HTTP/2 with and without TLS, and redirects.
 func TestNginx(t *testing.T) {
 	program, dir := peertest.Program(t, "nginx"), peertest.Dir(t, "")
 	cert, roots := certificate(t, time.Hour)
@@ -126,7 +126,7 @@ http {
 			}
 		})
 	}
-	// Where a redirect leads is judged like any target.
+	// The Guard also applies to the target of a redirect.
 	m := policy.Monitor{HTTP: &check{Path: "/inside", FollowRedirects: 1}}
 	to := target(t, net.JoinHostPort(peertest.Host, strconv.Itoa(one)), m)
 	to.Guard.Allow = nil
@@ -136,7 +136,7 @@ http {
 	}
 }
 
-// hostPrefix is where servers of peertest listen, and nothing else.
+// peerHostPrefix returns the prefix that contains only peertest.Host.
 func hostPrefix(t *testing.T) netip.Prefix {
 	t.Helper()
 	return netip.PrefixFrom(netip.MustParseAddr(peertest.Host), 32)

@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// notes is what a Prober remembers of a target between probes. It is guarded by the Prober's lock.
+// probeNotes holds the findings that a Prober keeps about a target between probes. The Prober's lock guards it.
 type notes struct {
 	mysql     mysqlLinks
 	elsewhere string // the steered name that the last probe was redirected to, if the target does not serve it
@@ -21,8 +21,8 @@ type mysqlLinks struct {
 	running  []uint32 // the sources that it replicates from now
 }
 
-// activeOfPair records a server's links, and reports whether all of its sources are read-only members of its pool that
-// replicate from it. A member that no longer responds counts as it was last seen, so that the loss of the passive
+// isActiveOfPair records a server's links, and reports whether all of its sources are read-only members of its pool
+// that replicate from it. A member that no longer responds counts as it was last seen, so that the loss of the passive
 // server does not demote the active one. p may be nil.
 func (p *Prober) activeOfPair(check string, own mysqlLinks, sources []uint32) bool {
 	if p == nil {
@@ -84,7 +84,7 @@ func (p *Prober) noteRedirect(check, name string) {
 	}
 }
 
-// Warning says why the probes of a check may say nothing about its endpoint. It is usually empty.
+// Warning returns a message if redirects make a check probe servers other than its endpoint, and "" otherwise.
 func (p *Prober) Warning(check string) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()

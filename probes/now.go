@@ -8,20 +8,20 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Bounds on probes that somebody asks for: they must not become a way to load a target (S-17).
+// Limits on on-demand probes, which must not become a way to overload a target (S-17).
 const (
-	nowEvery  = time.Second // at least, between two of one endpoint
-	nowAtOnce = 10          // of one node
+	nowEvery  = time.Second // minimum gap between probes of one endpoint
+	nowAtOnce = 10          // concurrent probes per vantage
 )
 
-// asked counts the probes that somebody asked for.
+// onDemandLimiter enforces the limits on on-demand probes.
 type asked struct {
 	mu      sync.Mutex
 	running int
-	last    map[string]time.Time // by endpoint; those within nowEvery
+	last    map[string]time.Time // by endpoint, within the last onDemandInterval
 }
 
-// begin takes a turn, or says why there is none.
+// acquire reserves a probe of endpoint, or returns a TooMany error. After success the caller must call release.
 func (a *asked) begin(endpoint string, now time.Time) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -50,9 +50,8 @@ func (a *asked) end() {
 	a.running--
 }
 
-// Now makes one probe of a check at once, under the same Guard as all others. It
-// counts for no opinion and is not remembered. It fails with TooMany when the
-// endpoint was probed so within the last second, or ten such probes are running.
+// Now probes a check once, immediately, subject to the Guard. The result is not stored and affects no opinion. It fails
+// with TooMany if the endpoint was probed on demand within the last second, or ten such probes are running.
 func (p *Prober) Now(ctx context.Context, check policy.Check) (policy.ProbeResult, error) {
 	if err := p.cfg.Paused(); err != nil {
 		return policy.ProbeResult{}, policy.Errorf(policy.Conflict, "this vantage %v", err)

@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// A probe by request goes at once, counts for nothing, and is bounded by endpoint and by node (S-17).
+// An on-demand probe runs at once, affects no opinion, and is limited per endpoint and per node (S-17).
 func TestNow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, Config{Rand: fixed(0.5)})
@@ -36,7 +36,7 @@ func TestNow(t *testing.T) {
 			t.Errorf("a second later: %v", err)
 		}
 		time.Sleep(nowEvery)
-		for i := range nowAtOnce { // all of it before any of them reads it
+		for i := range nowAtOnce { // fill the map before any probe reads it
 			w.slow[c[i].ID] = 100 * time.Millisecond
 		}
 		for i := range nowAtOnce {

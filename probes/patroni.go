@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// PatroniCluster is what Patroni says of all members of its cluster.
+// PatroniCluster is the response of Patroni's /cluster route, which describes all members.
 type PatroniCluster struct {
 	Members   []PatroniMember `json:"members"`
 	Paused    bool            `json:"pause"`
@@ -22,13 +22,13 @@ type PatroniCluster struct {
 	} `json:"scheduled_switchover"`
 }
 
-// PatroniMember is one of them.
+// PatroniMember is one server of a PatroniCluster.
 type PatroniMember struct {
 	Name     string          `json:"name"`
 	Role     string          `json:"role"`  // "leader", "replica", "sync_standby", "quorum_standby" ...
-	State    string          `json:"state"` // "running"; of a replica "streaming" from Patroni 3.0.3 on
+	State    string          `json:"state"` // "running", or "streaming" for a replica from Patroni 3.0.3
 	Timeline uint64          `json:"timeline"`
-	Lag      json.RawMessage `json:"lag"` // octets, or "unknown"
+	Lag      json.RawMessage `json:"lag"` // bytes, or "unknown"
 	Tags     struct {
 		NoFailover bool `json:"nofailover"`
 	} `json:"tags"`
@@ -62,20 +62,21 @@ func (m *PatroniMember) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// truthy reports whether Python takes a JSON scalar for true.
+// truthy reports whether Python treats a JSON scalar as true.
 func truthy(v any) bool { return v != nil && v != false && v != "" && v != 0.0 }
 
 func (m PatroniMember) synchronous() bool {
 	return m.Role == "sync_standby" || m.Role == "quorum_standby"
 }
 
-// Synchronous says whether the leader waits for replicas to confirm its commits.
+// Synchronous reports whether the leader waits for replicas to confirm its commits.
 func (c *PatroniCluster) Synchronous() bool {
 	return slices.ContainsFunc(c.Members, PatroniMember.synchronous)
 }
 
-// Successor is the first of some names, by failover_priority, that Patroni would make the leader: a replica that runs on the
-// leader's timeline, has no tag against it, and is synchronous where any is. Without one, why says what is against each.
+// Successor returns the candidate with the highest failover_priority that Patroni would promote; the first wins a tie.
+// It must be a running replica on the leader's timeline, not excluded by a tag, and synchronous if any member is. If
+// none qualifies, why lists the reasons.
 func (c *PatroniCluster) Successor(among []string) (name string, why []string) {
 	timeline := uint64(0)
 	var strangers []string
@@ -115,11 +116,13 @@ func (c *PatroniCluster) Successor(among []string) (name string, why []string) {
 	return "", why
 }
 
-// PatroniCluster asks Patroni beside an endpoint about its cluster. The check's monitor is an http or https one.
+// PatroniCluster fetches the cluster's state from the Patroni API of a check's endpoint. The check must have an http or
+// https monitor.
 func (p *Prober) PatroniCluster(ctx context.Context, check policy.Check) (PatroniCluster, error) {
 	return p.patroniTarget(check).patroniCluster(ctx)
 }
 
+// patroniTarget returns a Target for requests to the Patroni API of a check's endpoint.
 func (p *Prober) patroniTarget(check policy.Check) *Target {
 	return &Target{Check: check, Guard: p.cfg.Guard, Secret: p.cfg.Secret, Resolver: p.cfg.Resolver, Roots: p.cfg.Roots, Trace: new(Trace), PEMs: &p.pems, prober: p}
 }
@@ -135,7 +138,8 @@ func (t *Target) patroniCluster(ctx context.Context) (c PatroniCluster, err erro
 	return c, err
 }
 
-// Switchover asks Patroni beside an endpoint to make another member the leader. That it says yes proves nothing, and no answer neither.
+// Switchover asks the Patroni API of a check's endpoint to move leadership between two members. Neither success nor a
+// missing response proves whether the switchover happened.
 func (p *Prober) Switchover(ctx context.Context, check policy.Check, from, to string) error {
 	body, err := json.Marshal(map[string]string{"leader": from, "candidate": to})
 	if err != nil {
@@ -157,7 +161,7 @@ func (p *Prober) Switchover(ctx context.Context, check policy.Check, from, to st
 	return nil
 }
 
-// askPatroni makes a request as a check's monitor does, under the same Guard.
+// callPatroni makes a request with the settings of the check's monitor, subject to the Guard.
 func (t *Target) askPatroni(ctx context.Context, method, path, body string, read func(*http.Response) error) (err error) {
 	check := &t.Check
 	scheme, from := "https", check.Monitor.HTTPS

@@ -12,7 +12,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// A mock of Patroni's REST API that has an authority of its own, and wants a certificate of its clients for what is no question (restapi.verify_client).
+// The mock of Patroni's REST API has a private CA, and requires a client certificate for writes
+// (restapi.verify_client).
 func TestPatroniWithItsOwnAuthorityMock(t *testing.T) {
 	cert, text := identity(t)
 	roots := x509.NewCertPool()

@@ -18,8 +18,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// probePostgres logs in and asks one thing by the simple protocol, without startup
-// parameters, so that it works through a pooler such as PgBouncer too.
+// probePostgres logs in and runs a query. It uses the simple protocol and no startup parameters, so that it also works
+// through a pooler such as PgBouncer.
 func probePostgres(ctx context.Context, t *Target) error {
 	c := t.Check.Monitor.Postgres
 	password, err := t.open(c.Password)
@@ -31,7 +31,7 @@ func probePostgres(ctx context.Context, t *Target) error {
 	if err != nil {
 		return err
 	}
-	defer s.close() // before it, whatever the driver does behind our back would go on
+	defer s.close() // also stops the driver's background work
 	conn, err := pgconn.ConnectConfig(ctx, cfg)
 	if err != nil {
 		return postgresError(err)
@@ -47,7 +47,7 @@ func probePostgres(ctx context.Context, t *Target) error {
 		query = postgresRole + ";" + postgresLag + ";" + postgresTerm
 	}
 	results, err := conn.Exec(ctx, query).ReadAll()
-	var refused *pgconn.PgError // one of the later queries alone: the connection stands
+	var refused *pgconn.PgError // only a later query failed, and the connection is still usable
 	if err != nil && (c.Role == "" || len(results) == 0 || results[0].Err != nil || !errors.As(err, &refused) || conn.IsClosed()) {
 		return postgresError(err)
 	}
@@ -74,8 +74,8 @@ func probePostgres(ctx context.Context, t *Target) error {
 	return t.judge(st, c.Role, c.MaxLag)
 }
 
-// postgresLagAgain gives a replica a moment to replay, and gives the lag after it: with the first transaction after a quiet
-// hour it seems an hour behind until that is done.
+// recheckPostgresLag gives a replica a moment to replay, and returns its lag after that, or lag if that fails. After an
+// idle hour, a replica seems an hour behind until it has replayed the first new transaction.
 func (t *Target) postgresLagAgain(ctx context.Context, conn *pgconn.PgConn, lag time.Duration) time.Duration {
 	const moment = 50 * time.Millisecond
 	if end, ok := ctx.Deadline(); ok && time.Until(end) < 4*moment {
@@ -94,12 +94,12 @@ func (t *Target) postgresLagAgain(ctx context.Context, conn *pgconn.PgConn, lag 
 	return max(0, time.Duration(seconds*float64(time.Second)))
 }
 
-// The queries go out together, and each is answered only if those before it were: whoever may log in is told the role, and
-// the others want pg_monitor, or functions that not every relative of PostgreSQL has.
+// These queries are sent together, and each runs only if the previous ones succeeded. Any user can read the role. The
+// others need pg_monitor, or functions that some PostgreSQL-compatible servers lack.
 //
-// Of a replica the second gives the lag in seconds, whether it has a WAL receiver, and the receiver's status. With all
-// replayed that was received there is no lag: a quiet primary sends nothing to replay. The third gives the timeline
-// and the system identifier. A replica's control file knows a new timeline only after its next checkpoint.
+// For a replica, the second returns the lag in seconds, whether it has a WAL receiver, and the receiver's status. The
+// lag is zero if everything received has been replayed, because an idle primary sends nothing. The third returns the
+// timeline and the system identifier. A replica's control file shows a new timeline only after its next checkpoint.
 const (
 	postgresRole = `SELECT pg_is_in_recovery(), current_setting('default_transaction_read_only')`
 	postgresLag  = `SELECT CASE
@@ -112,7 +112,8 @@ const (
  (SELECT system_identifier FROM pg_control_system())`
 )
 
-// postgresStanding reads the answers to the three queries, and why the last ones are missing, if they are.
+// parsePostgresReplication interprets the rows of the three queries. lag and term may be nil; queryErr is then the
+// reason, if known.
 func postgresStanding(role, lag, term [][]byte, missing error) (standing, error) {
 	var s standing
 	if len(role) != 2 || lag != nil && len(lag) != 3 || term != nil && len(term) != 2 {
@@ -152,12 +153,13 @@ func postgresStanding(role, lag, term [][]byte, missing error) (standing, error)
 	return s, nil
 }
 
-// postgresBlank is a configuration of the driver's. It insists on reading the
-// environment for it (PGHOST and so on), of which nothing is kept.
+// postgresBaseConfig returns a driver configuration to copy and fill in. The driver always reads the environment
+// (PGHOST and so on) to build one, but none of those values is kept.
 var postgresBlank = sync.OnceValues(func() (*pgconn.Config, error) {
 	return pgconn.ParseConfig("host=blank port=5432 user=blank password=blank sslmode=disable target_session_attrs=any")
 })
 
+// postgresConfig returns the driver configuration for a probe that connects through s.
 func (s *session) postgres(c *policy.DatabaseCheck, password string) (*pgconn.Config, error) {
 	blank, err := postgresBlank()
 	if err != nil {
@@ -176,7 +178,7 @@ func (s *session) postgres(c *policy.DatabaseCheck, password string) (*pgconn.Co
 	cfg.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil }
 	cfg.DialFunc = s.dial
 	cfg.RequireAuth = ""
-	if c.TLS != policy.TLSVerify { // or anybody on the way could ask for the password
+	if c.TLS != policy.TLSVerify { // or a man in the middle could ask for the password
 		cfg.RequireAuth = "!password"
 	}
 	return cfg, nil
@@ -186,7 +188,8 @@ const notPostgres = "not a PostgreSQL response"
 
 var sqlState = regexp.MustCompile(`^[0-9A-Z]{5}$`)
 
-// postgresError has words for the server's errors by their codes; their text stays out.
+// postgresError translates a driver error, or a server error by its SQLSTATE code. It does not quote the server's
+// message.
 func postgresError(err error) error {
 	var e *pgconn.PgError
 	if !errors.As(err, &e) {

@@ -15,13 +15,13 @@ import (
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
-// at makes one probe of a server of peertest.
+// probePeer probes a peertest server once.
 func at(t *testing.T, port int, m policy.Monitor) policy.Sample {
 	t.Helper()
 	return once(t, peer(t, port, m))
 }
 
-// peer is a check of a server of peertest, whose password is known.
+// peerTarget returns a Target for a peertest server. The secret "pw" holds its password, and "wrong" another one.
 func peer(t *testing.T, port int, m policy.Monitor) Target {
 	t.Helper()
 	to := target(t, net.JoinHostPort(peertest.Host, strconv.Itoa(port)), m)
@@ -107,7 +107,7 @@ func TestPostgresRoles(t *testing.T) {
 	})
 	t.Run("pgbouncer", func(t *testing.T) { throughPgBouncer(t, primary, replica) })
 	t.Run("lag", func(t *testing.T) {
-		// A quiet primary is no lag; what is received and not replayed is.
+		// An idle primary causes no lag; WAL that is received but not replayed does.
 		short := pgMonitor("replica", 100*time.Millisecond)
 		wantOK(t, at(t, replica.Port, short))
 		replica.Query(t, "SELECT pg_wal_replay_pause()")
@@ -157,6 +157,7 @@ func TestPostgresRoles(t *testing.T) {
 	})
 }
 
+// testThroughPgBouncer checks that roles are detected through a pooler.
 func throughPgBouncer(t *testing.T, primary, replica *peertest.PG) {
 	program, dir, port := peertest.Program(t, "pgbouncer"), peertest.Dir(t, "postgres"), peertest.Port(t)
 	for name, text := range map[string]string{
@@ -183,8 +184,7 @@ func throughPgBouncer(t *testing.T, primary, replica *peertest.PG) {
 	}
 }
 
-// A server that never answers is cut off at the timeout, and one that speaks
-// another protocol is not quoted.
+// A silent server causes a timeout, and the response of a server with another protocol is not quoted.
 func TestPostgresStrangers(t *testing.T) {
 	m := pgMonitor("primary", 0)
 	m.Interval, m.Timeout = policy.Duration(time.Second), policy.Duration(100*time.Millisecond)

@@ -39,6 +39,7 @@ func (f *postgresFilter) Read(b []byte) (int, error) {
 	return n, nil
 }
 
+// readMessage reads one message and enforces the limits on size, count and SCRAM iterations.
 func (f *postgresFilter) next() ([]byte, error) {
 	message := make([]byte, 5)
 	if _, err := io.ReadFull(f.r, message); err != nil {

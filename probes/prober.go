@@ -20,49 +20,48 @@ import (
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
-// Config is what a Prober needs. Fields without a stated default must be set.
+// Config configures a Prober. Fields without a stated default must be set.
 type Config struct {
-	Vantage string // member id of this node, for reports
-	Guard   Guard  // the zero Guard lets through public addresses only
+	Vantage string // this node's member ID, for reports
+	Guard   Guard  // the zero Guard allows only public addresses
 
-	// Exec are the programs that exec monitors may run, by the names that monitors call them by (Target.Exec).
+	// Exec maps the command names that exec monitors may use to programs (Target.Exec).
 	Exec map[string]string
-	// Secret opens a credential by name. Nil: checks that need one are refused.
+	// Secret returns a credential by name. If it is nil, checks that need one are not probed.
 	Secret func(name string) (string, error)
-	// Abstaining says whether reports should say so: References.Abstaining. Nil: never.
+	// Abstaining reports whether the vantage abstains; use References.Abstaining. Nil: never.
 	Abstaining func() bool
 	// Unanswered is called after a probe that got no reply, before Abstaining decides whether it counts:
 	// References.TryStandbys. It may be nil.
 	Unanswered func(context.Context)
 	// Paused returns why the owner is delaying Run, or nil. Meanwhile reports abstain and Now fails. Nil: never.
 	Paused func() error
-	// OnSample is told of every sample that counted, in order for each check, with
-	// the opinion before and after it. Sample.Started counts from Prober.Base. It holds
-	// up only the target it is about. Nil: nobody is told.
+	// OnSample, if set, is called with every sample that counted, in order for each check, and with the opinion before
+	// and after it. Sample.Started counts from Prober.Base. A slow call delays only that target.
 	OnSample func(check string, s policy.Sample, before, after policy.Opinion)
 	// Steered returns the names that the cluster steers. It is called only when a redirect leads to another host. Nil: none.
 	Steered func() *policy.SteeredNames
-	// Concurrency is how many probes run at once at most; the others wait their turn. Default DefaultConcurrency.
+	// Concurrency limits how many probes run at once; the others wait. The default is DefaultConcurrency.
 	Concurrency int
 	// ExtraRate lowers MaxExtraRate if it is positive.
 	ExtraRate int
 	Log       *slog.Logger          // nil: no log
 	Registry  prometheus.Registerer // nil: no metrics
 
-	// Seams; the zero values are production.
+	// Test hooks; leave them zero in production.
 	Resolver *net.Resolver   // nil: the system's configuration
 	Roots    *x509.CertPool  // nil: the system's
 	Kinds    map[string]Kind // nil: Kinds()
 	Rand     func() float64  // in [0, 1); nil: math/rand/v2
-	Boot     uint64          // of reports; 0: random
+	Boot     uint64          // identifies this run in reports; 0: random
 }
 
-// DefaultConcurrency is how many probes run at once unless Config says otherwise:
-// 20,000 checks every 10 s, half of them hanging for 2 s, need 2000. Each costs a file descriptor.
+// DefaultConcurrency is the default limit on concurrent probes. 20,000 checks every 10 s, half of them hanging for 2 s,
+// need 2000. Each costs a file descriptor.
 const DefaultConcurrency = 2048
 
-// maxPhase bounds the wait before the first probe of a target that is rarely
-// probed, so that a new endpoint is not unknown for an hour.
+// maxFirstDelay bounds the wait before the first probe of a target that is rarely probed, so that a new endpoint is not
+// unknown for an hour.
 const maxPhase = 30 * time.Second
 
 // Prober probes every check of a configuration, each at its own interval, and
@@ -78,7 +77,7 @@ type Prober struct {
 
 	mu       sync.Mutex
 	seq      uint64
-	order    []*task // by check id
+	order    []*task // sorted by check ID
 	works    map[workKey]*work
 	schedule schedule
 	extras   extras
@@ -89,31 +88,32 @@ type Prober struct {
 	pems  PEMs
 }
 
-// task is one check, under the Prober's lock.
+// task holds one check and the track that forms this vantage's opinion of it. The Prober's lock guards it.
 type task struct {
 	check policy.Check
 	work  *work
 	track health.Track
 }
 
-// work is one target on its schedule, under the Prober's lock. Checks that ask
-// the same of a target equally often share it: one probe, one sample for all.
+// job is one target in the probe schedule. Checks that probe a target in the same way at the same interval share a job,
+// and so share its samples. The Prober's lock guards it.
 type work struct {
 	key     workKey
-	invert  bool      // a success is a probe that failed
-	tasks   []*task   // in order of check ids; none when nobody asks any more
+	invert  bool      // the monitor treats failure as success
+	tasks   []*task   // sorted by check ID; empty once the job is removed
 	next    time.Time // of the next probe; its phase never drifts
-	settles float64   // above 0: the next turn is an early one, and this share of the interval comes after it
-	running bool      // a scheduled probe
-	replied bool      // to the last probe
+	settles float64   // if positive, the next probe is an early first one; the job's share of the interval
+	running bool      // a scheduled probe is in flight
+	replied bool      // the last probe got a reply
 	recent  recent
 	notes   notes
 
 	confirm *confirmation // nil unless the monitor sets confirm
-	telling sync.Mutex    // keeps the calls of OnSample in order; taken before the Prober's lock
+	telling sync.Mutex    // keeps OnSample calls in order; lock it before the Prober's lock
 }
 
-// workKey is what checks must agree in to share their probes. The revision is of all that is probed.
+// jobKey holds the settings that checks must have in common to share a job. The revision covers the target and the
+// request.
 type workKey struct {
 	revision uint64
 	policy.Sharing
@@ -123,13 +123,14 @@ func keyOf(c *policy.Check) workKey {
 	return workKey{c.Revision, c.Monitor.Sharing()}
 }
 
-// answers counts targets by their last sample: ok are those that answered. Refused
-// samples are not counted, nor those of inverted monitors that had no answer.
+// replyCounts counts the targets that have a sample, and those whose last probe got a reply (ok). It ignores probes
+// that were not sent, and unanswered probes of inverted monitors.
 type answers struct{ sampled, ok int }
 
+// add adds n to the counts that apply to the job's last sample. Pass -1 to remove the job.
 func (a *answers) add(w *work, n int) {
 	s, ok := w.recent.last()
-	if !ok || s.Refused || w.invert && !w.replied { // no answer is what an inverted monitor likes, and no proof of anything
+	if !ok || s.Refused || w.invert && !w.replied { // an inverted monitor expects silence, so it proves nothing
 		return
 	}
 	a.sampled += n
@@ -138,7 +139,7 @@ func (a *answers) add(w *work, n int) {
 	}
 }
 
-// New makes a Prober without checks. It fails when a name of its metrics is taken in the registry.
+// New returns a Prober without checks. It fails if one of its metrics is already registered.
 func New(cfg Config) (*Prober, error) {
 	if cfg.Concurrency <= 0 {
 		cfg.Concurrency = DefaultConcurrency
@@ -166,7 +167,7 @@ func New(cfg Config) (*Prober, error) {
 	}
 	if cfg.Boot == 0 {
 		var b [8]byte
-		_, _ = rand.Read(b[:]) // never fails: it ends the program rather
+		_, _ = rand.Read(b[:]) // crashes rather than fail
 		cfg.Boot = binary.BigEndian.Uint64(b[:]) | 1
 	}
 	p := &Prober{
@@ -182,23 +183,23 @@ func New(cfg Config) (*Prober, error) {
 	return p, nil
 }
 
-// Base is the moment from which Sample.Started counts. It carries the monotonic clock.
+// Base returns the time from which Sample.Started counts. It carries the monotonic clock.
 func (p *Prober) Base() time.Time { return p.base }
 
-// Changed fires after the status or the standing of any opinion has changed, and at the first failure
-// of a check with confirm. Changes that come together, or that nobody has taken notice of yet, fire once.
+// Changed returns a channel that fires when an opinion's status or replication status changes, and at the first failure
+// of a check with confirm. Changes are coalesced until the channel is read.
 func (p *Prober) Changed() <-chan struct{} { return p.changed }
 
-// Report is the whole table of this vantage's opinions, in order of check ids.
-// It is the caller's to keep.
+// Report returns all of this vantage's opinions, sorted by check ID. The caller owns the result.
 func (p *Prober) Report() policy.Report {
 	r := p.table()
-	// Asked last, so that the samples behind the opinions are known to whoever
-	// answers, and without the lock, because References asks Answers.
+	// Call Abstaining last, so that it sees the samples behind the opinions, and without the lock, because References
+	// calls Answers.
 	r.Abstaining = p.cfg.Abstaining() || p.cfg.Paused() != nil
 	return r
 }
 
+// buildReport returns the current opinions under a new sequence number. It leaves Abstaining unset.
 func (p *Prober) table() policy.Report {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -210,7 +211,7 @@ func (p *Prober) table() policy.Report {
 	return r
 }
 
-// find gives the task of a check, or nil. The lock must be held.
+// findTask returns the task of a check, or nil. The lock must be held.
 func (p *Prober) find(check string) *task {
 	i, ok := slices.BinarySearchFunc(p.order, check, func(t *task, id string) int { return strings.Compare(t.check.ID, id) })
 	if !ok {
@@ -219,30 +220,29 @@ func (p *Prober) find(check string) *task {
 	return p.order[i]
 }
 
-// Answers counts the targets that were probed at all, and those that answered
-// the last probe, whether their monitor likes that or not. Probes that were refused,
-// and those of inverted monitors that had no answer, count as not made.
+// Answers returns how many targets have been probed, and how many of them replied to their last probe, healthy or not.
+// It ignores probes that were not sent, and unanswered probes of inverted monitors.
 func (p *Prober) Answers() (sampled, ok int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.answers.sampled, p.answers.ok
 }
 
-// probe makes one probe of a target, and takes note of what it found.
+// runProbe runs a due probe and records its sample.
 func (p *Prober) probe(ctx context.Context, d start) {
 	began, blind := time.Now(), p.cfg.Abstaining()
 	s := p.attempt(ctx, d.check, nil)
 	if ctx.Err() != nil {
-		return // the node is stopping: the sample says nothing
+		return // the node is stopping, so the sample is meaningless
 	}
-	s.Blind = blind // it may have its network back since, which came too late for this probe
+	s.Blind = blind // the network may have returned since, too late for this probe
 	s.Started = int64(began.Sub(p.base))
 	reply := replied(&s, &d.check.Monitor)
 	s = inverted(s, &d.check.Monitor)
 	p.metrics.observe(kindOf(d.check.Monitor), s)
 	p.remember(d, s, reply)
-	// These two run once the sample is among Answers, since it may be the one that tells, and
-	// without the lock, because References asks Answers.
+	// Call these two after Answers includes the sample, which may decide the outcome, and without the lock, because
+	// References calls Answers.
 	if !reply && p.cfg.Unanswered != nil {
 		p.cfg.Unanswered(ctx)
 	}
@@ -250,12 +250,12 @@ func (p *Prober) probe(ctx context.Context, d start) {
 	p.settle(d, s, time.Now())
 }
 
-// sample makes one probe as a check says.
+// sample probes a check once, and applies the monitor's invert setting.
 func (p *Prober) sample(ctx context.Context, check policy.Check, trace *Trace) policy.Sample {
 	return inverted(p.attempt(ctx, check, trace), &check.Monitor)
 }
 
-// attempt is like sample, but ignores invert.
+// rawSample is like sample, but ignores invert.
 func (p *Prober) attempt(ctx context.Context, check policy.Check, trace *Trace) policy.Sample {
 	run := p.cfg.Kinds[kindOf(check.Monitor)]
 	if run == nil {
@@ -266,7 +266,7 @@ func (p *Prober) attempt(ctx context.Context, check policy.Check, trace *Trace) 
 	return run(limited, Target{Check: check, Guard: p.cfg.Guard, Secret: p.cfg.Secret, Resolver: p.cfg.Resolver, Roots: p.cfg.Roots, Exec: p.cfg.Exec, Trace: trace, PEMs: &p.pems, prober: p})
 }
 
-// inverted swaps success and failure if the monitor says so.
+// applyInvert swaps success and failure if the monitor is inverted.
 func inverted(s policy.Sample, m *policy.Monitor) policy.Sample {
 	if m.Invert && !s.Refused {
 		s.OK = !s.OK
@@ -277,13 +277,13 @@ func inverted(s policy.Sample, m *policy.Monitor) policy.Sample {
 	return s
 }
 
-// told is what a sample has done to a check.
+// opinionUpdate is the effect of a sample on one check, to be passed to OnSample.
 type told struct {
 	check         string
 	before, after policy.Opinion
 }
 
-// remember adds a sample to a target's evidence and to Answers.
+// recordEvidence adds a sample to a job's evidence and to the reply counts.
 func (p *Prober) remember(d start, s policy.Sample, replied bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -297,7 +297,8 @@ func (p *Prober) remember(d start, s policy.Sample, replied bool) {
 	p.alarm()
 }
 
-// settle adds a sample to the tracks of all checks of a target and tells who wants to know.
+// applySample updates the opinions of all checks of a job, calls OnSample for each, and marks a scheduled probe as
+// finished.
 func (p *Prober) settle(d start, s policy.Sample, now time.Time) {
 	w := d.work
 	w.telling.Lock()
@@ -312,7 +313,8 @@ func (p *Prober) settle(d start, s policy.Sample, now time.Time) {
 	}
 }
 
-// count updates the tracks, starts the confirmations that a failure calls for, and returns what OnSample must be told.
+// updateTracks adds a sample to a job's tracks, starts the confirmations that a failure calls for, and returns the
+// updates for OnSample.
 func (p *Prober) count(d start, s policy.Sample, now time.Time) (news []told) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -348,10 +350,10 @@ func (p *Prober) count(d start, s policy.Sample, now time.Time) (news []told) {
 	return news
 }
 
-// alarm logs when most targets fail at once, which points at this vantage rather
-// than at all of them (I-08), and when that is over.
+// logMassFailure logs when most targets stop replying, which suggests a fault at this vantage (I-08), and again when
+// they recover.
 func (p *Prober) alarm() {
-	const few = 4 // of so few checks, most may well fail together
+	const few = 4 // with fewer targets, most can plausibly fail together
 	failing := p.answers.sampled - p.answers.ok
 	most := p.answers.sampled >= few && 2*failing > p.answers.sampled
 	if most == p.alarmed {
@@ -365,7 +367,7 @@ func (p *Prober) alarm() {
 	p.cfg.Log.Info("most targets answer again", "failing", failing, "probed", p.answers.sampled)
 }
 
-// signal fires a channel of one place that may already have fired.
+// signal sends on a channel of capacity one, unless a signal is already pending.
 func signal(c chan struct{}) {
 	select {
 	case c <- struct{}{}:

@@ -21,7 +21,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// world is a Prober whose targets are made up: it runs in a synctest bubble.
+// testProber is a Prober with fake targets. It runs in a synctest bubble.
 type world struct {
 	*Prober
 	t     *testing.T
@@ -34,9 +34,9 @@ type world struct {
 	starts  map[string][]time.Duration
 	now     int // probes running
 	most    int
-	samples []string             // what OnSample heard
-	why     string               // the error of what fails
-	expiry  map[string]time.Time // by check, of the certificate that a probe that succeeds is shown
+	samples []string             // the status changes passed to OnSample
+	why     string               // the error of failed probes
+	expiry  map[string]time.Time // by check: when the certificate of a successful probe expires
 }
 
 func newWorld(t *testing.T, cfg Config) *world {
@@ -60,6 +60,7 @@ func newWorld(t *testing.T, cfg Config) *world {
 	return w
 }
 
+// probe is the Kind of the fake targets.
 func (w *world) probe(ctx context.Context, to Target) policy.Sample {
 	id := to.Check.ID
 	start := time.Now()
@@ -86,6 +87,7 @@ func (w *world) probe(ctx context.Context, to Target) policy.Sample {
 	return s
 }
 
+// set sets the entries for ids in w.down or w.refused.
 func (w *world) set(which map[string]bool, to bool, ids ...string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -94,11 +96,11 @@ func (w *world) set(which map[string]bool, to bool, ids ...string) {
 	}
 }
 
-// run runs the Prober for a time of the bubble, and stops it.
+// run runs the Prober for d of fake time, and stops it.
 func (w *world) run(d time.Duration) {
 	w.t.Helper()
 	stop := w.start()
-	time.Sleep(d) // of the bubble: takes no time
+	time.Sleep(d) // fake time
 	stop()
 }
 
@@ -115,7 +117,7 @@ func (w *world) start() (stop func()) {
 	}
 }
 
-// checks are n checks with an interval of 1 s, a timeout of 500 ms, fall 3 and rise 2.
+// makeChecks returns n checks with an interval of 1 s, a timeout of 500 ms, fall 3 and rise 2.
 func checks(n int) []policy.Check {
 	list := make([]policy.Check, n)
 	for i := range list {
@@ -126,8 +128,10 @@ func checks(n int) []policy.Check {
 	return list
 }
 
+// fixedRand returns a source of random numbers that always returns f.
 func fixed(f float64) func() float64 { return func() float64 { return f } }
 
+// statuses formats a report with one character per opinion: ? (unknown), u (up) or d (down).
 func statuses(r policy.Report) string {
 	var b strings.Builder
 	for _, o := range r.Opinions {
@@ -196,7 +200,7 @@ func TestTimeoutCutsAProbe(t *testing.T) {
 	})
 }
 
-// A refused target is a mistake in a configuration: nobody may take it for an outage.
+// A target that the Guard blocks is a configuration mistake, and must not look like an outage.
 func TestRefusedIsUnknown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, Config{Rand: fixed(0)})
@@ -214,8 +218,7 @@ func TestRefusedIsUnknown(t *testing.T) {
 	})
 }
 
-// I-19 and the promise of ten thousand checks: they spread over the interval,
-// none is lost, and each comes as often as it should.
+// Ten thousand checks spread over the interval, and each is probed exactly once per interval (I-19).
 func TestTenThousandChecksSpread(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := rand.New(rand.NewPCG(1, 2))
@@ -238,13 +241,13 @@ func TestTenThousandChecksSpread(t *testing.T) {
 		if len(w.starts) != len(c) {
 			t.Errorf("%d of %d checks were probed", len(w.starts), len(c))
 		}
-		if peak := slices.Max(bucket); peak > 103 { // each has a stratum of its own: far from twice the steady 100
+		if peak := slices.Max(bucket); peak > 103 { // each check has its own slot, so the peak is near the mean of 100
 			t.Errorf("%d probes within 100 ms; steady is 100", peak)
 		}
 	})
 }
 
-// Checks that are rarely probed all start within half a minute, and do not go on coming together.
+// Checks with long intervals all start within half a minute, and then spread out.
 func TestLongIntervalsSpread(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := rand.New(rand.NewPCG(5, 6))
@@ -285,14 +288,13 @@ func TestNodesProbeInOrdersOfTheirOwn(t *testing.T) {
 	}
 }
 
-// Checks that ask the same of one target share its probes and its samples; how
-// many of them it takes is each one's own affair.
+// Checks that probe a target in the same way share its samples, but each keeps its own fall and rise.
 func TestSharedTargets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, Config{Rand: fixed(0.5)})
 		c := checks(4)
 		c[1].Revision, c[1].Monitor.Fall = c[0].Revision, 1
-		c[2].Revision, c[2].Monitor.Interval = c[0].Revision, policy.Duration(2*time.Second) // not as often: its own
+		c[2].Revision, c[2].Monitor.Interval = c[0].Revision, policy.Duration(2*time.Second) // another interval needs its own job
 		w.set(w.down, true, c[0].ID)
 		w.SetChecks(c[:3])
 		stop := w.start()
@@ -307,7 +309,7 @@ func TestSharedTargets(t *testing.T) {
 		if a, b := w.Evidence(c[0].ID), w.Evidence(c[1].ID); len(a) != 3 || len(b) != 3 || a[0] != b[0] {
 			t.Errorf("%v and %v", a, b)
 		}
-		// The one that named the target goes, and another joins: the rest goes on.
+		// The job's first check is removed and another joins; the job continues.
 		w.mu.Lock()
 		clear(w.starts)
 		w.mu.Unlock()
@@ -358,7 +360,7 @@ func TestConcurrencyIsBounded(t *testing.T) {
 			w.slow[c.ID] = 200 * time.Millisecond
 		}
 		w.SetChecks(c)
-		w.run(10 * time.Second) // needs 6 s of three probes every second: twice too much
+		w.run(10 * time.Second) // twice the capacity of three concurrent probes
 		if w.most != 3 {
 			t.Errorf("%d probes at once", w.most)
 		}
@@ -380,7 +382,7 @@ func TestSetChecks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, Config{Rand: fixed(0.5)})
 		c := checks(4)
-		w.SetChecks([]policy.Check{c[2], c[0], c[1], c[1]}) // any order, a double
+		w.SetChecks([]policy.Check{c[2], c[0], c[1], c[1]}) // unsorted, with a duplicate
 		stop := w.start()
 		time.Sleep(time.Second)
 		synctest.Wait()
@@ -410,7 +412,7 @@ func TestSetChecks(t *testing.T) {
 	})
 }
 
-// A probe that was under way when its check changed says nothing about the new one.
+// A probe that was running when its check changed does not count for the new check.
 func TestChangeDuringAProbe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, Config{Rand: fixed(0)})
@@ -456,7 +458,7 @@ func TestIntervalChangeKeepsTheTrack(t *testing.T) {
 	})
 }
 
-// Turns that were missed while nothing ran are not made up for.
+// Probes that were missed while the Prober was stopped are not sent in a burst.
 func TestRunStartsWithoutABurst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := rand.New(rand.NewPCG(3, 4))
@@ -484,7 +486,7 @@ func TestRunStartsWithoutABurst(t *testing.T) {
 	})
 }
 
-// A schedule that was held up leaves out turns and keeps its phase.
+// A delayed schedule skips probes and keeps its phase.
 func TestLateTurnsAreLeftOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, Config{Rand: fixed(0.25)})
@@ -652,8 +654,8 @@ func BenchmarkReport(b *testing.B) {
 	}
 }
 
-// what goes over the wire each second has the same size when all is well,
-// when half or all of it fails with much to say, and when the vantage abstains.
+// A report has the same size whether targets are healthy, half or all fail with long errors, or the vantage abstains
+//
 func TestReportOctetsDoNotFollowFailures(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var abstaining atomic.Bool
@@ -692,7 +694,7 @@ func TestReportOctetsDoNotFollowFailures(t *testing.T) {
 		}
 		look("all down", "100")
 		abstaining.Store(true)
-		look("abstaining", "0") // it knows of none
+		look("abstaining", "0") // all opinions are unknown
 		for i := range c {
 			w.set(w.refused, true, c[i].ID)
 		}
@@ -700,16 +702,15 @@ func TestReportOctetsDoNotFollowFailures(t *testing.T) {
 	})
 }
 
-// I-07, I-08: a vantage that was cut off knows nothing of its targets when it has
-// its network back, until it has probed them again. Were it to vote by what failed
-// in the cut, all targets would go down at that moment.
+// When a cut-off vantage regains its network, its opinions stay unknown until it has probed again (I-07, I-08). If it
+// voted on the failures from the outage, all targets would go down at that moment.
 func TestCutOffVantageKnowsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var p *Prober
 		w := newWorld(t, Config{Rand: fixed(0.5), Abstaining: func() bool { n, ok := p.Answers(); return n > 0 && ok == 0 }})
 		p = w.Prober
 		c := checks(4)
-		c[0].Monitor.Interval /= 10 // it has failed often enough before the others tell that it is the network
+		c[0].Monitor.Interval /= 10 // it goes down before the others reveal the network outage
 		last := len(c) - 1
 		interval := time.Duration(c[last].Monitor.Interval)
 		w.SetChecks(c)
@@ -739,7 +740,7 @@ func TestCutOffVantageKnowsNothing(t *testing.T) {
 		for i := range c {
 			w.set(w.down, true, c[i].ID)
 		}
-		time.Sleep(2 * interval) // the fast one goes down before it is known that it is the network
+		time.Sleep(2 * interval) // the fast check goes down before the outage is recognized
 		synctest.Wait()
 		watch(8*interval, "????")
 		if !w.Report().Abstaining {
@@ -749,7 +750,7 @@ func TestCutOffVantageKnowsNothing(t *testing.T) {
 			w.set(w.down, false, c[i].ID)
 		}
 		watch(interval, "uuu?")
-		time.Sleep(2 * interval) // the last has failed on its own, three times since
+		time.Sleep(2 * interval) // the last check has failed three more times
 		synctest.Wait()
 		if got := statuses(w.Report()); got != "uuud" {
 			t.Errorf("after the cut: %s", got)
@@ -757,7 +758,7 @@ func TestCutOffVantageKnowsNothing(t *testing.T) {
 	})
 }
 
-// What an inverted monitor likes is no sign that this vantage has a network.
+// An inverted monitor's success does not prove that the vantage has a network.
 func TestAnswersOfInvertedMonitors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, Config{Rand: fixed(0.5)})

@@ -25,7 +25,8 @@ import (
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
-// certificate makes a self-signed one for www.example.com that expires after a while.
+// newCertificate returns a self-signed certificate for www.example.com that expires after left, and a pool that trusts
+// it.
 func certificate(t testing.TB, left time.Duration) (tls.Certificate, *x509.CertPool) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -46,7 +47,7 @@ func certificate(t testing.TB, left time.Duration) (tls.Certificate, *x509.CertP
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, roots
 }
 
-// secured starts a server that does nothing but handshakes.
+// serveTLSHandshakes starts a server that only completes TLS handshakes, and returns its address.
 func secured(t *testing.T, cert tls.Certificate, alpn ...string) string {
 	return talk(t, func(c net.Conn) {
 		s := tls.Server(c, &tls.Config{Certificates: []tls.Certificate{cert}, NextProtos: alpn})
@@ -315,7 +316,7 @@ esac
 	awaitGone(t, mark)
 }
 
-// awaitGone waits until the process whose number is in a file has ended.
+// awaitProcessExit waits until the process whose ID is in file has exited.
 func awaitGone(t *testing.T, file string) {
 	t.Helper()
 	pid, err := os.ReadFile(file)

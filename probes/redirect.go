@@ -12,22 +12,23 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// redirects are the statuses that lead elsewhere.
+// redirectStatuses lists the status codes that a probe can follow.
 var redirects = []int{301, 302, 303, 307, 308}
 
 // hop is one request of a probe that may follow redirects.
 type hop struct {
 	method string
-	url    *url.URL // what is asked for; its host is that of the Host header
-	host   string   // where the connection goes
+	url    *url.URL // its host goes into the Host header
+	host   string   // the host to connect to
 	port   int
-	name   string // that a certificate must be valid for
-	// origin says that this is the place the monitor itself asks: only there go its
-	// credentials, headers and body.
+	name   string // the name that the certificate must match
+	// origin is set if the hop goes to the monitor's own origin, which alone receives the monitor's credentials,
+	// headers and body.
 	origin bool
-	first  *hop // nil in the first itself
+	first  *hop // nil in the first hop
 }
 
+// firstHop returns the monitor's initial request for path.
 func (t *Target) firstHop(scheme string, c *policy.HTTPCheck, path string) (hop, error) {
 	u, err := url.ParseRequestURI(path)
 	if err != nil {
@@ -53,9 +54,8 @@ func defaultPort(scheme string) int {
 	return 80
 }
 
-// next is the hop that a redirect leads to. A place under the name that the
-// monitor asks for is asked of the endpoint itself: whatever else answers under that
-// name is not what is probed.
+// next returns the hop that a redirect leads to. A URL with the monitor's own host name is requested from the endpoint
+// itself, because that name may resolve to other servers than the one being probed.
 func (h hop) next(t *Target, location string, status int) (*hop, error) {
 	to, err := h.url.Parse(location)
 	if err != nil || to.Hostname() == "" || to.Scheme != "http" && to.Scheme != "https" {
@@ -121,7 +121,7 @@ func sameOrigin(a, b *url.URL) bool {
 // maxAliases is how many CNAME records are followed from a redirect's host to a steered name.
 const maxAliases = 4
 
-// steered returns the steered name that host is, or is an alias for, and whether the probed endpoint serves it.
+// findSteeredName returns the steered name that host is, or is an alias for, and whether the probed endpoint serves it.
 // Resolving such a name would lead every probe to whichever endpoint is being served.
 func (t *Target) steered(ctx context.Context, host string) (name string, serves bool) {
 	names := t.prober.steeredNames()

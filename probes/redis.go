@@ -13,8 +13,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// probeRedis logs in, pings, and asks for the role. The protocol (RESP2) is a few
-// lines; clients for it keep pools of connections.
+// probeRedis logs in, pings, and asks for the role. It implements RESP2 itself, because the protocol is small and
+// client libraries keep connection pools.
 func probeRedis(ctx context.Context, t *Target) error {
 	c := t.Check.Monitor.Redis
 	var sentinels *sentinels
@@ -56,7 +56,7 @@ func probeRedis(ctx context.Context, t *Target) error {
 	return t.judge(s, c.Role, c.MaxLag)
 }
 
-// redis connects to a server and logs in.
+// dialRedis connects to a Redis server or Sentinel and logs in.
 func (t *Target) redis(ctx context.Context, port int, user string, secret *policy.SecretRef, mode, sni string) (*redisConn, error) {
 	password, err := t.open(secret)
 	if err != nil {
@@ -74,6 +74,7 @@ func (t *Target) redis(ctx context.Context, port int, user string, secret *polic
 	return r, nil
 }
 
+// redisLogin starts TLS if mode requires it, and authenticates if there is a password.
 func (t *Target) redisLogin(ctx context.Context, r *redisConn, user, password, mode, sni string) error {
 	if mode != policy.TLSDisable {
 		secure, err := t.handshake(ctx, r.conn, t.serverName(sni, ""), mode == policy.TLSVerify)
@@ -99,7 +100,7 @@ func (t *Target) redisLogin(ctx context.Context, r *redisConn, user, password, m
 	return err
 }
 
-// redisInfo reads what INFO answers.
+// parseRedisInfo parses the reply to INFO into keys and values.
 func redisInfo(text string) map[string]string {
 	fields := map[string]string{}
 	for line := range strings.Lines(text) {
@@ -110,6 +111,7 @@ func redisInfo(text string) map[string]string {
 	return fields
 }
 
+// redisReplication derives a server's role and lag from the fields of INFO replication.
 func redisStanding(fields map[string]string) (standing, error) {
 	var s standing
 	switch fields["role"] {
@@ -135,6 +137,7 @@ func redisStanding(fields map[string]string) (standing, error) {
 	return s, nil
 }
 
+// redisConn is a minimal RESP2 client connection.
 type redisConn struct {
 	conn net.Conn
 	r    *bufio.Reader
@@ -150,7 +153,7 @@ const notRedis = "not a Redis response"
 
 var errNotRedis = fail(policy.CauseProtocol, 0, "%s", notRedis)
 
-// call sends a command and gives the text of its reply.
+// call sends a command and returns its string reply.
 func (c *redisConn) call(words ...string) (string, error) {
 	if err := c.send(words...); err != nil {
 		return "", err
@@ -162,7 +165,7 @@ func (c *redisConn) call(words ...string) (string, error) {
 	return c.text(kind, rest)
 }
 
-// pairs sends a command whose reply is a list of keys and values.
+// callMap sends a command whose reply is a list of keys and values.
 func (c *redisConn) pairs(words ...string) (map[string]string, error) {
 	if err := c.send(words...); err != nil {
 		return nil, err
@@ -208,9 +211,9 @@ func (c *redisConn) send(words ...string) error {
 	return err
 }
 
-// line reads the first line of a reply, or of a part of one: what it is, and the rest.
+// readLine reads the first line of a reply or list element, and returns its type byte and the rest.
 func (c *redisConn) line() (kind byte, rest string, err error) {
-	line, err := c.r.ReadSlice('\n') // a line over 4 KiB is none of Redis's
+	line, err := c.r.ReadSlice('\n') // Redis sends no line over 4 KiB
 	if err != nil {
 		return 0, "", known(err, policy.CauseProtocol, notRedis)
 	}
@@ -221,7 +224,7 @@ func (c *redisConn) line() (kind byte, rest string, err error) {
 	return text[0], text[1:], nil
 }
 
-// text reads what is left of a reply that is one text.
+// readString completes a simple string, bulk string or error reply whose first line has been read.
 func (c *redisConn) text(kind byte, rest string) (string, error) {
 	switch kind {
 	case '+':
@@ -247,7 +250,7 @@ var (
 	errRedisForbids = fail(policy.CauseContent, 0, "permission denied; allow the user PING and INFO (NOPERM)")
 )
 
-// redisError has words for the errors that operators meet, by their first word.
+// redisError translates an error reply by its first word. It does not quote the server's message.
 func redisError(text string) error {
 	code, _, _ := strings.Cut(text, " ")
 	switch code {

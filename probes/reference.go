@@ -13,32 +13,32 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// ReferenceInterval is the time between attempts at the reference targets, and the most that one attempt may take.
+// ReferenceInterval is the time between attempts to reach the reference targets, and the timeout of each attempt.
 const ReferenceInterval = time.Second
 
-// ReferencesConfig is what References needs.
+// ReferencesConfig configures References.
 type ReferencesConfig struct {
-	// Targets is probing.reference of the node's configuration: "tcp://host:port".
-	// When there are any, nothing else counts. They are the node operator's own and pass no Guard.
+	// Targets is probing.reference in the node's configuration, as "tcp://host:port". If there are any, nothing else
+	// counts. The node's operator chooses them, so no Guard applies.
 	Targets []string
-	// Answers counts the vantage's own checks that were probed, and those that
-	// answered: Prober.Answers. It counts only without Targets. Nil: there are none.
+	// Answers returns how many of the vantage's targets were probed and how many replied; use Prober.Answers. It
+	// matters only without Targets, and may be nil.
 	Answers func() (sampled, ok int)
 	// Standbys reports whether an unmonitored endpoint replies. It is the last resort when there are no Targets
 	// and nothing else replies. It may be nil.
 	Standbys func(context.Context) bool
 	Log      *slog.Logger // nil: no log
 
-	Rand func() float64                                                       // seam: in [0, 1); nil: math/rand/v2
-	Dial func(ctx context.Context, network, address string) (net.Conn, error) // seam; nil: the network
+	Rand func() float64                                                       // for tests: in [0, 1); nil: math/rand/v2
+	Dial func(ctx context.Context, network, address string) (net.Conn, error) // for tests; nil: the network
 }
 
-// References tells a vantage whose network is cut from targets that are down. It
-// connects to targets that are known to be well placed, and the vantage abstains
-// when none of them answers (I-08). Many failing targets alone are no reason.
+// References distinguishes a vantage's own network outage from an outage of its targets. It connects to reliable
+// reference targets, and the vantage abstains when none of them answers (I-08). Many failing endpoints alone do not
+// cause that.
 //
-// By default the targets are the cluster ports of the other members, and every
-// endpoint that the vantage probes: one reply anywhere proves the network, even a refusal or an error.
+// By default the references are the cluster ports of the other members, and every endpoint that the vantage probes. Any
+// reply proves that the network works, even a refusal or an error.
 type References struct {
 	cfg  ReferencesConfig
 	dial func(ctx context.Context, network, address string) (net.Conn, error)
@@ -54,12 +54,13 @@ type References struct {
 	}
 }
 
+// reference is a reference target and the result of the last attempt to reach it.
 type reference struct {
 	address   string // host:port
 	tried, ok bool
 }
 
-// NewReferences makes References. It fails with an Invalid error that lists every target it cannot read.
+// NewReferences returns References for cfg. It fails with an Invalid error that lists every malformed target.
 func NewReferences(cfg ReferencesConfig) (*References, error) {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
@@ -86,8 +87,8 @@ func NewReferences(cfg ReferencesConfig) (*References, error) {
 	return r, nil
 }
 
-// SetTargets names the cluster ports of the other members, as host:port. It does
-// nothing when the configuration names targets. A target that stays keeps its last result.
+// SetTargets sets the default reference targets: the other members' cluster ports, as host:port. It does nothing if the
+// configuration names targets. A target that remains keeps its last result.
 func (r *References) SetTargets(addresses []string) {
 	if len(r.cfg.Targets) > 0 {
 		return
@@ -106,14 +107,15 @@ func (r *References) SetTargets(addresses []string) {
 	}
 }
 
-// Abstaining says that there are reference targets and that the last attempt at
-// each of them failed. A target that was not tried yet speaks against it.
+// Abstaining reports whether there are reference targets and the last attempt at each of them failed. It returns false
+// while a target is still untried.
 func (r *References) Abstaining() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.blind()
 }
 
+// shouldAbstain implements Abstaining, and clears the standbys' result if anything else replies. The lock must be held.
 func (r *References) blind() bool {
 	if !r.unanswered() {
 		r.standbys.tried, r.standbys.failed = time.Time{}, false
@@ -148,7 +150,7 @@ func (r *References) TryStandbys(ctx context.Context) {
 	r.standbys.tried, r.standbys.failed = time.Now(), !ok
 }
 
-// unanswered reports whether there are targets and all of them failed.
+// allFailed reports whether there are targets and all of them failed.
 func (r *References) unanswered() bool {
 	failed := 0
 	for _, t := range r.targets {
@@ -167,8 +169,8 @@ func (r *References) unanswered() bool {
 	return failed > 0
 }
 
-// Run tries every target once a second, from a random moment within the first
-// one, until ctx ends, and returns when every attempt has.
+// Run tries every target once a second, starting after a random delay of up to a second. It returns when ctx is done
+// and all attempts have ended.
 func (r *References) Run(ctx context.Context) error {
 	phase := time.NewTimer(time.Duration(r.cfg.Rand() * float64(ReferenceInterval)))
 	defer phase.Stop()
@@ -189,7 +191,7 @@ func (r *References) Run(ctx context.Context) error {
 	}
 }
 
-// round tries every target, side by side, and takes note of what became of it.
+// tryAll tries every target concurrently and records the results.
 func (r *References) round(ctx context.Context) {
 	limited, cancel := context.WithTimeout(ctx, ReferenceInterval)
 	defer cancel()
@@ -215,7 +217,7 @@ func (r *References) round(ctx context.Context) {
 	r.tell()
 }
 
-// tell logs when the vantage begins and ceases to abstain.
+// logTransition logs when the vantage starts or stops abstaining.
 func (r *References) tell() {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -12,8 +12,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// network dials nobody: an address answers when up has it true, fails when it is
-// false, and hangs when it is not there.
+// fakeNetwork is a dialer without sockets. An address connects if it is true in up, fails if it is false, and hangs if
+// it is missing.
 type network struct {
 	mu    sync.Mutex
 	up    map[string]bool
@@ -56,7 +56,7 @@ func newReferences(t *testing.T, n *network, cfg ReferencesConfig) *References {
 	return r
 }
 
-// during runs References while f goes through time, in a bubble.
+// withRunning runs r until f returns. Call it in a synctest bubble.
 func during(t *testing.T, r *References, f func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())

@@ -24,7 +24,7 @@ const maxAllocation = 64 << 20
 // replayer plays a script of bytes to a real probe, over socket pairs.
 type replayer struct {
 	monitor policy.Monitor
-	// serve sends the script on a connection that was made to port. Nil sends it as it is.
+	// serve sends the script on a connection that was made to port. If it is nil, the script is sent unchanged.
 	serve func(c *replayConn, port int, script []byte)
 	// attempt replaces the monitor's probe.
 	attempt func(context.Context, *Target) error
@@ -75,6 +75,7 @@ func socketPair() (a, b *net.UnixConn) {
 	return conn(fds[0]), conn(fds[1])
 }
 
+// replayIdentity is the server certificate that all replayers share.
 var replayIdentity struct {
 	sync.Once
 	cert tls.Certificate
@@ -134,6 +135,7 @@ func (r replayer) run(t *testing.T, script []byte) policy.Sample {
 	return s
 }
 
+// bytesAllocated returns how many bytes the process allocates while f runs.
 func allocated(f func()) uint64 {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
@@ -142,6 +144,7 @@ func allocated(f func()) uint64 {
 	return after.TotalAlloc - before.TotalAlloc
 }
 
+// checkFailure fails the test if the probe panicked outside the MySQL driver, hung, or failed without a cause.
 func checkFailure(t *testing.T, s policy.Sample) {
 	t.Helper()
 	_, site, panicked := strings.Cut(s.Error, parserFailed)
@@ -162,6 +165,7 @@ type seed struct {
 	healthy  bool
 }
 
+// fuzzReplayers fuzzes the scripts of replayers, and checks that each seed has its expected result.
 func fuzzReplayers(f *testing.F, replayers []replayer, seeds ...seed) {
 	old := log.Writer() // net/http logs some violations of HTTP/2
 	log.SetOutput(io.Discard)

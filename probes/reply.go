@@ -8,8 +8,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// replied reports whether anything came back from the target, which proves that this vantage's network works. s must not have
-// been inverted.
+// gotReply reports whether anything came back from the target, which proves that this vantage's network works. s must
+// not have been inverted.
 func replied(s *policy.Sample, m *policy.Monitor) bool {
 	switch s.Cause {
 	case policy.CauseRefused, policy.CauseReset, policy.CauseTLS, policy.CauseCertificate, policy.CauseStatus, policy.CauseContent,
@@ -19,6 +19,7 @@ func replied(s *policy.Sample, m *policy.Monitor) bool {
 	return s.OK || s.Phases.Connect > 0 && !connectionless(m) // a hanging server's kernel still accepts connections
 }
 
+// isConnectionless reports whether a monitor probes over UDP or ICMP.
 func connectionless(m *policy.Monitor) bool {
 	return m.ICMP != nil || m.UDP != nil || m.DNS != nil && m.DNS.Protocol != "tcp"
 }

@@ -12,10 +12,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// SetChecks replaces what is probed. A check whose revision stands keeps its
-// track, and its place in the schedule unless its interval or timeout has changed.
-// What is new starts at a random moment within its first interval (or within 30 s
-// when that is longer), so that nodes and checks that start together do not probe
+// SetChecks replaces the set of checks to probe. A check with an unchanged revision keeps its track, and its place in
+// the schedule unless its interval or timeout has changed. A new check starts at a random time within its first
+// interval, or within 30 s if the interval is longer, so that nodes and checks that start together do not probe
 // together (I-19). A check with a Phase is probed at that phase, and a StandIn at once.
 func (p *Prober) SetChecks(checks []policy.Check) {
 	checks = slices.Clone(checks)
@@ -26,7 +25,7 @@ func (p *Prober) SetChecks(checks []policy.Check) {
 	defer p.mu.Unlock()
 	old, works := p.order, p.works
 	for _, w := range works {
-		w.tasks = nil // what is left without any is not probed any more
+		w.tasks = nil // jobs that get no tasks back are dropped
 	}
 	p.order, p.works = make([]*task, len(checks)), make(map[workKey]*work, len(works))
 	p.answers, p.schedule = answers{}, p.schedule[:0]
@@ -56,7 +55,7 @@ func (p *Prober) SetChecks(checks []policy.Check) {
 			p.take(w)
 			fresh = append(fresh, w)
 		}
-		if t.work == nil && !w.next.IsZero() { // it waits no longer than it would for a target of its own
+		if t.work == nil && !w.next.IsZero() { // a new check waits no longer than it would in a new job
 			w.next = time.Time{}
 			fresh = append(fresh, w)
 		}
@@ -68,16 +67,15 @@ func (p *Prober) SetChecks(checks []policy.Check) {
 	signal(p.wake)
 }
 
-// take brings a target into the schedule.
+// addJob adds a job to the schedule and the reply counts. The caller restores the heap order.
 func (p *Prober) take(w *work) {
 	p.works[w.key] = w
 	p.schedule = append(p.schedule, w)
 	p.answers.add(w, 1)
 }
 
-// spread gives targets the times of their first probes. Those of one interval get
-// a stratum of it each, in an order that differs from node to node, and a random
-// moment within: full jitter for each, and no window in which many come together.
+// spread schedules the first probes of jobs. Jobs with the same interval each get an equal slice of it, in an order
+// that differs between nodes, and a random time within the slice. This gives full jitter without bursts.
 func (p *Prober) spread(list []*work, now time.Time) {
 	list = hurry(list, now)
 	order := func(w *work) uint64 { return scatter(w.key.revision ^ p.cfg.Boot) }
@@ -103,7 +101,8 @@ func (p *Prober) spread(list []*work, now time.Time) {
 	}
 }
 
-// hurry schedules the targets of stand-ins as soon as MaxExtraRate allows, but within their interval, and returns the others.
+// scheduleStandIns schedules the jobs of stand-ins as soon as MaxExtraRate allows, but within their interval, and
+// returns the other jobs.
 func hurry(list []*work, now time.Time) (others []*work) {
 	var wait time.Duration
 	for _, w := range list {
@@ -117,7 +116,7 @@ func hurry(list []*work, now time.Time) (others []*work) {
 	return others
 }
 
-// untilPhase returns the time from t to the target's next turn by the wall clock, if it has a phase.
+// untilPhase returns the time from t to the job's next wall-clock phase. ok is false if it has no phase.
 func (w *work) untilPhase(t time.Time) (wait time.Duration, ok bool) {
 	phase, interval := int64(w.tasks[0].check.Phase), int64(w.key.Interval)
 	if phase == 0 {
@@ -126,7 +125,7 @@ func (w *work) untilPhase(t time.Time) (wait time.Duration, ok bool) {
 	return time.Duration(((phase-t.UnixNano())%interval + interval) % interval), true
 }
 
-// scatter is the finalizer of murmur3: neighbours in, strangers out.
+// mixBits is MurmurHash3's finalizer, which maps similar inputs to unrelated outputs.
 func scatter(x uint64) uint64 {
 	x ^= x >> 33
 	x *= 0xff51afd7ed558ccd
@@ -135,7 +134,7 @@ func scatter(x uint64) uint64 {
 	return x ^ x>>33
 }
 
-// Run probes until ctx ends, and returns nil when every probe has. It is run once at a time.
+// Run probes until ctx is done, waits for running probes, and returns nil. Calls must not overlap.
 func (p *Prober) Run(ctx context.Context) error {
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -168,8 +167,8 @@ func (p *Prober) Run(ctx context.Context) error {
 	}
 }
 
-// begin readies the schedule for Run. What was due before gets a new random
-// phase, or all of it would be probed at once.
+// resetSchedule prepares the schedule for Run. Overdue jobs get a new random phase, or they would all be probed at
+// once.
 func (p *Prober) begin() {
 	now := time.Now()
 	p.mu.Lock()
@@ -189,19 +188,18 @@ func (p *Prober) begin() {
 	heap.Init(&p.schedule)
 }
 
-// start is a probe to be started now, with the check as it was decided.
+// dueProbe is a probe that is ready to start, with a copy of its check from the time of scheduling.
 type start struct {
 	work  *work
 	check policy.Check
-	at    int64 // when it was decided, in nanoseconds from Prober.Base
-	extra bool  // it is outside the schedule
+	at    int64 // when it was scheduled, in nanoseconds from Prober.Base
+	extra bool  // a confirmation probe, outside the schedule
 }
 
-// due takes what is due out of the schedule, puts it back for its next turn, and
-// says how long there is nothing else to do.
+// takeDue returns the probes that are due, reschedules their jobs, and returns the time until the next probe.
 //
-// Turns are whole intervals apart from the first one. A prober that has fallen
-// behind leaves out turns instead of making up for them in a burst.
+// A job's probes are whole intervals apart. A prober that has fallen behind skips probes instead of catching up in a
+// burst.
 func (p *Prober) due(now time.Time) (list []start, wait time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -232,11 +230,11 @@ func (p *Prober) due(now time.Time) (list []start, wait time.Duration) {
 	return list, wait
 }
 
-// advance sets the next turn after now, and says whether turns were left out.
+// advance schedules the job's next probe after now, and reports whether any were skipped.
 func (w *work) advance(now time.Time) (missed bool) {
 	interval := max(time.Duration(w.key.Interval), time.Millisecond)
 	if w.settles > 0 {
-		// The early turns came within maxPhase; from here on they spread over the whole interval.
+		// First probes fall within maxFirstDelay; later ones spread over the whole interval.
 		w.next = w.next.Add(time.Duration(w.settles * float64(interval-maxPhase)))
 		w.settles = 0
 		if w.next.After(now) {
@@ -254,17 +252,17 @@ func (w *work) advance(now time.Time) (missed bool) {
 	return left > 0
 }
 
-// schedule is a heap of targets, the next one to be probed first.
+// schedule is a heap of jobs, ordered by the time of their next probe.
 type schedule []*work
 
 func (s schedule) Len() int           { return len(s) }
 func (s schedule) Less(i, j int) bool { return s[i].next.Before(s[j].next) }
 func (s schedule) Swap(i, j int)      { s[i], s[j] = s[j], s[i] }
 
-// Push completes heap.Interface; SetChecks makes the heap as a whole.
+// Push implements heap.Interface. It is unused, because SetChecks builds the whole heap at once.
 func (s *schedule) Push(w any) { *s = append(*s, w.(*work)) }
 
-// Pop completes heap.Interface.
+// Pop implements heap.Interface.
 func (s *schedule) Pop() any {
 	last := len(*s) - 1
 	w := (*s)[last]

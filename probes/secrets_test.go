@@ -16,19 +16,21 @@ import (
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
-// listener is a server of the test's that keeps all it is sent.
+// recordingServer is a test server that records everything it receives.
 type listener struct {
 	cert tls.Certificate
 	mu   sync.Mutex
 	text strings.Builder
 }
 
+// received returns all bytes received so far, after decryption.
 func (l *listener) heard() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.String()
 }
 
+// recordingConn copies everything read from a connection to its recordingServer.
 type heardConn struct {
 	net.Conn
 	l *listener
@@ -46,7 +48,7 @@ func (l *listener) secure(c net.Conn) net.Conn {
 	return heardConn{tls.Server(c, &tls.Config{Certificates: []tls.Certificate{l.cert}}), l}
 }
 
-// mysql is a server of MySQL 8 that wants the password itself, as it does of a user whom it has not seen for a while.
+// mysql acts as a MySQL 8 server that asks for the password itself, as it does for a user who is not in its cache.
 func (l *listener) mysql(c net.Conn) {
 	send := func(c net.Conn, number byte, body []byte) {
 		_, _ = c.Write(append([]byte{byte(len(body)), byte(len(body) >> 8), 0, number}, body...))
@@ -68,7 +70,7 @@ func (l *listener) mysql(c net.Conn) {
 	send(c, 0, append(hello, "ijklmnopqrst\x00caching_sha2_password\x00"...))
 	c = heardConn{c, l}
 	number, body := read(c)
-	if len(body) == 32 { // wants TLS
+	if len(body) == 32 { // a TLS request
 		c = l.secure(c.(heardConn).Conn)
 		number, _ = read(c)
 	}
@@ -90,7 +92,7 @@ func (l *listener) mysql(c net.Conn) {
 	waitClosed(c)
 }
 
-// redis and web take any credential.
+// redis and web accept any credential.
 func (l *listener) redis(c net.Conn) {
 	c = l.secure(c)
 	for r := bufio.NewReader(c); ; {
@@ -112,13 +114,14 @@ func (l *listener) web(c net.Conn) {
 	_ = c.Close()
 }
 
-// TestNoPasswordWithoutAValidCertificate: whatever the monitor waives, a server that may be anybody's is not told a credential.
+// TestNoPasswordWithoutAValidCertificate checks that an unverified server gets no credential, even if the monitor skips
+// verification.
 func TestNoPasswordWithoutAValidCertificate(t *testing.T) {
 	password := &policy.SecretRef{Secret: "pw"}
 	for name, c := range map[string]struct {
 		with func(*listener, net.Conn)
 		m    policy.Monitor
-		sent bool // with a certificate that is valid all the same
+		sent bool // the credential is sent if the certificate is valid
 	}{
 		"mysql, tls: require": {(*listener).mysql, policy.Monitor{MySQL: &policy.DatabaseCheck{User: "u", Password: password, TLS: policy.TLSRequire, SNI: "www.example.com"}}, true},
 		"mysql, tls: disable": {(*listener).mysql, policy.Monitor{MySQL: &policy.DatabaseCheck{User: "u", Password: password, TLS: policy.TLSDisable}}, false},

@@ -12,27 +12,28 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// sentinels are asked beside the server, which does not wait for those that do not answer.
+// sentinelPoll queries Redis Sentinels concurrently with the probe of a server. The probe does not wait for slow ones
+// once the majority is clear.
 type sentinels struct {
 	n      int
-	votes  chan sentinelVote // room for all
+	votes  chan sentinelVote // buffered for all votes
 	cancel context.CancelFunc
 	asked  sync.WaitGroup
 }
 
-// sentinelVote is what one Sentinel holds to be the primary.
+// sentinelVote identifies the server that one Sentinel considers the primary.
 type sentinelVote struct {
-	runID   string // that the server had when the Sentinel last asked it; it asks each second
+	runID   string // the server's run ID, which the Sentinel polls every second
 	address string
-	epoch   uint64 // of the configuration, which each promotion raises
+	epoch   uint64 // the configuration epoch, which each promotion raises
 	err     error
 }
 
-// askSentinels asks all at once, each under the guard as any other target.
+// pollSentinels starts to query all Sentinels concurrently. The Guard applies to each, as to any other target.
 func (t *Target) askSentinels(ctx context.Context, c *policy.Sentinels) *sentinels {
 	s := &sentinels{n: len(c.Addresses), votes: make(chan sentinelVote, len(c.Addresses))}
 	end := time.Now().Add(time.Minute)
-	if deadline, ok := ctx.Deadline(); ok { // the rest is for what the server itself has to say
+	if deadline, ok := ctx.Deadline(); ok { // leave time for the server's own replies
 		end = time.Now().Add(time.Until(deadline) * 3 / 4)
 	}
 	ctx, s.cancel = context.WithDeadline(ctx, end)
@@ -47,7 +48,7 @@ func (t *Target) askSentinels(ctx context.Context, c *policy.Sentinels) *sentine
 			})
 			if err != nil {
 				f := one.failed("sentinel", err)
-				if ctx.Err() != nil || f.cause == policy.CauseTimeout { // which is less than the probe's own
+				if ctx.Err() != nil || f.cause == policy.CauseTimeout { // their timeout is shorter than the monitor's
 					f.text = "no answer in time"
 				}
 				vote.err = &f
@@ -58,6 +59,7 @@ func (t *Target) askSentinels(ctx context.Context, c *policy.Sentinels) *sentine
 	return s
 }
 
+// querySentinel asks one Sentinel which server is the primary.
 func (t *Target) askSentinel(ctx context.Context, port int, c *policy.Sentinels) (vote sentinelVote, err error) {
 	if err := t.trust(c.TLSTrust); err != nil {
 		return vote, err
@@ -85,15 +87,16 @@ func (t *Target) askSentinel(ctx context.Context, port int, c *policy.Sentinels)
 	return vote, nil
 }
 
-// decide says whether more than half of all Sentinels hold the server to be the primary, since which epoch, and if not, why.
-// They know it by its run id, also when they reach it at another address than the probe does.
+// confirmPrimary reports whether a majority of all Sentinels consider the server the primary. It returns their epoch if
+// so, and the reason if not. It also matches by run ID, because Sentinels may reach the server at another address than
+// the probe does.
 func (s *sentinels) decide(t *Target, runID string) (is bool, epoch uint64, why string) {
 	began := time.Now()
 	defer func() { t.Trace.aside += time.Since(began) }()
 	yes, no := 0, 0
 	var failed error
 	for 2*yes <= s.n && 2*no < s.n {
-		vote := <-s.votes // each comes in time, be it with an error
+		vote := <-s.votes // every vote arrives by the deadline, if only as an error
 		switch {
 		case vote.err == nil && (vote.runID == runID && runID != "" || vote.address == t.Trace.Address.String()):
 			yes, epoch = yes+1, max(epoch, vote.epoch)
@@ -113,7 +116,7 @@ func (s *sentinels) decide(t *Target, runID string) (is bool, epoch uint64, why 
 	return false, 0, why
 }
 
-// end gives up what is still asked, and waits for it.
+// stop cancels the outstanding queries and waits for them.
 func (s *sentinels) end() {
 	s.cancel()
 	s.asked.Wait()

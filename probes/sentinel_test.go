@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
-// startSentinels starts Sentinels that watch over a server by the name "cache", and gives their addresses.
+// startSentinels starts n Sentinels that monitor a primary under the name "cache", and returns their addresses.
 func startSentinels(t *testing.T, n, primary int) (addresses []string, stop []func()) {
 	t.Helper()
 	for range n {
@@ -32,7 +32,7 @@ func startSentinels(t *testing.T, n, primary int) (addresses []string, stop []fu
 	return addresses, stop
 }
 
-// What a majority of Sentinels says makes a primary the one that its cluster's manager names, until it names another.
+// A primary counts as decided while a majority of its Sentinels name it.
 func TestRedisSentinels(t *testing.T) {
 	primary, kill := startRedis(t)
 	replica, _ := startRedis(t, "--replicaof", peertest.Host+" "+strconv.Itoa(primary), "--replica-announce-ip", peertest.Host)
@@ -44,7 +44,7 @@ func TestRedisSentinels(t *testing.T) {
 		t.Helper()
 		peertest.Await(t, "the server's standing", func() error {
 			s := at(t, port, m)
-			if want.Term != 0 { // an election that fails raises it too
+			if want.Term != 0 { // a failed election also raises the epoch
 				want.Term = max(want.Term, s.Standing.Term)
 			}
 			if !s.OK || s.Standing != want {
@@ -77,7 +77,7 @@ func TestRedisSentinels(t *testing.T) {
 	kill()
 	await(replica, policy.Standing{Role: policy.RolePrimary, Decided: true, Term: 1, Cluster: cluster})
 
-	for _, s := range stop[:2] { // one of three is no majority, and the server is up all the same
+	for _, s := range stop[:2] { // one of three is no majority, but the server is still up
 		s()
 	}
 	await(replica, policy.Standing{Role: policy.RolePrimary, Cluster: cluster})
@@ -96,7 +96,7 @@ func TestRedisSentinels(t *testing.T) {
 	}
 }
 
-// A Sentinel is a target as any other: the guard keeps a probe from where it may not go, and one that hangs holds up nobody.
+// The Guard applies to Sentinels too, and a Sentinel that hangs does not fail the probe.
 func TestSentinelsUnderTheGuard(t *testing.T) {
 	primary, _ := startRedis(t)
 	m := redisMonitor("observe", 0)

@@ -17,8 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// names is a resolver of our own: each look-up of a name takes the next of its
-// lists of addresses, and the last one over and over.
+// fakeResolver answers each lookup of a name with the next of its address lists, and then repeats the last one.
 type names struct {
 	mu    sync.Mutex
 	table map[string][][]netip.Addr
@@ -27,7 +26,7 @@ type names struct {
 
 func (n *names) resolver() *net.Resolver {
 	return &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
-		ours, theirs := net.Pipe() // no packet connection, so messages come with their length
+		ours, theirs := net.Pipe() // a stream, so messages have a length prefix
 		go func() {
 			defer ours.Close()
 			for n.answer(ours) == nil {
@@ -84,7 +83,7 @@ func addrs(list ...string) []netip.Addr {
 	return out
 }
 
-// S-16: whatever a target is called, nothing on loopback is reached unless the node's operator allows it.
+// No spelling of a target reaches loopback unless the node's operator allows it (S-16).
 func TestNoProbeReachesLoopback(t *testing.T) {
 	hits := new(atomic.Int32)
 	at := serve(t, func(http.ResponseWriter, *http.Request) { hits.Add(1) })
@@ -95,7 +94,7 @@ func TestNoProbeReachesLoopback(t *testing.T) {
 	for _, m := range []policy.Monitor{httpCheck, {HTTPS: &policy.HTTPCheck{Insecure: true}}, {TCP: &policy.TCPCheck{}}} {
 		for _, c := range []struct {
 			host    string
-			refused bool // else it fails to be anything
+			refused bool // otherwise any failure will do
 		}{
 			{"127.0.0.1", true}, {"127.1.2.3", true}, {"0.0.0.0", true}, {"::1", true}, {"::", true},
 			{"::ffff:127.0.0.1", true}, {"::ffff:7f00:1", true}, {"64:ff9b::7f00:1", true}, {"2002:7f00:1::1", true}, {"::127.0.0.1", true},
@@ -125,8 +124,8 @@ func TestRefusalSaysWhatToDo(t *testing.T) {
 	}
 }
 
-// A name that shows an allowed address first and a forbidden one later is looked up once
-// for each probe, and that one answer is what is judged.
+// A name that resolves first to an allowed address and later to a forbidden one is looked up once per probe, and the
+// Guard checks that answer.
 func TestRebinding(t *testing.T) {
 	hits := new(atomic.Int32)
 	at := serve(t, func(http.ResponseWriter, *http.Request) { hits.Add(1) })
@@ -152,7 +151,7 @@ func TestRebinding(t *testing.T) {
 	}
 }
 
-// A name some of whose addresses may be probed is judged by those.
+// If only some addresses of a name are allowed, the result depends on those.
 func TestOneAllowedAddressIsEnough(t *testing.T) {
 	at := serve(t, func(http.ResponseWriter, *http.Request) {})
 	n := &names{asked: map[string]int{}, table: map[string][][]netip.Addr{"two.test.": {addrs("127.0.0.2", "127.0.0.1")}}}

@@ -7,16 +7,17 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// standing is what a database server says of itself.
+// replicationState is the role and lag that a database server reports.
 type standing struct {
-	policy.Standing        // without Lagging, which follows from the lag
-	why             string // it takes no writes though it is no replica; of a replica, why its lag is not known; of a primary, why nobody else says so
-	stopped         error  // of a replica that has no part in replication: this is why
+	policy.Standing        // without Lagging, which checkRole derives
+	why             string // why a non-replica is read-only, a replica's lag is unknown, or a primary is unconfirmed
+	stopped         error  // set if a replica is not replicating
 	lag             time.Duration
 	lagKnown        bool
 }
 
-// judge takes note of a server's standing, and says what is wrong with it.
+// checkRole records a server's replication state in the trace, and returns an error unless it meets the monitor's role
+// and lag limit.
 func (t *Target) judge(s standing, role string, maxLag policy.Duration) error {
 	t.Trace.Standing, t.Trace.Status = s.Standing, s.Role
 	switch s.Role {
@@ -36,7 +37,7 @@ func (t *Target) judge(s standing, role string, maxLag policy.Duration) error {
 	return s.judge(role, maxLag)
 }
 
-// judge says what is wrong with the role that a server is in.
+// check returns an error unless s has the wanted role and, if a replica is wanted, a lag within maxLag.
 func (s standing) judge(role string, maxLag policy.Duration) error {
 	switch {
 	case role == policy.RolePrimary && s.Role == policy.RoleReplica:
@@ -57,7 +58,7 @@ func (s standing) judge(role string, maxLag policy.Duration) error {
 	return nil
 }
 
-// clusterOf is a number for what all members of a database cluster share, which may be a text of any length.
+// clusterID hashes a string that all members of a database cluster share. It returns 0 for "".
 func clusterOf(shared string) uint64 {
 	if shared == "" {
 		return 0

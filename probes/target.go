@@ -14,29 +14,28 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Target is a check with all that a probe of it needs.
+// Target is a check together with the settings and state of one probe of it.
 type Target struct {
 	Check policy.Check
 	Guard Guard
-	// Secret opens a credential that the check refers to. Its value goes into the
-	// request and nowhere else.
+	// Secret returns a credential that the check refers to. The value goes into the request and nowhere else.
 	Secret func(name string) (string, error)
-	// Resolver looks up host names. Nil stands for the system's configuration, read by Go's own resolver.
+	// Resolver looks up host names. If it is nil, Go's resolver is used with the system's configuration.
 	Resolver *net.Resolver
-	// Roots verify certificates, where the monitor has no authorities of its own. Nil stands for the system's.
+	// Roots verifies certificates unless the monitor has its own CA. If it is nil, the system's roots are used.
 	Roots *x509.CertPool
-	// Exec are the programs that exec monitors may run: their absolute paths by the
-	// names that monitors call them by. It is probing.exec in the node's configuration.
+	// Exec maps the command names that exec monitors may use to absolute paths. It is probing.exec in the node's
+	// configuration.
 	Exec map[string]string
-	// Trace takes what the probe finds out on its way. Nil: nobody wants to know.
+	// Trace, if set, receives the probe's timings and findings.
 	Trace *Trace
-	// PEMs remembers certificates from one probe to the next. Nil: they are read again.
+	// PEMs caches parsed certificates between probes. If it is nil, each probe parses them again.
 	PEMs *PEMs
 
-	prober      *Prober          // remembers other probes; may be nil
-	authorities string           // the secret that Roots are from, if they are
-	identity    *tls.Certificate // that it shows to servers; nil: none
-	unsure      func() error     // what is wrong with the certificate of the last handshake
+	prober      *Prober          // holds the findings of other probes; may be nil
+	authorities string           // the secret that Roots came from, if any
+	identity    *tls.Certificate // nil: none
+	unsure      func() error     // verifies the certificate of the last handshake
 	pins        []publicKey      // if any, they replace Roots and the name check
 	stage       handshakeStage
 
@@ -44,7 +43,8 @@ type Target struct {
 	connect func(port int) net.Conn
 }
 
-// mayTell refuses to send a credential to a server whose certificate is not valid, though the monitor does not ask for a valid one.
+// requireVerifiedServer returns an error if the server's certificate is invalid, even if the monitor does not require a
+// valid one. Call it before sending a credential over TLS. Both arguments go into the message.
 func (t *Target) mayTell(what, instead string) error {
 	if t.unsure() == nil {
 		return nil
@@ -52,11 +52,11 @@ func (t *Target) mayTell(what, instead string) error {
 	return refuse("not probed: the server's certificate is not valid, so %s was not sent; %s", what, instead)
 }
 
-// Kind is one kind of probe. It makes one attempt on a fresh connection, ends
-// when ctx does, and leaves nothing behind. It leaves Sample.Started to its caller.
+// Kind is the probe function for one kind of monitor. It makes one attempt on a new connection, returns when ctx is
+// done, and leaves no goroutines or connections behind. The caller sets Sample.Started.
 type Kind func(ctx context.Context, t Target) policy.Sample
 
-// Kinds is the table of all kinds of probes, by their key in a monitor.
+// Kinds returns all probe functions, by their key in a monitor.
 func Kinds() map[string]Kind {
 	return map[string]Kind{
 		"http":      timed(probeHTTP),
@@ -76,10 +76,11 @@ func Kinds() map[string]Kind {
 	}
 }
 
-// kindOf is the key of the kind of probe that a monitor asks for.
+// kindOf returns the key of a monitor's probe function in Kinds.
 func kindOf(m policy.Monitor) string { return m.Kind() }
 
-// timed makes a Kind of a function that says what was wrong.
+// newKind wraps a probe function as a Kind, which loads the TLS settings, times the probe, recovers from panics and
+// builds the sample.
 func timed(probe func(context.Context, *Target) error) Kind {
 	return func(ctx context.Context, t Target) policy.Sample {
 		if t.Trace == nil {
@@ -95,7 +96,7 @@ func timed(probe func(context.Context, *Target) error) Kind {
 		if err != nil {
 			s.Refused = ours(err)
 			if !s.Refused && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-				err = ctx.Err() // rather than what the cut connection looked like
+				err = ctx.Err() // report the timeout, not the closed connection
 			}
 			f := t.failed(kindOf(t.Check.Monitor), err)
 			s.Cause, s.Detail, s.Error = f.cause, f.detail, f.text
@@ -104,13 +105,13 @@ func timed(probe func(context.Context, *Target) error) Kind {
 	}
 }
 
-// ours says whether the cause lies with this node, so that the target is not to blame.
+// isLocalError reports whether err is caused by this node, and so implies nothing about the target.
 func ours(err error) bool {
 	var r *refusal
 	return errors.As(err, &r) || errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
 }
 
-// port is the endpoint's own port, or else the monitor's.
+// port returns the endpoint's own port, or monitorPort if it has none.
 func (t *Target) port(monitors int) int {
 	if t.Check.Port != 0 {
 		return t.Check.Port
@@ -125,8 +126,8 @@ func (t *Target) resolver() *net.Resolver {
 	return t.Resolver
 }
 
-// resolve gives the first address of the check's host that may be probed, for
-// what does not connect. Nothing resolves the name again after it.
+// resolveAllowed returns the first address of the check's host that the Guard allows, for probes that do not dial. The
+// caller must not resolve the name again.
 func (t *Target) resolve(ctx context.Context, port int) (netip.Addr, error) {
 	start := time.Now()
 	list, err := t.resolver().LookupNetIP(ctx, "ip", t.Check.Host)
@@ -147,8 +148,8 @@ func (t *Target) resolve(ctx context.Context, port int) (netip.Addr, error) {
 	return netip.Addr{}, refused
 }
 
-// open gives the value of a credential. The error of Secret is not passed on: it is
-// not known to be free of the value. Without a reference the value is empty.
+// openSecret returns the value of a credential, or "" if ref is nil. It hides Secret's error, which might contain the
+// value.
 func (t *Target) open(ref *policy.SecretRef) (string, error) {
 	if ref == nil {
 		return "", nil
@@ -163,8 +164,8 @@ func (t *Target) open(ref *policy.SecretRef) (string, error) {
 	return value, nil
 }
 
-// expand puts the service's name where a monitor says "{service}". A wildcard
-// stands for any label, so a label of ours takes its place.
+// expandService replaces "{service}" in text with the service's name, and converts the result to ASCII. A wildcard
+// label becomes "meridian-probe".
 func (t *Target) expand(text string) string {
 	service := strings.TrimSuffix(t.Check.Service, ".")
 	if rest, ok := strings.CutPrefix(service, "*."); ok {
@@ -172,7 +173,7 @@ func (t *Target) expand(text string) string {
 	}
 	text = strings.ReplaceAll(text, "{service}", service)
 	if ascii, err := policy.ASCIIName(text); err == nil {
-		return ascii // as browsers ask for it
+		return ascii // as browsers send it
 	}
 	return text
 }

@@ -2,7 +2,7 @@ package probes
 
 import "context"
 
-// probeTCP is satisfied with a connection that is accepted.
+// probeTCP succeeds if the target accepts a connection.
 func probeTCP(ctx context.Context, t *Target) error {
 	conn, err := t.dial(ctx, t.Check.Monitor.TCP.Port)
 	if err != nil {

@@ -13,7 +13,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// probeTLS is satisfied with a handshake, and a certificate that is good for long enough.
+// probeTLS succeeds if the handshake completes, with one of the monitor's ALPN protocols and a certificate that remains
+// valid for long enough.
 func probeTLS(ctx context.Context, t *Target) error {
 	c := t.Check.Monitor.TLS
 	conn, err := t.dial(ctx, c.Port)
@@ -34,7 +35,7 @@ func probeTLS(ctx context.Context, t *Target) error {
 	return nil
 }
 
-// handshake makes a TLS connection of a connection.
+// handshake runs a client TLS handshake on conn, and returns the encrypted connection.
 func (t *Target) handshake(ctx context.Context, conn net.Conn, name string, verify bool, alpn ...string) (*tls.Conn, error) {
 	cfg := t.tlsConfig(name, verify)
 	cfg.NextProtos = alpn
@@ -48,12 +49,12 @@ func (t *Target) handshake(ctx context.Context, conn net.Conn, name string, veri
 	return secure, nil
 }
 
-// tlsConfig is for a client that verifies a certificate after taking note of it,
-// so that a certificate that has expired is evidence too.
+// tlsConfig returns a client configuration that records the server's certificate in the trace before verifying it, so
+// that even an expired one appears in the evidence.
 func (t *Target) tlsConfig(name string, verify bool) *tls.Config {
 	cfg := &tls.Config{
 		ServerName: name, MinVersion: tls.VersionTLS12,
-		InsecureSkipVerify: true, // VerifyConnection does it, in the same way
+		InsecureSkipVerify: true, // VerifyConnection does the same checks
 		VerifyConnection: func(s tls.ConnectionState) error {
 			t.Trace.TLS += time.Since(t.Trace.connected)
 			t.Trace.TLSVersion = tls.VersionName(s.Version)
@@ -70,7 +71,7 @@ func (t *Target) tlsConfig(name string, verify bool) *tls.Config {
 	}
 	cfg.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 		t.stage = certificateRequested
-		// It is shown whatever authorities the server names, because a refusal then says more.
+		// Send it whichever CAs the server lists, because a rejection then gives a clearer error.
 		return cmp.Or(t.identity, new(tls.Certificate)), nil
 	}
 	if t.Check.Monitor.LegacyTLS() {
@@ -80,7 +81,7 @@ func (t *Target) tlsConfig(name string, verify bool) *tls.Config {
 	return cfg
 }
 
-// handshakeError hides what is quoted of certificates that cannot be read.
+// handshakeError sanitizes a handshake error, which may quote a malformed certificate.
 func handshakeError(err error) error {
 	text := err.Error()
 	if !strings.HasPrefix(text, "tls: ") || strings.ContainsAny(text, `"`) || strings.Contains(text, "x509") {
@@ -89,6 +90,7 @@ func handshakeError(err error) error {
 	return known(err, policy.CauseTLS, text)
 }
 
+// serverName returns the name for SNI and verification: sni, else host, else the check's host. It removes any port.
 func (t *Target) serverName(sni, host string) string {
 	for _, name := range []string{sni, host} {
 		if name = t.expand(name); name == "" {

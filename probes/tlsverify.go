@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// verify checks a server's certificates against the monitor's pins, or else against its authorities and name.
+// verifyChain checks a server's certificates against the monitor's pins, or else against its CAs and name.
 func (t *Target) verify(chain []*x509.Certificate, name string) error {
 	leaf := chain[0]
 	if t.pins != nil {
@@ -41,6 +41,7 @@ func (t *Target) pinned(key crypto.PublicKey) bool {
 	return slices.ContainsFunc(t.pins, func(pin publicKey) bool { return pin.Equal(key) })
 }
 
+// commonNameOnly reports whether a certificate has a common name but no DNS or IP alternative names.
 func commonNameOnly(c *x509.Certificate) bool {
 	return c != nil && c.Subject.CommonName != "" && len(c.DNSNames) == 0 && len(c.IPAddresses) == 0
 }
@@ -93,7 +94,7 @@ func (t *Target) adviseTLS(text string) string {
 	return text
 }
 
-// wrongName describes a certificate that is not valid for the name asked for.
+// describeHostnameError returns the message for a certificate that is not valid for the requested name.
 func (t *Target) wrongName(e x509.HostnameError) string {
 	switch m := &t.Check.Monitor; {
 	case !commonNameOnly(e.Certificate) || m.LegacyTLS():

@@ -7,24 +7,23 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Trace is what a probe found out on its way, also when it failed. A kind fills in
-// what it has: a phase that it did not come to, or does not have, is zero. With
-// redirects the phases are those of all hops together.
+// Trace holds a probe's timings and findings, even if it failed. A phase that the probe did not reach, or that its kind
+// lacks, is zero. With redirects, each phase is the sum over all hops.
 type Trace struct {
 	DNS       time.Duration  // until the host name was resolved
-	Connect   time.Duration  // from there until the connection stood
-	TLS       time.Duration  // from there until the certificate was judged
-	FirstByte time.Duration  // from the end of the request until the answer began
-	Address   netip.AddrPort // that was connected to last
-	TLSExpiry time.Time      // of the server's own certificate, whether or not it was accepted
+	Connect   time.Duration  // from then until the connection was established
+	TLS       time.Duration  // from then until the certificate arrived
+	FirstByte time.Duration  // from the end of the request until the response began
+	Address   netip.AddrPort // the last address connected to
+	TLSExpiry time.Time      // of the server's certificate, even if it was rejected
 	// TLSVersion is "TLS 1.3" or the like.
 	TLSVersion string
-	// Status is what the protocol answered, in our words: "503", "SERVFAIL", "NOT_SERVING".
+	// Status is the protocol's result in our own words, such as "503", "SERVFAIL" or "NOT_SERVING".
 	Status string
 
-	Standing policy.Standing // of a database server whose role was looked at, wanted or not
+	Standing policy.Standing // a database's replication status, even if its role was the wrong one
 	Lag      policy.Duration // of a replica
 
 	connected time.Time
-	aside     time.Duration // that the server was not waited for, but others
+	aside     time.Duration // time spent waiting for other things, excluded from the latency
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// trust takes up the authorities and the certificate that a monitor names.
+// loadTrust loads the CAs, pins and client certificate that a monitor names into t.
 func (t *Target) trust(m policy.TLSTrust) error {
 	if m.CA != nil {
 		text, err := t.open(m.CA)
@@ -49,25 +49,27 @@ func (t *Target) trust(m policy.TLSTrust) error {
 	return nil
 }
 
-// PEMs remembers what is in secrets that were read lately: to check an RSA key takes longer than to use it.
+// PEMs caches the parsed contents of PEM secrets, because validating an RSA key takes longer than using it. The zero
+// value is ready to use.
 type PEMs struct {
 	mu     sync.Mutex
 	parsed map[[sha256.Size]byte]parsedPEM
 }
 
+// parsedPEM holds the certificates and keys found in a PEM secret.
 type parsedPEM struct {
-	roots    *x509.CertPool   // nil: it has no certificate in it
-	identity *tls.Certificate // nil: it has not both a certificate and its key in it
-	keys     []publicKey      // those of its certificates, and bare ones
+	roots    *x509.CertPool   // nil if there is no certificate
+	identity *tls.Certificate // nil unless there is a certificate with its private key
+	keys     []publicKey      // those of the certificates, and bare public keys
 }
 
 // publicKey is implemented by the standard library's public keys.
 type publicKey interface{ Equal(crypto.PublicKey) bool }
 
-// maxPEMs is how many texts are remembered; with one more all are forgotten.
+// maxCachedPEMs limits the cache. It is emptied when it would grow larger.
 const maxPEMs = 1000
 
-// read parses a text. The nil PEMs remembers nothing.
+// parse returns the parsed text, from the cache if possible. A nil p caches nothing.
 func (p *PEMs) read(text string) parsedPEM {
 	if p == nil {
 		return parsePEM(text)
@@ -89,9 +91,10 @@ func (p *PEMs) read(text string) parsedPEM {
 	return found
 }
 
+// parsePEM extracts the certificates and keys from a secret, and skips invalid blocks.
 func parsePEM(secret string) (found parsedPEM) {
 	var text []byte
-	for line := range strings.Lines(secret) { // as it is after a copy from another file, or from several with byte-order marks
+	for line := range strings.Lines(secret) { // pasted or concatenated files may have indentation and byte-order marks
 		text = append(append(text, strings.Trim(line, "\ufeff \t\r\n")...), '\n')
 	}
 	if roots := x509.NewCertPool(); roots.AppendCertsFromPEM(text) {

@@ -25,7 +25,7 @@ import (
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
-// identity is a certificate that nobody's authority knows, and the text of it and its key.
+// newIdentity returns a self-signed certificate, and the PEM text of it and its key.
 func identity(t testing.TB) (tls.Certificate, string) {
 	t.Helper()
 	cert, _ := certificate(t, time.Hour)
@@ -37,12 +37,12 @@ func identity(t testing.TB) (tls.Certificate, string) {
 		string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}))
 }
 
-// Each kind that speaks TLS takes its monitor's own authorities, and shows the certificate that it names.
+// Each kind of probe with TLS trusts its monitor's CA, and presents its client certificate.
 func TestOwnAuthorityAndClientCertificate(t *testing.T) {
 	cert, text := identity(t)
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(text))
-	both := &tls.Config{Certificates: []tls.Certificate{cert}, ClientCAs: roots, ClientAuth: tls.RequireAndVerifyClientCert, MaxVersion: tls.VersionTLS12} // where the handshake itself tells
+	both := &tls.Config{Certificates: []tls.Certificate{cert}, ClientCAs: roots, ClientAuth: tls.RequireAndVerifyClientCert, MaxVersion: tls.VersionTLS12} // under TLS 1.2 the handshake itself fails
 	web := httptest.NewUnstartedServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	web.TLS = both.Clone()
 	web.StartTLS()
@@ -81,7 +81,7 @@ func TestOwnAuthorityAndClientCertificate(t *testing.T) {
 	}
 }
 
-// Files of several makers, one behind the other.
+// PEM is accepted with byte-order marks, CRLF, indentation, and in any order.
 func TestPEMAsPeopleSaveIt(t *testing.T) {
 	_, text := identity(t)
 	cert, key, _ := strings.Cut(text, "-----BEGIN PRIVATE KEY-----")
@@ -93,7 +93,7 @@ func TestPEMAsPeopleSaveIt(t *testing.T) {
 	}
 }
 
-// A secret that is no PEM, or that cannot be opened, says nothing of the target.
+// A secret without the required PEM blocks means that the probe is not sent, rather than that the target is down.
 func TestWhatIsNoCertificate(t *testing.T) {
 	_, whole := identity(t)
 	cert, key, _ := strings.Cut(whole, "-----BEGIN PRIVATE KEY-----")
@@ -108,7 +108,7 @@ func TestWhatIsNoCertificate(t *testing.T) {
 	} {
 		to := target(t, closed(t), policy.Monitor{TLS: &policy.TLSCheck{TLSTrust: c.own}})
 		to.Secret, to.PEMs = func(string) (string, error) { return c.text, nil }, new(PEMs)
-		for range 2 { // the second time it is remembered
+		for range 2 { // the second time it is cached
 			if s := once(t, to); !s.Refused || !strings.HasPrefix(c.want, strings.TrimSuffix(s.Error, "...")) {
 				t.Errorf("%+v", s)
 			}
@@ -116,7 +116,7 @@ func TestWhatIsNoCertificate(t *testing.T) {
 	}
 }
 
-// PostgreSQL and Redis that want a certificate of their clients.
+// PostgreSQL and Redis servers that require client certificates can be probed.
 func TestDatabasesWithClientCertificates(t *testing.T) {
 	_, text := identity(t)
 	ref := &policy.SecretRef{Secret: "pem"}

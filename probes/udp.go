@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// probeUDP sends one datagram. The first that comes back decides.
+// probeUDP sends one datagram and checks the first reply.
 func probeUDP(ctx context.Context, t *Target) error {
 	c := t.Check.Monitor.UDP
 	send, good, err := datagrams(c)
@@ -39,7 +39,7 @@ func probeUDP(ctx context.Context, t *Target) error {
 	return nil
 }
 
-// datagrams are what is sent, and what is a good answer.
+// parseUDPCheck returns the datagram to send, and a function that reports whether a reply is acceptable.
 func datagrams(c *policy.UDPCheck) (send []byte, good func([]byte) bool, err error) {
 	send, expect := []byte(c.Send), []byte(c.Expect)
 	if c.SendHex != "" {

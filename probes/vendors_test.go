@@ -16,8 +16,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// mysqlMock is a mock of what speaks MySQL's protocol: it lets anybody in, and answers with the names of columns and rows
-// by the statement, and with an error where there are none.
+// mysqlMock returns a handler for the MySQL protocol that accepts any login. It answers each statement from results,
+// whose first row holds the column names, and other statements with the given error.
 func mysqlMock(errorNumber uint16, refusal string, results map[string][][]string) func(net.Conn) {
 	return func(c net.Conn) {
 		defer waitClosed(c)
@@ -70,8 +70,8 @@ func mysqlMock(errorNumber uint16, refusal string, results map[string][][]string
 	}
 }
 
-// ProxySQL, by its documentation, lets users in by itself, passes on what they ask, and has errors of its own when it
-// cannot. So the role is that of the server behind.
+// According to its documentation, ProxySQL handles logins itself, forwards queries, and returns its own errors if it
+// cannot. The role is therefore the backend's.
 func TestProxySQLMock(t *testing.T) {
 	is := [][]string{{"Variable_name", "Value"}, {"datadir", "/var/lib/mysql/"}, {"read_only", "OFF"}, {"version", "10.11.6-MariaDB-log"}, {"wsrep_on", "OFF"}}
 	for name, c := range map[string]struct {
@@ -95,15 +95,15 @@ func TestProxySQLMock(t *testing.T) {
 	}
 }
 
-// RDS for MariaDB gives its master user no REPLICA MONITOR to grant, by its documentation; its replicas have read_only. Aurora's
-// readers replicate from nobody, and have innodb_read_only.
+// According to its documentation, RDS for MariaDB cannot grant REPLICA MONITOR, and its replicas set read_only.
+// Aurora's readers have no replication source, and set innodb_read_only.
 func TestRDSMock(t *testing.T) {
 	const denied = "Access denied; you need (at least one of) the SLAVE MONITOR privilege(s) for this operation"
 	maria := map[string]string{"datadir": "/rdsdbdata/db/", "version": "10.11.6-MariaDB-log", "read_only": "OFF", "innodb_read_only": "OFF"}
 	aurora := map[string]string{"datadir": "/rdsdbdata/db/", "version": "8.0.39", "aurora_version": "3.08.0", "read_only": "OFF", "innodb_read_only": "OFF"}
 	for _, c := range []struct {
 		is    map[string]string
-		of    string // the variable that its replicas have on
+		of    string // the variable that is on at replicas
 		shows map[string][][]string
 	}{
 		{maria, "read_only", map[string][][]string{}},
@@ -122,7 +122,7 @@ func TestRDSMock(t *testing.T) {
 	}
 }
 
-// A mock of a node of a secure CockroachDB cluster: its authority is its own, and its health is told without a login.
+// The mock of a secure CockroachDB node has a private CA, and reports its health without a login.
 func TestCockroachDBMock(t *testing.T) {
 	cert, text := identity(t)
 	ready := true
@@ -143,8 +143,7 @@ func TestCockroachDBMock(t *testing.T) {
 	wantError(t, once(t, to), "status 503, expected 200")
 }
 
-// A mock of an S3-compatible store: it tells buckets apart by the name it is asked for, and lets nobody read without a signature
-// but what is public.
+// The mock of an S3-compatible store selects buckets by host name, and allows unsigned reads only of public ones.
 func TestObjectStoreMock(t *testing.T) {
 	cert, text := identity(t)
 	store := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -177,8 +176,8 @@ func TestObjectStoreMock(t *testing.T) {
 	}
 }
 
-// postgresMock is a mock of what speaks PostgreSQL's protocol: it lets anybody in, and answers each query with one row for each
-// of its statements, or of the first of them and then with an error.
+// postgresMock returns a handler for the PostgreSQL protocol that accepts any login. It answers each statement of a
+// query with one row from answer, and sends an error when the rows run out.
 func postgresMock(answer func(query string) [][]string) func(net.Conn) {
 	return func(c net.Conn) {
 		defer waitClosed(c)
@@ -214,7 +213,7 @@ func postgresMock(answer func(query string) [][]string) func(net.Conn) {
 	}
 }
 
-// YugabyteDB, by its documentation, has no write-ahead log that one could ask for.
+// According to its documentation, YugabyteDB has no write-ahead log to query.
 func TestYugabyteDBMock(t *testing.T) {
 	node := postgresMock(func(query string) [][]string {
 		if strings.Contains(query, "pg_is_in_recovery") {
@@ -227,7 +226,7 @@ func TestYugabyteDBMock(t *testing.T) {
 	}
 }
 
-// The first transaction after a quiet time makes no replica lag, unless it is still not replayed a moment later.
+// The first transaction after an idle period counts as lag only if it is still not replayed a moment later.
 func TestFirstTransactionAfterAQuietTimeMock(t *testing.T) {
 	for later, want := range map[string]policy.Standing{"0": {Role: policy.RoleReplica, Term: 1}, "1500.1": {Role: policy.RoleReplica, Lagging: true, Term: 1}} {
 		m := postgresMock(func(query string) [][]string {

@@ -70,6 +70,7 @@ func (s site) config(t *testing.T, text string) string {
 	return s.write(t, "config", strings.NewReplacer("DIR", s.dir, "PLAIN", strconv.Itoa(int(s.plain[0].Port()))).Replace(text))
 }
 
+// start runs a web server and waits until it listens on all of the site's addresses.
 func (s site) start(t *testing.T, program string, args ...string) {
 	t.Helper()
 	cmd := peertest.Command(t, "", s.dir, peertest.Program(t, program), args...)
@@ -86,6 +87,7 @@ func (s site) start(t *testing.T, program string, args ...string) {
 	}
 }
 
+// eachAddress formats each address with format and concatenates the results.
 func eachAddress(format string, list []netip.AddrPort) (text string) {
 	for _, at := range list {
 		text += fmt.Sprintf(format, at)
@@ -102,6 +104,7 @@ http {
 `+servers+"}"))
 }
 
+// nginx starts nginx serving the site.
 func (s site) nginx(t *testing.T) {
 	s.nginxWith(t, "server {"+eachAddress("listen %v;", s.plain)+eachAddress("listen %v ssl http2;", s.secure)+`
   gzip on; gzip_types *;
@@ -114,7 +117,8 @@ func (s site) nginx(t *testing.T) {
 }`)
 }
 
-// haproxy compresses only what comes from a backend, so it forwards the files to itself.
+// haproxy starts HAProxy serving the site. It compresses only responses from a backend, so it forwards the files to
+// itself.
 func (s site) haproxy(t *testing.T) {
 	s.start(t, "haproxy", "-db", "-f", s.config(t, `defaults
   mode http
@@ -139,6 +143,7 @@ listen site
 `))
 }
 
+// caddy starts Caddy serving the site.
 func (s site) caddy(t *testing.T) {
 	text := `{
   admin off
@@ -182,9 +187,11 @@ func (s site) caddy(t *testing.T) {
 	s.start(t, "caddy", "run", "--adapter", "caddyfile", "--config", s.config(t, text))
 }
 
+// apache starts Apache serving the site.
 func (s site) apache(t *testing.T) { s.apacheWith(t, "") }
 
-// apacheWith adds a line to the TLS host. That also has /private, for which it asks for a client certificate after the request.
+// apacheWith starts Apache with an extra line in the TLS host. That host also has /private, for which it asks for a
+// client certificate after the request.
 func (s site) apacheWith(t *testing.T, line string) {
 	modules := filepath.Dir(peertest.Program(t, "mod_http2.so", "/usr/lib/apache2/modules"))
 	text := ""

@@ -48,7 +48,8 @@ func newDBPool(t *testing.T, m policy.Monitor, members ...dbMember) *dbPool {
 	return pool
 }
 
-// await waits until two rounds of probes in a row find the given roles, or "none" or "down". Whoever is primary must then accept a write.
+// await waits until two rounds of probes in a row find the given roles, or "none" or "down". Each primary must then
+// accept a write.
 func (p *dbPool) await(t *testing.T, want ...string) {
 	t.Helper()
 	rounds := 0

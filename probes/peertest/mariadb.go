@@ -10,21 +10,21 @@ import (
 	"testing"
 )
 
-// MariaDB is a server of a group that replicates by GTID. Nobody manages the group: a promotion is by hand.
+// MariaDB is a server in a group that replicates by GTID. The group has no manager, so promotion is manual.
 type MariaDB struct {
 	Name, Host string
-	Port       int // the same at all of a group
+	Port       int // the same for all members
 	dir        string
 	id         int
 	stop       func()
 }
 
-// MariaDBUser may log in with Password and look at replication.
+// MariaDBUser can log in with Password and read the replication status.
 const MariaDBUser = "meridian"
 
 var mariadbHosts = []string{"127.69.9.1", "127.69.9.2", "127.69.9.3"}
 
-// StartMariaDB starts a primary and two replicas of it, which are stock servers: they take writes, too.
+// StartMariaDB starts a primary and two replicas. The replicas have default settings, so they also accept writes.
 func StartMariaDB(t testing.TB) []*MariaDB {
 	t.Helper()
 	Program(t, "mariadbd")
@@ -65,7 +65,7 @@ func (m *MariaDB) run(t testing.TB) {
 
 func (m *MariaDB) socket() string { return filepath.Join(m.dir, "s") }
 
-// Query asks the server as root and gives what it answers.
+// Query runs SQL as root and returns its output. An error fails the test.
 func (m *MariaDB) Query(t testing.TB, sql string) string {
 	t.Helper()
 	got, err := m.Try(t, sql)
@@ -75,7 +75,7 @@ func (m *MariaDB) Query(t testing.TB, sql string) string {
 	return got
 }
 
-// Try is Query of a server that may not answer.
+// Try is like Query, but returns errors.
 func (m *MariaDB) Try(t testing.TB, sql string) (string, error) {
 	t.Helper()
 	out, err := Command(t, "mysql", m.dir, Program(t, "mariadb"), "--no-defaults", "-S", m.socket(), "-uroot", "-NBe", sql).CombinedOutput()
@@ -85,7 +85,7 @@ func (m *MariaDB) Try(t testing.TB, sql string) (string, error) {
 	return strings.TrimSpace(string(out)), nil
 }
 
-// Follow makes a server a replica of another, and waits until it replicates.
+// Follow makes m a replica of primary, and waits until it replicates.
 func (m *MariaDB) Follow(t testing.TB, primary *MariaDB) {
 	t.Helper()
 	m.Query(t, fmt.Sprintf("STOP SLAVE; CHANGE MASTER TO MASTER_HOST='%s', MASTER_PORT=%d, MASTER_USER='replicator', MASTER_PASSWORD='%s', "+
@@ -99,19 +99,19 @@ func (m *MariaDB) Follow(t testing.TB, primary *MariaDB) {
 	})
 }
 
-// Promote makes a replica forget that it was one.
+// Promote stops a replica's replication and removes its source.
 func (m *MariaDB) Promote(t testing.TB) { t.Helper(); m.Query(t, "STOP SLAVE; RESET SLAVE ALL") }
 
-// Lag has a replica apply what it receives only after a day; Follow ends it.
+// Lag delays a replica's applying of changes by a day. Follow ends the delay.
 func (m *MariaDB) Lag(t testing.TB) {
 	t.Helper()
 	m.Query(t, "STOP SLAVE; CHANGE MASTER TO MASTER_DELAY=86400; START SLAVE")
 }
 
-// Kill is kill -9.
+// Kill ends the server with SIGKILL.
 func (m *MariaDB) Kill() { m.stop() }
 
-// Revive starts a server that was killed, as what it was.
+// Revive restarts a killed server with its data and role.
 func (m *MariaDB) Revive(t testing.TB) {
 	t.Helper()
 	m.run(t)

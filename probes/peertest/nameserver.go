@@ -22,7 +22,7 @@ const (
 	PowerDNS = "pdns_server"
 )
 
-// Nameservers lists all four.
+// Nameservers lists the programs of all supported nameservers.
 var Nameservers = []string{BIND, Knot, NSD, PowerDNS}
 
 // Key is an HMAC-SHA-256 TSIG key.
@@ -49,7 +49,7 @@ type Nameserver struct {
 	Program, Dir  string
 	Addr, TLSAddr string
 
-	Key               *Key   // signs all that it sends, and is required for transfers and updates
+	Key               *Key   // signs all outgoing messages, and is required for transfers and updates
 	CertFile, KeyFile string // serve TLS at TLSAddr (BIND and NSD)
 	CAFile            string // verifies primaries with a TLSName
 	Extra             string // more lines for the end of the configuration
@@ -102,10 +102,10 @@ func (n *Nameserver) Stop() { n.stop() }
 // Wipe removes the zones and files of a stopped server, as if its disk had been replaced.
 func (n *Nameserver) Wipe() { n.Dir, n.Zones = Dir(n.t, ""), nil }
 
-// Pid is the server's process ID.
+// Pid returns the server's process ID.
 func (n *Nameserver) Pid() int { return n.cmd.Process.Pid }
 
-// Log is what the server has logged since it started.
+// Log returns the server's log since it started.
 func (n *Nameserver) Log() string {
 	text, _ := os.ReadFile(n.cmd.Stdout.(*os.File).Name()) // empty if it cannot be read
 	return string(text)
@@ -163,7 +163,7 @@ func (n *Nameserver) askSOA(zone string) (*dns.Msg, error) {
 	return m, err
 }
 
-// Serial is the serial that the server answers for a zone.
+// Serial queries the server for a zone's serial.
 func (n *Nameserver) Serial(zone string) (uint32, error) {
 	m, err := n.askSOA(zone)
 	if err != nil {

@@ -31,10 +31,11 @@ type Member struct {
 	patroni *exec.Cmd
 }
 
-// memberHosts are the addresses of the members.
+// memberHosts lists the addresses of the Patroni members.
 var memberHosts = []string{"127.69.8.1", "127.69.8.2", "127.69.8.3"}
 
-// StartPatroni starts a cluster; a synchronous one promotes nobody who lacks an acknowledged write.
+// StartPatroni starts a cluster and waits until it replicates. A synchronous cluster promotes only members that have
+// every acknowledged write.
 func StartPatroni(t testing.TB, synchronous bool) *Patroni {
 	t.Helper()
 	bin := filepath.Dir(Program(t, "initdb", "/usr/lib/postgresql/*/bin"))
@@ -60,7 +61,7 @@ func StartPatroni(t testing.TB, synchronous bool) *Patroni {
 	}
 	for i, m := range p.Members {
 		m.run(t, program)
-		if i == 0 { // the first to begin becomes the primary
+		if i == 0 { // the first to start becomes the primary
 			Await(t, "waiting for the first member", func() error { _, err := os.Stat(m.dir); return err })
 		}
 	}
@@ -71,7 +72,8 @@ func StartPatroni(t testing.TB, synchronous bool) *Patroni {
 	return p
 }
 
-// The times are the least with which Patroni works: ttl is at least loop_wait and twice retry_timeout.
+// patroniConfig is the format of a member's configuration. Its timings are the shortest that work: ttl must be at least
+// loop_wait plus twice retry_timeout.
 const patroniConfig = `scope: peers
 name: %[1]s
 restapi: {listen: "%[2]s:%[3]d", connect_address: "%[2]s:%[3]d"}
@@ -112,7 +114,7 @@ func (m *Member) Kill() {
 	signalAll(family(postmaster(m.dir)), syscall.SIGKILL)
 }
 
-// KillPatroni leaves the server alone: a primary goes on taking writes, and nobody ends that.
+// KillPatroni kills Patroni but not PostgreSQL, so a primary keeps accepting writes and nothing demotes it.
 func (m *Member) KillPatroni() {
 	if m.Stop != nil {
 		m.Stop()
@@ -122,18 +124,18 @@ func (m *Member) KillPatroni() {
 // Revive starts Patroni again, and with it the server if that is down.
 func (m *Member) Revive(t testing.TB) { m.run(t, Program(t, "patroni")) }
 
-// Freeze stops all of the member's processes where they are: it accepts connections and answers nothing.
+// Freeze suspends all of the member's processes, so that it accepts connections but never responds.
 func (m *Member) Freeze() { signalAll(m.processes(), syscall.SIGSTOP) }
 
-// Thaw lets them go on, as if no time had passed.
+// Thaw resumes the processes that Freeze suspended.
 func (m *Member) Thaw() { signalAll(m.processes(), syscall.SIGCONT) }
 
 func (m *Member) processes() []int {
 	return append(family(m.patroni.Process.Pid), family(postmaster(m.dir))...)
 }
 
-// Lag lets a replica receive and no longer apply what the primary writes, until it is called with false. The process that
-// applies is stopped for it: Patroni resumes what is paused by SQL.
+// Lag stops or resumes a replica's replay, while it keeps receiving WAL. It suspends the recovery process, because
+// Patroni resumes a replay that is paused by SQL.
 func (m *Member) Lag(t testing.TB, on bool) {
 	t.Helper()
 	signal, found := map[bool]syscall.Signal{true: syscall.SIGSTOP, false: syscall.SIGCONT}[on], false
@@ -150,7 +152,7 @@ func (m *Member) Lag(t testing.TB, on bool) {
 
 var patroniClient = &http.Client{Timeout: 2 * time.Second}
 
-// Status is what Patroni answers with for a path of its REST API, 0 when it does not.
+// Status returns the HTTP status of a path of Patroni's REST API, or 0 if the request fails.
 func (m *Member) Status(path string) int {
 	res, err := patroniClient.Get(m.url(path))
 	if err != nil {
@@ -164,7 +166,7 @@ func (m *Member) url(path string) string {
 	return fmt.Sprintf("http://%s:%d%s", m.Host, m.cluster.API, path)
 }
 
-// Primary is who Patroni says leads and takes writes, nil while there is none.
+// Primary returns the member that Patroni reports as the writable leader, or nil.
 func (p *Patroni) Primary() *Member {
 	for _, m := range p.Members {
 		if m.Status("/primary") == http.StatusOK {
@@ -174,7 +176,7 @@ func (p *Patroni) Primary() *Member {
 	return nil
 }
 
-// AwaitPrimary waits until a member leads and takes writes; any will do when it is nil.
+// AwaitPrimary waits until want, or any member if want is nil, is the writable leader, and returns it.
 func (p *Patroni) AwaitPrimary(t testing.TB, want *Member) *Member {
 	t.Helper()
 	var got *Member
@@ -191,7 +193,7 @@ func (p *Patroni) AwaitPrimary(t testing.TB, want *Member) *Member {
 	return got
 }
 
-// AwaitOther waits until another member than one leads and takes writes.
+// AwaitOther waits until a member other than old is the writable leader, and returns it.
 func (p *Patroni) AwaitOther(t testing.TB, old *Member) *Member {
 	t.Helper()
 	var now *Member
@@ -232,8 +234,8 @@ func (p *Patroni) AwaitAll(t testing.TB) (primary *Member, replicas []*Member) {
 	return primary, replicas
 }
 
-// followed fails unless the primary's Patroni would hand over to any other member. After a switchover, a replica
-// passes its own health check seconds before it is on the new timeline and the primary knows of that.
+// checkReplicasReady returns an error unless the primary's Patroni would hand over to any other member. After a
+// switchover, a replica passes its own health check seconds before the primary sees it on the new timeline.
 func (m *Member) followed() error {
 	res, err := patroniClient.Get(m.url("/cluster"))
 	if err != nil {
@@ -277,7 +279,8 @@ func (m *Member) AwaitReplica(t testing.TB) {
 	})
 }
 
-// Switchover has Patroni hand over from one member to another, as `patronictl switchover` does, and returns when it has.
+// Switchover moves leadership between two members, as `patronictl switchover` does, and waits until Patroni has
+// finished.
 func (p *Patroni) Switchover(t testing.TB, from, to *Member) {
 	t.Helper()
 	body, _ := json.Marshal(map[string]string{"leader": from.Name, "candidate": to.Name})

@@ -25,7 +25,7 @@ func (p *Patroni) Configure(t testing.TB, patch string) {
 	}
 }
 
-// Tag gives a member that has no tags those in a YAML mapping. They take effect a moment later.
+// Tag adds tags, given as a YAML mapping, to a member that has none. They take effect a moment later.
 func (m *Member) Tag(t testing.TB, tags string) {
 	t.Helper()
 	config, err := os.ReadFile(m.config())

@@ -1,6 +1,9 @@
-// Package peertest starts real servers for tests, each in a directory of its own
-// on an address of loopback that nobody dials from, and stops them when the test
-// ends. A test is skipped when the program is not installed.
+// Package peertest starts real databases, proxies and nameservers for tests, and stops them when the test ends. Each
+// has its own directory, and most listen on a loopback address that no client uses as its source. A test is skipped if
+// the program is not installed.
+//
+// The package knows nothing of Meridian itself. Start reading at peertest.go, which runs programs; the other files each
+// cover one product or helper.
 package peertest
 
 import (
@@ -16,10 +19,11 @@ import (
 	"time"
 )
 
-// Host is where servers listen.
+// Host is the default address on which servers listen.
 const Host = "127.69.7.1"
 
-// Program finds a program, also where daemons are. Without it the test is skipped.
+// Program returns the path of a program. It searches the directories in CurrentEnv, the glob patterns in more, and the
+// system's directories, including /usr/sbin. It skips the test if the program is missing.
 func Program(t testing.TB, name string, more ...string) string {
 	t.Helper()
 	for _, dir := range slices.Concat(currentDirs(), more, []string{"/usr/sbin", "/usr/bin", "/usr/local/bin"}) {
@@ -31,8 +35,8 @@ func Program(t testing.TB, name string, more ...string) string {
 	return ""
 }
 
-// Dir is a directory that a user of the system can reach and owns. Without root
-// it is the test's own.
+// Dir returns a temporary directory that belongs to the system user owner. If owner is empty or the test is not root,
+// it belongs to the current user.
 func Dir(t testing.TB, owner string) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "peer")
@@ -48,7 +52,7 @@ func Dir(t testing.TB, owner string) string {
 	return dir
 }
 
-// OwnFile is a file that only a user of the system can read.
+// OwnFile writes text to a temporary file that only the system user owner can read, and returns its path.
 func OwnFile(t testing.TB, owner, text string) string {
 	t.Helper()
 	file := filepath.Join(Dir(t, owner), "file")
@@ -63,6 +67,7 @@ func OwnFile(t testing.TB, owner, text string) string {
 	return file
 }
 
+// lookupUser returns the IDs of a system user. ok is false if name is empty or the test is not root.
 func ids(t testing.TB, name string) (uid, gid int, ok bool) {
 	t.Helper()
 	if os.Getuid() != 0 || name == "" {
@@ -77,7 +82,7 @@ func ids(t testing.TB, name string) (uid, gid int, ok bool) {
 	return uid, gid, true
 }
 
-// Command is a program run as a user of the system; without root as who we are.
+// Command returns a command that runs in dir as the given system user, or as the current user if the test is not root.
 func Command(t testing.TB, as, dir, program string, args ...string) *exec.Cmd {
 	t.Helper()
 	cmd := exec.Command(program, args...)
@@ -88,7 +93,7 @@ func Command(t testing.TB, as, dir, program string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// Run runs a program to its end, which must be a good one, and gives its output.
+// Run runs cmd to completion and returns its output. An error fails the test.
 func Run(t testing.TB, cmd *exec.Cmd) string {
 	t.Helper()
 	out, err := cmd.CombinedOutput()
@@ -98,8 +103,8 @@ func Run(t testing.TB, cmd *exec.Cmd) string {
 	return string(out)
 }
 
-// Start runs a server until the test ends, or stop is called, which ends it with a
-// signal and waits. What it says is shown when the test fails.
+// Start runs a server until the test ends or stop is called, then sends it signal and waits for it. The server's output
+// is logged if the test fails.
 func Start(t testing.TB, cmd *exec.Cmd, signal os.Signal) (stop func()) {
 	t.Helper()
 	log, err := os.CreateTemp("", "peer")
@@ -132,7 +137,7 @@ func Start(t testing.TB, cmd *exec.Cmd, signal os.Signal) (stop func()) {
 	return stop
 }
 
-// Await polls until something holds.
+// Await polls condition until it returns nil, and fails the test after 40 s.
 func Await(t testing.TB, what string, holds func() error) {
 	t.Helper()
 	tick := time.NewTicker(50 * time.Millisecond)
@@ -150,7 +155,7 @@ func Await(t testing.TB, what string, holds func() error) {
 	}
 }
 
-// AwaitPort waits until something listens at a port of Host.
+// AwaitPort waits until a TCP port of Host accepts connections.
 func AwaitPort(t testing.TB, port int) {
 	t.Helper()
 	Await(t, "waiting for port "+strconv.Itoa(port), func() error {

@@ -42,6 +42,7 @@ func CommonPort(t testing.TB, hosts []string) int {
 	return 0
 }
 
+// reservedPorts holds this process's reservations on systems other than Linux.
 var reservedPorts sync.Map
 
 // reserve reports whether no other test holds port, and holds it if so. go test runs packages as parallel processes,

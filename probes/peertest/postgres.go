@@ -11,23 +11,24 @@ import (
 	"testing"
 )
 
-// Password is that of the superuser, postgres, of every PostgreSQL server here.
+// Password is the password of every database user that this package creates, including postgres.
 const Password = "peer-password"
 
 // PG is a running PostgreSQL server.
 type PG struct {
 	Host string
 	Port int
-	Stop func() // at once, so that its port is closed; the test's end does it too
+	Stop func() // stops the server at once; also called when the test ends
 	dir  string
 	bin  string
 	more []string
 }
 
-// Postgres starts a primary.
+// Postgres starts a PostgreSQL primary on a free port of Host.
 func Postgres(t testing.TB) *PG { t.Helper(); return PostgresAt(t, Host, 0) }
 
-// PostgresAt starts a primary at an address, at any port when that is 0, with more options of postgres, which its replicas get too.
+// PostgresAt starts a PostgreSQL primary on host and port, or on a free port if port is 0. The options in more are
+// passed to postgres, also for its replicas.
 func PostgresAt(t testing.TB, host string, port int, more ...string) *PG {
 	t.Helper()
 	bin := filepath.Dir(Program(t, "initdb", "/usr/lib/postgresql/*/bin"))
@@ -41,7 +42,7 @@ func PostgresAt(t testing.TB, host string, port int, more ...string) *PG {
 // Replica starts a server that streams from this one.
 func (p *PG) Replica(t testing.TB) *PG { t.Helper(); return p.ReplicaAt(t, Host, 0) }
 
-// ReplicaAt is Replica at an address and a port, with more options of postgres beside those of the primary.
+// ReplicaAt is like Replica, but takes a host, a port and options to add to the primary's.
 func (p *PG) ReplicaAt(t testing.TB, host string, port int, more ...string) *PG {
 	t.Helper()
 	r := &PG{Host: host, Port: port, dir: filepath.Join(Dir(t, "postgres"), "data"), bin: p.bin, more: append(p.more[:len(p.more):len(p.more)], more...)}
@@ -62,7 +63,7 @@ func (p *PG) Promote(t testing.TB) {
 	Run(t, p.command(t, "pg_ctl", "promote", "-D", p.dir, "-w"))
 }
 
-// Query asks the server and gives the answer's only value, or its lines.
+// Query runs SQL as postgres and returns its output. An error fails the test.
 func (p *PG) Query(t testing.TB, sql string) string {
 	t.Helper()
 	got, err := p.Try(t, sql)
@@ -72,7 +73,7 @@ func (p *PG) Query(t testing.TB, sql string) string {
 	return got
 }
 
-// Try is Query of a server that may not answer.
+// Try is like Query, but returns errors.
 func (p *PG) Try(t testing.TB, sql string) (string, error) {
 	t.Helper()
 	out, err := p.command(t, "psql", "-XAtq", "-h", p.Host, "-p", strconv.Itoa(p.Port), "-U", "postgres", "-d", "postgres", "-c", sql).CombinedOutput()
@@ -82,7 +83,7 @@ func (p *PG) Try(t testing.TB, sql string) (string, error) {
 	return strings.TrimSpace(string(out)), nil
 }
 
-// Write makes a file that the server's user alone may read, as PostgreSQL wants it of keys.
+// Write creates a file that only the server's user can read, as PostgreSQL requires for keys.
 func (p *PG) Write(t testing.TB, file, text string) {
 	t.Helper()
 	cmd := Command(t, "postgres", filepath.Dir(p.dir), "/bin/sh", "-c", `umask 077; cat >"$1"`, "sh", file)
@@ -90,7 +91,7 @@ func (p *PG) Write(t testing.TB, file, text string) {
 	Run(t, cmd)
 }
 
-// Restart starts a server that was stopped, at its old port and as what it was.
+// Restart starts a stopped server with its old port and role.
 func (p *PG) Restart(t testing.TB) { p.start(t) }
 
 func (p *PG) start(t testing.TB) {

@@ -9,7 +9,7 @@ import (
 	"syscall"
 )
 
-// family is a process and all that came of it, as /proc has them.
+// processTree returns pid and the IDs of all its descendants, from /proc.
 func family(pid int) []int {
 	if pid <= 0 {
 		return nil
@@ -19,10 +19,10 @@ func family(pid int) []int {
 	for _, file := range stats {
 		text, err := os.ReadFile(file)
 		if err != nil {
-			continue // it has ended
+			continue // it has exited
 		}
 		child, _ := strconv.Atoi(filepath.Base(filepath.Dir(file)))
-		// The name, in brackets, may have spaces in it; the state and the parent follow.
+		// The name, in parentheses, may contain spaces; the state and the parent follow it.
 		rest := strings.Fields(string(text[strings.LastIndexByte(string(text), ')')+1:]))
 		if len(rest) > 1 {
 			parent, _ := strconv.Atoi(rest[1])
@@ -36,7 +36,7 @@ func family(pid int) []int {
 	return list
 }
 
-// postmaster is the process that serves a data directory of PostgreSQL, 0 without one.
+// postmasterPID returns the ID of the process that serves a PostgreSQL data directory, or 0 if there is none.
 func postmaster(data string) int {
 	text, _ := os.ReadFile(filepath.Join(data, "postmaster.pid"))
 	first, _, _ := strings.Cut(string(text), "\n")
@@ -44,7 +44,7 @@ func postmaster(data string) int {
 	if pid <= 0 {
 		return 0
 	}
-	// The file outlives a server that was killed, and its number may be another's by now.
+	// The file outlives a killed server, whose process ID may have been reused.
 	line, _ := os.ReadFile("/proc/" + first + "/cmdline")
 	if !slices.Contains(strings.Split(string(line), "\x00"), data) {
 		return 0

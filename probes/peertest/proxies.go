@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// PgBouncer starts a pooler with TLS at an address, in front of a PostgreSQL server at another one, and gives what kills it.
+// PgBouncer starts a pooler with TLS on host and port, in front of the PostgreSQL server at to and toPort. It returns a
+// function that kills the pooler.
 func PgBouncer(t testing.TB, host string, port int, to string, toPort int, certificate, key string) (kill func()) {
 	t.Helper()
 	users := OwnFile(t, "postgres", fmt.Sprintf("\"postgres\" %[1]q\n\"meridian\" %[1]q\n", Password))
@@ -15,7 +16,7 @@ func PgBouncer(t testing.TB, host string, port int, to string, toPort int, certi
 	return Start(t, Command(t, "postgres", Dir(t, "postgres"), Program(t, "pgbouncer"), config), syscall.SIGKILL)
 }
 
-// HAProxy starts a proxy of TCP at a port of Host that leads to whichever member of a Patroni cluster is the primary.
+// HAProxy starts a TCP proxy on Host that forwards to the cluster's current primary, and returns its port.
 func (p *Patroni) HAProxy(t testing.TB) (port int) {
 	t.Helper()
 	port = Port(t)

@@ -13,15 +13,15 @@ import (
 	"testing"
 )
 
-// Sentinels are a Redis primary with two replicas, and three Sentinels that watch them under a name.
+// Sentinels is a Redis primary with two replicas, and three Sentinels that monitor them.
 type Sentinels struct {
 	name      string
 	Members   []*Redis
 	Addresses []string // of the Sentinels
-	Port      int      // of Redis, the same at all members
+	Port      int      // of Redis, the same for all members
 }
 
-// Redis is a server of the group.
+// Redis is one server of a Sentinels group.
 type Redis struct {
 	Name, Host string
 	Port       int
@@ -31,7 +31,7 @@ type Redis struct {
 
 var redisHosts = []string{"127.69.10.1", "127.69.10.2", "127.69.10.3"}
 
-// StartRedis starts the group. Sentinels promote another when the primary is silent for 3 s.
+// StartRedis starts a group with the given master name. The Sentinels fail over when the primary is silent for 3 s.
 func StartRedis(t testing.TB, name string) *Sentinels {
 	t.Helper()
 	Program(t, "redis-server")
@@ -88,14 +88,14 @@ func redisCLI(t testing.TB, address string, args ...string) (string, error) {
 	return string(out), err
 }
 
-// Try sends a command and gives what is answered.
+// Try sends a command and returns the reply.
 func (r *Redis) Try(t testing.TB, args ...string) (string, error) {
 	t.Helper()
 	got, err := redisCLI(t, net.JoinHostPort(r.Host, strconv.Itoa(r.Port)), args...)
 	return strings.TrimSpace(got), err
 }
 
-// Primary is whom the first Sentinel names.
+// Primary returns the member that the first Sentinel considers the primary.
 func (s *Sentinels) Primary(t testing.TB) *Redis {
 	t.Helper()
 	got, err := redisCLI(t, s.Addresses[0], "SENTINEL", "GET-MASTER-ADDR-BY-NAME", s.name)
@@ -111,8 +111,8 @@ func (s *Sentinels) Primary(t testing.TB) *Redis {
 	return nil
 }
 
-// Switchover has the Sentinels promote a replica, and returns when they name it. They give it up when a member was back for
-// less than some ten seconds.
+// Switchover makes the Sentinels promote a replica, and returns it once they name it. They abort if a member returned
+// less than about ten seconds ago.
 func (s *Sentinels) Switchover(t testing.TB) *Redis {
 	t.Helper()
 	old := s.Primary(t)
@@ -122,7 +122,7 @@ func (s *Sentinels) Switchover(t testing.TB) *Redis {
 	return s.AwaitOther(t, old)
 }
 
-// AwaitOther waits until the Sentinels name another primary than one.
+// AwaitOther waits until the Sentinels name a primary other than old, and returns it.
 func (s *Sentinels) AwaitOther(t testing.TB, old *Redis) *Redis {
 	t.Helper()
 	var now *Redis
@@ -147,10 +147,10 @@ func (r *Redis) AwaitLink(t testing.TB) {
 	})
 }
 
-// Kill is kill -9.
+// Kill ends the server with SIGKILL.
 func (r *Redis) Kill() { r.stop() }
 
-// Revive starts a server that was killed, as what its configuration says, which the Sentinels keep.
+// Revive restarts a killed server from its configuration file, which the Sentinels keep up to date.
 func (r *Redis) Revive(t testing.TB) {
 	t.Helper()
 	r.stop = Start(t, Command(t, "", filepath.Dir(r.config), Program(t, "redis-server"), r.config), syscall.SIGKILL)
