@@ -13,11 +13,11 @@ import (
 )
 
 // checkHeaders returns an error unless each header in want has a value that matches its regular expression.
-func judgeHeaders(got http.Header, want map[string]string) error {
+func checkHeaders(got http.Header, want map[string]string) error {
 	for _, name := range slices.Sorted(maps.Keys(want)) {
 		re, err := regexp.Compile(want[name])
 		if err != nil {
-			return refuse("not probed: the regular expression of header %s is not valid", name)
+			return notSent("not probed: the regular expression of header %s is not valid", name)
 		}
 		values := got.Values(name)
 		if len(values) == 0 {
@@ -31,36 +31,36 @@ func judgeHeaders(got http.Header, want map[string]string) error {
 }
 
 // checkBody returns an error unless the response body meets all conditions of c.
-func judgeBody(text []byte, c *policy.BodyCheck) error {
+func checkBody(text []byte, c *policy.BodyCheck) error {
 	if !bytes.Contains(text, []byte(c.Contains)) {
 		return fail(policy.CauseContent, 0, "the body does not contain the expected text")
 	}
 	if c.Matches != "" {
 		re, err := regexp.Compile(c.Matches)
 		if err != nil {
-			return refuse("not probed: the regular expression of the body is not valid")
+			return notSent("not probed: the regular expression of the body is not valid")
 		}
 		if !re.Match(text) {
 			return fail(policy.CauseContent, 0, "the body does not match")
 		}
 	}
 	if c.JSON != nil {
-		return judgeJSON(text, c.JSON)
+		return checkJSON(text, c.JSON)
 	}
 	return nil
 }
 
 // checkJSON returns an error unless text is JSON with the expected value at c.Path.
-func judgeJSON(text []byte, c *policy.JSONCheck) error {
+func checkJSON(text []byte, c *policy.JSONCheck) error {
 	steps, err := policy.ParseJSONPath(c.Path)
 	if err != nil {
-		return refuse("not probed: the JSON path is not valid")
+		return notSent("not probed: the JSON path is not valid")
 	}
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
 	var v any
 	if err := d.Decode(&v); err != nil {
-		return fail(policy.CauseContent, 0, "the body is not JSON of at most %d KiB", maxBody>>10)
+		return fail(policy.CauseContent, 0, "the body is not JSON of at most %d KiB", maxBodyBytes>>10)
 	}
 	for _, s := range steps {
 		ok := false
@@ -78,14 +78,14 @@ func judgeJSON(text []byte, c *policy.JSONCheck) error {
 			return fail(policy.CauseContent, 0, "the body has no %s", c.Path)
 		}
 	}
-	if got, ok := scalar(v); !ok || got != c.Equals {
+	if got, ok := scalarText(v); !ok || got != c.Equals {
 		return fail(policy.CauseContent, 0, "%s in the body is not %q", c.Path, c.Equals)
 	}
 	return nil
 }
 
 // scalarText formats a JSON scalar. ok is false for objects and arrays.
-func scalar(v any) (text string, ok bool) {
+func scalarText(v any) (text string, ok bool) {
 	switch v := v.(type) {
 	case nil:
 		return "null", true

@@ -13,7 +13,7 @@ import (
 
 // TestResetAfterResponse acts like a script under xinetd, whose unread request turns its close into a reset.
 func TestResetAfterResponse(t *testing.T) {
-	at := talk(t, func(c net.Conn) {
+	at := serveTCP(t, func(c net.Conn) {
 		_, _ = c.Read(make([]byte, 1))
 		_, _ = io.WriteString(c, "HTTP/1.1 200 OK\r\n\r\nPrimary\r\n")
 		_ = c.(*net.TCPConn).SetLinger(0)
@@ -21,7 +21,7 @@ func TestResetAfterResponse(t *testing.T) {
 	for _, c := range []policy.HTTPCheck{
 		{}, {MaxLatency: policy.Duration(time.Minute)}, {Body: &policy.BodyCheck{Contains: "Primary"}}, {Roles: &policy.HTTPRoles{Primary: "/", Replica: "/"}},
 	} {
-		wantOK(t, once(t, target(t, at, policy.Monitor{HTTP: &c})))
+		wantOK(t, probeOnce(t, newTarget(t, at, policy.Monitor{HTTP: &c})))
 	}
 }
 
@@ -36,17 +36,17 @@ func TestBodyEncodings(t *testing.T) {
 		if c.fails == "" {
 			wantOK(t, s)
 		} else {
-			wantMention(t, s, c.fails)
+			wantErrorContaining(t, s, c.fails)
 		}
 	}
 }
 
 func TestMaxLatencyIncludesTheBody(t *testing.T) {
-	at := talk(t, func(c net.Conn) {
+	at := serveTCP(t, func(c net.Conn) {
 		skipRequest(c)
 		_, _ = io.WriteString(c, "HTTP/1.1 200 OK\r\n\r\nhalf")
 		waitClosed(c)
 	})
 	const limit = policy.Duration(100 * time.Millisecond)
-	wantError(t, once(t, target(t, at, policy.Monitor{HTTP: &policy.HTTPCheck{MaxLatency: limit}, Timeout: limit})), "timeout after 100ms")
+	wantError(t, probeOnce(t, newTarget(t, at, policy.Monitor{HTTP: &policy.HTTPCheck{MaxLatency: limit}, Timeout: limit})), "timeout after 100ms")
 }

@@ -25,15 +25,15 @@ const (
 	cqlPageSize     = 0x04 // a query flag
 )
 
-const notCassandra = "not a Cassandra response"
+const notCassandraText = "not a Cassandra response"
 
-var errNotCassandra = fail(policy.CauseProtocol, 0, "%s", notCassandra)
+var errNotCassandra = fail(policy.CauseProtocol, 0, "%s", notCassandraText)
 
 // probeCassandra logs in and runs one query on one connection. It uses no driver, because drivers open several
 // connections, including some to other nodes.
 func probeCassandra(ctx context.Context, t *Target) error {
 	c := t.Check.Monitor.Cassandra
-	password, err := t.open(c.Password)
+	password, err := t.openSecret(c.Password)
 	if err != nil {
 		return err
 	}
@@ -42,35 +42,35 @@ func probeCassandra(ctx context.Context, t *Target) error {
 		return err
 	}
 	defer conn.Close()
-	defer cutAtEnd(ctx, conn)()
+	defer closeOnDone(ctx, conn)()
 	if c.TLS != policy.TLSDisable {
 		if conn, err = t.handshake(ctx, conn, t.serverName(c.SNI, ""), c.TLS == policy.TLSVerify); err != nil {
 			return err
 		}
 	}
-	hello := cqlString(cqlString([]byte{0, 1}, "CQL_VERSION"), "3.0.0")
-	is, _, err := cqlCall(conn, cqlStartup, hello)
-	if err == nil && is == cqlAuthenticate {
-		if err := t.mayTellCassandra(c); err != nil {
+	hello := appendCQLString(appendCQLString([]byte{0, 1}, "CQL_VERSION"), "3.0.0")
+	opcode, _, err := cqlCall(conn, cqlStartup, hello)
+	if err == nil && opcode == cqlAuthenticate {
+		if err := t.checkCassandraLogin(c); err != nil {
 			return err
 		}
-		is, _, err = cqlCall(conn, cqlAuthResponse, cqlBytes(nil, "\x00"+c.User+"\x00"+password)) // SASL PLAIN
-		if err == nil && is == cqlAuthSuccess {
-			is = cqlReady
+		opcode, _, err = cqlCall(conn, cqlAuthResponse, appendCQLBytes(nil, "\x00"+c.User+"\x00"+password)) // SASL PLAIN
+		if err == nil && opcode == cqlAuthSuccess {
+			opcode = cqlReady
 		}
 	}
 	if err != nil {
 		return err
 	}
-	if is != cqlReady {
+	if opcode != cqlReady {
 		return errNotCassandra
 	}
 	sent := time.Now()
-	query := binary.BigEndian.AppendUint16(cqlBytes(nil, c.Query), policy.Consistencies[c.Consistency])
+	query := binary.BigEndian.AppendUint16(appendCQLBytes(nil, c.Query), policy.Consistencies[c.Consistency])
 	query = append(query, cqlPageSize, 0, 0, 0, 1) // one row is enough
-	is, _, err = cqlCall(conn, cqlQuery, query)
+	opcode, _, err = cqlCall(conn, cqlQuery, query)
 	t.Trace.FirstByte = time.Since(sent)
-	if err == nil && is != cqlResult {
+	if err == nil && opcode != cqlResult {
 		return errNotCassandra
 	}
 	return err
@@ -78,55 +78,55 @@ func probeCassandra(ctx context.Context, t *Target) error {
 
 // checkCassandraLogin returns an error if the monitor has no password, or if it uses TLS and the server's certificate
 // is invalid. Cassandra receives the password as plain text.
-func (t *Target) mayTellCassandra(c *policy.CassandraCheck) error {
+func (t *Target) checkCassandraLogin(c *policy.CassandraCheck) error {
 	if c.Password == nil {
 		return fail(policy.CauseContent, 0, "the server requires a user and a password")
 	}
 	if c.TLS == policy.TLSDisable {
 		return nil
 	}
-	return t.mayTell("the password", "set tls: verify, or tls: disable on a trusted network")
+	return t.requireVerifiedServer("the password", "set tls: verify, or tls: disable on a trusted network")
 }
 
 // appendCQLString appends text with a 16-bit length prefix.
-func cqlString(b []byte, text string) []byte {
+func appendCQLString(b []byte, text string) []byte {
 	return append(binary.BigEndian.AppendUint16(b, uint16(len(text))), text...)
 }
 
 // appendCQLBytes appends text with a 32-bit length prefix.
-func cqlBytes(b []byte, text string) []byte {
+func appendCQLBytes(b []byte, text string) []byte {
 	return append(binary.BigEndian.AppendUint32(b, uint32(len(text))), text...)
 }
 
 // cqlCall sends a frame and returns the opcode and body of the response. An ERROR response is returned as an error.
-func cqlCall(conn net.Conn, opcode byte, body []byte) (is byte, answer []byte, err error) {
+func cqlCall(conn net.Conn, opcode byte, body []byte) (replyOpcode byte, reply []byte, err error) {
 	frame := binary.BigEndian.AppendUint32([]byte{cqlVersion, 0, 0, 0, opcode}, uint32(len(body)))
 	if _, err := conn.Write(append(frame, body...)); err != nil {
 		return 0, nil, err
 	}
 	head := make([]byte, 9)
 	if _, err := io.ReadFull(conn, head); err != nil {
-		return 0, nil, known(err, policy.CauseProtocol, notCassandra)
+		return 0, nil, sanitizeError(err, policy.CauseProtocol, notCassandraText)
 	}
 	size := binary.BigEndian.Uint32(head[5:])
-	if head[0]&0x80 == 0 || size > maxSession {
+	if head[0]&0x80 == 0 || size > maxSessionBytes {
 		return 0, nil, errNotCassandra
 	}
-	answer = make([]byte, size)
-	if _, err := io.ReadFull(conn, answer); err != nil {
-		return 0, nil, known(err, policy.CauseProtocol, notCassandra)
+	reply = make([]byte, size)
+	if _, err := io.ReadFull(conn, reply); err != nil {
+		return 0, nil, sanitizeError(err, policy.CauseProtocol, notCassandraText)
 	}
 	if head[1]&cqlHasWarnings != 0 {
-		answer = afterWarnings(answer)
+		reply = skipCQLWarnings(reply)
 	}
-	if is = head[4]; is == cqlError {
-		return is, nil, cassandraError(answer)
+	if replyOpcode = head[4]; replyOpcode == cqlError {
+		return replyOpcode, nil, cassandraError(reply)
 	}
-	return is, answer, nil
+	return replyOpcode, reply, nil
 }
 
 // skipCQLWarnings returns a frame's body without its leading list of warnings, or nil if the list is malformed.
-func afterWarnings(b []byte) []byte {
+func skipCQLWarnings(b []byte) []byte {
 	if len(b) < 2 {
 		return nil
 	}

@@ -13,10 +13,10 @@ import (
 
 // cassandraMock returns a handler that follows version 4 of the native protocol. It requires a login unless password is
 // empty. It answers queries with the error code, or if that is 0 with a row, and then sends the query to queries.
-func cassandra(password string, code uint32, asked chan<- string) func(net.Conn) {
+func cassandraMock(password string, code uint32, queries chan<- string) func(net.Conn) {
 	return func(c net.Conn) {
 		defer waitClosed(c)
-		known := password == ""
+		loggedIn := password == ""
 		for {
 			head := make([]byte, 9)
 			if _, err := io.ReadFull(c, head); err != nil {
@@ -28,22 +28,24 @@ func cassandra(password string, code uint32, asked chan<- string) func(net.Conn)
 				b := bytes.Join(parts, nil)
 				_, _ = c.Write(append(binary.BigEndian.AppendUint32([]byte{0x84, 0, head[2], head[3], opcode}, uint32(len(b))), b...))
 			}
-			refuse := func(code uint32) { answer(0, binary.BigEndian.AppendUint32(nil, code), cqlString(nil, "hunter2")) }
+			refuse := func(code uint32) {
+				answer(0, binary.BigEndian.AppendUint32(nil, code), appendCQLString(nil, "hunter2"))
+			}
 			switch {
 			case head[0] != 4:
 				refuse(0x0a)
-			case head[4] == 1 && !known:
-				answer(3, cqlString(nil, "org.apache.cassandra.auth.PasswordAuthenticator"))
+			case head[4] == 1 && !loggedIn:
+				answer(3, appendCQLString(nil, "org.apache.cassandra.auth.PasswordAuthenticator"))
 			case head[4] == 1:
 				answer(2)
 			case head[4] == 0xf && string(body[4:]) == "\x00probe\x00"+password:
-				known = true
+				loggedIn = true
 				answer(0x10, []byte{0xff, 0xff, 0xff, 0xff})
 			case head[4] == 0xf:
 				refuse(0x100)
-			case head[4] == 7 && known && code == 0:
+			case head[4] == 7 && loggedIn && code == 0:
 				n := binary.BigEndian.Uint32(body)
-				asked <- string(body[4:4+n]) + " " + string('0'+rune(body[4+n+1]))
+				queries <- string(body[4:4+n]) + " " + string('0'+rune(body[4+n+1]))
 				answer(8, []byte{0, 0, 0, 2, 0, 0, 0, 4, 0, 0, 0, 1, 0, 0, 0, 1, 0, 0, 0, 5}, []byte("local"))
 			default:
 				refuse(code)
@@ -70,9 +72,9 @@ func TestCassandraMock(t *testing.T) {
 		{"", 0x7777, policy.CassandraCheck{}, "the server returned error 0x7777", ""},
 	} {
 		c.check.TLS = policy.TLSDisable
-		to := target(t, talk(t, cassandra(c.password, c.code, asked)), policy.Monitor{Cassandra: &c.check})
+		to := newTarget(t, serveTCP(t, cassandraMock(c.password, c.code, asked)), policy.Monitor{Cassandra: &c.check})
 		to.Secret = func(string) (string, error) { return peertest.Password, nil }
-		if s := once(t, to); c.want != "" {
+		if s := probeOnce(t, to); c.want != "" {
 			wantError(t, s, c.want)
 			continue
 		} else if wantOK(t, s); !s.OK {
@@ -82,14 +84,14 @@ func TestCassandraMock(t *testing.T) {
 			t.Errorf("it was asked %q, want %q", got, c.asked)
 		}
 	}
-	stranger := target(t, talk(t, func(c net.Conn) { _, _ = io.WriteString(c, "SSH-2.0-hunter2\r\n"); waitClosed(c) }),
+	stranger := newTarget(t, serveTCP(t, func(c net.Conn) { _, _ = io.WriteString(c, "SSH-2.0-hunter2\r\n"); waitClosed(c) }),
 		policy.Monitor{Cassandra: &policy.CassandraCheck{TLS: policy.TLSDisable}})
-	wantError(t, once(t, stranger), notCassandra)
+	wantError(t, probeOnce(t, stranger), notCassandraText)
 }
 
-func TestAfterWarnings(t *testing.T) {
+func TestSkipCQLWarnings(t *testing.T) {
 	for text, want := range map[string]string{"\x00\x02\x00\x01a\x00\x00rest": "rest", "\x00\x00rest": "rest", "\x00\x01\x00\x09a": "", "": "", "\x00": ""} {
-		if got := string(afterWarnings([]byte(text))); got != want {
+		if got := string(skipCQLWarnings([]byte(text))); got != want {
 			t.Errorf("%q: %q, want %q", text, got, want)
 		}
 	}

@@ -16,17 +16,17 @@ import (
 // Verdicts follow a real HTTP server as it fails and recovers.
 func TestFromServerToVerdict(t *testing.T) {
 	broken := new(atomic.Bool)
-	at := serve(t, func(w http.ResponseWriter, _ *http.Request) {
+	at := serveHTTP(t, func(w http.ResponseWriter, _ *http.Request) {
 		if broken.Load() {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
 	})
-	c := target(t, at, policy.Monitor{
+	c := newTarget(t, at, policy.Monitor{
 		HTTP: &policy.HTTPCheck{}, Interval: policy.Duration(20 * time.Millisecond), Timeout: policy.Duration(10 * time.Second), Fall: 3, Rise: 2,
 	}).Check
 	c.Revision = 1
 
-	p, err := New(Config{Vantage: "v1", Guard: loopback})
+	p, err := New(Config{Vantage: "v1", Guard: loopbackGuard})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,7 +77,7 @@ func BenchmarkHTTPProbe(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	to := Target{Guard: loopback, Check: policy.Check{
+	to := Target{Guard: loopbackGuard, Check: policy.Check{
 		Host: host, Port: s.Listener.Addr().(*net.TCPAddr).Port,
 		Monitor: policy.Monitor{HTTP: &policy.HTTPCheck{}, Interval: policy.Duration(20 * time.Second)}.WithDefaults(),
 	}}
@@ -105,7 +105,7 @@ func BenchmarkTCPProbe(b *testing.B) {
 			c.Close()
 		}
 	}()
-	to := Target{Guard: loopback, Check: policy.Check{
+	to := Target{Guard: loopbackGuard, Check: policy.Check{
 		Host: "127.0.0.1", Port: l.Addr().(*net.TCPAddr).Port,
 		Monitor: policy.Monitor{TCP: &policy.TCPCheck{}, Interval: policy.Duration(20 * time.Second)}.WithDefaults(),
 	}}

@@ -20,31 +20,31 @@ type confirmation struct {
 
 // confirmScheduler schedules the extra probes that confirm failures. The Prober's lock guards it. Times count from
 // Prober.Base.
-type extras struct {
-	byKey    map[uint64]*task
-	byRegion map[string][]*work
-	queue    extraQueue
-	paid     time.Duration // when the rate limiter's bucket is full again
+type confirmScheduler struct {
+	byKey      map[uint64]*task
+	byRegion   map[string][]*job
+	queue      extraQueue
+	refilledAt time.Duration // when the rate limiter's bucket is full again
 }
 
 // index rebuilds byKey and byRegion from the tasks whose monitors set confirm.
-func (x *extras) index(tasks []*task) {
-	x.byKey, x.byRegion = map[uint64]*task{}, map[string][]*work{}
+func (x *confirmScheduler) index(tasks []*task) {
+	x.byKey, x.byRegion = map[uint64]*task{}, map[string][]*job{}
 	for _, t := range tasks {
-		if t.work.confirm == nil {
+		if t.job.confirm == nil {
 			continue
 		}
 		x.byKey[t.check.Key] = t
 		if region := t.check.Region; region != "" {
-			x.byRegion[region] = append(x.byRegion[region], t.work)
+			x.byRegion[region] = append(x.byRegion[region], t.job)
 		}
 	}
 }
 
 // failuresNeeded returns how many more failures would make every check of the job vote down. It includes checks without
 // an opinion yet, so that a vantage that has just started is as quick as the others.
-func (w *work) need() (n int) {
-	for _, t := range w.tasks {
+func (j *job) failuresNeeded() (n int) {
+	for _, t := range j.tasks {
 		if t.track.Status() != policy.Down {
 			n = max(n, t.check.Monitor.Fall-t.track.Against())
 		}
@@ -53,11 +53,11 @@ func (w *work) need() (n int) {
 }
 
 // nextExtra returns when the job's next extra probe is due. ok is false if it needs none.
-func (w *work) nextExtra() (at time.Duration, ok bool) {
-	if len(w.tasks) == 0 {
+func (j *job) nextExtra() (at time.Duration, ok bool) {
+	if len(j.tasks) == 0 {
 		return 0, false
 	}
-	ns, ok := w.confirm.Next(&w.tasks[0].check.Monitor, w.need())
+	ns, ok := j.confirm.Next(&j.tasks[0].check.Monitor, j.failuresNeeded())
 	return time.Duration(ns), ok
 }
 
@@ -74,9 +74,9 @@ func (p *Prober) suspect(keys []uint64, now time.Time) {
 	defer p.mu.Unlock()
 	regions := map[string]bool{}
 	for _, key := range keys {
-		if t := p.extras.byKey[key]; t != nil {
-			t.work.confirm.Suspect()
-			p.enqueue(t.work, now)
+		if t := p.confirms.byKey[key]; t != nil {
+			t.job.confirm.Suspect()
+			p.enqueueExtra(t.job, now)
 			regions[t.check.Region] = true
 		}
 	}
@@ -88,59 +88,59 @@ func (p *Prober) suspect(keys []uint64, now time.Time) {
 // suspectRegion starts to confirm the targets of a region. It adds at most a second's worth of probes to the queue, so that a
 // large region does not delay the targets that have actually failed. Each further failure brings in more of the region.
 func (p *Prober) suspectRegion(region string, now time.Time) {
-	for _, w := range p.extras.byRegion[region] {
-		if len(p.extras.queue) >= p.cfg.ExtraRate {
+	for _, j := range p.confirms.byRegion[region] {
+		if len(p.confirms.queue) >= p.cfg.ExtraRate {
 			return
 		}
-		if w.need() > 0 {
-			w.confirm.SuspectRegion()
-			p.enqueue(w, now)
+		if j.failuresNeeded() > 0 {
+			j.confirm.SuspectRegion()
+			p.enqueueExtra(j, now)
 		}
 	}
 }
 
 // enqueueExtra queues a job's next extra probe, if it needs one.
-func (p *Prober) enqueue(w *work, now time.Time) {
-	if at, ok := w.nextExtra(); ok && !w.confirm.queued {
-		w.confirm.queued = true
-		heap.Push(&p.extras.queue, extra{max(at, now.Sub(p.base)), w})
+func (p *Prober) enqueueExtra(j *job, now time.Time) {
+	if at, ok := j.nextExtra(); ok && !j.confirm.queued {
+		j.confirm.queued = true
+		heap.Push(&p.confirms.queue, extraProbe{max(at, now.Sub(p.base)), j})
 		signal(p.wake)
 	}
 }
 
 // dueExtras appends the extra probes that may start now to list, and returns the time until the next one.
-func (p *Prober) dueExtras(list []start, now time.Time) (_ []start, wait time.Duration) {
-	x, clock, cost := &p.extras, now.Sub(p.base), time.Second/time.Duration(p.cfg.ExtraRate)
+func (p *Prober) dueExtras(list []dueProbe, now time.Time) (_ []dueProbe, wait time.Duration) {
+	x, clock, cost := &p.confirms, now.Sub(p.base), time.Second/time.Duration(p.cfg.ExtraRate)
 	for len(x.queue) > 0 {
-		if at := max(x.queue[0].at, x.paid+cost-time.Second); at > clock {
+		if at := max(x.queue[0].at, x.refilledAt+cost-time.Second); at > clock {
 			return list, at - clock
 		}
-		w := heap.Pop(&x.queue).(extra).work
-		w.confirm.queued = false
-		if at, ok := w.nextExtra(); ok && at <= clock {
-			w.confirm.Extra(int64(clock))
-			x.paid = max(x.paid, clock) + cost
+		j := heap.Pop(&x.queue).(extraProbe).job
+		j.confirm.queued = false
+		if at, ok := j.nextExtra(); ok && at <= clock {
+			j.confirm.Extra(int64(clock))
+			x.refilledAt = max(x.refilledAt, clock) + cost
 			p.metrics.extra.Inc()
-			list = append(list, start{work: w, check: w.tasks[0].check, at: int64(clock), extra: true})
+			list = append(list, dueProbe{job: j, check: j.tasks[0].check, at: int64(clock), extra: true})
 		}
-		p.enqueue(w, now)
+		p.enqueueExtra(j, now)
 	}
 	return list, time.Hour
 }
 
 // extraProbe is a queued confirmation probe, with the earliest time at which it may start.
-type extra struct {
-	at   time.Duration
-	work *work
+type extraProbe struct {
+	at  time.Duration
+	job *job
 }
 
 // extraQueue is a heap with the earliest probe first.
-type extraQueue []extra
+type extraQueue []extraProbe
 
 func (q extraQueue) Len() int           { return len(q) }
 func (q extraQueue) Less(i, j int) bool { return q[i].at < q[j].at }
 func (q extraQueue) Swap(i, j int)      { q[i], q[j] = q[j], q[i] }
-func (q *extraQueue) Push(e any)        { *q = append(*q, e.(extra)) }
+func (q *extraQueue) Push(e any)        { *q = append(*q, e.(extraProbe)) }
 
 func (q *extraQueue) Pop() any {
 	last := len(*q) - 1

@@ -15,12 +15,12 @@ import (
 )
 
 // A simOutcome is the result of a simulated probe.
-type fate int
+type simOutcome int
 
 const (
-	passes fate = iota
-	refuses
-	hangs
+	simPass simOutcome = iota
+	simRefuse
+	simHang
 )
 
 // simulation drives three Probers and the leader's vote on a clock of its own, without goroutines. Every report takes the
@@ -30,7 +30,7 @@ type simulation struct {
 	checks  []policy.Check
 	rule    health.Rule
 	state   *policy.State
-	fate    func(vantage int, c *policy.Check) fate
+	outcome func(vantage int, c *policy.Check) simOutcome
 	sent    func(vantage int, c *policy.Check) // may be nil
 
 	now       time.Time
@@ -54,8 +54,8 @@ const (
 // newSimulation starts healthy endpoints with interval 10s, timeout 1s and fall 3. It must run in a synctest bubble.
 func newSimulation(t *testing.T, regions, perRegion int, confirm time.Duration) *simulation {
 	s := &simulation{state: policy.NewState(), now: time.Now(), reports: make([]policy.Report, 3), reporting: make([]bool, 3)}
-	s.fate = func(int, *policy.Check) fate { return passes }
-	s.checks = checks(regions * perRegion)
+	s.outcome = func(int, *policy.Check) simOutcome { return simPass }
+	s.checks = makeChecks(regions * perRegion)
 	for i := range s.checks {
 		c := &s.checks[i]
 		c.Region = fmt.Sprint("r", i/perRegion)
@@ -105,7 +105,7 @@ func (s *simulation) run(d time.Duration) {
 		}
 		wait := end.Sub(s.now)
 		for v, p := range s.probers {
-			due, next := p.due(s.now)
+			due, next := p.takeDue(s.now)
 			for _, d := range due {
 				s.probe(v, d)
 			}
@@ -119,18 +119,18 @@ func (s *simulation) run(d time.Duration) {
 }
 
 // probe simulates a probe from vantage v, and schedules its result.
-func (s *simulation) probe(v int, d start) {
+func (s *simulation) probe(v int, d dueProbe) {
 	s.probes++
 	if s.sent != nil {
 		s.sent(v, &d.check)
 	}
-	f, took := s.fate(v, &d.check), simRoundTrip
-	if f == hangs {
+	f, took := s.outcome(v, &d.check), simRoundTrip
+	if f == simHang {
 		took = time.Duration(d.check.Monitor.Timeout)
 	}
 	s.after(took, func() {
 		p := s.probers[v]
-		p.settle(d, policy.Sample{OK: f == passes}, s.now)
+		p.applySample(d, policy.Sample{OK: f == simPass}, s.now)
 		if len(p.changed) > 0 && !s.reporting[v] {
 			s.reporting[v] = true
 			s.after(simReport, func() { s.report(v) })
@@ -145,17 +145,17 @@ func (s *simulation) report(v int) {
 	keys := health.Suspicions(&s.reports[v], &r)
 	changed := !slices.EqualFunc(s.reports[v].Opinions, r.Opinions, func(a, b policy.Opinion) bool { return a.Status == b.Status })
 	s.reports[v], s.reporting[v] = r, false
-	var heard []health.Heard
+	var reports []health.Heard
 	for other, p := range s.probers {
 		if other != v {
 			p.suspect(keys, s.now)
 		}
-		heard = append(heard, health.Heard{Vantage: p.cfg.Vantage, Opinions: s.reports[other].Opinions})
+		reports = append(reports, health.Heard{Vantage: p.cfg.Vantage, Opinions: s.reports[other].Opinions})
 	}
 	if !changed {
 		return
 	}
-	for _, e := range health.Step(s.state, s.checks, heard, s.rule, s.now.UnixNano()) {
+	for _, e := range health.Step(s.state, s.checks, reports, s.rule, s.now.UnixNano()) {
 		s.state.Verdicts.Set(e.Check, e.Verdict)
 		if e.Status == policy.Down {
 			s.downs++
@@ -164,7 +164,7 @@ func (s *simulation) report(v int) {
 }
 
 // runUntil runs the simulation until n endpoints have a status, and returns how long that took.
-func (s *simulation) until(t *testing.T, n int, status policy.Status) time.Duration {
+func (s *simulation) runUntil(t *testing.T, n int, status policy.Status) time.Duration {
 	t.Helper()
 	began := s.now
 	for s.count(status) != n {
@@ -179,29 +179,29 @@ func TestConfirmFindsFailuresQuickly(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		servers int
-		fate    fate
+		fate    simOutcome
 		within  time.Duration
 	}{
-		{"region hangs", 10, hangs, 3500 * time.Millisecond},
-		{"region refuses", 10, refuses, 1500 * time.Millisecond},
-		{"server hangs", 1, hangs, 6500 * time.Millisecond},
+		{"region hangs", 10, simHang, 3500 * time.Millisecond},
+		{"region refuses", 10, simRefuse, 1500 * time.Millisecond},
+		{"server hangs", 1, simHang, 6500 * time.Millisecond},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			for offset := time.Duration(0); offset < 10*time.Second; offset += 470 * time.Millisecond {
 				s := newSimulation(t, 2, 10, 250*time.Millisecond)
 				s.run(offset)
-				s.fate = func(_ int, check *policy.Check) fate {
+				s.outcome = func(_ int, check *policy.Check) simOutcome {
 					if check.Key <= uint64(c.servers) {
 						return c.fate
 					}
-					return passes
+					return simPass
 				}
-				if took := s.until(t, c.servers, policy.Down); took > c.within {
+				if took := s.runUntil(t, c.servers, policy.Down); took > c.within {
 					t.Errorf("%s at %v: down after %v, want at most %v", c.name, offset, took, c.within)
 				}
 				s.run(3 * time.Second)
-				s.fate = func(int, *policy.Check) fate { return passes }
-				if took := s.until(t, 20, policy.Up); took < 10*time.Second {
+				s.outcome = func(int, *policy.Check) simOutcome { return simPass }
+				if took := s.runUntil(t, 20, policy.Up); took < 10*time.Second {
 					t.Errorf("%s at %v: up again after %v, in less than rise allows", c.name, offset, took)
 				}
 			}
@@ -209,7 +209,7 @@ func TestConfirmFindsFailuresQuickly(t *testing.T) {
 	}
 }
 
-func TestConfirmSendsNothingAtRest(t *testing.T) {
+func TestConfirmSendsNoExtraProbesWhenHealthy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, confirm := range []time.Duration{0, 250 * time.Millisecond} {
 			s := newSimulation(t, 2, 10, confirm)
@@ -221,12 +221,12 @@ func TestConfirmSendsNothingAtRest(t *testing.T) {
 }
 
 // Vantages take turns at equal distances, also after a failure has caused extra probes.
-func TestConfirmKeepsTurnsEven(t *testing.T) {
+func TestConfirmKeepsVantagesEvenlySpaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimulation(t, 1, 4, 250*time.Millisecond)
-		s.fate = func(int, *policy.Check) fate { return hangs }
+		s.outcome = func(int, *policy.Check) simOutcome { return simHang }
 		s.run(12 * time.Second)
-		s.fate = func(int, *policy.Check) fate { return passes }
+		s.outcome = func(int, *policy.Check) simOutcome { return simPass }
 		s.run(30 * time.Second)
 		last := map[uint64]time.Time{}
 		s.sent = func(_ int, c *policy.Check) {
@@ -242,11 +242,11 @@ func TestConfirmKeepsTurnsEven(t *testing.T) {
 func TestConfirmIgnoresOneBadVantage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimulation(t, 2, 10, 250*time.Millisecond)
-		s.fate = func(v int, _ *policy.Check) fate {
+		s.outcome = func(v int, _ *policy.Check) simOutcome {
 			if v == 0 && s.now.Unix()%60 < 30 {
-				return refuses
+				return simRefuse
 			}
-			return passes
+			return simPass
 		}
 		if s.run(5 * time.Minute); s.downs > 0 {
 			t.Errorf("%d false failovers", s.downs)
@@ -255,13 +255,13 @@ func TestConfirmIgnoresOneBadVantage(t *testing.T) {
 }
 
 // With fall 3 and confirm 1s, failures must span 2 s.
-func TestConfirmRidesOutARestart(t *testing.T) {
+func TestConfirmToleratesShortRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimulation(t, 1, 10, time.Second)
 		for range 40 {
-			s.fate = func(int, *policy.Check) fate { return refuses }
+			s.outcome = func(int, *policy.Check) simOutcome { return simRefuse }
 			s.run(1900 * time.Millisecond)
-			s.fate = func(int, *policy.Check) fate { return passes }
+			s.outcome = func(int, *policy.Check) simOutcome { return simPass }
 			s.run(20130 * time.Millisecond)
 		}
 		if s.downs > 0 {
@@ -278,11 +278,11 @@ func TestConfirmSurvivesPacketLoss(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		s, random := newSimulation(t, 4, 25, 250*time.Millisecond), rand.New(rand.NewPCG(2, 100))
-		s.fate = func(int, *policy.Check) fate {
+		s.outcome = func(int, *policy.Check) simOutcome {
 			if request, reply := random.Float64(), random.Float64(); min(request, reply) < 0.02 { // no retransmission
-				return hangs
+				return simHang
 			}
-			return passes
+			return simPass
 		}
 		s.run(length)
 		t.Logf("%d probes in %v, %.2f times as many as at rest", s.probes, length, float64(s.probes)/(30*length.Seconds()))
@@ -295,16 +295,16 @@ func TestConfirmSurvivesPacketLoss(t *testing.T) {
 func TestConfirmBoundsProbesPerEndpoint(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, n := newSimulation(t, 1, 5, 50*time.Millisecond), [3]int{}
-		s.fate = func(v int, c *policy.Check) fate { // never three failures in a row
+		s.outcome = func(v int, c *policy.Check) simOutcome { // never three failures in a row
 			if c.Key != 1 {
-				return passes
+				return simPass
 			}
 			if n[v]++; n[v]%3 != 0 {
-				return refuses
+				return simRefuse
 			}
-			return passes
+			return simPass
 		}
-		s.after(0, func() { nag(s) })
+		s.after(0, func() { keepSuspecting(s) })
 		sent := map[uint64]int{}
 		s.sent = func(_ int, c *policy.Check) { sent[c.Key]++ }
 		s.run(100 * time.Second)
@@ -319,22 +319,22 @@ func TestConfirmBoundsProbesPerEndpoint(t *testing.T) {
 }
 
 // keepSuspecting tells every vantage ten times a second that the first check is failing.
-func nag(s *simulation) {
+func keepSuspecting(s *simulation) {
 	for _, p := range s.probers {
 		p.suspect([]uint64{1}, s.now)
 	}
-	s.after(100*time.Millisecond, func() { nag(s) })
+	s.after(100*time.Millisecond, func() { keepSuspecting(s) })
 }
 
 func TestConfirmBoundsProbesPerVantage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimulation(t, 1, 1000, 250*time.Millisecond)
-		s.fate = func(int, *policy.Check) fate { return refuses }
+		s.outcome = func(int, *policy.Check) simOutcome { return simRefuse }
 		s.run(5 * time.Second)
 		if extra := s.probes/3 - 500; extra > 6*MaxExtraRate || extra < 4*MaxExtraRate {
 			t.Errorf("%d extra probes per vantage in 5 s", extra)
 		}
-		if took := s.until(t, 1000, policy.Down); took > 15*time.Second {
+		if took := s.runUntil(t, 1000, policy.Down); took > 15*time.Second {
 			t.Errorf("the rest took %v, no less than without confirm", took)
 		}
 	})

@@ -15,8 +15,8 @@ import (
 )
 
 // confirmingChecks returns one check with interval 10s, timeout 1s, fall 3 and confirm 250ms.
-func confirming() []policy.Check {
-	c := checks(1)
+func confirmingChecks() []policy.Check {
+	c := makeChecks(1)
 	m := &c[0].Monitor
 	m.Interval, m.Timeout, m.Confirm = policy.Duration(10*time.Second), policy.Duration(time.Second), policy.Duration(250*time.Millisecond)
 	return c
@@ -24,7 +24,7 @@ func confirming() []policy.Check {
 
 func TestConfirmDoesNotWaitForTimeouts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, c := newWorld(t, Config{Rand: fixed(0.1)}), confirming()
+		w, c := newTestProber(t, Config{Rand: fixedRand(0.1)}), confirmingChecks()
 		w.SetChecks(c)
 		stop := w.start()
 		time.Sleep(2 * time.Second)
@@ -46,7 +46,7 @@ func TestConfirmDoesNotWaitForTimeouts(t *testing.T) {
 // The first probe after the suspicion hangs and the second passes. No third is sent, and the late failure does not count.
 func TestConfirmStopsAtASuccess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, c := newWorld(t, Config{Rand: fixed(0.1)}), confirming()
+		w, c := newTestProber(t, Config{Rand: fixedRand(0.1)}), confirmingChecks()
 		slow := func(d time.Duration) {
 			w.mu.Lock()
 			defer w.mu.Unlock()
@@ -72,7 +72,7 @@ func TestConfirmStopsAtASuccess(t *testing.T) {
 
 func TestScheduleFollowsANewPhase(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, c := newWorld(t, Config{}), confirming()
+		w, c := newTestProber(t, Config{}), confirmingChecks()
 		c[0].Phase = policy.Duration(2 * time.Second)
 		w.SetChecks(c)
 		stop := w.start()
@@ -89,7 +89,7 @@ func TestScheduleFollowsANewPhase(t *testing.T) {
 
 func TestStandInProbesAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, c := newWorld(t, Config{Rand: fixed(0.9)}), confirming()
+		w, c := newTestProber(t, Config{Rand: fixedRand(0.9)}), confirmingChecks()
 		c[0].StandIn = true
 		w.set(w.down, true, c[0].ID)
 		w.SetChecks(c)
@@ -102,7 +102,7 @@ func TestStandInProbesAtOnce(t *testing.T) {
 
 func TestNewVantageConfirmsItsFirstFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, c := newWorld(t, Config{Rand: fixed(0.1)}), confirming()
+		w, c := newTestProber(t, Config{Rand: fixedRand(0.1)}), confirmingChecks()
 		w.set(w.down, true, c[0].ID)
 		w.SetChecks(c)
 		w.run(2 * time.Second)
@@ -134,7 +134,7 @@ func TestSingleNodeFailsOver(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var p *Prober
 			var failing atomic.Bool
-			r := newReferences(t, &network{tries: map[string]int{}}, ReferencesConfig{
+			r := newReferences(t, &fakeNetwork{tries: map[string]int{}}, ReferencesConfig{
 				Targets: c.references, Answers: func() (int, int) { return p.Answers() },
 				Standbys: func(context.Context) bool {
 					if !failing.Load() {
@@ -144,7 +144,7 @@ func TestSingleNodeFailsOver(t *testing.T) {
 					return c.standby
 				},
 			})
-			p, _ = New(Config{Rand: fixed(0.1), Abstaining: r.Abstaining, Unanswered: r.TryStandbys, Kinds: map[string]Kind{
+			p, _ = New(Config{Rand: fixedRand(0.1), Abstaining: r.Abstaining, Unanswered: r.TryStandbys, Kinds: map[string]Kind{
 				"tcp": func(context.Context, Target) policy.Sample {
 					if failing.Load() {
 						return c.failure
@@ -152,9 +152,9 @@ func TestSingleNodeFailsOver(t *testing.T) {
 					return policy.Sample{OK: true}
 				},
 			}})
-			p.SetChecks(confirming())
+			p.SetChecks(confirmingChecks())
 			go func() { _ = p.Run(t.Context()) }()
-			during(t, r, func() {
+			withRunning(t, r, func() {
 				time.Sleep(5 * time.Second)
 				failing.Store(true)
 				for range 100 {
@@ -173,12 +173,12 @@ func TestSingleNodeFailsOver(t *testing.T) {
 
 func TestAnyRepliesOverTCP(t *testing.T) {
 	loopback := Guard{Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}}
-	listening := talk(t, func(net.Conn) {})
+	listening := serveTCP(t, func(net.Conn) {})
 	for _, c := range []struct {
 		name, address string
 		guard         Guard
 		want          bool
-	}{{"listening", listening, loopback, true}, {"refusing", closed(t), loopback, true}, {"not allowed", listening, Guard{}, false}} {
+	}{{"listening", listening, loopback, true}, {"refusing", closedAddr(t), loopback, true}, {"not allowed", listening, Guard{}, false}} {
 		p, err := New(Config{Guard: c.guard})
 		if err != nil {
 			t.Fatal(err)

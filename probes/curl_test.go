@@ -34,13 +34,13 @@ func (c webCase) probe(t *testing.T, pem string) policy.Sample {
 		c.CA = &policy.SecretRef{Secret: "ca"}
 		m = policy.Monitor{HTTPS: &c.HTTPCheck}
 	}
-	to := target(t, c.at.String(), m)
+	to := newTarget(t, c.at.String(), m)
 	to.Secret = func(name string) (string, error) { return map[string]string{"ca": pem, "token": "Bearer x"}[name], nil }
-	return once(t, to)
+	return probeOnce(t, to)
 }
 
 // curl makes the same request, and reports whether the response meets the monitor's conditions.
-func (c webCase) curl(t *testing.T, s site) (ok bool, output string) {
+func (c webCase) curl(t *testing.T, s webSite) (ok bool, output string) {
 	address := strings.TrimSuffix(c.at.String(), fmt.Sprintf(":%d", c.at.Port()))
 	name := cmp.Or(c.SNI, c.Host, address)
 	args := []string{"-q", "-sS", "--noproxy", "*", "-m", "20", "-g", "--connect-to", "::" + address + ":", "-w", "\n%{http_code} %{http_version}"}
@@ -74,7 +74,7 @@ func (c webCase) curl(t *testing.T, s site) (ok bool, output string) {
 
 // curlDifferences lists the cases in which a probe deliberately fails where curl succeeds, each with a part of its
 // error.
-var deliberate = []struct {
+var curlDifferences = []struct {
 	applies func(webCase) bool
 	says    string
 }{
@@ -84,7 +84,7 @@ var deliberate = []struct {
 }
 
 // webCases crosses versions, TLS, names and addresses with requests. Unless full, only /named gets the other names and addresses.
-func webCases(s site, full bool) (cases []webCase) {
+func webCases(s webSite, full bool) (cases []webCase) {
 	body := &policy.BodyCheck{JSON: &policy.JSONCheck{Path: "$.status", Equals: "UP"}}
 	token := &policy.SecretRef{Secret: "token"}
 	requests := []policy.HTTPCheck{
@@ -121,10 +121,10 @@ func webCases(s site, full bool) (cases []webCase) {
 // TestAgreesWithCurl expects curl's verdict of each monitor, at each real server.
 func TestAgreesWithCurl(t *testing.T) {
 	peertest.Program(t, "curl")
-	_, pem := identity(t)
-	for name, start := range map[string]func(site, *testing.T){"nginx": site.nginx, "haproxy": site.haproxy, "caddy": site.caddy, "apache": site.apache} {
+	_, pem := newIdentity(t)
+	for name, start := range map[string]func(webSite, *testing.T){"nginx": webSite.nginx, "haproxy": webSite.haproxy, "caddy": webSite.caddy, "apache": webSite.apache} {
 		t.Run(name, func(t *testing.T) {
-			s := newSite(t, pem)
+			s := newWebSite(t, pem)
 			start(s, t)
 			up, different := map[string]int{}, 0
 			cases := webCases(s, os.Getenv(peertest.CurrentEnv) != "")
@@ -132,7 +132,7 @@ func TestAgreesWithCurl(t *testing.T) {
 			for _, c := range cases {
 				got := c.probe(t, pem)
 				want, output := c.curl(t, s)
-				for _, d := range deliberate {
+				for _, d := range curlDifferences {
 					if want && d.applies(c) && strings.Contains(got.Error, d.says) {
 						different++
 						continue next

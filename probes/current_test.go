@@ -76,13 +76,13 @@ func TestCurrentMySQLLogin(t *testing.T) {
 	for _, user := range []string{"probe", "old"} {
 		for _, c := range []struct{ tls, pin, fails string }{
 			{policy.TLSVerify, "", "only a common name"},
-			{policy.TLSRequire, "", errWantsPassword.Error()},
-			{policy.TLSDisable, "", errWantsPassword.Error()},
+			{policy.TLSRequire, "", errUnverifiedPasswordRequest.Error()},
+			{policy.TLSDisable, "", errUnverifiedPasswordRequest.Error()},
 			{policy.TLSVerify, other + file("server-cert.pem"), ""},
 			{policy.TLSRequire, file("server-cert.pem"), ""},
 			{policy.TLSDisable, other + file("public_key.pem"), ""},
 			{policy.TLSVerify, other, "is not pinned"},
-			{policy.TLSRequire, other, errWantsPassword.Error()},
+			{policy.TLSRequire, other, errUnverifiedPasswordRequest.Error()},
 			{policy.TLSDisable, other, errKeyNotPinned.Error()},
 			{policy.TLSVerify, "text", "contains no certificate or public key"},
 		} {
@@ -91,16 +91,16 @@ func TestCurrentMySQLLogin(t *testing.T) {
 			if monitor.MySQL.User, monitor.MySQL.TLS = user, c.tls; c.pin != "" {
 				monitor.MySQL.Pin = &policy.SecretRef{Secret: "pin"}
 			}
-			to := peer(t, m.port, monitor)
+			to := peerTarget(t, m.port, monitor)
 			to.Secret = func(name string) (string, error) {
 				return map[string]string{"pin": c.pin, "pw": peertest.Password}[name], nil
 			}
-			if s := once(t, to); s.OK != (c.fails == "") || !strings.Contains(s.Error, c.fails) {
+			if s := probeOnce(t, to); s.OK != (c.fails == "") || !strings.Contains(s.Error, c.fails) {
 				t.Errorf("user %s, tls: %s: %+v, want %q", user, c.tls, s, c.fails)
 			}
 		}
 	}
-	wantError(t, at(t, m.xPort, mysqlMonitor("", 0)), notMySQL)
+	wantError(t, probePeer(t, m.xPort, mysqlMonitor("", 0)), notMySQLText)
 }
 
 func TestCurrentMySQLPair(t *testing.T) {
@@ -141,13 +141,13 @@ func TestCurrentGroupReplication(t *testing.T) {
 	monitor := mysqlMonitor(policy.RoleObserve, time.Minute)
 	pool := newDBPool(t, monitor, members...)
 	pool.await(t, "primary", "replica", "replica")
-	wantStanding(t, at(t, group[1].port, monitor), policy.Standing{Role: policy.RoleReplica, Lagging: true})
+	wantReplication(t, probePeer(t, group[1].port, monitor), policy.Standing{Role: policy.RoleReplica, Lagging: true})
 	group[0].sql(t, "GRANT SELECT ON performance_schema.replication_applier_status_by_worker TO probe")
 	awaitLagging := func(want bool, m policy.Monitor) {
 		t.Helper()
 		peertest.Await(t, fmt.Sprint("waiting for lagging to be ", want), func() error {
 			_ = mysqlExec(t, peertest.Host, group[1].port, "probe", "DO 1") // a grant empties the cache
-			if s := at(t, group[1].port, m); !s.OK || s.Standing.Lagging != want || s.Lag < 0 {
+			if s := probePeer(t, group[1].port, m); !s.OK || s.Standing.Lagging != want || s.Lag < 0 {
 				return fmt.Errorf("%+v", s)
 			}
 			return nil
@@ -239,11 +239,11 @@ func TestCurrentMongoDB(t *testing.T) {
 		t.Fatal(err)
 	}
 	pool.await(t, "primary", "replica", "down")
-	wantMention(t, at(t, members[2].port, monitor), "hidden")
+	wantErrorContaining(t, probePeer(t, members[2].port, monitor), "hidden")
 
 	router := start("mongos", "--configdb", fmt.Sprintf("rs/%s:%d", peertest.Host, members[0].port))
 	for _, monitor.MongoDB.Role = range []string{policy.RoleObserve, policy.RolePrimary} {
-		wantStanding(t, at(t, router.port, monitor), policy.Standing{Router: true})
+		wantReplication(t, probePeer(t, router.port, monitor), policy.Standing{Router: true})
 	}
 	if err := router.write(); err != nil {
 		t.Error(err)
@@ -281,7 +281,7 @@ func TestCurrentObjectStore(t *testing.T) {
 		})
 	}
 	peertest.AwaitPort(t, ports["s3"])
-	probe := func(c policy.HTTPCheck) policy.Sample { return at(t, ports["s3"], policy.Monitor{HTTP: &c}) }
+	probe := func(c policy.HTTPCheck) policy.Sample { return probePeer(t, ports["s3"], policy.Monitor{HTTP: &c}) }
 	public := policy.HTTPCheck{Host: "{service}", Path: "/public/alive", Body: &policy.BodyCheck{Contains: "yes"}}
 	wantOK(t, probe(public))
 	wantOK(t, probe(policy.HTTPCheck{Path: "/healthz"}))

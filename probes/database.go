@@ -10,14 +10,14 @@ import (
 
 // dbSession holds the single connection of a database probe. Drivers are given its dial method, so that they can
 // neither resolve a name nor connect elsewhere.
-type session struct {
+type dbSession struct {
 	t    *Target
 	port int
 	conn net.Conn // nil before the first call of dial
 }
 
 // dial opens the connection. Further calls fail.
-func (s *session) dial(ctx context.Context, _, _ string) (net.Conn, error) {
+func (s *dbSession) dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	if s.conn != nil {
 		return nil, fail(policy.CauseOther, 0, "a probe has one connection")
 	}
@@ -30,14 +30,14 @@ func (s *session) dial(ctx context.Context, _, _ string) (net.Conn, error) {
 }
 
 // close closes the connection, if there is one.
-func (s *session) close() {
+func (s *dbSession) close() {
 	if s.conn != nil {
 		s.conn.Close()
 	}
 }
 
 // databaseTLSConfig returns the configuration for a database monitor's TLS mode, or nil if TLS is disabled.
-func (t *Target) sessionTLS(mode, sni string) *tls.Config {
+func (t *Target) databaseTLSConfig(mode, sni string) *tls.Config {
 	if mode == policy.TLSDisable {
 		return nil
 	}

@@ -39,37 +39,37 @@ func TestRedis(t *testing.T) {
 	replica, _ := startRedis(t, "--replicaof", peertest.Host+" "+strconv.Itoa(primary))
 	wantReplica := redisMonitor("replica", 30*time.Second)
 	peertest.Await(t, "the replica has its link", func() error {
-		if s := at(t, replica, wantReplica); !s.OK {
+		if s := probePeer(t, replica, wantReplica); !s.OK {
 			return fmt.Errorf("%+v", s)
 		}
 		return nil
 	})
-	wantOK(t, at(t, primary, redisMonitor("", 0)))
-	wantOK(t, at(t, primary, redisMonitor("primary", 0)))
-	wantError(t, at(t, replica, redisMonitor("primary", 0)), "is a replica, expected the primary")
-	wantError(t, at(t, primary, wantReplica), "is a primary, expected a replica")
-	wantStanding(t, at(t, primary, redisMonitor("observe", 0)), policy.Standing{Role: policy.RolePrimary})
-	wantStanding(t, at(t, replica, redisMonitor("observe", 30*time.Second)), policy.Standing{Role: policy.RoleReplica})
+	wantOK(t, probePeer(t, primary, redisMonitor("", 0)))
+	wantOK(t, probePeer(t, primary, redisMonitor("primary", 0)))
+	wantError(t, probePeer(t, replica, redisMonitor("primary", 0)), "is a replica, expected the primary")
+	wantError(t, probePeer(t, primary, wantReplica), "is a primary, expected a replica")
+	wantReplication(t, probePeer(t, primary, redisMonitor("observe", 0)), policy.Standing{Role: policy.RolePrimary})
+	wantReplication(t, probePeer(t, replica, redisMonitor("observe", 30*time.Second)), policy.Standing{Role: policy.RoleReplica})
 	m := redisMonitor("", 0)
 	m.Redis.Password.Secret = "wrong"
-	wantError(t, at(t, primary, m), "login failed: wrong user or password (WRONGPASS)")
+	wantError(t, probePeer(t, primary, m), "login failed: wrong user or password (WRONGPASS)")
 	m = redisMonitor("", 0)
 	m.Redis.Password = nil
-	wantError(t, at(t, primary, m), "the server requires a password (NOAUTH)")
+	wantError(t, probePeer(t, primary, m), "the server requires a password (NOAUTH)")
 	stop()
 	for _, lag := range []time.Duration{0, time.Minute} {
 		peertest.Await(t, "the link is down", func() error {
-			if s := at(t, replica, redisMonitor("replica", lag)); !strings.HasSuffix(s.Error, "it has no link to its primary") {
+			if s := probePeer(t, replica, redisMonitor("replica", lag)); !strings.HasSuffix(s.Error, "it has no link to its primary") {
 				return fmt.Errorf("%+v", s)
 			}
 			return nil
 		})
 	}
-	wantStanding(t, at(t, replica, redisMonitor("observe", time.Minute)), policy.Standing{Role: policy.RoleReplica, Lagging: true})
+	wantReplication(t, probePeer(t, replica, redisMonitor("observe", time.Minute)), policy.Standing{Role: policy.RoleReplica, Lagging: true})
 }
 
 // wantReplication fails the test unless the probe succeeded with the given replication status.
-func wantStanding(t *testing.T, s policy.Sample, want policy.Standing) {
+func wantReplication(t *testing.T, s policy.Sample, want policy.Standing) {
 	t.Helper()
 	wantOK(t, s)
 	if s.Standing != want {
@@ -77,18 +77,18 @@ func wantStanding(t *testing.T, s policy.Sample, want policy.Standing) {
 	}
 }
 
-func TestRedisAnswers(t *testing.T) {
+func TestRedisInvalidResponses(t *testing.T) {
 	m := redisMonitor("", 0)
 	m.Redis.Password = nil
 	for answer, want := range map[string]string{
 		"-LOADING Redis is loading the dataset in memory\r\n": "is loading its data (LOADING)",
 		"-hunter2\r\n":             "the server returned an error",
-		"SSH-2.0-hunter2\r\n":      notRedis,
-		"$99999999999\r\nx":        notRedis,
+		"SSH-2.0-hunter2\r\n":      notRedisText,
+		"$99999999999\r\nx":        notRedisText,
 		"":                         "connection closed before the end of the response; does the server require TLS?",
-		strings.Repeat("+", 1<<16): notRedis,
+		strings.Repeat("+", 1<<16): notRedisText,
 	} {
-		s := once(t, target(t, talk(t, func(c net.Conn) {
+		s := probeOnce(t, newTarget(t, serveTCP(t, func(c net.Conn) {
 			buf := make([]byte, 64)
 			_, _ = c.Read(buf)
 			_, _ = io.WriteString(c, answer)
@@ -120,7 +120,7 @@ func startMariaDB(t *testing.T, id int, more ...string) (port int, stop func(), 
 // TestMariaDBWithTLS logs in despite an untrusted certificate, because the challenge response does not reveal the
 // password.
 func TestMariaDBWithTLS(t *testing.T) {
-	cert, _ := certificate(t, time.Hour)
+	cert, _ := newCertificate(t, time.Hour)
 	key, err := x509.MarshalPKCS8PrivateKey(cert.PrivateKey)
 	if err != nil {
 		t.Fatal(err)
@@ -134,9 +134,9 @@ func TestMariaDBWithTLS(t *testing.T) {
 	sql("CREATE USER probe@'%' IDENTIFIED BY '" + peertest.Password + "' REQUIRE SSL")
 	m := mysqlMonitor("primary", 0)
 	m.MySQL.TLS = policy.TLSRequire
-	wantOK(t, at(t, port, m))
+	wantOK(t, probePeer(t, port, m))
 	m.MySQL.TLS = policy.TLSVerify
-	if s := at(t, port, m); s.OK {
+	if s := probePeer(t, port, m); s.OK {
 		t.Errorf("%+v", s)
 	}
 	// With the server's CA and a client certificate, both modes succeed.
@@ -144,7 +144,7 @@ func TestMariaDBWithTLS(t *testing.T) {
 	sql("ALTER USER probe@'%' IDENTIFIED BY '" + peertest.Password + "' REQUIRE X509")
 	for _, mode := range []string{policy.TLSVerify, policy.TLSRequire} {
 		m.MySQL.TLS = mode
-		to := peer(t, port, m)
+		to := peerTarget(t, port, m)
 		password := to.Secret
 		to.Secret = func(name string) (string, error) {
 			if name == "pem" {
@@ -152,10 +152,10 @@ func TestMariaDBWithTLS(t *testing.T) {
 			}
 			return password(name)
 		}
-		wantOK(t, once(t, to))
+		wantOK(t, probeOnce(t, to))
 	}
 	m.MySQL.ClientCertificate = nil
-	if s := at(t, port, m); s.OK {
+	if s := probePeer(t, port, m); s.OK {
 		t.Errorf("without a certificate: %+v", s)
 	}
 }
@@ -170,20 +170,20 @@ func TestMariaDB(t *testing.T) {
 	replica, _, replicaSQL := startMariaDB(t, 2)
 	const user = "CREATE USER probe@'%' IDENTIFIED BY '" + peertest.Password + "'"
 	sql(user)
-	wantOK(t, at(t, primary, mysqlMonitor("", 0)))
-	wantOK(t, at(t, primary, mysqlMonitor("primary", 0)))
-	wantError(t, at(t, primary, mysqlMonitor("replica", 0)),
+	wantOK(t, probePeer(t, primary, mysqlMonitor("", 0)))
+	wantOK(t, probePeer(t, primary, mysqlMonitor("primary", 0)))
+	wantError(t, probePeer(t, primary, mysqlMonitor("replica", 0)),
 		"the user may not read the replication status; grant it REPLICATION CLIENT (MySQL) or REPLICA MONITOR (MariaDB)")
 	const grant = "GRANT REPLICA MONITOR, REPLICATION SLAVE ON *.* TO probe@'%'"
 	sql(grant)
-	wantError(t, at(t, primary, mysqlMonitor("replica", 0)), "is a primary, expected a replica")
+	wantError(t, probePeer(t, primary, mysqlMonitor("replica", 0)), "is a primary, expected a replica")
 	m := mysqlMonitor("", 0)
 	m.MySQL.Password.Secret = "wrong"
-	wantError(t, at(t, primary, m), "login failed: wrong user or password, or the user may not connect from this node or without TLS")
+	wantError(t, probePeer(t, primary, m), "login failed: wrong user or password, or the user may not connect from this node or without TLS")
 	for _, mode := range []string{policy.TLSVerify, policy.TLSRequire} {
 		m = mysqlMonitor("", 0)
 		m.MySQL.TLS = mode
-		wantError(t, at(t, primary, m), errNoTLS.Error())
+		wantError(t, probePeer(t, primary, m), errNoTLS.Error())
 	}
 
 	replicaSQL("SET sql_log_bin = 0; " + user + "; " + grant + "; FLUSH PRIVILEGES")
@@ -193,36 +193,36 @@ func TestMariaDB(t *testing.T) {
 		"MASTER_LOG_FILE='%s', MASTER_LOG_POS=%s, MASTER_CONNECT_RETRY=1; START SLAVE 'eu'", peertest.Host, primary, peertest.Password,
 		strings.Fields(sql("SHOW MASTER STATUS"))[0], strings.Fields(sql("SHOW MASTER STATUS"))[1]))
 	peertest.Await(t, "the replica runs", func() error {
-		if s := at(t, replica, mysqlMonitor("replica", 5*time.Second)); !s.OK {
+		if s := probePeer(t, replica, mysqlMonitor("replica", 5*time.Second)); !s.OK {
 			return fmt.Errorf("%+v", s)
 		}
 		return nil
 	})
-	wantStanding(t, at(t, primary, mysqlMonitor("observe", 5*time.Second)), policy.Standing{Role: policy.RolePrimary})
+	wantReplication(t, probePeer(t, primary, mysqlMonitor("observe", 5*time.Second)), policy.Standing{Role: policy.RolePrimary})
 	for _, readOnly := range []string{"1", "0"} { // MariaDB's replicas accept writes by default
 		replicaSQL("SET GLOBAL read_only = " + readOnly)
-		wantError(t, at(t, replica, mysqlMonitor("primary", 0)), "is a replica, expected the primary")
-		wantStanding(t, at(t, replica, mysqlMonitor("observe", 5*time.Second)), policy.Standing{Role: policy.RoleReplica})
+		wantError(t, probePeer(t, replica, mysqlMonitor("primary", 0)), "is a replica, expected the primary")
+		wantReplication(t, probePeer(t, replica, mysqlMonitor("observe", 5*time.Second)), policy.Standing{Role: policy.RoleReplica})
 	}
 	stop()
 	peertest.Await(t, "replication has stopped", func() error {
-		if s := at(t, replica, mysqlMonitor("replica", 0)); s.Error != "its replication is not running" {
+		if s := probePeer(t, replica, mysqlMonitor("replica", 0)); s.Error != "its replication is not running" {
 			return fmt.Errorf("%+v", s)
 		}
 		return nil
 	})
-	s := at(t, replica, mysqlMonitor("observe", 5*time.Second))
-	wantStanding(t, s, policy.Standing{Role: policy.RoleReplica, Lagging: true})
+	s := probePeer(t, replica, mysqlMonitor("observe", 5*time.Second))
+	wantReplication(t, s, policy.Standing{Role: policy.RoleReplica, Lagging: true})
 	if s.Lag != policy.LagUnknown {
 		t.Errorf("lag %v", s.Lag)
 	}
 	replicaSQL("STOP SLAVE 'eu'") // with read_only off this is a promotion, even with the source still configured
-	wantStanding(t, at(t, replica, mysqlMonitor("observe", 0)), policy.Standing{Role: policy.RolePrimary})
+	wantReplication(t, probePeer(t, replica, mysqlMonitor("observe", 0)), policy.Standing{Role: policy.RolePrimary})
 	replicaSQL("SET GLOBAL read_only = 1")
-	wantStanding(t, at(t, replica, mysqlMonitor("observe", 0)), policy.Standing{Role: policy.RoleReplica, Lagging: true})
+	wantReplication(t, probePeer(t, replica, mysqlMonitor("observe", 0)), policy.Standing{Role: policy.RoleReplica, Lagging: true})
 	replicaSQL("RESET SLAVE 'eu' ALL")
-	wantError(t, at(t, replica, mysqlMonitor("primary", 0)), "is read-only (read_only), expected the primary")
-	wantStanding(t, at(t, replica, mysqlMonitor("observe", 0)), policy.Standing{})
+	wantError(t, probePeer(t, replica, mysqlMonitor("primary", 0)), "is read-only (read_only), expected the primary")
+	wantReplication(t, probePeer(t, replica, mysqlMonitor("observe", 0)), policy.Standing{})
 }
 
 // TestGalera checks that a member that has left its cluster fails, although it still accepts logins.
@@ -230,9 +230,9 @@ func TestGalera(t *testing.T) {
 	port, _, sql := startMariaDB(t, 1, "--wsrep-on=1", "--wsrep-provider="+peertest.Program(t, "libgalera_smm.so", "/usr/lib/galera"), "--wsrep-cluster-address=gcomm://",
 		"--wsrep-provider-options=gmcast.listen_addr=tcp://"+peertest.Host+":"+strconv.Itoa(peertest.Port(t)), "--wsrep-node-address="+peertest.Host, "--binlog-format=ROW")
 	sql("CREATE USER probe@'%' IDENTIFIED BY '" + peertest.Password + "'")
-	wantOK(t, at(t, port, mysqlMonitor("primary", 0)))
+	wantOK(t, probePeer(t, port, mysqlMonitor("primary", 0)))
 	sql("SET GLOBAL wsrep_cluster_address = ''")
 	for _, role := range []string{"primary", "observe"} {
-		wantError(t, at(t, port, mysqlMonitor(role, 0)), "the server is not part of its Galera cluster, or has not caught up")
+		wantError(t, probePeer(t, port, mysqlMonitor(role, 0)), "the server is not part of its Galera cluster, or has not caught up")
 	}
 }

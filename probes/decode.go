@@ -17,23 +17,23 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// readBody returns the first maxBody bytes of a response's body, decompressed and without a byte-order mark.
+// readBody returns the first maxBodyBytes bytes of a response's body, decompressed and without a byte-order mark.
 // After an error it returns what it has read.
 func readBody(resp *http.Response) ([]byte, error) {
 	var body io.Reader = resp.Body
 	if resp.ProtoMajor == 1 && resp.ContentLength < 0 && resp.TransferEncoding == nil {
-		body = closeDelimited{body}
+		body = closeDelimitedBody{body}
 	}
 	encoding := strings.ToLower(strings.Join(resp.Header.Values("Content-Encoding"), ","))
 	body, err := decompress(body, encoding)
 	var text []byte
 	if err == nil {
-		text, err = io.ReadAll(io.LimitReader(transform.NewReader(body, unicode.BOMOverride(transform.Nop)), maxBody))
+		text, err = io.ReadAll(io.LimitReader(transform.NewReader(body, unicode.BOMOverride(transform.Nop)), maxBodyBytes))
 	}
 	if err != nil && encoding != "" {
-		return text, known(err, policy.CauseProtocol, "the body does not match its Content-Encoding")
+		return text, sanitizeError(err, policy.CauseProtocol, "the body does not match its Content-Encoding")
 	}
-	return text, answerError(err)
+	return text, sanitizeHTTPError(err)
 }
 
 // decompress returns a reader that decodes body according to its Content-Encoding.
@@ -68,9 +68,9 @@ func decompress(body io.Reader, encoding string) (io.Reader, error) {
 
 // closeDelimitedBody reads a body that ends with its connection, and treats a reset as the end. A server that does not
 // read the request, such as a script under xinetd, closes with a reset.
-type closeDelimited struct{ io.Reader }
+type closeDelimitedBody struct{ io.Reader }
 
-func (r closeDelimited) Read(b []byte) (int, error) {
+func (r closeDelimitedBody) Read(b []byte) (int, error) {
 	n, err := r.Reader.Read(b)
 	if errors.Is(err, syscall.ECONNRESET) {
 		err = io.EOF

@@ -30,7 +30,7 @@ func (t *Target) dialTo(ctx context.Context, network, host string, port int) (ne
 		ControlContext: func(_ context.Context, _, address string, _ syscall.RawConn) error {
 			to, err := netip.ParseAddrPort(address)
 			if err != nil {
-				return refuse("refused: %s is not an address", address)
+				return notSent("refused: %s is not an address", address)
 			}
 			if err := t.Guard.Check(to); err != nil {
 				return err
@@ -39,22 +39,22 @@ func (t *Target) dialTo(ctx context.Context, network, host string, port int) (ne
 			return nil
 		},
 	}
-	start, looked := time.Now(), atomic.Int64{}
-	watched := httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
-		DNSDone: func(httptrace.DNSDoneInfo) { looked.CompareAndSwap(0, int64(time.Since(start))) },
+	start, resolveTime := time.Now(), atomic.Int64{}
+	traced := httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+		DNSDone: func(httptrace.DNSDoneInfo) { resolveTime.CompareAndSwap(0, int64(time.Since(start))) },
 	})
-	once := func(ctx context.Context) (net.Conn, error) {
+	attempt := func(ctx context.Context) (net.Conn, error) {
 		if t.connect != nil {
 			return t.connect(port), nil
 		}
 		return d.DialContext(ctx, network, net.JoinHostPort(host, strconv.Itoa(port)))
 	}
-	conn, err := again(watched, once)
-	resolved := time.Duration(looked.Load())
+	conn, err := dialHedged(traced, attempt)
+	resolved := time.Duration(resolveTime.Load())
 	t.Trace.DNS += resolved
 	t.Trace.connected = time.Now()
 	if err != nil {
-		var r *refusal
+		var r *notSentError
 		if errors.As(err, &r) && attempted.Load() {
 			return nil, fail(policy.CauseUnreachable, 0, "no allowed address of %s responds", host)
 		}
@@ -79,7 +79,7 @@ func (t *Target) dialTo(ctx context.Context, network, host string, port int) (ne
 // dialHedged calls dial, and starts a second, concurrent attempt if the first has no result after a third of the
 // remaining time. The kernel retransmits a lost SYN only after a second (RFC 6298 section 2), which would make a
 // healthy target look down. The first result wins, whether it is a connection or a refusal.
-func again(ctx context.Context, dial func(context.Context) (net.Conn, error)) (net.Conn, error) {
+func dialHedged(ctx context.Context, dial func(context.Context) (net.Conn, error)) (net.Conn, error) {
 	deadline, ok := ctx.Deadline()
 	if !ok {
 		return dial(ctx)
@@ -87,14 +87,14 @@ func again(ctx context.Context, dial func(context.Context) (net.Conn, error)) (n
 	first, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var mu sync.Mutex
-	var over bool // the first attempt has returned
+	var done bool // the first attempt has returned
 	var second net.Conn
-	var failed error // of the second attempt
+	var secondErr error // of the second attempt
 	retry := time.AfterFunc(time.Until(deadline)/3, func() {
 		conn, err := dial(first)
 		mu.Lock()
 		defer mu.Unlock()
-		if over {
+		if done {
 			if err == nil {
 				conn.Close()
 			}
@@ -103,27 +103,27 @@ func again(ctx context.Context, dial func(context.Context) (net.Conn, error)) (n
 		if err != nil && !errors.Is(err, syscall.ECONNREFUSED) && !errors.Is(err, syscall.ECONNRESET) {
 			return // not a reply from the target; the first attempt may still get one
 		}
-		second, failed = conn, err
+		second, secondErr = conn, err
 		cancel()
 	})
 	conn, err := dial(first)
 	retry.Stop()
 	mu.Lock()
 	defer mu.Unlock()
-	over = true
+	done = true
 	switch {
 	case err == nil && second != nil:
 		second.Close()
 	case err != nil && second != nil:
 		return second, nil
-	case err != nil && failed != nil && ctx.Err() == nil:
-		return nil, failed // the second attempt cancelled the first
+	case err != nil && secondErr != nil && ctx.Err() == nil:
+		return nil, secondErr // the second attempt cancelled the first
 	}
 	return conn, err
 }
 
 // closeOnDone closes conn when ctx is done, unless stop is called first. It closes the connection that was passed, even
 // if the caller later reassigns its variable.
-func cutAtEnd(ctx context.Context, conn io.Closer) (stop func() bool) {
+func closeOnDone(ctx context.Context, conn io.Closer) (stop func() bool) {
 	return context.AfterFunc(ctx, func() { conn.Close() })
 }

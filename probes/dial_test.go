@@ -13,7 +13,7 @@ import (
 )
 
 // TestDialHedged checks that a second attempt covers a lost SYN, and that the first result wins.
-func TestAgain(t *testing.T) {
+func TestDialHedged(t *testing.T) {
 	refused := fmt.Errorf("dial: %w", syscall.ECONNREFUSED)
 	lookup := errors.New("lookup: server misbehaving")
 	type answer struct {
@@ -42,10 +42,10 @@ func TestAgain(t *testing.T) {
 				var made, open atomic.Int32
 				var conns [2]net.Conn
 				for i := range conns {
-					conns[i] = &counted{open: &open}
+					conns[i] = &countedConn{open: &open}
 				}
 				began := time.Now()
-				conn, err := again(ctx, func(ctx context.Context) (net.Conn, error) {
+				conn, err := dialHedged(ctx, func(ctx context.Context) (net.Conn, error) {
 					i := int(made.Add(1)) - 1
 					a := c.answers[i]
 					wait := (<-chan time.Time)(nil)
@@ -80,9 +80,9 @@ func TestAgain(t *testing.T) {
 }
 
 // countedConn decrements open when it is closed.
-type counted struct {
+type countedConn struct {
 	net.Conn
 	open *atomic.Int32
 }
 
-func (c *counted) Close() error { c.open.Add(-1); return nil }
+func (c *countedConn) Close() error { c.open.Add(-1); return nil }

@@ -18,12 +18,12 @@ import (
 func probeDNS(ctx context.Context, t *Target) error {
 	c := t.Check.Monitor.DNS
 	q := new(dns.Msg)
-	q.SetQuestion(dns.Fqdn(t.expand(c.Name)), dns.StringToType[c.Type])
+	q.SetQuestion(dns.Fqdn(t.expandService(c.Name)), dns.StringToType[c.Type])
 	q.RecursionDesired = c.Recursion
 	if c.Protocol == "udp" {
 		q.SetEdns0(1232, false)
 	}
-	want, err := wanted(q.Question[0], c.Answers)
+	want, err := parseExpectedAnswers(q.Question[0], c.Answers)
 	if err != nil {
 		return err
 	}
@@ -32,22 +32,22 @@ func probeDNS(ctx context.Context, t *Target) error {
 		return err
 	}
 	defer conn.Close()
-	defer cutAtEnd(ctx, conn)()
-	resp, err := t.ask(conn, q)
+	defer closeOnDone(ctx, conn)()
+	resp, err := t.exchangeDNS(conn, q)
 	if err != nil {
 		return err
 	}
-	return judgeDNS(resp, c, want)
+	return checkDNSResponse(resp, c, want)
 }
 
 // exchangeDNS sends a query and waits for its response. Over UDP it ignores datagrams that do not match the query.
-func (t *Target) ask(conn net.Conn, q *dns.Msg) (*dns.Msg, error) {
+func (t *Target) exchangeDNS(conn net.Conn, q *dns.Msg) (*dns.Msg, error) {
 	d := &dns.Conn{Conn: conn, UDPSize: 1232}
 	if err := d.WriteMsg(q); err != nil {
-		return nil, known(err, policy.CauseProtocol, "the query cannot be encoded")
+		return nil, sanitizeError(err, policy.CauseProtocol, "the query cannot be encoded")
 	}
 	sent := time.Now()
-	_, datagrams := conn.(*net.UDPConn)
+	_, isUDP := conn.(*net.UDPConn)
 	for strays := 0; ; strays++ {
 		var resp *dns.Msg
 		raw, err := d.ReadMsgHeader(nil)
@@ -61,19 +61,19 @@ func (t *Target) ask(conn net.Conn, q *dns.Msg) (*dns.Msg, error) {
 			t.Trace.Status = dns.RcodeToString[resp.Rcode]
 			return resp, nil
 		}
-		none := err == nil || known(err, policy.CauseProtocol, notDNS).Error() == notDNS
+		mismatch := err == nil || sanitizeError(err, policy.CauseProtocol, notDNSText).Error() == notDNSText
 		switch {
-		case none && datagrams && strays < maxStrays:
-		case none:
-			return nil, fail(policy.CauseProtocol, 0, notDNS)
+		case mismatch && isUDP && strays < maxStrayDatagrams:
+		case mismatch:
+			return nil, fail(policy.CauseProtocol, 0, notDNSText)
 		default:
-			return nil, known(err, policy.CauseProtocol, notDNS)
+			return nil, sanitizeError(err, policy.CauseProtocol, notDNSText)
 		}
 	}
 }
 
-// maxStrays is how many datagrams that do not match the query are ignored.
-const maxStrays = 100
+// maxStrayDatagrams is how many datagrams that do not match the query are ignored.
+const maxStrayDatagrams = 100
 
 // unpackResponse is like Msg.Unpack, but keeps only the question, the rcode and the answers of one type.
 // Name compression lets other records, such as HIP, expand a thousandfold.
@@ -120,19 +120,19 @@ func skipName(raw []byte, off int) int {
 	return off + 1
 }
 
-const notDNS = "the response is not DNS, or does not match the query"
+const notDNSText = "the response is not DNS, or does not match the query"
 
 func sameQuestion(a, b dns.Question) bool {
 	return strings.EqualFold(a.Name, b.Name) && a.Qtype == b.Qtype && a.Qclass == b.Qclass
 }
 
 // parseExpectedAnswers parses a monitor's expected answers as record data of the question's name and type.
-func wanted(q dns.Question, answers []string) ([]dns.RR, error) {
+func parseExpectedAnswers(q dns.Question, answers []string) ([]dns.RR, error) {
 	var list []dns.RR
 	for i, a := range answers {
 		rr, err := dns.NewRR(q.Name + " 0 IN " + dns.TypeToString[q.Qtype] + " " + a)
 		if err != nil || rr == nil {
-			return nil, refuse("not probed: the monitor's answer %d is not valid %s record data", i+1, dns.TypeToString[q.Qtype])
+			return nil, notSent("not probed: the monitor's answer %d is not valid %s record data", i+1, dns.TypeToString[q.Qtype])
 		}
 		list = append(list, rr)
 	}
@@ -140,7 +140,7 @@ func wanted(q dns.Question, answers []string) ([]dns.RR, error) {
 }
 
 // checkDNSResponse returns an error unless resp has an expected rcode and, if want is not empty, one of its records.
-func judgeDNS(resp *dns.Msg, c *policy.DNSCheck, want []dns.RR) error {
+func checkDNSResponse(resp *dns.Msg, c *policy.DNSCheck, want []dns.RR) error {
 	code, ok := dns.RcodeToString[resp.Rcode]
 	if !ok {
 		code = fmt.Sprintf("code %d", resp.Rcode)
@@ -151,12 +151,12 @@ func judgeDNS(resp *dns.Msg, c *policy.DNSCheck, want []dns.RR) error {
 	if len(want) == 0 {
 		return nil
 	}
-	of := 0
+	count := 0
 	for _, rr := range resp.Answer {
 		if rr.Header().Rrtype != dns.StringToType[c.Type] {
 			continue // such as a CNAME record
 		}
-		of++
+		count++
 		for _, w := range want {
 			*w.Header() = *rr.Header() // compare only the record data
 			if dns.IsDuplicate(w, rr) {
@@ -167,5 +167,5 @@ func judgeDNS(resp *dns.Msg, c *policy.DNSCheck, want []dns.RR) error {
 	if resp.Truncated {
 		return fail(policy.CauseContent, 0, "the response is truncated; use protocol: tcp")
 	}
-	return fail(policy.CauseContent, 0, "none of the %d %s records in the response matches", of, c.Type)
+	return fail(policy.CauseContent, 0, "none of the %d %s records in the response matches", count, c.Type)
 }

@@ -11,11 +11,11 @@ import (
 const Remembered = 10
 
 // recentSamples holds a target's last samples, oldest first.
-type recent []policy.Sample
+type recentSamples []policy.Sample
 
 // add appends a sample, dropping the oldest if r is full, and carries FailingSince forward. Repeated strings share
 // their memory, so a target that keeps failing stores one error text instead of ten.
-func (r recent) add(s policy.Sample) recent {
+func (r recentSamples) add(s policy.Sample) recentSamples {
 	if n := len(r); n > 0 {
 		if before := &r[n-1]; !s.OK && !s.Refused {
 			if s.FailingSince = before.FailingSince; before.OK {
@@ -31,7 +31,7 @@ func (r recent) add(s policy.Sample) recent {
 	}
 	if len(r) < Remembered {
 		if r == nil {
-			r = make(recent, 0, Remembered)
+			r = make(recentSamples, 0, Remembered)
 		}
 		return append(r, s)
 	}
@@ -41,7 +41,7 @@ func (r recent) add(s policy.Sample) recent {
 }
 
 // last returns the newest sample; ok is false if there is none.
-func (r recent) last() (s policy.Sample, ok bool) {
+func (r recentSamples) last() (s policy.Sample, ok bool) {
 	if len(r) == 0 {
 		return s, false
 	}
@@ -49,7 +49,7 @@ func (r recent) last() (s policy.Sample, ok bool) {
 }
 
 // copyTo copies the trace's timings and findings into a sample.
-func (t *Trace) into(s *policy.Sample) {
+func (t *Trace) copyTo(s *policy.Sample) {
 	s.Phases = policy.Phases{
 		DNS: policy.Duration(t.DNS), Connect: policy.Duration(t.Connect), TLS: policy.Duration(t.TLS), FirstByte: policy.Duration(t.FirstByte),
 	}
@@ -68,8 +68,8 @@ func (p *Prober) Certificates() []policy.SeenCertificate {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	var list []policy.SeenCertificate
-	for _, t := range p.order {
-		for _, s := range slices.Backward(t.work.recent) {
+	for _, t := range p.tasks {
+		for _, s := range slices.Backward(t.job.recent) {
 			if s.TLSExpiry != 0 {
 				list = append(list, policy.SeenCertificate{
 					Check: t.check.ID, Endpoint: t.check.Endpoint, Monitor: t.check.Monitor.Name, Expires: time.Unix(s.TLSExpiry, 0).UTC(), Seen: p.base.Add(time.Duration(s.Started)).UTC(),
@@ -85,9 +85,9 @@ func (p *Prober) Certificates() []policy.SeenCertificate {
 // check that this vantage does not probe.
 func (p *Prober) Evidence(check string) []policy.Evidence {
 	p.mu.Lock()
-	var kept recent
-	if t := p.find(check); t != nil {
-		kept = append(kept, t.work.recent...)
+	var kept recentSamples
+	if t := p.findTask(check); t != nil {
+		kept = append(kept, t.job.recent...)
 	}
 	p.mu.Unlock()
 	list := make([]policy.Evidence, len(kept))

@@ -12,12 +12,12 @@ import (
 // Certificates reports the last certificate seen, even after failed probes, until its sample is dropped.
 func TestCertificates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, Config{Rand: fixed(0)})
-		c := checks(3)
+		w := newTestProber(t, Config{Rand: fixedRand(0)})
+		c := makeChecks(3)
 		for i := range c {
 			c[i].Endpoint, c[i].Monitor.Name = "endpoint/"+c[i].ID, "m"
 		}
-		end := w.begun.Add(720 * time.Hour).Truncate(time.Second).UTC()
+		end := w.startedAt.Add(720 * time.Hour).Truncate(time.Second).UTC()
 		w.expiry = map[string]time.Time{c[0].ID: end, c[2].ID: end.Add(time.Hour)}
 		w.SetChecks(c)
 		stop := w.start()
@@ -25,8 +25,8 @@ func TestCertificates(t *testing.T) {
 		synctest.Wait()
 		seen := w.Certificates()
 		want := []policy.SeenCertificate{
-			{Check: c[0].ID, Endpoint: c[0].Endpoint, Monitor: "m", Expires: end, Seen: w.begun.Add(time.Second).UTC()},
-			{Check: c[2].ID, Endpoint: c[2].Endpoint, Monitor: "m", Expires: end.Add(time.Hour), Seen: w.begun.Add(666666666).UTC()}, // probes begin spread over the interval
+			{Check: c[0].ID, Endpoint: c[0].Endpoint, Monitor: "m", Expires: end, Seen: w.startedAt.Add(time.Second).UTC()},
+			{Check: c[2].ID, Endpoint: c[2].Endpoint, Monitor: "m", Expires: end.Add(time.Hour), Seen: w.startedAt.Add(666666666).UTC()}, // probes begin spread over the interval
 		}
 		if !slices.Equal(seen, want) {
 			t.Errorf("%+v, want %+v", seen, want)

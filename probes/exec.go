@@ -21,13 +21,13 @@ func probeExec(ctx context.Context, t *Target) error {
 	c := t.Check.Monitor.Exec
 	path, ok := t.Exec[c.Command[0]]
 	if !ok {
-		return refuse("not probed: this node does not allow the command %q; add it to probing.exec in the node's configuration", c.Command[0])
+		return notSent("not probed: this node does not allow the command %q; add it to probing.exec in the node's configuration", c.Command[0])
 	}
-	addr, err := t.resolve(ctx, t.Check.Port)
+	addr, err := t.resolveAllowed(ctx, t.Check.Port)
 	if err != nil {
 		return err
 	}
-	stderr := &firstLine{}
+	stderr := &firstLineWriter{}
 	cmd := exec.CommandContext(ctx, path, c.Command[1:]...)
 	cmd.Env = []string{
 		"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C", "MERIDIAN_ENDPOINT=" + t.Check.Endpoint,
@@ -38,15 +38,15 @@ func probeExec(ctx context.Context, t *Target) error {
 	}
 	cmd.Dir, cmd.Stderr = "/", stderr
 	cmd.WaitDelay = 100 * time.Millisecond // in case a process left the group and holds stderr open
-	own(cmd)
+	setProcessGroup(cmd)
 	if err := cmd.Start(); err != nil {
 		var errno syscall.Errno
 		if errors.As(err, &errno) {
-			return refuse("not probed: %s cannot be run: %s", path, errno.Error())
+			return notSent("not probed: %s cannot be run: %s", path, errno.Error())
 		}
-		return refuse("not probed: %s cannot be run", path)
+		return notSent("not probed: %s cannot be run", path)
 	}
-	reap(cmd)
+	killGroupAfterExit(cmd)
 	err = cmd.Wait()
 	var exit *exec.ExitError
 	switch {
@@ -57,29 +57,29 @@ func probeExec(ctx context.Context, t *Target) error {
 	case !errors.As(err, &exit):
 		return err
 	}
-	said := stderr.String()
+	message := stderr.String()
 	t.Trace.Status = strconv.Itoa(exit.ExitCode())
 	if exit.ExitCode() < 0 {
 		return fail(policy.CauseExec, uint16(max(0, exit.ExitCode())), "%s was killed by a signal", c.Command[0])
 	}
-	if said == "" {
+	if message == "" {
 		return fail(policy.CauseExec, uint16(max(0, exit.ExitCode())), "%s exited with status %d", c.Command[0], exit.ExitCode())
 	}
-	return fail(policy.CauseExec, uint16(max(0, exit.ExitCode())), "%s exited with status %d: %s", c.Command[0], exit.ExitCode(), said)
+	return fail(policy.CauseExec, uint16(max(0, exit.ExitCode())), "%s exited with status %d: %s", c.Command[0], exit.ExitCode(), message)
 }
 
 // firstLineWriter keeps the first 256 bytes written to it. String returns their first line, with unprintable characters
 // replaced.
-type firstLine struct{ b []byte }
+type firstLineWriter struct{ b []byte }
 
-func (f *firstLine) Write(b []byte) (int, error) {
-	if room := 256 - len(f.b); room > 0 {
-		f.b = append(f.b, b[:min(len(b), room)]...)
+func (f *firstLineWriter) Write(b []byte) (int, error) {
+	if free := 256 - len(f.b); free > 0 {
+		f.b = append(f.b, b[:min(len(b), free)]...)
 	}
 	return len(b), nil
 }
 
-func (f *firstLine) String() string {
+func (f *firstLineWriter) String() string {
 	line, _, _ := bytes.Cut(bytes.TrimLeft(f.b, "\r\n"), []byte("\n"))
 	return strings.TrimSpace(strings.Map(func(r rune) rune {
 		if !unicode.IsPrint(r) {

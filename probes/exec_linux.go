@@ -10,7 +10,7 @@ import (
 
 // killGroupAfterExit waits until the program exits, then kills the rest of its process group. It must be called before
 // Wait, which would allow the process ID to be reused.
-func reap(cmd *exec.Cmd) {
+func killGroupAfterExit(cmd *exec.Cmd) {
 	for {
 		err := unix.Waitid(unix.P_PID, cmd.Process.Pid, nil, unix.WEXITED|unix.WNOWAIT, nil)
 		if !errors.Is(err, unix.EINTR) {

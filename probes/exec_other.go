@@ -5,4 +5,4 @@ package probes
 import "os/exec"
 
 // killGroupAfterExit does nothing here. Only on Linux are the processes killed that outlive the program.
-func reap(*exec.Cmd) {}
+func killGroupAfterExit(*exec.Cmd) {}

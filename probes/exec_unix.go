@@ -8,7 +8,7 @@ import (
 )
 
 // setProcessGroup makes cmd run in its own process group, which is killed when cmd's context is done.
-func own(cmd *exec.Cmd) {
+func setProcessGroup(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 }

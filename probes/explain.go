@@ -33,8 +33,8 @@ func fail(cause policy.Cause, detail uint16, format string, args ...any) error {
 
 // explainError returns the cause of a failed probe and a short message. The message never quotes the target's response
 // or a credential.
-func explain(err error, t *Target) failure {
-	f := reason(err, t)
+func explainError(err error, t *Target) failure {
+	f := classifyError(err, t)
 	if f.cause == policy.CauseTLS {
 		f.text = t.adviseTLS(f.text)
 	}
@@ -43,9 +43,9 @@ func explain(err error, t *Target) failure {
 }
 
 // classifyError is like explainError, but adds no TLS advice and does not shorten the message.
-func reason(err error, t *Target) failure {
-	if f, ok := plainly(err, t); ok {
-		if f.cause == policy.CauseReset && inClear(t.Check.Monitor) {
+func classifyError(err error, t *Target) failure {
+	if f, ok := recognizeError(err, t); ok {
+		if f.cause == policy.CauseReset && mayNeedTLS(t.Check.Monitor) {
 			f.text += "; does the server require TLS?"
 		}
 		return f
@@ -59,31 +59,31 @@ func reason(err error, t *Target) failure {
 
 // mayNeedTLS reports whether a monitor disables TLS for a protocol whose servers just close the connection if they
 // require it.
-func inClear(m policy.Monitor) bool {
+func mayNeedTLS(m policy.Monitor) bool {
 	return m.Redis != nil && m.Redis.TLS == policy.TLSDisable ||
 		m.Cassandra != nil && m.Cassandra.TLS == policy.TLSDisable || m.MongoDB != nil && m.MongoDB.TLS == policy.TLSDisable
 }
 
 // sanitizeError returns err if recognizeError can describe it without quoting the target, and otherwise a failure with
 // the given cause and fallback text. Use it for library errors, which may contain parts of the response.
-func known(err error, cause policy.Cause, otherwise string) error {
-	if _, ok := plainly(err, &Target{}); ok {
+func sanitizeError(err error, cause policy.Cause, fallback string) error {
+	if _, ok := recognizeError(err, &Target{}); ok {
 		return err
 	}
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return fail(policy.CauseReset, 0, "connection closed before the end of the response")
 	}
-	return fail(cause, 0, "%s", otherwise)
+	return fail(cause, 0, "%s", fallback)
 }
 
-const unknownAuthority = "certificate signed by an unknown authority; to trust a private CA, set ca: {secret: NAME}"
+const unknownAuthorityText = "certificate signed by an unknown authority; to trust a private CA, set ca: {secret: NAME}"
 
 // recognizeError describes this package's errors, and system, network and certificate errors. It returns false for any
 // other.
-func plainly(err error, t *Target) (failure, bool) {
+func recognizeError(err error, t *Target) (failure, bool) {
 	var (
-		ours      *failure
-		refused   *refusal
+		probeErr  *failure
+		refused   *notSentError
 		lookup    *net.DNSError
 		network   net.Error
 		errno     syscall.Errno
@@ -93,47 +93,47 @@ func plainly(err error, t *Target) (failure, bool) {
 		record    tls.RecordHeaderError
 		op        *net.OpError
 	)
-	of := func(cause policy.Cause, text string) (failure, bool) { return failure{cause: cause, text: text}, true }
+	result := func(cause policy.Cause, text string) (failure, bool) { return failure{cause: cause, text: text}, true }
 	switch {
 	case errors.As(err, &refused):
-		return of(policy.CauseNotSent, refused.reason)
+		return result(policy.CauseNotSent, refused.reason)
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded), errors.As(err, &network) && network.Timeout():
-		return of(policy.CauseTimeout, "timeout after "+t.Check.Monitor.Timeout.String())
-	case errors.As(err, &ours):
-		return *ours, true
+		return result(policy.CauseTimeout, "timeout after "+t.Check.Monitor.Timeout.String())
+	case errors.As(err, &probeErr):
+		return *probeErr, true
 	case errors.As(err, &lookup) && lookup.IsNotFound:
-		return of(policy.CauseDNS, "no address for "+t.Check.Host)
+		return result(policy.CauseDNS, "no address for "+t.Check.Host)
 	case errors.As(err, &lookup):
-		return of(policy.CauseDNS, "cannot resolve "+t.Check.Host)
+		return result(policy.CauseDNS, "cannot resolve "+t.Check.Host)
 	case errors.As(err, &errno):
-		return plain(errno), true
+		return errnoFailure(errno), true
 	case errors.As(err, &authority):
-		if t.authorities != "" {
-			return of(policy.CauseCertificate, fmt.Sprintf("certificate signed by none of the authorities in secret %q", t.authorities))
+		if t.caSecret != "" {
+			return result(policy.CauseCertificate, fmt.Sprintf("certificate signed by none of the authorities in secret %q", t.caSecret))
 		}
-		return of(policy.CauseCertificate, unknownAuthority)
+		return result(policy.CauseCertificate, unknownAuthorityText)
 	case errors.As(err, &hostname):
-		return of(policy.CauseCertificate, t.wrongName(hostname))
+		return result(policy.CauseCertificate, t.describeHostnameError(hostname))
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		if from := invalid.Cert.NotBefore; time.Now().Before(from) {
-			return of(policy.CauseCertificate, "certificate is not valid until "+from.UTC().Format(time.DateOnly)+"; is this node's clock right?")
+			return result(policy.CauseCertificate, "certificate is not valid until "+from.UTC().Format(time.DateOnly)+"; is this node's clock right?")
 		}
-		return of(policy.CauseCertificate, "certificate expired on "+invalid.Cert.NotAfter.UTC().Format(time.DateOnly)+"; renew it at the server")
+		return result(policy.CauseCertificate, "certificate expired on "+invalid.Cert.NotAfter.UTC().Format(time.DateOnly)+"; renew it at the server")
 	case errors.As(err, &invalid):
-		return of(policy.CauseCertificate, "certificate is not valid")
+		return result(policy.CauseCertificate, "certificate is not valid")
 	case errors.As(err, &record):
-		return of(policy.CauseTLS, "not a TLS response")
+		return result(policy.CauseTLS, "not a TLS response")
 	case errors.As(err, &op) && op.Err != nil:
 		if text := op.Err.Error(); strings.HasPrefix(text, "tls: ") { // a TLS alert
-			return of(policy.CauseTLS, text)
+			return result(policy.CauseTLS, text)
 		}
-		return of(policy.CauseOther, op.Err.Error())
+		return result(policy.CauseOther, op.Err.Error())
 	}
 	return failure{}, false
 }
 
 // errnoFailure describes the system errors that operators commonly see.
-func plain(e syscall.Errno) failure {
+func errnoFailure(e syscall.Errno) failure {
 	switch e {
 	case syscall.ECONNREFUSED:
 		return failure{cause: policy.CauseRefused, text: "connection refused"}

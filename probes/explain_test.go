@@ -18,7 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
-func TestCauses(t *testing.T) {
+func TestExplainError(t *testing.T) {
 	to := &Target{Check: policy.Check{Host: "a.test", Monitor: policy.Monitor{Timeout: policy.Duration(time.Second)}}}
 	dial := func(err error) error {
 		return &net.OpError{Op: "dial", Net: "tcp", Err: os.NewSyscallError("connect", err)}
@@ -29,7 +29,7 @@ func TestCauses(t *testing.T) {
 		detail uint16
 		text   string
 	}{
-		{refuse("refused: private"), policy.CauseNotSent, 0, "refused: private"},
+		{notSent("refused: private"), policy.CauseNotSent, 0, "refused: private"},
 		{fmt.Errorf("reading: %w", context.DeadlineExceeded), policy.CauseTimeout, 0, "timeout after 1s"},
 		{&net.OpError{Op: "read", Err: os.ErrDeadlineExceeded}, policy.CauseTimeout, 0, "timeout after 1s"},
 		{fail(policy.CauseStatus, 503, "status %d", 503), policy.CauseStatus, 503, "status 503"},
@@ -42,7 +42,7 @@ func TestCauses(t *testing.T) {
 		{dial(syscall.EHOSTUNREACH), policy.CauseUnreachable, 0, "no route to host"},
 		{dial(syscall.EMFILE), policy.CauseNotSent, 0, "this node has too many open files; raise its limit"},
 		{dial(syscall.EINVAL), policy.CauseOther, 0, "invalid argument"},
-		{&tls.CertificateVerificationError{Err: x509.UnknownAuthorityError{}}, policy.CauseCertificate, 0, unknownAuthority},
+		{&tls.CertificateVerificationError{Err: x509.UnknownAuthorityError{}}, policy.CauseCertificate, 0, unknownAuthorityText},
 		{&tls.CertificateVerificationError{Err: x509.CertificateInvalidError{Reason: x509.Expired, Cert: &x509.Certificate{NotAfter: time.Date(2026, 2, 3, 0, 0, 0, 0, time.UTC)}}}, policy.CauseCertificate, 0,
 			"certificate expired on 2026-02-03; renew it at the server"},
 		{tls.RecordHeaderError{Msg: "first record does not look like a TLS handshake"}, policy.CauseTLS, 0, "not a TLS response"},
@@ -50,11 +50,11 @@ func TestCauses(t *testing.T) {
 		{errors.New("tls: server selected unsupported protocol version 301"), policy.CauseTLS, 0, "tls: server selected unsupported protocol version 301"},
 		{io.ErrClosedPipe, policy.CauseOther, 0, "io: read/write on closed pipe"},
 	} {
-		if got := explain(c.err, to); got != (failure{c.cause, c.detail, c.text}) {
+		if got := explainError(c.err, to); got != (failure{c.cause, c.detail, c.text}) {
 			t.Errorf("%v: %v %d %q, want %v %d %q", c.err, got.cause, got.detail, got.text, c.cause, c.detail, c.text)
 		}
 	}
-	if got := explain(errors.New(strings.Repeat("x", 500)), to); len(got.text) != health.MaxError {
+	if got := explainError(errors.New(strings.Repeat("x", 500)), to); len(got.text) != health.MaxError {
 		t.Errorf("a text of %d octets", len(got.text))
 	}
 }

@@ -6,9 +6,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-func TestStartOfFailureOutlivesSamples(t *testing.T) {
+func TestFailingSinceOutlivesSamples(t *testing.T) {
 	for firstOK, want := range map[bool]int64{true: 2, false: 0} {
-		r := recent{}.add(policy.Sample{OK: firstOK, Started: 1})
+		r := recentSamples{}.add(policy.Sample{OK: firstOK, Started: 1})
 		for i := range int64(3 * Remembered) {
 			r = r.add(policy.Sample{Started: 2 + i})
 		}

@@ -88,7 +88,7 @@ var mysqlReplayers = []replayer{
 		}
 		greeting := 4 + int(script[0])
 		c.send(script[:greeting])
-		c.take(36)
+		c.readN(36)
 		c.startTLS()
 		c.send(script[greeting:])
 	}},
@@ -102,18 +102,18 @@ func FuzzMySQL(f *testing.F) {
 	noSources := mysqlTable([]string{"Replica_IO_Running"})
 	login := native + mysqlPackets(2, mysqlOKBody)
 	fuzzReplayers(f, mysqlReplayers,
-		seed{0, login + replica, true},
-		seed{0, sha2 + mysqlPackets(2, "\x01\x03", mysqlOKBody) + replica, true},
-		seed{0, native + mysqlPackets(2, "\xfeclient_ed25519\x00"+strings.Repeat("n", 32)) + mysqlPackets(4, mysqlOKBody) + replica, true},
-		seed{0, sha2 + mysqlPackets(2, "\xfemysql_native_password\x00"+strings.Repeat("n", 20)) + mysqlPackets(4, mysqlOKBody) + replica, true},
-		seed{0, login + mysqlVariables("version", "11-MariaDB", "wsrep_on", "ON") + mysqlVariables("wsrep_ready", "ON") + noSources, true},
-		seed{0, login + mysqlVariables("version", "9", "read_only", "ON", "group_replication_group_name", "g") + noSources +
+		replaySeed{0, login + replica, true},
+		replaySeed{0, sha2 + mysqlPackets(2, "\x01\x03", mysqlOKBody) + replica, true},
+		replaySeed{0, native + mysqlPackets(2, "\xfeclient_ed25519\x00"+strings.Repeat("n", 32)) + mysqlPackets(4, mysqlOKBody) + replica, true},
+		replaySeed{0, sha2 + mysqlPackets(2, "\xfemysql_native_password\x00"+strings.Repeat("n", 20)) + mysqlPackets(4, mysqlOKBody) + replica, true},
+		replaySeed{0, login + mysqlVariables("version", "11-MariaDB", "wsrep_on", "ON") + mysqlVariables("wsrep_ready", "ON") + noSources, true},
+		replaySeed{0, login + mysqlVariables("version", "9", "read_only", "ON", "group_replication_group_name", "g") + noSources +
 			mysqlTable([]string{"v"}, []string{"8"}) + mysqlTable([]string{"micros"}, []string{"5"}), true},
-		seed{0, native + mysqlPackets(2, "\xff\x15\x04#28000denied"), false},
-		seed{1, sha2 + mysqlPackets(3, "\x01\x04") + mysqlPackets(5, mysqlOKBody) + replica, true},
-		seed{1, mysqlHello("sha256_password") + mysqlPackets(3, "\xfesha256_password\x00"+strings.Repeat("n", 20)) + mysqlPackets(5, mysqlOKBody) + replica, true},
-		seed{2, sha2 + mysqlPackets(2, "\x01\x04") + mysqlPackets(4, "\x01-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----\n"), false},
-		seed{2, login + mysqlPackets(1, mysqlOKBody), true},
+		replaySeed{0, native + mysqlPackets(2, "\xff\x15\x04#28000denied"), false},
+		replaySeed{1, sha2 + mysqlPackets(3, "\x01\x04") + mysqlPackets(5, mysqlOKBody) + replica, true},
+		replaySeed{1, mysqlHello("sha256_password") + mysqlPackets(3, "\xfesha256_password\x00"+strings.Repeat("n", 20)) + mysqlPackets(5, mysqlOKBody) + replica, true},
+		replaySeed{2, sha2 + mysqlPackets(2, "\x01\x04") + mysqlPackets(4, "\x01-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----\n"), false},
+		replaySeed{2, login + mysqlPackets(1, mysqlOKBody), true},
 	)
 }
 
@@ -158,7 +158,7 @@ func servePostgres(c *replayConn, _ int, script []byte) {
 	if rest, ok := bytes.CutPrefix(script, []byte(postgresSASL)); ok {
 		c.send([]byte(postgresSASL))
 		c.skipPast("n=,r=")
-		script = bytes.ReplaceAll(rest, []byte(clientNonce), c.take(len(clientNonce)))
+		script = bytes.ReplaceAll(rest, []byte(clientNonce), c.readN(len(clientNonce)))
 	}
 	c.send(script)
 }
@@ -166,7 +166,7 @@ func servePostgres(c *replayConn, _ int, script []byte) {
 var postgresReplayers = []replayer{
 	{monitor: policy.Monitor{Postgres: databaseCheck(false)}, serve: servePostgres},
 	{monitor: policy.Monitor{Postgres: databaseCheck(true)}, serve: func(c *replayConn, port int, script []byte) {
-		c.take(8)
+		c.readN(8)
 		c.send([]byte("S"))
 		c.startTLS()
 		servePostgres(c, port, script)
@@ -176,19 +176,19 @@ var postgresReplayers = []replayer{
 func FuzzPostgres(f *testing.F) {
 	replica := postgresReply([]string{"t", "off"}, []string{"90", "1", "streaming"}, []string{"3", "7"}) + postgresReply([]string{""}, []string{"0", "1", "streaming"})
 	fuzzReplayers(f, postgresReplayers,
-		seed{0, postgresLogin + replica, true},
-		seed{0, postgresMessages(&pgproto3.NegotiateProtocolVersion{UnrecognizedOptions: []string{"x"}}, &pgproto3.AuthenticationMD5Password{},
+		replaySeed{0, postgresLogin + replica, true},
+		replaySeed{0, postgresMessages(&pgproto3.NegotiateProtocolVersion{UnrecognizedOptions: []string{"x"}}, &pgproto3.AuthenticationMD5Password{},
 			&pgproto3.NoticeResponse{Message: "m"}) + postgresLogin + postgresReply([]string{"f", "off"}), true},
-		seed{0, postgresLogin + postgresMessages(&pgproto3.NotificationResponse{Channel: "c"}, &pgproto3.CopyOutResponse{ColumnFormatCodes: []uint16{0}},
+		replaySeed{0, postgresLogin + postgresMessages(&pgproto3.NotificationResponse{Channel: "c"}, &pgproto3.CopyOutResponse{ColumnFormatCodes: []uint16{0}},
 			&pgproto3.FunctionCallResponse{Result: []byte("r")}, &pgproto3.ErrorResponse{Severity: "FATAL", Code: "57P01"}), false},
-		seed{0, postgresChallenge(2), false},
-		seed{1, postgresChallenge(2), false},
-		seed{1, postgresMessages(&pgproto3.AuthenticationCleartextPassword{}) + postgresLogin + replica, true},
+		replaySeed{0, postgresChallenge(2), false},
+		replaySeed{1, postgresChallenge(2), false},
+		replaySeed{1, postgresMessages(&pgproto3.AuthenticationCleartextPassword{}) + postgresLogin + replica, true},
 	)
 }
 
 // redisBulkStrings encodes each text as a RESP bulk string.
-func bulk(texts ...string) (s string) {
+func redisBulkStrings(texts ...string) (s string) {
 	for _, text := range texts {
 		s += fmt.Sprintf("$%d\r\n%s\r\n", len(text), text)
 	}
@@ -201,8 +201,8 @@ var redisReplayers = []replayer{
 }
 
 func FuzzRedis(f *testing.F) {
-	replica := "+OK\r\n+PONG\r\n" + bulk("role:slave\r\nmaster_link_status:up\r\nmaster_last_io_seconds_ago:1\r\n")
-	fuzzReplayers(f, redisReplayers, seed{0, replica, true}, seed{1, replica, true}, seed{0, "+OK\r\n-LOADING now\r\n", false})
+	replica := "+OK\r\n+PONG\r\n" + redisBulkStrings("role:slave\r\nmaster_link_status:up\r\nmaster_last_io_seconds_ago:1\r\n")
+	fuzzReplayers(f, redisReplayers, replaySeed{0, replica, true}, replaySeed{1, replica, true}, replaySeed{0, "+OK\r\n-LOADING now\r\n", false})
 }
 
 // sentinelReplayer plays the script as the Sentinel of a healthy primary, and fails unless that confirms the primary.
@@ -212,7 +212,7 @@ func sentinelReplayer() replayer {
 			Sentinels: &policy.Sentinels{Master: "m", Addresses: []string{"127.0.0.1"}}}},
 		serve: func(c *replayConn, port int, script []byte) {
 			if port == 6379 {
-				script = []byte("+PONG\r\n" + bulk("role:master\r\n", "run_id:abc\r\n"))
+				script = []byte("+PONG\r\n" + redisBulkStrings("role:master\r\n", "run_id:abc\r\n"))
 			}
 			c.send(script)
 		},
@@ -228,11 +228,11 @@ func sentinelReplayer() replayer {
 
 func FuzzSentinel(f *testing.F) {
 	fuzzReplayers(f, []replayer{sentinelReplayer()},
-		seed{0, "*8\r\n" + bulk("runid", "abc", "config-epoch", "3", "ip", "192.0.2.1", "port", "6379"), true}, seed{0, "-ERR No such master\r\n", false})
+		replaySeed{0, "*8\r\n" + redisBulkStrings("runid", "abc", "config-epoch", "3", "ip", "192.0.2.1", "port", "6379"), true}, replaySeed{0, "-ERR No such master\r\n", false})
 }
 
 func cqlFrame(flags, opcode byte, body string) string {
-	return string(cqlBytes([]byte{0x84, flags, 0, 0, opcode}, body))
+	return string(appendCQLBytes([]byte{0x84, flags, 0, 0, opcode}, body))
 }
 
 var cassandraReplayers = []replayer{
@@ -243,8 +243,8 @@ var cassandraReplayers = []replayer{
 func FuzzCassandra(f *testing.F) {
 	login := cqlFrame(0, cqlAuthenticate, "\x00\x01a") + cqlFrame(0, cqlAuthSuccess, "")
 	fuzzReplayers(f, cassandraReplayers,
-		seed{0, login + cqlFrame(0, cqlResult, "\x00\x00\x00\x02"), true}, seed{1, cqlFrame(0, cqlReady, "") + cqlFrame(0, cqlResult, ""), true},
-		seed{0, login + cqlFrame(cqlHasWarnings, cqlError, "\x00\x01\x00\x01w\x00\x00\x10\x00"), false})
+		replaySeed{0, login + cqlFrame(0, cqlResult, "\x00\x00\x00\x02"), true}, replaySeed{1, cqlFrame(0, cqlReady, "") + cqlFrame(0, cqlResult, ""), true},
+		replaySeed{0, login + cqlFrame(cqlHasWarnings, cqlError, "\x00\x01\x00\x01w\x00\x00\x10\x00"), false})
 }
 
 // mongoMessage wraps a BSON document in an OP_MSG.
@@ -275,6 +275,6 @@ func FuzzMongoDB(f *testing.F) {
 	now := time.Unix(1e9, 0)
 	secondary := message("ok", 1.0, "secondary", true, "setName", "s", "localTime", now, "hosts", bson.A{"a", "b"}, "key", bson.Binary{Data: []byte("k")},
 		"lastWrite", bson.D{{Key: "lastWriteDate", Value: now}, {Key: "opTime", Value: bson.D{{Key: "t", Value: int64(2)}}}})
-	fuzzReplayers(f, mongoReplayers, seed{0, secondary, true}, seed{1, secondary, true}, seed{0, message("ok", 1, "msg", "isdbgrid"), true},
-		seed{0, message("ok", 0.0) + message("ok", 1.0, "ismaster", true, "electionId", bson.ObjectID{11: 1}), true})
+	fuzzReplayers(f, mongoReplayers, replaySeed{0, secondary, true}, replaySeed{1, secondary, true}, replaySeed{0, message("ok", 1, "msg", "isdbgrid"), true},
+		replaySeed{0, message("ok", 0.0) + message("ok", 1.0, "ismaster", true, "electionId", bson.ObjectID{11: 1}), true})
 }

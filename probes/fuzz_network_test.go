@@ -25,7 +25,7 @@ import (
 const healthyJSON = `{"checks": [{"state": "ok"}]}`
 
 // replayHTTPMonitor returns a monitor that follows redirects and uses every kind of body check.
-func replayHTTP(version string, secure bool) policy.Monitor {
+func replayHTTPMonitor(version string, secure bool) policy.Monitor {
 	c := &policy.HTTPCheck{Version: version, Host: replayName, FollowRedirects: 2,
 		Body: &policy.BodyCheck{Contains: "checks", Matches: "s.*e", JSON: &policy.JSONCheck{Path: "$.checks[0].state", Equals: "ok"}}}
 	if secure {
@@ -43,19 +43,19 @@ func compressed[W io.WriteCloser](newWriter func(io.Writer) W, text string) stri
 	return b.String()
 }
 
-var httpReplayers = []replayer{{monitor: replayHTTP("", false)}, {monitor: replayHTTP("", true), serve: serveTLS}, {monitor: httpCheck}}
+var httpReplayers = []replayer{{monitor: replayHTTPMonitor("", false)}, {monitor: replayHTTPMonitor("", true), serve: serveTLS}, {monitor: defaultHTTPMonitor}}
 
 func FuzzHTTP(f *testing.F) {
 	const ok = "HTTP/1.1 200 OK\r\n"
 	chunked := fmt.Sprintf("%sTransfer-Encoding: chunked\r\nTrailer: A\r\n\r\n%x;x=y\r\n%s\r\n0\r\nA: b\r\n\r\n", ok, len(healthyJSON), healthyJSON)
 	fuzzReplayers(f, httpReplayers,
-		seed{0, "HTTP/1.1 103 Early Hints\r\n\r\n" + chunked, true}, seed{1, chunked, true},
-		seed{0, ok + "Content-Encoding: gzip\r\n\r\n" + compressed(gzip.NewWriter, healthyJSON), true},
-		seed{0, ok + "Content-Encoding: deflate\r\n\r\n" + compressed(zlib.NewWriter, "\ufeff"+healthyJSON), true},
-		seed{0, ok + "\r\n\xfe\xff\x00" + strings.Join(strings.Split(healthyJSON, ""), "\x00"), true},
-		seed{0, ok + "Content-Encoding: br\r\n\r\n" + healthyJSON, false},
-		seed{0, "HTTP/1.1 302 Found\r\nLocation: http://u@bücher.example:81/a?b#c\r\n\r\n", false},
-		seed{0, ok + "Content-Length: 99\r\n\r\n" + healthyJSON, false}, seed{2, ok + "Content-Length: 99\r\n\r\n", true})
+		replaySeed{0, "HTTP/1.1 103 Early Hints\r\n\r\n" + chunked, true}, replaySeed{1, chunked, true},
+		replaySeed{0, ok + "Content-Encoding: gzip\r\n\r\n" + compressed(gzip.NewWriter, healthyJSON), true},
+		replaySeed{0, ok + "Content-Encoding: deflate\r\n\r\n" + compressed(zlib.NewWriter, "\ufeff"+healthyJSON), true},
+		replaySeed{0, ok + "\r\n\xfe\xff\x00" + strings.Join(strings.Split(healthyJSON, ""), "\x00"), true},
+		replaySeed{0, ok + "Content-Encoding: br\r\n\r\n" + healthyJSON, false},
+		replaySeed{0, "HTTP/1.1 302 Found\r\nLocation: http://u@bücher.example:81/a?b#c\r\n\r\n", false},
+		replaySeed{0, ok + "Content-Length: 99\r\n\r\n" + healthyJSON, false}, replaySeed{2, ok + "Content-Length: 99\r\n\r\n", true})
 }
 
 // http2Response encodes a server's frames for one response. Headers and trailers are pairs of names and values.
@@ -82,7 +82,7 @@ func http2Response(headers []string, body string, trailers ...string) string {
 
 // serveHTTP2 waits for the end of the request, because frames for an unknown stream end the connection at once.
 func serveHTTP2(c *replayConn, _ int, script []byte) {
-	c.take(len(http2.ClientPreface))
+	c.readN(len(http2.ClientPreface))
 	for frames := http2.NewFramer(nil, c); ; {
 		f, err := frames.ReadFrame()
 		if err != nil {
@@ -101,48 +101,48 @@ func serveHTTP2OverTLS(c *replayConn, port int, script []byte) {
 	serveHTTP2(c, port, script)
 }
 
-var http2Replayers = []replayer{{monitor: replayHTTP("2", false), serve: serveHTTP2}, {monitor: replayHTTP("2", true), serve: serveHTTP2OverTLS}}
+var http2Replayers = []replayer{{monitor: replayHTTPMonitor("2", false), serve: serveHTTP2}, {monitor: replayHTTPMonitor("2", true), serve: serveHTTP2OverTLS}}
 
 func FuzzHTTP2(f *testing.F) {
 	plain := http2Response([]string{":status", "200"}, healthyJSON, "a", "b")
-	fuzzReplayers(f, http2Replayers, seed{0, plain, true}, seed{1, plain, true},
-		seed{0, http2Response([]string{":status", "200", "content-encoding", "gzip"}, compressed(gzip.NewWriter, healthyJSON)), true},
-		seed{0, http2Response([]string{":status", "307", "location", "/a"}, ""), false})
+	fuzzReplayers(f, http2Replayers, replaySeed{0, plain, true}, replaySeed{1, plain, true},
+		replaySeed{0, http2Response([]string{":status", "200", "content-encoding", "gzip"}, compressed(gzip.NewWriter, healthyJSON)), true},
+		replaySeed{0, http2Response([]string{":status", "307", "location", "/a"}, ""), false})
 }
 
 func FuzzGRPC(f *testing.F) {
 	response := func(message, status string) string {
-		return http2Response([]string{":status", "200", "content-type", "application/grpc"}, string(frame([]byte(message))), "grpc-status", status)
+		return http2Response([]string{":status", "200", "content-type", "application/grpc"}, string(grpcFrame([]byte(message))), "grpc-status", status)
 	}
 	fuzzReplayers(f, []replayer{
 		{monitor: policy.Monitor{GRPC: &policy.GRPCCheck{Port: 1}}, serve: serveHTTP2},
 		{monitor: policy.Monitor{GRPC: &policy.GRPCCheck{Port: 1, TLS: true, Host: replayName, TLSTrust: replayTrust}}, serve: serveHTTP2OverTLS},
-	}, seed{0, response("\x12\x01a\x1b\x1c\x08\x01", "0"), true}, seed{1, response("\x08\x01", "0"), true}, seed{0, response("", "14"), false})
+	}, replaySeed{0, response("\x12\x01a\x1b\x1c\x08\x01", "0"), true}, replaySeed{1, response("\x08\x01", "0"), true}, replaySeed{0, response("", "14"), false})
 }
 
 var patroniReplayers = []replayer{
 	{monitor: policy.Monitor{HTTP: &policy.HTTPCheck{Roles: &policy.HTTPRoles{Primary: "/primary", Replica: "/replica"}}}},
-	{monitor: httpCheck, attempt: func(ctx context.Context, t *Target) error {
-		c, err := t.patroniCluster(ctx)
+	{monitor: defaultHTTPMonitor, attempt: func(ctx context.Context, t *Target) error {
+		c, err := t.fetchPatroniCluster(ctx)
 		if name, why := c.Successor([]string{"a", "b"}); err == nil && name == "" {
 			err = fmt.Errorf("no successor: %v", why)
 		}
 		return err
 	}},
-	{monitor: httpCheck, attempt: func(ctx context.Context, t *Target) error {
-		return t.askPatroni(ctx, http.MethodPost, "/switchover", "{}", func(*http.Response) error { return nil })
+	{monitor: defaultHTTPMonitor, attempt: func(ctx context.Context, t *Target) error {
+		return t.callPatroni(ctx, http.MethodPost, "/switchover", "{}", func(*http.Response) error { return nil })
 	}},
 }
 
 func FuzzPatroni(f *testing.F) {
 	const ok = "HTTP/1.0 200 OK\r\n\r\n"
 	fuzzReplayers(f, patroniReplayers,
-		seed{0, "HTTP/1.0 503 No\r\n\r\n" + `{"state": "running", "role": "replica", "timeline": 2, "replication_state": "streaming",
+		replaySeed{0, "HTTP/1.0 503 No\r\n\r\n" + `{"state": "running", "role": "replica", "timeline": 2, "replication_state": "streaming",
 			"xlog": {"received_location": 1, "replayed_location": 1}, "tags": {"noloadbalance": true}}`, true},
-		seed{0, ok + `{"state": "running", "role": "primary", "database_system_identifier": "7"}`, true},
-		seed{1, ok + `{"members": [{"name": "a", "role": "leader", "timeline": 1}, {"name": "b", "role": "quorum_standby", "state": "streaming",
+		replaySeed{0, ok + `{"state": "running", "role": "primary", "database_system_identifier": "7"}`, true},
+		replaySeed{1, ok + `{"members": [{"name": "a", "role": "leader", "timeline": 1}, {"name": "b", "role": "quorum_standby", "state": "streaming",
 			"lag": 0, "tags": {"failover_priority": "2", "nofailover": false}}], "scheduled_switchover": {"at": "x"}}`, true},
-		seed{2, ok + "Successfully switched over", true})
+		replaySeed{2, ok + "Successfully switched over", true})
 }
 
 var tlsReplayers = []replayer{
@@ -156,39 +156,39 @@ var tlsReplayers = []replayer{
 }
 
 // writeRecorder records the bytes written to a connection.
-type recorder struct {
+type writeRecorder struct {
 	net.Conn
 	written []byte
 }
 
-func (r *recorder) Write(b []byte) (int, error) {
+func (r *writeRecorder) Write(b []byte) (int, error) {
 	r.written = append(r.written, b...)
 	return r.Conn.Write(b)
 }
 
 func FuzzTLS(f *testing.F) {
-	cert, _ := identity(f)
-	seeds := []seed{{1, string(cert.Certificate[0]), false}}
+	cert, _ := newIdentity(f)
+	seeds := []replaySeed{{1, string(cert.Certificate[0]), false}}
 	for _, version := range []uint16{tls.VersionTLS10, tls.VersionTLS12, tls.VersionTLS13} {
 		client, server := socketPair()
 		done := make(chan error)
 		go func() {
 			done <- tls.Client(client, &tls.Config{InsecureSkipVerify: true, MinVersion: version}).Handshake()
 		}()
-		r := &recorder{Conn: server}
+		r := &writeRecorder{Conn: server}
 		err := tls.Server(r, &tls.Config{Certificates: []tls.Certificate{cert}, MinVersion: version, MaxVersion: version, ClientAuth: tls.RequestClientCert}).Handshake()
 		if server.Close(); <-done != nil || err != nil {
 			f.Fatalf("recording a handshake: %v", err)
 		}
 		client.Close()
-		seeds = append(seeds, seed{0, string(r.written), false})
+		seeds = append(seeds, replaySeed{0, string(r.written), false})
 	}
 	fuzzReplayers(f, tlsReplayers, seeds...)
 }
 
 // serveDNS sends the script as a message with the query's ID.
 func serveDNS(c *replayConn, _ int, script []byte) {
-	message := append(c.take(4)[2:], script[min(2, len(script)):]...)
+	message := append(c.readN(4)[2:], script[min(2, len(script)):]...)
 	c.send(append(binary.BigEndian.AppendUint16(nil, uint16(len(message))), message...))
 }
 
@@ -198,7 +198,7 @@ func dnsReplayer(rrtype string, answers ...string) replayer {
 
 func FuzzDNS(f *testing.F) {
 	var replayers []replayer
-	var seeds []seed
+	var seeds []replaySeed
 	for i, record := range []string{"A 192.0.2.1", "SOA a.example.com. b.example.com. 1 2 3 4 5", `TXT "a" "b"`, "HTTPS 1 . alpn=h2 ipv4hint=192.0.2.1",
 		`NAPTR 1 2 "u" "s" "r" a.example.com.`, `CAA 0 issue "ca"`} {
 		rrtype, data, _ := strings.Cut(record, " ")
@@ -212,7 +212,7 @@ func FuzzDNS(f *testing.F) {
 		if err != nil {
 			f.Fatal(err)
 		}
-		replayers, seeds = append(replayers, dnsReplayer(rrtype, data)), append(seeds, seed{uint8(i), string(raw), true})
+		replayers, seeds = append(replayers, dnsReplayer(rrtype, data)), append(seeds, replaySeed{uint8(i), string(raw), true})
 	}
 	fuzzReplayers(f, replayers, seeds...)
 }
@@ -222,7 +222,7 @@ func FuzzUDP(f *testing.F) {
 	fuzzReplayers(f, []replayer{
 		{monitor: policy.Monitor{UDP: &policy.UDPCheck{Port: 1, Send: "ping", Matches: "^p(o+)ng"}}},
 		{monitor: policy.Monitor{UDP: &policy.UDPCheck{Port: 1, Send: "ping", ExpectHex: "00ff"}}},
-	}, seed{0, "pong", true}, seed{1, "a\x00\xff", true}, seed{1, "pong", false})
+	}, replaySeed{0, "pong", true}, replaySeed{1, "a\x00\xff", true}, replaySeed{1, "pong", false})
 }
 
 func FuzzICMP(f *testing.F) {
@@ -238,7 +238,7 @@ func FuzzICMP(f *testing.F) {
 func FuzzExecOutput(f *testing.F) {
 	f.Add([]byte("\r\nno \x1b[31mroute\xff\nmore"))
 	f.Fuzz(func(t *testing.T, output []byte) {
-		var line firstLine
+		var line firstLineWriter
 		_, _ = line.Write(output)
 		_, _ = line.Write(output)
 		if text := line.String(); len(line.b) > 256 || strings.ContainsFunc(text, unicode.IsControl) {

@@ -18,7 +18,7 @@ import (
 )
 
 // grpcHealthPath is the Check method of the gRPC health checking protocol.
-const healthPath = "/grpc.health.v1.Health/Check"
+const grpcHealthPath = "/grpc.health.v1.Health/Check"
 
 // probeGRPC calls Health/Check, which is one HTTP/2 request with two single-field messages. It avoids gRPC's own
 // client, which reconnects after a failure and keeps doing so after the call.
@@ -29,9 +29,9 @@ func probeGRPC(ctx context.Context, t *Target) error {
 		return err
 	}
 	defer conn.Close()
-	defer cutAtEnd(ctx, conn)()
-	u := &url.URL{Scheme: "http", Host: net.JoinHostPort(t.Check.Host, strconv.Itoa(t.port(c.Port))), Path: healthPath}
-	if authority := t.expand(cmp.Or(c.Host, c.SNI)); authority != "" { // an ingress routes by it
+	defer closeOnDone(ctx, conn)()
+	u := &url.URL{Scheme: "http", Host: net.JoinHostPort(t.Check.Host, strconv.Itoa(t.port(c.Port))), Path: grpcHealthPath}
+	if authority := t.expandService(cmp.Or(c.Host, c.SNI)); authority != "" { // an ingress routes by it
 		if u.Host = authority; net.ParseIP(authority) != nil && strings.Contains(authority, ":") {
 			u.Host = "[" + authority + "]"
 		}
@@ -43,36 +43,36 @@ func probeGRPC(ctx context.Context, t *Target) error {
 		}
 		u.Scheme = "https"
 	}
-	message := frame(protowire.AppendString(protowire.AppendTag(nil, 1, protowire.BytesType), c.Service))
+	message := grpcFrame(protowire.AppendString(protowire.AppendTag(nil, 1, protowire.BytesType), c.Service))
 	req := &http.Request{
 		Method: http.MethodPost, URL: u, Host: u.Host, ContentLength: int64(len(message)), Body: io.NopCloser(bytes.NewReader(message)),
 		Header: http.Header{"Content-Type": {"application/grpc"}, "Te": {"trailers"}, "User-Agent": {userAgent}},
 	}
-	resp, err := t.http2(ctx, conn, req)
+	resp, err := t.exchangeHTTP2(ctx, conn, req)
 	if err != nil {
 		return err
 	}
 	if resp.StatusCode != http.StatusOK {
 		return fail(policy.CauseProtocol, 0, "HTTP status %d, expected 200: not a gRPC server, or an ingress has no route or backend for host", resp.StatusCode)
 	}
-	body, err := io.ReadAll(io.LimitReader(resp.Body, maxBody))
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxBodyBytes))
 	if err != nil {
-		return known(err, policy.CauseProtocol, notHTTP2)
+		return sanitizeError(err, policy.CauseProtocol, notHTTP2Text)
 	}
 	// A response without a message has its status in the header.
-	if err := callError(cmp.Or(resp.Trailer.Get("Grpc-Status"), resp.Header.Get("Grpc-Status")), c.Service); err != nil {
+	if err := grpcStatusError(cmp.Or(resp.Trailer.Get("Grpc-Status"), resp.Header.Get("Grpc-Status")), c.Service); err != nil {
 		return err
 	}
-	return t.judgeServing(body)
+	return t.checkGRPCServing(body)
 }
 
 // grpcFrame prefixes a message with gRPC's compression flag (unset) and its length.
-func frame(message []byte) []byte {
+func grpcFrame(message []byte) []byte {
 	return append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(message))), message...)
 }
 
 // grpcStatusError translates a Grpc-Status value, and returns nil for OK. The server's own message is not shown.
-func callError(status, service string) error {
+func grpcStatusError(status, service string) error {
 	code, err := strconv.ParseUint(status, 10, 8)
 	if err != nil {
 		return fail(policy.CauseProtocol, 0, "not a gRPC response")
@@ -93,33 +93,33 @@ func callError(status, service string) error {
 }
 
 // grpcServingStatuses names the health protocol's statuses by number.
-var servings = []string{"UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"}
+var grpcServingStatuses = []string{"UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"}
 
 // checkGRPCServing parses a health response, and returns an error unless its status is SERVING.
-func (t *Target) judgeServing(body []byte) error {
-	not := fail(policy.CauseProtocol, 0, "not a gRPC health response")
+func (t *Target) checkGRPCServing(body []byte) error {
+	malformed := fail(policy.CauseProtocol, 0, "not a gRPC health response")
 	if len(body) < 5 || body[0] != 0 || int64(binary.BigEndian.Uint32(body[1:])) != int64(len(body)-5) {
-		return not
+		return malformed
 	}
 	status := uint64(0) // protobuf omits zero values
 	for m := body[5:]; len(m) > 0; {
 		field, typ, n := protowire.ConsumeTag(m)
 		if n < 0 {
-			return not
+			return malformed
 		}
 		m = m[n:]
 		if field == 1 && typ == protowire.VarintType {
 			status, _ = protowire.ConsumeVarint(m)
 		}
 		if n = protowire.ConsumeFieldValue(field, typ, m); n < 0 {
-			return not
+			return malformed
 		}
 		m = m[n:]
 	}
-	if status >= uint64(len(servings)) {
-		return not
+	if status >= uint64(len(grpcServingStatuses)) {
+		return malformed
 	}
-	t.Trace.Status = servings[status]
+	t.Trace.Status = grpcServingStatuses[status]
 	if t.Trace.Status != "SERVING" {
 		return fail(policy.CauseContent, 0, "the service is %s", t.Trace.Status)
 	}

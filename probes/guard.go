@@ -23,25 +23,25 @@ type Guard struct {
 }
 
 // A notSentError gives the reason why this node did not send a probe. It implies nothing about the target's health.
-type refusal struct{ reason string }
+type notSentError struct{ reason string }
 
-func (r *refusal) Error() string { return r.reason }
+func (r *notSentError) Error() string { return r.reason }
 
 // notSent returns a notSentError with a formatted reason.
-func refuse(format string, args ...any) error { return &refusal{fmt.Sprintf(format, args...)} }
+func notSent(format string, args ...any) error { return &notSentError{fmt.Sprintf(format, args...)} }
 
 // metadataAddrs lists the addresses at which clouds serve credentials to their machines: AWS and most others, AWS over
 // IPv6, Alibaba, Oracle, Google over IPv6, and Azure.
-var metadata = []netip.Addr{
+var metadataAddrs = []netip.Addr{
 	netip.MustParseAddr("169.254.169.254"), netip.MustParseAddr("fd00:ec2::254"), netip.MustParseAddr("100.100.100.200"),
 	netip.MustParseAddr("192.0.0.192"), netip.MustParseAddr("fd20:ce::254"), netip.MustParseAddr("168.63.129.16"),
 }
 
 // specialRanges lists the ranges of the IANA special-purpose registries (RFC 6890) that can lead to private hosts. The
 // first match describes an address.
-var special = []struct {
-	prefix netip.Prefix
-	is     string
+var specialRanges = []struct {
+	prefix      netip.Prefix
+	description string
 }{
 	{netip.MustParsePrefix("0.0.0.0/32"), "unspecified"},
 	{netip.MustParsePrefix("0.0.0.0/8"), "in the reserved range 0.0.0.0/8"},
@@ -69,22 +69,22 @@ var special = []struct {
 // Check returns nil if the address may be probed. Otherwise its error describes the address and how to allow it.
 func (g Guard) Check(to netip.AddrPort) error {
 	addr := to.Addr().WithZone("")
-	judged := append(embedded(addr), addr.Unmap())
-	for _, a := range judged {
-		if g.own(netip.AddrPortFrom(a, to.Port())) {
-			return refuse("refused: %s is one of this node's own listeners", to)
+	candidates := append(embeddedIPv4(addr), addr.Unmap())
+	for _, a := range candidates {
+		if g.isOwnListener(netip.AddrPortFrom(a, to.Port())) {
+			return notSent("refused: %s is one of this node's own listeners", to)
 		}
 	}
-	for _, a := range judged {
-		is := what(a)
-		if is != "" && !g.allowed(a) && !g.allowed(addr) {
-			return refuse("refused: %s is %s; add it to probing.allow in the node's configuration", addr, is)
+	for _, a := range candidates {
+		purpose := specialPurpose(a)
+		if purpose != "" && !g.isAllowed(a) && !g.isAllowed(addr) {
+			return notSent("refused: %s is %s; add it to probing.allow in the node's configuration", addr, purpose)
 		}
 	}
 	return nil
 }
 
-func (g Guard) own(to netip.AddrPort) bool {
+func (g Guard) isOwnListener(to netip.AddrPort) bool {
 	return slices.ContainsFunc(g.Own, func(o netip.AddrPort) bool {
 		a := o.Addr().Unmap()
 		return o.Port() == to.Port() && (a == to.Addr() || a.IsUnspecified() && (to.Addr().IsLoopback() || to.Addr().IsUnspecified()))
@@ -92,51 +92,51 @@ func (g Guard) own(to netip.AddrPort) bool {
 }
 
 // isAllowed reports whether Allow covers a. Only a single-address prefix covers a metadata address.
-func (g Guard) allowed(a netip.Addr) bool {
-	whole := slices.Contains(metadata, a)
-	return slices.ContainsFunc(g.Allow, func(p netip.Prefix) bool { return p.Contains(a) && (!whole || p.IsSingleIP()) })
+func (g Guard) isAllowed(a netip.Addr) bool {
+	needsExactMatch := slices.Contains(metadataAddrs, a)
+	return slices.ContainsFunc(g.Allow, func(p netip.Prefix) bool { return p.Contains(a) && (!needsExactMatch || p.IsSingleIP()) })
 }
 
 // specialPurpose describes a non-public address, and returns "" for a public one.
-func what(a netip.Addr) string {
-	if slices.Contains(metadata, a) {
+func specialPurpose(a netip.Addr) string {
+	if slices.Contains(metadataAddrs, a) {
 		return "a cloud's metadata service"
 	}
-	for _, s := range special {
+	for _, s := range specialRanges {
 		if s.prefix.Contains(a) {
-			return s.is
+			return s.description
 		}
 	}
 	return ""
 }
 
 var (
-	compatible = netip.MustParsePrefix("::/96")           // RFC 4291 section 2.5.5.1, deprecated
-	translated = netip.MustParsePrefix("::ffff:0:0:0/96") // RFC 2765
-	nat64      = netip.MustParsePrefix("64:ff9b::/96")    // RFC 6052
-	teredo     = netip.MustParsePrefix("2001::/32")       // RFC 4380
-	sixToFour  = netip.MustParsePrefix("2002::/16")       // RFC 3056
+	ipv4CompatiblePrefix = netip.MustParsePrefix("::/96")           // RFC 4291 section 2.5.5.1, deprecated
+	ipv4TranslatedPrefix = netip.MustParsePrefix("::ffff:0:0:0/96") // RFC 2765
+	nat64Prefix          = netip.MustParsePrefix("64:ff9b::/96")    // RFC 6052
+	teredoPrefix         = netip.MustParsePrefix("2001::/32")       // RFC 4380
+	sixToFourPrefix      = netip.MustParsePrefix("2002::/16")       // RFC 3056
 )
 
 // embeddedIPv4 returns the IPv4 addresses that packets to an IPv6 address may reach. It ignores IPv4-mapped addresses,
 // which Unmap handles.
-func embedded(a netip.Addr) []netip.Addr {
+func embeddedIPv4(a netip.Addr) []netip.Addr {
 	if !a.Is6() || a.Is4In6() {
 		return nil
 	}
 	b := a.As16()
 	at := func(i int) netip.Addr { return netip.AddrFrom4([4]byte(b[i : i+4])) }
 	switch {
-	case compatible.Contains(a):
+	case ipv4CompatiblePrefix.Contains(a):
 		if binary.BigEndian.Uint32(b[12:]) <= 1 { // :: and ::1 embed nothing
 			return nil
 		}
 		return []netip.Addr{at(12)}
-	case translated.Contains(a), nat64.Contains(a):
+	case ipv4TranslatedPrefix.Contains(a), nat64Prefix.Contains(a):
 		return []netip.Addr{at(12)}
-	case sixToFour.Contains(a):
+	case sixToFourPrefix.Contains(a):
 		return []netip.Addr{at(2)}
-	case teredo.Contains(a): // the server, and the client with its bits inverted
+	case teredoPrefix.Contains(a): // the server, and the client with its bits inverted
 		for i := 12; i < 16; i++ {
 			b[i] ^= 0xff
 		}

@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestGuardRefuses(t *testing.T) {
+func TestGuardBlocksSpecialAddresses(t *testing.T) {
 	for _, c := range []struct{ addr, is string }{
 		{"0.0.0.0", "unspecified"},
 		{"0.1.2.3", "0.0.0.0/8"},
@@ -58,14 +58,14 @@ func TestGuardRefuses(t *testing.T) {
 		{"2606:4700::200:5efe:10.0.0.1", "private"},
 	} {
 		err := Guard{}.Check(netip.AddrPortFrom(netip.MustParseAddr(c.addr), 80))
-		var r *refusal
+		var r *notSentError
 		if !errors.As(err, &r) || !strings.Contains(err.Error(), c.is) || !strings.Contains(err.Error(), "probing.allow") {
 			t.Errorf("%s: %v, want a refusal that says %q", c.addr, err, c.is)
 		}
 	}
 }
 
-func TestGuardLetsThrough(t *testing.T) {
+func TestGuardAllowsPublicAddresses(t *testing.T) {
 	for _, a := range []string{
 		"192.0.2.1", "8.8.8.8", "1.1.1.1", "100.63.255.255", "100.128.0.0", "172.15.255.255", "172.32.0.0", "192.0.1.0", "198.20.0.0", "223.255.255.255",
 		"2001:db8::1", "2606:4700:4700::1111", "::ffff:8.8.8.8", "64:ff9b::8.8.8.8", "2002:0808:0808::1", "2001:0:808:808::f7f7:f7f7",
@@ -118,7 +118,7 @@ func TestGuardOwnListeners(t *testing.T) {
 }
 
 // An embedded IPv4 address gets the same decision as the plain one, in every form.
-func TestGuardSeesThroughForms(t *testing.T) {
+func TestGuardChecksEmbeddedIPv4(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var four [4]byte
 		for i := range four {

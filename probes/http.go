@@ -20,61 +20,61 @@ import (
 
 // Limits on how much of a response is read, in bytes.
 const (
-	maxHeader = 64 << 10
-	maxBody   = 64 << 10 // body checks see only this much
+	maxHeaderBytes = 64 << 10
+	maxBodyBytes   = 64 << 10 // body checks see only this much
 )
 
 const userAgent = "meridian-probe/1 (+health check)"
 
 // probeHTTP makes an HTTP request without TLS.
 func probeHTTP(ctx context.Context, t *Target) error {
-	return t.http(ctx, "http", t.Check.Monitor.HTTP)
+	return t.runHTTPCheck(ctx, "http", t.Check.Monitor.HTTP)
 }
 
 // runHTTPCheck makes the monitor's request, or the requests that detect a database role, and checks the response and
 // its latency.
-func (t *Target) http(ctx context.Context, scheme string, c *policy.HTTPCheck) error {
-	start, ask := time.Now(), t.follow
+func (t *Target) runHTTPCheck(ctx context.Context, scheme string, c *policy.HTTPCheck) error {
+	start, run := time.Now(), t.followRedirects
 	if c.Roles != nil {
-		ask = t.httpRoles
+		run = t.detectHTTPRole
 	}
-	if err := ask(ctx, scheme, c); err != nil {
+	if err := run(ctx, scheme, c); err != nil {
 		return err
 	}
-	if took := time.Since(start) - t.Trace.aside; c.MaxLatency > 0 && took > time.Duration(c.MaxLatency) {
+	if took := time.Since(start) - t.Trace.excluded; c.MaxLatency > 0 && took > time.Duration(c.MaxLatency) {
 		return fail(policy.CauseContent, 0, "responded after %v; the limit is %v", took.Round(time.Millisecond), c.MaxLatency)
 	}
 	return nil
 }
 
 // followRedirects makes a request, follows redirects on a new connection each, and checks the final response.
-func (t *Target) follow(ctx context.Context, scheme string, c *policy.HTTPCheck) error {
+func (t *Target) followRedirects(ctx context.Context, scheme string, c *policy.HTTPCheck) error {
 	h, err := t.firstHop(scheme, c, c.Path)
 	if err != nil {
 		return err
 	}
-	elsewhere := "" // a steered name for which the probe has left its endpoint
+	redirectedTo := "" // a steered name for which the probe has left its endpoint
 	if c.FollowRedirects > 0 {
-		defer func() { t.prober.noteRedirect(t.Check.ID, elsewhere) }()
+		defer func() { t.prober.noteRedirect(t.Check.ID, redirectedTo) }()
 	}
 	for n := 0; ; n++ {
 		var next *hop
-		err := t.visit(ctx, h, c, func(resp *http.Response) (err error) {
-			if to := resp.Header.Get("Location"); n < c.FollowRedirects && to != "" && slices.Contains(redirects, resp.StatusCode) {
+		err := t.roundTrip(ctx, h, c, func(resp *http.Response) (err error) {
+			if to := resp.Header.Get("Location"); n < c.FollowRedirects && to != "" && slices.Contains(redirectStatuses, resp.StatusCode) {
 				next, err = h.next(t, to, resp.StatusCode)
 				return err
 			}
-			return judge(resp, c)
+			return checkHTTPResponse(resp, c)
 		})
 		if err != nil || next == nil {
 			return err
 		}
 		if h = *next; h.host != t.Check.Host {
-			switch name, serves := t.steered(ctx, h.host); {
+			switch name, serves := t.findSteeredName(ctx, h.host); {
 			case serves:
 				h.host = t.Check.Host
 			case name != "":
-				elsewhere = name
+				redirectedTo = name
 			}
 		}
 	}
@@ -82,31 +82,31 @@ func (t *Target) follow(ctx context.Context, scheme string, c *policy.HTTPCheck)
 
 // roundTrip makes one request on a new connection and passes the response to read. The body is readable until read
 // returns.
-func (t *Target) visit(ctx context.Context, h hop, c *policy.HTTPCheck, read func(*http.Response) error) error {
+func (t *Target) roundTrip(ctx context.Context, h hop, c *policy.HTTPCheck, read func(*http.Response) error) error {
 	conn, err := t.dialTo(ctx, "tcp", h.host, h.port)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	defer cutAtEnd(ctx, conn)()
-	req, err := t.request(h, c)
+	defer closeOnDone(ctx, conn)()
+	req, err := t.newRequest(h, c)
 	if err != nil {
 		return err
 	}
-	exchange := t.http1
+	exchange := t.exchangeHTTP1
 	if c.Version == "2" {
-		exchange = t.http2
+		exchange = t.exchangeHTTP2
 	}
 	if h.url.Scheme == "https" {
 		var alpn []string
 		if c.Version == "2" {
 			alpn = []string{"h2"}
 		}
-		if conn, err = t.handshake(ctx, conn, h.name, !c.Insecure, alpn...); err != nil {
+		if conn, err = t.handshake(ctx, conn, h.serverName, !c.Insecure, alpn...); err != nil {
 			return err
 		}
 		if req.Header.Get("Authorization") != "" {
-			if err := t.mayTell("authorization", "install a valid certificate, or remove authorization"); err != nil {
+			if err := t.requireVerifiedServer("authorization", "install a valid certificate, or remove authorization"); err != nil {
 				return err
 			}
 		}
@@ -119,34 +119,34 @@ func (t *Target) visit(ctx context.Context, h hop, c *policy.HTTPCheck, read fun
 	if err := read(resp); err != nil {
 		return err
 	}
-	t.drain(ctx, conn, resp.Body)
+	t.drainBody(ctx, conn, resp.Body)
 	return nil
 }
 
 // drainBody briefly waits for the rest of a body. Closing with unread data sends a reset, which servers log.
-func (t *Target) drain(ctx context.Context, conn net.Conn, body io.Reader) {
+func (t *Target) drainBody(ctx context.Context, conn net.Conn, body io.Reader) {
 	start, wait := time.Now(), 50*time.Millisecond
 	if deadline, ok := ctx.Deadline(); ok {
 		wait = min(wait, time.Until(deadline)/10)
 	}
 	if conn.SetReadDeadline(start.Add(wait)) == nil {
-		_, _ = io.CopyN(io.Discard, body, maxBody)
+		_, _ = io.CopyN(io.Discard, body, maxBodyBytes)
 	}
-	t.Trace.aside += time.Since(start)
+	t.Trace.excluded += time.Since(start)
 }
 
 // exchangeHTTP1 sends an HTTP/1.1 request on conn and reads the response header. It avoids http.Transport, which keeps
 // dialling after its request is cancelled, and drains bodies.
-func (t *Target) http1(_ context.Context, conn net.Conn, req *http.Request) (*http.Response, error) {
+func (t *Target) exchangeHTTP1(_ context.Context, conn net.Conn, req *http.Request) (*http.Response, error) {
 	err := req.Write(conn)
 	if err != nil && !errors.Is(err, syscall.EPIPE) && !errors.Is(err, syscall.ECONNRESET) { // it may have responded without reading
 		return nil, err
 	}
 	sent := time.Now()
-	limit := &io.LimitedReader{R: conn, N: maxHeader}
+	limit := &io.LimitedReader{R: conn, N: maxHeaderBytes}
 	r := bufio.NewReader(limit)
 	if _, err := r.Peek(1); err != nil {
-		return nil, answerError(err)
+		return nil, sanitizeHTTPError(err)
 	}
 	t.Trace.FirstByte += time.Since(sent)
 	resp, err := http.ReadResponse(r, req)
@@ -155,9 +155,9 @@ func (t *Target) http1(_ context.Context, conn net.Conn, req *http.Request) (*ht
 	}
 	if err != nil {
 		if limit.N <= 0 {
-			return nil, fail(policy.CauseProtocol, 0, "response header over %d KiB", maxHeader>>10)
+			return nil, fail(policy.CauseProtocol, 0, "response header over %d KiB", maxHeaderBytes>>10)
 		}
-		return nil, known(err, policy.CauseProtocol, "not an HTTP response")
+		return nil, sanitizeError(err, policy.CauseProtocol, "not an HTTP response")
 	}
 	// Closing the body would read it to its end, so the caller closes only the connection.
 	limit.N = math.MaxInt64
@@ -166,7 +166,7 @@ func (t *Target) http1(_ context.Context, conn net.Conn, req *http.Request) (*ht
 
 // newRequest builds the request for a hop. It adds the monitor's headers, body and credentials only at the monitor's
 // own origin.
-func (t *Target) request(h hop, c *policy.HTTPCheck) (*http.Request, error) {
+func (t *Target) newRequest(h hop, c *policy.HTTPCheck) (*http.Request, error) {
 	req := &http.Request{
 		Method: h.method, URL: h.url, Host: h.url.Host, Close: true, // RFC 9112 section 9.6
 		Header: http.Header{"User-Agent": {userAgent}, "Accept": {"*/*"}},
@@ -181,7 +181,7 @@ func (t *Target) request(h hop, c *policy.HTTPCheck) (*http.Request, error) {
 		req.ContentLength = int64(len(c.RequestBody))
 		req.Body = io.NopCloser(strings.NewReader(c.RequestBody))
 	}
-	value, err := t.open(c.Authorization)
+	value, err := t.openSecret(c.Authorization)
 	if err != nil {
 		return nil, err
 	}
@@ -192,21 +192,21 @@ func (t *Target) request(h hop, c *policy.HTTPCheck) (*http.Request, error) {
 }
 
 // hasExpectedStatus reports whether the monitor accepts the response's status code.
-func hasStatus(resp *http.Response, c *policy.HTTPCheck) bool {
+func hasExpectedStatus(resp *http.Response, c *policy.HTTPCheck) bool {
 	return slices.ContainsFunc(c.Status, func(r policy.StatusRange) bool { return r.Has(resp.StatusCode) })
 }
 
 // checkHTTPResponse returns an error unless the status, headers and body meet the monitor's conditions.
-func judge(resp *http.Response, c *policy.HTTPCheck) error {
-	if !hasStatus(resp, c) {
-		return fail(policy.CauseStatus, uint16(resp.StatusCode), "status %d, expected %s", resp.StatusCode, either(c.Status))
+func checkHTTPResponse(resp *http.Response, c *policy.HTTPCheck) error {
+	if !hasExpectedStatus(resp, c) {
+		return fail(policy.CauseStatus, uint16(resp.StatusCode), "status %d, expected %s", resp.StatusCode, formatStatuses(c.Status))
 	}
-	if err := judgeHeaders(resp.Header, c.Headers); err != nil {
+	if err := checkHeaders(resp.Header, c.Headers); err != nil {
 		return err
 	}
 	if c.Body == nil {
 		if c.MaxLatency > 0 { // latency includes the body, even a broken one
-			if _, err := io.CopyN(io.Discard, resp.Body, maxBody); os.IsTimeout(err) {
+			if _, err := io.CopyN(io.Discard, resp.Body, maxBodyBytes); os.IsTimeout(err) {
 				return err
 			}
 		}
@@ -216,20 +216,20 @@ func judge(resp *http.Response, c *policy.HTTPCheck) error {
 	if err != nil {
 		return err
 	}
-	return judgeBody(text, c.Body)
+	return checkBody(text, c.Body)
 }
 
 // sanitizeHTTPError removes any response text that the parser quotes in err. That text could come from any service on
 // any port, and must not leak (S-16).
-func answerError(err error) error {
+func sanitizeHTTPError(err error) error {
 	if err == nil {
 		return nil
 	}
-	return known(err, policy.CauseProtocol, "not an HTTP response")
+	return sanitizeError(err, policy.CauseProtocol, "not an HTTP response")
 }
 
 // formatStatuses formats a list of statuses as "200 or 204".
-func either(list []policy.StatusRange) string {
+func formatStatuses(list []policy.StatusRange) string {
 	text := make([]string, len(list))
 	for i, r := range list {
 		text[i] = r.String()

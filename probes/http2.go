@@ -14,8 +14,8 @@ import (
 
 // exchangeHTTP2 sends one HTTP/2 request on conn. The transport cannot dial any other connection, and ends when conn is
 // closed.
-func (t *Target) http2(ctx context.Context, conn net.Conn, req *http.Request) (*http.Response, error) {
-	cc, err := h2(ctx, conn, net.JoinHostPort(req.URL.Hostname(), strconv.Itoa(urlPort(req.URL))))
+func (t *Target) exchangeHTTP2(ctx context.Context, conn net.Conn, req *http.Request) (*http.Response, error) {
+	cc, err := newHTTP2Conn(ctx, conn, net.JoinHostPort(req.URL.Hostname(), strconv.Itoa(urlPort(req.URL))))
 	if err != nil {
 		return nil, err
 	}
@@ -23,34 +23,34 @@ func (t *Target) http2(ctx context.Context, conn net.Conn, req *http.Request) (*
 	sent := time.Now()
 	resp, err := cc.RoundTrip(req.WithContext(ctx))
 	if err != nil {
-		return nil, known(err, policy.CauseProtocol, notHTTP2)
+		return nil, sanitizeError(err, policy.CauseProtocol, notHTTP2Text)
 	}
 	t.Trace.FirstByte += time.Since(sent)
 	return resp, nil
 }
 
 const (
-	notHTTP2 = "not an HTTP/2 response"
-	maxFrame = 16 << 10 // the protocol's default
+	notHTTP2Text       = "not an HTTP/2 response"
+	maxHTTP2FrameBytes = 16 << 10 // the protocol's default
 )
 
 // newHTTP2Conn starts an HTTP/2 client on conn. The client ends when conn is closed.
-func h2(ctx context.Context, conn net.Conn, address string) (*http.ClientConn, error) {
+func newHTTP2Conn(ctx context.Context, conn net.Conn, address string) (*http.ClientConn, error) {
 	if secure, ok := conn.(*tls.Conn); ok && secure.ConnectionState().NegotiatedProtocol != "h2" {
 		return nil, fail(policy.CauseProtocol, 0, "the server does not speak HTTP/2 (ALPN)")
 	}
 	protocols := new(http.Protocols)
 	protocols.SetUnencryptedHTTP2(true) // any TLS is below the filter
 	conn = &frameFilter{Conn: conn}
-	given := func(context.Context, string, string) (net.Conn, error) { return conn, nil }
+	dial := func(context.Context, string, string) (net.Conn, error) { return conn, nil }
 	tr := &http.Transport{
-		DialContext: given, Protocols: protocols,
-		DisableCompression: true, MaxResponseHeaderBytes: maxHeader,
-		HTTP2: &http.HTTP2Config{MaxReadFrameSize: maxFrame, MaxReceiveBufferPerStream: 2 * maxBody},
+		DialContext: dial, Protocols: protocols,
+		DisableCompression: true, MaxResponseHeaderBytes: maxHeaderBytes,
+		HTTP2: &http.HTTP2Config{MaxReadFrameSize: maxHTTP2FrameBytes, MaxReceiveBufferPerStream: 2 * maxBodyBytes},
 	}
 	cc, err := tr.NewClientConn(ctx, "http", address)
 	if err != nil {
-		return nil, known(err, policy.CauseProtocol, notHTTP2)
+		return nil, sanitizeError(err, policy.CauseProtocol, notHTTP2Text)
 	}
 	return cc, nil
 }
@@ -72,8 +72,8 @@ func (c *frameFilter) Read(b []byte) (int, error) {
 		}
 		size := int(c.header[0])<<16 | int(c.header[1])<<8 | int(c.header[2])
 		switch {
-		case size > maxFrame:
-			return 0, fail(policy.CauseProtocol, 0, notHTTP2)
+		case size > maxHTTP2FrameBytes:
+			return 0, fail(policy.CauseProtocol, 0, notHTTP2Text)
 		case c.header[3] <= lastStandardType:
 			c.unread, c.left = c.header[:], size
 		default:

@@ -12,61 +12,61 @@ import (
 
 // detectHTTPRole finds a database's role from the HTTP agent beside it. Patroni reports the role in its response body,
 // whatever the status code. For other agents, the status codes of the two paths decide.
-func (t *Target) httpRoles(ctx context.Context, scheme string, c *policy.HTTPCheck) error {
-	is, first, body, err := t.claims(ctx, scheme, c, c.Roles.Primary)
+func (t *Target) detectHTTPRole(ctx context.Context, scheme string, c *policy.HTTPCheck) error {
+	accepted, first, body, err := t.getRolePath(ctx, scheme, c, c.Roles.Primary)
 	if err != nil {
 		return err
 	}
-	agent, ok := readPatroni(body)
+	agent, ok := parsePatroniStatus(body)
 	switch {
 	case ok && agent.State != "running":
 		return fail(policy.CauseContent, 0, "Patroni says that PostgreSQL is not running")
-	case ok && agent.primary():
-		s := agent.standing()
-		s.Decided = is
-		return t.judge(s, policy.RoleObserve, 0)
-	case !ok && is:
-		return t.judge(standing{Standing: policy.Standing{Role: policy.RolePrimary}}, policy.RoleObserve, 0)
+	case ok && agent.isPrimary():
+		s := agent.replication()
+		s.Decided = accepted
+		return t.checkRole(s, policy.RoleObserve, 0)
+	case !ok && accepted:
+		return t.checkRole(replicationState{Standing: policy.Standing{Role: policy.RolePrimary}}, policy.RoleObserve, 0)
 	}
-	is, second, _, err := t.claims(ctx, scheme, c, c.Roles.Replica)
+	accepted, second, _, err := t.getRolePath(ctx, scheme, c, c.Roles.Replica)
 	if err != nil {
 		return err
 	}
-	if !ok && !is {
+	if !ok && !accepted {
 		return fail(policy.CauseStatus, uint16(second), "status %d from %s and %d from %s: neither primary nor replica", first, c.Roles.Primary, second, c.Roles.Replica)
 	}
-	s := standing{Standing: policy.Standing{Role: policy.RoleReplica}}
+	s := replicationState{Standing: policy.Standing{Role: policy.RoleReplica}}
 	if ok {
-		s = agent.standing()
+		s = agent.replication()
 	}
-	s.Hidden = ok && !is && truthy(agent.Tags.NoLoadBalance)
+	s.Hidden = ok && !accepted && truthy(agent.Tags.NoLoadBalance)
 	if s.Hidden {
-		s.why = "it has the tag noloadbalance"
+		s.reason = "it has the tag noloadbalance"
 	}
-	err = t.judge(s, policy.RoleObserve, 0)
-	t.Trace.Standing.Lagging = !is // the replica path applies its own lag limit
+	err = t.checkRole(s, policy.RoleObserve, 0)
+	t.Trace.Standing.Lagging = !accepted // the replica path applies its own lag limit
 	return err
 }
 
 // getRolePath requests a role's path. It reports whether the monitor accepts the status code, and returns the status
 // and body.
-func (t *Target) claims(ctx context.Context, scheme string, c *policy.HTTPCheck, path string) (is bool, status int, body []byte, err error) {
+func (t *Target) getRolePath(ctx context.Context, scheme string, c *policy.HTTPCheck, path string) (accepted bool, status int, body []byte, err error) {
 	h, err := t.firstHop(scheme, c, path)
 	if err != nil {
 		return false, 0, nil, err
 	}
-	err = t.visit(ctx, h, c, func(resp *http.Response) (err error) {
-		is, status = hasStatus(resp, c), resp.StatusCode
+	err = t.roundTrip(ctx, h, c, func(resp *http.Response) (err error) {
+		accepted, status = hasExpectedStatus(resp, c), resp.StatusCode
 		if body, err = readBody(resp); !bytes.HasPrefix(body, []byte("{")) && len(body) > 0 {
 			return nil // not Patroni, so only the status counts
 		}
 		return err
 	})
-	return is, status, body, err
+	return accepted, status, body, err
 }
 
 // patroniStatus is the state of a PostgreSQL server, as Patroni's REST API returns it at every health check path.
-type patroni struct {
+type patroniStatus struct {
 	State       string `json:"state"`
 	Role        string `json:"role"`
 	Timeline    uint64 `json:"timeline"`
@@ -83,22 +83,22 @@ type patroni struct {
 
 // Patroni's role names, grouped into primary and replica roles.
 var (
-	patroniPrimary = []string{"master", "primary", "promoted"}
-	patroniReplica = []string{"replica", "standby_leader", "demoted", "uninitialized"}
+	patroniPrimaryRoles = []string{"master", "primary", "promoted"}
+	patroniReplicaRoles = []string{"replica", "standby_leader", "demoted", "uninitialized"}
 )
 
 // parsePatroniStatus parses a response body. ok is false if it is not from Patroni.
-func readPatroni(body []byte) (p patroni, ok bool) {
+func parsePatroniStatus(body []byte) (p patroniStatus, ok bool) {
 	err := json.Unmarshal(body, &p)
-	return p, err == nil && p.State != "" && (p.primary() || slices.Contains(patroniReplica, p.Role))
+	return p, err == nil && p.State != "" && (p.isPrimary() || slices.Contains(patroniReplicaRoles, p.Role))
 }
 
-func (p patroni) primary() bool { return slices.Contains(patroniPrimary, p.Role) }
+func (p patroniStatus) isPrimary() bool { return slices.Contains(patroniPrimaryRoles, p.Role) }
 
 // replication converts Patroni's status to a replicationState.
-func (p patroni) standing() standing {
-	s := standing{Standing: policy.Standing{Role: policy.RolePrimary, Term: p.Timeline, Cluster: clusterOf(p.System)}}
-	if p.primary() {
+func (p patroniStatus) replication() replicationState {
+	s := replicationState{Standing: policy.Standing{Role: policy.RolePrimary, Term: p.Timeline, Cluster: clusterID(p.System)}}
+	if p.isPrimary() {
 		return s
 	}
 	s.Role = policy.RoleReplica

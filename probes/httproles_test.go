@@ -13,7 +13,7 @@ import (
 func TestHTTPRolesOfPatroni(t *testing.T) {
 	const member = `"server_version": 150005, "dcs_last_seen": 1766422113, "database_system_identifier": "7268616322854375442", "patroni": {"version": "3.0.2", "scope": "orders"}`
 	const replica = `{"state": "running", "role": "replica", "timeline": 3, "xlog": {"received_location": 67419584, "replayed_location": 67419584, "paused": false}, ` + member
-	system := clusterOf("7268616322854375442")
+	system := clusterID("7268616322854375442")
 	for name, c := range map[string]struct {
 		body             string
 		primary, replica int // statuses of the paths
@@ -36,7 +36,7 @@ func TestHTTPRolesOfPatroni(t *testing.T) {
 		"plain neither": {"", 503, 404, policy.Standing{}, "status 503 from /primary and 404 from /replica?lag=16MB: neither primary nor replica"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			at := serve(t, func(w http.ResponseWriter, r *http.Request) {
+			at := serveHTTP(t, func(w http.ResponseWriter, r *http.Request) {
 				switch r.RequestURI {
 				case "/primary":
 					w.WriteHeader(c.primary)
@@ -45,12 +45,12 @@ func TestHTTPRolesOfPatroni(t *testing.T) {
 				}
 				_, _ = io.WriteString(w, c.body)
 			})
-			s := once(t, target(t, at, policy.Monitor{HTTP: &policy.HTTPCheck{Roles: &policy.HTTPRoles{Primary: "/primary", Replica: "/replica?lag=16MB"}}}))
+			s := probeOnce(t, newTarget(t, at, policy.Monitor{HTTP: &policy.HTTPCheck{Roles: &policy.HTTPRoles{Primary: "/primary", Replica: "/replica?lag=16MB"}}}))
 			if c.fails != "" {
 				wantError(t, s, c.fails)
 				return
 			}
-			wantStanding(t, s, c.want)
+			wantReplication(t, s, c.want)
 		})
 	}
 }
@@ -58,12 +58,12 @@ func TestHTTPRolesOfPatroni(t *testing.T) {
 // From Patroni 3.1, a replica reports whether it is streaming, so its lag is known.
 func TestHTTPRolesLag(t *testing.T) {
 	for state, want := range map[string]policy.Duration{"streaming": 0, "in archive recovery": policy.LagUnknown} {
-		at := serve(t, func(w http.ResponseWriter, _ *http.Request) {
+		at := serveHTTP(t, func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(http.StatusServiceUnavailable)
 			fmt.Fprintf(w, `{"state": "running", "role": "replica", "replication_state": %q, "xlog": {"received_location": 5, "replayed_location": 5}}`, state)
 		})
-		s := once(t, target(t, at, policy.Monitor{HTTP: &policy.HTTPCheck{Roles: &policy.HTTPRoles{Primary: "/primary", Replica: "/replica"}}}))
-		if wantStanding(t, s, policy.Standing{Role: policy.RoleReplica, Lagging: true}); s.Lag != want {
+		s := probeOnce(t, newTarget(t, at, policy.Monitor{HTTP: &policy.HTTPCheck{Roles: &policy.HTTPRoles{Primary: "/primary", Replica: "/replica"}}}))
+		if wantReplication(t, s, policy.Standing{Role: policy.RoleReplica, Lagging: true}); s.Lag != want {
 			t.Errorf("%s: lag %v, want %v", state, s.Lag, want)
 		}
 	}

@@ -19,7 +19,7 @@ import (
 // probeICMP sends an echo request and waits for its reply. If the process may use neither ping sockets nor raw sockets,
 // it reports that the probe was not sent.
 func probeICMP(ctx context.Context, t *Target) error {
-	addr, err := t.resolve(ctx, 0)
+	addr, err := t.resolveAllowed(ctx, 0)
 	if err != nil {
 		return err
 	}
@@ -28,7 +28,7 @@ func probeICMP(ctx context.Context, t *Target) error {
 		return err
 	}
 	defer conn.Close()
-	defer cutAtEnd(ctx, conn)()
+	defer closeOnDone(ctx, conn)()
 	if deadline, ok := ctx.Deadline(); ok {
 		if err := conn.SetDeadline(deadline); err != nil {
 			return err
@@ -79,18 +79,18 @@ func isEchoReply(packet []byte, v6 bool, token []byte) bool {
 
 // listenICMP opens a ping socket, or a raw one where only that is allowed.
 func listenICMP(to netip.Addr) (conn *icmp.PacketConn, raw bool, err error) {
-	ping, packets, any := "udp4", "ip4:icmp", "0.0.0.0"
+	ping, packets, unspecified := "udp4", "ip4:icmp", "0.0.0.0"
 	if to.Is6() {
-		ping, packets, any = "udp6", "ip6:ipv6-icmp", "::"
+		ping, packets, unspecified = "udp6", "ip6:ipv6-icmp", "::"
 	}
-	if conn, err = icmp.ListenPacket(ping, any); err == nil {
+	if conn, err = icmp.ListenPacket(ping, unspecified); err == nil {
 		return conn, false, nil
 	}
-	if conn, err = icmp.ListenPacket(packets, any); err == nil {
+	if conn, err = icmp.ListenPacket(packets, unspecified); err == nil {
 		return conn, true, nil
 	}
 	if errors.Is(err, os.ErrPermission) || errors.Is(err, syscall.EPROTONOSUPPORT) {
-		return nil, false, refuse("not probed: this node may not send ICMP; put its group into net.ipv4.ping_group_range, or give it CAP_NET_RAW")
+		return nil, false, notSent("not probed: this node may not send ICMP; put its group into net.ipv4.ping_group_range, or give it CAP_NET_RAW")
 	}
 	return nil, false, err
 }

@@ -23,10 +23,10 @@ import (
 )
 
 // loopbackGuard allows probes of loopback addresses.
-var loopback = Guard{Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8"), netip.MustParsePrefix("::1/128")}}
+var loopbackGuard = Guard{Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8"), netip.MustParsePrefix("::1/128")}}
 
 // newTarget returns a Target that probes a loopback address with monitor m.
-func target(t *testing.T, address string, m policy.Monitor) Target {
+func newTarget(t *testing.T, address string, m policy.Monitor) Target {
 	t.Helper()
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
@@ -40,13 +40,13 @@ func target(t *testing.T, address string, m policy.Monitor) Target {
 		m.Interval, m.Timeout = policy.Duration(time.Minute), policy.Duration(20*time.Second)
 	}
 	return Target{
-		Guard: loopback,
+		Guard: loopbackGuard,
 		Check: policy.Check{ID: "web/a@m", Host: host, Port: n, Service: "www.example.com.", Monitor: m.WithDefaults()},
 	}
 }
 
 // probeOnce runs one probe with the monitor's timeout.
-func once(t *testing.T, to Target) policy.Sample {
+func probeOnce(t *testing.T, to Target) policy.Sample {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Duration(to.Check.Monitor.Timeout))
 	defer cancel()
@@ -68,7 +68,7 @@ func wantError(t *testing.T, s policy.Sample, text string) {
 }
 
 // serveHTTP starts an HTTP server and returns its address.
-func serve(t *testing.T, h http.HandlerFunc) string {
+func serveHTTP(t *testing.T, h http.HandlerFunc) string {
 	t.Helper()
 	s := httptest.NewServer(h)
 	t.Cleanup(s.Close)
@@ -76,7 +76,7 @@ func serve(t *testing.T, h http.HandlerFunc) string {
 }
 
 // serveTCP starts a TCP server that passes each connection in turn to handle, and returns its address.
-func talk(t *testing.T, with func(net.Conn)) string {
+func serveTCP(t *testing.T, handle func(net.Conn)) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -90,7 +90,7 @@ func talk(t *testing.T, with func(net.Conn)) string {
 			if err != nil {
 				return
 			}
-			with(c)
+			handle(c)
 			c.Close()
 		}
 	}()
@@ -99,7 +99,7 @@ func talk(t *testing.T, with func(net.Conn)) string {
 }
 
 // closedAddr returns an address on which nothing listens.
-func closed(t *testing.T) string {
+func closedAddr(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -109,7 +109,7 @@ func closed(t *testing.T) string {
 	return l.Addr().String()
 }
 
-var httpCheck = policy.Monitor{HTTP: &policy.HTTPCheck{}}
+var defaultHTTPMonitor = policy.Monitor{HTTP: &policy.HTTPCheck{}}
 
 // Every kind of monitor has a probe, except signals, which come from outside.
 func TestEveryMonitorHasItsProbe(t *testing.T) {
@@ -125,18 +125,18 @@ func TestEveryMonitorHasItsProbe(t *testing.T) {
 
 func TestTCP(t *testing.T) {
 	tcp := policy.Monitor{TCP: &policy.TCPCheck{}}
-	wantOK(t, once(t, target(t, talk(t, func(net.Conn) {}), tcp)))
-	wantError(t, once(t, target(t, closed(t), tcp)), "connection refused")
+	wantOK(t, probeOnce(t, newTarget(t, serveTCP(t, func(net.Conn) {}), tcp)))
+	wantError(t, probeOnce(t, newTarget(t, closedAddr(t), tcp)), "connection refused")
 	v6, err := net.Listen("tcp", "[::1]:0")
 	if err != nil {
 		t.Skip("no IPv6 on loopback")
 	}
 	defer v6.Close()
-	wantOK(t, once(t, target(t, v6.Addr().String(), tcp)))
+	wantOK(t, probeOnce(t, newTarget(t, v6.Addr().String(), tcp)))
 }
 
 func TestHTTPStatus(t *testing.T) {
-	at := serve(t, func(w http.ResponseWriter, r *http.Request) {
+	at := serveHTTP(t, func(w http.ResponseWriter, r *http.Request) {
 		n, _ := strconv.Atoi(strings.TrimPrefix(r.URL.Path, "/"))
 		w.WriteHeader(n)
 	})
@@ -151,25 +151,25 @@ func TestHTTPStatus(t *testing.T) {
 		{"/200", []int{204, 206}, "status 200, expected 204 or 206"},
 		{"/401", []int{401}, ""},
 	} {
-		s := once(t, target(t, at, policy.Monitor{HTTP: &policy.HTTPCheck{Path: c.path, Status: policy.Statuses(c.want...)}}))
+		s := probeOnce(t, newTarget(t, at, policy.Monitor{HTTP: &policy.HTTPCheck{Path: c.path, Status: policy.Statuses(c.want...)}}))
 		if c.err == "" {
 			wantOK(t, s)
 		} else {
 			wantError(t, s, c.err)
 		}
 	}
-	wantError(t, once(t, target(t, closed(t), httpCheck)), "connection refused")
+	wantError(t, probeOnce(t, newTarget(t, closedAddr(t), defaultHTTPMonitor)), "connection refused")
 }
 
 func TestHTTPRequest(t *testing.T) {
 	got := make(chan *http.Request, 1)
-	at := serve(t, func(w http.ResponseWriter, r *http.Request) { got <- r })
+	at := serveHTTP(t, func(w http.ResponseWriter, r *http.Request) { got <- r })
 	probe := func(c policy.HTTPCheck, service string) *http.Request {
 		t.Helper()
-		to := target(t, at, policy.Monitor{HTTP: &c})
+		to := newTarget(t, at, policy.Monitor{HTTP: &c})
 		to.Check.Service = service
 		to.Secret = func(name string) (string, error) { return "Bearer value-of-" + name, nil }
-		wantOK(t, once(t, to))
+		wantOK(t, probeOnce(t, to))
 		return <-got
 	}
 	r := probe(policy.HTTPCheck{Path: "/healthz?deep=1"}, "www.example.com.")
@@ -193,21 +193,21 @@ func TestHTTPRequest(t *testing.T) {
 	}
 }
 
-func TestSecretsStaySecret(t *testing.T) {
+func TestErrorsDoNotRevealSecrets(t *testing.T) {
 	hits := new(atomic.Int32)
-	at := serve(t, func(w http.ResponseWriter, _ *http.Request) { hits.Add(1); w.WriteHeader(http.StatusUnauthorized) })
+	at := serveHTTP(t, func(w http.ResponseWriter, _ *http.Request) { hits.Add(1); w.WriteHeader(http.StatusUnauthorized) })
 	m := policy.Monitor{HTTP: &policy.HTTPCheck{Authorization: &policy.SecretRef{Secret: "probe"}}}
-	to := target(t, at, m)
+	to := newTarget(t, at, m)
 	to.Secret = func(string) (string, error) { return "s3cr3t\r\nX-Injected: 1", nil }
-	wantError(t, once(t, to), "status 401, expected 200")
+	wantError(t, probeOnce(t, to), "status 401, expected 200")
 
 	to.Secret = func(string) (string, error) { return "", fmt.Errorf("cannot open %q", "s3cr3t") }
-	s := once(t, to)
+	s := probeOnce(t, to)
 	if s.OK || !s.Refused || s.Error != `not probed: secret "probe" cannot be opened; set it again` {
 		t.Errorf("%+v", s)
 	}
 	to.Secret = nil
-	if s := once(t, to); s.OK || !s.Refused {
+	if s := probeOnce(t, to); s.OK || !s.Refused {
 		t.Errorf("%+v", s)
 	}
 	if hits.Load() != 1 {
@@ -215,7 +215,7 @@ func TestSecretsStaySecret(t *testing.T) {
 	}
 }
 
-func TestEachProbeHasItsConnection(t *testing.T) {
+func TestEachProbeOpensNewConnection(t *testing.T) {
 	fresh := new(atomic.Int32)
 	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "ok") }))
 	s.Config.ConnState = func(_ net.Conn, state http.ConnState) {
@@ -225,9 +225,9 @@ func TestEachProbeHasItsConnection(t *testing.T) {
 	}
 	s.Start()
 	defer s.Close()
-	t.Setenv("HTTP_PROXY", "http://"+closed(t)) // must be ignored
+	t.Setenv("HTTP_PROXY", "http://"+closedAddr(t)) // must be ignored
 	for range 3 {
-		wantOK(t, once(t, target(t, s.Listener.Addr().String(), httpCheck)))
+		wantOK(t, probeOnce(t, newTarget(t, s.Listener.Addr().String(), defaultHTTPMonitor)))
 	}
 	if fresh.Load() != 3 {
 		t.Errorf("%d connections for 3 probes", fresh.Load())
@@ -236,12 +236,12 @@ func TestEachProbeHasItsConnection(t *testing.T) {
 
 func TestRedirectsAreNotFollowed(t *testing.T) {
 	hits := new(atomic.Int32)
-	inner := serve(t, func(http.ResponseWriter, *http.Request) { hits.Add(1) })
-	at := serve(t, func(w http.ResponseWriter, r *http.Request) {
+	inner := serveHTTP(t, func(http.ResponseWriter, *http.Request) { hits.Add(1) })
+	at := serveHTTP(t, func(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, "http://"+inner+"/", http.StatusFound)
 	})
-	wantError(t, once(t, target(t, at, httpCheck)), "status 302, expected 200")
-	wantOK(t, once(t, target(t, at, policy.Monitor{HTTP: &policy.HTTPCheck{Status: policy.Statuses(302)}})))
+	wantError(t, probeOnce(t, newTarget(t, at, defaultHTTPMonitor)), "status 302, expected 200")
+	wantOK(t, probeOnce(t, newTarget(t, at, policy.Monitor{HTTP: &policy.HTTPCheck{Status: policy.Statuses(302)}})))
 	if hits.Load() != 0 {
 		t.Errorf("%d requests reached the place a redirect points to", hits.Load())
 	}
@@ -261,7 +261,7 @@ func skipRequest(c net.Conn) {
 // waitClosed discards input until the peer closes the connection.
 func waitClosed(c net.Conn) { io.Copy(io.Discard, c) }
 
-func TestHTTPAnswers(t *testing.T) {
+func TestHTTPUnusualResponses(t *testing.T) {
 	const soon = policy.Duration(100 * time.Millisecond)
 	endless := func(c net.Conn, text string) {
 		for {
@@ -324,7 +324,7 @@ func TestHTTPAnswers(t *testing.T) {
 	} {
 		t.Run(c.what, func(t *testing.T) {
 			m := policy.Monitor{HTTP: &policy.HTTPCheck{}, Timeout: c.timeout}
-			s := once(t, target(t, talk(t, c.with), m))
+			s := probeOnce(t, newTarget(t, serveTCP(t, c.with), m))
 			if c.err == "" {
 				wantOK(t, s)
 			} else {
@@ -334,12 +334,12 @@ func TestHTTPAnswers(t *testing.T) {
 	}
 }
 
-func TestCancelCutsAProbe(t *testing.T) {
+func TestCancelEndsProbe(t *testing.T) {
 	reached := make(chan struct{})
-	at := talk(t, func(c net.Conn) { skipRequest(c); close(reached); waitClosed(c) })
+	at := serveTCP(t, func(c net.Conn) { skipRequest(c); close(reached); waitClosed(c) })
 	ctx, cancel := context.WithCancel(t.Context())
 	go func() { <-reached; cancel() }()
-	if s := Kinds()["http"](ctx, target(t, at, httpCheck)); s.OK {
+	if s := Kinds()["http"](ctx, newTarget(t, at, defaultHTTPMonitor)); s.OK {
 		t.Errorf("%+v", s)
 	}
 }
@@ -358,21 +358,21 @@ func TestHTTPS(t *testing.T) {
 	roots := x509.NewCertPool()
 	roots.AddCert(s.Certificate()) // for example.com, *.example.com, 127.0.0.1 and ::1
 	probe := func(c policy.HTTPCheck, roots *x509.CertPool) policy.Sample {
-		to := target(t, at, policy.Monitor{HTTPS: &c})
+		to := newTarget(t, at, policy.Monitor{HTTPS: &c})
 		to.Roots = roots
-		return once(t, to)
+		return probeOnce(t, to)
 	}
 	q := func(sni string) string { return "/?sni=" + url.QueryEscape(sni) }
 	wantOK(t, probe(policy.HTTPCheck{Path: q("")}, roots)) // by address: no SNI (RFC 6066 section 3)
 	wantOK(t, probe(policy.HTTPCheck{Path: q("www.example.com"), Host: "{service}"}, roots))
 	wantOK(t, probe(policy.HTTPCheck{Path: q("example.com"), Host: "other.test:8443", SNI: "example.com"}, roots))
 	wantError(t, probe(policy.HTTPCheck{Host: "other.test"}, roots), "certificate is not valid for other.test; set sni to a name in the certificate")
-	wantError(t, probe(policy.HTTPCheck{}, x509.NewCertPool()), unknownAuthority)
+	wantError(t, probe(policy.HTTPCheck{}, x509.NewCertPool()), unknownAuthorityText)
 	wantOK(t, probe(policy.HTTPCheck{Path: q("other.test"), Host: "other.test", Insecure: true}, x509.NewCertPool()))
 
-	plain := serve(t, func(http.ResponseWriter, *http.Request) {})
-	wantError(t, once(t, target(t, plain, policy.Monitor{HTTPS: &policy.HTTPCheck{}})), "not a TLS response")
-	silent := talk(t, waitClosed)
+	plain := serveHTTP(t, func(http.ResponseWriter, *http.Request) {})
+	wantError(t, probeOnce(t, newTarget(t, plain, policy.Monitor{HTTPS: &policy.HTTPCheck{}})), "not a TLS response")
+	silent := serveTCP(t, waitClosed)
 	m := policy.Monitor{HTTPS: &policy.HTTPCheck{}, Timeout: policy.Duration(100 * time.Millisecond)}
-	wantError(t, once(t, target(t, silent, m)), "timeout after 100ms")
+	wantError(t, probeOnce(t, newTarget(t, silent, m)), "timeout after 100ms")
 }

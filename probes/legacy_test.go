@@ -40,7 +40,7 @@ func rsaIdentity(t *testing.T, alternativeNames ...string) string {
 }
 
 // wantErrorContaining fails the test unless the probe failed with an error that contains all parts.
-func wantMention(t *testing.T, s policy.Sample, parts ...string) {
+func wantErrorContaining(t *testing.T, s policy.Sample, parts ...string) {
 	t.Helper()
 	for _, part := range parts {
 		if s.OK || !strings.Contains(s.Error, part) {
@@ -55,7 +55,7 @@ func peerAddress(t *testing.T) netip.AddrPort {
 
 func TestOldTLSServers(t *testing.T) {
 	named, unnamed := rsaIdentity(t, "www.example.com"), rsaIdentity(t)
-	s := newSite(t, named)
+	s := newWebSite(t, named)
 	s.write(t, "unnamed.pem", unnamed)
 	s.plain, s.secure = s.plain[:1], nil
 	servers := []struct{ config, cause string }{
@@ -71,32 +71,32 @@ func TestOldTLSServers(t *testing.T) {
 	s.nginxWith(t, config)
 	for i, server := range servers {
 		c := webCase{policy.HTTPCheck{Host: "www.example.com"}, true, s.secure[i]}
-		wantMention(t, c.probe(t, named+unnamed), server.cause, "legacyTLS: true")
+		wantErrorContaining(t, c.probe(t, named+unnamed), server.cause, "legacyTLS: true")
 		c.LegacyTLS = true
 		wantOK(t, c.probe(t, named+unnamed))
-		_, stranger := identity(t)
-		wantMention(t, c.probe(t, stranger), "none of the authorities")
+		_, stranger := newIdentity(t)
+		wantErrorContaining(t, c.probe(t, stranger), "none of the authorities")
 		c.Host = "other.test"
-		wantMention(t, c.probe(t, named+unnamed), "not valid for other.test")
+		wantErrorContaining(t, c.probe(t, named+unnamed), "not valid for other.test")
 	}
 }
 
 // TestRenegotiation has Apache ask for a client certificate for one path.
 func TestRenegotiation(t *testing.T) {
-	_, pem := identity(t)
+	_, pem := newIdentity(t)
 	for _, protocol := range []string{"TLSv1.2", "all"} {
 		t.Run(protocol, func(t *testing.T) {
-			s := newSite(t, pem)
+			s := newWebSite(t, pem)
 			s.apacheWith(t, "SSLProtocol "+protocol)
 			c := webCase{policy.HTTPCheck{Host: "www.example.com", Path: "/private"}, true, s.secure[0]}
 			c.ClientCertificate = &policy.SecretRef{Secret: "ca"}
 			if protocol == "TLSv1.2" {
-				wantMention(t, c.probe(t, pem), "renegotiation", "legacyTLS: true")
+				wantErrorContaining(t, c.probe(t, pem), "renegotiation", "legacyTLS: true")
 			}
 			c.LegacyTLS = true
 			wantOK(t, c.probe(t, pem))
 			if c.ClientCertificate = nil; protocol == "TLSv1.2" {
-				wantMention(t, c.probe(t, pem), "set clientCertificate")
+				wantErrorContaining(t, c.probe(t, pem), "set clientCertificate")
 			}
 		})
 	}
@@ -117,8 +117,8 @@ func TestGRPCBehindIngress(t *testing.T) {
 		return l.Addr()
 	}
 	up, down := backend(grpc_health_v1.HealthCheckResponse_SERVING), backend(grpc_health_v1.HealthCheckResponse_NOT_SERVING)
-	_, pem := identity(t)
-	s := newSite(t, pem)
+	_, pem := newIdentity(t)
+	s := newWebSite(t, pem)
 	listen := eachAddress("listen %v http2;", s.plain) + eachAddress("listen %v ssl http2;", s.secure)
 	s.nginxWith(t, fmt.Sprintf("server { %[1]s location / { grpc_pass %[2]v; } } server { %[1]s server_name www.example.com; location / { grpc_pass %[3]v; } }"+
 		"server { %[1]s server_name api.example.com; location / { grpc_pass %[2]v; } }", listen, up, down))
@@ -137,12 +137,12 @@ func TestGRPCBehindIngress(t *testing.T) {
 			if c.check.TLS {
 				at, c.check.CA = s.secure[i], &policy.SecretRef{Secret: "ca"}
 			}
-			to := target(t, at.String(), policy.Monitor{GRPC: &c.check})
+			to := newTarget(t, at.String(), policy.Monitor{GRPC: &c.check})
 			to.Secret = func(string) (string, error) { return pem, nil }
 			if c.up {
-				wantOK(t, once(t, to))
+				wantOK(t, probeOnce(t, to))
 			} else {
-				wantError(t, once(t, to), "the service is NOT_SERVING")
+				wantError(t, probeOnce(t, to), "the service is NOT_SERVING")
 			}
 		}
 	}

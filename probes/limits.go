@@ -12,9 +12,9 @@ import (
 
 // maxSessionBytes is the most that a probe reads from one TCP connection, including TLS. Every length prefix is checked
 // against it, or a lower limit, before anything is allocated.
-const maxSession = 1 << 20
+const maxSessionBytes = 1 << 20
 
-var errTooMuch = fail(policy.CauseProtocol, 0, "the server sends more than %d KiB", maxSession>>10)
+var errSessionLimit = fail(policy.CauseProtocol, 0, "the server sends more than %d KiB", maxSessionBytes>>10)
 
 // limitedConn fails with errSessionLimit after maxSessionBytes.
 type limitedConn struct {
@@ -23,23 +23,23 @@ type limitedConn struct {
 }
 
 func (c *limitedConn) Read(b []byte) (int, error) {
-	left := maxSession - c.read.Load()
+	left := maxSessionBytes - c.read.Load()
 	if left <= 0 {
-		return 0, errTooMuch
+		return 0, errSessionLimit
 	}
 	n, err := c.Conn.Read(b[:min(int64(len(b)), left)])
 	c.read.Add(int64(n))
 	return n, err
 }
 
-const parserFailed = "invalid response, which could not be parsed by "
+const parserPanicPrefix = "invalid response, which could not be parsed by "
 
 // catchPanic calls f, and turns a panic into an error. It is the last defence: it cannot catch a failed allocation or a
 // panic in another goroutine. The error names the function, but not the panic's value, which may quote the response.
-func contain(f func() error) (err error) {
+func catchPanic(f func() error) (err error) {
 	defer func() {
 		if recover() != nil {
-			err = fail(policy.CauseProtocol, 0, "%s%s", parserFailed, panicSite())
+			err = fail(policy.CauseProtocol, 0, "%s%s", parserPanicPrefix, panicSite())
 		}
 	}()
 	return f()
@@ -58,8 +58,8 @@ func panicSite() string {
 }
 
 // explainAndCount is like explainError, but also counts an invalid response in the metrics, under kind.
-func (t *Target) failed(kind string, err error) failure {
-	f := explain(err, t)
+func (t *Target) explainAndCount(kind string, err error) failure {
+	f := explainError(err, t)
 	if f.cause == policy.CauseProtocol && t.prober != nil {
 		t.prober.metrics.invalid.WithLabelValues(kind).Inc()
 	}

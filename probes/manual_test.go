@@ -10,7 +10,7 @@ import (
 )
 
 // docs/monitors.md has an example of every kind of probe, and each example is valid.
-func TestExamplesOfTheManual(t *testing.T) {
+func TestMonitorExamplesInDocs(t *testing.T) {
 	page, err := os.ReadFile("../docs/monitors.md")
 	if err != nil {
 		t.Fatal(err)

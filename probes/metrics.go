@@ -19,7 +19,7 @@ type metrics struct {
 	running    prometheus.GaugeFunc
 	abstaining prometheus.GaugeFunc
 	targets    prometheus.GaugeFunc
-	opinions   opinionCount
+	opinions   opinionCollector
 }
 
 func newMetrics(kinds map[string]Kind, p *Prober) *metrics {
@@ -56,9 +56,9 @@ func newMetrics(kinds map[string]Kind, p *Prober) *metrics {
 		}, func() float64 {
 			p.mu.Lock()
 			defer p.mu.Unlock()
-			return float64(len(p.works))
+			return float64(len(p.jobs))
 		}),
-		opinions: opinionCount{p, prometheus.NewDesc("meridian_probe_opinions", "Checks by this vantage's opinion of them.", []string{"status"}, nil)},
+		opinions: opinionCollector{p, prometheus.NewDesc("meridian_probe_opinions", "Checks by this vantage's opinion of them.", []string{"status"}, nil)},
 	}
 	for kind := range kinds {
 		for _, result := range []string{"ok", "failed", "refused"} {
@@ -94,17 +94,17 @@ func (m *metrics) observe(kind string, s policy.Sample) {
 }
 
 // opinionCollector counts the Prober's opinions by status at each scrape.
-type opinionCount struct {
+type opinionCollector struct {
 	p    *Prober
 	desc *prometheus.Desc
 }
 
-func (o opinionCount) Describe(c chan<- *prometheus.Desc) { c <- o.desc }
+func (o opinionCollector) Describe(c chan<- *prometheus.Desc) { c <- o.desc }
 
-func (o opinionCount) Collect(c chan<- prometheus.Metric) {
+func (o opinionCollector) Collect(c chan<- prometheus.Metric) {
 	var n [3]int
 	o.p.mu.Lock()
-	for _, t := range o.p.order {
+	for _, t := range o.p.tasks {
 		n[t.track.Status()]++
 	}
 	o.p.mu.Unlock()

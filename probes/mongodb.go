@@ -12,12 +12,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-const notMongoDB = "not a MongoDB response"
+const notMongoDBText = "not a MongoDB response"
 
-var errNotMongoDB = fail(policy.CauseProtocol, 0, "%s", notMongoDB)
+var errNotMongoDB = fail(policy.CauseProtocol, 0, "%s", notMongoDBText)
 
 // mongoHello is MongoDB's response to the hello command, which needs no login.
-type hello struct {
+type mongoHello struct {
 	OK         float64       `bson:"ok"`
 	Writable   bool          `bson:"isWritablePrimary"`
 	Master     bool          `bson:"ismaster"` // the isMaster command's name for Writable
@@ -43,16 +43,16 @@ func probeMongoDB(ctx context.Context, t *Target) error {
 		return err
 	}
 	defer conn.Close()
-	defer cutAtEnd(ctx, conn)()
+	defer closeOnDone(ctx, conn)()
 	if c.TLS != policy.TLSDisable {
 		if conn, err = t.handshake(ctx, conn, t.serverName(c.SNI, ""), c.TLS == policy.TLSVerify); err != nil {
 			return err
 		}
 	}
-	var h hello
+	var h mongoHello
 	sent := time.Now()
 	for _, command := range []string{"hello", "isMaster"} { // servers before 4.4.2 support only isMaster
-		if h, err = askMongoDB(conn, command); err != nil {
+		if h, err = sendMongoHello(conn, command); err != nil {
 			return err
 		}
 		if h.OK == 1 {
@@ -70,24 +70,24 @@ func probeMongoDB(ctx context.Context, t *Target) error {
 		}
 		return nil
 	}
-	s := h.standing()
+	s := h.replication()
 	if s.Role == "" {
-		return fail(policy.CauseRole, 0, "%s", s.why)
+		return fail(policy.CauseRole, 0, "%s", s.reason)
 	}
-	return t.judge(s, c.Role, c.MaxLag)
+	return t.checkRole(s, c.Role, c.MaxLag)
 }
 
 // replication derives the server's role, term and lag from the response.
-func (h *hello) standing() (s standing) {
+func (h *mongoHello) replication() (s replicationState) {
 	if h.Set != "" {
-		s.Cluster = clusterOf("mongodb " + h.Set)
+		s.Cluster = clusterID("mongodb " + h.Set)
 	}
 	switch {
 	case h.Writable || h.Master:
 		s.Role = policy.RolePrimary
 		s.Term = binary.BigEndian.Uint64(h.ElectionID[4:]) // the first four bytes never change
 	case h.Hidden:
-		s.why = "is a hidden member, which serves no clients; remove it from the pool"
+		s.reason = "is a hidden member, which serves no clients; remove it from the pool"
 	case h.Secondary:
 		s.Role = policy.RoleReplica
 		var last struct {
@@ -97,20 +97,20 @@ func (h *hello) standing() (s standing) {
 			s.Term = uint64(last.Term)
 		}
 		if h.LastWrite.At.IsZero() || h.Now.IsZero() {
-			s.why = "the server does not report it"
+			s.reason = "the server does not report it"
 			break
 		}
 		s.lagKnown, s.lag = true, max(0, h.Now.Sub(h.LastWrite.At))
 	case h.Arbiter:
-		s.why = "is an arbiter, which has no data"
+		s.reason = "is an arbiter, which has no data"
 	default:
-		s.why = "is neither primary nor secondary: it is starting or recovering, or has no replica set yet"
+		s.reason = "is neither primary nor secondary: it is starting or recovering, or has no replica set yet"
 	}
 	return s
 }
 
 // sendMongoHello sends a hello or isMaster command in an OP_MSG, and parses the response.
-func askMongoDB(conn net.Conn, command string) (h hello, err error) {
+func sendMongoHello(conn net.Conn, command string) (h mongoHello, err error) {
 	const (
 		opMsg = 2013
 		head  = 16 + 4 + 1 // header (length, request ID, response ID, opcode), flags, section kind
@@ -126,17 +126,17 @@ func askMongoDB(conn net.Conn, command string) (h hello, err error) {
 	if _, err := conn.Write(append(message, document...)); err != nil {
 		return h, err
 	}
-	answer := make([]byte, head)
-	if _, err := io.ReadFull(conn, answer); err != nil {
-		return h, known(err, policy.CauseProtocol, notMongoDB)
+	header := make([]byte, head)
+	if _, err := io.ReadFull(conn, header); err != nil {
+		return h, sanitizeError(err, policy.CauseProtocol, notMongoDBText)
 	}
-	size := order.Uint32(answer)
-	if size < head || size > maxSession || order.Uint32(answer[12:]) != opMsg || answer[head-1] != 0 {
+	size := order.Uint32(header)
+	if size < head || size > maxSessionBytes || order.Uint32(header[12:]) != opMsg || header[head-1] != 0 {
 		return h, errNotMongoDB
 	}
 	document = make([]byte, size-head)
 	if _, err := io.ReadFull(conn, document); err != nil {
-		return h, known(err, policy.CauseProtocol, notMongoDB)
+		return h, sanitizeError(err, policy.CauseProtocol, notMongoDBText)
 	}
 	if len(document) < 4 || uint64(order.Uint32(document)) > uint64(len(document)) { // a checksum may follow
 		return h, errNotMongoDB

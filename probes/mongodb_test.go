@@ -13,7 +13,7 @@ import (
 )
 
 // mongoMock returns a handler that answers one command, hello or isMaster, with document, and rejects all others.
-func mongo(command string, document bson.D) func(net.Conn) {
+func mongoMock(command string, document bson.D) func(net.Conn) {
 	return func(c net.Conn) {
 		defer waitClosed(c)
 		for {
@@ -44,7 +44,7 @@ func TestMongoDBMock(t *testing.T) {
 			{Key: "opTime", Value: bson.D{{Key: "ts", Value: bson.Timestamp{T: 1777636800, I: 1}}, {Key: "t", Value: int64(7)}}}, {Key: "lastWriteDate", Value: now.Add(-ago)}}}
 	}
 	set, clock := bson.E{Key: "setName", Value: "orders"}, bson.E{Key: "localTime", Value: now}
-	cluster := clusterOf("mongodb orders")
+	cluster := clusterID("mongodb orders")
 	replica := func(ago time.Duration) bson.D {
 		return bson.D{set, {Key: "isWritablePrimary", Value: false}, {Key: "secondary", Value: true}, wrote(ago), clock}
 	}
@@ -74,17 +74,17 @@ func TestMongoDBMock(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.check.TLS = policy.TLSDisable
-			s := once(t, target(t, talk(t, mongo(c.command, c.says)), policy.Monitor{MongoDB: &c.check}))
+			s := probeOnce(t, newTarget(t, serveTCP(t, mongoMock(c.command, c.says)), policy.Monitor{MongoDB: &c.check}))
 			if c.fails != "" {
 				wantError(t, s, c.fails)
 				return
 			}
-			if wantStanding(t, s, c.want); s.Lag != policy.Duration(c.lag) {
+			if wantReplication(t, s, c.want); s.Lag != policy.Duration(c.lag) {
 				t.Errorf("lag %v, want %v", s.Lag, c.lag)
 			}
 		})
 	}
-	stranger := target(t, talk(t, func(c net.Conn) { _, _ = io.WriteString(c, "SSH-2.0-hunter2, and more\r\n"); waitClosed(c) }),
+	stranger := newTarget(t, serveTCP(t, func(c net.Conn) { _, _ = io.WriteString(c, "SSH-2.0-hunter2, and more\r\n"); waitClosed(c) }),
 		policy.Monitor{MongoDB: &policy.MongoDBCheck{TLS: policy.TLSDisable}})
-	wantError(t, once(t, stranger), notMongoDB)
+	wantError(t, probeOnce(t, stranger), notMongoDBText)
 }

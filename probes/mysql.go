@@ -19,11 +19,11 @@ import (
 // probeMySQL logs in to MySQL or MariaDB and asks for its role.
 func probeMySQL(ctx context.Context, t *Target) error {
 	c := t.Check.Monitor.MySQL
-	password, err := t.open(c.Password)
+	password, err := t.openSecret(c.Password)
 	if err != nil {
 		return err
 	}
-	s := &session{t: t, port: c.Port}
+	s := &dbSession{t: t, port: c.Port}
 	cfg := mysql.NewConfig()
 	cfg.User, cfg.Passwd, cfg.DBName = c.User, password, c.Database
 	filter := &mysqlFilter{t: t, password: password}
@@ -40,7 +40,7 @@ func probeMySQL(ctx context.Context, t *Target) error {
 	cfg.Logger = &mysql.NopLogger{} // the driver would log the server's data
 	connector, err := mysql.NewConnector(cfg)
 	if err != nil {
-		return refuse("not probed: the driver rejects the monitor's connection settings")
+		return notSent("not probed: the driver rejects the monitor's connection settings")
 	}
 	defer s.close()
 	conn, err := connector.Connect(ctx)
@@ -54,12 +54,12 @@ func probeMySQL(ctx context.Context, t *Target) error {
 		t.Trace.FirstByte = time.Since(sent)
 		return cmp.Or(filter.err, err)
 	}
-	st, err := t.mysqlStanding(ctx, conn, c.Role)
+	st, err := t.mysqlReplication(ctx, conn, c.Role)
 	if err != nil {
 		return cmp.Or(filter.err, err)
 	}
 	t.Trace.FirstByte = time.Since(sent)
-	return t.judge(st, c.Role, c.MaxLag)
+	return t.checkRole(st, c.Role, c.MaxLag)
 }
 
 // maxMySQLRows is the most replication channels that MySQL allows. No other result is as long.
@@ -101,19 +101,19 @@ func mysqlRows(ctx context.Context, conn driver.Conn, query string) ([]map[strin
 	}
 }
 
-const notMySQL = "not a MySQL response"
+const notMySQLText = "not a MySQL response"
 
 // mysqlServerError is an error response from a MySQL server, with its number and our own message.
-type serverError struct {
+type mysqlServerError struct {
 	error
 	number uint16
 }
 
-func (e *serverError) Unwrap() error { return e.error }
+func (e *mysqlServerError) Unwrap() error { return e.error }
 
 // hasMySQLErrorNumber reports whether err is a server's error response with the given number.
-func isMySQL(err error, number uint16) bool {
-	var e *serverError
+func hasMySQLErrorNumber(err error, number uint16) bool {
+	var e *mysqlServerError
 	return errors.As(err, &e) && e.number == number
 }
 
@@ -122,8 +122,8 @@ func mysqlError(err error) error {
 	var e *mysql.MySQLError
 	switch {
 	case errors.As(err, &e):
-	case errors.Is(err, errTooMuch):
-		return errTooMuch
+	case errors.Is(err, errSessionLimit):
+		return errSessionLimit
 	case errors.Is(err, mysql.ErrNoTLS):
 		return errNoTLS
 	case errors.Is(err, mysql.ErrCleartextPassword), errors.Is(err, mysql.ErrOldPassword), errors.Is(err, mysql.ErrUnknownPlugin):
@@ -131,7 +131,7 @@ func mysqlError(err error) error {
 	case errors.Is(err, mysql.ErrInvalidConn), errors.Is(err, driver.ErrBadConn):
 		return fail(policy.CauseReset, 0, "connection closed before the end of the response")
 	default:
-		return known(err, policy.CauseProtocol, notMySQL)
+		return sanitizeError(err, policy.CauseProtocol, notMySQLText)
 	}
 	text := fmt.Sprintf("the server returned error %d", e.Number)
 	switch e.Number {
@@ -152,5 +152,5 @@ func mysqlError(err error) error {
 	case 1227:
 		text = "the user may not read the replication status; grant it REPLICATION CLIENT (MySQL) or REPLICA MONITOR (MariaDB)"
 	}
-	return &serverError{fail(policy.CauseContent, 0, "%s", text), e.Number}
+	return &mysqlServerError{fail(policy.CauseContent, 0, "%s", text), e.Number}
 }

@@ -27,13 +27,13 @@ type mysqlFilter struct {
 	startTLS func(net.Conn) (net.Conn, error) // nil without TLS, and once it has started
 	password string
 
-	encrypted bool
-	verified  bool // the certificate is valid or pinned
-	phase     mysqlPhase
-	swap      bool   // the driver's next packet asks for a key, and is replaced with the password
-	ahead     byte   // how many login packets the driver has not seen
-	rest      []byte // the unread part of the current packet
-	err       error  // why the filter ended the session; the driver reports only a bad connection
+	encrypted          bool
+	verified           bool // the certificate is valid or pinned
+	phase              mysqlPhase
+	substitutePassword bool   // the driver's next packet asks for a key, and is replaced with the password
+	seqOffset          byte   // how many login packets the driver has not seen
+	unread             []byte // the unread part of the current packet
+	err                error  // why the filter ended the session; the driver reports only a bad connection
 }
 
 // mysqlPhase identifies the kind of packet that the server sends next.
@@ -57,42 +57,42 @@ const (
 	mysqlErr        = 0xff
 
 	// What follows mysqlMoreData in caching_sha2_password.
-	mysqlFast = 0x03 // the challenge response was enough
-	mysqlFull = 0x04 // the server wants the password
+	mysqlFastAuth = 0x03 // the challenge response was enough
+	mysqlFullAuth = 0x04 // the server wants the password
 
-	maxLogin        = 16 << 10 // bytes in a login packet
-	maxMySQLColumns = 250      // the most that fit a one-byte count; a replica's status has about 60
+	maxMySQLLoginBytes = 16 << 10 // bytes in a login packet
+	maxMySQLColumns    = 250      // the most that fit a one-byte count; a replica's status has about 60
 )
 
 var (
-	errNotMySQL      = fail(policy.CauseProtocol, 0, "%s", notMySQL)
-	errWantsPassword = refuse("not probed: the server asks for the password but is not verified; set tls: verify, or pin its certificate or RSA key")
-	errKeyNotPinned  = refuse("not probed: the server's RSA key is not pinned, so the password was not sent; add its public_key.pem to pin")
+	errNotMySQL                  = fail(policy.CauseProtocol, 0, "%s", notMySQLText)
+	errUnverifiedPasswordRequest = notSent("not probed: the server asks for the password but is not verified; set tls: verify, or pin its certificate or RSA key")
+	errKeyNotPinned              = notSent("not probed: the server's RSA key is not pinned, so the password was not sent; add its public_key.pem to pin")
 )
 
 func (c *mysqlFilter) Read(b []byte) (int, error) {
-	for len(c.rest) == 0 {
-		if err := c.next(); err != nil {
+	for len(c.unread) == 0 {
+		if err := c.readPacket(); err != nil {
 			var own *failure
-			if errors.As(err, &own) || ours(err) {
+			if errors.As(err, &own) || isLocalError(err) {
 				c.err = err
 			}
 			return 0, err
 		}
 	}
-	n := copy(b, c.rest)
-	c.rest = c.rest[n:]
+	n := copy(b, c.unread)
+	c.unread = c.unread[n:]
 	return n, nil
 }
 
 // readPacket reads and validates a packet, and leaves it in c.unread if the driver should see it.
-func (c *mysqlFilter) next() error {
+func (c *mysqlFilter) readPacket() error {
 	var head [4]byte
 	if _, err := io.ReadFull(c.Conn, head[:]); err != nil {
 		return err
 	}
 	size, seq := int(head[0])|int(head[1])<<8|int(head[2])<<16, head[3]
-	if size == 0 || size > maxSession || c.phase <= mysqlLogin && size > maxLogin {
+	if size == 0 || size > maxSessionBytes || c.phase <= mysqlLogin && size > maxMySQLLoginBytes {
 		return errNotMySQL
 	}
 	body := make([]byte, size)
@@ -106,20 +106,20 @@ func (c *mysqlFilter) next() error {
 		}
 	case c.phase == mysqlGreeting:
 		c.phase = mysqlLogin
-		body, err = c.greeting(body)
+		body, err = c.filterGreeting(body)
 	case body[0] == mysqlOK: // the status follows two counts; no probe query has several results
 		if size < 5 || body[1] > 250 || body[2] > 250 || body[3]&mysqlMoreResults != 0 {
 			err = errNotMySQL
 		}
 	case c.phase == mysqlLogin:
-		body, err = c.login(body, seq)
+		body, err = c.filterLogin(body, seq)
 	case body[0] > maxMySQLColumns:
 		err = errNotMySQL
 	default:
 		c.phase = mysqlResult
 	}
 	if err == nil && body != nil {
-		c.rest = mysqlPacket(seq-c.ahead, body)
+		c.unread = mysqlPacket(seq-c.seqOffset, body)
 	}
 	return err
 }
@@ -131,7 +131,7 @@ func mysqlPacket(seq byte, body []byte) []byte {
 }
 
 // filterGreeting validates the server's first packet, and returns the version to pass to the driver.
-func (c *mysqlFilter) greeting(body []byte) ([]byte, error) {
+func (c *mysqlFilter) filterGreeting(body []byte) ([]byte, error) {
 	const capabilities, plugin = 13, 44 // offsets from the end of the server's version
 	_, rest, _ := bytes.Cut(body, []byte{0})
 	if body[0] != 10 || len(rest) < plugin {
@@ -147,7 +147,7 @@ func (c *mysqlFilter) greeting(body []byte) ([]byte, error) {
 }
 
 // filterLogin validates an authentication packet. It returns nil if it has answered the packet itself.
-func (c *mysqlFilter) login(body []byte, seq byte) ([]byte, error) {
+func (c *mysqlFilter) filterLogin(body []byte, seq byte) ([]byte, error) {
 	switch {
 	case body[0] == mysqlAuthSwitch:
 		plugin, nonce, _ := bytes.Cut(body[1:], []byte{0})
@@ -157,27 +157,27 @@ func (c *mysqlFilter) login(body []byte, seq byte) ([]byte, error) {
 				return nil, errNotMySQL
 			}
 		case "sha256_password":
-			if c.swap = c.verified; c.encrypted && !c.verified && c.password != "" {
-				return nil, errWantsPassword
+			if c.substitutePassword = c.verified; c.encrypted && !c.verified && c.password != "" {
+				return nil, errUnverifiedPasswordRequest
 			}
 		}
 		return body, nil
 	case body[0] != mysqlMoreData:
 		return nil, errNotMySQL
-	case len(body) == 2 && body[1] == mysqlFast:
+	case len(body) == 2 && body[1] == mysqlFastAuth:
 		return body, nil
-	case len(body) == 2 && body[1] == mysqlFull && c.verified:
-		c.ahead += 2
+	case len(body) == 2 && body[1] == mysqlFullAuth && c.verified:
+		c.seqOffset += 2
 		_, err := c.Conn.Write(mysqlPacket(seq+1, []byte(c.password+"\x00")))
 		return nil, err
 	case c.encrypted || c.t.pins == nil: // servers use their RSA key only without TLS
-		return nil, errWantsPassword
-	case len(body) == 2 && body[1] == mysqlFull: // the driver asks for the key
+		return nil, errUnverifiedPasswordRequest
+	case len(body) == 2 && body[1] == mysqlFullAuth: // the driver asks for the key
 		return body, nil
 	}
 	if block, _ := pem.Decode(body[1:]); block != nil {
 		key, _ := x509.ParsePKIXPublicKey(block.Bytes)
-		if _, ok := key.(*rsa.PublicKey); ok && c.t.pinned(key) {
+		if _, ok := key.(*rsa.PublicKey); ok && c.t.isPinned(key) {
 			return body, nil
 		}
 	}
@@ -192,7 +192,7 @@ func (c *mysqlFilter) Write(b []byte) (int, error) {
 	seq, body := b[3], bytes.Clone(b[4:])
 	switch {
 	case seq == 0: // a command
-		c.phase, c.ahead = mysqlResultHeader, 0
+		c.phase, c.seqOffset = mysqlResultHeader, 0
 	case c.startTLS != nil && len(body) >= 32: // the TLS request is a prefix of the driver's first packet
 		binary.LittleEndian.PutUint32(body, binary.LittleEndian.Uint32(body)|mysqlSSL)
 		if _, err := c.Conn.Write(mysqlPacket(seq, body[:32])); err != nil {
@@ -203,12 +203,12 @@ func (c *mysqlFilter) Write(b []byte) (int, error) {
 			c.err = err
 			return 0, err
 		}
-		c.Conn, c.startTLS, c.ahead = conn, nil, 1
-		c.encrypted, c.verified = true, c.t.unsure() == nil
-	case c.swap:
-		c.swap, body = false, []byte(c.password+"\x00")
+		c.Conn, c.startTLS, c.seqOffset = conn, nil, 1
+		c.encrypted, c.verified = true, c.t.verifyPeer() == nil
+	case c.substitutePassword:
+		c.substitutePassword, body = false, []byte(c.password+"\x00")
 	}
-	if _, err := c.Conn.Write(mysqlPacket(seq+c.ahead, body)); err != nil {
+	if _, err := c.Conn.Write(mysqlPacket(seq+c.seqOffset, body)); err != nil {
 		return 0, err
 	}
 	return len(b), nil

@@ -13,16 +13,16 @@ import (
 // mysqlReplication queries a server's role and lag. A server that replicates counts as a replica regardless of
 // read_only, because MariaDB's replicas accept writes by default. The exception is the writable half of a pair that
 // replicates both ways.
-func (t *Target) mysqlStanding(ctx context.Context, conn driver.Conn, role string) (standing, error) {
-	var s standing
-	is, err := mysqlShow(ctx, conn, mysqlSelf)
+func (t *Target) mysqlReplication(ctx context.Context, conn driver.Conn, role string) (replicationState, error) {
+	var s replicationState
+	vars, err := mysqlShow(ctx, conn, mysqlVariablesQuery)
 	if err != nil {
 		return s, err
 	}
-	if is["version"] == "" {
+	if vars["version"] == "" {
 		return s, errNotMySQL
 	}
-	if is["wsrep_on"] == "ON" { // an out-of-sync Galera member accepts logins but refuses to read tables
+	if vars["wsrep_on"] == "ON" { // an out-of-sync Galera member accepts logins but refuses to read tables
 		status, err := mysqlShow(ctx, conn, "SHOW GLOBAL STATUS LIKE 'wsrep_ready'")
 		if err != nil {
 			return s, err
@@ -31,31 +31,31 @@ func (t *Target) mysqlStanding(ctx context.Context, conn driver.Conn, role strin
 			return s, fail(policy.CauseContent, 0, "the server is not part of its Galera cluster, or has not caught up")
 		}
 	}
-	writes := !mysqlOn(is["read_only"]) && !mysqlOn(is["innodb_read_only"]) // super_read_only sets the first; Aurora's readers set only the second
-	sources, err := mysqlSources(ctx, conn, strings.Contains(is["version"], "MariaDB"))
-	denied, rds := isMySQL(err, mysqlDenied), strings.HasPrefix(is["datadir"], "/rdsdbdata/")
+	writable := !mysqlOn(vars["read_only"]) && !mysqlOn(vars["innodb_read_only"]) // super_read_only sets the first; Aurora's readers set only the second
+	sources, err := mysqlSources(ctx, conn, strings.Contains(vars["version"], "MariaDB"))
+	denied, rds := hasMySQLErrorNumber(err, mysqlAccessDenied), strings.HasPrefix(vars["datadir"], "/rdsdbdata/")
 	switch {
-	case !writes && (is["aurora_version"] != "" || denied && rds): // Aurora's readers share storage; RDS for MariaDB denies the query
-		s.Role, s.why = policy.RoleReplica, "the service does not report it"
+	case !writable && (vars["aurora_version"] != "" || denied && rds): // Aurora's readers share storage; RDS for MariaDB denies the query
+		s.Role, s.reason = policy.RoleReplica, "the service does not report it"
 		return s, nil
 	case denied && (rds || role == policy.RolePrimary):
 	case err != nil:
 		return s, err
 	}
-	if is["group_replication_group_name"] != "" {
-		member, err := mysqlGroupMember(ctx, conn, writes || len(sources) > 0)
+	if vars["group_replication_group_name"] != "" {
+		member, err := isMySQLGroupMember(ctx, conn, writable || len(sources) > 0)
 		if err != nil {
 			return s, err
 		}
-		if member && !writes && len(sources) == 0 {
-			return mysqlSecondary(ctx, conn)
+		if member && !writable && len(sources) == 0 {
+			return mysqlSecondaryState(ctx, conn)
 		}
 	}
-	links := mysqlLinks{id: mysqlID(is["server_id"]), readOnly: !writes}
+	links := mysqlLinks{id: parseMySQLServerID(vars["server_id"]), readOnly: !writable}
 	var active []uint32
 	for _, r := range sources {
-		id := mysqlID(r["source_server_id"] + r["master_server_id"])
-		counts, running := s.add(r, writes)
+		id := parseMySQLServerID(r["source_server_id"] + r["master_server_id"])
+		counts, running := s.addMySQLSource(r, writable)
 		if counts {
 			active = append(active, id)
 		}
@@ -63,21 +63,21 @@ func (t *Target) mysqlStanding(ctx context.Context, conn driver.Conn, role strin
 			links.running = append(links.running, id)
 		}
 	}
-	if t.prober.activeOfPair(t.Check.ID, links, active) {
-		s = standing{}
+	if t.prober.isActiveOfPair(t.Check.ID, links, active) {
+		s = replicationState{}
 	}
 	switch {
 	case s.Role == policy.RoleReplica:
-	case writes:
+	case writable:
 		s.Role = policy.RolePrimary
 	default:
-		s.why = "is read-only (read_only)"
+		s.reason = "is read-only (read_only)"
 	}
 	return s, nil
 }
 
 // mysqlVariablesQuery reads the variables that determine a server's flavour and role.
-const mysqlSelf = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'read_only', 'innodb_read_only', 'wsrep_on', 'datadir', 'aurora_version', " +
+const mysqlVariablesQuery = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'read_only', 'innodb_read_only', 'wsrep_on', 'datadir', 'aurora_version', " +
 	"'server_id', 'group_replication_group_name')"
 
 // mysqlOn reports whether a variable is set to anything but off. From MariaDB 12, read_only has several such values.
@@ -85,8 +85,8 @@ func mysqlOn(value string) bool {
 	return value != "" && value != "0" && !strings.EqualFold(value, "OFF")
 }
 
-// mysqlID parses a server_id. Zero means unknown.
-func mysqlID(text string) uint32 {
+// parseMySQLServerID parses a server_id. Zero means unknown.
+func parseMySQLServerID(text string) uint32 {
 	id, err := strconv.ParseUint(text, 10, 32)
 	if err != nil {
 		return 0
@@ -97,37 +97,37 @@ func mysqlID(text string) uint32 {
 // mysqlShow runs a SHOW statement that lists names and values, and returns them by lower-case name.
 func mysqlShow(ctx context.Context, conn driver.Conn, statement string) (map[string]string, error) {
 	rows, err := mysqlRows(ctx, conn, statement)
-	is := map[string]string{}
+	values := map[string]string{}
 	for _, r := range rows {
-		is[strings.ToLower(r["variable_name"])] = r["value"]
+		values[strings.ToLower(r["variable_name"])] = r["value"]
 	}
-	return is, err
+	return values, err
 }
 
 // addMySQLSource merges one replication source's status row into s. It reports whether the source makes the server a
 // replica, and whether replication from it is running.
-func (s *standing) add(source map[string]string, writes bool) (counts, running bool) {
+func (s *replicationState) addMySQLSource(source map[string]string, writable bool) (counts, running bool) {
 	state := func(thread string) string {
 		return source["replica_"+thread+"_running"] + source["slave_"+thread+"_running"]
 	}
 	io, sql := state("io"), state("sql")
 	failed := source["last_sql_errno"] != "" && source["last_sql_errno"] != "0"
-	if writes && io == "No" && sql == "No" && !failed {
+	if writable && io == "No" && sql == "No" && !failed {
 		return false, false // promoted: stopped and made writable, though the source is still configured
 	}
 	s.Role = policy.RoleReplica
 	seconds, err := strconv.Atoi(source["seconds_behind_source"] + source["seconds_behind_master"])
 	switch {
-	case s.why != "": // another source has set it
+	case s.reason != "": // another source has set it
 	case io != "Yes" || sql != "Yes":
-		s.why = "its replication is not running"
-		s.stopped = fail(policy.CauseRole, 0, "%s", s.why)
+		s.reason = "its replication is not running"
+		s.stopped = fail(policy.CauseRole, 0, "%s", s.reason)
 	case err != nil:
-		s.why = "the server does not report it"
+		s.reason = "the server does not report it"
 	default:
 		s.lag = max(s.lag, time.Duration(seconds)*time.Second)
 	}
-	s.lagKnown = s.why == ""
+	s.lagKnown = s.reason == ""
 	return true, io == "Yes" && sql == "Yes"
 }
 
@@ -139,7 +139,7 @@ func mysqlSources(ctx context.Context, conn driver.Conn, maria bool) (rows []map
 		statements = []string{"SHOW ALL REPLICAS STATUS", "SHOW ALL SLAVES STATUS"} // MariaDB from 10.5, and before
 	}
 	for _, statement := range statements {
-		if rows, err = mysqlRows(ctx, conn, statement); !isMySQL(err, mysqlUnknown) {
+		if rows, err = mysqlRows(ctx, conn, statement); !hasMySQLErrorNumber(err, mysqlSyntaxError) {
 			break
 		}
 	}
@@ -154,6 +154,6 @@ func mysqlSources(ctx context.Context, conn driver.Conn, maria bool) (rows []map
 
 // MySQL error numbers.
 const (
-	mysqlUnknown = 1064 // the server does not know the statement
-	mysqlDenied  = 1227
+	mysqlSyntaxError  = 1064 // the server does not know the statement
+	mysqlAccessDenied = 1227
 )

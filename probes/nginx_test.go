@@ -20,7 +20,7 @@ import (
 // TestNginx probes HTTP/1.1, HTTP/2 with and without TLS, and redirects.
 func TestNginx(t *testing.T) {
 	program, dir := peertest.Program(t, "nginx"), peertest.Dir(t, "")
-	cert, roots := certificate(t, time.Hour)
+	cert, roots := newCertificate(t, time.Hour)
 	key, err := x509.MarshalPKCS8PrivateKey(cert.PrivateKey)
 	if err != nil {
 		t.Fatal(err)
@@ -78,7 +78,7 @@ http {
 		{"a range", "http", one, check{Path: "/missing", Status: ranged("400-499")}, ""},
 		{"out of a range", "http", one, check{Path: "/missing", Status: ranged("200-299")}, "status 404, expected 200-299"},
 		{"h2 in clear", "http", clear2, check{Version: "2"}, ""},
-		{"h2 to who does not", "http", one, check{Version: "2"}, notHTTP2},
+		{"h2 to who does not", "http", one, check{Version: "2"}, notHTTP2Text},
 		{"1.1 over TLS", "https", secure, check{SNI: "www.example.com"}, ""},
 		{"h2 over TLS", "https", secure, check{SNI: "www.example.com", Version: "2", Body: json("$.checks[0].state", "ok")}, ""},
 		{"h2, another name", "https", secure, check{SNI: "other.test", Version: "2"}, "certificate is not valid for other.test; set sni to a name in the certificate"},
@@ -111,9 +111,9 @@ http {
 			if c.scheme == "https" {
 				m = policy.Monitor{HTTPS: &c.check}
 			}
-			to := target(t, net.JoinHostPort(peertest.Host, strconv.Itoa(c.port)), m)
+			to := newTarget(t, net.JoinHostPort(peertest.Host, strconv.Itoa(c.port)), m)
 			to.Roots = roots
-			s := once(t, to)
+			s := probeOnce(t, to)
 			switch {
 			case c.want == "":
 				wantOK(t, s)
@@ -128,16 +128,16 @@ http {
 	}
 	// The Guard also applies to the target of a redirect.
 	m := policy.Monitor{HTTP: &check{Path: "/inside", FollowRedirects: 1}}
-	to := target(t, net.JoinHostPort(peertest.Host, strconv.Itoa(one)), m)
+	to := newTarget(t, net.JoinHostPort(peertest.Host, strconv.Itoa(one)), m)
 	to.Guard.Allow = nil
-	to.Guard.Allow = append(to.Guard.Allow, hostPrefix(t))
-	if s := once(t, to); !s.Refused || s.Error != "refused: 127.0.0.53 is loopback; add it to probing.allow in the node's configuration" {
+	to.Guard.Allow = append(to.Guard.Allow, peerHostPrefix(t))
+	if s := probeOnce(t, to); !s.Refused || s.Error != "refused: 127.0.0.53 is loopback; add it to probing.allow in the node's configuration" {
 		t.Errorf("%+v", s)
 	}
 }
 
 // peerHostPrefix returns the prefix that contains only peertest.Host.
-func hostPrefix(t *testing.T) netip.Prefix {
+func peerHostPrefix(t *testing.T) netip.Prefix {
 	t.Helper()
 	return netip.PrefixFrom(netip.MustParseAddr(peertest.Host), 32)
 }

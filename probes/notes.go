@@ -9,9 +9,9 @@ import (
 )
 
 // probeNotes holds the findings that a Prober keeps about a target between probes. The Prober's lock guards it.
-type notes struct {
-	mysql     mysqlLinks
-	elsewhere string // the steered name that the last probe was redirected to, if the target does not serve it
+type probeNotes struct {
+	mysql        mysqlLinks
+	redirectedTo string // the steered name that the last probe was redirected to, if the target does not serve it
 }
 
 // mysqlLinks is a MySQL server's place in replication. Servers are identified by server_id.
@@ -24,25 +24,25 @@ type mysqlLinks struct {
 // isActiveOfPair records a server's links, and reports whether all of its sources are read-only members of its pool
 // that replicate from it. A member that no longer responds counts as it was last seen, so that the loss of the passive
 // server does not demote the active one. p may be nil.
-func (p *Prober) activeOfPair(check string, own mysqlLinks, sources []uint32) bool {
+func (p *Prober) isActiveOfPair(check string, own mysqlLinks, sources []uint32) bool {
 	if p == nil {
 		return false
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	t := p.find(check)
+	t := p.findTask(check)
 	if t == nil {
 		return false
 	}
-	t.work.notes.mysql = own
+	t.job.notes.mysql = own
 	if own.readOnly || own.id == 0 || len(sources) == 0 {
 		return false
 	}
 	passive := map[uint32]bool{}
-	for _, shared := range t.work.tasks {
+	for _, shared := range t.job.tasks {
 		pool, _, _ := strings.Cut(shared.check.ID, "/")
 		for _, member := range p.poolTasks(pool) {
-			if m := member.work.notes.mysql; m.readOnly && slices.Contains(m.running, own.id) {
+			if m := member.job.notes.mysql; m.readOnly && slices.Contains(m.running, own.id) {
 				passive[m.id] = true
 			}
 		}
@@ -53,10 +53,10 @@ func (p *Prober) activeOfPair(check string, own mysqlLinks, sources []uint32) bo
 // poolTasks returns the tasks of a pool's checks. The lock must be held.
 func (p *Prober) poolTasks(pool string) []*task {
 	index := func(id string) int {
-		i, _ := slices.BinarySearchFunc(p.order, id, func(t *task, id string) int { return strings.Compare(t.check.ID, id) })
+		i, _ := slices.BinarySearchFunc(p.tasks, id, func(t *task, id string) int { return strings.Compare(t.check.ID, id) })
 		return i
 	}
-	return p.order[index(pool+"/"):index(pool+"0")] // "0" follows "/"
+	return p.tasks[index(pool+"/"):index(pool+"0")] // "0" follows "/"
 }
 
 // steeredNames returns the names that the cluster steers, or nil. p may be nil.
@@ -74,9 +74,9 @@ func (p *Prober) noteRedirect(check, name string) {
 	}
 	first := false
 	p.mu.Lock()
-	if t := p.find(check); t != nil {
-		first = name != "" && t.work.notes.elsewhere == ""
-		t.work.notes.elsewhere = name
+	if t := p.findTask(check); t != nil {
+		first = name != "" && t.job.notes.redirectedTo == ""
+		t.job.notes.redirectedTo = name
 	}
 	p.mu.Unlock()
 	if first {
@@ -88,10 +88,10 @@ func (p *Prober) noteRedirect(check, name string) {
 func (p *Prober) Warning(check string) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	t := p.find(check)
-	if t == nil || t.work.notes.elsewhere == "" {
+	t := p.findTask(check)
+	if t == nil || t.job.notes.redirectedTo == "" {
 		return ""
 	}
 	return fmt.Sprintf("monitor %s follows a redirect to %s, which is steered to other endpoints, so it checks those; "+
-		"probe a path that does not redirect, or accept the redirect's status", t.check.Monitor.Name, t.work.notes.elsewhere)
+		"probe a path that does not redirect, or accept the redirect's status", t.check.Monitor.Name, t.job.notes.redirectedTo)
 }

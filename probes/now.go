@@ -10,44 +10,44 @@ import (
 
 // Limits on on-demand probes, which must not become a way to overload a target (S-17).
 const (
-	nowEvery  = time.Second // minimum gap between probes of one endpoint
-	nowAtOnce = 10          // concurrent probes per vantage
+	onDemandInterval = time.Second // minimum gap between probes of one endpoint
+	maxOnDemand      = 10          // concurrent probes per vantage
 )
 
 // onDemandLimiter enforces the limits on on-demand probes.
-type asked struct {
+type onDemandLimiter struct {
 	mu      sync.Mutex
 	running int
 	last    map[string]time.Time // by endpoint, within the last onDemandInterval
 }
 
 // acquire reserves a probe of endpoint, or returns a TooMany error. After success the caller must call release.
-func (a *asked) begin(endpoint string, now time.Time) error {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	for id, at := range a.last {
-		if now.Sub(at) >= nowEvery {
-			delete(a.last, id)
+func (l *onDemandLimiter) acquire(endpoint string, now time.Time) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for id, at := range l.last {
+		if now.Sub(at) >= onDemandInterval {
+			delete(l.last, id)
 		}
 	}
-	if _, soon := a.last[endpoint]; soon {
-		return policy.Errorf(policy.TooMany, "%s was probed on demand less than %v ago; try again", endpoint, nowEvery)
+	if _, soon := l.last[endpoint]; soon {
+		return policy.Errorf(policy.TooMany, "%s was probed on demand less than %v ago; try again", endpoint, onDemandInterval)
 	}
-	if a.running >= nowAtOnce {
-		return policy.Errorf(policy.TooMany, "this vantage is already running %d on-demand probes; try again when they finish", a.running)
+	if l.running >= maxOnDemand {
+		return policy.Errorf(policy.TooMany, "this vantage is already running %d on-demand probes; try again when they finish", l.running)
 	}
-	if a.last == nil {
-		a.last = map[string]time.Time{}
+	if l.last == nil {
+		l.last = map[string]time.Time{}
 	}
-	a.last[endpoint] = now
-	a.running++
+	l.last[endpoint] = now
+	l.running++
 	return nil
 }
 
-func (a *asked) end() {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.running--
+func (l *onDemandLimiter) release() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.running--
 }
 
 // Now probes a check once, immediately, subject to the Guard. The result is not stored and affects no opinion. It fails
@@ -56,10 +56,10 @@ func (p *Prober) Now(ctx context.Context, check policy.Check) (policy.ProbeResul
 	if err := p.cfg.Paused(); err != nil {
 		return policy.ProbeResult{}, policy.Errorf(policy.Conflict, "this vantage %v", err)
 	}
-	if err := p.asked.begin(check.Endpoint, time.Now()); err != nil {
+	if err := p.onDemand.acquire(check.Endpoint, time.Now()); err != nil {
 		return policy.ProbeResult{}, err
 	}
-	defer p.asked.end()
+	defer p.onDemand.release()
 	var trace Trace
 	at := time.Now()
 	s := p.sample(ctx, check, &trace)

@@ -9,10 +9,10 @@ import (
 )
 
 // An on-demand probe runs at once, affects no opinion, and is limited per endpoint and per node (S-17).
-func TestNow(t *testing.T) {
+func TestOnDemandProbe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, Config{Rand: fixed(0.5)})
-		c := checks(12)
+		w := newTestProber(t, Config{Rand: fixedRand(0.5)})
+		c := makeChecks(12)
 		for i := range c {
 			c[i].Endpoint, c[i].Monitor.Name = "endpoint/"+c[i].ID, "m"
 		}
@@ -31,15 +31,15 @@ func TestNow(t *testing.T) {
 		if _, err := w.Now(t.Context(), c[1]); err != nil {
 			t.Errorf("another endpoint: %v", err)
 		}
-		time.Sleep(nowEvery)
+		time.Sleep(onDemandInterval)
 		if _, err := w.Now(t.Context(), c[0]); err != nil {
 			t.Errorf("a second later: %v", err)
 		}
-		time.Sleep(nowEvery)
-		for i := range nowAtOnce { // fill the map before any probe reads it
+		time.Sleep(onDemandInterval)
+		for i := range maxOnDemand { // fill the map before any probe reads it
 			w.slow[c[i].ID] = 100 * time.Millisecond
 		}
-		for i := range nowAtOnce {
+		for i := range maxOnDemand {
 			go func() {
 				if _, err := w.Now(t.Context(), c[i]); err != nil {
 					t.Errorf("number %d: %v", i, err)
@@ -54,8 +54,8 @@ func TestNow(t *testing.T) {
 		if _, err := w.Now(t.Context(), c[11]); err != nil {
 			t.Errorf("when they are done: %v", err)
 		}
-		if len(w.asked.last) != 1 {
-			t.Errorf("%d endpoints are remembered", len(w.asked.last))
+		if len(w.onDemand.last) != 1 {
+			t.Errorf("%d endpoints are remembered", len(w.onDemand.last))
 		}
 	})
 }

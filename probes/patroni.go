@@ -77,19 +77,19 @@ func (c *PatroniCluster) Synchronous() bool {
 // Successor returns the candidate with the highest failover_priority that Patroni would promote; the first wins a tie.
 // It must be a running replica on the leader's timeline, not excluded by a tag, and synchronous if any member is. If
 // none qualifies, why lists the reasons.
-func (c *PatroniCluster) Successor(among []string) (name string, why []string) {
+func (c *PatroniCluster) Successor(candidates []string) (name string, why []string) {
 	timeline := uint64(0)
-	var strangers []string
+	var unknown []string
 	var best *PatroniMember
 	for _, m := range c.Members {
 		if m.Role == "leader" {
 			timeline = m.Timeline
 		}
 	}
-	for _, name := range among {
+	for _, name := range candidates {
 		i := slices.IndexFunc(c.Members, func(m PatroniMember) bool { return m.Name == name })
 		if i < 0 {
-			strangers = append(strangers, name)
+			unknown = append(unknown, name)
 			continue
 		}
 		switch m := c.Members[i]; {
@@ -110,8 +110,8 @@ func (c *PatroniCluster) Successor(among []string) (name string, why []string) {
 	if best != nil {
 		return best.Name, nil
 	}
-	if len(strangers) > 0 {
-		why = append(why, "Patroni has no member "+strings.Join(strangers, " or ")+" (endpoint names must match its member names)")
+	if len(unknown) > 0 {
+		why = append(why, "Patroni has no member "+strings.Join(unknown, " or ")+" (endpoint names must match its member names)")
 	}
 	return "", why
 }
@@ -119,7 +119,7 @@ func (c *PatroniCluster) Successor(among []string) (name string, why []string) {
 // PatroniCluster fetches the cluster's state from the Patroni API of a check's endpoint. The check must have an http or
 // https monitor.
 func (p *Prober) PatroniCluster(ctx context.Context, check policy.Check) (PatroniCluster, error) {
-	return p.patroniTarget(check).patroniCluster(ctx)
+	return p.patroniTarget(check).fetchPatroniCluster(ctx)
 }
 
 // patroniTarget returns a Target for requests to the Patroni API of a check's endpoint.
@@ -127,8 +127,8 @@ func (p *Prober) patroniTarget(check policy.Check) *Target {
 	return &Target{Check: check, Guard: p.cfg.Guard, Secret: p.cfg.Secret, Resolver: p.cfg.Resolver, Roots: p.cfg.Roots, Trace: new(Trace), PEMs: &p.pems, prober: p}
 }
 
-func (t *Target) patroniCluster(ctx context.Context) (c PatroniCluster, err error) {
-	err = t.askPatroni(ctx, http.MethodGet, "/cluster", "", func(resp *http.Response) error {
+func (t *Target) fetchPatroniCluster(ctx context.Context) (c PatroniCluster, err error) {
+	err = t.callPatroni(ctx, http.MethodGet, "/cluster", "", func(resp *http.Response) error {
 		body, err := readBody(resp)
 		if err == nil && (resp.StatusCode != http.StatusOK || json.Unmarshal(body, &c) != nil || len(c.Members) == 0) {
 			return fail(policy.CauseProtocol, 0, "unexpected response from /cluster (status %d)", resp.StatusCode)
@@ -146,7 +146,7 @@ func (p *Prober) Switchover(ctx context.Context, check policy.Check, from, to st
 		return err
 	}
 	status := 0
-	err = p.patroniTarget(check).askPatroni(ctx, http.MethodPost, "/switchover", string(body), func(resp *http.Response) error {
+	err = p.patroniTarget(check).callPatroni(ctx, http.MethodPost, "/switchover", string(body), func(resp *http.Response) error {
 		status = resp.StatusCode
 		return nil
 	})
@@ -162,7 +162,7 @@ func (p *Prober) Switchover(ctx context.Context, check policy.Check, from, to st
 }
 
 // callPatroni makes a request with the settings of the check's monitor, subject to the Guard.
-func (t *Target) askPatroni(ctx context.Context, method, path, body string, read func(*http.Response) error) (err error) {
+func (t *Target) callPatroni(ctx context.Context, method, path, body string, read func(*http.Response) error) (err error) {
 	check := &t.Check
 	scheme, from := "https", check.Monitor.HTTPS
 	if from == nil {
@@ -171,14 +171,14 @@ func (t *Target) askPatroni(ctx context.Context, method, path, body string, read
 	c := *from
 	c.Method, c.RequestBody, c.Roles, c.Body, c.Headers = method, body, nil, nil, nil
 	var h hop
-	if err = t.trust(c.TLSTrust); err == nil {
+	if err = t.loadTrust(c.TLSTrust); err == nil {
 		h, err = t.firstHop(scheme, &c, path)
 	}
 	if err == nil {
-		err = contain(func() error { return t.visit(ctx, h, &c, read) })
+		err = catchPanic(func() error { return t.roundTrip(ctx, h, &c, read) })
 	}
 	if err != nil {
-		return fmt.Errorf("asking Patroni at %s: %s", net.JoinHostPort(check.Host, strconv.Itoa(h.port)), strings.TrimPrefix(t.failed("patroni", err).text, "not probed: "))
+		return fmt.Errorf("asking Patroni at %s: %s", net.JoinHostPort(check.Host, strconv.Itoa(h.port)), strings.TrimPrefix(t.explainAndCount("patroni", err).text, "not probed: "))
 	}
 	return nil
 }

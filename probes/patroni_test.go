@@ -14,8 +14,8 @@ import (
 
 // The mock of Patroni's REST API has a private CA, and requires a client certificate for writes
 // (restapi.verify_client).
-func TestPatroniWithItsOwnAuthorityMock(t *testing.T) {
-	cert, text := identity(t)
+func TestPatroniWithPrivateCAMock(t *testing.T) {
+	cert, text := newIdentity(t)
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(text))
 	asked := ""
@@ -33,13 +33,13 @@ func TestPatroniWithItsOwnAuthorityMock(t *testing.T) {
 	api.TLS = &tls.Config{Certificates: []tls.Certificate{cert}, ClientCAs: roots, ClientAuth: tls.VerifyClientCertIfGiven}
 	api.StartTLS()
 	defer api.Close()
-	p, err := New(Config{Guard: loopback, Secret: func(string) (string, error) { return text, nil }})
+	p, err := New(Config{Guard: loopbackGuard, Secret: func(string) (string, error) { return text, nil }})
 	if err != nil {
 		t.Fatal(err)
 	}
 	ref := &policy.SecretRef{Secret: "pem"}
 	c := &policy.HTTPCheck{SNI: "www.example.com", TLSTrust: policy.TLSTrust{CA: ref}}
-	check := target(t, api.Listener.Addr().String(), policy.Monitor{HTTPS: c}).Check
+	check := newTarget(t, api.Listener.Addr().String(), policy.Monitor{HTTPS: c}).Check
 	cluster, err := p.PatroniCluster(t.Context(), check)
 	if name, why := cluster.Successor([]string{"b"}); err != nil || name != "b" {
 		t.Errorf("%+v %v %v", cluster, why, err)

@@ -22,12 +22,12 @@ import (
 // through a pooler such as PgBouncer.
 func probePostgres(ctx context.Context, t *Target) error {
 	c := t.Check.Monitor.Postgres
-	password, err := t.open(c.Password)
+	password, err := t.openSecret(c.Password)
 	if err != nil {
 		return err
 	}
-	s := &session{t: t, port: c.Port}
-	cfg, err := s.postgres(c, password)
+	s := &dbSession{t: t, port: c.Port}
+	cfg, err := s.postgresConfig(c, password)
 	if err != nil {
 		return err
 	}
@@ -44,7 +44,7 @@ func probePostgres(ctx context.Context, t *Target) error {
 	sent := time.Now()
 	query := "SELECT 1"
 	if c.Role != "" {
-		query = postgresRole + ";" + postgresLag + ";" + postgresTerm
+		query = postgresRoleQuery + ";" + postgresLagQuery + ";" + postgresTimelineQuery
 	}
 	results, err := conn.Exec(ctx, query).ReadAll()
 	var refused *pgconn.PgError // only a later query failed, and the connection is still usable
@@ -64,26 +64,26 @@ func probePostgres(ctx context.Context, t *Target) error {
 			rows[i] = r.Rows[0]
 		}
 	}
-	st, err := postgresStanding(rows[0], rows[1], rows[2], err)
+	st, err := parsePostgresReplication(rows[0], rows[1], rows[2], err)
 	if err != nil {
 		return err
 	}
-	if most := time.Duration(c.MaxLag); most != 0 && st.lagKnown && st.lag > most {
-		st.lag = t.postgresLagAgain(ctx, conn, st.lag)
+	if limit := time.Duration(c.MaxLag); limit != 0 && st.lagKnown && st.lag > limit {
+		st.lag = t.recheckPostgresLag(ctx, conn, st.lag)
 	}
-	return t.judge(st, c.Role, c.MaxLag)
+	return t.checkRole(st, c.Role, c.MaxLag)
 }
 
 // recheckPostgresLag gives a replica a moment to replay, and returns its lag after that, or lag if that fails. After an
 // idle hour, a replica seems an hour behind until it has replayed the first new transaction.
-func (t *Target) postgresLagAgain(ctx context.Context, conn *pgconn.PgConn, lag time.Duration) time.Duration {
+func (t *Target) recheckPostgresLag(ctx context.Context, conn *pgconn.PgConn, lag time.Duration) time.Duration {
 	const moment = 50 * time.Millisecond
 	if end, ok := ctx.Deadline(); ok && time.Until(end) < 4*moment {
 		return lag
 	}
 	began := time.Now()
-	defer func() { t.Trace.aside += time.Since(began) }()
-	results, err := conn.Exec(ctx, fmt.Sprintf("SELECT pg_sleep(%g);%s", moment.Seconds(), postgresLag)).ReadAll()
+	defer func() { t.Trace.excluded += time.Since(began) }()
+	results, err := conn.Exec(ctx, fmt.Sprintf("SELECT pg_sleep(%g);%s", moment.Seconds(), postgresLagQuery)).ReadAll()
 	if err != nil || len(results) != 2 || len(results[1].Rows) != 1 || len(results[1].Rows[0]) == 0 {
 		return lag
 	}
@@ -101,12 +101,12 @@ func (t *Target) postgresLagAgain(ctx context.Context, conn *pgconn.PgConn, lag 
 // lag is zero if everything received has been replayed, because an idle primary sends nothing. The third returns the
 // timeline and the system identifier. A replica's control file shows a new timeline only after its next checkpoint.
 const (
-	postgresRole = `SELECT pg_is_in_recovery(), current_setting('default_transaction_read_only')`
-	postgresLag  = `SELECT CASE
+	postgresRoleQuery = `SELECT pg_is_in_recovery(), current_setting('default_transaction_read_only')`
+	postgresLagQuery  = `SELECT CASE
   WHEN pg_is_in_recovery() AND pg_last_wal_replay_lsn() >= pg_last_wal_receive_lsn() THEN 0
   WHEN pg_is_in_recovery() THEN extract(epoch FROM clock_timestamp() - pg_last_xact_replay_timestamp()) END,
  (SELECT count(*) FROM pg_stat_wal_receiver), (SELECT status FROM pg_stat_wal_receiver LIMIT 1)`
-	postgresTerm = `SELECT CASE
+	postgresTimelineQuery = `SELECT CASE
   WHEN pg_is_in_recovery() THEN greatest((SELECT received_tli FROM pg_stat_wal_receiver LIMIT 1), (SELECT timeline_id FROM pg_control_checkpoint()))
   ELSE ('x' || substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8))::bit(32)::int END,
  (SELECT system_identifier FROM pg_control_system())`
@@ -114,39 +114,39 @@ const (
 
 // parsePostgresReplication interprets the rows of the three queries. lag and term may be nil; queryErr is then the
 // reason, if known.
-func postgresStanding(role, lag, term [][]byte, missing error) (standing, error) {
-	var s standing
+func parsePostgresReplication(role, lag, term [][]byte, queryErr error) (replicationState, error) {
+	var s replicationState
 	if len(role) != 2 || lag != nil && len(lag) != 3 || term != nil && len(term) != 2 {
 		return s, errNotPostgres
 	}
 	if term != nil {
 		s.Term, _ = strconv.ParseUint(string(term[0]), 10, 32)
-		s.Cluster = clusterOf(string(term[1]))
+		s.Cluster = clusterID(string(term[1]))
 	}
 	if string(role[0]) != "t" {
 		if s.Role = policy.RolePrimary; string(role[1]) != "off" {
-			s.Role, s.why = "", "is read-only (default_transaction_read_only)"
+			s.Role, s.reason = "", "is read-only (default_transaction_read_only)"
 		}
 		return s, nil
 	}
 	s.Role = policy.RoleReplica
 	if lag == nil {
-		s.why = "the server does not report it"
-		if missing != nil {
-			s.why = postgresError(missing).Error()
+		s.reason = "the server does not report it"
+		if queryErr != nil {
+			s.reason = postgresError(queryErr).Error()
 		}
 		return s, nil
 	}
 	seconds, err := strconv.ParseFloat(string(lag[0]), 64)
 	switch {
 	case string(lag[1]) == "0":
-		s.why = "it receives nothing from a primary"
+		s.reason = "it receives nothing from a primary"
 	case lag[2] == nil:
-		s.why = "the user may not read pg_stat_wal_receiver; grant it pg_monitor"
+		s.reason = "the user may not read pg_stat_wal_receiver; grant it pg_monitor"
 	case string(lag[2]) != "streaming":
-		s.why = "it is not streaming from a primary"
+		s.reason = "it is not streaming from a primary"
 	case err != nil:
-		s.why = "it has not replayed a transaction yet"
+		s.reason = "it has not replayed a transaction yet"
 	default:
 		s.lagKnown, s.lag = true, max(0, time.Duration(seconds*float64(time.Second)))
 	}
@@ -155,20 +155,20 @@ func postgresStanding(role, lag, term [][]byte, missing error) (standing, error)
 
 // postgresBaseConfig returns a driver configuration to copy and fill in. The driver always reads the environment
 // (PGHOST and so on) to build one, but none of those values is kept.
-var postgresBlank = sync.OnceValues(func() (*pgconn.Config, error) {
+var postgresBaseConfig = sync.OnceValues(func() (*pgconn.Config, error) {
 	return pgconn.ParseConfig("host=blank port=5432 user=blank password=blank sslmode=disable target_session_attrs=any")
 })
 
 // postgresConfig returns the driver configuration for a probe that connects through s.
-func (s *session) postgres(c *policy.DatabaseCheck, password string) (*pgconn.Config, error) {
-	blank, err := postgresBlank()
+func (s *dbSession) postgresConfig(c *policy.DatabaseCheck, password string) (*pgconn.Config, error) {
+	blank, err := postgresBaseConfig()
 	if err != nil {
-		return nil, refuse("not probed: the environment of this node has PG variables that cannot be read; unset them")
+		return nil, notSent("not probed: the environment of this node has PG variables that cannot be read; unset them")
 	}
 	cfg := blank.Copy()
 	cfg.Host, cfg.Port = s.t.Check.Host, uint16(s.t.port(c.Port))
 	cfg.User, cfg.Password, cfg.Database = c.User, password, c.Database
-	cfg.TLSConfig, cfg.SSLNegotiation, cfg.SSLCertMode = s.t.sessionTLS(c.TLS, c.SNI), "postgres", "allow"
+	cfg.TLSConfig, cfg.SSLNegotiation, cfg.SSLCertMode = s.t.databaseTLSConfig(c.TLS, c.SNI), "postgres", "allow"
 	cfg.RuntimeParams, cfg.Fallbacks, cfg.ConnectTimeout = nil, nil, 0
 	cfg.ValidateConnect, cfg.AfterConnect = nil, nil
 	cfg.MinProtocolVersion, cfg.MaxProtocolVersion, cfg.ChannelBinding = "3.0", "3.0", "prefer"
@@ -184,9 +184,9 @@ func (s *session) postgres(c *policy.DatabaseCheck, password string) (*pgconn.Co
 	return cfg, nil
 }
 
-const notPostgres = "not a PostgreSQL response"
+const notPostgresText = "not a PostgreSQL response"
 
-var sqlState = regexp.MustCompile(`^[0-9A-Z]{5}$`)
+var sqlStatePattern = regexp.MustCompile(`^[0-9A-Z]{5}$`)
 
 // postgresError translates a driver error, or a server error by its SQLSTATE code. It does not quote the server's
 // message.
@@ -194,14 +194,14 @@ func postgresError(err error) error {
 	var e *pgconn.PgError
 	if !errors.As(err, &e) {
 		switch text := err.Error(); {
-		case errors.Is(err, errTooMuch):
-			return errTooMuch
+		case errors.Is(err, errSessionLimit):
+			return errSessionLimit
 		case strings.Contains(text, "server refused TLS connection"):
 			return errNoTLS
 		case strings.Contains(text, "require_auth"):
 			return fail(policy.CauseTLS, 0, "the server asks for the password in clear text, which requires tls: verify")
 		}
-		return known(err, policy.CauseProtocol, notPostgres)
+		return sanitizeError(err, policy.CauseProtocol, notPostgresText)
 	}
 	switch e.Code {
 	case "28P01":
@@ -221,7 +221,7 @@ func postgresError(err error) error {
 	case "42501":
 		return fail(policy.CauseContent, 0, "permission denied; grant the user pg_monitor")
 	}
-	if sqlState.MatchString(e.Code) {
+	if sqlStatePattern.MatchString(e.Code) {
 		return fail(policy.CauseContent, 0, "the server returned error %s", e.Code)
 	}
 	return errNotPostgres

@@ -16,15 +16,15 @@ import (
 )
 
 // probePeer probes a peertest server once.
-func at(t *testing.T, port int, m policy.Monitor) policy.Sample {
+func probePeer(t *testing.T, port int, m policy.Monitor) policy.Sample {
 	t.Helper()
-	return once(t, peer(t, port, m))
+	return probeOnce(t, peerTarget(t, port, m))
 }
 
 // peerTarget returns a Target for a peertest server. The secret "pw" holds its password, and "wrong" another one.
-func peer(t *testing.T, port int, m policy.Monitor) Target {
+func peerTarget(t *testing.T, port int, m policy.Monitor) Target {
 	t.Helper()
-	to := target(t, net.JoinHostPort(peertest.Host, strconv.Itoa(port)), m)
+	to := newTarget(t, net.JoinHostPort(peertest.Host, strconv.Itoa(port)), m)
 	to.Secret = func(name string) (string, error) {
 		return map[string]string{"pw": peertest.Password, "wrong": "hunter2"}[name], nil
 	}
@@ -40,27 +40,27 @@ func TestPostgresRoles(t *testing.T) {
 	primary := peertest.Postgres(t)
 	replica := primary.Replica(t)
 	any, wantPrimary, wantReplica := pgMonitor("", 0), pgMonitor("primary", 0), pgMonitor("replica", 5*time.Second)
-	wantOK(t, at(t, primary.Port, any))
-	wantOK(t, at(t, replica.Port, any))
-	wantOK(t, at(t, primary.Port, wantPrimary))
-	wantOK(t, at(t, replica.Port, wantReplica))
-	wantError(t, at(t, replica.Port, wantPrimary), "is a replica, expected the primary")
-	wantError(t, at(t, primary.Port, wantReplica), "is a primary, expected a replica")
+	wantOK(t, probePeer(t, primary.Port, any))
+	wantOK(t, probePeer(t, replica.Port, any))
+	wantOK(t, probePeer(t, primary.Port, wantPrimary))
+	wantOK(t, probePeer(t, replica.Port, wantReplica))
+	wantError(t, probePeer(t, replica.Port, wantPrimary), "is a replica, expected the primary")
+	wantError(t, probePeer(t, primary.Port, wantReplica), "is a primary, expected a replica")
 	observe := pgMonitor("observe", 5*time.Second)
-	system := clusterOf(primary.Query(t, "SELECT system_identifier FROM pg_control_system()"))
-	wantStanding(t, at(t, primary.Port, observe), policy.Standing{Role: policy.RolePrimary, Term: 1, Cluster: system})
-	wantStanding(t, at(t, replica.Port, observe), policy.Standing{Role: policy.RoleReplica, Term: 1, Cluster: system})
+	system := clusterID(primary.Query(t, "SELECT system_identifier FROM pg_control_system()"))
+	wantReplication(t, probePeer(t, primary.Port, observe), policy.Standing{Role: policy.RolePrimary, Term: 1, Cluster: system})
+	wantReplication(t, probePeer(t, replica.Port, observe), policy.Standing{Role: policy.RoleReplica, Term: 1, Cluster: system})
 
 	t.Run("mistakes", func(t *testing.T) {
 		m := pgMonitor("", 0)
 		m.Postgres.Password.Secret = "wrong"
-		wantError(t, at(t, primary.Port, m), "login failed: wrong user or password")
+		wantError(t, probePeer(t, primary.Port, m), "login failed: wrong user or password")
 		m = pgMonitor("", 0)
 		m.Postgres.Database = "nowhere"
-		wantError(t, at(t, primary.Port, m), "there is no such database")
+		wantError(t, probePeer(t, primary.Port, m), "there is no such database")
 		m = pgMonitor("", 0)
 		m.Postgres.TLS = policy.TLSRequire
-		wantError(t, at(t, primary.Port, m), errNoTLS.Error())
+		wantError(t, probePeer(t, primary.Port, m), errNoTLS.Error())
 	})
 	t.Run("a reader that may not see the receiver", func(t *testing.T) {
 		primary.Query(t, "CREATE USER reader PASSWORD '"+peertest.Password+"'")
@@ -68,18 +68,18 @@ func TestPostgresRoles(t *testing.T) {
 		m.Postgres.User = "reader"
 		const missing = "lag not known: the user may not read pg_stat_wal_receiver; grant it pg_monitor"
 		peertest.Await(t, "the user has come over", func() error {
-			if s := at(t, replica.Port, m); s.Error != missing {
+			if s := probePeer(t, replica.Port, m); s.Error != missing {
 				return fmt.Errorf("%+v", s)
 			}
 			return nil
 		})
 		m.Postgres.Role = "observe"
-		wantStanding(t, at(t, primary.Port, m), policy.Standing{Role: policy.RolePrimary, Term: 1, Cluster: system})
-		wantStanding(t, at(t, replica.Port, m), policy.Standing{Role: policy.RoleReplica, Lagging: true, Term: 1, Cluster: system})
+		wantReplication(t, probePeer(t, primary.Port, m), policy.Standing{Role: policy.RolePrimary, Term: 1, Cluster: system})
+		wantReplication(t, probePeer(t, replica.Port, m), policy.Standing{Role: policy.RoleReplica, Lagging: true, Term: 1, Cluster: system})
 		m.Postgres.Role = "replica"
 		primary.Query(t, "GRANT pg_monitor TO reader")
 		peertest.Await(t, "the grant has come over", func() error {
-			if s := at(t, replica.Port, m); !s.OK {
+			if s := probePeer(t, replica.Port, m); !s.OK {
 				return fmt.Errorf("%+v", s)
 			}
 			return nil
@@ -97,7 +97,7 @@ func TestPostgresRoles(t *testing.T) {
 		} {
 			primary.Query(t, "REVOKE EXECUTE ON FUNCTION "+c.function+" FROM PUBLIC")
 			peertest.Await(t, "the user may not call "+c.function, func() error {
-				if s := at(t, replica.Port, m); !s.OK || s.Standing != c.want {
+				if s := probePeer(t, replica.Port, m); !s.OK || s.Standing != c.want {
 					return fmt.Errorf("%+v", s)
 				}
 				return nil
@@ -105,28 +105,28 @@ func TestPostgresRoles(t *testing.T) {
 			primary.Query(t, "GRANT EXECUTE ON FUNCTION "+c.function+" TO PUBLIC")
 		}
 	})
-	t.Run("pgbouncer", func(t *testing.T) { throughPgBouncer(t, primary, replica) })
+	t.Run("pgbouncer", func(t *testing.T) { testThroughPgBouncer(t, primary, replica) })
 	t.Run("lag", func(t *testing.T) {
 		// An idle primary causes no lag; WAL that is received but not replayed does.
 		short := pgMonitor("replica", 100*time.Millisecond)
-		wantOK(t, at(t, replica.Port, short))
+		wantOK(t, probePeer(t, replica.Port, short))
 		replica.Query(t, "SELECT pg_wal_replay_pause()")
 		primary.Query(t, "CREATE TABLE t AS SELECT generate_series(1, 1000)")
 		peertest.Await(t, "there is lag", func() error {
-			if s := at(t, replica.Port, short); !strings.HasPrefix(s.Error, "lag ") || !strings.HasSuffix(s.Error, ", limit 100ms") {
+			if s := probePeer(t, replica.Port, short); !strings.HasPrefix(s.Error, "lag ") || !strings.HasSuffix(s.Error, ", limit 100ms") {
 				return fmt.Errorf("%+v", s)
 			}
 			return nil
 		})
-		wantOK(t, at(t, replica.Port, pgMonitor("replica", 0)))
-		behind := at(t, replica.Port, pgMonitor("observe", 100*time.Millisecond))
-		wantStanding(t, behind, policy.Standing{Role: policy.RoleReplica, Lagging: true, Term: 1, Cluster: system})
+		wantOK(t, probePeer(t, replica.Port, pgMonitor("replica", 0)))
+		behind := probePeer(t, replica.Port, pgMonitor("observe", 100*time.Millisecond))
+		wantReplication(t, behind, policy.Standing{Role: policy.RoleReplica, Lagging: true, Term: 1, Cluster: system})
 		if behind.Lag <= policy.Duration(100*time.Millisecond) {
 			t.Errorf("lag %v", behind.Lag)
 		}
 		replica.Query(t, "SELECT pg_wal_replay_resume()")
 		peertest.Await(t, "the lag is over", func() error {
-			if s := at(t, replica.Port, short); !s.OK {
+			if s := probePeer(t, replica.Port, short); !s.OK {
 				return fmt.Errorf("%+v", s)
 			}
 			return nil
@@ -134,22 +134,22 @@ func TestPostgresRoles(t *testing.T) {
 	})
 	t.Run("promotion", func(t *testing.T) {
 		primary.Stop()
-		wantError(t, at(t, primary.Port, wantPrimary), "connection refused")
+		wantError(t, probePeer(t, primary.Port, wantPrimary), "connection refused")
 		peertest.Await(t, "the receiver is gone", func() error {
-			if s := at(t, replica.Port, wantReplica); s.Error != "lag not known: it receives nothing from a primary" {
+			if s := probePeer(t, replica.Port, wantReplica); s.Error != "lag not known: it receives nothing from a primary" {
 				return fmt.Errorf("%+v", s)
 			}
 			return nil
 		})
-		wantStanding(t, at(t, replica.Port, observe), policy.Standing{Role: policy.RoleReplica, Lagging: true, Term: 1, Cluster: system})
+		wantReplication(t, probePeer(t, replica.Port, observe), policy.Standing{Role: policy.RoleReplica, Lagging: true, Term: 1, Cluster: system})
 		replica.Promote(t)
-		wantOK(t, at(t, replica.Port, wantPrimary))
-		wantStanding(t, at(t, replica.Port, observe), policy.Standing{Role: policy.RolePrimary, Term: 2, Cluster: system})
-		wantError(t, at(t, replica.Port, wantReplica), "is a primary, expected a replica")
+		wantOK(t, probePeer(t, replica.Port, wantPrimary))
+		wantReplication(t, probePeer(t, replica.Port, observe), policy.Standing{Role: policy.RolePrimary, Term: 2, Cluster: system})
+		wantError(t, probePeer(t, replica.Port, wantReplica), "is a primary, expected a replica")
 		replica.Query(t, "ALTER SYSTEM SET default_transaction_read_only = on")
 		replica.Query(t, "SELECT pg_reload_conf()")
 		peertest.Await(t, "read only", func() error {
-			if s := at(t, replica.Port, wantPrimary); s.Error != "is read-only (default_transaction_read_only), expected the primary" {
+			if s := probePeer(t, replica.Port, wantPrimary); s.Error != "is read-only (default_transaction_read_only), expected the primary" {
 				return fmt.Errorf("%+v", s)
 			}
 			return nil
@@ -158,7 +158,7 @@ func TestPostgresRoles(t *testing.T) {
 }
 
 // testThroughPgBouncer checks that roles are detected through a pooler.
-func throughPgBouncer(t *testing.T, primary, replica *peertest.PG) {
+func testThroughPgBouncer(t *testing.T, primary, replica *peertest.PG) {
 	program, dir, port := peertest.Program(t, "pgbouncer"), peertest.Dir(t, "postgres"), peertest.Port(t)
 	for name, text := range map[string]string{
 		"users": fmt.Sprintf("%q %q\n", "postgres", peertest.Password),
@@ -173,27 +173,27 @@ func throughPgBouncer(t *testing.T, primary, replica *peertest.PG) {
 	peertest.Start(t, peertest.Command(t, "postgres", dir, program, filepath.Join(dir, "ini")), syscall.SIGINT)
 	peertest.AwaitPort(t, port)
 	m := pgMonitor("primary", 0)
-	wantOK(t, at(t, port, m))
+	wantOK(t, probePeer(t, port, m))
 	m.Postgres.Database = "other"
-	wantError(t, at(t, port, m), "is a replica, expected the primary")
+	wantError(t, probePeer(t, port, m), "is a replica, expected the primary")
 	m.Postgres.Role, m.Postgres.MaxLag = "replica", policy.Duration(5*time.Second)
-	wantOK(t, at(t, port, m))
+	wantOK(t, probePeer(t, port, m))
 	m.Postgres.Role = "observe"
-	if s := at(t, port, m); !s.OK || s.Standing.Role != policy.RoleReplica || s.Standing.Lagging || s.Standing.Term != 1 {
+	if s := probePeer(t, port, m); !s.OK || s.Standing.Role != policy.RoleReplica || s.Standing.Lagging || s.Standing.Term != 1 {
 		t.Errorf("%+v", s)
 	}
 }
 
 // A silent server causes a timeout, and the response of a server with another protocol is not quoted.
-func TestPostgresStrangers(t *testing.T) {
+func TestPostgresSilentOrForeignServer(t *testing.T) {
 	m := pgMonitor("primary", 0)
 	m.Interval, m.Timeout = policy.Duration(time.Second), policy.Duration(100*time.Millisecond)
-	to := target(t, talk(t, waitClosed), m)
+	to := newTarget(t, serveTCP(t, waitClosed), m)
 	to.Secret = func(string) (string, error) { return "x", nil }
-	wantError(t, once(t, to), "timeout after 100ms")
-	to = target(t, talk(t, func(c net.Conn) { fmt.Fprint(c, "SSH-2.0-hunter2\r\n"); waitClosed(c) }), pgMonitor("", 0))
+	wantError(t, probeOnce(t, to), "timeout after 100ms")
+	to = newTarget(t, serveTCP(t, func(c net.Conn) { fmt.Fprint(c, "SSH-2.0-hunter2\r\n"); waitClosed(c) }), pgMonitor("", 0))
 	to.Secret = func(string) (string, error) { return "x", nil }
-	if s := once(t, to); s.OK || strings.Contains(s.Error, "hunter2") {
+	if s := probeOnce(t, to); s.OK || strings.Contains(s.Error, "hunter2") {
 		t.Errorf("%+v", s)
 	}
 }

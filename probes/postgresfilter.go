@@ -16,31 +16,31 @@ const (
 	maxSCRAMIterations = 1_000_000
 )
 
-var errNotPostgres = fail(policy.CauseProtocol, 0, "%s", notPostgres)
+var errNotPostgres = fail(policy.CauseProtocol, 0, "%s", notPostgresText)
 
 // postgresFilter passes a server's messages to the driver, above TLS, and limits the work that they can cause.
 type postgresFilter struct {
 	r          io.Reader
 	messages   int
 	challenged bool
-	rest       []byte // the unread part of the current message
+	unread     []byte // the unread part of the current message
 	err        error
 }
 
 func (f *postgresFilter) Read(b []byte) (int, error) {
-	if len(f.rest) == 0 && f.err == nil {
-		f.rest, f.err = f.next()
+	if len(f.unread) == 0 && f.err == nil {
+		f.unread, f.err = f.readMessage()
 	}
 	if f.err != nil {
 		return 0, f.err
 	}
-	n := copy(b, f.rest)
-	f.rest = f.rest[n:]
+	n := copy(b, f.unread)
+	f.unread = f.unread[n:]
 	return n, nil
 }
 
 // readMessage reads one message and enforces the limits on size, count and SCRAM iterations.
-func (f *postgresFilter) next() ([]byte, error) {
+func (f *postgresFilter) readMessage() ([]byte, error) {
 	message := make([]byte, 5)
 	if _, err := io.ReadFull(f.r, message); err != nil {
 		return nil, err

@@ -62,7 +62,7 @@ const DefaultConcurrency = 2048
 
 // maxFirstDelay bounds the wait before the first probe of a target that is rarely probed, so that a new endpoint is not
 // unknown for an hour.
-const maxPhase = 30 * time.Second
+const maxFirstDelay = 30 * time.Second
 
 // Prober probes every check of a configuration, each at its own interval, and
 // holds this vantage's opinions. Its methods may be called at any time, also
@@ -75,67 +75,67 @@ type Prober struct {
 	wake    chan struct{} // the schedule has changed
 	changed chan struct{}
 
-	mu       sync.Mutex
-	seq      uint64
-	order    []*task // sorted by check ID
-	works    map[workKey]*work
-	schedule schedule
-	extras   extras
-	answers  answers
-	alarmed  bool
+	mu          sync.Mutex
+	seq         uint64
+	tasks       []*task // sorted by check ID
+	jobs        map[jobKey]*job
+	schedule    schedule
+	confirms    confirmScheduler
+	replies     replyCounts
+	massFailure bool
 
-	asked asked
-	pems  PEMs
+	onDemand onDemandLimiter
+	pems     PEMs
 }
 
 // task holds one check and the track that forms this vantage's opinion of it. The Prober's lock guards it.
 type task struct {
 	check policy.Check
-	work  *work
+	job   *job
 	track health.Track
 }
 
 // job is one target in the probe schedule. Checks that probe a target in the same way at the same interval share a job,
 // and so share its samples. The Prober's lock guards it.
-type work struct {
-	key     workKey
-	invert  bool      // the monitor treats failure as success
-	tasks   []*task   // sorted by check ID; empty once the job is removed
-	next    time.Time // of the next probe; its phase never drifts
-	settles float64   // if positive, the next probe is an early first one; the job's share of the interval
-	running bool      // a scheduled probe is in flight
-	replied bool      // the last probe got a reply
-	recent  recent
-	notes   notes
+type job struct {
+	key         jobKey
+	invert      bool      // the monitor treats failure as success
+	tasks       []*task   // sorted by check ID; empty once the job is removed
+	next        time.Time // of the next probe; its phase never drifts
+	spreadShare float64   // if positive, the next probe is an early first one; the job's share of the interval
+	running     bool      // a scheduled probe is in flight
+	replied     bool      // the last probe got a reply
+	recent      recentSamples
+	notes       probeNotes
 
-	confirm *confirmation // nil unless the monitor sets confirm
-	telling sync.Mutex    // keeps OnSample calls in order; lock it before the Prober's lock
+	confirm    *confirmation // nil unless the monitor sets confirm
+	onSampleMu sync.Mutex    // keeps OnSample calls in order; lock it before the Prober's lock
 }
 
 // jobKey holds the settings that checks must have in common to share a job. The revision covers the target and the
 // request.
-type workKey struct {
+type jobKey struct {
 	revision uint64
 	policy.Sharing
 }
 
-func keyOf(c *policy.Check) workKey {
-	return workKey{c.Revision, c.Monitor.Sharing()}
+func jobKeyOf(c *policy.Check) jobKey {
+	return jobKey{c.Revision, c.Monitor.Sharing()}
 }
 
 // replyCounts counts the targets that have a sample, and those whose last probe got a reply (ok). It ignores probes
 // that were not sent, and unanswered probes of inverted monitors.
-type answers struct{ sampled, ok int }
+type replyCounts struct{ sampled, ok int }
 
 // add adds n to the counts that apply to the job's last sample. Pass -1 to remove the job.
-func (a *answers) add(w *work, n int) {
-	s, ok := w.recent.last()
-	if !ok || s.Refused || w.invert && !w.replied { // an inverted monitor expects silence, so it proves nothing
+func (c *replyCounts) add(j *job, n int) {
+	s, ok := j.recent.last()
+	if !ok || s.Refused || j.invert && !j.replied { // an inverted monitor expects silence, so it proves nothing
 		return
 	}
-	a.sampled += n
-	if w.replied {
-		a.ok += n
+	c.sampled += n
+	if j.replied {
+		c.ok += n
 	}
 }
 
@@ -172,7 +172,7 @@ func New(cfg Config) (*Prober, error) {
 	}
 	p := &Prober{
 		cfg: cfg, base: time.Now(), slots: make(chan struct{}, cfg.Concurrency),
-		wake: make(chan struct{}, 1), changed: make(chan struct{}, 1), works: map[workKey]*work{},
+		wake: make(chan struct{}, 1), changed: make(chan struct{}, 1), jobs: map[jobKey]*job{},
 	}
 	p.metrics = newMetrics(cfg.Kinds, p)
 	if cfg.Registry != nil {
@@ -192,7 +192,7 @@ func (p *Prober) Changed() <-chan struct{} { return p.changed }
 
 // Report returns all of this vantage's opinions, sorted by check ID. The caller owns the result.
 func (p *Prober) Report() policy.Report {
-	r := p.table()
+	r := p.buildReport()
 	// Call Abstaining last, so that it sees the samples behind the opinions, and without the lock, because References
 	// calls Answers.
 	r.Abstaining = p.cfg.Abstaining() || p.cfg.Paused() != nil
@@ -200,24 +200,24 @@ func (p *Prober) Report() policy.Report {
 }
 
 // buildReport returns the current opinions under a new sequence number. It leaves Abstaining unset.
-func (p *Prober) table() policy.Report {
+func (p *Prober) buildReport() policy.Report {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.seq++
-	r := policy.Report{Vantage: p.cfg.Vantage, Boot: p.cfg.Boot, Seq: p.seq, Opinions: make([]policy.Opinion, len(p.order))}
-	for i, t := range p.order {
+	r := policy.Report{Vantage: p.cfg.Vantage, Boot: p.cfg.Boot, Seq: p.seq, Opinions: make([]policy.Opinion, len(p.tasks))}
+	for i, t := range p.tasks {
 		r.Opinions[i] = t.track.Opinion(t.check)
 	}
 	return r
 }
 
 // findTask returns the task of a check, or nil. The lock must be held.
-func (p *Prober) find(check string) *task {
-	i, ok := slices.BinarySearchFunc(p.order, check, func(t *task, id string) int { return strings.Compare(t.check.ID, id) })
+func (p *Prober) findTask(check string) *task {
+	i, ok := slices.BinarySearchFunc(p.tasks, check, func(t *task, id string) int { return strings.Compare(t.check.ID, id) })
 	if !ok {
 		return nil
 	}
-	return p.order[i]
+	return p.tasks[i]
 }
 
 // Answers returns how many targets have been probed, and how many of them replied to their last probe, healthy or not.
@@ -225,38 +225,38 @@ func (p *Prober) find(check string) *task {
 func (p *Prober) Answers() (sampled, ok int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.answers.sampled, p.answers.ok
+	return p.replies.sampled, p.replies.ok
 }
 
 // runProbe runs a due probe and records its sample.
-func (p *Prober) probe(ctx context.Context, d start) {
+func (p *Prober) runProbe(ctx context.Context, d dueProbe) {
 	began, blind := time.Now(), p.cfg.Abstaining()
-	s := p.attempt(ctx, d.check, nil)
+	s := p.rawSample(ctx, d.check, nil)
 	if ctx.Err() != nil {
 		return // the node is stopping, so the sample is meaningless
 	}
 	s.Blind = blind // the network may have returned since, too late for this probe
 	s.Started = int64(began.Sub(p.base))
-	reply := replied(&s, &d.check.Monitor)
-	s = inverted(s, &d.check.Monitor)
+	reply := gotReply(&s, &d.check.Monitor)
+	s = applyInvert(s, &d.check.Monitor)
 	p.metrics.observe(kindOf(d.check.Monitor), s)
-	p.remember(d, s, reply)
+	p.recordEvidence(d, s, reply)
 	// Call these two after Answers includes the sample, which may decide the outcome, and without the lock, because
 	// References calls Answers.
 	if !reply && p.cfg.Unanswered != nil {
 		p.cfg.Unanswered(ctx)
 	}
 	s.Blind = s.Blind || p.cfg.Abstaining()
-	p.settle(d, s, time.Now())
+	p.applySample(d, s, time.Now())
 }
 
 // sample probes a check once, and applies the monitor's invert setting.
 func (p *Prober) sample(ctx context.Context, check policy.Check, trace *Trace) policy.Sample {
-	return inverted(p.attempt(ctx, check, trace), &check.Monitor)
+	return applyInvert(p.rawSample(ctx, check, trace), &check.Monitor)
 }
 
 // rawSample is like sample, but ignores invert.
-func (p *Prober) attempt(ctx context.Context, check policy.Check, trace *Trace) policy.Sample {
+func (p *Prober) rawSample(ctx context.Context, check policy.Check, trace *Trace) policy.Sample {
 	run := p.cfg.Kinds[kindOf(check.Monitor)]
 	if run == nil {
 		return policy.Sample{Refused: true, Cause: policy.CauseNotSent, Error: "not probed: this version does not support the monitor's type"}
@@ -267,7 +267,7 @@ func (p *Prober) attempt(ctx context.Context, check policy.Check, trace *Trace) 
 }
 
 // applyInvert swaps success and failure if the monitor is inverted.
-func inverted(s policy.Sample, m *policy.Monitor) policy.Sample {
+func applyInvert(s policy.Sample, m *policy.Monitor) policy.Sample {
 	if m.Invert && !s.Refused {
 		s.OK = !s.OK
 		if s.Cause, s.Detail, s.Error = policy.CauseNone, 0, ""; !s.OK {
@@ -278,59 +278,59 @@ func inverted(s policy.Sample, m *policy.Monitor) policy.Sample {
 }
 
 // opinionUpdate is the effect of a sample on one check, to be passed to OnSample.
-type told struct {
+type opinionUpdate struct {
 	check         string
 	before, after policy.Opinion
 }
 
 // recordEvidence adds a sample to a job's evidence and to the reply counts.
-func (p *Prober) remember(d start, s policy.Sample, replied bool) {
+func (p *Prober) recordEvidence(d dueProbe, s policy.Sample, replied bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	w := d.work
-	if len(w.tasks) == 0 || w.confirm != nil && w.confirm.Stale(d.at) {
+	j := d.job
+	if len(j.tasks) == 0 || j.confirm != nil && j.confirm.Stale(d.at) {
 		return
 	}
-	p.answers.add(w, -1)
-	w.recent, w.replied = w.recent.add(s), replied
-	p.answers.add(w, 1)
-	p.alarm()
+	p.replies.add(j, -1)
+	j.recent, j.replied = j.recent.add(s), replied
+	p.replies.add(j, 1)
+	p.logMassFailure()
 }
 
 // applySample updates the opinions of all checks of a job, calls OnSample for each, and marks a scheduled probe as
 // finished.
-func (p *Prober) settle(d start, s policy.Sample, now time.Time) {
-	w := d.work
-	w.telling.Lock()
-	defer w.telling.Unlock()
-	for _, n := range p.count(d, s, now) {
+func (p *Prober) applySample(d dueProbe, s policy.Sample, now time.Time) {
+	j := d.job
+	j.onSampleMu.Lock()
+	defer j.onSampleMu.Unlock()
+	for _, n := range p.updateTracks(d, s, now) {
 		p.cfg.OnSample(n.check, s, n.before, n.after)
 	}
 	if !d.extra {
 		p.mu.Lock()
-		w.running = false
+		j.running = false
 		p.mu.Unlock()
 	}
 }
 
 // updateTracks adds a sample to a job's tracks, starts the confirmations that a failure calls for, and returns the
 // updates for OnSample.
-func (p *Prober) count(d start, s policy.Sample, now time.Time) (news []told) {
+func (p *Prober) updateTracks(d dueProbe, s policy.Sample, now time.Time) (updates []opinionUpdate) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	w := d.work
-	if w.confirm != nil && !w.confirm.Finish(d.at, &s) {
+	j := d.job
+	if j.confirm != nil && !j.confirm.Finish(d.at, &s) {
 		return nil
 	}
 	var suspected []string // regions
-	for _, t := range w.tasks {
+	for _, t := range j.tasks {
 		before := t.track.Opinion(t.check)
 		if d.extra && before.Status == policy.Down {
 			continue // recovery keeps its normal pace
 		}
 		t.track = t.track.Next(s, t.check.Monitor)
 		after := t.track.Opinion(t.check)
-		suspects := w.confirm != nil && health.Suspects(&before, &after)
+		suspects := j.confirm != nil && health.Suspects(&before, &after)
 		if suspects {
 			suspected = append(suspected, t.check.Region)
 		}
@@ -338,33 +338,33 @@ func (p *Prober) count(d start, s policy.Sample, now time.Time) (news []told) {
 			signal(p.changed)
 		}
 		if p.cfg.OnSample != nil {
-			news = append(news, told{t.check.ID, before, after})
+			updates = append(updates, opinionUpdate{t.check.ID, before, after})
 		}
 	}
-	if w.confirm != nil {
-		p.enqueue(w, now)
+	if j.confirm != nil {
+		p.enqueueExtra(j, now)
 	}
 	for _, region := range suspected {
 		p.suspectRegion(region, now)
 	}
-	return news
+	return updates
 }
 
 // logMassFailure logs when most targets stop replying, which suggests a fault at this vantage (I-08), and again when
 // they recover.
-func (p *Prober) alarm() {
-	const few = 4 // with fewer targets, most can plausibly fail together
-	failing := p.answers.sampled - p.answers.ok
-	most := p.answers.sampled >= few && 2*failing > p.answers.sampled
-	if most == p.alarmed {
+func (p *Prober) logMassFailure() {
+	const minTargets = 4 // with fewer targets, most can plausibly fail together
+	failing := p.replies.sampled - p.replies.ok
+	most := p.replies.sampled >= minTargets && 2*failing > p.replies.sampled
+	if most == p.massFailure {
 		return
 	}
-	p.alarmed = most
+	p.massFailure = most
 	if most {
-		p.cfg.Log.Warn("most targets fail from here; if other nodes see them up, check this node's network", "failing", failing, "probed", p.answers.sampled)
+		p.cfg.Log.Warn("most targets fail from here; if other nodes see them up, check this node's network", "failing", failing, "probed", p.replies.sampled)
 		return
 	}
-	p.cfg.Log.Info("most targets answer again", "failing", failing, "probed", p.answers.sampled)
+	p.cfg.Log.Info("most targets answer again", "failing", failing, "probed", p.replies.sampled)
 }
 
 // signal sends on a channel of capacity one, unless a signal is already pending.

@@ -22,27 +22,27 @@ import (
 )
 
 // testProber is a Prober with fake targets. It runs in a synctest bubble.
-type world struct {
+type testProber struct {
 	*Prober
-	t     *testing.T
-	begun time.Time
+	t         *testing.T
+	startedAt time.Time
 
-	mu      sync.Mutex
-	down    map[string]bool          // by check
-	refused map[string]bool          // by check
-	slow    map[string]time.Duration // by check; the probe ends with its context at the latest
-	starts  map[string][]time.Duration
-	now     int // probes running
-	most    int
-	samples []string             // the status changes passed to OnSample
-	why     string               // the error of failed probes
-	expiry  map[string]time.Time // by check: when the certificate of a successful probe expires
+	mu          sync.Mutex
+	down        map[string]bool          // by check
+	refused     map[string]bool          // by check
+	slow        map[string]time.Duration // by check; the probe ends with its context at the latest
+	starts      map[string][]time.Duration
+	inFlight    int // probes running
+	maxInFlight int
+	samples     []string             // the status changes passed to OnSample
+	errorText   string               // the error of failed probes
+	expiry      map[string]time.Time // by check: when the certificate of a successful probe expires
 }
 
-func newWorld(t *testing.T, cfg Config) *world {
-	w := &world{
-		t: t, begun: time.Now(), down: map[string]bool{}, refused: map[string]bool{}, slow: map[string]time.Duration{},
-		starts: map[string][]time.Duration{}, why: "made up",
+func newTestProber(t *testing.T, cfg Config) *testProber {
+	w := &testProber{
+		t: t, startedAt: time.Now(), down: map[string]bool{}, refused: map[string]bool{}, slow: map[string]time.Duration{},
+		starts: map[string][]time.Duration{}, errorText: "made up",
 	}
 	cfg.Kinds = map[string]Kind{"tcp": w.probe}
 	cfg.Vantage, cfg.Boot = "v1", 42
@@ -61,16 +61,16 @@ func newWorld(t *testing.T, cfg Config) *world {
 }
 
 // probe is the Kind of the fake targets.
-func (w *world) probe(ctx context.Context, to Target) policy.Sample {
+func (w *testProber) probe(ctx context.Context, to Target) policy.Sample {
 	id := to.Check.ID
 	start := time.Now()
 	w.mu.Lock()
-	w.starts[id] = append(w.starts[id], start.Sub(w.begun))
-	w.now++
-	w.most = max(w.most, w.now)
+	w.starts[id] = append(w.starts[id], start.Sub(w.startedAt))
+	w.inFlight++
+	w.maxInFlight = max(w.maxInFlight, w.inFlight)
 	down, refused, slow := w.down[id], w.refused[id], w.slow[id]
 	w.mu.Unlock()
-	defer func() { w.mu.Lock(); w.now--; w.mu.Unlock() }()
+	defer func() { w.mu.Lock(); w.inFlight--; w.mu.Unlock() }()
 	if slow > 0 {
 		select {
 		case <-time.After(slow):
@@ -80,7 +80,7 @@ func (w *world) probe(ctx context.Context, to Target) policy.Sample {
 	}
 	s := policy.Sample{OK: !down && !refused, Refused: refused, Took: policy.Duration(time.Since(start))}
 	if !s.OK {
-		s.Error = w.why
+		s.Error = w.errorText
 	} else if end, ok := w.expiry[id]; ok {
 		s.TLSExpiry = end.Unix()
 	}
@@ -88,7 +88,7 @@ func (w *world) probe(ctx context.Context, to Target) policy.Sample {
 }
 
 // set sets the entries for ids in w.down or w.refused.
-func (w *world) set(which map[string]bool, to bool, ids ...string) {
+func (w *testProber) set(which map[string]bool, to bool, ids ...string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, id := range ids {
@@ -97,14 +97,14 @@ func (w *world) set(which map[string]bool, to bool, ids ...string) {
 }
 
 // run runs the Prober for d of fake time, and stops it.
-func (w *world) run(d time.Duration) {
+func (w *testProber) run(d time.Duration) {
 	w.t.Helper()
 	stop := w.start()
 	time.Sleep(d) // fake time
 	stop()
 }
 
-func (w *world) start() (stop func()) {
+func (w *testProber) start() (stop func()) {
 	ctx, cancel := context.WithCancel(w.t.Context())
 	done := make(chan error, 1)
 	go func() { done <- w.Run(ctx) }()
@@ -118,7 +118,7 @@ func (w *world) start() (stop func()) {
 }
 
 // makeChecks returns n checks with an interval of 1 s, a timeout of 500 ms, fall 3 and rise 2.
-func checks(n int) []policy.Check {
+func makeChecks(n int) []policy.Check {
 	list := make([]policy.Check, n)
 	for i := range list {
 		list[i] = policy.Check{ID: fmt.Sprintf("web/%05d@m", i), Revision: uint64(i + 1), Key: uint64(i + 1), Monitor: policy.Monitor{
@@ -129,7 +129,7 @@ func checks(n int) []policy.Check {
 }
 
 // fixedRand returns a source of random numbers that always returns f.
-func fixed(f float64) func() float64 { return func() float64 { return f } }
+func fixedRand(f float64) func() float64 { return func() float64 { return f } }
 
 // statuses formats a report with one character per opinion: ? (unknown), u (up) or d (down).
 func statuses(r policy.Report) string {
@@ -142,8 +142,8 @@ func statuses(r policy.Report) string {
 
 func TestProbesKeepTheirInterval(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, Config{Rand: fixed(0.25)})
-		c := checks(1)
+		w := newTestProber(t, Config{Rand: fixedRand(0.25)})
+		c := makeChecks(1)
 		w.slow[c[0].ID] = 300 * time.Millisecond // how long a probe takes does not move the next one
 		w.SetChecks(c)
 		w.run(4 * time.Second)
@@ -152,7 +152,7 @@ func TestProbesKeepTheirInterval(t *testing.T) {
 			t.Errorf("probes at %v, want %v", w.starts[c[0].ID], want)
 		}
 		seen := w.Evidence(c[0].ID)
-		if len(seen) != 4 || !seen[0].At.Equal(w.begun.Add(3250*ms)) || seen[0].Took != policy.Duration(300*ms) {
+		if len(seen) != 4 || !seen[0].At.Equal(w.startedAt.Add(3250*ms)) || seen[0].Took != policy.Duration(300*ms) {
 			t.Errorf("the samples: %+v", seen)
 		}
 	})
@@ -160,8 +160,8 @@ func TestProbesKeepTheirInterval(t *testing.T) {
 
 func TestFallAndRise(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, Config{Rand: fixed(0.5)})
-		w.SetChecks(checks(2))
+		w := newTestProber(t, Config{Rand: fixedRand(0.5)})
+		w.SetChecks(makeChecks(2))
 		a := "web/00000@m"
 		stop := w.start()
 		time.Sleep(2 * time.Second)
@@ -184,10 +184,10 @@ func TestFallAndRise(t *testing.T) {
 	})
 }
 
-func TestTimeoutCutsAProbe(t *testing.T) {
+func TestTimeoutEndsProbe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, Config{Rand: fixed(0)})
-		c := checks(1)
+		w := newTestProber(t, Config{Rand: fixedRand(0)})
+		c := makeChecks(1)
 		w.slow[c[0].ID] = time.Hour
 		w.SetChecks(c)
 		w.run(2900 * time.Millisecond)
@@ -203,8 +203,8 @@ func TestTimeoutCutsAProbe(t *testing.T) {
 // A target that the Guard blocks is a configuration mistake, and must not look like an outage.
 func TestRefusedIsUnknown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, Config{Rand: fixed(0)})
-		c := checks(2)
+		w := newTestProber(t, Config{Rand: fixedRand(0)})
+		c := makeChecks(2)
 		w.set(w.refused, true, c[0].ID)
 		w.SetChecks(c)
 		w.run(10 * time.Second)
@@ -222,8 +222,8 @@ func TestRefusedIsUnknown(t *testing.T) {
 func TestTenThousandChecksSpread(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := rand.New(rand.NewPCG(1, 2))
-		w := newWorld(t, Config{Rand: r.Float64})
-		c := checks(10_000)
+		w := newTestProber(t, Config{Rand: r.Float64})
+		c := makeChecks(10_000)
 		for i := range c {
 			c[i].Monitor.Interval = policy.Duration(10 * time.Second)
 		}
@@ -251,8 +251,8 @@ func TestTenThousandChecksSpread(t *testing.T) {
 func TestLongIntervalsSpread(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := rand.New(rand.NewPCG(5, 6))
-		w := newWorld(t, Config{Rand: r.Float64})
-		c := checks(600)
+		w := newTestProber(t, Config{Rand: r.Float64})
+		c := makeChecks(600)
 		for i := range c {
 			c[i].Monitor.Interval = policy.Duration(10 * time.Minute)
 		}
@@ -260,7 +260,7 @@ func TestLongIntervalsSpread(t *testing.T) {
 		w.run(41 * time.Minute)
 		minutes := make([]int, 41)
 		for id, starts := range w.starts {
-			if starts[0] > maxPhase {
+			if starts[0] > maxFirstDelay {
 				t.Errorf("%s starts after %v", id, starts[0])
 			}
 			for _, s := range starts {
@@ -274,13 +274,13 @@ func TestLongIntervalsSpread(t *testing.T) {
 }
 
 // Two nodes do not probe in the same order.
-func TestNodesProbeInOrdersOfTheirOwn(t *testing.T) {
+func TestNodesProbeInDifferentOrders(t *testing.T) {
 	first := func(boot uint64) string {
-		p, err := New(Config{Boot: boot, Rand: fixed(0.5)})
+		p, err := New(Config{Boot: boot, Rand: fixedRand(0.5)})
 		if err != nil {
 			t.Fatal(err)
 		}
-		p.SetChecks(checks(1000))
+		p.SetChecks(makeChecks(1000))
 		return p.schedule[0].tasks[0].check.ID
 	}
 	if a, b := first(1), first(2); a == b {
@@ -291,8 +291,8 @@ func TestNodesProbeInOrdersOfTheirOwn(t *testing.T) {
 // Checks that probe a target in the same way share its samples, but each keeps its own fall and rise.
 func TestSharedTargets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, Config{Rand: fixed(0.5)})
-		c := checks(4)
+		w := newTestProber(t, Config{Rand: fixedRand(0.5)})
+		c := makeChecks(4)
 		c[1].Revision, c[1].Monitor.Fall = c[0].Revision, 1
 		c[2].Revision, c[2].Monitor.Interval = c[0].Revision, policy.Duration(2*time.Second) // another interval needs its own job
 		w.set(w.down, true, c[0].ID)
@@ -300,8 +300,8 @@ func TestSharedTargets(t *testing.T) {
 		stop := w.start()
 		time.Sleep(3 * time.Second)
 		synctest.Wait()
-		if len(w.works) != 2 || len(w.starts[c[0].ID]) != 3 || len(w.starts[c[1].ID]) != 0 || len(w.starts[c[2].ID]) != 2 {
-			t.Errorf("%d targets, probes: %v", len(w.works), w.starts)
+		if len(w.jobs) != 2 || len(w.starts[c[0].ID]) != 3 || len(w.starts[c[1].ID]) != 0 || len(w.starts[c[2].ID]) != 2 {
+			t.Errorf("%d targets, probes: %v", len(w.jobs), w.starts)
 		}
 		if got := statuses(w.Report()); got != "ddu" {
 			t.Errorf("%s", got)
@@ -320,14 +320,14 @@ func TestSharedTargets(t *testing.T) {
 		}
 		time.Sleep(2 * time.Second)
 		stop()
-		if got := statuses(w.Report()); got != "uu" || len(w.works) != 1 || len(w.starts[c[1].ID]) != 2 {
+		if got := statuses(w.Report()); got != "uu" || len(w.jobs) != 1 || len(w.starts[c[1].ID]) != 2 {
 			t.Errorf("after: %s, %v", got, w.starts)
 		}
 	})
 }
 
 func TestRecentSamplesAreBounded(t *testing.T) {
-	var r recent
+	var r recentSamples
 	for i := range 25 {
 		r = r.add(policy.Sample{Started: int64(i), Error: strings.Repeat("x", 3)})
 	}
@@ -341,8 +341,8 @@ func TestRecentSamplesAreBounded(t *testing.T) {
 
 func TestLongIntervalsStartSoon(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, Config{Rand: fixed(0.99)})
-		c := checks(1)
+		w := newTestProber(t, Config{Rand: fixedRand(0.99)})
+		c := makeChecks(1)
 		c[0].Monitor.Interval = policy.Duration(time.Hour)
 		w.SetChecks(c)
 		w.run(30 * time.Second)
@@ -354,15 +354,15 @@ func TestLongIntervalsStartSoon(t *testing.T) {
 
 func TestConcurrencyIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, Config{Rand: fixed(0), Concurrency: 3})
-		c := checks(30)
+		w := newTestProber(t, Config{Rand: fixedRand(0), Concurrency: 3})
+		c := makeChecks(30)
 		for _, c := range c {
 			w.slow[c.ID] = 200 * time.Millisecond
 		}
 		w.SetChecks(c)
 		w.run(10 * time.Second) // twice the capacity of three concurrent probes
-		if w.most != 3 {
-			t.Errorf("%d probes at once", w.most)
+		if w.maxInFlight != 3 {
+			t.Errorf("%d probes at once", w.maxInFlight)
 		}
 		total, fewest := 0, 1000
 		for _, c := range c {
@@ -380,8 +380,8 @@ func TestConcurrencyIsBounded(t *testing.T) {
 
 func TestSetChecks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, Config{Rand: fixed(0.5)})
-		c := checks(4)
+		w := newTestProber(t, Config{Rand: fixedRand(0.5)})
+		c := makeChecks(4)
 		w.SetChecks([]policy.Check{c[2], c[0], c[1], c[1]}) // unsorted, with a duplicate
 		stop := w.start()
 		time.Sleep(time.Second)
@@ -415,13 +415,13 @@ func TestSetChecks(t *testing.T) {
 // A probe that was running when its check changed does not count for the new check.
 func TestChangeDuringAProbe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, Config{Rand: fixed(0)})
-		c := checks(1)
+		w := newTestProber(t, Config{Rand: fixedRand(0)})
+		c := makeChecks(1)
 		w.slow[c[0].ID] = 400 * time.Millisecond
 		w.SetChecks(c)
 		stop := w.start()
 		time.Sleep(200 * time.Millisecond)
-		w.cfg.Rand = fixed(0.9)
+		w.cfg.Rand = fixedRand(0.9)
 		edited := slices.Clone(c)
 		edited[0].Revision, edited[0].Key = 99, 99
 		w.SetChecks(edited)
@@ -438,8 +438,8 @@ func TestChangeDuringAProbe(t *testing.T) {
 
 func TestIntervalChangeKeepsTheTrack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, Config{Rand: fixed(0.5)})
-		c := checks(1)
+		w := newTestProber(t, Config{Rand: fixedRand(0.5)})
+		c := makeChecks(1)
 		c[0].Monitor.Interval = policy.Duration(time.Hour)
 		w.SetChecks(c)
 		stop := w.start()
@@ -462,12 +462,12 @@ func TestIntervalChangeKeepsTheTrack(t *testing.T) {
 func TestRunStartsWithoutABurst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := rand.New(rand.NewPCG(3, 4))
-		w := newWorld(t, Config{Rand: r.Float64})
-		w.SetChecks(checks(1000))
+		w := newTestProber(t, Config{Rand: r.Float64})
+		w.SetChecks(makeChecks(1000))
 		time.Sleep(time.Minute)
 		for range 2 {
 			clear(w.starts)
-			w.begun = time.Now()
+			w.startedAt = time.Now()
 			w.run(time.Second)
 			early := 0
 			for id, starts := range w.starts {
@@ -487,26 +487,26 @@ func TestRunStartsWithoutABurst(t *testing.T) {
 }
 
 // A delayed schedule skips probes and keeps its phase.
-func TestLateTurnsAreLeftOut(t *testing.T) {
+func TestLateProbesAreSkipped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, Config{Rand: fixed(0.25)})
-		w.SetChecks(checks(1))
-		due, _ := w.due(w.begun.Add(7 * time.Second)) // turns at 0.25, 1.25, ... 6.25 s
+		w := newTestProber(t, Config{Rand: fixedRand(0.25)})
+		w.SetChecks(makeChecks(1))
+		due, _ := w.takeDue(w.startedAt.Add(7 * time.Second)) // turns at 0.25, 1.25, ... 6.25 s
 		if len(due) != 1 {
 			t.Fatalf("%d probes at once for one check", len(due))
 		}
-		due[0].work.running = false
-		due, wait := w.due(w.begun.Add(7 * time.Second))
+		due[0].job.running = false
+		due, wait := w.takeDue(w.startedAt.Add(7 * time.Second))
 		if len(due) != 0 || wait != 250*time.Millisecond {
 			t.Errorf("%d more at once, and the next in %v", len(due), wait)
 		}
 	})
 }
 
-func TestChangedFiresOnceForMany(t *testing.T) {
+func TestChangedCoalesces(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, Config{Rand: fixed(0.5)})
-		w.SetChecks(checks(20))
+		w := newTestProber(t, Config{Rand: fixedRand(0.5)})
+		w.SetChecks(makeChecks(20))
 		fired := func() bool {
 			synctest.Wait()
 			select {
@@ -544,8 +544,8 @@ func TestChangedFiresOnceForMany(t *testing.T) {
 func TestReport(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		abstaining := false
-		w := newWorld(t, Config{Rand: fixed(0.5), Abstaining: func() bool { return abstaining }})
-		w.SetChecks(checks(5))
+		w := newTestProber(t, Config{Rand: fixedRand(0.5), Abstaining: func() bool { return abstaining }})
+		w.SetChecks(makeChecks(5))
 		a := w.Report()
 		w.run(time.Second)
 		abstaining = true
@@ -565,8 +565,8 @@ func TestReport(t *testing.T) {
 func TestMassFailureIsLoggedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
-		w := newWorld(t, Config{Rand: fixed(0.5), Log: slog.New(slog.NewTextHandler(&out, nil))})
-		c := checks(10)
+		w := newTestProber(t, Config{Rand: fixedRand(0.5), Log: slog.New(slog.NewTextHandler(&out, nil))})
+		c := makeChecks(10)
 		w.SetChecks(c)
 		stop := w.start()
 		time.Sleep(3 * time.Second)
@@ -588,8 +588,8 @@ func TestMassFailureIsLoggedOnce(t *testing.T) {
 func TestMetrics(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		registry := prometheus.NewPedanticRegistry()
-		w := newWorld(t, Config{Rand: fixed(0.5), Registry: registry})
-		c := checks(3)
+		w := newTestProber(t, Config{Rand: fixedRand(0.5), Registry: registry})
+		c := makeChecks(3)
 		w.set(w.down, true, c[0].ID)
 		w.set(w.refused, true, c[1].ID)
 		w.SetChecks(c)
@@ -628,15 +628,15 @@ func BenchmarkSchedule(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	p.SetChecks(checks(10_000))
+	p.SetChecks(makeChecks(10_000))
 	now := time.Now()
 	b.ReportAllocs()
 	for b.Loop() { // a second of ten thousand checks, in ticks of 10 ms
 		for range 100 {
 			now = now.Add(10 * time.Millisecond)
-			due, _ := p.due(now)
+			due, _ := p.takeDue(now)
 			for _, d := range due {
-				d.work.running = false
+				d.job.running = false
 			}
 		}
 	}
@@ -647,7 +647,7 @@ func BenchmarkReport(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	p.SetChecks(checks(10_000))
+	p.SetChecks(makeChecks(10_000))
 	b.ReportAllocs()
 	for b.Loop() {
 		p.Report()
@@ -656,14 +656,14 @@ func BenchmarkReport(b *testing.B) {
 
 // A report has the same size whether targets are healthy, half or all fail with long errors, or the vantage abstains
 //
-func TestReportOctetsDoNotFollowFailures(t *testing.T) {
+func TestReportSizeIsConstant(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var abstaining atomic.Bool
-		w := newWorld(t, Config{Rand: fixed(0.5), Abstaining: abstaining.Load})
-		w.why = strings.Repeat("a long story ", 50)
-		c := checks(100)
+		w := newTestProber(t, Config{Rand: fixedRand(0.5), Abstaining: abstaining.Load})
+		w.errorText = strings.Repeat("a long story ", 50)
+		c := makeChecks(100)
 		w.SetChecks(c)
-		octets := func() int {
+		size := func() int {
 			r := w.Report()
 			b, err := r.MarshalBinary()
 			if err != nil {
@@ -671,45 +671,45 @@ func TestReportOctetsDoNotFollowFailures(t *testing.T) {
 			}
 			return len(b)
 		}
-		fresh := octets()
+		fresh := size()
 		stop := w.start()
 		defer stop()
-		look := func(what, want string) {
+		check := func(what, want string) {
 			time.Sleep(5 * time.Second)
 			synctest.Wait()
 			if n := strings.Count(statuses(w.Report()), "d"); fmt.Sprint(n) != want {
 				t.Errorf("%s: %d down, want %s", what, n, want)
 			}
-			if n := octets(); n != fresh {
+			if n := size(); n != fresh {
 				t.Errorf("%s: %d octets, and %d before anything was known", what, n, fresh)
 			}
 		}
-		look("all up", "0")
+		check("all up", "0")
 		for i := range 50 {
 			w.set(w.down, true, c[i].ID)
 		}
-		look("half down", "50")
+		check("half down", "50")
 		for i := range c {
 			w.set(w.down, true, c[i].ID)
 		}
-		look("all down", "100")
+		check("all down", "100")
 		abstaining.Store(true)
-		look("abstaining", "0") // all opinions are unknown
+		check("abstaining", "0") // all opinions are unknown
 		for i := range c {
 			w.set(w.refused, true, c[i].ID)
 		}
-		look("all refused", "0")
+		check("all refused", "0")
 	})
 }
 
 // When a cut-off vantage regains its network, its opinions stay unknown until it has probed again (I-07, I-08). If it
 // voted on the failures from the outage, all targets would go down at that moment.
-func TestCutOffVantageKnowsNothing(t *testing.T) {
+func TestCutOffVantageDiscardsOpinions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var p *Prober
-		w := newWorld(t, Config{Rand: fixed(0.5), Abstaining: func() bool { n, ok := p.Answers(); return n > 0 && ok == 0 }})
+		w := newTestProber(t, Config{Rand: fixedRand(0.5), Abstaining: func() bool { n, ok := p.Answers(); return n > 0 && ok == 0 }})
 		p = w.Prober
-		c := checks(4)
+		c := makeChecks(4)
 		c[0].Monitor.Interval /= 10 // it goes down before the others reveal the network outage
 		last := len(c) - 1
 		interval := time.Duration(c[last].Monitor.Interval)
@@ -759,10 +759,10 @@ func TestCutOffVantageKnowsNothing(t *testing.T) {
 }
 
 // An inverted monitor's success does not prove that the vantage has a network.
-func TestAnswersOfInvertedMonitors(t *testing.T) {
+func TestReplyCountsOfInvertedMonitors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, Config{Rand: fixed(0.5)})
-		c := checks(2)
+		w := newTestProber(t, Config{Rand: fixedRand(0.5)})
+		c := makeChecks(2)
 		c[0].Monitor.Invert = true
 		w.SetChecks(c)
 		defer w.start()()

@@ -27,7 +27,7 @@ import (
 
 // newCertificate returns a self-signed certificate for www.example.com that expires after left, and a pool that trusts
 // it.
-func certificate(t testing.TB, left time.Duration) (tls.Certificate, *x509.CertPool) {
+func newCertificate(t testing.TB, left time.Duration) (tls.Certificate, *x509.CertPool) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -48,8 +48,8 @@ func certificate(t testing.TB, left time.Duration) (tls.Certificate, *x509.CertP
 }
 
 // serveTLSHandshakes starts a server that only completes TLS handshakes, and returns its address.
-func secured(t *testing.T, cert tls.Certificate, alpn ...string) string {
-	return talk(t, func(c net.Conn) {
+func serveTLSHandshakes(t *testing.T, cert tls.Certificate, alpn ...string) string {
+	return serveTCP(t, func(c net.Conn) {
 		s := tls.Server(c, &tls.Config{Certificates: []tls.Certificate{cert}, NextProtos: alpn})
 		if s.Handshake() == nil {
 			waitClosed(s)
@@ -58,8 +58,8 @@ func secured(t *testing.T, cert tls.Certificate, alpn ...string) string {
 }
 
 func TestTLS(t *testing.T) {
-	good, roots := certificate(t, 240*time.Hour)
-	gone, goneRoots := certificate(t, -time.Hour)
+	accept, roots := newCertificate(t, 240*time.Hour)
+	gone, goneRoots := newCertificate(t, -time.Hour)
 	leaf, err := x509.ParseCertificate(gone.Certificate[0])
 	if err != nil {
 		t.Fatal(err)
@@ -71,19 +71,19 @@ func TestTLS(t *testing.T) {
 		check policy.TLSCheck
 		want  string
 	}{
-		{"right", good, roots, policy.TLSCheck{SNI: "{service}", MinDaysLeft: 9}, ""},
-		{"soon over", good, roots, policy.TLSCheck{SNI: "{service}", MinDaysLeft: 11}, "certificate expires in 10.0 days, expected 11 or more"},
-		{"soon over, insecure", good, x509.NewCertPool(), policy.TLSCheck{Insecure: true, MinDaysLeft: 11}, "certificate expires in 10.0 days, expected 11 or more"},
-		{"wrong name", good, roots, policy.TLSCheck{SNI: "other.test"}, "certificate is not valid for other.test; set sni to a name in the certificate"},
-		{"unknown", good, x509.NewCertPool(), policy.TLSCheck{SNI: "{service}"}, unknownAuthority},
+		{"right", accept, roots, policy.TLSCheck{SNI: "{service}", MinDaysLeft: 9}, ""},
+		{"soon over", accept, roots, policy.TLSCheck{SNI: "{service}", MinDaysLeft: 11}, "certificate expires in 10.0 days, expected 11 or more"},
+		{"soon over, insecure", accept, x509.NewCertPool(), policy.TLSCheck{Insecure: true, MinDaysLeft: 11}, "certificate expires in 10.0 days, expected 11 or more"},
+		{"wrong name", accept, roots, policy.TLSCheck{SNI: "other.test"}, "certificate is not valid for other.test; set sni to a name in the certificate"},
+		{"unknown", accept, x509.NewCertPool(), policy.TLSCheck{SNI: "{service}"}, unknownAuthorityText},
 		{"expired", gone, goneRoots, policy.TLSCheck{SNI: "{service}"}, "certificate expired on " + leaf.NotAfter.Format(time.DateOnly) + "; renew it at the server"},
 		{"expired, insecure", gone, x509.NewCertPool(), policy.TLSCheck{Insecure: true}, ""},
-		{"alpn", good, roots, policy.TLSCheck{SNI: "{service}", ALPN: []string{"h2", "imap"}}, ""},
+		{"alpn", accept, roots, policy.TLSCheck{SNI: "{service}", ALPN: []string{"h2", "imap"}}, ""},
 	} {
 		t.Run(c.what, func(t *testing.T) {
-			to := target(t, secured(t, c.cert, "imap"), policy.Monitor{TLS: &c.check})
+			to := newTarget(t, serveTLSHandshakes(t, c.cert, "imap"), policy.Monitor{TLS: &c.check})
 			to.Roots, to.Trace = c.roots, new(Trace)
-			s := once(t, to)
+			s := probeOnce(t, to)
 			if c.want == "" {
 				wantOK(t, s)
 			} else {
@@ -94,12 +94,12 @@ func TestTLS(t *testing.T) {
 			}
 		})
 	}
-	to := target(t, secured(t, good), policy.Monitor{TLS: &policy.TLSCheck{Insecure: true, ALPN: []string{"h2"}}})
-	wantError(t, once(t, to), "the server chose none of the protocols h2")
+	to := newTarget(t, serveTLSHandshakes(t, accept), policy.Monitor{TLS: &policy.TLSCheck{Insecure: true, ALPN: []string{"h2"}}})
+	wantError(t, probeOnce(t, to), "the server chose none of the protocols h2")
 }
 
 func TestGRPC(t *testing.T) {
-	cert, roots := certificate(t, time.Hour)
+	cert, roots := newCertificate(t, time.Hour)
 	h := health.NewServer()
 	h.SetServingStatus("down", grpc_health_v1.HealthCheckResponse_NOT_SERVING)
 	start := func(with *health.Server, o ...grpc.ServerOption) string {
@@ -128,12 +128,12 @@ func TestGRPC(t *testing.T) {
 		{none, policy.GRPCCheck{}, "the server has no health service (grpc.health.v1.Health)"},
 		{secure, policy.GRPCCheck{TLS: true, SNI: "{service}"}, ""},
 		{secure, policy.GRPCCheck{TLS: true, SNI: "other.test"}, "certificate is not valid for other.test; set sni to a name in the certificate"},
-		{closed(t), policy.GRPCCheck{}, "connection refused"},
-		{talk(t, func(c net.Conn) { _, _ = c.Write([]byte("SSH-2.0-hunter2\r\n")); waitClosed(c) }), policy.GRPCCheck{}, notHTTP2},
+		{closedAddr(t), policy.GRPCCheck{}, "connection refused"},
+		{serveTCP(t, func(c net.Conn) { _, _ = c.Write([]byte("SSH-2.0-hunter2\r\n")); waitClosed(c) }), policy.GRPCCheck{}, notHTTP2Text},
 	} {
-		to := target(t, c.at, policy.Monitor{GRPC: &c.check})
+		to := newTarget(t, c.at, policy.Monitor{GRPC: &c.check})
 		to.Roots = roots
-		if s := once(t, to); c.want == "" {
+		if s := probeOnce(t, to); c.want == "" {
 			wantOK(t, s)
 		} else {
 			wantError(t, s, c.want)
@@ -171,7 +171,7 @@ func TestUDP(t *testing.T) {
 		{"", policy.UDPCheck{Send: "ping", Matches: "^got p[a-z]+$"}, ""},
 		{"", policy.UDPCheck{Send: "ping", Expect: "pong"}, "the response does not match"},
 		{"", policy.UDPCheck{Send: "quiet", Expect: "x"}, "timeout after 100ms"},
-		{closed(t), policy.UDPCheck{Send: "ping", Expect: "x"}, "connection refused"},
+		{closedAddr(t), policy.UDPCheck{Send: "ping", Expect: "x"}, "connection refused"},
 	} {
 		m := policy.Monitor{UDP: &c.check}
 		if c.check.Send == "quiet" {
@@ -180,7 +180,7 @@ func TestUDP(t *testing.T) {
 		if c.at == "" {
 			c.at = l.LocalAddr().String()
 		}
-		if s := once(t, target(t, c.at, m)); c.want == "" {
+		if s := probeOnce(t, newTarget(t, c.at, m)); c.want == "" {
 			wantOK(t, s)
 		} else {
 			wantError(t, s, c.want)
@@ -240,9 +240,9 @@ func TestDNS(t *testing.T) {
 	} {
 		for i, protocol := range []string{"udp", "tcp"} {
 			c.check.Protocol = protocol
-			s := once(t, target(t, at[i], policy.Monitor{DNS: &c.check}))
+			s := probeOnce(t, newTarget(t, at[i], policy.Monitor{DNS: &c.check}))
 			if protocol == "tcp" && strings.HasPrefix(c.check.Name, "stray") {
-				wantError(t, s, notDNS)
+				wantError(t, s, notDNSText)
 			} else if c.want == "" {
 				wantOK(t, s)
 			} else {
@@ -251,9 +251,9 @@ func TestDNS(t *testing.T) {
 		}
 	}
 	cut := policy.DNSCheck{Name: "{service}", Recursion: true, Answers: []string{"192.0.2.1"}}
-	wantError(t, once(t, target(t, at[0], policy.Monitor{DNS: &cut})), "the response is truncated; use protocol: tcp")
+	wantError(t, probeOnce(t, newTarget(t, at[0], policy.Monitor{DNS: &cut})), "the response is truncated; use protocol: tcp")
 	bad := policy.DNSCheck{Name: "{service}", Answers: []string{"not an address"}}
-	if s := once(t, target(t, at[0], policy.Monitor{DNS: &bad})); !s.Refused {
+	if s := probeOnce(t, newTarget(t, at[0], policy.Monitor{DNS: &bad})); !s.Refused {
 		t.Errorf("%+v", s)
 	}
 }
@@ -261,7 +261,7 @@ func TestDNS(t *testing.T) {
 func TestICMP(t *testing.T) {
 	m := policy.Monitor{ICMP: &policy.ICMPCheck{}}
 	for _, host := range []string{"127.0.0.1", "::1"} {
-		s := once(t, target(t, net.JoinHostPort(host, "0"), m))
+		s := probeOnce(t, newTarget(t, net.JoinHostPort(host, "0"), m))
 		if s.Refused && strings.Contains(s.Error, "ping_group_range") {
 			t.Skip(s.Error)
 		}
@@ -270,9 +270,9 @@ func TestICMP(t *testing.T) {
 		}
 		wantOK(t, s)
 	}
-	to := target(t, "127.0.0.1:0", m)
+	to := newTarget(t, "127.0.0.1:0", m)
 	to.Guard = Guard{}
-	if s := once(t, to); !s.Refused || !strings.Contains(s.Error, "probing.allow") {
+	if s := probeOnce(t, to); !s.Refused || !strings.Contains(s.Error, "probing.allow") {
 		t.Errorf("%+v", s)
 	}
 }
@@ -297,12 +297,12 @@ esac
 		if words[0] == "hang" {
 			m.Interval, m.Timeout = policy.Duration(2*time.Second), policy.Duration(time.Second)
 		}
-		to := target(t, "127.0.0.1:7", m)
+		to := newTarget(t, "127.0.0.1:7", m)
 		to.Check.Endpoint = "endpoint/web/a"
 		if allow {
 			to.Exec = map[string]string{"check": script}
 		}
-		return once(t, to)
+		return probeOnce(t, to)
 	}
 	t.Setenv("HOME", "/nowhere")
 	wantOK(t, probe(true, "good"))
@@ -311,13 +311,13 @@ esac
 		t.Errorf("%+v", s)
 	}
 	wantError(t, probe(true, "hang", mark), "timeout after 1s")
-	awaitGone(t, mark)
+	awaitProcessExit(t, mark)
 	wantOK(t, probe(true, "leave", mark))
-	awaitGone(t, mark)
+	awaitProcessExit(t, mark)
 }
 
 // awaitProcessExit waits until the process whose ID is in file has exited.
-func awaitGone(t *testing.T, file string) {
+func awaitProcessExit(t *testing.T, file string) {
 	t.Helper()
 	pid, err := os.ReadFile(file)
 	if err != nil {

@@ -13,15 +13,15 @@ import (
 )
 
 // redirectStatuses lists the status codes that a probe can follow.
-var redirects = []int{301, 302, 303, 307, 308}
+var redirectStatuses = []int{301, 302, 303, 307, 308}
 
 // hop is one request of a probe that may follow redirects.
 type hop struct {
-	method string
-	url    *url.URL // its host goes into the Host header
-	host   string   // the host to connect to
-	port   int
-	name   string // the name that the certificate must match
+	method     string
+	url        *url.URL // its host goes into the Host header
+	host       string   // the host to connect to
+	port       int
+	serverName string // the name that the certificate must match
 	// origin is set if the hop goes to the monitor's own origin, which alone receives the monitor's credentials,
 	// headers and body.
 	origin bool
@@ -32,10 +32,10 @@ type hop struct {
 func (t *Target) firstHop(scheme string, c *policy.HTTPCheck, path string) (hop, error) {
 	u, err := url.ParseRequestURI(path)
 	if err != nil {
-		return hop{}, refuse("not probed: the monitor's path is not valid")
+		return hop{}, notSent("not probed: the monitor's path is not valid")
 	}
 	port := t.port(c.Port)
-	u.Scheme, u.Host = scheme, t.expand(c.Host)
+	u.Scheme, u.Host = scheme, t.expandService(c.Host)
 	if u.Host == "" {
 		u.Host = t.Check.Host
 		if port != defaultPort(scheme) {
@@ -44,7 +44,7 @@ func (t *Target) firstHop(scheme string, c *policy.HTTPCheck, path string) (hop,
 			u.Host = "[" + t.Check.Host + "]"
 		}
 	}
-	return hop{method: cmp.Or(c.Method, http.MethodGet), url: u, host: t.Check.Host, port: port, name: t.serverName(c.SNI, c.Host), origin: true}, nil
+	return hop{method: cmp.Or(c.Method, http.MethodGet), url: u, host: t.Check.Host, port: port, serverName: t.serverName(c.SNI, c.Host), origin: true}, nil
 }
 
 func defaultPort(scheme string) int {
@@ -71,7 +71,7 @@ func (h hop) next(t *Target, location string, status int) (*hop, error) {
 	if h.first != nil {
 		first = h.first
 	}
-	n := hop{method: h.method, url: to, name: to.Hostname(), first: first}
+	n := hop{method: h.method, url: to, serverName: to.Hostname(), first: first}
 	if status == http.StatusSeeOther || h.method == http.MethodPost && status < 303 {
 		if n.method != http.MethodHead {
 			n.method = http.MethodGet
@@ -81,7 +81,7 @@ func (h hop) next(t *Target, location string, status int) (*hop, error) {
 	switch {
 	// A server may add the port that the monitor connects to, though the Host header has none.
 	case sameOrigin(to, first.url), to.Scheme == first.url.Scheme && sameHost(to, first.url) && urlPort(to) == first.port:
-		n.host, n.port, n.name, n.origin = first.host, first.port, first.name, true
+		n.host, n.port, n.serverName, n.origin = first.host, first.port, first.serverName, true
 	case sameOrigin(to, h.url):
 		n.host, n.port = h.host, h.port
 	default:
@@ -123,7 +123,7 @@ const maxAliases = 4
 
 // findSteeredName returns the steered name that host is, or is an alias for, and whether the probed endpoint serves it.
 // Resolving such a name would lead every probe to whichever endpoint is being served.
-func (t *Target) steered(ctx context.Context, host string) (name string, serves bool) {
+func (t *Target) findSteeredName(ctx context.Context, host string) (name string, serves bool) {
 	names := t.prober.steeredNames()
 	if names == nil || net.ParseIP(host) != nil {
 		return "", false

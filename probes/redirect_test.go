@@ -73,7 +73,7 @@ func TestRedirectToSteeredName(t *testing.T) {
 		}
 		s.Services.Set(service.ID(), policy.Object[policy.Service]{Spec: service})
 	}
-	p, err := New(Config{Guard: loopback, Resolver: aliasResolver(t), Steered: s.SteeredNames, Secret: func(string) (string, error) { return "x", nil }})
+	p, err := New(Config{Guard: loopbackGuard, Resolver: aliasResolver(t), Steered: s.SteeredNames, Secret: func(string) (string, error) { return "x", nil }})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,7 +84,7 @@ func TestRedirectToSteeredName(t *testing.T) {
 		{"WWW.example.com.", true, false}, {"a.b.app.example.com", true, false}, {"login.example.com", true, false}, {"alias.example.net", true, false},
 		{"x.app.example.com", false, true}, {"stranger.example.net", false, false},
 	} {
-		check := peer(t, port, policy.Monitor{HTTP: &policy.HTTPCheck{Host: "example.com", Path: "/" + c.to, FollowRedirects: 1, Authorization: replayPassword}}).Check
+		check := peerTarget(t, port, policy.Monitor{HTTP: &policy.HTTPCheck{Host: "example.com", Path: "/" + c.to, FollowRedirects: 1, Authorization: replayPassword}}).Check
 		p.SetChecks([]policy.Check{check})
 		if got := p.sample(t.Context(), check, nil); got.OK != c.stays || !c.stays && got.Detail != http.StatusBadGateway {
 			t.Errorf("%s: %+v", c.to, got)

@@ -17,12 +17,12 @@ import (
 // client libraries keep connection pools.
 func probeRedis(ctx context.Context, t *Target) error {
 	c := t.Check.Monitor.Redis
-	var sentinels *sentinels
+	var sentinels *sentinelPoll
 	if c.Sentinels != nil {
-		sentinels = t.askSentinels(ctx, c.Sentinels)
-		defer sentinels.end()
+		sentinels = t.pollSentinels(ctx, c.Sentinels)
+		defer sentinels.stop()
 	}
-	r, err := t.redis(ctx, c.Port, c.User, c.Password, c.TLS, c.SNI)
+	r, err := t.dialRedis(ctx, c.Port, c.User, c.Password, c.TLS, c.SNI)
 	if err != nil {
 		return err
 	}
@@ -39,26 +39,26 @@ func probeRedis(ctx context.Context, t *Target) error {
 	if err != nil {
 		return err
 	}
-	s, err := redisStanding(redisInfo(info))
+	s, err := redisReplication(parseRedisInfo(info))
 	if err != nil {
 		return err
 	}
 	if sentinels != nil {
-		s.Cluster = clusterOf("sentinel " + c.Sentinels.Master)
+		s.Cluster = clusterID("sentinel " + c.Sentinels.Master)
 		if s.Role == policy.RolePrimary {
 			server, err := r.call("INFO", "server")
 			if err != nil {
 				return err
 			}
-			s.Decided, s.Term, s.why = sentinels.decide(t, redisInfo(server)["run_id"])
+			s.Decided, s.Term, s.reason = sentinels.confirmPrimary(t, parseRedisInfo(server)["run_id"])
 		}
 	}
-	return t.judge(s, c.Role, c.MaxLag)
+	return t.checkRole(s, c.Role, c.MaxLag)
 }
 
 // dialRedis connects to a Redis server or Sentinel and logs in.
-func (t *Target) redis(ctx context.Context, port int, user string, secret *policy.SecretRef, mode, sni string) (*redisConn, error) {
-	password, err := t.open(secret)
+func (t *Target) dialRedis(ctx context.Context, port int, user string, secret *policy.SecretRef, mode, sni string) (*redisConn, error) {
+	password, err := t.openSecret(secret)
 	if err != nil {
 		return nil, err
 	}
@@ -66,7 +66,7 @@ func (t *Target) redis(ctx context.Context, port int, user string, secret *polic
 	if err != nil {
 		return nil, err
 	}
-	r := &redisConn{conn: conn, stop: cutAtEnd(ctx, conn)}
+	r := &redisConn{conn: conn, stop: closeOnDone(ctx, conn)}
 	if err := t.redisLogin(ctx, r, user, password, mode, sni); err != nil {
 		r.close()
 		return nil, err
@@ -83,12 +83,12 @@ func (t *Target) redisLogin(ctx context.Context, r *redisConn, user, password, m
 		}
 		r.conn = secure
 		if password != "" {
-			if err := t.mayTell("the password", "set tls: verify, or tls: disable on a trusted network"); err != nil {
+			if err := t.requireVerifiedServer("the password", "set tls: verify, or tls: disable on a trusted network"); err != nil {
 				return err
 			}
 		}
 	}
-	r.r = bufio.NewReader(io.LimitReader(r.conn, maxSession))
+	r.r = bufio.NewReader(io.LimitReader(r.conn, maxSessionBytes))
 	if password == "" {
 		return nil
 	}
@@ -101,7 +101,7 @@ func (t *Target) redisLogin(ctx context.Context, r *redisConn, user, password, m
 }
 
 // parseRedisInfo parses the reply to INFO into keys and values.
-func redisInfo(text string) map[string]string {
+func parseRedisInfo(text string) map[string]string {
 	fields := map[string]string{}
 	for line := range strings.Lines(text) {
 		if k, v, ok := strings.Cut(strings.TrimRight(line, "\r\n"), ":"); ok {
@@ -112,8 +112,8 @@ func redisInfo(text string) map[string]string {
 }
 
 // redisReplication derives a server's role and lag from the fields of INFO replication.
-func redisStanding(fields map[string]string) (standing, error) {
-	var s standing
+func redisReplication(fields map[string]string) (replicationState, error) {
+	var s replicationState
 	switch fields["role"] {
 	case "master":
 		s.Role = policy.RolePrimary
@@ -126,14 +126,14 @@ func redisStanding(fields map[string]string) (standing, error) {
 	seconds, err := strconv.Atoi(fields["master_last_io_seconds_ago"])
 	switch {
 	case fields["master_link_status"] != "up":
-		s.why = "it has no link to its primary"
+		s.reason = "it has no link to its primary"
 	case err != nil || seconds < 0:
-		s.why = "it has not heard from its primary yet"
+		s.reason = "it has not heard from its primary yet"
 	default:
 		s.lagKnown, s.lag = true, time.Duration(seconds)*time.Second
 		return s, nil
 	}
-	s.stopped = fail(policy.CauseLag, 0, "%s", s.why)
+	s.stopped = fail(policy.CauseLag, 0, "%s", s.reason)
 	return s, nil
 }
 
@@ -149,28 +149,28 @@ func (c *redisConn) close() {
 	c.conn.Close()
 }
 
-const notRedis = "not a Redis response"
+const notRedisText = "not a Redis response"
 
-var errNotRedis = fail(policy.CauseProtocol, 0, "%s", notRedis)
+var errNotRedis = fail(policy.CauseProtocol, 0, "%s", notRedisText)
 
 // call sends a command and returns its string reply.
 func (c *redisConn) call(words ...string) (string, error) {
 	if err := c.send(words...); err != nil {
 		return "", err
 	}
-	kind, rest, err := c.line()
+	kind, rest, err := c.readLine()
 	if err != nil {
 		return "", err
 	}
-	return c.text(kind, rest)
+	return c.readString(kind, rest)
 }
 
 // callMap sends a command whose reply is a list of keys and values.
-func (c *redisConn) pairs(words ...string) (map[string]string, error) {
+func (c *redisConn) callMap(words ...string) (map[string]string, error) {
 	if err := c.send(words...); err != nil {
 		return nil, err
 	}
-	kind, rest, err := c.line()
+	kind, rest, err := c.readLine()
 	if err != nil {
 		return nil, err
 	}
@@ -184,11 +184,11 @@ func (c *redisConn) pairs(words ...string) (map[string]string, error) {
 	fields := make(map[string]string, n/2)
 	var key string
 	for i := range n {
-		kind, rest, err := c.line()
+		kind, rest, err := c.readLine()
 		if err != nil {
 			return nil, err
 		}
-		text, err := c.text(kind, rest)
+		text, err := c.readString(kind, rest)
 		if err != nil {
 			return nil, err
 		}
@@ -212,10 +212,10 @@ func (c *redisConn) send(words ...string) error {
 }
 
 // readLine reads the first line of a reply or list element, and returns its type byte and the rest.
-func (c *redisConn) line() (kind byte, rest string, err error) {
+func (c *redisConn) readLine() (kind byte, rest string, err error) {
 	line, err := c.r.ReadSlice('\n') // Redis sends no line over 4 KiB
 	if err != nil {
-		return 0, "", known(err, policy.CauseProtocol, notRedis)
+		return 0, "", sanitizeError(err, policy.CauseProtocol, notRedisText)
 	}
 	text := strings.TrimRight(string(line), "\r\n")
 	if text == "" {
@@ -225,7 +225,7 @@ func (c *redisConn) line() (kind byte, rest string, err error) {
 }
 
 // readString completes a simple string, bulk string or error reply whose first line has been read.
-func (c *redisConn) text(kind byte, rest string) (string, error) {
+func (c *redisConn) readString(kind byte, rest string) (string, error) {
 	switch kind {
 	case '+':
 		return rest, nil
@@ -238,7 +238,7 @@ func (c *redisConn) text(kind byte, rest string) (string, error) {
 		}
 		buf := make([]byte, n+2)
 		if _, err := io.ReadFull(c.r, buf); err != nil {
-			return "", known(err, policy.CauseProtocol, notRedis)
+			return "", sanitizeError(err, policy.CauseProtocol, notRedisText)
 		}
 		return string(buf[:n]), nil
 	}
@@ -246,8 +246,8 @@ func (c *redisConn) text(kind byte, rest string) (string, error) {
 }
 
 var (
-	errRedisRefuses = fail(policy.CauseContent, 0, "the server refuses the command (ERR)")
-	errRedisForbids = fail(policy.CauseContent, 0, "permission denied; allow the user PING and INFO (NOPERM)")
+	errRedisRejected     = fail(policy.CauseContent, 0, "the server refuses the command (ERR)")
+	errRedisNoPermission = fail(policy.CauseContent, 0, "permission denied; allow the user PING and INFO (NOPERM)")
 )
 
 // redisError translates an error reply by its first word. It does not quote the server's message.
@@ -261,13 +261,13 @@ func redisError(text string) error {
 	case "WRONGPASS":
 		return fail(policy.CauseContent, 0, "login failed: wrong user or password (WRONGPASS)")
 	case "NOPERM":
-		return errRedisForbids
+		return errRedisNoPermission
 	case "MASTERDOWN":
 		return fail(policy.CauseContent, 0, "it has no link to its primary (MASTERDOWN)")
 	case "DENIED":
 		return fail(policy.CauseContent, 0, "the server is in protected mode and rejects this node's address (DENIED)")
 	case "ERR":
-		return errRedisRefuses
+		return errRedisRejected
 	}
 	return fail(policy.CauseContent, 0, "the server returned an error")
 }

@@ -112,12 +112,12 @@ func (r *References) SetTargets(addresses []string) {
 func (r *References) Abstaining() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.blind()
+	return r.shouldAbstain()
 }
 
 // shouldAbstain implements Abstaining, and clears the standbys' result if anything else replies. The lock must be held.
-func (r *References) blind() bool {
-	if !r.unanswered() {
+func (r *References) shouldAbstain() bool {
+	if !r.allFailed() {
 		r.standbys.tried, r.standbys.failed = time.Time{}, false
 		return false
 	}
@@ -139,7 +139,7 @@ func (r *References) TryStandbys(ctx context.Context) {
 		return
 	}
 	r.mu.Lock()
-	due := r.unanswered() && time.Since(r.standbys.tried) >= ReferenceInterval
+	due := r.allFailed() && time.Since(r.standbys.tried) >= ReferenceInterval
 	r.mu.Unlock()
 	if !due {
 		return
@@ -151,7 +151,7 @@ func (r *References) TryStandbys(ctx context.Context) {
 }
 
 // allFailed reports whether there are targets and all of them failed.
-func (r *References) unanswered() bool {
+func (r *References) allFailed() bool {
 	failed := 0
 	for _, t := range r.targets {
 		if t.ok || !t.tried {
@@ -182,7 +182,7 @@ func (r *References) Run(ctx context.Context) error {
 	ticker := time.NewTicker(ReferenceInterval)
 	defer ticker.Stop()
 	for {
-		r.round(ctx)
+		r.tryAll(ctx)
 		select {
 		case <-ctx.Done():
 			return nil
@@ -192,7 +192,7 @@ func (r *References) Run(ctx context.Context) error {
 }
 
 // tryAll tries every target concurrently and records the results.
-func (r *References) round(ctx context.Context) {
+func (r *References) tryAll(ctx context.Context) {
 	limited, cancel := context.WithTimeout(ctx, ReferenceInterval)
 	defer cancel()
 	r.mu.Lock()
@@ -214,14 +214,14 @@ func (r *References) round(ctx context.Context) {
 	}
 	attempts.Wait()
 	r.TryStandbys(ctx)
-	r.tell()
+	r.logTransition()
 }
 
 // logTransition logs when the vantage starts or stops abstaining.
-func (r *References) tell() {
+func (r *References) logTransition() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	now := r.blind()
+	now := r.shouldAbstain()
 	if now == r.abstaining {
 		return
 	}

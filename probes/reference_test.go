@@ -14,13 +14,13 @@ import (
 
 // fakeNetwork is a dialer without sockets. An address connects if it is true in up, fails if it is false, and hangs if
 // it is missing.
-type network struct {
+type fakeNetwork struct {
 	mu    sync.Mutex
 	up    map[string]bool
 	tries map[string]int
 }
 
-func (n *network) dial(ctx context.Context, _, address string) (net.Conn, error) {
+func (n *fakeNetwork) dial(ctx context.Context, _, address string) (net.Conn, error) {
 	n.mu.Lock()
 	up, known := n.up[address]
 	n.tries[address]++
@@ -37,7 +37,7 @@ func (n *network) dial(ctx context.Context, _, address string) (net.Conn, error)
 	return theirs, nil
 }
 
-func (n *network) set(up bool, addresses ...string) {
+func (n *fakeNetwork) set(up bool, addresses ...string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, a := range addresses {
@@ -45,9 +45,9 @@ func (n *network) set(up bool, addresses ...string) {
 	}
 }
 
-func newReferences(t *testing.T, n *network, cfg ReferencesConfig) *References {
+func newReferences(t *testing.T, n *fakeNetwork, cfg ReferencesConfig) *References {
 	t.Helper()
-	cfg.Rand = fixed(0.5)
+	cfg.Rand = fixedRand(0.5)
 	r, err := NewReferences(cfg)
 	if err != nil {
 		t.Fatal(err)
@@ -57,7 +57,7 @@ func newReferences(t *testing.T, n *network, cfg ReferencesConfig) *References {
 }
 
 // withRunning runs r until f returns. Call it in a synctest bubble.
-func during(t *testing.T, r *References, f func()) {
+func withRunning(t *testing.T, r *References, f func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
@@ -69,7 +69,7 @@ func during(t *testing.T, r *References, f func()) {
 	}
 }
 
-func expect(t *testing.T, r *References, want bool, when string) {
+func wantAbstaining(t *testing.T, r *References, want bool, when string) {
 	t.Helper()
 	synctest.Wait()
 	if got := r.Abstaining(); got != want {
@@ -79,31 +79,31 @@ func expect(t *testing.T, r *References, want bool, when string) {
 
 func TestAbstainsWhenNothingAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := &network{up: map[string]bool{"b:7300": true, "c:7300": true}, tries: map[string]int{}}
+		n := &fakeNetwork{up: map[string]bool{"b:7300": true, "c:7300": true}, tries: map[string]int{}}
 		sampled, ok := 4, 0
 		r := newReferences(t, n, ReferencesConfig{Answers: func() (int, int) { return sampled, ok }})
 		r.SetTargets([]string{"b:7300", "tcp://c:7300"})
-		expect(t, r, false, "before the first attempt")
-		during(t, r, func() {
+		wantAbstaining(t, r, false, "before the first attempt")
+		withRunning(t, r, func() {
 			time.Sleep(2 * time.Second)
-			expect(t, r, false, "the members answer, no endpoint does")
+			wantAbstaining(t, r, false, "the members answer, no endpoint does")
 			n.set(false, "b:7300")
 			time.Sleep(2 * time.Second)
-			expect(t, r, false, "one member answers")
+			wantAbstaining(t, r, false, "one member answers")
 			n.set(false, "c:7300")
 			time.Sleep(2 * time.Second)
-			expect(t, r, true, "nobody answers")
+			wantAbstaining(t, r, true, "nobody answers")
 			ok = 1
-			expect(t, r, false, "one endpoint answers")
+			wantAbstaining(t, r, false, "one endpoint answers")
 			ok = 0
-			expect(t, r, true, "nobody again")
+			wantAbstaining(t, r, true, "nobody again")
 			r.SetTargets([]string{"b:7300", "c:7300", "d:7300"})
-			expect(t, r, false, "a member that was not tried yet")
+			wantAbstaining(t, r, false, "a member that was not tried yet")
 			time.Sleep(3 * time.Second)
-			expect(t, r, true, "the new member hangs")
+			wantAbstaining(t, r, true, "the new member hangs")
 			n.set(true, "d:7300")
 			time.Sleep(3 * time.Second)
-			expect(t, r, false, "the new member answers")
+			wantAbstaining(t, r, false, "the new member answers")
 		})
 		if got := n.tries["b:7300"]; got < 11 || got > 13 {
 			t.Errorf("%d attempts in 12 s", got)
@@ -111,17 +111,17 @@ func TestAbstainsWhenNothingAnswers(t *testing.T) {
 	})
 }
 
-func TestConfiguredReferencesAloneCount(t *testing.T) {
+func TestConfiguredReferencesReplaceDefaults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := &network{up: map[string]bool{"192.0.2.7:443": false, "b:7300": true}, tries: map[string]int{}}
+		n := &fakeNetwork{up: map[string]bool{"192.0.2.7:443": false, "b:7300": true}, tries: map[string]int{}}
 		r := newReferences(t, n, ReferencesConfig{Targets: []string{"tcp://192.0.2.7:443"}, Answers: func() (int, int) { return 5, 5 }})
 		r.SetTargets([]string{"b:7300"})
-		during(t, r, func() {
+		withRunning(t, r, func() {
 			time.Sleep(2 * time.Second)
-			expect(t, r, true, "the configured target fails, whatever else answers")
+			wantAbstaining(t, r, true, "the configured target fails, whatever else answers")
 			n.set(true, "192.0.2.7:443")
 			time.Sleep(time.Second)
-			expect(t, r, false, "it answers")
+			wantAbstaining(t, r, false, "it answers")
 		})
 		if n.tries["b:7300"] != 0 {
 			t.Error("a member was tried although targets are configured")
@@ -129,8 +129,8 @@ func TestConfiguredReferencesAloneCount(t *testing.T) {
 	})
 }
 
-func TestNothingToReferTo(t *testing.T) {
-	n := &network{tries: map[string]int{}}
+func TestAbstainingWithoutReferences(t *testing.T) {
+	n := &fakeNetwork{tries: map[string]int{}}
 	if newReferences(t, n, ReferencesConfig{}).Abstaining() {
 		t.Error("no targets at all, and it abstains")
 	}
@@ -152,16 +152,16 @@ func TestBadReferences(t *testing.T) {
 
 // On a real socket, with the production dialler.
 func TestReferenceOverTCP(t *testing.T) {
-	r, err := NewReferences(ReferencesConfig{Targets: []string{"tcp://" + talk(t, func(net.Conn) {})}})
+	r, err := NewReferences(ReferencesConfig{Targets: []string{"tcp://" + serveTCP(t, func(net.Conn) {})}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.round(t.Context())
+	r.tryAll(t.Context())
 	if r.Abstaining() {
 		t.Error("a listening target did not answer")
 	}
-	r.targets[0].address = closed(t)
-	r.round(t.Context())
+	r.targets[0].address = closedAddr(t)
+	r.tryAll(t.Context())
 	if !r.Abstaining() {
 		t.Error("a closed port answered")
 	}

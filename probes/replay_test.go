@@ -42,7 +42,7 @@ func (c *replayConn) startTLS(alpn ...string) {
 
 func (c *replayConn) send(b []byte) { _, _ = c.Write(b) }
 
-func (c *replayConn) take(n int) []byte {
+func (c *replayConn) readN(n int) []byte {
 	b := make([]byte, n)
 	_, _ = io.ReadFull(c, b)
 	return b
@@ -87,11 +87,11 @@ var replayIdentity struct {
 func (r replayer) run(t *testing.T, script []byte) policy.Sample {
 	t.Helper()
 	id := &replayIdentity
-	id.Do(func() { id.cert, id.pem = identity(t) })
+	id.Do(func() { id.cert, id.pem = newIdentity(t) })
 	var servers sync.WaitGroup
 	var mu sync.Mutex
 	connections := uint64(0)
-	to := target(t, "127.0.0.1:1", r.monitor)
+	to := newTarget(t, "127.0.0.1:1", r.monitor)
 	to.Check.Port, to.Check.Monitor.Timeout = 0, policy.Duration(time.Minute)
 	to.Secret = func(name string) (string, error) {
 		if name == "ca" {
@@ -122,12 +122,12 @@ func (r replayer) run(t *testing.T, script []byte) policy.Sample {
 	}
 	kind := Kinds()[kindOf(to.Check.Monitor)]
 	if r.attempt != nil {
-		kind = timed(r.attempt)
+		kind = newKind(r.attempt)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	var s policy.Sample
-	used := allocated(func() { s = kind(ctx, to); servers.Wait() })
+	used := bytesAllocated(func() { s = kind(ctx, to); servers.Wait() })
 	if used > max(1, connections)*maxAllocation*allocationSlack {
 		t.Errorf("allocated %d MiB for %d connections", used>>20, connections)
 	}
@@ -136,7 +136,7 @@ func (r replayer) run(t *testing.T, script []byte) policy.Sample {
 }
 
 // bytesAllocated returns how many bytes the process allocates while f runs.
-func allocated(f func()) uint64 {
+func bytesAllocated(f func()) uint64 {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	f()
@@ -147,7 +147,7 @@ func allocated(f func()) uint64 {
 // checkFailure fails the test if the probe panicked outside the MySQL driver, hung, or failed without a cause.
 func checkFailure(t *testing.T, s policy.Sample) {
 	t.Helper()
-	_, site, panicked := strings.Cut(s.Error, parserFailed)
+	_, site, panicked := strings.Cut(s.Error, parserPanicPrefix)
 	switch {
 	case panicked && !strings.HasPrefix(site, "mysql."): // the driver trusts the lengths in a result
 		t.Errorf("panic in %s", site)
@@ -158,26 +158,26 @@ func checkFailure(t *testing.T, s policy.Sample) {
 	}
 }
 
-// seed is a script for one of a fuzz target's replayers. A healthy one must pass, which shows that it reaches the end of the probe.
-type seed struct {
+// replaySeed is a script for one of a fuzz target's replayers. A healthy one must pass, which shows that it reaches the end of the probe.
+type replaySeed struct {
 	replayer uint8
 	script   string
 	healthy  bool
 }
 
 // fuzzReplayers fuzzes the scripts of replayers, and checks that each seed has its expected result.
-func fuzzReplayers(f *testing.F, replayers []replayer, seeds ...seed) {
+func fuzzReplayers(f *testing.F, replayers []replayer, seeds ...replaySeed) {
 	old := log.Writer() // net/http logs some violations of HTTP/2
 	log.SetOutput(io.Discard)
 	f.Cleanup(func() { log.SetOutput(old) })
-	known := map[seed]bool{}
+	known := map[replaySeed]bool{}
 	for _, s := range seeds {
 		f.Add(s.replayer, []byte(s.script))
 		known[s] = true
 	}
 	f.Fuzz(func(t *testing.T, which uint8, script []byte) {
 		s := replayers[int(which)%len(replayers)].run(t, script)
-		if known[seed{which, string(script), !s.OK}] {
+		if known[replaySeed{which, string(script), !s.OK}] {
 			t.Errorf("the seed has the wrong verdict: %+v", s)
 		}
 	})

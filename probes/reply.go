@@ -10,17 +10,17 @@ import (
 
 // gotReply reports whether anything came back from the target, which proves that this vantage's network works. s must
 // not have been inverted.
-func replied(s *policy.Sample, m *policy.Monitor) bool {
+func gotReply(s *policy.Sample, m *policy.Monitor) bool {
 	switch s.Cause {
 	case policy.CauseRefused, policy.CauseReset, policy.CauseTLS, policy.CauseCertificate, policy.CauseStatus, policy.CauseContent,
 		policy.CauseProtocol, policy.CauseRole, policy.CauseLag:
 		return true
 	}
-	return s.OK || s.Phases.Connect > 0 && !connectionless(m) // a hanging server's kernel still accepts connections
+	return s.OK || s.Phases.Connect > 0 && !isConnectionless(m) // a hanging server's kernel still accepts connections
 }
 
 // isConnectionless reports whether a monitor probes over UDP or ICMP.
-func connectionless(m *policy.Monitor) bool {
+func isConnectionless(m *policy.Monitor) bool {
 	return m.ICMP != nil || m.UDP != nil || m.DNS != nil && m.DNS.Protocol != "tcp"
 }
 
@@ -35,12 +35,12 @@ func (p *Prober) AnyReplies(ctx context.Context, checks []policy.Check) bool {
 	var found atomic.Bool
 	var attempts sync.WaitGroup
 	for _, c := range checks {
-		if !connectionless(&c.Monitor) {
-			c.Monitor = policy.Monitor{TCP: &policy.TCPCheck{Port: portOf(&c.Monitor)}}
+		if !isConnectionless(&c.Monitor) {
+			c.Monitor = policy.Monitor{TCP: &policy.TCPCheck{Port: monitorTCPPort(&c.Monitor)}}
 		}
 		c.Monitor.Timeout = policy.Duration(ReferenceInterval)
 		attempts.Go(func() {
-			if s := p.attempt(ctx, c, nil); replied(&s, &c.Monitor) {
+			if s := p.rawSample(ctx, c, nil); gotReply(&s, &c.Monitor) {
 				found.Store(true)
 				cancel()
 			}
@@ -50,8 +50,8 @@ func (p *Prober) AnyReplies(ctx context.Context, checks []policy.Check) bool {
 	return found.Load()
 }
 
-// portOf returns the TCP port of a monitor that has its defaults.
-func portOf(m *policy.Monitor) int {
+// monitorTCPPort returns the TCP port of a monitor that has its defaults.
+func monitorTCPPort(m *policy.Monitor) int {
 	switch {
 	case m.HTTP != nil:
 		return m.HTTP.Port

@@ -23,13 +23,13 @@ func (p *Prober) SetChecks(checks []policy.Check) {
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	old, works := p.order, p.works
-	for _, w := range works {
-		w.tasks = nil // jobs that get no tasks back are dropped
+	old, oldJobs := p.tasks, p.jobs
+	for _, j := range oldJobs {
+		j.tasks = nil // jobs that get no tasks back are dropped
 	}
-	p.order, p.works = make([]*task, len(checks)), make(map[workKey]*work, len(works))
-	p.answers, p.schedule = answers{}, p.schedule[:0]
-	var fresh []*work
+	p.tasks, p.jobs = make([]*task, len(checks)), make(map[jobKey]*job, len(oldJobs))
+	p.replies, p.schedule = replyCounts{}, p.schedule[:0]
+	var fresh []*job
 	for i, c := range checks {
 		for len(old) > 0 && old[0].check.ID < c.ID {
 			old = old[1:]
@@ -39,47 +39,47 @@ func (p *Prober) SetChecks(checks []policy.Check) {
 			t = old[0]
 		}
 		t.check = c
-		p.order[i] = t
-		key := keyOf(&c)
-		w, shared := p.works[key]
+		p.tasks[i] = t
+		key := jobKeyOf(&c)
+		j, shared := p.jobs[key]
 		switch {
 		case shared:
-		case works[key] != nil:
-			w = works[key]
-			p.take(w)
+		case oldJobs[key] != nil:
+			j = oldJobs[key]
+			p.addJob(j)
 		default:
-			w = &work{key: key, invert: c.Monitor.Invert}
+			j = &job{key: key, invert: c.Monitor.Invert}
 			if c.Monitor.Confirm > 0 {
-				w.confirm = new(confirmation)
+				j.confirm = new(confirmation)
 			}
-			p.take(w)
-			fresh = append(fresh, w)
+			p.addJob(j)
+			fresh = append(fresh, j)
 		}
-		if t.work == nil && !w.next.IsZero() { // a new check waits no longer than it would in a new job
-			w.next = time.Time{}
-			fresh = append(fresh, w)
+		if t.job == nil && !j.next.IsZero() { // a new check waits no longer than it would in a new job
+			j.next = time.Time{}
+			fresh = append(fresh, j)
 		}
-		t.work, w.tasks = w, append(w.tasks, t)
+		t.job, j.tasks = j, append(j.tasks, t)
 	}
-	p.extras.index(p.order)
+	p.confirms.index(p.tasks)
 	p.spread(fresh, time.Now())
 	heap.Init(&p.schedule)
 	signal(p.wake)
 }
 
 // addJob adds a job to the schedule and the reply counts. The caller restores the heap order.
-func (p *Prober) take(w *work) {
-	p.works[w.key] = w
-	p.schedule = append(p.schedule, w)
-	p.answers.add(w, 1)
+func (p *Prober) addJob(j *job) {
+	p.jobs[j.key] = j
+	p.schedule = append(p.schedule, j)
+	p.replies.add(j, 1)
 }
 
 // spread schedules the first probes of jobs. Jobs with the same interval each get an equal slice of it, in an order
 // that differs between nodes, and a random time within the slice. This gives full jitter without bursts.
-func (p *Prober) spread(list []*work, now time.Time) {
-	list = hurry(list, now)
-	order := func(w *work) uint64 { return scatter(w.key.revision ^ p.cfg.Boot) }
-	slices.SortFunc(list, func(a, b *work) int {
+func (p *Prober) spread(list []*job, now time.Time) {
+	list = scheduleStandIns(list, now)
+	order := func(j *job) uint64 { return mixBits(j.key.revision ^ p.cfg.Boot) }
+	slices.SortFunc(list, func(a, b *job) int {
 		return cmp.Or(cmp.Compare(a.key.Interval, b.key.Interval), cmp.Compare(order(a), order(b)), cmp.Compare(a.key.Timeout, b.key.Timeout))
 	})
 	for len(list) > 0 {
@@ -88,13 +88,13 @@ func (p *Prober) spread(list []*work, now time.Time) {
 			n++
 		}
 		interval := time.Duration(list[0].key.Interval)
-		for i, w := range list[:n] {
+		for i, j := range list[:n] {
 			share := (float64(i) + p.cfg.Rand()) / float64(n)
-			w.next, w.settles = now.Add(time.Duration(share*float64(min(interval, maxPhase)))), 0
-			if interval > maxPhase {
-				w.settles = share
-			} else if wait, ok := w.untilPhase(now); ok {
-				w.next = now.Add(wait)
+			j.next, j.spreadShare = now.Add(time.Duration(share*float64(min(interval, maxFirstDelay)))), 0
+			if interval > maxFirstDelay {
+				j.spreadShare = share
+			} else if wait, ok := j.untilPhase(now); ok {
+				j.next = now.Add(wait)
 			}
 		}
 		list = list[n:]
@@ -103,22 +103,22 @@ func (p *Prober) spread(list []*work, now time.Time) {
 
 // scheduleStandIns schedules the jobs of stand-ins as soon as MaxExtraRate allows, but within their interval, and
 // returns the other jobs.
-func hurry(list []*work, now time.Time) (others []*work) {
+func scheduleStandIns(list []*job, now time.Time) (others []*job) {
 	var wait time.Duration
-	for _, w := range list {
-		if !slices.ContainsFunc(w.tasks, func(t *task) bool { return t.check.StandIn }) {
-			others = append(others, w)
+	for _, j := range list {
+		if !slices.ContainsFunc(j.tasks, func(t *task) bool { return t.check.StandIn }) {
+			others = append(others, j)
 			continue
 		}
-		w.next, w.settles = now.Add(wait%time.Duration(w.key.Interval)), 0
+		j.next, j.spreadShare = now.Add(wait%time.Duration(j.key.Interval)), 0
 		wait += time.Second / MaxExtraRate
 	}
 	return others
 }
 
 // untilPhase returns the time from t to the job's next wall-clock phase. ok is false if it has no phase.
-func (w *work) untilPhase(t time.Time) (wait time.Duration, ok bool) {
-	phase, interval := int64(w.tasks[0].check.Phase), int64(w.key.Interval)
+func (j *job) untilPhase(t time.Time) (wait time.Duration, ok bool) {
+	phase, interval := int64(j.tasks[0].check.Phase), int64(j.key.Interval)
 	if phase == 0 {
 		return 0, false
 	}
@@ -126,7 +126,7 @@ func (w *work) untilPhase(t time.Time) (wait time.Duration, ok bool) {
 }
 
 // mixBits is MurmurHash3's finalizer, which maps similar inputs to unrelated outputs.
-func scatter(x uint64) uint64 {
+func mixBits(x uint64) uint64 {
 	x ^= x >> 33
 	x *= 0xff51afd7ed558ccd
 	x ^= x >> 33
@@ -138,11 +138,11 @@ func scatter(x uint64) uint64 {
 func (p *Prober) Run(ctx context.Context) error {
 	var running sync.WaitGroup
 	defer running.Wait()
-	p.begin()
+	p.resetSchedule()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
-		due, wait := p.due(time.Now())
+		due, wait := p.takeDue(time.Now())
 		for _, d := range due {
 			select {
 			case p.slots <- struct{}{}:
@@ -151,7 +151,7 @@ func (p *Prober) Run(ctx context.Context) error {
 			}
 			running.Go(func() {
 				defer func() { <-p.slots }()
-				p.probe(ctx, d)
+				p.runProbe(ctx, d)
 			})
 		}
 		if len(due) > 0 {
@@ -169,19 +169,19 @@ func (p *Prober) Run(ctx context.Context) error {
 
 // resetSchedule prepares the schedule for Run. Overdue jobs get a new random phase, or they would all be probed at
 // once.
-func (p *Prober) begin() {
+func (p *Prober) resetSchedule() {
 	now := time.Now()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	var overdue []*work
-	p.extras.queue = nil
-	for _, w := range p.schedule {
-		w.running = false
-		if w.confirm != nil {
-			*w.confirm = confirmation{}
+	var overdue []*job
+	p.confirms.queue = nil
+	for _, j := range p.schedule {
+		j.running = false
+		if j.confirm != nil {
+			*j.confirm = confirmation{}
 		}
-		if w.next.Before(now) {
-			overdue = append(overdue, w)
+		if j.next.Before(now) {
+			overdue = append(overdue, j)
 		}
 	}
 	p.spread(overdue, now)
@@ -189,8 +189,8 @@ func (p *Prober) begin() {
 }
 
 // dueProbe is a probe that is ready to start, with a copy of its check from the time of scheduling.
-type start struct {
-	work  *work
+type dueProbe struct {
+	job   *job
 	check policy.Check
 	at    int64 // when it was scheduled, in nanoseconds from Prober.Base
 	extra bool  // a confirmation probe, outside the schedule
@@ -200,27 +200,27 @@ type start struct {
 //
 // A job's probes are whole intervals apart. A prober that has fallen behind skips probes instead of catching up in a
 // burst.
-func (p *Prober) due(now time.Time) (list []start, wait time.Duration) {
+func (p *Prober) takeDue(now time.Time) (list []dueProbe, wait time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	at := int64(now.Sub(p.base))
 	for len(p.schedule) > 0 && !p.schedule[0].next.After(now) {
-		w := p.schedule[0]
-		missed := w.advance(now)
+		j := p.schedule[0]
+		missed := j.advance(now)
 		heap.Fix(&p.schedule, 0)
-		if missed || w.running {
+		if missed || j.running {
 			p.metrics.skipped.Inc()
 		}
-		if w.running {
+		if j.running {
 			continue
 		}
-		check := &w.tasks[0].check
-		if w.confirm == nil || w.confirm.Scheduled(at, &check.Monitor, w.need()) {
-			w.running = true
-			list = append(list, start{work: w, check: *check, at: at})
+		check := &j.tasks[0].check
+		if j.confirm == nil || j.confirm.Scheduled(at, &check.Monitor, j.failuresNeeded()) {
+			j.running = true
+			list = append(list, dueProbe{job: j, check: *check, at: at})
 		}
-		if w.confirm != nil {
-			p.enqueue(w, now) // its allowance of extra probes is renewed
+		if j.confirm != nil {
+			p.enqueueExtra(j, now) // its allowance of extra probes is renewed
 		}
 	}
 	list, wait = p.dueExtras(list, now)
@@ -231,36 +231,36 @@ func (p *Prober) due(now time.Time) (list []start, wait time.Duration) {
 }
 
 // advance schedules the job's next probe after now, and reports whether any were skipped.
-func (w *work) advance(now time.Time) (missed bool) {
-	interval := max(time.Duration(w.key.Interval), time.Millisecond)
-	if w.settles > 0 {
+func (j *job) advance(now time.Time) (missed bool) {
+	interval := max(time.Duration(j.key.Interval), time.Millisecond)
+	if j.spreadShare > 0 {
 		// First probes fall within maxFirstDelay; later ones spread over the whole interval.
-		w.next = w.next.Add(time.Duration(w.settles * float64(interval-maxPhase)))
-		w.settles = 0
-		if w.next.After(now) {
+		j.next = j.next.Add(time.Duration(j.spreadShare * float64(interval-maxFirstDelay)))
+		j.spreadShare = 0
+		if j.next.After(now) {
 			return false
 		}
 	}
-	left := now.Sub(w.next) / interval
-	w.next = w.next.Add((left + 1) * interval)
+	left := now.Sub(j.next) / interval
+	j.next = j.next.Add((left + 1) * interval)
 	// If the phase or the wall clock has moved, catch up with it, but never by stretching a gap.
-	if wait, ok := w.untilPhase(now); ok {
-		if off := (w.next.Sub(now) - wait).Abs() % interval; min(off, interval-off) > interval/100 && wait > 0 {
-			w.next = now.Add(wait)
+	if wait, ok := j.untilPhase(now); ok {
+		if off := (j.next.Sub(now) - wait).Abs() % interval; min(off, interval-off) > interval/100 && wait > 0 {
+			j.next = now.Add(wait)
 		}
 	}
 	return left > 0
 }
 
 // schedule is a heap of jobs, ordered by the time of their next probe.
-type schedule []*work
+type schedule []*job
 
 func (s schedule) Len() int           { return len(s) }
 func (s schedule) Less(i, j int) bool { return s[i].next.Before(s[j].next) }
 func (s schedule) Swap(i, j int)      { s[i], s[j] = s[j], s[i] }
 
 // Push implements heap.Interface. It is unused, because SetChecks builds the whole heap at once.
-func (s *schedule) Push(w any) { *s = append(*s, w.(*work)) }
+func (s *schedule) Push(w any) { *s = append(*s, w.(*job)) }
 
 // Pop implements heap.Interface.
 func (s *schedule) Pop() any {

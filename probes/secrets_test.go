@@ -17,26 +17,26 @@ import (
 )
 
 // recordingServer is a test server that records everything it receives.
-type listener struct {
+type recordingServer struct {
 	cert tls.Certificate
 	mu   sync.Mutex
 	text strings.Builder
 }
 
 // received returns all bytes received so far, after decryption.
-func (l *listener) heard() string {
+func (l *recordingServer) received() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.String()
 }
 
 // recordingConn copies everything read from a connection to its recordingServer.
-type heardConn struct {
+type recordingConn struct {
 	net.Conn
-	l *listener
+	l *recordingServer
 }
 
-func (c heardConn) Read(b []byte) (int, error) {
+func (c recordingConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	c.l.mu.Lock()
 	defer c.l.mu.Unlock()
@@ -44,12 +44,12 @@ func (c heardConn) Read(b []byte) (int, error) {
 	return n, err
 }
 
-func (l *listener) secure(c net.Conn) net.Conn {
-	return heardConn{tls.Server(c, &tls.Config{Certificates: []tls.Certificate{l.cert}}), l}
+func (l *recordingServer) startTLS(c net.Conn) net.Conn {
+	return recordingConn{tls.Server(c, &tls.Config{Certificates: []tls.Certificate{l.cert}}), l}
 }
 
 // mysql acts as a MySQL 8 server that asks for the password itself, as it does for a user who is not in its cache.
-func (l *listener) mysql(c net.Conn) {
+func (l *recordingServer) mysql(c net.Conn) {
 	send := func(c net.Conn, number byte, body []byte) {
 		_, _ = c.Write(append([]byte{byte(len(body)), byte(len(body) >> 8), 0, number}, body...))
 	}
@@ -68,10 +68,10 @@ func (l *listener) mysql(c net.Conn) {
 	binary.LittleEndian.PutUint16(hello[26:], capabilities>>16)
 	hello = append(hello, make([]byte, 10)...)
 	send(c, 0, append(hello, "ijklmnopqrst\x00caching_sha2_password\x00"...))
-	c = heardConn{c, l}
+	c = recordingConn{c, l}
 	number, body := read(c)
 	if len(body) == 32 { // a TLS request
-		c = l.secure(c.(heardConn).Conn)
+		c = l.startTLS(c.(recordingConn).Conn)
 		number, _ = read(c)
 	}
 	send(c, number+1, []byte{1, 4})
@@ -93,8 +93,8 @@ func (l *listener) mysql(c net.Conn) {
 }
 
 // redis and web accept any credential.
-func (l *listener) redis(c net.Conn) {
-	c = l.secure(c)
+func (l *recordingServer) redis(c net.Conn) {
+	c = l.startTLS(c)
 	for r := bufio.NewReader(c); ; {
 		line, err := r.ReadString('\n')
 		if err != nil {
@@ -106,8 +106,8 @@ func (l *listener) redis(c net.Conn) {
 	}
 }
 
-func (l *listener) web(c net.Conn) {
-	c = l.secure(c)
+func (l *recordingServer) web(c net.Conn) {
+	c = l.startTLS(c)
 	if _, err := http.ReadRequest(bufio.NewReader(c)); err == nil {
 		_, _ = io.WriteString(c, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
 	}
@@ -119,36 +119,38 @@ func (l *listener) web(c net.Conn) {
 func TestNoPasswordWithoutAValidCertificate(t *testing.T) {
 	password := &policy.SecretRef{Secret: "pw"}
 	for name, c := range map[string]struct {
-		with func(*listener, net.Conn)
+		with func(*recordingServer, net.Conn)
 		m    policy.Monitor
 		sent bool // the credential is sent if the certificate is valid
 	}{
-		"mysql, tls: require": {(*listener).mysql, policy.Monitor{MySQL: &policy.DatabaseCheck{User: "u", Password: password, TLS: policy.TLSRequire, SNI: "www.example.com"}}, true},
-		"mysql, tls: disable": {(*listener).mysql, policy.Monitor{MySQL: &policy.DatabaseCheck{User: "u", Password: password, TLS: policy.TLSDisable}}, false},
-		"redis, tls: require": {(*listener).redis, policy.Monitor{Redis: &policy.RedisCheck{Password: password, TLS: policy.TLSRequire, SNI: "www.example.com"}}, true},
-		"cassandra, tls: require": {func(l *listener, c net.Conn) { cassandra(peertest.Password, 0, make(chan string, 1))(l.secure(c)) },
+		"mysql, tls: require": {(*recordingServer).mysql, policy.Monitor{MySQL: &policy.DatabaseCheck{User: "u", Password: password, TLS: policy.TLSRequire, SNI: "www.example.com"}}, true},
+		"mysql, tls: disable": {(*recordingServer).mysql, policy.Monitor{MySQL: &policy.DatabaseCheck{User: "u", Password: password, TLS: policy.TLSDisable}}, false},
+		"redis, tls: require": {(*recordingServer).redis, policy.Monitor{Redis: &policy.RedisCheck{Password: password, TLS: policy.TLSRequire, SNI: "www.example.com"}}, true},
+		"cassandra, tls: require": {func(l *recordingServer, c net.Conn) {
+			cassandraMock(peertest.Password, 0, make(chan string, 1))(l.startTLS(c))
+		},
 			policy.Monitor{Cassandra: &policy.CassandraCheck{User: "u", Password: password, TLS: policy.TLSRequire, SNI: "www.example.com"}}, true},
-		"https, insecure": {(*listener).web, policy.Monitor{HTTPS: &policy.HTTPCheck{Authorization: password, Insecure: true, SNI: "www.example.com"}}, true},
+		"https, insecure": {(*recordingServer).web, policy.Monitor{HTTPS: &policy.HTTPCheck{Authorization: password, Insecure: true, SNI: "www.example.com"}}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			cert, roots := certificate(t, time.Hour)
-			l := &listener{cert: cert}
-			to := target(t, talk(t, func(conn net.Conn) { c.with(l, conn) }), c.m)
+			cert, roots := newCertificate(t, time.Hour)
+			l := &recordingServer{cert: cert}
+			to := newTarget(t, serveTCP(t, func(conn net.Conn) { c.with(l, conn) }), c.m)
 			to.Secret = func(string) (string, error) { return peertest.Password, nil }
-			if s := once(t, to); !s.Refused || !strings.Contains(s.Error, "not probed") || !strings.Contains(s.Error, "password") && !strings.Contains(s.Error, "authorization") {
+			if s := probeOnce(t, to); !s.Refused || !strings.Contains(s.Error, "not probed") || !strings.Contains(s.Error, "password") && !strings.Contains(s.Error, "authorization") {
 				t.Errorf("%+v", s)
 			}
-			if text := l.heard(); strings.Contains(text, peertest.Password) {
+			if text := l.received(); strings.Contains(text, peertest.Password) {
 				t.Errorf("it was told: %q", text)
 			}
 			if !c.sent {
 				return
 			}
 			to.Roots = roots
-			if s := once(t, to); s.Refused {
+			if s := probeOnce(t, to); s.Refused {
 				t.Errorf("the certificate is valid: %+v", s)
 			}
-			if text := l.heard(); !strings.Contains(text, peertest.Password) {
+			if text := l.received(); !strings.Contains(text, peertest.Password) {
 				t.Errorf("it was not told: %q", text)
 			}
 		})

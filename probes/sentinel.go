@@ -14,11 +14,11 @@ import (
 
 // sentinelPoll queries Redis Sentinels concurrently with the probe of a server. The probe does not wait for slow ones
 // once the majority is clear.
-type sentinels struct {
-	n      int
-	votes  chan sentinelVote // buffered for all votes
-	cancel context.CancelFunc
-	asked  sync.WaitGroup
+type sentinelPoll struct {
+	n       int
+	votes   chan sentinelVote // buffered for all votes
+	cancel  context.CancelFunc
+	queries sync.WaitGroup
 }
 
 // sentinelVote identifies the server that one Sentinel considers the primary.
@@ -30,8 +30,8 @@ type sentinelVote struct {
 }
 
 // pollSentinels starts to query all Sentinels concurrently. The Guard applies to each, as to any other target.
-func (t *Target) askSentinels(ctx context.Context, c *policy.Sentinels) *sentinels {
-	s := &sentinels{n: len(c.Addresses), votes: make(chan sentinelVote, len(c.Addresses))}
+func (t *Target) pollSentinels(ctx context.Context, c *policy.Sentinels) *sentinelPoll {
+	s := &sentinelPoll{n: len(c.Addresses), votes: make(chan sentinelVote, len(c.Addresses))}
 	end := time.Now().Add(time.Minute)
 	if deadline, ok := ctx.Deadline(); ok { // leave time for the server's own replies
 		end = time.Now().Add(time.Until(deadline) * 3 / 4)
@@ -40,14 +40,14 @@ func (t *Target) askSentinels(ctx context.Context, c *policy.Sentinels) *sentine
 	for host, port := range c.Places() {
 		one := *t
 		one.Trace, one.Check.Host, one.Check.Port = new(Trace), host, 0
-		s.asked.Go(func() {
+		s.queries.Go(func() {
 			var vote sentinelVote
-			err := contain(func() (err error) {
-				vote, err = one.askSentinel(ctx, port, c)
+			err := catchPanic(func() (err error) {
+				vote, err = one.querySentinel(ctx, port, c)
 				return err
 			})
 			if err != nil {
-				f := one.failed("sentinel", err)
+				f := one.explainAndCount("sentinel", err)
 				if ctx.Err() != nil || f.cause == policy.CauseTimeout { // their timeout is shorter than the monitor's
 					f.text = "no answer in time"
 				}
@@ -60,20 +60,20 @@ func (t *Target) askSentinels(ctx context.Context, c *policy.Sentinels) *sentine
 }
 
 // querySentinel asks one Sentinel which server is the primary.
-func (t *Target) askSentinel(ctx context.Context, port int, c *policy.Sentinels) (vote sentinelVote, err error) {
-	if err := t.trust(c.TLSTrust); err != nil {
+func (t *Target) querySentinel(ctx context.Context, port int, c *policy.Sentinels) (vote sentinelVote, err error) {
+	if err := t.loadTrust(c.TLSTrust); err != nil {
 		return vote, err
 	}
-	r, err := t.redis(ctx, port, c.User, c.Password, c.TLS, "")
+	r, err := t.dialRedis(ctx, port, c.User, c.Password, c.TLS, "")
 	if err != nil {
 		return vote, err
 	}
 	defer r.close()
-	master, err := r.pairs("SENTINEL", "MASTER", c.Master)
-	if errors.Is(err, errRedisForbids) {
+	master, err := r.callMap("SENTINEL", "MASTER", c.Master)
+	if errors.Is(err, errRedisNoPermission) {
 		return vote, fail(policy.CauseContent, 0, "permission denied; allow +sentinel|master (NOPERM)")
 	}
-	if errors.Is(err, errRedisRefuses) {
+	if errors.Is(err, errRedisRejected) {
 		return vote, fail(policy.CauseContent, 0, "it does not know %q, or is not a Sentinel", c.Master)
 	}
 	if err != nil {
@@ -90,9 +90,9 @@ func (t *Target) askSentinel(ctx context.Context, port int, c *policy.Sentinels)
 // confirmPrimary reports whether a majority of all Sentinels consider the server the primary. It returns their epoch if
 // so, and the reason if not. It also matches by run ID, because Sentinels may reach the server at another address than
 // the probe does.
-func (s *sentinels) decide(t *Target, runID string) (is bool, epoch uint64, why string) {
+func (s *sentinelPoll) confirmPrimary(t *Target, runID string) (confirmed bool, epoch uint64, why string) {
 	began := time.Now()
-	defer func() { t.Trace.aside += time.Since(began) }()
+	defer func() { t.Trace.excluded += time.Since(began) }()
 	yes, no := 0, 0
 	var failed error
 	for 2*yes <= s.n && 2*no < s.n {
@@ -117,7 +117,7 @@ func (s *sentinels) decide(t *Target, runID string) (is bool, epoch uint64, why 
 }
 
 // stop cancels the outstanding queries and waits for them.
-func (s *sentinels) end() {
+func (s *sentinelPoll) stop() {
 	s.cancel()
-	s.asked.Wait()
+	s.queries.Wait()
 }

@@ -39,11 +39,11 @@ func TestRedisSentinels(t *testing.T) {
 	addresses, stop := startSentinels(t, 3, primary)
 	m := redisMonitor("observe", 0)
 	m.Redis.Sentinels = &policy.Sentinels{Master: "cache", Addresses: addresses}
-	cluster := clusterOf("sentinel cache")
+	cluster := clusterID("sentinel cache")
 	await := func(port int, want policy.Standing) {
 		t.Helper()
 		peertest.Await(t, "the server's standing", func() error {
-			s := at(t, port, m)
+			s := probePeer(t, port, m)
 			if want.Term != 0 { // a failed election also raises the epoch
 				want.Term = max(want.Term, s.Standing.Term)
 			}
@@ -56,17 +56,17 @@ func TestRedisSentinels(t *testing.T) {
 	await(primary, policy.Standing{Role: policy.RolePrimary, Decided: true, Cluster: cluster})
 	await(replica, policy.Standing{Role: policy.RoleReplica, Cluster: cluster})
 	peertest.Await(t, "the Sentinels know each other and the replica", func() error {
-		to := peer(t, primary, m)
+		to := peerTarget(t, primary, m)
 		to.Trace = new(Trace)
 		for i, a := range addresses {
 			_, port, _ := strings.Cut(a, ":")
 			n, _ := strconv.Atoi(port)
 			to.Check.Host, to.Check.Port = peertest.Host, 0
-			r, err := to.redis(t.Context(), n, "", nil, policy.TLSDisable, "")
+			r, err := to.dialRedis(t.Context(), n, "", nil, policy.TLSDisable, "")
 			if err != nil {
 				return err
 			}
-			master, err := r.pairs("SENTINEL", "MASTER", "cache")
+			master, err := r.callMap("SENTINEL", "MASTER", "cache")
 			r.close()
 			if err != nil || master["num-slaves"] != "1" || master["num-other-sentinels"] != "2" {
 				return fmt.Errorf("Sentinel %d: %v %v", i, master, err)
@@ -81,16 +81,16 @@ func TestRedisSentinels(t *testing.T) {
 		s()
 	}
 	await(replica, policy.Standing{Role: policy.RolePrimary, Cluster: cluster})
-	to := peer(t, replica, m)
+	to := peerTarget(t, replica, m)
 	to.Trace = new(Trace)
-	wantOK(t, once(t, to))
+	wantOK(t, probeOnce(t, to))
 	if want := "primary: not confirmed by a majority of its Sentinels; one of them: connection refused"; to.Trace.Status != want {
 		t.Errorf("%q, want %q", to.Trace.Status, want)
 	}
 	m.Redis.Sentinels = &policy.Sentinels{Master: "other", Addresses: addresses[2:]}
-	to = peer(t, replica, m)
+	to = peerTarget(t, replica, m)
 	to.Trace = new(Trace)
-	wantOK(t, once(t, to))
+	wantOK(t, probeOnce(t, to))
 	if want := `primary: not confirmed by a majority of its Sentinels; one of them: it does not know "other", or is not a Sentinel`; to.Trace.Status != want {
 		t.Errorf("%q, want %q", to.Trace.Status, want)
 	}
@@ -102,13 +102,13 @@ func TestSentinelsUnderTheGuard(t *testing.T) {
 	m := redisMonitor("observe", 0)
 	m.Interval, m.Timeout = policy.Duration(2*time.Second), policy.Duration(time.Second)
 	for address, want := range map[string]string{
-		"192.168.7.7":       "refused: 192.168.7.7 is private; add it to probing.allow in the node's configuration",
-		talk(t, waitClosed): "one of them: no answer in time",
+		"192.168.7.7":           "refused: 192.168.7.7 is private; add it to probing.allow in the node's configuration",
+		serveTCP(t, waitClosed): "one of them: no answer in time",
 	} {
 		m.Redis.Sentinels = &policy.Sentinels{Master: "cache", Addresses: []string{address}}
-		to := peer(t, primary, m)
+		to := peerTarget(t, primary, m)
 		to.Trace = new(Trace)
-		if s := once(t, to); !s.OK || s.Standing.Decided || !strings.HasSuffix(to.Trace.Status, want) {
+		if s := probeOnce(t, to); !s.OK || s.Standing.Decided || !strings.HasSuffix(to.Trace.Status, want) {
 			t.Errorf("%+v %q, want %q", s, to.Trace.Status, want)
 		}
 	}

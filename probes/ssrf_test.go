@@ -18,13 +18,13 @@ import (
 )
 
 // fakeResolver answers each lookup of a name with the next of its address lists, and then repeats the last one.
-type names struct {
-	mu    sync.Mutex
-	table map[string][][]netip.Addr
-	asked map[string]int // look-ups of A records by name
+type fakeResolver struct {
+	mu      sync.Mutex
+	table   map[string][][]netip.Addr
+	lookups map[string]int // look-ups of A records by name
 }
 
-func (n *names) resolver() *net.Resolver {
+func (n *fakeResolver) resolver() *net.Resolver {
 	return &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
 		ours, theirs := net.Pipe() // a stream, so messages have a length prefix
 		go func() {
@@ -36,7 +36,7 @@ func (n *names) resolver() *net.Resolver {
 	}}
 }
 
-func (n *names) answer(c net.Conn) error {
+func (n *fakeResolver) answer(c net.Conn) error {
 	var size [2]byte
 	if _, err := io.ReadFull(c, size[:]); err != nil {
 		return err
@@ -56,9 +56,9 @@ func (n *names) answer(c net.Conn) error {
 		m.RCode = dnsmessage.RCodeNameError
 	}
 	n.mu.Lock()
-	turn := min(n.asked[q.Name.String()], len(lists)-1)
+	turn := min(n.lookups[q.Name.String()], len(lists)-1)
 	if ok && q.Type == dnsmessage.TypeA {
-		n.asked[q.Name.String()]++
+		n.lookups[q.Name.String()]++
 		for _, a := range lists[turn] {
 			m.Answers = append(m.Answers, dnsmessage.Resource{
 				Header: dnsmessage.ResourceHeader{Name: q.Name, Type: q.Type, Class: q.Class}, Body: &dnsmessage.AResource{A: a.As4()},
@@ -75,7 +75,7 @@ func (n *names) answer(c net.Conn) error {
 	return err
 }
 
-func addrs(list ...string) []netip.Addr {
+func parseAddrs(list ...string) []netip.Addr {
 	var out []netip.Addr
 	for _, a := range list {
 		out = append(out, netip.MustParseAddr(a))
@@ -86,12 +86,12 @@ func addrs(list ...string) []netip.Addr {
 // No spelling of a target reaches loopback unless the node's operator allows it (S-16).
 func TestNoProbeReachesLoopback(t *testing.T) {
 	hits := new(atomic.Int32)
-	at := serve(t, func(http.ResponseWriter, *http.Request) { hits.Add(1) })
-	n := &names{asked: map[string]int{}, table: map[string][][]netip.Addr{
-		"loop.test.":  {addrs("127.0.0.1")},
-		"mixed.test.": {addrs("127.0.0.1", "127.0.0.2")},
+	at := serveHTTP(t, func(http.ResponseWriter, *http.Request) { hits.Add(1) })
+	n := &fakeResolver{lookups: map[string]int{}, table: map[string][][]netip.Addr{
+		"loop.test.":  {parseAddrs("127.0.0.1")},
+		"mixed.test.": {parseAddrs("127.0.0.1", "127.0.0.2")},
 	}}
-	for _, m := range []policy.Monitor{httpCheck, {HTTPS: &policy.HTTPCheck{Insecure: true}}, {TCP: &policy.TCPCheck{}}} {
+	for _, m := range []policy.Monitor{defaultHTTPMonitor, {HTTPS: &policy.HTTPCheck{Insecure: true}}, {TCP: &policy.TCPCheck{}}} {
 		for _, c := range []struct {
 			host    string
 			refused bool // otherwise any failure will do
@@ -103,10 +103,10 @@ func TestNoProbeReachesLoopback(t *testing.T) {
 			{"2130706433", false}, {"0x7f000001", false}, {"0x7f.1", false}, {"017700000001", false}, {"0177.0.0.1", false}, {"127.1", false},
 			{"127.0.0.1.", false}, {"[::1]", false}, {"127.0.0.1@192.0.2.1", false}, {"127.0.0.1#x", false}, {"127.0.0.1%00", false},
 		} {
-			to := target(t, at, m)
+			to := newTarget(t, at, m)
 			to.Guard = Guard{}
 			to.Check.Host, to.Resolver = c.host, n.resolver()
-			if s := once(t, to); s.OK || s.Error == "" || c.refused && !s.Refused {
+			if s := probeOnce(t, to); s.OK || s.Error == "" || c.refused && !s.Refused {
 				t.Errorf("%s of %s: %+v", kindOf(m), c.host, s)
 			}
 		}
@@ -116,10 +116,10 @@ func TestNoProbeReachesLoopback(t *testing.T) {
 	}
 }
 
-func TestRefusalSaysWhatToDo(t *testing.T) {
-	to := target(t, closed(t), httpCheck)
+func TestGuardErrorGivesAdvice(t *testing.T) {
+	to := newTarget(t, closedAddr(t), defaultHTTPMonitor)
 	to.Guard = Guard{}
-	if s := once(t, to); s.Error != "refused: 127.0.0.1 is loopback; add it to probing.allow in the node's configuration" {
+	if s := probeOnce(t, to); s.Error != "refused: 127.0.0.1 is loopback; add it to probing.allow in the node's configuration" {
 		t.Errorf("%q", s.Error)
 	}
 }
@@ -128,22 +128,22 @@ func TestRefusalSaysWhatToDo(t *testing.T) {
 // Guard checks that answer.
 func TestRebinding(t *testing.T) {
 	hits := new(atomic.Int32)
-	at := serve(t, func(http.ResponseWriter, *http.Request) { hits.Add(1) })
-	n := &names{asked: map[string]int{}, table: map[string][][]netip.Addr{"rebind.test.": {addrs("127.0.0.2"), addrs("127.0.0.1")}}}
-	to := target(t, at, httpCheck)
+	at := serveHTTP(t, func(http.ResponseWriter, *http.Request) { hits.Add(1) })
+	n := &fakeResolver{lookups: map[string]int{}, table: map[string][][]netip.Addr{"rebind.test.": {parseAddrs("127.0.0.2"), parseAddrs("127.0.0.1")}}}
+	to := newTarget(t, at, defaultHTTPMonitor)
 	to.Guard = Guard{Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0.2/32")}} // where nothing listens
 	to.Check.Host, to.Resolver = "rebind.test", n.resolver()
-	if s := once(t, to); s.OK || s.Refused {
+	if s := probeOnce(t, to); s.OK || s.Refused {
 		t.Errorf("while the address was allowed: %+v", s)
 	}
 	n.mu.Lock()
-	first := n.asked["rebind.test."]
+	first := n.lookups["rebind.test."]
 	n.mu.Unlock()
 	if first != 1 {
 		t.Errorf("%d look-ups in one probe", first)
 	}
 	to.Check.Monitor.Timeout = policy.Duration(20 * time.Second)
-	if s := once(t, to); !s.Refused {
+	if s := probeOnce(t, to); !s.Refused {
 		t.Errorf("after it turned to a forbidden one: %+v", s)
 	}
 	if hits.Load() != 0 {
@@ -153,19 +153,19 @@ func TestRebinding(t *testing.T) {
 
 // If only some addresses of a name are allowed, the result depends on those.
 func TestOneAllowedAddressIsEnough(t *testing.T) {
-	at := serve(t, func(http.ResponseWriter, *http.Request) {})
-	n := &names{asked: map[string]int{}, table: map[string][][]netip.Addr{"two.test.": {addrs("127.0.0.2", "127.0.0.1")}}}
+	at := serveHTTP(t, func(http.ResponseWriter, *http.Request) {})
+	n := &fakeResolver{lookups: map[string]int{}, table: map[string][][]netip.Addr{"two.test.": {parseAddrs("127.0.0.2", "127.0.0.1")}}}
 	one := Guard{Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}}
-	to := target(t, at, httpCheck)
+	to := newTarget(t, at, defaultHTTPMonitor)
 	to.Guard = one
 	to.Check.Host, to.Resolver = "two.test", n.resolver()
-	wantOK(t, once(t, to))
+	wantOK(t, probeOnce(t, to))
 
-	to = target(t, closed(t), httpCheck)
+	to = newTarget(t, closedAddr(t), defaultHTTPMonitor)
 	to.Guard = one
 	to.Check.Host, to.Resolver = "two.test", n.resolver()
-	wantError(t, once(t, to), "no allowed address of two.test responds")
+	wantError(t, probeOnce(t, to), "no allowed address of two.test responds")
 
 	to.Check.Host = "missing.test"
-	wantError(t, once(t, to), "no address for missing.test")
+	wantError(t, probeOnce(t, to), "no address for missing.test")
 }

@@ -8,9 +8,9 @@ import (
 )
 
 // replicationState is the role and lag that a database server reports.
-type standing struct {
+type replicationState struct {
 	policy.Standing        // without Lagging, which checkRole derives
-	why             string // why a non-replica is read-only, a replica's lag is unknown, or a primary is unconfirmed
+	reason          string // why a non-replica is read-only, a replica's lag is unknown, or a primary is unconfirmed
 	stopped         error  // set if a replica is not replicating
 	lag             time.Duration
 	lagKnown        bool
@@ -18,11 +18,11 @@ type standing struct {
 
 // checkRole records a server's replication state in the trace, and returns an error unless it meets the monitor's role
 // and lag limit.
-func (t *Target) judge(s standing, role string, maxLag policy.Duration) error {
+func (t *Target) checkRole(s replicationState, role string, maxLag policy.Duration) error {
 	t.Trace.Standing, t.Trace.Status = s.Standing, s.Role
 	switch s.Role {
 	case "":
-		t.Trace.Status = s.why
+		t.Trace.Status = s.reason
 	case policy.RoleReplica:
 		lag := policy.LagUnknown
 		if s.lagKnown {
@@ -31,19 +31,19 @@ func (t *Target) judge(s standing, role string, maxLag policy.Duration) error {
 		t.Trace.Lag, t.Trace.Standing.Lagging = lag, !s.lagKnown || maxLag != 0 && lag > maxLag
 		t.Trace.Status += ", " + policy.LagText(lag)
 	}
-	if s.Role != "" && s.why != "" {
-		t.Trace.Status += ": " + s.why
+	if s.Role != "" && s.reason != "" {
+		t.Trace.Status += ": " + s.reason
 	}
-	return s.judge(role, maxLag)
+	return s.check(role, maxLag)
 }
 
 // check returns an error unless s has the wanted role and, if a replica is wanted, a lag within maxLag.
-func (s standing) judge(role string, maxLag policy.Duration) error {
+func (s replicationState) check(role string, maxLag policy.Duration) error {
 	switch {
 	case role == policy.RolePrimary && s.Role == policy.RoleReplica:
 		return fail(policy.CauseRole, 0, "is a replica, expected the primary")
 	case role == policy.RolePrimary && s.Role == "":
-		return fail(policy.CauseRole, 0, "%s, expected the primary", s.why)
+		return fail(policy.CauseRole, 0, "%s, expected the primary", s.reason)
 	case role == policy.RoleReplica && s.Role != policy.RoleReplica:
 		return fail(policy.CauseRole, 0, "is a primary, expected a replica")
 	case role == policy.RoleReplica && s.stopped != nil:
@@ -51,7 +51,7 @@ func (s standing) judge(role string, maxLag policy.Duration) error {
 	case role != policy.RoleReplica || maxLag == 0:
 		return nil
 	case !s.lagKnown:
-		return fail(policy.CauseLag, 0, "lag not known: %s", s.why)
+		return fail(policy.CauseLag, 0, "lag not known: %s", s.reason)
 	case s.lag > time.Duration(maxLag):
 		return fail(policy.CauseLag, 0, "lag %v, limit %v", s.lag.Round(100*time.Millisecond), maxLag)
 	}
@@ -59,7 +59,7 @@ func (s standing) judge(role string, maxLag policy.Duration) error {
 }
 
 // clusterID hashes a string that all members of a database cluster share. It returns 0 for "".
-func clusterOf(shared string) uint64 {
+func clusterID(shared string) uint64 {
 	if shared == "" {
 		return 0
 	}

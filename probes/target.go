@@ -32,12 +32,12 @@ type Target struct {
 	// PEMs caches parsed certificates between probes. If it is nil, each probe parses them again.
 	PEMs *PEMs
 
-	prober      *Prober          // holds the findings of other probes; may be nil
-	authorities string           // the secret that Roots came from, if any
-	identity    *tls.Certificate // nil: none
-	unsure      func() error     // verifies the certificate of the last handshake
-	pins        []publicKey      // if any, they replace Roots and the name check
-	stage       handshakeStage
+	prober     *Prober          // holds the findings of other probes; may be nil
+	caSecret   string           // the secret that Roots came from, if any
+	clientCert *tls.Certificate // nil: none
+	verifyPeer func() error     // verifies the certificate of the last handshake
+	pins       []publicKey      // if any, they replace Roots and the name check
+	stage      handshakeStage
 
 	// connect replaces the network in fuzz tests.
 	connect func(port int) net.Conn
@@ -45,11 +45,11 @@ type Target struct {
 
 // requireVerifiedServer returns an error if the server's certificate is invalid, even if the monitor does not require a
 // valid one. Call it before sending a credential over TLS. Both arguments go into the message.
-func (t *Target) mayTell(what, instead string) error {
-	if t.unsure() == nil {
+func (t *Target) requireVerifiedServer(credential, advice string) error {
+	if t.verifyPeer() == nil {
 		return nil
 	}
-	return refuse("not probed: the server's certificate is not valid, so %s was not sent; %s", what, instead)
+	return notSent("not probed: the server's certificate is not valid, so %s was not sent; %s", credential, advice)
 }
 
 // Kind is the probe function for one kind of monitor. It makes one attempt on a new connection, returns when ctx is
@@ -59,20 +59,20 @@ type Kind func(ctx context.Context, t Target) policy.Sample
 // Kinds returns all probe functions, by their key in a monitor.
 func Kinds() map[string]Kind {
 	return map[string]Kind{
-		"http":      timed(probeHTTP),
-		"https":     timed(probeHTTPS),
-		"tcp":       timed(probeTCP),
-		"tls":       timed(probeTLS),
-		"icmp":      timed(probeICMP),
-		"dns":       timed(probeDNS),
-		"grpc":      timed(probeGRPC),
-		"udp":       timed(probeUDP),
-		"postgres":  timed(probePostgres),
-		"mysql":     timed(probeMySQL),
-		"redis":     timed(probeRedis),
-		"cassandra": timed(probeCassandra),
-		"mongodb":   timed(probeMongoDB),
-		"exec":      timed(probeExec),
+		"http":      newKind(probeHTTP),
+		"https":     newKind(probeHTTPS),
+		"tcp":       newKind(probeTCP),
+		"tls":       newKind(probeTLS),
+		"icmp":      newKind(probeICMP),
+		"dns":       newKind(probeDNS),
+		"grpc":      newKind(probeGRPC),
+		"udp":       newKind(probeUDP),
+		"postgres":  newKind(probePostgres),
+		"mysql":     newKind(probeMySQL),
+		"redis":     newKind(probeRedis),
+		"cassandra": newKind(probeCassandra),
+		"mongodb":   newKind(probeMongoDB),
+		"exec":      newKind(probeExec),
 	}
 }
 
@@ -81,24 +81,24 @@ func kindOf(m policy.Monitor) string { return m.Kind() }
 
 // newKind wraps a probe function as a Kind, which loads the TLS settings, times the probe, recovers from panics and
 // builds the sample.
-func timed(probe func(context.Context, *Target) error) Kind {
+func newKind(probe func(context.Context, *Target) error) Kind {
 	return func(ctx context.Context, t Target) policy.Sample {
 		if t.Trace == nil {
 			t.Trace = new(Trace)
 		}
 		start := time.Now()
-		err := t.trust(t.Check.Monitor.Trust())
+		err := t.loadTrust(t.Check.Monitor.Trust())
 		if err == nil {
-			err = contain(func() error { return probe(ctx, &t) })
+			err = catchPanic(func() error { return probe(ctx, &t) })
 		}
-		s := policy.Sample{OK: err == nil, Took: policy.Duration(time.Since(start) - t.Trace.aside)}
-		t.Trace.into(&s)
+		s := policy.Sample{OK: err == nil, Took: policy.Duration(time.Since(start) - t.Trace.excluded)}
+		t.Trace.copyTo(&s)
 		if err != nil {
-			s.Refused = ours(err)
+			s.Refused = isLocalError(err)
 			if !s.Refused && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 				err = ctx.Err() // report the timeout, not the closed connection
 			}
-			f := t.failed(kindOf(t.Check.Monitor), err)
+			f := t.explainAndCount(kindOf(t.Check.Monitor), err)
 			s.Cause, s.Detail, s.Error = f.cause, f.detail, f.text
 		}
 		return s
@@ -106,17 +106,17 @@ func timed(probe func(context.Context, *Target) error) Kind {
 }
 
 // isLocalError reports whether err is caused by this node, and so implies nothing about the target.
-func ours(err error) bool {
-	var r *refusal
+func isLocalError(err error) bool {
+	var r *notSentError
 	return errors.As(err, &r) || errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
 }
 
 // port returns the endpoint's own port, or monitorPort if it has none.
-func (t *Target) port(monitors int) int {
+func (t *Target) port(monitorPort int) int {
 	if t.Check.Port != 0 {
 		return t.Check.Port
 	}
-	return monitors
+	return monitorPort
 }
 
 func (t *Target) resolver() *net.Resolver {
@@ -128,7 +128,7 @@ func (t *Target) resolver() *net.Resolver {
 
 // resolveAllowed returns the first address of the check's host that the Guard allows, for probes that do not dial. The
 // caller must not resolve the name again.
-func (t *Target) resolve(ctx context.Context, port int) (netip.Addr, error) {
+func (t *Target) resolveAllowed(ctx context.Context, port int) (netip.Addr, error) {
 	start := time.Now()
 	list, err := t.resolver().LookupNetIP(ctx, "ip", t.Check.Host)
 	if err != nil {
@@ -150,23 +150,23 @@ func (t *Target) resolve(ctx context.Context, port int) (netip.Addr, error) {
 
 // openSecret returns the value of a credential, or "" if ref is nil. It hides Secret's error, which might contain the
 // value.
-func (t *Target) open(ref *policy.SecretRef) (string, error) {
+func (t *Target) openSecret(ref *policy.SecretRef) (string, error) {
 	if ref == nil {
 		return "", nil
 	}
 	if t.Secret == nil {
-		return "", refuse("not probed: this node cannot decrypt secrets")
+		return "", notSent("not probed: this node cannot decrypt secrets")
 	}
 	value, err := t.Secret(ref.Secret)
 	if err != nil {
-		return "", refuse("not probed: secret %q cannot be opened; set it again", ref.Secret)
+		return "", notSent("not probed: secret %q cannot be opened; set it again", ref.Secret)
 	}
 	return value, nil
 }
 
 // expandService replaces "{service}" in text with the service's name, and converts the result to ASCII. A wildcard
 // label becomes "meridian-probe".
-func (t *Target) expand(text string) string {
+func (t *Target) expandService(text string) string {
 	service := strings.TrimSuffix(t.Check.Service, ".")
 	if rest, ok := strings.CutPrefix(service, "*."); ok {
 		service = "meridian-probe." + rest

@@ -62,17 +62,17 @@ func (t *Target) tlsConfig(name string, verify bool) *tls.Config {
 				return fail(policy.CauseTLS, 0, "the server has no certificate")
 			}
 			t.Trace.TLSExpiry, t.stage = s.PeerCertificates[0].NotAfter, max(t.stage, certificateSeen)
-			t.unsure = sync.OnceValue(func() error { return t.verify(s.PeerCertificates, name) })
+			t.verifyPeer = sync.OnceValue(func() error { return t.verifyChain(s.PeerCertificates, name) })
 			if !verify {
 				return nil
 			}
-			return t.unsure()
+			return t.verifyPeer()
 		},
 	}
 	cfg.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 		t.stage = certificateRequested
 		// Send it whichever CAs the server lists, because a rejection then gives a clearer error.
-		return cmp.Or(t.identity, new(tls.Certificate)), nil
+		return cmp.Or(t.clientCert, new(tls.Certificate)), nil
 	}
 	if t.Check.Monitor.LegacyTLS() {
 		t.allowLegacy(cfg)
@@ -87,13 +87,13 @@ func handshakeError(err error) error {
 	if !strings.HasPrefix(text, "tls: ") || strings.ContainsAny(text, `"`) || strings.Contains(text, "x509") {
 		text = "the TLS handshake failed"
 	}
-	return known(err, policy.CauseTLS, text)
+	return sanitizeError(err, policy.CauseTLS, text)
 }
 
 // serverName returns the name for SNI and verification: sni, else host, else the check's host. It removes any port.
 func (t *Target) serverName(sni, host string) string {
 	for _, name := range []string{sni, host} {
-		if name = t.expand(name); name == "" {
+		if name = t.expandService(name); name == "" {
 			continue
 		}
 		if h, _, err := net.SplitHostPort(name); err == nil {

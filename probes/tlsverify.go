@@ -12,10 +12,10 @@ import (
 )
 
 // verifyChain checks a server's certificates against the monitor's pins, or else against its CAs and name.
-func (t *Target) verify(chain []*x509.Certificate, name string) error {
+func (t *Target) verifyChain(chain []*x509.Certificate, name string) error {
 	leaf := chain[0]
 	if t.pins != nil {
-		if t.pinned(leaf.PublicKey) {
+		if t.isPinned(leaf.PublicKey) {
 			return nil
 		}
 		return fail(policy.CauseCertificate, 0, "the server's certificate is not pinned; add it to secret %q", t.Check.Monitor.Pin().Secret)
@@ -29,15 +29,15 @@ func (t *Target) verify(chain []*x509.Certificate, name string) error {
 		}
 		leaf = &named
 	}
-	between := x509.NewCertPool()
+	intermediates := x509.NewCertPool()
 	for _, c := range chain[1:] {
-		between.AddCert(c)
+		intermediates.AddCert(c)
 	}
-	_, err := leaf.Verify(x509.VerifyOptions{DNSName: name, Roots: t.Roots, Intermediates: between})
+	_, err := leaf.Verify(x509.VerifyOptions{DNSName: name, Roots: t.Roots, Intermediates: intermediates})
 	return err
 }
 
-func (t *Target) pinned(key crypto.PublicKey) bool {
+func (t *Target) isPinned(key crypto.PublicKey) bool {
 	return slices.ContainsFunc(t.pins, func(pin publicKey) bool { return pin.Equal(key) })
 }
 
@@ -49,7 +49,7 @@ func commonNameOnly(c *x509.Certificate) bool {
 // allowLegacy extends cfg for legacyTLS. RC4 and 3DES stay off.
 func (t *Target) allowLegacy(cfg *tls.Config) {
 	cfg.MinVersion, cfg.Renegotiation = tls.VersionTLS10, tls.RenegotiateOnceAsClient
-	if t.identity != nil {
+	if t.clientCert != nil {
 		// Under TLS 1.3, a server that wants the certificate only for some paths needs post-handshake
 		// authentication, which crypto/tls lacks.
 		cfg.MaxVersion = tls.VersionTLS12
@@ -82,20 +82,20 @@ func (t *Target) adviseTLS(text string) string {
 		return "tls: the server asks for renegotiation, usually to get a client certificate; set legacyTLS: true"
 	case version && !legacy:
 		return "tls: the server supports neither TLS 1.2 nor 1.3; upgrade it, or set legacyTLS: true"
-	case version && t.identity != nil:
+	case version && t.clientCert != nil:
 		return "tls: no version in common; legacyTLS with a clientCertificate offers only TLS 1.0 to 1.2"
 	case refused && t.stage == helloSent && !legacy:
 		return "tls: the server refuses our cipher suites or sni; if it needs RSA key exchange, set legacyTLS: true"
 	case refused && t.stage == helloSent:
 		return "tls: the server refuses our cipher suites or sni; enable ECDHE at the server, or check sni"
-	case t.stage == certificateRequested && t.identity == nil && (refused || text == "tls: certificate required" || text == "tls: bad certificate"):
+	case t.stage == certificateRequested && t.clientCert == nil && (refused || text == "tls: certificate required" || text == "tls: bad certificate"):
 		return "tls: the server requires a client certificate; set clientCertificate"
 	}
 	return text
 }
 
 // describeHostnameError returns the message for a certificate that is not valid for the requested name.
-func (t *Target) wrongName(e x509.HostnameError) string {
+func (t *Target) describeHostnameError(e x509.HostnameError) string {
 	switch m := &t.Check.Monitor; {
 	case !commonNameOnly(e.Certificate) || m.LegacyTLS():
 		return "certificate is not valid for " + e.Host + "; set sni to a name in the certificate"

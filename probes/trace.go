@@ -25,5 +25,5 @@ type Trace struct {
 	Lag      policy.Duration // of a replica
 
 	connected time.Time
-	aside     time.Duration // time spent waiting for other things, excluded from the latency
+	excluded  time.Duration // time spent waiting for other things, excluded from the latency
 }

@@ -13,38 +13,38 @@ import (
 )
 
 // loadTrust loads the CAs, pins and client certificate that a monitor names into t.
-func (t *Target) trust(m policy.TLSTrust) error {
+func (t *Target) loadTrust(m policy.TLSTrust) error {
 	if m.CA != nil {
-		text, err := t.open(m.CA)
+		text, err := t.openSecret(m.CA)
 		if err != nil {
 			return err
 		}
-		parsed := t.PEMs.read(text)
+		parsed := t.PEMs.parse(text)
 		if parsed.roots == nil {
-			return refuse("not probed: secret %q contains no certificate; store the CA certificates in it as PEM", m.CA.Secret)
+			return notSent("not probed: secret %q contains no certificate; store the CA certificates in it as PEM", m.CA.Secret)
 		}
-		t.Roots, t.authorities = parsed.roots, m.CA.Secret
+		t.Roots, t.caSecret = parsed.roots, m.CA.Secret
 	}
 	if pin := t.Check.Monitor.Pin(); pin != nil {
-		text, err := t.open(pin)
+		text, err := t.openSecret(pin)
 		if err != nil {
 			return err
 		}
-		if t.pins = t.PEMs.read(text).keys; t.pins == nil {
-			return refuse("not probed: secret %q contains no certificate or public key; store the servers' own in it as PEM", pin.Secret)
+		if t.pins = t.PEMs.parse(text).keys; t.pins == nil {
+			return notSent("not probed: secret %q contains no certificate or public key; store the servers' own in it as PEM", pin.Secret)
 		}
 	}
-	t.identity = nil
+	t.clientCert = nil
 	if m.ClientCertificate != nil {
-		text, err := t.open(m.ClientCertificate)
+		text, err := t.openSecret(m.ClientCertificate)
 		if err != nil {
 			return err
 		}
-		parsed := t.PEMs.read(text)
+		parsed := t.PEMs.parse(text)
 		if parsed.identity == nil {
-			return refuse("not probed: secret %q needs a certificate and its key, both as unencrypted PEM", m.ClientCertificate.Secret)
+			return notSent("not probed: secret %q needs a certificate and its key, both as unencrypted PEM", m.ClientCertificate.Secret)
 		}
-		t.identity = parsed.identity
+		t.clientCert = parsed.identity
 	}
 	return nil
 }
@@ -67,10 +67,10 @@ type parsedPEM struct {
 type publicKey interface{ Equal(crypto.PublicKey) bool }
 
 // maxCachedPEMs limits the cache. It is emptied when it would grow larger.
-const maxPEMs = 1000
+const maxCachedPEMs = 1000
 
 // parse returns the parsed text, from the cache if possible. A nil p caches nothing.
-func (p *PEMs) read(text string) parsedPEM {
+func (p *PEMs) parse(text string) parsedPEM {
 	if p == nil {
 		return parsePEM(text)
 	}
@@ -84,7 +84,7 @@ func (p *PEMs) read(text string) parsedPEM {
 	found = parsePEM(text)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.parsed == nil || len(p.parsed) >= maxPEMs {
+	if p.parsed == nil || len(p.parsed) >= maxCachedPEMs {
 		p.parsed = map[[sha256.Size]byte]parsedPEM{}
 	}
 	p.parsed[key] = found

@@ -26,9 +26,9 @@ import (
 )
 
 // newIdentity returns a self-signed certificate, and the PEM text of it and its key.
-func identity(t testing.TB) (tls.Certificate, string) {
+func newIdentity(t testing.TB) (tls.Certificate, string) {
 	t.Helper()
-	cert, _ := certificate(t, time.Hour)
+	cert, _ := newCertificate(t, time.Hour)
 	key, err := x509.MarshalPKCS8PrivateKey(cert.PrivateKey)
 	if err != nil {
 		t.Fatal(err)
@@ -38,8 +38,8 @@ func identity(t testing.TB) (tls.Certificate, string) {
 }
 
 // Each kind of probe with TLS trusts its monitor's CA, and presents its client certificate.
-func TestOwnAuthorityAndClientCertificate(t *testing.T) {
-	cert, text := identity(t)
+func TestPrivateCAAndClientCertificate(t *testing.T) {
+	cert, text := newIdentity(t)
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(text))
 	both := &tls.Config{Certificates: []tls.Certificate{cert}, ClientCAs: roots, ClientAuth: tls.RequireAndVerifyClientCert, MaxVersion: tls.VersionTLS12} // under TLS 1.2 the handshake itself fails
@@ -66,14 +66,14 @@ func TestOwnAuthorityAndClientCertificate(t *testing.T) {
 			"tls":   {web.Listener.Addr().String(), policy.Monitor{TLS: &policy.TLSCheck{SNI: "www.example.com", TLSTrust: own}}},
 			"grpc":  {l.Addr().String(), policy.Monitor{GRPC: &policy.GRPCCheck{TLS: true, SNI: "www.example.com", TLSTrust: own}}},
 		} {
-			to := target(t, c.at, c.m)
+			to := newTarget(t, c.at, c.m)
 			to.Secret = func(string) (string, error) { return text, nil }
-			s := once(t, to)
+			s := probeOnce(t, to)
 			switch {
 			case own.CA != nil && own.ClientCertificate != nil:
 				wantOK(t, s)
 			case own.CA == nil:
-				wantError(t, s, unknownAuthority)
+				wantError(t, s, unknownAuthorityText)
 			case s.OK || !strings.HasPrefix(s.Error, "tls: "):
 				t.Errorf("%s without a certificate: %+v", kind, s)
 			}
@@ -82,8 +82,8 @@ func TestOwnAuthorityAndClientCertificate(t *testing.T) {
 }
 
 // PEM is accepted with byte-order marks, CRLF, indentation, and in any order.
-func TestPEMAsPeopleSaveIt(t *testing.T) {
-	_, text := identity(t)
+func TestPEMFormatVariants(t *testing.T) {
+	_, text := newIdentity(t)
 	cert, key, _ := strings.Cut(text, "-----BEGIN PRIVATE KEY-----")
 	key = "-----BEGIN PRIVATE KEY-----" + key
 	for _, text := range []string{"\ufeff" + cert + "\ufeff" + key, key + cert, strings.ReplaceAll(text, "\n", "\r\n"), "  " + strings.ReplaceAll(text, "\n", "\n  ")} {
@@ -94,8 +94,8 @@ func TestPEMAsPeopleSaveIt(t *testing.T) {
 }
 
 // A secret without the required PEM blocks means that the probe is not sent, rather than that the target is down.
-func TestWhatIsNoCertificate(t *testing.T) {
-	_, whole := identity(t)
+func TestInvalidPEMSecrets(t *testing.T) {
+	_, whole := newIdentity(t)
 	cert, key, _ := strings.Cut(whole, "-----BEGIN PRIVATE KEY-----")
 	ref := &policy.SecretRef{Secret: "pem"}
 	for _, c := range []struct {
@@ -106,10 +106,10 @@ func TestWhatIsNoCertificate(t *testing.T) {
 		{policy.TLSTrust{ClientCertificate: ref}, cert, `not probed: secret "pem" needs a certificate and its key, both as unencrypted PEM`},
 		{policy.TLSTrust{ClientCertificate: ref}, key, `not probed: secret "pem" needs a certificate and its key, both as unencrypted PEM`},
 	} {
-		to := target(t, closed(t), policy.Monitor{TLS: &policy.TLSCheck{TLSTrust: c.own}})
+		to := newTarget(t, closedAddr(t), policy.Monitor{TLS: &policy.TLSCheck{TLSTrust: c.own}})
 		to.Secret, to.PEMs = func(string) (string, error) { return c.text, nil }, new(PEMs)
 		for range 2 { // the second time it is cached
-			if s := once(t, to); !s.Refused || !strings.HasPrefix(c.want, strings.TrimSuffix(s.Error, "...")) {
+			if s := probeOnce(t, to); !s.Refused || !strings.HasPrefix(c.want, strings.TrimSuffix(s.Error, "...")) {
 				t.Errorf("%+v", s)
 			}
 		}
@@ -118,16 +118,16 @@ func TestWhatIsNoCertificate(t *testing.T) {
 
 // PostgreSQL and Redis servers that require client certificates can be probed.
 func TestDatabasesWithClientCertificates(t *testing.T) {
-	_, text := identity(t)
+	_, text := newIdentity(t)
 	ref := &policy.SecretRef{Secret: "pem"}
 	own := policy.TLSTrust{CA: ref, ClientCertificate: ref}
 	probe := func(port int, m policy.Monitor) policy.Sample {
 		t.Helper()
-		to := peer(t, port, m)
+		to := peerTarget(t, port, m)
 		to.Secret = func(name string) (string, error) {
 			return map[string]string{"pw": peertest.Password, "pem": text}[name], nil
 		}
-		return once(t, to)
+		return probeOnce(t, to)
 	}
 	t.Run("postgres", func(t *testing.T) {
 		server := peertest.Postgres(t)

@@ -13,7 +13,7 @@ import (
 // probeUDP sends one datagram and checks the first reply.
 func probeUDP(ctx context.Context, t *Target) error {
 	c := t.Check.Monitor.UDP
-	send, good, err := datagrams(c)
+	send, accept, err := parseUDPCheck(c)
 	if err != nil {
 		return err
 	}
@@ -22,7 +22,7 @@ func probeUDP(ctx context.Context, t *Target) error {
 		return err
 	}
 	defer conn.Close()
-	defer cutAtEnd(ctx, conn)()
+	defer closeOnDone(ctx, conn)()
 	if _, err := conn.Write(send); err != nil {
 		return err
 	}
@@ -33,14 +33,14 @@ func probeUDP(ctx context.Context, t *Target) error {
 		return err
 	}
 	t.Trace.FirstByte = time.Since(sent)
-	if !good(buf[:n]) {
+	if !accept(buf[:n]) {
 		return fail(policy.CauseContent, 0, "the response does not match")
 	}
 	return nil
 }
 
 // parseUDPCheck returns the datagram to send, and a function that reports whether a reply is acceptable.
-func datagrams(c *policy.UDPCheck) (send []byte, good func([]byte) bool, err error) {
+func parseUDPCheck(c *policy.UDPCheck) (send []byte, accept func([]byte) bool, err error) {
 	send, expect := []byte(c.Send), []byte(c.Expect)
 	if c.SendHex != "" {
 		send, err = hex.DecodeString(c.SendHex)
@@ -49,14 +49,14 @@ func datagrams(c *policy.UDPCheck) (send []byte, good func([]byte) bool, err err
 		expect, err = hex.DecodeString(c.ExpectHex)
 	}
 	if err != nil {
-		return nil, nil, refuse("not probed: the monitor's hexadecimal digits are not valid")
+		return nil, nil, notSent("not probed: the monitor's hexadecimal digits are not valid")
 	}
 	if c.Matches == "" {
 		return send, func(b []byte) bool { return bytes.Contains(b, expect) }, nil
 	}
 	re, err := regexp.Compile(c.Matches)
 	if err != nil {
-		return nil, nil, refuse("not probed: the monitor's regular expression is not valid")
+		return nil, nil, notSent("not probed: the monitor's regular expression is not valid")
 	}
 	return send, re.Match, nil
 }

@@ -79,18 +79,18 @@ func TestProxySQLMock(t *testing.T) {
 		want    policy.Standing
 		fails   string
 	}{
-		"the primary": {map[string][][]string{mysqlSelf: is, "SHOW ALL REPLICAS STATUS": {{"Slave_IO_Running"}}}, policy.Standing{Role: policy.RolePrimary}, ""},
-		"a replica": {map[string][][]string{mysqlSelf: is, "SHOW ALL REPLICAS STATUS": {
+		"the primary": {map[string][][]string{mysqlVariablesQuery: is, "SHOW ALL REPLICAS STATUS": {{"Slave_IO_Running"}}}, policy.Standing{Role: policy.RolePrimary}, ""},
+		"a replica": {map[string][][]string{mysqlVariablesQuery: is, "SHOW ALL REPLICAS STATUS": {
 			{"Connection_name", "Slave_IO_Running", "Slave_SQL_Running", "Seconds_Behind_Master"}, {"eu", "Yes", "Yes", "0"}}}, policy.Standing{Role: policy.RoleReplica}, ""},
 		"nobody": {nil, policy.Standing{}, "ProxySQL cannot reach any backend"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := once(t, target(t, talk(t, mysqlMock(9001, "Max connect timeout reached while reaching hostgroup 0 after 10000ms", c.results)), policy.Monitor{MySQL: &policy.DatabaseCheck{User: "probe", TLS: policy.TLSDisable, Role: policy.RoleObserve}}))
+			s := probeOnce(t, newTarget(t, serveTCP(t, mysqlMock(9001, "Max connect timeout reached while reaching hostgroup 0 after 10000ms", c.results)), policy.Monitor{MySQL: &policy.DatabaseCheck{User: "probe", TLS: policy.TLSDisable, Role: policy.RoleObserve}}))
 			if c.fails != "" {
 				wantError(t, s, c.fails)
 				return
 			}
-			wantStanding(t, s, c.want)
+			wantReplication(t, s, c.want)
 		})
 	}
 }
@@ -115,16 +115,16 @@ func TestRDSMock(t *testing.T) {
 			for k, v := range c.is {
 				rows = append(rows, []string{k, v})
 			}
-			c.shows[mysqlSelf] = rows
-			m := mysqlMock(mysqlDenied, denied, c.shows)
-			wantStanding(t, once(t, target(t, talk(t, m), policy.Monitor{MySQL: &policy.DatabaseCheck{User: "probe", TLS: policy.TLSDisable, Role: policy.RoleObserve}})), want)
+			c.shows[mysqlVariablesQuery] = rows
+			m := mysqlMock(mysqlAccessDenied, denied, c.shows)
+			wantReplication(t, probeOnce(t, newTarget(t, serveTCP(t, m), policy.Monitor{MySQL: &policy.DatabaseCheck{User: "probe", TLS: policy.TLSDisable, Role: policy.RoleObserve}})), want)
 		}
 	}
 }
 
 // The mock of a secure CockroachDB node has a private CA, and reports its health without a login.
 func TestCockroachDBMock(t *testing.T) {
-	cert, text := identity(t)
+	cert, text := newIdentity(t)
 	ready := true
 	node := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/health" || r.URL.Query().Get("ready") != "1" || !ready {
@@ -135,17 +135,17 @@ func TestCockroachDBMock(t *testing.T) {
 	node.TLS = &tls.Config{Certificates: []tls.Certificate{cert}}
 	node.StartTLS()
 	defer node.Close()
-	to := target(t, node.Listener.Addr().String(), policy.Monitor{HTTPS: &policy.HTTPCheck{
+	to := newTarget(t, node.Listener.Addr().String(), policy.Monitor{HTTPS: &policy.HTTPCheck{
 		Path: "/health?ready=1", SNI: "www.example.com", TLSTrust: policy.TLSTrust{CA: &policy.SecretRef{Secret: "ca"}}}})
 	to.Secret = func(string) (string, error) { return text, nil }
-	wantOK(t, once(t, to))
+	wantOK(t, probeOnce(t, to))
 	ready = false
-	wantError(t, once(t, to), "status 503, expected 200")
+	wantError(t, probeOnce(t, to), "status 503, expected 200")
 }
 
 // The mock of an S3-compatible store selects buckets by host name, and allows unsigned reads only of public ones.
 func TestObjectStoreMock(t *testing.T) {
-	cert, text := identity(t)
+	cert, text := newIdentity(t)
 	store := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.Host + r.URL.Path {
 		case "public.s3.example.com/alive":
@@ -165,10 +165,10 @@ func TestObjectStoreMock(t *testing.T) {
 	}{
 		{"public", 200, ""}, {"private", 200, "status 403, expected 200"}, {"private", 403, ""}, {"none", 403, "status 404, expected 403"},
 	} {
-		to := target(t, store.Listener.Addr().String(), policy.Monitor{HTTPS: &policy.HTTPCheck{Host: c.bucket + ".s3.example.com", Path: "/alive", SNI: "www.example.com",
+		to := newTarget(t, store.Listener.Addr().String(), policy.Monitor{HTTPS: &policy.HTTPCheck{Host: c.bucket + ".s3.example.com", Path: "/alive", SNI: "www.example.com",
 			Status: policy.Statuses(c.status), TLSTrust: policy.TLSTrust{CA: &policy.SecretRef{Secret: "ca"}}}})
 		to.Secret = func(string) (string, error) { return text, nil }
-		if s := once(t, to); c.fails != "" {
+		if s := probeOnce(t, to); c.fails != "" {
 			wantError(t, s, c.fails)
 		} else {
 			wantOK(t, s)
@@ -222,12 +222,12 @@ func TestYugabyteDBMock(t *testing.T) {
 		return [][]string{{"1"}}
 	})
 	for role, want := range map[string]policy.Standing{"": {}, policy.RolePrimary: {Role: policy.RolePrimary}, policy.RoleObserve: {Role: policy.RolePrimary}} {
-		wantStanding(t, once(t, target(t, talk(t, node), policy.Monitor{Postgres: &policy.DatabaseCheck{User: "probe", TLS: policy.TLSDisable, Role: role}})), want)
+		wantReplication(t, probeOnce(t, newTarget(t, serveTCP(t, node), policy.Monitor{Postgres: &policy.DatabaseCheck{User: "probe", TLS: policy.TLSDisable, Role: role}})), want)
 	}
 }
 
 // The first transaction after an idle period counts as lag only if it is still not replayed a moment later.
-func TestFirstTransactionAfterAQuietTimeMock(t *testing.T) {
+func TestLagAfterIdlePeriodMock(t *testing.T) {
 	for later, want := range map[string]policy.Standing{"0": {Role: policy.RoleReplica, Term: 1}, "1500.1": {Role: policy.RoleReplica, Lagging: true, Term: 1}} {
 		m := postgresMock(func(query string) [][]string {
 			if strings.Contains(query, "pg_sleep") {
@@ -236,6 +236,6 @@ func TestFirstTransactionAfterAQuietTimeMock(t *testing.T) {
 			return [][]string{{"t", "off"}, {"1500", "1", "streaming"}, {"1", ""}}
 		})
 		check := policy.DatabaseCheck{User: "probe", TLS: policy.TLSDisable, Role: policy.RoleObserve, MaxLag: policy.Duration(5 * time.Second)}
-		wantStanding(t, once(t, target(t, talk(t, m), policy.Monitor{Postgres: &check})), want)
+		wantReplication(t, probeOnce(t, newTarget(t, serveTCP(t, m), policy.Monitor{Postgres: &check})), want)
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
-// site is what each real web server is set up to serve, in cleartext and over TLS:
+// webSite is what each real web server is set up to serve, in cleartext and over TLS:
 //
 //	/ok, /bom  JSON, compressed on request; the second has a byte-order mark
 //	/named     200 for www.example.com, and otherwise 404
@@ -23,14 +23,14 @@ import (
 //	/relative  a redirect to /auth
 //	/absolute  the same, with the scheme, the host and always the port
 //	/insecure  a redirect to /ok in cleartext
-type site struct {
+type webSite struct {
 	dir           string // holds cert.pem, with its key, and the files
 	plain, secure []netip.AddrPort
 }
 
-// newSite picks addresses: IPv4 and IPv6, on default and other ports, as far as this user can bind them.
-func newSite(t *testing.T, pem string) site {
-	s := site{dir: peertest.Dir(t, "")}
+// newWebSite picks addresses: IPv4 and IPv6, on default and other ports, as far as this user can bind them.
+func newWebSite(t *testing.T, pem string) webSite {
+	s := webSite{dir: peertest.Dir(t, "")}
 	body := `{"status": "UP", "padding": "` + strings.Repeat("x", 2000) + `"}`
 	for name, text := range map[string]string{"cert.pem": pem, "ok": body, "bom": "\ufeff" + body} {
 		s.write(t, name, text)
@@ -56,7 +56,7 @@ func canListen(at netip.AddrPort) bool {
 	return err == nil && l.Close() == nil
 }
 
-func (s site) write(t *testing.T, name, text string) string {
+func (s webSite) write(t *testing.T, name, text string) string {
 	t.Helper()
 	file := filepath.Join(s.dir, name)
 	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
@@ -66,12 +66,12 @@ func (s site) write(t *testing.T, name, text string) string {
 }
 
 // config writes a configuration, in which DIR is the site's directory and PLAIN its first cleartext port.
-func (s site) config(t *testing.T, text string) string {
+func (s webSite) config(t *testing.T, text string) string {
 	return s.write(t, "config", strings.NewReplacer("DIR", s.dir, "PLAIN", strconv.Itoa(int(s.plain[0].Port()))).Replace(text))
 }
 
 // start runs a web server and waits until it listens on all of the site's addresses.
-func (s site) start(t *testing.T, program string, args ...string) {
+func (s webSite) start(t *testing.T, program string, args ...string) {
 	t.Helper()
 	cmd := peertest.Command(t, "", s.dir, peertest.Program(t, program), args...)
 	cmd.Env = []string{"HOME=" + s.dir}
@@ -96,7 +96,7 @@ func eachAddress(format string, list []netip.AddrPort) (text string) {
 }
 
 // nginxWith starts nginx with the given servers.
-func (s site) nginxWith(t *testing.T, servers string) {
+func (s webSite) nginxWith(t *testing.T, servers string) {
 	s.start(t, "nginx", "-p", s.dir, "-e", "stderr", "-c", s.config(t, `daemon off; master_process off; pid DIR/pid; error_log stderr; events {}
 http {
   access_log off; client_body_temp_path DIR; proxy_temp_path DIR; fastcgi_temp_path DIR; uwsgi_temp_path DIR; scgi_temp_path DIR;
@@ -105,7 +105,7 @@ http {
 }
 
 // nginx starts nginx serving the site.
-func (s site) nginx(t *testing.T) {
+func (s webSite) nginx(t *testing.T) {
 	s.nginxWith(t, "server {"+eachAddress("listen %v;", s.plain)+eachAddress("listen %v ssl http2;", s.secure)+`
   gzip on; gzip_types *;
   location /named { if ($host != www.example.com) { return 404; } return 200; }
@@ -119,7 +119,7 @@ func (s site) nginx(t *testing.T) {
 
 // haproxy starts HAProxy serving the site. It compresses only responses from a backend, so it forwards the files to
 // itself.
-func (s site) haproxy(t *testing.T) {
+func (s webSite) haproxy(t *testing.T) {
 	s.start(t, "haproxy", "-db", "-f", s.config(t, `defaults
   mode http
   timeout connect 30s
@@ -144,7 +144,7 @@ listen site
 }
 
 // caddy starts Caddy serving the site.
-func (s site) caddy(t *testing.T) {
+func (s webSite) caddy(t *testing.T) {
 	text := `{
   admin off
   auto_https off
@@ -188,11 +188,11 @@ func (s site) caddy(t *testing.T) {
 }
 
 // apache starts Apache serving the site.
-func (s site) apache(t *testing.T) { s.apacheWith(t, "") }
+func (s webSite) apache(t *testing.T) { s.apacheWith(t, "") }
 
 // apacheWith starts Apache with an extra line in the TLS host. That host also has /private, for which it asks for a
 // client certificate after the request.
-func (s site) apacheWith(t *testing.T, line string) {
+func (s webSite) apacheWith(t *testing.T, line string) {
 	modules := filepath.Dir(peertest.Program(t, "mod_http2.so", "/usr/lib/apache2/modules"))
 	text := ""
 	for _, m := range strings.Fields("mpm_event authz_core ssl http2 rewrite filter deflate brotli") {

@@ -34,13 +34,13 @@ type dbPool struct {
 }
 
 func newDBPool(t *testing.T, m policy.Monitor, members ...dbMember) *dbPool {
-	p, err := New(Config{Guard: loopback, Secret: func(string) (string, error) { return peertest.Password, nil }})
+	p, err := New(Config{Guard: loopbackGuard, Secret: func(string) (string, error) { return peertest.Password, nil }})
 	if err != nil {
 		t.Fatal(err)
 	}
 	pool := &dbPool{prober: p, members: members}
 	for i, member := range members {
-		c := target(t, net.JoinHostPort(member.host, strconv.Itoa(member.port)), m).Check
+		c := newTarget(t, net.JoinHostPort(member.host, strconv.Itoa(member.port)), m).Check
 		c.ID, c.Revision = fmt.Sprintf("db/%d@m", i), uint64(i)
 		pool.checks = append(pool.checks, c)
 	}
@@ -157,7 +157,7 @@ func TestMariaDB12ReadOnlyMock(t *testing.T) {
 	for value, want := range map[string]string{"OFF": policy.RolePrimary, "0": policy.RolePrimary, "ON": "", "NO_LOCK": "", "NO_LOCK_NO_ADMIN": ""} {
 		s := mysqlReplayers[0].run(t, []byte(mysqlHello("mysql_native_password")+mysqlPackets(2, mysqlOKBody)+
 			mysqlVariables("version", "12.3.2-MariaDB", "read_only", value)+mysqlTable([]string{"Slave_IO_Running"})))
-		wantStanding(t, s, policy.Standing{Role: want})
+		wantReplication(t, s, policy.Standing{Role: want})
 	}
 }
 

@@ -86,7 +86,7 @@ func (n *Nameserver) Start(zones ...Zone) {
 	n.cmd = Command(n.t, "", n.Dir, n.path, args...)
 	n.stop = Start(n.t, n.cmd, syscall.SIGTERM)
 	Await(n.t, n.Program+" answers", func() error {
-		_, err := n.askSOA("ready.invalid")
+		_, err := n.querySOA("ready.invalid")
 		return err
 	})
 	for _, z := range n.Zones {
@@ -157,7 +157,7 @@ func (n *Nameserver) write(name, text string) {
 	}
 }
 
-func (n *Nameserver) askSOA(zone string) (*dns.Msg, error) {
+func (n *Nameserver) querySOA(zone string) (*dns.Msg, error) {
 	client := dns.Client{Timeout: time.Second}
 	m, _, err := client.Exchange(new(dns.Msg).SetQuestion(zone+".", dns.TypeSOA), n.Addr)
 	return m, err
@@ -165,7 +165,7 @@ func (n *Nameserver) askSOA(zone string) (*dns.Msg, error) {
 
 // Serial queries the server for a zone's serial.
 func (n *Nameserver) Serial(zone string) (uint32, error) {
-	m, err := n.askSOA(zone)
+	m, err := n.querySOA(zone)
 	if err != nil {
 		return 0, err
 	}

@@ -181,7 +181,7 @@ allow-axfr-ips={{if not .Key}}127.0.0.0/8{{end}}
 
 const powerDNSSchema = "/usr/share/pdns-backend-sqlite3/schema/schema.sqlite3.sql"
 
-var addressParts = template.FuncMap{
+var addressTemplateFuncs = template.FuncMap{
 	"host": func(addr string) (string, error) { host, _, err := net.SplitHostPort(addr); return host, err },
 	"port": func(addr string) (string, error) { _, port, err := net.SplitHostPort(addr); return port, err },
 	"at":   func(addr string) string { return strings.Replace(addr, ":", "@", 1) },
@@ -201,7 +201,7 @@ func (n *Nameserver) configure() []string {
 		PowerDNS: {"pdns.conf", powerDNSConfig, []string{"--config-dir=" + n.Dir}},
 	}[n.Program]
 	var text strings.Builder
-	if err := template.Must(template.New("").Funcs(addressParts).Parse(how.text)).Execute(&text, n); err != nil {
+	if err := template.Must(template.New("").Funcs(addressTemplateFuncs).Parse(how.text)).Execute(&text, n); err != nil {
 		n.t.Fatal(err)
 	}
 	n.write(how.file, text.String()+n.Extra+"\n")

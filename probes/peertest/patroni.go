@@ -31,8 +31,8 @@ type Member struct {
 	patroni *exec.Cmd
 }
 
-// memberHosts lists the addresses of the Patroni members.
-var memberHosts = []string{"127.69.8.1", "127.69.8.2", "127.69.8.3"}
+// patroniHosts lists the addresses of the Patroni members.
+var patroniHosts = []string{"127.69.8.1", "127.69.8.2", "127.69.8.3"}
 
 // StartPatroni starts a cluster and waits until it replicates. A synchronous cluster promotes only members that have
 // every acknowledged write.
@@ -42,14 +42,14 @@ func StartPatroni(t testing.TB, synchronous bool) *Patroni {
 	program, etcd := Program(t, "patroni"), Program(t, "etcd")
 
 	client, peer := Port(t), Port(t)
-	at, dir := fmt.Sprintf("http://%s:%d", Host, client), Dir(t, "postgres")
-	between := fmt.Sprintf("http://%s:%d", Host, peer)
-	Start(t, Command(t, "postgres", dir, etcd, "--data-dir", filepath.Join(dir, "etcd"), "--listen-client-urls", at, "--advertise-client-urls", at,
-		"--listen-peer-urls", between, "--initial-advertise-peer-urls", between, "--initial-cluster", "default="+between, "--log-level", "error"), syscall.SIGKILL)
+	clientURL, dir := fmt.Sprintf("http://%s:%d", Host, client), Dir(t, "postgres")
+	peerURL := fmt.Sprintf("http://%s:%d", Host, peer)
+	Start(t, Command(t, "postgres", dir, etcd, "--data-dir", filepath.Join(dir, "etcd"), "--listen-client-urls", clientURL, "--advertise-client-urls", clientURL,
+		"--listen-peer-urls", peerURL, "--initial-advertise-peer-urls", peerURL, "--initial-cluster", "default="+peerURL, "--log-level", "error"), syscall.SIGKILL)
 	AwaitPort(t, client)
 
-	p := &Patroni{Port: CommonPort(t, memberHosts), API: CommonPort(t, memberHosts)}
-	for i, host := range memberHosts {
+	p := &Patroni{Port: CommonPort(t, patroniHosts), API: CommonPort(t, patroniHosts)}
+	for i, host := range patroniHosts {
 		m := &Member{Name: "pg" + strconv.Itoa(i+1), cluster: p}
 		m.PG = PG{Host: host, Port: p.Port, dir: filepath.Join(Dir(t, "postgres"), "data"), bin: bin}
 		p.Members = append(p.Members, m)
@@ -111,7 +111,7 @@ func (m *Member) run(t testing.TB, program string) {
 // Kill ends Patroni and PostgreSQL at once, as when the machine dies.
 func (m *Member) Kill() {
 	m.KillPatroni()
-	signalAll(family(postmaster(m.dir)), syscall.SIGKILL)
+	signalAll(processTree(postmasterPID(m.dir)), syscall.SIGKILL)
 }
 
 // KillPatroni kills Patroni but not PostgreSQL, so a primary keeps accepting writes and nothing demotes it.
@@ -131,7 +131,7 @@ func (m *Member) Freeze() { signalAll(m.processes(), syscall.SIGSTOP) }
 func (m *Member) Thaw() { signalAll(m.processes(), syscall.SIGCONT) }
 
 func (m *Member) processes() []int {
-	return append(family(m.patroni.Process.Pid), family(postmaster(m.dir))...)
+	return append(processTree(m.patroni.Process.Pid), processTree(postmasterPID(m.dir))...)
 }
 
 // Lag stops or resumes a replica's replay, while it keeps receiving WAL. It suspends the recovery process, because
@@ -139,7 +139,7 @@ func (m *Member) processes() []int {
 func (m *Member) Lag(t testing.TB, on bool) {
 	t.Helper()
 	signal, found := map[bool]syscall.Signal{true: syscall.SIGSTOP, false: syscall.SIGCONT}[on], false
-	for _, pid := range family(postmaster(m.dir)) {
+	for _, pid := range processTree(postmasterPID(m.dir)) {
 		title, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
 		if strings.Contains(string(title), "startup recovering") {
 			found = syscall.Kill(pid, signal) == nil
@@ -229,14 +229,14 @@ func (p *Patroni) AwaitAll(t testing.TB) (primary *Member, replicas []*Member) {
 		if primary == nil || len(replicas) != len(p.Members)-1 {
 			return fmt.Errorf("the primary is %v, with %d replicas", primary != nil, len(replicas))
 		}
-		return primary.followed()
+		return primary.checkReplicasReady()
 	})
 	return primary, replicas
 }
 
 // checkReplicasReady returns an error unless the primary's Patroni would hand over to any other member. After a
 // switchover, a replica passes its own health check seconds before the primary sees it on the new timeline.
-func (m *Member) followed() error {
+func (m *Member) checkReplicasReady() error {
 	res, err := patroniClient.Get(m.url("/cluster"))
 	if err != nil {
 		return err

@@ -44,7 +44,7 @@ func Dir(t testing.TB, owner string) string {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
-	if uid, gid, ok := ids(t, owner); ok {
+	if uid, gid, ok := lookupUser(t, owner); ok {
 		if err := os.Chown(dir, uid, gid); err != nil {
 			t.Fatal(err)
 		}
@@ -59,7 +59,7 @@ func OwnFile(t testing.TB, owner, text string) string {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if uid, gid, ok := ids(t, owner); ok {
+	if uid, gid, ok := lookupUser(t, owner); ok {
 		if err := os.Chown(file, uid, gid); err != nil {
 			t.Fatal(err)
 		}
@@ -68,7 +68,7 @@ func OwnFile(t testing.TB, owner, text string) string {
 }
 
 // lookupUser returns the IDs of a system user. ok is false if name is empty or the test is not root.
-func ids(t testing.TB, name string) (uid, gid int, ok bool) {
+func lookupUser(t testing.TB, name string) (uid, gid int, ok bool) {
 	t.Helper()
 	if os.Getuid() != 0 || name == "" {
 		return 0, 0, false
@@ -83,11 +83,11 @@ func ids(t testing.TB, name string) (uid, gid int, ok bool) {
 }
 
 // Command returns a command that runs in dir as the given system user, or as the current user if the test is not root.
-func Command(t testing.TB, as, dir, program string, args ...string) *exec.Cmd {
+func Command(t testing.TB, username, dir, program string, args ...string) *exec.Cmd {
 	t.Helper()
 	cmd := exec.Command(program, args...)
 	cmd.Dir = dir
-	if uid, gid, ok := ids(t, as); ok {
+	if uid, gid, ok := lookupUser(t, username); ok {
 		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}}
 	}
 	return cmd
@@ -138,13 +138,13 @@ func Start(t testing.TB, cmd *exec.Cmd, signal os.Signal) (stop func()) {
 }
 
 // Await polls condition until it returns nil, and fails the test after 40 s.
-func Await(t testing.TB, what string, holds func() error) {
+func Await(t testing.TB, what string, condition func() error) {
 	t.Helper()
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
 	deadline := time.Now().Add(40 * time.Second)
 	for {
-		err := holds()
+		err := condition()
 		if err == nil {
 			return
 		}

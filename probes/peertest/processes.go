@@ -10,7 +10,7 @@ import (
 )
 
 // processTree returns pid and the IDs of all its descendants, from /proc.
-func family(pid int) []int {
+func processTree(pid int) []int {
 	if pid <= 0 {
 		return nil
 	}
@@ -37,7 +37,7 @@ func family(pid int) []int {
 }
 
 // postmasterPID returns the ID of the process that serves a PostgreSQL data directory, or 0 if there is none.
-func postmaster(data string) int {
+func postmasterPID(data string) int {
 	text, _ := os.ReadFile(filepath.Join(data, "postmaster.pid"))
 	first, _, _ := strings.Cut(string(text), "\n")
 	pid, _ := strconv.Atoi(first)
