@@ -3,10 +3,73 @@ package probes
 import (
 	"context"
 	"crypto/tls"
+	"hash/fnv"
 	"net"
+	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 )
+
+// replicationState is the role and lag that a database server reports.
+type replicationState struct {
+	policy.Standing        // without Lagging, which checkRole derives
+	reason          string // why a non-replica is read-only, a replica's lag is unknown, or a primary is unconfirmed
+	stopped         error  // set if a replica is not replicating
+	lag             time.Duration
+	lagKnown        bool
+}
+
+// checkRole records a server's replication state in the trace, and returns an error unless it meets the monitor's role
+// and lag limit.
+func (t *Target) checkRole(s replicationState, role string, maxLag policy.Duration) error {
+	t.Trace.Standing, t.Trace.Status = s.Standing, s.Role
+	switch s.Role {
+	case "":
+		t.Trace.Status = s.reason
+	case policy.RoleReplica:
+		lag := policy.LagUnknown
+		if s.lagKnown {
+			lag = policy.Duration(s.lag)
+		}
+		t.Trace.Lag, t.Trace.Standing.Lagging = lag, !s.lagKnown || maxLag != 0 && lag > maxLag
+		t.Trace.Status += ", " + policy.LagText(lag)
+	}
+	if s.Role != "" && s.reason != "" {
+		t.Trace.Status += ": " + s.reason
+	}
+	return s.check(role, maxLag)
+}
+
+// check returns an error unless s has the wanted role and, if a replica is wanted, a lag within maxLag.
+func (s replicationState) check(role string, maxLag policy.Duration) error {
+	switch {
+	case role == policy.RolePrimary && s.Role == policy.RoleReplica:
+		return fail(policy.CauseRole, 0, "is a replica, expected the primary")
+	case role == policy.RolePrimary && s.Role == "":
+		return fail(policy.CauseRole, 0, "%s, expected the primary", s.reason)
+	case role == policy.RoleReplica && s.Role != policy.RoleReplica:
+		return fail(policy.CauseRole, 0, "is a primary, expected a replica")
+	case role == policy.RoleReplica && s.stopped != nil:
+		return s.stopped
+	case role != policy.RoleReplica || maxLag == 0:
+		return nil
+	case !s.lagKnown:
+		return fail(policy.CauseLag, 0, "lag not known: %s", s.reason)
+	case s.lag > time.Duration(maxLag):
+		return fail(policy.CauseLag, 0, "lag %v, limit %v", s.lag.Round(100*time.Millisecond), maxLag)
+	}
+	return nil
+}
+
+// clusterID hashes a string that all members of a database cluster share. It returns 0 for "".
+func clusterID(shared string) uint64 {
+	if shared == "" {
+		return 0
+	}
+	h := fnv.New64a()
+	_, _ = h.Write([]byte(shared))
+	return h.Sum64()
+}
 
 // dbSession holds the single connection of a database probe. Drivers are given its dial method, so that they can
 // neither resolve a name nor connect elsewhere.

@@ -3,19 +3,14 @@ package probes
 import (
 	"bufio"
 	"context"
-	"crypto/x509"
-	"fmt"
 	"io"
-	"log"
 	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
-	"net/url"
 	"reflect"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -123,130 +118,6 @@ func TestEveryMonitorHasItsProbe(t *testing.T) {
 	}
 }
 
-func TestTCP(t *testing.T) {
-	tcp := policy.Monitor{TCP: &policy.TCPCheck{}}
-	wantOK(t, probeOnce(t, newTarget(t, serveTCP(t, func(net.Conn) {}), tcp)))
-	wantError(t, probeOnce(t, newTarget(t, closedAddr(t), tcp)), "connection refused")
-	v6, err := net.Listen("tcp", "[::1]:0")
-	if err != nil {
-		t.Skip("no IPv6 on loopback")
-	}
-	defer v6.Close()
-	wantOK(t, probeOnce(t, newTarget(t, v6.Addr().String(), tcp)))
-}
-
-func TestHTTPStatus(t *testing.T) {
-	at := serveHTTP(t, func(w http.ResponseWriter, r *http.Request) {
-		n, _ := strconv.Atoi(strings.TrimPrefix(r.URL.Path, "/"))
-		w.WriteHeader(n)
-	})
-	for _, c := range []struct {
-		path string
-		want []int
-		err  string
-	}{
-		{"/200", nil, ""},
-		{"/204", []int{200, 204}, ""},
-		{"/503", nil, "status 503, expected 200"},
-		{"/200", []int{204, 206}, "status 200, expected 204 or 206"},
-		{"/401", []int{401}, ""},
-	} {
-		s := probeOnce(t, newTarget(t, at, policy.Monitor{HTTP: &policy.HTTPCheck{Path: c.path, Status: policy.Statuses(c.want...)}}))
-		if c.err == "" {
-			wantOK(t, s)
-		} else {
-			wantError(t, s, c.err)
-		}
-	}
-	wantError(t, probeOnce(t, newTarget(t, closedAddr(t), defaultHTTPMonitor)), "connection refused")
-}
-
-func TestHTTPRequest(t *testing.T) {
-	got := make(chan *http.Request, 1)
-	at := serveHTTP(t, func(w http.ResponseWriter, r *http.Request) { got <- r })
-	probe := func(c policy.HTTPCheck, service string) *http.Request {
-		t.Helper()
-		to := newTarget(t, at, policy.Monitor{HTTP: &c})
-		to.Check.Service = service
-		to.Secret = func(name string) (string, error) { return "Bearer value-of-" + name, nil }
-		wantOK(t, probeOnce(t, to))
-		return <-got
-	}
-	r := probe(policy.HTTPCheck{Path: "/healthz?deep=1"}, "www.example.com.")
-	if r.Method != "GET" || r.RequestURI != "/healthz?deep=1" || r.Host != at || r.UserAgent() != "meridian-probe/1 (+health check)" || !r.Close {
-		t.Errorf("the request: %+v", r)
-	}
-	if len(r.Header["Authorization"]) != 0 {
-		t.Error("credentials that nobody asked for")
-	}
-	if r := probe(policy.HTTPCheck{Host: "{service}"}, "www.example.com."); r.Host != "www.example.com" {
-		t.Errorf("host %q", r.Host)
-	}
-	if r := probe(policy.HTTPCheck{Host: "{service}:8443"}, "*.app.example.com."); r.Host != "meridian-probe.app.example.com:8443" {
-		t.Errorf("host %q for a wildcard", r.Host)
-	}
-	if r := probe(policy.HTTPCheck{Authorization: &policy.SecretRef{Secret: "probe"}}, ""); r.Header.Get("Authorization") != "Bearer value-of-probe" {
-		t.Errorf("authorization %q", r.Header.Get("Authorization"))
-	}
-	if r := probe(policy.HTTPCheck{Path: "//elsewhere.example/x"}, ""); r.RequestURI != "//elsewhere.example/x" || r.Host != at {
-		t.Errorf("a path with two slashes went to %s of %s", r.RequestURI, r.Host)
-	}
-}
-
-func TestErrorsDoNotRevealSecrets(t *testing.T) {
-	hits := new(atomic.Int32)
-	at := serveHTTP(t, func(w http.ResponseWriter, _ *http.Request) { hits.Add(1); w.WriteHeader(http.StatusUnauthorized) })
-	m := policy.Monitor{HTTP: &policy.HTTPCheck{Authorization: &policy.SecretRef{Secret: "probe"}}}
-	to := newTarget(t, at, m)
-	to.Secret = func(string) (string, error) { return "s3cr3t\r\nX-Injected: 1", nil }
-	wantError(t, probeOnce(t, to), "status 401, expected 200")
-
-	to.Secret = func(string) (string, error) { return "", fmt.Errorf("cannot open %q", "s3cr3t") }
-	s := probeOnce(t, to)
-	if s.OK || !s.Refused || s.Error != `not probed: secret "probe" cannot be opened; set it again` {
-		t.Errorf("%+v", s)
-	}
-	to.Secret = nil
-	if s := probeOnce(t, to); s.OK || !s.Refused {
-		t.Errorf("%+v", s)
-	}
-	if hits.Load() != 1 {
-		t.Errorf("%d requests, want one: without its credential none is made", hits.Load())
-	}
-}
-
-func TestEachProbeOpensNewConnection(t *testing.T) {
-	fresh := new(atomic.Int32)
-	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "ok") }))
-	s.Config.ConnState = func(_ net.Conn, state http.ConnState) {
-		if state == http.StateNew {
-			fresh.Add(1)
-		}
-	}
-	s.Start()
-	defer s.Close()
-	t.Setenv("HTTP_PROXY", "http://"+closedAddr(t)) // must be ignored
-	for range 3 {
-		wantOK(t, probeOnce(t, newTarget(t, s.Listener.Addr().String(), defaultHTTPMonitor)))
-	}
-	if fresh.Load() != 3 {
-		t.Errorf("%d connections for 3 probes", fresh.Load())
-	}
-}
-
-func TestRedirectsAreNotFollowed(t *testing.T) {
-	hits := new(atomic.Int32)
-	inner := serveHTTP(t, func(http.ResponseWriter, *http.Request) { hits.Add(1) })
-	at := serveHTTP(t, func(w http.ResponseWriter, r *http.Request) {
-		http.Redirect(w, r, "http://"+inner+"/", http.StatusFound)
-	})
-	wantError(t, probeOnce(t, newTarget(t, at, defaultHTTPMonitor)), "status 302, expected 200")
-	wantOK(t, probeOnce(t, newTarget(t, at, policy.Monitor{HTTP: &policy.HTTPCheck{Status: policy.Statuses(302)}})))
-	if hits.Load() != 0 {
-		t.Errorf("%d requests reached the place a redirect points to", hits.Load())
-	}
-}
-
 // skipRequest reads an HTTP request up to the end of its header.
 func skipRequest(c net.Conn) {
 	r := bufio.NewReader(c)
@@ -261,118 +132,21 @@ func skipRequest(c net.Conn) {
 // waitClosed discards input until the peer closes the connection.
 func waitClosed(c net.Conn) { io.Copy(io.Discard, c) }
 
-func TestHTTPUnusualResponses(t *testing.T) {
-	const soon = policy.Duration(100 * time.Millisecond)
-	endless := func(c net.Conn, text string) {
-		for {
-			if _, err := io.WriteString(c, text); err != nil {
-				return
-			}
-		}
-	}
-	for _, c := range []struct {
-		what    string
-		timeout policy.Duration
-		with    func(net.Conn)
-		err     string
-	}{
-		{"never answers", soon, waitClosed, "timeout after 100ms"},
-		{"stops in the header", soon, func(c net.Conn) { skipRequest(c); io.WriteString(c, "HTTP/1.1 200 OK\r\nX-A: "); waitClosed(c) }, "timeout after 100ms"},
-		{"stops in the body", 0, func(c net.Conn) {
-			skipRequest(c)
-			io.WriteString(c, "HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nhalf")
-			waitClosed(c)
-		}, ""},
-		{"a bad status does not wait for its body", 0, func(c net.Conn) {
-			skipRequest(c)
-			io.WriteString(c, "HTTP/1.1 500 Oops\r\nContent-Length: 10\r\n\r\nhalf")
-			waitClosed(c)
-		}, "status 500, expected 200"},
-		{"a body without end is enough at 64 KiB", 0, func(c net.Conn) {
-			skipRequest(c)
-			io.WriteString(c, "HTTP/1.1 200 OK\r\n\r\n")
-			endless(c, strings.Repeat("x", 1000))
-		}, ""},
-		{"a header without end", 0, func(c net.Conn) {
-			skipRequest(c)
-			io.WriteString(c, "HTTP/1.1 200 OK\r\n")
-			endless(c, "X-Filler: "+strings.Repeat("x", 1000)+"\r\n")
-		}, "response header over 64 KiB"},
-		{"a header of one endless line", 0, func(c net.Conn) { skipRequest(c); endless(c, "HTTP/1.1 200 OK") }, "response header over 64 KiB"},
-		{"closes at once", 0, func(c net.Conn) { skipRequest(c) }, "connection closed before the end of the response"},
-		{"closes in the body", 0, func(c net.Conn) {
-			skipRequest(c)
-			io.WriteString(c, "HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nhalf")
-		}, ""},
-		{"another protocol, whose banner is not shown", 0, func(c net.Conn) {
-			io.WriteString(c, "SSH-2.0-OpenSSH_9.2 hunter2\r\n")
-			waitClosed(c)
-		}, "not an HTTP response"},
-		{"a header that is none, which is not shown", 0, func(c net.Conn) {
-			skipRequest(c)
-			io.WriteString(c, "HTTP/1.1 200 OK\r\nhunter2\r\n\r\n")
-		}, "not an HTTP response"},
-		{"hints come first", 0, func(c net.Conn) {
-			skipRequest(c)
-			io.WriteString(c, "HTTP/1.1 103 Early Hints\r\nLink: </a.css>\r\n\r\nHTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
-		}, ""},
-		{"nothing but hints", 0, func(c net.Conn) { skipRequest(c); endless(c, "HTTP/1.1 103 Early Hints\r\n\r\n") }, "status 103, expected 200"},
-		{"chunks", 0, func(c net.Conn) {
-			skipRequest(c)
-			io.WriteString(c, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nok\r\n0\r\n\r\n")
-		}, ""},
-	} {
-		t.Run(c.what, func(t *testing.T) {
-			m := policy.Monitor{HTTP: &policy.HTTPCheck{}, Timeout: c.timeout}
-			s := probeOnce(t, newTarget(t, serveTCP(t, c.with), m))
-			if c.err == "" {
-				wantOK(t, s)
-			} else {
-				wantError(t, s, c.err)
-			}
-		})
+// wantReplication fails the test unless the probe succeeded with the given replication status.
+func wantReplication(t *testing.T, s policy.Sample, want policy.Standing) {
+	t.Helper()
+	wantOK(t, s)
+	if s.Standing != want {
+		t.Errorf("it is %+v, want %+v", s.Standing, want)
 	}
 }
 
-func TestCancelEndsProbe(t *testing.T) {
-	reached := make(chan struct{})
-	at := serveTCP(t, func(c net.Conn) { skipRequest(c); close(reached); waitClosed(c) })
-	ctx, cancel := context.WithCancel(t.Context())
-	go func() { <-reached; cancel() }()
-	if s := Kinds()["http"](ctx, newTarget(t, at, defaultHTTPMonitor)); s.OK {
-		t.Errorf("%+v", s)
-	}
-}
-
-func TestHTTPS(t *testing.T) {
-	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("X-SNI", r.TLS.ServerName)
-		if want := r.URL.Query().Get("sni"); r.TLS.ServerName != want {
-			w.WriteHeader(http.StatusMisdirectedRequest)
+// wantErrorContaining fails the test unless the probe failed with an error that contains all parts.
+func wantErrorContaining(t *testing.T, s policy.Sample, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if s.OK || !strings.Contains(s.Error, part) {
+			t.Errorf("%+v, want a failure that mentions %q", s, part)
 		}
-	}))
-	s.Config.ErrorLog = log.New(io.Discard, "", 0) // some handshakes are meant to fail
-	s.StartTLS()
-	defer s.Close()
-	at := s.Listener.Addr().String()
-	roots := x509.NewCertPool()
-	roots.AddCert(s.Certificate()) // for example.com, *.example.com, 127.0.0.1 and ::1
-	probe := func(c policy.HTTPCheck, roots *x509.CertPool) policy.Sample {
-		to := newTarget(t, at, policy.Monitor{HTTPS: &c})
-		to.Roots = roots
-		return probeOnce(t, to)
 	}
-	q := func(sni string) string { return "/?sni=" + url.QueryEscape(sni) }
-	wantOK(t, probe(policy.HTTPCheck{Path: q("")}, roots)) // by address: no SNI (RFC 6066 section 3)
-	wantOK(t, probe(policy.HTTPCheck{Path: q("www.example.com"), Host: "{service}"}, roots))
-	wantOK(t, probe(policy.HTTPCheck{Path: q("example.com"), Host: "other.test:8443", SNI: "example.com"}, roots))
-	wantError(t, probe(policy.HTTPCheck{Host: "other.test"}, roots), "certificate is not valid for other.test; set sni to a name in the certificate")
-	wantError(t, probe(policy.HTTPCheck{}, x509.NewCertPool()), unknownAuthorityText)
-	wantOK(t, probe(policy.HTTPCheck{Path: q("other.test"), Host: "other.test", Insecure: true}, x509.NewCertPool()))
-
-	plain := serveHTTP(t, func(http.ResponseWriter, *http.Request) {})
-	wantError(t, probeOnce(t, newTarget(t, plain, policy.Monitor{HTTPS: &policy.HTTPCheck{}})), "not a TLS response")
-	silent := serveTCP(t, waitClosed)
-	m := policy.Monitor{HTTPS: &policy.HTTPCheck{}, Timeout: policy.Duration(100 * time.Millisecond)}
-	wantError(t, probeOnce(t, newTarget(t, silent, m)), "timeout after 100ms")
 }

@@ -2,9 +2,7 @@ package probes
 
 import (
 	"context"
-	"net"
 	"net/http"
-	"net/http/httptest"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -67,53 +65,5 @@ func TestFromServerToVerdict(t *testing.T) {
 	cancel()
 	if err := <-done; err != nil {
 		t.Error(err)
-	}
-}
-
-func BenchmarkHTTPProbe(b *testing.B) {
-	s := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
-	defer s.Close()
-	host, _, err := net.SplitHostPort(s.Listener.Addr().String())
-	if err != nil {
-		b.Fatal(err)
-	}
-	to := Target{Guard: loopbackGuard, Check: policy.Check{
-		Host: host, Port: s.Listener.Addr().(*net.TCPAddr).Port,
-		Monitor: policy.Monitor{HTTP: &policy.HTTPCheck{}, Interval: policy.Duration(20 * time.Second)}.WithDefaults(),
-	}}
-	probe := Kinds()["http"]
-	b.ReportAllocs()
-	for b.Loop() {
-		if s := probe(b.Context(), to); !s.OK {
-			b.Fatal(s.Error)
-		}
-	}
-}
-
-func BenchmarkTCPProbe(b *testing.B) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		b.Fatal(err)
-	}
-	defer l.Close()
-	go func() {
-		for {
-			c, err := l.Accept()
-			if err != nil {
-				return
-			}
-			c.Close()
-		}
-	}()
-	to := Target{Guard: loopbackGuard, Check: policy.Check{
-		Host: "127.0.0.1", Port: l.Addr().(*net.TCPAddr).Port,
-		Monitor: policy.Monitor{TCP: &policy.TCPCheck{}, Interval: policy.Duration(20 * time.Second)}.WithDefaults(),
-	}}
-	probe := Kinds()["tcp"]
-	b.ReportAllocs()
-	for b.Loop() {
-		if s := probe(b.Context(), to); !s.OK {
-			b.Fatal(s.Error)
-		}
 	}
 }

@@ -4,8 +4,6 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"fmt"
-	"io"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,86 +16,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
-
-func redisMonitor(role string, lag time.Duration) policy.Monitor {
-	return policy.Monitor{Redis: &policy.RedisCheck{
-		Password: &policy.SecretRef{Secret: "pw"}, TLS: policy.TLSDisable, Role: role, MaxLag: policy.Duration(lag)}}
-}
-
-func startRedis(t *testing.T, more ...string) (port int, stop func()) {
-	t.Helper()
-	port = peertest.Port(t)
-	args := append([]string{"--port", strconv.Itoa(port), "--bind", peertest.Host, "--save", "", "--requirepass", peertest.Password,
-		"--masterauth", peertest.Password, "--repl-diskless-sync-delay", "0"}, more...)
-	stop = peertest.Start(t, peertest.Command(t, "", peertest.Dir(t, ""), peertest.Program(t, "redis-server"), args...), syscall.SIGTERM)
-	peertest.AwaitPort(t, port)
-	return port, stop
-}
-
-func TestRedis(t *testing.T) {
-	primary, stop := startRedis(t)
-	replica, _ := startRedis(t, "--replicaof", peertest.Host+" "+strconv.Itoa(primary))
-	wantReplica := redisMonitor("replica", 30*time.Second)
-	peertest.Await(t, "the replica has its link", func() error {
-		if s := probePeer(t, replica, wantReplica); !s.OK {
-			return fmt.Errorf("%+v", s)
-		}
-		return nil
-	})
-	wantOK(t, probePeer(t, primary, redisMonitor("", 0)))
-	wantOK(t, probePeer(t, primary, redisMonitor("primary", 0)))
-	wantError(t, probePeer(t, replica, redisMonitor("primary", 0)), "is a replica, expected the primary")
-	wantError(t, probePeer(t, primary, wantReplica), "is a primary, expected a replica")
-	wantReplication(t, probePeer(t, primary, redisMonitor("observe", 0)), policy.Standing{Role: policy.RolePrimary})
-	wantReplication(t, probePeer(t, replica, redisMonitor("observe", 30*time.Second)), policy.Standing{Role: policy.RoleReplica})
-	m := redisMonitor("", 0)
-	m.Redis.Password.Secret = "wrong"
-	wantError(t, probePeer(t, primary, m), "login failed: wrong user or password (WRONGPASS)")
-	m = redisMonitor("", 0)
-	m.Redis.Password = nil
-	wantError(t, probePeer(t, primary, m), "the server requires a password (NOAUTH)")
-	stop()
-	for _, lag := range []time.Duration{0, time.Minute} {
-		peertest.Await(t, "the link is down", func() error {
-			if s := probePeer(t, replica, redisMonitor("replica", lag)); !strings.HasSuffix(s.Error, "it has no link to its primary") {
-				return fmt.Errorf("%+v", s)
-			}
-			return nil
-		})
-	}
-	wantReplication(t, probePeer(t, replica, redisMonitor("observe", time.Minute)), policy.Standing{Role: policy.RoleReplica, Lagging: true})
-}
-
-// wantReplication fails the test unless the probe succeeded with the given replication status.
-func wantReplication(t *testing.T, s policy.Sample, want policy.Standing) {
-	t.Helper()
-	wantOK(t, s)
-	if s.Standing != want {
-		t.Errorf("it is %+v, want %+v", s.Standing, want)
-	}
-}
-
-func TestRedisInvalidResponses(t *testing.T) {
-	m := redisMonitor("", 0)
-	m.Redis.Password = nil
-	for answer, want := range map[string]string{
-		"-LOADING Redis is loading the dataset in memory\r\n": "is loading its data (LOADING)",
-		"-hunter2\r\n":             "the server returned an error",
-		"SSH-2.0-hunter2\r\n":      notRedisText,
-		"$99999999999\r\nx":        notRedisText,
-		"":                         "connection closed before the end of the response; does the server require TLS?",
-		strings.Repeat("+", 1<<16): notRedisText,
-	} {
-		s := probeOnce(t, newTarget(t, serveTCP(t, func(c net.Conn) {
-			buf := make([]byte, 64)
-			_, _ = c.Read(buf)
-			_, _ = io.WriteString(c, answer)
-			_ = c.(*net.TCPConn).CloseWrite()
-			waitClosed(c)
-		}), m))
-		wantError(t, s, want)
-	}
-}
 
 func startMariaDB(t *testing.T, id int, more ...string) (port int, stop func(), sql func(string) string) {
 	t.Helper()

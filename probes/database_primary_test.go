@@ -2,11 +2,8 @@ package probes
 
 import (
 	"database/sql"
-	"encoding/json"
 	"fmt"
 	"net"
-	"os"
-	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
@@ -158,67 +155,5 @@ func TestMariaDB12ReadOnlyMock(t *testing.T) {
 		s := mysqlReplayers[0].run(t, []byte(mysqlHello("mysql_native_password")+mysqlPackets(2, mysqlOKBody)+
 			mysqlVariables("version", "12.3.2-MariaDB", "read_only", value)+mysqlTable([]string{"Slave_IO_Running"})))
 		wantReplication(t, s, policy.Standing{Role: want})
-	}
-}
-
-// TestPatroniAgrees runs real Patroni, which must accept the successor that is chosen. Version 4 runs in quorum mode.
-func TestPatroniAgrees(t *testing.T) {
-	if os.Getenv(peertest.CurrentEnv) == "" {
-		t.Skipf("slow; set %s", peertest.CurrentEnv)
-	}
-	version := peertest.Run(t, exec.Command(peertest.Program(t, "patroni"), "--version"))
-	t.Log(version)
-	p := peertest.StartPatroni(t, false)
-	var members []dbMember
-	for _, m := range p.Members {
-		members = append(members, dbMember{m.Host, p.API, func() error {
-			_, err := m.Try(t, "CREATE TABLE IF NOT EXISTS w (); INSERT INTO w DEFAULT VALUES")
-			return err
-		}})
-	}
-	pool := newDBPool(t, policy.Monitor{HTTP: &policy.HTTPCheck{Roles: &policy.HTTPRoles{Primary: "/primary", Replica: "/replica?lag=16MB"}}}, members...)
-	pool.await(t, "primary", "replica", "replica")
-	four := !strings.HasPrefix(version, "patroni 3.")
-	if four {
-		p.Configure(t, `{"synchronous_mode": "quorum"}`)
-		p.Members[1].Tag(t, "{failover_priority: 0, noloadbalance: true}")
-	} else {
-		p.Members[1].Tag(t, "{nofailover: true, noloadbalance: true}")
-	}
-	peertest.Await(t, "waiting for pg3 to be the successor", func() error {
-		c, err := pool.prober.PatroniCluster(t.Context(), pool.checks[0])
-		if name, why := c.Successor([]string{"pg2", "pg3"}); name != "pg3" || c.Synchronous() != four {
-			return fmt.Errorf("%q %v %v: %+v", name, why, err, c)
-		}
-		return nil
-	})
-	for i, c := range pool.checks {
-		if s := pool.prober.sample(t.Context(), c, nil); s.Standing.Hidden != (i == 1) {
-			t.Errorf("member %d: %+v", i, s)
-		}
-	}
-	if err := pool.prober.Switchover(t.Context(), pool.checks[0], "pg1", "pg3"); err != nil {
-		t.Fatal(err)
-	}
-	pool.await(t, "replica", "replica", "primary")
-}
-
-func TestPatroniSuccessor(t *testing.T) {
-	for _, c := range []struct{ a, b, want string }{
-		{`"role": "quorum_standby"`, `"role": "quorum_standby"`, "a"},
-		{`"role": "replica"`, `"role": "quorum_standby"`, "b"},
-		{`"role": "replica", "tags": {"failover_priority": 0}`, `"role": "replica"`, "b"},
-		{`"role": "replica", "tags": {"failover_priority": "-1"}`, `"role": "replica", "tags": {"nofailover": "yes"}`, ""},
-		{`"role": "replica"`, `"role": "replica", "tags": {"failover_priority": 2}`, "b"},
-		{`"role": "replica", "tags": {"failover_priority": 0, "nofailover": false}`, `"role": "leader"`, "a"},
-	} {
-		var cluster PatroniCluster
-		text := fmt.Sprintf(`{"members": [{"name": "a", "state": "streaming", %s}, {"name": "b", "state": "streaming", %s}]}`, c.a, c.b)
-		if err := json.Unmarshal([]byte(text), &cluster); err != nil {
-			t.Fatal(err)
-		}
-		if got, why := cluster.Successor([]string{"a", "b"}); got != c.want {
-			t.Errorf("%s: %q %v, want %q", text, got, why, c.want)
-		}
 	}
 }

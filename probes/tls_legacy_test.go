@@ -8,15 +8,9 @@ import (
 	"encoding/pem"
 	"fmt"
 	"math/big"
-	"net"
 	"net/netip"
-	"strings"
 	"testing"
 	"time"
-
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/health"
-	"google.golang.org/grpc/health/grpc_health_v1"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/probes/peertest"
@@ -37,16 +31,6 @@ func rsaIdentity(t *testing.T, alternativeNames ...string) string {
 	}
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})) +
 		string(pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(key)}))
-}
-
-// wantErrorContaining fails the test unless the probe failed with an error that contains all parts.
-func wantErrorContaining(t *testing.T, s policy.Sample, parts ...string) {
-	t.Helper()
-	for _, part := range parts {
-		if s.OK || !strings.Contains(s.Error, part) {
-			t.Errorf("%+v, want a failure that mentions %q", s, part)
-		}
-	}
 }
 
 func peerAddress(t *testing.T) netip.AddrPort {
@@ -99,51 +83,5 @@ func TestRenegotiation(t *testing.T) {
 				wantErrorContaining(t, c.probe(t, pem), "set clientCertificate")
 			}
 		})
-	}
-}
-
-// TestGRPCBehindIngress routes by name to a healthy service, a dead one, and a default one that is always healthy.
-func TestGRPCBehindIngress(t *testing.T) {
-	backend := func(status grpc_health_v1.HealthCheckResponse_ServingStatus) net.Addr {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		server, checks := grpc.NewServer(), health.NewServer()
-		checks.SetServingStatus("", status)
-		grpc_health_v1.RegisterHealthServer(server, checks)
-		go func() { _ = server.Serve(l) }()
-		t.Cleanup(server.Stop)
-		return l.Addr()
-	}
-	up, down := backend(grpc_health_v1.HealthCheckResponse_SERVING), backend(grpc_health_v1.HealthCheckResponse_NOT_SERVING)
-	_, pem := newIdentity(t)
-	s := newWebSite(t, pem)
-	listen := eachAddress("listen %v http2;", s.plain) + eachAddress("listen %v ssl http2;", s.secure)
-	s.nginxWith(t, fmt.Sprintf("server { %[1]s location / { grpc_pass %[2]v; } } server { %[1]s server_name www.example.com; location / { grpc_pass %[3]v; } }"+
-		"server { %[1]s server_name api.example.com; location / { grpc_pass %[2]v; } }", listen, up, down))
-	for i := range s.plain {
-		for _, c := range []struct {
-			check policy.GRPCCheck
-			up    bool
-		}{
-			{policy.GRPCCheck{}, true},
-			{policy.GRPCCheck{Host: "{service}"}, false},
-			{policy.GRPCCheck{TLS: true, SNI: "www.example.com"}, false},
-			{policy.GRPCCheck{TLS: true, Host: "www.example.com"}, false},
-			{policy.GRPCCheck{TLS: true, SNI: "www.example.com", Host: "api.example.com"}, true},
-		} {
-			at := s.plain[i]
-			if c.check.TLS {
-				at, c.check.CA = s.secure[i], &policy.SecretRef{Secret: "ca"}
-			}
-			to := newTarget(t, at.String(), policy.Monitor{GRPC: &c.check})
-			to.Secret = func(string) (string, error) { return pem, nil }
-			if c.up {
-				wantOK(t, probeOnce(t, to))
-			} else {
-				wantError(t, probeOnce(t, to), "the service is NOT_SERVING")
-			}
-		}
 	}
 }

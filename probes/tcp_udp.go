@@ -60,3 +60,12 @@ func parseUDPCheck(c *policy.UDPCheck) (send []byte, accept func([]byte) bool, e
 	}
 	return send, re.Match, nil
 }
+
+// probeTCP succeeds if the target accepts a connection.
+func probeTCP(ctx context.Context, t *Target) error {
+	conn, err := t.dial(ctx, t.Check.Monitor.TCP.Port)
+	if err != nil {
+		return err
+	}
+	return conn.Close()
+}

@@ -1,0 +1,89 @@
+package probes
+
+import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"math/big"
+	"net"
+	"testing"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// newCertificate returns a self-signed certificate for www.example.com that expires after left, and a pool that trusts
+// it.
+func newCertificate(t testing.TB, left time.Duration) (tls.Certificate, *x509.CertPool) {
+	t.Helper()
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := &x509.Certificate{
+		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "test"}, DNSNames: []string{"www.example.com"}, IsCA: true, BasicConstraintsValid: true,
+		NotBefore: time.Now().Add(-48 * time.Hour), NotAfter: time.Now().Add(left), ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
+	}
+	der, err := x509.CreateCertificate(rand.Reader, c, c, key.Public(), key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	parsed, _ := x509.ParseCertificate(der)
+	roots := x509.NewCertPool()
+	roots.AddCert(parsed)
+	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, roots
+}
+
+// serveTLSHandshakes starts a server that only completes TLS handshakes, and returns its address.
+func serveTLSHandshakes(t *testing.T, cert tls.Certificate, alpn ...string) string {
+	return serveTCP(t, func(c net.Conn) {
+		s := tls.Server(c, &tls.Config{Certificates: []tls.Certificate{cert}, NextProtos: alpn})
+		if s.Handshake() == nil {
+			waitClosed(s)
+		}
+	})
+}
+
+func TestTLS(t *testing.T) {
+	accept, roots := newCertificate(t, 240*time.Hour)
+	gone, goneRoots := newCertificate(t, -time.Hour)
+	leaf, err := x509.ParseCertificate(gone.Certificate[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		what  string
+		cert  tls.Certificate
+		roots *x509.CertPool
+		check policy.TLSCheck
+		want  string
+	}{
+		{"right", accept, roots, policy.TLSCheck{SNI: "{service}", MinDaysLeft: 9}, ""},
+		{"soon over", accept, roots, policy.TLSCheck{SNI: "{service}", MinDaysLeft: 11}, "certificate expires in 10.0 days, expected 11 or more"},
+		{"soon over, insecure", accept, x509.NewCertPool(), policy.TLSCheck{Insecure: true, MinDaysLeft: 11}, "certificate expires in 10.0 days, expected 11 or more"},
+		{"wrong name", accept, roots, policy.TLSCheck{SNI: "other.test"}, "certificate is not valid for other.test; set sni to a name in the certificate"},
+		{"unknown", accept, x509.NewCertPool(), policy.TLSCheck{SNI: "{service}"}, unknownAuthorityText},
+		{"expired", gone, goneRoots, policy.TLSCheck{SNI: "{service}"}, "certificate expired on " + leaf.NotAfter.Format(time.DateOnly) + "; renew it at the server"},
+		{"expired, insecure", gone, x509.NewCertPool(), policy.TLSCheck{Insecure: true}, ""},
+		{"alpn", accept, roots, policy.TLSCheck{SNI: "{service}", ALPN: []string{"h2", "imap"}}, ""},
+	} {
+		t.Run(c.what, func(t *testing.T) {
+			to := newTarget(t, serveTLSHandshakes(t, c.cert, "imap"), policy.Monitor{TLS: &c.check})
+			to.Roots, to.Trace = c.roots, new(Trace)
+			s := probeOnce(t, to)
+			if c.want == "" {
+				wantOK(t, s)
+			} else {
+				wantError(t, s, c.want)
+			}
+			if left := time.Until(to.Trace.TLSExpiry); to.Trace.TLSExpiry.IsZero() || left > 241*time.Hour {
+				t.Errorf("the expiry noted is %v, also of a certificate that is not accepted", to.Trace.TLSExpiry)
+			}
+		})
+	}
+	to := newTarget(t, serveTLSHandshakes(t, accept), policy.Monitor{TLS: &policy.TLSCheck{Insecure: true, ALPN: []string{"h2"}}})
+	wantError(t, probeOnce(t, to), "the server chose none of the protocols h2")
+}
