@@ -15,16 +15,16 @@ const orderTimeout = 10 * time.Minute
 
 var errTaken = errors.New("another node is ordering the certificate")
 
-// claim is this node's right to order the certificate.
+// claim is this node's exclusive, renewable lease on ordering the certificate.
 type claim struct {
 	m    *Manager
 	mu   sync.Mutex
 	body change.ClaimCertificate
 }
 
-// renew orders a certificate in place of the one that expires at replaces, unless another node is quicker.
+// renew orders a certificate to replace the one that expires at replaces, unless another node claims the order first.
 func (m *Manager) renew(ctx context.Context, replaces int64) error {
-	for _, host := range m.want.Names { // before the CA counts a failure
+	for _, host := range m.want.Names { // fail before the CA counts a failed attempt
 		if _, _, err := proofPlace(m.node.State(), host); err != nil {
 			return err
 		}
@@ -47,7 +47,8 @@ func (m *Manager) renew(ctx context.Context, replaces int64) error {
 	return errors.Join(failure, err)
 }
 
-// extend takes or prolongs the claim, and publishes more proofs.
+// extend acquires or renews the claim, and publishes additional proofs. It returns errClaimTaken if another node holds
+// the claim.
 func (c *claim) extend(ctx context.Context, proofs ...policy.DomainProof) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -75,7 +76,7 @@ func (c *claim) hold(ctx context.Context, work func(context.Context) error) erro
 	return work(ctx)
 }
 
-// propose retries through a change of leader, so that an issued certificate is not lost.
+// propose commits a change. It retries during a leader election, so that an issued certificate is not lost.
 func (m *Manager) propose(ctx context.Context, body change.Body) (policy.Outcome, error) {
 	ctx, cancel := context.WithTimeout(ctx, change.CertificateLease)
 	defer cancel()
@@ -88,7 +89,7 @@ func (m *Manager) propose(ctx context.Context, body change.Body) (policy.Outcome
 	}
 }
 
-// pause waits, and reports whether ctx is still alive.
+// sleep waits for d, and returns false if ctx ends first.
 func pause(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-ctx.Done():

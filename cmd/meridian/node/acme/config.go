@@ -1,5 +1,7 @@
 // Package acme gets a node's TLS certificate from an ACME server (RFC 8555) and renews it. It proves names with TXT
 // records in the cluster's own zones. Nodes that want the same names share one certificate through the state.
+//
+// It reaches its node only through [Node], and knows nothing of Raft or the listeners. Start reading at [Manager.Run].
 package acme
 
 import (
@@ -49,7 +51,7 @@ func (c *Config) Serves(listener string) bool {
 
 var hostName = regexp.MustCompile(`^(\*\.)?([a-z0-9-]+\.)+[a-z][a-z0-9-]*$`)
 
-// Validate adds the section's mistakes to p.
+// Validate adds the section's problems to p.
 func (c *Config) Validate(p *policy.Problems) {
 	if len(c.Names) == 0 || len(c.Names) > maxNames {
 		p.Add("/acme/names", "list 1 to %d names for the certificate (names: [ns1.example.com])", maxNames)
@@ -80,7 +82,8 @@ func (c *Config) Validate(p *policy.Problems) {
 
 func (c *Config) directory() string { return cmp.Or(c.Directory, acme.LetsEncryptURL) }
 
-// wanted is the certificate that the section asks for. The order and case of its names do not matter.
+// wantedCertificate returns the ID, directory and names of the configured certificate. The order and case of the names
+// do not affect the ID.
 func (c *Config) wanted() policy.Certificate {
 	names := make([]string, len(c.Names))
 	for i, name := range c.Names {
@@ -92,12 +95,13 @@ func (c *Config) wanted() policy.Certificate {
 	return policy.Certificate{ID: fmt.Sprintf("%x", sum[:8]), Directory: c.directory(), Names: names}
 }
 
-// normal is a name in lower-case ASCII without the final dot, or "" if it is not valid.
+// normalizeName returns a name in lower-case ASCII without the final dot, or "" if it is not valid.
 func normal(text string) string {
 	name, _ := policy.ParseName(text)
 	return name.String()
 }
 
+// challengeName returns the owner name of a host's dns-01 TXT record.
 func challengeName(host string) (policy.Name, error) {
 	return policy.ParseName("_acme-challenge." + strings.TrimPrefix(host, "*."))
 }

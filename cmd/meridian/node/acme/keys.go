@@ -12,6 +12,7 @@ import (
 	"time"
 )
 
+// newKey generates a P-256 key, and also returns it sealed for storage in the state.
 func (m *Manager) newKey() (key *ecdsa.PrivateKey, sealed []byte, err error) {
 	if key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader); err != nil {
 		return nil, nil, err
@@ -24,6 +25,7 @@ func (m *Manager) newKey() (key *ecdsa.PrivateKey, sealed []byte, err error) {
 	return key, sealed, err
 }
 
+// openKey unseals a key that newKey sealed.
 func (m *Manager) openKey(sealed []byte) (*ecdsa.PrivateKey, error) {
 	der, err := m.node.Open(m.want.SealName(), sealed)
 	if err != nil {

@@ -27,7 +27,7 @@ const (
 	maxProblem     = 2000 // characters
 )
 
-// Node is what a Manager needs from its node.
+// Node holds the functions and values that a Manager needs from its node.
 type Node struct {
 	Label      string
 	Log        *slog.Logger
@@ -36,7 +36,7 @@ type Node struct {
 	Seal, Open func(name string, value []byte) ([]byte, error)
 	// Behind lists the reachable nodes and the secondaries that do not yet serve a zone as this node does.
 	Behind func(ctx context.Context, zone policy.Name) []string
-	// Use is given each new certificate.
+	// Use is called with each new certificate.
 	Use func(*tls.Certificate)
 }
 
@@ -52,7 +52,7 @@ type Manager struct {
 	problem error             // of this node's last attempt
 }
 
-// New reads the files that a valid Config names.
+// New returns a Manager for a valid Config. It fails if it cannot read the CA or EAB file.
 func New(c *Config, node Node) (*Manager, error) {
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, MaxResponseHeaderBytes: maxHeader}
 	m := &Manager{node: node, want: c.wanted(), http: &http.Client{Transport: boundedTransport{transport}, Timeout: requestTimeout}}
@@ -82,7 +82,7 @@ func New(c *Config, node Node) (*Manager, error) {
 	return m, nil
 }
 
-// Expires is when the certificate in use expires, or the Unix epoch before the first is issued.
+// Expires returns when the certificate in use expires, or the Unix epoch before the first is issued.
 func (m *Manager) Expires() time.Time {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -92,7 +92,7 @@ func (m *Manager) Expires() time.Time {
 	return m.leaf.NotAfter
 }
 
-// Problem is why the certificate that is due has not been issued, or nil.
+// Problem returns the reason why a due certificate has not been issued, or nil.
 func (m *Manager) Problem() error {
 	stored, _ := m.node.State().Certificates.Get(m.want.ID)
 	m.mu.Lock()
@@ -103,7 +103,7 @@ func (m *Manager) Problem() error {
 	return m.problem
 }
 
-// Take starts using the certificate in a state, if it is a new one.
+// Take starts using the certificate stored in s, if it differs from the one in use.
 func (m *Manager) Take(s *policy.State) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -125,9 +125,10 @@ func (m *Manager) Take(s *policy.State) error {
 	return nil
 }
 
-// Run follows the state, and orders a certificate whenever one is due and no other node does.
+// Run loads new certificates from the state, and orders one whenever it is due and no other node is ordering it. It
+// returns when ctx is done.
 func (m *Manager) Run(ctx context.Context) {
-	var until int64 // of the stored certificate, after this node's last attempt
+	var until int64 // the stored Until after this node's last attempt
 	for pause(ctx, checkEvery) {
 		s := m.node.State()
 		stored, _ := s.Certificates.Get(m.want.ID)
@@ -146,7 +147,8 @@ func (m *Manager) Run(ctx context.Context) {
 	}
 }
 
-// due reports whether less than a third of the certificate's lifetime is left, and an order may start.
+// renewalDue reports whether the certificate is missing or has less than a third of its lifetime left, and an order may
+// start.
 func (m *Manager) due(stored policy.Certificate, now int64) bool {
 	if now < stored.Until && stored.Holder != m.node.Label {
 		return false
@@ -156,6 +158,7 @@ func (m *Manager) due(stored policy.Certificate, now int64) bool {
 	return len(stored.Chain) == 0 || time.Until(m.leaf.NotAfter) < m.leaf.NotAfter.Sub(m.leaf.NotBefore)/3
 }
 
+// setProblem records the result of an attempt, and logs an error unless it repeats the previous one.
 func (m *Manager) report(err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

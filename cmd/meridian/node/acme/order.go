@@ -19,16 +19,17 @@ import (
 )
 
 const (
-	// spreadTimeout is how long an order waits for name servers to have its proofs. One that is down must not stop it.
+	// propagationTimeout is how long an order waits for nameservers to serve its proofs. A nameserver that is down must
+	// not block the order.
 	spreadTimeout = 2 * time.Minute
 	maxAliases    = 8
 	maxRetries    = 8
 )
 
-// order gets a certificate and puts it into result.
+// order runs one ACME order, and stores the certificate and its sealed key in result.
 func (m *Manager) order(ctx context.Context, c *claim, result *change.FinishCertificate) (err error) {
 	defer func() {
-		if v := recover(); v != nil { // or the same response would end each node in turn
+		if v := recover(); v != nil { // or the same response would crash each node in turn
 			m.node.Log.Error("an ACME order panicked", "panic", v, "stack", string(debug.Stack()))
 			err = errors.New("the CA's response caused an internal error; see the node's log")
 		}
@@ -83,7 +84,8 @@ func (m *Manager) login(ctx context.Context) (*acme.Client, error) {
 	return client, err
 }
 
-// backoff retries a request a few times. A rate limit ends the order at once, so that operators see it.
+// retryBackoff returns the delay before retrying a request, or 0 to give up. A rate limit ends the order at once, so
+// that operators see it.
 func backoff(attempt int, _ *http.Request, res *http.Response) time.Duration {
 	if attempt > maxRetries || res != nil && res.StatusCode == http.StatusTooManyRequests {
 		return 0
@@ -91,8 +93,8 @@ func backoff(attempt int, _ *http.Request, res *http.Response) time.Duration {
 	return 50 * time.Millisecond << attempt
 }
 
-// prove answers an order's challenges. All proofs are published first, because a name and its wildcard share one
-// record set, which the CA's resolver may cache.
+// solveChallenges completes an order's dns-01 challenges. It publishes all proofs first, because a name and its
+// wildcard share one record set, which the CA's resolver may cache.
 func (m *Manager) prove(ctx context.Context, c *claim, client *acme.Client, order *acme.Order) error {
 	if len(order.AuthzURLs) > len(m.want.Names) { // each would add a proof to the state
 		return fmt.Errorf("the CA asks for %d proofs, but the order has %d names", len(order.AuthzURLs), len(m.want.Names))
@@ -128,7 +130,7 @@ func (m *Manager) prove(ctx context.Context, c *claim, client *acme.Client, orde
 	return err
 }
 
-// publish adds the TXT record for one authorization, and returns its challenge and zone.
+// publishProof adds the TXT record for one authorization, and returns its challenge and zone.
 func (m *Manager) publish(ctx context.Context, c *claim, client *acme.Client, auth *acme.Authorization) (*acme.Challenge, policy.Name, error) {
 	host := auth.Identifier.Value
 	if !slices.Contains(m.want.Names, host) && !slices.Contains(m.want.Names, "*."+host) {
@@ -149,7 +151,7 @@ func (m *Manager) publish(ctx context.Context, c *claim, client *acme.Client, au
 	return auth.Challenges[i], zone, c.extend(ctx, policy.DomainProof{Name: name, Text: text})
 }
 
-// spread waits until all name servers of the zones have the proofs.
+// awaitPropagation waits until all nameservers of the zones serve the proofs, or for propagationTimeout.
 func (m *Manager) spread(ctx context.Context, zones map[policy.Name]bool) {
 	ctx, cancel := context.WithTimeout(ctx, spreadTimeout)
 	defer cancel()
@@ -166,7 +168,7 @@ func (m *Manager) spread(ctx context.Context, zones map[policy.Name]bool) {
 	}
 }
 
-// proofPlace finds the name and zone for a host's TXT record. It follows CNAMEs within the cluster's zones.
+// proofLocation returns the name and zone for a host's TXT record. It follows CNAMEs within the cluster's zones.
 func proofPlace(s *policy.State, host string) (name, zone policy.Name, err error) {
 	if name, err = challengeName(host); err != nil {
 		return "", "", err

@@ -1,9 +1,11 @@
-// Package crashloop detects that a process keeps crashing soon after it starts, and then holds back the work that
-// reads replies from other servers. Those replies are the likeliest cause, and without them the process can go on
-// serving DNS and its API while an operator removes it.
+// Package crashloop detects that a process keeps crashing soon after it starts, and then delays the work that reads
+// replies from other servers. Those replies are the likeliest cause, and without them the process can keep serving DNS
+// and its API while an operator removes the cause.
 //
 // A process cannot record its own out-of-memory kill. Each start therefore records itself as a crash in advance, and
 // withdraws that record when it stops cleanly or has run for long enough.
+//
+// The package knows nothing of the work that it delays. Start reading at [Guard.Run].
 package crashloop
 
 import (
@@ -53,7 +55,7 @@ func New(dir string, log *slog.Logger) *Guard {
 	return g
 }
 
-// pause returns how long work waits after the given number of crashes. It doubles with each one.
+// pauseDuration returns how long work waits after the given number of crashes. It doubles with each one.
 func pause(crashes int) time.Duration {
 	d := firstPause
 	for n := threshold; n < crashes && d < maxPause; n++ {
@@ -109,7 +111,7 @@ func (g *Guard) Err() error {
 		g.crashes, until.UTC().Format("15:04:05Z"))
 }
 
-// sleep reports whether d passed before ctx ended.
+// sleep waits for d, and returns false if ctx ends first.
 func sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):

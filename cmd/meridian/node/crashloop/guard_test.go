@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// A life is one run of a process: how long it lasts, how it ends, and how long its work should wait.
+// A processRun describes one run of a process: how long it lasts, how it ends, and how long its work should wait.
 type life struct {
 	lasts, wait time.Duration
 	clean       bool
@@ -18,7 +18,7 @@ type life struct {
 
 const never = -1
 
-// run plays a life in dir and returns how long the work waited.
+// simulate plays the run in dir and returns how long the work waited.
 func (l life) run(t *testing.T, dir string) time.Duration {
 	ctx, stop := context.WithTimeout(t.Context(), l.lasts+time.Second)
 	defer stop()

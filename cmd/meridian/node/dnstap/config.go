@@ -19,11 +19,11 @@ const (
 // Config is the dnstap section of node.yaml.
 type Config struct {
 	Address  string `json:"address"`            // of the collector: "unix:PATH" or "tcp://HOST:PORT"
-	Every    *int   `json:"every,omitempty"`    // one in so many queries is sent
+	Every    *int   `json:"every,omitempty"`    // one in this many queries is sent
 	Insecure bool   `json:"insecure,omitempty"` // allows TCP beyond loopback
 }
 
-// Validate adds the section's mistakes to p.
+// Validate adds the section's problems to p.
 func (c *Config) Validate(p *policy.Problems) {
 	if n := c.every(); n < 1 || n > maxEvery {
 		p.Add("/dnstap/every", "%d must be between 1 (every query) and %d; to turn dnstap off, remove the section", n, maxEvery)
@@ -46,11 +46,13 @@ func (c *Config) Validate(p *policy.Problems) {
 	}
 }
 
+// collectorAddr splits Address into arguments for net.Dial.
 func (c *Config) collector() (network, address string) {
 	network, address, _ = strings.Cut(c.Address, ":")
 	return network, strings.TrimPrefix(address, "//")
 }
 
+// sampleEvery returns Every or its default.
 func (c *Config) every() int {
 	if c.Every == nil {
 		return defaultEvery

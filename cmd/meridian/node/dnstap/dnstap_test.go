@@ -28,7 +28,7 @@ const zoneText = `$TTL 60
 $GENERATE 1-200 huge TXT "record number $ of a very large set"
 `
 
-// rig is a server that samples every query, and the socket of its collector.
+// fixture holds a DNS server that samples every query, its Sender and the collector's socket.
 type rig struct {
 	*testing.T
 	sender   *Sender
@@ -69,6 +69,7 @@ func (r *rig) must(err error) {
 	}
 }
 
+// accept waits for the Sender to connect, and completes the Frame Streams handshake.
 func (r *rig) accept() (net.Conn, pb.Reader) {
 	r.must(r.listener.SetDeadline(time.Now().Add(time.Minute)))
 	conn, err := r.listener.Accept()
@@ -85,7 +86,7 @@ func (r *rig) ask(network, name string) {
 	r.must(err)
 }
 
-// response reads up to the next response.
+// readResponse skips frames until it has read a DNS response.
 func (r *rig) response(reader pb.Reader) (*pb.Dnstap, *dns.Msg) {
 	frame, m, buf := new(pb.Dnstap), new(dns.Msg), make([]byte, 1<<16)
 	for frame.GetMessage().GetType() != pb.Message_AUTH_RESPONSE {

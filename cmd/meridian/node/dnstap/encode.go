@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// extra goes into the field of that name, as JSON.
+// steeringExtra describes the steering decision behind a response. It goes into dnstap's extra field as JSON.
 type extra struct {
 	Service      string       `json:"service,omitempty"`
 	Subnet       netip.Prefix `json:"subnet,omitzero"`
@@ -24,6 +24,7 @@ type extra struct {
 	ResponseSize int          `json:"responseSize,omitempty"` // only if the response was too large to keep
 }
 
+// encoder writes sampled queries as dnstap frames.
 type encoder struct {
 	identity, version []byte
 	every             int
@@ -61,6 +62,7 @@ func (e *encoder) writeFrame(w pb.Writer, m *pb.Message, extra []byte) (err erro
 	return err
 }
 
+// describe returns the extra field for a sample.
 func (e *encoder) describe(t *dnsserver.Tapped) extra {
 	x := extra{Every: e.every}
 	if t.ResponseSize > len(t.Response) {
@@ -90,7 +92,8 @@ func protocol(t *dnsserver.Tapped) pb.SocketProtocol {
 	return pb.SocketProtocol_UDP
 }
 
-// readable reduces a message that was cut short to its header and question, so that collectors can still parse it.
+// trimToQuestion returns a complete message unchanged. It reduces one that was captured only in part to its header and
+// question, so that collectors can still parse it.
 func readable(message []byte, size int) []byte {
 	if len(message) == size {
 		return message

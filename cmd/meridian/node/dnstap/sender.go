@@ -1,5 +1,7 @@
-// Package dnstap sends a sample of queries to a dnstap collector, each with the endpoint that it got and why.
-// Samples that the collector cannot take are counted and dropped.
+// Package dnstap sends a sample of queries to a dnstap collector, each with the endpoint that it got and why. Samples
+// that the collector cannot take are counted and dropped.
+//
+// It only reads the DNS server's tap, and must never delay a query. Start reading at [Sender.Run].
 package dnstap
 
 import (
@@ -24,11 +26,12 @@ const (
 	timeout    = 5 * time.Second        // for each read from and write to the collector
 	stopWithin = 250 * time.Millisecond // for the last samples; a restart waits for this
 
-	// restFactor is how many times as long as a drain took the sender rests, to leave the CPU to queries.
+	// sleepFactor is the sender's pause after a drain, as a multiple of the drain's duration. It leaves the CPU to
+	// queries.
 	restFactor = 3
 )
 
-// Sender feeds one collector. It is a prometheus.Collector.
+// Sender streams samples to one dnstap collector. It is a prometheus.Collector.
 type Sender struct {
 	config  Config
 	tap     *dnsserver.Tap
@@ -47,7 +50,7 @@ func New(c Config, server *dnsserver.Server, node, version string, log *slog.Log
 	}
 }
 
-// Run sends until ctx ends, and reconnects as often as it takes.
+// Run sends samples until ctx ends, and reconnects after every failure.
 func (s *Sender) Run(ctx context.Context) {
 	var warned time.Time
 	for ctx.Err() == nil {
@@ -61,7 +64,7 @@ func (s *Sender) Run(ctx context.Context) {
 	}
 }
 
-// session sends over one connection until it fails or ctx ends.
+// stream connects to the collector and sends samples until the connection fails or ctx ends.
 func (s *Sender) session(ctx context.Context) error {
 	network, address := s.config.collector()
 	conn, err := (&net.Dialer{Timeout: timeout}).DialContext(ctx, network, address)
@@ -91,6 +94,7 @@ func (s *Sender) session(ctx context.Context) error {
 	}
 }
 
+// drain writes all buffered samples, and counts them as sent or lost.
 func (s *Sender) drain(stream *framestream.Writer) (err error) {
 	var taken uint64
 	s.tap.Drain(func(t *dnsserver.Tapped) {

@@ -8,32 +8,32 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Cell is what is kept of a check for a time.
+// Cell summarizes a check's verdict and samples over one time slot.
 type Cell struct {
-	Judged  bool    // its verdict was known to this node
+	Judged  bool    // this node knew the check's verdict
 	Unknown bool    // the verdict was unknown for some of the time
-	Down    float64 // for how much of the time it was down, 0 to 1
+	Down    float64 // the fraction of the time that it was down
 
-	Probed  bool          // this vantage has taken samples
-	Latency time.Duration // of those that succeeded, their mean; 0: none did
+	Probed  bool          // this vantage took samples
+	Latency time.Duration // mean of the successful samples; 0 if none succeeded
 	Max     time.Duration
-	Loss    float64 // share of the samples that failed, 0 to 1
+	Loss    float64 // the fraction of the samples that failed
 }
 
 const (
 	cellSize  = 8
-	turns     = 1 << 12 // of a ring that are told apart: the one of 2 hours turns that often in 341 days
-	fractions = 250     // steps of a share
+	turns     = 1 << 12 // ring laps that a cell's tag distinguishes: 341 days for the 2-hour ring
+	fractions = 250     // resolution of a stored fraction
 )
 
-// The flags of a cell. One without any is empty.
+// The flags of an encoded cell. A cell without any is empty.
 const (
 	judged = 1 << iota
 	unknown
 	probed
 )
 
-// put writes the cell of a turn.
+// encode writes the cell into cellSize bytes, tagged with its ring's lap number.
 func (c Cell) put(to []byte, turn int64) {
 	flags := uint16(0)
 	if c.Judged {
@@ -51,7 +51,7 @@ func (c Cell) put(to []byte, turn int64) {
 	binary.LittleEndian.PutUint16(to[6:], uint16(turn%turns)<<4|flags)
 }
 
-// get reads the cell of a turn; the zero Cell is of another turn, or empty.
+// decodeCell parses an encoded cell. It returns the zero Cell if that is empty, invalid or from another lap.
 func get(from []byte, turn int64) (c Cell) {
 	tag := binary.LittleEndian.Uint16(from[6:])
 	if tag>>4 != uint16(turn%turns) || from[4] > fractions || from[5] > fractions {
@@ -63,7 +63,7 @@ func get(from []byte, turn int64) (c Cell) {
 	return c
 }
 
-// squeeze keeps a time of up to 35 minutes in 16 bits, to 0.04 %.
+// encodeLatency maps a duration of up to 35 minutes to 16 bits on a logarithmic scale, to within 0.04 %.
 func squeeze(d time.Duration) uint16 {
 	return uint16(min(math.Round(2048*math.Log2(1+max(0, float64(d)/1000))), math.MaxUint16))
 }
@@ -72,7 +72,7 @@ func expand(v uint16) time.Duration {
 	return time.Duration(math.Round((math.Exp2(float64(v)/2048) - 1) * 1000))
 }
 
-// Status is the verdict at its worst.
+// Status returns the worst verdict during the cell's time.
 func (c Cell) Status() policy.Status {
 	switch {
 	case c.Down > 0:
@@ -83,7 +83,8 @@ func (c Cell) Status() policy.Status {
 	return policy.Up
 }
 
-// merged puts cells of equal times together. Those with nothing to say count for nothing.
+// cellMerger averages cells of equal duration. Cells without a verdict or samples do not affect the corresponding
+// averages.
 type merged struct {
 	cell                    Cell
 	judged, probed, latency int

@@ -16,11 +16,12 @@ import (
 
 const (
 	maxEdgeFile = 16 << 20
-	maxEdges    = 1000 // that Edges gives
+	maxEdges    = 1000 // the most that Edges returns
 	maxQueue    = 1 << 14
 )
 
-// edgeLog is the changes of verdicts, a line of JSON for each: edges-new, and edges-old, which was the new one before it was full.
+// verdictLog stores verdict changes as JSON lines. It appends to the file edges-new, and renames that to edges-old when
+// it is full.
 type edgeLog struct {
 	dir  string
 	mu   sync.Mutex
@@ -30,6 +31,7 @@ type edgeLog struct {
 
 func (l *edgeLog) path(which string) string { return filepath.Join(l.dir, "edges-"+which) }
 
+// append writes a line, and rotates the file if it is full.
 func (l *edgeLog) add(line []byte) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -47,7 +49,7 @@ func (l *edgeLog) add(line []byte) error {
 	}
 	n, err := l.file.Write(line)
 	l.size += int64(n)
-	if err != nil { // maybe half of it: the next begins a line of its own
+	if err != nil { // end a partial line, so that the next one is readable
 		_, _ = l.file.Write([]byte("\n"))
 		return err
 	}
@@ -59,7 +61,7 @@ func (l *edgeLog) add(line []byte) error {
 	return err
 }
 
-// each calls yield for the lines that have a text in them, the oldest first.
+// grep calls yield for each line that contains text, oldest first.
 func (l *edgeLog) each(text []byte, yield func(line []byte)) error {
 	l.mu.Lock()
 	var files []*os.File
@@ -92,7 +94,7 @@ func (l *edgeLog) each(text []byte, yield func(line []byte)) error {
 	return trouble
 }
 
-// Edge keeps a change of a verdict. It waits for nothing: beyond what the disk can take it is lost.
+// Edge queues a verdict change for writing. It never blocks, and drops the change if the disk cannot keep up.
 func (s *Store) Edge(e policy.VerdictEdge) {
 	select {
 	case s.queue <- e:
@@ -112,14 +114,14 @@ func (s *Store) keepEdge(e policy.VerdictEdge) {
 	}
 }
 
-// Edges lists the changes of a check's verdict from one time to another by the State's clock, the newest first, 1000 at most.
+// Edges returns up to 1000 changes of a check's verdict between from and to on the state's clock, newest first.
 func (s *Store) Edges(check string, from, to int64) ([]policy.VerdictEdge, error) {
-	name, _ := json.Marshal(check) // a text always encodes
+	name, _ := json.Marshal(check) // a string always encodes
 	var list []policy.VerdictEdge
 	err := s.edges.each(name, func(line []byte) {
 		var e policy.VerdictEdge
 		if json.Unmarshal(line, &e) != nil || e.Check != check || e.At.UnixNano() < from || e.At.UnixNano() > to {
-			return // cut off by a crash, or another's
+			return // torn by a crash, about another check, or out of range
 		}
 		if list = append(list, e); len(list) > 2*maxEdges {
 			list = slices.Delete(list, 0, maxEdges)

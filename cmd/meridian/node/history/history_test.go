@@ -21,11 +21,13 @@ func quiet() *slog.Logger { return slog.New(slog.NewTextHandler(io.Discard, nil)
 
 var start = time.Date(2026, 1, 2, 3, 0, 0, 0, time.UTC)
 
+// constantVerdict returns a verdict lookup that gives every check the same status.
 func held(status policy.Status) func(string) (policy.Status, bool) {
 	return func(string) (policy.Status, bool) { return status, true }
 }
 
-// fill keeps a slot for each 10 seconds of a time, of one check that answers in 20 ms and fails every other sample.
+// fill records a slot every 10 seconds between from and to, for one check that answers in 20 ms and fails every other
+// sample.
 func fill(s *Store, from, to time.Time, status func(at time.Time) policy.Status) {
 	for at := from; at.Before(to); at = at.Add(Finest) {
 		s.Sample("p/a@m", true, 20*time.Millisecond)
@@ -38,9 +40,10 @@ func always(status policy.Status) func(time.Time) policy.Status {
 	return func(time.Time) policy.Status { return status }
 }
 
+// near reports whether a is within 0.1 % of b.
 func near(a, b time.Duration) bool { return math.Abs(float64(a-b)) <= float64(b)/1000 }
 
-// TestRollups: an outage of five minutes is found in each ring, as the part of the time that it was.
+// TestRollups checks that a five-minute outage appears in each ring with the right fraction of downtime.
 func TestRollups(t *testing.T) {
 	s := Open(t.TempDir(), quiet())
 	defer s.close()
@@ -55,8 +58,8 @@ func TestRollups(t *testing.T) {
 	for _, c := range []struct {
 		ago, step time.Duration
 		points    int
-		down      int     // points with any
-		most      float64 // of one
+		down      int     // points with any downtime
+		most      float64 // the largest fraction of downtime in a point
 	}{
 		{time.Hour, Finest, 360, 30, 1},
 		{time.Hour, 10 * time.Minute, 6, 1, 0.5},
@@ -92,13 +95,14 @@ func TestRollups(t *testing.T) {
 	}
 }
 
-// TestKilled: what a process has written outlives it without any goodbye, and the minute that it died in is made whole.
+// TestSurvivesKill checks that history survives without a close, and that the interrupted minute is completed after a
+// restart.
 func TestKilled(t *testing.T) {
 	dir := t.TempDir()
 	s := Open(dir, quiet())
 	s.SetChecks([]string{"p/a@m"})
 	now := start.Add(90*time.Minute + 30*time.Second)
-	fill(s, start, now, always(policy.Down)) // and then nothing: no close
+	fill(s, start, now, always(policy.Down)) // simulate a kill: no close
 	s = Open(dir, quiet())
 	defer s.close()
 	s.SetChecks([]string{"p/a@m"})
@@ -114,13 +118,13 @@ func TestKilled(t *testing.T) {
 	}
 }
 
-// TestTheRingsTurn: what is older than a ring is gone from it, also after a pause, and nothing old looks new.
+// TestRingsWrapAround checks that cells from earlier laps never look current, even after a long pause.
 func TestTheRingsTurn(t *testing.T) {
 	s := Open(t.TempDir(), quiet())
 	defer s.close()
 	s.SetChecks([]string{"p/a@m"})
 	fill(s, start, start.Add(2*time.Hour), always(policy.Down))
-	later := start.Add(2*time.Hour + 100*rings[0].span()) // the same cells, many turns on
+	later := start.Add(2*time.Hour + 100*rings[0].span()) // the same cells, many laps later
 	fill(s, later.Add(-time.Minute), later, always(policy.Up))
 	points, err := s.Read("p/a@m", later, later.Add(-rings[0].span()+rings[0].every), later.Add(-1), Finest)
 	if err != nil || len(points) != 6 || points[0].Status() != policy.Up {
@@ -128,7 +132,8 @@ func TestTheRingsTurn(t *testing.T) {
 	}
 }
 
-// TestDamagedPage: it is set aside with a line in the log, and its checks begin anew; one bad copy of the names is no damage.
+// TestDamagedPage checks that a damaged page is logged, moved aside and recreated, and that one bad header copy is
+// tolerated.
 func TestDamagedPage(t *testing.T) {
 	dir := t.TempDir()
 	s := Open(dir, quiet())
@@ -157,7 +162,7 @@ func TestDamagedPage(t *testing.T) {
 		}
 		return points
 	}
-	spoil(headerHead) // of the older copy
+	spoil(headerHead) // the older copy
 	if n := len(read(quiet())); n != 6 {
 		t.Errorf("with one bad copy there are %d points", n)
 	}
@@ -172,7 +177,7 @@ func TestDamagedPage(t *testing.T) {
 	}
 }
 
-// TestNoDisk: a directory that cannot be written loses history, says so once, and nothing else.
+// TestUnwritableDirectory checks that the store logs the failure once, and recovers when the directory is usable.
 func TestNoDisk(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(dir, nil, 0o600); err != nil {
@@ -199,7 +204,7 @@ func TestNoDisk(t *testing.T) {
 	s.close()
 }
 
-// TestColumnsAreReused: a check that takes the room of one that is gone has none of its past.
+// TestColumnsAreReused checks that a new check does not inherit the history of the removed check whose column it takes.
 func TestColumnsAreReused(t *testing.T) {
 	s := Open(t.TempDir(), quiet())
 	defer s.close()
@@ -224,7 +229,7 @@ func TestColumnsAreReused(t *testing.T) {
 	}
 }
 
-// TestEdges: the changes of a verdict are found again, whatever a crash has left of the last line.
+// TestVerdictLog checks that verdict changes can be read back after a torn line and after rotation.
 func TestEdges(t *testing.T) {
 	dir := t.TempDir()
 	s := Open(dir, quiet())
@@ -255,7 +260,7 @@ func TestEdges(t *testing.T) {
 	}
 }
 
-// TestPropertyCells: what is put is got, but for what 8 octets cannot tell, and never in another turn.
+// TestPropertyCells checks that a cell survives encoding up to rounding, and is empty in any other lap.
 func TestPropertyCells(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := Cell{
@@ -277,7 +282,7 @@ func TestPropertyCells(t *testing.T) {
 	})
 }
 
-// BenchmarkTick is a slot of 10,000 checks with ten samples each.
+// BenchmarkTick records one slot of 10,000 checks with ten samples each.
 func BenchmarkTick(b *testing.B) {
 	s := Open(b.TempDir(), quiet())
 	defer s.close()

@@ -11,22 +11,22 @@ import (
 	"time"
 )
 
-// ring is cells of equal times, that are written over in turn.
+// ring describes one resolution of a page: a circular buffer of cells of equal duration.
 type ring struct {
 	every time.Duration
-	slots int64 // of a check
-	block int64 // slots that are written together; their cells of one check lie side by side
-	from  int64 // where it begins in the file
+	slots int64 // cells per check
+	block int64 // slots written together; within a block, each check's cells are adjacent
+	from  int64 // its offset in the file
 }
 
 const (
-	columns    = 64       // checks of a page
-	headerSize = 32 << 10 // there are two, written in turn
+	columns    = 64       // checks per page
+	headerSize = 32 << 10 // there are two copies, written alternately
 	magic      = "MERIHST1"
 	headerHead = 24 // magic, sequence, length, checksum
 )
 
-// rings are those of a page, the finest first. A block of one is a whole number of slots of the next.
+// rings lists a page's rings, finest first. A block of each ring spans a whole number of slots of the next.
 var rings = func() [3]ring {
 	list := [3]ring{{every: 10 * time.Second, slots: 720, block: 12}, {every: time.Minute, slots: 2880, block: 60}, {every: time.Hour, slots: 2160, block: 24}}
 	at := int64(2 * headerSize)
@@ -37,14 +37,16 @@ var rings = func() [3]ring {
 	return list
 }()
 
-// span is how far back a ring goes.
+// span returns how far back the ring reaches.
 func (r *ring) span() time.Duration { return time.Duration(r.slots) * r.every }
 
+// slot returns the number of the slot that contains a time, counted from the Unix epoch.
 func (r *ring) slot(at time.Time) int64 { return floorDiv(at.UnixNano(), int64(r.every)) }
 
+// lap returns how many times the ring has wrapped around before a slot.
 func (r *ring) turn(slot int64) int64 { return slot / r.slots }
 
-// offset is where a block is in the file.
+// offset returns a block's position in the file.
 func (r *ring) offset(block int64) int64 {
 	return r.from + block%(r.slots/r.block)*r.block*columns*cellSize
 }
@@ -57,15 +59,15 @@ func floorDiv(a, b int64) int64 {
 	return q
 }
 
-// page is the file of up to 64 checks.
+// page is a file that holds the history of up to 64 checks, one per column.
 type page struct {
 	file  *os.File
-	names [columns]string // of checks; "": the column is free
+	names [columns]string // check IDs; "" marks a free column
 	seq   uint64
 	open  [len(rings)]openBlock
 }
 
-// openBlock is the block of a ring that is being written.
+// openBlock buffers the block of a ring that is being written.
 type openBlock struct {
 	block int64 // -1: none
 	data  []byte
@@ -78,7 +80,7 @@ type header struct {
 
 var errDamaged = errors.New("both of its name lists are damaged")
 
-// openPage opens a page, or makes one. An error that is errDamaged says that the file is there and no page.
+// openPage opens or creates a page. It returns errDamaged if the file exists but has no valid header.
 func openPage(path string) (*page, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
@@ -94,7 +96,7 @@ func openPage(path string) (*page, error) {
 	}
 	last := &rings[len(rings)-1]
 	if size := last.from + last.slots*columns*cellSize; err == nil && info.Size() != size {
-		err = f.Truncate(size) // it takes room as it is written
+		err = f.Truncate(size) // sparse until it is written
 	}
 	if err != nil {
 		f.Close()
@@ -103,6 +105,7 @@ func openPage(path string) (*page, error) {
 	return p, nil
 }
 
+// readNames loads the check IDs from the newer valid copy of the header.
 func (p *page) readNames() error {
 	found := false
 	buf := make([]byte, headerSize)
@@ -128,7 +131,8 @@ func (p *page) readNames() error {
 	return nil
 }
 
-// name gives columns to checks. What the columns had is wiped first, so that no check has another's past.
+// assignColumns gives columns to checks and writes the header. It wipes the columns first, so that no check inherits
+// another's history.
 func (p *page) name(of map[int]string) error {
 	names := p.names
 	for col, check := range of {
@@ -158,9 +162,10 @@ func (p *page) name(of map[int]string) error {
 	return nil
 }
 
+// wipe erases all cells of a column.
 func (p *page) wipe(col int) error {
 	if p.names[col] == "" {
-		return nil // it was never anybody's, or wiped when it was left
+		return nil // an unused column is already empty
 	}
 	for i := range rings {
 		r := &rings[i]
@@ -177,7 +182,8 @@ func (p *page) wipe(col int) error {
 	return nil
 }
 
-// at gives the cell of a column at a slot to be written, once its block is there.
+// cellBytes returns the buffered bytes of a cell. If the cell is in another block, it flushes the open block and loads
+// that one.
 func (p *page) at(level, col int, slot int64) ([]byte, error) {
 	r, o := &rings[level], &p.open[level]
 	if b := floorDiv(slot, r.block); o.block != b {
@@ -193,6 +199,7 @@ func (p *page) at(level, col int, slot int64) ([]byte, error) {
 	return o.data[(int64(col)*r.block+slot%r.block)*cellSize:][:cellSize], nil
 }
 
+// put stores a cell in the open block of the ring at level.
 func (p *page) put(level, col int, slot int64, c Cell) error {
 	to, err := p.at(level, col, slot)
 	if err == nil {
@@ -202,18 +209,18 @@ func (p *page) put(level, col int, slot int64, c Cell) error {
 	return err
 }
 
-// flush writes a block that has changed.
+// flush writes a ring's open block if it has changed.
 func (p *page) flush(level int) error {
 	o := &p.open[level]
 	if !o.dirty {
 		return nil
 	}
-	o.dirty = false // lost if it cannot be written; the next one may be
+	o.dirty = false // no retry on failure; the next block may succeed
 	_, err := p.file.WriteAt(o.data, rings[level].offset(o.block))
 	return err
 }
 
-// roll makes the cell that a coarser ring has around a slot of a finer one from the cells there.
+// rollUp recomputes the cell of the next coarser ring that contains a slot, by merging the cells of the ring at level.
 func (p *page) roll(level, col int, slot int64) error {
 	fine, coarse := &rings[level], &rings[level+1]
 	n := int64(coarse.every / fine.every)
@@ -229,7 +236,7 @@ func (p *page) roll(level, col int, slot int64) error {
 	return p.put(level+1, col, into, m.result())
 }
 
-// read gives the cells of a column from a slot to another, both included.
+// read returns a column's cells for the slots from through to, inclusive.
 func (p *page) read(level, col int, from, to int64) ([]Cell, error) {
 	r, o := &rings[level], &p.open[level]
 	cells := make([]Cell, 0, to-from+1)

@@ -8,16 +8,18 @@ type Point struct {
 	Cell
 }
 
-// Step is the step that Read takes for a time that began so long ago and is asked for in steps of at least want.
+// Step returns the step to pass to Read for a range of the given length that starts ago before now. The step is at
+// least want, a multiple of the stored resolution, and long enough to fit the range into MaxPoints.
 func Step(ago, length, want time.Duration) time.Duration {
 	r := ringFor(ago, want)
 	step := max(want, (length+MaxPoints-1)/MaxPoints, r.every)
 	return (step + r.every - 1) / r.every * r.every
 }
 
-// ringFor is the coarsest ring that is fine enough, among those that go back far enough.
+// ringFor returns the coarsest ring that is fine enough for step, among those that reach back far enough.
 func ringFor(ago, step time.Duration) *ring { return &rings[levelFor(ago, step)] }
 
+// levelFor is like ringFor, but returns the ring's index.
 func levelFor(ago, step time.Duration) int {
 	level := 0
 	for level < len(rings)-1 && rings[level].span() < ago+rings[level].every {
@@ -29,7 +31,8 @@ func levelFor(ago, step time.Duration) int {
 	return level
 }
 
-// Read gives a check's points from a time to another in steps, as Step gives them. Steps of which nothing is known are left out.
+// Read returns a check's history between from and to, with one point per step. The step should come from Step. Steps
+// without data are omitted.
 func (s *Store) Read(check string, now, from, to time.Time, step time.Duration) ([]Point, error) {
 	level := levelFor(now.Sub(from), step)
 	r := &rings[level]

@@ -15,17 +15,17 @@ import (
 )
 
 const (
-	// MaxChecks is how many checks have a history: 922 MB.
+	// MaxChecks limits how many checks have a history, which takes 922 MB at the limit.
 	MaxChecks = 20_000
-	// Span is how far back it goes.
+	// Span is how far back the history reaches.
 	Span = 90 * 24 * time.Hour
-	// Finest is its finest step.
+	// Finest is the history's finest resolution.
 	Finest = 10 * time.Second
-	// MaxPoints is how many points Read gives at the most.
+	// MaxPoints limits how many points Read returns for a step from Step.
 	MaxPoints = 1000
 )
 
-// Store is a node's history. Its methods may be called from anywhere.
+// Store holds a node's health history on disk. It is safe for concurrent use.
 type Store struct {
 	dir string
 	log *slog.Logger
@@ -34,8 +34,8 @@ type Store struct {
 	pages   []*page
 	places  map[string]place
 	checks  []string
-	failed  bool // it was logged that the disk does not take it
-	full    bool // likewise that there are too many checks
+	failed  bool // a write failure has been logged
+	full    bool // there are too many checks, which has been logged
 	rolled  int64
 	edges   edgeLog
 	queue   chan policy.VerdictEdge
@@ -43,16 +43,17 @@ type Store struct {
 	sums    map[string]*sum
 }
 
-// place is where a check is.
+// location identifies the page and column of a check.
 type place struct{ page, col int }
 
-// sum is the samples of the present slot.
+// sampleTotals accumulates a check's samples in the current slot.
 type sum struct {
 	sent, lost int
 	took, most time.Duration
 }
 
-// Open reads what there is. It never fails: what cannot be used is set aside, with a line in the log.
+// Open returns a Store for dir, with any history already there. It never fails: unusable files are logged and moved
+// aside.
 func Open(dir string, log *slog.Logger) *Store {
 	s := &Store{dir: dir, log: log, places: map[string]place{}, sums: map[string]*sum{}, queue: make(chan policy.VerdictEdge, maxQueue)}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -69,7 +70,7 @@ func Open(dir string, log *slog.Logger) *Store {
 
 func (s *Store) path(i int) string { return filepath.Join(s.dir, fmt.Sprintf("page-%03d", i)) }
 
-// add opens the next page, and says whether it could.
+// openNextPage opens or creates the next page, and reports whether it succeeded.
 func (s *Store) add() bool {
 	i := len(s.pages)
 	p, err := openPage(s.path(i))
@@ -93,7 +94,7 @@ func (s *Store) add() bool {
 	return true
 }
 
-// complain logs that the disk does not take history, once until it does again.
+// logWriteFailure logs a disk error, once until writing succeeds again.
 func (s *Store) complain(err error) {
 	if !s.failed {
 		s.log.Error("cannot save the health history; nothing else is affected", "dir", s.dir, "error", err)
@@ -101,7 +102,7 @@ func (s *Store) complain(err error) {
 	s.failed = true
 }
 
-// SetChecks says which checks there are. Those that are gone keep their history until somebody needs their room.
+// SetChecks sets the IDs of the current checks. A removed check keeps its history until its column is needed.
 func (s *Store) SetChecks(ids []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -109,7 +110,8 @@ func (s *Store) SetChecks(ids []string) {
 	s.house()
 }
 
-// house finds room for the checks that have none: where nobody was, in new pages, and last of all where checks are gone.
+// placeChecks assigns a column to each check that has none. It uses free columns first, then new pages, and last the
+// columns of removed checks.
 func (s *Store) house() {
 	wanted := make(map[string]bool, len(s.checks))
 	for _, id := range s.checks {
@@ -141,7 +143,7 @@ func (s *Store) house() {
 	s.samples.Unlock()
 }
 
-// without lists the checks that have no place.
+// unplacedChecks returns the checks that have no column.
 func (s *Store) without() (list []string) {
 	for _, id := range s.checks {
 		if _, ok := s.places[id]; !ok {
@@ -151,7 +153,7 @@ func (s *Store) without() (list []string) {
 	return list
 }
 
-// settle gives the free columns of a page to checks, and gives back those that are left.
+// placeInPage assigns checks to the columns of page i for which free returns true, and returns the remaining checks.
 func (s *Store) settle(i int, free func(name string) bool, checks []string) []string {
 	p := s.pages[i]
 	of := map[int]string{}
@@ -175,7 +177,7 @@ func (s *Store) settle(i int, free func(name string) bool, checks []string) []st
 	return checks[len(of):]
 }
 
-// Sample adds a sample that counts. It waits for no disk.
+// Sample adds a sample to the current slot. It never waits for the disk.
 func (s *Store) Sample(check string, ok bool, took time.Duration) {
 	s.samples.Lock()
 	defer s.samples.Unlock()
@@ -193,8 +195,9 @@ func (s *Store) Sample(check string, ok bool, took time.Duration) {
 	a.most = max(a.most, took)
 }
 
-// Run keeps a slot every 10 seconds, and edges as they come, until ctx ends. look gives the checks when they are other
-// than before, else nil, and what the node holds of a check; not ok: nothing.
+// Run records a slot every 10 seconds, and verdict changes as they arrive, until ctx ends. It calls current before each
+// slot. That returns the check IDs, or nil if they are unchanged, and a function that looks up the node's verdict on a
+// check, if it has one.
 func (s *Store) Run(ctx context.Context, look func() (checks []string, verdict func(check string) (policy.Status, bool))) error {
 	defer s.close()
 	for {
@@ -219,7 +222,7 @@ func (s *Store) Run(ctx context.Context, look func() (checks []string, verdict f
 	}
 }
 
-// Tick keeps the slot that has just ended at a time.
+// Tick records the slot that ended at end.
 func (s *Store) Tick(end time.Time, verdict func(check string) (policy.Status, bool)) {
 	s.samples.Lock()
 	sums := s.sums
@@ -233,7 +236,7 @@ func (s *Store) Tick(end time.Time, verdict func(check string) (policy.Status, b
 	for i, p := range s.pages {
 		err := s.keep(p, slot, sums, verdict)
 		err = errors.Join(err, p.flush(0))
-		if minute != s.rolled { // the minute before is whole
+		if minute != s.rolled { // the previous minute is complete
 			err = errors.Join(err, p.flush(1), p.flush(2))
 		}
 		if err != nil && trouble == nil {
@@ -241,7 +244,7 @@ func (s *Store) Tick(end time.Time, verdict func(check string) (policy.Status, b
 		}
 	}
 	if s.rolled = minute; len(s.without()) > 0 && !s.full {
-		s.house() // it could not be done before
+		s.house() // retry after an earlier failure
 	}
 	if trouble != nil {
 		s.complain(trouble)
@@ -251,6 +254,7 @@ func (s *Store) Tick(end time.Time, verdict func(check string) (policy.Status, b
 	}
 }
 
+// recordSlot stores a slot's cell for each check of a page, and updates the coarser rings.
 func (s *Store) keep(p *page, slot int64, sums map[string]*sum, verdict func(check string) (policy.Status, bool)) error {
 	for col, check := range p.names {
 		if check == "" {
@@ -266,7 +270,7 @@ func (s *Store) keep(p *page, slot int64, sums map[string]*sum, verdict func(che
 		if a := sums[check]; a != nil {
 			c.Probed, c.Loss, c.Max = true, float64(a.lost)/float64(a.sent), a.most
 			if n := a.sent - a.lost; n > 0 {
-				c.Latency = max(time.Microsecond, a.took/time.Duration(n)) // 0 is none
+				c.Latency = max(time.Microsecond, a.took/time.Duration(n)) // 0 means no success
 			}
 		}
 		if c == (Cell{}) {
@@ -287,7 +291,7 @@ func (s *Store) close() {
 	defer s.mu.Unlock()
 	for _, p := range s.pages {
 		for level := range rings {
-			_ = p.flush(level) // history only
+			_ = p.flush(level) // losing history is harmless
 		}
 		p.file.Close()
 	}

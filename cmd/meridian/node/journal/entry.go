@@ -9,14 +9,16 @@ import (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
+// entry is a committed change with its Raft index.
 type entry struct {
 	index uint64
 	data  []byte
 }
 
-// An entry is its length, its CRC-32C, its index, and the encoded change; the first three big-endian.
+// entryHeaderSize covers an entry's length, CRC-32C and index, all big-endian. The encoded change follows.
 const entryHead = 4 + 4 + 8
 
+// appendEntry appends the encoding of e to b.
 func frame(b []byte, e entry) []byte {
 	b = binary.BigEndian.AppendUint32(b, uint32(len(e.data)))
 	body := binary.BigEndian.AppendUint64(make([]byte, 0, 8), e.index)
@@ -26,6 +28,7 @@ func frame(b []byte, e entry) []byte {
 	return append(b, e.data...)
 }
 
+// parseEntry decodes and verifies the first entry in b, and returns the remaining bytes.
 func parse(b []byte) (entry, []byte, error) {
 	if len(b) < entryHead {
 		return entry{}, nil, io.ErrUnexpectedEOF
@@ -40,7 +43,7 @@ func parse(b []byte) (entry, []byte, error) {
 	return entry{binary.BigEndian.Uint64(b[8:]), b[entryHead : entryHead+n]}, b[entryHead+n:], nil
 }
 
-// furthest is the highest index of the entries that are whole, wherever they begin.
+// highestIntactIndex returns the highest index of any intact entry in b. It skips over damaged bytes.
 func furthest(b []byte) (index uint64) {
 	for len(b) > 0 {
 		e, rest, err := parse(b)

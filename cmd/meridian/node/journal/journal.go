@@ -1,12 +1,11 @@
-// Package journal is a node's own record of what the cluster committed: a base
-// state and the changes after it, apart from Raft's directory. A node reads it
-// before Raft opens, and so answers as before with no leader and no peers,
-// which Raft alone cannot do: it applies nothing after its snapshot until it
-// hears from a quorum.
+// Package journal keeps a node's own record of the committed state, separate from Raft's directory. A node reads it
+// before Raft opens, and so can answer as before without a leader or peers. Raft alone cannot do that: it applies
+// nothing after its snapshot until it reaches a quorum.
 //
-// A generation of the journal is two files, base-N (a state at index N, by
-// change.WriteState) and log-N (the changes after it). Three generations are
-// kept; reading starts at the newest one whose base is whole.
+// Each generation of the journal has two files: base-N, the state at index N as written by change.WriteState, and
+// log-N, the changes after it. Three generations are kept, and reading starts at the newest one with an intact base.
+//
+// The package knows nothing of Raft itself. Start reading at [Open] and [Journal.Run].
 package journal
 
 import (
@@ -27,37 +26,38 @@ import (
 
 const (
 	keepGenerations = 3
-	maxLog          = 64 << 20 // octets of a log, after which a new generation begins
-	maxQueue        = 64 << 20 // octets waiting for the disk, after which a new generation is begun instead
+	maxLog          = 64 << 20 // a longer log starts a new generation
+	maxQueue        = 64 << 20 // a longer queue is dropped in favour of a new generation
 	retryAfter      = time.Second
 )
 
-// Journal is written by one goroutine, Run, so that nobody else ever waits for the disk.
+// Journal persists committed changes in the background. Only Run writes to the disk, so callers of Append never wait
+// for it.
 type Journal struct {
 	dir string
 	log *slog.Logger
 
 	mu       sync.Mutex
 	queue    []entry
-	queued   int           // octets in queue
+	queued   int           // bytes in queue
 	state    *policy.State // newest committed
 	rebase   bool          // the queue has a gap: write a new base
-	forget   bool          // what the files hold is wrong
+	forget   bool          // the files are wrong and must be deleted
 	wake     chan struct{}
 	durable  policy.Position
-	at       time.Time // of durable
+	at       time.Time // when durable was written
 	err      error
 	advanced chan struct{} // closed when durable or err changes
 
-	reached uint64 // the last change that its files tell of, damaged or not
-	emptied bool   // what came after the newest base is gone, and nobody knows how much that was
+	reached uint64 // the highest index found at Open, even in damaged files
+	emptied bool   // the newest log was lost, with an unknown number of changes
 
 	file    *os.File
 	written int64
 }
 
-// Open reads the journal in dir, making the directory if need be. The state is
-// nil when there is none yet, or none that can be read; see Reached.
+// Open reads the journal in dir, creating the directory if needed. The state is nil if none is stored or readable; see
+// [Journal.Reached].
 func Open(dir string, log *slog.Logger) (*Journal, *policy.State, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, nil, fmt.Errorf("journal: %w", err)
@@ -74,7 +74,7 @@ func Open(dir string, log *slog.Logger) (*Journal, *policy.State, error) {
 	return j, s, nil
 }
 
-// Write makes a journal in dir that holds a state.
+// Write creates a journal in dir that holds s.
 func Write(dir string, s *policy.State, log *slog.Logger) error {
 	j, _, err := Open(dir, log)
 	if err != nil {
@@ -86,7 +86,7 @@ func Write(dir string, s *policy.State, log *slog.Logger) error {
 	return j.file.Close()
 }
 
-// generations lists the indices of the bases there are, newest first.
+// generations returns the indexes of the base files, newest first.
 func (j *Journal) generations() ([]uint64, error) {
 	names, err := os.ReadDir(j.dir)
 	if err != nil {
@@ -108,7 +108,7 @@ func (j *Journal) path(kind string, index uint64) string {
 	return filepath.Join(j.dir, fmt.Sprintf("%s-%016x", kind, index))
 }
 
-// Append hands over a committed change with the state after it. It does not wait.
+// Append queues a committed change, given with the state after it. It does not wait for the disk.
 func (j *Journal) Append(index uint64, data []byte, s *policy.State) {
 	j.mu.Lock()
 	if j.state == nil || j.state.Epoch < s.Epoch || j.state.Epoch == s.Epoch && j.state.Index < index {
@@ -122,7 +122,8 @@ func (j *Journal) Append(index uint64, data []byte, s *policy.State) {
 	j.poke()
 }
 
-// Replace hands over a state that did not come by single changes (a raft snapshot).
+// Replace queues a state that did not result from single changes, such as a raft snapshot. It ignores a state that is
+// not newer than the journal's.
 func (j *Journal) Replace(s *policy.State) {
 	j.mu.Lock()
 	if j.state == nil || j.state.Position().Before(s.Position()) {
@@ -132,7 +133,7 @@ func (j *Journal) Replace(s *policy.State) {
 	j.poke()
 }
 
-// Forget drops all that the journal has, since it is wrong. What is handed over next begins it anew.
+// Forget discards the whole journal, because its contents are wrong. The next Append or Replace starts a new one.
 func (j *Journal) Forget() {
 	j.mu.Lock()
 	j.state, j.queue, j.queued, j.rebase, j.forget = nil, nil, 0, true, true
@@ -140,6 +141,7 @@ func (j *Journal) Forget() {
 	j.poke()
 }
 
+// wakeWriter tells Run that there is work, without blocking.
 func (j *Journal) poke() {
 	select {
 	case j.wake <- struct{}{}:
@@ -147,7 +149,7 @@ func (j *Journal) poke() {
 	}
 }
 
-// Run writes until ctx ends, and what is queued then.
+// Run writes queued changes until ctx ends, and then flushes the queue.
 func (j *Journal) Run(ctx context.Context) error {
 	defer func() {
 		if j.file != nil {
@@ -169,7 +171,7 @@ func (j *Journal) Run(ctx context.Context) error {
 	}
 }
 
-// flush writes what is queued and waits for the disk. After any error the next flush begins a new generation.
+// flush writes and syncs the queue. After any error, the next flush starts a new generation.
 func (j *Journal) flush() error {
 	j.mu.Lock()
 	queue, state, rebase, forget := j.queue, j.state, j.rebase, j.forget
@@ -212,6 +214,7 @@ func (j *Journal) flush() error {
 	return err
 }
 
+// appendToLog writes entries to the current log and syncs it.
 func (j *Journal) add(queue []entry) error {
 	var b []byte
 	for _, e := range queue {
@@ -225,8 +228,8 @@ func (j *Journal) add(queue []entry) error {
 	return j.file.Sync()
 }
 
-// begin writes a base and opens a log after it, then drops generations that are no longer needed.
-// The log begins with an entry that changes nothing, so that one which lost all it had can be told from a new one.
+// startGeneration writes s as a new base, opens its log, and deletes old generations. The log starts with an empty
+// entry, so that a log that has lost its contents can be distinguished from a new one.
 func (j *Journal) begin(s *policy.State) error {
 	if j.file != nil {
 		j.file.Close()
@@ -269,6 +272,7 @@ func (j *Journal) syncDir() error {
 	return errors.Join(d.Sync(), d.Close())
 }
 
+// prune deletes all but the newest keep generations.
 func (j *Journal) prune(keep int) error {
 	bases, err := j.generations()
 	if err != nil {
@@ -289,14 +293,14 @@ func remove(name string) error {
 	return nil
 }
 
-// Durable is how far the journal is on disk, since when, and what keeps it from going on.
+// Durable returns the newest position on disk, when it was written, and the error of the last write.
 func (j *Journal) Durable() (policy.Position, time.Time, error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return j.durable, j.at, j.err
 }
 
-// Wait returns when the change at index is on disk.
+// Wait blocks until the change at index is on disk, and returns the time of the last successful write.
 func (j *Journal) Wait(ctx context.Context, index uint64) (time.Time, error) {
 	for {
 		j.mu.Lock()

@@ -18,7 +18,7 @@ import (
 
 var quiet = slog.New(slog.NewTextHandler(io.Discard, nil))
 
-// history applies n changes and gives the states after each, with the bytes that made them.
+// makeChanges applies n changes to s, and returns the state after each and its encoded change.
 func history(t *testing.T, s *policy.State, n int) (states []*policy.State, data [][]byte) {
 	t.Helper()
 	for range n {
@@ -48,7 +48,7 @@ func open(t *testing.T, dir string) (*Journal, *policy.State) {
 	return j, s
 }
 
-// during runs the journal while fn goes on, and ends it.
+// withRunning runs the journal until fn returns.
 func during(t *testing.T, j *Journal, fn func(ctx context.Context)) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -87,7 +87,7 @@ func TestReopenGivesTheLastCommitted(t *testing.T) {
 			}
 		}
 	})
-	for range 3 { // each start begins a generation of its own
+	for range 3 { // each start begins a new generation
 		j, s = open(t, dir)
 		want(t, s, states[49])
 		during(t, j, func(context.Context) {})
@@ -129,7 +129,7 @@ func TestTornTail(t *testing.T) {
 	want(t, s, states[1])
 }
 
-// A damaged newest base falls back to the generation before, and its log brings the state to where that ended.
+// If the newest base is damaged, the previous generation and its log are used.
 func TestDamagedBase(t *testing.T) {
 	dir := t.TempDir()
 	first, data := history(t, policy.NewState(), 5)
@@ -161,7 +161,7 @@ func TestDamagedBase(t *testing.T) {
 	}
 }
 
-// A state that came whole (a raft snapshot) makes a gap; older generations must not be played across it.
+// A state from a raft snapshot leaves a gap, across which older generations must not be replayed.
 func TestReplaceMakesNoFalseChain(t *testing.T) {
 	dir := t.TempDir()
 	states, data := history(t, policy.NewState(), 10)
@@ -218,7 +218,7 @@ func TestDiskComesBack(t *testing.T) {
 	want(t, s, states[1])
 }
 
-// What is damaged is not given as if it were all there was: Reached tells how far the journal went.
+// After damage, the journal still reports the highest index that it once held.
 func TestReached(t *testing.T) {
 	dir := t.TempDir()
 	states, data := history(t, policy.NewState(), 6)
@@ -239,13 +239,13 @@ func TestReached(t *testing.T) {
 	if j, s := open(t, dir); j.Reached() != states[5].Index || s.Index != states[5].Index {
 		t.Errorf("an undamaged journal reached %d, and gives %d", j.Reached(), s.Index)
 	}
-	for at := range whole { // lengths among them
+	for at := range whole { // including the length fields
 		harmed := bytes.Clone(whole)
 		harmed[at] ^= 1 << (at % 8)
 		if err := os.WriteFile(log, harmed, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if j, s := open(t, dir); s == nil || j.Reached() <= s.Index || at < len(whole)/2 && j.Reached() != states[5].Index { // that is in the last entry
+		if j, s := open(t, dir); s == nil || j.Reached() <= s.Index || at < len(whole)/2 && j.Reached() != states[5].Index { // the second half includes the last entry
 			t.Fatalf("with octet %d damaged it reached %d, and gives %+v", at, j.Reached(), s)
 		}
 	}
@@ -264,7 +264,7 @@ func TestReached(t *testing.T) {
 	}
 }
 
-// A file that is missing is damage as well as one that is there and wrong.
+// A missing file counts as damage, like a corrupt one.
 func TestLostFiles(t *testing.T) {
 	dir := t.TempDir()
 	states, data := history(t, policy.NewState(), 6)
@@ -300,7 +300,7 @@ func TestLostFiles(t *testing.T) {
 	if s.Index != states[0].Index || !j.Emptied() {
 		t.Errorf("without its log it is at %d, and emptied is %v", s.Index, j.Emptied())
 	}
-	j.Replace(states[5]) // a new generation, to which nothing is added
+	j.Replace(states[5]) // a new generation without further changes
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := j.Run(ctx); err != nil {
@@ -311,7 +311,7 @@ func TestLostFiles(t *testing.T) {
 	}
 }
 
-// What was forgotten does not come back, and what comes next is kept.
+// Discarded states do not return, and later ones are kept.
 func TestForget(t *testing.T) {
 	dir := t.TempDir()
 	states, data := history(t, policy.NewState(), 6)
@@ -329,7 +329,7 @@ func TestForget(t *testing.T) {
 		t.Fatalf("it still has the state at %d", s.Index)
 	}
 	during(t, j, func(ctx context.Context) {
-		j.Replace(states[1]) // earlier than what was there
+		j.Replace(states[1]) // older than the discarded state
 		j.Append(states[2].Index, data[2], states[2])
 		if _, err := j.Wait(ctx, states[2].Index); err != nil {
 			t.Fatal(err)

@@ -9,15 +9,15 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// Reached is the index of the last change that was in the journal when it was
-// opened. One beyond the state that Open gave is lost to damage.
+// Reached returns the index of the last change that the journal held when it was opened. If it is higher than the index
+// of the state from Open, changes were lost to damage.
 func (j *Journal) Reached() uint64 { return j.reached }
 
-// Emptied says that the newest log was missing or empty when the journal was opened,
-// so that there may have been more than Reached tells.
+// Emptied reports whether the newest log was missing or empty when the journal was opened. The journal may then have
+// held changes beyond [Journal.Reached].
 func (j *Journal) Emptied() bool { return j.emptied }
 
-// read gives the newest state that can be had.
+// read returns the newest state that can be recovered, or nil, and records how much was lost.
 func (j *Journal) read() (*policy.State, error) {
 	bases, err := j.generations()
 	if err != nil {
@@ -38,7 +38,7 @@ func (j *Journal) read() (*policy.State, error) {
 			j.reached = max(j.reached, j.logged(base))
 			continue
 		}
-		for k := i; k >= 0; k-- { // its own log, then those of later generations, while one goes on where the other ends
+		for k := i; k >= 0; k-- { // replay its log, then later logs while there is no gap
 			if s.Index != bases[k] {
 				break
 			}
@@ -56,7 +56,8 @@ func (j *Journal) read() (*policy.State, error) {
 	return nil, nil
 }
 
-// orphaned is the last change in logs whose base is lost, 0 without any. Only those after the newest base count.
+// highestOrphanedIndex returns the last index in logs that are newer than the newest base and so have lost their own,
+// or 0 if there are none.
 func (j *Journal) orphaned(newest uint64) (reached uint64, _ error) {
 	names, err := os.ReadDir(j.dir)
 	if err != nil {
@@ -67,14 +68,14 @@ func (j *Journal) orphaned(newest uint64) (reached uint64, _ error) {
 		if _, err := fmt.Sscanf(n.Name(), "log-%016x", &base); err != nil || base <= newest {
 			continue
 		}
-		if last := j.logged(base); last > base { // else a crash came before the base had its name, and nothing is lost
+		if last := j.logged(base); last > base { // otherwise a crash preceded the base's rename, and nothing is lost
 			reached = max(reached, last)
 		}
 	}
 	return reached, nil
 }
 
-// logged is the last change that a log tells of, whatever came before it.
+// highestLoggedIndex returns the highest intact index in a generation's log, even after a damaged entry.
 func (j *Journal) logged(base uint64) uint64 {
 	b, err := os.ReadFile(j.path("log", base))
 	if err != nil {
@@ -92,7 +93,8 @@ func (j *Journal) readBase(index uint64) (*policy.State, error) {
 	return change.ReadState(f)
 }
 
-// readLog applies the changes of a log. A torn last entry is what a crash leaves: everything before it counts.
+// readLog applies a log's changes to s. At a bad entry, such as one torn by a crash, it returns the state so far with
+// the error.
 func (j *Journal) readLog(s *policy.State, base uint64) (*policy.State, error) {
 	b, err := os.ReadFile(j.path("log", base))
 	if errors.Is(err, os.ErrNotExist) {

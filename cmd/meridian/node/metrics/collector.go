@@ -1,5 +1,7 @@
-// Package metrics exports what a node steers: services, pools, endpoints, controls and drills.
-// Label values come from the configuration, never from queries. Large configurations export totals only.
+// Package metrics exports the state of a node's services, pools, endpoints, controls and drills to Prometheus. Label
+// values come from the configuration, never from queries. Large configurations export totals only.
+//
+// It reads only published snapshots and [Sources], and knows nothing of Raft. Start reading at [Collector.Collect].
 package metrics
 
 import (
@@ -20,13 +22,13 @@ type Sources struct {
 	Certificates func() []policy.SeenCertificate
 }
 
-// Windows says how much longer resolvers may cache answers that the node no longer gives.
+// Windows holds the remaining TTL windows: how much longer resolvers may cache answers that the node has withdrawn.
 type Windows struct {
 	Services, Endpoints map[string]time.Duration // by id
-	Untracked           time.Duration            // for answers that were too many to track; it may apply to any
+	Untracked           time.Duration            // for answers too numerous to track; it may apply to any service or endpoint
 }
 
-// Failover is a service that stopped returning an endpoint without an operator's doing.
+// Failover records that a service stopped returning an endpoint without an operator's action.
 type Failover struct {
 	Service string
 	Cause   string // one of FailoverCauses
@@ -35,7 +37,7 @@ type Failover struct {
 // FailoverCauses are the causes of departures that count as failovers.
 var FailoverCauses = []string{policy.LeftVerdict, policy.LeftIsland, policy.LeftPromotion}
 
-// Collector is a prometheus.Collector.
+// Collector exports the steering metrics of one node. It is a prometheus.Collector.
 type Collector struct {
 	config    Config
 	sources   Sources
@@ -46,12 +48,12 @@ type Collector struct {
 	current *published // nil before the first snapshot
 }
 
-// published is what is known of one snapshot. It never changes.
+// published holds the metrics data for one snapshot. It is immutable.
 type published struct {
 	snap      *snapshot.Snapshot
-	chosen    []int32           // services with series of their own
-	failovers map[string]uint64 // has a key for each of them
-	survey    func() *survey    // taken at the first scrape
+	chosen    []int32           // indexes of the services that have their own series
+	failovers map[string]uint64 // by service ID, with a key for each exported service
+	survey    func() *survey    // computed at the first scrape
 }
 
 // New makes a collector. The configuration must be valid.
@@ -66,7 +68,8 @@ func New(config Config, sources Sources) *Collector {
 	return c
 }
 
-// Published takes each snapshot that the node answers from, in order, with the failovers that it brought.
+// Published records a snapshot that the node has started to serve, and the failovers that it caused. Calls must be in
+// order.
 func (c *Collector) Published(snap *snapshot.Snapshot, at time.Time, failovers map[Failover]bool) {
 	old := c.latest()
 	p := &published{snap: snap, chosen: c.config.chosen(snap)}
@@ -94,6 +97,7 @@ func (c *Collector) Published(snap *snapshot.Snapshot, at time.Time, failovers m
 	c.current = p
 }
 
+// exports reports whether a service has its own series.
 func (p *published) exports(service string) bool {
 	_, ok := p.failovers[service]
 	return ok

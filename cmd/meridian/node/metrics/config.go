@@ -22,7 +22,7 @@ type Config struct {
 	RequireToken bool          `json:"requireToken,omitempty"` // from local requests too
 }
 
-// Validate adds the section's mistakes to p.
+// Validate adds the section's problems to p.
 func (c *Config) Validate(p *policy.Problems) {
 	check := func(at string, value *int) {
 		if n := limit(value); n < 0 || n > maxLimit {
@@ -51,7 +51,7 @@ func limit(value *int) int {
 	return *value
 }
 
-// chosen gives the indexes of the services that have series of their own.
+// exportedServices returns the indexes of the services that have their own series.
 func (c *Config) chosen(s *snapshot.Snapshot) (list []int32) {
 	if s.Services.Len() > limit(c.MaxServices) {
 		return c.listed(s)
@@ -62,7 +62,7 @@ func (c *Config) chosen(s *snapshot.Snapshot) (list []int32) {
 	return list
 }
 
-// listed gives the indexes of those of Services that exist.
+// listedServices returns the indexes of the services in c.Services that exist.
 func (c *Config) listed(s *snapshot.Snapshot) (list []int32) {
 	for _, name := range c.Services {
 		if at, ok := s.ServiceIndex(name.String()); ok {

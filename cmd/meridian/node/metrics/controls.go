@@ -7,7 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// maxControls is how many controls have series of their own.
+// maxControls limits how many controls have their own series.
 const maxControls = 2000
 
 var (
@@ -20,7 +20,8 @@ var (
 	drillEndDesc     = describe("meridian_drill_last_end_timestamp_seconds", "When the latest drill of a plan ended, and how.", "plan", "result")
 )
 
-// controls merges controls with the same labels. An id would make a new series of every drain.
+// sendControls sends the series of active controls, merging those with the same labels. An ID label would create a new
+// series for every drain.
 func (s sink) controls(state *policy.State) {
 	type merged struct {
 		since  int64
@@ -55,6 +56,7 @@ func (s sink) controls(state *policy.State) {
 	}
 }
 
+// sendDrills sends, for each plan, whether a drill is running and how the last one ended. It ignores practice runs.
 func (s sink) drills(state *policy.State) {
 	running, last := map[string]bool{}, map[string]*policy.Drill{}
 	for plan := range state.DrillPlans.Refs {

@@ -19,7 +19,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// world is a collector over services s0, s1, ... Each has a pool p0, p1, ... with endpoint a in us and b in eu.
+// fixture is a collector over services s0, s1, ... Each has a pool p0, p1, ... with endpoint a in us and b in eu.
 type world struct {
 	testing.TB
 	*Collector
@@ -58,7 +58,7 @@ func (w *world) judge(endpoint string, status policy.Status, ramp int) {
 	w.state.Verdicts.Set(endpoint+"@m", policy.Verdict{Check: endpoint + "@m", Status: status, Ramp: ramp})
 }
 
-// publish happens at second 100.
+// publish compiles the state and publishes it at Unix time 100.
 func (w *world) publish(failovers map[Failover]bool) {
 	snap, err := snapshot.Compile(nil, w.state, snapshot.Local{})
 	if err != nil {

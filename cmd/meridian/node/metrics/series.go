@@ -10,9 +10,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// descs are all that describe has made.
+// descs collects the descriptors from newDesc, for Describe.
 var descs []*prometheus.Desc
 
+// newDesc returns a metric descriptor and adds it to descs.
 func describe(name, help string, labels ...string) *prometheus.Desc {
 	d := prometheus.NewDesc(name, help, labels, nil)
 	descs = append(descs, d)
@@ -62,6 +63,7 @@ func (s sink) byState(d *prometheus.Desc, counts []int, labels ...string) {
 	}
 }
 
+// oneHot returns counts by state that are 1 for s and 0 for the others.
 func only(s state) []int {
 	var t tally
 	t[s] = 1
@@ -75,6 +77,7 @@ func truth(b bool) float64 {
 	return 0
 }
 
+// sendTotals sends the series that cover all objects, including those without their own series.
 func (s sink) totals(found *survey, w Windows) {
 	s.byState(servicesDesc, found.allServices[:unknown])
 	s.byState(poolsDesc, found.allPools[:unknown])
@@ -115,7 +118,7 @@ func (s sink) endpoint(row endpointRow, w Windows) {
 	s.gauge(endpointWindowDesc, max(w.Endpoints[row.id], w.Untracked).Seconds(), pool, name, row.region)
 }
 
-// certificates sends those that expire first, one for each endpoint.
+// sendCertificates sends each endpoint's earliest certificate expiry, for the limit endpoints that expire first.
 func (s sink) certificates(list []policy.SeenCertificate, most int) {
 	slices.SortStableFunc(list, func(a, b policy.SeenCertificate) int { return a.Expires.Compare(b.Expires) })
 	sent := map[string]bool{}

@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// state is the condition of an endpoint, pool or service.
+// healthState is the condition of an endpoint, pool or service, as exported in the state label.
 type state int
 
 const (
@@ -23,7 +23,7 @@ const (
 
 var stateNames = [states]string{"up", "degraded", "down", "drained", "unknown"}
 
-// tally counts objects by state.
+// stateCounts counts objects by healthState.
 type tally [states]int
 
 func (t *tally) sum() (n int) {
@@ -33,7 +33,8 @@ func (t *tally) sum() (n int) {
 	return n
 }
 
-// survey is the result of one pass over a snapshot: totals of everything, and rows for what has series of its own.
+// summary is the result of one pass over a snapshot: totals of all objects, and a row for each object that has its own
+// series.
 type survey struct {
 	allServices, allPools, allEndpoints tally
 	regions                             map[string]*tally
@@ -46,7 +47,7 @@ type survey struct {
 type serviceRow struct {
 	id     string
 	state  state
-	shares map[string]float64 // of every region that it has endpoints in
+	shares map[string]float64 // by region, for every region where it has endpoints
 }
 
 type poolRow struct {
@@ -74,7 +75,7 @@ func takeSurvey(p *published, c *Config) *survey {
 	return s
 }
 
-// addPools surveys pools and endpoints, and returns the pools with endpoints down.
+// addPools adds all pools and endpoints to s, and returns the pools with endpoints down.
 func (s *survey) addPools(snap *snapshot.Snapshot, c *Config) (failing map[string]bool) {
 	listed, endpoints := map[string]bool{}, 0
 	for _, at := range c.listed(snap) {
@@ -101,6 +102,7 @@ func (s *survey) addPools(snap *snapshot.Snapshot, c *Config) (failing map[strin
 	return failing
 }
 
+// addEndpoints adds a pool's endpoints to the totals, and to the rows if rows is set. It returns the pool's counts.
 func (s *survey) addEndpoints(pool *steer.Pool, impaired map[string]bool, rows bool) (counts tally) {
 	for i := range pool.Members {
 		m := &pool.Members[i]
@@ -130,7 +132,7 @@ func impairedEndpoints(s *policy.State) map[string]bool {
 	return found
 }
 
-// endpointState follows the API's health list.
+// endpointState classifies an endpoint in the same way as the API's health list.
 func endpointState(m *steer.Member, impaired bool) state {
 	switch {
 	case m.Drained != "":
@@ -147,6 +149,7 @@ func endpointState(m *steer.Member, impaired bool) state {
 	return up
 }
 
+// poolState classifies a pool. It is down or drained only if fewer than its minimum of endpoints are usable.
 func poolState(pool *steer.Pool, endpoints tally) state {
 	short := endpoints[up]+endpoints[degraded]+endpoints[unknown] < pool.Min
 	switch {
@@ -160,7 +163,7 @@ func poolState(pool *steer.Pool, endpoints tally) state {
 	return up
 }
 
-// serviceState goes by the clients who are worst off.
+// serviceState classifies a service by its worst-served clients.
 func serviceState(service *snapshot.Service, tiers snapshot.Tiers, failing map[string]bool) state {
 	switch {
 	case tiers.Has(steer.LastResort), tiers.Has(steer.DrainedDown), tiers.Has(steer.Withheld):
@@ -174,7 +177,8 @@ func serviceState(service *snapshot.Service, tiers snapshot.Tiers, failing map[s
 	return up
 }
 
-// regionShares includes the regions that get nothing, so that their series drop to 0 instead of ending.
+// regionShares returns each region's share of a service's answers. It includes regions without traffic, so that their
+// series drop to 0 instead of ending.
 func regionShares(service *snapshot.Service) map[string]float64 {
 	shares := service.RegionShares()
 	for _, pool := range service.Pools() {

@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// verdicts times how long the node's answers take to follow its own probes.
+// verdictTimer measures the time from this node's first probe against a verdict until the node serves the new verdict.
 type verdicts struct {
 	latency *prometheus.HistogramVec
 
@@ -18,7 +18,7 @@ type verdicts struct {
 	doubts map[string]doubt             // by check
 }
 
-// doubt is an unbroken run of probes that contradict a verdict.
+// streak is an unbroken run of probes that contradict a verdict.
 type doubt struct {
 	found policy.Status
 	since time.Time
@@ -36,7 +36,7 @@ func newVerdicts() *verdicts {
 	return v
 }
 
-// Probed takes each of the node's own probes as it ends.
+// Probed records one of the node's own probes when it ends, for the verdict latency metric.
 func (c *Collector) Probed(check string, s policy.Sample, now time.Time) {
 	v := c.verdicts
 	v.mu.Lock()
@@ -57,6 +57,8 @@ func (c *Collector) Probed(check string, s policy.Sample, now time.Time) {
 	}
 }
 
+// observeState records the latency of each streak whose verdict has changed in s, which the node served at the given
+// time.
 func (v *verdicts) published(s *policy.State, at time.Time) {
 	v.mu.Lock()
 	defer v.mu.Unlock()

@@ -29,7 +29,8 @@ func (c *Config) LimitZones(all prometheus.Gatherer) prometheus.Gatherer {
 	})
 }
 
-// omittedZones breaks ties by name, so that the same zones are kept from one scrape to the next.
+// omittedZones returns the zones that lose their series. Above the limit, these are the healthy and the least urgent
+// ones. Ties are broken by name, so that the same zones are kept between scrapes.
 func omittedZones(urgencies map[string]int, most int) map[string]bool {
 	if len(urgencies) <= most {
 		return nil
@@ -46,6 +47,7 @@ func omittedZones(urgencies map[string]int, most int) map[string]bool {
 	return omitted
 }
 
+// zoneUrgencies returns the combined urgency of each zone's series.
 func zoneUrgencies(families []*dto.MetricFamily, now time.Time) map[string]int {
 	urgencies := map[string]int{}
 	for _, f := range families {
@@ -66,7 +68,8 @@ const (
 	zoneBogus
 )
 
-// urgency is 0 for a healthy series. It must not be 0 where a rule in deploy/prometheus/alerts.yml fires.
+// urgency returns the problem bit that a series indicates, or 0 if it is healthy. It must not return 0 where a rule in
+// deploy/prometheus/alerts.yml fires.
 func urgency(name string, value float64, now time.Time) int {
 	left := time.Unix(int64(value), 0).Sub(now)
 	switch {

@@ -9,14 +9,14 @@ import (
 )
 
 const (
-	mostAlerts = 500              // in one post
-	repeatEnds = 15 * time.Minute // for which it is told again that something has ended
-	// endedBefore is put before the time at which something ended. An end that is still to come by Alertmanager's clock would
-	// lose against the one that it was told while the alert fired.
+	mostAlerts = 500              // per request
+	repeatEnds = 15 * time.Minute // how long a resolved alert is sent again
+	// endBackdate is subtracted from an alert's end time. An end that is in the future by Alertmanager's clock would
+	// lose against the later end that was sent while the alert fired.
 	endedBefore = 5 * time.Second
 )
 
-// alertmanager posts what fires, until a time by which it is posted again, and what has ended.
+// alertmanagerMessages encodes notices as Alertmanager requests. Firing alerts expire unless they are sent again.
 func alertmanager(r *policy.Receiver, list []policy.Notice, cluster string, now time.Time) (messages []message, err error) {
 	type alert struct {
 		Labels      map[string]string `json:"labels"`
@@ -35,13 +35,13 @@ func alertmanager(r *policy.Receiver, list []policy.Notice, cluster string, now 
 			switch {
 			case v.Firing:
 				a.StartsAt, a.EndsAt = v.At.Format(time.RFC3339Nano), now.Add(4*resendEvery).Format(time.RFC3339Nano)
-			case v.Resolves: // Alertmanager keeps the start that it knows, if each end that it is told comes before the last one
+			case v.Resolves: // Alertmanager keeps its start time if each resent end is earlier than the last
 				end := now
 				if v.At.Before(now) {
 					end = v.At.Add(-now.Sub(v.At) / 1000)
 				}
 				a.EndsAt = end.Add(-endedBefore).Format(time.RFC3339Nano)
-			default: // what is over as soon as it is told: long enough to be seen
+			default: // a one-off event fires long enough to be seen
 				a.Labels["event"] = v.ID
 				a.StartsAt, a.EndsAt = v.At.Format(time.RFC3339Nano), now.Add(4*resendEvery).Format(time.RFC3339Nano)
 			}
@@ -56,8 +56,9 @@ func alertmanager(r *policy.Receiver, list []policy.Notice, cluster string, now 
 	return messages, nil
 }
 
-// alerts are a receiver's news with all that fires now and all that has ended lately, each once. An end is told again for a
-// while, as Prometheus does: the first may have been lost, or have been still to come by Alertmanager's clock.
+// currentAlerts returns the notices to send to an Alertmanager: all firing ones, recently resolved ones, and the
+// one-off events in fresh. It repeats resolutions for a while, as Prometheus does, because the first may have been
+// lost, or in the future by Alertmanager's clock.
 func (n *Notifier) alerts(r *policy.Receiver, news []policy.Notice) (list []policy.Notice) {
 	now, _ := n.firing()
 	told := map[string]bool{}
@@ -83,7 +84,7 @@ func (n *Notifier) alerts(r *policy.Receiver, news []policy.Notice) (list []poli
 	return list
 }
 
-// endings are the notices of what has ended lately.
+// recentlyResolved returns the resolving notices of the last resendResolvedFor.
 func (n *Notifier) endings() (list []policy.Notice) {
 	since := time.Unix(0, n.cfg.State().Clock).Add(-repeatEnds)
 	n.mu.Lock()

@@ -13,7 +13,8 @@ import (
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
-// startAlertmanager runs one that tells nobody. fires gives the objects of the alerts that are active there, and nil while it does not answer.
+// startAlertmanager runs an Alertmanager without receivers. fires returns the object labels of its active alerts, or
+// nil if it does not respond.
 func startAlertmanager(t *testing.T) (url string, fires func() []string) {
 	t.Helper()
 	program, err := exec.LookPath("prometheus-alertmanager")
@@ -53,7 +54,7 @@ func startAlertmanager(t *testing.T) (url string, fires func() []string) {
 	return "http://" + addr, fires
 }
 
-// TestARealAlertmanager: what is down fires there, and what is up again does not.
+// TestRealAlertmanager checks that an alert fires while a pool is down, and ends when it recovers.
 func TestARealAlertmanager(t *testing.T) {
 	url, fires := startAlertmanager(t)
 	w := newWorld(t, 2, policy.Receiver{Name: "am", Alertmanager: &policy.AlertmanagerReceiver{URL: url}, Route: &policy.Route{Events: []string{"pool"}}})
@@ -68,7 +69,7 @@ func TestARealAlertmanager(t *testing.T) {
 	}
 }
 
-// TestAnAlertmanagerWhoseClockIsBehind: it still takes an end for one.
+// TestAlertmanagerWithSlowClock checks that alerts are resolved even if Alertmanager's clock is behind.
 func TestAnAlertmanagerWhoseClockIsBehind(t *testing.T) {
 	url, fires := startAlertmanager(t)
 	r := policy.Receiver{Name: "am", Alertmanager: &policy.AlertmanagerReceiver{URL: url}}
@@ -96,14 +97,14 @@ func TestAnAlertmanagerWhoseClockIsBehind(t *testing.T) {
 			t.Errorf("%v behind: %v fires", behind, f)
 		}
 	}
-	// One that is further behind takes it when it is told again.
+	// With a larger skew, the repeated resolution ends the alert.
 	const behind = time.Minute
 	down := policy.Notice{Event: "pool", Key: "pool/x", Firing: true, Severity: policy.Critical, Text: "down", At: time.Now().Add(behind)}
 	tell(time.Now().Add(behind), down)
 	up := down
 	up.Firing, up.Resolves = false, true
 	tell(time.Now().Add(behind), up)
-	up.At = up.At.Add(-behind) // for Alertmanager a minute has gone by since
+	up.At = up.At.Add(-behind) // for Alertmanager, a minute has passed
 	tell(time.Now().Add(behind), up)
 	if f := fires(); f == nil || len(f) != 0 {
 		t.Errorf("%v behind: %v fires", behind, f)

@@ -8,11 +8,11 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// callFor is how long a call of a drill is tried again.
+// callTimeout is how long a drill's webhook call is retried.
 const callFor = 2 * time.Minute
 
-// Call calls a webhook until it answers well, refuses for good, or for long enough: connected, signed and tried again as
-// messages are. The key goes along as Idempotency-Key, so that who is called does it once.
+// Call calls a drill's webhook, and retries until it succeeds, fails permanently or callTimeout passes. It connects and
+// signs as for notifications. The call's key is sent as Idempotency-Key, so that the receiver can act only once.
 func (n *Notifier) Call(ctx context.Context, call policy.WebhookCall) (code int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, callFor)
 	defer cancel()
@@ -31,14 +31,14 @@ func (n *Notifier) Call(ctx context.Context, call policy.WebhookCall) (code int,
 	}
 }
 
-// Once calls a webhook a single time, whatever comes of it.
+// Once is like Call, but makes a single attempt.
 func (n *Notifier) Once(ctx context.Context, call policy.WebhookCall) (code int, err error) {
 	r, m := callOf(call)
 	code, _, err = n.send(ctx, r, m)
 	return code, err
 }
 
-// callOf is a call as the message that it goes as.
+// callMessage converts a webhook call to a receiver and a message for send.
 func callOf(call policy.WebhookCall) (*policy.Receiver, message) {
 	return &policy.Receiver{Name: "call " + call.Key, Webhook: &policy.WebhookReceiver{URL: call.URL, Secret: call.Secret}},
 		message{id: call.Key, url: call.URL, body: call.Body, header: http.Header{

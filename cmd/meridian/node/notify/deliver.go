@@ -22,16 +22,16 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// How messages are delivered.
+// Delivery timings, which tests shorten.
 var (
-	gather      = time.Second // what comes within it is one message
-	resendEvery = time.Minute // what fires, to Alertmanager
+	gather      = time.Second // notices within it share a message
+	resendEvery = time.Minute // how often firing alerts go to Alertmanager again
 	retryFirst  = time.Second // the longest wait before the first retry; it doubles
 	retryMost   = time.Minute
 )
 
 const (
-	retryFor  = 30 * time.Minute // until a message is given up; who asks for a longer wait is tried once more after it
+	retryFor  = 30 * time.Minute // after this a message is dropped; a longer Retry-After still gets one more attempt
 	attempt   = 10 * time.Second // for one request
 	noteEvery = 2 * time.Second
 )
@@ -41,7 +41,8 @@ const (
 	maxCause = 500      // characters of an error
 )
 
-// Lead delivers, as the leader's duty, until ctx ends.
+// Lead delivers notices until ctx ends, with one worker per receiver. Only the leader calls it. changed returns a
+// channel that fires at the next state change.
 func (n *Notifier) Lead(ctx context.Context, changed func() <-chan struct{}) {
 	type running struct {
 		of   policy.Receiver
@@ -75,7 +76,7 @@ func (n *Notifier) Lead(ctx context.Context, changed func() <-chan struct{}) {
 				upto, known = mine, true
 			}
 			if !known {
-				n.told[name] = s.Index // it begins now
+				n.told[name] = s.Index // a new receiver gets only later notices
 				upto = s.Index
 			}
 			n.mu.Unlock()
@@ -92,7 +93,7 @@ func (n *Notifier) Lead(ctx context.Context, changed func() <-chan struct{}) {
 	}
 }
 
-// note replicates how far receivers were told, at most so often.
+// replicateProgress periodically replicates the last index delivered to each receiver, until ctx ends.
 func (n *Notifier) note(ctx context.Context) {
 	tick := time.NewTicker(noteEvery)
 	defer tick.Stop()
@@ -122,7 +123,7 @@ func (n *Notifier) note(ctx context.Context) {
 	}
 }
 
-// serve tells one receiver what happens after an index, until ctx ends.
+// runReceiver delivers the notices after index upto to one receiver, until ctx ends.
 func (n *Notifier) serve(ctx context.Context, r *policy.Receiver, upto uint64) {
 	seq := n.after(upto)
 	open := incidents{}
@@ -175,7 +176,7 @@ func (n *Notifier) serve(ctx context.Context, r *policy.Receiver, upto uint64) {
 	}
 }
 
-// pause waits, and says whether ctx still goes on.
+// sleep waits for d, and returns false if ctx ends first.
 func pause(ctx context.Context, d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()
@@ -187,7 +188,8 @@ func pause(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// tell delivers notices, however many attempts it takes; it is false when ctx ended before.
+// deliver sends notices to a receiver, with retries, and updates its open incidents. It returns false if ctx ended
+// first.
 func (n *Notifier) tell(ctx context.Context, r *policy.Receiver, list []policy.Notice, open incidents) bool {
 	before := maps.Clone(open)
 	messages, err := n.messages(r, list, open)
@@ -195,7 +197,7 @@ func (n *Notifier) tell(ctx context.Context, r *policy.Receiver, list []policy.N
 		n.record(policy.Delivery{ID: idOf(r.Name, list), Receiver: r.Name, At: time.Now(), Status: policy.Failed, Notices: len(list), Text: summary(list), Error: err.Error()})
 		return true
 	}
-	either := maps.Clone(before) // while it is not known which of the messages arrive
+	either := maps.Clone(before) // the union, until it is known which messages arrived
 	maps.Copy(either, open)
 	if !maps.Equal(either, before) {
 		n.keep(ctx, r, either)
@@ -211,6 +213,7 @@ func (n *Notifier) tell(ctx context.Context, r *policy.Receiver, list []policy.N
 	return true
 }
 
+// buildMessages encodes notices in a receiver's format. For PagerDuty it also updates open.
 func (n *Notifier) messages(r *policy.Receiver, list []policy.Notice, open incidents) ([]message, error) {
 	cluster := n.cfg.State().Cluster.ID
 	secret := func(ref *policy.SecretRef) (string, error) {
@@ -252,8 +255,8 @@ func (n *Notifier) messages(r *policy.Receiver, list []policy.Notice, open incid
 	return messages, err
 }
 
-// persist sends a message until it is taken, refused for good, or too old. It waits between attempts for up to twice as
-// long each time, by chance, so that receivers that come back are not run over (I-19).
+// sendWithRetry sends a message until it is accepted, permanently rejected or too old, and returns false if ctx ended
+// first. It backs off exponentially with jitter, so as not to overload a recovering receiver (I-19).
 func (n *Notifier) persist(ctx context.Context, r *policy.Receiver, m message) bool {
 	d := policy.Delivery{ID: m.id, Receiver: r.Name, Notices: len(m.of), Text: summary(m.of)}
 	began, longest := time.Now(), retryFirst
@@ -286,7 +289,8 @@ func (n *Notifier) persist(ctx context.Context, r *policy.Receiver, m message) b
 	}
 }
 
-// send makes one attempt. Its error has neither a URL nor a credential in it.
+// send makes one attempt, and returns the status code and any Retry-After delay. Its error contains neither the URL nor
+// a credential.
 func (n *Notifier) send(ctx context.Context, r *policy.Receiver, m message) (code int, after time.Duration, err error) {
 	defer func() {
 		if err != nil && n.cfg.Failed != nil {
@@ -312,7 +316,7 @@ func (n *Notifier) send(ctx context.Context, r *policy.Receiver, m message) (cod
 	res, err := client.Do(req)
 	if err != nil {
 		var u *url.Error
-		if errors.As(err, &u) { // which has the URL in it
+		if errors.As(err, &u) { // which contains the URL
 			err = u.Err
 		}
 		if len(err.Error()) > maxCause { // it may quote the reply, and is kept with the delivery
@@ -329,7 +333,8 @@ func (n *Notifier) send(ctx context.Context, r *policy.Receiver, m message) (cod
 	return res.StatusCode, 0, nil
 }
 
-// retryAfter is how long a receiver wants to be left alone, an hour at most: seconds, or until a date (RFC 9110 section 10.2.3).
+// retryAfter parses a Retry-After header, in seconds or as a date (RFC 9110 section 10.2.3). It returns at most an
+// hour.
 func retryAfter(text string, now time.Time) time.Duration {
 	if s, err := strconv.ParseUint(text, 10, 32); err == nil {
 		return min(time.Duration(s)*time.Second, time.Hour)
@@ -340,8 +345,8 @@ func retryAfter(text string, now time.Time) time.Duration {
 	return 0
 }
 
-// client connects to where probes may (S-16), follows no redirects and knows no proxy. In clear it goes only to hosts
-// that the node's own configuration lists.
+// newHTTPClient returns a client that connects only to addresses that probes may reach (S-16), and uses no redirects or
+// proxy. If plain is set, it connects only to hosts that the node's configuration allows for plain HTTP.
 func (n *Notifier) client(plain bool) *http.Client {
 	d := net.Dialer{ControlContext: func(_ context.Context, _, address string, _ syscall.RawConn) error {
 		to, err := netip.ParseAddrPort(address)
@@ -359,7 +364,7 @@ func (n *Notifier) client(plain bool) *http.Client {
 	}
 }
 
-// Test sends a receiver a message that says that it is a test, once, and tells what came of it.
+// Test sends a test notification to a receiver, without retries, and returns the result.
 func (n *Notifier) Test(ctx context.Context, name string) (policy.Delivery, error) {
 	s := n.cfg.State()
 	o, ok := s.Receivers.Get(name)
@@ -374,7 +379,7 @@ func (n *Notifier) Test(ctx context.Context, name string) (policy.Delivery, erro
 		return d, nil
 	}
 	end := v
-	end.Firing, end.Resolves = false, true // an incident that a test has made ends at once
+	end.Firing, end.Resolves = false, true // resolve the test's incident at once
 	for _, one := range []policy.Notice{v, end} {
 		if one.Resolves && o.Spec.PagerDuty == nil && o.Spec.Alertmanager == nil {
 			break

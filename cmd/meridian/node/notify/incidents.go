@@ -12,24 +12,26 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// many is the key of the incident for all that has none of its own.
+// overflowKey is the key of the incident that covers all problems without their own.
 const many = "many"
 
-// incidents are the keys of what is open at PagerDuty. They are replicated, so that each trigger gets its resolve whoever leads then.
+// incidents is the set of keys that are open at PagerDuty. It is replicated, so that each trigger is resolved even
+// after a change of leader.
 type incidents map[string]bool
 
-// shared says whether anything is down that a receiver is told of by the incident for many.
+// overflowFiring reports whether any problem that a receiver wants has no incident of its own. It returns true if the
+// node has not evaluated a state yet.
 func (n *Notifier) shared(r *policy.Receiver, open incidents) bool {
 	list, known := n.firing()
 	return !known || slices.ContainsFunc(list, func(v policy.Notice) bool { return r.Wants(&v) && !open[v.Key] })
 }
 
-// lapsed ends the incidents of what is not down any more, though no notice of it came through: a node that has just begun to
-// lead, or a receiver with another route, never hears of some. seq is that of the next notice.
+// resolveStale returns resolving notices for open incidents whose problem has ended unnoticed. A new leader, or a
+// receiver whose route has changed, can miss a resolution. seq is the sequence number of the next notice.
 func (n *Notifier) lapsed(r *policy.Receiver, open incidents, seq int) (list []policy.Notice) {
 	fires, known := n.firing()
 	is := map[string]bool{many: open[many] && n.shared(r, open)}
-	if _, next, _, _ := n.since(seq); !known || next != seq { // the notices that have come meanwhile say it better
+	if _, next, _, _ := n.since(seq); !known || next != seq { // newer notices take precedence
 		return nil
 	}
 	for _, v := range fires {
@@ -45,8 +47,8 @@ func (n *Notifier) lapsed(r *policy.Receiver, open incidents, seq int) (list []p
 	return list
 }
 
-// keep replicates a receiver's incidents. That it fails costs no more than an incident that somebody has to end by hand, if this node
-// stops leading before the next time.
+// replicateIncidents replicates a receiver's open incidents. If that fails and this node loses leadership before the
+// next call, an incident may have to be resolved by hand.
 func (n *Notifier) keep(ctx context.Context, r *policy.Receiver, open incidents) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
@@ -55,8 +57,8 @@ func (n *Notifier) keep(ctx context.Context, r *policy.Receiver, open incidents)
 	}
 }
 
-// pagerDuty makes incidents of what is down, by its key, and ends them; open is kept up. Of a window with more than mostSingles
-// the rest is one incident, which ends when nothing is down that has none of its own.
+// pagerDutyMessages encodes notices as PagerDuty triggers and resolves, and updates open. Problems beyond
+// maxIncidentsPerBatch share the overflow incident, which is resolved when none of them is left.
 func (n *Notifier) pagerDuty(r *policy.Receiver, key string, list []policy.Notice, cluster string, open incidents) (messages []message, err error) {
 	_, url := r.URL()
 	event := func(action string, v policy.Notice, of []policy.Notice) {
@@ -80,7 +82,7 @@ func (n *Notifier) pagerDuty(r *policy.Receiver, key string, list []policy.Notic
 		case v.Resolves && open[v.Key]:
 			delete(open, v.Key)
 			event("resolve", v, []policy.Notice{v})
-		case v.Resolves && !open[many] && strays < mostSingles: // what a version that kept no incidents may have begun
+		case v.Resolves && !open[many] && strays < mostSingles: // an older version may have opened it without a record
 			strays++
 			event("resolve", v, []policy.Notice{v})
 		case v.Firing && open[v.Key]:
@@ -106,7 +108,8 @@ func (n *Notifier) pagerDuty(r *policy.Receiver, key string, list []policy.Notic
 	return messages, err
 }
 
-// dedup is what an incident goes by: at most 255 characters, of which a hash tells apart those that begin alike.
+// dedupKey returns an incident's PagerDuty dedup_key. A key over 255 bytes is shortened and ends in a hash, so that it
+// stays unique.
 func dedup(cluster, key string) string {
 	text := "meridian/" + cluster + "/" + key
 	if len(text) <= 255 {

@@ -15,7 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// duty is a receiver that keeps the rules of PagerDuty's Events API v2, and the incidents that are open.
+// fakePagerDuty validates requests by PagerDuty's Events API v2, and tracks the open incidents.
 type duty struct {
 	*httptest.Server
 	mu    sync.Mutex
@@ -63,6 +63,7 @@ func (d *duty) incidents() []string {
 	return slices.Clone(d.open)
 }
 
+// newPagerDutyCluster returns a fake PagerDuty, and a cluster that sends it endpoint events.
 func onDuty(t *testing.T, endpoints int) (*duty, *world) {
 	d := newDuty(t)
 	w := newWorld(t, endpoints, policy.Receiver{Name: "duty", PagerDuty: &policy.PagerDutyReceiver{RoutingKey: policy.SecretRef{Secret: "key"}, URL: d.URL},
@@ -76,6 +77,7 @@ func onDuty(t *testing.T, endpoints int) (*duty, *world) {
 	return d, w
 }
 
+// checkIDs returns the IDs of the test cluster's checks, from index from up to but excluding to.
 func checks(from, to int) (list []string) {
 	for i := from; i < to; i++ {
 		list = append(list, fmt.Sprintf("us%d/e%d@web", i/200, i))
@@ -83,7 +85,7 @@ func checks(from, to int) (list []string) {
 	return list
 }
 
-// TestEachIncidentEnds: thirty things go down a few at a time, and come up at once.
+// TestEachIncidentIsResolved fails thirty endpoints in batches, and recovers them at once.
 func TestEachIncidentEnds(t *testing.T) {
 	d, w := onDuty(t, 40)
 	w.lead(w.notifier())
@@ -95,7 +97,8 @@ func TestEachIncidentEnds(t *testing.T) {
 	eventually(t, "all of them end", func() bool { return len(d.incidents()) == 0 })
 }
 
-// TestAnotherLeaderEndsIncidents: those of before it, and that of many.
+// TestNewLeaderResolvesIncidents checks that a new leader resolves its predecessor's incidents, including the overflow
+// incident.
 func TestAnotherLeaderEndsIncidents(t *testing.T) {
 	d, w := onDuty(t, 60)
 	first, second := w.notifier(), w.notifier()
@@ -113,11 +116,11 @@ func TestAnotherLeaderEndsIncidents(t *testing.T) {
 	eventually(t, "incidents begin again", func() bool { return len(d.incidents()) == mostSingles+1 })
 	stop()
 	w.verdicts(policy.Up, checks(0, 50)...)
-	w.lead2(w.notifier()) // which has seen none of it
+	w.lead2(w.notifier()) // a notifier that saw none of the changes
 	eventually(t, "all of them end", func() bool { return len(d.incidents()) == 0 })
 }
 
-// TestLongNamesHaveIncidentsOfTheirOwn though they begin alike.
+// TestLongNamesGetSeparateIncidents uses keys that differ only after the length limit.
 func TestLongNamesHaveIncidentsOfTheirOwn(t *testing.T) {
 	d, w := onDuty(t, 1)
 	long := strings.Repeat(strings.Repeat("x", 62)+".", 3) + strings.Repeat("y", 50)
@@ -145,7 +148,7 @@ func TestLongNamesHaveIncidentsOfTheirOwn(t *testing.T) {
 	}
 }
 
-// TestSlackTakesTheText: a section has 3000 characters at most, as it is sent.
+// TestSlackTextLimit checks that a section has at most 3000 characters after escaping.
 func TestSlackTakesTheText(t *testing.T) {
 	var list []policy.Notice
 	for i := range 2 * mostLines {

@@ -15,11 +15,11 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// The bounds of a message: a mass failure is one message, not ten thousand.
+// Limits on messages, so that a mass failure causes one message and not ten thousand.
 const (
-	mostListed  = 100 // notices that a webhook lists
-	mostLines   = 10  // that people are shown
-	mostSingles = 20  // PagerDuty events of one window; the rest is one more
+	mostListed  = 100 // notices listed in a webhook body
+	mostLines   = 10  // notices shown in Slack
+	mostSingles = 20  // new PagerDuty incidents; the rest share one more
 )
 
 // message is one request to a receiver.
@@ -31,7 +31,7 @@ type message struct {
 	of     []policy.Notice
 }
 
-// idOf is the id of a message: the same for the same notices, whoever tells of them.
+// messageID returns an ID that depends only on the receiver and the notices, so it is the same on every node.
 func idOf(receiver string, list []policy.Notice) string {
 	h := sha256.New()
 	fmt.Fprintln(h, receiver)
@@ -41,21 +41,23 @@ func idOf(receiver string, list []policy.Notice) string {
 	return hex.EncodeToString(h.Sum(nil)[:12])
 }
 
+// newMessage returns a message with body encoded as JSON.
 func newMessage(id, url string, body any, of []policy.Notice) (message, error) {
 	b, err := json.Marshal(body)
 	return message{id: id, url: url, header: http.Header{"Content-Type": {"application/json"}, "User-Agent": {"meridian"}}, body: b, of: of}, err
 }
 
-// ranks says what a person wants to read first.
+// eventPriority lists event types, most important first.
 var ranks = []string{"service", "region", "pool", "member", "leader", "safety", "endpoint", "control", "config", "drill"}
 
+// sortedByPriority returns a copy of list in the order of eventPriority.
 func ranked(list []policy.Notice) []policy.Notice {
 	list = slices.Clone(list)
 	slices.SortStableFunc(list, func(a, b policy.Notice) int { return slices.Index(ranks, a.Event) - slices.Index(ranks, b.Event) })
 	return list
 }
 
-// summary is a line about several notices.
+// summary returns one line with the most important notice's text and the number of others.
 func summary(list []policy.Notice) string {
 	first := ranked(list)[0].Text
 	if len(list) == 1 {
@@ -64,14 +66,14 @@ func summary(list []policy.Notice) string {
 	return fmt.Sprintf("%s, and %d more", first, len(list)-1)
 }
 
-// webhookBody is what a webhook gets.
+// webhookBody is the JSON body of a webhook notification.
 type webhookBody struct {
-	ID      string          `json:"id"` // of the message, for telling a retry from news
+	ID      string          `json:"id"` // the same in retries, for deduplication
 	Cluster string          `json:"cluster"`
 	Node    string          `json:"node"`
 	Text    string          `json:"text"`
-	Notices []policy.Notice `json:"notices"`        // the first mostListed, what matters most first
-	More    int             `json:"more,omitempty"` // that are not listed
+	Notices []policy.Notice `json:"notices"`        // at most maxWebhookNotices, most important first
+	More    int             `json:"more,omitempty"` // how many are not listed
 }
 
 func (n *Notifier) webhook(r *policy.Receiver, list []policy.Notice, cluster string) ([]message, error) {
@@ -82,7 +84,7 @@ func (n *Notifier) webhook(r *policy.Receiver, list []policy.Notice, cluster str
 	return []message{m}, err
 }
 
-// Sign is the value of X-Meridian-Signature: the time, and HMAC-SHA256 over the time, a full stop and the body.
+// Sign returns the value of X-Meridian-Signature: the time, and an HMAC-SHA256 of the time, a full stop and the body.
 func Sign(secret string, at time.Time, body []byte) string {
 	t := strconv.FormatInt(at.Unix(), 10)
 	h := hmac.New(sha256.New, []byte(secret))
@@ -117,8 +119,8 @@ func slack(r *policy.Receiver, url string, list []policy.Notice) ([]message, err
 	return []message{m}, err
 }
 
-// slackText keeps what is told from being read as markup, and from being longer than n octets as it is sent: a section of
-// Slack's takes 3000 characters, and each "&" is five of them.
+// slackText escapes Slack's markup in text, and cuts the result after n bytes. A section allows 3000 characters, of
+// which each escaped "&" takes five.
 func slackText(text string, n int) string {
 	var b strings.Builder
 	for _, c := range text {
@@ -134,6 +136,7 @@ func slackText(text string, n int) string {
 
 var slackMarkup = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 
+// truncate cuts s after n bytes, keeping it valid UTF-8, and then adds an ellipsis.
 func short(s string, n int) string {
 	if len(s) <= n {
 		return s

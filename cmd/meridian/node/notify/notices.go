@@ -14,21 +14,22 @@ import (
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
-// condition is whether a part of the world is down, and whom that is about.
+// condition records whether one object has a problem, and which regions and services that affects.
 type condition struct {
 	down              bool
 	since             int64
 	severity          string
 	regions, services []string
-	text              string // of what is down
-	whole, over       string // of a primary: what is said when it is down, and when that is over
-	event             string // of such a condition, if it is not about a pool
+	text              string // details for the standard "is down" message
+	whole, over       string // if set, they replace the standard messages
+	event             string // the event type for downText; default "pool"
 }
 
-// picture is the condition of everything that is checked, by id. What nothing checks is in no picture.
+// conditions holds the condition of every monitored object, by notice key.
 type picture map[string]condition
 
-// look makes the picture of a state.
+// evaluate returns the conditions of a state's endpoints, pools, regions, services, database primaries and signed
+// zones.
 func look(s *policy.State) picture {
 	p := picture{}
 	services := map[string][]string{} // by pool
@@ -41,14 +42,14 @@ func look(s *policy.State) picture {
 	}
 	type count struct {
 		all, down int
-		drained   int // of those that are down
+		drained   int // among the down endpoints
 		since     int64
 		services  []string
-		listed    map[string]bool // in services
-		pool      string          // whose services were listed last
+		listed    map[string]bool // the set of services
+		pool      string          // the last pool whose services were added
 	}
 	inRegion, forces := map[string]*count{}, s.Forces("")
-	unplanned := map[string]bool{} // pools that are down, and not by a drain
+	unplanned := map[string]bool{} // pools that are down without a drain
 	for _, o := range s.Pools.Refs {
 		pool := &o.Spec
 		total, down, drained, since := 0, 0, 0, int64(0)
@@ -151,7 +152,7 @@ func look(s *policy.State) picture {
 	return p
 }
 
-// seen is what the vantages that hold a check to be down saw, as one of them put it.
+// describeDownVotes returns how many vantages voted a check down, with one of their errors.
 func seen(v policy.Verdict) string {
 	agreed, saw := 0, ""
 	for _, b := range v.Ballots {
@@ -169,7 +170,7 @@ func seen(v policy.Verdict) string {
 	return text
 }
 
-// firing are the notices of all that is down, in order of keys.
+// firing returns a notice for each condition that is down, sorted by key.
 func (p picture) firing(s *policy.State) (list []policy.Notice) {
 	for key, c := range p {
 		if c.down {
@@ -180,6 +181,7 @@ func (p picture) firing(s *policy.State) (list []policy.Notice) {
 	return list
 }
 
+// notice returns the firing or resolving notice for a condition.
 func (c condition) notice(s *policy.State, key string) policy.Notice {
 	event, name, _ := strings.Cut(key, "/")
 	n := policy.Notice{Event: event, What: "down", Firing: true, Severity: c.severity, Key: key, Regions: c.regions, Services: c.services,
@@ -197,7 +199,8 @@ func (c condition) notice(s *policy.State, key string) policy.Notice {
 	return finish(s, n, c.since)
 }
 
-// finish gives a notice its time and its id, which goes by what happened and when, whoever tells it.
+// stampNotice sets a notice's time, index and ID. A zero at means the state's clock. The ID depends only on the
+// cluster, the event and its time, so it is the same on every node.
 func finish(s *policy.State, n policy.Notice, at int64) policy.Notice {
 	if at == 0 {
 		at = s.Clock
@@ -208,7 +211,7 @@ func finish(s *policy.State, n policy.Notice, at int64) policy.Notice {
 	return n
 }
 
-// refusal says what was refused as unsafe, and gives the first reason.
+// describeRejection returns the message of a change that was rejected as unsafe, with its first reason.
 func refusal(s *policy.State, e *policy.Error) string {
 	text := wording.Named(s, e.Message)
 	if len(e.Problems) > 0 {
@@ -217,15 +220,15 @@ func refusal(s *policy.State, e *policy.Error) string {
 	return text
 }
 
-// differences are the notices of what differs between two states that were applied one after the other.
+// diffNotices returns the notices for the differences between two consecutive states and their conditions.
 func differences(old, next *policy.State, was, is picture) (list []policy.Notice) {
 	for key, c := range is {
 		before, ok := was[key]
 		switch {
 		case c.down && before.down && c.severity == policy.Critical && before.severity != policy.Critical:
-			c.since = 0 // a notice of its own: it is no longer planned
+			c.since = 0 // a new notice ID, because it is no longer planned
 			list = append(list, c.notice(next, key))
-		case before.down && c.severity != before.severity: // the recovery must reach whoever heard of the problem
+		case before.down && c.severity != before.severity: // the recovery must reach the receivers that got the problem
 			if c.severity = before.severity; c.down {
 				is[key] = c
 			}
@@ -235,7 +238,7 @@ func differences(old, next *policy.State, was, is picture) (list []policy.Notice
 		}
 	}
 	for key, before := range was {
-		if _, ok := is[key]; !ok && before.down { // nothing tells of it any more
+		if _, ok := is[key]; !ok && before.down { // no longer monitored
 			before.down, before.since = false, 0
 			n := before.notice(next, key)
 			if event, name, _ := strings.Cut(key, "/"); before.whole == "" || event == "service" {

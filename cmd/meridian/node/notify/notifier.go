@@ -11,48 +11,48 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// The bounds of what a node keeps.
+// Limits on a Notifier's memory.
 const (
-	maxNotices    = 20_000 // that are derived and may still have to be told
-	maxDeliveries = 500    // in the log
+	maxNotices    = 20_000 // kept for possible delivery
+	maxDeliveries = 500    // in the delivery log
 )
 
-// Config is what a Notifier needs of its node.
+// Config holds the functions and values that a Notifier needs from its node.
 type Config struct {
 	Node   string
 	State  func() *policy.State
 	Secret func(name string) (string, error)
-	Note   func(ctx context.Context, upto map[string]uint64) error // replicates how far receivers were told
-	Check  func(netip.AddrPort) error                              // nil where a connection may go
-	// Incidents replicates what has an incident of its own at a receiver.
+	Note   func(ctx context.Context, upto map[string]uint64) error // replicates the last index delivered to each receiver
+	Check  func(netip.AddrPort) error                              // returns nil if the address may be contacted
+	// Incidents replicates the keys of a receiver's open incidents.
 	Incidents func(ctx context.Context, receiver string, keys []string) error
 	Allow     []netip.Prefix // hosts to which plain HTTP may go
 	Log       *slog.Logger
-	Failed    func() // is told of each request that fails; may be nil
+	Failed    func() // called for each failed request; may be nil
 }
 
-// Notifier derives notices on every node, and delivers them on the one that leads.
+// Notifier derives notices on every node, and delivers them on the leader.
 type Notifier struct {
 	cfg Config
 
 	mu         sync.Mutex
 	notices    []policy.Notice // oldest first
 	first      int             // sequence number of notices[0]
-	more       chan struct{}   // closed when there are more
+	more       chan struct{}   // closed when notices are added
 	pic        picture         // of the newest state; nil while there is no receiver
 	picOf      *policy.State
-	lost       map[string]policy.Notice // members that cannot be heard, by key
+	lost       map[string]policy.Notice // unreachable members, by key
 	deliveries []policy.Delivery        // newest last
-	told       map[string]uint64        // that is to be replicated
+	told       map[string]uint64        // by receiver: the last index delivered, to be replicated
 	receivers  map[string]policy.ReceiverStatus
 }
 
-// New makes a notifier.
+// New returns a Notifier without notices.
 func New(cfg Config) *Notifier {
 	return &Notifier{cfg: cfg, more: make(chan struct{}), lost: map[string]policy.Notice{}, told: map[string]uint64{}, receivers: map[string]policy.ReceiverStatus{}}
 }
 
-// Saw derives what there is to tell when one state follows another. It is called with each state in turn.
+// Saw derives the notices for the change from old to next. It must be called for each state in order.
 func (n *Notifier) Saw(old, next *policy.State) {
 	if next.Receivers.Len() == 0 {
 		n.mu.Lock()
@@ -63,7 +63,7 @@ func (n *Notifier) Saw(old, next *policy.State) {
 	n.mu.Lock()
 	was := n.pic
 	n.mu.Unlock()
-	if was == nil && old.Receivers.Len() == 0 { // there was nobody to tell before; or this node has just started
+	if was == nil && old.Receivers.Len() == 0 { // there was no receiver before, or this node has just started
 		n.mu.Lock()
 		n.pic, n.picOf = look(next), next
 		n.mu.Unlock()
@@ -80,7 +80,7 @@ func (n *Notifier) Saw(old, next *policy.State) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.pic, n.picOf = is, next
-	n.append(list) // at once, so that whoever sees the picture finds the notices of it
+	n.append(list) // under the same lock, so conditions and notices stay consistent
 }
 
 func (n *Notifier) add(v policy.Notice) {
@@ -89,12 +89,13 @@ func (n *Notifier) add(v policy.Notice) {
 	n.append([]policy.Notice{v})
 }
 
+// appendLocked adds notices, drops the oldest if there are too many, and wakes the workers. The lock must be held.
 func (n *Notifier) append(list []policy.Notice) {
 	if len(list) == 0 {
 		return
 	}
 	n.notices = append(n.notices, list...)
-	if over := len(n.notices) - maxNotices; over > maxNotices/4 { // not each time
+	if over := len(n.notices) - maxNotices; over > maxNotices/4 { // trim in batches
 		n.notices = append(n.notices[:0:0], n.notices[over:]...)
 		n.first += over
 	}
@@ -102,7 +103,8 @@ func (n *Notifier) append(list []policy.Notice) {
 	n.more = make(chan struct{})
 }
 
-// Lost notes that a member is not heard any more, or again, and tells it if this node leads. spare is asked how many more may go.
+// Lost records that a member has become unreachable or reachable again, and adds a notice if this node leads. spare
+// returns the cluster's remaining failure tolerance.
 func (n *Notifier) Lost(node string, lost, leads bool, silent time.Duration, spare func() policy.Spare) {
 	s := n.cfg.State()
 	key := "member/" + node
@@ -132,7 +134,7 @@ func (n *Notifier) Lost(node string, lost, leads bool, silent time.Duration, spa
 	}
 }
 
-// Leads tells that this node leads now, and who did before.
+// Leads adds a notice that this node has replaced before as the leader.
 func (n *Notifier) Leads(before string, term uint64) {
 	s := n.cfg.State()
 	if s.Receivers.Len() == 0 || before == "" || before == n.cfg.Node {
@@ -142,8 +144,8 @@ func (n *Notifier) Leads(before string, term uint64) {
 		Text: fmt.Sprintf("%s is the new leader (term %d), replacing %s", n.cfg.Node, term, before)}, 0))
 }
 
-// since gives the notices from a sequence number, the number after the last, how many were there and are forgotten, and
-// a channel that is closed when there are more.
+// noticesSince returns the notices from sequence number seq on, the next sequence number, how many notices since seq
+// were dropped, and a channel that is closed when more are added.
 func (n *Notifier) since(seq int) (list []policy.Notice, next, forgotten int, more <-chan struct{}) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -152,7 +154,7 @@ func (n *Notifier) since(seq int) (list []policy.Notice, next, forgotten int, mo
 	return append([]policy.Notice(nil), n.notices[at:]...), n.first + len(n.notices), forgotten, n.more
 }
 
-// after is the sequence number of the first notice of an index above one.
+// seqAfterIndex returns the sequence number of the first notice whose Raft index is above index.
 func (n *Notifier) after(index uint64) int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -164,7 +166,7 @@ func (n *Notifier) after(index uint64) int {
 	return n.first + len(n.notices)
 }
 
-// firing is all that is wrong now; known says that this node has looked already.
+// firing returns a notice for every current problem. known is false if this node has not evaluated a state yet.
 func (n *Notifier) firing() (list []policy.Notice, known bool) {
 	n.mu.Lock()
 	pic, of := n.pic, n.picOf
@@ -178,14 +180,15 @@ func (n *Notifier) firing() (list []policy.Notice, known bool) {
 	return list, of != nil
 }
 
-// upto notes how far a receiver was told.
+// markDelivered records that a receiver has been sent the notices up to index.
 func (n *Notifier) upto(receiver string, index uint64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.told[receiver] = max(n.told[receiver], index)
 }
 
-// record puts a delivery into the log, in the place of what was said of it before.
+// recordDelivery updates a receiver's status and the delivery log, where it replaces any earlier entry for the same
+// message.
 func (n *Notifier) record(d policy.Delivery) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -199,7 +202,7 @@ func (n *Notifier) record(d policy.Delivery) {
 	}
 	n.receivers[d.Receiver] = st
 	for i := len(n.deliveries) - 1; i >= 0; i-- {
-		if n.deliveries[i].ID == d.ID && n.deliveries[i].Receiver == d.Receiver { // a retry, or what still fires
+		if n.deliveries[i].ID == d.ID && n.deliveries[i].Receiver == d.Receiver { // a retry, or a resent alert
 			n.deliveries[i] = d
 			return
 		}
@@ -209,7 +212,7 @@ func (n *Notifier) record(d policy.Delivery) {
 	}
 }
 
-// Standing is what this node knows of the deliveries that it made, newest first, and of the receivers.
+// Standing returns the status of each receiver, and this node's deliveries, newest first.
 func (n *Notifier) Standing() policy.Notifications {
 	s := n.cfg.State()
 	n.mu.Lock()

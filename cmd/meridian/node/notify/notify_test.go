@@ -26,14 +26,14 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// peer is a receiver that keeps what it gets, and answers as it is told.
+// fakeReceiver records requests, and responds with a given series of status codes.
 type peer struct {
 	*httptest.Server
 	mu     sync.Mutex
 	bodies []string
 	heads  []http.Header
 	paths  []string
-	answer []int // of the next requests; 202 afterwards
+	answer []int // for the next requests; 202 afterwards
 }
 
 func newPeer(t *testing.T, answer ...int) *peer {
@@ -59,10 +59,10 @@ func (p *peer) got() []string {
 	return append([]string(nil), p.bodies...)
 }
 
-// world is a cluster in memory whose states one notifier, or two, see.
+// testCluster is an in-memory state that passes each change to its notifiers.
 type world struct {
 	t         *testing.T
-	turn      sync.Mutex // notifiers see states one after the other
+	turn      sync.Mutex // passes states to the notifiers in order
 	mu        sync.Mutex
 	state     *policy.State
 	moved     chan struct{}
@@ -105,6 +105,7 @@ func (w *world) changed() <-chan struct{} {
 	return w.moved
 }
 
+// apply commits a change and passes the new state to the notifiers.
 func (w *world) do(b change.Body) {
 	w.t.Helper()
 	w.turn.Lock()
@@ -126,7 +127,7 @@ func (w *world) do(b change.Body) {
 	}
 }
 
-// verdicts puts endpoints up or down.
+// setVerdicts gives checks a verdict.
 func (w *world) verdicts(status policy.Status, checks ...string) {
 	var edges []policy.Edge
 	for _, c := range checks {
@@ -136,6 +137,7 @@ func (w *world) verdicts(status policy.Status, checks ...string) {
 	w.do(change.RecordVerdicts{Edges: edges})
 }
 
+// addNotifier returns a new Notifier that follows the cluster's state.
 func (w *world) notifier() *Notifier {
 	n := New(Config{Node: "ns1", State: w.State, Log: slog.New(slog.DiscardHandler), Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")},
 		Secret: func(name string) (string, error) {
@@ -158,11 +160,11 @@ func (w *world) notifier() *Notifier {
 	w.mu.Lock()
 	w.notifiers = append(w.notifiers, n)
 	w.mu.Unlock()
-	w.do(change.ExpireControls{}) // from here on it sees
+	w.do(change.ExpireControls{}) // give it a first state
 	return n
 }
 
-// lead makes a notifier deliver, until the function is called.
+// lead makes a notifier deliver until stop is called, and waits until it has registered all receivers.
 func (w *world) lead(n *Notifier) (stop func()) {
 	ctx, cancel := context.WithCancel(w.t.Context())
 	done := make(chan struct{})
@@ -220,7 +222,7 @@ func TestAWebhookIsSignedAndRetried(t *testing.T) {
 	}
 }
 
-// A mass failure is one message (and not one for each endpoint).
+// A mass failure causes one message, not one per endpoint.
 func TestAMassFailureIsOneMessage(t *testing.T) {
 	hook, duty := newPeer(t), newPeer(t)
 	w := newWorld(t, 2000, policy.Receiver{Name: "hook", Webhook: &policy.WebhookReceiver{URL: hook.URL}},
@@ -240,7 +242,7 @@ func TestAMassFailureIsOneMessage(t *testing.T) {
 	if err := json.Unmarshal([]byte(hook.got()[len(hook.got())-1]), &body); err != nil || len(body.Notices) != mostListed || body.More != 2011-mostListed {
 		t.Errorf("%v: %d notices and %d more", err, len(body.Notices), body.More)
 	}
-	if k := body.Notices[0].Key; k != "region/us" { // what matters most
+	if k := body.Notices[0].Key; k != "region/us" { // the most important event
 		t.Errorf("the first is %s", k)
 	}
 	if got := len(duty.got()); got != mostSingles+1 {
@@ -275,7 +277,7 @@ func TestPagerDutyTriggersAndResolves(t *testing.T) {
 
 func TestSlackKeepsItsURLToItself(t *testing.T) {
 	p := newPeer(t)
-	p.Close() // nobody is there
+	p.Close() // connections are refused
 	live := newPeer(t)
 	w := newWorld(t, 2, policy.Receiver{Name: "chat", Slack: &policy.SlackReceiver{URL: policy.SecretRef{Secret: "url"}}})
 	w.secrets["url"] = p.URL + "/T000/hidden"
@@ -324,7 +326,7 @@ func TestAlertmanagerIsToldAgain(t *testing.T) {
 	})
 }
 
-// Another leader goes on where the one before it stopped: what was delivered is not delivered again, what was not is.
+// A new leader sends the undelivered notices, and does not repeat the delivered ones.
 func TestAnotherLeaderGoesOn(t *testing.T) {
 	p := newPeer(t)
 	w := newWorld(t, 2, policy.Receiver{Name: "ops", Webhook: &policy.WebhookReceiver{URL: p.URL}, Route: &policy.Route{Events: []string{"pool"}}})
@@ -337,7 +339,7 @@ func TestAnotherLeaderGoesOn(t *testing.T) {
 		return len(p.got()) == 1 && upto >= w.State().Index-2
 	})
 	stop()
-	w.verdicts(policy.Up, "eu/a@web") // while nobody leads
+	w.verdicts(policy.Up, "eu/a@web") // while there is no leader
 	w.lead2(second)
 	eventually(t, "what happened in between is told", func() bool { return len(p.got()) == 2 })
 	if a, b := p.got()[0], p.got()[1]; !strings.Contains(a, `"down"`) || strings.Contains(b, `"down"`) || !strings.Contains(b, `"up"`) {
@@ -345,7 +347,7 @@ func TestAnotherLeaderGoesOn(t *testing.T) {
 	}
 }
 
-// lead2 is lead for a notifier that need not note anything.
+// leadWithoutWaiting is like lead, but does not wait for the notifier to register the receivers.
 func (w *world) lead2(n *Notifier) {
 	ctx, cancel := context.WithCancel(w.t.Context())
 	var all sync.WaitGroup
@@ -353,7 +355,7 @@ func (w *world) lead2(n *Notifier) {
 	w.t.Cleanup(func() { cancel(); all.Wait() })
 }
 
-// Where probes may not go, and in clear to hosts that nobody listed, no notification goes (S-16).
+// Notifications go neither to addresses that probes may not reach, nor over plain HTTP to unlisted hosts (S-16).
 func TestNotificationsGoWhereTheyMay(t *testing.T) {
 	p := newPeer(t)
 	w := newWorld(t, 2, policy.Receiver{Name: "ops", Webhook: &policy.WebhookReceiver{URL: p.URL}})
@@ -379,7 +381,7 @@ func TestNotificationsGoWhereTheyMay(t *testing.T) {
 	}
 }
 
-// Everything that is not health is told too.
+// Controls, members, leaders and configuration changes also cause notices.
 func TestWhatIsTold(t *testing.T) {
 	p := newPeer(t)
 	w := newWorld(t, 2, policy.Receiver{Name: "ops", Webhook: &policy.WebhookReceiver{URL: p.URL}})
@@ -392,7 +394,7 @@ func TestWhatIsTold(t *testing.T) {
 	w.do(change.PutMember{Member: policy.Member{ID: "2", Node: "ns2", Cluster: "192.0.2.2:7300", Feature: policy.FeatureLevel}})
 	spare := func() policy.Spare { return policy.Spare{Voters: 1} }
 	n.Lost("ns2", true, true, 12*time.Second, spare)
-	n.Lost("ns2", true, true, 13*time.Second, spare) // once
+	n.Lost("ns2", true, true, 13*time.Second, spare) // a repeat, which is ignored
 	n.Lost("ns2", false, true, 0, spare)
 	n.Leads("ns2", 7)
 	w.do(change.PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "ap"}}}, Merge: true})

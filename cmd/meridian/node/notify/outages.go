@@ -12,10 +12,11 @@ import (
 	"github.com/meridian-gtm/meridian/policy/safety"
 )
 
-// outages adds to a picture the services that have no working endpoint, and the controls that keep a working one from them.
+// addOutages adds conditions for services without a working endpoint, and for controls that withhold a working one from
+// them.
 func outages(s *policy.State, p picture) {
 	for _, o := range safety.Outages(s, nil) {
-		if o.Pool != "" { // see primaries
+		if o.Pool != "" { // see addPrimaries
 			continue
 		}
 		service := p["service/"+o.Service]
@@ -45,7 +46,7 @@ func outages(s *policy.State, p picture) {
 	}
 }
 
-// leaderlessFailures are the notices of failures that were over by the time there was a leader to give a verdict.
+// leaderlessFailures returns notices for failures that ended before there was a leader to decide a verdict.
 func leaderlessFailures(old, next *policy.State) (list []policy.Notice) {
 	for _, id := range next.Reports.Touched(old.Reports) {
 		v, _ := next.Reports.Get(id)

@@ -8,20 +8,21 @@ import (
 	"github.com/meridian-gtm/meridian/policy/safety"
 )
 
-// planned keeps a failure from paging anybody, because it follows from a drain.
+// markPlanned lowers a failure to a warning, so that it pages nobody, because it follows from a drain.
 func (c *condition) planned() {
 	c.severity = policy.Warning
 	c.text += " (expected during a drain)"
 }
 
-// switching reports whether a pool may be without a primary because its primary was drained.
+// inSwitchover reports whether a pool may be without a primary because its primary was drained.
 func switching(s *policy.State, pool string) bool {
 	h, drained := s.Handovers.Get(pool)
 	is, _ := s.Primaries.Get(pool)
 	return drained && (h.Phase == policy.HandoverSwitching || h.Phase == policy.HandoverWaiting && h.Problem == "" && s.Clock-is.Lost < int64(safety.PrimaryGrace))
 }
 
-// standby reports whether an endpoint is a working replica, and down only because its monitors want the primary.
+// isHealthyStandby reports whether an endpoint is a working replica, and down only because its monitors want the
+// primary.
 func standby(s *policy.State, pool *policy.Pool, e *policy.Endpoint, h policy.Health) bool {
 	names, _ := pool.SetOf(e).Names()
 	return !slices.ContainsFunc(names, func(name string) bool {
@@ -35,7 +36,8 @@ func standby(s *policy.State, pool *policy.Pool, e *policy.Endpoint, h policy.He
 	})
 }
 
-// outdated reports whether the picture of old may not fit next, although verdicts and configuration are the same.
+// outdated reports whether the conditions of old may be wrong for next, although verdicts and configuration are the
+// same.
 func (p picture) outdated(old, next *policy.State) bool {
 	if old.Primaries.Sum() != next.Primaries.Sum() || old.Handovers.Sum() != next.Handovers.Sum() {
 		return true
@@ -55,8 +57,8 @@ func (p picture) outdated(old, next *policy.State) bool {
 	return false
 }
 
-// ControlEnd completes the sentence "drain of region/eu ..." about a control that is no longer in a state.
-// ok is false for one with which a drill only lowered TTLs.
+// ControlEnd returns the words that complete "drain of region/eu ..." for a control that is no longer in s, such as
+// "lifted" or "expired". ok is false if a drill used the control only to lower TTLs.
 func ControlEnd(s *policy.State, c policy.Control) (text string, ok bool) {
 	switch {
 	case c.Phase == policy.Near && c.Drill != "":

@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/drill"
 )
 
-// story feeds states to a notifier. It has a service on the regions us and eu.
+// scenario feeds states to a notifier. It has a service in the regions us and eu.
 type story struct {
 	*testing.T
 	n     *Notifier
@@ -33,7 +33,7 @@ func newStory(t *testing.T) *story {
 	return &story{t, n, s}
 }
 
-// then changes the state, and checks the keys of the critical notices. It returns the text of all notices.
+// step changes the state, and checks the keys of the critical notices. It returns the text of all notices.
 func (s *story) then(edit func(*policy.State), critical ...string) string {
 	s.Helper()
 	next := s.state.Clone()
@@ -56,6 +56,7 @@ func (s *story) then(edit func(*policy.State), critical ...string) string {
 	return strings.Join(texts, "\n")
 }
 
+// setVerdict returns an edit that gives a pool's only check a verdict.
 func becomes(pool string, status policy.Status) func(*policy.State) {
 	return func(s *policy.State) {
 		s.Verdicts.Set(pool+"/a@m", policy.Verdict{Check: pool + "/a@m", Status: status, Since: s.Clock})

@@ -6,7 +6,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// primaries adds to a picture the pools that have no primary, or several, and those whose drained primary nobody takes over from.
+// addPrimaries adds conditions for pools with no primary or several, and for drained primaries without a successor.
 func primaries(s *policy.State, services map[string][]string, p picture) {
 	for name, is := range s.Primaries.All {
 		h, drained := s.Handovers.Get(name)

@@ -7,14 +7,15 @@ import (
 	"github.com/meridian-gtm/meridian/policy/rollover"
 )
 
-// signings adds to a picture the signed zones that need an operator.
+// addSignings adds conditions for the signed zones that need an operator.
 func signings(s *policy.State, p picture) {
 	for _, signing := range s.AllSignings {
 		p.setSigning(signing.Zone, signing)
 	}
 }
 
-// withSignings updates a picture for the zones that changed between two states.
+// withSignings returns the conditions updated for the zones whose signing changed between two states. It does not
+// modify c.
 func (p picture) withSignings(old, next *policy.State) picture {
 	keys := next.SigningsTouched(old)
 	if len(keys) > 0 {
@@ -26,7 +27,8 @@ func (p picture) withSignings(old, next *policy.State) picture {
 	return p
 }
 
-// setSigning keeps a failing zone under its own key, so that it pages even if a routine action is already open.
+// setSigning updates a zone's DNSSEC condition. A failing zone has a separate key, so that it pages even if a routine
+// action is already open.
 func (p picture) setSigning(zone policy.Name, s *policy.Signing) {
 	routine, failing := "dnssec/"+zone.String(), "dnssec-bogus/"+zone.String()
 	delete(p, routine)

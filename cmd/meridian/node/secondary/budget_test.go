@@ -17,7 +17,8 @@ import (
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
-// sendZone answers a request for a zone. A transfer has so many messages, each with size bytes of text.
+// sendZone answers an SOA query or a transfer request. A transfer has the given number of messages, each with size
+// bytes of text.
 func sendZone(write func(*dns.Msg) error, request *dns.Msg, messages, size int, pause time.Duration) {
 	zone := request.Question[0].Name
 	send := func(records ...dns.RR) bool {
@@ -55,7 +56,7 @@ func TestEndlessTransfersDoNotStarveAValidOne(t *testing.T) {
 	server := &dns.Server{Listener: listener, Handler: dns.HandlerFunc(func(w dns.ResponseWriter, request *dns.Msg) {
 		messages := 1 << 30
 		if request.Question[0].Name == apex+"." {
-			messages = 50 // more than transfers share
+			messages = 50 // more than the memory that transfers share
 		}
 		sendZone(w.WriteMsg, request, messages, 60_000, 0)
 	})}

@@ -41,7 +41,7 @@ func readCatalog(z *policy.Zone) (map[policy.Name]change.CatalogMember, error) {
 	return members, nil
 }
 
-// property returns the records one label below a name.
+// catalogProperty returns the record data of a type at label.of, or nil.
 func property(z *policy.Zone, label string, of policy.Name, typ uint16) [][]byte {
 	name := policy.Name(append([]byte{byte(len(label))}, label...)) + of
 	if !name.Valid() {

@@ -38,6 +38,7 @@ type conn struct {
 	id      uint16
 }
 
+// dial connects to a primary, over TLS if settings is not nil. The connection closes when ctx is done.
 func (f *Fetcher) dial(ctx context.Context, to netip.AddrPort, settings *policy.PrimaryTLS, key *tsig.Key) (*conn, error) {
 	if err := f.Check(to); err != nil {
 		return nil, err
@@ -59,7 +60,7 @@ func (f *Fetcher) dial(ctx context.Context, to netip.AddrPort, settings *policy.
 	return &conn{stream: dns.Conn{Conn: c}, key: key, now: f.Now, close: func() { stop(); c.Close() }}, nil
 }
 
-// tlsConfig follows RFC 9103: TLS 1.3, the "dot" protocol and a verified server.
+// tlsConfig returns a client configuration as RFC 9103 requires: TLS 1.3, the "dot" protocol and a verified server.
 func (f *Fetcher) tlsConfig(settings *policy.PrimaryTLS, addr netip.Addr) (*tls.Config, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS13, NextProtos: []string{"dot"}, ServerName: cmp.Or(settings.ServerName, addr.String())}
 	if ref := settings.CA; ref != nil {
@@ -85,7 +86,8 @@ func (f *Fetcher) tlsConfig(settings *policy.PrimaryTLS, addr netip.Addr) (*tls.
 	return config, nil
 }
 
-// steady drops the local port from a network error, so that a repeated failure reads the same and is stored once.
+// normalizeNetError drops the local port from a network error, so that a repeated failure has the same text and is
+// stored once.
 func steady(err error) error {
 	if e, ok := errors.AsType[net.Error](err); ok && e.Timeout() || errors.Is(err, net.ErrClosed) {
 		return errTimeout
@@ -99,6 +101,7 @@ func steady(err error) error {
 	return err
 }
 
+// send signs a request if there is a key, and writes it.
 func (c *conn) send(request *dns.Msg) error {
 	request.RecursionDesired = false
 	packed, err := request.Pack()
@@ -136,7 +139,7 @@ func (c *conn) receive(within time.Duration) (records []zonefile.WireRecord, aut
 	return records, flags&aa != 0, err
 }
 
-// serial asks for the zone's SOA record.
+// querySerial returns the serial of the zone's SOA record at the primary.
 func (c *conn) serial(zone policy.Name) (uint32, error) {
 	if err := c.send(new(dns.Msg).SetQuestion(zone.FQDN(), dns.TypeSOA)); err != nil {
 		return 0, err

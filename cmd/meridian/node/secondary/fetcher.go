@@ -17,12 +17,12 @@ import (
 )
 
 const (
-	lookEvery  = 100 * time.Millisecond // also the most that NOTIFY can make a zone refresh
+	lookEvery  = 100 * time.Millisecond // also limits how often NOTIFY can refresh a zone
 	firstRetry = time.Second            // doubles up to the SOA's retry timer
-	longRetry  = 5 * time.Minute        // stands in for that timer before the first transfer
+	longRetry  = 5 * time.Minute        // replaces that timer before the first transfer
 
-	laneTransfers = 8    // at once from one primary; BIND allows 10 by default
-	laneZones     = 1000 // that wait for one primary or for the log
+	laneTransfers = 8    // BIND allows 10 by default
+	laneZones     = 1000 // zones that wait for one primary or for the log
 )
 
 // Fetcher refreshes all secondary zones. Set its fields and call Run once.
@@ -34,7 +34,7 @@ type Fetcher struct {
 	Key     func(policy.Name) *tsig.Key
 	Secret  func(name string) (string, error)
 	Check   func(netip.AddrPort) error        // refuses addresses that must not be contacted
-	Count   func(incremental bool, err error) // is told of each transfer
+	Count   func(incremental bool, err error) // called after each transfer
 	Inbox   *Inbox
 	Log     *slog.Logger
 	Memory  int64 // bytes that the process may use; 0: unknown
@@ -47,13 +47,13 @@ type Fetcher struct {
 	mu      sync.Mutex
 	zones   map[string]*schedule // by Name.Key
 	lanes   map[string]*lane     // by first primary
-	looked  uint64               // the sum of State.Fetched at the last look
-	causes  uint64               // the sum of what may cure a failure
+	looked  uint64               // the sum of State.Fetched at the last scan
+	causes  uint64               // a sum of the settings whose change may fix a failure
 	nextDue int64
 }
 
-// schedule is what only the leader knows of a zone. The zero value is due, so a new leader checks every zone: its
-// predecessor may have acknowledged a NOTIFY and died.
+// schedule holds a zone's refresh timing, which only the leader knows. The zero value is due, so a new leader checks
+// every zone: its predecessor may have acknowledged a NOTIFY and died.
 type schedule struct {
 	busy     bool
 	due      int64
@@ -62,13 +62,13 @@ type schedule struct {
 	notifier netip.Addr
 }
 
-// lane limits the work for one primary, so that a slow one delays only its own zones.
+// lane limits the concurrent refreshes from one primary, so that a slow one delays only its own zones.
 type lane struct {
 	transfers chan struct{}
 	zones     int
 }
 
-// Run works until ctx ends.
+// Run refreshes and expires zones until ctx ends.
 func (f *Fetcher) Run(ctx context.Context) {
 	f.zones, f.lanes, f.writer = map[string]*schedule{}, map[string]*lane{}, writer{f.Propose, make(chan queued)}
 	f.budget = budget.New(f.Memory)
@@ -82,13 +82,13 @@ func (f *Fetcher) Run(ctx context.Context) {
 		}
 		for lapsed := range slices.Chunk(f.look(ctx), entryBytes/stepBytes) {
 			if f.Propose(ctx, change.RecordFetches{Fetches: lapsed}) != nil {
-				break // the next look finds them again
+				break // the next scan finds them again
 			}
 		}
 	}
 }
 
-// look starts the refreshes that are due, and returns a step for each zone that has expired.
+// scan starts the refreshes that are due, and returns a step for each zone whose expiry status has changed.
 func (f *Fetcher) look(ctx context.Context) (lapsed []change.Fetch) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -127,7 +127,7 @@ func (f *Fetcher) look(ctx context.Context) (lapsed []change.Fetch) {
 	return lapsed
 }
 
-// start begins a refresh, unless its lane is full. The end of any refresh causes another look.
+// startRefresh starts a refresh in the background, unless its lane is full. The end of any refresh causes another scan.
 func (f *Fetcher) start(ctx context.Context, s *policy.State, z *policy.Fetched, plan *schedule) {
 	source := s.SourceOf(z)
 	if source == nil {
@@ -156,7 +156,8 @@ func (f *Fetcher) start(ctx context.Context, s *policy.State, z *policy.Fetched,
 	})
 }
 
-// complete runs a refresh and records its result. The error is about the log, not the primaries.
+// runAndRecord runs a refresh and writes its result to the log. Failures of primaries are part of that result, and are
+// not returned.
 func (r *refresh) complete(ctx context.Context, l *lane) error {
 	r.lease = r.budget.Lease()
 	defer r.lease.Release()
@@ -189,7 +190,8 @@ func (r *refresh) complete(ctx context.Context, l *lane) error {
 	return err
 }
 
-// news reports whether a result is worth a log entry. A repeated failure is not, nor is an early confirmation.
+// worthRecording reports whether a result needs a log entry. A repeated failure does not, nor does an early
+// confirmation.
 func (r *refresh) news(last change.Fetch) bool {
 	if r.Pending || last.Version != nil || last.Problem != r.Problem || r.State().Arrivals.Has(r.Zone.Key()) {
 		return true
@@ -198,6 +200,8 @@ func (r *refresh) news(last change.Fetch) bool {
 	return alive && r.Clock()-r.Refreshed >= int64(seconds(r.Last.Refresh)/2)
 }
 
+// reschedule sets the next refresh by the SOA's refresh timer after a success, or by exponential backoff after a
+// failure.
 func (p *schedule) reschedule(z policy.Fetched, err error, now int64) {
 	if z.Last != nil && z.Problem == "" && err == nil {
 		// Rounding down lets many zones share one log entry.

@@ -17,7 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// script is a primary that answers any request with the same messages, under the request's ID.
+// scriptedConn is a connection to a primary that answers any request with the same messages, under the request's ID.
 type script struct {
 	net.Conn
 	messages [][]byte
@@ -38,7 +38,7 @@ func (s *script) Write(request []byte) (int, error) {
 func (s *script) Read(p []byte) (int, error)  { return s.out.Read(p) }
 func (s *script) SetDeadline(time.Time) error { return nil }
 
-// answers packs records, given as lines of a zone file, for a script.
+// packAnswers packs records, given as lines of a zone file, for a scriptedConn.
 func answers(text string) []byte {
 	m := &dns.Msg{Compress: true}
 	parser := dns.NewZoneParser(strings.NewReader("$TTL 300\n"+text), apex, "")

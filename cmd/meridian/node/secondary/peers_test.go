@@ -20,6 +20,7 @@ import (
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
+// forEachNameserver runs test in a parallel subtest for each program.
 func with(t *testing.T, programs []string, test func(t *testing.T, program string)) {
 	t.Parallel()
 	for _, program := range programs {
@@ -67,7 +68,8 @@ func TestFollowsAPrimary(t *testing.T) {
 	})
 }
 
-// damaging relays to a primary, and passes the second message of each transfer through a function.
+// startCorruptingProxy starts a proxy to a primary that passes the second message of each transfer through damage. It
+// returns the proxy's address.
 func damaging(t *testing.T, primary string, damage *atomic.Pointer[func([]byte) []byte]) string {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

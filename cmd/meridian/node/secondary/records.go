@@ -15,7 +15,7 @@ import (
 // Offsets in RRSIG data (RFC 4034 section 3.1).
 const rrsigTTL, rrsigExpiration = 4, 8
 
-// keyed is a record with the sort key of its name.
+// sortableRecord is a record with the sort key of its name.
 type keyed struct {
 	key  string
 	data []byte
@@ -25,11 +25,13 @@ type keyed struct {
 
 func keyedOf(rr zonefile.WireRecord) keyed { return keyed{rr.Name.Key(), rr.Data, rr.TTL, rr.Type} }
 
+// compareRRsets orders records by name and type, and returns 0 for records of the same RRset.
 func compareSets(a, b keyed) int {
 	return cmp.Or(strings.Compare(a.key, b.key), cmp.Compare(a.typ, b.typ))
 }
 
-// build makes a zone from records in any order. A set gets the lowest TTL of its records (RFC 2181 section 5.2).
+// buildZone builds and validates a zone from records in any order. An RRset gets the lowest TTL of its records (RFC
+// 2181 section 5.2).
 func build(apex policy.Name, records []keyed) (*policy.Zone, error) {
 	slices.SortFunc(records, compareSets)
 	z := policy.NewZone(apex)
@@ -53,7 +55,8 @@ func build(apex policy.Name, records []keyed) (*policy.Zone, error) {
 	return z, check(z, suspects)
 }
 
-// withSignedTTL gives the signatures of a name, which are stored as one set, the same TTL after AXFR and IXFR.
+// withSignedTTL sets an RRSIG set's TTL to the lowest original TTL of its signatures. A name's signatures are stored as
+// one set, which must have the same TTL after AXFR and IXFR.
 func withSignedTTL(set policy.RRset) policy.RRset {
 	if set.Type == policy.TypeRRSIG {
 		set.TTL = policy.MaxTTL
@@ -64,7 +67,7 @@ func withSignedTTL(set policy.RRset) policy.RRset {
 	return set
 }
 
-// signaturesExpire is the Unix time when the first signature expires, or 0 for an unsigned zone.
+// signaturesExpire returns the Unix time when the first signature expires, or 0 for an unsigned zone.
 func signaturesExpire(z *policy.Zone) (first int64) {
 	if !z.Signed() {
 		return 0
@@ -78,6 +81,7 @@ func signaturesExpire(z *policy.Zone) (first int64) {
 	return first
 }
 
+// validateNames returns an error for the first zone rule that any of the names breaks.
 func check(z *policy.Zone, names []policy.Name) error {
 	for _, name := range names {
 		if mistakes := zonefile.Mistakes(z, name); len(mistakes) > 0 {
@@ -98,11 +102,13 @@ type setID struct {
 	typ  uint16
 }
 
+// editableRRset is an RRset that an IXFR is changing.
 type openSet struct {
 	ttl  uint32
 	data map[string][]byte // by canonical form
 }
 
+// edit returns the editable RRset that rr belongs to, copying it from the base zone on first use.
 func (p patch) open(rr zonefile.WireRecord) *openSet {
 	id := setID{rr.Name, rr.Type}
 	if p.sets[id] != nil {
@@ -119,7 +125,8 @@ func (p patch) open(rr zonefile.WireRecord) *openSet {
 	return set
 }
 
-// change adds or deletes a record. A deletion that finds nothing means that the two copies have diverged.
+// apply adds or deletes a record. Deleting a missing record is an error, because it means that the two copies have
+// diverged.
 func (p patch) change(rr zonefile.WireRecord, add bool) error {
 	set, key := p.open(rr), string(zonefile.Canonical(rr.Type, rr.Data))
 	if add {
@@ -138,6 +145,7 @@ func (p patch) replace(rr zonefile.WireRecord) {
 	p.sets[setID{rr.Name, rr.Type}] = &openSet{rr.TTL, map[string][]byte{"": rr.Data}}
 }
 
+// finish returns a validated copy of the base zone with the changes applied.
 func (p patch) finish() (*policy.Zone, error) {
 	z := p.base.Copy()
 	var names []policy.Name

@@ -15,7 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// silentFor is how long a primary that timed out is skipped, so that thousands of zones do not each wait for it.
+// skipAfterTimeout is how long a primary that timed out is skipped, so that thousands of zones do not each wait for it.
 const silentFor = 15 * time.Second
 
 // refresh is one attempt to bring a zone up to date.
@@ -25,7 +25,7 @@ type refresh struct {
 	source   *policy.SecondaryZone
 	catalog  bool
 	have     *policy.Zone // nil if nothing is served yet
-	notifier netip.Addr   // who announced a change, if anyone
+	notifier netip.Addr   // the sender of a NOTIFY, if any
 	lease    *budget.Lease
 }
 
@@ -54,7 +54,7 @@ func (r *refresh) run(ctx context.Context) ([]change.Fetch, error) {
 	return []change.Fetch{last}, nil
 }
 
-// primaries puts the sender of a NOTIFY first (RFC 1996 section 3.11).
+// primaries returns the zone's primaries, with the sender of a NOTIFY first (RFC 1996 section 3.11).
 func (r *refresh) primaries() []netip.AddrPort {
 	var first, rest []netip.AddrPort
 	for _, a := range r.source.Addresses() {
@@ -67,10 +67,11 @@ func (r *refresh) primaries() []netip.AddrPort {
 	return append(first, rest...)
 }
 
-// from refreshes from one primary. It returns no steps if the zone is up to date.
+// tryPrimary refreshes from one primary, and falls back from IXFR to AXFR. It returns no steps if the zone is up to
+// date.
 func (r *refresh) from(ctx context.Context, primary netip.AddrPort) (steps []change.Fetch, err error) {
 	defer func() {
-		if v := recover(); v != nil { // or the same response would end each new leader in turn
+		if v := recover(); v != nil { // or the same response would crash each new leader in turn
 			r.Log.Error("a zone transfer panicked", "zone", r.Zone.String(), "panic", v, "stack", string(debug.Stack()))
 			steps, err = nil, errors.New("its response caused an internal error; see the leader's log")
 		}
@@ -105,7 +106,8 @@ func (r *refresh) from(ctx context.Context, primary netip.AddrPort) (steps []cha
 	return steps, err
 }
 
-// greet connects and reads the serial. While the TSIG key rolls, it finds the secret that this primary knows.
+// connect dials a primary and queries its serial. During a TSIG key rollover, it tries each secret until one is
+// accepted.
 func (r *refresh) greet(ctx context.Context, primary netip.AddrPort) (c *conn, serial uint32, err error) {
 	urgent := primary.Addr() == r.notifier || r.Pending && r.Catalog == ""
 	if at, ok := r.silent.Load(primary); ok && !urgent && time.Since(at.(time.Time)) < silentFor {
@@ -135,12 +137,12 @@ func (r *refresh) greet(ctx context.Context, primary netip.AddrPort) (c *conn, s
 	return nil, 0, err
 }
 
-// afresh reports whether the zone is taken whole and at any serial.
+// needsFullTransfer reports whether the zone must be transferred by AXFR, whatever the primary's serial.
 func (r *refresh) afresh() bool {
 	return r.Last == nil || r.Full || r.Expired || !r.catalog && (r.have == nil || r.have.Serial() != r.Last.Serial)
 }
 
-// wants reports whether a version should be transferred. An older one is an error.
+// wantsSerial reports whether a version should be transferred. An older one is an error.
 func (r *refresh) wants(serial uint32) (bool, error) {
 	switch {
 	case r.afresh() || policy.SerialAfter(serial, r.Last.Serial):
@@ -152,6 +154,8 @@ func (r *refresh) wants(serial uint32) (bool, error) {
 		serial, r.Last.Serial, r.Zone)
 }
 
+// transfer reads the zone, by IXFR if since is not nil, and returns the steps that store it. It returns none if the
+// version is not wanted.
 func (r *refresh) transfer(c *conn, primary netip.AddrPort, since *policy.Zone) ([]change.Fetch, error) {
 	r.lease.Reset()
 	t := transfer{conn: c, zone: r.Zone, limit: r.source.RecordLimit(), lease: r.lease}
@@ -183,8 +187,8 @@ func (r *refresh) transfer(c *conn, primary netip.AddrPort, since *policy.Zone) 
 	return steps, err
 }
 
-// split encodes the way from one version of a zone to the next, in steps that each apply in milliseconds.
-// Only the differences go into the log, also after an AXFR.
+// splitIntoSteps encodes the change from one version of a zone to the next, in steps that each apply in milliseconds.
+// Only the differences go into the log, even after an AXFR.
 func split(step change.Fetch, have, next *policy.Zone) (steps []change.Fetch) {
 	var last policy.Name
 	add := func(name policy.Name, set policy.RRset) {

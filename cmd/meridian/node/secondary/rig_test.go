@@ -32,14 +32,14 @@ var (
 	peerKey  = &peertest.Key{Name: "transfer", Secret: base64.StdEncoding.EncodeToString(secret)}
 )
 
-// rig runs a Fetcher on a state of its own, with clocks that a test can move.
+// fixture runs a Fetcher on its own state, with clocks that a test can move.
 type rig struct {
 	*Fetcher
 	t           *testing.T
 	applying    sync.Mutex
 	state       atomic.Pointer[policy.State]
 	transfers   atomic.Int64
-	ahead, skew atomic.Int64 // of the state's clock and of the wall clock
+	ahead, skew atomic.Int64 // offsets of the state's clock and of the wall clock
 }
 
 func newRig(t *testing.T, options ...func(*Fetcher)) *rig {
@@ -88,7 +88,8 @@ func (r *rig) await(what string, holds func(policy.Fetched) bool) (f policy.Fetc
 	return f
 }
 
-// do makes a change and waits for the refresh that it causes, which must end with this problem or, for "", none.
+// applyAndAwait makes a change and waits for the refresh that it causes, which must end with this problem or, for "",
+// none.
 func (r *rig) do(b change.Body, problem string) policy.Fetched {
 	r.t.Helper()
 	if err := r.apply(r.t.Context(), b); err != nil {
@@ -112,7 +113,7 @@ func (r *rig) refresh(problem string) policy.Fetched {
 	return r.do(change.RefreshZone{Zone: zoneName}, problem)
 }
 
-// matches compares the zone, record by record, with what miekg/dns transfers from the primary.
+// wantSameZone compares the zone, record by record, with a transfer from the primary by miekg/dns.
 func (r *rig) matches(ns *peertest.Nameserver) {
 	r.t.Helper()
 	want, err := peertest.Transfer(ns.Addr, apex, ns.Key)
@@ -139,7 +140,7 @@ func (r *rig) matches(ns *peertest.Nameserver) {
 	}
 }
 
-// zoneText differs from one serial to the next by added, deleted and changed records, a TTL and a CNAME.
+// zoneText returns a zone file that differs between serials by added, deleted and changed records, a TTL and a CNAME.
 func zoneText(serial uint32, hosts int) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, `$TTL 300

@@ -84,7 +84,8 @@ func (t *transfer) tooLarge() error {
 	return fmt.Errorf("the zone is over the limit of %d records (maxRecords) or %d MiB", t.limit, zonefile.DefaultBytes>>20)
 }
 
-// overBudget leaves the limit out of the message, because it varies and each new message is written to the log.
+// describeBudgetError rewords a memory budget error without the limit, because that varies and each new message is
+// written to the log.
 func overBudget(err error) error {
 	if e, ok := errors.AsType[*budget.LimitError](err); ok {
 		return fmt.Errorf("the zone is over the limit of what the leader can spare of its %d MiB of memory; give every node more", e.Memory>>20)
@@ -115,7 +116,8 @@ func (t *transfer) next() (rr zonefile.WireRecord, err error) {
 	}
 }
 
-// receive reads the next message.
+// receive reads the next message. It fails if the primary is too slow while other transfers wait, or sends too many
+// empty messages.
 func (t *transfer) receive() (err error) {
 	switch now := time.Now(); {
 	case !t.lease.Blocking(), t.pacedAt.IsZero(), t.bytes-t.pacedBytes >= paceBytes:
@@ -131,7 +133,7 @@ func (t *transfer) receive() (err error) {
 	return err
 }
 
-// whole reads the rest of a full transfer, from rr on.
+// readAXFR reads the rest of a full transfer, starting with rr, and builds the zone.
 func (t *transfer) whole(soa, rr zonefile.WireRecord) (_ *policy.Zone, err error) {
 	records := []keyed{keyedOf(soa)}
 	for !t.isSOA(rr) {
@@ -146,7 +148,8 @@ func (t *transfer) whole(soa, rr zonefile.WireRecord) (_ *policy.Zone, err error
 	return build(t.zone, records)
 }
 
-// changes reads a chain of differences, from rr on. Each is the old SOA record, deletions, the new SOA record and additions.
+// readIXFR reads a chain of differences, starting with rr, and applies it to a copy of have. Each difference is the old
+// SOA record, deletions, the new SOA record and additions.
 func (t *transfer) changes(have *policy.Zone, final uint32, rr zonefile.WireRecord) (_ *policy.Zone, err error) {
 	p := patch{base: have, sets: map[setID]*openSet{}}
 	serial, adding := have.Serial(), true

@@ -15,18 +15,19 @@ const (
 	pausedSteps = 15
 )
 
-// writer combines the steps of many zones into few log entries.
+// stepBatcher combines the steps of many zones into few log entries.
 type writer struct {
 	propose func(context.Context, change.Body) error
 	queue   chan queued
 }
 
+// queuedStep is a step that waits for a log entry, with the channel for its result.
 type queued struct {
 	step change.Fetch
 	done chan error
 }
 
-// write returns when the steps are applied, in order.
+// write queues steps in order, and returns when all are applied or one fails.
 func (w writer) write(ctx context.Context, steps ...change.Fetch) error {
 	done := make(chan error, 1)
 	for _, step := range steps {
@@ -42,6 +43,7 @@ func (w writer) write(ctx context.Context, steps ...change.Fetch) error {
 	return nil
 }
 
+// run commits batches until ctx ends.
 func (w writer) run(ctx context.Context) {
 	for {
 		select {
@@ -49,13 +51,15 @@ func (w writer) run(ctx context.Context) {
 			return
 		case first := <-w.queue:
 			batch, full := w.gather(first)
-			if w.commit(ctx, batch); !full { // every entry costs each node a compilation, so let busy zones gather
+			if w.commit(ctx, batch); !full { // every entry costs each node a compilation, so let steps accumulate
 				time.Sleep(batchPause * time.Duration(min(len(batch), pausedSteps)))
 			}
 		}
 	}
 }
 
+// collectBatch returns q and the waiting steps that fit into the same entry. full is set if the entry reached
+// entryBytes.
 func (w writer) gather(q queued) (batch []queued, full bool) {
 	for size := 0; ; {
 		batch = append(batch, q)
@@ -70,7 +74,8 @@ func (w writer) gather(q queued) (batch []queued, full bool) {
 	}
 }
 
-// commit halves a refused batch, so that one zone cannot hold back the others.
+// commit proposes a batch and reports the result to its steps. It halves a rejected batch, so that one zone cannot hold
+// back the others.
 func (w writer) commit(ctx context.Context, batch []queued) {
 	var body change.RecordFetches
 	for _, q := range batch {
@@ -87,6 +92,7 @@ func (w writer) commit(ctx context.Context, batch []queued) {
 	}
 }
 
+// isRejection reports whether the state machine rejected a change, as opposed to failing to commit it.
 func refused(err error) bool {
 	kind := policy.KindOf(err)
 	return kind == policy.Invalid || kind == policy.Conflict || kind == policy.Unsafe

@@ -9,10 +9,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-const soaNumbers = 20 // octets after an SOA's names
+const soaNumbers = 20 // bytes after an SOA record's names
 
-// checkLength refuses data that was cut short. miekg/dns accepts it, and fills missing numbers with zeros,
-// but one such record makes BIND reject every transfer of the zone.
+// checkLength rejects record data that was cut short. miekg/dns accepts it, and fills missing numbers with zeros, but
+// one such record makes BIND reject every transfer of the zone.
 func checkLength(typ uint16, sent, expanded []byte) error {
 	padded := len(expanded) > len(sent) && bytes.HasPrefix(expanded, sent) ||
 		typ == dns.TypeSOA && !bytes.HasSuffix(sent, expanded[len(expanded)-soaNumbers:])

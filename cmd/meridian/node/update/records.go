@@ -27,6 +27,7 @@ func readSections(r *dnsserver.Request, body *change.UpdateZone) error {
 	return err
 }
 
+// readRecord parses and validates the record at off, and returns the offset after it.
 func readRecord(packet []byte, off int) (r change.UpdateRecord, end int, err error) {
 	rr, end, err := dns.UnpackRR(packet, off)
 	if err != nil {
@@ -52,12 +53,12 @@ func readRecord(packet []byte, off int) (r change.UpdateRecord, end int, err err
 	return r, end, nil
 }
 
-// compressed reports whether a record's data may hold a compression pointer.
+// mayBeCompressed reports whether a record's data may hold a compression pointer.
 func compressed(r change.UpdateRecord) bool {
 	return slices.ContainsFunc(r.Data, func(b byte) bool { return b >= 0xc0 })
 }
 
-// expand returns a record's data without compression.
+// uncompressedData returns a record's data without name compression.
 func expand(rr dns.RR) ([]byte, error) {
 	const lengthAt = 9 // after the root name, type, class and TTL
 	rr.Header().Name = "."

@@ -1,4 +1,5 @@
-// Package update answers dynamic updates (RFC 2136). It turns each into a change.UpdateZone, which holds the rules.
+// Package update answers dynamic updates (RFC 2136). It turns each into a change.UpdateZone, which applies the rules.
+// It knows nothing of sockets, TSIG verification or Raft. Start reading at [Server.Handle].
 package update
 
 import (
@@ -26,7 +27,7 @@ const (
 	logsPerMinute = 10
 )
 
-// Cluster is what updates need from a node.
+// Cluster is the part of a node that a Server uses.
 type Cluster interface {
 	State() *policy.State
 	Propose(context.Context, change.Change) (policy.Outcome, error)
@@ -41,7 +42,7 @@ type Server struct {
 	limited            prometheus.Counter
 
 	mu   sync.Mutex
-	full map[policy.Name]time.Time // when each key has its whole allowance back; "" is that of the log
+	full map[policy.Name]time.Time // when each key's token bucket is full again; "" limits logging
 }
 
 // New returns a server, and registers its metrics.
@@ -98,7 +99,8 @@ func failure(rcode int, format string, args ...any) policy.UpdateAnswer {
 	return policy.UpdateAnswer{Rcode: rcode, Reason: fmt.Sprintf(format, args...)}
 }
 
-// decide applies an update. Unsigned ones never reach the log.
+// process validates and rate-limits an update, proposes it, and returns the answer. Unsigned updates never reach the
+// Raft log.
 func (s *Server) decide(ctx context.Context, r *dnsserver.Request) policy.UpdateAnswer {
 	state, now, zone := s.cluster.State(), time.Now(), r.Msg.Question[0]
 	key := state.TSIGKeys.Ref(r.Key.Key())
@@ -133,7 +135,7 @@ func (s *Server) decide(ctx context.Context, r *dnsserver.Request) policy.Update
 	return change.AnswerTo(outcome)
 }
 
-// allow takes one from an allowance that refills evenly, and holds a minute's worth.
+// allow reports whether key is within its rate limit, and if so takes a token. The bucket holds a minute's worth.
 func (s *Server) allow(key policy.Name, perMinute int, now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
