@@ -13,7 +13,7 @@ import (
 
 const orderTimeout = 10 * time.Minute
 
-var errTaken = errors.New("another node is ordering the certificate")
+var errClaimTaken = errors.New("another node is ordering the certificate")
 
 // claim is this node's exclusive, renewable lease on ordering the certificate.
 type claim struct {
@@ -25,7 +25,7 @@ type claim struct {
 // renew orders a certificate to replace the one that expires at replaces, unless another node claims the order first.
 func (m *Manager) renew(ctx context.Context, replaces int64) error {
 	for _, host := range m.want.Names { // fail before the CA counts a failed attempt
-		if _, _, err := proofPlace(m.node.State(), host); err != nil {
+		if _, _, err := proofLocation(m.node.State(), host); err != nil {
 			return err
 		}
 	}
@@ -36,7 +36,7 @@ func (m *Manager) renew(ctx context.Context, replaces int64) error {
 	c := &claim{m: m, body: change.ClaimCertificate{
 		ID: m.want.ID, Directory: m.want.Directory, Names: m.want.Names, Holder: m.node.Label, Replaces: replaces, Account: account,
 	}}
-	if err := c.extend(ctx); errors.Is(err, errTaken) {
+	if err := c.extend(ctx); errors.Is(err, errClaimTaken) {
 		return nil
 	} else if err != nil {
 		return err
@@ -55,7 +55,7 @@ func (c *claim) extend(ctx context.Context, proofs ...policy.DomainProof) error 
 	c.body.Proofs = append(c.body.Proofs, proofs...)
 	outcome, err := c.m.propose(ctx, c.body)
 	if err == nil && outcome.Made == "" {
-		return errTaken
+		return errClaimTaken
 	}
 	return err
 }
@@ -63,12 +63,12 @@ func (c *claim) extend(ctx context.Context, proofs ...policy.DomainProof) error 
 // hold keeps the claim while work runs, and cancels the work if the claim is lost.
 func (c *claim) hold(ctx context.Context, work func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, orderTimeout)
-	var keeper sync.WaitGroup
-	defer keeper.Wait()
+	var renewer sync.WaitGroup
+	defer renewer.Wait()
 	defer cancel()
-	keeper.Go(func() {
-		for pause(ctx, change.CertificateLease/3) {
-			if errors.Is(c.extend(ctx), errTaken) {
+	renewer.Go(func() {
+		for sleep(ctx, change.CertificateLease/3) {
+			if errors.Is(c.extend(ctx), errClaimTaken) {
 				cancel()
 			}
 		}
@@ -83,14 +83,14 @@ func (m *Manager) propose(ctx context.Context, body change.Body) (policy.Outcome
 	c := change.Change{Request: rand.Text(), Actor: "node/" + m.node.Label, Reason: "certificate for " + m.want.Names[0], Body: body}
 	for {
 		outcome, err := m.node.Propose(ctx, c)
-		if policy.KindOf(err) != policy.Unavailable || !pause(ctx, checkEvery) {
+		if policy.KindOf(err) != policy.Unavailable || !sleep(ctx, pollInterval) {
 			return outcome, err
 		}
 	}
 }
 
 // sleep waits for d, and returns false if ctx ends first.
-func pause(ctx context.Context, d time.Duration) bool {
+func sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-ctx.Done():
 		return false

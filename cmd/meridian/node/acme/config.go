@@ -49,7 +49,7 @@ func (c *Config) Serves(listener string) bool {
 	return c != nil && (len(c.For) == 0 || slices.Contains(c.For, listener))
 }
 
-var hostName = regexp.MustCompile(`^(\*\.)?([a-z0-9-]+\.)+[a-z][a-z0-9-]*$`)
+var hostNamePattern = regexp.MustCompile(`^(\*\.)?([a-z0-9-]+\.)+[a-z][a-z0-9-]*$`)
 
 // Validate adds the section's problems to p.
 func (c *Config) Validate(p *policy.Problems) {
@@ -57,7 +57,7 @@ func (c *Config) Validate(p *policy.Problems) {
 		p.Add("/acme/names", "list 1 to %d names for the certificate (names: [ns1.example.com])", maxNames)
 	}
 	for i, name := range c.Names {
-		if _, err := challengeName(name); err != nil || !hostName.MatchString(normal(name)) {
+		if _, err := challengeName(name); err != nil || !hostNamePattern.MatchString(normalizeName(name)) {
 			p.Add(fmt.Sprintf("/acme/names/%d", i), "%q is not a host name, such as ns1.example.com or *.ns.example.com", name)
 		}
 	}
@@ -84,10 +84,10 @@ func (c *Config) directory() string { return cmp.Or(c.Directory, acme.LetsEncryp
 
 // wantedCertificate returns the ID, directory and names of the configured certificate. The order and case of the names
 // do not affect the ID.
-func (c *Config) wanted() policy.Certificate {
+func (c *Config) wantedCertificate() policy.Certificate {
 	names := make([]string, len(c.Names))
 	for i, name := range c.Names {
-		names[i] = normal(name)
+		names[i] = normalizeName(name)
 	}
 	slices.Sort(names)
 	names = slices.Compact(names)
@@ -96,7 +96,7 @@ func (c *Config) wanted() policy.Certificate {
 }
 
 // normalizeName returns a name in lower-case ASCII without the final dot, or "" if it is not valid.
-func normal(text string) string {
+func normalizeName(text string) string {
 	name, _ := policy.ParseName(text)
 	return name.String()
 }

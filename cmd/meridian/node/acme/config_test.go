@@ -12,8 +12,8 @@ func TestConfig(t *testing.T) {
 	var p policy.Problems
 	good := Config{Names: []string{"B.example.com.", "*.bücher.example", "b.example.com"}, AgreeTerms: true}
 	same := Config{Names: []string{"*.xn--bcher-kva.example", "b.example.com"}}
-	if good.Validate(&p); len(p) > 0 || good.wanted().ID != same.wanted().ID {
-		t.Fatal(p, good.wanted())
+	if good.Validate(&p); len(p) > 0 || good.wantedCertificate().ID != same.wantedCertificate().ID {
+		t.Fatal(p, good.wantedCertificate())
 	}
 	bad := Config{Names: []string{"192.0.2.1", "a.*.example", ""}, Email: "ops", Directory: "http://ca.example", For: []string{"ui"}, EAB: &EAB{}}
 	if bad.Validate(&p); len(p) != 8 {
@@ -21,7 +21,7 @@ func TestConfig(t *testing.T) {
 	}
 }
 
-func TestProofPlace(t *testing.T) {
+func TestProofLocation(t *testing.T) {
 	s := policy.NewState()
 	for apex, records := range map[string]string{
 		"own.test":     "_acme-challenge.away CNAME elsewhere.test.",
@@ -38,7 +38,7 @@ func TestProofPlace(t *testing.T) {
 	for host, want := range map[string]string{
 		"*.own.test": "_acme-challenge.own.test", "alias.fetched.test": "proof.own.test", "fetched.test": "", "away.own.test": "",
 	} {
-		if name, _, err := proofPlace(s, host); name.String() != want || (err != nil) != (want == "") {
+		if name, _, err := proofLocation(s, host); name.String() != want || (err != nil) != (want == "") {
 			t.Errorf("%s: got %s, %v; want %q", host, name, err, want)
 		}
 	}

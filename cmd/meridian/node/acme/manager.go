@@ -22,9 +22,9 @@ import (
 )
 
 const (
-	checkEvery     = time.Second
-	requestTimeout = 30 * time.Second
-	maxProblem     = 2000 // characters
+	pollInterval     = time.Second
+	requestTimeout   = 30 * time.Second
+	maxProblemLength = 2000 // characters
 )
 
 // Node holds the functions and values that a Manager needs from its node.
@@ -54,8 +54,8 @@ type Manager struct {
 
 // New returns a Manager for a valid Config. It fails if it cannot read the CA or EAB file.
 func New(c *Config, node Node) (*Manager, error) {
-	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, MaxResponseHeaderBytes: maxHeader}
-	m := &Manager{node: node, want: c.wanted(), http: &http.Client{Transport: boundedTransport{transport}, Timeout: requestTimeout}}
+	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, MaxResponseHeaderBytes: maxHeaderBytes}
+	m := &Manager{node: node, want: c.wantedCertificate(), http: &http.Client{Transport: boundedTransport{transport}, Timeout: requestTimeout}}
 	if c.Email != "" {
 		m.account.Contact = []string{"mailto:" + c.Email}
 	}
@@ -129,27 +129,27 @@ func (m *Manager) Take(s *policy.State) error {
 // returns when ctx is done.
 func (m *Manager) Run(ctx context.Context) {
 	var until int64 // the stored Until after this node's last attempt
-	for pause(ctx, checkEvery) {
+	for sleep(ctx, pollInterval) {
 		s := m.node.State()
 		stored, _ := s.Certificates.Get(m.want.ID)
 		switch err := m.Take(s); {
 		case err != nil:
-			m.report(err)
-		case s.Index > 0 && m.due(stored, max(s.Clock, time.Now().UnixNano())):
+			m.setProblem(err)
+		case s.Index > 0 && m.renewalDue(stored, max(s.Clock, time.Now().UnixNano())):
 			if err := m.renew(ctx, stored.Expires); ctx.Err() == nil {
-				m.report(err)
+				m.setProblem(err)
 			}
 			stored, _ = m.node.State().Certificates.Get(m.want.ID)
 			until = stored.Until
 		case stored.Until != until: // another node has tried since
-			m.report(nil)
+			m.setProblem(nil)
 		}
 	}
 }
 
 // renewalDue reports whether the certificate is missing or has less than a third of its lifetime left, and an order may
 // start.
-func (m *Manager) due(stored policy.Certificate, now int64) bool {
+func (m *Manager) renewalDue(stored policy.Certificate, now int64) bool {
 	if now < stored.Until && stored.Holder != m.node.Label {
 		return false
 	}
@@ -159,11 +159,11 @@ func (m *Manager) due(stored policy.Certificate, now int64) bool {
 }
 
 // setProblem records the result of an attempt, and logs an error unless it repeats the previous one.
-func (m *Manager) report(err error) {
+func (m *Manager) setProblem(err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if err != nil && len(err.Error()) > maxProblem { // it may quote the CA, and is shown as a warning
-		err = fmt.Errorf("%.*v…", maxProblem, err)
+	if err != nil && len(err.Error()) > maxProblemLength { // it may quote the CA, and is shown as a warning
+		err = fmt.Errorf("%.*v…", maxProblemLength, err)
 	}
 	if err != nil && (m.problem == nil || m.problem.Error() != err.Error()) {
 		m.node.Log.Warn("cannot get a certificate from ACME; will retry", "names", m.want.Names, "error", err)

@@ -21,9 +21,9 @@ import (
 const (
 	// propagationTimeout is how long an order waits for nameservers to serve its proofs. A nameserver that is down must
 	// not block the order.
-	spreadTimeout = 2 * time.Minute
-	maxAliases    = 8
-	maxRetries    = 8
+	propagationTimeout = 2 * time.Minute
+	maxAliases         = 8
+	maxRetries         = 8
 )
 
 // order runs one ACME order, and stores the certificate and its sealed key in result.
@@ -43,7 +43,7 @@ func (m *Manager) order(ctx context.Context, c *claim, result *change.FinishCert
 	if err != nil {
 		return fmt.Errorf("placing the order: %w", err)
 	}
-	if err := m.prove(ctx, c, client, order); err != nil {
+	if err := m.solveChallenges(ctx, c, client, order); err != nil {
 		return fmt.Errorf("proving the names: %w", err)
 	}
 	key, sealed, err := m.newKey()
@@ -77,7 +77,7 @@ func (m *Manager) login(ctx context.Context) (*acme.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	client := &acme.Client{Key: key, HTTPClient: m.http, DirectoryURL: m.want.Directory, UserAgent: "meridian", RetryBackoff: backoff}
+	client := &acme.Client{Key: key, HTTPClient: m.http, DirectoryURL: m.want.Directory, UserAgent: "meridian", RetryBackoff: retryBackoff}
 	if _, err = client.GetReg(ctx, ""); errors.Is(err, acme.ErrNoAccount) { // an account binding may work only once
 		_, err = client.Register(ctx, &m.account, acme.AcceptTOS)
 	}
@@ -86,7 +86,7 @@ func (m *Manager) login(ctx context.Context) (*acme.Client, error) {
 
 // retryBackoff returns the delay before retrying a request, or 0 to give up. A rate limit ends the order at once, so
 // that operators see it.
-func backoff(attempt int, _ *http.Request, res *http.Response) time.Duration {
+func retryBackoff(attempt int, _ *http.Request, res *http.Response) time.Duration {
 	if attempt > maxRetries || res != nil && res.StatusCode == http.StatusTooManyRequests {
 		return 0
 	}
@@ -95,7 +95,7 @@ func backoff(attempt int, _ *http.Request, res *http.Response) time.Duration {
 
 // solveChallenges completes an order's dns-01 challenges. It publishes all proofs first, because a name and its
 // wildcard share one record set, which the CA's resolver may cache.
-func (m *Manager) prove(ctx context.Context, c *claim, client *acme.Client, order *acme.Order) error {
+func (m *Manager) solveChallenges(ctx context.Context, c *claim, client *acme.Client, order *acme.Order) error {
 	if len(order.AuthzURLs) > len(m.want.Names) { // each would add a proof to the state
 		return fmt.Errorf("the CA asks for %d proofs, but the order has %d names", len(order.AuthzURLs), len(m.want.Names))
 	}
@@ -109,13 +109,13 @@ func (m *Manager) prove(ctx context.Context, c *claim, client *acme.Client, orde
 		if auth.Status == acme.StatusValid {
 			continue
 		}
-		challenge, zone, err := m.publish(ctx, c, client, auth)
+		challenge, zone, err := m.publishProof(ctx, c, client, auth)
 		if err != nil {
 			return err
 		}
 		pending, zones[zone] = append(pending, challenge), true
 	}
-	m.spread(ctx, zones)
+	m.awaitPropagation(ctx, zones)
 	for _, challenge := range pending {
 		if _, err := client.Accept(ctx, challenge); err != nil {
 			return err
@@ -131,7 +131,7 @@ func (m *Manager) prove(ctx context.Context, c *claim, client *acme.Client, orde
 }
 
 // publishProof adds the TXT record for one authorization, and returns its challenge and zone.
-func (m *Manager) publish(ctx context.Context, c *claim, client *acme.Client, auth *acme.Authorization) (*acme.Challenge, policy.Name, error) {
+func (m *Manager) publishProof(ctx context.Context, c *claim, client *acme.Client, auth *acme.Authorization) (*acme.Challenge, policy.Name, error) {
 	host := auth.Identifier.Value
 	if !slices.Contains(m.want.Names, host) && !slices.Contains(m.want.Names, "*."+host) {
 		return nil, "", fmt.Errorf("the CA asks for proof of %q, which is not in acme.names", host)
@@ -144,7 +144,7 @@ func (m *Manager) publish(ctx context.Context, c *claim, client *acme.Client, au
 	if err != nil {
 		return nil, "", err
 	}
-	name, zone, err := proofPlace(m.node.State(), host)
+	name, zone, err := proofLocation(m.node.State(), host)
 	if err != nil {
 		return nil, "", err
 	}
@@ -152,15 +152,15 @@ func (m *Manager) publish(ctx context.Context, c *claim, client *acme.Client, au
 }
 
 // awaitPropagation waits until all nameservers of the zones serve the proofs, or for propagationTimeout.
-func (m *Manager) spread(ctx context.Context, zones map[policy.Name]bool) {
-	ctx, cancel := context.WithTimeout(ctx, spreadTimeout)
+func (m *Manager) awaitPropagation(ctx context.Context, zones map[policy.Name]bool) {
+	ctx, cancel := context.WithTimeout(ctx, propagationTimeout)
 	defer cancel()
 	for zone := range zones {
 		if warning := change.SlowDenial(m.node.State(), zone); warning != "" {
 			m.node.Log.Warn(warning)
 		}
 		for behind := m.node.Behind(ctx, zone); len(behind) > 0; behind = m.node.Behind(ctx, zone) {
-			if !pause(ctx, checkEvery) {
+			if !sleep(ctx, pollInterval) {
 				m.node.Log.Warn("some name servers lack the ACME challenge; trying anyway", "zone", zone, "servers", behind)
 				return
 			}
@@ -169,7 +169,7 @@ func (m *Manager) spread(ctx context.Context, zones map[policy.Name]bool) {
 }
 
 // proofLocation returns the name and zone for a host's TXT record. It follows CNAMEs within the cluster's zones.
-func proofPlace(s *policy.State, host string) (name, zone policy.Name, err error) {
+func proofLocation(s *policy.State, host string) (name, zone policy.Name, err error) {
 	if name, err = challengeName(host); err != nil {
 		return "", "", err
 	}

@@ -9,8 +9,8 @@ import (
 
 // Limits on each response of the CA. The library reads most responses without any.
 const (
-	maxHeader = 64 << 10
-	maxBody   = 1 << 20 // after decompression
+	maxHeaderBytes = 64 << 10
+	maxBodyBytes   = 1 << 20 // after decompression
 )
 
 // boundedTransport fails a response whose body is too long.
@@ -22,12 +22,12 @@ func (t boundedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	defer res.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(res.Body, maxBody+1))
+	body, err := io.ReadAll(io.LimitReader(res.Body, maxBodyBytes+1))
 	if err != nil {
 		return nil, err
 	}
-	if len(body) > maxBody {
-		return nil, fmt.Errorf("the response is over the limit of %d MiB", maxBody>>20)
+	if len(body) > maxBodyBytes {
+		return nil, fmt.Errorf("the response is over the limit of %d MiB", maxBodyBytes>>20)
 	}
 	res.Body = io.NopCloser(bytes.NewReader(body))
 	return res, nil

@@ -12,13 +12,13 @@ import (
 func TestLongResponsesFail(t *testing.T) {
 	ca := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/header" {
-			w.Header().Set("Link", strings.Repeat("x", 2*maxHeader))
+			w.Header().Set("Link", strings.Repeat("x", 2*maxHeaderBytes))
 			return
 		}
 		w.Header().Set("Content-Encoding", "gzip")
 		packed := gzip.NewWriter(w)
 		defer packed.Close()
-		io.WriteString(packed, strings.Repeat(" ", 2*maxBody))
+		io.WriteString(packed, strings.Repeat(" ", 2*maxBodyBytes))
 	}))
 	defer ca.Close()
 	m, err := New(&Config{Names: []string{"example.org"}}, Node{})

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestTasksMeet(t *testing.T) {
+func TestNextAlignsTasks(t *testing.T) {
 	const ms = time.Millisecond
 	for _, c := range []struct{ start, interval, first time.Duration }{
 		{0, 100 * ms, 100 * ms},

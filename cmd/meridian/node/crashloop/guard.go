@@ -26,10 +26,10 @@ import (
 const File = "crashes"
 
 const (
-	threshold   = 3               // early crashes in a row that make a loop
-	stableAfter = 5 * time.Minute // of unpaused work, after which a crash is not early
-	firstPause  = 30 * time.Second
-	maxPause    = 15 * time.Minute
+	loopThreshold = 3               // early crashes in a row that make a loop
+	stableAfter   = 5 * time.Minute // of unpaused work, after which a crash is not early
+	firstPause    = 30 * time.Second
+	maxPause      = 15 * time.Minute
 )
 
 // A Guard counts the early crashes of one data directory and pauses work after too many.
@@ -49,16 +49,16 @@ func New(dir string, log *slog.Logger) *Guard {
 	if n, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 30); err == nil {
 		g.crashes = int(n)
 	}
-	if g.crashes >= threshold {
-		g.pausedUntil.Store(new(time.Now().Add(pause(g.crashes))))
+	if g.crashes >= loopThreshold {
+		g.pausedUntil.Store(new(time.Now().Add(pauseDuration(g.crashes))))
 	}
 	return g
 }
 
 // pauseDuration returns how long work waits after the given number of crashes. It doubles with each one.
-func pause(crashes int) time.Duration {
+func pauseDuration(crashes int) time.Duration {
 	d := firstPause
-	for n := threshold; n < crashes && d < maxPause; n++ {
+	for n := loopThreshold; n < crashes && d < maxPause; n++ {
 		d *= 2
 	}
 	return min(d, maxPause)

@@ -11,7 +11,7 @@ import (
 )
 
 // A processRun describes one run of a process: how long it lasts, how it ends, and how long its work should wait.
-type life struct {
+type processRun struct {
 	lasts, wait time.Duration
 	clean       bool
 }
@@ -19,11 +19,11 @@ type life struct {
 const never = -1
 
 // simulate plays the run in dir and returns how long the work waited.
-func (l life) run(t *testing.T, dir string) time.Duration {
-	ctx, stop := context.WithTimeout(t.Context(), l.lasts+time.Second)
+func (r processRun) simulate(t *testing.T, dir string) time.Duration {
+	ctx, stop := context.WithTimeout(t.Context(), r.lasts+time.Second)
 	defer stop()
 	g, start, waited := New(dir, slog.New(slog.DiscardHandler)), time.Now(), make(chan time.Duration, 1)
-	if paused := l.wait != 0; g.Paused() != paused || (g.Err() != nil) != paused {
+	if paused := r.wait != 0; g.Paused() != paused || (g.Err() != nil) != paused {
 		t.Errorf("at the start, Paused = %v and Err = %v", g.Paused(), g.Err())
 	}
 	go g.Run(ctx)
@@ -31,15 +31,15 @@ func (l life) run(t *testing.T, dir string) time.Duration {
 		waited <- time.Since(start)
 		return g.Err()
 	})
-	<-time.After(l.lasts)
+	<-time.After(r.lasts)
 	synctest.Wait()
-	if g.Paused() != (l.wait == never) {
+	if g.Paused() != (r.wait == never) {
 		t.Errorf("at the end, Paused = %v", g.Paused())
 	}
 	onDisk, err := os.ReadFile(g.path)
 	stop()
 	synctest.Wait()
-	if !l.clean && err == nil { // a crash leaves the directory as it was
+	if !r.clean && err == nil { // a crash leaves the directory as it was
 		if err := os.WriteFile(g.path, onDisk, 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -52,21 +52,21 @@ func (l life) run(t *testing.T, dir string) time.Duration {
 
 func TestGuard(t *testing.T) {
 	const s, m = time.Second, time.Minute
-	crash := life{lasts: 10 * s}
+	crash := processRun{lasts: 10 * s}
 	for name, c := range map[string]struct {
 		counter string
-		lives   []life
+		lives   []processRun
 	}{
-		"two crashes are no loop": {lives: []life{crash, crash, crash}},
-		"the pause doubles":       {lives: []life{crash, crash, crash, {lasts: m, wait: 30 * s}, {lasts: 2 * m, wait: m}, {lasts: m, wait: never}}},
+		"two crashes are no loop": {lives: []processRun{crash, crash, crash}},
+		"the pause doubles":       {lives: []processRun{crash, crash, crash, {lasts: m, wait: 30 * s}, {lasts: 2 * m, wait: m}, {lasts: m, wait: never}}},
 		"late crashes do not count": {
-			lives: []life{crash, crash, {lasts: 6 * m}, crash, crash, crash},
+			lives: []processRun{crash, crash, {lasts: 6 * m}, crash, crash, crash},
 		},
-		"a pause does not count as stable": {counter: "7\n", lives: []life{{lasts: 9 * m, wait: 8 * m}, {lasts: 16 * m, wait: 15 * m}}},
-		"stable work ends the loop":        {counter: "3\n", lives: []life{{lasts: 6 * m, wait: 30 * s}, crash}},
-		"a clean stop ends the loop":       {counter: "3\n", lives: []life{{lasts: s, wait: never, clean: true}, crash}},
-		"the pause has a limit":            {counter: "1000000\n", lives: []life{{lasts: 16 * m, wait: 15 * m}}},
-		"a damaged counter is zero":        {counter: "\x00\x00", lives: []life{crash}},
+		"a pause does not count as stable": {counter: "7\n", lives: []processRun{{lasts: 9 * m, wait: 8 * m}, {lasts: 16 * m, wait: 15 * m}}},
+		"stable work ends the loop":        {counter: "3\n", lives: []processRun{{lasts: 6 * m, wait: 30 * s}, crash}},
+		"a clean stop ends the loop":       {counter: "3\n", lives: []processRun{{lasts: s, wait: never, clean: true}, crash}},
+		"the pause has a limit":            {counter: "1000000\n", lives: []processRun{{lasts: 16 * m, wait: 15 * m}}},
+		"a damaged counter is zero":        {counter: "\x00\x00", lives: []processRun{crash}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -75,7 +75,7 @@ func TestGuard(t *testing.T) {
 					t.Fatal(err)
 				}
 				for i, l := range c.lives {
-					if got := l.run(t, dir); got != l.wait {
+					if got := l.simulate(t, dir); got != l.wait {
 						t.Errorf("start %d: the work waited %v, want %v", i+1, got, l.wait)
 					}
 				}

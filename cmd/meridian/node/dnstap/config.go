@@ -25,11 +25,11 @@ type Config struct {
 
 // Validate adds the section's problems to p.
 func (c *Config) Validate(p *policy.Problems) {
-	if n := c.every(); n < 1 || n > maxEvery {
+	if n := c.sampleEvery(); n < 1 || n > maxEvery {
 		p.Add("/dnstap/every", "%d must be between 1 (every query) and %d; to turn dnstap off, remove the section", n, maxEvery)
 	}
 	const at = "/dnstap/address"
-	network, address := c.collector()
+	network, address := c.collectorAddr()
 	host, port, _ := net.SplitHostPort(address)
 	number, err := strconv.ParseUint(port, 10, 16)
 	ip, _ := netip.ParseAddr(host)
@@ -47,13 +47,13 @@ func (c *Config) Validate(p *policy.Problems) {
 }
 
 // collectorAddr splits Address into arguments for net.Dial.
-func (c *Config) collector() (network, address string) {
+func (c *Config) collectorAddr() (network, address string) {
 	network, address, _ = strings.Cut(c.Address, ":")
 	return network, strings.TrimPrefix(address, "//")
 }
 
 // sampleEvery returns Every or its default.
-func (c *Config) every() int {
+func (c *Config) sampleEvery() int {
 	if c.Every == nil {
 		return defaultEvery
 	}

@@ -29,15 +29,15 @@ $GENERATE 1-200 huge TXT "record number $ of a very large set"
 `
 
 // fixture holds a DNS server that samples every query, its Sender and the collector's socket.
-type rig struct {
+type fixture struct {
 	*testing.T
 	sender   *Sender
 	listener *net.UnixListener
 	dns      string
 }
 
-func newRig(t *testing.T) *rig {
-	r, log := &rig{T: t}, slog.New(slog.DiscardHandler)
+func newFixture(t *testing.T) *fixture {
+	r, log := &fixture{T: t}, slog.New(slog.DiscardHandler)
 	zone, _, err := zonefile.Parse(strings.NewReader(zoneText), policy.MustName("test"), "", zonefile.Limits{})
 	r.must(err)
 	state := policy.NewState()
@@ -62,47 +62,47 @@ func newRig(t *testing.T) *rig {
 	return r
 }
 
-func (r *rig) must(err error) {
-	r.Helper()
+func (f *fixture) must(err error) {
+	f.Helper()
 	if err != nil {
-		r.Fatal(err)
+		f.Fatal(err)
 	}
 }
 
 // accept waits for the Sender to connect, and completes the Frame Streams handshake.
-func (r *rig) accept() (net.Conn, pb.Reader) {
-	r.must(r.listener.SetDeadline(time.Now().Add(time.Minute)))
-	conn, err := r.listener.Accept()
-	r.must(err)
-	r.must(conn.SetDeadline(time.Now().Add(time.Minute)))
-	context.AfterFunc(r.Context(), func() { conn.Close() })
+func (f *fixture) accept() (net.Conn, pb.Reader) {
+	f.must(f.listener.SetDeadline(time.Now().Add(time.Minute)))
+	conn, err := f.listener.Accept()
+	f.must(err)
+	f.must(conn.SetDeadline(time.Now().Add(time.Minute)))
+	context.AfterFunc(f.Context(), func() { conn.Close() })
 	reader, err := pb.NewReader(conn, &pb.ReaderOptions{Bidirectional: true})
-	r.must(err)
+	f.must(err)
 	return conn, reader
 }
 
-func (r *rig) ask(network, name string) {
-	_, _, err := (&dns.Client{Net: network, Timeout: time.Minute}).Exchange(new(dns.Msg).SetQuestion(name, dns.TypeTXT), r.dns)
-	r.must(err)
+func (f *fixture) query(network, name string) {
+	_, _, err := (&dns.Client{Net: network, Timeout: time.Minute}).Exchange(new(dns.Msg).SetQuestion(name, dns.TypeTXT), f.dns)
+	f.must(err)
 }
 
 // readResponse skips frames until it has read a DNS response.
-func (r *rig) response(reader pb.Reader) (*pb.Dnstap, *dns.Msg) {
+func (f *fixture) readResponse(reader pb.Reader) (*pb.Dnstap, *dns.Msg) {
 	frame, m, buf := new(pb.Dnstap), new(dns.Msg), make([]byte, 1<<16)
 	for frame.GetMessage().GetType() != pb.Message_AUTH_RESPONSE {
 		n, err := reader.ReadFrame(buf)
-		r.must(err)
-		r.must(proto.Unmarshal(buf[:n], frame))
+		f.must(err)
+		f.must(proto.Unmarshal(buf[:n], frame))
 	}
-	r.must(m.Unpack(frame.Message.ResponseMessage))
+	f.must(m.Unpack(frame.Message.ResponseMessage))
 	return frame, m
 }
 
 func TestLargeResponseStaysReadable(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	_, reader := r.accept()
-	r.ask("tcp", "huge.test.")
-	frame, m := r.response(reader)
+	r.query("tcp", "huge.test.")
+	frame, m := r.readResponse(reader)
 	if m.Question[0].Name != "huge.test." || string(frame.Identity) != "ns1" || frame.Message.GetSocketProtocol() != pb.SocketProtocol_TCP ||
 		!strings.HasPrefix(string(frame.Extra), `{"every":1,"responseSize":`) {
 		t.Errorf("got %v", frame)
@@ -110,21 +110,21 @@ func TestLargeResponseStaysReadable(t *testing.T) {
 }
 
 func TestCollectorHangsAndRestarts(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	hung, _ := r.accept()
 	for r.sender.tap.Dropped()+r.sender.lost.Load() == 0 {
-		r.ask("udp", "before.test.")
+		r.query("udp", "before.test.")
 	}
 	hung.Close()
 	peertest.Await(t, "the sender notices", func() error {
-		if r.ask("udp", "before.test."); r.sender.connected.Load() == 1 {
+		if r.query("udp", "before.test."); r.sender.connected.Load() == 1 {
 			return errors.New("still connected")
 		}
 		return nil
 	})
 	_, reader := r.accept()
-	r.ask("udp", "after.test.")
-	for _, m := r.response(reader); m.Question[0].Name != "after.test."; {
-		_, m = r.response(reader)
+	r.query("udp", "after.test.")
+	for _, m := r.readResponse(reader); m.Question[0].Name != "after.test."; {
+		_, m = r.readResponse(reader)
 	}
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // steeringExtra describes the steering decision behind a response. It goes into dnstap's extra field as JSON.
-type extra struct {
+type steeringExtra struct {
 	Service      string       `json:"service,omitempty"`
 	Subnet       netip.Prefix `json:"subnet,omitzero"`
 	Endpoints    []string     `json:"endpoints,omitempty"`
@@ -35,8 +35,8 @@ type encoder struct {
 // write sends a sample as a query and a response, as other authoritative servers do.
 func (e *encoder) write(w pb.Writer, t *dnsserver.Tapped) error {
 	m := &pb.Message{
-		Type: pb.Message_AUTH_QUERY.Enum(), SocketFamily: pb.SocketFamily_INET.Enum(), SocketProtocol: protocol(t).Enum(),
-		QueryAddress: t.Client.AsSlice(), QueryMessage: readable(t.Query, t.QuerySize),
+		Type: pb.Message_AUTH_QUERY.Enum(), SocketFamily: pb.SocketFamily_INET.Enum(), SocketProtocol: socketProtocol(t).Enum(),
+		QueryAddress: t.Client.AsSlice(), QueryMessage: trimToQuestion(t.Query, t.QuerySize),
 		QueryTimeSec: new(uint64(t.At.Unix())), QueryTimeNsec: new(uint32(t.At.Nanosecond())),
 	}
 	if t.Client.Is6() {
@@ -45,7 +45,7 @@ func (e *encoder) write(w pb.Writer, t *dnsserver.Tapped) error {
 	if err := e.writeFrame(w, m, nil); err != nil {
 		return err
 	}
-	m.Type, m.QueryMessage, m.ResponseMessage = pb.Message_AUTH_RESPONSE.Enum(), nil, readable(t.Response, t.ResponseSize)
+	m.Type, m.QueryMessage, m.ResponseMessage = pb.Message_AUTH_RESPONSE.Enum(), nil, trimToQuestion(t.Response, t.ResponseSize)
 	m.ResponseTimeSec, m.ResponseTimeNsec = m.QueryTimeSec, m.QueryTimeNsec
 	decision, err := json.Marshal(e.describe(t))
 	if err != nil {
@@ -63,8 +63,8 @@ func (e *encoder) writeFrame(w pb.Writer, m *pb.Message, extra []byte) (err erro
 }
 
 // describe returns the extra field for a sample.
-func (e *encoder) describe(t *dnsserver.Tapped) extra {
-	x := extra{Every: e.every}
+func (e *encoder) describe(t *dnsserver.Tapped) steeringExtra {
+	x := steeringExtra{Every: e.every}
 	if t.ResponseSize > len(t.Response) {
 		x.ResponseSize = t.ResponseSize
 	}
@@ -82,7 +82,7 @@ func (e *encoder) describe(t *dnsserver.Tapped) extra {
 	return x
 }
 
-func protocol(t *dnsserver.Tapped) pb.SocketProtocol {
+func socketProtocol(t *dnsserver.Tapped) pb.SocketProtocol {
 	switch {
 	case t.TLS:
 		return pb.SocketProtocol_DOT
@@ -94,7 +94,7 @@ func protocol(t *dnsserver.Tapped) pb.SocketProtocol {
 
 // trimToQuestion returns a complete message unchanged. It reduces one that was captured only in part to its header and
 // question, so that collectors can still parse it.
-func readable(message []byte, size int) []byte {
+func trimToQuestion(message []byte, size int) []byte {
 	if len(message) == size {
 		return message
 	}

@@ -20,15 +20,15 @@ import (
 )
 
 const (
-	drainEvery = 20 * time.Millisecond
-	retryEvery = time.Second
-	warnEvery  = 10 * time.Minute
-	timeout    = 5 * time.Second        // for each read from and write to the collector
-	stopWithin = 250 * time.Millisecond // for the last samples; a restart waits for this
+	drainEvery      = 20 * time.Millisecond
+	retryEvery      = time.Second
+	warnEvery       = 10 * time.Minute
+	ioTimeout       = 5 * time.Second        // for each read from and write to the collector
+	shutdownTimeout = 250 * time.Millisecond // for the last samples; a restart waits for this
 
 	// sleepFactor is the sender's pause after a drain, as a multiple of the drain's duration. It leaves the CPU to
 	// queries.
-	restFactor = 3
+	sleepFactor = 3
 )
 
 // Sender streams samples to one dnstap collector. It is a prometheus.Collector.
@@ -45,8 +45,8 @@ type Sender struct {
 // New starts to sample a server's queries. The configuration must be valid.
 func New(c Config, server *dnsserver.Server, node, version string, log *slog.Logger) *Sender {
 	return &Sender{
-		config: c, tap: server.Tap(c.every()), log: log.With("collector", c.Address),
-		encoder: encoder{identity: []byte(node), version: []byte("meridian " + version), every: c.every()},
+		config: c, tap: server.Tap(c.sampleEvery()), log: log.With("collector", c.Address),
+		encoder: encoder{identity: []byte(node), version: []byte("meridian " + version), every: c.sampleEvery()},
 	}
 }
 
@@ -54,28 +54,28 @@ func New(c Config, server *dnsserver.Server, node, version string, log *slog.Log
 func (s *Sender) Run(ctx context.Context) {
 	var warned time.Time
 	for ctx.Err() == nil {
-		err := s.session(ctx)
+		err := s.stream(ctx)
 		if ctx.Err() == nil && time.Since(warned) > warnEvery {
 			warned = time.Now()
 			s.log.Warn("cannot send to the dnstap collector; dropping samples and retrying every second", "error", err)
 		}
 		s.tap.Drain(func(*dnsserver.Tapped) { s.lost.Add(1) })
-		rest(ctx, retryEvery)
+		sleep(ctx, retryEvery)
 	}
 }
 
 // stream connects to the collector and sends samples until the connection fails or ctx ends.
-func (s *Sender) session(ctx context.Context) error {
-	network, address := s.config.collector()
-	conn, err := (&net.Dialer{Timeout: timeout}).DialContext(ctx, network, address)
+func (s *Sender) stream(ctx context.Context) error {
+	network, address := s.config.collectorAddr()
+	conn, err := (&net.Dialer{Timeout: ioTimeout}).DialContext(ctx, network, address)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	stop := context.AfterFunc(ctx, func() { time.AfterFunc(stopWithin, func() { conn.Close() }) })
+	stop := context.AfterFunc(ctx, func() { time.AfterFunc(shutdownTimeout, func() { conn.Close() }) })
 	defer stop()
 	stream, err := framestream.NewWriter(conn, &framestream.WriterOptions{
-		ContentTypes: [][]byte{pb.FSContentType}, Bidirectional: true, Timeout: timeout,
+		ContentTypes: [][]byte{pb.FSContentType}, Bidirectional: true, Timeout: ioTimeout,
 	})
 	if err != nil {
 		return fmt.Errorf("it did not accept a bidirectional dnstap stream: %w", err)
@@ -90,7 +90,7 @@ func (s *Sender) session(ctx context.Context) error {
 		if last {
 			return stream.Close()
 		}
-		rest(ctx, min(max(drainEvery, restFactor*time.Since(began)), timeout))
+		sleep(ctx, min(max(drainEvery, sleepFactor*time.Since(began)), ioTimeout))
 	}
 }
 
@@ -113,7 +113,7 @@ func (s *Sender) drain(stream *framestream.Writer) (err error) {
 	return nil
 }
 
-func rest(ctx context.Context, d time.Duration) {
+func sleep(ctx context.Context, d time.Duration) {
 	select {
 	case <-ctx.Done():
 	case <-time.After(d):

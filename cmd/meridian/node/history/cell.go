@@ -21,54 +21,54 @@ type Cell struct {
 }
 
 const (
-	cellSize  = 8
-	turns     = 1 << 12 // ring laps that a cell's tag distinguishes: 341 days for the 2-hour ring
-	fractions = 250     // resolution of a stored fraction
+	cellSize      = 8
+	lapModulus    = 1 << 12 // ring laps that a cell's tag distinguishes: 341 days for the 2-hour ring
+	fractionSteps = 250     // resolution of a stored fraction
 )
 
 // The flags of an encoded cell. A cell without any is empty.
 const (
-	judged = 1 << iota
-	unknown
-	probed
+	flagJudged = 1 << iota
+	flagUnknown
+	flagProbed
 )
 
 // encode writes the cell into cellSize bytes, tagged with its ring's lap number.
-func (c Cell) put(to []byte, turn int64) {
+func (c Cell) encode(to []byte, lap int64) {
 	flags := uint16(0)
 	if c.Judged {
-		flags |= judged
+		flags |= flagJudged
 	}
 	if c.Unknown {
-		flags |= unknown
+		flags |= flagUnknown
 	}
 	if c.Probed {
-		flags |= probed
+		flags |= flagProbed
 	}
-	binary.LittleEndian.PutUint16(to, squeeze(c.Latency))
-	binary.LittleEndian.PutUint16(to[2:], squeeze(c.Max))
-	to[4], to[5] = byte(math.Round(c.Loss*fractions)), byte(math.Round(c.Down*fractions))
-	binary.LittleEndian.PutUint16(to[6:], uint16(turn%turns)<<4|flags)
+	binary.LittleEndian.PutUint16(to, encodeLatency(c.Latency))
+	binary.LittleEndian.PutUint16(to[2:], encodeLatency(c.Max))
+	to[4], to[5] = byte(math.Round(c.Loss*fractionSteps)), byte(math.Round(c.Down*fractionSteps))
+	binary.LittleEndian.PutUint16(to[6:], uint16(lap%lapModulus)<<4|flags)
 }
 
 // decodeCell parses an encoded cell. It returns the zero Cell if that is empty, invalid or from another lap.
-func get(from []byte, turn int64) (c Cell) {
+func decodeCell(from []byte, lap int64) (c Cell) {
 	tag := binary.LittleEndian.Uint16(from[6:])
-	if tag>>4 != uint16(turn%turns) || from[4] > fractions || from[5] > fractions {
+	if tag>>4 != uint16(lap%lapModulus) || from[4] > fractionSteps || from[5] > fractionSteps {
 		return c
 	}
-	c.Judged, c.Unknown, c.Probed = tag&judged != 0, tag&unknown != 0, tag&probed != 0
-	c.Latency, c.Max = expand(binary.LittleEndian.Uint16(from)), expand(binary.LittleEndian.Uint16(from[2:]))
-	c.Loss, c.Down = float64(from[4])/fractions, float64(from[5])/fractions
+	c.Judged, c.Unknown, c.Probed = tag&flagJudged != 0, tag&flagUnknown != 0, tag&flagProbed != 0
+	c.Latency, c.Max = decodeLatency(binary.LittleEndian.Uint16(from)), decodeLatency(binary.LittleEndian.Uint16(from[2:]))
+	c.Loss, c.Down = float64(from[4])/fractionSteps, float64(from[5])/fractionSteps
 	return c
 }
 
 // encodeLatency maps a duration of up to 35 minutes to 16 bits on a logarithmic scale, to within 0.04 %.
-func squeeze(d time.Duration) uint16 {
+func encodeLatency(d time.Duration) uint16 {
 	return uint16(min(math.Round(2048*math.Log2(1+max(0, float64(d)/1000))), math.MaxUint16))
 }
 
-func expand(v uint16) time.Duration {
+func decodeLatency(v uint16) time.Duration {
 	return time.Duration(math.Round((math.Exp2(float64(v)/2048) - 1) * 1000))
 }
 
@@ -85,13 +85,13 @@ func (c Cell) Status() policy.Status {
 
 // cellMerger averages cells of equal duration. Cells without a verdict or samples do not affect the corresponding
 // averages.
-type merged struct {
+type cellMerger struct {
 	cell                    Cell
 	judged, probed, latency int
 	sum                     time.Duration
 }
 
-func (m *merged) add(c Cell) {
+func (m *cellMerger) add(c Cell) {
 	if c.Judged {
 		m.judged++
 		m.cell.Judged, m.cell.Unknown = true, m.cell.Unknown || c.Unknown
@@ -109,7 +109,7 @@ func (m *merged) add(c Cell) {
 	}
 }
 
-func (m *merged) result() Cell {
+func (m *cellMerger) result() Cell {
 	c := m.cell
 	if m.judged > 0 {
 		c.Down /= float64(m.judged)

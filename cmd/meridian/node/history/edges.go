@@ -15,24 +15,24 @@ import (
 )
 
 const (
-	maxEdgeFile = 16 << 20
-	maxEdges    = 1000 // the most that Edges returns
-	maxQueue    = 1 << 14
+	maxVerdictLogBytes = 16 << 20
+	maxVerdictChanges  = 1000 // the most that Edges returns
+	maxQueue           = 1 << 14
 )
 
 // verdictLog stores verdict changes as JSON lines. It appends to the file edges-new, and renames that to edges-old when
 // it is full.
-type edgeLog struct {
+type verdictLog struct {
 	dir  string
 	mu   sync.Mutex
 	file *os.File
 	size int64
 }
 
-func (l *edgeLog) path(which string) string { return filepath.Join(l.dir, "edges-"+which) }
+func (l *verdictLog) path(which string) string { return filepath.Join(l.dir, "edges-"+which) }
 
 // append writes a line, and rotates the file if it is full.
-func (l *edgeLog) add(line []byte) error {
+func (l *verdictLog) append(line []byte) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.file == nil {
@@ -53,7 +53,7 @@ func (l *edgeLog) add(line []byte) error {
 		_, _ = l.file.Write([]byte("\n"))
 		return err
 	}
-	if l.size < maxEdgeFile {
+	if l.size < maxVerdictLogBytes {
 		return nil
 	}
 	err = errors.Join(l.file.Close(), os.Rename(l.path("new"), l.path("old")))
@@ -62,7 +62,7 @@ func (l *edgeLog) add(line []byte) error {
 }
 
 // grep calls yield for each line that contains text, oldest first.
-func (l *edgeLog) each(text []byte, yield func(line []byte)) error {
+func (l *verdictLog) grep(text []byte, yield func(line []byte)) error {
 	l.mu.Lock()
 	var files []*os.File
 	for _, which := range []string{"old", "new"} {
@@ -74,7 +74,7 @@ func (l *edgeLog) each(text []byte, yield func(line []byte)) error {
 		}
 	}
 	l.mu.Unlock()
-	var trouble error
+	var failure error
 	for _, f := range files {
 		r := bufio.NewReaderSize(f, 64<<10)
 		for {
@@ -84,14 +84,14 @@ func (l *edgeLog) each(text []byte, yield func(line []byte)) error {
 			}
 			if err != nil {
 				if !errors.Is(err, io.EOF) {
-					trouble = err
+					failure = err
 				}
 				break
 			}
 		}
 		f.Close()
 	}
-	return trouble
+	return failure
 }
 
 // Edge queues a verdict change for writing. It never blocks, and drops the change if the disk cannot keep up.
@@ -102,14 +102,14 @@ func (s *Store) Edge(e policy.VerdictEdge) {
 	}
 }
 
-func (s *Store) keepEdge(e policy.VerdictEdge) {
+func (s *Store) writeVerdictChange(e policy.VerdictEdge) {
 	line, err := json.Marshal(e)
 	if err == nil {
-		err = s.edges.add(append(line, '\n'))
+		err = s.verdicts.append(append(line, '\n'))
 	}
 	if err != nil {
 		s.mu.Lock()
-		s.complain(err)
+		s.logWriteFailure(err)
 		s.mu.Unlock()
 	}
 }
@@ -118,15 +118,15 @@ func (s *Store) keepEdge(e policy.VerdictEdge) {
 func (s *Store) Edges(check string, from, to int64) ([]policy.VerdictEdge, error) {
 	name, _ := json.Marshal(check) // a string always encodes
 	var list []policy.VerdictEdge
-	err := s.edges.each(name, func(line []byte) {
+	err := s.verdicts.grep(name, func(line []byte) {
 		var e policy.VerdictEdge
 		if json.Unmarshal(line, &e) != nil || e.Check != check || e.At.UnixNano() < from || e.At.UnixNano() > to {
 			return // torn by a crash, about another check, or out of range
 		}
-		if list = append(list, e); len(list) > 2*maxEdges {
-			list = slices.Delete(list, 0, maxEdges)
+		if list = append(list, e); len(list) > 2*maxVerdictChanges {
+			list = slices.Delete(list, 0, maxVerdictChanges)
 		}
 	})
 	slices.Reverse(list)
-	return list[:min(len(list), maxEdges)], err
+	return list[:min(len(list), maxVerdictChanges)], err
 }

@@ -17,12 +17,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-func quiet() *slog.Logger { return slog.New(slog.NewTextHandler(io.Discard, nil)) }
+func discardLogger() *slog.Logger { return slog.New(slog.NewTextHandler(io.Discard, nil)) }
 
 var start = time.Date(2026, 1, 2, 3, 0, 0, 0, time.UTC)
 
 // constantVerdict returns a verdict lookup that gives every check the same status.
-func held(status policy.Status) func(string) (policy.Status, bool) {
+func constantVerdict(status policy.Status) func(string) (policy.Status, bool) {
 	return func(string) (policy.Status, bool) { return status, true }
 }
 
@@ -32,11 +32,11 @@ func fill(s *Store, from, to time.Time, status func(at time.Time) policy.Status)
 	for at := from; at.Before(to); at = at.Add(Finest) {
 		s.Sample("p/a@m", true, 20*time.Millisecond)
 		s.Sample("p/a@m", false, 0)
-		s.Tick(at.Add(Finest), held(status(at)))
+		s.Tick(at.Add(Finest), constantVerdict(status(at)))
 	}
 }
 
-func always(status policy.Status) func(time.Time) policy.Status {
+func constantStatus(status policy.Status) func(time.Time) policy.Status {
 	return func(time.Time) policy.Status { return status }
 }
 
@@ -45,7 +45,7 @@ func near(a, b time.Duration) bool { return math.Abs(float64(a-b)) <= float64(b)
 
 // TestRollups checks that a five-minute outage appears in each ring with the right fraction of downtime.
 func TestRollups(t *testing.T) {
-	s := Open(t.TempDir(), quiet())
+	s := Open(t.TempDir(), discardLogger())
 	defer s.close()
 	s.SetChecks([]string{"p/a@m", "p/b@m"})
 	now := start.Add(3 * time.Hour)
@@ -97,16 +97,16 @@ func TestRollups(t *testing.T) {
 
 // TestSurvivesKill checks that history survives without a close, and that the interrupted minute is completed after a
 // restart.
-func TestKilled(t *testing.T) {
+func TestSurvivesKill(t *testing.T) {
 	dir := t.TempDir()
-	s := Open(dir, quiet())
+	s := Open(dir, discardLogger())
 	s.SetChecks([]string{"p/a@m"})
 	now := start.Add(90*time.Minute + 30*time.Second)
-	fill(s, start, now, always(policy.Down)) // simulate a kill: no close
-	s = Open(dir, quiet())
+	fill(s, start, now, constantStatus(policy.Down)) // simulate a kill: no close
+	s = Open(dir, discardLogger())
 	defer s.close()
 	s.SetChecks([]string{"p/a@m"})
-	fill(s, now, now.Add(30*time.Second), always(policy.Up))
+	fill(s, now, now.Add(30*time.Second), constantStatus(policy.Up))
 	now = now.Add(30 * time.Second)
 	points, err := s.Read("p/a@m", now, now.Add(-time.Hour), now.Add(-1), Finest)
 	if err != nil || len(points) != 360 || points[356].Status() != policy.Down || points[357].Status() != policy.Up {
@@ -119,14 +119,14 @@ func TestKilled(t *testing.T) {
 }
 
 // TestRingsWrapAround checks that cells from earlier laps never look current, even after a long pause.
-func TestTheRingsTurn(t *testing.T) {
-	s := Open(t.TempDir(), quiet())
+func TestRingsWrapAround(t *testing.T) {
+	s := Open(t.TempDir(), discardLogger())
 	defer s.close()
 	s.SetChecks([]string{"p/a@m"})
-	fill(s, start, start.Add(2*time.Hour), always(policy.Down))
+	fill(s, start, start.Add(2*time.Hour), constantStatus(policy.Down))
 	later := start.Add(2*time.Hour + 100*rings[0].span()) // the same cells, many laps later
-	fill(s, later.Add(-time.Minute), later, always(policy.Up))
-	points, err := s.Read("p/a@m", later, later.Add(-rings[0].span()+rings[0].every), later.Add(-1), Finest)
+	fill(s, later.Add(-time.Minute), later, constantStatus(policy.Up))
+	points, err := s.Read("p/a@m", later, later.Add(-rings[0].span()+rings[0].resolution), later.Add(-1), Finest)
 	if err != nil || len(points) != 6 || points[0].Status() != policy.Up {
 		t.Errorf("%d points, %v", len(points), err)
 	}
@@ -136,13 +136,13 @@ func TestTheRingsTurn(t *testing.T) {
 // tolerated.
 func TestDamagedPage(t *testing.T) {
 	dir := t.TempDir()
-	s := Open(dir, quiet())
+	s := Open(dir, discardLogger())
 	s.SetChecks([]string{"p/a@m"})
 	s.SetChecks([]string{"p/a@m", "p/b@m"})
-	fill(s, start, start.Add(time.Minute), always(policy.Up))
+	fill(s, start, start.Add(time.Minute), constantStatus(policy.Up))
 	s.close()
 	path := filepath.Join(dir, "page-000")
-	spoil := func(at int64) {
+	corrupt := func(at int64) {
 		f, err := os.OpenFile(path, os.O_RDWR, 0)
 		if err != nil {
 			t.Fatal(err)
@@ -162,12 +162,12 @@ func TestDamagedPage(t *testing.T) {
 		}
 		return points
 	}
-	spoil(headerHead) // the older copy
-	if n := len(read(quiet())); n != 6 {
+	corrupt(headerPrefixSize) // the older copy
+	if n := len(read(discardLogger())); n != 6 {
 		t.Errorf("with one bad copy there are %d points", n)
 	}
-	spoil(headerHead)
-	spoil(headerSize + headerHead)
+	corrupt(headerPrefixSize)
+	corrupt(headerSize + headerPrefixSize)
 	var log bytes.Buffer
 	if n := len(read(slog.New(slog.NewTextHandler(&log, nil)))); n != 0 || !strings.Contains(log.String(), "moved it aside") {
 		t.Errorf("with two there are %d points; the log: %s", n, &log)
@@ -178,7 +178,7 @@ func TestDamagedPage(t *testing.T) {
 }
 
 // TestUnwritableDirectory checks that the store logs the failure once, and recovers when the directory is usable.
-func TestNoDisk(t *testing.T) {
+func TestUnwritableDirectory(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(dir, nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -186,8 +186,8 @@ func TestNoDisk(t *testing.T) {
 	var log bytes.Buffer
 	s := Open(dir, slog.New(slog.NewTextHandler(&log, nil)))
 	s.SetChecks([]string{"p/a@m"})
-	fill(s, start, start.Add(time.Minute), always(policy.Up))
-	s.keepEdge(policy.VerdictEdge{})
+	fill(s, start, start.Add(time.Minute), constantStatus(policy.Up))
+	s.writeVerdictChange(policy.VerdictEdge{})
 	if n := strings.Count(log.String(), "cannot save the health history"); n != 1 {
 		t.Errorf("it was said %d times: %s", n, &log)
 	}
@@ -197,7 +197,7 @@ func TestNoDisk(t *testing.T) {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	fill(s, start, start.Add(time.Minute), always(policy.Up))
+	fill(s, start, start.Add(time.Minute), constantStatus(policy.Up))
 	if points, err := s.Read("p/a@m", start.Add(time.Minute), start, start.Add(time.Minute-1), Finest); err != nil || len(points) == 0 {
 		t.Errorf("once the disk is back: %d points, %v", len(points), err)
 	}
@@ -206,7 +206,7 @@ func TestNoDisk(t *testing.T) {
 
 // TestColumnsAreReused checks that a new check does not inherit the history of the removed check whose column it takes.
 func TestColumnsAreReused(t *testing.T) {
-	s := Open(t.TempDir(), quiet())
+	s := Open(t.TempDir(), discardLogger())
 	defer s.close()
 	var ids []string
 	for i := range MaxChecks / columns * columns {
@@ -214,9 +214,9 @@ func TestColumnsAreReused(t *testing.T) {
 	}
 	ids[70] = "p/a@m"
 	s.SetChecks(ids)
-	fill(s, start, start.Add(time.Minute), always(policy.Down))
+	fill(s, start, start.Add(time.Minute), constantStatus(policy.Down))
 	s.SetChecks(append(ids, "p/more@m")) // no room
-	if _, ok := s.places["p/more@m"]; ok || !s.full {
+	if _, ok := s.locations["p/more@m"]; ok || !s.full {
 		t.Error("there is room for more than there may be")
 	}
 	ids[70] = "p/new@m"
@@ -224,19 +224,19 @@ func TestColumnsAreReused(t *testing.T) {
 	if points, err := s.Read("p/new@m", start.Add(time.Minute), start, start.Add(time.Minute), Finest); err != nil || len(points) != 0 {
 		t.Errorf("a new check has %d points of another, %v", len(points), err)
 	}
-	if _, ok := s.places["p/a@m"]; ok {
+	if _, ok := s.locations["p/a@m"]; ok {
 		t.Error("a check that is gone has a place that is another's")
 	}
 }
 
 // TestVerdictLog checks that verdict changes can be read back after a torn line and after rotation.
-func TestEdges(t *testing.T) {
+func TestVerdictLog(t *testing.T) {
 	dir := t.TempDir()
-	s := Open(dir, quiet())
+	s := Open(dir, discardLogger())
 	edge := func(check string, at int) {
 		e := policy.VerdictEdge{Index: uint64(at), At: start.Add(time.Duration(at) * time.Second)}
 		e.Check, e.Status, e.Ballots = check, policy.Down, []policy.Ballot{{Vantage: "ns1", Status: policy.Down, Error: "why"}}
-		s.keepEdge(e)
+		s.writeVerdictChange(e)
 	}
 	edge("p/a@m", 1)
 	edge("p/b@m", 2)
@@ -252,7 +252,7 @@ func TestEdges(t *testing.T) {
 	if err != nil || len(list) != 2 || list[0].Index != 4 || list[1].Index != 3 || list[0].Ballots[0].Error != "why" {
 		t.Errorf("%+v %v", list, err)
 	}
-	s.edges.size = maxEdgeFile
+	s.verdicts.size = maxVerdictLogBytes
 	edge("p/a@m", 5)
 	edge("p/a@m", 6)
 	if list, err = s.Edges("p/a@m", 0, math.MaxInt64); err != nil || len(list) != 5 || list[0].Index != 6 {
@@ -268,15 +268,15 @@ func TestPropertyCells(t *testing.T) {
 			Down: rapid.Float64Range(0, 1).Draw(t, "down"), Loss: rapid.Float64Range(0, 1).Draw(t, "loss"),
 			Latency: time.Duration(rapid.Int64Range(0, int64(30*time.Minute)).Draw(t, "latency")),
 		}
-		turn := rapid.Int64Range(0, 1<<40).Draw(t, "turn")
+		lap := rapid.Int64Range(0, 1<<40).Draw(t, "turn")
 		var b [cellSize]byte
-		c.put(b[:], turn)
-		got := get(b[:], turn)
+		c.encode(b[:], lap)
+		got := decodeCell(b[:], lap)
 		if got.Judged != c.Judged || got.Unknown != c.Unknown || !got.Probed || math.Abs(got.Down-c.Down) > 0.003 || math.Abs(got.Loss-c.Loss) > 0.003 ||
 			math.Abs(float64(got.Latency-c.Latency)) > 1000+float64(c.Latency)/1000 {
 			t.Fatalf("%+v became %+v", c, got)
 		}
-		if other := get(b[:], turn+1+rapid.Int64Range(0, turns-2).Draw(t, "later")); other != (Cell{}) {
+		if other := decodeCell(b[:], lap+1+rapid.Int64Range(0, lapModulus-2).Draw(t, "later")); other != (Cell{}) {
 			t.Fatalf("another turn has %+v", other)
 		}
 	})
@@ -284,7 +284,7 @@ func TestPropertyCells(t *testing.T) {
 
 // BenchmarkTick records one slot of 10,000 checks with ten samples each.
 func BenchmarkTick(b *testing.B) {
-	s := Open(b.TempDir(), quiet())
+	s := Open(b.TempDir(), discardLogger())
 	defer s.close()
 	var ids []string
 	for i := range 10_000 {
@@ -299,6 +299,6 @@ func BenchmarkTick(b *testing.B) {
 			}
 		}
 		at = at.Add(Finest)
-		s.Tick(at, held(policy.Up))
+		s.Tick(at, constantVerdict(policy.Up))
 	}
 }

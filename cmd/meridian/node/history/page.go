@@ -13,42 +13,42 @@ import (
 
 // ring describes one resolution of a page: a circular buffer of cells of equal duration.
 type ring struct {
-	every time.Duration
-	slots int64 // cells per check
-	block int64 // slots written together; within a block, each check's cells are adjacent
-	from  int64 // its offset in the file
+	resolution time.Duration
+	slots      int64 // cells per check
+	blockSlots int64 // slots written together; within a block, each check's cells are adjacent
+	start      int64 // its offset in the file
 }
 
 const (
-	columns    = 64       // checks per page
-	headerSize = 32 << 10 // there are two copies, written alternately
-	magic      = "MERIHST1"
-	headerHead = 24 // magic, sequence, length, checksum
+	columns          = 64       // checks per page
+	headerSize       = 32 << 10 // there are two copies, written alternately
+	magic            = "MERIHST1"
+	headerPrefixSize = 24 // magic, sequence, length, checksum
 )
 
 // rings lists a page's rings, finest first. A block of each ring spans a whole number of slots of the next.
 var rings = func() [3]ring {
-	list := [3]ring{{every: 10 * time.Second, slots: 720, block: 12}, {every: time.Minute, slots: 2880, block: 60}, {every: time.Hour, slots: 2160, block: 24}}
+	list := [3]ring{{resolution: 10 * time.Second, slots: 720, blockSlots: 12}, {resolution: time.Minute, slots: 2880, blockSlots: 60}, {resolution: time.Hour, slots: 2160, blockSlots: 24}}
 	at := int64(2 * headerSize)
 	for i := range list {
-		list[i].from = at
+		list[i].start = at
 		at += list[i].slots * columns * cellSize
 	}
 	return list
 }()
 
 // span returns how far back the ring reaches.
-func (r *ring) span() time.Duration { return time.Duration(r.slots) * r.every }
+func (r *ring) span() time.Duration { return time.Duration(r.slots) * r.resolution }
 
 // slot returns the number of the slot that contains a time, counted from the Unix epoch.
-func (r *ring) slot(at time.Time) int64 { return floorDiv(at.UnixNano(), int64(r.every)) }
+func (r *ring) slot(at time.Time) int64 { return floorDiv(at.UnixNano(), int64(r.resolution)) }
 
 // lap returns how many times the ring has wrapped around before a slot.
-func (r *ring) turn(slot int64) int64 { return slot / r.slots }
+func (r *ring) lap(slot int64) int64 { return slot / r.slots }
 
 // offset returns a block's position in the file.
 func (r *ring) offset(block int64) int64 {
-	return r.from + block%(r.slots/r.block)*r.block*columns*cellSize
+	return r.start + block%(r.slots/r.blockSlots)*r.blockSlots*columns*cellSize
 }
 
 func floorDiv(a, b int64) int64 {
@@ -74,7 +74,7 @@ type openBlock struct {
 	dirty bool
 }
 
-type header struct {
+type pageHeader struct {
 	Names []string `json:"names"`
 }
 
@@ -88,14 +88,14 @@ func openPage(path string) (*page, error) {
 	}
 	p := &page{file: f}
 	for i := range p.open {
-		p.open[i] = openBlock{block: -1, data: make([]byte, rings[i].block*columns*cellSize)}
+		p.open[i] = openBlock{block: -1, data: make([]byte, rings[i].blockSlots*columns*cellSize)}
 	}
 	info, err := f.Stat()
 	if err == nil && info.Size() > 0 {
 		err = p.readNames()
 	}
 	last := &rings[len(rings)-1]
-	if size := last.from + last.slots*columns*cellSize; err == nil && info.Size() != size {
+	if size := last.start + last.slots*columns*cellSize; err == nil && info.Size() != size {
 		err = f.Truncate(size) // sparse until it is written
 	}
 	if err != nil {
@@ -115,11 +115,11 @@ func (p *page) readNames() error {
 		}
 		size := binary.LittleEndian.Uint32(buf[16:])
 		seq := binary.LittleEndian.Uint64(buf[8:])
-		if string(buf[:8]) != magic || size > headerSize-headerHead || found && seq < p.seq {
+		if string(buf[:8]) != magic || size > headerSize-headerPrefixSize || found && seq < p.seq {
 			continue
 		}
-		body := buf[headerHead : headerHead+size]
-		var h header
+		body := buf[headerPrefixSize : headerPrefixSize+size]
+		var h pageHeader
 		if crc32.ChecksumIEEE(body) != binary.LittleEndian.Uint32(buf[20:]) || json.Unmarshal(body, &h) != nil || len(h.Names) != columns {
 			continue
 		}
@@ -133,16 +133,16 @@ func (p *page) readNames() error {
 
 // assignColumns gives columns to checks and writes the header. It wipes the columns first, so that no check inherits
 // another's history.
-func (p *page) name(of map[int]string) error {
+func (p *page) assignColumns(checks map[int]string) error {
 	names := p.names
-	for col, check := range of {
+	for col, check := range checks {
 		names[col] = check
 	}
-	body, err := json.Marshal(header{names[:]})
-	if err == nil && len(body) > headerSize-headerHead {
+	body, err := json.Marshal(pageHeader{names[:]})
+	if err == nil && len(body) > headerSize-headerPrefixSize {
 		err = fmt.Errorf("the names of its checks take %d bytes", len(body))
 	}
-	for col := range of {
+	for col := range checks {
 		if err == nil {
 			err = p.wipe(col)
 		}
@@ -150,7 +150,7 @@ func (p *page) name(of map[int]string) error {
 	if err != nil {
 		return err
 	}
-	buf := make([]byte, headerHead, headerHead+len(body))
+	buf := make([]byte, headerPrefixSize, headerPrefixSize+len(body))
 	copy(buf, magic)
 	binary.LittleEndian.PutUint64(buf[8:], p.seq+1)
 	binary.LittleEndian.PutUint32(buf[16:], uint32(len(body)))
@@ -169,14 +169,14 @@ func (p *page) wipe(col int) error {
 	}
 	for i := range rings {
 		r := &rings[i]
-		empty := make([]byte, r.block*cellSize)
-		for b := range r.slots / r.block {
-			if _, err := p.file.WriteAt(empty, r.offset(b)+int64(col)*r.block*cellSize); err != nil {
+		empty := make([]byte, r.blockSlots*cellSize)
+		for b := range r.slots / r.blockSlots {
+			if _, err := p.file.WriteAt(empty, r.offset(b)+int64(col)*r.blockSlots*cellSize); err != nil {
 				return err
 			}
 		}
 		if o := &p.open[i]; o.block >= 0 {
-			clear(o.data[int64(col)*r.block*cellSize:][:r.block*cellSize])
+			clear(o.data[int64(col)*r.blockSlots*cellSize:][:r.blockSlots*cellSize])
 		}
 	}
 	return nil
@@ -184,9 +184,9 @@ func (p *page) wipe(col int) error {
 
 // cellBytes returns the buffered bytes of a cell. If the cell is in another block, it flushes the open block and loads
 // that one.
-func (p *page) at(level, col int, slot int64) ([]byte, error) {
+func (p *page) cellBytes(level, col int, slot int64) ([]byte, error) {
 	r, o := &rings[level], &p.open[level]
-	if b := floorDiv(slot, r.block); o.block != b {
+	if b := floorDiv(slot, r.blockSlots); o.block != b {
 		if err := p.flush(level); err != nil {
 			return nil, err
 		}
@@ -196,14 +196,14 @@ func (p *page) at(level, col int, slot int64) ([]byte, error) {
 		}
 		o.block = b
 	}
-	return o.data[(int64(col)*r.block+slot%r.block)*cellSize:][:cellSize], nil
+	return o.data[(int64(col)*r.blockSlots+slot%r.blockSlots)*cellSize:][:cellSize], nil
 }
 
 // put stores a cell in the open block of the ring at level.
 func (p *page) put(level, col int, slot int64, c Cell) error {
-	to, err := p.at(level, col, slot)
+	to, err := p.cellBytes(level, col, slot)
 	if err == nil {
-		c.put(to, rings[level].turn(slot))
+		c.encode(to, rings[level].lap(slot))
 		p.open[level].dirty = true
 	}
 	return err
@@ -221,17 +221,17 @@ func (p *page) flush(level int) error {
 }
 
 // rollUp recomputes the cell of the next coarser ring that contains a slot, by merging the cells of the ring at level.
-func (p *page) roll(level, col int, slot int64) error {
+func (p *page) rollUp(level, col int, slot int64) error {
 	fine, coarse := &rings[level], &rings[level+1]
-	n := int64(coarse.every / fine.every)
+	n := int64(coarse.resolution / fine.resolution)
 	into := floorDiv(slot, n)
-	var m merged
+	var m cellMerger
 	for s := into * n; s < (into+1)*n; s++ {
-		from, err := p.at(level, col, s)
+		from, err := p.cellBytes(level, col, s)
 		if err != nil {
 			return err
 		}
-		m.add(get(from, fine.turn(s)))
+		m.add(decodeCell(from, fine.lap(s)))
 	}
 	return p.put(level+1, col, into, m.result())
 }
@@ -240,17 +240,17 @@ func (p *page) roll(level, col int, slot int64) error {
 func (p *page) read(level, col int, from, to int64) ([]Cell, error) {
 	r, o := &rings[level], &p.open[level]
 	cells := make([]Cell, 0, to-from+1)
-	buf := make([]byte, r.block*cellSize)
+	buf := make([]byte, r.blockSlots*cellSize)
 	for s := from; s <= to; {
-		b := floorDiv(s, r.block)
+		b := floorDiv(s, r.blockSlots)
 		part := buf
 		if o.block == b {
-			part = o.data[int64(col)*r.block*cellSize:][:len(buf)]
-		} else if _, err := p.file.ReadAt(buf, r.offset(b)+int64(col)*r.block*cellSize); err != nil {
+			part = o.data[int64(col)*r.blockSlots*cellSize:][:len(buf)]
+		} else if _, err := p.file.ReadAt(buf, r.offset(b)+int64(col)*r.blockSlots*cellSize); err != nil {
 			return nil, err
 		}
-		for ; s <= to && floorDiv(s, r.block) == b; s++ {
-			cells = append(cells, get(part[s%r.block*cellSize:], r.turn(s)))
+		for ; s <= to && floorDiv(s, r.blockSlots) == b; s++ {
+			cells = append(cells, decodeCell(part[s%r.blockSlots*cellSize:], r.lap(s)))
 		}
 	}
 	return cells, nil

@@ -12,8 +12,8 @@ type Point struct {
 // least want, a multiple of the stored resolution, and long enough to fit the range into MaxPoints.
 func Step(ago, length, want time.Duration) time.Duration {
 	r := ringFor(ago, want)
-	step := max(want, (length+MaxPoints-1)/MaxPoints, r.every)
-	return (step + r.every - 1) / r.every * r.every
+	step := max(want, (length+MaxPoints-1)/MaxPoints, r.resolution)
+	return (step + r.resolution - 1) / r.resolution * r.resolution
 }
 
 // ringFor returns the coarsest ring that is fine enough for step, among those that reach back far enough.
@@ -22,10 +22,10 @@ func ringFor(ago, step time.Duration) *ring { return &rings[levelFor(ago, step)]
 // levelFor is like ringFor, but returns the ring's index.
 func levelFor(ago, step time.Duration) int {
 	level := 0
-	for level < len(rings)-1 && rings[level].span() < ago+rings[level].every {
+	for level < len(rings)-1 && rings[level].span() < ago+rings[level].resolution {
 		level++
 	}
-	for level < len(rings)-1 && rings[level+1].every <= step {
+	for level < len(rings)-1 && rings[level+1].resolution <= step {
 		level++
 	}
 	return level
@@ -41,7 +41,7 @@ func (s *Store) Read(check string, now, from, to time.Time, step time.Duration) 
 		first = oldest
 	}
 	s.mu.Lock()
-	at, ok := s.places[check]
+	at, ok := s.locations[check]
 	var cells []Cell
 	var err error
 	if ok && first <= last {
@@ -52,16 +52,16 @@ func (s *Store) Read(check string, now, from, to time.Time, step time.Duration) 
 		return nil, err
 	}
 	var list []Point
-	var m merged
+	var m cellMerger
 	flush := func(begin int64) {
 		if c := m.result(); c != (Cell{}) {
 			list = append(list, Point{time.Unix(0, begin).UTC(), c})
 		}
-		m = merged{}
+		m = cellMerger{}
 	}
 	bucket := int64(0)
 	for i, c := range cells {
-		b := floorDiv((first+int64(i))*int64(r.every), int64(step))
+		b := floorDiv((first+int64(i))*int64(r.resolution), int64(step))
 		if i > 0 && b != bucket {
 			flush(bucket * int64(step))
 		}

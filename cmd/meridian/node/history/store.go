@@ -30,48 +30,48 @@ type Store struct {
 	dir string
 	log *slog.Logger
 
-	mu      sync.Mutex
-	pages   []*page
-	places  map[string]place
-	checks  []string
-	failed  bool // a write failure has been logged
-	full    bool // there are too many checks, which has been logged
-	rolled  int64
-	edges   edgeLog
-	queue   chan policy.VerdictEdge
-	samples sync.Mutex
-	sums    map[string]*sum
+	mu         sync.Mutex
+	pages      []*page
+	locations  map[string]location
+	checks     []string
+	failed     bool // a write failure has been logged
+	full       bool // there are too many checks, which has been logged
+	lastMinute int64
+	verdicts   verdictLog
+	queue      chan policy.VerdictEdge
+	totalsMu   sync.Mutex
+	totals     map[string]*sampleTotals
 }
 
 // location identifies the page and column of a check.
-type place struct{ page, col int }
+type location struct{ page, col int }
 
 // sampleTotals accumulates a check's samples in the current slot.
-type sum struct {
-	sent, lost int
-	took, most time.Duration
+type sampleTotals struct {
+	sent, lost    int
+	took, longest time.Duration
 }
 
 // Open returns a Store for dir, with any history already there. It never fails: unusable files are logged and moved
 // aside.
 func Open(dir string, log *slog.Logger) *Store {
-	s := &Store{dir: dir, log: log, places: map[string]place{}, sums: map[string]*sum{}, queue: make(chan policy.VerdictEdge, maxQueue)}
+	s := &Store{dir: dir, log: log, locations: map[string]location{}, totals: map[string]*sampleTotals{}, queue: make(chan policy.VerdictEdge, maxQueue)}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		s.complain(err)
+		s.logWriteFailure(err)
 	}
 	for i := range MaxChecks / columns {
-		if _, err := os.Stat(s.path(i)); err != nil || !s.add() {
+		if _, err := os.Stat(s.path(i)); err != nil || !s.openNextPage() {
 			break
 		}
 	}
-	s.edges.dir = dir
+	s.verdicts.dir = dir
 	return s
 }
 
 func (s *Store) path(i int) string { return filepath.Join(s.dir, fmt.Sprintf("page-%03d", i)) }
 
 // openNextPage opens or creates the next page, and reports whether it succeeded.
-func (s *Store) add() bool {
+func (s *Store) openNextPage() bool {
 	i := len(s.pages)
 	p, err := openPage(s.path(i))
 	if errors.Is(err, errDamaged) {
@@ -82,20 +82,20 @@ func (s *Store) add() bool {
 		}
 	}
 	if err != nil {
-		s.complain(err)
+		s.logWriteFailure(err)
 		return false
 	}
 	s.pages = append(s.pages, p)
 	for col, check := range p.names {
 		if check != "" {
-			s.places[check] = place{i, col}
+			s.locations[check] = location{i, col}
 		}
 	}
 	return true
 }
 
 // logWriteFailure logs a disk error, once until writing succeeds again.
-func (s *Store) complain(err error) {
+func (s *Store) logWriteFailure(err error) {
 	if !s.failed {
 		s.log.Error("cannot save the health history; nothing else is affected", "dir", s.dir, "error", err)
 	}
@@ -107,46 +107,46 @@ func (s *Store) SetChecks(ids []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.checks = slices.Clone(ids)
-	s.house()
+	s.placeChecks()
 }
 
 // placeChecks assigns a column to each check that has none. It uses free columns first, then new pages, and last the
 // columns of removed checks.
-func (s *Store) house() {
+func (s *Store) placeChecks() {
 	wanted := make(map[string]bool, len(s.checks))
 	for _, id := range s.checks {
 		wanted[id] = true
 	}
-	homeless := s.without()
-	for i := 0; len(homeless) > 0 && (i < len(s.pages) || (i+1)*columns <= MaxChecks); i++ {
+	unplaced := s.unplacedChecks()
+	for i := 0; len(unplaced) > 0 && (i < len(s.pages) || (i+1)*columns <= MaxChecks); i++ {
 		if i == len(s.pages) {
-			if !s.add() {
+			if !s.openNextPage() {
 				break
 			}
-			homeless = s.without()
+			unplaced = s.unplacedChecks()
 		}
-		homeless = s.settle(i, func(name string) bool { return name == "" }, homeless)
+		unplaced = s.placeInPage(i, func(name string) bool { return name == "" }, unplaced)
 	}
-	for i := 0; len(homeless) > 0 && i < len(s.pages); i++ {
-		homeless = s.settle(i, func(name string) bool { return !wanted[name] }, homeless)
+	for i := 0; len(unplaced) > 0 && i < len(s.pages); i++ {
+		unplaced = s.placeInPage(i, func(name string) bool { return !wanted[name] }, unplaced)
 	}
-	if len(homeless) > 0 && len(s.pages) == MaxChecks/columns && !s.full {
-		s.log.Warn("too many checks: some have no health history", "most", MaxChecks/columns*columns, "without", len(homeless))
+	if len(unplaced) > 0 && len(s.pages) == MaxChecks/columns && !s.full {
+		s.log.Warn("too many checks: some have no health history", "most", MaxChecks/columns*columns, "without", len(unplaced))
 	}
-	s.full = len(homeless) > 0 && len(s.pages) == MaxChecks/columns
-	s.samples.Lock()
-	for id := range s.sums {
+	s.full = len(unplaced) > 0 && len(s.pages) == MaxChecks/columns
+	s.totalsMu.Lock()
+	for id := range s.totals {
 		if !wanted[id] {
-			delete(s.sums, id)
+			delete(s.totals, id)
 		}
 	}
-	s.samples.Unlock()
+	s.totalsMu.Unlock()
 }
 
 // unplacedChecks returns the checks that have no column.
-func (s *Store) without() (list []string) {
+func (s *Store) unplacedChecks() (list []string) {
 	for _, id := range s.checks {
-		if _, ok := s.places[id]; !ok {
+		if _, ok := s.locations[id]; !ok {
 			list = append(list, id)
 		}
 	}
@@ -154,37 +154,37 @@ func (s *Store) without() (list []string) {
 }
 
 // placeInPage assigns checks to the columns of page i for which free returns true, and returns the remaining checks.
-func (s *Store) settle(i int, free func(name string) bool, checks []string) []string {
+func (s *Store) placeInPage(i int, free func(name string) bool, checks []string) []string {
 	p := s.pages[i]
-	of := map[int]string{}
+	assigned := map[int]string{}
 	for col, name := range p.names {
-		if len(of) < len(checks) && free(name) {
-			of[col] = checks[len(of)]
+		if len(assigned) < len(checks) && free(name) {
+			assigned[col] = checks[len(assigned)]
 		}
 	}
-	if len(of) == 0 {
+	if len(assigned) == 0 {
 		return checks
 	}
 	was := p.names
-	if err := p.name(of); err != nil {
-		s.complain(err)
+	if err := p.assignColumns(assigned); err != nil {
+		s.logWriteFailure(err)
 		return checks
 	}
-	for col, check := range of {
-		delete(s.places, was[col])
-		s.places[check] = place{i, col}
+	for col, check := range assigned {
+		delete(s.locations, was[col])
+		s.locations[check] = location{i, col}
 	}
-	return checks[len(of):]
+	return checks[len(assigned):]
 }
 
 // Sample adds a sample to the current slot. It never waits for the disk.
 func (s *Store) Sample(check string, ok bool, took time.Duration) {
-	s.samples.Lock()
-	defer s.samples.Unlock()
-	a := s.sums[check]
+	s.totalsMu.Lock()
+	defer s.totalsMu.Unlock()
+	a := s.totals[check]
 	if a == nil {
-		a = &sum{}
-		s.sums[check] = a
+		a = &sampleTotals{}
+		s.totals[check] = a
 	}
 	a.sent++
 	if !ok {
@@ -192,13 +192,13 @@ func (s *Store) Sample(check string, ok bool, took time.Duration) {
 		return
 	}
 	a.took += took
-	a.most = max(a.most, took)
+	a.longest = max(a.longest, took)
 }
 
 // Run records a slot every 10 seconds, and verdict changes as they arrive, until ctx ends. It calls current before each
 // slot. That returns the check IDs, or nil if they are unchanged, and a function that looks up the node's verdict on a
 // check, if it has one.
-func (s *Store) Run(ctx context.Context, look func() (checks []string, verdict func(check string) (policy.Status, bool))) error {
+func (s *Store) Run(ctx context.Context, current func() (checks []string, verdict func(check string) (policy.Status, bool))) error {
 	defer s.close()
 	for {
 		next := time.Now().Truncate(Finest).Add(Finest)
@@ -209,12 +209,12 @@ func (s *Store) Run(ctx context.Context, look func() (checks []string, verdict f
 				timer.Stop()
 				return nil
 			case e := <-s.queue:
-				s.keepEdge(e)
+				s.writeVerdictChange(e)
 			case <-timer.C:
 				waiting = false
 			}
 		}
-		checks, verdict := look()
+		checks, verdict := current()
 		if checks != nil {
 			s.SetChecks(checks)
 		}
@@ -224,38 +224,38 @@ func (s *Store) Run(ctx context.Context, look func() (checks []string, verdict f
 
 // Tick records the slot that ended at end.
 func (s *Store) Tick(end time.Time, verdict func(check string) (policy.Status, bool)) {
-	s.samples.Lock()
-	sums := s.sums
-	s.sums = make(map[string]*sum, len(sums))
-	s.samples.Unlock()
+	s.totalsMu.Lock()
+	sums := s.totals
+	s.totals = make(map[string]*sampleTotals, len(sums))
+	s.totalsMu.Unlock()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	slot := rings[0].slot(end) - 1
-	minute := floorDiv(slot, int64(rings[1].every/rings[0].every))
-	var trouble error
+	minute := floorDiv(slot, int64(rings[1].resolution/rings[0].resolution))
+	var failure error
 	for i, p := range s.pages {
-		err := s.keep(p, slot, sums, verdict)
+		err := s.recordSlot(p, slot, sums, verdict)
 		err = errors.Join(err, p.flush(0))
-		if minute != s.rolled { // the previous minute is complete
+		if minute != s.lastMinute { // the previous minute is complete
 			err = errors.Join(err, p.flush(1), p.flush(2))
 		}
-		if err != nil && trouble == nil {
-			trouble = fmt.Errorf("page %d: %w", i, err)
+		if err != nil && failure == nil {
+			failure = fmt.Errorf("page %d: %w", i, err)
 		}
 	}
-	if s.rolled = minute; len(s.without()) > 0 && !s.full {
-		s.house() // retry after an earlier failure
+	if s.lastMinute = minute; len(s.unplacedChecks()) > 0 && !s.full {
+		s.placeChecks() // retry after an earlier failure
 	}
-	if trouble != nil {
-		s.complain(trouble)
-	} else if s.failed && len(s.without()) == 0 {
+	if failure != nil {
+		s.logWriteFailure(failure)
+	} else if s.failed && len(s.unplacedChecks()) == 0 {
 		s.log.Info("saving the health history again", "dir", s.dir)
 		s.failed = false
 	}
 }
 
 // recordSlot stores a slot's cell for each check of a page, and updates the coarser rings.
-func (s *Store) keep(p *page, slot int64, sums map[string]*sum, verdict func(check string) (policy.Status, bool)) error {
+func (s *Store) recordSlot(p *page, slot int64, sums map[string]*sampleTotals, verdict func(check string) (policy.Status, bool)) error {
 	for col, check := range p.names {
 		if check == "" {
 			continue
@@ -268,7 +268,7 @@ func (s *Store) keep(p *page, slot int64, sums map[string]*sum, verdict func(che
 			}
 		}
 		if a := sums[check]; a != nil {
-			c.Probed, c.Loss, c.Max = true, float64(a.lost)/float64(a.sent), a.most
+			c.Probed, c.Loss, c.Max = true, float64(a.lost)/float64(a.sent), a.longest
 			if n := a.sent - a.lost; n > 0 {
 				c.Latency = max(time.Microsecond, a.took/time.Duration(n)) // 0 means no success
 			}
@@ -279,7 +279,7 @@ func (s *Store) keep(p *page, slot int64, sums map[string]*sum, verdict func(che
 		if err := p.put(0, col, slot, c); err != nil {
 			return err
 		}
-		if err := errors.Join(p.roll(0, col, slot), p.roll(1, col, floorDiv(slot, 6))); err != nil {
+		if err := errors.Join(p.rollUp(0, col, slot), p.rollUp(1, col, floorDiv(slot, 6))); err != nil {
 			return err
 		}
 	}
@@ -295,5 +295,5 @@ func (s *Store) close() {
 		}
 		p.file.Close()
 	}
-	s.pages, s.places = nil, map[string]place{}
+	s.pages, s.locations = nil, map[string]location{}
 }

@@ -16,10 +16,10 @@ type entry struct {
 }
 
 // entryHeaderSize covers an entry's length, CRC-32C and index, all big-endian. The encoded change follows.
-const entryHead = 4 + 4 + 8
+const entryHeaderSize = 4 + 4 + 8
 
 // appendEntry appends the encoding of e to b.
-func frame(b []byte, e entry) []byte {
+func appendEntry(b []byte, e entry) []byte {
 	b = binary.BigEndian.AppendUint32(b, uint32(len(e.data)))
 	body := binary.BigEndian.AppendUint64(make([]byte, 0, 8), e.index)
 	sum := crc32.Update(crc32.Checksum(body, castagnoli), castagnoli, e.data)
@@ -29,24 +29,24 @@ func frame(b []byte, e entry) []byte {
 }
 
 // parseEntry decodes and verifies the first entry in b, and returns the remaining bytes.
-func parse(b []byte) (entry, []byte, error) {
-	if len(b) < entryHead {
+func parseEntry(b []byte) (entry, []byte, error) {
+	if len(b) < entryHeaderSize {
 		return entry{}, nil, io.ErrUnexpectedEOF
 	}
 	n := int(binary.BigEndian.Uint32(b))
-	if n > len(b)-entryHead {
+	if n > len(b)-entryHeaderSize {
 		return entry{}, nil, io.ErrUnexpectedEOF
 	}
-	if crc32.Checksum(b[8:entryHead+n], castagnoli) != binary.BigEndian.Uint32(b[4:]) {
+	if crc32.Checksum(b[8:entryHeaderSize+n], castagnoli) != binary.BigEndian.Uint32(b[4:]) {
 		return entry{}, nil, errors.New("an entry fails its checksum")
 	}
-	return entry{binary.BigEndian.Uint64(b[8:]), b[entryHead : entryHead+n]}, b[entryHead+n:], nil
+	return entry{binary.BigEndian.Uint64(b[8:]), b[entryHeaderSize : entryHeaderSize+n]}, b[entryHeaderSize+n:], nil
 }
 
 // highestIntactIndex returns the highest index of any intact entry in b. It skips over damaged bytes.
-func furthest(b []byte) (index uint64) {
+func highestIntactIndex(b []byte) (index uint64) {
 	for len(b) > 0 {
-		e, rest, err := parse(b)
+		e, rest, err := parseEntry(b)
 		if err != nil {
 			b = b[1:]
 			continue

@@ -26,8 +26,8 @@ import (
 
 const (
 	keepGenerations = 3
-	maxLog          = 64 << 20 // a longer log starts a new generation
-	maxQueue        = 64 << 20 // a longer queue is dropped in favour of a new generation
+	maxLogBytes     = 64 << 20 // a longer log starts a new generation
+	maxQueueBytes   = 64 << 20 // a longer queue is dropped in favour of a new generation
 	retryAfter      = time.Second
 )
 
@@ -37,20 +37,20 @@ type Journal struct {
 	dir string
 	log *slog.Logger
 
-	mu       sync.Mutex
-	queue    []entry
-	queued   int           // bytes in queue
-	state    *policy.State // newest committed
-	rebase   bool          // the queue has a gap: write a new base
-	forget   bool          // the files are wrong and must be deleted
-	wake     chan struct{}
-	durable  policy.Position
-	at       time.Time // when durable was written
-	err      error
-	advanced chan struct{} // closed when durable or err changes
+	mu        sync.Mutex
+	queue     []entry
+	queued    int           // bytes in queue
+	state     *policy.State // newest committed
+	rebase    bool          // the queue has a gap: write a new base
+	discard   bool          // the files are wrong and must be deleted
+	wake      chan struct{}
+	durable   policy.Position
+	durableAt time.Time // when durable was written
+	err       error
+	advanced  chan struct{} // closed when durable or err changes
 
-	reached uint64 // the highest index found at Open, even in damaged files
-	emptied bool   // the newest log was lost, with an unknown number of changes
+	highestIndex uint64 // the highest index found at Open, even in damaged files
+	logLost      bool   // the newest log was lost, with an unknown number of changes
 
 	file    *os.File
 	written int64
@@ -69,7 +69,7 @@ func Open(dir string, log *slog.Logger) (*Journal, *policy.State, error) {
 	}
 	if s != nil {
 		j.state = s
-		j.durable, j.at = s.Position(), time.Now()
+		j.durable, j.durableAt = s.Position(), time.Now()
 	}
 	return j, s, nil
 }
@@ -80,7 +80,7 @@ func Write(dir string, s *policy.State, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
-	if err := j.begin(s); err != nil {
+	if err := j.startGeneration(s); err != nil {
 		return err
 	}
 	return j.file.Close()
@@ -114,12 +114,12 @@ func (j *Journal) Append(index uint64, data []byte, s *policy.State) {
 	if j.state == nil || j.state.Epoch < s.Epoch || j.state.Epoch == s.Epoch && j.state.Index < index {
 		j.state = s
 		j.queue = append(j.queue, entry{index, data})
-		if j.queued += len(data); j.queued > maxQueue {
+		if j.queued += len(data); j.queued > maxQueueBytes {
 			j.queue, j.queued, j.rebase = nil, 0, true
 		}
 	}
 	j.mu.Unlock()
-	j.poke()
+	j.wakeWriter()
 }
 
 // Replace queues a state that did not result from single changes, such as a raft snapshot. It ignores a state that is
@@ -130,19 +130,19 @@ func (j *Journal) Replace(s *policy.State) {
 		j.state, j.queue, j.queued, j.rebase = s, nil, 0, true
 	}
 	j.mu.Unlock()
-	j.poke()
+	j.wakeWriter()
 }
 
 // Forget discards the whole journal, because its contents are wrong. The next Append or Replace starts a new one.
 func (j *Journal) Forget() {
 	j.mu.Lock()
-	j.state, j.queue, j.queued, j.rebase, j.forget = nil, nil, 0, true, true
+	j.state, j.queue, j.queued, j.rebase, j.discard = nil, nil, 0, true, true
 	j.mu.Unlock()
-	j.poke()
+	j.wakeWriter()
 }
 
 // wakeWriter tells Run that there is work, without blocking.
-func (j *Journal) poke() {
+func (j *Journal) wakeWriter() {
 	select {
 	case j.wake <- struct{}{}:
 	default:
@@ -174,8 +174,8 @@ func (j *Journal) Run(ctx context.Context) error {
 // flush writes and syncs the queue. After any error, the next flush starts a new generation.
 func (j *Journal) flush() error {
 	j.mu.Lock()
-	queue, state, rebase, forget := j.queue, j.state, j.rebase, j.forget
-	j.queue, j.queued, j.forget = nil, 0, false
+	queue, state, rebase, forget := j.queue, j.state, j.rebase, j.discard
+	j.queue, j.queued, j.discard = nil, 0, false
 	if !forget && (state == nil || !rebase && len(queue) == 0) {
 		j.mu.Unlock()
 		return nil
@@ -192,19 +192,19 @@ func (j *Journal) flush() error {
 		err = errors.Join(j.prune(0), j.syncDir()) // a power cut must not bring it back
 	}
 	if err == nil && !rebase && j.file != nil {
-		err = j.add(queue)
+		err = j.appendToLog(queue)
 	}
-	if err == nil && state != nil && (rebase || j.file == nil || j.written > maxLog) {
-		err = j.begin(state)
+	if err == nil && state != nil && (rebase || j.file == nil || j.written > maxLogBytes) {
+		err = j.startGeneration(state)
 	}
 
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.err = err
 	if err != nil {
-		j.rebase, j.forget = true, j.forget || forget
+		j.rebase, j.discard = true, j.discard || forget
 	} else {
-		j.durable, j.at = policy.Position{}, time.Now()
+		j.durable, j.durableAt = policy.Position{}, time.Now()
 	}
 	if err == nil && state != nil {
 		j.durable = state.Position()
@@ -215,10 +215,10 @@ func (j *Journal) flush() error {
 }
 
 // appendToLog writes entries to the current log and syncs it.
-func (j *Journal) add(queue []entry) error {
+func (j *Journal) appendToLog(queue []entry) error {
 	var b []byte
 	for _, e := range queue {
-		b = frame(b, e)
+		b = appendEntry(b, e)
 	}
 	n, err := j.file.Write(b)
 	j.written += int64(n)
@@ -230,7 +230,7 @@ func (j *Journal) add(queue []entry) error {
 
 // startGeneration writes s as a new base, opens its log, and deletes old generations. The log starts with an empty
 // entry, so that a log that has lost its contents can be distinguished from a new one.
-func (j *Journal) begin(s *policy.State) error {
+func (j *Journal) startGeneration(s *policy.State) error {
 	if j.file != nil {
 		j.file.Close()
 		j.file = nil
@@ -249,7 +249,7 @@ func (j *Journal) begin(s *policy.State) error {
 	if err != nil {
 		return err
 	}
-	n, err := log.Write(frame(nil, entry{index: s.Index}))
+	n, err := log.Write(appendEntry(nil, entry{index: s.Index}))
 	if err == nil {
 		err = log.Sync()
 	}
@@ -279,14 +279,14 @@ func (j *Journal) prune(keep int) error {
 		return err
 	}
 	for _, old := range bases[min(len(bases), keep):] {
-		if err := errors.Join(remove(j.path("base", old)), remove(j.path("log", old))); err != nil {
+		if err := errors.Join(removeIfExists(j.path("base", old)), removeIfExists(j.path("log", old))); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func remove(name string) error {
+func removeIfExists(name string) error {
 	if err := os.Remove(name); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
@@ -297,14 +297,14 @@ func remove(name string) error {
 func (j *Journal) Durable() (policy.Position, time.Time, error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return j.durable, j.at, j.err
+	return j.durable, j.durableAt, j.err
 }
 
 // Wait blocks until the change at index is on disk, and returns the time of the last successful write.
 func (j *Journal) Wait(ctx context.Context, index uint64) (time.Time, error) {
 	for {
 		j.mu.Lock()
-		durable, at, err, advanced := j.durable, j.at, j.err, j.advanced
+		durable, at, err, advanced := j.durable, j.durableAt, j.err, j.advanced
 		j.mu.Unlock()
 		if durable.Index >= index {
 			return at, nil

@@ -16,10 +16,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-var quiet = slog.New(slog.NewTextHandler(io.Discard, nil))
+var discardLogger = slog.New(slog.NewTextHandler(io.Discard, nil))
 
 // makeChanges applies n changes to s, and returns the state after each and its encoded change.
-func history(t *testing.T, s *policy.State, n int) (states []*policy.State, data [][]byte) {
+func makeChanges(t *testing.T, s *policy.State, n int) (states []*policy.State, data [][]byte) {
 	t.Helper()
 	for range n {
 		i := s.Index + 2 // Raft's own entries leave gaps in the indices
@@ -39,9 +39,9 @@ func history(t *testing.T, s *policy.State, n int) (states []*policy.State, data
 	return states, data
 }
 
-func open(t *testing.T, dir string) (*Journal, *policy.State) {
+func mustOpen(t *testing.T, dir string) (*Journal, *policy.State) {
 	t.Helper()
-	j, s, err := Open(dir, quiet)
+	j, s, err := Open(dir, discardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,7 +49,7 @@ func open(t *testing.T, dir string) (*Journal, *policy.State) {
 }
 
 // withRunning runs the journal until fn returns.
-func during(t *testing.T, j *Journal, fn func(ctx context.Context)) {
+func withRunning(t *testing.T, j *Journal, fn func(ctx context.Context)) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
@@ -63,7 +63,7 @@ func during(t *testing.T, j *Journal, fn func(ctx context.Context)) {
 	}
 }
 
-func want(t *testing.T, got, want *policy.State) {
+func wantState(t *testing.T, got, want *policy.State) {
 	t.Helper()
 	if got == nil || got.Hash() != want.Hash() {
 		t.Fatalf("the journal gave another state than was committed: %+v, want %+v", got, want.Header)
@@ -72,12 +72,12 @@ func want(t *testing.T, got, want *policy.State) {
 
 func TestReopenGivesTheLastCommitted(t *testing.T) {
 	dir := t.TempDir()
-	j, s := open(t, dir)
+	j, s := mustOpen(t, dir)
 	if s != nil {
 		t.Fatal("a state from an empty directory")
 	}
-	states, data := history(t, policy.NewState(), 50)
-	during(t, j, func(ctx context.Context) {
+	states, data := makeChanges(t, policy.NewState(), 50)
+	withRunning(t, j, func(ctx context.Context) {
 		for i, s := range states {
 			j.Append(s.Index, data[i], s)
 			if i%10 == 0 {
@@ -88,18 +88,18 @@ func TestReopenGivesTheLastCommitted(t *testing.T) {
 		}
 	})
 	for range 3 { // each start begins a new generation
-		j, s = open(t, dir)
-		want(t, s, states[49])
-		during(t, j, func(context.Context) {})
+		j, s = mustOpen(t, dir)
+		wantState(t, s, states[49])
+		withRunning(t, j, func(context.Context) {})
 	}
 }
 
 // A crash may tear the last entry; everything before it counts.
 func TestTornTail(t *testing.T) {
 	dir := t.TempDir()
-	j, _ := open(t, dir)
-	states, data := history(t, policy.NewState(), 3)
-	during(t, j, func(ctx context.Context) {
+	j, _ := mustOpen(t, dir)
+	states, data := makeChanges(t, policy.NewState(), 3)
+	withRunning(t, j, func(ctx context.Context) {
 		for i, s := range states {
 			j.Append(s.Index, data[i], s)
 			if _, err := j.Wait(ctx, s.Index); err != nil {
@@ -118,23 +118,23 @@ func TestTornTail(t *testing.T) {
 	if err := os.WriteFile(logs[0], whole[:len(whole)-1], 0o600); err != nil {
 		t.Fatal(err)
 	}
-	_, s := open(t, dir)
-	want(t, s, states[1])
+	_, s := mustOpen(t, dir)
+	wantState(t, s, states[1])
 	flipped := bytes.Clone(whole)
 	flipped[len(flipped)-1] ^= 1
 	if err := os.WriteFile(logs[0], flipped, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	_, s = open(t, dir)
-	want(t, s, states[1])
+	_, s = mustOpen(t, dir)
+	wantState(t, s, states[1])
 }
 
 // If the newest base is damaged, the previous generation and its log are used.
 func TestDamagedBase(t *testing.T) {
 	dir := t.TempDir()
-	first, data := history(t, policy.NewState(), 5)
-	j, _ := open(t, dir)
-	during(t, j, func(ctx context.Context) {
+	first, data := makeChanges(t, policy.NewState(), 5)
+	j, _ := mustOpen(t, dir)
+	withRunning(t, j, func(ctx context.Context) {
 		for i, s := range first {
 			j.Append(s.Index, data[i], s)
 			if _, err := j.Wait(ctx, s.Index); err != nil {
@@ -142,9 +142,9 @@ func TestDamagedBase(t *testing.T) {
 			}
 		}
 	})
-	j, _ = open(t, dir)
-	more, data := history(t, first[4], 5)
-	during(t, j, func(ctx context.Context) {
+	j, _ = mustOpen(t, dir)
+	more, data := makeChanges(t, first[4], 5)
+	withRunning(t, j, func(ctx context.Context) {
 		if _, err := j.Wait(ctx, first[4].Index); err != nil {
 			t.Fatal(err)
 		}
@@ -155,18 +155,18 @@ func TestDamagedBase(t *testing.T) {
 	if err := os.WriteFile(j.path("base", first[4].Index), []byte("not a state"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	_, s := open(t, dir)
+	_, s := mustOpen(t, dir)
 	if s == nil || s.Index < first[4].Index {
 		t.Fatalf("fell back too far: %+v", s)
 	}
 }
 
 // A state from a raft snapshot leaves a gap, across which older generations must not be replayed.
-func TestReplaceMakesNoFalseChain(t *testing.T) {
+func TestNoReplayAcrossReplace(t *testing.T) {
 	dir := t.TempDir()
-	states, data := history(t, policy.NewState(), 10)
-	j, _ := open(t, dir)
-	during(t, j, func(ctx context.Context) {
+	states, data := makeChanges(t, policy.NewState(), 10)
+	j, _ := mustOpen(t, dir)
+	withRunning(t, j, func(ctx context.Context) {
 		for i := range 3 {
 			j.Append(states[i].Index, data[i], states[i])
 			if _, err := j.Wait(ctx, states[i].Index); err != nil {
@@ -179,24 +179,24 @@ func TestReplaceMakesNoFalseChain(t *testing.T) {
 		}
 		j.Append(states[8].Index, data[8], states[8])
 	})
-	_, s := open(t, dir)
-	want(t, s, states[8])
+	_, s := mustOpen(t, dir)
+	wantState(t, s, states[8])
 	if err := os.Truncate(j.path("base", states[7].Index), 10); err != nil {
 		t.Fatal(err)
 	}
-	_, s = open(t, dir)
-	want(t, s, states[2])
+	_, s = mustOpen(t, dir)
+	wantState(t, s, states[2])
 }
 
 // A disk that cannot be written is retried, and the journal catches up with a new base.
-func TestDiskComesBack(t *testing.T) {
+func TestRecoversFromWriteFailure(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "j")
-	j, _ := open(t, dir)
-	states, data := history(t, policy.NewState(), 2)
+	j, _ := mustOpen(t, dir)
+	states, data := makeChanges(t, policy.NewState(), 2)
 	if err := os.RemoveAll(dir); err != nil {
 		t.Fatal(err)
 	}
-	during(t, j, func(ctx context.Context) {
+	withRunning(t, j, func(ctx context.Context) {
 		j.Append(states[0].Index, data[0], states[0])
 		for {
 			if _, _, err := j.Durable(); err != nil {
@@ -214,16 +214,16 @@ func TestDiskComesBack(t *testing.T) {
 			t.Fatal(err)
 		}
 	})
-	_, s := open(t, dir)
-	want(t, s, states[1])
+	_, s := mustOpen(t, dir)
+	wantState(t, s, states[1])
 }
 
 // After damage, the journal still reports the highest index that it once held.
-func TestReached(t *testing.T) {
+func TestHighestIndexAfterDamage(t *testing.T) {
 	dir := t.TempDir()
-	states, data := history(t, policy.NewState(), 6)
-	j, _ := open(t, dir)
-	during(t, j, func(ctx context.Context) {
+	states, data := makeChanges(t, policy.NewState(), 6)
+	j, _ := mustOpen(t, dir)
+	withRunning(t, j, func(ctx context.Context) {
 		for i, s := range states {
 			j.Append(s.Index, data[i], s)
 			if _, err := j.Wait(ctx, s.Index); err != nil {
@@ -236,7 +236,7 @@ func TestReached(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if j, s := open(t, dir); j.Reached() != states[5].Index || s.Index != states[5].Index {
+	if j, s := mustOpen(t, dir); j.Reached() != states[5].Index || s.Index != states[5].Index {
 		t.Errorf("an undamaged journal reached %d, and gives %d", j.Reached(), s.Index)
 	}
 	for at := range whole { // including the length fields
@@ -245,21 +245,21 @@ func TestReached(t *testing.T) {
 		if err := os.WriteFile(log, harmed, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if j, s := open(t, dir); s == nil || j.Reached() <= s.Index || at < len(whole)/2 && j.Reached() != states[5].Index { // the second half includes the last entry
+		if j, s := mustOpen(t, dir); s == nil || j.Reached() <= s.Index || at < len(whole)/2 && j.Reached() != states[5].Index { // the second half includes the last entry
 			t.Fatalf("with octet %d damaged it reached %d, and gives %+v", at, j.Reached(), s)
 		}
 	}
 	if err := errors.Join(os.WriteFile(log, whole, 0o600), os.Truncate(base, 100)); err != nil {
 		t.Fatal(err)
 	}
-	if j, s := open(t, dir); j.Reached() != states[5].Index || s != nil {
+	if j, s := mustOpen(t, dir); j.Reached() != states[5].Index || s != nil {
 		t.Errorf("without its base it reached %d, and gives %+v", j.Reached(), s)
 	}
 	older := new(bytes.Buffer)
 	if err := errors.Join(change.WriteState(older, policy.NewState()), os.WriteFile(j.path("base", 0), older.Bytes(), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	if j, s := open(t, dir); j.Reached() != states[5].Index || s == nil || s.Index != 0 {
+	if j, s := mustOpen(t, dir); j.Reached() != states[5].Index || s == nil || s.Index != 0 {
 		t.Errorf("with an older base it reached %d, and gives %+v", j.Reached(), s)
 	}
 }
@@ -267,9 +267,9 @@ func TestReached(t *testing.T) {
 // A missing file counts as damage, like a corrupt one.
 func TestLostFiles(t *testing.T) {
 	dir := t.TempDir()
-	states, data := history(t, policy.NewState(), 6)
-	j, _ := open(t, dir)
-	during(t, j, func(ctx context.Context) {
+	states, data := makeChanges(t, policy.NewState(), 6)
+	j, _ := mustOpen(t, dir)
+	withRunning(t, j, func(ctx context.Context) {
 		for i, s := range states {
 			j.Append(s.Index, data[i], s)
 			if _, err := j.Wait(ctx, s.Index); err != nil {
@@ -278,25 +278,25 @@ func TestLostFiles(t *testing.T) {
 		}
 	})
 	base, log := j.path("base", states[0].Index), j.path("log", states[0].Index)
-	if j, _ := open(t, dir); j.Emptied() {
+	if j, _ := mustOpen(t, dir); j.Emptied() {
 		t.Error("a whole journal counts as emptied")
 	}
 	if err := os.Rename(base, base+".away"); err != nil {
 		t.Fatal(err)
 	}
-	if j, s := open(t, dir); s != nil || j.Reached() != states[5].Index {
+	if j, s := mustOpen(t, dir); s != nil || j.Reached() != states[5].Index {
 		t.Errorf("without its base it reached %d, and gives %v", j.Reached(), s)
 	}
 	if err := errors.Join(os.Rename(base+".away", base), os.Truncate(log, 0)); err != nil {
 		t.Fatal(err)
 	}
-	if j, s := open(t, dir); s.Index != states[0].Index || !j.Emptied() {
+	if j, s := mustOpen(t, dir); s.Index != states[0].Index || !j.Emptied() {
 		t.Errorf("with an empty log it is at %d, and emptied is %v", s.Index, j.Emptied())
 	}
 	if err := os.Remove(log); err != nil {
 		t.Fatal(err)
 	}
-	j, s := open(t, dir)
+	j, s := mustOpen(t, dir)
 	if s.Index != states[0].Index || !j.Emptied() {
 		t.Errorf("without its log it is at %d, and emptied is %v", s.Index, j.Emptied())
 	}
@@ -306,17 +306,17 @@ func TestLostFiles(t *testing.T) {
 	if err := j.Run(ctx); err != nil {
 		t.Fatal(err)
 	}
-	if j, s := open(t, dir); s.Index != states[5].Index || j.Emptied() {
+	if j, s := mustOpen(t, dir); s.Index != states[5].Index || j.Emptied() {
 		t.Errorf("a new generation is at %d, and emptied is %v", s.Index, j.Emptied())
 	}
 }
 
 // Discarded states do not return, and later ones are kept.
-func TestForget(t *testing.T) {
+func TestDiscard(t *testing.T) {
 	dir := t.TempDir()
-	states, data := history(t, policy.NewState(), 6)
-	j, _ := open(t, dir)
-	during(t, j, func(ctx context.Context) {
+	states, data := makeChanges(t, policy.NewState(), 6)
+	j, _ := mustOpen(t, dir)
+	withRunning(t, j, func(ctx context.Context) {
 		for i := range 3 {
 			j.Append(states[i].Index, data[i], states[i])
 		}
@@ -325,17 +325,17 @@ func TestForget(t *testing.T) {
 		}
 		j.Forget()
 	})
-	if _, s := open(t, dir); s != nil {
+	if _, s := mustOpen(t, dir); s != nil {
 		t.Fatalf("it still has the state at %d", s.Index)
 	}
-	during(t, j, func(ctx context.Context) {
+	withRunning(t, j, func(ctx context.Context) {
 		j.Replace(states[1]) // older than the discarded state
 		j.Append(states[2].Index, data[2], states[2])
 		if _, err := j.Wait(ctx, states[2].Index); err != nil {
 			t.Fatal(err)
 		}
 	})
-	if _, s := open(t, dir); s == nil || s.Hash() != states[2].Hash() {
+	if _, s := mustOpen(t, dir); s == nil || s.Hash() != states[2].Hash() {
 		t.Errorf("it has %v", s)
 	}
 }

@@ -11,11 +11,11 @@ import (
 
 // Reached returns the index of the last change that the journal held when it was opened. If it is higher than the index
 // of the state from Open, changes were lost to damage.
-func (j *Journal) Reached() uint64 { return j.reached }
+func (j *Journal) Reached() uint64 { return j.highestIndex }
 
 // Emptied reports whether the newest log was missing or empty when the journal was opened. The journal may then have
 // held changes beyond [Journal.Reached].
-func (j *Journal) Emptied() bool { return j.emptied }
+func (j *Journal) Emptied() bool { return j.logLost }
 
 // read returns the newest state that can be recovered, or nil, and records how much was lost.
 func (j *Journal) read() (*policy.State, error) {
@@ -27,15 +27,15 @@ func (j *Journal) read() (*policy.State, error) {
 	if len(bases) > 0 {
 		newest = bases[0]
 	}
-	if j.reached, err = j.orphaned(newest); err != nil {
+	if j.highestIndex, err = j.highestOrphanedIndex(newest); err != nil {
 		return nil, err
 	}
-	j.reached = max(j.reached, newest)
+	j.highestIndex = max(j.highestIndex, newest)
 	for i, base := range bases {
 		s, err := j.readBase(base)
 		if err != nil {
 			j.log.Error("a journal base file cannot be read; using the previous one", "file", j.path("base", base), "error", err)
-			j.reached = max(j.reached, j.logged(base))
+			j.highestIndex = max(j.highestIndex, j.highestLoggedIndex(base))
 			continue
 		}
 		for k := i; k >= 0; k-- { // replay its log, then later logs while there is no gap
@@ -46,10 +46,10 @@ func (j *Journal) read() (*policy.State, error) {
 				j.log.Warn("the journal ends early", "file", j.path("log", bases[k]), "index", s.Index, "error", err)
 			}
 		}
-		j.reached = max(j.reached, s.Index)
+		j.highestIndex = max(j.highestIndex, s.Index)
 		if s.Index == newest {
 			info, err := os.Stat(j.path("log", newest))
-			j.emptied = errors.Is(err, os.ErrNotExist) || err == nil && info.Size() == 0
+			j.logLost = errors.Is(err, os.ErrNotExist) || err == nil && info.Size() == 0
 		}
 		return s, nil
 	}
@@ -58,7 +58,7 @@ func (j *Journal) read() (*policy.State, error) {
 
 // highestOrphanedIndex returns the last index in logs that are newer than the newest base and so have lost their own,
 // or 0 if there are none.
-func (j *Journal) orphaned(newest uint64) (reached uint64, _ error) {
+func (j *Journal) highestOrphanedIndex(newest uint64) (reached uint64, _ error) {
 	names, err := os.ReadDir(j.dir)
 	if err != nil {
 		return 0, fmt.Errorf("journal: %w", err)
@@ -68,7 +68,7 @@ func (j *Journal) orphaned(newest uint64) (reached uint64, _ error) {
 		if _, err := fmt.Sscanf(n.Name(), "log-%016x", &base); err != nil || base <= newest {
 			continue
 		}
-		if last := j.logged(base); last > base { // otherwise a crash preceded the base's rename, and nothing is lost
+		if last := j.highestLoggedIndex(base); last > base { // otherwise a crash preceded the base's rename, and nothing is lost
 			reached = max(reached, last)
 		}
 	}
@@ -76,12 +76,12 @@ func (j *Journal) orphaned(newest uint64) (reached uint64, _ error) {
 }
 
 // highestLoggedIndex returns the highest intact index in a generation's log, even after a damaged entry.
-func (j *Journal) logged(base uint64) uint64 {
+func (j *Journal) highestLoggedIndex(base uint64) uint64 {
 	b, err := os.ReadFile(j.path("log", base))
 	if err != nil {
 		return 0
 	}
-	return furthest(b)
+	return highestIntactIndex(b)
 }
 
 func (j *Journal) readBase(index uint64) (*policy.State, error) {
@@ -105,9 +105,9 @@ func (j *Journal) readLog(s *policy.State, base uint64) (*policy.State, error) {
 	}
 	var validated change.ValidationCache
 	for len(b) > 0 {
-		e, rest, err := parse(b)
+		e, rest, err := parseEntry(b)
 		if err != nil {
-			j.reached = max(j.reached, furthest(b), s.Index+1) // there was at least one more
+			j.highestIndex = max(j.highestIndex, highestIntactIndex(b), s.Index+1) // there was at least one more
 			return s, err
 		}
 		b = rest

@@ -41,7 +41,7 @@ var FailoverCauses = []string{policy.LeftVerdict, policy.LeftIsland, policy.Left
 type Collector struct {
 	config    Config
 	sources   Sources
-	verdicts  *verdicts
+	verdicts  *verdictTimer
 	failovers *prometheus.CounterVec
 
 	mu      sync.Mutex
@@ -51,14 +51,14 @@ type Collector struct {
 // published holds the metrics data for one snapshot. It is immutable.
 type published struct {
 	snap      *snapshot.Snapshot
-	chosen    []int32           // indexes of the services that have their own series
+	exported  []int32           // indexes of the services that have their own series
 	failovers map[string]uint64 // by service ID, with a key for each exported service
-	survey    func() *survey    // computed at the first scrape
+	summary   func() *summary   // computed at the first scrape
 }
 
 // New makes a collector. The configuration must be valid.
 func New(config Config, sources Sources) *Collector {
-	c := &Collector{config: config, sources: sources, verdicts: newVerdicts()}
+	c := &Collector{config: config, sources: sources, verdicts: newVerdictTimer()}
 	c.failovers = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "meridian_failovers_total", Help: "Failovers of all services, by cause: verdict, island or promotion.",
 	}, []string{"cause"})
@@ -72,16 +72,16 @@ func New(config Config, sources Sources) *Collector {
 // order.
 func (c *Collector) Published(snap *snapshot.Snapshot, at time.Time, failovers map[Failover]bool) {
 	old := c.latest()
-	p := &published{snap: snap, chosen: c.config.chosen(snap)}
-	c.sources.DNS.CountServices(snap, p.chosen)
-	c.verdicts.published(snap.State, at)
+	p := &published{snap: snap, exported: c.config.exportedServices(snap)}
+	c.sources.DNS.CountServices(snap, p.exported)
+	c.verdicts.observeState(snap.State, at)
 
 	var before map[string]uint64
 	if old != nil {
 		before = old.failovers
 	}
-	p.failovers = make(map[string]uint64, len(p.chosen))
-	for _, i := range p.chosen {
+	p.failovers = make(map[string]uint64, len(p.exported))
+	for _, i := range p.exported {
 		id := snap.Services.At(i).ID
 		p.failovers[id] = before[id]
 	}
@@ -91,7 +91,7 @@ func (c *Collector) Published(snap *snapshot.Snapshot, at time.Time, failovers m
 			p.failovers[f.Service]++
 		}
 	}
-	p.survey = sync.OnceValue(func() *survey { return takeSurvey(p, &c.config) })
+	p.summary = sync.OnceValue(func() *summary { return summarize(p, &c.config) })
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.current = p
@@ -126,18 +126,18 @@ func (c *Collector) Collect(ch chan<- prometheus.Metric) {
 	if p == nil {
 		return
 	}
-	out, found, windows := sink(ch), p.survey(), c.sources.Windows()
-	out.totals(found, windows)
+	out, found, windows := sink(ch), p.summary(), c.sources.Windows()
+	out.sendTotals(found, windows)
 	for _, service := range found.services {
-		out.service(service, c.sources.DNS, p.failovers[service.id], windows)
+		out.sendService(service, c.sources.DNS, p.failovers[service.id], windows)
 	}
 	for _, pool := range found.pools {
-		out.pool(pool)
+		out.sendPool(pool)
 	}
 	for _, endpoint := range found.endpoints {
-		out.endpoint(endpoint, windows)
+		out.sendEndpoint(endpoint, windows)
 	}
-	out.certificates(c.sources.Certificates(), limit(c.config.MaxEndpoints))
-	out.controls(p.snap.State)
-	out.drills(p.snap.State)
+	out.sendCertificates(c.sources.Certificates(), limitOrDefault(c.config.MaxEndpoints))
+	out.sendControls(p.snap.State)
+	out.sendDrills(p.snap.State)
 }

@@ -25,7 +25,7 @@ type Config struct {
 // Validate adds the section's problems to p.
 func (c *Config) Validate(p *policy.Problems) {
 	check := func(at string, value *int) {
-		if n := limit(value); n < 0 || n > maxLimit {
+		if n := limitOrDefault(value); n < 0 || n > maxLimit {
 			p.Add(at, "%d must be between 0 (totals only) and %d", n, maxLimit)
 		}
 	}
@@ -44,7 +44,7 @@ func (c *Config) IsZero() bool {
 	return c.MaxServices == nil && c.MaxEndpoints == nil && c.MaxZones == nil && len(c.Services) == 0 && !c.RequireToken
 }
 
-func limit(value *int) int {
+func limitOrDefault(value *int) int {
 	if value == nil {
 		return defaultLimit
 	}
@@ -52,9 +52,9 @@ func limit(value *int) int {
 }
 
 // exportedServices returns the indexes of the services that have their own series.
-func (c *Config) chosen(s *snapshot.Snapshot) (list []int32) {
-	if s.Services.Len() > limit(c.MaxServices) {
-		return c.listed(s)
+func (c *Config) exportedServices(s *snapshot.Snapshot) (list []int32) {
+	if s.Services.Len() > limitOrDefault(c.MaxServices) {
+		return c.listedServices(s)
 	}
 	for at := range int32(s.Services.Len()) {
 		list = append(list, at)
@@ -63,7 +63,7 @@ func (c *Config) chosen(s *snapshot.Snapshot) (list []int32) {
 }
 
 // listedServices returns the indexes of the services in c.Services that exist.
-func (c *Config) listed(s *snapshot.Snapshot) (list []int32) {
+func (c *Config) listedServices(s *snapshot.Snapshot) (list []int32) {
 	for _, name := range c.Services {
 		if at, ok := s.ServiceIndex(name.String()); ok {
 			list = append(list, at)

@@ -11,18 +11,18 @@ import (
 const maxControls = 2000
 
 var (
-	controlsDesc     = describe("meridian_controls", "Controls in force.", "action")
-	controlStartDesc = describe("meridian_control_start_timestamp_seconds", "When a control that is in force began.", "action", "target", "source")
-	controlKeptDesc  = describe("meridian_control_traffic_ratio", "The share of its usual traffic that a control in force leaves its target.", "action", "target", "source")
-	controlPauseDesc = describe("meridian_control_paused", "1 while a gradual control is paused.", "action", "target", "source")
+	controlsDesc     = newDesc("meridian_controls", "Controls in force.", "action")
+	controlStartDesc = newDesc("meridian_control_start_timestamp_seconds", "When a control that is in force began.", "action", "target", "source")
+	controlKeptDesc  = newDesc("meridian_control_traffic_ratio", "The share of its usual traffic that a control in force leaves its target.", "action", "target", "source")
+	controlPauseDesc = newDesc("meridian_control_paused", "1 while a gradual control is paused.", "action", "target", "source")
 
-	drillRunningDesc = describe("meridian_drill_running", "1 while a drill of a plan runs.", "plan")
-	drillEndDesc     = describe("meridian_drill_last_end_timestamp_seconds", "When the latest drill of a plan ended, and how.", "plan", "result")
+	drillRunningDesc = newDesc("meridian_drill_running", "1 while a drill of a plan runs.", "plan")
+	drillEndDesc     = newDesc("meridian_drill_last_end_timestamp_seconds", "When the latest drill of a plan ended, and how.", "plan", "result")
 )
 
 // sendControls sends the series of active controls, merging those with the same labels. An ID label would create a new
 // series for every drain.
-func (s sink) controls(state *policy.State) {
+func (s sink) sendControls(state *policy.State) {
 	type merged struct {
 		since  int64
 		kept   int
@@ -52,12 +52,12 @@ func (s sink) controls(state *policy.State) {
 	for labels, m := range series {
 		s.gauge(controlStartDesc, time.Duration(m.since).Seconds(), labels[:]...)
 		s.gauge(controlKeptDesc, float64(m.kept)/100, labels[:]...)
-		s.gauge(controlPauseDesc, truth(m.paused), labels[:]...)
+		s.gauge(controlPauseDesc, boolToFloat(m.paused), labels[:]...)
 	}
 }
 
 // sendDrills sends, for each plan, whether a drill is running and how the last one ended. It ignores practice runs.
-func (s sink) drills(state *policy.State) {
+func (s sink) sendDrills(state *policy.State) {
 	running, last := map[string]bool{}, map[string]*policy.Drill{}
 	for plan := range state.DrillPlans.Refs {
 		running[plan] = false
@@ -72,7 +72,7 @@ func (s sink) drills(state *policy.State) {
 		}
 	}
 	for plan, runs := range running {
-		s.gauge(drillRunningDesc, truth(runs), plan)
+		s.gauge(drillRunningDesc, boolToFloat(runs), plan)
 	}
 	for plan, run := range last {
 		s.gauge(drillEndDesc, time.Duration(run.EndedAt).Seconds(), plan, run.Phase)

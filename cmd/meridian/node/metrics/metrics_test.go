@@ -20,13 +20,13 @@ import (
 )
 
 // fixture is a collector over services s0, s1, ... Each has a pool p0, p1, ... with endpoint a in us and b in eu.
-type world struct {
+type fixture struct {
 	testing.TB
 	*Collector
 	state *policy.State
 }
 
-func newWorld(t testing.TB, config Config, services int) *world {
+func newFixture(t testing.TB, config Config, services int) *fixture {
 	s := policy.NewState()
 	zone, _, err := zonefile.Parse(strings.NewReader("@ 60 SOA ns.example. h 1 1 1 1 1\n@ 60 NS ns.example.\n"), policy.MustName("test"), "", zonefile.Limits{})
 	if err != nil {
@@ -34,7 +34,7 @@ func newWorld(t testing.TB, config Config, services int) *world {
 	}
 	s.Zones.Set(zone.Name.Key(), zone)
 	s.Regions.Set("us", policy.Object[policy.Region]{Spec: policy.Region{Name: "us"}})
-	w := &world{t, New(config, Sources{
+	w := &fixture{t, New(config, Sources{
 		DNS:     new(dnsserver.Server),
 		Windows: func() Windows { return Windows{Endpoints: map[string]time.Duration{"endpoint/p0/a": time.Minute}} },
 		Certificates: func() []policy.SeenCertificate {
@@ -48,44 +48,44 @@ func newWorld(t testing.TB, config Config, services int) *world {
 			{Name: "b", Region: "eu", Address: netip.MustParseAddr("192.0.2.2")},
 		}}})
 		s.Services.Set(name, policy.Object[policy.Service]{Spec: policy.Service{Name: policy.MustName(name), Steer: policy.Steering{Pool: pool}}})
-		w.judge(pool+"/a", policy.Up, 100)
-		w.judge(pool+"/b", policy.Up, 100)
+		w.setVerdict(pool+"/a", policy.Up, 100)
+		w.setVerdict(pool+"/b", policy.Up, 100)
 	}
 	return w
 }
 
-func (w *world) judge(endpoint string, status policy.Status, ramp int) {
-	w.state.Verdicts.Set(endpoint+"@m", policy.Verdict{Check: endpoint + "@m", Status: status, Ramp: ramp})
+func (f *fixture) setVerdict(endpoint string, status policy.Status, ramp int) {
+	f.state.Verdicts.Set(endpoint+"@m", policy.Verdict{Check: endpoint + "@m", Status: status, Ramp: ramp})
 }
 
 // publish compiles the state and publishes it at Unix time 100.
-func (w *world) publish(failovers map[Failover]bool) {
-	snap, err := snapshot.Compile(nil, w.state, snapshot.Local{})
+func (f *fixture) publish(failovers map[Failover]bool) {
+	snap, err := snapshot.Compile(nil, f.state, snapshot.Local{})
 	if err != nil {
-		w.Fatal(err)
+		f.Fatal(err)
 	}
 	snap.Finish(func() bool { return true })
-	w.Published(snap, time.Unix(100, 0), failovers)
+	f.Published(snap, time.Unix(100, 0), failovers)
 }
 
-func (w *world) scrape() string {
+func (f *fixture) scrape() string {
 	registry, response := prometheus.NewRegistry(), httptest.NewRecorder()
-	registry.MustRegister(w.Collector)
+	registry.MustRegister(f.Collector)
 	promhttp.HandlerFor(registry, promhttp.HandlerOpts{}).ServeHTTP(response, httptest.NewRequest(http.MethodGet, "/", nil))
 	return response.Body.String()
 }
 
 // expect checks lines of a scrape, without their prefix. Text after a "!" must not occur.
-func (w *world) expect(lines ...string) {
-	w.Helper()
-	text := w.scrape()
+func (f *fixture) expect(lines ...string) {
+	f.Helper()
+	text := f.scrape()
 	if problems, err := promlint.New(strings.NewReader(text)).Lint(); err != nil || len(problems) > 0 {
-		w.Error("promlint:", err, problems)
+		f.Error("promlint:", err, problems)
 	}
 	for _, line := range lines {
 		unwanted, negated := strings.CutPrefix(line, "!")
 		if negated && strings.Contains(text, unwanted) || !negated && !strings.Contains(text, "\nmeridian_"+line+"\n") {
-			w.Fatalf("want %s in\n%s", line, text)
+			f.Fatalf("want %s in\n%s", line, text)
 		}
 	}
 }
@@ -107,9 +107,9 @@ func TestStates(t *testing.T) {
 		"the rest is down": {policy.Up, policy.Down, 100, "region/us", "drained", "down", "down", "0"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, Config{}, 1)
-			w.judge("p0/a", c.a, c.ramp)
-			w.judge("p0/b", c.b, 100)
+			w := newFixture(t, Config{}, 1)
+			w.setVerdict("p0/a", c.a, c.ramp)
+			w.setVerdict("p0/b", c.b, 100)
 			if c.drain != "" {
 				w.state.Controls.Set("c1", policy.Control{ID: "c1", Action: policy.Drain, Target: c.drain})
 			}
@@ -125,11 +125,11 @@ func TestStates(t *testing.T) {
 }
 
 func TestLimits(t *testing.T) {
-	w := newWorld(t, Config{MaxServices: new(3), MaxEndpoints: new(5)}, 3)
+	w := newFixture(t, Config{MaxServices: new(3), MaxEndpoints: new(5)}, 3)
 	w.publish(nil)
 	w.expect(`metrics_omitted{kind="service"} 0`, `metrics_omitted{kind="pool"} 0`, `metrics_omitted{kind="endpoint"} 6`)
 
-	w = newWorld(t, Config{MaxServices: new(2), MaxEndpoints: new(0), Services: []policy.Name{policy.MustName("s1.test"), policy.MustName("gone.test")}}, 3)
+	w = newFixture(t, Config{MaxServices: new(2), MaxEndpoints: new(0), Services: []policy.Name{policy.MustName("s1.test"), policy.MustName("gone.test")}}, 3)
 	for range 2 {
 		w.publish(map[Failover]bool{{"s1.test", policy.LeftVerdict}: true, {"s2.test", policy.LeftVerdict}: true})
 	}
@@ -140,7 +140,7 @@ func TestLimits(t *testing.T) {
 
 // Two series with the same labels would fail the whole scrape.
 func TestSameLabelsAreMerged(t *testing.T) {
-	w := newWorld(t, Config{}, 1)
+	w := newFixture(t, Config{}, 1)
 	w.state.Controls.Set("c1", policy.Control{ID: "c1", Action: policy.Share, Target: "region/us", Share: 20, CreatedAt: 8e9})
 	w.state.Controls.Set("c2", policy.Control{ID: "c2", Action: policy.Share, Target: "region/us", Share: 50, CreatedAt: 5e9})
 	w.state.Controls.Set("c3", policy.Control{ID: "c3", Action: policy.Drain, Target: "region/eu", Phase: policy.Planned})
@@ -156,13 +156,13 @@ func TestSameLabelsAreMerged(t *testing.T) {
 }
 
 func TestVerdictLatencyStartsWithTheLastRunOfFailures(t *testing.T) {
-	w := newWorld(t, Config{}, 1)
+	w := newFixture(t, Config{}, 1)
 	w.publish(nil)
 	for i, ok := range []bool{false, true, false, false, false} {
 		w.Probed("p0/a@m", policy.Sample{OK: ok, Took: policy.Duration(time.Second / 2)}, time.Unix(95+int64(i), 0))
 		w.publish(nil)
 	}
-	w.judge("p0/a", policy.Down, 100)
+	w.setVerdict("p0/a", policy.Down, 100)
 	w.publish(nil)
 	w.publish(nil)
 	w.expect(`verdict_latency_seconds_sum{status="down"} 3.5`, `verdict_latency_seconds_count{status="down"} 1`)
@@ -172,7 +172,7 @@ func TestVerdictLatencyStartsWithTheLastRunOfFailures(t *testing.T) {
 func BenchmarkScrape(b *testing.B) {
 	for _, services := range []int{defaultLimit, 100_000} {
 		b.Run(fmt.Sprint(services), func(b *testing.B) {
-			w := newWorld(b, Config{}, services)
+			w := newFixture(b, Config{}, services)
 			w.publish(nil)
 			for b.Loop() {
 				w.Published(w.latest().snap, time.Now(), nil)

@@ -14,7 +14,7 @@ import (
 var descs []*prometheus.Desc
 
 // newDesc returns a metric descriptor and adds it to descs.
-func describe(name, help string, labels ...string) *prometheus.Desc {
+func newDesc(name, help string, labels ...string) *prometheus.Desc {
 	d := prometheus.NewDesc(name, help, labels, nil)
 	descs = append(descs, d)
 	return d
@@ -23,26 +23,26 @@ func describe(name, help string, labels ...string) *prometheus.Desc {
 const omittedName = "meridian_metrics_omitted"
 
 var (
-	servicesDesc = describe("meridian_services", "Services by state.", "state")
-	poolsDesc    = describe("meridian_pools", "Pools by state.", "state")
-	regionDesc   = describe("meridian_region_endpoints", "Endpoints of a region by state.", "region", "state")
-	windowDesc   = describe("meridian_ttl_window_remaining_seconds", "How much longer resolvers may cache any answer that this node has withdrawn.")
-	omittedDesc  = describe(omittedName, "Objects without series of their own, because of metrics.maxServices, maxEndpoints or maxZones.", "kind")
+	servicesDesc = newDesc("meridian_services", "Services by state.", "state")
+	poolsDesc    = newDesc("meridian_pools", "Pools by state.", "state")
+	regionDesc   = newDesc("meridian_region_endpoints", "Endpoints of a region by state.", "region", "state")
+	windowDesc   = newDesc("meridian_ttl_window_remaining_seconds", "How much longer resolvers may cache any answer that this node has withdrawn.")
+	omittedDesc  = newDesc(omittedName, "Objects without series of their own, because of metrics.maxServices, maxEndpoints or maxZones.", "kind")
 
-	serviceStateDesc  = describe("meridian_service_state", "1 for the state of a service, 0 for the other states.", "service", "state")
-	queriesDesc       = describe("meridian_service_queries_total", "Queries that reached a service, directly or through a CNAME.", "service")
-	answersDesc       = describe("meridian_service_answers_total", "Answers of a service that named an endpoint in a region.", "service", "region")
-	shareDesc         = describe("meridian_service_share_ratio", "A region's share of a service's answers if all addresses asked equally often.", "service", "region")
-	failoversDesc     = describe("meridian_service_failovers_total", "Times a service withdrew endpoints because of a failure or a database promotion.", "service")
-	serviceWindowDesc = describe("meridian_service_ttl_window_remaining_seconds", "How much longer resolvers may cache withdrawn answers of a service.", "service")
+	serviceStateDesc  = newDesc("meridian_service_state", "1 for the state of a service, 0 for the other states.", "service", "state")
+	queriesDesc       = newDesc("meridian_service_queries_total", "Queries that reached a service, directly or through a CNAME.", "service")
+	answersDesc       = newDesc("meridian_service_answers_total", "Answers of a service that named an endpoint in a region.", "service", "region")
+	shareDesc         = newDesc("meridian_service_share_ratio", "A region's share of a service's answers if all addresses asked equally often.", "service", "region")
+	failoversDesc     = newDesc("meridian_service_failovers_total", "Times a service withdrew endpoints because of a failure or a database promotion.", "service")
+	serviceWindowDesc = newDesc("meridian_service_ttl_window_remaining_seconds", "How much longer resolvers may cache withdrawn answers of a service.", "service")
 
-	poolStateDesc     = describe("meridian_pool_state", "1 for the state of a pool, 0 for the other states.", "pool", "state")
-	poolEndpointsDesc = describe("meridian_pool_endpoints", "Endpoints of a pool by state.", "pool", "state")
-	panicDesc         = describe("meridian_pool_panic", "1 while a pool is below its panicThreshold and serves endpoints that are down.", "pool")
+	poolStateDesc     = newDesc("meridian_pool_state", "1 for the state of a pool, 0 for the other states.", "pool", "state")
+	poolEndpointsDesc = newDesc("meridian_pool_endpoints", "Endpoints of a pool by state.", "pool", "state")
+	panicDesc         = newDesc("meridian_pool_panic", "1 while a pool is below its panicThreshold and serves endpoints that are down.", "pool")
 
-	endpointStateDesc  = describe("meridian_endpoint_state", "1 for the state of an endpoint, 0 for the other states.", "pool", "endpoint", "region", "state")
-	endpointWindowDesc = describe("meridian_endpoint_ttl_window_remaining_seconds", "How much longer resolvers may cache withdrawn answers with an endpoint.", "pool", "endpoint", "region")
-	certificateDesc    = describe("meridian_endpoint_certificate_expiry_timestamp_seconds", "When the certificate that an endpoint showed this node's probes expires.", "pool", "endpoint")
+	endpointStateDesc  = newDesc("meridian_endpoint_state", "1 for the state of an endpoint, 0 for the other states.", "pool", "endpoint", "region", "state")
+	endpointWindowDesc = newDesc("meridian_endpoint_ttl_window_remaining_seconds", "How much longer resolvers may cache withdrawn answers with an endpoint.", "pool", "endpoint", "region")
+	certificateDesc    = newDesc("meridian_endpoint_certificate_expiry_timestamp_seconds", "When the certificate that an endpoint showed this node's probes expires.", "pool", "endpoint")
 )
 
 // sink receives the series of one scrape.
@@ -56,21 +56,21 @@ func (s sink) counter(d *prometheus.Desc, value uint64, labels ...string) {
 	s <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(value), labels...)
 }
 
-// byState sends one series for each count, with its state as the last label.
-func (s sink) byState(d *prometheus.Desc, counts []int, labels ...string) {
+// sendByState sends one series for each count, with its state as the last label.
+func (s sink) sendByState(d *prometheus.Desc, counts []int, labels ...string) {
 	for state, n := range counts {
 		s.gauge(d, float64(n), append(labels, stateNames[state])...)
 	}
 }
 
 // oneHot returns counts by state that are 1 for s and 0 for the others.
-func only(s state) []int {
-	var t tally
+func oneHot(s healthState) []int {
+	var t stateCounts
 	t[s] = 1
 	return t[:]
 }
 
-func truth(b bool) float64 {
+func boolToFloat(b bool) float64 {
 	if b {
 		return 1
 	}
@@ -78,11 +78,11 @@ func truth(b bool) float64 {
 }
 
 // sendTotals sends the series that cover all objects, including those without their own series.
-func (s sink) totals(found *survey, w Windows) {
-	s.byState(servicesDesc, found.allServices[:unknown])
-	s.byState(poolsDesc, found.allPools[:unknown])
+func (s sink) sendTotals(found *summary, w Windows) {
+	s.sendByState(servicesDesc, found.allServices[:stateUnknown])
+	s.sendByState(poolsDesc, found.allPools[:stateUnknown])
 	for region, counts := range found.regions {
-		s.byState(regionDesc, counts[:], region)
+		s.sendByState(regionDesc, counts[:], region)
 	}
 	s.gauge(omittedDesc, float64(found.allServices.sum()-len(found.services)), "service")
 	s.gauge(omittedDesc, float64(found.allPools.sum()-len(found.pools)), "pool")
@@ -94,9 +94,9 @@ func (s sink) totals(found *survey, w Windows) {
 	s.gauge(windowDesc, longest.Seconds())
 }
 
-func (s sink) service(row serviceRow, dns *dnsserver.Server, failovers uint64, w Windows) {
+func (s sink) sendService(row serviceRow, dns *dnsserver.Server, failovers uint64, w Windows) {
 	queries, answers := dns.ServiceCounts(row.id)
-	s.byState(serviceStateDesc, only(row.state)[:unknown], row.id)
+	s.sendByState(serviceStateDesc, oneHot(row.state)[:stateUnknown], row.id)
 	s.counter(queriesDesc, queries, row.id)
 	s.counter(failoversDesc, failovers, row.id)
 	s.gauge(serviceWindowDesc, max(w.Services[row.id], w.Untracked).Seconds(), row.id)
@@ -106,20 +106,20 @@ func (s sink) service(row serviceRow, dns *dnsserver.Server, failovers uint64, w
 	}
 }
 
-func (s sink) pool(row poolRow) {
-	s.byState(poolStateDesc, only(row.state)[:unknown], row.name)
-	s.byState(poolEndpointsDesc, row.endpoints[:], row.name)
-	s.gauge(panicDesc, truth(row.panics), row.name)
+func (s sink) sendPool(row poolRow) {
+	s.sendByState(poolStateDesc, oneHot(row.state)[:stateUnknown], row.name)
+	s.sendByState(poolEndpointsDesc, row.endpoints[:], row.name)
+	s.gauge(panicDesc, boolToFloat(row.panics), row.name)
 }
 
-func (s sink) endpoint(row endpointRow, w Windows) {
+func (s sink) sendEndpoint(row endpointRow, w Windows) {
 	pool, name := splitEndpoint(row.id)
-	s.byState(endpointStateDesc, only(row.state), pool, name, row.region)
+	s.sendByState(endpointStateDesc, oneHot(row.state), pool, name, row.region)
 	s.gauge(endpointWindowDesc, max(w.Endpoints[row.id], w.Untracked).Seconds(), pool, name, row.region)
 }
 
 // sendCertificates sends each endpoint's earliest certificate expiry, for the limit endpoints that expire first.
-func (s sink) certificates(list []policy.SeenCertificate, most int) {
+func (s sink) sendCertificates(list []policy.SeenCertificate, most int) {
 	slices.SortStableFunc(list, func(a, b policy.SeenCertificate) int { return a.Expires.Compare(b.Expires) })
 	sent := map[string]bool{}
 	for _, c := range list {

@@ -10,24 +10,24 @@ import (
 )
 
 // healthState is the condition of an endpoint, pool or service, as exported in the state label.
-type state int
+type healthState int
 
 const (
-	up state = iota
-	degraded
-	down
-	drained
-	unknown // endpoints only
-	states
+	stateUp healthState = iota
+	stateDegraded
+	stateDown
+	stateDrained
+	stateUnknown // endpoints only
+	numStates
 )
 
-var stateNames = [states]string{"up", "degraded", "down", "drained", "unknown"}
+var stateNames = [numStates]string{"up", "degraded", "down", "drained", "unknown"}
 
 // stateCounts counts objects by healthState.
-type tally [states]int
+type stateCounts [numStates]int
 
-func (t *tally) sum() (n int) {
-	for _, count := range t {
+func (c *stateCounts) sum() (n int) {
+	for _, count := range c {
 		n += count
 	}
 	return n
@@ -35,9 +35,9 @@ func (t *tally) sum() (n int) {
 
 // summary is the result of one pass over a snapshot: totals of all objects, and a row for each object that has its own
 // series.
-type survey struct {
-	allServices, allPools, allEndpoints tally
-	regions                             map[string]*tally
+type summary struct {
+	allServices, allPools, allEndpoints stateCounts
+	regions                             map[string]*stateCounts
 
 	services  []serviceRow
 	pools     []poolRow
@@ -46,24 +46,24 @@ type survey struct {
 
 type serviceRow struct {
 	id     string
-	state  state
+	state  healthState
 	shares map[string]float64 // by region, for every region where it has endpoints
 }
 
 type poolRow struct {
 	name      string
-	state     state
+	state     healthState
 	panics    bool
-	endpoints tally
+	endpoints stateCounts
 }
 
 type endpointRow struct {
 	id, region string
-	state      state
+	state      healthState
 }
 
-func takeSurvey(p *published, c *Config) *survey {
-	s := &survey{regions: map[string]*tally{}}
+func summarize(p *published, c *Config) *summary {
+	s := &summary{regions: map[string]*stateCounts{}}
 	failing := s.addPools(p.snap, c)
 	for service, tiers := range p.snap.Tiers {
 		state := serviceState(service, tiers, failing)
@@ -76,9 +76,9 @@ func takeSurvey(p *published, c *Config) *survey {
 }
 
 // addPools adds all pools and endpoints to s, and returns the pools with endpoints down.
-func (s *survey) addPools(snap *snapshot.Snapshot, c *Config) (failing map[string]bool) {
+func (s *summary) addPools(snap *snapshot.Snapshot, c *Config) (failing map[string]bool) {
 	listed, endpoints := map[string]bool{}, 0
-	for _, at := range c.listed(snap) {
+	for _, at := range c.listedServices(snap) {
 		for _, pool := range snap.Services.At(at).Pools() {
 			listed[pool.Name] = true
 		}
@@ -86,13 +86,13 @@ func (s *survey) addPools(snap *snapshot.Snapshot, c *Config) (failing map[strin
 	for _, pool := range snap.Pools() {
 		endpoints += len(pool.Members)
 	}
-	most, impaired := limit(c.MaxEndpoints), impairedEndpoints(snap.State)
+	most, impaired := limitOrDefault(c.MaxEndpoints), impairedEndpoints(snap.State)
 	failing = map[string]bool{}
 	for _, pool := range snap.Pools() {
 		counts := s.addEndpoints(pool, impaired, endpoints <= most || listed[pool.Name])
 		state := poolState(pool, counts)
 		s.allPools[state]++
-		if counts[down] > 0 {
+		if counts[stateDown] > 0 {
 			failing[pool.Name] = true
 		}
 		if snap.State.Pools.Len() <= most || listed[pool.Name] {
@@ -103,12 +103,12 @@ func (s *survey) addPools(snap *snapshot.Snapshot, c *Config) (failing map[strin
 }
 
 // addEndpoints adds a pool's endpoints to the totals, and to the rows if rows is set. It returns the pool's counts.
-func (s *survey) addEndpoints(pool *steer.Pool, impaired map[string]bool, rows bool) (counts tally) {
+func (s *summary) addEndpoints(pool *steer.Pool, impaired map[string]bool, rows bool) (counts stateCounts) {
 	for i := range pool.Members {
 		m := &pool.Members[i]
 		state := endpointState(m, impaired[m.ID])
 		if s.regions[m.Region] == nil {
-			s.regions[m.Region] = new(tally)
+			s.regions[m.Region] = new(stateCounts)
 		}
 		counts[state]++
 		s.allEndpoints[state]++
@@ -133,48 +133,48 @@ func impairedEndpoints(s *policy.State) map[string]bool {
 }
 
 // endpointState classifies an endpoint in the same way as the API's health list.
-func endpointState(m *steer.Member, impaired bool) state {
+func endpointState(m *steer.Member, impaired bool) healthState {
 	switch {
 	case m.Drained != "":
-		return drained
+		return stateDrained
 	case m.Unfit && m.Forced == "": // a standby, out of answers only because its monitor wants the primary
-		return up
+		return stateUp
 	case m.Status == policy.Down:
-		return down
+		return stateDown
 	case m.Status == policy.Unknown:
-		return unknown
+		return stateUnknown
 	case impaired:
-		return degraded
+		return stateDegraded
 	}
-	return up
+	return stateUp
 }
 
 // poolState classifies a pool. It is down or drained only if fewer than its minimum of endpoints are usable.
-func poolState(pool *steer.Pool, endpoints tally) state {
-	short := endpoints[up]+endpoints[degraded]+endpoints[unknown] < pool.Min
+func poolState(pool *steer.Pool, endpoints stateCounts) healthState {
+	short := endpoints[stateUp]+endpoints[stateDegraded]+endpoints[stateUnknown] < pool.Min
 	switch {
-	case short && endpoints[down] > 0:
-		return down
-	case short && endpoints[drained] > 0:
-		return drained
-	case endpoints[down]+endpoints[degraded] > 0:
-		return degraded
+	case short && endpoints[stateDown] > 0:
+		return stateDown
+	case short && endpoints[stateDrained] > 0:
+		return stateDrained
+	case endpoints[stateDown]+endpoints[stateDegraded] > 0:
+		return stateDegraded
 	}
-	return up
+	return stateUp
 }
 
 // serviceState classifies a service by its worst-served clients.
-func serviceState(service *snapshot.Service, tiers snapshot.Tiers, failing map[string]bool) state {
+func serviceState(service *snapshot.Service, tiers snapshot.Tiers, failing map[string]bool) healthState {
 	switch {
 	case tiers.Has(steer.LastResort), tiers.Has(steer.DrainedDown), tiers.Has(steer.Withheld):
-		return down
+		return stateDown
 	case tiers.Has(steer.Drained):
-		return drained
+		return stateDrained
 	case tiers.Has(steer.BelowMin),
 		len(failing) > 0 && slices.ContainsFunc(service.Pools(), func(p *steer.Pool) bool { return failing[p.Name] }):
-		return degraded
+		return stateDegraded
 	}
-	return up
+	return stateUp
 }
 
 // regionShares returns each region's share of a service's answers. It includes regions without traffic, so that their

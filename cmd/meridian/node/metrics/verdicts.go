@@ -10,22 +10,22 @@ import (
 )
 
 // verdictTimer measures the time from this node's first probe against a verdict until the node serves the new verdict.
-type verdicts struct {
+type verdictTimer struct {
 	latency *prometheus.HistogramVec
 
-	mu     sync.Mutex
-	served *policy.Tree[policy.Verdict] // nil before the first snapshot
-	doubts map[string]doubt             // by check
+	mu      sync.Mutex
+	served  *policy.Tree[policy.Verdict] // nil before the first snapshot
+	streaks map[string]streak            // by check
 }
 
 // streak is an unbroken run of probes that contradict a verdict.
-type doubt struct {
-	found policy.Status
-	since time.Time
+type streak struct {
+	status policy.Status
+	since  time.Time
 }
 
-func newVerdicts() *verdicts {
-	v := &verdicts{doubts: map[string]doubt{}}
+func newVerdictTimer() *verdictTimer {
+	v := &verdictTimer{streaks: map[string]streak{}}
 	v.latency = prometheus.NewHistogramVec(prometheus.HistogramOpts{
 		Name:    "meridian_verdict_latency_seconds",
 		Help:    "Time from the start of this node's first probe against a verdict until it served the new one. Up includes hold-downs.",
@@ -51,25 +51,25 @@ func (c *Collector) Probed(check string, s policy.Sample, now time.Time) {
 	verdict := v.served.Ref(check)
 	switch {
 	case s.Refused || s.Blind && !s.OK, verdict == nil, verdict.Status == policy.Unknown, verdict.Status == found:
-		delete(v.doubts, check)
-	case v.doubts[check].found != found:
-		v.doubts[check] = doubt{found, now.Add(-time.Duration(s.Took))}
+		delete(v.streaks, check)
+	case v.streaks[check].status != found:
+		v.streaks[check] = streak{found, now.Add(-time.Duration(s.Took))}
 	}
 }
 
 // observeState records the latency of each streak whose verdict has changed in s, which the node served at the given
 // time.
-func (v *verdicts) published(s *policy.State, at time.Time) {
+func (v *verdictTimer) observeState(s *policy.State, at time.Time) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.served = s.Verdicts
-	for check, d := range v.doubts {
+	for check, d := range v.streaks {
 		switch verdict := v.served.Ref(check); {
 		case verdict == nil:
-			delete(v.doubts, check)
-		case verdict.Status == d.found:
-			v.latency.WithLabelValues(d.found.String()).Observe(max(0, at.Sub(d.since)).Seconds())
-			delete(v.doubts, check)
+			delete(v.streaks, check)
+		case verdict.Status == d.status:
+			v.latency.WithLabelValues(d.status.String()).Observe(max(0, at.Sub(d.since)).Seconds())
+			delete(v.streaks, check)
 		}
 	}
 }

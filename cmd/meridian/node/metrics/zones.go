@@ -15,7 +15,7 @@ import (
 func (c *Config) LimitZones(all prometheus.Gatherer) prometheus.Gatherer {
 	return prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
 		families, err := all.Gather()
-		omitted := omittedZones(zoneUrgencies(families, time.Now()), limit(c.MaxZones))
+		omitted := omittedZones(zoneUrgencies(families, time.Now()), limitOrDefault(c.MaxZones))
 		for _, f := range families {
 			f.Metric = slices.DeleteFunc(f.Metric, func(m *dto.Metric) bool { return omitted[zoneOf(m)] })
 			if f.GetName() == omittedName {

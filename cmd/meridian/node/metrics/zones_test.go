@@ -13,7 +13,7 @@ import (
 )
 
 func TestTheMostUrgentZonesKeepTheirSeries(t *testing.T) {
-	w, registry := newWorld(t, Config{}, 1), prometheus.NewRegistry()
+	w, registry := newFixture(t, Config{}, 1), prometheus.NewRegistry()
 	w.publish(nil)
 	registry.MustRegister(w.Collector)
 	nextWeek := float64(time.Now().AddDate(0, 0, 7).Unix())

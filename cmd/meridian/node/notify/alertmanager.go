@@ -9,22 +9,22 @@ import (
 )
 
 const (
-	mostAlerts = 500              // per request
-	repeatEnds = 15 * time.Minute // how long a resolved alert is sent again
+	maxAlerts         = 500              // per request
+	resendResolvedFor = 15 * time.Minute // how long a resolved alert is sent again
 	// endBackdate is subtracted from an alert's end time. An end that is in the future by Alertmanager's clock would
 	// lose against the later end that was sent while the alert fired.
-	endedBefore = 5 * time.Second
+	endBackdate = 5 * time.Second
 )
 
 // alertmanagerMessages encodes notices as Alertmanager requests. Firing alerts expire unless they are sent again.
-func alertmanager(r *policy.Receiver, list []policy.Notice, cluster string, now time.Time) (messages []message, err error) {
+func alertmanagerMessages(r *policy.Receiver, list []policy.Notice, cluster string, now time.Time) (messages []message, err error) {
 	type alert struct {
 		Labels      map[string]string `json:"labels"`
 		Annotations map[string]string `json:"annotations"`
 		StartsAt    string            `json:"startsAt,omitempty"`
 		EndsAt      string            `json:"endsAt,omitempty"`
 	}
-	for part := range slices.Chunk(list, mostAlerts) {
+	for part := range slices.Chunk(list, maxAlerts) {
 		var alerts []alert
 		for _, v := range part {
 			a := alert{
@@ -40,14 +40,14 @@ func alertmanager(r *policy.Receiver, list []policy.Notice, cluster string, now 
 				if v.At.Before(now) {
 					end = v.At.Add(-now.Sub(v.At) / 1000)
 				}
-				a.EndsAt = end.Add(-endedBefore).Format(time.RFC3339Nano)
+				a.EndsAt = end.Add(-endBackdate).Format(time.RFC3339Nano)
 			default: // a one-off event fires long enough to be seen
 				a.Labels["event"] = v.ID
 				a.StartsAt, a.EndsAt = v.At.Format(time.RFC3339Nano), now.Add(4*resendEvery).Format(time.RFC3339Nano)
 			}
 			alerts = append(alerts, a)
 		}
-		m, e := newMessage(idOf(r.Name, part), strings.TrimSuffix(r.Alertmanager.URL, "/")+"/api/v2/alerts", alerts, part)
+		m, e := newMessage(messageID(r.Name, part), strings.TrimSuffix(r.Alertmanager.URL, "/")+"/api/v2/alerts", alerts, part)
 		if e != nil {
 			return nil, e
 		}
@@ -59,25 +59,25 @@ func alertmanager(r *policy.Receiver, list []policy.Notice, cluster string, now 
 // currentAlerts returns the notices to send to an Alertmanager: all firing ones, recently resolved ones, and the
 // one-off events in fresh. It repeats resolutions for a while, as Prometheus does, because the first may have been
 // lost, or in the future by Alertmanager's clock.
-func (n *Notifier) alerts(r *policy.Receiver, news []policy.Notice) (list []policy.Notice) {
+func (n *Notifier) currentAlerts(r *policy.Receiver, fresh []policy.Notice) (list []policy.Notice) {
 	now, _ := n.firing()
-	told := map[string]bool{}
+	added := map[string]bool{}
 	add := func(v policy.Notice) {
-		if !told[v.Key] && r.Wants(&v) {
-			told[v.Key] = true
+		if !added[v.Key] && r.Wants(&v) {
+			added[v.Key] = true
 			list = append(list, v)
 		}
 	}
 	for _, v := range now {
 		add(v)
 	}
-	for _, v := range slices.Backward(append(n.endings(), news...)) {
+	for _, v := range slices.Backward(append(n.recentlyResolved(), fresh...)) {
 		if v.Resolves {
 			add(v)
 		}
 	}
-	for _, v := range news {
-		if !v.Firing && !v.Resolves && !told[v.Key] {
+	for _, v := range fresh {
+		if !v.Firing && !v.Resolves && !added[v.Key] {
 			list = append(list, v)
 		}
 	}
@@ -85,8 +85,8 @@ func (n *Notifier) alerts(r *policy.Receiver, news []policy.Notice) (list []poli
 }
 
 // recentlyResolved returns the resolving notices of the last resendResolvedFor.
-func (n *Notifier) endings() (list []policy.Notice) {
-	since := time.Unix(0, n.cfg.State().Clock).Add(-repeatEnds)
+func (n *Notifier) recentlyResolved() (list []policy.Notice) {
+	since := time.Unix(0, n.cfg.State().Clock).Add(-resendResolvedFor)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, v := range n.notices {

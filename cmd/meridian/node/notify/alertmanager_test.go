@@ -55,14 +55,14 @@ func startAlertmanager(t *testing.T) (url string, fires func() []string) {
 }
 
 // TestRealAlertmanager checks that an alert fires while a pool is down, and ends when it recovers.
-func TestARealAlertmanager(t *testing.T) {
+func TestRealAlertmanager(t *testing.T) {
 	url, fires := startAlertmanager(t)
-	w := newWorld(t, 2, policy.Receiver{Name: "am", Alertmanager: &policy.AlertmanagerReceiver{URL: url}, Route: &policy.Route{Events: []string{"pool"}}})
-	n := w.notifier()
+	w := newTestCluster(t, 2, policy.Receiver{Name: "am", Alertmanager: &policy.AlertmanagerReceiver{URL: url}, Route: &policy.Route{Events: []string{"pool"}}})
+	n := w.addNotifier()
 	w.lead(n)
-	w.verdicts(policy.Down, "eu/a@web")
+	w.setVerdicts(policy.Down, "eu/a@web")
 	eventually(t, "it fires", func() bool { f := fires(); return len(f) == 1 && f[0] == "pool/eu" })
-	w.verdicts(policy.Up, "eu/a@web")
+	w.setVerdicts(policy.Up, "eu/a@web")
 	eventually(t, "it ends", func() bool { f := fires(); return f != nil && len(f) == 0 })
 	if d, err := n.Test(t.Context(), "am"); err != nil || d.Status != policy.Delivered || d.Code != 200 {
 		t.Errorf("%+v %v", d, err)
@@ -70,13 +70,13 @@ func TestARealAlertmanager(t *testing.T) {
 }
 
 // TestAlertmanagerWithSlowClock checks that alerts are resolved even if Alertmanager's clock is behind.
-func TestAnAlertmanagerWhoseClockIsBehind(t *testing.T) {
+func TestAlertmanagerWithSlowClock(t *testing.T) {
 	url, fires := startAlertmanager(t)
 	r := policy.Receiver{Name: "am", Alertmanager: &policy.AlertmanagerReceiver{URL: url}}
-	n := newWorld(t, 1, r).notifier()
-	tell := func(now time.Time, v policy.Notice) {
+	n := newTestCluster(t, 1, r).addNotifier()
+	post := func(now time.Time, v policy.Notice) {
 		t.Helper()
-		messages, err := alertmanager(&r, []policy.Notice{v}, "test", now)
+		messages, err := alertmanagerMessages(&r, []policy.Notice{v}, "test", now)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -86,13 +86,13 @@ func TestAnAlertmanagerWhoseClockIsBehind(t *testing.T) {
 	}
 	for _, behind := range []time.Duration{300 * time.Millisecond, 4 * time.Second} {
 		down := policy.Notice{Event: "pool", Key: "pool/" + behind.String(), Firing: true, Severity: policy.Critical, Text: "down", At: time.Now().Add(behind)}
-		tell(time.Now().Add(behind), down)
+		post(time.Now().Add(behind), down)
 		if f := fires(); len(f) != 1 || f[0] != down.Key {
 			t.Fatalf("%v behind: %v fires", behind, f)
 		}
 		up := down
 		up.Firing, up.Resolves, up.At = false, true, time.Now().Add(behind)
-		tell(time.Now().Add(behind), up)
+		post(time.Now().Add(behind), up)
 		if f := fires(); f == nil || len(f) != 0 {
 			t.Errorf("%v behind: %v fires", behind, f)
 		}
@@ -100,12 +100,12 @@ func TestAnAlertmanagerWhoseClockIsBehind(t *testing.T) {
 	// With a larger skew, the repeated resolution ends the alert.
 	const behind = time.Minute
 	down := policy.Notice{Event: "pool", Key: "pool/x", Firing: true, Severity: policy.Critical, Text: "down", At: time.Now().Add(behind)}
-	tell(time.Now().Add(behind), down)
+	post(time.Now().Add(behind), down)
 	up := down
 	up.Firing, up.Resolves = false, true
-	tell(time.Now().Add(behind), up)
+	post(time.Now().Add(behind), up)
 	up.At = up.At.Add(-behind) // for Alertmanager, a minute has passed
-	tell(time.Now().Add(behind), up)
+	post(time.Now().Add(behind), up)
 	if f := fires(); f == nil || len(f) != 0 {
 		t.Errorf("%v behind: %v fires", behind, f)
 	}

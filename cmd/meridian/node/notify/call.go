@@ -9,37 +9,37 @@ import (
 )
 
 // callTimeout is how long a drill's webhook call is retried.
-const callFor = 2 * time.Minute
+const callTimeout = 2 * time.Minute
 
 // Call calls a drill's webhook, and retries until it succeeds, fails permanently or callTimeout passes. It connects and
 // signs as for notifications. The call's key is sent as Idempotency-Key, so that the receiver can act only once.
 func (n *Notifier) Call(ctx context.Context, call policy.WebhookCall) (code int, err error) {
-	ctx, cancel := context.WithTimeout(ctx, callFor)
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	r, m := callOf(call)
-	wait := retryFirst
+	r, m := callMessage(call)
+	wait := initialBackoff
 	for {
 		var after time.Duration
 		code, after, err = n.send(ctx, r, m)
 		if err == nil || code >= 300 && code < 500 && code != http.StatusTooManyRequests && code != http.StatusRequestTimeout {
 			return code, err
 		}
-		if !pause(ctx, max(after, wait)) {
+		if !sleep(ctx, max(after, wait)) {
 			return code, err
 		}
-		wait = min(2*wait, retryMost)
+		wait = min(2*wait, maxBackoff)
 	}
 }
 
 // Once is like Call, but makes a single attempt.
 func (n *Notifier) Once(ctx context.Context, call policy.WebhookCall) (code int, err error) {
-	r, m := callOf(call)
+	r, m := callMessage(call)
 	code, _, err = n.send(ctx, r, m)
 	return code, err
 }
 
 // callMessage converts a webhook call to a receiver and a message for send.
-func callOf(call policy.WebhookCall) (*policy.Receiver, message) {
+func callMessage(call policy.WebhookCall) (*policy.Receiver, message) {
 	return &policy.Receiver{Name: "call " + call.Key, Webhook: &policy.WebhookReceiver{URL: call.URL, Secret: call.Secret}},
 		message{id: call.Key, url: call.URL, body: call.Body, header: http.Header{
 			"Content-Type": {"application/json"}, "Idempotency-Key": {call.Key}, "User-Agent": {"Meridian"},

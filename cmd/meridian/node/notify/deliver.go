@@ -24,21 +24,21 @@ import (
 
 // Delivery timings, which tests shorten.
 var (
-	gather      = time.Second // notices within it share a message
-	resendEvery = time.Minute // how often firing alerts go to Alertmanager again
-	retryFirst  = time.Second // the longest wait before the first retry; it doubles
-	retryMost   = time.Minute
+	batchWindow    = time.Second // notices within it share a message
+	resendEvery    = time.Minute // how often firing alerts go to Alertmanager again
+	initialBackoff = time.Second // the longest wait before the first retry; it doubles
+	maxBackoff     = time.Minute
 )
 
 const (
-	retryFor  = 30 * time.Minute // after this a message is dropped; a longer Retry-After still gets one more attempt
-	attempt   = 10 * time.Second // for one request
-	noteEvery = 2 * time.Second
+	retryFor         = 30 * time.Minute // after this a message is dropped; a longer Retry-After still gets one more attempt
+	attemptTimeout   = 10 * time.Second // for one request
+	progressInterval = 2 * time.Second
 )
 
 const (
-	maxReply = 64 << 10 // bytes of a reply's headers, and of its body that are read
-	maxCause = 500      // characters of an error
+	maxReplyBytes  = 64 << 10 // bytes of a reply's headers, and of its body that are read
+	maxErrorLength = 500      // characters of an error
 )
 
 // Lead delivers notices until ctx ends, with one worker per receiver. Only the leader calls it. changed returns a
@@ -56,7 +56,7 @@ func (n *Notifier) Lead(ctx context.Context, changed func() <-chan struct{}) {
 			w.stop()
 		}
 	}()
-	all.Go(func() { n.note(ctx) })
+	all.Go(func() { n.replicateProgress(ctx) })
 	for {
 		next := changed()
 		s := n.cfg.State()
@@ -72,18 +72,18 @@ func (n *Notifier) Lead(ctx context.Context, changed func() <-chan struct{}) {
 			}
 			n.mu.Lock()
 			upto, known := s.Notified.Get(name)
-			if mine := n.told[name]; mine > upto {
+			if mine := n.delivered[name]; mine > upto {
 				upto, known = mine, true
 			}
 			if !known {
-				n.told[name] = s.Index // a new receiver gets only later notices
+				n.delivered[name] = s.Index // a new receiver gets only later notices
 				upto = s.Index
 			}
 			n.mu.Unlock()
 			inner, stop := context.WithCancel(ctx)
 			workers[name] = running{o.Spec, stop}
 			r := o.Spec
-			all.Go(func() { n.serve(inner, &r, upto) })
+			all.Go(func() { n.runReceiver(inner, &r, upto) })
 		}
 		select {
 		case <-ctx.Done():
@@ -94,8 +94,8 @@ func (n *Notifier) Lead(ctx context.Context, changed func() <-chan struct{}) {
 }
 
 // replicateProgress periodically replicates the last index delivered to each receiver, until ctx ends.
-func (n *Notifier) note(ctx context.Context) {
-	tick := time.NewTicker(noteEvery)
+func (n *Notifier) replicateProgress(ctx context.Context) {
+	tick := time.NewTicker(progressInterval)
 	defer tick.Stop()
 	for {
 		select {
@@ -106,9 +106,9 @@ func (n *Notifier) note(ctx context.Context) {
 		s := n.cfg.State()
 		upto := map[string]uint64{}
 		n.mu.Lock()
-		for name, index := range n.told {
+		for name, index := range n.delivered {
 			if !s.Receivers.Has(name) {
-				delete(n.told, name)
+				delete(n.delivered, name)
 			} else if was, _ := s.Notified.Get(name); index > was {
 				upto[name] = index
 			}
@@ -124,8 +124,8 @@ func (n *Notifier) note(ctx context.Context) {
 }
 
 // runReceiver delivers the notices after index upto to one receiver, until ctx ends.
-func (n *Notifier) serve(ctx context.Context, r *policy.Receiver, upto uint64) {
-	seq := n.after(upto)
+func (n *Notifier) runReceiver(ctx context.Context, r *policy.Receiver, upto uint64) {
+	seq := n.seqAfterIndex(upto)
 	open := incidents{}
 	if keys, ok := n.cfg.State().Incidents.Get(r.Name); ok {
 		for _, key := range keys {
@@ -135,7 +135,7 @@ func (n *Notifier) serve(ctx context.Context, r *policy.Receiver, upto uint64) {
 	resend := time.NewTicker(resendEvery)
 	defer resend.Stop()
 	for {
-		_, next, _, more := n.since(seq)
+		_, next, _, more := n.noticesSince(seq)
 		again := false
 		if next == seq {
 			select {
@@ -149,10 +149,10 @@ func (n *Notifier) serve(ctx context.Context, r *policy.Receiver, upto uint64) {
 				again = true
 			}
 		}
-		if !pause(ctx, gather) {
+		if !sleep(ctx, batchWindow) {
 			return
 		}
-		list, next, forgotten, _ := n.since(seq)
+		list, next, forgotten, _ := n.noticesSince(seq)
 		var index uint64
 		for i := range list {
 			index = max(index, list[i].Index)
@@ -163,21 +163,21 @@ func (n *Notifier) serve(ctx context.Context, r *policy.Receiver, upto uint64) {
 		}
 		switch {
 		case r.Alertmanager != nil:
-			list = n.alerts(r, list)
+			list = n.currentAlerts(r, list)
 		case again && len(list) == 0:
-			list = n.lapsed(r, open, next)
+			list = n.resolveStale(r, open, next)
 		}
-		if len(list) > 0 && !n.tell(ctx, r, list, open) {
+		if len(list) > 0 && !n.deliver(ctx, r, list, open) {
 			return
 		}
 		if seq = next; index > 0 {
-			n.upto(r.Name, index)
+			n.markDelivered(r.Name, index)
 		}
 	}
 }
 
 // sleep waits for d, and returns false if ctx ends first.
-func pause(ctx context.Context, d time.Duration) bool {
+func sleep(ctx context.Context, d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()
 	select {
@@ -190,31 +190,31 @@ func pause(ctx context.Context, d time.Duration) bool {
 
 // deliver sends notices to a receiver, with retries, and updates its open incidents. It returns false if ctx ended
 // first.
-func (n *Notifier) tell(ctx context.Context, r *policy.Receiver, list []policy.Notice, open incidents) bool {
+func (n *Notifier) deliver(ctx context.Context, r *policy.Receiver, list []policy.Notice, open incidents) bool {
 	before := maps.Clone(open)
-	messages, err := n.messages(r, list, open)
+	messages, err := n.buildMessages(r, list, open)
 	if err != nil {
-		n.record(policy.Delivery{ID: idOf(r.Name, list), Receiver: r.Name, At: time.Now(), Status: policy.Failed, Notices: len(list), Text: summary(list), Error: err.Error()})
+		n.recordDelivery(policy.Delivery{ID: messageID(r.Name, list), Receiver: r.Name, At: time.Now(), Status: policy.Failed, Notices: len(list), Text: summary(list), Error: err.Error()})
 		return true
 	}
-	either := maps.Clone(before) // the union, until it is known which messages arrived
-	maps.Copy(either, open)
-	if !maps.Equal(either, before) {
-		n.keep(ctx, r, either)
+	union := maps.Clone(before) // the union, until it is known which messages arrived
+	maps.Copy(union, open)
+	if !maps.Equal(union, before) {
+		n.replicateIncidents(ctx, r, union)
 	}
 	for _, m := range messages {
-		if !n.persist(ctx, r, m) {
+		if !n.sendWithRetry(ctx, r, m) {
 			return false
 		}
 	}
-	if !maps.Equal(open, either) {
-		n.keep(ctx, r, open)
+	if !maps.Equal(open, union) {
+		n.replicateIncidents(ctx, r, open)
 	}
 	return true
 }
 
 // buildMessages encodes notices in a receiver's format. For PagerDuty it also updates open.
-func (n *Notifier) messages(r *policy.Receiver, list []policy.Notice, open incidents) ([]message, error) {
+func (n *Notifier) buildMessages(r *policy.Receiver, list []policy.Notice, open incidents) ([]message, error) {
 	cluster := n.cfg.State().Cluster.ID
 	secret := func(ref *policy.SecretRef) (string, error) {
 		v, err := n.cfg.Secret(ref.Secret)
@@ -225,7 +225,7 @@ func (n *Notifier) messages(r *policy.Receiver, list []policy.Notice, open incid
 	}
 	switch {
 	case r.Webhook != nil:
-		return n.webhook(r, list, cluster)
+		return n.webhookMessages(r, list, cluster)
 	case r.Slack != nil:
 		to, err := secret(&r.Slack.URL)
 		if err != nil {
@@ -234,15 +234,15 @@ func (n *Notifier) messages(r *policy.Receiver, list []policy.Notice, open incid
 		if err := policy.CheckReceiverURL(to); err != nil {
 			return nil, fmt.Errorf("the secret %q is not a URL: %w", r.Slack.URL.Secret, err)
 		}
-		return slack(r, to, list)
+		return slackMessages(r, to, list)
 	case r.PagerDuty != nil:
 		key, err := secret(&r.PagerDuty.RoutingKey)
 		if err != nil {
 			return nil, err
 		}
-		return n.pagerDuty(r, key, list, cluster, open)
+		return n.pagerDutyMessages(r, key, list, cluster, open)
 	}
-	messages, err := alertmanager(r, list, cluster, time.Now())
+	messages, err := alertmanagerMessages(r, list, cluster, time.Now())
 	if ref := r.Alertmanager.Authorization; ref != nil && err == nil {
 		value, err := secret(ref)
 		if err != nil {
@@ -257,9 +257,9 @@ func (n *Notifier) messages(r *policy.Receiver, list []policy.Notice, open incid
 
 // sendWithRetry sends a message until it is accepted, permanently rejected or too old, and returns false if ctx ended
 // first. It backs off exponentially with jitter, so as not to overload a recovering receiver (I-19).
-func (n *Notifier) persist(ctx context.Context, r *policy.Receiver, m message) bool {
-	d := policy.Delivery{ID: m.id, Receiver: r.Name, Notices: len(m.of), Text: summary(m.of)}
-	began, longest := time.Now(), retryFirst
+func (n *Notifier) sendWithRetry(ctx context.Context, r *policy.Receiver, m message) bool {
+	d := policy.Delivery{ID: m.id, Receiver: r.Name, Notices: len(m.notices), Text: summary(m.notices)}
+	began, longest := time.Now(), initialBackoff
 	for {
 		code, after, err := n.send(ctx, r, m)
 		if ctx.Err() != nil {
@@ -275,17 +275,17 @@ func (n *Notifier) persist(ctx context.Context, r *policy.Receiver, m message) b
 		default:
 			d.Status, d.Error = policy.Retrying, err.Error()
 		}
-		n.record(d)
+		n.recordDelivery(d)
 		if d.Status != policy.Retrying {
 			if d.Status == policy.Failed {
 				n.cfg.Log.Warn("gave up delivering a notification", "receiver", r.Name, "message", m.id, "attempts", d.Attempts, "error", d.Error)
 			}
 			return true
 		}
-		if !pause(ctx, max(after, time.Duration(rand.Int64N(int64(longest))))) {
+		if !sleep(ctx, max(after, time.Duration(rand.Int64N(int64(longest))))) {
 			return false
 		}
-		longest = min(2*longest, retryMost)
+		longest = min(2*longest, maxBackoff)
 	}
 }
 
@@ -297,7 +297,7 @@ func (n *Notifier) send(ctx context.Context, r *policy.Receiver, m message) (cod
 			n.cfg.Failed()
 		}
 	}()
-	ctx, cancel := context.WithTimeout(ctx, attempt)
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, m.url, bytes.NewReader(m.body))
 	if err != nil {
@@ -311,7 +311,7 @@ func (n *Notifier) send(ctx context.Context, r *policy.Receiver, m message) (cod
 		}
 		req.Header.Set("X-Meridian-Signature", Sign(key, time.Now(), m.body))
 	}
-	client := n.client(req.URL.Scheme == "http")
+	client := n.newHTTPClient(req.URL.Scheme == "http")
 	defer client.CloseIdleConnections()
 	res, err := client.Do(req)
 	if err != nil {
@@ -319,13 +319,13 @@ func (n *Notifier) send(ctx context.Context, r *policy.Receiver, m message) (cod
 		if errors.As(err, &u) { // which contains the URL
 			err = u.Err
 		}
-		if len(err.Error()) > maxCause { // it may quote the reply, and is kept with the delivery
-			err = fmt.Errorf("%.*v…", maxCause, err)
+		if len(err.Error()) > maxErrorLength { // it may quote the reply, and is kept with the delivery
+			err = fmt.Errorf("%.*v…", maxErrorLength, err)
 		}
 		return 0, 0, err
 	}
 	defer res.Body.Close()
-	_, _ = io.Copy(io.Discard, io.LimitReader(res.Body, maxReply))
+	_, _ = io.Copy(io.Discard, io.LimitReader(res.Body, maxReplyBytes))
 	after = retryAfter(res.Header.Get("Retry-After"), time.Now())
 	if res.StatusCode/100 != 2 {
 		return res.StatusCode, after, fmt.Errorf("it returned %d %s", res.StatusCode, http.StatusText(res.StatusCode))
@@ -347,7 +347,7 @@ func retryAfter(text string, now time.Time) time.Duration {
 
 // newHTTPClient returns a client that connects only to addresses that probes may reach (S-16), and uses no redirects or
 // proxy. If plain is set, it connects only to hosts that the node's configuration allows for plain HTTP.
-func (n *Notifier) client(plain bool) *http.Client {
+func (n *Notifier) newHTTPClient(plain bool) *http.Client {
 	d := net.Dialer{ControlContext: func(_ context.Context, _, address string, _ syscall.RawConn) error {
 		to, err := netip.ParseAddrPort(address)
 		if err != nil {
@@ -359,7 +359,7 @@ func (n *Notifier) client(plain bool) *http.Client {
 		return n.cfg.Check(to)
 	}}
 	return &http.Client{
-		Transport:     &http.Transport{DialContext: d.DialContext, TLSHandshakeTimeout: attempt, MaxResponseHeaderBytes: maxReply, ForceAttemptHTTP2: true},
+		Transport:     &http.Transport{DialContext: d.DialContext, TLSHandshakeTimeout: attemptTimeout, MaxResponseHeaderBytes: maxReplyBytes, ForceAttemptHTTP2: true},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 }
@@ -371,11 +371,11 @@ func (n *Notifier) Test(ctx context.Context, name string) (policy.Delivery, erro
 	if !ok {
 		return policy.Delivery{}, policy.Errorf(policy.NotFound, "there is no notification %q", name)
 	}
-	v := finish(s, policy.Notice{Event: "config", What: "test", Firing: true, Severity: policy.Info, Key: "test", Text: "this is a test of Meridian's notifications; nothing is wrong"}, time.Now().UnixNano())
-	d := policy.Delivery{Receiver: name, At: time.Now(), Status: policy.Delivered, Attempts: 1, Notices: 1, Text: v.Text, Test: true, ID: idOf(name, []policy.Notice{v})}
+	v := stampNotice(s, policy.Notice{Event: "config", What: "test", Firing: true, Severity: policy.Info, Key: "test", Text: "this is a test of Meridian's notifications; nothing is wrong"}, time.Now().UnixNano())
+	d := policy.Delivery{Receiver: name, At: time.Now(), Status: policy.Delivered, Attempts: 1, Notices: 1, Text: v.Text, Test: true, ID: messageID(name, []policy.Notice{v})}
 	fail := func(err error) (policy.Delivery, error) {
 		d.Status, d.Error = policy.Failed, err.Error()
-		n.record(d)
+		n.recordDelivery(d)
 		return d, nil
 	}
 	end := v
@@ -384,7 +384,7 @@ func (n *Notifier) Test(ctx context.Context, name string) (policy.Delivery, erro
 		if one.Resolves && o.Spec.PagerDuty == nil && o.Spec.Alertmanager == nil {
 			break
 		}
-		messages, err := n.messages(&o.Spec, []policy.Notice{one}, incidents{})
+		messages, err := n.buildMessages(&o.Spec, []policy.Notice{one}, incidents{})
 		if err != nil {
 			return fail(err)
 		}
@@ -395,6 +395,6 @@ func (n *Notifier) Test(ctx context.Context, name string) (policy.Delivery, erro
 			}
 		}
 	}
-	n.record(d)
+	n.recordDelivery(d)
 	return d, nil
 }

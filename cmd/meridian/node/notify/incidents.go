@@ -13,7 +13,7 @@ import (
 )
 
 // overflowKey is the key of the incident that covers all problems without their own.
-const many = "many"
+const overflowKey = "many"
 
 // incidents is the set of keys that are open at PagerDuty. It is replicated, so that each trigger is resolved even
 // after a change of leader.
@@ -21,27 +21,27 @@ type incidents map[string]bool
 
 // overflowFiring reports whether any problem that a receiver wants has no incident of its own. It returns true if the
 // node has not evaluated a state yet.
-func (n *Notifier) shared(r *policy.Receiver, open incidents) bool {
+func (n *Notifier) overflowFiring(r *policy.Receiver, open incidents) bool {
 	list, known := n.firing()
 	return !known || slices.ContainsFunc(list, func(v policy.Notice) bool { return r.Wants(&v) && !open[v.Key] })
 }
 
 // resolveStale returns resolving notices for open incidents whose problem has ended unnoticed. A new leader, or a
 // receiver whose route has changed, can miss a resolution. seq is the sequence number of the next notice.
-func (n *Notifier) lapsed(r *policy.Receiver, open incidents, seq int) (list []policy.Notice) {
+func (n *Notifier) resolveStale(r *policy.Receiver, open incidents, seq int) (list []policy.Notice) {
 	fires, known := n.firing()
-	is := map[string]bool{many: open[many] && n.shared(r, open)}
-	if _, next, _, _ := n.since(seq); !known || next != seq { // newer notices take precedence
+	active := map[string]bool{overflowKey: open[overflowKey] && n.overflowFiring(r, open)}
+	if _, next, _, _ := n.noticesSince(seq); !known || next != seq { // newer notices take precedence
 		return nil
 	}
 	for _, v := range fires {
-		is[v.Key] = is[v.Key] || r.Wants(&v)
+		active[v.Key] = active[v.Key] || r.Wants(&v)
 	}
 	s := n.cfg.State()
 	for _, key := range slices.Sorted(maps.Keys(open)) {
-		if !is[key] {
+		if !active[key] {
 			event, _, _ := strings.Cut(key, "/")
-			list = append(list, finish(s, policy.Notice{Event: event, What: "up", Resolves: true, Severity: policy.Critical, Key: key, Text: key + " is resolved"}, 0))
+			list = append(list, stampNotice(s, policy.Notice{Event: event, What: "up", Resolves: true, Severity: policy.Critical, Key: key, Text: key + " is resolved"}, 0))
 		}
 	}
 	return list
@@ -49,7 +49,7 @@ func (n *Notifier) lapsed(r *policy.Receiver, open incidents, seq int) (list []p
 
 // replicateIncidents replicates a receiver's open incidents. If that fails and this node loses leadership before the
 // next call, an incident may have to be resolved by hand.
-func (n *Notifier) keep(ctx context.Context, r *policy.Receiver, open incidents) {
+func (n *Notifier) replicateIncidents(ctx context.Context, r *policy.Receiver, open incidents) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	if err := n.cfg.Incidents(ctx, r.Name, slices.Sorted(maps.Keys(open))); err != nil && ctx.Err() == nil {
@@ -59,17 +59,17 @@ func (n *Notifier) keep(ctx context.Context, r *policy.Receiver, open incidents)
 
 // pagerDutyMessages encodes notices as PagerDuty triggers and resolves, and updates open. Problems beyond
 // maxIncidentsPerBatch share the overflow incident, which is resolved when none of them is left.
-func (n *Notifier) pagerDuty(r *policy.Receiver, key string, list []policy.Notice, cluster string, open incidents) (messages []message, err error) {
+func (n *Notifier) pagerDutyMessages(r *policy.Receiver, key string, list []policy.Notice, cluster string, open incidents) (messages []message, err error) {
 	_, url := r.URL()
 	event := func(action string, v policy.Notice, of []policy.Notice) {
-		body := map[string]any{"routing_key": key, "event_action": action, "dedup_key": dedup(cluster, v.Key), "client": "Meridian"}
+		body := map[string]any{"routing_key": key, "event_action": action, "dedup_key": dedupKey(cluster, v.Key), "client": "Meridian"}
 		if action == "trigger" {
 			body["payload"] = map[string]any{
-				"summary": short(v.Text, 1000), "source": "meridian/" + cluster, "severity": v.Severity, "timestamp": v.At.Format(time.RFC3339Nano),
-				"component": v.Key, "group": short(strings.Join(v.Services, " "), 1000), "class": v.Event,
+				"summary": truncate(v.Text, 1000), "source": "meridian/" + cluster, "severity": v.Severity, "timestamp": v.At.Format(time.RFC3339Nano),
+				"component": v.Key, "group": truncate(strings.Join(v.Services, " "), 1000), "class": v.Event,
 			}
 		}
-		m, e := newMessage(idOf(r.Name+" "+v.Key+" "+action, of), url, body, of)
+		m, e := newMessage(messageID(r.Name+" "+v.Key+" "+action, of), url, body, of)
 		if e != nil {
 			err = e
 		}
@@ -77,17 +77,17 @@ func (n *Notifier) pagerDuty(r *policy.Receiver, key string, list []policy.Notic
 	}
 	begun, strays := 0, 0
 	var rest []policy.Notice
-	for _, v := range ranked(list) {
+	for _, v := range sortedByPriority(list) {
 		switch {
 		case v.Resolves && open[v.Key]:
 			delete(open, v.Key)
 			event("resolve", v, []policy.Notice{v})
-		case v.Resolves && !open[many] && strays < mostSingles: // an older version may have opened it without a record
+		case v.Resolves && !open[overflowKey] && strays < maxIncidentsPerBatch: // an older version may have opened it without a record
 			strays++
 			event("resolve", v, []policy.Notice{v})
 		case v.Firing && open[v.Key]:
 			event("trigger", v, []policy.Notice{v})
-		case v.Firing && begun < mostSingles && len(open) < policy.MaxIncidents-1:
+		case v.Firing && begun < maxIncidentsPerBatch && len(open) < policy.MaxIncidents-1:
 			begun++
 			open[v.Key] = true
 			event("trigger", v, []policy.Notice{v})
@@ -97,20 +97,20 @@ func (n *Notifier) pagerDuty(r *policy.Receiver, key string, list []policy.Notic
 	}
 	switch {
 	case len(rest) > 0:
-		open[many] = true
+		open[overflowKey] = true
 		v := rest[0]
-		v.Text, v.Key, v.Severity = summary(rest), many, policy.Critical
+		v.Text, v.Key, v.Severity = summary(rest), overflowKey, policy.Critical
 		event("trigger", v, rest)
-	case open[many] && len(list) > 0 && !n.shared(r, open):
-		delete(open, many)
-		event("resolve", policy.Notice{Key: many}, list)
+	case open[overflowKey] && len(list) > 0 && !n.overflowFiring(r, open):
+		delete(open, overflowKey)
+		event("resolve", policy.Notice{Key: overflowKey}, list)
 	}
 	return messages, err
 }
 
 // dedupKey returns an incident's PagerDuty dedup_key. A key over 255 bytes is shortened and ends in a hash, so that it
 // stays unique.
-func dedup(cluster, key string) string {
+func dedupKey(cluster, key string) string {
 	text := "meridian/" + cluster + "/" + key
 	if len(text) <= 255 {
 		return text

@@ -16,7 +16,7 @@ import (
 )
 
 // fakePagerDuty validates requests by PagerDuty's Events API v2, and tracks the open incidents.
-type duty struct {
+type fakePagerDuty struct {
 	*httptest.Server
 	mu    sync.Mutex
 	open  []string
@@ -24,8 +24,8 @@ type duty struct {
 	wrong []string
 }
 
-func newDuty(t *testing.T) *duty {
-	d := &duty{}
+func newFakePagerDuty(t *testing.T) *fakePagerDuty {
+	d := &fakePagerDuty{}
 	d.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var e struct {
 			RoutingKey  string `json:"routing_key"`
@@ -57,16 +57,16 @@ func newDuty(t *testing.T) *duty {
 	return d
 }
 
-func (d *duty) incidents() []string {
+func (d *fakePagerDuty) incidents() []string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return slices.Clone(d.open)
 }
 
 // newPagerDutyCluster returns a fake PagerDuty, and a cluster that sends it endpoint events.
-func onDuty(t *testing.T, endpoints int) (*duty, *world) {
-	d := newDuty(t)
-	w := newWorld(t, endpoints, policy.Receiver{Name: "duty", PagerDuty: &policy.PagerDutyReceiver{RoutingKey: policy.SecretRef{Secret: "key"}, URL: d.URL},
+func newPagerDutyCluster(t *testing.T, endpoints int) (*fakePagerDuty, *testCluster) {
+	d := newFakePagerDuty(t)
+	w := newTestCluster(t, endpoints, policy.Receiver{Name: "duty", PagerDuty: &policy.PagerDutyReceiver{RoutingKey: policy.SecretRef{Secret: "key"}, URL: d.URL},
 		Route: &policy.Route{Events: []string{"endpoint"}}})
 	w.secrets["key"] = "k3y"
 	t.Cleanup(func() {
@@ -78,7 +78,7 @@ func onDuty(t *testing.T, endpoints int) (*duty, *world) {
 }
 
 // checkIDs returns the IDs of the test cluster's checks, from index from up to but excluding to.
-func checks(from, to int) (list []string) {
+func checkIDs(from, to int) (list []string) {
 	for i := from; i < to; i++ {
 		list = append(list, fmt.Sprintf("us%d/e%d@web", i/200, i))
 	}
@@ -86,75 +86,75 @@ func checks(from, to int) (list []string) {
 }
 
 // TestEachIncidentIsResolved fails thirty endpoints in batches, and recovers them at once.
-func TestEachIncidentEnds(t *testing.T) {
-	d, w := onDuty(t, 40)
-	w.lead(w.notifier())
+func TestEachIncidentIsResolved(t *testing.T) {
+	d, w := newPagerDutyCluster(t, 40)
+	w.lead(w.addNotifier())
 	for i := 0; i < 30; i += 10 {
-		w.verdicts(policy.Down, checks(i, i+10)...)
+		w.setVerdicts(policy.Down, checkIDs(i, i+10)...)
 		eventually(t, "incidents begin", func() bool { return len(d.incidents()) == i+10 })
 	}
-	w.verdicts(policy.Up, checks(0, 30)...)
+	w.setVerdicts(policy.Up, checkIDs(0, 30)...)
 	eventually(t, "all of them end", func() bool { return len(d.incidents()) == 0 })
 }
 
 // TestNewLeaderResolvesIncidents checks that a new leader resolves its predecessor's incidents, including the overflow
 // incident.
-func TestAnotherLeaderEndsIncidents(t *testing.T) {
-	d, w := onDuty(t, 60)
-	first, second := w.notifier(), w.notifier()
+func TestNewLeaderResolvesIncidents(t *testing.T) {
+	d, w := newPagerDutyCluster(t, 60)
+	first, second := w.addNotifier(), w.addNotifier()
 	stop := w.lead(first)
-	w.verdicts(policy.Down, checks(0, 50)...)
-	eventually(t, "incidents begin", func() bool { return len(d.incidents()) == mostSingles+1 })
+	w.setVerdicts(policy.Down, checkIDs(0, 50)...)
+	eventually(t, "incidents begin", func() bool { return len(d.incidents()) == maxIncidentsPerBatch+1 })
 	stop()
 	stop = w.lead(second)
-	w.verdicts(policy.Up, checks(0, 49)...)
+	w.setVerdicts(policy.Up, checkIDs(0, 49)...)
 	eventually(t, "most of them end", func() bool { return len(d.incidents()) == 1 })
-	w.verdicts(policy.Up, checks(49, 50)...)
+	w.setVerdicts(policy.Up, checkIDs(49, 50)...)
 	eventually(t, "the last one ends", func() bool { return len(d.incidents()) == 0 })
 
-	w.verdicts(policy.Down, checks(0, 50)...)
-	eventually(t, "incidents begin again", func() bool { return len(d.incidents()) == mostSingles+1 })
+	w.setVerdicts(policy.Down, checkIDs(0, 50)...)
+	eventually(t, "incidents begin again", func() bool { return len(d.incidents()) == maxIncidentsPerBatch+1 })
 	stop()
-	w.verdicts(policy.Up, checks(0, 50)...)
-	w.lead2(w.notifier()) // a notifier that saw none of the changes
+	w.setVerdicts(policy.Up, checkIDs(0, 50)...)
+	w.leadWithoutWaiting(w.addNotifier()) // a notifier that saw none of the changes
 	eventually(t, "all of them end", func() bool { return len(d.incidents()) == 0 })
 }
 
 // TestLongNamesGetSeparateIncidents uses keys that differ only after the length limit.
-func TestLongNamesHaveIncidentsOfTheirOwn(t *testing.T) {
-	d, w := onDuty(t, 1)
+func TestLongNamesGetSeparateIncidents(t *testing.T) {
+	d, w := newPagerDutyCluster(t, 1)
 	long := strings.Repeat(strings.Repeat("x", 62)+".", 3) + strings.Repeat("y", 50)
-	n := w.notifier()
+	n := w.addNotifier()
 	r, _ := w.State().Receivers.Get("duty")
 	open := incidents{}
-	tell := func(resolves bool) {
+	post := func(resolves bool) {
 		t.Helper()
 		var list []policy.Notice
 		for _, end := range []string{"a", "b"} {
 			list = append(list, policy.Notice{Event: "service", Key: "service/" + long + end + ".example.com", Firing: !resolves, Resolves: resolves, Severity: policy.Critical,
 				Text: strings.Repeat("é", 1024), Services: []string{long}, At: time.Unix(1, 0)})
 		}
-		if !n.tell(t.Context(), &r.Spec, list, open) {
+		if !n.deliver(t.Context(), &r.Spec, list, open) {
 			t.Fatal("not told")
 		}
 	}
-	tell(false)
+	post(false)
 	if len(d.incidents()) != 2 {
 		t.Errorf("%q", d.incidents())
 	}
-	tell(true)
+	post(true)
 	if len(d.incidents()) != 0 || len(open) != 0 {
 		t.Errorf("%q %v", d.incidents(), open)
 	}
 }
 
 // TestSlackTextLimit checks that a section has at most 3000 characters after escaping.
-func TestSlackTakesTheText(t *testing.T) {
+func TestSlackTextLimit(t *testing.T) {
 	var list []policy.Notice
-	for i := range 2 * mostLines {
+	for i := range 2 * maxSlackLines {
 		list = append(list, policy.Notice{Event: "control", Text: strings.Repeat("<&>é"[i%3:], 300)})
 	}
-	messages, err := slack(&policy.Receiver{Name: "chat"}, "https://hooks.example.com", list)
+	messages, err := slackMessages(&policy.Receiver{Name: "chat"}, "https://hooks.example.com", list)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,22 +17,22 @@ import (
 
 // Limits on messages, so that a mass failure causes one message and not ten thousand.
 const (
-	mostListed  = 100 // notices listed in a webhook body
-	mostLines   = 10  // notices shown in Slack
-	mostSingles = 20  // new PagerDuty incidents; the rest share one more
+	maxWebhookNotices    = 100 // notices listed in a webhook body
+	maxSlackLines        = 10  // notices shown in Slack
+	maxIncidentsPerBatch = 20  // new PagerDuty incidents; the rest share one more
 )
 
 // message is one request to a receiver.
 type message struct {
-	id     string
-	url    string
-	header http.Header
-	body   []byte
-	of     []policy.Notice
+	id      string
+	url     string
+	header  http.Header
+	body    []byte
+	notices []policy.Notice
 }
 
 // messageID returns an ID that depends only on the receiver and the notices, so it is the same on every node.
-func idOf(receiver string, list []policy.Notice) string {
+func messageID(receiver string, list []policy.Notice) string {
 	h := sha256.New()
 	fmt.Fprintln(h, receiver)
 	for i := range list {
@@ -42,24 +42,26 @@ func idOf(receiver string, list []policy.Notice) string {
 }
 
 // newMessage returns a message with body encoded as JSON.
-func newMessage(id, url string, body any, of []policy.Notice) (message, error) {
+func newMessage(id, url string, body any, notices []policy.Notice) (message, error) {
 	b, err := json.Marshal(body)
-	return message{id: id, url: url, header: http.Header{"Content-Type": {"application/json"}, "User-Agent": {"meridian"}}, body: b, of: of}, err
+	return message{id: id, url: url, header: http.Header{"Content-Type": {"application/json"}, "User-Agent": {"meridian"}}, body: b, notices: notices}, err
 }
 
 // eventPriority lists event types, most important first.
-var ranks = []string{"service", "region", "pool", "member", "leader", "safety", "endpoint", "control", "config", "drill"}
+var eventPriority = []string{"service", "region", "pool", "member", "leader", "safety", "endpoint", "control", "config", "drill"}
 
 // sortedByPriority returns a copy of list in the order of eventPriority.
-func ranked(list []policy.Notice) []policy.Notice {
+func sortedByPriority(list []policy.Notice) []policy.Notice {
 	list = slices.Clone(list)
-	slices.SortStableFunc(list, func(a, b policy.Notice) int { return slices.Index(ranks, a.Event) - slices.Index(ranks, b.Event) })
+	slices.SortStableFunc(list, func(a, b policy.Notice) int {
+		return slices.Index(eventPriority, a.Event) - slices.Index(eventPriority, b.Event)
+	})
 	return list
 }
 
 // summary returns one line with the most important notice's text and the number of others.
 func summary(list []policy.Notice) string {
-	first := ranked(list)[0].Text
+	first := sortedByPriority(list)[0].Text
 	if len(list) == 1 {
 		return first
 	}
@@ -76,9 +78,9 @@ type webhookBody struct {
 	More    int             `json:"more,omitempty"` // how many are not listed
 }
 
-func (n *Notifier) webhook(r *policy.Receiver, list []policy.Notice, cluster string) ([]message, error) {
-	all := ranked(list)
-	body := webhookBody{ID: idOf(r.Name, list), Cluster: cluster, Node: n.cfg.Node, Text: summary(list), Notices: all[:min(len(all), mostListed)], More: max(0, len(all)-mostListed)}
+func (n *Notifier) webhookMessages(r *policy.Receiver, list []policy.Notice, cluster string) ([]message, error) {
+	all := sortedByPriority(list)
+	body := webhookBody{ID: messageID(r.Name, list), Cluster: cluster, Node: n.cfg.Node, Text: summary(list), Notices: all[:min(len(all), maxWebhookNotices)], More: max(0, len(all)-maxWebhookNotices)}
 	m, err := newMessage(body.ID, r.Webhook.URL, body, list)
 	m.header.Set("X-Meridian-Id", m.id)
 	return []message{m}, err
@@ -93,10 +95,10 @@ func Sign(secret string, at time.Time, body []byte) string {
 	return "t=" + t + ",v1=" + hex.EncodeToString(h.Sum(nil))
 }
 
-func slack(r *policy.Receiver, url string, list []policy.Notice) ([]message, error) {
-	all := ranked(list)
+func slackMessages(r *policy.Receiver, url string, list []policy.Notice) ([]message, error) {
+	all := sortedByPriority(list)
 	var lines []string
-	for _, v := range all[:min(len(all), mostLines)] {
+	for _, v := range all[:min(len(all), maxSlackLines)] {
 		sign := ":information_source:"
 		switch {
 		case v.Resolves:
@@ -108,10 +110,10 @@ func slack(r *policy.Receiver, url string, list []policy.Notice) ([]message, err
 		}
 		lines = append(lines, sign+" "+slackText(v.Text, 250))
 	}
-	if more := len(all) - mostLines; more > 0 {
+	if more := len(all) - maxSlackLines; more > 0 {
 		lines = append(lines, fmt.Sprintf("and %d more", more))
 	}
-	m, err := newMessage(idOf(r.Name, list), url, map[string]any{
+	m, err := newMessage(messageID(r.Name, list), url, map[string]any{
 		"text": slackText(summary(list), 300),
 		// Without verbatim, Slack turns a plain @channel or @name in a block into a mention.
 		"blocks": []any{map[string]any{"type": "section", "text": map[string]any{"type": "mrkdwn", "verbatim": true, "text": strings.Join(lines, "\n")}}},
@@ -137,7 +139,7 @@ func slackText(text string, n int) string {
 var slackMarkup = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 
 // truncate cuts s after n bytes, keeping it valid UTF-8, and then adds an ellipsis.
-func short(s string, n int) string {
+func truncate(s string, n int) string {
 	if len(s) <= n {
 		return s
 	}

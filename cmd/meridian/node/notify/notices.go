@@ -21,17 +21,17 @@ type condition struct {
 	severity          string
 	regions, services []string
 	text              string // details for the standard "is down" message
-	whole, over       string // if set, they replace the standard messages
+	downText, upText  string // if set, they replace the standard messages
 	event             string // the event type for downText; default "pool"
 }
 
 // conditions holds the condition of every monitored object, by notice key.
-type picture map[string]condition
+type conditions map[string]condition
 
 // evaluate returns the conditions of a state's endpoints, pools, regions, services, database primaries and signed
 // zones.
-func look(s *policy.State) picture {
-	p := picture{}
+func evaluate(s *policy.State) conditions {
+	conds := conditions{}
 	services := map[string][]string{} // by pool
 	for id, o := range s.Services.Refs {
 		for pool := range s.PoolsOf(&o.Spec) {
@@ -78,7 +78,7 @@ func look(s *policy.State) picture {
 				}
 				r := inRegion[region]
 				r.all++
-				if isDown && !standby(s, pool, e, h) {
+				if isDown && !isHealthyStandby(s, pool, e, h) {
 					if r.down++; isDrained {
 						r.drained++
 					}
@@ -95,10 +95,10 @@ func look(s *policy.State) picture {
 				down++
 				since = max(since, h.Since)
 				if v, ok := s.Telling(pool, e, nil); ok {
-					c.text = seen(v)
+					c.text = describeDownVotes(v)
 				}
 			}
-			p[policy.EndpointID(pool.Name, e.Name)] = c
+			conds[policy.EndpointID(pool.Name, e.Name)] = c
 		}
 		if total == 0 {
 			continue
@@ -107,10 +107,10 @@ func look(s *policy.State) picture {
 			down: down > 0 && total-down < pool.MinAvailable.Of(total), since: since, severity: policy.Critical, regions: regions, services: services[pool.Name],
 			text: fmt.Sprintf("%d of its %d endpoints are down", down, total),
 		}
-		if c.down && (drained == down || switching(s, pool.Name)) {
-			c.planned()
+		if c.down && (drained == down || inSwitchover(s, pool.Name)) {
+			c.markPlanned()
 		}
-		p["pool/"+pool.Name], unplanned[pool.Name] = c, c.down && c.severity == policy.Critical
+		conds["pool/"+pool.Name], unplanned[pool.Name] = c, c.down && c.severity == policy.Critical
 	}
 	domains := health.Domains(s, nil)
 	for name, r := range inRegion {
@@ -121,17 +121,17 @@ func look(s *policy.State) picture {
 			c.text = why
 		}
 		if c.down && r.drained == r.down {
-			c.planned()
+			c.markPlanned()
 		}
-		p["region/"+name] = c
+		conds["region/"+name] = c
 	}
-	primaries(s, services, p)
-	signings(s, p)
+	addPrimaries(s, services, conds)
+	addSignings(s, conds)
 	for _, o := range s.Services.All {
 		c := condition{down: true, severity: policy.Critical, services: []string{o.Spec.ID()}, text: "all of its pools are down"}
 		known, urgent := false, false
 		for pool := range s.PoolsOf(&o.Spec) {
-			one, ok := p["pool/"+pool]
+			one, ok := conds["pool/"+pool]
 			known, urgent = known || ok, urgent || unplanned[pool]
 			c.down = c.down && one.down
 			c.since = max(c.since, one.since)
@@ -142,18 +142,18 @@ func look(s *policy.State) picture {
 			}
 		}
 		if c.down && !urgent {
-			c.planned()
+			c.markPlanned()
 		}
 		if known {
-			p["service/"+o.Spec.ID()] = c
+			conds["service/"+o.Spec.ID()] = c
 		}
 	}
-	outages(s, p)
-	return p
+	addOutages(s, conds)
+	return conds
 }
 
 // describeDownVotes returns how many vantages voted a check down, with one of their errors.
-func seen(v policy.Verdict) string {
+func describeDownVotes(v policy.Verdict) string {
 	agreed, saw := 0, ""
 	for _, b := range v.Ballots {
 		if b.Absent == "" && b.Status == policy.Down {
@@ -171,8 +171,8 @@ func seen(v policy.Verdict) string {
 }
 
 // firing returns a notice for each condition that is down, sorted by key.
-func (p picture) firing(s *policy.State) (list []policy.Notice) {
-	for key, c := range p {
+func (conds conditions) firing(s *policy.State) (list []policy.Notice) {
+	for key, c := range conds {
 		if c.down {
 			list = append(list, c.notice(s, key))
 		}
@@ -190,18 +190,18 @@ func (c condition) notice(s *policy.State, key string) policy.Notice {
 		n.What, n.Firing, n.Resolves = "up", false, true
 		n.Text = fmt.Sprintf("%s %s is up again", event, name)
 	}
-	if c.whole != "" {
-		n.Event, n.Text = cmp.Or(c.event, "pool"), c.whole
+	if c.downText != "" {
+		n.Event, n.Text = cmp.Or(c.event, "pool"), c.downText
 		if !c.down {
-			n.Text = c.over
+			n.Text = c.upText
 		}
 	}
-	return finish(s, n, c.since)
+	return stampNotice(s, n, c.since)
 }
 
 // stampNotice sets a notice's time, index and ID. A zero at means the state's clock. The ID depends only on the
 // cluster, the event and its time, so it is the same on every node.
-func finish(s *policy.State, n policy.Notice, at int64) policy.Notice {
+func stampNotice(s *policy.State, n policy.Notice, at int64) policy.Notice {
 	if at == 0 {
 		at = s.Clock
 	}
@@ -212,7 +212,7 @@ func finish(s *policy.State, n policy.Notice, at int64) policy.Notice {
 }
 
 // describeRejection returns the message of a change that was rejected as unsafe, with its first reason.
-func refusal(s *policy.State, e *policy.Error) string {
+func describeRejection(s *policy.State, e *policy.Error) string {
 	text := wording.Named(s, e.Message)
 	if len(e.Problems) > 0 {
 		text += ": " + wording.Named(s, e.Problems[0].Message)
@@ -221,27 +221,27 @@ func refusal(s *policy.State, e *policy.Error) string {
 }
 
 // diffNotices returns the notices for the differences between two consecutive states and their conditions.
-func differences(old, next *policy.State, was, is picture) (list []policy.Notice) {
-	for key, c := range is {
-		before, ok := was[key]
+func diffNotices(old, next *policy.State, oldConds, nextConds conditions) (list []policy.Notice) {
+	for key, c := range nextConds {
+		before, ok := oldConds[key]
 		switch {
 		case c.down && before.down && c.severity == policy.Critical && before.severity != policy.Critical:
 			c.since = 0 // a new notice ID, because it is no longer planned
 			list = append(list, c.notice(next, key))
 		case before.down && c.severity != before.severity: // the recovery must reach the receivers that got the problem
 			if c.severity = before.severity; c.down {
-				is[key] = c
+				nextConds[key] = c
 			}
 		}
 		if c.down != before.down && (ok || c.down) {
 			list = append(list, c.notice(next, key))
 		}
 	}
-	for key, before := range was {
-		if _, ok := is[key]; !ok && before.down { // no longer monitored
+	for key, before := range oldConds {
+		if _, ok := nextConds[key]; !ok && before.down { // no longer monitored
 			before.down, before.since = false, 0
 			n := before.notice(next, key)
-			if event, name, _ := strings.Cut(key, "/"); before.whole == "" || event == "service" {
+			if event, name, _ := strings.Cut(key, "/"); before.downText == "" || event == "service" {
 				n.Text = fmt.Sprintf("%s %s is no longer monitored", event, name)
 			}
 			list = append(list, n)
@@ -249,7 +249,7 @@ func differences(old, next *policy.State, was, is picture) (list []policy.Notice
 	}
 	slices.SortFunc(list, func(a, b policy.Notice) int { return strings.Compare(a.Key, b.Key) })
 	add := func(event, what, key, severity, text string, at int64) {
-		list = append(list, finish(next, policy.Notice{Event: event, What: what, Severity: severity, Key: key, Text: text}, at))
+		list = append(list, stampNotice(next, policy.Notice{Event: event, What: what, Severity: severity, Key: key, Text: text}, at))
 	}
 	for id, c := range next.Controls.All {
 		before, ok := old.Controls.Get(id)
@@ -282,7 +282,7 @@ func differences(old, next *policy.State, was, is picture) (list []policy.Notice
 	}
 	next.RequestLog.From(fmt.Sprintf("%016x", old.Index+1), func(_ string, request string) bool {
 		if o, ok := next.Requests.Get(request); ok && o.Refused != nil && o.Refused.Kind == policy.Unsafe {
-			add("safety", "refused", fmt.Sprintf("refusal/%d", o.Index), policy.Warning, refusal(next, o.Refused), int64(o.Index))
+			add("safety", "refused", fmt.Sprintf("refusal/%d", o.Index), policy.Warning, describeRejection(next, o.Refused), int64(o.Index))
 			list[len(list)-1].At = time.Unix(0, next.Clock).UTC()
 		}
 		return true
@@ -324,7 +324,7 @@ func differences(old, next *policy.State, was, is picture) (list []policy.Notice
 	for id, m := range old.Members.All {
 		if !next.Members.Has(id) {
 			n := policy.Notice{Event: "member", What: "removed", Resolves: true, Severity: policy.Critical, Key: "member/" + m.Node, Text: m.Node + " was removed"}
-			list = append(list, finish(next, n, 0))
+			list = append(list, stampNotice(next, n, 0))
 		}
 	}
 	return list

@@ -13,7 +13,7 @@ func TestNoticesNameTokens(t *testing.T) {
 	next := old.Clone()
 	next.Controls.Set("c1", policy.Control{Target: "region/eu", Action: policy.Drain, Actor: "3fa9c1", Reason: "work goes on"})
 	next.Drills.Set("d2", policy.Drill{Plan: policy.DrillPlan{Name: "weekly"}, Phase: policy.DrillAborted, Code: "operator", Problem: "aborted by 3fa9c1: enough"})
-	got := differences(old, next, nil, nil)
+	got := diffNotices(old, next, nil, nil)
 	if len(got) != 2 || got[0].Text != "deploy drained region/eu: work goes on" ||
 		got[1].Text != "drill d2 (weekly) was aborted (operator): aborted by deploy: enough" {
 		t.Errorf("%+v", got)
@@ -26,7 +26,7 @@ func TestMissedRecoveryTargetWarns(t *testing.T) {
 	reported := func(took time.Duration) []policy.Notice {
 		next, met := old.Clone(), took <= 30*time.Second
 		next.Reports.Set("d2", policy.EvacuationReport{Drill: "d2", Plan: "weekly", RTO: policy.Duration(30 * time.Second), Reached: policy.Duration(took), Met: &met})
-		return differences(old, next, nil, nil)
+		return diffNotices(old, next, nil, nil)
 	}
 	if got := reported(29 * time.Second); len(got) != 0 {
 		t.Errorf("a target that was met: %+v", got)

@@ -39,58 +39,58 @@ type Notifier struct {
 	notices    []policy.Notice // oldest first
 	first      int             // sequence number of notices[0]
 	more       chan struct{}   // closed when notices are added
-	pic        picture         // of the newest state; nil while there is no receiver
-	picOf      *policy.State
+	conds      conditions      // of the newest state; nil while there is no receiver
+	condsState *policy.State
 	lost       map[string]policy.Notice // unreachable members, by key
 	deliveries []policy.Delivery        // newest last
-	told       map[string]uint64        // by receiver: the last index delivered, to be replicated
+	delivered  map[string]uint64        // by receiver: the last index delivered, to be replicated
 	receivers  map[string]policy.ReceiverStatus
 }
 
 // New returns a Notifier without notices.
 func New(cfg Config) *Notifier {
-	return &Notifier{cfg: cfg, more: make(chan struct{}), lost: map[string]policy.Notice{}, told: map[string]uint64{}, receivers: map[string]policy.ReceiverStatus{}}
+	return &Notifier{cfg: cfg, more: make(chan struct{}), lost: map[string]policy.Notice{}, delivered: map[string]uint64{}, receivers: map[string]policy.ReceiverStatus{}}
 }
 
 // Saw derives the notices for the change from old to next. It must be called for each state in order.
 func (n *Notifier) Saw(old, next *policy.State) {
 	if next.Receivers.Len() == 0 {
 		n.mu.Lock()
-		n.pic, n.picOf = nil, nil
+		n.conds, n.condsState = nil, nil
 		n.mu.Unlock()
 		return
 	}
 	n.mu.Lock()
-	was := n.pic
+	oldConds := n.conds
 	n.mu.Unlock()
-	if was == nil && old.Receivers.Len() == 0 { // there was no receiver before, or this node has just started
+	if oldConds == nil && old.Receivers.Len() == 0 { // there was no receiver before, or this node has just started
 		n.mu.Lock()
-		n.pic, n.picOf = look(next), next
+		n.conds, n.condsState = evaluate(next), next
 		n.mu.Unlock()
 		return
 	}
-	if was == nil {
-		was = look(old)
+	if oldConds == nil {
+		oldConds = evaluate(old)
 	}
-	is := was.withSignings(old, next)
-	if old.Verdicts.Sum() != next.Verdicts.Sum() || old.ConfigRevision != next.ConfigRevision || n.picOf == nil || was.outdated(old, next) {
-		is = look(next)
+	nextConds := oldConds.withSignings(old, next)
+	if old.Verdicts.Sum() != next.Verdicts.Sum() || old.ConfigRevision != next.ConfigRevision || n.condsState == nil || oldConds.outdated(old, next) {
+		nextConds = evaluate(next)
 	}
-	list := differences(old, next, was, is)
+	list := diffNotices(old, next, oldConds, nextConds)
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.pic, n.picOf = is, next
-	n.append(list) // under the same lock, so conditions and notices stay consistent
+	n.conds, n.condsState = nextConds, next
+	n.appendLocked(list) // under the same lock, so conditions and notices stay consistent
 }
 
 func (n *Notifier) add(v policy.Notice) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.append([]policy.Notice{v})
+	n.appendLocked([]policy.Notice{v})
 }
 
 // appendLocked adds notices, drops the oldest if there are too many, and wakes the workers. The lock must be held.
-func (n *Notifier) append(list []policy.Notice) {
+func (n *Notifier) appendLocked(list []policy.Notice) {
 	if len(list) == 0 {
 		return
 	}
@@ -121,7 +121,7 @@ func (n *Notifier) Lost(node string, lost, leads bool, silent time.Duration, spa
 	if !lost {
 		v.What, v.Firing, v.Resolves, v.Text = "back", false, true, node+" is responding again"
 	}
-	v = finish(s, v, 0)
+	v = stampNotice(s, v, 0)
 	n.mu.Lock()
 	if lost {
 		n.lost[key] = v
@@ -140,13 +140,13 @@ func (n *Notifier) Leads(before string, term uint64) {
 	if s.Receivers.Len() == 0 || before == "" || before == n.cfg.Node {
 		return
 	}
-	n.add(finish(s, policy.Notice{Event: "leader", What: "changed", Severity: policy.Warning, Key: "leader",
+	n.add(stampNotice(s, policy.Notice{Event: "leader", What: "changed", Severity: policy.Warning, Key: "leader",
 		Text: fmt.Sprintf("%s is the new leader (term %d), replacing %s", n.cfg.Node, term, before)}, 0))
 }
 
 // noticesSince returns the notices from sequence number seq on, the next sequence number, how many notices since seq
 // were dropped, and a channel that is closed when more are added.
-func (n *Notifier) since(seq int) (list []policy.Notice, next, forgotten int, more <-chan struct{}) {
+func (n *Notifier) noticesSince(seq int) (list []policy.Notice, next, forgotten int, more <-chan struct{}) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	forgotten = max(0, n.first-seq)
@@ -155,7 +155,7 @@ func (n *Notifier) since(seq int) (list []policy.Notice, next, forgotten int, mo
 }
 
 // seqAfterIndex returns the sequence number of the first notice whose Raft index is above index.
-func (n *Notifier) after(index uint64) int {
+func (n *Notifier) seqAfterIndex(index uint64) int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for i := range n.notices {
@@ -169,7 +169,7 @@ func (n *Notifier) after(index uint64) int {
 // firing returns a notice for every current problem. known is false if this node has not evaluated a state yet.
 func (n *Notifier) firing() (list []policy.Notice, known bool) {
 	n.mu.Lock()
-	pic, of := n.pic, n.picOf
+	pic, of := n.conds, n.condsState
 	for _, v := range n.lost {
 		list = append(list, v)
 	}
@@ -181,15 +181,15 @@ func (n *Notifier) firing() (list []policy.Notice, known bool) {
 }
 
 // markDelivered records that a receiver has been sent the notices up to index.
-func (n *Notifier) upto(receiver string, index uint64) {
+func (n *Notifier) markDelivered(receiver string, index uint64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.told[receiver] = max(n.told[receiver], index)
+	n.delivered[receiver] = max(n.delivered[receiver], index)
 }
 
 // recordDelivery updates a receiver's status and the delivery log, where it replaces any earlier entry for the same
 // message.
-func (n *Notifier) record(d policy.Delivery) {
+func (n *Notifier) recordDelivery(d policy.Delivery) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	st := n.receivers[d.Receiver]

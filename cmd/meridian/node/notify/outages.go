@@ -14,26 +14,26 @@ import (
 
 // addOutages adds conditions for services without a working endpoint, and for controls that withhold a working one from
 // them.
-func outages(s *policy.State, p picture) {
+func addOutages(s *policy.State, conds conditions) {
 	for _, o := range safety.Outages(s, nil) {
 		if o.Pool != "" { // see addPrimaries
 			continue
 		}
-		service := p["service/"+o.Service]
+		service := conds["service/"+o.Service]
 		if !o.GaveWay && (!service.down || service.severity != policy.Critical) {
 			service.down, service.severity, service.since = true, policy.Critical, 0
-			service.whole, service.over, service.event = o.Summary(), "service "+o.Service+" is up again", "service"
-			p["service/"+o.Service] = service
+			service.downText, service.upText, service.event = o.Summary(), "service "+o.Service+" is up again", "service"
+			conds["service/"+o.Service] = service
 		}
 		for _, control := range o.Holding {
 			key, severity, text := "stranded/"+control.ID, policy.Critical, o.Summary()+"; "+safety.Remedy(control)
 			if o.GaveWay {
 				key, severity, text = "gave-way/"+control.ID, policy.Warning, o.String()
 			}
-			c, ok := p[key]
+			c, ok := conds[key]
 			if !ok {
-				c = condition{event: "service", down: true, severity: severity, whole: text,
-					over: fmt.Sprintf("the %s of %s no longer covers the last working endpoints of a service", control.Action, control.Target)}
+				c = condition{event: "service", down: true, severity: severity, downText: text,
+					upText: fmt.Sprintf("the %s of %s no longer covers the last working endpoints of a service", control.Action, control.Target)}
 			}
 			c.services = append(c.services, o.Service)
 			for _, region := range service.regions {
@@ -41,7 +41,7 @@ func outages(s *policy.State, p picture) {
 					c.regions = append(c.regions, region)
 				}
 			}
-			p[key] = c
+			conds[key] = c
 		}
 	}
 }
@@ -83,7 +83,7 @@ func leaderlessFailures(old, next *policy.State) (list []policy.Notice) {
 		}
 		n.Text = fmt.Sprintf("%s was found down at %s, while the cluster had no leader, and is up now; see meridian drill report %s",
 			what, time.Unix(0, v.At.Decided).UTC().Format(time.RFC3339), id)
-		list = append(list, finish(next, n, v.At.Decided))
+		list = append(list, stampNotice(next, n, v.At.Decided))
 	}
 	return list
 }

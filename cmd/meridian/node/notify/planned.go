@@ -9,21 +9,21 @@ import (
 )
 
 // markPlanned lowers a failure to a warning, so that it pages nobody, because it follows from a drain.
-func (c *condition) planned() {
+func (c *condition) markPlanned() {
 	c.severity = policy.Warning
 	c.text += " (expected during a drain)"
 }
 
 // inSwitchover reports whether a pool may be without a primary because its primary was drained.
-func switching(s *policy.State, pool string) bool {
+func inSwitchover(s *policy.State, pool string) bool {
 	h, drained := s.Handovers.Get(pool)
-	is, _ := s.Primaries.Get(pool)
-	return drained && (h.Phase == policy.HandoverSwitching || h.Phase == policy.HandoverWaiting && h.Problem == "" && s.Clock-is.Lost < int64(safety.PrimaryGrace))
+	primary, _ := s.Primaries.Get(pool)
+	return drained && (h.Phase == policy.HandoverSwitching || h.Phase == policy.HandoverWaiting && h.Problem == "" && s.Clock-primary.Lost < int64(safety.PrimaryGrace))
 }
 
 // isHealthyStandby reports whether an endpoint is a working replica, and down only because its monitors want the
 // primary.
-func standby(s *policy.State, pool *policy.Pool, e *policy.Endpoint, h policy.Health) bool {
+func isHealthyStandby(s *policy.State, pool *policy.Pool, e *policy.Endpoint, h policy.Health) bool {
 	names, _ := pool.SetOf(e).Names()
 	return !slices.ContainsFunc(names, func(name string) bool {
 		id := policy.CheckID(pool, e, name)
@@ -38,17 +38,17 @@ func standby(s *policy.State, pool *policy.Pool, e *policy.Endpoint, h policy.He
 
 // outdated reports whether the conditions of old may be wrong for next, although verdicts and configuration are the
 // same.
-func (p picture) outdated(old, next *policy.State) bool {
+func (conds conditions) outdated(old, next *policy.State) bool {
 	if old.Primaries.Sum() != next.Primaries.Sum() || old.Handovers.Sum() != next.Handovers.Sum() {
 		return true
 	}
 	for pool := range next.Handovers.Refs {
-		if switching(old, pool) != switching(next, pool) {
+		if inSwitchover(old, pool) != inSwitchover(next, pool) {
 			return true
 		}
 	}
 	if old.Controls.Sum() != next.Controls.Sum() {
-		for _, c := range p {
+		for _, c := range conds {
 			if c.down { // controls matter only then
 				return true
 			}

@@ -11,13 +11,13 @@ import (
 )
 
 // scenario feeds states to a notifier. It has a service in the regions us and eu.
-type story struct {
+type scenario struct {
 	*testing.T
 	n     *Notifier
 	state *policy.State
 }
 
-func newStory(t *testing.T) *story {
+func newScenario(t *testing.T) *scenario {
 	s := policy.NewState()
 	s.Receivers.Set("r", policy.Object[policy.Receiver]{})
 	s.Monitors.Set("m", policy.Object[policy.Monitor]{Spec: policy.Monitor{Name: "m", TCP: &policy.TCPCheck{Port: 80}}})
@@ -30,20 +30,20 @@ func newStory(t *testing.T) *story {
 	s.Services.Set(svc.ID(), policy.Object[policy.Service]{Spec: svc})
 	n := New(Config{})
 	n.Saw(policy.NewState(), s)
-	return &story{t, n, s}
+	return &scenario{t, n, s}
 }
 
 // step changes the state, and checks the keys of the critical notices. It returns the text of all notices.
-func (s *story) then(edit func(*policy.State), critical ...string) string {
+func (s *scenario) step(edit func(*policy.State), critical ...string) string {
 	s.Helper()
 	next := s.state.Clone()
 	next.Index++
 	next.Clock += int64(time.Second)
 	edit(next)
-	_, seq, _, _ := s.n.since(0)
+	_, seq, _, _ := s.n.noticesSince(0)
 	s.n.Saw(s.state, next)
 	s.state = next
-	list, _, _, _ := s.n.since(seq)
+	list, _, _, _ := s.n.noticesSince(seq)
 	var got, texts []string
 	for _, v := range list {
 		if texts = append(texts, v.Text); v.Severity == policy.Critical {
@@ -57,7 +57,7 @@ func (s *story) then(edit func(*policy.State), critical ...string) string {
 }
 
 // setVerdict returns an edit that gives a pool's only check a verdict.
-func becomes(pool string, status policy.Status) func(*policy.State) {
+func setVerdict(pool string, status policy.Status) func(*policy.State) {
 	return func(s *policy.State) {
 		s.Verdicts.Set(pool+"/a@m", policy.Verdict{Check: pool + "/a@m", Status: status, Since: s.Clock})
 	}
@@ -70,48 +70,48 @@ func drainUS(s *policy.State) {
 func liftUS(s *policy.State) { s.Controls.Delete("c1") }
 
 func TestDrainedHealthyRegionPages(t *testing.T) {
-	s := newStory(t)
-	s.then(drainUS)
-	text := s.then(becomes("eu", policy.Down), "pool/eu down", "region/eu down", "service/www.example.com down", "stranded/c1 down")
+	s := newScenario(t)
+	s.step(drainUS)
+	text := s.step(setVerdict("eu", policy.Down), "pool/eu down", "region/eu down", "service/www.example.com down", "stranded/c1 down")
 	if !strings.Contains(text, "region/us has healthy endpoints but is drained (to use them: meridian undrain region/us)") {
 		t.Error(text)
 	}
-	s.then(liftUS, "service/www.example.com up", "stranded/c1 up")
-	s.then(drainUS, "service/www.example.com down", "stranded/c1 down")
+	s.step(liftUS, "service/www.example.com up", "stranded/c1 up")
+	s.step(drainUS, "service/www.example.com down", "stranded/c1 down")
 }
 
 func TestDrainedRegionPagesOnlyOnceLifted(t *testing.T) {
-	s := newStory(t)
-	s.then(drainUS)
-	s.then(becomes("us", policy.Down))
-	s.then(becomes("us", policy.Up))
-	s.then(becomes("us", policy.Down))
-	s.then(liftUS, "pool/us down", "region/us down")
-	s.then(drainUS)
-	s.then(becomes("us", policy.Up), "pool/us up", "region/us up")
+	s := newScenario(t)
+	s.step(drainUS)
+	s.step(setVerdict("us", policy.Down))
+	s.step(setVerdict("us", policy.Up))
+	s.step(setVerdict("us", policy.Down))
+	s.step(liftUS, "pool/us down", "region/us down")
+	s.step(drainUS)
+	s.step(setVerdict("us", policy.Up), "pool/us up", "region/us up")
 }
 
 func TestSwitchoverPagesOnlyIfItLasts(t *testing.T) {
-	s := newStory(t)
-	s.then(func(s *policy.State) {
+	s := newScenario(t)
+	s.step(func(s *policy.State) {
 		s.Primaries.Set("us", policy.Primary{Endpoint: "a", Lost: s.Clock})
 		s.Handovers.Set("us", policy.Handover{From: "a", Phase: policy.HandoverWaiting})
 	})
-	s.then(func(s *policy.State) { s.Clock += int64(30 * time.Second) }, "primary/us down")
+	s.step(func(s *policy.State) { s.Clock += int64(30 * time.Second) }, "primary/us down")
 }
 
 func TestLoweredTTLIsNoLiftedDrain(t *testing.T) {
-	s := newStory(t)
-	s.then(func(s *policy.State) {
+	s := newScenario(t)
+	s.step(func(s *policy.State) {
 		s.Controls.Set("c0", policy.Control{ID: "c0", Target: "region/us", Action: policy.Drain, Phase: policy.Near, Drill: "d1"})
 	})
-	if text := s.then(func(s *policy.State) { s.Controls.Delete("c0"); drainUS(s) }); strings.Contains(text, "lifted") {
+	if text := s.step(func(s *policy.State) { s.Controls.Delete("c0"); drainUS(s) }); strings.Contains(text, "lifted") {
 		t.Error(text)
 	}
 }
 
 func TestFailureWithoutLeaderIsNotified(t *testing.T) {
-	text := newStory(t).then(func(s *policy.State) {
+	text := newScenario(t).step(func(s *policy.State) {
 		s.Reports.Set("f9", policy.EvacuationReport{ID: "f9", Code: drill.CodeNoLeader, Targets: []string{"endpoint/us/a"}})
 	}, "report/f9 was-down")
 	if !strings.Contains(text, "region us") || !strings.Contains(text, "drill report f9") {

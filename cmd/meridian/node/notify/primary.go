@@ -7,19 +7,19 @@ import (
 )
 
 // addPrimaries adds conditions for pools with no primary or several, and for drained primaries without a successor.
-func primaries(s *policy.State, services map[string][]string, p picture) {
-	for name, is := range s.Primaries.All {
+func addPrimaries(s *policy.State, services map[string][]string, conds conditions) {
+	for name, primary := range s.Primaries.All {
 		h, drained := s.Handovers.Get(name)
-		add := func(key string, down bool, since int64, severity, whole, over string) {
-			p[key+"/"+name] = condition{down: down, since: since, severity: severity, services: services[name], whole: whole, over: over}
+		add := func(key string, down bool, since int64, severity, downText, upText string) {
+			conds[key+"/"+name] = condition{down: down, since: since, severity: severity, services: services[name], downText: downText, upText: upText}
 		}
-		now := fmt.Sprintf("pool %s: %s is the primary", name, is.Endpoint)
-		if is.Endpoint != "" || is.Before != "" { // else it never had one
-			add("primary", is.Lost != 0 && !switching(s, name), max(is.Lost, is.Since), policy.Critical,
-				fmt.Sprintf("pool %s: %s", name, is.Vacancy()), now)
+		now := fmt.Sprintf("pool %s: %s is the primary", name, primary.Endpoint)
+		if primary.Endpoint != "" || primary.Before != "" { // else it never had one
+			add("primary", primary.Lost != 0 && !inSwitchover(s, name), max(primary.Lost, primary.Since), policy.Critical,
+				fmt.Sprintf("pool %s: %s", name, primary.Vacancy()), now)
 		}
-		add("primaries", is.Alarmed, is.Contested, policy.Critical,
-			fmt.Sprintf("pool %s: %s. %s", name, is.Contest(), is.Advice()), now+", and no other server claims to be")
+		add("primaries", primary.Alarmed, primary.Contested, policy.Critical,
+			fmt.Sprintf("pool %s: %s. %s", name, primary.Contest(), primary.Advice()), now+", and no other server claims to be")
 		problem := "no other server has been promoted"
 		if h.Problem != "" {
 			problem = h.Problem

@@ -12,7 +12,7 @@ import (
 
 func TestOversizedReplyFailsOneAttempt(t *testing.T) {
 	receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("X-Long", strings.Repeat("x", 2*maxReply))
+		w.Header().Set("X-Long", strings.Repeat("x", 2*maxReplyBytes))
 	}))
 	defer receiver.Close()
 	failures := 0

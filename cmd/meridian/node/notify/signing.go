@@ -8,42 +8,42 @@ import (
 )
 
 // addSignings adds conditions for the signed zones that need an operator.
-func signings(s *policy.State, p picture) {
+func addSignings(s *policy.State, conds conditions) {
 	for _, signing := range s.AllSignings {
-		p.setSigning(signing.Zone, signing)
+		conds.setSigning(signing.Zone, signing)
 	}
 }
 
 // withSignings returns the conditions updated for the zones whose signing changed between two states. It does not
 // modify c.
-func (p picture) withSignings(old, next *policy.State) picture {
+func (c conditions) withSignings(old, next *policy.State) conditions {
 	keys := next.SigningsTouched(old)
 	if len(keys) > 0 {
-		p = maps.Clone(p)
+		c = maps.Clone(c)
 	}
 	for _, key := range keys {
-		p.setSigning(policy.NameOfKey(key), next.SigningOf(key))
+		c.setSigning(policy.NameOfKey(key), next.SigningOf(key))
 	}
-	return p
+	return c
 }
 
 // setSigning updates a zone's DNSSEC condition. A failing zone has a separate key, so that it pages even if a routine
 // action is already open.
-func (p picture) setSigning(zone policy.Name, s *policy.Signing) {
+func (conds conditions) setSigning(zone policy.Name, s *policy.Signing) {
 	routine, failing := "dnssec/"+zone.String(), "dnssec-bogus/"+zone.String()
-	delete(p, routine)
-	delete(p, failing)
+	delete(conds, routine)
+	delete(conds, failing)
 	status := rollover.Describe(s)
 	if status.Action == "" {
 		return
 	}
 	prefix := "zone " + zone.String() + ": "
-	c := condition{event: policy.EventDNSSEC, down: true, since: max(s.Wait.Began, s.Parent.Since), whole: prefix + status.Action}
+	c := condition{event: policy.EventDNSSEC, down: true, since: max(s.Wait.Began, s.Parent.Since), downText: prefix + status.Action}
 	if status.DSWithoutKey {
-		c.severity, c.over = policy.Critical, prefix+"the parent's DS records no longer break validation"
-		p[failing] = c
+		c.severity, c.upText = policy.Critical, prefix+"the parent's DS records no longer break validation"
+		conds[failing] = c
 	} else {
-		c.severity, c.over = policy.Warning, prefix+"no longer waiting for you to "+status.Action
-		p[routine] = c
+		c.severity, c.upText = policy.Warning, prefix+"no longer waiting for you to "+status.Action
+		conds[routine] = c
 	}
 }

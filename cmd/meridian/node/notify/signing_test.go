@@ -12,7 +12,7 @@ import (
 func TestSigningNotices(t *testing.T) {
 	zone := policy.MustName("example.com")
 	key := policy.ZoneKey{DNSKEY: []byte{1, 1, 3, 13, 1}, Role: policy.KeyCombined, Published: true, SignsKeys: true, Offered: true}
-	old, was := policy.NewState(), picture{}
+	old, was := policy.NewState(), conditions{}
 	for i, c := range []struct {
 		ds   [][]byte
 		want []string
@@ -27,7 +27,7 @@ func TestSigningNotices(t *testing.T) {
 		next.Signings.Set(zone.Key(), policy.Signing{Zone: zone, Keys: []policy.ZoneKey{key}, Parent: parent})
 		is := was.withSignings(old, next)
 		var got []string
-		for _, n := range differences(old, next, was, is) {
+		for _, n := range diffNotices(old, next, was, is) {
 			got = append(got, fmt.Sprintf("%s %s %s", n.Event, n.Severity, n.What))
 		}
 		if !slices.Equal(got, c.want) {

@@ -12,10 +12,10 @@ import (
 
 func TestBlockedSerialIsTransferredOnce(t *testing.T) {
 	t.Parallel()
-	plain, signed, r := startPrimary(t, peertest.Knot, nil, zoneText(10, 1)), peertest.NewNameserver(t, peertest.Knot), newRig(t)
+	plain, signed, r := startPrimary(t, peertest.Knot, nil, zoneText(10, 1)), peertest.NewNameserver(t, peertest.Knot), newFixture(t)
 	signed.Start(peertest.Zone{Name: apex, Text: zoneText(20, 1), Signed: true})
 	r.configure(policy.SecondaryZone{Primaries: []string{plain.Addr}}, "")
-	r.do(change.PutConfig{Merge: true, Config: policy.Config{
+	r.applyAndAwait(change.PutConfig{Merge: true, Config: policy.Config{
 		Regions:  []policy.Region{{Name: "eu"}},
 		Pools:    []policy.Pool{{Name: "web", Region: "eu", Endpoints: []policy.Endpoint{{Name: "a", Address: netip.MustParseAddr("192.0.2.1")}}}},
 		Services: []policy.Service{{Name: policy.MustName("www." + apex), Steer: policy.Steering{Pool: "web"}}},
@@ -32,5 +32,5 @@ func TestBlockedSerialIsTransferredOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.await("the zone is served", func(f policy.Fetched) bool { return f.Problem == "" })
-	r.matches(signed)
+	r.wantSameZone(signed)
 }

@@ -63,9 +63,9 @@ func TestEndlessTransfersDoNotStarveAValidOne(t *testing.T) {
 	go server.ActivateAndServe()
 	t.Cleanup(func() { listener.Close() })
 
-	r := newRig(t, func(f *Fetcher) { f.Memory = 256 << 20 })
+	r := newFixture(t, func(f *Fetcher) { f.Memory = 256 << 20 })
 	var config policy.Config
-	for i := range laneTransfers + 2 {
+	for i := range maxLaneTransfers + 2 {
 		name := policy.MustName(fmt.Sprintf("endless%d.example", i))
 		config.SecondaryZones = append(config.SecondaryZones, policy.SecondaryZone{Name: name, Primaries: []string{listener.Addr().String()}})
 	}
@@ -83,7 +83,7 @@ func TestEndlessTransfersDoNotStarveAValidOne(t *testing.T) {
 	})
 }
 
-func TestSlowTransferYieldsToThoseThatWait(t *testing.T) {
+func TestSlowTransferYieldsToWaitingOnes(t *testing.T) {
 	for _, waiting := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			client, server := net.Pipe()

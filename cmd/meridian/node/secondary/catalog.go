@@ -15,7 +15,7 @@ import (
 
 // readCatalog returns the members of a catalog zone. A broken catalog must change nothing (RFC 9432 section 5.1).
 func readCatalog(z *policy.Zone) (map[policy.Name]change.CatalogMember, error) {
-	if version := property(z, "version", z.Name, policy.TypeTXT); len(version) != 1 || string(version[0]) != "\x012" {
+	if version := catalogProperty(z, "version", z.Name, policy.TypeTXT); len(version) != 1 || string(version[0]) != "\x012" {
 		return nil, errors.New(`this is not a version 2 catalog: it needs exactly one record version TXT "2"`)
 	}
 	members := map[policy.Name]change.CatalogMember{}
@@ -24,7 +24,7 @@ func readCatalog(z *policy.Zone) (map[policy.Name]change.CatalogMember, error) {
 			continue
 		}
 		m := change.CatalogMember{Zone: policy.DataName(set.Data[0]), ID: strings.TrimSuffix(name.String(), "."+name.Parent().String())}
-		moves := property(z, "coo", name, dns.TypePTR)
+		moves := catalogProperty(z, "coo", name, dns.TypePTR)
 		if len(set.Data) > 1 || len(moves) > 1 {
 			return nil, fmt.Errorf("the catalog is broken: %s has more than one PTR record", name)
 		}
@@ -42,7 +42,7 @@ func readCatalog(z *policy.Zone) (map[policy.Name]change.CatalogMember, error) {
 }
 
 // catalogProperty returns the record data of a type at label.of, or nil.
-func property(z *policy.Zone, label string, of policy.Name, typ uint16) [][]byte {
+func catalogProperty(z *policy.Zone, label string, of policy.Name, typ uint16) [][]byte {
 	name := policy.Name(append([]byte{byte(len(label))}, label...)) + of
 	if !name.Valid() {
 		return nil

@@ -54,7 +54,7 @@ func (f *Fetcher) dial(ctx context.Context, to netip.AddrPort, settings *policy.
 	}
 	c, err := dial(ctx, "tcp", to.String())
 	if err != nil {
-		return nil, steady(err)
+		return nil, normalizeNetError(err)
 	}
 	stop := context.AfterFunc(ctx, func() { c.Close() })
 	return &conn{stream: dns.Conn{Conn: c}, key: key, now: f.Now, close: func() { stop(); c.Close() }}, nil
@@ -88,7 +88,7 @@ func (f *Fetcher) tlsConfig(settings *policy.PrimaryTLS, addr netip.Addr) (*tls.
 
 // normalizeNetError drops the local port from a network error, so that a repeated failure has the same text and is
 // stored once.
-func steady(err error) error {
+func normalizeNetError(err error) error {
 	if e, ok := errors.AsType[net.Error](err); ok && e.Timeout() || errors.Is(err, net.ErrClosed) {
 		return errTimeout
 	}
@@ -111,7 +111,7 @@ func (c *conn) send(request *dns.Msg) error {
 	c.id = request.Id
 	packed, c.session = tsig.Sign(packed, c.key, c.now())
 	_, err = c.stream.Write(packed)
-	return steady(err)
+	return normalizeNetError(err)
 }
 
 // receive returns the answer records of the next response. Trust them only after session.Done.
@@ -120,7 +120,7 @@ func (c *conn) receive(within time.Duration) (records []zonefile.WireRecord, aut
 	_ = c.stream.SetDeadline(time.Now().Add(within)) // on a closed connection the read fails too
 	msg, err := c.stream.ReadMsgHeader(nil)
 	if err != nil {
-		return nil, false, steady(err)
+		return nil, false, normalizeNetError(err)
 	}
 	flags := binary.BigEndian.Uint16(msg[2:])
 	if binary.BigEndian.Uint16(msg) != c.id || flags&qr == 0 {
@@ -140,7 +140,7 @@ func (c *conn) receive(within time.Duration) (records []zonefile.WireRecord, aut
 }
 
 // querySerial returns the serial of the zone's SOA record at the primary.
-func (c *conn) serial(zone policy.Name) (uint32, error) {
+func (c *conn) querySerial(zone policy.Name) (uint32, error) {
 	if err := c.send(new(dns.Msg).SetQuestion(zone.FQDN(), dns.TypeSOA)); err != nil {
 		return 0, err
 	}

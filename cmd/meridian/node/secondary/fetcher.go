@@ -17,12 +17,12 @@ import (
 )
 
 const (
-	lookEvery  = 100 * time.Millisecond // also limits how often NOTIFY can refresh a zone
-	firstRetry = time.Second            // doubles up to the SOA's retry timer
-	longRetry  = 5 * time.Minute        // replaces that timer before the first transfer
+	scanInterval = 100 * time.Millisecond // also limits how often NOTIFY can refresh a zone
+	firstRetry   = time.Second            // doubles up to the SOA's retry timer
+	longRetry    = 5 * time.Minute        // replaces that timer before the first transfer
 
-	laneTransfers = 8    // BIND allows 10 by default
-	laneZones     = 1000 // zones that wait for one primary or for the log
+	maxLaneTransfers = 8    // BIND allows 10 by default
+	maxLaneZones     = 1000 // zones that wait for one primary or for the log
 )
 
 // Fetcher refreshes all secondary zones. Set its fields and call Run once.
@@ -39,17 +39,17 @@ type Fetcher struct {
 	Log     *slog.Logger
 	Memory  int64 // bytes that the process may use; 0: unknown
 
-	budget  *budget.Pool
-	writer  writer
-	silent  sync.Map // primary -> when it last timed out
-	running sync.WaitGroup
+	budget   *budget.Pool
+	batcher  stepBatcher
+	timedOut sync.Map // primary -> when it last timed out
+	running  sync.WaitGroup
 
-	mu      sync.Mutex
-	zones   map[string]*schedule // by Name.Key
-	lanes   map[string]*lane     // by first primary
-	looked  uint64               // the sum of State.Fetched at the last scan
-	causes  uint64               // a sum of the settings whose change may fix a failure
-	nextDue int64
+	mu          sync.Mutex
+	zones       map[string]*schedule // by Name.Key
+	lanes       map[string]*lane     // by first primary
+	fetchedSum  uint64               // the sum of State.Fetched at the last scan
+	settingsSum uint64               // a sum of the settings whose change may fix a failure
+	nextDue     int64
 }
 
 // schedule holds a zone's refresh timing, which only the leader knows. The zero value is due, so a new leader checks
@@ -70,17 +70,17 @@ type lane struct {
 
 // Run refreshes and expires zones until ctx ends.
 func (f *Fetcher) Run(ctx context.Context) {
-	f.zones, f.lanes, f.writer = map[string]*schedule{}, map[string]*lane{}, writer{f.Propose, make(chan queued)}
+	f.zones, f.lanes, f.batcher = map[string]*schedule{}, map[string]*lane{}, stepBatcher{f.Propose, make(chan queuedStep)}
 	f.budget = budget.New(f.Memory)
 	defer f.running.Wait()
-	f.running.Go(func() { f.writer.run(ctx) })
+	f.running.Go(func() { f.batcher.run(ctx) })
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(cadence.Next(lookEvery)):
+		case <-time.After(cadence.Next(scanInterval)):
 		}
-		for lapsed := range slices.Chunk(f.look(ctx), entryBytes/stepBytes) {
+		for lapsed := range slices.Chunk(f.scan(ctx), entryBytes/stepBytes) {
 			if f.Propose(ctx, change.RecordFetches{Fetches: lapsed}) != nil {
 				break // the next scan finds them again
 			}
@@ -89,16 +89,16 @@ func (f *Fetcher) Run(ctx context.Context) {
 }
 
 // scan starts the refreshes that are due, and returns a step for each zone whose expiry status has changed.
-func (f *Fetcher) look(ctx context.Context) (lapsed []change.Fetch) {
+func (f *Fetcher) scan(ctx context.Context) (lapsed []change.Fetch) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	notified, s, now := f.Inbox.Take(), f.State(), f.Clock()
-	causes := s.Services.Sum() + s.TSIGKeys.Sum() + s.Secrets.Sum() + uint64(s.Signings.Len())
-	if len(notified) == 0 && now < f.nextDue && s.Fetched.Sum() == f.looked && causes == f.causes {
+	settingsSum := s.Services.Sum() + s.TSIGKeys.Sum() + s.Secrets.Sum() + uint64(s.Signings.Len())
+	if len(notified) == 0 && now < f.nextDue && s.Fetched.Sum() == f.fetchedSum && settingsSum == f.settingsSum {
 		return nil
 	}
-	cured := causes != f.causes
-	f.looked, f.causes, f.nextDue = s.Fetched.Sum(), causes, now+int64(time.Hour)
+	settingsChanged := settingsSum != f.settingsSum
+	f.fetchedSum, f.settingsSum, f.nextDue = s.Fetched.Sum(), settingsSum, now+int64(time.Hour)
 	for key, z := range s.Fetched.Refs {
 		if f.zones[key] == nil {
 			f.zones[key] = new(schedule)
@@ -107,13 +107,13 @@ func (f *Fetcher) look(ctx context.Context) (lapsed []change.Fetch) {
 		if from, ok := notified[z.Zone]; ok {
 			plan.notifier = from
 		}
-		if plan.notifier.IsValid() || plan.asked != z.Asked || cured && z.Problem != "" {
+		if plan.notifier.IsValid() || plan.asked != z.Asked || settingsChanged && z.Problem != "" {
 			plan.due = 0
 		}
 		if plan.due > now {
 			f.nextDue = min(f.nextDue, plan.due)
 		} else if !plan.busy {
-			f.start(ctx, s, z, plan)
+			f.startRefresh(ctx, s, z, plan)
 		}
 		if z.Expired != s.Lapsed(z, now) {
 			lapsed, f.nextDue = append(lapsed, change.Fetch{Zone: z.Zone, Asked: z.Asked}), now
@@ -128,17 +128,17 @@ func (f *Fetcher) look(ctx context.Context) (lapsed []change.Fetch) {
 }
 
 // startRefresh starts a refresh in the background, unless its lane is full. The end of any refresh causes another scan.
-func (f *Fetcher) start(ctx context.Context, s *policy.State, z *policy.Fetched, plan *schedule) {
+func (f *Fetcher) startRefresh(ctx context.Context, s *policy.State, z *policy.Fetched, plan *schedule) {
 	source := s.SourceOf(z)
 	if source == nil {
 		return
 	}
 	l := f.lanes[source.Primaries[0]]
 	if l == nil {
-		l = &lane{transfers: make(chan struct{}, laneTransfers)}
+		l = &lane{transfers: make(chan struct{}, maxLaneTransfers)}
 		f.lanes[source.Primaries[0]] = l
 	}
-	if l.zones >= laneZones && !plan.notifier.IsValid() {
+	if l.zones >= maxLaneZones && !plan.notifier.IsValid() {
 		return
 	}
 	r := &refresh{Fetcher: f, Fetched: *z, source: source, catalog: s.IsCatalog(z.Zone), notifier: plan.notifier}
@@ -146,7 +146,7 @@ func (f *Fetcher) start(ctx context.Context, s *policy.State, z *policy.Fetched,
 	l.zones++
 	plan.busy, plan.asked, plan.notifier = true, z.Asked, netip.Addr{}
 	f.running.Go(func() {
-		err := r.complete(ctx, l)
+		err := r.runAndRecord(ctx, l)
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		l.zones--
@@ -158,7 +158,7 @@ func (f *Fetcher) start(ctx context.Context, s *policy.State, z *policy.Fetched,
 
 // runAndRecord runs a refresh and writes its result to the log. Failures of primaries are part of that result, and are
 // not returned.
-func (r *refresh) complete(ctx context.Context, l *lane) error {
+func (r *refresh) runAndRecord(ctx context.Context, l *lane) error {
 	r.lease = r.budget.Lease()
 	defer r.lease.Release()
 	l.transfers <- struct{}{}
@@ -175,14 +175,14 @@ func (r *refresh) complete(ctx context.Context, l *lane) error {
 		steps, _ = r.run(ctx) // a lease that has waited is never busy
 	}
 	last := steps[len(steps)-1]
-	err = r.writer.write(ctx, steps[:len(steps)-1]...)
+	err = r.batcher.write(ctx, steps[:len(steps)-1]...)
 	<-l.transfers
-	if err != nil || ctx.Err() != nil || !r.news(last) {
+	if err != nil || ctx.Err() != nil || !r.worthRecording(last) {
 		return err
 	}
-	if err = r.writer.write(ctx, last); refused(err) {
+	if err = r.batcher.write(ctx, last); isRejection(err) {
 		last = change.Fetch{Zone: r.Zone, Asked: r.Asked, Done: true, Problem: err.Error()}
-		err = r.writer.write(ctx, last)
+		err = r.batcher.write(ctx, last)
 	}
 	if last.Problem != "" {
 		r.Log.Warn("cannot refresh a secondary zone", "zone", r.Zone.String(), "error", last.Problem)
@@ -192,7 +192,7 @@ func (r *refresh) complete(ctx context.Context, l *lane) error {
 
 // worthRecording reports whether a result needs a log entry. A repeated failure does not, nor does an early
 // confirmation.
-func (r *refresh) news(last change.Fetch) bool {
+func (r *refresh) worthRecording(last change.Fetch) bool {
 	if r.Pending || last.Version != nil || last.Problem != r.Problem || r.State().Arrivals.Has(r.Zone.Key()) {
 		return true
 	}

@@ -18,13 +18,13 @@ import (
 )
 
 // scriptedConn is a connection to a primary that answers any request with the same messages, under the request's ID.
-type script struct {
+type scriptedConn struct {
 	net.Conn
 	messages [][]byte
 	out      bytes.Buffer
 }
 
-func (s *script) Write(request []byte) (int, error) {
+func (s *scriptedConn) Write(request []byte) (int, error) {
 	for _, answers := range s.messages {
 		if len(answers) > 0 && len(answers) < 60_000 { // a count of records, and the records
 			s.out.Write(binary.BigEndian.AppendUint16(nil, uint16(11+len(answers))))
@@ -35,11 +35,11 @@ func (s *script) Write(request []byte) (int, error) {
 	return len(request), nil
 }
 
-func (s *script) Read(p []byte) (int, error)  { return s.out.Read(p) }
-func (s *script) SetDeadline(time.Time) error { return nil }
+func (s *scriptedConn) Read(p []byte) (int, error)  { return s.out.Read(p) }
+func (s *scriptedConn) SetDeadline(time.Time) error { return nil }
 
 // packAnswers packs records, given as lines of a zone file, for a scriptedConn.
-func answers(text string) []byte {
+func packAnswers(text string) []byte {
 	m := &dns.Msg{Compress: true}
 	parser := dns.NewZoneParser(strings.NewReader("$TTL 300\n"+text), apex, "")
 	for rr, ok := parser.Next(); ok; rr, ok = parser.Next() {
@@ -76,7 +76,7 @@ func fuzzRefresh(f *testing.F, catalog bool, first string) {
 		if incremental {
 			since = r.have
 		}
-		c := &conn{stream: dns.Conn{Conn: &script{messages: messages}}, now: time.Now}
+		c := &conn{stream: dns.Conn{Conn: &scriptedConn{messages: messages}}, now: time.Now}
 		steps, err := r.transfer(c, source.Addresses()[0], since)
 		if err != nil || steps == nil {
 			return s
@@ -86,11 +86,11 @@ func fuzzRefresh(f *testing.F, catalog bool, first string) {
 	state := policy.NewState()
 	state.Feature = policy.FeatureLevel
 	state = apply(f, state, change.PutObject{Config: policy.Config{SecondaryZones: []policy.SecondaryZone{source}}})
-	if state = fetch(f, state, false, answers(first)); state.Fetched.Ref(zoneName.Key()).Last == nil {
+	if state = fetch(f, state, false, packAnswers(first)); state.Fetched.Ref(zoneName.Key()).Last == nil {
 		f.Fatal("the first version was not taken")
 	}
 	f.Fuzz(func(t *testing.T, one, two []byte) {
-		_, _ = (&conn{stream: dns.Conn{Conn: &script{messages: [][]byte{one}}}, now: time.Now}).serial(zoneName)
+		_, _ = (&conn{stream: dns.Conn{Conn: &scriptedConn{messages: [][]byte{one}}}, now: time.Now}).querySerial(zoneName)
 		for _, incremental := range []bool{false, !catalog} {
 			z, ok := fetch(t, state, incremental, one, two).Zones.Get(zoneName.Key())
 			if !ok {
@@ -108,17 +108,17 @@ func fuzzRefresh(f *testing.F, catalog bool, first string) {
 
 func FuzzTransfer(f *testing.F) {
 	const rrsig = "ns RRSIG A 13 3 300 20300101000000 20200101000000 1 example.org. AAAA\n"
-	f.Add(answers(zoneText(2, 2)), answers(soa("2")))
-	f.Add(answers(soa("2")+"@ NS ns\n@ DNSKEY 257 3 13 AAAA\nd DNAME example.net.\n"+rrsig), answers("ns NSEC @ A RRSIG\n"+soa("2")))
-	f.Add(answers(soa("2")+soa("1")+"set TXT 1\nflip A 192.0.2.1\n"), answers(soa("2")+"flip CNAME ns\n"+rrsig+soa("2")))
-	f.Add(answers(soa("3")+soa("1")+soa("2")+"a.b.c A 192.0.2.1\n"), answers(soa("2")+"a.b.c A 192.0.2.1\n"+soa("3")+soa("3")))
+	f.Add(packAnswers(zoneText(2, 2)), packAnswers(soa("2")))
+	f.Add(packAnswers(soa("2")+"@ NS ns\n@ DNSKEY 257 3 13 AAAA\nd DNAME example.net.\n"+rrsig), packAnswers("ns NSEC @ A RRSIG\n"+soa("2")))
+	f.Add(packAnswers(soa("2")+soa("1")+"set TXT 1\nflip A 192.0.2.1\n"), packAnswers(soa("2")+"flip CNAME ns\n"+rrsig+soa("2")))
+	f.Add(packAnswers(soa("3")+soa("1")+soa("2")+"a.b.c A 192.0.2.1\n"), packAnswers(soa("2")+"a.b.c A 192.0.2.1\n"+soa("3")+soa("3")))
 	fuzzRefresh(f, false, zoneText(1, 2)+soa("1"))
 }
 
 func FuzzCatalog(f *testing.F) {
 	const head = "@ NS invalid.\nversion TXT 2\n"
-	f.Add(answers(soa("2")+head+"a.zones PTR a.example.\nc.zones PTR c.example.\n"), answers("group.c.zones TXT x\n"+soa("2")))
-	f.Add(answers(soa("2")+head+"x.zones PTR a.example.\nb.zones PTR b.example.\n"), answers("coo.b.zones PTR other.example.\n"+soa("2")))
-	f.Add(answers(soa("2")+head+"a.zones PTR .\nb.zones PTR *.example.\nc.zones PTR @\n"), answers(soa("2")))
+	f.Add(packAnswers(soa("2")+head+"a.zones PTR a.example.\nc.zones PTR c.example.\n"), packAnswers("group.c.zones TXT x\n"+soa("2")))
+	f.Add(packAnswers(soa("2")+head+"x.zones PTR a.example.\nb.zones PTR b.example.\n"), packAnswers("coo.b.zones PTR other.example.\n"+soa("2")))
+	f.Add(packAnswers(soa("2")+head+"a.zones PTR .\nb.zones PTR *.example.\nc.zones PTR @\n"), packAnswers(soa("2")))
 	fuzzRefresh(f, true, soa("1")+head+"a.zones PTR a.example.\nb.zones PTR b.example.\n"+soa("1"))
 }

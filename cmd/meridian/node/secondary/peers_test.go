@@ -21,7 +21,7 @@ import (
 )
 
 // forEachNameserver runs test in a parallel subtest for each program.
-func with(t *testing.T, programs []string, test func(t *testing.T, program string)) {
+func forEachNameserver(t *testing.T, programs []string, test func(t *testing.T, program string)) {
 	t.Parallel()
 	for _, program := range programs {
 		t.Run(program, func(t *testing.T) {
@@ -32,16 +32,16 @@ func with(t *testing.T, programs []string, test func(t *testing.T, program strin
 }
 
 func TestFollowsAPrimary(t *testing.T) {
-	with(t, peertest.Nameservers, func(t *testing.T, program string) {
+	forEachNameserver(t, peertest.Nameservers, func(t *testing.T, program string) {
 		const hosts = 3000 // more than one log entry
-		ns, r := startPrimary(t, program, peerKey, zoneText(10, hosts)), newRig(t)
+		ns, r := startPrimary(t, program, peerKey, zoneText(10, hosts)), newFixture(t)
 		spec := policy.SecondaryZone{Primaries: []string{ns.Addr}, MaxRecords: 100}
 		r.configure(spec, "allows this key")
 		spec.Key = keyName
 		r.configure(spec, "over the limit of 100")
 		spec.MaxRecords = 0
 		r.configure(spec, "")
-		r.matches(ns)
+		r.wantSameZone(ns)
 
 		for serial := range uint32(3) {
 			ns.Load(apex, zoneText(11+serial, hosts))
@@ -49,7 +49,7 @@ func TestFollowsAPrimary(t *testing.T) {
 		if f := r.refresh(""); f.Last.Incremental != (program != peertest.PowerDNS) {
 			t.Errorf("a chain of three changes came as %+v", f.Last)
 		}
-		r.matches(ns)
+		r.wantSameZone(ns)
 
 		for _, skew := range []time.Duration{time.Hour, -time.Hour} {
 			r.skew.Store(int64(skew))
@@ -63,14 +63,14 @@ func TestFollowsAPrimary(t *testing.T) {
 		ns.Wipe()
 		ns.Start(peertest.Zone{Name: apex, Text: zoneText(4, 10)})
 		r.refresh("serial 4 is older than 13")
-		r.do(change.RefreshZone{Zone: zoneName, Full: true}, "")
-		r.matches(ns)
+		r.applyAndAwait(change.RefreshZone{Zone: zoneName, Full: true}, "")
+		r.wantSameZone(ns)
 	})
 }
 
 // startCorruptingProxy starts a proxy to a primary that passes the second message of each transfer through damage. It
 // returns the proxy's address.
-func damaging(t *testing.T, primary string, damage *atomic.Pointer[func([]byte) []byte]) string {
+func startCorruptingProxy(t *testing.T, primary string, damage *atomic.Pointer[func([]byte) []byte]) string {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -103,7 +103,7 @@ func damaging(t *testing.T, primary string, damage *atomic.Pointer[func([]byte) 
 }
 
 func TestGarbageInTheMiddleChangesNothing(t *testing.T) {
-	with(t, peertest.Nameservers, func(t *testing.T, program string) {
+	forEachNameserver(t, peertest.Nameservers, func(t *testing.T, program string) {
 		for key, damages := range map[*peertest.Key]map[string]func([]byte) []byte{
 			nil: {
 				"closed the connection": func([]byte) []byte { return nil },
@@ -113,17 +113,17 @@ func TestGarbageInTheMiddleChangesNothing(t *testing.T) {
 			peerKey: {"BADSIG": func(m []byte) []byte { return bytes.Replace(m, []byte{0, 4, 10, 0}, []byte{0, 4, 66, 6}, 1) }},
 		} {
 			var damage atomic.Pointer[func([]byte) []byte]
-			ns, r := startPrimary(t, program, key, zoneText(1, 3000)), newRig(t)
-			spec := policy.SecondaryZone{Primaries: []string{damaging(t, ns.Addr, &damage)}}
+			ns, r := startPrimary(t, program, key, zoneText(1, 3000)), newFixture(t)
+			spec := policy.SecondaryZone{Primaries: []string{startCorruptingProxy(t, ns.Addr, &damage)}}
 			if key != nil {
 				spec.Key = keyName
 			}
 			r.configure(spec, "")
 			for problem, f := range damages {
 				damage.Store(&f)
-				r.do(change.RefreshZone{Zone: zoneName, Full: true}, problem)
+				r.applyAndAwait(change.RefreshZone{Zone: zoneName, Full: true}, problem)
 			}
-			r.matches(ns)
+			r.wantSameZone(ns)
 		}
 	})
 }
@@ -132,7 +132,7 @@ func TestTimersAndSeveralPrimaries(t *testing.T) {
 	t.Parallel()
 	const last = math.MaxUint32
 	behind, ahead := startPrimary(t, peertest.Knot, nil, zoneText(last, 5)), startPrimary(t, peertest.Knot, nil, zoneText(last, 6))
-	r, spec := newRig(t), policy.SecondaryZone{Primaries: []string{behind.Addr, ahead.Addr}}
+	r, spec := newFixture(t), policy.SecondaryZone{Primaries: []string{behind.Addr, ahead.Addr}}
 	r.configure(spec, "")
 
 	ahead.Load(apex, zoneText(1, 4)) // the serial wraps, and the IXFR deletes a record that the other primary never had
@@ -140,7 +140,7 @@ func TestTimersAndSeveralPrimaries(t *testing.T) {
 	if f := r.await("the refresh timer", func(f policy.Fetched) bool { return f.Last.Serial == 1 }); f.Last.Incremental {
 		t.Error("an IXFR from a different version was applied")
 	}
-	r.matches(ahead)
+	r.wantSameZone(ahead)
 
 	behind.Stop()
 	ahead.Load(apex, zoneText(2, 4))
@@ -160,11 +160,11 @@ func TestTimersAndSeveralPrimaries(t *testing.T) {
 	behind.Start()
 	r.ahead.Add(int64(10 * time.Minute))
 	r.await("an expired zone takes any serial", func(f policy.Fetched) bool { return !f.Expired })
-	r.matches(behind)
+	r.wantSameZone(behind)
 }
 
 func TestTLS(t *testing.T) {
-	with(t, []string{peertest.BIND, peertest.NSD}, func(t *testing.T, program string) {
+	forEachNameserver(t, []string{peertest.BIND, peertest.NSD}, func(t *testing.T, program string) {
 		web := httptest.NewTLSServer(nil) // for its certificate, which names example.com
 		web.Close()
 		private, err := x509.MarshalPKCS8PrivateKey(web.TLS.Certificates[0].PrivateKey)
@@ -172,11 +172,11 @@ func TestTLS(t *testing.T) {
 			t.Fatal(err)
 		}
 		cert := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: web.Certificate().Raw})
-		ns, r := peertest.NewNameserver(t, program), newRig(t)
+		ns, r := peertest.NewNameserver(t, program), newFixture(t)
 		ns.Key, ns.CertFile = peerKey, peertest.OwnFile(t, "", string(cert))
 		ns.KeyFile = peertest.OwnFile(t, "", string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})))
 		ns.Start(peertest.Zone{Name: apex, Text: zoneText(1, 1000)})
-		r.do(change.PutSecret{Secret: policy.Secret{Name: "ca", Sealed: cert}}, "")
+		r.applyAndAwait(change.PutSecret{Secret: policy.Secret{Name: "ca", Sealed: cert}}, "")
 		over := func(settings policy.PrimaryTLS) policy.SecondaryZone {
 			return policy.SecondaryZone{Primaries: []string{ns.TLSAddr}, Key: keyName, TLS: &settings}
 		}
@@ -186,18 +186,18 @@ func TestTLS(t *testing.T) {
 		r.configure(over(policy.PrimaryTLS{ServerName: "example.com", CA: ca}), "")
 		ns.Load(apex, zoneText(2, 1000))
 		r.refresh("")
-		r.matches(ns)
+		r.wantSameZone(ns)
 	})
 }
 
 func TestSignedZoneKeepsItsSignatures(t *testing.T) {
 	t.Parallel()
-	ns, r := peertest.NewNameserver(t, peertest.Knot), newRig(t)
+	ns, r := peertest.NewNameserver(t, peertest.Knot), newFixture(t)
 	ns.Start(peertest.Zone{Name: apex, Text: zoneText(10, 50), Signed: true})
 	r.configure(policy.SecondaryZone{Primaries: []string{ns.Addr}}, "")
 	ns.Load(apex, zoneText(21, 50))
 	if f := r.refresh(""); !f.Last.Incremental || f.Last.SignaturesExpire < time.Now().Unix() {
 		t.Errorf("the transfer was %+v", f.Last)
 	}
-	r.matches(ns)
+	r.wantSameZone(ns)
 }

@@ -16,31 +16,33 @@ import (
 const rrsigTTL, rrsigExpiration = 4, 8
 
 // sortableRecord is a record with the sort key of its name.
-type keyed struct {
+type sortableRecord struct {
 	key  string
 	data []byte
 	ttl  uint32
 	typ  uint16
 }
 
-func keyedOf(rr zonefile.WireRecord) keyed { return keyed{rr.Name.Key(), rr.Data, rr.TTL, rr.Type} }
+func newSortableRecord(rr zonefile.WireRecord) sortableRecord {
+	return sortableRecord{rr.Name.Key(), rr.Data, rr.TTL, rr.Type}
+}
 
 // compareRRsets orders records by name and type, and returns 0 for records of the same RRset.
-func compareSets(a, b keyed) int {
+func compareRRsets(a, b sortableRecord) int {
 	return cmp.Or(strings.Compare(a.key, b.key), cmp.Compare(a.typ, b.typ))
 }
 
 // buildZone builds and validates a zone from records in any order. An RRset gets the lowest TTL of its records (RFC
 // 2181 section 5.2).
-func build(apex policy.Name, records []keyed) (*policy.Zone, error) {
-	slices.SortFunc(records, compareSets)
+func buildZone(apex policy.Name, records []sortableRecord) (*policy.Zone, error) {
+	slices.SortFunc(records, compareRRsets)
 	z := policy.NewZone(apex)
 	fill := z.Fill()
 	var suspects []policy.Name // no other names can break a rule
 	for len(records) > 0 {
 		first := records[0]
 		name, set := policy.NameOfKey(first.key), policy.RRset{Type: first.typ, TTL: first.ttl}
-		for ; len(records) > 0 && compareSets(first, records[0]) == 0; records = records[1:] {
+		for ; len(records) > 0 && compareRRsets(first, records[0]) == 0; records = records[1:] {
 			set.TTL, set.Data = min(set.TTL, records[0].ttl), append(set.Data, records[0].data)
 		}
 		if err := fill.Set(name, withSignedTTL(set)); err != nil {
@@ -52,7 +54,7 @@ func build(apex policy.Name, records []keyed) (*policy.Zone, error) {
 		}
 	}
 	fill.Finish()
-	return z, check(z, suspects)
+	return z, validateNames(z, suspects)
 }
 
 // withSignedTTL sets an RRSIG set's TTL to the lowest original TTL of its signatures. A name's signatures are stored as
@@ -82,7 +84,7 @@ func signaturesExpire(z *policy.Zone) (first int64) {
 }
 
 // validateNames returns an error for the first zone rule that any of the names breaks.
-func check(z *policy.Zone, names []policy.Name) error {
+func validateNames(z *policy.Zone, names []policy.Name) error {
 	for _, name := range names {
 		if mistakes := zonefile.Mistakes(z, name); len(mistakes) > 0 {
 			return fmt.Errorf("the zone is not valid: %s", mistakes[0])
@@ -91,30 +93,30 @@ func check(z *policy.Zone, names []policy.Name) error {
 	return nil
 }
 
-// patch collects the changes of an IXFR.
-type patch struct {
+// ixfrPatch collects the changes of an IXFR.
+type ixfrPatch struct {
 	base *policy.Zone
-	sets map[setID]*openSet
+	sets map[rrsetKey]*editableRRset
 }
 
-type setID struct {
+type rrsetKey struct {
 	name policy.Name
 	typ  uint16
 }
 
 // editableRRset is an RRset that an IXFR is changing.
-type openSet struct {
+type editableRRset struct {
 	ttl  uint32
 	data map[string][]byte // by canonical form
 }
 
 // edit returns the editable RRset that rr belongs to, copying it from the base zone on first use.
-func (p patch) open(rr zonefile.WireRecord) *openSet {
-	id := setID{rr.Name, rr.Type}
+func (p ixfrPatch) edit(rr zonefile.WireRecord) *editableRRset {
+	id := rrsetKey{rr.Name, rr.Type}
 	if p.sets[id] != nil {
 		return p.sets[id]
 	}
-	set := &openSet{data: map[string][]byte{}}
+	set := &editableRRset{data: map[string][]byte{}}
 	if old := cmp.Or(p.base.Owner(rr.Name), new(policy.Owner)).Find(rr.Type); old != nil {
 		set.ttl = old.TTL
 		for _, data := range old.Data {
@@ -127,8 +129,8 @@ func (p patch) open(rr zonefile.WireRecord) *openSet {
 
 // apply adds or deletes a record. Deleting a missing record is an error, because it means that the two copies have
 // diverged.
-func (p patch) change(rr zonefile.WireRecord, add bool) error {
-	set, key := p.open(rr), string(zonefile.Canonical(rr.Type, rr.Data))
+func (p ixfrPatch) apply(rr zonefile.WireRecord, add bool) error {
+	set, key := p.edit(rr), string(zonefile.Canonical(rr.Type, rr.Data))
 	if add {
 		set.ttl, set.data[key] = rr.TTL, rr.Data
 		return nil
@@ -141,12 +143,12 @@ func (p patch) change(rr zonefile.WireRecord, add bool) error {
 }
 
 // replace makes a record the only one of its set.
-func (p patch) replace(rr zonefile.WireRecord) {
-	p.sets[setID{rr.Name, rr.Type}] = &openSet{rr.TTL, map[string][]byte{"": rr.Data}}
+func (p ixfrPatch) replace(rr zonefile.WireRecord) {
+	p.sets[rrsetKey{rr.Name, rr.Type}] = &editableRRset{rr.TTL, map[string][]byte{"": rr.Data}}
 }
 
 // finish returns a validated copy of the base zone with the changes applied.
-func (p patch) finish() (*policy.Zone, error) {
+func (p ixfrPatch) finish() (*policy.Zone, error) {
 	z := p.base.Copy()
 	var names []policy.Name
 	for id, open := range p.sets {
@@ -156,5 +158,5 @@ func (p patch) finish() (*policy.Zone, error) {
 		}
 		names = append(names, id.name)
 	}
-	return z, check(z, names)
+	return z, validateNames(z, names)
 }

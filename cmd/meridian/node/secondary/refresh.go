@@ -16,7 +16,7 @@ import (
 )
 
 // skipAfterTimeout is how long a primary that timed out is skipped, so that thousands of zones do not each wait for it.
-const silentFor = 15 * time.Second
+const skipAfterTimeout = 15 * time.Second
 
 // refresh is one attempt to bring a zone up to date.
 type refresh struct {
@@ -35,7 +35,7 @@ func (r *refresh) run(ctx context.Context) ([]change.Fetch, error) {
 	var problems []string
 	current := false
 	for _, primary := range r.primaries() {
-		steps, err := r.from(ctx, primary)
+		steps, err := r.tryPrimary(ctx, primary)
 		switch {
 		case errors.Is(err, budget.ErrBusy):
 			return nil, err
@@ -69,7 +69,7 @@ func (r *refresh) primaries() []netip.AddrPort {
 
 // tryPrimary refreshes from one primary, and falls back from IXFR to AXFR. It returns no steps if the zone is up to
 // date.
-func (r *refresh) from(ctx context.Context, primary netip.AddrPort) (steps []change.Fetch, err error) {
+func (r *refresh) tryPrimary(ctx context.Context, primary netip.AddrPort) (steps []change.Fetch, err error) {
 	defer func() {
 		if v := recover(); v != nil { // or the same response would crash each new leader in turn
 			r.Log.Error("a zone transfer panicked", "zone", r.Zone.String(), "panic", v, "stack", string(debug.Stack()))
@@ -78,19 +78,19 @@ func (r *refresh) from(ctx context.Context, primary netip.AddrPort) (steps []cha
 	}()
 	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
 	defer cancel()
-	c, serial, err := r.greet(ctx, primary)
+	c, serial, err := r.connect(ctx, primary)
 	if err != nil {
 		return nil, err
 	}
 	defer c.close()
-	if wanted, err := r.wants(serial); !wanted {
+	if wanted, err := r.wantsSerial(serial); !wanted {
 		return nil, err
 	}
 	if change.StillBlocked(r.State(), &r.Fetched, serial) {
 		return []change.Fetch{{Zone: r.Zone, Asked: r.Asked, Done: true, Blocked: true, Problem: r.Problem}}, nil
 	}
 	var since *policy.Zone
-	if !r.afresh() {
+	if !r.needsFullTransfer() {
 		since = r.have
 	}
 	steps, err = r.transfer(c, primary, since)
@@ -108,9 +108,9 @@ func (r *refresh) from(ctx context.Context, primary netip.AddrPort) (steps []cha
 
 // connect dials a primary and queries its serial. During a TSIG key rollover, it tries each secret until one is
 // accepted.
-func (r *refresh) greet(ctx context.Context, primary netip.AddrPort) (c *conn, serial uint32, err error) {
+func (r *refresh) connect(ctx context.Context, primary netip.AddrPort) (c *conn, serial uint32, err error) {
 	urgent := primary.Addr() == r.notifier || r.Pending && r.Catalog == ""
-	if at, ok := r.silent.Load(primary); ok && !urgent && time.Since(at.(time.Time)) < silentFor {
+	if at, ok := r.timedOut.Load(primary); ok && !urgent && time.Since(at.(time.Time)) < skipAfterTimeout {
 		return nil, 0, errTimeout
 	}
 	var key *tsig.Key
@@ -123,8 +123,8 @@ func (r *refresh) greet(ctx context.Context, primary netip.AddrPort) (c *conn, s
 		if c, err = r.dial(ctx, primary, r.source.TLS, key); err != nil {
 			break
 		}
-		if serial, err = c.serial(r.Zone); err == nil {
-			r.silent.Delete(primary)
+		if serial, err = c.querySerial(r.Zone); err == nil {
+			r.timedOut.Delete(primary)
 			return c, serial, nil
 		}
 		if c.close(); errors.Is(err, errTimeout) { // any other error may be about the secret: PowerDNS does not send BADSIG
@@ -132,20 +132,20 @@ func (r *refresh) greet(ctx context.Context, primary netip.AddrPort) (c *conn, s
 		}
 	}
 	if errors.Is(err, errTimeout) {
-		r.silent.Store(primary, time.Now())
+		r.timedOut.Store(primary, time.Now())
 	}
 	return nil, 0, err
 }
 
 // needsFullTransfer reports whether the zone must be transferred by AXFR, whatever the primary's serial.
-func (r *refresh) afresh() bool {
+func (r *refresh) needsFullTransfer() bool {
 	return r.Last == nil || r.Full || r.Expired || !r.catalog && (r.have == nil || r.have.Serial() != r.Last.Serial)
 }
 
 // wantsSerial reports whether a version should be transferred. An older one is an error.
-func (r *refresh) wants(serial uint32) (bool, error) {
+func (r *refresh) wantsSerial(serial uint32) (bool, error) {
 	switch {
-	case r.afresh() || policy.SerialAfter(serial, r.Last.Serial):
+	case r.needsFullTransfer() || policy.SerialAfter(serial, r.Last.Serial):
 		return true, nil
 	case serial == r.Last.Serial:
 		return r.catalog && (len(r.Skipped) > 0 || r.Pending), nil // a skipped member's name may be free now
@@ -169,7 +169,7 @@ func (r *refresh) transfer(c *conn, primary netip.AddrPort, since *policy.Zone) 
 	if err != nil {
 		return nil, err
 	}
-	if wanted, err := r.wants(z.Serial()); !wanted {
+	if wanted, err := r.wantsSerial(z.Serial()); !wanted {
 		return nil, err
 	}
 	step := change.Fetch{Zone: r.Zone, Asked: r.Asked}
@@ -177,7 +177,7 @@ func (r *refresh) transfer(c *conn, primary netip.AddrPort, since *policy.Zone) 
 	if r.catalog {
 		err = catalogChanges(r.State(), z, &steps[0])
 	} else {
-		steps = split(step, r.have, z)
+		steps = splitIntoSteps(step, r.have, z)
 	}
 	last := &steps[len(steps)-1]
 	last.Done, last.Sum = true, z.Owners.Sum()
@@ -189,7 +189,7 @@ func (r *refresh) transfer(c *conn, primary netip.AddrPort, since *policy.Zone) 
 
 // splitIntoSteps encodes the change from one version of a zone to the next, in steps that each apply in milliseconds.
 // Only the differences go into the log, even after an AXFR.
-func split(step change.Fetch, have, next *policy.Zone) (steps []change.Fetch) {
+func splitIntoSteps(step change.Fetch, have, next *policy.Zone) (steps []change.Fetch) {
 	var last policy.Name
 	add := func(name policy.Name, set policy.RRset) {
 		if len(step.Sets) >= entryBytes && name != last {

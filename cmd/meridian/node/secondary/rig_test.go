@@ -33,7 +33,7 @@ var (
 )
 
 // fixture runs a Fetcher on its own state, with clocks that a test can move.
-type rig struct {
+type fixture struct {
 	*Fetcher
 	t           *testing.T
 	applying    sync.Mutex
@@ -42,8 +42,8 @@ type rig struct {
 	ahead, skew atomic.Int64 // offsets of the state's clock and of the wall clock
 }
 
-func newRig(t *testing.T, options ...func(*Fetcher)) *rig {
-	r, s := &rig{t: t}, policy.NewState()
+func newFixture(t *testing.T, options ...func(*Fetcher)) *fixture {
+	r, s := &fixture{t: t}, policy.NewState()
 	s.Feature = policy.FeatureLevel
 	s.TSIGKeys.Set(keyName.Key(), policy.TSIGKey{Name: keyName})
 	r.state.Store(s)
@@ -67,7 +67,7 @@ func newRig(t *testing.T, options ...func(*Fetcher)) *rig {
 	return r
 }
 
-func (r *rig) apply(_ context.Context, b change.Body) error {
+func (r *fixture) apply(_ context.Context, b change.Body) error {
 	r.applying.Lock()
 	defer r.applying.Unlock()
 	next, out, err := change.Apply(r.State(), r.State().Index+1, change.Change{Clock: r.Clock(), Body: b})
@@ -77,7 +77,7 @@ func (r *rig) apply(_ context.Context, b change.Body) error {
 	return err
 }
 
-func (r *rig) await(what string, holds func(policy.Fetched) bool) (f policy.Fetched) {
+func (r *fixture) await(what string, holds func(policy.Fetched) bool) (f policy.Fetched) {
 	r.t.Helper()
 	peertest.Await(r.t, what, func() error {
 		if f, _ = r.State().Fetched.Get(zoneName.Key()); !holds(f) {
@@ -90,7 +90,7 @@ func (r *rig) await(what string, holds func(policy.Fetched) bool) (f policy.Fetc
 
 // applyAndAwait makes a change and waits for the refresh that it causes, which must end with this problem or, for "",
 // none.
-func (r *rig) do(b change.Body, problem string) policy.Fetched {
+func (r *fixture) applyAndAwait(b change.Body, problem string) policy.Fetched {
 	r.t.Helper()
 	if err := r.apply(r.t.Context(), b); err != nil {
 		r.t.Fatal(err)
@@ -102,19 +102,19 @@ func (r *rig) do(b change.Body, problem string) policy.Fetched {
 	return f
 }
 
-func (r *rig) configure(spec policy.SecondaryZone, problem string) {
+func (r *fixture) configure(spec policy.SecondaryZone, problem string) {
 	r.t.Helper()
 	spec.Name = zoneName
-	r.do(change.PutObject{Config: policy.Config{SecondaryZones: []policy.SecondaryZone{spec}}}, problem)
+	r.applyAndAwait(change.PutObject{Config: policy.Config{SecondaryZones: []policy.SecondaryZone{spec}}}, problem)
 }
 
-func (r *rig) refresh(problem string) policy.Fetched {
+func (r *fixture) refresh(problem string) policy.Fetched {
 	r.t.Helper()
-	return r.do(change.RefreshZone{Zone: zoneName}, problem)
+	return r.applyAndAwait(change.RefreshZone{Zone: zoneName}, problem)
 }
 
 // wantSameZone compares the zone, record by record, with a transfer from the primary by miekg/dns.
-func (r *rig) matches(ns *peertest.Nameserver) {
+func (r *fixture) wantSameZone(ns *peertest.Nameserver) {
 	r.t.Helper()
 	want, err := peertest.Transfer(ns.Addr, apex, ns.Key)
 	var text bytes.Buffer

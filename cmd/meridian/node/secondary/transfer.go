@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-const maxEmpty = 1000 // messages without records in one transfer
+const maxEmptyMessages = 1000 // messages without records in one transfer
 
 // A transfer that others are waiting for must deliver paceBytes in each paceWindow.
 const (
@@ -45,7 +45,7 @@ func (t *transfer) run(have *policy.Zone) (*policy.Zone, error) {
 	if err := t.conn.send(request); err != nil {
 		return nil, err
 	}
-	first, err := t.next()
+	first, err := t.nextRecord()
 	if err != nil {
 		return nil, err
 	}
@@ -55,15 +55,15 @@ func (t *transfer) run(have *policy.Zone) (*policy.Zone, error) {
 	if have != nil && !policy.SerialAfter(serialOf(first), have.Serial()) {
 		return nil, errors.New("the primary has no changes")
 	}
-	second, err := t.next()
+	second, err := t.nextRecord()
 	if err != nil {
 		return nil, err
 	}
 	var z *policy.Zone
 	if t.incremental = have != nil && t.isSOA(second); t.incremental {
-		z, err = t.changes(have, serialOf(first), second)
+		z, err = t.readIXFR(have, serialOf(first), second)
 	} else {
-		z, err = t.whole(first, second)
+		z, err = t.readAXFR(first, second)
 	}
 	switch {
 	case err != nil:
@@ -86,15 +86,15 @@ func (t *transfer) tooLarge() error {
 
 // describeBudgetError rewords a memory budget error without the limit, because that varies and each new message is
 // written to the log.
-func overBudget(err error) error {
+func describeBudgetError(err error) error {
 	if e, ok := errors.AsType[*budget.LimitError](err); ok {
 		return fmt.Errorf("the zone is over the limit of what the leader can spare of its %d MiB of memory; give every node more", e.Memory>>20)
 	}
 	return err
 }
 
-// next returns the next record. It skips records outside the zone, as BIND does.
-func (t *transfer) next() (rr zonefile.WireRecord, err error) {
+// nextRecord returns the next record. It skips records outside the zone, as BIND does.
+func (t *transfer) nextRecord() (rr zonefile.WireRecord, err error) {
 	for {
 		for len(t.unread) == 0 {
 			if err := t.receive(); err != nil {
@@ -110,7 +110,7 @@ func (t *transfer) next() (rr zonefile.WireRecord, err error) {
 			continue
 		}
 		if err := t.lease.Grow(t.cost.Of(rr.Name, len(rr.Data))); err != nil {
-			return rr, overBudget(err)
+			return rr, describeBudgetError(err)
 		}
 		return rr, nil
 	}
@@ -126,7 +126,7 @@ func (t *transfer) receive() (err error) {
 		return fmt.Errorf("the primary sent less than %d MiB in %v while other large transfers were waiting", paceBytes>>20, paceWindow)
 	}
 	if t.unread, _, err = t.conn.receive(messageTimeout); err == nil && len(t.unread) == 0 {
-		if t.empty++; t.empty > maxEmpty {
+		if t.empty++; t.empty > maxEmptyMessages {
 			return errors.New("the primary keeps sending messages without records")
 		}
 	}
@@ -134,29 +134,29 @@ func (t *transfer) receive() (err error) {
 }
 
 // readAXFR reads the rest of a full transfer, starting with rr, and builds the zone.
-func (t *transfer) whole(soa, rr zonefile.WireRecord) (_ *policy.Zone, err error) {
-	records := []keyed{keyedOf(soa)}
+func (t *transfer) readAXFR(soa, rr zonefile.WireRecord) (_ *policy.Zone, err error) {
+	records := []sortableRecord{newSortableRecord(soa)}
 	for !t.isSOA(rr) {
-		records = append(records, keyedOf(rr))
-		if rr, err = t.next(); err != nil {
+		records = append(records, newSortableRecord(rr))
+		if rr, err = t.nextRecord(); err != nil {
 			return nil, err
 		}
 	}
 	if serialOf(rr) != serialOf(soa) {
 		return nil, fmt.Errorf("the transfer starts with serial %d but ends with %d", serialOf(soa), serialOf(rr))
 	}
-	return build(t.zone, records)
+	return buildZone(t.zone, records)
 }
 
 // readIXFR reads a chain of differences, starting with rr, and applies it to a copy of have. Each difference is the old
 // SOA record, deletions, the new SOA record and additions.
-func (t *transfer) changes(have *policy.Zone, final uint32, rr zonefile.WireRecord) (_ *policy.Zone, err error) {
-	p := patch{base: have, sets: map[setID]*openSet{}}
+func (t *transfer) readIXFR(have *policy.Zone, final uint32, rr zonefile.WireRecord) (_ *policy.Zone, err error) {
+	p := ixfrPatch{base: have, sets: map[rrsetKey]*editableRRset{}}
 	serial, adding := have.Serial(), true
-	for ; err == nil; rr, err = t.next() {
+	for ; err == nil; rr, err = t.nextRecord() {
 		switch {
 		case !t.isSOA(rr):
-			if err := p.change(rr, adding); err != nil {
+			if err := p.apply(rr, adding); err != nil {
 				return nil, err
 			}
 		case !adding:

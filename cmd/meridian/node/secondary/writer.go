@@ -16,23 +16,23 @@ const (
 )
 
 // stepBatcher combines the steps of many zones into few log entries.
-type writer struct {
+type stepBatcher struct {
 	propose func(context.Context, change.Body) error
-	queue   chan queued
+	queue   chan queuedStep
 }
 
 // queuedStep is a step that waits for a log entry, with the channel for its result.
-type queued struct {
+type queuedStep struct {
 	step change.Fetch
 	done chan error
 }
 
 // write queues steps in order, and returns when all are applied or one fails.
-func (w writer) write(ctx context.Context, steps ...change.Fetch) error {
+func (b stepBatcher) write(ctx context.Context, steps ...change.Fetch) error {
 	done := make(chan error, 1)
 	for _, step := range steps {
 		select {
-		case w.queue <- queued{step, done}:
+		case b.queue <- queuedStep{step, done}:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -44,14 +44,14 @@ func (w writer) write(ctx context.Context, steps ...change.Fetch) error {
 }
 
 // run commits batches until ctx ends.
-func (w writer) run(ctx context.Context) {
+func (b stepBatcher) run(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case first := <-w.queue:
-			batch, full := w.gather(first)
-			if w.commit(ctx, batch); !full { // every entry costs each node a compilation, so let steps accumulate
+		case first := <-b.queue:
+			batch, full := b.collectBatch(first)
+			if b.commit(ctx, batch); !full { // every entry costs each node a compilation, so let steps accumulate
 				time.Sleep(batchPause * time.Duration(min(len(batch), pausedSteps)))
 			}
 		}
@@ -60,14 +60,14 @@ func (w writer) run(ctx context.Context) {
 
 // collectBatch returns q and the waiting steps that fit into the same entry. full is set if the entry reached
 // entryBytes.
-func (w writer) gather(q queued) (batch []queued, full bool) {
+func (b stepBatcher) collectBatch(q queuedStep) (batch []queuedStep, full bool) {
 	for size := 0; ; {
 		batch = append(batch, q)
 		if size += stepBytes + len(q.step.Sets) + len(q.step.Problem); size >= entryBytes {
 			return batch, true
 		}
 		select {
-		case q = <-w.queue:
+		case q = <-b.queue:
 		default:
 			return batch, false
 		}
@@ -76,15 +76,15 @@ func (w writer) gather(q queued) (batch []queued, full bool) {
 
 // commit proposes a batch and reports the result to its steps. It halves a rejected batch, so that one zone cannot hold
 // back the others.
-func (w writer) commit(ctx context.Context, batch []queued) {
+func (b stepBatcher) commit(ctx context.Context, batch []queuedStep) {
 	var body change.RecordFetches
 	for _, q := range batch {
 		body.Fetches = append(body.Fetches, q.step)
 	}
-	err := w.propose(ctx, body)
-	if half := len(batch) / 2; half > 0 && refused(err) {
-		w.commit(ctx, batch[:half])
-		w.commit(ctx, batch[half:])
+	err := b.propose(ctx, body)
+	if half := len(batch) / 2; half > 0 && isRejection(err) {
+		b.commit(ctx, batch[:half])
+		b.commit(ctx, batch[half:])
 		return
 	}
 	for _, q := range batch {
@@ -93,7 +93,7 @@ func (w writer) commit(ctx context.Context, batch []queued) {
 }
 
 // isRejection reports whether the state machine rejected a change, as opposed to failing to commit it.
-func refused(err error) bool {
+func isRejection(err error) bool {
 	kind := policy.KindOf(err)
 	return kind == policy.Invalid || kind == policy.Conflict || kind == policy.Unsafe
 }

@@ -39,8 +39,8 @@ func readRecord(packet []byte, off int) (r change.UpdateRecord, end int, err err
 		return r, end, err
 	}
 	sent := r.Data
-	if _, err = zonefile.FormatRData(r.Type, r.Data); err != nil && compressed(r) {
-		if r.Data, err = expand(rr); err == nil {
+	if _, err = zonefile.FormatRData(r.Type, r.Data); err != nil && mayBeCompressed(r) {
+		if r.Data, err = uncompressedData(rr); err == nil {
 			_, err = zonefile.FormatRData(r.Type, r.Data)
 		}
 	}
@@ -54,12 +54,12 @@ func readRecord(packet []byte, off int) (r change.UpdateRecord, end int, err err
 }
 
 // mayBeCompressed reports whether a record's data may hold a compression pointer.
-func compressed(r change.UpdateRecord) bool {
+func mayBeCompressed(r change.UpdateRecord) bool {
 	return slices.ContainsFunc(r.Data, func(b byte) bool { return b >= 0xc0 })
 }
 
 // uncompressedData returns a record's data without name compression.
-func expand(rr dns.RR) ([]byte, error) {
+func uncompressedData(rr dns.RR) ([]byte, error) {
 	const lengthAt = 9 // after the root name, type, class and TTL
 	rr.Header().Name = "."
 	packed := make([]byte, dns.Len(rr)+1)

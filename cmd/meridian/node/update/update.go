@@ -21,8 +21,8 @@ import (
 )
 
 const (
-	// answerWithin leaves time to send the answer within two seconds, after which many clients give up.
-	answerWithin = 1900 * time.Millisecond
+	// answerTimeout leaves time to send the answer within two seconds, after which many clients give up.
+	answerTimeout = 1900 * time.Millisecond
 	// logsPerMinute bounds the log lines about requests that never reach the audit log.
 	logsPerMinute = 10
 )
@@ -41,14 +41,14 @@ type Server struct {
 	requests, rejected *prometheus.CounterVec
 	limited            prometheus.Counter
 
-	mu   sync.Mutex
-	full map[policy.Name]time.Time // when each key's token bucket is full again; "" limits logging
+	mu         sync.Mutex
+	refilledAt map[policy.Name]time.Time // when each key's token bucket is full again; "" limits logging
 }
 
 // New returns a server, and registers its metrics.
 func New(cluster Cluster, log *slog.Logger, reg prometheus.Registerer) *Server {
 	s := &Server{
-		cluster: cluster, log: log, full: map[policy.Name]time.Time{},
+		cluster: cluster, log: log, refilledAt: map[policy.Name]time.Time{},
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "meridian_update_requests_total", Help: "Dynamic updates by response code.",
 		}, []string{"rcode"}),
@@ -80,9 +80,9 @@ func (s *Server) Rejected(client netip.Addr, err error) {
 
 // Handle is the dnsserver.Handler for updates.
 func (s *Server) Handle(ctx context.Context, r *dnsserver.Request) {
-	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
-	answer := s.decide(ctx, r)
+	answer := s.process(ctx, r)
 	s.requests.WithLabelValues(dns.RcodeToString[answer.Rcode]).Inc()
 	if answer.Rcode == dns.RcodeSuccess {
 		s.cluster.Settle(ctx, answer.Index)
@@ -95,42 +95,42 @@ func (s *Server) Handle(ctx context.Context, r *dnsserver.Request) {
 	_ = r.Fail(answer.Rcode, answer.Reason)
 }
 
-func failure(rcode int, format string, args ...any) policy.UpdateAnswer {
+func errorAnswer(rcode int, format string, args ...any) policy.UpdateAnswer {
 	return policy.UpdateAnswer{Rcode: rcode, Reason: fmt.Sprintf(format, args...)}
 }
 
 // process validates and rate-limits an update, proposes it, and returns the answer. Unsigned updates never reach the
 // Raft log.
-func (s *Server) decide(ctx context.Context, r *dnsserver.Request) policy.UpdateAnswer {
+func (s *Server) process(ctx context.Context, r *dnsserver.Request) policy.UpdateAnswer {
 	state, now, zone := s.cluster.State(), time.Now(), r.Msg.Question[0]
 	key := state.TSIGKeys.Ref(r.Key.Key())
 	switch {
 	case zone.Qtype != dns.TypeSOA:
-		return failure(dns.RcodeFormatError, "the zone section must have the type SOA")
+		return errorAnswer(dns.RcodeFormatError, "the zone section must have the type SOA")
 	case zone.Qclass != dns.ClassINET, key == nil && !state.Zones.Has(r.Name.Key()):
-		return failure(dns.RcodeNotAuth, "%s is not a zone here", r.Name)
+		return errorAnswer(dns.RcodeNotAuth, "%s is not a zone here", r.Name)
 	case key == nil:
-		return failure(dns.RcodeRefused, "updates must be signed with a TSIG key")
+		return errorAnswer(dns.RcodeRefused, "updates must be signed with a TSIG key")
 	}
 	body := &change.UpdateZone{ID: change.UpdateID(r.Key, r.MAC, r.Expires.Unix()), Received: now.Unix(), Key: r.Key, Zone: r.Name}
 	if first, replayed := state.Updates.Get(body.ID); replayed {
 		return first
 	}
 	if err := readSections(r, body); err != nil {
-		return failure(dns.RcodeFormatError, "%v", err)
+		return errorAnswer(dns.RcodeFormatError, "%v", err)
 	}
 	if refusal, ok := errors.AsType[*policy.Error](body.Granted(state)); ok && len(key.Grants) == 0 {
 		return change.AnswerTo(policy.Outcome{Refused: refusal}) // or a transfer partner could flush the audit log
 	}
 	if !s.allow(r.Key, key.UpdateRate(), now) {
 		s.limited.Inc()
-		return failure(dns.RcodeRefused, "key %s is over its limit of %d updates a minute", r.Key, key.UpdateRate())
+		return errorAnswer(dns.RcodeRefused, "key %s is over its limit of %d updates a minute", r.Key, key.UpdateRate())
 	}
 	outcome, err := s.cluster.Propose(ctx, change.Change{
 		Request: "update/" + body.ID, Actor: "tsig/" + r.Key.String(), From: r.Client.String(), Body: body,
 	})
 	if err != nil && outcome.Refused == nil {
-		return failure(dns.RcodeServerFailure, "%v", err)
+		return errorAnswer(dns.RcodeServerFailure, "%v", err)
 	}
 	return change.AnswerTo(outcome)
 }
@@ -139,10 +139,10 @@ func (s *Server) decide(ctx context.Context, r *dnsserver.Request) policy.Update
 func (s *Server) allow(key policy.Name, perMinute int, now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	used := max(s.full[key].Sub(now), 0) + time.Minute/time.Duration(perMinute)
+	used := max(s.refilledAt[key].Sub(now), 0) + time.Minute/time.Duration(perMinute)
 	if used > time.Minute {
 		return false
 	}
-	s.full[key] = now.Add(used)
+	s.refilledAt[key] = now.Add(used)
 	return true
 }

@@ -38,7 +38,7 @@ func TestKeyWithoutGrantsWritesNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := New(cluster, slog.New(slog.DiscardHandler), prometheus.NewRegistry())
-	answer := s.decide(t.Context(), &dnsserver.Request{Msg: msg, Packet: packet, Name: zone, Key: key})
+	answer := s.process(t.Context(), &dnsserver.Request{Msg: msg, Packet: packet, Name: zone, Key: key})
 	if answer.Rcode != dns.RcodeRefused || cluster.proposed != 0 {
 		t.Errorf("%+v after %d proposals", answer, cluster.proposed)
 	}
