@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 )
@@ -21,5 +22,17 @@ func TestOversizedReplyFailsOneAttempt(t *testing.T) {
 	})
 	if _, err := n.Once(t.Context(), policy.WebhookCall{URL: receiver.URL}); err == nil || !strings.Contains(err.Error(), "exceeded") || failures != 1 {
 		t.Errorf("%v, with %d failures counted", err, failures)
+	}
+}
+
+func TestRetryAfter(t *testing.T) {
+	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
+	for text, want := range map[string]time.Duration{
+		"": 0, "0": 0, "30": 30 * time.Second, "1800": 30 * time.Minute, "86400": time.Hour, "-5": 0, "soon": 0,
+		"Fri, 02 Jan 2026 03:14:05 GMT": 10 * time.Minute, "Fri, 02 Jan 2026 03:00:00 GMT": 0, "Sat, 03 Jan 2026 03:00:00 GMT": time.Hour,
+	} {
+		if got := retryAfter(text, now); got != want {
+			t.Errorf("%q: %v, want %v", text, got, want)
+		}
 	}
 }
