@@ -22,7 +22,7 @@ type ReferencesConfig struct {
 	// Targets is probing.reference in the node's configuration, as "tcp://host:port". If there are any, nothing else
 	// counts. The node's operator chooses them, so no Guard applies.
 	Targets []string
-	// Answers returns how many of the vantage's targets were probed and how many replied; use Prober.Answers. It
+	// Answers returns how many of the vantage's targets were probed and how many replied; use [Prober.Answers]. It
 	// matters only without Targets, and may be nil.
 	Answers func() (sampled, ok int)
 	// Standbys reports whether an unmonitored endpoint replies. It is the last resort when there are no Targets

@@ -241,8 +241,8 @@ func (p *Prober) runProbe(ctx context.Context, d dueProbe) {
 	s = applyInvert(s, &d.check.Monitor)
 	p.metrics.observe(kindOf(d.check.Monitor), s)
 	p.recordEvidence(d, s, reply)
-	// Call these two after Answers includes the sample, which may decide the outcome, and without the lock, because
-	// References calls Answers.
+	// Call these two after the reply counts include the sample, which may decide the outcome, and without the lock, because
+	// References reads the reply counts.
 	if !reply && p.cfg.Unanswered != nil {
 		p.cfg.Unanswered(ctx)
 	}

@@ -118,12 +118,12 @@ func (s sink) sendEndpoint(row endpointRow, w Windows) {
 	s.gauge(endpointWindowDesc, max(w.Endpoints[row.id], w.Untracked).Seconds(), pool, name, row.region)
 }
 
-// sendCertificates sends each endpoint's earliest certificate expiry, for the limit endpoints that expire first.
-func (s sink) sendCertificates(list []policy.SeenCertificate, most int) {
+// sendCertificates sends each endpoint's earliest certificate expiry, for those that expire first, up to a limit.
+func (s sink) sendCertificates(list []policy.SeenCertificate, limit int) {
 	slices.SortStableFunc(list, func(a, b policy.SeenCertificate) int { return a.Expires.Compare(b.Expires) })
 	sent := map[string]bool{}
 	for _, c := range list {
-		if len(sent) < most && !sent[c.Endpoint] {
+		if len(sent) < limit && !sent[c.Endpoint] {
 			sent[c.Endpoint] = true
 			pool, name := splitEndpoint(c.Endpoint)
 			s.gauge(certificateDesc, float64(c.Expires.Unix()), pool, name)
