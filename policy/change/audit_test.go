@@ -240,7 +240,7 @@ func TestEveryTableIsAudited(t *testing.T) {
 	leave := strings.Fields("IDs Zones Takeovers Lingering Arrivals Released Verdicts Removed Staged Requests RequestLog Updates Certificates Latencies Loads Primaries Handovers Notified Incidents Audit Paces Schedules Reports Resolutions Editions Flats Fetched") // zones are audited separately
 	s, shown := reflect.TypeFor[policy.State](), len(leave)
 	for i := range s.NumField() {
-		if strings.HasPrefix(s.Field(i).Type.String(), "*policy.Tree[") {
+		if strings.HasPrefix(s.Field(i).Type.String(), "*cowtree.Tree[") {
 			shown--
 		}
 	}

@@ -320,7 +320,7 @@ func TestEveryTableIsBackedUp(t *testing.T) {
 	leave := strings.Fields(`IDs Members Removed Staged Requests RequestLog Latencies Loads Signals Handovers Sessions Notified Incidents Drafts
 		Switches Paces Schedules Flats Resolutions Arrivals Released Certificates Updates Lingering`)
 	for _, f := range reflect.VisibleFields(reflect.TypeFor[policy.State]()) {
-		if !strings.HasPrefix(f.Type.String(), "*policy.Tree[") {
+		if !strings.HasPrefix(f.Type.String(), "*cowtree.Tree[") {
 			continue
 		}
 		size := func(s *policy.State) int64 {
