@@ -12,6 +12,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
@@ -49,7 +50,7 @@ func weightedState(t *testing.T) *policy.State {
 			shared("IAD", part(9, "us-1"), part(1, "us-2")), shared("FRA", part(2, "eu-1"), part(3, "eu-2")),
 		}},
 	} {
-		svc := policy.Service{Name: policy.MustName(name + ".example.test"), Steer: steer}
+		svc := policy.Service{Name: dnszone.MustName(name + ".example.test"), Steer: steer}
 		s.Services.Set(svc.ID(), policy.Object[policy.Service]{Rev: 1, Spec: svc})
 	}
 	return s
@@ -91,7 +92,7 @@ func TestAnswersMatchExplainedDistribution(t *testing.T) {
 				answers[i][queryAddress(t, conn, packets[i])]++
 			}
 			for i, c := range clients {
-				x, err := compiled.Explain(snapshot.ExplainQuery{Name: svc.Spec().Name, Type: policy.TypeA, Client: c})
+				x, err := compiled.Explain(snapshot.ExplainQuery{Name: svc.Spec().Name, Type: dnszone.TypeA, Client: c})
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -8,7 +8,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/dnsserver/answer"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Config holds the operator's settings: the "dns" section of a node's configuration file. The zero value of each field
@@ -36,9 +37,9 @@ type Config struct {
 type TCPConfig struct {
 	// IdleTimeout closes a connection that has sent no complete query for this long: 100ms to 1h, default 10s. Partial
 	// queries and the TLS handshake do not reset it. It is advertised to clients that request it (RFC 7828).
-	IdleTimeout policy.Duration `json:"idleTimeout,omitempty"`
+	IdleTimeout units.Duration `json:"idleTimeout,omitempty"`
 	// WriteTimeout closes a connection whose client does not read a response for this long: 100ms to 1m, default 2s.
-	WriteTimeout policy.Duration `json:"writeTimeout,omitempty"`
+	WriteTimeout units.Duration `json:"writeTimeout,omitempty"`
 	// MaxConns limits the open connections: 1 to 1,000,000, default 5000. At the limit, a long-idle connection is
 	// evicted for each new one.
 	MaxConns int `json:"maxConns,omitempty"`
@@ -88,8 +89,8 @@ func (c Config) WithDefaults() Config {
 	}
 	setDefault(&c.UDPSize, 1232)
 	setDefault(&c.ReadBuffer, 4<<20)
-	setDefault(&c.TCP.IdleTimeout, policy.Duration(10*time.Second))
-	setDefault(&c.TCP.WriteTimeout, policy.Duration(2*time.Second))
+	setDefault(&c.TCP.IdleTimeout, units.Duration(10*time.Second))
+	setDefault(&c.TCP.WriteTimeout, units.Duration(2*time.Second))
 	setDefault(&c.TCP.MaxConns, 5000)
 	setDefault(&c.TCP.MaxConnsPerClient, min(100, c.TCP.MaxConns))
 	setDefault(&c.RateLimit.ResponsesPerSecond, new(500))
@@ -114,13 +115,13 @@ func setDefault[T comparable](field *T, value T) {
 // Validate reports all invalid settings at once, as a *policy.Error of kind Invalid with JSON pointers below /dns.
 func (c Config) Validate() error {
 	c = c.WithDefaults()
-	var problems policy.Problems
+	var problems apierr.Problems
 	validateListen(&problems, "/dns/listen", c.Listen, portDoT, "port 853 is for DNS over TLS only (RFC 7858 section 3.1); list it in dns.tls.listen")
 	c.validateTLS(&problems)
 	validateRange(&problems, "/dns/udpSize", c.UDPSize, 512, 1400)
 	validateRange(&problems, "/dns/readBuffer", c.ReadBuffer, 64<<10, 1<<30)
-	validateRange(&problems, "/dns/tcp/idleTimeout", c.TCP.IdleTimeout, policy.Duration(100*time.Millisecond), policy.Duration(time.Hour))
-	validateRange(&problems, "/dns/tcp/writeTimeout", c.TCP.WriteTimeout, policy.Duration(100*time.Millisecond), policy.Duration(time.Minute))
+	validateRange(&problems, "/dns/tcp/idleTimeout", c.TCP.IdleTimeout, units.Duration(100*time.Millisecond), units.Duration(time.Hour))
+	validateRange(&problems, "/dns/tcp/writeTimeout", c.TCP.WriteTimeout, units.Duration(100*time.Millisecond), units.Duration(time.Minute))
 	validateRange(&problems, "/dns/tcp/maxConns", c.TCP.MaxConns, 1, 1_000_000)
 	validateRange(&problems, "/dns/tcp/maxConnsPerClient", c.TCP.MaxConnsPerClient, 1, 1_000_000)
 	if c.TCP.MaxConnsPerClient > c.TCP.MaxConns {
@@ -136,7 +137,7 @@ func (c Config) Validate() error {
 
 // validateListen validates a list of listen addresses. An address with the forbidden port is reported with the given
 // reason.
-func validateListen(problems *policy.Problems, at string, list []string, forbidden uint16, reason string) {
+func validateListen(problems *apierr.Problems, at string, list []string, forbidden uint16, reason string) {
 	seen := map[string]bool{}
 	for i, text := range list {
 		at := fmt.Sprintf("%s/%d", at, i)
@@ -154,7 +155,7 @@ func validateListen(problems *policy.Problems, at string, list []string, forbidd
 }
 
 // validate adds the invalid rate limit settings to problems. Defaults must have been applied.
-func (r RateLimit) validate(problems *policy.Problems) {
+func (r RateLimit) validate(problems *apierr.Problems) {
 	for _, field := range []struct {
 		at          string
 		v           int
@@ -183,14 +184,14 @@ func (r RateLimit) validate(problems *policy.Problems) {
 }
 
 // validateTextLength adds a problem if text is too long to include in a response.
-func validateTextLength(problems *policy.Problems, at, text string) {
+func validateTextLength(problems *apierr.Problems, at, text string) {
 	if len(text) > answer.MaxText {
 		problems.Add(at, "has %d bytes; the limit is %d", len(text), answer.MaxText)
 	}
 }
 
 // validateRange adds a problem if v lies outside [lowest, highest].
-func validateRange[T int | policy.Duration](problems *policy.Problems, at string, v, lowest, highest T) {
+func validateRange[T int | units.Duration](problems *apierr.Problems, at string, v, lowest, highest T) {
 	if v < lowest || v > highest {
 		problems.Add(at, "%v must be between %v and %v", v, lowest, highest)
 	}

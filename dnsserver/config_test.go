@@ -11,7 +11,8 @@ import (
 	"github.com/miekg/dns"
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 func TestConfigDefaults(t *testing.T) {
@@ -19,7 +20,7 @@ func TestConfigDefaults(t *testing.T) {
 		t.Errorf("the zero Config: %v", err)
 	}
 	c := Config{}.WithDefaults()
-	if c.UDPSize != 1232 || c.TCP.IdleTimeout != policy.Duration(10*time.Second) || c.TCP.MaxConns != 5000 || c.TCP.MaxConnsPerClient != 100 || c.Listen[0] != ":53" {
+	if c.UDPSize != 1232 || c.TCP.IdleTimeout != units.Duration(10*time.Second) || c.TCP.MaxConns != 5000 || c.TCP.MaxConnsPerClient != 100 || c.Listen[0] != ":53" {
 		t.Errorf("defaults are %+v", c)
 	}
 	if r := c.RateLimit; *r.ResponsesPerSecond != 500 || *r.Slip != 2 || *r.Amplification != 4 || len(r.Exempt) != 2 {
@@ -35,12 +36,12 @@ func TestConfigDefaults(t *testing.T) {
 func TestConfigValidation(t *testing.T) {
 	c := Config{
 		Listen: []string{"127.0.0.1:53", "localhost:53", "127.0.0.1", "1.2.3.4:70000", "127.0.0.1:53", "[::1]:0", "[::1]:0"}, UDPSize: 1401, NSID: strings.Repeat("x", 65),
-		ReadBuffer: 1, TCP: TCPConfig{IdleTimeout: policy.Duration(time.Millisecond), WriteTimeout: policy.Duration(time.Hour), MaxConns: 10, MaxConnsPerClient: 11},
+		ReadBuffer: 1, TCP: TCPConfig{IdleTimeout: units.Duration(time.Millisecond), WriteTimeout: units.Duration(time.Hour), MaxConns: 10, MaxConnsPerClient: 11},
 		RateLimit: RateLimit{ResponsesPerSecond: new(-1), Slip: new(11), Amplification: new(2), Exempt: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("10.0.0.1/8"), {}}},
 		Chaos:     ChaosConfig{Version: strings.Repeat("x", 65), ID: strings.Repeat("x", 64)},
 	}
-	var e *policy.Error
-	if !errors.As(c.Validate(), &e) || e.Kind != policy.Invalid {
+	var e *apierr.Error
+	if !errors.As(c.Validate(), &e) || e.Kind != apierr.Invalid {
 		t.Fatalf("%v", c.Validate())
 	}
 	var at []string

@@ -24,8 +24,8 @@ type Tap struct {
 	slots     [tapSlots]tapSlot
 }
 
-// Tapped is a query and response that a [Tap] sampled, with the steering decision behind the answer.
-type Tapped struct {
+// TapSample is a query and response that a [Tap] sampled, with the steering decision behind the answer.
+type TapSample struct {
 	Sample
 	QuerySize, ResponseSize int // as on the wire; Sample may hold less
 	TCP, TLS                bool
@@ -40,14 +40,14 @@ type Tapped struct {
 // tapSlot holds one sample of a Tap, and the buffers that it points into.
 type tapSlot struct {
 	state atomic.Uint32
-	Tapped
+	TapSample
 	query    [maxSampledQuery]byte
 	response [maxTappedResponse]byte
 }
 
-// Tap starts sampling one in every so many queries, and returns the Tap that collects them. every must be at least 1.
+// StartTap starts sampling one in every so many queries, and returns the Tap that collects them. every must be at least 1.
 // It replaces any earlier Tap.
-func (s *Server) Tap(every int) *Tap {
+func (s *Server) StartTap(every int) *Tap {
 	t := &Tap{threshold: math.MaxUint64 / uint64(every)}
 	s.tap.Store(t)
 	return t
@@ -82,19 +82,19 @@ func (t *Tap) put(w *worker, v *View, response []byte) {
 	slot.Response, slot.ResponseSize = slot.response[:copy(slot.response[:], response)], len(response)
 	if picks := w.responder.Picks(); len(picks) > 0 {
 		slot.Snapshot, slot.Pick = v.Snapshot(), picks[len(picks)-1]
-		slot.Type, slot.Asked = w.responder.Decided()
+		slot.Type, slot.Asked = w.responder.SteeringInput()
 	}
 	slot.state.Store(slotFull)
 }
 
 // Drain passes the buffered samples to take, oldest first, and removes them. Each is valid only during its call. Drain
 // must not be called concurrently.
-func (t *Tap) Drain(take func(*Tapped)) {
+func (t *Tap) Drain(take func(*TapSample)) {
 	oldest := t.next.Load() + 1
 	for i := range uint32(tapSlots) {
 		if slot := &t.slots[(oldest+i)%tapSlots]; slot.state.Load() == slotFull {
-			take(&slot.Tapped)
-			slot.Tapped = Tapped{}
+			take(&slot.TapSample)
+			slot.TapSample = TapSample{}
 			slot.state.Store(slotEmpty)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 const (
@@ -33,7 +33,7 @@ type Handler func(ctx context.Context, r *Request)
 
 // Handlers serve the requests that a view cannot answer. Requests without a handler are refused.
 type Handlers struct {
-	Keys     func(name policy.Name) *tsig.Key   // returns nil for an unknown key
+	Keys     func(name dnszone.Name) *tsig.Key  // returns nil for an unknown key
 	Rejected func(client netip.Addr, err error) // called for each bad TSIG signature; may be nil
 
 	Update Handler
@@ -182,7 +182,7 @@ func (h *handoff) parseRequest(r *Request) (rcode int) {
 	if opt := r.Msg.IsEdns0(); opt != nil && opt.Version() != 0 {
 		return dns.RcodeBadVers
 	}
-	if r.Name, err = policy.ParseName(r.Msg.Question[0].Name); err != nil {
+	if r.Name, err = dnszone.ParseName(r.Msg.Question[0].Name); err != nil {
 		return dns.RcodeFormatError
 	}
 	return dns.RcodeSuccess

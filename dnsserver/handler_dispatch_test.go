@@ -10,10 +10,10 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
-var handOffKey = &tsig.Key{Name: policy.MustName("key"), Algorithm: "hmac-sha256", Secrets: [][]byte{[]byte("0123456789abcdef")}}
+var handOffKey = &tsig.Key{Name: dnszone.MustName("key"), Algorithm: "hmac-sha256", Secrets: [][]byte{[]byte("0123456789abcdef")}}
 
 // startWithHandlers starts a server with the given handlers and waits until it answers queries.
 func startWithHandlers(t *testing.T, listen string, h Handlers) *testServer {
@@ -24,7 +24,7 @@ func startWithHandlers(t *testing.T, listen string, h Handlers) *testServer {
 		t.Fatal(err)
 	}
 	s := newTestServer(t, config, sockets)
-	h.Keys = func(policy.Name) *tsig.Key { return handOffKey }
+	h.Keys = func(dnszone.Name) *tsig.Key { return handOffKey }
 	s.Handle(h)
 	s.SetHandOff(true)
 	s.Publish(viewAt(t, exampleZone, 1))

@@ -11,23 +11,23 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // Request is a dynamic update, NOTIFY, transfer request or TSIG-signed query that was handed to a [Handler]. It is
 // valid until the handler returns. Responses are signed if the request was.
 type Request struct {
-	Msg    *dns.Msg    // has one question, and no TSIG record
-	Packet []byte      // the message as it arrived
-	Name   policy.Name // the question's name
+	Msg    *dns.Msg     // has one question, and no TSIG record
+	Packet []byte       // the message as it arrived
+	Name   dnszone.Name // the question's name
 	Client netip.Addr
 	TCP    bool                 // with or without TLS
 	TLS    *tls.ConnectionState // nil without TLS
 	View   *View                // current when the request arrived
 
-	Key     policy.Name // name of the TSIG key that signed the request, or ""
-	MAC     []byte      // the TSIG signature's MAC
-	Expires time.Time   // when the signature stops being accepted
+	Key     dnszone.Name // name of the TSIG key that signed the request, or ""
+	MAC     []byte       // the TSIG signature's MAC
+	Expires time.Time    // when the signature stops being accepted
 
 	transport transport
 	udpSize   uint16 // the server's largest UDP response
@@ -69,8 +69,8 @@ func (r *Request) Fail(rcode int, why string) error {
 	return r.Send(m)
 }
 
-// Room returns the size of the largest message that can be sent to the client, less any TSIG overhead.
-func (r *Request) Room() int {
+// MaxResponseSize returns the size of the largest message that can be sent to the client, less any TSIG overhead.
+func (r *Request) MaxResponseSize() int {
 	size := wire.MinUDP
 	if r.TCP {
 		size = wire.MaxTCP
@@ -90,9 +90,9 @@ func (r *Request) Send(m *dns.Msg) error {
 }
 
 // SendPacked sends a packed message, which it neither modifies nor retains. A response over TCP may consist of many
-// messages. Over UDP, a message larger than [Request.Room] is replaced by a truncated one.
+// messages. Over UDP, a message larger than [Request.MaxResponseSize] is replaced by a truncated one.
 func (r *Request) SendPacked(msg []byte) (err error) {
-	if len(msg) > r.Room() {
+	if len(msg) > r.MaxResponseSize() {
 		if r.TCP {
 			r.Abort()
 			return fmt.Errorf("a DNS message of %d bytes is too large to send", len(msg))

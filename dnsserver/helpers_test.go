@@ -14,6 +14,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
@@ -35,9 +36,9 @@ func viewAt(t testing.TB, zone string, index uint64) *View {
 }
 
 // parseZone parses the zone file of example.test.
-func parseZone(t testing.TB, text string) *policy.Zone {
+func parseZone(t testing.TB, text string) *dnszone.Zone {
 	t.Helper()
-	z, _, err := zonefile.Parse(strings.NewReader(text), policy.MustName("example.test"), "example.test", zonefile.Limits{})
+	z, _, err := zonefile.Parse(strings.NewReader(text), dnszone.MustName("example.test"), "example.test", zonefile.Limits{})
 	if err != nil {
 		t.Fatal(err)
 	}

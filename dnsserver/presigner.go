@@ -6,7 +6,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver/limit"
 	"github.com/meridian-gtm/meridian/dnsserver/sigcache"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 const (
@@ -61,8 +61,8 @@ func (p *presigner) runOnce(ctx context.Context) {
 	if view == p.lastView {
 		return
 	}
-	for subject := range view.Likely(p.lastView) {
-		if ctx.Err() != nil || !cache.Roomy() {
+	for subject := range view.PresignSubjects(p.lastView) {
+		if ctx.Err() != nil || !cache.HasSpareCapacity() {
 			break
 		}
 		p.sign(ctx, subject, now, soon)
@@ -71,7 +71,7 @@ func (p *presigner) runOnce(ctx context.Context) {
 }
 
 // currentKeys returns a zone's signing keys in the current view, or nil.
-func (p *presigner) currentKeys(zone policy.Name) *sigcache.Keys { return p.server.View().Keys(zone) }
+func (p *presigner) currentKeys(zone dnszone.Name) *sigcache.Keys { return p.server.View().Keys(zone) }
 
 // sweepPeriod returns the seconds between sweeps of the signature cache, and reports whether the view has any zone to
 // sign.
@@ -91,7 +91,7 @@ func (p *presigner) sign(ctx context.Context, s *sigcache.Subject, times ...int6
 	cache, cost := p.server.signing.cache, lookupCost
 	for _, at := range times {
 		if !cache.Has(s, at) {
-			_, _ = cache.Sign(s, at) // [Server.CanSign] reports unusable keys
+			_, _ = cache.Sign(s, at) // [Server.CheckSigning] reports unusable keys
 			cost += s.Cost()
 		}
 	}

@@ -44,7 +44,7 @@ const (
 	slotFull
 )
 
-// SetSampling makes each worker keep one in every so many queries for [Server.Samples]. Zero disables sampling.
+// SetSampling makes each worker keep one in every so many queries for [Server.DrainSamples]. Zero disables sampling.
 func (s *Server) SetSampling(every int) {
 	if every <= 0 {
 		s.samples.Store(nil)
@@ -69,9 +69,9 @@ func (w *worker) sample(packet, response []byte, client netip.Addr) {
 	slot.state.Store(slotFull)
 }
 
-// Samples passes the buffered samples to yield and removes them. It returns how many samples were dropped since
+// DrainSamples passes the buffered samples to yield and removes them. It returns how many samples were dropped since
 // sampling began. It must not be called concurrently.
-func (s *Server) Samples(yield func(Sample)) (dropped uint64) {
+func (s *Server) DrainSamples(yield func(Sample)) (dropped uint64) {
 	t := s.samples.Load()
 	if t == nil {
 		return 0

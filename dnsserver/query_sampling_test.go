@@ -19,7 +19,7 @@ func TestSampling(t *testing.T) {
 	buf, client := make([]byte, 0, 4096), netip.MustParseAddr("192.0.2.77")
 	ask := func() { w.refresh(); w.respond(view, buf, packet, client) }
 	taken := func() (n int, dropped uint64) {
-		dropped = w.server.Samples(func(s Sample) {
+		dropped = w.server.DrainSamples(func(s Sample) {
 			n++
 			var q, r dns.Msg
 			if q.Unpack(s.Query) != nil || r.Unpack(s.Response) != nil || r.Id != q.Id || q.Question[0].Name != "www.example.test." || s.Client != client || s.At.IsZero() {

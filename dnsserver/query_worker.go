@@ -22,7 +22,7 @@ type worker struct {
 	now       int64 // time of the last refresh, by Server.now
 	overLimit int   // responses over the rate limit so far, for slip
 
-	limiter *limit.Purse // nil if responses are not rate-limited
+	limiter *limit.TokenCache // nil if responses are not rate-limited
 	random  rand.PCG
 	silent  bool // a drill has silenced the server
 
@@ -39,7 +39,7 @@ type worker struct {
 func (s *Server) newWorker(transport transport) *worker {
 	w := &worker{server: s, random: *rand.NewPCG(rand.Uint64(), rand.Uint64())}
 	if transport == udp && s.limiter != nil {
-		w.limiter = s.limiter.Purse()
+		w.limiter = s.limiter.NewTokenCache()
 	}
 	if w.request.Budget = s.signing.tcpBudget; transport == udp {
 		w.request.Budget = limit.NewBudget(s.config.Signing.CPUPercent)
@@ -85,7 +85,7 @@ func (w *worker) respond(v *View, dst, packet []byte, client netip.Addr) (out []
 	w.request.Packet, w.request.Client, w.request.Rand = packet, client, w.random.Uint64()
 	w.request.Trusted, w.request.Waited, w.waited = w.server.isExempt(client), w.waited, false
 	out = w.responder.Respond(v, dst, &w.request)
-	if w.handoff.enabled && w.responder.Special() {
+	if w.handoff.enabled && w.responder.NeedsHandOff() {
 		w.markForHandOff()
 		return dst
 	}

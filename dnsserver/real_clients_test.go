@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
-
 	"github.com/miekg/dns"
+
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // findProgram returns the path of a third-party client, or skips the test and names the Debian package to install.
@@ -103,7 +103,7 @@ func TestDig(t *testing.T) {
 
 func TestOpenSSL(t *testing.T) {
 	openssl := findProgram(t, "openssl", "openssl")
-	s := serveExampleZone(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{IdleTimeout: policy.Duration(300 * time.Millisecond)}}))
+	s := serveExampleZone(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{IdleTimeout: units.Duration(300 * time.Millisecond)}}))
 	session := filepath.Join(t.TempDir(), "session")
 	args := []string{"s_client", "-connect", s.addr("tcp-tls"), "-alpn", "dot", "-CAfile", writeCAFile(t), "-verify_return_error", "-servername", "ns1.example.test"}
 	for _, version := range []string{"-tls1_2", "-tls1_3"} {

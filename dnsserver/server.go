@@ -96,10 +96,10 @@ func New(config Config, sockets *Sockets, log *slog.Logger, reg prometheus.Regis
 // from one is still being written.
 func (s *Server) Publish(v *View) (left <-chan struct{}, ok bool) { return s.views.publish(v) }
 
-// LastGiven calls yield for each endpoint of a service that v has included in an answer, with the time of the last such
+// LastServed calls yield for each endpoint of a service that v has included in an answer, with the time of the last such
 // answer, to about a millisecond. The times are final once every worker has left v; see [Server.Publish].
-func (s *Server) LastGiven(v *View, service int32, yield func(endpoint string, at time.Time)) {
-	v.LastGiven(service, func(endpoint string, at int64) { yield(endpoint, s.epoch.Add(time.Duration(at))) })
+func (s *Server) LastServed(v *View, service int32, yield func(endpoint string, at time.Time)) {
+	v.LastServed(service, func(endpoint string, at int64) { yield(endpoint, s.epoch.Add(time.Duration(at))) })
 }
 
 // CookieKey is a server secret for DNS cookies.

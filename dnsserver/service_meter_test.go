@@ -10,6 +10,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
@@ -25,7 +26,7 @@ func meteredView(t testing.TB, answers int) *View {
 		{Name: "b", Region: "eu", Address: netip.MustParseAddr("192.0.2.2")},
 	}}})
 	state.Services.Set(meteredService, policy.Object[policy.Service]{Spec: policy.Service{
-		Name: policy.MustName(meteredService), Answers: answers, Steer: policy.Steering{Pool: "web"},
+		Name: dnszone.MustName(meteredService), Answers: answers, Steer: policy.Steering{Pool: "web"},
 	}})
 	snap, err := snapshot.Compile(nil, state, snapshot.Local{})
 	if err != nil {
@@ -99,13 +100,13 @@ func TestSignedAnswersAreCounted(t *testing.T) {
 
 func TestTapSamplesEndpointsEvenly(t *testing.T) {
 	w := newTestWorker(t, RateLimit{})
-	tap := w.server.Tap(10)
+	tap := w.server.StartTap(10)
 	ask := queryFunc(t, w, meteredView(t, 1), meteredService, dns.TypeA)
 	for range 10_000 {
 		ask()
 	}
 	var sets [2]int
-	tap.Drain(func(s *Tapped) { sets[s.Pick.Set]++ })
+	tap.Drain(func(s *TapSample) { sets[s.Pick.Set]++ })
 	if min(sets[0], sets[1]) < 340 || max(sets[0], sets[1]) > 660 { // seven standard deviations
 		t.Errorf("sampled %v, want about 500 of each", sets)
 	}
@@ -114,7 +115,7 @@ func TestTapSamplesEndpointsEvenly(t *testing.T) {
 func TestMeterAndTapNeitherAllocateNorBlock(t *testing.T) {
 	w, view := newTestWorker(t, RateLimit{}), meteredView(t, 1)
 	w.server.CountServices(view.Snapshot(), []int32{0})
-	tap := w.server.Tap(1)
+	tap := w.server.StartTap(1)
 	ask := queryFunc(t, w, view, meteredService, dns.TypeA)
 	for range 2 { // with free slots, then without; AllocsPerRun adds a run of its own
 		if n := testing.AllocsPerRun(tapSlots-1, func() { ask() }); n != 0 {
@@ -137,6 +138,6 @@ func BenchmarkObserve(b *testing.B) {
 	b.Run("off", run)
 	w.server.CountServices(view.Snapshot(), []int32{0})
 	b.Run("counted", run)
-	w.server.Tap(100)
+	w.server.StartTap(100)
 	b.Run("counted, collector stuck", run)
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/dnsserver/limit"
 	"github.com/meridian-gtm/meridian/dnsserver/sigcache"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // SigningConfig limits the CPU time and memory of online DNSSEC signing.
@@ -29,7 +30,7 @@ func (c *SigningConfig) setDefaults() {
 	setDefault(&c.CacheMiB, 256)
 }
 
-func (c *SigningConfig) validate(problems *policy.Problems) {
+func (c *SigningConfig) validate(problems *apierr.Problems) {
 	validateRange(problems, "/dns/signing/cpuPercent", c.CPUPercent, 1, 100)
 	validateRange(problems, "/dns/signing/cacheMiB", c.CacheMiB, 4, 1<<16)
 }
@@ -42,7 +43,7 @@ type signingState struct {
 	origin      atomic.Int64   // the signing time at Server.epoch, in Unix nanoseconds; 0: use the wall clock
 
 	_         [64]byte // keeps writes to obstacles off the cache line that every worker reads
-	obstacles [answer.Obstacles]atomic.Uint64
+	obstacles [answer.NumObstacles]atomic.Uint64
 }
 
 func (s *signingState) init(c Config) {
@@ -78,15 +79,15 @@ func (s *Server) SetSigningTime(now time.Time) {
 	}
 }
 
-// CanSign returns an error if the keys of any signed zone in the current view are unusable.
-func (s *Server) CanSign() (problem error) {
+// CheckSigning returns an error if the keys of any signed zone in the current view are unusable.
+func (s *Server) CheckSigning() (problem error) {
 	view, now := s.View(), s.SigningTime().Unix()
 	if view == nil {
 		return nil
 	}
-	var first policy.Name // report the first zone, so that the message is stable
+	var first dnszone.Name // report the first zone, so that the message is stable
 	for zone, keys := range view.Signings {
-		if err := s.signing.cache.Check(keys, now); err != nil && (problem == nil || zone.Zone < first) {
+		if err := s.signing.cache.CheckKeys(keys, now); err != nil && (problem == nil || zone.Zone < first) {
 			problem, first = err, zone.Zone
 		}
 	}

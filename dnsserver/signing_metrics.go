@@ -43,7 +43,7 @@ func (m signingMetrics) Collect(ch chan<- prometheus.Metric) {
 	s, now := &m.server.signing, m.server.SigningTime()
 	gauge(descCorrection, time.Until(now).Round(time.Millisecond).Seconds())
 	gauge(descCacheSize, float64(s.cache.Size()))
-	counter(descSignatures, s.cache.Signed())
+	counter(descSignatures, s.cache.SignatureCount())
 	counter(descSigningFailures, s.obstacles[answer.NoKey].Load(), "key")
 	counter(descDeferred, s.obstacles[answer.OverBudget].Load(), "budget")
 	counter(descDeferred, s.obstacles[answer.Hashing].Load(), "hashing")
@@ -53,7 +53,7 @@ func (m signingMetrics) Collect(ch chan<- prometheus.Metric) {
 	}
 	for zone, keys := range view.Signings {
 		expiry := now
-		if s.cache.Check(keys, now.Unix()) == nil {
+		if s.cache.CheckKeys(keys, now.Unix()) == nil {
 			expiry = now.Add(time.Duration(zone.Validity) / 2) // a signature with less left is never served
 		}
 		gauge(descExpiry, float64(expiry.Unix()), zone.Zone.String())

@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // serveSignedZone starts a server with example.test signed, and with loopback not exempt from limits.
@@ -24,7 +25,7 @@ func serveSignedZone(t *testing.T, config Config, denial policy.Denial) *testSer
 	state, z := policy.NewState(), parseZone(t, exampleZone)
 	state.Zones.Set(z.Name.Key(), z)
 	state.Signings.Set(z.Name.Key(), policy.Signing{
-		Zone: z.Name, Denial: denial, Validity: policy.Duration(14 * 24 * time.Hour),
+		Zone: z.Name, Denial: denial, Validity: units.Duration(14 * 24 * time.Hour),
 		Keys: []policy.ZoneKey{{DNSKEY: record, Sealed: private, Published: true, SignsKeys: true, SignsZone: true}},
 	})
 	compiled, err := snapshot.Compile(nil, state, snapshot.Local{})
@@ -80,7 +81,7 @@ func TestTCPWaitsForTheSigningBudget(t *testing.T) {
 }
 
 func TestSigningWaitDoesNotBlockPublish(t *testing.T) {
-	s := serveSignedZone(t, Config{TCP: TCPConfig{IdleTimeout: policy.Duration(time.Hour)}}, policy.DenialCompact)
+	s := serveSignedZone(t, Config{TCP: TCPConfig{IdleTimeout: units.Duration(time.Hour)}}, policy.DenialCompact)
 	s.querySigned(t, "tcp", "www")
 	s.signing.tcpBudget.Spend(10*time.Minute, s.now())
 	conn, err := dns.Dial("tcp", s.Addrs()[0].String())
@@ -119,22 +120,22 @@ func TestServerThatCannotSign(t *testing.T) {
 	if m := s.queryFrom(t, "udp", "127.0.0.1", query("www.example.test", dns.TypeA)); len(m.Answer) != 1 {
 		t.Errorf("without DO:\n%v", m)
 	}
-	if err := s.CanSign(); err == nil || !strings.Contains(err.Error(), "example.test: no cluster key") {
+	if err := s.CheckSigning(); err == nil || !strings.Contains(err.Error(), "example.test: no cluster key") {
 		t.Errorf("CanSign: %v", err)
 	}
 	if n := s.metric(t, "meridian_dnssec_signing_failures_total", "key"); n != 2 {
 		t.Errorf("%v failures are counted", n)
 	}
 	repaired.Store(true)
-	eventually(t, "it signs", func() bool { return s.CanSign() == nil && len(s.querySigned(t, "udp", "www").Answer) == 2 })
+	eventually(t, "it signs", func() bool { return s.CheckSigning() == nil && len(s.querySigned(t, "udp", "www").Answer) == 2 })
 }
 
 func TestPresignerSignsAndRenewsApex(t *testing.T) {
 	s := serveSignedZone(t, Config{}, policy.DenialNSEC)
-	eventually(t, "SOA, NS and DNSKEY are signed", func() bool { return s.signing.cache.Signed() >= 3 })
+	eventually(t, "SOA, NS and DNSKEY are signed", func() bool { return s.signing.cache.SignatureCount() >= 3 })
 	later := s.SigningTime().AddDate(0, 2, 0)
 	s.SetSigningTime(later)
-	eventually(t, "they are renewed", func() bool { return s.signing.cache.Signed() >= 6 })
+	eventually(t, "they are renewed", func() bool { return s.signing.cache.SignatureCount() >= 6 })
 	if sig := s.querySigned(t, "udp", "www").Answer[1].(*dns.RRSIG); !sig.ValidityPeriod(later) {
 		t.Errorf("not valid at %v: %v", later, sig)
 	}

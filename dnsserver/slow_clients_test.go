@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
-
 	"github.com/miekg/dns"
+
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // countOpenFiles returns the number of descriptors that this process has open.
@@ -37,7 +37,7 @@ func TestSlowClients(t *testing.T) {
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil || limit.Cur < 2*slow {
 		t.Skipf("needs %d open files, may have %d (%v)", 2*slow, limit.Cur, err)
 	}
-	s := serveExampleZone(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{MaxConns: all, MaxConnsPerClient: each, IdleTimeout: policy.Duration(time.Hour)}}))
+	s := serveExampleZone(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{MaxConns: all, MaxConnsPerClient: each, IdleTimeout: units.Duration(time.Hour)}}))
 	files, goroutines := countOpenFiles(t), runtime.NumGoroutine()
 	conns := make(chan net.Conn, slow)
 	var wg sync.WaitGroup
@@ -112,7 +112,7 @@ func TestSlowClients(t *testing.T) {
 
 // Incomplete large queries share a memory budget, which queries of ordinary size do not need.
 func TestUnfinishedLargeQueries(t *testing.T) {
-	s := serveExampleZone(t, Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{IdleTimeout: policy.Duration(time.Hour), MaxConnsPerClient: 1000}})
+	s := serveExampleZone(t, Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{IdleTimeout: units.Duration(time.Hour), MaxConnsPerClient: 1000}})
 	part := binary.BigEndian.AppendUint16(nil, 65535)
 	part = append(part, make([]byte, 65000)...)
 	var conns []net.Conn
@@ -145,7 +145,7 @@ func TestUnfinishedLargeQueries(t *testing.T) {
 
 // A client that half-closes still gets its responses. A connection that is reset is removed at once.
 func TestHalfClosedAndReset(t *testing.T) {
-	overTCPAndTLS(t, TCPConfig{IdleTimeout: policy.Duration(time.Hour)}, func(t *testing.T, s *testServer, dial func(from string) net.Conn) {
+	overTCPAndTLS(t, TCPConfig{IdleTimeout: units.Duration(time.Hour)}, func(t *testing.T, s *testServer, dial func(from string) net.Conn) {
 		conn := dial("")
 		packet := frame(query("www.example.test", dns.TypeA))
 		if _, err := conn.Write(append(packet, packet...)); err != nil {
@@ -177,7 +177,7 @@ func TestHalfClosedAndReset(t *testing.T) {
 // A client that does not read its pipelined responses holds the view for only one write. Later responses come from the
 // new view.
 func TestSlowReaderAndNewView(t *testing.T) {
-	s := serveExampleZone(t, Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{WriteTimeout: policy.Duration(30 * time.Second)}})
+	s := serveExampleZone(t, Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{WriteTimeout: units.Duration(30 * time.Second)}})
 	conn := dial(t, s.Addrs()[0], "")
 	conn.SetReadBuffer(64 << 10)
 	large := query("www.example.test", dns.TypeA) // grows the buffer, so the rest is read at once

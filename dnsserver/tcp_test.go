@@ -13,7 +13,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // dial opens a TCP connection from the given source address, or from any if that is "".
@@ -143,7 +143,7 @@ func TestTCPLongQuery(t *testing.T) {
 }
 
 func TestTCPKeepalive(t *testing.T) {
-	s := serveExampleZone(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{IdleTimeout: policy.Duration(7 * time.Second)}}))
+	s := serveExampleZone(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{IdleTimeout: units.Duration(7 * time.Second)}}))
 	q := query("www.example.test", dns.TypeA)
 	q.SetEdns0(1232, false)
 	q.IsEdns0().Option = append(q.IsEdns0().Option, &dns.EDNS0_TCP_KEEPALIVE{Code: dns.EDNS0TCPKEEPALIVE})
@@ -163,7 +163,7 @@ func TestTCPKeepalive(t *testing.T) {
 
 // Partial queries do not keep a connection open (RFC 9210 section 4.5).
 func TestTCPIdleTimeout(t *testing.T) {
-	overTCPAndTLS(t, TCPConfig{IdleTimeout: policy.Duration(300 * time.Millisecond)}, func(t *testing.T, s *testServer, dial func(from string) net.Conn) {
+	overTCPAndTLS(t, TCPConfig{IdleTimeout: units.Duration(300 * time.Millisecond)}, func(t *testing.T, s *testServer, dial func(from string) net.Conn) {
 		silent, dripping := dial(""), dial("")
 		stop := make(chan struct{})
 		defer close(stop)
@@ -186,7 +186,7 @@ func TestTCPIdleTimeout(t *testing.T) {
 }
 
 func TestTCPClosesAfterNonQuery(t *testing.T) {
-	overTCPAndTLS(t, TCPConfig{IdleTimeout: policy.Duration(time.Minute)}, func(t *testing.T, s *testServer, dial func(from string) net.Conn) {
+	overTCPAndTLS(t, TCPConfig{IdleTimeout: units.Duration(time.Minute)}, func(t *testing.T, s *testServer, dial func(from string) net.Conn) {
 		response := query("www.example.test", dns.TypeA)
 		response.Response = true
 		for _, b := range [][]byte{{0, 0}, {0, 3, 1, 2, 3}, frame(response)} {
@@ -200,7 +200,7 @@ func TestTCPClosesAfterNonQuery(t *testing.T) {
 }
 
 func TestTCPPerClientLimit(t *testing.T) {
-	overTCPAndTLS(t, TCPConfig{MaxConnsPerClient: 3, IdleTimeout: policy.Duration(time.Minute)}, func(t *testing.T, s *testServer, dial func(from string) net.Conn) {
+	overTCPAndTLS(t, TCPConfig{MaxConnsPerClient: 3, IdleTimeout: units.Duration(time.Minute)}, func(t *testing.T, s *testServer, dial func(from string) net.Conn) {
 		var conns []net.Conn
 		for range 3 {
 			conn := dial("127.0.0.2")
@@ -231,7 +231,7 @@ func TestTCPPerClientLimit(t *testing.T) {
 // S-06: connections that never complete a query do not lock out other clients.
 func TestTCPSlowloris(t *testing.T) {
 	const all = 64
-	overTCPAndTLS(t, TCPConfig{MaxConns: all, MaxConnsPerClient: 16, IdleTimeout: policy.Duration(time.Hour)}, func(t *testing.T, s *testServer, dial func(from string) net.Conn) {
+	overTCPAndTLS(t, TCPConfig{MaxConns: all, MaxConnsPerClient: 16, IdleTimeout: units.Duration(time.Hour)}, func(t *testing.T, s *testServer, dial func(from string) net.Conn) {
 		for i := range 2 * all {
 			conn := dial(netip.AddrFrom4([4]byte{127, 2, 0, byte(1 + i/10)}).String())
 			conn.Write([]byte{0})
@@ -254,7 +254,7 @@ func TestTCPSlowloris(t *testing.T) {
 
 // A client that does not read its responses is disconnected.
 func TestTCPWriteTimeout(t *testing.T) {
-	overTCPAndTLS(t, TCPConfig{WriteTimeout: policy.Duration(100 * time.Millisecond), IdleTimeout: policy.Duration(time.Hour)}, func(t *testing.T, s *testServer, dial func(from string) net.Conn) {
+	overTCPAndTLS(t, TCPConfig{WriteTimeout: units.Duration(100 * time.Millisecond), IdleTimeout: units.Duration(time.Hour)}, func(t *testing.T, s *testServer, dial func(from string) net.Conn) {
 		conn := dial("")
 		socketOf(conn).SetReadBuffer(4 << 10)
 		m := frame(query("huge.example.test", dns.TypeTXT))
@@ -267,7 +267,7 @@ func TestTCPWriteTimeout(t *testing.T) {
 }
 
 func TestRunEndsConnections(t *testing.T) {
-	overTCPAndTLS(t, TCPConfig{IdleTimeout: policy.Duration(time.Hour)}, func(t *testing.T, s *testServer, dial func(from string) net.Conn) {
+	overTCPAndTLS(t, TCPConfig{IdleTimeout: units.Duration(time.Hour)}, func(t *testing.T, s *testServer, dial func(from string) net.Conn) {
 		for range 5 {
 			if !isAnswered(t, dial(""), "www.example.test") {
 				t.Fatal("not served")

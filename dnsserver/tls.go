@@ -11,7 +11,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // TLSConfig configures DNS over TLS (RFC 7858). The limits of TCPConfig apply, and TLS and TCP connections count
@@ -34,7 +34,7 @@ const (
 	portDoT = 853
 )
 
-func (c Config) validateTLS(problems *policy.Problems) {
+func (c Config) validateTLS(problems *apierr.Problems) {
 	validateListen(problems, "/dns/tls/listen", c.TLS.Listen, portDNS, "port 53 is for DNS without encryption (RFC 7858 section 3.1); use 853")
 	for i, text := range c.TLS.Listen {
 		if slices.Contains(c.Listen, text) && !strings.HasSuffix(text, ":0") {

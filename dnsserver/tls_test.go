@@ -20,7 +20,8 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // newCertificate returns a self-signed certificate for ns1.example.test and 127.0.0.1.
@@ -86,8 +87,8 @@ func overTCPAndTLS(t *testing.T, limits TCPConfig, test func(t *testing.T, s *te
 
 func TestTLSConfigValidation(t *testing.T) {
 	c := Config{Listen: []string{"127.0.0.1:5300", ":853"}, TLS: TLSConfig{Listen: []string{"127.0.0.1:53", "localhost:853", "127.0.0.1:5300", "[::1]:853", "[::1]:853"}}}
-	var e *policy.Error
-	if !errors.As(c.Validate(), &e) || e.Kind != policy.Invalid {
+	var e *apierr.Error
+	if !errors.As(c.Validate(), &e) || e.Kind != apierr.Invalid {
 		t.Fatalf("%v", c.Validate())
 	}
 	var at []string
@@ -177,7 +178,7 @@ func TestTLSResumption(t *testing.T) {
 
 // A stalled handshake times out like a stalled query, and does not delay other clients.
 func TestTLSStalledHandshake(t *testing.T) {
-	s := serveExampleZone(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{IdleTimeout: policy.Duration(500 * time.Millisecond), MaxConnsPerClient: 3}}))
+	s := serveExampleZone(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{IdleTimeout: units.Duration(500 * time.Millisecond), MaxConnsPerClient: 3}}))
 	var stalled []net.Conn
 	for _, start := range []string{"", "\x16\x03\x01", "\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03"} {
 		conn := dial(t, s.TLSAddrs()[0], "127.0.0.2")
@@ -215,7 +216,7 @@ func (c *countingConn) Read(b []byte) (int, error) {
 // The server sends close_notify, so that the client can distinguish a clean close from truncation. crypto/tls reports
 // both as EOF between records, so the test looks for the alert's bytes.
 func TestTLSSendsCloseNotify(t *testing.T) {
-	s := serveExampleZone(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{IdleTimeout: policy.Duration(200 * time.Millisecond)}}))
+	s := serveExampleZone(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{IdleTimeout: units.Duration(200 * time.Millisecond)}}))
 	below := &countingConn{Conn: dial(t, s.TLSAddrs()[0], "")}
 	conn := tls.Client(below, clientTLSConfig(testCertificate()))
 	if !isAnswered(t, conn, "www.example.test") {

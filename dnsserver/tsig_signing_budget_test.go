@@ -9,12 +9,13 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 func TestTSIGQueryIsAnsweredOverTheSigningBudget(t *testing.T) {
 	s := serveSignedZone(t, Config{}, policy.DenialCompact)
 	s.querySigned(t, "tcp", "www")
-	s.handoff.Keys = func(policy.Name) *tsig.Key { return handOffKey }
+	s.handoff.Keys = func(dnszone.Name) *tsig.Key { return handOffKey }
 	packet, err := query("nx.example.test", dns.TypeA).SetEdns0(1232, true).Pack()
 	if err != nil {
 		t.Fatal(err)

@@ -16,7 +16,7 @@ import (
 
 const (
 	// batchSize is the most packets that one system call receives or sends.
-	batchSize = answer.AheadMost
+	batchSize = answer.MaxBatchSize
 	// prefetchDistance is how many answers ahead signatures are prefetched.
 	prefetchDistance = 3
 	// maxQuery is the largest UDP query that is read in full. A longer one is cut short, and so is malformed.
@@ -56,7 +56,7 @@ type udpWorker struct {
 	drainedStall int64 // the heartbeat before the last stall whose backlog was drained
 	view         *View
 	buffers      *udpBatch
-	batch        answer.Ahead
+	batch        answer.Batch
 	controlLen   int // 0 unless the socket has a wildcard address
 	parsed       int // queries of this batch that were added to batch
 
@@ -131,7 +131,7 @@ func (w *udpWorker) serveBatch() bool {
 	w.lookUpBatch()
 	for i := range w.received {
 		if i+prefetchDistance < w.parsed {
-			w.batch.Soon(i+prefetchDistance, w.responder.Signatures)
+			w.batch.PrefetchSignatures(i+prefetchDistance, w.responder.Signatures)
 		}
 		w.queueResponse(i, 0)
 	}
@@ -151,9 +151,9 @@ func (w *udpWorker) lookUpBatch() {
 		}
 	}()
 	for ; w.parsed < w.received; w.parsed++ {
-		w.batch.Look(w.view, w.parsed, w.buffers.query[w.parsed][:w.buffers.in[w.parsed].length])
+		w.batch.Add(w.view, w.parsed, w.buffers.query[w.parsed][:w.buffers.in[w.parsed].length])
 	}
-	w.batch.Reach(w.view, w.received, w.responder.Signatures, func(i int) (netip.Addr, uint64) {
+	w.batch.Lookup(w.view, w.received, w.responder.Signatures, func(i int) (netip.Addr, uint64) {
 		return sourceAddr(&w.buffers.from[i]), w.random.Uint64()
 	})
 }

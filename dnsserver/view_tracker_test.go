@@ -13,6 +13,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // emptyView returns a view of an empty state at position p.
@@ -131,7 +132,7 @@ func TestPublishUnderLoad(t *testing.T) {
 
 // A response that a TCP client does not read keeps its view in use until the write completes or fails.
 func TestPublishWaitsForQueuedTCP(t *testing.T) {
-	s := serveExampleZone(t, Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{WriteTimeout: policy.Duration(30 * time.Second)}})
+	s := serveExampleZone(t, Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{WriteTimeout: units.Duration(30 * time.Second)}})
 	conn, err := net.Dial("tcp", s.Addrs()[0].String())
 	if err != nil {
 		t.Fatal(err)

@@ -55,11 +55,11 @@ func (t Token) Forgotten(clock int64) bool {
 	return t.ExpiresAt != 0 && clock-t.ExpiresAt >= int64(expiredTokenRetention)
 }
 
-// Joins reports whether nodes and agents may join the cluster with the token.
-func (t Token) Joins() bool { return t.Role == RoleAdmin || t.Role == RoleNode }
+// AllowsJoin reports whether nodes and agents may join the cluster with the token.
+func (t Token) AllowsJoin() bool { return t.Role == RoleAdmin || t.Role == RoleNode }
 
-// Permits reports whether role has the permissions of the role least. RoleNode matches only itself.
-func Permits(role, least string) bool {
+// RolePermits reports whether role has the permissions of the role least. RoleNode matches only itself.
+func RolePermits(role, least string) bool {
 	has, needs := slices.Index(Roles, role), slices.Index(Roles, least)
 	return has >= 0 && needs >= 0 && has >= needs && (role == RoleNode) == (least == RoleNode)
 }
@@ -144,9 +144,9 @@ func (s *State) CheckSession(x Session) error {
 	return nil
 }
 
-// Ends returns the state clock at which the session expires if it is not used again. seen is a use that may be later
+// ExpiresAt returns the state clock at which the session expires if it is not used again. seen is a use that may be later
 // than SeenAt, or 0.
-func (s Session) Ends(seen int64) int64 {
+func (s Session) ExpiresAt(seen int64) int64 {
 	return min(s.CreatedAt+int64(SessionLife), max(s.SeenAt, seen)+int64(SessionIdle))
 }
 
@@ -308,18 +308,18 @@ func (s *State) MayEdit(actor string) bool {
 func (s *State) hasRole(actor, role string) bool {
 	if name, ok := strings.CutPrefix(actor, "user/"); ok {
 		u, ok := s.Users.Get(name)
-		return ok && !u.Disabled && Permits(u.Role, role)
+		return ok && !u.Disabled && RolePermits(u.Role, role)
 	}
 	if strings.HasPrefix(actor, "oidc/") {
 		for _, x := range s.Sessions.All {
-			if x.Actor() == actor && s.CheckSession(x) == nil && x.Ends(0) > s.Clock && Permits(x.Role, role) {
+			if x.Actor() == actor && s.CheckSession(x) == nil && x.ExpiresAt(0) > s.Clock && RolePermits(x.Role, role) {
 				return true
 			}
 		}
 		return false
 	}
 	t, ok := s.Tokens.Get(actor)
-	return ok && !t.Expired(s.Clock) && Permits(t.Role, role)
+	return ok && !t.Expired(s.Clock) && RolePermits(t.Role, role)
 }
 
 // Editors counts the users and tokens that may change the configuration. known is false if OIDC is configured, because

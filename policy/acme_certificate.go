@@ -17,11 +17,11 @@ type Certificate struct {
 	Until    int64  `json:"until,omitempty"`
 	Failures int    `json:"failures,omitempty"` // consecutive
 	// Proofs are the TXT records of the current order, so that any node can remove them.
-	Proofs []DomainProof `json:"proofs,omitempty"`
+	Proofs []ACMEChallenge `json:"proofs,omitempty"`
 }
 
-// DomainProof is a TXT record that answers an ACME challenge.
-type DomainProof struct {
+// ACMEChallenge is a TXT record that answers an ACME challenge.
+type ACMEChallenge struct {
 	Name dnszone.Name `json:"name"`
 	Text string       `json:"text"`
 }

@@ -129,8 +129,8 @@ func clipRefusal(text string) string {
 	return text
 }
 
-// Record appends an entry to the audit log, and evicts the oldest entries that exceed the limits.
-func (s *State) Record(e AuditEntry) {
+// AppendAudit appends an entry to the audit log, and evicts the oldest entries that exceed the limits.
+func (s *State) AppendAudit(e AuditEntry) {
 	var head AuditHead
 	if s.AuditHead != nil {
 		head = *s.AuditHead
@@ -202,10 +202,10 @@ type AuditLine struct {
 	After map[string]json.RawMessage `json:"after,omitempty"` // the objects' new values by AuditEdit.ID, where known
 }
 
-// Act is an entry in a node's local, unreplicated audit log: a refused call, a break-glass action or a backup.
-type Act struct {
+// LocalAuditEntry is an entry in a node's local, unreplicated audit log: a refused call, a break-glass action or a backup.
+type LocalAuditEntry struct {
 	At     time.Time `json:"at"`
-	Kind   string    `json:"kind"`            // ActRefused, ActBreakGlass or ActBackup
+	Kind   string    `json:"kind"`            // LocalAuditRefused, LocalAuditBreakGlass or LocalAuditBackup
 	Actor  string    `json:"actor,omitempty"` // "" if the caller was not identified
 	Call   string    `json:"call"`            // method and path
 	Peer   string    `json:"peer,omitempty"`  // the caller's address
@@ -215,7 +215,7 @@ type Act struct {
 
 // The kinds of local audit entry.
 const (
-	ActRefused    = "refused"
-	ActBreakGlass = "break-glass"
-	ActBackup     = "backup"
+	LocalAuditRefused    = "refused"
+	LocalAuditBreakGlass = "break-glass"
+	LocalAuditBackup     = "backup"
 )

@@ -11,15 +11,15 @@ func TestRefusalsEvictNoAuditEntries(t *testing.T) {
 	s := NewState()
 	for i := range 3 {
 		s.Revision++
-		s.Record(AuditEntry{Kind: "config.put", Revision: uint64(i + 1)})
+		s.AppendAudit(AuditEntry{Kind: "config.put", Revision: uint64(i + 1)})
 	}
 	for range MaxAudit + 10 {
-		s.Record(AuditEntry{Kind: "draft.close", Refused: strings.Repeat("ü", MaxAuditRefusal)})
+		s.AppendAudit(AuditEntry{Kind: "draft.close", Refused: strings.Repeat("ü", MaxAuditRefusal)})
 	}
 	if h := s.AuditHead; h.First != 1 || h.Since != 0 || h.Refused != MaxAuditRefused || h.Missed != MaxAudit+10-MaxAuditRefused || s.Audit.Len() != 3+MaxAuditRefused {
 		t.Fatalf("%d entries, and the head %+v", s.Audit.Len(), *h)
 	}
-	s.Record(AuditEntry{Kind: "config.put", Revision: 4})
+	s.AppendAudit(AuditEntry{Kind: "config.put", Revision: 4})
 	r, _ := s.Audit.Get(AuditKey(s.AuditHead.Seq))
 	if e, err := r.Decode(); err != nil || e.Missed != MaxAudit+10-MaxAuditRefused || s.AuditHead.Missed != 0 {
 		t.Fatalf("%v: %+v", err, e)
@@ -33,9 +33,9 @@ func TestRefusalsEvictNoAuditEntries(t *testing.T) {
 		before = r.Hash
 	}
 	for range MaxAudit {
-		s.Record(AuditEntry{Kind: "config.put", Revision: 5})
+		s.AppendAudit(AuditEntry{Kind: "config.put", Revision: 5})
 	}
-	s.Record(AuditEntry{Kind: "draft.close", Refused: "no"})
+	s.AppendAudit(AuditEntry{Kind: "draft.close", Refused: "no"})
 	if h := s.AuditHead; h.Refused != 1 || h.Missed != 0 || s.Audit.Len() != MaxAudit {
 		t.Fatalf("%+v", *h)
 	}

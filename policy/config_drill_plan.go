@@ -25,7 +25,7 @@ const (
 	MaxDrillTargets  = 50 // per step
 	MaxDrillRuns     = 200
 	MaxDrillNotes    = 300 // entries in a run's timeline
-	MaxDrill         = units.Duration(24 * time.Hour)
+	MaxDrillDuration = units.Duration(24 * time.Hour)
 	MaxDrillText     = 2000 // bytes of a problem, a reason or a note
 	MaxDrillWebhook  = 16 << 10
 	DefaultDrillHold = units.Duration(15 * time.Minute)
@@ -117,16 +117,16 @@ func (p *DrillPlan) Targets() (list []string) {
 	return list
 }
 
-// Lasts returns the longest time that a run of the plan may take.
-func (p *DrillPlan) Lasts() units.Duration {
+// MaxDuration returns the longest time that a run of the plan may take.
+func (p *DrillPlan) MaxDuration() units.Duration {
 	if p.Expires > 0 {
 		return p.Expires
 	}
 	all := units.Duration(0)
 	for _, st := range p.Compile() {
-		all += st.Takes()
+		all += st.MinDuration()
 	}
-	return min(2*all+units.Duration(30*time.Minute), MaxDrill)
+	return min(2*all+units.Duration(30*time.Minute), MaxDrillDuration)
 }
 
 // Compile expands the plan into the steps of a run, so that one engine runs every form of plan.
@@ -145,7 +145,7 @@ func (p *DrillPlan) Compile() (list []DrillStepRun) {
 	}
 	one := func(st DrillStep, phase string) { add(DrillStepRun{DrillStep: st, Phase: phase}) }
 	if p.Approvals > 0 {
-		one(DrillStep{Name: "approval", ApprovalsNeeded: p.Approvals, Timeout: MaxDrill}, DrillApproval)
+		one(DrillStep{Name: "approval", ApprovalsNeeded: p.Approvals, Timeout: MaxDrillDuration}, DrillApproval)
 	}
 	one(DrillStep{Name: "preflight", preflight: true}, "")
 	if len(p.Steps) > 0 {
@@ -227,8 +227,8 @@ func (st *DrillStep) flatten() []DrillStep {
 	return []DrillStep{*st}
 }
 
-// Takes returns the minimum duration of the step according to the plan.
-func (st *DrillStep) Takes() units.Duration {
+// MinDuration returns the minimum duration of the step according to the plan.
+func (st *DrillStep) MinDuration() units.Duration {
 	all := st.Wait + st.Over
 	if st.Ramp != nil {
 		all += st.Ramp.Over // the sum of the even steps would be a few nanoseconds short
@@ -288,9 +288,9 @@ func (d DrillSchedule) parse() (cron.Schedule, error) {
 	return s, nil
 }
 
-// After adds the jitter to a scheduled time. The jitter is a hash of the plan's name and that time, so every leader
+// AddJitter adds the jitter to a scheduled time. The jitter is a hash of the plan's name and that time, so every leader
 // computes the same result.
-func (d DrillSchedule) After(plan string, instant time.Time) time.Time {
+func (d DrillSchedule) AddJitter(plan string, instant time.Time) time.Time {
 	if d.Jitter <= 0 {
 		return instant
 	}
@@ -342,9 +342,9 @@ func (v *planValidator) validatePlan(d *DrillPlan) {
 	if len(d.Steps) > 0 && d.Hold != 0 {
 		p.Add(at+"/hold", "hold applies only to evacuate and simulate; with steps, add a wait step")
 	}
-	validateOptionalDuration(p, at+"/hold", "hold", d.Hold, 0, MaxDrill)
-	validateOptionalDuration(p, at+"/expires", "expires", d.Expires, units.Duration(time.Minute), MaxDrill)
-	validateOptionalDuration(p, at+"/rto", "rto", d.RTO, units.Duration(time.Second), MaxDrill)
+	validateOptionalDuration(p, at+"/hold", "hold", d.Hold, 0, MaxDrillDuration)
+	validateOptionalDuration(p, at+"/expires", "expires", d.Expires, units.Duration(time.Minute), MaxDrillDuration)
+	validateOptionalDuration(p, at+"/rto", "rto", d.RTO, units.Duration(time.Second), MaxDrillDuration)
 	if len(d.Title) > MaxComment || strings.ContainsAny(d.Title, "\r\n") {
 		p.Add(at+"/title", "the title must be one line of at most %d bytes", MaxComment)
 	}
@@ -362,7 +362,7 @@ func (v *planValidator) validatePlan(d *DrillPlan) {
 	ValidateWindows(p, at+"/allowed", d.Allowed)
 	ValidateWindows(p, at+"/blocked", d.Blocked)
 	if s := d.Schedule; s != nil {
-		validateOptionalDuration(p, at+"/schedule/jitter", "jitter", s.Jitter, 0, MaxDrill)
+		validateOptionalDuration(p, at+"/schedule/jitter", "jitter", s.Jitter, 0, MaxDrillDuration)
 		if sched, err := s.parse(); err != nil {
 			p.AddSyntax(at+"/schedule/cron", "%v", err)
 		} else if sched.Next(time.Unix(0, 0).UTC()).IsZero() {
@@ -373,8 +373,8 @@ func (v *planValidator) validatePlan(d *DrillPlan) {
 	if n == 1 && len(*p) == 0 {
 		if need := minPlanDuration(d); d.Expires > 0 && need >= d.Expires {
 			p.Add(at+"/expires", "the run would expire after %v, but its waits alone take %v; allow more time", d.Expires, need)
-		} else if need >= MaxDrill {
-			p.Add(at, "the waits alone take %v, but a run can last at most %v", need, MaxDrill)
+		} else if need >= MaxDrillDuration {
+			p.Add(at, "the waits alone take %v, but a run can last at most %v", need, MaxDrillDuration)
 		}
 	}
 }
@@ -408,7 +408,7 @@ func (v *planValidator) validateReturnTime(at string, d units.Duration) {
 func minPlanDuration(d *DrillPlan) (all units.Duration) {
 	longest := map[int]units.Duration{}
 	for _, st := range d.Compile() {
-		longest[st.Group] = max(longest[st.Group], st.Takes())
+		longest[st.Group] = max(longest[st.Group], st.MinDuration())
 	}
 	for _, w := range longest {
 		all += w
@@ -550,8 +550,8 @@ func (v *planValidator) validateStep(at string, st *DrillStep) {
 			p.Add(at+"/waitFor", "%v", err)
 		}
 	}
-	validateOptionalDuration(p, at+"/wait", "wait", st.Wait, units.Duration(time.Second), MaxDrill)
-	validateOptionalDuration(p, at+"/timeout", "timeout", st.Timeout, units.Duration(time.Second), MaxDrill)
+	validateOptionalDuration(p, at+"/wait", "wait", st.Wait, units.Duration(time.Second), MaxDrillDuration)
+	validateOptionalDuration(p, at+"/timeout", "timeout", st.Timeout, units.Duration(time.Second), MaxDrillDuration)
 	validate.OneOf(p, at+"/onFailure", "onFailure", st.OnFailure, "", "abort", "continue")
 	if st.Webhook != nil {
 		st.Webhook.validate(at+"/webhook", p)
@@ -609,8 +609,8 @@ var Weekdays = []string{"sun", "mon", "tue", "wed", "thu", "fri", "sat"}
 // MaxWindows is the maximum length of a list of TimeWindows.
 const MaxWindows = 50
 
-// Holds reports whether the time is within the window.
-func (w TimeWindow) Holds(at time.Time) bool {
+// Contains reports whether the time is within the window.
+func (w TimeWindow) Contains(at time.Time) bool {
 	at = at.UTC()
 	if from, err := time.Parse(time.RFC3339, w.From); err == nil {
 		to, err := time.Parse(time.RFC3339, w.To)

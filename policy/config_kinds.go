@@ -107,8 +107,8 @@ var ObjectKinds = []ObjectKind{
 	}.kind("notification", "notifications", feature.Review),
 }
 
-// KindOfObject returns the kind with the given Name or ID.
-func KindOfObject(name string) (ObjectKind, bool) {
+// FindObjectKind returns the kind with the given Name or ID.
+func FindObjectKind(name string) (ObjectKind, bool) {
 	i := slices.IndexFunc(ObjectKinds, func(k ObjectKind) bool { return name == k.Name || name == k.ID })
 	if i < 0 {
 		return ObjectKind{}, false

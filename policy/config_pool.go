@@ -43,7 +43,7 @@ const (
 // Monitored reports whether any endpoint of the pool has a monitor.
 func (p *Pool) Monitored() bool {
 	for i := range p.Endpoints {
-		if p.SetOf(&p.Endpoints[i]) != nil {
+		if p.MonitorsOf(&p.Endpoints[i]) != nil {
 			return true
 		}
 	}
@@ -93,19 +93,19 @@ func (e *Endpoint) RegionOr(pool *Pool) string {
 	return pool.Region
 }
 
-// Alias reports whether the endpoint is answered as a CNAME.
-func (e *Endpoint) Alias() bool { return e.Hostname != "" && e.Resolve == "" }
+// IsCNAME reports whether the endpoint is answered as a CNAME.
+func (e *Endpoint) IsCNAME() bool { return e.Hostname != "" && e.Resolve == "" }
 
 // Flattens reports whether the endpoint is answered with the addresses of its host name.
 func (e *Endpoint) Flattens() bool { return e.Hostname != "" && e.Resolve == "flatten" }
 
 // Has reports whether the endpoint itself has an answer of kind k. A CNAME counts for both address families. For a
-// flattened host name, use [State.Has].
+// flattened host name, use [State.EndpointHas].
 func (e *Endpoint) Has(k AnswerKind) bool {
-	if !k.Family() {
+	if !k.IsAddress() {
 		return len(e.Records[k.String()]) > 0
 	}
-	if e.Alias() {
+	if e.IsCNAME() {
 		return true
 	}
 	for _, a := range e.Addrs() {
@@ -128,8 +128,8 @@ func (e *Endpoint) AddressSet(k AnswerKind) dnszone.RRset {
 	return set
 }
 
-// SetOf returns the monitors of an endpoint, which are its own or else the pool's. It returns nil if there are none.
-func (o *Pool) SetOf(e *Endpoint) *monitor.Set {
+// MonitorsOf returns the monitors of an endpoint, which are its own or else the pool's. It returns nil if there are none.
+func (o *Pool) MonitorsOf(e *Endpoint) *monitor.Set {
 	for _, own := range []struct {
 		one  string
 		many *monitor.Set
@@ -190,8 +190,8 @@ func (k AnswerKind) TypeName() string {
 // Type returns the kind's record type.
 func (k AnswerKind) Type() uint16 { return answerKinds[k].typ }
 
-// Family reports whether the kind is an address family.
-func (k AnswerKind) Family() bool { return k <= IPv6 }
+// IsAddress reports whether the kind is an address family.
+func (k AnswerKind) IsAddress() bool { return k <= IPv6 }
 
 // AnswerKindOf returns the kind for a record type, and whether the type can be steered.
 func AnswerKindOf(typ uint16) (AnswerKind, bool) {
@@ -247,7 +247,7 @@ func (o *Pool) validate(at string, regions, monitors map[string]int, list []Regi
 	o.MinAvailable.Validate(at+"/minAvailable", "minAvailable", len(o.Endpoints), p)
 	if o.PanicThreshold != 0 {
 		o.PanicThreshold.Validate(at+"/panicThreshold", "panicThreshold", p)
-		if !slices.ContainsFunc(o.Endpoints, func(e Endpoint) bool { return o.SetOf(&e) != nil }) {
+		if !slices.ContainsFunc(o.Endpoints, func(e Endpoint) bool { return o.MonitorsOf(&e) != nil }) {
 			p.Add(at+"/panicThreshold", "panicThreshold has no effect because pool %q has no monitor; add a monitor, or remove panicThreshold", o.Name)
 		}
 	}
@@ -255,7 +255,7 @@ func (o *Pool) validate(at string, regions, monitors map[string]int, list []Regi
 	o.validateOnDrain(at, monitors, all, p)
 	if o.Unconfirmed != "" {
 		validate.OneOf(p, at+"/unconfirmed", "unconfirmed", o.Unconfirmed, UnconfirmedKeep, UnconfirmedRefuse)
-		if !o.allMonitoredBy(monitors, all, (*monitor.Monitor).SeesRoles) {
+		if !o.allMonitoredBy(monitors, all, (*monitor.Monitor).ObservesRoles) {
 			p.Add(at+"/unconfirmed", "unconfirmed applies to a database primary, but not every endpoint of pool %q has a monitor that observes roles; add role: observe to the monitor (roles for http and https), or remove unconfirmed", o.Name)
 		}
 	}
@@ -286,7 +286,7 @@ func (e *Endpoint) validate(at string, pool *Pool, regions map[string]int, list 
 		p.Add(at, "endpoint %q has both a hostname (%s) and an address (%s); use only one", e.Name, e.Hostname, addrs[0])
 	case e.Hostname == "" && len(addrs) == 0 && len(e.Records) == 0:
 		p.Add(at, "endpoint %q needs an address, a hostname or records", e.Name)
-	case e.Hostname == "" && len(addrs) == 0 && pool.SetOf(e) != nil && (e.Probe == nil || !e.Probe.Address.IsValid()):
+	case e.Hostname == "" && len(addrs) == 0 && pool.MonitorsOf(e) != nil && (e.Probe == nil || !e.Probe.Address.IsValid()):
 		p.Add(at, "endpoint %q has only records, so there is no address to probe; set probe: {address: ...}, or move it to a pool without a monitor", e.Name)
 	}
 	switch {
@@ -328,7 +328,7 @@ func (e *Endpoint) validate(at string, pool *Pool, regions map[string]int, list 
 // validateRecords checks the types and numbers of an endpoint's records. Their data is parsed by policy/zonefile when a
 // document is read.
 func (e *Endpoint) validateRecords(at string, p *apierr.Problems) {
-	if e.Alias() && len(e.Records) > 0 {
+	if e.IsCNAME() && len(e.Records) > 0 {
 		p.Add(at, "the hostname of endpoint %q is returned as a CNAME, which cannot coexist with other records (RFC 2181 section 10.1); set resolve: flatten, or remove the records", e.Name)
 	}
 	for _, key := range slices.Sorted(maps.Keys(e.Records)) {

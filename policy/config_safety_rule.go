@@ -134,21 +134,21 @@ func (f Freeze) String() string {
 	return text + " UTC on " + strings.Join(f.Days, ", ")
 }
 
-// Binds reports whether the rule applies to a kind of actor: ForOperator, ForDrill or ForAutomation.
-func (r *SafetyRule) Binds(who string) bool {
+// AppliesToActor reports whether the rule applies to a kind of actor: ForOperator, ForDrill or ForAutomation.
+func (r *SafetyRule) AppliesToActor(who string) bool {
 	if len(r.AppliesTo) == 0 {
 		return who == ForOperator || who == ForDrill
 	}
 	return slices.Contains(r.AppliesTo, who)
 }
 
-// Guards reports whether the rule covers the service.
-func (r *SafetyRule) Guards(s *Service) bool {
+// CoversService reports whether the rule covers the service.
+func (r *SafetyRule) CoversService(s *Service) bool {
 	return r.Service == "" || slices.Contains(s.Owners(), r.Service)
 }
 
-// Wants describes the rule's requirements in words, one clause for each.
-func (r *SafetyRule) Wants() []string {
+// Requirements describes the rule's requirements in words, one clause for each.
+func (r *SafetyRule) Requirements() []string {
 	var list []string
 	add := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
 	if a := r.AtLeast; a != nil {
@@ -210,8 +210,8 @@ type Switch struct {
 	At     int64  `json:"at"`    // state clock when it was last set
 }
 
-// Gates returns the sorted names of the safety rules that use the named switch as their gate.
-func (s *State) Gates(name string) (rules []string) {
+// RulesGatedBy returns the sorted names of the safety rules that use the named switch as their gate.
+func (s *State) RulesGatedBy(name string) (rules []string) {
 	for rule, o := range s.SafetyRules.All {
 		if o.Spec.Gate == name {
 			rules = append(rules, rule)

@@ -88,9 +88,9 @@ func poolsOf(svc *Service, template func(string) *Steering) iter.Seq[string] {
 	}
 }
 
-// Under returns the template tree s as it is used by the branch named, which refers to it. That branch's last resort,
+// ExpandedAt returns the template tree s as it is used by the branch named, which refers to it. That branch's last resort,
 // if any, replaces the template's.
-func (s *Steering) Under(named *Steering) *Steering {
+func (s *Steering) ExpandedAt(named *Steering) *Steering {
 	if named.LastResort == nil {
 		return s
 	}
@@ -109,7 +109,7 @@ func (s *Steering) walkPools(template func(string) *Steering, depth int, yield f
 		return false
 	case s.Template != "":
 		t := template(s.Template)
-		return t == nil || t.Under(s).walkPools(template, depth+1, yield)
+		return t == nil || t.ExpandedAt(s).walkPools(template, depth+1, yield)
 	}
 	_, children := s.Kind()
 	for i := range children {
@@ -123,8 +123,8 @@ func (s *Steering) walkPools(template func(string) *Steering, depth int, yield f
 	return true
 }
 
-// Fences reports whether any branch of a tree or of its templates sets Fence.
-func (s *State) Fences(t *Steering) bool { return t.hasFence(s.Template, 1) }
+// HasFence reports whether any branch of a tree or of its templates sets Fence.
+func (s *State) HasFence(t *Steering) bool { return t.hasFence(s.Template, 1) }
 
 func (s *Steering) hasFence(template func(string) *Steering, depth int) bool {
 	if s.Fence || depth > MaxDepth {

@@ -158,9 +158,9 @@ func (s *Steering) childLists() [5]*[]Branch {
 	return [5]*[]Branch{&s.Failover, &s.Weighted, &s.Nearest, &s.Latency, &s.Geo}
 }
 
-// LongTree is the size, in bytes of JSON, from which decoders cache a steering tree so that equal trees are parsed
+// MinCachedTreeSize is the size, in bytes of JSON, from which decoders cache a steering tree so that equal trees are parsed
 // once.
-const LongTree = 128
+const MinCachedTreeSize = 128
 
 // branchCache holds recently stored lists of branches, indexed by hash. It is only an optimization: an entry is used
 // only if it equals the list being stored.

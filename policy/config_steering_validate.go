@@ -39,7 +39,7 @@ const minCachedList = 8
 // anyAlias reports whether any endpoint of the pools is answered as a CNAME.
 func anyAlias(pools []Pool) bool {
 	return slices.ContainsFunc(pools, func(p Pool) bool {
-		return slices.ContainsFunc(p.Endpoints, func(e Endpoint) bool { return e.Alias() })
+		return slices.ContainsFunc(p.Endpoints, func(e Endpoint) bool { return e.IsCNAME() })
 	})
 }
 
@@ -247,10 +247,10 @@ func (v *treeValidator) validateRole(at, role string, pool *Pool) {
 
 // detectsRole reports whether a monitor of the endpoint can detect that it has the role.
 func (v *treeValidator) detectsRole(role string, pool *Pool, e *Endpoint) bool {
-	names, _ := pool.SetOf(e).Names()
+	names, _ := pool.MonitorsOf(e).Names()
 	return slices.ContainsFunc(names, func(name string) bool {
 		at, ok := v.monitors[name]
-		return ok && v.c.Monitors[at].SeesRoles() && (role == monitor.RolePrimary || !v.c.Monitors[at].WantsPrimary())
+		return ok && v.c.Monitors[at].ObservesRoles() && (role == monitor.RolePrimary || !v.c.Monitors[at].RequiresPrimary())
 	})
 }
 
@@ -289,7 +289,7 @@ func (v *treeValidator) validateCNAMEs(at string, s *Service) {
 		}
 		for j := range v.c.Pools[i].Endpoints {
 			switch e := &v.c.Pools[i].Endpoints[j]; {
-			case e.Alias() && alias == "":
+			case e.IsCNAME() && alias == "":
 				alias = EndpointID(name, e.Name)
 			case len(e.Records) > 0 && records == "":
 				records = EndpointID(name, e.Name)

@@ -72,7 +72,7 @@ func (v *treeValidator) validateChangedPools(before, s *State) (pools []Pool, ok
 func (v *treeValidator) poolTraits(pool *Pool) (bits uint64) {
 	for i := range pool.Endpoints {
 		e := &pool.Endpoints[i]
-		has := []bool{e.Alias(), e.Flattens(), !v.detectsRole(monitor.RolePrimary, pool, e), !v.detectsRole(monitor.RoleReplica, pool, e)}
+		has := []bool{e.IsCNAME(), e.Flattens(), !v.detectsRole(monitor.RolePrimary, pool, e), !v.detectsRole(monitor.RoleReplica, pool, e)}
 		for k := range AnswerKinds {
 			has = append(has, e.Has(k))
 		}

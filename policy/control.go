@@ -43,7 +43,7 @@ type Phase string
 const (
 	InForce   Phase = ""
 	Planned   Phase = "planned"   // scheduled; no effect yet
-	Near      Phase = "near"      // about to start; services with a TTL range already use their minimum
+	Imminent  Phase = "near"      // about to start; services with a TTL range already use their minimum
 	Refused   Phase = "refused"   // its start was rejected as unsafe; no effect
 	Ramping   Phase = "ramping"   // taking effect step by step
 	Paused    Phase = "paused"    // its ramp is held; Problem gives the reason
@@ -79,8 +79,8 @@ type Control struct {
 	LoweredAt int64 `json:"loweredAt,omitempty"`
 }
 
-// Acts reports whether the control currently has an effect.
-func (c *Control) Acts() bool {
+// Active reports whether the control currently has an effect.
+func (c *Control) Active() bool {
 	switch c.Phase {
 	case InForce, Ramping, Paused, Returning:
 		return true
@@ -88,24 +88,24 @@ func (c *Control) Acts() bool {
 	return false
 }
 
-// At reports whether c and o are in the same phase and ramp step, for the same reason.
-func (c *Control) At(o Control) bool {
+// SameStep reports whether c and o are in the same phase and ramp step, for the same reason.
+func (c *Control) SameStep(o Control) bool {
 	return c.Phase == o.Phase && c.Ramp == o.Ramp && reflect.DeepEqual(c.Why, o.Why) && c.Decision().Problem == o.Decision().Problem
 }
 
-// OnItsWay reports whether the control's ramp has steps left, in either direction.
-func (c *Control) OnItsWay() bool {
+// HasStepsLeft reports whether the control's ramp has steps left, in either direction.
+func (c *Control) HasStepsLeft() bool {
 	return c.Phase == Ramping || c.Phase == Paused || c.Phase == Returning
 }
 
-// Kept returns the percentage of its usual clients that the target keeps while the control is active. It returns 100
+// KeptPercent returns the percentage of its usual clients that the target keeps while the control is active. It returns 100
 // for a force-up or force-down, which does not work through shares.
-func (c *Control) Kept() int {
+func (c *Control) KeptPercent() int {
 	switch {
 	case c.Action != Drain && c.Action != Share:
 		return 100
 	case c.Ramp != nil:
-		return c.Ramp.Kept()
+		return c.Ramp.KeptPercent()
 	case c.Action == Share:
 		return c.Share
 	}
@@ -120,25 +120,25 @@ func (c *Control) Since() int64 {
 	return c.CreatedAt
 }
 
-// Next returns the phase that the control should have at state clock now, and whether it has expired. ahead is how long
-// before its start a scheduled control enters the phase [Near].
-func (c Control) Next(now int64, ahead units.Duration) (next Phase, over bool) {
+// NextPhase returns the phase that the control should have at state clock now, and whether it has expired. ahead is how long
+// before its start a scheduled control enters the phase [Imminent].
+func (c Control) NextPhase(now int64, ahead units.Duration) (next Phase, over bool) {
 	switch {
 	case c.ExpiresAt != 0 && c.ExpiresAt <= now:
 		return c.Phase, true
-	case c.Phase != Planned && c.Phase != Near:
+	case c.Phase != Planned && c.Phase != Imminent:
 		return c.Phase, false
 	case c.StartsAt <= now:
 		return InForce, false
 	case c.StartsAt-int64(ahead) <= now:
-		return Near, false
+		return Imminent, false
 	}
 	return c.Phase, false
 }
 
-// Ahead returns how long before a scheduled control TTLs must be lowered, so that no longer-lived answer is cached when
+// TTLLeadTime returns how long before a scheduled control TTLs must be lowered, so that no longer-lived answer is cached when
 // it starts. That is the largest TTL of any service with a TTL range.
-func (s *State) Ahead() units.Duration {
+func (s *State) TTLLeadTime() units.Duration {
 	var most units.Seconds
 	for _, o := range s.Services.Refs {
 		if t := o.Spec.TTLRange(); !t.Fixed() {
@@ -181,9 +181,9 @@ func ParseTarget(id string) (Target, error) {
 	return t, nil
 }
 
-// PlainTarget returns a target in the form that State uses. It normalizes a service name that has capitals, a final dot
+// CanonicalTarget returns a target in the form that State uses. It normalizes a service name that has capitals, a final dot
 // or non-ASCII characters.
-func PlainTarget(id string) string {
+func CanonicalTarget(id string) string {
 	if name, ok := strings.CutPrefix(id, "service/"); ok {
 		if n, err := dnszone.ParseName(name); err == nil {
 			return "service/" + n.String()
@@ -193,7 +193,7 @@ func PlainTarget(id string) string {
 }
 
 // Covers reports whether the target includes an endpoint. region is the endpoint's region, or nil. It is always false
-// for a service target; use [State.Covered] for those.
+// for a service target; use [State.CoveredEndpoints] for those.
 func (t Target) Covers(region *Region, pool *Pool, e *Endpoint) bool {
 	switch t.Kind {
 	case "region":
@@ -213,9 +213,9 @@ func (t Target) Covers(region *Region, pool *Pool, e *Endpoint) bool {
 	return false
 }
 
-// Covered iterates over the endpoints in a target. A service target includes the endpoints of all pools that the
+// CoveredEndpoints iterates over the endpoints in a target. A service target includes the endpoints of all pools that the
 // service uses.
-func (s *State) Covered(t Target) iter.Seq2[*Pool, *Endpoint] {
+func (s *State) CoveredEndpoints(t Target) iter.Seq2[*Pool, *Endpoint] {
 	return func(yield func(*Pool, *Endpoint) bool) {
 		if t.Kind == "pool" || t.Kind == "endpoint" {
 			if o, ok := s.Pools.Get(t.Name); ok {
@@ -270,11 +270,11 @@ func (s *State) yieldCovered(t Target, pool *Pool, regions map[string]*Region, y
 	return true
 }
 
-// Touched returns the objects that a caller's scopes must allow for a control on the target. For a label, those are the
+// ObjectsInTarget returns the objects that a caller's scopes must allow for a control on the target. For a label, those are the
 // endpoints that have it. Otherwise, or if there are none, it is the target itself.
-func (s *State) Touched(target string) (list []string) {
+func (s *State) ObjectsInTarget(target string) (list []string) {
 	if t, err := ParseTarget(target); err == nil && t.Kind == "label" {
-		for pool, e := range s.Covered(t) {
+		for pool, e := range s.CoveredEndpoints(t) {
 			list = append(list, EndpointID(pool.Name, e.Name))
 		}
 	}

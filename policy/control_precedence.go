@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// Force is the combined effect of all controls on one endpoint, for one service.
-type Force struct {
+// ControlEffect is the combined effect of all controls on one endpoint, for one service.
+type ControlEffect struct {
 	Up, Down, Drained string // IDs of the controls in effect, or ""
 	DownSince         int64  // state clock at which the force-down started
 	Share             int    // percentage of its usual clients that it keeps; 100 by default
@@ -16,7 +16,7 @@ type Force struct {
 }
 
 // IDs returns the IDs of the controls in effect, without duplicates.
-func (f *Force) IDs() (list []string) {
+func (f *ControlEffect) IDs() (list []string) {
 	for _, id := range []string{f.Up, f.Drained, f.Down, f.Shared} {
 		if id != "" && !slices.Contains(list, id) {
 			list = append(list, id)
@@ -25,8 +25,8 @@ func (f *Force) IDs() (list []string) {
 	return list
 }
 
-// Forces holds the active and imminent controls that apply to one service, in order of precedence.
-type Forces struct {
+// ActiveControls holds the active and imminent controls that apply to one service, in order of precedence.
+type ActiveControls struct {
 	s    *State
 	list []targetedControl
 }
@@ -37,46 +37,48 @@ type targetedControl struct {
 	target Target
 }
 
-// Forces returns the active and imminent controls that apply to a service's endpoints. For the service "", it leaves
+// ActiveControls returns the active and imminent controls that apply to a service's endpoints. For the service "", it leaves
 // out all controls that target a service.
-func (s *State) Forces(service string) Forces {
-	f := Forces{s: s}
+func (s *State) ActiveControls(service string) ActiveControls {
+	f := ActiveControls{s: s}
 	if s.Controls.Len() == 0 {
 		return f
 	}
 	for _, c := range s.Controls.Refs {
-		if !c.Acts() && c.Phase != Near {
+		if !c.Active() && c.Phase != Imminent {
 			continue
 		}
 		if t, err := ParseTarget(c.Target); err == nil && (t.Kind != "service" || t.Name == service) {
 			f.list = append(f.list, targetedControl{c, t})
 		}
 	}
-	slices.SortFunc(f.list, func(a, b targetedControl) int { return b.Outranks(a.Control) })
+	slices.SortFunc(f.list, func(a, b targetedControl) int { return b.ComparePrecedence(a.Control) })
 	return f
 }
 
-// Rehearsed returns a copy of f without the force-downs that target the service itself.
-func (f Forces) Rehearsed() Forces {
+// WithoutServiceForceDowns returns a copy of f without the force-downs that target the service itself.
+func (f ActiveControls) WithoutServiceForceDowns() ActiveControls {
 	f.list = slices.DeleteFunc(slices.Clone(f.list), func(c targetedControl) bool { return c.Action == ForceDown && c.target.Kind == "service" })
 	return f
 }
 
-// Outranks compares the precedence of two controls, and returns a positive number if c wins. An operator's control
+// ComparePrecedence compares the precedence of two controls, and returns a positive number if c wins. An operator's control
 // beats a drill's, and a drill's beats automation's. Within one source, the newest wins.
-func (c *Control) Outranks(other *Control) int {
+func (c *Control) ComparePrecedence(other *Control) int {
 	rank := func(s Source) int { return slices.Index([]Source{ByAutomation, ByDrill, ByOperator}, s) }
 	return cmp.Or(cmp.Compare(rank(c.Source), rank(other.Source)), cmp.Compare(c.CreatedAt, other.CreatedAt),
 		cmp.Compare(len(c.ID), len(other.ID)), cmp.Compare(c.ID, other.ID))
 }
 
-// On returns the combined effect of the controls on an endpoint.
-func (f Forces) On(pool *Pool, e *Endpoint) Force { return f.combine(pool, e, nil) }
+// EffectOn returns the combined effect of the controls on an endpoint.
+func (f ActiveControls) EffectOn(pool *Pool, e *Endpoint) ControlEffect {
+	return f.combine(pool, e, nil)
+}
 
 // Removing returns the controls that keep an endpoint out of answers.
-func (f Forces) Removing(pool *Pool, e *Endpoint) (list []*Control) {
+func (f ActiveControls) Removing(pool *Pool, e *Endpoint) (list []*Control) {
 	f.combine(pool, e, func(c *Control, overriddenBy string) {
-		if overriddenBy == "" && (c.Action == ForceDown || c.Kept() == 0) {
+		if overriddenBy == "" && (c.Action == ForceDown || c.KeptPercent() == 0) {
 			list = append(list, c)
 		}
 	})
@@ -89,8 +91,8 @@ func (f Forces) Removing(pool *Pool, e *Endpoint) (list []*Control) {
 //
 // If visit is not nil, it is called for each active control that covers the endpoint, with the ID of the control that
 // overrides it, or "".
-func (f Forces) combine(pool *Pool, e *Endpoint, reported func(c *Control, by string)) Force {
-	r := Force{Share: 100}
+func (f ActiveControls) combine(pool *Pool, e *Endpoint, reported func(c *Control, by string)) ControlEffect {
+	r := ControlEffect{Share: 100}
 	if len(f.list) == 0 {
 		return r
 	}
@@ -101,12 +103,12 @@ func (f Forces) combine(pool *Pool, e *Endpoint, reported func(c *Control, by st
 		if t := f.list[i].target; t.Kind != "service" && !t.Covers(region, pool, e) {
 			continue
 		}
-		if !c.Acts() {
+		if !c.Active() {
 			r.Near = r.Near || forceUp == ""
 			continue
 		}
 		by := ""
-		switch kept := c.Kept(); {
+		switch kept := c.KeptPercent(); {
 		case c.Action == ForceUp && forceUp != "": // redundant
 		case c.Action == ForceUp:
 			by, forceUp = cmp.Or(r.Drained, r.Down), c.ID
@@ -131,11 +133,11 @@ func (f Forces) combine(pool *Pool, e *Endpoint, reported func(c *Control, by st
 			if kept < r.Share {
 				r.Share, r.Shared = kept, c.ID
 			}
-			if !c.OnItsWay() {
+			if !c.HasStepsLeft() {
 				share = c.ID
 			}
 		}
-		r.Near = r.Near || by == "" && c.OnItsWay()
+		r.Near = r.Near || by == "" && c.HasStepsLeft()
 		if reported != nil {
 			reported(c, by)
 		}
@@ -146,31 +148,31 @@ func (f Forces) combine(pool *Pool, e *Endpoint, reported func(c *Control, by st
 	return r
 }
 
-// Rivals describes the endpoints that a control covers, and the other controls that it competes with on them.
-type Rivals struct {
-	Count        int       // number of endpoints covered
-	Endpoints    []Covered // at most MaxCovered of them
-	Overrides    []string  // IDs of the controls that this one overrides on some endpoint
+// ControlOverlap describes the endpoints that a control covers, and the other controls that it competes with on them.
+type ControlOverlap struct {
+	Count        int               // number of endpoints covered
+	Endpoints    []CoveredEndpoint // at most MaxCoveredEndpoints of them
+	Overrides    []string          // IDs of the controls that this one overrides on some endpoint
 	OverriddenBy []string
 }
 
-// MaxCovered is the maximum number of endpoints listed for one control.
-const MaxCovered = 100
+// MaxCoveredEndpoints is the maximum number of endpoints listed for one control.
+const MaxCoveredEndpoints = 100
 
-// Covered is an endpoint that a control covers.
-type Covered struct {
+// CoveredEndpoint is an endpoint that a control covers.
+type CoveredEndpoint struct {
 	Endpoint     string
 	Measured     Status
 	OverriddenBy string // ID of the control that takes precedence, or ""
 }
 
-// Rivals returns the coverage and overlaps of every control, by ID. For an inactive control, it lists the endpoints
+// ControlOverlaps returns the coverage and overlaps of every control, by ID. For an inactive control, it lists the endpoints
 // that the control would cover.
-func (s *State) Rivals() map[string]Rivals {
-	found := map[string]*Rivals{}
+func (s *State) ControlOverlaps() map[string]ControlOverlap {
+	found := map[string]*ControlOverlap{}
 	own := map[string]bool{} // services that a control targets directly
 	for id, c := range s.Controls.All {
-		found[id] = &Rivals{}
+		found[id] = &ControlOverlap{}
 		t, err := ParseTarget(c.Target)
 		if err != nil {
 			continue
@@ -178,8 +180,8 @@ func (s *State) Rivals() map[string]Rivals {
 		if t.Kind == "service" {
 			own[t.Name] = true
 		}
-		if !c.Acts() {
-			for pool, e := range s.Covered(t) {
+		if !c.Active() {
+			for pool, e := range s.CoveredEndpoints(t) {
 				found[id].addEndpoint(s, pool, e, "")
 			}
 		}
@@ -194,7 +196,7 @@ func (s *State) Rivals() map[string]Rivals {
 			s.collectOverlaps(found, id, used)
 		}
 	}
-	list := make(map[string]Rivals, len(found))
+	list := make(map[string]ControlOverlap, len(found))
 	for id, r := range found {
 		slices.Sort(r.Overrides)
 		slices.Sort(r.OverriddenBy)
@@ -206,8 +208,8 @@ func (s *State) Rivals() map[string]Rivals {
 
 // collectOverlaps adds to found the overlaps on the pools in used, as one service sees them. With service "" and used
 // nil, it does so for all pools, without the controls that target a service.
-func (s *State) collectOverlaps(found map[string]*Rivals, service string, used map[string]bool) {
-	f := s.Forces(service)
+func (s *State) collectOverlaps(found map[string]*ControlOverlap, service string, used map[string]bool) {
+	f := s.ActiveControls(service)
 	for name, o := range s.Pools.Refs {
 		if used != nil && !used[name] {
 			continue
@@ -228,8 +230,8 @@ func (s *State) collectOverlaps(found map[string]*Rivals, service string, used m
 }
 
 // addEndpoint counts a covered endpoint, and lists it unless the list is full.
-func (r *Rivals) addEndpoint(s *State, pool *Pool, e *Endpoint, by string) {
-	if r.Count++; r.Count <= MaxCovered {
-		r.Endpoints = append(r.Endpoints, Covered{EndpointID(pool.Name, e.Name), s.Health(pool, e, nil).Status, by})
+func (r *ControlOverlap) addEndpoint(s *State, pool *Pool, e *Endpoint, by string) {
+	if r.Count++; r.Count <= MaxCoveredEndpoints {
+		r.Endpoints = append(r.Endpoints, CoveredEndpoint{EndpointID(pool.Name, e.Name), s.Health(pool, e, nil).Status, by})
 	}
 }

@@ -41,16 +41,16 @@ type Ramp struct {
 	Unsafe    bool           `json:"unsafe,omitempty"` // paused because the next step was refused
 }
 
-// Kept returns the percentage of traffic that the target keeps at the current step.
-func (r *Ramp) Kept() int {
+// KeptPercent returns the percentage of traffic that the target keeps at the current step.
+func (r *Ramp) KeptPercent() int {
 	if r.Done == 0 {
 		return 100
 	}
 	return r.Steps[r.Done-1]
 }
 
-// Even returns a ramp of even steps between 100 and kept percent, spread over a duration.
-func Even(kept int, over units.Duration) Ramp {
+// EvenRamp returns a ramp of even steps between 100 and kept percent, spread over a duration.
+func EvenRamp(kept int, over units.Duration) Ramp {
 	n := max(1, min(EvenSteps, 100-kept))
 	r := Ramp{Every: over / units.Duration(max(1, n-1))}
 	for i := 1; i <= n; i++ {
@@ -72,7 +72,7 @@ func (p *RampPlan) Ramp(kept int) (*Ramp, error) {
 	case p.Over < 0 || p.Over > MaxRampOver:
 		return nil, apierr.Errorf(apierr.Invalid, "over must be between 0 and %v, not %v", MaxRampOver, p.Over)
 	case p.Over != 0:
-		r = Even(kept, p.Over)
+		r = EvenRamp(kept, p.Over)
 		if r.Every < MinRampEvery {
 			return nil, apierr.Errorf(apierr.Invalid, "over is too short: %v cannot fit %d steps at least %v apart; use %v or more", p.Over, len(r.Steps), MinRampEvery, MinRampEvery*units.Duration(max(1, len(r.Steps)-1)))
 		}
@@ -99,10 +99,10 @@ func (p *RampPlan) Ramp(kept int) (*Ramp, error) {
 	return &r, nil
 }
 
-// Step advances a control's ramp at state clock now, without checking safety rules. It takes a step forward or back,
+// StepRamp advances a control's ramp at state clock now, without checking safety rules. It takes a step forward or back,
 // pauses, or resumes, and returns c unchanged if nothing is due. gone is true if the ramp has returned to its start.
-func (s *State) Step(c Control, now int64) (next Control, gone bool) {
-	if !c.OnItsWay() {
+func (s *State) StepRamp(c Control, now int64) (next Control, gone bool) {
+	if !c.HasStepsLeft() {
 		return c, false
 	}
 	r := *c.Ramp
@@ -241,7 +241,7 @@ func (s *State) signalCondition(name string, now int64) (problem message.Text, e
 		return problem, apierr.Errorf(apierr.NotFound, "signal %q has never been set", name)
 	case v.Status != Up:
 		return message.Coded("signal-not-up", "the signal %s is %s", name, v.Status), nil
-	case v.Stale || v.Due() <= now:
+	case v.Stale || v.StaleAt() <= now:
 		return message.Coded("signal-stale", "the signal %s is stale", name), nil
 	}
 	return problem, nil
@@ -254,9 +254,9 @@ func (s *State) downCondition(id string) (problem message.Text, err error) {
 		return problem, err
 	}
 	all, down := 0, 0
-	for pool, e := range s.Covered(t) {
+	for pool, e := range s.CoveredEndpoints(t) {
 		all++
-		names, _ := pool.SetOf(e).Names()
+		names, _ := pool.MonitorsOf(e).Names()
 		if slices.ContainsFunc(names, func(m string) bool {
 			v, _ := s.Verdicts.Get(CheckID(pool, e, m))
 			return v.Status == Down
@@ -315,8 +315,8 @@ func (s *State) loadCondition(text, id, bound string) (problem message.Text, err
 // latencyCondition evaluates "latency:ID>BOUND". text is the whole condition, for messages.
 func (s *State) latencyCondition(text, id, bound string) (problem message.Text, err error) {
 	most, err := time.ParseDuration(bound)
-	if err != nil || most <= 0 || most > MaxMs*time.Millisecond {
-		return problem, apierr.Errorf(apierr.Invalid, "%q is not a valid condition: %q must be a duration above 0 and at most %v, as in latency:region/NAME>250ms", text, bound, MaxMs*time.Millisecond)
+	if err != nil || most <= 0 || most > MaxRTTMillis*time.Millisecond {
+		return problem, apierr.Errorf(apierr.Invalid, "%q is not a valid condition: %q must be a duration above 0 and at most %v, as in latency:region/NAME>250ms", text, bound, MaxRTTMillis*time.Millisecond)
 	}
 	t, _ := ParseTarget(id)
 	switch {
@@ -325,7 +325,7 @@ func (s *State) latencyCondition(text, id, bound string) (problem message.Text, 
 	case s.Region(t.Name) == nil:
 		return problem, apierr.Errorf(apierr.NotFound, "there is no %s", id)
 	}
-	ms, known := s.Median(t.Name)
+	ms, known := s.MedianRTT(t.Name)
 	if !known {
 		return problem, apierr.Errorf(apierr.NotFound, "the latency to %s is unknown: there is no recent measurement", id)
 	}

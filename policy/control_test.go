@@ -37,10 +37,10 @@ func TestControlEffectAndHealth(t *testing.T) {
 	s.Controls.Set("c1", Control{ID: "c1", Target: "az/us-east/a", Action: Drain})
 	s.Controls.Set("c2", Control{ID: "c2", Target: "region/us-east", Action: ForceUp, Phase: Planned})
 	s.Controls.Set("c3", Control{ID: "c3", Target: "nonsense", Action: Drain})
-	if f := s.Forces("").On(&pool.Spec, a); f.Drained != "c1" || f.Up != "" {
+	if f := s.ActiveControls("").EffectOn(&pool.Spec, a); f.Drained != "c1" || f.Up != "" {
 		t.Errorf("of a controls make %+v", f)
 	}
-	if f := s.Forces("").On(&pool.Spec, b); f != (Force{Share: 100}) {
+	if f := s.ActiveControls("").EffectOn(&pool.Spec, b); f != (ControlEffect{Share: 100}) {
 		t.Errorf("of b controls make %+v", f)
 	}
 	if h := s.Health(&pool.Spec, a, nil); len(h.Checks) != 1 || h.Checks[0] != "us/a@web" || h.Status != Unknown || h.Ramp != 100 {

@@ -13,9 +13,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
-// Standing is a database server's role and replication state, as observed by a probe. It is zero if the probe failed,
+// ReplicationStatus is a database server's role and replication state, as observed by a probe. It is zero if the probe failed,
 // or if the monitor does not observe roles.
-type Standing struct {
+type ReplicationStatus struct {
 	Role string `json:"role,omitempty"` // monitor.RolePrimary (it takes writes), monitor.RoleReplica (it replicates, even if writable) or ""
 	// Decided is true if the cluster manager (Patroni, or a majority of Sentinels) confirms the role, and not only the
 	// server.
@@ -35,7 +35,7 @@ type Standing struct {
 func (s *State) HasRouters(pool *Pool) bool {
 	found := false
 	for i := range pool.Endpoints {
-		if st := s.Standing(pool, &pool.Endpoints[i]); st != nil {
+		if st := s.ReplicationStatusOf(pool, &pool.Endpoints[i]); st != nil {
 			if st.Role != "" {
 				return false
 			}
@@ -58,16 +58,16 @@ func LagText(lag units.Duration) string {
 
 // The grounds on which a server is chosen as the primary.
 const (
-	ByClaim   = "claim"   // no other server claims the role
-	ByManager = "manager" // the cluster manager names it
-	ByTerm    = "term"    // it was promoted last
-	ByHolding = "holding" // nothing else decides, so the current primary stays
+	ByClaim      = "claim"   // no other server claims the role
+	ByManager    = "manager" // the cluster manager names it
+	ByTerm       = "term"    // it was promoted last
+	ByIncumbency = "holding" // nothing else decides, so the current primary stays
 )
 
-// Foremost returns the index of the winning claim to be the primary and the ground for it, or -1 if there is no winner.
+// ChoosePrimary returns the index of the winning claim to be the primary and the ground for it, or -1 if there is no winner.
 // It prefers the server named by the cluster manager, then the highest term if all claims are from one cluster, then
 // the current primary. holder is the index of the current primary, or -1.
-func Foremost(claims []Standing, holder int) (chosen int, by string) {
+func ChoosePrimary(claims []ReplicationStatus, holder int) (chosen int, by string) {
 	var left []int
 	for i, c := range claims {
 		if c.Decided {
@@ -104,7 +104,7 @@ func Foremost(claims []Standing, holder int) (chosen int, by string) {
 	}
 	for _, i := range left {
 		if i == holder {
-			return i, ByHolding
+			return i, ByIncumbency
 		}
 	}
 	return -1, ""
@@ -122,7 +122,7 @@ type Primary struct {
 	Rivals    []string       `json:"rivals,omitempty"`
 	Contested int64          `json:"contested,omitempty"`
 	Alarmed   bool           `json:"alarmed,omitempty"` // the alarm for conflicting primaries has been raised
-	Settled   string         `json:"settled,omitempty"` // how the conflict was decided: ByManager, ByTerm or ByHolding; "" if undecided
+	Settled   string         `json:"settled,omitempty"` // how the conflict was decided: ByManager, ByTerm or ByIncumbency; "" if undecided
 	Gap       units.Duration `json:"gap,omitempty"`     // how long the pool had no primary before this one
 	// Its replication status when it was last seen as the primary.
 	Decided bool   `json:"decided,omitempty"`
@@ -138,8 +138,8 @@ func (p *Primary) Claims() []string {
 	return append([]string{p.Endpoint}, p.Rivals...)
 }
 
-// Contest describes a conflict between primaries, and where writes go meanwhile.
-func (p *Primary) Contest() string {
+// DescribeConflict describes a conflict between primaries, and where writes go meanwhile.
+func (p *Primary) DescribeConflict() string {
 	claims := p.Claims()
 	text := strings.Join(claims, " and ") + " claim to be the primary; "
 	if len(claims) == 1 {
@@ -151,8 +151,8 @@ func (p *Primary) Contest() string {
 	return text + "writes go to " + p.Endpoint
 }
 
-// Vacancy describes where writes go while the pool has no primary.
-func (p *Primary) Vacancy() string {
+// DescribeVacancy describes where writes go while the pool has no primary.
+func (p *Primary) DescribeVacancy() string {
 	if p.Endpoint == "" {
 		return "there is no primary; the last one is no longer in the pool"
 	}
@@ -167,10 +167,10 @@ func (p Primary) equal(o Primary) bool {
 	return reflect.DeepEqual(p, o)
 }
 
-// Standing returns the replication status of an endpoint according to the majority of vantages. It returns nil if no
+// ReplicationStatusOf returns the replication status of an endpoint according to the majority of vantages. It returns nil if no
 // monitor observes the role, or if there is no verdict yet.
-func (s *State) Standing(pool *Pool, e *Endpoint) *Standing {
-	names, _ := pool.SetOf(e).Names()
+func (s *State) ReplicationStatusOf(pool *Pool, e *Endpoint) *ReplicationStatus {
+	names, _ := pool.MonitorsOf(e).Names()
 	for _, m := range names {
 		if v, ok := s.Verdicts.Get(CheckID(pool, e, m)); ok && v.Standing != nil {
 			return v.Standing
@@ -179,26 +179,26 @@ func (s *State) Standing(pool *Pool, e *Endpoint) *Standing {
 	return nil
 }
 
-// SeesRoles reports whether a monitor observes the role of any endpoint in the pool.
-func (s *State) SeesRoles(pool *Pool) bool {
+// ObservesRoles reports whether a monitor observes the role of any endpoint in the pool.
+func (s *State) ObservesRoles(pool *Pool) bool {
 	return slices.ContainsFunc(pool.Endpoints, func(e Endpoint) bool { return s.observesRoleOf(pool, &e) })
 }
 
 // observesRoleOf reports whether a monitor observes the role of the endpoint.
 func (s *State) observesRoleOf(pool *Pool, e *Endpoint) bool {
-	names, _ := pool.SetOf(e).Names()
-	return slices.ContainsFunc(names, func(name string) bool { o, ok := s.Monitors.Get(name); return ok && o.Spec.SeesRoles() })
+	names, _ := pool.MonitorsOf(e).Names()
+	return slices.ContainsFunc(names, func(name string) bool { o, ok := s.Monitors.Get(name); return ok && o.Spec.ObservesRoles() })
 }
 
 // claimant is an endpoint that claims to be the primary.
 type claimant struct {
 	name string
-	Standing
+	ReplicationStatus
 }
 
-// SettlePrimary computes a pool's primary at state clock now, from the verdicts on its endpoints and the previous
+// UpdatedPrimary computes a pool's primary at state clock now, from the verdicts on its endpoints and the previous
 // primary. ok is false if nothing has changed, or if no role has been observed in the pool.
-func (s *State) SettlePrimary(pool *Pool, now int64) (next Primary, ok bool) {
+func (s *State) UpdatedPrimary(pool *Pool, now int64) (next Primary, ok bool) {
 	was, known := s.Primaries.Get(pool.Name)
 	next = was
 	var claims []claimant
@@ -206,7 +206,7 @@ func (s *State) SettlePrimary(pool *Pool, now int64) (next Primary, ok bool) {
 	var gone, follows bool // the previous primary: gone if it is down or a replica, follows if it is a replica
 	for i := range pool.Endpoints {
 		e := &pool.Endpoints[i]
-		st := s.Standing(pool, e)
+		st := s.ReplicationStatusOf(pool, e)
 		if e.Name == was.Endpoint {
 			exists = true
 			if st == nil && s.observesRoleOf(pool, e) { // a new monitor has no verdict yet; keep the primary until it has
@@ -260,7 +260,7 @@ func (s *State) SettlePrimary(pool *Pool, now int64) (next Primary, ok bool) {
 // primary, as in [Primary.outranks].
 func (p *Primary) choose(claims []claimant, gone, follows bool) int {
 	var eligible []int
-	var statuses []Standing
+	var statuses []ReplicationStatus
 	holder := -1
 	for i, c := range claims {
 		if c.name == p.Endpoint {
@@ -268,16 +268,16 @@ func (p *Primary) choose(claims []claimant, gone, follows bool) int {
 		} else if p.outranks(c, gone, follows) {
 			continue
 		}
-		eligible, statuses = append(eligible, i), append(statuses, c.Standing)
+		eligible, statuses = append(eligible, i), append(statuses, c.ReplicationStatus)
 	}
-	at, _ := Foremost(statuses, holder)
+	at, _ := ChoosePrimary(statuses, holder)
 	if at < 0 {
 		return -1
 	}
 	return eligible[at]
 }
 
-// decidedBy returns the ground on which claims[at] beats all other claims: ByManager, ByTerm or ByHolding. It returns
+// decidedBy returns the ground on which claims[at] beats all other claims: ByManager, ByTerm or ByIncumbency. It returns
 // "" if at is negative.
 func decidedBy(claims []claimant, at int) string {
 	if at < 0 {
@@ -290,7 +290,7 @@ func decidedBy(claims []claimant, at int) string {
 		case p.Term > c.Term && c.Term != 0 && p.Cluster == c.Cluster && p.Cluster != 0:
 			by = ByTerm
 		default:
-			return ByHolding
+			return ByIncumbency
 		}
 	}
 	return by
@@ -311,10 +311,10 @@ func (p *Primary) outranks(c claimant, gone, follows bool) bool {
 	return !c.Decided && (p.Decided || !gone && slices.Contains(p.Rivals, c.name))
 }
 
-// conflictAlarmDue is like [Primary.Alarming], but gives a promotion time to finish. A promoted server takes writes
+// conflictAlarmDue is like [Primary.AlarmDue], but gives a promotion time to finish. A promoted server takes writes
 // before its manager names it, and Sentinels name neither server for a moment.
 func (s *State) conflictAlarmDue(pool *Pool, p *Primary, now int64) bool {
-	if !p.Alarming(now) {
+	if !p.AlarmDue(now) {
 		return false
 	}
 	return s.Feature < feature.Failover || now-p.Contested >= int64(conflictAlarmDelay) || len(p.Claims()) > 1 && !s.hasSentinels(pool)
@@ -323,7 +323,7 @@ func (s *State) conflictAlarmDue(pool *Pool, p *Primary, now int64) bool {
 // hasSentinels reports whether any monitor of the pool asks Redis Sentinels.
 func (s *State) hasSentinels(pool *Pool) bool {
 	return slices.ContainsFunc(pool.Endpoints, func(e Endpoint) bool {
-		names, _ := pool.SetOf(&e).Names()
+		names, _ := pool.MonitorsOf(&e).Names()
 		return slices.ContainsFunc(names, func(name string) bool {
 			o, ok := s.Monitors.Get(name)
 			return ok && o.Spec.Redis != nil && o.Spec.Redis.Sentinels != nil
@@ -346,7 +346,7 @@ func (p *Primary) Advice() string {
 	return "Nothing shows which is right. Find the server with the latest writes and stop the rest: DNS cannot fence them"
 }
 
-// Alarming reports whether the alarm for conflicting primaries is due and has not been raised yet.
-func (p *Primary) Alarming(now int64) bool {
-	return p.Contested != 0 && !p.Alarmed && (p.Settled == "" || p.Settled == ByHolding || now-p.Contested >= int64(conflictAlarmDelay))
+// AlarmDue reports whether the alarm for conflicting primaries is due and has not been raised yet.
+func (p *Primary) AlarmDue(now int64) bool {
+	return p.Contested != 0 && !p.Alarmed && (p.Settled == "" || p.Settled == ByIncumbency || now-p.Contested >= int64(conflictAlarmDelay))
 }

@@ -11,22 +11,22 @@ import (
 
 func TestChoosePrimary(t *testing.T) {
 	for name, c := range map[string]struct {
-		claims []Standing
+		claims []ReplicationStatus
 		holder int
 		want   int
 		by     string
 	}{
-		"one":                                     {[]Standing{{Term: 3, Cluster: 1}}, -1, 0, ByClaim},
-		"one that tells nothing, new":             {[]Standing{{}}, -1, 0, ByClaim},
-		"the manager's word before terms":         {[]Standing{{Term: 9, Cluster: 1}, {Decided: true, Term: 3, Cluster: 1}}, 0, 1, ByManager},
-		"the later term":                          {[]Standing{{Term: 1, Cluster: 1}, {Term: 2, Cluster: 1}}, 0, 1, ByTerm},
-		"the later term of two with a manager":    {[]Standing{{Term: 4, Cluster: 1, Decided: true}, {Term: 5, Cluster: 1, Decided: true}, {Term: 6, Cluster: 1}}, 0, 1, ByTerm},
-		"terms of two clusters":                   {[]Standing{{Term: 1, Cluster: 1}, {Term: 2, Cluster: 2}}, 0, 0, ByHolding},
-		"the same term":                           {[]Standing{{Term: 2, Cluster: 1}, {Term: 2, Cluster: 1}}, 1, 1, ByHolding},
-		"nothing tells, and neither was it":       {[]Standing{{}, {}}, -1, -1, ""},
-		"the holder lost the word of the manager": {[]Standing{{}, {Decided: true}, {Decided: true}}, 0, -1, ""},
+		"one":                                     {[]ReplicationStatus{{Term: 3, Cluster: 1}}, -1, 0, ByClaim},
+		"one that tells nothing, new":             {[]ReplicationStatus{{}}, -1, 0, ByClaim},
+		"the manager's word before terms":         {[]ReplicationStatus{{Term: 9, Cluster: 1}, {Decided: true, Term: 3, Cluster: 1}}, 0, 1, ByManager},
+		"the later term":                          {[]ReplicationStatus{{Term: 1, Cluster: 1}, {Term: 2, Cluster: 1}}, 0, 1, ByTerm},
+		"the later term of two with a manager":    {[]ReplicationStatus{{Term: 4, Cluster: 1, Decided: true}, {Term: 5, Cluster: 1, Decided: true}, {Term: 6, Cluster: 1}}, 0, 1, ByTerm},
+		"terms of two clusters":                   {[]ReplicationStatus{{Term: 1, Cluster: 1}, {Term: 2, Cluster: 2}}, 0, 0, ByIncumbency},
+		"the same term":                           {[]ReplicationStatus{{Term: 2, Cluster: 1}, {Term: 2, Cluster: 1}}, 1, 1, ByIncumbency},
+		"nothing tells, and neither was it":       {[]ReplicationStatus{{}, {}}, -1, -1, ""},
+		"the holder lost the word of the manager": {[]ReplicationStatus{{}, {Decided: true}, {Decided: true}}, 0, -1, ""},
 	} {
-		if got, by := Foremost(c.claims, c.holder); got != c.want || by != c.by {
+		if got, by := ChoosePrimary(c.claims, c.holder); got != c.want || by != c.by {
 			t.Errorf("%s: %d by %q, want %d by %q", name, got, by, c.want, c.by)
 		}
 	}
@@ -38,7 +38,7 @@ func TestPrimaryThroughFailovers(t *testing.T) {
 	s := NewState()
 	s.Monitors.Set("m", Object[monitor.Monitor]{Spec: monitor.Monitor{Name: "m", Postgres: &monitor.DatabaseCheck{Role: monitor.RoleObserve}}})
 	pool := Pool{Name: "db", Monitor: "m", Endpoints: []Endpoint{{Name: "a"}, {Name: "b"}, {Name: "c"}}}
-	if p, ok := s.SettlePrimary(&pool, 1); ok {
+	if p, ok := s.UpdatedPrimary(&pool, 1); ok {
 		t.Fatalf("nobody has seen a role yet: %+v", p)
 	}
 	now := int64(0)
@@ -60,23 +60,23 @@ func TestPrimaryThroughFailovers(t *testing.T) {
 		for _, line := range story {
 			claims, want, _ := strings.Cut(line, "= ")
 			for _, e := range pool.Endpoints {
-				v := Verdict{Status: Up, Standing: &Standing{Role: monitor.RoleReplica}}
+				v := Verdict{Status: Up, Standing: &ReplicationStatus{Role: monitor.RoleReplica}}
 				for _, word := range strings.Fields(claims) {
 					name, term, _ := strings.Cut(word, ":")
 					if name == "x"+e.Name {
-						v = Verdict{Status: Down, Standing: &Standing{}}
+						v = Verdict{Status: Down, Standing: &ReplicationStatus{}}
 					} else if strings.ToLower(name) == e.Name {
 						n, _ := strconv.ParseUint(term, 10, 64)
-						v.Standing = &Standing{Role: monitor.RolePrimary, Term: n, Cluster: 7, Decided: name != e.Name}
+						v.Standing = &ReplicationStatus{Role: monitor.RolePrimary, Term: n, Cluster: 7, Decided: name != e.Name}
 					}
 				}
 				if old, _ := s.Primaries.Get("db"); old.Endpoint == e.Name && !strings.Contains(claims, "r"+e.Name) && v.Standing.Role == monitor.RoleReplica { // its role is briefly unknown
-					v.Standing = &Standing{}
+					v.Standing = &ReplicationStatus{}
 				}
 				s.Verdicts.Set(CheckID(&pool, &e, "m"), v)
 			}
 			now++
-			p, _ := s.SettlePrimary(&pool, now)
+			p, _ := s.UpdatedPrimary(&pool, now)
 			s.Primaries.Set("db", p)
 			got := cmp.Or(p.Endpoint, "none")
 			if len(p.Rivals) > 0 {
@@ -88,14 +88,14 @@ func TestPrimaryThroughFailovers(t *testing.T) {
 			if got != want {
 				t.Fatalf("%s: got %s in %q", line, got, story)
 			}
-			if again, changed := s.SettlePrimary(&pool, now+1); changed {
+			if again, changed := s.UpdatedPrimary(&pool, now+1); changed {
 				t.Fatalf("%s: the same again gives %+v", line, again)
 			}
 		}
 	}
 	pool.Endpoints = pool.Endpoints[2:]
 	s.Primaries.Set("db", Primary{Endpoint: "a", Since: 1, Term: 9})
-	if p, _ := s.SettlePrimary(&pool, now); p.Endpoint != "" || p.Before != "a" || p.Lost != now {
+	if p, _ := s.UpdatedPrimary(&pool, now); p.Endpoint != "" || p.Before != "a" || p.Lost != now {
 		t.Errorf("the primary is out of the pool: %+v", p)
 	}
 }

@@ -45,8 +45,8 @@ const (
 	maxSwitchover     = units.Duration(time.Hour)
 )
 
-// Lasts returns Timeout, or the default if it is unset.
-func (w *Switchover) Lasts() units.Duration {
+// TimeoutOrDefault returns Timeout, or the default if it is unset.
+func (w *Switchover) TimeoutOrDefault() units.Duration {
 	if w.Timeout == 0 {
 		return DefaultSwitchover
 	}
@@ -74,7 +74,7 @@ func (o *Pool) validateOnDrain(at string, monitors map[string]int, list []monito
 		p.Add(at+"/onDrain", "unknown onDrain value %q; use %s, %s or %s", o.OnDrain, DrainWait, DrainSwitchover, DrainRefuse)
 		return
 	}
-	if o.OnDrain != "" && !o.allMonitoredBy(monitors, list, (*monitor.Monitor).SeesRoles) {
+	if o.OnDrain != "" && !o.allMonitoredBy(monitors, list, (*monitor.Monitor).ObservesRoles) {
 		p.Add(at+"/onDrain", "onDrain applies to the primary, but no monitor of pool %q detects roles; set role: observe (postgres, mysql, redis) or roles (http, https) on its monitor", o.Name)
 	}
 	w := o.Switchover
@@ -105,7 +105,7 @@ func (o *Pool) validateOnDrain(at string, monitors map[string]int, list []monito
 // allMonitoredBy reports whether every endpoint has a monitor for which match returns true.
 func (o *Pool) allMonitoredBy(monitors map[string]int, list []monitor.Monitor, match func(*monitor.Monitor) bool) bool {
 	for i := range o.Endpoints {
-		names, _ := o.SetOf(&o.Endpoints[i]).Names()
+		names, _ := o.MonitorsOf(&o.Endpoints[i]).Names()
 		has := false
 		for _, name := range names {
 			if at, ok := monitors[name]; ok {
@@ -150,10 +150,10 @@ const (
 )
 
 // DrainedBy returns the ID of the control that drains the named endpoint of a pool, or "".
-func (f Forces) DrainedBy(pool *Pool, endpoint string) string {
+func (f ActiveControls) DrainedBy(pool *Pool, endpoint string) string {
 	for i := range pool.Endpoints {
 		if e := &pool.Endpoints[i]; e.Name == endpoint {
-			on := f.On(pool, e)
+			on := f.EffectOn(pool, e)
 			return on.Drained
 		}
 	}
@@ -165,13 +165,13 @@ func (f Forces) DrainedBy(pool *Pool, endpoint string) string {
 // further endpoints to treat as drained.
 func (s *State) Successor(pool *Pool, out func(*Endpoint) bool) (name string, why []string) {
 	primary, _ := s.Primaries.Get(pool.Name)
-	f := s.Forces("")
+	f := s.ActiveControls("")
 	for i := range pool.Endpoints {
 		e := &pool.Endpoints[i]
 		if e.Name == primary.Endpoint {
 			continue
 		}
-		st, h, force := s.Standing(pool, e), s.Health(pool, e, nil), f.On(pool, e)
+		st, h, force := s.ReplicationStatusOf(pool, e), s.Health(pool, e, nil), f.EffectOn(pool, e)
 		problem := ""
 		switch {
 		case force.Drained != "" || out != nil && out(e):
@@ -197,8 +197,8 @@ func (s *State) Successor(pool *Pool, out func(*Endpoint) bool) (name string, wh
 // requiresPrimary reports whether a monitor of the endpoint accepts only a primary. A healthy replica is then down as
 // well.
 func (s *State) requiresPrimary(pool *Pool, e *Endpoint) bool {
-	names, _ := pool.SetOf(e).Names()
-	return slices.ContainsFunc(names, func(name string) bool { o, ok := s.Monitors.Get(name); return ok && o.Spec.WantsPrimary() })
+	names, _ := pool.MonitorsOf(e).Names()
+	return slices.ContainsFunc(names, func(name string) bool { o, ok := s.Monitors.Get(name); return ok && o.Spec.RequiresPrimary() })
 }
 
 // longestTTLs returns, for each pool, the largest TTL of the services that use it and have a TTL range.
@@ -218,11 +218,11 @@ func (s *State) longestTTLs() map[string]units.Seconds {
 // the stored one. The Handover is nil if the pool's primary is not drained. call identifies the caller that makes the
 // switchovers that begin now.
 func (s *State) NextHandovers(now int64, call string) func(*Pool) (next *Handover, changed bool) {
-	f, ttls := s.Forces(""), sync.OnceValue(s.longestTTLs) // shared, because a drained region may hold the primaries of many pools
+	f, ttls := s.ActiveControls(""), sync.OnceValue(s.longestTTLs) // shared, because a drained region may hold the primaries of many pools
 	return func(pool *Pool) (*Handover, bool) { return s.nextHandover(f, ttls, pool, now, call) }
 }
 
-func (s *State) nextHandover(f Forces, ttls func() map[string]units.Seconds, pool *Pool, now int64, call string) (next *Handover, changed bool) {
+func (s *State) nextHandover(f ActiveControls, ttls func() map[string]units.Seconds, pool *Pool, now int64, call string) (next *Handover, changed bool) {
 	was, exists := s.Handovers.Get(pool.Name)
 	primary, _ := s.Primaries.Get(pool.Name)
 	control := ""
@@ -253,13 +253,13 @@ func (s *State) nextHandover(f Forces, ttls func() map[string]units.Seconds, poo
 			h.Phase, h.Until = HandoverWaiting, 0
 			h.Problem, h.Why = s.Explain(message.Coded("no-successor", "no replica can take over: %s", message.Raw(strings.Join(why, ", "))))
 		} else {
-			h.Phase, h.To, h.Call, h.Until = HandoverSwitching, to, call, now+int64(pool.Switchover.Lasts())
+			h.Phase, h.To, h.Call, h.Until = HandoverSwitching, to, call, now+int64(pool.Switchover.TimeoutOrDefault())
 		}
 	}
 	if h.Phase == HandoverSwitching && now >= h.Until {
 		h.Phase, h.At, h.Until, h.Call = HandoverWaiting, now, 0, ""
 		if h.Problem == "" {
-			h.Problem, h.Why = s.Explain(message.Coded("switchover-timeout", "no new primary appeared within %s of the switchover", pool.Switchover.Lasts()))
+			h.Problem, h.Why = s.Explain(message.Coded("switchover-timeout", "no new primary appeared within %s of the switchover", pool.Switchover.TimeoutOrDefault()))
 		}
 	}
 	if h.Phase == HandoverWaiting && now-h.At >= int64(handoverAlarmDelay) {
@@ -268,10 +268,10 @@ func (s *State) nextHandover(f Forces, ttls func() map[string]units.Seconds, poo
 	return &h, !exists || h != was
 }
 
-// WritersStay returns a warning for each pool whose primary the control drains. It says where writes keep going, and
+// WriterWarnings returns a warning for each pool whose primary the control drains. It says where writes keep going, and
 // until when.
-func (s *State) WritersStay(control string) (list []string) {
-	f := s.Forces("")
+func (s *State) WriterWarnings(control string) (list []string) {
+	f := s.ActiveControls("")
 	for name, primary := range s.Primaries.All {
 		o, ok := s.Pools.Get(name)
 		if !ok || primary.Endpoint == "" || control == "" || f.DrainedBy(&o.Spec, primary.Endpoint) != control {
@@ -286,8 +286,8 @@ func (s *State) WritersStay(control string) (list []string) {
 	return list
 }
 
-// Restless returns the pools whose handover or conflict alarm is due to advance at state clock now.
-func (s *State) Restless(now int64) (pools []string) {
+// PoolsDueForUpdate returns the pools whose handover or conflict alarm is due to advance at state clock now.
+func (s *State) PoolsDueForUpdate(now int64) (pools []string) {
 	handover := s.NextHandovers(now, "?")
 	for name, primary := range s.Primaries.All {
 		o, ok := s.Pools.Get(name)

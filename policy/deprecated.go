@@ -2,7 +2,9 @@ package policy
 
 import (
 	"io"
+	"iter"
 	"net/netip"
+	"time"
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/cowtree"
@@ -596,3 +598,410 @@ type Seconds = units.Seconds
 //
 // Deprecated: Use a [TTL] with equal Max and Min.
 func FixedTTL(s Seconds) *TTL { return &TTL{Max: s, Min: s} }
+
+// Deprecated: Use [FailureTolerance].
+type Spare = FailureTolerance
+
+// Deprecated: Use [Spare.DescribeChanges].
+func (s Spare) Changes() string { return s.DescribeChanges() }
+
+// Deprecated: Use [Spare.DescribeVerdicts].
+func (s Spare) Verdicts() string { return s.DescribeVerdicts() }
+
+// Deprecated: Use [Alarms.AddWarning].
+func (a *Alarms) Warn(format string, args ...any) { a.AddWarning(format, args...) }
+
+// Deprecated: Use [Alarms.AddCritical].
+func (a *Alarms) Alarm(format string, args ...any) { a.AddCritical(format, args...) }
+
+// Deprecated: Use [PendingTransfer].
+type Arrival = PendingTransfer
+
+// Deprecated: Use [ReplicationStatus].
+type Standing = ReplicationStatus
+
+// Deprecated: Use [State.ReplicationStatusOf].
+func (s *State) Standing(pool *Pool, e *Endpoint) *Standing { return s.ReplicationStatusOf(pool, e) }
+
+// Deprecated: Use [MaxReplicationStatuses].
+const MaxStandings = MaxReplicationStatuses
+
+// Deprecated: Use [ChoosePrimary].
+func Foremost(claims []Standing, holder int) (chosen int, by string) {
+	return ChoosePrimary(claims, holder)
+}
+
+// Deprecated: Use [ByIncumbency].
+const ByHolding = ByIncumbency
+
+// Deprecated: Use [SecondaryZoneState].
+type Fetched = SecondaryZoneState
+
+// Deprecated: Use [CompletedTransfer].
+type FetchedVersion = CompletedTransfer
+
+// Deprecated: Use [MaxSecondaryRecords].
+const MaxFetchedRecords = MaxSecondaryRecords
+
+// Deprecated: Use [State.SecondaryZoneExpired].
+func (s *State) Lapsed(f *Fetched, now int64) bool { return s.SecondaryZoneExpired(f, now) }
+
+// Deprecated: Use [State.SecondarySettings].
+func (s *State) SourceOf(f *Fetched) *SecondaryZone { return s.SecondarySettings(f) }
+
+// Deprecated: Use [AnswerObservation].
+type Outlook = AnswerObservation
+
+// Deprecated: Use [TransferRRsets].
+type Flat = TransferRRsets
+
+// Deprecated: Use [LocalAuditEntry].
+type Act = LocalAuditEntry
+
+// Deprecated: Use [LocalAuditRefused].
+const ActRefused = LocalAuditRefused
+
+// Deprecated: Use [LocalAuditBreakGlass].
+const ActBreakGlass = LocalAuditBreakGlass
+
+// Deprecated: Use [LocalAuditBackup].
+const ActBackup = LocalAuditBackup
+
+// Deprecated: Use [ControlOverlap].
+type Rivals = ControlOverlap
+
+// Deprecated: Use [State.ControlOverlaps].
+func (s *State) Rivals() map[string]Rivals { return s.ControlOverlaps() }
+
+// Deprecated: Use [CoveredEndpoint].
+type Covered = CoveredEndpoint
+
+// Deprecated: Use [MaxCoveredEndpoints].
+const MaxCovered = MaxCoveredEndpoints
+
+// Deprecated: Use [State.CoveredEndpoints].
+func (s *State) Covered(t Target) iter.Seq2[*Pool, *Endpoint] { return s.CoveredEndpoints(t) }
+
+// Deprecated: Use [State.ObjectsInTarget].
+func (s *State) Touched(target string) (list []string) { return s.ObjectsInTarget(target) }
+
+// Deprecated: Use [ControlEffect].
+type Force = ControlEffect
+
+// Deprecated: Use [ActiveControls].
+type Forces = ActiveControls
+
+// Deprecated: Use [State.ActiveControls].
+func (s *State) Forces(service string) Forces { return s.ActiveControls(service) }
+
+// Deprecated: Use [Forces.EffectOn].
+func (f Forces) On(pool *Pool, e *Endpoint) Force { return f.EffectOn(pool, e) }
+
+// Deprecated: Use [Forces.WithoutServiceForceDowns].
+func (f Forces) Rehearsed() Forces { return f.WithoutServiceForceDowns() }
+
+// Deprecated: Use [Control.Active].
+func (c *Control) Acts() bool { return c.Active() }
+
+// Deprecated: Use [Control.SameStep].
+func (c *Control) At(o Control) bool { return c.SameStep(o) }
+
+// Deprecated: Use [Control.HasStepsLeft].
+func (c *Control) OnItsWay() bool { return c.HasStepsLeft() }
+
+// Deprecated: Use [Control.KeptPercent].
+func (c *Control) Kept() int { return c.KeptPercent() }
+
+// Deprecated: Use [Control.NextPhase].
+func (c Control) Next(now int64, ahead units.Duration) (next Phase, over bool) {
+	return c.NextPhase(now, ahead)
+}
+
+// Deprecated: Use [Control.ComparePrecedence].
+func (c *Control) Outranks(other *Control) int { return c.ComparePrecedence(other) }
+
+// Deprecated: Use [Ramp.KeptPercent].
+func (r *Ramp) Kept() int { return r.KeptPercent() }
+
+// Deprecated: Use [Imminent].
+const Near = Imminent
+
+// Deprecated: Use [State.TTLLeadTime].
+func (s *State) Ahead() units.Duration { return s.TTLLeadTime() }
+
+// Deprecated: Use [State.StepRamp].
+func (s *State) Step(c Control, now int64) (next Control, gone bool) { return s.StepRamp(c, now) }
+
+// Deprecated: Use [EvenRamp].
+func Even(kept int, over units.Duration) Ramp { return EvenRamp(kept, over) }
+
+// Deprecated: Use [CheckLoad].
+func Bearable(v float64) error { return CheckLoad(v) }
+
+// Deprecated: Use [CheckRTT].
+func Measurable(ms float64) error { return CheckRTT(ms) }
+
+// Deprecated: Use [CheckLoadTarget].
+func Loadable(id string) error { return CheckLoadTarget(id) }
+
+// Deprecated: Use [MaxRTTMillis].
+const MaxMs = MaxRTTMillis
+
+// Deprecated: Use [LatencySubject].
+type Subject = LatencySubject
+
+// Deprecated: Use [ParseLatencySubject].
+func ParseSubject(text string) (Subject, error) { return ParseLatencySubject(text) }
+
+// Deprecated: Use [State.MedianRTT].
+func (s *State) Median(region string) (ms float64, known bool) { return s.MedianRTT(region) }
+
+// Deprecated: Use [RTT.ExpiresAt].
+func (r RTT) Due() int64 { return r.ExpiresAt() }
+
+// Deprecated: Use [Load.ExpiresAt].
+func (l Load) Due() int64 { return l.ExpiresAt() }
+
+// Deprecated: Use [Signal.StaleAt].
+func (s Signal) Due() int64 { return s.StaleAt() }
+
+// Deprecated: Use [SignalReading].
+type Reading = SignalReading
+
+// Deprecated: Use [Reading.Opinion].
+func (r *Reading) Voice() HealthVoice { return r.Opinion() }
+
+// Deprecated: Use [SignalVantagePrefix].
+const SignalVoice = SignalVantagePrefix
+
+// Deprecated: Use [VantageOpinion].
+type HealthVoice = VantageOpinion
+
+// Deprecated: Use [SampleView].
+type Evidence = SampleView
+
+// Deprecated: Use [Sample.View].
+func (s *Sample) Evidence(at time.Time) Evidence { return s.View(at) }
+
+// Deprecated: Use [VantageSamples].
+type VantageEvidence = VantageSamples
+
+// Deprecated: Use [VerdictView].
+type ShownVerdict = VerdictView
+
+// Deprecated: Use [VerdictEvent].
+type VerdictEdge = VerdictEvent
+
+// Deprecated: Use [WithExactNumbers].
+func ExactEdges(list []VerdictEdge) []VerdictEdge { return WithExactNumbers(list) }
+
+// Deprecated: Use [EndpointHealth.SetState].
+func (h *EndpointHealth) Judge() { h.SetState() }
+
+// Deprecated: Use [State.DecisiveVerdict].
+func (s *State) Telling(pool *Pool, e *Endpoint, down map[string]bool) (v Verdict, ok bool) {
+	return s.DecisiveVerdict(pool, e, down)
+}
+
+// Deprecated: Use [ProbeTimings].
+type Phases = ProbeTimings
+
+// Deprecated: Use [ResolutionView].
+type Resolved = ResolutionView
+
+// Deprecated: Use [Resolution.View].
+func (r *Resolution) Show() *Resolved { return r.View() }
+
+// Deprecated: Use [Resolution.Problem].
+func (r *Resolution) Trouble() string { return r.Problem() }
+
+// Deprecated: Use [MaxResolvedAddresses].
+const MaxResolved = MaxResolvedAddresses
+
+// Deprecated: Use [State.ExternalName].
+func (s *State) Outside(host dnszone.Name) dnszone.Name { return s.ExternalName(host) }
+
+// Deprecated: Use [State.ExternalNames].
+func (s *State) OutsideNames() []dnszone.Name { return s.ExternalNames() }
+
+// Deprecated: Use [State.FlatteningPools].
+func (s *State) Flattening(yield func(name string, o *Object[Pool]) bool) { s.FlatteningPools(yield) }
+
+// Deprecated: Use [State.EndpointHas].
+func (s *State) Has(e *Endpoint, k AnswerKind) bool { return s.EndpointHas(e, k) }
+
+// Deprecated: Use [State.VisibleRRsets].
+func (s *State) Unhidden(svc *Service, z *dnszone.Zone, name dnszone.Name, sets []dnszone.RRset) []dnszone.RRset {
+	return s.VisibleRRsets(svc, z, name, sets)
+}
+
+// Deprecated: Use [State.HiddenRRsets].
+func (s *State) Hidden() (list []HiddenSet) { return s.HiddenRRsets() }
+
+// Deprecated: Use [State.SupportedFeatureLevel].
+func (s *State) Able() (level int, behind []string) { return s.SupportedFeatureLevel() }
+
+// Deprecated: Use [State.AppendAudit].
+func (s *State) Record(e AuditEntry) { s.AppendAudit(e) }
+
+// Deprecated: Use [State.RulesGatedBy].
+func (s *State) Gates(name string) (rules []string) { return s.RulesGatedBy(name) }
+
+// Deprecated: Use [State.HasFence].
+func (s *State) Fences(t *Steering) bool { return s.HasFence(t) }
+
+// Deprecated: Use [State.UpdatedPrimary].
+func (s *State) SettlePrimary(pool *Pool, now int64) (next Primary, ok bool) {
+	return s.UpdatedPrimary(pool, now)
+}
+
+// Deprecated: Use [State.ObservesRoles].
+func (s *State) SeesRoles(pool *Pool) bool { return s.ObservesRoles(pool) }
+
+// Deprecated: Use [State.PoolsDueForUpdate].
+func (s *State) Restless(now int64) (pools []string) { return s.PoolsDueForUpdate(now) }
+
+// Deprecated: Use [State.WriterWarnings].
+func (s *State) WritersStay(control string) (list []string) { return s.WriterWarnings(control) }
+
+// Deprecated: Use [State.ObservableNames].
+func (s *State) NamesOf(id string) (names []string) { return s.ObservableNames(id) }
+
+// Deprecated: Use [Primary.AlarmDue].
+func (p *Primary) Alarming(now int64) bool { return p.AlarmDue(now) }
+
+// Deprecated: Use [Primary.DescribeConflict].
+func (p *Primary) Contest() string { return p.DescribeConflict() }
+
+// Deprecated: Use [Primary.DescribeVacancy].
+func (p *Primary) Vacancy() string { return p.DescribeVacancy() }
+
+// Deprecated: Use [DepartureVerdict].
+const LeftVerdict = DepartureVerdict
+
+// Deprecated: Use [DepartureIsland].
+const LeftIsland = DepartureIsland
+
+// Deprecated: Use [DepartureConfiguration].
+const LeftConfiguration = DepartureConfiguration
+
+// Deprecated: Use [DepartureSteering].
+const LeftSteering = DepartureSteering
+
+// Deprecated: Use [DeparturePromotion].
+const LeftPromotion = DeparturePromotion
+
+// Deprecated: Use [DepartureRestart].
+const LeftRestart = DepartureRestart
+
+// Deprecated: Use [RemovedByRecovery].
+const LeftBehind = RemovedByRecovery
+
+// Deprecated: Use [MergeNodeWindows].
+func JoinWindow(q WindowQuery, nodes []NodeWindow, now time.Time) Window {
+	return MergeNodeWindows(q, nodes, now)
+}
+
+// Deprecated: Use [ResidualTraffic].
+type Residual = ResidualTraffic
+
+// Deprecated: Use [ObservationRetention].
+const ObservationsKept = ObservationRetention
+
+// Deprecated: Use [DelegationWarnings].
+const DelegationWrong = DelegationWarnings
+
+// Deprecated: Use [StepPracticed].
+const StepWould = StepPracticed
+
+// Deprecated: Use [StepApprover].
+type DrillApproved = StepApprover
+
+// Deprecated: Use [MaxDrillDuration].
+const MaxDrill = MaxDrillDuration
+
+// Deprecated: Use [Drill.Active].
+func (r *Drill) Acts() bool { return r.Active() }
+
+// Deprecated: Use [Drill.Ended].
+func (r *Drill) Over() bool { return r.Ended() }
+
+// Deprecated: Use [DrillPlan.MaxDuration].
+func (p *DrillPlan) Lasts() units.Duration { return p.MaxDuration() }
+
+// Deprecated: Use [DrillStep.MinDuration].
+func (st *DrillStep) Takes() units.Duration { return st.MinDuration() }
+
+// Deprecated: Use [DrillSchedule.AddJitter].
+func (d DrillSchedule) After(plan string, instant time.Time) time.Time {
+	return d.AddJitter(plan, instant)
+}
+
+// Deprecated: Use [Switchover.TimeoutOrDefault].
+func (w *Switchover) Lasts() units.Duration { return w.TimeoutOrDefault() }
+
+// Deprecated: Use [TimeWindow.Contains].
+func (w TimeWindow) Holds(at time.Time) bool { return w.Contains(at) }
+
+// Deprecated: Use [MaxClosedDrafts].
+const MaxClosed = MaxClosedDrafts
+
+// Deprecated: Use [MaxVerdictChanges].
+const MaxChanges = MaxVerdictChanges
+
+// Deprecated: Use [MaxReportSize].
+const MaxReport = MaxReportSize
+
+// Deprecated: Use [HistoryResolution].
+const HistoryFinest = HistoryResolution
+
+// Deprecated: Use [MinCachedTreeSize].
+const LongTree = MinCachedTreeSize
+
+// Deprecated: Use [CanonicalTarget].
+func PlainTarget(id string) string { return CanonicalTarget(id) }
+
+// Deprecated: Use [StagedWrite].
+type Staged = StagedWrite
+
+// Deprecated: Use [RolePermits].
+func Permits(role, least string) bool { return RolePermits(role, least) }
+
+// Deprecated: Use [FindObjectKind].
+func KindOfObject(name string) (ObjectKind, bool) { return FindObjectKind(name) }
+
+// Deprecated: Use [ParseSigningAddress].
+func SigningAddress(text string) (netip.AddrPort, error) { return ParseSigningAddress(text) }
+
+// Deprecated: Use [ACMEChallenge].
+type DomainProof = ACMEChallenge
+
+// Deprecated: Use [Pool.MonitorsOf].
+func (o *Pool) SetOf(e *Endpoint) *monitor.Set { return o.MonitorsOf(e) }
+
+// Deprecated: Use [Endpoint.IsCNAME].
+func (e *Endpoint) Alias() bool { return e.IsCNAME() }
+
+// Deprecated: Use [AnswerKind.IsAddress].
+func (k AnswerKind) Family() bool { return k.IsAddress() }
+
+// Deprecated: Use [Steering.ExpandedAt].
+func (s *Steering) Under(named *Steering) *Steering { return s.ExpandedAt(named) }
+
+// Deprecated: Use [SafetyRule.AppliesToActor].
+func (r *SafetyRule) Binds(who string) bool { return r.AppliesToActor(who) }
+
+// Deprecated: Use [SafetyRule.CoversService].
+func (r *SafetyRule) Guards(s *Service) bool { return r.CoversService(s) }
+
+// Deprecated: Use [SafetyRule.Requirements].
+func (r *SafetyRule) Wants() []string { return r.Requirements() }
+
+// Deprecated: Use [Session.ExpiresAt].
+func (s Session) Ends(seen int64) int64 { return s.ExpiresAt(seen) }
+
+// Deprecated: Use [Token.AllowsJoin].
+func (t Token) Joins() bool { return t.AllowsJoin() }
+
+// Deprecated: Use [Outcome.AddWarningsFrom].
+func (o *Outcome) WarnOf(other *Outcome) { o.AddWarningsFrom(other) }

@@ -13,17 +13,17 @@ import (
 
 // Limits on drafts, canaries and reviews.
 const (
-	MaxDrafts      = 100      // open drafts
-	MaxClosed      = 100      // closed drafts kept for reference
-	MaxDraftSize   = 8 << 20  // bytes of one draft
-	MaxDraftsSize  = 64 << 20 // bytes of all drafts
-	MaxReviews     = 50       // per draft
-	MaxComment     = 1000     // bytes
-	MaxCanary      = units.Duration(7 * 24 * time.Hour)
-	MinCanary      = units.Duration(10 * time.Second)
-	MaxAbortWhen   = 50
-	MaxApprovals   = 10
-	MaxReviewRules = 100
+	MaxDrafts       = 100      // open drafts
+	MaxClosedDrafts = 100      // closed drafts kept for reference
+	MaxDraftSize    = 8 << 20  // bytes of one draft
+	MaxDraftsSize   = 64 << 20 // bytes of all drafts
+	MaxReviews      = 50       // per draft
+	MaxComment      = 1000     // bytes
+	MaxCanary       = units.Duration(7 * 24 * time.Hour)
+	MinCanary       = units.Duration(10 * time.Second)
+	MaxAbortWhen    = 50
+	MaxApprovals    = 10
+	MaxReviewRules  = 100
 )
 
 // Draft is a proposed change that waits for a review, for a canary, or for its author to publish it.

@@ -62,31 +62,31 @@ type Drill struct {
 // DrillStepRun is the progress of one step in a run. Parallel steps have the same Group.
 type DrillStepRun struct {
 	DrillStep
-	Group     int             `json:"group"`
-	Phase     string          `json:"phase"` // the run's phase during this step
-	State     string          `json:"state,omitempty"`
-	StartedAt int64           `json:"startedAt,omitempty"`
-	EndedAt   int64           `json:"endedAt,omitempty"`
-	Until     int64           `json:"until,omitempty"` // when the step ends, if known
-	Index     uint64          `json:"index,omitempty"` // log index of the change that started it
-	Controls  []string        `json:"controls,omitempty"`
-	Approvals []DrillApproved `json:"approvedBy,omitempty"`
-	Code      int             `json:"code,omitempty"` // HTTP status of a webhook's last answer
-	Problem   string          `json:"problem,omitempty"`
-	Why       *Reason         `json:"why,omitempty"`   // from feature.Codes
-	Nodes     []string        `json:"nodes,omitempty"` // nodes that cannot be reached
-	Restored  bool            `json:"restored,omitempty"`
-	Returning bool            `json:"returning,omitempty"` // it is being restored gradually
-	Kind      string          `json:"kind"`
+	Group     int            `json:"group"`
+	Phase     string         `json:"phase"` // the run's phase during this step
+	State     string         `json:"state,omitempty"`
+	StartedAt int64          `json:"startedAt,omitempty"`
+	EndedAt   int64          `json:"endedAt,omitempty"`
+	Until     int64          `json:"until,omitempty"` // when the step ends, if known
+	Index     uint64         `json:"index,omitempty"` // log index of the change that started it
+	Controls  []string       `json:"controls,omitempty"`
+	Approvals []StepApprover `json:"approvedBy,omitempty"`
+	Code      int            `json:"code,omitempty"` // HTTP status of a webhook's last answer
+	Problem   string         `json:"problem,omitempty"`
+	Why       *Reason        `json:"why,omitempty"`   // from feature.Codes
+	Nodes     []string       `json:"nodes,omitempty"` // nodes that cannot be reached
+	Restored  bool           `json:"restored,omitempty"`
+	Returning bool           `json:"returning,omitempty"` // it is being restored gradually
+	Kind      string         `json:"kind"`
 }
 
 // The states of a step. A step that has not started has the state "".
 const (
-	StepRunning = "running"
-	StepDone    = "done"
-	StepFailed  = "failed"
-	StepSkipped = "skipped"
-	StepWould   = "would" // in a practice run: the step would have run at this point
+	StepRunning   = "running"
+	StepDone      = "done"
+	StepFailed    = "failed"
+	StepSkipped   = "skipped"
+	StepPracticed = "would" // in a practice run: the step would have run at this point
 )
 
 // The kinds of a step.
@@ -105,8 +105,8 @@ const (
 	StepWait      = "wait"
 )
 
-// DrillApproved records one approval of a drill step.
-type DrillApproved struct {
+// StepApprover records one approval of a drill step.
+type StepApprover struct {
 	Actor string `json:"actor"`
 	At    int64  `json:"at"`
 }
@@ -134,18 +134,18 @@ type DrillNote struct {
 	Why   *Reason `json:"why,omitempty"` // from feature.Codes
 }
 
-// Over reports whether the run has ended.
-func (r *Drill) Over() bool { return slices.Contains(DrillEnds, r.Phase) }
+// Ended reports whether the run has ended.
+func (r *Drill) Ended() bool { return slices.Contains(DrillEnds, r.Phase) }
 
-// Acts reports whether the run currently affects answers or health.
-func (r *Drill) Acts() bool {
+// Active reports whether the run currently affects answers or health.
+func (r *Drill) Active() bool {
 	return len(r.Vantages) > 0 || len(r.Silent) > 0 || slices.ContainsFunc(r.Steps, func(st DrillStepRun) bool { return len(st.Controls) > 0 && !st.Restored })
 }
 
 // Acted reports whether the run has started any real step beyond approval and preflight.
 func (r *Drill) Acted() bool {
 	return slices.ContainsFunc(r.Steps, func(st DrillStepRun) bool {
-		return st.StartedAt != 0 && st.State != StepWould && st.Kind != StepApproval && st.Kind != StepPreflight
+		return st.StartedAt != 0 && st.State != StepPracticed && st.Kind != StepApproval && st.Kind != StepPreflight
 	})
 }
 
@@ -153,7 +153,7 @@ func (r *Drill) Acted() bool {
 // their deadline, so that a node that misses the end of a drill does not apply it forever.
 func (s *State) activeDrills(now int64) (list []Drill) {
 	for _, r := range s.Drills.All {
-		if !r.Over() && now < r.ExpiresAt+int64(DrillGrace) {
+		if !r.Ended() && now < r.ExpiresAt+int64(DrillGrace) {
 			list = append(list, r)
 		}
 	}
@@ -173,10 +173,10 @@ func (s *State) Silenced(node string, now int64) bool {
 	return slices.ContainsFunc(s.activeDrills(now), func(r Drill) bool { return slices.Contains(r.Silent, node) })
 }
 
-// MaxReports is how many evacuation reports are kept, and MaxReport the size limit of one in bytes.
+// MaxReports is how many evacuation reports are kept, and MaxReportSize the size limit of one in bytes.
 const (
-	MaxReports = 500
-	MaxReport  = 64 << 10
+	MaxReports    = 500
+	MaxReportSize = 64 << 10
 )
 
 // EvacuationReport summarizes a finished drill or a real failover.
@@ -237,9 +237,9 @@ type EvacuationNode struct {
 // EvacuationResidual counts the clients that still reached the evacuated targets between the end of the TTL window and
 // the restoration, according to submitted observations.
 type EvacuationResidual struct {
-	Clients int        `json:"clients"` // distinct prefixes
-	Count   int        `json:"count"`   // observations
-	Top     []Residual `json:"top,omitempty"`
+	Clients int               `json:"clients"` // distinct prefixes
+	Count   int               `json:"count"`   // observations
+	Top     []ResidualTraffic `json:"top,omitempty"`
 	// Measured is true if logs covered the period, so that no clients means no traffic. It needs feature.Failover.
 	Measured bool `json:"measured,omitempty"`
 }

@@ -6,9 +6,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
-// Able returns the highest feature level that this version and every member can apply, and the sorted labels of the
+// SupportedFeatureLevel returns the highest feature level that this version and every member can apply, and the sorted labels of the
 // members that support less than this version.
-func (s *State) Able() (level int, behind []string) {
+func (s *State) SupportedFeatureLevel() (level int, behind []string) {
 	level = feature.Latest
 	for _, m := range s.Members.All {
 		if m.Feature < feature.Latest {

@@ -45,7 +45,7 @@ func (c Check) revision() uint64 {
 func (c *Check) publicHosts() []string {
 	list := []string{c.Host}
 	if r := c.Monitor.Redis; r != nil && r.Sentinels != nil {
-		for host := range r.Sentinels.Places() {
+		for host := range r.Sentinels.HostPorts() {
 			list = append(list, host)
 		}
 	}
@@ -87,7 +87,7 @@ func (s *State) Checks() []Check {
 	for _, pool := range pools {
 		for i := range pool.Endpoints {
 			e := &pool.Endpoints[i]
-			names, _ := pool.SetOf(e).Names()
+			names, _ := pool.MonitorsOf(e).Names()
 			for _, name := range names {
 				if m, ok := s.Monitors.Get(name); ok {
 					list = append(list, newCheck(pool, e, m.Spec.WithDefaults(), service[pool.Name]))
@@ -144,7 +144,7 @@ type hostProbe struct {
 // probesOf returns the probes that a pool contributes to validateProbeRates.
 func (c *Config) probesOf(pool *Pool, monitors map[string]int) (list []hostProbe) {
 	for i := range pool.Endpoints {
-		names, _ := pool.SetOf(&pool.Endpoints[i]).Names()
+		names, _ := pool.MonitorsOf(&pool.Endpoints[i]).Names()
 		for _, name := range names {
 			if at, ok := monitors[name]; ok {
 				m := c.Monitors[at].WithDefaults()
@@ -192,7 +192,7 @@ func (c *Config) validateProbeRates(monitors map[string]int, p *apierr.Problems)
 		pool := &c.Pools[i]
 		for j := range pool.Endpoints {
 			e := &pool.Endpoints[j]
-			names, _ := pool.SetOf(e).Names()
+			names, _ := pool.MonitorsOf(e).Names()
 			for _, name := range names {
 				at, ok := monitors[name]
 				if !ok {

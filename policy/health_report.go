@@ -20,9 +20,9 @@ type Opinion struct {
 	Detail  uint16        // of the cause
 	Latency uint32        // of the last success, in microseconds; capped at math.MaxUint32
 
-	Roles    bool           // the monitor observes database roles
-	Standing Standing       // with Roles: from the last sample
-	Lag      units.Duration // replication lag of a replica, or LagUnknown
+	Roles    bool              // the monitor observes database roles
+	Standing ReplicationStatus // with Roles: from the last sample
+	Lag      units.Duration    // replication lag of a replica, or LagUnknown
 }
 
 // Took returns Latency as a duration.
@@ -46,8 +46,8 @@ type Report struct {
 // MaxOpinions is the maximum number of opinions in a report. That many fit in one call between nodes (16 MiB).
 const MaxOpinions = 900_000
 
-// MaxStandings is the maximum number of replication statuses in a report. Further opinions are sent without one.
-const MaxStandings = 50_000
+// MaxReplicationStatuses is the maximum number of replication statuses in a report. Further opinions are sent without one.
+const MaxReplicationStatuses = 50_000
 
 // The format version, which is the first byte of an encoded report. A node rejects a version that it does not know, and
 // counts the sender as silent.
@@ -111,7 +111,7 @@ func (r *Report) AppendBinary(b []byte) ([]byte, error) {
 	}
 	reported := 0
 	for i := range r.Opinions {
-		if o := &r.Opinions[i]; o.Roles && reported < MaxStandings {
+		if o := &r.Opinions[i]; o.Roles && reported < MaxReplicationStatuses {
 			b = appendReplication(order.AppendUint32(b, uint32(i)), o)
 			reported++
 		}
@@ -151,7 +151,7 @@ func readReplication(b []byte, o *Opinion) error {
 		return apierr.Errorf(apierr.Invalid, "a report has the unknown role %d", b[0])
 	}
 	o.Roles, o.Lag = true, LagUnknown
-	o.Standing = Standing{
+	o.Standing = ReplicationStatus{
 		Role: roleNumbers[b[0]], Decided: b[1]&flagDecided != 0, Lagging: b[1]&flagLagging != 0, Term: order.Uint64(b[6:]), Cluster: order.Uint64(b[14:]),
 		Hidden: b[1]&flagHidden != 0, Router: b[1]&flagRouter != 0,
 	}
@@ -165,7 +165,7 @@ func readReplication(b []byte, o *Opinion) error {
 func (r *Report) MarshalBinary() ([]byte, error) {
 	n := reportHeaderSize + len(r.Vantage) + opinionSize*len(r.Opinions)
 	if r.Roles {
-		n += replicationSize * min(len(r.Opinions), MaxStandings)
+		n += replicationSize * min(len(r.Opinions), MaxReplicationStatuses)
 	}
 	return r.AppendBinary(make([]byte, 0, n))
 }
@@ -196,7 +196,7 @@ func (r *Report) UnmarshalBinary(b []byte) error {
 		return apierr.Errorf(apierr.Invalid, "a report of %d opinions; %d are allowed", n, MaxOpinions)
 	}
 	roles := len(b) - n*opinionSize
-	if roles < 0 || !got.Roles && roles != 0 || roles%replicationSize != 0 || roles/replicationSize > min(n, MaxStandings) {
+	if roles < 0 || !got.Roles && roles != 0 || roles%replicationSize != 0 || roles/replicationSize > min(n, MaxReplicationStatuses) {
 		return apierr.Errorf(apierr.Invalid, "a report of %d octets does not hold the %d opinions it speaks of", whole, n)
 	}
 	got.Opinions = make([]Opinion, n)

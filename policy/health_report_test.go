@@ -133,8 +133,8 @@ func TestMicros(t *testing.T) {
 func TestReportWithRoles(t *testing.T) {
 	r := fullReport()
 	r.Roles = true
-	r.Opinions[0].Roles, r.Opinions[0].Standing, r.Opinions[0].Lag = true, Standing{Role: monitor.RoleReplica, Lagging: true, Term: 1 << 40, Cluster: 1 << 63}, units.Duration(1500*time.Millisecond)
-	r.Opinions[2].Roles, r.Opinions[2].Standing, r.Opinions[2].Lag = true, Standing{Role: monitor.RolePrimary, Decided: true}, LagUnknown
+	r.Opinions[0].Roles, r.Opinions[0].Standing, r.Opinions[0].Lag = true, ReplicationStatus{Role: monitor.RoleReplica, Lagging: true, Term: 1 << 40, Cluster: 1 << 63}, units.Duration(1500*time.Millisecond)
+	r.Opinions[2].Roles, r.Opinions[2].Standing, r.Opinions[2].Lag = true, ReplicationStatus{Role: monitor.RolePrimary, Decided: true}, LagUnknown
 	b, err := r.MarshalBinary()
 	if err != nil {
 		t.Fatal(err)

@@ -35,13 +35,13 @@ type Signal struct {
 	Stale bool `json:"stale,omitempty"`
 }
 
-// Due returns the state clock at which the signal becomes stale.
-func (s Signal) Due() int64 { return s.At + int64(s.MaxAge) }
+// StaleAt returns the state clock at which the signal becomes stale.
+func (s Signal) StaleAt() int64 { return s.At + int64(s.MaxAge) }
 
 // StaleSignals counts the signals that are stale at state clock now.
 func (s *State) StaleSignals(now int64) (n int) {
 	for _, v := range s.Signals.All {
-		if v.Due() <= now {
+		if v.StaleAt() <= now {
 			n++
 		}
 	}
@@ -60,8 +60,8 @@ func (s Signal) Validate(p *apierr.Problems) {
 	validate.Between(p, "/maxAge", "a maximum age", s.MaxAge, MinSignalAge, MaxSignalAge)
 }
 
-// Reading is a signal as interpreted by one monitor at one time.
-type Reading struct {
+// SignalReading is a signal as interpreted by one monitor at one time.
+type SignalReading struct {
 	Signal Signal // zero if it was never set
 	Given  bool
 	Fresh  bool
@@ -73,10 +73,10 @@ type Reading struct {
 }
 
 // ReadSignal interprets the signal of monitor m at state clock now. m must be a signal monitor with its defaults.
-func (s *State) ReadSignal(m *monitor.Monitor, now int64) Reading {
-	r := Reading{check: m.Signal, now: now}
+func (s *State) ReadSignal(m *monitor.Monitor, now int64) SignalReading {
+	r := SignalReading{check: m.Signal, now: now}
 	r.Signal, r.Given = s.Signals.Get(m.Signal.Name)
-	r.Fresh = r.Given && now < r.Signal.Due()
+	r.Fresh = r.Given && now < r.Signal.StaleAt()
 	if r.Told = r.Signal.Status; r.Given && m.Invert {
 		r.Told = Up + Down - r.Told
 	}
@@ -93,22 +93,22 @@ func (s *State) ReadSignal(m *monitor.Monitor, now int64) Reading {
 	return r
 }
 
-// SignalVoice is the prefix that turns a signal's name into a vantage label, for ballots and reports.
-const SignalVoice = "signal/"
+// SignalVantagePrefix is the prefix that turns a signal's name into a vantage label, for ballots and reports.
+const SignalVantagePrefix = "signal/"
 
 // SignalBallot returns the signal's ballot if a verdict came from a signal. ok is false if vantages voted.
 func SignalBallot(list []Ballot) (b Ballot, ok bool) {
-	if len(list) == 1 && strings.HasPrefix(list[0].Vantage, SignalVoice) {
+	if len(list) == 1 && strings.HasPrefix(list[0].Vantage, SignalVantagePrefix) {
 		return list[0], true
 	}
 	return b, false
 }
 
 // Vantage returns the label that stands for the signal in ballots and reports.
-func (r *Reading) Vantage() string { return SignalVoice + r.check.Name }
+func (r *SignalReading) Vantage() string { return SignalVantagePrefix + r.check.Name }
 
 // Text explains the reading in a few words.
-func (r *Reading) Text() string {
+func (r *SignalReading) Text() string {
 	stale := "; whenStale: " + r.check.WhenStale
 	age := time.Duration(r.age()).Truncate(time.Second)
 	switch {
@@ -122,12 +122,12 @@ func (r *Reading) Text() string {
 	return r.Signal.Reason
 }
 
-// Voice presents the reading as the opinion of a vantage.
-func (r *Reading) Voice() HealthVoice {
-	return HealthVoice{Vantage: r.Vantage(), Status: r.Told, Fresh: r.Fresh, Error: r.Text(), Age: r.age()}
+// Opinion presents the reading as the opinion of a vantage.
+func (r *SignalReading) Opinion() VantageOpinion {
+	return VantageOpinion{Vantage: r.Vantage(), Status: r.Told, Fresh: r.Fresh, Error: r.Text(), Age: r.age()}
 }
 
-func (r *Reading) age() units.Duration {
+func (r *SignalReading) age() units.Duration {
 	if !r.Given {
 		return 0
 	}

@@ -52,7 +52,7 @@ type Sample struct {
 	Error   string         // why it failed; short, without secrets
 	Started int64          // nanoseconds on the node's monotonic clock
 	Took    units.Duration // total duration
-	Phases  Phases         // duration of each part
+	Phases  ProbeTimings   // duration of each part
 	// FailingSince is when the run of failures that includes this sample began, on the clock of Started. It is 0 unless
 	// a success was seen just before that run.
 	FailingSince int64
@@ -60,12 +60,12 @@ type Sample struct {
 	TLSExpiry int64  // expiry of the server's certificate in Unix seconds; 0 if there was none
 	Address   string // the address and port connected to
 
-	Standing Standing       // set if the monitor observes database roles
-	Lag      units.Duration // replication lag of a replica, or LagUnknown
+	Standing ReplicationStatus // set if the monitor observes database roles
+	Lag      units.Duration    // replication lag of a replica, or LagUnknown
 }
 
-// Phases breaks down the duration of a probe. A part that the probe does not have, or did not reach, is 0.
-type Phases struct {
+// ProbeTimings breaks down the duration of a probe. A part that the probe does not have, or did not reach, is 0.
+type ProbeTimings struct {
 	DNS       units.Duration `json:"dns,omitempty"`
 	Connect   units.Duration `json:"connect,omitempty"`
 	TLS       units.Duration `json:"tls,omitempty"`
@@ -81,7 +81,7 @@ type Ballot struct {
 	Absent string `json:"absent,omitempty"`
 	Error  string `json:"error,omitempty"`
 	// Standing is the vantage's view of a database server's role. It is set only while ballots are counted.
-	Standing Standing `json:"-"`
+	Standing ReplicationStatus `json:"-"`
 	// The vantage's location, also set only while ballots are counted.
 	Region    string `json:"-"`
 	Provider  string `json:"-"`
@@ -115,7 +115,7 @@ type Verdict struct {
 	Rivals []string `json:"rivals,omitempty"`
 	// Standing is the majority's view of a database server's role. It is nil if the monitor does not observe roles, and
 	// below feature.Roles. It is never modified, only replaced.
-	Standing *Standing `json:"standing,omitempty"`
+	Standing *ReplicationStatus `json:"standing,omitempty"`
 }
 
 // VerdictChange is a verdict that differs from the stored one, with the previous status.
@@ -134,9 +134,9 @@ type Health struct {
 	Own    bool     // down only by this node's local (island) verdicts
 }
 
-// Telling returns the verdict that best explains an endpoint's health: one that is down if the endpoint is down, and
+// DecisiveVerdict returns the verdict that best explains an endpoint's health: one that is down if the endpoint is down, and
 // otherwise the first. ok is false if the endpoint has no monitor.
-func (s *State) Telling(pool *Pool, e *Endpoint, down map[string]bool) (v Verdict, ok bool) {
+func (s *State) DecisiveVerdict(pool *Pool, e *Endpoint, down map[string]bool) (v Verdict, ok bool) {
 	h := s.Health(pool, e, down)
 	if len(h.Checks) == 0 {
 		return v, false
@@ -154,7 +154,7 @@ func (s *State) Telling(pool *Pool, e *Endpoint, down map[string]bool) (v Verdic
 // Health combines the verdicts on an endpoint's checks. down holds the IDs of checks that only this node considers
 // down.
 func (s *State) Health(pool *Pool, e *Endpoint, down map[string]bool) Health {
-	names, need := pool.SetOf(e).Names()
+	names, need := pool.MonitorsOf(e).Names()
 	h := Health{Ramp: 100}
 	if len(names) == 0 {
 		return h

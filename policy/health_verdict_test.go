@@ -54,7 +54,7 @@ func TestHealthCombinesMonitors(t *testing.T) {
 	}
 	pool := &Pool{Name: "p", Monitor: "a", Endpoints: []Endpoint{{Name: "e", Monitors: some}, {Name: "f", Monitor: "b"}, {Name: "g"}}}
 	for i, want := range []int{3, 1, 1} {
-		if names, _ := pool.SetOf(&pool.Endpoints[i]).Names(); len(names) != want {
+		if names, _ := pool.MonitorsOf(&pool.Endpoints[i]).Names(); len(names) != want {
 			t.Errorf("endpoint %d has %v", i, names)
 		}
 	}

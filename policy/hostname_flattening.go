@@ -91,9 +91,9 @@ func (s *State) Flatten(n dnszone.Name) (sets [2]dnszone.RRset, err error) {
 	return [2]dnszone.RRset{r.addressSet(IPv4, t.ttl), r.addressSet(IPv6, t.ttl)}, nil
 }
 
-// Has is like [Endpoint.Has], but also considers the current addresses of a flattened host name.
-func (s *State) Has(e *Endpoint, k AnswerKind) bool {
-	if e.Flattens() && k.Family() {
+// EndpointHas is like [Endpoint.Has], but also considers the current addresses of a flattened host name.
+func (s *State) EndpointHas(e *Endpoint, k AnswerKind) bool {
+	if e.Flattens() && k.IsAddress() {
 		sets, _ := s.Flatten(e.Hostname)
 		return len(sets[k].Data) > 0
 	}
@@ -102,9 +102,9 @@ func (s *State) Has(e *Endpoint, k AnswerKind) bool {
 
 // Limits on external host names, which are those outside the hosted zones.
 const (
-	MaxResolutions = 500  // names that one configuration may need resolved
-	MaxResolved    = 16   // addresses kept per name and family: the first in sorted order
-	MaxResolvedTTL = 3600 // seconds; longer TTLs are capped, so that no older data is served
+	MaxResolutions       = 500  // names that one configuration may need resolved
+	MaxResolvedAddresses = 16   // addresses kept per name and family: the first in sorted order
+	MaxResolvedTTL       = 3600 // seconds; longer TTLs are capped, so that no older data is served
 )
 
 // Resolution holds the addresses of an external host name, as agreed by the vantages. Endpoints with resolve: flatten
@@ -119,9 +119,9 @@ type Resolution struct {
 	Error     string       `json:"error,omitempty"`     // the error when it began to fail
 }
 
-// Trouble describes since when and why the name fails to resolve, and what is served meanwhile. It returns "" if the
+// Problem describes since when and why the name fails to resolve, and what is served meanwhile. It returns "" if the
 // name resolves.
-func (r *Resolution) Trouble() string { return r.failureText().String() }
+func (r *Resolution) Problem() string { return r.failureText().String() }
 
 func (r *Resolution) failureText() (text message.Text) {
 	if r.Failing == 0 {
@@ -134,8 +134,8 @@ func (r *Resolution) failureText() (text message.Text) {
 	return text
 }
 
-// Resolved is a Resolution as the API returns it.
-type Resolved struct {
+// ResolutionView is a Resolution as the API returns it.
+type ResolutionView struct {
 	Name         string       `json:"name"`
 	Addresses    []netip.Addr `json:"addresses"` // the addresses served; empty if the name has never resolved
 	TTL          uint32       `json:"ttl"`
@@ -144,9 +144,9 @@ type Resolved struct {
 	Problem      string       `json:"problem,omitempty"`     // with failingSince
 }
 
-// Show converts the resolution to its API form.
-func (r *Resolution) Show() *Resolved {
-	v := &Resolved{Name: r.Name.String(), Addresses: append([]netip.Addr{}, r.Addresses...), TTL: r.TTL, Problem: r.Trouble()}
+// View converts the resolution to its API form.
+func (r *Resolution) View() *ResolutionView {
+	v := &ResolutionView{Name: r.Name.String(), Addresses: append([]netip.Addr{}, r.Addresses...), TTL: r.TTL, Problem: r.Problem()}
 	if r.At != 0 {
 		v.Since = time.Unix(0, r.At).UTC()
 	}
@@ -167,26 +167,26 @@ func (r *Resolution) addressSet(k AnswerKind, ttl uint32) dnszone.RRset {
 	return set
 }
 
-// Outside returns the external name that the vantages must resolve to flatten host: host itself, or the end of its
+// ExternalName returns the external name that the vantages must resolve to flatten host: host itself, or the end of its
 // CNAME chain in the hosted zones. It returns "" if the hosted zones hold the addresses, or show that there are none.
-func (s *State) Outside(host dnszone.Name) dnszone.Name {
+func (s *State) ExternalName(host dnszone.Name) dnszone.Name {
 	if t, err := s.followCNAMEs(host); err == nil && t.external != nil {
 		return t.name
 	}
 	return ""
 }
 
-// OutsideNames returns the external names that the vantages must resolve for all endpoints with resolve: flatten,
+// ExternalNames returns the external names that the vantages must resolve for all endpoints with resolve: flatten,
 // sorted and without duplicates.
-func (s *State) OutsideNames() []dnszone.Name {
+func (s *State) ExternalNames() []dnszone.Name {
 	var list []dnszone.Name
 	if s.Feature < feature.Roles {
 		return nil
 	}
-	for _, o := range s.Flattening {
+	for _, o := range s.FlatteningPools {
 		for i := range o.Spec.Endpoints {
 			if e := &o.Spec.Endpoints[i]; e.Flattens() {
-				if n := s.Outside(e.Hostname); n != "" {
+				if n := s.ExternalName(e.Hostname); n != "" {
 					list = append(list, n)
 				}
 			}
@@ -202,7 +202,7 @@ func (s *State) ResolutionOf(e *Endpoint) (Resolution, bool) {
 	if !e.Flattens() || s.Feature < feature.Roles {
 		return Resolution{}, false
 	}
-	n := s.Outside(e.Hostname)
+	n := s.ExternalName(e.Hostname)
 	if n == "" {
 		return Resolution{}, false
 	}

@@ -117,7 +117,7 @@ func TestFlatten(t *testing.T) {
 	e := Endpoint{Hostname: dnszone.MustName("four.example.com"), Resolve: "flatten", Records: map[string][]string{"TXT": {"x"}}}
 	var has []AnswerKind
 	for k := range AnswerKinds {
-		if s.Has(&e, k) {
+		if s.EndpointHas(&e, k) {
 			has = append(has, k)
 		}
 	}
@@ -170,7 +170,7 @@ func TestFlattenExternalNames(t *testing.T) {
 		if text := strings.Join(got, ", "); text != c.want {
 			t.Errorf("%s at level %d: %s, want %s", c.host, c.level, text, c.want)
 		}
-		if n := s.Outside(dnszone.MustName(c.host)); n != "" && n.String() != c.wait || n == "" && c.wait != "" {
+		if n := s.ExternalName(dnszone.MustName(c.host)); n != "" && n.String() != c.wait || n == "" && c.wait != "" {
 			t.Errorf("%s: the vantages resolve %q, want %q", c.host, n, c.wait)
 		}
 	}

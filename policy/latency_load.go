@@ -20,7 +20,7 @@ const (
 	MaxLatencies      = 100_000 // subjects in State
 	MaxLatencyRegions = 64      // per subject
 	MaxLoads          = 10_000  // targets in State
-	MaxMs             = 60_000  // milliseconds of a round trip
+	MaxRTTMillis      = 60_000  // milliseconds of a round trip
 	MaxLoad           = 1e15    // keeps a float64 exact for whole numbers
 
 	DefaultLatencyAge = units.Duration(24 * time.Hour)
@@ -39,14 +39,14 @@ type Latency struct {
 // RTT is the round-trip time between a group of clients and one region.
 type RTT struct {
 	Region  string         `json:"region"`
-	Ms      float64        `json:"ms"`      // milliseconds, above 0 and at most MaxMs
+	Ms      float64        `json:"ms"`      // milliseconds, above 0 and at most MaxRTTMillis
 	At      int64          `json:"at"`      // state clock when it was recorded
 	Samples int            `json:"samples"` // number of measurements; 1 if an operator set it
 	MaxAge  units.Duration `json:"maxAge,omitempty"`
 }
 
-// Due returns the state clock at which the measurement expires.
-func (r RTT) Due() int64 {
+// ExpiresAt returns the state clock at which the measurement expires.
+func (r RTT) ExpiresAt() int64 {
 	if r.MaxAge == 0 {
 		return r.At + int64(DefaultLatencyAge)
 	}
@@ -97,8 +97,8 @@ type Load struct {
 	MaxAge units.Duration `json:"maxAge"`
 }
 
-// Due returns the state clock at which the load expires.
-func (l Load) Due() int64 { return l.At + int64(l.MaxAge) }
+// ExpiresAt returns the state clock at which the load expires.
+func (l Load) ExpiresAt() int64 { return l.At + int64(l.MaxAge) }
 
 // PoolLoad returns the pool's reported load, or else the sum of its endpoints' loads.
 func (s *State) PoolLoad(spec *Pool) (load float64, known bool) {
@@ -128,8 +128,8 @@ func (s *State) RegionLoad(region string) (load float64, known bool) {
 	return load, known
 }
 
-// Median returns the median round-trip time to a region in milliseconds. Each group of clients counts once.
-func (s *State) Median(region string) (ms float64, known bool) {
+// MedianRTT returns the median round-trip time to a region in milliseconds. Each group of clients counts once.
+func (s *State) MedianRTT(region string) (ms float64, known bool) {
 	var list []float64
 	for _, l := range s.Latencies.All {
 		if r, ok := l.Region(region); ok {
@@ -144,8 +144,8 @@ func (s *State) Median(region string) (ms float64, known bool) {
 	return (list[(n-1)/2] + list[n/2]) / 2, true
 }
 
-// Loadable returns an error unless id has the form of an object that can have a load. The object need not exist.
-func Loadable(id string) error {
+// CheckLoadTarget returns an error unless id has the form of an object that can have a load. The object need not exist.
+func CheckLoadTarget(id string) error {
 	kind, rest, _ := strings.Cut(id, "/")
 	switch kind {
 	case "endpoint", "pool", "region", "service":
@@ -156,32 +156,32 @@ func Loadable(id string) error {
 	return message.Errorf("%q cannot have a load; use endpoint/POOL/NAME, pool/NAME, region/NAME or service/NAME", id)
 }
 
-// Measurable returns an error unless ms is a valid round-trip time in milliseconds.
-func Measurable(ms float64) error {
-	if !(ms > 0 && ms <= MaxMs) {
-		return message.Errorf("a round-trip time must be above 0 and at most %d ms, not %v ms", MaxMs, ms)
+// CheckRTT returns an error unless ms is a valid round-trip time in milliseconds.
+func CheckRTT(ms float64) error {
+	if !(ms > 0 && ms <= MaxRTTMillis) {
+		return message.Errorf("a round-trip time must be above 0 and at most %d ms, not %v ms", MaxRTTMillis, ms)
 	}
 	return nil
 }
 
-// Bearable returns an error unless v is a valid load.
-func Bearable(v float64) error {
+// CheckLoad returns an error unless v is a valid load.
+func CheckLoad(v float64) error {
 	if !(v >= 0 && v <= MaxLoad) || math.IsInf(v, 0) {
 		return message.Errorf("a load must be between 0 and %g, not %v", float64(MaxLoad), v)
 	}
 	return nil
 }
 
-// Subject is the group of clients that a Latency describes: a network, a country or an autonomous system. Exactly one
+// LatencySubject is the group of clients that a Latency describes: a network, a country or an autonomous system. Exactly one
 // field is set.
-type Subject struct {
+type LatencySubject struct {
 	Prefix  netip.Prefix
 	Country string // ISO 3166-1 alpha-2, in capitals
 	ASN     uint32
 }
 
 // String returns the subject's key in State.Latencies: "192.0.2.0/24", "country/DE" or "asn/64500".
-func (s Subject) String() string {
+func (s LatencySubject) String() string {
 	switch {
 	case s.Prefix.IsValid():
 		return s.Prefix.String()
@@ -194,37 +194,37 @@ func (s Subject) String() string {
 // subjectForms lists the syntax of subjects, for error messages.
 const subjectForms = "write a network (192.0.2.0/24, 2001:db8::/48), country/DE or asn/64500"
 
-// ParseSubject parses the output of [Subject.String]. It clears a network's host bits, and converts an IPv4-mapped
+// ParseLatencySubject parses the output of [LatencySubject.String]. It clears a network's host bits, and converts an IPv4-mapped
 // network (::ffff:192.0.2.0/120) to IPv4.
-func ParseSubject(text string) (Subject, error) {
+func ParseLatencySubject(text string) (LatencySubject, error) {
 	switch kind, rest, _ := strings.Cut(text, "/"); kind {
 	case "":
-		return Subject{}, message.Errorf("%q does not identify any clients; %s", text, subjectForms)
+		return LatencySubject{}, message.Errorf("%q does not identify any clients; %s", text, subjectForms)
 	case "country":
 		code := strings.ToUpper(rest)
 		if len(code) != 2 || code[0] < 'A' || code[0] > 'Z' || code[1] < 'A' || code[1] > 'Z' {
-			return Subject{}, fmt.Errorf("%q is not a country; write the two letters of ISO 3166-1, as in country/DE", text)
+			return LatencySubject{}, fmt.Errorf("%q is not a country; write the two letters of ISO 3166-1, as in country/DE", text)
 		}
-		return Subject{Country: code}, nil
+		return LatencySubject{Country: code}, nil
 	case "asn":
 		n, err := strconv.ParseUint(rest, 10, 32)
 		if err != nil || n == 0 || rest[0] == '+' {
-			return Subject{}, fmt.Errorf("%q is not an autonomous system; write its number, 1 to 4294967295, as in asn/64500", text)
+			return LatencySubject{}, fmt.Errorf("%q is not an autonomous system; write its number, 1 to 4294967295, as in asn/64500", text)
 		}
-		return Subject{ASN: uint32(n)}, nil
+		return LatencySubject{ASN: uint32(n)}, nil
 	}
 	p, err := netip.ParsePrefix(text)
 	if err != nil {
 		if a, err := netip.ParseAddr(text); err == nil && a.Zone() == "" {
-			return Subject{}, message.Errorf("%q has no prefix length; use a network, such as %s", text, netip.PrefixFrom(a, a.BitLen()))
+			return LatencySubject{}, message.Errorf("%q has no prefix length; use a network, such as %s", text, netip.PrefixFrom(a, a.BitLen()))
 		}
-		return Subject{}, message.Errorf("%q does not identify any clients; %s", text, subjectForms)
+		return LatencySubject{}, message.Errorf("%q does not identify any clients; %s", text, subjectForms)
 	}
 	if a := p.Addr(); a.Is4In6() {
 		if p.Bits() < 96 {
-			return Subject{}, message.Errorf("%q mixes IPv4-mapped and other IPv6 addresses; use the IPv4 network, such as %s", text, netip.PrefixFrom(a.Unmap(), 24).Masked())
+			return LatencySubject{}, message.Errorf("%q mixes IPv4-mapped and other IPv6 addresses; use the IPv4 network, such as %s", text, netip.PrefixFrom(a.Unmap(), 24).Masked())
 		}
 		p = netip.PrefixFrom(a.Unmap(), p.Bits()-96)
 	}
-	return Subject{Prefix: p.Masked()}, nil
+	return LatencySubject{Prefix: p.Masked()}, nil
 }

@@ -16,12 +16,12 @@ func TestParseSubject(t *testing.T) {
 		"::ffff:192.0.2.9/120": "192.0.2.0/24", "::ffff:192.0.2.9/96": "0.0.0.0/0",
 		"country/DE": "country/DE", "country/de": "country/DE", "asn/64500": "asn/64500", "asn/4294967295": "asn/4294967295", "asn/007": "asn/7",
 	} {
-		s, err := ParseSubject(in)
+		s, err := ParseLatencySubject(in)
 		if err != nil || s.String() != want {
 			t.Errorf("%q is %q, %v; want %q", in, s, err, want)
 			continue
 		}
-		if again, err := ParseSubject(s.String()); err != nil || again != s {
+		if again, err := ParseLatencySubject(s.String()); err != nil || again != s {
 			t.Errorf("%q comes back as %v, %v", s, again, err)
 		}
 	}
@@ -31,7 +31,7 @@ func TestParseSubject(t *testing.T) {
 		"country/": "two letters", "country/DEU": "two letters", "country/D1": "two letters", "country/DE/BE": "two letters", "country/é": "two letters",
 		"asn/": "write its number", "asn/0": "write its number", "asn/4294967296": "write its number", "asn/AS64500": "write its number", "asn/-1": "write its number", "asn/+1": "write its number",
 	} {
-		if s, err := ParseSubject(in); err == nil || !strings.Contains(err.Error(), fragment) {
+		if s, err := ParseLatencySubject(in); err == nil || !strings.Contains(err.Error(), fragment) {
 			t.Errorf("%q is %v, %v; want an error with %q", in, s, err, fragment)
 		}
 	}
@@ -41,11 +41,11 @@ func TestParseSubject(t *testing.T) {
 func TestSubjectCanonical(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := rapid.StringMatching(`(country/[A-Za-z]{2}|asn/[0-9]{1,9}|[0-9]{1,3}\.[0-9]{1,3}\.0\.7/[0-9]{1,2}|(::ffff:1\.2|2001:db8:[0-9a-f]{1,4}:)[:.][0-9]\.?[0-9]?/[0-9]{1,3})`).Draw(t, "text")
-		s, err := ParseSubject(text)
+		s, err := ParseLatencySubject(text)
 		if err != nil {
 			return
 		}
-		if again, err := ParseSubject(s.String()); err != nil || again != s {
+		if again, err := ParseLatencySubject(s.String()); err != nil || again != s {
 			t.Fatalf("%q is %q, which is %q (%v)", text, s, again, err)
 		}
 	})
@@ -74,25 +74,25 @@ func TestLatencyRegions(t *testing.T) {
 
 func TestLatencyAndLoadLimits(t *testing.T) {
 	for ms, ok := range map[float64]bool{0.001: true, 60_000: true, 0: false, -1: false, 60_000.1: false, math.NaN(): false, math.Inf(1): false} {
-		if (Measurable(ms) == nil) != ok {
-			t.Errorf("a round trip of %v: %v", ms, Measurable(ms))
+		if (CheckRTT(ms) == nil) != ok {
+			t.Errorf("a round trip of %v: %v", ms, CheckRTT(ms))
 		}
 	}
 	for v, ok := range map[float64]bool{0: true, 850: true, 1e15: true, -0.1: false, 1.1e15: false, math.NaN(): false, math.Inf(1): false} {
-		if (Bearable(v) == nil) != ok {
-			t.Errorf("a load of %v: %v", v, Bearable(v))
+		if (CheckLoad(v) == nil) != ok {
+			t.Errorf("a load of %v: %v", v, CheckLoad(v))
 		}
 	}
 	for id, ok := range map[string]bool{"endpoint/web/a": true, "pool/web": true, "region/us": true, "service/www.example.com": true,
 		"": false, "pool/": false, "provider/aws": false, "monitor/web": false, "zone/example.com": false, "web": false} {
-		if (Loadable(id) == nil) != ok {
-			t.Errorf("%q: %v", id, Loadable(id))
+		if (CheckLoadTarget(id) == nil) != ok {
+			t.Errorf("%q: %v", id, CheckLoadTarget(id))
 		}
 	}
-	if d := (RTT{At: 5}).Due(); d != 5+int64(24*time.Hour) {
+	if d := (RTT{At: 5}).ExpiresAt(); d != 5+int64(24*time.Hour) {
 		t.Errorf("a round trip is due at %d by default", d)
 	}
-	if d := (RTT{At: 5, MaxAge: 7}).Due(); d != 12 {
+	if d := (RTT{At: 5, MaxAge: 7}).ExpiresAt(); d != 12 {
 		t.Errorf("a round trip is due at %d", d)
 	}
 }

@@ -35,8 +35,8 @@ func (o *Outcome) Warn(t message.Text) {
 	}
 }
 
-// WarnOf adds the warnings of another outcome.
-func (o *Outcome) WarnOf(other *Outcome) {
+// AddWarningsFrom adds the warnings of another outcome.
+func (o *Outcome) AddWarningsFrom(other *Outcome) {
 	o.Warnings = append(o.Warnings, other.Warnings...)
 	o.formatted = append(o.formatted, other.formatted...)
 	o.Codes = append(o.Codes, other.Codes...)

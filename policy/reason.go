@@ -52,7 +52,7 @@ func (h Handover) Decision() Handover {
 }
 
 // Decision returns f without its explanation.
-func (f Fetched) Decision() Fetched {
+func (f SecondaryZoneState) Decision() SecondaryZoneState {
 	f.Problem = hashedText(f.Problem, f.Why)
 	return f
 }

@@ -31,8 +31,8 @@ type Object[T any] struct {
 	Spec T      `json:"spec"`
 }
 
-// Staged is a large change that is being written to the log in chunks.
-type Staged struct {
+// StagedWrite is a large change that is being written to the log in chunks.
+type StagedWrite struct {
 	ID     string   `json:"id"`
 	Chunks [][]byte `json:"chunks"`
 	Size   int      `json:"size"`
@@ -41,7 +41,7 @@ type Staged struct {
 }
 
 // Append returns s with one more chunk.
-func (s Staged) Append(chunk []byte, clock int64) Staged {
+func (s StagedWrite) Append(chunk []byte, clock int64) StagedWrite {
 	s.Chunks = append(slices.Clip(s.Chunks), chunk)
 	s.Size += len(chunk)
 	s.Clock = clock
@@ -49,7 +49,7 @@ func (s Staged) Append(chunk []byte, clock int64) Staged {
 	return s
 }
 
-func hashStaged(key string, s Staged) uint64 {
+func hashStaged(key string, s StagedWrite) uint64 {
 	return statehash.Bytes(key, fmt.Appendf(nil, "%d %d %d", s.Size, s.Clock, s.Sum))
 }
 
@@ -70,10 +70,10 @@ type State struct {
 	Controls    *cowtree.Tree[Control]
 	Verdicts    *cowtree.Tree[Verdict] // by check
 	Members     *cowtree.Tree[Member]  // by Raft server ID
-	Removed     *cowtree.Tree[int64]   // former members, which may never rejoin, by ID: the state clock of the removal, or LeftBehind
+	Removed     *cowtree.Tree[int64]   // former members, which may never rejoin, by ID: the state clock of the removal, or RemovedByRecovery
 	Tokens      *cowtree.Tree[Token]
 	Secrets     *cowtree.Tree[secrets.Secret]
-	Staged      *cowtree.Tree[Staged]
+	Staged      *cowtree.Tree[StagedWrite]
 	Requests    *cowtree.Tree[Outcome]            // by request ID
 	RequestLog  *cowtree.Tree[string]             // request IDs by log index, oldest first
 	Latencies   *cowtree.Tree[Latency]            // by Subject as text; empty below feature.Steering
@@ -100,14 +100,14 @@ type State struct {
 
 	// These are empty below feature.Zones.
 	SecondaryZones *cowtree.Tree[Object[SecondaryZone]] // by SecondaryZone.ID
-	Arrivals       *cowtree.Tree[Arrival]               // by Name.Key
+	Arrivals       *cowtree.Tree[PendingTransfer]       // by Name.Key
 	Released       *cowtree.Tree[dnszone.Name]          // by Name.Key: the deleted catalog of a zone, which may take it back until it is edited
 
 	Certificates *cowtree.Tree[Certificate]  // by ID; empty below feature.Zones
 	Updates      *cowtree.Tree[UpdateAnswer] // in order of expiry; empty below feature.Zones
 
 	ZoneTransfers *cowtree.Tree[Object[ZoneTransfer]] // empty below feature.Zones
-	Flats         *cowtree.Tree[Flat]                 // by Name.Key of the steered name; empty below feature.Zones
+	Flats         *cowtree.Tree[TransferRRsets]       // by Name.Key of the steered name; empty below feature.Zones
 
 	// DNSSEC, from feature.Zones.
 	SigningPolicies *cowtree.Tree[Object[SigningPolicy]] // by zone name
@@ -118,12 +118,12 @@ type State struct {
 	Signings *cowtree.Tree[Signing]
 	TSIGKeys *cowtree.Tree[TSIGKey]
 	Editions *cowtree.Tree[ZoneVersion]
-	Fetched  *cowtree.Tree[Fetched]
+	Fetched  *cowtree.Tree[SecondaryZoneState]
 }
 
-// LeftBehind is the value in State.Removed for a node that was left out of a quorum recovery. It may rejoin under a new
+// RemovedByRecovery is the value in State.Removed for a node that was left out of a quorum recovery. It may rejoin under a new
 // ID.
-const LeftBehind = 0
+const RemovedByRecovery = 0
 
 // NewState returns the empty state that precedes the first change.
 func NewState() *State {
@@ -134,7 +134,7 @@ func NewState() *State {
 		IDs: cowtree.New(hashID), Staged: cowtree.New(hashStaged), Latencies: cowtree.New(hashLatency), Audit: cowtree.New(hashAudit), Arrivals: cowtree.New(hashArrival),
 
 		Requests: newDecisionTree[Outcome](), Updates: newDecisionTree[UpdateAnswer](), Controls: newDecisionTree[Control](), Drafts: newDecisionTree[Draft](),
-		Drills: newDecisionTree[Drill](), Handovers: newDecisionTree[Handover](), Fetched: newDecisionTree[Fetched](),
+		Drills: newDecisionTree[Drill](), Handovers: newDecisionTree[Handover](), Fetched: newDecisionTree[SecondaryZoneState](),
 	}
 	for _, t := range Tables {
 		t.initTree(s)
@@ -185,9 +185,11 @@ func (s *State) ZoneFor(n dnszone.Name) *dnszone.Zone {
 	return nil
 }
 
-// Flattening iterates in order over the pools that have an endpoint with resolve: flatten. The caller must not modify
+// FlatteningPools iterates in order over the pools that have an endpoint with resolve: flatten. The caller must not modify
 // them.
-func (s *State) Flattening(yield func(name string, o *Object[Pool]) bool) { s.Pools.MarkedRefs(yield) }
+func (s *State) FlatteningPools(yield func(name string, o *Object[Pool]) bool) {
+	s.Pools.MarkedRefs(yield)
+}
 
 // SteeredBy returns the ID of the service that steers each of the names. Names that are not steered are left out.
 func (s *State) SteeredBy(names ...dnszone.Name) map[dnszone.Name]string {

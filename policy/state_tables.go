@@ -35,7 +35,7 @@ var Tables = func() (list []Table) {
 		table[Member]{'n', 10, func(s *State) **cowtree.Tree[Member] { return &s.Members }},
 		table[Token]{'t', 11, func(s *State) **cowtree.Tree[Token] { return &s.Tokens }},
 		table[secrets.Secret]{'k', 12, func(s *State) **cowtree.Tree[secrets.Secret] { return &s.Secrets }},
-		table[Staged]{'g', 13, func(s *State) **cowtree.Tree[Staged] { return &s.Staged }},
+		table[StagedWrite]{'g', 13, func(s *State) **cowtree.Tree[StagedWrite] { return &s.Staged }},
 		table[Outcome]{'q', 14, func(s *State) **cowtree.Tree[Outcome] { return &s.Requests }},
 		table[string]{'l', 15, func(s *State) **cowtree.Tree[string] { return &s.RequestLog }},
 		table[int64]{'x', 16, func(s *State) **cowtree.Tree[int64] { return &s.Removed }},
@@ -63,9 +63,9 @@ var Tables = func() (list []Table) {
 		table[Certificate]{'j', 52, func(s *State) **cowtree.Tree[Certificate] { return &s.Certificates }},
 		table[UpdateAnswer]{'z', 53, func(s *State) **cowtree.Tree[UpdateAnswer] { return &s.Updates }},
 		table[ZoneVersion]{'U', 42, func(s *State) **cowtree.Tree[ZoneVersion] { return &s.Editions }},
-		table[Flat]{'4', 50, func(s *State) **cowtree.Tree[Flat] { return &s.Flats }},
-		table[Fetched]{'F', 43, func(s *State) **cowtree.Tree[Fetched] { return &s.Fetched }},
-		table[Arrival]{'2', 47, func(s *State) **cowtree.Tree[Arrival] { return &s.Arrivals }},
+		table[TransferRRsets]{'4', 50, func(s *State) **cowtree.Tree[TransferRRsets] { return &s.Flats }},
+		table[SecondaryZoneState]{'F', 43, func(s *State) **cowtree.Tree[SecondaryZoneState] { return &s.Fetched }},
+		table[PendingTransfer]{'2', 47, func(s *State) **cowtree.Tree[PendingTransfer] { return &s.Arrivals }},
 		table[dnszone.Name]{'3', 48, func(s *State) **cowtree.Tree[dnszone.Name] { return &s.Released }},
 	)
 }()

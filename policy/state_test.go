@@ -72,7 +72,7 @@ func TestStateHash(t *testing.T) {
 		"rule":     func(s *State) { s.SafetyRules.Set("x", Object[SafetyRule]{}) }, "control": func(s *State) { s.Controls.Set("x", Control{}) },
 		"verdict": func(s *State) { s.Verdicts.Set("x", Verdict{}) }, "member": func(s *State) { s.Members.Set("x", Member{}) },
 		"token": func(s *State) { s.Tokens.Set("x", Token{}) }, "secret": func(s *State) { s.Secrets.Set("x", secrets.Secret{}) },
-		"staged": func(s *State) { s.Staged.Set("x", Staged{}) }, "request": func(s *State) { s.Requests.Set("x", Outcome{}) },
+		"staged": func(s *State) { s.Staged.Set("x", StagedWrite{}) }, "request": func(s *State) { s.Requests.Set("x", Outcome{}) },
 		"request log": func(s *State) { s.RequestLog.Set("x", "y") },
 		"a revision":  func(s *State) { s.Pools.Set("us", Object[Pool]{Rev: 2, Spec: goodConfig().Pools[0]}) },
 		"a record": func(s *State) {
@@ -93,15 +93,15 @@ func TestStateHash(t *testing.T) {
 	if base.Hash() != sum {
 		t.Error("changes to clones reached the original")
 	}
-	staged := Staged{ID: "s"}.Append([]byte("a"), 1).Append([]byte("b"), 1)
-	if staged.Sum == (Staged{ID: "s"}.Append([]byte("b"), 1).Append([]byte("a"), 1)).Sum {
+	staged := StagedWrite{ID: "s"}.Append([]byte("a"), 1).Append([]byte("b"), 1)
+	if staged.Sum == (StagedWrite{ID: "s"}.Append([]byte("b"), 1).Append([]byte("a"), 1)).Sum {
 		t.Error("the order of chunks does not count")
 	}
 }
 
 // Two appends to the same staged write do not overwrite each other.
 func TestStagedAppend(t *testing.T) {
-	one := Staged{}.Append([]byte("1"), 0).Append([]byte("2"), 0).Append([]byte("3"), 0)
+	one := StagedWrite{}.Append([]byte("1"), 0).Append([]byte("2"), 0).Append([]byte("3"), 0)
 	a, b := one.Append([]byte("a"), 0), one.Append([]byte("b"), 0)
 	if string(a.Chunks[3]) != "a" || string(b.Chunks[3]) != "b" || len(one.Chunks) != 3 || a.Size != 4 {
 		t.Error("appends share memory")

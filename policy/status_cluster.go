@@ -10,19 +10,19 @@ import (
 
 // ClusterStatus is one node's current view of the cluster.
 type ClusterStatus struct {
-	Node     string         `json:"node"`
-	ID       string         `json:"id"`
-	Role     string         `json:"role"`             // leader, follower, candidate, or none while Raft is not running
-	Leader   string         `json:"leader,omitempty"` // label of the leader's node
-	Term     uint64         `json:"term"`
-	Commit   uint64         `json:"commit"`
-	Applied  uint64         `json:"applied"`
-	Problem  string         `json:"problem,omitempty"` // why Raft is not running or not applying
-	Amiss                   // this node's alarms, and those about other members
-	Spare    *Spare         `json:"spare,omitempty"` // nil from older versions
-	Notes    []string       `json:"notes,omitempty"` // risks that affect nothing yet
-	StateAge units.Duration `json:"stateAge"`        // time since this node last heard from a leader
-	Members  []MemberStatus `json:"members"`
+	Node     string            `json:"node"`
+	ID       string            `json:"id"`
+	Role     string            `json:"role"`             // leader, follower, candidate, or none while Raft is not running
+	Leader   string            `json:"leader,omitempty"` // label of the leader's node
+	Term     uint64            `json:"term"`
+	Commit   uint64            `json:"commit"`
+	Applied  uint64            `json:"applied"`
+	Problem  string            `json:"problem,omitempty"` // why Raft is not running or not applying
+	Amiss                      // this node's alarms, and those about other members
+	Spare    *FailureTolerance `json:"spare,omitempty"` // nil from older versions
+	Notes    []string          `json:"notes,omitempty"` // risks that affect nothing yet
+	StateAge units.Duration    `json:"stateAge"`        // time since this node last heard from a leader
+	Members  []MemberStatus    `json:"members"`
 	// Authority describes the certificate of the cluster's CA, which signs the members' certificates.
 	Authority *NodeCertificate `json:"authority,omitempty"`
 	Feature   *FeatureStatus   `json:"feature,omitempty"` // nil if this node has no state yet
@@ -70,32 +70,34 @@ type Alarms struct {
 	Critical []string `json:"critical,omitempty"` // those that already affect answers, verdicts or changes
 }
 
-// Warn adds a problem that is not urgent.
-func (a *Alarms) Warn(format string, args ...any) {
+// AddWarning adds a problem that is not urgent.
+func (a *Alarms) AddWarning(format string, args ...any) {
 	a.Warnings = append(a.Warnings, fmt.Sprintf(format, args...))
 }
 
-// Alarm adds a critical problem.
-func (a *Alarms) Alarm(format string, args ...any) {
+// AddCritical adds a critical problem.
+func (a *Alarms) AddCritical(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	a.Warnings = slices.Insert(a.Warnings, len(a.Critical), text)
 	a.Critical = append(a.Critical, text)
 }
 
-// Spare counts how many more members the cluster can lose before it lacks a quorum. A negative number is how many
+// FailureTolerance counts how many more members the cluster can lose before it lacks a quorum. A negative number is how many
 // members must come back.
-type Spare struct {
+type FailureTolerance struct {
 	Voters   int `json:"voters"`   // Raft voters, before changes are blocked
 	Vantages int `json:"vantages"` // nodes and agents that vote on health, before some verdict freezes
 }
 
-func (s Spare) String() string { return s.Changes() + "; " + s.Verdicts() }
+func (s FailureTolerance) String() string { return s.DescribeChanges() + "; " + s.DescribeVerdicts() }
 
-// Changes describes how losing more voters affects changes.
-func (s Spare) Changes() string { return describeTolerance(s.Voters, "voter", "changes are blocked") }
+// DescribeChanges describes how losing more voters affects changes.
+func (s FailureTolerance) DescribeChanges() string {
+	return describeTolerance(s.Voters, "voter", "changes are blocked")
+}
 
-// Verdicts describes how losing more vantages affects verdicts.
-func (s Spare) Verdicts() string {
+// DescribeVerdicts describes how losing more vantages affects verdicts.
+func (s FailureTolerance) DescribeVerdicts() string {
 	return describeTolerance(s.Vantages, "vantage", "verdicts are frozen")
 }
 

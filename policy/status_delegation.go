@@ -2,9 +2,9 @@ package policy
 
 // The values of Delegation.State.
 const (
-	DelegationOK      = "ok"
-	DelegationWrong   = "warnings"
-	DelegationUnknown = "unknown" // no server could be queried
+	DelegationOK       = "ok"
+	DelegationWarnings = "warnings"
+	DelegationUnknown  = "unknown" // no server could be queried
 )
 
 // Delegation is the result of comparing a zone with its delegation in the parent zone.

@@ -42,12 +42,12 @@ type EndpointHealth struct {
 	Writers  bool            `json:"writers,omitempty"`  // it is the pool's primary and receives the writers, whatever Role is now
 	Lagging  bool            `json:"lagging,omitempty"`  // a replica that is further behind than its monitor allows
 	Lag      *units.Duration `json:"lag,omitempty"`      // median replication lag over the vantages; nil if unknown
-	Resolved *Resolved       `json:"resolved,omitempty"` // set if the vantages resolve its host name
+	Resolved *ResolutionView `json:"resolved,omitempty"` // set if the vantages resolve its host name
 	Warning  string          `json:"warning,omitempty"`  // why this node's probes may say nothing about the endpoint
 }
 
-// Judge sets State to Effective, or to "degraded" if the endpoint is up but has partial weight or a check that is down.
-func (h *EndpointHealth) Judge() {
+// SetState sets State to Effective, or to "degraded" if the endpoint is up but has partial weight or a check that is down.
+func (h *EndpointHealth) SetState() {
 	h.State = h.Effective
 	if h.Effective == Up.String() && slices.ContainsFunc(h.Checks, func(c CheckHealth) bool { return c.Verdict.Status == Down || c.Circuit == halfOpen }) {
 		h.State = "degraded"
@@ -66,13 +66,13 @@ type SeenCertificate struct {
 // CheckHealth is the API's view of one check of an endpoint. Samples and History are set only in a request for a single
 // endpoint.
 type CheckHealth struct {
-	Check   string            `json:"check"`
-	Monitor string            `json:"monitor"`
-	Verdict ShownVerdict      `json:"verdict"`
-	Circuit string            `json:"circuit,omitempty"`
-	Reports []HealthVoice     `json:"reports"`
-	Samples []VantageEvidence `json:"samples,omitempty"`
-	History []VerdictEdge     `json:"history,omitempty"` // newest first
+	Check   string           `json:"check"`
+	Monitor string           `json:"monitor"`
+	Verdict VerdictView      `json:"verdict"`
+	Circuit string           `json:"circuit,omitempty"`
+	Reports []VantageOpinion `json:"reports"`
+	Samples []VantageSamples `json:"samples,omitempty"`
+	History []VerdictEvent   `json:"history,omitempty"` // newest first
 }
 
 // HealthOf returns the part of a check's health that the state holds at state clock now. The caller adds the vantages'
@@ -82,16 +82,16 @@ func (s *State) HealthOf(c *Check, now int64) CheckHealth {
 	if !ok {
 		v = Verdict{Check: c.ID, Ramp: 100}
 	}
-	h := CheckHealth{Check: c.ID, Monitor: c.Monitor.Name, Verdict: ShownVerdict{v, exactNumbersOf(v)}, Circuit: v.Circuit(), Reports: []HealthVoice{}}
+	h := CheckHealth{Check: c.ID, Monitor: c.Monitor.Name, Verdict: VerdictView{v, exactNumbersOf(v)}, Circuit: v.Circuit(), Reports: []VantageOpinion{}}
 	if c.Monitor.Signal != nil {
 		r := s.ReadSignal(&c.Monitor, now)
-		h.Reports = append(h.Reports, r.Voice())
+		h.Reports = append(h.Reports, r.Opinion())
 	}
 	return h
 }
 
-// ShownVerdict is a verdict as the API returns it.
-type ShownVerdict struct {
+// VerdictView is a verdict as the API returns it.
+type VerdictView struct {
 	Verdict
 	Exact
 }
@@ -115,8 +115,8 @@ func exactNumbersOf(v Verdict) ExactNumbers {
 	return e
 }
 
-// ExactEdges returns a copy of list with the field Exact set, for the API.
-func ExactEdges(list []VerdictEdge) []VerdictEdge {
+// WithExactNumbers returns a copy of list with the field Exact set, for the API.
+func WithExactNumbers(list []VerdictEvent) []VerdictEvent {
 	list = slices.Clone(list)
 	for i := range list {
 		e := exactNumbersOf(list[i].Verdict)
@@ -125,8 +125,8 @@ func ExactEdges(list []VerdictEdge) []VerdictEdge {
 	return list
 }
 
-// HealthVoice is one vantage's current opinion of a check, as the API returns it.
-type HealthVoice struct {
+// VantageOpinion is one vantage's current opinion of a check, as the API returns it.
+type VantageOpinion struct {
 	Vantage    string         `json:"vantage"`
 	Status     Status         `json:"status"`
 	Fresh      bool           `json:"fresh"`
@@ -142,15 +142,15 @@ type HealthVoice struct {
 	Term uint64          `json:"term,omitempty"`
 }
 
-// VantageEvidence holds the latest samples of one vantage.
-type VantageEvidence struct {
-	Vantage string     `json:"vantage"`
-	Error   string     `json:"error,omitempty"` // why the vantage could not be reached
-	Samples []Evidence `json:"samples"`         // newest first
+// VantageSamples holds the latest samples of one vantage.
+type VantageSamples struct {
+	Vantage string       `json:"vantage"`
+	Error   string       `json:"error,omitempty"` // why the vantage could not be reached
+	Samples []SampleView `json:"samples"`         // newest first
 }
 
-// Evidence is a Sample as the API returns it.
-type Evidence struct {
+// SampleView is a Sample as the API returns it.
+type SampleView struct {
 	At         time.Time      `json:"at"` // when the probe began, by the vantage's wall clock
 	OK         bool           `json:"ok"`
 	Refused    bool           `json:"refused,omitempty"` // the probe was not sent, so the target's health is unknown
@@ -158,7 +158,7 @@ type Evidence struct {
 	Detail     uint16         `json:"detail,omitempty"`
 	Error      string         `json:"error,omitempty"`
 	Took       units.Duration `json:"took"`
-	Phases     Phases         `json:"phases"`
+	Phases     ProbeTimings   `json:"phases"`
 	Address    string         `json:"address,omitempty"` // the address connected to
 	TLSExpiry  time.Time      `json:"tlsExpiry,omitzero"`
 	TLSVersion string         `json:"tlsVersion,omitempty"` // only for a probe on demand
@@ -167,9 +167,9 @@ type Evidence struct {
 	FailingSince time.Time `json:"failingSince,omitzero"`
 }
 
-// Evidence converts the sample to its API form. at is the wall time at which it was taken.
-func (s *Sample) Evidence(at time.Time) Evidence {
-	e := Evidence{
+// View converts the sample to its API form. at is the wall time at which it was taken.
+func (s *Sample) View(at time.Time) SampleView {
+	e := SampleView{
 		At: at.Round(0), OK: s.OK, Refused: s.Refused, Cause: s.Cause, Detail: s.Detail, Error: s.Error, Took: s.Took, Phases: s.Phases, Address: s.Address,
 	}
 	if s.FailingSince != 0 {
@@ -183,16 +183,16 @@ func (s *Sample) Evidence(at time.Time) Evidence {
 
 // ProbeResult is the result of a probe on demand.
 type ProbeResult struct {
-	Endpoint string   `json:"endpoint"`
-	Check    string   `json:"check"`
-	Monitor  string   `json:"monitor"`
-	Kind     string   `json:"kind"`
-	Vantage  string   `json:"vantage"`
-	Evidence Evidence `json:"evidence"`
+	Endpoint string     `json:"endpoint"`
+	Check    string     `json:"check"`
+	Monitor  string     `json:"monitor"`
+	Kind     string     `json:"kind"`
+	Vantage  string     `json:"vantage"`
+	Evidence SampleView `json:"evidence"`
 }
 
-// VerdictEdge is a change of verdict with its time and log index, as it appears in events and in the history.
-type VerdictEdge struct {
+// VerdictEvent is a change of verdict with its time and log index, as it appears in events and in the history.
+type VerdictEvent struct {
 	Edge
 	Circuit string    `json:"circuit,omitempty"`
 	Index   uint64    `json:"index"` // log index of the change
@@ -209,9 +209,9 @@ type HistoryQuery struct {
 
 // The retention, resolution and size limit of health history.
 const (
-	HistorySpan   = units.Duration(90 * 24 * time.Hour)
-	HistoryFinest = units.Duration(10 * time.Second)
-	MaxChanges    = 1000 // verdict changes in one CheckHistory
+	HistorySpan       = units.Duration(90 * 24 * time.Hour)
+	HistoryResolution = units.Duration(10 * time.Second)
+	MaxVerdictChanges = 1000 // verdict changes in one CheckHistory
 )
 
 // EndpointHistory is an endpoint's health history, merged from all nodes.
@@ -230,7 +230,7 @@ type CheckHistory struct {
 	Monitor  string           `json:"monitor"`
 	Timeline []TimelinePoint  `json:"timeline"` // of the verdict, oldest first
 	Vantages []VantageHistory `json:"vantages"` // the vantages that probed it, sorted by label
-	Changes  []VerdictEdge    `json:"changes"`  // newest first
+	Changes  []VerdictEvent   `json:"changes"`  // newest first
 }
 
 // TimelinePoint summarizes a verdict over one step of a history.

@@ -58,8 +58,8 @@ type NodeWindow struct {
 	Pending     bool      `json:"-"` // it has published, but has not yet computed which endpoints left its answers
 }
 
-// JoinWindow combines the nodes' parts into the cluster's TTL window.
-func JoinWindow(q WindowQuery, nodes []NodeWindow, now time.Time) Window {
+// MergeNodeWindows combines the nodes' parts into the cluster's TTL window.
+func MergeNodeWindows(q WindowQuery, nodes []NodeWindow, now time.Time) Window {
 	w := Window{State: WindowDrained, DecidedAt: q.DecidedAt, CommittedAt: q.CommittedAt, Nodes: nodes}
 	waiting, lost := len(nodes) == 0, false
 	var published, closes time.Time
@@ -123,7 +123,7 @@ func (w Window) Unreachable() (nodes []string) {
 
 // Removes reports whether the control removes its target from answers, now or at the end of its ramp.
 func (c *Control) Removes() bool {
-	return c.Action == ForceDown || (c.Action == Drain || c.Action == Share) && (c.Kept() <= 0 || c.Ramp != nil)
+	return c.Action == ForceDown || (c.Action == Drain || c.Action == Share) && (c.KeptPercent() <= 0 || c.Ramp != nil)
 }
 
 // WindowOf returns the query for the TTL window of a control. index is the log index of the change that put the control
@@ -144,7 +144,7 @@ func (s *State) WindowOf(c Control, index uint64) WindowQuery {
 
 // EndpointsOf returns the IDs of the endpoints in a target.
 func (s *State) EndpointsOf(t Target) (ids []string) {
-	for pool, e := range s.Covered(t) {
+	for pool, e := range s.CoveredEndpoints(t) {
 		ids = append(ids, EndpointID(pool.Name, e.Name))
 	}
 	return ids
@@ -152,12 +152,12 @@ func (s *State) EndpointsOf(t Target) (ids []string) {
 
 // The values of Departure.Cause, besides the actions of controls.
 const (
-	LeftVerdict       = "verdict"       // automatic failover
-	LeftIsland        = "island"        // the node's own verdict, without a leader
-	LeftConfiguration = "configuration" // a change of the configuration or a zone
-	LeftSteering      = "steering"      // a preferred endpoint came back, or latency, load or geography changed
-	LeftPromotion     = "promotion"     // another endpoint of the pool became the primary
-	LeftRestart       = "restart"       // unknown: the node restarted, and may have served the endpoint before
+	DepartureVerdict       = "verdict"       // automatic failover
+	DepartureIsland        = "island"        // the node's own verdict, without a leader
+	DepartureConfiguration = "configuration" // a change of the configuration or a zone
+	DepartureSteering      = "steering"      // a preferred endpoint came back, or latency, load or geography changed
+	DeparturePromotion     = "promotion"     // another endpoint of the pool became the primary
+	DepartureRestart       = "restart"       // unknown: the node restarted, and may have served the endpoint before
 )
 
 // Departure records that an endpoint left the answers of a service.
@@ -189,9 +189,9 @@ type NodeDeparture struct {
 // Departures holds the departures that the reachable nodes reported, newest first.
 type Departures struct {
 	Items   []Departure
-	Outside []Outlook // the nodes' observations of each other's answers
-	Missing []string  // nodes that could not be reached
-	Asked   []string  // nodes that answered
+	Outside []AnswerObservation // the nodes' observations of each other's answers
+	Missing []string            // nodes that could not be reached
+	Asked   []string            // nodes that answered
 	// Leaderless are the periods in which none of the nodes that answered had a leader, oldest first.
 	Leaderless []Period
 }
@@ -221,13 +221,13 @@ func (d *Departures) Unconfirmed(gone *Departure) []string {
 // Replaces reports whether d is a leaderless node's own removal of the endpoint that gone removed on the other nodes.
 // That is so if d has an earlier log index and was published within a minute of gone's decision.
 func (d *Departure) Replaces(gone *Departure) bool {
-	return d.Cause == LeftIsland && d.Endpoint == gone.Endpoint && d.Service == gone.Service && d.Index < gone.Index &&
+	return d.Cause == DepartureIsland && d.Endpoint == gone.Endpoint && d.Service == gone.Service && d.Index < gone.Index &&
 		d.PublishedAt.Sub(gone.DecidedAt).Abs() < time.Minute
 }
 
-// Outlook records the answers that one node got by querying another over DNS, while an endpoint was departing or a
+// AnswerObservation records the answers that one node got by querying another over DNS, while an endpoint was departing or a
 // drill silenced that node.
-type Outlook struct {
+type AnswerObservation struct {
 	Observer string    `json:"observer"`
 	Node     string    `json:"node"` // the node that was queried
 	Service  string    `json:"service"`
@@ -256,9 +256,9 @@ func (p Publication) Done() bool { return !p.PublishedAt.IsZero() && !p.Journall
 
 // Limits on the observations of client traffic. Each node keeps its own for a short time, outside State.
 const (
-	ObservationsKept = units.Duration(24 * time.Hour)
-	MaxObservations  = 100_000 // aggregated entries on one node: about 25 MiB
-	MaxObserveBatch  = 10_000  // observations in one request
+	ObservationRetention = units.Duration(24 * time.Hour)
+	MaxObservations      = 100_000 // aggregated entries on one node: about 25 MiB
+	MaxObserveBatch      = 10_000  // observations in one request
 )
 
 // Observation records that a log saw clients reach an endpoint or service.
@@ -293,8 +293,8 @@ type ResidualQuery struct {
 	Services []string  `json:"services"`       // services for which every client counts; if empty, only observations of an endpoint count
 }
 
-// Residual is the traffic from one client prefix to one drained destination.
-type Residual struct {
+// ResidualTraffic is the traffic from one client prefix to one drained destination.
+type ResidualTraffic struct {
 	Client  netip.Prefix `json:"client"`
 	To      string       `json:"to"` // the destination, as named in the observation
 	Source  string       `json:"source"`
@@ -307,14 +307,14 @@ type Residual struct {
 
 // Residuals is the answer to a ResidualQuery, merged from the reachable nodes.
 type Residuals struct {
-	Items   []Residual
+	Items   []ResidualTraffic
 	Missing []string
 	// Measured is true if every node answered, and a log that has named the targets has entries for the period.
 	Measured bool
 }
 
-// NamesOf returns the names by which observations can refer to an endpoint: its ID, its addresses and its host name.
-func (s *State) NamesOf(id string) (names []string) {
+// ObservableNames returns the names by which observations can refer to an endpoint: its ID, its addresses and its host name.
+func (s *State) ObservableNames(id string) (names []string) {
 	names = append(names, id)
 	pool, name, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
 	o, _ := s.Pools.Get(pool)

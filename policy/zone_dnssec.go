@@ -33,7 +33,7 @@ type SigningPolicy struct {
 	OtherSigners []string `json:"otherSigners,omitempty"`
 }
 
-// ParentSettings configures where to look for a zone's DS records. Addresses have the syntax of [SigningAddress].
+// ParentSettings configures where to look for a zone's DS records. Addresses have the syntax of [ParseSigningAddress].
 type ParentSettings struct {
 	Servers    []string       `json:"servers,omitempty"`  // default every nameserver of the parent zone
 	Resolver   string         `json:"resolver,omitempty"` // finds those nameservers; default the leader's own resolvers
@@ -86,8 +86,8 @@ func (a *Algorithm) UnmarshalJSON(b []byte) error {
 	return jsonform.TextOrNumber(b, a.UnmarshalText)
 }
 
-// SigningAddress parses an IP address with an optional port, which defaults to 53.
-func SigningAddress(text string) (netip.AddrPort, error) {
+// ParseSigningAddress parses an IP address with an optional port, which defaults to 53.
+func ParseSigningAddress(text string) (netip.AddrPort, error) {
 	if addr, err := netip.ParseAddr(text); err == nil {
 		return netip.AddrPortFrom(addr, 53), nil
 	}
@@ -138,7 +138,7 @@ func (s *SigningPolicy) validate(at string, p *apierr.Problems) {
 	within("/parent/checkEvery", parent.CheckEvery, 100*time.Millisecond, day)
 	validateSigningAddresses(p, at+"/otherSigners", s.OtherSigners)
 	validateSigningAddresses(p, at+"/parent/servers", parent.Servers)
-	if _, err := SigningAddress(parent.Resolver); err != nil && parent.Resolver != "" {
+	if _, err := ParseSigningAddress(parent.Resolver); err != nil && parent.Resolver != "" {
 		p.Add(at+"/parent/resolver", "%v", err)
 	}
 	if parent.None && len(parent.Servers) > 0 {
@@ -151,7 +151,7 @@ func validateSigningAddresses(p *apierr.Problems, at string, list []string) {
 		p.Add(at, "too many servers (%d); the limit is %d", len(list), MaxParentServers)
 	}
 	for i, text := range list {
-		if _, err := SigningAddress(text); err != nil {
+		if _, err := ParseSigningAddress(text); err != nil {
 			p.Add(fmt.Sprintf("%s/%d", at, i), "%v", err)
 		}
 	}

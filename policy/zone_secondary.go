@@ -19,9 +19,9 @@ import (
 
 // Limits on secondary zones.
 const (
-	MaxZonePrimaries  = 16
-	MaxFetchedRecords = 2_000_000
-	MaxCatalogZones   = 100_000
+	MaxZonePrimaries    = 16
+	MaxSecondaryRecords = 2_000_000
+	MaxCatalogZones     = 100_000
 )
 
 // SecondaryZone configures a zone, or a catalog of zones, that is transferred from other nameservers.
@@ -47,7 +47,7 @@ type PrimaryTLS struct {
 func (z *SecondaryZone) ID() string { return z.Name.String() }
 
 // RecordLimit returns the maximum number of records that the zone may have.
-func (z *SecondaryZone) RecordLimit() int { return cmp.Or(z.MaxRecords, MaxFetchedRecords) }
+func (z *SecondaryZone) RecordLimit() int { return cmp.Or(z.MaxRecords, MaxSecondaryRecords) }
 
 // Addresses returns the addresses of the primaries, with the default port where none is given.
 func (z *SecondaryZone) Addresses() []netip.AddrPort {
@@ -113,24 +113,24 @@ func (z *SecondaryZone) validate(at string, p *apierr.Problems) {
 			p.Add(at, "primary %s is listed twice", a)
 		}
 	}
-	if z.MaxRecords < 0 || z.MaxRecords > MaxFetchedRecords {
-		p.Add(at+"/maxRecords", "maxRecords must be from 1 to %d, not %d", MaxFetchedRecords, z.MaxRecords)
+	if z.MaxRecords < 0 || z.MaxRecords > MaxSecondaryRecords {
+		p.Add(at+"/maxRecords", "maxRecords must be from 1 to %d, not %d", MaxSecondaryRecords, z.MaxRecords)
 	}
 }
 
-// Fetched is the transfer state of a secondary zone. From the first transfer on, State.Zones holds the zone's records
+// SecondaryZoneState is the transfer state of a secondary zone. From the first transfer on, State.Zones holds the zone's records
 // exactly as they arrived. A catalog's own records are not kept. Times are by the state clock.
-type Fetched struct {
+type SecondaryZoneState struct {
 	Zone    dnszone.Name `json:"zone"`
 	Expired bool         `json:"expired,omitempty"` // queries get SERVFAIL
 
-	Last        *FetchedVersion `json:"last,omitempty"` // nil before the first transfer
-	Transferred int64           `json:"transferred,omitempty"`
-	Refreshed   int64           `json:"refreshed,omitempty"` // when a primary last confirmed the serial
-	Problem     string          `json:"problem,omitempty"`   // why the last refresh failed
-	Why         *Reason         `json:"why,omitempty"`       // from feature.Codes
-	Failing     int64           `json:"failing,omitempty"`   // when refreshes began to fail
-	Blocked     bool            `json:"blocked,omitempty"`   // it now arrives signed, but has services
+	Last        *CompletedTransfer `json:"last,omitempty"` // nil before the first transfer
+	Transferred int64              `json:"transferred,omitempty"`
+	Refreshed   int64              `json:"refreshed,omitempty"` // when a primary last confirmed the serial
+	Problem     string             `json:"problem,omitempty"`   // why the last refresh failed
+	Why         *Reason            `json:"why,omitempty"`       // from feature.Codes
+	Failing     int64              `json:"failing,omitempty"`   // when refreshes began to fail
+	Blocked     bool               `json:"blocked,omitempty"`   // it now arrives signed, but has services
 
 	Asked   uint64 `json:"asked,omitempty"`   // log index of the last request or change of settings; earlier refreshes are void
 	Pending bool   `json:"pending,omitempty"` // no refresh has finished since Asked
@@ -158,8 +158,8 @@ type AwaitingMember struct {
 	Parent dnszone.Name `json:"parent"` // the zone that holds those names
 }
 
-// FetchedVersion describes a completed transfer.
-type FetchedVersion struct {
+// CompletedTransfer describes a completed transfer.
+type CompletedTransfer struct {
 	dnszone.SOATimers
 	Primary          string `json:"primary"`
 	Incremental      bool   `json:"incremental,omitempty"`
@@ -167,16 +167,16 @@ type FetchedVersion struct {
 }
 
 // Expires returns the state clock at which the SOA's expire timer runs out, or 0 before the first transfer.
-func (f *Fetched) Expires() int64 {
+func (f *SecondaryZoneState) Expires() int64 {
 	if f.Last == nil {
 		return 0
 	}
 	return f.Refreshed + int64(f.Last.Expire)*int64(time.Second)
 }
 
-// SourceOf returns the settings of a secondary zone, which are its own or its catalog's. It returns nil if there are
+// SecondarySettings returns the settings of a secondary zone, which are its own or its catalog's. It returns nil if there are
 // none.
-func (s *State) SourceOf(f *Fetched) *SecondaryZone {
+func (s *State) SecondarySettings(f *SecondaryZoneState) *SecondaryZone {
 	if o := s.SecondaryZones.Ref(cmp.Or(f.Catalog, f.Zone).String()); o != nil {
 		return &o.Spec
 	}
@@ -189,12 +189,12 @@ func (s *State) IsCatalog(name dnszone.Name) bool {
 	return o != nil && o.Spec.Catalog
 }
 
-// Lapsed reports whether a secondary zone has expired at state clock now, and must no longer be served.
-func (s *State) Lapsed(f *Fetched, now int64) bool {
+// SecondaryZoneExpired reports whether a secondary zone has expired at state clock now, and must no longer be served.
+func (s *State) SecondaryZoneExpired(f *SecondaryZoneState, now int64) bool {
 	if f.Last == nil || f.Held || now < f.Expires() {
 		return false
 	}
-	source := s.SourceOf(f)
+	source := s.SecondarySettings(f)
 	return source != nil && !source.ServeExpired && !s.IsCatalog(f.Zone)
 }
 
@@ -221,12 +221,12 @@ func (s *State) Presigned(z *dnszone.Zone) bool {
 	return s.Fetched.Has(key) && !s.Signings.Has(key) && z.Signed()
 }
 
-// Arrival holds the next version of a secondary zone while its pieces pass through the Raft log. Building it piece by
+// PendingTransfer holds the next version of a secondary zone while its pieces pass through the Raft log. Building it piece by
 // piece keeps each log entry quick to apply. No query is answered from it.
-type Arrival struct{ Zone *dnszone.Zone }
+type PendingTransfer struct{ Zone *dnszone.Zone }
 
 // MarshalJSON encodes the zone's binary form as a JSON string.
-func (a Arrival) MarshalJSON() ([]byte, error) {
+func (a PendingTransfer) MarshalJSON() ([]byte, error) {
 	wire, err := a.Zone.MarshalBinary()
 	if err != nil {
 		return nil, err
@@ -235,7 +235,7 @@ func (a Arrival) MarshalJSON() ([]byte, error) {
 }
 
 // UnmarshalJSON decodes the output of MarshalJSON.
-func (a *Arrival) UnmarshalJSON(text []byte) (err error) {
+func (a *PendingTransfer) UnmarshalJSON(text []byte) (err error) {
 	var wire []byte
 	if err = json.Unmarshal(text, &wire); err == nil {
 		a.Zone, err = dnszone.Parse(wire)
@@ -243,7 +243,7 @@ func (a *Arrival) UnmarshalJSON(text []byte) (err error) {
 	return err
 }
 
-func hashArrival(key string, a Arrival) uint64 {
+func hashArrival(key string, a PendingTransfer) uint64 {
 	return statehash.Mix(statehash.Bytes(key) + a.Zone.Owners.Sum())
 }
 
@@ -254,9 +254,9 @@ type HiddenSet struct {
 	Service    string
 }
 
-// Unhidden returns the RRsets at a steered name that are served beside the service. It does not modify sets. Services
+// VisibleRRsets returns the RRsets at a steered name that are served beside the service. It does not modify sets. Services
 // hide records only in secondary zones; in other zones, a clash is refused. In both, a delegation beats the service.
-func (s *State) Unhidden(svc *Service, z *dnszone.Zone, name dnszone.Name, sets []dnszone.RRset) []dnszone.RRset {
+func (s *State) VisibleRRsets(svc *Service, z *dnszone.Zone, name dnszone.Name, sets []dnszone.RRset) []dnszone.RRset {
 	below := name != z.Name
 	if len(sets) == 0 || !s.Fetched.Has(z.Name.Key()) || below && (&dnszone.Owner{RRsets: sets}).Find(dnszone.TypeNS) != nil {
 		return sets
@@ -264,7 +264,7 @@ func (s *State) Unhidden(svc *Service, z *dnszone.Zone, name dnszone.Name, sets 
 	return slices.DeleteFunc(slices.Clone(sets), func(set dnszone.RRset) bool {
 		kind, steerable := AnswerKindOf(set.Type)
 		return set.Type == dnszone.TypeCNAME || s.AnyEndpoint(svc, func(e *Endpoint) bool {
-			return below && e.Alias() || steerable && (e.Has(kind) || e.Flattens() && kind.Family())
+			return below && e.IsCNAME() || steerable && (e.Has(kind) || e.Flattens() && kind.IsAddress())
 		})
 	})
 }
@@ -283,8 +283,8 @@ func (s *State) AnyEndpoint(svc *Service, matches func(*Endpoint) bool) bool {
 	return false
 }
 
-// Hidden returns the RRsets that services hide in all secondary zones, ordered by service.
-func (s *State) Hidden() (list []HiddenSet) {
+// HiddenRRsets returns the RRsets that services hide in all secondary zones, ordered by service.
+func (s *State) HiddenRRsets() (list []HiddenSet) {
 	if s.Fetched.Len() == 0 {
 		return nil
 	}
@@ -302,7 +302,7 @@ func (s *State) HiddenBy(svc *Service) (list []HiddenSet) {
 			continue
 		}
 		sets := z.Owner(name).RRsets
-		visible := dnszone.Owner{RRsets: s.Unhidden(svc, z, name, sets)}
+		visible := dnszone.Owner{RRsets: s.VisibleRRsets(svc, z, name, sets)}
 		for _, set := range sets {
 			if visible.Find(set.Type) == nil {
 				list = append(list, HiddenSet{z.Name, name, set.Type, svc.ID()})

@@ -184,8 +184,8 @@ type ZoneVersion struct {
 // Transferred reports whether secondaries may fetch the zone. e may be nil.
 func (e *ZoneVersion) Transferred() bool { return e != nil && len(e.Transfers) > 0 }
 
-// Flat holds the records that secondaries receive for a steered name. It changes only together with its zone's serial.
-type Flat struct {
+// TransferRRsets holds the records that secondaries receive for a steered name. It changes only together with its zone's serial.
+type TransferRRsets struct {
 	Zone  dnszone.Name    `json:"zone"`
 	Sets  []dnszone.RRset `json:"sets"`            // one for each steered type; without data if the answer is NODATA
 	Alone bool            `json:"alone,omitempty"` // the name may be a CNAME, which hides all of the zone's records there

@@ -71,7 +71,7 @@ func (g UpdateGrant) covers(name dnszone.Name) bool {
 	case GrantBelow:
 		return name != g.Name && name.Under(g.Name)
 	case GrantACME:
-		return name.Challenge() && name.Under(g.Name)
+		return name.IsACMEChallenge() && name.Under(g.Name)
 	}
 	return false
 }

@@ -13,27 +13,27 @@ import (
 // callClock is the RPC that requests another member's estimate of the State clock.
 const callClock = "raft.clock"
 
-// clockFile is the name of the file in Raft's directory that holds a [Mark].
+// clockFile is the name of the file in Raft's directory that holds a [ClockCheckpoint].
 const clockFile = "clock"
 
 // startTermClock sets the State clock of a new leader term. It queries the other members only if this process is not in
 // sync, as after a start.
 func (s *Store) startTermClock(lt *leaderTerm) {
 	keeper := s.holder.timekeeper
-	var others []Told
-	if !keeper.Tell(s.holder.clocks()).InStep {
+	var others []ClockReport
+	if !keeper.Report(s.holder.clocks()).InStep {
 		others = s.queryClocks(lt.ctx)
 	}
 	lt.revision, lt.readyAt = s.State().Revision, time.Now()
-	lt.baseClock = keeper.Begin(s.holder.clocks(), others...)
-	if keeper.Stands() {
+	lt.baseClock = keeper.StartTerm(s.holder.clocks(), others...)
+	if keeper.DowntimeUncounted() {
 		s.log.Warn("this machine's clock is not synchronised (NTP), so its downtime is unknown and not counted: timed drains will last that much longer", "from", time.Unix(0, lt.baseClock).UTC())
 	}
 }
 
 // queryClocks requests the clock estimates of all other members concurrently. It waits no longer than an election
 // takes.
-func (s *Store) queryClocks(ctx context.Context) []Told {
+func (s *Store) queryClocks(ctx context.Context) []ClockReport {
 	ctx, cancel := context.WithTimeout(ctx, 2*s.cfg.ElectionTimeout)
 	defer cancel()
 	var others []string
@@ -42,7 +42,7 @@ func (s *Store) queryClocks(ctx context.Context) []Told {
 			others = append(others, server.Addr)
 		}
 	}
-	reports := make([]Told, len(others))
+	reports := make([]ClockReport, len(others))
 	var all sync.WaitGroup
 	for i, addr := range others {
 		all.Go(func() { reports[i] = s.queryClock(ctx, addr) })
@@ -53,23 +53,23 @@ func (s *Store) queryClocks(ctx context.Context) []Told {
 
 // queryClock requests one member's clock estimate. It returns the zero value if the call fails, as it does with older
 // versions.
-func (s *Store) queryClock(ctx context.Context, addr string) Told {
-	var t Told
+func (s *Store) queryClock(ctx context.Context, addr string) ClockReport {
+	var t ClockReport
 	answer, err := s.cfg.Calls.Call(ctx, addr, callClock, nil)
 	if err != nil || json.Unmarshal(answer, &t) != nil {
-		return Told{}
+		return ClockReport{}
 	}
 	return t
 }
 
 // handleClock serves another member's request for this node's clock estimate.
 func (s *Store) handleClock(context.Context, string, []byte) ([]byte, error) {
-	return json.Marshal(s.holder.timekeeper.Tell(s.holder.clocks()))
+	return json.Marshal(s.holder.timekeeper.Report(s.holder.clocks()))
 }
 
-// KeepClock synchronizes this node with the leader's State clock, and saves a checkpoint on disk for the next process.
+// SyncClock synchronizes this node with the leader's State clock, and saves a checkpoint on disk for the next process.
 // The node calls it every few seconds.
-func (s *Store) KeepClock(ctx context.Context) error {
+func (s *Store) SyncClock(ctx context.Context) error {
 	keeper := s.holder.timekeeper
 	if lt := s.leaderTerm.Load(); lt != nil {
 		s.catchUpClock(lt)
@@ -77,10 +77,10 @@ func (s *Store) KeepClock(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 		defer cancel()
 		if t := s.queryClock(ctx, leader); t.InStep {
-			keeper.Follow(t.Clock, s.holder.clocks())
+			keeper.SyncTo(t.Clock, s.holder.clocks())
 		}
 	}
-	mark, ok := keeper.Mark(s.holder.clocks())
+	mark, ok := keeper.Checkpoint(s.holder.clocks())
 	if !ok {
 		return nil
 	}
@@ -113,7 +113,7 @@ func (s *Store) resumeClock() {
 	if errors.Is(err, os.ErrNotExist) {
 		return
 	}
-	mark, damage := ParseMark(string(text))
+	mark, damage := ParseClockCheckpoint(string(text))
 	if err = errors.Join(err, damage); err != nil {
 		s.log.Warn("cannot read the saved cluster clock; using other members or the wall clock", "file", clockFile, "error", err)
 		return

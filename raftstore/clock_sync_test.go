@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 // fakeClocks simulates the clocks of a machine that a test can reboot, advance and set wrong.
@@ -21,12 +21,12 @@ type fakeClocks struct {
 	unsynced  atomic.Bool
 }
 
-func (m *fakeClocks) clocks() func() Reading {
+func (m *fakeClocks) clocks() func() ClockReading {
 	real := newClockReader()
-	return func() Reading {
+	return func() ClockReading {
 		now := real()
 		passed := m.elapsed.Load()
-		return Reading{
+		return ClockReading{
 			Wall: now.Wall + passed + m.wallError.Load(), Mono: now.Mono + time.Duration(passed),
 			Boot: fmt.Sprint(m.boots.Load()), Up: now.Mono + time.Duration(passed), Unsynced: m.unsynced.Load(),
 		}
@@ -70,7 +70,7 @@ func TestClusterDowntimeIsCounted(t *testing.T) {
 			first, rest := cl.leader(), cl.followers()
 			got := first.clockAdvance("night", func() {
 				for _, nd := range append(rest, first) { // the leader stops last, so it has the whole log
-					if err := nd.store.KeepClock(t.Context()); err != nil {
+					if err := nd.store.SyncClock(t.Context()); err != nil {
 						t.Fatal(err)
 					}
 					nd.stop()
@@ -125,21 +125,21 @@ func TestRestartedLeaderKeepsClusterClock(t *testing.T) {
 func TestFollowersSyncTheirClock(t *testing.T) {
 	c := newCluster(t, 2)
 	nd := c.followers()[0]
-	if nd.store.holder.timekeeper.Tell(nd.store.holder.clocks()).InStep {
+	if nd.store.holder.timekeeper.Report(nd.store.holder.clocks()).InStep {
 		t.Fatal("it has not asked yet")
 	}
 	eventually(t, "the follower is in step", func() bool {
-		if err := nd.store.KeepClock(t.Context()); err != nil {
+		if err := nd.store.SyncClock(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		return nd.store.holder.timekeeper.Tell(nd.store.holder.clocks()).InStep
+		return nd.store.holder.timekeeper.Report(nd.store.holder.clocks()).InStep
 	})
 	nd.stop()
 	nd.start()
 	if BootID() == "" {
 		t.Skip("this machine does not say whether it was off")
 	}
-	eventually(t, "the follower is in step at once", func() bool { return nd.store.holder.timekeeper.Tell(nd.store.holder.clocks()).InStep })
+	eventually(t, "the follower is in step at once", func() bool { return nd.store.holder.timekeeper.Report(nd.store.holder.clocks()).InStep })
 }
 
 // A single node counts its downtime only if the kernel reports its wall clock as synchronized.
@@ -162,7 +162,7 @@ func TestSingleNodeDowntime(t *testing.T) {
 			nd, m := newCluster(t, 1, clocks).nodes[0], list[0]
 			keep := func() {
 				t.Helper()
-				if err := nd.store.KeepClock(t.Context()); err != nil {
+				if err := nd.store.SyncClock(t.Context()); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -182,7 +182,7 @@ func TestSingleNodeDowntime(t *testing.T) {
 				nd.start()
 				nd.write("first")
 				if c.changed {
-					secret := change.PutSecret{Secret: policy.Secret{Name: "s", Sealed: []byte{1}}}
+					secret := change.PutSecret{Secret: secrets.Secret{Name: "s", Sealed: []byte{1}}}
 					if err := proposeWithRetry(t, nd.store, change.Change{Request: "secret", Actor: "test", Body: secret}); err != nil {
 						t.Fatal(err)
 					}

@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
@@ -47,7 +48,7 @@ type Config struct {
 	Calls     Calls
 	Logger    *slog.Logger
 	Registry  prometheus.Registerer // nil for no metrics
-	Clocks    func() Reading        // nil for this machine's clocks
+	Clocks    func() ClockReading   // nil for this machine's clocks
 
 	// Validated speeds up changes to the configuration. Share it with the code that makes dry runs on the store's
 	// states. If it is nil, the store uses a cache of its own.
@@ -167,7 +168,7 @@ func (c Config) validate() error {
 	if len(errs) == 0 {
 		return nil
 	}
-	return policy.Errorf(policy.Invalid, "the replicated store cannot be opened: %v", errors.Join(errs...))
+	return apierr.Errorf(apierr.Invalid, "the replicated store cannot be opened: %v", errors.Join(errs...))
 }
 
 // raftConfig returns the configuration for hashicorp/raft.

@@ -5,12 +5,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 func TestConfigValidation(t *testing.T) {
 	_, err := Open(Config{Multiplier: 0.5, HeartbeatTimeout: time.Second, ElectionTimeout: time.Millisecond, LeaseTimeout: 2 * time.Second})
-	if policy.KindOf(err) != policy.Invalid {
+	if apierr.KindOf(err) != apierr.Invalid {
 		t.Fatalf("a config of mistakes: %v", err)
 	}
 	for _, want := range []string{"Dir", "ServerID", "LocalAddr", "Logger", "Calls", "Streams", "Multiplier", "ElectionTimeout 500µs is below HeartbeatTimeout 500ms", "LeaseTimeout 1s is above"} {

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // R-02, R-03: whichever disk operation fails, on the leader or a follower, the process survives and the other nodes
@@ -65,7 +65,7 @@ func testDiskFailure(t *testing.T, op, role string) {
 	}
 	c.leader(rest...)
 	rest[0].write("meanwhile")
-	if _, err := faulty.store.Propose(t.Context(), putMember("sick", "sick")); err != nil && policy.KindOf(err) != policy.Unavailable {
+	if _, err := faulty.store.Propose(t.Context(), putMember("sick", "sick")); err != nil && apierr.KindOf(err) != apierr.Unavailable {
 		t.Errorf("a write at the sick node: %v", err) // it may follow briefly, until it must store something
 	}
 	faulty.faults.set(nil)
@@ -111,7 +111,7 @@ func TestHangingDiskOfLeader(t *testing.T) {
 		t.Fatal("the leader with a hanging disk still leads")
 	}
 	rest[1].write("meanwhile")
-	if err := <-result; policy.KindOf(err) != policy.Unavailable || !strings.Contains(err.Error(), `"hung"`) {
+	if err := <-result; apierr.KindOf(err) != apierr.Unavailable || !strings.Contains(err.Error(), `"hung"`) {
 		t.Errorf("the write that hung: %v; want an unknown outcome that names its request", err)
 	}
 	eventually(t, "the sick node to say so", func() bool { return strings.Contains(faulty.store.Status().Problem, "hang") })
@@ -156,7 +156,7 @@ func TestOpenIsRetried(t *testing.T) {
 	nd.cfg.Initial = nd.store.State()
 	nd.start()
 	eventually(t, "the failure to be told", func() bool { return strings.Contains(nd.store.Status().Problem, "input/output") })
-	if _, err := nd.store.Propose(t.Context(), putMember("r", "x")); policy.KindOf(err) != policy.Unavailable || !strings.Contains(err.Error(), "input/output") {
+	if _, err := nd.store.Propose(t.Context(), putMember("r", "x")); apierr.KindOf(err) != apierr.Unavailable || !strings.Contains(err.Error(), "input/output") {
 		t.Errorf("a write while Raft is down: %v", err)
 	}
 	if !nd.store.State().Members.Has("a") {

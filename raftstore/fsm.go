@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
@@ -18,7 +19,7 @@ type fsm struct {
 	holder       *stateHolder
 	state        *policy.State // used only on Raft's goroutine
 	delivered    uint64        // index of the last entry that Raft delivered
-	stopped      atomic.Pointer[policy.Error]
+	stopped      atomic.Pointer[apierr.Error]
 	appliedBytes atomic.Int64 // bytes of the entries applied since the last raft snapshot
 
 	validated *change.ValidationCache
@@ -44,7 +45,7 @@ func (f *fsm) Apply(l *raft.Log) any {
 	f.appliedBytes.Add(int64(len(l.Data)))
 	next, outcome, err := applyEntry(f.validated, f.state, l)
 	if err != nil {
-		stop := policy.Errorf(policy.Unsupported, "entry %d of the log cannot be applied, so this node has stopped applying changes: %v", l.Index, err)
+		stop := apierr.Errorf(apierr.Unsupported, "entry %d of the log cannot be applied, so this node has stopped applying changes: %v", l.Index, err)
 		f.stopped.Store(stop)
 		return stop
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
@@ -34,10 +35,10 @@ func TestUnknownChangeStopsApplying(t *testing.T) {
 		t.Fatal("the first change is not applied")
 	}
 	before := f.holder.state.Load()
-	if err, ok := f.Apply(&raft.Log{Index: 2, Data: []byte{99, 1, 2}}).(error); !ok || policy.KindOf(err) != policy.Unsupported {
+	if err, ok := f.Apply(&raft.Log{Index: 2, Data: []byte{99, 1, 2}}).(error); !ok || apierr.KindOf(err) != apierr.Unsupported {
 		t.Fatalf("an unknown format gave %v", err)
 	}
-	if err, ok := f.Apply(&raft.Log{Index: 3, Data: encoded(putMember("", "x"))}).(error); !ok || policy.KindOf(err) != policy.Unsupported {
+	if err, ok := f.Apply(&raft.Log{Index: 3, Data: encoded(putMember("", "x"))}).(error); !ok || apierr.KindOf(err) != apierr.Unsupported {
 		t.Errorf("the entry after an unknown one gave %v", err)
 	}
 	if f.holder.state.Load() != before {

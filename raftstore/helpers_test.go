@@ -17,6 +17,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
@@ -333,7 +334,7 @@ func (nd *testNode) write(id string) policy.Outcome {
 	eventually(nd.t, "a write of "+id, func() bool {
 		var err error
 		o, err = nd.store.Propose(nd.t.Context(), putMember("write-"+id, id))
-		if err != nil && policy.KindOf(err) != policy.Unavailable {
+		if err != nil && apierr.KindOf(err) != apierr.Unavailable {
 			nd.t.Fatalf("writing %s: %v", id, err)
 		}
 		return err == nil

@@ -124,10 +124,10 @@ func (s *Store) commitBootstrap(inst *instance, lt *leaderTerm) {
 	}
 }
 
-// Lead calls duties whenever this node becomes the leader, until ctx is done. Calls do not overlap. duties is called
+// RunAsLeader calls duties whenever this node becomes the leader, until ctx is done. Calls do not overlap. duties is called
 // once per term, when State includes all entries of earlier terms. Its context is canceled when leadership ends, and it
 // should then return promptly. If it returns early, it is not called again in that term.
-func (s *Store) Lead(ctx context.Context, duties func(ctx context.Context, term uint64)) error {
+func (s *Store) RunAsLeader(ctx context.Context, duties func(ctx context.Context, term uint64)) error {
 	for {
 		lt := s.awaitLeaderTerm(ctx)
 		if lt == nil {

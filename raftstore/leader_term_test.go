@@ -24,7 +24,7 @@ func TestLeadRunsDutiesOnTheLeader(t *testing.T) {
 	for _, nd := range c.nodes {
 		var running sync.Mutex
 		group.Go(func() {
-			if err := nd.store.Lead(ctx, func(ctx context.Context, term uint64) {
+			if err := nd.store.RunAsLeader(ctx, func(ctx context.Context, term uint64) {
 				if !running.TryLock() {
 					t.Error("duties run twice at a time")
 					return
@@ -89,7 +89,7 @@ func TestLeadershipFlips(t *testing.T) {
 		var written atomic.Int64
 		for _, s := range stores {
 			group.Go(func() {
-				_ = s.Lead(ctx, func(ctx context.Context, term uint64) {
+				_ = s.RunAsLeader(ctx, func(ctx context.Context, term uint64) {
 					if _, err := s.Propose(ctx, putMember(fmt.Sprintf("t%d", term), fmt.Sprintf("t%d", term))); err == nil {
 						written.Add(1)
 					}

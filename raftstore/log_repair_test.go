@@ -14,8 +14,8 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 // editLogOnDisk rewrites the encoded entries in raft.db. If edit returns nil, the entry is unchanged.
@@ -193,7 +193,7 @@ func TestDamageBeyondTheJournal(t *testing.T) {
 		nd := c.nodes[0]
 		early := nd.store.State()
 		put := func(name string) { // adding a member would make the cluster multi-node
-			if _, err := nd.store.Propose(t.Context(), change.Change{Request: name, Body: change.PutSecret{Secret: policy.Secret{Name: name, Sealed: []byte{1}}}}); err != nil {
+			if _, err := nd.store.Propose(t.Context(), change.Change{Request: name, Body: change.PutSecret{Secret: secrets.Secret{Name: name, Sealed: []byte{1}}}}); err != nil {
 				t.Fatal(err)
 			}
 		}

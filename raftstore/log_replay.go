@@ -12,10 +12,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Recall rebuilds the state at an index from Raft's files, to replace a damaged journal. Raft must not be open, and the
+// ReplayLog rebuilds the state at an index from Raft's files, to replace a damaged journal. Raft must not be open, and the
 // index must be known to be committed. from is an earlier state to start from, or nil. After an error, the returned
 // state is as far as the replay got.
-func Recall(dir string, from *policy.State, index uint64, log *slog.Logger) (*policy.State, error) {
+func ReplayLog(dir string, from *policy.State, index uint64, log *slog.Logger) (*policy.State, error) {
 	scan := logScan{state: from}
 	if from == nil {
 		scan.state = policy.NewState()

@@ -13,10 +13,10 @@ import (
 // errLogLost means that Raft's log or votes are lost, so the node must not vote under its ID again.
 var errLogLost = errors.New("this node has a state but its Raft log is lost, so it may not vote under its old id")
 
-// Remembers reports whether dir holds the node's Raft log and votes, damaged or not. If it does not, the node may have
+// HasRaftState reports whether dir holds the node's Raft log and votes, damaged or not. If it does not, the node may have
 // voted and forgotten for whom, and must not vote under its ID again. For a single-node cluster, which has made
 // no promises to others, a raft snapshot is enough.
-func Remembers(dir string) bool {
+func HasRaftState(dir string) bool {
 	info, err := os.Stat(filepath.Join(dir, logFileName))
 	if err == nil && info.Size() > 0 || err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return true

@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // The conditions for promoting a nonvoter, and the timeouts of membership calls.
@@ -54,7 +54,7 @@ func (s *Store) proposeMembership(ctx context.Context, m memberChange) error {
 	}
 	for {
 		changed := s.changed.wait()
-		err := policy.Errorf(policy.NotLeader, "Raft is not running here")
+		err := apierr.Errorf(apierr.NotLeader, "Raft is not running here")
 		var failed error = err
 		if inst := s.running.Load(); inst != nil {
 			if addr, id := inst.raft.LeaderWithID(); id == raft.ServerID(s.cfg.ServerID) {
@@ -63,10 +63,10 @@ func (s *Store) proposeMembership(ctx context.Context, m memberChange) error {
 				_, failed = s.cfg.Calls.Call(ctx, string(addr), callMember, body)
 			}
 		}
-		switch kind := policy.KindOf(failed); {
+		switch kind := apierr.KindOf(failed); {
 		case failed == nil:
 			return nil
-		case kind != policy.NotLeader && kind != policy.Unavailable && kind != policy.NotFound:
+		case kind != apierr.NotLeader && kind != apierr.Unavailable && kind != apierr.NotFound:
 			return failed
 		}
 		select {
@@ -76,7 +76,7 @@ func (s *Store) proposeMembership(ctx context.Context, m memberChange) error {
 			if st := s.Status(); st.Leader == "" {
 				return s.noLeaderError()
 			}
-			return policy.Errorf(policy.Unavailable, "the membership of %s could not be changed in time; try again: %v", m.ID, failed)
+			return apierr.Errorf(apierr.Unavailable, "the membership of %s could not be changed in time; try again: %v", m.ID, failed)
 		}
 	}
 }
@@ -100,24 +100,24 @@ func (s *Store) applyMembership(ctx context.Context, inst *instance, m memberCha
 	case err == nil:
 		s.log.Info("the membership was changed", "op", m.Op, "id", m.ID, "address", m.Addr)
 		return nil
-	case policy.KindOf(classifyRaftError(err)) == policy.NotLeader, ctx.Err() != nil, err == errInstanceEnded, err == raft.ErrLeadershipLost, err == raft.ErrRaftShutdown:
-		return policy.Errorf(policy.NotLeader, "%v", err)
+	case apierr.KindOf(classifyRaftError(err)) == apierr.NotLeader, ctx.Err() != nil, err == errInstanceEnded, err == raft.ErrLeadershipLost, err == raft.ErrRaftShutdown:
+		return apierr.Errorf(apierr.NotLeader, "%v", err)
 	}
-	return policy.Errorf(policy.Conflict, "the membership of %s cannot be changed: %v", m.ID, err)
+	return apierr.Errorf(apierr.Conflict, "the membership of %s cannot be changed: %v", m.ID, err)
 }
 
 // handleMembership serves a membership change that another node forwarded.
 func (s *Store) handleMembership(ctx context.Context, from string, body []byte) ([]byte, error) {
 	var m memberChange
 	if err := json.Unmarshal(body, &m); err != nil {
-		return nil, policy.Errorf(policy.Invalid, "a change of membership from %s cannot be read: %v", from, err)
+		return nil, apierr.Errorf(apierr.Invalid, "a change of membership from %s cannot be read: %v", from, err)
 	}
 	if !slices.Contains([]string{"nonvoter", "voter", "remove"}, m.Op) || m.ID == "" || m.Addr == "" && m.Op != "remove" {
-		return nil, policy.Errorf(policy.Invalid, "a malformed change of membership from %s: %+v", from, m)
+		return nil, apierr.Errorf(apierr.Invalid, "a malformed change of membership from %s: %+v", from, m)
 	}
 	inst := s.running.Load()
 	if inst == nil {
-		return nil, policy.Errorf(policy.NotLeader, "Raft is not running here")
+		return nil, apierr.Errorf(apierr.NotLeader, "Raft is not running here")
 	}
 	return nil, s.applyMembership(ctx, inst, m)
 }
@@ -143,9 +143,9 @@ type promotionTracker struct {
 	since map[string]time.Time
 }
 
-// PromoteReady returns the nonvoters that have kept up with this leader for PromoteStable, and may be promoted with
+// PromotableNonvoters returns the nonvoters that have kept up with this leader for PromoteStable, and may be promoted with
 // AddVoter. The leader's duties call it about once a second. A nonvoter that falls behind starts over.
-func (s *Store) PromoteReady(ctx context.Context) []Server {
+func (s *Store) PromotableNonvoters(ctx context.Context) []Server {
 	inst := s.running.Load()
 	if inst == nil || s.leaderTerm.Load() == nil {
 		return nil

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -22,19 +22,19 @@ func TestNonvoterIsPromotedWhenItHasCaughtUp(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if ready := first.store.PromoteReady(t.Context()); len(ready) != 0 {
+	if ready := first.store.PromotableNonvoters(t.Context()); len(ready) != 0 {
 		t.Fatalf("nodes that are not there may be promoted: %v", ready)
 	}
 	late.start()
 	var ready []Server
 	eventually(t, "the late node to be ready", func() bool {
-		ready = first.store.PromoteReady(t.Context())
+		ready = first.store.PromotableNonvoters(t.Context())
 		return len(ready) > 0
 	})
 	if len(ready) != 1 || ready[0].ID != late.cfg.ServerID || !late.store.State().Members.Has("a") {
 		t.Fatalf("ready are %v, want %s, which has all", ready, late.cfg.ServerID)
 	}
-	if got := late.store.PromoteReady(t.Context()); got != nil {
+	if got := late.store.PromotableNonvoters(t.Context()); got != nil {
 		t.Errorf("a follower promotes: %v", got)
 	}
 	if err := late.store.AddVoter(t.Context(), ready[0].ID, ready[0].Addr); err != nil { // forwarded
@@ -52,7 +52,7 @@ func TestNonvoterIsPromotedWhenItHasCaughtUp(t *testing.T) {
 	if err := late.store.Remove(t.Context(), late.cfg.ServerID); err != nil {
 		t.Fatal(err)
 	}
-	if err := first.store.Remove(t.Context(), first.cfg.ServerID); policy.KindOf(err) != policy.Conflict {
+	if err := first.store.Remove(t.Context(), first.cfg.ServerID); apierr.KindOf(err) != apierr.Conflict {
 		t.Errorf("removing the last voter: %v", err)
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -35,14 +35,14 @@ func (m *memoryCalls) Handle(name string, fn peer.Handler) {
 func (m *memoryCalls) Call(ctx context.Context, addr, name string, body []byte) ([]byte, error) {
 	other, ok := m.all.Load(addr)
 	if !ok {
-		return nil, policy.Errorf(policy.Unavailable, "no node at %s", addr)
+		return nil, apierr.Errorf(apierr.Unavailable, "no node at %s", addr)
 	}
 	o := other.(*memoryCalls)
 	o.mu.Lock()
 	fn := o.fns[name]
 	o.mu.Unlock()
 	if fn == nil {
-		return nil, policy.Errorf(policy.NotFound, "no call %s", name)
+		return nil, apierr.Errorf(apierr.NotFound, "no call %s", name)
 	}
 	return fn(ctx, m.self, body)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 type metrics struct {
@@ -76,7 +77,7 @@ func (s *Store) registerMetrics(reg prometheus.Registerer) error {
 func (m *metrics) observeProposal(took time.Duration, o policy.Outcome, err error) {
 	result := "applied"
 	switch {
-	case policy.KindOf(err) == policy.Unavailable:
+	case apierr.KindOf(err) == apierr.Unavailable:
 		result = "unavailable"
 	case err != nil:
 		result = "error"

@@ -6,17 +6,17 @@ import (
 	"fmt"
 )
 
-// LedFor is how long a node counts as having a leader after its last contact with one.
-const LedFor = maxPromotionSilence
+// LeaderContactTimeout is how long a node counts as having a leader after its last contact with one.
+const LeaderContactTimeout = maxPromotionSilence
 
 // Standing is another node's Raft status: whether it has a leader, and how long its log is.
 type Standing struct {
-	Led  bool   // it is the leader, or had contact with one within [LedFor]
+	Led  bool   // it is the leader, or had contact with one within [LeaderContactTimeout]
 	Last uint64 // index of the last entry in its log
 }
 
-// Ask requests the Raft status of the node at addr.
-func Ask(ctx context.Context, c Calls, addr string) (Standing, error) {
+// QueryStatus requests the Raft status of the node at addr.
+func QueryStatus(ctx context.Context, c Calls, addr string) (Standing, error) {
 	answer, err := c.Call(ctx, addr, callStatus, nil)
 	if err != nil {
 		return Standing{}, err
@@ -25,5 +25,5 @@ func Ask(ctx context.Context, c Calls, addr string) (Standing, error) {
 	if err := json.Unmarshal(answer, &p); err != nil {
 		return Standing{}, fmt.Errorf("the node at %s gives an answer that cannot be read: %w", addr, err)
 	}
-	return Standing{Led: p.Leader != "" && p.Contact < LedFor, Last: p.Last}, nil
+	return Standing{Led: p.Leader != "" && p.Contact < LeaderContactTimeout, Last: p.Last}, nil
 }

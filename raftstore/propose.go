@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
@@ -61,7 +62,7 @@ func (s *Store) Propose(ctx context.Context, c change.Change) (policy.Outcome, e
 func newEntry(c change.Change) (change.Entry, error) {
 	e, err := change.NewEntry(c)
 	if err != nil {
-		err = policy.Errorf(policy.Invalid, "%v", err)
+		err = apierr.Errorf(apierr.Invalid, "%v", err)
 	}
 	return e, err
 }
@@ -87,7 +88,7 @@ func (s *Store) proposeEntry(ctx context.Context, e change.Entry, size int) (pol
 				return o, outcomeUnknown(e, unknown)
 			}
 			leaderless.Reset(s.cfg.LeaderWait)
-		} else if policy.KindOf(err) != policy.NotLeader {
+		} else if apierr.KindOf(err) != apierr.NotLeader {
 			return o, err
 		}
 		select {
@@ -117,21 +118,21 @@ func outcomeUnknown(e change.Entry, cause error) error {
 	if e.Request() != "" {
 		next = fmt.Sprintf("retry with the same request id %q; it is applied only once", e.Request())
 	}
-	return policy.Errorf(policy.Unavailable, "outcome unknown (%v); %s", cause, next)
+	return apierr.Errorf(apierr.Unavailable, "outcome unknown (%v); %s", cause, next)
 }
 
 // tryPropose makes one attempt to commit an entry. A NotLeader error means that nothing was proposed.
 func (s *Store) tryPropose(ctx context.Context, e change.Entry) (policy.Outcome, error) {
 	inst := s.running.Load()
 	if inst == nil {
-		return policy.Outcome{}, policy.Errorf(policy.NotLeader, "Raft is not running here")
+		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "Raft is not running here")
 	}
 	addr, id := inst.raft.LeaderWithID()
 	switch {
 	case id == raft.ServerID(s.cfg.ServerID):
 		return s.proposeAsLeader(ctx, e)
 	case addr == "":
-		return policy.Outcome{}, policy.Errorf(policy.NotLeader, "no leader is known here")
+		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "no leader is known here")
 	}
 	return s.forward(ctx, inst, string(addr), e)
 }
@@ -140,28 +141,28 @@ func (s *Store) tryPropose(ctx context.Context, e change.Entry) (policy.Outcome,
 func (s *Store) proposeAsLeader(ctx context.Context, e change.Entry) (policy.Outcome, error) {
 	inst, lt := s.running.Load(), s.leaderTerm.Load()
 	if inst == nil || lt == nil {
-		return policy.Outcome{}, policy.Errorf(policy.NotLeader, "this node is not the leader")
+		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "this node is not the leader")
 	}
 	select {
 	case <-lt.ready:
 		return s.commit(ctx, inst, lt, e)
 	case <-lt.ctx.Done():
-		return policy.Outcome{}, policy.Errorf(policy.NotLeader, "this node is no longer the leader")
+		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "this node is no longer the leader")
 	case <-ctx.Done():
-		return policy.Outcome{}, policy.Errorf(policy.NotLeader, "this leader was not ready in time")
+		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "this leader was not ready in time")
 	}
 }
 
 // commit stamps an entry with the State clock, appends it to the log and waits for its outcome.
 func (s *Store) commit(ctx context.Context, inst *instance, lt *leaderTerm, e change.Entry) (policy.Outcome, error) {
 	if stopped := inst.fsm.stopped.Load(); stopped != nil {
-		return policy.Outcome{}, policy.Errorf(policy.Unsupported, "the leader is not accepting changes: %v", stopped)
+		return policy.Outcome{}, apierr.Errorf(apierr.Unsupported, "the leader is not accepting changes: %v", stopped)
 	}
 	data := e.Stamped(lt.clock())
 	select {
 	case s.proposalSlots <- struct{}{}:
 	case <-ctx.Done():
-		return policy.Outcome{}, policy.Errorf(policy.NotLeader, "%d writes are waiting here", maxInFlight)
+		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "%d writes are waiting here", maxInFlight)
 	}
 	inst.inFlight.Add(1)
 	o, err := await(ctx, inst, func() (policy.Outcome, error) {
@@ -202,8 +203,8 @@ func classifyRaftError(err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrLeadershipTransferInProgress), errors.Is(err, raft.ErrEnqueueTimeout):
-		return policy.Errorf(policy.NotLeader, "%v", err)
-	case policy.KindOf(err) != "":
+		return apierr.Errorf(apierr.NotLeader, "%v", err)
+	case apierr.KindOf(err) != "":
 		return err
 	}
 	return &unknownOutcomeError{err}
@@ -225,12 +226,12 @@ func (s *Store) forward(ctx context.Context, inst *instance, addr string, e chan
 			return o, &unknownOutcomeError{fmt.Errorf("the leader's answer cannot be read: %w", err)}
 		}
 		return o, nil
-	case peer.Unsent(err):
-		return o, policy.Errorf(policy.NotLeader, "%v", err)
-	case policy.KindOf(err) == policy.Unavailable:
+	case peer.IsUnsent(err):
+		return o, apierr.Errorf(apierr.NotLeader, "%v", err)
+	case apierr.KindOf(err) == apierr.Unavailable:
 		return o, &unknownOutcomeError{err}
-	case policy.KindOf(err) == policy.NotFound: // the other node's store is not running
-		return o, policy.Errorf(policy.NotLeader, "%v", err)
+	case apierr.KindOf(err) == apierr.NotFound: // the other node's store is not running
+		return o, apierr.Errorf(apierr.NotLeader, "%v", err)
 	}
 	return o, err
 }

@@ -80,8 +80,8 @@ func (s *Store) waitClosed(ctx context.Context, inst *instance, closed chan stru
 	}
 }
 
-// Yield transfers leadership to another node, if this node is the leader.
-func (s *Store) Yield() {
+// TransferLeadership transfers leadership to another node, if this node is the leader.
+func (s *Store) TransferLeadership() {
 	if inst := s.running.Load(); inst != nil {
 		s.transferLeadership(inst)
 	}

@@ -9,11 +9,12 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// Remains holds the state salvaged from a node whose cluster is lost. It keeps the log locked until it is closed.
-type Remains struct {
+// SalvagedLog holds the state salvaged from a node whose cluster is lost. It keeps the log locked until it is closed.
+type SalvagedLog struct {
 	// State includes every readable log entry. Whether the last ones were committed is unknown, but every write that
 	// this node acknowledged is among them.
 	State *policy.State
@@ -24,12 +25,12 @@ type Remains struct {
 
 // Salvage reads all that it can from Raft's files, committed or not, starting from the journal's state, which may be
 // nil. Raft must not be open.
-func Salvage(dir string, journal *policy.State, log *slog.Logger) (*Remains, error) {
+func Salvage(dir string, journal *policy.State, log *slog.Logger) (*SalvagedLog, error) {
 	scan := logScan{state: journal}
 	if journal == nil {
 		scan.state = policy.NewState()
 	}
-	r := new(Remains)
+	r := new(SalvagedLog)
 	r.Short = catchPanic(func() error {
 		if _, err := os.Stat(filepath.Join(dir, logFileName)); err != nil { // opening would create it
 			return err
@@ -43,7 +44,7 @@ func Salvage(dir string, journal *policy.State, log *slog.Logger) (*Remains, err
 		}
 		return scan.replay(dir, r.disk, r.Last, r.Last, log)
 	})
-	if errors.Is(r.Short, errLocked) || policy.KindOf(r.Short) == policy.Unsupported {
+	if errors.Is(r.Short, errLocked) || apierr.KindOf(r.Short) == apierr.Unsupported {
 		r.Close()
 		return nil, r.Short
 	}
@@ -55,15 +56,15 @@ func Salvage(dir string, journal *policy.State, log *slog.Logger) (*Remains, err
 }
 
 // Close unlocks the log.
-func (r *Remains) Close() {
+func (r *SalvagedLog) Close() {
 	if r.disk != nil {
 		_ = catchPanic(r.disk.Close)
 		r.disk = nil
 	}
 }
 
-// Found creates the Raft directory of a new single-node cluster whose initial state is s.
-func Found(dir, id, addr string, s *policy.State, log *slog.Logger) error {
+// BootstrapFromState creates the Raft directory of a new single-node cluster whose initial state is s.
+func BootstrapFromState(dir, id, addr string, s *policy.State, log *slog.Logger) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 // A raft snapshot's metadata, including the voters, is recovered from its copy or from the log. Failing that, the node
@@ -29,7 +29,7 @@ func TestDamagedMeta(t *testing.T) {
 			faulty := cl.nodes[c.nodes-1]
 			put := func(name string) { // adding a member would make the cluster multi-node
 				eventually(t, "a write of "+name, func() bool {
-					_, err := faulty.store.Propose(t.Context(), change.Change{Request: name, Body: change.PutSecret{Secret: policy.Secret{Name: name, Sealed: []byte{1}}}})
+					_, err := faulty.store.Propose(t.Context(), change.Change{Request: name, Body: change.PutSecret{Secret: secrets.Secret{Name: name, Sealed: []byte{1}}}})
 					return err == nil
 				})
 			}

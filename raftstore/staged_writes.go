@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
@@ -22,15 +23,15 @@ const (
 func (s *Store) proposeStaged(ctx context.Context, c change.Change, e change.Entry) (policy.Outcome, error) {
 	body := e.Bare()
 	if len(body) > change.MaxStaged {
-		return policy.Outcome{}, policy.Errorf(policy.Invalid, "a change of %d bytes is over the limit of %d", len(body), change.MaxStaged)
+		return policy.Outcome{}, apierr.Errorf(apierr.Invalid, "a change of %d bytes is over the limit of %d", len(body), change.MaxStaged)
 	}
 	if o, ok := s.State().Requests.Get(c.Request); ok && c.Request != "" {
 		o.Replayed = true
 		return o, nil
 	}
 	size := len(body)
-	if packed, ok := c.Body.(interface{ Heft() int }); ok {
-		size = max(size, packed.Heft())
+	if packed, ok := c.Body.(interface{ UncompressedSize() int }); ok {
+		size = max(size, packed.UncompressedSize())
 	}
 	sum := sha256.Sum256(body)
 	id := "stage-" + rand.Text()
@@ -42,10 +43,10 @@ func (s *Store) proposeStaged(ctx context.Context, c change.Change, e change.Ent
 		}
 		// A chunk whose outcome was unknown may have been committed, so that resending it conflicts. Start again from
 		// the first chunk.
-		retry := policy.KindOf(err) == policy.Conflict || policy.KindOf(err) == policy.Unavailable
+		retry := apierr.KindOf(err) == apierr.Conflict || apierr.KindOf(err) == apierr.Unavailable
 		if !retry || try == maxStageAttempts || ctx.Err() != nil {
-			if policy.KindOf(err) == policy.Unavailable { // chunks have no effect without the final entry
-				err = policy.Errorf(policy.Unavailable, "nothing was changed: could not write all parts of a %d-byte change (%v); try again when the cluster has a leader with free disk space", len(body), err)
+			if apierr.KindOf(err) == apierr.Unavailable { // chunks have no effect without the final entry
+				err = apierr.Errorf(apierr.Unavailable, "nothing was changed: could not write all parts of a %d-byte change (%v); try again when the cluster has a leader with free disk space", len(body), err)
 			}
 			return policy.Outcome{}, err
 		}

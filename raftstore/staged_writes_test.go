@@ -4,14 +4,15 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // zoneOfSize returns a zone with about size bytes of records.
-func zoneOfSize(name string, size int) *policy.Zone {
-	z := policy.NewZone(policy.MustName(name))
-	soa := policy.RRset{Type: policy.TypeSOA, TTL: 60, Data: [][]byte{append(append([]byte(policy.MustName("ns."+name)), []byte(policy.MustName("h."+name))...), make([]byte, 20)...)}}
+func zoneOfSize(name string, size int) *dnszone.Zone {
+	z := dnszone.New(dnszone.MustName(name))
+	soa := dnszone.RRset{Type: dnszone.TypeSOA, TTL: 60, Data: [][]byte{append(append([]byte(dnszone.MustName("ns."+name)), []byte(dnszone.MustName("h."+name))...), make([]byte, 20)...)}}
 	if err := z.Set(z.Name, soa); err != nil {
 		panic(err)
 	}
@@ -19,7 +20,7 @@ func zoneOfSize(name string, size int) *policy.Zone {
 		data := make([]byte, 201)
 		data[0] = 200
 		copy(data[1:], fmt.Sprint(i))
-		if err := z.Set(policy.MustName(fmt.Sprintf("n%d.%s", i, name)), policy.RRset{Type: policy.TypeTXT, TTL: 60, Data: [][]byte{data}}); err != nil {
+		if err := z.Set(dnszone.MustName(fmt.Sprintf("n%d.%s", i, name)), dnszone.RRset{Type: dnszone.TypeTXT, TTL: 60, Data: [][]byte{data}}); err != nil {
 			panic(err)
 		}
 		size -= len(data)
@@ -31,7 +32,7 @@ func zoneOfSize(name string, size int) *policy.Zone {
 // slow machine.
 func proposeWithRetry(t *testing.T, s *Store, c change.Change) (err error) {
 	for range 5 {
-		if _, err = s.Propose(t.Context(), c); policy.KindOf(err) != policy.Unavailable {
+		if _, err = s.Propose(t.Context(), c); apierr.KindOf(err) != apierr.Unavailable {
 			break
 		}
 	}

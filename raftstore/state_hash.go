@@ -8,8 +8,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Sum is the hash of the state at a position. It is the same on all nodes unless one has diverged.
-type Sum struct {
+// StateHash is the hash of the state at a position. It is the same on all nodes unless one has diverged.
+type StateHash struct {
 	At   policy.Position
 	Hash uint64
 }
@@ -27,13 +27,13 @@ type hashHistory struct {
 
 // hashRecord is a state hash with the time at which the state was published.
 type hashRecord struct {
-	Sum
+	StateHash
 	publishedAt time.Time
 }
 
 // add records the hash of s, discarding the oldest records when the history is full.
 func (l *hashHistory) add(s *policy.State) {
-	next := hashRecord{Sum{s.Position(), s.Hash()}, time.Now()}
+	next := hashRecord{StateHash{s.Position(), s.Hash()}, time.Now()}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if n := len(l.list); n > 0 && l.list[n-1].At == next.At { // the same state again
@@ -45,9 +45,9 @@ func (l *hashHistory) add(s *policy.State) {
 	l.list = append(l.list, next)
 }
 
-// Sum returns the hash of the state at a position. It returns false if this node never published that position, or did
+// HashAt returns the hash of the state at a position. It returns false if this node never published that position, or did
 // so too long ago.
-func (s *Store) Sum(at policy.Position) (uint64, bool) {
+func (s *Store) HashAt(at policy.Position) (uint64, bool) {
 	l := &s.holder.hashes
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -66,16 +66,16 @@ func (s *Store) Sum(at policy.Position) (uint64, bool) {
 	return l.list[i].Hash, true
 }
 
-// Settled returns the newest state hash that other nodes should have reached by now. It returns false if there is none
+// StableHash returns the newest state hash that other nodes should have reached by now. It returns false if there is none
 // yet.
-func (s *Store) Settled() (Sum, bool) {
+func (s *Store) StableHash() (StateHash, bool) {
 	l := &s.holder.hashes
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for i := len(l.list) - 1; i >= 0; i-- {
 		if e := l.list[i]; time.Since(e.publishedAt) >= hashStableAfter || i == 0 || i <= len(l.list)-keepHashes {
-			return e.Sum, e.At.Index > 0
+			return e.StateHash, e.At.Index > 0
 		}
 	}
-	return Sum{}, false
+	return StateHash{}, false
 }

@@ -21,12 +21,12 @@ func TestStateHashesMatchOnAllNodes(t *testing.T) {
 	stays.write("d")
 	c.awaitConvergence()
 	at := c.nodes[0].store.State().Position()
-	want, ok := c.nodes[0].store.Sum(at)
+	want, ok := c.nodes[0].store.HashAt(at)
 	if !ok || want != c.nodes[0].store.State().Hash() {
 		t.Fatalf("the sum at %v is %x, %v", at, want, ok)
 	}
 	for _, nd := range c.nodes {
-		if got, ok := nd.store.Sum(at); !ok || got != want {
+		if got, ok := nd.store.HashAt(at); !ok || got != want {
 			t.Errorf("%s: %x, %v at %v; %x is right", nd.cfg.ServerID, got, ok, at, want)
 		}
 	}
@@ -35,7 +35,7 @@ func TestStateHashesMatchOnAllNodes(t *testing.T) {
 // The history keeps between keepHashes and twice as many hashes, and has none for other positions.
 func TestHashHistoryIsBounded(t *testing.T) {
 	s := &Store{holder: &stateHolder{}}
-	if _, ok := s.Settled(); ok {
+	if _, ok := s.StableHash(); ok {
 		t.Error("there is a sum of nothing")
 	}
 	state := policy.NewState()
@@ -48,19 +48,19 @@ func TestHashHistoryIsBounded(t *testing.T) {
 	last := state.Index
 	for i := last - 2*(keepHashes-1); i <= last; i += 2 {
 		state.Index = i
-		if got, ok := s.Sum(state.Position()); !ok || got != state.Hash() {
+		if got, ok := s.HashAt(state.Position()); !ok || got != state.Hash() {
 			t.Fatalf("at %d of %d: %x, %v", i, last, got, ok)
 		}
 	}
 	for _, i := range []uint64{0, last - 1, last + 2} {
-		if _, ok := s.Sum(policy.Position{Index: i}); ok {
+		if _, ok := s.HashAt(policy.Position{Index: i}); ok {
 			t.Errorf("there is a sum at %d", i)
 		}
 	}
 	if n := len(s.holder.hashes.list); n > 2*keepHashes {
 		t.Errorf("%d are kept", n)
 	}
-	if sum, ok := s.Settled(); !ok || sum.At.Index < last-2*keepHashes || sum.At.Index >= last {
+	if sum, ok := s.StableHash(); !ok || sum.At.Index < last-2*keepHashes || sum.At.Index >= last {
 		t.Errorf("others should have %v", sum.At)
 	}
 }

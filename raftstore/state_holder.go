@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // stateHolder holds this node's newest state, from the journal or from Raft, and notifies watchers when it changes. It
@@ -17,7 +18,7 @@ type stateHolder struct {
 	onCommit   func(Commit)
 	onRestore  func(*policy.State)
 	state      atomic.Pointer[policy.State]
-	clocks     func() Reading
+	clocks     func() ClockReading
 	timekeeper *Timekeeper
 	hashes     hashHistory
 
@@ -49,7 +50,7 @@ func newStateHolder(cfg Config) *stateHolder {
 func (h *stateHolder) publish(s *policy.State) {
 	h.state.Store(s)
 	h.hashes.add(s)
-	h.timekeeper.Saw(s.Clock, h.clocks())
+	h.timekeeper.Observe(s.Clock, h.clocks())
 }
 
 // advance publishes the state after one entry and calls OnCommit. If prev, the state before the entry, is not the
@@ -194,7 +195,7 @@ func (s *Store) Wait(ctx context.Context, index uint64) error {
 		select {
 		case <-ch:
 		case <-ctx.Done():
-			return policy.Errorf(policy.Unavailable, "this node is at index %d and has not reached %d: %v", s.State().Index, index, context.Cause(ctx))
+			return apierr.Errorf(apierr.Unavailable, "this node is at index %d and has not reached %d: %v", s.State().Index, index, context.Cause(ctx))
 		}
 	}
 	return nil
@@ -209,10 +210,10 @@ func (s *Store) Release() { s.holder.release() }
 // Held reports whether State is frozen by a hold.
 func (s *Store) Held() bool { return s.holder.isHeld() }
 
-// Reached returns the position that Raft has brought this node to, even if State is held. It returns the zero Position
+// ReplicatedPosition returns the position that Raft has brought this node to, even if State is held. It returns the zero Position
 // until the node is a member in its own state, because the cluster was further ahead when it admitted the node. For a
 // node opened without a state, it also does so until the node has reapplied its whole log.
-func (s *Store) Reached() policy.Position {
+func (s *Store) ReplicatedPosition() policy.Position {
 	inst, newest := s.running.Load(), s.holder.newest()
 	if !newest.Members.Has(s.cfg.ServerID) || s.cfg.Initial == nil && (inst == nil || inst.raft.AppliedIndex() < inst.lastIndexAtOpen) {
 		return policy.Position{}

@@ -77,7 +77,7 @@ func TestPositionWithoutJournal(t *testing.T) {
 	faulty.cfg.Hold = true
 	faulty.start()
 	eventually(t, "Raft to have read its snapshot", func() bool { return faulty.store.holder.newest().Index > 0 && faulty.store.running.Load() != nil })
-	if at := faulty.store.Reached(); at.Index != 0 {
+	if at := faulty.store.ReplicatedPosition(); at.Index != 0 {
 		t.Errorf("alone it is as far as %d, and was at %d", at.Index, last)
 	}
 	for _, nd := range c.nodes {
@@ -85,5 +85,5 @@ func TestPositionWithoutJournal(t *testing.T) {
 			nd.start()
 		}
 	}
-	eventually(t, "it is as far as it was", func() bool { return faulty.store.Reached().Index >= last })
+	eventually(t, "it is as far as it was", func() bool { return faulty.store.ReplicatedPosition().Index >= last })
 }

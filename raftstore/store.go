@@ -15,7 +15,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
@@ -308,7 +308,7 @@ func (s *Store) closeInstance(inst *instance) {
 func (s *Store) noLeaderError() error {
 	st := s.Status()
 	if st.Problem != "" {
-		return policy.Errorf(policy.Unavailable, "no leader: %s", st.Problem)
+		return apierr.Errorf(apierr.Unavailable, "no leader: %s", st.Problem)
 	}
-	return policy.Errorf(policy.Unavailable, "no leader: this node has had none for %v; a majority of the voters must be up and reach each other", st.LastContact.Round(100*time.Millisecond))
+	return apierr.Errorf(apierr.Unavailable, "no leader: this node has had none for %v; a majority of the voters must be up and reach each other", st.LastContact.Round(100*time.Millisecond))
 }

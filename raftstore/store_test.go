@@ -16,6 +16,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
@@ -36,7 +37,7 @@ func TestWritesFromEveryNodeAndRestart(t *testing.T) {
 			t.Errorf("a retry gave %+v, %v; first it was %+v", again, err, o)
 		}
 		refused, err := nd.store.Propose(t.Context(), change.Change{Actor: "test", Body: &change.DeleteMember{ID: "nobody"}})
-		if policy.KindOf(err) != policy.NotFound || refused.Refused == nil {
+		if apierr.KindOf(err) != apierr.NotFound || refused.Refused == nil {
 			t.Errorf("a refused change gave %+v, %v", refused, err)
 		}
 	}
@@ -100,10 +101,10 @@ func TestNoLeaderFailsFast(t *testing.T) {
 	eventually(t, "the leader to be gone", func() bool { return nd.store.Status().Leader == "" })
 	started := time.Now()
 	_, err := nd.store.Propose(t.Context(), putMember("r1", "b"))
-	if took := time.Since(started); policy.KindOf(err) != policy.Unavailable || !strings.Contains(err.Error(), "no leader") || took > 5*time.Second {
+	if took := time.Since(started); apierr.KindOf(err) != apierr.Unavailable || !strings.Contains(err.Error(), "no leader") || took > 5*time.Second {
 		t.Errorf("a write with no leader: %v after %v", err, took)
 	}
-	if err := nd.store.AddVoter(t.Context(), "n9", "192.0.2.9:1"); policy.KindOf(err) != policy.Unavailable {
+	if err := nd.store.AddVoter(t.Context(), "n9", "192.0.2.9:1"); apierr.KindOf(err) != apierr.Unavailable {
 		t.Errorf("a change of membership with no leader: %v", err)
 	}
 	if !nd.store.State().Members.Has("a") {
@@ -211,7 +212,7 @@ func TestLostLogIsNotReplacedByAnEmptyOne(t *testing.T) {
 	if !nd.store.State().Members.Has("a") || nd.store.Status().Role != "none" {
 		t.Errorf("the node is %v", nd.store.Status())
 	}
-	if _, err := nd.store.Propose(t.Context(), putMember("r", "b")); policy.KindOf(err) != policy.Unavailable {
+	if _, err := nd.store.Propose(t.Context(), putMember("r", "b")); apierr.KindOf(err) != apierr.Unavailable {
 		t.Errorf("a write: %v", err)
 	}
 }

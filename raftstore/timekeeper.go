@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// Reading holds the values of a machine's clocks at one moment.
-type Reading struct {
+// ClockReading holds the values of a machine's clocks at one moment.
+type ClockReading struct {
 	Wall     int64         // Unix time in nanoseconds; it can be stepped
 	Mono     time.Duration // monotonic time, from the same origin throughout a process
 	Boot     string        // the machine's boot ID, or "" if unknown
@@ -18,11 +18,11 @@ type Reading struct {
 }
 
 // newClockReader returns a function that reads this machine's clocks.
-func newClockReader() func() Reading {
+func newClockReader() func() ClockReading {
 	began, boot, ask := time.Now(), BootID(), canCallAdjtimex()
-	return func() Reading {
+	return func() ClockReading {
 		now := time.Now()
-		return Reading{Wall: now.UnixNano(), Mono: now.Sub(began), Boot: boot, Up: Uptime(), Unsynced: ask && wallClockUnsynced()}
+		return ClockReading{Wall: now.UnixNano(), Mono: now.Sub(began), Boot: boot, Up: Uptime(), Unsynced: ask && wallClockUnsynced()}
 	}
 }
 
@@ -34,36 +34,36 @@ func newClockReader() func() Reading {
 // clocks are used only if no member is in sync, which means that all were off.
 type Timekeeper struct {
 	mu                sync.Mutex
-	started           Reading
+	started           ClockReading
 	clock             int64 // a lower bound on the State clock at monotonic time at
 	at                time.Duration
 	inSync            bool // clock was exact, and not only a lower bound
 	downtimeUncounted bool // the State clock does not include this machine's downtime
 }
 
-// Told is a member's estimate of the State clock, as reported to a new leader. The zero value means that the member did
+// ClockReport is a member's estimate of the State clock, as reported to a new leader. The zero value means that the member did
 // not respond.
-type Told struct {
+type ClockReport struct {
 	Clock  int64 `json:"clock"`            // a lower bound on the State clock
 	InStep bool  `json:"inStep,omitempty"` // Clock is exact
 	Wall   int64 `json:"wall"`             // the estimate from the member's wall clock
 }
 
-// Mark records the State clock at a given uptime of one boot, for the next process on the machine.
-type Mark struct {
+// ClockCheckpoint records the State clock at a given uptime of one boot, for the next process on the machine.
+type ClockCheckpoint struct {
 	Clock int64
 	Up    time.Duration
 	Boot  string
 }
 
 // String encodes m with a checksum, because one damaged digit could shift the clock by a year.
-func (m Mark) String() string {
+func (m ClockCheckpoint) String() string {
 	text := fmt.Sprintf("%d %d %q", m.Clock, m.Up, m.Boot)
 	return fmt.Sprintf("%s %08x\n", text, crc32.ChecksumIEEE([]byte(text)))
 }
 
-// ParseMark parses the result of [Mark.String], and verifies its checksum.
-func ParseMark(text string) (m Mark, err error) {
+// ParseClockCheckpoint parses the result of [ClockCheckpoint.String], and verifies its checksum.
+func ParseClockCheckpoint(text string) (m ClockCheckpoint, err error) {
 	if _, err = fmt.Sscanf(text, "%d %d %q", &m.Clock, &m.Up, &m.Boot); err == nil && m.String() != text {
 		err = errChecksum
 	}
@@ -71,52 +71,52 @@ func ParseMark(text string) (m Mark, err error) {
 }
 
 // NewTimekeeper returns the Timekeeper of a process that starts now.
-func NewTimekeeper(now Reading) *Timekeeper { return &Timekeeper{started: now, at: now.Mono} }
+func NewTimekeeper(now ClockReading) *Timekeeper { return &Timekeeper{started: now, at: now.Mono} }
 
-// Saw records the clock of a state that has just arrived, as a lower bound on the State clock. The highest lower bound,
+// Observe records the clock of a state that has just arrived, as a lower bound on the State clock. The highest lower bound,
 // advanced by monotonic time, is kept.
-func (k *Timekeeper) Saw(clock int64, now Reading) {
+func (k *Timekeeper) Observe(clock int64, now ClockReading) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.observeLocked(clock, now)
 }
 
-func (k *Timekeeper) observeLocked(clock int64, now Reading) {
+func (k *Timekeeper) observeLocked(clock int64, now ClockReading) {
 	if clock > k.estimate(now) {
 		k.clock, k.at = clock, now.Mono
 	}
 }
 
-// Follow records an exact State clock, from a member that is in sync, and marks this process as in sync.
-func (k *Timekeeper) Follow(clock int64, now Reading) {
+// SyncTo records an exact State clock, from a member that is in sync, and marks this process as in sync.
+func (k *Timekeeper) SyncTo(clock int64, now ClockReading) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.observeLocked(clock, now)
 	k.inSync = true
 }
 
-// Mark returns a checkpoint for Resume in the next process. ok is false while this process is not in sync.
-func (k *Timekeeper) Mark(now Reading) (m Mark, ok bool) {
+// Checkpoint returns a checkpoint for Resume in the next process. ok is false while this process is not in sync.
+func (k *Timekeeper) Checkpoint(now ClockReading) (m ClockCheckpoint, ok bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return Mark{Clock: k.estimate(now), Boot: now.Boot, Up: now.Up}, k.inSync
+	return ClockCheckpoint{Clock: k.estimate(now), Boot: now.Boot, Up: now.Up}, k.inSync
 }
 
 // Resume restores the previous process's checkpoint. If the machine has not rebooted since, this process is in sync;
 // otherwise the checkpoint is only a lower bound.
-func (k *Timekeeper) Resume(m Mark, now Reading) {
+func (k *Timekeeper) Resume(m ClockCheckpoint, now ClockReading) {
 	if since := now.Up - m.Up; now.Boot != "" && now.Boot == m.Boot && since >= 0 {
-		k.Follow(m.Clock+int64(since), now)
+		k.SyncTo(m.Clock+int64(since), now)
 		return
 	}
-	k.Saw(m.Clock, now)
+	k.Observe(m.Clock, now)
 }
 
 // estimate returns the recorded State clock, advanced by the monotonic time since. The caller must hold k.mu.
-func (k *Timekeeper) estimate(now Reading) int64 { return k.clock + int64(now.Mono-k.at) }
+func (k *Timekeeper) estimate(now ClockReading) int64 { return k.clock + int64(now.Mono-k.at) }
 
-// Tell returns this process's estimate of the State clock, for a new leader.
-func (k *Timekeeper) Tell(now Reading) Told {
+// Report returns this process's estimate of the State clock, for a new leader.
+func (k *Timekeeper) Report(now ClockReading) ClockReport {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.reportLocked(now)
@@ -125,19 +125,19 @@ func (k *Timekeeper) Tell(now Reading) Told {
 // reportLocked returns the estimate for a new leader. If the wall clock was stepped since the process started, it uses
 // the earlier of the stepped and unstepped times: either may be right, and nothing must expire early. The caller must
 // hold k.mu.
-func (k *Timekeeper) reportLocked(now Reading) Told {
+func (k *Timekeeper) reportLocked(now ClockReading) ClockReport {
 	unstepped := k.started.Wall + int64(now.Mono-k.started.Mono)
-	return Told{Clock: k.estimate(now), InStep: k.inSync, Wall: min(now.Wall, unstepped)}
+	return ClockReport{Clock: k.estimate(now), InStep: k.inSync, Wall: min(now.Wall, unstepped)}
 }
 
-// Begin returns the State clock at which a new leader's term starts, given the other members' reports, and marks this
+// StartTerm returns the State clock at which a new leader's term starts, given the other members' reports, and marks this
 // process as in sync.
 //
 // If any member is in sync, its clock is used. Otherwise the states seen give a lower bound, and wall clocks give the
 // downtime: the earlier of this machine's and the median of all, so that no single machine ends drains early. A
 // single-node cluster trusts its wall clock, unless the kernel reports it as unsynchronized; then the downtime is not
 // counted.
-func (k *Timekeeper) Begin(now Reading, others ...Told) int64 {
+func (k *Timekeeper) StartTerm(now ClockReading, others ...ClockReport) int64 {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	own := k.reportLocked(now)
@@ -157,9 +157,9 @@ func (k *Timekeeper) Begin(now Reading, others ...Told) int64 {
 	return clock
 }
 
-// Stands reports whether the State clock omits the time that this machine was off, because its wall clock was
+// DowntimeUncounted reports whether the State clock omits the time that this machine was off, because its wall clock was
 // unsynchronized.
-func (k *Timekeeper) Stands() bool {
+func (k *Timekeeper) DowntimeUncounted() bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.downtimeUncounted
@@ -168,7 +168,7 @@ func (k *Timekeeper) Stands() bool {
 // CatchUp adds the uncounted downtime to the State clock and returns it, once the kernel reports the wall clock as
 // synchronized. If an operator has changed the state since, the downtime is never added, because a new one-hour drain
 // could expire at once.
-func (k *Timekeeper) CatchUp(now Reading, changed bool) time.Duration {
+func (k *Timekeeper) CatchUp(now ClockReading, changed bool) time.Duration {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.downtimeUncounted = k.downtimeUncounted && !changed

@@ -11,12 +11,14 @@ import (
 func TestTimekeeper(t *testing.T) {
 	const start = int64(1_700_000_000e9)
 	const s, m, h = int64(time.Second), int64(time.Minute), int64(time.Hour)
-	at := func(mono, set int64) Reading { return Reading{Wall: start + mono + set, Mono: time.Duration(mono)} }
+	at := func(mono, set int64) ClockReading {
+		return ClockReading{Wall: start + mono + set, Mono: time.Duration(mono)}
+	}
 	type seen struct{ clock, mono int64 } // a state's clock relative to start, and when it arrived
 	for name, c := range map[string]struct {
 		booted int64 // the wall clock's error when the process started
 		seen   []seen
-		now    Reading
+		now    ClockReading
 		want   int64 // relative to start
 	}{
 		"nothing seen, nothing set":                  {0, nil, at(10*m, 0), 10 * m},
@@ -36,9 +38,9 @@ func TestTimekeeper(t *testing.T) {
 	} {
 		k := NewTimekeeper(at(0, c.booted))
 		for _, e := range c.seen {
-			k.Saw(start+e.clock, at(e.mono, 0))
+			k.Observe(start+e.clock, at(e.mono, 0))
 		}
-		if got := k.Begin(c.now) - start; got != c.want {
+		if got := k.StartTerm(c.now) - start; got != c.want {
 			t.Errorf("%s: begins at %v after the start, want %v", name, time.Duration(got), time.Duration(c.want))
 		}
 	}
@@ -48,65 +50,65 @@ func TestTimekeeper(t *testing.T) {
 func TestClockAfterFullShutdown(t *testing.T) {
 	const start = int64(1_700_000_000e9)
 	const m, h = int64(time.Minute), int64(time.Hour)
-	wall := func(after int64) Told { return Told{Clock: start, Wall: start + after} }
+	wall := func(after int64) ClockReport { return ClockReport{Clock: start, Wall: start + after} }
 	for name, c := range map[string]struct {
 		own      int64 // the error of the leader's wall clock
 		unsynced bool
-		others   []Told
+		others   []ClockReport
 		want     int64 // relative to start, after ten hours of downtime
 	}{
-		"all agree":                     {0, false, []Told{wall(10 * h), wall(10 * h)}, 10 * h},
-		"a leader ahead":                {3 * h, false, []Told{wall(10 * h), wall(10 * h)}, 10 * h},
-		"a leader ahead, one is silent": {3 * h, false, []Told{wall(10 * h), {}}, 10 * h},
-		"a leader behind":               {-3 * h, false, []Told{wall(10 * h), wall(10 * h)}, 7 * h},
-		"another ahead":                 {0, false, []Told{wall(13 * h), wall(10 * h)}, 10 * h},
-		"another behind":                {0, false, []Told{wall(7 * h), wall(10 * h)}, 10 * h},
-		"nobody says anything":          {3 * h, true, []Told{{}, {}}, 13 * h},
-		"one was there all the time":    {3 * h, false, []Told{{Clock: start + 2*m, InStep: true, Wall: start + 13*h}, wall(13 * h)}, 2 * m},
-		"one has seen more":             {-13 * h, false, []Told{{Clock: start + 2*m, Wall: start - 3*h}}, 2 * m},
+		"all agree":                     {0, false, []ClockReport{wall(10 * h), wall(10 * h)}, 10 * h},
+		"a leader ahead":                {3 * h, false, []ClockReport{wall(10 * h), wall(10 * h)}, 10 * h},
+		"a leader ahead, one is silent": {3 * h, false, []ClockReport{wall(10 * h), {}}, 10 * h},
+		"a leader behind":               {-3 * h, false, []ClockReport{wall(10 * h), wall(10 * h)}, 7 * h},
+		"another ahead":                 {0, false, []ClockReport{wall(13 * h), wall(10 * h)}, 10 * h},
+		"another behind":                {0, false, []ClockReport{wall(7 * h), wall(10 * h)}, 10 * h},
+		"nobody says anything":          {3 * h, true, []ClockReport{{}, {}}, 13 * h},
+		"one was there all the time":    {3 * h, false, []ClockReport{{Clock: start + 2*m, InStep: true, Wall: start + 13*h}, wall(13 * h)}, 2 * m},
+		"one has seen more":             {-13 * h, false, []ClockReport{{Clock: start + 2*m, Wall: start - 3*h}}, 2 * m},
 		"alone":                         {0, false, nil, 10 * h},
 		"alone and not synchronised":    {0, true, nil, 0},
 	} {
-		now := Reading{Wall: start + 10*h + c.own, Unsynced: c.unsynced}
+		now := ClockReading{Wall: start + 10*h + c.own, Unsynced: c.unsynced}
 		k := NewTimekeeper(now)
-		k.Saw(start, now)
-		if got := k.Begin(now, c.others...) - start; got != c.want {
+		k.Observe(start, now)
+		if got := k.StartTerm(now, c.others...) - start; got != c.want {
 			t.Errorf("%s: begins at %v after the start, want %v", name, time.Duration(got), time.Duration(c.want))
 		}
 		now.Wall, now.Mono = now.Wall+h, time.Minute // a step of an hour, which is ignored now that it is in sync
-		if got := k.Begin(now) - start; got != c.want+m {
+		if got := k.StartTerm(now) - start; got != c.want+m {
 			t.Errorf("%s: a minute later it begins at %v, want %v", name, time.Duration(got), time.Duration(c.want+m))
 		}
 	}
 }
 
 func TestClockCheckpoints(t *testing.T) {
-	m := Mark{Clock: 1_700_000_000e9, Up: time.Hour, Boot: "b1"}
-	if got, err := ParseMark(m.String()); err != nil || got != m {
+	m := ClockCheckpoint{Clock: 1_700_000_000e9, Up: time.Hour, Boot: "b1"}
+	if got, err := ParseClockCheckpoint(m.String()); err != nil || got != m {
 		t.Errorf("%q is read as %+v, %v", m, got, err)
 	}
 	text := m.String()
 	for i := range text {
 		damaged := []byte(text)
 		damaged[i] ^= 1
-		if got, err := ParseMark(string(damaged)); err == nil {
+		if got, err := ParseClockCheckpoint(string(damaged)); err == nil {
 			t.Errorf("%q is read as %+v", damaged, got)
 		}
-		if got, err := ParseMark(text[:i]); err == nil {
+		if got, err := ParseClockCheckpoint(text[:i]); err == nil {
 			t.Errorf("%q is read as %+v", text[:i], got)
 		}
 	}
 	for name, c := range map[string]struct {
-		now  Reading
-		want Told
+		now  ClockReading
+		want ClockReport
 	}{
-		"the machine has run on":     {Reading{Boot: "b1", Up: 3 * time.Hour}, Told{Clock: m.Clock + int64(2*time.Hour), InStep: true}},
-		"it was off":                 {Reading{Boot: "b2", Up: 3 * time.Hour}, Told{Clock: m.Clock}},
-		"it was put back to earlier": {Reading{Boot: "b1", Up: time.Minute}, Told{Clock: m.Clock}},
+		"the machine has run on":     {ClockReading{Boot: "b1", Up: 3 * time.Hour}, ClockReport{Clock: m.Clock + int64(2*time.Hour), InStep: true}},
+		"it was off":                 {ClockReading{Boot: "b2", Up: 3 * time.Hour}, ClockReport{Clock: m.Clock}},
+		"it was put back to earlier": {ClockReading{Boot: "b1", Up: time.Minute}, ClockReport{Clock: m.Clock}},
 	} {
 		k := NewTimekeeper(c.now)
 		k.Resume(m, c.now)
-		if got := k.Tell(c.now); got != c.want {
+		if got := k.Report(c.now); got != c.want {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)
 		}
 	}
@@ -121,7 +123,7 @@ func TestWallClockStepsDoNotMoveStateClock(t *testing.T) {
 				var wrong atomic.Int64 // the wall clocks' error
 				stores, stop := newMemoryCluster(t, func(c *Config) {
 					realClocks := newClockReader()
-					c.Clocks = func() Reading {
+					c.Clocks = func() ClockReading {
 						now := realClocks()
 						now.Wall += wrong.Load()
 						return now

@@ -8,7 +8,8 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -53,29 +54,29 @@ func (m *answerMapCache) get(snap *snapshot.Snapshot, key string, compute func()
 
 // GetAnswers responds with the regions that answer each country, for one service or for all.
 func (s *server) GetAnswers(c *gin.Context, params api.GetAnswersParams) {
-	typ := policy.TypeA
+	typ := dnszone.TypeA
 	var err error
 	if params.Type != "" {
 		if typ, err = zonefile.ParseType(params.Type); err != nil {
-			s.writeError(c, policy.Errorf(badRequest, "invalid type parameter: %v", err))
+			s.writeError(c, apierr.Errorf(badRequest, "invalid type parameter: %v", err))
 			return
 		}
 	}
 	service := ""
 	switch {
 	case params.Service != "":
-		name, err := policy.ParseName(params.Service)
+		name, err := dnszone.ParseName(params.Service)
 		if err != nil {
-			s.writeError(c, policy.Errorf(badRequest, "invalid service parameter: %v", err))
+			s.writeError(c, apierr.Errorf(badRequest, "invalid service parameter: %v", err))
 			return
 		}
 		service = name.String()
 	case len(params.Assume) > 0 || params.Type != "":
-		s.writeError(c, policy.Errorf(badRequest, "assume and type need the service parameter; without it, the response covers all services"))
+		s.writeError(c, apierr.Errorf(badRequest, "assume and type need the service parameter; without it, the response covers all services"))
 		return
 	}
 	if len(params.Assume) > maxAssumed {
-		s.writeError(c, policy.Errorf(badRequest, "too many assumptions (%d); the limit is %d", len(params.Assume), maxAssumed))
+		s.writeError(c, apierr.Errorf(badRequest, "too many assumptions (%d); the limit is %d", len(params.Assume), maxAssumed))
 		return
 	}
 	snap, err := s.cfg.Node.Snapshot()
@@ -88,10 +89,10 @@ func (s *server) GetAnswers(c *gin.Context, params api.GetAnswersParams) {
 	switch {
 	case params.Draft == "":
 	case !ok:
-		s.writeError(c, policy.Errorf(policy.NotFound, "there is no draft %q", params.Draft))
+		s.writeError(c, apierr.Errorf(apierr.NotFound, "there is no draft %q", params.Draft))
 		return
 	case draft.Closed != "":
-		s.writeError(c, policy.Errorf(policy.Conflict, "draft %s is %s; choose an open draft", draft.ID, draft.Closed))
+		s.writeError(c, apierr.Errorf(apierr.Conflict, "draft %s is %s; choose an open draft", draft.ID, draft.Closed))
 		return
 	}
 	key := fmt.Sprintf("%q %d %q %q %d", service, typ, params.Assume, params.Draft, draft.Version)
@@ -126,7 +127,7 @@ func (s *server) GetAnswers(c *gin.Context, params api.GetAnswersParams) {
 func buildAnswerMap(now, from *snapshot.Snapshot, service string, typ uint16, params api.GetAnswersParams) (*answerMap, error) {
 	resp := &answerMap{Draft: params.Draft}
 	if service == "" {
-		resp.Reach = from.World()
+		resp.Reach = from.WorldReach()
 		return resp, nil
 	}
 	reach, svc, err := from.Reach(service, typ, params.Assume)

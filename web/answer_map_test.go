@@ -10,7 +10,7 @@ import (
 func TestAnswersByCountry(t *testing.T) {
 	r := newLoadedRig(t)
 	for _, check := range []string{"web-eu/a@web", "web-us-east/a@web", "web-us-east/b@web"} {
-		r.node.Verdict(check, policy.Up)
+		r.node.SetVerdict(check, policy.Up)
 	}
 	share := func(a api.Answers, region string) (p float64) {
 		for _, g := range a.Regions {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -134,7 +135,7 @@ func (s *server) renderAuditEntry(state *policy.State, r policy.AuditRecord, e p
 // renderAuditEdit converts the audited change of one object to field-level edits.
 func renderAuditEdit(edit policy.AuditEdit, after json.RawMessage) []api.Edit {
 	if name, typ, ok := change.ParseRRsetID(edit.Object); ok {
-		set := func(value json.RawMessage) *policy.RRset {
+		set := func(value json.RawMessage) *dnszone.RRset {
 			v, err := change.ParseRRsetValue(typ, value)
 			if value == nil || err != nil {
 				return nil

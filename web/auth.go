@@ -9,6 +9,7 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // actorKey is the gin context key of the authenticated actor.
@@ -48,7 +49,7 @@ func (s *server) authenticate(c *gin.Context) {
 	}
 	presented, ok := bearerToken(c.Request)
 	if !ok {
-		s.denyAccess(c, policy.Errorf(unauthenticated, "this request needs a token: %s", tokenHint))
+		s.denyAccess(c, apierr.Errorf(unauthenticated, "this request needs a token: %s", tokenHint))
 		return
 	}
 	if s.cfg.Local.Is(presented) {
@@ -57,15 +58,15 @@ func (s *server) authenticate(c *gin.Context) {
 	}
 	state := s.cfg.Node.State()
 	if state.Tokens.Len() == 0 {
-		s.writeError(c, policy.Errorf(policy.Unavailable, "this node cannot check tokens until it has joined its cluster; retry later or use another node"))
+		s.writeError(c, apierr.Errorf(apierr.Unavailable, "this node cannot check tokens until it has joined its cluster; retry later or use another node"))
 		return
 	}
 	token, ok := findToken(state, presented)
 	switch {
 	case !ok:
-		s.denyAccess(c, policy.Errorf(unauthenticated, "unknown token: %s", tokenHint))
+		s.denyAccess(c, apierr.Errorf(unauthenticated, "unknown token: %s", tokenHint))
 	case token.Expired(s.stateClock()):
-		s.denyAccess(c, policy.Errorf(unauthenticated, "token %s has expired; ask an admin for a new one (meridian token create)", token.Name))
+		s.denyAccess(c, apierr.Errorf(unauthenticated, "token %s has expired; ask an admin for a new one (meridian token create)", token.Name))
 	default:
 		s.authorize(c, caller{actor: token.ID, name: "token " + token.Name, role: token.Role, scopes: token.Scopes})
 	}
@@ -74,7 +75,7 @@ func (s *server) authenticate(c *gin.Context) {
 // authenticateBreakGlass accepts the node's break-glass token, but only in a request from this machine.
 func (s *server) authenticateBreakGlass(c *gin.Context) {
 	if !isLocalRequest(c.Request) {
-		s.denyAccess(c, policy.Errorf(unauthenticated, "the break-glass token works only on the node itself, without a proxy; connect to the socket %s in its data directory (curl --unix-socket)", policy.SocketName))
+		s.denyAccess(c, apierr.Errorf(unauthenticated, "the break-glass token works only on the node itself, without a proxy; connect to the socket %s in its data directory (curl --unix-socket)", policy.SocketName))
 		return
 	}
 	s.authorize(c, caller{actor: "break-glass/" + s.cfg.Local.Node(), name: "the break-glass token", role: policy.RoleViewer, breakGlass: true})
@@ -130,10 +131,10 @@ func findToken(state *policy.State, presented string) (found policy.Token, ok bo
 
 // denyAccess logs a failed authentication and responds with refusal, or with 429 if the client's address has failed too
 // often.
-func (s *server) denyAccess(c *gin.Context, refusal *policy.Error) {
+func (s *server) denyAccess(c *gin.Context, refusal *apierr.Error) {
 	s.refusals.record(c.Request, c.GetString(actorKey), refusal)
 	if !s.failures.allow(rateLimitKey(c.Request)) {
-		refusal = policy.Errorf(policy.TooMany, "too many requests without a valid token from this address; wait, then retry with a valid token")
+		refusal = apierr.Errorf(apierr.TooMany, "too many requests without a valid token from this address; wait, then retry with a valid token")
 	}
 	s.writeError(c, refusal)
 }
@@ -145,6 +146,6 @@ func (s *server) limitWrites(c *gin.Context) {
 		return
 	}
 	if !s.writes.allow(c.GetString(actorKey)) {
-		s.writeError(c, policy.Errorf(policy.TooMany, "rate limit exceeded: each token may send %d writes per second", writesPerSecond))
+		s.writeError(c, apierr.Errorf(apierr.TooMany, "rate limit exceeded: each token may send %d writes per second", writesPerSecond))
 	}
 }

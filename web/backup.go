@@ -8,6 +8,7 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -27,7 +28,7 @@ func (s *server) auditBackup(c *gin.Context, b change.Backup) error {
 	if _, err := s.propose(c, note, 0); err == nil {
 		return nil
 	}
-	act := policy.Act{At: s.cfg.Now().UTC(), Kind: policy.ActBackup, Actor: note.Actor, Call: c.Request.Method + " " + c.Request.URL.Path, Peer: c.Request.RemoteAddr, Text: note.Reason}
+	act := policy.LocalAuditEntry{At: s.cfg.Now().UTC(), Kind: policy.LocalAuditBackup, Actor: note.Actor, Call: c.Request.Method + " " + c.Request.URL.Path, Peer: c.Request.RemoteAddr, Text: note.Reason}
 	if err := s.cfg.Local.Note(act); err != nil { // a backup may be all that can be saved from a failing disk
 		s.cfg.Log.Error("a backup is in no audit log", "actor", note.Actor, "peer", act.Peer, "error", err)
 	}
@@ -60,7 +61,7 @@ func (s *server) CreateBackup(c *gin.Context, params api.CreateBackupParams) {
 	}
 	switch {
 	case err != nil && !c.Writer.Written():
-		s.writeError(c, policy.Errorf(policy.Conflict, "cannot create the backup: %v", err))
+		s.writeError(c, apierr.Errorf(apierr.Conflict, "cannot create the backup: %v", err))
 	case err != nil:
 		s.cfg.Log.Warn("backup download was interrupted", "actor", c.GetString(actorKey), "peer", c.Request.RemoteAddr, "error", err)
 		panic(http.ErrAbortHandler) // a truncated backup must not look complete

@@ -11,7 +11,9 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
@@ -65,7 +67,7 @@ func (o *objectPut) Under(key string) any {
 	if key == "force" {
 		return &o.force
 	}
-	kind, _ := policy.KindOfObject(key)
+	kind, _ := policy.FindObjectKind(key)
 	o.kinds, o.objects = append(o.kinds, kind), append(o.objects, kind.New())
 	return o.objects[len(o.objects)-1]
 }
@@ -93,7 +95,7 @@ func (s *server) readChanges(c *gin.Context, ifMatch, key string) (parsedChanges
 	r := newChangesReader(c, s.cfg.Node.State())
 	var batch change.Batch
 	if err == nil {
-		var p policy.Problems
+		var p apierr.Problems
 		batch, p = r.read(in)
 		err = document.Locate(data, "", p.Err("the changes are not valid"))
 	}
@@ -153,7 +155,7 @@ func (s *server) PostChanges(c *gin.Context, params api.PostChangesParams) {
 // changesReader converts a request's items to a change.Batch, and collects the validation errors that can be found
 // without applying it.
 type changesReader struct {
-	problems  *policy.Problems
+	problems  *apierr.Problems
 	objects   int           // number of objects in the current configuration, including endpoints
 	state     *policy.State // for warnings and for precheckMerge
 	warnings  []string
@@ -167,8 +169,8 @@ func newChangesReader(c *gin.Context, state *policy.State) *changesReader {
 }
 
 // read returns the batch that in describes, and its validation errors.
-func (r *changesReader) read(in changesRequest) (b change.Batch, problems policy.Problems) {
-	problems = policy.Collect(func(p *policy.Problems) {
+func (r *changesReader) read(in changesRequest) (b change.Batch, problems apierr.Problems) {
+	problems = apierr.Collect(func(p *apierr.Problems) {
 		r.problems = p
 		b = r.batch(in)
 	})
@@ -270,8 +272,8 @@ func (i changeItem) keys() (list []string) {
 }
 
 // parseApex parses a zone name, and reports an error at at + "/zone".
-func (r *changesReader) parseApex(at, text string) policy.Name {
-	n, err := policy.ParseName(text)
+func (r *changesReader) parseApex(at, text string) dnszone.Name {
+	n, err := dnszone.ParseName(text)
 	if err != nil {
 		r.problems.Add(at+"/zone", "%v", err)
 	}
@@ -321,7 +323,7 @@ func (r *changesReader) editZone(at string, in *api.ZoneEdit) change.Body {
 }
 
 // parseOwner parses an owner name in the zone apex, and reports an error at at + "/name".
-func (r *changesReader) parseOwner(at string, apex policy.Name, text string) policy.Name {
+func (r *changesReader) parseOwner(at string, apex dnszone.Name, text string) dnszone.Name {
 	n, err := parseOwnerName(apex, text)
 	if err != nil {
 		r.problems.Add(at+"/name", "%v", err)
@@ -356,14 +358,14 @@ func (r *changesReader) putZone(at string, in *api.ZonePut) change.Body {
 	if apex == "" {
 		return change.PutZone{}
 	}
-	var z *policy.Zone
-	var warnings []policy.Problem
+	var z *dnszone.Zone
+	var warnings []apierr.Problem
 	if (in.Text == "") == (len(in.Rrsets) == 0) {
 		p.Add(at, "a zone needs exactly one of text or rrsets")
 	} else if in.Text != "" {
 		var err error
 		z, warnings, err = zonefile.Parse(strings.NewReader(in.Text), apex, "", zonefile.Limits{Tally: r.tally})
-		var refusal *policy.Error
+		var refusal *apierr.Error
 		if errors.As(err, &refusal) {
 			for _, m := range refusal.Problems { // line numbers refer to the zone file
 				m.Pointer = at + "/text"
@@ -386,7 +388,7 @@ func (r *changesReader) putObject(at string, in *objectPut) change.Body {
 	if len(in.kinds) != 1 {
 		r.problems.Add(at, "putObject needs exactly one object, keyed by its kind (pool: {...}); found %d", len(in.kinds))
 	}
-	var refusal *policy.Error
+	var refusal *apierr.Error
 	if errors.As(cmp.Or(document.CheckObjects(&c), r.precheckMerge(&c)), &refusal) {
 		for _, m := range refusal.Problems {
 			if len(in.kinds) == 1 { // rewrite "/pools/0/x", which points into the one-object document
@@ -406,7 +408,7 @@ func (r *changesReader) putConfig(at string, in *configPut) change.Body {
 		alone = r.precheckMerge(&in.Document)
 	}
 	for _, err := range []error{alone, document.CheckObjects(&in.Document)} {
-		var refusal *policy.Error
+		var refusal *apierr.Error
 		if errors.As(err, &refusal) {
 			for _, m := range refusal.Problems {
 				m.Pointer = at + "/document" + m.Pointer

@@ -17,7 +17,7 @@ func (s *server) PlanChanges(c *gin.Context, params api.PlanChangesParams) {
 	state := s.cfg.Node.State()
 	in, ch, err := s.readChanges(c, params.IfMatch, "")
 	if err == nil {
-		err = change.Proposable(state, ch.Body)
+		err = change.CheckProposal(state, ch.Body)
 	}
 	if err != nil {
 		s.writeError(c, err)

@@ -10,7 +10,7 @@ import (
 
 func TestPlanChangesPreviewsUnderAReviewRule(t *testing.T) {
 	r := newLoadedRig(t)
-	r.node.Grant("reviewer", "second", "editor")
+	r.node.AddToken("reviewer", "second", "editor")
 	r.putConfig("reviewRules: [{name: two, kinds: [service]}]").wantStatus(200)
 	index := r.node.State().Index
 	body := `{"changes":[` + zoneChange("example.org", 1, "") + "," + strings.Replace(serviceChange("www", 30), ".com", ".org", 1) + `]}`
@@ -27,7 +27,7 @@ func TestPlanChangesPreviewsUnderAReviewRule(t *testing.T) {
 
 func TestDraftHealthSeparatesUnknownFromDown(t *testing.T) {
 	r := newLoadedRig(t)
-	r.node.Verdict("web-eu/a@web", policy.Down)
+	r.node.SetVerdict("web-eu/a@web", policy.Down)
 	const service = `{"name":"www.example.com","steer":{"failover":[{"pool":"web-eu"},{"pool":"web-us-east"}]}}`
 	id := decode[api.DraftWritten](r.send("POST", "/drafts", `{"title":"t","changes":[{"putObject":{"service":`+service+`}}]}`).wantStatus(201)).Id
 	r.call("GET", "/drafts/"+id, "").wantStatus(200).mentions(`"draftDown": 1`, `"draftUnknown": 2`)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -13,7 +14,7 @@ import (
 // Each configuration change in a batch validates the whole configuration when it is applied, so a thousand of them
 // would block all other writes for minutes.
 func TestBatchValidationCostIsLimited(t *testing.T) {
-	read := func(n, objects int, item changeItem) policy.Problems {
+	read := func(n, objects int, item changeItem) apierr.Problems {
 		r := &changesReader{objects: objects, tally: new(zonefile.Tally)}
 		_, p := r.read(changesRequest{Changes: slices.Repeat([]changeItem{item}, n)})
 		return p
@@ -35,13 +36,13 @@ func TestBatchValidationCostIsLimited(t *testing.T) {
 // A configuration can be large, so it is copied only to locate an error that points into it.
 func TestConfigIsCopiedOnlyToLocateProblems(t *testing.T) {
 	var none *policy.State // copying it would panic
-	stale := policy.Errorf(policy.Stale, "it is at revision 7 now")
+	stale := apierr.Errorf(apierr.Stale, "it is at revision 7 now")
 	if err := locateProblems(stale, nil, &policy.Config{}, none, true); err != error(stale) {
 		t.Errorf("a refusal without a place became %v", err)
 	}
 	in := changesRequest{Changes: []changeItem{{Config: &configPut{Merge: true}}, {DeleteZone: &api.ZoneRef{Zone: "example.com"}}}}
-	err := in.relocateProblems(&policy.Error{Kind: policy.Conflict, Problems: policy.Problems{{Pointer: "/changes/0"}, {Pointer: "/changes/1/zone"}}}, none)
-	if p := err.(*policy.Error).Problems; p[0].Pointer != "/changes/0/config" || p[1].Pointer != "/changes/1/deleteZone/zone" {
+	err := in.relocateProblems(&apierr.Error{Kind: apierr.Conflict, Problems: apierr.Problems{{Pointer: "/changes/0"}, {Pointer: "/changes/1/zone"}}}, none)
+	if p := err.(*apierr.Error).Problems; p[0].Pointer != "/changes/0/config" || p[1].Pointer != "/changes/1/deleteZone/zone" {
 		t.Errorf("the mistakes are at %+v", p)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/policy/geo"
@@ -21,7 +22,7 @@ func (s *server) PostBeacon(c *gin.Context) {
 	data, err := readJSON(c, maxSmallBody, &in)
 	state := s.cfg.Node.State()
 	if err == nil {
-		err = change.Proposable(state, change.PutLatency{})
+		err = change.CheckProposal(state, change.PutLatency{})
 	}
 	if err != nil {
 		s.writeError(c, err)
@@ -32,7 +33,7 @@ func (s *server) PostBeacon(c *gin.Context) {
 			return
 		}
 	}
-	var p policy.Problems
+	var p apierr.Problems
 	from := beaconClient(in.Client, c.Request, &p)
 	if n := len(in.Measurements); n < 1 || n > maxBeaconMeasurements {
 		p.Add("/measurements", "found %d measurements; send 1 to %d", n, maxBeaconMeasurements)
@@ -43,7 +44,7 @@ func (s *server) PostBeacon(c *gin.Context) {
 		if !state.Regions.Has(m.Region) {
 			p.Add(at+"/region", "%s", change.NoRegion(state, m.Region))
 		}
-		if err := policy.Measurable(m.Ms); err != nil {
+		if err := policy.CheckRTT(m.Ms); err != nil {
 			p.Add(at+"/ms", "%v", err)
 		}
 		rtts = append(rtts, policy.RTT{Region: m.Region, Ms: m.Ms})
@@ -59,7 +60,7 @@ func (s *server) PostBeacon(c *gin.Context) {
 // beaconClient returns the client address that a beacon applies to: text, or else the request's source. It rejects
 // unroutable addresses, including loopback. Those belong to a proxy or to a network that no resolver queries from, so
 // the beacon would be attributed to the wrong clients.
-func beaconClient(text string, r *http.Request, p *policy.Problems) netip.Addr {
+func beaconClient(text string, r *http.Request, p *apierr.Problems) netip.Addr {
 	source := "the client"
 	if text == "" {
 		ap, err := netip.ParseAddrPort(r.RemoteAddr)

@@ -8,6 +8,8 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -20,13 +22,13 @@ type Local interface {
 	// Controls returns the break-glass drains, which apply only on this node.
 	Controls() []policy.Control
 	// Drain creates a break-glass drain while the node has no leader. The usual safety rules apply to it.
-	Drain(ctx context.Context, c policy.Control, lasts policy.Duration) (policy.Control, error)
+	Drain(ctx context.Context, c policy.Control, lasts units.Duration) (policy.Control, error)
 	// Lift ends a break-glass drain.
 	Lift(ctx context.Context, id string) error
 	// Note appends an entry to the local audit log, on the node's disk.
-	Note(policy.Act) error
+	Note(policy.LocalAuditEntry) error
 	// Acts returns the latest entries of the local audit log, newest first.
-	Acts() ([]policy.Act, error)
+	Acts() ([]policy.LocalAuditEntry, error)
 }
 
 // noLocal implements Local for a node without break-glass access or a local audit log.
@@ -35,14 +37,14 @@ type noLocal struct{}
 func (noLocal) Node() string               { return "" }
 func (noLocal) Is(string) bool             { return false }
 func (noLocal) Controls() []policy.Control { return nil }
-func (noLocal) Drain(_ context.Context, c policy.Control, _ policy.Duration) (policy.Control, error) {
-	return c, policy.Errorf(policy.Unsupported, "break-glass access is not available on this node")
+func (noLocal) Drain(_ context.Context, c policy.Control, _ units.Duration) (policy.Control, error) {
+	return c, apierr.Errorf(apierr.Unsupported, "break-glass access is not available on this node")
 }
 func (noLocal) Lift(_ context.Context, id string) error {
-	return policy.Errorf(policy.NotFound, "there is no control %q", id)
+	return apierr.Errorf(apierr.NotFound, "there is no control %q", id)
 }
-func (noLocal) Note(policy.Act) error       { return nil }
-func (noLocal) Acts() ([]policy.Act, error) { return nil, nil }
+func (noLocal) Note(policy.LocalAuditEntry) error       { return nil }
+func (noLocal) Acts() ([]policy.LocalAuditEntry, error) { return nil, nil }
 
 // breakGlassRoutes lists the writes that the break-glass token may make.
 var breakGlassRoutes = map[string]bool{"POST /controls": true, "DELETE /controls/:id": true}
@@ -50,7 +52,7 @@ var breakGlassRoutes = map[string]bool{"POST /controls": true, "DELETE /controls
 // auditBreakGlass records a use of the break-glass token. A failure is only logged, because a full disk must not block
 // the action.
 func (s *server) auditBreakGlass(c *gin.Context, text string) {
-	err := s.cfg.Local.Note(policy.Act{At: s.cfg.Now().UTC(), Kind: policy.ActBreakGlass, Actor: c.GetString(actorKey),
+	err := s.cfg.Local.Note(policy.LocalAuditEntry{At: s.cfg.Now().UTC(), Kind: policy.LocalAuditBreakGlass, Actor: c.GetString(actorKey),
 		Call: c.Request.Method + " " + c.Request.URL.Path, Peer: c.Request.RemoteAddr, Text: text})
 	s.cfg.Log.Warn("break-glass", "call", routeOf(c), "text", text, "peer", c.Request.RemoteAddr)
 	if err != nil {
@@ -61,7 +63,7 @@ func (s *server) auditBreakGlass(c *gin.Context, text string) {
 // drainLocally handles CreateControl for the break-glass token, by creating a drain on this node only.
 func (s *server) drainLocally(c *gin.Context, in controlRequest) {
 	if in.Action != policy.Drain || in.StartsIn != 0 || in.Share != nil || in.Ramp != nil {
-		s.writeError(c, policy.Errorf(policy.Invalid, "the break-glass token can only create immediate drains"))
+		s.writeError(c, apierr.Errorf(apierr.Invalid, "the break-glass token can only create immediate drains"))
 		return
 	}
 	s.auditBreakGlass(c, "drain of "+in.Target+": "+in.Reason)
@@ -96,7 +98,7 @@ func (s *server) localControl(id string) (policy.Control, bool) {
 // liftLocally handles DeleteControl for a break-glass drain. Any caller that may lift controls within its scopes can
 // use it.
 func (s *server) liftLocally(c *gin.Context, v policy.Control) {
-	for _, object := range s.cfg.Node.State().Touched(v.Target) {
+	for _, object := range s.cfg.Node.State().ObjectsInTarget(v.Target) {
 		if !s.requireScope(c, object) {
 			return
 		}

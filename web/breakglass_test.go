@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
@@ -16,21 +18,21 @@ import (
 // fakeLocal is an in-memory Local whose break-glass token is "glass".
 type fakeLocal struct {
 	controls []policy.Control
-	acts     []policy.Act
+	acts     []policy.LocalAuditEntry
 }
 
 func (*fakeLocal) Node() string                 { return "ns1" }
 func (*fakeLocal) Is(token string) bool         { return token == "glass" }
 func (n *fakeLocal) Controls() []policy.Control { return n.controls }
-func (n *fakeLocal) Drain(_ context.Context, c policy.Control, _ policy.Duration) (policy.Control, error) {
+func (n *fakeLocal) Drain(_ context.Context, c policy.Control, _ units.Duration) (policy.Control, error) {
 	c.ID, c.Action = policy.LocalID("ABC"), policy.Drain
 	c.CreatedAt, c.ExpiresAt = webtest.Start.UnixNano(), webtest.Start.UnixNano()+int64(policy.LocalDrainLife)
 	n.controls = append(n.controls, c)
 	return c, nil
 }
-func (n *fakeLocal) Lift(context.Context, string) error { n.controls = nil; return nil }
-func (n *fakeLocal) Note(a policy.Act) error            { n.acts = append(n.acts, a); return nil }
-func (n *fakeLocal) Acts() ([]policy.Act, error)        { return n.acts, nil }
+func (n *fakeLocal) Lift(context.Context, string) error      { n.controls = nil; return nil }
+func (n *fakeLocal) Note(a policy.LocalAuditEntry) error     { n.acts = append(n.acts, a); return nil }
+func (n *fakeLocal) Acts() ([]policy.LocalAuditEntry, error) { return n.acts, nil }
 
 // breakGlassCall sends a request with the break-glass token from the address peer.
 func breakGlassCall(s *server, peer, method, path, body string, headers ...string) *httptest.ResponseRecorder {
@@ -103,7 +105,7 @@ func TestBreakGlassDrains(t *testing.T) {
 	} else if err := json.Unmarshal(w.Body.Bytes(), &limited); err != nil {
 		t.Fatal(err)
 	}
-	s.cfg.Node.(*webtest.Node).Outage(policy.Errorf(policy.Unavailable, "no leader"))
+	s.cfg.Node.(*webtest.Node).FailWrites(apierr.Errorf(apierr.Unavailable, "no leader"))
 	if w := breakGlassCall(s, me, "POST", "/controls", `{"target":"region/us-east","action":"drain","reason":"cut off","startsIn":"1h"}`); w.Code != 422 {
 		t.Errorf("planned: %d", w.Code)
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // callerKey is the gin context key of the request's caller.
@@ -66,7 +67,7 @@ func (s *server) requireScope(c *gin.Context, objects ...string) bool {
 	who, state := callerOf(c), s.cfg.Node.State()
 	for _, o := range objects {
 		if !who.scopes.Allow(state, o) {
-			s.writeError(c, policy.Errorf(forbidden, "%s is out of scope: %s is limited to %s", o, who.name, strings.Join(who.scopes, ", ")))
+			s.writeError(c, apierr.Errorf(forbidden, "%s is out of scope: %s is limited to %s", o, who.name, strings.Join(who.scopes, ", ")))
 			return false
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 func TestPasswordLengthIgnoresSpaces(t *testing.T) {
@@ -33,7 +34,7 @@ func TestRoleAdviceDependsOnCaller(t *testing.T) {
 	} {
 		who := caller{actor: actor, name: actor, role: policy.RoleViewer}
 		c, engine := gin.CreateTestContext(httptest.NewRecorder())
-		var got *policy.Error
+		var got *apierr.Error
 		engine.PUT(basePath+"/pools/:name", func(c *gin.Context) { got = checkPermission(c, who) })
 		c.Request = httptest.NewRequest("PUT", basePath+"/pools/x", nil)
 		engine.HandleContext(c)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -35,7 +36,7 @@ func (s *server) GetStats(c *gin.Context) {
 func (s *server) UpgradeCluster(c *gin.Context, params api.UpgradeClusterParams) {
 	ch, err := s.newChange(c, "", params.IdempotencyKey, nil)
 	if f := s.cfg.Node.Cluster(c.Request.Context()).Feature; err == nil && f == nil {
-		err = policy.Errorf(policy.Unavailable, "this node has not loaded the cluster state yet; use another node")
+		err = apierr.Errorf(apierr.Unavailable, "this node has not loaded the cluster state yet; use another node")
 	} else if err == nil {
 		ch.Body, err = change.Upgrade(*f)
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -113,11 +114,11 @@ func validateDocument(doc *policy.Config, merge bool) error {
 	if !merge {
 		return doc.Validate()
 	}
-	return policy.Collect(func(p *policy.Problems) { checkUniqueNames(doc, p) }).Err("the configuration is not valid")
+	return apierr.Collect(func(p *apierr.Problems) { checkUniqueNames(doc, p) }).Err("the configuration is not valid")
 }
 
 // checkUniqueNames reports objects of the same kind that have the same name.
-func checkUniqueNames(doc *policy.Config, p *policy.Problems) {
+func checkUniqueNames(doc *policy.Config, p *apierr.Problems) {
 	for _, k := range policy.ObjectKinds {
 		seen := map[string]int{}
 		for i, name := range k.Names(doc) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/document"
 )
 
@@ -61,8 +62,8 @@ func (r *changesReader) precheckMerge(doc *policy.Config) error {
 }
 
 // tooManyProblems returns err if its list of problems was truncated, and nil otherwise.
-func tooManyProblems(err error) *policy.Error {
-	if e, ok := errors.AsType[*policy.Error](err); ok && policy.Problems(e.Problems).Incomplete() {
+func tooManyProblems(err error) *apierr.Error {
+	if e, ok := errors.AsType[*apierr.Error](err); ok && apierr.Problems(e.Problems).Incomplete() {
 		return e
 	}
 	return nil

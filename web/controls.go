@@ -12,7 +12,9 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -21,8 +23,8 @@ type controlRequest struct {
 	Target    string           `json:"target"`
 	Action    policy.Action    `json:"action"`
 	Reason    string           `json:"reason"`
-	ExpiresIn policy.Duration  `json:"expiresIn"`
-	StartsIn  policy.Duration  `json:"startsIn"`
+	ExpiresIn units.Duration   `json:"expiresIn"`
+	StartsIn  units.Duration   `json:"startsIn"`
 	Share     *int             `json:"share"`
 	Ramp      *policy.RampPlan `json:"ramp"`
 	Override  []string         `json:"override"`
@@ -31,7 +33,7 @@ type controlRequest struct {
 
 // body returns the change that creates the control.
 func (r *controlRequest) body() change.PutControl {
-	return change.PutControl{Target: policy.PlainTarget(r.Target), Action: r.Action, ExpiresIn: r.ExpiresIn, StartsIn: r.StartsIn, Share: r.Share, Ramp: r.Ramp, GiveWay: r.GiveWay}
+	return change.PutControl{Target: policy.CanonicalTarget(r.Target), Action: r.Action, ExpiresIn: r.ExpiresIn, StartsIn: r.StartsIn, Share: r.Share, Ramp: r.Ramp, GiveWay: r.GiveWay}
 }
 
 // CreateControl creates a drain or another control, or previews it, and responds with its TTL window and warnings.
@@ -42,7 +44,7 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 		err = validateReason(in.Reason)
 	}
 	if err == nil && callerOf(c).breakGlass && params.DryRun {
-		err = policy.Errorf(badRequest, "a break-glass drain does not support dry runs")
+		err = apierr.Errorf(badRequest, "a break-glass drain does not support dry runs")
 	}
 	if err == nil && callerOf(c).breakGlass {
 		s.drainLocally(c, in)
@@ -74,7 +76,7 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 	state := s.cfg.Node.State()
 	control, ok := state.Controls.Get(out.Made)
 	if !ok {
-		s.writeError(c, policy.Errorf(policy.Conflict, "control %s was created at index %d, but has since expired or been lifted", out.Made, out.Index))
+		s.writeError(c, apierr.Errorf(apierr.Conflict, "control %s was created at index %d, but has since expired or been lifted", out.Made, out.Index))
 		return
 	}
 	recordWarnings := make(chan []string, 1)
@@ -85,15 +87,15 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 	var gaveWay bool
 	var wg sync.WaitGroup
 	wg.Go(func() { outages, gaveWay = s.outageWarnings(state, control.ID) })
-	overlap := make(chan policy.Rivals, 1)
-	go func() { overlap <- state.Rivals()[control.ID] }()
+	overlap := make(chan policy.ControlOverlap, 1)
+	go func() { overlap <- state.ControlOverlaps()[control.ID] }()
 	w := s.controlWindow(context.WithoutCancel(c.Request.Context()), state, control)
 	var nodes []policy.Publication
 	for i := range w.Nodes {
 		nodes = append(nodes, w.Nodes[i].Publication)
 	}
 	wg.Wait()
-	out.Warnings = slices.Concat(outages, out.Warnings, <-recordWarnings, state.WritersStay(control.ID))
+	out.Warnings = slices.Concat(outages, out.Warnings, <-recordWarnings, state.WriterWarnings(control.ID))
 	r := newWriteResult(c, out, nodes)
 	v := s.renderControl(control, w)
 	addOverlap(&v, <-overlap)
@@ -148,7 +150,7 @@ func (s *server) GetControl(c *gin.Context, _ string) {
 	}
 	v, ok := state.Controls.Get(id)
 	if !ok {
-		s.writeError(c, policy.Errorf(policy.NotFound, "there is no control %q; it may have expired or been lifted", id))
+		s.writeError(c, apierr.Errorf(apierr.NotFound, "there is no control %q; it may have expired or been lifted", id))
 		return
 	}
 	w := s.controlWindow(c.Request.Context(), state, v)
@@ -163,8 +165,8 @@ func (s *server) GetControl(c *gin.Context, _ string) {
 
 // controlOverlaps returns, by control ID, the endpoints that each control covers and the controls that it overlaps. It
 // includes this node's break-glass drains.
-func (s *server) controlOverlaps(state *policy.State) map[string]policy.Rivals {
-	return state.WithControls(s.cfg.Local.Controls()).Rivals()
+func (s *server) controlOverlaps(state *policy.State) map[string]policy.ControlOverlap {
+	return state.WithControls(s.cfg.Local.Controls()).ControlOverlaps()
 }
 
 // DeleteControl lifts a control, at once or gradually.
@@ -174,7 +176,7 @@ func (s *server) DeleteControl(c *gin.Context, id string, params api.DeleteContr
 		return
 	}
 	if callerOf(c).breakGlass {
-		s.writeError(c, policy.Errorf(forbidden, "%s is not a break-glass drain on this node, so the break-glass token cannot lift it", id))
+		s.writeError(c, apierr.Errorf(forbidden, "%s is not a break-glass drain on this node, so the break-glass token cannot lift it", id))
 		return
 	}
 	ch, err := s.newChange(c, params.IfMatch, params.IdempotencyKey, nil)
@@ -185,7 +187,7 @@ func (s *server) DeleteControl(c *gin.Context, id string, params api.DeleteContr
 	b := change.DeleteControl{ID: c.Param("id")}
 	if params.Over != "" {
 		if err := b.Over.UnmarshalText([]byte(params.Over)); err != nil || b.Over <= 0 {
-			s.writeError(c, policy.Errorf(policy.Invalid, "over must be a positive duration, such as 10m or 600, not %q", params.Over))
+			s.writeError(c, apierr.Errorf(apierr.Invalid, "over must be a positive duration, such as 10m or 600, not %q", params.Over))
 			return
 		}
 	}

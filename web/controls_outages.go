@@ -15,7 +15,7 @@ const maxOutages = 10
 // locallyDownChecks returns the checks that this node considers down by its own verdicts, in island mode.
 func (s *server) locallyDownChecks() map[string]bool {
 	if snap, err := s.cfg.Node.Snapshot(); err == nil {
-		return snap.OwnDown()
+		return snap.LocallyDown()
 	}
 	return nil
 }

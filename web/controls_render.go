@@ -25,12 +25,12 @@ func (s *server) renderControl(v policy.Control, w policy.Window) api.Control {
 	if v.Action == policy.Share {
 		a.Share = &v.Share
 	}
-	if kept := v.Kept(); v.Acts() && (v.Action == policy.Drain || v.Action == policy.Share) {
+	if kept := v.KeptPercent(); v.Active() && (v.Action == policy.Drain || v.Action == policy.Share) {
 		a.Kept = &kept
 	}
 	if r := v.Ramp; r != nil {
 		a.Ramp = &api.Ramp{Steps: r.Steps, Every: r.Every.String(), Done: r.Done, PauseWhen: r.PauseWhen, BackWhen: r.BackWhen}
-		if v.OnItsWay() && (v.Phase != policy.Paused || r.Unsafe) {
+		if v.HasStepsLeft() && (v.Phase != policy.Paused || r.Unsafe) {
 			a.Ramp.NextAt = time.Unix(0, r.At+int64(r.Every)).UTC()
 		}
 	}
@@ -44,7 +44,7 @@ func (s *server) renderControl(v policy.Control, w policy.Window) api.Control {
 }
 
 // addOverlap adds to a the endpoints that it covers, and the controls that it overrides or is overridden by.
-func addOverlap(a *api.Control, r policy.Rivals) {
+func addOverlap(a *api.Control, r policy.ControlOverlap) {
 	a.Overrides, a.OverriddenBy = r.Overrides, r.OverriddenBy
 	a.Covers = &api.Coverage{Count: r.Count, Endpoints: []api.CoveredEndpoint{}}
 	for _, e := range r.Endpoints {

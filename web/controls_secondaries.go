@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/edition"
 )
 
@@ -16,8 +17,8 @@ func affectedTransferZones(s *policy.State, c policy.Control) (ignoring, unliste
 	if s.Flats.Len() == 0 { // avoids WindowOf, which scans every pool
 		return nil, nil
 	}
-	zones := map[string]*policy.Edition{}
-	for copied := range edition.Copies(s, s.WindowOf(c, 0)) {
+	zones := map[string]*policy.ZoneVersion{}
+	for copied := range edition.TransferredNames(s, s.WindowOf(c, 0)) {
 		zones[copied.Edition.Zone.String()] = copied.Edition
 	}
 	listsNone := func(t *policy.ZoneTransfer) bool { return len(t.Secondaries) == 0 }
@@ -39,7 +40,7 @@ func secondaryWarnings(s *policy.State, id string) (warnings []string) {
 	ignoring, unlisted := affectedTransferZones(s, c)
 	if len(ignoring) > 0 {
 		warnings = append(warnings, fmt.Sprintf("the secondaries of %s do not follow drains and may keep serving %s; set followHealth on zone-transfer/%s",
-			abbreviateZones(ignoring), c.Target, s.TransfersOf(policy.MustName(ignoring[0]))[0].Name))
+			abbreviateZones(ignoring), c.Target, s.TransfersOf(dnszone.MustName(ignoring[0]))[0].Name))
 	}
 	if len(unlisted) > 0 {
 		warnings = append(warnings, fmt.Sprintf("the TTL window does not cover unlisted secondaries of %s; query them before you power off", abbreviateZones(unlisted)))

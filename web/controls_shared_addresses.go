@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // sharedAddresses returns, by control ID, the undrained endpoints and static records that share an address with an
@@ -15,13 +16,13 @@ func sharedAddresses(s *policy.State, controls ...policy.Control) map[string][]s
 	shared := map[string][]string{}
 	for _, c := range controls {
 		t, err := policy.ParseTarget(c.Target)
-		if err != nil || t.Kind == "service" || !c.Acts() || c.Kept() > 0 {
+		if err != nil || t.Kind == "service" || !c.Active() || c.KeptPercent() > 0 {
 			continue
 		}
 		if _, unlisted := affectedTransferZones(s, c); len(unlisted) > 0 {
 			shared[c.ID] = []string{"any outdated copy of " + abbreviateZones(unlisted) + " on an unlisted secondary"}
 		}
-		for _, e := range s.Covered(t) {
+		for _, e := range s.CoveredEndpoints(t) {
 			for _, a := range e.Addrs() {
 				if !slices.Contains(drained[a], c.ID) {
 					drained[a] = append(drained[a], c.ID)
@@ -39,19 +40,19 @@ func sharedAddresses(s *policy.State, controls ...policy.Control) map[string][]s
 			}
 		}
 	}
-	forces := s.Forces("")
+	forces := s.ActiveControls("")
 	for name, o := range s.Pools.Refs {
 		for i := range o.Spec.Endpoints {
 			e := &o.Spec.Endpoints[i]
 			for _, a := range e.Addrs() {
-				if drained[a] != nil && forces.On(&o.Spec, e).Drained == "" {
+				if drained[a] != nil && forces.EffectOn(&o.Spec, e).Drained == "" {
 					note(a, "endpoint "+name+"/"+e.Name)
 				}
 			}
 		}
 	}
 	for _, z := range s.Zones.All {
-		for name, set := range z.SetsOf(policy.TypeA, policy.TypeAAAA) {
+		for name, set := range z.SetsOf(dnszone.TypeA, dnszone.TypeAAAA) {
 			for _, data := range set.Data {
 				if a, _ := netip.AddrFromSlice(data); drained[a] != nil && !s.Hides(z, name, set.Type) {
 					note(a, "record "+name.String())

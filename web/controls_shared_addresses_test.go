@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 func TestSharedAddresses(t *testing.T) {
@@ -14,8 +15,8 @@ func TestSharedAddresses(t *testing.T) {
 		pool := policy.Pool{Name: name, Endpoints: []policy.Endpoint{{Name: "a", Address: netip.MustParseAddr(address)}}}
 		s.Pools.Set(name, policy.Object[policy.Pool]{Spec: pool})
 	}
-	z := policy.NewZone(policy.MustName("example.com"))
-	if err := z.Set(policy.MustName("mail.example.com"), policy.RRset{Type: policy.TypeA, Data: [][]byte{{192, 0, 2, 1}}}); err != nil {
+	z := dnszone.New(dnszone.MustName("example.com"))
+	if err := z.Set(dnszone.MustName("mail.example.com"), dnszone.RRset{Type: dnszone.TypeA, Data: [][]byte{{192, 0, 2, 1}}}); err != nil {
 		t.Fatal(err)
 	}
 	s.Zones.Set(z.Name.Key(), z)

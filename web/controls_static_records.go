@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // maxNamed limits the records that a warning lists.
@@ -18,7 +19,7 @@ func staticWarnings(s *policy.State, c policy.Control) []string {
 		return nil
 	}
 	addresses := map[string]bool{} // keys are in RDATA form
-	for _, e := range s.Covered(t) {
+	for _, e := range s.CoveredEndpoints(t) {
 		for _, a := range e.Addrs() {
 			addresses[string(a.AsSlice())] = true
 		}
@@ -31,9 +32,9 @@ func staticWarnings(s *policy.State, c policy.Control) []string {
 	for _, z := range s.Zones.All {
 		for key, o := range z.Owners.All {
 			for i := range o.RRsets {
-				if set := &o.RRsets[i]; containsAddress(set, addresses) && !s.Hides(z, policy.NameOfKey(key), set.Type) {
+				if set := &o.RRsets[i]; containsAddress(set, addresses) && !s.Hides(z, dnszone.NameOfKey(key), set.Type) {
 					if total++; len(named) < maxNamed {
-						named = append(named, policy.NameOfKey(key).String()+" "+addressTypes[set.Type])
+						named = append(named, dnszone.NameOfKey(key).String()+" "+addressTypes[set.Type])
 					}
 				}
 			}
@@ -52,25 +53,25 @@ func staticWarnings(s *policy.State, c policy.Control) []string {
 	return []string{text}
 }
 
-var addressTypes = map[uint16]string{policy.TypeA: "A", policy.TypeAAAA: "AAAA", policy.TypeSVCB: "SVCB", policy.TypeHTTPS: "HTTPS"}
+var addressTypes = map[uint16]string{dnszone.TypeA: "A", dnszone.TypeAAAA: "AAAA", dnszone.TypeSVCB: "SVCB", dnszone.TypeHTTPS: "HTTPS"}
 
 // containsAddress reports whether an RRset has one of the addresses, as A or AAAA data or as an SVCB or HTTPS hint.
-func containsAddress(set *policy.RRset, addresses map[string]bool) bool {
+func containsAddress(set *dnszone.RRset, addresses map[string]bool) bool {
 	switch set.Type {
-	case policy.TypeA, policy.TypeAAAA:
+	case dnszone.TypeA, dnszone.TypeAAAA:
 		for _, d := range set.Data {
 			if addresses[string(d)] {
 				return true
 			}
 		}
-	case policy.TypeSVCB, policy.TypeHTTPS:
+	case dnszone.TypeSVCB, dnszone.TypeHTTPS:
 		for _, d := range set.Data {
-			_, _, params := policy.ReadSVCB(d)
+			_, _, params := dnszone.ReadSVCB(d)
 			for _, hint := range []struct {
 				key  uint16
 				size int
-			}{{policy.ParamIPv4Hint, 4}, {policy.ParamIPv6Hint, 16}} {
-				for v, _ := policy.Param(params, hint.key); len(v) >= hint.size; v = v[hint.size:] {
+			}{{dnszone.ParamIPv4Hint, 4}, {dnszone.ParamIPv6Hint, 16}} {
+				for v, _ := dnszone.SVCBParam(params, hint.key); len(v) >= hint.size; v = v[hint.size:] {
 					if addresses[string(v[:hint.size])] {
 						return true
 					}

@@ -6,16 +6,17 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // BenchmarkStaticWarnings searches a million records for a drained endpoint's addresses. That takes about 0.2 s, in
 // parallel with the wait for publication and outside of Raft.
 func BenchmarkStaticWarnings(b *testing.B) {
 	s := policy.NewState()
-	z := policy.NewZone(policy.MustName("example.com"))
+	z := dnszone.New(dnszone.MustName("example.com"))
 	for i := range 1_000_000 {
-		set := policy.RRset{Type: policy.TypeA, TTL: 300, Data: [][]byte{{10, byte(i >> 16), byte(i >> 8), byte(i)}}}
-		if err := z.Set(policy.MustName(fmt.Sprintf("h%d.example.com", i)), set); err != nil {
+		set := dnszone.RRset{Type: dnszone.TypeA, TTL: 300, Data: [][]byte{{10, byte(i >> 16), byte(i >> 8), byte(i)}}}
+		if err := z.Set(dnszone.MustName(fmt.Sprintf("h%d.example.com", i)), set); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 func TestControlLifecycle(t *testing.T) {
 	r := newLoadedRig(t)
-	r.node.CutOff("ns3", true)
+	r.node.SetUnreachable("ns3", true)
 	made := r.drain(drainUSEast).wantStatus(201)
 	c := decode[api.ControlCreated](made)
 	if made.header.Get("Location") != "/api/v1/controls/"+c.Id {
@@ -21,12 +21,12 @@ func TestControlLifecycle(t *testing.T) {
 	if got := c.ExpiresAt.Sub(c.CreatedAt); got.Hours() != 2 {
 		t.Errorf("it expires after %v", got)
 	}
-	r.node.CutOff("ns3", false)
+	r.node.SetUnreachable("ns3", false)
 	v := decode[api.Control](r.call("GET", "/controls/"+c.Id, "").wantStatus(200))
 	if v.Window.State != "drained" || v.Window.PublishedAt.IsZero() || len(v.Window.Nodes) != 3 {
 		t.Errorf("the window is %+v", v.Window)
 	}
-	r.node.CutOff("ns2", true) // its earlier report still counts
+	r.node.SetUnreachable("ns2", true) // its earlier report still counts
 	if list := decode[api.ControlList](r.call("GET", "/controls", "").wantStatus(200)); len(list.Items) != 1 || list.Items[0].Window.State != "drained" {
 		t.Errorf("the list is %+v", list)
 	}

@@ -9,15 +9,18 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // zoneFromPath returns the zone that the path names. If there is none, it responds with an error and returns nil.
-func (s *server) zoneFromPath(c *gin.Context, state *policy.State) *policy.Zone {
+func (s *server) zoneFromPath(c *gin.Context, state *policy.State) *dnszone.Zone {
 	apex, ok := s.apexFromPath(c)
 	if !ok {
 		return nil
@@ -31,8 +34,8 @@ func (s *server) zoneFromPath(c *gin.Context, state *policy.State) *policy.Zone 
 
 // proposeSigning decodes the request body into in, unless that is nil, proposes the change that build returns, and
 // responds.
-func (s *server) proposeSigning(c *gin.Context, ifMatch, key string, in any, build func(*policy.State, *policy.Zone) (change.Body, error)) {
-	s.proposeSigningWithWarnings(c, ifMatch, key, in, func(state *policy.State, z *policy.Zone) (change.Body, []string, error) {
+func (s *server) proposeSigning(c *gin.Context, ifMatch, key string, in any, build func(*policy.State, *dnszone.Zone) (change.Body, error)) {
+	s.proposeSigningWithWarnings(c, ifMatch, key, in, func(state *policy.State, z *dnszone.Zone) (change.Body, []string, error) {
 		body, err := build(state, z)
 		return body, nil, err
 	})
@@ -40,7 +43,7 @@ func (s *server) proposeSigning(c *gin.Context, ifMatch, key string, in any, bui
 
 // proposeSigningWithWarnings is like proposeSigning, but build also returns warnings, which are shown if the change is
 // applied.
-func (s *server) proposeSigningWithWarnings(c *gin.Context, ifMatch, key string, in any, build func(*policy.State, *policy.Zone) (change.Body, []string, error)) {
+func (s *server) proposeSigningWithWarnings(c *gin.Context, ifMatch, key string, in any, build func(*policy.State, *dnszone.Zone) (change.Body, []string, error)) {
 	state := s.cfg.Node.State()
 	z := s.zoneFromPath(c, state)
 	if z == nil {
@@ -74,13 +77,13 @@ func (s *server) proposeSigningWithWarnings(c *gin.Context, ifMatch, key string,
 }
 
 // chooseSigningPolicy returns the policy given in the request, or else the zone's own, or else the default.
-func chooseSigningPolicy(state *policy.State, zone policy.Name, given *policy.SigningPolicy) (policy.SigningPolicy, error) {
+func chooseSigningPolicy(state *policy.State, zone dnszone.Name, given *policy.SigningPolicy) (policy.SigningPolicy, error) {
 	if given != nil {
 		if given.Name == "" {
-			return *given, policy.Errorf(policy.Invalid, `the signing policy needs "name": "%s"; to keep the current settings, send no policy`, zone)
+			return *given, apierr.Errorf(apierr.Invalid, `the signing policy needs "name": "%s"; to keep the current settings, send no policy`, zone)
 		}
 		if given.Name != zone {
-			return *given, policy.Errorf(policy.Invalid, "the path names zone %s, but the body names %s", zone, given.Name)
+			return *given, apierr.Errorf(apierr.Invalid, "the path names zone %s, but the body names %s", zone, given.Name)
 		}
 		return *given, nil
 	}
@@ -98,7 +101,7 @@ func (s *server) SignZone(c *gin.Context, _ string, params api.SignZoneParams) {
 	if c.Request.ContentLength != 0 {
 		in = new(policy.SigningPolicy)
 	}
-	s.proposeSigningWithWarnings(c, params.IfMatch, params.IdempotencyKey, in, func(state *policy.State, z *policy.Zone) (change.Body, []string, error) {
+	s.proposeSigningWithWarnings(c, params.IfMatch, params.IdempotencyKey, in, func(state *policy.State, z *dnszone.Zone) (change.Body, []string, error) {
 		given, _ := in.(*policy.SigningPolicy)
 		p, err := chooseSigningPolicy(state, z.Name, given)
 		if err != nil || state.SigningOf(z.Name.Key()) != nil {
@@ -111,16 +114,16 @@ func (s *server) SignZone(c *gin.Context, _ string, params api.SignZoneParams) {
 
 // generateKeys generates the keys of order, or none if refused is not nil. The change is proposed either way: that
 // audits the refusal, and gives a retry its first outcome.
-func (s *server) generateKeys(order rollover.Order, refused error) ([]policy.ZoneKey, error) {
+func (s *server) generateKeys(order rollover.KeySpec, refused error) ([]policy.ZoneKey, error) {
 	if refused != nil {
-		order = rollover.Order{}
+		order = rollover.KeySpec{}
 	}
-	return order.Make(s.cfg.Node)
+	return order.Generate(s.cfg.Node)
 }
 
 // UnsignZone starts the steps that turn DNSSEC off for a zone.
 func (s *server) UnsignZone(c *gin.Context, _ string, params api.UnsignZoneParams) {
-	s.proposeSigning(c, params.IfMatch, params.IdempotencyKey, nil, func(_ *policy.State, z *policy.Zone) (change.Body, error) {
+	s.proposeSigning(c, params.IfMatch, params.IdempotencyKey, nil, func(_ *policy.State, z *dnszone.Zone) (change.Body, error) {
 		return change.UnsignZone{Zone: z.Name, Moved: params.Moved}, nil
 	})
 }
@@ -128,19 +131,19 @@ func (s *server) UnsignZone(c *gin.Context, _ string, params api.UnsignZoneParam
 // RollZoneKeys starts a rollover of a zone's keys.
 func (s *server) RollZoneKeys(c *gin.Context, _ string, params api.RollZoneKeysParams) {
 	var in rollover.Request
-	s.proposeSigning(c, params.IfMatch, params.IdempotencyKey, &in, func(state *policy.State, z *policy.Zone) (change.Body, error) {
+	s.proposeSigning(c, params.IfMatch, params.IdempotencyKey, &in, func(state *policy.State, z *dnszone.Zone) (change.Body, error) {
 		return s.newRollover(state, z.Name, in)
 	})
 }
 
 // newRollover returns the change that starts a rollover, with newly generated keys.
-func (s *server) newRollover(state *policy.State, zone policy.Name, r rollover.Request) (b change.RollKeys, err error) {
+func (s *server) newRollover(state *policy.State, zone dnszone.Name, r rollover.Request) (b change.RollKeys, err error) {
 	b = change.RollKeys{Zone: zone, Request: r}
 	signing := state.SigningOf(zone.Key())
 	if signing == nil { // change.Apply rejects this, after checking the scopes
 		return b, nil
 	}
-	if r.Emergency && state.Feature >= policy.FeatureGuards {
+	if r.Emergency && state.Feature >= feature.Guards {
 		b.Damage = rollover.FindDamage(signing, s.cfg.Node.Open)
 	}
 	b.Keys, err = s.generateKeys(b.Order(state, signing))
@@ -150,11 +153,11 @@ func (s *server) newRollover(state *policy.State, zone policy.Name, r rollover.R
 // EditForeignKeys adds or removes another signer's public keys and DS records.
 func (s *server) EditForeignKeys(c *gin.Context, _ string, params api.EditForeignKeysParams) {
 	var in api.ForeignKeysEdit
-	s.proposeSigning(c, params.IfMatch, params.IdempotencyKey, &in, func(state *policy.State, z *policy.Zone) (change.Body, error) {
+	s.proposeSigning(c, params.IfMatch, params.IdempotencyKey, &in, func(state *policy.State, z *dnszone.Zone) (change.Body, error) {
 		add, addErr := zonefile.KeyRecords(z.Name, in.Add)
 		remove, err := zonefile.KeyRecords(z.Name, in.Remove)
 		if err = cmp.Or(addErr, err); err == nil && len(add)+len(remove) == 0 {
-			err = policy.Errorf(policy.Invalid, "found no DNSKEY, CDNSKEY, CDS or DS record to add or remove")
+			err = apierr.Errorf(apierr.Invalid, "found no DNSKEY, CDNSKEY, CDS or DS record to add or remove")
 		}
 		if err == nil {
 			err = checkPublicKeys(add)
@@ -169,11 +172,11 @@ func (s *server) EditForeignKeys(c *gin.Context, _ string, params api.EditForeig
 // checkPublicKeys rejects damaged keys, for which the parent would get an unusable DS record.
 func checkPublicKeys(records []policy.ForeignRecord) error {
 	for _, r := range records {
-		if r.Type == policy.TypeCDS {
+		if r.Type == dnszone.TypeCDS {
 			continue
 		}
 		if err := dnskey.CheckPublic(r.Data); err != nil {
-			return policy.Errorf(policy.Invalid, "%v", err)
+			return apierr.Errorf(apierr.Invalid, "%v", err)
 		}
 	}
 	return nil
@@ -181,12 +184,12 @@ func checkPublicKeys(records []policy.ForeignRecord) error {
 
 // checkKeysUnused rejects the removal of foreign keys without which a delegated server's answers would not validate.
 func (s *server) checkKeysUnused(ctx context.Context, signing *policy.Signing, remove []policy.ForeignRecord) error {
-	tags := rollover.Withdrawn(signing, remove)
+	tags := rollover.WithdrawnTags(signing, remove)
 	if len(tags) == 0 {
 		return nil
 	}
 	if servers := s.cfg.Node.ServersNeeding(ctx, signing, tags); len(servers) > 0 {
-		return policy.Errorf(policy.Unsafe, "zone %s is delegated to servers that still sign with these keys (%s); change the delegation, or finish their rollover, first",
+		return apierr.Errorf(apierr.Unsafe, "zone %s is delegated to servers that still sign with these keys (%s); change the delegation, or finish their rollover, first",
 			signing.Zone, strings.Join(servers, ", "))
 	}
 	return nil

@@ -7,9 +7,11 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -43,8 +45,8 @@ func (s *server) ExportZoneKeys(c *gin.Context, _ string) {
 }
 
 // encryptZoneKeys decrypts a zone's private keys with the cluster's key and encrypts them with passphrase.
-func (s *server) encryptZoneKeys(state *policy.State, zone policy.Name, passphrase string) (*backup.ZoneKeys, error) {
-	signing, err := change.Signed(state, zone)
+func (s *server) encryptZoneKeys(state *policy.State, zone dnszone.Name, passphrase string) (*backup.ZoneKeys, error) {
+	signing, err := change.SigningOf(state, zone)
 	if err != nil {
 		return nil, err
 	}
@@ -52,7 +54,7 @@ func (s *server) encryptZoneKeys(state *policy.State, zone policy.Name, passphra
 	for _, k := range signing.Keys {
 		private, err := s.cfg.Node.Open(k.SealName(), k.Sealed)
 		if err != nil {
-			return nil, policy.Errorf(policy.Conflict, "this node cannot decrypt key %d (%v); try another node", dnskey.Tag(k.DNSKEY), err)
+			return nil, apierr.Errorf(apierr.Conflict, "this node cannot decrypt key %d (%v); try another node", dnskey.Tag(k.DNSKEY), err)
 		}
 		pairs = append(pairs, dnskey.Pair{DNSKEY: k.DNSKEY, PKCS8: private})
 	}

@@ -13,11 +13,14 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/keyfile"
 	"github.com/meridian-gtm/meridian/policy/rollover"
+	"github.com/meridian-gtm/meridian/policy/textfile"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -33,7 +36,7 @@ type keyImport struct {
 func (in *keyImport) unlockCost() int64 {
 	var file backup.ZoneKeys
 	if len(in.Files) == 1 {
-		_ = json.Unmarshal(bytes.TrimSpace(policy.PlainText([]byte(in.Files[0].Content))), &file) // other files cost nothing
+		_ = json.Unmarshal(bytes.TrimSpace(textfile.Normalize([]byte(in.Files[0].Content))), &file) // other files cost nothing
 	}
 	return int64(file.Lock.Memory) << 10
 }
@@ -41,7 +44,7 @@ func (in *keyImport) unlockCost() int64 {
 // ImportZoneKeys signs a zone with existing keys from BIND, Knot DNS or a key backup.
 func (s *server) ImportZoneKeys(c *gin.Context, _ string, params api.ImportZoneKeysParams) {
 	var in keyImport
-	s.proposeSigningWithWarnings(c, params.IfMatch, params.IdempotencyKey, &in, func(state *policy.State, z *policy.Zone) (change.Body, []string, error) {
+	s.proposeSigningWithWarnings(c, params.IfMatch, params.IdempotencyKey, &in, func(state *policy.State, z *dnszone.Zone) (change.Body, []string, error) {
 		p, err := chooseSigningPolicy(state, z.Name, in.Policy)
 		if err != nil {
 			return nil, nil, err
@@ -98,7 +101,7 @@ func (k uploadedKey) String() string {
 // keyImporter selects the keys to import from the uploaded files, by comparing them with the zone's DNSKEY records.
 type keyImporter struct {
 	*keyImport
-	zone    *policy.Zone
+	zone    *dnszone.Zone
 	signing *policy.Signing // nil if the zone is unsigned
 	copied  keySet          // DNSKEY records in the zone's data
 	others  keySet          // copied, plus the foreign keys
@@ -111,12 +114,12 @@ type keyImporter struct {
 	warnings []string
 }
 
-func newKeyImporter(in *keyImport, z *policy.Zone, signing *policy.Signing) *keyImporter {
-	im := &keyImporter{keyImport: in, zone: z, signing: signing, copied: apexData(z, policy.TypeDNSKEY)}
+func newKeyImporter(in *keyImport, z *dnszone.Zone, signing *policy.Signing) *keyImporter {
+	im := &keyImporter{keyImport: in, zone: z, signing: signing, copied: apexData(z, dnszone.TypeDNSKEY)}
 	im.others = slices.Clone(im.copied)
 	if signing != nil {
 		for _, r := range signing.Foreign {
-			if r.Type == policy.TypeDNSKEY {
+			if r.Type == dnszone.TypeDNSKEY {
 				im.others = append(im.others, r.Data)
 			}
 		}
@@ -144,20 +147,20 @@ func (im *keyImporter) selectKeys(p policy.SigningPolicy) error {
 	for _, file := range im.Files {
 		pairs, err := im.readFile(file)
 		if err != nil {
-			return policy.Errorf(policy.Invalid, "%s: %v", file.Name, err)
+			return apierr.Errorf(apierr.Invalid, "%s: %v", file.Name, err)
 		}
 		for _, pair := range pairs {
 			im.keys = append(im.keys, uploadedKey{pair, file})
 		}
 	}
 	if len(im.keys) == 0 && len(im.Files) > 0 {
-		return policy.Errorf(policy.Invalid, "none of these keys is in use, according to their dates and the zone's DNSKEY set; import the active keys")
+		return apierr.Errorf(apierr.Invalid, "none of these keys is in use, according to their dates and the zone's DNSKEY set; import the active keys")
 	}
 	var keys []policy.ZoneKey
 	given := im.records()
 	for _, k := range im.keys {
 		if k.file.Role != "" && given.has(withOtherRole(k.DNSKEY)) && !im.others.has(k.DNSKEY) {
-			return policy.Errorf(policy.Invalid, "%s is given as both the KSK and the ZSK; give each its own file, or use --ksk alone for a combined key", k.file.Name)
+			return apierr.Errorf(apierr.Invalid, "%s is given as both the KSK and the ZSK; give each its own file, or use --ksk alone for a combined key", k.file.Name)
 		}
 		keys = append(keys, policy.ZoneKey{DNSKEY: k.DNSKEY})
 	}
@@ -179,7 +182,7 @@ func (im *keyImporter) checkRepair() error {
 		switch {
 		case im.own.has(k.DNSKEY):
 		case im.own.has(withOtherRole(k.DNSKEY)):
-			return policy.Errorf(policy.Conflict, "%[1]s: zone %[2]s already uses this key in the other role, as key %[3]d. To correct that, import again once "+
+			return apierr.Errorf(apierr.Conflict, "%[1]s: zone %[2]s already uses this key in the other role, as key %[3]d. To correct that, import again once "+
 				"meridian zone status %[2]s shows the right KSK's DS record at the parent. Only if the parent has no DS record, run meridian zone unsign %[2]s, and import again once the zone is unsigned",
 				k.file.Name, im.zone.Name, dnskey.Tag(withOtherRole(k.DNSKEY)))
 		default:
@@ -207,7 +210,7 @@ func (im *keyImporter) dropUnpublishedKeys() error {
 			im.warn(unpublished+", so it was skipped", k, im.zone.Name)
 			continue
 		default:
-			return policy.Errorf(policy.Invalid, unpublished+", so resolvers could reject its signatures; import the keys that sign the zone now, "+
+			return apierr.Errorf(apierr.Invalid, unpublished+", so resolvers could reject its signatures; import the keys that sign the zone now, "+
 				"or if those records are out of date, copy the zone again or delete them", k, im.zone.Name)
 		}
 		kept = append(kept, k)
@@ -238,7 +241,7 @@ func (im *keyImporter) warnOfMissingZSK() {
 
 // readFile returns the key pairs in one uploaded file.
 func (im *keyImporter) readFile(file api.KeyFile) ([]dnskey.Pair, error) {
-	text := bytes.TrimSpace(policy.PlainText([]byte(file.Content)))
+	text := bytes.TrimSpace(textfile.Normalize([]byte(file.Content)))
 	extension := path.Ext(file.Name)
 	switch {
 	case file.Role != "" && file.Role != string(policy.KeyKSK) && file.Role != string(policy.KeyZSK):
@@ -307,7 +310,7 @@ func (im *keyImporter) readPEM(text []byte, file api.KeyFile) (dnskey.Pair, erro
 }
 
 // apexData returns the RDATA of one type at the apex of a zone's stored data.
-func apexData(z *policy.Zone, typ uint16) [][]byte {
+func apexData(z *dnszone.Zone, typ uint16) [][]byte {
 	if apex := z.Owner(z.Name); apex != nil {
 		if set := apex.Find(typ); set != nil {
 			return set.Data
@@ -317,8 +320,8 @@ func apexData(z *policy.Zone, typ uint16) [][]byte {
 }
 
 // denialWarnings warns if a zone was imported with NSEC3, but the policy's default would sign it with NSEC.
-func denialWarnings(z *policy.Zone, p policy.SigningPolicy) []string {
-	if p.Denial != "" || apexData(z, policy.TypeNSEC3PARAM) == nil {
+func denialWarnings(z *dnszone.Zone, p policy.SigningPolicy) []string {
+	if p.Denial != "" || apexData(z, dnszone.TypeNSEC3PARAM) == nil {
 		return nil
 	}
 	return []string{fmt.Sprintf("zone %[1]s came with NSEC3, but Meridian signs it with NSEC, which lets anyone list its names; "+

@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/keyfile"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
@@ -20,7 +21,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
-var exampleCom = policy.MustName("example.com")
+var exampleCom = dnszone.MustName("example.com")
 
 // signerKey is a key of the DNS provider that a zone is moving from.
 type signerKey dnskey.Pair
@@ -36,7 +37,7 @@ func newSignerKey(t *testing.T, flags uint16) signerKey {
 func (k signerKey) tag() string { return fmt.Sprint(dnskey.Tag(k.DNSKEY)) }
 
 func (k signerKey) data() string {
-	text, _ := zonefile.FormatRData(policy.TypeDNSKEY, k.DNSKEY)
+	text, _ := zonefile.FormatRData(dnszone.TypeDNSKEY, k.DNSKEY)
 	return text
 }
 
@@ -101,7 +102,7 @@ func (r *rig) checkSigningKeys(keys ...signerKey) {
 func (r *rig) recordParentDS(k signerKey) {
 	view := policy.ParentView{Servers: []policy.ParentAnswer{{Server: "192.0.2.1:53", TTL: 60, DS: [][]byte{dnskey.DS(exampleCom, k.DNSKEY)}}}}
 	found := rollover.Findings{Changed: r.node.State().SigningOf(exampleCom.Key()).Changed, Parent: &view}
-	if _, err := r.node.Do(change.Change{Body: change.StepSignings{Zones: []change.ZoneFindings{{Zone: exampleCom, Findings: found}}}}); err != nil {
+	if _, err := r.node.Apply(change.Change{Body: change.StepSignings{Zones: []change.ZoneFindings{{Zone: exampleCom, Findings: found}}}}); err != nil {
 		r.t.Fatal(err)
 	}
 }
@@ -195,8 +196,8 @@ func TestASecondSignerImportsKeysThatThePrimaryLacks(t *testing.T) {
 	r, own := newLoadedRig(t), newSignerKey(t, 257)
 	r.copyZone(newSignerKey(t, 257), newSignerKey(t, 256))
 	state := r.node.State().Clone()
-	state.Fetched.Set(exampleCom.Key(), policy.Fetched{Zone: exampleCom})
-	r.node.Return(state)
+	state.Fetched.Set(exampleCom.Key(), policy.SecondaryZoneState{Zone: exampleCom})
+	r.node.SetState(state)
 	r.importKeys(own.bind()).wantStatus(200).omits("no file was given")
 	if signing := r.node.State().SigningOf(exampleCom.Key()); signing == nil || !signing.Standby {
 		t.Errorf("the keys do not wait for the primary: %+v", signing)

@@ -9,6 +9,8 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/edition"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
@@ -22,7 +24,7 @@ func (s *server) GetSignedZone(c *gin.Context, _ string) {
 	}
 	signing := state.Signings.Ref(z.Name.Key())
 	if signing == nil && !state.Presigned(z) {
-		s.writeError(c, policy.Errorf(policy.Conflict, "zone %[1]s is not signed; sign it with meridian zone sign %[1]s", z.Name))
+		s.writeError(c, apierr.Errorf(apierr.Conflict, "zone %[1]s is not signed; sign it with meridian zone sign %[1]s", z.Name))
 		return
 	}
 	if !s.acquirePlanSlot(c) { // signing a large zone keeps a core busy, as a plan does
@@ -30,18 +32,18 @@ func (s *server) GetSignedZone(c *gin.Context, _ string) {
 	}
 	defer func() { <-s.planSlots }()
 	c.Header("X-Index", strconv.FormatUint(state.Index, 10))
-	s.streamZone(c, mediaZone, z, func(w io.Writer, z *policy.Zone) error {
+	s.streamZone(c, mediaZone, z, func(w io.Writer, z *dnszone.Zone) error {
 		if signing != nil {
-			return s.writeSigned(w, edition.Flatten(state, z), signing)
+			return s.writeSigned(w, edition.TransferZone(state, z), signing)
 		}
 		return writePresigned(w, z)
 	})
 }
 
 // writeSigned signs the zone flat and writes it to w as a zone file.
-func (s *server) writeSigned(w io.Writer, flat *policy.Zone, signing *policy.Signing) error {
+func (s *server) writeSigned(w io.Writer, flat *dnszone.Zone, signing *policy.Signing) error {
 	var failed error
-	err := s.cfg.Node.SignedZone(flat, signing, s.cfg.SigningTime(), func(name policy.Name, set policy.RRset) bool {
+	err := s.cfg.Node.SignedZone(flat, signing, s.cfg.SigningTime(), func(name dnszone.Name, set dnszone.RRset) bool {
 		failed = zonefile.WriteRRset(w, name, set)
 		return failed == nil
 	})
@@ -49,12 +51,12 @@ func (s *server) writeSigned(w io.Writer, flat *policy.Zone, signing *policy.Sig
 }
 
 // writePresigned writes a zone with its primary's signatures, each at the TTL of the set that it covers.
-func writePresigned(w io.Writer, z *policy.Zone) error {
+func writePresigned(w io.Writer, z *dnszone.Zone) error {
 	err := zonefile.WriteRRset(w, z.Name, *z.SOA())
 	for name, set := range z.Sets {
-		for i := 0; i < len(set.Data) && err == nil && set.Type != policy.TypeSOA; i++ {
-			record := policy.RRset{Type: set.Type, TTL: set.TTL, Data: set.Data[i : i+1]}
-			if set.Type == policy.TypeRRSIG && len(set.Data[i]) >= 2 {
+		for i := 0; i < len(set.Data) && err == nil && set.Type != dnszone.TypeSOA; i++ {
+			record := dnszone.RRset{Type: set.Type, TTL: set.TTL, Data: set.Data[i : i+1]}
+			if set.Type == dnszone.TypeRRSIG && len(set.Data[i]) >= 2 {
 				record.TTL = cmp.Or(z.Owner(name).Find(binary.BigEndian.Uint16(set.Data[i])), &set).TTL
 			}
 			err = zonefile.WriteRRset(w, name, record)

@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
@@ -22,7 +23,7 @@ type signingStatus struct {
 }
 
 // signingState returns the name of a zone's DNSSEC state.
-func signingState(state *policy.State, z *policy.Zone) string {
+func signingState(state *policy.State, z *dnszone.Zone) string {
 	return rollover.StateOf(state.SigningOf(z.Name.Key()))
 }
 
@@ -43,7 +44,7 @@ func (s *server) GetDnssec(c *gin.Context, _ string) {
 		Ds: []string{}, Keys: []api.ZoneKey{}, Foreign: []api.ForeignKey{}, Warnings: append([]string{}, rollover.Warnings(state, z)...),
 	}}
 	for _, ds := range status.DS {
-		out.Ds = append(out.Ds, formatApexRecord(signing, policy.TypeDS, ds))
+		out.Ds = append(out.Ds, formatApexRecord(signing, dnszone.TypeDS, ds))
 	}
 	if signing != nil {
 		out.addSigning(signing)
@@ -57,7 +58,7 @@ func (s *server) GetDnssec(c *gin.Context, _ string) {
 		out.Warnings = append(out.Warnings, fmt.Sprintf("zone %[1]s is served with its primary's signatures, and unsigned means only that Meridian does not sign it; "+
 			"validate it with meridian zone check --dnssec %[1]s", z.Name))
 	}
-	if warning := change.SlowDenial(state, z.Name); warning != "" {
+	if warning := change.NegativeTTLWarning(state, z.Name); warning != "" {
 		out.Warnings = append(out.Warnings, warning)
 	}
 	setVersionHeaders(c, state, declared.Rev)
@@ -75,7 +76,7 @@ func (out *signingStatus) addSigning(s *policy.Signing) {
 	for _, k := range s.Keys {
 		out.Keys = append(out.Keys, api.ZoneKey{
 			Tag: int(dnskey.Tag(k.DNSKEY)), Role: string(k.Role), Algorithm: rollover.AlgorithmOf(k.DNSKEY).String(),
-			Record: formatApexRecord(s, policy.TypeDNSKEY, k.DNSKEY), CreatedAt: clockTime(k.Created), RollsAt: clockTime(rollover.RollsAt(s, k)),
+			Record: formatApexRecord(s, dnszone.TypeDNSKEY, k.DNSKEY), CreatedAt: clockTime(k.Created), RollsAt: clockTime(rollover.RollsAt(s, k)),
 			Published: k.Published, SignsKeys: k.SignsKeys, SignsZone: k.SignsZone, Retiring: k.Retiring, DsAtParent: rollover.AtParent(s, k),
 		})
 	}
@@ -98,7 +99,7 @@ func renderParentView(view policy.ParentView) api.DnssecParent {
 	for _, a := range view.Servers {
 		server := api.DnssecParentServer{Server: a.Server, Ttl: a.TTL, Error: a.Error, Ds: []string{}}
 		for _, ds := range a.DS {
-			server.Ds = append(server.Ds, formatKeyData(policy.TypeDS, ds))
+			server.Ds = append(server.Ds, formatKeyData(dnszone.TypeDS, ds))
 		}
 		out.Servers = append(out.Servers, server)
 	}
@@ -123,7 +124,7 @@ func formatKeyData(typ uint16, data []byte) string {
 func signingEdits(from, to *policy.State) (list []api.Edit) {
 	for _, key := range to.SigningsTouched(from) {
 		if before, after := signingSummary(from.SigningOf(key)), signingSummary(to.SigningOf(key)); before != after {
-			list = append(list, api.Edit{Op: document.Change, Object: "zone/" + policy.NameOfKey(key).String(), Field: "dnssec", Old: before, New: after})
+			list = append(list, api.Edit{Op: document.Change, Object: "zone/" + dnszone.NameOfKey(key).String(), Field: "dnssec", Old: before, New: after})
 		}
 	}
 	return list

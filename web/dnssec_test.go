@@ -7,8 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -34,13 +35,13 @@ func signZoneAndAdvance(r *rig) {
 
 // advanceSigning simulates the leader for two days, which completes the zone's current signing step.
 func (r *rig) advanceSigning() {
-	zone := policy.MustName("example.com")
+	zone := dnszone.MustName("example.com")
 	for range 2 {
 		s := r.node.State().Clone()
 		s.Clock += int64(24 * time.Hour)
-		r.node.Return(s)
+		r.node.SetState(s)
 		found := rollover.Findings{Changed: s.SigningOf(zone.Key()).Changed, Served: true}
-		if _, err := r.node.Do(change.Change{Body: change.StepSignings{Zones: []change.ZoneFindings{{Zone: zone, Findings: found}}}}); err != nil {
+		if _, err := r.node.Apply(change.Change{Body: change.StepSignings{Zones: []change.ZoneFindings{{Zone: zone, Findings: found}}}}); err != nil {
 			r.t.Fatal(err)
 		}
 	}
@@ -131,21 +132,21 @@ func TestSigningEmergencyInterruptsFromItsFeatureLevel(t *testing.T) {
 	r := newLoadedRig(t)
 	signZoneAndAdvance(r)
 	r.send("POST", dnssecPath+"/rollovers", `{"role":"zsk"}`).wantStatus(200)
-	r.node.SetFeature(policy.FeatureZones)
+	r.node.SetFeature(feature.Zones)
 	r.send("POST", dnssecPath+"/rollovers", `{"emergency":true}`).wantProblem(409, "unsafe")
-	r.node.SetFeature(policy.FeatureGuards)
+	r.node.SetFeature(feature.Guards)
 	r.send("POST", dnssecPath+"/rollovers", `{"emergency":true}`).wantStatus(200)
 }
 
 func TestSigningReplacesAKSKThatCannotBeDecrypted(t *testing.T) {
 	r := newLoadedRig(t)
 	signZoneAndAdvance(r)
-	state, key := r.node.State().Clone(), policy.MustName("example.com").Key()
+	state, key := r.node.State().Clone(), dnszone.MustName("example.com").Key()
 	signing, _ := state.Signings.Get(key)
 	signing.Keys = slices.Clone(signing.Keys)
 	signing.Keys[0].Sealed = []byte("damaged")
 	state.Signings.Set(key, signing)
-	r.node.Return(state)
+	r.node.SetState(state)
 	r.checkGetContains(dnssecPath, "a KSK cannot be decrypted")
 	r.send("POST", dnssecPath+"/rollovers", `{"emergency":true}`).wantStatus(200)
 	if s := r.dnssec(); s.Keys[0].SignsKeys || !s.Keys[2].SignsKeys || !s.Keys[2].Published || len(s.Ds) != 2 || len(s.Warnings) > 0 {

@@ -8,29 +8,31 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
 // keyTypes lists the record types at the apex that signing replaces.
-var keyTypes = []uint16{policy.TypeDNSKEY, policy.TypeCDS, policy.TypeCDNSKEY}
+var keyTypes = []uint16{dnszone.TypeDNSKEY, dnszone.TypeCDS, dnszone.TypeCDNSKEY}
 
 // keysNotServedWarning returns the warning for key records in the data of a zone that Meridian signs.
-func keysNotServedWarning(zone policy.Name) string {
+func keysNotServedWarning(zone dnszone.Name) string {
 	return fmt.Sprintf("Meridian signs zone %[1]s, so the DNSKEY, CDS and CDNSKEY records in its data are not served; "+
 		"to publish another signer's keys, run meridian zone key add-foreign %[1]s FILE", zone)
 }
 
 // withoutSignatureWarning removes the warning about imported signatures, which does not apply to a zone that Meridian
 // signs. A file position may precede its text.
-func withoutSignatureWarning(list []string, zone policy.Name) []string {
+func withoutSignatureWarning(list []string, zone dnszone.Name) []string {
 	return slices.DeleteFunc(list, func(w string) bool { return strings.HasSuffix(w, zonefile.SignatureWarning(zone)) })
 }
 
 // zonePutWarnings returns the warnings for replacing a zone's data with z, which is nil if it could not be parsed. It
 // corrects found, the parser's warnings, because the parser does not know whether Meridian signs the zone.
-func zonePutWarnings(before *policy.State, z *policy.Zone, found []policy.Problem) (list []string) {
+func zonePutWarnings(before *policy.State, z *dnszone.Zone, found []apierr.Problem) (list []string) {
 	for _, w := range found {
 		list = append(list, w.String())
 	}
@@ -87,16 +89,16 @@ func ttlWarnings(signing *policy.Signing, which string, seconds uint32) []string
 type largestTTLCache struct {
 	mu      sync.Mutex
 	sums    [2]uint64
-	steered map[policy.Name]uint32
-	zones   map[policy.Name]uint32
+	steered map[dnszone.Name]uint32
+	zones   map[dnszone.Name]uint32
 }
 
 // get returns the largest TTL of z's records and services.
-func (l *largestTTLCache) get(state *policy.State, z *policy.Zone) uint32 {
+func (l *largestTTLCache) get(state *policy.State, z *dnszone.Zone) uint32 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if sums := [2]uint64{state.Services.Sum(), state.Zones.Sum()}; sums != l.sums || l.zones == nil {
-		l.sums, l.steered, l.zones = sums, rollover.SteeredTTLs(state), map[policy.Name]uint32{}
+		l.sums, l.steered, l.zones = sums, rollover.SteeredTTLs(state), map[dnszone.Name]uint32{}
 	}
 	if _, known := l.zones[z.Name]; !known {
 		l.zones[z.Name] = rollover.LargestTTL(z, l.steered)

@@ -39,8 +39,8 @@ func TestStatusWarnsOfPresignedZone(t *testing.T) {
 	r.call("PUT", "/zones/example.com", zoneWithKeys()+"\nexample.com. 60 RRSIG SOA 13 2 60 20300101000000 20200101000000 1 example.com. AAAA\n", "Content-Type", "text/dns").wantStatus(200)
 	r.call("GET", dnssecPath, "").omits("primary's signatures")
 	state := r.node.State().Clone()
-	state.Fetched.Set(exampleCom.Key(), policy.Fetched{Zone: exampleCom})
-	r.node.Return(state)
+	state.Fetched.Set(exampleCom.Key(), policy.SecondaryZoneState{Zone: exampleCom})
+	r.node.SetState(state)
 	r.checkGetContains(dnssecPath, "primary's signatures")
 }
 

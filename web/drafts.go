@@ -7,10 +7,13 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -27,7 +30,7 @@ type draftRequest struct {
 
 // draftRoll is a draft's request for a DNSSEC key rollover: an api.DraftRoll decoded into policy types.
 type draftRoll struct {
-	Zone    policy.Name      `json:"zone"`
+	Zone    dnszone.Name     `json:"zone"`
 	Request rollover.Request `json:"request"`
 }
 
@@ -60,7 +63,7 @@ func (s *server) putDraft(c *gin.Context, id string, status int, ifMatch, key st
 		return
 	}
 	if len(body) > policy.MaxDraftSize { // $GENERATE can make a small request large
-		s.writeError(c, policy.Errorf(policy.Invalid, "the draft is too large (%d bytes); the limit is %s: make the change in parts, or without a draft", len(body), formatSize(policy.MaxDraftSize)))
+		s.writeError(c, apierr.Errorf(apierr.Invalid, "the draft is too large (%d bytes); the limit is %s: make the change in parts, or without a draft", len(body), formatSize(policy.MaxDraftSize)))
 		return
 	}
 	ch.Body = change.PutDraft{ID: id, Title: in.Title, Body: body}
@@ -84,11 +87,11 @@ func (s *server) putDraft(c *gin.Context, id string, status int, ifMatch, key st
 func (s *server) encodeSigningDraft(in draftRequest) ([]byte, error) {
 	switch {
 	case in.Changes != nil || in.Rollback != nil || in.Undo != nil || in.Force || in.RollKeys != nil && in.Unsign != nil:
-		return nil, policy.Errorf(policy.Invalid, "a draft with rollKeys or unsign takes nothing else but a title")
+		return nil, apierr.Errorf(apierr.Invalid, "a draft with rollKeys or unsign takes nothing else but a title")
 	case in.Unsign != nil && in.Unsign.Zone != "":
 		return change.EncodeBody(in.Unsign)
 	case in.RollKeys == nil || in.RollKeys.Zone == "":
-		return nil, policy.Errorf(policy.Invalid, "rollKeys and unsign need a zone")
+		return nil, apierr.Errorf(apierr.Invalid, "rollKeys and unsign need a zone")
 	}
 	roll, err := s.newRollover(s.cfg.Node.State(), in.RollKeys.Zone, in.RollKeys.Request)
 	if err != nil {
@@ -107,12 +110,12 @@ func (in *draftRequest) encodeBody(c *gin.Context, data []byte, state *policy.St
 		return change.EncodeBody(batch)
 	}
 	if in.Undo != nil || (in.Rollback == nil) == (in.Changes == nil) {
-		return nil, policy.Errorf(policy.Invalid, "a draft needs exactly one of changes, rollback or undo")
+		return nil, apierr.Errorf(apierr.Invalid, "a draft needs exactly one of changes, rollback or undo")
 	}
 	if in.Rollback != nil {
 		return change.EncodeBody(change.Rollback{Revision: *in.Rollback, Force: in.Force})
 	}
-	var p policy.Problems
+	var p apierr.Problems
 	if in.Force {
 		p.Add("/force", "force applies only to rollback and undo; for changes, set force on each change")
 	}
@@ -147,7 +150,7 @@ func (s *server) GetDraft(c *gin.Context, id api.DraftPath) {
 	state := s.cfg.Node.State()
 	v, ok := state.Drafts.Get(id)
 	if !ok {
-		s.writeError(c, policy.Errorf(policy.NotFound, "there is no draft %q", id))
+		s.writeError(c, apierr.Errorf(apierr.NotFound, "there is no draft %q", id))
 		return
 	}
 	resp := draftResponse{DraftShown: api.DraftShown{Draft: s.renderDraft(v), Changes: []api.Edit{}, Warnings: []string{}}, Effects: []snapshot.Effect{}}
@@ -198,7 +201,7 @@ const maxDraftHealth = 100
 
 // compareHealth returns the endpoint health of each service that a draft changes, with and without the draft.
 func compareHealth(now, draft *snapshot.Snapshot) (list []api.DraftHealth) {
-	for _, id := range draft.Differing(now) {
+	for _, id := range draft.ChangedServices(now) {
 		if len(list) == maxDraftHealth {
 			break
 		}
@@ -249,7 +252,7 @@ func (s *server) ReviewDraft(c *gin.Context, id api.DraftPath, params api.Review
 	}
 	data, err := readJSON(c, maxSmallBody, &in)
 	if err == nil && in.Verdict != "approve" && in.Verdict != "reject" {
-		err = policy.Errorf(policy.Invalid, "verdict must be approve or reject, not %q", in.Verdict)
+		err = apierr.Errorf(apierr.Invalid, "verdict must be approve or reject, not %q", in.Verdict)
 	}
 	if err != nil {
 		s.writeError(c, err)
@@ -261,10 +264,10 @@ func (s *server) ReviewDraft(c *gin.Context, id api.DraftPath, params api.Review
 // StartCanary starts serving a draft on some nodes.
 func (s *server) StartCanary(c *gin.Context, id api.DraftPath, params api.StartCanaryParams) {
 	var in struct {
-		Nodes     []string        `json:"nodes"`
-		For       policy.Duration `json:"for"`
-		Hold      bool            `json:"hold"`
-		AbortWhen []string        `json:"abortWhen"`
+		Nodes     []string       `json:"nodes"`
+		For       units.Duration `json:"for"`
+		Hold      bool           `json:"hold"`
+		AbortWhen []string       `json:"abortWhen"`
 	}
 	data, err := readJSON(c, maxSmallBody, &in)
 	if err != nil {

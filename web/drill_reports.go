@@ -10,6 +10,7 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -39,7 +40,7 @@ func (s *server) GetReport(c *gin.Context, id string) {
 	state := s.cfg.Node.State()
 	v, ok := state.Reports.Get(id)
 	if !ok {
-		s.writeError(c, policy.Errorf(policy.NotFound, "there is no report %q; a report appears shortly after its run ends", id))
+		s.writeError(c, apierr.Errorf(apierr.NotFound, "there is no report %q; a report appears shortly after its run ends", id))
 		return
 	}
 	media, ok := s.negotiate(c, mediaJSON, mediaMarkdown, mediaHTML)
@@ -125,7 +126,7 @@ func (s *server) renderNotes(notes []policy.DrillNote) []api.DrillNote {
 // isPractice reports whether a report is from a practice run. Reports outlive runs, so the steps count too.
 func isPractice(state *policy.State, v *policy.EvacuationReport) bool {
 	run, _ := state.Drills.Get(v.Drill)
-	return run.Practice || slices.ContainsFunc(v.Steps, func(st policy.DrillStepRun) bool { return st.State == policy.StepWould })
+	return run.Practice || slices.ContainsFunc(v.Steps, func(st policy.DrillStepRun) bool { return st.State == policy.StepPracticed })
 }
 
 // reportForDisplay returns a copy of a report that has names in place of token IDs, and marks a practice run.

@@ -10,7 +10,9 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -65,7 +67,7 @@ func (s *server) proposeDrillChange(c *gin.Context, key string, body change.Body
 // validateDrillReason returns an error if the optional reason is too long.
 func validateDrillReason(reason string) error {
 	if len(reason) > maxReason {
-		return policy.Errorf(policy.Invalid, "the reason is too long (%d bytes); the limit is %d", len(reason), maxReason)
+		return apierr.Errorf(apierr.Invalid, "the reason is too long (%d bytes); the limit is %d", len(reason), maxReason)
 	}
 	return nil
 }
@@ -101,7 +103,7 @@ func (s *server) GetDrill(c *gin.Context, id api.DrillPath) {
 	state := s.cfg.Node.State()
 	r, ok := state.Drills.Get(id)
 	if !ok {
-		s.writeError(c, policy.Errorf(policy.NotFound, "there is no drill %q", id))
+		s.writeError(c, apierr.Errorf(apierr.NotFound, "there is no drill %q", id))
 		return
 	}
 	setVersionHeaders(c, state, r.Seq)
@@ -113,7 +115,7 @@ func (s *server) PreflightDrill(c *gin.Context, name string) {
 	state := s.cfg.Node.State()
 	o, ok := state.DrillPlans.Get(name)
 	if !ok {
-		s.writeError(c, policy.Errorf(policy.NotFound, "there is no drill plan %q", name))
+		s.writeError(c, apierr.Errorf(apierr.NotFound, "there is no drill plan %q", name))
 		return
 	}
 	out := api.Preflight{Plan: name, Steps: s.renderSteps(o.Spec.Compile())}
@@ -125,7 +127,7 @@ func (s *server) PreflightDrill(c *gin.Context, name string) {
 func (s *server) renderDrill(r *policy.Drill) drillResponse {
 	v := drillResponse{Plan: r.Plan, Drill: api.Drill{
 		Id: r.ID, Actor: r.Actor, ActorName: s.actorName(r.Actor), Reason: r.Reason, Due: clockTime(r.Due), Practice: r.Practice,
-		Phase: api.DrillPhase(r.Phase), Over: r.Over(), Code: r.Code, Problem: s.display(r.Problem), CreatedAt: clockTime(r.CreatedAt), StartedAt: clockTime(r.StartedAt),
+		Phase: api.DrillPhase(r.Phase), Over: r.Ended(), Code: r.Code, Problem: s.display(r.Problem), CreatedAt: clockTime(r.CreatedAt), StartedAt: clockTime(r.StartedAt),
 		EndedAt: clockTime(r.EndedAt), ExpiresAt: clockTime(r.ExpiresAt), Steps: s.renderSteps(r.Steps), Checks: s.renderChecks(r.Checks), Timeline: s.renderNotes(r.Timeline),
 	}}
 	return v
@@ -153,7 +155,7 @@ func (s *server) renderSteps(steps []policy.DrillStepRun) []api.DrillStepRun {
 }
 
 // withDuration appends " over d" to text, unless d is zero.
-func withDuration(text string, d policy.Duration) string {
+func withDuration(text string, d units.Duration) string {
 	if d == 0 {
 		return text
 	}
@@ -168,7 +170,7 @@ func stepText(st *policy.DrillStepRun) string {
 	case policy.StepLowerTTL:
 		return strings.Join(st.LowerTTL, ", ")
 	case policy.StepDrain:
-		return withDuration(strings.Join(st.Drain, ", "), st.Takes())
+		return withDuration(strings.Join(st.Drain, ", "), st.MinDuration())
 	case policy.StepForceDown:
 		return strings.Join(st.ForceDown, ", ")
 	case policy.StepVantage:

@@ -5,14 +5,15 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 func TestResume(t *testing.T) {
 	r := newLoadedRig(t)
 	conf := r.node.State().Config()
-	conf.Monitors[0].Resume = policy.Manual
-	if out, err := r.node.Do(change.Change{Body: change.PutConfig{Config: *conf, Merge: true}}); err != nil || out.Refused != nil {
+	conf.Monitors[0].Resume = monitor.ResumeManual
+	if out, err := r.node.Apply(change.Change{Body: change.PutConfig{Config: *conf, Merge: true}}); err != nil || out.Refused != nil {
 		t.Fatal(err, out.Refused)
 	}
 	post := func(path, body string, headers ...string) response {
@@ -21,9 +22,9 @@ func TestResume(t *testing.T) {
 	const why = `{"reason":"data is checked"}`
 	post("/health/web-eu/a/resume", why).wantProblem(409, "conflict") // not down
 	for _, path := range []string{"/health/web-eu/a/resume", "/health/web-eu%2Fa/resume", "/health/endpoint/web-eu/a/resume"} {
-		r.node.Verdict("web-eu/a@web", policy.Up)
-		r.node.Verdict("web-eu/a@web", policy.Down)
-		r.node.Hold("web-eu/a@web", policy.WaitsForOperator, "endpoint/web-eu/b")
+		r.node.SetVerdict("web-eu/a@web", policy.Up)
+		r.node.SetVerdict("web-eu/a@web", policy.Down)
+		r.node.HoldVerdict("web-eu/a@web", policy.WaitsForOperator, "endpoint/web-eu/b")
 		h := decode[api.EndpointHealth](r.call("GET", "/health/web-eu/a", "").wantStatus(200))
 		if v := h.Checks[0].Verdict; v.Waits != "operator" || v.Resumed || len(v.Rivals) != 1 || v.Rivals[0] != "endpoint/web-eu/b" {
 			t.Errorf("before %s: %+v", path, v)

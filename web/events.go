@@ -12,6 +12,7 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -25,7 +26,7 @@ const (
 func (s *server) StreamEvents(c *gin.Context, params api.StreamEventsParams) {
 	if s.streams.Add(1) > maxStreams {
 		s.streams.Add(-1)
-		s.writeError(c, policy.Errorf(policy.Unavailable, "this node has reached its limit of %d event streams; use another node", maxStreams))
+		s.writeError(c, apierr.Errorf(apierr.Unavailable, "this node has reached its limit of %d event streams; use another node", maxStreams))
 		return
 	}
 	defer s.streams.Add(-1)

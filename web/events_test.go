@@ -50,8 +50,8 @@ func TestEventStreamResumes(t *testing.T) {
 	if len(ids) != 3 || ids[2] != "ns1:3" {
 		t.Fatalf("the first events are %q", ids)
 	}
-	r.node.Tell(policy.Event{Type: "verdict", Text: "endpoint/web/a is down"})
-	r.node.Tell(policy.Event{Type: "leader", Text: "line one\nline two"})
+	r.node.AddEvent(policy.Event{Type: "verdict", Text: "endpoint/web/a is down"})
+	r.node.AddEvent(policy.Event{Type: "leader", Text: "line one\nline two"})
 	ids, types := r.readEvents(ctx, ids[2], 2)
 	if fmt.Sprint(ids, types) != "[ns1:4 ns1:5] [verdict leader]" {
 		t.Errorf("after a resume came %q %q", ids, types)
@@ -62,7 +62,7 @@ func TestEventStreamResumes(t *testing.T) {
 	if ids, _ := r.readEvents(ctx, "nonsense", 5); ids[0] != "ns1:1" {
 		t.Errorf("with a nonsense id came %q", ids)
 	}
-	r.node.Forget(3)
+	r.node.DropEvents(3)
 	if ids, types := r.readEvents(ctx, "ns1:1", 3); fmt.Sprint(ids, types) != "[ns1:3 ns1:4 ns1:5] [gap verdict leader]" {
 		t.Errorf("where the next events are forgotten came %q %q", ids, types)
 	}
@@ -93,7 +93,7 @@ func TestManyEventStreams(t *testing.T) {
 		}
 		readers[i] = bufio.NewScanner(res.Body)
 	}
-	r.node.Tell(policy.Event{Type: "leader", Text: "news"})
+	r.node.AddEvent(policy.Event{Type: "leader", Text: "news"})
 	for i, lines := range readers {
 		received := false
 		for !received && lines.Scan() {

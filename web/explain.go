@@ -10,7 +10,9 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -71,15 +73,15 @@ func (s *server) ExplainDraft(c *gin.Context, params api.ExplainDraftParams) {
 
 // writeExplanation explains a query against snap and responds with JSON or plain text.
 func (s *server) writeExplanation(c *gin.Context, media string, snap *snapshot.Snapshot, name, typ, clientText string, assume []string) {
-	q := snapshot.ExplainQuery{Type: policy.TypeA, Assume: assume}
+	q := snapshot.ExplainQuery{Type: dnszone.TypeA, Assume: assume}
 	var err error
-	if q.Name, err = policy.ParseName(name); err != nil {
-		s.writeError(c, policy.Errorf(badRequest, "invalid name parameter: %v", err))
+	if q.Name, err = dnszone.ParseName(name); err != nil {
+		s.writeError(c, apierr.Errorf(badRequest, "invalid name parameter: %v", err))
 		return
 	}
 	if typ != "" {
 		if q.Type, err = zonefile.ParseType(typ); err != nil {
-			s.writeError(c, policy.Errorf(badRequest, "invalid type parameter: %v", err))
+			s.writeError(c, apierr.Errorf(badRequest, "invalid type parameter: %v", err))
 			return
 		}
 	}
@@ -110,12 +112,12 @@ func setClient(q *snapshot.ExplainQuery, text string, r *http.Request) (err erro
 	case "city":
 		city, ok := geo.FindCity(rest)
 		if !ok {
-			return policy.Errorf(badRequest, "city %q is not in the built-in list; try its English name, a larger city nearby, or its country", rest)
+			return apierr.Errorf(badRequest, "city %q is not in the built-in list; try its English name, a larger city nearby, or its country", rest)
 		}
-		q.City, q.Somebody = &city, policy.Subject{Country: city.Country}
+		q.City, q.Somebody = &city, policy.LatencySubject{Country: city.Country}
 	case "country", "asn":
-		if q.Somebody, err = policy.ParseSubject(text); err != nil {
-			return policy.Errorf(badRequest, "invalid client parameter: %v", err)
+		if q.Somebody, err = policy.ParseLatencySubject(text); err != nil {
+			return apierr.Errorf(badRequest, "invalid client parameter: %v", err)
 		}
 	default:
 		q.Client, err = parseClientPrefix(text, r)
@@ -134,7 +136,7 @@ func parseClientPrefix(text string, r *http.Request) (netip.Prefix, error) {
 	if text == "" {
 		ap, err := netip.ParseAddrPort(r.RemoteAddr)
 		if err != nil {
-			return netip.Prefix{}, policy.Errorf(badRequest, "the client parameter is missing; give an IP address or prefix")
+			return netip.Prefix{}, apierr.Errorf(badRequest, "the client parameter is missing; give an IP address or prefix")
 		}
 		a := ap.Addr().Unmap().WithZone("")
 		return netip.PrefixFrom(a, a.BitLen()), nil
@@ -146,5 +148,5 @@ func parseClientPrefix(text string, r *http.Request) (netip.Prefix, error) {
 	} else if a, err := netip.ParseAddr(text); err == nil && a.Zone() == "" {
 		return netip.PrefixFrom(a, a.BitLen()), nil
 	}
-	return netip.Prefix{}, policy.Errorf(badRequest, "%q is not a valid client; use an IP address (91.10.0.1), a prefix (91.10.0.0/24, 2001:db8::/48), city/Berlin, country/DE or asn/64500", text)
+	return netip.Prefix{}, apierr.Errorf(badRequest, "%q is not a valid client; use an IP address (91.10.0.1), a prefix (91.10.0.0/24, 2001:db8::/48), city/Berlin, country/DE or asn/64500", text)
 }

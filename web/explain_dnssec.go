@@ -9,6 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -43,13 +44,13 @@ func explainDNSSEC(state *policy.State, x *snapshot.Explanation, typ uint16, now
 	owner, subject := x.Owner, "the answer"
 	switch {
 	case x.Result == "nxdomain" || x.Result == "nodata":
-		owner, subject, typ = z.Name, "the SOA record and the denial", policy.TypeSOA
+		owner, subject, typ = z.Name, "the SOA record and the denial", dnszone.TypeSOA
 	case len(x.Distribution) == 0:
 		subject = fmt.Sprintf("the DNAME, the DS or its denial at %s", owner)
 	}
 	w := dnskey.WindowAt(owner, time.Duration(signing.Validity), now)
 	out.ValidFrom, out.RenewsAt, out.ValidUntil = time.Unix(w.Inception, 0).UTC(), time.Unix(w.Renew, 0).UTC(), time.Unix(w.Expiration, 0).UTC()
-	out.Chain = chainOfTrust(zone.Keys, status, subject, dnskey.KeySet(z.Name, owner, typ))
+	out.Chain = chainOfTrust(zone.Keys, status, subject, dnskey.SignedByKSK(z.Name, owner, typ))
 	return out
 }
 

@@ -13,7 +13,7 @@ import (
 func TestExplain(t *testing.T) {
 	r := newLoadedRig(t)
 	for check := range map[string]bool{"web-eu/a@web": true, "web-us-east/a@web": true, "web-us-east/b@web": true} {
-		r.node.Verdict(check, policy.Up)
+		r.node.SetVerdict(check, policy.Up)
 	}
 	const berlin, virginia = "91.10.0.1", "8.8.8.0/24"
 	if x := decode[api.Explanation](r.call("GET", "/explain?name=www.example.com&client="+berlin, "").wantStatus(200)); len(x.Distribution) != 1 || x.Distribution[0].Answers[0] != "198.51.100.1" || x.Ttl != 30 {

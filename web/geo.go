@@ -10,7 +10,7 @@ import (
 
 	"math"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -19,7 +19,7 @@ import (
 func (s *server) LookupPlace(c *gin.Context, params api.LookupPlaceParams) {
 	a, err := netip.ParseAddr(params.Address)
 	if err != nil || a.Zone() != "" {
-		s.writeError(c, policy.Errorf(badRequest, "%q is not an IP address, such as 91.10.0.1 or 2001:db8::1", params.Address))
+		s.writeError(c, apierr.Errorf(badRequest, "%q is not an IP address, such as 91.10.0.1 or 2001:db8::1", params.Address))
 		return
 	}
 	snap, err := s.cfg.Node.Snapshot()
@@ -27,7 +27,7 @@ func (s *server) LookupPlace(c *gin.Context, params api.LookupPlaceParams) {
 		s.writeError(c, err)
 		return
 	}
-	s.writeJSON(c, http.StatusOK, snap.Where(a))
+	s.writeJSON(c, http.StatusOK, snap.Locate(a))
 }
 
 // ListPoints responds with the coordinates of each region, so that a map needs no table of airports.
@@ -54,7 +54,7 @@ func (s *server) ListCities(c *gin.Context, params api.ListCitiesParams) {
 	if params.Near != "" {
 		point, ok := parsePoint(params.Near)
 		if !ok {
-			s.writeError(c, policy.Errorf(badRequest, "near must be a latitude and a longitude in degrees, such as 50.1,8.7, not %q", params.Near))
+			s.writeError(c, apierr.Errorf(badRequest, "near must be a latitude and a longitude in degrees, such as 50.1,8.7, not %q", params.Near))
 			return
 		}
 		geo.SortByDistance(found, point)

@@ -10,6 +10,7 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -33,7 +34,7 @@ func newHealthFilter(p api.ListHealthParams) (f healthFilter, err error) {
 	}
 	for _, state := range f.states {
 		if !slices.Contains(healthStates, state) {
-			return f, policy.Errorf(badRequest, "state must be a comma-separated list of %s, not %q", strings.Join(healthStates, ", "), state)
+			return f, apierr.Errorf(badRequest, "state must be a comma-separated list of %s, not %q", strings.Join(healthStates, ", "), state)
 		}
 	}
 	return f, nil
@@ -76,14 +77,14 @@ func (s *server) ListHealth(c *gin.Context, params api.ListHealthParams) {
 	after := strings.TrimPrefix(params.After, "endpoint/")
 	pool, name, ok := strings.Cut(after, "/")
 	if err == nil && after != "" && !ok {
-		err = policy.Errorf(badRequest, "after must be the next value from the previous page, such as endpoint/web-us-east/a, not %q", params.After)
+		err = apierr.Errorf(badRequest, "after must be the next value from the previous page, such as endpoint/web-us-east/a, not %q", params.After)
 	}
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
 	if known, ok := s.cfg.Node.State().Pools.Get(pool); after != "" && (!ok || !slices.ContainsFunc(known.Spec.Endpoints, func(e policy.Endpoint) bool { return e.Name == name })) {
-		s.writeError(c, policy.Errorf(policy.NotFound, "endpoint %q no longer exists; start again from the first page", after))
+		s.writeError(c, apierr.Errorf(apierr.NotFound, "endpoint %q no longer exists; start again from the first page", after))
 		return
 	}
 	resp, pastCursor, last := healthPage{}, after == "", ""
@@ -162,7 +163,7 @@ func (s *server) GetHealth(c *gin.Context, _ string) {
 		return
 	}
 	for i := range h.Checks {
-		h.Checks[i].History = policy.ExactEdges(h.Checks[i].History)
+		h.Checks[i].History = policy.WithExactNumbers(h.Checks[i].History)
 	}
 	c.Header("X-Index", strconv.FormatUint(s.cfg.Node.State().Index, 10))
 	s.writeJSON(c, http.StatusOK, h)
@@ -198,17 +199,17 @@ func (s *server) GetHealthHistory(c *gin.Context, _ string, params api.GetHealth
 		q.From = q.To.Add(-24 * time.Hour)
 	}
 	if params.Step != "" {
-		if err := q.Step.UnmarshalText([]byte(params.Step)); err != nil || q.Step < policy.HistoryFinest || q.Step > policy.HistorySpan {
-			s.writeError(c, policy.Errorf(badRequest, "step must be a duration from 10s to 90d, such as 1m, not %q", params.Step))
+		if err := q.Step.UnmarshalText([]byte(params.Step)); err != nil || q.Step < policy.HistoryResolution || q.Step > policy.HistorySpan {
+			s.writeError(c, apierr.Errorf(badRequest, "step must be a duration from 10s to 90d, such as 1m, not %q", params.Step))
 			return
 		}
 	}
 	switch {
 	case !q.From.Before(q.To):
-		s.writeError(c, policy.Errorf(badRequest, "from (%s) must be before to (%s)", q.From.UTC().Format(time.RFC3339), q.To.UTC().Format(time.RFC3339)))
+		s.writeError(c, apierr.Errorf(badRequest, "from (%s) must be before to (%s)", q.From.UTC().Format(time.RFC3339), q.To.UTC().Format(time.RFC3339)))
 		return
 	case q.From.Before(now.Add(-time.Duration(policy.HistorySpan))) || q.To.After(now.Add(time.Minute)):
-		s.writeError(c, policy.Errorf(badRequest, "history covers the last 90 days; %s to %s is outside that range", q.From.UTC().Format(time.RFC3339), q.To.UTC().Format(time.RFC3339)))
+		s.writeError(c, apierr.Errorf(badRequest, "history covers the last 90 days; %s to %s is outside that range", q.From.UTC().Format(time.RFC3339), q.To.UTC().Format(time.RFC3339)))
 		return
 	}
 	h, err := s.cfg.Node.History(c.Request.Context(), q)
@@ -217,7 +218,7 @@ func (s *server) GetHealthHistory(c *gin.Context, _ string, params api.GetHealth
 		return
 	}
 	for i := range h.Checks {
-		h.Checks[i].Changes = policy.ExactEdges(h.Checks[i].Changes)
+		h.Checks[i].Changes = policy.WithExactNumbers(h.Checks[i].Changes)
 	}
 	s.writeJSON(c, http.StatusOK, h)
 }

@@ -22,7 +22,7 @@ func newHealthRig(t *testing.T) *rig {
 	}
 	r.call("PUT", "/pools/many", `{"name":"many","region":"us-east","monitor":"web","endpoints":[`+strings.Join(endpoints, ",")+`]}`, "Content-Type", "application/json").wantStatus(201)
 	for i := range 4 {
-		r.node.Verdict(fmt.Sprintf("many/e%d@web", i), []policy.Status{policy.Up, policy.Down, policy.Up, policy.Up}[i])
+		r.node.SetVerdict(fmt.Sprintf("many/e%d@web", i), []policy.Status{policy.Up, policy.Down, policy.Up, policy.Up}[i])
 	}
 	r.call("POST", "/controls", `{"target":"endpoint/many/e3","action":"drain","reason":"r"}`, "Content-Type", "application/json").wantStatus(201)
 	return r
@@ -143,8 +143,8 @@ func TestCertificates(t *testing.T) {
 
 func TestHealthHistory(t *testing.T) {
 	r := newLoadedRig(t)
-	r.node.At(webtest.Start)
-	r.node.Verdict("web-eu/a@web", policy.Up)
+	r.node.SetTime(webtest.Start)
+	r.node.SetVerdict("web-eu/a@web", policy.Up)
 	for _, path := range []string{"/health/web-eu/a/history", "/health/web-eu%2Fa/history", "/health/endpoint%2Fweb-eu%2Fa/history", "/health/endpoint/web-eu/a/history"} {
 		h := decode[api.EndpointHistory](r.call("GET", path+"?step=1m", "").wantStatus(200))
 		if h.Endpoint != "endpoint/web-eu/a" || h.Step != "1m0s" || len(h.Checks) != 1 || len(h.Checks[0].Timeline) != 6 || h.Checks[0].Timeline[5].Status != "down" ||
@@ -164,7 +164,7 @@ func TestHealthHistory(t *testing.T) {
 
 func TestHealthOfOneEndpoint(t *testing.T) {
 	r := newLoadedRig(t)
-	r.node.Verdict("web-eu/a@web", policy.Down)
+	r.node.SetVerdict("web-eu/a@web", policy.Down)
 	c := decode[api.Control](r.drain(drainUSEast).wantStatus(201))
 	for _, path := range []string{"/health/web-eu/a", "/health/web-eu%2Fa", "/health/endpoint/web-eu/a", "/health/endpoint%2Fweb-eu%2Fa"} {
 		h := decode[api.EndpointHealth](r.call("GET", path, "").wantStatus(200))
@@ -181,7 +181,7 @@ func TestHealthOfOneEndpoint(t *testing.T) {
 
 func TestProbeNow(t *testing.T) {
 	r := newLoadedRig(t)
-	r.node.Verdict("web-eu/a@web", policy.Down)
+	r.node.SetVerdict("web-eu/a@web", policy.Down)
 	post := func(path, body string) response {
 		return r.call("POST", path, body, "Content-Type", "application/json")
 	}

@@ -120,7 +120,7 @@ func TestMutatedBodiesAreRefused(t *testing.T) {
 				if err := validateBody(schema, m.body); err != nil && !omitted {
 					t.Errorf("%s was taken, and the contract does not allow it: %v", m.what, err)
 				}
-				r.node.Return(begin)
+				r.node.SetState(begin)
 				r.serve()
 				continue
 			}

@@ -10,8 +10,10 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -23,8 +25,8 @@ const (
 
 // latencyPut is the body of PUT /latency. Unlike api.LatencyPut, it distinguishes missing fields from zero.
 type latencyPut struct {
-	Measurements []measurement   `json:"measurements"`
-	MaxAge       policy.Duration `json:"maxAge"`
+	Measurements []measurement  `json:"measurements"`
+	MaxAge       units.Duration `json:"maxAge"`
 }
 
 // measurement is one round-trip time from a network, country or AS to a region.
@@ -93,7 +95,7 @@ func (s *server) PutLoad(c *gin.Context, params api.PutLoadParams) {
 
 // checkFeedLength keeps an overlong list out of the log, where every node would check each of its items.
 func checkFeedLength(data []byte, at string, n int) error {
-	var p policy.Problems
+	var p apierr.Problems
 	if n > change.MaxMeasured {
 		p.Add(at, "the list is too long (%d items); the limit is %d per request", n, change.MaxMeasured)
 	}
@@ -126,9 +128,9 @@ func (s *server) ListLatency(c *gin.Context, params api.ListLatencyParams) {
 	var start, only string
 	for name, to := range map[string]*string{"subject": &only, "after": &start} {
 		if text := c.Query(name); text != "" {
-			subject, err := policy.ParseSubject(text)
+			subject, err := policy.ParseLatencySubject(text)
 			if err != nil {
-				s.writeError(c, policy.Errorf(badRequest, "invalid %s parameter: %v", name, err))
+				s.writeError(c, apierr.Errorf(badRequest, "invalid %s parameter: %v", name, err))
 				return
 			}
 			*to = subject.String()
@@ -137,7 +139,7 @@ func (s *server) ListLatency(c *gin.Context, params api.ListLatencyParams) {
 	state, now := s.cfg.Node.State(), s.cfg.Now()
 	page := api.LatencyPage{Items: []api.Latency{}}
 	rtts := 0
-	state.Latencies.From(max(start, only), func(key string, l policy.Latency) bool {
+	state.Latencies.Ascend(max(start, only), func(key string, l policy.Latency) bool {
 		switch {
 		case key == start:
 			return true
@@ -159,7 +161,7 @@ func renderLatency(l policy.Latency, now time.Time) api.Latency {
 	out := api.Latency{Subject: l.Subject, Regions: make([]api.RoundTrip, 0, len(l.Regions))}
 	for _, r := range l.Regions {
 		out.Regions = append(out.Regions, api.RoundTrip{
-			Region: r.Region, Ms: r.Ms, Samples: r.Samples, At: time.Unix(0, r.At).UTC(), ExpiresAt: time.Unix(0, r.Due()).UTC(), Age: formatAge(r.At, now),
+			Region: r.Region, Ms: r.Ms, Samples: r.Samples, At: time.Unix(0, r.At).UTC(), ExpiresAt: time.Unix(0, r.ExpiresAt()).UTC(), Age: formatAge(r.At, now),
 		})
 	}
 	return out
@@ -176,7 +178,7 @@ func (s *server) ListLoad(c *gin.Context) {
 	list := api.LoadList{Items: make([]api.Load, 0, state.Loads.Len())}
 	for _, l := range state.Loads.All {
 		list.Items = append(list.Items, api.Load{
-			Target: l.Target, Value: l.Value, At: time.Unix(0, l.At).UTC(), ExpiresAt: time.Unix(0, l.Due()).UTC(), Age: formatAge(l.At, now),
+			Target: l.Target, Value: l.Value, At: time.Unix(0, l.At).UTC(), ExpiresAt: time.Unix(0, l.ExpiresAt()).UTC(), Age: formatAge(l.At, now),
 		})
 	}
 	c.Header("X-Index", strconv.FormatUint(state.Index, 10))

@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
@@ -191,8 +193,8 @@ func TestFeedsNeedTokenAndFeatureLevel(t *testing.T) {
 		r.callRaw(method, "/api/v1"+path, body, "Content-Type", asJSON).wantProblem(401, "unauthenticated")
 	}
 	old := policy.NewState()
-	old.Members.Set("m", policy.Member{Node: "ns9", Feature: policy.FeatureSteering - 1})
-	if err := change.Proposable(old, change.PutLoad{}); policy.KindOf(err) != policy.Conflict || !strings.Contains(err.Error(), "ns9 supports only level 2; upgrade") {
+	old.Members.Set("m", policy.Member{Node: "ns9", Feature: feature.Steering - 1})
+	if err := change.CheckProposal(old, change.PutLoad{}); apierr.KindOf(err) != apierr.Conflict || !strings.Contains(err.Error(), "ns9 supports only level 2; upgrade") {
 		t.Errorf("%v", err)
 	}
 }

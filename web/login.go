@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -65,8 +66,8 @@ func (l *loginState) countOutcome(c *gin.Context, method string) {
 }
 
 // errBadCredentials returns the error for every failed password login. It does not reveal whether the user exists.
-func errBadCredentials() *policy.Error {
-	return policy.Errorf(unauthenticated, "incorrect user name or password, or the user is disabled")
+func errBadCredentials() *apierr.Error {
+	return apierr.Errorf(unauthenticated, "incorrect user name or password, or the user is disabled")
 }
 
 // verifyPassword reports whether password is correct for the named user, and responds with an error if not. It takes
@@ -75,7 +76,7 @@ func (s *server) verifyPassword(c *gin.Context, name, password string) bool {
 	l := s.logins
 	pair := name + "\x00" + rateLimitKey(c.Request)
 	if !l.guesses.allow(pair) || !l.account.allow(name) {
-		refusal := policy.Errorf(policy.TooMany, "too many failed log-ins for this user; wait a minute")
+		refusal := apierr.Errorf(apierr.TooMany, "too many failed log-ins for this user; wait a minute")
 		s.refusals.record(c.Request, "", refusal)
 		s.writeError(c, refusal)
 		return false
@@ -128,7 +129,7 @@ func (s *server) BeginSession(c *gin.Context) {
 		s.writeError(c, err)
 		return
 	}
-	if policy.CheckLabel(in.User) != nil {
+	if apierr.CheckLabel(in.User) != nil {
 		in.User = "" // no such user; keeps arbitrary text out of the limiters' keys
 	}
 	if s.verifyPassword(c, in.User, in.Password) {
@@ -147,9 +148,9 @@ func (s *server) BeginTokenSession(c *gin.Context) {
 	token, ok := findToken(s.cfg.Node.State(), in.Token)
 	switch {
 	case !ok || token.Expired(s.stateClock()):
-		s.denyAccess(c, policy.Errorf(unauthenticated, "the token is unknown or has expired"))
+		s.denyAccess(c, apierr.Errorf(unauthenticated, "the token is unknown or has expired"))
 	case token.Role == policy.RoleNode:
-		s.denyAccess(c, policy.Errorf(forbidden, "token %s is only for joining nodes; log in with another token", token.Name))
+		s.denyAccess(c, apierr.Errorf(forbidden, "token %s is only for joining nodes; log in with another token", token.Name))
 	default:
 		s.completeLogin(c, policy.Session{Token: token.ID})
 	}
@@ -169,7 +170,7 @@ func (s *server) SetOwnPassword(c *gin.Context) {
 	who := callerOf(c)
 	session, _ := s.cfg.Node.State().Sessions.Get(who.session)
 	if err == nil && session.User == "" {
-		err = policy.Errorf(policy.Conflict, "%s has no password to change", who.name)
+		err = apierr.Errorf(apierr.Conflict, "%s has no password to change", who.name)
 	}
 	if err == nil {
 		err = validatePassword("/new", in.New)

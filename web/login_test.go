@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/webtest"
@@ -256,7 +257,7 @@ func TestPasswordHasher(t *testing.T) {
 	for range maxConcurrentHashes {
 		h.slots <- struct{}{}
 	}
-	if _, err := h.hash(t.Context(), annaPassword); policy.KindOf(err) != policy.TooMany {
+	if _, err := h.hash(t.Context(), annaPassword); apierr.KindOf(err) != apierr.TooMany {
 		t.Errorf("with all slots taken: %v", err)
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Limits on long polling.
@@ -57,19 +59,19 @@ func (s *server) longPoll(c *gin.Context) {
 	if resp == nil || !c.Request.URL.Query().Has("wait") && !c.Request.URL.Query().Has("index") {
 		return
 	}
-	var wait policy.Duration
+	var wait units.Duration
 	index, err := strconv.ParseUint(c.Query("index"), 10, 64)
 	if err != nil {
-		s.writeError(c, policy.Errorf(badRequest, "wait needs index, the X-Index of the previous response (wait=30s&index=17); got index=%q", c.Query("index")))
+		s.writeError(c, apierr.Errorf(badRequest, "wait needs index, the X-Index of the previous response (wait=30s&index=17); got index=%q", c.Query("index")))
 		return
 	}
 	if err := wait.UnmarshalText([]byte(c.Query("wait"))); err != nil || wait < 0 || time.Duration(wait) > maxPollWait {
-		s.writeError(c, policy.Errorf(badRequest, "wait must be a duration of at most %v, such as 30s, not %q", maxPollWait, c.Query("wait")))
+		s.writeError(c, apierr.Errorf(badRequest, "wait must be a duration of at most %v, such as 30s, not %q", maxPollWait, c.Query("wait")))
 		return
 	}
 	if s.longPolls.Add(1) > maxLongPolls {
 		s.longPolls.Add(-1)
-		s.writeError(c, policy.Errorf(policy.Unavailable, "this node has reached its limit of %d long-poll requests; use another node", maxLongPolls))
+		s.writeError(c, apierr.Errorf(apierr.Unavailable, "this node has reached its limit of %d long-poll requests; use another node", maxLongPolls))
 		return
 	}
 	_ = http.NewResponseController(c.Writer).SetWriteDeadline(time.Now().Add(time.Duration(wait) + time.Minute)) // extend the server's WriteTimeout

@@ -9,7 +9,7 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // Media types of request and response bodies.
@@ -47,7 +47,7 @@ func (s *server) negotiate(c *gin.Context, offers ...string) (string, bool) {
 		}
 	}
 	if best == "" {
-		s.writeError(c, policy.Errorf(notAcceptable, "this resource is available as %s, but the Accept header asks for %q", strings.Join(offers, " or "), header))
+		s.writeError(c, apierr.Errorf(notAcceptable, "this resource is available as %s, but the Accept header asks for %q", strings.Join(offers, " or "), header))
 		return "", false
 	}
 	return best, true
@@ -85,13 +85,13 @@ func contentType(r *http.Request, allowed ...string) (string, error) {
 	t, params, err := mime.ParseMediaType(header)
 	t = canonicalMedia(t)
 	if err != nil || !slices.Contains(allowed, t) {
-		return "", policy.Errorf(unsupportedMedia, "Content-Type must be %s, not %q (curl: -H 'Content-Type: %s')", strings.Join(allowed, " or "), header, allowed[0])
+		return "", apierr.Errorf(unsupportedMedia, "Content-Type must be %s, not %q (curl: -H 'Content-Type: %s')", strings.Join(allowed, " or "), header, allowed[0])
 	}
 	if cs, ok := params["charset"]; ok && !strings.EqualFold(cs, "utf-8") && !strings.EqualFold(cs, "us-ascii") {
-		return "", policy.Errorf(unsupportedMedia, "the body must be UTF-8, not %q", cs)
+		return "", apierr.Errorf(unsupportedMedia, "the body must be UTF-8, not %q", cs)
 	}
 	if e := r.Header.Get("Content-Encoding"); e != "" && e != "identity" {
-		return "", policy.Errorf(unsupportedMedia, "Content-Encoding %q is not supported; send the body uncompressed", e)
+		return "", apierr.Errorf(unsupportedMedia, "Content-Encoding %q is not supported; send the body uncompressed", e)
 	}
 	return t, nil
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/budget"
 )
 
@@ -65,13 +65,13 @@ func (b *requestBudget) grow(grow func(int64) error, n int64) error {
 		ctx, cancel := context.WithTimeout(b.ctx, budgetWait)
 		defer cancel()
 		if b.lease.Wait(ctx) != nil {
-			b.err = policy.Errorf(policy.TooMany, "this node is busy with other large requests; retry or use another node")
+			b.err = apierr.Errorf(apierr.TooMany, "this node is busy with other large requests; retry or use another node")
 			return b.err
 		}
 		err = grow(n)
 	}
 	if err != nil {
-		b.err = policy.Errorf(tooLarge, "the request is %v; send it in smaller parts, or give every node more memory", err)
+		b.err = apierr.Errorf(tooLarge, "the request is %v; send it in smaller parts, or give every node more memory", err)
 	}
 	return b.err
 }
@@ -115,7 +115,7 @@ func (s *server) limitConcurrency(c *gin.Context) {
 		if s.inProgress.acquire(key, limit) {
 			return true
 		}
-		s.writeError(c, policy.Errorf(policy.TooMany, "too many concurrent requests (the limit is %d); retry when some have finished", limit))
+		s.writeError(c, apierr.Errorf(apierr.TooMany, "too many concurrent requests (the limit is %d); retry when some have finished", limit))
 		return false
 	}
 	switch actor := c.GetString(actorKey); {

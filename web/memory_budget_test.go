@@ -15,7 +15,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/web"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
@@ -101,13 +101,13 @@ func TestRequestsWithTooManyErrorsStayOutOfTheLog(t *testing.T) {
 		{"PUT", "/load", `{"loads":[` + repeatItems(20_000, "{}") + `]}`},
 	} {
 		p := r.callRaw(test.method, "/api/v1"+test.path, test.body, "Content-Type", "application/json", "Authorization", "Bearer "+webtest.Token).wantProblem(422, "invalid")
-		if n := len(p.Problems); n == 0 || n > policy.MaxProblems+1 || p.Problems[0].Line != 1 || r.node.State() != before {
+		if n := len(p.Problems); n == 0 || n > apierr.MaxProblems+1 || p.Problems[0].Line != 1 || r.node.State() != before {
 			t.Fatalf("%s: %d problems, and the log is at %d after %d", test.path, n, r.node.State().Index, before.Index)
 		}
 	}
 
 	// References to an earlier part of the batch are not errors.
-	pools := repeatItems(policy.MaxProblems+1, `{"name":"p#","region":"new","endpoints":[{"name":"a","address":"192.0.2.1"}]}`)
+	pools := repeatItems(apierr.MaxProblems+1, `{"name":"p#","region":"new","endpoints":[{"name":"a","address":"192.0.2.1"}]}`)
 	r.send("POST", "/changes", `{"changes":[{"putObject":{"region":{"name":"new"}}},{"config":{"merge":true,"document":{"pools":[`+pools+`]}}}]}`).wantStatus(200)
 	p := r.call("DELETE", "/regions/new", "").wantProblem(409, "conflict")
 	if !strings.Contains(p.Detail, "and possibly others") {

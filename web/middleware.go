@@ -11,7 +11,7 @@ import (
 	"github.com/gin-gonic/gin"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // escapeEndpointSlashes escapes the slashes of the endpoint ID in /health/{endpoint} and the routes below it, so that
@@ -56,7 +56,7 @@ func (s *server) recoverPanic(c *gin.Context) {
 		if c.Writer.Written() {
 			panic(http.ErrAbortHandler)
 		}
-		s.writeError(c, policy.Errorf(internal, "internal error; see the node's log for details"))
+		s.writeError(c, apierr.Errorf(internal, "internal error; see the node's log for details"))
 	}()
 	c.Next()
 }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/querystats"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
@@ -19,7 +21,7 @@ type Node interface {
 	Changed() <-chan struct{}
 
 	// Propose appends a change to the replicated log, through the leader, and returns its outcome. It refuses a change
-	// that some member could not apply (change.Proposable). If the state rejects the change, the refusal is both in the
+	// that some member could not apply (change.CheckProposal). If the state rejects the change, the refusal is both in the
 	// outcome and the error. Any other error means that the change was not committed, or that its fate is unknown
 	// (policy.Unavailable). When Propose returns, this node's state has reached the outcome's index, unless ctx ended
 	// first.
@@ -60,7 +62,7 @@ type Node interface {
 	Expel(ctx context.Context, label string, c change.Change) (policy.Outcome, error)
 
 	// Stats asks every node for its traffic statistics. It waits at most a second.
-	Stats(ctx context.Context) policy.Stats
+	Stats(ctx context.Context) querystats.Summary
 
 	// Health returns the health of the endpoints that take selects, ordered by pool. The values passed to take lack the
 	// vantages' reports. Health asks no other node.
@@ -74,14 +76,14 @@ type Node interface {
 
 	// Sample turns query sampling on or off on every node and returns the resulting settings. It waits at most a
 	// second.
-	Sample(ctx context.Context, r policy.SampleRequest) policy.QuerySample
+	Sample(ctx context.Context, r querystats.SampleRequest) querystats.QuerySample
 
 	// Queries returns the sampled queries of every node, newest first. It waits at most a second.
-	Queries(ctx context.Context, limit int) policy.QuerySample
+	Queries(ctx context.Context, limit int) querystats.QuerySample
 
 	// Delegation asks a zone's parent how it delegates the zone, and waits at most 5 seconds. A zero resolver means the
 	// system's resolver.
-	Delegation(ctx context.Context, zone policy.Name, resolver netip.Addr) (policy.Delegation, error)
+	Delegation(ctx context.Context, zone dnszone.Name, resolver netip.Addr) (policy.Delegation, error)
 
 	// History asks every node for its stored history of an endpoint's health. It waits at most two seconds.
 	History(ctx context.Context, q policy.HistoryQuery) (policy.EndpointHistory, error)
@@ -108,7 +110,7 @@ type Node interface {
 	ServersNeeding(ctx context.Context, s *policy.Signing, tags []uint16) []string
 
 	// SignedZone yields the records of a zone with their signatures at a given time.
-	SignedZone(flat *policy.Zone, signing *policy.Signing, at time.Time, yield func(policy.Name, policy.RRset) bool) error
+	SignedZone(flat *dnszone.Zone, signing *policy.Signing, at time.Time, yield func(dnszone.Name, dnszone.RRset) bool) error
 
 	// SealJoinKey returns the encrypted verifier for a token with which nodes may join.
 	SealJoinKey(id, token string) ([]byte, error)
@@ -125,7 +127,7 @@ type Node interface {
 	// Preflight runs the checks that precede a run of the drill plan.
 	Preflight(ctx context.Context, plan *policy.DrillPlan) []policy.DrillCheck
 	// Transfers asks every node for the status of the given zones' secondaries.
-	Transfers(ctx context.Context, s *policy.State, zones []policy.Name) []policy.TransferStatus
+	Transfers(ctx context.Context, s *policy.State, zones []dnszone.Name) []policy.TransferStatus
 
 	// Ready returns nil if the node has its state and is answering DNS queries, or else an error that names the missing
 	// part.

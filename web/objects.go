@@ -11,6 +11,7 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/document"
 )
@@ -66,7 +67,7 @@ func (o objectRoutes) get(c *gin.Context) {
 	state := o.s.cfg.Node.State()
 	v, rev, ok := o.kind.Get(state, o.kind.Plain(c.Param("name")))
 	if !ok {
-		o.s.writeError(c, policy.Errorf(policy.NotFound, "there is no %s %q", o.kind.Text, c.Param("name")))
+		o.s.writeError(c, apierr.Errorf(apierr.NotFound, "there is no %s %q", o.kind.Text, c.Param("name")))
 		return
 	}
 	o.respond(c, state, rev, v)
@@ -94,7 +95,7 @@ func (o objectRoutes) put(c *gin.Context) {
 	var doc policy.Config
 	if err == nil {
 		if got := o.kind.NameOf(v); got != name {
-			err = &policy.Error{Kind: policy.Invalid, Message: "the name in the body does not match the path", Problems: []policy.Problem{
+			err = &apierr.Error{Kind: apierr.Invalid, Message: "the name in the body does not match the path", Problems: []apierr.Problem{
 				{Pointer: "/name", Message: fmt.Sprintf("the path names %s %q, but the body names %q; to rename an object, create a new one and delete the old one", o.kind.Text, name, got)}}}
 		}
 		o.kind.Add(&doc, v)
@@ -111,11 +112,11 @@ func (o objectRoutes) put(c *gin.Context) {
 	switch on.ifNoneMatch {
 	case "", "*":
 	default:
-		err = policy.Errorf(badRequest, "If-None-Match must be * (create only), not %s", on.ifNoneMatch)
+		err = apierr.Errorf(badRequest, "If-None-Match must be * (create only), not %s", on.ifNoneMatch)
 	}
 	if err == nil && on.ifNoneMatch != "" {
 		if on.ifMatch != "" {
-			err = policy.Errorf(badRequest, "use If-Match or If-None-Match, not both")
+			err = apierr.Errorf(badRequest, "use If-Match or If-None-Match, not both")
 		}
 		on.ifMatch = "0"
 	}
@@ -150,7 +151,7 @@ func (o objectRoutes) put(c *gin.Context) {
 
 // trimPointers rewrites pointers into a one-object document as pointers into that object.
 func (o objectRoutes) trimPointers(err error) error {
-	var refusal *policy.Error
+	var refusal *apierr.Error
 	if errors.As(err, &refusal) {
 		for i := range refusal.Problems {
 			refusal.Problems[i].Pointer = strings.TrimPrefix(refusal.Problems[i].Pointer, "/"+o.kind.List+"/0")
@@ -191,7 +192,7 @@ func readObjectParams(c *gin.Context) (on objectParams, err error) {
 	}
 	if text, ok := c.GetQuery("force"); ok {
 		if on.force, err = strconv.ParseBool(text); err != nil {
-			return on, policy.Errorf(badRequest, "force must be true or false, not %q", text)
+			return on, apierr.Errorf(badRequest, "force must be true or false, not %q", text)
 		}
 	}
 	return on, nil
@@ -201,7 +202,7 @@ func readObjectParams(c *gin.Context) (on objectParams, err error) {
 // generated routes.
 func singleHeader(c *gin.Context, name string) (string, error) {
 	if n := len(c.Request.Header.Values(name)); n > 1 {
-		return "", policy.Errorf(badRequest, "Expected one value for %s, got %d", name, n)
+		return "", apierr.Errorf(badRequest, "Expected one value for %s, got %d", name, n)
 	}
 	return c.GetHeader(name), nil
 }

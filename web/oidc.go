@@ -21,6 +21,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -115,7 +116,7 @@ func (p *oidcCache) getProvider(cfg *policy.OIDC, now time.Time) (*oidc.Provider
 	// The library keeps this context to fetch the provider's keys later.
 	provider, err := oidc.NewProvider(oidc.ClientContext(context.Background(), providerClient), cfg.Issuer)
 	if err != nil {
-		return nil, policy.Errorf(policy.Unavailable, "cannot reach the OIDC provider %s: %.500v; log in with a password or a token instead", cfg.Issuer, err)
+		return nil, apierr.Errorf(apierr.Unavailable, "cannot reach the OIDC provider %s: %.500v; log in with a password or a token instead", cfg.Issuer, err)
 	}
 	p.cfg, p.fetchedAt, p.provider = cfg, now, provider
 	return provider, nil
@@ -150,7 +151,7 @@ func (s *server) oidcClient() (*policy.OIDC, *oidc.Provider, *oauth2.Config, err
 	state := s.cfg.Node.State()
 	cfg := state.Cluster.OIDC
 	if cfg == nil {
-		return nil, nil, nil, policy.Errorf(policy.NotFound, "OIDC log-in is not configured; an admin can set it up (PUT %s/access/oidc)", basePath)
+		return nil, nil, nil, apierr.Errorf(apierr.NotFound, "OIDC log-in is not configured; an admin can set it up (PUT %s/access/oidc)", basePath)
 	}
 	secret := ""
 	if ref := cfg.ClientSecret; ref != nil {
@@ -182,7 +183,7 @@ func setFlowCookie(c *gin.Context, value string, age time.Duration) {
 // BeginOIDC starts an OIDC login by redirecting the browser to the provider.
 func (s *server) BeginOIDC(c *gin.Context) {
 	if !s.logins.account.allow("oidc\x00" + rateLimitKey(c.Request)) {
-		s.writeError(c, policy.Errorf(policy.TooMany, "too many log-ins from this address; retry shortly"))
+		s.writeError(c, apierr.Errorf(apierr.TooMany, "too many log-ins from this address; retry shortly"))
 		return
 	}
 	_, _, client, err := s.oidcClient()
@@ -211,7 +212,7 @@ func (s *server) consumeFlow(c *gin.Context, state string) (f oidcFlow, err erro
 	name, _ := sessionCookieName(c.Request)
 	k, err := c.Request.Cookie(name + "-login")
 	if err != nil {
-		return f, policy.Errorf(unauthenticated, "this browser has no log-in in progress: %s", again)
+		return f, apierr.Errorf(unauthenticated, "this browser has no log-in in progress: %s", again)
 	}
 	setFlowCookie(c, "", 0)
 	sealed, err := base64.RawURLEncoding.DecodeString(k.Value)
@@ -225,13 +226,13 @@ func (s *server) consumeFlow(c *gin.Context, state string) (f oidcFlow, err erro
 	now := s.cfg.Now().UnixNano()
 	switch {
 	case err != nil:
-		return f, policy.Errorf(unauthenticated, "this log-in was not started on this cluster: %s", again)
+		return f, apierr.Errorf(unauthenticated, "this log-in was not started on this cluster: %s", again)
 	case f.Expires <= now:
-		return f, policy.Errorf(unauthenticated, "the log-in took more than %v: %s", flowTimeout, again)
+		return f, apierr.Errorf(unauthenticated, "the log-in took more than %v: %s", flowTimeout, again)
 	case subtle.ConstantTimeCompare([]byte(f.State), []byte(state)) != 1:
-		return f, policy.Errorf(unauthenticated, "the provider's response belongs to another log-in (state): %s", again)
+		return f, apierr.Errorf(unauthenticated, "the provider's response belongs to another log-in (state): %s", again)
 	case !s.logins.replay.use(f.State, f.Expires, now):
-		return f, policy.Errorf(unauthenticated, "the provider's response has already been used (state): %s", again)
+		return f, apierr.Errorf(unauthenticated, "the provider's response has already been used (state): %s", again)
 	}
 	return f, nil
 }
@@ -241,13 +242,13 @@ func (s *server) EndOIDC(c *gin.Context, params api.EndOIDCParams) {
 	defer s.logins.countOutcome(c, "oidc")
 	f, err := s.consumeFlow(c, params.State)
 	if err == nil && (params.Error != "" || params.Code == "") {
-		err = policy.Errorf(unauthenticated, "the provider rejected the log-in: %.200q", params.Error)
+		err = apierr.Errorf(unauthenticated, "the provider rejected the log-in: %.200q", params.Error)
 	}
 	var session policy.Session
 	if err == nil {
 		session, err = s.exchangeCode(c.Request.Context(), f, params.Code)
 	}
-	var refusal *policy.Error
+	var refusal *apierr.Error
 	switch {
 	case errors.As(err, &refusal) && (refusal.Kind == unauthenticated || refusal.Kind == forbidden):
 		s.denyAccess(c, refusal)
@@ -271,41 +272,41 @@ func (s *server) exchangeCode(ctx context.Context, f oidcFlow, code string) (ses
 	var refused *oauth2.RetrieveError
 	switch {
 	case errors.As(err, &refused):
-		return session, policy.Errorf(unauthenticated, "the provider rejected the authorization code: %.200s", refused.ErrorCode)
+		return session, apierr.Errorf(unauthenticated, "the provider rejected the authorization code: %.200s", refused.ErrorCode)
 	case errors.Is(err, errResponseTooLarge):
-		return session, policy.Errorf(policy.Unavailable, "cannot use the OIDC provider %s: %v; log in with a password or a token instead", cfg.Issuer, errResponseTooLarge)
+		return session, apierr.Errorf(apierr.Unavailable, "cannot use the OIDC provider %s: %v; log in with a password or a token instead", cfg.Issuer, errResponseTooLarge)
 	case err != nil:
-		return session, policy.Errorf(policy.Unavailable, "cannot reach the OIDC provider %s; log in with a password or a token instead", cfg.Issuer)
+		return session, apierr.Errorf(apierr.Unavailable, "cannot reach the OIDC provider %s; log in with a password or a token instead", cfg.Issuer)
 	}
 	raw, _ := got.Extra("id_token").(string)
 	id, err := provider.Verifier(&oidc.Config{ClientID: cfg.ClientID, Now: s.cfg.Now}).Verify(oidc.ClientContext(ctx, providerClient), raw)
 	if err != nil {
-		return session, policy.Errorf(unauthenticated, "the provider's ID token is not valid: %.500v", err)
+		return session, apierr.Errorf(unauthenticated, "the provider's ID token is not valid: %.500v", err)
 	}
 	if subtle.ConstantTimeCompare([]byte(id.Nonce), []byte(f.Nonce)) != 1 {
-		return session, policy.Errorf(unauthenticated, "the provider's ID token belongs to another log-in (nonce)")
+		return session, apierr.Errorf(unauthenticated, "the provider's ID token belongs to another log-in (nonce)")
 	}
 	claims := map[string]any{}
 	if err := id.Claims(&claims); err != nil {
-		return session, policy.Errorf(unauthenticated, "the provider's ID token cannot be read")
+		return session, apierr.Errorf(unauthenticated, "the provider's ID token cannot be read")
 	}
 	claim := cmp.Or(cfg.GroupsClaim, "groups")
 	missing := s.addUserInfoClaims(ctx, provider, got, id.Subject, claims, "email", claim)
 	email, advice := verifiedEmail(cfg, claims)
 	_, domain, _ := strings.Cut(email, "@")
 	if len(cfg.Domains) > 0 && !slices.ContainsFunc(cfg.Domains, func(d string) bool { return email != "" && strings.EqualFold(d, domain) }) {
-		return session, policy.Errorf(forbidden, "only verified email addresses at %s can log in%s%s", strings.Join(cfg.Domains, ", "), advice, missing)
+		return session, apierr.Errorf(forbidden, "only verified email addresses at %s can log in%s%s", strings.Join(cfg.Domains, ", "), advice, missing)
 	}
 	role, ok := cfg.Match(email, claimStrings(claims[claim]))
 	if !ok {
-		return session, policy.Errorf(forbidden, "none of your groups (claim %s) has a role in Meridian; ask an admin to add one to the OIDC settings%s%s", claim, advice, missing)
+		return session, apierr.Errorf(forbidden, "none of your groups (claim %s) has a role in Meridian; ask an admin to add one to the OIDC settings%s%s", claim, advice, missing)
 	}
 	session = policy.Session{Subject: email, Role: role.Role, Scopes: role.Limits}
 	if email == "" {
 		session.Subject = "sub/" + id.Subject
 	}
 	if len(session.Subject) > 255 || strings.ContainsFunc(session.Subject, func(r rune) bool { return r <= ' ' || r == 0x7f }) {
-		return session, policy.Errorf(forbidden, "your user name from the provider is longer than 255 bytes or contains spaces")
+		return session, apierr.Errorf(forbidden, "your user name from the provider is longer than 255 bytes or contains spaces")
 	}
 	return session, nil
 }
@@ -382,7 +383,7 @@ func claimStrings(v any) (list []string) {
 func (s *server) GetOIDC(c *gin.Context) {
 	state := s.cfg.Node.State()
 	if state.Cluster.OIDC == nil {
-		s.writeError(c, policy.Errorf(policy.NotFound, "OIDC log-in is not configured"))
+		s.writeError(c, apierr.Errorf(apierr.NotFound, "OIDC log-in is not configured"))
 		return
 	}
 	setVersionHeaders(c, state, state.Revision)

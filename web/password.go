@@ -13,6 +13,7 @@ import (
 	"golang.org/x/crypto/argon2"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // The argon2id parameters, as recommended by OWASP's Password Storage Cheat Sheet.
@@ -38,7 +39,7 @@ func newPasswordHasher() *passwordHasher {
 
 // validatePassword checks the length of a new password. at is its JSON pointer.
 func validatePassword(at, password string) error {
-	var p policy.Problems
+	var p apierr.Problems
 	switch n := utf8.RuneCountInString(strings.TrimSpace(password)); {
 	case n == 0 && password != "":
 		p.Add(at, "the password is blank; use at least %d characters", policy.MinPassword)
@@ -58,7 +59,7 @@ func (h *passwordHasher) acquire(ctx context.Context) error {
 	case h.slots <- struct{}{}:
 		return nil
 	case <-ctx.Done():
-		return policy.Errorf(policy.TooMany, "this node is handling too many log-ins; try again")
+		return apierr.Errorf(apierr.TooMany, "this node is handling too many log-ins; try again")
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"errors"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -29,7 +30,7 @@ func (s *server) acquirePlanSlot(c *gin.Context) bool {
 	case s.planSlots <- struct{}{}:
 		return true
 	case <-wait.Done():
-		s.writeError(c, policy.Errorf(policy.TooMany, "this node is already computing %d plans, which is its limit; retry or use another node", maxPlans))
+		s.writeError(c, apierr.Errorf(apierr.TooMany, "this node is already computing %d plans, which is its limit; retry or use another node", maxPlans))
 		return false
 	}
 }
@@ -61,7 +62,7 @@ func (s *server) dryRunOn(state *policy.State, ch change.Change) (*policy.State,
 // warning. A preview should not need force.
 func (s *server) dryRunForced(ch change.Change, forced change.Body) (*policy.State, policy.Outcome, error) {
 	next, out, err := s.dryRun(ch)
-	if unsafe := new(policy.Error); errors.As(err, &unsafe) && unsafe.Kind == policy.Unsafe {
+	if unsafe := new(apierr.Error); errors.As(err, &unsafe) && unsafe.Kind == apierr.Unsafe {
 		ch.Body = forced
 		if next, out, err = s.dryRun(ch); err != nil {
 			return next, out, unsafe
@@ -72,7 +73,7 @@ func (s *server) dryRunForced(ch change.Change, forced change.Body) (*policy.Sta
 }
 
 // needsForceWarning returns the warning for a dry run that succeeded only with force.
-func needsForceWarning(refusal *policy.Error) message.Text {
+func needsForceWarning(refusal *apierr.Error) message.Text {
 	return message.Coded(message.NeedsForce, "%s", refusal.Message)
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/cowtree"
 )
 
 // maxListedNames limits the endpoints or services that a warning lists by name.
@@ -55,7 +56,7 @@ func dependentWarnings(before, after *policy.State) (list []string) {
 }
 
 // changedObjects returns the names of the objects that are in both tables and differ.
-func changedObjects[T any](before, after *policy.Tree[policy.Object[T]]) map[string]bool {
+func changedObjects[T any](before, after *cowtree.Tree[policy.Object[T]]) map[string]bool {
 	list := map[string]bool{}
 	for name, o := range before.All {
 		if now, ok := after.Get(name); ok && now.Rev != o.Rev && !reflect.DeepEqual(now.Spec, o.Spec) {

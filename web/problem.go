@@ -13,35 +13,35 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // Kinds of error that exist only in HTTP, in addition to those of package policy.
 const (
-	badRequest       policy.Kind = "bad-request"
-	unauthenticated  policy.Kind = "unauthenticated"
-	forbidden                    = policy.Forbidden
-	methodNotAllowed policy.Kind = "method-not-allowed"
-	notAcceptable    policy.Kind = "not-acceptable"
-	tooLarge         policy.Kind = "too-large"
-	unsupportedMedia policy.Kind = "unsupported-media"
-	internal         policy.Kind = "internal"
+	badRequest       apierr.Kind = "bad-request"
+	unauthenticated  apierr.Kind = "unauthenticated"
+	forbidden                    = apierr.Forbidden
+	methodNotAllowed apierr.Kind = "method-not-allowed"
+	notAcceptable    apierr.Kind = "not-acceptable"
+	tooLarge         apierr.Kind = "too-large"
+	unsupportedMedia apierr.Kind = "unsupported-media"
+	internal         apierr.Kind = "internal"
 )
 
 // statusByKind is the only place that maps a kind of error to an HTTP status and title.
-var statusByKind = map[policy.Kind]struct {
+var statusByKind = map[apierr.Kind]struct {
 	status int
 	title  string
 }{
-	policy.NotFound:    {http.StatusNotFound, "Not found"},
-	policy.Invalid:     {http.StatusUnprocessableEntity, "Invalid"},
-	policy.Conflict:    {http.StatusConflict, "Conflict"},
-	policy.Stale:       {http.StatusPreconditionFailed, "Based on an older revision"},
-	policy.Unsafe:      {http.StatusConflict, "Unsafe"},
-	policy.NotLeader:   {http.StatusServiceUnavailable, "Not the leader"},
-	policy.Unavailable: {http.StatusServiceUnavailable, "Unavailable"},
-	policy.Unsupported: {http.StatusNotImplemented, "Not supported by this version"},
+	apierr.NotFound:    {http.StatusNotFound, "Not found"},
+	apierr.Invalid:     {http.StatusUnprocessableEntity, "Invalid"},
+	apierr.Conflict:    {http.StatusConflict, "Conflict"},
+	apierr.Stale:       {http.StatusPreconditionFailed, "Based on an older revision"},
+	apierr.Unsafe:      {http.StatusConflict, "Unsafe"},
+	apierr.NotLeader:   {http.StatusServiceUnavailable, "Not the leader"},
+	apierr.Unavailable: {http.StatusServiceUnavailable, "Unavailable"},
+	apierr.Unsupported: {http.StatusNotImplemented, "Not supported by this version"},
 	badRequest:         {http.StatusBadRequest, "Bad request"},
 	unauthenticated:    {http.StatusUnauthorized, "No valid token"},
 	forbidden:          {http.StatusForbidden, "Forbidden"},
@@ -49,7 +49,7 @@ var statusByKind = map[policy.Kind]struct {
 	notAcceptable:      {http.StatusNotAcceptable, "Not acceptable"},
 	tooLarge:           {http.StatusRequestEntityTooLarge, "Body too large"},
 	unsupportedMedia:   {http.StatusUnsupportedMediaType, "Unsupported media type"},
-	policy.TooMany:     {http.StatusTooManyRequests, "Too many requests"},
+	apierr.TooMany:     {http.StatusTooManyRequests, "Too many requests"},
 	internal:           {http.StatusInternalServerError, "Internal error"},
 }
 
@@ -70,15 +70,15 @@ func (s *server) writeError(c *gin.Context, err error) {
 // problemOf converts an error to a problem response. An error of unknown kind becomes a generic internal error: known
 // is false, and the original text belongs only in the log.
 func problemOf(err error) (p api.Problem, known bool) {
-	var refusal *policy.Error
+	var refusal *apierr.Error
 	var large *http.MaxBytesError
 	known = true
 	switch {
 	case errors.As(err, &refusal):
 	case errors.As(err, &large):
-		refusal = policy.Errorf(tooLarge, "the body is over the limit of %s", formatSize(large.Limit))
+		refusal = apierr.Errorf(tooLarge, "the body is over the limit of %s", formatSize(large.Limit))
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
-		refusal = policy.Errorf(policy.Unavailable, "the request timed out and may or may not have been applied; retry with the same Idempotency-Key")
+		refusal = apierr.Errorf(apierr.Unavailable, "the request timed out and may or may not have been applied; retry with the same Idempotency-Key")
 	default:
 		known = false
 	}
@@ -86,7 +86,7 @@ func problemOf(err error) (p api.Problem, known bool) {
 		_, known = statusByKind[refusal.Kind]
 	}
 	if !known {
-		refusal = policy.Errorf(internal, "internal error; see the node's log for details")
+		refusal = apierr.Errorf(internal, "internal error; see the node's log for details")
 	}
 	entry := statusByKind[refusal.Kind]
 	p = api.Problem{
@@ -100,21 +100,21 @@ func problemOf(err error) (p api.Problem, known bool) {
 }
 
 // parameterError rewords an error from the generated parameter parsing, whose own text mentions Go's parsing functions.
-func parameterError(err error) *policy.Error {
+func parameterError(err error) *apierr.Error {
 	name, _, _ := strings.Cut(strings.TrimPrefix(err.Error(), "Invalid format for parameter "), ":")
 	var number *strconv.NumError
 	var moment *time.ParseError
 	switch {
 	case errors.As(err, &number) && number.Func == "ParseBool":
-		return policy.Errorf(badRequest, "%s must be true or false, not %q", name, number.Num)
+		return apierr.Errorf(badRequest, "%s must be true or false, not %q", name, number.Num)
 	case errors.As(err, &number) && number.Func == "ParseUint":
-		return policy.Errorf(badRequest, "%s must be a whole number from 0 to %d, not %q", name, uint64(math.MaxUint64), number.Num)
+		return apierr.Errorf(badRequest, "%s must be a whole number from 0 to %d, not %q", name, uint64(math.MaxUint64), number.Num)
 	case errors.As(err, &number):
-		return policy.Errorf(badRequest, "%s must be a whole number from %d to %d, not %q", name, math.MinInt64, math.MaxInt64, number.Num)
+		return apierr.Errorf(badRequest, "%s must be a whole number from %d to %d, not %q", name, math.MinInt64, math.MaxInt64, number.Num)
 	case errors.As(err, &moment):
-		return policy.Errorf(badRequest, "%s must be an RFC 3339 time, such as 2026-01-02T03:04:05Z, not %q", name, moment.Value)
+		return apierr.Errorf(badRequest, "%s must be an RFC 3339 time, such as 2026-01-02T03:04:05Z, not %q", name, moment.Value)
 	}
-	return policy.Errorf(badRequest, "%v", err)
+	return apierr.Errorf(badRequest, "%v", err)
 }
 
 // writeProblem writes a problem response with the headers that its status calls for.

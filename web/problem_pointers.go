@@ -9,13 +9,14 @@ import (
 	"errors"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/document"
 )
 
 // locateProblems rewrites the JSON pointers in err, which refer to the whole configuration sorted by name, as pointers
 // and line numbers in the document that the client sent.
 func locateProblems(err error, data []byte, doc *policy.Config, before *policy.State, merge bool) error {
-	refusal, ok := err.(*policy.Error)
+	refusal, ok := err.(*apierr.Error)
 	if !ok || len(refusal.Problems) == 0 {
 		return err
 	}
@@ -23,7 +24,7 @@ func locateProblems(err error, data []byte, doc *policy.Config, before *policy.S
 }
 
 // remapProblems returns a copy of refusal with its pointers into the configuration from rewritten to point into to.
-func remapProblems(refusal *policy.Error, from, to *policy.Config) *policy.Error {
+func remapProblems(refusal *apierr.Error, from, to *policy.Config) *apierr.Error {
 	move := pointerMapper(from, to)
 	moved := *refusal
 	moved.Problems = slices.Clone(refusal.Problems)
@@ -97,7 +98,7 @@ func pointerMapper(from, to *policy.Config) func(pointer string) (moved, elsewhe
 // relocateProblems rewrites the JSON pointers in err, such as "/changes/2/updates/0", to point into the request body:
 // "/changes/2/editZone/updates/0". before is the state to which the batch was applied.
 func (in changesRequest) relocateProblems(err error, before *policy.State) error {
-	var refusal *policy.Error
+	var refusal *apierr.Error
 	if !errors.As(err, &refusal) {
 		return err
 	}

@@ -19,6 +19,7 @@ import (
 	"cmp"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -41,7 +42,7 @@ func (s *server) newChange(c *gin.Context, ifMatch, key string, content []byte) 
 		return ch, err
 	}
 	if !utf8.ValidString(ch.Reason) || strings.ContainsFunc(ch.Reason, unicode.IsControl) {
-		return ch, policy.Errorf(badRequest, "X-Reason must be one line of UTF-8 text without control characters; or use the reason field, if the body has one")
+		return ch, apierr.Errorf(badRequest, "X-Reason must be one line of UTF-8 text without control characters; or use the reason field, if the body has one")
 	}
 	if err := validateReason(ch.Reason); err != nil {
 		return ch, err
@@ -59,7 +60,7 @@ func (s *server) newChange(c *gin.Context, ifMatch, key string, content []byte) 
 	if key = strings.Trim(key, `"`); key == "" {
 		key = rand.Text()
 	} else if !idempotencyKeyPattern.MatchString(key) {
-		return ch, policy.Errorf(badRequest, "Idempotency-Key must be 1 to 128 characters: letters, digits and ._:-")
+		return ch, apierr.Errorf(badRequest, "Idempotency-Key must be 1 to 128 characters: letters, digits and ._:-")
 	}
 	c.Set(idempotencyKeyKey, key)
 	h := sha256.New()
@@ -69,14 +70,14 @@ func (s *server) newChange(c *gin.Context, ifMatch, key string, content []byte) 
 	h.Write(content)
 	ch.Request = key + "#" + hex.EncodeToString(h.Sum(nil)[:12])
 	var other string
-	s.cfg.Node.State().Requests.From(key+"#", func(id string, _ policy.Outcome) bool {
+	s.cfg.Node.State().Requests.Ascend(key+"#", func(id string, _ policy.Outcome) bool {
 		if strings.HasPrefix(id, key+"#") && id != ch.Request {
 			other = id
 		}
 		return false
 	})
 	if other != "" {
-		return ch, policy.Errorf(policy.Invalid, "the Idempotency-Key %q was used for another request; use a new key for each write", key)
+		return ch, apierr.Errorf(apierr.Invalid, "the Idempotency-Key %q was used for another request; use a new key for each write", key)
 	}
 	return ch, nil
 }
@@ -89,7 +90,7 @@ func parseRevision(tag string) (uint64, error) {
 	}
 	rev, err := strconv.ParseUint(t, 10, 64)
 	if err != nil {
-		return 0, policy.Errorf(badRequest, "If-Match must be a single revision from an ETag header, such as \"17\", not %s", tag)
+		return 0, apierr.Errorf(badRequest, "If-Match must be a single revision from an ETag header, such as \"17\", not %s", tag)
 	}
 	return rev, nil
 }
@@ -101,12 +102,12 @@ func (s *server) propose(c *gin.Context, ch change.Change, size int) (policy.Out
 		return policy.Outcome{}, err
 	}
 	if len(ch.Override) > 0 {
-		if err := change.AdmitOverride(s.cfg.Node.State()); err != nil {
+		if err := change.CheckOverrideLevel(s.cfg.Node.State()); err != nil {
 			return policy.Outcome{}, err
 		}
 	}
 	if len(ch.Scopes) > 0 { // reject an out-of-scope change here, to keep it out of the log
-		if _, _, err := s.dryRun(ch); policy.KindOf(err) == forbidden {
+		if _, _, err := s.dryRun(ch); apierr.KindOf(err) == forbidden {
 			return policy.Outcome{}, err
 		}
 	}
@@ -177,7 +178,7 @@ const maxReason = 1000
 // validateReason returns an error if reason is too long.
 func validateReason(reason string) error {
 	if len(reason) > maxReason {
-		return policy.Errorf(policy.Invalid, "the reason is too long (%d bytes); the limit is %d", len(reason), maxReason)
+		return apierr.Errorf(apierr.Invalid, "the reason is too long (%d bytes); the limit is %d", len(reason), maxReason)
 	}
 	return nil
 }

@@ -6,7 +6,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
@@ -35,7 +36,7 @@ func TestStaleIfMatchIsRefused(t *testing.T) {
 // An older node must stop if it finds an unknown change in its log, so such a change is never proposed.
 func TestWritesAboveFeatureLevelStayOutOfTheLog(t *testing.T) {
 	r := newRig(t)
-	r.node.SetFeature(policy.FeatureDrill - 1)
+	r.node.SetFeature(feature.Drill - 1)
 	before := r.node.State().Index
 	p := r.call("PUT", "/switches/sale", `{"on":true,"reason":"the sale"}`, "Content-Type", "application/json").wantProblem(409, "conflict")
 	if !strings.Contains(p.Detail, "needs feature level") || r.node.State().Index != before {
@@ -70,11 +71,11 @@ func TestRetryIsAppliedOnce(t *testing.T) {
 
 func TestEveryKindOfRefusalHasItsStatus(t *testing.T) {
 	r := newLoadedRig(t)
-	for kind, status := range map[policy.Kind]int{
-		policy.NotFound: 404, policy.Invalid: 422, policy.Conflict: 409, policy.Stale: 412, policy.Unsafe: 409,
-		policy.NotLeader: 503, policy.Unavailable: 503, policy.Unsupported: 501,
+	for kind, status := range map[apierr.Kind]int{
+		apierr.NotFound: 404, apierr.Invalid: 422, apierr.Conflict: 409, apierr.Stale: 412, apierr.Unsafe: 409,
+		apierr.NotLeader: 503, apierr.Unavailable: 503, apierr.Unsupported: 501,
 	} {
-		r.node.Outage(policy.Errorf(kind, "because"))
+		r.node.FailWrites(apierr.Errorf(kind, "because"))
 		a := r.drain(drainUSEast, "Idempotency-Key", "k-"+string(kind))
 		p := a.wantProblem(status, string(kind))
 		if p.Detail != "because" {
@@ -84,7 +85,7 @@ func TestEveryKindOfRefusalHasItsStatus(t *testing.T) {
 			t.Errorf("%s: Retry-After %q, request %q", kind, a.header.Get("Retry-After"), p.Request)
 		}
 	}
-	r.node.Outage(fmt.Errorf("disk 0x2f is on fire"))
+	r.node.FailWrites(fmt.Errorf("disk 0x2f is on fire"))
 	if p := r.drain(drainUSEast).wantProblem(500, "internal"); strings.Contains(p.Detail, "fire") {
 		t.Errorf("an internal error was told: %+v", p)
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // checkRequest is middleware that unescapes path values, and rejects unknown or repeated query parameters.
@@ -16,7 +16,7 @@ func (s *server) checkRequest(c *gin.Context) {
 	for i := range c.Params {
 		v, err := url.PathUnescape(c.Params[i].Value)
 		if err != nil {
-			s.writeError(c, policy.Errorf(badRequest, "invalid path: %v", err))
+			s.writeError(c, apierr.Errorf(badRequest, "invalid path: %v", err))
 			return
 		}
 		c.Params[i].Value = v
@@ -26,7 +26,7 @@ func (s *server) checkRequest(c *gin.Context) {
 	}
 	query, err := url.ParseQuery(c.Request.URL.RawQuery)
 	if err != nil {
-		s.writeError(c, policy.Errorf(badRequest, "invalid query string: %v", err))
+		s.writeError(c, apierr.Errorf(badRequest, "invalid query string: %v", err))
 		return
 	}
 	allowed := allowedParameters(routeOf(c))
@@ -34,10 +34,10 @@ func (s *server) checkRequest(c *gin.Context) {
 		switch {
 		case c.FullPath() == basePath+"/auth/oidc/callback" && !slices.Contains(allowed, name): // providers add their own
 		case !slices.Contains(allowed, name):
-			s.writeError(c, policy.Errorf(badRequest, "unknown parameter %q%s", name, parameterHint(allowed)))
+			s.writeError(c, apierr.Errorf(badRequest, "unknown parameter %q%s", name, parameterHint(allowed)))
 			return
 		case len(values) > 1 && name != "assume":
-			s.writeError(c, policy.Errorf(badRequest, "parameter %q appears %d times; send it once", name, len(values)))
+			s.writeError(c, apierr.Errorf(badRequest, "parameter %q appears %d times; send it once", name, len(values)))
 			return
 		}
 	}

@@ -9,7 +9,9 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/querystats"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -23,23 +25,23 @@ const (
 // PutQueries turns query sampling on or off.
 func (s *server) PutQueries(c *gin.Context) {
 	var in struct {
-		Sample string          `json:"sample"`
-		For    policy.Duration `json:"for"`
+		Sample string         `json:"sample"`
+		For    units.Duration `json:"for"`
 	}
 	_, err := readJSON(c, maxSmallBody, &in)
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
-	var p policy.Problems
-	r := policy.SampleRequest{For: cmp.Or(in.For, policy.Duration(10*time.Minute))}
+	var p apierr.Problems
+	r := querystats.SampleRequest{For: cmp.Or(in.For, units.Duration(10*time.Minute))}
 	if in.Sample != "off" {
 		text, ok := strings.CutPrefix(in.Sample, "1/")
 		if r.Every, err = strconv.Atoi(text); !ok || err != nil || r.Every < 1 || r.Every > maxSampleDivisor {
 			p.Add("/sample", "%q is not a sampling rate; use off, or 1/N with N from 1 to 1,000,000", in.Sample)
 		}
 	}
-	if r.For < policy.Duration(time.Second) || r.For > policy.MaxSampling {
+	if r.For < units.Duration(time.Second) || r.For > querystats.MaxSamplingPeriod {
 		p.Add("/for", "%v is not between 1s and 1h", r.For)
 	}
 	if err := p.Err("the sampling settings are not valid; nothing was changed"); err != nil {
@@ -52,20 +54,20 @@ func (s *server) PutQueries(c *gin.Context) {
 // GetQueries responds with the sampled queries, optionally after waiting for new ones.
 func (s *server) GetQueries(c *gin.Context, params api.GetQueriesParams) {
 	limit := cmp.Or(params.Limit, defaultQueriesLimit)
-	var wait policy.Duration
+	var wait units.Duration
 	if params.Wait != "" {
 		if err := wait.UnmarshalText([]byte(params.Wait)); err != nil || wait < 0 || time.Duration(wait) > maxQueriesWait {
-			s.writeError(c, policy.Errorf(badRequest, "wait must be a duration of at most 30s, not %q", params.Wait))
+			s.writeError(c, apierr.Errorf(badRequest, "wait must be a duration of at most 30s, not %q", params.Wait))
 			return
 		}
 	}
-	if limit < 1 || limit > policy.MaxSampled {
-		s.writeError(c, policy.Errorf(badRequest, "limit must be from 1 to 1000, not %d", limit))
+	if limit < 1 || limit > querystats.MaxSampledQueries {
+		s.writeError(c, apierr.Errorf(badRequest, "limit must be from 1 to 1000, not %d", limit))
 		return
 	}
 	if wait > 0 && s.longPolls.Add(1) > maxLongPolls {
 		s.longPolls.Add(-1)
-		s.writeError(c, policy.Errorf(policy.Unavailable, "this node has reached its limit of %d long-poll requests; use another node", maxLongPolls))
+		s.writeError(c, apierr.Errorf(apierr.Unavailable, "this node has reached its limit of %d long-poll requests; use another node", maxLongPolls))
 		return
 	}
 	ctx := c.Request.Context()

@@ -14,7 +14,7 @@ func TestQueries(t *testing.T) {
 	if q := decode[api.QuerySample](r.call("GET", "/queries?wait=20s", "").wantStatus(200)); q.Every != 0 || len(q.Items) != 0 {
 		t.Errorf("nobody has turned it on: %+v", q)
 	}
-	r.node.Grant("op", "operator-token", policy.RoleOperator)
+	r.node.AddToken("op", "operator-token", policy.RoleOperator)
 	r.call("PUT", "/queries", `{"sample":"1/10"}`, "Content-Type", asJSON, "Authorization", "Bearer operator-token").wantProblem(403, "forbidden")
 	if q := decode[api.QuerySample](r.send("PUT", "/queries", `{"sample":"1/10"}`).wantStatus(200)); q.Every != 10 || !q.Until.Equal(webtest.Start.Add(10*time.Minute)) {
 		t.Errorf("turned on: %+v", q)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // refusalLog records rejected and unauthenticated requests in this node's log and local audit log, never through Raft.
@@ -25,7 +26,7 @@ func newRefusalLog(log *slog.Logger, now func() time.Time, local Local) *refusal
 }
 
 // record logs a rejected request, or only counts it if the rate limit is exceeded.
-func (l *refusalLog) record(r *http.Request, actor string, refusal *policy.Error) {
+func (l *refusalLog) record(r *http.Request, actor string, refusal *apierr.Error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.limiter.allow("") {
@@ -33,7 +34,7 @@ func (l *refusalLog) record(r *http.Request, actor string, refusal *policy.Error
 		return
 	}
 	l.log.Warn("an API call was refused", "kind", refusal.Kind, "method", r.Method, "path", r.URL.Path, "peer", r.RemoteAddr, "unlogged", l.skipped)
-	act := policy.Act{At: l.now().UTC(), Kind: policy.ActRefused, Actor: actor, Call: r.Method + " " + r.URL.Path, Peer: r.RemoteAddr, Text: string(refusal.Kind), Missed: l.skipped}
+	act := policy.LocalAuditEntry{At: l.now().UTC(), Kind: policy.LocalAuditRefused, Actor: actor, Call: r.Method + " " + r.URL.Path, Peer: r.RemoteAddr, Text: string(refusal.Kind), Missed: l.skipped}
 	if len(act.Call) > 300 {
 		act.Call = act.Call[:300]
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/document"
 )
 
@@ -31,7 +31,7 @@ func readBody(c *gin.Context, limit int64, allowed ...string) (data []byte, medi
 	data, err = io.ReadAll(chargedBody{http.MaxBytesReader(c.Writer, c.Request.Body, limit), budgetOf(c)})
 	var large *http.MaxBytesError
 	if err != nil && !errors.As(err, &large) {
-		err = policy.Errorf(badRequest, "the request body is incomplete: %v", err)
+		err = apierr.Errorf(badRequest, "the request body is incomplete: %v", err)
 	}
 	return data, media, err
 }
@@ -60,7 +60,7 @@ func checkJSON(data []byte) error {
 		return err
 	}
 	read := data[:max(0, min(int(syntax.Offset)-1, len(data)))]
-	return &policy.Error{Kind: badRequest, Message: "the body is not JSON", Problems: []policy.Problem{{
+	return &apierr.Error{Kind: badRequest, Message: "the body is not JSON", Problems: []apierr.Problem{{
 		Line: 1 + bytes.Count(read, []byte("\n")), Column: len(read) - bytes.LastIndexByte(read, '\n'), Message: syntax.Error(),
 	}}}
 }

@@ -13,6 +13,8 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -48,7 +50,7 @@ func (s *server) PutObservations(c *gin.Context) {
 		s.writeError(c, err)
 		return
 	}
-	var p policy.Problems
+	var p apierr.Problems
 	if n := len(list); n < 1 || n > policy.MaxObserveBatch {
 		p.Add("/observations", "found %d observations; send 1 to %d", n, policy.MaxObserveBatch)
 		list = nil
@@ -89,13 +91,13 @@ func readObservations(c *gin.Context, data []byte, media string) (list []observa
 		}
 		var o observation
 		if err := checkJSON(line); err != nil {
-			return nil, policy.Errorf(badRequest, "line %d is not JSON", n)
+			return nil, apierr.Errorf(badRequest, "line %d is not JSON", n)
 		}
 		if len(line) > maxSmallBody {
-			return nil, policy.Errorf(policy.Invalid, "line %d is too long; the limit is %s", n, formatSize(maxSmallBody))
+			return nil, apierr.Errorf(apierr.Invalid, "line %d is too long; the limit is %s", n, formatSize(maxSmallBody))
 		}
 		if err := document.DecodeInto(line, "", &o); err != nil {
-			return nil, policy.Errorf(policy.Invalid, "line %d: %v", n, err)
+			return nil, apierr.Errorf(apierr.Invalid, "line %d: %v", n, err)
 		}
 		if list = append(list, o); len(list) > policy.MaxObserveBatch {
 			break
@@ -105,9 +107,9 @@ func readObservations(c *gin.Context, data []byte, media string) (list []observa
 }
 
 // validate checks and normalizes o, and adds any errors to p under the JSON pointer at.
-func (o *observation) validate(at string, now time.Time, p *policy.Problems) policy.Observation {
+func (o *observation) validate(at string, now time.Time, p *apierr.Problems) policy.Observation {
 	out := policy.Observation{At: cmp.Or(o.At, now), Endpoint: o.Endpoint, Count: 1, Source: o.Source}
-	if out.At.Before(now.Add(-time.Duration(policy.ObservationsKept))) || out.At.After(now.Add(maxObservationSkew)) {
+	if out.At.Before(now.Add(-time.Duration(policy.ObservationRetention))) || out.At.After(now.Add(maxObservationSkew)) {
 		p.Add(at+"/at", "%s is more than 24 hours old or more than 5 minutes in the future", out.At.UTC().Format(time.RFC3339))
 	}
 	prefix, err := netip.ParsePrefix(o.Client)
@@ -126,11 +128,11 @@ func (o *observation) validate(at string, now time.Time, p *policy.Problems) pol
 		out.Endpoint = a.Unmap().String() // canonical form
 	} else if len(o.Endpoint) > maxObservedName {
 		p.Add(at+"/endpoint", "the value is too long (%d bytes); the limit is %d", len(o.Endpoint), maxObservedName)
-	} else if name, err := policy.ParseName(o.Endpoint); err == nil && o.Endpoint != "" && !strings.HasPrefix(o.Endpoint, "endpoint/") {
+	} else if name, err := dnszone.ParseName(o.Endpoint); err == nil && o.Endpoint != "" && !strings.HasPrefix(o.Endpoint, "endpoint/") {
 		out.Endpoint = name.String()
 	}
 	if o.Service != "" {
-		name, err := policy.ParseName(o.Service)
+		name, err := dnszone.ParseName(o.Service)
 		if err != nil {
 			p.Add(at+"/service", "%v", err)
 		}
@@ -166,7 +168,7 @@ func (s *server) GetResidual(c *gin.Context, params api.GetResidualParams) {
 	s.writeJSON(c, http.StatusOK, out)
 }
 
-func renderResiduals(list []policy.Residual, since time.Time) []api.Residual {
+func renderResiduals(list []policy.ResidualTraffic, since time.Time) []api.Residual {
 	items := []api.Residual{}
 	for _, r := range list {
 		items = append(items, api.Residual{
@@ -182,37 +184,37 @@ func renderResiduals(list []policy.Residual, since time.Time) []api.Residual {
 func (s *server) residualQuery(c *gin.Context, state *policy.State, params api.GetResidualParams) (q policy.ResidualQuery, endpoints []string, err error) {
 	switch {
 	case (params.Control == "") == (params.Target == ""):
-		return q, nil, policy.Errorf(badRequest, "set exactly one of control=ID or target=TARGET")
+		return q, nil, apierr.Errorf(badRequest, "set exactly one of control=ID or target=TARGET")
 	case params.Control != "":
 		v, ok := state.Controls.Get(params.Control)
 		if !ok {
-			return q, nil, policy.Errorf(policy.NotFound, "there is no control %q; if it expired or was lifted, use target and since instead (see GET /windows)", params.Control)
+			return q, nil, apierr.Errorf(apierr.NotFound, "there is no control %q; if it expired or was lifted, use target and since instead (see GET /windows)", params.Control)
 		}
 		w := s.controlWindow(c.Request.Context(), state, v)
 		if w.ClosesAt.IsZero() {
-			return q, nil, policy.Errorf(policy.Conflict, "the TTL window of %s is %s and has no end time yet; use target and since instead", v.ID, w.State)
+			return q, nil, apierr.Errorf(apierr.Conflict, "the TTL window of %s is %s and has no end time yet; use target and since instead", v.ID, w.State)
 		}
 		q.Since, endpoints = w.ClosesAt.Round(0), state.WindowOf(v, 0).Endpoints
 	default:
 		if params.Since.IsZero() {
-			return q, nil, policy.Errorf(badRequest, "target needs since, the time to start counting clients: since=2026-01-02T03:04:05Z")
+			return q, nil, apierr.Errorf(badRequest, "target needs since, the time to start counting clients: since=2026-01-02T03:04:05Z")
 		}
 		q.Since = params.Since
-		if name, ok := strings.CutPrefix(policy.PlainTarget(params.Target), "service/"); ok {
+		if name, ok := strings.CutPrefix(policy.CanonicalTarget(params.Target), "service/"); ok {
 			if !state.Services.Has(name) {
-				return q, nil, policy.Errorf(policy.NotFound, "there is no service %q", name)
+				return q, nil, apierr.Errorf(apierr.NotFound, "there is no service %q", name)
 			}
 			q.Services = []string{name}
 			return q, nil, nil
 		}
 		t, err := policy.ParseTarget(params.Target)
 		if err != nil {
-			return q, nil, policy.Errorf(badRequest, "invalid target parameter: %v", err)
+			return q, nil, apierr.Errorf(badRequest, "invalid target parameter: %v", err)
 		}
 		endpoints = state.EndpointsOf(t)
 	}
 	for _, id := range endpoints {
-		q.Names = append(q.Names, state.NamesOf(id)...)
+		q.Names = append(q.Names, state.ObservableNames(id)...)
 	}
 	slices.Sort(q.Names)
 	q.Names = slices.Compact(q.Names)

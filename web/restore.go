@@ -14,8 +14,10 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -28,7 +30,7 @@ func (s *server) Restore(c *gin.Context, params api.RestoreParams) {
 	defer func() { <-s.planSlots }()
 	state := s.cfg.Node.State()
 	from, h, sum, err := readBackup(c, state)
-	access := params.Access || change.Fresh(state)
+	access := params.Access || change.NeverConfigured(state)
 	var warnings []string
 	if err == nil {
 		warnings, err = s.resealCredentials(from, h, params.XPassphrase, access)
@@ -71,8 +73,8 @@ func (s *server) planRestore(c *gin.Context, state *policy.State, ch change.Chan
 		s.writeError(c, err)
 		return
 	}
-	for _, e := range change.Beside(state, next) {
-		r.Changes = append(r.Changes, renderAuditEdit(e, change.Current(next, e))...)
+	for _, e := range change.NonConfigEdits(state, next) {
+		r.Changes = append(r.Changes, renderAuditEdit(e, change.AuditedValue(next, e))...)
 	}
 	r.Warnings = append(warnings, r.Warnings...)
 	setVersionHeaders(c, state, state.Revision)
@@ -90,7 +92,7 @@ func readBackup(c *gin.Context, state *policy.State) (*policy.State, backup.Head
 	if body.err != nil { // the read error is more precise than the resulting parse error
 		var large *http.MaxBytesError
 		if err = body.err; !errors.As(err, &large) {
-			err = policy.Errorf(badRequest, "the request body is incomplete: %v", err)
+			err = apierr.Errorf(badRequest, "the request body is incomplete: %v", err)
 		}
 	}
 	if err == nil && h.Lock != nil && c.GetHeader("X-Passphrase") != "" {
@@ -105,15 +107,15 @@ func readBackup(c *gin.Context, state *policy.State) (*policy.State, backup.Head
 // validateBackupZones checks the records that are in the backup from, but not in state, against the rules for zone
 // files.
 func validateBackupZones(from, state *policy.State) error {
-	change.Relate(from, state)
-	var p policy.Problems
+	change.ShareZoneStructure(from, state)
+	var p apierr.Problems
 	for key, z := range from.Zones.All {
 		if from.Fetched.Has(key) { // a secondary zone's records are served as received
 			continue
 		}
 		now, _ := state.Zones.Get(key)
-		var last policy.Name
-		change.ZoneDiff(now, z, func(name policy.Name, _, set *policy.RRset) {
+		var last dnszone.Name
+		change.ZoneDiff(now, z, func(name dnszone.Name, _, set *dnszone.RRset) {
 			if len(p) >= maxBackupProblems {
 				return
 			}
@@ -126,7 +128,7 @@ func validateBackupZones(from, state *policy.State) error {
 			}
 			if name != last { // these rules concern all RRsets of a name together
 				last = name
-				for _, m := range zonefile.Mistakes(z, name) {
+				for _, m := range zonefile.NameErrors(z, name) {
 					p.Add("", "%s", m)
 				}
 			}
@@ -148,7 +150,7 @@ func (s *server) resealCredentials(from *policy.State, h backup.Header, passphra
 		why = "they are protected by a passphrase. Provide it with --passphrase-file or X-Passphrase"
 	}
 	if h.Lock != nil && passphrase != "" {
-		key, err := h.Lock.Key(passphrase)
+		key, err := h.Lock.DeriveKey(passphrase)
 		if err != nil {
 			return nil, err
 		}
@@ -165,7 +167,7 @@ func (s *server) resealCredentials(from *policy.State, h backup.Header, passphra
 		now, found := current[name]
 		switch {
 		case err != nil && h.Lock != nil && passphrase != "":
-			return nil, policy.Errorf(policy.Invalid, "wrong passphrase for this backup; nothing was changed")
+			return nil, apierr.Errorf(apierr.Invalid, "wrong passphrase for this backup; nothing was changed")
 		case err != nil && found:
 			all[name] = now
 			if kind != "join" { // the same token has the same join key, so nothing is lost
@@ -189,7 +191,7 @@ func (s *server) resealCredentials(from *policy.State, h backup.Header, passphra
 		}
 	}
 	if len(lost) > 0 {
-		return nil, policy.Errorf(policy.Conflict, "cannot decrypt the backup's secrets %s: %s. Or set them in this cluster first (meridian secret set NAME) and restore again, which keeps those values. Nothing was changed",
+		return nil, apierr.Errorf(apierr.Conflict, "cannot decrypt the backup's secrets %s: %s. Or set them in this cluster first (meridian secret set NAME) and restore again, which keeps those values. Nothing was changed",
 			strings.Join(lost, ", "), why)
 	}
 	change.Reseal(from, all)
@@ -199,7 +201,7 @@ func (s *server) resealCredentials(from *policy.State, h backup.Header, passphra
 		case err == nil:
 			return node.Seal(name, value)
 		case h.Lock != nil:
-			return nil, policy.Errorf(policy.Invalid, "the backup's DNSSEC or TSIG keys need its passphrase, which is missing or wrong; nothing was changed. "+
+			return nil, apierr.Errorf(apierr.Invalid, "the backup's DNSSEC or TSIG keys need its passphrase, which is missing or wrong; nothing was changed. "+
 				"Use --passphrase-file, or see docs/backup.md if the passphrase is lost")
 		}
 		return nil, nil

@@ -6,9 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
 	format "github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -77,7 +78,7 @@ func TestRestoreDryRun(t *testing.T) {
 	if done.Revision != before.Revision+1 || !r.node.State().Services.Has("www.example.com") || r.node.State().Controls.Len() != 1 {
 		t.Errorf("%+v", done)
 	}
-	r.node.SetFeature(policy.FeatureDrill)
+	r.node.SetFeature(feature.Drill)
 	r.restore("", backup).wantProblem(409, "conflict")
 }
 
@@ -129,19 +130,19 @@ func TestRestoreCredentials(t *testing.T) {
 func TestRestoreReportsInvalidZones(t *testing.T) {
 	r := newLoadedRig(t)
 	bad := r.node.State().Clone()
-	apex := policy.MustName("example.com")
+	apex := dnszone.MustName("example.com")
 	before, _ := bad.Zones.Get(apex.Key())
 	z := before.Copy()
-	for name, set := range map[string]policy.RRset{
-		"example.com":       {Type: policy.TypeNS},
-		"short.example.com": {Type: policy.TypeA, TTL: 5, Data: [][]byte{{192, 0, 2}}},
-		"both.example.com":  {Type: policy.TypeA, TTL: 5, Data: [][]byte{{192, 0, 2, 1}}},
+	for name, set := range map[string]dnszone.RRset{
+		"example.com":       {Type: dnszone.TypeNS},
+		"short.example.com": {Type: dnszone.TypeA, TTL: 5, Data: [][]byte{{192, 0, 2}}},
+		"both.example.com":  {Type: dnszone.TypeA, TTL: 5, Data: [][]byte{{192, 0, 2, 1}}},
 	} {
-		if err := z.Set(policy.MustName(name), set); err != nil {
+		if err := z.Set(dnszone.MustName(name), set); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := z.Set(policy.MustName("both.example.com"), policy.RRset{Type: policy.TypeCNAME, TTL: 5, Data: [][]byte{[]byte(apex)}}); err != nil {
+	if err := z.Set(dnszone.MustName("both.example.com"), dnszone.RRset{Type: dnszone.TypeCNAME, TTL: 5, Data: [][]byte{[]byte(apex)}}); err != nil {
 		t.Fatal(err)
 	}
 	bad.Zones.Set(apex.Key(), z)

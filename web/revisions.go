@@ -70,10 +70,10 @@ func (s *server) GetRevision(c *gin.Context, rev api.RevisionPath, params api.Ge
 	if diff.From > diff.To {
 		diff.From, diff.To = diff.To, diff.From
 	}
-	to, err := change.At(state, diff.To)
+	to, err := change.AtRevision(state, diff.To)
 	var from *policy.State
 	if err == nil {
-		from, err = change.At(state, diff.From)
+		from, err = change.AtRevision(state, diff.From)
 	}
 	if err == nil {
 		err = change.Audit(state, func(_ policy.AuditRecord, e policy.AuditEntry, after map[string]json.RawMessage) bool {
@@ -95,7 +95,7 @@ func (s *server) GetRevision(c *gin.Context, rev api.RevisionPath, params api.Ge
 
 // GetRevisionConfig responds with the configuration document as it was at a revision.
 func (s *server) GetRevisionConfig(c *gin.Context, rev api.RevisionPath) {
-	at, err := change.At(s.cfg.Node.State(), rev)
+	at, err := change.AtRevision(s.cfg.Node.State(), rev)
 	if err != nil {
 		s.writeError(c, err)
 		return

@@ -8,6 +8,7 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // requiredRoles maps each route to the lowest role that may use it. Nobody may use a route that is missing here (S-12).
@@ -64,7 +65,7 @@ var requiredRoles = func() map[string]string {
 const planRoute = "PUT /config?dryRun"
 
 // checkPermission returns an error unless the caller's role and scopes allow the request's route.
-func checkPermission(c *gin.Context, who caller) *policy.Error {
+func checkPermission(c *gin.Context, who caller) *apierr.Error {
 	call := routeOf(c)
 	switch {
 	case c.FullPath() == "": // an unknown route gets 404 or 405 for every role
@@ -81,11 +82,11 @@ func checkPermission(c *gin.Context, who caller) *policy.Error {
 	case ok && who.breakGlass && (c.Request.Method == http.MethodGet || breakGlassRoutes[call]):
 		return nil
 	case !ok:
-		return policy.Errorf(forbidden, "no role may call %s; this is a bug", call)
-	case !policy.Permits(who.role, required):
-		return policy.Errorf(forbidden, "%s has the role %s; this needs %s (%s)", who.name, who.role, required, who.roleAdvice(required))
+		return apierr.Errorf(forbidden, "no role may call %s; this is a bug", call)
+	case !policy.RolePermits(who.role, required):
+		return apierr.Errorf(forbidden, "%s has the role %s; this needs %s (%s)", who.name, who.role, required, who.roleAdvice(required))
 	case len(who.scopes) > 0 && required != policy.RoleViewer && !scopedRoutes[call]:
-		return policy.Errorf(forbidden, "%s is limited to scopes (%s), so it cannot call %s", who.name, strings.Join(who.scopes, ", "), call)
+		return apierr.Errorf(forbidden, "%s is limited to scopes (%s), so it cannot call %s", who.name, strings.Join(who.scopes, ", "), call)
 	}
 	return nil
 }

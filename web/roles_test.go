@@ -15,6 +15,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
@@ -23,8 +24,8 @@ import (
 func grantToken(t *testing.T, s *server, token, role string, life time.Duration) {
 	t.Helper()
 	hash := sha256.Sum256([]byte(token))
-	body := change.PutToken{Token: policy.Token{ID: hex.EncodeToString(hash[:4]), Name: "t-" + token, Hash: hash[:], Role: role}, ExpiresIn: policy.Duration(life)}
-	if body.Token.Joins() {
+	body := change.PutToken{Token: policy.Token{ID: hex.EncodeToString(hash[:4]), Name: "t-" + token, Hash: hash[:], Role: role}, ExpiresIn: units.Duration(life)}
+	if body.Token.AllowsJoin() {
 		body.JoinKey = []byte("key")
 	}
 	if out, err := s.cfg.Node.Propose(t.Context(), change.Change{Actor: "test", Body: body}); err != nil || out.Refused != nil {
@@ -65,7 +66,7 @@ func TestEveryRouteRequiresItsRole(t *testing.T) {
 			ctx, cancel := shortContext(t)
 			w := serve(s, r.WithContext(ctx))
 			cancel()
-			if denied := w.Code == http.StatusForbidden; denied == policy.Permits(role, least) {
+			if denied := w.Code == http.StatusForbidden; denied == policy.RolePermits(role, least) {
 				t.Errorf("%s as %s: %d, and it needs %s: %s", call, role, w.Code, least, w.Body)
 			}
 		}
@@ -85,7 +86,7 @@ func TestPermits(t *testing.T) {
 		{"viewer", "viewer", true}, {"viewer", "operator", false}, {"operator", "viewer", true}, {"editor", "operator", true}, {"editor", "admin", false},
 		{"admin", "viewer", true}, {"node", "viewer", false}, {"admin", "node", false}, {"", "viewer", false}, {"root", "viewer", false}, {"admin", "", false},
 	} {
-		if got := policy.Permits(c.role, c.least); got != c.want {
+		if got := policy.RolePermits(c.role, c.least); got != c.want {
 			t.Errorf("%q where %q is needed: %v", c.role, c.least, got)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/getkin/kin-openapi/openapi3"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/policy/drill"
@@ -125,19 +126,19 @@ var examples = map[string]example{
 	"listPoolHealth":     {path: "/pool-health"},
 	"listCertificates":   {path: "/certificates?limit=2"},
 	"getHealth":          {path: "/health/web-eu%2Fa"},
-	"getHealthHistory":   {path: "/health/web-eu%2Fa/history?from=2026-01-02T03:00:00Z&step=1m", before: func(r *rig) { r.node.Verdict("web-eu/a@web", policy.Up) }},
-	"probeEndpoint":      {path: "/health/web-eu%2Fa/probe", body: `{"vantage":"ns1","monitor":"web"}`, before: func(r *rig) { r.node.Verdict("web-eu/a@web", policy.Up) }},
+	"getHealthHistory":   {path: "/health/web-eu%2Fa/history?from=2026-01-02T03:00:00Z&step=1m", before: func(r *rig) { r.node.SetVerdict("web-eu/a@web", policy.Up) }},
+	"probeEndpoint":      {path: "/health/web-eu%2Fa/probe", body: `{"vantage":"ns1","monitor":"web"}`, before: func(r *rig) { r.node.SetVerdict("web-eu/a@web", policy.Up) }},
 	"resumeEndpoint": {path: "/health/web-eu%2Fa/resume", body: `{"reason":"data is checked"}`, before: func(r *rig) {
 		r.send("PUT", "/monitors/web", `{"name":"web","tcp":{"port":80},"resume":"manual"}`).wantStatus(200)
-		r.node.Verdict("web-eu/a@web", policy.Down)
-		r.node.Hold("web-eu/a@web", policy.WaitsForOperator)
+		r.node.SetVerdict("web-eu/a@web", policy.Down)
+		r.node.HoldVerdict("web-eu/a@web", policy.WaitsForOperator)
 	}},
 	"getQueries":       {path: "/queries?limit=5", before: sendStep("PUT", "/queries", `{"sample":"1/100","for":"10m"}`)},
 	"putQueries":       {path: "/queries", body: `{"sample":"1/100","for":"10m"}`},
 	"getStats":         {path: "/stats"},
 	"getCluster":       {path: "/cluster"},
 	"upgradeCluster":   {path: "/cluster/upgrade"},
-	"removeMember":     {path: "/cluster/members/ns3", before: func(r *rig) { r.node.CutOff("ns3", true) }},
+	"removeMember":     {path: "/cluster/members/ns3", before: func(r *rig) { r.node.SetUnreachable("ns3", true) }},
 	"streamEvents":     {path: "/events"},
 	"listSecrets":      {path: "/secrets"},
 	"putSecret":        {path: "/secrets/token", body: `{"value":"s3cret"}`, status: 201},
@@ -147,7 +148,7 @@ var examples = map[string]example{
 	"deleteSecret":     {path: "/secrets/token", before: sendStep("PUT", "/secrets/token", `{"value":"s3cret"}`)},
 	"listTokens":       {path: "/tokens"},
 	"createToken":      {path: "/tokens", body: `{"name":"ci","role":"viewer","expiresIn":"1h"}`, status: 201},
-	"revokeToken":      {path: "/tokens/deadbeef", before: func(r *rig) { r.node.Grant("deadbeef", "another", policy.RoleViewer) }},
+	"revokeToken":      {path: "/tokens/deadbeef", before: func(r *rig) { r.node.AddToken("deadbeef", "another", policy.RoleViewer) }},
 
 	"listTSIGKeys":        {path: "/tsig-keys", before: sendStep("POST", "/tsig-keys", `{"name":"acme"}`)},
 	"createTSIGKey":       {path: "/tsig-keys", body: `{"name":"acme","grants":["acme:example.com"]}`, status: 201},
@@ -181,10 +182,10 @@ var examples = map[string]example{
 
 	"listReviewRules": {path: "/review-rules"},
 	"getReviewRule": {path: "/review-rules/four", before: func(r *rig) {
-		r.node.Grant("deadbeef", "another", policy.RoleEditor)
+		r.node.AddToken("deadbeef", "another", policy.RoleEditor)
 		r.send("PUT", "/review-rules/four", `{"name":"four","kinds":["place"]}`).wantStatus(201)
 	}},
-	"putReviewRule":   {path: "/review-rules/four", body: `{"name":"four","kinds":["place","zone"],"approvals":1}`, status: 201, before: func(r *rig) { r.node.Grant("deadbeef", "another", policy.RoleEditor) }},
+	"putReviewRule":   {path: "/review-rules/four", body: `{"name":"four","kinds":["place","zone"],"approvals":1}`, status: 201, before: func(r *rig) { r.node.AddToken("deadbeef", "another", policy.RoleEditor) }},
 	"listDrillPlans":  {path: "/drill-plans", before: putDrillPlan},
 	"getDrillPlan":    {path: "/drill-plans/away", before: putDrillPlan},
 	"putDrillPlan":    {path: "/drill-plans/away", body: drillPlan, status: 201},
@@ -251,7 +252,7 @@ func sampleBackup() string {
 	n := webtest.New()
 	zone, _, err := zonefile.Parse(strings.NewReader(webtest.Zone), "", "", zonefile.Limits{})
 	if err == nil {
-		_, err = n.Do(change.Change{Body: change.PutZone{Zone: zone}})
+		_, err = n.Apply(change.Change{Body: change.PutZone{Zone: zone}})
 	}
 	var b strings.Builder
 	if err == nil {
@@ -431,13 +432,13 @@ func TestEveryRouteRefuses(t *testing.T) {
 		}
 		if has("Idempotency-Key") {
 			ex.call(r, method, "Idempotency-Key", "two words").wantProblem(400, "bad-request")
-			r.node.Outage(policy.Errorf(policy.Unavailable, "there is no quorum"))
+			r.node.FailWrites(apierr.Errorf(apierr.Unavailable, "there is no quorum"))
 			if p := ex.call(r, method, "Idempotency-Key", "k1").wantProblem(503, "unavailable"); p.Request != "k1" {
 				t.Errorf("%s does not say with which key to retry: %+v", path, p)
 			}
-			r.node.Outage(policy.Errorf(policy.NotLeader, "the leader is elsewhere"))
+			r.node.FailWrites(apierr.Errorf(apierr.NotLeader, "the leader is elsewhere"))
 			ex.call(r, method).wantProblem(503, "not-leader")
-			r.node.Outage(nil)
+			r.node.FailWrites(nil)
 		}
 		if op.RequestBody != nil {
 			r.call(method, ex.path, ex.body, "Content-Type", "image/png").wantProblem(415, "unsupported-media")

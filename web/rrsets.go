@@ -9,7 +9,9 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
@@ -24,7 +26,7 @@ const (
 )
 
 // renderRRset converts an RRset to its API form, with records in presentation format.
-func renderRRset(name policy.Name, set policy.RRset) (api.RRset, error) {
+func renderRRset(name dnszone.Name, set dnszone.RRset) (api.RRset, error) {
 	rr := api.RRset{Name: name.FQDN(), Type: zonefile.TypeString(set.Type), Ttl: set.TTL, Records: make([]string, 0, len(set.Data))}
 	for _, d := range set.Data {
 		text, err := zonefile.FormatRData(set.Type, d)
@@ -37,7 +39,7 @@ func renderRRset(name policy.Name, set policy.RRset) (api.RRset, error) {
 }
 
 // parseRData parses the RDATA of each record, and adds errors to p under the pointer at + "/records".
-func parseRData(at string, typ uint16, texts []string, p *policy.Problems) (data [][]byte) {
+func parseRData(at string, typ uint16, texts []string, p *apierr.Problems) (data [][]byte) {
 	if len(texts) == 0 {
 		p.Add(at+"/records", "the RRset has no records")
 	}
@@ -53,7 +55,7 @@ func parseRData(at string, typ uint16, texts []string, p *policy.Problems) (data
 
 // checkLengths checks the RDATA lengths of the records that an update adds. Invalid records that a zone already has can
 // still be deleted.
-func checkLengths(at string, u change.Update, p *policy.Problems) {
+func checkLengths(at string, u change.Update, p *apierr.Problems) {
 	if u.Op != change.Add && u.Op != change.Replace {
 		return
 	}
@@ -64,18 +66,18 @@ func checkLengths(at string, u change.Update, p *policy.Problems) {
 	}
 }
 
-func checkTTL(at string, ttl uint32, p *policy.Problems) {
-	if ttl > policy.MaxTTL {
-		p.Add(at+"/ttl", "TTL %d is over the limit of %d", ttl, policy.MaxTTL)
+func checkTTL(at string, ttl uint32, p *apierr.Problems) {
+	if ttl > dnszone.MaxTTL {
+		p.Add(at+"/ttl", "TTL %d is over the limit of %d", ttl, dnszone.MaxTTL)
 	}
 }
 
 // parseOwnerName parses a name that must be within the zone apex. "@" is the apex, and other names are absolute.
-func parseOwnerName(apex policy.Name, text string) (policy.Name, error) {
+func parseOwnerName(apex dnszone.Name, text string) (dnszone.Name, error) {
 	if text == "@" {
 		return apex, nil
 	}
-	n, err := policy.ParseName(text)
+	n, err := dnszone.ParseName(text)
 	if err == nil && !n.Under(apex) {
 		err = fmt.Errorf("%s is not in the zone %s; use the full name (the final dot is optional), or @ for the apex", n, apex)
 	}
@@ -83,7 +85,7 @@ func parseOwnerName(apex policy.Name, text string) (policy.Name, error) {
 }
 
 // rrsetFromPath parses the zone, owner and type in the request's path. On failure it responds with 400.
-func (s *server) rrsetFromPath(c *gin.Context) (apex, name policy.Name, typ uint16, ok bool) {
+func (s *server) rrsetFromPath(c *gin.Context) (apex, name dnszone.Name, typ uint16, ok bool) {
 	if apex, ok = s.apexFromPath(c); !ok {
 		return
 	}
@@ -92,16 +94,16 @@ func (s *server) rrsetFromPath(c *gin.Context) (apex, name policy.Name, typ uint
 		typ, err = zonefile.ParseType(c.Param("type"))
 	}
 	if err == nil {
-		err = zonefile.Storable(typ)
+		err = zonefile.CheckStorable(typ)
 	}
 	if err != nil {
-		s.writeError(c, policy.Errorf(badRequest, "the path does not name an RRset: %v", err))
+		s.writeError(c, apierr.Errorf(badRequest, "the path does not name an RRset: %v", err))
 	}
 	return apex, name, typ, err == nil
 }
 
 // findRRset returns a zone and one of its RRsets. Either may be nil.
-func findRRset(state *policy.State, apex, name policy.Name, typ uint16) (*policy.Zone, *policy.RRset) {
+func findRRset(state *policy.State, apex, name dnszone.Name, typ uint16) (*dnszone.Zone, *dnszone.RRset) {
 	z, ok := state.Zones.Get(apex.Key())
 	if !ok {
 		return nil, nil
@@ -112,8 +114,8 @@ func findRRset(state *policy.State, apex, name policy.Name, typ uint16) (*policy
 	return z, nil
 }
 
-func errNoRRset(apex, name policy.Name, typ uint16) error {
-	return policy.Errorf(policy.NotFound, "%s has no %s records in the zone %s", name, zonefile.TypeString(typ), apex)
+func errNoRRset(apex, name dnszone.Name, typ uint16) error {
+	return apierr.Errorf(apierr.NotFound, "%s has no %s records in the zone %s", name, zonefile.TypeString(typ), apex)
 }
 
 func (s *server) GetRRset(c *gin.Context, _, _, _ string) {
@@ -159,7 +161,7 @@ func (s *server) PutRRset(c *gin.Context, _, _, _ string, params api.PutRRsetPar
 		s.writeError(c, err)
 		return
 	}
-	var p policy.Problems
+	var p apierr.Problems
 	if n, err := parseOwnerName(apex, in.Name); in.Name != "" && (err != nil || n != name) {
 		p.Add("/name", "the path names %s, but the body names %s", name.FQDN(), in.Name)
 	}
@@ -173,7 +175,7 @@ func (s *server) PutRRset(c *gin.Context, _, _, _ string, params api.PutRRsetPar
 		u.TTL = *in.TTL
 		checkTTL("", u.TTL, &p)
 	}
-	p = append(p, policy.Collect(func(p *policy.Problems) {
+	p = append(p, apierr.Collect(func(p *apierr.Problems) {
 		u.Data = parseRData("", typ, in.Records, p)
 		checkLengths("", u, p)
 	})...)
@@ -209,7 +211,7 @@ func (s *server) editRRset(c *gin.Context, status int, ifMatch, key string, cont
 	ch.Body = edit
 	out, err := s.propose(c, ch, 0)
 	u := edit.Updates[0]
-	var refusal *policy.Error
+	var refusal *apierr.Error
 	if errors.As(err, &refusal) {
 		moved := *refusal
 		moved.Problems = nil
@@ -239,9 +241,9 @@ func (s *server) editWarnings(edit change.EditZone) []string {
 	if !ok {
 		return nil
 	}
-	var names []policy.Name
-	seen := map[policy.Name]bool{}
-	touched := policy.NewZone(z.Name) // only the edited names, since HintWarnings scans a whole zone
+	var names []dnszone.Name
+	seen := map[dnszone.Name]bool{}
+	touched := dnszone.New(z.Name) // only the edited names, since HintWarnings scans a whole zone
 	for _, u := range edit.Updates {
 		if seen[u.Name] {
 			continue
@@ -261,13 +263,13 @@ func (s *server) editWarnings(edit change.EditZone) []string {
 
 // nameserverCycleWarnings warns if a zone's nameservers depend on each other in a cycle through zones served here
 // (I-22).
-func (s *server) nameserverCycleWarnings(apex policy.Name) []string {
+func (s *server) nameserverCycleWarnings(apex dnszone.Name) []string {
 	state := s.cfg.Node.State()
 	z, ok := state.Zones.Get(apex.Key())
 	if !ok {
 		return nil
 	}
-	if w := zonefile.Ring(z, state.ZoneFor); w != "" {
+	if w := zonefile.CycleWarning(z, state.ZoneFor); w != "" {
 		return []string{w}
 	}
 	return nil

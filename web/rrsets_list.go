@@ -6,16 +6,17 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // rrsetPager collects one page of a zone's RRsets. The page limits bound its work, however large the zone is.
 type rrsetPager struct {
-	name      policy.Name // owner filter; empty for all
-	typ       uint16      // type filter; 0 for all
-	after     policy.Name // with afterType, the last RRset visited; empty at the start
+	name      dnszone.Name // owner filter; empty for all
+	typ       uint16       // type filter; 0 for all
+	after     dnszone.Name // with afterType, the last RRset visited; empty at the start
 	afterType uint16
 	limit     int
 
@@ -57,7 +58,7 @@ func (s *server) ListRRsets(c *gin.Context, _ string, params api.ListRRsetsParam
 	s.writeJSON(c, http.StatusOK, p.page)
 }
 
-func newRRsetPager(apex policy.Name, c *gin.Context, params api.ListRRsetsParams) (*rrsetPager, error) {
+func newRRsetPager(apex dnszone.Name, c *gin.Context, params api.ListRRsetsParams) (*rrsetPager, error) {
 	limit, err := pageLimit(params.Limit, defaultPageSize)
 	if err != nil {
 		return nil, err
@@ -65,12 +66,12 @@ func newRRsetPager(apex policy.Name, c *gin.Context, params api.ListRRsetsParams
 	p := &rrsetPager{limit: limit, page: api.RRsetPage{Items: []api.RRset{}}}
 	if params.Name != "" {
 		if p.name, err = parseOwnerName(apex, params.Name); err != nil {
-			return nil, policy.Errorf(badRequest, "name: %v", err)
+			return nil, apierr.Errorf(badRequest, "name: %v", err)
 		}
 	}
 	if params.Type != "" {
 		if p.typ, err = zonefile.ParseType(params.Type); err != nil {
-			return nil, policy.Errorf(badRequest, "type: %v", err)
+			return nil, apierr.Errorf(badRequest, "type: %v", err)
 		}
 	}
 	if params.After != "" {
@@ -82,14 +83,14 @@ func newRRsetPager(apex policy.Name, c *gin.Context, params api.ListRRsetsParams
 			p.afterType, err = zonefile.ParseType(params.After[i+1:])
 		}
 		if i < 0 || err != nil {
-			return nil, policy.Errorf(badRequest, "after must be the next value from the previous page, such as mail.example.com./MX, not %q", params.After)
+			return nil, apierr.Errorf(badRequest, "after must be the next value from the previous page, such as mail.example.com./MX, not %q", params.After)
 		}
 	}
 	return p, nil
 }
 
 // visit adds an RRset to the page if it matches the filters, and reports whether the walk should continue.
-func (p *rrsetPager) visit(name policy.Name, set policy.RRset) bool {
+func (p *rrsetPager) visit(name dnszone.Name, set dnszone.RRset) bool {
 	switch {
 	case name == p.after && set.Type <= p.afterType:
 		return true

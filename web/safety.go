@@ -9,6 +9,7 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/safety"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -34,15 +35,15 @@ func parseOverrides(c *gin.Context) (rules []string, err error) {
 
 // checkOverride returns an error if a caller other than an admin tries to override safety rules.
 func checkOverride(c *gin.Context, rules []string) error {
-	if who := callerOf(c); len(rules) > 0 && !policy.Permits(who.role, policy.RoleAdmin) {
-		return policy.Errorf(forbidden, "%s has the role %s; only an admin can override safety rules (%s)", who.name, who.role, strings.Join(rules, ", "))
+	if who := callerOf(c); len(rules) > 0 && !policy.RolePermits(who.role, policy.RoleAdmin) {
+		return apierr.Errorf(forbidden, "%s has the role %s; only an admin can override safety rules (%s)", who.name, who.role, strings.Join(rules, ", "))
 	}
 	return nil
 }
 
 // previewControl responds with the outages and warnings that a control would cause, without creating it.
 func (s *server) previewControl(c *gin.Context, ch change.Change, in controlRequest) {
-	err := change.Proposable(s.cfg.Node.State(), ch.Body)
+	err := change.CheckProposal(s.cfg.Node.State(), ch.Body)
 	var next *policy.State
 	var out policy.Outcome
 	if err == nil {
@@ -56,7 +57,7 @@ func (s *server) previewControl(c *gin.Context, ch change.Change, in controlRequ
 	setVersionHeaders(c, state, state.Revision)
 	outages, _ := s.outageWarnings(next, out.Made)
 	out.Warnings = slices.Concat(outages, secondaryWarnings(next, out.Made), out.Warnings)
-	s.writeJSON(c, http.StatusOK, api.ControlRehearsal{Target: in.Target, Action: string(in.Action), Allowed: true, Outages: outages, Warnings: append(append([]string{}, out.Warnings...), next.WritersStay(out.Made)...)})
+	s.writeJSON(c, http.StatusOK, api.ControlRehearsal{Target: in.Target, Action: string(in.Action), Allowed: true, Outages: outages, Warnings: append(append([]string{}, out.Warnings...), next.WriterWarnings(out.Made)...)})
 }
 
 // GetSafety responds with the status of each safety rule, and with the regions and providers that could be drained now.
@@ -73,7 +74,7 @@ func (s *server) GetSafety(c *gin.Context) {
 		return ok && status != policy.Down
 	}
 	r := api.SafetyReport{Items: []api.SafetyStanding{}, Targets: []api.DrainOutlook{}, Index: state.Index}
-	for _, v := range safety.Standings(state, now, up, snap.Kept()) {
+	for _, v := range safety.RuleStatuses(state, now, up, snap.AutomationRuleStatus()) {
 		r.Items = append(r.Items, api.SafetyStanding{Rule: v.Rule, State: api.SafetyStandingState(v.State), Wants: s.displayAll(v.Wants), Says: s.displayAll(v.Says)})
 	}
 	targets := drainTargets(state)
@@ -115,7 +116,7 @@ func (s *server) previewDrain(c *gin.Context, target string, now int64) api.Drai
 		return v
 	}
 	v.Allowed = false
-	var refusal *policy.Error
+	var refusal *apierr.Error
 	if !errors.As(err, &refusal) || len(refusal.Problems) == 0 {
 		v.Problems = []string{s.display(err.Error())}
 		return v

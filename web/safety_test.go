@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -67,7 +67,7 @@ func TestDrainDryRunAndOverride(t *testing.T) {
 	if r.node.State().Controls.Len() != 0 {
 		t.Error("it is not lifted")
 	}
-	if r.node.State().Feature < policy.FeatureDrill {
+	if r.node.State().Feature < feature.Drill {
 		t.Error("the test's cluster has none of this")
 	}
 }

@@ -40,13 +40,13 @@ func newScopedServer(t *testing.T, scopes ...string) *server {
 		t.Fatal(w.Body)
 	}
 	node := s.cfg.Node.(*webtest.Node)
-	if out, err := node.Do(change.Change{Reason: "because", Body: change.PutControl{Target: "pool/web-eu", Action: policy.Drain}}); err != nil || out.Refused != nil {
+	if out, err := node.Apply(change.Change{Reason: "because", Body: change.PutControl{Target: "pool/web-eu", Action: policy.Drain}}); err != nil || out.Refused != nil {
 		t.Fatal(err, out.Refused)
 	}
-	if out, err := node.Do(change.Change{Body: change.PutSignal{Name: "billing", Status: policy.Up}}); err != nil || out.Refused != nil {
+	if out, err := node.Apply(change.Change{Body: change.PutSignal{Name: "billing", Status: policy.Up}}); err != nil || out.Refused != nil {
 		t.Fatal(err, out.Refused)
 	}
-	if out, err := node.Do(change.Change{Body: change.PutToken{Token: policy.Token{ID: "c1c1c1c1", Name: "ci", Hash: sha256Sum([]byte("ci")), Role: policy.RoleEditor, Scopes: scopes}}}); err != nil || out.Refused != nil {
+	if out, err := node.Apply(change.Change{Body: change.PutToken{Token: policy.Token{ID: "c1c1c1c1", Name: "ci", Hash: sha256Sum([]byte("ci")), Role: policy.RoleEditor, Scopes: scopes}}}); err != nil || out.Refused != nil {
 		t.Fatal(err, out.Refused)
 	}
 	return s

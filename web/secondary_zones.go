@@ -7,7 +7,9 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -42,39 +44,39 @@ func (s *server) GetSecondaryStatus(c *gin.Context, _ string) {
 
 // RefreshSecondaryZone asks the leader to check the primaries now.
 func (s *server) RefreshSecondaryZone(c *gin.Context, _ string, params api.RefreshSecondaryZoneParams) {
-	s.proposeSecondaryChange(c, params.IdempotencyKey, func(zone policy.Name) change.Body { return change.RefreshZone{Zone: zone, Full: params.Full} })
+	s.proposeSecondaryChange(c, params.IdempotencyKey, func(zone dnszone.Name) change.Body { return change.RefreshZone{Zone: zone, Full: params.Full} })
 }
 
 // ApproveCatalog approves the removal of the zones that a catalog has dropped.
 func (s *server) ApproveCatalog(c *gin.Context, _ string, params api.ApproveCatalogParams) {
-	s.proposeSecondaryChange(c, params.IdempotencyKey, func(zone policy.Name) change.Body {
+	s.proposeSecondaryChange(c, params.IdempotencyKey, func(zone dnszone.Name) change.Body {
 		return change.ApproveCatalog{Catalog: zone, Serial: params.Serial, Keep: params.Keep}
 	})
 }
 
 // AdmitCatalogMember approves a new member that lies below another zone.
 func (s *server) AdmitCatalogMember(c *gin.Context, _, _ string, params api.AdmitCatalogMemberParams) {
-	member, err := policy.ParseName(c.Param("member"))
+	member, err := dnszone.ParseName(c.Param("member"))
 	if err != nil {
-		s.writeError(c, policy.Errorf(policy.Invalid, "member must be the name of a zone: %v", err))
+		s.writeError(c, apierr.Errorf(apierr.Invalid, "member must be the name of a zone: %v", err))
 		return
 	}
-	s.proposeSecondaryChange(c, params.IdempotencyKey, func(zone policy.Name) change.Body { return change.AdmitMember{Catalog: zone, Zone: member} })
+	s.proposeSecondaryChange(c, params.IdempotencyKey, func(zone dnszone.Name) change.Body { return change.AdmitMember{Catalog: zone, Zone: member} })
 }
 
 // RemoveSecondaryZone deletes a secondary zone with its records.
 func (s *server) RemoveSecondaryZone(c *gin.Context, _ string, params api.RemoveSecondaryZoneParams) {
-	s.proposeSecondaryChange(c, params.IdempotencyKey, func(zone policy.Name) change.Body { return change.RemoveSecondary{Zone: zone} })
+	s.proposeSecondaryChange(c, params.IdempotencyKey, func(zone dnszone.Name) change.Body { return change.RemoveSecondary{Zone: zone} })
 }
 
 // secondaryName parses the zone name in the path of a /secondary-zones route. On failure it responds with 400.
-func (s *server) secondaryName(c *gin.Context) (policy.Name, bool) {
+func (s *server) secondaryName(c *gin.Context) (dnszone.Name, bool) {
 	c.AddParam("zone", c.Param("name"))
 	return s.apexFromPath(c)
 }
 
 // proposeSecondaryChange proposes the change that body returns for the zone in the path, and responds.
-func (s *server) proposeSecondaryChange(c *gin.Context, key string, body func(policy.Name) change.Body) {
+func (s *server) proposeSecondaryChange(c *gin.Context, key string, body func(dnszone.Name) change.Body) {
 	name, ok := s.secondaryName(c)
 	if !ok {
 		return
@@ -93,18 +95,18 @@ func (s *server) proposeSecondaryChange(c *gin.Context, key string, body func(po
 type secondaryView struct {
 	state   *policy.State
 	served  *policy.State // the state of the snapshot that this node is serving
-	hidden  map[policy.Name][]api.HiddenRRset
-	members map[policy.Name]int
-	held    map[policy.Name][]string
-	cuts    map[policy.Name][]impact.Override
+	hidden  map[dnszone.Name][]api.HiddenRRset
+	members map[dnszone.Name]int
+	held    map[dnszone.Name][]string
+	cuts    map[dnszone.Name][]impact.Override
 }
 
 func (s *server) newSecondaryView(state *policy.State) secondaryView {
-	v := secondaryView{state, state, map[policy.Name][]api.HiddenRRset{}, map[policy.Name]int{}, map[policy.Name][]string{}, impact.HiddenByPrimaries(state)}
+	v := secondaryView{state, state, map[dnszone.Name][]api.HiddenRRset{}, map[dnszone.Name]int{}, map[dnszone.Name][]string{}, impact.HiddenByPrimaries(state)}
 	if snap, err := s.cfg.Node.Snapshot(); err == nil {
 		v.served = snap.State
 	}
-	for _, h := range state.Hidden() {
+	for _, h := range state.HiddenRRsets() {
 		v.hidden[h.Zone] = append(v.hidden[h.Zone], api.HiddenRRset{Name: h.Name.String(), Type: zonefile.TypeString(h.Type), Service: h.Service})
 	}
 	for _, f := range state.Fetched.Refs {
@@ -116,7 +118,7 @@ func (s *server) newSecondaryView(state *policy.State) secondaryView {
 }
 
 // status returns the API form of a secondary zone's status.
-func (v secondaryView) status(f *policy.Fetched) api.SecondaryStatus {
+func (v secondaryView) status(f *policy.SecondaryZoneState) api.SecondaryStatus {
 	out := api.SecondaryStatus{
 		Name: f.Zone.String(), State: v.stateName(f), Pending: f.Pending, Problem: f.Problem, Code: f.Why.GetCode(), FailingSince: clockTime(f.Failing),
 		TransferredAt: clockTime(f.Transferred), RefreshedAt: clockTime(f.Refreshed), Hidden: v.hidden[f.Zone],
@@ -136,7 +138,7 @@ func (v secondaryView) status(f *policy.Fetched) api.SecondaryStatus {
 		return out
 	}
 	out.Serial, out.Primary, out.Incremental = f.Last.Serial, f.Last.Primary, f.Last.Incremental
-	if v.state.Lapsed(f, f.Expires()) {
+	if v.state.SecondaryZoneExpired(f, f.Expires()) {
 		out.ExpiresAt = clockTime(f.Expires())
 	}
 	if z, ok := v.state.Zones.Get(f.Zone.Key()); ok {
@@ -150,7 +152,7 @@ func (v secondaryView) status(f *policy.Fetched) api.SecondaryStatus {
 }
 
 // stateName returns "expired", "held", "failing", "loading" or "current" for a secondary zone.
-func (v secondaryView) stateName(f *policy.Fetched) string {
+func (v secondaryView) stateName(f *policy.SecondaryZoneState) string {
 	switch served, _ := v.served.Fetched.Get(f.Zone.Key()); {
 	case served.Expired:
 		return "expired"

@@ -8,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -16,11 +17,11 @@ const consumedCatalog = `{"name":"catalog.example","primaries":["192.0.2.1"],"ca
 // putHeldCatalog adds a catalog that has dropped its only zone.
 func putHeldCatalog(r *rig) {
 	r.send("PUT", "/secondary-zones/catalog.example", consumedCatalog).wantStatus(201)
-	member := policy.MustName("example.org")
-	list := change.Fetch{Zone: policy.MustName("catalog.example"), Asked: r.node.State().Index, Done: true, Version: &policy.FetchedVersion{}}
+	member := dnszone.MustName("example.org")
+	list := change.Fetch{Zone: dnszone.MustName("catalog.example"), Asked: r.node.State().Index, Done: true, Version: &policy.CompletedTransfer{}}
 	drop := list
-	list.Listed, drop.Dropped = []change.CatalogMember{{Zone: member, ID: "m1"}}, []policy.Name{member}
-	if _, err := r.node.Do(change.Change{Body: change.RecordFetches{Fetches: []change.Fetch{list, drop}}}); err != nil {
+	list.Listed, drop.Dropped = []change.CatalogMember{{Zone: member, ID: "m1"}}, []dnszone.Name{member}
+	if _, err := r.node.Apply(change.Change{Body: change.RecordFetches{Fetches: []change.Fetch{list, drop}}}); err != nil {
 		r.t.Fatal(err)
 	}
 }
@@ -44,10 +45,10 @@ func TestTransferSettingsRepeatNoSteeringWarnings(t *testing.T) {
 func putShadowingCatalog(r *rig) {
 	r.send("PUT", "/secondary-zones/catalog.example", consumedCatalog).wantStatus(201)
 	list := change.Fetch{
-		Zone: policy.MustName("catalog.example"), Asked: r.node.State().Index, Done: true, Version: &policy.FetchedVersion{},
-		Listed: []change.CatalogMember{{Zone: policy.MustName("shop.example.com"), ID: "m1"}},
+		Zone: dnszone.MustName("catalog.example"), Asked: r.node.State().Index, Done: true, Version: &policy.CompletedTransfer{},
+		Listed: []change.CatalogMember{{Zone: dnszone.MustName("shop.example.com"), ID: "m1"}},
 	}
-	if _, err := r.node.Do(change.Change{Body: change.RecordFetches{Fetches: []change.Fetch{list}}}); err != nil {
+	if _, err := r.node.Apply(change.Change{Body: change.RecordFetches{Fetches: []change.Fetch{list}}}); err != nil {
 		r.t.Fatal(err)
 	}
 }

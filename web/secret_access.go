@@ -5,15 +5,16 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/impact"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // BindSecret limits a secret to some uses and destinations.
 func (s *server) BindSecret(c *gin.Context, _ string, params api.BindSecretParams) {
-	var binding policy.SecretBinding
+	var binding secrets.Binding
 	data, err := readJSON(c, maxSmallBody, &binding)
 	var ch change.Change
 	if err == nil {
@@ -45,7 +46,7 @@ func (s *server) ListSecretAccess(c *gin.Context) {
 	for _, u := range impact.Uses(state) {
 		uses[u.Secret] = append(uses[u.Secret], u)
 	}
-	list := api.SecretAccessList{Items: []api.SecretAccess{}, Enforced: state.Feature >= policy.FeatureGrants}
+	list := api.SecretAccessList{Items: []api.SecretAccess{}, Enforced: state.Feature >= feature.Grants}
 	for name, secret := range state.Secrets.All {
 		item := api.SecretAccess{Name: name, Binding: renderBinding(secret.Binding), Uses: []api.SecretUse{}, Holders: []api.SecretHolder{}}
 		seen := map[api.SecretUse]bool{} // hooks that differ only in their body look alike
@@ -64,7 +65,7 @@ func (s *server) ListSecretAccess(c *gin.Context) {
 	s.writeJSON(c, http.StatusOK, list)
 }
 
-func renderBinding(b *policy.SecretBinding) *api.SecretBinding {
+func renderBinding(b *secrets.Binding) *api.SecretBinding {
 	if b == nil {
 		return nil
 	}

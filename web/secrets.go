@@ -5,8 +5,9 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -28,16 +29,16 @@ func (s *server) ListSecrets(c *gin.Context) {
 func (s *server) PutSecret(c *gin.Context, _ string, params api.PutSecretParams) {
 	name := c.Param("name")
 	var in struct {
-		Value   string                `json:"value"`
-		Binding *policy.SecretBinding `json:"binding"`
+		Value   string           `json:"value"`
+		Binding *secrets.Binding `json:"binding"`
 	}
 	_, err := readJSON(c, maxSmallBody, &in)
 	switch {
 	case err != nil:
-	case policy.CheckLabel(name) != nil:
-		err = policy.Errorf(policy.Invalid, "%v", policy.CheckLabel(name))
+	case apierr.CheckLabel(name) != nil:
+		err = apierr.Errorf(apierr.Invalid, "%v", apierr.CheckLabel(name))
 	case in.Value == "" || len(in.Value) > maxSecret:
-		err = policy.Errorf(policy.Invalid, "the value is %d bytes long; it must be 1 to %d", len(in.Value), maxSecret)
+		err = apierr.Errorf(apierr.Invalid, "the value is %d bytes long; it must be 1 to %d", len(in.Value), maxSecret)
 	}
 	var ch change.Change
 	if err == nil {
@@ -55,7 +56,7 @@ func (s *server) PutSecret(c *gin.Context, _ string, params api.PutSecretParams)
 	if !s.cfg.Node.State().Secrets.Has(name) {
 		status = http.StatusCreated
 	}
-	ch.Body = change.PutSecret{Secret: policy.Secret{Name: name, Sealed: sealed, Binding: in.Binding}}
+	ch.Body = change.PutSecret{Secret: secrets.Secret{Name: name, Sealed: sealed, Binding: in.Binding}}
 	s.proposeAndRespond(c, status, ch, 0)
 }
 

@@ -15,7 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/budget"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/message"
@@ -109,7 +109,7 @@ func (s *server) newRouter() *gin.Engine {
 	cross := http.NewCrossOriginProtection()
 	e.Use(s.instrument(), s.recoverPanic, securityHeaders, func(c *gin.Context) {
 		if err := cross.Check(c.Request); err != nil {
-			s.writeError(c, policy.Errorf(forbidden, "cross-site requests are not allowed: %v", err))
+			s.writeError(c, apierr.Errorf(forbidden, "cross-site requests are not allowed: %v", err))
 		}
 	}, extendDeadlines, s.authenticate, s.limitConcurrency, s.limitWrites, s.checkRequest, s.longPoll, s.limitMemory)
 	routes.RegisterHandlersWithOptions(e, s, routes.GinServerOptions{
@@ -132,10 +132,10 @@ func (s *server) newRouter() *gin.Engine {
 			s.handleUIPage(c)
 			return
 		}
-		s.writeError(c, policy.Errorf(policy.NotFound, "there is nothing at %s; see %s/docs for the API reference", c.Request.URL.Path, basePath).WithCode(message.NoRoute))
+		s.writeError(c, apierr.Errorf(apierr.NotFound, "there is nothing at %s; see %s/docs for the API reference", c.Request.URL.Path, basePath).WithCode(message.NoRoute))
 	})
 	e.NoMethod(func(c *gin.Context) {
-		s.writeError(c, policy.Errorf(methodNotAllowed, "%s does not support %s; use %s", c.Request.URL.Path, c.Request.Method, c.Writer.Header().Get("Allow")))
+		s.writeError(c, apierr.Errorf(methodNotAllowed, "%s does not support %s; use %s", c.Request.URL.Path, c.Request.Method, c.Writer.Header().Get("Allow")))
 	})
 	return e
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -84,11 +85,11 @@ func (a *sessionActivity) lastUse(id string) int64 {
 
 // sessionCaller returns the caller that a session belongs to, with the current role and scopes of its user or token. It
 // fails if the session has ended.
-func (s *server) sessionCaller(id string) (who caller, session policy.Session, refusal *policy.Error) {
+func (s *server) sessionCaller(id string) (who caller, session policy.Session, refusal *apierr.Error) {
 	state, now := s.cfg.Node.State(), s.stateClock()
 	session, ok := state.Sessions.Get(id)
-	if !ok || session.Ends(s.sessions.lastUse(id)) <= now || state.CheckSession(session) != nil {
-		return who, session, policy.Errorf(unauthenticated, "your session has ended; log in again (POST %s/session)", basePath)
+	if !ok || session.ExpiresAt(s.sessions.lastUse(id)) <= now || state.CheckSession(session) != nil {
+		return who, session, apierr.Errorf(unauthenticated, "your session has ended; log in again (POST %s/session)", basePath)
 	}
 	who = caller{actor: session.Actor(), session: id}
 	switch {
@@ -98,7 +99,7 @@ func (s *server) sessionCaller(id string) (who caller, session policy.Session, r
 	case session.Token != "":
 		t, _ := state.Tokens.Get(session.Token)
 		if t.Expired(now) {
-			return who, session, policy.Errorf(unauthenticated, "token %s has expired, which ended this session; log in again", t.Name)
+			return who, session, apierr.Errorf(unauthenticated, "token %s has expired, which ended this session; log in again", t.Name)
 		}
 		who.name, who.role, who.scopes = "token "+t.Name, t.Role, t.Scopes
 	default:
@@ -109,7 +110,7 @@ func (s *server) sessionCaller(id string) (who caller, session policy.Session, r
 
 // callerFromCookie returns the caller of the request's session cookie, and whether there is such a cookie. Earlier
 // middleware has rejected cross-site requests.
-func (s *server) callerFromCookie(c *gin.Context) (who caller, found bool, refusal *policy.Error) {
+func (s *server) callerFromCookie(c *gin.Context) (who caller, found bool, refusal *apierr.Error) {
 	name, _ := sessionCookieName(c.Request)
 	k, err := c.Request.Cookie(name)
 	if err != nil || k.Value == "" {
@@ -162,7 +163,7 @@ func (s *server) writeSession(c *gin.Context, status int, id string) {
 		s.writeError(c, refusal)
 		return
 	}
-	ends := time.Unix(0, session.Ends(s.stateClock())).UTC()
+	ends := time.Unix(0, session.ExpiresAt(s.stateClock())).UTC()
 	s.writeJSON(c, status, api.Session{
 		Actor: who.actor, ActorName: s.actorName(who.actor), Role: api.Role(who.role), Scopes: who.scopes,
 		ExpiresAt: time.Unix(0, session.CreatedAt+int64(policy.SessionLife)).UTC(), IdleUntil: ends,
@@ -187,7 +188,7 @@ func (s *server) GetSession(c *gin.Context) {
 func (s *server) EndSession(c *gin.Context) {
 	who := callerOf(c)
 	if who.session == "" {
-		s.writeError(c, policy.Errorf(policy.Conflict, "this request used a token, so there is no session to end; to revoke the token, use DELETE %s/tokens/%s", basePath, who.actor))
+		s.writeError(c, apierr.Errorf(apierr.Conflict, "this request used a token, so there is no session to end; to revoke the token, use DELETE %s/tokens/%s", basePath, who.actor))
 		return
 	}
 	out, ok := s.proposeOrAbort(c, change.Change{Actor: who.actor, Body: change.DeleteSession{ID: who.session}}, 0)

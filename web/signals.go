@@ -9,16 +9,18 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // signalPut is the body of a PUT of a signal: an api.SignalPut decoded into policy types.
 type signalPut struct {
-	Status policy.Status   `json:"status"`
-	MaxAge policy.Duration `json:"maxAge"`
-	Reason string          `json:"reason"`
+	Status policy.Status  `json:"status"`
+	MaxAge units.Duration `json:"maxAge"`
+	Reason string         `json:"reason"`
 }
 
 func (s *server) ListSignals(c *gin.Context) {
@@ -35,7 +37,7 @@ func (s *server) GetSignal(c *gin.Context, _ string) {
 	state, name := s.cfg.Node.State(), c.Param("name")
 	v, ok := state.Signals.Get(name)
 	if !ok {
-		s.writeError(c, policy.Errorf(policy.NotFound, "there is no signal %q; it was never set, or was deleted", name))
+		s.writeError(c, apierr.Errorf(apierr.NotFound, "there is no signal %q; it was never set, or was deleted", name))
 		return
 	}
 	c.Header("X-Index", strconv.FormatUint(state.Index, 10))
@@ -46,8 +48,8 @@ func (s *server) PutSignal(c *gin.Context, _ string, params api.PutSignalParams)
 	var in signalPut
 	data, err := readJSON(c, maxSmallBody, &in)
 	name := c.Param("name")
-	if wrong := policy.CheckLabel(name); err == nil && wrong != nil {
-		err = policy.Errorf(policy.Invalid, "%v", wrong)
+	if wrong := apierr.CheckLabel(name); err == nil && wrong != nil {
+		err = apierr.Errorf(apierr.Invalid, "%v", wrong)
 	}
 	var ch change.Change
 	if err == nil {
@@ -65,12 +67,12 @@ func (s *server) PutSignal(c *gin.Context, _ string, params api.PutSignalParams)
 	w := s.awaitPublication(c, out)
 	v, ok := s.cfg.Node.State().Signals.Get(name)
 	if !ok {
-		s.writeError(c, policy.Errorf(policy.Conflict, "signal %s was set at index %d, but has since been deleted", name, out.Index))
+		s.writeError(c, apierr.Errorf(apierr.Conflict, "signal %s was set at index %d, but has since been deleted", name, out.Index))
 		return
 	}
 	s.writeJSON(c, http.StatusOK, api.SignalWritten{
 		Revision: w.Revision, Index: w.Index, Warnings: w.Warnings, Nodes: w.Nodes, Unpublished: w.Unpublished, Replayed: w.Replayed,
-		StaleAt: time.Unix(0, v.Due()).UTC(),
+		StaleAt: time.Unix(0, v.StaleAt()).UTC(),
 	})
 }
 
@@ -88,6 +90,6 @@ func (s *server) renderSignal(v policy.Signal, now time.Time) api.Signal {
 	return api.Signal{
 		Name: v.Name, Status: api.SignalStatus(v.Status.String()), Reason: v.Reason, Actor: v.Actor, ActorName: s.actorName(v.Actor),
 		At:     time.Unix(0, v.At).UTC(),
-		MaxAge: v.MaxAge.String(), StaleAt: time.Unix(0, v.Due()).UTC(), Stale: v.Stale || now.UnixNano() >= v.Due(), Age: formatAge(v.At, now),
+		MaxAge: v.MaxAge.String(), StaleAt: time.Unix(0, v.StaleAt()).UTC(), Stale: v.Stale || now.UnixNano() >= v.StaleAt(), Age: formatAge(v.At, now),
 	}
 }

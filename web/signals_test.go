@@ -39,7 +39,7 @@ func TestSignalRoundTrip(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	w = decode[api.SignalWritten](r.send("PUT", "/signals/a", `{"status":"up"}`).wantStatus(200))
-	if v, _ := r.node.State().Signals.Get("a"); v.MaxAge != policy.DefaultSignalAge || w.StaleAt.UnixNano() != v.Due() {
+	if v, _ := r.node.State().Signals.Get("a"); v.MaxAge != policy.DefaultSignalAge || w.StaleAt.UnixNano() != v.StaleAt() {
 		t.Errorf("without a maximum age it is %+v", v)
 	}
 	if got := signalStatuses(decode[api.SignalList](r.call("GET", "/signals", "").wantStatus(200))); !slices.Equal(got, []string{"a up", "billing-ok down"}) {
@@ -96,7 +96,7 @@ func TestSignalInHealth(t *testing.T) {
 		t.Errorf("%+v", v)
 	}
 	r.send("PUT", "/signals/billing-ok", `{"status":"up","reason":"all paid"}`).wantStatus(200)
-	r.node.Record(policy.Edge{Verdict: policy.Verdict{Check: "web-eu/a@billing", Status: policy.Up, Ballots: []policy.Ballot{{Vantage: "signal/billing-ok", Status: policy.Up, Error: "all paid"}}, Ramp: 100}})
+	r.node.RecordVerdicts(policy.VerdictChange{Verdict: policy.Verdict{Check: "web-eu/a@billing", Status: policy.Up, Ballots: []policy.Ballot{{Vantage: "signal/billing-ok", Status: policy.Up, Error: "all paid"}}, Ramp: 100}})
 	c2 := check()
 	if v := c2.Reports[0]; v.Status != "up" || !v.Fresh || v.Error != "all paid" {
 		t.Errorf("%+v", v)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -65,7 +66,7 @@ func diffStates(from, to *policy.State) stateDiff {
 		case after == nil:
 			addEdit(api.Edit{Op: document.Remove, Object: zone})
 		}
-		change.ZoneDiff(before, after, func(owner policy.Name, old, now *policy.RRset) {
+		change.ZoneDiff(before, after, func(owner dnszone.Name, old, now *dnszone.RRset) {
 			d.records += countChangedRecords(old, now)
 			group := &others
 			if after != nil && now == nil {
@@ -95,7 +96,7 @@ func truncationWarnings(edits, services int) (warnings []string) {
 
 // countChangedRecords returns the number of records that differ between two versions of an RRset. It ignores the SOA
 // serial, which follows from other changes.
-func countChangedRecords(old, now *policy.RRset) int {
+func countChangedRecords(old, now *dnszone.RRset) int {
 	switch {
 	case old == nil:
 		return len(now.Data)
@@ -103,7 +104,7 @@ func countChangedRecords(old, now *policy.RRset) int {
 		return len(old.Data)
 	case old.TTL != now.TTL:
 		return max(len(old.Data), len(now.Data))
-	case now.Type == policy.TypeSOA && bytes.Equal(withoutSerial(old.Data[0]), withoutSerial(now.Data[0])):
+	case now.Type == dnszone.TypeSOA && bytes.Equal(withoutSerial(old.Data[0]), withoutSerial(now.Data[0])):
 		return 0
 	}
 	same := 0
@@ -122,8 +123,8 @@ func withoutSerial(soa []byte) []byte {
 }
 
 // zoneNames returns the names of the zones in any of the states, without duplicates.
-func zoneNames(states ...*policy.State) (names []policy.Name) {
-	seen := map[policy.Name]bool{}
+func zoneNames(states ...*policy.State) (names []dnszone.Name) {
+	seen := map[dnszone.Name]bool{}
 	for _, s := range states {
 		for _, z := range s.Zones.All {
 			if !seen[z.Name] {
@@ -136,7 +137,7 @@ func zoneNames(states ...*policy.State) (names []policy.Name) {
 }
 
 // rrsetEdit describes the change of an RRset from old to now, either of which may be nil.
-func rrsetEdit(zone string, owner policy.Name, old, now *policy.RRset) api.Edit {
+func rrsetEdit(zone string, owner dnszone.Name, old, now *dnszone.RRset) api.Edit {
 	e := api.Edit{Op: document.Change, Object: zone}
 	set := now
 	switch {
@@ -159,7 +160,7 @@ func renderEdits(edits []document.Edit) []api.Edit {
 }
 
 // formatRRset formats an RRset on one line: its TTL in seconds, then its records separated by " | ".
-func formatRRset(owner policy.Name, set *policy.RRset) string {
+func formatRRset(owner dnszone.Name, set *dnszone.RRset) string {
 	if set == nil {
 		return ""
 	}

@@ -16,7 +16,7 @@ func (s *server) ListSwitches(c *gin.Context) {
 	for name, v := range state.Switches.All {
 		list.Items = append(list.Items, api.Switch{
 			Name: name, On: v.On, Reason: v.Reason, Actor: v.Actor, ActorName: s.actorName(v.Actor),
-			At: time.Unix(0, v.At).UTC(), Rules: append([]string{}, state.Gates(name)...),
+			At: time.Unix(0, v.At).UTC(), Rules: append([]string{}, state.RulesGatedBy(name)...),
 		})
 	}
 	setVersionHeaders(c, state, state.Revision)

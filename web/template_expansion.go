@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // maxExpansion limits the branches that one request may add through templates. Every node compiles each of them, and a
@@ -44,7 +45,7 @@ func checkExpansion(state *policy.State, docs ...*policy.Config) error {
 		}
 	}
 	if added := after.total - before.total; added > maxExpansion {
-		return policy.Errorf(policy.Invalid, "templates would add %d branches to the services' steering trees; the limit is %d per request: change fewer services at a time", added, maxExpansion)
+		return apierr.Errorf(apierr.Invalid, "templates would add %d branches to the services' steering trees; the limit is %d per request: change fewer services at a time", added, maxExpansion)
 	}
 	return nil
 }

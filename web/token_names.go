@@ -41,7 +41,7 @@ func (r *revokedTokens) catchUp(state *policy.State) {
 	if last, ok := state.Audit.Get(policy.AuditKey(r.seq)); !ok || last.Hash != r.hash {
 		r.seq, r.byID = 0, map[string]revokedToken{}
 	}
-	state.Audit.From(policy.AuditKey(r.seq+1), func(_ string, record policy.AuditRecord) bool {
+	state.Audit.Ascend(policy.AuditKey(r.seq+1), func(_ string, record policy.AuditRecord) bool {
 		if bytes.Contains(record.Entry, []byte(`"token/`)) {
 			r.addRecord(record)
 		}

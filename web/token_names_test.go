@@ -11,7 +11,7 @@ import (
 
 func TestTokenNamesOutliveTheToken(t *testing.T) {
 	r := newLoadedRig(t)
-	r.node.Grant("viewer", "viewer", "viewer")
+	r.node.AddToken("viewer", "viewer", "viewer")
 	putDrillPlan(r)
 	for _, name := range []string{"deploy", "oncall"} { // the second is revoked after the index was built
 		token := decode[api.TokenMade](r.send("POST", "/tokens", `{"name":"`+name+`","role":"editor"}`).wantStatus(201))
@@ -22,7 +22,7 @@ func TestTokenNamesOutliveTheToken(t *testing.T) {
 		id := decode[api.DraftWritten](r.call("POST", "/drills", `{"plan":"away","practice":true}`, as...).wantStatus(201)).Id
 		r.call("POST", "/drills/"+id+"/abort", "", as...).wantStatus(200)
 		run, _ := r.node.State().Drills.Get(id)
-		if _, err := r.node.Do(change.Change{Body: change.PutReport{Report: drill.Report(&run)}}); err != nil {
+		if _, err := r.node.Apply(change.Change{Body: change.PutReport{Report: drill.Report(&run)}}); err != nil {
 			t.Fatal(err)
 		}
 		control := decode[api.Control](r.drain(drainUSEast, as...).wantStatus(201))

@@ -11,7 +11,9 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -43,10 +45,10 @@ func (s *server) stateClock() int64 { return max(s.cfg.Node.State().Clock, s.cfg
 // CreateToken creates a token. Its response is the only time that the secret is shown.
 func (s *server) CreateToken(c *gin.Context, params api.CreateTokenParams) {
 	var in struct { // api.TokenWrite, decoded into policy types
-		Name      string          `json:"name"`
-		Role      string          `json:"role"`
-		Scopes    *policy.Scopes  `json:"scopes"`
-		ExpiresIn policy.Duration `json:"expiresIn"`
+		Name      string         `json:"name"`
+		Role      string         `json:"role"`
+		Scopes    *policy.Scopes `json:"scopes"`
+		ExpiresIn units.Duration `json:"expiresIn"`
 	}
 	data, err := readJSON(c, maxSmallBody, &in)
 	var ch change.Change
@@ -69,7 +71,7 @@ func (s *server) CreateToken(c *gin.Context, params api.CreateTokenParams) {
 		Token:     policy.Token{ID: hex.EncodeToString(hash[:4]), Name: in.Name, Hash: hash[:], Role: in.Role, Scopes: scopes, CreatedBy: c.GetString(actorKey)},
 		ExpiresIn: in.ExpiresIn,
 	}
-	if body.Token.Joins() {
+	if body.Token.AllowsJoin() {
 		if body.JoinKey, err = s.cfg.Node.SealJoinKey(body.ID, secret); err != nil {
 			s.writeError(c, err)
 			return
@@ -80,7 +82,7 @@ func (s *server) CreateToken(c *gin.Context, params api.CreateTokenParams) {
 	switch {
 	case !ok:
 	case out.Replayed:
-		s.writeError(c, policy.Errorf(policy.Conflict, "an earlier request with this Idempotency-Key created the token, and tokens are shown only once; if you lost it, revoke %s (see meridian token list) and create another", in.Name))
+		s.writeError(c, apierr.Errorf(apierr.Conflict, "an earlier request with this Idempotency-Key created the token, and tokens are shown only once; if you lost it, revoke %s (see meridian token list) and create another", in.Name))
 	default:
 		written := s.awaitPublication(c, out) // afterwards this node's state has the token
 		made, _ := s.cfg.Node.State().Tokens.Get(body.ID)
@@ -95,7 +97,7 @@ func validateScopes(in *policy.Scopes) (policy.Scopes, error) {
 		return nil, nil
 	}
 	if len(*in) == 0 {
-		return nil, &policy.Error{Kind: policy.Invalid, Message: "the scopes are not valid", Problems: []policy.Problem{{Pointer: "/scopes",
+		return nil, &apierr.Error{Kind: apierr.Invalid, Message: "the scopes are not valid", Problems: []apierr.Problem{{Pointer: "/scopes",
 			Message: "the list is empty; add at least one scope, or omit scopes for no limit"}}}
 	}
 	return *in, nil

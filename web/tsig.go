@@ -14,7 +14,9 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -58,8 +60,8 @@ func (s *server) CreateTSIGKey(c *gin.Context, params api.CreateTSIGKeyParams) {
 		s.writeError(c, err)
 		return
 	}
-	var p policy.Problems
-	name, err := policy.ParseName(in.Name)
+	var p apierr.Problems
+	name, err := dnszone.ParseName(in.Name)
 	if err != nil || !tsigNamePattern.MatchString(in.Name) {
 		p.Add("/name", "%.80q is not a key name; write it like a host name, such as certbot or transfer.example.com", in.Name)
 	}
@@ -122,7 +124,7 @@ func (s *server) putTSIGSecret(c *gin.Context, status int, idempotency string, k
 	made := api.TSIGKeyMade{Name: key.Name.String(), Algorithm: key.Algorithm, Written: s.awaitPublication(c, out)}
 	if given == "" {
 		if stored, _ := s.cfg.Node.State().TSIGKeys.Get(key.Name.Key()); out.Replayed && !slices.Equal(stored.Sealed, sealed) {
-			s.writeError(c, policy.Errorf(policy.Conflict,
+			s.writeError(c, apierr.Errorf(apierr.Conflict,
 				"an earlier request with this Idempotency-Key made the secret, which is shown only once; if you lost it, roll key %s again", key.Name))
 			return
 		}
@@ -140,10 +142,10 @@ func tsigSecret(given, algorithm string) ([]byte, error) {
 	}
 	secret, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(given), ""))
 	if err != nil {
-		return nil, policy.Errorf(policy.Invalid, "the secret is not base64; copy it from the peer's configuration, without quotes")
+		return nil, apierr.Errorf(apierr.Invalid, "the secret is not base64; copy it from the peer's configuration, without quotes")
 	}
 	if len(secret) < minTSIGSecret || len(secret) > maxTSIGSecret {
-		return nil, policy.Errorf(policy.Invalid, "the secret has %d bytes; it must have %d to %d", len(secret), minTSIGSecret, maxTSIGSecret)
+		return nil, apierr.Errorf(apierr.Invalid, "the secret has %d bytes; it must have %d to %d", len(secret), minTSIGSecret, maxTSIGSecret)
 	}
 	return secret, nil
 }
@@ -154,7 +156,7 @@ func (s *server) EditTSIGKey(c *gin.Context, _ string, params api.EditTSIGKeyPar
 	data, err := readJSON(c, maxObjectBody, &in)
 	body := change.EditTSIGKey{Rate: in.UpdatesPerMinute, SkipReview: in.SkipReview}
 	if err == nil && in.Grants != nil {
-		var p policy.Problems
+		var p apierr.Problems
 		body.Grants = new(parseGrants(&p, *in.Grants))
 		err = p.Err("the grants are not valid")
 	}
@@ -162,7 +164,7 @@ func (s *server) EditTSIGKey(c *gin.Context, _ string, params api.EditTSIGKeyPar
 		s.writeError(c, err)
 		return
 	}
-	s.proposeTSIGChange(c, params.IdempotencyKey, data, func(name policy.Name) change.Body {
+	s.proposeTSIGChange(c, params.IdempotencyKey, data, func(name dnszone.Name) change.Body {
 		body.Name = name
 		return body
 	})
@@ -170,16 +172,16 @@ func (s *server) EditTSIGKey(c *gin.Context, _ string, params api.EditTSIGKeyPar
 
 // RetireTSIGSecret completes a roll by deleting the key's previous secret.
 func (s *server) RetireTSIGSecret(c *gin.Context, _ string, params api.RetireTSIGSecretParams) {
-	s.proposeTSIGChange(c, params.IdempotencyKey, nil, func(name policy.Name) change.Body { return change.EditTSIGKey{Name: name, Retire: true} })
+	s.proposeTSIGChange(c, params.IdempotencyKey, nil, func(name dnszone.Name) change.Body { return change.EditTSIGKey{Name: name, Retire: true} })
 }
 
 // DeleteTSIGKey deletes a TSIG key that no transfer uses.
 func (s *server) DeleteTSIGKey(c *gin.Context, _ string, params api.DeleteTSIGKeyParams) {
-	s.proposeTSIGChange(c, params.IdempotencyKey, nil, func(name policy.Name) change.Body { return change.DeleteTSIGKey{Name: name} })
+	s.proposeTSIGChange(c, params.IdempotencyKey, nil, func(name dnszone.Name) change.Body { return change.DeleteTSIGKey{Name: name} })
 }
 
 // proposeTSIGChange proposes the change that body returns for the key in the path, and responds.
-func (s *server) proposeTSIGChange(c *gin.Context, idempotency string, content []byte, body func(policy.Name) change.Body) {
+func (s *server) proposeTSIGChange(c *gin.Context, idempotency string, content []byte, body func(dnszone.Name) change.Body) {
 	var ch change.Change
 	name, err := tsigNameFromPath(c)
 	if err == nil {
@@ -193,15 +195,15 @@ func (s *server) proposeTSIGChange(c *gin.Context, idempotency string, content [
 	s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }
 
-func tsigNameFromPath(c *gin.Context) (policy.Name, error) {
-	name, err := policy.ParseName(c.Param("name"))
+func tsigNameFromPath(c *gin.Context) (dnszone.Name, error) {
+	name, err := dnszone.ParseName(c.Param("name"))
 	if err != nil {
-		return "", policy.Errorf(policy.Invalid, "%v", err)
+		return "", apierr.Errorf(apierr.Invalid, "%v", err)
 	}
 	return name, nil
 }
 
-func parseGrants(p *policy.Problems, texts []string) []policy.UpdateGrant {
+func parseGrants(p *apierr.Problems, texts []string) []policy.UpdateGrant {
 	grants := []policy.UpdateGrant{}
 	if len(texts) > policy.MaxGrants {
 		p.Add("/grants", "there are %d grants; the limit is %d", len(texts), policy.MaxGrants)

@@ -12,7 +12,7 @@ import (
 
 // controlWindow asks every node for a control's TTL window, and waits for those that have yet to publish the control.
 func (s *server) controlWindow(ctx context.Context, state *policy.State, v policy.Control) policy.Window {
-	if v.Acts() {
+	if v.Active() {
 		return s.cfg.Node.Window(ctx, state.WindowOf(v, creationIndex(v)))
 	}
 	return pendingWindow(s.cfg.Node.Settle(ctx, creationIndex(v)))
@@ -34,7 +34,7 @@ func (s *server) controlWindows(ctx context.Context, state *policy.State, contro
 	list := make([]policy.Window, len(controls))
 	for i, v := range controls {
 		list[i] = pendingWindow(nil)
-		if !v.Local() && v.Acts() {
+		if !v.Local() && v.Active() {
 			ask, at = append(ask, state.WindowOf(v, creationIndex(v))), append(at, i)
 		}
 	}

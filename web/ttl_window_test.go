@@ -15,7 +15,7 @@ import (
 func TestWindowOfADrain(t *testing.T) {
 	r := newLoadedRig(t)
 	published := webtest.Start.Add(time.Duration(r.node.State().Index+1)*time.Second + 10*time.Millisecond)
-	r.node.At(published.Add(time.Second))
+	r.node.SetTime(published.Add(time.Second))
 	c := decode[api.ControlCreated](r.drain(drainUSEast).wantStatus(201))
 	w := c.Window
 	if w.State != api.WindowStateDraining || !w.PublishedAt.Equal(published) || w.MaxTTL != 30 || !w.ClosesAt.Equal(published.Add(31*time.Second)) ||
@@ -31,11 +31,11 @@ func TestWindowOfADrain(t *testing.T) {
 	if len(list.Items) == 0 || list.Items[0].Cause != "drain" || list.Items[0].By != "control/"+c.Id || len(list.Items[0].Nodes) != 3 || len(list.Missing) != 0 {
 		t.Errorf("the windows are %+v", list)
 	}
-	r.node.At(published.Add(31*time.Second - time.Millisecond))
+	r.node.SetTime(published.Add(31*time.Second - time.Millisecond))
 	if w := decode[api.Control](r.call("GET", "/controls/"+c.Id, "").wantStatus(200)).Window; w.State != api.WindowStateDraining {
 		t.Errorf("a moment before it closes it is %s", w.State)
 	}
-	r.node.At(published.Add(31 * time.Second))
+	r.node.SetTime(published.Add(31 * time.Second))
 	if w := decode[api.ControlList](r.call("GET", "/controls", "").wantStatus(200)).Items[0].Window; w.State != api.WindowStateDrained {
 		t.Errorf("when it closes it is %s", w.State)
 	}
@@ -67,7 +67,7 @@ func TestJoinWindow(t *testing.T) {
 		{"all are through", []policy.NodeWindow{node("a", true, -9, -5), node("b", true, -9, -7)}, policy.WindowDrained, -5},
 		{"one still answers", []policy.NodeWindow{node("a", true, -9, -5), node("b", true, -9, 0, "endpoint/web/a")}, policy.WindowDraining, 0},
 	} {
-		w := policy.JoinWindow(policy.WindowQuery{}, c.nodes, now)
+		w := policy.MergeNodeWindows(policy.WindowQuery{}, c.nodes, now)
 		want := time.Time{}
 		if c.ends != 0 {
 			want = now.Add(c.ends)

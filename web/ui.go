@@ -17,7 +17,7 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // uiArchive is the built UI. `make ui` rewrites it, and `make check` verifies it against the sources.
@@ -119,7 +119,7 @@ func (s *server) handleUIAsset(c *gin.Context) {
 		return
 	}
 	if !u.serveFile(c) {
-		s.writeError(c, policy.Errorf(policy.NotFound, "this version of the UI has no file %s; reload the page", c.Request.URL.Path))
+		s.writeError(c, apierr.Errorf(apierr.NotFound, "this version of the UI has no file %s; reload the page", c.Request.URL.Path))
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -66,7 +67,7 @@ func (s *server) planUndo(c *gin.Context, ch change.Change, rev uint64, force bo
 		return next, out, stripBatchDetails(err)
 	}
 	next, out, err := attempt(force)
-	if unsafe := new(policy.Error); !force && errors.As(err, &unsafe) && unsafe.Kind == policy.Unsafe {
+	if unsafe := new(apierr.Error); !force && errors.As(err, &unsafe) && unsafe.Kind == apierr.Unsafe {
 		next, out, err = attempt(true)
 		out.Warn(needsForceWarning(unsafe))
 	}
@@ -79,11 +80,11 @@ func (s *server) planUndo(c *gin.Context, ch change.Change, rev uint64, force bo
 
 // stripBatchDetails removes from err the references to parts of a batch that the caller did not write.
 func stripBatchDetails(err error) error {
-	var refusal *policy.Error
+	var refusal *apierr.Error
 	if !errors.As(err, &refusal) {
 		return err
 	}
-	resp := &policy.Error{Kind: refusal.Kind, Code: refusal.Code, Message: cmp.Or(refusal.Cause, message.LegacyCause(refusal.Message))}
+	resp := &apierr.Error{Kind: refusal.Kind, Code: refusal.Code, Message: cmp.Or(refusal.Cause, message.LegacyCause(refusal.Message))}
 	for _, p := range refusal.Problems {
 		if p.Message != resp.Message {
 			p.Pointer = ""

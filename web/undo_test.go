@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/webtest"
@@ -154,7 +154,7 @@ func TestUndoCannotOverwriteAConcurrentWrite(t *testing.T) {
 			t.Fatal(err)
 		}
 		r.commit(c[1])
-		if out, _ := r.node.Do(change.Change{Body: batch}); out.Refused == nil || out.Refused.Kind != policy.Stale {
+		if out, _ := r.node.Apply(change.Change{Body: batch}); out.Refused == nil || out.Refused.Kind != apierr.Stale {
 			t.Errorf("%s: %+v", c[0], out)
 		}
 	}
@@ -182,7 +182,7 @@ func TestUndoObeysSafetyAndReviewRules(t *testing.T) {
 	r.drain(drainUSEast).wantStatus(201)
 	r.undo(moved, "?force=true").wantProblem(409, "unsafe")
 
-	r.node.Grant("reviewer", "second", "editor")
+	r.node.AddToken("reviewer", "second", "editor")
 	rev := r.commit(regionChange("sa"))
 	r.putConfig("reviewRules: [{name: two, kinds: [region]}]").wantStatus(200)
 	r.undo(rev, "").wantProblem(409, "unsafe")

@@ -7,6 +7,7 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -17,7 +18,7 @@ func (s *server) ListUsers(c *gin.Context) {
 	list := api.UserList{Items: []api.User{}}
 	open := map[string]int{}
 	for _, v := range state.Sessions.All {
-		if v.User != "" && v.Ends(0) > s.stateClock() {
+		if v.User != "" && v.ExpiresAt(0) > s.stateClock() {
 			open[v.User]++
 		}
 	}
@@ -48,14 +49,14 @@ func (s *server) readUser(c *gin.Context, name, key string) (in userWrite, ch ch
 		return
 	}
 	if name != "" && in.Name != "" && in.Name != name {
-		err = policy.Errorf(policy.Invalid, "the path names %q, but the body names %q", name, in.Name)
+		err = apierr.Errorf(apierr.Invalid, "the path names %q, but the body names %q", name, in.Name)
 		return
 	}
 	if name == "" {
 		name = in.Name
 	}
-	if e := policy.CheckLabel(name); e != nil {
-		err = policy.Errorf(policy.Invalid, "%v", e)
+	if e := apierr.CheckLabel(name); e != nil {
+		err = apierr.Errorf(apierr.Invalid, "%v", e)
 		return
 	}
 	if scopes, err = validateScopes(in.Scopes); err != nil {

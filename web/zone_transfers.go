@@ -7,6 +7,8 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -28,24 +30,24 @@ func (s *server) ListTransfers(c *gin.Context, params api.ListTransfersParams) {
 }
 
 // transferredZones returns one page of the zones that have outgoing transfers, and the cursor for the next page.
-func transferredZones(state *policy.State, params api.ListTransfersParams) (zones []policy.Name, next string, err error) {
+func transferredZones(state *policy.State, params api.ListTransfersParams) (zones []dnszone.Name, next string, err error) {
 	limit := cmp.Or(params.Limit, maxTransferPage)
 	if limit < 0 || limit > maxTransferPage {
-		return nil, "", policy.Errorf(badRequest, "limit must be from 1 to %d, not %d", maxTransferPage, limit)
+		return nil, "", apierr.Errorf(badRequest, "limit must be from 1 to %d, not %d", maxTransferPage, limit)
 	}
-	name, err := policy.ParseName(cmp.Or(params.Zone, params.After, "."))
+	name, err := dnszone.ParseName(cmp.Or(params.Zone, params.After, "."))
 	switch {
 	case err != nil:
-		return nil, "", policy.Errorf(badRequest, "zone and after must be zone names: %v", err)
+		return nil, "", apierr.Errorf(badRequest, "zone and after must be zone names: %v", err)
 	case params.Zone == "":
 	case state.Editions.Ref(name.Key()).Transferred():
-		return []policy.Name{name}, "", nil
+		return []dnszone.Name{name}, "", nil
 	case state.Zones.Has(name.Key()):
 		return nil, "", nil
 	default:
 		return nil, "", errNoZone(name)
 	}
-	state.Editions.From(name.Key(), func(_ string, e policy.Edition) bool {
+	state.Editions.Ascend(name.Key(), func(_ string, e policy.ZoneVersion) bool {
 		switch {
 		case !e.Transferred() || params.After != "" && e.Zone == name:
 		case len(zones) == limit:

@@ -10,8 +10,9 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/policy/edition"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -37,10 +38,10 @@ func (s *server) ListZones(c *gin.Context) {
 }
 
 // apexFromPath parses the zone name in the request's path. On failure it responds with 400.
-func (s *server) apexFromPath(c *gin.Context) (policy.Name, bool) {
-	n, err := policy.ParseName(c.Param("zone"))
+func (s *server) apexFromPath(c *gin.Context) (dnszone.Name, bool) {
+	n, err := dnszone.ParseName(c.Param("zone"))
 	if err != nil {
-		s.writeError(c, policy.Errorf(badRequest, "the path does not name a zone: %v", err))
+		s.writeError(c, apierr.Errorf(badRequest, "the path does not name a zone: %v", err))
 	}
 	return n, err == nil
 }
@@ -66,11 +67,11 @@ func (s *server) GetZone(c *gin.Context, _ string) {
 	if media == mediaZone {
 		write = zonefile.Write
 	}
-	s.streamZone(c, media, edition.Exported(state, z), write)
+	s.streamZone(c, media, edition.WithServedSerial(state, z), write)
 }
 
 // streamZone responds with a zone, which write encodes as it is sent.
-func (s *server) streamZone(c *gin.Context, media string, z *policy.Zone, write func(io.Writer, *policy.Zone) error) {
+func (s *server) streamZone(c *gin.Context, media string, z *dnszone.Zone, write func(io.Writer, *dnszone.Zone) error) {
 	c.Header("Content-Type", media)
 	c.Status(http.StatusOK)
 	w := bufio.NewWriterSize(c.Writer, 64<<10)
@@ -87,12 +88,12 @@ func (s *server) streamZone(c *gin.Context, media string, z *policy.Zone, write 
 	}
 }
 
-func errNoZone(apex policy.Name) error {
-	return policy.Errorf(policy.NotFound, "there is no zone %s; see meridian zone list", apex)
+func errNoZone(apex dnszone.Name) error {
+	return apierr.Errorf(apierr.NotFound, "there is no zone %s; see meridian zone list", apex)
 }
 
 // writeZoneJSON writes z as an api.Zone, one RRset at a time.
-func writeZoneJSON(w io.Writer, z *policy.Zone) error {
+func writeZoneJSON(w io.Writer, z *dnszone.Zone) error {
 	fmt.Fprintf(w, "{\n  \"name\": %s,\n  \"revision\": %d,\n  \"records\": %d,\n  \"rrsets\": [", compactJSON(z.Name.String()), z.Rev, z.Records)
 	comma := ""
 	for name, set := range z.Sets {
@@ -116,8 +117,8 @@ func (s *server) PutZone(c *gin.Context, _ string, params api.PutZoneParams) {
 		return
 	}
 	media, err := contentType(c.Request, mediaZone, mediaJSON)
-	var z *policy.Zone
-	var warnings []policy.Problem
+	var z *dnszone.Zone
+	var warnings []apierr.Problem
 	var content []byte
 	length := 0
 	switch {
@@ -129,7 +130,7 @@ func (s *server) PutZone(c *gin.Context, _ string, params api.PutZoneParams) {
 		z, warnings, content, length, err = readZoneText(c, apex)
 	}
 	if err == nil && z.Name != apex {
-		err = policy.Errorf(policy.Invalid, "the path names zone %s, but the file contains %s", apex, z.Name)
+		err = apierr.Errorf(apierr.Invalid, "the path names zone %s, but the file contains %s", apex, z.Name)
 	}
 	if err != nil {
 		s.writeError(c, err)
@@ -158,30 +159,30 @@ func (s *server) PutZone(c *gin.Context, _ string, params api.PutZoneParams) {
 }
 
 // readZoneText parses a zone file as the body arrives. It also returns the body's hash and length.
-func readZoneText(c *gin.Context, apex policy.Name) (z *policy.Zone, warnings []policy.Problem, content []byte, length int, err error) {
+func readZoneText(c *gin.Context, apex dnszone.Name) (z *dnszone.Zone, warnings []apierr.Problem, content []byte, length int, err error) {
 	h := sha256.New()
 	body := &countingReader{r: io.TeeReader(http.MaxBytesReader(c.Writer, c.Request.Body, maxZoneFile), h)}
 	z, warnings, err = zonefile.Parse(body, apex, "", zonefile.Limits{Bytes: maxZoneFile, Tally: newTally(c)})
 	if body.err != nil { // the read error is more precise than the resulting parse error
 		var large *http.MaxBytesError
 		if err = body.err; !errors.As(err, &large) {
-			err = policy.Errorf(badRequest, "the request body is incomplete: %v", err)
+			err = apierr.Errorf(badRequest, "the request body is incomplete: %v", err)
 		}
 	}
 	return z, warnings, h.Sum(nil), body.n, err
 }
 
 // readZoneJSON parses an api.ZoneWrite, and returns the zone, its warnings and the body's hash.
-func readZoneJSON(c *gin.Context, apex policy.Name) (*policy.Zone, []policy.Problem, []byte, error) {
+func readZoneJSON(c *gin.Context, apex dnszone.Name) (*dnszone.Zone, []apierr.Problem, []byte, error) {
 	var in api.ZoneWrite
 	data, err := readJSON(c, maxObjectBody, &in)
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	var z *policy.Zone
-	var warnings []policy.Problem
-	p := policy.Collect(func(p *policy.Problems) {
-		if n, err := policy.ParseName(in.Name); in.Name != "" && (err != nil || n != apex) {
+	var z *dnszone.Zone
+	var warnings []apierr.Problem
+	p := apierr.Collect(func(p *apierr.Problems) {
+		if n, err := dnszone.ParseName(in.Name); in.Name != "" && (err != nil || n != apex) {
 			p.Add("/name", "the path names zone %s, but the body names %s", apex, in.Name)
 		}
 		z, warnings = buildZone("", apex, in.Rrsets, newTally(c), p)
@@ -194,7 +195,7 @@ func readZoneJSON(c *gin.Context, apex policy.Name) (*policy.Zone, []policy.Prob
 func newTally(c *gin.Context) *zonefile.Tally { return &zonefile.Tally{Charge: budgetOf(c).charge} }
 
 // chargeRecords charges for records that were sent as JSON, and reports whether they fit.
-func chargeRecords(at string, tally *zonefile.Tally, owner policy.Name, records [][]byte, p *policy.Problems) bool {
+func chargeRecords(at string, tally *zonefile.Tally, owner dnszone.Name, records [][]byte, p *apierr.Problems) bool {
 	for _, data := range records {
 		if err := tally.Add(owner, len(data)); err != nil {
 			p.Add(at, "%v", err)
@@ -206,9 +207,9 @@ func chargeRecords(at string, tally *zonefile.Tally, owner policy.Name, records 
 
 // buildZone builds and validates a zone from RRsets. It adds errors to p and returns the warnings. at is the JSON
 // pointer to the object that holds the RRsets.
-func buildZone(at string, apex policy.Name, sets []api.RRset, tally *zonefile.Tally, p *policy.Problems) (*policy.Zone, []policy.Problem) {
+func buildZone(at string, apex dnszone.Name, sets []api.RRset, tally *zonefile.Tally, p *apierr.Problems) (*dnszone.Zone, []apierr.Problem) {
 	before := len(*p)
-	z := policy.NewZone(apex)
+	z := dnszone.New(apex)
 	seen := map[string]bool{}
 	for i, rr := range sets {
 		at := fmt.Sprintf("%s/rrsets/%d", at, i)
@@ -240,13 +241,13 @@ func buildZone(at string, apex policy.Name, sets []api.RRset, tally *zonefile.Ta
 }
 
 // parseRRset parses one RRset. If it is invalid, parseRRset adds errors to p and returns an empty name.
-func parseRRset(at string, rr api.RRset, p *policy.Problems) (policy.Name, policy.RRset) {
+func parseRRset(at string, rr api.RRset, p *apierr.Problems) (dnszone.Name, dnszone.RRset) {
 	before := len(*p)
-	name, err := policy.ParseName(rr.Name)
+	name, err := dnszone.ParseName(rr.Name)
 	if err != nil {
 		p.Add(at+"/name", "%v", err)
 	}
-	set := policy.RRset{TTL: rr.Ttl}
+	set := dnszone.RRset{TTL: rr.Ttl}
 	if set.Type, err = zonefile.ParseType(rr.Type); err != nil {
 		p.Add(at+"/type", "%v", err)
 	} else {

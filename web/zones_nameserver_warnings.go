@@ -6,12 +6,13 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
 // foreignNameserverWarnings warns if none of a zone's nameservers is inside the zone or used by another zone here. Such
 // NS records probably came with the zone file from the previous provider.
-func foreignNameserverWarnings(state *policy.State, z *policy.Zone) []string {
+func foreignNameserverWarnings(state *policy.State, z *dnszone.Zone) []string {
 	own := nameserversOf(z)
 	if len(own) == 0 {
 		return nil
@@ -43,12 +44,12 @@ func foreignNameserverWarnings(state *policy.State, z *policy.Zone) []string {
 }
 
 // nameserversOf returns the targets of the NS records at a zone's apex.
-func nameserversOf(z *policy.Zone) map[policy.Name]bool {
-	list := map[policy.Name]bool{}
+func nameserversOf(z *dnszone.Zone) map[dnszone.Name]bool {
+	list := map[dnszone.Name]bool{}
 	if o := z.Owner(z.Name); o != nil {
-		if set := o.Find(policy.TypeNS); set != nil {
+		if set := o.Find(dnszone.TypeNS); set != nil {
 			for _, data := range set.Data {
-				list[policy.Name(zonefile.Canonical(policy.TypeNS, data))] = true
+				list[dnszone.Name(zonefile.Canonical(dnszone.TypeNS, data))] = true
 			}
 		}
 	}

@@ -48,10 +48,10 @@ ready
 // printWelcome prints how to log in and which commands to try.
 func (d *demo) printWelcome(token string) {
 	api := "http://" + demoRegions[0].api
-	exports := fmt.Sprintf("  export MERIDIAN_ADDR=%s\n  export MERIDIAN_TOKEN=%s\n", api, client.Quote(token))
+	exports := fmt.Sprintf("  export MERIDIAN_ADDR=%s\n  export MERIDIAN_TOKEN=%s\n", api, client.ShellQuote(token))
 	name, dir := executableName()
 	if dir != "" {
-		exports += fmt.Sprintf("  export PATH=%s:\"$PATH\"\n", client.Quote(dir))
+		exports += fmt.Sprintf("  export PATH=%s:\"$PATH\"\n", client.ShellQuote(dir))
 	}
 	var queries strings.Builder
 	for i, r := range demoRegions {
@@ -59,7 +59,7 @@ func (d *demo) printWelcome(token string) {
 	}
 	fmt.Fprint(d.out, strings.NewReplacer(
 		"{api}", api, "{token}", token, "{exports}", exports, "{queries}", queries.String(), "{query}", demoQuery(0),
-		"{meridian}", client.Quote(name), "{faults}", demoFaultsAddr, "{dir}", d.dir,
+		"{meridian}", client.ShellQuote(name), "{faults}", demoFaultsAddr, "{dir}", d.dir,
 	).Replace(demoWelcome))
 }
 

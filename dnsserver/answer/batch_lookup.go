@@ -5,29 +5,29 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver/sigcache"
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/prefetch"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// AheadMost is the largest number of queries in one batch.
-const AheadMost = 128
+// MaxBatchSize is the largest number of queries in one batch.
+const MaxBatchSize = 128
 
-// Ahead looks up a batch of queries before the first is answered. A lookup follows a chain of pointers across memory.
+// Batch looks up a batch of queries before the first is answered. A lookup follows a chain of pointers across memory.
 // Taking each step for the whole batch, and prefetching for the next step, hides most cache misses.
-type Ahead struct {
-	Asked [AheadMost]Asked // pass as Request.Asked, with the same view
+type Batch struct {
+	Asked [MaxBatchSize]BatchQuery // pass as Request.Asked, with the same view
 
-	steered  [AheadMost]steeredQuery
-	subjects [AheadMost]sigcache.Subject
+	steered  [MaxBatchSize]steeredQuery
+	subjects [MaxBatchSize]sigcache.Subject
 	address  [1][]byte
 }
 
-// Asked is a parsed query in a batch, with the results of its lookup.
-type Asked struct {
+// BatchQuery is a parsed query in a batch, with the results of its lookup.
+type BatchQuery struct {
 	query   wire.Query
-	verdict wire.Verdict
+	verdict wire.ParseResult
 	hash    uint64            // hash of name
 	entry   *nameEntry        // of the name or its closest ancestor; nil if unknown
 	depth   int               // labels in the entry's name
@@ -38,7 +38,7 @@ type Asked struct {
 
 // steeredQuery holds the steering decision for a batch's A or AAAA query for a steered name.
 type steeredQuery struct {
-	query    *Asked
+	query    *BatchQuery
 	service  *snapshot.Service
 	packed   *packedService
 	place    geo.Prefetch
@@ -47,8 +47,8 @@ type steeredQuery struct {
 	usage    *setUsage // of the chosen answer set; nil if there is none
 }
 
-// Look parses packet as query i of the batch, and prefetches its slot in the name index.
-func (b *Ahead) Look(v *View, i int, packet []byte) {
+// Add parses packet as query i of the batch, and prefetches its slot in the name index.
+func (b *Batch) Add(v *View, i int, packet []byte) {
 	asked := &b.Asked[i]
 	asked.parse(packet)
 	if v.names.table.prefetch(asked.hash); v.names.overflow != nil {
@@ -56,11 +56,11 @@ func (b *Ahead) Look(v *View, i int, packet []byte) {
 	}
 }
 
-// Reach looks up the first n queries of the batch. clientOf returns a query's Request.Client, and a random number that
+// Lookup looks up the first n queries of the batch. clientOf returns a query's Request.Client, and a random number that
 // replaces Request.Rand.
-func (b *Ahead) Reach(v *View, n int, cache *sigcache.Cache, clientOf func(i int) (netip.Addr, uint64)) {
+func (b *Batch) Lookup(v *View, n int, cache *sigcache.Cache, clientOf func(i int) (netip.Addr, uint64)) {
 	names, steered := v.names, 0
-	var likely [AheadMost]*nameEntry
+	var likely [MaxBatchSize]*nameEntry
 	for i := range n {
 		likely[i] = names.candidate(b.Asked[i].hash)
 		prefetch.Line(likely[i])
@@ -71,7 +71,7 @@ func (b *Ahead) Reach(v *View, n int, cache *sigcache.Cache, clientOf func(i int
 			continue
 		}
 		switch s, q := asked.entry, &asked.query; {
-		case s.service > 0 && (q.Type == policy.TypeA || q.Type == policy.TypeAAAA):
+		case s.service > 0 && (q.Type == dnszone.TypeA || q.Type == dnszone.TypeAAAA):
 			v.snapshot.PrefetchService(s.service - 1)
 			client, rand := clientOf(i)
 			fillClientQuery(&b.steered[steered].client, &q.Subnet, client, rand)
@@ -80,7 +80,7 @@ func (b *Ahead) Reach(v *View, n int, cache *sigcache.Cache, clientOf func(i int
 		case s.flags&hasLinkedCNAME != 0:
 			prefetch.Line(names.entry(s.cnameTarget()))
 			s.prefetchPacked()
-		case s.flags&hasSingleA == 0 || q.Type != policy.TypeA:
+		case s.flags&hasSingleA == 0 || q.Type != dnszone.TypeA:
 			s.prefetchPacked()
 		case q.DO:
 			b.prepareSubject(v, cache, asked, &b.subjects[i])
@@ -91,7 +91,7 @@ func (b *Ahead) Reach(v *View, n int, cache *sigcache.Cache, clientOf func(i int
 
 // findEntry sets a.entry to the entry of the name or its closest ancestor, and reports whether it is the name's own.
 // likely is the result of nameIndex.candidate.
-func (a *Asked) findEntry(names *nameIndex, likely *nameEntry) bool {
+func (a *BatchQuery) findEntry(names *nameIndex, likely *nameEntry) bool {
 	if likely != nil && (likely.owner == nil || !likely.hasName(a.name.suffix(0), names)) {
 		likely = names.find(a.name.suffix(0), a.hash)
 	}
@@ -135,18 +135,18 @@ func decideAll(v *View, list []steeredQuery) {
 
 // prepareSubject fills subject with the single static address that answers a query, and prefetches its slot in the
 // signature cache. It does nothing unless Meridian signs the zone.
-func (b *Ahead) prepareSubject(v *View, cache *sigcache.Cache, asked *Asked, subject *sigcache.Subject) {
+func (b *Batch) prepareSubject(v *View, cache *sigcache.Cache, asked *BatchQuery, subject *sigcache.Subject) {
 	s := asked.entry
 	if security := v.names.zones[s.zone].security; security != nil && security.keys != nil {
 		b.address[0], asked.subject = s.address[:], subject
-		subject.Set(security.keys, asked.name.suffix(0), policy.RRset{Type: policy.TypeA, TTL: s.ttl, Data: b.address[:]})
+		subject.Set(security.keys, asked.name.suffix(0), dnszone.RRset{Type: dnszone.TypeA, TTL: s.ttl, Data: b.address[:]})
 		cache.PrefetchSlot(subject)
 	}
 }
 
-// Soon prefetches the signatures for query i. Call it a few answers earlier: prefetching for the whole batch at once
+// PrefetchSignatures prefetches the signatures for query i. Call it a few answers earlier: prefetching for the whole batch at once
 // would issue too many loads.
-func (b *Ahead) Soon(i int, cache *sigcache.Cache) {
+func (b *Batch) PrefetchSignatures(i int, cache *sigcache.Cache) {
 	switch asked := &b.Asked[i]; {
 	case !asked.query.DO:
 	case asked.subject != nil:
@@ -158,10 +158,10 @@ func (b *Ahead) Soon(i int, cache *sigcache.Cache) {
 
 // Release clears the references of the first n queries, so that the leftovers of a large batch do not keep an old view
 // in memory.
-func (b *Ahead) Release(n int) {
+func (b *Batch) Release(n int) {
 	for i := range n {
 		if b.Asked[i].entry = nil; b.Asked[i].subject != nil {
-			b.subjects[i].Forget()
+			b.subjects[i].ReleaseKeys()
 		}
 	}
 	b.address[0] = nil

@@ -4,7 +4,7 @@ import (
 	"bytes"
 
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // Chaos holds the answers to the conventional TXT queries of class CH that identify a server (RFC 4892). Queries for an
@@ -21,7 +21,7 @@ var (
 
 // chaosText returns the answer to a question of class CH, or "" if the server has none.
 func (r *Responder) chaosText() string {
-	if r.q.Class != wire.ClassCH || r.q.Type != policy.TypeTXT && r.q.Type != policy.TypeANY {
+	if r.q.Class != wire.ClassCH || r.q.Type != dnszone.TypeTXT && r.q.Type != dnszone.TypeANY {
 		return ""
 	}
 	for i := range versionNames {
@@ -39,6 +39,6 @@ func (r *Responder) chaosText() string {
 func (r *Responder) writeChaos(text string) {
 	r.flags |= wire.FlagAA
 	data := append(append(r.synthesized[0][:0], byte(len(text))), text...)
-	_, fits := r.b.Record(wire.Answer, wire.Ref{Name: r.q.Name, Off: wire.HeaderLen}, policy.TypeTXT, 0, data)
+	_, fits := r.b.Record(wire.Answer, wire.Ref{Name: r.q.Name, Off: wire.HeaderLen}, dnszone.TypeTXT, 0, data)
 	r.truncateUnless(fits)
 }

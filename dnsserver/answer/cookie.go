@@ -8,7 +8,7 @@ import (
 // processCookie verifies the query's server cookie and prepares the cookie for the response. A query with an invalid
 // server cookie is still answered, with a valid cookie: an answer within the amplification limit is no more useful to
 // an attacker than BADCOOKIE, and saves other clients a round trip.
-func (r *Responder) processCookie(verdict wire.Verdict) {
+func (r *Responder) processCookie(verdict wire.ParseResult) {
 	q, keys := r.q, r.req.Keys
 	if q.Cookie == nil || keys == nil || verdict == wire.BadOption {
 		return

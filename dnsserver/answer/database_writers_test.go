@@ -6,6 +6,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
@@ -16,9 +17,9 @@ func withDatabase(state *policy.State, unconfirmed string) *policy.State {
 	pool := policy.Pool{Name: "db", Unconfirmed: unconfirmed, Endpoints: []policy.Endpoint{endpoint("a", "192.0.2.1"), endpoint("b", "192.0.2.2")}}
 	state.Pools.Set("db", policy.Object[policy.Pool]{Rev: 1, Spec: pool})
 	state.Primaries.Set("db", policy.Primary{Endpoint: "a"})
-	writers := policy.Steering{Pool: "db", Role: policy.RolePrimary}
+	writers := policy.Steering{Pool: "db", Role: monitor.RolePrimary}
 	putService(state, "www.example.test", writers)
-	putService(state, "ro.example.test", policy.Steering{Failover: []policy.Branch{{Steering: policy.Steering{Pool: "db", Role: policy.RoleReplica}}, {Steering: writers}}})
+	putService(state, "ro.example.test", policy.Steering{Failover: []policy.Branch{{Steering: policy.Steering{Pool: "db", Role: monitor.RoleReplica}}, {Steering: writers}}})
 	return state
 }
 

@@ -6,6 +6,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // A presigned zone's NSEC3 iterations can cost more than a signature. Hashes with more than freeIterations are charged
@@ -19,9 +20,9 @@ const (
 // chain of answers, and because one record may serve several purposes.
 type proof struct {
 	zone  *zone
-	owner *policy.Owner // nil for a name that does not exist
-	key   string        // the owner's sort key
-	hash  sign.Hash     // with NSEC3
+	owner *dnszone.Owner // nil for a name that does not exist
+	key   string         // the owner's sort key
+	hash  sign.Hash      // with NSEC3
 
 	covers   bool // it must span the gap to the next name in the chain
 	tailored bool // built for this answer of a steered name; omits CNAME and the queried type
@@ -170,6 +171,6 @@ func (r *Responder) writeProofs() {
 }
 
 // writeProof writes one signed NSEC or NSEC3 RRset, or sets TC.
-func (r *Responder) writeProof(from *signingContext, set policy.RRset) {
+func (r *Responder) writeProof(from *signingContext, set dnszone.RRset) {
 	r.truncateUnless(r.writeSigned(wire.Authority, wire.Ref{Name: from.name}, from, set, set.TTL))
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // validator checks a response as a resolver would (RFC 4035 section 5, RFC 5155 section 8). miekg/dns does the
@@ -20,7 +20,7 @@ type validator struct {
 }
 
 // keyOf returns the sort key of a name.
-func keyOf(name string) string { return policy.MustName(name).Key() }
+func keyOf(name string) string { return dnszone.MustName(name).Key() }
 
 // suffix returns the last n labels of a name.
 func suffix(name string, n int) string {

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
@@ -51,16 +52,16 @@ func TestExplainMatchesAnswer(t *testing.T) {
 		if half > 0 {
 			steer = policy.Steering{Geo: []policy.Branch{branch("us", cidrs[:half]), branch("eu", cidrs[half:])}, Default: &policy.Steering{Pool: "four"}, Fence: rapid.Bool().Draw(rt, "fence")}
 		}
-		s := policy.Service{Name: policy.MustName("www.example.test"), TTL: fixedTTL(30), Steer: steer}
+		s := policy.Service{Name: dnszone.MustName("www.example.test"), TTL: fixedTTL(30), Steer: steer}
 		if rapid.Bool().Draw(rt, "sticky") {
 			s.Sticky = &policy.Sticky{IPv4: 24, IPv6: 56}
 		}
 		state.Services.Set(s.ID(), policy.Object[policy.Service]{Rev: 1, Spec: s})
-		v := viewOf(t, state, snapshot.Local{Geo: geo.Nowhere()})
+		v := viewOf(t, state, snapshot.Local{Geo: geo.EmptyTable()})
 		for range 8 {
 			client := genSubnet().Draw(rt, "client")
 			m := askECS(t, v, "www.example.test", dns.TypeA, client.Addr().String(), client.Bits())
-			x, err := v.snapshot.Explain(snapshot.ExplainQuery{Name: s.Name, Type: policy.TypeA, Client: client, Told: true, Resolver: resolver})
+			x, err := v.snapshot.Explain(snapshot.ExplainQuery{Name: s.Name, Type: dnszone.TypeA, Client: client, Told: true, Resolver: resolver})
 			if err != nil {
 				rt.Fatal(err)
 			}
@@ -104,7 +105,7 @@ func TestPrivateSubnets(t *testing.T) {
 		o := policy.PlaceOverride{CIDR: netip.MustParsePrefix(cidr), Country: country}
 		state.Places.Set(o.ID(), policy.Object[policy.PlaceOverride]{Rev: 1, Spec: o})
 	}
-	v := viewOf(t, state, snapshot.Local{Geo: geo.Nowhere()})
+	v := viewOf(t, state, snapshot.Local{Geo: geo.EmptyTable()})
 	for _, c := range []struct {
 		client string
 		bits   int

@@ -3,15 +3,15 @@ package answer
 import (
 	"github.com/meridian-gtm/meridian/dnsserver/sigcache"
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // tryFastPath writes the most common responses directly from a batch lookup: addresses, signed or not, and unsigned
 // NXDOMAIN. They are byte for byte the same as those of resolve. For any other response it writes nothing and returns
 // false.
-func (r *Responder) tryFastPath(a *Asked) bool {
+func (r *Responder) tryFastPath(a *BatchQuery) bool {
 	s, q := a.entry, &a.query
-	if s == nil || s.flags&isCut != 0 || q.Type != policy.TypeA && q.Type != policy.TypeAAAA || q.Class != wire.ClassIN || q.Version != 0 {
+	if s == nil || s.flags&isCut != 0 || q.Type != dnszone.TypeA && q.Type != dnszone.TypeAAAA || q.Class != wire.ClassIN || q.Version != 0 {
 		return false
 	}
 	z, done := r.view.names.zones[s.zone], false
@@ -24,7 +24,7 @@ func (r *Responder) tryFastPath(a *Asked) bool {
 	case a.depth == a.name.labels:
 		done = r.fastPathAddresses(a, nil)
 	case s.flags&(isDNAME|hasWildcard) == 0 && z.soa != nil:
-		if done = r.b.Stencil(wire.Authority, z.soa, wire.HeaderLen+len(q.Name)-len(z.name), z.NegativeTTL); done {
+		if done = r.b.FromTemplate(wire.Authority, z.soa, wire.HeaderLen+len(q.Name)-len(z.name), z.NegativeTTL); done {
 			r.rcode = wire.NXDomain
 		}
 	}
@@ -36,7 +36,7 @@ func (r *Responder) tryFastPath(a *Asked) bool {
 }
 
 // fastPathSigned writes a signed address answer if its signatures are cached, and reports whether it did.
-func (r *Responder) fastPathSigned(a *Asked, z *zone) bool {
+func (r *Responder) fastPathSigned(a *BatchQuery, z *zone) bool {
 	signatures, ok := r.cachedSignatures(a, z.security.keys)
 	if !ok {
 		return false
@@ -46,7 +46,7 @@ func (r *Responder) fastPathSigned(a *Asked, z *zone) bool {
 }
 
 // cachedSignatures returns the cached signatures of the answer that the batch lookup chose.
-func (r *Responder) cachedSignatures(a *Asked, keys *sigcache.Keys) (sigcache.Signatures, bool) {
+func (r *Responder) cachedSignatures(a *BatchQuery, keys *sigcache.Keys) (sigcache.Signatures, bool) {
 	s, now := a.steered, r.req.SigningTime
 	if a.subject != nil {
 		return r.Signatures.Find(a.subject, now)
@@ -59,13 +59,13 @@ func (r *Responder) cachedSignatures(a *Asked, keys *sigcache.Keys) (sigcache.Si
 	}
 	r.subject.Set(keys, a.name.suffix(0), s.packed.sets[s.decision.Set].rrset(s.service.TTL))
 	r.subject.Invented = false
-	return r.Signatures.Mark(&s.usage.signatures, &r.subject, now)
+	return r.Signatures.FindAndBookmark(&s.usage.signatures, &r.subject, now)
 }
 
 // fastPathAddresses writes the name's addresses followed by any signatures. It returns false, with nothing written, if
 // they are not prepacked or do not fit.
-func (r *Responder) fastPathAddresses(a *Asked, signatures []byte) bool {
-	s, space := a.entry, r.b.Room()-len(signatures)
+func (r *Responder) fastPathAddresses(a *BatchQuery, signatures []byte) bool {
+	s, space := a.entry, r.b.Available()-len(signatures)
 	ttl := s.ttl
 	switch steered := a.steered; {
 	case steered != nil && steered.usage != nil:
@@ -81,13 +81,13 @@ func (r *Responder) fastPathAddresses(a *Asked, signatures []byte) bool {
 		}
 		steered.packed.markServed(d.Set, r.req.Mono)
 		r.picks.list[0], r.picks.n = Pick{steered.service, s.service - 1, d.Set}, 1
-	case s.flags&hasSingleA != 0 && a.query.Type == policy.TypeA && space >= wire.AddressLen:
+	case s.flags&hasSingleA != 0 && a.query.Type == dnszone.TypeA && space >= wire.AddressLen:
 		r.b.Address(ttl, s.address)
 	default:
 		return false
 	}
 	if signatures != nil {
-		r.b.Retimed(ttl, signatures)
+		r.b.PackedWithTTL(ttl, signatures)
 	}
 	return true
 }
@@ -96,15 +96,15 @@ func (r *Responder) fastPathAddresses(a *Asked, signatures []byte) bool {
 // it did.
 func (r *Responder) writePrepacked(s *nameEntry, wild bool) bool {
 	switch typ := r.q.Type; {
-	case s.flags&hasSingleA != 0 && typ == policy.TypeA:
+	case s.flags&hasSingleA != 0 && typ == dnszone.TypeA:
 		return r.b.Address(s.ttl, s.address)
-	case s.flags&hasLinkedCNAME != 0 && typ == policy.TypeA && !wild:
+	case s.flags&hasLinkedCNAME != 0 && typ == dnszone.TypeA && !wild:
 		t := r.view.names.entry(s.cnameTarget())
-		cname, _ := s.prepacked(policy.TypeCNAME)
-		return t.flags&(hasSingleA|isCut) == hasSingleA && r.servesUnsigned(r.view.names.zones[t.zone]) && r.b.Led(cname, t.ttl, t.address)
-	case typ == policy.TypeCNAME: // may belong to a wildcard, and is compressed only for its own name
+		cname, _ := s.prepacked(dnszone.TypeCNAME)
+		return t.flags&(hasSingleA|isCut) == hasSingleA && r.servesUnsigned(r.view.names.zones[t.zone]) && r.b.CNAMEWithAddress(cname, t.ttl, t.address)
+	case typ == dnszone.TypeCNAME: // may belong to a wildcard, and is compressed only for its own name
 		return false
 	}
 	records, n := s.prepacked(r.q.Type)
-	return n > 0 && r.b.Ready(records, n)
+	return n > 0 && r.b.PackedUnchanged(records, n)
 }

@@ -14,24 +14,25 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // batchPool reuses batches as a worker does, with whatever the last use left in them.
-var batchPool = sync.Pool{New: func() any { return new(Ahead) }}
+var batchPool = sync.Pool{New: func() any { return new(Batch) }}
 
 // compareWithBatch answers r's last request again through a batch, and returns an error if the response differs. Every
 // fixture query goes through it.
 func compareWithBatch(r *Responder, v *View, req Request, want []byte) error {
-	ahead, other := batchPool.Get().(*Ahead), Responder{Options: r.Options}
+	ahead, other := batchPool.Get().(*Batch), Responder{Options: r.Options}
 	defer batchPool.Put(ahead)
 	const n = 2 // the second query finds the first one's bookmark
 	for i := range n {
-		ahead.Look(v, i, req.Packet)
+		ahead.Add(v, i, req.Packet)
 	}
-	ahead.Reach(v, n, r.Signatures, func(int) (netip.Addr, uint64) { return req.Client, req.Rand })
+	ahead.Lookup(v, n, r.Signatures, func(int) (netip.Addr, uint64) { return req.Client, req.Rand })
 	defer ahead.Release(n)
 	for i := range n {
-		ahead.Soon(i, r.Signatures)
+		ahead.PrefetchSignatures(i, r.Signatures)
 		req.Asked = &ahead.Asked[i]
 		got := other.Respond(v, nil, &req)
 		if other.Outcome.Cost = r.Outcome.Cost; !bytes.Equal(got, want) || other.Outcome != r.Outcome || !slices.Equal(other.Picks(), r.Picks()) {
@@ -59,7 +60,7 @@ func TestFastPathMatchesResolve(t *testing.T) {
 					l.request.TCP, l.request.Rand, l.request.Keys = i%7 == 0, random.Uint64(), keys
 					l.request.MaxUDP = uint16(random.IntN(2) * (60 + random.IntN(300)))
 					l.request.SigningTime += 86400 / 4
-					l.exchangeRaw(variedQuery(random, policy.NameOfKey(key).FQDN()))
+					l.exchangeRaw(variedQuery(random, dnszone.NameOfKey(key).FQDN()))
 				}
 			}
 		}
@@ -92,8 +93,8 @@ func variedQuery(random *rand.Rand, name string) *dns.Msg {
 
 func TestNamesOfOneServiceKeepTheirOwnSignatures(t *testing.T) {
 	l := newSignedFixture(t, policy.DenialNSEC)
-	s := policy.Service{Name: policy.MustName("one.example.test"), TTL: fixedTTL(30), Steer: policy.Steering{Pool: "four"}}
-	s.Names = []policy.Name{policy.MustName("two.example.test")}
+	s := policy.Service{Name: dnszone.MustName("one.example.test"), TTL: fixedTTL(30), Steer: policy.Steering{Pool: "four"}}
+	s.Names = []dnszone.Name{dnszone.MustName("two.example.test")}
 	setInCopy(&l.state.Services, s.ID(), policy.Object[policy.Service]{Rev: 1, Spec: s})
 	l.publish()
 	for _, name := range []string{"one", "two", "one"} {

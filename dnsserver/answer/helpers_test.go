@@ -10,6 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver/cookie"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
@@ -19,7 +20,7 @@ func stateOf(t testing.TB, zones map[string]string) *policy.State {
 	t.Helper()
 	state := policy.NewState()
 	for name, text := range zones {
-		apex := policy.MustName(name)
+		apex := dnszone.MustName(name)
 		z, _, err := zonefile.Parse(strings.NewReader(text), apex, name, zonefile.Limits{})
 		if err != nil {
 			t.Fatalf("zone %s: %v", name, err)

@@ -11,7 +11,7 @@ func lastServed(v *View, id string) map[string]int64 {
 	found := map[string]int64{}
 	for i, svc := range v.snapshot.Services.All() {
 		if svc.ID == id {
-			v.LastGiven(int32(i), func(endpoint string, at int64) { found[endpoint] = max(found[endpoint], at) })
+			v.LastServed(int32(i), func(endpoint string, at int64) { found[endpoint] = max(found[endpoint], at) })
 		}
 	}
 	return found

@@ -9,7 +9,7 @@ import (
 	"unsafe"
 
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/prefetch"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
@@ -36,7 +36,7 @@ type zone struct {
 	name   string // in wire format
 	labels int
 	hash   uint64 // hash of the name, for rate limits
-	soa    *wire.Stencil
+	soa    *wire.RecordTemplate
 
 	keyLen   int           // length of the apex's sort key
 	security *zoneSecurity // nil unless the zone is signed
@@ -45,7 +45,7 @@ type zone struct {
 // nameEntry holds the data of one name in the index. It fills one cache line, so that a typical answer needs one memory
 // access.
 type nameEntry struct {
-	owner        *policy.Owner
+	owner        *dnszone.Owner
 	packed       string // the prefix, if too long for inlinePrefix, then RRsets from appendPrepacked
 	zone         uint32
 	service      int32   // copy of Owner.Service
@@ -225,7 +225,7 @@ func (n *nameIndex) linkCNAME(s *nameEntry) {
 	if s.owner == nil || s.service > 0 || s.flags&hasSingleA != 0 {
 		return
 	}
-	set := s.owner.Find(policy.TypeCNAME)
+	set := s.owner.Find(dnszone.TypeCNAME)
 	if set == nil || wire.WireName(set.Data[0]) == nil {
 		return
 	}
@@ -250,7 +250,7 @@ func (n *nameIndex) indexZone(z *snapshot.Zone, after []string) {
 	apex := z.Name.Key()
 	id := n.registerZone(apex, z)
 	if z.Apex == nil {
-		n.insert(n.table, apex, nameEntry{owner: new(policy.Owner), zone: id})
+		n.insert(n.table, apex, nameEntry{owner: new(dnszone.Owner), zone: id})
 	}
 	hidden := "" // names below this key are skipped
 	for key, o := range z.Owners.All {
@@ -295,17 +295,17 @@ func (n *nameIndex) zone(key []byte) *zone {
 func newZone(key string, z *snapshot.Zone) *zone {
 	own := &zone{Zone: z, name: string(z.Name), labels: z.Name.Labels(), keyLen: len(key), hash: maphash.String(zoneSeed, key)}
 	if z.SOA != nil {
-		own.soa = wire.NewStencil([]byte(z.Name), policy.TypeSOA, z.SOA.Data[0])
+		own.soa = wire.NewRecordTemplate([]byte(z.Name), dnszone.TypeSOA, z.SOA.Data[0])
 	}
 	return own
 }
 
 // flagsOf returns the isCut and isDNAME flags of an owner.
-func flagsOf(z *snapshot.Zone, key string, o *policy.Owner) (s entryFlags) {
-	if o.Find(policy.TypeNS) != nil && key != z.Name.Key() {
+func flagsOf(z *snapshot.Zone, key string, o *dnszone.Owner) (s entryFlags) {
+	if o.Find(dnszone.TypeNS) != nil && key != z.Name.Key() {
 		s |= isCut
 	}
-	if o.Find(policy.TypeDNAME) != nil {
+	if o.Find(dnszone.TypeDNAME) != nil {
 		s |= isDNAME
 	}
 	return s
@@ -339,7 +339,7 @@ func (e *nameEntry) prepack(name []byte, zoneLen int) {
 		return
 	}
 	e.service = e.owner.Service
-	if set := e.owner.Find(policy.TypeA); set != nil && len(set.Data) == 1 && len(set.Data[0]) == 4 && e.service == 0 {
+	if set := e.owner.Find(dnszone.TypeA); set != nil && len(set.Data) == 1 && len(set.Data[0]) == 4 && e.service == 0 {
 		e.flags, e.ttl, e.address = e.flags|hasSingleA, set.TTL, [4]byte(set.Data[0])
 	}
 	e.packed = string(appendPrepacked(text, name, e.owner))
@@ -351,20 +351,20 @@ const maxPrepacked = 1024
 // appendPrepacked appends an owner's RRsets in wire format, as records owned by the question's name. Each RRset follows
 // a header with its type (2 bytes), record count (1) and size (2). It skips steered names, and all types with
 // compressible names except CNAME.
-func appendPrepacked(b, name []byte, o *policy.Owner) []byte {
+func appendPrepacked(b, name []byte, o *dnszone.Owner) []byte {
 	if o.Service > 0 {
 		return b
 	}
 	for i := range o.RRsets {
 		set := &o.RRsets[i]
-		if set.Type == policy.TypeCNAME {
-			if record := wire.Alias(name, set.TTL, set.Data[0]); len(record) <= maxPrepacked {
+		if set.Type == dnszone.TypeCNAME {
+			if record := wire.PackCNAME(name, set.TTL, set.Data[0]); len(record) <= maxPrepacked {
 				b = append(b, 0, byte(set.Type), 1, byte(len(record)>>8), byte(len(record)))
 				b = append(b, record...)
 			}
 			continue
 		}
-		if !wire.Plain(set.Type) || len(set.Data) > 0xff || set.Type == policy.TypeA && len(set.Data) == 1 {
+		if !wire.CanPrepack(set.Type) || len(set.Data) > 0xff || set.Type == dnszone.TypeA && len(set.Data) == 1 {
 			continue
 		}
 		start := len(b)

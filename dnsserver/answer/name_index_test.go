@@ -9,15 +9,16 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
 // genName generates names below example.test from a few labels, so that they often collide. The labels include
 // wildcards and unusual bytes.
-func genName(most int) *rapid.Generator[policy.Name] {
+func genName(most int) *rapid.Generator[dnszone.Name] {
 	label := rapid.SampledFrom([]string{"a", "b", "c", "*", "a-b", "longerthaneight", `\000`, `\001\002x`, "0"})
-	return rapid.Custom(func(t *rapid.T) policy.Name {
-		return policy.MustName(strings.Join(append(rapid.SliceOfN(label, 0, most).Draw(t, "labels"), "example.test"), "."))
+	return rapid.Custom(func(t *rapid.T) dnszone.Name {
+		return dnszone.MustName(strings.Join(append(rapid.SliceOfN(label, 0, most).Draw(t, "labels"), "example.test"), "."))
 	})
 }
 
@@ -36,10 +37,10 @@ func (p *match) compare(walked *match) error {
 		return nil
 	}
 	for _, set := range p.owner.RRsets {
-		if set.Type == policy.TypeCNAME { // covered by TestPrepackedCNAMEsMatchChains
+		if set.Type == dnszone.TypeCNAME { // covered by TestPrepackedCNAMEsMatchChains
 			continue
 		}
-		if set.Type == policy.TypeA && len(set.Data) == 1 && p.owner.Service == 0 {
+		if set.Type == dnszone.TypeA && len(set.Data) == 1 && p.owner.Service == 0 {
 			if p.entry.flags&hasSingleA == 0 || p.entry.ttl != set.TTL || string(p.entry.address[:]) != string(set.Data[0]) {
 				return fmt.Errorf("the address is ready as %v, not %+v", p.entry, set)
 			}
@@ -49,7 +50,7 @@ func (p *match) compare(walked *match) error {
 		if n > 0 && records != string(wire.AppendPacked(nil, set.Type, set.TTL, set.Data)) {
 			return fmt.Errorf("type %d is ready as %x, not %+v", set.Type, records, set)
 		}
-		if n == 0 && wire.Plain(set.Type) && p.owner.Service == 0 {
+		if n == 0 && wire.CanPrepack(set.Type) && p.owner.Service == 0 {
 			return fmt.Errorf("type %d is not ready", set.Type)
 		}
 	}
@@ -63,15 +64,15 @@ func TestNameIndexMatchesTreeWalk(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		state := policy.NewState()
 		state.Pools.Set("p", policy.Object[policy.Pool]{Rev: 1, Spec: policy.Pool{Name: "p"}})
-		addZone := func(apex policy.Name) {
-			z := policy.NewZone(apex)
+		addZone := func(apex dnszone.Name) {
+			z := dnszone.New(apex)
 			soa := append([]byte(apex), apex...)
-			if err := z.Set(apex, policy.RRset{Type: policy.TypeSOA, TTL: 60, Data: [][]byte{append(soa, make([]byte, 20)...)}}); err != nil {
+			if err := z.Set(apex, dnszone.RRset{Type: dnszone.TypeSOA, TTL: 60, Data: [][]byte{append(soa, make([]byte, 20)...)}}); err != nil {
 				rt.Fatal(err)
 			}
 			state.Zones.Set(apex.Key(), z)
 		}
-		addZone(policy.MustName("example.test"))
+		addZone(dnszone.MustName("example.test"))
 		var view *View
 		r := newResponder()
 		r.q = &r.parsed
@@ -96,8 +97,8 @@ func TestNameIndexMatchesTreeWalk(t *testing.T) {
 					state.Services.Delete(name.String())
 				default:
 					z := state.ZoneFor(name).Copy()
-					typ := rapid.SampledFrom([]uint16{policy.TypeA, policy.TypeA, policy.TypeTXT, policy.TypeNS, policy.TypeDNAME, policy.TypeCNAME}).Draw(rt, "type")
-					set := policy.RRset{Type: typ, TTL: uint32(state.Index)}
+					typ := rapid.SampledFrom([]uint16{dnszone.TypeA, dnszone.TypeA, dnszone.TypeTXT, dnszone.TypeNS, dnszone.TypeDNAME, dnszone.TypeCNAME}).Draw(rt, "type")
+					set := dnszone.RRset{Type: typ, TTL: uint32(state.Index)}
 					if rapid.Bool().Draw(rt, "there") {
 						set.Data = [][]byte{{1, 'x', 0, 0}}
 					}
@@ -127,7 +128,7 @@ func TestNameIndexMatchesTreeWalk(t *testing.T) {
 			r.view = view
 			for range 40 {
 				name := genName(5).Draw(rt, "asked")
-				r.q.Type = rapid.SampledFrom([]uint16{policy.TypeA, policy.TypeNS}).Draw(rt, "asked for")
+				r.q.Type = rapid.SampledFrom([]uint16{dnszone.TypeA, dnszone.TypeNS}).Draw(rt, "asked for")
 				asked := []byte(strings.ToUpper(string(name))) // label lengths are not letters
 				r.other.set(asked)
 				if got := string(r.other.suffix(0)); got != string(name) {
@@ -136,7 +137,7 @@ func TestNameIndexMatchesTreeWalk(t *testing.T) {
 				packet := append(append(make([]byte, wire.HeaderLen), asked...), 0, 1, 0, 1)
 				packet[5] = 1
 				for _, packet := range [][]byte{packet[:len(packet):len(packet)], append(packet, make([]byte, 20)...)} {
-					var a Asked
+					var a BatchQuery
 					if a.parse(packet); a.hash != r.other.hash(0) || string(a.name.suffix(0)) != string(name) || a.name.labels != r.other.labels {
 						rt.Fatalf("%q is %q in a packet, or has another hash", name, a.name.suffix(0))
 					}
@@ -185,8 +186,8 @@ via11 IN CNAME x.wild
 		"other.test":  "$TTL 60\n@ IN SOA ns1 h 7 3600 600 86400 60\n@ IN NS ns1\nwww IN A 192.0.2.7\n",
 		"broken.test": "$TTL 60\n@ IN SOA ns1 h 7 3600 600 86400 60\n@ IN NS ns1\none IN A 192.0.2.7\n",
 	})
-	broken := state.ZoneFor(policy.MustName("broken.test")).Copy()
-	if err := broken.Set(broken.Name, policy.RRset{Type: policy.TypeSOA}); err != nil {
+	broken := state.ZoneFor(dnszone.MustName("broken.test")).Copy()
+	if err := broken.Set(broken.Name, dnszone.RRset{Type: dnszone.TypeSOA}); err != nil {
 		t.Fatal(err)
 	}
 	state.Zones.Set(broken.Name.Key(), broken)
@@ -195,9 +196,9 @@ via11 IN CNAME x.wild
 	check := func() {
 		t.Helper()
 		for i, name := range names {
-			for _, typ := range []uint16{policy.TypeA, policy.TypeAAAA, policy.TypeCNAME} {
+			for _, typ := range []uint16{dnszone.TypeA, dnszone.TypeAAAA, dnszone.TypeCNAME} {
 				got, chain := ask(t, view, name+".example.test", typ), ask(t, view, fmt.Sprintf("via%d.example.test", i+1), typ)
-				if typ == policy.TypeCNAME {
+				if typ == dnszone.TypeCNAME {
 					if len(got.Answer) != 1 {
 						t.Errorf("%s has no CNAME:\n%v", name, got)
 					}
@@ -212,13 +213,13 @@ via11 IN CNAME x.wild
 	check()
 	for i, change := range []struct {
 		name string
-		set  policy.RRset
+		set  dnszone.RRset
 	}{
-		{"one", policy.RRset{Type: policy.TypeA, TTL: 9, Data: [][]byte{{10, 0, 0, 1}}}},
-		{"lost", policy.RRset{Type: policy.TypeA, TTL: 9, Data: [][]byte{{10, 0, 0, 2}}}},
-		{"one", policy.RRset{Type: policy.TypeA, TTL: 9, Data: [][]byte{{10, 0, 0, 1}, {10, 0, 0, 2}}}},
-		{"one", policy.RRset{Type: policy.TypeA}},
-		{"a1", policy.RRset{Type: policy.TypeCNAME, TTL: 5, Data: [][]byte{[]byte(policy.MustName("lost.example.test"))}}},
+		{"one", dnszone.RRset{Type: dnszone.TypeA, TTL: 9, Data: [][]byte{{10, 0, 0, 1}}}},
+		{"lost", dnszone.RRset{Type: dnszone.TypeA, TTL: 9, Data: [][]byte{{10, 0, 0, 2}}}},
+		{"one", dnszone.RRset{Type: dnszone.TypeA, TTL: 9, Data: [][]byte{{10, 0, 0, 1}, {10, 0, 0, 2}}}},
+		{"one", dnszone.RRset{Type: dnszone.TypeA}},
+		{"a1", dnszone.RRset{Type: dnszone.TypeCNAME, TTL: 5, Data: [][]byte{[]byte(dnszone.MustName("lost.example.test"))}}},
 	} {
 		view = withRRset(t, view, change.name+".example.test", change.set)
 		t.Log("change", i)
@@ -237,12 +238,12 @@ func TestIndexUpdateIsCopyOnWrite(t *testing.T) {
 	for i := range 3000 {
 		state = state.Clone()
 		state.Index++
-		z := state.ZoneFor(policy.MustName("example.test")).Copy()
-		name := policy.MustName(fmt.Sprintf("new%d.example.test", i))
+		z := state.ZoneFor(dnszone.MustName("example.test")).Copy()
+		name := dnszone.MustName(fmt.Sprintf("new%d.example.test", i))
 		if i%2 == 0 {
-			name = policy.MustName(fmt.Sprintf("n%d.example.test", i+1))
+			name = dnszone.MustName(fmt.Sprintf("n%d.example.test", i+1))
 		}
-		if err := z.Set(name, policy.RRset{Type: policy.TypeA, TTL: 1, Data: [][]byte{{10, 0, byte(i >> 8), byte(i)}}}); err != nil {
+		if err := z.Set(name, dnszone.RRset{Type: dnszone.TypeA, TTL: 1, Data: [][]byte{{10, 0, byte(i >> 8), byte(i)}}}); err != nil {
 			t.Fatal(err)
 		}
 		state.Zones.Set(z.Name.Key(), z)
@@ -264,14 +265,14 @@ func TestIndexUpdateIsCopyOnWrite(t *testing.T) {
 			t.Fatalf("change %d copied %d chunks", i, copied)
 		}
 		view = next
-		if m := ask(t, view, name.String(), policy.TypeA); len(m.Answer) != 1 || m.Answer[0].Header().Ttl != 1 {
+		if m := ask(t, view, name.String(), dnszone.TypeA); len(m.Answer) != 1 || m.Answer[0].Header().Ttl != 1 {
 			t.Fatalf("%s is answered\n%v", name, m)
 		}
 	}
-	if m := ask(t, first, "new1.example.test", policy.TypeA); len(m.Answer) != 0 {
+	if m := ask(t, first, "new1.example.test", dnszone.TypeA); len(m.Answer) != 0 {
 		t.Errorf("an earlier view has a later name:\n%v", m)
 	}
-	if m := ask(t, first, "n1.example.test", policy.TypeA); len(m.Answer) != 1 || m.Answer[0].Header().Ttl != 300 {
+	if m := ask(t, first, "n1.example.test", dnszone.TypeA); len(m.Answer) != 1 || m.Answer[0].Header().Ttl != 300 {
 		t.Errorf("an earlier view has a later answer:\n%v", m)
 	}
 }

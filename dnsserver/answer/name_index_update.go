@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
@@ -60,7 +60,7 @@ func (u *indexUpdate) updateZone(id uint32, apex string, z *snapshot.Zone) bool 
 
 // setOwner sets the entry of a name to owner o, or marks it deleted if o is nil. It returns false if the index must be
 // rebuilt instead.
-func (u *indexUpdate) setOwner(id uint32, z *snapshot.Zone, key string, o *policy.Owner) bool {
+func (u *indexUpdate) setOwner(id uint32, z *snapshot.Zone, key string, o *dnszone.Owner) bool {
 	var w wireName
 	w.setKey(key)
 	name, hash := w.suffix(0), w.hash(0)
@@ -156,7 +156,7 @@ func (u *indexUpdate) isOccluded(id uint32, w *wireName) bool {
 }
 
 // flagsOrZero is like flagsOf, but accepts a nil owner.
-func flagsOrZero(z *snapshot.Zone, key string, o *policy.Owner) entryFlags {
+func flagsOrZero(z *snapshot.Zone, key string, o *dnszone.Owner) entryFlags {
 	if o == nil {
 		return 0
 	}
@@ -165,7 +165,7 @@ func flagsOrZero(z *snapshot.Zone, key string, o *policy.Owner) entryFlags {
 
 // hasDescendants reports whether a zone has names below the one with the given sort key.
 func hasDescendants(z *snapshot.Zone, key string) (found bool) {
-	z.Owners.From(key, func(other string, _ *policy.Owner) bool {
+	z.Owners.Ascend(key, func(other string, _ *dnszone.Owner) bool {
 		found = other != key && strings.HasPrefix(other, key)
 		return other == key
 	})

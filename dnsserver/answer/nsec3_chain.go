@@ -13,7 +13,7 @@ import (
 	"github.com/tidwall/btree"
 
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
@@ -29,7 +29,7 @@ type nsec3Params []byte
 
 // nsec3ParamsOf returns the parameters of a zone's NSEC3 chain, or nil if it has none (RFC 5155 section 4.1).
 func nsec3ParamsOf(z *snapshot.Zone) nsec3Params {
-	if set := z.Apex.Find(policy.TypeNSEC3PARAM); set != nil {
+	if set := z.Apex.Find(dnszone.TypeNSEC3PARAM); set != nil {
 		for _, p := range set.Data {
 			if len(p) >= 5 && p[0] == 1 && p[1] == 0 && len(p) == 5+int(p[4]) {
 				return p
@@ -118,7 +118,7 @@ func (c *nsec3Chain) buildIncrementally(before *nsec3Chain, changed []string) {
 	before.copyMu.Lock()
 	links := before.links.Load().IsoCopy()
 	before.copyMu.Unlock()
-	updateLink := func(key string, o *policy.Owner) {
+	updateLink := func(key string, o *dnszone.Owner) {
 		link, ok := c.linkOf(key)
 		if _, by := occludedBy(c.zone, c.apexLen, key); ok && o != nil && c.includes(o, by != nil) {
 			links.Set(link)
@@ -131,7 +131,7 @@ func (c *nsec3Chain) buildIncrementally(before *nsec3Chain, changed []string) {
 		oldOwner, _ := before.zone.Owners.Get(key)
 		newOwner, _ := c.zone.Owners.Get(key)
 		if updateLink(key, newOwner); occludes(before.zone, oldOwner) != occludes(c.zone, newOwner) {
-			c.zone.Owners.From(key, func(below string, o *policy.Owner) bool {
+			c.zone.Owners.Ascend(key, func(below string, o *dnszone.Owner) bool {
 				updateLink(below, o)
 				return strings.HasPrefix(below, key)
 			})
@@ -159,11 +159,11 @@ func (c *nsec3Chain) linkOf(key string) (link nsec3Link, ok bool) {
 }
 
 // includes reports whether an owner belongs in the chain. occluded reports whether it lies below a delegation or DNAME.
-func (c *nsec3Chain) includes(o *policy.Owner, occluded bool) bool {
+func (c *nsec3Chain) includes(o *dnszone.Owner, occluded bool) bool {
 	if !c.zone.Presigned {
 		return !occluded
 	}
-	set := o.Find(policy.TypeNSEC3)
+	set := o.Find(dnszone.TypeNSEC3)
 	return set != nil && slices.ContainsFunc(set.Data, c.params.matches)
 }
 

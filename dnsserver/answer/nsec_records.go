@@ -5,22 +5,23 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // typeNXNAME marks, in a compact denial, a name that does not exist (RFC 9824 section 2).
 const typeNXNAME = 128
 
 // inNSECChain reports whether an owner has an NSEC record, assuming that it is not occluded.
-func (z *zone) inNSECChain(o *policy.Owner) bool {
+func (z *zone) inNSECChain(o *dnszone.Owner) bool {
 	if z.Presigned {
-		return o.Find(policy.TypeNSEC) != nil
+		return o.Find(dnszone.TypeNSEC) != nil
 	}
 	return len(o.RRsets) > 0 || o.Service > 0
 }
 
 // nsecPredecessor returns the last owner in the NSEC chain whose sort key is not after last, or nil.
-func (z *zone) nsecPredecessor(last string) (key string, owner *policy.Owner) {
-	z.Owners.Down(last, func(k string, o *policy.Owner) bool {
+func (z *zone) nsecPredecessor(last string) (key string, owner *dnszone.Owner) {
+	z.Owners.Descend(last, func(k string, o *dnszone.Owner) bool {
 		key, owner = k, o
 		return len(o.RRsets) == 0 && o.Service == 0 || isNSEC3Only(o)
 	})
@@ -34,7 +35,7 @@ func (z *zone) nsecPredecessor(last string) (key string, owner *policy.Owner) {
 }
 
 // nsecSuccessor returns the name that follows the given one in the NSEC chain.
-func (r *Responder) nsecSuccessor(z *zone, name []byte, o *policy.Owner) []byte {
+func (r *Responder) nsecSuccessor(z *zone, name []byte, o *dnszone.Owner) []byte {
 	r.scratchKey.set(name)
 	key, next := r.scratchKey.ancestorString(r.scratchKey.labels), append(r.next.buf[:0], z.name...)
 	if occludes(z.Zone, o) {
@@ -43,7 +44,7 @@ func (r *Responder) nsecSuccessor(z *zone, name []byte, o *policy.Owner) []byte 
 		}
 		r.scratchKey.buf[len(key)-1] = 1 // replacing the label's final 0 sorts after all names below
 	}
-	z.Owners.From(key, func(k string, other *policy.Owner) bool {
+	z.Owners.Ascend(key, func(k string, other *dnszone.Owner) bool {
 		if k == key || !z.inNSECChain(other) {
 			return true
 		}
@@ -55,7 +56,7 @@ func (r *Responder) nsecSuccessor(z *zone, name []byte, o *policy.Owner) []byte 
 }
 
 // nsecAt returns the NSEC record of a name, if it has one.
-func (r *Responder) nsecAt(from *signingContext) (set policy.RRset, ok bool) {
+func (r *Responder) nsecAt(from *signingContext) (set dnszone.RRset, ok bool) {
 	z := from.zone
 	if z.security.nsec3 != nil || z.security.denial != policy.DenialCompact && !z.inNSECChain(from.owner) {
 		return set, false
@@ -64,13 +65,13 @@ func (r *Responder) nsecAt(from *signingContext) (set policy.RRset, ok bool) {
 }
 
 // buildNSEC returns the NSEC record for a proof at a name. It is valid until the next record is built.
-func (r *Responder) buildNSEC(link *proof, name []byte) policy.RRset {
+func (r *Responder) buildNSEC(link *proof, name []byte) dnszone.RRset {
 	z := link.zone
 	compact := z.security.denial == policy.DenialCompact
 	var next []byte
 	switch {
 	case z.Presigned:
-		return *link.owner.Find(policy.TypeNSEC)
+		return *link.owner.Find(dnszone.TypeNSEC)
 	case compact && link.owner != nil && isDelegation(z.Zone, link.owner): // RFC 9824 section 3.4
 		next = sign.AppendSibling(r.next.buf[:0], name, z.Name)
 	case compact || link.tailored && !link.covers:
@@ -79,20 +80,20 @@ func (r *Responder) buildNSEC(link *proof, name []byte) policy.RRset {
 		next = r.nsecSuccessor(z, name, link.owner)
 	}
 	r.record[0] = sign.AppendNSEC(r.record[0][:0], next, r.bitmapTypes(link))
-	return policy.RRset{Type: policy.TypeNSEC, TTL: r.proofTTL(link), Data: r.record[:]}
+	return dnszone.RRset{Type: dnszone.TypeNSEC, TTL: r.proofTTL(link), Data: r.record[:]}
 }
 
 // buildNSEC3 returns the NSEC3 record for a proof. It is valid until the next record is built.
-func (r *Responder) buildNSEC3(link *proof) policy.RRset {
+func (r *Responder) buildNSEC3(link *proof) dnszone.RRset {
 	if link.zone.Presigned {
-		return *link.owner.Find(policy.TypeNSEC3)
+		return *link.owner.Find(dnszone.TypeNSEC3)
 	}
 	next := incrementHash(link.hash)
 	if !link.tailored || link.covers {
 		next = link.zone.security.nsec3.nextHash(link.hash)
 	}
 	r.record[0] = sign.AppendNSEC3(r.record[0][:0], next, r.bitmapTypes(link))
-	return policy.RRset{Type: policy.TypeNSEC3, TTL: r.proofTTL(link), Data: r.record[:]}
+	return dnszone.RRset{Type: dnszone.TypeNSEC3, TTL: r.proofTTL(link), Data: r.record[:]}
 }
 
 // proofTTL returns the TTL of a proof's record: the service's if the record is tailored, and otherwise the zone's
@@ -107,15 +108,15 @@ func (r *Responder) proofTTL(link *proof) uint32 {
 // bitmapTypes returns the types to list in a proof's type bitmap.
 func (r *Responder) bitmapTypes(link *proof) []uint16 {
 	z, o := link.zone, link.owner
-	r.types = sign.Listed(z.security.denial, r.typesAt(o), o != nil && isDelegation(z.Zone, o))
+	r.types = sign.BitmapTypes(z.security.denial, r.typesAt(o), o != nil && isDelegation(z.Zone, o))
 	if link.tailored {
-		r.types = slices.DeleteFunc(r.types, func(typ uint16) bool { return typ == policy.TypeCNAME || typ == r.q.Type })
+		r.types = slices.DeleteFunc(r.types, func(typ uint16) bool { return typ == dnszone.TypeCNAME || typ == r.q.Type })
 	}
 	return r.types
 }
 
 // typesAt returns the types that an owner can answer with, whatever the health of its endpoints.
-func (r *Responder) typesAt(o *policy.Owner) []uint16 {
+func (r *Responder) typesAt(o *dnszone.Owner) []uint16 {
 	if r.types = r.types[:0]; o == nil {
 		return append(r.types, typeNXNAME)
 	}

@@ -1,22 +1,22 @@
 package answer
 
 import (
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// Prepared holds a snapshot's name index and NSEC3 chains, built in advance. They are the slow parts of a view with a
+// PreparedView holds a snapshot's name index and NSEC3 chains, built in advance. They are the slow parts of a view with a
 // new, large zone.
-type Prepared struct {
+type PreparedView struct {
 	Snapshot *snapshot.Snapshot
 	names    *nameIndex
-	signed   map[policy.Name]*zoneSecurity
+	signed   map[dnszone.Name]*zoneSecurity
 }
 
 // Prepare builds the name index and NSEC3 chains of s, and waits until they are complete. It may run while other views
 // are built and served.
-func Prepare(prev *View, s *snapshot.Snapshot) *Prepared {
-	p := &Prepared{s, newNameIndex(s), buildSecurity(s, prev.signed)}
+func Prepare(prev *View, s *snapshot.Snapshot) *PreparedView {
+	p := &PreparedView{s, newNameIndex(s), buildSecurity(s, prev.signed)}
 	for _, zone := range p.signed {
 		if zone.nsec3 != nil {
 			<-zone.nsec3.done
@@ -26,7 +26,7 @@ func Prepare(prev *View, s *snapshot.Snapshot) *Prepared {
 }
 
 // View is like NewView, but reuses the prepared parts. s must have been compiled from p.Snapshot. Call it only once.
-func (p *Prepared) View(_ *View, s *snapshot.Snapshot) *View {
+func (p *PreparedView) View(_ *View, s *snapshot.Snapshot) *View {
 	v := &View{snapshot: s, services: packedServices{&s.Services}, signed: buildSecurity(s, p.signed), names: p.names.update(s)}
 	v.attachSecurity()
 	return v

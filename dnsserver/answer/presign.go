@@ -4,16 +4,16 @@ import (
 	"iter"
 
 	"github.com/meridian-gtm/meridian/dnsserver/sigcache"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// Likely yields the RRsets that are worth signing before they are queried, the most urgent first: the answers and
+// PresignSubjects yields the RRsets that are worth signing before they are queried, the most urgent first: the answers and
 // standbys of services in use, then each apex, then the other services. Each subject is valid until the next is
 // yielded.
 //
 // done is an earlier view whose RRsets were all yielded, or nil. Most RRsets that it shares with this view are skipped.
-func (v *View) Likely(done *View) iter.Seq[*sigcache.Subject] {
+func (v *View) PresignSubjects(done *View) iter.Seq[*sigcache.Subject] {
 	return func(yield func(*sigcache.Subject) bool) {
 		l := subjectLister{view: v, yield: yield}
 		var rekeyed []*zoneSecurity
@@ -67,7 +67,7 @@ type subjectLister struct {
 	subject sigcache.Subject
 }
 
-func (l *subjectLister) yieldSets(keys *sigcache.Keys, owner policy.Name, sets []policy.RRset) bool {
+func (l *subjectLister) yieldSets(keys *sigcache.Keys, owner dnszone.Name, sets []dnszone.RRset) bool {
 	for _, set := range sets {
 		if l.subject.Set(keys, []byte(owner), set); !l.yield(&l.subject) {
 			return false
@@ -102,7 +102,7 @@ func (l *subjectLister) yieldServices(indexes []int32) bool {
 }
 
 // likelySets returns the RRsets of a service's current and standby answers.
-func likelySets(service *snapshot.Service) (sets []policy.RRset) {
+func likelySets(service *snapshot.Service) (sets []dnszone.RRset) {
 	for _, set := range append(packSets(service.Sets), packSets(service.Standbys())...) {
 		sets = append(sets, set.rrset(service.TTL))
 	}

@@ -5,7 +5,7 @@ import (
 	"hash/maphash"
 
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // zoneSeed seeds the hash in Outcome.Zone.
@@ -18,7 +18,7 @@ const maxChain = 16
 type match struct {
 	zone       *zone // nil if the name is outside all zones
 	apexLabels int   // labels in the zone's name
-	owner      *policy.Owner
+	owner      *dnszone.Owner
 	entry      *nameEntry // the owner's entry, if known
 
 	service  int32 // copy of Owner.Service
@@ -46,7 +46,7 @@ func (r *Responder) resolve() {
 	r.chainOffsets[0], r.dnameCount, r.svcb.data = name.Off, 0, nil
 	for link := 0; ; {
 		var p match
-		if a := r.req.Asked; link == 0 && a != nil && a.entry != nil && r.q.Type != policy.TypeDS {
+		if a := r.req.Asked; link == 0 && a != nil && a.entry != nil && r.q.Type != dnszone.TypeDS {
 			r.name = &a.name
 			p = r.matchFromEntry(r.name, a.entry, a.depth)
 		} else {
@@ -106,7 +106,7 @@ func (r *Responder) answerLink(p *match, name wire.Ref) (target []byte, off int)
 // inChain reports whether name is among the first links of the CNAME chain, which would make a loop.
 func (r *Responder) inChain(links int, name []byte) bool {
 	for _, off := range r.chainOffsets[:links] {
-		if r.b.Same(off, name) {
+		if r.b.NameEquals(off, name) {
 			return true
 		}
 	}
@@ -131,7 +131,7 @@ func (r *Responder) find(w *wireName, hash uint64) match {
 // locate is like find, but also handles DS queries. A DS record belongs to the parent zone, whose names at and below
 // the child's apex are not indexed.
 func (r *Responder) locate(w *wireName) match {
-	if r.q.Type != policy.TypeDS {
+	if r.q.Type != dnszone.TypeDS {
 		return r.find(w, 0)
 	}
 	return r.findByWalk(w)
@@ -183,7 +183,7 @@ func (r *Responder) matchFromEntry(w *wireName, s *nameEntry, depth int) match {
 // walkZone looks up a name without the name index, descending label by label from its zone's apex.
 func (r *Responder) walkZone(k *sortKey) match {
 	zone, top := r.enclosingZone(k, k.labels)
-	if r.q.Type == policy.TypeDS && zone != nil && top == k.labels {
+	if r.q.Type == dnszone.TypeDS && zone != nil && top == k.labels {
 		// A DS record belongs to the parent. The child denies it only if the parent is not served here (RFC 4035
 		// section 3.1.4.1).
 		if parent, t := r.enclosingZone(k, k.labels-1); parent != nil {
@@ -195,14 +195,14 @@ func (r *Responder) walkZone(k *sortKey) match {
 	}
 	p := match{zone: zone, apexLabels: top, owner: zone.Apex, depth: top}
 	for ; ; p.depth++ {
-		if p.depth > top && p.owner.Find(policy.TypeNS) != nil && (p.depth < k.labels || r.q.Type != policy.TypeDS) {
+		if p.depth > top && p.owner.Find(dnszone.TypeNS) != nil && (p.depth < k.labels || r.q.Type != dnszone.TypeDS) {
 			p.kind = nameDelegated
 			return p
 		}
 		if p.depth == k.labels {
 			return p
 		}
-		if p.owner.Find(policy.TypeDNAME) != nil {
+		if p.owner.Find(dnszone.TypeDNAME) != nil {
 			p.kind = nameBelowDNAME
 			return p
 		}
@@ -238,7 +238,7 @@ func (r *Responder) answerExisting(p *match, name wire.Ref) (target []byte, off 
 			return target, off
 		}
 	}
-	if r.q.Type == policy.TypeANY && len(p.owner.RRsets) > 0 {
+	if r.q.Type == dnszone.TypeANY && len(p.owner.RRsets) > 0 {
 		set := &p.owner.RRsets[0]
 		r.writeAnswer(name, set)
 		return nil, 0
@@ -248,12 +248,12 @@ func (r *Responder) answerExisting(p *match, name wire.Ref) (target []byte, off 
 	}
 	if set := p.owner.Find(r.q.Type); set != nil {
 		// A chain may lead back to a DNAME that it already passed through.
-		if set.Type != policy.TypeDNAME || p.wildcard || !r.seenDNAME(set) {
+		if set.Type != dnszone.TypeDNAME || p.wildcard || !r.seenDNAME(set) {
 			r.writeAnswer(name, set)
 		}
 		return nil, 0
 	}
-	if set := p.owner.Find(policy.TypeCNAME); set != nil {
+	if set := p.owner.Find(dnszone.TypeCNAME); set != nil {
 		return r.writeCNAME(name, set.TTL, set.Data[0])
 	}
 	r.writeNegativeSOA(p, name)
@@ -267,7 +267,7 @@ func (z *zone) usable() bool { return z.SOA != nil && !z.Expired }
 func (r *Responder) servesUnsigned(z *zone) bool { return z.usable() && !r.wantsSignatures(z) }
 
 // writeAnswer writes an RRset to the answer section, or sets TC. It reports whether the RRset fit.
-func (r *Responder) writeAnswer(name wire.Ref, set *policy.RRset) bool {
+func (r *Responder) writeAnswer(name wire.Ref, set *dnszone.RRset) bool {
 	return r.noteAnswer(name, r.b.RRset(wire.Answer, name, set.Type, set.TTL, set.Data), set.Type, set.Data)
 }
 
@@ -282,8 +282,8 @@ func (r *Responder) truncateUnless(fits bool) bool {
 // writeCNAME writes a CNAME record. It returns the target and its offset, or nil if the chain ends because the record
 // did not fit or is itself the answer.
 func (r *Responder) writeCNAME(name wire.Ref, ttl uint32, target []byte) ([]byte, int) {
-	off, fits := r.b.Record(wire.Answer, name, policy.TypeCNAME, ttl, target)
-	if !r.truncateUnless(fits) || r.q.Type == policy.TypeCNAME || r.q.Type == policy.TypeANY {
+	off, fits := r.b.Record(wire.Answer, name, dnszone.TypeCNAME, ttl, target)
+	if !r.truncateUnless(fits) || r.q.Type == dnszone.TypeCNAME || r.q.Type == dnszone.TypeANY {
 		return nil, 0
 	}
 	return target, off
@@ -292,13 +292,13 @@ func (r *Responder) writeCNAME(name wire.Ref, ttl uint32, target []byte) ([]byte
 // followDNAME writes a DNAME record and the CNAME synthesized from it (RFC 6672 section 3.2). It returns the next name
 // to resolve and its offset.
 func (r *Responder) followDNAME(p *match, name wire.Ref) (target []byte, off int) {
-	set := p.owner.Find(policy.TypeDNAME)
+	set := p.owner.Find(dnszone.TypeDNAME)
 	owner := r.ancestorRef(name, p.depth)
 	if !r.seenDNAME(set) && (!r.writeAnswer(owner, set) || r.wantsSignatures(p.zone) && !r.appendSignatures(p, wire.Answer, owner, set)) {
 		return nil, 0
 	}
 	prefix, to := name.Name[:len(name.Name)-len(owner.Name)], set.Data[0]
-	if len(prefix)+len(to) > policy.MaxName {
+	if len(prefix)+len(to) > dnszone.MaxNameLength {
 		r.rcode = wire.YXDomain
 		return nil, 0
 	}
@@ -313,7 +313,7 @@ func (r *Responder) followDNAME(p *match, name wire.Ref) (target []byte, off int
 }
 
 // seenDNAME reports whether a DNAME is already in the response, and records it if not, so that no record appears twice.
-func (r *Responder) seenDNAME(set *policy.RRset) bool {
+func (r *Responder) seenDNAME(set *dnszone.RRset) bool {
 	for _, d := range r.dnames[:r.dnameCount] {
 		if d == set {
 			return true
@@ -332,7 +332,7 @@ func (r *Responder) writeNegativeSOA(p *match, name wire.Ref) (ttl uint32) {
 		ttl = min(ttl, r.view.services.At(p.service-1).service.TTL)
 	}
 	if soa := p.zone.soa; soa != nil && name.Off == wire.HeaderLen {
-		r.truncateUnless(r.b.Stencil(wire.Authority, soa, wire.HeaderLen+len(name.Name)-len(p.zone.name), ttl))
+		r.truncateUnless(r.b.FromTemplate(wire.Authority, soa, wire.HeaderLen+len(name.Name)-len(p.zone.name), ttl))
 		return ttl
 	}
 	soa := p.zone.SOA
@@ -357,7 +357,7 @@ func (r *Responder) ancestorRef(name wire.Ref, labels int) wire.Ref {
 // CNAME chain (isQuestion is false), all of it is optional.
 func (r *Responder) writeReferral(p *match, name wire.Ref, isQuestion bool) {
 	r.key.set(name.Name)
-	ns := p.owner.Find(policy.TypeNS)
+	ns := p.owner.Find(dnszone.TypeNS)
 	cut := r.ancestorRef(name, p.depth)
 	if fits := r.b.RRset(wire.Authority, cut, ns.Type, ns.TTL, ns.Data); !fits {
 		r.truncateUnless(!isQuestion)
@@ -389,7 +389,7 @@ func (r *Responder) writeReferral(p *match, name wire.Ref, isQuestion bool) {
 
 // glueOwner returns the owner of the addresses of the name server in r.scratchKey: that name, even if it is below a
 // cut, or a matching wildcard. It returns nil if there is none.
-func (r *Responder) glueOwner(p *match) *policy.Owner {
+func (r *Responder) glueOwner(p *match) *dnszone.Owner {
 	k := &r.scratchKey
 	if owner, ok := p.zone.Owners.Get(k.ancestorString(k.labels)); ok {
 		return owner
@@ -408,8 +408,8 @@ func (r *Responder) glueOwner(p *match) *policy.Owner {
 
 // writeGlue writes an owner's A and AAAA records to the additional section. If they are required and do not fit, it
 // sets TC.
-func (r *Responder) writeGlue(name []byte, owner *policy.Owner, required bool) {
-	for _, typ := range [...]uint16{policy.TypeA, policy.TypeAAAA} {
+func (r *Responder) writeGlue(name []byte, owner *dnszone.Owner, required bool) {
+	for _, typ := range [...]uint16{dnszone.TypeA, dnszone.TypeAAAA} {
 		if set := owner.Find(typ); set != nil {
 			fits := r.b.RRset(wire.Additional, wire.Ref{Name: name}, typ, set.TTL, set.Data)
 			if required {

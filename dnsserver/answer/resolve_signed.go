@@ -5,6 +5,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // wantsSignatures reports whether z is signed and the query has the DO bit.
@@ -15,7 +16,7 @@ func (r *Responder) enterSigned(p *match) bool {
 	if p.zone.Presigned && r.name.labels > p.apexLabels && ancestor(r.name.suffix(0), r.name.labels, p.apexLabels+1)[0] == hashLabelLen {
 		*p = r.findByWalk(r.name) // NSEC3 owners are indexed, although they do not exist as names
 	}
-	if !r.q.DO && !policy.IsProof(r.q.Type) && r.q.Type != policy.TypeANY {
+	if !r.q.DO && !dnszone.IsSignatureOrDenial(r.q.Type) && r.q.Type != dnszone.TypeANY {
 		return false
 	}
 	r.markSigned(p.zone)
@@ -45,10 +46,10 @@ func (r *Responder) answerSignedLink(p *match, name wire.Ref) (target []byte, of
 	if p.needsWildcardProof() && r.q.DO {
 		r.proveAbsent(p.zone, ancestor(r.name.suffix(0), r.name.labels, int(p.encloser)+1))
 	}
-	if r.q.Type == policy.TypeDS && p.service > 0 && isDelegation(p.zone.Zone, p.owner) {
+	if r.q.Type == dnszone.TypeDS && p.service > 0 && isDelegation(p.zone.Zone, p.owner) {
 		p.service = 0 // the delegation occludes the service
 	}
-	if r.q.Type == policy.TypeRRSIG && r.answerRRSIGQuery(p, name) || r.q.Type == policy.TypeNSEC && r.answerNSECQuery(p, name) {
+	if r.q.Type == dnszone.TypeRRSIG && r.answerRRSIGQuery(p, name) || r.q.Type == dnszone.TypeNSEC && r.answerNSECQuery(p, name) {
 		return nil, 0
 	}
 	set, ttl, scope := r.chooseRRset(p, r.q.Type)
@@ -63,12 +64,12 @@ func (r *Responder) answerSignedLink(p *match, name wire.Ref) (target []byte, of
 		return nil, 0
 	}
 	r.scope = max(r.scope, scope)
-	if set.Type == policy.TypeDNAME && !p.wildcard && r.seenDNAME(p.owner.Find(set.Type)) {
+	if set.Type == dnszone.TypeDNAME && !p.wildcard && r.seenDNAME(p.owner.Find(set.Type)) {
 		return nil, 0
 	}
 	from := r.signingContextOf(p, r.name)
 	fits := r.noteAnswer(name, r.writeSigned(wire.Answer, name, &from, set, ttl), set.Type, set.Data)
-	if !fits || set.Type != policy.TypeCNAME || r.q.Type == policy.TypeCNAME || r.q.Type == policy.TypeANY {
+	if !fits || set.Type != dnszone.TypeCNAME || r.q.Type == dnszone.TypeCNAME || r.q.Type == dnszone.TypeANY {
 		return nil, 0
 	}
 	return set.Data[0], r.b.Target()
@@ -76,7 +77,7 @@ func (r *Responder) answerSignedLink(p *match, name wire.Ref) (target []byte, of
 
 // chooseRRset returns the steered or static RRset that answers a type at p. It may be a CNAME, and has no data if there
 // is no answer. The RRset has its original TTL, and ttl is the one to send.
-func (r *Responder) chooseRRset(p *match, typ uint16) (set policy.RRset, ttl uint32, scope uint8) {
+func (r *Responder) chooseRRset(p *match, typ uint16) (set dnszone.RRset, ttl uint32, scope uint8) {
 	if p.service > 0 {
 		if steered, ttl, scope := r.decide(p, typ); steered != nil {
 			return steered.rrset(r.view.services.At(p.service - 1).service.TTL), ttl, scope
@@ -86,10 +87,10 @@ func (r *Responder) chooseRRset(p *match, typ uint16) (set policy.RRset, ttl uin
 		return set, 0, 0
 	}
 	for _, own := range p.owner.RRsets {
-		if (own.Type == typ || typ == policy.TypeANY) && !policy.IsProof(own.Type) {
+		if (own.Type == typ || typ == dnszone.TypeANY) && !dnszone.IsSignatureOrDenial(own.Type) {
 			return own, own.TTL, 0
 		}
-		if own.Type == policy.TypeCNAME {
+		if own.Type == dnszone.TypeCNAME {
 			set = own
 		}
 	}
@@ -114,10 +115,10 @@ func (r *Responder) answerRRSIGQuery(p *match, name wire.Ref) (found bool) {
 	slices.Sort(types)
 	for _, typ := range slices.Compact(types) {
 		set, ttl, scope := r.chooseRRset(p, typ)
-		if set.Data == nil || aliased && set.Type == policy.TypeCNAME {
+		if set.Data == nil || aliased && set.Type == dnszone.TypeCNAME {
 			continue
 		}
-		r.scope, found, aliased = max(r.scope, scope), true, aliased || set.Type == policy.TypeCNAME
+		r.scope, found, aliased = max(r.scope, scope), true, aliased || set.Type == dnszone.TypeCNAME
 		r.truncateUnless(r.writeSignatures(wire.Answer, name, &from, set, ttl))
 	}
 	if set, ok := r.nsecAt(&from); ok {
@@ -128,14 +129,14 @@ func (r *Responder) answerRRSIGQuery(p *match, name wire.Ref) (found bool) {
 }
 
 // appendSignatures writes the signatures of an RRset of p's owner that was just written, or sets TC.
-func (r *Responder) appendSignatures(p *match, section wire.Section, owner wire.Ref, set *policy.RRset) bool {
+func (r *Responder) appendSignatures(p *match, section wire.Section, owner wire.Ref, set *dnszone.RRset) bool {
 	from := r.signingContextOf(p, r.name)
 	return r.truncateUnless(r.writeSignatures(section, owner, &from, *set, set.TTL))
 }
 
 // writeDSOrProof adds a delegation's DS records, or the proof that it has none (RFC 4035 section 3.1.4).
 func (r *Responder) writeDSOrProof(p *match, cut wire.Ref) {
-	ds := p.owner.Find(policy.TypeDS)
+	ds := p.owner.Find(dnszone.TypeDS)
 	if ds == nil {
 		r.proveNoData(p)
 	} else if r.truncateUnless(r.b.RRset(wire.Authority, cut, ds.Type, ds.TTL, ds.Data)) {
@@ -156,7 +157,7 @@ func (r *Responder) addSignedAdditional(p *match, name wire.Ref, typ uint16) add
 		return addedRecords{}
 	}
 	r.scope = max(r.scope, scope)
-	if set.Type == policy.TypeCNAME {
+	if set.Type == dnszone.TypeCNAME {
 		return addedRecords{cname: set.Data[0], off: r.b.Target()}
 	}
 	return addedRecords{data: set.Data}
@@ -171,7 +172,7 @@ func (r *Responder) addSignedNSAddresses(z *zone, name []byte) bool {
 		return false
 	}
 	p.service = 0 // referrals are the same for all clients
-	for _, typ := range [...]uint16{policy.TypeA, policy.TypeAAAA} {
+	for _, typ := range [...]uint16{dnszone.TypeA, dnszone.TypeAAAA} {
 		if p.owner.Find(typ) != nil {
 			r.addSignedAdditional(&p, wire.Ref{Name: name}, typ)
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/limit"
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // formatType formats the records of one type, with example.test. shortened to @.
@@ -101,7 +102,7 @@ func TestOriginalTTLIsTheServicesLargest(t *testing.T) {
 	pool := policy.Pool{Name: "flat", Region: "us", Endpoints: []policy.Endpoint{hostname("lb", "target.other.test")}}
 	pool.Endpoints[0].Resolve = "flatten"
 	setInCopy(&l.state.Pools, pool.Name, policy.Object[policy.Pool]{Rev: 1, Spec: pool})
-	service := policy.Service{Name: policy.MustName("flat.example.test"), TTL: fixedTTL(900), Steer: policy.Steering{Pool: "flat"}}
+	service := policy.Service{Name: dnszone.MustName("flat.example.test"), TTL: fixedTTL(900), Steer: policy.Steering{Pool: "flat"}}
 	setInCopy(&l.state.Services, service.ID(), policy.Object[policy.Service]{Rev: 1, Spec: service})
 	l.publish()
 	if sig := l.exchangeValidated(dnssecQuery(service.ID(), dns.TypeA)).Answer[1].(*dns.RRSIG); sig.Hdr.Ttl != 300 || sig.OrigTtl != 900 {
@@ -127,7 +128,7 @@ func TestSignaturesAreRenewedAndFollowKeys(t *testing.T) {
 func TestFailoverNeedsNoSignature(t *testing.T) {
 	l, q := newSignedFixture(t, policy.DenialNSEC), dnssecQuery("app.example.test", dns.TypeA)
 	order := func(first, second string) {
-		s := policy.Service{Name: policy.MustName("app.example.test"), TTL: fixedTTL(30)}
+		s := policy.Service{Name: dnszone.MustName("app.example.test"), TTL: fixedTTL(30)}
 		s.Steer.Failover = []policy.Branch{{Steering: policy.Steering{Pool: first}}, {Steering: policy.Steering{Pool: second}}}
 		setInCopy(&l.state.Services, s.ID(), policy.Object[policy.Service]{Rev: 1, Spec: s})
 		l.publish()
@@ -135,19 +136,19 @@ func TestFailoverNeedsNoSignature(t *testing.T) {
 	order("us", "eu")
 	l.exchangeValidated(q)
 	cache, listed := l.responder.Signatures, 0
-	for subject := range l.view.Likely(nil) {
+	for subject := range l.view.PresignSubjects(nil) {
 		if listed++; listed == 1 && !cache.Has(subject, now) {
 			t.Error("the service in use does not come first")
 		}
 		_, err := cache.Sign(subject, now)
 		l.must(err)
 	}
-	before := cache.Signed()
+	before := cache.SignatureCount()
 	l.put("example.test", "new.example.test", "TXT x")
 	setInCopy(&l.state.Signings, keyOf("example.test"), *l.state.Signings.Ref(keyOf("example.test")))
 	order("eu", "us")
-	if m := l.exchangeValidated(q); len(m.Answer) != 3 || cache.Signed() != before {
-		t.Errorf("%d new signatures for\n%v", cache.Signed()-before, m)
+	if m := l.exchangeValidated(q); len(m.Answer) != 3 || cache.SignatureCount() != before {
+		t.Errorf("%d new signatures for\n%v", cache.SignatureCount()-before, m)
 	}
 }
 
@@ -195,14 +196,14 @@ func TestLargeZoneIsHashedInTheBackground(t *testing.T) {
 		l.must(l.validator().validate(m))
 	}
 	l.exchangeValidated(dnssecQuery("h1.other.test", dns.TypeA))
-	<-l.view.signed[policy.MustName("other.test")].nsec3.done
+	<-l.view.signed[dnszone.MustName("other.test")].nsec3.done
 	l.exchangeValidated(q)
 }
 
 func TestExpiredZone(t *testing.T) {
 	l := newFixture(t)
 	l.put("other.test", "to.other.test", "CNAME ns1.example.test.")
-	setInCopy(&l.state.Fetched, keyOf("example.test"), policy.Fetched{Zone: policy.MustName("example.test"), Expired: true})
+	setInCopy(&l.state.Fetched, keyOf("example.test"), policy.SecondaryZoneState{Zone: dnszone.MustName("example.test"), Expired: true})
 	l.publish()
 	for _, name := range []string{"ns1", "www", "no", "x.cut"} {
 		if m := ask(t, l.view, name+".example.test", dns.TypeA); m.Rcode != dns.RcodeServerFailure || len(m.Answer)+len(m.Ns) > 0 {
@@ -215,7 +216,7 @@ func TestExpiredZone(t *testing.T) {
 }
 
 // signedByBIND returns example.test as signed by dnssec-signzone.
-func signedByBIND(t *testing.T, zone, options string) *policy.Zone {
+func signedByBIND(t *testing.T, zone, options string) *dnszone.Zone {
 	if _, err := exec.LookPath("dnssec-signzone"); err != nil {
 		t.Skip("dnssec-signzone is not installed (Debian: apt-get install bind9-utils)")
 	}
@@ -243,7 +244,7 @@ func TestZonesSignedByBIND(t *testing.T) {
 		for range 2 {
 			l.publish()
 			for key, o := range z.Owners.All {
-				name := policy.NameOfKey(key).FQDN()
+				name := dnszone.NameOfKey(key).FQDN()
 				for _, typ := range []uint16{dns.TypeTXT, dns.TypeDS, dns.TypeANY} {
 					l.exchangeValidated(dnssecQuery("x."+name, typ))
 					if m := l.exchangeValidated(dnssecQuery(name, typ)); isNSEC3Only(o) && m.Rcode != dns.RcodeNameError {
@@ -260,12 +261,12 @@ func TestBatchDecisionIsUsedForTheAnswer(t *testing.T) {
 	l := newSignedFixture(t, policy.DenialNSEC)
 	l.steer("both.example.test", "four", "us")
 	l.publish()
-	ahead, q := new(Ahead), dnssecQuery("both.example.test", dns.TypeA)
+	ahead, q := new(Batch), dnssecQuery("both.example.test", dns.TypeA)
 	l.exchangeValidated(q)
 	for rand, want := range map[uint64]string{1: "203.0.113.4", 1<<64 - 1: "203.0.113.1"} {
 		allocations := testing.AllocsPerRun(3, func() {
-			ahead.Look(l.view, 0, l.request.Packet)
-			ahead.Reach(l.view, 1, l.responder.Signatures, func(int) (netip.Addr, uint64) { return resolver, rand })
+			ahead.Add(l.view, 0, l.request.Packet)
+			ahead.Lookup(l.view, 1, l.responder.Signatures, func(int) (netip.Addr, uint64) { return resolver, rand })
 		})
 		l.request.Asked = &ahead.Asked[0]
 		if got := l.exchangeValidated(q).Answer[0].(*dns.A).A.String(); got != want || allocations > 0 {

@@ -8,6 +8,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
@@ -255,8 +256,8 @@ func TestTruncation(t *testing.T) {
 // A zone without an SOA record cannot give negative answers, so it returns SERVFAIL (D-35).
 func TestZoneWithoutSOA(t *testing.T) {
 	state := policy.NewState()
-	z := policy.NewZone(policy.MustName("broken.test"))
-	if err := z.Set(z.Name, policy.RRset{Type: policy.TypeA, TTL: 1, Data: [][]byte{{1, 2, 3, 4}}}); err != nil {
+	z := dnszone.New(dnszone.MustName("broken.test"))
+	if err := z.Set(z.Name, dnszone.RRset{Type: dnszone.TypeA, TTL: 1, Data: [][]byte{{1, 2, 3, 4}}}); err != nil {
 		t.Fatal(err)
 	}
 	state.Zones.Set(z.Name.Key(), z)

@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/limit"
 	"github.com/meridian-gtm/meridian/dnsserver/sigcache"
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
@@ -35,9 +35,9 @@ type Request struct {
 	TCP    bool       // with or without TLS
 	// Encrypted reports whether the transport is encrypted. Padding is useful only then.
 	Encrypted bool
-	MaxUDP    uint16 // further limit on a UDP response, for a small path MTU; 0 for none
-	Rand      uint64 // uniformly random
-	Asked     *Asked // the result of a batch lookup; nil if there was none
+	MaxUDP    uint16      // further limit on a UDP response, for a small path MTU; 0 for none
+	Rand      uint64      // uniformly random
+	Asked     *BatchQuery // the result of a batch lookup; nil if there was none
 
 	Now     uint32       // Unix time in seconds, modulo 2^32
 	Mono    int64        // monotonic time in nanoseconds, above 0
@@ -70,7 +70,7 @@ type Responder struct {
 	req          *Request
 	q            *wire.Query
 	b            wire.Builder
-	extra        wire.Extra
+	extra        wire.OPT
 	cookieBuf    [cookie.Size]byte // backs extra.Cookie
 	name         *wireName         // the name being resolved
 	nameBuf      wireName          // backs name, as parsed backs q, without a batch lookup
@@ -80,7 +80,7 @@ type Responder struct {
 	key          sortKey // of name, for lookups that need canonical order
 	scratchKey   sortKey
 
-	wildcardBuf [policy.MaxName]byte
+	wildcardBuf [dnszone.MaxNameLength]byte
 
 	rcode       uint16
 	flags       uint16
@@ -89,10 +89,10 @@ type Responder struct {
 	noDataScope uint8          // ECS scope of a service that has no data for this client
 	picks       picks
 
-	chainOffsets     [maxChain]int           // offsets in the message of the chain's owner names
-	dnames           [maxChain]*policy.RRset // DNAMEs already in the answer
-	dnameCount       int                     // how many of them
-	synthesized      [2][policy.MaxName]byte // synthesized names, used alternately
+	chainOffsets     [maxChain]int                  // offsets in the message of the chain's owner names
+	dnames           [maxChain]*dnszone.RRset       // DNAMEs already in the answer
+	dnameCount       int                            // how many of them
+	synthesized      [2][dnszone.MaxNameLength]byte // synthesized names, used alternately
 	synthesizedIndex int
 
 	svcb struct { // the answer's SVCB or HTTPS RRset; data is nil for none
@@ -171,7 +171,7 @@ func (r *Responder) headerOnly(dst []byte, rcode uint16) []byte {
 }
 
 // begin resets the responder, computes the size limit and the EDNS options, and starts the response message.
-func (r *Responder) begin(v *View, dst []byte, req *Request, verdict wire.Verdict) {
+func (r *Responder) begin(v *View, dst []byte, req *Request, verdict wire.ParseResult) {
 	r.view, r.req = v, req
 	r.rcode, r.flags, r.scope, r.noDataScope = wire.NoError, r.q.Flags&wire.FlagRD, 0, 0
 	q := r.q
@@ -183,7 +183,7 @@ func (r *Responder) begin(v *View, dst []byte, req *Request, verdict wire.Verdic
 		if !req.TCP {
 			limit = max(wire.MinUDP, int(min(q.UDPSize, r.UDPSize)))
 		}
-		r.extra = wire.Extra{}
+		r.extra = wire.OPT{}
 		r.extra.Size, r.extra.DO, r.extra.EDELimit = r.UDPSize, q.DO, wire.MaxTCP
 		r.processCookie(verdict)
 		if r.spoofable() {
@@ -216,7 +216,7 @@ func (r *Responder) begin(v *View, dst []byte, req *Request, verdict wire.Verdic
 
 // rejectionRcode returns the RCODE for a query that is answered without a lookup, or NoError. It also sets any extended
 // error.
-func (r *Responder) rejectionRcode(verdict wire.Verdict) uint16 {
+func (r *Responder) rejectionRcode(verdict wire.ParseResult) uint16 {
 	q := r.q
 	if q.EDNS && q.Version != 0 {
 		// Nothing is echoed, because the options and flags of another version are unknown.
@@ -264,7 +264,7 @@ func (r *Responder) finish() []byte {
 		return r.b.Finish(r.flags, r.rcode, nil)
 	}
 	r.trimErrorOptions()
-	r.Outcome.Amplified = r.hasSignedData && r.b.Room() < r.fullSize-r.amplificationSize && r.q.DO
+	r.Outcome.Amplified = r.hasSignedData && r.b.Available() < r.fullSize-r.amplificationSize && r.q.DO
 	r.extra.Scope = r.responseScope()
 	return r.b.Finish(r.flags, r.rcode, &r.extra)
 }

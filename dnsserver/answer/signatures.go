@@ -7,6 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/sigcache"
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // The debts of the signing budget at which signing stops. It stops first for names that clients invent, so that a flood
@@ -25,15 +26,15 @@ const (
 	OverBudget
 	Hashing // the zone's NSEC3 chain is still being built
 	NoKey
-	Obstacles // the number of values above
+	NumObstacles // the number of values above
 )
 
 // signingContext identifies the zone and owner of an RRset, which determine its signatures.
 type signingContext struct {
 	zone     *zone
-	owner    *policy.Owner // holds the signatures in a presigned zone
-	name     []byte        // the owner name that is signed, in lower case
-	invented bool          // the client chose the name
+	owner    *dnszone.Owner // holds the signatures in a presigned zone
+	name     []byte         // the owner name that is signed, in lower case
+	invented bool           // the client chose the name
 }
 
 // signingContextOf returns the signing context of the records at p, the match for name. It is valid until the next
@@ -62,18 +63,18 @@ func (r *Responder) wildcardAt(name *wireName, labels int) []byte {
 
 // writeSigned writes an RRset and, if DO is set, its signatures. It writes both or neither, and reports which. set.TTL
 // is the original TTL, and ttl is the one to send.
-func (r *Responder) writeSigned(section wire.Section, name wire.Ref, from *signingContext, set policy.RRset, ttl uint32) bool {
+func (r *Responder) writeSigned(section wire.Section, name wire.Ref, from *signingContext, set dnszone.RRset, ttl uint32) bool {
 	mark := r.b.Mark()
 	if r.b.RRset(section, name, set.Type, ttl, set.Data) && (!r.q.DO || r.writeSignatures(section, name, from, set, ttl)) {
 		return true
 	}
-	r.b.Back(mark)
+	r.b.Rollback(mark)
 	return false
 }
 
 // writeSignatures writes the RRSIG records of an RRset, signing it if they are not cached. It returns false if they do
 // not fit, or if there is an obstacle.
-func (r *Responder) writeSignatures(section wire.Section, name wire.Ref, from *signingContext, set policy.RRset, ttl uint32) bool {
+func (r *Responder) writeSignatures(section wire.Section, name wire.Ref, from *signingContext, set dnszone.RRset, ttl uint32) bool {
 	keys := from.zone.security.keys
 	if keys == nil {
 		return r.writePresigned(section, name, from.owner, set.Type, ttl)
@@ -84,18 +85,18 @@ func (r *Responder) writeSignatures(section wire.Section, name wire.Ref, from *s
 	if !ok {
 		found, ok = r.signNow()
 	}
-	return ok && r.b.Repacked(section, name, ttl, found)
+	return ok && r.b.PackedWithOwner(section, name, ttl, found)
 }
 
 // writePresigned writes a presigned zone's stored RRSIG records for a type, and reports whether they fit.
-func (r *Responder) writePresigned(section wire.Section, name wire.Ref, o *policy.Owner, covered uint16, ttl uint32) bool {
-	all := o.Find(policy.TypeRRSIG)
+func (r *Responder) writePresigned(section wire.Section, name wire.Ref, o *dnszone.Owner, covered uint16, ttl uint32) bool {
+	all := o.Find(dnszone.TypeRRSIG)
 	if all == nil {
 		return true
 	}
 	for _, data := range all.Data {
 		if len(data) >= 2 && binary.BigEndian.Uint16(data) == covered {
-			if _, fits := r.b.Record(section, name, policy.TypeRRSIG, ttl, data); !fits {
+			if _, fits := r.b.Record(section, name, dnszone.TypeRRSIG, ttl, data); !fits {
 				return false
 			}
 		}
@@ -140,7 +141,7 @@ func (r *Responder) chargeBudget(cost time.Duration, invented bool) bool {
 func (r *Responder) beginSigned() {
 	r.hasSignedData, r.proofs = true, r.proofs[:0]
 	if r.q.DO {
-		r.b.Widen(r.fullSize - r.amplificationSize)
+		r.b.RaiseLimit(r.fullSize - r.amplificationSize)
 	}
 }
 

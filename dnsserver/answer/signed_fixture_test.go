@@ -11,7 +11,10 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/sigcache"
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/cowtree"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 const validity = 14 * 24 * time.Hour
@@ -37,7 +40,7 @@ type fixture struct {
 func newFixture(t testing.TB, moreZones ...string) *fixture {
 	l := fixture{t: t, state: steeredState(t), request: Request{Client: resolver, TCP: true, SigningTime: now, Mono: int64(time.Hour)}}
 	for _, zone := range moreZones {
-		l.state.Zones.Set(keyOf(zone), policy.NewZone(policy.MustName(zone)))
+		l.state.Zones.Set(keyOf(zone), dnszone.New(dnszone.MustName(zone)))
 		l.put(zone, zone, "SOA ns.test. hostmaster.test. 1 3600 600 86400 60", "NS ns.test.")
 	}
 	return l.restarted()
@@ -79,7 +82,7 @@ func (f *fixture) publish() {
 }
 
 // setInCopy replaces *tree with a copy in which key is set to v.
-func setInCopy[V any](tree **policy.Tree[V], key string, v V) {
+func setInCopy[V any](tree **cowtree.Tree[V], key string, v V) {
 	*tree = (*tree).Copy()
 	(*tree).Set(key, v)
 }
@@ -88,9 +91,9 @@ func setInCopy[V any](tree **policy.Tree[V], key string, v V) {
 func (f *fixture) put(zone, name string, records ...string) {
 	z, _ := f.state.Zones.Get(keyOf(zone))
 	z = z.Copy()
-	if o := z.Owner(policy.MustName(name)); o != nil {
+	if o := z.Owner(dnszone.MustName(name)); o != nil {
 		for _, set := range o.RRsets {
-			f.must(z.Set(policy.MustName(name), policy.RRset{Type: set.Type}))
+			f.must(z.Set(dnszone.MustName(name), dnszone.RRset{Type: set.Type}))
 		}
 	}
 	for _, record := range records {
@@ -99,14 +102,14 @@ func (f *fixture) put(zone, name string, records ...string) {
 		packed := make([]byte, 4096)
 		end, err := dns.PackRR(rr, packed, 0, nil, false)
 		f.must(err)
-		f.must(z.Set(policy.MustName(name), policy.RRset{Type: rr.Header().Rrtype, TTL: 300, Data: [][]byte{packed[11:end]}}))
+		f.must(z.Set(dnszone.MustName(name), dnszone.RRset{Type: rr.Header().Rrtype, TTL: 300, Data: [][]byte{packed[11:end]}}))
 	}
 	setInCopy(&f.state.Zones, keyOf(zone), z)
 }
 
 // steer adds a service that splits a name's traffic evenly over pools.
 func (f *fixture) steer(name string, pools ...string) {
-	s := policy.Service{Name: policy.MustName(name), TTL: fixedTTL(30)}
+	s := policy.Service{Name: dnszone.MustName(name), TTL: fixedTTL(30)}
 	for _, pool := range pools {
 		s.Steer.Weighted = append(s.Steer.Weighted, policy.Branch{Steering: policy.Steering{Pool: pool}})
 	}
@@ -115,7 +118,7 @@ func (f *fixture) steer(name string, pools ...string) {
 
 // sign gives a zone a new combined key of each algorithm.
 func (f *fixture) sign(zone string, denial policy.Denial, algorithms ...uint8) {
-	s := policy.Signing{Zone: policy.MustName(zone), Denial: denial, Validity: policy.Duration(validity), KeyTTL: 3600}
+	s := policy.Signing{Zone: dnszone.MustName(zone), Denial: denial, Validity: units.Duration(validity), KeyTTL: 3600}
 	for i, algorithm := range algorithms {
 		private, record, err := sign.Generate(algorithm, 257)
 		f.must(err)
@@ -125,9 +128,9 @@ func (f *fixture) sign(zone string, denial policy.Denial, algorithms ...uint8) {
 }
 
 // setSecondaryZone installs z as a secondary zone, which Meridian does not sign.
-func (f *fixture) setSecondaryZone(z *policy.Zone) {
+func (f *fixture) setSecondaryZone(z *dnszone.Zone) {
 	setInCopy(&f.state.Zones, z.Name.Key(), z)
-	setInCopy(&f.state.Fetched, z.Name.Key(), policy.Fetched{Zone: z.Name})
+	setInCopy(&f.state.Fetched, z.Name.Key(), policy.SecondaryZoneState{Zone: z.Name})
 	f.state.Signings = f.state.Signings.Copy()
 	f.state.Signings.Delete(z.Name.Key())
 }
@@ -137,7 +140,7 @@ func (f *fixture) validator() validator {
 	v := validator{keys: map[string][]*dns.DNSKEY{}, at: time.Unix(f.request.SigningTime, 0)}
 	for _, z := range f.view.snapshot.Zones() {
 		var keys []*dns.DNSKEY
-		if set := z.Apex.Find(policy.TypeDNSKEY); set != nil {
+		if set := z.Apex.Find(dnszone.TypeDNSKEY); set != nil {
 			for _, d := range set.Data {
 				keys = append(keys, &dns.DNSKEY{
 					Hdr:   dns.RR_Header{Name: z.Name.FQDN(), Rrtype: dns.TypeDNSKEY, Class: dns.ClassINET},

@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 var randomZones = []string{"one.test.", "sub.one.test.", "two.test."}
@@ -30,9 +30,9 @@ func (f *fixture) randomEdit(t *rapid.T, zone string, steered bool) {
 	if name[0] != '*' {
 		choices = append(choices, "NS "+target, "NS "+target+"|DS 1 13 2 "+strings.Repeat("ab", 32), "DNAME "+target)
 	}
-	if f.state.Services.Has(policy.MustName(name).String()) {
+	if f.state.Services.Has(dnszone.MustName(name).String()) {
 		f.state.Services = f.state.Services.Copy()
-		f.state.Services.Delete(policy.MustName(name).String())
+		f.state.Services.Delete(dnszone.MustName(name).String())
 	}
 	if steered && rapid.IntRange(0, 3).Draw(t, "steer") == 0 {
 		f.put(zone, name)
@@ -48,11 +48,11 @@ func (f *fixture) presign(zone string) {
 	signer, err := sign.Open(f.state.Signings.Ref(key), unsealPlain)
 	f.must(err)
 	plain, _ := f.state.Zones.Get(key)
-	plain, signed := plain.Copy(), policy.NewZone(plain.Name)
+	plain, signed := plain.Copy(), dnszone.New(plain.Name)
 	for _, set := range f.state.ServedApex(plain) {
 		f.must(plain.Set(plain.Name, set))
 	}
-	f.must(signer.Zone(plain, time.Unix(now, 0), func(name policy.Name, set policy.RRset) bool {
+	f.must(signer.SignZone(plain, time.Unix(now, 0), func(name dnszone.Name, set dnszone.RRset) bool {
 		if o := signed.Owner(name); o != nil && o.Find(set.Type) != nil {
 			set.Data = append(set.Data, o.Find(set.Type).Data...)
 		}
@@ -126,7 +126,7 @@ func (f *fixture) checkRandomQuery(t *rapid.T, fresh *fixture) {
 	if end := lastTarget(data); end != "" && chainEndsBefore(m, f.validator().zoneOf(end, q.Question[0].Qtype)) {
 		plain.Answer, plain.Rcode = plain.Answer[:len(data)], m.Rcode
 	}
-	if !policy.IsProof(q.Question[0].Qtype) && !strings.EqualFold(formatRRs(plain.Answer), formatRRs(data)) ||
+	if !dnszone.IsSignatureOrDenial(q.Question[0].Qtype) && !strings.EqualFold(formatRRs(plain.Answer), formatRRs(data)) ||
 		strings.Contains(formatRRs(plain.Ns)+formatRRs(plain.Extra), "RRSIG") || q.IsEdns0().Co() && plain.Rcode != m.Rcode {
 		t.Fatalf("without DO the answer is\n%v\nand with it\n%v", plain, m)
 	}

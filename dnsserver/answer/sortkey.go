@@ -3,11 +3,11 @@ package answer
 import (
 	"unsafe"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // maxKey is the length of the longest sort key: escaping at most doubles a name's length.
-const maxKey = 2 * policy.MaxName
+const maxKey = 2 * dnszone.MaxNameLength
 
 // sortKey holds the sort key of a name and the offsets at which its labels end. The key of the ancestor at depth d is
 // the first ends[d] bytes.
@@ -19,7 +19,7 @@ type sortKey struct {
 
 // set makes k the sort key of a wire-format name.
 func (k *sortKey) set(name []byte) {
-	b := policy.AppendKey(k.buf[:0], name)
+	b := dnszone.AppendKey(k.buf[:0], name)
 	k.labels = 0
 	for i, c := range b {
 		if c == 0 { // zero bytes within labels are escaped

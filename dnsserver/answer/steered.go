@@ -2,7 +2,7 @@ package answer
 
 import (
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
@@ -24,7 +24,7 @@ func (r *Responder) decide(p *match, typ uint16) (set *packedSet, ttl uint32, sc
 		return nil, 0, 0 // no data, which static records of the type cannot contradict
 	}
 	set = &service.sets[d.Set]
-	if set.cname == nil && set.typ != typ && typ != policy.TypeANY {
+	if set.cname == nil && set.typ != typ && typ != dnszone.TypeANY {
 		r.noDataScope = max(r.noDataScope, d.Scope)
 		return nil, 0, 0 // a CNAME would have answered this type, but this client gets none
 	}

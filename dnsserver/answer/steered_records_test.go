@@ -9,6 +9,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
@@ -58,7 +59,7 @@ func recordsView(t testing.TB) *View {
 	us, eu := endpoint("a", "203.0.113.1", "2001:db8::1"), endpoint("a", "203.0.113.2", "2001:db8::2")
 	us.Records = map[string][]string{"HTTPS": {"1 . alpn=h2 ipv4hint=203.0.113.1"}, "MX": {"10 mail.us.example.test.", "20 MAIL.eu.example.test."}, "TXT": {`"region=us"`}, "SRV": {"1 2 443 us.example.test."}}
 	eu.Records = map[string][]string{"HTTPS": {"1 self.example.test."}, "MX": {"10 mail.eu.example.test."}}
-	flat := policy.Endpoint{Name: "a", Hostname: policy.MustName("lb4.example.test"), Resolve: "flatten", Records: map[string][]string{"SVCB": {"1 www.example.test."}}}
+	flat := policy.Endpoint{Name: "a", Hostname: dnszone.MustName("lb4.example.test"), Resolve: "flatten", Records: map[string][]string{"SVCB": {"1 www.example.test."}}}
 	only := policy.Endpoint{Name: "a", Records: map[string][]string{"TXT": {`"only text"`}}}
 	for _, p := range []policy.Pool{
 		{Name: "us", Region: "us", Endpoints: []policy.Endpoint{us}},
@@ -74,7 +75,7 @@ func recordsView(t testing.TB) *View {
 		"www.example.test": {Nearest: []policy.Branch{branch("us"), branch("eu")}}, "example.test": {Pool: "flat"},
 		"only.example.test": {Pool: "only"}, "host.example.test": {Pool: "host"}, "*.wild.example.test": {Pool: "us"},
 	} {
-		s := policy.Service{Name: policy.MustName(name), TTL: fixedTTL(30), Steer: steer}
+		s := policy.Service{Name: dnszone.MustName(name), TTL: fixedTTL(30), Steer: steer}
 		state.Services.Set(s.ID(), policy.Object[policy.Service]{Rev: 1, Spec: s})
 	}
 	table, err := geo.Embedded()

@@ -8,8 +8,10 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 const steeredZone = `$TTL 300
@@ -42,12 +44,12 @@ func endpoint(name string, addrs ...string) policy.Endpoint {
 }
 
 func hostname(name, target string) policy.Endpoint {
-	return policy.Endpoint{Name: name, Hostname: policy.MustName(target)}
+	return policy.Endpoint{Name: name, Hostname: dnszone.MustName(target)}
 }
 
 // fixedTTL returns a TTL range of exactly n seconds.
 func fixedTTL(n uint32) *policy.TTL {
-	return &policy.TTL{Min: policy.Seconds(n), Max: policy.Seconds(n)}
+	return &policy.TTL{Min: units.Seconds(n), Max: units.Seconds(n)}
 }
 
 // steeredState returns a state with two zones, two regions, pools of each kind, and services that use them.
@@ -73,14 +75,14 @@ func steeredState(t testing.TB) *policy.State {
 	branch := func(pool string) policy.Branch { return policy.Branch{Steering: policy.Steering{Pool: pool}} }
 	nearest := policy.Steering{Nearest: []policy.Branch{branch("us"), branch("eu")}}
 	for _, s := range []policy.Service{
-		{Name: policy.MustName("www.example.test"), TTL: fixedTTL(30), Steer: nearest},
-		{Name: policy.MustName("example.test"), TTL: fixedTTL(40), Steer: policy.Steering{Pool: "us"}},
-		{Name: policy.MustName("*.wild.example.test"), TTL: fixedTTL(20), Steer: policy.Steering{Pool: "four"}},
-		{Name: policy.MustName("ext.example.test"), TTL: fixedTTL(25), Steer: policy.Steering{Pool: "out"}},
-		{Name: policy.MustName("int.example.test"), TTL: fixedTTL(25), Steer: policy.Steering{Pool: "in"}},
-		{Name: policy.MustName("lb.example.test"), TTL: fixedTTL(25), Steer: policy.Steering{Pool: "round"}},
-		{Name: policy.MustName("cut.example.test"), TTL: fixedTTL(25), Steer: policy.Steering{Pool: "four"}},
-		{Name: policy.MustName("below.cut.example.test"), TTL: fixedTTL(25), Steer: policy.Steering{Pool: "four"}},
+		{Name: dnszone.MustName("www.example.test"), TTL: fixedTTL(30), Steer: nearest},
+		{Name: dnszone.MustName("example.test"), TTL: fixedTTL(40), Steer: policy.Steering{Pool: "us"}},
+		{Name: dnszone.MustName("*.wild.example.test"), TTL: fixedTTL(20), Steer: policy.Steering{Pool: "four"}},
+		{Name: dnszone.MustName("ext.example.test"), TTL: fixedTTL(25), Steer: policy.Steering{Pool: "out"}},
+		{Name: dnszone.MustName("int.example.test"), TTL: fixedTTL(25), Steer: policy.Steering{Pool: "in"}},
+		{Name: dnszone.MustName("lb.example.test"), TTL: fixedTTL(25), Steer: policy.Steering{Pool: "round"}},
+		{Name: dnszone.MustName("cut.example.test"), TTL: fixedTTL(25), Steer: policy.Steering{Pool: "four"}},
+		{Name: dnszone.MustName("below.cut.example.test"), TTL: fixedTTL(25), Steer: policy.Steering{Pool: "four"}},
 	} {
 		state.Services.Set(s.ID(), policy.Object[policy.Service]{Rev: 1, Spec: s})
 	}
@@ -286,7 +288,7 @@ func TestViewReuse(t *testing.T) {
 }
 
 func putService(state *policy.State, name string, tree policy.Steering) {
-	s := policy.Service{Name: policy.MustName(name), TTL: &policy.TTL{Min: 5, Max: 30}, Steer: tree}
+	s := policy.Service{Name: dnszone.MustName(name), TTL: &policy.TTL{Min: 5, Max: 30}, Steer: tree}
 	state.Services.Set(s.ID(), policy.Object[policy.Service]{Rev: 1, Spec: s})
 }
 

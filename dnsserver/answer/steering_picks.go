@@ -21,8 +21,8 @@ func (p *picks) commit() { p.n = min(p.n+1, maxChain) }
 // Picks returns the steering decisions for the last query, in order. The result is valid until the next query.
 func (r *Responder) Picks() []Pick { return r.picks.list[:r.picks.n] }
 
-// Decided returns the query type and the client for which Picks were made. It must not be called if there are no picks.
-func (r *Responder) Decided() (typ uint16, client snapshot.Query) {
+// SteeringInput returns the query type and the client for which Picks were made. It must not be called if there are no picks.
+func (r *Responder) SteeringInput() (typ uint16, client snapshot.Query) {
 	r.identifyClient()
 	return r.q.Type, r.clientQuery
 }

@@ -2,7 +2,7 @@ package answer
 
 import (
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // Limits on the additional data of one response, so that no RRset makes a query expensive.
@@ -14,7 +14,7 @@ const (
 // noteAnswer records the result of writing an RRset to the answer section: it sets TC if the RRset did not fit, and
 // returns fits. It remembers an SVCB or HTTPS RRset for addSVCBAdditionals.
 func (r *Responder) noteAnswer(name wire.Ref, fits bool, typ uint16, data [][]byte) bool {
-	if fits && (typ == policy.TypeSVCB || typ == policy.TypeHTTPS) && r.q.Type == typ {
+	if fits && (typ == dnszone.TypeSVCB || typ == dnszone.TypeHTTPS) && r.q.Type == typ {
 		r.svcb.name, r.svcb.data = name, data
 	}
 	return r.truncateUnless(fits)
@@ -34,7 +34,7 @@ func (r *Responder) addSVCBAdditionals() {
 // addTargets adds the additional records for each target of an SVCB or HTTPS RRset.
 func (r *Responder) addTargets(owner wire.Ref, data [][]byte) {
 	for _, d := range data[:min(len(data), maxTargets)] {
-		priority, target, _ := policy.ReadSVCB(d)
+		priority, target, _ := dnszone.ReadSVCB(d)
 		switch {
 		case len(target) > 1:
 			r.addTarget(wire.Ref{Name: target}, priority == 0)
@@ -62,9 +62,9 @@ func (r *Responder) addTarget(name wire.Ref, alias bool) {
 			}
 			bindings = a.data
 		}
-		a := r.addAdditional(&p, name, policy.TypeA)
+		a := r.addAdditional(&p, name, dnszone.TypeA)
 		if a.cname == nil {
-			a = r.addAdditional(&p, name, policy.TypeAAAA)
+			a = r.addAdditional(&p, name, dnszone.TypeAAAA)
 		}
 		r.addTargets(name, bindings)
 		name = wire.Ref{Name: a.cname, Off: a.off}
@@ -112,7 +112,7 @@ func (r *Responder) addAdditional(p *match, name wire.Ref, typ uint16) addedReco
 	if set := p.owner.Find(typ); set != nil {
 		return r.writeAdditional(name, typ, set.TTL, set.Data, nil)
 	}
-	if set := p.owner.Find(policy.TypeCNAME); set != nil {
+	if set := p.owner.Find(dnszone.TypeCNAME); set != nil {
 		return r.writeAdditional(name, typ, set.TTL, nil, set.Data[0])
 	}
 	return addedRecords{}
@@ -121,7 +121,7 @@ func (r *Responder) addAdditional(p *match, name wire.Ref, typ uint16) addedReco
 // writeAdditional writes a CNAME, or data if cname is nil, to the additional section if it fits.
 func (r *Responder) writeAdditional(name wire.Ref, typ uint16, ttl uint32, data [][]byte, cname []byte) (a addedRecords) {
 	if cname != nil {
-		if off, fits := r.b.Record(wire.Additional, name, policy.TypeCNAME, ttl, cname); fits {
+		if off, fits := r.b.Record(wire.Additional, name, dnszone.TypeCNAME, ttl, cname); fits {
 			a.cname, a.off = cname, off
 		}
 	} else if r.b.RRset(wire.Additional, name, typ, ttl, data) {

@@ -8,6 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/sigcache"
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
@@ -17,7 +18,7 @@ type View struct {
 	snapshot *snapshot.Snapshot
 	services packedServices
 	names    *nameIndex
-	signed   map[policy.Name]*zoneSecurity
+	signed   map[dnszone.Name]*zoneSecurity
 }
 
 // packedService holds the answer sets of one service in wire format.
@@ -37,9 +38,9 @@ type setUsage struct {
 // kind is like [snapshot.Service.Kind], but does not read the service for A and AAAA, the most common types.
 func (p *packedService) kind(typ uint16) (k policy.AnswerKind, ok bool) {
 	switch typ {
-	case policy.TypeA:
+	case dnszone.TypeA:
 		k = p.addressKinds[0]
-	case policy.TypeAAAA:
+	case dnszone.TypeAAAA:
 		k = p.addressKinds[1]
 	default:
 		return p.service.Kind(typ)
@@ -58,8 +59,8 @@ type packedSet struct {
 	cname   []byte
 }
 
-func (s *packedSet) rrset(ttl uint32) policy.RRset {
-	return policy.RRset{Type: s.typ, TTL: ttl, Data: s.data}
+func (s *packedSet) rrset(ttl uint32) dnszone.RRset {
+	return dnszone.RRset{Type: s.typ, TTL: ttl, Data: s.data}
 }
 
 // lastServedResolution is the precision of setUsage.lastServed, in nanoseconds. Between updates, all workers share its
@@ -128,7 +129,7 @@ func packService(service *snapshot.Service) *packedService {
 	}
 	sets := service.Common.Load().([]packedSet)
 	p := &packedService{service: service, sets: sets, usage: make([]setUsage, len(sets)), addressKinds: [2]policy.AnswerKind{policy.AnswerKinds, policy.AnswerKinds}}
-	for i, typ := range [...]uint16{policy.TypeA, policy.TypeAAAA} {
+	for i, typ := range [...]uint16{dnszone.TypeA, dnszone.TypeAAAA} {
 		if k, ok := service.Kind(typ); ok {
 			p.addressKinds[i] = k
 		}
@@ -143,13 +144,13 @@ func packSets(sets []snapshot.AnswerSet) []packedSet {
 		out := &list[i]
 		if set.CNAME != "" {
 			out.cname = []byte(set.CNAME)
-			out.typ, out.data = policy.TypeCNAME, [][]byte{out.cname}
+			out.typ, out.data = dnszone.TypeCNAME, [][]byte{out.cname}
 			continue
 		}
 		out.typ, out.data = set.Type, set.Data
-		if set.Type == policy.TypeA || set.Type == policy.TypeAAAA {
+		if set.Type == dnszone.TypeA || set.Type == dnszone.TypeAAAA {
 			out.records, out.stride = wire.Pack(set.Type, set.Data)
-			if out.single = set.Type == policy.TypeA && len(set.Data) == 1; out.single {
+			if out.single = set.Type == dnszone.TypeA && len(set.Data) == 1; out.single {
 				out.address = [4]byte(set.Data[0])
 			}
 		}
@@ -177,9 +178,9 @@ func (v *View) MaxTTL(region string) (ttl uint32) {
 	return ttl
 }
 
-// LastGiven calls yield for each endpoint of a service that was included in an answer, by this view or an earlier one
+// LastServed calls yield for each endpoint of a service that was included in an answer, by this view or an earlier one
 // with the same compiled service. at is the time of the last such answer, by Request.Mono, to about a millisecond.
-func (v *View) LastGiven(service int32, yield func(endpoint string, at int64)) {
+func (v *View) LastServed(service int32, yield func(endpoint string, at int64)) {
 	p, ok := v.snapshot.Services.Last(service).Memo.Load().(*packedService)
 	if !ok { // never queried
 		return

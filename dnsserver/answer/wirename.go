@@ -6,14 +6,14 @@ import (
 	"math/rand/v2"
 
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // wireName holds a name in wire format and lower case. Each of its ancestors is a suffix of it.
 type wireName struct {
 	length int
 	labels int
-	buf    [policy.MaxName + 9]byte // padded for 8-byte access
+	buf    [dnszone.MaxNameLength + 9]byte // padded for 8-byte access
 }
 
 // Name hashes are seeded with per-process secrets, so that an attacker cannot cause collisions.
@@ -64,7 +64,7 @@ func hashWord(hash, word uint64) uint64 {
 
 // parse parses a packet, and lowercases and hashes its name in one pass. If there is no question, the name keeps its
 // previous value.
-func (a *Asked) parse(packet []byte) {
+func (a *BatchQuery) parse(packet []byte) {
 	a.entry, a.steered, a.subject = nil, nil, nil
 	if a.verdict = a.query.Parse(packet); len(a.query.Name) == 0 {
 		return

@@ -3,6 +3,7 @@ package answer
 import (
 	"github.com/meridian-gtm/meridian/dnsserver/sigcache"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
@@ -15,8 +16,8 @@ type zoneSecurity struct {
 }
 
 // buildSecurity returns the DNSSEC state of each signed zone in s, reusing unchanged parts of before.
-func buildSecurity(s *snapshot.Snapshot, before map[policy.Name]*zoneSecurity) map[policy.Name]*zoneSecurity {
-	all := make(map[policy.Name]*zoneSecurity, len(before))
+func buildSecurity(s *snapshot.Snapshot, before map[dnszone.Name]*zoneSecurity) map[dnszone.Name]*zoneSecurity {
+	all := make(map[dnszone.Name]*zoneSecurity, len(before))
 	for _, z := range s.Zones() {
 		if z.SOA != nil && (z.Signing != nil || z.Presigned) {
 			all[z.Name] = before[z.Name].update(z)
@@ -57,7 +58,7 @@ func (v *View) attachSecurity() {
 }
 
 // Keys returns the keys that sign a zone, or nil.
-func (v *View) Keys(zone policy.Name) *sigcache.Keys {
+func (v *View) Keys(zone dnszone.Name) *sigcache.Keys {
 	if s := v.signed[zone]; s != nil {
 		return s.keys
 	}
@@ -74,18 +75,18 @@ func (v *View) Signings(yield func(*policy.Signing, *sigcache.Keys) bool) {
 }
 
 // isDelegation reports whether an owner has NS records and is not the apex.
-func isDelegation(z *snapshot.Zone, o *policy.Owner) bool {
-	return o != z.Apex && o.Find(policy.TypeNS) != nil
+func isDelegation(z *snapshot.Zone, o *dnszone.Owner) bool {
+	return o != z.Apex && o.Find(dnszone.TypeNS) != nil
 }
 
 // occludes reports whether an owner is a delegation or DNAME, which occludes the names below it. o may be nil.
-func occludes(z *snapshot.Zone, o *policy.Owner) bool {
-	return o != nil && (isDelegation(z, o) || o.Find(policy.TypeDNAME) != nil)
+func occludes(z *snapshot.Zone, o *dnszone.Owner) bool {
+	return o != nil && (isDelegation(z, o) || o.Find(dnszone.TypeDNAME) != nil)
 }
 
 // occludedBy returns the sort key and owner of the highest delegation or DNAME above a name, or nil. apexLen is the
 // length of the apex's sort key.
-func occludedBy(z *snapshot.Zone, apexLen int, key string) (string, *policy.Owner) {
+func occludedBy(z *snapshot.Zone, apexLen int, key string) (string, *dnszone.Owner) {
 	if len(key) > apexLen && occludes(z, z.Apex) {
 		return key[:apexLen], z.Apex
 	}
@@ -102,7 +103,7 @@ func occludedBy(z *snapshot.Zone, apexLen int, key string) (string, *policy.Owne
 
 // isNSEC3Only reports whether an owner holds only a signed NSEC3 record. Such a name does not exist (RFC 5155 section
 // 7.2.8).
-func isNSEC3Only(o *policy.Owner) bool {
+func isNSEC3Only(o *dnszone.Owner) bool {
 	sets := o.RRsets
-	return len(sets) == 2 && sets[0].Type == policy.TypeRRSIG && sets[1].Type == policy.TypeNSEC3 && o.Children == 0
+	return len(sets) == 2 && sets[0].Type == dnszone.TypeRRSIG && sets[1].Type == dnszone.TypeNSEC3 && o.Children == 0
 }

@@ -1,10 +1,10 @@
 package limit
 
-// Purse is one worker's private cache of tokens from a [Limiter]. When responses with one key come in quick succession,
+// TokenCache is one worker's private cache of tokens from a [Limiter]. When responses with one key come in quick succession,
 // it takes several tokens at once, so that workers rarely write to shared memory. Tokens that are not used within a
 // second are lost. A key therefore exceeds its rate only by the tokens that each cache holds: at most 16, or 1/32 of a
 // second's responses.
-type Purse struct {
+type TokenCache struct {
 	limiter   *Limiter
 	batchSize uint8 // tokens taken at once
 	slots     [256]tokenSlot
@@ -18,13 +18,13 @@ type tokenSlot struct {
 	tokens    uint8
 }
 
-// Purse returns a new token cache on l, for use by one goroutine.
-func (l *Limiter) Purse() *Purse {
-	return &Purse{limiter: l, batchSize: uint8(max(1, min(16, l.burst/l.interval/32)))}
+// NewTokenCache returns a new token cache on l, for use by one goroutine.
+func (l *Limiter) NewTokenCache() *TokenCache {
+	return &TokenCache{limiter: l, batchSize: uint8(max(1, min(16, l.burst/l.interval/32)))}
 }
 
 // Take is like [Limiter.Take], but uses cached tokens if it has any.
-func (p *Purse) Take(k Key, now int64) bool {
+func (p *TokenCache) Take(k Key, now int64) bool {
 	net := networkID(k.Client)
 	slot := &p.slots[(net^k.Zone+uint64(k.Class))*0x9e3779b97f4a7c15>>56]
 	n := uint8(1)

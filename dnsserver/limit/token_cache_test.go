@@ -10,9 +10,9 @@ import (
 func TestTokenCachesKeepTheRate(t *testing.T) {
 	const rate, workers = 500, 4
 	l := New(rate)
-	var purses [workers]*Purse
+	var purses [workers]*TokenCache
 	for i := range purses {
-		purses[i] = l.Purse()
+		purses[i] = l.NewTokenCache()
 	}
 	k := key("192.0.2.1", 7, Answer)
 	ask := func(k Key, from, over time.Duration, n int) (passed int) {
@@ -43,7 +43,7 @@ func TestTokenCachesKeepTheRate(t *testing.T) {
 
 // At a low rate a token cache takes one token at a time, and is exact.
 func TestTokenCacheIsExactAtLowRate(t *testing.T) {
-	p := New(10).Purse()
+	p := New(10).NewTokenCache()
 	passed := 0
 	for range 100 {
 		if p.Take(key("192.0.2.1", 7, Answer), int64(time.Hour)) {

@@ -27,14 +27,14 @@ func (b *Bookmark) Find(keys *Keys, owner []byte, now int64) (Signatures, bool) 
 	return nil, false
 }
 
-// Mark is like Find, but also points b at the result. A bookmark keeps its signatures in memory after eviction, so a
+// FindAndBookmark is like Find, but also points b at the result. A bookmark keeps its signatures in memory after eviction, so a
 // cache that is half full clears b instead.
-func (c *Cache) Mark(b *Bookmark, s *Subject, now int64) (Signatures, bool) {
+func (c *Cache) FindAndBookmark(b *Bookmark, s *Subject, now int64) (Signatures, bool) {
 	e := c.tableOf(s).find(s, now)
 	if e == nil {
 		return nil, false
 	}
-	if c.Roomy() {
+	if c.HasSpareCapacity() {
 		b.entry.Store(e)
 	} else if b.entry.Load() != nil {
 		b.entry.Store(nil)

@@ -15,7 +15,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 var seed = maphash.MakeSeed()
@@ -51,18 +51,18 @@ type Subject struct {
 }
 
 // Set makes s identify an RRset. The owner must be in lower case, and the set's TTL is the original TTL.
-func (s *Subject) Set(keys *Keys, owner []byte, set policy.RRset) {
+func (s *Subject) Set(keys *Keys, owner []byte, set dnszone.RRset) {
 	if len(set.Data) > 1 && !slices.IsSortedFunc(set.Data, bytes.Compare) {
 		s.sorted = append(s.sorted[:0], set.Data...)
 		slices.SortFunc(s.sorted, bytes.Compare)
 		set.Data = s.sorted
 	}
-	s.keys, s.content = keys, policy.AppendRRset(append(s.content[:0], owner...), set)
+	s.keys, s.content = keys, dnszone.AppendRRset(append(s.content[:0], owner...), set)
 	s.hash = uint32(maphash.Bytes(seed, s.content))
 }
 
-// Forget drops s's reference to the keys. Call Set before using s again.
-func (s *Subject) Forget() { s.keys = nil }
+// ReleaseKeys drops s's reference to the keys. Call Set before using s again.
+func (s *Subject) ReleaseKeys() { s.keys = nil }
 
 // Cost returns the estimated CPU time of signing the RRset.
 func (s *Subject) Cost() time.Duration { return s.keys.cost }
@@ -95,8 +95,8 @@ func (c *Cache) Sign(s *Subject, at int64) (Signatures, error) {
 	if err != nil {
 		return nil, err
 	}
-	owner := policy.Name(wire.WireName(s.content))
-	set, err := policy.ParseRRset(s.content[len(owner):])
+	owner := dnszone.Name(wire.WireName(s.content))
+	set, err := dnszone.ParseRRset(s.content[len(owner):])
 	if err != nil {
 		return nil, err
 	}
@@ -106,21 +106,21 @@ func (c *Cache) Sign(s *Subject, at int64) (Signatures, error) {
 	}
 	c.signed.Add(uint64(len(records)))
 	window := signer.Window(owner, time.Unix(at, 0))
-	e := newEntry(s.content, wire.AppendPacked(make([]byte, 0, 256), policy.TypeRRSIG, 0, records))
+	e := newEntry(s.content, wire.AppendPacked(make([]byte, 0, 256), dnszone.TypeRRSIG, 0, records))
 	e.keys, e.hash, e.start, e.renew = s.keys, s.hash, window.Start, window.Renew
 	c.tableOf(s).put(e)
 	return e.signatures(), nil
 }
 
-// Check returns an error if the keys cannot be unsealed.
-func (c *Cache) Check(k *Keys, now int64) error {
+// CheckKeys returns an error if the keys cannot be unsealed.
+func (c *Cache) CheckKeys(k *Keys, now int64) error {
 	_, err := k.signer(c.unseal, now)
 	return err
 }
 
 // Sweep drops signatures that are due for renewal, or whose keys no longer sign. First it calls renew for each RRset in
 // use that needs new signatures by the time soon. current returns a zone's keys, or nil.
-func (c *Cache) Sweep(now, soon int64, current func(zone policy.Name) *Keys, renew func(*Subject)) {
+func (c *Cache) Sweep(now, soon int64, current func(zone dnszone.Name) *Keys, renew func(*Subject)) {
 	outdated := func(e *entry, at int64) bool {
 		return e.renew <= at || !e.keys.Same(current(e.keys.signing.Zone))
 	}
@@ -139,11 +139,11 @@ func (c *Cache) Sweep(now, soon int64, current func(zone policy.Name) *Keys, ren
 	}
 }
 
-// Signed returns the number of signatures created so far.
-func (c *Cache) Signed() uint64 { return c.signed.Load() }
+// SignatureCount returns the number of signatures created so far.
+func (c *Cache) SignatureCount() uint64 { return c.signed.Load() }
 
 // Size returns the approximate memory use of the cache in bytes.
 func (c *Cache) Size() int64 { return c.data.size.Load() + c.invented.size.Load() }
 
-// Roomy reports whether the cache is less than half full, so that presigning evicts nothing.
-func (c *Cache) Roomy() bool { return c.data.size.Load() < c.data.limit/2 }
+// HasSpareCapacity reports whether the cache is less than half full, so that presigning evicts nothing.
+func (c *Cache) HasSpareCapacity() bool { return c.data.size.Load() < c.data.limit/2 }

@@ -9,6 +9,8 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 const now, hour = 1_800_000_000, 3600
@@ -19,13 +21,13 @@ func newTestCache(t *testing.T, size int64) (*Cache, *Keys) {
 		t.Fatal(err)
 	}
 	return New(func(string, []byte) ([]byte, error) { return private, nil }, size), NewKeys(&policy.Signing{
-		Zone: policy.MustName("test"), Validity: policy.Duration(2 * time.Hour), Keys: []policy.ZoneKey{{DNSKEY: record, SignsZone: true}},
+		Zone: dnszone.MustName("test"), Validity: units.Duration(2 * time.Hour), Keys: []policy.ZoneKey{{DNSKEY: record, SignsZone: true}},
 	})
 }
 
 func newSubject(keys *Keys, name int, data ...[]byte) *Subject {
 	s := new(Subject)
-	s.Set(keys, []byte(policy.MustName(fmt.Sprint(name, ".test"))), policy.RRset{Type: policy.TypeA, Data: data})
+	s.Set(keys, []byte(dnszone.MustName(fmt.Sprint(name, ".test"))), dnszone.RRset{Type: dnszone.TypeA, Data: data})
 	return s
 }
 
@@ -80,7 +82,7 @@ func TestSweep(t *testing.T) {
 	hot, cold := mustSign(t, c, newSubject(keys, 1), now), mustSign(t, c, newSubject(keys, 2), now)
 	c.Find(hot, now)
 	sweep := func(at int64, keys *Keys) {
-		c.Sweep(at, now+hour, func(policy.Name) *Keys { return keys }, func(s *Subject) { mustSign(t, c, s, now+hour) })
+		c.Sweep(at, now+hour, func(dnszone.Name) *Keys { return keys }, func(s *Subject) { mustSign(t, c, s, now+hour) })
 	}
 	if sweep(now, keys); !c.Has(hot, now) || !c.Has(hot, now+hour) || c.Has(cold, now+hour) {
 		t.Error("want the set in use renewed ahead of time, and no other")

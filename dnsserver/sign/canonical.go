@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 const (
@@ -44,7 +44,7 @@ var lowercased = [...]rdataLayout{
 }
 
 // appendCanonical appends an RRset in the form and order that signatures cover (RFC 4034 sections 6.2 and 6.3).
-func appendCanonical(b []byte, owner policy.Name, set policy.RRset) []byte {
+func appendCanonical(b []byte, owner dnszone.Name, set dnszone.RRset) []byte {
 	records := make([][]byte, len(set.Data))
 	for i, data := range set.Data {
 		records[i] = canonicalRDATA(set.Type, data)

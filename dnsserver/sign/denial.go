@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 const maxLabel = 63
@@ -29,17 +30,17 @@ func appendBitmap(b []byte, types []uint16) []byte {
 	return b
 }
 
-// Listed returns the types for the NSEC or NSEC3 bitmap of a name that has the given types, whose slice it overwrites.
+// BitmapTypes returns the types for the NSEC or NSEC3 bitmap of a name that has the given types, whose slice it overwrites.
 // cut reports whether the name is a delegation.
-func Listed(denial policy.Denial, types []uint16, cut bool) []uint16 {
+func BitmapTypes(denial policy.Denial, types []uint16, cut bool) []uint16 {
 	listed := slices.DeleteFunc(types, func(typ uint16) bool {
-		return policy.IsProof(typ) || cut && typ != policy.TypeNS && typ != policy.TypeDS
+		return dnszone.IsSignatureOrDenial(typ) || cut && typ != dnszone.TypeNS && typ != dnszone.TypeDS
 	})
 	if denial != policy.DenialNSEC3 {
-		return append(listed, policy.TypeRRSIG, policy.TypeNSEC)
+		return append(listed, dnszone.TypeRRSIG, dnszone.TypeNSEC)
 	}
-	if len(listed) > 0 && (!cut || slices.Contains(listed, policy.TypeDS)) {
-		return append(listed, policy.TypeRRSIG)
+	if len(listed) > 0 && (!cut || slices.Contains(listed, dnszone.TypeDS)) {
+		return append(listed, dnszone.TypeRRSIG)
 	}
 	return listed
 }
@@ -59,11 +60,11 @@ func AppendNSEC3(b []byte, next Hash, types []uint16) []byte {
 type Hash [sha1.Size]byte
 
 // HashName returns the NSEC3 hash of a name, without salt or extra iterations.
-func HashName(name policy.Name) Hash { return HashWith([]byte(name), nil, 0) }
+func HashName(name dnszone.Name) Hash { return HashWith([]byte(name), nil, 0) }
 
 // HashWith returns the NSEC3 hash of a lower-case name with a salt and extra iterations (RFC 5155 section 5).
 func HashWith(name, salt []byte, iterations int) Hash {
-	var buf [2 * policy.MaxName]byte
+	var buf [2 * dnszone.MaxNameLength]byte
 	hash := sha1.Sum(append(append(buf[:0], name...), salt...))
 	for range iterations {
 		hash = sha1.Sum(append(append(buf[:0], hash[:]...), salt...))
@@ -72,18 +73,18 @@ func HashWith(name, salt []byte, iterations int) Hash {
 }
 
 // Owner returns the owner name of the hash's NSEC3 record in zone.
-func (h Hash) Owner(zone policy.Name) policy.Name { return policy.Name(h.AppendOwner(nil, zone)) }
+func (h Hash) Owner(zone dnszone.Name) dnszone.Name { return dnszone.Name(h.AppendOwner(nil, zone)) }
 
 // AppendOwner appends the result of Owner to b.
-func (h Hash) AppendOwner(b []byte, zone policy.Name) []byte {
+func (h Hash) AppendOwner(b []byte, zone dnszone.Name) []byte {
 	b = append(b, byte(base32Hex.EncodedLen(len(h))))
 	return append(base32Hex.AppendEncode(b, h[:]), zone...)
 }
 
 // AppendSuccessor appends the next possible name in canonical order: \000.NAME, unless that is too long (RFC 4471
 // section 3.1.2).
-func AppendSuccessor(b, name []byte, zone policy.Name) []byte {
-	if len(name)+2 <= policy.MaxName {
+func AppendSuccessor(b, name []byte, zone dnszone.Name) []byte {
+	if len(name)+2 <= dnszone.MaxNameLength {
 		return append(append(b, 1, 0), name...)
 	}
 	return AppendSibling(b, name, zone)
@@ -91,10 +92,10 @@ func AppendSuccessor(b, name []byte, zone policy.Name) []byte {
 
 // AppendSibling appends the first possible name that sorts after name and all its descendants. After a zone's last
 // name, it appends the apex.
-func AppendSibling(b, name []byte, zone policy.Name) []byte {
+func AppendSibling(b, name []byte, zone dnszone.Name) []byte {
 	for len(name) > len(zone) {
 		label, parent := name[1:1+name[0]], name[1+name[0]:]
-		if len(label) < maxLabel && len(name) < policy.MaxName {
+		if len(label) < maxLabel && len(name) < dnszone.MaxNameLength {
 			return appendChild(b, label, 0, parent)
 		}
 		for i, c := range slices.Backward(label) {

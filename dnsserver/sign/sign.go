@@ -13,6 +13,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // Offsets in the RDATA of an RRSIG record (RFC 4034 section 3.1).
@@ -26,7 +27,7 @@ type Unseal = func(name string, sealed []byte) ([]byte, error)
 
 // Signer signs the RRsets of one zone. It is immutable, and safe for concurrent use.
 type Signer struct {
-	zone       policy.Name
+	zone       dnszone.Name
 	denial     policy.Denial
 	validity   time.Duration
 	ksks, zsks []signingKey
@@ -61,13 +62,13 @@ func (s *Signer) Same(other *Signer) bool {
 }
 
 // Window returns the validity period of the signatures that an owner has at a time; see [dnskey.WindowAt].
-func (s *Signer) Window(owner policy.Name, at time.Time) dnskey.Window {
+func (s *Signer) Window(owner dnszone.Name, at time.Time) dnskey.Window {
 	return dnskey.WindowAt(owner, s.validity, at)
 }
 
 // Sign returns one RRSIG record for each key that signs the set. The set's TTL becomes the original TTL, and its
 // records may be in any order. For an answer from a wildcard, owner is the wildcard.
-func (s *Signer) Sign(owner policy.Name, set policy.RRset, at time.Time) ([][]byte, error) {
+func (s *Signer) Sign(owner dnszone.Name, set dnszone.RRset, at time.Time) ([][]byte, error) {
 	keys := s.keysFor(owner, set.Type)
 	if len(keys) == 0 {
 		return nil, fmt.Errorf("no key of %s signs type %d", s.zone, set.Type)
@@ -89,15 +90,15 @@ func (s *Signer) Sign(owner policy.Name, set policy.RRset, at time.Time) ([][]by
 }
 
 // keysFor returns the KSKs for the zone's key RRsets, and the ZSKs for all others.
-func (s *Signer) keysFor(owner policy.Name, typ uint16) []signingKey {
-	if dnskey.KeySet(s.zone, owner, typ) {
+func (s *Signer) keysFor(owner dnszone.Name, typ uint16) []signingKey {
+	if dnskey.SignedByKSK(s.zone, owner, typ) {
 		return s.ksks
 	}
 	return s.zsks
 }
 
 // rrsigHeader returns the RDATA of an RRSIG record up to its signature, with the algorithm and key tag left zero.
-func (s *Signer) rrsigHeader(owner policy.Name, set policy.RRset, w dnskey.Window) []byte {
+func (s *Signer) rrsigHeader(owner dnszone.Name, set dnszone.RRset, w dnskey.Window) []byte {
 	labels := owner.Labels()
 	if owner.Wildcard() {
 		labels--

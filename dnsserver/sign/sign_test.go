@@ -14,14 +14,16 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 const fortnight = 14 * 24 * time.Hour
 
 var (
-	apex       = policy.MustName("example.com")
+	apex       = dnszone.MustName("example.com")
 	algorithms = []uint8{dnskey.ECDSAP256, dnskey.Ed25519, dnskey.RSASHA256}
-	addresses  = policy.RRset{Type: policy.TypeA, TTL: 30, Data: [][]byte{{192, 0, 2, 2}, {192, 0, 2, 1}}}
+	addresses  = dnszone.RRset{Type: dnszone.TypeA, TTL: 30, Data: [][]byte{{192, 0, 2, 2}, {192, 0, 2, 1}}}
 )
 
 func must[T any](v T, err error) T {
@@ -36,7 +38,7 @@ func unsealPlain(_ string, key []byte) ([]byte, error) { return key, nil }
 
 // newSigning returns a signing state with one combined key for each algorithm.
 func newSigning(denial policy.Denial, algorithms ...uint8) *policy.Signing {
-	s := &policy.Signing{Zone: apex, Denial: denial, Validity: policy.Duration(fortnight), KeyTTL: 60}
+	s := &policy.Signing{Zone: apex, Denial: denial, Validity: units.Duration(fortnight), KeyTTL: 60}
 	for _, algorithm := range algorithms {
 		private, record, err := Generate(algorithm, dnskey.FlagsKSK)
 		s.Keys = append(s.Keys, policy.ZoneKey{DNSKEY: must(record, err), Sealed: private, Published: true, SignsKeys: true, SignsZone: true})
@@ -45,7 +47,7 @@ func newSigning(denial policy.Denial, algorithms ...uint8) *policy.Signing {
 }
 
 // toRRs converts RDATA to miekg/dns records.
-func toRRs(owner policy.Name, typ uint16, data ...[]byte) (records []dns.RR) {
+func toRRs(owner dnszone.Name, typ uint16, data ...[]byte) (records []dns.RR) {
 	for _, d := range data {
 		records = append(records, must(dns.NewRR(fmt.Sprintf(`%s 1 TYPE%d \# %d %x`, owner.FQDN(), typ, len(d), d))))
 	}
@@ -57,12 +59,12 @@ func TestSignaturesVerifyAndRepeat(t *testing.T) {
 	for algorithm, rounds := range map[uint8]int{dnskey.ECDSAP256: 1000, dnskey.Ed25519: 3, dnskey.RSASHA256: 3} {
 		signing, now := newSigning(policy.DenialNSEC, algorithm), time.Now()
 		here, there := must(Open(signing, unsealPlain)), must(Open(signing, unsealPlain))
-		key := toRRs(apex, policy.TypeDNSKEY, signing.Keys[0].DNSKEY)[0].(*dns.DNSKEY)
+		key := toRRs(apex, dnszone.TypeDNSKEY, signing.Keys[0].DNSKEY)[0].(*dns.DNSKEY)
 		for i := range rounds {
-			wildcard, asked := policy.MustName(fmt.Sprintf("*.%d.example.com", i)), policy.MustName(fmt.Sprintf("a.b.%d.example.com", i))
+			wildcard, asked := dnszone.MustName(fmt.Sprintf("*.%d.example.com", i)), dnszone.MustName(fmt.Sprintf("a.b.%d.example.com", i))
 			got := must(here.Sign(wildcard, addresses, now))
-			rrsig := toRRs(asked, policy.TypeRRSIG, got...)[0].(*dns.RRSIG)
-			if err := rrsig.Verify(key, toRRs(asked, policy.TypeA, addresses.Data...)); err != nil || !rrsig.ValidityPeriod(now) {
+			rrsig := toRRs(asked, dnszone.TypeRRSIG, got...)[0].(*dns.RRSIG)
+			if err := rrsig.Verify(key, toRRs(asked, dnszone.TypeA, addresses.Data...)); err != nil || !rrsig.ValidityPeriod(now) {
 				t.Fatalf("%v: %v", rrsig, err)
 			}
 			if later := time.Unix(there.Window(wildcard, now).Renew-1, 0); !reflect.DeepEqual(got, must(there.Sign(wildcard, addresses, later))) {
@@ -76,8 +78,8 @@ func TestKeyRoles(t *testing.T) {
 	signing := newSigning(policy.DenialNSEC, dnskey.ECDSAP256, dnskey.Ed25519)
 	signing.Keys[0].SignsZone, signing.Keys[1].SignsKeys = false, false
 	s := must(Open(signing, unsealPlain))
-	for typ, want := range map[uint16]uint8{policy.TypeDNSKEY: 13, policy.TypeCDS: 13, policy.TypeCDNSKEY: 13, policy.TypeA: 15} {
-		if got := must(s.Sign(apex, policy.RRset{Type: typ, Data: addresses.Data}, time.Now())); len(got) != 1 || got[0][algorithmOffset] != want {
+	for typ, want := range map[uint16]uint8{dnszone.TypeDNSKEY: 13, dnszone.TypeCDS: 13, dnszone.TypeCDNSKEY: 13, dnszone.TypeA: 15} {
+		if got := must(s.Sign(apex, dnszone.RRset{Type: typ, Data: addresses.Data}, time.Now())); len(got) != 1 || got[0][algorithmOffset] != want {
 			t.Errorf("type %d has the signatures %x", typ, got)
 		}
 	}
@@ -108,7 +110,7 @@ func TestWindow(t *testing.T) {
 	})
 	var days [7]int
 	for i := range 7000 {
-		days[dnskey.WindowAt(policy.MustName(fmt.Sprintf("host%d.example.com", i)), fortnight, time.Now()).Renew/86400%7]++
+		days[dnskey.WindowAt(dnszone.MustName(fmt.Sprintf("host%d.example.com", i)), fortnight, time.Now()).Renew/86400%7]++
 	}
 	for _, n := range days {
 		if n < 800 || n > 1200 {
@@ -135,7 +137,7 @@ func TestSuccessor(t *testing.T) {
 		`a\255.` + parent + long:    "b." + parent + long,
 		`\255\255.` + parent + long: parent + `\000` + long,
 	} {
-		if got := policy.Name(AppendSuccessor(nil, []byte(policy.MustName(name)), apex)); got != policy.MustName(want) {
+		if got := dnszone.Name(AppendSuccessor(nil, []byte(dnszone.MustName(name)), apex)); got != dnszone.MustName(want) {
 			t.Errorf("after %s comes %s, want %s", name, got, want)
 		}
 	}

@@ -10,22 +10,23 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // Entry is an RRset of a signed zone, without its signatures.
 type Entry struct {
-	Owner  policy.Name
-	Set    policy.RRset
+	Owner  dnszone.Name
+	Set    dnszone.RRset
 	Signed bool // false for delegations, glue and other occluded records
 }
 
-// Zone signs a whole zone. It yields each RRset of [Signer.Chained], followed by its signatures, until yield returns
+// SignZone signs a whole zone. It yields each RRset of [Signer.EntriesWithDenial], followed by its signatures, until yield returns
 // false.
-func (s *Signer) Zone(z *policy.Zone, at time.Time, yield func(policy.Name, policy.RRset) bool) error {
+func (s *Signer) SignZone(z *dnszone.Zone, at time.Time, yield func(dnszone.Name, dnszone.RRset) bool) error {
 	if z.SOA() == nil {
 		return fmt.Errorf("zone %s has no SOA record", z.Name)
 	}
-	for e := range s.Chained(z) {
+	for e := range s.EntriesWithDenial(z) {
 		if !yield(e.Owner, e.Set) {
 			break
 		}
@@ -36,18 +37,18 @@ func (s *Signer) Zone(z *policy.Zone, at time.Time, yield func(policy.Name, poli
 		if err != nil {
 			return err
 		}
-		if !yield(e.Owner, policy.RRset{Type: policy.TypeRRSIG, TTL: e.Set.TTL, Data: signatures}) {
+		if !yield(e.Owner, dnszone.RRset{Type: dnszone.TypeRRSIG, TTL: e.Set.TTL, Data: signatures}) {
 			break
 		}
 	}
 	return nil
 }
 
-// Chained yields a zone's RRsets and its NSEC or NSEC3 chain, without signatures. The apex must already hold the keys.
+// EntriesWithDenial yields a zone's RRsets and its NSEC or NSEC3 chain, without signatures. The apex must already hold the keys.
 //
 // The SOA comes first, and names follow in canonical order. An NSEC record comes just before the name it points to, and
 // NSEC3 records come last. Compact denial needs the private key at query time, so it gets an NSEC chain here.
-func (s *Signer) Chained(z *policy.Zone) iter.Seq[Entry] {
+func (s *Signer) EntriesWithDenial(z *dnszone.Zone) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		soa := z.SOA()
 		if soa == nil || !yield(Entry{z.Name, *soa, true}) {
@@ -60,14 +61,14 @@ func (s *Signer) Chained(z *policy.Zone) iter.Seq[Entry] {
 			links = &nsec3Chain{emitter: out}
 		}
 		for n := range nodes(z) {
-			if !n.occluded && !links.add(n.name, Listed(s.denial, n.types(), n.cut)) {
+			if !n.occluded && !links.add(n.name, BitmapTypes(s.denial, n.types(), n.cut)) {
 				return
 			}
 			for _, set := range n.sets {
-				if policy.IsProof(set.Type) || set.Type == policy.TypeSOA {
+				if dnszone.IsSignatureOrDenial(set.Type) || set.Type == dnszone.TypeSOA {
 					continue
 				}
-				if !yield(Entry{n.name, set, !n.occluded && (!n.cut || set.Type == policy.TypeDS)}) {
+				if !yield(Entry{n.name, set, !n.occluded && (!n.cut || set.Type == dnszone.TypeDS)}) {
 					return
 				}
 			}
@@ -78,8 +79,8 @@ func (s *Signer) Chained(z *policy.Zone) iter.Seq[Entry] {
 
 // node is a name that has records of its own.
 type node struct {
-	name     policy.Name
-	sets     []policy.RRset
+	name     dnszone.Name
+	sets     []dnszone.RRset
 	cut      bool // it is a delegation
 	occluded bool // it lies below a delegation or DNAME
 }
@@ -93,16 +94,16 @@ func (n node) types() []uint16 {
 }
 
 // nodes yields the names of a zone that have records other than DNSSEC proofs, in canonical order.
-func nodes(z *policy.Zone) iter.Seq[node] {
+func nodes(z *dnszone.Zone) iter.Seq[node] {
 	return func(yield func(node) bool) {
 		var cover string // the key of the last delegation or DNAME
 		for key, o := range z.Owners.All {
-			if !slices.ContainsFunc(o.RRsets, func(set policy.RRset) bool { return !policy.IsProof(set.Type) }) {
+			if !slices.ContainsFunc(o.RRsets, func(set dnszone.RRset) bool { return !dnszone.IsSignatureOrDenial(set.Type) }) {
 				continue
 			}
-			n := node{name: policy.NameOfKey(key), sets: o.RRsets, occluded: cover != "" && strings.HasPrefix(key, cover)}
-			n.cut = n.name != z.Name && o.Find(policy.TypeNS) != nil
-			if !n.occluded && (n.cut || o.Find(policy.TypeDNAME) != nil) {
+			n := node{name: dnszone.NameOfKey(key), sets: o.RRsets, occluded: cover != "" && strings.HasPrefix(key, cover)}
+			n.cut = n.name != z.Name && o.Find(dnszone.TypeNS) != nil
+			if !n.occluded && (n.cut || o.Find(dnszone.TypeDNAME) != nil) {
 				cover = key
 			}
 			if !yield(n) {
@@ -114,30 +115,30 @@ func nodes(z *policy.Zone) iter.Seq[node] {
 
 // denialChain builds a zone's NSEC or NSEC3 chain from its names, which must be added in canonical order.
 type denialChain interface {
-	add(name policy.Name, types []uint16) (more bool)
+	add(name dnszone.Name, types []uint16) (more bool)
 	finish()
 }
 
 // emitter yields the records of a denial chain.
 type emitter struct {
-	zone  policy.Name
+	zone  dnszone.Name
 	ttl   uint32
 	yield func(Entry) bool
 }
 
-func (e emitter) emit(owner policy.Name, typ uint16, data []byte) bool {
-	return e.yield(Entry{owner, policy.RRset{Type: typ, TTL: e.ttl, Data: [][]byte{data}}, true})
+func (e emitter) emit(owner dnszone.Name, typ uint16, data []byte) bool {
+	return e.yield(Entry{owner, dnszone.RRset{Type: typ, TTL: e.ttl, Data: [][]byte{data}}, true})
 }
 
 // nsecChain is a denialChain that emits each NSEC record as soon as the next name is known.
 type nsecChain struct {
 	emitter
-	last  policy.Name
+	last  dnszone.Name
 	types []uint16
 }
 
-func (c *nsecChain) add(name policy.Name, types []uint16) bool {
-	more := c.last == "" || c.emit(c.last, policy.TypeNSEC, AppendNSEC(nil, []byte(name), c.types))
+func (c *nsecChain) add(name dnszone.Name, types []uint16) bool {
+	more := c.last == "" || c.emit(c.last, dnszone.TypeNSEC, AppendNSEC(nil, []byte(name), c.types))
 	c.last, c.types = name, types
 	return more
 }
@@ -147,7 +148,7 @@ func (c *nsecChain) finish() { c.add(c.zone, nil) }
 // nsec3Chain is a denialChain that collects all hashes, and emits the NSEC3 records in finish.
 type nsec3Chain struct {
 	emitter
-	last  policy.Name
+	last  dnszone.Name
 	links []nsec3Link
 }
 
@@ -157,7 +158,7 @@ type nsec3Link struct {
 	types []uint16
 }
 
-func (c *nsec3Chain) add(name policy.Name, types []uint16) bool {
+func (c *nsec3Chain) add(name dnszone.Name, types []uint16) bool {
 	c.links = append(c.links, nsec3Link{HashName(name), types})
 	// Ancestors that the previous name does not share are empty non-terminals (RFC 5155 section 7.1).
 	for above := name.Parent(); len(above) > len(c.zone) && !c.last.Under(above); above = above.Parent() {
@@ -171,7 +172,7 @@ func (c *nsec3Chain) finish() {
 	slices.SortFunc(c.links, func(a, b nsec3Link) int { return bytes.Compare(a.hash[:], b.hash[:]) })
 	for i, link := range c.links {
 		next := c.links[(i+1)%len(c.links)]
-		if !c.emit(link.hash.Owner(c.zone), policy.TypeNSEC3, AppendNSEC3(nil, next.hash, link.types)) {
+		if !c.emit(link.hash.Owner(c.zone), dnszone.TypeNSEC3, AppendNSEC3(nil, next.hash, link.types)) {
 			return
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
@@ -60,7 +61,7 @@ func randomNames(r *rand.Rand) string {
 	return text.String()
 }
 
-func zoneWithKeys(t *testing.T, text string, signing *policy.Signing) *policy.Zone {
+func zoneWithKeys(t *testing.T, text string, signing *policy.Signing) *dnszone.Zone {
 	z, _, err := zonefile.Parse(strings.NewReader(text), apex, "", zonefile.Limits{})
 	if err != nil {
 		t.Fatal(err)
@@ -77,7 +78,7 @@ func TestPeersVerifyZones(t *testing.T) {
 			signing := newSigning(denial, dnskey.ECDSAP256, dnskey.Ed25519)
 			z := zoneWithKeys(t, cornerCaseZone+randomNames(rand.New(rand.NewPCG(1, uint64(i)))), signing)
 			var text strings.Builder
-			err := must(Open(signing, unsealPlain)).Zone(z, time.Now(), func(name policy.Name, set policy.RRset) bool {
+			err := must(Open(signing, unsealPlain)).SignZone(z, time.Now(), func(name dnszone.Name, set dnszone.RRset) bool {
 				return zonefile.WriteRRset(&text, name, set) == nil
 			})
 			if err != nil || strings.Contains(text.String(), "stale") {
@@ -101,7 +102,7 @@ func TestZoneStopsWhenAsked(t *testing.T) {
 		s, z := must(Open(signing, unsealPlain)), zoneWithKeys(t, cornerCaseZone, signing)
 		for limit := 1; limit < 60; limit++ {
 			calls := 0
-			if err := s.Zone(z, time.Now(), func(policy.Name, policy.RRset) bool { calls++; return calls < limit }); err != nil || calls > limit {
+			if err := s.SignZone(z, time.Now(), func(dnszone.Name, dnszone.RRset) bool { calls++; return calls < limit }); err != nil || calls > limit {
 				t.Fatalf("%s: %d calls with a limit of %d: %v", denial, calls, limit, err)
 			}
 		}

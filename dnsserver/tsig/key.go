@@ -13,18 +13,18 @@ import (
 	"fmt"
 	"hash"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // Key is a TSIG key with its secrets in the clear.
 type Key struct {
-	Name      policy.Name
+	Name      dnszone.Name
 	Algorithm string   // one of policy.TSIGAlgorithms
 	Secrets   [][]byte // the current one, and the previous one while the key rolls
 }
 
-// Each returns one key for each secret, for a client to try in turn. For a nil key it returns one nil key.
-func (k *Key) Each() []*Key {
+// PerSecret returns one key for each secret, for a client to try in turn. For a nil key it returns one nil key.
+func (k *Key) PerSecret() []*Key {
 	if k == nil {
 		return []*Key{nil}
 	}
@@ -36,15 +36,15 @@ func (k *Key) Each() []*Key {
 }
 
 var algorithms = map[string]struct {
-	name policy.Name
+	name dnszone.Name
 	hash func() hash.Hash
 }{
-	"hmac-md5":    {policy.MustName("hmac-md5.sig-alg.reg.int"), md5.New},
-	"hmac-sha1":   {policy.MustName("hmac-sha1"), sha1.New},
-	"hmac-sha224": {policy.MustName("hmac-sha224"), sha256.New224},
-	"hmac-sha256": {policy.MustName("hmac-sha256"), sha256.New},
-	"hmac-sha384": {policy.MustName("hmac-sha384"), sha512.New384},
-	"hmac-sha512": {policy.MustName("hmac-sha512"), sha512.New},
+	"hmac-md5":    {dnszone.MustName("hmac-md5.sig-alg.reg.int"), md5.New},
+	"hmac-sha1":   {dnszone.MustName("hmac-sha1"), sha1.New},
+	"hmac-sha224": {dnszone.MustName("hmac-sha224"), sha256.New224},
+	"hmac-sha256": {dnszone.MustName("hmac-sha256"), sha256.New},
+	"hmac-sha384": {dnszone.MustName("hmac-sha384"), sha512.New384},
+	"hmac-sha512": {dnszone.MustName("hmac-sha512"), sha512.New},
 }
 
 // Error is the reason why a signature was rejected, locally or by the peer.

@@ -7,7 +7,7 @@ import (
 	"github.com/miekg/dns"
 	"golang.org/x/crypto/cryptobyte"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 const (
@@ -20,7 +20,7 @@ var be = binary.BigEndian
 
 // record is a TSIG record (RFC 8945 section 4.2).
 type record struct {
-	key, algorithm  policy.Name
+	key, algorithm  dnszone.Name
 	time            uint64
 	fudge, id, code uint16
 	mac, other      []byte
@@ -88,12 +88,12 @@ func parseRecord(msg []byte, start, fixed int) *record {
 }
 
 // nameAt returns the name at off, or "" if it is malformed.
-func nameAt(msg []byte, off int) policy.Name {
+func nameAt(msg []byte, off int) dnszone.Name {
 	text, _, err := dns.UnpackDomainName(msg, off)
 	if err != nil {
 		return ""
 	}
-	name, _ := policy.ParseName(text)
+	name, _ := dnszone.ParseName(text)
 	return name
 }
 

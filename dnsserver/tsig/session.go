@@ -10,7 +10,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 const (
@@ -43,7 +43,7 @@ func Sign(msg []byte, key *Key, now time.Time) ([]byte, *Session) {
 
 // Accept verifies a request, and returns it without its TSIG record. The session signs the responses. After any
 // error but Malformed the response must be NOTAUTH, and the session adds the reason to it.
-func Accept(msg []byte, keys func(policy.Name) *Key, now time.Time) ([]byte, *Session, error) {
+func Accept(msg []byte, keys func(dnszone.Name) *Key, now time.Time) ([]byte, *Session, error) {
 	bare, r, err := splitTSIG(msg)
 	if r == nil {
 		return bare, nil, err
@@ -71,7 +71,7 @@ func Accept(msg []byte, keys func(policy.Name) *Key, now time.Time) ([]byte, *Se
 }
 
 // Request returns the key and MAC of an accepted request, and the last time at which it is accepted.
-func (s *Session) Request() (key policy.Name, mac []byte, expires time.Time) {
+func (s *Session) Request() (key dnszone.Name, mac []byte, expires time.Time) {
 	r := &s.request
 	return r.key, r.mac, time.Unix(int64(r.time)+int64(r.fudge), 0)
 }

@@ -10,12 +10,13 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 var message, _ = new(dns.Msg).SetAxfr("example.com.").Pack()
 
 func keyWith(name, algorithm string, secrets ...string) *Key {
-	k := &Key{Name: policy.MustName(name), Algorithm: algorithm}
+	k := &Key{Name: dnszone.MustName(name), Algorithm: algorithm}
 	for _, s := range secrets {
 		k.Secrets = append(k.Secrets, []byte(s))
 	}
@@ -25,7 +26,9 @@ func keyWith(name, algorithm string, secrets ...string) *Key {
 // rollingKey is a key in mid-rollover, with a new and an old secret.
 var rollingKey = keyWith("key", "hmac-sha256", "new", "old")
 
-func lookupKey(name policy.Name) *Key { return map[policy.Name]*Key{rollingKey.Name: rollingKey}[name] }
+func lookupKey(name dnszone.Name) *Key {
+	return map[dnszone.Name]*Key{rollingKey.Name: rollingKey}[name]
+}
 
 func TestAlgorithms(t *testing.T) {
 	for _, algorithm := range policy.TSIGAlgorithms {
@@ -44,10 +47,10 @@ func TestBothSidesLearnTheError(t *testing.T) {
 		skew time.Duration
 		want error
 	}{
-		"new secret":      {rollingKey.Each()[0], 300 * time.Second, nil},
-		"old secret":      {rollingKey.Each()[1], -300 * time.Second, nil},
+		"new secret":      {rollingKey.PerSecret()[0], 300 * time.Second, nil},
+		"old secret":      {rollingKey.PerSecret()[1], -300 * time.Second, nil},
 		"fast clock":      {rollingKey, 301 * time.Second, BadTime},
-		"slow clock":      {rollingKey.Each()[1], -301 * time.Second, BadTime},
+		"slow clock":      {rollingKey.PerSecret()[1], -301 * time.Second, BadTime},
 		"other secret":    {keyWith("key", "hmac-sha256", "other"), time.Hour, BadSig},
 		"other name":      {keyWith("other", "hmac-sha256", "new"), 0, BadKey},
 		"other algorithm": {keyWith("key", "hmac-sha1", "new"), 0, BadKey},

@@ -66,8 +66,8 @@ func (b *Builder) Start(dst []byte, q *Query, limit, reserve int) {
 // Clear removes all records from the response to q.
 func (b *Builder) Clear(q *Query) { b.Start(b.buf[:b.start], q, b.limit, 0) }
 
-// Widen raises the size limit by the given number of bytes.
-func (b *Builder) Widen(by int) { b.limit += by }
+// RaiseLimit raises the size limit by the given number of bytes.
+func (b *Builder) RaiseLimit(by int) { b.limit += by }
 
 // Target returns the offset of the last name written in RDATA, or 0 if a compression pointer cannot reach it.
 func (b *Builder) Target() int { return b.target }
@@ -75,17 +75,17 @@ func (b *Builder) Target() int { return b.target }
 // Len returns the size of the message so far.
 func (b *Builder) Len() int { return len(b.buf) - b.start }
 
-// Room returns how many more bytes of records fit in the message.
-func (b *Builder) Room() int { return b.limit - b.Len() }
+// Available returns how many more bytes of records fit in the message.
+func (b *Builder) Available() int { return b.limit - b.Len() }
 
 // Records returns the number of records in a section.
 func (b *Builder) Records(s Section) int { return int(b.counts[s]) }
 
-// Mark returns the current position, for [Builder.Back].
+// Mark returns the current position, for [Builder.Rollback].
 func (b *Builder) Mark() Mark { return Mark{len(b.buf), b.counts, b.n} }
 
-// Back discards everything written after m.
-func (b *Builder) Back(m Mark) { b.buf, b.counts, b.n = b.buf[:m.len], m.counts, m.n }
+// Rollback discards everything written after m.
+func (b *Builder) Rollback(m Mark) { b.buf, b.counts, b.n = b.buf[:m.len], m.counts, m.n }
 
 // RRset writes all records of an RRset, or none if they do not all fit (RFC 2181 section 9). It reports whether it
 // wrote them. data is uncompressed RDATA.
@@ -93,7 +93,7 @@ func (b *Builder) RRset(s Section, owner Ref, typ uint16, ttl uint32, data [][]b
 	m := b.Mark()
 	for _, d := range data {
 		if !b.writeRecord(s, &owner, typ, ttl, d) {
-			b.Back(m)
+			b.Rollback(m)
 			return false
 		}
 	}
@@ -105,7 +105,7 @@ func (b *Builder) RRset(s Section, owner Ref, typ uint16, ttl uint32, data [][]b
 func (b *Builder) Record(s Section, owner Ref, typ uint16, ttl uint32, data []byte) (target int, ok bool) {
 	m := b.Mark()
 	if !b.writeRecord(s, &owner, typ, ttl, data) {
-		b.Back(m)
+		b.Rollback(m)
 		return 0, false
 	}
 	return b.target, true
@@ -117,7 +117,7 @@ func (b *Builder) writeRecord(s Section, owner *Ref, typ uint16, ttl uint32, dat
 	if int(typ) < len(rdataLayouts) {
 		layout = rdataLayouts[typ]
 	}
-	if layout.names == 0 && b.Room() < 2+10+len(data) {
+	if layout.names == 0 && b.Available() < 2+10+len(data) {
 		return false // cannot fit, so skip the copy
 	}
 	b.writeOwner(owner)
@@ -133,7 +133,7 @@ func (b *Builder) writeRecord(s Section, owner *Ref, typ uint16, ttl uint32, dat
 	b.writeRDATA(layout, data)
 	binary.BigEndian.PutUint16(b.buf[h+8:], uint16(len(b.buf)-h-10))
 	b.counts[s]++
-	return b.Room() >= 0
+	return b.Available() >= 0
 }
 
 // writeOwner writes an owner name, and stores its offset in r for the next record of the RRset.
@@ -240,20 +240,20 @@ func (b *Builder) findSuffix(n []byte) int {
 		for off < want {
 			off += 1 + int(b.buf[b.start+off])
 		}
-		if off == want && b.Same(off, n) {
+		if off == want && b.NameEquals(off, n) {
 			return off
 		}
 	}
 	for i := range b.names[:b.n] {
-		if s := b.names[i]; int(s.len) == len(n) && b.Same(int(s.off), n) {
+		if s := b.names[i]; int(s.len) == len(n) && b.NameEquals(int(s.off), n) {
 			return int(s.off)
 		}
 	}
 	return 0
 }
 
-// Same reports whether the name at off in the message equals n, ignoring case.
-func (b *Builder) Same(off int, n []byte) bool {
+// NameEquals reports whether the name at off in the message equals n, ignoring case.
+func (b *Builder) NameEquals(off int, n []byte) bool {
 	msg := b.buf[b.start:]
 	for i := 0; ; {
 		l := int(msg[off])
@@ -286,7 +286,7 @@ func toLower(c byte) byte {
 
 // Finish writes the header and, unless x is nil, the OPT record. It returns the dst passed to Start with the message
 // appended. flags holds the header bits other than QR and the RCODE. The RCODE's upper bits go into the OPT record.
-func (b *Builder) Finish(flags, rcode uint16, x *Extra) []byte {
+func (b *Builder) Finish(flags, rcode uint16, x *OPT) []byte {
 	if x != nil {
 		b.writeOPT(rcode, x)
 	}

@@ -2,9 +2,9 @@ package wire
 
 import "encoding/binary"
 
-// Extra holds the contents of a response's OPT record (RFC 6891 section 6.1), which is written only if the query had
+// OPT holds the contents of a response's OPT record (RFC 6891 section 6.1), which is written only if the query had
 // one.
-type Extra struct {
+type OPT struct {
 	Size      uint16  // the largest UDP packet that this server accepts
 	DO        bool    // copied from the query (RFC 3225 section 3)
 	CO        bool    // RFC 9824 section 5.1
@@ -23,7 +23,7 @@ type Extra struct {
 }
 
 // Reserve returns the size in bytes of the OPT record, without EDE and padding.
-func (x *Extra) Reserve() int {
+func (x *OPT) Reserve() int {
 	n := 11
 	if x.Subnet != nil {
 		n += 4 + 4 + len(x.Subnet.raw)
@@ -41,7 +41,7 @@ func (x *Extra) Reserve() int {
 }
 
 // writeOPT writes the OPT record with its options.
-func (b *Builder) writeOPT(rcode uint16, x *Extra) {
+func (b *Builder) writeOPT(rcode uint16, x *OPT) {
 	end := b.limit + x.Reserve()
 	var do byte
 	if x.DO {

@@ -8,7 +8,7 @@ func (b *Builder) Packed(owner Ref, ttl uint32, packed []byte, stride int) bool 
 	if owner.Off == 0 {
 		return false // pointers cannot reach the owner; the caller uses RRset
 	}
-	if b.Room() < len(packed) {
+	if b.Available() < len(packed) {
 		return false
 	}
 	at := len(b.buf)
@@ -21,10 +21,10 @@ func (b *Builder) Packed(owner Ref, ttl uint32, packed []byte, stride int) bool 
 	return true
 }
 
-// Ready writes n answer records from [AppendPacked] unchanged, so the question's name owns them. It writes all or none,
+// PackedUnchanged writes n answer records from [AppendPacked] unchanged, so the question's name owns them. It writes all or none,
 // and reports which.
-func (b *Builder) Ready(records string, n int) bool {
-	if b.Room() < len(records) {
+func (b *Builder) PackedUnchanged(records string, n int) bool {
+	if b.Available() < len(records) {
 		return false
 	}
 	b.buf = append(b.buf, records...)
@@ -32,13 +32,13 @@ func (b *Builder) Ready(records string, n int) bool {
 	return true
 }
 
-// Repacked writes records from [AppendPacked] with another owner and TTL. It writes all or none, and reports which.
-func (b *Builder) Repacked(s Section, owner Ref, ttl uint32, records []byte) bool {
+// PackedWithOwner writes records from [AppendPacked] with another owner and TTL. It writes all or none, and reports which.
+func (b *Builder) PackedWithOwner(s Section, owner Ref, ttl uint32, records []byte) bool {
 	m := b.Mark()
 	for len(records) > 0 {
 		size := 12 + int(binary.BigEndian.Uint16(records[10:]))
-		if b.writeOwner(&owner); b.Room() < size-2 {
-			b.Back(m)
+		if b.writeOwner(&owner); b.Available() < size-2 {
+			b.Rollback(m)
 			return false
 		}
 		at := len(b.buf)
@@ -49,8 +49,8 @@ func (b *Builder) Repacked(s Section, owner Ref, ttl uint32, records []byte) boo
 	return true
 }
 
-// Retimed writes answer records from [AppendPacked] with another TTL. The caller must ensure that they fit.
-func (b *Builder) Retimed(ttl uint32, records []byte) {
+// PackedWithTTL writes answer records from [AppendPacked] with another TTL. The caller must ensure that they fit.
+func (b *Builder) PackedWithTTL(ttl uint32, records []byte) {
 	at := len(b.buf)
 	b.buf = append(b.buf, records...)
 	for i := 0; i < len(records); i += 12 + int(binary.BigEndian.Uint16(records[i+10:])) {
@@ -64,7 +64,7 @@ const AddressLen = 16
 
 // Address writes an A record for the question's name, and reports whether it fit.
 func (b *Builder) Address(ttl uint32, a [4]byte) bool {
-	if b.Room() < AddressLen {
+	if b.Available() < AddressLen {
 		return false
 	}
 	b.buf = append(b.buf, 0xc0, HeaderLen, 0, typeA, 0, byte(ClassIN), byte(ttl>>24), byte(ttl>>16), byte(ttl>>8), byte(ttl), 0, 4, a[0], a[1], a[2], a[3])
@@ -72,11 +72,11 @@ func (b *Builder) Address(ttl uint32, a [4]byte) bool {
 	return true
 }
 
-// Led writes a CNAME record from [Alias], and one A record for its target. It writes both or neither, and reports
+// CNAMEWithAddress writes a CNAME record from [PackCNAME], and one A record for its target. It writes both or neither, and reports
 // which.
-func (b *Builder) Led(cname string, ttl uint32, a [4]byte) bool {
+func (b *Builder) CNAMEWithAddress(cname string, ttl uint32, a [4]byte) bool {
 	at := b.Len()
-	if b.Room() < len(cname)+AddressLen {
+	if b.Available() < len(cname)+AddressLen {
 		return false
 	}
 	b.buf = append(b.buf, cname...)
@@ -89,9 +89,9 @@ func (b *Builder) Led(cname string, ttl uint32, a [4]byte) bool {
 	return true
 }
 
-// Plain reports whether records of a type can be packed in advance and copied into any answer: their RDATA has no
+// CanPrepack reports whether records of a type can be packed in advance and copied into any answer: their RDATA has no
 // compressible names, and they need no further processing, as DNAME, SVCB and HTTPS do.
-func Plain(typ uint16) bool {
+func CanPrepack(typ uint16) bool {
 	switch typ {
 	case typeDNAME, typeSVCB, typeHTTPS:
 		return false

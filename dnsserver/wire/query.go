@@ -5,15 +5,15 @@ import (
 	"net/netip"
 )
 
-// Verdict is the result of parsing a packet, which determines how the server responds.
-type Verdict uint8
+// ParseResult is the result of parsing a packet, which determines how the server responds.
+type ParseResult uint8
 
 // The results of parsing. They replace the MsgAcceptFunc of servers built on miekg/dns, which decides from the header
 // before anything is unpacked.
 const (
 	// Drop means that the packet must not be answered: it is shorter than a header, or is itself a response, and
 	// answering that could start a loop (D-20).
-	Drop Verdict = iota
+	Drop ParseResult = iota
 	// Malformed gets a header-only FORMERR. The packet has no question and no cookie, several questions (RFC 9619),
 	// names or records that overrun it, or a second OPT record (D-21 to D-25).
 	Malformed
@@ -65,7 +65,7 @@ type Subnet struct {
 
 // Parse parses a packet into q, replacing its contents. Bytes after the message are ignored (D-26). After Malformed and
 // OtherOpcode, only q's ID, Flags and Opcode are valid.
-func (q *Query) Parse(msg []byte) Verdict {
+func (q *Query) Parse(msg []byte) ParseResult {
 	*q = Query{}
 	if len(msg) < HeaderLen {
 		return Drop
@@ -103,7 +103,7 @@ func (q *Query) Parse(msg []byte) Verdict {
 const typeTSIG = 250
 
 // parseRecords scans the records after the question for OPT and TSIG, and skips all others.
-func (q *Query) parseRecords(msg []byte, off int) Verdict {
+func (q *Query) parseRecords(msg []byte, off int) ParseResult {
 	before := int(binary.BigEndian.Uint16(msg[6:])) + int(binary.BigEndian.Uint16(msg[8:]))
 	count := before + int(binary.BigEndian.Uint16(msg[10:]))
 	verdict := OK
@@ -137,7 +137,7 @@ func (q *Query) parseRecords(msg []byte, off int) Verdict {
 }
 
 // parseOptions parses the options of the OPT record.
-func (q *Query) parseOptions(data []byte) Verdict {
+func (q *Query) parseOptions(data []byte) ParseResult {
 	verdict := OK
 	for len(data) > 0 {
 		if len(data) < 4 {

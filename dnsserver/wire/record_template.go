@@ -2,9 +2,9 @@ package wire
 
 import "encoding/binary"
 
-// Stencil is a record packed in advance with compressed names. Its pointers refer to the record's owner or into the
+// RecordTemplate is a record packed in advance with compressed names. Its pointers refer to the record's owner or into the
 // record itself, and are relocated when it is written.
-type Stencil struct {
+type RecordTemplate struct {
 	data        []byte
 	relocations []relocation
 }
@@ -17,9 +17,9 @@ type relocation struct {
 	to       uint8
 }
 
-// NewStencil packs a record as a template. It returns nil if the record is large or malformed, or its owner is the
+// NewRecordTemplate packs a record as a template. It returns nil if the record is large or malformed, or its owner is the
 // root.
-func NewStencil(owner []byte, typ uint16, data []byte) *Stencil {
+func NewRecordTemplate(owner []byte, typ uint16, data []byte) *RecordTemplate {
 	f := rdataLayouts[typ]
 	if len(owner) == 1 || len(owner)+len(data) > 200 || len(data) < int(f.skip) {
 		return nil
@@ -36,7 +36,7 @@ func NewStencil(owner []byte, typ uint16, data []byte) *Stencil {
 	b.Start(nil, &Query{Name: owner, Question: append(owner[:len(owner):len(owner)], 0, 0, 0, 0), Class: ClassIN}, MaxTCP, 0)
 	start := b.Len()
 	b.Record(Authority, Ref{owner, HeaderLen}, typ, 0, data)
-	s := &Stencil{data: b.buf[start:]}
+	s := &RecordTemplate{data: b.buf[start:]}
 	s.addRelocation(0, start)
 	for at, left := 12+int(f.skip), f.names; left > 0; left-- {
 		for s.data[at] != 0 && s.data[at] < 0xc0 {
@@ -52,8 +52,8 @@ func NewStencil(owner []byte, typ uint16, data []byte) *Stencil {
 	return s
 }
 
-// Alias returns a packed CNAME record for owner, for use as the first answer to a question for that name.
-func Alias(owner []byte, ttl uint32, target []byte) []byte {
+// PackCNAME returns a packed CNAME record for owner, for use as the first answer to a question for that name.
+func PackCNAME(owner []byte, ttl uint32, target []byte) []byte {
 	var b Builder
 	b.Start(nil, &Query{Name: owner, Question: append(owner[:len(owner):len(owner)], 0, 0, 0, 0), Class: ClassIN}, MaxTCP, 0)
 	start := b.Len()
@@ -63,7 +63,7 @@ func Alias(owner []byte, ttl uint32, target []byte) []byte {
 
 // addRelocation records the compression pointer at offset at. start is the record's offset in the message in which it
 // was packed.
-func (s *Stencil) addRelocation(at, start int) {
+func (s *RecordTemplate) addRelocation(at, start int) {
 	to := int(binary.BigEndian.Uint16(s.data[at:]) & 0x3fff)
 	if to >= start {
 		s.relocations = append(s.relocations, relocation{uint8(at), true, uint8(to - start)})
@@ -72,10 +72,10 @@ func (s *Stencil) addRelocation(at, start int) {
 	}
 }
 
-// Stencil writes the record in s, whose owner name is at offset owner in the message. It reports whether the record
+// FromTemplate writes the record in s, whose owner name is at offset owner in the message. It reports whether the record
 // fit.
-func (b *Builder) Stencil(section Section, s *Stencil, owner int, ttl uint32) bool {
-	if b.Room() < len(s.data) {
+func (b *Builder) FromTemplate(section Section, s *RecordTemplate, owner int, ttl uint32) bool {
+	if b.Available() < len(s.data) {
 		return false
 	}
 	at := b.Len()

@@ -145,7 +145,7 @@ func TestRRsetThatDoesNotFit(t *testing.T) {
 		}
 		whole := b.RRset(Authority, Ref{q.Name, HeaderLen}, dns.TypeNS, 1, sets)
 		one := b.RRset(Additional, Ref{Name: packName("ns4.servers.example.net")}, dns.TypeA, 1, [][]byte{{1, 2, 3, 4}})
-		msg := b.Finish(0, 0, &Extra{Size: 1232})
+		msg := b.Finish(0, 0, &OPT{Size: 1232})
 		m := new(dns.Msg)
 		if err := m.Unpack(msg); err != nil {
 			t.Fatalf("limit %d: %v\n%x", limit, err, msg)
@@ -158,7 +158,7 @@ func TestRRsetThatDoesNotFit(t *testing.T) {
 
 func TestReserve(t *testing.T) {
 	q := parseQuery(t, "www.example.test", &dns.EDNS0_SUBNET{Code: dns.EDNS0SUBNET, Family: 2, SourceNetmask: 56, Address: netip.MustParseAddr("2003::").AsSlice()})
-	for _, x := range []*Extra{{}, {Subnet: &q.Subnet}, {NSID: []byte("me")}, {Keepalive: 7}, {Subnet: &q.Subnet, NSID: []byte{}, Keepalive: 1}} {
+	for _, x := range []*OPT{{}, {Subnet: &q.Subnet}, {NSID: []byte("me")}, {Keepalive: 7}, {Subnet: &q.Subnet, NSID: []byte{}, Keepalive: 1}} {
 		var b Builder
 		b.Start(nil, q, 512, x.Reserve())
 		before := b.Len()
@@ -172,8 +172,8 @@ func TestReserve(t *testing.T) {
 func TestPadding(t *testing.T) {
 	q := parseQuery(t, "www.example.test", &dns.EDNS0_PADDING{})
 	var b Builder
-	b.Start(nil, q, MaxTCP, new(Extra).Reserve())
-	bare := len(b.Finish(0, 0, &Extra{}))
+	b.Start(nil, q, MaxTCP, new(OPT).Reserve())
+	bare := len(b.Finish(0, 0, &OPT{}))
 	for _, c := range []struct{ block, limit, want int }{
 		{0, MaxTCP, bare},
 		{468, MaxTCP, 468},
@@ -183,7 +183,7 @@ func TestPadding(t *testing.T) {
 		{468, bare + 4, bare + 4},
 		{468, bare + 3, bare},
 	} {
-		x := &Extra{PadTo: c.block}
+		x := &OPT{PadTo: c.block}
 		b.Start([]byte("before"), q, c.limit, x.Reserve())
 		out := b.Finish(0, 0, x)[len("before"):]
 		m := new(dns.Msg)
@@ -217,7 +217,7 @@ func TestRoundTrip(t *testing.T) {
 			owner, target := gen.Draw(t, "owner"), gen.Draw(t, "target")
 			typ := rapid.SampledFrom([]uint16{dns.TypeNS, dns.TypeCNAME, dns.TypeDNAME}).Draw(t, "type")
 			off, ok := b.Record(Answer, Ref{Name: packName(owner)}, typ, 9, packName(target))
-			if !ok || typ != dns.TypeDNAME && !b.Same(off, packName(target)) {
+			if !ok || typ != dns.TypeDNAME && !b.NameEquals(off, packName(target)) {
 				t.Fatalf("record of %s: %d %v", owner, off, ok)
 			}
 			want = append(want, strings.ToLower(fmt.Sprintf("%s\t9\tIN\t%s\t%s", owner, dns.TypeToString[typ], target)))

@@ -9,7 +9,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // oneReplyConn is a fake connection to a secondary that returns one reply.
@@ -31,7 +31,7 @@ func (d *oneReplyConn) Read(p []byte) (int, error) {
 
 // FuzzReply parses arbitrary replies to NOTIFY and SOA queries.
 func FuzzReply(f *testing.F) {
-	key := &tsig.Key{Name: policy.MustName("key"), Algorithm: "hmac-sha256", Secrets: [][]byte{[]byte("secret")}}
+	key := &tsig.Key{Name: dnszone.MustName("key"), Algorithm: "hmac-sha256", Secrets: [][]byte{[]byte("secret")}}
 	query := new(dns.Msg).SetQuestion("example.org.", dns.TypeSOA)
 	query.Id = 1
 	for _, rcode := range []int{dns.RcodeSuccess, dns.RcodeNotAuth} {

@@ -26,17 +26,19 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/edition"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
 var (
-	apex    = policy.MustName("example.com")
+	apex    = dnszone.MustName("example.com")
 	secret  = []byte("0123456789abcdef0123456789abcdef")
 	peerKey = &peertest.Key{Name: "transfer", Secret: base64.StdEncoding.EncodeToString(secret)}
-	keyName = policy.MustName(peerKey.Name)
+	keyName = dnszone.MustName(peerKey.Name)
 )
 
 func must[T any](v T, err error) T {
@@ -75,12 +77,12 @@ func newTestPrimary(t *testing.T) *testPrimary {
 	r.state.Clock = time.Now().UnixNano()
 	r.dns = must(dnsserver.New(cfg, must(dnsserver.Listen(cfg)), log, prometheus.NewRegistry()))
 	r.addr, r.tlsAddr = r.dns.Addrs()[0].String(), r.dns.TLSAddrs()[0].String()
-	keys := func(name policy.Name) *tsig.Key {
+	keys := func(name dnszone.Name) *tsig.Key {
 		return &tsig.Key{Name: name, Algorithm: "hmac-sha256", Secrets: [][]byte{secret}}
 	}
 	r.Server = New(Config{
 		Node: "ns1", Key: keys, Log: log, Guard: func(netip.AddrPort) error { return nil },
-		AwaitZone: func(context.Context, *policy.State, policy.Name) {},
+		AwaitZone: func(context.Context, *policy.State, dnszone.Name) {},
 
 		Unseal:  func(_ string, sealed []byte) ([]byte, error) { return sealed, nil },
 		State:   func(context.Context) *policy.State { r.lock.Lock(); defer r.lock.Unlock(); return r.state },
@@ -105,9 +107,9 @@ func (p *testPrimary) change(edit func(*policy.State)) {
 	next := p.state.Clone()
 	next.Index++
 	edit(next)
-	edition.Settle(p.state, next)
+	edition.UpdateSerials(p.state, next)
 	p.dns.Publish(dnsserver.NewView(nil, must(snapshot.Compile(nil, next, snapshot.Local{}))))
-	p.Saw(next)
+	p.RecordState(next)
 	close(p.changed)
 	p.state, p.changed = next, make(chan struct{})
 }
@@ -124,16 +126,16 @@ func (p *testPrimary) load(hosts int, more string) {
 }
 
 // set sets one RRset of a name below example.com.
-func (p *testPrimary) set(owner string, set policy.RRset) {
+func (p *testPrimary) set(owner string, set dnszone.RRset) {
 	p.change(func(s *policy.State) {
 		z := (*s.Zones.Ref(apex.Key())).Copy()
-		s.Zones.Set(apex.Key(), must(z, z.Set(policy.MustName(owner+".example.com"), set)))
+		s.Zones.Set(apex.Key(), must(z, z.Set(dnszone.MustName(owner+".example.com"), set)))
 	})
 }
 
 // enable sets the transfer settings for all zones.
 func (p *testPrimary) enable(t policy.ZoneTransfer) {
-	t.Name, t.Zones = "all", []policy.Name{policy.MustName("*")}
+	t.Name, t.Zones = "all", []dnszone.Name{dnszone.MustName("*")}
 	p.change(func(s *policy.State) { s.ZoneTransfers.Set(t.Name, policy.Object[policy.ZoneTransfer]{Spec: t}) })
 }
 
@@ -142,13 +144,13 @@ func (p *testPrimary) signWith(denial policy.Denial) {
 	private, public, err := sign.Generate(dnskey.ECDSAP256, dnskey.FlagsKSK)
 	key := policy.ZoneKey{ID: "k", DNSKEY: public, Sealed: must(private, err), Published: true, SignsKeys: true, SignsZone: true}
 	p.change(func(s *policy.State) {
-		s.Signings.Set(apex.Key(), policy.Signing{Zone: apex, Denial: denial, Validity: policy.Duration(14 * 24 * time.Hour), KeyTTL: 300, Keys: []policy.ZoneKey{key}})
+		s.Signings.Set(apex.Key(), policy.Signing{Zone: apex, Denial: denial, Validity: units.Duration(14 * 24 * time.Hour), KeyTTL: 300, Keys: []policy.ZoneKey{key}})
 	})
 }
 
 // renew advances the zone's signing time by a day.
 func (p *testPrimary) renew() {
-	p.change(func(s *policy.State) { edition.Renew(s, s.Editions.Ref(apex.Key()).SignedAt+86400) })
+	p.change(func(s *policy.State) { edition.RenewSignatures(s, s.Editions.Ref(apex.Key()).SignedAt+86400) })
 }
 
 func (p *testPrimary) serial() uint32 { return p.state.Editions.Ref(apex.Key()).Serial }
@@ -157,7 +159,7 @@ func (p *testPrimary) serial() uint32 { return p.state.Editions.Ref(apex.Key()).
 func (tp *testPrimary) await(state string) (p policy.TransferPeer) {
 	tp.t.Helper()
 	peertest.Await(tp.t, "the secondary is "+state, func() error {
-		if p = Status(tp.state, apex, tp.Reports([]policy.Name{apex})).Secondaries[0]; p.State != state {
+		if p = Status(tp.state, apex, tp.Reports([]dnszone.Name{apex})).Secondaries[0]; p.State != state {
 			return fmt.Errorf("%+v", p)
 		}
 		return nil

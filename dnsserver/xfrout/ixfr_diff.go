@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // An IXFR may change as many RRsets as the zone has records, within these bounds. Beyond that, AXFR is cheaper.
@@ -56,7 +56,7 @@ func diffZones(old, next *zoneContent, cpu cpuSlots) (changes []rrsetChange, ok 
 
 // rrsetID identifies an RRset within a zone.
 type rrsetID struct {
-	owner policy.Name
+	owner dnszone.Name
 	typ   uint16
 }
 
@@ -98,21 +98,21 @@ func (m *matcher) result() []rrsetChange {
 	return changes
 }
 
-func sameSet(a, b policy.RRset) bool {
+func sameSet(a, b dnszone.RRset) bool {
 	return a.Type == b.Type && a.TTL == b.TTL && slices.EqualFunc(a.Data, b.Data, bytes.Equal)
 }
 
 // changedExcerpts reduces two versions to the names that differ, so that a failover or an edit costs the same in any
 // size of zone. It returns the whole zones if other names are affected too, through their signatures or the denial
 // chain.
-func changedExcerpts(old, next *zoneContent, limit int) (before, after *policy.Zone) {
-	keys, ok := next.Touched(old.Version)
+func changedExcerpts(old, next *zoneContent, limit int) (before, after *dnszone.Zone) {
+	keys, ok := next.ChangedKeys(old.Version)
 	signed := next.signer != nil
 	if !ok || signed && (old.SignedAt != next.SignedAt || !sameChain(old, next)) {
 		return old.zone, next.zone
 	}
-	before, after = policy.NewZone(next.Zone), policy.NewZone(next.Zone)
-	sameType := func(a, b policy.RRset) bool { return a.Type == b.Type }
+	before, after = dnszone.New(next.Zone), dnszone.New(next.Zone)
+	sameType := func(a, b dnszone.RRset) bool { return a.Type == b.Type }
 	for _, key := range keys {
 		was, is := setsAt(old.zone, key), setsAt(next.zone, key)
 		if slices.EqualFunc(was, is, sameSet) {
@@ -122,9 +122,9 @@ func changedExcerpts(old, next *zoneContent, limit int) (before, after *policy.Z
 			return old.zone, next.zone
 		}
 		// Include the ancestors, because a delegation determines whether the name is signed.
-		for name := policy.NameOfKey(key); len(name) >= len(next.Zone) && !after.Owners.Has(name.Key()); name = name.Parent() {
-			before.Owners.Set(name.Key(), &policy.Owner{RRsets: setsAt(old.zone, name.Key())})
-			after.Owners.Set(name.Key(), &policy.Owner{RRsets: setsAt(next.zone, name.Key())})
+		for name := dnszone.NameOfKey(key); len(name) >= len(next.Zone) && !after.Owners.Has(name.Key()); name = name.Parent() {
+			before.Owners.Set(name.Key(), &dnszone.Owner{RRsets: setsAt(old.zone, name.Key())})
+			after.Owners.Set(name.Key(), &dnszone.Owner{RRsets: setsAt(next.zone, name.Key())})
 		}
 	}
 	return before, after
@@ -132,12 +132,12 @@ func changedExcerpts(old, next *zoneContent, limit int) (before, after *policy.Z
 
 // sameChain reports whether two signed versions have the same kind of denial records, with the same TTL.
 func sameChain(a, b *zoneContent) bool {
-	ttl := func(soa policy.RRset) uint32 { return min(soa.TTL, be.Uint32(soa.Data[0][len(soa.Data[0])-4:])) }
+	ttl := func(soa dnszone.RRset) uint32 { return min(soa.TTL, be.Uint32(soa.Data[0][len(soa.Data[0])-4:])) }
 	return a.Signing().Denial == b.Signing().Denial && ttl(a.SOA()) == ttl(b.SOA())
 }
 
 // setsAt returns the RRsets of the name with the given sort key, or nil.
-func setsAt(z *policy.Zone, key string) []policy.RRset {
+func setsAt(z *dnszone.Zone, key string) []dnszone.RRset {
 	if o, ok := z.Owners.Get(key); ok {
 		return o.RRsets
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/edition"
 )
 
@@ -45,7 +46,7 @@ func (h *history) add(s *policy.State) {
 		return
 	}
 	if slices.ContainsFunc(s.Editions.Touched(prev.Editions), func(key string) bool { return prev.Editions.Ref(key).Transferred() }) {
-		h.past = append(h.past, pastState{state: edition.Essence(prev)})
+		h.past = append(h.past, pastState{state: edition.TrimState(prev)})
 	}
 	if len(h.past) == 0 {
 		return
@@ -81,7 +82,7 @@ func replacedNames(prev, next *policy.State) int {
 
 // find returns the version of a zone that had a serial. It returns nil if there is none, or if the serial is ambiguous:
 // a presigned zone takes its primary's serial, which may have been used before.
-func (h *history) find(zone policy.Name, serial uint32) *edition.Version {
+func (h *history) find(zone dnszone.Name, serial uint32) *edition.Version {
 	h.mu.Lock()
 	past := slices.Clone(h.past)
 	h.mu.Unlock()

@@ -7,7 +7,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/dnsserver"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 const (
@@ -25,14 +25,14 @@ var be = binary.BigEndian
 // messageWriter packs records into the messages of a transfer. It copies RDATA as stored, and compresses owner names
 // only.
 type messageWriter struct {
-	zone    policy.Name
+	zone    dnszone.Name
 	send    func(msg []byte) error
 	maxSize int
 
 	msg             []byte
 	head            int    // length of the header and question
 	opt             []byte // follows the answers
-	owner           policy.Name
+	owner           dnszone.Name
 	ownerAt, zoneAt int
 	count, total    int
 
@@ -48,13 +48,13 @@ func newMessageWriter(r *dnsserver.Request) (*messageWriter, error) {
 	head := headerSize + len(r.Name) + 4
 	w := &messageWriter{zone: r.Name, send: r.SendPacked, maxSize: dns.MaxMsgSize, msg: empty[:head:head], head: head, opt: empty[head:]}
 	if r.TCP { // over UDP, SendPacked truncates
-		w.maxSize = r.Room()
+		w.maxSize = r.MaxResponseSize()
 	}
 	return w, nil
 }
 
 // add writes an RRset, and reports whether the transfer can continue.
-func (w *messageWriter) add(owner policy.Name, set policy.RRset) bool {
+func (w *messageWriter) add(owner dnszone.Name, set dnszone.RRset) bool {
 	for _, data := range set.Data {
 		// Clients tell AXFR from IXFR by the second record, and take a first message with one record for "up to date".
 		size := len(owner) + recordFixed + len(data) + len(w.opt)
@@ -68,7 +68,7 @@ func (w *messageWriter) add(owner policy.Name, set policy.RRset) bool {
 			break
 		}
 		ttl := set.TTL
-		if set.Type == policy.TypeRRSIG && len(data) >= originalTTLOffset+4 { // stored as one set, whatever they cover
+		if set.Type == dnszone.TypeRRSIG && len(data) >= originalTTLOffset+4 { // stored as one set, whatever they cover
 			ttl = be.Uint32(data[originalTTLOffset:])
 		}
 		w.writeOwner(owner)
@@ -81,7 +81,7 @@ func (w *messageWriter) add(owner policy.Name, set policy.RRset) bool {
 }
 
 // writeOwner writes a compressed owner name. It never points to the question, whose case the client chose.
-func (w *messageWriter) writeOwner(owner policy.Name) {
+func (w *messageWriter) writeOwner(owner dnszone.Name) {
 	at, labels := len(w.msg), owner[:len(owner)-len(w.zone)]
 	switch {
 	case w.count == 0:

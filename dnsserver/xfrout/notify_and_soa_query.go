@@ -15,12 +15,13 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 const exchangeTimeout = 2 * time.Second
 
 // notify sends a secondary a NOTIFY for a zone, and returns an error unless it is acknowledged.
-func (s *Server) notify(ctx context.Context, to policy.Secondary, zone policy.Name, soa policy.RRset) error {
+func (s *Server) notify(ctx context.Context, to policy.Secondary, zone dnszone.Name, soa dnszone.RRset) error {
 	m := new(dns.Msg).SetNotify(zone.FQDN())
 	header := dns.RR_Header{Name: zone.FQDN(), Rrtype: dns.TypeSOA, Class: dns.ClassINET, Rdlength: uint16(len(soa.Data[0]))}
 	if hint, _, err := dns.UnpackRRWithHeader(header, soa.Data[0], 0); err == nil { // saves an up-to-date secondary the SOA query
@@ -37,9 +38,9 @@ func (s *Server) notify(ctx context.Context, to policy.Secondary, zone policy.Na
 	return nil
 }
 
-// Serial queries a secondary for the serial of a zone. It sends an unsigned query, as resolvers do, and retries with
+// QuerySerial queries a secondary for the serial of a zone. It sends an unsigned query, as resolvers do, and retries with
 // the TSIG key if that is refused.
-func (s *Server) Serial(ctx context.Context, of policy.Secondary, zone policy.Name) (_ uint32, err error) {
+func (s *Server) QuerySerial(ctx context.Context, of policy.Secondary, zone dnszone.Name) (_ uint32, err error) {
 	defer func() {
 		if err != nil {
 			s.failures.WithLabelValues("soa").Inc()
@@ -83,7 +84,7 @@ func (s *Server) exchange(ctx context.Context, to policy.Secondary, m *dns.Msg) 
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
-	for _, secret := range key.Each() {
+	for _, secret := range key.PerSecret() {
 		if response, err = roundTrip(conn, m, secret); !errors.Is(err, tsig.BadSig) {
 			break
 		}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -25,7 +26,7 @@ func TestRealSecondariesFollowSignedZone(t *testing.T) {
 			r.enable(settings)
 			ns.Start(zone)
 			r.await(policy.PeerCurrent)
-			address := policy.RRset{Type: policy.TypeA, TTL: 60, Data: [][]byte{{192, 0, 2, 1}}}
+			address := dnszone.RRset{Type: dnszone.TypeA, TTL: 60, Data: [][]byte{{192, 0, 2, 1}}}
 			for i, step := range []func(){func() { r.set("h1", address) }, func() { r.set("a.new", address) }, r.renew} {
 				step()
 				if last := r.await(policy.PeerCurrent).LastTransfer; last.Type != "IXFR" {

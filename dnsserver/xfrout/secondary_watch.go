@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/edition"
 )
 
@@ -34,9 +35,9 @@ type peerQueue struct {
 type zoneWatch struct {
 	policy.Secondary
 	peer       *peerQueue
-	zone       policy.Name
+	zone       dnszone.Name
 	catalog    bool
-	soa        policy.RRset
+	soa        dnszone.RRset
 	wantSerial uint32
 
 	timer         *time.Timer // queues the watch
@@ -55,7 +56,7 @@ func (s *Server) Run(ctx context.Context) error {
 	for prev := policy.NewState(); ; {
 		changed := s.cfg.Changed()
 		next := s.cfg.State(ctx)
-		s.Saw(next)
+		s.RecordState(next)
 		s.syncWatches(ctx, prev, next)
 		prev = next
 		select {
@@ -77,13 +78,13 @@ func (s *Server) syncWatches(ctx context.Context, prev, next *policy.State) {
 		}
 	}
 	for _, key := range keys {
-		s.syncZoneWatches(ctx, next, policy.NameOfKey(key))
+		s.syncZoneWatches(ctx, next, dnszone.NameOfKey(key))
 	}
 }
 
 // syncZoneWatches creates and removes the watches of a zone to match its secondaries, and schedules a NOTIFY if its
 // serial changed.
-func (s *Server) syncZoneWatches(ctx context.Context, state *policy.State, zone policy.Name) {
+func (s *Server) syncZoneWatches(ctx context.Context, state *policy.State, zone dnszone.Name) {
 	version, transferred := edition.VersionOf(state, zone)
 	secondaries := state.Secondaries(zone)
 	s.mu.Lock()
@@ -116,7 +117,7 @@ func (s *Server) syncZoneWatches(ctx context.Context, state *policy.State, zone 
 
 // newWatch returns a watch of a zone at a secondary, starting the secondary's queue if necessary. The caller must hold
 // s.mu.
-func (s *Server) newWatch(ctx context.Context, zone policy.Name, to policy.Secondary) *zoneWatch {
+func (s *Server) newWatch(ctx context.Context, zone dnszone.Name, to policy.Secondary) *zoneWatch {
 	p := s.peers[to.Address]
 	if p == nil {
 		p = &peerQueue{wake: make(chan struct{}, 1)}
@@ -235,8 +236,8 @@ func (s *Server) poll(ctx context.Context, w *zoneWatch) {
 	if announce {
 		notifyErr = s.notify(ctx, w.Secondary, w.zone, soa)
 	}
-	serial, err := s.Serial(ctx, w.Secondary, w.zone)
-	again := !announce && mayNotify && (err != nil || policy.SerialAfter(want, serial))
+	serial, err := s.QuerySerial(ctx, w.Secondary, w.zone)
+	again := !announce && mayNotify && (err != nil || dnszone.SerialAfter(want, serial))
 	if again {
 		notifyErr = s.notify(ctx, w.Secondary, w.zone, soa)
 	}
@@ -268,7 +269,7 @@ func (s *Server) poll(ctx context.Context, w *zoneWatch) {
 // recordPoll stores the result of a poll. A secondary that keeps advancing behind a busy zone does not accumulate lag.
 func (w *zoneWatch) recordPoll(serial uint32, err, notifyErr error) {
 	seen := &w.status
-	advanced := err == nil && seen.Serial != nil && policy.SerialAfter(serial, *seen.Serial)
+	advanced := err == nil && seen.Serial != nil && dnszone.SerialAfter(serial, *seen.Serial)
 	seen.CheckedAt, seen.Serial, seen.Problem = time.Now().UTC(), nil, ""
 	if err == nil {
 		seen.Serial = &serial

@@ -14,7 +14,7 @@ import (
 func newSecondaryZonePrimary(t *testing.T) *testPrimary {
 	r := newTestPrimary(t)
 	r.load(1, "")
-	r.change(func(s *policy.State) { s.Fetched.Set(apex.Key(), policy.Fetched{Zone: apex}) })
+	r.change(func(s *policy.State) { s.Fetched.Set(apex.Key(), policy.SecondaryZoneState{Zone: apex}) })
 	r.enable(loopback)
 	return r
 }

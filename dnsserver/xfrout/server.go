@@ -26,6 +26,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/edition"
 )
 
@@ -40,12 +41,12 @@ type Config struct {
 	State   func(context.Context) *policy.State // returns the newest state, once queries are answered from it
 	Changed func() <-chan struct{}              // the channel is closed when there is a newer state
 	Unseal  sign.Unseal
-	Key     func(name policy.Name) *tsig.Key
+	Key     func(name dnszone.Name) *tsig.Key
 	Guard   func(to netip.AddrPort) error // refuses addresses that the node must not contact
 	Sources []netip.Addr                  // addresses that DNS is served on; secondaries expect NOTIFY from these
 	Log     *slog.Logger
 
-	AwaitZone func(context.Context, *policy.State, policy.Name) // waits until queries see the zone; a large one may lag State
+	AwaitZone func(context.Context, *policy.State, dnszone.Name) // waits until queries see the zone; a large one may lag State
 }
 
 // Server serves outgoing zone transfers and notifies secondaries, for one node.
@@ -60,20 +61,20 @@ type Server struct {
 
 	mu      sync.Mutex
 	peers   map[netip.AddrPort]*peerQueue
-	watches map[policy.Name][]*zoneWatch
-	sent    map[policy.Name]map[netip.Addr]policy.SentTransfer
+	watches map[dnszone.Name][]*zoneWatch
+	sent    map[dnszone.Name]map[netip.Addr]policy.SentTransfer
 	running sync.WaitGroup
 
-	syncedState *policy.State                                // the last state applied to withdrawn
-	withdrawn   map[policy.Name]map[steeredRecord]withdrawal // by zone
+	syncedState *policy.State                                 // the last state applied to withdrawn
+	withdrawn   map[dnszone.Name]map[steeredRecord]withdrawal // by zone
 }
 
 // New returns a server. It sends no NOTIFY until Run is called.
 func New(cfg Config) *Server {
 	return &Server{
 		cfg: cfg, slots: make(chan struct{}, maxTransfers), cpu: make(cpuSlots, max(1, runtime.GOMAXPROCS(0)/2)), requests: newRequestCounter(), failures: newFailureCounter(),
-		peers: map[netip.AddrPort]*peerQueue{}, watches: map[policy.Name][]*zoneWatch{}, sent: map[policy.Name]map[netip.Addr]policy.SentTransfer{},
-		syncedState: policy.NewState(), withdrawn: map[policy.Name]map[steeredRecord]withdrawal{},
+		peers: map[netip.AddrPort]*peerQueue{}, watches: map[dnszone.Name][]*zoneWatch{}, sent: map[dnszone.Name]map[netip.Addr]policy.SentTransfer{},
+		syncedState: policy.NewState(), withdrawn: map[dnszone.Name]map[steeredRecord]withdrawal{},
 	}
 }
 
@@ -84,13 +85,13 @@ type cpuSlots chan struct{}
 func (c cpuSlots) acquire() { c <- struct{}{} }
 func (c cpuSlots) release() { <-c }
 
-// Saw adds a state to the history that IXFR starts from. It is fast, and should be called for every commit.
-func (s *Server) Saw(state *policy.State) { s.history.add(state) }
+// RecordState adds a state to the history that IXFR starts from. It is fast, and should be called for every commit.
+func (s *Server) RecordState(state *policy.State) { s.history.add(state) }
 
 // Serve answers an AXFR or IXFR request.
 func (s *Server) Serve(ctx context.Context, r *dnsserver.Request) {
 	state, result := s.cfg.State(ctx), "ok"
-	s.Saw(state)
+	s.RecordState(state)
 	if rcode, why := authorize(state, r); rcode != dns.RcodeSuccess {
 		result = "refused"
 		s.refuse(r, rcode, why)
@@ -175,7 +176,7 @@ func (s *Server) transfer(ctx context.Context, state *policy.State, r *dnsserver
 	s.cfg.AwaitZone(ctx, state, r.Name)
 	version, _ := edition.VersionOf(state, r.Name)
 	serial, incremental := clientSerial(r)
-	if !r.TCP || incremental && (serial == version.Serial || policy.SerialAfter(serial, version.Serial)) {
+	if !r.TCP || incremental && (serial == version.Serial || dnszone.SerialAfter(serial, version.Serial)) {
 		w.add(r.Name, version.SOA()) // the client is current, or retries over TCP (RFC 1995 section 2)
 		return w.flush()
 	}
@@ -199,7 +200,7 @@ func (s *Server) transfer(ctx context.Context, state *policy.State, r *dnsserver
 }
 
 // expired reports whether a secondary zone has expired in state.
-func expired(state *policy.State, zone policy.Name) bool {
+func expired(state *policy.State, zone dnszone.Name) bool {
 	f := state.Fetched.Ref(zone.Key())
 	return f != nil && f.Expired
 }

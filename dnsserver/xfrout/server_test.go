@@ -14,6 +14,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -68,12 +69,12 @@ func TestEveryIXFRLeadsToTheAXFR(t *testing.T) {
 		var zones []map[string]bool
 		for i := range 120 {
 			owner := []string{"a", "b.a", "c.b.a", "h1", "z"}[random.IntN(5)]
-			set := policy.RRset{Type: policy.TypeA, TTL: 60 << random.IntN(2), Data: [][]byte{{1, 1, 1, 1}, {2, 2, 2, byte(i)}}[:random.IntN(3)]}
+			set := dnszone.RRset{Type: dnszone.TypeA, TTL: 60 << random.IntN(2), Data: [][]byte{{1, 1, 1, 1}, {2, 2, 2, byte(i)}}[:random.IntN(3)]}
 			switch random.IntN(8) {
 			case 0:
 				r.renew()
 			case 1:
-				r.set(owner, policy.RRset{Type: policy.TypeNS, TTL: 60, Data: [][]byte{[]byte("\x02ns\x00")}[:random.IntN(2)]})
+				r.set(owner, dnszone.RRset{Type: dnszone.TypeNS, TTL: 60, Data: [][]byte{[]byte("\x02ns\x00")}[:random.IntN(2)]})
 			default:
 				r.set(owner, set)
 			}
@@ -102,7 +103,7 @@ func TestIXFRIsSmall(t *testing.T) {
 	expect("an import with one more record", 5, 5)
 	r.signWith(policy.DenialNSEC)
 	expect("signing", 2800, 2900)
-	r.set("h5", policy.RRset{Type: policy.TypeA, TTL: 300, Data: [][]byte{{1, 1, 1, 1}}})
+	r.set("h5", dnszone.RRset{Type: dnszone.TypeA, TTL: 300, Data: [][]byte{{1, 1, 1, 1}}})
 	expect("a signed edit", 10, 10)
 	r.renew()
 	expect("renewing a seventh of the signatures", 200, 600)
@@ -112,11 +113,11 @@ func TestLargeRecords(t *testing.T) {
 	r := newTestPrimary(t)
 	r.load(2000, "")
 	r.enable(loopback)
-	r.set("h7", policy.RRset{Type: 65280, Data: [][]byte{bytes.Repeat([]byte{1}, 65_000), bytes.Repeat([]byte{2}, 65_000)}})
+	r.set("h7", dnszone.RRset{Type: 65280, Data: [][]byte{bytes.Repeat([]byte{1}, 65_000), bytes.Repeat([]byte{2}, 65_000)}})
 	if n := len(asSet(r.requestTransfer(axfr().SetEdns0(1232, false)))); n != 2005 {
 		t.Errorf("%d records arrived", n)
 	}
-	r.set("h7", policy.RRset{Type: 65280, Data: [][]byte{make([]byte, policy.MaxData)}})
+	r.set("h7", dnszone.RRset{Type: 65280, Data: [][]byte{make([]byte, dnszone.MaxRDataLength)}})
 	if _, err := peertest.Transfer(r.addr, "example.com", nil); err == nil {
 		t.Error("a transfer that cannot hold a record succeeded")
 	}
@@ -160,7 +161,7 @@ func TestAccess(t *testing.T) {
 func TestSecondaryZoneIsTransferredOnwards(t *testing.T) {
 	r := newTestPrimary(t)
 	const signature = " 20300101000000 20200101000000 1 example.com. AAAA\n"
-	r.change(func(s *policy.State) { s.Fetched.Set(apex.Key(), policy.Fetched{Zone: apex}) })
+	r.change(func(s *policy.State) { s.Fetched.Set(apex.Key(), policy.SecondaryZoneState{Zone: apex}) })
 	r.enable(loopback)
 	r.load(1, "")
 	r.load(1, "@ DNSKEY 257 3 13 AAAA\n@ RRSIG SOA 13 2 300"+signature+"@ RRSIG NS 13 2 900"+signature)
@@ -168,7 +169,7 @@ func TestSecondaryZoneIsTransferredOnwards(t *testing.T) {
 	if r.serial() != 1 || !slices.ContainsFunc(records, func(rr dns.RR) bool { return rr.Header().Ttl == 900 }) {
 		t.Errorf("a presigned zone lost its serial or the TTL of a signature: %v", records)
 	}
-	r.change(func(s *policy.State) { s.Fetched.Set(apex.Key(), policy.Fetched{Zone: apex, Expired: true}) })
+	r.change(func(s *policy.State) { s.Fetched.Set(apex.Key(), policy.SecondaryZoneState{Zone: apex, Expired: true}) })
 	if _, err := peertest.Transfer(r.addr, "example.com", nil); err == nil {
 		t.Error("an expired zone was transferred")
 	}
@@ -179,7 +180,7 @@ func TestHistoryIsBounded(t *testing.T) {
 	r.load(1, "")
 	r.enable(loopback)
 	for i := range uint32(historyChanges + 1) {
-		r.set("a", policy.RRset{Type: policy.TypeA, TTL: i, Data: [][]byte{{1, 1, 1, 1}}})
+		r.set("a", dnszone.RRset{Type: dnszone.TypeA, TTL: i, Data: [][]byte{{1, 1, 1, 1}}})
 	}
 	if r.history.find(apex, 1) != nil || r.history.find(apex, 2) == nil {
 		t.Errorf("the history does not hold exactly %d changes", historyChanges)
@@ -222,7 +223,7 @@ func TestStatusNamesProblems(t *testing.T) {
 	}
 	forbidden := errors.New("forbidden")
 	guarded := New(Config{Guard: func(netip.AddrPort) error { return forbidden }})
-	if _, err := guarded.Serial(t.Context(), r.state.Secondaries(apex)[0], apex); !errors.Is(err, forbidden) {
+	if _, err := guarded.QuerySerial(t.Context(), r.state.Secondaries(apex)[0], apex); !errors.Is(err, forbidden) {
 		t.Errorf("the guard was ignored: %v", err)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // maxClients is how many client addresses per zone have their last transfer recorded.
@@ -41,7 +42,7 @@ type Report struct {
 }
 
 // Reports returns this node's report for each of the zones.
-func (s *Server) Reports(zones []policy.Name) []Report {
+func (s *Server) Reports(zones []dnszone.Name) []Report {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	reports := make([]Report, len(zones))
@@ -55,7 +56,7 @@ func (s *Server) Reports(zones []policy.Name) []Report {
 }
 
 // Status combines the reports of all nodes on a zone, using the latest check and transfer of each secondary.
-func Status(state *policy.State, zone policy.Name, reports []Report) policy.TransferStatus {
+func Status(state *policy.State, zone dnszone.Name, reports []Report) policy.TransferStatus {
 	seen, sent := map[string]policy.TransferPeer{}, map[netip.Addr]*policy.SentTransfer{}
 	for _, r := range reports {
 		for _, p := range r.Seen {
@@ -100,7 +101,7 @@ func withPeerState(p policy.TransferPeer, serial uint32) policy.TransferPeer {
 		p.State = policy.PeerFailing
 	case *p.Serial == serial:
 		p.State, p.BehindSince = policy.PeerCurrent, time.Time{}
-	case policy.SerialAfter(*p.Serial, serial):
+	case dnszone.SerialAfter(*p.Serial, serial):
 		p.State = policy.PeerAhead
 		p.Problem = fmt.Sprintf("it ignores changes until the serial passes %d; write an SOA record with a higher one", *p.Serial)
 	default:

@@ -7,14 +7,14 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/edition"
 )
 
 // zoneContent is a zone version that is ready to be sent: its records, and the signer for them.
 type zoneContent struct {
 	edition.Version
-	zone   *policy.Zone
+	zone   *dnszone.Zone
 	signer *sign.Signer // nil unless Meridian signs the zone
 	at     time.Time
 }
@@ -29,18 +29,18 @@ func loadContent(v edition.Version, unseal sign.Unseal) (c *zoneContent, err err
 }
 
 // entries yields the RRsets of z, which is the zone or an excerpt of it, without Meridian's signatures.
-func (c *zoneContent) entries(z *policy.Zone) iter.Seq[sign.Entry] {
+func (c *zoneContent) entries(z *dnszone.Zone) iter.Seq[sign.Entry] {
 	if c.signer != nil {
-		return c.signer.Chained(z)
+		return c.signer.EntriesWithDenial(z)
 	}
 	return func(yield func(sign.Entry) bool) {
-		z.Sets(func(name policy.Name, set policy.RRset) bool { return yield(sign.Entry{Owner: name, Set: set}) })
+		z.Sets(func(name dnszone.Name, set dnszone.RRset) bool { return yield(sign.Entry{Owner: name, Set: set}) })
 	}
 }
 
 // write writes an RRset and its signatures, except for the records in kept, which the client already has. It skips the
 // SOA record, which frames the transfer. It reports whether the transfer can continue.
-func (c *zoneContent) write(w *messageWriter, e sign.Entry, kept policy.RRset) bool {
+func (c *zoneContent) write(w *messageWriter, e sign.Entry, kept dnszone.RRset) bool {
 	set := e.Set
 	if len(kept.Data) > 0 && kept.TTL == set.TTL {
 		set.Data = slices.DeleteFunc(slices.Clone(set.Data), func(data []byte) bool {
@@ -48,11 +48,11 @@ func (c *zoneContent) write(w *messageWriter, e sign.Entry, kept policy.RRset) b
 			return found
 		})
 	}
-	if set.Type != policy.TypeSOA {
+	if set.Type != dnszone.TypeSOA {
 		w.add(e.Owner, set)
 	}
 	if e.Signed && w.err == nil {
-		signatures := policy.RRset{Type: policy.TypeRRSIG}
+		signatures := dnszone.RRset{Type: dnszone.TypeRRSIG}
 		signatures.Data, w.err = c.signer.Sign(e.Owner, e.Set, c.at)
 		w.add(e.Owner, signatures)
 	}
@@ -79,7 +79,7 @@ func (s *Server) stream(w *messageWriter, from *edition.Version, to edition.Vers
 	if from == nil || !s.writeDifference(w, *from, next) {
 		kind = "AXFR"
 		for e := range next.entries(next.zone) {
-			if !next.write(w, e, policy.RRset{}) {
+			if !next.write(w, e, dnszone.RRset{}) {
 				break
 			}
 		}

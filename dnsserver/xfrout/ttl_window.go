@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/edition"
 )
 
@@ -15,7 +16,7 @@ const withdrawalRetention = 24 * time.Hour
 // steeredRecord identifies a record of a steered name. The zero value stands for whatever secondaries served before
 // this process watched them.
 type steeredRecord struct {
-	owner policy.Name
+	owner dnszone.Name
 	data  string
 }
 
@@ -38,7 +39,7 @@ func (w withdrawal) closedBy(t time.Time) bool {
 }
 
 // recordsOf maps the records of a name to their TTLs.
-func recordsOf(owner policy.Name, sets []policy.RRset) map[steeredRecord]uint32 {
+func recordsOf(owner dnszone.Name, sets []dnszone.RRset) map[steeredRecord]uint32 {
 	records := map[steeredRecord]uint32{}
 	for _, set := range sets {
 		for _, data := range set.Data {
@@ -49,14 +50,14 @@ func recordsOf(owner policy.Name, sets []policy.RRset) map[steeredRecord]uint32 
 }
 
 // transferredRecords returns the records of a steered name that secondaries get, with their TTLs.
-func transferredRecords(s *policy.State, owner policy.Name) map[steeredRecord]uint32 {
+func transferredRecords(s *policy.State, owner dnszone.Name) map[steeredRecord]uint32 {
 	flat, _ := s.Flats.Get(owner.Key())
 	return recordsOf(owner, flat.Sets)
 }
 
 // endpointRecords returns the records with which an endpoint answers for a name.
-func endpointRecords(s *policy.State, owner policy.Name, e *policy.Endpoint) map[steeredRecord]uint32 {
-	if e.Alias() {
+func endpointRecords(s *policy.State, owner dnszone.Name, e *policy.Endpoint) map[steeredRecord]uint32 {
+	if e.IsCNAME() {
 		return map[steeredRecord]uint32{{owner, string(e.Hostname)}: 0}
 	}
 	return recordsOf(owner, edition.Answers(s, e).Sets)
@@ -70,7 +71,7 @@ func (s *Server) recordWithdrawals(prev, next *policy.State) {
 	s.syncedState = next
 	for _, key := range next.Flats.Touched(prev.Flats) {
 		flat, _ := prev.Flats.Get(key)
-		withdrawn, owner := s.withdrawn[flat.Zone], policy.NameOfKey(key)
+		withdrawn, owner := s.withdrawn[flat.Zone], dnszone.NameOfKey(key)
 		if withdrawn == nil {
 			continue
 		}
@@ -90,7 +91,7 @@ func (s *Server) recordWithdrawals(prev, next *policy.State) {
 
 // confirmWithdrawals starts the TTL of the withdrawals that all of a zone's secondaries now have, and forgets old ones.
 // The caller must hold s.mu.
-func (s *Server) confirmWithdrawals(zone policy.Name) {
+func (s *Server) confirmWithdrawals(zone dnszone.Name) {
 	watches, now := s.watches[zone], time.Now()
 	if len(watches) == 0 {
 		delete(s.withdrawn, zone)
@@ -111,17 +112,17 @@ func (s *Server) confirmWithdrawals(zone policy.Name) {
 // ahead, because its copy is not Meridian's.
 func (w withdrawal) missingAt(secondary *zoneWatch) bool {
 	has := secondary.status.Serial
-	return has == nil || policy.SerialAfter(w.serial, *has) || policy.SerialAfter(*has, secondary.wantSerial)
+	return has == nil || dnszone.SerialAfter(w.serial, *has) || dnszone.SerialAfter(*has, secondary.wantSerial)
 }
 
-// Extend returns the nodes' TTL window, extended until the listed secondaries have dropped its endpoints too and their
+// ExtendWindow returns the nodes' TTL window, extended until the listed secondaries have dropped its endpoints too and their
 // answers have expired.
-func (s *Server) Extend(state *policy.State, q policy.WindowQuery, window policy.Window) policy.Window {
+func (s *Server) ExtendWindow(state *policy.State, q policy.WindowQuery, window policy.Window) policy.Window {
 	if window.ClosesAt.IsZero() {
 		return window
 	}
 	served := map[string]bool{}
-	for c := range edition.Copies(state, q) {
+	for c := range edition.TransferredNames(state, q) {
 		if len(state.Secondaries(c.Edition.Zone)) == 0 {
 			continue
 		}
@@ -146,7 +147,7 @@ func (s *Server) Extend(state *policy.State, q policy.WindowQuery, window policy
 
 // withdrawalsFor returns the withdrawals that must close before an endpoint has left one name. A record that is still
 // transferred counts as unconfirmed, unless another endpoint has it too: nodes keep serving such an address as well.
-func (s *Server) withdrawalsFor(state *policy.State, c edition.Copy, e *policy.Endpoint) []withdrawal {
+func (s *Server) withdrawalsFor(state *policy.State, c edition.TransferredName, e *policy.Endpoint) []withdrawal {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	withdrawn, transferred := s.withdrawn[c.Edition.Zone], transferredRecords(state, c.Name)

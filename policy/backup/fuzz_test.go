@@ -35,7 +35,7 @@ func FuzzReader(f *testing.F) {
 func FuzzZoneKeys(f *testing.F) {
 	zone, lock := dnszone.MustName("example.org"), Lock{Salt: make([]byte, SaltSize), Passes: 1, Memory: 32}
 	pair, _ := dnskey.PairOf(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), dnskey.FlagsKSK)
-	key, _ := lock.Key("passphrase")
+	key, _ := lock.DeriveKey("passphrase")
 	seed, _ := json.Marshal(ZoneKeys{zoneKeysFormat, zone, lock, []lockedKey{{pair.DNSKEY, key.Seal(zoneKeyName(zone, pair.DNSKEY), pair.PKCS8)}}})
 	if pairs, err := UnlockZoneKeys(zone, seed, "passphrase"); len(pairs) != 1 {
 		f.Fatal(err)

@@ -40,8 +40,8 @@ func NewLock(salt []byte) *Lock { return &Lock{salt, passes, memory} }
 // Key seals and unseals the credentials in one backup.
 type Key struct{ aead cipher.AEAD }
 
-// Key derives the key from a passphrase. It fails if the parameters are out of range.
-func (l *Lock) Key(passphrase string) (*Key, error) {
+// DeriveKey derives the key from a passphrase. It fails if the parameters are out of range.
+func (l *Lock) DeriveKey(passphrase string) (*Key, error) {
 	if len(l.Salt) != SaltSize || l.Passes < 1 || l.Passes > maxPasses || l.Memory < 1 || l.Memory > maxMemory {
 		return nil, apierr.Errorf(apierr.Invalid, "this version does not support the backup's key derivation settings")
 	}

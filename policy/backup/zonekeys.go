@@ -33,7 +33,7 @@ func LockZoneKeys(zone dnszone.Name, pairs []dnskey.Pair, passphrase string, sal
 		return nil, err
 	}
 	file := &ZoneKeys{Format: zoneKeysFormat, Zone: zone, Lock: *NewLock(salt)}
-	key, err := file.Lock.Key(passphrase)
+	key, err := file.Lock.DeriveKey(passphrase)
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +54,7 @@ func UnlockZoneKeys(zone dnszone.Name, text []byte, passphrase string) (pairs []
 	case passphrase == "":
 		return nil, apierr.Errorf(apierr.Invalid, "this key backup needs its passphrase (--passphrase-file)")
 	}
-	key, err := file.Lock.Key(passphrase)
+	key, err := file.Lock.DeriveKey(passphrase)
 	if err != nil {
 		return nil, err
 	}

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // scopeRule returns the IDs of the objects that a change of one kind modifies, given the states before and after it.
@@ -38,13 +40,13 @@ var scopeRules = map[string]scopeRule{
 	"revision.rollback": func(before, after *policy.State, _ Body) []string {
 		return append(changedObjects(before, after), changedZones(before, after)...)
 	},
-	"control.put": typedScopeRule(func(s *policy.State, b *PutControl) []string { return s.Touched(b.Target) }),
+	"control.put": typedScopeRule(func(s *policy.State, b *PutControl) []string { return s.ObjectsInTarget(b.Target) }),
 	"control.delete": typedScopeRule(func(s *policy.State, b *DeleteControl) []string {
 		c, ok := s.Controls.Get(b.ID)
 		if !ok { // rejected anyway
 			return nil
 		}
-		return s.Touched(c.Target)
+		return s.ObjectsInTarget(c.Target)
 	}),
 	"verdict.resume": typedScopeRule(func(_ *policy.State, b *ResumeEndpoint) []string { return []string{b.Endpoint} }),
 	"latency.put": typedScopeRule(func(_ *policy.State, b *PutLatency) (list []string) {
@@ -105,7 +107,7 @@ func changedZones(before, after *policy.State) (list []string) {
 		was, _ := before.Zones.Get(key)
 		is, _ := after.Zones.Get(key)
 		if was == nil || is == nil || was.Owners.Sum() != is.Owners.Sum() {
-			list = append(list, "zone/"+policy.NameOfKey(key).String())
+			list = append(list, "zone/"+dnszone.NameOfKey(key).String())
 		}
 	}
 	return list
@@ -152,7 +154,7 @@ func (tx *txn) applyScoped(b Body) error {
 	if n := len(outOfScope); n > 8 {
 		outOfScope = append(outOfScope[:8], "…")
 	}
-	return policy.Errorf(policy.Forbidden, "this would change %s, but %s may change only %s; ask an admin for more scopes, or have someone else make the change",
+	return apierr.Errorf(apierr.Forbidden, "this would change %s, but %s may change only %s; ask an admin for more scopes, or have someone else make the change",
 		strings.Join(outOfScope, ", "), tx.change.Actor, strings.Join(scopes, ", "))
 }
 
@@ -197,7 +199,7 @@ func signalScopes(s *policy.State, signal string) (list []string) {
 // usesSignal reports whether any monitor of the pool's endpoints uses the signal.
 func usesSignal(s *policy.State, pool *policy.Pool, signal string) bool {
 	for i := range pool.Endpoints {
-		names, _ := pool.SetOf(&pool.Endpoints[i]).Names()
+		names, _ := pool.MonitorsOf(&pool.Endpoints[i]).Names()
 		for _, n := range names {
 			if m, ok := s.Monitors.Get(n); ok && m.Spec.Signal != nil && m.Spec.Signal.Name == signal {
 				return true

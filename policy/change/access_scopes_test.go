@@ -6,19 +6,24 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 // Every kind of change has a scope rule, and each rule is tested with a change inside and one outside the scopes. A new
 // kind fails here until it has both.
 func TestEveryKindHasScopeRule(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureLevel)
+	cl := startCluster(t).withLevel(feature.Latest)
 	first := cl.s.Revision
 	cl.accept(PutZone{zone(t, "example.org")})
 	conf := config("us", "eu", "ap")
-	conf.Monitors = append(conf.Monitors, policy.Monitor{Name: "told", Signal: &policy.SignalCheck{Name: "us-ok"}, Resume: policy.Manual}, policy.Monitor{Name: "told-eu", Signal: &policy.SignalCheck{Name: "eu-ok"}, Resume: policy.Manual})
+	conf.Monitors = append(conf.Monitors, monitor.Monitor{Name: "told", Signal: &monitor.SignalCheck{Name: "us-ok"}, Resume: monitor.ResumeManual}, monitor.Monitor{Name: "told-eu", Signal: &monitor.SignalCheck{Name: "eu-ok"}, Resume: monitor.ResumeManual})
 	conf.Pools[0].Monitor, conf.Pools[1].Monitor = "told", "told-eu"
 	cl.accept(PutConfig{Config: conf})
-	cl.accept(RecordVerdicts{[]policy.Edge{{Verdict: policy.Verdict{Check: "us/a@told", Status: policy.Down}}, {Verdict: policy.Verdict{Check: "eu/a@told-eu", Status: policy.Down}}}})
+	cl.accept(RecordVerdicts{[]policy.VerdictChange{{Verdict: policy.Verdict{Check: "us/a@told", Status: policy.Down}}, {Verdict: policy.Verdict{Check: "eu/a@told-eu", Status: policy.Down}}}})
 	drained := cl.accept(PutControl{Target: "region/eu", Action: policy.Drain}).Made
 	mine := cl.accept(PutControl{Target: "endpoint/us/a", Action: policy.Drain}).Made
 
@@ -45,8 +50,8 @@ func TestEveryKindHasScopeRule(t *testing.T) {
 		"dnssec.roll":   {nil, []Body{RollKeys{Zone: name("example.org")}}},
 		"dnssec.unsign": {[]Body{UnsignZone{Zone: name("example.com")}}, []Body{UnsignZone{Zone: name("example.org")}}},
 		"zone.delete":   {nil, []Body{DeleteZone{name("example.org")}}},
-		"zone.edit": {[]Body{EditZone{Zone: name("example.com"), Updates: []Update{{Add, name("y.example.com"), policy.TypeTXT, 60, [][]byte{[]byte("\x01x")}}}}},
-			[]Body{EditZone{Zone: name("example.org"), Updates: []Update{{Add, name("y.example.org"), policy.TypeTXT, 60, [][]byte{[]byte("\x01x")}}}}}},
+		"zone.edit": {[]Body{EditZone{Zone: name("example.com"), Updates: []Update{{Add, name("y.example.com"), dnszone.TypeTXT, 60, [][]byte{[]byte("\x01x")}}}}},
+			[]Body{EditZone{Zone: name("example.org"), Updates: []Update{{Add, name("y.example.org"), dnszone.TypeTXT, 60, [][]byte{[]byte("\x01x")}}}}}},
 		"config.put": {[]Body{PutConfig{Config: usPool},
 			PutConfig{Config: with(func(c *policy.Config) {
 				c.Services[slices.IndexFunc(c.Services, func(s policy.Service) bool { return s.Name == name("www.example.com") })].TTL = &policy.TTL{Min: 45, Max: 45}
@@ -54,7 +59,7 @@ func TestEveryKindHasScopeRule(t *testing.T) {
 			PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "us", Provider: "gcp", AZs: []string{"a"}}}}, Merge: true}},
 			[]Body{
 				PutConfig{Config: with(func(c *policy.Config) { poolAt(c, "eu").MinAvailable.Count = 1 })},
-				PutConfig{Config: with(func(c *policy.Config) { c.Services[1].Names = []policy.Name{name("victim.example.com")} })}, // a name outside the scopes
+				PutConfig{Config: with(func(c *policy.Config) { c.Services[1].Names = []dnszone.Name{name("victim.example.com")} })}, // a name outside the scopes
 				PutConfig{Config: with(func(c *policy.Config) { c.Services = nil; c.Regions[0].Provider = "gcp" })},
 				PutConfig{Config: with(func(c *policy.Config) { c.Providers = append(c.Providers, policy.Provider{Name: "aws", DownWhen: 70}) })},
 				PutConfig{Config: with(func(c *policy.Config) {
@@ -76,7 +81,7 @@ func TestEveryKindHasScopeRule(t *testing.T) {
 		"signal.delete":     {[]Body{DeleteSignal{"us-ok"}}, []Body{DeleteSignal{"eu-ok"}}},
 		"batch": {[]Body{Batch{[]Part{{Body: PutZone{zone(t, "example.com", "x.example.com A")}}, {Body: PutControl{Target: "pool/us", Action: policy.Drain}}}}},
 			[]Body{Batch{[]Part{{Body: PutZone{zone(t, "example.com", "x.example.com A")}}, {Body: PutControl{Target: "pool/eu", Action: policy.Drain}}}}}},
-		"secret.put": {nil, []Body{PutSecret{policy.Secret{Name: "x", Sealed: []byte{1}}}}},
+		"secret.put": {nil, []Body{PutSecret{secrets.Secret{Name: "x", Sealed: []byte{1}}}}},
 		"token.put":  {nil, []Body{PutToken{Token: policy.Token{ID: "t2", Name: "x", Hash: make([]byte, 32), Role: policy.RoleEditor}}}},
 	}
 	cl.accept(PutSignal{Name: "us-ok", Status: policy.Up})
@@ -97,11 +102,11 @@ func TestEveryKindHasScopeRule(t *testing.T) {
 			fresh := &testCluster{t: t, s: cl.s, index: cl.index}
 			fresh.acceptChange(Change{Actor: "ci", Reason: "because", Scopes: scopes, Body: b})
 			fresh = &testCluster{t: t, s: cl.s, index: cl.index}
-			fresh.rejectChange(policy.Forbidden, "ci may change only region/none; ask", Change{Actor: "ci", Reason: "because", Scopes: policy.Scopes{"region/none"}, Body: b})
+			fresh.rejectChange(apierr.Forbidden, "ci may change only region/none; ask", Change{Actor: "ci", Reason: "because", Scopes: policy.Scopes{"region/none"}, Body: b})
 		}
 		for _, b := range c.beyond {
 			fresh := &testCluster{t: t, s: cl.s, index: cl.index}
-			fresh.rejectChange(policy.Forbidden, "ci may change only zone/example.com, service/www.example.com", Change{Actor: "ci", Reason: "because", Scopes: scopes, Body: b})
+			fresh.rejectChange(apierr.Forbidden, "ci may change only zone/example.com, service/www.example.com", Change{Actor: "ci", Reason: "because", Scopes: scopes, Body: b})
 		}
 	}
 	for name := range scopeRules {
@@ -113,7 +118,7 @@ func TestEveryKindHasScopeRule(t *testing.T) {
 
 // Scopes apply to the body of a staged write.
 func TestScopesHoldForStagedChanges(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureLevel)
+	cl := startCluster(t).withLevel(feature.Latest)
 	for _, c := range []struct {
 		zone string
 		want bool
@@ -128,14 +133,14 @@ func TestScopesHoldForStagedChanges(t *testing.T) {
 		if c.want {
 			cl.acceptChange(commit)
 		} else {
-			cl.rejectChange(policy.Forbidden, "this would change zone/example.org", commit)
+			cl.rejectChange(apierr.Forbidden, "this would change zone/example.org", commit)
 		}
 	}
 }
 
 // Scopes are checked against the state that the change is applied to, not the one that the caller saw.
 func TestScopesAreCheckedOnApply(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureLevel)
+	cl := startCluster(t).withLevel(feature.Latest)
 	drain := Change{Actor: "ci", Reason: "because", Scopes: policy.Scopes{"region/us"}, Body: PutControl{Target: "endpoint/us/a", Action: policy.Drain}}
 	(&testCluster{t: t, s: cl.s, index: cl.index}).acceptChange(drain)
 	moved := *cl.s.Config()
@@ -146,16 +151,16 @@ func TestScopesAreCheckedOnApply(t *testing.T) {
 		}
 	}
 	cl.accept(PutConfig{Config: moved})
-	cl.rejectChange(policy.Forbidden, "this would change endpoint/us/a", drain)
-	cl.rejectChange(policy.Forbidden, "this would change endpoint/us/a", Change{Actor: "ci", Reason: "because", Scopes: drain.Scopes, Body: Batch{[]Part{{Body: drain.Body}}}})
+	cl.rejectChange(apierr.Forbidden, "this would change endpoint/us/a", drain)
+	cl.rejectChange(apierr.Forbidden, "this would change endpoint/us/a", Change{Actor: "ci", Reason: "because", Scopes: drain.Scopes, Body: Batch{[]Part{{Body: drain.Body}}}})
 }
 
 func TestScopesOfTokens(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureReview - 1)
+	cl := startCluster(t).withLevel(feature.Review - 1)
 	tok := policy.Token{ID: "a1", Name: "ci", Role: policy.RoleEditor, Hash: make([]byte, 32), Scopes: policy.Scopes{"zone/example.com"}}
-	cl.reject(policy.Conflict, "token.put needs feature level 6", PutToken{Token: tok})
-	cl.withLevel(policy.FeatureReview).accept(PutToken{Token: tok})
+	cl.reject(apierr.Conflict, "token.put needs feature level 6", PutToken{Token: tok})
+	cl.withLevel(feature.Review).accept(PutToken{Token: tok})
 	tok.ID, tok.Name, tok.Scopes = "b1", "other", policy.Scopes{"monitor/x"}
-	cl.reject(policy.Invalid, "not a valid scope; use zone/NAME", PutToken{Token: tok})
+	cl.reject(apierr.Invalid, "not a valid scope; use zone/NAME", PutToken{Token: tok})
 	roundTrip(t, cl.s)
 }

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 const (
@@ -21,20 +23,20 @@ const (
 // ClaimCertificate takes or extends the lease to order an ACME certificate, and publishes the order's DNS challenge
 // records. The outcome's Made is the certificate's ID if the holder has the lease. Otherwise nothing has changed.
 type ClaimCertificate struct {
-	ID        string               `json:"id"`
-	Directory string               `json:"directory"`
-	Names     []string             `json:"names"`
-	Holder    string               `json:"holder"`
-	Replaces  int64                `json:"replaces,omitempty"` // Expires of the certificate that the holder saw
-	Account   []byte               `json:"account"`            // used if the cluster has none at this directory
-	Proofs    []policy.DomainProof `json:"proofs,omitempty"`
+	ID        string                 `json:"id"`
+	Directory string                 `json:"directory"`
+	Names     []string               `json:"names"`
+	Holder    string                 `json:"holder"`
+	Replaces  int64                  `json:"replaces,omitempty"` // Expires of the certificate that the holder saw
+	Account   []byte                 `json:"account"`            // used if the cluster has none at this directory
+	Proofs    []policy.ACMEChallenge `json:"proofs,omitempty"`
 }
 
-func (ClaimCertificate) level() int        { return policy.FeatureZones }
+func (ClaimCertificate) level() int        { return feature.Zones }
 func (b ClaimCertificate) subject() string { return "certificate/" + b.ID }
 
 func (b ClaimCertificate) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	c, _ := tx.Certificates.Get(b.ID)
@@ -64,7 +66,7 @@ type FinishCertificate struct {
 	Expires int64    `json:"expires,omitempty"`
 }
 
-func (FinishCertificate) level() int        { return policy.FeatureZones }
+func (FinishCertificate) level() int        { return feature.Zones }
 func (b FinishCertificate) subject() string { return "certificate/" + b.ID }
 
 func (b FinishCertificate) apply(tx *txn) error {
@@ -85,14 +87,14 @@ func (b FinishCertificate) apply(tx *txn) error {
 }
 
 // putCertificate stores a certificate, and replaces its challenge TXT records in the zones with proofs.
-func (tx *txn) putCertificate(c policy.Certificate, proofs []policy.DomainProof) error {
+func (tx *txn) putCertificate(c policy.Certificate, proofs []policy.ACMEChallenge) error {
 	tx.skipReview = true // node.yaml asks for this, and nobody is there to approve a renewal
 	for _, p := range slices.Concat(c.Proofs, proofs) {
 		z := tx.ZoneFor(p.Name)
 		if z == nil || tx.Fetched.Has(z.Name.Key()) {
 			continue
 		}
-		r := UpdateRecord{Name: p.Name, Class: classNone, Type: policy.TypeTXT, Data: append([]byte{byte(len(p.Text))}, p.Text...)}
+		r := UpdateRecord{Name: p.Name, Class: classNone, Type: dnszone.TypeTXT, Data: append([]byte{byte(len(p.Text))}, p.Text...)}
 		if slices.Contains(proofs, p) {
 			r.Class, r.TTL = classIN, proofTTL
 		}

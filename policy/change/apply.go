@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
@@ -25,7 +26,7 @@ func Apply(s *policy.State, index uint64, c Change) (*policy.State, policy.Outco
 // Apply is like the function [Apply], but uses and updates the cache.
 func (cache *ValidationCache) Apply(s *policy.State, index uint64, c Change) (*policy.State, policy.Outcome, error) {
 	if c.Body == nil {
-		return s, policy.Outcome{}, policy.Errorf(policy.Unsupported, "a change without a body")
+		return s, policy.Outcome{}, apierr.Errorf(apierr.Unsupported, "a change without a body")
 	}
 	if c.Request != "" {
 		if old, ok := s.Requests.Get(c.Request); ok {
@@ -47,11 +48,11 @@ func (cache *ValidationCache) Apply(s *policy.State, index uint64, c Change) (*p
 		err = tx.updateSerials(s)
 	}
 	if err = tx.enforceProposerSyntax(err); err != nil {
-		var refusal *policy.Error
+		var refusal *apierr.Error
 		if !errors.As(err, &refusal) {
-			refusal = policy.Errorf(policy.Invalid, "%v", err)
+			refusal = apierr.Errorf(apierr.Invalid, "%v", err)
 		}
-		if refusal.Kind == policy.Unsupported {
+		if refusal.Kind == apierr.Unsupported {
 			return s, policy.Outcome{}, refusal
 		}
 		next = stamp(s, index, c.Clock)
@@ -103,7 +104,7 @@ func recordOutcome(s *policy.State, o policy.Outcome) {
 	if r := o.Refused; r != nil && len(r.Problems) > maxProblems {
 		short := *r
 		short.Problems = slices.Clone(r.Problems[:maxProblems])
-		short.Problems[maxProblems-1] = policy.Problem{Message: fmt.Sprintf("and %d more", len(r.Problems)-maxProblems+1)}
+		short.Problems[maxProblems-1] = apierr.Problem{Message: fmt.Sprintf("and %d more", len(r.Problems)-maxProblems+1)}
 		o.Refused = &short
 	}
 	s.Requests.Set(o.Request, o)

@@ -9,8 +9,15 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"pgregory.net/rapid"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // drawChange draws a random change, which the state may accept or reject.
@@ -62,17 +69,17 @@ func drawBody(t *rapid.T, s *policy.State, staging bool) Body {
 	case "config":
 		return PutConfig{drawConfig(t), rapid.Bool().Draw(t, "merge"), rapid.Bool().Draw(t, "force")}
 	case "drain":
-		return PutControl{Target: pick(targets...), Action: policy.Drain, ExpiresIn: policy.Duration(rapid.Int64Range(0, 50).Draw(t, "expires") * 1e9)}
+		return PutControl{Target: pick(targets...), Action: policy.Drain, ExpiresIn: units.Duration(rapid.Int64Range(0, 50).Draw(t, "expires") * 1e9)}
 	case "undrain":
 		return DeleteControl{ID: pick(append(keys(s.Controls), "c0")...)}
 	case "verdicts":
-		var edges []policy.Edge
+		var edges []policy.VerdictChange
 		for _, check := range s.Checks() {
 			if rapid.Bool().Draw(t, "edge") {
-				edges = append(edges, policy.Edge{Verdict: policy.Verdict{Check: check.ID, Status: policy.Status(rapid.IntRange(0, 2).Draw(t, "status")), Ramp: rapid.IntRange(0, 100).Draw(t, "ramp")}})
+				edges = append(edges, policy.VerdictChange{Verdict: policy.Verdict{Check: check.ID, Status: policy.Status(rapid.IntRange(0, 2).Draw(t, "status")), Ramp: rapid.IntRange(0, 100).Draw(t, "ramp")}})
 			}
 		}
-		return RecordVerdicts{append(edges, policy.Edge{Verdict: policy.Verdict{Check: "gone/x@y"}})}
+		return RecordVerdicts{append(edges, policy.VerdictChange{Verdict: policy.Verdict{Check: "gone/x@y"}})}
 	case "expire":
 		return ExpireControls{}
 	case "member":
@@ -85,7 +92,7 @@ func drawBody(t *rapid.T, s *policy.State, staging bool) Body {
 		if rapid.Bool().Draw(t, "delete") {
 			return DeleteSecret{pick("s", "t")}
 		}
-		return PutSecret{policy.Secret{Name: pick("s", "t"), Sealed: []byte(pick("1", "2"))}}
+		return PutSecret{secrets.Secret{Name: pick("s", "t"), Sealed: []byte(pick("1", "2"))}}
 	case "cookies":
 		b := RollCookies{Step: policy.CookieStep(pick("learn", "sign", "forget")), From: pick("", "a", "b"), Due: 7}
 		if c := s.Cluster.Cookies; c != nil && rapid.Bool().Draw(t, "fitting") {
@@ -98,11 +105,11 @@ func drawBody(t *rapid.T, s *policy.State, staging bool) Body {
 	case "feature":
 		return RaiseFeature{rapid.IntRange(0, 1).Draw(t, "level")}
 	case "latency":
-		b := PutLatency{MaxAge: policy.Duration(rapid.Int64Range(0, 40).Draw(t, "age") * 1e9)}
+		b := PutLatency{MaxAge: units.Duration(rapid.Int64Range(0, 40).Draw(t, "age") * 1e9)}
 		for range rapid.IntRange(0, 3).Draw(t, "measurements") {
 			m := Measurement{Subject: pick("192.0.2.0/24", "192.0.2.9/24", "2001:db8::/48", "country/DE", "asn/1", "nonsense")}
 			if rapid.IntRange(0, 3).Draw(t, "gone") > 0 {
-				m.Region, m.Ms = pick("us", "eu", "ap", "mars"), rapid.Float64Range(-1, policy.MaxMs+1).Draw(t, "ms")
+				m.Region, m.Ms = pick("us", "eu", "ap", "mars"), rapid.Float64Range(-1, policy.MaxRTTMillis+1).Draw(t, "ms")
 			}
 			b.Measurements = append(b.Measurements, m)
 		}
@@ -111,11 +118,11 @@ func drawBody(t *rapid.T, s *policy.State, staging bool) Body {
 		var b PutLoad
 		for range rapid.IntRange(0, 3).Draw(t, "loads") {
 			b.Loads = append(b.Loads, TargetLoad{pick("pool/us", "pool/eu", "endpoint/us/a", "region/ap", "service/www.example.com", "nonsense"),
-				ptr(rapid.Float64Range(-1, 2e15).Draw(t, "load")), policy.Duration(rapid.Int64Range(0, 40).Draw(t, "age") * 1e9)})
+				ptr(rapid.Float64Range(-1, 2e15).Draw(t, "load")), units.Duration(rapid.Int64Range(0, 40).Draw(t, "age") * 1e9)})
 		}
 		return b
 	case "signal":
-		return PutSignal{pick("a", "b", "c", "no name"), policy.Status(rapid.IntRange(0, 2).Draw(t, "status")), policy.Duration(rapid.Int64Range(0, 40).Draw(t, "age") * 1e9)}
+		return PutSignal{pick("a", "b", "c", "no name"), policy.Status(rapid.IntRange(0, 2).Draw(t, "status")), units.Duration(rapid.Int64Range(0, 40).Draw(t, "age") * 1e9)}
 	case "no signal":
 		return DeleteSignal{pick("a", "b", "c")}
 	case "outdated":
@@ -141,8 +148,8 @@ func drawBody(t *rapid.T, s *policy.State, staging bool) Body {
 func drawEdit(t *rapid.T, apex string) EditZone {
 	e := EditZone{Zone: name(apex)}
 	pick := func(list ...string) string { return rapid.SampledFrom(list).Draw(t, "pick") }
-	owner := func() policy.Name { return name(pick("www.", "a.", "x.y.", "*.", "") + apex) }
-	set := func() policy.RRset {
+	owner := func() dnszone.Name { return name(pick("www.", "a.", "x.y.", "*.", "") + apex) }
+	set := func() dnszone.RRset {
 		o := zone(t, "x", "x "+pick("A", "AAAA", "TXT", "CNAME", "NS")).Owner(name("x"))
 		return o.RRsets[rapid.IntRange(0, len(o.RRsets)-1).Draw(t, "set")]
 	}
@@ -172,9 +179,9 @@ func drawEdit(t *rapid.T, apex string) EditZone {
 }
 
 func drawConfig(t *rapid.T) policy.Config {
-	c := policy.Config{Monitors: []policy.Monitor{{Name: "web", TCP: &policy.TCPCheck{Port: rapid.IntRange(80, 81).Draw(t, "port")}}}}
+	c := policy.Config{Monitors: []monitor.Monitor{{Name: "web", TCP: &monitor.TCPCheck{Port: rapid.IntRange(80, 81).Draw(t, "port")}}}}
 	if rapid.IntRange(0, 3).Draw(t, "secret") == 0 {
-		c.Monitors[0] = policy.Monitor{Name: "web", HTTP: &policy.HTTPCheck{Authorization: &policy.SecretRef{Secret: "s"}}}
+		c.Monitors[0] = monitor.Monitor{Name: "web", HTTP: &monitor.HTTPCheck{Authorization: &secrets.Ref{Secret: "s"}}}
 	}
 	s := policy.Service{Name: name(rapid.SampledFrom([]string{"www.example.com", "www.sub.example.com", "example.org", "nowhere.test", "*.example.com"}).Draw(t, "service"))}
 	for i, r := range []string{"us", "eu", "ap"} {
@@ -182,7 +189,7 @@ func drawConfig(t *rapid.T) policy.Config {
 			continue
 		}
 		c.Regions = append(c.Regions, policy.Region{Name: r, Provider: "aws"})
-		p := policy.Pool{Name: r, Region: r, Monitor: "web", MinAvailable: policy.Amount{Count: rapid.IntRange(0, 1).Draw(t, "min")}}
+		p := policy.Pool{Name: r, Region: r, Monitor: "web", MinAvailable: units.Amount{Count: rapid.IntRange(0, 1).Draw(t, "min")}}
 		for j, e := range []string{"a", "b"}[:rapid.IntRange(1, 2).Draw(t, "endpoints")] {
 			ep := policy.Endpoint{Name: e, Address: netip.AddrFrom4([4]byte{10, byte(i), 0, byte(j)}), Weight: rapid.SampledFrom([]*int{nil, ptr(0), ptr(5)}).Draw(t, "weight")}
 			if rapid.IntRange(0, 5).Draw(t, "cname") == 0 {
@@ -250,7 +257,7 @@ func checkInvariants(t *rapid.T, before, s *policy.State, c Change, o policy.Out
 		}
 	}
 	for key, l := range s.Latencies.All {
-		if l.Subject != key || len(l.Regions) == 0 || s.Feature < policy.FeatureSteering {
+		if l.Subject != key || len(l.Regions) == 0 || s.Feature < feature.Steering {
 			t.Fatalf("%s has the latency %+v", key, l)
 		}
 		for i, r := range l.Regions {
@@ -260,12 +267,12 @@ func checkInvariants(t *rapid.T, before, s *policy.State, c Change, o policy.Out
 		}
 	}
 	for target, l := range s.Loads.All {
-		if l.Target != target || !s.IDs.Has(target) || s.Feature < policy.FeatureSteering {
+		if l.Target != target || !s.IDs.Has(target) || s.Feature < feature.Steering {
 			t.Fatalf("%s has the load %+v", target, l)
 		}
 	}
 	for name, v := range s.Signals.All {
-		if v.Name != name || v.Status == policy.Unknown || v.MaxAge < policy.MinSignalAge || v.Stale && v.Due() > s.Clock || s.Feature < policy.FeatureHealth {
+		if v.Name != name || v.Status == policy.Unknown || v.MaxAge < policy.MinSignalAge || v.Stale && v.StaleAt() > s.Clock || s.Feature < feature.Health {
 			t.Fatalf("the signal %s is %+v at %d", name, v, s.Clock)
 		}
 	}
@@ -292,7 +299,7 @@ func TestReplayIsDeterministic(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
 	rapid.Check(t, func(t *rapid.T) {
 		cl := startCluster(t)
-		if level := rapid.SampledFrom([]int{1, policy.FeatureSteering, policy.FeatureHealth}).Draw(t, "level in force"); level > 1 {
+		if level := rapid.SampledFrom([]int{1, feature.Steering, feature.Health}).Draw(t, "level in force"); level > 1 {
 			cl.withLevel(level)
 		}
 		start := cl.s
@@ -366,7 +373,7 @@ func FuzzApply(f *testing.F) {
 	full := fullState(f)
 	staged := full.Clone()
 	if data, err := EncodeBody(DeleteZone{name("example.com")}); err == nil {
-		staged.Staged.Set("s-2", policy.Staged{ID: "s-2"}.Append(data, 1))
+		staged.Staged.Set("s-2", policy.StagedWrite{ID: "s-2"}.Append(data, 1))
 	}
 	hash := staged.Hash()
 	for _, c := range sampleChanges(f) {
@@ -387,7 +394,7 @@ func FuzzApply(f *testing.F) {
 	f.Fuzz(func(t *testing.T, in []byte) {
 		c, err := Decode(in)
 		if err != nil {
-			if policy.KindOf(err) != policy.Unsupported {
+			if apierr.KindOf(err) != apierr.Unsupported {
 				t.Fatalf("Decode gives %v, which does not stop the log", err)
 			}
 			return
@@ -399,7 +406,7 @@ func FuzzApply(f *testing.F) {
 				t.Fatal("the state that was given changed")
 			}
 			if err != nil {
-				if policy.KindOf(err) != policy.Unsupported || next != s {
+				if apierr.KindOf(err) != apierr.Unsupported || next != s {
 					t.Fatalf("Apply gives %v", err)
 				}
 				continue

@@ -6,6 +6,9 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 func TestInitOnce(t *testing.T) {
@@ -13,7 +16,7 @@ func TestInitOnce(t *testing.T) {
 	if cl.s.Cluster.ID != "c" || cl.s.Feature != 1 || cl.s.Epoch != 1 || cl.s.Members.Len() != 1 || cl.s.Tokens.Len() != 1 {
 		t.Fatalf("%+v", cl.s.Header)
 	}
-	cl.reject(policy.Conflict, "the cluster exists already, with id c", InitCluster{Cluster: policy.Cluster{ID: "other"}})
+	cl.reject(apierr.Conflict, "the cluster exists already, with id c", InitCluster{Cluster: policy.Cluster{ID: "other"}})
 	if cl.s.Cluster.ID != "c" {
 		t.Fatal("the cluster has another id")
 	}
@@ -25,10 +28,10 @@ func TestFeatureLevel(t *testing.T) {
 	cl.accept(RaiseFeature{0}) // a lower level has no effect
 	mustEqual(t, "the feature level", cl.s.Feature, 1)
 	cl.accept(PutMember{policy.Member{ID: "m2", Node: "old", Feature: 0}})
-	cl.reject(policy.Conflict, "node old is at feature level 0; upgrade it before level 1", RaiseFeature{1})
+	cl.reject(apierr.Conflict, "node old is at feature level 0; upgrade it before level 1", RaiseFeature{1})
 	// A level above this version's must stop the node, which cannot know what it means.
 	before := cl.s
-	if _, _, err := Apply(cl.s, cl.index+1, Change{Body: &RaiseFeature{policy.FeatureLevel + 1}}); policy.KindOf(err) != policy.Unsupported || !strings.Contains(err.Error(), "upgrade this node") {
+	if _, _, err := Apply(cl.s, cl.index+1, Change{Body: &RaiseFeature{feature.Latest + 1}}); apierr.KindOf(err) != apierr.Unsupported || !strings.Contains(err.Error(), "upgrade this node") {
 		t.Fatalf("%v", err)
 	}
 	if cl.s != before {
@@ -40,10 +43,10 @@ func TestMembers(t *testing.T) {
 	cl := startCluster(t)
 	cl.accept(PutMember{policy.Member{ID: "m2", Node: "ns2"}})
 	cl.accept(PutMember{policy.Member{ID: "m2", Node: "ns2", Region: "eu"}})
-	cl.reject(policy.Conflict, `node "ns2" is in the cluster already with id m2`, PutMember{policy.Member{ID: "m9", Node: "ns2"}})
+	cl.reject(apierr.Conflict, `node "ns2" is in the cluster already with id m2`, PutMember{policy.Member{ID: "m9", Node: "ns2"}})
 	cl.accept(PutMember{policy.Member{ID: "m4", Node: "ns4", Cluster: "192.0.2.4:7300"}})
-	cl.reject(policy.Conflict, "ns4 already uses 192.0.2.4:7300", PutMember{policy.Member{ID: "a1", Node: "probe1", Cluster: "192.0.2.4:7300", Agent: true, Feature: policy.FeatureLevel}})
-	agent := policy.Member{ID: "a1", Node: "probe1", Cluster: "192.0.2.5:7300", Agent: true, Feature: policy.FeatureLevel}
+	cl.reject(apierr.Conflict, "ns4 already uses 192.0.2.4:7300", PutMember{policy.Member{ID: "a1", Node: "probe1", Cluster: "192.0.2.4:7300", Agent: true, Feature: feature.Latest}})
+	agent := policy.Member{ID: "a1", Node: "probe1", Cluster: "192.0.2.5:7300", Agent: true, Feature: feature.Latest}
 	for want, spoil := range map[string]func(*policy.Member){
 		"label":            func(a *policy.Member) { a.Node = "a\nb" },
 		"region":           func(a *policy.Member) { a.Region = "<b>" },
@@ -53,16 +56,16 @@ func TestMembers(t *testing.T) {
 	} {
 		bad := agent
 		spoil(&bad)
-		cl.reject(policy.Invalid, want, PutMember{bad})
+		cl.reject(apierr.Invalid, want, PutMember{bad})
 	}
 	agent.Absent = true
 	cl.accept(PutMember{agent})
-	cl.reject(policy.Invalid, "only agents are left out", PutMember{policy.Member{ID: "m2", Node: "ns2", Absent: true}})
+	cl.reject(apierr.Invalid, "only agents are left out", PutMember{policy.Member{ID: "m2", Node: "ns2", Absent: true}})
 	cl.accept(DeleteMember{ID: "m4"})
-	cl.reject(policy.Invalid, "needs an id and a node label", PutMember{policy.Member{ID: "m9"}})
+	cl.reject(apierr.Invalid, "needs an id and a node label", PutMember{policy.Member{ID: "m9"}})
 	cl.accept(DeleteMember{"m2"})
-	cl.reject(policy.NotFound, `no member with id "m2"`, DeleteMember{"m2"})
-	cl.reject(policy.Conflict, "member m2 was removed from the cluster", PutMember{policy.Member{ID: "m2", Node: "ns2"}})
+	cl.reject(apierr.NotFound, `no member with id "m2"`, DeleteMember{"m2"})
+	cl.reject(apierr.Conflict, "member m2 was removed from the cluster", PutMember{policy.Member{ID: "m2", Node: "ns2"}})
 	cl.accept(PutMember{policy.Member{ID: "m3", Node: "ns2"}})
 }
 
@@ -76,8 +79,8 @@ func TestRequestIsAppliedOnce(t *testing.T) {
 	}
 	// A rejection is stored like any other outcome.
 	gone := Change{Request: "r2", Body: DeleteControl{ID: "c999"}}
-	cl.rejectChange(policy.NotFound, "no control", gone)
-	if o := cl.apply(gone); !o.Replayed || o.Refused == nil || o.Refused.Kind != policy.NotFound {
+	cl.rejectChange(apierr.NotFound, "no control", gone)
+	if o := cl.apply(gone); !o.Replayed || o.Refused == nil || o.Refused.Kind != apierr.NotFound {
 		t.Fatalf("%+v", o)
 	}
 	// Without a request ID, each change is applied.
@@ -121,7 +124,7 @@ func TestStoredRejectionIsTruncated(t *testing.T) {
 		c.Regions = append(c.Regions, policy.Region{Name: fmt.Sprintf("r%d", i), Provider: "no good"})
 	}
 	bad := Change{Request: "r", Body: PutConfig{Config: c}}
-	o := cl.rejectChange(policy.Invalid, "no good", bad)
+	o := cl.rejectChange(apierr.Invalid, "no good", bad)
 	mustEqual(t, "the number of mistakes told at once", len(o.Refused.Problems), 100)
 	kept := cl.apply(bad).Refused
 	mustEqual(t, "the number of mistakes kept", len(kept.Problems), maxProblems)
@@ -133,14 +136,14 @@ func TestClockNeverGoesBack(t *testing.T) {
 	cl.acceptChange(Change{Clock: 5000, Body: ExpireControls{}})
 	cl.acceptChange(Change{Clock: 3000, Body: ExpireControls{}})
 	mustEqual(t, "the clock", cl.s.Clock, 5000)
-	cl.rejectChange(policy.NotFound, "", Change{Clock: 7000, Body: DeleteControl{ID: "c"}})
+	cl.rejectChange(apierr.NotFound, "", Change{Clock: 7000, Body: DeleteControl{ID: "c"}})
 	mustEqual(t, "the clock after a refusal", cl.s.Clock, 7000)
 }
 
 // Apply itself checks IfMatch, so that a delayed write loses against one that came in between (I-03).
 func TestIfMatch(t *testing.T) {
 	cl := startCluster(t)
-	cl.accept(PutSecret{policy.Secret{Name: "s", Sealed: []byte{1}}})
+	cl.accept(PutSecret{secrets.Secret{Name: "s", Sealed: []byte{1}}})
 	control := cl.accept(PutControl{Target: "region/us", Action: policy.Drain}).Made
 	z := func() uint64 { o, _ := cl.s.Zones.Get(name("example.com").Key()); return o.Rev }
 	changed := zone(t, "example.com", "static.example.com A", "more.example.com A")
@@ -154,7 +157,7 @@ func TestIfMatch(t *testing.T) {
 		{PutConfig{Config: other}, func() uint64 { return cl.s.ConfigRevision }},
 		{PutControl{Target: "region/eu", Action: policy.Drain}, func() uint64 { return cl.s.Revision }},
 		{DeleteControl{ID: control}, func() uint64 { return cl.s.Revision }},
-		{PutSecret{policy.Secret{Name: "s", Sealed: []byte{2}}}, func() uint64 { return cl.s.Revision }},
+		{PutSecret{secrets.Secret{Name: "s", Sealed: []byte{2}}}, func() uint64 { return cl.s.Revision }},
 		{DeleteSecret{"s"}, func() uint64 { return cl.s.Revision }},
 		{PutZone{zone(t, "example.org")}, func() uint64 { return 0 }}, // create only
 		{PutZone{zone(t, "example.org", "a.example.org A")}, func() uint64 { o, _ := cl.s.Zones.Get(name("example.org").Key()); return o.Rev }},
@@ -162,7 +165,7 @@ func TestIfMatch(t *testing.T) {
 	} {
 		rev := c.current()
 		for _, wrong := range []uint64{rev + 1, rev - 1} {
-			o := cl.rejectChange(policy.Stale, fmt.Sprintf("is now at revision %d, but this change is based on %d", rev, wrong), Change{Reason: "x", IfMatch: &wrong, Body: c.body})
+			o := cl.rejectChange(apierr.Stale, fmt.Sprintf("is now at revision %d, but this change is based on %d", rev, wrong), Change{Reason: "x", IfMatch: &wrong, Body: c.body})
 			if o.Revision != 0 {
 				t.Fatal("a refusal made a revision")
 			}
@@ -173,7 +176,7 @@ func TestIfMatch(t *testing.T) {
 		}
 	}
 	// An existing zone fails a create-only write.
-	cl.rejectChange(policy.Stale, "", Change{IfMatch: ptr(uint64(0)), Body: PutZone{changed}})
+	cl.rejectChange(apierr.Stale, "", Change{IfMatch: ptr(uint64(0)), Body: PutZone{changed}})
 }
 
 // The configuration has its own revision, which verdicts and zones do not raise. Unchanged objects keep their
@@ -181,7 +184,7 @@ func TestIfMatch(t *testing.T) {
 func TestRevisions(t *testing.T) {
 	cl := startCluster(t)
 	rev, conf := cl.s.Revision, cl.s.ConfigRevision
-	cl.accept(RecordVerdicts{[]policy.Edge{{Verdict: policy.Verdict{Check: "us/a@web", Status: policy.Up, Ramp: 100}}}})
+	cl.accept(RecordVerdicts{[]policy.VerdictChange{{Verdict: policy.Verdict{Check: "us/a@web", Status: policy.Up, Ramp: 100}}}})
 	cl.accept(ExpireControls{})
 	if cl.s.Revision != rev || cl.s.ConfigRevision != conf {
 		t.Fatal("a verdict raised the revision")
@@ -209,25 +212,25 @@ func TestRevisions(t *testing.T) {
 func TestSecrets(t *testing.T) {
 	cl := startCluster(t)
 	c := config("us", "eu", "ap")
-	c.Monitors[0].HTTP.Authorization = &policy.SecretRef{Secret: "token"}
-	cl.reject(policy.Invalid, `/monitors/0/http/authorization/secret: there is no secret "token"`, PutConfig{Config: c})
-	cl.reject(policy.Invalid, "a name is missing", PutSecret{})
-	cl.reject(policy.Invalid, "has 0 bytes; the allowed range is 1 to 65536", PutSecret{policy.Secret{Name: "token"}})
-	cl.reject(policy.Invalid, "has 65537 bytes; the allowed range is", PutSecret{policy.Secret{Name: "token", Sealed: make([]byte, 65537)}})
-	cl.accept(PutSecret{policy.Secret{Name: "token", Sealed: []byte{1}}})
+	c.Monitors[0].HTTP.Authorization = &secrets.Ref{Secret: "token"}
+	cl.reject(apierr.Invalid, `/monitors/0/http/authorization/secret: there is no secret "token"`, PutConfig{Config: c})
+	cl.reject(apierr.Invalid, "a name is missing", PutSecret{})
+	cl.reject(apierr.Invalid, "has 0 bytes; the allowed range is 1 to 65536", PutSecret{secrets.Secret{Name: "token"}})
+	cl.reject(apierr.Invalid, "has 65537 bytes; the allowed range is", PutSecret{secrets.Secret{Name: "token", Sealed: make([]byte, 65537)}})
+	cl.accept(PutSecret{secrets.Secret{Name: "token", Sealed: []byte{1}}})
 	cl.accept(PutConfig{Config: c})
-	cl.reject(policy.Conflict, `monitor "web" uses the secret "token"`, DeleteSecret{"token"})
+	cl.reject(apierr.Conflict, `monitor "web" uses the secret "token"`, DeleteSecret{"token"})
 	cl.accept(PutConfig{Config: config("us", "eu", "ap")})
 	cl.accept(DeleteSecret{"token"})
-	cl.reject(policy.NotFound, `no secret "token"`, DeleteSecret{"token"})
+	cl.reject(apierr.NotFound, `no secret "token"`, DeleteSecret{"token"})
 }
 
 func TestVerdicts(t *testing.T) {
 	cl := startCluster(t)
-	up := func(check string) policy.Edge {
-		return policy.Edge{Verdict: policy.Verdict{Check: check, Status: policy.Up, Ramp: 100}}
+	up := func(check string) policy.VerdictChange {
+		return policy.VerdictChange{Verdict: policy.Verdict{Check: check, Status: policy.Up, Ramp: 100}}
 	}
-	cl.accept(RecordVerdicts{[]policy.Edge{up("us/a@web"), up("us/gone@web"), up("gone/a@web"), up("us/a@other"), up("eu/b@web")}})
+	cl.accept(RecordVerdicts{[]policy.VerdictChange{up("us/a@web"), up("us/gone@web"), up("gone/a@web"), up("us/a@other"), up("eu/b@web")}})
 	mustList(t, "the verdicts", keys(cl.s.Verdicts), "eu/b@web", "us/a@web")
 	// An edited monitor keeps its last verdict, and a deleted check loses it.
 	c := config("us", "ap")
@@ -237,7 +240,7 @@ func TestVerdicts(t *testing.T) {
 	c.Pools[0].Monitor = ""
 	cl.accept(PutConfig{Config: c})
 	mustList(t, "the verdicts without a monitor", keys(cl.s.Verdicts))
-	cl.accept(RecordVerdicts{[]policy.Edge{up("us/a@")}})
+	cl.accept(RecordVerdicts{[]policy.VerdictChange{up("us/a@")}})
 	mustList(t, "the verdicts of what nothing checks", keys(cl.s.Verdicts))
 }
 
@@ -259,12 +262,12 @@ func TestUnknownChanges(t *testing.T) {
 		"a chunk without id":  body(`{"kind":"stage.chunk","v":1}`, "\x00\x05ab"),
 		"a name that is none": body(`{"kind":"zone.delete","v":1}`, `{"name":""}`),
 	} {
-		if _, err := Decode(b); policy.KindOf(err) != policy.Unsupported {
+		if _, err := Decode(b); apierr.KindOf(err) != apierr.Unsupported {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
 	s := policy.NewState()
-	if next, _, err := Apply(s, 1, Change{}); policy.KindOf(err) != policy.Unsupported || next != s {
+	if next, _, err := Apply(s, 1, Change{}); apierr.KindOf(err) != apierr.Unsupported || next != s {
 		t.Errorf("a change without a body: %v", err)
 	}
 }
@@ -273,7 +276,7 @@ func TestUnknownChanges(t *testing.T) {
 func TestEncodeRejectsUndecodableChanges(t *testing.T) {
 	for what, b := range map[string]Body{
 		"a zone without a name": DeleteZone{}, "no zone": PutZone{}, "no zone, by pointer": &PutZone{},
-		"a status that is none": RecordVerdicts{[]policy.Edge{{Was: 9}}},
+		"a status that is none": RecordVerdicts{[]policy.VerdictChange{{Was: 9}}},
 		"a number that is none": PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "r", Place: &policy.Place{Lat: ptr(nan()), Lon: ptr(0.0)}}}}},
 	} {
 		if _, err := Encode(Change{Body: b}); err == nil {
@@ -286,7 +289,7 @@ func TestEncodeRejectsUndecodableChanges(t *testing.T) {
 	// Applied without encoding, as in a dry run, such a change is only rejected.
 	cl := startCluster(t)
 	for _, b := range []Body{PutZone{}, PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "r", Place: &policy.Place{Lat: ptr(nan()), Lon: ptr(0.0)}}}}}} {
-		if _, o, err := Apply(cl.s, 99, Change{Body: b}); err != nil || o.Refused == nil || o.Refused.Kind != policy.Invalid {
+		if _, o, err := Apply(cl.s, 99, Change{Body: b}); err != nil || o.Refused == nil || o.Refused.Kind != apierr.Invalid {
 			t.Errorf("%s: %+v, %v", KindOf(b), o, err)
 		}
 	}

@@ -7,6 +7,9 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // unaudited lists the kinds of change that the audit log omits: frequent automatic updates from the cluster and from
@@ -19,15 +22,15 @@ var unaudited = map[string]bool{
 
 // recordAudit appends an audit entry for a change or its rejection. If the change had too many edits to keep, it
 // returns their number.
-func recordAudit(was, is *policy.State, c *Change, body Body, refused *policy.Error) (omitted int) {
+func recordAudit(was, is *policy.State, c *Change, body Body, refused *apierr.Error) (omitted int) {
 	kind := KindOf(body)
-	if was.Feature < policy.FeatureReview || unaudited[kind] {
+	if was.Feature < feature.Review || unaudited[kind] {
 		return 0
 	}
 	e := policy.AuditEntry{
 		Index: is.Index, Clock: is.Clock, Actor: c.Actor, From: c.From, Request: c.Request, Kind: kind, Object: subject(body), Reason: c.Reason, Override: c.Override,
 	}
-	if kind == "oidc.put" && was.Feature >= policy.FeatureGrants {
+	if kind == "oidc.put" && was.Feature >= feature.Grants {
 		e.Object = oidcTable.prefix
 	}
 	if is.Revision != was.Revision {
@@ -36,7 +39,7 @@ func recordAudit(was, is *policy.State, c *Change, body Body, refused *policy.Er
 	switch {
 	case refused == nil:
 		e.Edits, e.Omitted = auditEdits(was, is)
-	case was.Feature < policy.FeatureCodes:
+	case was.Feature < feature.Codes:
 		e.Refused = refused.Error()
 	default:
 		why := refused.Text().Reason()
@@ -45,7 +48,7 @@ func recordAudit(was, is *policy.State, c *Change, body Body, refused *policy.Er
 	if refused == nil && e.Revision == 0 && len(e.Edits) == 0 && e.Omitted == 0 && kind != "dnssec.export" && kind != "backup.create" {
 		return 0 // nothing changed
 	}
-	is.Record(e)
+	is.AppendAudit(e)
 	return e.Omitted
 }
 
@@ -114,7 +117,7 @@ func subject(b Body) string {
 		}
 	case *DeleteObject:
 		id, name, _ := strings.Cut(b.Object, "/")
-		if kind, ok := policy.KindOfObject(id); ok {
+		if kind, ok := policy.FindObjectKind(id); ok {
 			id = kind.ID // "safety-rule", as in the entry's edits
 		}
 		return id + "/" + name
@@ -134,9 +137,9 @@ func subject(b Body) string {
 	return ""
 }
 
-// Beside returns the differences between two states outside the configuration document and the zones, such as controls,
+// NonConfigEdits returns the differences between two states outside the configuration document and the zones, such as controls,
 // tokens, users and secrets. It is used to preview a restore.
-func Beside(was, is *policy.State) (list []policy.AuditEdit) {
+func NonConfigEdits(was, is *policy.State) (list []policy.AuditEdit) {
 	for _, t := range nonConfigTables {
 		for _, key := range t.touched(was, is) {
 			before, after := t.value(was, key), t.value(is, key)
@@ -185,7 +188,7 @@ func auditEdits(was, is *policy.State) (list []policy.AuditEdit, omitted int) {
 			whole()
 		}
 		if old != nil || now.Owners.Len() <= maxNewOwners {
-			ZoneDiff(old, now, func(name policy.Name, a, b *policy.RRset) {
+			ZoneDiff(old, now, func(name dnszone.Name, a, b *dnszone.RRset) {
 				set := a
 				if set == nil {
 					set = b
@@ -205,8 +208,8 @@ func auditEdits(was, is *policy.State) (list []policy.AuditEdit, omitted int) {
 
 // ZoneDiff calls differ for each RRset that differs between two zones, in order of name and type. old or now is nil if
 // the RRset does not exist on that side. A nil zone counts as empty.
-func ZoneDiff(was, is *policy.Zone, differ func(name policy.Name, old, now *policy.RRset)) {
-	none := policy.NewZone("")
+func ZoneDiff(was, is *dnszone.Zone, differ func(name dnszone.Name, old, now *dnszone.RRset)) {
+	none := dnszone.New("")
 	if was == nil {
 		was = none
 	}
@@ -217,15 +220,15 @@ func ZoneDiff(was, is *policy.Zone, differ func(name policy.Name, old, now *poli
 		a, _ := was.Owners.Get(key)
 		b, _ := is.Owners.Get(key)
 		if a == nil {
-			a = &policy.Owner{}
+			a = &dnszone.Owner{}
 		}
 		if b == nil {
-			b = &policy.Owner{}
+			b = &dnszone.Owner{}
 		}
 		if slices.EqualFunc(a.RRsets, b.RRsets, sameRRset) { // the common case when the trees share no structure
 			continue
 		}
-		name := policy.NameOfKey(key)
+		name := dnszone.NameOfKey(key)
 		for _, typ := range unionOfTypes(a, b) {
 			old, now := a.Find(typ), b.Find(typ)
 			if old == nil || now == nil || !sameRRset(*old, *now) {
@@ -236,13 +239,13 @@ func ZoneDiff(was, is *policy.Zone, differ func(name policy.Name, old, now *poli
 }
 
 // sameRRset reports whether two RRsets have the same type, TTL and records, in the same order.
-func sameRRset(a, b policy.RRset) bool {
+func sameRRset(a, b dnszone.RRset) bool {
 	return a.Type == b.Type && a.TTL == b.TTL && slices.EqualFunc(a.Data, b.Data, bytes.Equal)
 }
 
 // unionOfTypes returns the sorted RR types that either owner has.
-func unionOfTypes(a, b *policy.Owner) (types []uint16) {
-	for _, o := range []*policy.Owner{a, b} {
+func unionOfTypes(a, b *dnszone.Owner) (types []uint16) {
+	for _, o := range []*dnszone.Owner{a, b} {
 		for i := range o.RRsets {
 			types = append(types, o.RRsets[i].Type)
 		}
@@ -251,8 +254,8 @@ func unionOfTypes(a, b *policy.Owner) (types []uint16) {
 	return slices.Compact(types)
 }
 
-// Current returns the value in s of the object that an audit edit refers to, or nil if the object does not exist.
-func Current(s *policy.State, edit policy.AuditEdit) json.RawMessage {
+// AuditedValue returns the value in s of the object that an audit edit refers to, or nil if the object does not exist.
+func AuditedValue(s *policy.State, edit policy.AuditEdit) json.RawMessage {
 	if zone, ok := strings.CutPrefix(edit.Object, "zone/"); ok {
 		return zoneValue(zoneNamed(s, zone))
 	}
@@ -272,8 +275,8 @@ func Current(s *policy.State, edit policy.AuditEdit) json.RawMessage {
 }
 
 // zoneNamed returns the zone with the name given as text, or nil.
-func zoneNamed(s *policy.State, text string) *policy.Zone {
-	name, err := policy.ParseName(text)
+func zoneNamed(s *policy.State, text string) *dnszone.Zone {
+	name, err := dnszone.ParseName(text)
 	if err != nil {
 		return nil
 	}
@@ -291,7 +294,7 @@ func Audit(s *policy.State, yield func(r policy.AuditRecord, e policy.AuditEntry
 			id := edit.ID()
 			v, seen := later[id]
 			if !seen {
-				v = Current(s, edit)
+				v = AuditedValue(s, edit)
 			}
 			if v != nil && policy.AuditSum(v) == edit.After { // otherwise an unaudited change modified it, or its encoding has changed
 				after[id] = v
@@ -310,11 +313,11 @@ func walkAuditBackward(s *policy.State, visit func(r policy.AuditRecord, e polic
 	for seq := s.AuditHead.Seq; seq >= s.AuditHead.First; seq-- {
 		r, ok := s.Audit.Get(policy.AuditKey(seq))
 		if !ok {
-			return policy.Errorf(policy.Conflict, "entry %d of the audit is missing", seq)
+			return apierr.Errorf(apierr.Conflict, "entry %d of the audit is missing", seq)
 		}
 		e, err := r.Decode()
 		if err != nil {
-			return policy.Errorf(policy.Conflict, "entry %d of the audit cannot be read: %v", seq, err)
+			return apierr.Errorf(apierr.Conflict, "entry %d of the audit cannot be read: %v", seq, err)
 		}
 		if more, err := visit(r, e); err != nil || !more {
 			return err

@@ -7,9 +7,13 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/cowtree"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/rollover"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -39,25 +43,25 @@ var configTables = func() (list []auditTable) {
 
 // nonConfigTables are the audited tables outside the configuration document.
 var nonConfigTables = []auditTable{
-	treeTable("control/", func(s *policy.State) *policy.Tree[policy.Control] { return s.Controls }, func(c policy.Control) any { return c.Decision() }),
-	treeTable("member/", func(s *policy.State) *policy.Tree[policy.Member] { return s.Members }, func(m policy.Member) any { return m }),
-	treeTable("signal/", func(s *policy.State) *policy.Tree[policy.Signal] { return s.Signals }, func(v policy.Signal) any { return v }),
-	treeTable("switch/", func(s *policy.State) *policy.Tree[policy.Switch] { return s.Switches }, func(v policy.Switch) any { return v }),
+	treeTable("control/", func(s *policy.State) *cowtree.Tree[policy.Control] { return s.Controls }, func(c policy.Control) any { return c.Decision() }),
+	treeTable("member/", func(s *policy.State) *cowtree.Tree[policy.Member] { return s.Members }, func(m policy.Member) any { return m }),
+	treeTable("signal/", func(s *policy.State) *cowtree.Tree[policy.Signal] { return s.Signals }, func(v policy.Signal) any { return v }),
+	treeTable("switch/", func(s *policy.State) *cowtree.Tree[policy.Switch] { return s.Switches }, func(v policy.Switch) any { return v }),
 	signingTable,
-	treeTable("token/", func(s *policy.State) *policy.Tree[policy.Token] { return s.Tokens }, func(t policy.Token) any { t.Hash = nil; return t }),
+	treeTable("token/", func(s *policy.State) *cowtree.Tree[policy.Token] { return s.Tokens }, func(t policy.Token) any { t.Hash = nil; return t }),
 	tsigTable,
-	treeTable("draft/", func(s *policy.State) *policy.Tree[policy.Draft] { return s.Drafts }, func(v policy.Draft) any {
+	treeTable("draft/", func(s *policy.State) *cowtree.Tree[policy.Draft] { return s.Drafts }, func(v policy.Draft) any {
 		return struct { // only a checksum of the draft's change, which is audited when published
 			policy.Draft
 			Body string `json:"body,omitempty"`
 		}{v.Decision(), policy.AuditSum(v.Body)}
 	}),
-	treeTable("user/", func(s *policy.State) *policy.Tree[policy.User] { return s.Users }, func(u policy.User) any { u.Password = nil; return u }),
-	treeTable("session/", func(s *policy.State) *policy.Tree[policy.Session] { return s.Sessions }, func(v policy.Session) any { return v }),
-	treeTable("drill/", func(s *policy.State) *policy.Tree[policy.Drill] { return s.Drills }, func(r policy.Drill) any {
+	treeTable("user/", func(s *policy.State) *cowtree.Tree[policy.User] { return s.Users }, func(u policy.User) any { u.Password = nil; return u }),
+	treeTable("session/", func(s *policy.State) *cowtree.Tree[policy.Session] { return s.Sessions }, func(v policy.Session) any { return v }),
+	treeTable("drill/", func(s *policy.State) *cowtree.Tree[policy.Drill] { return s.Drills }, func(r policy.Drill) any {
 		return auditedDrill{r.ID, r.Plan.Name, r.Phase, r.Actor, r.Reason, r.Practice, r.Code, r.Decision().Problem, r.Why}
 	}),
-	treeTable("secret/", func(s *policy.State) *policy.Tree[policy.Secret] { return s.Secrets }, auditedSecret),
+	treeTable("secret/", func(s *policy.State) *cowtree.Tree[secrets.Secret] { return s.Secrets }, auditedSecret),
 	oidcTable,
 }
 
@@ -85,7 +89,7 @@ func configTable(k policy.ObjectKind) auditTable {
 
 // treeTable returns a read-only auditTable for a tree of the state. redact returns the form of a row that the audit log
 // may show.
-func treeTable[T any](prefix string, tree func(*policy.State) *policy.Tree[T], redact func(T) any) auditTable {
+func treeTable[T any](prefix string, tree func(*policy.State) *cowtree.Tree[T], redact func(T) any) auditTable {
 	return auditTable{
 		prefix:  prefix,
 		touched: func(was, is *policy.State) []string { return tree(is).Touched(tree(was)) },
@@ -116,7 +120,7 @@ type auditedRRset struct {
 }
 
 // rrsetValue returns the audit log's JSON for an RRset, or nil if set is nil.
-func rrsetValue(set *policy.RRset) json.RawMessage {
+func rrsetValue(set *dnszone.RRset) json.RawMessage {
 	if set == nil {
 		return nil
 	}
@@ -124,12 +128,12 @@ func rrsetValue(set *policy.RRset) json.RawMessage {
 }
 
 // rrsetID returns the audit log's ID for an RRset, such as "rrset/www.example.com/1".
-func rrsetID(name policy.Name, typ uint16) string {
+func rrsetID(name dnszone.Name, typ uint16) string {
 	return "rrset/" + name.String() + "/" + strconv.Itoa(int(typ))
 }
 
 // ParseRRsetID parses the ID of an RRset in an audit entry.
-func ParseRRsetID(id string) (name policy.Name, typ uint16, ok bool) {
+func ParseRRsetID(id string) (name dnszone.Name, typ uint16, ok bool) {
 	rest, ok := strings.CutPrefix(id, "rrset/")
 	at := strings.LastIndexByte(rest, '/')
 	if !ok || at < 0 {
@@ -139,13 +143,13 @@ func ParseRRsetID(id string) (name policy.Name, typ uint16, ok bool) {
 	if err != nil {
 		return "", 0, false
 	}
-	name, err = policy.ParseName(rest[:at])
+	name, err = dnszone.ParseName(rest[:at])
 	return name, uint16(n), err == nil
 }
 
 // ParseRRsetValue parses an RRset in an audit entry. A nil value gives an RRset without records.
-func ParseRRsetValue(typ uint16, value json.RawMessage) (policy.RRset, error) {
-	set := policy.RRset{Type: typ}
+func ParseRRsetValue(typ uint16, value json.RawMessage) (dnszone.RRset, error) {
+	set := dnszone.RRset{Type: typ}
 	if value == nil {
 		return set, nil
 	}
@@ -157,7 +161,7 @@ func ParseRRsetValue(typ uint16, value json.RawMessage) (policy.RRset, error) {
 
 // zoneValue returns the audit log's JSON for a zone, which only records that the zone exists. Its RRsets are separate
 // edits.
-func zoneValue(z *policy.Zone) json.RawMessage {
+func zoneValue(z *dnszone.Zone) json.RawMessage {
 	if z == nil {
 		return nil
 	}
@@ -168,7 +172,7 @@ func zoneValue(z *policy.Zone) json.RawMessage {
 var oidcTable = auditTable{
 	prefix: impact.OIDCObject,
 	touched: func(was, is *policy.State) []string {
-		if is.Feature < policy.FeatureGrants || was.Cluster.OIDC == is.Cluster.OIDC {
+		if is.Feature < feature.Grants || was.Cluster.OIDC == is.Cluster.OIDC {
 			return nil
 		}
 		return []string{""}
@@ -182,7 +186,7 @@ var oidcTable = auditTable{
 }
 
 // auditedSecret returns a secret as the audit log shows it, with a checksum in place of the sealed value.
-func auditedSecret(v policy.Secret) any {
+func auditedSecret(v secrets.Secret) any {
 	shown := map[string]any{"name": v.Name, "sealed": policy.AuditSum(v.Sealed)}
 	if v.Binding != nil {
 		shown["binding"] = v.Binding
@@ -195,12 +199,12 @@ var tsigTable = auditTable{
 	prefix: tsigPrefix,
 	touched: func(was, is *policy.State) (names []string) {
 		for _, key := range is.TSIGKeys.Touched(was.TSIGKeys) {
-			names = append(names, policy.NameOfKey(key).String())
+			names = append(names, dnszone.NameOfKey(key).String())
 		}
 		return names
 	},
 	value: func(s *policy.State, text string) json.RawMessage {
-		name, err := policy.ParseName(text)
+		name, err := dnszone.ParseName(text)
 		k, ok := s.TSIGKeys.Get(name.Key())
 		if err != nil || !ok {
 			return nil
@@ -220,12 +224,12 @@ var signingTable = auditTable{
 	count:  func(s *policy.State) int { return s.Signings.Len() + s.Takeovers.Len() },
 	touched: func(was, is *policy.State) (names []string) {
 		for _, key := range is.SigningsTouched(was) {
-			names = append(names, policy.NameOfKey(key).String())
+			names = append(names, dnszone.NameOfKey(key).String())
 		}
 		return names
 	},
 	value: func(state *policy.State, name string) json.RawMessage {
-		zone, err := policy.ParseName(name)
+		zone, err := dnszone.ParseName(name)
 		if err != nil {
 			return nil
 		}

@@ -12,6 +12,10 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 // auditEntries returns all audit entries and their records, oldest first.
@@ -53,7 +57,7 @@ func configText(t testingT, s *policy.State) string {
 	b.Write(mustJSON(s.Config()))
 	for _, z := range s.Zones.All {
 		fmt.Fprintf(&b, "\n%s %d %x", z.Name, z.Records, z.Owners.Sum())
-		z.Sets(func(name policy.Name, set policy.RRset) bool {
+		z.Sets(func(name dnszone.Name, set dnszone.RRset) bool {
 			fmt.Fprintf(&b, "\n%s %d %d %x", name, set.Type, set.TTL, set.Data)
 			return true
 		})
@@ -64,7 +68,7 @@ func configText(t testingT, s *policy.State) string {
 // After any sequence of changes, every revision has an audit entry and can be restored byte for byte.
 func TestEveryRevisionCanBeReached(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		cl := startCluster(t).withLevel(policy.FeatureReview)
+		cl := startCluster(t).withLevel(feature.Review)
 		at := map[uint64]string{cl.s.Revision: configText(t, cl.s)}
 		since := cl.s.Revision
 		for range rapid.IntRange(1, 30).Draw(t, "changes") {
@@ -89,7 +93,7 @@ func TestEveryRevisionCanBeReached(t *testing.T) {
 			t.Fatalf("%v", err)
 		}
 		for rev := since; rev <= cl.s.Revision; rev++ {
-			s, err := At(cl.s, rev)
+			s, err := AtRevision(cl.s, rev)
 			if err != nil {
 				t.Fatalf("revision %d: %v", rev, err)
 			}
@@ -104,7 +108,7 @@ func TestEveryRevisionCanBeReached(t *testing.T) {
 		} else if o.Refused != nil && configText(t, cl.s) != configText(t, before) {
 			t.Fatalf("the rollback to %d is refused and changed something", back)
 		} else if o.Refused == nil && at[back] != configText(t, before) {
-			again, err := At(cl.s, before.Revision)
+			again, err := AtRevision(cl.s, before.Revision)
 			if err != nil || configText(t, again) != configText(t, before) {
 				t.Fatalf("the rollback cannot be rolled back: %v", err)
 			}
@@ -118,12 +122,12 @@ func TestAuditRecordsChanges(t *testing.T) {
 	if cl.s.AuditHead != nil || cl.s.Audit.Len() > 0 {
 		t.Fatal("there is an audit before every node knows it")
 	}
-	cl.withLevel(policy.FeatureReview)
+	cl.withLevel(feature.Review)
 	cl.acceptChange(Change{Actor: "alice", From: "192.0.2.7", Request: "r1", Reason: "why not", Body: PutConfig{Config: config("us", "eu")}})
-	cl.reject(policy.NotFound, "no zone", DeleteZone{name("other.example.")})
-	cl.accept(EditZone{Zone: name("example.com"), Updates: []Update{{Add, name("new.example.com"), policy.TypeA, 60, [][]byte{{192, 0, 2, 1}}}}})
+	cl.reject(apierr.NotFound, "no zone", DeleteZone{name("other.example.")})
+	cl.accept(EditZone{Zone: name("example.com"), Updates: []Update{{Add, name("new.example.com"), dnszone.TypeA, 60, [][]byte{{192, 0, 2, 1}}}}})
 	cl.accept(PutControl{Target: "region/us", Action: policy.Drain})
-	cl.accept(PutSecret{policy.Secret{Name: "key", Sealed: []byte("sealed")}})
+	cl.accept(PutSecret{secrets.Secret{Name: "key", Sealed: []byte("sealed")}})
 	entries, records := auditEntries(t, cl.s)
 	var lines []string
 	for _, e := range entries {
@@ -164,7 +168,7 @@ func TestAuditRecordsChanges(t *testing.T) {
 }
 
 func TestRollbackIsRefused(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureReview)
+	cl := startCluster(t).withLevel(feature.Review)
 	start := cl.s.Revision
 	cl.accept(PutZone{zone(t, "example.net")})
 	zoned := cl.s.Revision
@@ -172,8 +176,8 @@ func TestRollbackIsRefused(t *testing.T) {
 	conf.Services[0].Name = name("www.example.net")
 	cl.accept(PutConfig{Config: conf})
 	rev := cl.s.Revision
-	cl.reject(policy.NotFound, "there is no revision 99 yet", Rollback{Revision: 99})
-	cl.reject(policy.NotFound, "the oldest available is", Rollback{Revision: 0})
+	cl.reject(apierr.NotFound, "there is no revision 99 yet", Rollback{Revision: 99})
+	cl.reject(apierr.NotFound, "the oldest available is", Rollback{Revision: 0})
 	o := cl.accept(Rollback{Revision: rev})
 	if cl.s.Revision != rev || len(o.Warnings) == 0 {
 		t.Fatalf("a rollback to what is made revision %d: %+v", cl.s.Revision, o)
@@ -184,10 +188,10 @@ func TestRollbackIsRefused(t *testing.T) {
 		many.Regions = append(many.Regions, policy.Region{Name: fmt.Sprintf("r%d", i)})
 	}
 	cl.accept(PutConfig{Config: many, Merge: true})
-	cl.reject(policy.Unsafe, "at once requires force", Rollback{Revision: rev})
+	cl.reject(apierr.Unsafe, "at once requires force", Rollback{Revision: rev})
 	cl.accept(Rollback{Revision: rev, Force: true})
 	// A rollback deletes and restores a zone together with its services, although the zone cannot be deleted alone.
-	cl.reject(policy.Conflict, "service www.example.net steers", DeleteZone{name("example.net")})
+	cl.reject(apierr.Conflict, "service www.example.net steers", DeleteZone{name("example.net")})
 	cl.accept(Rollback{Revision: start})
 	if cl.s.Services.Has("www.example.net") || cl.s.Zones.Has(name("example.net").Key()) {
 		t.Fatal("the service or its zone is there still")
@@ -197,37 +201,37 @@ func TestRollbackIsRefused(t *testing.T) {
 		t.Fatal("the service or its zone is not there again")
 	}
 	cl.accept(Rollback{Revision: zoned})
-	cl.rejectChange(policy.Stale, "based on 3", Change{Actor: "a", IfMatch: ptr(uint64(3)), Body: Rollback{Revision: start}})
+	cl.rejectChange(apierr.Stale, "based on 3", Change{Actor: "a", IfMatch: ptr(uint64(3)), Body: Rollback{Revision: start}})
 }
 
 // A change too large for the audit log gives a warning, and no rollback can go past it.
 func TestAuditOmitsOversizedChange(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureReview)
+	cl := startCluster(t).withLevel(feature.Review)
 	cl.accept(PutZone{zone(t, "example.com")})
 	rev := cl.s.Revision
-	big := func(fill byte) *policy.Zone {
+	big := func(fill byte) *dnszone.Zone {
 		z := zone(t, "example.com")
 		for i := range 400 {
-			if err := z.Set(name(fmt.Sprintf("n%d.example.com", i)), policy.RRset{Type: 65280, TTL: 60, Data: [][]byte{bytes.Repeat([]byte{fill}, 60_000)}}); err != nil {
+			if err := z.Set(name(fmt.Sprintf("n%d.example.com", i)), dnszone.RRset{Type: 65280, TTL: 60, Data: [][]byte{bytes.Repeat([]byte{fill}, 60_000)}}); err != nil {
 				t.Fatal(err)
 			}
 		}
 		return z
 	}
 	cl.accept(PutZone{big(1)}) // a new zone takes only its names
-	if s, err := At(cl.s, rev); err != nil || s.Zones.Len() != 1 {
+	if s, err := AtRevision(cl.s, rev); err != nil || s.Zones.Len() != 1 {
 		t.Fatalf("%v", err)
 	}
 	if o := cl.accept(PutZone{big(2)}); len(o.Warnings) == 0 {
 		t.Error("nobody is told that there is no way back")
 	}
 	cut := cl.s.Revision
-	cl.reject(policy.NotFound, "the oldest available is", Rollback{Revision: rev})
+	cl.reject(apierr.NotFound, "the oldest available is", Rollback{Revision: rev})
 	cl.accept(Rollback{Revision: cl.s.Revision})
 	// The limit stays when older entries expire.
 	for range policy.MaxAudit {
 		cl.s = cl.s.Clone()
-		cl.s.Record(policy.AuditEntry{Kind: "told"})
+		cl.s.AppendAudit(policy.AuditEntry{Kind: "told"})
 		if cl.s.AuditHead.First > 2 {
 			break
 		}

@@ -9,7 +9,10 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/backup"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
@@ -41,7 +44,7 @@ func backupState(s *policy.State, history bool) *policy.State {
 	if history {
 		b.AuditHead, b.Audit, b.Reports = s.AuditHead, s.Audit, s.Reports
 		for id, r := range s.Drills.All {
-			if r.Over() {
+			if r.Ended() {
 				b.Drills.Set(id, r)
 			}
 		}
@@ -117,7 +120,7 @@ func (b Backup) Write(out io.Writer, s *policy.State) (backup.Header, error) {
 // sealWithPassphrase reseals the credentials and keys of a backup with a key derived from the passphrase.
 func (b Backup) sealWithPassphrase(kept *policy.State, h *backup.Header) error {
 	h.Lock = backup.NewLock(b.Salt)
-	key, err := h.Lock.Key(b.Passphrase)
+	key, err := h.Lock.DeriveKey(b.Passphrase)
 	if err != nil {
 		return err
 	}
@@ -178,7 +181,7 @@ func ReadBackupWithin(in io.Reader, level int, charge func(bytes int64) error) (
 	}
 	defer r.Close()
 	if r.Feature > level {
-		return nil, r.Header, policy.Errorf(policy.Conflict, "the backup needs feature level %d, but this cluster is at %d; upgrade every node, then run meridian cluster upgrade", r.Feature, level)
+		return nil, r.Header, apierr.Errorf(apierr.Conflict, "the backup needs feature level %d, but this cluster is at %d; upgrade every node, then run meridian cluster upgrade", r.Feature, level)
 	}
 	var content, frames io.Reader = r, r
 	if charge != nil {
@@ -193,7 +196,7 @@ func ReadBackupWithin(in io.Reader, level int, charge func(bytes int64) error) (
 		err = validateBackupState(s, r.Feature)
 	}
 	if err != nil {
-		return nil, r.Header, policy.Errorf(policy.Invalid, "the backup is intact, but its content cannot be read: %v", err)
+		return nil, r.Header, apierr.Errorf(apierr.Invalid, "the backup is intact, but its content cannot be read: %v", err)
 	}
 	return s, r.Header, nil
 }
@@ -219,10 +222,10 @@ func validateBackupState(s *policy.State, level int) error {
 	}
 	for key, z := range s.Zones.All {
 		soa := z.SOA()
-		errs = append(errs, check("zone", z.Name.String(), policy.NameOfKey(key).String(), soa != nil && len(soa.Data) == 1))
+		errs = append(errs, check("zone", z.Name.String(), dnszone.NameOfKey(key).String(), soa != nil && len(soa.Data) == 1))
 	}
 	for key, v := range s.Secrets.All {
-		errs = append(errs, check("secret", key, v.Name, policy.CheckLabel(key) == nil))
+		errs = append(errs, check("secret", key, v.Name, apierr.CheckLabel(key) == nil))
 	}
 	for key, v := range s.AllSignings {
 		short := slices.ContainsFunc(v.Keys, func(k policy.ZoneKey) bool { return len(k.DNSKEY) <= 4 })
@@ -232,10 +235,10 @@ func validateBackupState(s *policy.State, level int) error {
 		errs = append(errs, check("TSIG key", key, v.Name.Key(), slices.Contains(policy.TSIGAlgorithms, v.Algorithm)))
 	}
 	for key, v := range s.Fetched.Refs {
-		errs = append(errs, check("secondary zone", key, v.Zone.Key(), s.SourceOf(v) != nil))
+		errs = append(errs, check("secondary zone", key, v.Zone.Key(), s.SecondarySettings(v) != nil))
 	}
 	for key, u := range s.Users.All {
-		errs = append(errs, check("user", key, u.Name, policy.CheckLabel(key) == nil && checkUserRole(level, u.Role, u.Scopes) == nil))
+		errs = append(errs, check("user", key, u.Name, apierr.CheckLabel(key) == nil && checkUserRole(level, u.Role, u.Scopes) == nil))
 	}
 	for key, t := range s.Tokens.All {
 		errs = append(errs, check("token", key, t.ID, policy.CheckRole(t.Role) == nil && policy.CheckScopesAt(level, t.Role, t.Scopes) == nil))
@@ -245,7 +248,7 @@ func validateBackupState(s *policy.State, level int) error {
 	}
 	for key, c := range s.Controls.All {
 		_, err := policy.ParseTarget(c.Target)
-		ramp := c.Ramp == nil && !c.OnItsWay() || c.Ramp != nil && c.Ramp.Done >= 0 && c.Ramp.Done <= len(c.Ramp.Steps)
+		ramp := c.Ramp == nil && !c.HasStepsLeft() || c.Ramp != nil && c.Ramp.Done >= 0 && c.Ramp.Done <= len(c.Ramp.Steps)
 		errs = append(errs, check("control", key, c.ID, err == nil && slices.Contains(controlActions, c.Action) && ramp))
 	}
 	if o := s.Cluster.OIDC; o != nil {
@@ -268,9 +271,9 @@ type NoteBackup struct {
 	Node string `json:"node"` // the label of the node that wrote it
 }
 
-func (NoteBackup) level() int            { return policy.FeatureGrants }
+func (NoteBackup) level() int            { return feature.Grants }
 func (b NoteBackup) subject() string     { return "backup/" + b.Node }
-func (b NoteBackup) apply(tx *txn) error { return Admit(tx.State, b) }
+func (b NoteBackup) apply(tx *txn) error { return CheckFeatureLevel(tx.State, b) }
 
 // Describe returns the audit text for a backup download: the caller's reason, if any, and how the backup protects its
 // credentials.

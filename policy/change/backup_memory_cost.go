@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -51,10 +52,10 @@ func (m *meteredState) Read(p []byte) (int, error) {
 
 // costOf estimates the memory that decoding a frame takes, in bytes.
 func (m *meteredState) costOf(tag byte, key string, value []byte) int64 {
-	if name := policy.Name(key); tag == 'R' && name.Valid() {
+	if name := dnszone.Name(key); tag == 'R' && name.Valid() {
 		return m.cost.Of(name, len(value))
 	}
-	if head, tree, ok := bytes.Cut(value, []byte(`"steer":`)); ok && len(tree) >= policy.LongTree { // equal trees are stored once
+	if head, tree, ok := bytes.Cut(value, []byte(`"steer":`)); ok && len(tree) >= policy.MinCachedTreeSize { // equal trees are stored once
 		sum := maphash.Bytes(m.seed, tree[:bytes.LastIndexByte(tree, ']')+1])
 		if m.trees[sum] {
 			value = head

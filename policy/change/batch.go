@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // MaxParts is how many changes one Batch may hold.
@@ -38,9 +39,9 @@ var batchable = map[string]bool{
 func (b Batch) apply(tx *txn) error {
 	switch n := len(b.Parts); {
 	case n == 0:
-		return policy.Errorf(policy.Invalid, "there are no changes")
+		return apierr.Errorf(apierr.Invalid, "there are no changes")
 	case n > MaxParts:
-		return policy.Errorf(policy.Invalid, "there are %d changes; the limit is %d per request", n, MaxParts)
+		return apierr.Errorf(apierr.Invalid, "there are %d changes; the limit is %d per request", n, MaxParts)
 	}
 	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err
@@ -57,7 +58,7 @@ func (b Batch) apply(tx *txn) error {
 		part := *tx
 		part.change, part.outcome = &c, &policy.Outcome{}
 		if !batchable[KindOf(p.Body)] {
-			return partError(i, len(b.Parts), p.Body, policy.Errorf(policy.Invalid, "this change cannot be part of a batch"))
+			return partError(i, len(b.Parts), p.Body, apierr.Errorf(apierr.Invalid, "this change cannot be part of a batch"))
 		}
 		if err := part.applyScoped(p.Body); err != nil {
 			return partError(i, len(b.Parts), p.Body, err)
@@ -65,7 +66,7 @@ func (b Batch) apply(tx *txn) error {
 		if k := KindOf(p.Body); k == "control.put" || k == "control.delete" {
 			drained = i
 		}
-		tx.outcome.WarnOf(part.outcome)
+		tx.outcome.AddWarningsFrom(part.outcome)
 		if part.outcome.Made != "" {
 			made = append(made, part.outcome.Made)
 		}
@@ -81,14 +82,14 @@ func (b Batch) apply(tx *txn) error {
 
 // partError attributes err to part i of a batch of n parts.
 func partError(i, n int, b Body, err error) error {
-	var e *policy.Error
+	var e *apierr.Error
 	if !errors.As(err, &e) {
-		e = policy.Errorf(policy.Invalid, "%v", err)
+		e = apierr.Errorf(apierr.Invalid, "%v", err)
 	}
-	if e.Kind == policy.Unsupported {
+	if e.Kind == apierr.Unsupported {
 		return e
 	}
-	out := policy.Errorf(e.Kind, "change %d of %d (%s) was refused, so nothing was changed: %s", i+1, n, KindOf(b), e.Summary())
+	out := apierr.Errorf(e.Kind, "change %d of %d (%s) was refused, so nothing was changed: %s", i+1, n, KindOf(b), e.Summary())
 	out.Code, out.Cause = e.Code, e.Message
 	at := fmt.Sprintf("/changes/%d", i)
 	for _, p := range e.Problems {
@@ -96,7 +97,7 @@ func partError(i, n int, b Body, err error) error {
 		out.Problems = append(out.Problems, p)
 	}
 	if len(e.Problems) == 0 {
-		out.Problems = []policy.Problem{policy.Problem{Pointer: at, Code: e.Code}.WithText(e.Summary())}
+		out.Problems = []apierr.Problem{apierr.Problem{Pointer: at, Code: e.Code}.WithText(e.Summary())}
 	}
 	return out
 }

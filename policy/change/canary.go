@@ -8,16 +8,19 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // StartCanary serves a draft on some nodes before it is published on all.
 type StartCanary struct {
-	ID        string          `json:"id"`
-	Nodes     []string        `json:"nodes"` // node labels
-	For       policy.Duration `json:"for"`
-	Hold      bool            `json:"hold,omitempty"`
-	AbortWhen []string        `json:"abortWhen,omitempty"`
+	ID        string         `json:"id"`
+	Nodes     []string       `json:"nodes"` // node labels
+	For       units.Duration `json:"for"`
+	Hold      bool           `json:"hold,omitempty"`
+	AbortWhen []string       `json:"abortWhen,omitempty"`
 }
 
 // EndCanary stops serving a draft on its canary nodes. An empty Problem means that an operator ended it.
@@ -28,7 +31,7 @@ type EndCanary struct {
 }
 
 func (b StartCanary) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	v, _, after, err := tx.publishableDraft(b.ID)
@@ -36,9 +39,9 @@ func (b StartCanary) apply(tx *txn) error {
 		return err
 	}
 	if v.Canary != nil && v.Canary.State == policy.CanaryRunning {
-		return policy.Errorf(policy.Conflict, "draft %s is already running as a canary on %s", v.ID, strings.Join(v.Canary.Nodes, ", "))
+		return apierr.Errorf(apierr.Conflict, "draft %s is already running as a canary on %s", v.ID, strings.Join(v.Canary.Nodes, ", "))
 	}
-	var p policy.Problems
+	var p apierr.Problems
 	if b.For < policy.MinCanary || b.For > policy.MaxCanary {
 		p.Add("/for", "a canary must last between %v and %v, not %v", policy.MinCanary, policy.MaxCanary, b.For)
 	}
@@ -62,7 +65,7 @@ func (b StartCanary) apply(tx *txn) error {
 	v.Canary = &policy.Canary{
 		Nodes: b.Nodes, Actor: tx.change.Actor, StartedAt: tx.Clock, EndsAt: tx.Clock + int64(b.For), Hold: b.Hold, AbortWhen: b.AbortWhen, State: policy.CanaryRunning,
 	}
-	if tx.Feature >= policy.FeatureGuards {
+	if tx.Feature >= feature.Guards {
 		if err := checkCanarySigning(tx.State, after, v); err != nil {
 			return err
 		}
@@ -75,7 +78,7 @@ func (b StartCanary) apply(tx *txn) error {
 
 // checkCanaryNodes validates the nodes of draft id's canary. They must serve DNS, run no other canary, and not be all
 // the nodes.
-func (tx *txn) checkCanaryNodes(p *policy.Problems, id string, nodes []string) {
+func (tx *txn) checkCanaryNodes(p *apierr.Problems, id string, nodes []string) {
 	serving := map[string]bool{}
 	for _, m := range tx.Members.All {
 		serving[m.Node] = serving[m.Node] || !m.Agent
@@ -103,7 +106,7 @@ func (tx *txn) checkCanaryNodes(p *policy.Problems, id string, nodes []string) {
 }
 
 func (b EndCanary) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	v, err := tx.openDraft(b.ID)
@@ -111,7 +114,7 @@ func (b EndCanary) apply(tx *txn) error {
 		return err
 	}
 	if v.Canary == nil || v.Canary.State != policy.CanaryRunning {
-		return policy.Errorf(policy.Conflict, "draft %s is not running as a canary", v.ID)
+		return apierr.Errorf(apierr.Conflict, "draft %s is not running as a canary", v.ID)
 	}
 	c := *v.Canary
 	c.State, c.Problem, c.EndsAt = policy.CanaryAborted, b.Problem, tx.Clock
@@ -120,7 +123,7 @@ func (b EndCanary) apply(tx *txn) error {
 		c.State = policy.CanaryPassed
 	case b.Problem == "":
 		c.Problem, c.Why = tx.Explain(message.Coded("operator", "ended by %s", tx.change.Actor))
-	case tx.Feature >= policy.FeatureCodes:
+	case tx.Feature >= feature.Codes:
 		c.Why = cmp.Or(canaryProblem(tx.State, v, tx.Clock).Reason(), &policy.Reason{Code: "failed"})
 	}
 	v.Canary = &c
@@ -130,10 +133,10 @@ func (b EndCanary) apply(tx *txn) error {
 }
 
 // CanaryGrace is how long past its end time a node keeps serving a canary if it does not learn that the canary ended.
-const CanaryGrace = policy.Duration(30 * time.Second)
+const CanaryGrace = units.Duration(30 * time.Second)
 
-// CanaryEnds returns the time at which a node stops serving its canary on its own, or 0 if it runs none.
-func CanaryEnds(s *policy.State, node string) int64 {
+// CanaryDeadline returns the time at which a node stops serving its canary on its own, or 0 if it runs none.
+func CanaryDeadline(s *policy.State, node string) int64 {
 	if v, ok := canaryDraft(s, node); ok {
 		return v.Canary.EndsAt + int64(CanaryGrace)
 	}
@@ -168,9 +171,9 @@ func canaryProblem(s *policy.State, v policy.Draft, now int64) message.Text {
 	return message.Text{}
 }
 
-// Canary returns the change that the leader should propose for a draft's canary at the time now on the state's clock,
+// NextCanaryChange returns the change that the leader should propose for a draft's canary at the time now on the state's clock,
 // or nil if none is due.
-func (t *Trial) Canary(s *policy.State, v policy.Draft, now int64) Body {
+func (t *CanaryCache) NextCanaryChange(s *policy.State, v policy.Draft, now int64) Body {
 	if v.Closed != "" || v.Canary == nil || v.Canary.State != policy.CanaryRunning {
 		return nil
 	}

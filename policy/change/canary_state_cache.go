@@ -4,14 +4,15 @@ import (
 	"cmp"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
-// Drafted returns the state that publishing an open draft would produce.
-func Drafted(s *policy.State, v policy.Draft) (*policy.State, error) {
+// ApplyDraft returns the state that publishing an open draft would produce.
+func ApplyDraft(s *policy.State, v policy.Draft) (*policy.State, error) {
 	return (*ValidationCache)(nil).ApplyDraft(s, v)
 }
 
-// ApplyDraft is like [Drafted], but uses and updates the cache.
+// ApplyDraft is like [ApplyDraft], but uses and updates the cache.
 func (cache *ValidationCache) ApplyDraft(s *policy.State, v policy.Draft) (*policy.State, error) {
 	body, err := decodeDraft(v.Body)
 	if err != nil {
@@ -23,17 +24,17 @@ func (cache *ValidationCache) ApplyDraft(s *policy.State, v policy.Draft) (*poli
 	return tx.State, err
 }
 
-// Trial caches the state that a canary's draft produces. The result stays valid until an operator changes something:
+// CanaryCache caches the state that a canary's draft produces. The result stays valid until an operator changes something:
 // verdicts, measurements and signals, which change constantly, affect neither whether a draft applies nor the objects
 // that it creates. Applying a large draft takes seconds, and a verdict must not wait for that.
-type Trial struct {
+type CanaryCache struct {
 	Validated *ValidationCache // speeds up applying the draft; may be nil
 
 	key   trialKey
 	after *policy.State
 	err   error
-	ds    []policy.Name // the result of changedDS
-	stale *error        // the result of checkDraftConflicts; nil until it is needed
+	ds    []dnszone.Name // the result of changedDS
+	stale *error         // the result of checkDraftConflicts; nil until it is needed
 }
 
 // trialKey identifies everything that a Trial depends on.
@@ -45,7 +46,7 @@ type trialKey struct {
 }
 
 // refresh applies the draft again if the cached result is out of date.
-func (t *Trial) refresh(s *policy.State, v policy.Draft) {
+func (t *CanaryCache) refresh(s *policy.State, v policy.Draft) {
 	key := trialKey{draft: v.ID, version: v.Version, epoch: s.Epoch, revision: s.Revision, zones: s.Zones.Sum(), feature: s.Feature}
 	if s.AuditHead != nil {
 		key.since = s.AuditHead.Since // limits how far back a rollback can go
@@ -53,14 +54,14 @@ func (t *Trial) refresh(s *policy.State, v policy.Draft) {
 	if t.key == key {
 		return
 	}
-	*t = Trial{Validated: t.Validated, key: key}
+	*t = CanaryCache{Validated: t.Validated, key: key}
 	if t.after, t.err = t.Validated.ApplyDraft(s, v); t.err == nil {
 		t.ds = changedDS(s, t.after)
 	}
 }
 
 // checkPublishable returns why the draft no longer applies, or nil if it does.
-func (t *Trial) checkPublishable(s *policy.State, v policy.Draft) error {
+func (t *CanaryCache) checkPublishable(s *policy.State, v policy.Draft) error {
 	t.refresh(s, v)
 	if t.err == nil && t.stale == nil {
 		err := (&txn{State: s, base: s}).checkDraftConflicts(v, t.after)
@@ -72,12 +73,12 @@ func (t *Trial) checkPublishable(s *policy.State, v policy.Draft) error {
 	return cmp.Or(*t.stale, checkCanaryDS(s, t.ds))
 }
 
-// Canaried returns the state that a node serves: s with the node's canary draft applied, if it has one. If the draft no
+// ServedState returns the state that a node serves: s with the node's canary draft applied, if it has one. If the draft no
 // longer applies, it returns s and the error.
-func (t *Trial) Canaried(s *policy.State, node string, now int64) (*policy.State, error) {
+func (t *CanaryCache) ServedState(s *policy.State, node string, now int64) (*policy.State, error) {
 	v, ok := canaryDraft(s, node)
 	if !ok || now >= v.Canary.EndsAt+int64(CanaryGrace) {
-		*t = Trial{Validated: t.Validated}
+		*t = CanaryCache{Validated: t.Validated}
 		return s, nil
 	}
 	if t.refresh(s, v); t.err != nil {
@@ -90,7 +91,7 @@ func (t *Trial) Canaried(s *policy.State, node string, now int64) (*policy.State
 }
 
 // overlay returns s with the configuration, zones and controls of the cached result. Everything else stays current.
-func (t *Trial) overlay(s *policy.State) *policy.State {
+func (t *CanaryCache) overlay(s *policy.State) *policy.State {
 	tx := &txn{State: s.Clone(), base: s}
 	tx.NextID, tx.Revision, tx.ConfigRevision = t.after.NextID, t.after.Revision, t.after.ConfigRevision
 	tx.IDs, tx.Zones, tx.Controls = t.after.IDs, t.after.Zones, t.after.Controls

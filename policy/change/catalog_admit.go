@@ -4,6 +4,9 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // maxAwaiting is how many members Fetched.Awaiting lists. The others wait too, and move up as those are approved.
@@ -11,22 +14,22 @@ const maxAwaiting = 1000
 
 // shadowedZone returns the zone from which a new catalog member would take names, or "" if the member needs no
 // approval. Secondary zones from other sources are protected only where they have services.
-func (tx *txn) shadowedZone(catalog, member policy.Name, steered steeredNameFunc) policy.Name {
+func (tx *txn) shadowedZone(catalog, member dnszone.Name, steered steeredNameFunc) dnszone.Name {
 	parent := tx.ZoneFor(member)
-	if tx.Feature < policy.FeatureGrants || parent == nil || parent.Name == member || tx.Fetched.Has(member.Key()) {
+	if tx.Feature < feature.Grants || parent == nil || parent.Name == member || tx.Fetched.Has(member.Key()) {
 		return ""
 	}
 	if f := tx.Fetched.Ref(parent.Name.Key()); f != nil && (f.Catalog == catalog || steered(member) == "") {
 		return ""
 	}
-	if o, at, hidden := policy.Lookup(parent.Owners, parent.Name, member); hidden && at != parent.Name && o.Find(policy.TypeNS) != nil {
+	if o, at, hidden := dnszone.Lookup(parent.Owners, parent.Name, member); hidden && at != parent.Name && o.Find(dnszone.TypeNS) != nil {
 		return ""
 	}
 	return parent.Name
 }
 
 // holdMember reports whether a catalog member needs approval, and if so records it as waiting in the catalog.
-func (tx *txn) holdMember(catalog *policy.Fetched, m CatalogMember, steered steeredNameFunc) bool {
+func (tx *txn) holdMember(catalog *policy.SecondaryZoneState, m CatalogMember, steered steeredNameFunc) bool {
 	parent := tx.shadowedZone(catalog.Zone, m.Zone, steered)
 	switch {
 	case parent == "":
@@ -42,7 +45,7 @@ func (tx *txn) holdMember(catalog *policy.Fetched, m CatalogMember, steered stee
 // refreshAwaitingCatalogs refreshes the catalogs with a member that no longer needs approval, for example after a
 // delegation.
 func (tx *txn) refreshAwaitingCatalogs(before *policy.State) {
-	if tx.Feature < policy.FeatureGrants || tx.isTransfer || before.Zones.Sum() == tx.Zones.Sum() && before.SecondaryZones.Sum() == tx.SecondaryZones.Sum() {
+	if tx.Feature < feature.Grants || tx.isTransfer || before.Zones.Sum() == tx.Zones.Sum() && before.SecondaryZones.Sum() == tx.SecondaryZones.Sum() {
 		return
 	}
 	steered := tx.steeredNameLookup()
@@ -56,15 +59,15 @@ func (tx *txn) refreshAwaitingCatalogs(before *policy.State) {
 
 // AdmitMember approves a member of a catalog that is held because it lies below another zone.
 type AdmitMember struct {
-	Catalog policy.Name `json:"catalog"`
-	Zone    policy.Name `json:"zone"`
+	Catalog dnszone.Name `json:"catalog"`
+	Zone    dnszone.Name `json:"zone"`
 }
 
-func (AdmitMember) level() int        { return policy.FeatureGrants }
+func (AdmitMember) level() int        { return feature.Grants }
 func (b AdmitMember) subject() string { return secondaryPrefix + b.Zone.String() }
 
 func (b AdmitMember) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	catalog, ok := tx.Fetched.Get(b.Catalog.Key())
@@ -73,16 +76,16 @@ func (b AdmitMember) apply(tx *txn) error {
 	}
 	i := slices.IndexFunc(catalog.Awaiting, func(m policy.AwaitingMember) bool { return m.Zone == b.Zone })
 	if i < 0 {
-		return policy.Errorf(policy.NotFound, "%s is not waiting for approval in %s; see meridian zone secondary status %s", b.Zone, b.Catalog, b.Catalog)
+		return apierr.Errorf(apierr.NotFound, "%s is not waiting for approval in %s; see meridian zone secondary status %s", b.Zone, b.Catalog, b.Catalog)
 	}
 	m := catalog.Awaiting[i]
 	for name, rule := range tx.ReviewRules.Refs {
 		if slices.Contains(rule.Spec.Kinds, "zone") || slices.Contains(rule.Spec.Kinds, "secondary-zone") {
-			return policy.Errorf(policy.Unsafe, "review rule %s covers new zones; create a draft that delegates %s in zone %s, or that adds it to secondaryZones", name, m.Zone, m.Parent)
+			return apierr.Errorf(apierr.Unsafe, "review rule %s covers new zones; create a draft that delegates %s in zone %s, or that adds it to secondaryZones", name, m.Zone, m.Parent)
 		}
 	}
 	if !tx.addCatalogMember(b.Catalog, CatalogMember{Zone: m.Zone, ID: m.ID}) {
-		return policy.Errorf(policy.Conflict, "zone %s already exists here", m.Zone)
+		return apierr.Errorf(apierr.Conflict, "zone %s already exists here", m.Zone)
 	}
 	catalog.Awaiting = slices.Concat(catalog.Awaiting[:i], catalog.Awaiting[i+1:])
 	tx.requestRefresh(catalog)

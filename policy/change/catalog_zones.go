@@ -4,6 +4,9 @@ import (
 	"fmt"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 const (
@@ -13,13 +16,13 @@ const (
 
 // CatalogMember is a zone that a catalog lists (RFC 9432).
 type CatalogMember struct {
-	Zone    policy.Name `json:"zone"`
-	ID      string      `json:"id"`
-	MovesTo policy.Name `json:"movesTo,omitempty"`
+	Zone    dnszone.Name `json:"zone"`
+	ID      string       `json:"id"`
+	MovesTo dnszone.Name `json:"movesTo,omitempty"`
 }
 
 // catalogMembers returns the fetched zones that belong to a catalog.
-func (tx *txn) catalogMembers(catalog policy.Name) (list []policy.Fetched) {
+func (tx *txn) catalogMembers(catalog dnszone.Name) (list []policy.SecondaryZoneState) {
 	for _, f := range tx.Fetched.Refs {
 		if f.Catalog == catalog {
 			list = append(list, *f)
@@ -30,7 +33,7 @@ func (tx *txn) catalogMembers(catalog policy.Name) (list []policy.Fetched) {
 
 // applyCatalog adds a catalog's new members, unless they need approval. Dropped members are either all deleted or all
 // held for an operator.
-func (tx *txn) applyCatalog(catalog *policy.Fetched, step Fetch, steered steeredNameFunc) {
+func (tx *txn) applyCatalog(catalog *policy.SecondaryZoneState, step Fetch, steered steeredNameFunc) {
 	before := len(tx.catalogMembers(catalog.Zone))
 	catalog.Skipped, catalog.Awaiting, catalog.MoreAwaiting = nil, nil, 0
 	for _, m := range step.Listed {
@@ -41,7 +44,7 @@ func (tx *txn) applyCatalog(catalog *policy.Fetched, step Fetch, steered steered
 			catalog.Skipped = append(catalog.Skipped, m.Zone)
 		}
 	}
-	var dropped []policy.Fetched
+	var dropped []policy.SecondaryZoneState
 	waiting := false
 	for _, name := range step.Dropped {
 		if f, ok := tx.Fetched.Get(name.Key()); ok && f.Catalog == catalog.Zone {
@@ -81,7 +84,7 @@ func (tx *txn) refreshSkippingCatalogs() {
 
 // addCatalogMember makes a zone a member of a catalog and reports true, unless the zone exists for another reason (RFC
 // 9432 section 5.2).
-func (tx *txn) addCatalogMember(catalog policy.Name, m CatalogMember) bool {
+func (tx *txn) addCatalogMember(catalog dnszone.Name, m CatalogMember) bool {
 	key := m.Zone.Key()
 	f, fetched := tx.Fetched.Get(key)
 	former, _ := tx.Released.Get(key)
@@ -95,8 +98,8 @@ func (tx *txn) addCatalogMember(catalog policy.Name, m CatalogMember) bool {
 }
 
 // whyInUse returns why one of the zones cannot be deleted, or "" if all can.
-func (tx *txn) whyInUse(zones []policy.Fetched, steered steeredNameFunc) string {
-	flattens := map[policy.Name]string{}
+func (tx *txn) whyInUse(zones []policy.SecondaryZoneState, steered steeredNameFunc) string {
+	flattens := map[dnszone.Name]string{}
 	forEachFlattened(tx.State, func(e *policy.Endpoint, id string, _ func() string) {
 		if z := tx.ZoneFor(e.Hostname); z != nil {
 			flattens[z.Name] = id
@@ -117,7 +120,7 @@ func (tx *txn) whyInUse(zones []policy.Fetched, steered steeredNameFunc) string 
 }
 
 // dropFetched deletes a fetched zone with its records.
-func (tx *txn) dropFetched(zone policy.Name) {
+func (tx *txn) dropFetched(zone dnszone.Name) {
 	tx.Fetched.Delete(zone.Key())
 	tx.Arrivals.Delete(zone.Key())
 	tx.Zones.Delete(zone.Key())
@@ -125,9 +128,9 @@ func (tx *txn) dropFetched(zone policy.Name) {
 }
 
 // dropUnused deletes fetched zones, unless one of them is in use. The error then suggests the option instead.
-func (tx *txn) dropUnused(zones []policy.Fetched, instead string) error {
+func (tx *txn) dropUnused(zones []policy.SecondaryZoneState, instead string) error {
 	if use := tx.whyInUse(zones, tx.steeredNameLookup()); use != "" {
-		return policy.Errorf(policy.Conflict, "nothing was deleted, because %s; remove that first, or keep the records with %s", use, instead)
+		return apierr.Errorf(apierr.Conflict, "nothing was deleted, because %s; remove that first, or keep the records with %s", use, instead)
 	}
 	for _, f := range zones {
 		tx.dropFetched(f.Zone)
@@ -138,12 +141,12 @@ func (tx *txn) dropUnused(zones []policy.Fetched, instead string) error {
 
 // ApproveCatalog approves the removal of zones that a catalog dropped and that are held for an operator.
 type ApproveCatalog struct {
-	Catalog policy.Name `json:"catalog"`
-	Serial  uint32      `json:"serial"`         // the version that the operator reviewed
-	Keep    bool        `json:"keep,omitempty"` // they become ordinary zones instead of being deleted
+	Catalog dnszone.Name `json:"catalog"`
+	Serial  uint32       `json:"serial"`         // the version that the operator reviewed
+	Keep    bool         `json:"keep,omitempty"` // they become ordinary zones instead of being deleted
 }
 
-func (ApproveCatalog) level() int        { return policy.FeatureZones }
+func (ApproveCatalog) level() int        { return feature.Zones }
 func (b ApproveCatalog) subject() string { return secondaryPrefix + b.Catalog.String() }
 
 func (b ApproveCatalog) apply(tx *txn) error {
@@ -152,11 +155,11 @@ func (b ApproveCatalog) apply(tx *txn) error {
 	case !ok:
 		return NoSecondary(b.Catalog)
 	case catalog.Hold == "":
-		return policy.Errorf(policy.Conflict, "%s has no dropped zones that wait for approval", b.Catalog)
+		return apierr.Errorf(apierr.Conflict, "%s has no dropped zones that wait for approval", b.Catalog)
 	case catalog.Last.Serial != b.Serial:
-		return policy.Errorf(policy.Stale, "catalog %s is now at serial %d, not %d; review it again", b.Catalog, catalog.Last.Serial, b.Serial)
+		return apierr.Errorf(apierr.Stale, "catalog %s is now at serial %d, not %d; review it again", b.Catalog, catalog.Last.Serial, b.Serial)
 	}
-	var held []policy.Fetched
+	var held []policy.SecondaryZoneState
 	for _, f := range tx.catalogMembers(b.Catalog) {
 		if f.Held {
 			held = append(held, f)

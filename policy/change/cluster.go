@@ -4,6 +4,8 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // InitCluster is a cluster's first change. It sets the cluster's identity, first member and first token.
@@ -16,10 +18,10 @@ type InitCluster struct {
 
 func (b InitCluster) apply(tx *txn) error {
 	if tx.Cluster.ID != "" {
-		return policy.Errorf(policy.Conflict, "the cluster exists already, with id %s", tx.Cluster.ID)
+		return apierr.Errorf(apierr.Conflict, "the cluster exists already, with id %s", tx.Cluster.ID)
 	}
-	if b.Feature > policy.FeatureLevel {
-		return policy.Errorf(policy.Unsupported, "feature level %d is above this version's %d; upgrade this node", b.Feature, policy.FeatureLevel)
+	if b.Feature > feature.Latest {
+		return apierr.Errorf(apierr.Unsupported, "feature level %d is above this version's %d; upgrade this node", b.Feature, feature.Latest)
 	}
 	tx.bumpRevision()
 	tx.Cluster = b.Cluster
@@ -36,15 +38,15 @@ type RaiseFeature struct {
 }
 
 func (b RaiseFeature) apply(tx *txn) error {
-	if b.Level > policy.FeatureLevel {
-		return policy.Errorf(policy.Unsupported, "feature level %d is above this version's %d; upgrade this node", b.Level, policy.FeatureLevel)
+	if b.Level > feature.Latest {
+		return apierr.Errorf(apierr.Unsupported, "feature level %d is above this version's %d; upgrade this node", b.Level, feature.Latest)
 	}
 	for _, m := range tx.Members.All {
 		if m.Feature < b.Level {
-			return policy.Errorf(policy.Conflict, "node %s is at feature level %d; upgrade it before level %d", m.Node, m.Feature, b.Level)
+			return apierr.Errorf(apierr.Conflict, "node %s is at feature level %d; upgrade it before level %d", m.Node, m.Feature, b.Level)
 		}
 	}
-	if tx.Feature < policy.FeatureGrants && b.Level >= policy.FeatureGrants && grantUsedSecrets(tx.State) {
+	if tx.Feature < feature.Grants && b.Level >= feature.Grants && grantUsedSecrets(tx.State) {
 		tx.bumpRevision()
 	}
 	if b.Level > tx.Feature {
@@ -57,9 +59,9 @@ func (b RaiseFeature) apply(tx *txn) error {
 // that do not support it.
 func Upgrade(f policy.FeatureStatus) (*RaiseFeature, error) {
 	if len(f.Behind) > 0 {
-		return nil, policy.Errorf(policy.Conflict, "every member must support feature level %d, but these run an older version or have only just restarted: %s", policy.FeatureLevel, strings.Join(f.Behind, ", "))
+		return nil, apierr.Errorf(apierr.Conflict, "every member must support feature level %d, but these run an older version or have only just restarted: %s", feature.Latest, strings.Join(f.Behind, ", "))
 	}
-	return &RaiseFeature{Level: policy.FeatureLevel}, nil
+	return &RaiseFeature{Level: feature.Latest}, nil
 }
 
 // PutMember records a member when it joins, and when its own settings change.
@@ -69,23 +71,23 @@ type PutMember struct {
 
 func (b PutMember) apply(tx *txn) error {
 	if b.ID == "" || b.Node == "" {
-		return policy.Errorf(policy.Invalid, "a member needs an id and a node label")
+		return apierr.Errorf(apierr.Invalid, "a member needs an id and a node label")
 	}
 	if tx.Removed.Has(b.ID) {
-		return policy.Errorf(policy.Conflict, "member %s was removed from the cluster; to rejoin with a new ID, start it with an empty data directory", b.ID)
+		return apierr.Errorf(apierr.Conflict, "member %s was removed from the cluster; to rejoin with a new ID, start it with an empty data directory", b.ID)
 	}
 	if err := b.Member.Check(); err != nil {
 		return err
 	}
 	if b.Agent && b.Feature < tx.Feature {
-		return policy.Errorf(policy.Conflict, "the agent supports feature level %d, but the cluster is at %d; upgrade the agent", b.Feature, tx.Feature)
+		return apierr.Errorf(apierr.Conflict, "the agent supports feature level %d, but the cluster is at %d; upgrade the agent", b.Feature, tx.Feature)
 	}
 	for _, m := range tx.Members.All {
 		if b.Agent && m.ID != b.ID && m.Cluster == b.Cluster {
-			return policy.Errorf(policy.Conflict, "%s already uses %s; give the agent its own address (cluster.advertise)", m.Node, m.Cluster)
+			return apierr.Errorf(apierr.Conflict, "%s already uses %s; give the agent its own address (cluster.advertise)", m.Node, m.Cluster)
 		}
 		if m.ID != b.ID && m.Node == b.Node {
-			return policy.Errorf(policy.Conflict, "node %q is in the cluster already with id %s; remove that member first, or start this node with another label", b.Node, m.ID)
+			return apierr.Errorf(apierr.Conflict, "node %q is in the cluster already with id %s; remove that member first, or start this node with another label", b.Node, m.ID)
 		}
 	}
 	tx.Members.Set(b.ID, b.Member)
@@ -99,7 +101,7 @@ type DeleteMember struct {
 
 func (b DeleteMember) apply(tx *txn) error {
 	if !tx.Members.Delete(b.ID) {
-		return policy.Errorf(policy.NotFound, "there is no member with id %q", b.ID)
+		return apierr.Errorf(apierr.NotFound, "there is no member with id %q", b.ID)
 	}
 	tx.Removed.Set(b.ID, tx.Clock)
 	return nil

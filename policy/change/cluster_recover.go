@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // RecoverCluster rebuilds a cluster from one surviving node's state, with that node and the agents as members. It never
@@ -27,7 +28,7 @@ func RecoveredIndex(s *policy.State, now int64) uint64 {
 
 func (b RecoverCluster) apply(tx *txn) error {
 	if tx.Cluster.ID == "" || b.Member.ID == "" || tx.Members.Has(b.Member.ID) || tx.Removed.Has(b.Member.ID) {
-		return policy.Errorf(policy.Conflict, "recovery needs an existing cluster and a node with a new ID")
+		return apierr.Errorf(apierr.Conflict, "recovery needs an existing cluster and a node with a new ID")
 	}
 	var lost []string
 	for id, m := range tx.Members.All {
@@ -37,7 +38,7 @@ func (b RecoverCluster) apply(tx *txn) error {
 	}
 	for _, id := range lost {
 		tx.Members.Delete(id)
-		tx.Removed.Set(id, policy.LeftBehind)
+		tx.Removed.Set(id, policy.RemovedByRecovery)
 	}
 	tx.Members.Set(b.Member.ID, b.Member)
 	tx.Epoch++

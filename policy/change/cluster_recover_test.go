@@ -5,19 +5,21 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // A recovered cluster has the survivor's data, one node and the agents. Its index and revision are beyond any that the
 // lost nodes may have used.
 func TestRecoverCluster(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureLevel)
-	cl.accept(PutMember{policy.Member{ID: "m2", Node: "ns2", Feature: policy.FeatureLevel}})
-	cl.accept(PutMember{policy.Member{ID: "a1", Node: "probe", Cluster: "192.0.2.9:7300", Feature: policy.FeatureLevel, Agent: true}})
-	cl.accept(PutMember{policy.Member{ID: "m3", Node: "ns3", Feature: policy.FeatureLevel}})
+	cl := startCluster(t).withLevel(feature.Latest)
+	cl.accept(PutMember{policy.Member{ID: "m2", Node: "ns2", Feature: feature.Latest}})
+	cl.accept(PutMember{policy.Member{ID: "a1", Node: "probe", Cluster: "192.0.2.9:7300", Feature: feature.Latest, Agent: true}})
+	cl.accept(PutMember{policy.Member{ID: "m3", Node: "ns3", Feature: feature.Latest}})
 	cl.accept(DeleteMember{"m3"})
 	before := cl.s
 	now := before.Clock + int64(90*time.Minute)
-	body := RecoverCluster{policy.Member{ID: "m4", Node: "ns1", Feature: policy.FeatureLevel, Voter: true}}
+	body := RecoverCluster{policy.Member{ID: "m4", Node: "ns1", Feature: feature.Latest, Voter: true}}
 	s, o, err := Apply(before, RecoveredIndex(before, now), Change{Actor: "node/ns1", Body: body})
 	if err != nil || o.Refused != nil {
 		t.Fatal(err, o.Refused)
@@ -29,7 +31,7 @@ func TestRecoverCluster(t *testing.T) {
 		t.Errorf("%d members are left", s.Members.Len())
 	}
 	for id, want := range map[string]bool{"m1": true, "m2": true, "m3": false} {
-		if at, ok := s.Removed.Get(id); !ok || (at == policy.LeftBehind) != want {
+		if at, ok := s.Removed.Get(id); !ok || (at == policy.RemovedByRecovery) != want {
 			t.Errorf("%s was removed at %d, %v; left behind: %v", id, at, ok, want)
 		}
 	}
@@ -37,6 +39,6 @@ func TestRecoverCluster(t *testing.T) {
 		t.Error("what is answered has changed")
 	}
 	again := &testCluster{t: t, s: s, index: s.Index}
-	again.reject(policy.Conflict, "with a new ID", RecoverCluster{policy.Member{ID: "m1", Node: "ns1"}})
-	again.accept(PutMember{policy.Member{ID: "m5", Node: "ns2", Feature: policy.FeatureLevel}})
+	again.reject(apierr.Conflict, "with a new ID", RecoverCluster{policy.Member{ID: "m1", Node: "ns1"}})
+	again.accept(PutMember{policy.Member{ID: "m5", Node: "ns2", Feature: feature.Latest}})
 }

@@ -7,24 +7,26 @@ import (
 	"iter"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 // PutConfig atomically replaces the configuration document, or merges objects into it by name.
 type PutConfig struct {
 	Config policy.Config `json:"config"`
 	Merge  bool          `json:"merge,omitempty"` // keep the objects that Config does not name
-	// Force lets one change delete more than GuardedDeletes allows (I-04).
+	// Force lets one change delete more than DeleteLimit allows (I-04).
 	Force bool `json:"force,omitempty"`
 }
 
-// GuardedDeletes returns how many of n objects of a kind one change may delete without force: the larger of 10 and 20%.
-func GuardedDeletes(n int) int { return max(10, n/5) }
+// DeleteLimit returns how many of n objects of a kind one change may delete without force: the larger of 10 and 20%.
+func DeleteLimit(n int) int { return max(10, n/5) }
 
-// checkDeleteLimit rejects deleting more than GuardedDeletes of n objects, unless force is set.
+// checkDeleteLimit rejects deleting more than DeleteLimit of n objects, unless force is set.
 func checkDeleteLimit(gone, n int, what string, force bool) error {
-	if limit := GuardedDeletes(n); gone > limit && !force {
-		return policy.Errorf(policy.Unsafe, "this would delete %d of %d %ss; deleting more than %d at once requires force (--force, or ?force=true)", gone, n, what, limit).WithCode(message.NeedsForce)
+	if limit := DeleteLimit(n); gone > limit && !force {
+		return apierr.Errorf(apierr.Unsafe, "this would delete %d of %d %ss; deleting more than %d at once requires force (--force, or ?force=true)", gone, n, what, limit).WithCode(message.NeedsForce)
 	}
 	return nil
 }
@@ -67,10 +69,10 @@ func (tx *txn) putObjects(kind policy.ObjectKind, c *policy.Config, merge, force
 			continue
 		}
 		if _, err := json.Marshal(v); err != nil { // NaN or infinity, which no log or hash can hold
-			return 0, policy.Errorf(policy.Invalid, "%s %q cannot be encoded: %v", kind.Name, n, err)
+			return 0, apierr.Errorf(apierr.Invalid, "%s %q cannot be encoded: %v", kind.Name, n, err)
 		}
 		if keep[n] {
-			var p policy.Problems
+			var p apierr.Problems
 			p.Add(fmt.Sprintf("/%s/%d", kind.List, len(keep)), "%s %q is there twice", kind.Name, n)
 			return 0, p.Err("the configuration is not valid")
 		}
@@ -110,12 +112,12 @@ func sameJSON(a, b any) bool {
 
 // secretUser is a configuration object that can refer to secrets. Secrets yields each reference with its JSON pointer.
 type secretUser interface {
-	Secrets() iter.Seq2[string, *policy.SecretRef]
+	Secrets() iter.Seq2[string, *secrets.Ref]
 }
 
 // checkSecrets rejects objects that refer to a secret that does not exist.
 func (tx *txn) checkSecrets(c *policy.Config) error {
-	var p policy.Problems
+	var p apierr.Problems
 	for _, k := range policy.ObjectKinds {
 		i := 0
 		for _, o := range k.In(c) {
@@ -146,7 +148,7 @@ func (tx *txn) updateIDs(c *policy.Config, force bool) error {
 	}
 	var gone []string
 	before := 0
-	tx.IDs.From("endpoint/", func(id string, _ uint32) bool {
+	tx.IDs.Ascend("endpoint/", func(id string, _ uint32) bool {
 		if id >= "endpoint0" {
 			return false
 		}
@@ -219,7 +221,7 @@ func (tx *txn) liveChecks() map[string]bool {
 // addChecks adds the IDs of the pool's checks to the set.
 func addChecks(live map[string]bool, pool *policy.Pool) {
 	for i := range pool.Endpoints {
-		names, _ := pool.SetOf(&pool.Endpoints[i]).Names()
+		names, _ := pool.MonitorsOf(&pool.Endpoints[i]).Names()
 		for _, m := range names {
 			live[policy.CheckID(pool, &pool.Endpoints[i], m)] = true
 		}

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
@@ -15,7 +17,7 @@ import (
 // which is 0 if it does not exist. The pointers in a rejection are relative to the object.
 type PutObject struct {
 	Config policy.Config `json:"config"` // must hold exactly one object
-	// Force lets a pool lose more endpoints than GuardedDeletes allows.
+	// Force lets a pool lose more endpoints than DeleteLimit allows.
 	Force bool `json:"force,omitempty"`
 }
 
@@ -35,7 +37,7 @@ func soleObject(c *policy.Config) (kind policy.ObjectKind, name string, err erro
 		}
 	}
 	if n != 1 {
-		return kind, "", policy.Errorf(policy.Invalid, "expected one object, but found %d", n)
+		return kind, "", apierr.Errorf(apierr.Invalid, "expected one object, but found %d", n)
 	}
 	return kind, name, nil
 }
@@ -43,10 +45,10 @@ func soleObject(c *policy.Config) (kind policy.ObjectKind, name string, err erro
 // level returns FeatureReview unless the object needs FeatureFailover or later, to agree with the logs of running
 // clusters.
 func (b PutObject) level() int {
-	if level := b.Config.Feature(); level >= policy.FeatureFailover {
+	if level := b.Config.Feature(); level >= feature.Failover {
 		return level
 	}
-	return policy.FeatureReview
+	return feature.Review
 }
 
 func (b PutObject) apply(tx *txn) error {
@@ -75,7 +77,7 @@ func (b PutObject) apply(tx *txn) error {
 // relativizeProblems rewrites a rejection's pointers, which are relative to the whole configuration, to be relative to
 // one object. A problem in another object gets that object's name in its text instead.
 func (tx *txn) relativizeProblems(kind policy.ObjectKind, name string, err error) error {
-	var refusal *policy.Error
+	var refusal *apierr.Error
 	if !errors.As(err, &refusal) {
 		return err
 	}
@@ -98,16 +100,16 @@ func (tx *txn) relativizeProblems(kind policy.ObjectKind, name string, err error
 
 func (b DeleteObject) apply(tx *txn) error {
 	id, name, _ := strings.Cut(b.Object, "/")
-	kind, ok := policy.KindOfObject(id)
+	kind, ok := policy.FindObjectKind(id)
 	if !ok || name == "" {
-		return policy.Errorf(policy.Invalid, "%q is not a configuration object; use KIND/NAME, such as pool/web-eu", b.Object)
+		return apierr.Errorf(apierr.Invalid, "%q is not a configuration object; use KIND/NAME, such as pool/web-eu", b.Object)
 	}
 	_, rev, _ := kind.Get(tx.base, name)
 	if err := tx.checkIfMatch(kind.Name+" "+strconv.Quote(name), rev); err != nil {
 		return err
 	}
 	if _, _, ok := kind.Get(tx.State, name); !ok {
-		return policy.Errorf(policy.NotFound, "there is no %s %q", kind.Name, name)
+		return apierr.Errorf(apierr.NotFound, "there is no %s %q", kind.Name, name)
 	}
 	before := tx.Clone()
 	kind.Delete(tx.State, name)
@@ -121,12 +123,12 @@ func (b DeleteObject) apply(tx *txn) error {
 // inUseError turns the validation error after deleting an object into a list of the objects that refer to it. The
 // configuration was valid before, so every problem is such a reference.
 func (tx *txn) inUseError(object string, err error) error {
-	var refusal *policy.Error
-	if !errors.As(err, &refusal) || refusal.Kind != policy.Invalid || len(refusal.Problems) == 0 {
+	var refusal *apierr.Error
+	if !errors.As(err, &refusal) || refusal.Kind != apierr.Invalid || len(refusal.Problems) == 0 {
 		return err
 	}
 	c := tx.Config()
-	problems, incomplete := refusal.Problems, policy.Problems(refusal.Problems).Incomplete()
+	problems, incomplete := refusal.Problems, apierr.Problems(refusal.Problems).Incomplete()
 	if incomplete {
 		problems = problems[:len(problems)-1]
 	}
@@ -143,7 +145,7 @@ func (tx *txn) inUseError(object string, err error) error {
 	} else if len(by) > maxUsers {
 		text += fmt.Sprintf(" and %d more", len(by)-maxUsers)
 	}
-	return policy.Errorf(policy.Conflict, "%s is in use by %s; remove those references first", object, text)
+	return apierr.Errorf(apierr.Conflict, "%s is in use by %s; remove those references first", object, text)
 }
 
 // objectAt returns the ID of the object that a JSON pointer into c lies in, such as "pool/web-eu" for

@@ -7,11 +7,14 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 // reviewLevelCluster returns a cluster at policy.FeatureReview, which accepts changes to single objects.
 func reviewLevelCluster(t testingT) *testCluster {
-	return startCluster(t).withLevel(policy.FeatureReview)
+	return startCluster(t).withLevel(feature.Review)
 }
 
 func putPool(p policy.Pool) PutObject {
@@ -33,7 +36,7 @@ func TestPutObjectTouchesNothingElse(t *testing.T) {
 	mustEqual(t, "the configuration's", cl.s.ConfigRevision, o.Revision)
 	// IfMatch refers to the object's revision, not the configuration's. A delayed request is rejected, and one for
 	// another object is not (I-03).
-	cl.rejectChange(policy.Stale, `pool "us" is now at revision`, Change{IfMatch: ptr(us.Rev), Body: putPool(p)})
+	cl.rejectChange(apierr.Stale, `pool "us" is now at revision`, Change{IfMatch: ptr(us.Rev), Body: putPool(p)})
 	e := eu.Spec
 	e.MinAvailable.Count = 1
 	cl.acceptChange(Change{IfMatch: ptr(eu.Rev), Body: putPool(e)})
@@ -46,24 +49,24 @@ func TestPutObjectTouchesNothingElse(t *testing.T) {
 func TestPutObjectCreateOnly(t *testing.T) {
 	cl := reviewLevelCluster(t)
 	p := pool("sa", "us", policy.Endpoint{Name: "a", Address: netip.MustParseAddr("192.0.2.77")})
-	cl.rejectChange(policy.Stale, `pool "us" is now at revision`, Change{IfMatch: ptr(uint64(0)), Body: putPool(pool("us", "us"))})
+	cl.rejectChange(apierr.Stale, `pool "us" is now at revision`, Change{IfMatch: ptr(uint64(0)), Body: putPool(pool("us", "us"))})
 	cl.acceptChange(Change{IfMatch: ptr(uint64(0)), Body: putPool(p)})
 	if !cl.s.IDs.Has("pool/sa") || !cl.s.IDs.Has("endpoint/sa/a") {
 		t.Error("it has no ids")
 	}
-	cl.rejectChange(policy.Stale, `pool "sa" is now at revision`, Change{IfMatch: ptr(uint64(0)), Body: putPool(p)})
-	cl.reject(policy.Invalid, `there is no region "mars"`, putPool(pool("x", "mars")))
+	cl.rejectChange(apierr.Stale, `pool "sa" is now at revision`, Change{IfMatch: ptr(uint64(0)), Body: putPool(p)})
+	cl.reject(apierr.Invalid, `there is no region "mars"`, putPool(pool("x", "mars")))
 	us, _ := cl.s.Pools.Get("us")
 	us.Spec.Endpoints = slices.Clone(us.Spec.Endpoints)
 	us.Spec.Endpoints[0].Region = "mars"
 	for pointer, o := range map[string]policy.Outcome{
-		"/region":             cl.reject(policy.Invalid, `there is no region "mars"`, putPool(pool("x", "mars"))),
-		"/endpoints/0/region": cl.reject(policy.Invalid, `there is no region "mars"`, putPool(us.Spec)),
+		"/region":             cl.reject(apierr.Invalid, `there is no region "mars"`, putPool(pool("x", "mars"))),
+		"/endpoints/0/region": cl.reject(apierr.Invalid, `there is no region "mars"`, putPool(us.Spec)),
 	} {
 		mustEqual(t, "the pointer", o.Refused.Problems[0].Pointer, pointer)
 	}
-	cl.reject(policy.Invalid, "expected one object, but found 0", PutObject{})
-	cl.reject(policy.Invalid, "expected one object, but found 2", PutObject{Config: policy.Config{Pools: []policy.Pool{p}, Regions: []policy.Region{{Name: "x"}}}})
+	cl.reject(apierr.Invalid, "expected one object, but found 0", PutObject{})
+	cl.reject(apierr.Invalid, "expected one object, but found 2", PutObject{Config: policy.Config{Pools: []policy.Pool{p}, Regions: []policy.Region{{Name: "x"}}}})
 }
 
 func TestDeleteObjectThatIsInUse(t *testing.T) {
@@ -73,14 +76,14 @@ func TestDeleteObjectThatIsInUse(t *testing.T) {
 		"region/us":   "region/us is in use by pool/us; remove those references",
 		"monitor/web": "monitor/web is in use by pool/ap, pool/eu, pool/us; remove those references",
 	} {
-		cl.reject(policy.Conflict, by, DeleteObject{Object: object})
+		cl.reject(apierr.Conflict, by, DeleteObject{Object: object})
 	}
-	cl.reject(policy.NotFound, `there is no pool "mars"`, DeleteObject{Object: "pool/mars"})
-	cl.reject(policy.Invalid, "is not a configuration object; use KIND/NAME, such", DeleteObject{Object: "pools/ap"})
-	cl.reject(policy.Invalid, "is not a configuration object; use KIND/NAME, such", DeleteObject{Object: "pool/"}) // never all (I-05)
+	cl.reject(apierr.NotFound, `there is no pool "mars"`, DeleteObject{Object: "pool/mars"})
+	cl.reject(apierr.Invalid, "is not a configuration object; use KIND/NAME, such", DeleteObject{Object: "pools/ap"})
+	cl.reject(apierr.Invalid, "is not a configuration object; use KIND/NAME, such", DeleteObject{Object: "pool/"}) // never all (I-05)
 	cl.accept(putPool(pool("sa", "us", policy.Endpoint{Name: "a", Address: netip.MustParseAddr("192.0.2.77")})))
 	rev := cl.s.ConfigRevision
-	cl.rejectChange(policy.Stale, `pool "sa" is now at revision`, Change{IfMatch: ptr(rev - 1), Body: DeleteObject{Object: "pool/sa"}})
+	cl.rejectChange(apierr.Stale, `pool "sa" is now at revision`, Change{IfMatch: ptr(rev - 1), Body: DeleteObject{Object: "pool/sa"}})
 	cl.acceptChange(Change{IfMatch: ptr(rev), Body: DeleteObject{Object: "pool/sa"}})
 	if cl.s.Pools.Has("sa") || cl.s.IDs.Has("pool/sa") || cl.s.IDs.Has("endpoint/sa/a") || cl.s.ConfigRevision == rev {
 		t.Error("something of it is left")
@@ -95,8 +98,8 @@ func TestDeleteObjectIsGuarded(t *testing.T) {
 		list = append(list, policy.Endpoint{Name: fmt.Sprintf("e%d", i), Address: netip.AddrFrom4([4]byte{10, 1, 0, byte(i)})})
 	}
 	cl.accept(putPool(pool("big", "us", list...)))
-	cl.reject(policy.Unsafe, "this would delete 30 of 36 endpoints", DeleteObject{Object: "pool/big"})
-	cl.reject(policy.Unsafe, "this would delete 29 of 36 endpoints", putPool(pool("big", "us", list[:1]...)))
+	cl.reject(apierr.Unsafe, "this would delete 30 of 36 endpoints", DeleteObject{Object: "pool/big"})
+	cl.reject(apierr.Unsafe, "this would delete 29 of 36 endpoints", putPool(pool("big", "us", list[:1]...)))
 	cl.accept(DeleteObject{Object: "pool/big", Force: true})
 }
 
@@ -109,7 +112,7 @@ func TestObjectsInABatch(t *testing.T) {
 		{ptr(uint64(0)), "", putPool(fresh)},
 		{ptr(us.Rev), "", putPool(us.Spec)},
 	}})
-	cl.reject(policy.Conflict, "change 1 of 2 (object.delete) was refused, so nothing was changed: region/sa is in use by pool/sa", Batch{[]Part{
+	cl.reject(apierr.Conflict, "change 1 of 2 (object.delete) was refused, so nothing was changed: region/sa is in use by pool/sa", Batch{[]Part{
 		{nil, "", DeleteObject{Object: "region/sa"}}, {nil, "", DeleteObject{Object: "pool/sa"}},
 	}})
 	cl.accept(Batch{[]Part{{nil, "", DeleteObject{Object: "pool/sa"}}, {nil, "", DeleteObject{Object: "region/sa"}}}})
@@ -121,11 +124,11 @@ func putReceiver(r policy.Receiver) PutObject {
 
 func TestNotified(t *testing.T) {
 	cl := reviewLevelCluster(t)
-	hook := policy.Receiver{Name: "ops", Webhook: &policy.WebhookReceiver{URL: "https://example.net/x", Secret: &policy.SecretRef{Secret: "hook"}}}
-	cl.reject(policy.Invalid, `/webhook/secret/secret: there is no secret "hook"`, putReceiver(hook))
-	cl.accept(PutSecret{policy.Secret{Name: "hook", Sealed: []byte{1}}})
+	hook := policy.Receiver{Name: "ops", Webhook: &policy.WebhookReceiver{URL: "https://example.net/x", Secret: &secrets.Ref{Secret: "hook"}}}
+	cl.reject(apierr.Invalid, `/webhook/secret/secret: there is no secret "hook"`, putReceiver(hook))
+	cl.accept(PutSecret{secrets.Secret{Name: "hook", Sealed: []byte{1}}})
 	cl.accept(putReceiver(hook))
-	cl.reject(policy.Conflict, `notification "ops" uses the secret "hook"`, DeleteSecret{"hook"})
+	cl.reject(apierr.Conflict, `notification "ops" uses the secret "hook"`, DeleteSecret{"hook"})
 	rev := cl.s.Revision
 	cl.accept(PutNotified{map[string]uint64{"ops": 20, "nobody": 7}})
 	cl.accept(PutNotified{map[string]uint64{"ops": 19}}) // a former leader cannot move it back
@@ -133,14 +136,14 @@ func TestNotified(t *testing.T) {
 	upto, _ := cl.s.Notified.Get("ops")
 	mustEqual(t, "up to", upto, 20)
 	mustEqual(t, "the revision", cl.s.Revision, rev)
-	cl.reject(policy.Conflict, "needs feature level 8", PutIncidents{"ops", []string{"pool/eu"}})
-	cl.withLevel(policy.FeatureRestore)
+	cl.reject(apierr.Conflict, "needs feature level 8", PutIncidents{"ops", []string{"pool/eu"}})
+	cl.withLevel(feature.Restore)
 	cl.accept(PutIncidents{"ops", []string{"region/eu", "pool/eu", "pool/eu"}})
 	cl.accept(PutIncidents{"nobody", []string{"pool/eu"}})
 	mustList(t, "who has incidents", keys(cl.s.Incidents), "ops")
 	open, _ := cl.s.Incidents.Get("ops")
 	mustList(t, "of what", open, "pool/eu", "region/eu")
-	cl.reject(policy.Invalid, "201 incidents; the limit is 200", PutIncidents{"ops", make([]string, 201)})
+	cl.reject(apierr.Invalid, "201 incidents; the limit is 200", PutIncidents{"ops", make([]string, 201)})
 	cl.accept(PutIncidents{"ops", nil})
 	mustEqual(t, "incidents that have ended", cl.s.Incidents.Len(), 0)
 	cl.accept(PutIncidents{"ops", []string{"pool/eu"}})

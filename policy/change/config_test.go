@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 func TestPutConfigReplacesOrMerges(t *testing.T) {
@@ -28,20 +30,20 @@ func TestPutConfigIsRejectedAtomically(t *testing.T) {
 	c := config("us", "eu", "ap")
 	c.Pools[2].Region = "gone"
 	c.Services[0].TTL = &policy.TTL{Min: 5, Max: 5}
-	cl.reject(policy.Invalid, `there is no region "gone"`, PutConfig{Config: c})
+	cl.reject(apierr.Invalid, `there is no region "gone"`, PutConfig{Config: c})
 	c = config("us", "eu", "ap")
 	c.Pools = append(c.Pools, c.Pools[0])
-	cl.reject(policy.Invalid, `/pools/3: pool "us" is there twice`, PutConfig{Config: c})
+	cl.reject(apierr.Invalid, `/pools/3: pool "us" is there twice`, PutConfig{Config: c})
 	// A merge is validated together with the existing configuration.
-	cl.reject(policy.Invalid, "www.example.com is steered twice", PutConfig{Merge: true, Config: policy.Config{
-		Services: []policy.Service{{Name: name("a.example.com"), Names: []policy.Name{name("www.example.com")}, Steer: policy.Steering{Pool: "us"}}}}})
+	cl.reject(apierr.Invalid, "www.example.com is steered twice", PutConfig{Merge: true, Config: policy.Config{
+		Services: []policy.Service{{Name: name("a.example.com"), Names: []dnszone.Name{name("www.example.com")}, Steer: policy.Steering{Pool: "us"}}}}})
 	// Referenced objects cannot be deleted (I-04).
 	c = config("us", "eu", "ap")
 	c.Pools = c.Pools[:2]
-	cl.reject(policy.Invalid, `/services/0/steer/nearest/2/pool: there is no pool "ap"`, PutConfig{Config: c})
+	cl.reject(apierr.Invalid, `/services/0/steer/nearest/2/pool: there is no pool "ap"`, PutConfig{Config: c})
 	c = config("us", "eu", "ap")
 	c.Monitors = nil
-	cl.reject(policy.Invalid, `there is no monitor "web"`, PutConfig{Config: c})
+	cl.reject(apierr.Invalid, `there is no monitor "web"`, PutConfig{Config: c})
 }
 
 // configWithPools returns the usual configuration plus pools numbered from to to-1, with one endpoint each.
@@ -55,13 +57,13 @@ func configWithPools(from, to int) policy.Config {
 
 func TestGuardedDeletes(t *testing.T) {
 	for n, want := range map[int]int{0: 10, 10: 10, 50: 10, 54: 10, 55: 11, 100: 20, 1000: 200} {
-		mustEqual(t, fmt.Sprintf("GuardedDeletes(%d)", n), GuardedDeletes(n), want)
+		mustEqual(t, fmt.Sprintf("GuardedDeletes(%d)", n), DeleteLimit(n), want)
 	}
 	cl := startCluster(t)
 	cl.accept(PutConfig{Config: configWithPools(0, 97)}) // 100 pools, 103 endpoints
-	cl.reject(policy.Unsafe, "this would delete 21 of 100 pools; deleting more than 20 at once requires force", PutConfig{Config: configWithPools(0, 76)})
+	cl.reject(apierr.Unsafe, "this would delete 21 of 100 pools; deleting more than 20 at once requires force", PutConfig{Config: configWithPools(0, 76)})
 	// Additions in the same change do not offset deletions.
-	cl.reject(policy.Unsafe, "this would delete 30 of 100 pools", PutConfig{Config: configWithPools(30, 200)})
+	cl.reject(apierr.Unsafe, "this would delete 30 of 100 pools", PutConfig{Config: configWithPools(30, 200)})
 	cl.accept(PutConfig{Config: configWithPools(0, 77)})
 	cl.accept(PutConfig{Config: configWithPools(0, 0), Force: true})
 	// A merge deletes nothing.
@@ -77,8 +79,8 @@ func TestGuardedDeletes(t *testing.T) {
 		c.Pools[0].Endpoints = append(c.Pools[0].Endpoints, policy.Endpoint{Name: fmt.Sprintf("e%d", i), Address: netip.AddrFrom4([4]byte{10, 1, 0, byte(i)})})
 	}
 	cl.accept(PutConfig{Config: c})
-	cl.reject(policy.Unsafe, "this would delete 60 of 66 endpoints; deleting more than 13 at once requires force", PutConfig{Config: config("us", "eu", "ap")})
-	cl.reject(policy.Unsafe, "endpoints", PutConfig{Config: policy.Config{Pools: config("us").Pools}, Merge: true})
+	cl.reject(apierr.Unsafe, "this would delete 60 of 66 endpoints; deleting more than 13 at once requires force", PutConfig{Config: config("us", "eu", "ap")})
+	cl.reject(apierr.Unsafe, "endpoints", PutConfig{Config: policy.Config{Pools: config("us").Pools}, Merge: true})
 	cl.accept(PutConfig{Config: config("us", "eu", "ap"), Force: true})
 }
 
@@ -127,7 +129,7 @@ func TestSafetyRulesHoldForConfigurations(t *testing.T) {
 	}
 	cl.accept(PutConfig{Config: with("us", "eu", "ap")})
 	cl.accept(PutControl{Target: "region/us", Action: policy.Drain})
-	cl.reject(policy.Unsafe, `safety rule "keep" requires 2 undrained regions for service www.example.com; 1 would be left (eu)`, PutConfig{Config: with("us", "eu")})
+	cl.reject(apierr.Unsafe, `safety rule "keep" requires 2 undrained regions for service www.example.com; 1 would be left (eu)`, PutConfig{Config: with("us", "eu")})
 	cl.accept(PutConfig{Config: with("eu", "ap")})
 	cl.accept(PutConfig{Config: with("us", "eu", "ap")})
 	// Deleting the rule or the service is allowed.

@@ -55,7 +55,7 @@ func (b *PutConfig) unmarshalFast(data []byte) (ok bool) {
 			*tree = *known
 		} else if json.Unmarshal(svc.Steer, tree) != nil {
 			return false
-		} else if len(svc.Steer) >= policy.LongTree {
+		} else if len(svc.Steer) >= policy.MinCachedTreeSize {
 			trees[string(svc.Steer)] = tree
 		}
 	}

@@ -9,23 +9,26 @@ import (
 	"unicode/utf8"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // maxExpiresIn is the longest lifetime of an expiring control: ten years, well within the range of the state's clock.
-const maxExpiresIn = policy.Duration(10 * 365 * 24 * time.Hour)
+const maxExpiresIn = units.Duration(10 * 365 * 24 * time.Hour)
 
 // maxStartsIn is how far ahead a control can be planned.
-const maxStartsIn = policy.Duration(90 * 24 * time.Hour)
+const maxStartsIn = units.Duration(90 * 24 * time.Hour)
 
 // expiryRetry is how long an expired control stays in force when lifting it would be unsafe, before the next attempt.
-const expiryRetry = policy.Duration(time.Minute)
+const expiryRetry = units.Duration(time.Minute)
 
 // PutControl creates a control, which takes effect now or later, at once or gradually.
 type PutControl struct {
 	Target    string           `json:"target"`
 	Action    policy.Action    `json:"action"`
-	ExpiresIn policy.Duration  `json:"expiresIn,omitempty"` // counted from its start; 0 means until lifted
-	StartsIn  policy.Duration  `json:"startsIn,omitempty"`  // 0 means now; from policy.FeatureHealth
+	ExpiresIn units.Duration   `json:"expiresIn,omitempty"` // counted from its start; 0 means until lifted
+	StartsIn  units.Duration   `json:"startsIn,omitempty"`  // 0 means now; from policy.FeatureHealth
 	Share     *int             `json:"share,omitempty"`     // percent, for the share action; this and Ramp need policy.FeatureDrill
 	Ramp      *policy.RampPlan `json:"ramp,omitempty"`
 	GiveWay   bool             `json:"giveWay,omitempty"` // drains only; from policy.FeatureFailover
@@ -36,11 +39,11 @@ func (b *PutControl) requiredLevel() int {
 	level := policy.TargetFeature(b.Target)
 	switch {
 	case b.GiveWay:
-		return policy.FeatureFailover
+		return feature.Failover
 	case b.Action != policy.Drain && slices.Contains(controlActions, b.Action), b.Share != nil, b.Ramp != nil:
-		return policy.FeatureDrill
+		return feature.Drill
 	case b.StartsIn > 0:
-		return max(level, policy.FeatureHealth)
+		return max(level, feature.Health)
 	case level > 1:
 		return level
 	}
@@ -54,7 +57,7 @@ func (b PutControl) apply(tx *txn) error {
 	if err := b.validate(tx.change.Reason); err != nil {
 		return err
 	}
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
@@ -90,7 +93,7 @@ func (b PutControl) apply(tx *txn) error {
 	}
 	if b.StartsIn > 0 {
 		c.Phase = policy.Planned
-		if c.Phase, _ = c.Next(tx.Clock, tx.Ahead()); c.Phase == policy.Near {
+		if c.Phase, _ = c.NextPhase(tx.Clock, tx.TTLLeadTime()); c.Phase == policy.Imminent {
 			tx.markTTLLowered(&c)
 		}
 		tx.Controls.Set(c.ID, c)
@@ -107,29 +110,29 @@ func (b *PutControl) validate(reason string) error {
 	t, _ := policy.ParseTarget(b.Target)
 	switch {
 	case !known:
-		return policy.Errorf(policy.Invalid, "unknown action %q; use drain, force-up, force-down or share", b.Action)
+		return apierr.Errorf(apierr.Invalid, "unknown action %q; use drain, force-up, force-down or share", b.Action)
 	case strings.TrimSpace(reason) == "":
-		return policy.Errorf(policy.Invalid, `a %s needs a reason (--reason, or "reason") for the next person on call`, b.Action)
+		return apierr.Errorf(apierr.Invalid, `a %s needs a reason (--reason, or "reason") for the next person on call`, b.Action)
 	case strings.ContainsFunc(reason, unicode.IsControl) || !utf8.ValidString(reason):
-		return policy.Errorf(policy.Invalid, "the reason must be one line of UTF-8 text without control characters")
+		return apierr.Errorf(apierr.Invalid, "the reason must be one line of UTF-8 text without control characters")
 	case b.ExpiresIn < 0:
-		return policy.Errorf(policy.Invalid, "expiresIn of %v is in the past", b.ExpiresIn)
+		return apierr.Errorf(apierr.Invalid, "expiresIn of %v is in the past", b.ExpiresIn)
 	case b.ExpiresIn > maxExpiresIn:
-		return policy.Errorf(policy.Invalid, "expiresIn (%v) exceeds the limit of %v; omit it to %s until lifted", b.ExpiresIn, maxExpiresIn, b.Action)
+		return apierr.Errorf(apierr.Invalid, "expiresIn (%v) exceeds the limit of %v; omit it to %s until lifted", b.ExpiresIn, maxExpiresIn, b.Action)
 	case b.StartsIn < 0 || b.StartsIn > maxStartsIn:
-		return policy.Errorf(policy.Invalid, "startsIn must be between 0 and %v, not %v", maxStartsIn, b.StartsIn)
+		return apierr.Errorf(apierr.Invalid, "startsIn must be between 0 and %v, not %v", maxStartsIn, b.StartsIn)
 	case b.Action == policy.Share && b.Share == nil:
-		return policy.Errorf(policy.Invalid, `set the percentage of its usual clients that the target keeps (0 to 100), such as "share": 20`)
+		return apierr.Errorf(apierr.Invalid, `set the percentage of its usual clients that the target keeps (0 to 100), such as "share": 20`)
 	case b.Action != policy.Share && b.Share != nil:
-		return policy.Errorf(policy.Invalid, "share applies only to the share action, not to %s", b.Action)
+		return apierr.Errorf(apierr.Invalid, "share applies only to the share action, not to %s", b.Action)
 	case b.Share != nil && (*b.Share < 0 || *b.Share > 100):
-		return policy.Errorf(policy.Invalid, "share must be between 0 and 100 percent, not %d", *b.Share)
+		return apierr.Errorf(apierr.Invalid, "share must be between 0 and 100 percent, not %d", *b.Share)
 	case b.Action == policy.Share && t.Kind == "service":
-		return policy.Errorf(policy.Invalid, "cannot set a share on a whole service, because its clients have nowhere else to go; set it on a region, pool or endpoint")
+		return apierr.Errorf(apierr.Invalid, "cannot set a share on a whole service, because its clients have nowhere else to go; set it on a region, pool or endpoint")
 	case b.GiveWay && b.Action != policy.Drain:
-		return policy.Errorf(policy.Invalid, "only a drain can give way; remove giveWay from this %s", b.Action)
+		return apierr.Errorf(apierr.Invalid, "only a drain can give way; remove giveWay from this %s", b.Action)
 	case b.Ramp != nil && b.Action != policy.Drain && b.Action != policy.Share:
-		return policy.Errorf(policy.Invalid, "a %s takes effect immediately; only drains and shares can have a ramp", b.Action)
+		return apierr.Errorf(apierr.Invalid, "a %s takes effect immediately; only drains and shares can have a ramp", b.Action)
 	}
 	return nil
 }
@@ -145,7 +148,7 @@ func (tx *txn) newControlID() string {
 
 // checkRampConditions rejects ramp conditions that cannot be evaluated, or that would reverse the ramp at once.
 func (tx *txn) checkRampConditions(r *policy.Ramp) error {
-	var p policy.Problems
+	var p apierr.Problems
 	for i, text := range r.PauseWhen { // one that already holds only pauses the ramp
 		if _, err := tx.Condition(text, tx.Clock); err != nil {
 			p.Add(fmt.Sprintf("/ramp/pauseWhen/%d", i), "%v", err)
@@ -174,7 +177,7 @@ func (tx *txn) enforceControl(c policy.Control) error {
 	}
 	before := tx.Clone()
 	tx.Controls.Set(c.ID, c)
-	err := tx.checkControlSafety(before, c, policy.Duration(max(0, c.StartsAt-tx.Clock)))
+	err := tx.checkControlSafety(before, c, units.Duration(max(0, c.StartsAt-tx.Clock)))
 	if err == nil {
 		err = tx.checkPrimaryDrains(before)
 	}
@@ -202,14 +205,14 @@ func (tx *txn) startControl(c policy.Control) error {
 	r.Done, r.At = 0, tx.Clock-int64(r.Every)
 	c.Ramp, c.Phase = &r, policy.Ramping
 	tx.markTTLLowered(&c)
-	next, _ := tx.Step(c, tx.Clock)
+	next, _ := tx.StepRamp(c, tx.Clock)
 	tx.Controls.Set(next.ID, next) // takes out less than the final step, which just passed
 	return nil
 }
 
 // markTTLLowered records that a control's target is served with minimum TTLs from now on, unless it already is.
 func (tx *txn) markTTLLowered(c *policy.Control) {
-	if tx.Feature >= policy.FeatureFailover && c.LoweredAt == 0 {
+	if tx.Feature >= feature.Failover && c.LoweredAt == 0 {
 		c.LoweredAt = tx.Clock
 	}
 }
@@ -220,14 +223,14 @@ func (tx *txn) checkTargetExists(target string) error {
 	if err != nil {
 		return err
 	}
-	for range tx.Covered(t) {
+	for range tx.CoveredEndpoints(t) {
 		return nil
 	}
 	var known []string
 	switch t.Kind {
 	case "region":
 		if tx.Regions.Has(t.Name) {
-			return policy.Errorf(policy.NotFound, "%s has no endpoints, so there is nothing to control", target)
+			return apierr.Errorf(apierr.NotFound, "%s has no endpoints, so there is nothing to control", target)
 		}
 		for n := range tx.Regions.All {
 			known = append(known, "region/"+n)
@@ -247,9 +250,9 @@ func (tx *txn) checkTargetExists(target string) error {
 		known = append(known[:8], "…")
 	}
 	if len(known) == 0 {
-		return policy.Errorf(policy.NotFound, "there is no %s", target)
+		return apierr.Errorf(apierr.NotFound, "there is no %s", target)
 	}
-	return policy.Errorf(policy.NotFound, "there is no %s; there are %s", target, strings.Join(known, ", "))
+	return apierr.Errorf(apierr.NotFound, "there is no %s; there are %s", target, strings.Join(known, ", "))
 }
 
 // labelTargets returns the sorted "label/KEY=VALUE" targets for all endpoint labels.
@@ -270,7 +273,7 @@ func (tx *txn) warnOverlappingControls(c policy.Control) {
 	if tx.Controls.Len() == 1 {
 		return
 	}
-	r := tx.Rivals()[c.ID]
+	r := tx.ControlOverlaps()[c.ID]
 	name := func(id string) string {
 		other, _ := tx.Controls.Get(id)
 		return fmt.Sprintf("%s (%s of %s)", id, other.Action, other.Target)
@@ -285,17 +288,17 @@ func (tx *txn) warnOverlappingControls(c policy.Control) {
 
 // DeleteControl lifts a control, at once or gradually.
 type DeleteControl struct {
-	ID   string          `json:"id"`
-	Over policy.Duration `json:"over,omitempty"` // from policy.FeatureDrill; 0 means at once
+	ID   string         `json:"id"`
+	Over units.Duration `json:"over,omitempty"` // from policy.FeatureDrill; 0 means at once
 }
 
 func (b DeleteControl) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	c, ok := tx.Controls.Get(b.ID)
 	if !ok {
-		return policy.Errorf(policy.NotFound, "there is no control %q; it may have expired or been lifted", b.ID)
+		return apierr.Errorf(apierr.NotFound, "there is no control %q; it may have expired or been lifted", b.ID)
 	}
 	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err

@@ -4,28 +4,31 @@ import (
 	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // liftGradually ramps a drain or share back in even steps over the given time, after which it is lifted.
-func (tx *txn) liftGradually(c policy.Control, over policy.Duration) error {
+func (tx *txn) liftGradually(c policy.Control, over units.Duration) error {
 	switch {
 	case c.Action != policy.Drain && c.Action != policy.Share:
-		return policy.Errorf(policy.Invalid, "%s is a %s and can only be lifted immediately; only drains and shares can be lifted gradually", c.ID, c.Action)
+		return apierr.Errorf(apierr.Invalid, "%s is a %s and can only be lifted immediately; only drains and shares can be lifted gradually", c.ID, c.Action)
 	case over < 0 || over > policy.MaxRampOver:
-		return policy.Errorf(policy.Invalid, "over must be between 0 and %v, not %v", policy.MaxRampOver, over)
+		return apierr.Errorf(apierr.Invalid, "over must be between 0 and %v, not %v", policy.MaxRampOver, over)
 	}
-	if !c.Acts() || c.Kept() >= 100 { // the control has no effect yet
+	if !c.Active() || c.KeptPercent() >= 100 { // the control has no effect yet
 		tx.bumpRevision()
 		return tx.liftControl(c)
 	}
-	r := policy.Even(c.Kept(), over)
+	r := policy.EvenRamp(c.KeptPercent(), over)
 	if len(r.Steps) > 1 && r.Every < policy.MinRampEvery {
-		return policy.Errorf(policy.Invalid, "over is too short: %v cannot fit %d steps at least %v apart; use %v or more", over, len(r.Steps), policy.MinRampEvery, policy.MinRampEvery*policy.Duration(len(r.Steps)-1))
+		return apierr.Errorf(apierr.Invalid, "over is too short: %v cannot fit %d steps at least %v apart; use %v or more", over, len(r.Steps), policy.MinRampEvery, policy.MinRampEvery*units.Duration(len(r.Steps)-1))
 	}
 	r.Done, r.At = len(r.Steps), tx.Clock-int64(r.Every)
 	c.Phase, c.Problem, c.Why, c.Ramp = policy.Returning, "", nil, &r
-	next, gone := tx.Step(c, tx.Clock)
+	next, gone := tx.StepRamp(c, tx.Clock)
 	tx.bumpRevision()
 	if gone {
 		return tx.liftControl(c)
@@ -40,16 +43,16 @@ type ExpireControls struct{}
 
 func (ExpireControls) apply(tx *txn) error {
 	if len(tx.change.Override) > 0 {
-		return policy.Errorf(policy.Invalid, "scheduled starts and expiries cannot override a safety rule")
+		return apierr.Errorf(apierr.Invalid, "scheduled starts and expiries cannot override a safety rule")
 	}
 	tx.checkPerControl = true
 	var all []policy.Control
 	for _, c := range tx.Controls.All {
 		all = append(all, c)
 	}
-	ahead := tx.Ahead()
+	ahead := tx.TTLLeadTime()
 	for _, c := range all { // lift first, so that ending controls make starting ones safe
-		if _, over := c.Next(tx.Clock, ahead); over {
+		if _, over := c.NextPhase(tx.Clock, ahead); over {
 			tx.bumpRevision()
 			if err := tx.liftControl(c); err != nil {
 				c.ExpiresAt = tx.Clock + int64(expiryRetry)
@@ -59,7 +62,7 @@ func (ExpireControls) apply(tx *txn) error {
 		}
 	}
 	for _, c := range all {
-		next, over := c.Next(tx.Clock, ahead)
+		next, over := c.NextPhase(tx.Clock, ahead)
 		switch {
 		case over:
 		case next != c.Phase:
@@ -76,7 +79,7 @@ func (ExpireControls) apply(tx *txn) error {
 				c.Problem, c.Why = tx.Explain(message.Coded("start-refused", "%s", err))
 				tx.Controls.Set(c.ID, c)
 			}
-		case c.OnItsWay():
+		case c.HasStepsLeft():
 			tx.advanceRamp(c)
 		}
 	}
@@ -85,8 +88,8 @@ func (ExpireControls) apply(tx *txn) error {
 
 // advanceRamp takes the ramp step that is due. If the step would be unsafe, the ramp waits and records why.
 func (tx *txn) advanceRamp(c policy.Control) {
-	next, gone := tx.Step(c, tx.Clock)
-	if next.At(c) && !gone {
+	next, gone := tx.StepRamp(c, tx.Clock)
+	if next.SameStep(c) && !gone {
 		return
 	}
 	tx.bumpRevision()
@@ -95,7 +98,7 @@ func (tx *txn) advanceRamp(c policy.Control) {
 		return
 	}
 	tx.markMoved(&next)
-	if next.Kept() == c.Kept() {
+	if next.KeptPercent() == c.KeptPercent() {
 		tx.Controls.Set(next.ID, next)
 		return
 	}
@@ -113,31 +116,31 @@ func (tx *txn) advanceRamp(c policy.Control) {
 // markMoved records the log index at which a control last advanced. Below policy.FeatureDrill it does not, because
 // older nodes would not.
 func (tx *txn) markMoved(c *policy.Control) {
-	if tx.Feature >= policy.FeatureDrill {
+	if tx.Feature >= feature.Drill {
 		c.Moved = tx.Index
 	}
 }
 
-// Overdue reports whether ExpireControls would start or end a control at the time now on the state's clock.
-func Overdue(s *policy.State, now int64) bool {
-	longest := sync.OnceValue(s.Ahead) // Ahead visits every service
+// ControlsDue reports whether ExpireControls would start or end a control at the time now on the state's clock.
+func ControlsDue(s *policy.State, now int64) bool {
+	longest := sync.OnceValue(s.TTLLeadTime) // Ahead visits every service
 	for _, c := range s.Controls.All {
-		var ahead policy.Duration
-		if c.Phase == policy.Planned || c.Phase == policy.Near {
+		var ahead units.Duration
+		if c.Phase == policy.Planned || c.Phase == policy.Imminent {
 			ahead = longest()
 		}
-		if next, over := c.Next(now, ahead); over || next != c.Phase {
+		if next, over := c.NextPhase(now, ahead); over || next != c.Phase {
 			return true
 		}
 	}
 	return false
 }
 
-// Unsteady reports whether ExpireControls would advance, reverse or pause a ramp at the time now on the state's clock.
-// It evaluates conditions, so it is slower than [Overdue]. Calling it once a second is enough.
-func Unsteady(s *policy.State, now int64) bool {
+// RampStepsDue reports whether ExpireControls would advance, reverse or pause a ramp at the time now on the state's clock.
+// It evaluates conditions, so it is slower than [ControlsDue]. Calling it once a second is enough.
+func RampStepsDue(s *policy.State, now int64) bool {
 	for _, c := range s.Controls.All {
-		if next, gone := s.Step(c, now); gone || !next.At(c) {
+		if next, gone := s.StepRamp(c, now); gone || !next.SameStep(c) {
 			return true
 		}
 	}

@@ -6,12 +6,15 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // rampCluster returns a cluster at the feature level that supports ramps.
 func rampCluster(t testingT) *testCluster {
 	m := startCluster(t)
-	m.withLevel(policy.FeatureDrill)
+	m.withLevel(feature.Drill)
 	return m
 }
 
@@ -29,19 +32,19 @@ func (cl *testCluster) controlStatus(id string) string {
 	if !ok {
 		return "gone"
 	}
-	return fmt.Sprintf("%s %d", c.Phase, c.Kept())
+	return fmt.Sprintf("%s %d", c.Phase, c.KeptPercent())
 }
 
 // A ramp takes each step once, however often it is proposed, and is in force after the last.
 func TestRampSteps(t *testing.T) {
 	cl := rampCluster(t)
-	id := cl.acceptAt(1000, PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Steps: []int{50, 20, 0}, Every: policy.Duration(time.Minute)}}).Made
+	id := cl.acceptAt(1000, PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Steps: []int{50, 20, 0}, Every: units.Duration(time.Minute)}}).Made
 	for _, step := range []struct {
 		second int64
 		due    bool
 		is     string
 	}{{1000, false, "ramping 50"}, {1059, false, "ramping 50"}, {1060, true, "ramping 20"}, {1061, false, "ramping 20"}, {1500, true, " 0"}, {9999, false, " 0"}} {
-		mustEqual(t, fmt.Sprint("a step is due at ", step.second), Unsteady(cl.s, seconds(step.second)), step.due)
+		mustEqual(t, fmt.Sprint("a step is due at ", step.second), RampStepsDue(cl.s, seconds(step.second)), step.due)
 		for range 3 { // as two leaders might
 			cl.acceptAt(step.second, ExpireControls{})
 			mustEqual(t, fmt.Sprint("at ", step.second), cl.controlStatus(id), step.is)
@@ -51,7 +54,7 @@ func TestRampSteps(t *testing.T) {
 		t.Errorf("the last step is of index %d", c.Moved)
 	}
 	roundTrip(t, cl.s)
-	cl.acceptAt(10000, DeleteControl{ID: id, Over: policy.Duration(90 * time.Second)})
+	cl.acceptAt(10000, DeleteControl{ID: id, Over: units.Duration(90 * time.Second)})
 	mustEqual(t, "on its way back", cl.controlStatus(id), "returning 10")
 	for range 8 {
 		cl.acceptAt(cl.s.Clock/int64(time.Second)+10, ExpireControls{})
@@ -66,21 +69,21 @@ func TestRampWaitsForSafety(t *testing.T) {
 	cl := rampCluster(t)
 	c := config("us", "eu")
 	cl.accept(PutConfig{Config: c})
-	id := cl.acceptAt(1000, PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Steps: []int{50, 0}, Every: policy.Duration(time.Minute)}}).Made
+	id := cl.acceptAt(1000, PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Steps: []int{50, 0}, Every: units.Duration(time.Minute)}}).Made
 	other := cl.acceptAt(1010, PutControl{Target: "region/eu", Action: policy.Drain}).Made
 	cl.acceptAt(1060, ExpireControls{})
 	mustEqual(t, "refused", cl.controlStatus(id), "paused 50")
 	if c, _ := cl.s.Controls.Get(id); c.Problem == "" {
 		t.Error("nobody says why")
 	}
-	mustEqual(t, "it is tried all the time", Unsteady(cl.s, seconds(1061)), false)
+	mustEqual(t, "it is tried all the time", RampStepsDue(cl.s, seconds(1061)), false)
 	cl.acceptAt(1100, DeleteControl{ID: other})
 	cl.acceptAt(1120, ExpireControls{})
 	mustEqual(t, "allowed", cl.controlStatus(id), " 0")
 	// A ramp whose final step would be unsafe does not start.
-	cl.reject(policy.Unsafe, "would have no undrained", PutControl{Target: "region/eu", Action: policy.Drain, Ramp: &policy.RampPlan{Over: policy.Duration(time.Hour)}})
-	cl.reject(policy.Unsafe, "would have no undrained", PutControl{Target: "region/eu", Action: policy.Share, Share: ptr(0)})
-	cl.reject(policy.Unsafe, "would have no undrained", PutControl{Target: "region/eu", Action: policy.ForceDown})
+	cl.reject(apierr.Unsafe, "would have no undrained", PutControl{Target: "region/eu", Action: policy.Drain, Ramp: &policy.RampPlan{Over: units.Duration(time.Hour)}})
+	cl.reject(apierr.Unsafe, "would have no undrained", PutControl{Target: "region/eu", Action: policy.Share, Share: ptr(0)})
+	cl.reject(apierr.Unsafe, "would have no undrained", PutControl{Target: "region/eu", Action: policy.ForceDown})
 }
 
 // A force-up that overrides a drain is neither lifted nor expired while that drain would be unsafe.
@@ -88,10 +91,10 @@ func TestUnsafeLiftIsRejected(t *testing.T) {
 	cl := rampCluster(t)
 	cl.accept(PutConfig{Config: config("us", "eu")})
 	cl.acceptAt(1000, PutControl{Target: "region/us", Action: policy.Drain})
-	up := cl.acceptAt(1001, PutControl{Target: "region/us", Action: policy.ForceUp, ExpiresIn: policy.Duration(time.Minute)})
+	up := cl.acceptAt(1001, PutControl{Target: "region/us", Action: policy.ForceUp, ExpiresIn: units.Duration(time.Minute)})
 	mustEqual(t, "warnings", len(up.Warnings), 1)
 	eu := cl.acceptAt(1002, PutControl{Target: "region/eu", Action: policy.Drain}).Made
-	cl.reject(policy.Unsafe, "the lift is refused", DeleteControl{ID: up.Made})
+	cl.reject(apierr.Unsafe, "the lift is refused", DeleteControl{ID: up.Made})
 	cl.acceptAt(1061, ExpireControls{})
 	c, ok := cl.s.Controls.Get(up.Made)
 	if !ok || c.Problem == "" || c.ExpiresAt != seconds(1061)+int64(time.Minute) {
@@ -105,7 +108,7 @@ func TestUnsafeLiftIsRejected(t *testing.T) {
 func TestControlsRefused(t *testing.T) {
 	cl := rampCluster(t)
 	ramp := func(steps ...int) *policy.RampPlan {
-		return &policy.RampPlan{Steps: steps, Every: policy.Duration(time.Minute)}
+		return &policy.RampPlan{Steps: steps, Every: units.Duration(time.Minute)}
 	}
 	for _, c := range []struct {
 		fragment string
@@ -119,21 +122,21 @@ func TestControlsRefused(t *testing.T) {
 		{"must start", PutControl{Target: "region/us", Action: policy.Drain, Ramp: ramp(50, 50, 0)}},
 		{"end at 20; add the final value, 0", PutControl{Target: "region/us", Action: policy.Drain, Ramp: ramp(50, 20)}},
 		{"every must be between 1s and 24h0m0s, not 0s", PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Steps: []int{0}}}},
-		{"over is too short: 1s cannot fit 10 steps at least 1s apart; use 9s or more", PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Over: policy.Duration(time.Second)}}},
+		{"over is too short: 1s cannot fit 10 steps at least 1s apart; use 9s or more", PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Over: units.Duration(time.Second)}}},
 		{`is either {"over"`, PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{}}},
 		{"changes nothing; remove", PutControl{Target: "region/us", Action: policy.Share, Share: ptr(100), Ramp: ramp(50)}},
-		{"the ramp is not valid", PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Over: policy.Duration(time.Minute), PauseWhen: []string{"load:pool/us>90"}}}},
+		{"the ramp is not valid", PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Over: units.Duration(time.Minute), PauseWhen: []string{"load:pool/us>90"}}}},
 	} {
-		cl.reject(policy.Invalid, c.fragment, c.b)
+		cl.reject(apierr.Invalid, c.fragment, c.b)
 	}
-	cl.reject(policy.NotFound, "there are service/www.example.com", PutControl{Target: "service/mars.example.com", Action: policy.ForceDown})
+	cl.reject(apierr.NotFound, "there are service/www.example.com", PutControl{Target: "service/mars.example.com", Action: policy.ForceDown})
 }
 
 // The newer control features need policy.FeatureDrill, and plain drains do not.
 func TestControlLevels(t *testing.T) {
 	for level, list := range map[int][]Body{
 		0: {PutControl{Target: "region/us", Action: policy.Drain}, DeleteControl{ID: "c1"}},
-		policy.FeatureDrill: {PutControl{Target: "label/a=b", Action: policy.Drain}, PutControl{Target: "service/x", Action: policy.Drain}, &PutControl{Target: "region/us", Action: policy.ForceUp},
+		feature.Drill: {PutControl{Target: "label/a=b", Action: policy.Drain}, PutControl{Target: "service/x", Action: policy.Drain}, &PutControl{Target: "region/us", Action: policy.ForceUp},
 			PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{}}, DeleteControl{ID: "c1", Over: 1}, StartCanary{AbortWhen: []string{"load:pool/us>90"}}},
 	} {
 		for _, b := range list {
@@ -157,7 +160,7 @@ func TestControlScopes(t *testing.T) {
 	}
 	c.Pools[1].Endpoints[0].Labels = map[string]string{"tier": "gold"}
 	cl.accept(PutConfig{Config: c})
-	if o := try("label/tier=gold", "pool/us"); o.Refused == nil || o.Refused.Kind != policy.Forbidden {
+	if o := try("label/tier=gold", "pool/us"); o.Refused == nil || o.Refused.Kind != apierr.Forbidden {
 		t.Errorf("not all of the label is theirs: %v", o.Refused)
 	}
 	if o := try("service/www.example.com", "service/www.example.com"); o.Refused != nil {

@@ -4,6 +4,8 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
@@ -17,7 +19,7 @@ type StepPrimaries struct {
 }
 
 func (b StepPrimaries) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	tx.updatePrimaries(b.Pools)
@@ -46,7 +48,7 @@ func (tx *txn) advanceHandovers(pools []string, call string) {
 // syncHandovers starts and ends handovers in the same change as the drains that cause them, so that the operator who
 // drains a primary learns at once what will happen. The leader advances them later.
 func (tx *txn) syncHandovers(before *policy.State) {
-	if tx.Feature < policy.FeatureRoles || before.Controls.Sum() == tx.Controls.Sum() {
+	if tx.Feature < feature.Roles || before.Controls.Sum() == tx.Controls.Sum() {
 		return
 	}
 	var pools []string
@@ -65,7 +67,7 @@ type FailSwitchover struct {
 }
 
 func (b FailSwitchover) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	if h, ok := tx.Handovers.Get(b.Pool); ok && h.Call == b.Call && b.Call != "" {
@@ -77,11 +79,11 @@ func (b FailSwitchover) apply(tx *txn) error {
 
 // checkPrimaryDrains rejects draining a primary if its pool forbids that, or if no replica can take over.
 func (tx *txn) checkPrimaryDrains(before *policy.State) error {
-	if tx.Feature < policy.FeatureRoles || before.Controls.Sum() == tx.Controls.Sum() {
+	if tx.Feature < feature.Roles || before.Controls.Sum() == tx.Controls.Sum() {
 		return nil
 	}
-	was, now := before.Forces(""), tx.Forces("")
-	var p policy.Problems
+	was, now := before.ActiveControls(""), tx.ActiveControls("")
+	var p apierr.Problems
 	for name, primary := range tx.Primaries.All {
 		o, ok := tx.Pools.Get(name)
 		if !ok || primary.Endpoint == "" || o.Spec.OnDrain != policy.DrainRefuse && o.Spec.OnDrain != policy.DrainSwitchover ||
@@ -97,12 +99,12 @@ func (tx *txn) checkPrimaryDrains(before *policy.State) error {
 	if len(p) == 0 {
 		return nil
 	}
-	return &policy.Error{Kind: policy.Unsafe, Message: "the drain is refused", Problems: p}
+	return &apierr.Error{Kind: apierr.Unsafe, Message: "the drain is refused", Problems: p}
 }
 
 // updatePrimaries determines the current database primaries of the given pools from their verdicts.
 func (tx *txn) updatePrimaries(pools []string) {
-	if tx.Feature < policy.FeatureRoles {
+	if tx.Feature < feature.Roles {
 		return
 	}
 	for _, name := range pools {
@@ -110,7 +112,7 @@ func (tx *txn) updatePrimaries(pools []string) {
 			if tx.HasRouters(&o.Spec) {
 				tx.Primaries.Delete(name)
 				tx.Handovers.Delete(name)
-			} else if p, changed := tx.SettlePrimary(&o.Spec, tx.Clock); changed {
+			} else if p, changed := tx.UpdatedPrimary(&o.Spec, tx.Clock); changed {
 				tx.Primaries.Set(name, p)
 			}
 		}
@@ -123,7 +125,7 @@ func (tx *txn) dropOrphanPrimaries() {
 	tx.renamePrimaries()
 	var gone, kept []string
 	for name := range tx.Primaries.All {
-		if o, ok := tx.Pools.Get(name); ok && tx.SeesRoles(&o.Spec) {
+		if o, ok := tx.Pools.Get(name); ok && tx.ObservesRoles(&o.Spec) {
 			kept = append(kept, name)
 		} else {
 			gone = append(gone, name)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // A drained primary's pool can drop its switchover settings in any phase. Meridian then abandons the switchover and
@@ -30,10 +31,10 @@ func TestPrimaryAfterRolesAreBack(t *testing.T) {
 	cl.accept(DeleteObject{Object: "service/db.example.com"})
 	o, _ := cl.s.Monitors.Get("db")
 	plain := o.Spec
-	plain.Postgres = &policy.DatabaseCheck{User: "u"}
-	cl.accept(PutObject{Config: policy.Config{Monitors: []policy.Monitor{plain}}})
+	plain.Postgres = &monitor.DatabaseCheck{User: "u"}
+	cl.accept(PutObject{Config: policy.Config{Monitors: []monitor.Monitor{plain}}})
 	mustEqual(t, "primaries without roles", cl.s.Primaries.Len(), 0)
-	cl.accept(PutObject{Config: policy.Config{Monitors: []policy.Monitor{o.Spec}}})
+	cl.accept(PutObject{Config: policy.Config{Monitors: []monitor.Monitor{o.Spec}}})
 	if v, _ := cl.s.Verdicts.Get("db/a@db"); v.Standing != nil {
 		t.Error("no look makes a difference to the verdict, and the primary stays unknown")
 	}
@@ -42,10 +43,10 @@ func TestPrimaryAfterRolesAreBack(t *testing.T) {
 // After the monitor is replaced, the primary stays although the new monitor sees a rival first.
 func TestPrimaryUnderAnotherMonitor(t *testing.T) {
 	cl := databaseCluster(t, "")
-	cl.accept(RecordVerdicts{[]policy.Edge{roleVerdict("b", policy.RolePrimary, 1)}})
+	cl.accept(RecordVerdicts{[]policy.VerdictChange{roleVerdict("b", monitor.RolePrimary, 1)}})
 	o, _ := cl.s.Monitors.Get("db")
 	o.Spec.Name = "other"
-	cl.accept(PutObject{Config: policy.Config{Monitors: []policy.Monitor{o.Spec}}})
+	cl.accept(PutObject{Config: policy.Config{Monitors: []monitor.Monitor{o.Spec}}})
 	p, _ := cl.s.Pools.Get("db")
 	p.Spec.Monitor = "other"
 	cl.accept(PutObject{Config: policy.Config{Pools: []policy.Pool{p.Spec}}})
@@ -54,9 +55,9 @@ func TestPrimaryUnderAnotherMonitor(t *testing.T) {
 		if is.Endpoint != "a" || is.Lost != 0 {
 			t.Fatalf("before %s is seen the primary is %q, lost at %d", endpoint, is.Endpoint, is.Lost)
 		}
-		e := roleVerdict(endpoint, policy.RolePrimary, 1)
+		e := roleVerdict(endpoint, monitor.RolePrimary, 1)
 		e.Check = "db/" + endpoint + "@other"
-		cl.accept(RecordVerdicts{[]policy.Edge{e}})
+		cl.accept(RecordVerdicts{[]policy.VerdictChange{e}})
 	}
 	is, _ := cl.s.Primaries.Get("db")
 	mustEqual(t, "the primary in the end", is.Endpoint, "a")

@@ -4,17 +4,18 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // renamePrimaries keeps writers on the same server when its endpoint or pool is renamed. Until the first probe under
 // the new name, nothing else distinguishes the primary from its replicas.
 func (tx *txn) renamePrimaries() {
-	if tx.Feature < policy.FeatureRoles {
+	if tx.Feature < feature.Roles {
 		return
 	}
 	for _, name := range tx.Pools.Touched(tx.base.Pools) {
 		o, ok := tx.Pools.Get(name)
-		if !ok || !tx.SeesRoles(&o.Spec) {
+		if !ok || !tx.ObservesRoles(&o.Spec) {
 			continue
 		}
 		primary, known := tx.Primaries.Get(name)

@@ -6,22 +6,25 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/drill"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // databaseCluster returns a cluster with a pool of three database servers in three regions. The first is the primary.
 func databaseCluster(t *testing.T, onDrain string) *testCluster {
-	cl := startCluster(t).withLevel(policy.FeatureRoles)
+	cl := startCluster(t).withLevel(feature.Roles)
 	pool := policy.Pool{Name: "db", Monitor: "db", OnDrain: onDrain, Endpoints: []policy.Endpoint{
 		{Name: "a", Address: address(1), Region: "us"}, {Name: "b", Address: address(2), Region: "eu"}, {Name: "c", Address: address(3), Region: "ap"},
 	}}
 	if onDrain == policy.DrainSwitchover {
 		pool.Switchover = &policy.Switchover{Webhook: &policy.DrillWebhook{URL: "https://ops.example.com/promote"}}
 	}
-	cl.accept(PutObject{Config: policy.Config{Monitors: []policy.Monitor{{Name: "db", Postgres: &policy.DatabaseCheck{User: "u", Role: policy.RoleObserve}}}}})
+	cl.accept(PutObject{Config: policy.Config{Monitors: []monitor.Monitor{{Name: "db", Postgres: &monitor.DatabaseCheck{User: "u", Role: monitor.RoleObserve}}}}})
 	cl.accept(PutObject{Config: policy.Config{Pools: []policy.Pool{pool}}})
-	cl.accept(PutObject{Config: policy.Config{Services: []policy.Service{{Name: name("db.example.com"), TTL: &policy.TTL{Max: 30, Min: 5}, Steer: policy.Steering{Pool: "db", Role: policy.RolePrimary}}}}})
-	cl.accept(RecordVerdicts{[]policy.Edge{roleVerdict("a", policy.RolePrimary, 1), roleVerdict("b", policy.RoleReplica, 1), roleVerdict("c", policy.RoleReplica, 1)}})
+	cl.accept(PutObject{Config: policy.Config{Services: []policy.Service{{Name: name("db.example.com"), TTL: &policy.TTL{Max: 30, Min: 5}, Steer: policy.Steering{Pool: "db", Role: monitor.RolePrimary}}}}})
+	cl.accept(RecordVerdicts{[]policy.VerdictChange{roleVerdict("a", monitor.RolePrimary, 1), roleVerdict("b", monitor.RoleReplica, 1), roleVerdict("c", monitor.RoleReplica, 1)}})
 	return cl
 }
 
@@ -31,14 +34,14 @@ func (cl *testCluster) stepPrimaries(t *testing.T, after time.Duration, call str
 	t.Helper()
 	now := cl.s.Clock + int64(after)
 	for range 5 {
-		pools := cl.s.Restless(now)
+		pools := cl.s.PoolsDueForUpdate(now)
 		if len(pools) == 0 {
 			h, _ = cl.s.Handovers.Get("db")
 			return h
 		}
 		cl.acceptChange(Change{Clock: now, Body: StepPrimaries{pools, call}})
 	}
-	t.Fatalf("the leader never comes to an end: %v", cl.s.Restless(now))
+	t.Fatalf("the leader never comes to an end: %v", cl.s.PoolsDueForUpdate(now))
 	return h
 }
 
@@ -53,11 +56,11 @@ func TestSwitchover(t *testing.T) {
 	mustEqual(t, "then", h.Phase+" to "+h.To+" by "+h.Call, policy.HandoverSwitching+" to b by three")
 	h = cl.stepPrimaries(t, 10*time.Second, "four")
 	mustEqual(t, "who calls, when another leads", h.Call, "three")
-	cl.accept(RecordVerdicts{[]policy.Edge{roleVerdict("a", policy.RoleReplica, 1), roleVerdict("b", policy.RolePrimary, 2)}})
+	cl.accept(RecordVerdicts{[]policy.VerdictChange{roleVerdict("a", monitor.RoleReplica, 1), roleVerdict("b", monitor.RolePrimary, 2)}})
 	cl.stepPrimaries(t, 0, "five")
 	mustEqual(t, "handovers when another one is the primary", cl.s.Handovers.Len(), 0)
 
-	cl.reject(policy.Unsafe, "b is the primary of pool db, and no replica can take over: a is drained, c is on another timeline", PutControl{Target: "region/eu", Action: policy.Drain})
+	cl.reject(apierr.Unsafe, "b is the primary of pool db, and no replica can take over: a is drained, c is on another timeline", PutControl{Target: "region/eu", Action: policy.Drain})
 }
 
 // Renaming a server or its pool does not send writers to a replica.
@@ -106,22 +109,22 @@ func TestSwitchoverThatFails(t *testing.T) {
 
 func TestDrainOfAPrimary(t *testing.T) {
 	cl := databaseCluster(t, policy.DrainRefuse)
-	cl.reject(policy.Unsafe, "a is the primary of pool db, which has onDrain: refuse", PutControl{Target: "region/us", Action: policy.Drain})
+	cl.reject(apierr.Unsafe, "a is the primary of pool db, which has onDrain: refuse", PutControl{Target: "region/us", Action: policy.Drain})
 	cl.accept(PutControl{Target: "region/eu", Action: policy.Drain}) // a replica
 
 	cl = databaseCluster(t, "")
 	cl.accept(PutControl{Target: "region/us", Action: policy.Drain})
 	h := cl.stepPrimaries(t, 0, "one")
 	mustEqual(t, "what becomes of it", h.Phase, policy.HandoverWaiting)
-	mustEqual(t, "what the operator is told", strings.Join(cl.s.WritersStay(h.Control), ", "), "writes to pool db keep going to its primary a until you promote another server")
-	mustEqual(t, "what is said of another control", len(cl.s.WritersStay("c0")), 0)
+	mustEqual(t, "what the operator is told", strings.Join(cl.s.WriterWarnings(h.Control), ", "), "writes to pool db keep going to its primary a until you promote another server")
+	mustEqual(t, "what is said of another control", len(cl.s.WriterWarnings("c0")), 0)
 }
 
 // Two primaries raise an alarm at once if nothing shows which is right, and otherwise only if the conflict lasts.
 func TestAlarmOfTwoPrimaries(t *testing.T) {
 	for term, want := range map[uint64]string{1: "at once", 2: "after 30 s"} {
 		cl := databaseCluster(t, "")
-		cl.accept(RecordVerdicts{[]policy.Edge{roleVerdict("b", policy.RolePrimary, term)}})
+		cl.accept(RecordVerdicts{[]policy.VerdictChange{roleVerdict("b", monitor.RolePrimary, term)}})
 		is, _ := cl.s.Primaries.Get("db")
 		got := "at once"
 		if !is.Alarmed {
@@ -146,12 +149,12 @@ func TestDrillWithoutSwitchover(t *testing.T) {
 	dc.now = dc.s.Clock
 	dc.markUp("us", "eu", "ap")
 	dc.applyNow(PutObject{Config: policy.Config{DrillPlans: []policy.DrillPlan{evacuateUS}}})
-	dc.stepResult = func(r policy.Drill, a drill.Ask) (SettleDrill, bool) { // writers stay on the old primary, so no window closes
+	dc.stepResult = func(r policy.Drill, a drill.PendingStep) (SettleDrill, bool) { // writers stay on the old primary, so no window closes
 		return SettleDrill{ID: r.ID, Step: a.Step}, a.Kind == policy.StepPreflight
 	}
 	id := dc.start("away")
 	for range 200 {
-		if pools := dc.s.Restless(dc.now); len(pools) > 0 {
+		if pools := dc.s.PoolsDueForUpdate(dc.now); len(pools) > 0 {
 			dc.applyNow(StepPrimaries{pools, "one"})
 		}
 		dc.leaderRound()

@@ -4,18 +4,19 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // Before FeatureFailover, routers were stored as competing primaries.
 func TestRoutersHaveNoPrimary(t *testing.T) {
 	cl := databaseCluster(t, "")
-	var edges []policy.Edge
+	var edges []policy.VerdictChange
 	for _, name := range []string{"a", "b", "c"} {
 		edge := roleVerdict(name, "", 0)
-		edge.Verdict.Standing = &policy.Standing{Router: true}
+		edge.Verdict.Standing = &policy.ReplicationStatus{Router: true}
 		edges = append(edges, edge)
 	}
 	mustEqual(t, "primaries before", cl.s.Primaries.Len(), 1)
-	cl.withLevel(policy.FeatureFailover).accept(RecordVerdicts{edges})
+	cl.withLevel(feature.Failover).accept(RecordVerdicts{edges})
 	mustEqual(t, "primaries", cl.s.Primaries.Len(), 0)
 }

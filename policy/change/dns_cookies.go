@@ -1,6 +1,9 @@
 package change
 
-import "github.com/meridian-gtm/meridian/policy"
+import (
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+)
 
 // RollCookies takes one step in the rollover of the DNS cookie key. The proposing leader supplies all random values.
 type RollCookies struct {
@@ -17,11 +20,11 @@ func (b RollCookies) apply(tx *txn) error {
 		signing = c.Signing
 	}
 	if b.Step != c.Next() || b.From != signing {
-		return policy.Errorf(policy.Conflict, "the rollover of the cookie key is at %q with key %q signing, not at %q with %q; another leader has taken this step", c.Next(), signing, b.Step, b.From)
+		return apierr.Errorf(apierr.Conflict, "the rollover of the cookie key is at %q with key %q signing, not at %q with %q; another leader has taken this step", c.Next(), signing, b.Step, b.From)
 	}
 	if b.Step == policy.CookieLearn {
 		if b.Key.ID == "" || b.Key.ID == signing || len(b.Key.Sealed) == 0 || len(b.Key.Sealed) > 1<<10 {
-			return policy.Errorf(policy.Invalid, "a cookie key needs an id of its own, and 1 to 1024 bytes; %q has %d", b.Key.ID, len(b.Key.Sealed))
+			return apierr.Errorf(apierr.Invalid, "a cookie key needs an id of its own, and 1 to 1024 bytes; %q has %d", b.Key.ID, len(b.Key.Sealed))
 		}
 	}
 	tx.Cluster.Cookies = c.Step(b.Key, b.Due)

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 func cookieKeyOf(id string) policy.CookieKey {
@@ -49,7 +50,7 @@ func TestRollCookies(t *testing.T) {
 				t.Errorf("step %d: a node at %+v makes cookies that one at %+v refuses", i, pair[0], pair[1])
 			}
 		}
-		cl.reject(policy.Conflict, "another leader has taken this step", step.body) // a second time
+		cl.reject(apierr.Conflict, "another leader has taken this step", step.body) // a second time
 		cl.s = roundTrip(t, cl.s)
 	}
 	mustEqual(t, "the operators' revision", cl.s.Revision, revision)
@@ -58,12 +59,12 @@ func TestRollCookies(t *testing.T) {
 
 func TestRollCookiesRefused(t *testing.T) {
 	cl := startCluster(t)
-	cl.reject(policy.Conflict, `is at "learn"`, RollCookies{Step: policy.CookieSign})
-	cl.reject(policy.Conflict, `is at "learn"`, RollCookies{Step: "nonsense"})
-	cl.reject(policy.Invalid, "needs an id of its own", RollCookies{policy.CookieLearn, policy.CookieKey{Sealed: []byte{1}}, "", 1})
-	cl.reject(policy.Invalid, `"a" has 0`, RollCookies{policy.CookieLearn, policy.CookieKey{ID: "a"}, "", 1})
-	cl.reject(policy.Invalid, `"a" has 1025`, RollCookies{policy.CookieLearn, policy.CookieKey{ID: "a", Sealed: make([]byte, 1025)}, "", 1})
+	cl.reject(apierr.Conflict, `is at "learn"`, RollCookies{Step: policy.CookieSign})
+	cl.reject(apierr.Conflict, `is at "learn"`, RollCookies{Step: "nonsense"})
+	cl.reject(apierr.Invalid, "needs an id of its own", RollCookies{policy.CookieLearn, policy.CookieKey{Sealed: []byte{1}}, "", 1})
+	cl.reject(apierr.Invalid, `"a" has 0`, RollCookies{policy.CookieLearn, policy.CookieKey{ID: "a"}, "", 1})
+	cl.reject(apierr.Invalid, `"a" has 1025`, RollCookies{policy.CookieLearn, policy.CookieKey{ID: "a", Sealed: make([]byte, 1025)}, "", 1})
 	cl.accept(RollCookies{policy.CookieLearn, cookieKeyOf("a"), "", 1})
-	cl.reject(policy.Conflict, `with key "a" signing`, RollCookies{policy.CookieLearn, cookieKeyOf("b"), "", 1})
-	cl.reject(policy.Invalid, "needs an id of its own", RollCookies{policy.CookieLearn, cookieKeyOf("a"), "a", 1})
+	cl.reject(apierr.Conflict, `with key "a" signing`, RollCookies{policy.CookieLearn, cookieKeyOf("b"), "", 1})
+	cl.reject(apierr.Invalid, "needs an id of its own", RollCookies{policy.CookieLearn, cookieKeyOf("a"), "a", 1})
 }

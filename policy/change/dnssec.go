@@ -5,6 +5,9 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 )
 
@@ -17,28 +20,28 @@ type SignZone struct {
 
 // RollKeys begins a DNSSEC key rollover.
 type RollKeys struct {
-	Zone    policy.Name      `json:"zone"`
-	Request rollover.Request `json:"request,omitzero"`
-	Keys    []policy.ZoneKey `json:"keys"`
-	Damage  rollover.Damage  `json:"damage,omitempty"` // in an emergency; from policy.FeatureGuards
+	Zone    dnszone.Name         `json:"zone"`
+	Request rollover.Request     `json:"request,omitzero"`
+	Keys    []policy.ZoneKey     `json:"keys"`
+	Damage  rollover.DamagedKeys `json:"damage,omitempty"` // in an emergency; from policy.FeatureGuards
 }
 
 // NoteKeyExport records an export of a zone's private keys in the audit log, and changes nothing else.
 type NoteKeyExport struct {
-	Zone policy.Name `json:"zone"`
+	Zone dnszone.Name `json:"zone"`
 }
 
 // EditForeignKeys adds and removes the records of another signer.
 type EditForeignKeys struct {
-	Zone   policy.Name            `json:"zone"`
+	Zone   dnszone.Name           `json:"zone"`
 	Add    []policy.ForeignRecord `json:"add,omitempty"`
 	Remove []policy.ForeignRecord `json:"remove,omitempty"`
 }
 
 // UnsignZone deletes a zone's signing policy and begins to end its signing. No other change does the latter.
 type UnsignZone struct {
-	Zone  policy.Name `json:"zone"`
-	Moved bool        `json:"moved,omitempty"` // to another provider, so the DS records stay
+	Zone  dnszone.Name `json:"zone"`
+	Moved bool         `json:"moved,omitempty"` // to another provider, so the DS records stay
 }
 
 // StepSignings advances the DNSSEC state of zones from the leader's findings. Findings that are out of date when it is
@@ -49,17 +52,17 @@ type StepSignings struct {
 
 // ZoneFindings holds the leader's DNSSEC observations of one zone.
 type ZoneFindings struct {
-	Zone policy.Name `json:"zone"`
+	Zone dnszone.Name `json:"zone"`
 	rollover.Findings
 	Keys []policy.ZoneKey `json:"keys,omitempty"` // the zone's first keys, or those for a rollover that is due
 }
 
-func (SignZone) level() int        { return policy.FeatureZones }
-func (RollKeys) level() int        { return policy.FeatureZones }
-func (EditForeignKeys) level() int { return policy.FeatureZones }
-func (UnsignZone) level() int      { return policy.FeatureZones }
-func (NoteKeyExport) level() int   { return policy.FeatureGuards }
-func (StepSignings) level() int    { return policy.FeatureZones }
+func (SignZone) level() int        { return feature.Zones }
+func (RollKeys) level() int        { return feature.Zones }
+func (EditForeignKeys) level() int { return feature.Zones }
+func (UnsignZone) level() int      { return feature.Zones }
+func (NoteKeyExport) level() int   { return feature.Guards }
+func (StepSignings) level() int    { return feature.Zones }
 
 func (b SignZone) subject() string        { return "zone/" + b.Policy.Name.String() }
 func (b RollKeys) subject() string        { return "zone/" + b.Zone.String() }
@@ -71,13 +74,13 @@ func (b UnsignZone) subject() string      { return "zone/" + b.Zone.String() }
 func signingScopeRule(_, _ *policy.State, b Body) []string { return []string{subject(b)} }
 
 func (b SignZone) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	key := b.Policy.Name.Key()
 	z, ok := tx.Zones.Get(key)
 	if !ok {
-		return policy.Errorf(policy.NotFound, "there is no zone %s; import it first", b.Policy.Name)
+		return apierr.Errorf(apierr.NotFound, "there is no zone %s; import it first", b.Policy.Name)
 	}
 	err := tx.putSigningPolicy(b.Policy)
 	if err != nil {
@@ -93,7 +96,7 @@ func (b SignZone) apply(tx *txn) error {
 	case b.Imported:
 		s, err = rollover.Repair(s, b.Keys, tx.signingNow())
 	default:
-		s = rollover.Stay(s, tx.signingNow())
+		s = rollover.CancelUnsign(s, tx.signingNow())
 	}
 	if err != nil {
 		return err
@@ -110,15 +113,15 @@ func (b SignZone) apply(tx *txn) error {
 	return nil
 }
 
-func (b NoteKeyExport) apply(tx *txn) error { return Admit(tx.State, b) }
+func (b NoteKeyExport) apply(tx *txn) error { return CheckFeatureLevel(tx.State, b) }
 
 // isEmergency reports whether the rollover goes through rollover.Emergency.
 func (b RollKeys) isEmergency(state *policy.State) bool {
-	return state.Feature >= policy.FeatureGuards && b.Request.Emergency && b.Request.Role != policy.KeyZSK
+	return state.Feature >= feature.Guards && b.Request.Emergency && b.Request.Role != policy.KeyZSK
 }
 
 // Order returns the keys that the rollover needs, or the error with which it would be rejected.
-func (b RollKeys) Order(state *policy.State, s *policy.Signing) (rollover.Order, error) {
+func (b RollKeys) Order(state *policy.State, s *policy.Signing) (rollover.KeySpec, error) {
 	if b.isEmergency(state) {
 		return rollover.EmergencyKeys(s, b.Request, b.Damage)
 	}
@@ -168,7 +171,7 @@ func (b EditForeignKeys) apply(tx *txn) error {
 func (b UnsignZone) apply(tx *txn) error {
 	z, ok := tx.Zones.Get(b.Zone.Key())
 	if !ok {
-		return policy.Errorf(policy.NotFound, "there is no zone %s", b.Zone)
+		return apierr.Errorf(apierr.NotFound, "there is no zone %s", b.Zone)
 	}
 	if err := tx.checkSigningPolicyIfMatch(b.Zone); err != nil {
 		return err
@@ -186,7 +189,7 @@ func (b UnsignZone) apply(tx *txn) error {
 	if s == nil {
 		return nil
 	}
-	tx.reviseSigning(rollover.Leave(s, b.Moved, tx.signingNow()))
+	tx.reviseSigning(rollover.BeginUnsign(s, b.Moved, tx.signingNow()))
 	if b.Moved || !s.Trusted || tx.Fetched.Has(b.Zone.Key()) {
 		return nil
 	}
@@ -196,10 +199,10 @@ func (b UnsignZone) apply(tx *txn) error {
 // dropKeyRecords deletes the DNSKEY, CDS and CDNSKEY records that a zone was imported with, which signing has hidden.
 // After unsigning they would be served again, and the next signing would take them for another signer's and publish
 // their DS records.
-func (tx *txn) dropKeyRecords(old *policy.Zone) error {
+func (tx *txn) dropKeyRecords(old *dnszone.Zone) error {
 	z := old.Copy()
-	for _, typ := range []uint16{policy.TypeDNSKEY, policy.TypeCDS, policy.TypeCDNSKEY} {
-		if err := z.Set(z.Name, policy.RRset{Type: typ}); err != nil {
+	for _, typ := range []uint16{dnszone.TypeDNSKEY, dnszone.TypeCDS, dnszone.TypeCDNSKEY} {
+		if err := z.Set(z.Name, dnszone.RRset{Type: typ}); err != nil {
 			return err
 		}
 	}
@@ -225,7 +228,7 @@ func (b StepSignings) apply(tx *txn) error {
 }
 
 // Next returns the zone's Signing after these findings, or nil if the zone is then unsigned.
-func (f ZoneFindings) Next(state *policy.State, now rollover.Now) *policy.Signing {
+func (f ZoneFindings) Next(state *policy.State, now rollover.LogPosition) *policy.Signing {
 	key := f.Zone.Key()
 	s := state.SigningOf(key)
 	z, ok := state.Zones.Get(key)
@@ -249,32 +252,34 @@ func (f ZoneFindings) Next(state *policy.State, now rollover.Now) *policy.Signin
 	return next
 }
 
-// Signed returns a zone's Signing, or an error if Meridian does not sign the zone.
-func Signed(s *policy.State, zone policy.Name) (*policy.Signing, error) {
+// SigningOf returns a zone's Signing, or an error if Meridian does not sign the zone.
+func SigningOf(s *policy.State, zone dnszone.Name) (*policy.Signing, error) {
 	if signing := s.SigningOf(zone.Key()); signing != nil {
 		return signing, nil
 	}
-	return nil, policy.Errorf(policy.Conflict, "zone %[1]s is not signed by Meridian; run meridian zone sign %[1]s first", zone)
+	return nil, apierr.Errorf(apierr.Conflict, "zone %[1]s is not signed by Meridian; run meridian zone sign %[1]s first", zone)
 }
 
 // signingIfMatch checks IfMatch against the zone's signing policy, and returns the zone's Signing.
-func (tx *txn) signingIfMatch(zone policy.Name) (*policy.Signing, error) {
+func (tx *txn) signingIfMatch(zone dnszone.Name) (*policy.Signing, error) {
 	if err := tx.checkSigningPolicyIfMatch(zone); err != nil {
 		return nil, err
 	}
-	return Signed(tx.State, zone)
+	return SigningOf(tx.State, zone)
 }
 
 // checkSigningPolicyIfMatch is like checkIfMatch for a zone's signing policy.
-func (tx *txn) checkSigningPolicyIfMatch(zone policy.Name) error {
+func (tx *txn) checkSigningPolicyIfMatch(zone dnszone.Name) error {
 	p, _ := tx.base.SigningPolicies.Get(zone.String())
 	return tx.checkIfMatch("the signing policy of "+zone.String(), p.Rev)
 }
 
-func (tx *txn) signingNow() rollover.Now { return rollover.Now{Index: tx.Index, Clock: tx.Clock} }
+func (tx *txn) signingNow() rollover.LogPosition {
+	return rollover.LogPosition{Index: tx.Index, Clock: tx.Clock}
+}
 
 // largestTTL returns the largest TTL of the zone's records and steered names.
-func (tx *txn) largestTTL(z *policy.Zone) time.Duration {
+func (tx *txn) largestTTL(z *dnszone.Zone) time.Duration {
 	return time.Duration(rollover.LargestTTL(z, rollover.SteeredTTLs(tx.State))) * time.Second
 }
 
@@ -309,7 +314,7 @@ func (tx *txn) dropSigning(key string) {
 	tx.Takeovers.Delete(key)
 }
 
-func (tx *txn) warnSigning(zone policy.Name, text string) {
+func (tx *txn) warnSigning(zone dnszone.Name, text string) {
 	if len(tx.outcome.Warnings) < maxProblems {
 		tx.outcome.Warnings = append(tx.outcome.Warnings, "zone "+zone.String()+": "+text)
 	}

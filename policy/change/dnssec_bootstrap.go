@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -19,7 +20,7 @@ const (
 func (tx *txn) syncBootstrapRecords(before *policy.State) error {
 	keys := tx.SigningsTouched(before)
 	for _, key := range tx.Zones.Touched(before.Zones) {
-		if strings.HasPrefix(string(policy.NameOfKey(key)), signalLabel) { // new, or edited by hand
+		if strings.HasPrefix(string(dnszone.NameOfKey(key)), signalLabel) { // new, or edited by hand
 			for key := range tx.Zones.All {
 				keys = append(keys, key)
 			}
@@ -34,7 +35,7 @@ func (tx *txn) syncBootstrapRecords(before *policy.State) error {
 			if s := tx.Signings.Ref(key); s != nil && s.Leaving == "" && slices.Contains(hosts, host) {
 				original = *s
 			}
-			if err := tx.copyBootstrapRecords(policy.NameOfKey(key), host, &original); err != nil {
+			if err := tx.copyBootstrapRecords(dnszone.NameOfKey(key), host, &original); err != nil {
 				return err
 			}
 		}
@@ -43,11 +44,11 @@ func (tx *txn) syncBootstrapRecords(before *policy.State) error {
 }
 
 // apexNameservers returns the names in the NS records at a zone's apex.
-func apexNameservers(s *policy.State, key string) (hosts []policy.Name) {
+func apexNameservers(s *policy.State, key string) (hosts []dnszone.Name) {
 	if z, ok := s.Zones.Get(key); ok {
-		if set := z.Owner(z.Name).Find(policy.TypeNS); set != nil {
+		if set := z.Owner(z.Name).Find(dnszone.TypeNS); set != nil {
 			for _, data := range set.Data {
-				hosts = append(hosts, policy.Name(zonefile.Canonical(policy.TypeNS, data)))
+				hosts = append(hosts, dnszone.Name(zonefile.Canonical(dnszone.TypeNS, data)))
 			}
 		}
 	}
@@ -56,7 +57,7 @@ func apexNameservers(s *policy.State, key string) (hosts []policy.Name) {
 
 // copyBootstrapRecords copies a zone's CDS and CDNSKEY records to the signaling zone of one nameserver, if that zone is
 // hosted here.
-func (tx *txn) copyBootstrapRecords(zone, host policy.Name, s *policy.Signing) error {
+func (tx *txn) copyBootstrapRecords(zone, host dnszone.Name, s *policy.Signing) error {
 	name := bootLabel + zone[:len(zone)-1] + signalLabel + host
 	if !name.Valid() || host.Under(zone) { // RFC 9615 section 4.4
 		return nil
@@ -67,7 +68,7 @@ func (tx *txn) copyBootstrapRecords(zone, host policy.Name, s *policy.Signing) e
 		return nil
 	}
 	z := old.Copy()
-	for _, set := range []policy.RRset{{Type: policy.TypeCDS, TTL: s.KeyTTL, Data: s.CDS}, {Type: policy.TypeCDNSKEY, TTL: s.KeyTTL, Data: s.CDNSKEY}} {
+	for _, set := range []dnszone.RRset{{Type: dnszone.TypeCDS, TTL: s.KeyTTL, Data: s.CDS}, {Type: dnszone.TypeCDNSKEY, TTL: s.KeyTTL, Data: s.CDNSKEY}} {
 		if err := z.Set(name, set); err != nil {
 			return err
 		}

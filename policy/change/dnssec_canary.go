@@ -5,6 +5,9 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 )
 
@@ -12,28 +15,28 @@ import (
 // only those in the state.
 func checkCanarySigning(s, after *policy.State, v policy.Draft) error {
 	if isDNSSECDraft(v.Body) {
-		return policy.Errorf(policy.Unsafe, "a canary cannot roll keys or unsign a zone, because all nodes must agree on its keys; publish the draft without one")
+		return apierr.Errorf(apierr.Unsafe, "a canary cannot roll keys or unsign a zone, because all nodes must agree on its keys; publish the draft without one")
 	}
 	return checkCanaryDS(s, changedDS(s, after))
 }
 
 // checkCanaryDS rejects a canary that changes the DS records of these zones while the keys of one of them are changing.
-func checkCanaryDS(s *policy.State, zones []policy.Name) error {
-	if s.Feature < policy.FeatureGuards {
+func checkCanaryDS(s *policy.State, zones []dnszone.Name) error {
+	if s.Feature < feature.Guards {
 		return nil
 	}
 	for _, zone := range zones {
 		if signing := s.SigningOf(zone.Key()); signing != nil && rollover.Step(signing) != "" {
-			return policy.Errorf(policy.Unsafe, "a canary cannot change the DS records of zone %s while its keys are changing; publish that change without one", zone)
+			return apierr.Errorf(apierr.Unsafe, "a canary cannot change the DS records of zone %s while its keys are changing; publish that change without one", zone)
 		}
 	}
 	return nil
 }
 
 // changedDS returns the sorted names of the hosted zones whose DS records differ in after.
-func changedDS(s, after *policy.State) (zones []policy.Name) {
+func changedDS(s, after *policy.State) (zones []dnszone.Name) {
 	for _, key := range after.Zones.Touched(s.Zones) {
-		for _, z := range rollover.Family(s, policy.NameOfKey(key)) {
+		for _, z := range rollover.ZonesUnder(s, dnszone.NameOfKey(key)) {
 			if !sameRRset(ownDS(s, z.Name), ownDS(after, z.Name)) {
 				zones = append(zones, z.Name)
 			}
@@ -44,18 +47,18 @@ func changedDS(s, after *policy.State) (zones []policy.Name) {
 }
 
 // ownDS returns a zone's DS RRset in its parent in this cluster. It may be empty.
-func ownDS(s *policy.State, zone policy.Name) policy.RRset {
+func ownDS(s *policy.State, zone dnszone.Name) dnszone.RRset {
 	if parent := rollover.OwnParent(s, zone); parent != nil {
 		return rollover.DSIn(parent, zone)
 	}
-	return policy.RRset{Type: policy.TypeDS}
+	return dnszone.RRset{Type: dnszone.TypeDS}
 }
 
 // draftedTTLs computes policy.Canary.TTLs: the largest TTL that a draft introduces in each zone. It includes unsigned
 // zones, which may be signed next.
 func draftedTTLs(s, after *policy.State) map[string]uint32 {
 	ttls := map[string]uint32{}
-	note := func(name policy.Name, ttl uint32) {
+	note := func(name dnszone.Name, ttl uint32) {
 		if z := s.ZoneFor(name); z != nil {
 			ttls[z.Name.String()] = max(ttls[z.Name.String()], ttl)
 		}
@@ -86,7 +89,7 @@ func runningTTLs(v *policy.Draft) map[string]uint32 {
 }
 
 // canaryTTL returns the largest TTL that running canaries add to a zone.
-func canaryTTL(s *policy.State, zone policy.Name) (ttl uint32) {
+func canaryTTL(s *policy.State, zone dnszone.Name) (ttl uint32) {
 	name := zone.String()
 	for _, v := range s.Drafts.Refs {
 		ttl = max(ttl, runningTTLs(v)[name])
@@ -102,7 +105,7 @@ func (tx *txn) noteCachedCanaryTTLs(before *policy.State) {
 			continue
 		}
 		for zone, ttl := range runningTTLs(before.Drafts.Ref(id)) {
-			if key := policy.MustName(zone).Key(); tx.Zones.Has(key) {
+			if key := dnszone.MustName(zone).Key(); tx.Zones.Has(key) {
 				tx.noteCachedTTL(key, time.Duration(ttl)*time.Second)
 			}
 		}

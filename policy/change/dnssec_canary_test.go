@@ -6,7 +6,10 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 )
 
@@ -19,13 +22,13 @@ func TestSigningCountsTheTTLsOfACanary(t *testing.T) {
 	const apex = "example.com"
 	slow := config("us", "eu", "ap")
 	slow.Services[0].TTL = &policy.TTL{Max: 3600, Min: 5}
-	record := EditZone{Zone: name(apex), Updates: []Update{{Add, name("a." + apex), policy.TypeA, 3600, [][]byte{{192, 0, 2, 1}}}}}
+	record := EditZone{Zone: name(apex), Updates: []Update{{Add, name("a." + apex), dnszone.TypeA, 3600, [][]byte{{192, 0, 2, 1}}}}}
 	for _, body := range []Body{record, PutConfig{Config: slow}} {
 		for _, c := range []struct {
 			level int
 			ended bool
 			early int // CDS records within the TTL
-		}{{policy.FeatureGuards, false, 0}, {policy.FeatureGuards, true, 0}, {policy.FeatureZones, true, 1}} {
+		}{{feature.Guards, false, 0}, {feature.Guards, true, 0}, {feature.Zones, true, 1}} {
 			cl, what := startCluster(t).withLevel(c.level).withEditors(), fmt.Sprint(KindOf(body), c)
 			start := cl.canaryOf(body)
 			cl.accept(start)
@@ -44,25 +47,25 @@ func TestSigningCountsTheTTLsOfACanary(t *testing.T) {
 
 func TestCanaryServesNoOtherDSRecordsDuringARollover(t *testing.T) {
 	cl := securedCluster(t, "example.org").withEditors()
-	cl.accept(editAtChild(policy.TypeNS, []byte(name("ns.example"))))
+	cl.accept(editAtChild(dnszone.TypeNS, []byte(name("ns.example"))))
 	cl.accept(PutZone{zone(t, childZone)})
 	cl.accept(signWith(childZone, 2))
 	cl.advanceSigningTo(rollover.WaitingForDS, childZone)
-	start := cl.canaryOf(editAtChild(policy.TypeDS, dnskey.DS(name(childZone), keyRecord(2))))
-	cl.withLevel(policy.FeatureGuards).acceptChange(Change{Actor: "anna", Body: start})
-	var trial Trial
+	start := cl.canaryOf(editAtChild(dnszone.TypeDS, dnskey.DS(name(childZone), keyRecord(2))))
+	cl.withLevel(feature.Guards).acceptChange(Change{Actor: "anna", Body: start})
+	var trial CanaryCache
 	served := func(s *policy.State) int {
-		s, _ = trial.Canaried(s, "ns1", s.Clock)
+		s, _ = trial.ServedState(s, "ns1", s.Clock)
 		return len(ownDS(s, name(childZone)).Data)
 	}
 	mustEqual(t, "DS records at rest", served(cl.s), 1)
 	cl.accept(RollKeys{Zone: name(childZone), Keys: zoneKeys(3)})
 	mustEqual(t, "DS records in a rollover", served(cl.s), 0)
 	earlier := cl.s.Clone()
-	earlier.Feature = policy.FeatureZones
+	earlier.Feature = feature.Zones
 	mustEqual(t, "DS records at the level before", served(earlier), 1)
 
-	cl.accept(trial.Canary(cl.s, *cl.s.Drafts.Ref(start.ID), cl.s.Clock))
-	cl.reject(policy.Unsafe, "cannot change the DS records", start)
+	cl.accept(trial.NextCanaryChange(cl.s, *cl.s.Drafts.Ref(start.ID), cl.s.Clock))
+	cl.reject(apierr.Unsafe, "cannot change the DS records", start)
 	cl.accept(PublishDraft{start.ID})
 }

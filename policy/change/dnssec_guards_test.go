@@ -7,7 +7,10 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 )
 
@@ -25,20 +28,20 @@ func editAtChild(typ uint16, data ...[]byte) Body {
 func TestSigningRefusesADSForAnUnsignedChild(t *testing.T) {
 	ds := dnskey.DS(name(childZone), keyRecord(2))
 	cl := securedCluster(t, "example.org")
-	cl.accept(editAtChild(policy.TypeNS, []byte(name("ns.example"))))
+	cl.accept(editAtChild(dnszone.TypeNS, []byte(name("ns.example"))))
 	cl.accept(PutZone{zone(t, childZone)})
 	cl.accept(signWith(childZone, 2))
 	cl.advanceSigningTo(rollover.WaitingForDS, childZone)
-	secure := cl.accept(editAtChild(policy.TypeDS, ds)).Revision
+	secure := cl.accept(editAtChild(dnszone.TypeDS, ds)).Revision
 	oldFile := zoneNamed(cl.s, "example.org")
 	cl.accept(UnsignZone{Zone: name(childZone)})
-	cl.accept(editAtChild(policy.TypeDS))
+	cl.accept(editAtChild(dnszone.TypeDS))
 	cl.advanceSigningTo(rollover.Unsigned, childZone)
-	for _, b := range []Body{Rollback{Revision: secure}, PutZone{oldFile}, editAtChild(policy.TypeDS, ds)} {
-		cl.reject(policy.Unsafe, "is not signed", b)
+	for _, b := range []Body{Rollback{Revision: secure}, PutZone{oldFile}, editAtChild(dnszone.TypeDS, ds)} {
+		cl.reject(apierr.Unsafe, "is not signed", b)
 	}
 
-	cl = startCluster(t).withLevel(policy.FeatureZones) // below an unsigned parent, a DS record has no effect
+	cl = startCluster(t).withLevel(feature.Zones) // below an unsigned parent, a DS record has no effect
 	cl.accept(PutZone{zone(t, "example.org")})
 	cl.accept(PutZone{zone(t, childZone)})
 	cl.accept(PutZone{oldFile})
@@ -48,7 +51,7 @@ func TestSigningRefusesADSForAnUnsignedChild(t *testing.T) {
 }
 
 func TestSigningWarnsOfAChildWithoutDelegation(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureZones)
+	cl := startCluster(t).withLevel(feature.Zones)
 	for i, step := range []struct {
 		body  Body
 		warns bool
@@ -56,8 +59,8 @@ func TestSigningWarnsOfAChildWithoutDelegation(t *testing.T) {
 		{PutZone{zone(t, "example.org")}, false},
 		{PutZone{zone(t, childZone)}, false},
 		{signWith("example.org", 1), true},
-		{editAtChild(policy.TypeNS, []byte(name("ns.example"))), false},
-		{editAtChild(policy.TypeNS), true},
+		{editAtChild(dnszone.TypeNS, []byte(name("ns.example"))), false},
+		{editAtChild(dnszone.TypeNS), true},
 		{DeleteZone{name(childZone)}, false},
 		{PutZone{zone(t, childZone)}, true},
 	} {
@@ -75,15 +78,15 @@ func TestSigningWarnsOfAChildWithoutDelegation(t *testing.T) {
 
 func TestSigningAgainForgetsTheKeysThatAZoneCameWith(t *testing.T) {
 	const apex = "example.org"
-	cl := startCluster(t).withLevel(policy.FeatureZones)
-	cl.accept(PutZone{withRRset(t, signedElsewhere(t, apex, keyRecord(1)), apex, policy.TypeCDNSKEY, 300, keyRecord(1))})
+	cl := startCluster(t).withLevel(feature.Zones)
+	cl.accept(PutZone{withRRset(t, signedElsewhere(t, apex, keyRecord(1)), apex, dnszone.TypeCDNSKEY, 300, keyRecord(1))})
 	lost := signWith(apex, 1)
 	lost.Imported = true
 	cl.accept(lost)
 	cl.advanceSigningTo(rollover.Secure, apex, 1)
 	cl.accept(UnsignZone{Zone: name(apex)})
 	cl.advanceSigningTo(rollover.Unsigned, apex)
-	mustEqual(t, "CDNSKEY of the unsigned zone", zoneNamed(cl.s, apex).Owner(name(apex)).Find(policy.TypeCDNSKEY), nil)
+	mustEqual(t, "CDNSKEY of the unsigned zone", zoneNamed(cl.s, apex).Owner(name(apex)).Find(dnszone.TypeCDNSKEY), nil)
 	cl.accept(signWith(apex, 2))
 	cl.advanceSigningTo(rollover.WaitingForDS, apex)
 	mustEqual(t, "DS records", len(cl.signing(apex).CDS), 1)
@@ -98,7 +101,7 @@ func TestBlockedUnsigningChangesNothing(t *testing.T) {
 	cl.advanceSigningTo(rollover.Leaving, apex)
 	s := cl.signing(apex)
 	findings := ZoneFindings{Zone: s.Zone, Findings: rollover.Findings{Changed: s.Changed, Parent: parentWith(apex)}}
-	mustEqual(t, "unchanged", sameJSON(findings.Next(cl.s, rollover.Now{Clock: cl.s.Clock + int64(time.Hour)}), s), true)
+	mustEqual(t, "unchanged", sameJSON(findings.Next(cl.s, rollover.LogPosition{Clock: cl.s.Clock + int64(time.Hour)}), s), true)
 	mustEqual(t, "explained", strings.Contains(fmt.Sprint(rollover.Warnings(cl.s, zoneNamed(cl.s, apex))), "do not cover its services"), true)
 }
 
@@ -108,36 +111,36 @@ func TestSigningRejectsNSEC3ForLongZoneName(t *testing.T) {
 		b.Policy.Denial = policy.DenialNSEC3
 		return b
 	}
-	cl := startCluster(t).withLevel(policy.FeatureZones)
+	cl := startCluster(t).withLevel(feature.Zones)
 	fits, long := withLength(222), withLength(223)
 	cl.accept(PutZone{zone(t, fits.Policy.Name.String())})
 	cl.accept(PutZone{zone(t, long.Policy.Name.String())})
 	cl.accept(fits)
-	cl.reject(policy.Invalid, "too long for nsec3", long)
+	cl.reject(apierr.Invalid, "too long for nsec3", long)
 }
 
 func TestSigningRefusesOnlyHarmfulMissingDelegations(t *testing.T) {
 	const apex, want = "example.org", "no NS records"
-	child, delegate := PutZone{zone(t, childZone)}, editAtChild(policy.TypeNS, []byte(name("ns.example")))
+	child, delegate := PutZone{zone(t, childZone)}, editAtChild(dnszone.TypeNS, []byte(name("ns.example")))
 	warns := func(cl *testCluster, b Body) {
 		t.Helper()
 		if got := cl.accept(b).Warnings; !strings.Contains(fmt.Sprint(got), want) {
 			t.Errorf("warnings: %q", got)
 		}
 	}
-	cl := startCluster(t).withLevel(policy.FeatureGuards)
+	cl := startCluster(t).withLevel(feature.Guards)
 	cl.accept(PutZone{zone(t, apex, "www.example.org A")})
 	cl.accept(child)
 	warns(cl, signWith(apex, 1))
 	cl.accept(delegate)
-	warns(cl, editAtChild(policy.TypeNS)) // no DS record is published yet
+	warns(cl, editAtChild(dnszone.TypeNS)) // no DS record is published yet
 	cl.accept(delegate)
 	cl.advanceSigningTo(rollover.WaitingForDS, apex)
-	cl.reject(policy.Unsafe, want, editAtChild(policy.TypeNS))
+	cl.reject(apierr.Unsafe, want, editAtChild(dnszone.TypeNS))
 	cl.advanceSigningTo(rollover.Secure, apex, 1)
-	cl.reject(policy.Unsafe, want, PutZone{zone(t, apex)})
+	cl.reject(apierr.Unsafe, want, PutZone{zone(t, apex)})
 	cl.accept(DeleteZone{name(childZone)})
-	cl.accept(editAtChild(policy.TypeNS))
+	cl.accept(editAtChild(dnszone.TypeNS))
 	warns(cl, child) // it hides nothing
 	warns(cl, signWith(childZone, 2))
 
@@ -146,7 +149,7 @@ func TestSigningRefusesOnlyHarmfulMissingDelegations(t *testing.T) {
 		cl.accept(PutZone{zone(t, apex, hidden+" A")})
 		warns(cl, child) // only a warning at the previous level, as in its logs
 		cl.accept(DeleteZone{name(childZone)})
-		cl.withLevel(policy.FeatureGuards).reject(policy.Unsafe, "would hide names", child)
+		cl.withLevel(feature.Guards).reject(apierr.Unsafe, "would hide names", child)
 		cl.accept(Batch{[]Part{{Body: child}, {Body: delegate}}})
 	}
 }
@@ -155,19 +158,19 @@ func TestSigningUnderAReviewRule(t *testing.T) {
 	const apex = "example.org"
 	cl := securedCluster(t, apex).withEditors()
 	cl.accept(PutConfig{Config: policy.Config{ReviewRules: []policy.ReviewRule{{Name: "four-eyes", Kinds: []string{"zone"}}}}, Merge: true})
-	cl.reject(policy.Conflict, "needs feature level 11", PutDraft{Title: "early", Body: mustEncodeBody(t, UnsignZone{Zone: name(apex)})})
+	cl.reject(apierr.Conflict, "needs feature level 11", PutDraft{Title: "early", Body: mustEncodeBody(t, UnsignZone{Zone: name(apex)})})
 
-	cl.withLevel(policy.FeatureGuards)
+	cl.withLevel(feature.Guards)
 	cl.accept(RollKeys{Zone: name(apex), Keys: zoneKeys(2)}) // it leaves the policy alone
 	cl.advanceSigningTo(rollover.Secure, apex, 2)
-	cl.reject(policy.Unsafe, "four-eyes", UnsignZone{Zone: name(apex)})
+	cl.reject(apierr.Unsafe, "four-eyes", UnsignZone{Zone: name(apex)})
 	for _, c := range []struct {
 		body  Body
 		state string
 	}{{RollKeys{Zone: name(apex), Keys: zoneKeys(3)}, rollover.Secure}, {UnsignZone{Zone: name(apex)}, rollover.Leaving}} {
 		id := cl.acceptChange(Change{Actor: "anna", Body: PutDraft{Title: "keys", Body: mustEncodeBody(t, c.body)}}).Made
 		cl.acceptChange(Change{Actor: "bert", Body: ReviewDraft{ID: id, Approve: true}})
-		cl.reject(policy.Unsafe, "a canary cannot roll", StartCanary{ID: id, Nodes: []string{"ns1"}, For: policy.MinCanary}.withSpareNode(cl))
+		cl.reject(apierr.Unsafe, "a canary cannot roll", StartCanary{ID: id, Nodes: []string{"ns1"}, For: policy.MinCanary}.withSpareNode(cl))
 		cl.accept(PublishDraft{id})
 		cl.advanceSigningTo(c.state, apex, 3)
 	}

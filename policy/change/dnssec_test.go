@@ -7,8 +7,12 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/rollover"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // keyRecord returns the DNSKEY RDATA of test key n.
@@ -20,11 +24,11 @@ func zoneKeys(n byte) []policy.ZoneKey {
 }
 
 func foreignKey(n byte) []policy.ForeignRecord {
-	return []policy.ForeignRecord{{Type: policy.TypeDNSKEY, Data: keyRecord(n)}}
+	return []policy.ForeignRecord{{Type: dnszone.TypeDNSKEY, Data: keyRecord(n)}}
 }
 
 func fullSigningPolicy() policy.SigningPolicy {
-	const hour = policy.Duration(time.Hour)
+	const hour = units.Duration(time.Hour)
 	return policy.SigningPolicy{
 		Name: name("example.com"), Algorithm: 13, Keys: policy.KeysSplit, Denial: policy.DenialNSEC3, Validity: 48 * hour, KeyTTL: 60,
 		KSKLifetime: 900 * hour, ZSKLifetime: 90 * hour, Margin: hour, OtherSigners: []string{"192.0.2.3"},
@@ -53,7 +57,7 @@ func (cl *testCluster) stepSigningAfter(wait time.Duration, zone string, parentK
 	z, _ := cl.s.Zones.Get(name(zone).Key())
 	if s := cl.signing(zone); s != nil {
 		found := rollover.Findings{
-			Changed: s.Changed, Served: !s.Standby || rollover.SharedBy(s, z),
+			Changed: s.Changed, Served: !s.Standby || rollover.HasSharedKeys(s, z),
 			LargestTTL: rollover.LargestTTL(z, rollover.SteeredTTLs(cl.s)), Parent: parentWith(zone, parentKeys...),
 		}
 		cl.acceptChange(Change{Clock: cl.s.Clock + int64(wait), Body: StepSignings{[]ZoneFindings{{Zone: z.Name, Findings: found}}}})
@@ -73,7 +77,7 @@ func (cl *testCluster) advanceSigningTo(state, zone string, parentKeys ...byte) 
 
 // securedCluster returns a cluster with a zone that is secure with key 1.
 func securedCluster(t *testing.T, apex string) *testCluster {
-	cl := startCluster(t).withLevel(policy.FeatureZones)
+	cl := startCluster(t).withLevel(feature.Zones)
 	cl.accept(PutZone{zone(t, apex)})
 	cl.accept(signWith(apex, 1))
 	cl.advanceSigningTo(rollover.Secure, apex, 1)
@@ -81,23 +85,23 @@ func securedCluster(t *testing.T, apex string) *testCluster {
 }
 
 // withRRset sets an RRset in z, and returns z.
-func withRRset(t testingT, z *policy.Zone, owner string, typ uint16, ttl uint32, data ...[]byte) *policy.Zone {
-	if err := z.Set(name(owner), policy.RRset{Type: typ, TTL: ttl, Data: data}); err != nil {
+func withRRset(t testingT, z *dnszone.Zone, owner string, typ uint16, ttl uint32, data ...[]byte) *dnszone.Zone {
+	if err := z.Set(name(owner), dnszone.RRset{Type: typ, TTL: ttl, Data: data}); err != nil {
 		t.Fatalf("%v", err)
 	}
 	return z
 }
 
 // signedElsewhere returns a zone with the given DNSKEY records and a signature, as from another signer.
-func signedElsewhere(t testingT, apex string, keys ...[]byte) *policy.Zone {
-	z := withRRset(t, zone(t, apex), apex, policy.TypeDNSKEY, 300, keys...)
-	return withRRset(t, z, apex, policy.TypeRRSIG, 300, make([]byte, 40))
+func signedElsewhere(t testingT, apex string, keys ...[]byte) *dnszone.Zone {
+	z := withRRset(t, zone(t, apex), apex, dnszone.TypeDNSKEY, 300, keys...)
+	return withRRset(t, z, apex, dnszone.TypeRRSIG, 300, make([]byte, 40))
 }
 
 // fillSigningTables puts a row in each DNSSEC table.
 func (cl *testCluster) fillSigningTables() {
-	cl.accept(PutZone{withRRset(cl.t, zone(cl.t, "signed.example"), "old.signed.example", policy.TypeA, 3600, []byte{192, 0, 2, 1})})
-	cl.accept(EditZone{Zone: name("signed.example"), Updates: []Update{{Replace, name("old.signed.example"), policy.TypeA, 5, [][]byte{{192, 0, 2, 1}}}}})
+	cl.accept(PutZone{withRRset(cl.t, zone(cl.t, "signed.example"), "old.signed.example", dnszone.TypeA, 3600, []byte{192, 0, 2, 1})})
+	cl.accept(EditZone{Zone: name("signed.example"), Updates: []Update{{Replace, name("old.signed.example"), dnszone.TypeA, 5, [][]byte{{192, 0, 2, 1}}}}})
 	cl.accept(signWith("signed.example", 1))
 	cl.stepSigningAfter(0, "signed.example", 1)
 	cl.accept(secondaryOf("taken.example", false))
@@ -106,7 +110,7 @@ func (cl *testCluster) fillSigningTables() {
 }
 
 func TestSigningSurvivesARestart(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureZones)
+	cl := startCluster(t).withLevel(feature.Zones)
 	cl.fillSigningTables()
 	s := roundTrip(t, cl.s)
 	mustEqual(t, "hash", s.Hash(), cl.s.Hash())
@@ -116,18 +120,18 @@ func TestSigningSurvivesARestart(t *testing.T) {
 func TestSigningCountsLoweredTTLs(t *testing.T) {
 	for what, withTTL := range map[string]func(uint32) Body{
 		"import": func(ttl uint32) Body {
-			return PutZone{withRRset(t, zone(t, "example.com"), "a.example.com", policy.TypeA, ttl, []byte{192, 0, 2, 1})}
+			return PutZone{withRRset(t, zone(t, "example.com"), "a.example.com", dnszone.TypeA, ttl, []byte{192, 0, 2, 1})}
 		},
 		"edit": func(ttl uint32) Body {
-			return EditZone{Zone: name("example.com"), Updates: []Update{{Replace, name("a.example.com"), policy.TypeA, ttl, [][]byte{{192, 0, 2, 1}}}}}
+			return EditZone{Zone: name("example.com"), Updates: []Update{{Replace, name("a.example.com"), dnszone.TypeA, ttl, [][]byte{{192, 0, 2, 1}}}}}
 		},
 		"service": func(ttl uint32) Body {
 			c := config("us", "eu", "ap")
-			c.Services[0].TTL = &policy.TTL{Max: policy.Seconds(ttl), Min: 5}
+			c.Services[0].TTL = &policy.TTL{Max: units.Seconds(ttl), Min: 5}
 			return PutConfig{Config: c}
 		},
 	} {
-		cl := startCluster(t).withLevel(policy.FeatureZones)
+		cl := startCluster(t).withLevel(feature.Zones)
 		cl.accept(withTTL(3600))
 		cl.accept(withTTL(10))
 		cl.accept(signWith("example.com", 1))
@@ -152,10 +156,10 @@ func TestSigningOutlastsRollbackImportAndPrune(t *testing.T) {
 		cl.accept(b)
 		mustEqual(t, KindOf(b), string(mustJSON(cl.signing("example.org"))), want)
 	}
-	cl.reject(policy.Unsafe, "has a DS record", Rollback{Revision: signedAt - 2})
+	cl.reject(apierr.Unsafe, "has a DS record", Rollback{Revision: signedAt - 2})
 	old := signWith("example.org", 1)
 	old.Imported = true
-	cl.reject(policy.Unsafe, "already signed", old)
+	cl.reject(apierr.Unsafe, "already signed", old)
 	sealed := []byte(base64.StdEncoding.EncodeToString(old.Keys[0].Sealed))
 	for _, r := range cl.s.Audit.All {
 		if e, err := r.Decode(); err != nil || bytes.Contains(mustJSON(e), sealed) {
@@ -167,18 +171,18 @@ func TestSigningOutlastsRollbackImportAndPrune(t *testing.T) {
 func TestSigningGuardsDeletion(t *testing.T) {
 	remove := DeleteZone{name("example.org")}
 	cl := securedCluster(t, "example.org")
-	cl.reject(policy.Unsafe, "has a DS record", remove)
+	cl.reject(apierr.Unsafe, "has a DS record", remove)
 	cl.accept(UnsignZone{Zone: remove.Name})
 	cl.advanceSigningTo(rollover.Leaving, "example.org", 1)
 	cl.stepSigningAfter(0, "example.org")
-	cl.reject(policy.Unsafe, "may cache", remove)
+	cl.reject(apierr.Unsafe, "may cache", remove)
 	cl.advanceSigningTo(rollover.Unsigned, "example.org")
 	cl.accept(remove)
 
 	cl = securedCluster(t, "example.org")
 	cl.accept(UnsignZone{Zone: remove.Name, Moved: true})
 	mustEqual(t, "CDS records of a zone that moved", len(cl.signing("example.org").CDS), 0)
-	cl.reject(policy.Unsafe, "still be using", remove)
+	cl.reject(apierr.Unsafe, "still be using", remove)
 	cl.advanceSigningTo(rollover.Leaving, "example.org", 1)
 	cl.accept(remove)
 	mustEqual(t, "signings", cl.s.Signings.Len(), 0)
@@ -187,29 +191,29 @@ func TestSigningGuardsDeletion(t *testing.T) {
 func TestSigningGuardsTheDSInAnOwnParent(t *testing.T) {
 	const child = "sub.example.com"
 	setDS := func(key byte) Body {
-		z := withRRset(t, zone(t, "example.com"), child, policy.TypeNS, 60, []byte(name("ns.example")))
-		return PutZone{withRRset(t, z, child, policy.TypeDS, 60, dnskey.DS(name(child), keyRecord(key)))}
+		z := withRRset(t, zone(t, "example.com"), child, dnszone.TypeNS, 60, []byte(name("ns.example")))
+		return PutZone{withRRset(t, z, child, dnszone.TypeDS, 60, dnskey.DS(name(child), keyRecord(key)))}
 	}
 	cl := securedCluster(t, child)
 	before := cl.accept(setDS(1)).Revision
 	cl.accept(RollKeys{Zone: name(child), Keys: zoneKeys(2)})
-	cl.reject(policy.Unsafe, "would break", setDS(2))
+	cl.reject(apierr.Unsafe, "would break", setDS(2))
 	cl.advanceSigningTo(rollover.Rolling, child, 1)
 	cl.accept(setDS(2))
 	cl.advanceSigningTo(rollover.Secure, child, 2)
-	cl.reject(policy.Unsafe, "would break", Rollback{Revision: before})
+	cl.reject(apierr.Unsafe, "would break", Rollback{Revision: before})
 }
 
 func TestSigningTakesOverASignedSecondary(t *testing.T) {
 	const apex = "example.org"
-	cl := startCluster(t).withLevel(policy.FeatureZones)
+	cl := startCluster(t).withLevel(feature.Zones)
 	cl.accept(secondaryOf(apex, false))
 	cl.transferIn(signedElsewhere(t, apex, keyRecord(9)))
 	cl.accept(signWith(apex, 1))
 	cl.advanceSigningTo(rollover.Signing, apex, 9)
 	cl.transferIn(signedElsewhere(t, apex, keyRecord(9), keyRecord(1)))
 	cl.advanceSigningTo(rollover.WaitingForDS, apex, 9)
-	cl.reject(policy.Unsafe, "only through these", EditForeignKeys{Zone: name(apex), Remove: foreignKey(9)})
+	cl.reject(apierr.Unsafe, "only through these", EditForeignKeys{Zone: name(apex), Remove: foreignKey(9)})
 	cl.stepSigningAfter(0, apex, 9, 1)
 	mustEqual(t, "zones signed while the old DS set is cached", cl.s.Signings.Len(), 0)
 	cl.advanceSigningTo(rollover.Secure, apex, 9, 1)
@@ -225,7 +229,7 @@ func TestSigningTakesOverASignedSecondary(t *testing.T) {
 }
 
 func TestSigningAcceptsTheKeysThatTheParentTrusts(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureZones)
+	cl := startCluster(t).withLevel(feature.Zones)
 	cl.accept(signWith("example.com", 1))
 	cl.advanceSigningTo(rollover.WaitingForDS, "example.com", 9)
 	mustEqual(t, "DS without key", rollover.Describe(cl.signing("example.com")).DSWithoutKey, true)
@@ -237,11 +241,11 @@ func TestSigningAcceptsTheKeysThatTheParentTrusts(t *testing.T) {
 
 func TestSigningCopiesSignalsForBootstrapping(t *testing.T) {
 	cl := securedCluster(t, "example.org")
-	copies := func() *policy.Owner {
+	copies := func() *dnszone.Owner {
 		return zoneNamed(cl.s, "_signal.ns.example").Owner(name("_dsboot.example.org._signal.ns.example"))
 	}
 	cl.accept(PutZone{zone(t, "_signal.ns.example")})
-	mustEqual(t, "copy", string(copies().Find(policy.TypeCDNSKEY).Data[0]), string(keyRecord(1)))
+	mustEqual(t, "copy", string(copies().Find(dnszone.TypeCDNSKEY).Data[0]), string(keyRecord(1)))
 	cl.accept(UnsignZone{Zone: name("example.org")})
 	mustEqual(t, "copies after unsign", copies(), nil)
 }
@@ -249,14 +253,14 @@ func TestSigningCopiesSignalsForBootstrapping(t *testing.T) {
 func TestSigningPolicyIsValidated(t *testing.T) {
 	cl := securedCluster(t, "example.org")
 	for want, p := range map[string]policy.SigningPolicy{
-		"half the validity": {Validity: policy.Duration(time.Minute), KeyTTL: 31},
+		"half the validity": {Validity: units.Duration(time.Minute), KeyTTL: 31},
 		"must be between":   {Validity: -1},
-		"keys: split":       {ZSKLifetime: policy.Duration(time.Hour)},
+		"keys: split":       {ZSKLifetime: units.Duration(time.Hour)},
 		"nsec, compact":     {Denial: "nsec5"},
 		"not an IP address": {Parent: &policy.ParentSettings{Servers: []string{"a.example"}}},
 	} {
 		p.Name = name("example.org")
-		cl.reject(policy.Invalid, want, SignZone{Policy: p})
+		cl.reject(apierr.Invalid, want, SignZone{Policy: p})
 	}
-	cl.reject(policy.Unsafe, "has DS records", SignZone{Policy: policy.SigningPolicy{Name: name("example.org"), Parent: &policy.ParentSettings{None: true}}})
+	cl.reject(apierr.Unsafe, "has DS records", SignZone{Policy: policy.SigningPolicy{Name: name("example.org"), Parent: &policy.ParentSettings{None: true}}})
 }

@@ -6,12 +6,14 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 )
 
 // followSigning updates and checks the DNSSEC state after any change to zones, services or signing policies.
 func (tx *txn) followSigning(before *policy.State) error {
-	if tx.Feature < policy.FeatureZones {
+	if tx.Feature < feature.Zones {
 		return nil
 	}
 	for _, key := range tx.Zones.Touched(before.Zones) {
@@ -22,7 +24,7 @@ func (tx *txn) followSigning(before *policy.State) error {
 	tx.noteCachedServiceTTLs(before)
 	tx.noteCachedCanaryTTLs(before)
 	for _, name := range tx.SigningPolicies.Touched(before.SigningPolicies) {
-		if err := tx.followSigningPolicy(policy.MustName(name)); err != nil {
+		if err := tx.followSigningPolicy(dnszone.MustName(name)); err != nil {
 			return err
 		}
 	}
@@ -35,18 +37,18 @@ func (tx *txn) followSigning(before *policy.State) error {
 // checkDelegations warns of zones that their signed parent makes invalid, and rejects a change that would break working
 // names.
 func (tx *txn) checkDelegations(before *policy.State) error {
-	guards := tx.Feature >= policy.FeatureGuards && !tx.isRestore && !tx.isTransfer
-	var zones []*policy.Zone
+	guards := tx.Feature >= feature.Guards && !tx.isRestore && !tx.isTransfer
+	var zones []*dnszone.Zone
 	for _, key := range tx.Zones.Touched(before.Zones) {
 		was, _ := before.Zones.Get(key)
 		if is, ok := tx.Zones.Get(key); ok && was != nil {
-			zones = append(zones, rollover.ChangedChildren(tx.State, was, is, policy.TypeNS)...)
+			zones = append(zones, rollover.ChangedChildren(tx.State, was, is, dnszone.TypeNS)...)
 		} else if ok || guards && was != nil {
-			zones = append(zones, rollover.Family(tx.State, policy.NameOfKey(key))...)
+			zones = append(zones, rollover.ZonesUnder(tx.State, dnszone.NameOfKey(key))...)
 		}
 	}
 	for _, name := range tx.SigningPolicies.Touched(before.SigningPolicies) {
-		zones = append(zones, rollover.Family(tx.State, policy.MustName(name))...)
+		zones = append(zones, rollover.ZonesUnder(tx.State, dnszone.MustName(name))...)
 	}
 	broken := rollover.BrokenDelegations(tx.State, zones)
 	slices.Sort(broken)
@@ -54,7 +56,7 @@ func (tx *txn) checkDelegations(before *policy.State) error {
 	if !guards {
 		return nil
 	}
-	slices.SortFunc(zones, func(a, b *policy.Zone) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(zones, func(a, b *dnszone.Zone) int { return cmp.Compare(a.Name, b.Name) })
 	for _, z := range zones {
 		if err := rollover.CheckDelegation(before, tx.State, z.Name); err != nil {
 			return err
@@ -79,7 +81,7 @@ func (tx *txn) followSignedZone(before *policy.State, key string) error {
 	if was == nil {
 		return nil
 	}
-	tx.noteCachedTTL(key, time.Duration(rollover.Lowered(was, is))*time.Second)
+	tx.noteCachedTTL(key, time.Duration(rollover.LoweredTTL(was, is))*time.Second)
 	if !tx.Fetched.Has(key) {
 		return tx.checkChildDS(was, is)
 	}
@@ -91,8 +93,8 @@ func (tx *txn) followSignedZone(before *policy.State, key string) error {
 
 // checkChildDS rejects DS records in a zone that would break hosted zones below it. A restore keeps the live records
 // instead.
-func (tx *txn) checkChildDS(was, is *policy.Zone) error {
-	for _, child := range rollover.ChangedChildren(tx.State, was, is, policy.TypeDS) {
+func (tx *txn) checkChildDS(was, is *dnszone.Zone) error {
+	for _, child := range rollover.ChangedChildren(tx.State, was, is, dnszone.TypeDS) {
 		err := rollover.CheckChild(tx.State, child, rollover.DSIn(is, child.Name).Data)
 		if err != nil && tx.isRestore {
 			is = is.Copy()
@@ -138,7 +140,7 @@ func (tx *txn) noteCachedTTL(key string, ttl time.Duration) {
 
 // followSigningPolicy applies a zone's new, changed or deleted signing policy to its Signing, and warns of the
 // consequences.
-func (tx *txn) followSigningPolicy(zone policy.Name) error {
+func (tx *txn) followSigningPolicy(zone dnszone.Name) error {
 	p, s := tx.SigningPolicies.Ref(zone.String()), tx.SigningOf(zone.Key())
 	z, exists := tx.Zones.Get(zone.Key())
 	switch {

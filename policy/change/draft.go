@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
@@ -49,7 +51,7 @@ type CloseDraft struct {
 func decodeDraft(body []byte) (Body, error) {
 	c, err := decodeKinds(body, draftable)
 	if err != nil {
-		return nil, policy.Errorf(policy.Invalid, "cannot read the draft's content: %v", err)
+		return nil, apierr.Errorf(apierr.Invalid, "cannot read the draft's content: %v", err)
 	}
 	return c.Body, nil
 }
@@ -59,30 +61,30 @@ func (tx *txn) openDraft(id string) (policy.Draft, error) {
 	v, ok := tx.Drafts.Get(id)
 	switch {
 	case !ok:
-		return v, policy.Errorf(policy.NotFound, "there is no draft %q", id)
+		return v, apierr.Errorf(apierr.NotFound, "there is no draft %q", id)
 	case v.Closed != "":
-		return v, policy.Errorf(policy.Conflict, "draft %s was %s; create a new draft", id, v.Closed)
+		return v, apierr.Errorf(apierr.Conflict, "draft %s was %s; create a new draft", id, v.Closed)
 	}
 	return v, nil
 }
 
 func (b PutDraft) level() int {
 	if isDNSSECDraft(b.Body) {
-		return policy.FeatureGuards
+		return feature.Guards
 	}
-	return policy.FeatureReview
+	return feature.Review
 }
 
 func (b PutDraft) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	title := strings.TrimSpace(b.Title)
 	if title == "" || len(title) > policy.MaxComment || strings.ContainsAny(title, "\r\n") {
-		return policy.Errorf(policy.Invalid, "a draft needs a one-line title of at most %d bytes", policy.MaxComment)
+		return apierr.Errorf(apierr.Invalid, "a draft needs a one-line title of at most %d bytes", policy.MaxComment)
 	}
 	if len(b.Body) > policy.MaxDraftSize {
-		return policy.Errorf(policy.Invalid, "the draft has %d bytes, but the limit is %d; split the change, or apply it directly", len(b.Body), policy.MaxDraftSize)
+		return apierr.Errorf(apierr.Invalid, "the draft has %d bytes, but the limit is %d; split the change, or apply it directly", len(b.Body), policy.MaxDraftSize)
 	}
 	v := policy.Draft{ID: b.ID}
 	if b.ID != "" {
@@ -94,7 +96,7 @@ func (b PutDraft) apply(tx *txn) error {
 			return err
 		}
 		if old.Canary != nil && old.Canary.State == policy.CanaryRunning {
-			return policy.Errorf(policy.Conflict, "draft %s is running as a canary on %s; end the canary first", b.ID, strings.Join(old.Canary.Nodes, ", "))
+			return apierr.Errorf(apierr.Conflict, "draft %s is running as a canary on %s; end the canary first", b.ID, strings.Join(old.Canary.Nodes, ", "))
 		}
 	} else {
 		v.ID = fmt.Sprintf("d%d", tx.Index)
@@ -107,7 +109,7 @@ func (b PutDraft) apply(tx *txn) error {
 		}
 	}
 	if open >= policy.MaxDrafts || size > policy.MaxDraftsSize {
-		return policy.Errorf(policy.Conflict, "there are %d drafts totaling %d bytes; the limits are %d drafts and %d bytes, so publish or withdraw some", open, size, policy.MaxDrafts, policy.MaxDraftsSize)
+		return apierr.Errorf(apierr.Conflict, "there are %d drafts totaling %d bytes; the limits are %d drafts and %d bytes, so publish or withdraw some", open, size, policy.MaxDrafts, policy.MaxDraftsSize)
 	}
 	body, err := decodeDraft(b.Body)
 	if err == nil {
@@ -140,7 +142,7 @@ func (tx *txn) checkDraftIfMatch(v policy.Draft) error {
 }
 
 func (b ReviewDraft) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	v, err := tx.openDraft(b.ID)
@@ -153,13 +155,13 @@ func (b ReviewDraft) apply(tx *txn) error {
 	others := slices.DeleteFunc(slices.Clone(v.Reviews), func(r policy.Review) bool { return r.Actor == tx.change.Actor })
 	switch {
 	case len(b.Comment) > policy.MaxComment:
-		return policy.Errorf(policy.Invalid, "the comment has %d bytes; the limit is %d", len(b.Comment), policy.MaxComment)
+		return apierr.Errorf(apierr.Invalid, "the comment has %d bytes; the limit is %d", len(b.Comment), policy.MaxComment)
 	case b.Approve && tx.change.Actor == v.Author && !slices.ContainsFunc(v.Reviews, func(r policy.Review) bool { return r.Actor == v.Author }):
-		return policy.Errorf(policy.Conflict, "%s wrote draft %s, so someone else must approve it", v.Author, v.ID)
+		return apierr.Errorf(apierr.Conflict, "%s wrote draft %s, so someone else must approve it", v.Author, v.ID)
 	case !b.Approve && strings.TrimSpace(b.Comment) == "":
-		return policy.Errorf(policy.Invalid, "add a comment to say why you reject the draft")
+		return apierr.Errorf(apierr.Invalid, "add a comment to say why you reject the draft")
 	case b.Approve && len(others) >= policy.MaxReviews:
-		return policy.Errorf(policy.Conflict, "draft %s has reached the limit of %d reviews", v.ID, policy.MaxReviews)
+		return apierr.Errorf(apierr.Conflict, "draft %s has reached the limit of %d reviews", v.ID, policy.MaxReviews)
 	}
 	v.Reviews = append(others, policy.Review{Actor: tx.change.Actor, At: tx.Clock, Approve: b.Approve, Comment: strings.TrimSpace(b.Comment)})
 	tx.Drafts.Set(v.ID, v)
@@ -168,7 +170,7 @@ func (b ReviewDraft) apply(tx *txn) error {
 }
 
 func (b PublishDraft) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	v, body, _, err := tx.publishableDraft(b.ID)
@@ -204,7 +206,7 @@ func (tx *txn) publishableDraft(id string) (v policy.Draft, body Body, after *po
 		return
 	}
 	if _, reject := tx.State.Approvers(v); len(reject) > 0 {
-		err = policy.Errorf(policy.Conflict, "%s rejected draft %s; update it, or ask them to approve it", strings.Join(reject, ", "), v.ID)
+		err = apierr.Errorf(apierr.Conflict, "%s rejected draft %s; update it, or ask them to approve it", strings.Join(reject, ", "), v.ID)
 		return
 	}
 	if body, err = decodeDraft(v.Body); err != nil {
@@ -220,7 +222,7 @@ func (tx *txn) publishableDraft(id string) (v policy.Draft, body Body, after *po
 
 // draftError rewords a rejection to name the draft whose change no longer applies.
 func draftError(v policy.Draft, err error) error {
-	var e *policy.Error
+	var e *apierr.Error
 	if !errors.As(err, &e) {
 		return err
 	}
@@ -235,13 +237,13 @@ func (tx *txn) checkDraftConflicts(v policy.Draft, after *policy.State) error {
 	changedByDraft := map[string]bool{}
 	list, omitted := auditEdits(tx.base, after)
 	if omitted > 0 {
-		return policy.Errorf(policy.Stale, "draft %s changes %d objects and is out of date (based on revision %d, now %d); submit its content again", v.ID, omitted, v.Base, tx.base.Revision)
+		return apierr.Errorf(apierr.Stale, "draft %s changes %d objects and is out of date (based on revision %d, now %d); submit its content again", v.ID, omitted, v.Base, tx.base.Revision)
 	}
 	for _, e := range list {
 		changedByDraft[e.ID()] = true
 	}
 	if tx.base.AuditHead == nil || tx.base.AuditHead.Since > v.Base {
-		return policy.Errorf(policy.Stale, "draft %s is based on revision %d, which is no longer in the history; submit its content again", v.ID, v.Base)
+		return apierr.Errorf(apierr.Stale, "draft %s is based on revision %d, which is no longer in the history; submit its content again", v.ID, v.Base)
 	}
 	return walkAuditBackward(tx.base, func(_ policy.AuditRecord, e policy.AuditEntry) (bool, error) {
 		if e.Revision == 0 || e.Revision <= v.Base {
@@ -249,7 +251,7 @@ func (tx *txn) checkDraftConflicts(v policy.Draft, after *policy.State) error {
 		}
 		for _, edit := range e.Edits {
 			if changedByDraft[edit.ID()] {
-				return false, policy.Errorf(policy.Stale, "%s was changed in revision %d by %s, after draft %s was created (revision %d); review that change, then submit the draft's content again", edit.Object, e.Revision, e.Actor, v.ID, v.Base)
+				return false, apierr.Errorf(apierr.Stale, "%s was changed in revision %d by %s, after draft %s was created (revision %d); review that change, then submit the draft's content again", edit.Object, e.Revision, e.Actor, v.ID, v.Base)
 			}
 		}
 		return true, nil
@@ -257,7 +259,7 @@ func (tx *txn) checkDraftConflicts(v policy.Draft, after *policy.State) error {
 }
 
 func (b CloseDraft) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	v, err := tx.openDraft(b.ID)
@@ -270,7 +272,7 @@ func (b CloseDraft) apply(tx *txn) error {
 	return nil
 }
 
-// closeDraft stores a closed draft, ends its canary, and deletes the oldest closed drafts beyond policy.MaxClosed.
+// closeDraft stores a closed draft, ends its canary, and deletes the oldest closed drafts beyond policy.MaxClosedDrafts.
 func (tx *txn) closeDraft(v policy.Draft) {
 	if v.Canary != nil && v.Canary.State == policy.CanaryRunning {
 		c := *v.Canary
@@ -291,7 +293,7 @@ func (tx *txn) closeDraft(v policy.Draft) {
 	slices.SortFunc(closed, func(a, b policy.Draft) int {
 		return cmp.Or(cmp.Compare(a.ClosedAt, b.ClosedAt), strings.Compare(a.ID, b.ID))
 	})
-	for ; len(closed) > policy.MaxClosed; closed = closed[1:] {
+	for ; len(closed) > policy.MaxClosedDrafts; closed = closed[1:] {
 		tx.Drafts.Delete(closed[0].ID)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/message"
 )
@@ -75,38 +76,38 @@ type auditedDrill struct {
 const missedAfter = int64(10 * time.Minute)
 
 func (b StartDrill) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	o, ok := tx.DrillPlans.Get(b.Plan)
 	if !ok {
-		return policy.Errorf(policy.NotFound, "there is no drill plan %q", b.Plan)
+		return apierr.Errorf(apierr.NotFound, "there is no drill plan %q", b.Plan)
 	}
 	r := policy.Drill{
 		ID: fmt.Sprintf("d%d", tx.Index), Plan: o.Spec, Actor: tx.change.Actor, Reason: strings.TrimSpace(tx.change.Reason), Due: b.Due, Practice: b.Practice || o.Spec.Practice,
-		Phase: policy.DrillPreflight, CreatedAt: tx.Clock, PhaseAt: tx.Clock, ExpiresAt: tx.Clock + int64(policy.MaxDrill), Steps: o.Spec.Compile(),
+		Phase: policy.DrillPreflight, CreatedAt: tx.Clock, PhaseAt: tx.Clock, ExpiresAt: tx.Clock + int64(policy.MaxDrillDuration), Steps: o.Spec.Compile(),
 	}
 	if tx.Drills.Has(r.ID) {
-		return policy.Errorf(policy.Conflict, "a change can start only one drill")
+		return apierr.Errorf(apierr.Conflict, "a change can start only one drill")
 	}
 	if r.Practice {
 		for i := range r.Steps {
 			if r.Steps[i].Kind == policy.StepApproval {
-				r.Steps[i].State = policy.StepWould
+				r.Steps[i].State = policy.StepPracticed
 			}
 		}
 	}
 	busy := drill.BusyText(tx.State, "")
 	if b.Due == 0 && !busy.Empty() && !r.Practice {
-		return policy.Errorf(policy.Conflict, "%s; wait for it to finish, or abort it", busy)
+		return apierr.Errorf(apierr.Conflict, "%s; wait for it to finish, or abort it", busy)
 	}
 	if b.Due == 0 && tx.unfinishedDrills() >= policy.MaxDrillPlans {
-		return policy.Errorf(policy.Conflict, "the limit of %d waiting drills is reached; abort some", policy.MaxDrillPlans)
+		return apierr.Errorf(apierr.Conflict, "the limit of %d waiting drills is reached; abort some", policy.MaxDrillPlans)
 	}
 	if b.Due != 0 {
 		from, known := tx.Schedules.Get(b.Plan)
 		if !known || b.Due <= from || b.Due > tx.Clock {
-			return policy.Errorf(policy.Conflict, "this scheduled run of %s was already handled, or is not due", b.Plan)
+			return apierr.Errorf(apierr.Conflict, "this scheduled run of %s was already handled, or is not due", b.Plan)
 		}
 		tx.Schedules.Set(b.Plan, b.Due)
 		code, problem := drill.WindowsText(&r.Plan, tx.Clock)
@@ -118,7 +119,7 @@ func (b StartDrill) apply(tx *txn) error {
 		}
 		if code != "" {
 			tx.Drills.Set(r.ID, r)
-			r = drill.SkipFor(tx.State, r, tx.Clock, code, problem)
+			r = drill.SkipWithMessage(tx.State, r, tx.Clock, code, problem)
 		}
 	}
 	tx.Drills.Set(r.ID, r)
@@ -130,7 +131,7 @@ func (b StartDrill) apply(tx *txn) error {
 // unfinishedDrills returns the number of drill runs that have not ended.
 func (tx *txn) unfinishedDrills() (n int) {
 	for _, r := range tx.Drills.All {
-		if !r.Over() {
+		if !r.Ended() {
 			n++
 		}
 	}
@@ -138,7 +139,7 @@ func (tx *txn) unfinishedDrills() (n int) {
 }
 
 func (b StepDrill) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	r, err := tx.activeDrill(b.ID)
@@ -146,11 +147,11 @@ func (b StepDrill) apply(tx *txn) error {
 		return err
 	}
 	if r.Seq != b.Seq {
-		return policy.Errorf(policy.Stale, "drill %s has already advanced to step %d (expected %d)", b.ID, r.Seq, b.Seq)
+		return apierr.Errorf(apierr.Stale, "drill %s has already advanced to step %d (expected %d)", b.ID, r.Seq, b.Seq)
 	}
 	move, ok := drill.Next(tx.State, r, tx.Clock)
 	if !ok {
-		return policy.Errorf(policy.Conflict, "the drill %s has nothing to do now", b.ID)
+		return apierr.Errorf(apierr.Conflict, "the drill %s has nothing to do now", b.ID)
 	}
 	return tx.applyDrillTransition(r, move)
 }
@@ -160,19 +161,19 @@ func (tx *txn) activeDrill(id string) (policy.Drill, error) {
 	r, ok := tx.Drills.Get(id)
 	switch {
 	case !ok:
-		return r, policy.Errorf(policy.NotFound, "there is no drill %q", id)
-	case r.Over():
-		return r, policy.Errorf(policy.Conflict, "drill %s has already ended: %s", id, r.Phase)
+		return r, apierr.Errorf(apierr.NotFound, "there is no drill %q", id)
+	case r.Ended():
+		return r, apierr.Errorf(apierr.Conflict, "drill %s has already ended: %s", id, r.Phase)
 	}
 	return r, nil
 }
 
 // applyDrillTransition stores a run's transition, and creates and lifts its controls. If a control is rejected, it
 // fails that step instead.
-func (tx *txn) applyDrillTransition(was policy.Drill, m drill.Move) error {
+func (tx *txn) applyDrillTransition(was policy.Drill, m drill.Transition) error {
 	before := tx.Clone()
 	if label, ok := strings.CutPrefix(tx.change.Actor, "node/"); ok {
-		m.Led(label, was.Led, tx.Clock)
+		m.SetLeader(label, was.Led, tx.Clock)
 	}
 	for _, id := range m.Lift {
 		tx.Controls.Delete(id)
@@ -181,7 +182,7 @@ func (tx *txn) applyDrillTransition(was policy.Drill, m drill.Move) error {
 		c := put.Control
 		c.ID = fmt.Sprintf("c%d-%d", tx.Index, n+1)
 		for _, id := range m.Lift {
-			if ahead, _ := before.Controls.Get(id); ahead.Phase == policy.Near && ahead.Target == c.Target {
+			if ahead, _ := before.Controls.Get(id); ahead.Phase == policy.Imminent && ahead.Target == c.Target {
 				c.LoweredAt = ahead.LoweredAt
 			}
 		}
@@ -190,7 +191,7 @@ func (tx *txn) applyDrillTransition(was policy.Drill, m drill.Move) error {
 			tx.Controls.Set(c.ID, c)
 		} else if err := tx.startControl(c); err != nil {
 			*tx.State = *before
-			return tx.applyDrillTransition(was, drill.RefusedFor(tx.State, was, tx.Clock, put.Step, message.Of(err)))
+			return tx.applyDrillTransition(was, drill.RejectStep(tx.State, was, tx.Clock, put.Step, message.Of(err)))
 		}
 		st := &m.Run.Steps[put.Step]
 		st.Controls = append(slices.Clip(st.Controls), c.ID)
@@ -207,7 +208,7 @@ func (tx *txn) applyDrillTransition(was policy.Drill, m drill.Move) error {
 	}
 	tx.Drills.Set(m.Run.ID, m.Run)
 	tx.outcome.Made = m.Run.ID
-	if m.Run.Over() {
+	if m.Run.Ended() {
 		tx.pruneDrills()
 	}
 	return nil
@@ -217,7 +218,7 @@ func (tx *txn) applyDrillTransition(was policy.Drill, m drill.Move) error {
 func (tx *txn) pruneDrills() {
 	var over []policy.Drill
 	for _, r := range tx.Drills.All {
-		if r.Over() {
+		if r.Ended() {
 			over = append(over, r)
 		}
 	}
@@ -230,22 +231,22 @@ func (tx *txn) pruneDrills() {
 }
 
 func (b SettleDrill) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	r, err := tx.activeDrill(b.ID)
 	if err != nil {
 		return err
 	}
-	m, ok := drill.Settle(tx.State, r, tx.Clock, b.Step, drill.Result{Checks: b.Checks, Until: b.Until, Nodes: b.Nodes, Code: b.Code, Problem: b.Problem})
+	m, ok := drill.RecordResult(tx.State, r, tx.Clock, b.Step, drill.Result{Checks: b.Checks, Until: b.Until, Nodes: b.Nodes, Code: b.Code, Problem: b.Problem})
 	if !ok {
-		return policy.Errorf(policy.Conflict, "step %d of drill %s is no longer waiting for this result", b.Step, b.ID)
+		return apierr.Errorf(apierr.Conflict, "step %d of drill %s is no longer waiting for this result", b.Step, b.ID)
 	}
 	return tx.applyDrillTransition(r, m)
 }
 
 func (b ApproveDrill) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	r, err := tx.activeDrill(b.ID)
@@ -260,7 +261,7 @@ func (b ApproveDrill) apply(tx *txn) error {
 }
 
 func (b AbortDrill) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	r, err := tx.activeDrill(b.ID)
@@ -271,11 +272,11 @@ func (b AbortDrill) apply(tx *txn) error {
 	if why := strings.TrimSpace(tx.change.Reason); why != "" {
 		problem = message.Coded(drill.CodeOperator, "aborted by %s: %s", tx.change.Actor, why)
 	}
-	return tx.applyDrillTransition(r, drill.AbortFor(tx.State, r, tx.Clock, problem))
+	return tx.applyDrillTransition(r, drill.AbortWithMessage(tx.State, r, tx.Clock, problem))
 }
 
 func (b NoteSchedules) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	for _, name := range b.Plans {
@@ -296,20 +297,20 @@ func (b NoteSchedules) apply(tx *txn) error {
 }
 
 func (b PutReport) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	v := b.Report
 	if v.ID == "" || tx.Reports.Has(v.ID) {
-		return policy.Errorf(policy.Conflict, "there is a report %q already", v.ID)
+		return apierr.Errorf(apierr.Conflict, "there is a report %q already", v.ID)
 	}
-	if text, err := json.Marshal(v); err != nil || len(text) > policy.MaxReport {
-		return policy.Errorf(policy.Invalid, "the report has %d bytes; the limit is %d", len(text), policy.MaxReport)
+	if text, err := json.Marshal(v); err != nil || len(text) > policy.MaxReportSize {
+		return apierr.Errorf(apierr.Invalid, "the report has %d bytes; the limit is %d", len(text), policy.MaxReportSize)
 	}
 	if v.Drill != "" {
 		r, ok := tx.Drills.Get(v.Drill)
-		if !ok || !r.Over() {
-			return policy.Errorf(policy.Conflict, "drill %s is still running or does not exist", v.Drill)
+		if !ok || !r.Ended() {
+			return apierr.Errorf(apierr.Conflict, "drill %s is still running or does not exist", v.Drill)
 		}
 		r.Reported = true
 		tx.Drills.Set(r.ID, r)
@@ -329,9 +330,9 @@ func (b PutReport) apply(tx *txn) error {
 	return nil
 }
 
-// Undrilled returns s without the drill controls that have outlived their time limit and policy.DrillGrace. A node
+// WithoutExpiredDrills returns s without the drill controls that have outlived their time limit and policy.DrillGrace. A node
 // serves this state if it does not learn that the drill ended.
-func Undrilled(s *policy.State, now int64) *policy.State {
+func WithoutExpiredDrills(s *policy.State, now int64) *policy.State {
 	var late []string
 	for id, c := range s.Controls.All {
 		if c.Source == policy.ByDrill && c.ExpiresAt+int64(policy.DrillGrace) <= now {
@@ -348,11 +349,11 @@ func Undrilled(s *policy.State, now int64) *policy.State {
 	return next
 }
 
-// DrillEnds returns the earliest time after now at which a node abandons a running drill on its own, or 0 if there is
+// NextDrillDeadline returns the earliest time after now at which a node abandons a running drill on its own, or 0 if there is
 // none.
-func DrillEnds(s *policy.State, now int64) (at int64) {
+func NextDrillDeadline(s *policy.State, now int64) (at int64) {
 	for _, r := range s.Drills.All {
-		if end := r.ExpiresAt + int64(policy.DrillGrace); !r.Over() && end > now && (at == 0 || end < at) {
+		if end := r.ExpiresAt + int64(policy.DrillGrace); !r.Ended() && end > now && (at == 0 || end < at) {
 			at = end
 		}
 	}

@@ -26,7 +26,7 @@ func TestFinishedDrillKeepsControlIDs(t *testing.T) {
 			}
 			end(dc, id)
 			r := dc.run(id)
-			if v := drill.Told(drill.Report(&r), &r, left); r.Phase != name || dc.s.Controls.Len() != 0 || len(v.Nodes) != 1 || v.At.Published == 0 {
+			if v := drill.AddNodeReports(drill.Report(&r), &r, left); r.Phase != name || dc.s.Controls.Len() != 0 || len(v.Nodes) != 1 || v.At.Published == 0 {
 				t.Errorf("of a run that is %s, with %d controls left, the report names the nodes %+v", r.Phase, dc.s.Controls.Len(), v.Nodes)
 			}
 		})

@@ -10,7 +10,10 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/drill"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // drillCluster is a test cluster that also plays the leader's part in drills. It keeps no memory between rounds, so
@@ -18,14 +21,14 @@ import (
 type drillCluster struct {
 	*testCluster
 	now        int64
-	stepResult func(r policy.Drill, a drill.Ask) (SettleDrill, bool) // supplies step results; if nil, all succeed at once
-	calls      map[string]int                                        // number of webhook calls by key
+	stepResult func(r policy.Drill, a drill.PendingStep) (SettleDrill, bool) // supplies step results; if nil, all succeed at once
+	calls      map[string]int                                                // number of webhook calls by key
 }
 
 // newDrillCluster returns a drillCluster with the plans, in which all endpoints are up.
 func newDrillCluster(t testingT, plans ...policy.DrillPlan) *drillCluster {
 	t.Helper()
-	dc := &drillCluster{testCluster: startCluster(t).withLevel(policy.FeatureDrill), now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC).UnixNano(), calls: map[string]int{}}
+	dc := &drillCluster{testCluster: startCluster(t).withLevel(feature.Drill), now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC).UnixNano(), calls: map[string]int{}}
 	dc.markUp("us", "eu", "ap")
 	for _, p := range plans {
 		dc.applyNow(PutObject{Config: policy.Config{DrillPlans: []policy.DrillPlan{p}}})
@@ -42,10 +45,10 @@ func (dc *drillCluster) applyNow(b Body) policy.Outcome {
 // setVerdicts sets the status of all endpoints of the pools.
 func (dc *drillCluster) setVerdicts(status policy.Status, pools ...string) {
 	dc.t.Helper()
-	var edges []policy.Edge
+	var edges []policy.VerdictChange
 	for _, p := range pools {
 		for _, e := range []string{"a", "b"} {
-			edges = append(edges, policy.Edge{Verdict: policy.Verdict{Check: p + "/" + e + "@web", Status: status, Ramp: 100}})
+			edges = append(edges, policy.VerdictChange{Verdict: policy.Verdict{Check: p + "/" + e + "@web", Status: status, Ramp: 100}})
 		}
 	}
 	dc.applyNow(RecordVerdicts{edges})
@@ -67,7 +70,7 @@ func (dc *drillCluster) leaderRound() {
 			fresh = append(fresh, name)
 			continue
 		}
-		for _, at := range drill.Due(&o.Spec, from, dc.now) {
+		for _, at := range drill.DueTimes(&o.Spec, from, dc.now) {
 			dc.acceptChange(Change{Actor: "node/ns1", Clock: dc.now, Body: StartDrill{Plan: name, Due: at}})
 		}
 	}
@@ -77,14 +80,14 @@ func (dc *drillCluster) leaderRound() {
 	for _, id := range keys(dc.s.Drills) {
 		for range 100 {
 			r, ok := dc.s.Drills.Get(id)
-			if !ok || r.Over() {
+			if !ok || r.Ended() {
 				break
 			}
 			if _, due := drill.Next(dc.s, r, dc.now); due {
 				dc.acceptChange(Change{Actor: "node/ns1", Clock: dc.now, Body: StepDrill{ID: id, Seq: r.Seq}})
 				continue
 			}
-			asks := drill.Asks(&r)
+			asks := drill.PendingSteps(&r)
 			if len(asks) == 0 || !dc.answerStep(r, asks[0]) {
 				break
 			}
@@ -94,7 +97,7 @@ func (dc *drillCluster) leaderRound() {
 }
 
 // answerStep commits the result of a waiting step, and reports whether there was one.
-func (dc *drillCluster) answerStep(r policy.Drill, a drill.Ask) bool {
+func (dc *drillCluster) answerStep(r policy.Drill, a drill.PendingStep) bool {
 	dc.t.Helper()
 	out := SettleDrill{ID: r.ID, Step: a.Step, Until: dc.now + int64(31*time.Second), Code: 200}
 	if dc.stepResult != nil {
@@ -114,16 +117,16 @@ func (dc *drillCluster) answerStep(r policy.Drill, a drill.Ask) bool {
 func (dc *drillCluster) checkInvariants() {
 	dc.t.Helper()
 	for id, c := range dc.s.Controls.All {
-		if r, ok := dc.s.Drills.Get(c.Drill); c.Source == policy.ByDrill && (!ok || r.Over()) {
+		if r, ok := dc.s.Drills.Get(c.Drill); c.Source == policy.ByDrill && (!ok || r.Ended()) {
 			dc.t.Fatalf("the control %s is left of the drill %s, which is %s", id, c.Drill, r.Phase)
 		}
 	}
 	var acting []string
 	for id, r := range dc.s.Drills.All {
-		if r.Acts() {
+		if r.Active() {
 			acting = append(acting, id)
 		}
-		if r.Over() && (len(r.Vantages) > 0 || len(r.Silent) > 0) {
+		if r.Ended() && (len(r.Vantages) > 0 || len(r.Silent) > 0) {
 			dc.t.Fatalf("the drill %s is over and silences %v and %v", id, r.Vantages, r.Silent)
 		}
 	}
@@ -165,7 +168,7 @@ func (dc *drillCluster) wantEnded(id, phase, code string) policy.Drill {
 	return r
 }
 
-var evacuateUS = policy.DrillPlan{Name: "away", Evacuate: []string{"region/us"}, Hold: policy.Duration(time.Minute)}
+var evacuateUS = policy.DrillPlan{Name: "away", Evacuate: []string{"region/us"}, Hold: units.Duration(time.Minute)}
 
 // A drill drains, waits for the window, holds, restores and ends, each phase once and in order.
 func TestDrillRuns(t *testing.T) {
@@ -179,7 +182,7 @@ func TestDrillRuns(t *testing.T) {
 			phases = append(phases, r.Phase)
 		}
 		us, _ := dc.s.Pools.Get("us")
-		if dc.s.Forces("").On(&us.Spec, &us.Spec.Endpoints[0]).Drained != "" {
+		if dc.s.ActiveControls("").EffectOn(&us.Spec, &us.Spec.Endpoints[0]).Drained != "" {
 			drained++
 		}
 		dc.now += int64(time.Second)
@@ -263,15 +266,15 @@ func TestDrillAborts(t *testing.T) {
 }
 
 var gradualDrill = policy.DrillPlan{
-	Name: "slowly", Evacuate: []string{"region/us"}, Hold: policy.Duration(time.Minute), BackOver: policy.Duration(18 * time.Second),
-	Ramp: &policy.RampPlan{Steps: []int{60, 20, 0}, Every: policy.Duration(10 * time.Second), PauseWhen: []string{"signal:slo"}},
+	Name: "slowly", Evacuate: []string{"region/us"}, Hold: units.Duration(time.Minute), BackOver: units.Duration(18 * time.Second),
+	Ramp: &policy.RampPlan{Steps: []int{60, 20, 0}, Every: units.Duration(10 * time.Second), PauseWhen: []string{"signal:slo"}},
 }
 
 // advanceRamps advances the ramps that are due, as the leader does alongside drills.
 func (dc *drillCluster) advanceRamps() {
 	dc.t.Helper()
 	for _, c := range dc.s.Controls.All {
-		if next, gone := dc.s.Step(c, dc.now); gone || !next.At(c) {
+		if next, gone := dc.s.StepRamp(c, dc.now); gone || !next.SameStep(c) {
 			dc.applyNow(ExpireControls{})
 			return
 		}
@@ -281,7 +284,7 @@ func (dc *drillCluster) advanceRamps() {
 // A gradual drill has drained after its last ramp step, and ends when all traffic is back.
 func TestGradualDrill(t *testing.T) {
 	dc := newDrillCluster(t, gradualDrill)
-	dc.applyNow(PutSignal{Name: "slo", Status: policy.Up, MaxAge: policy.Duration(time.Hour)})
+	dc.applyNow(PutSignal{Name: "slo", Status: policy.Up, MaxAge: units.Duration(time.Hour)})
 	id := dc.start("slowly")
 	var phases []string
 	var kept []int
@@ -293,7 +296,7 @@ func TestGradualDrill(t *testing.T) {
 		if len(phases) == 0 || phases[len(phases)-1] != r.Phase {
 			phases = append(phases, r.Phase)
 		}
-		f := dc.s.Forces("").On(&us.Spec, &us.Spec.Endpoints[0])
+		f := dc.s.ActiveControls("").EffectOn(&us.Spec, &us.Spec.Endpoints[0])
 		k := f.Share
 		if f.Drained != "" {
 			k = 0
@@ -303,9 +306,9 @@ func TestGradualDrill(t *testing.T) {
 		}
 		switch n {
 		case 12:
-			dc.applyNow(PutSignal{Name: "slo", Status: policy.Down, MaxAge: policy.Duration(time.Hour)})
+			dc.applyNow(PutSignal{Name: "slo", Status: policy.Down, MaxAge: units.Duration(time.Hour)})
 		case 40:
-			dc.applyNow(PutSignal{Name: "slo", Status: policy.Up, MaxAge: policy.Duration(time.Hour)})
+			dc.applyNow(PutSignal{Name: "slo", Status: policy.Up, MaxAge: units.Duration(time.Hour)})
 		}
 		dc.now += int64(time.Second)
 	}
@@ -336,7 +339,7 @@ func TestGradualDrillAborts(t *testing.T) {
 	}{"while it drains": {5, policy.DrillDraining}, "while it returns": {121, policy.DrillRestoring}} {
 		t.Run(name, func(t *testing.T) {
 			dc := newDrillCluster(t, gradualDrill)
-			dc.applyNow(PutSignal{Name: "slo", Status: policy.Up, MaxAge: policy.Duration(time.Hour)})
+			dc.applyNow(PutSignal{Name: "slo", Status: policy.Up, MaxAge: units.Duration(time.Hour)})
 			id := dc.start("slowly")
 			for range tc.after {
 				dc.advanceRamps()
@@ -361,12 +364,12 @@ func TestDrillStepOnce(t *testing.T) {
 	id := dc.start("away")
 	r := dc.run(id)
 	dc.applyNow(StepDrill{ID: id, Seq: r.Seq})
-	dc.rejectChange(policy.Stale, "already", Change{Clock: dc.now, Body: StepDrill{ID: id, Seq: r.Seq}})
+	dc.rejectChange(apierr.Stale, "already", Change{Clock: dc.now, Body: StepDrill{ID: id, Seq: r.Seq}})
 	dc.applyNow(SettleDrill{ID: id, Step: 0})
-	dc.rejectChange(policy.Conflict, "is no longer waiting", Change{Clock: dc.now, Body: SettleDrill{ID: id, Step: 0}})
-	dc.rejectChange(policy.Conflict, "one can run at a time", Change{Clock: dc.now, Body: StartDrill{Plan: "away"}})
+	dc.rejectChange(apierr.Conflict, "is no longer waiting", Change{Clock: dc.now, Body: SettleDrill{ID: id, Step: 0}})
+	dc.rejectChange(apierr.Conflict, "one can run at a time", Change{Clock: dc.now, Body: StartDrill{Plan: "away"}})
 	dc.advance(5 * time.Minute)
-	dc.rejectChange(policy.Conflict, "has already ended", Change{Clock: dc.now, Body: AbortDrill{id}})
+	dc.rejectChange(apierr.Conflict, "has already ended", Change{Clock: dc.now, Body: AbortDrill{id}})
 	dc.wantEnded(id, policy.DrillDone, "")
 }
 
@@ -375,11 +378,11 @@ func TestDrillApproval(t *testing.T) {
 	p.Approvals = 2
 	dc := newDrillCluster(t, p)
 	id := dc.start("away")
-	dc.rejectChange(policy.Conflict, "is not waiting for approval", Change{Actor: "anna", Clock: dc.now, Body: ApproveDrill{id}})
+	dc.rejectChange(apierr.Conflict, "is not waiting for approval", Change{Actor: "anna", Clock: dc.now, Body: ApproveDrill{id}})
 	dc.leaderRound()
-	dc.rejectChange(policy.Conflict, "someone else", Change{Actor: "op", Clock: dc.now, Body: ApproveDrill{id}})
+	dc.rejectChange(apierr.Conflict, "someone else", Change{Actor: "op", Clock: dc.now, Body: ApproveDrill{id}})
 	dc.acceptChange(Change{Actor: "anna", Clock: dc.now, Body: ApproveDrill{id}})
-	dc.rejectChange(policy.Conflict, "already", Change{Actor: "anna", Clock: dc.now, Body: ApproveDrill{id}})
+	dc.rejectChange(apierr.Conflict, "already", Change{Actor: "anna", Clock: dc.now, Body: ApproveDrill{id}})
 	dc.advance(10 * time.Minute)
 	if r := dc.run(id); r.Phase != policy.DrillApproval || r.StartedAt != 0 {
 		t.Fatalf("it is %s with one approval of two", r.Phase)
@@ -401,7 +404,7 @@ func TestDrillPractice(t *testing.T) {
 		t.Error("a practice has changed something")
 	}
 	last := r.Steps[len(r.Steps)-1]
-	if took := time.Duration(last.EndedAt - r.StartedAt); last.State != policy.StepWould || took < 2*time.Minute || took > 3*time.Minute {
+	if took := time.Duration(last.EndedAt - r.StartedAt); last.State != policy.StepPracticed || took < 2*time.Minute || took > 3*time.Minute {
 		t.Errorf("it says that the last step would end after %v: %+v", took, last)
 	}
 }
@@ -413,9 +416,9 @@ func TestPreflightWarnsOfShortRTO(t *testing.T) {
 		10 * time.Second: {true, true}, 45 * time.Second: {false, true}, 90 * time.Second: {false, false},
 	} {
 		for i, p := range []policy.DrillPlan{evacuateUS, evacuateUS} {
-			p.RTO = policy.Duration(rto)
+			p.RTO = units.Duration(rto)
 			dc := newDrillCluster(t, p)
-			dc.withLevel(policy.FeatureRestore)
+			dc.withLevel(feature.Restore)
 			if i == 1 {
 				p.LowerTTL = &never
 				o, _ := dc.s.Services.Get("www.example.com")
@@ -433,7 +436,7 @@ func TestPreflightWarnsOfShortRTO(t *testing.T) {
 // Preflight results are stored in the state, so at an older feature level they must match those of the older version.
 func TestPreflightOmitsRTOAtOlderLevel(t *testing.T) {
 	p := evacuateUS
-	p.RTO = policy.Duration(10 * time.Second)
+	p.RTO = units.Duration(10 * time.Second)
 	dc := newDrillCluster(t, p)
 	id := dc.start(p.Name)
 	dc.advance(time.Second)
@@ -457,7 +460,7 @@ func TestDrillRunbook(t *testing.T) {
 		{Name: "back", Restore: "out"},
 	}}
 	dc := newDrillCluster(t, p)
-	dc.stepResult = func(r policy.Drill, a drill.Ask) (SettleDrill, bool) {
+	dc.stepResult = func(r policy.Drill, a drill.PendingStep) (SettleDrill, bool) {
 		out := SettleDrill{ID: r.ID, Step: a.Step, Until: dc.now + int64(31*time.Second), Code: 200}
 		if r.Steps[a.Step].Name == "maybe" {
 			out.Code, out.Problem = 500, "it answers 500"
@@ -482,7 +485,7 @@ func TestDrillRunbook(t *testing.T) {
 
 // A step that a safety rule rejects fails the run, and leaves no effect.
 func TestDrillRefusedStep(t *testing.T) {
-	p := policy.DrillPlan{Name: "two", Steps: []policy.DrillStep{{Name: "one", Drain: []string{"region/us"}}, {Name: "hold", Wait: policy.Duration(time.Minute)}, {Name: "more", Drain: []string{"region/eu"}}}}
+	p := policy.DrillPlan{Name: "two", Steps: []policy.DrillStep{{Name: "one", Drain: []string{"region/us"}}, {Name: "hold", Wait: units.Duration(time.Minute)}, {Name: "more", Drain: []string{"region/eu"}}}}
 	dc := newDrillCluster(t, p)
 	id := dc.start("two")
 	dc.advance(10 * time.Second)
@@ -501,8 +504,8 @@ func TestDrillRefusedStep(t *testing.T) {
 // and hours without a leader. Each week it completes, is skipped with a reason or is aborted, and it never runs twice.
 func TestDrillYear(t *testing.T) {
 	p := policy.DrillPlan{
-		Name: "weekly", Evacuate: []string{"region/us"}, Hold: policy.Duration(15 * time.Minute),
-		Schedule: &policy.DrillSchedule{Cron: "0 9 * * 2", Jitter: policy.Duration(30 * time.Minute)},
+		Name: "weekly", Evacuate: []string{"region/us"}, Hold: units.Duration(15 * time.Minute),
+		Schedule: &policy.DrillSchedule{Cron: "0 9 * * 2", Jitter: units.Duration(30 * time.Minute)},
 		Blocked:  []policy.TimeWindow{{From: "2026-03-30T00:00:00Z", To: "2026-04-08T00:00:00Z"}, {From: "2026-12-14T00:00:00Z", To: "2027-01-05T00:00:00Z"}},
 	}
 	dc := newDrillCluster(t, p)
@@ -580,15 +583,15 @@ func TestDrillYear(t *testing.T) {
 // After any sequence of events, a drill ends by its time limit and leaves no effect.
 func TestDrillAlwaysEnds(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		steps := policy.DrillPlan{Name: "steps", Expires: policy.Duration(10 * time.Minute), Steps: []policy.DrillStep{
+		steps := policy.DrillPlan{Name: "steps", Expires: units.Duration(10 * time.Minute), Steps: []policy.DrillStep{
 			{Name: "low", LowerTTL: []string{"region/us"}}, {Name: "out", Drain: []string{"region/us"}}, {Name: "call", Webhook: &policy.DrillWebhook{URL: "https://x.example"}},
 			{Name: "two", Parallel: []policy.DrillStep{{Name: "deaf", IgnoreVantage: "ns1"}, {Name: "mute", SilenceNode: "ns1"}, {Name: "more", Drain: []string{"pool/eu"}}}},
-			{Name: "ok", ApprovalsNeeded: 1}, {Name: "eu", WaitFor: "up:pool/ap"}, {Name: "back", Restore: "deaf"}, {Name: "rest", Wait: policy.Duration(time.Minute)},
+			{Name: "ok", ApprovalsNeeded: 1}, {Name: "eu", WaitFor: "up:pool/ap"}, {Name: "back", Restore: "deaf"}, {Name: "rest", Wait: units.Duration(time.Minute)},
 		}}
 		dc := newDrillCluster(t, evacuateUS, steps, gradualDrill)
-		dc.applyNow(PutSignal{Name: "slo", Status: policy.Up, MaxAge: policy.Duration(time.Hour)})
+		dc.applyNow(PutSignal{Name: "slo", Status: policy.Up, MaxAge: units.Duration(time.Hour)})
 		answers := rapid.SampledFrom([]string{"well", "well", "badly", "never"})
-		dc.stepResult = func(r policy.Drill, a drill.Ask) (SettleDrill, bool) {
+		dc.stepResult = func(r policy.Drill, a drill.PendingStep) (SettleDrill, bool) {
 			how := answers.Draw(t, "answer")
 			out := SettleDrill{ID: r.ID, Step: a.Step, Until: dc.now + int64(31*time.Second), Code: 200}
 			if how == "badly" {
@@ -638,8 +641,8 @@ func TestDrillAlwaysEnds(t *testing.T) {
 				}
 			}
 		}
-		dc.now += int64(policy.MaxDrill) + int64(time.Second)
-		alone := Undrilled(dc.s, dc.now+int64(policy.DrillGrace))
+		dc.now += int64(policy.MaxDrillDuration) + int64(time.Second)
+		alone := WithoutExpiredDrills(dc.s, dc.now+int64(policy.DrillGrace))
 		for id, c := range alone.Controls.All {
 			if c.Source == policy.ByDrill {
 				t.Fatalf("a node that hears nothing goes on with the control %s", id)
@@ -650,7 +653,7 @@ func TestDrillAlwaysEnds(t *testing.T) {
 		}
 		dc.leaderRound()
 		for id, r := range dc.s.Drills.All {
-			if !r.Over() {
+			if !r.Ended() {
 				t.Fatalf("the drill %s is still %s", id, r.Phase)
 			}
 		}
@@ -679,14 +682,14 @@ func TestOldDrillsArePruned(t *testing.T) {
 func TestReportsAreKept(t *testing.T) {
 	dc := newDrillCluster(t, evacuateUS)
 	id := dc.start("away")
-	dc.rejectChange(policy.Conflict, "is still running or does not exist", Change{Clock: dc.now, Body: PutReport{policy.EvacuationReport{ID: id, Drill: id}}})
+	dc.rejectChange(apierr.Conflict, "is still running or does not exist", Change{Clock: dc.now, Body: PutReport{policy.EvacuationReport{ID: id, Drill: id}}})
 	dc.applyNow(AbortDrill{id})
 	dc.applyNow(PutReport{policy.EvacuationReport{ID: id, Drill: id}})
 	if !dc.run(id).Reported {
 		t.Error("the run does not know of its report")
 	}
-	dc.rejectChange(policy.Conflict, "already", Change{Clock: dc.now, Body: PutReport{policy.EvacuationReport{ID: id}}})
-	dc.rejectChange(policy.Invalid, "bytes; the limit is", Change{Clock: dc.now, Body: PutReport{policy.EvacuationReport{ID: "f1", Title: strings.Repeat("x", policy.MaxReport)}}})
+	dc.rejectChange(apierr.Conflict, "already", Change{Clock: dc.now, Body: PutReport{policy.EvacuationReport{ID: id}}})
+	dc.rejectChange(apierr.Invalid, "bytes; the limit is", Change{Clock: dc.now, Body: PutReport{policy.EvacuationReport{ID: "f1", Title: strings.Repeat("x", policy.MaxReportSize)}}})
 	for i := range policy.MaxReports + 3 {
 		dc.applyNow(PutReport{policy.EvacuationReport{ID: fmt.Sprintf("f%d", i), At: policy.EvacuationTimes{Ended: int64(i)}}})
 	}

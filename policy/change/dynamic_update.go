@@ -7,6 +7,9 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
@@ -16,19 +19,19 @@ import (
 type UpdateZone struct {
 	ID            string         `json:"id"`       // from UpdateID
 	Received      int64          `json:"received"` // Unix time on the node that verified the signature
-	Key           policy.Name    `json:"key"`
-	Zone          policy.Name    `json:"zone"`
+	Key           dnszone.Name   `json:"key"`
+	Zone          dnszone.Name   `json:"zone"`
 	Prerequisites []UpdateRecord `json:"prerequisites,omitempty"`
 	Updates       []UpdateRecord `json:"updates,omitempty"`
 }
 
 // UpdateRecord is a record of an update message. Its class determines its meaning (RFC 2136 sections 2.4 and 2.5).
 type UpdateRecord struct {
-	Name  policy.Name `json:"name"`
-	Class uint16      `json:"class"`
-	Type  uint16      `json:"type"`
-	TTL   uint32      `json:"ttl,omitempty"`
-	Data  []byte      `json:"data,omitempty"` // uncompressed, and valid for the type
+	Name  dnszone.Name `json:"name"`
+	Class uint16       `json:"class"`
+	Type  uint16       `json:"type"`
+	TTL   uint32       `json:"ttl,omitempty"`
+	Data  []byte       `json:"data,omitempty"` // uncompressed, and valid for the type
 }
 
 const (
@@ -58,7 +61,7 @@ var rcodeNames = []string{
 
 // errorf returns a rejection with this response code.
 func (c rcode) errorf(format string, args ...any) error {
-	return policy.Errorf(policy.Conflict, "%s: %s", rcodeNames[c], message.Sprintf(format, args...)).WithCode(rcodeNames[c])
+	return apierr.Errorf(apierr.Conflict, "%s: %s", rcodeNames[c], message.Sprintf(format, args...)).WithCode(rcodeNames[c])
 }
 
 // AnswerTo returns the DNS response code and reason for a dynamic update with this outcome.
@@ -81,7 +84,7 @@ func AnswerTo(o policy.Outcome) policy.UpdateAnswer {
 }
 
 // UpdateID identifies a request by its signature. IDs sort by the Unix time at which the signature expires.
-func UpdateID(key policy.Name, mac []byte, expires int64) string {
+func UpdateID(key dnszone.Name, mac []byte, expires int64) string {
 	sum := sha256.Sum256(append([]byte(key), mac...))
 	return fmt.Sprintf("%012x%x", expires, sum[:16])
 }
@@ -115,7 +118,7 @@ func recordUpdateAnswer(s *policy.State, body Body, o policy.Outcome) {
 	s.Updates.Set(b.ID, AnswerTo(o))
 }
 
-func (UpdateZone) level() int        { return policy.FeatureZones }
+func (UpdateZone) level() int        { return feature.Zones }
 func (b UpdateZone) subject() string { return "zone/" + b.Zone.String() }
 
 func (b UpdateZone) apply(tx *txn) error {
@@ -125,7 +128,7 @@ func (b UpdateZone) apply(tx *txn) error {
 		}
 		return rcode(first.Rcode).errorf("%s", first.Reason)
 	}
-	if err := b.Granted(tx.State); err != nil {
+	if err := b.CheckGrant(tx.State); err != nil {
 		return err
 	}
 	key := tx.TSIGKeys.Ref(b.Key.Key())
@@ -147,13 +150,13 @@ func (b UpdateZone) apply(tx *txn) error {
 		return err
 	}
 	if tx.Revision != tx.base.Revision && !tx.Editions.Has(z.Name.Key()) { // the serial is managed from now on
-		tx.Editions.Set(z.Name.Key(), policy.Edition{Zone: z.Name, Serial: z.Serial()})
+		tx.Editions.Set(z.Name.Key(), policy.ZoneVersion{Zone: z.Name, Serial: z.Serial()})
 	}
 	return nil
 }
 
-// Granted returns an error if the update's zone cannot be updated here, or its key has no grant in the zone.
-func (b UpdateZone) Granted(s *policy.State) error {
+// CheckGrant returns an error if the update's zone cannot be updated here, or its key has no grant in the zone.
+func (b UpdateZone) CheckGrant(s *policy.State) error {
 	switch key := s.TSIGKeys.Ref(b.Key.Key()); {
 	case s.Fetched.Has(b.Zone.Key()):
 		return refused.errorf("%s is a secondary zone; send the update to its primary", b.Zone)
@@ -166,7 +169,7 @@ func (b UpdateZone) Granted(s *policy.State) error {
 }
 
 // grantsIn reports whether any grant of a key covers a name at or below a zone's apex.
-func grantsIn(key *policy.TSIGKey, zone policy.Name) bool {
+func grantsIn(key *policy.TSIGKey, zone dnszone.Name) bool {
 	return slices.ContainsFunc(key.Grants, func(g policy.UpdateGrant) bool {
 		return g.Name.Under(zone) || g.Match != policy.GrantName && zone.Under(g.Name)
 	})
@@ -174,14 +177,14 @@ func grantsIn(key *policy.TSIGKey, zone policy.Name) bool {
 
 // wellFormed reports whether a record of the update section is valid (RFC 2136 section 3.4.1).
 func (r UpdateRecord) wellFormed() bool {
-	storable := zonefile.Storable(r.Type) == nil
+	storable := zonefile.CheckStorable(r.Type) == nil
 	switch r.Class {
 	case classIN:
 		return storable
 	case classNone:
 		return storable && r.TTL == 0
 	case classAny:
-		return (storable || r.Type == policy.TypeANY) && r.TTL == 0 && len(r.Data) == 0
+		return (storable || r.Type == dnszone.TypeANY) && r.TTL == 0 && len(r.Data) == 0
 	}
 	return false
 }
@@ -203,9 +206,9 @@ func (u *zoneUpdater) authorize(key *policy.TSIGKey, r UpdateRecord) error {
 		return refused.errorf("key %s has no grant for %s; see meridian tsig list", key.Name, r)
 	case u.managedByDNSSEC(r.Name, r.Type):
 		return refused.errorf("%s is managed by DNSSEC signing and cannot be updated", r)
-	case slices.Contains(steered, r.Type), len(steered) > 0 && (r.Type == policy.TypeANY || r.Type == policy.TypeCNAME && r.Class == classIN):
+	case slices.Contains(steered, r.Type), len(steered) > 0 && (r.Type == dnszone.TypeANY || r.Type == dnszone.TypeCNAME && r.Class == classIN):
 		return refused.errorf("%s is steered; change its service instead", r)
-	case r.Type == policy.TypeANY:
+	case r.Type == dnszone.TypeANY:
 		for _, r.Type = range u.deletableTypes(r.Name) {
 			if err := u.authorize(key, r); err != nil {
 				return err
@@ -248,7 +251,7 @@ func (u *zoneUpdater) checkPrerequisites(prerequisites []UpdateRecord) error {
 // checkExistence checks a prerequisite that a name or an RRset exists or does not exist.
 func (u *zoneUpdater) checkExistence(r UpdateRecord) error {
 	exists, missing, present := u.has(r.Name, r.Type), nxRRset, yxRRset
-	if r.Type == policy.TypeANY {
+	if r.Type == dnszone.TypeANY {
 		exists, missing, present = len(u.owner(r.Name))+len(u.steered[r.Name]) > 0, nxDomain, yxDomain
 	}
 	switch {

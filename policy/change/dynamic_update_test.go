@@ -7,6 +7,9 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -18,7 +21,7 @@ func clusterWithGrant(t *testing.T, grant string) *testCluster {
 		t.Fatal(err)
 	}
 	mustList(t, "the grant as text", zonefile.FormatGrants([]policy.UpdateGrant{g}), grant)
-	cl := startCluster(t).withLevel(policy.FeatureZones)
+	cl := startCluster(t).withLevel(feature.Zones)
 	cl.accept(PutTSIGKey{policy.TSIGKey{Name: name("key"), Algorithm: "hmac-sha256", Sealed: []byte{1}, Grants: []policy.UpdateGrant{g}}})
 	return cl
 }
@@ -28,7 +31,7 @@ func (cl *testCluster) dynamicUpdate(script string) UpdateZone {
 	b := UpdateZone{ID: UpdateID(name("key"), fmt.Append(nil, cl.index), 1300), Received: 1000, Key: name("key"), Zone: name("example.com")}
 	for step := range strings.SplitSeq(script, ";") {
 		words := strings.Fields(step)
-		r := UpdateRecord{Name: name(strings.TrimPrefix(words[1]+".example.com", "@.")), Class: classAny, Type: policy.TypeANY}
+		r := UpdateRecord{Name: name(strings.TrimPrefix(words[1]+".example.com", "@.")), Class: classAny, Type: dnszone.TypeANY}
 		if words[2] != "ANY" {
 			r.Type, _ = zonefile.ParseType(words[2])
 		}
@@ -126,16 +129,16 @@ func TestUpdateGuards(t *testing.T) {
 	cl.s.ReviewRules.Set("two", policy.Object[policy.ReviewRule]{Spec: policy.ReviewRule{Name: "two", Kinds: []string{"zone"}}})
 	want("review rule", cl.dynamicUpdate("add a A"))
 	cl.accept(EditTSIGKey{Name: name("key"), SkipReview: new(true), Roll: []byte{2}})
-	cl.reject(policy.Conflict, "two valid secrets", EditTSIGKey{Name: name("key"), Roll: []byte{3}})
+	cl.reject(apierr.Conflict, "two valid secrets", EditTSIGKey{Name: name("key"), Roll: []byte{3}})
 	cl.accept(cl.dynamicUpdate("add a A"))
-	cl.s.Fetched.Set(name("example.com").Key(), policy.Fetched{Zone: name("example.com")})
+	cl.s.Fetched.Set(name("example.com").Key(), policy.SecondaryZoneState{Zone: name("example.com")})
 	want("secondary", cl.dynamicUpdate("add b A"))
 }
 
 func TestCertificateClaims(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureZones)
-	proof := policy.DomainProof{Name: name("_acme-challenge.example.com"), Text: "x"}
-	claim := func(holder string, after int64, proofs ...policy.DomainProof) bool {
+	cl := startCluster(t).withLevel(feature.Zones)
+	proof := policy.ACMEChallenge{Name: name("_acme-challenge.example.com"), Text: "x"}
+	claim := func(holder string, after int64, proofs ...policy.ACMEChallenge) bool {
 		b := ClaimCertificate{ID: "c", Holder: holder, Account: []byte(holder), Proofs: proofs}
 		return cl.acceptChange(Change{Clock: cl.s.Clock + after, Body: b}).Made != ""
 	}

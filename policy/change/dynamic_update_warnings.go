@@ -5,15 +5,16 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
 // maxNegativeTTL is the SOA minimum, in seconds, beyond which certificate challenges in a signed zone tend to time out.
 const maxNegativeTTL = 300
 
-// SlowDenial returns a warning if a zone is signed and its SOA minimum lets resolvers deny new names for long (RFC
+// NegativeTTLWarning returns a warning if a zone is signed and its SOA minimum lets resolvers deny new names for long (RFC
 // 8198). Otherwise it returns "".
-func SlowDenial(s *policy.State, zone policy.Name) string {
+func NegativeTTLWarning(s *policy.State, zone dnszone.Name) string {
 	z, ok := s.Zones.Get(zone.Key())
 	if !ok || !s.Signings.Has(zone.Key()) || z.SOA() == nil {
 		return ""
@@ -26,7 +27,7 @@ func SlowDenial(s *policy.State, zone policy.Name) string {
 		"_acme-challenge for that long; lower it to %d or less", zone, minimum, maxNegativeTTL)
 }
 
-// warnOfNegativeTTL adds the [SlowDenial] warning when a change signs such a zone, or changes the SOA minimum of a
+// warnOfNegativeTTL adds the [NegativeTTLWarning] warning when a change signs such a zone, or changes the SOA minimum of a
 // signed one.
 func (tx *txn) warnOfNegativeTTL() {
 	if tx.Signings.Len() == 0 {
@@ -35,8 +36,8 @@ func (tx *txn) warnOfNegativeTTL() {
 	keys := slices.Concat(tx.Signings.Touched(tx.base.Signings), tx.Zones.Touched(tx.base.Zones))
 	slices.Sort(keys)
 	for _, key := range slices.Compact(keys) {
-		zone := policy.NameOfKey(key)
-		if text := SlowDenial(tx.State, zone); text != SlowDenial(tx.base, zone) {
+		zone := dnszone.NameOfKey(key)
+		if text := NegativeTTLWarning(tx.State, zone); text != NegativeTTLWarning(tx.base, zone) {
 			tx.warnLimited(text)
 		}
 	}
@@ -51,7 +52,7 @@ func (tx *txn) warnOfGrants(k *policy.TSIGKey) {
 	}
 	for i, text := range zonefile.FormatGrants(k.Grants) {
 		name, below := k.Grants[i].Name, false
-		tx.Zones.From(name.Key(), func(_ string, z *policy.Zone) bool {
+		tx.Zones.Ascend(name.Key(), func(_ string, z *dnszone.Zone) bool {
 			below = z.Name.Under(name)
 			return false
 		})
@@ -63,7 +64,7 @@ func (tx *txn) warnOfGrants(k *policy.TSIGKey) {
 	}
 	for _, signing := range tx.Signings.Refs {
 		if grantsIn(k, signing.Zone) {
-			tx.warnLimited(SlowDenial(tx.State, signing.Zone))
+			tx.warnLimited(NegativeTTLWarning(tx.State, signing.Zone))
 		}
 	}
 }

@@ -13,7 +13,12 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/rollover"
+	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 var update = flag.Bool("update", false, "write testdata/*.golden anew: only before a release, or beside a raised version")
@@ -21,14 +26,14 @@ var update = flag.Bool("update", false, "write testdata/*.golden anew: only befo
 // fullDrillPlan returns a plan that sets every field, except those that are alternatives to Steps.
 func fullDrillPlan() policy.DrillPlan {
 	return policy.DrillPlan{
-		Name: "failover", Title: "us is away", Expires: policy.Duration(time.Hour), AbortWhen: []string{"signal:slo", "down:pool/eu"}, Approvals: 1, RTO: policy.Duration(90 * time.Second),
+		Name: "failover", Title: "us is away", Expires: units.Duration(time.Hour), AbortWhen: []string{"signal:slo", "down:pool/eu"}, Approvals: 1, RTO: units.Duration(90 * time.Second),
 		Allowed: []policy.TimeWindow{{Days: []string{"mon", "tue"}, From: "09:00", To: "17:00"}}, Blocked: []policy.TimeWindow{{From: "2026-12-24T00:00:00Z", To: "2026-12-27T00:00:00Z"}},
-		Schedule: &policy.DrillSchedule{Cron: "0 9 * * 2", Jitter: policy.Duration(30 * time.Minute)}, Practice: true,
+		Schedule: &policy.DrillSchedule{Cron: "0 9 * * 2", Jitter: units.Duration(30 * time.Minute)}, Practice: true,
 		Steps: []policy.DrillStep{
 			{Name: "low", LowerTTL: []string{"region/us"}}, {Name: "out", Drain: []string{"region/us"}}, {Name: "window", Window: true},
-			{Name: "both", Parallel: []policy.DrillStep{{Name: "call", Webhook: &policy.DrillWebhook{URL: "https://ops.example.com/promote", Secret: &policy.SecretRef{Secret: "token"}, Body: "{}"}, Timeout: policy.Duration(time.Minute), OnFailure: "continue"}, {Name: "ok", ApprovalsNeeded: 2}}},
+			{Name: "both", Parallel: []policy.DrillStep{{Name: "call", Webhook: &policy.DrillWebhook{URL: "https://ops.example.com/promote", Secret: &secrets.Ref{Secret: "token"}, Body: "{}"}, Timeout: units.Duration(time.Minute), OnFailure: "continue"}, {Name: "ok", ApprovalsNeeded: 2}}},
 			{Name: "down", ForceDown: []string{"endpoint/us/a"}}, {Name: "deaf", IgnoreVantage: "ns1"}, {Name: "mute", SilenceNode: "ns1"},
-			{Name: "up", WaitFor: "up:pool/eu"}, {Name: "rest", Wait: policy.Duration(time.Minute)}, {Name: "back", Restore: "out"},
+			{Name: "up", WaitFor: "up:pool/eu"}, {Name: "rest", Wait: units.Duration(time.Minute)}, {Name: "back", Restore: "out"},
 		},
 	}
 }
@@ -39,14 +44,14 @@ func sampleChanges(t testingT) []Change {
 	conf.Regions[0].Place = &policy.Place{Lat: ptr(38.5), Lon: ptr(-77.25)}
 	conf.Regions[1].Place = &policy.Place{IATA: "FRA"}
 	conf.Monitors = append(conf.Monitors,
-		policy.Monitor{Name: "api", HTTPS: &policy.HTTPCheck{Host: "{service}", SNI: "{service}", Path: "/x", Status: policy.Statuses(200, 204), Insecure: true, Authorization: &policy.SecretRef{Secret: "token"}},
-			Interval: policy.Duration(1500 * time.Millisecond), Timeout: policy.Duration(time.Second), Fall: 2, Rise: 4, Quorum: policy.Quorum{Agree: "majority"}, HoldDown: policy.Duration(time.Minute), Ramp: policy.Duration(time.Hour)},
-		policy.Monitor{Name: "port", TCP: &policy.TCPCheck{Port: 25}})
+		monitor.Monitor{Name: "api", HTTPS: &monitor.HTTPCheck{Host: "{service}", SNI: "{service}", Path: "/x", Status: monitor.HTTPStatuses(200, 204), Insecure: true, Authorization: &secrets.Ref{Secret: "token"}},
+			Interval: units.Duration(1500 * time.Millisecond), Timeout: units.Duration(time.Second), Fall: 2, Rise: 4, Quorum: monitor.Quorum{Agree: "majority"}, HoldDown: units.Duration(time.Minute), Ramp: units.Duration(time.Hour)},
+		monitor.Monitor{Name: "port", TCP: &monitor.TCPCheck{Port: 25}})
 	conf.Pools[0].MinAvailable.Count = 1
 	conf.Pools[0].Endpoints = append(conf.Pools[0].Endpoints, policy.Endpoint{
 		Name: "lb", Hostname: name("x.elb.example.net"), Region: "eu", AZ: "a", Weight: ptr(0), Labels: map[string]string{"tier": "gold", "a": "b"},
-		Probe: &policy.ProbeTarget{Address: netip.MustParseAddr("10.0.0.5"), Port: 9000}})
-	conf.Services[0].Names = []policy.Name{name("*.app.example.com")}
+		Probe: &monitor.ProbeTarget{Address: netip.MustParseAddr("10.0.0.5"), Port: 9000}})
+	conf.Services[0].Names = []dnszone.Name{name("*.app.example.com")}
 	conf.Services[0].LastResort, conf.Services[0].Families = &policy.LastResort{Mode: policy.ResortAll}, "independent"
 	conf.Services[0].Steer = policy.Steering{MinAvailable: 1, Nearest: []policy.Branch{
 		{Steering: policy.Steering{Pool: "us"}, Bias: 10, Weight: ptr(3)},
@@ -55,7 +60,7 @@ func sampleChanges(t testingT) []Change {
 	conf.Regions[0].Capacity, conf.Pools[0].Capacity = &policy.Capacity{Limit: 1e6}, &policy.Capacity{Limit: 1000.5, Low: 0.5, High: 0.75}
 	conf.Regions[0].Provider, conf.Regions[0].DownWhen = "aws", &policy.DownWhen{AZ: 50, Region: 60}
 	conf.Providers = []policy.Provider{{Name: "aws", DownWhen: 70}}
-	conf.Pools[1].MinAvailable, conf.Pools[1].PanicThreshold = policy.Amount{Share: 50}, 34
+	conf.Pools[1].MinAvailable, conf.Pools[1].PanicThreshold = units.Amount{Share: 50}, 34
 	conf.Templates = []policy.Template{{Name: "near", Steer: policy.Steering{Latency: []policy.Branch{branch("us"), branch("eu")}, LastResort: &policy.LastResort{Mode: policy.ResortLastGood}}}}
 	conf.Places = []policy.PlaceOverride{{CIDR: netip.MustParsePrefix("2001:db8::/32"), Country: "DE", Subdivision: "BY", City: "Munich", Continent: "EU"}, {ASN: 64500, Place: &policy.Place{IATA: "SIN"}}}
 	conf.Services = append(conf.Services, policy.Service{Name: name("geo.example.com"), TTL: &policy.TTL{Max: 300, Min: 5}, Sticky: &policy.Sticky{IPv4: 20},
@@ -65,8 +70,8 @@ func sampleChanges(t testingT) []Change {
 		policy.Service{Name: name("many.example.com"), Sticky: nil, Answers: 3, Steer: policy.Steering{Pool: "eu"}})
 	conf.SafetyRules = []policy.SafetyRule{{Name: "keep", Service: name("www.example.com"), AtLeast: &policy.AtLeast{Regions: 1}, AppliesTo: []string{"operator", "drill"}}}
 	member := policy.Member{ID: "6f1c", Node: "ns1", Region: "us", Cluster: "192.0.2.1:7300", API: "192.0.2.1:8080", DNS: []string{"192.0.2.1:53", "[2001:db8::1]:53"}, Feature: 1, Voter: true}
-	edge := policy.Edge{Was: policy.Up, Verdict: policy.Verdict{Check: "us/a@web", Status: policy.Down, Since: 123456789, Revision: 18446744073709551615,
-		Ballots: []policy.Ballot{{Vantage: "ns1", Status: policy.Down, Error: "refused"}, {Vantage: "ns2", Absent: "silent"}}, Penalty: policy.Duration(time.Minute), PenaltyAt: 5, Ramp: 40}}
+	edge := policy.VerdictChange{Was: policy.Up, Verdict: policy.Verdict{Check: "us/a@web", Status: policy.Down, Since: 123456789, Revision: 18446744073709551615,
+		Ballots: []policy.Ballot{{Vantage: "ns1", Status: policy.Down, Error: "refused"}, {Vantage: "ns2", Absent: "silent"}}, Penalty: units.Duration(time.Minute), PenaltyAt: 5, Ramp: 40}}
 	envelope := Change{Request: "r-1", Actor: "alice", Clock: 1_750_000_000_000_000_000, IfMatch: ptr(uint64(7)), Reason: "because \"we\" said <so>"}
 	with := func(b Body) Change { c := envelope; c.Body = b; return c }
 	return []Change{
@@ -77,47 +82,47 @@ func sampleChanges(t testingT) []Change {
 		with(&RecoverCluster{member}),
 		with(&PutZone{zone(t, "example.com", "www.example.com A", `a\.b.example.com TXT`, "*.example.com AAAA")}),
 		with(&DeleteZone{name(`\000.example.com`)}),
-		with(&RecordFetches{[]Fetch{{name("example.org"), 7, true, "why", false, &policy.FetchedVersion{SOATimers: policy.SOATimers{Serial: 1, Refresh: 2, Retry: 3, Expire: 5}, Primary: "192.0.2.1:53", Incremental: true, SignaturesExpire: 9},
-			[]byte{0, 1}, true, true, 1 << 63, []CatalogMember{{name("a.example"), "m1", name("catalog.example")}}, []policy.Name{name("b.example")}}}}),
+		with(&RecordFetches{[]Fetch{{name("example.org"), 7, true, "why", false, &policy.CompletedTransfer{SOATimers: dnszone.SOATimers{Serial: 1, Refresh: 2, Retry: 3, Expire: 5}, Primary: "192.0.2.1:53", Incremental: true, SignaturesExpire: 9},
+			[]byte{0, 1}, true, true, 1 << 63, []CatalogMember{{name("a.example"), "m1", name("catalog.example")}}, []dnszone.Name{name("b.example")}}}}),
 		with(&RefreshZone{name("example.org"), true}),
 		with(&RemoveSecondary{name("example.org")}),
 		with(&ApproveCatalog{name("catalog.example"), 7, true}),
-		with(&EditZone{name("example.com"), []Prerequisite{{RRsetExists, name("static.example.com"), policy.TypeA, nil}, {RRsetEquals, name("static.example.com"), policy.TypeA, [][]byte{{192, 0, 2, 99}}},
-			{RRsetAbsent, name("example.com"), policy.TypeMX, nil}, {NameInUse, name("example.com"), 0, nil}, {NameNotInUse, name(`\000.example.com`), 0, nil}},
-			[]Update{{Add, name("*.example.com"), policy.TypeTXT, 60, [][]byte{{0}, []byte("\x01x")}}, {Replace, name("static.example.com"), policy.TypeA, policy.MaxTTL, [][]byte{{192, 0, 2, 98}}},
-				{DeleteRRset, name("example.com"), 257, 0, nil}, {DeleteName, name("gone.example.com"), 0, 0, nil}, {DeleteRecords, name("static.example.com"), policy.TypeA, 0, [][]byte{{192, 0, 2, 97}}}}}),
+		with(&EditZone{name("example.com"), []Prerequisite{{RRsetExists, name("static.example.com"), dnszone.TypeA, nil}, {RRsetEquals, name("static.example.com"), dnszone.TypeA, [][]byte{{192, 0, 2, 99}}},
+			{RRsetAbsent, name("example.com"), dnszone.TypeMX, nil}, {NameInUse, name("example.com"), 0, nil}, {NameNotInUse, name(`\000.example.com`), 0, nil}},
+			[]Update{{Add, name("*.example.com"), dnszone.TypeTXT, 60, [][]byte{{0}, []byte("\x01x")}}, {Replace, name("static.example.com"), dnszone.TypeA, dnszone.MaxTTL, [][]byte{{192, 0, 2, 98}}},
+				{DeleteRRset, name("example.com"), 257, 0, nil}, {DeleteName, name("gone.example.com"), 0, 0, nil}, {DeleteRecords, name("static.example.com"), dnszone.TypeA, 0, [][]byte{{192, 0, 2, 97}}}}}),
 		with(&PutConfig{conf, true, true}),
-		with(&PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: policy.Duration(2 * time.Hour)}),
+		with(&PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: units.Duration(2 * time.Hour)}),
 		with(&DeleteControl{ID: "c17"}),
 		{Body: &ExpireControls{}},
-		with(&RecordVerdicts{[]policy.Edge{edge}}),
-		with(&PutSecret{policy.Secret{Name: "token", Sealed: []byte{0, 255}}}),
+		with(&RecordVerdicts{[]policy.VerdictChange{edge}}),
+		with(&PutSecret{secrets.Secret{Name: "token", Sealed: []byte{0, 255}}}),
 		with(&DeleteSecret{"token"}),
 		with(&StageChunk{ID: "s-1", Seq: 300, Data: []byte{0, 1, 2}}),
 		with(&CommitStaged{"s-1", bytes.Repeat([]byte{7}, 32), 301}),
 		with(&RollCookies{policy.CookieLearn, policy.CookieKey{ID: "5c0a", Sealed: []byte{8, 0}}, "", 1_750_000_000_000_000_001}),
-		with(&PutLatency{[]Measurement{{"192.0.2.0/24", "us", 12.5, 0}, {"country/DE", "eu", 0.25, 7}, {"asn/64500", "", 0, 0}}, policy.Duration(time.Hour)}),
-		with(&PutLoad{[]TargetLoad{{"pool/us", ptr(850.0), policy.Duration(time.Minute)}, {"service/www.example.com", ptr(0.0), 0}}}),
+		with(&PutLatency{[]Measurement{{"192.0.2.0/24", "us", 12.5, 0}, {"country/DE", "eu", 0.25, 7}, {"asn/64500", "", 0, 0}}, units.Duration(time.Hour)}),
+		with(&PutLoad{[]TargetLoad{{"pool/us", ptr(850.0), units.Duration(time.Minute)}, {"service/www.example.com", ptr(0.0), 0}}}),
 		{Body: &ExpireMeasured{}},
 		with(&ResumeEndpoint{"endpoint/us/a"}),
-		with(&PutSignal{"billing-ok", policy.Down, policy.Duration(5 * time.Minute)}),
+		with(&PutSignal{"billing-ok", policy.Down, units.Duration(5 * time.Minute)}),
 		with(&DeleteSignal{"billing-ok"}),
 		with(&SignZone{fullSigningPolicy(), zoneKeys(1), true}),
 		with(&RollKeys{name("example.com"), rollover.Request{Role: policy.KeyKSK, Algorithm: 15, Emergency: true}, zoneKeys(2), nil}),
 		with(&NoteKeyExport{name("example.com")}),
 		with(&NoteBackup{"ns1"}),
 		with(&AdmitMember{name("catalog.example"), name("shop.example.com")}),
-		with(&BindSecret{"token", &policy.SecretBinding{Uses: []string{"probe"}, Destinations: []string{"192.0.2.0/24"}}}),
+		with(&BindSecret{"token", &secrets.Binding{Uses: []string{"probe"}, Destinations: []string{"192.0.2.0/24"}}}),
 		with(&EditForeignKeys{name("example.com"), foreignKey(3), foreignKey(4)}),
 		with(&UnsignZone{name("example.com"), true}),
 		with(&StepSignings{[]ZoneFindings{{name("example.com"), rollover.Findings{Changed: 7, Served: true, Behind: []string{"node ns2"}, LargestTTL: 300, Parent: parentWith("example.com", 1)}, zoneKeys(2)}}}),
-		with(&PutToken{policy.Token{ID: "0a1b2c3d", Name: "ci", Hash: bytes.Repeat([]byte{9}, 32), Role: policy.RoleNode, CreatedBy: "testtoke"}, policy.Duration(time.Hour), []byte{1, 2}}),
+		with(&PutToken{policy.Token{ID: "0a1b2c3d", Name: "ci", Hash: bytes.Repeat([]byte{9}, 32), Role: policy.RoleNode, CreatedBy: "testtoke"}, units.Duration(time.Hour), []byte{1, 2}}),
 		with(&DeleteToken{"0a1b2c3d"}),
 		with(&PutTSIGKey{policy.TSIGKey{Name: name("acme"), Algorithm: "hmac-sha256", Sealed: []byte{1}, Rate: 60, Grants: []policy.UpdateGrant{{Match: policy.GrantSubtree, Name: name("example.com"), Types: []uint16{16}}}}}),
 		with(&EditTSIGKey{name("acme"), &[]policy.UpdateGrant{}, new(10), new(true), []byte{2}, true}),
 		with(&DeleteTSIGKey{name("acme")}),
 		with(&UpdateZone{"01", 1_900_000_000, name("acme"), name("example.com"), []UpdateRecord{{name("example.com"), classAny, 6, 0, nil}}, []UpdateRecord{{name("a.example.com"), classIN, 1, 60, []byte{192, 0, 2, 1}}}}),
-		with(&ClaimCertificate{"c1", "https://ca.example/dir", []string{"example.com"}, "ns1", 1, []byte{1}, []policy.DomainProof{{Name: name("_acme-challenge.example.com"), Text: "x"}}}),
+		with(&ClaimCertificate{"c1", "https://ca.example/dir", []string{"example.com"}, "ns1", 1, []byte{1}, []policy.ACMEChallenge{{Name: name("_acme-challenge.example.com"), Text: "x"}}}),
 		with(&FinishCertificate{"c1", "ns1", [][]byte{{1}}, []byte{2}, 3}),
 		with(&Rollback{17, true}),
 		with(&PutObject{policy.Config{Pools: conf.Pools[:1]}, true}),
@@ -128,14 +133,14 @@ func sampleChanges(t testingT) []Change {
 		with(&PutSession{policy.Session{ID: "5e55", User: "anna", Token: "0a1b2c3d", Subject: "anna@example.com", Role: policy.RoleEditor, Scopes: policy.Scopes{"zone/*"}}}),
 		with(&TouchSessions{[]string{"5e55", "5e56"}}),
 		with(&DeleteSession{"5e55"}),
-		with(&PutOIDC{&policy.OIDC{Issuer: "https://id.example.com", ClientID: "meridian", ClientSecret: &policy.SecretRef{Secret: "oidc"}, RedirectURL: "https://gtm.example.com/api/v1/auth/oidc/callback",
+		with(&PutOIDC{&policy.OIDC{Issuer: "https://id.example.com", ClientID: "meridian", ClientSecret: &secrets.Ref{Secret: "oidc"}, RedirectURL: "https://gtm.example.com/api/v1/auth/oidc/callback",
 			Scopes: []string{"openid"}, GroupsClaim: "roles", Domains: []string{"example.com"}, Roles: []policy.OIDCRole{{Group: "dns", Role: policy.RoleEditor, Limits: policy.Scopes{"zone/*"}}, {Email: "a@example.com", Role: policy.RoleAdmin}}}}),
 		with(&PutNotified{map[string]uint64{"ops": 17, "b": 3}}),
 		with(&PutDraft{"d17", "a title", []byte{1, 0, 255}}),
 		with(&ReviewDraft{"d17", true, "well"}),
 		with(&PublishDraft{"d17"}),
 		with(&CloseDraft{"d17"}),
-		with(&StartCanary{"d17", []string{"ns1"}, policy.Duration(time.Minute), true, []string{"signal:slo"}}),
+		with(&StartCanary{"d17", []string{"ns1"}, units.Duration(time.Minute), true, []string{"signal:slo"}}),
 		with(&EndCanary{"d17", "why", true}),
 		func() Change { c := with(&PutSwitch{"window", true}); c.Override = []string{"keep"}; return c }(),
 		with(&DeleteSwitch{"window"}),
@@ -145,7 +150,7 @@ func sampleChanges(t testingT) []Change {
 		with(&ApproveDrill{"d17"}),
 		with(&AbortDrill{"d17"}),
 		with(&NoteSchedules{[]string{"weekly"}}),
-		with(&PutReport{policy.EvacuationReport{ID: "d17", Kind: "drill", Title: "weekly", Drill: "d17", Plan: "weekly", Targets: []string{"region/us"}, Result: "done", RTO: policy.Duration(90 * time.Second), Reached: policy.Duration(31 * time.Second), Met: ptr(true),
+		with(&PutReport{policy.EvacuationReport{ID: "d17", Kind: "drill", Title: "weekly", Drill: "d17", Plan: "weekly", Targets: []string{"region/us"}, Result: "done", RTO: units.Duration(90 * time.Second), Reached: units.Duration(31 * time.Second), Met: ptr(true),
 			At:    policy.EvacuationTimes{First: 1, Decided: 2, Committed: 3, Published: 4, Closed: 5, Restored: 6, Recovered: 7, Ended: 8},
 			Nodes: []policy.EvacuationNode{{Node: "ns1", Reachable: true, Published: 4, MaxTTL: 30, Closes: 5, LastNamed: 6}}}}),
 		with(&Restore{"c1/17", true, true, true, 4711, []byte{0, 1, 2}}),
@@ -251,7 +256,7 @@ func TestGolden(t *testing.T) {
 func fullState(t testingT) *policy.State {
 	cl := startCluster(t)
 	for _, c := range sampleChanges(t) {
-		if requiredLevel(c.Body) >= policy.FeatureZones { // zonesState has those, so that these bytes stay as they were released
+		if requiredLevel(c.Body) >= feature.Zones { // zonesState has those, so that these bytes stay as they were released
 			continue
 		}
 		c.IfMatch, c.Request = nil, "r-"+KindOf(c.Body)
@@ -263,7 +268,7 @@ func fullState(t testingT) *policy.State {
 	}
 	cl.accept(PutMember{policy.Member{ID: "m3", Node: "ns3"}})
 	cl.accept(DeleteMember{"m3"})
-	cl.accept(PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: policy.Duration(2 * time.Hour)})
+	cl.accept(PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: units.Duration(2 * time.Hour)})
 	cl.accept(StageChunk{"s-1", 0, []byte("abc")})
 	for _, c := range sampleChanges(t) {
 		if p, ok := c.Body.(*PutConfig); ok {
@@ -278,32 +283,32 @@ func fullState(t testingT) *policy.State {
 			cl.accept(c.Body)
 		}
 	}
-	cl.withLevel(policy.FeatureHealth)
+	cl.withLevel(feature.Health)
 	for _, c := range sampleChanges(t) {
 		if _, ok := c.Body.(*PutSignal); ok {
 			cl.accept(c.Body)
 		}
 	}
-	cl.withLevel(policy.FeatureReview)
+	cl.withLevel(feature.Review)
 	cl.withEditors().accept(PutObject{Config: policy.Config{ReviewRules: []policy.ReviewRule{{Name: "four", Kinds: []string{"zone"}, Approvals: 2}}}})
 	cl.createDraft("anna", putRegion("draft", 1))
 	cl.apply(Change{Request: "told", Actor: "alice", From: "192.0.2.7", Reason: "why", Clock: 1_750_000_000_000_000_000, Body: DeleteZone{name("gone.example")}})
 	cl.accept(PutUser{policy.User{Name: "bert", Password: []byte{1}, Role: policy.RoleEditor}})
 	cl.accept(PutSession{policy.Session{ID: strings.Repeat("5e", 32), User: "bert"}})
-	cl.accept(putReceiver(policy.Receiver{Name: "ops", Slack: &policy.SlackReceiver{URL: policy.SecretRef{Secret: "token"}}, Route: &policy.Route{
-		Regions: []string{"us"}, Services: []policy.Name{name("www.example.com")}, Severities: []string{policy.Critical}, Events: []string{"pool"}}}))
+	cl.accept(putReceiver(policy.Receiver{Name: "ops", Slack: &policy.SlackReceiver{URL: secrets.Ref{Secret: "token"}}, Route: &policy.Route{
+		Regions: []string{"us"}, Services: []dnszone.Name{name("www.example.com")}, Severities: []string{policy.Critical}, Events: []string{"pool"}}}))
 	cl.accept(PutNotified{map[string]uint64{"ops": 17}})
-	cl.withLevel(policy.FeatureDrill)
+	cl.withLevel(feature.Drill)
 	cl.accept(PutSwitch{"window", true})
-	cl.accept(PutObject{Config: policy.Config{SafetyRules: []policy.SafetyRule{{Name: "slow", MinBetween: policy.Duration(time.Second)}}}})
+	cl.accept(PutObject{Config: policy.Config{SafetyRules: []policy.SafetyRule{{Name: "slow", MinBetween: units.Duration(time.Second)}}}})
 	cl.accept(PutControl{Target: "endpoint/us/b", Action: policy.Drain})
 	cl.accept(PutObject{Config: policy.Config{DrillPlans: []policy.DrillPlan{fullDrillPlan()}}})
 	cl.accept(NoteSchedules{[]string{"failover"}})
 	cl.accept(StartDrill{Plan: "failover", Practice: true})
 	cl.accept(PutReport{policy.EvacuationReport{ID: "f17", Kind: "failover", Title: "region/us", Targets: []string{"region/us"}, Result: "recovered"}})
-	cl.withLevel(policy.FeatureRestore)
+	cl.withLevel(feature.Restore)
 	cl.accept(PutIncidents{"ops", []string{"pool/eu", "many", "pool/eu"}})
-	cl.withLevel(policy.FeatureRoles)
+	cl.withLevel(feature.Roles)
 	cl.withDatabases()
 	cl.accept(RecordResolutions{[]policy.Resolution{{Name: name("db.example.net"), Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.7")}, TTL: 60, At: 1_900_000_000_000_000_000}}})
 	return cl.s
@@ -312,11 +317,11 @@ func fullState(t testingT) *policy.State {
 // zonesState returns a state with a row in every table of policy.FeatureZones.
 func zonesState(t *testing.T) *policy.State {
 	cl := clusterWithKeys(t)
-	cl.accept(PutObject{Config: policy.Config{ZoneTransfers: []policy.ZoneTransfer{{Name: "all", Zones: []policy.Name{name("*")}, Secondaries: []string{"192.0.2.53"}, FollowHealth: true}}}})
+	cl.accept(PutObject{Config: policy.Config{ZoneTransfers: []policy.ZoneTransfer{{Name: "all", Zones: []dnszone.Name{name("*")}, Secondaries: []string{"192.0.2.53"}, FollowHealth: true}}}})
 	cl.accept(secondaryOf("example.org", false))
 	cl.transferIn(zone(t, "example.org"))
 	begun := cl.lastStep("example.org")
-	cl.accept(RecordFetches{[]Fetch{{Zone: begun.Zone, Asked: begun.Asked, Whole: true, Sets: policy.AppendRRset([]byte(begun.Zone), *zone(t, "example.org").SOA())}}})
+	cl.accept(RecordFetches{[]Fetch{{Zone: begun.Zone, Asked: begun.Asked, Whole: true, Sets: dnszone.AppendRRset([]byte(begun.Zone), *zone(t, "example.org").SOA())}}})
 	s, key := cl.s.Clone(), name("example.com").Key()
 	s.Takeovers.Set(begun.Zone.Key(), *s.Signings.Ref(key))
 	s.Certificates.Set("c1", policy.Certificate{ID: "c1", Sealed: []byte{1}, Account: []byte{2}})

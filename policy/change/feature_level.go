@@ -4,6 +4,8 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // objectLevel returns the feature level that the objects in a change need, also within a batch or a draft. Admit checks
@@ -37,37 +39,37 @@ func objectLevel(s *policy.State, b Body) (level int) {
 	return 0
 }
 
-// Admit returns an error if the body needs a feature level that the cluster has not enabled. An older node that finds
-// such a change in its log must stop, so code that proposes for an operator calls [Proposable] first. Only the node
+// CheckFeatureLevel returns an error if the body needs a feature level that the cluster has not enabled. An older node that finds
+// such a change in its log must stop, so code that proposes for an operator calls [CheckProposal] first. Only the node
 // that receives the write checks, and not the leader: the level only rises, so a node that lags may reject too much but
 // never too little.
-func Admit(s *policy.State, b Body) error {
+func CheckFeatureLevel(s *policy.State, b Body) error {
 	level := requiredLevel(b)
 	if s.Feature >= level {
 		return nil
 	}
 	for _, m := range s.Members.All {
 		if m.Feature < level {
-			return policy.Errorf(policy.Conflict, "%s needs feature level %d on every node, and node %s is at %d: upgrade it", KindOf(b), level, m.Node, m.Feature)
+			return apierr.Errorf(apierr.Conflict, "%s needs feature level %d on every node, and node %s is at %d: upgrade it", KindOf(b), level, m.Node, m.Feature)
 		}
 	}
-	return policy.Errorf(policy.Conflict, "%s needs feature level %d, and the cluster is at %d; the leader raises it within seconds: try again", KindOf(b), level, s.Feature)
+	return apierr.Errorf(apierr.Conflict, "%s needs feature level %d, and the cluster is at %d; the leader raises it within seconds: try again", KindOf(b), level, s.Feature)
 }
 
-// Proposable is like [Admit] for the proposing node, but checks more cases and tells the operator how to upgrade.
+// CheckProposal is like [CheckFeatureLevel] for the proposing node, but checks more cases and tells the operator how to upgrade.
 // Admit's results and wording cannot change, because they are in the states of running clusters.
-func Proposable(s *policy.State, b Body) error {
+func CheckProposal(s *policy.State, b Body) error {
 	what, level := KindOf(b), requiredLevel(b)
 	if outside := needsResolution(s, b); outside != "" {
-		what, level = outside, policy.FeatureRoles
+		what, level = outside, feature.Roles
 	}
 	if granted := needsGrants(b); granted != "" {
-		what, level = granted, policy.FeatureGrants
+		what, level = granted, feature.Grants
 	}
-	if s.Feature < policy.FeatureFailover && objectLevel(s, b) >= policy.FeatureFailover {
-		level = policy.FeatureFailover
+	if s.Feature < feature.Failover && objectLevel(s, b) >= feature.Failover {
+		level = feature.Failover
 	}
-	if d, ok := b.(PutDraft); ok && s.Feature < policy.FeatureFailover { // an older node could not read its keys
+	if d, ok := b.(PutDraft); ok && s.Feature < feature.Failover { // an older node could not read its keys
 		if c, err := decodeKinds(d.Body, draftable); err == nil {
 			level = max(level, requiredLevel(c.Body))
 		}
@@ -75,20 +77,20 @@ func Proposable(s *policy.State, b Body) error {
 	if s.Feature >= level {
 		return nil
 	}
-	if able, behind := s.Able(); able < level {
-		return policy.Errorf(policy.Conflict, "%s needs feature level %d on every node, but %s supports only level %d; upgrade, then run meridian cluster upgrade",
+	if able, behind := s.SupportedFeatureLevel(); able < level {
+		return apierr.Errorf(apierr.Conflict, "%s needs feature level %d on every node, but %s supports only level %d; upgrade, then run meridian cluster upgrade",
 			what, level, strings.Join(behind, ", "), able)
 	}
-	return policy.Errorf(policy.Conflict, "%s needs feature level %d, but the cluster is at %d; every node supports a higher level, so run meridian cluster upgrade", what, level, s.Feature)
+	return apierr.Errorf(apierr.Conflict, "%s needs feature level %d, but the cluster is at %d; every node supports a higher level, so run meridian cluster upgrade", what, level, s.Feature)
 }
 
 // memberLevel returns the feature level that a member's settings need.
 func memberLevel(m policy.Member) int {
 	if m.Absent {
-		return policy.FeatureRestore
+		return feature.Restore
 	}
 	if m.Agent || m.Budget != 0 {
-		return policy.FeatureHealth
+		return feature.Health
 	}
 	return 0
 }
@@ -99,35 +101,35 @@ func requiredLevel(b Body) (level int) {
 	case interface{ level() int }:
 		return b.level()
 	case PutLatency, *PutLatency, PutLoad, *PutLoad, ExpireMeasured, *ExpireMeasured:
-		return policy.FeatureSteering
+		return feature.Steering
 	case ResumeEndpoint, *ResumeEndpoint, PutSignal, *PutSignal, DeleteSignal, *DeleteSignal:
-		return policy.FeatureHealth
+		return feature.Health
 	case PutUser, *PutUser, UpdateUser, *UpdateUser, DeleteUser, *DeleteUser, PutSession, *PutSession, TouchSessions, *TouchSessions,
 		DeleteSession, *DeleteSession:
-		return policy.FeatureReview
+		return feature.Review
 	case PutOIDC:
 		if b.OIDC != nil && b.OIDC.TrustEmail {
-			return policy.FeatureRestore
+			return feature.Restore
 		}
-		return policy.FeatureReview
+		return feature.Review
 	case *PutOIDC:
 		return requiredLevel(*b)
 	case PutToken:
 		if len(b.Scopes) > 0 {
-			return policy.FeatureReview
+			return feature.Review
 		}
-		return policy.FeatureAccess
+		return feature.Access
 	case *PutToken:
 		return requiredLevel(*b)
 	case DeleteToken, *DeleteToken:
-		return policy.FeatureAccess
+		return feature.Access
 	case Rollback, *Rollback, DeleteObject, *DeleteObject, PutNotified, *PutNotified,
 		ReviewDraft, *ReviewDraft, PublishDraft, *PublishDraft, CloseDraft, *CloseDraft, EndCanary, *EndCanary:
-		return policy.FeatureReview
+		return feature.Review
 	case PutSwitch, *PutSwitch, DeleteSwitch, *DeleteSwitch:
-		return policy.FeatureDrill
+		return feature.Drill
 	case StartCanary:
-		level = policy.FeatureReview
+		level = feature.Review
 		for _, text := range b.AbortWhen {
 			level = max(level, policy.ConditionFeature(text))
 		}
@@ -135,11 +137,11 @@ func requiredLevel(b Body) (level int) {
 		return requiredLevel(*b)
 	case StartDrill, *StartDrill, StepDrill, *StepDrill, SettleDrill, *SettleDrill, ApproveDrill, *ApproveDrill, AbortDrill, *AbortDrill,
 		NoteSchedules, *NoteSchedules, PutReport, *PutReport:
-		return policy.FeatureDrill
+		return feature.Drill
 	case Restore, *Restore, PutIncidents, *PutIncidents:
-		return policy.FeatureRestore
+		return feature.Restore
 	case RecordResolutions, *RecordResolutions, StepPrimaries, *StepPrimaries, FailSwitchover, *FailSwitchover:
-		return policy.FeatureRoles
+		return feature.Roles
 	case PutMember:
 		return memberLevel(b.Member)
 	case *PutMember:
@@ -154,7 +156,7 @@ func requiredLevel(b Body) (level int) {
 		return b.requiredLevel()
 	case DeleteControl:
 		if b.Over != 0 {
-			return policy.FeatureDrill
+			return feature.Drill
 		}
 	case *DeleteControl:
 		return requiredLevel(*b)

@@ -4,13 +4,16 @@ import (
 	"fmt"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // forEachFlattened calls do for each endpoint that is answered with the addresses of its hostname. at computes the JSON
 // pointer to that hostname in the configuration document.
 func forEachFlattened(s *policy.State, do func(e *policy.Endpoint, id string, at func() string)) {
-	for name, o := range s.Flattening {
+	for name, o := range s.FlatteningPools {
 		for j := range o.Spec.Endpoints {
 			if e := &o.Spec.Endpoints[j]; e.Flattens() {
 				do(e, policy.EndpointID(name, e.Name), func() string { return fmt.Sprintf("/pools/%d/endpoints/%d/hostname", s.Pools.Rank(name), j) })
@@ -22,17 +25,17 @@ func forEachFlattened(s *policy.State, do func(e *policy.Endpoint, id string, at
 // checkFlattened validates the hostnames to flatten. It rejects a name in a hosted zone that has no addresses, a
 // steered name (whose addresses differ between clients), and more external names than the vantages can resolve.
 func (tx *txn) checkFlattened() error {
-	var p policy.Problems
-	var hosts []policy.Name
+	var p apierr.Problems
+	var hosts []dnszone.Name
 	forEachFlattened(tx.State, func(e *policy.Endpoint, _ string, _ func() string) { hosts = append(hosts, e.Hostname) })
 	if len(hosts) == 0 {
 		return nil
 	}
-	steered, outside := tx.SteeredBy(hosts...), map[policy.Name]bool{}
+	steered, outside := tx.SteeredBy(hosts...), map[dnszone.Name]bool{}
 	forEachFlattened(tx.State, func(e *policy.Endpoint, id string, at func() string) {
 		if s := steered[e.Hostname]; s != "" {
 			p.Add(at(), "%s flattens %s, which service %s steers; let that service steer this name too (names: [...]), or use its pools in the tree", id, e.Hostname, s)
-		} else if n := tx.Outside(e.Hostname); n != "" && tx.Feature >= policy.FeatureRoles {
+		} else if n := tx.ExternalName(e.Hostname); n != "" && tx.Feature >= feature.Roles {
 			if outside[n] = true; len(outside) == policy.MaxResolutions+1 {
 				p.Add(at(), "%s flattens %s, which exceeds the limit of %d hostnames to resolve; use addresses for some, or omit resolve to return a CNAME", id, e.Hostname, policy.MaxResolutions)
 			}
@@ -46,7 +49,7 @@ func (tx *txn) checkFlattened() error {
 // flattenCaveat returns the condition to append to advice about flattening, or "" if the cluster can flatten any
 // hostname.
 func (tx *txn) flattenCaveat() string {
-	if tx.Feature >= policy.FeatureRoles {
+	if tx.Feature >= feature.Roles {
 		return ""
 	}
 	return " if a zone here holds the hostname"
@@ -55,7 +58,7 @@ func (tx *txn) flattenCaveat() string {
 // checkKeepsFlattened rejects a change to zones that removes all addresses of a flattened hostname. Deleting a record
 // that looks unused must not break a service's answers.
 func (tx *txn) checkKeepsFlattened(change func(after *policy.State)) error {
-	var p policy.Problems
+	var p apierr.Problems
 	var after *policy.State
 	forEachFlattened(tx.State, func(e *policy.Endpoint, id string, _ func() string) {
 		if _, err := tx.Flatten(e.Hostname); err != nil {
@@ -72,5 +75,5 @@ func (tx *txn) checkKeepsFlattened(change func(after *policy.State)) error {
 	if len(p) == 0 {
 		return nil
 	}
-	return policy.NewError(policy.Conflict, message.Sprintf("endpoints get their addresses from these records; change the endpoints first"), p...)
+	return apierr.New(apierr.Conflict, message.Sprintf("endpoints get their addresses from these records; change the endpoints first"), p...)
 }

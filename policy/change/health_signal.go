@@ -4,18 +4,20 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // PutSignal sets or refreshes a signal, which then stays fresh for its maximum age. The signal's reason is that of the
 // change.
 type PutSignal struct {
-	Name   string          `json:"name"`
-	Status policy.Status   `json:"status"`           // policy.Up or policy.Down
-	MaxAge policy.Duration `json:"maxAge,omitempty"` // default policy.DefaultSignalAge
+	Name   string         `json:"name"`
+	Status policy.Status  `json:"status"`           // policy.Up or policy.Down
+	MaxAge units.Duration `json:"maxAge,omitempty"` // default policy.DefaultSignalAge
 }
 
 func (b PutSignal) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	v := policy.Signal{
@@ -24,13 +26,13 @@ func (b PutSignal) apply(tx *txn) error {
 	if v.MaxAge == 0 {
 		v.MaxAge = policy.DefaultSignalAge
 	}
-	var p policy.Problems
+	var p apierr.Problems
 	v.Validate(&p)
 	if err := p.Err("the signal is not valid"); err != nil {
 		return err
 	}
 	if !tx.Signals.Has(v.Name) && tx.Signals.Len() >= policy.MaxSignals {
-		return policy.Errorf(policy.Invalid, "the limit of %d signals is reached; delete some", policy.MaxSignals)
+		return apierr.Errorf(apierr.Invalid, "the limit of %d signals is reached; delete some", policy.MaxSignals)
 	}
 	tx.Signals.Set(v.Name, v)
 	tx.outcome.Revision = tx.Revision
@@ -56,11 +58,11 @@ type DeleteSignal struct {
 }
 
 func (b DeleteSignal) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	if !tx.Signals.Has(b.Name) {
-		return policy.Errorf(policy.NotFound, "there is no signal %q; list them with meridian get signals", b.Name)
+		return apierr.Errorf(apierr.NotFound, "there is no signal %q; list them with meridian get signals", b.Name)
 	}
 	tx.Signals.Delete(b.Name)
 	tx.outcome.Revision = tx.Revision
@@ -71,7 +73,7 @@ func (b DeleteSignal) apply(tx *txn) error {
 func (tx *txn) markStaleSignals() {
 	var old []policy.Signal
 	for _, v := range tx.Signals.All {
-		if v.Due() <= tx.Clock && !v.Stale {
+		if v.StaleAt() <= tx.Clock && !v.Stale {
 			v.Stale = true
 			old = append(old, v)
 		}

@@ -10,6 +10,12 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/cowtree"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // ptr returns a pointer to a copy of v.
@@ -82,13 +88,13 @@ func (cl *testCluster) acceptChange(c Change) policy.Outcome {
 
 // reject applies a body in a default envelope. It fails the test unless the change is rejected with the given kind and
 // text, and has no other effect.
-func (cl *testCluster) reject(kind policy.Kind, fragment string, b Body) policy.Outcome {
+func (cl *testCluster) reject(kind apierr.Kind, fragment string, b Body) policy.Outcome {
 	cl.t.Helper()
 	return cl.rejectChange(kind, fragment, Change{Actor: "test", Reason: "because", Body: b})
 }
 
 // rejectChange is like reject for a whole change.
-func (cl *testCluster) rejectChange(kind policy.Kind, fragment string, c Change) policy.Outcome {
+func (cl *testCluster) rejectChange(kind apierr.Kind, fragment string, c Change) policy.Outcome {
 	cl.t.Helper()
 	before := cl.s
 	o := cl.apply(c)
@@ -133,21 +139,21 @@ func roundTrip(t testingT, s *policy.State) *policy.State {
 	return back
 }
 
-func name(s string) policy.Name { return policy.MustName(s) }
+func name(s string) dnszone.Name { return dnszone.MustName(s) }
 
 // zone returns a zone with an SOA, an NS and the given records. Each record is "OWNER TYPE" and gets fixed RDATA.
-func zone(t testingT, apex string, records ...string) *policy.Zone {
+func zone(t testingT, apex string, records ...string) *dnszone.Zone {
 	t.Helper()
-	z := policy.NewZone(name(apex))
+	z := dnszone.New(name(apex))
 	put := func(owner string, typ uint16, data ...byte) {
-		if err := z.Set(name(owner), policy.RRset{Type: typ, TTL: 300, Data: [][]byte{data}}); err != nil {
+		if err := z.Set(name(owner), dnszone.RRset{Type: typ, TTL: 300, Data: [][]byte{data}}); err != nil {
 			t.Fatalf("%v", err)
 		}
 	}
 	soa := append([]byte("\x02ns\x00\x05admin\x00"), make([]byte, 20)...)
 	binary.BigEndian.PutUint32(soa[len(soa)-4:], 60)
-	put(apex, policy.TypeSOA, soa...)
-	put(apex, policy.TypeNS, []byte("\x02ns\x07example\x00")...)
+	put(apex, dnszone.TypeSOA, soa...)
+	put(apex, dnszone.TypeNS, []byte("\x02ns\x07example\x00")...)
 	for _, r := range records {
 		var owner, typ string
 		if n, _ := fmt.Sscan(r, &owner, &typ); n != 2 {
@@ -155,15 +161,15 @@ func zone(t testingT, apex string, records ...string) *policy.Zone {
 		}
 		switch typ {
 		case "A":
-			put(owner, policy.TypeA, 192, 0, 2, 99)
+			put(owner, dnszone.TypeA, 192, 0, 2, 99)
 		case "AAAA":
-			put(owner, policy.TypeAAAA, append([]byte{0x20, 1, 0xd, 0xb8}, make([]byte, 12)...)...)
+			put(owner, dnszone.TypeAAAA, append([]byte{0x20, 1, 0xd, 0xb8}, make([]byte, 12)...)...)
 		case "CNAME":
-			put(owner, policy.TypeCNAME, []byte("\x01x\x00")...)
+			put(owner, dnszone.TypeCNAME, []byte("\x01x\x00")...)
 		case "TXT":
-			put(owner, policy.TypeTXT, []byte("\x02hi")...)
+			put(owner, dnszone.TypeTXT, []byte("\x02hi")...)
 		case "NS":
-			put(owner, policy.TypeNS, []byte("\x01n\x00")...)
+			put(owner, dnszone.TypeNS, []byte("\x01n\x00")...)
 		default:
 			t.Fatalf("not a type: %q", typ)
 		}
@@ -183,7 +189,7 @@ func branch(pool string) policy.Branch { return policy.Branch{Steering: policy.S
 
 // config returns a configuration that steers www.example.com over the pools, each in a region of the same name.
 func config(pools ...string) policy.Config {
-	c := policy.Config{Monitors: []policy.Monitor{{Name: "web", HTTP: &policy.HTTPCheck{Port: 8080}, Interval: policy.Duration(time.Second)}}}
+	c := policy.Config{Monitors: []monitor.Monitor{{Name: "web", HTTP: &monitor.HTTPCheck{Port: 8080}, Interval: units.Duration(time.Second)}}}
 	s := policy.Service{Name: name("www.example.com"), TTL: &policy.TTL{Min: 30, Max: 30}}
 	for _, p := range pools {
 		c.Regions = append(c.Regions, policy.Region{Name: p, Provider: "aws", AZs: []string{"a"}})
@@ -210,7 +216,7 @@ func startCluster(t testingT) *testCluster {
 }
 
 // withSteeringLevel raises the feature level to the first that accepts latencies and loads.
-func (cl *testCluster) withSteeringLevel() *testCluster { return cl.withLevel(policy.FeatureSteering) }
+func (cl *testCluster) withSteeringLevel() *testCluster { return cl.withLevel(feature.Steering) }
 
 // withLevel raises the feature level of all members and of the cluster.
 func (cl *testCluster) withLevel(feature int) *testCluster {
@@ -232,7 +238,7 @@ func objectIDs(s *policy.State) map[string]uint32 {
 	return m
 }
 
-func keys[V any](t *policy.Tree[V]) []string {
+func keys[V any](t *cowtree.Tree[V]) []string {
 	var list []string
 	for k := range t.All {
 		list = append(list, k)

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // RecordResolutions records the addresses that the vantages agree on for external hostnames, and deletes names that no
@@ -21,7 +23,7 @@ const (
 )
 
 func (b RecordResolutions) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	for _, r := range b.Resolutions {
@@ -41,7 +43,7 @@ func UnusedResolutions(s *policy.State) (keys []string) {
 	if s.Resolutions.Len() == 0 {
 		return nil
 	}
-	used := Resolvable(s)
+	used := ExternalHostnames(s)
 	for key, r := range s.Resolutions.All {
 		if _, ok := slices.BinarySearch(used, r.Name); !ok && s.Clock-max(r.At, r.Failing) > int64(keepResolution) {
 			keys = append(keys, key)
@@ -50,10 +52,10 @@ func UnusedResolutions(s *policy.State) (keys []string) {
 	return keys
 }
 
-// Resolvable returns the sorted, distinct external hostnames that the vantages resolve: those in the configuration and
+// ExternalHostnames returns the sorted, distinct external hostnames that the vantages resolve: those in the configuration and
 // those in running canaries.
-func Resolvable(s *policy.State) []policy.Name {
-	names := s.OutsideNames()
+func ExternalHostnames(s *policy.State) []dnszone.Name {
+	names := s.ExternalNames()
 	for id, v := range s.Drafts.All {
 		if v.Closed == "" && v.Canary != nil && v.Canary.State == policy.CanaryRunning {
 			names = append(names, hostnameInputsOf(s, PublishDraft{id}).externalNames(s)...)
@@ -67,8 +69,8 @@ func Resolvable(s *policy.State) []policy.Name {
 // them resolved first, so that no service briefly gives an empty answer, which resolvers would cache. must reports
 // whether the change has to wait for that. A rollback or restore does not, since the operator did not just choose its
 // names.
-func Unresolved(s *policy.State, c Change) (names []policy.Name, must bool) {
-	if s.Feature < policy.FeatureRoles || c.Request != "" && s.Requests.Has(c.Request) {
+func Unresolved(s *policy.State, c Change) (names []dnszone.Name, must bool) {
+	if s.Feature < feature.Roles || c.Request != "" && s.Requests.Has(c.Request) {
 		return nil, false
 	}
 	inputs := hostnameInputsOf(s, c.Body)
@@ -83,8 +85,8 @@ func Unresolved(s *policy.State, c Change) (names []policy.Name, must bool) {
 		must = true
 	}
 	if names = inputs.externalNames(s); len(names) > 0 {
-		known := s.OutsideNames()
-		names = slices.DeleteFunc(names, func(n policy.Name) bool {
+		known := s.ExternalNames()
+		names = slices.DeleteFunc(names, func(n dnszone.Name) bool {
 			r, _ := s.Resolutions.Get(n.Key())
 			return len(r.Addresses) > 0 || slices.Contains(known, n)
 		})
@@ -95,7 +97,7 @@ func Unresolved(s *policy.State, c Change) (names []policy.Name, must bool) {
 // needsResolution describes a hostname in the change that the vantages would have to resolve, if the cluster's feature
 // level is too low for that. Otherwise it returns "".
 func needsResolution(s *policy.State, b Body) string {
-	if s.Feature >= policy.FeatureRoles {
+	if s.Feature >= feature.Roles {
 		return ""
 	}
 	if names := hostnameInputsOf(s, b).externalNames(s); len(names) > 0 {
@@ -107,7 +109,7 @@ func needsResolution(s *policy.State, b Body) string {
 // hostnameInputs holds the pools and zones that a change puts, which decide the hostnames that need resolving.
 type hostnameInputs struct {
 	pools []policy.Pool
-	zones []policy.Name
+	zones []dnszone.Name
 }
 
 // hostnameInputsOf returns the hostnameInputs of a body, or of the draft that the body refers to.
@@ -150,14 +152,14 @@ func bodyValue(b Body) Body {
 
 // externalNames returns the sorted hostnames that the vantages must resolve for the pools. Names in the change's own
 // zones are not external.
-func (in hostnameInputs) externalNames(s *policy.State) (names []policy.Name) {
+func (in hostnameInputs) externalNames(s *policy.State) (names []dnszone.Name) {
 	for i := range in.pools {
 		for j := range in.pools[i].Endpoints {
 			e := &in.pools[i].Endpoints[j]
 			if !e.Flattens() {
 				continue
 			}
-			if n := s.Outside(e.Hostname); n != "" && !slices.ContainsFunc(in.zones, n.Under) {
+			if n := s.ExternalName(e.Hostname); n != "" && !slices.ContainsFunc(in.zones, n.Under) {
 				names = append(names, n)
 			}
 		}

@@ -6,7 +6,10 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 const (
@@ -21,23 +24,23 @@ const (
 // PutLatency atomically records measured round-trip times. Each replaces the value for its subject and region, and
 // other values stay. A pointer in a rejection identifies the item ("/measurements/2/region").
 type PutLatency struct {
-	Measurements []Measurement   `json:"measurements"`
-	MaxAge       policy.Duration `json:"maxAge,omitempty"` // for all the measurements; default policy.DefaultLatencyAge
+	Measurements []Measurement  `json:"measurements"`
+	MaxAge       units.Duration `json:"maxAge,omitempty"` // for all the measurements; default policy.DefaultLatencyAge
 }
 
 // Measurement is the round-trip time from a group of clients to a region. One with only a subject deletes that subject.
 type Measurement struct {
-	Subject string  `json:"subject"` // the clients, in the form of policy.ParseSubject
+	Subject string  `json:"subject"` // the clients, in the form of policy.ParseLatencySubject
 	Region  string  `json:"region,omitempty"`
 	Ms      float64 `json:"ms,omitempty"`
 	Samples int     `json:"samples,omitempty"` // default 1
 }
 
 func (b PutLatency) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
-	var p policy.Problems
+	var p apierr.Problems
 	checkCount(&p, "/measurements", len(b.Measurements))
 	if b.MaxAge != 0 {
 		checkAge(&p, "/maxAge", b.MaxAge, policy.MaxLatencyAge)
@@ -46,7 +49,7 @@ func (b PutLatency) apply(tx *txn) error {
 	seen := make(map[place]int, len(b.Measurements))
 	for i, m := range b.Measurements {
 		at := fmt.Sprintf("/measurements/%d", i)
-		subject, err := policy.ParseSubject(m.Subject)
+		subject, err := policy.ParseLatencySubject(m.Subject)
 		switch {
 		case m.Subject == "":
 			p.Add(at, "set exactly one of client (a network), country or asn")
@@ -87,11 +90,11 @@ func (b PutLatency) apply(tx *txn) error {
 	return p.Err("the latencies are not valid; nothing was changed")
 }
 
-func (tx *txn) checkMeasurement(p *policy.Problems, at string, m Measurement) {
+func (tx *txn) checkMeasurement(p *apierr.Problems, at string, m Measurement) {
 	if !tx.Regions.Has(m.Region) {
 		p.Add(at+"/region", "%s", NoRegion(tx.State, m.Region))
 	}
-	if err := policy.Measurable(m.Ms); err != nil {
+	if err := policy.CheckRTT(m.Ms); err != nil {
 		p.Add(at+"/ms", "%v", err)
 	}
 	if m.Samples < 0 || m.Samples > MaxSamples {
@@ -122,16 +125,16 @@ type PutLoad struct {
 
 // TargetLoad is the reported load of one target.
 type TargetLoad struct {
-	Target string          `json:"target"`
-	Value  *float64        `json:"value"`
-	MaxAge policy.Duration `json:"maxAge,omitempty"` // default policy.DefaultLoadAge
+	Target string         `json:"target"`
+	Value  *float64       `json:"value"`
+	MaxAge units.Duration `json:"maxAge,omitempty"` // default policy.DefaultLoadAge
 }
 
 func (b PutLoad) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
-	var p policy.Problems
+	var p apierr.Problems
 	checkCount(&p, "/loads", len(b.Loads))
 	seen := make(map[string]int, len(b.Loads))
 	for i, l := range b.Loads {
@@ -145,7 +148,7 @@ func (b PutLoad) apply(tx *txn) error {
 		}
 		if l.Value == nil {
 			p.Add(at+"/value", "the value is missing")
-		} else if err := policy.Bearable(*l.Value); err != nil {
+		} else if err := policy.CheckLoad(*l.Value); err != nil {
 			p.Add(at+"/value", "%v", err)
 		}
 		if l.MaxAge == 0 {
@@ -168,11 +171,11 @@ func (b PutLoad) apply(tx *txn) error {
 // loadTarget returns the canonical ID of a load's target, or an error if the target does not exist. Every configuration
 // object has a numeric ID, so it looks there.
 func (tx *txn) loadTarget(id string) (string, error) {
-	if err := policy.Loadable(id); err != nil {
+	if err := policy.CheckLoadTarget(id); err != nil {
 		return "", err
 	}
 	if name, ok := strings.CutPrefix(id, "service/"); ok {
-		if n, err := policy.ParseName(name); err == nil {
+		if n, err := dnszone.ParseName(name); err == nil {
 			id = "service/" + n.String()
 		}
 	}
@@ -184,7 +187,7 @@ func (tx *txn) loadTarget(id string) (string, error) {
 }
 
 // checkCount validates that a list has between 1 and MaxMeasured items.
-func checkCount(p *policy.Problems, at string, n int) {
+func checkCount(p *apierr.Problems, at string, n int) {
 	switch {
 	case n == 0:
 		p.Add(at, "the list is empty")
@@ -194,7 +197,7 @@ func checkCount(p *policy.Problems, at string, n int) {
 }
 
 // checkAge validates that a maximum age is between policy.MinMeasuredAge and limit.
-func checkAge(p *policy.Problems, at string, age, limit policy.Duration) {
+func checkAge(p *apierr.Problems, at string, age, limit units.Duration) {
 	if age < policy.MinMeasuredAge || age > limit {
 		p.Add(at, "a maximum age must be between %v and %v, not %v", policy.MinMeasuredAge, limit, age)
 	}
@@ -205,12 +208,12 @@ func checkAge(p *policy.Problems, at string, age, limit policy.Duration) {
 type ExpireMeasured struct{}
 
 func (b ExpireMeasured) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	var old []string
 	for target, l := range tx.Loads.All {
-		if l.Due() <= tx.Clock {
+		if l.ExpiresAt() <= tx.Clock {
 			old = append(old, target)
 		}
 	}
@@ -218,25 +221,25 @@ func (b ExpireMeasured) apply(tx *txn) error {
 		tx.Loads.Delete(target)
 	}
 	tx.markStaleSignals()
-	tx.filterRTTs(maxExpired, func(r policy.RTT) bool { return r.Due() > tx.Clock })
+	tx.filterRTTs(maxExpired, func(r policy.RTT) bool { return r.ExpiresAt() > tx.Clock })
 	return nil
 }
 
-// Outdated reports whether ExpireMeasured would change anything at the time now on the state's clock.
-func Outdated(s *policy.State, now int64) bool {
+// MeasurementsExpired reports whether ExpireMeasured would change anything at the time now on the state's clock.
+func MeasurementsExpired(s *policy.State, now int64) bool {
 	for _, v := range s.Signals.All {
-		if v.Due() <= now && !v.Stale {
+		if v.StaleAt() <= now && !v.Stale {
 			return true
 		}
 	}
 	for _, l := range s.Loads.All {
-		if l.Due() <= now {
+		if l.ExpiresAt() <= now {
 			return true
 		}
 	}
 	for _, l := range s.Latencies.All {
 		for i := range l.Regions {
-			if l.Regions[i].Due() <= now {
+			if l.Regions[i].ExpiresAt() <= now {
 				return true
 			}
 		}

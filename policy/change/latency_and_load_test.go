@@ -8,8 +8,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"pgregory.net/rapid"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // steeringCluster returns a cluster that accepts latencies and loads.
@@ -34,12 +38,12 @@ func TestPutLatency(t *testing.T) {
 	revision, config := cl.s.Revision, cl.s.ConfigRevision
 	at := func(s int64, b Body) policy.Outcome { return cl.acceptChange(Change{Clock: s * 1e9, Body: b}) }
 	at(100, latency(Measurement{"192.0.2.9/24", "us", 12.5, 0}, Measurement{"192.0.2.0/24", "ap", 200, 0}, Measurement{"country/de", "eu", 0.5, 40}))
-	at(200, PutLatency{[]Measurement{{"192.0.2.0/24", "us", 13, 3}, {"192.0.2.0/24", "eu", 90, 0}}, policy.Duration(time.Hour)})
+	at(200, PutLatency{[]Measurement{{"192.0.2.0/24", "us", 13, 3}, {"192.0.2.0/24", "eu", 90, 0}}, units.Duration(time.Hour)})
 	l, ok := cl.s.Latencies.Get("192.0.2.0/24")
 	want := policy.Latency{Subject: "192.0.2.0/24", Regions: []policy.RTT{
 		{Region: "ap", Ms: 200, At: 100e9, Samples: 1},
-		{Region: "eu", Ms: 90, At: 200e9, Samples: 1, MaxAge: policy.Duration(time.Hour)},
-		{Region: "us", Ms: 13, At: 200e9, Samples: 3, MaxAge: policy.Duration(time.Hour)},
+		{Region: "eu", Ms: 90, At: 200e9, Samples: 1, MaxAge: units.Duration(time.Hour)},
+		{Region: "us", Ms: 13, At: 200e9, Samples: 3, MaxAge: units.Duration(time.Hour)},
 	}}
 	if !ok || fmt.Sprint(l) != fmt.Sprint(want) {
 		t.Fatalf("it is %+v, want %+v", l, want)
@@ -56,21 +60,21 @@ func TestPutLatency(t *testing.T) {
 func TestPutLatencyRefused(t *testing.T) {
 	cl := steeringCluster(t)
 	cl.accept(latency(Measurement{"asn/9", "us", 5, 0}))
-	o := cl.reject(policy.Invalid, `there is no region "mars"; there are ap, eu, us`, PutLatency{[]Measurement{
+	o := cl.reject(apierr.Invalid, `there is no region "mars"; there are ap, eu, us`, PutLatency{[]Measurement{
 		{"asn/1", "us", 1, 0},
 		{"nowhere", "mars", -1, -1},
 		{"asn/1", "mars", 60_001, MaxSamples + 1},
 		{"asn/1", "us", 2, 0},
 		{"asn/0", "", 0, 0},
 		{"asn/1", "", 5, 0},
-	}, policy.Duration(time.Millisecond)})
+	}, units.Duration(time.Millisecond)})
 	checkPointers(t, o, "/maxAge", "/measurements/1", "/measurements/1/region", "/measurements/1/ms", "/measurements/1/samples",
 		"/measurements/2/region", "/measurements/2/ms", "/measurements/2/samples", "/measurements/3", "/measurements/4", "/measurements/5/region")
 	mustList(t, "the subjects", keys(cl.s.Latencies), "asn/9")
-	cl.reject(policy.Invalid, "the list is empty", PutLatency{})
-	cl.reject(policy.Invalid, "10001; the limit is 10000 per request", PutLatency{Measurements: make([]Measurement, MaxMeasured+1)})
-	cl.reject(policy.Invalid, "a maximum age must be between 1s and 720h0m0s, not 720h0m1s", PutLatency{[]Measurement{{"asn/1", "us", 1, 0}}, policy.MaxLatencyAge + policy.Duration(time.Second)})
-	cl.accept(PutLatency{[]Measurement{{"asn/1", "us", policy.MaxMs, MaxSamples}}, policy.MaxLatencyAge})
+	cl.reject(apierr.Invalid, "the list is empty", PutLatency{})
+	cl.reject(apierr.Invalid, "10001; the limit is 10000 per request", PutLatency{Measurements: make([]Measurement, MaxMeasured+1)})
+	cl.reject(apierr.Invalid, "a maximum age must be between 1s and 720h0m0s, not 720h0m1s", PutLatency{[]Measurement{{"asn/1", "us", 1, 0}}, policy.MaxLatencyAge + units.Duration(time.Second)})
+	cl.accept(PutLatency{[]Measurement{{"asn/1", "us", policy.MaxRTTMillis, MaxSamples}}, policy.MaxLatencyAge})
 }
 
 func TestPutLoad(t *testing.T) {
@@ -85,7 +89,7 @@ func TestPutLoad(t *testing.T) {
 	cl.s = roundTrip(t, cl.s)
 
 	// A rejection keeps the old values, also of the valid targets.
-	o := cl.reject(policy.Invalid, "a load must be between 0 and 1e+15, not 2e+15", PutLoad{[]TargetLoad{
+	o := cl.reject(apierr.Invalid, "a load must be between 0 and 1e+15, not 2e+15", PutLoad{[]TargetLoad{
 		load("pool/us", 900), load("pool/mars", -1), load("endpoint/us/z", 1), load("provider/aws", 1), load("service/static.example.com", 1),
 		{"pool/eu", nil, 1}, {"pool/eu", ptr(2e15), policy.MaxLoadAge + 1}, load("pool/us", 1), load("monitor/web", 1), load("zone/example.com", 1),
 	}})
@@ -99,8 +103,8 @@ func TestPutLoad(t *testing.T) {
 			t.Errorf("a load of %v goes into the log", v)
 		}
 	}
-	cl.reject(policy.Invalid, "the list is empty", PutLoad{})
-	cl.reject(policy.Invalid, "there is no pool/mars; list them with meridian get pools", PutLoad{[]TargetLoad{load("pool/mars", 1)}})
+	cl.reject(apierr.Invalid, "the list is empty", PutLoad{})
+	cl.reject(apierr.Invalid, "there is no pool/mars; list them with meridian get pools", PutLoad{[]TargetLoad{load("pool/mars", 1)}})
 }
 
 // The tables are bounded, and new entries beyond the limit do not evict existing ones.
@@ -116,8 +120,8 @@ func TestMeasuredBounds(t *testing.T) {
 		s.Loads.Set(key, policy.Load{Target: key})
 	}
 	cl.s = s
-	cl.reject(policy.Invalid, "latencies for 100001 client groups, but the limit is 100000", latency(Measurement{"country/DE", "us", 1, 0}))
-	cl.reject(policy.Invalid, "loads of 10001 targets; the limit is 10000", PutLoad{[]TargetLoad{load("pool/us", 1)}})
+	cl.reject(apierr.Invalid, "latencies for 100001 client groups, but the limit is 100000", latency(Measurement{"country/DE", "us", 1, 0}))
+	cl.reject(apierr.Invalid, "loads of 10001 targets; the limit is 10000", PutLoad{[]TargetLoad{load("pool/us", 1)}})
 	cl.accept(latency(Measurement{"asn/1", "eu", 1, 0}))
 	cl.accept(latency(Measurement{Subject: "asn/1"}, Measurement{"country/DE", "us", 1, 0}))
 
@@ -131,7 +135,7 @@ func TestMeasuredBounds(t *testing.T) {
 	for _, r := range c.Regions {
 		many.Measurements = append(many.Measurements, Measurement{"asn/1", r.Name, 1, 0})
 	}
-	checkPointers(t, cl.reject(policy.Invalid, "asn/1 would have 65 regions; the limit is 64", many), "/measurements/64")
+	checkPointers(t, cl.reject(apierr.Invalid, "asn/1 would have 65 regions; the limit is 64", many), "/measurements/64")
 	cl.accept(latency(many.Measurements[:64]...))
 }
 
@@ -140,20 +144,20 @@ func TestExpireMeasured(t *testing.T) {
 	at := func(s int64, b Body) policy.Outcome { return cl.acceptChange(Change{Clock: s * 1e9, Body: b}) }
 	day := int64(24 * 3600)
 	at(100, latency(Measurement{"asn/1", "us", 1, 0}, Measurement{"asn/2", "us", 1, 0}))
-	at(100, PutLatency{[]Measurement{{"asn/1", "eu", 1, 0}}, policy.Duration(time.Second)})
-	at(100, PutLoad{[]TargetLoad{load("pool/us", 1), {"pool/eu", ptr(1.0), policy.Duration(2 * time.Second)}}})
-	mustEqual(t, "what is outdated at once", Outdated(cl.s, 100e9), false)
+	at(100, PutLatency{[]Measurement{{"asn/1", "eu", 1, 0}}, units.Duration(time.Second)})
+	at(100, PutLoad{[]TargetLoad{load("pool/us", 1), {"pool/eu", ptr(1.0), units.Duration(2 * time.Second)}}})
+	mustEqual(t, "what is outdated at once", MeasurementsExpired(cl.s, 100e9), false)
 	at(100, ExpireMeasured{})
 	mustEqual(t, "the loads", cl.s.Loads.Len(), 2)
-	mustEqual(t, "what is outdated a moment before its time", Outdated(cl.s, 101e9-1), false)
-	mustEqual(t, "what is outdated on time", Outdated(cl.s, 101e9), true)
+	mustEqual(t, "what is outdated a moment before its time", MeasurementsExpired(cl.s, 101e9-1), false)
+	mustEqual(t, "what is outdated on time", MeasurementsExpired(cl.s, 101e9), true)
 	at(101, ExpireMeasured{})
 	l, _ := cl.s.Latencies.Get("asn/1")
 	if len(l.Regions) != 1 || l.Regions[0].Region != "us" {
 		t.Fatalf("%+v", l)
 	}
-	mustEqual(t, "what is outdated then", Outdated(cl.s, 102e9-1), false)
-	mustEqual(t, "a load on time", Outdated(cl.s, 102e9), true)
+	mustEqual(t, "what is outdated then", MeasurementsExpired(cl.s, 102e9-1), false)
+	mustEqual(t, "a load on time", MeasurementsExpired(cl.s, 102e9), true)
 	at(102, ExpireMeasured{})
 	mustList(t, "the loads", keys(cl.s.Loads), "pool/us")
 	at(159, ExpireMeasured{})
@@ -164,7 +168,7 @@ func TestExpireMeasured(t *testing.T) {
 	mustEqual(t, "the subjects", cl.s.Latencies.Len(), 2)
 	at(100+day, ExpireMeasured{})
 	mustEqual(t, "the subjects after a day", cl.s.Latencies.Len(), 0)
-	mustEqual(t, "what is outdated in the end", Outdated(cl.s, math.MaxInt64), false)
+	mustEqual(t, "what is outdated in the end", MeasurementsExpired(cl.s, math.MaxInt64), false)
 }
 
 // One change deletes a bounded number of subjects, and the next continues.
@@ -204,15 +208,15 @@ func TestMeasurementsAreDeletedWithTarget(t *testing.T) {
 func TestMeasuredNeedsItsFeatureLevel(t *testing.T) {
 	for _, b := range []Body{latency(Measurement{"asn/1", "us", 1, 0}), PutLoad{[]TargetLoad{load("pool/us", 1)}}, ExpireMeasured{}} {
 		cl := startCluster(t)
-		cl.reject(policy.Conflict, KindOf(b)+" needs feature level 3 on every node, and node ns1 is at 1: upgrade it", b)
+		cl.reject(apierr.Conflict, KindOf(b)+" needs feature level 3 on every node, and node ns1 is at 1: upgrade it", b)
 		v, _ := cl.s.Members.Get("m1")
-		v.Feature = policy.FeatureSteering
+		v.Feature = feature.Steering
 		cl.accept(PutMember{v})
-		cl.reject(policy.Conflict, "the leader raises it within seconds", b)
-		cl.accept(RaiseFeature{policy.FeatureSteering})
+		cl.reject(apierr.Conflict, "the leader raises it within seconds", b)
+		cl.accept(RaiseFeature{feature.Steering})
 		cl.accept(b)
 	}
-	if err := Admit(policy.NewState(), PutSecret{}); err != nil {
+	if err := CheckFeatureLevel(policy.NewState(), PutSecret{}); err != nil {
 		t.Errorf("what needs no level is refused: %v", err)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // entryFormat is the first byte of every encoded change.
@@ -44,7 +45,7 @@ func NewEntry(c Change) (Entry, error) {
 	}
 	if _, ok := k.empty().(binaryBody); !ok { // an unreadable entry would stop every node that finds it in its log
 		if err := unmarshalBody(body, k.empty()); err != nil {
-			return Entry{}, policy.Errorf(policy.Invalid, "%s cannot be encoded: %v", k.name, err)
+			return Entry{}, apierr.Errorf(apierr.Invalid, "%s cannot be encoded: %v", k.name, err)
 		}
 	}
 	return Entry{entryHeader{k.name, k.version, c.Request, c.Actor, c.From, c.Clock, c.IfMatch, c.Reason, c.Scopes, c.Override, c.Syntax}, body}, nil
@@ -131,14 +132,14 @@ func decodeKinds(b []byte, only map[string]bool) (Change, error) {
 // parseEnvelope splits an encoded change into its header and its undecoded body.
 func parseEnvelope(b []byte) (e Entry, err error) {
 	if len(b) == 0 || b[0] != entryFormat {
-		return e, policy.Errorf(policy.Unsupported, "a change in a format this version does not know; upgrade this node")
+		return e, apierr.Errorf(apierr.Unsupported, "a change in a format this version does not know; upgrade this node")
 	}
 	n, used := binary.Uvarint(b[1:])
 	if used <= 0 || n > uint64(len(b)-1-used) {
-		return e, policy.Errorf(policy.Unsupported, "a change with a broken header")
+		return e, apierr.Errorf(apierr.Unsupported, "a change with a broken header")
 	}
 	if err := json.Unmarshal(b[1+used:1+used+int(n)], &e.head); err != nil {
-		return e, policy.Errorf(policy.Unsupported, "a change with a broken header: %v", err)
+		return e, apierr.Errorf(apierr.Unsupported, "a change with a broken header: %v", err)
 	}
 	e.body = b[1+used+int(n):]
 	return e, nil
@@ -149,14 +150,14 @@ func (e Entry) decode(only map[string]bool) (Change, error) {
 	h := e.head
 	c := Change{Request: h.Request, Actor: h.Actor, From: h.From, Clock: h.Clock, IfMatch: h.IfMatch, Reason: h.Reason, Scopes: h.Scopes, Override: h.Override, Syntax: h.Syntax}
 	if only != nil && !only[h.Kind] {
-		return c, policy.Errorf(policy.Unsupported, "a change of kind %q where none can be", h.Kind)
+		return c, apierr.Errorf(apierr.Unsupported, "a change of kind %q where none can be", h.Kind)
 	}
 	for _, k := range kinds {
 		if k.name != h.Kind {
 			continue
 		}
 		if h.Version != k.version {
-			return c, policy.Errorf(policy.Unsupported, "change %s in version %d; this node knows version %d: upgrade it", h.Kind, h.Version, k.version)
+			return c, apierr.Errorf(apierr.Unsupported, "change %s in version %d; this node knows version %d: upgrade it", h.Kind, h.Version, k.version)
 		}
 		c.Body = k.empty()
 		var err error
@@ -166,9 +167,9 @@ func (e Entry) decode(only map[string]bool) (Change, error) {
 			err = unmarshalBody(e.body, c.Body)
 		}
 		if err != nil {
-			return c, policy.Errorf(policy.Unsupported, "change %s has a broken body: %v", h.Kind, err)
+			return c, apierr.Errorf(apierr.Unsupported, "change %s has a broken body: %v", h.Kind, err)
 		}
 		return c, nil
 	}
-	return c, policy.Errorf(policy.Unsupported, "change %q is not known to this version; upgrade this node", h.Kind)
+	return c, apierr.Errorf(apierr.Unsupported, "change %q is not known to this version; upgrade this node", h.Kind)
 }

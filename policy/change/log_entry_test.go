@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // countingBody is a body that counts how often it is encoded and decoded.
@@ -77,7 +77,7 @@ func TestEntriesAreEncodedChanges(t *testing.T) {
 
 func TestParseEntryRejectsBrokenBody(t *testing.T) {
 	e := Entry{head: entryHeader{Kind: "member.put", Version: 1}, body: []byte(`{"id": 1}`)}
-	if _, err := ParseEntry(e.Bytes()); policy.KindOf(err) != policy.Unsupported {
+	if _, err := ParseEntry(e.Bytes()); apierr.KindOf(err) != apierr.Unsupported {
 		t.Errorf("a broken body: %v", err)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // PutSession starts a login session at the change's clock, and deletes expired sessions.
@@ -13,18 +14,18 @@ type PutSession struct {
 }
 
 func (b PutSession) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	s := b.Session
 	s.CreatedAt, s.SeenAt = tx.Clock, tx.Clock
 	if len(s.ID) != 64 || tx.Sessions.Has(s.ID) {
-		return policy.Errorf(policy.Invalid, "a session needs a hash of 32 bytes in hex, of its own")
+		return apierr.Errorf(apierr.Invalid, "a session needs a hash of 32 bytes in hex, of its own")
 	}
 	if err := tx.CheckSession(s); err != nil {
 		return err
 	}
-	tx.endSessions(func(s policy.Session) bool { return s.Ends(0) <= tx.Clock })
+	tx.endSessions(func(s policy.Session) bool { return s.ExpiresAt(0) <= tx.Clock })
 	var mine []policy.Session
 	for _, o := range tx.Sessions.All {
 		if o.Actor() == s.Actor() {
@@ -37,7 +38,7 @@ func (b PutSession) apply(tx *txn) error {
 		mine = mine[1:]
 	}
 	if tx.Sessions.Len() >= policy.MaxSessions {
-		return policy.Errorf(policy.TooMany, "the limit of %d sessions is reached; some will expire within %v", policy.MaxSessions, policy.SessionIdle)
+		return apierr.Errorf(apierr.TooMany, "the limit of %d sessions is reached; some will expire within %v", policy.MaxSessions, policy.SessionIdle)
 	}
 	tx.Sessions.Set(s.ID, s)
 	return nil
@@ -62,7 +63,7 @@ type TouchSessions struct {
 }
 
 func (b TouchSessions) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	for _, id := range b.IDs {
@@ -80,7 +81,7 @@ type DeleteSession struct {
 }
 
 func (b DeleteSession) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	tx.Sessions.Delete(b.ID)

@@ -4,30 +4,34 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 // Newer kinds of monitor need their feature level. Their secrets must exist and cannot be deleted.
 func TestNewerMonitorKindsNeedLevelAndSecrets(t *testing.T) {
 	cl := startCluster(t)
-	c := policy.Config{Monitors: []policy.Monitor{{Name: "db", Postgres: &policy.DatabaseCheck{User: "m", Password: &policy.SecretRef{Secret: "db"}}}}}
+	c := policy.Config{Monitors: []monitor.Monitor{{Name: "db", Postgres: &monitor.DatabaseCheck{User: "m", Password: &secrets.Ref{Secret: "db"}}}}}
 	put := PutConfig{Config: c, Merge: true}
 	for _, v := range cl.s.Members.All {
-		v.Feature = policy.FeatureHealth - 1
+		v.Feature = feature.Health - 1
 		cl.accept(PutMember{v})
 	}
-	if err := Admit(cl.s, put); policy.KindOf(err) != policy.Conflict {
+	if err := CheckFeatureLevel(cl.s, put); apierr.KindOf(err) != apierr.Conflict {
 		t.Errorf("below the level: %v", err)
 	}
 	for _, v := range cl.s.Members.All {
-		v.Feature = policy.FeatureHealth
+		v.Feature = feature.Health
 		cl.accept(PutMember{v})
 	}
-	cl.accept(RaiseFeature{policy.FeatureHealth})
-	if err := Admit(cl.s, put); err != nil {
+	cl.accept(RaiseFeature{feature.Health})
+	if err := CheckFeatureLevel(cl.s, put); err != nil {
 		t.Error(err)
 	}
-	cl.reject(policy.Invalid, `/monitors/0/postgres/password/secret: there is no secret "db"`, put)
-	cl.accept(PutSecret{policy.Secret{Name: "db", Sealed: []byte{1}}})
+	cl.reject(apierr.Invalid, `/monitors/0/postgres/password/secret: there is no secret "db"`, put)
+	cl.accept(PutSecret{secrets.Secret{Name: "db", Sealed: []byte{1}}})
 	cl.accept(put)
-	cl.reject(policy.Conflict, `monitor "db" uses the secret "db"`, DeleteSecret{Name: "db"})
+	cl.reject(apierr.Conflict, `monitor "db" uses the secret "db"`, DeleteSecret{Name: "db"})
 }

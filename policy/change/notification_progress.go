@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // PutNotified records the log index up to which each notification receiver has been notified, so that a later leader
@@ -14,11 +15,11 @@ type PutNotified struct {
 }
 
 func (b PutNotified) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	if len(b.Upto) > policy.MaxReceivers {
-		return policy.Errorf(policy.Invalid, "%d receivers; the limit is %d", len(b.Upto), policy.MaxReceivers)
+		return apierr.Errorf(apierr.Invalid, "%d receivers; the limit is %d", len(b.Upto), policy.MaxReceivers)
 	}
 	for _, name := range slices.Sorted(maps.Keys(b.Upto)) {
 		if was, _ := tx.Notified.Get(name); tx.Receivers.Has(name) && b.Upto[name] > was {
@@ -54,11 +55,11 @@ type PutIncidents struct {
 }
 
 func (b PutIncidents) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	if len(b.Keys) > policy.MaxIncidents {
-		return policy.Errorf(policy.Invalid, "%d incidents; the limit is %d", len(b.Keys), policy.MaxIncidents)
+		return apierr.Errorf(apierr.Invalid, "%d incidents; the limit is %d", len(b.Keys), policy.MaxIncidents)
 	}
 	switch {
 	case len(b.Keys) == 0:

@@ -2,6 +2,7 @@ package change
 
 import (
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // PutOIDC sets the OIDC login settings, or turns OIDC off if they are nil. It ends all OIDC sessions.
@@ -10,21 +11,21 @@ type PutOIDC struct {
 }
 
 func (b PutOIDC) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err
 	}
 	if b.OIDC == nil && tx.Cluster.OIDC == nil {
-		return policy.Errorf(policy.NotFound, "OIDC login is not configured")
+		return apierr.Errorf(apierr.NotFound, "OIDC login is not configured")
 	}
 	if b.OIDC != nil {
 		if err := tx.dropSyntaxProblems(b.OIDC.CheckAt(tx.Feature)); err != nil {
 			return err
 		}
 		if ref := b.OIDC.ClientSecret; ref != nil && !tx.Secrets.Has(ref.Secret) {
-			return policy.Errorf(policy.Invalid, "there is no secret %q; create it first: meridian secret set %s", ref.Secret, ref.Secret)
+			return apierr.Errorf(apierr.Invalid, "there is no secret %q; create it first: meridian secret set %s", ref.Secret, ref.Secret)
 		}
 	}
 	tx.bumpRevision()

@@ -5,6 +5,9 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/impact"
 )
 
@@ -12,7 +15,7 @@ import (
 // warns of them. Dynamic updates have no scopes and get no warnings, so they may never change the records that hide a
 // service.
 func (tx *txn) checkRecordOverrides(before *policy.State) error {
-	if tx.Feature < policy.FeatureGrants || tx.isTransfer {
+	if tx.Feature < feature.Grants || tx.isTransfer {
 		return nil
 	}
 	list := impact.Overrides(before, tx.State)
@@ -22,7 +25,7 @@ func (tx *txn) checkRecordOverrides(before *policy.State) error {
 		case update && o.Cut():
 			return refused.errorf("NS and DNAME records at %s decide whether service %s answers; change them through the API", o.At, o.Service)
 		case !tx.change.Scopes.Allow(before, scope):
-			return policy.Errorf(policy.Forbidden, "this needs the scope %s, because after it %s; ask an admin to grant it or to make the change", scope, o)
+			return apierr.Errorf(apierr.Forbidden, "this needs the scope %s, because after it %s; ask an admin to grant it or to make the change", scope, o)
 		}
 	}
 	tx.outcome.Warnings = append(tx.outcome.Warnings, overrideWarnings(before, tx.State, list)...)
@@ -36,7 +39,7 @@ func OverrideWarnings(before, after *policy.State) []string {
 
 // overrideWarnings implements OverrideWarnings, given the result of impact.Overrides.
 func overrideWarnings(before, after *policy.State, list []impact.Override) []string {
-	listed := map[policy.Name]bool{}
+	listed := map[dnszone.Name]bool{}
 	for _, o := range list {
 		listed[o.Name] = true
 	}
@@ -51,7 +54,7 @@ func overrideWarnings(before, after *policy.State, list []impact.Override) []str
 	warnings := impact.Warnings(list)
 	steered := (&txn{State: after, base: before}).steeredNameLookup()
 	for _, key := range after.Fetched.Touched(before.Fetched) {
-		zone := policy.NameOfKey(key)
+		zone := dnszone.NameOfKey(key)
 		if before.Fetched.Has(key) || !after.Fetched.Has(key) || after.IsCatalog(zone) || before.ZoneFor(zone) == nil {
 			continue
 		}

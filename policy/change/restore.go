@@ -7,6 +7,9 @@ import (
 	"fmt"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/safety"
 )
@@ -18,7 +21,7 @@ type Restore struct {
 	Of       string `json:"of"`                 // identifies the backup by cluster ID and revision
 	Access   bool   `json:"access,omitempty"`   // also restore tokens, users and the OIDC settings
 	Controls bool   `json:"controls,omitempty"` // also restore controls
-	Force    bool   `json:"force,omitempty"`    // allow deleting more than GuardedDeletes
+	Force    bool   `json:"force,omitempty"`    // allow deleting more than DeleteLimit
 	Size     int    `json:"size"`               // uncompressed size of Data in bytes
 	Data     []byte `json:"-"`                  // the backup, its credentials sealed with this cluster's key
 }
@@ -43,14 +46,14 @@ func (b *Restore) UnmarshalBinary(in []byte) error {
 	return json.Unmarshal(head, b)
 }
 
-// Heft returns the backup's uncompressed size in bytes. The store uses it to extend the write timeout.
-func (b Restore) Heft() int { return b.Size }
+// UncompressedSize returns the backup's uncompressed size in bytes. The store uses it to extend the write timeout.
+func (b Restore) UncompressedSize() int { return b.Size }
 
-// Fresh reports whether a state has never had a zone or a configuration object.
-func Fresh(s *policy.State) bool { return s.NextID == 0 }
+// NeverConfigured reports whether a state has never had a zone or a configuration object.
+func NeverConfigured(s *policy.State) bool { return s.NextID == 0 }
 
 func (b Restore) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
@@ -58,13 +61,13 @@ func (b Restore) apply(tx *txn) error {
 	}
 	from, _, err := ReadBackup(bytes.NewReader(b.Data), tx.Feature)
 	if err != nil { // no details: all versions must agree on the text, and the proposer has already read it
-		return policy.Errorf(policy.Invalid, "the backup cannot be read")
+		return apierr.Errorf(apierr.Invalid, "the backup cannot be read")
 	}
-	Relate(from, tx.State)
-	if from.Feature < policy.FeatureGrants && tx.Feature >= policy.FeatureGrants {
+	ShareZoneStructure(from, tx.State)
+	if from.Feature < feature.Grants && tx.Feature >= feature.Grants {
 		grantUsedSecrets(from)
 	}
-	fresh := Fresh(tx.base)
+	fresh := NeverConfigured(tx.base)
 	tx.isRestore = true
 	for _, rule := range tx.change.Override {
 		tx.usedOverrides[rule] = tx.usedOverrides[rule] || tx.base.ReviewRules.Has(rule)
@@ -114,19 +117,19 @@ func (b Restore) apply(tx *txn) error {
 	return nil
 }
 
-// Relate rebuilds each zone of a backup from the live zone of the same name, so that they share structure and later
+// ShareZoneStructure rebuilds each zone of a backup from the live zone of the same name, so that they share structure and later
 // work is proportional to their difference. The content stays the same, so nodes whose trees were built differently
 // reach the same state.
-func Relate(from, live *policy.State) {
+func ShareZoneStructure(from, live *policy.State) {
 	for key, is := range from.Zones.Copy().All {
 		was, ok := live.Zones.Get(key)
 		if !ok {
 			continue
 		}
 		z, applied := was.Copy(), true
-		ZoneDiff(was, is, func(name policy.Name, old, now *policy.RRset) {
+		ZoneDiff(was, is, func(name dnszone.Name, old, now *dnszone.RRset) {
 			if now == nil {
-				now = &policy.RRset{Type: old.Type}
+				now = &dnszone.RRset{Type: old.Type}
 			}
 			applied = z.Set(name, *now) == nil && applied
 		})
@@ -153,7 +156,7 @@ func (tx *txn) restoreConfigAndZones(from *policy.State, force bool) error {
 		}
 	}
 	for pool, v := range from.Primaries.All { // likewise, writers keep their primary
-		if tx.Feature >= policy.FeatureRoles && !tx.Primaries.Has(pool) {
+		if tx.Feature >= feature.Roles && !tx.Primaries.Has(pool) {
 			tx.Primaries.Set(pool, v)
 		}
 	}
@@ -208,7 +211,7 @@ func (tx *txn) restoreAccess(from *policy.State) error {
 		tx.endSessions(func(s policy.Session) bool { return s.Subject != "" && s.Actor() != tx.change.Actor })
 	}
 	if tx.Tokens.Len() > policy.MaxTokens || tx.Users.Len() > policy.MaxUsers {
-		return policy.Errorf(policy.Conflict, "restoring would leave %d tokens and %d users, but the limits are %d and %d; revoke some first", tx.Tokens.Len(), tx.Users.Len(), policy.MaxTokens, policy.MaxUsers)
+		return apierr.Errorf(apierr.Conflict, "restoring would leave %d tokens and %d users, but the limits are %d and %d; revoke some first", tx.Tokens.Len(), tx.Users.Len(), policy.MaxTokens, policy.MaxUsers)
 	}
 	return nil
 }
@@ -225,7 +228,7 @@ func (tx *txn) restoreControls(from *policy.State, fresh bool) {
 		what := fmt.Sprintf("the %s of %s (%s: %s)", c.Action, c.Target, c.Actor, c.Reason)
 		before := tx.Clone()
 		tx.Controls.Set(c.ID, c)
-		if err := safety.Look(before, tx.State, safety.For{Actor: c.Actor, Alone: true}).Refusal(safety.For{Override: c.Override, Spent: stringSet(c.Override)}); err != nil && !fresh {
+		if err := safety.Evaluate(before, tx.State, safety.Options{Actor: c.Actor, Alone: true}).Err(safety.Options{Override: c.Override, Spent: stringSet(c.Override)}); err != nil && !fresh {
 			tx.Controls = before.Controls
 			tx.warnf("%s is not restored: %v", what, err)
 			continue
@@ -246,10 +249,10 @@ func stringSet(rules []string) map[string]bool {
 // restoredControl returns a backup's control as it is restored at the time now, or false if it has expired, was
 // rejected or is not an operator's. A ramp in progress is frozen at its current step.
 func restoredControl(c policy.Control, now int64) (_ policy.Control, ok bool) {
-	if _, over := c.Next(now, 0); over || c.Source != policy.ByOperator || c.Phase == policy.Refused {
+	if _, over := c.NextPhase(now, 0); over || c.Source != policy.ByOperator || c.Phase == policy.Refused {
 		return c, false
 	}
-	if c.OnItsWay() {
+	if c.HasStepsLeft() {
 		r := *c.Ramp
 		r.Steps = r.Steps[:r.Done]
 		c.Ramp, c.Phase, c.Problem, c.Why = &r, policy.InForce, "", nil

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/cowtree"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 )
 
@@ -15,7 +16,7 @@ type Resealer func(name string, sealed []byte) ([]byte, error)
 
 // ResealKeys passes the DNSSEC and TSIG keys of a backup through reseal. It drops those that are lost, with warnings.
 func ResealKeys(s *policy.State, reseal Resealer) (warnings []string, err error) {
-	for _, table := range []*policy.Tree[policy.Signing]{s.Signings, s.Takeovers} {
+	for _, table := range []*cowtree.Tree[policy.Signing]{s.Signings, s.Takeovers} {
 		for key, signing := range table.Copy().All {
 			signing.Keys = slices.Clone(signing.Keys)
 			whole := true
@@ -55,7 +56,7 @@ func ResealKeys(s *policy.State, reseal Resealer) (warnings []string, err error)
 // DropOldKeys removes from a backup the keys that a restore must not bring back. A cluster's own DNSSEC keys and steps
 // are always newer than those in its backups. TSIG keys return with the other credentials, if access is set.
 func DropOldKeys(from, live *policy.State, access bool) {
-	for _, table := range []*policy.Tree[policy.Signing]{from.Signings, from.Takeovers} {
+	for _, table := range []*cowtree.Tree[policy.Signing]{from.Signings, from.Takeovers} {
 		for key := range table.Copy().Refs {
 			if from.Cluster.ID == live.Cluster.ID || live.SigningOf(key) != nil || !from.Zones.Has(key) {
 				table.Delete(key)
@@ -93,7 +94,7 @@ func (tx *txn) restoreKeys(from *policy.State, access bool) {
 // primary is more current than the backup, so its zones stay as they are. The others are served from the backup until
 // they refresh.
 func (tx *txn) restoreSecondaryZones(from *policy.State) {
-	followed := func(f policy.Fetched) bool {
+	followed := func(f policy.SecondaryZoneState) bool {
 		source := cmp.Or(f.Catalog, f.Zone).String()
 		return tx.base.SecondaryZones.Has(source) && from.SecondaryZones.Has(source)
 	}

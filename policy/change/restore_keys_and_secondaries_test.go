@@ -5,11 +5,12 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // clusterWithKeys returns a cluster with a signed zone and a TSIG key.
 func clusterWithKeys(t *testing.T) *testCluster {
-	cl := startCluster(t).withLevel(policy.FeatureZones)
+	cl := startCluster(t).withLevel(feature.Zones)
 	cl.accept(signingOf("example.com"))
 	cl.accept(PutTSIGKey{policy.TSIGKey{Name: name("ipam"), Algorithm: policy.DefaultTSIGAlgorithm, Sealed: []byte("tsig")}})
 	return cl
@@ -53,7 +54,7 @@ func TestResealKeysDropsUndecryptableKeys(t *testing.T) {
 }
 
 func TestRestoreLeavesSecondaryZonesToTheirPrimary(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureZones)
+	cl := startCluster(t).withLevel(feature.Zones)
 	cl.accept(secondaryOf("example.org", false))
 	old, newer := zone(t, "example.org", "old.example.org A"), zone(t, "example.org", "new.example.org A")
 	cl.transferIn(old)

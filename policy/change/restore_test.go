@@ -10,7 +10,12 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/backup"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // restoreOf writes a backup of a state, and returns the change that restores it.
@@ -20,7 +25,7 @@ func restoreOf(t *testing.T, s *policy.State, b Backup) Restore {
 	if _, err := b.Write(&file, s); err != nil {
 		t.Fatal(err)
 	}
-	from, h, err := ReadBackup(&file, policy.FeatureLevel)
+	from, h, err := ReadBackup(&file, feature.Latest)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,24 +40,24 @@ func restoreOf(t *testing.T, s *policy.State, b Backup) Restore {
 func freshCluster(t *testing.T) *testCluster {
 	cl := newTestCluster(t)
 	cl.accept(InitCluster{
-		Cluster: policy.Cluster{ID: "new", JoinKeys: map[string][]byte{"n": {1}}}, Member: policy.Member{ID: "n1", Node: "new1", Feature: policy.FeatureLevel, Voter: true},
-		Token: policy.Token{ID: "n", Hash: []byte{4}, Role: policy.RoleAdmin}, Feature: policy.FeatureLevel,
+		Cluster: policy.Cluster{ID: "new", JoinKeys: map[string][]byte{"n": {1}}}, Member: policy.Member{ID: "n1", Node: "new1", Feature: feature.Latest, Voter: true},
+		Token: policy.Token{ID: "n", Hash: []byte{4}, Role: policy.RoleAdmin}, Feature: feature.Latest,
 	})
 	return cl
 }
 
 func TestRestoreIntoARunningCluster(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureLevel).withEditors()
-	cl.accept(PutSecret{policy.Secret{Name: "s", Sealed: []byte("one")}})
+	cl := startCluster(t).withLevel(feature.Latest).withEditors()
+	cl.accept(PutSecret{secrets.Secret{Name: "s", Sealed: []byte("one")}})
 	want := configText(t, cl.s)
 	r := restoreOf(t, cl.s, Backup{History: true})
 
-	cl.accept(PutSecret{policy.Secret{Name: "s", Sealed: []byte("two")}})
-	cl.accept(PutSecret{policy.Secret{Name: "later", Sealed: []byte("three")}})
+	cl.accept(PutSecret{secrets.Secret{Name: "s", Sealed: []byte("two")}})
+	cl.accept(PutSecret{secrets.Secret{Name: "later", Sealed: []byte("three")}})
 	cl.accept(PutZone{zone(t, "example.org", "www.example.org A")})
 	cl.accept(PutZone{zone(t, "example.com", "other.example.com A")})
 	cl.accept(DeleteObject{Object: "service/www.example.com"})
-	cl.accept(PutMember{policy.Member{ID: "m2", Node: "ns2", Feature: policy.FeatureLevel}})
+	cl.accept(PutMember{policy.Member{ID: "m2", Node: "ns2", Feature: feature.Latest}})
 	cl.accept(PutUser{policy.User{Name: "later", Password: []byte{1}, Role: policy.RoleEditor}})
 	cl.s = cl.s.Clone()
 	cl.s.Tokens.Delete("cleo")
@@ -95,7 +100,7 @@ func TestRestoreIntoARunningCluster(t *testing.T) {
 // A restore rebuilds only the names that differ in an existing zone. A node that read its state from a file, so that
 // its trees share no structure, reaches the same state.
 func TestRestoreRebuildsOnlyChangedNames(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureLevel)
+	cl := startCluster(t).withLevel(feature.Latest)
 	many := []string{"static.example.com A", "a.b.c.example.com TXT", "gone.d.example.com A", "both.example.com A", "both.example.com AAAA"}
 	for i := range 100 {
 		many = append(many, fmt.Sprintf("h%d.example.com A", i))
@@ -106,13 +111,13 @@ func TestRestoreRebuildsOnlyChangedNames(t *testing.T) {
 	now := was.Copy()
 	for _, set := range []struct {
 		name string
-		policy.RRset
+		dnszone.RRset
 	}{
-		{"example.com", policy.RRset{Type: policy.TypeSOA, TTL: 60, Data: [][]byte{bytes.Replace(was.SOA().Data[0], []byte("admin"), []byte("other"), 1)}}},
-		{"static.example.com", policy.RRset{Type: policy.TypeA, TTL: 5, Data: [][]byte{{192, 0, 2, 7}, {192, 0, 2, 8}}}},
-		{"both.example.com", policy.RRset{Type: policy.TypeAAAA}},
-		{"gone.d.example.com", policy.RRset{Type: policy.TypeA}},
-		{"new.e.example.com", policy.RRset{Type: policy.TypeA, TTL: 5, Data: [][]byte{{192, 0, 2, 7}}}},
+		{"example.com", dnszone.RRset{Type: dnszone.TypeSOA, TTL: 60, Data: [][]byte{bytes.Replace(was.SOA().Data[0], []byte("admin"), []byte("other"), 1)}}},
+		{"static.example.com", dnszone.RRset{Type: dnszone.TypeA, TTL: 5, Data: [][]byte{{192, 0, 2, 7}, {192, 0, 2, 8}}}},
+		{"both.example.com", dnszone.RRset{Type: dnszone.TypeAAAA}},
+		{"gone.d.example.com", dnszone.RRset{Type: dnszone.TypeA}},
+		{"new.e.example.com", dnszone.RRset{Type: dnszone.TypeA, TTL: 5, Data: [][]byte{{192, 0, 2, 7}}}},
 	} {
 		if err := now.Set(name(set.name), set.RRset); err != nil {
 			t.Fatal(err)
@@ -131,7 +136,7 @@ func TestRestoreRebuildsOnlyChangedNames(t *testing.T) {
 	mustEqual(t, "how many names there are", is.Owners.Len(), was.Owners.Len())
 	for key, o := range was.Owners.All {
 		if got, _ := is.Owners.Get(key); got == nil || !reflect.DeepEqual(*got, *o) {
-			t.Errorf("%s is %+v, and was %+v", policy.NameOfKey(key), got, o)
+			t.Errorf("%s is %+v, and was %+v", dnszone.NameOfKey(key), got, o)
 		}
 	}
 	if touched, ok := is.Owners.Since(old.Owners); !ok || len(touched) > 20 {
@@ -140,7 +145,7 @@ func TestRestoreRebuildsOnlyChangedNames(t *testing.T) {
 }
 
 func TestRestoreIntoANewCluster(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureLevel).withEditors()
+	cl := startCluster(t).withLevel(feature.Latest).withEditors()
 	cl.accept(PutUser{policy.User{Name: "dora", Password: []byte{1}, Role: policy.RoleEditor}})
 	cl.accept(PutZone{zone(t, "example.com", "www2.example.com A")})
 	cl.accept(PutControl{Target: "region/us", Action: policy.Drain})
@@ -165,11 +170,11 @@ func TestRestoreIntoANewCluster(t *testing.T) {
 			t.Errorf("of %d entries: %v", len(records), verifyAuditChain(records))
 		}
 		for _, rev := range []uint64{old.Revision, old.Revision - 2} {
-			then, err := At(old, rev)
+			then, err := AtRevision(old, rev)
 			if err != nil {
 				t.Fatal(err)
 			}
-			now, err := At(n.s, rev)
+			now, err := AtRevision(n.s, rev)
 			if err != nil || configText(t, now) != configText(t, then) {
 				t.Errorf("revision %d is another in the new cluster: %v", rev, err)
 			}
@@ -188,10 +193,10 @@ func TestRestoreIntoANewCluster(t *testing.T) {
 
 // Current controls stay. The backup's controls come back, and its ramps do not advance.
 func TestRestoreControls(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureLevel)
-	cl.accept(PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: policy.Duration(time.Hour)})
-	cl.accept(PutControl{Target: "region/eu", Action: policy.Drain, Ramp: &policy.RampPlan{Steps: []int{60, 30, 0}, Every: policy.Duration(time.Minute)}})
-	cl.accept(PutControl{Target: "pool/ap", Action: policy.ForceUp, StartsIn: policy.Duration(2 * time.Hour)})
+	cl := startCluster(t).withLevel(feature.Latest)
+	cl.accept(PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: units.Duration(time.Hour)})
+	cl.accept(PutControl{Target: "region/eu", Action: policy.Drain, Ramp: &policy.RampPlan{Steps: []int{60, 30, 0}, Every: units.Duration(time.Minute)}})
+	cl.accept(PutControl{Target: "pool/ap", Action: policy.ForceUp, StartsIn: units.Duration(2 * time.Hour)})
 	cl.s = cl.s.Clone()
 	cl.s.Controls.Set("c-drill", policy.Control{ID: "c-drill", Target: "region/eu", Action: policy.ForceDown, Source: policy.ByDrill, Drill: "d1"})
 	r := restoreOf(t, cl.s, Backup{})
@@ -209,8 +214,8 @@ func TestRestoreControls(t *testing.T) {
 	cl.accept(r)
 	mustList(t, "the controls", describe(cl.s), "drain region/us", "drain region/eu", "force-up pool/ap planned")
 	for _, c := range cl.s.Controls.All {
-		if c.Target == "region/eu" && c.Kept() != 60 || old.Controls.Has(c.ID) {
-			t.Errorf("%s came back as %s and leaves %d %%", c.Target, c.ID, c.Kept())
+		if c.Target == "region/eu" && c.KeptPercent() != 60 || old.Controls.Has(c.ID) {
+			t.Errorf("%s came back as %s and leaves %d %%", c.Target, c.ID, c.KeptPercent())
 		}
 	}
 	before := cl.s.Controls.Sum()
@@ -224,7 +229,7 @@ func TestRestoreControls(t *testing.T) {
 		cl.accept(DeleteControl{ID: id})
 	}
 	cl.accept(PutControl{Target: "region/eu", Action: policy.Drain})
-	cl.accept(PutControl{Target: "pool/eu", Action: policy.Drain, ExpiresIn: policy.Duration(time.Minute)})
+	cl.accept(PutControl{Target: "pool/eu", Action: policy.Drain, ExpiresIn: units.Duration(time.Minute)})
 	r = restoreOf(t, cl.s, Backup{})
 	r.Controls = true
 	cl.acceptChange(Change{Clock: cl.s.Clock + int64(time.Hour), Body: ExpireControls{}})
@@ -241,49 +246,49 @@ func TestRestoreControls(t *testing.T) {
 }
 
 func TestRestoreUnderReviewRule(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureLevel).withEditors()
+	cl := startCluster(t).withLevel(feature.Latest).withEditors()
 	cl.s.Tokens.Set("boss", policy.Token{ID: "boss", Role: policy.RoleAdmin})
 	r := restoreOf(t, cl.s, Backup{})
 	cl.accept(PutZone{zone(t, "example.com", "other.example.com A")})
 	cl.accept(PutObject{Config: policy.Config{ReviewRules: []policy.ReviewRule{{Name: "four", Kinds: []string{"zone"}}}}})
-	o := cl.reject(policy.Unsafe, "requires 1 other person to approve changes to", r)
+	o := cl.reject(apierr.Unsafe, "requires 1 other person to approve changes to", r)
 	mustEqual(t, "the rule that may be overridden", o.Refused.Problems[0].Rule, "four")
-	cl.rejectChange(policy.Forbidden, "requires the admin", Change{Actor: "anna", Override: []string{"four"}, Body: r})
-	cl.rejectChange(policy.Invalid, "there is no safety rule", Change{Actor: "boss", Override: []string{"four", "five"}, Body: r})
+	cl.rejectChange(apierr.Forbidden, "requires the admin", Change{Actor: "anna", Override: []string{"four"}, Body: r})
+	cl.rejectChange(apierr.Invalid, "there is no safety rule", Change{Actor: "boss", Override: []string{"four", "five"}, Body: r})
 	cl.acceptChange(Change{Actor: "boss", Override: []string{"four"}, Body: r})
 }
 
 func TestRestoreRefuses(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureLevel)
+	cl := startCluster(t).withLevel(feature.Latest)
 	r := restoreOf(t, cl.s, Backup{})
-	cl.rejectChange(policy.Stale, "at revision", Change{IfMatch: ptr(uint64(1)), Body: r})
+	cl.rejectChange(apierr.Stale, "at revision", Change{IfMatch: ptr(uint64(1)), Body: r})
 	for i := range 20 {
 		cl.accept(PutZone{zone(t, "z"+strings.Repeat("x", i)+".example")})
 	}
-	cl.reject(policy.Unsafe, "20 of 21 zones", r)
+	cl.reject(apierr.Unsafe, "20 of 21 zones", r)
 	r.Force = true
 	cl.accept(r)
 	r.Data = r.Data[:len(r.Data)-1]
-	cl.reject(policy.Invalid, "cannot be read", r)
+	cl.reject(apierr.Invalid, "cannot be read", r)
 
 	cl = startCluster(t)
-	cl.reject(policy.Conflict, "needs feature level 8", r)
+	cl.reject(apierr.Conflict, "needs feature level 8", r)
 	// A state that no cluster could have written is rejected, even with a valid checksum.
-	bad := startCluster(t).withLevel(policy.FeatureLevel).s.Clone()
+	bad := startCluster(t).withLevel(feature.Latest).s.Clone()
 	bad.Controls.Set("c1", policy.Control{ID: "c1", Target: "region/us", Action: policy.Drain, Phase: policy.Ramping})
 	var file bytes.Buffer
 	if _, err := (Backup{}).Write(&file, bad); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := ReadBackup(&file, policy.FeatureLevel); err == nil || !strings.Contains(err.Error(), `the control "c1" is not valid cluster data`) {
+	if _, _, err := ReadBackup(&file, feature.Latest); err == nil || !strings.Contains(err.Error(), `the control "c1" is not valid cluster data`) {
 		t.Error(err)
 	}
 }
 
 // Only the right passphrase unseals a backup's credentials.
 func TestBackupUnderAPassphrase(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureLevel)
-	cl.accept(PutSecret{policy.Secret{Name: "s", Sealed: []byte("sealed:s:value")}})
+	cl := startCluster(t).withLevel(feature.Latest)
+	cl.accept(PutSecret{secrets.Secret{Name: "s", Sealed: []byte("sealed:s:value")}})
 	var file bytes.Buffer
 	h, err := Backup{Passphrase: "correct horse", Salt: make([]byte, backup.SaltSize), Open: func(name string, sealed []byte) ([]byte, error) {
 		return bytes.TrimPrefix(sealed, []byte("sealed:"+name+":")), nil
@@ -291,14 +296,14 @@ func TestBackupUnderAPassphrase(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	from, _, err := ReadBackup(&file, policy.FeatureLevel)
+	from, _, err := ReadBackup(&file, feature.Latest)
 	if err != nil {
 		t.Fatal(err)
 	}
 	all := Credentials(from)
 	mustEqual(t, "how many credentials there are", len(all), 2) // the secret, and the first token's join key
 	for pass, want := range map[string]bool{"correct horse": true, "correct house": false} {
-		key, err := h.Lock.Key(pass)
+		key, err := h.Lock.DeriveKey(pass)
 		if err != nil {
 			t.Fatal(err)
 		}

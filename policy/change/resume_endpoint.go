@@ -4,6 +4,8 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // ResumeEndpoint allows an endpoint to recover in its monitors that have resume: manual. The vantages still decide
@@ -14,9 +16,9 @@ type ResumeEndpoint struct {
 
 func (b ResumeEndpoint) apply(tx *txn) error {
 	if strings.TrimSpace(tx.change.Reason) == "" {
-		return policy.Errorf(policy.Invalid, `a resume needs a reason (--reason, or "reason") for the next person on call`)
+		return apierr.Errorf(apierr.Invalid, `a resume needs a reason (--reason, or "reason") for the next person on call`)
 	}
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
@@ -27,9 +29,9 @@ func (b ResumeEndpoint) apply(tx *txn) error {
 		return err
 	}
 	manual, down := 0, 0
-	names, _ := pool.SetOf(e).Names()
+	names, _ := pool.MonitorsOf(e).Names()
 	for _, name := range names {
-		if m, ok := tx.Monitors.Get(name); !ok || m.Spec.Resume != policy.Manual {
+		if m, ok := tx.Monitors.Get(name); !ok || m.Spec.Resume != monitor.ResumeManual {
 			continue
 		}
 		manual++
@@ -43,9 +45,9 @@ func (b ResumeEndpoint) apply(tx *txn) error {
 	}
 	switch {
 	case manual == 0:
-		return policy.Errorf(policy.Conflict, "%s recovers automatically, because none of its monitors has resume: manual; to lift a drain, use undrain", b.Endpoint)
+		return apierr.Errorf(apierr.Conflict, "%s recovers automatically, because none of its monitors has resume: manual; to lift a drain, use undrain", b.Endpoint)
 	case down == 0:
-		return policy.Errorf(policy.Conflict, "%s is not held down by a monitor with resume: manual; there is nothing to resume", b.Endpoint)
+		return apierr.Errorf(apierr.Conflict, "%s is not held down by a monitor with resume: manual; there is nothing to resume", b.Endpoint)
 	}
 	tx.bumpRevision()
 	return nil
@@ -55,7 +57,7 @@ func (b ResumeEndpoint) apply(tx *txn) error {
 func (tx *txn) findEndpoint(id string) (*policy.Pool, *policy.Endpoint, error) {
 	t, err := policy.ParseTarget(id)
 	if err != nil || t.Kind != "endpoint" {
-		return nil, nil, policy.Errorf(policy.Invalid, "%q is not an endpoint; write endpoint/POOL/NAME", id)
+		return nil, nil, apierr.Errorf(apierr.Invalid, "%q is not an endpoint; write endpoint/POOL/NAME", id)
 	}
 	o, ok := tx.Pools.Get(t.Name)
 	if !ok {
@@ -72,5 +74,5 @@ func (tx *txn) findEndpoint(id string) (*policy.Pool, *policy.Endpoint, error) {
 	if len(known) > 8 {
 		known = append(known[:8], "…")
 	}
-	return nil, nil, policy.Errorf(policy.NotFound, "there is no %s; there are %s", id, strings.Join(known, ", "))
+	return nil, nil, apierr.Errorf(apierr.NotFound, "there is no %s; there are %s", id, strings.Join(known, ", "))
 }

@@ -4,22 +4,25 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // manualResumeCluster returns a cluster whose pool us has two monitors, of which disk has resume: manual.
 func manualResumeCluster(t *testing.T) *testCluster {
 	cl := startCluster(t)
-	cl.withLevel(policy.FeatureHealth)
+	cl.withLevel(feature.Health)
 	conf := config("us", "eu", "ap")
-	conf.Monitors = append(conf.Monitors, policy.Monitor{Name: "disk", TCP: &policy.TCPCheck{Port: 25}, Resume: policy.Manual})
-	conf.Pools[0].Monitor, conf.Pools[0].Monitors = "", &policy.MonitorSet{All: []string{"web", "disk"}}
+	conf.Monitors = append(conf.Monitors, monitor.Monitor{Name: "disk", TCP: &monitor.TCPCheck{Port: 25}, Resume: monitor.ResumeManual})
+	conf.Pools[0].Monitor, conf.Pools[0].Monitors = "", &monitor.Set{All: []string{"web", "disk"}}
 	cl.accept(PutConfig{Config: conf})
 	return cl
 }
 
 func (cl *testCluster) recordVerdict(check string, status policy.Status) {
 	cl.t.Helper()
-	cl.accept(RecordVerdicts{[]policy.Edge{{Verdict: policy.Verdict{Check: check, Status: status, Ramp: 100}}}})
+	cl.accept(RecordVerdicts{[]policy.VerdictChange{{Verdict: policy.Verdict{Check: check, Status: status, Ramp: 100}}}})
 }
 
 func (cl *testCluster) resumed(check string) bool {
@@ -30,25 +33,25 @@ func (cl *testCluster) resumed(check string) bool {
 func TestResume(t *testing.T) {
 	cl := manualResumeCluster(t)
 	resume := ResumeEndpoint{"endpoint/us/a"}
-	cl.reject(policy.Conflict, "endpoint/us/a is not held down by a monitor with resume: manual", resume) // unknown
+	cl.reject(apierr.Conflict, "endpoint/us/a is not held down by a monitor with resume: manual", resume) // unknown
 	cl.recordVerdict("us/a@web", policy.Down)
-	cl.reject(policy.Conflict, "is not held down by a monitor with resume: manual", resume)
+	cl.reject(apierr.Conflict, "is not held down by a monitor with resume: manual", resume)
 	cl.recordVerdict("us/a@disk", policy.Up)
-	cl.reject(policy.Conflict, "is not held down by a monitor with resume: manual", resume)
+	cl.reject(apierr.Conflict, "is not held down by a monitor with resume: manual", resume)
 	cl.recordVerdict("us/a@disk", policy.Down)
 	cl.recordVerdict("us/b@disk", policy.Down)
 	for _, c := range []struct {
-		kind     policy.Kind
+		kind     apierr.Kind
 		fragment string
 		change   Change
 	}{
-		{policy.Invalid, "a resume needs a reason", Change{Reason: " ", Body: resume}},
-		{policy.Stale, "the state is now at revision", Change{Reason: "x", IfMatch: ptr(uint64(1)), Body: resume}},
-		{policy.Invalid, `"" is not an endpoint`, Change{Reason: "x", Body: ResumeEndpoint{}}},
-		{policy.Invalid, `"pool/us" is not an endpoint`, Change{Reason: "x", Body: ResumeEndpoint{"pool/us"}}},
-		{policy.NotFound, "there is no endpoint/us/z; there are endpoint/us/a, endpoint/us/b", Change{Reason: "x", Body: ResumeEndpoint{"endpoint/us/z"}}},
-		{policy.NotFound, "there is no endpoint/mars/a; there are pool/ap, pool/eu, pool/us", Change{Reason: "x", Body: ResumeEndpoint{"endpoint/mars/a"}}},
-		{policy.Conflict, "endpoint/eu/a recovers automatically, because none of its monitors has resume: manual", Change{Reason: "x", Body: ResumeEndpoint{"endpoint/eu/a"}}},
+		{apierr.Invalid, "a resume needs a reason", Change{Reason: " ", Body: resume}},
+		{apierr.Stale, "the state is now at revision", Change{Reason: "x", IfMatch: ptr(uint64(1)), Body: resume}},
+		{apierr.Invalid, `"" is not an endpoint`, Change{Reason: "x", Body: ResumeEndpoint{}}},
+		{apierr.Invalid, `"pool/us" is not an endpoint`, Change{Reason: "x", Body: ResumeEndpoint{"pool/us"}}},
+		{apierr.NotFound, "there is no endpoint/us/z; there are endpoint/us/a, endpoint/us/b", Change{Reason: "x", Body: ResumeEndpoint{"endpoint/us/z"}}},
+		{apierr.NotFound, "there is no endpoint/mars/a; there are pool/ap, pool/eu, pool/us", Change{Reason: "x", Body: ResumeEndpoint{"endpoint/mars/a"}}},
+		{apierr.Conflict, "endpoint/eu/a recovers automatically, because none of its monitors has resume: manual", Change{Reason: "x", Body: ResumeEndpoint{"endpoint/eu/a"}}},
 	} {
 		cl.rejectChange(c.kind, c.fragment, c.change)
 	}
@@ -69,5 +72,5 @@ func TestResume(t *testing.T) {
 
 // A node of the previous version could not apply a resume.
 func TestResumeNeedsItsFeature(t *testing.T) {
-	startCluster(t).reject(policy.Conflict, "verdict.resume needs feature level 4 on every node, and node ns1 is at 1", ResumeEndpoint{"endpoint/us/a"})
+	startCluster(t).reject(apierr.Conflict, "verdict.resume needs feature level 4 on every node, and node ns1 is at 1", ResumeEndpoint{"endpoint/us/a"})
 }

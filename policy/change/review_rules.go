@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
@@ -55,7 +56,7 @@ func (tx *txn) checkApprovals(after *policy.State, approved *policy.Draft) error
 			kinds[kind] = e.Object
 		}
 	}
-	var overridable policy.Problems
+	var overridable apierr.Problems
 	for name, o := range tx.base.ReviewRules.All {
 		covered := ""
 		for _, k := range o.Spec.Kinds {
@@ -79,18 +80,18 @@ func (tx *txn) checkApprovals(after *policy.State, approved *policy.Draft) error
 		if need := o.Spec.Needed(); len(have) < need {
 			if tx.isRestore {
 				if !slices.Contains(tx.change.Override, name) {
-					overridable = append(overridable, policy.Problem{Rule: name}.WithText(message.Sprintf("review rule %q requires %s to approve changes to %s, but a backup cannot be a draft", name, otherPeople(need), covered)))
+					overridable = append(overridable, apierr.Problem{Rule: name}.WithText(message.Sprintf("review rule %q requires %s to approve changes to %s, but a backup cannot be a draft", name, otherPeople(need), covered)))
 				}
 				continue
 			}
 			if approved != nil {
-				return policy.Errorf(policy.Unsafe, "review rule %q requires %s besides %s to approve draft %s; valid approvals so far: %d", name, otherPeople(need), approved.Author, approved.ID, len(have)).WithCode(message.NeedsReview)
+				return apierr.Errorf(apierr.Unsafe, "review rule %q requires %s besides %s to approve draft %s; valid approvals so far: %d", name, otherPeople(need), approved.Author, approved.ID, len(have)).WithCode(message.NeedsReview)
 			}
-			return policy.Errorf(policy.Unsafe, "review rule %q requires %s to approve changes to %s; create a draft (meridian draft create)", name, otherPeople(need), covered).WithCode(message.NeedsReview)
+			return apierr.Errorf(apierr.Unsafe, "review rule %q requires %s to approve changes to %s; create a draft (meridian draft create)", name, otherPeople(need), covered).WithCode(message.NeedsReview)
 		}
 	}
 	if len(overridable) > 0 {
-		return &policy.Error{Kind: policy.Unsafe, Message: "the restore is refused", Problems: overridable}
+		return &apierr.Error{Kind: apierr.Unsafe, Message: "the restore is refused", Problems: overridable}
 	}
 	return nil
 }
@@ -101,7 +102,7 @@ func (tx *txn) checkReviewRules() error {
 	for name, o := range tx.ReviewRules.All {
 		old, was := tx.base.ReviewRules.Get(name)
 		if known && (!was || old.Spec.Needed() != o.Spec.Needed()) && o.Spec.Needed() > n-1 {
-			return policy.Errorf(policy.Unsafe, "review rule %q requires approval from %s besides the author, but only %d tokens and users can edit the configuration; this would block all changes", name, otherPeople(o.Spec.Needed()), n)
+			return apierr.Errorf(apierr.Unsafe, "review rule %q requires approval from %s besides the author, but only %d tokens and users can edit the configuration; this would block all changes", name, otherPeople(o.Spec.Needed()), n)
 		}
 	}
 	return nil

@@ -5,27 +5,30 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // Rollback restores the configuration document and the zones of an earlier revision, as a new revision. Controls,
 // tokens, secrets and members stay as they are.
 type Rollback struct {
 	Revision uint64 `json:"revision"`
-	// Force lets it delete more than GuardedDeletes allows (I-04).
+	// Force lets it delete more than DeleteLimit allows (I-04).
 	Force bool `json:"force,omitempty"`
 }
 
-// At returns s with the configuration document and the zones as they were at a revision. Everything else stays current.
-func At(s *policy.State, revision uint64) (*policy.State, error) {
+// AtRevision returns s with the configuration document and the zones as they were at a revision. Everything else stays current.
+func AtRevision(s *policy.State, revision uint64) (*policy.State, error) {
 	switch {
 	case revision > s.Revision:
-		return nil, policy.Errorf(policy.NotFound, "there is no revision %d yet; the latest is %d", revision, s.Revision)
+		return nil, apierr.Errorf(apierr.NotFound, "there is no revision %d yet; the latest is %d", revision, s.Revision)
 	case revision == s.Revision:
 		return s, nil
 	case s.AuditHead == nil:
-		return nil, policy.Errorf(policy.NotFound, "revision history needs feature level %d, but the cluster is at %d", policy.FeatureReview, s.Feature)
+		return nil, apierr.Errorf(apierr.NotFound, "revision history needs feature level %d, but the cluster is at %d", feature.Review, s.Feature)
 	case revision < s.AuditHead.Since:
-		return nil, policy.Errorf(policy.NotFound, "cannot roll back to revision %d; the oldest available is %d (older changes have expired, or one was too large to keep)", revision, s.AuditHead.Since)
+		return nil, apierr.Errorf(apierr.NotFound, "cannot roll back to revision %d; the oldest available is %d (older changes have expired, or one was too large to keep)", revision, s.AuditHead.Since)
 	}
 	at, fetched := s.Clone(), transferredZones{}
 	err := walkAuditBackward(s, func(_ policy.AuditRecord, e policy.AuditEntry) (bool, error) {
@@ -37,7 +40,7 @@ func At(s *policy.State, revision uint64) (*policy.State, error) {
 				continue
 			}
 			if err := undoEdit(at, edit, revision); err != nil {
-				return false, policy.Errorf(policy.Conflict, "%s of revision %d cannot be undone: %v", edit.Object, e.Revision, err)
+				return false, apierr.Errorf(apierr.Conflict, "%s of revision %d cannot be undone: %v", edit.Object, e.Revision, err)
 			}
 		}
 		return true, nil
@@ -48,14 +51,14 @@ func At(s *policy.State, revision uint64) (*policy.State, error) {
 // undoEdit sets an object back to its value before an audit edit.
 func undoEdit(s *policy.State, edit policy.AuditEdit, rev uint64) error {
 	if text, ok := strings.CutPrefix(edit.Object, "zone/"); ok {
-		name, err := policy.ParseName(text)
+		name, err := dnszone.ParseName(text)
 		if err != nil {
 			return err
 		}
 		if edit.Before == nil {
 			s.Zones.Delete(name.Key())
 		} else {
-			z := policy.NewZone(name)
+			z := dnszone.New(name)
 			z.Rev = rev
 			s.Zones.Set(name.Key(), z)
 		}
@@ -64,7 +67,7 @@ func undoEdit(s *policy.State, edit policy.AuditEdit, rev uint64) error {
 	if name, typ, ok := ParseRRsetID(edit.Object); ok {
 		z := zoneNamed(s, edit.Zone)
 		if z == nil {
-			return policy.Errorf(policy.Conflict, "there is no zone %s", edit.Zone)
+			return apierr.Errorf(apierr.Conflict, "there is no zone %s", edit.Zone)
 		}
 		set, err := ParseRRsetValue(typ, edit.Before)
 		if err != nil {
@@ -87,13 +90,13 @@ func undoEdit(s *policy.State, edit policy.AuditEdit, rev uint64) error {
 }
 
 func (b Rollback) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err
 	}
-	at, err := At(tx.base, b.Revision)
+	at, err := AtRevision(tx.base, b.Revision)
 	if err != nil {
 		return err
 	}
@@ -130,7 +133,7 @@ func (tx *txn) copyObjects(at *policy.State, force bool, rev uint64) (bool, erro
 			}
 			differ = true
 			if err := t.set(tx.State, key, is, rev); err != nil {
-				return false, policy.Errorf(policy.Conflict, "%s%s cannot be brought back: %v", t.prefix, key, err)
+				return false, apierr.Errorf(apierr.Conflict, "%s%s cannot be brought back: %v", t.prefix, key, err)
 			}
 			if is == nil {
 				gone++

@@ -6,7 +6,10 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/safety"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // checkSafety checks the result of a change against the safety rules, and its overrides against the rules that it
@@ -22,7 +25,7 @@ func (tx *txn) checkSafety(before *policy.State) error {
 	if err := tx.checkPrimaryDrains(before); err != nil {
 		return err
 	}
-	by := safety.For{Actor: tx.change.Actor, Override: slices.Clone(over), Spent: tx.usedOverrides, Served: tx.emptyChecked == emptyCheckKey(before, tx.State)}
+	by := safety.Options{Actor: tx.change.Actor, Override: slices.Clone(over), Spent: tx.usedOverrides, Served: tx.emptyChecked == emptyCheckKey(before, tx.State)}
 	for _, rule := range slices.Sorted(maps.Keys(tx.usedOverrides)) {
 		if !slices.Contains(over, rule) { // an override that a planned control carried
 			by.Override = append(by.Override, rule)
@@ -55,37 +58,37 @@ func (tx *txn) checkMayOverride(rules []string) error {
 	switch {
 	case len(rules) == 0:
 		return nil
-	case tx.Feature < policy.FeatureDrill:
-		return AdmitOverride(tx.State)
+	case tx.Feature < feature.Drill:
+		return CheckOverrideLevel(tx.State)
 	case !tx.State.MayOverride(tx.change.Actor):
-		return policy.Errorf(policy.Forbidden, "%s may not override safety rules (%s); this requires the admin role", tx.change.Actor, strings.Join(rules, ", "))
+		return apierr.Errorf(apierr.Forbidden, "%s may not override safety rules (%s); this requires the admin role", tx.change.Actor, strings.Join(rules, ", "))
 	}
 	return nil
 }
 
-// AdmitOverride is like [Admit] for a change that overrides safety rules.
-func AdmitOverride(s *policy.State) error {
-	if s.Feature >= policy.FeatureDrill {
+// CheckOverrideLevel is like [CheckFeatureLevel] for a change that overrides safety rules.
+func CheckOverrideLevel(s *policy.State) error {
+	if s.Feature >= feature.Drill {
 		return nil
 	}
-	return policy.Errorf(policy.Conflict, "overrides need feature level %d on every node, and the cluster is at %d: upgrade every node", policy.FeatureDrill, s.Feature)
+	return apierr.Errorf(apierr.Conflict, "overrides need feature level %d on every node, and the cluster is at %d: upgrade every node", feature.Drill, s.Feature)
 }
 
 // checkControlSafety is like checkSafety for one control of a change. The rules that the control overrides need not be
 // broken now: that is required of a change as a whole, and not of a planned control.
-func (tx *txn) checkControlSafety(before *policy.State, c policy.Control, startsIn policy.Duration) error {
-	by := safety.For{Actor: tx.change.Actor}
+func (tx *txn) checkControlSafety(before *policy.State, c policy.Control, startsIn units.Duration) error {
+	by := safety.Options{Actor: tx.change.Actor}
 	if startsIn > 0 {
 		by.Planned = tx.Clock + int64(startsIn)
 	}
-	found := safety.Look(before, tx.State, by)
+	found := safety.Evaluate(before, tx.State, by)
 	if len(c.Override) > 0 && tx.State.MayOverride(c.Actor) {
 		by.Override, by.Spent = c.Override, map[string]bool{}
 		for _, rule := range c.Override {
 			by.Spent[rule] = true
 		}
 	}
-	if err := found.Refusal(by); err != nil {
+	if err := found.Err(by); err != nil {
 		return err
 	}
 	tx.emptyChecked = emptyCheckKey(before, tx.State)
@@ -98,7 +101,7 @@ func (tx *txn) checkControlSafety(before *policy.State, c policy.Control, starts
 // recordPacedRules records the time of this change for the minBetween rules that it touches, and drops the times of
 // rules that no longer need them.
 func (tx *txn) recordPacedRules(before *policy.State) {
-	for _, rule := range safety.Paced(before, tx.State) {
+	for _, rule := range safety.PacedRules(before, tx.State) {
 		tx.Paces.Set(rule, tx.Clock)
 	}
 	if before.SafetyRules.Sum() != tx.SafetyRules.Sum() {

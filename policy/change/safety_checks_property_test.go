@@ -15,7 +15,10 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/drill"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // worldPools are the property test's four pools, in three regions of two providers. The service all uses all of them,
@@ -46,7 +49,7 @@ func addressesInTarget(target string, seen map[netip.Addr]bool) map[netip.Addr]b
 
 // drawWorld draws a random configuration over worldPools, with drill plans and safety rules.
 func drawWorld(t *rapid.T) policy.Config {
-	c := policy.Config{Monitors: []policy.Monitor{{Name: "web", HTTP: &policy.HTTPCheck{Port: 80}, Interval: policy.Duration(time.Second)}}}
+	c := policy.Config{Monitors: []monitor.Monitor{{Name: "web", HTTP: &monitor.HTTPCheck{Port: 80}, Interval: units.Duration(time.Second)}}}
 	for _, r := range []struct{ name, provider string }{{"us", "p1"}, {"eu", "p1"}, {"ap", "p2"}} {
 		c.Regions = append(c.Regions, policy.Region{Name: r.name, Provider: r.provider})
 	}
@@ -69,11 +72,11 @@ func drawWorld(t *rapid.T) policy.Config {
 	c.Services = []policy.Service{all, www}
 	target := rapid.SampledFrom(worldTargets)
 	c.DrillPlans = []policy.DrillPlan{
-		{Name: "away", Evacuate: []string{target.Draw(t, "evacuates")}, Hold: policy.Duration(5 * time.Minute)},
+		{Name: "away", Evacuate: []string{target.Draw(t, "evacuates")}, Hold: units.Duration(5 * time.Minute)},
 		{Name: "feigned", Simulate: &policy.DrillSimulation{Down: []string{target.Draw(t, "feigns")}}},
 		{Name: "steps", Steps: []policy.DrillStep{
 			{Name: "one", Drain: []string{target.Draw(t, "first")}}, {Name: "two", ForceDown: []string{target.Draw(t, "then")}, OnFailure: "continue"},
-			{Name: "back", Restore: "one"}, {Name: "three", Drain: []string{target.Draw(t, "last")}}, {Name: "rest", Wait: policy.Duration(time.Minute)},
+			{Name: "back", Restore: "one"}, {Name: "three", Drain: []string{target.Draw(t, "last")}}, {Name: "rest", Wait: units.Duration(time.Minute)},
 		}},
 	}
 	for i := range rapid.IntRange(0, 3).Draw(t, "rules") {
@@ -90,7 +93,7 @@ func drawRule(t *rapid.T, label string) policy.SafetyRule {
 	case 0:
 		r.AtLeast = &policy.AtLeast{Regions: rapid.IntRange(1, 3).Draw(t, "regions")}
 	case 1:
-		r.AtLeast, r.Service = &policy.AtLeast{Capacity: policy.Percent(rapid.IntRange(20, 90).Draw(t, "share"))}, name("www.example.com")
+		r.AtLeast, r.Service = &policy.AtLeast{Capacity: units.Percent(rapid.IntRange(20, 90).Draw(t, "share"))}, name("www.example.com")
 	case 2:
 		r.AtLeast, r.Overall = &policy.AtLeast{Providers: 2, Regions: 2}, true
 	case 3:
@@ -100,7 +103,7 @@ func drawRule(t *rapid.T, label string) policy.SafetyRule {
 	case 5:
 		r.Gate, r.TwoPeople, r.Targets = "g", rapid.Bool().Draw(t, "two"), []string{"region/us"}
 	case 6:
-		r.MinBetween, r.Targets = policy.Duration(10*time.Minute), []string{"provider/p1"}
+		r.MinBetween, r.Targets = units.Duration(10*time.Minute), []string{"provider/p1"}
 	default:
 		r.Freeze = []policy.Freeze{{From: "22:00", To: "06:00"}}
 	}
@@ -284,7 +287,7 @@ func TestNoRuleIsEverBroken(t *testing.T) {
 			Cluster: policy.Cluster{ID: "c", CA: []byte{1}, JoinKeys: map[string][]byte{"k": {2}}},
 			Member:  policy.Member{ID: "m1", Node: "ns1", Feature: 1, Voter: true}, Token: policy.Token{ID: "root", Hash: []byte{3}, Role: "admin"},
 		}})
-		cl.withLevel(policy.FeatureLevel)
+		cl.withLevel(feature.Latest)
 		cl.accept(PutZone{zone(t, "example.com")})
 		for _, who := range []string{"ann", "bob"} {
 			cl.accept(PutToken{policy.Token{ID: who, Name: who, Hash: []byte(strings.Repeat(who, 11))[:32], Role: policy.RoleEditor}, 0, nil})
@@ -317,7 +320,7 @@ func TestNoRuleIsEverBroken(t *testing.T) {
 func drawSafetyChange(t *rapid.T, s *policy.State) Body {
 	control := func() Body {
 		return PutControl{Target: rapid.SampledFrom(worldTargets).Draw(t, "target"), Action: policy.Drain,
-			ExpiresIn: policy.Duration(rapid.SampledFrom([]time.Duration{0, time.Hour}).Draw(t, "lasts")), StartsIn: policy.Duration(rapid.SampledFrom([]time.Duration{0, 0, 0, 5 * time.Hour}).Draw(t, "begins"))}
+			ExpiresIn: units.Duration(rapid.SampledFrom([]time.Duration{0, time.Hour}).Draw(t, "lasts")), StartsIn: units.Duration(rapid.SampledFrom([]time.Duration{0, 0, 0, 5 * time.Hour}).Draw(t, "begins"))}
 	}
 	force := func() Body {
 		c := control().(PutControl)
@@ -361,7 +364,7 @@ func drawSafetyChange(t *rapid.T, s *policy.State) Body {
 	b := RecordVerdicts{}
 	for _, check := range s.Checks() {
 		if rapid.IntRange(0, 2).Draw(t, "flips") == 0 {
-			b.Edges = append(b.Edges, policy.Edge{Verdict: policy.Verdict{Check: check.ID, Status: rapid.SampledFrom([]policy.Status{policy.Up, policy.Down}).Draw(t, "to"), Since: s.Clock, Revision: check.Revision}})
+			b.Edges = append(b.Edges, policy.VerdictChange{Verdict: policy.Verdict{Check: check.ID, Status: rapid.SampledFrom([]policy.Status{policy.Up, policy.Down}).Draw(t, "to"), Since: s.Clock, Revision: check.Revision}})
 		}
 	}
 	return b
@@ -370,13 +373,13 @@ func drawSafetyChange(t *rapid.T, s *policy.State) Body {
 // drawDrill draws a change that starts a drill, or advances or aborts the running one.
 func drawDrill(t *rapid.T, s *policy.State) Body {
 	for id, r := range s.Drills.All {
-		if r.Over() {
+		if r.Ended() {
 			continue
 		}
 		if rapid.IntRange(0, 9).Draw(t, "aborts") == 0 {
 			return AbortDrill{id}
 		}
-		if asks := drill.Asks(&r); len(asks) > 0 {
+		if asks := drill.PendingSteps(&r); len(asks) > 0 {
 			return SettleDrill{ID: id, Step: asks[0].Step, Until: s.Clock + int64(30*time.Second)}
 		}
 		return StepDrill{ID: id, Seq: r.Seq}

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // PutSwitch turns on or off a switch that safety rules use as a gate. The switch's reason is that of the change.
@@ -13,21 +14,21 @@ type PutSwitch struct {
 }
 
 func (b PutSwitch) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
-	if err := policy.CheckLabel(b.Name); err != nil {
-		return policy.Errorf(policy.Invalid, "%v", err)
+	if err := apierr.CheckLabel(b.Name); err != nil {
+		return apierr.Errorf(apierr.Invalid, "%v", err)
 	}
 	if strings.TrimSpace(tx.change.Reason) == "" {
-		return policy.Errorf(policy.Invalid, `changing a switch needs a reason (--reason, or "reason") for the next person on call`)
+		return apierr.Errorf(apierr.Invalid, `changing a switch needs a reason (--reason, or "reason") for the next person on call`)
 	}
 	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err
 	}
 	old, ok := tx.Switches.Get(b.Name)
 	if !ok && tx.Switches.Len() >= policy.MaxSwitches {
-		return policy.Errorf(policy.Invalid, "the limit of %d switches is reached; delete some", policy.MaxSwitches)
+		return apierr.Errorf(apierr.Invalid, "the limit of %d switches is reached; delete some", policy.MaxSwitches)
 	}
 	if ok && old.On == b.On && old.Actor == tx.change.Actor { // another actor takes it over, which matters to twoPeople rules
 		tx.outcome.Revision = tx.Revision
@@ -35,7 +36,7 @@ func (b PutSwitch) apply(tx *txn) error {
 	}
 	tx.bumpRevision()
 	tx.Switches.Set(b.Name, policy.Switch{Name: b.Name, On: b.On, Reason: strings.TrimSpace(tx.change.Reason), Actor: tx.change.Actor, At: tx.Clock})
-	if len(tx.Gates(b.Name)) == 0 {
+	if len(tx.RulesGatedBy(b.Name)) == 0 {
 		tx.warnf("no safety rule uses switch %s (safetyRules: [{name: ..., gate: %s}])", b.Name, b.Name)
 	}
 	return nil
@@ -47,17 +48,17 @@ type DeleteSwitch struct {
 }
 
 func (b DeleteSwitch) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	if !tx.Switches.Has(b.Name) {
-		return policy.Errorf(policy.NotFound, "there is no switch %q; it was never set, or was deleted", b.Name)
+		return apierr.Errorf(apierr.NotFound, "there is no switch %q; it was never set, or was deleted", b.Name)
 	}
 	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err
 	}
-	if rules := tx.Gates(b.Name); len(rules) > 0 {
-		return policy.Errorf(policy.Conflict, "switch/%s is in use by safety-rule/%s; change those rules first", b.Name, strings.Join(rules, ", safety-rule/"))
+	if rules := tx.RulesGatedBy(b.Name); len(rules) > 0 {
+		return apierr.Errorf(apierr.Conflict, "switch/%s is in use by safety-rule/%s; change those rules first", b.Name, strings.Join(rules, ", safety-rule/"))
 	}
 	tx.bumpRevision()
 	tx.Switches.Delete(b.Name)

@@ -8,6 +8,8 @@ import (
 	"reflect"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
@@ -19,12 +21,12 @@ type RecordFetches struct {
 
 // Fetch is one step in the refresh of a zone. With only Zone and Asked, it re-evaluates the zone's expiry.
 type Fetch struct {
-	Zone    policy.Name            `json:"zone"`
-	Asked   uint64                 `json:"asked"`             // Fetched.Asked when the refresh began
-	Done    bool                   `json:"done,omitempty"`    // the refresh has ended
-	Problem string                 `json:"problem,omitempty"` // why the refresh failed
-	Blocked bool                   `json:"blocked,omitempty"` // it ended because of StillBlocked; from policy.FeatureGuards
-	Version *policy.FetchedVersion `json:"version,omitempty"` // set if the zone was transferred
+	Zone    dnszone.Name              `json:"zone"`
+	Asked   uint64                    `json:"asked"`             // Fetched.Asked when the refresh began
+	Done    bool                      `json:"done,omitempty"`    // the refresh has ended
+	Problem string                    `json:"problem,omitempty"` // why the refresh failed
+	Blocked bool                      `json:"blocked,omitempty"` // it ended because of StillBlocked; from policy.FeatureGuards
+	Version *policy.CompletedTransfer `json:"version,omitempty"` // set if the zone was transferred
 
 	// Records come in one or more steps. They are served once the last one arrives.
 	Sets      []byte `json:"-"`                   // for Zone.Extend if Whole, else for Zone.Patch
@@ -34,10 +36,10 @@ type Fetch struct {
 
 	// A catalog brings these instead.
 	Listed  []CatalogMember `json:"listed,omitempty"` // new or changed members
-	Dropped []policy.Name   `json:"dropped,omitempty"`
+	Dropped []dnszone.Name  `json:"dropped,omitempty"`
 }
 
-func (RecordFetches) level() int { return policy.FeatureZones }
+func (RecordFetches) level() int { return feature.Zones }
 
 // MarshalBinary encodes each step as JSON followed by its RRsets, both prefixed with their length.
 func (b RecordFetches) MarshalBinary() (out []byte, _ error) {
@@ -87,23 +89,23 @@ func (b RecordFetches) apply(tx *txn) error {
 			tx.Arrivals.Delete(key)
 		} else if len(step.Sets) > 0 {
 			if z := tx.assembleZone(step); z != nil { // otherwise the last step finds a wrong checksum
-				tx.Arrivals.Set(key, policy.Arrival{Zone: z})
+				tx.Arrivals.Set(key, policy.PendingTransfer{Zone: z})
 			}
 		}
-		f.Expired = tx.Lapsed(&f, tx.Clock)
+		f.Expired = tx.SecondaryZoneExpired(&f, tx.Clock)
 		tx.Fetched.Set(key, f)
 	}
 	return nil
 }
 
 // assembleZone returns the zone in transfer with a step's records added, or nil if they cannot be applied.
-func (tx *txn) assembleZone(step Fetch) *policy.Zone {
+func (tx *txn) assembleZone(step Fetch) *dnszone.Zone {
 	z, _ := tx.Zones.Get(step.Zone.Key())
 	if step.Continues {
 		arrival, _ := tx.Arrivals.Get(step.Zone.Key())
 		z = arrival.Zone
 	} else if step.Whole {
-		z = policy.NewZone(step.Zone)
+		z = dnszone.New(step.Zone)
 	}
 	if z == nil {
 		return nil
@@ -120,10 +122,10 @@ func (tx *txn) assembleZone(step Fetch) *policy.Zone {
 }
 
 // finishFetch applies the last step of a refresh, and updates the zone's status in f.
-func (tx *txn) finishFetch(f *policy.Fetched, step Fetch, steered steeredNameFunc) {
+func (tx *txn) finishFetch(f *policy.SecondaryZoneState, step Fetch, steered steeredNameFunc) {
 	f.Pending, f.Blocked, f.Problem = false, step.Blocked, step.Problem
 	switch {
-	case step.Problem == "" || tx.Feature < policy.FeatureCodes:
+	case step.Problem == "" || tx.Feature < feature.Codes:
 		f.Why = nil
 	case !step.Blocked: // else it is still blocked for the same reason
 		f.Why = &policy.Reason{Code: "refresh-failed"}
@@ -149,7 +151,7 @@ func (tx *txn) finishFetch(f *policy.Fetched, step Fetch, steered steeredNameFun
 }
 
 // finishTransfer starts serving a completely transferred zone, or records in f why it cannot.
-func (tx *txn) finishTransfer(f *policy.Fetched, step Fetch, steered steeredNameFunc) {
+func (tx *txn) finishTransfer(f *policy.SecondaryZoneState, step Fetch, steered steeredNameFunc) {
 	z := tx.assembleZone(step)
 	if z == nil || z.Owners.Sum() != step.Sum || z.SOA() == nil {
 		f.Problem, f.Why = tx.Explain(message.Coded("transfer-interrupted", "the transfer was interrupted while it was replicated; it will be repeated"))
@@ -174,8 +176,8 @@ func (tx *txn) finishTransfer(f *policy.Fetched, step Fetch, steered steeredName
 
 // StillBlocked reports whether a transfer of this serial would be blocked for the same reason as the last one, and so
 // can be skipped.
-func StillBlocked(s *policy.State, f *policy.Fetched, serial uint32) bool {
-	if s.Feature < policy.FeatureGuards || !f.Blocked || f.Pending || s.Signings.Has(f.Zone.Key()) {
+func StillBlocked(s *policy.State, f *policy.SecondaryZoneState, serial uint32) bool {
+	if s.Feature < feature.Guards || !f.Blocked || f.Pending || s.Signings.Has(f.Zone.Key()) {
 		return false
 	}
 	name := (&txn{State: s, base: s}).steeredNameLookup()(f.Zone)
@@ -189,23 +191,23 @@ func StillBlocked(s *policy.State, f *policy.Fetched, serial uint32) bool {
 }
 
 // blockedText explains that a signed version of a zone is not served because the zone has a steered name.
-func blockedText(serial uint32, steered policy.Name) message.Text {
+func blockedText(serial uint32, steered dnszone.Name) message.Text {
 	return message.Coded("signed-and-steered", "serial %d is signed, and its signatures cannot cover the steered name %s, so it is not served; "+
 		"delete the service, or take over signing with meridian zone sign, before you publish a DS record", serial, steered)
 }
 
 // steeredNameFunc returns a steered name that is in a zone, or would be once the zone is transferred. It returns "" if
 // there is none.
-type steeredNameFunc func(zone policy.Name) policy.Name
+type steeredNameFunc func(zone dnszone.Name) dnszone.Name
 
 // steeredNameLookup returns a steeredNameFunc that scans the services at most once, however often it is called.
 func (tx *txn) steeredNameLookup() steeredNameFunc {
-	var found map[policy.Name]policy.Name
-	return func(zone policy.Name) policy.Name {
+	var found map[dnszone.Name]dnszone.Name
+	return func(zone dnszone.Name) dnszone.Name {
 		if found != nil {
 			return found[zone]
 		}
-		found = map[policy.Name]policy.Name{}
+		found = map[dnszone.Name]dnszone.Name{}
 		for _, o := range tx.Services.Refs {
 			for _, name := range o.Spec.Owners() {
 				for above := name; above != "" && found[above] == ""; above = above.Parent() {

@@ -6,22 +6,26 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/cowtree"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 const secondaryPrefix = "secondary-zone/"
 
 // NoSecondary returns the error for a name that is not a secondary zone.
-func NoSecondary(zone policy.Name) error {
-	return policy.Errorf(policy.NotFound, "%s is not a secondary zone; list them with meridian zone secondary status", zone)
+func NoSecondary(zone dnszone.Name) error {
+	return apierr.Errorf(apierr.NotFound, "%s is not a secondary zone; list them with meridian zone secondary status", zone)
 }
 
 // RefreshZone asks the leader to check a secondary zone now.
 type RefreshZone struct {
-	Zone policy.Name `json:"zone"`
-	Full bool        `json:"full,omitempty"` // transfer all of it, even if the primary's serial is older
+	Zone dnszone.Name `json:"zone"`
+	Full bool         `json:"full,omitempty"` // transfer all of it, even if the primary's serial is older
 }
 
-func (RefreshZone) level() int        { return policy.FeatureZones }
+func (RefreshZone) level() int        { return feature.Zones }
 func (b RefreshZone) subject() string { return secondaryPrefix + b.Zone.String() }
 
 func (b RefreshZone) apply(tx *txn) error {
@@ -38,18 +42,18 @@ func (b RefreshZone) apply(tx *txn) error {
 }
 
 // requestRefresh stores f, marked so that the leader refreshes the zone.
-func (tx *txn) requestRefresh(f policy.Fetched) {
-	f.Asked, f.Pending, f.Expired = tx.Index, true, tx.Lapsed(&f, tx.Clock)
+func (tx *txn) requestRefresh(f policy.SecondaryZoneState) {
+	f.Asked, f.Pending, f.Expired = tx.Index, true, tx.SecondaryZoneExpired(&f, tx.Clock)
 	tx.Fetched.Set(f.Zone.Key(), f)
 	tx.Released.Delete(f.Zone.Key())
 }
 
 // RemoveSecondary deletes a secondary zone with its records, or a catalog with all its members.
 type RemoveSecondary struct {
-	Zone policy.Name `json:"zone"`
+	Zone dnszone.Name `json:"zone"`
 }
 
-func (RemoveSecondary) level() int        { return policy.FeatureZones }
+func (RemoveSecondary) level() int        { return feature.Zones }
 func (b RemoveSecondary) subject() string { return secondaryPrefix + b.Zone.String() }
 
 func (b RemoveSecondary) apply(tx *txn) error {
@@ -58,7 +62,7 @@ func (b RemoveSecondary) apply(tx *txn) error {
 		return NoSecondary(b.Zone)
 	}
 	if f.Catalog != "" {
-		return policy.Errorf(policy.Conflict, "zone %s comes from catalog %s; remove it from the catalog on the primary", b.Zone, f.Catalog)
+		return apierr.Errorf(apierr.Conflict, "zone %s comes from catalog %s; remove it from the catalog on the primary", b.Zone, f.Catalog)
 	}
 	if err := tx.dropUnused(append(tx.catalogMembers(b.Zone), f), "meridian zone secondary promote"); err != nil {
 		return err
@@ -84,13 +88,13 @@ func (tx *txn) syncSecondaries(before *policy.State) error {
 	}
 	for _, key := range edited {
 		if f := tx.Fetched.Ref(key); f != nil && !tx.isRestore && (before.Fetched.Has(key) || tx.IsCatalog(f.Zone)) {
-			return policy.Errorf(policy.Conflict, "zone %s is a secondary zone, so its records are read-only; change them on the primary, "+
+			return apierr.Errorf(apierr.Conflict, "zone %s is a secondary zone, so its records are read-only; change them on the primary, "+
 				"or see meridian zone secondary promote and meridian zone secondary remove", f.Zone)
 		}
 	}
 	services := slices.Values(tx.Services.Touched(before.Services))
 	if len(configured) > 0 || anyDeleted(before.Zones, tx.Zones) || anyDeleted(before.Signings, tx.Signings) {
-		kind, _ := policy.KindOfObject("service")
+		kind, _ := policy.FindObjectKind("service")
 		services = kind.Keys(tx.State)
 	}
 	for id := range services {
@@ -104,7 +108,7 @@ func (tx *txn) syncSecondaries(before *policy.State) error {
 }
 
 // anyDeleted reports whether a key of before is missing from after.
-func anyDeleted[V any](before, after *policy.Tree[V]) bool {
+func anyDeleted[V any](before, after *cowtree.Tree[V]) bool {
 	return slices.ContainsFunc(after.Touched(before), func(key string) bool { return !after.Has(key) })
 }
 
@@ -113,7 +117,7 @@ func (tx *txn) checkUnsigned(service string) error {
 	o, _ := tx.Services.Get(service)
 	for _, name := range o.Spec.Owners() {
 		if z := tx.ZoneFor(name); z != nil && tx.Presigned(z) {
-			return policy.Errorf(policy.Conflict, "service %s cannot steer %s: zone %s is signed by its primary, so validating resolvers "+
+			return apierr.Errorf(apierr.Conflict, "service %s cannot steer %s: zone %s is signed by its primary, so validating resolvers "+
 				"would reject steered answers; take over signing first (meridian zone sign --help)", service, name, z.Name)
 		}
 	}
@@ -122,7 +126,7 @@ func (tx *txn) checkUnsigned(service string) error {
 
 // followSecondaries starts, restarts or ends the fetching of zones whose settings changed.
 func (tx *txn) followSecondaries(before *policy.State, ids []string) error {
-	var ended []policy.Fetched
+	var ended []policy.SecondaryZoneState
 	for _, id := range ids {
 		if is := tx.SecondaryZones.Ref(id); is != nil {
 			if err := tx.startSecondary(before, &is.Spec); err != nil {
@@ -148,14 +152,14 @@ func (tx *txn) followSecondaries(before *policy.State, ids []string) error {
 // startSecondary validates a secondary zone's settings, and requests a refresh of it and of any catalog members.
 func (tx *txn) startSecondary(before *policy.State, spec *policy.SecondaryZone) error {
 	if spec.Key != "" && !tx.TSIGKeys.Has(spec.Key.Key()) && !tx.isRestore {
-		return policy.Errorf(policy.Invalid, "secondary zone %s uses TSIG key %s, which does not exist; add it with meridian tsig import", spec.Name, spec.Key)
+		return apierr.Errorf(apierr.Invalid, "secondary zone %s uses TSIG key %s, which does not exist; add it with meridian tsig import", spec.Name, spec.Key)
 	}
 	if spec.Catalog && tx.Zones.Has(spec.Name.Key()) {
-		return policy.Errorf(policy.Conflict, "%s is served as a zone, so it cannot be a catalog; remove the zone first", spec.Name)
+		return apierr.Errorf(apierr.Conflict, "%s is served as a zone, so it cannot be a catalog; remove the zone first", spec.Name)
 	}
 	f, _ := tx.Fetched.Get(spec.Name.Key())
 	if before.IsCatalog(spec.Name) && !spec.Catalog {
-		f = policy.Fetched{}
+		f = policy.SecondaryZoneState{}
 	}
 	f.Zone, f.Catalog, f.MemberID, f.MovesTo, f.Held = spec.Name, "", "", "", false
 	tx.requestRefresh(f)
@@ -169,16 +173,16 @@ func (tx *txn) startSecondary(before *policy.State, spec *policy.SecondaryZone) 
 
 // promoteZones turns fetched zones into ordinary ones. It deletes the records that services were hiding, so that the
 // answers stay the same.
-func (tx *txn) promoteZones(zones []policy.Fetched) error {
+func (tx *txn) promoteZones(zones []policy.SecondaryZoneState) error {
 	if len(zones) == 0 {
 		return nil
 	}
-	hidden, kept := tx.Hidden(), []policy.Name(nil)
+	hidden, kept := tx.HiddenRRsets(), []dnszone.Name(nil)
 	for _, f := range zones {
 		key := f.Zone.Key()
 		if z, ok := tx.Zones.Get(key); ok {
 			if tx.Presigned(z) && f.Last != nil && !tx.isRestore {
-				return policy.Errorf(policy.Conflict, "zone %s is signed by its primary and would be served unsigned without it; "+
+				return apierr.Errorf(apierr.Conflict, "zone %s is signed by its primary and would be served unsigned without it; "+
 					"take over signing first (meridian zone sign --help), or delete it with meridian zone secondary remove", f.Zone)
 			}
 			if kept = append(kept, f.Zone); f.Catalog != "" && !f.Held {
@@ -196,7 +200,7 @@ func (tx *txn) promoteZones(zones []policy.Fetched) error {
 	for _, h := range hidden {
 		if z, _ := tx.Zones.Get(h.Zone.Key()); !tx.Fetched.Has(h.Zone.Key()) {
 			z = z.Copy()
-			if err := z.Set(h.Name, policy.RRset{Type: h.Type}); err != nil {
+			if err := z.Set(h.Name, dnszone.RRset{Type: h.Type}); err != nil {
 				return err
 			}
 			z.Rev = tx.bumpRevision()
@@ -214,17 +218,17 @@ func (tx *txn) promoteZones(zones []policy.Fetched) error {
 }
 
 // isSecondary reports whether a zone is fetched, or will be when this change is complete.
-func (tx *txn) isSecondary(zone policy.Name) bool {
+func (tx *txn) isSecondary(zone dnszone.Name) bool {
 	return tx.Fetched.Len()+tx.SecondaryZones.Len() > 0 && (tx.Fetched.Has(zone.Key()) || tx.SecondaryZones.Has(zone.String()))
 }
 
 // zoneOrExpected is like ZoneFor, but returns an empty zone for a secondary zone that has not been transferred yet. One
 // document can therefore declare both the zone and its services.
-func (tx *txn) zoneOrExpected(name policy.Name) *policy.Zone {
+func (tx *txn) zoneOrExpected(name dnszone.Name) *dnszone.Zone {
 	z := tx.ZoneFor(name)
 	for ; z == nil && name != ""; name = name.Parent() {
 		if o := tx.SecondaryZones.Ref(name.String()); o != nil && !o.Spec.Catalog {
-			z = policy.NewZone(name)
+			z = dnszone.New(name)
 		}
 	}
 	return z
@@ -246,6 +250,6 @@ func (t transferredZones) covers(s *policy.State, edit policy.AuditEdit) bool {
 	if zone == "" || len(t)+s.Fetched.Len() == 0 {
 		return false
 	}
-	name, err := policy.ParseName(zone)
+	name, err := dnszone.ParseName(zone)
 	return t[zone] || err == nil && s.Fetched.Has(name.Key())
 }

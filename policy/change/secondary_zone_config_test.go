@@ -4,11 +4,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 func TestAPrimaryCannotBlockTheConfiguration(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureZones)
+	cl := startCluster(t).withLevel(feature.Zones)
 	cl.accept(steeredAs(t, "steer: {pool: us}")) // an endpoint flattens static.example.com
 	cl.accept(secondaryOf("example.com", false))
 	cl.transferIn(zone(t, "example.com"))
@@ -17,10 +18,10 @@ func TestAPrimaryCannotBlockTheConfiguration(t *testing.T) {
 }
 
 func TestARestartedNodeAgreesAfterAPromotion(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureZones)
+	cl := startCluster(t).withLevel(feature.Zones)
 	cl.accept(secondaryOf("example.com", false))
 	z := zone(t, "example.com", "www.example.com A") // glue, which only a secondary zone may have at a steered name
-	if err := z.Set(name("www.example.com"), policy.RRset{Type: policy.TypeNS, Data: [][]byte{[]byte(name("www.example.com"))}}); err != nil {
+	if err := z.Set(name("www.example.com"), dnszone.RRset{Type: dnszone.TypeNS, Data: [][]byte{[]byte(name("www.example.com"))}}); err != nil {
 		t.Fatal(err)
 	}
 	cl.transferIn(z)
@@ -38,7 +39,7 @@ func TestARestartedNodeAgreesAfterAPromotion(t *testing.T) {
 }
 
 func TestRestoreBringsBackADroppedMemberForItsServices(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureZones)
+	cl := startCluster(t).withLevel(feature.Zones)
 	cl.accept(secondaryOf("catalog.example", true))
 	cl.catalogChange([]string{"a.example"})
 	member := zone(t, "a.example")
@@ -55,13 +56,13 @@ func TestRestoreBringsBackADroppedMemberForItsServices(t *testing.T) {
 }
 
 func TestRestoreWarnsOfServicesInAZoneThatNowArrivesSigned(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureZones)
+	cl := startCluster(t).withLevel(feature.Zones)
 	cl.accept(secondaryOf("example.org", false))
 	cl.accept(serviceAt("www.example.org"))
 	backup := restoreOf(t, cl.s, Backup{})
 	cl.accept(DeleteObject{Object: "service/www.example.org"})
 	signed := zone(t, "example.org")
-	if err := signed.Set(signed.Name, policy.RRset{Type: policy.TypeRRSIG, Data: [][]byte{make([]byte, 20)}}); err != nil {
+	if err := signed.Set(signed.Name, dnszone.RRset{Type: dnszone.TypeRRSIG, Data: [][]byte{make([]byte, 20)}}); err != nil {
 		t.Fatal(err)
 	}
 	cl.transferIn(signed)
@@ -71,7 +72,7 @@ func TestRestoreWarnsOfServicesInAZoneThatNowArrivesSigned(t *testing.T) {
 }
 
 func TestEveryEditOfAPromotedZoneChangesItsRevision(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureZones)
+	cl := startCluster(t).withLevel(feature.Zones)
 	cl.accept(secondaryOf("example.org", false))
 	for _, host := range []string{"a", "b", "c"} {
 		cl.transferIn(zone(t, "example.org", host+".example.org A"))
@@ -84,7 +85,7 @@ func TestEveryEditOfAPromotedZoneChangesItsRevision(t *testing.T) {
 }
 
 func TestAMembersResetOutlastsAFailedRefresh(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureZones)
+	cl := startCluster(t).withLevel(feature.Zones)
 	cl.accept(secondaryOf("catalog.example", true))
 	cl.catalogChange([]string{"a.example"})
 	cl.accept(RecordFetches{[]Fetch{{Zone: name("a.example"), Asked: cl.fetchedZone("a.example").Asked, Done: true, Problem: "timed out"}}})

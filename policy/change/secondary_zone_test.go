@@ -6,6 +6,9 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // secondaryOf returns a change that adds a secondary zone or a catalog.
@@ -13,23 +16,23 @@ func secondaryOf(zone string, catalog bool) PutObject {
 	return PutObject{Config: policy.Config{SecondaryZones: []policy.SecondaryZone{{Name: name(zone), Primaries: []string{"192.0.2.1"}, Catalog: catalog}}}}
 }
 
-func (cl *testCluster) fetchedZone(zone string) policy.Fetched {
+func (cl *testCluster) fetchedZone(zone string) policy.SecondaryZoneState {
 	f, _ := cl.s.Fetched.Get(name(zone).Key())
 	return f
 }
 
 // lastStep returns the final step of a successful refresh.
 func (m *testCluster) lastStep(zone string) Fetch {
-	return Fetch{Zone: name(zone), Asked: m.fetchedZone(zone).Asked, Done: true, Version: &policy.FetchedVersion{SOATimers: policy.SOATimers{Expire: 60}}}
+	return Fetch{Zone: name(zone), Asked: m.fetchedZone(zone).Asked, Done: true, Version: &policy.CompletedTransfer{SOATimers: dnszone.SOATimers{Expire: 60}}}
 }
 
 // transferIn transfers a zone one name at a time, with a restart after each.
-func (cl *testCluster) transferIn(z *policy.Zone) {
+func (cl *testCluster) transferIn(z *dnszone.Zone) {
 	last := cl.lastStep(z.Name.String())
 	for key, o := range z.Owners.All {
 		step := Fetch{Zone: z.Name, Asked: last.Asked, Whole: true, Continues: last.Continues}
 		for _, set := range o.RRsets {
-			step.Sets = policy.AppendRRset(append(step.Sets, policy.NameOfKey(key)...), set)
+			step.Sets = dnszone.AppendRRset(append(step.Sets, dnszone.NameOfKey(key)...), set)
 		}
 		cl.accept(RecordFetches{[]Fetch{step}})
 		cl.s, last.Continues = roundTrip(cl.t, cl.s), true
@@ -39,12 +42,12 @@ func (cl *testCluster) transferIn(z *policy.Zone) {
 }
 
 // checkServes fails the test unless the cluster's zone has exactly the records of want.
-func (cl *testCluster) checkServes(want *policy.Zone) {
+func (cl *testCluster) checkServes(want *dnszone.Zone) {
 	cl.t.Helper()
 	got := cl.s.ZoneFor(want.Name)
 	for key, o := range want.Owners.All {
 		if have, _ := got.Owners.Get(key); !reflect.DeepEqual(have, o) || got.Records != want.Records {
-			cl.t.Fatalf("%s is %v in %d records, want %v in %d", policy.NameOfKey(key), have, got.Records, o, want.Records)
+			cl.t.Fatalf("%s is %v in %d records, want %v in %d", dnszone.NameOfKey(key), have, got.Records, o, want.Records)
 		}
 	}
 }
@@ -67,7 +70,7 @@ func serviceAt(owner string) PutObject {
 }
 
 func TestOnlyTransfersChangeASecondaryZone(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureZones)
+	cl := startCluster(t).withLevel(feature.Zones)
 	first := cl.accept(PutZone{zone(t, "example.com", "first.example.com A")}).Revision
 	cl.accept(PutZone{zone(t, "example.com")})
 	cl.accept(secondaryOf("example.com", false))
@@ -77,15 +80,15 @@ func TestOnlyTransfersChangeASecondaryZone(t *testing.T) {
 	cl.checkServes(theirs)
 	mustEqual(t, "audit head", cl.s.AuditHead.Seq, head.Seq)
 	mustEqual(t, "revision", cl.s.Revision, revision)
-	mustEqual(t, "hidden", fmt.Sprint(cl.s.Hidden()), "[{example.com www.example.com 1 www.example.com}]")
-	mustEqual(t, "A is hidden", cl.s.Hides(theirs, name("www.example.com"), policy.TypeA), true)
-	mustEqual(t, "TXT is hidden", cl.s.Hides(theirs, name("www.example.com"), policy.TypeTXT), false)
+	mustEqual(t, "hidden", fmt.Sprint(cl.s.HiddenRRsets()), "[{example.com www.example.com 1 www.example.com}]")
+	mustEqual(t, "A is hidden", cl.s.Hides(theirs, name("www.example.com"), dnszone.TypeA), true)
+	mustEqual(t, "TXT is hidden", cl.s.Hides(theirs, name("www.example.com"), dnszone.TypeTXT), false)
 
 	edit := EditZone{Zone: theirs.Name, Updates: []Update{{Op: DeleteName, Name: name("a.b.example.com")}}}
 	for _, b := range []Body{PutZone{zone(t, "example.com")}, edit, Batch{[]Part{{Body: edit}}}} {
-		cl.reject(policy.Conflict, "read-only", b)
+		cl.reject(apierr.Conflict, "read-only", b)
 	}
-	cl.reject(policy.Conflict, "a service steers www.example.com", RemoveSecondary{theirs.Name})
+	cl.reject(apierr.Conflict, "a service steers www.example.com", RemoveSecondary{theirs.Name})
 
 	stale := cl.lastStep("example.com")
 	cl.accept(RefreshZone{Zone: theirs.Name})
@@ -97,13 +100,13 @@ func TestOnlyTransfersChangeASecondaryZone(t *testing.T) {
 	cl.accept(edit)
 	cl.accept(Rollback{Revision: revision})
 	cl.checkServes(theirs)
-	cl.reject(policy.Conflict, "read-only", edit)
+	cl.reject(apierr.Conflict, "read-only", edit)
 }
 
 func TestServicesAndThePrimarysSignaturesExcludeEachOther(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureZones)
+	cl := startCluster(t).withLevel(feature.Zones)
 	plain, signed := zone(t, "example.org"), zone(t, "example.org")
-	if err := signed.Set(signed.Name, policy.RRset{Type: policy.TypeRRSIG, Data: [][]byte{make([]byte, 20)}}); err != nil {
+	if err := signed.Set(signed.Name, dnszone.RRset{Type: dnszone.TypeRRSIG, Data: [][]byte{make([]byte, 20)}}); err != nil {
 		t.Fatal(err)
 	}
 	cl.accept(secondaryOf("example.org", false))
@@ -116,15 +119,15 @@ func TestServicesAndThePrimarysSignaturesExcludeEachOther(t *testing.T) {
 	cl.accept(DeleteObject{Object: "service/www.example.org"})
 	cl.transferIn(signed)
 	cl.checkServes(signed)
-	cl.reject(policy.Conflict, "signed by its primary", serviceAt("www.example.org"))
-	cl.reject(policy.Conflict, "served unsigned", DeleteObject{Object: "secondary-zone/example.org"})
-	cl.reject(policy.Conflict, "read-only", DeleteZone{signed.Name})
+	cl.reject(apierr.Conflict, "signed by its primary", serviceAt("www.example.org"))
+	cl.reject(apierr.Conflict, "served unsigned", DeleteObject{Object: "secondary-zone/example.org"})
+	cl.reject(apierr.Conflict, "read-only", DeleteZone{signed.Name})
 	cl.accept(RemoveSecondary{signed.Name})
 	mustEqual(t, "zones", cl.s.Zones.Len(), 1)
 }
 
 func TestCatalogTakesAZoneThatAnotherDrops(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureZones)
+	cl := startCluster(t).withLevel(feature.Zones)
 	cl.accept(secondaryOf("catalog.example", true))
 	cl.accept(secondaryOf("other.example", true))
 	cl.catalogChange([]string{"a.example", "b.example", "c.example", "d.example", "e.example"})
@@ -143,7 +146,7 @@ func TestCatalogTakesAZoneThatAnotherDrops(t *testing.T) {
 }
 
 func TestCatalogHoldsDangerousDrops(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureZones)
+	cl := startCluster(t).withLevel(feature.Zones)
 	cl.accept(secondaryOf("catalog.example", true))
 	var all []string
 	for i := range 10 {
@@ -168,14 +171,14 @@ func TestCatalogHoldsDangerousDrops(t *testing.T) {
 	cl.catalogChange(nil, all[:2]...) // exactly 20%
 	expect(8, false)
 	cl.catalogChange(nil, all[2:4]...)
-	cl.reject(policy.Stale, "review it again", ApproveCatalog{Catalog: approve.Catalog, Serial: 9})
+	cl.reject(apierr.Stale, "review it again", ApproveCatalog{Catalog: approve.Catalog, Serial: 9})
 	cl.accept(approve)
 	expect(6, false)
 
 	cl.accept(serviceAt("www.z4.example"))
 	cl.catalogChange(nil, all[4])
 	expect(6, true)
-	cl.reject(policy.Conflict, "--keep", approve)
+	cl.reject(apierr.Conflict, "--keep", approve)
 	approve.Keep = true
 	cl.accept(approve)
 	expect(6, false)

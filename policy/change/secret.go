@@ -1,20 +1,21 @@
 package change
 
 import (
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 // PutSecret stores a secret, sealed by the node that received it.
 type PutSecret struct {
-	policy.Secret
+	secrets.Secret
 }
 
 func (b PutSecret) apply(tx *txn) error {
-	if err := policy.CheckLabel(b.Name); err != nil {
-		return policy.Errorf(policy.Invalid, "%v", err)
+	if err := apierr.CheckLabel(b.Name); err != nil {
+		return apierr.Errorf(apierr.Invalid, "%v", err)
 	}
 	if len(b.Sealed) == 0 || len(b.Sealed) > 64<<10 {
-		return policy.Errorf(policy.Invalid, "secret %q has %d bytes; the allowed range is 1 to 65536", b.Name, len(b.Sealed))
+		return apierr.Errorf(apierr.Invalid, "secret %q has %d bytes; the allowed range is 1 to 65536", b.Name, len(b.Sealed))
 	}
 	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err
@@ -35,7 +36,7 @@ type DeleteSecret struct {
 
 func (b DeleteSecret) apply(tx *txn) error {
 	if !tx.Secrets.Has(b.Name) {
-		return policy.Errorf(policy.NotFound, "there is no secret %q", b.Name)
+		return apierr.Errorf(apierr.NotFound, "there is no secret %q", b.Name)
 	}
 	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err
@@ -43,17 +44,17 @@ func (b DeleteSecret) apply(tx *txn) error {
 	for _, m := range tx.Monitors.All {
 		for _, ref := range m.Spec.Secrets() {
 			if ref.Secret == b.Name {
-				return policy.Errorf(policy.Conflict, "monitor %q uses the secret %q", m.Spec.Name, b.Name)
+				return apierr.Errorf(apierr.Conflict, "monitor %q uses the secret %q", m.Spec.Name, b.Name)
 			}
 		}
 	}
 	if o := tx.Cluster.OIDC; o != nil && o.ClientSecret != nil && o.ClientSecret.Secret == b.Name {
-		return policy.Errorf(policy.Conflict, "OIDC login uses the secret %q", b.Name)
+		return apierr.Errorf(apierr.Conflict, "OIDC login uses the secret %q", b.Name)
 	}
 	for _, r := range tx.Receivers.All {
 		for _, ref := range r.Spec.Secrets() {
 			if ref.Secret == b.Name {
-				return policy.Errorf(policy.Conflict, "notification %q uses the secret %q", r.Spec.Name, b.Name)
+				return apierr.Errorf(apierr.Conflict, "notification %q uses the secret %q", r.Spec.Name, b.Name)
 			}
 		}
 	}

@@ -5,25 +5,28 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/impact"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 // BindSecret limits where a secret may be used. A nil Binding lifts the limit.
 type BindSecret struct {
-	Name    string                `json:"name"`
-	Binding *policy.SecretBinding `json:"binding,omitempty"`
+	Name    string           `json:"name"`
+	Binding *secrets.Binding `json:"binding,omitempty"`
 }
 
-func (BindSecret) level() int        { return policy.FeatureGrants }
+func (BindSecret) level() int        { return feature.Grants }
 func (b BindSecret) subject() string { return "secret/" + b.Name }
 
 func (b BindSecret) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	secret, ok := tx.Secrets.Get(b.Name)
 	if !ok {
-		return policy.Errorf(policy.NotFound, "there is no secret %q", b.Name)
+		return apierr.Errorf(apierr.NotFound, "there is no secret %q", b.Name)
 	}
 	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err
@@ -40,14 +43,14 @@ func (b BindSecret) apply(tx *txn) error {
 }
 
 // checkBinding rejects a binding that is malformed, or that excludes a current use of the secret.
-func (tx *txn) checkBinding(secret string, b *policy.SecretBinding) error {
+func (tx *txn) checkBinding(secret string, b *secrets.Binding) error {
 	if b == nil {
 		return nil
 	}
 	if err := impact.CheckBinding(b); err != nil {
 		return err
 	}
-	var p policy.Problems
+	var p apierr.Problems
 	for _, u := range impact.Uses(tx.State) {
 		if u.Secret == secret && !impact.Allows(b, u) && len(p) < maxProblems {
 			p.Add("", "it is used by %s", u)
@@ -56,14 +59,14 @@ func (tx *txn) checkBinding(secret string, b *policy.SecretBinding) error {
 	if len(p) == 0 {
 		return nil
 	}
-	refusal := policy.Errorf(policy.Conflict, "the binding excludes current uses of secret %s; add them to it, or remove them first", secret)
+	refusal := apierr.Errorf(apierr.Conflict, "the binding excludes current uses of secret %s; add them to it, or remove them first", secret)
 	refusal.Problems = p
 	return refusal
 }
 
 // bindingFor returns the binding that a secret has after PutSecret. A new value alone keeps the old binding.
-func (tx *txn) bindingFor(secret policy.Secret) (*policy.SecretBinding, error) {
-	if secret.Binding == nil || tx.Feature < policy.FeatureGrants {
+func (tx *txn) bindingFor(secret secrets.Secret) (*secrets.Binding, error) {
+	if secret.Binding == nil || tx.Feature < feature.Grants {
 		old, _ := tx.Secrets.Get(secret.Name)
 		return old.Binding, nil
 	}
@@ -72,12 +75,12 @@ func (tx *txn) bindingFor(secret policy.Secret) (*policy.SecretBinding, error) {
 
 // checkSecretUnused rejects deleting a secret that anything refers to.
 func (tx *txn) checkSecretUnused(secret string) error {
-	if tx.Feature < policy.FeatureGrants {
+	if tx.Feature < feature.Grants {
 		return nil
 	}
 	for _, u := range impact.Uses(tx.State) {
 		if u.Secret == secret {
-			return policy.Errorf(policy.Conflict, "secret %s is used by %s; remove it there first", secret, u.Object)
+			return apierr.Errorf(apierr.Conflict, "secret %s is used by %s; remove it there first", secret, u.Object)
 		}
 	}
 	return nil
@@ -86,10 +89,10 @@ func (tx *txn) checkSecretUnused(secret string) error {
 // checkSecretUses rejects new uses of secrets that the caller's scopes or the secret's binding do not permit. It
 // compares states, so it covers every kind of change. Existing uses are left alone.
 func (tx *txn) checkSecretUses(before *policy.State) error {
-	if tx.Feature < policy.FeatureGrants || !tx.mayMisuseSecrets(before) {
+	if tx.Feature < feature.Grants || !tx.mayMisuseSecrets(before) {
 		return nil
 	}
-	for _, u := range impact.Added(before, tx.State) {
+	for _, u := range impact.AddedUses(before, tx.State) {
 		if err := tx.checkSecretUse(u); err != nil && tx.isRestore {
 			tx.warnLimited("the backup brings back a use that would be refused as a change: " + u.String() + " uses secret " + u.Secret)
 		} else if err != nil {
@@ -128,17 +131,17 @@ func (tx *txn) checkSecretUse(u impact.Use) error {
 	case u.Purpose == impact.OIDC:
 		for _, other := range impact.Uses(tx.State) {
 			if other.Secret == u.Secret && other.Purpose != impact.OIDC {
-				return policy.Errorf(policy.Conflict, "secret %s is used by %s, and the OIDC client secret must serve nothing else; store it under another name", u.Secret, other.Object)
+				return apierr.Errorf(apierr.Conflict, "secret %s is used by %s, and the OIDC client secret must serve nothing else; store it under another name", u.Secret, other.Object)
 			}
 		}
 	case u.Secret == impact.OIDCSecret(tx.State) && u.Via == "":
-		return policy.Errorf(policy.Forbidden, "secret %s is the OIDC client secret, so %s cannot use it; store another secret for that", u.Secret, u.Object)
+		return apierr.Errorf(apierr.Forbidden, "secret %s is the OIDC client secret, so %s cannot use it; store another secret for that", u.Secret, u.Object)
 	case u.Purpose != impact.CA && !tx.change.Scopes.Allow(tx.State, impact.Scope(u.Secret)):
-		return policy.Errorf(policy.Forbidden, "this would use secret %s in %s, which needs the scope %s; ask an admin to grant it or to make the change",
+		return apierr.Errorf(apierr.Forbidden, "this would use secret %s in %s, which needs the scope %s; ask an admin to grant it or to make the change",
 			u.Secret, u, impact.Scope(u.Secret))
 	}
 	if !impact.Allows(secret.Binding, u) {
-		return policy.Errorf(policy.Forbidden, "the binding of secret %s does not allow %s; an admin can replace the binding with meridian secret bind %s", u.Secret, u, u.Secret)
+		return apierr.Errorf(apierr.Forbidden, "the binding of secret %s does not allow %s; an admin can replace the binding with meridian secret bind %s", u.Secret, u, u.Secret)
 	}
 	return nil
 }

@@ -8,8 +8,12 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/impact"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 // mergeYAML returns the change that merges a YAML document.
@@ -26,7 +30,7 @@ func mergeYAML(t *testing.T, text string) PutConfig {
 func withSecrets(t *testing.T, level int) *testCluster {
 	cl := startCluster(t).withLevel(level)
 	for _, secret := range []string{"db", "hook", "ca", "key", "oidc"} {
-		cl.accept(PutSecret{policy.Secret{Name: secret, Sealed: []byte{1}}})
+		cl.accept(PutSecret{secrets.Secret{Name: secret, Sealed: []byte{1}}})
 	}
 	cl.accept(mergeYAML(t, `
 monitors:
@@ -57,7 +61,7 @@ func replaceRRset(owner string, typ uint16, data []byte) EditZone {
 
 func oidcWith(secret string, roles ...policy.OIDCRole) PutOIDC {
 	return PutOIDC{&policy.OIDC{
-		Issuer: "https://id.example.com", ClientID: "m", ClientSecret: &policy.SecretRef{Secret: secret}, RedirectURL: "https://gtm.example.com/auth/oidc/callback",
+		Issuer: "https://id.example.com", ClientID: "m", ClientSecret: &secrets.Ref{Secret: secret}, RedirectURL: "https://gtm.example.com/auth/oidc/callback",
 		Roles: append(roles, policy.OIDCRole{Group: "admins", Role: policy.RoleAdmin}),
 	}}
 }
@@ -81,64 +85,64 @@ func TestScopedCallersNeedAGrantToSendASecret(t *testing.T) {
 		{"", "name: web-b, monitor: trusting, " + endpoint},
 	} {
 		t.Run(test.pool, func(t *testing.T) {
-			cl, put := withSecrets(t, policy.FeatureGrants), mergeYAML(t, "pools: [{"+test.pool+"}]")
+			cl, put := withSecrets(t, feature.Grants), mergeYAML(t, "pools: [{"+test.pool+"}]")
 			for _, b := range []Body{put, PutObject{Config: put.Config}, Batch{[]Part{{Body: put}}}} {
 				if test.secret == "" {
 					cl.fork().acceptChange(scopedChange(b, "pool/web-*"))
 					continue
 				}
-				cl.rejectChange(policy.Forbidden, "needs the scope secret/"+test.secret, scopedChange(b, "pool/web-*", "secret/other"))
+				cl.rejectChange(apierr.Forbidden, "needs the scope secret/"+test.secret, scopedChange(b, "pool/web-*", "secret/other"))
 				cl.fork().acceptChange(scopedChange(b, "pool/web-*", "secret/"+test.secret))
-				withSecrets(t, policy.FeatureGuards).acceptChange(scopedChange(b, "pool/web-*"))
+				withSecrets(t, feature.Guards).acceptChange(scopedChange(b, "pool/web-*"))
 			}
 		})
 	}
 }
 
 func TestPinnedCertificatesNeedNoGrant(t *testing.T) {
-	cl := withSecrets(t, policy.FeatureGrants)
+	cl := withSecrets(t, feature.Grants)
 	cl.accept(mergeYAML(t, "monitors: [{name: pinned, mysql: {user: u, pin: {secret: ca}}}]"))
 	cl.acceptChange(scopedChange(mergeYAML(t, "pools: [{name: web-b, monitor: pinned, endpoints: [{name: a, address: 192.0.2.10}]}]"), "pool/web-*"))
 }
 
 func TestTheBodyOfASignedHookNeedsAGrant(t *testing.T) {
-	cl := withSecrets(t, policy.FeatureGrants)
+	cl := withSecrets(t, feature.Grants)
 	hook := func(body string) Body {
 		return mergeYAML(t, `pools: [{name: web-b, monitor: roles, endpoints: [{name: a, address: 192.0.2.10}], onDrain: switchover,
   switchover: {webhook: {url: 'https://x.example', secret: {secret: hook}, body: '`+body+`'}}}]`)
 	}
 	cl.accept(hook(`{"pool":"web-b"}`))
-	cl.rejectChange(policy.Forbidden, "secret/hook", scopedChange(hook(`{"pool":"orders"}`), "pool/web-*"))
+	cl.rejectChange(apierr.Forbidden, "secret/hook", scopedChange(hook(`{"pool":"orders"}`), "pool/web-*"))
 }
 
 func TestRecordsAndServicesCannotRedirectASecret(t *testing.T) {
-	cl := withSecrets(t, policy.FeatureGrants)
+	cl := withSecrets(t, feature.Grants)
 	elsewhere := []byte(name("elsewhere.example"))
 	for _, b := range []Body{
-		replaceRRset("static.example.com", policy.TypeA, []byte{192, 0, 2, 66}),
-		replaceRRset("static.example.com", policy.TypeNS, elsewhere),
+		replaceRRset("static.example.com", dnszone.TypeA, []byte{192, 0, 2, 66}),
+		replaceRRset("static.example.com", dnszone.TypeNS, elsewhere),
 		PutZone{zone(t, "example.com", "*.example.com CNAME")},
 		PutZone{zone(t, "static.example.com", "static.example.com AAAA")},
 		Batch{[]Part{{Body: PutZone{zone(t, "example.com")}}, {Body: serviceAt("*.example.com")}}},
 	} {
-		cl.rejectChange(policy.Forbidden, "needs the scope secret/db", scopedChange(b, "zone/*", "service/*"))
+		cl.rejectChange(apierr.Forbidden, "needs the scope secret/db", scopedChange(b, "zone/*", "service/*"))
 	}
-	cl.acceptChange(scopedChange(replaceRRset("other.example.com", policy.TypeA, []byte{192, 0, 2, 66}), "zone/*"))
+	cl.acceptChange(scopedChange(replaceRRset("other.example.com", dnszone.TypeA, []byte{192, 0, 2, 66}), "zone/*"))
 }
 
 func TestBindingsHoldOnEveryPath(t *testing.T) {
-	cl := withSecrets(t, policy.FeatureGrants).withEditors()
+	cl := withSecrets(t, feature.Grants).withEditors()
 	moved := mergeYAML(t, "pools: [{name: web-a, monitor: login, endpoints: [{name: a, address: 203.0.113.66}]}]")
 	draft := cl.createDraft("anna", moved)
 	outside := cl.fork()
 	revision := outside.accept(moved).Revision
 	outside.accept(mergeYAML(t, "pools: [{name: web-a, monitor: login, endpoints: [{name: a, address: 192.0.2.10}]}]"))
 
-	binding := &policy.SecretBinding{Uses: []string{"probe"}, Destinations: []string{"192.0.2.0/24:8008"}}
-	cl.reject(policy.Conflict, "pool/web-named (probe to static.example.com:8008)", BindSecret{"db", binding})
+	binding := &secrets.Binding{Uses: []string{"probe"}, Destinations: []string{"192.0.2.0/24:8008"}}
+	cl.reject(apierr.Conflict, "pool/web-named (probe to static.example.com:8008)", BindSecret{"db", binding})
 	binding.Destinations = append(binding.Destinations, "*.example.com")
 	cl.accept(BindSecret{"db", binding})
-	cl.accept(PutSecret{policy.Secret{Name: "db", Sealed: []byte{2}}}) // a new value keeps the binding
+	cl.accept(PutSecret{secrets.Secret{Name: "db", Sealed: []byte{2}}}) // a new value keeps the binding
 	cl.s = roundTrip(t, cl.s)
 
 	for _, b := range []Body{
@@ -151,15 +155,15 @@ func TestBindingsHoldOnEveryPath(t *testing.T) {
 		mergeYAML(t, "drillPlans: [{name: p, steps: [{name: s, parallel: [{name: w, wait: 1s}, {name: h, webhook: {url: 'https://a.example.com', secret: {secret: db}}}]}]}]"),
 		mergeYAML(t, "secondaryZones: [{name: example.org, primaries: [192.0.2.1], tls: {clientCertificate: {secret: db}}}]"),
 		mergeYAML(t, "secondaryZones: [{name: static.example.com, primaries: [203.0.113.66]}]"),
-		replaceRRset("static.example.com", policy.TypeA, []byte{203, 0, 113, 66}),
+		replaceRRset("static.example.com", dnszone.TypeA, []byte{203, 0, 113, 66}),
 	} {
-		cl.reject(policy.Forbidden, "the binding of secret db does not allow", b)
+		cl.reject(apierr.Forbidden, "the binding of secret db does not allow", b)
 	}
 	outside.accept(BindSecret{"db", binding})
-	outside.reject(policy.Forbidden, "the binding of secret db", Rollback{Revision: revision})
+	outside.reject(apierr.Forbidden, "the binding of secret db", Rollback{Revision: revision})
 
-	cl.accept(replaceRRset("static.example.com", policy.TypeA, []byte{192, 0, 2, 7}))
-	cl.rejectChange(policy.Forbidden, "", scopedChange(BindSecret{Name: "db"}, "secret/db"))
+	cl.accept(replaceRRset("static.example.com", dnszone.TypeA, []byte{192, 0, 2, 7}))
+	cl.rejectChange(apierr.Forbidden, "", scopedChange(BindSecret{Name: "db"}, "secret/db"))
 	cl.accept(BindSecret{Name: "db"})
 	cl.accept(moved)
 }
@@ -168,21 +172,21 @@ func TestOIDCSecretServesOnlyOIDC(t *testing.T) {
 	receiver := func(url string) Body {
 		return mergeYAML(t, "notifications: [{name: n, alertmanager: {url: '"+url+"', authorization: {secret: oidc}}}]")
 	}
-	cl := withSecrets(t, policy.FeatureGrants)
-	cl.reject(policy.Conflict, "must serve nothing else", oidcWith("db"))
+	cl := withSecrets(t, feature.Grants)
+	cl.reject(apierr.Conflict, "must serve nothing else", oidcWith("db"))
 	cl.accept(oidcWith("oidc"))
-	cl.reject(policy.Forbidden, "is the OIDC client secret", receiver("https://a.example"))
+	cl.reject(apierr.Forbidden, "is the OIDC client secret", receiver("https://a.example"))
 
-	old := withSecrets(t, policy.FeatureGuards)
+	old := withSecrets(t, feature.Guards)
 	old.accept(oidcWith("oidc"))
 	old.accept(receiver("https://a.example"))
-	old.withLevel(policy.FeatureGrants).accept(putRegion("new", 1)) // the existing configuration stays valid
+	old.withLevel(feature.Grants).accept(putRegion("new", 1)) // the existing configuration stays valid
 	old.accept(oidcWith("oidc", policy.OIDCRole{Group: "all", Role: policy.RoleViewer}))
-	old.reject(policy.Forbidden, "is the OIDC client secret", receiver("https://b.example"))
+	old.reject(apierr.Forbidden, "is the OIDC client secret", receiver("https://b.example"))
 }
 
 func TestUpgradeGrantsTheSecretsInUse(t *testing.T) {
-	cl := withSecrets(t, policy.FeatureGuards)
+	cl := withSecrets(t, feature.Guards)
 	token := func(id, role string, scopes ...string) PutToken {
 		return PutToken{Token: policy.Token{ID: id, Name: id, Hash: make([]byte, 32), Role: role, Scopes: scopes}}
 	}
@@ -200,15 +204,15 @@ func TestUpgradeGrantsTheSecretsInUse(t *testing.T) {
 		cl.accept(b)
 	}
 	early := token("early", "editor", "secret/db")
-	cl.reject(policy.Invalid, `"secret/db"`, early)
-	if err := Proposable(cl.s, early); err == nil {
+	cl.reject(apierr.Invalid, `"secret/db"`, early)
+	if err := CheckProposal(cl.s, early); err == nil {
 		t.Error("a secret scope can be proposed below its feature level")
 	}
 	backup := restoreOf(t, cl.s, Backup{})
 	restored := freshCluster(t)
 	restored.accept(backup)
 
-	cl.withLevel(policy.FeatureGrants)
+	cl.withLevel(feature.Grants)
 	for _, s := range []*policy.State{cl.s, restored.s} {
 		mustList(t, "token", s.Tokens.Ref("web").Scopes, "pool/web-*", "secret/db")
 		mustList(t, "user", s.Users.Ref("anna").Scopes, "pool/web-*", "secret/db")
@@ -232,9 +236,9 @@ func TestUpgradeGrantsTheSecretsInUse(t *testing.T) {
 }
 
 func TestRestoreKeepsBindings(t *testing.T) {
-	cl := withSecrets(t, policy.FeatureGrants)
+	cl := withSecrets(t, feature.Grants)
 	unbound := restoreOf(t, cl.s, Backup{})
-	cl.accept(PutSecret{policy.Secret{Name: "hook", Sealed: []byte{2}, Binding: &policy.SecretBinding{Uses: []string{"drill"}}}})
+	cl.accept(PutSecret{secrets.Secret{Name: "hook", Sealed: []byte{2}, Binding: &secrets.Binding{Uses: []string{"drill"}}}})
 	resealed := cl.s.Clone()
 	Reseal(resealed, Credentials(resealed))
 	fresh := freshCluster(t)
@@ -246,16 +250,16 @@ func TestRestoreKeepsBindings(t *testing.T) {
 }
 
 func TestSecretOfAHookCannotBeDeleted(t *testing.T) {
-	cl := withSecrets(t, policy.FeatureGrants)
+	cl := withSecrets(t, feature.Grants)
 	cl.accept(mergeYAML(t, "drillPlans: [{name: p, steps: [{name: h, webhook: {url: 'https://a.example', secret: {secret: hook}}}]}]"))
-	cl.reject(policy.Conflict, "drill-plan/p", DeleteSecret{"hook"})
+	cl.reject(apierr.Conflict, "drill-plan/p", DeleteSecret{"hook"})
 }
 
 func TestReviewRulesCoverEveryKind(t *testing.T) {
 	rule := func(kind string) Body { return mergeYAML(t, "reviewRules: [{name: r, kinds: ["+kind+"]}]") }
 	signed := securedCluster(t, "example.org").withEditors()
-	signed.reject(policy.Invalid, `"notification"`, rule("notification"))
-	signed.withLevel(policy.FeatureGrants)
+	signed.reject(apierr.Invalid, `"notification"`, rule("notification"))
+	signed.withLevel(feature.Grants)
 	for _, k := range policy.ObjectKinds {
 		signed.fork().accept(rule(k.ID))
 	}
@@ -274,7 +278,7 @@ func TestReviewRulesCoverEveryKind(t *testing.T) {
 	} {
 		cl := signed.fork()
 		cl.accept(rule(test.kind))
-		cl.reject(policy.Unsafe, "review rule", test.body)
+		cl.reject(apierr.Unsafe, "review rule", test.body)
 		cl.accept(putRegion("free", 1))
 		if batchable[KindOf(test.body)] {
 			test.body = Batch{[]Part{{Body: test.body}}}
@@ -293,26 +297,26 @@ func wantWarning(t *testing.T, o policy.Outcome, fragment string) {
 }
 
 func TestOverridingAServiceNeedsItsScope(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureGrants)
+	cl := startCluster(t).withLevel(feature.Grants)
 	cl.accept(mergeYAML(t, "{pools: [{name: pay, endpoints: [{name: a, address: 192.0.2.10}]}], services: [{name: pay.example.com, names: [pay.shop.example.com], steer: {pool: pay}}]}"))
 	elsewhere := []byte(name("elsewhere.example"))
-	delegation := replaceRRset("shop.example.com", policy.TypeNS, elsewhere)
+	delegation := replaceRRset("shop.example.com", dnszone.TypeNS, elsewhere)
 	for _, b := range []Body{
 		delegation, Batch{[]Part{{Body: delegation}}},
-		replaceRRset("pay.shop.example.com", policy.TypeNS, elsewhere),
-		replaceRRset("shop.example.com", policy.TypeDNAME, elsewhere),
-		replaceRRset("pay.shop.example.com", policy.TypeAAAA, netip.MustParseAddr("2001:db8::66").AsSlice()),
+		replaceRRset("pay.shop.example.com", dnszone.TypeNS, elsewhere),
+		replaceRRset("shop.example.com", dnszone.TypeDNAME, elsewhere),
+		replaceRRset("pay.shop.example.com", dnszone.TypeAAAA, netip.MustParseAddr("2001:db8::66").AsSlice()),
 		PutZone{zone(t, "example.com", "shop.example.com NS")},
 		PutZone{zone(t, "shop.example.com", "pay.shop.example.com NS")},
 	} {
-		cl.rejectChange(policy.Forbidden, "needs the scope service/pay.shop.example.com", scopedChange(b, "zone/*"))
+		cl.rejectChange(apierr.Forbidden, "needs the scope service/pay.shop.example.com", scopedChange(b, "zone/*"))
 		wantWarning(t, cl.fork().acceptChange(scopedChange(b, "zone/*", "service/*.shop.example.com")), "service pay.example.com")
 		wantWarning(t, cl.fork().accept(b), "service pay.example.com")
 	}
 	for _, b := range []Body{
-		replaceRRset("other.example.com", policy.TypeNS, elsewhere),
-		replaceRRset("below.pay.shop.example.com", policy.TypeNS, elsewhere),
-		replaceRRset("pay.shop.example.com", policy.TypeTXT, []byte("\x01x")),
+		replaceRRset("other.example.com", dnszone.TypeNS, elsewhere),
+		replaceRRset("below.pay.shop.example.com", dnszone.TypeNS, elsewhere),
+		replaceRRset("pay.shop.example.com", dnszone.TypeTXT, []byte("\x01x")),
 		PutZone{zone(t, "shop.example.com")},
 	} {
 		mustList(t, "warnings", cl.fork().acceptChange(scopedChange(b, "zone/*")).Warnings)
@@ -322,9 +326,9 @@ func TestOverridingAServiceNeedsItsScope(t *testing.T) {
 	// Deleting a child zone uncovers its delegation.
 	cl.accept(PutZone{zone(t, "shop.example.com")})
 	cl.acceptChange(scopedChange(delegation, "zone/*"))
-	cl.rejectChange(policy.Forbidden, "needs the scope", scopedChange(DeleteZone{name("shop.example.com")}, "zone/*"))
+	cl.rejectChange(apierr.Forbidden, "needs the scope", scopedChange(DeleteZone{name("shop.example.com")}, "zone/*"))
 	cl.accept(DeleteZone{name("shop.example.com")})
-	cl.rejectChange(policy.Forbidden, "needs the scope", scopedChange(replaceRRset("shop.example.com", policy.TypeNS, []byte(name("evil.example"))), "zone/*"))
+	cl.rejectChange(apierr.Forbidden, "needs the scope", scopedChange(replaceRRset("shop.example.com", dnszone.TypeNS, []byte(name("evil.example"))), "zone/*"))
 	wantWarning(t, cl.accept(serviceAt("new.shop.example.com")), "hide service new.shop.example.com")
 }
 
@@ -333,7 +337,7 @@ func TestUpdateCannotHideAService(t *testing.T) {
 		cl := clusterWithGrant(t, "subtree:example.com")
 		cl.accept(serviceAt("pay.shop.example.com"))
 		cl.fork().accept(cl.dynamicUpdate(script))
-		cl.withLevel(policy.FeatureGrants).accept(cl.dynamicUpdate("add other NS"))
+		cl.withLevel(feature.Grants).accept(cl.dynamicUpdate("add other NS"))
 		mustEqual(t, script, AnswerTo(cl.apply(Change{Body: cl.dynamicUpdate(script)})).Rcode, 5)
 	}
 }
@@ -354,29 +358,29 @@ func TestCatalogMembersBelowOwnZonesAreHeld(t *testing.T) {
 		}
 		return zones
 	}
-	old := start(policy.FeatureGuards)
-	old.withLevel(policy.FeatureGrants).catalogChange(members)
+	old := start(feature.Guards)
+	old.withLevel(feature.Grants).catalogChange(members)
 	mustList(t, "held among existing members", awaiting(old))
 
-	cl := start(policy.FeatureGrants)
+	cl := start(feature.Grants)
 	mustList(t, "held", awaiting(cl), "mail.example.com", "shop.example.com")
 	admit := AdmitMember{name("catalog.example"), name("mail.example.com")}
 	reviewed := cl.fork()
 	reviewed.accept(mergeYAML(t, "reviewRules: [{name: r, kinds: [zone]}]"))
-	reviewed.reject(policy.Unsafe, "review rule r", admit)
+	reviewed.reject(apierr.Unsafe, "review rule r", admit)
 	cl.accept(admit)
-	cl.reject(policy.NotFound, "not waiting", admit)
+	cl.reject(apierr.NotFound, "not waiting", admit)
 	cl.catalogChange(members)
 	mustList(t, "held after an approval", awaiting(cl), "shop.example.com")
 
-	cl.accept(replaceRRset("shop.example.com", policy.TypeNS, []byte(name("ns.example"))))
+	cl.accept(replaceRRset("shop.example.com", dnszone.TypeNS, []byte(name("ns.example"))))
 	mustEqual(t, "reread after a delegation", cl.fetchedZone("catalog.example").Pending, true)
 	cl.catalogChange(members)
 	mustEqual(t, "fetched zones", cl.s.Fetched.Len(), 1+len(members))
 }
 
 func TestOIDCEditsAreNotAuditedAtOlderLevels(t *testing.T) {
-	cl := withSecrets(t, policy.FeatureGuards)
+	cl := withSecrets(t, feature.Guards)
 	cl.accept(oidcWith("oidc"))
 	e, err := cl.s.Audit.Ref(policy.AuditKey(cl.s.AuditHead.Seq)).Decode()
 	if err != nil || e.Kind != "oidc.put" || e.Object != "" || len(e.Edits) > 0 {

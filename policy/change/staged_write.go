@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // Limits on staged writes. One that is not committed is dropped after an hour.
@@ -61,14 +62,14 @@ func (b StageChunk) apply(tx *txn) error {
 		tx.Staged.Delete(stale)
 	}
 	if total+len(b.Data) > MaxStaged {
-		return policy.Errorf(policy.Invalid, "staged writes of %d bytes and %d more are over the limit of %d", total, len(b.Data), MaxStaged)
+		return apierr.Errorf(apierr.Invalid, "staged writes of %d bytes and %d more are over the limit of %d", total, len(b.Data), MaxStaged)
 	}
 	s, ok := tx.Staged.Get(b.ID)
 	if b.Seq == 0 {
-		s, ok = policy.Staged{ID: b.ID}, true
+		s, ok = policy.StagedWrite{ID: b.ID}, true
 	}
 	if !ok || b.Seq != len(s.Chunks) {
-		return policy.Errorf(policy.Conflict, "chunk %d of the staged write %q came when %d were there; start the write again", b.Seq, b.ID, len(s.Chunks))
+		return apierr.Errorf(apierr.Conflict, "chunk %d of the staged write %q came when %d were there; start the write again", b.Seq, b.ID, len(s.Chunks))
 	}
 	tx.Staged.Set(b.ID, s.Append(b.Data, tx.Clock))
 	return nil
@@ -84,18 +85,18 @@ type CommitStaged struct {
 func (b CommitStaged) apply(tx *txn) error {
 	s, ok := tx.Staged.Get(b.ID)
 	if !ok || len(s.Chunks) != b.Chunks {
-		return policy.Errorf(policy.Conflict, "the staged write %q is not whole: %d of %d chunks are there; start the write again", b.ID, len(s.Chunks), b.Chunks)
+		return apierr.Errorf(apierr.Conflict, "the staged write %q is not whole: %d of %d chunks are there; start the write again", b.ID, len(s.Chunks), b.Chunks)
 	}
 	data := bytes.Join(s.Chunks, nil)
 	if sum := sha256.Sum256(data); !bytes.Equal(sum[:], b.SHA256) {
-		return policy.Errorf(policy.Conflict, "the staged write %q does not have the checksum it was sent with; start the write again", b.ID)
+		return apierr.Errorf(apierr.Conflict, "the staged write %q does not have the checksum it was sent with; start the write again", b.ID)
 	}
 	c, err := Decode(data)
 	if err != nil {
 		return err
 	}
 	if _, nested := c.Body.(*CommitStaged); nested {
-		return policy.Errorf(policy.Invalid, "a staged write that commits a staged write")
+		return apierr.Errorf(apierr.Invalid, "a staged write that commits a staged write")
 	}
 	tx.Staged.Delete(b.ID)
 	*tx.effectiveBody = c.Body

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // stage sends a body in chunks of n bytes, and returns the change that commits it.
@@ -55,13 +56,13 @@ func TestStagedWrite(t *testing.T) {
 func TestStagedWriteUsesCommitEnvelope(t *testing.T) {
 	cl := startCluster(t)
 	z := zone(t, "example.com", "other.example.com A")
-	o := cl.rejectChange(policy.Stale, "zone example.com is now at revision", Change{IfMatch: ptr(uint64(99)), Body: stage(cl, "s", PutZone{z}, 64)})
+	o := cl.rejectChange(apierr.Stale, "zone example.com is now at revision", Change{IfMatch: ptr(uint64(99)), Body: stage(cl, "s", PutZone{z}, 64)})
 	mustEqual(t, "what is staged after a refusal", cl.s.Staged.Len(), 0)
 	if o.Revision != 0 {
 		t.Fatal("a refusal made a revision")
 	}
 	// The staged change uses the commit's reason and actor.
-	cl.rejectChange(policy.Invalid, "a drain needs a reason", Change{Body: stage(cl, "s", drain("region/us"), 64)})
+	cl.rejectChange(apierr.Invalid, "a drain needs a reason", Change{Body: stage(cl, "s", drain("region/us"), 64)})
 	made := cl.acceptChange(Change{Actor: "alice", Reason: "why", Body: stage(cl, "s", drain("region/us"), 64)}).Made
 	if c, _ := cl.s.Controls.Get(made); c.Actor != "alice" || c.Reason != "why" {
 		t.Fatalf("%+v", c)
@@ -71,25 +72,25 @@ func TestStagedWriteUsesCommitEnvelope(t *testing.T) {
 func TestStagingRefuses(t *testing.T) {
 	cl := startCluster(t)
 	chunk := func(seq int, data string) StageChunk { return StageChunk{"s", seq, []byte(data)} }
-	cl.reject(policy.Conflict, `chunk 1 of the staged write "s" came when 0 were there; start the write again`, chunk(1, "b"))
+	cl.reject(apierr.Conflict, `chunk 1 of the staged write "s" came when 0 were there; start the write again`, chunk(1, "b"))
 	cl.accept(chunk(0, "a"))
 	cl.accept(chunk(1, "b"))
-	cl.reject(policy.Conflict, "chunk 1 of", chunk(1, "b")) // no chunk counts twice
-	cl.reject(policy.Conflict, "chunk 3 of", chunk(3, "d"))
+	cl.reject(apierr.Conflict, "chunk 1 of", chunk(1, "b")) // no chunk counts twice
+	cl.reject(apierr.Conflict, "chunk 3 of", chunk(3, "d"))
 	sum := sha256.Sum256([]byte("ab"))
-	cl.reject(policy.Conflict, "is not whole: 2 of 3 chunks are there", CommitStaged{"s", sum[:], 3})
+	cl.reject(apierr.Conflict, "is not whole: 2 of 3 chunks are there", CommitStaged{"s", sum[:], 3})
 	mustEqual(t, "what is staged after a refused commit", cl.s.Staged.Len(), 0)
-	cl.reject(policy.Conflict, "is not whole: 0 of 0", CommitStaged{"gone", sum[:], 0})
+	cl.reject(apierr.Conflict, "is not whole: 0 of 0", CommitStaged{"gone", sum[:], 0})
 	cl.accept(chunk(0, "a"))
 	cl.accept(chunk(0, "x")) // restarts the write
-	cl.reject(policy.Conflict, "does not have the checksum", CommitStaged{"s", sum[:], 1})
+	cl.reject(apierr.Conflict, "does not have the checksum", CommitStaged{"s", sum[:], 1})
 	// A staged write cannot hold a commit.
 	inner := stage(cl, "inner", drain("region/us"), 64)
-	cl.rejectChange(policy.Invalid, "a staged write that commits a staged write", Change{Reason: "x", Body: stage(cl, "outer", inner, 64)})
+	cl.rejectChange(apierr.Invalid, "a staged write that commits a staged write", Change{Reason: "x", Body: stage(cl, "outer", inner, 64)})
 	// A staged body that this version cannot decode stops the node, as it would unstaged.
 	cl.accept(chunk(0, "nonsense"))
 	sum = sha256.Sum256([]byte("nonsense"))
-	if next, _, err := Apply(cl.s, cl.index+1, Change{Body: &CommitStaged{"s", sum[:], 1}}); policy.KindOf(err) != policy.Unsupported || next != cl.s {
+	if next, _, err := Apply(cl.s, cl.index+1, Change{Body: &CommitStaged{"s", sum[:], 1}}); apierr.KindOf(err) != apierr.Unsupported || next != cl.s {
 		t.Fatalf("%v", err)
 	}
 	// A commit given as a value frees its space like one from the log.
@@ -104,14 +105,14 @@ func TestStagingBound(t *testing.T) {
 	// The sizes are fake: the limit counts them, and nothing reads the chunks.
 	put := func(id string, size int, clock int64) {
 		cl.s = cl.s.Clone()
-		cl.s.Staged.Set(id, policy.Staged{ID: id, Chunks: [][]byte{{1}}, Size: size, Clock: clock})
+		cl.s.Staged.Set(id, policy.StagedWrite{ID: id, Chunks: [][]byte{{1}}, Size: size, Clock: clock})
 	}
 	put("a", MaxStaged-10, 1000)
 	put("b", 5, 1000)
-	cl.reject(policy.Invalid, "are over the limit of 536870912", StageChunk{"c", 0, make([]byte, 6)})
+	cl.reject(apierr.Invalid, "are over the limit of 536870912", StageChunk{"c", 0, make([]byte, 6)})
 	cl.accept(StageChunk{"c", 0, make([]byte, 5)})
-	cl.reject(policy.Invalid, "over the limit", StageChunk{"c", 1, make([]byte, 1)})
-	cl.reject(policy.Invalid, "over the limit", StageChunk{"a", 1, make([]byte, 1)})
+	cl.reject(apierr.Invalid, "over the limit", StageChunk{"c", 1, make([]byte, 1)})
+	cl.reject(apierr.Invalid, "over the limit", StageChunk{"a", 1, make([]byte, 1)})
 	cl.accept(StageChunk{"a", 0, make([]byte, 100)}) // restarts the write, and frees its old chunks
 	s, _ := cl.s.Staged.Get("a")
 	mustEqual(t, "the size of what started anew", s.Size, 100)
@@ -122,7 +123,7 @@ func TestStagingBound(t *testing.T) {
 	put("a", 10, 0)
 	put("b", 10, 0)
 	put("z", MaxStaged-12, 2*hour)
-	cl.rejectChange(policy.Invalid, "over the limit", Change{Clock: 2 * hour, Body: StageChunk{"c", 0, []byte("123")}})
+	cl.rejectChange(apierr.Invalid, "over the limit", Change{Clock: 2 * hour, Body: StageChunk{"c", 0, []byte("123")}})
 	cl.acceptChange(Change{Clock: 2 * hour, Body: StageChunk{"c", 0, []byte("12")}})
 	mustList(t, "what is staged", keys(cl.s.Staged), "b", "c", "z")
 	cl.acceptChange(Change{Clock: 2 * hour, Body: StageChunk{"c", 1, []byte("12")}})

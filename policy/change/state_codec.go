@@ -14,6 +14,9 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // stateMagic starts an encoded state. Frames follow, each with a tag byte, a key and a value, the latter two prefixed
@@ -78,7 +81,7 @@ func readRow(s *policy.State, t policy.Table, key string, value []byte) error {
 // state hash covers.
 func checkStaged(s *policy.State, key string) error {
 	got, _ := s.Staged.Get(key)
-	want := policy.Staged{ID: key}
+	want := policy.StagedWrite{ID: key}
 	for _, c := range got.Chunks {
 		want = want.Append(c, got.Clock)
 	}
@@ -90,9 +93,9 @@ func checkStaged(s *policy.State, key string) error {
 
 // zoneHeader is the value of the frame that precedes a zone's RRsets.
 type zoneHeader struct {
-	Name policy.Name `json:"name"`
-	ID   uint32      `json:"id"`
-	Rev  uint64      `json:"rev"`
+	Name dnszone.Name `json:"name"`
+	ID   uint32       `json:"id"`
+	Rev  uint64       `json:"rev"`
 }
 
 // WriteState writes the binary encoding of a whole state, as used in Raft snapshots, the journal and backups.
@@ -107,10 +110,10 @@ func WriteState(out io.Writer, s *policy.State) error {
 	for _, z := range s.Zones.All {
 		w.json('Z', z.Name.Key(), zoneHeader{z.Name, z.ID, z.Rev})
 		for name, set := range z.Sets {
-			w.frame('R', string(name), policy.AppendRRset(nil, set))
+			w.frame('R', string(name), dnszone.AppendRRset(nil, set))
 		}
 	}
-	if s.Feature >= policy.FeatureCodes {
+	if s.Feature >= feature.Codes {
 		w.json(checksumTag, "checksum", w.crc)
 	}
 	w.json('E', "end", s.Hash())
@@ -158,11 +161,11 @@ func readState(in io.Reader, verify bool) (*policy.State, error) {
 	r := bufio.NewReaderSize(in, 1<<16)
 	magic := make([]byte, len(stateMagic))
 	if _, err := io.ReadFull(r, magic); err != nil || string(magic) != stateMagic {
-		return nil, policy.Errorf(policy.Unsupported, "not a state of Meridian, or of a later version")
+		return nil, apierr.Errorf(apierr.Unsupported, "not a state of Meridian, or of a later version")
 	}
 	s := policy.NewState()
-	var zone *policy.Zone
-	var fill *policy.Filler
+	var zone *dnszone.Zone
+	var fill *dnszone.Filler
 	closeZone := func() {
 		if zone != nil {
 			fill.Finish()
@@ -190,20 +193,20 @@ func readState(in io.Reader, verify bool) (*policy.State, error) {
 			closeZone()
 			var h zoneHeader
 			if err = json.Unmarshal(value, &h); err == nil {
-				zone = policy.NewZone(h.Name)
+				zone = dnszone.New(h.Name)
 				zone.ID, zone.Rev = h.ID, h.Rev
 				fill = zone.Fill()
 			}
 		case 'R':
-			var set policy.RRset
-			if set, err = policy.ParseRRset(value); err == nil && zone == nil {
+			var set dnszone.RRset
+			if set, err = dnszone.ParseRRset(value); err == nil && zone == nil {
 				err = fmt.Errorf("records before their zone")
 			}
-			if err == nil && !policy.Name(key).Valid() {
+			if err == nil && !dnszone.Name(key).Valid() {
 				err = fmt.Errorf("a malformed name")
 			}
 			if err == nil {
-				err = fill.Set(policy.Name(key), set)
+				err = fill.Set(dnszone.Name(key), set)
 			}
 		case 'E':
 			closeZone()
@@ -211,14 +214,14 @@ func readState(in io.Reader, verify bool) (*policy.State, error) {
 			if err := json.Unmarshal(value, &hash); err != nil || verify && hash != s.Hash() {
 				return nil, fmt.Errorf("the state is damaged: its hash is %x, not %x", s.Hash(), hash)
 			}
-			if verify && !summed && s.Feature >= policy.FeatureCodes {
+			if verify && !summed && s.Feature >= feature.Codes {
 				return nil, errors.New("the state is damaged: its checksum does not match")
 			}
 			return s, nil
 		default:
 			i := slices.IndexFunc(tables, func(t policy.Table) bool { return t.Tag() == tag })
 			if i < 0 {
-				return nil, policy.Errorf(policy.Unsupported, "a state with a table %q that this version does not know; upgrade this node", tag)
+				return nil, apierr.Errorf(apierr.Unsupported, "a state with a table %q that this version does not know; upgrade this node", tag)
 			}
 			err = readRow(s, tables[i], key, value)
 		}

@@ -1,6 +1,9 @@
 package change
 
-import "github.com/meridian-gtm/meridian/policy"
+import (
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
+)
 
 // Syntax records whether the proposing node's libraries accept the regular expressions, URLs and cron schedules in a
 // change. From policy.FeatureCodes, every node follows it, so that a stricter or laxer library cannot split the cluster
@@ -31,7 +34,7 @@ func (b PutConfig) validSyntax() bool { return b.Config.ValidSyntax() }
 func (b PutObject) validSyntax() bool { return b.Config.ValidSyntax() }
 
 func (b PutOIDC) validSyntax() bool {
-	return b.OIDC == nil || len(policy.SyntaxProblems(b.OIDC.Check())) == 0
+	return b.OIDC == nil || len(apierr.SyntaxProblems(b.OIDC.Check())) == 0
 }
 
 func (b PutDraft) validSyntax() bool {
@@ -50,7 +53,7 @@ func (b Batch) validSyntax() bool {
 
 // proposerSyntax returns the proposer's result, or "" if it does not count.
 func (tx *txn) proposerSyntax() Syntax {
-	if tx.base.Feature < policy.FeatureCodes || tx.change == nil {
+	if tx.base.Feature < feature.Codes || tx.change == nil {
 		return ""
 	}
 	return tx.change.Syntax
@@ -59,19 +62,19 @@ func (tx *txn) proposerSyntax() Syntax {
 // dropSyntaxProblems removes the syntax problems from a validation error if the proposer found none.
 func (tx *txn) dropSyntaxProblems(err error) error {
 	if tx.proposerSyntax() == SyntaxValid {
-		return policy.WithoutSyntax(err)
+		return apierr.WithoutSyntax(err)
 	}
 	return err
 }
 
 // enforceProposerSyntax makes a change invalid if the proposer found a syntax problem, whatever this node has found.
 func (tx *txn) enforceProposerSyntax(err error) error {
-	if kind := policy.KindOf(err); tx.proposerSyntax() != SyntaxInvalid || kind == policy.Invalid || kind == policy.Unsupported {
+	if kind := apierr.KindOf(err); tx.proposerSyntax() != SyntaxInvalid || kind == apierr.Invalid || kind == apierr.Unsupported {
 		return err
 	}
 	const summary = "a regular expression, URL or cron schedule in this change is not valid"
 	if err != nil {
-		return policy.Errorf(policy.Invalid, "%s; also, %v", summary, err)
+		return apierr.Errorf(apierr.Invalid, "%s; also, %v", summary, err)
 	}
-	return policy.Errorf(policy.Invalid, "%s on the node that received it; run meridian check with that node's version", summary)
+	return apierr.Errorf(apierr.Invalid, "%s on the node that received it; run meridian check with that node's version", summary)
 }

@@ -4,19 +4,21 @@ import (
 	"crypto/sha256"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // PutToken creates an API token. Its lifetime starts at the change's clock.
 type PutToken struct {
 	policy.Token
-	ExpiresIn policy.Duration `json:"expiresIn,omitempty"` // 0 means never
+	ExpiresIn units.Duration `json:"expiresIn,omitempty"` // 0 means never
 	// JoinKey is the sealed verifier with which a joining node proves that it knows the token. Only tokens that let
 	// nodes join have one.
 	JoinKey []byte `json:"joinKey,omitempty"`
 }
 
 func (b PutToken) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	if err := policy.CheckRole(b.Role); err != nil {
@@ -25,29 +27,29 @@ func (b PutToken) apply(tx *txn) error {
 	if err := policy.CheckScopesAt(tx.Feature, b.Role, b.Scopes); err != nil {
 		return err
 	}
-	if err := policy.CheckLabel(b.Name); err != nil {
-		return policy.Errorf(policy.Invalid, "%v", err)
+	if err := apierr.CheckLabel(b.Name); err != nil {
+		return apierr.Errorf(apierr.Invalid, "%v", err)
 	}
 	if b.ID == "" || len(b.Hash) != sha256.Size {
-		return policy.Errorf(policy.Invalid, "a token needs an id and a hash of %d bytes", sha256.Size)
+		return apierr.Errorf(apierr.Invalid, "a token needs an id and a hash of %d bytes", sha256.Size)
 	}
 	if b.ExpiresIn != 0 && (b.ExpiresIn < policy.MinTokenLife || b.ExpiresIn > policy.MaxTokenLife) {
-		return policy.Errorf(policy.Invalid, "a token's lifetime must be between %v and %v, not %v", policy.MinTokenLife, policy.MaxTokenLife, b.ExpiresIn)
+		return apierr.Errorf(apierr.Invalid, "a token's lifetime must be between %v and %v, not %v", policy.MinTokenLife, policy.MaxTokenLife, b.ExpiresIn)
 	}
-	if b.Token.Joins() != (len(b.JoinKey) > 0) {
-		return policy.Errorf(policy.Invalid, "tokens with the role %s or %s, and no others, have a join key", policy.RoleAdmin, policy.RoleNode)
+	if b.Token.AllowsJoin() != (len(b.JoinKey) > 0) {
+		return apierr.Errorf(apierr.Invalid, "tokens with the role %s or %s, and no others, have a join key", policy.RoleAdmin, policy.RoleNode)
 	}
 	for id, t := range tx.Tokens.All {
 		if id == b.ID {
-			return policy.Errorf(policy.Conflict, "token %s already exists; create another one", b.ID)
+			return apierr.Errorf(apierr.Conflict, "token %s already exists; create another one", b.ID)
 		}
 		if t.Name == b.Name && !t.Expired(tx.Clock) {
-			return policy.Errorf(policy.Conflict, "a token named %q already exists (%s); revoke it first, or choose another name", t.Name, t.ID)
+			return apierr.Errorf(apierr.Conflict, "a token named %q already exists (%s); revoke it first, or choose another name", t.Name, t.ID)
 		}
 	}
 	tx.pruneTokens()
 	if tx.Tokens.Len() >= policy.MaxTokens {
-		return policy.Errorf(policy.Conflict, "the limit of %d tokens is reached; revoke some", policy.MaxTokens)
+		return apierr.Errorf(apierr.Conflict, "the limit of %d tokens is reached; revoke some", policy.MaxTokens)
 	}
 	t := b.Token
 	t.CreatedAt, t.ExpiresAt = tx.Clock, 0
@@ -97,18 +99,18 @@ type DeleteToken struct {
 }
 
 func (b DeleteToken) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	if !tx.Tokens.Has(b.ID) {
-		return policy.Errorf(policy.NotFound, "there is no token %q", b.ID)
+		return apierr.Errorf(apierr.NotFound, "there is no token %q", b.ID)
 	}
 	left := false
 	for id, t := range tx.Tokens.All {
 		left = left || id != b.ID && t.Role == policy.RoleAdmin && t.ExpiresAt == 0
 	}
 	if !left {
-		return policy.Errorf(policy.Unsafe, "this is the last admin token that never expires; create another one first")
+		return apierr.Errorf(apierr.Unsafe, "this is the last admin token that never expires; create another one first")
 	}
 	tx.bumpRevision()
 	tx.Tokens.Delete(b.ID)

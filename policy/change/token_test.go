@@ -6,11 +6,14 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // TestTokens covers the validation of tokens, their join keys, and that an admin can always log in.
 func TestTokens(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureAccess)
+	cl := startCluster(t).withLevel(feature.Access)
 	first := ""
 	for id := range cl.s.Tokens.All {
 		first = id
@@ -19,20 +22,20 @@ func TestTokens(t *testing.T) {
 		return policy.Token{ID: id, Name: name, Role: role, Hash: bytes.Repeat([]byte(id[:1]), 32)}
 	}
 	cl.accept(PutToken{Token: token("a1", "ci", policy.RoleEditor)})
-	cl.acceptChange(Change{Clock: cl.s.Clock + 1, Body: PutToken{Token: token("b1", "join", policy.RoleNode), ExpiresIn: policy.Duration(time.Hour), JoinKey: []byte("key")}})
+	cl.acceptChange(Change{Clock: cl.s.Clock + 1, Body: PutToken{Token: token("b1", "join", policy.RoleNode), ExpiresIn: units.Duration(time.Hour), JoinKey: []byte("key")}})
 	made, _ := cl.s.Tokens.Get("b1")
 	if made.CreatedAt != cl.s.Clock || made.ExpiresAt != cl.s.Clock+int64(time.Hour) || made.Expired(cl.s.Clock) || !made.Expired(made.ExpiresAt) || string(cl.s.Cluster.JoinKeys["b1"]) != "key" {
 		t.Errorf("%+v, %v", made, cl.s.Cluster.JoinKeys)
 	}
-	cl.reject(policy.Conflict, `"ci" already exists (a1)`, PutToken{Token: token("c1", "ci", policy.RoleViewer)})
-	cl.reject(policy.Conflict, "token a1 already", PutToken{Token: token("a1", "other", policy.RoleViewer)})
-	cl.reject(policy.Invalid, "is not a role", PutToken{Token: token("c1", "other", "king")})
-	cl.reject(policy.Invalid, "have a join key", PutToken{Token: token("c1", "other", policy.RoleViewer), JoinKey: []byte("key")})
-	cl.reject(policy.Invalid, "have a join key", PutToken{Token: token("c1", "other", policy.RoleAdmin)})
-	cl.reject(policy.Invalid, "hash of 32 bytes", PutToken{Token: policy.Token{ID: "c1", Name: "other", Role: policy.RoleViewer, Hash: []byte{1}}})
-	cl.reject(policy.Invalid, "a token's lifetime must be between 1m0s and 87600h0m0s, not 1s", PutToken{Token: token("c1", "other", policy.RoleViewer), ExpiresIn: policy.Duration(time.Second)})
-	cl.reject(policy.Unsafe, "this is the last admin token that never expires; create", DeleteToken{first})
-	cl.reject(policy.NotFound, `no token "x"`, DeleteToken{"x"})
+	cl.reject(apierr.Conflict, `"ci" already exists (a1)`, PutToken{Token: token("c1", "ci", policy.RoleViewer)})
+	cl.reject(apierr.Conflict, "token a1 already", PutToken{Token: token("a1", "other", policy.RoleViewer)})
+	cl.reject(apierr.Invalid, "is not a role", PutToken{Token: token("c1", "other", "king")})
+	cl.reject(apierr.Invalid, "have a join key", PutToken{Token: token("c1", "other", policy.RoleViewer), JoinKey: []byte("key")})
+	cl.reject(apierr.Invalid, "have a join key", PutToken{Token: token("c1", "other", policy.RoleAdmin)})
+	cl.reject(apierr.Invalid, "hash of 32 bytes", PutToken{Token: policy.Token{ID: "c1", Name: "other", Role: policy.RoleViewer, Hash: []byte{1}}})
+	cl.reject(apierr.Invalid, "a token's lifetime must be between 1m0s and 87600h0m0s, not 1s", PutToken{Token: token("c1", "other", policy.RoleViewer), ExpiresIn: units.Duration(time.Second)})
+	cl.reject(apierr.Unsafe, "this is the last admin token that never expires; create", DeleteToken{first})
+	cl.reject(apierr.NotFound, `no token "x"`, DeleteToken{"x"})
 	before := cl.s.Cluster.JoinKeys
 	cl.accept(DeleteToken{"b1"})
 	if cl.s.Cluster.JoinKeys["b1"] != nil || before["b1"] == nil {
@@ -42,7 +45,7 @@ func TestTokens(t *testing.T) {
 	cl.accept(DeleteToken{first})
 
 	// An expired token frees its name, and is deleted a month later.
-	cl.acceptChange(Change{Clock: cl.s.Clock, Body: PutToken{Token: token("e1", "short", policy.RoleViewer), ExpiresIn: policy.Duration(time.Minute)}})
+	cl.acceptChange(Change{Clock: cl.s.Clock, Body: PutToken{Token: token("e1", "short", policy.RoleViewer), ExpiresIn: units.Duration(time.Minute)}})
 	cl.acceptChange(Change{Clock: cl.s.Clock + int64(2*time.Minute), Body: PutToken{Token: token("f1", "short", policy.RoleViewer)}})
 	if !cl.s.Tokens.Has("e1") {
 		t.Error("it is forgotten at once")
@@ -51,5 +54,5 @@ func TestTokens(t *testing.T) {
 	if cl.s.Tokens.Has("e1") {
 		t.Error("it is never forgotten")
 	}
-	startCluster(t).reject(policy.Conflict, "token.put needs feature level 5 on every node", PutToken{Token: token("a1", "ci", policy.RoleEditor)})
+	startCluster(t).reject(apierr.Conflict, "token.put needs feature level 5 on every node", PutToken{Token: token("a1", "ci", policy.RoleEditor)})
 }

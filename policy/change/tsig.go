@@ -5,6 +5,9 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // PutTSIGKey adds a TSIG key.
@@ -12,19 +15,19 @@ type PutTSIGKey struct {
 	Key policy.TSIGKey `json:"key"`
 }
 
-func (PutTSIGKey) level() int        { return policy.FeatureZones }
+func (PutTSIGKey) level() int        { return feature.Zones }
 func (b PutTSIGKey) subject() string { return tsigPrefix + b.Key.Name.String() }
 
 func (b PutTSIGKey) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	k := b.Key
 	switch {
 	case tx.TSIGKeys.Has(k.Name.Key()):
-		return policy.Errorf(policy.Conflict, "TSIG key %s already exists; to change its secret, run: meridian tsig roll %[1]s", k.Name)
+		return apierr.Errorf(apierr.Conflict, "TSIG key %s already exists; to change its secret, run: meridian tsig roll %[1]s", k.Name)
 	case tx.TSIGKeys.Len() >= policy.MaxTSIGKeys:
-		return policy.Errorf(policy.Conflict, "the limit of %d TSIG keys is reached; delete some", policy.MaxTSIGKeys)
+		return apierr.Errorf(apierr.Conflict, "the limit of %d TSIG keys is reached; delete some", policy.MaxTSIGKeys)
 	}
 	k.CreatedAt = tx.Clock
 	return tx.putTSIGKey(k)
@@ -32,7 +35,7 @@ func (b PutTSIGKey) apply(tx *txn) error {
 
 // EditTSIGKey changes a TSIG key. Fields that are left out stay as they are.
 type EditTSIGKey struct {
-	Name       policy.Name           `json:"name"`
+	Name       dnszone.Name          `json:"name"`
 	Grants     *[]policy.UpdateGrant `json:"grants,omitempty"`
 	Rate       *int                  `json:"rate,omitempty"`
 	SkipReview *bool                 `json:"skipReview,omitempty"`
@@ -40,7 +43,7 @@ type EditTSIGKey struct {
 	Retire     bool                  `json:"retire,omitempty"` // ends a roll
 }
 
-func (EditTSIGKey) level() int        { return policy.FeatureZones }
+func (EditTSIGKey) level() int        { return feature.Zones }
 func (b EditTSIGKey) subject() string { return tsigPrefix + b.Name.String() }
 
 func (b EditTSIGKey) apply(tx *txn) error {
@@ -62,7 +65,7 @@ func (b EditTSIGKey) apply(tx *txn) error {
 	}
 	if len(b.Roll) > 0 {
 		if len(k.Previous) > 0 {
-			return policy.Errorf(policy.Conflict, "TSIG key %s already has two valid secrets; once nothing uses the old one, run: meridian tsig retire %[1]s", k.Name)
+			return apierr.Errorf(apierr.Conflict, "TSIG key %s already has two valid secrets; once nothing uses the old one, run: meridian tsig retire %[1]s", k.Name)
 		}
 		k.Sealed, k.Previous, k.RolledAt = b.Roll, k.Sealed, tx.Clock
 	}
@@ -71,10 +74,10 @@ func (b EditTSIGKey) apply(tx *txn) error {
 
 // DeleteTSIGKey removes a TSIG key that nothing refers to.
 type DeleteTSIGKey struct {
-	Name policy.Name `json:"name"`
+	Name dnszone.Name `json:"name"`
 }
 
-func (DeleteTSIGKey) level() int        { return policy.FeatureZones }
+func (DeleteTSIGKey) level() int        { return feature.Zones }
 func (b DeleteTSIGKey) subject() string { return tsigPrefix + b.Name.String() }
 
 func (b DeleteTSIGKey) apply(tx *txn) error {
@@ -85,7 +88,7 @@ func (b DeleteTSIGKey) apply(tx *txn) error {
 		if len(users) > maxListed {
 			users = append(users[:maxListed], "and others")
 		}
-		return policy.Errorf(policy.Conflict, "TSIG key %s is used by %s; remove it there first", b.Name, strings.Join(users, ", "))
+		return apierr.Errorf(apierr.Conflict, "TSIG key %s is used by %s; remove it there first", b.Name, strings.Join(users, ", "))
 	}
 	tx.bumpRevision()
 	tx.TSIGKeys.Delete(b.Name.Key())
@@ -93,18 +96,18 @@ func (b DeleteTSIGKey) apply(tx *txn) error {
 }
 
 // FindTSIGKey returns a key, or an error of kind NotFound.
-func FindTSIGKey(s *policy.State, name policy.Name) (policy.TSIGKey, error) {
+func FindTSIGKey(s *policy.State, name dnszone.Name) (policy.TSIGKey, error) {
 	k, ok := s.TSIGKeys.Get(name.Key())
 	if !ok {
-		return k, policy.Errorf(policy.NotFound, "TSIG key %s does not exist; see meridian tsig list", name)
+		return k, apierr.Errorf(apierr.NotFound, "TSIG key %s does not exist; see meridian tsig list", name)
 	}
 	return k, nil
 }
 
 // putTSIGKey validates and stores a TSIG key, with a new revision if it differs.
 func (tx *txn) putTSIGKey(k policy.TSIGKey) error {
-	var p policy.Problems
-	if !k.Name.Valid() || k.Name == policy.Root {
+	var p apierr.Problems
+	if !k.Name.Valid() || k.Name == dnszone.Root {
 		p.Add("/name", "a key needs a name")
 	}
 	if !slices.Contains(policy.TSIGAlgorithms, k.Algorithm) {
@@ -134,8 +137,8 @@ func (tx *txn) putTSIGKey(k policy.TSIGKey) error {
 const tsigPrefix = "tsig/"
 
 // TSIGUsers lists, by key name, the IDs of the objects that refer to each TSIG key.
-func TSIGUsers(s *policy.State) map[policy.Name][]string {
-	users := map[policy.Name][]string{}
+func TSIGUsers(s *policy.State) map[dnszone.Name][]string {
+	users := map[dnszone.Name][]string{}
 	for id, o := range s.SecondaryZones.Refs {
 		if key := o.Spec.Key; key != "" {
 			users[key] = append(users[key], secondaryPrefix+id)

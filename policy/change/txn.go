@@ -2,6 +2,8 @@ package change
 
 import (
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
@@ -45,13 +47,13 @@ func (tx *txn) bumpRevision() uint64 {
 // checkIfMatch rejects a change whose IfMatch differs from the current revision of the named object (I-03).
 func (tx *txn) checkIfMatch(what string, current uint64) error {
 	if m := tx.change.IfMatch; m != nil && *m != current {
-		return policy.Errorf(policy.Stale, "%s is now at revision %d, but this change is based on %d; reload it and try again", what, current, *m)
+		return apierr.Errorf(apierr.Stale, "%s is now at revision %d, but this change is based on %d; reload it and try again", what, current, *m)
 	}
 	return nil
 }
 
 // checkZoneIfMatch is like checkIfMatch for a zone. A zone that does not exist is at revision 0.
-func (tx *txn) checkZoneIfMatch(name policy.Name) error {
+func (tx *txn) checkZoneIfMatch(name dnszone.Name) error {
 	var rev uint64
 	if z, ok := tx.base.Zones.Get(name.Key()); ok {
 		rev = z.Rev

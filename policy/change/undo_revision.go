@@ -7,13 +7,15 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
 // Undoable reports whether an edit is to the configuration document or a zone.
 func Undoable(edit policy.AuditEdit) bool {
 	kind, _, _ := strings.Cut(edit.Object, "/")
-	_, ok := policy.KindOfObject(kind)
+	_, ok := policy.FindObjectKind(kind)
 	return ok || kind == "zone" || kind == "rrset"
 }
 
@@ -46,7 +48,7 @@ func (cache *ValidationCache) Inverse(s *policy.State, revision uint64, force bo
 		if err != nil {
 			return Batch{}, err
 		}
-		if out.Refused == nil || out.Refused.Kind == policy.Unsafe { // safety depends on the caller, and is checked later
+		if out.Refused == nil || out.Refused.Kind == apierr.Unsafe { // safety depends on the caller, and is checked later
 			return batch, nil
 		}
 		if first == nil {
@@ -60,8 +62,8 @@ func (cache *ValidationCache) Inverse(s *policy.State, revision uint64, force bo
 }
 
 // dependencyError explains an undo that would leave the configuration or a zone invalid.
-func dependencyError(revision uint64, target *policy.State, refusal *policy.Error) error {
-	e := policy.Errorf(policy.Conflict, "cannot undo revision %d on its own: the result would be invalid; undo the later changes that depend on it first", revision)
+func dependencyError(revision uint64, target *policy.State, refusal *apierr.Error) error {
+	e := apierr.Errorf(apierr.Conflict, "cannot undo revision %d on its own: the result would be invalid; undo the later changes that depend on it first", revision)
 	config := target.Config()
 	for _, p := range refusal.Problems {
 		if parts := strings.SplitN(p.Pointer, "/", 4); len(parts) == 4 { // "/changes/0/pools/3/region"
@@ -69,14 +71,14 @@ func dependencyError(revision uint64, target *policy.State, refusal *policy.Erro
 				p.Message = object + ": " + p.Message
 			}
 		}
-		e.Problems = append(e.Problems, policy.Problem{Message: p.Message})
+		e.Problems = append(e.Problems, apierr.Problem{Message: p.Message})
 	}
 	return e
 }
 
 // stateWithoutRevision returns s with the edits of one revision reversed.
 func stateWithoutRevision(s *policy.State, revision uint64) (*policy.State, error) {
-	after, err := At(s, revision)
+	after, err := AtRevision(s, revision)
 	if err != nil {
 		return nil, err
 	}
@@ -85,20 +87,20 @@ func stateWithoutRevision(s *policy.State, revision uint64) (*policy.State, erro
 		return nil, err
 	}
 	edits = slices.DeleteFunc(edits, func(e policy.AuditEdit) bool { // a later serial stays
-		return onlySerial(e, Current(after, e)) && changedSince(after, s, e)
+		return onlySerial(e, AuditedValue(after, e)) && changedSince(after, s, e)
 	})
-	if !slices.ContainsFunc(edits, func(e policy.AuditEdit) bool { return !bytes.Equal(Current(s, e), e.Before) }) {
-		return nil, policy.Errorf(policy.Conflict, "revision %d is already undone", revision)
+	if !slices.ContainsFunc(edits, func(e policy.AuditEdit) bool { return !bytes.Equal(AuditedValue(s, e), e.Before) }) {
+		return nil, apierr.Errorf(apierr.Conflict, "revision %d is already undone", revision)
 	}
 	target := s.Clone()
 	for _, edit := range slices.Backward(edits) {
 		if changedSince(after, s, edit) {
 			later := lastChange[edit.ID()]
-			return nil, policy.Errorf(policy.Conflict, "cannot undo revision %d: revision %d also changed %s; undo revision %d first, or make the change by hand",
+			return nil, apierr.Errorf(apierr.Conflict, "cannot undo revision %d: revision %d also changed %s; undo revision %d first, or make the change by hand",
 				revision, later, editedObject(edit), later)
 		}
 		if err := undoEdit(target, edit, revision); err != nil {
-			return nil, policy.Errorf(policy.Conflict, "cannot undo revision %d: %v", revision, err)
+			return nil, apierr.Errorf(apierr.Conflict, "cannot undo revision %d: %v", revision, err)
 		}
 	}
 	return target, nil
@@ -124,13 +126,13 @@ func editsOfRevision(s *policy.State, revision uint64) (edits []policy.AuditEdit
 	case err != nil:
 		return nil, nil, err
 	case entry == nil:
-		return nil, nil, policy.Errorf(policy.NotFound, "revision %d is not in the history", revision)
+		return nil, nil, apierr.Errorf(apierr.NotFound, "revision %d is not in the history", revision)
 	case entry.Omitted > 0:
-		return nil, nil, policy.Errorf(policy.Conflict, "cannot undo revision %d: it was too large to keep in the history; restore a backup instead", revision)
+		return nil, nil, apierr.Errorf(apierr.Conflict, "cannot undo revision %d: it was too large to keep in the history; restore a backup instead", revision)
 	}
 	edits = slices.DeleteFunc(entry.Edits, func(e policy.AuditEdit) bool { return !Undoable(e) })
 	if len(edits) == 0 {
-		return nil, nil, policy.Errorf(policy.Conflict, "cannot undo revision %d (%s): undo covers only the configuration and zones, and it changed neither", revision, entry.Kind)
+		return nil, nil, apierr.Errorf(apierr.Conflict, "cannot undo revision %d (%s): undo covers only the configuration and zones, and it changed neither", revision, entry.Kind)
 	}
 	return edits, lastChange, nil
 }
@@ -142,16 +144,16 @@ func changedSince(then, now *policy.State, edit policy.AuditEdit) bool {
 			return a.Owners.Sum() != b.Owners.Sum()
 		}
 	}
-	return !bytes.Equal(Current(then, edit), Current(now, edit))
+	return !bytes.Equal(AuditedValue(then, edit), AuditedValue(now, edit))
 }
 
 // onlySerial reports whether an edit changed an SOA serial and nothing else.
 func onlySerial(edit policy.AuditEdit, after []byte) bool {
-	if _, typ, ok := ParseRRsetID(edit.Object); !ok || typ != policy.TypeSOA {
+	if _, typ, ok := ParseRRsetID(edit.Object); !ok || typ != dnszone.TypeSOA {
 		return false
 	}
-	a, errA := ParseRRsetValue(policy.TypeSOA, edit.Before)
-	b, errB := ParseRRsetValue(policy.TypeSOA, after)
+	a, errA := ParseRRsetValue(dnszone.TypeSOA, edit.Before)
+	b, errB := ParseRRsetValue(dnszone.TypeSOA, after)
 	for _, soa := range slices.Concat(a.Data, b.Data) {
 		if serial := len(soa) - 20; serial >= 0 { // the first of five 32-bit numbers at the end
 			clear(soa[serial : serial+4])
@@ -227,9 +229,9 @@ func zonePartsOf(s, target *policy.State) (parts zoneParts) {
 }
 
 // addEdits adds the parts that turn the records of one zone into those wanted.
-func (p *zoneParts) addEdits(now, wanted *policy.Zone) {
+func (p *zoneParts) addEdits(now, wanted *dnszone.Zone) {
 	var deletes, puts []Update
-	ZoneDiff(now, wanted, func(name policy.Name, old, set *policy.RRset) {
+	ZoneDiff(now, wanted, func(name dnszone.Name, old, set *dnszone.RRset) {
 		if set == nil {
 			deletes = append(deletes, Update{Op: DeleteRRset, Name: name, Type: old.Type})
 		} else {

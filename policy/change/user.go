@@ -2,6 +2,7 @@ package change
 
 import (
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // PutUser creates a user. The node that received the password has hashed and sealed it.
@@ -10,11 +11,11 @@ type PutUser struct {
 }
 
 func (b PutUser) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
-	if err := policy.CheckLabel(b.Name); err != nil {
-		return policy.Errorf(policy.Invalid, "%v", err)
+	if err := apierr.CheckLabel(b.Name); err != nil {
+		return apierr.Errorf(apierr.Invalid, "%v", err)
 	}
 	if err := checkUserRole(tx.Feature, b.Role, b.Scopes); err != nil {
 		return err
@@ -23,10 +24,10 @@ func (b PutUser) apply(tx *txn) error {
 		return err
 	}
 	if tx.Users.Has(b.Name) {
-		return policy.Errorf(policy.Conflict, "user %q already exists", b.Name)
+		return apierr.Errorf(apierr.Conflict, "user %q already exists", b.Name)
 	}
 	if tx.Users.Len() >= policy.MaxUsers {
-		return policy.Errorf(policy.Conflict, "the limit of %d users is reached; delete some", policy.MaxUsers)
+		return apierr.Errorf(apierr.Conflict, "the limit of %d users is reached; delete some", policy.MaxUsers)
 	}
 	u := b.User
 	u.CreatedAt, u.PasswordAt, u.CreatedBy = tx.Clock, tx.Clock, tx.change.Actor
@@ -41,7 +42,7 @@ func checkUserRole(level int, role string, scopes policy.Scopes) error {
 		return err
 	}
 	if role == policy.RoleNode {
-		return policy.Errorf(policy.Invalid, "the %s role is only for join tokens; choose another role for a user", role)
+		return apierr.Errorf(apierr.Invalid, "the %s role is only for join tokens; choose another role for a user", role)
 	}
 	return policy.CheckScopesAt(level, role, scopes)
 }
@@ -49,7 +50,7 @@ func checkUserRole(level int, role string, scopes policy.Scopes) error {
 // checkSealedPassword validates the length of a sealed password.
 func checkSealedPassword(password []byte) error {
 	if len(password) == 0 || len(password) > 1024 {
-		return policy.Errorf(policy.Invalid, "a sealed password has 1 to 1024 bytes, not %d", len(password))
+		return apierr.Errorf(apierr.Invalid, "a sealed password has 1 to 1024 bytes, not %d", len(password))
 	}
 	return nil
 }
@@ -65,12 +66,12 @@ type UpdateUser struct {
 }
 
 func (b UpdateUser) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	u, ok := tx.Users.Get(b.Name)
 	if !ok {
-		return policy.Errorf(policy.NotFound, "there is no user %q", b.Name)
+		return apierr.Errorf(apierr.NotFound, "there is no user %q", b.Name)
 	}
 	if b.Role != "" {
 		if err := checkUserRole(tx.Feature, b.Role, b.Scopes); err != nil {
@@ -78,7 +79,7 @@ func (b UpdateUser) apply(tx *txn) error {
 		}
 		u.Role, u.Scopes = b.Role, b.Scopes
 	} else if len(b.Scopes) > 0 {
-		return policy.Errorf(policy.Invalid, "scopes require a role; set the user's role too")
+		return apierr.Errorf(apierr.Invalid, "scopes require a role; set the user's role too")
 	}
 	if b.Disabled != nil {
 		u.Disabled = *b.Disabled
@@ -103,11 +104,11 @@ type DeleteUser struct {
 }
 
 func (b DeleteUser) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	if !tx.Users.Delete(b.Name) {
-		return policy.Errorf(policy.NotFound, "there is no user %q", b.Name)
+		return apierr.Errorf(apierr.NotFound, "there is no user %q", b.Name)
 	}
 	tx.bumpRevision()
 	tx.endSessions(func(s policy.Session) bool { return s.User == b.Name })

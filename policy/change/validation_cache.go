@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // ValidationCache remembers the most recent configurations that are known to be valid, so that a change to a few pools
@@ -58,7 +59,7 @@ func (tx *txn) validateIncrementally(before *policy.State) (part *policy.Config,
 		return nil, false
 	}
 	part, ok = tx.ValidSince(before)
-	return part, ok && len(removedEndpoints(before, part)) <= GuardedDeletes(0) && tx.checkServices(part.Services) == nil &&
+	return part, ok && len(removedEndpoints(before, part)) <= DeleteLimit(0) && tx.checkServices(part.Services) == nil &&
 		tx.checkFlattened() == nil && tx.checkReviewRules() == nil && tx.checkSecrets(part) == nil
 }
 
@@ -95,7 +96,7 @@ func (tx *txn) finishIncremental(before *policy.State, part *policy.Config) {
 
 // putEditedZone is like putZone for a zone whose edited names conflict with no service. Only flattened hostnames can
 // then make the configuration invalid, so it checks those and keeps the validation cache warm.
-func (tx *txn) putEditedZone(z *policy.Zone) error {
+func (tx *txn) putEditedZone(z *dnszone.Zone) error {
 	wasValid := tx.validated.has(tx.State)
 	if err := tx.putZone(z); err != nil {
 		return err

@@ -11,6 +11,9 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Random changes to pools and services have the same outcome and state hash with the validation cache as without.
@@ -51,7 +54,7 @@ func TestIncrementalValidationMatchesFull(t *testing.T) {
 // interdependentState returns a state in which many objects depend on the pools and services. 198.51.100.1 is probed at
 // the highest allowed rate.
 func interdependentState(t *testing.T, variant uint64) *policy.State {
-	cl := startCluster(t).withLevel(policy.FeatureZones)
+	cl := startCluster(t).withLevel(feature.Zones)
 	var c policy.Config
 	if err := json.Unmarshal([]byte(`{
 		"monitors": [{"name": "db", "redis": {"role": "observe"}}, {"name": "writer", "redis": {"role": "primary"}}],
@@ -66,13 +69,13 @@ func interdependentState(t *testing.T, variant uint64) *policy.State {
 	}[variant%3]), &c); err != nil {
 		t.Fatal(err)
 	}
-	fast := policy.Duration(200 * time.Millisecond)
-	c.Monitors = append(c.Monitors, policy.Monitor{Name: "fast", TCP: &policy.TCPCheck{Port: 1}, Interval: fast, Timeout: fast})
+	fast := units.Duration(200 * time.Millisecond)
+	c.Monitors = append(c.Monitors, monitor.Monitor{Name: "fast", TCP: &monitor.TCPCheck{Port: 1}, Interval: fast, Timeout: fast})
 	busy := policy.Pool{Name: "busy", Monitor: "fast"}
 	for i := range 20 {
 		busy.Endpoints = append(busy.Endpoints, policy.Endpoint{
 			Name: fmt.Sprint("e", i), Address: netip.AddrFrom4([4]byte{10, 1, 0, byte(i)}),
-			Probe: &policy.ProbeTarget{Address: netip.MustParseAddr("198.51.100.1"), Port: 100 + i},
+			Probe: &monitor.ProbeTarget{Address: netip.MustParseAddr("198.51.100.1"), Port: 100 + i},
 		})
 	}
 	c.Pools = append(c.Pools, busy)
@@ -106,7 +109,7 @@ func randomPoolOrServiceChange(r *rand.Rand, s *policy.State) Body {
 		}
 	}
 	svc := policy.Service{Name: name(owner()), Answers: r.IntN(3), Steer: policy.Steering{Failover: []policy.Branch{branch(poolName()), branch(poolName())}}}
-	svc.Steer.Failover[0].Role = of("", "", "", policy.RolePrimary)
+	svc.Steer.Failover[0].Role = of("", "", "", monitor.RolePrimary)
 	switch r.IntN(10) {
 	case 0:
 		return DeleteObject{Object: "service/" + owner()}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // Incremental validation of a changed service gives exactly the outcome of full validation.
@@ -27,7 +28,7 @@ func TestIncrementalValidationOfOneService(t *testing.T) {
 		},
 		"a new service": func(s *policy.Service) { s.Name, s.Names = name("new.example.com"), nil },
 		"a new one with a name that is taken": func(s *policy.Service) {
-			s.Name, s.Names = name("new.example.com"), []policy.Name{name("www.example.com")}
+			s.Name, s.Names = name("new.example.com"), []dnszone.Name{name("www.example.com")}
 		},
 		"a new one in no zone":     func(s *policy.Service) { s.Name, s.Names = name("new.example.org"), nil },
 		"a new one without a name": func(s *policy.Service) { s.Name, s.Names = "", nil },
@@ -73,9 +74,9 @@ func TestValidationCacheIsPassedOn(t *testing.T) {
 			_, _, _ = c.Apply(s, s.Index+1, Change{Body: PutDraft{Title: "x", Body: s.Drafts.Ref(id).Body}})
 		},
 		"canary": func(c *ValidationCache) {
-			trial := Trial{Validated: c}
-			_, _ = trial.Canaried(s, "ns2", s.Clock) // resets it
-			_, _ = trial.Canaried(s, "ns1", s.Clock)
+			trial := CanaryCache{Validated: c}
+			_, _ = trial.ServedState(s, "ns2", s.Clock) // resets it
+			_, _ = trial.ServedState(s, "ns1", s.Clock)
 		},
 	} {
 		var cache ValidationCache

@@ -8,7 +8,7 @@ import (
 
 // RecordVerdicts records the health verdicts that the leader decided in one round.
 type RecordVerdicts struct {
-	Edges []policy.Edge `json:"edges"`
+	Edges []policy.VerdictChange `json:"edges"`
 }
 
 func (b RecordVerdicts) apply(tx *txn) error {

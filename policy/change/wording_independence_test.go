@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // reworded returns the state as a build with other wording would hold it, and how many explanations differ.
@@ -36,7 +38,7 @@ func reworded(t *testing.T, s *policy.State) (_ *policy.State, n int) {
 				if !v.Unhashed {
 					return
 				}
-			case policy.Control, policy.Drill, policy.Draft, policy.Handover, policy.Fetched:
+			case policy.Control, policy.Drill, policy.Draft, policy.Handover, policy.SecondaryZoneState:
 			default:
 				return
 			}
@@ -65,7 +67,7 @@ func TestWordingDoesNotAffectHash(t *testing.T) {
 		if err != nil {
 			t.Fatalf("line %d: %v", i+1, err)
 		}
-		if r.State == nil && before.Feature == policy.FeatureCodes {
+		if r.State == nil && before.Feature == feature.Codes {
 			other, n := reworded(t, before)
 			differed += n
 			if other, _, _ = r.apply(nil, other); other.Hash() != s.Hash() {
@@ -78,8 +80,8 @@ func TestWordingDoesNotAffectHash(t *testing.T) {
 				}
 			}
 		}
-		if s.Feature >= policy.FeatureDrill {
-			s.Feature = policy.FeatureCodes
+		if s.Feature >= feature.Drill {
+			s.Feature = feature.Codes
 		}
 		states[i+1] = s
 	}
@@ -99,11 +101,11 @@ func monitorMatching(pattern string) PutConfig {
 
 // A node whose library disagrees with the proposer's follows the proposer.
 func TestTheProposerDecidesSyntax(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureGuards)
-	cl.rejectChange(policy.Invalid, "regexp", Change{Syntax: SyntaxValid, Body: monitorMatching("(")})
-	cl.withLevel(policy.FeatureCodes)
-	cl.rejectChange(policy.Invalid, "regexp", Change{Body: monitorMatching("(")})
-	cl.rejectChange(policy.Invalid, "on the node that received it", Change{Syntax: SyntaxInvalid, Body: monitorMatching("a")})
+	cl := startCluster(t).withLevel(feature.Guards)
+	cl.rejectChange(apierr.Invalid, "regexp", Change{Syntax: SyntaxValid, Body: monitorMatching("(")})
+	cl.withLevel(feature.Codes)
+	cl.rejectChange(apierr.Invalid, "regexp", Change{Body: monitorMatching("(")})
+	cl.rejectChange(apierr.Invalid, "on the node that received it", Change{Syntax: SyntaxInvalid, Body: monitorMatching("a")})
 	cl.acceptChange(Change{Syntax: SyntaxValid, Body: monitorMatching("(")})
 	cl.acceptChange(Change{Syntax: SyntaxValid, Body: PutConfig{Config: config("us", "eu"), Merge: true}})
 }
@@ -119,7 +121,7 @@ func TestCheckSyntaxAgreesWithValidation(t *testing.T) {
 		}
 		c, _ := Decode(r.Change)
 		switch got := CheckSyntax(c.Body); {
-		case o.Refused == nil && got == SyntaxInvalid, o.Refused != nil && got == SyntaxValid && len(policy.SyntaxProblems(o.Refused)) > 0:
+		case o.Refused == nil && got == SyntaxInvalid, o.Refused != nil && got == SyntaxValid && len(apierr.SyntaxProblems(o.Refused)) > 0:
 			t.Errorf("line %d: the syntax is %s, but the refusal is %v", i+1, got, o.Refused)
 		case got == SyntaxInvalid:
 			invalid++
@@ -131,8 +133,8 @@ func TestCheckSyntaxAgreesWithValidation(t *testing.T) {
 }
 
 func TestDamagedExplanationIsDetected(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureCodes)
-	cl.rejectChange(policy.Invalid, "regexp", Change{Request: "r", Body: monitorMatching("(")})
+	cl := startCluster(t).withLevel(feature.Codes)
+	cl.rejectChange(apierr.Invalid, "regexp", Change{Request: "r", Body: monitorMatching("(")})
 	var b bytes.Buffer
 	if err := WriteState(&b, roundTrip(t, cl.s)); err != nil {
 		t.Fatal(err)

@@ -6,31 +6,33 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/edition"
 )
 
 // PutZone creates a zone, or replaces all its records.
 type PutZone struct {
-	Zone *policy.Zone
+	Zone *dnszone.Zone
 }
 
 // MarshalBinary returns the zone's binary encoding.
 func (b PutZone) MarshalBinary() ([]byte, error) {
 	if b.Zone == nil {
-		return nil, policy.Errorf(policy.Invalid, "the change contains no zone")
+		return nil, apierr.Errorf(apierr.Invalid, "the change contains no zone")
 	}
 	return b.Zone.MarshalBinary()
 }
 
 // UnmarshalBinary decodes the output of MarshalBinary.
 func (b *PutZone) UnmarshalBinary(data []byte) (err error) {
-	b.Zone, err = policy.ParseZone(data)
+	b.Zone, err = dnszone.Parse(data)
 	return err
 }
 
 func (b PutZone) apply(tx *txn) error {
 	if b.Zone == nil {
-		return policy.Errorf(policy.Invalid, "the change contains no zone")
+		return apierr.Errorf(apierr.Invalid, "the change contains no zone")
 	}
 	z := b.Zone.Copy()
 	old, existed := tx.Zones.Get(z.Name.Key())
@@ -39,9 +41,9 @@ func (b PutZone) apply(tx *txn) error {
 	}
 	soa := z.SOA()
 	if soa == nil || len(soa.Data) != 1 {
-		return policy.Errorf(policy.Invalid, "zone %s needs exactly one SOA record at its apex", z.Name)
+		return apierr.Errorf(apierr.Invalid, "zone %s needs exactly one SOA record at its apex", z.Name)
 	}
-	if sum := z.Owners.Sum(); existed && (old.Owners.Sum() == sum || edition.Exported(tx.State, old).Owners.Sum() == sum) {
+	if sum := z.Owners.Sum(); existed && (old.Owners.Sum() == sum || edition.WithServedSerial(tx.State, old).Owners.Sum() == sum) {
 		tx.outcome.Revision = old.Rev // the same content: nothing to do
 		return nil
 	}
@@ -53,7 +55,7 @@ func (b PutZone) apply(tx *txn) error {
 
 // putZone stores a zone whose records have been validated, unless that would remove the addresses of a flattened
 // endpoint.
-func (tx *txn) putZone(z *policy.Zone) error {
+func (tx *txn) putZone(z *dnszone.Zone) error {
 	if err := tx.checkKeepsFlattened(func(after *policy.State) { after.Zones.Set(z.Name.Key(), z) }); err != nil {
 		return err
 	}
@@ -65,7 +67,7 @@ func (tx *txn) putZone(z *policy.Zone) error {
 
 // findServiceConflict returns the first steered name that conflicts with the zone's records, and the conflict. If only
 // is not nil, it checks only the names in it.
-func (tx *txn) findServiceConflict(z *policy.Zone, only map[policy.Name]int) (policy.Name, error) {
+func (tx *txn) findServiceConflict(z *dnszone.Zone, only map[dnszone.Name]int) (dnszone.Name, error) {
 	services := tx.Services.Refs
 	if only != nil {
 		steered := tx.SteeredBy(slices.Collect(maps.Keys(only))...)
@@ -91,7 +93,7 @@ func (tx *txn) findServiceConflict(z *policy.Zone, only map[policy.Name]int) (po
 }
 
 // enclosingZone returns the zone that a name under z belongs to once z is stored: z, or a deeper zone.
-func (tx *txn) enclosingZone(n policy.Name, z *policy.Zone) *policy.Zone {
+func (tx *txn) enclosingZone(n dnszone.Name, z *dnszone.Zone) *dnszone.Zone {
 	if cur := tx.ZoneFor(n); cur != nil && cur.Name.Labels() > z.Name.Labels() {
 		return cur
 	}
@@ -99,40 +101,40 @@ func (tx *txn) enclosingZone(n policy.Name, z *policy.Zone) *policy.Zone {
 }
 
 // checkServiceConflict rejects a steered name that cannot coexist with the zone's records at that name.
-func (tx *txn) checkServiceConflict(s *policy.Service, n policy.Name, z *policy.Zone) error {
+func (tx *txn) checkServiceConflict(s *policy.Service, n dnszone.Name, z *dnszone.Zone) error {
 	o := z.Owner(n)
 	if tx.isSecondary(z.Name) {
-		o = new(policy.Owner) // conflicting records are hidden
+		o = new(dnszone.Owner) // conflicting records are hidden
 	}
 	if o == nil {
 		return nil
 	}
-	if o.Find(policy.TypeCNAME) != nil {
-		return policy.Errorf(policy.Conflict, "%s is a CNAME in zone %s and is also steered by service %s; a CNAME cannot coexist with other records (RFC 2181 section 10.1), so remove one of them", n, z.Name, s.ID())
+	if o.Find(dnszone.TypeCNAME) != nil {
+		return apierr.Errorf(apierr.Conflict, "%s is a CNAME in zone %s and is also steered by service %s; a CNAME cannot coexist with other records (RFC 2181 section 10.1), so remove one of them", n, z.Name, s.ID())
 	}
 	for k := range policy.AnswerKinds {
-		if o.Find(k.Type()) != nil && tx.AnyEndpoint(s, func(e *policy.Endpoint) bool { return e.Has(k) || e.Flattens() && k.Family() }) {
-			return policy.Errorf(policy.Conflict, "%s has %s records in zone %s and is also steered by service %s, which has %s endpoints; remove the records or the service", n, k.TypeName(), z.Name, s.ID(), k)
+		if o.Find(k.Type()) != nil && tx.AnyEndpoint(s, func(e *policy.Endpoint) bool { return e.Has(k) || e.Flattens() && k.IsAddress() }) {
+			return apierr.Errorf(apierr.Conflict, "%s has %s records in zone %s and is also steered by service %s, which has %s endpoints; remove the records or the service", n, k.TypeName(), z.Name, s.ID(), k)
 		}
 	}
 	switch {
-	case !tx.AnyEndpoint(s, (*policy.Endpoint).Alias):
+	case !tx.AnyEndpoint(s, (*policy.Endpoint).IsCNAME):
 	case n == z.Name:
-		return policy.Errorf(policy.Conflict, "%s is a zone apex and cannot be a CNAME (RFC 1034 section 3.6.2), but service %s has an endpoint with a hostname; give it addresses, or set resolve: flatten%s", n, s.ID(), tx.flattenCaveat())
-	case len(o.RRsets) > 0 && o.Find(policy.TypeNS) == nil: // a delegation wins anyway
-		return policy.Errorf(policy.Conflict, "%s has records in zone %s, but service %s has a hostname endpoint that returns a CNAME, which cannot coexist with them (RFC 2181 section 10.1); give the endpoint addresses, or set resolve: flatten%s", n, z.Name, s.ID(), tx.flattenCaveat())
+		return apierr.Errorf(apierr.Conflict, "%s is a zone apex and cannot be a CNAME (RFC 1034 section 3.6.2), but service %s has an endpoint with a hostname; give it addresses, or set resolve: flatten%s", n, s.ID(), tx.flattenCaveat())
+	case len(o.RRsets) > 0 && o.Find(dnszone.TypeNS) == nil: // a delegation wins anyway
+		return apierr.Errorf(apierr.Conflict, "%s has records in zone %s, but service %s has a hostname endpoint that returns a CNAME, which cannot coexist with them (RFC 2181 section 10.1); give the endpoint addresses, or set resolve: flatten%s", n, z.Name, s.ID(), tx.flattenCaveat())
 	}
 	return nil
 }
 
 // DeleteZone deletes a zone. It is rejected if steered names would be left without a zone (I-04).
 type DeleteZone struct {
-	Name policy.Name `json:"name"`
+	Name dnszone.Name `json:"name"`
 }
 
 func (b DeleteZone) apply(tx *txn) error {
 	if !tx.Zones.Has(b.Name.Key()) {
-		return policy.Errorf(policy.NotFound, "there is no zone %s", b.Name)
+		return apierr.Errorf(apierr.NotFound, "there is no zone %s", b.Name)
 	}
 	if err := tx.checkZoneIfMatch(b.Name); err != nil {
 		return err
@@ -148,7 +150,7 @@ func (b DeleteZone) apply(tx *txn) error {
 			}
 			parent := tx.ZoneFor(n)
 			if parent == nil {
-				return policy.Errorf(policy.Conflict, "service %s steers %s in zone %s; delete the service first", o.Spec.ID(), n, b.Name)
+				return apierr.Errorf(apierr.Conflict, "service %s steers %s in zone %s; delete the service first", o.Spec.ID(), n, b.Name)
 			}
 			if err := tx.checkServiceConflict(&o.Spec, n, parent); err != nil {
 				return err
@@ -162,7 +164,7 @@ func (b DeleteZone) apply(tx *txn) error {
 
 // checkServices rejects services that are outside every zone, or that conflict with records.
 func (tx *txn) checkServices(services []policy.Service) error {
-	var p policy.Problems
+	var p apierr.Problems
 	for i := range services {
 		s := &services[i]
 		for _, n := range s.Owners() {

@@ -5,7 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
@@ -19,7 +20,7 @@ import (
 //
 // Its cost grows with the edit and with the number of services and endpoints, but not with the zone.
 type EditZone struct {
-	Zone          policy.Name    `json:"zone"`
+	Zone          dnszone.Name   `json:"zone"`
 	Prerequisites []Prerequisite `json:"prerequisites,omitempty"`
 	Updates       []Update       `json:"updates,omitempty"`
 }
@@ -39,10 +40,10 @@ const (
 
 // Prerequisite is a condition that a zone must meet for an edit to be applied.
 type Prerequisite struct {
-	Require Require     `json:"require"`
-	Name    policy.Name `json:"name"`
-	Type    uint16      `json:"type,omitempty"` // for RRsetExists, RRsetEquals and RRsetAbsent
-	Data    [][]byte    `json:"data,omitempty"` // for RRsetEquals
+	Require Require      `json:"require"`
+	Name    dnszone.Name `json:"name"`
+	Type    uint16       `json:"type,omitempty"` // for RRsetExists, RRsetEquals and RRsetAbsent
+	Data    [][]byte     `json:"data,omitempty"` // for RRsetEquals
 }
 
 // Op is the operation of an Update: one of RFC 2136 section 2.5, or Replace.
@@ -61,17 +62,17 @@ const (
 
 // Update is one operation of an [EditZone].
 type Update struct {
-	Op   Op          `json:"op"`
-	Name policy.Name `json:"name"`
-	Type uint16      `json:"type,omitempty"` // not for DeleteName
-	TTL  uint32      `json:"ttl,omitempty"`  // seconds; for Add and Replace
-	Data [][]byte    `json:"data,omitempty"` // uncompressed RDATA; for Add, Replace and DeleteRecords
+	Op   Op           `json:"op"`
+	Name dnszone.Name `json:"name"`
+	Type uint16       `json:"type,omitempty"` // not for DeleteName
+	TTL  uint32       `json:"ttl,omitempty"`  // seconds; for Add and Replace
+	Data [][]byte     `json:"data,omitempty"` // uncompressed RDATA; for Add, Replace and DeleteRecords
 }
 
 // Check returns the problems of an edit that do not depend on the zone's content. It assumes that RDATA is valid for
 // its type.
-func (b EditZone) Check() policy.Problems {
-	var p policy.Problems
+func (b EditZone) Check() apierr.Problems {
+	var p apierr.Problems
 	for i, q := range b.Prerequisites {
 		at := fmt.Sprintf("/prerequisites/%d", i)
 		switch q.Require {
@@ -99,8 +100,8 @@ func (b EditZone) Check() policy.Problems {
 		default:
 			p.Add(at+"/op", "unknown update %q; use %s, %s, %s, %s or %s", u.Op, Add, Replace, DeleteRRset, DeleteName, DeleteRecords)
 		}
-		if u.TTL > policy.MaxTTL {
-			p.Add(at+"/ttl", "TTL %d exceeds the maximum of %d (RFC 2181 section 8)", u.TTL, policy.MaxTTL)
+		if u.TTL > dnszone.MaxTTL {
+			p.Add(at+"/ttl", "TTL %d exceeds the maximum of %d (RFC 2181 section 8)", u.TTL, dnszone.MaxTTL)
 		}
 	}
 	return p
@@ -108,12 +109,12 @@ func (b EditZone) Check() policy.Problems {
 
 // checkFields validates the fields that prerequisites and updates share. typ is nil if no type is expected, and
 // wantData says whether records are.
-func (b EditZone) checkFields(p *policy.Problems, at string, name policy.Name, typ *uint16, data [][]byte, wantData bool) {
+func (b EditZone) checkFields(p *apierr.Problems, at string, name dnszone.Name, typ *uint16, data [][]byte, wantData bool) {
 	if !name.Valid() || !name.Under(b.Zone) {
 		p.Add(at+"/name", "%s is not in the zone %s", name, b.Zone)
 	}
 	if typ != nil {
-		if err := zonefile.Storable(*typ); err != nil {
+		if err := zonefile.CheckStorable(*typ); err != nil {
 			p.Add(at+"/type", "%v", err)
 		}
 	}
@@ -124,15 +125,15 @@ func (b EditZone) checkFields(p *policy.Problems, at string, name policy.Name, t
 		p.Add(at+"/records", "records are not allowed here")
 	}
 	for j, d := range data {
-		if len(d) > policy.MaxData {
-			p.Add(fmt.Sprintf("%s/records/%d", at, j), "a record of %d bytes; the limit is %d", len(d), policy.MaxData)
+		if len(d) > dnszone.MaxRDataLength {
+			p.Add(fmt.Sprintf("%s/records/%d", at, j), "a record of %d bytes; the limit is %d", len(d), dnszone.MaxRDataLength)
 		}
 	}
 }
 
 // checkNoType rejects a type on an operation that covers the whole name, because the caller evidently meant something
 // narrower.
-func checkNoType(p *policy.Problems, at string, typ uint16) {
+func checkNoType(p *apierr.Problems, at string, typ uint16) {
 	if typ != 0 {
 		p.Add(at+"/type", "a type is not allowed here: this applies to every type at the name")
 	}
@@ -141,7 +142,7 @@ func checkNoType(p *policy.Problems, at string, typ uint16) {
 func (b EditZone) apply(tx *txn) error {
 	old, ok := tx.Zones.Get(b.Zone.Key())
 	if !ok {
-		return policy.Errorf(policy.NotFound, "there is no zone %s", b.Zone)
+		return apierr.Errorf(apierr.NotFound, "there is no zone %s", b.Zone)
 	}
 	if err := tx.checkZoneIfMatch(b.Zone); err != nil {
 		return err
@@ -149,17 +150,17 @@ func (b EditZone) apply(tx *txn) error {
 	if err := b.Check().Err("the edit of zone " + b.Zone.String() + " is not valid"); err != nil {
 		return err
 	}
-	var failed policy.Problems
+	var failed apierr.Problems
 	for i, q := range b.Prerequisites {
 		if why := q.failure(old); why != "" {
 			failed.Add(fmt.Sprintf("/prerequisites/%d", i), "%s", why)
 		}
 	}
 	if len(failed) > 0 {
-		return policy.NewError(policy.Conflict, message.Sprintf("zone %s does not meet the prerequisites; nothing was changed", b.Zone), failed...)
+		return apierr.New(apierr.Conflict, message.Sprintf("zone %s does not meet the prerequisites; nothing was changed", b.Zone), failed...)
 	}
 	z := old.Copy()
-	last := map[policy.Name]int{} // index of the last update of each name
+	last := map[dnszone.Name]int{} // index of the last update of each name
 	for i, u := range b.Updates {
 		last[u.Name] = i
 		if err := u.applyTo(z); err != nil {
@@ -179,18 +180,18 @@ func (b EditZone) apply(tx *txn) error {
 
 // validateEditedZone rejects an edited zone that PutZone would reject. It checks only the names in last, which maps
 // each to the update to blame.
-func (tx *txn) validateEditedZone(old, z *policy.Zone, last map[policy.Name]int) error {
-	refusal := policy.Errorf(policy.Conflict, "this would make zone %s invalid; nothing was changed", z.Name)
-	add := func(name policy.Name, t message.Text) {
-		refusal.Problems = append(refusal.Problems, policy.Problem{Pointer: fmt.Sprintf("/updates/%d", last[name])}.WithText(t))
+func (tx *txn) validateEditedZone(old, z *dnszone.Zone, last map[dnszone.Name]int) error {
+	refusal := apierr.Errorf(apierr.Conflict, "this would make zone %s invalid; nothing was changed", z.Name)
+	add := func(name dnszone.Name, t message.Text) {
+		refusal.Problems = append(refusal.Problems, apierr.Problem{Pointer: fmt.Sprintf("/updates/%d", last[name])}.WithText(t))
 	}
-	for _, name := range slices.SortedFunc(maps.Keys(last), func(a, b policy.Name) int { return last[a] - last[b] }) {
-		for _, mistake := range zonefile.MistakeTexts(z, name) {
+	for _, name := range slices.SortedFunc(maps.Keys(last), func(a, b dnszone.Name) int { return last[a] - last[b] }) {
+		for _, mistake := range zonefile.NameErrorTexts(z, name) {
 			add(name, mistake)
 		}
 	}
 	if z.Records > zonefile.DefaultRecords && z.Records > old.Records {
-		refusal.Problems = append(refusal.Problems, policy.Problem{}.WithText(message.Sprintf("the zone would have %d records; the limit is %d", z.Records, zonefile.DefaultRecords)))
+		refusal.Problems = append(refusal.Problems, apierr.Problem{}.WithText(message.Sprintf("the zone would have %d records; the limit is %d", z.Records, zonefile.DefaultRecords)))
 	}
 	if name, err := tx.findServiceConflict(z, last); err != nil {
 		add(name, message.Of(err))

@@ -5,19 +5,19 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
 // failure returns why the prerequisite does not hold in z, or "" if it holds.
-func (q Prerequisite) failure(z *policy.Zone) string {
+func (q Prerequisite) failure(z *dnszone.Zone) string {
 	o := z.Owner(q.Name)
 	if o == nil {
-		o = &policy.Owner{}
+		o = &dnszone.Owner{}
 	}
 	set := o.Find(q.Type)
 	if set == nil {
-		set = &policy.RRset{Type: q.Type}
+		set = &dnszone.RRset{Type: q.Type}
 	}
 	n, typ := len(set.Data), zonefile.TypeString(q.Type)
 	switch q.Require {
@@ -54,16 +54,16 @@ func (q Prerequisite) failure(z *policy.Zone) string {
 }
 
 // applyTo applies the update to z, which must be the caller's own copy.
-func (u Update) applyTo(z *policy.Zone) error {
+func (u Update) applyTo(z *dnszone.Zone) error {
 	o := z.Owner(u.Name)
 	if o == nil {
-		o = &policy.Owner{}
+		o = &dnszone.Owner{}
 	}
-	set := policy.RRset{Type: u.Type, TTL: u.TTL, Data: distinctRecords(u.Type, u.Data)}
+	set := dnszone.RRset{Type: u.Type, TTL: u.TTL, Data: distinctRecords(u.Type, u.Data)}
 	had := o.Find(u.Type)
 	switch u.Op {
 	case Add:
-		if had != nil && u.Type != policy.TypeSOA && u.Type != policy.TypeCNAME && u.Type != policy.TypeDNAME {
+		if had != nil && u.Type != dnszone.TypeSOA && u.Type != dnszone.TypeCNAME && u.Type != dnszone.TypeDNAME {
 			set.Data = append(slices.Clip(had.Data), subtractRecords(u.Type, set.Data, had.Data)...)
 		}
 	case DeleteRRset:
@@ -74,10 +74,10 @@ func (u Update) applyTo(z *policy.Zone) error {
 		set.TTL, set.Data = had.TTL, subtractRecords(u.Type, had.Data, u.Data)
 	case DeleteName:
 		for _, s := range slices.Clone(o.RRsets) {
-			if u.Name == z.Name && (s.Type == policy.TypeSOA || s.Type == policy.TypeNS) {
+			if u.Name == z.Name && (s.Type == dnszone.TypeSOA || s.Type == dnszone.TypeNS) {
 				continue
 			}
-			if err := z.Set(u.Name, policy.RRset{Type: s.Type}); err != nil {
+			if err := z.Set(u.Name, dnszone.RRset{Type: s.Type}); err != nil {
 				return err
 			}
 		}
@@ -134,7 +134,7 @@ func formatRecords(typ uint16, data [][]byte) string {
 }
 
 // formatTypes lists the first few types that an owner has, for a message.
-func formatTypes(o *policy.Owner) string {
+func formatTypes(o *dnszone.Owner) string {
 	var list []string
 	for _, s := range o.RRsets[:min(len(o.RRsets), maxListed)] {
 		list = append(list, zonefile.TypeString(s.Type))

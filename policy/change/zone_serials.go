@@ -4,7 +4,10 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/edition"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // RaiseSerials updates the zones that secondaries transfer after health changes or when signatures are due. It raises
@@ -15,15 +18,15 @@ type RaiseSerials struct {
 	SignAt   int64    `json:"signAt,omitempty"`   // Unix time, if signatures are due
 }
 
-func (RaiseSerials) level() int { return policy.FeatureZones }
+func (RaiseSerials) level() int { return feature.Zones }
 
 func (b RaiseSerials) apply(tx *txn) error {
-	if err := Admit(tx.State, b); err != nil {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
 	edition.Refresh(tx.State, b.Services, b.All)
 	if b.SignAt != 0 {
-		edition.Renew(tx.State, b.SignAt)
+		edition.RenewSignatures(tx.State, b.SignAt)
 	}
 	return nil
 }
@@ -37,7 +40,7 @@ func (tx *txn) updateSerials(was *policy.State) error {
 	if tx.Epoch != was.Epoch { // the lost nodes may have served later serials
 		tx.mergeSerials(was, true)
 	}
-	edition.Settle(was, tx.State)
+	edition.UpdateSerials(was, tx.State)
 	return nil
 }
 
@@ -46,10 +49,10 @@ func (tx *txn) updateSerials(was *policy.State) error {
 func (tx *txn) mergeSerials(from *policy.State, lost bool) {
 	for key, other := range from.Editions.All {
 		if lost {
-			other.Serial = edition.Leap(other.Serial, time.Duration(tx.Clock-from.Clock))
+			other.Serial = edition.LeapSerial(other.Serial, time.Duration(tx.Clock-from.Clock))
 		}
 		e, managed := tx.Editions.Get(key)
-		if !managed || policy.SerialAfter(other.Serial, e.Serial) {
+		if !managed || dnszone.SerialAfter(other.Serial, e.Serial) {
 			e.Zone, e.Serial = other.Zone, other.Serial
 			tx.Editions.Set(key, e)
 		}
@@ -70,7 +73,7 @@ func (tx *txn) checkTransfers(was *policy.State) error {
 	}
 	for _, key := range tx.Zones.Touched(was.Zones) {
 		if e := tx.Editions.Ref(key); e != nil && e.Catalog && tx.Zones.Has(key) && edition.Catalogs(tx.State)[e.Zone] != nil {
-			return policy.Errorf(policy.Conflict, "%s is the catalog of zone-transfer/%s; rename that catalog first", e.Zone, e.Transfers[0])
+			return apierr.Errorf(apierr.Conflict, "%s is the catalog of zone-transfer/%s; rename that catalog first", e.Zone, e.Transfers[0])
 		}
 	}
 	return nil
@@ -79,11 +82,11 @@ func (tx *txn) checkTransfers(was *policy.State) error {
 // checkTransfer is checkTransfers for one zone-transfer object. It also warns of a listed zone that does not exist.
 func (tx *txn) checkTransfer(t *policy.ZoneTransfer) error {
 	if t.Key != "" && !tx.TSIGKeys.Has(t.Key.Key()) && !tx.isRestore {
-		return policy.Errorf(policy.Invalid, "zone-transfer/%s needs the TSIG key %s; create it first: meridian tsig create %[2]s", t.Name, t.Key)
+		return apierr.Errorf(apierr.Invalid, "zone-transfer/%s needs the TSIG key %s; create it first: meridian tsig create %[2]s", t.Name, t.Key)
 	}
 	if t.Catalog != "" {
 		if z := tx.ZoneFor(t.Catalog); z != nil && (z.Owner(t.Catalog) != nil || len(tx.SteeredBy(t.Catalog)) > 0) {
-			return policy.Errorf(policy.Conflict, "the catalog %s would hide that name in the zone %s; choose an unused name, such as catalog.invalid", t.Catalog, z.Name)
+			return apierr.Errorf(apierr.Conflict, "the catalog %s would hide that name in the zone %s; choose an unused name, such as catalog.invalid", t.Catalog, z.Name)
 		}
 	}
 	for _, zone := range t.Zones {

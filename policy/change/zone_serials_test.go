@@ -12,13 +12,16 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/policy/edition"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // transferOfAll returns a change that lets a secondary transfer all zones, with the other settings of t.
 func transferOfAll(t policy.ZoneTransfer) PutObject {
-	t.Name, t.Zones, t.Secondaries = "all", []policy.Name{name("*")}, append(t.Secondaries, "192.0.2.53")
+	t.Name, t.Zones, t.Secondaries = "all", []dnszone.Name{name("*")}, append(t.Secondaries, "192.0.2.53")
 	return PutObject{Config: policy.Config{ZoneTransfers: []policy.ZoneTransfer{t}}}
 }
 
@@ -30,7 +33,7 @@ func (cl *testCluster) withSecondary(t policy.ZoneTransfer) *testCluster {
 
 // raiseSerials raises the serials of zones whose services changed since the state checked, as the leader does.
 func (cl *testCluster) raiseSerials(checked *policy.State) {
-	cl.accept(RaiseSerials{Services: edition.Stale(checked, cl.s)})
+	cl.accept(RaiseSerials{Services: edition.StaleServices(checked, cl.s)})
 }
 
 // managedSerial returns the serial that a zone is served with.
@@ -47,10 +50,10 @@ func (cl *testCluster) transferredAnswer() string {
 			if owner != name("www.example.com") {
 				continue
 			}
-			if addr, _ := netip.AddrFromSlice(data); set.Type != policy.TypeCNAME {
+			if addr, _ := netip.AddrFromSlice(data); set.Type != dnszone.TypeCNAME {
 				words = append(words, fmt.Sprintf("%s/%d", strings.TrimPrefix(addr.String(), "192.0.2."), set.TTL))
 			} else {
-				words = append(words, policy.Name(data).String())
+				words = append(words, dnszone.Name(data).String())
 			}
 		}
 	}
@@ -76,7 +79,7 @@ services: [{name: www.example.com, ttl: {max: 90, min: 5}, `+service+`}]`), "tes
 
 func verdictsOf(status policy.Status, checks ...string) (b RecordVerdicts) {
 	for _, check := range checks {
-		b.Edges = append(b.Edges, policy.Edge{Verdict: policy.Verdict{Check: check + "@web", Status: status, Ramp: 1}})
+		b.Edges = append(b.Edges, policy.VerdictChange{Verdict: policy.Verdict{Check: check + "@web", Status: status, Ramp: 1}})
 	}
 	return b
 }
@@ -95,7 +98,7 @@ var transferCases = []struct{ service, healthy, withoutUS string }{
 
 func TestSteeredRecordsInTransfers(t *testing.T) {
 	for _, c := range transferCases {
-		cl := startCluster(t).withLevel(policy.FeatureZones).withSecondary(policy.ZoneTransfer{FollowHealth: true})
+		cl := startCluster(t).withLevel(feature.Zones).withSecondary(policy.ZoneTransfer{FollowHealth: true})
 		cl.accept(steeredAs(t, c.service))
 		cl.accept(verdictsOf(policy.Up, "us/a", "eu/a", "eu/b", "eu/c"))
 		cl.raiseSerials(nil)
@@ -122,7 +125,7 @@ func zoneAtSerial(t testingT, serial uint32, apex string, records ...string) Put
 }
 
 func TestManagedSerial(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureZones).withSecondary(policy.ZoneTransfer{})
+	cl := startCluster(t).withLevel(feature.Zones).withSecondary(policy.ZoneTransfer{})
 	step := func(want uint32, b Body) {
 		t.Helper()
 		if cl.accept(b); cl.managedSerial("example.org") != want {
@@ -139,7 +142,7 @@ func TestManagedSerial(t *testing.T) {
 	step(502, zoneAtSerial(t, 1, "example.org", "b.example.org A"))
 	step(503, backup)
 	step(503, DeleteObject{Object: "zone-transfer/all"})
-	step(10_503, RecoverCluster{policy.Member{ID: "again", Node: "ns1", Feature: policy.FeatureLevel}})
+	step(10_503, RecoverCluster{policy.Member{ID: "again", Node: "ns1", Feature: feature.Latest}})
 	step(1<<31, zoneAtSerial(t, 1<<31, "example.org"))
 	step(1<<32-1, zoneAtSerial(t, 1<<32-1, "example.org"))
 	step(1, zoneAtSerial(t, 1<<32-1, "example.org", "a.example.org A"))
@@ -153,9 +156,9 @@ func TestManagedSerial(t *testing.T) {
 
 func TestSerialRisesWhenContentChanges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		cl := startCluster(t).withLevel(policy.FeatureZones).withSecondary(policy.ZoneTransfer{FollowHealth: true})
+		cl := startCluster(t).withLevel(feature.Zones).withSecondary(policy.ZoneTransfer{FollowHealth: true})
 		first, checked := cl.s.Revision, cl.s
-		serials, sums := map[policy.Name]uint32{}, map[policy.Name]uint64{}
+		serials, sums := map[dnszone.Name]uint32{}, map[dnszone.Name]uint64{}
 		for range 16 {
 			other := rapid.SampledFrom([]string{"example.org", "www.example.com"}).Draw(t, "zone")
 			check := rapid.SampledFrom([]string{"us/a", "eu/a", "eu/b"}).Draw(t, "check")
@@ -164,13 +167,13 @@ func TestSerialRisesWhenContentChanges(t *testing.T) {
 				steeredAs(t, transferCases[n%len(transferCases)].service), DeleteObject{Object: "service/www.example.com"},
 				verdictsOf(policy.Up, check), verdictsOf(policy.Down, check), PutControl{Target: "endpoint/" + check, Action: policy.Drain},
 				zoneAtSerial(t, uint32(n), other), DeleteZone{name(other)}, Rollback{Revision: first + uint64(n%8)},
-				EditZone{Zone: name("example.com"), Updates: []Update{{Replace, name("static.example.com"), policy.TypeA, 60, [][]byte{{192, 0, 2, byte(n)}}}}},
+				EditZone{Zone: name("example.com"), Updates: []Update{{Replace, name("static.example.com"), dnszone.TypeA, 60, [][]byte{{192, 0, 2, byte(n)}}}}},
 				transferOfAll(policy.ZoneTransfer{FollowHealth: n > 8, Catalog: name("catalog.invalid")}), DeleteObject{Object: "zone-transfer/all"},
 			}
 			cl.apply(Change{Actor: "test", Reason: "because", Body: bodies[rapid.IntRange(0, len(bodies)-1).Draw(t, "change")]})
 			if before := cl.s; rapid.Bool().Draw(t, "tick") {
 				cl.raiseSerials(checked)
-				if checked = before; len(edition.Stale(nil, cl.s)) > 0 {
+				if checked = before; len(edition.StaleServices(nil, cl.s)) > 0 {
 					t.Fatalf("the tick missed a service")
 				}
 			}
@@ -180,26 +183,26 @@ func TestSerialRisesWhenContentChanges(t *testing.T) {
 					continue
 				}
 				sum := v.Records().Owners.Sum()
-				if last, seen := serials[e.Zone]; seen && sum != sums[e.Zone] && !policy.SerialAfter(e.Serial, last) {
+				if last, seen := serials[e.Zone]; seen && sum != sums[e.Zone] && !dnszone.SerialAfter(e.Serial, last) {
 					t.Fatalf("%s changed, and went from serial %d to %d", e.Zone, last, e.Serial)
 				}
 				serials[e.Zone], sums[e.Zone] = e.Serial, sum
 			}
 		}
-		if !slices.Equal(edition.Stale(nil, roundTrip(t, cl.s)), edition.Stale(nil, cl.s)) {
+		if !slices.Equal(edition.StaleServices(nil, roundTrip(t, cl.s)), edition.StaleServices(nil, cl.s)) {
 			t.Fatalf("a restarted node finds other services stale")
 		}
 	})
 }
 
 func TestTransferSettingsAreChecked(t *testing.T) {
-	cl := startCluster(t).withLevel(policy.FeatureZones).withSecondary(policy.ZoneTransfer{Catalog: name("catalog.invalid")})
-	cl.reject(policy.Conflict, "rename that catalog", PutZone{zone(t, "catalog.invalid")})
-	cl.reject(policy.Conflict, "would hide", transferOfAll(policy.ZoneTransfer{Catalog: name("example.com")}))
-	cl.reject(policy.Invalid, "meridian tsig create k", transferOfAll(policy.ZoneTransfer{Key: name("k")}))
-	cl.reject(policy.Invalid, "host bits", transferOfAll(policy.ZoneTransfer{Allow: []string{"192.0.2.1/8"}}))
-	cl.reject(policy.Invalid, "IP address", transferOfAll(policy.ZoneTransfer{Secondaries: []string{"ns.example.net"}}))
+	cl := startCluster(t).withLevel(feature.Zones).withSecondary(policy.ZoneTransfer{Catalog: name("catalog.invalid")})
+	cl.reject(apierr.Conflict, "rename that catalog", PutZone{zone(t, "catalog.invalid")})
+	cl.reject(apierr.Conflict, "would hide", transferOfAll(policy.ZoneTransfer{Catalog: name("example.com")}))
+	cl.reject(apierr.Invalid, "meridian tsig create k", transferOfAll(policy.ZoneTransfer{Key: name("k")}))
+	cl.reject(apierr.Invalid, "host bits", transferOfAll(policy.ZoneTransfer{Allow: []string{"192.0.2.1/8"}}))
+	cl.reject(apierr.Invalid, "IP address", transferOfAll(policy.ZoneTransfer{Secondaries: []string{"ns.example.net"}}))
 	open := transferOfAll(policy.ZoneTransfer{})
 	open.Config.ZoneTransfers[0].Secondaries = nil
-	cl.reject(policy.Invalid, "who may transfer", open)
+	cl.reject(apierr.Invalid, "who may transfer", open)
 }

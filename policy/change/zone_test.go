@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 func hostnamePool(n, region string) policy.Pool {
@@ -12,7 +14,7 @@ func hostnamePool(n, region string) policy.Pool {
 }
 
 // withService returns a cluster with the zone and one service at owner over the pool.
-func withService(t testingT, z *policy.Zone, p policy.Pool, owner string) *testCluster {
+func withService(t testingT, z *dnszone.Zone, p policy.Pool, owner string) *testCluster {
 	cl := newTestCluster(t)
 	cl.accept(PutZone{z})
 	cl.accept(PutConfig{Config: serviceConfig(p, owner)})
@@ -27,7 +29,7 @@ func serviceConfig(p policy.Pool, owner string) policy.Config {
 
 func TestZoneLifeCycle(t *testing.T) {
 	cl := newTestCluster(t)
-	cl.reject(policy.Invalid, "zone example.com needs exactly one SOA record", PutZone{policy.NewZone(name("example.com"))})
+	cl.reject(apierr.Invalid, "zone example.com needs exactly one SOA record", PutZone{dnszone.New(name("example.com"))})
 	o := cl.accept(PutZone{zone(t, "example.com", "a.example.com A")})
 	z, ok := cl.s.Zones.Get(name("example.com").Key())
 	if !ok || z.Rev != o.Revision || z.ID == 0 {
@@ -39,7 +41,7 @@ func TestZoneLifeCycle(t *testing.T) {
 	if z.ID != id || z.Owner(name("a.example.com")) != nil || z.Owner(name("b.example.com")) == nil {
 		t.Fatal("a zone that is put again is replaced, and keeps its id")
 	}
-	cl.reject(policy.NotFound, "no zone example.org", DeleteZone{name("example.org")})
+	cl.reject(apierr.NotFound, "no zone example.org", DeleteZone{name("example.org")})
 	cl.accept(DeleteZone{name("example.com")})
 	cl.accept(PutZone{zone(t, "example.com")})
 	if z, _ = cl.s.Zones.Get(name("example.com").Key()); z.ID == id {
@@ -86,7 +88,7 @@ func TestRecordAndServiceConflicts(t *testing.T) {
 			if c.fragment == "" {
 				cl.accept(PutConfig{Config: serviceConfig(c.p, c.owner)})
 			} else {
-				cl.reject(policy.Invalid, c.fragment, PutConfig{Config: serviceConfig(c.p, c.owner)})
+				cl.reject(apierr.Invalid, c.fragment, PutConfig{Config: serviceConfig(c.p, c.owner)})
 			}
 			if c.owner == "example.com" && c.fragment != "" {
 				return // the conflict at the apex does not depend on the records
@@ -95,7 +97,7 @@ func TestRecordAndServiceConflicts(t *testing.T) {
 			if c.fragment == "" {
 				cl.accept(PutZone{z})
 			} else {
-				cl.reject(policy.Conflict, c.fragment, PutZone{z})
+				cl.reject(apierr.Conflict, c.fragment, PutZone{z})
 			}
 		})
 	}
@@ -125,14 +127,14 @@ func TestFlattenedAddressesCannotBeRemoved(t *testing.T) {
 		"note.example.com": "note.example.com has neither A nor AAAA records",
 		"example.com":      "endpoint/p/lb flattens example.com, which service example.com steers; let that service steer this name too",
 	} {
-		cl.reject(policy.Invalid, fragment, PutConfig{Config: serviceConfig(flattenPool(target), "example.com")})
+		cl.reject(apierr.Invalid, fragment, PutConfig{Config: serviceConfig(flattenPool(target), "example.com")})
 	}
 	cl.accept(PutConfig{Config: serviceConfig(flattenPool("lb.example.com"), "example.com")}) // the apex
-	cl.reject(policy.Conflict, "endpoint/p/lb flattens lb.example.com, but after this change the zone example.com has no lb.example.com", PutZone{zone(t, "example.com")})
-	cl.reject(policy.Conflict, "lb.example.com is delegated to other servers", PutZone{zone(t, "example.com", "lb.example.com NS", "lb.example.com A")})
-	cl.reject(policy.Conflict, "in the zone lb.example.com", PutZone{zone(t, "lb.example.com")})
-	cl.reject(policy.Conflict, "lb.example.com is not in any hosted zone", DeleteZone{name("example.com")})
-	cl.reject(policy.Conflict, "example.com has A records", PutZone{zone(t, "example.com", "lb.example.com A", "example.com A")})
+	cl.reject(apierr.Conflict, "endpoint/p/lb flattens lb.example.com, but after this change the zone example.com has no lb.example.com", PutZone{zone(t, "example.com")})
+	cl.reject(apierr.Conflict, "lb.example.com is delegated to other servers", PutZone{zone(t, "example.com", "lb.example.com NS", "lb.example.com A")})
+	cl.reject(apierr.Conflict, "in the zone lb.example.com", PutZone{zone(t, "lb.example.com")})
+	cl.reject(apierr.Conflict, "lb.example.com is not in any hosted zone", DeleteZone{name("example.com")})
+	cl.reject(apierr.Conflict, "example.com has A records", PutZone{zone(t, "example.com", "lb.example.com A", "example.com A")})
 	cl.accept(PutZone{zone(t, "example.com", "lb.example.com AAAA")})
 	cl.accept(PutConfig{Config: serviceConfig(pool("p", ""), "example.com")})
 	cl.accept(PutZone{zone(t, "example.com")})
@@ -141,28 +143,28 @@ func TestFlattenedAddressesCannotBeRemoved(t *testing.T) {
 func TestServiceOutsideEveryZone(t *testing.T) {
 	cl := newTestCluster(t)
 	cl.accept(PutZone{zone(t, "example.com")})
-	cl.reject(policy.Invalid, "/services/0: www.example.org is not in any hosted zone; import its zone first", PutConfig{Config: serviceConfig(pool("p", ""), "www.example.org")})
-	cl.reject(policy.Invalid, "com is not in any hosted zone", PutConfig{Config: serviceConfig(pool("p", ""), "com")})
+	cl.reject(apierr.Invalid, "/services/0: www.example.org is not in any hosted zone; import its zone first", PutConfig{Config: serviceConfig(pool("p", ""), "www.example.org")})
+	cl.reject(apierr.Invalid, "com is not in any hosted zone", PutConfig{Config: serviceConfig(pool("p", ""), "com")})
 	cl.accept(PutConfig{Config: serviceConfig(pool("p", ""), "www.example.com")})
-	cl.reject(policy.Conflict, "service www.example.com steers www.example.com in zone example.com; delete the service first", DeleteZone{name("example.com")})
+	cl.reject(apierr.Conflict, "service www.example.com steers www.example.com in zone example.com; delete the service first", DeleteZone{name("example.com")})
 }
 
 // Creating or deleting a nested zone moves steered names between zones, where they may conflict.
 func TestNestedZones(t *testing.T) {
 	// A sub-zone whose records conflict.
 	cl := withService(t, zone(t, "example.com"), pool("p", ""), "www.sub.example.com")
-	cl.reject(policy.Conflict, "has A records in zone sub.example.com", PutZone{zone(t, "sub.example.com", "www.sub.example.com A")})
+	cl.reject(apierr.Conflict, "has A records in zone sub.example.com", PutZone{zone(t, "sub.example.com", "www.sub.example.com A")})
 	cl.accept(PutZone{zone(t, "sub.example.com")})
 	// The parent's records at the name do not matter while the sub-zone exists, but block its deletion.
 	cl.accept(PutZone{zone(t, "example.com", "www.sub.example.com A")})
-	cl.reject(policy.Conflict, "has A records in zone example.com", DeleteZone{name("sub.example.com")})
+	cl.reject(apierr.Conflict, "has A records in zone example.com", DeleteZone{name("sub.example.com")})
 	cl.accept(PutZone{zone(t, "example.com")})
 	cl.accept(DeleteZone{name("sub.example.com")})
-	cl.reject(policy.Conflict, "delete the service first", DeleteZone{name("example.com")})
+	cl.reject(apierr.Conflict, "delete the service first", DeleteZone{name("example.com")})
 
 	// A sub-zone that makes a steered name with a hostname an apex.
 	cl = withService(t, zone(t, "example.com"), hostnamePool("p", ""), "www.example.com")
-	cl.reject(policy.Conflict, "is a zone apex and cannot be a", PutZone{zone(t, "www.example.com")})
+	cl.reject(apierr.Conflict, "is a zone apex and cannot be a", PutZone{zone(t, "www.example.com")})
 
 	// A zone in between does not take names from a deeper one.
 	cl = withService(t, zone(t, "a.b.example.com"), pool("p", ""), "www.a.b.example.com")

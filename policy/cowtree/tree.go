@@ -217,13 +217,13 @@ func (t *Tree[V]) CompactFrom(key string) {
 	t.m.AscendMut(key, func(string, entry) bool { return true })
 }
 
-// From calls yield for the entries in key order, beginning at the first key that is not below start.
-func (t *Tree[V]) From(start string, yield func(key string, v V) bool) {
+// Ascend calls yield for the entries in key order, beginning at the first key that is not below start.
+func (t *Tree[V]) Ascend(start string, yield func(key string, v V) bool) {
 	t.m.Ascend(start, func(key string, e entry) bool { return yield(key, *e.v.(*V)) })
 }
 
-// Down calls yield for the entries in reverse key order, beginning at the last key that is not above start.
-func (t *Tree[V]) Down(start string, yield func(key string, v V) bool) {
+// Descend calls yield for the entries in reverse key order, beginning at the last key that is not above start.
+func (t *Tree[V]) Descend(start string, yield func(key string, v V) bool) {
 	t.m.Descend(start, func(key string, e entry) bool { return yield(key, *e.v.(*V)) })
 }
 

@@ -64,7 +64,7 @@ func TestTreeAgainstMap(t *testing.T) {
 		})
 		var keys []string
 		start := key.Draw(t, "start")
-		now().tree.From(start, func(k string, _ int) bool { keys = append(keys, k); return len(keys) < 5 })
+		now().tree.Ascend(start, func(k string, _ int) bool { keys = append(keys, k); return len(keys) < 5 })
 		want := slices.Sorted(maps.Keys(now().want))
 		at, _ := slices.BinarySearch(want, start)
 		if want = want[at:min(at+5, len(want))]; !slices.Equal(keys, want) {

@@ -4,7 +4,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
-// KeySet reports whether an RRset is signed by the zone's KSK. Those are the DNSKEY, CDS and CDNSKEY sets at the apex.
-func KeySet(zone, owner dnszone.Name, typ uint16) bool {
+// SignedByKSK reports whether an RRset is signed by the zone's KSK. Those are the DNSKEY, CDS and CDNSKEY sets at the apex.
+func SignedByKSK(zone, owner dnszone.Name, typ uint16) bool {
 	return owner == zone && (typ == dnszone.TypeDNSKEY || typ == dnszone.TypeCDS || typ == dnszone.TypeCDNSKEY)
 }

@@ -61,8 +61,8 @@ func (n Name) Unicode() string {
 	return ""
 }
 
-// Both returns the name, followed by its Unicode form if it has A-labels: "xn--mnchen-3ya.example (münchen.example)".
-func (n Name) Both() string {
+// Display returns the name, followed by its Unicode form if it has A-labels: "xn--mnchen-3ya.example (münchen.example)".
+func (n Name) Display() string {
 	if u := n.Unicode(); u != "" {
 		return n.String() + " (" + u + ")"
 	}

@@ -242,8 +242,8 @@ func AppendKey(dst, wire []byte) []byte {
 	return dst
 }
 
-// Challenge reports whether the name starts with _acme-challenge.
-func (n Name) Challenge() bool { return strings.HasPrefix(string(n), challengeLabel) }
+// IsACMEChallenge reports whether the name starts with _acme-challenge.
+func (n Name) IsACMEChallenge() bool { return strings.HasPrefix(string(n), challengeLabel) }
 
 // challengeLabel is the first label, in wire form, of the names of ACME challenges (RFC 8555 section 8.4).
 const challengeLabel = "\x0f_acme-challenge"

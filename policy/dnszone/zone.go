@@ -206,7 +206,7 @@ func (z *Zone) SetsOf(types ...uint16) iter.Seq2[Name, RRset] {
 
 // SetsFrom is like Sets, but begins at the name start.
 func (z *Zone) SetsFrom(start Name, yield func(name Name, set RRset) bool) {
-	z.Owners.From(start.Key(), func(key string, o *Owner) bool {
+	z.Owners.Ascend(start.Key(), func(key string, o *Owner) bool {
 		name := NameOfKey(key)
 		for _, set := range o.RRsets {
 			if !yield(name, set) {

@@ -12,7 +12,10 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -22,14 +25,14 @@ var (
 	textType   = reflect.TypeFor[encoding.TextUnmarshaler]()
 	keyedType  = reflect.TypeFor[Keyed]()
 	branchType = reflect.TypeFor[policy.Branch]()
-	nameType   = reflect.TypeFor[policy.Name]()
-	secretType = reflect.TypeFor[policy.SecretRef]()
+	nameType   = reflect.TypeFor[dnszone.Name]()
+	secretType = reflect.TypeFor[secrets.Ref]()
 )
 
 // decoder walks a parsed tree and a Go value side by side, and collects problems.
 type decoder struct {
 	file     string
-	problems policy.Problems
+	problems apierr.Problems
 	more     int // problems beyond MaxProblems
 	types    map[reflect.Type][]field
 	traits   map[reflect.Type]typeTraits
@@ -71,19 +74,19 @@ func (d *decoder) parse(data []byte) (root *yaml.Node, ok bool) {
 func (d *decoder) err() error {
 	switch {
 	case d.json.err != nil:
-		d.problems = append(d.problems, policy.Problem{File: d.file, Message: d.json.err.Error()})
+		d.problems = append(d.problems, apierr.Problem{File: d.file, Message: d.json.err.Error()})
 	case d.more > 0:
-		d.problems = append(d.problems, policy.Problem{File: d.file, Message: fmt.Sprintf("and %d more errors", d.more)})
+		d.problems = append(d.problems, apierr.Problem{File: d.file, Message: fmt.Sprintf("and %d more errors", d.more)})
 	}
 	return unreadable(d.problems)
 }
 
 // unreadable returns the error for a document with these problems, or nil if there are none.
-func unreadable(problems policy.Problems) error {
+func unreadable(problems apierr.Problems) error {
 	if len(problems) == 0 {
 		return nil
 	}
-	return policy.NewError(policy.Invalid, message.Raw("the document cannot be read"), problems...).WithCode(message.Unreadable)
+	return apierr.New(apierr.Invalid, message.Raw("the document cannot be read"), problems...).WithCode(message.Unreadable)
 }
 
 // addProblem records a problem at a node, or about the whole document if n is nil.
@@ -94,7 +97,7 @@ func (d *decoder) addProblem(n *yaml.Node, at, format string, args ...any) {
 		}
 		return
 	}
-	p := policy.Problem{Pointer: at, File: d.file, Message: fmt.Sprintf("%.4096s", fmt.Sprintf(format, args...))}
+	p := apierr.Problem{Pointer: at, File: d.file, Message: fmt.Sprintf("%.4096s", fmt.Sprintf(format, args...))}
 	if n != nil {
 		p.Line, p.Column = n.Line, n.Column
 	}
@@ -121,7 +124,7 @@ func (d *decoder) decodeValue(n, key *yaml.Node, at string, v reflect.Value, dep
 	case traits.text && (n.Kind != yaml.MappingNode || !d.hasMappingForm(v.Type())):
 		d.decodeText(n, at, v)
 		if v.Type() == nameType {
-			d.json.reserve(d.names.Of(policy.Name(v.String()), 0))
+			d.json.reserve(d.names.Of(dnszone.Name(v.String()), 0))
 		}
 		return
 	case v.Type() == reflect.TypeFor[[]byte]():
@@ -155,7 +158,7 @@ func (d *decoder) decodeUnparsed(n, key *yaml.Node, at string, v reflect.Value, 
 	delete(d.json.unparsed, n)
 	text := d.json.data[where.from:where.to]
 	tree, shares := v.Addr().Interface().(*policy.Steering)
-	if shares = shares && len(text) >= policy.LongTree && v.IsZero(); shares {
+	if shares = shares && len(text) >= policy.MinCachedTreeSize && v.IsZero(); shares {
 		if known, ok := d.trees[string(text)]; ok {
 			*tree = known
 			return

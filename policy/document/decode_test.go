@@ -11,6 +11,10 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 func ptr[T any](v T) *T { return &v }
@@ -18,12 +22,12 @@ func ptr[T any](v T) *T { return &v }
 // problemLines returns the problems of an error as an operator sees them.
 func problemLines(t *testing.T, err error) []string {
 	t.Helper()
-	var e *policy.Error
+	var e *apierr.Error
 	if !errors.As(err, &e) {
 		t.Fatalf("%v (%T) is not a *policy.Error", err, err)
 	}
-	if e.Kind != policy.Invalid {
-		t.Errorf("kind %q, want %q", e.Kind, policy.Invalid)
+	if e.Kind != apierr.Invalid {
+		t.Errorf("kind %q, want %q", e.Kind, apierr.Invalid)
 	}
 	var lines []string
 	for _, p := range e.Problems {
@@ -40,24 +44,24 @@ func designConfig() *policy.Config {
 			{Name: "us-east", Place: &policy.Place{IATA: "IAD"}, Provider: "aws", AZs: []string{"a", "b"}},
 			{Name: "eu-central", Place: &policy.Place{Lat: ptr(50.11), Lon: ptr(8.68)}, Provider: "gcp"},
 		},
-		Monitors: []policy.Monitor{
-			{Name: "web", HTTP: &policy.HTTPCheck{Port: 8080, Path: "/healthz", Status: policy.Statuses(200)}, Interval: policy.Duration(time.Second),
-				Timeout: policy.Duration(500 * time.Millisecond), Fall: 3, Rise: 2, Quorum: policy.Quorum{Agree: "majority"}},
-			{Name: "api", HTTPS: &policy.HTTPCheck{Port: 443, Host: "{service}", SNI: "{service}", Path: "/"}, Interval: policy.Duration(5 * time.Second)},
+		Monitors: []monitor.Monitor{
+			{Name: "web", HTTP: &monitor.HTTPCheck{Port: 8080, Path: "/healthz", Status: monitor.HTTPStatuses(200)}, Interval: units.Duration(time.Second),
+				Timeout: units.Duration(500 * time.Millisecond), Fall: 3, Rise: 2, Quorum: monitor.Quorum{Agree: "majority"}},
+			{Name: "api", HTTPS: &monitor.HTTPCheck{Port: 443, Host: "{service}", SNI: "{service}", Path: "/"}, Interval: units.Duration(5 * time.Second)},
 		},
 		Pools: []policy.Pool{
-			{Name: "web-us-east", Region: "us-east", Monitor: "web", MinAvailable: policy.Amount{Count: 1}, Endpoints: []policy.Endpoint{
+			{Name: "web-us-east", Region: "us-east", Monitor: "web", MinAvailable: units.Amount{Count: 1}, Endpoints: []policy.Endpoint{
 				{Name: "a", Address: addr("192.0.2.1"), AZ: "a", Weight: ptr(1)},
 				{Name: "b", Addresses: []netip.Addr{addr("192.0.2.2"), addr("2001:db8::2")}, AZ: "b",
-					Labels: map[string]string{"tier": "gold"}, Probe: &policy.ProbeTarget{Address: addr("10.0.0.5"), Port: 9000}},
+					Labels: map[string]string{"tier": "gold"}, Probe: &monitor.ProbeTarget{Address: addr("10.0.0.5"), Port: 9000}},
 			}},
 			{Name: "web-eu", Region: "eu-central", Monitor: "web", Endpoints: []policy.Endpoint{
 				{Name: "a", Address: addr("198.51.100.1")},
-				{Name: "lb", Hostname: policy.MustName("x.elb.example.net")},
+				{Name: "lb", Hostname: dnszone.MustName("x.elb.example.net")},
 			}},
 		},
 		Services: []policy.Service{{
-			Name: policy.MustName("www.example.com"), TTL: &policy.TTL{Min: 30, Max: 30},
+			Name: dnszone.MustName("www.example.com"), TTL: &policy.TTL{Min: 30, Max: 30},
 			Steer: policy.Steering{Nearest: []policy.Branch{
 				{Steering: policy.Steering{Pool: "web-us-east"}, Bias: 10},
 				{Steering: policy.Steering{Failover: []policy.Branch{
@@ -66,7 +70,7 @@ func designConfig() *policy.Config {
 			}},
 			LastResort: &policy.LastResort{Mode: policy.ResortAll},
 		}},
-		SafetyRules: []policy.SafetyRule{{Name: "keep-one", Service: policy.MustName("www.example.com"),
+		SafetyRules: []policy.SafetyRule{{Name: "keep-one", Service: dnszone.MustName("www.example.com"),
 			AtLeast: &policy.AtLeast{Regions: 1}, AppliesTo: []string{"operator", "drill"}}},
 	}
 }
@@ -312,7 +316,7 @@ func TestDecodeReadsDurationsInEitherForm(t *testing.T) {
 		t.Fatal(err)
 	}
 	m := c.Monitors[0]
-	if m.Interval != policy.Duration(30*time.Second) || m.Timeout != policy.Duration(2*time.Second) || m.Ramp != policy.Duration(90*time.Second) || c.Services[0].TTLRange().Max != 120 {
+	if m.Interval != units.Duration(30*time.Second) || m.Timeout != units.Duration(2*time.Second) || m.Ramp != units.Duration(90*time.Second) || c.Services[0].TTLRange().Max != 120 {
 		t.Errorf("got %+v, TTL %d", m, c.Services[0].TTLRange().Max)
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // editLines formats edits, one per line.
@@ -31,12 +33,12 @@ func TestDiffMatchesByName(t *testing.T) {
 	}
 	new.Regions = append(new.Regions[1:], policy.Region{Name: "ap<1>"}) // without eu-central
 	new.Monitors[0].Fall = 4
-	new.Monitors[0].HTTP.Status = policy.Statuses(200, 204)
+	new.Monitors[0].HTTP.Status = monitor.HTTPStatuses(200, 204)
 	web := &new.Pools[1]
 	web.Monitor = ""
 	web.Endpoints[0].Weight = ptr(2)
 	web.Endpoints[1].Labels = map[string]string{"tier": "silver", "a.b": "c"}
-	new.Pools[0].Endpoints[1] = policy.Endpoint{Name: "c", Hostname: policy.MustName("y.example")}
+	new.Pools[0].Endpoints[1] = policy.Endpoint{Name: "c", Hostname: dnszone.MustName("y.example")}
 	s := &new.Services[0]
 	s.Steer.Nearest[0].Bias = -5
 	s.Steer.Nearest[1].Failover = append(s.Steer.Nearest[1].Failover, policy.Branch{Steering: policy.Steering{Pool: "web-eu"}, Weight: ptr(3)})
@@ -67,7 +69,7 @@ func TestDiffReportsReorderedBranches(t *testing.T) {
 		for _, p := range pools {
 			s.Failover = append(s.Failover, policy.Branch{Steering: policy.Steering{Pool: p}})
 		}
-		return &policy.Config{Services: []policy.Service{{Name: policy.MustName("a.example"), Steer: s}}}
+		return &policy.Config{Services: []policy.Service{{Name: dnszone.MustName("a.example"), Steer: s}}}
 	}
 	got := editLines(Diff(steer("x", "y", "z"), steer("z", "w", "x")))
 	want := []string{
@@ -138,7 +140,7 @@ func TestMergeReplacesByName(t *testing.T) {
 	base := designConfig()
 	over := &policy.Config{
 		Regions:  []policy.Region{{Name: "us-east"}, {Name: "ap"}},
-		Services: []policy.Service{{Names: []policy.Name{policy.MustName("WWW.example.com"), policy.MustName("b")}, Steer: policy.Steering{Pool: "web-eu"}}},
+		Services: []policy.Service{{Names: []dnszone.Name{dnszone.MustName("WWW.example.com"), dnszone.MustName("b")}, Steer: policy.Steering{Pool: "web-eu"}}},
 	}
 	got := Merge(base, over)
 	want := designConfig()

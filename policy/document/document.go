@@ -18,6 +18,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -70,10 +71,10 @@ func DecodeWithin(data []byte, file string, charge func(bytes int64) error) (*po
 // version parses text. It also checks receivers' URLs, because one with a credential must not reach the log. Decode
 // calls it. Callers that read a configuration or an object with DecodeInto must call it themselves.
 func CheckObjects(c *policy.Config) error {
-	return unreadable(policy.Collect(func(p *policy.Problems) { checkObjects(c, p) }))
+	return unreadable(apierr.Collect(func(p *apierr.Problems) { checkObjects(c, p) }))
 }
 
-func checkObjects(c *policy.Config, p *policy.Problems) {
+func checkObjects(c *policy.Config, p *apierr.Problems) {
 	for i, region := range c.Regions {
 		if len(region.AZs) > maxAZs {
 			p.Add(fmt.Sprintf("/regions/%d/azs", i), "there are %d availability zones; the limit is %d", len(region.AZs), maxAZs)
@@ -89,7 +90,7 @@ func checkObjects(c *policy.Config, p *policy.Problems) {
 			few.Records = make(map[string][]string, len(e.Records))
 			for typ, texts := range e.Records {
 				few.Records[typ] = texts[:min(len(texts), policy.MaxRecords+1)] // Validate rejects more
-				zonefile.PlainValues(typ, few.Records[typ])
+				zonefile.NormalizeValues(typ, few.Records[typ])
 			}
 			_, problems := zonefile.Records(&few)
 			for _, found := range problems {
@@ -99,7 +100,7 @@ func checkObjects(c *policy.Config, p *policy.Problems) {
 	}
 	for i := range c.Monitors {
 		if q := c.Monitors[i].DNS; q != nil {
-			zonefile.PlainValues(q.Type, q.Answers)
+			zonefile.NormalizeValues(q.Type, q.Answers)
 		}
 	}
 	for i := range c.Notifications {

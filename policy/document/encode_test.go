@@ -11,6 +11,10 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 func TestEncodeIsReadable(t *testing.T) {
@@ -120,7 +124,7 @@ func TestEncodeLeavesItsArgumentAlone(t *testing.T) {
 
 // configWithTo returns a configuration whose branches use the "to" form.
 func configWithTo() *policy.Config {
-	return &policy.Config{Pools: []policy.Pool{{Name: "p"}}, Services: []policy.Service{{Name: policy.MustName("a"), Steer: policy.Steering{
+	return &policy.Config{Pools: []policy.Pool{{Name: "p"}}, Services: []policy.Service{{Name: dnszone.MustName("a"), Steer: policy.Steering{
 		Failover: []policy.Branch{{To: &policy.Steering{Weighted: []policy.Branch{{To: &policy.Steering{Pool: "p"}, Weight: ptr(0)}}}}}}}}}
 }
 
@@ -140,16 +144,16 @@ func genAddr() *rapid.Generator[netip.Addr] {
 	})
 }
 
-func genName() *rapid.Generator[policy.Name] {
-	return rapid.Custom(func(t *rapid.T) policy.Name {
+func genName() *rapid.Generator[dnszone.Name] {
+	return rapid.Custom(func(t *rapid.T) dnszone.Name {
 		var wire []byte
 		for _, l := range rapid.SliceOfN(rapid.SliceOfN(rapid.Byte(), 1, 12), 0, 4).Draw(t, "labels") {
 			wire = append(append(wire, byte(len(l))), bytes.ToLower(l)...)
-			if !policy.Name(string(wire) + "\x00").Valid() { // ToLower lengthens invalid UTF-8
-				return policy.Root
+			if !dnszone.Name(string(wire) + "\x00").Valid() { // ToLower lengthens invalid UTF-8
+				return dnszone.Root
 			}
 		}
-		return policy.Name(string(wire) + "\x00")
+		return dnszone.Name(string(wire) + "\x00")
 	})
 }
 
@@ -180,7 +184,7 @@ var genEndpoint = rapid.Custom(func(t *rapid.T) policy.Endpoint {
 		e.Resolve = rapid.SampledFrom([]string{"", "flatten"}).Draw(t, "resolve")
 	} else {
 		e.Address = genAddr().Draw(t, "address")
-		e.Probe = &policy.ProbeTarget{Port: rapid.Int().Draw(t, "port")}
+		e.Probe = &monitor.ProbeTarget{Port: rapid.Int().Draw(t, "port")}
 		e.Records = rapid.SampledFrom([]map[string][]string{nil, {"TXT": {`"a \"b\"" c`, "yes"}, "MX": {"10 mx.example.com."}}, {"HTTPS": {`1 . alpn="h2,h3" key65000="\195x"`}}}).Draw(t, "records")
 	}
 	return e
@@ -207,17 +211,17 @@ func genSteering(depth int) *rapid.Generator[policy.Steering] {
 	})
 }
 
-var genAmount = rapid.OneOf(rapid.Just(policy.Amount{}),
-	rapid.Custom(func(t *rapid.T) policy.Amount {
-		return policy.Amount{Count: int(rapid.Int32().Draw(t, "count"))}
+var genAmount = rapid.OneOf(rapid.Just(units.Amount{}),
+	rapid.Custom(func(t *rapid.T) units.Amount {
+		return units.Amount{Count: int(rapid.Int32().Draw(t, "count"))}
 	}),
-	rapid.Custom(func(t *rapid.T) policy.Amount {
-		return policy.Amount{Share: policy.Percent(rapid.IntRange(1, 100).Draw(t, "share"))}
+	rapid.Custom(func(t *rapid.T) units.Amount {
+		return units.Amount{Share: units.Percent(rapid.IntRange(1, 100).Draw(t, "share"))}
 	}))
 
-var genPercent = rapid.Custom(func(t *rapid.T) policy.Percent { return policy.Percent(rapid.Int32().Draw(t, "percent")) })
+var genPercent = rapid.Custom(func(t *rapid.T) units.Percent { return units.Percent(rapid.Int32().Draw(t, "percent")) })
 
-var genStatus = rapid.Custom(func(t *rapid.T) (r policy.StatusRange) {
+var genStatus = rapid.Custom(func(t *rapid.T) (r monitor.StatusRange) {
 	text := rapid.SampledFrom([]string{"200", "204", "200-299", "599"}).Draw(t, "text")
 	if err := r.UnmarshalText([]byte(text)); err != nil {
 		t.Fatal(err)
@@ -236,10 +240,10 @@ var genConfig = rapid.Custom(func(t *rapid.T) *policy.Config {
 		Providers: genList(rapid.Custom(func(t *rapid.T) policy.Provider {
 			return policy.Provider{Name: genText().Draw(t, "name"), DownWhen: genPercent.Draw(t, "downWhen")}
 		}), 2).Draw(t, "providers"),
-		Monitors: genList(rapid.Custom(func(t *rapid.T) policy.Monitor {
-			m := policy.Monitor{Name: genText().Draw(t, "name"), Interval: policy.Duration(rapid.Int64().Draw(t, "interval")), Fall: rapid.Int().Draw(t, "fall")}
+		Monitors: genList(rapid.Custom(func(t *rapid.T) monitor.Monitor {
+			m := monitor.Monitor{Name: genText().Draw(t, "name"), Interval: units.Duration(rapid.Int64().Draw(t, "interval")), Fall: rapid.Int().Draw(t, "fall")}
 			if rapid.Bool().Draw(t, "https") {
-				m.HTTPS = &policy.HTTPCheck{Host: genText().Draw(t, "host"), Status: genList(genStatus, 3).Draw(t, "status"), Insecure: rapid.Bool().Draw(t, "insecure"), Authorization: &policy.SecretRef{Secret: genText().Draw(t, "secret")}}
+				m.HTTPS = &monitor.HTTPCheck{Host: genText().Draw(t, "host"), Status: genList(genStatus, 3).Draw(t, "status"), Insecure: rapid.Bool().Draw(t, "insecure"), Authorization: &secrets.Ref{Secret: genText().Draw(t, "secret")}}
 			}
 			return m
 		}), 3).Draw(t, "monitors"),
@@ -249,8 +253,8 @@ var genConfig = rapid.Custom(func(t *rapid.T) *policy.Config {
 		Services: genList(rapid.Custom(func(t *rapid.T) policy.Service {
 			return policy.Service{Name: genName().Draw(t, "name"), Names: genList(genName(), 2).Draw(t, "names"), Steer: genSteering(3).Draw(t, "steer"),
 				TTL: genPtr(rapid.Custom(func(t *rapid.T) policy.TTL {
-					most := rapid.Uint32Max(policy.MaxTTL).Draw(t, "s")
-					return policy.TTL{Max: policy.Seconds(most), Min: policy.Seconds(rapid.SampledFrom([]uint32{most, most / 2}).Draw(t, "min"))}
+					most := rapid.Uint32Max(dnszone.MaxTTL).Draw(t, "s")
+					return policy.TTL{Max: units.Seconds(most), Min: units.Seconds(rapid.SampledFrom([]uint32{most, most / 2}).Draw(t, "min"))}
 				})).Draw(t, "ttl")}
 		}), 2).Draw(t, "services"),
 		SafetyRules: genList(rapid.Custom(func(t *rapid.T) policy.SafetyRule {

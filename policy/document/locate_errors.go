@@ -8,7 +8,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // Locate fills in the file, line and column of problems that have only a JSON pointer, such as those of
@@ -18,7 +18,7 @@ import (
 // The result is a copy of the *policy.Error in err. Any other error, and nil, is returned as is. The pointers must
 // refer to this very text, and those of a merged configuration do not.
 func Locate(data []byte, file string, err error) error {
-	var e *policy.Error
+	var e *apierr.Error
 	if !errors.As(err, &e) {
 		return err
 	}
@@ -45,7 +45,7 @@ func Locate(data []byte, file string, err error) error {
 
 // lookup is a problem, with the tokens of its pointer that have not been followed yet.
 type lookup struct {
-	problem *policy.Problem
+	problem *apierr.Problem
 	tokens  []string
 }
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 func TestLocateValidationProblems(t *testing.T) {
@@ -60,20 +60,20 @@ func TestLocatePointers(t *testing.T) {
 		{"", 0, 0}, {"/none", 0, 0}, {"/a", 1, 1}, {"/a/b", 2, 3}, {"/a/b/0", 2, 7}, {"/a/b/1", 2, 10}, {"/a/b/1/c", 2, 14},
 		{"/a/b/9", 2, 3}, {"/a/x~0~1y", 3, 11}, {"/d", 4, 1}, {"/d/0", 5, 5}, {"/d/0/f/g", 5, 5}, {"/d/-1", 4, 1},
 	} {
-		in := &policy.Error{Kind: policy.Conflict, Message: "m", Problems: []policy.Problem{{Pointer: tc.pointer}}}
-		var out *policy.Error
+		in := &apierr.Error{Kind: apierr.Conflict, Message: "m", Problems: []apierr.Problem{{Pointer: tc.pointer}}}
+		var out *apierr.Error
 		if !errors.As(Locate([]byte(text), "f", fmt.Errorf("wrapped: %w", in)), &out) {
 			t.Fatal("no *policy.Error")
 		}
-		want := policy.Problem{Pointer: tc.pointer, File: "f", Line: tc.line, Column: tc.column}
-		if out.Problems[0] != want || out.Kind != policy.Conflict || out.Message != "m" {
+		want := apierr.Problem{Pointer: tc.pointer, File: "f", Line: tc.line, Column: tc.column}
+		if out.Problems[0] != want || out.Kind != apierr.Conflict || out.Message != "m" {
 			t.Errorf("%q: got %+v", tc.pointer, out)
 		}
 		if in.Problems[0].File != "" {
 			t.Error("the error that was given has changed")
 		}
 	}
-	kept := &policy.Error{Problems: []policy.Problem{{Pointer: "/a", File: "other", Line: 7, Column: 7}}}
+	kept := &apierr.Error{Problems: []apierr.Problem{{Pointer: "/a", File: "other", Line: 7, Column: 7}}}
 	if got := problemsOf(Locate([]byte(text), "f", kept)); got[0] != kept.Problems[0] {
 		t.Errorf("got %+v", got)
 	}
@@ -86,8 +86,8 @@ func TestLocatePointers(t *testing.T) {
 	}
 }
 
-func problemsOf(err error) []policy.Problem {
-	var e *policy.Error
+func problemsOf(err error) []apierr.Problem {
+	var e *apierr.Error
 	errors.As(err, &e)
 	return e.Problems
 }

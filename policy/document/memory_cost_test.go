@@ -9,7 +9,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 func TestReadingStopsAtTheBudget(t *testing.T) {
@@ -62,8 +62,8 @@ func TestListsAndErrorsAreCounted(t *testing.T) {
 }
 
 func TestCollectStopsAndShortens(t *testing.T) {
-	for _, test := range []struct{ size, want int }{{10, policy.MaxProblems}, {600 << 10, 2}} {
-		found := policy.Collect(func(p *policy.Problems) {
+	for _, test := range []struct{ size, want int }{{10, apierr.MaxProblems}, {600 << 10, 2}} {
+		found := apierr.Collect(func(p *apierr.Problems) {
 			for range 2 * test.want {
 				p.Add("", "%s", strings.Repeat("x", test.size))
 			}

@@ -13,19 +13,20 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/textfile"
 )
 
 // parseText parses a text into a tree, which is nil if the text is empty. JSON has its own parser: nearly every JSON
 // text is YAML too, but not one with escaped characters outside the basic plane, or with very long keys.
-func parseText(data []byte) (*yaml.Node, *policy.Problem) { return parseWith(data, new(jsonParser)) }
+func parseText(data []byte) (*yaml.Node, *apierr.Problem) { return parseWith(data, new(jsonParser)) }
 
 // parseWith is like parseText, but uses the given parser and its memory budget.
-func parseWith(data []byte, tree *jsonParser) (*yaml.Node, *policy.Problem) {
+func parseWith(data []byte, tree *jsonParser) (*yaml.Node, *apierr.Problem) {
 	if len(data) > MaxSize {
-		return nil, &policy.Problem{Message: fmt.Sprintf("the document is %d bytes long; the limit is %d: apply it in parts, which are merged by name", len(data), MaxSize)}
+		return nil, &apierr.Problem{Message: fmt.Sprintf("the document is %d bytes long; the limit is %d: apply it in parts, which are merged by name", len(data), MaxSize)}
 	}
-	data = policy.PlainText(data)
+	data = textfile.Normalize(data)
 	if json.Valid(data) && utf8.Valid(data) {
 		if root := tree.parse(data); tree.err == nil {
 			return root, nil
@@ -35,12 +36,12 @@ func parseWith(data []byte, tree *jsonParser) (*yaml.Node, *policy.Problem) {
 	} else if tree.reserveYAML(data) {
 		return parseYAML(data)
 	}
-	return nil, &policy.Problem{Message: tree.err.Error()}
+	return nil, &apierr.Problem{Message: tree.err.Error()}
 }
 
 // checkText finds characters that YAML does not allow (YAML 1.2 section 5.1). The YAML scanner would reject them too,
 // but without a position.
-func checkText(data []byte) *policy.Problem {
+func checkText(data []byte) *apierr.Problem {
 	line, column := 1, 1
 	for i := 0; i < len(data); {
 		c, size := rune(data[i]), 1
@@ -49,9 +50,9 @@ func checkText(data []byte) *policy.Problem {
 		}
 		switch {
 		case c == utf8.RuneError && size == 1:
-			return &policy.Problem{Line: line, Column: column, Message: fmt.Sprintf("byte 0x%02x is not UTF-8 text", data[i])}
+			return &apierr.Problem{Line: line, Column: column, Message: fmt.Sprintf("byte 0x%02x is not UTF-8 text", data[i])}
 		case c < ' ' && c != '\t' && c != '\n' && c != '\r', c >= 0x7f && c < 0xa0 && c != 0x85, c == 0xfffe, c == 0xffff:
-			return &policy.Problem{Line: line, Column: column, Message: fmt.Sprintf("control character %U; write it as an escape in double quotes", c)}
+			return &apierr.Problem{Line: line, Column: column, Message: fmt.Sprintf("control character %U; write it as an escape in double quotes", c)}
 		}
 		i += size
 		column++
@@ -70,14 +71,14 @@ func Tree(data []byte, file string) (*yaml.Node, error) {
 		return root, nil
 	}
 	p.File = file
-	return nil, policy.Problems{*p}.Err("the file cannot be read")
+	return nil, apierr.Problems{*p}.Err("the file cannot be read")
 }
 
 // noBreakSpace often comes with text copied from web pages. YAML treats it as a letter.
 const noBreakSpace = "\u00a0"
 
 // parseYAML is like scanYAML, but blames a syntax error on a no-break space if there is one near or after it.
-func parseYAML(data []byte) (*yaml.Node, *policy.Problem) {
+func parseYAML(data []byte) (*yaml.Node, *apierr.Problem) {
 	root, p := scanYAML(data)
 	if p == nil || p.Line == 0 || !bytes.Contains(data, []byte(noBreakSpace)) {
 		return root, p
@@ -86,14 +87,14 @@ func parseYAML(data []byte) (*yaml.Node, *policy.Problem) {
 	for line := range bytes.Lines(data) {
 		i++
 		if at := bytes.Index(line, []byte(noBreakSpace)); at >= 0 && i+2 >= p.Line {
-			return nil, &policy.Problem{Line: i + 1, Column: 1 + utf8.RuneCount(line[:at]), Message: "found a no-break space (U+00A0), probably pasted from a web page; replace it with a normal space"}
+			return nil, &apierr.Problem{Line: i + 1, Column: 1 + utf8.RuneCount(line[:at]), Message: "found a no-break space (U+00A0), probably pasted from a web page; replace it with a normal space"}
 		}
 	}
 	return root, p
 }
 
 // scanYAML parses a text that must hold at most one YAML document.
-func scanYAML(data []byte) (*yaml.Node, *policy.Problem) {
+func scanYAML(data []byte) (*yaml.Node, *apierr.Problem) {
 	lines := &lineReader{rest: data}
 	dec := yaml.NewDecoder(lines)
 	var doc, next yaml.Node
@@ -103,7 +104,7 @@ func scanYAML(data []byte) (*yaml.Node, *policy.Problem) {
 		return nil, syntaxProblem(err, lines.linesRead, data)
 	}
 	if err := dec.Decode(&next); err == nil {
-		return nil, &policy.Problem{Line: next.Line, Column: next.Column, Message: "a second document begins here; put everything into one"}
+		return nil, &apierr.Problem{Line: next.Line, Column: next.Column, Message: "a second document begins here; put everything into one"}
 	} else if !errors.Is(err, io.EOF) {
 		return nil, syntaxProblem(err, lines.linesRead, data)
 	}
@@ -140,15 +141,15 @@ var (
 
 // syntaxProblem turns a YAML library error into a problem with a line and advice. reached is the number of lines that
 // the scanner had read.
-func syntaxProblem(err error, reached int, data []byte) *policy.Problem {
+func syntaxProblem(err error, reached int, data []byte) *apierr.Problem {
 	m := yamlError.FindStringSubmatch(err.Error())
 	if m == nil {
-		return &policy.Problem{Message: err.Error()}
+		return &apierr.Problem{Message: err.Error()}
 	}
 	line, _ := strconv.Atoi(m[1]) // absent on the first line
 	msg := m[2]
 	if a := unknownAnchor.FindStringSubmatch(msg); a != nil {
-		p := &policy.Problem{Message: fmt.Sprintf("alias *%s: %s", a[1], noAnchors)}
+		p := &apierr.Problem{Message: fmt.Sprintf("alias *%s: %s", a[1], noAnchors)}
 		if i := bytes.Index(data, []byte("*"+a[1])); i >= 0 {
 			p.Line = 1 + bytes.Count(data[:i], []byte("\n"))
 			p.Column = 1 + utf8.RuneCount(data[bytes.LastIndexByte(data[:i], '\n')+1:i])
@@ -164,15 +165,15 @@ func syntaxProblem(err error, reached int, data []byte) *policy.Problem {
 	}
 	switch {
 	case strings.Contains(msg, "',' or"):
-		return &policy.Problem{Line: begun, Message: "a bracket that opens here is not closed, or a comma is missing in it: " + msg + " by line " + strconv.Itoa(reached)}
+		return &apierr.Problem{Line: begun, Message: "a bracket that opens here is not closed, or a comma is missing in it: " + msg + " by line " + strconv.Itoa(reached)}
 	case strings.HasPrefix(msg, "did not find expected key"), strings.HasPrefix(msg, "did not find expected '-'"):
-		return &policy.Problem{Line: reached, Message: fmt.Sprintf("%s: this line does not fit the block that starts on or before line %d; check the indentation", msg, begun)}
+		return &apierr.Problem{Line: reached, Message: fmt.Sprintf("%s: this line does not fit the block that starts on or before line %d; check the indentation", msg, begun)}
 	case strings.Contains(msg, "cannot start any token"):
-		return &policy.Problem{Line: begun, Message: msg + ": put the value in quotes, and indent with spaces, not tabs"}
+		return &apierr.Problem{Line: begun, Message: msg + ": put the value in quotes, and indent with spaces, not tabs"}
 	case strings.HasPrefix(msg, "mapping values are not allowed"):
-		return &policy.Problem{Line: begun, Message: msg + ": check the indentation, and put a value with \": \" in it in quotes"}
+		return &apierr.Problem{Line: begun, Message: msg + ": check the indentation, and put a value with \": \" in it in quotes"}
 	case strings.HasPrefix(msg, "found unexpected end of stream"):
-		return &policy.Problem{Line: begun, Message: msg + ": a closing quote is missing"}
+		return &apierr.Problem{Line: begun, Message: msg + ": a closing quote is missing"}
 	}
-	return &policy.Problem{Line: begun, Message: msg}
+	return &apierr.Problem{Line: begun, Message: msg}
 }

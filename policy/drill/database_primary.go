@@ -10,10 +10,12 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
-// Evacuates iterates over the pools whose primary the plan takes out of service.
-func Evacuates(s *policy.State, p *policy.DrillPlan) iter.Seq[*policy.Pool] {
+// EvacuatedPrimaryPools iterates over the pools whose primary the plan takes out of service.
+func EvacuatedPrimaryPools(s *policy.State, p *policy.DrillPlan) iter.Seq[*policy.Pool] {
 	return func(yield func(*policy.Pool) bool) {
 		if s.Primaries.Len() == 0 {
 			return
@@ -27,8 +29,8 @@ func Evacuates(s *policy.State, p *policy.DrillPlan) iter.Seq[*policy.Pool] {
 	}
 }
 
-// Out returns a function that reports whether the plan takes an endpoint of the pool out of service.
-func Out(s *policy.State, p *policy.DrillPlan, pool *policy.Pool) func(*policy.Endpoint) bool {
+// EvacuatedFunc returns a function that reports whether the plan takes an endpoint of the pool out of service.
+func EvacuatedFunc(s *policy.State, p *policy.DrillPlan, pool *policy.Pool) func(*policy.Endpoint) bool {
 	affected := affectedEndpoints(s, p)
 	return func(e *policy.Endpoint) bool { return affected[policy.EndpointID(pool.Name, e.Name)] }
 }
@@ -39,15 +41,15 @@ func checkPrimaries(s *policy.State, p *policy.DrillPlan, check func(name, resul
 	add := func(result, code, format string, args ...any) {
 		check(CheckPrimary, result, message.Coded(code, format, args...))
 	}
-	for pool := range Evacuates(s, p) {
+	for pool := range EvacuatedPrimaryPools(s, p) {
 		primary, _ := s.Primaries.Get(pool.Name)
-		out := Out(s, p, pool)
+		out := EvacuatedFunc(s, p, pool)
 		to, why := s.Successor(pool, out)
 		readers := false
 		for i := range pool.Endpoints {
 			e := &pool.Endpoints[i]
-			st := s.Standing(pool, e)
-			readers = readers || !out(e) && e.Name != to && st != nil && st.Role == policy.RoleReplica
+			st := s.ReplicationStatusOf(pool, e)
+			readers = readers || !out(e) && e.Name != to && st != nil && st.Role == monitor.RoleReplica
 		}
 		switch {
 		case primary.Lost != 0:
@@ -67,10 +69,10 @@ func checkPrimaries(s *policy.State, p *policy.DrillPlan, check func(name, resul
 }
 
 // switchoverTime returns an estimate of how long the plan's switchovers take.
-func switchoverTime(s *policy.State, p *policy.DrillPlan) (longest policy.Duration) {
-	for pool := range Evacuates(s, p) {
+func switchoverTime(s *policy.State, p *policy.DrillPlan) (longest units.Duration) {
+	for pool := range EvacuatedPrimaryPools(s, p) {
 		if pool.OnDrain == policy.DrainSwitchover {
-			longest = max(longest, policy.Duration(usualSwitchover))
+			longest = max(longest, units.Duration(usualSwitchover))
 		}
 	}
 	return longest
@@ -82,7 +84,7 @@ const usualSwitchover = 10 * time.Second
 // stuckSwitchover describes a switchover that the plan caused and that failed to complete. The result is empty if there
 // is none.
 func stuckSwitchover(s *policy.State, p *policy.DrillPlan) message.Text {
-	for pool := range Evacuates(s, p) {
+	for pool := range EvacuatedPrimaryPools(s, p) {
 		if h, ok := s.Handovers.Get(pool.Name); ok && h.Phase == policy.HandoverWaiting && pool.OnDrain == policy.DrainSwitchover {
 			return message.Coded("switchover-stuck", "pool %s: %s", pool.Name, message.Raw(h.Problem).WithReason(h.Why))
 		}
@@ -91,7 +93,7 @@ func stuckSwitchover(s *policy.State, p *policy.DrillPlan) message.Text {
 }
 
 // WithoutPrimary returns the longest time that a pool affected by the run had no primary.
-func WithoutPrimary(s *policy.State, r *policy.Drill) (longest policy.Duration) {
+func WithoutPrimary(s *policy.State, r *policy.Drill) (longest units.Duration) {
 	affected := affectedEndpoints(s, &r.Plan)
 	for name, primary := range s.Primaries.All {
 		if primary.Since >= r.StartedAt && r.StartedAt != 0 && (affected[policy.EndpointID(name, primary.Before)] || affected[policy.EndpointID(name, primary.Endpoint)]) {
@@ -109,7 +111,7 @@ const resultPromoted = "promoted"
 func Promotions(s *policy.State, d policy.Departures, now int64) (due []policy.EvacuationReport, pending bool) {
 	by := map[string][]policy.Departure{}
 	for _, dep := range d.Items {
-		if dep.Cause == policy.LeftPromotion || dep.Cause == string(policy.Drain) && replacedWhileDrained(s, dep) {
+		if dep.Cause == policy.DeparturePromotion || dep.Cause == string(policy.Drain) && replacedWhileDrained(s, dep) {
 			id := fmt.Sprintf("p%d", dep.Index)
 			by[id] = append(by[id], dep)
 		}
@@ -146,8 +148,8 @@ func Promotions(s *policy.State, d policy.Departures, now int64) (due []policy.E
 	return due, pending
 }
 
-// AddFirst adds the first failed probe of the old primary to the report of a promotion.
-func (n *Noted) AddFirst(v *policy.EvacuationReport) {
+// AddFirstFailure adds the first failed probe of the old primary to the report of a promotion.
+func (n *FailureNotes) AddFirstFailure(v *policy.EvacuationReport) {
 	if first := n.First[v.At.Decided]; first != 0 && first <= v.At.Decided {
 		v.At.First = first
 		v.Timeline = slices.Insert(v.Timeline, 0, policy.DrillNote{At: first, Phase: "failing", Text: "the first probe failed"})
@@ -169,7 +171,7 @@ func replacedWhileDrained(s *policy.State, dep policy.Departure) bool {
 		return false
 	}
 	for _, r := range s.Drills.All {
-		if r.StartedAt != 0 && r.StartedAt <= primary.Since && (!r.Over() || primary.Since <= r.EndedAt) && affectedEndpoints(s, &r.Plan)[policy.EndpointID(pool, name)] {
+		if r.StartedAt != 0 && r.StartedAt <= primary.Since && (!r.Ended() || primary.Since <= r.EndedAt) && affectedEndpoints(s, &r.Plan)[policy.EndpointID(pool, name)] {
 			return false
 		}
 	}

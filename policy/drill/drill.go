@@ -4,7 +4,7 @@
 // Start with [Next]. A plan is compiled into groups of steps (policy.DrillPlan.Compile), and Next computes a run's next
 // transition. The change that commits the transition computes it again on the current state, and compares the run's
 // sequence number (compare-and-set). Some steps need information from outside the state: preflight, webhooks and the
-// TTL window. The leader finds those with [Asks], and commits each result as a change.
+// TTL window. The leader finds those with [PendingSteps], and commits each result as a change.
 package drill
 
 import (
@@ -15,6 +15,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Codes for why a run failed or did not start. A failed preflight check uses its own name as the code.
@@ -34,8 +35,8 @@ const (
 	CodeNotAllowed = "refused"        // a step's action was rejected, for example by a safety rule
 )
 
-// Move is one transition of a drill run: the updated run, and the changes to controls that go with it.
-type Move struct {
+// Transition is one transition of a drill run: the updated run, and the changes to controls that go with it.
+type Transition struct {
 	Run  policy.Drill
 	Put  []Put    // controls to create
 	Lift []string // IDs of controls to lift at once
@@ -47,12 +48,12 @@ type Move struct {
 // Back asks for a control to be lifted gradually. The control is deleted when the time Over has passed.
 type Back struct {
 	Control string
-	Over    policy.Duration
+	Over    units.Duration
 }
 
-// Led records label as the node that leads the run. If the previous leader, before, was another node, it also adds a
+// SetLeader records label as the node that leads the run. If the previous leader, before, was another node, it also adds a
 // note to the timeline.
-func (m *Move) Led(label, before string, now int64) {
+func (m *Transition) SetLeader(label, before string, now int64) {
 	r := &m.Run
 	if r.Led = label; before == "" || before == label || len(r.Timeline) >= policy.MaxDrillNotes {
 		return
@@ -75,13 +76,13 @@ type Put struct {
 // runner computes one transition of a drill run.
 type runner struct {
 	now int64
-	Move
+	Transition
 }
 
 // Next returns the run's next transition at the time now on the state's clock, or false if nothing is due.
-func Next(s *policy.State, r policy.Drill, now int64) (Move, bool) {
-	if r.Over() {
-		return Move{}, false
+func Next(s *policy.State, r policy.Drill, now int64) (Transition, bool) {
+	if r.Ended() {
+		return Transition{}, false
 	}
 	m := newRunner(s, r, now)
 	if code, problem := m.stopReason(); code != "" {
@@ -95,7 +96,7 @@ func Next(s *policy.State, r policy.Drill, now int64) (Move, bool) {
 	}
 	moved := false
 	for i := range m.Run.Steps {
-		if m.Run.Steps[i].Group != group || m.Run.Over() {
+		if m.Run.Steps[i].Group != group || m.Run.Ended() {
 			continue
 		}
 		switch m.Run.Steps[i].State {
@@ -107,7 +108,7 @@ func Next(s *policy.State, r policy.Drill, now int64) (Move, bool) {
 		}
 	}
 	if !moved {
-		return Move{}, false
+		return Transition{}, false
 	}
 	return m.result()
 }
@@ -115,13 +116,13 @@ func Next(s *policy.State, r policy.Drill, now int64) (Move, bool) {
 func newRunner(s *policy.State, r policy.Drill, now int64) *runner {
 	r.Steps = slices.Clone(r.Steps)
 	r.Timeline = slices.Clip(r.Timeline)
-	return &runner{now: now, Move: Move{Run: r, s: s}}
+	return &runner{now: now, Transition: Transition{Run: r, s: s}}
 }
 
 // result increments the run's sequence number and returns the transition.
-func (rn *runner) result() (Move, bool) {
+func (rn *runner) result() (Transition, bool) {
 	rn.Run.Seq++
-	return rn.Move, true
+	return rn.Transition, true
 }
 
 // currentGroup returns the first group that has an unfinished step, or false if all steps have finished.
@@ -178,7 +179,7 @@ func (rn *runner) stopReason() (code string, problem message.Text) {
 			return CodeCondition, problem
 		}
 	}
-	if !r.Acts() {
+	if !r.Active() {
 		return "", problem
 	}
 	if problem := FailureText(rn.s, &r.Plan); !problem.Empty() {
@@ -268,16 +269,16 @@ func (rn *runner) end(code string, problem message.Text) {
 	}
 }
 
-// AbortFor returns the transition that ends a run at an operator's request, in any phase.
-func AbortFor(s *policy.State, r policy.Drill, now int64, problem message.Text) Move {
+// AbortWithMessage returns the transition that ends a run at an operator's request, in any phase.
+func AbortWithMessage(s *policy.State, r policy.Drill, now int64, problem message.Text) Transition {
 	m := newRunner(s, r, now)
 	m.end(CodeOperator, problem)
 	v, _ := m.result()
 	return v
 }
 
-// RefusedFor returns the transition that fails a step whose action was rejected.
-func RefusedFor(s *policy.State, r policy.Drill, now int64, step int, problem message.Text) Move {
+// RejectStep returns the transition that fails a step whose action was rejected.
+func RejectStep(s *policy.State, r policy.Drill, now int64, step int, problem message.Text) Transition {
 	m := newRunner(s, r, now)
 	st := &m.Run.Steps[step]
 	if st.State == "" {
@@ -289,8 +290,8 @@ func RefusedFor(s *policy.State, r policy.Drill, now int64, step int, problem me
 	return v
 }
 
-// SkipFor returns a scheduled run, ended with the reason why it does not start.
-func SkipFor(s *policy.State, r policy.Drill, now int64, code string, problem message.Text) policy.Drill {
+// SkipWithMessage returns a scheduled run, ended with the reason why it does not start.
+func SkipWithMessage(s *policy.State, r policy.Drill, now int64, code string, problem message.Text) policy.Drill {
 	m := newRunner(s, r, now)
 	m.end(code, problem)
 	return m.Run

@@ -10,8 +10,10 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/safety"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Names of the preflight checks. This package computes the first group, and the leader the second.
@@ -32,7 +34,7 @@ const (
 )
 
 // longTTL is the longest fixed TTL that preflight accepts without a warning.
-const longTTL = policy.Seconds(300)
+const longTTL = units.Seconds(300)
 
 // endpoint is an endpoint together with its pool.
 type endpoint struct {
@@ -44,7 +46,7 @@ func (v endpoint) id() string { return policy.EndpointID(v.pool.Name, v.e.Name) 
 
 // countVerdicts returns how many of the endpoint's checks are up, how many are down, and their total.
 func (v endpoint) countVerdicts(s *policy.State) (up, down, all int) {
-	names, _ := v.pool.SetOf(v.e).Names()
+	names, _ := v.pool.MonitorsOf(v.e).Names()
 	for _, name := range names {
 		all++
 		switch o, _ := s.Verdicts.Get(policy.CheckID(v.pool, v.e, name)); o.Status {
@@ -116,8 +118,8 @@ func Endpoints(s *policy.State, p *policy.DrillPlan) []string {
 	return slices.Sorted(maps.Keys(affectedEndpoints(s, p)))
 }
 
-// Concerned returns the sorted IDs of the services that use an endpoint that the plan takes out of service.
-func Concerned(s *policy.State, p *policy.DrillPlan) (ids []string) {
+// AffectedServices returns the sorted IDs of the services that use an endpoint that the plan takes out of service.
+func AffectedServices(s *policy.State, p *policy.DrillPlan) (ids []string) {
 	affected := affectedEndpoints(s, p)
 	for id, o := range s.Services.All {
 		for pool := range s.PoolsOf(&o.Spec) {
@@ -182,7 +184,7 @@ func operatorConflict(s *policy.State, p *policy.DrillPlan) message.Text {
 			continue
 		}
 		if t, err := policy.ParseTarget(c.Target); err == nil {
-			for pool, e := range s.Covered(t) { // for a service, the endpoints that it uses
+			for pool, e := range s.CoveredEndpoints(t) { // for a service, the endpoints that it uses
 				if affected[policy.EndpointID(pool.Name, e.Name)] {
 					return message.Coded(CodeControl, "%s already has a control on %s (%s, %s)", c.Actor, c.Target, c.Action, c.ID)
 				}
@@ -221,7 +223,7 @@ func preflight(s *policy.State, p *policy.DrillPlan, id string, now int64, expla
 		check(CheckAbort, s.Violation(text, now), message.Sprintf("abort condition %s is not met", text))
 	}
 	var unsafe message.Text
-	if err := safety.Check(s, Evacuated(s, p), safety.For{}); err != nil {
+	if err := safety.Check(s, Evacuated(s, p), safety.Options{}); err != nil {
 		unsafe = message.Of(err)
 	}
 	check(CheckSafety, unsafe, message.Sprintf("no safety rule blocks the drill"))
@@ -230,12 +232,12 @@ func preflight(s *policy.State, p *policy.DrillPlan, id string, now int64, expla
 	if longest, of := longestFixedTTL(s, p); longest > longTTL {
 		add(CheckTTL, policy.CheckWarn, message.Coded("fixed-ttl", "%s has a fixed TTL of %ds, so its clients can take that long to move", of, longest))
 	} else {
-		add(CheckTTL, policy.CheckOK, message.Coded("clients-follow", "clients move within %ds", max(longest, policy.Seconds(ttlLeadTime(s, p)/policy.Duration(time.Second)))))
+		add(CheckTTL, policy.CheckOK, message.Coded("clients-follow", "clients move within %ds", max(longest, units.Seconds(ttlLeadTime(s, p)/units.Duration(time.Second)))))
 	}
-	if monitor, longest := detectionTime(s, p); longest > 0 && s.Feature >= policy.FeatureFailover {
+	if monitor, longest := detectionTime(s, p); longest > 0 && s.Feature >= feature.Failover {
 		add(CheckDetection, policy.CheckOK, message.Coded("detection", "a real failure would take up to %s longer, until monitor %s detects it", longest.Brief(), monitor))
 	}
-	if least := minRecoveryTime(s, p) + switchoverTime(s, p); p.RTO > 0 && p.RTO < least && s.Feature >= policy.FeatureRestore { // State keeps the list, and earlier versions lack this check
+	if least := minRecoveryTime(s, p) + switchoverTime(s, p); p.RTO > 0 && p.RTO < least && s.Feature >= feature.Restore { // State keeps the list, and earlier versions lack this check
 		add(CheckRTO, policy.CheckWarn, message.Coded("rto-too-short", "the drill will miss its recovery target of %s: clients can cache answers for %s", p.RTO, least))
 	}
 	return list
@@ -246,11 +248,11 @@ func preflight(s *policy.State, p *policy.DrillPlan, id string, now int64, expla
 func WindowsText(p *policy.DrillPlan, now int64) (code string, problem message.Text) {
 	at := time.Unix(0, now)
 	for _, w := range p.Blocked {
-		if w.Holds(at) {
+		if w.Contains(at) {
 			return CodeBlocked, message.Coded(CodeBlocked, "the start falls in a blocked window: %s", message.Raw(w.String()))
 		}
 	}
-	if len(p.Allowed) > 0 && !slices.ContainsFunc(p.Allowed, func(w policy.TimeWindow) bool { return w.Holds(at) }) {
+	if len(p.Allowed) > 0 && !slices.ContainsFunc(p.Allowed, func(w policy.TimeWindow) bool { return w.Contains(at) }) {
 		return CodeOutside, message.Coded(CodeOutside, "the start is outside all allowed windows; the first is %s", message.Raw(p.Allowed[0].String()))
 	}
 	return "", problem
@@ -262,7 +264,7 @@ func WindowsText(p *policy.DrillPlan, now int64) (code string, problem message.T
 func BusyText(s *policy.State, id string) message.Text {
 	me, known := s.Drills.Get(id)
 	for _, r := range s.Drills.All {
-		if r.ID == id || r.Over() || r.Practice || r.StartedAt == 0 {
+		if r.ID == id || r.Ended() || r.Practice || r.StartedAt == 0 {
 			continue
 		}
 		if !known || r.Acted() || r.StartedAt < me.StartedAt || r.StartedAt == me.StartedAt && r.ID < id {
@@ -316,7 +318,7 @@ func strandedServices(s *policy.State, p *policy.DrillPlan) message.Text {
 	var bad []string
 	for id, o := range s.Services.All {
 		before, after := 0, 0
-		forces := s.Forces(id)
+		forces := s.ActiveControls(id)
 		for name := range s.PoolsOf(&o.Spec) {
 			pool, ok := s.Pools.Get(name)
 			if !ok {
@@ -324,7 +326,7 @@ func strandedServices(s *policy.State, p *policy.DrillPlan) message.Text {
 			}
 			for i := range pool.Spec.Endpoints {
 				v := endpoint{&pool.Spec, &pool.Spec.Endpoints[i]}
-				if f := forces.On(v.pool, v.e); !v.up(s) || f.Drained != "" || f.Down != "" {
+				if f := forces.EffectOn(v.pool, v.e); !v.up(s) || f.Drained != "" || f.Down != "" {
 					continue
 				}
 				before++
@@ -345,11 +347,11 @@ func strandedServices(s *policy.State, p *policy.DrillPlan) message.Text {
 
 // minRecoveryTime returns how long clients can cache answers from before the evacuation, allowing for a step that
 // lowers TTLs first.
-func minRecoveryTime(s *policy.State, p *policy.DrillPlan) policy.Duration {
+func minRecoveryTime(s *policy.State, p *policy.DrillPlan) units.Duration {
 	steps := p.Compile()
 	lowers := slices.ContainsFunc(steps, func(st policy.DrillStepRun) bool { return len(st.LowerTTL) > 0 })
-	longest := policy.Seconds(0)
-	for _, id := range Concerned(s, p) {
+	longest := units.Seconds(0)
+	for _, id := range AffectedServices(s, p) {
 		if o, ok := s.Services.Get(id); ok {
 			ttl := o.Spec.TTLRange()
 			if lowers {
@@ -358,13 +360,13 @@ func minRecoveryTime(s *policy.State, p *policy.DrillPlan) policy.Duration {
 			longest = max(longest, ttl.Max)
 		}
 	}
-	return policy.Duration(longest) * policy.Duration(time.Second)
+	return units.Duration(longest) * units.Duration(time.Second)
 }
 
 // longestFixedTTL returns the longest TTL that cannot be lowered among the affected services, and the service that has
 // it.
-func longestFixedTTL(s *policy.State, p *policy.DrillPlan) (longest policy.Seconds, of string) {
-	for _, id := range Concerned(s, p) {
+func longestFixedTTL(s *policy.State, p *policy.DrillPlan) (longest units.Seconds, of string) {
+	for _, id := range AffectedServices(s, p) {
 		if o, ok := s.Services.Get(id); ok {
 			if t := o.Spec.TTLRange(); t.Fixed() && t.Max > longest {
 				longest, of = t.Max, id

@@ -12,7 +12,7 @@ const KindPractice = "practice"
 // displayCopy returns a copy of a report for people to read, marked if it was a practice run.
 func displayCopy(stored *policy.EvacuationReport) *policy.EvacuationReport {
 	v := *stored
-	if v.Kind == KindPractice || slices.ContainsFunc(v.Steps, func(st policy.DrillStepRun) bool { return st.State == policy.StepWould }) {
+	if v.Kind == KindPractice || slices.ContainsFunc(v.Steps, func(st policy.DrillStepRun) bool { return st.State == policy.StepPracticed }) {
 		v.Kind, v.Title = "practice run: no traffic was moved, and step times are estimates", "Practice run: "+v.Title
 	}
 	return &v

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Report builds the report of a finished run from the run's record in the state.
@@ -63,27 +64,27 @@ func setRecoveryTime(v *policy.EvacuationReport) {
 	if v.At.Closed == 0 {
 		return
 	}
-	v.Reached = policy.Duration(v.At.Closed - v.At.Decided)
+	v.Reached = units.Duration(v.At.Closed - v.At.Decided)
 	if v.RTO > 0 {
 		met := v.Reached <= v.RTO
 		v.Met = &met
 	}
 }
 
-// shrinkReport cuts a report down to policy.MaxReport bytes. It drops the middle of the timeline, then the steps, then
+// shrinkReport cuts a report down to policy.MaxReportSize bytes. It drops the middle of the timeline, then the steps, then
 // the checks.
 func shrinkReport(v policy.EvacuationReport) policy.EvacuationReport {
 	size := func() int {
 		b, _ := json.Marshal(v) // numbers and strings always encode
 		return len(b)
 	}
-	for n := len(v.Timeline); size() > policy.MaxReport && n > 2; n = len(v.Timeline) {
+	for n := len(v.Timeline); size() > policy.MaxReportSize && n > 2; n = len(v.Timeline) {
 		v.Timeline, v.Cut = slices.Concat(v.Timeline[:n/4], v.Timeline[n-n/4:]), true
 	}
-	if size() > policy.MaxReport {
+	if size() > policy.MaxReportSize {
 		v.Steps, v.Cut = nil, true
 	}
-	if size() > policy.MaxReport {
+	if size() > policy.MaxReportSize {
 		v.Checks = nil
 	}
 	return v

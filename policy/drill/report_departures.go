@@ -20,8 +20,8 @@ func Controls(r *policy.Drill) (ids []string) {
 	return ids
 }
 
-// Told returns v with the nodes' records of the departures that the run's controls caused.
-func Told(v policy.EvacuationReport, r *policy.Drill, d policy.Departures) policy.EvacuationReport {
+// AddNodeReports returns v with the nodes' records of the departures that the run's controls caused.
+func AddNodeReports(v policy.EvacuationReport, r *policy.Drill, d policy.Departures) policy.EvacuationReport {
 	by := map[string]bool{}
 	for _, id := range Controls(r) {
 		by[id] = true
@@ -33,7 +33,7 @@ func Told(v policy.EvacuationReport, r *policy.Drill, d policy.Departures) polic
 		}
 	}
 	by["drill/"+r.ID] = true
-	seen := slices.DeleteFunc(slices.Clone(d.Outside), func(o policy.Outlook) bool { return !by[o.By] })
+	seen := slices.DeleteFunc(slices.Clone(d.Outside), func(o policy.AnswerObservation) bool { return !by[o.By] })
 	var unconfirmed []string
 	if len(own)+len(seen) > 0 {
 		unconfirmed = mergeDepartures(&v, own, seen, &d)
@@ -49,8 +49,8 @@ func Told(v policy.EvacuationReport, r *policy.Drill, d policy.Departures) polic
 	return shrinkReport(v)
 }
 
-// After returns v with the residual traffic: the clients that still connected after the TTL window had closed.
-func After(v policy.EvacuationReport, list []policy.Residual) policy.EvacuationReport {
+// AddResidualTraffic returns v with the residual traffic: the clients that still connected after the TTL window had closed.
+func AddResidualTraffic(v policy.EvacuationReport, list []policy.ResidualTraffic) policy.EvacuationReport {
 	r := &policy.EvacuationResidual{Top: list[:min(len(list), maxNamed)]}
 	clients := map[netip.Prefix]bool{}
 	for _, one := range list {
@@ -73,7 +73,7 @@ func markIncomplete(v *policy.EvacuationReport, missing []string) {
 // mergeDepartures adds to v when the departures were committed, when each node published them, when the TTL windows
 // closed, and the nodes' observations of each other's answers. It returns the nodes that did not confirm all of the
 // departures.
-func mergeDepartures(v *policy.EvacuationReport, list []policy.Departure, seen []policy.Outlook, d *policy.Departures) []string {
+func mergeDepartures(v *policy.EvacuationReport, list []policy.Departure, seen []policy.AnswerObservation, d *policy.Departures) []string {
 	list, unconfirmed := confirmDepartures(list, d)
 	nodes := map[string]policy.EvacuationNode{}
 	for _, name := range unconfirmed {
@@ -83,7 +83,7 @@ func mergeDepartures(v *policy.EvacuationReport, list []policy.Departure, seen [
 		v.At.Committed, v.At.Published, v.At.Closed = 0, 0, 0
 	}
 	for _, dep := range list {
-		if at := nanos(dep.CommittedAt); at != 0 && dep.Cause != policy.LeftIsland && (v.At.Committed == 0 || at < v.At.Committed) {
+		if at := nanos(dep.CommittedAt); at != 0 && dep.Cause != policy.DepartureIsland && (v.At.Committed == 0 || at < v.At.Committed) {
 			v.At.Committed = at
 		}
 		for _, n := range dep.Nodes {
@@ -100,7 +100,7 @@ func mergeDepartures(v *policy.EvacuationReport, list []policy.Departure, seen [
 		e.Node, e.Asked, e.Answered, e.LastSeen = o.Node, e.Asked+o.Asked, e.Answered+o.Answered, max(e.LastSeen, nanos(o.Named))
 		nodes[o.Node] = e
 	}
-	if !slices.ContainsFunc(list, func(dep policy.Departure) bool { return dep.Cause == policy.LeftIsland }) {
+	if !slices.ContainsFunc(list, func(dep policy.Departure) bool { return dep.Cause == policy.DepartureIsland }) {
 		v.At.Committed = cmp.Or(v.At.Committed, v.At.Decided)
 	}
 	for _, name := range slices.Sorted(maps.Keys(nodes)) {
@@ -114,7 +114,7 @@ func mergeDepartures(v *policy.EvacuationReport, list []policy.Departure, seen [
 func confirmDepartures(list []policy.Departure, d *policy.Departures) (all []policy.Departure, unconfirmed []string) {
 	all, unconfirmed = slices.Clone(list), slices.Clone(d.Missing)
 	for _, other := range d.Items {
-		if other.Cause == policy.LeftIsland && slices.ContainsFunc(list, func(dep policy.Departure) bool { return sameFailure(&other, &dep, d) }) {
+		if other.Cause == policy.DepartureIsland && slices.ContainsFunc(list, func(dep policy.Departure) bool { return sameFailure(&other, &dep, d) }) {
 			all = append(all, other)
 		}
 	}
@@ -122,7 +122,7 @@ func confirmDepartures(list []policy.Departure, d *policy.Departures) (all []pol
 		reached, removed := uint64(0), map[[2]string]bool{} // keyed by service too: another service may keep the endpoint as its last resort
 		for _, dep := range all {
 			for _, n := range dep.Nodes {
-				if n.Node == node && dep.Cause == policy.LeftIsland {
+				if n.Node == node && dep.Cause == policy.DepartureIsland {
 					removed[[2]string{dep.Service, dep.Endpoint}] = true
 				} else if n.Node == node {
 					reached = max(reached, n.Index)
@@ -151,6 +151,6 @@ func nanos(t time.Time) int64 {
 // failure of the endpoint.
 func sameFailure(removal, dep *policy.Departure, d *policy.Departures) bool {
 	return removal.Replaces(dep) && !slices.ContainsFunc(d.Items, func(earlier policy.Departure) bool {
-		return earlier.Cause == policy.LeftVerdict && earlier.Index < dep.Index && removal.Replaces(&earlier) && removal.PublishedAt.Before(dep.DecidedAt)
+		return earlier.Cause == policy.DepartureVerdict && earlier.Index < dep.Index && removal.Replaces(&earlier) && removal.PublishedAt.Before(dep.DecidedAt)
 	})
 }

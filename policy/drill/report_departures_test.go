@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // departure returns the departure of an endpoint at second s of the test's clock, on two nodes, with a TTL of 30 s.
@@ -26,13 +28,13 @@ func TestReportCountsOnlyOwnDepartures(t *testing.T) {
 	r := successfulRun()
 	r.Steps[1].Controls = []string{"c9"}
 	d := policy.Departures{Missing: []string{"ns3"}, Items: []policy.Departure{
-		departure("endpoint/us/a", "drain", "control/c9", 40, 1), departure("endpoint/eu/a", "drain", "control/c8", 30, 50), departure("endpoint/us/b", policy.LeftVerdict, "", 50, 60),
+		departure("endpoint/us/a", "drain", "control/c9", 40, 1), departure("endpoint/eu/a", "drain", "control/c8", 30, 50), departure("endpoint/us/b", policy.DepartureVerdict, "", 50, 60),
 	}}
-	v := Told(Report(&r), &r, d)
+	v := AddNodeReports(Report(&r), &r, d)
 	if v.At.Published != 0 || v.At.Closed != 0 || v.Reached != 0 || v.Met != nil { // ns3 may have served the old answers
 		t.Errorf("published at %s and closed at %s, in %v", formatTime(v.At.Published), formatTime(v.At.Closed), v.Reached)
 	}
-	if all := Told(Report(&r), &r, policy.Departures{Items: d.Items}); all.At.Published != at(2) || all.At.Closed != at(33) || all.Met == nil {
+	if all := AddNodeReports(Report(&r), &r, policy.Departures{Items: d.Items}); all.At.Published != at(2) || all.At.Closed != at(33) || all.Met == nil {
 		t.Errorf("where all could be asked: published at %s and closed at %s", formatTime(all.At.Published), formatTime(all.At.Closed))
 	}
 	want := []policy.EvacuationNode{
@@ -54,24 +56,24 @@ func TestFailovers(t *testing.T) {
 	s := policy.NewState()
 	s.Regions.Set("us", policy.Object[policy.Region]{Spec: policy.Region{Name: "us"}})
 	s.Pools.Set("us", policy.Object[policy.Pool]{Spec: policy.Pool{Name: "us", Region: "us", Monitor: "web", Endpoints: []policy.Endpoint{{Name: "a"}, {Name: "b"}}}})
-	s.Monitors.Set("web", policy.Object[policy.Monitor]{Spec: policy.Monitor{Name: "web", TCP: &policy.TCPCheck{Port: 80}}})
+	s.Monitors.Set("web", policy.Object[monitor.Monitor]{Spec: monitor.Monitor{Name: "web", TCP: &monitor.TCPCheck{Port: 80}}})
 	verdict := func(endpoint string, status policy.Status, s1 int) {
 		s.Verdicts.Set("us/"+endpoint+"@web", policy.Verdict{Check: "us/" + endpoint + "@web", Status: status, Since: at(s1)})
 	}
 	d := policy.Departures{Items: []policy.Departure{
-		departure("endpoint/us/b", policy.LeftVerdict, "", 41, 9), departure("endpoint/us/a", policy.LeftVerdict, "", 40, 1), departure("endpoint/eu/a", "drain", "control/c8", 30, 5),
+		departure("endpoint/us/b", policy.DepartureVerdict, "", 41, 9), departure("endpoint/us/a", policy.DepartureVerdict, "", 40, 1), departure("endpoint/eu/a", "drain", "control/c8", 30, 5),
 	}}
 	verdict("a", policy.Down, 1)
 	verdict("b", policy.Down, 9)
-	if due, pending := Failovers(s, d, Noted{}, at(50)); len(due) != 0 || !pending {
+	if due, pending := Failovers(s, d, FailureNotes{}, at(50)); len(due) != 0 || !pending {
 		t.Fatalf("it is reported while it lasts: %+v", due)
 	}
 	verdict("a", policy.Up, 20)
 	verdict("b", policy.Up, 30)
-	if due, pending := Failovers(s, d, Noted{}, at(40)); len(due) != 0 || !pending {
+	if due, pending := Failovers(s, d, FailureNotes{}, at(40)); len(due) != 0 || !pending {
 		t.Fatalf("it is reported before its window is closed: %+v", due)
 	}
-	due, pending := Failovers(s, d, Noted{}, at(45))
+	due, pending := Failovers(s, d, FailureNotes{}, at(45))
 	if len(due) != 1 || pending {
 		t.Fatalf("there are %d reports: %+v", len(due), due)
 	}
@@ -83,17 +85,17 @@ func TestFailovers(t *testing.T) {
 		t.Errorf("the times are %+v, not %+v, and it took %v", v.At, want, v.Reached)
 	}
 	verdict("b", policy.Up, 42)
-	if late, _ := Failovers(s, d, Noted{}, at(45)); len(late) != 1 || late[0].At.Closed != at(41) || late[0].Reached != policy.Duration(40*time.Second) {
+	if late, _ := Failovers(s, d, FailureNotes{}, at(45)); len(late) != 1 || late[0].At.Closed != at(41) || late[0].Reached != units.Duration(40*time.Second) {
 		t.Errorf("what came back later is reported as %+v", late)
 	}
 	s.Reports.Set(v.ID, v)
 	d.Items[0].Index, d.Items[1].Index = 43, 42 // the node that reported first has restarted and forgotten its departures
-	if due, pending := Failovers(s, d, Noted{}, at(50)); len(due) != 0 || pending {
+	if due, pending := Failovers(s, d, FailureNotes{}, at(50)); len(due) != 0 || pending {
 		t.Errorf("it is reported twice: %+v", due)
 	}
 	s.Reports.Delete(v.ID)
 	verdict("b", policy.Down, 35)
-	if due, _ := Failovers(s, d, Noted{}, at(41)+recoveryWait); len(due) != 1 || due[0].Result != "ended" || due[0].Problem == "" {
+	if due, _ := Failovers(s, d, FailureNotes{}, at(41)+recoveryWait); len(due) != 1 || due[0].Result != "ended" || due[0].Problem == "" {
 		t.Errorf("what stays away is reported as %+v", due)
 	}
 }
@@ -102,16 +104,16 @@ func TestFailovers(t *testing.T) {
 func TestMassFailureReportIsBounded(t *testing.T) {
 	var d policy.Departures
 	for i := range 3000 {
-		dep := departure(fmt.Sprintf("endpoint/a-pool-with-a-rather-long-name-%04d/one-of-its-endpoints", i), policy.LeftVerdict, "", 40, 1)
+		dep := departure(fmt.Sprintf("endpoint/a-pool-with-a-rather-long-name-%04d/one-of-its-endpoints", i), policy.DepartureVerdict, "", 40, 1)
 		dep.Service = fmt.Sprintf("service-%04d.with.a.long.name.example.com", i)
 		d.Items = append(d.Items, dep)
 	}
-	due, _ := Failovers(policy.NewState(), d, Noted{}, at(100))
+	due, _ := Failovers(policy.NewState(), d, FailureNotes{}, at(100))
 	if len(due) != 1 || !due[0].Cut {
 		t.Fatalf("there are %d reports", len(due))
 	}
-	if b, err := json.Marshal(due[0]); err != nil || len(b) > policy.MaxReport {
-		t.Errorf("it has %d bytes, and %d are the most (%v)", len(b), policy.MaxReport, err)
+	if b, err := json.Marshal(due[0]); err != nil || len(b) > policy.MaxReportSize {
+		t.Errorf("it has %d bytes, and %d are the most (%v)", len(b), policy.MaxReportSize, err)
 	}
 	if text := due[0].Title; !strings.Contains(text, "3000 of its endpoints") || len(text) > 600 {
 		t.Errorf("its title is %q", text)
@@ -121,20 +123,20 @@ func TestMassFailureReportIsBounded(t *testing.T) {
 // Reports include the nodes' observations of each other, residual traffic, and observations made during the failure.
 func TestReportIncludesObservations(t *testing.T) {
 	s := policy.NewState()
-	d := policy.Departures{Items: []policy.Departure{departure("endpoint/web/a", policy.LeftVerdict, "", 40, 1)}, Missing: []string{"ns9"}}
+	d := policy.Departures{Items: []policy.Departure{departure("endpoint/web/a", policy.DepartureVerdict, "", 40, 1)}, Missing: []string{"ns9"}}
 	decided := d.Items[0].DecidedAt.UnixNano()
-	saw := func(observer, node, cause string, decided int64, answered int, named int64) policy.Outlook {
-		return policy.Outlook{Observer: observer, Node: node, Cause: cause, Decided: decided, Asked: 10, Answered: answered, Named: time.Unix(0, named)}
+	saw := func(observer, node, cause string, decided int64, answered int, named int64) policy.AnswerObservation {
+		return policy.AnswerObservation{Observer: observer, Node: node, Cause: cause, Decided: decided, Asked: 10, Answered: answered, Named: time.Unix(0, named)}
 	}
-	d.Outside = []policy.Outlook{
-		saw("ns1", "ns9", policy.LeftVerdict, decided, 7, at(2)), saw("ns3", "ns9", policy.LeftVerdict, decided, 8, at(3)),
-		saw("ns1", "ns9", policy.LeftVerdict, decided+1, 1, at(9)), saw("ns1", "ns9", policy.LeftSteering, decided, 1, at(9)),
+	d.Outside = []policy.AnswerObservation{
+		saw("ns1", "ns9", policy.DepartureVerdict, decided, 7, at(2)), saw("ns3", "ns9", policy.DepartureVerdict, decided, 8, at(3)),
+		saw("ns1", "ns9", policy.DepartureVerdict, decided+1, 1, at(9)), saw("ns1", "ns9", policy.DepartureSteering, decided, 1, at(9)),
 	}
-	due, _ := Failovers(s, d, Noted{First: map[int64]int64{decided: at(0)}, Rules: []string{"the rule keep-two acted"}}, at(100))
+	due, _ := Failovers(s, d, FailureNotes{First: map[int64]int64{decided: at(0)}, Rules: []string{"the rule keep-two acted"}}, at(100))
 	if len(due) != 1 {
 		t.Fatalf("there are %d reports", len(due))
 	}
-	v := After(due[0], []policy.Residual{{Client: netip.MustParsePrefix("192.0.2.0/24"), To: "endpoint/web/a", Count: 3}, {Client: netip.MustParsePrefix("192.0.2.0/24"), To: "198.51.100.1", Count: 1}})
+	v := AddResidualTraffic(due[0], []policy.ResidualTraffic{{Client: netip.MustParsePrefix("192.0.2.0/24"), To: "endpoint/web/a", Count: 3}, {Client: netip.MustParsePrefix("192.0.2.0/24"), To: "198.51.100.1", Count: 1}})
 	i := slices.IndexFunc(v.Nodes, func(n policy.EvacuationNode) bool { return n.Node == "ns9" })
 	if i < 0 {
 		t.Fatalf("ns2 is not in %+v", v.Nodes)
@@ -155,7 +157,7 @@ func TestReportIncludesObservations(t *testing.T) {
 		t.Errorf("the picture of a failover lacks its spans (%v)", err)
 	}
 	r := policy.Drill{ID: "d9", Phase: policy.DrillDone}
-	silent := Told(policy.EvacuationReport{At: policy.EvacuationTimes{Decided: at(1), Closed: at(2)}}, &r, policy.Departures{Outside: []policy.Outlook{{Observer: "ns1", Node: "ns3", By: "drill/d9", Asked: 5}}})
+	silent := AddNodeReports(policy.EvacuationReport{At: policy.EvacuationTimes{Decided: at(1), Closed: at(2)}}, &r, policy.Departures{Outside: []policy.AnswerObservation{{Observer: "ns1", Node: "ns3", By: "drill/d9", Asked: 5}}})
 	if len(silent.Nodes) != 1 || silent.Nodes[0].Asked != 5 || !silent.Nodes[0].Reachable || silent.At.Closed != at(2) {
 		t.Errorf("of a silent one there is %+v", silent)
 	}

@@ -28,8 +28,8 @@ const (
 	leaderlessRetention = int64(10 * time.Minute)
 )
 
-// Noted holds observations that the leader makes during a failure and that cannot be reconstructed afterwards.
-type Noted struct {
+// FailureNotes holds observations that the leader makes during a failure and that cannot be reconstructed afterwards.
+type FailureNotes struct {
 	First map[int64]int64  // time of the first failed probe, keyed by the time of the verdict
 	Local map[string]int64 // the same for removals in island mode, by LocalKey
 	Rules []string         // descriptions of the interventions of safety rules for automation
@@ -40,8 +40,8 @@ type Noted struct {
 func LocalKey(dep *policy.Departure) string { return fmt.Sprint(dep.Endpoint, "@", dep.Index) }
 
 // firstFailure returns the time of the first failed probe that led to the departure, or 0 if it is unknown.
-func (n *Noted) firstFailure(dep *policy.Departure) int64 {
-	if dep.Cause == policy.LeftIsland {
+func (n *FailureNotes) firstFailure(dep *policy.Departure) int64 {
+	if dep.Cause == policy.DepartureIsland {
 		return n.Local[LocalKey(dep)]
 	}
 	return n.First[nanos(dep.DecidedAt)]
@@ -60,7 +60,7 @@ type incident struct {
 func incidents(d *policy.Departures) (all []incident, pending bool) {
 	var verdicts []policy.Departure
 	for _, dep := range d.Items {
-		if dep.Cause == policy.LeftVerdict && !dep.DecidedAt.IsZero() {
+		if dep.Cause == policy.DepartureVerdict && !dep.DecidedAt.IsZero() {
 			verdicts = append(verdicts, dep)
 		}
 	}
@@ -68,7 +68,7 @@ func incidents(d *policy.Departures) (all []incident, pending bool) {
 	for _, period := range d.Leaderless {
 		one, endpoints := incident{elected: nanos(period.To)}, map[string]bool{}
 		for _, dep := range d.Items {
-			if at := nanos(dep.PublishedAt); dep.Cause == policy.LeftIsland && at >= nanos(period.From) && (one.elected == 0 || at <= one.elected) {
+			if at := nanos(dep.PublishedAt); dep.Cause == policy.DepartureIsland && at >= nanos(period.From) && (one.elected == 0 || at <= one.elected) {
 				one.departures, one.decided, endpoints[dep.Endpoint] = append(one.departures, dep), min(cmp.Or(one.decided, at), at), true
 			}
 		}
@@ -114,7 +114,7 @@ func (i *incident) reported(s *policy.State) bool {
 // Failovers returns the reports that are due for endpoints that left the answers because they were found down. A report
 // is due when its TTL window has closed and the endpoints have recovered, or have stayed down for half an hour. pending
 // reports whether other reports are not due yet.
-func Failovers(s *policy.State, d policy.Departures, noted Noted, now int64) (due []policy.EvacuationReport, pending bool) {
+func Failovers(s *policy.State, d policy.Departures, noted FailureNotes, now int64) (due []policy.EvacuationReport, pending bool) {
 	all, pending := incidents(&d)
 	for _, one := range all {
 		if one.reported(s) {
@@ -132,7 +132,7 @@ func Failovers(s *policy.State, d policy.Departures, noted Noted, now int64) (du
 }
 
 // failoverReport returns the report of one incident, and whether the incident is over.
-func failoverReport(s *policy.State, one incident, d *policy.Departures, noted Noted, now int64) (v policy.EvacuationReport, over bool) {
+func failoverReport(s *policy.State, one incident, d *policy.Departures, noted FailureNotes, now int64) (v policy.EvacuationReport, over bool) {
 	endpoints, regions, services, decided := map[string]bool{}, map[string]bool{}, map[string]bool{}, map[int64]bool{}
 	index, back, up := one.departures[0].Index, int64(0), true
 	v.At.Decided = one.decided
@@ -160,7 +160,9 @@ func failoverReport(s *policy.State, one incident, d *policy.Departures, noted N
 	}
 	v.ID, v.Kind, v.Result = fmt.Sprintf("f%d", index), "failover", "recovered"
 	v.Title = fmt.Sprintf("%s failed: %d of its endpoints removed from %s", summarizeNames(regions), len(endpoints), summarizeNames(services))
-	seen := slices.DeleteFunc(slices.Clone(d.Outside), func(o policy.Outlook) bool { return o.Cause != policy.LeftVerdict || !decided[o.Decided] })
+	seen := slices.DeleteFunc(slices.Clone(d.Outside), func(o policy.AnswerObservation) bool {
+		return o.Cause != policy.DepartureVerdict || !decided[o.Decided]
+	})
 	unconfirmed := mergeDepartures(&v, one.departures, seen, d)
 	for _, text := range noted.Rules {
 		v.Checks = append(v.Checks, policy.DrillCheck{Name: CheckSafety, Result: policy.CheckWarn, Text: text})
@@ -223,7 +225,7 @@ func fallTime(s *policy.State, endpoints []string) (longest int64) {
 		if e == nil {
 			continue
 		}
-		names, _ := pool.SetOf(e).Names()
+		names, _ := pool.MonitorsOf(e).Names()
 		for _, name := range names {
 			if o, ok := s.Monitors.Get(name); ok {
 				m := o.Spec.WithDefaults()
@@ -250,7 +252,7 @@ func endpointRecovery(s *policy.State, id string) (region string, since int64, u
 	if e == nil {
 		return "", 0, true
 	}
-	v, known := s.Telling(pool, e, nil)
+	v, known := s.DecisiveVerdict(pool, e, nil)
 	return e.RegionOr(pool), v.Since, !known || v.Status == policy.Up
 }
 

@@ -7,13 +7,14 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // upSince returns a state in which endpoint us/a has been up since the given second of the test's clock.
 func upSince(second int) *policy.State {
 	s := policy.NewState()
 	s.Pools.Set("us", policy.Object[policy.Pool]{Spec: policy.Pool{Name: "us", Region: "us", Monitor: "web", Endpoints: []policy.Endpoint{{Name: "a"}}}})
-	s.Monitors.Set("web", policy.Object[policy.Monitor]{Spec: policy.Monitor{Name: "web", TCP: &policy.TCPCheck{Port: 80}}})
+	s.Monitors.Set("web", policy.Object[monitor.Monitor]{Spec: monitor.Monitor{Name: "web", TCP: &monitor.TCPCheck{Port: 80}}})
 	s.Verdicts.Set("us/a@web", policy.Verdict{Check: "us/a@web", Status: policy.Up, Since: at(second)})
 	return s
 }
@@ -21,7 +22,7 @@ func upSince(second int) *policy.State {
 // islandRemoval returns the departure of us/a that a node in island mode made at the given second.
 func islandRemoval(node string, second int) policy.Departure {
 	when := time.Unix(0, at(second))
-	return policy.Departure{Service: "www.example.com", Endpoint: "endpoint/us/a", Cause: policy.LeftIsland, Index: 30, PublishedAt: when,
+	return policy.Departure{Service: "www.example.com", Endpoint: "endpoint/us/a", Cause: policy.DepartureIsland, Index: 30, PublishedAt: when,
 		Nodes: []policy.NodeDeparture{{Node: node, Index: 30, PublishedAt: when, MaxTTL: 30, ClosesAt: when.Add(31 * time.Second)}}}
 }
 
@@ -37,11 +38,11 @@ func checkMarkdown(t *testing.T, v *policy.EvacuationReport, want ...string) {
 }
 
 func TestReportLeadsWithOutage(t *testing.T) {
-	dep := departure("endpoint/us/a", policy.LeftVerdict, "check/us/a@web", 40, 64)
-	known := Noted{First: map[int64]int64{at(64): at(0)}}
+	dep := departure("endpoint/us/a", policy.DepartureVerdict, "check/us/a@web", 40, 64)
+	known := FailureNotes{First: map[int64]int64{at(64): at(0)}}
 	for name, c := range map[string]struct {
 		up    int
-		noted Noted
+		noted FailureNotes
 		asked []string
 		more  []policy.Departure
 		want  []string
@@ -73,26 +74,26 @@ func TestReportLeadsWithOutage(t *testing.T) {
 
 func TestFailureWithoutLeader(t *testing.T) {
 	d := policy.Departures{Items: []policy.Departure{islandRemoval("ns1", 20)}, Asked: []string{"ns1", "ns2"}}
-	if due, pending := Failovers(upSince(-100), d, Noted{}, at(100)); len(due) != 0 || pending {
+	if due, pending := Failovers(upSince(-100), d, FailureNotes{}, at(100)); len(due) != 0 || pending {
 		t.Errorf("a minority's view is reported: %+v", due)
 	}
 	d.Leaderless = []policy.Period{{From: time.Unix(0, at(1)), To: time.Unix(0, at(60))}}
-	if due, pending := Failovers(upSince(-100), d, Noted{}, at(61)); len(due) != 0 || !pending {
+	if due, pending := Failovers(upSince(-100), d, FailureNotes{}, at(61)); len(due) != 0 || !pending {
 		t.Errorf("reported before the leader could judge: %+v", due)
 	}
 	s := upSince(-100)
 	s.Reports.Set("f30", policy.EvacuationReport{ID: "f30"})
-	due, _ := Failovers(s, d, Noted{Local: map[string]int64{LocalKey(&d.Items[0]): at(2)}}, at(100))
+	due, _ := Failovers(s, d, FailureNotes{Local: map[string]int64{LocalKey(&d.Items[0]): at(2)}}, at(100))
 	if len(due) != 1 || due[0].ID != "f31" || due[0].Code != CodeNoLeader || due[0].At.Restored != 0 || !slices.Equal(due[0].Missing, []string{"ns2"}) {
 		t.Fatalf("got %+v", due)
 	}
 	checkMarkdown(t, &due[0], "| at least 49s |", "| Detection | 18s |", "island mode")
 	s.Reports.Set(due[0].ID, due[0])
-	if due, pending := Failovers(s, d, Noted{}, at(101)); len(due) != 0 || pending {
+	if due, pending := Failovers(s, d, FailureNotes{}, at(101)); len(due) != 0 || pending {
 		t.Errorf("reported twice: %+v", due)
 	}
-	d.Items = append(d.Items, departure("endpoint/us/a", policy.LeftVerdict, "check/us/a@web", 40, 62))
-	if due, _ := Failovers(upSince(200), d, Noted{}, at(300)); len(due) != 1 || due[0].Code != "" || due[0].At.Decided != at(20) || len(due[0].Missing) != 0 {
+	d.Items = append(d.Items, departure("endpoint/us/a", policy.DepartureVerdict, "check/us/a@web", 40, 62))
+	if due, _ := Failovers(upSince(200), d, FailureNotes{}, at(300)); len(due) != 1 || due[0].Code != "" || due[0].At.Decided != at(20) || len(due[0].Missing) != 0 {
 		t.Errorf("with a verdict afterwards: %+v", due)
 	}
 }
@@ -100,7 +101,7 @@ func TestFailureWithoutLeader(t *testing.T) {
 func TestIncompleteDrillHasNoRecoveryTime(t *testing.T) {
 	r := successfulRun()
 	r.Steps[2].Nodes = []string{"ns3"}
-	v := Told(Report(&r), &r, policy.Departures{})
+	v := AddNodeReports(Report(&r), &r, policy.Departures{})
 	if v.At.Closed != 0 || v.Met != nil {
 		t.Errorf("got %+v", v)
 	}

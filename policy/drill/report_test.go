@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 var update = flag.Bool("update", false, "write testdata/* anew")
@@ -22,7 +23,7 @@ func successfulRun() policy.Drill {
 		return policy.DrillStepRun{DrillStep: policy.DrillStep{Name: name}, Kind: kind, Group: group, State: policy.StepDone, StartedAt: at(from), EndedAt: at(to)}
 	}
 	r := policy.Drill{
-		ID: "d17", Plan: policy.DrillPlan{Name: "weekly", Title: `us | <script>alert("1")</script>`, Evacuate: []string{"region/us"}, RTO: policy.Duration(30 * time.Second)},
+		ID: "d17", Plan: policy.DrillPlan{Name: "weekly", Title: `us | <script>alert("1")</script>`, Evacuate: []string{"region/us"}, RTO: units.Duration(30 * time.Second)},
 		Actor: "t3", Phase: policy.DrillDone, EndedAt: at(140),
 		Steps: []policy.DrillStepRun{
 			step("preflight", policy.StepPreflight, 0, 0, 1), step("drain", policy.StepDrain, 1, 1, 1), step("window", policy.StepWindow, 2, 1, 32),
@@ -41,7 +42,7 @@ func TestReport(t *testing.T) {
 	if want := (policy.EvacuationTimes{Decided: at(1), Committed: at(1), Closed: at(32), Restored: at(92), Recovered: at(140), Ended: at(140)}); v.At != want {
 		t.Errorf("the times are %+v, not %+v", v.At, want)
 	}
-	if v.Reached != policy.Duration(31*time.Second) || v.Met == nil || *v.Met {
+	if v.Reached != units.Duration(31*time.Second) || v.Met == nil || *v.Met {
 		t.Errorf("it achieved %v, and it is said to be met: %v", v.Reached, v.Met)
 	}
 	page, err := HTML(&v)
@@ -82,7 +83,7 @@ func TestReportIsBounded(t *testing.T) {
 		r.Timeline = append(r.Timeline, policy.DrillNote{At: at(5), Text: strings.Repeat("x", policy.MaxDrillText)})
 	}
 	v := Report(&r)
-	if b, _ := json.Marshal(v); len(b) > policy.MaxReport || !v.Cut || len(v.Timeline) == 0 {
+	if b, _ := json.Marshal(v); len(b) > policy.MaxReportSize || !v.Cut || len(v.Timeline) == 0 {
 		t.Errorf("%d bytes, cut: %v, %d entries", len(b), v.Cut, len(v.Timeline))
 	}
 }
@@ -90,7 +91,7 @@ func TestReportIsBounded(t *testing.T) {
 func TestPracticeRunIsMarked(t *testing.T) {
 	const stored = "no window is against it"
 	r := successfulRun()
-	r.Steps[1].State, r.Checks[0].Text = policy.StepWould, stored
+	r.Steps[1].State, r.Checks[0].Text = policy.StepPracticed, stored
 	v := Report(&r)
 	page, err := HTML(&v)
 	if err != nil {

@@ -10,9 +10,9 @@ import (
 // too many.
 const maxMissed = 10
 
-// Due returns the plan's scheduled start times in (from, now], in order and including jitter. It returns only the last
+// DueTimes returns the plan's scheduled start times in (from, now], in order and including jitter. It returns only the last
 // maxMissed.
-func Due(plan *policy.DrillPlan, from, now int64) (list []int64) {
+func DueTimes(plan *policy.DrillPlan, from, now int64) (list []int64) {
 	sched := plan.Schedule
 	at := time.Unix(0, from).Add(-time.Duration(sched.Jitter))
 	for range 100_000 {
@@ -21,7 +21,7 @@ func Due(plan *policy.DrillPlan, from, now int64) (list []int64) {
 			break
 		}
 		at = next
-		if v := sched.After(plan.Name, next).UnixNano(); v > from && v <= now {
+		if v := sched.AddJitter(plan.Name, next).UnixNano(); v > from && v <= now {
 			list = append(list, v)
 		}
 	}

@@ -8,18 +8,20 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
-// Ask identifies a running step that waits for a result from outside the state.
-type Ask struct {
+// PendingStep identifies a running step that waits for a result from outside the state.
+type PendingStep struct {
 	Step int
 	Kind string // policy.StepPreflight, StepWindow or StepWebhook
 }
 
-// Asks returns the steps of a run that wait for a result from outside the state.
-func Asks(r *policy.Drill) (list []Ask) {
-	if r.Over() {
+// PendingSteps returns the steps of a run that wait for a result from outside the state.
+func PendingSteps(r *policy.Drill) (list []PendingStep) {
+	if r.Ended() {
 		return nil
 	}
 	for i := range r.Steps {
@@ -29,17 +31,17 @@ func Asks(r *policy.Drill) (list []Ask) {
 		}
 		switch st.Kind {
 		case policy.StepPreflight, policy.StepWebhook:
-			list = append(list, Ask{i, st.Kind})
+			list = append(list, PendingStep{i, st.Kind})
 		case policy.StepWindow:
 			if st.Until == 0 {
-				list = append(list, Ask{i, st.Kind})
+				list = append(list, PendingStep{i, st.Kind})
 			}
 		}
 	}
 	return list
 }
 
-// Result is the leader's answer to an [Ask].
+// Result is the leader's answer to an [PendingStep].
 type Result struct {
 	Checks  []policy.DrillCheck // preflight: the checks that the state alone cannot decide
 	Until   int64               // window: when it closes, on the state's clock
@@ -48,10 +50,10 @@ type Result struct {
 	Problem string              // empty on success
 }
 
-// Settle returns the transition that records a step's result, or false if the step no longer waits for one.
-func Settle(s *policy.State, r policy.Drill, now int64, step int, res Result) (Move, bool) {
-	if step < 0 || step >= len(r.Steps) || !slices.ContainsFunc(Asks(&r), func(a Ask) bool { return a.Step == step }) {
-		return Move{}, false
+// RecordResult returns the transition that records a step's result, or false if the step no longer waits for one.
+func RecordResult(s *policy.State, r policy.Drill, now int64, step int, res Result) (Transition, bool) {
+	if step < 0 || step >= len(r.Steps) || !slices.ContainsFunc(PendingSteps(&r), func(a PendingStep) bool { return a.Step == step }) {
+		return Transition{}, false
 	}
 	m := newRunner(s, r, now)
 	st := &m.Run.Steps[step]
@@ -113,14 +115,14 @@ func (rn *runner) simulateSteps() {
 		if st.State != "" {
 			continue
 		}
-		takes := int64(st.Takes())
+		takes := int64(st.MinDuration())
 		switch st.Kind {
 		case policy.StepLowerTTL:
 			takes = int64(ttlLeadTime(rn.s, &r.Plan))
 		case policy.StepWindow:
 			takes = int64(Window(rn.s, &r.Plan))
 		}
-		st.State, st.StartedAt, st.EndedAt = policy.StepWould, at, at+takes
+		st.State, st.StartedAt, st.EndedAt = policy.StepPracticed, at, at+takes
 		longest = max(longest, takes)
 	}
 	rn.end("", message.Text{})
@@ -128,33 +130,33 @@ func (rn *runner) simulateSteps() {
 
 // ttlLeadTime returns how long before the evacuation TTLs must be lowered: the longest TTL among the affected services
 // that have a TTL range.
-func ttlLeadTime(s *policy.State, p *policy.DrillPlan) policy.Duration {
-	longest := policy.Seconds(0)
-	for _, id := range Concerned(s, p) {
+func ttlLeadTime(s *policy.State, p *policy.DrillPlan) units.Duration {
+	longest := units.Seconds(0)
+	for _, id := range AffectedServices(s, p) {
 		if o, ok := s.Services.Get(id); ok {
 			if t := o.Spec.TTLRange(); !t.Fixed() {
 				longest = max(longest, t.Max)
 			}
 		}
 	}
-	return policy.Duration(longest) * policy.Duration(time.Second)
+	return units.Duration(longest) * units.Duration(time.Second)
 }
 
 // Window returns how long clients may keep an answer that the plan makes stale: the longest TTL of an affected service,
 // plus one second because resolvers count whole seconds.
-func Window(s *policy.State, p *policy.DrillPlan) policy.Duration {
-	longest := policy.Seconds(0)
-	for _, id := range Concerned(s, p) {
+func Window(s *policy.State, p *policy.DrillPlan) units.Duration {
+	longest := units.Seconds(0)
+	for _, id := range AffectedServices(s, p) {
 		if o, ok := s.Services.Get(id); ok {
 			t := o.Spec.TTLRange()
 			longest = max(longest, t.Max)
 		}
 	}
-	return policy.Duration(longest)*policy.Duration(time.Second) + policy.Duration(time.Second)
+	return units.Duration(longest)*units.Duration(time.Second) + units.Duration(time.Second)
 }
 
 // Approve returns the transition that records actor's approval of the steps that wait for one.
-func Approve(s *policy.State, r policy.Drill, now int64, actor string) (Move, error) {
+func Approve(s *policy.State, r policy.Drill, now int64, actor string) (Transition, error) {
 	m := newRunner(s, r, now)
 	n := 0
 	for i := range m.Run.Steps {
@@ -163,17 +165,17 @@ func Approve(s *policy.State, r policy.Drill, now int64, actor string) (Move, er
 			continue
 		}
 		n++
-		if slices.ContainsFunc(st.Approvals, func(a policy.DrillApproved) bool { return a.Actor == actor }) {
-			return Move{}, policy.Errorf(policy.Conflict, "%s has already approved step %s; someone else must approve it", actor, st.Name)
+		if slices.ContainsFunc(st.Approvals, func(a policy.StepApprover) bool { return a.Actor == actor }) {
+			return Transition{}, apierr.Errorf(apierr.Conflict, "%s has already approved step %s; someone else must approve it", actor, st.Name)
 		}
-		st.Approvals = append(slices.Clip(st.Approvals), policy.DrillApproved{Actor: actor, At: now})
+		st.Approvals = append(slices.Clip(st.Approvals), policy.StepApprover{Actor: actor, At: now})
 		m.note("approval", "%s approved %s (%d of %d)", actor, st.Name, len(st.Approvals), st.ApprovalsNeeded)
 	}
 	switch {
 	case n == 0:
-		return Move{}, policy.Errorf(policy.Conflict, "drill %s is not waiting for approval; its phase is %s", r.ID, r.Phase)
+		return Transition{}, apierr.Errorf(apierr.Conflict, "drill %s is not waiting for approval; its phase is %s", r.ID, r.Phase)
 	case actor == r.Actor:
-		return Move{}, policy.Errorf(policy.Conflict, "%s started drill %s, so someone else must approve it", actor, r.ID)
+		return Transition{}, apierr.Errorf(apierr.Conflict, "%s started drill %s, so someone else must approve it", actor, r.ID)
 	}
 	v, _ := m.result()
 	return v, nil

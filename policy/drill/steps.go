@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // startStep starts step i. A step that takes effect at once also finishes here.
@@ -14,7 +15,7 @@ func (rn *runner) startStep(i int) {
 	st := &rn.Run.Steps[i]
 	rn.enterPhase(st.Phase)
 	if rn.Run.StartedAt == 0 && st.Kind != policy.StepApproval {
-		rn.Run.StartedAt, rn.Run.ExpiresAt = rn.now, rn.now+int64(rn.Run.Plan.Lasts())
+		rn.Run.StartedAt, rn.Run.ExpiresAt = rn.now, rn.now+int64(rn.Run.Plan.MaxDuration())
 	}
 	st.State, st.StartedAt, st.Index = policy.StepRunning, rn.now, rn.s.Index
 	if d := stepTimeout(st); d > 0 {
@@ -30,12 +31,12 @@ func (rn *runner) startStep(i int) {
 			return
 		}
 		st.Until = rn.now + int64(lead)
-		rn.addControls(i, st.LowerTTL, policy.Drain, policy.Near)
+		rn.addControls(i, st.LowerTTL, policy.Drain, policy.Imminent)
 		rn.note("ttl-lowered", "services now use their minimum TTL; answers with a longer TTL expire within %v", time.Duration(lead))
 	case policy.StepDrain:
 		rn.addControls(i, st.Drain, policy.Drain, policy.InForce)
 		if st.Ramp != nil {
-			rn.note("draining", "%s: draining %s gradually over %v", st.Name, strings.Join(st.Drain, ", "), st.Takes())
+			rn.note("draining", "%s: draining %s gradually over %v", st.Name, strings.Join(st.Drain, ", "), st.MinDuration())
 			return
 		}
 		rn.finishStep(i, message.Coded("drained", "drained %s", strings.Join(st.Drain, ", ")))
@@ -73,18 +74,18 @@ func approvalsText(n int) message.Text {
 }
 
 // stepTimeout returns how long a step may take, or 0 if it has no timeout.
-func stepTimeout(st *policy.DrillStepRun) policy.Duration {
+func stepTimeout(st *policy.DrillStepRun) units.Duration {
 	switch {
 	case st.Kind == policy.StepWait || st.Kind == policy.StepLowerTTL:
 		return 0
 	case st.Timeout > 0:
 		return st.Timeout
 	case st.Kind == policy.StepPreflight:
-		return policy.Duration(2 * time.Minute)
+		return units.Duration(2 * time.Minute)
 	case st.Kind == policy.StepWindow:
 		return 0 // the leader's result sets the deadline
 	case st.Kind == policy.StepWebhook, st.Kind == policy.StepWaitFor:
-		return policy.Duration(15 * time.Minute)
+		return units.Duration(15 * time.Minute)
 	}
 	return 0
 }
@@ -177,13 +178,13 @@ func (rn *runner) addControls(i int, targets []string, action policy.Action, pha
 	r := &rn.Run
 	for _, t := range targets {
 		if phase == policy.InForce { // replaces the control that lowered the TTL
-			rn.lift(func(c *policy.Control) bool { return c.Phase == policy.Near && c.Target == t })
+			rn.lift(func(c *policy.Control) bool { return c.Phase == policy.Imminent && c.Target == t })
 		}
 		c := policy.Control{
 			Target: t, Action: action, Reason: truncate(strings.TrimSpace("drill " + r.ID + " (" + r.Plan.Name + ") " + r.Reason)), Actor: r.Actor, CreatedAt: rn.now,
 			ExpiresAt: r.ExpiresAt, Phase: phase, Source: policy.ByDrill, Drill: r.ID,
 		}
-		if phase == policy.Near {
+		if phase == policy.Imminent {
 			c.StartsAt = r.ExpiresAt // so that it never starts by itself
 		}
 		if ramp := r.Steps[i].Ramp; ramp != nil {
@@ -202,7 +203,7 @@ func (rn *runner) pollDrain(i int) bool {
 		c, _ := rn.s.Controls.Get(id) // a lifted control would already have ended the run
 		ramping = ramping || c.Phase != policy.InForce
 		if problem.Empty() && c.Phase == policy.Paused {
-			problem = message.Coded("ramp-paused", "%s is paused at %d %%: %s", c.Target, c.Kept(), message.Raw(c.Problem).WithReason(c.Why))
+			problem = message.Coded("ramp-paused", "%s is paused at %d %%: %s", c.Target, c.KeptPercent(), message.Raw(c.Problem).WithReason(c.Why))
 		}
 	}
 	switch {

@@ -19,17 +19,17 @@ func Windows(p *policy.DrillPlan, now int64) (code, problem string) {
 	return code, t.String()
 }
 
-// Abort is like AbortFor, but takes a string.
-func Abort(s *policy.State, r policy.Drill, now int64, problem string) Move {
-	return AbortFor(s, r, now, message.Raw(problem))
+// Abort is like AbortWithMessage, but takes a string.
+func Abort(s *policy.State, r policy.Drill, now int64, problem string) Transition {
+	return AbortWithMessage(s, r, now, message.Raw(problem))
 }
 
-// Refused is like RefusedFor, but takes a string.
-func Refused(s *policy.State, r policy.Drill, now int64, step int, problem string) Move {
-	return RefusedFor(s, r, now, step, message.Raw(problem))
+// Refused is like RejectStep, but takes a string.
+func Refused(s *policy.State, r policy.Drill, now int64, step int, problem string) Transition {
+	return RejectStep(s, r, now, step, message.Raw(problem))
 }
 
-// Skip is like SkipFor, but takes a string.
+// Skip is like SkipWithMessage, but takes a string.
 func Skip(s *policy.State, r policy.Drill, now int64, code, problem string) policy.Drill {
-	return SkipFor(s, r, now, code, message.Raw(problem))
+	return SkipWithMessage(s, r, now, code, message.Raw(problem))
 }

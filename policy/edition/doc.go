@@ -3,8 +3,8 @@
 //
 // One serial always stands for one content. Health changes all the time, so transfers never read it. They read
 // State.Flats, which holds each steered name as plain RRsets ("flat records") and changes only together with the
-// serial. [Settle] updates both within an operator's change. After a verdict or a drain, the leader finds the outdated
-// services with [Stale] and has every node call [Refresh].
+// serial. [UpdateSerials] updates both within an operator's change. After a verdict or a drain, the leader finds the outdated
+// services with [StaleServices] and has every node call [Refresh].
 //
 // All of this runs inside change.Apply, so its results are part of the data format: changing them needs a feature
 // level. The package must not depend on node-local state, a clock or the network. Start reading at update.go, then

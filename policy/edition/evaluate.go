@@ -7,7 +7,10 @@ import (
 	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/steer"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
@@ -30,7 +33,7 @@ type poolKey struct {
 func newEvaluator(s *policy.State) *evaluator {
 	e := &evaluator{
 		state: s, controlled: map[string]bool{}, pools: map[poolKey]*steer.Pool{},
-		domains: sync.OnceValue(func() map[string]string { return health.Domains(s, nil) }),
+		domains: sync.OnceValue(func() map[string]string { return health.DownDomains(s, nil) }),
 	}
 	for _, c := range s.Controls.Refs {
 		e.controlled[c.Target] = true
@@ -39,13 +42,13 @@ func newEvaluator(s *policy.State) *evaluator {
 }
 
 // flat returns the State.Flats entry for a name of svc in the given zone.
-func (e *evaluator) flat(zone policy.Name, svc *policy.Service, followHealth bool) policy.Flat {
-	return policy.Flat{Zone: zone, Sets: e.rrsets(svc, followHealth), Alone: e.state.AnyEndpoint(svc, (*policy.Endpoint).Alias)}
+func (e *evaluator) flat(zone dnszone.Name, svc *policy.Service, followHealth bool) policy.TransferRRsets {
+	return policy.TransferRRsets{Zone: zone, Sets: e.rrsets(svc, followHealth), Alone: e.state.AnyEndpoint(svc, (*policy.Endpoint).IsCNAME)}
 }
 
 // rrsets returns every record that a client without a location may get from svc. Unless followHealth is set, all
 // endpoints count as available.
-func (e *evaluator) rrsets(svc *policy.Service, followHealth bool) (sets []policy.RRset) {
+func (e *evaluator) rrsets(svc *policy.Service, followHealth bool) (sets []dnszone.RRset) {
 	serviceID := ""
 	if id := svc.ID(); followHealth && e.controlled["service/"+id] {
 		serviceID = id
@@ -54,15 +57,15 @@ func (e *evaluator) rrsets(svc *policy.Service, followHealth bool) (sets []polic
 	if err != nil {
 		return nil // validation keeps such services out of the state
 	}
-	tree.PerFamily = e.state.Feature < policy.FeatureFailover
-	tree.Keep(e.state, svc)
+	tree.PerFamily = e.state.Feature < feature.Failover
+	tree.ApplySafetyRules(e.state, svc)
 	class, ttl := unlocatedClass(tree), uint32(svc.TTLRange().Max)
-	var alias policy.Name
+	var alias dnszone.Name
 	for kind := range policy.AnswerKinds {
-		if !tree.Serves[kind] && !(kind.Family() && e.state.AnyEndpoint(svc, (*policy.Endpoint).Flattens)) {
+		if !tree.Serves[kind] && !(kind.IsAddress() && e.state.AnyEndpoint(svc, (*policy.Endpoint).Flattens)) {
 			continue
 		}
-		set := policy.RRset{Type: kind.Type()}
+		set := dnszone.RRset{Type: kind.Type()}
 		for _, pick := range tree.Evaluate(kind, class, svc.Families != "independent", nil).Picks {
 			answers := &pick.Pool.Answers[pick.Member]
 			if records := answers.Find(kind); records != nil {
@@ -75,8 +78,8 @@ func (e *evaluator) rrsets(svc *policy.Service, followHealth bool) (sets []polic
 		set.Data = slices.CompactFunc(set.Data, bytes.Equal)
 		sets = append(sets, set)
 	}
-	if alias != "" && !slices.ContainsFunc(sets, func(set policy.RRset) bool { return len(set.Data) > 0 }) {
-		return []policy.RRset{{Type: policy.TypeCNAME, TTL: ttl, Data: [][]byte{[]byte(alias)}}} // a CNAME cannot coexist with other records
+	if alias != "" && !slices.ContainsFunc(sets, func(set dnszone.RRset) bool { return len(set.Data) > 0 }) {
+		return []dnszone.RRset{{Type: dnszone.TypeCNAME, TTL: ttl, Data: [][]byte{[]byte(alias)}}} // a CNAME cannot coexist with other records
 	}
 	return sets
 }
@@ -92,7 +95,7 @@ func (e *evaluator) pool(key poolKey) *steer.Pool {
 	for i := range answers {
 		answers[i] = Answers(e.state, &o.Spec.Endpoints[i])
 	}
-	inputs := steer.Beside{Service: key.service}
+	inputs := steer.PoolInputs{Service: key.service}
 	if key.followHealth {
 		inputs.Domains = e.domains()
 	}
@@ -103,11 +106,11 @@ func (e *evaluator) pool(key poolKey) *steer.Pool {
 			*m = asHealthy(m)
 		}
 		m.Share, m.Ramp = 100, 100
-		if e.state.Feature < policy.FeatureFailover {
+		if e.state.Feature < feature.Failover {
 			m.Fallback = steer.NoFallback
 		}
 	}
-	p.Settle()
+	p.UpdatePanic()
 	e.pools[key] = p
 	return p
 }
@@ -117,10 +120,10 @@ func (e *evaluator) pool(key poolKey) *steer.Pool {
 func asHealthy(m *steer.Member) steer.Member {
 	up := steer.Member{
 		ID: m.ID, Region: m.Region, Weight: m.Weight, Has: m.Has, Alias: m.Alias,
-		Measured: policy.Up, Status: policy.Up, Primary: m.Primary, Remarks: &steer.Remarks{Role: policy.RoleReplica},
+		Measured: policy.Up, Status: policy.Up, Primary: m.Primary, Remarks: &steer.Remarks{Role: monitor.RoleReplica},
 	}
 	if m.Primary {
-		up.Role = policy.RolePrimary
+		up.Role = monitor.RolePrimary
 	}
 	return up
 }
@@ -161,11 +164,11 @@ func mergeRoundedGroups(n *steer.Node) {
 
 // Answers returns the CNAME or the RRsets that an endpoint is answered with.
 func Answers(s *policy.State, e *policy.Endpoint) steer.Answers {
-	if e.Alias() {
+	if e.IsCNAME() {
 		return steer.Answers{CNAME: e.Hostname}
 	}
 	var a steer.Answers
-	addresses := [2]policy.RRset{e.AddressSet(policy.IPv4), e.AddressSet(policy.IPv6)}
+	addresses := [2]dnszone.RRset{e.AddressSet(policy.IPv4), e.AddressSet(policy.IPv6)}
 	if e.Flattens() {
 		addresses, _ = s.Flatten(e.Hostname) // without addresses the endpoint is not a candidate; snapshot warnings give the reason
 	}

@@ -7,15 +7,16 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
 // A selection is a set of services whose flat records may have changed.
 type selection struct {
 	all      bool
-	services []string             // sorted IDs
-	pools    map[string]bool      // selects every service that uses one of these pools
-	zones    map[policy.Name]bool // selects every service with a name in or below one of these zones
+	services []string              // sorted IDs
+	pools    map[string]bool       // selects every service that uses one of these pools
+	zones    map[dnszone.Name]bool // selects every service with a name in or below one of these zones
 }
 
 // each calls visit for each selected service.
@@ -64,7 +65,7 @@ func affectedByConfig(oldState, newState *policy.State) selection {
 	if oldState.Zones.Sum() == newState.Zones.Sum() && oldState.Resolutions.Sum() == newState.Resolutions.Sum() {
 		return c
 	}
-	for pool, o := range newState.Flattening {
+	for pool, o := range newState.FlatteningPools {
 		for i := range o.Spec.Endpoints {
 			if e := &o.Spec.Endpoints[i]; e.Flattens() && !reflect.DeepEqual(Answers(oldState, e), Answers(newState, e)) {
 				c.pools[pool] = true
@@ -83,24 +84,24 @@ func affectedByHealth(oldState, newState *policy.State) selection {
 		return selection{all: true}
 	}
 	// Names that were evaluated between the two states may reflect a drain that has since ended.
-	var names []policy.Name
+	var names []dnszone.Name
 	for _, key := range newState.Flats.Touched(oldState.Flats) {
-		names = append(names, policy.NameOfKey(key))
+		names = append(names, dnszone.NameOfKey(key))
 	}
 	c := selection{services: slices.Compact(slices.Sorted(maps.Values(newState.SteeredBy(names...)))), pools: map[string]bool{}}
 	for _, check := range slices.Concat(newState.Verdicts.Touched(oldState.Verdicts), newState.Primaries.Touched(oldState.Primaries)) {
 		pool, _, _ := strings.Cut(check, "/")
 		c.pools[pool] = true
 	}
-	c.all = len(c.pools) > 0 && !maps.Equal(health.Domains(oldState, nil), health.Domains(newState, nil))
+	c.all = len(c.pools) > 0 && !maps.Equal(health.DownDomains(oldState, nil), health.DownDomains(newState, nil))
 	return c
 }
 
 // eachOutdated calls visit for each name of svc whose entry in State.Flats is wrong. want is the correct entry, or nil
 // if there should be none.
-func (e *evaluator) eachOutdated(svc *policy.Service, visit func(key string, want *policy.Flat)) {
+func (e *evaluator) eachOutdated(svc *policy.Service, visit func(key string, want *policy.TransferRRsets)) {
 	for _, name := range svc.Owners() {
-		var want *policy.Flat
+		var want *policy.TransferRRsets
 		if z := e.state.ZoneFor(name); z != nil {
 			if edition := e.state.Editions.Ref(z.Name.Key()); edition.Transferred() {
 				want = new(e.flat(z.Name, svc, edition.Follows))
@@ -116,7 +117,7 @@ func (e *evaluator) eachOutdated(svc *policy.Service, visit func(key string, wan
 func (sel selection) refresh(s *policy.State) {
 	e := newEvaluator(s)
 	sel.each(s, func(svc *policy.Service) {
-		e.eachOutdated(svc, func(key string, want *policy.Flat) {
+		e.eachOutdated(svc, func(key string, want *policy.TransferRRsets) {
 			if want == nil {
 				s.Flats.Delete(key)
 			} else {
@@ -126,20 +127,20 @@ func (sel selection) refresh(s *policy.State) {
 	})
 }
 
-// Stale returns the services whose flat records no longer match their health. checked is nil, or an earlier state whose
+// StaleServices returns the services whose flat records no longer match their health. checked is nil, or an earlier state whose
 // stale services have been refreshed.
-func Stale(checked, s *policy.State) (services []string) {
+func StaleServices(checked, s *policy.State) (services []string) {
 	if s.Flats.Len() == 0 {
 		return nil
 	}
 	e := newEvaluator(s)
 	affectedByHealth(checked, s).each(s, func(svc *policy.Service) {
-		e.eachOutdated(svc, func(string, *policy.Flat) { services = append(services, svc.ID()) })
+		e.eachOutdated(svc, func(string, *policy.TransferRRsets) { services = append(services, svc.ID()) })
 	})
 	return slices.Compact(services)
 }
 
-// Refresh recomputes the flat records of the given services, or of all services. [Settle] then raises the serials.
+// Refresh recomputes the flat records of the given services, or of all services. [UpdateSerials] then raises the serials.
 func Refresh(s *policy.State, services []string, all bool) {
 	selection{all: all, services: services}.refresh(s)
 }

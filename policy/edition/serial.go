@@ -6,20 +6,21 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
-// Add returns serial + by. It skips 0, which some servers take to mean "no zone" (RFC 2136 section 7.11).
-func Add(serial, by uint32) uint32 { return max(serial+by, 1) }
+// AddSerial returns serial + by. It skips 0, which some servers take to mean "no zone" (RFC 2136 section 7.11).
+func AddSerial(serial, by uint32) uint32 { return max(serial+by, 1) }
 
-// Leap returns a serial beyond any that a lost cluster may have used in the time since serial was recorded.
-func Leap(serial uint32, since time.Duration) uint32 {
+// LeapSerial returns a serial beyond any that a lost cluster may have used in the time since serial was recorded.
+func LeapSerial(serial uint32, since time.Duration) uint32 {
 	const least, perSecond, most = 10_000, 10, 1 << 30
-	return Add(serial, uint32(min(least+perSecond*max(0, int64(since/time.Second)), most)))
+	return AddSerial(serial, uint32(min(least+perSecond*max(0, int64(since/time.Second)), most)))
 }
 
-// Exported returns z with the serial that it is served under, so that another server can continue from it. A secondary
+// WithServedSerial returns z with the serial that it is served under, so that another server can continue from it. A secondary
 // zone is returned as its primary sent it.
-func Exported(s *policy.State, z *policy.Zone) *policy.Zone {
+func WithServedSerial(s *policy.State, z *dnszone.Zone) *dnszone.Zone {
 	if s.Fetched.Has(z.Name.Key()) {
 		return z
 	}
@@ -27,12 +28,12 @@ func Exported(s *policy.State, z *policy.Zone) *policy.Zone {
 }
 
 // sameRecords reports whether two zones differ in nothing but their serials.
-func sameRecords(a, b *policy.Zone) bool {
+func sameRecords(a, b *dnszone.Zone) bool {
 	return withSerial(a, b.Serial()).Owners.Sum() == b.Owners.Sum()
 }
 
 // withSerial returns z with the given SOA serial. It copies z if the serial differs.
-func withSerial(z *policy.Zone, serial uint32) *policy.Zone {
+func withSerial(z *dnszone.Zone, serial uint32) *dnszone.Zone {
 	if z.Serial() == serial {
 		return z
 	}

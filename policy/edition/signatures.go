@@ -7,8 +7,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// SignsAlike reports whether two DNSSEC states give a zone the same records. Either may be nil.
-func SignsAlike(a, b *policy.Signing) bool {
+// SameSigning reports whether two DNSSEC states give a zone the same records. Either may be nil.
+func SameSigning(a, b *policy.Signing) bool {
 	if a == b || a == nil || b == nil {
 		return a == b
 	}
@@ -30,9 +30,9 @@ func signingKeys(s *policy.Signing) (keys []policy.ZoneKey) {
 // default.
 const renewalsPerValidity = 14
 
-// Renewable returns the keys of the zones whose signatures are due for renewal at the Unix time now. Zones with the
+// DueForRenewal returns the keys of the zones whose signatures are due for renewal at the Unix time now. Zones with the
 // same validity are due together.
-func Renewable(s *policy.State, now int64) (keys []string) {
+func DueForRenewal(s *policy.State, now int64) (keys []string) {
 	for key, signing := range s.Signings.Refs {
 		period := max(1, int64(time.Duration(signing.Validity)/time.Second)/renewalsPerValidity)
 		if e := s.Editions.Ref(key); e != nil && e.SignedAt != 0 && e.SignedAt/period != now/period {
@@ -42,9 +42,9 @@ func Renewable(s *policy.State, now int64) (keys []string) {
 	return keys
 }
 
-// Renew sets the signing time of the zones that are due to the Unix time now. [Settle] then raises the serials.
-func Renew(s *policy.State, now int64) {
-	for _, key := range Renewable(s, now) {
+// RenewSignatures sets the signing time of the zones that are due to the Unix time now. [UpdateSerials] then raises the serials.
+func RenewSignatures(s *policy.State, now int64) {
+	for _, key := range DueForRenewal(s, now) {
 		e, _ := s.Editions.Get(key)
 		e.SignedAt = now
 		s.Editions.Set(key, e)

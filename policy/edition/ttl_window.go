@@ -4,20 +4,21 @@ import (
 	"iter"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
-// Copy is a steered name that secondaries serve too, with its endpoints split by whether they are leaving the answers.
-type Copy struct {
-	Name    policy.Name
-	Edition *policy.Edition // the version of the name's zone
+// TransferredName is a steered name that secondaries serve too, with its endpoints split by whether they are leaving the answers.
+type TransferredName struct {
+	Name    dnszone.Name
+	Edition *policy.ZoneVersion // the version of the name's zone
 	Service *policy.Service
 	Leaving map[string]*policy.Endpoint // the service's endpoints that the query names, by ID
 	Others  []*policy.Endpoint
 }
 
-// Copies iterates over the transferred names whose services use one of the endpoints in a TTL window query.
-func Copies(s *policy.State, q policy.WindowQuery) iter.Seq[Copy] {
-	return func(yield func(Copy) bool) {
+// TransferredNames iterates over the transferred names whose services use one of the endpoints in a TTL window query.
+func TransferredNames(s *policy.State, q policy.WindowQuery) iter.Seq[TransferredName] {
+	return func(yield func(TransferredName) bool) {
 		if s.Flats.Len() == 0 || len(q.Endpoints) == 0 {
 			return
 		}
@@ -28,7 +29,7 @@ func Copies(s *policy.State, q policy.WindowQuery) iter.Seq[Copy] {
 		selection{all: len(q.Services) == 0, services: q.Services}.each(s, func(svc *policy.Service) {
 			for _, name := range svc.Owners() {
 				if flat := s.Flats.Ref(name.Key()); flat != nil && more {
-					c := Copy{Name: name, Edition: s.Editions.Ref(flat.Zone.Key()), Service: svc}
+					c := TransferredName{Name: name, Edition: s.Editions.Ref(flat.Zone.Key()), Service: svc}
 					c.splitEndpoints(s, leaving)
 					more = len(c.Leaving) == 0 || !c.Edition.Transferred() || yield(c)
 				}
@@ -38,7 +39,7 @@ func Copies(s *policy.State, q policy.WindowQuery) iter.Seq[Copy] {
 }
 
 // splitEndpoints sorts the service's endpoints into c.Leaving and c.Others.
-func (c *Copy) splitEndpoints(s *policy.State, leaving map[string]bool) {
+func (c *TransferredName) splitEndpoints(s *policy.State, leaving map[string]bool) {
 	c.Leaving = map[string]*policy.Endpoint{}
 	for pool := range s.PoolsOf(c.Service) {
 		o, _ := s.Pools.Get(pool)

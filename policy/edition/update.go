@@ -6,22 +6,23 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // An updater derives the new zone versions and serials from the states before and after one change.
 type updater struct {
 	oldState, newState *policy.State
-	byPattern          map[policy.Name][]string // transfer settings by the zone or wildcard that they list; built lazily
-	changed            map[string]bool          // keys of zones and catalogs whose generated records differ
-	reevaluate         map[policy.Name]bool     // zones whose steered names must all be reevaluated
+	byPattern          map[dnszone.Name][]string // transfer settings by the zone or wildcard that they list; built lazily
+	changed            map[string]bool           // keys of zones and catalogs whose generated records differ
+	reevaluate         map[dnszone.Name]bool     // zones whose steered names must all be reevaluated
 }
 
-// Settle raises the serial of every managed zone whose content differs between two states. It modifies newState.
-func Settle(oldState, newState *policy.State) {
+// UpdateSerials raises the serial of every managed zone whose content differs between two states. It modifies newState.
+func UpdateSerials(oldState, newState *policy.State) {
 	if newState.Editions.Len()+newState.ZoneTransfers.Len() == 0 {
 		return
 	}
-	s := updater{oldState: oldState, newState: newState, changed: map[string]bool{}, reevaluate: map[policy.Name]bool{}}
+	s := updater{oldState: oldState, newState: newState, changed: map[string]bool{}, reevaluate: map[dnszone.Name]bool{}}
 	zones := newState.Zones.Touched(oldState.Zones)
 	s.assignSettings(zones)
 	s.updateFlats()
@@ -38,7 +39,7 @@ func Settle(oldState, newState *policy.State) {
 }
 
 // put stores e in the new state unless it is unchanged.
-func (u *updater) put(e policy.Edition) {
+func (u *updater) put(e policy.ZoneVersion) {
 	if key := e.Zone.Key(); !reflect.DeepEqual(&e, u.newState.Editions.Ref(key)) {
 		u.newState.Editions.Set(key, e)
 	}
@@ -48,7 +49,7 @@ func (u *updater) put(e policy.Edition) {
 func (u *updater) assignSettings(touched []string) {
 	for _, key := range touched {
 		if u.oldState.Zones.Has(key) != u.newState.Zones.Has(key) {
-			name := policy.NameOfKey(key)
+			name := dnszone.NameOfKey(key)
 			u.reevaluate[name] = true
 			u.assignZoneSettings(name)
 		}
@@ -63,10 +64,10 @@ func (u *updater) assignSettings(touched []string) {
 
 // assignZoneSettings records which transfer settings apply to one zone, and marks the catalogs that it joins or leaves
 // as changed.
-func (u *updater) assignZoneSettings(name policy.Name) {
+func (u *updater) assignZoneSettings(name dnszone.Name) {
 	z, exists := u.newState.Zones.Get(name.Key())
 	old, managed := u.newState.Editions.Get(name.Key())
-	e := policy.Edition{Zone: name, Serial: old.Serial, SignedAt: old.SignedAt}
+	e := policy.ZoneVersion{Zone: name, Serial: old.Serial, SignedAt: old.SignedAt}
 	if exists {
 		e.Transfers = u.settingsFor(name)
 	}
@@ -93,9 +94,9 @@ func (u *updater) assignZoneSettings(name policy.Name) {
 }
 
 // settingsFor returns the sorted names of the transfer settings that cover a zone.
-func (u *updater) settingsFor(zone policy.Name) []string {
+func (u *updater) settingsFor(zone dnszone.Name) []string {
 	if u.byPattern == nil {
-		u.byPattern = map[policy.Name][]string{}
+		u.byPattern = map[dnszone.Name][]string{}
 		for name, o := range u.newState.ZoneTransfers.Refs {
 			for _, pattern := range o.Spec.Zones {
 				u.byPattern[pattern] = append(u.byPattern[pattern], name)
@@ -115,7 +116,7 @@ func (u *updater) updateCatalogs() {
 	catalogs := Catalogs(u.newState)
 	for name := range Catalogs(u.oldState) {
 		if e, _ := u.newState.Editions.Get(name.Key()); e.Catalog && catalogs[name] == nil {
-			u.put(policy.Edition{Zone: name, Serial: e.Serial})
+			u.put(policy.ZoneVersion{Zone: name, Serial: e.Serial})
 		}
 	}
 	for name, settings := range catalogs {
@@ -126,7 +127,7 @@ func (u *updater) updateCatalogs() {
 		if !e.Catalog {
 			u.changed[name.Key()] = true
 		}
-		u.put(policy.Edition{Zone: name, Serial: e.Serial, Transfers: settings, Catalog: true})
+		u.put(policy.ZoneVersion{Zone: name, Serial: e.Serial, Transfers: settings, Catalog: true})
 	}
 }
 
@@ -148,7 +149,7 @@ func (u *updater) updateFlats() {
 	c.refresh(u.newState)
 	for _, key := range u.newState.Flats.Touched(u.oldState.Flats) {
 		before, after := u.oldState.Flats.Ref(key), u.newState.Flats.Ref(key)
-		for _, flat := range []*policy.Flat{before, after} {
+		for _, flat := range []*policy.TransferRRsets{before, after} {
 			if flat != nil && !reflect.DeepEqual(before, after) {
 				u.changed[flat.Zone.Key()] = true
 			}
@@ -157,12 +158,12 @@ func (u *updater) updateFlats() {
 }
 
 // withNextSerial returns e with the serial and signing time that it has after the change.
-func (u *updater) withNextSerial(key string, e policy.Edition) policy.Edition {
+func (u *updater) withNextSerial(key string, e policy.ZoneVersion) policy.ZoneVersion {
 	old, managed := u.oldState.Editions.Get(key)
 	before, existed := u.oldState.Zones.Get(key)
 	z, exists := u.newState.Zones.Get(key)
 	signing := u.newState.Signings.Ref(key)
-	rekeyed := !SignsAlike(u.oldState.Signings.Ref(key), signing)
+	rekeyed := !SameSigning(u.oldState.Signings.Ref(key), signing)
 	if signing == nil || !exists {
 		e.SignedAt = 0
 	} else if e.SignedAt == 0 {
@@ -170,15 +171,15 @@ func (u *updater) withNextSerial(key string, e policy.Edition) policy.Edition {
 	}
 	switch {
 	case e.Catalog && u.changed[key]:
-		e.Serial = Add(e.Serial, 1)
+		e.Serial = AddSerial(e.Serial, 1)
 	case !exists:
 	case u.newState.Presigned(z): // its SOA record is signed
 		e.Serial = z.Serial()
-	case (!existed || before.Serial() != z.Serial()) && policy.SerialAfter(z.Serial(), e.Serial):
+	case (!existed || before.Serial() != z.Serial()) && dnszone.SerialAfter(z.Serial(), e.Serial):
 		e.Serial = z.Serial()
 	case !existed && !managed:
 	case !existed || u.changed[key] || rekeyed || managed && old.SignedAt != e.SignedAt || !sameRecords(before, z):
-		e.Serial = Add(e.Serial, 1)
+		e.Serial = AddSerial(e.Serial, 1)
 	}
 	return e
 }

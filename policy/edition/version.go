@@ -5,17 +5,18 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
-// Flatten returns a zone as secondaries get it, before signing: with the served apex, and with steered names as plain
+// TransferZone returns a zone as secondaries get it, before signing: with the served apex, and with steered names as plain
 // records. Its cost grows with the number of steered names, not of records.
-func Flatten(s *policy.State, z *policy.Zone) *policy.Zone {
+func TransferZone(s *policy.State, z *dnszone.Zone) *dnszone.Zone {
 	flat := z.Copy()
 	replaceOwner(flat, z.Name, s.ServedApex(z))
 	if apex := z.Name.Key(); s.Editions.Ref(apex).Transferred() {
-		s.Flats.From(apex, func(key string, f policy.Flat) bool {
+		s.Flats.Ascend(apex, func(key string, f policy.TransferRRsets) bool {
 			if f.Zone == z.Name {
-				overlay(flat, policy.NameOfKey(key), f)
+				overlay(flat, dnszone.NameOfKey(key), f)
 			}
 			return strings.HasPrefix(key, apex)
 		})
@@ -34,8 +35,8 @@ func Flatten(s *policy.State, z *policy.Zone) *policy.Zone {
 
 // overlay replaces the records of z that conflict with a steered name's records, unless a delegation or DNAME hides the
 // name.
-func overlay(z *policy.Zone, name policy.Name, steered policy.Flat) {
-	if _, _, hidden := policy.Lookup(z.Owners, z.Name, name); hidden {
+func overlay(z *dnszone.Zone, name dnszone.Name, steered policy.TransferRRsets) {
+	if _, _, hidden := dnszone.Lookup(z.Owners, z.Name, name); hidden {
 		return
 	}
 	if steered.Alone && name != z.Name {
@@ -45,16 +46,16 @@ func overlay(z *policy.Zone, name policy.Name, steered policy.Flat) {
 	for _, set := range steered.Sets {
 		put(z, name, set)
 	}
-	if o := z.Owner(name); o != nil && o.Find(policy.TypeCNAME) != nil {
-		put(z, name, policy.RRset{Type: policy.TypeCNAME})
+	if o := z.Owner(name); o != nil && o.Find(dnszone.TypeCNAME) != nil {
+		put(z, name, dnszone.RRset{Type: dnszone.TypeCNAME})
 	}
 }
 
 // replaceOwner replaces all RRsets at name with sets.
-func replaceOwner(z *policy.Zone, name policy.Name, sets []policy.RRset) {
+func replaceOwner(z *dnszone.Zone, name dnszone.Name, sets []dnszone.RRset) {
 	if o := z.Owner(name); o != nil {
 		for _, old := range o.RRsets {
-			put(z, name, policy.RRset{Type: old.Type})
+			put(z, name, dnszone.RRset{Type: old.Type})
 		}
 	}
 	for _, set := range sets {
@@ -63,7 +64,7 @@ func replaceOwner(z *policy.Zone, name policy.Name, sets []policy.RRset) {
 }
 
 // put stores an RRset in z, or deletes it if it has no data.
-func put(z *policy.Zone, name policy.Name, set policy.RRset) {
+func put(z *dnszone.Zone, name dnszone.Name, set dnszone.RRset) {
 	_ = z.Set(name, set) // the name is in the zone, and the records were validated on input
 }
 
@@ -74,37 +75,37 @@ type Version struct {
 }
 
 // VersionOf returns the version of a zone or catalog in s. ok is false if it is not transferred.
-func VersionOf(s *policy.State, zone policy.Name) (v Version, ok bool) {
+func VersionOf(s *policy.State, zone dnszone.Name) (v Version, ok bool) {
 	e, _ := s.Editions.Get(zone.Key())
 	return Version{e, s}, e.Transferred()
 }
 
-// Essence returns the part of a state that its zone versions depend on. Keeping only this part lets the rest be freed.
-func Essence(s *policy.State) *policy.State {
+// TrimState returns the part of a state that its zone versions depend on. Keeping only this part lets the rest be freed.
+func TrimState(s *policy.State) *policy.State {
 	return &policy.State{Header: s.Header, Zones: s.Zones, Editions: s.Editions, Flats: s.Flats, Signings: s.Signings, Fetched: s.Fetched}
 }
 
 // static returns the zone's stored records, without steered names.
-func (v Version) static() *policy.Zone {
+func (v Version) static() *dnszone.Zone {
 	z, _ := v.state.Zones.Get(v.Zone.Key())
 	return z
 }
 
 // Records returns the zone's content before signing.
-func (v Version) Records() *policy.Zone {
+func (v Version) Records() *dnszone.Zone {
 	if v.Catalog {
 		return catalog(v.state, &v.Edition)
 	}
-	return Flatten(v.state, v.static())
+	return TransferZone(v.state, v.static())
 }
 
 // SOA returns the SOA RRset of [Version.Records] without building the rest of the zone.
-func (v Version) SOA() policy.RRset {
+func (v Version) SOA() dnszone.RRset {
 	if v.Catalog {
 		return *EmptyCatalog(&v.Edition).SOA()
 	}
-	apex := policy.Owner{RRsets: v.state.ServedApex(v.static())}
-	return *apex.Find(policy.TypeSOA)
+	apex := dnszone.Owner{RRsets: v.state.ServedApex(v.static())}
+	return *apex.Find(dnszone.TypeSOA)
 }
 
 // Signing returns the zone's DNSSEC state, or nil if Meridian does not sign it.
@@ -115,16 +116,16 @@ func (v Version) Signing() *policy.Signing {
 	return v.state.Signings.Ref(v.Zone.Key())
 }
 
-// Touched returns the sorted keys of the names whose records may differ from those of an earlier version. ok is false
+// ChangedKeys returns the sorted keys of the names whose records may differ from those of an earlier version. ok is false
 // if either version is a catalog, whose differences are not tracked.
-func (v Version) Touched(earlier Version) (keys []string, ok bool) {
+func (v Version) ChangedKeys(earlier Version) (keys []string, ok bool) {
 	if v.Catalog || earlier.Catalog {
 		return nil, false
 	}
 	apex := v.Zone.Key()
 	keys = append(v.static().Owners.Touched(earlier.static().Owners), apex)
 	for _, s := range []*policy.State{earlier.state, v.state} { // all steered names, because a delegation may hide any
-		s.Flats.From(apex, func(key string, f policy.Flat) bool {
+		s.Flats.Ascend(apex, func(key string, f policy.TransferRRsets) bool {
 			if f.Zone == v.Zone {
 				keys = append(keys, key)
 			}

@@ -5,8 +5,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/oschwald/maxminddb-golang/v2"
+
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // KindASN is the kind of data that [LoadASN] reads.
@@ -26,7 +27,7 @@ type ASNs struct {
 func LoadASN(name string, data []byte) (*ASNs, error) {
 	reader, err := openMMDB(data)
 	if err != nil {
-		return nil, policy.Errorf(policy.Invalid, "ASN database %s: %v", name, err)
+		return nil, apierr.Errorf(apierr.Invalid, "ASN database %s: %v", name, err)
 	}
 	foundASN := false
 	w := walker{reader: reader, value: func(result maxminddb.Result) (uint32, error) {
@@ -43,7 +44,7 @@ func LoadASN(name string, data []byte) (*ASNs, error) {
 		err = errors.New("none of its records has autonomous_system_number, as_number or asn; load an ASN database")
 	}
 	if err != nil {
-		return nil, policy.Errorf(policy.Invalid, "ASN database %s (%s): %v", name, reader.Metadata.DatabaseType, err)
+		return nil, apierr.Errorf(apierr.Invalid, "ASN database %s (%s): %v", name, reader.Metadata.DatabaseType, err)
 	}
 	return &ASNs{source: w.source(name, KindASN), addrMap: newAddrMap(w.v4, w.v6)}, nil
 }

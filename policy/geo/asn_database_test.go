@@ -8,7 +8,7 @@ import (
 	"github.com/maxmind/mmdbwriter"
 	"github.com/maxmind/mmdbwriter/mmdbtype"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // TestLoadASN reads the record layouts of several vendors.
@@ -33,10 +33,10 @@ func TestLoadASN(t *testing.T) {
 	if s := asns.Source(); s.Kind != KindASN || s.Name != "asn.mmdb" || s.Networks != 8 || !strings.Contains(s.Attribution, "MaxMind") {
 		t.Errorf("source %+v", s)
 	}
-	if s, ok := Nowhere().ASNSource(); ok {
+	if s, ok := EmptyTable().ASNSource(); ok {
 		t.Errorf("a table without AS numbers has them from %+v", s)
 	}
-	table := Nowhere().WithASNs(asns)
+	table := EmptyTable().WithASNs(asns)
 	if s, ok := table.ASNSource(); !ok || s != asns.Source() {
 		t.Errorf("the table has AS numbers from %+v", s)
 	}
@@ -62,7 +62,7 @@ func TestLoadASNErrors(t *testing.T) {
 		"no networks": {writeMMDB(t, mmdbwriter.Options{DatabaseType: "GeoLite2-ASN"}, nil), "no networks"},
 	} {
 		_, err := LoadASN("asn.mmdb", c.file)
-		if err == nil || policy.KindOf(err) != policy.Invalid || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "ASN database asn.mmdb") {
+		if err == nil || apierr.KindOf(err) != apierr.Invalid || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "ASN database asn.mmdb") {
 			t.Errorf("%s: %v, want it to name the file and %q", name, err, c.want)
 		}
 	}
@@ -109,7 +109,7 @@ func TestOverrides(t *testing.T) {
 	if n := len(data.Override([]Override{{Prefix: netip.MustParsePrefix("192.1.0.0/16"), Place: Place{Country: "US"}}}).Places()); n != len(data.Places()) {
 		t.Errorf("%d places", n)
 	}
-	if f := Nowhere().Override([]Override{{Prefix: netip.MustParsePrefix("192.0.2.0/24"), Place: Place{Country: "FR"}}}).Find(netip.MustParseAddr("192.0.2.1")); f.Place != countryPlace(t, "FR") || f.Network.Bits() != 0 {
+	if f := EmptyTable().Override([]Override{{Prefix: netip.MustParsePrefix("192.0.2.0/24"), Place: Place{Country: "FR"}}}).Find(netip.MustParseAddr("192.0.2.1")); f.Place != countryPlace(t, "FR") || f.Network.Bits() != 0 {
 		t.Errorf("with no data: %+v", f)
 	}
 }

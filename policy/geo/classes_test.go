@@ -66,7 +66,7 @@ func drawPrefix(t *rapid.T, label string) netip.Prefix {
 // table builds the real Table for the model by writing and loading MMDB files.
 func (w *model) table(t testingT) *Table {
 	t.Helper()
-	table := Nowhere()
+	table := EmptyTable()
 	if w.data != nil {
 		table = tableOf(t, w.data)
 	}

@@ -15,7 +15,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 const (
@@ -116,11 +116,11 @@ func (t *Table) EncodeCountries() ([]byte, error) {
 // decodeCountries verifies data against a hex SHA-256 sum, and decodes the format of [Table.EncodeCountries].
 func decodeCountries(data []byte, sum string) (*Table, error) {
 	if got := sha256.Sum256(data); hex.EncodeToString(got[:]) != sum {
-		return nil, policy.Errorf(policy.Invalid, "the embedded country data has SHA-256 %x and not %s: the binary is damaged, or it was built without running policy/geo/gen/rebuild.sh to its end", got, sum)
+		return nil, apierr.Errorf(apierr.Invalid, "the embedded country data has SHA-256 %x and not %s: the binary is damaged, or it was built without running policy/geo/gen/rebuild.sh to its end", got, sum)
 	}
 	table, err := decodeRuns(data)
 	if err != nil {
-		return nil, policy.Errorf(policy.Invalid, "the embedded country data cannot be read: %v; run policy/geo/gen/rebuild.sh and build again", err)
+		return nil, apierr.Errorf(apierr.Invalid, "the embedded country data cannot be read: %v; run policy/geo/gen/rebuild.sh and build again", err)
 	}
 	return table, nil
 }

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 func embeddedTable(t testing.TB) *Table {
@@ -115,7 +115,7 @@ func TestCountries(t *testing.T) {
 func TestDamagedEmbeddedDataIsRefused(t *testing.T) {
 	damaged := bytes.Clone(countryData)
 	damaged[len(damaged)/2] ^= 1
-	if _, err := decodeCountries(damaged, countryDataSum); policy.KindOf(err) != policy.Invalid || !strings.Contains(err.Error(), "SHA-256") {
+	if _, err := decodeCountries(damaged, countryDataSum); apierr.KindOf(err) != apierr.Invalid || !strings.Contains(err.Error(), "SHA-256") {
 		t.Errorf("one bit flipped: %v", err)
 	}
 	// The decoder must also reject damaged input that has a matching checksum.

@@ -1,6 +1,9 @@
 package geo
 
-import "math"
+import (
+	"math"
+	"net/netip"
+)
 
 // Order ranks at most 256 candidates by their biased distance from a client at p, and returns their indexes. If
 // located is false, the candidates keep their order. See [Rank] for the meaning of k and for ties.
@@ -16,3 +19,18 @@ func Order(p Point, located bool, candidates []Candidate, k int) []uint8 {
 	}
 	return Rank(cost, k, SameDistance)
 }
+
+// Deprecated: Use [CanMatchClient].
+func Inhabited(p netip.Prefix) bool { return CanMatchClient(p) }
+
+// Deprecated: Use [EmptyTable].
+func Nowhere() *Table { return EmptyTable() }
+
+// Deprecated: Use [Table.OverridePrefixes].
+func (t *Table) Named() (list []netip.Prefix) { return t.OverridePrefixes() }
+
+// Deprecated: Use [PrivateNetworks].
+type Private = PrivateNetworks
+
+// Deprecated: Use [NewPrivateNetworks].
+func NewPrivate(named ...[]netip.Prefix) Private { return NewPrivateNetworks(named...) }

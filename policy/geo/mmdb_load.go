@@ -9,9 +9,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/oschwald/geoip2-golang/v2"
 	"github.com/oschwald/maxminddb-golang/v2"
+
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // Load reads a City or Country database in MaxMind's MMDB format: GeoLite2, GeoIP2, DB-IP, or that of any vendor whose
@@ -23,7 +24,7 @@ import (
 func Load(mmdb []byte, name string) (*Table, error) {
 	reader, err := openMMDB(mmdb)
 	if err != nil {
-		return nil, policy.Errorf(policy.Invalid, "geo database %s: %v", name, err)
+		return nil, apierr.Errorf(apierr.Invalid, "geo database %s: %v", name, err)
 	}
 	l := placeSet{indexOf: map[Place]uint32{{}: 0}, list: []Place{{}}, strings: map[string]string{}}
 	w := walker{reader: reader, value: l.add}
@@ -38,7 +39,7 @@ func Load(mmdb []byte, name string) (*Table, error) {
 		err = errors.New("none of its records has country.iso_code, country_code or a location; load a City or Country database")
 	}
 	if err != nil {
-		return nil, policy.Errorf(policy.Invalid, "geo database %s (%s): %v", name, reader.Metadata.DatabaseType, err)
+		return nil, apierr.Errorf(apierr.Invalid, "geo database %s (%s): %v", name, reader.Metadata.DatabaseType, err)
 	}
 	source := w.source(name, KindCountry)
 	if l.hasCoordinates {

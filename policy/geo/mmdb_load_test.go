@@ -14,7 +14,7 @@ import (
 	"github.com/maxmind/mmdbwriter/mmdbtype"
 	"github.com/oschwald/maxminddb-golang/v2"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 func str(s string) mmdbtype.DataType { return mmdbtype.String(s) }
@@ -212,7 +212,7 @@ func TestLoadErrors(t *testing.T) {
 		"no networks":      {writeMMDB(t, mmdbwriter.Options{DatabaseType: "GeoLite2-City"}, nil), "no networks"},
 	} {
 		_, err := Load(c.file, "geo.mmdb")
-		if err == nil || policy.KindOf(err) != policy.Invalid || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "geo database geo.mmdb") {
+		if err == nil || apierr.KindOf(err) != apierr.Invalid || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "geo database geo.mmdb") {
 			t.Errorf("%s: %v, want it to name the file and %q", name, err, c.want)
 		}
 	}
@@ -262,7 +262,7 @@ func FuzzLoad(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if asns, err := LoadASN("fuzz.mmdb", b); err == nil {
 			for _, a := range bases {
-				Nowhere().WithASNs(asns).Find(a)
+				EmptyTable().WithASNs(asns).Find(a)
 			}
 		}
 		table, err := Load(b, "fuzz.mmdb")

@@ -29,8 +29,8 @@ func normalizePrefix(p netip.Prefix) (plain netip.Prefix, ok bool) {
 	return netip.PrefixFrom(addr4(x), p.Bits()-shift).Masked(), true // Teredo also inverts the zeros after the prefix
 }
 
-// Inhabited reports whether any client address can match p once it has been normalized (see [Normalize]).
-func Inhabited(p netip.Prefix) bool {
+// CanMatchClient reports whether any client address can match p once it has been normalized (see [Normalize]).
+func CanMatchClient(p netip.Prefix) bool {
 	_, ok := normalizePrefix(p)
 	return ok
 }

@@ -6,14 +6,14 @@ import (
 	"slices"
 )
 
-// Private is the set of non-routable networks that the configuration names. Clients in them are identified by their
+// PrivateNetworks is the set of non-routable networks that the configuration names. Clients in them are identified by their
 // subnet, even though the same addresses are in use elsewhere.
-type Private struct {
+type PrivateNetworks struct {
 	widest []netip.Prefix // disjoint, sorted by address
 }
 
-// NewPrivate returns the set of those prefixes that overlap a network that is not globally routable.
-func NewPrivate(named ...[]netip.Prefix) Private {
+// NewPrivateNetworks returns the set of those prefixes that overlap a network that is not globally routable.
+func NewPrivateNetworks(named ...[]netip.Prefix) PrivateNetworks {
 	var list []netip.Prefix
 	for _, p := range slices.Concat(named...) {
 		if p.IsValid() && slices.ContainsFunc(notGlobal, p.Overlaps) {
@@ -29,11 +29,11 @@ func NewPrivate(named ...[]netip.Prefix) Private {
 			widest = append(widest, p)
 		}
 	}
-	return Private{widest}
+	return PrivateNetworks{widest}
 }
 
 // Find returns the length of the widest network in the set that contains the subnet a/bits. It does not allocate.
-func (p *Private) Find(a netip.Addr, bits int) (length int, ok bool) {
+func (p *PrivateNetworks) Find(a netip.Addr, bits int) (length int, ok bool) {
 	a, bits, shift := Normalize(a, bits)
 	after, same := slices.BinarySearchFunc(p.widest, a, func(p netip.Prefix, a netip.Addr) int { return p.Addr().Compare(a) })
 	if same {
@@ -46,8 +46,8 @@ func (p *Private) Find(a netip.Addr, bits int) (length int, ok bool) {
 	return in.Bits() + shift, in.Bits() <= bits && in.Contains(a)
 }
 
-// Named returns the prefixes of the table's overrides. t may be nil.
-func (t *Table) Named() (list []netip.Prefix) {
+// OverridePrefixes returns the prefixes of the table's overrides. t may be nil.
+func (t *Table) OverridePrefixes() (list []netip.Prefix) {
 	if t == nil {
 		return nil
 	}

@@ -59,8 +59,8 @@ func newTable(source Source, places []Place, v4 runs4[uint32], v6 runs6[uint32])
 	return &Table{source: source, places: places, addrMap: newAddrMap(v4, v6)}
 }
 
-// Nowhere returns a table for nodes without a database: no address has a place unless an override gives it one.
-func Nowhere() *Table {
+// EmptyTable returns a table for nodes without a database: no address has a place unless an override gives it one.
+func EmptyTable() *Table {
 	return &Table{source: Source{Name: "no geographic data"}, places: []Place{{}}, addrMap: uniformAddrMap(uint32(0))}
 }
 

@@ -5,17 +5,18 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // parseVantages builds one check and its vantages from pairs of characters. The first is the vote: u (up), d (down), a
 // (abstains), s (silent) or x (absent). The second is the region.
-func parseVantages(text string) ([]policy.Check, []Heard, Rule) {
+func parseVantages(text string) ([]policy.Check, []VantageReport, Rule) {
 	rule := Rule{Reachable: true}
-	var reports []Heard
+	var reports []VantageReport
 	for i := 0; i < len(text); i += 2 {
 		id := text[i : i+2]
-		rule.Assigned = append(rule.Assigned, Assigned{ID: id + string(rune('a'+i)), Region: id[1:], Absent: id[0] == 'x'})
-		h := Heard{Vantage: rule.Assigned[i/2].ID, Abstaining: id[0] == 'a', Opinions: []policy.Opinion{{Key: 1, Status: policy.Up}}}
+		rule.Assigned = append(rule.Assigned, Vantage{ID: id + string(rune('a'+i)), Region: id[1:], Absent: id[0] == 'x'})
+		h := VantageReport{Vantage: rule.Assigned[i/2].ID, Abstaining: id[0] == 'a', Opinions: []policy.Opinion{{Key: 1, Status: policy.Up}}}
 		if id[0] == 'd' {
 			h.Opinions[0].Status = policy.Down
 		}
@@ -60,7 +61,7 @@ func TestVerdictsIgnoreAbsentAgents(t *testing.T) {
 // In island mode every reachable vantage counts, even an agent that the last leader marked absent.
 func TestIslandCountsAbsentAgents(t *testing.T) {
 	checks, reports, rule := parseVantages("u1d2x3")
-	reports = append(reports, Heard{Vantage: rule.Assigned[2].ID, Opinions: []policy.Opinion{{Key: 1, Status: policy.Down}}})
+	reports = append(reports, VantageReport{Vantage: rule.Assigned[2].ID, Opinions: []policy.Opinion{{Key: 1, Status: policy.Down}}})
 	rule.Only = []bool{true, true, true}
 	if edges := Step(policy.NewState(), checks, reports, rule, int64(time.Hour)); len(edges) != 1 || edges[0].Status != policy.Down || len(edges[0].Ballots) != 3 {
 		t.Errorf("%+v", edges)
@@ -70,25 +71,25 @@ func TestIslandCountsAbsentAgents(t *testing.T) {
 func TestFailureTolerance(t *testing.T) {
 	for votesOf, want := range map[string]int{"u1": 0, "u1u2": 0, "u1u2u3": 1, "u1d2s3": 0, "u1u2a3": 0, "u1s2s3": -1, "u1u2u3s4s5s6": -1, "u1u2u3x4x5x6": 1, "s1s2s3": -2, "u1u2u3u4u5": 2} {
 		checks, reports, rule := parseVantages(votesOf)
-		if got := Spare(checks, reports, rule); got != want {
+		if got := FailureTolerance(checks, reports, rule); got != want {
 			t.Errorf("%s: %d, want %d", votesOf, got, want)
 		}
-		if got := Spare(nil, reports, rule); got != want {
+		if got := FailureTolerance(nil, reports, rule); got != want {
 			t.Errorf("%s without checks: %d, want %d", votesOf, got, want)
 		}
 	}
 	checks, reports, rule := parseVantages("u1u1u2s3s3")
-	checks = append(checks, checks[0], policy.Check{Monitor: policy.Monitor{Signal: &policy.SignalCheck{}}})
+	checks = append(checks, checks[0], policy.Check{Monitor: monitor.Monitor{Signal: &monitor.SignalCheck{}}})
 	for _, c := range []struct {
 		of   [][]int32
 		want int
 	}{{[][]int32{nil, nil, {}}, 0}, {[][]int32{{0, 1, 2}, {0, 1, 2}, {}}, 1}, {[][]int32{nil, {2, 3, 4}, {}}, -1}, {[][]int32{{0}, {1, 2}, {}}, 0}} {
 		rule.Of = c.of
-		if got := Spare(checks, reports, rule); got != c.want {
+		if got := FailureTolerance(checks, reports, rule); got != c.want {
 			t.Errorf("assigned %v: %d, want %d", c.of, got, c.want)
 		}
 	}
-	if got := Spare(checks[2:], reports, rule); got != 0 {
+	if got := FailureTolerance(checks[2:], reports, rule); got != 0 {
 		t.Errorf("of signals alone: %d, want 0", got)
 	}
 }

@@ -8,13 +8,14 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // Vantages returns all members as vantages, sorted by ID.
-func Vantages(s *policy.State) []Assigned {
-	var list []Assigned
+func Vantages(s *policy.State) []Vantage {
+	var list []Vantage
 	for id, m := range s.Members.All {
-		a := Assigned{ID: id, Label: m.Node, Region: m.Region, Budget: m.Budget, Absent: m.Absent, Node: !m.Agent}
+		a := Vantage{ID: id, Label: m.Node, Region: m.Region, Budget: m.Budget, Absent: m.Absent, Node: !m.Agent}
 		if r := s.Region(m.Region); r != nil {
 			a.Provider, a.Continent = r.Provider, r.Continent
 		}
@@ -29,10 +30,10 @@ func Vantages(s *policy.State) []Assigned {
 // the monitor's rule allows. So that no check goes unprobed, a rule that matches no vantage assigns all of them, and
 // one that matches none with budget left ignores budgets. Signal checks get no vantages. An absent vantage keeps its
 // checks for when it returns, and others take them over meanwhile.
-func Assign(s *policy.State, checks []policy.Check, vantages []Assigned) [][]int32 {
+func Assign(s *policy.State, checks []policy.Check, vantages []Vantage) [][]int32 {
 	type group struct {
 		region string
-		rule   policy.VantageRule
+		rule   monitor.VantageRule
 	}
 	known := map[group][]int32{} // checks of one group share a list
 	orders := map[string][]int32{}
@@ -68,7 +69,7 @@ func Assign(s *policy.State, checks []policy.Check, vantages []Assigned) [][]int
 type probeBudgets []float64
 
 // newProbeBudgets returns the vantages' full budgets, or nil if no vantage has a limit.
-func newProbeBudgets(vantages []Assigned) probeBudgets {
+func newProbeBudgets(vantages []Vantage) probeBudgets {
 	var p probeBudgets
 	for i, v := range vantages {
 		if v.Budget > 0 && p == nil {
@@ -85,7 +86,7 @@ func newProbeBudgets(vantages []Assigned) probeBudgets {
 }
 
 // assign selects vantages for a check, preferring those with enough budget left, and charges them for it.
-func (p probeBudgets) assign(c *policy.Check, order []int32, vantages []Assigned) []int32 {
+func (p probeBudgets) assign(c *policy.Check, order []int32, vantages []Vantage) []int32 {
 	cost := probeRate(c)
 	var affordable []int32
 	for _, i := range order {
@@ -106,9 +107,9 @@ func (p probeBudgets) assign(c *policy.Check, order []int32, vantages []Assigned
 // probeRate returns the probes per second that a check costs each of its vantages.
 func probeRate(c *policy.Check) float64 { return 1 / time.Duration(c.Monitor.Interval).Seconds() }
 
-// Rates returns the probes per second assigned to each vantage. of is the result of [Assign]. Rates ignores that checks
+// ProbeRates returns the probes per second assigned to each vantage. of is the result of [Assign]. Rates ignores that checks
 // with the same target share their probes.
-func Rates(checks []policy.Check, of [][]int32, vantages []Assigned) []float64 {
+func ProbeRates(checks []policy.Check, of [][]int32, vantages []Vantage) []float64 {
 	rates := make([]float64, len(vantages))
 	for i := range checks {
 		r := probeRate(&checks[i])
@@ -124,9 +125,9 @@ func Rates(checks []policy.Check, of [][]int32, vantages []Assigned) []float64 {
 // selectVantages returns the sorted indexes of the vantages that a rule selects from order, which lists them by
 // preference. Absent vantages are included but do not count towards the rule's numbers. The result is nil if only
 // absent vantages match.
-func selectVantages(order []int32, region string, rule policy.VantageRule, vantages []Assigned) []int32 {
+func selectVantages(order []int32, region string, rule monitor.VantageRule, vantages []Vantage) []int32 {
 	var list []int32
-	take := func(n int, which func(Assigned) bool) {
+	take := func(n int, which func(Vantage) bool) {
 		for _, i := range order {
 			if n == 0 {
 				return
@@ -140,13 +141,13 @@ func selectVantages(order []int32, region string, rule policy.VantageRule, vanta
 		}
 	}
 	if rule.IsZero() {
-		take(len(order), func(Assigned) bool { return true })
+		take(len(order), func(Vantage) bool { return true })
 	}
 	if rule.SameRegion {
-		take(len(order), func(a Assigned) bool { return a.Region == region })
+		take(len(order), func(a Vantage) bool { return a.Region == region })
 	}
-	take(rule.Nearest, func(Assigned) bool { return true })
-	take(rule.Others, func(a Assigned) bool { return a.Region != region })
+	take(rule.Nearest, func(Vantage) bool { return true })
+	take(rule.Others, func(a Vantage) bool { return a.Region != region })
 	if !slices.ContainsFunc(list, func(i int32) bool { return !vantages[i].Absent }) {
 		return nil
 	}
@@ -156,7 +157,7 @@ func selectVantages(order []int32, region string, rule policy.VantageRule, vanta
 
 // byDistance returns the indexes of the vantages sorted by distance from a region: first those in it, then by
 // kilometres, then those without a place. Ties keep the order of IDs.
-func byDistance(s *policy.State, region string, vantages []Assigned) []int32 {
+func byDistance(s *policy.State, region string, vantages []Vantage) []int32 {
 	place := func(name string) (geo.Point, bool) {
 		if r := s.Region(name); r != nil {
 			if lat, lon, ok := r.Place.Coordinates(); ok {

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // A vantage gets no more probes than its budget, and the next one takes the rest. Checks beyond all budgets are still
@@ -20,36 +22,36 @@ func TestAssignWithinBudgets(t *testing.T) {
 		s.Members.Set(id, m)
 	}
 	vantages := Vantages(s)
-	checksOf := func(n int, rule policy.VantageRule) (list []policy.Check) {
+	checksOf := func(n int, rule monitor.VantageRule) (list []policy.Check) {
 		for range n {
-			list = append(list, policy.Check{Region: "eu", Monitor: policy.Monitor{Interval: policy.Duration(time.Second), Vantages: rule}})
+			list = append(list, policy.Check{Region: "eu", Monitor: monitor.Monitor{Interval: units.Duration(time.Second), Vantages: rule}})
 		}
 		return list
 	}
 	for _, c := range []struct {
 		n    int
-		rule policy.VantageRule
+		rule monitor.VantageRule
 		want []float64 // probes per second at each vantage
 	}{
-		{1, policy.VantageRule{Nearest: 1}, []float64{1, 0, 0}},
-		{6, policy.VantageRule{Nearest: 1}, []float64{2, 3, 1}},
-		{4, policy.VantageRule{}, []float64{2, 3, 4}},
-		{6, policy.VantageRule{SameRegion: true}, []float64{5, 6, 0}}, // the rule wins when it conflicts with the budgets
+		{1, monitor.VantageRule{Nearest: 1}, []float64{1, 0, 0}},
+		{6, monitor.VantageRule{Nearest: 1}, []float64{2, 3, 1}},
+		{4, monitor.VantageRule{}, []float64{2, 3, 4}},
+		{6, monitor.VantageRule{SameRegion: true}, []float64{5, 6, 0}}, // the rule wins when it conflicts with the budgets
 	} {
 		checks := checksOf(c.n, c.rule)
 		of := Assign(s, checks, vantages)
-		if got := Rates(checks, of, vantages); !slices.Equal(got, c.want) {
+		if got := ProbeRates(checks, of, vantages); !slices.Equal(got, c.want) {
 			t.Errorf("%d checks by %+v: %v, want %v", c.n, c.rule, got, c.want)
 		}
 	}
 	s.Members.Delete("3")
 	vantages = Vantages(s)
-	checks := checksOf(4, policy.VantageRule{Nearest: 1})
-	if got := Rates(checks, Assign(s, checks, vantages), vantages); got[0]+got[1] != 4 {
+	checks := checksOf(4, monitor.VantageRule{Nearest: 1})
+	if got := ProbeRates(checks, Assign(s, checks, vantages), vantages); got[0]+got[1] != 4 {
 		t.Errorf("within the budgets: %v", got)
 	}
-	checks = checksOf(7, policy.VantageRule{Nearest: 1})
-	if got := Rates(checks, Assign(s, checks, vantages), vantages); got[0]+got[1] != 7 || got[1] < 3 {
+	checks = checksOf(7, monitor.VantageRule{Nearest: 1})
+	if got := ProbeRates(checks, Assign(s, checks, vantages), vantages); got[0]+got[1] != 7 || got[1] < 3 {
 		t.Errorf("beyond the budgets: %v", got)
 	}
 }
@@ -68,16 +70,16 @@ func TestAssignReplacesAbsentAgents(t *testing.T) {
 		vantages := Vantages(s)
 		for _, c := range []struct {
 			region string
-			rule   policy.VantageRule
+			rule   monitor.VantageRule
 			want   string // vantage IDs; "" for all
 		}{
-			{"eu", policy.VantageRule{Nearest: 1}, "12"},
-			{"eu", policy.VantageRule{Nearest: 2}, "123"},
-			{"eu", policy.VantageRule{SameRegion: true}, "12"},
-			{"ap", policy.VantageRule{SameRegion: true}, ""}, // no present vantage matches, so all are assigned
+			{"eu", monitor.VantageRule{Nearest: 1}, "12"},
+			{"eu", monitor.VantageRule{Nearest: 2}, "123"},
+			{"eu", monitor.VantageRule{SameRegion: true}, "12"},
+			{"ap", monitor.VantageRule{SameRegion: true}, ""}, // no present vantage matches, so all are assigned
 		} {
 			got := ""
-			for _, i := range Assign(s, []policy.Check{{Region: c.region, Monitor: policy.Monitor{Interval: policy.Duration(time.Second), Vantages: c.rule}}}, vantages)[0] {
+			for _, i := range Assign(s, []policy.Check{{Region: c.region, Monitor: monitor.Monitor{Interval: units.Duration(time.Second), Vantages: c.rule}}}, vantages)[0] {
 				got += vantages[i].ID
 			}
 			if got != c.want {
@@ -105,22 +107,22 @@ func TestAssign(t *testing.T) {
 	}
 	for _, c := range []struct {
 		region string
-		rule   policy.VantageRule
+		rule   monitor.VantageRule
 		want   string // vantage IDs; "" for all
 	}{
-		{"eu", policy.VantageRule{}, ""},
-		{"eu", policy.VantageRule{SameRegion: true}, "14"},
-		{"eu", policy.VantageRule{Nearest: 3}, "145"},
-		{"eu", policy.VantageRule{Others: 2}, "25"},
-		{"eu", policy.VantageRule{SameRegion: true, Others: 1}, "145"},
-		{"eu", policy.VantageRule{Nearest: 1, Others: 1}, "15"},
-		{"us", policy.VantageRule{Nearest: 2}, "25"},
-		{"ap", policy.VantageRule{Nearest: 100}, "123456"},
-		{"nowhere", policy.VantageRule{SameRegion: true}, ""}, // no vantage matches, so all are assigned
-		{"nowhere", policy.VantageRule{Nearest: 2}, "12"},
-		{"", policy.VantageRule{Others: 1}, "1"},
+		{"eu", monitor.VantageRule{}, ""},
+		{"eu", monitor.VantageRule{SameRegion: true}, "14"},
+		{"eu", monitor.VantageRule{Nearest: 3}, "145"},
+		{"eu", monitor.VantageRule{Others: 2}, "25"},
+		{"eu", monitor.VantageRule{SameRegion: true, Others: 1}, "145"},
+		{"eu", monitor.VantageRule{Nearest: 1, Others: 1}, "15"},
+		{"us", monitor.VantageRule{Nearest: 2}, "25"},
+		{"ap", monitor.VantageRule{Nearest: 100}, "123456"},
+		{"nowhere", monitor.VantageRule{SameRegion: true}, ""}, // no vantage matches, so all are assigned
+		{"nowhere", monitor.VantageRule{Nearest: 2}, "12"},
+		{"", monitor.VantageRule{Others: 1}, "1"},
 	} {
-		checks := []policy.Check{{Region: c.region, Monitor: policy.Monitor{Vantages: c.rule}}}
+		checks := []policy.Check{{Region: c.region, Monitor: monitor.Monitor{Vantages: c.rule}}}
 		got := ""
 		for _, i := range Assign(s, checks, vantages)[0] {
 			got += vantages[i].ID

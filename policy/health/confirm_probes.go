@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Limits on the extra probes that a vantage sends to one target between two scheduled probes.
@@ -28,7 +30,7 @@ type Confirmation struct {
 
 // Scheduled reports whether the scheduled probe that is due should be sent, and if so records its start. It is left out if it
 // would crowd a confirmation, because failures must be spaced to ride out a short interruption.
-func (c *Confirmation) Scheduled(now int64, m *policy.Monitor, need int) bool {
+func (c *Confirmation) Scheduled(now int64, m *monitor.Monitor, need int) bool {
 	c.extras, c.active = 0, c.active && need > 0
 	if c.active && (len(c.pending) >= need || now < c.last+int64(m.Confirm)) {
 		return false
@@ -45,7 +47,7 @@ func (c *Confirmation) Suspect() { c.active = true }
 func (c *Confirmation) SuspectRegion() { c.active = c.active || c.extras < extraForRegion }
 
 // Next returns the earliest time for the next extra probe, if one is wanted.
-func (c *Confirmation) Next(m *policy.Monitor, need int) (at int64, ok bool) {
+func (c *Confirmation) Next(m *monitor.Monitor, need int) (at int64, ok bool) {
 	return c.last + int64(m.Confirm), c.active && len(c.pending) < need && c.extras < extraPerFall*m.Fall
 }
 
@@ -71,8 +73,8 @@ func (c *Confirmation) Finish(started int64, s *policy.Sample) bool {
 	return true
 }
 
-// Suspects reports whether after is the first failure of a check that was up in before.
-func Suspects(before, after *policy.Opinion) bool {
+// StartedFailing reports whether after is the first failure of a check that was up in before.
+func StartedFailing(before, after *policy.Opinion) bool {
 	return before.Status == policy.Up && before.Against == 0 && (after.Status == policy.Down || after.Status == policy.Up && after.Against > 0)
 }
 
@@ -97,7 +99,7 @@ func Suspicions(before, after *policy.Report) (keys []uint64) {
 			}
 			at, ok = index[o.Key]
 		}
-		if ok && Suspects(&before.Opinions[at], o) {
+		if ok && StartedFailing(&before.Opinions[at], o) {
 			keys = append(keys, o.Key)
 		}
 	}
@@ -112,7 +114,7 @@ func Suspicions(before, after *policy.Report) (keys []uint64) {
 func Workload(checks []policy.Check, rule Rule, id string, standIn []int) (list []policy.Check) {
 	type group struct {
 		region   string
-		interval policy.Duration
+		interval units.Duration
 	}
 	targets := map[group]map[uint64]int{} // numbered by revision, because equal checks share their probes
 	for i := range checks {
@@ -126,7 +128,7 @@ func Workload(checks []policy.Check, rule Rule, id string, standIn []int) (list 
 			}
 		}
 	}
-	me := int32(slices.IndexFunc(rule.Assigned, func(a Assigned) bool { return a.ID == id }))
+	me := int32(slices.IndexFunc(rule.Assigned, func(a Vantage) bool { return a.ID == id }))
 	box := newBallotBox(rule, nil, nil)
 	for i := range checks {
 		c := checks[i]
@@ -150,11 +152,11 @@ func Workload(checks []policy.Check, rule Rule, id string, standIn []int) (list 
 
 // phase returns the Phase of target k of its region's targets at vantage turn of its vantages. Turns rotate from one target to
 // the next, which also spreads each vantage's own probes over the interval.
-func phase(c *policy.Check, k, targets, turn, vantages int) policy.Duration {
+func phase(c *policy.Check, k, targets, turn, vantages int) units.Duration {
 	interval := c.Monitor.Interval
-	gap := interval / policy.Duration(vantages)
+	gap := interval / units.Duration(vantages)
 	region := fnv.New64a()
 	region.Write([]byte(c.Region))
-	offset := policy.Duration(region.Sum64()%uint64(interval)) + gap*policy.Duration((turn+k)%vantages) + gap/policy.Duration(targets)*policy.Duration(k)
+	offset := units.Duration(region.Sum64()%uint64(interval)) + gap*units.Duration((turn+k)%vantages) + gap/units.Duration(targets)*units.Duration(k)
 	return offset%interval + 1
 }

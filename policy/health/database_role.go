@@ -1,13 +1,16 @@
 package health
 
-import "github.com/meridian-gtm/meridian/policy"
+import (
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+)
 
 // agreedRole returns a database server's replication status according to a majority of the voters.
 //
 // A primary loses its role as soon as the majority stops seeing it. Writers stay with it until another server is
 // promoted, and it must not compete with that one. A replica keeps its role until it is down, so that one lost probe
 // does not cost it its readers.
-func agreedRole(prev *policy.Standing, status policy.Status, ballots []policy.Ballot) *policy.Standing {
+func agreedRole(prev *policy.ReplicationStatus, status policy.Status, ballots []policy.Ballot) *policy.ReplicationStatus {
 	voted, routers, roles := 0, 0, map[string]int{}
 	for i := range ballots {
 		if b := &ballots[i]; b.Absent == "" {
@@ -21,15 +24,15 @@ func agreedRole(prev *policy.Standing, status policy.Status, ballots []policy.Ba
 	if voted < Quorum(len(ballots)) {
 		return prev
 	}
-	var agreed policy.Standing
+	var agreed policy.ReplicationStatus
 	switch {
-	case 2*roles[policy.RolePrimary] > voted:
-		agreed = mergeRoleBallots(policy.RolePrimary, ballots)
-	case 2*roles[policy.RoleReplica] > voted:
-		agreed = mergeRoleBallots(policy.RoleReplica, ballots)
+	case 2*roles[monitor.RolePrimary] > voted:
+		agreed = mergeRoleBallots(monitor.RolePrimary, ballots)
+	case 2*roles[monitor.RoleReplica] > voted:
+		agreed = mergeRoleBallots(monitor.RoleReplica, ballots)
 	case 2*routers > voted:
 		agreed.Router = true
-	case prev != nil && (prev.Router || prev.Role == policy.RoleReplica && status != policy.Down):
+	case prev != nil && (prev.Router || prev.Role == monitor.RoleReplica && status != policy.Down):
 		return prev
 	}
 	if prev != nil && *prev == agreed {
@@ -39,8 +42,8 @@ func agreedRole(prev *policy.Standing, status policy.Status, ballots []policy.Ba
 }
 
 // mergeRoleBallots combines the replication statuses in the ballots that report the given role.
-func mergeRoleBallots(role string, ballots []policy.Ballot) policy.Standing {
-	merged := policy.Standing{Role: role}
+func mergeRoleBallots(role string, ballots []policy.Ballot) policy.ReplicationStatus {
+	merged := policy.ReplicationStatus{Role: role}
 	all, decided, lagging, hidden := 0, 0, 0, 0
 	for i := range ballots {
 		b := &ballots[i]
@@ -66,19 +69,19 @@ func mergeRoleBallots(role string, ballots []policy.Ballot) policy.Standing {
 }
 
 // legacyRole returns s as it is stored below policy.FeatureFailover, where a router counts as a primary.
-func legacyRole(s *policy.Standing) *policy.Standing {
+func legacyRole(s *policy.ReplicationStatus) *policy.ReplicationStatus {
 	if s == nil || !s.Hidden && !s.Router {
 		return s
 	}
 	old := *s
 	if old.Router {
-		old.Role = policy.RolePrimary
+		old.Role = monitor.RolePrimary
 	}
 	old.Hidden, old.Router = false, false
 	return &old
 }
 
 // sameRole reports whether two replication statuses are equal. Either may be nil.
-func sameRole(a, b *policy.Standing) bool {
+func sameRole(a, b *policy.ReplicationStatus) bool {
 	return a == b || a != nil && b != nil && *a == *b
 }

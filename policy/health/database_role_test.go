@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // parseRoleBallots returns one ballot per character: p primary, r replica, l lagging replica, - up without a role, x
@@ -14,9 +15,9 @@ func parseRoleBallots(text string) (list []policy.Ballot) {
 		b := policy.Ballot{Status: policy.Up}
 		switch c {
 		case 'p':
-			b.Standing = policy.Standing{Role: policy.RolePrimary, Term: 2, Cluster: 1, Decided: true}
+			b.Standing = policy.ReplicationStatus{Role: monitor.RolePrimary, Term: 2, Cluster: 1, Decided: true}
 		case 'r', 'l':
-			b.Standing = policy.Standing{Role: policy.RoleReplica, Lagging: c == 'l'}
+			b.Standing = policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: c == 'l'}
 		case 'x':
 			b.Absent, b.Status = Silent, policy.Unknown
 		}
@@ -26,7 +27,7 @@ func parseRoleBallots(text string) (list []policy.Ballot) {
 }
 
 func TestAgreedRole(t *testing.T) {
-	var is *policy.Standing
+	var is *policy.ReplicationStatus
 	for i, c := range strings.Fields("---: rr-:replica rp-:replica ---:replica rlx:replica lll:replica~ xxr:replica~ pp-:primary+ pxx:primary+ p--: ppp:primary+ ---:") {
 		votes, want, _ := strings.Cut(c, ":")
 		is = agreedRole(is, policy.Up, parseRoleBallots(votes))
@@ -41,26 +42,26 @@ func TestAgreedRole(t *testing.T) {
 			t.Errorf("%d: %s gives %q, want %q", i, votes, got, want)
 		}
 	}
-	if is = agreedRole(&policy.Standing{Role: policy.RoleReplica}, policy.Down, parseRoleBallots("---")); is.Role != "" {
+	if is = agreedRole(&policy.ReplicationStatus{Role: monitor.RoleReplica}, policy.Down, parseRoleBallots("---")); is.Role != "" {
 		t.Error("who is down is a replica still")
 	}
 }
 
 // A role changes with one sample, but a replica's lagging flag follows rise and fall.
 func TestTrackOfRoles(t *testing.T) {
-	m := policy.Monitor{Fall: 3, Rise: 2}
+	m := monitor.Monitor{Fall: 3, Rise: 2}
 	var track Track
 	for i, c := range strings.Fields("r:r l:r l:r l:l r:l r:r l:r r:r p:p l:l x:- r:r") {
 		says, want, _ := strings.Cut(c, ":")
 		s := policy.Sample{OK: says != "x"}
 		switch says {
 		case "p":
-			s.Standing.Role = policy.RolePrimary
+			s.Standing.Role = monitor.RolePrimary
 		case "r", "l":
-			s.Standing = policy.Standing{Role: policy.RoleReplica, Lagging: says == "l"}
+			s.Standing = policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: says == "l"}
 		}
 		track = track.Next(s, m)
-		got := map[string]string{"": "-", policy.RolePrimary: "p", policy.RoleReplica: "r"}[track.replication.Role]
+		got := map[string]string{"": "-", monitor.RolePrimary: "p", monitor.RoleReplica: "r"}[track.replication.Role]
 		if track.replication.Lagging {
 			got = "l"
 		}

@@ -5,14 +5,16 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 const (
 	// StandInAfter is how long a check's vantages may be silent before the nodes start to probe it. It is shorter than
 	// DefaultFreshFor so that the nodes have samples by the time their votes count.
-	StandInAfter = policy.Duration(2 * time.Second)
+	StandInAfter = units.Duration(2 * time.Second)
 	// AbsentAfter is how long an agent may be silent before no quorum counts it.
-	AbsentAfter = policy.Duration(time.Minute)
+	AbsentAfter = units.Duration(time.Minute)
 )
 
 // An electorate is the set of vantages whose ballots count for a check, as indexes into Rule.Assigned.
@@ -40,7 +42,7 @@ func (b *ballotBox) assigned(check int) []int32 {
 // electorate returns the electorate of a check. Consecutive checks usually have the same one.
 func (b *ballotBox) electorate(check int) *electorate {
 	assigned := b.assigned(check)
-	var q policy.Quorum
+	var q monitor.Quorum
 	if check < len(b.checks) {
 		q = b.checks[check].Monitor.Quorum
 	}
@@ -51,7 +53,7 @@ func (b *ballotBox) electorate(check int) *electorate {
 }
 
 // elect computes the electorate of a check with the given vantages and quorum.
-func (b *ballotBox) elect(assigned []int32, q policy.Quorum) electorate {
+func (b *ballotBox) elect(assigned []int32, q monitor.Quorum) electorate {
 	e := electorate{voters: filter(assigned, func(i int32) bool { return !b.rule.Assigned[i].Absent }), reduced: b.rule.reduced}
 	if slices.ContainsFunc(e.voters, b.missing) {
 		var ok bool
@@ -73,7 +75,7 @@ func (b *ballotBox) missing(i int32) bool { return b.blank[i].Absent != Pending 
 
 // tryComplete returns e, without the agents of lost domains if it cannot decide with them, and reports whether the
 // result can decide.
-func (b *ballotBox) tryComplete(e electorate, q policy.Quorum) (electorate, bool) {
+func (b *ballotBox) tryComplete(e electorate, q monitor.Quorum) (electorate, bool) {
 	if b.canDecide(e, q) {
 		return e, true
 	}
@@ -84,7 +86,7 @@ func (b *ballotBox) tryComplete(e electorate, q policy.Quorum) (electorate, bool
 }
 
 // canDecide reports whether a check would be marked down if all voters that are not missing voted down.
-func (b *ballotBox) canDecide(e electorate, q policy.Quorum) bool {
+func (b *ballotBox) canDecide(e electorate, q monitor.Quorum) bool {
 	ballots := make([]policy.Ballot, len(e.voters))
 	for k, i := range e.voters {
 		if ballots[k] = b.blank[i]; !b.missing(i) {
@@ -132,7 +134,7 @@ func (b *ballotBox) withoutLost(e electorate) electorate {
 }
 
 // lostDomain returns v's provider or region if all vantages in it are silent, or else "".
-func (b *ballotBox) lostDomain(v *Assigned) string {
+func (b *ballotBox) lostDomain(v *Vantage) string {
 	provider, region := v.Provider != "", v.Region != ""
 	for i := range b.blank {
 		if other := &b.blank[i]; other.Absent != Silent {
@@ -171,10 +173,10 @@ func (e *electorate) deferToAssigned(ballots []policy.Ballot) {
 	}
 }
 
-// StandIn returns the indexes of the checks that a node should probe in place of their missing vantages. It uses only the ages
+// StandInChecks returns the indexes of the checks that a node should probe in place of their missing vantages. It uses only the ages
 // and abstentions in reports, and replaces rule.FreshFor with StandInAfter.
-func StandIn(checks []policy.Check, reports []Heard, rule Rule, node string) (list []int) {
-	me := int32(slices.IndexFunc(rule.Assigned, func(a Assigned) bool { return a.ID == node }))
+func StandInChecks(checks []policy.Check, reports []VantageReport, rule Rule, node string) (list []int) {
+	me := int32(slices.IndexFunc(rule.Assigned, func(a Vantage) bool { return a.ID == node }))
 	rule.FreshFor = StandInAfter
 	box := newBallotBox(rule, checks, reports)
 	for i := range checks {
@@ -185,8 +187,8 @@ func StandIn(checks []policy.Check, reports []Heard, rule Rule, node string) (li
 	return list
 }
 
-// Stalled returns the sorted names of the monitors that cannot mark some endpoint down because vantages are missing.
-func Stalled(checks []policy.Check, reports []Heard, rule Rule) (monitors []string) {
+// StalledMonitors returns the sorted names of the monitors that cannot mark some endpoint down because vantages are missing.
+func StalledMonitors(checks []policy.Check, reports []VantageReport, rule Rule) (monitors []string) {
 	box := newBallotBox(rule, checks, reports)
 	for i := range checks {
 		m := &checks[i].Monitor

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // A claim is the provisional verdict on a check whose monitor is exclusive.
@@ -16,7 +17,7 @@ type claim struct {
 // resolveExclusive lets at most one endpoint per pool be up under an exclusive monitor (fencing), and returns the
 // resulting edges. An endpoint that is up stays up while it passes. Others that pass wait, and each lists its rivals.
 // If several pass while none is up, all stay down, because the right one cannot be determined.
-func resolveExclusive(checks []policy.Check, claims []claim, box *ballotBox, now int64) (edges []policy.Edge) {
+func resolveExclusive(checks []policy.Check, claims []claim, box *ballotBox, now int64) (edges []policy.VerdictChange) {
 	for len(claims) > 0 {
 		group := claims[:1]
 		of := func(c claim) (pool, monitor string) {
@@ -39,7 +40,7 @@ func resolveExclusive(checks []policy.Check, claims []claim, box *ballotBox, now
 }
 
 // resolveExclusiveGroup applies resolveExclusive's rule to the claims of one pool and monitor.
-func resolveExclusiveGroup(checks []policy.Check, group []claim, box *ballotBox, now int64) (edges []policy.Edge) {
+func resolveExclusiveGroup(checks []policy.Check, group []claim, box *ballotBox, now int64) (edges []policy.VerdictChange) {
 	holder, claiming := -1, 0 // holder is the endpoint that has been up longest, if any
 	for i, c := range group {
 		if c.prev.Status == policy.Up && c.v.Status == policy.Up && (holder < 0 || c.prev.Since < group[holder].prev.Since) {
@@ -84,18 +85,18 @@ func resolveExclusiveGroup(checks []policy.Check, group []claim, box *ballotBox,
 // choosePrimary returns the index of the claimant that the cluster manager names or that was promoted last. It returns
 // -1 if neither decides.
 func choosePrimary(group []claim, holder int) int {
-	var statuses []policy.Standing
+	var statuses []policy.ReplicationStatus
 	var indexes []int
 	at := -1
 	for i, c := range group {
-		if c.passing && c.v.Standing != nil && c.v.Standing.Role == policy.RolePrimary {
+		if c.passing && c.v.Standing != nil && c.v.Standing.Role == monitor.RolePrimary {
 			if i == holder {
 				at = len(indexes)
 			}
 			statuses, indexes = append(statuses, *c.v.Standing), append(indexes, i)
 		}
 	}
-	if i, by := policy.Foremost(statuses, at); i >= 0 && by != policy.ByHolding {
+	if i, by := policy.ChoosePrimary(statuses, at); i >= 0 && by != policy.ByIncumbency {
 		return indexes[i]
 	}
 	return -1

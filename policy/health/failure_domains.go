@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // domainMember is an endpoint that counts towards the downWhen rules of its failure domains.
@@ -14,17 +15,17 @@ type domainMember struct {
 	down    bool     // by its verdicts, or because a smaller domain is down
 }
 
-// Domains returns the failure domains that count as down, as a map from target ("region/us-east") to reason. down holds
+// DownDomains returns the failure domains that count as down, as a map from target ("region/us-east") to reason. down holds
 // the checks that only this node considers down (island mode). The result is nil if no domain has a rule.
 //
 // A domain counts as down when at least its downWhen share of endpoints is down, by their verdicts or because a smaller
 // domain is. Only endpoints with a weight and a monitor count.
-func Domains(s *policy.State, down map[string]bool) map[string]string {
-	return DomainsAssuming(s, down, nil)
+func DownDomains(s *policy.State, down map[string]bool) map[string]string {
+	return DownDomainsAssuming(s, down, nil)
 }
 
-// DomainsAssuming is like [Domains], but the statuses in assumed, by endpoint ID, replace those endpoints' verdicts.
-func DomainsAssuming(s *policy.State, down map[string]bool, assumed map[string]policy.Status) map[string]string {
+// DownDomainsAssuming is like [DownDomains], but the statuses in assumed, by endpoint ID, replace those endpoints' verdicts.
+func DownDomainsAssuming(s *policy.State, down map[string]bool, assumed map[string]policy.Status) map[string]string {
 	if !hasDomainRules(s) {
 		return nil
 	}
@@ -103,7 +104,7 @@ func hasDomainRules(s *policy.State) bool {
 }
 
 // downWhen returns the downWhen threshold of a failure domain, or 0 if it has none.
-func downWhen(s *policy.State, id string) policy.Percent {
+func downWhen(s *policy.State, id string) units.Percent {
 	t, err := policy.ParseTarget(id)
 	if err != nil {
 		return 0

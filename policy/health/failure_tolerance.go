@@ -6,10 +6,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Spare returns how many more vantages can be lost before some check has too few votes for a verdict. A negative result
+// FailureTolerance returns how many more vantages can be lost before some check has too few votes for a verdict. A negative result
 // is the number that must return first. Every vantage that reports and does not abstain counts as a voter, although it
 // may not have probed a new check yet.
-func Spare(checks []policy.Check, reports []Heard, rule Rule) int {
+func FailureTolerance(checks []policy.Check, reports []VantageReport, rule Rule) int {
 	box := newBallotBox(rule, checks, reports)
 	margin := func(voters []int32) int {
 		votes := 0

@@ -5,20 +5,22 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 func TestWaitsForPenalty(t *testing.T) {
-	const second = policy.Duration(time.Second)
+	const second = units.Duration(time.Second)
 	for name, c := range map[string]struct {
-		monitor      policy.Monitor
+		monitor      monitor.Monitor
 		waited, vote string
 		want         string
 	}{
 		"it passes":           {vote: "uuu", want: policy.WaitsForPenalty},
 		"it fails again":      {waited: policy.WaitsForPenalty, vote: "ddd"},
-		"holdDown still runs": {monitor: policy.Monitor{HoldDown: 20 * second}, vote: "uuu"},
-		"holdDown is over":    {monitor: policy.Monitor{HoldDown: 5 * second}, vote: "uuu", want: policy.WaitsForPenalty},
-		"resume is manual":    {monitor: policy.Monitor{Resume: policy.Manual}, vote: "uuu"},
+		"holdDown still runs": {monitor: monitor.Monitor{HoldDown: 20 * second}, vote: "uuu"},
+		"holdDown is over":    {monitor: monitor.Monitor{HoldDown: 5 * second}, vote: "uuu", want: policy.WaitsForPenalty},
+		"resume is manual":    {monitor: monitor.Monitor{Resume: monitor.ResumeManual}, vote: "uuu"},
 	} {
 		prev := policy.Verdict{Status: policy.Down, Penalty: 40 * second, Waits: c.waited, Ramp: 100}
 		v, differs := Judge(prev, policy.Check{Monitor: c.monitor}, parseBallots(c.vote), Rule{Reachable: true}, int64(10*second))

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // Lookup is the result of resolving a hostname with a vantage's own resolver. The zero Lookup means that the vantage
@@ -14,12 +15,12 @@ import (
 type Lookup struct {
 	Addresses []netip.Addr `json:"addresses,omitempty"` // sorted, IPv4 first
 	TTL       uint32       `json:"ttl,omitempty"`
-	Owner     policy.Name  `json:"owner,omitempty"` // the name that has the addresses, after following CNAMEs
+	Owner     dnszone.Name `json:"owner,omitempty"` // the name that has the addresses, after following CNAMEs
 	Error     string       `json:"error,omitempty"` // why there are no addresses
 }
 
-// Said is a Lookup with the label of the vantage that made it.
-type Said struct {
+// VantageLookup is a Lookup with the label of the vantage that made it.
+type VantageLookup struct {
 	Vantage string
 	Lookup
 }
@@ -44,7 +45,7 @@ func holdTime(quick int) time.Duration {
 //
 // A name whose answers keep changing is updated with exponential backoff, down to once in five minutes. Each change
 // goes through the log, and such addresses stay valid for longer than they are advertised.
-func Resolve(prev policy.Resolution, lookups []Said, now int64) (next policy.Resolution, changed bool) {
+func Resolve(prev policy.Resolution, lookups []VantageLookup, now int64) (next policy.Resolution, changed bool) {
 	var answers []Lookup
 	failed, why := 0, ""
 	for _, v := range lookups {
@@ -62,7 +63,7 @@ func Resolve(prev policy.Resolution, lookups []Said, now int64) (next policy.Res
 		if 2*(len(answers)+failed) <= len(lookups) || prev.Failing != 0 {
 			return prev, false // too few reported, or it is already marked as failing
 		}
-		next.Failing, next.Error = now, Clip(fmt.Sprintf("%d of %d vantages get no answer; %s", len(lookups)-len(answers), len(lookups), why))
+		next.Failing, next.Error = now, TruncateError(fmt.Sprintf("%d of %d vantages get no answer; %s", len(lookups)-len(answers), len(lookups), why))
 		return next, true
 	}
 	next.Failing, next.Error = 0, ""
@@ -130,14 +131,14 @@ func electAddresses(sets [][]netip.Addr, held []netip.Addr) (list []netip.Addr) 
 	}
 	if len(list) > 0 {
 		slices.SortFunc(list, netip.Addr.Compare)
-		return list[:min(len(list), policy.MaxResolved)]
+		return list[:min(len(list), policy.MaxResolvedAddresses)]
 	}
 	best := -1
 	for _, set := range sets {
 		score := 0
 		for _, other := range sets {
 			if slices.Equal(set, other) {
-				score += policy.MaxResolved + 1
+				score += policy.MaxResolvedAddresses + 1
 			}
 		}
 		for _, a := range set {

@@ -11,13 +11,14 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // parseLookups returns one lookup per word: comma-separated addresses, "-" for a vantage that did not report, or an
 // error in upper case.
-func parseLookups(text string) (lookups []Said) {
+func parseLookups(text string) (lookups []VantageLookup) {
 	for i, word := range strings.Fields(text) {
-		v := Said{Vantage: fmt.Sprint("ns", i+1)}
+		v := VantageLookup{Vantage: fmt.Sprint("ns", i+1)}
 		switch {
 		case word == "-":
 		case strings.ToUpper(word) == word && !strings.ContainsAny(word, ".:"):
@@ -64,7 +65,7 @@ func TestResolve(t *testing.T) {
 		{"3.3.3.3", "1.1.1.1 1.1.1.1 2.2.2.2 3.3.3.3", "1.1.1.1"},
 		{"4.4.4.4,::4", "1.1.1.1,::4 2.2.2.2,::4 3.3.3.3,::4", "1.1.1.1,::4"},
 	} {
-		was := policy.Resolution{Name: policy.MustName("db.example.net"), TTL: 60}
+		was := policy.Resolution{Name: dnszone.MustName("db.example.net"), TTL: 60}
 		if c.was != "" {
 			was.Addresses = parseLookups(c.was)[0].Addresses
 		}
@@ -135,11 +136,11 @@ func TestResolveKeepsAddresses(t *testing.T) {
 		})
 		r, now := policy.Resolution{}, int64(time.Hour)
 		n := rapid.IntRange(1, 5).Draw(t, "vantages")
-		var lookups []Said
+		var lookups []VantageLookup
 		for range rapid.IntRange(1, 20).Draw(t, "steps") {
 			lookups = lookups[:0]
 			for i := range n {
-				lookups = append(lookups, Said{fmt.Sprint("ns", i), lookup.Draw(t, "said")})
+				lookups = append(lookups, VantageLookup{fmt.Sprint("ns", i), lookup.Draw(t, "said")})
 			}
 			next, changed := Resolve(r, lookups, now)
 			if len(r.Addresses) > 0 && len(next.Addresses) == 0 {

@@ -5,14 +5,17 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
-// Heard is the latest report that a node has received from a vantage.
-type Heard struct {
-	Vantage    string          // member ID
-	Node       string          // name of the vantage's node
-	Age        policy.Duration // time since it was received, by this node's monotonic clock
-	Abstaining bool            // as reported by the vantage
+// VantageReport is the latest report that a node has received from a vantage.
+type VantageReport struct {
+	Vantage    string         // member ID
+	Node       string         // name of the vantage's node
+	Age        units.Duration // time since it was received, by this node's monotonic clock
+	Abstaining bool           // as reported by the vantage
 	// Opinions has one entry per check, in the order of the checks. It is the zero Opinion where the vantage has none
 	// for the check's current revision.
 	Opinions []policy.Opinion
@@ -27,18 +30,18 @@ type Heard struct {
 //
 // In island mode edges are not committed. A caller that wants them to persist stores them in a Clone of the state and
 // passes that to the next Step.
-func Step(s *policy.State, checks []policy.Check, reports []Heard, rule Rule, now int64) []policy.Edge {
-	rule.Roles = s.Feature >= policy.FeatureRoles
-	rule.legacyRoles = s.Feature < policy.FeatureFailover
+func Step(s *policy.State, checks []policy.Check, reports []VantageReport, rule Rule, now int64) []policy.VerdictChange {
+	rule.Roles = s.Feature >= feature.Roles
+	rule.legacyRoles = s.Feature < feature.Failover
 	box := newBallotBox(rule, checks, reports)
-	var edges []policy.Edge
+	var edges []policy.VerdictChange
 	var claims []claim
 	at := 0 // index of the next check to judge
 	island := rule.Only != nil || rule.OnlyRemove
 	judge := func(prev policy.Verdict) {
 		if checks[at].Monitor.Signal != nil {
 			if v, changed := judgeSignal(s, prev, &checks[at], rule, now); changed && !island {
-				edges = append(edges, policy.Edge{Verdict: v, Was: prev.Status})
+				edges = append(edges, policy.VerdictChange{Verdict: v, Was: prev.Status})
 			}
 			at++
 			return
@@ -67,15 +70,15 @@ func Step(s *policy.State, checks []policy.Check, reports []Heard, rule Rule, no
 	}
 	if len(claims) > 0 {
 		edges = append(edges, resolveExclusive(checks, claims, box, now)...)
-		slices.SortFunc(edges, func(a, b policy.Edge) int { return strings.Compare(a.Check, b.Check) })
+		slices.SortFunc(edges, func(a, b policy.VerdictChange) int { return strings.Compare(a.Check, b.Check) })
 	}
 	return edges
 }
 
 // edge returns the Edge from prev to v, and adds the vantages' error texts to v's ballots.
-func (b *ballotBox) edge(check int, prev, v policy.Verdict) policy.Edge {
+func (b *ballotBox) edge(check int, prev, v policy.Verdict) policy.VerdictChange {
 	b.addErrors(check, v.Ballots)
-	return policy.Edge{Verdict: v, Was: prev.Status}
+	return policy.VerdictChange{Verdict: v, Was: prev.Status}
 }
 
 // A ballotBox builds the ballots of one check at a time from the vantages' reports.
@@ -89,18 +92,18 @@ type ballotBox struct {
 	last        struct {        // the latest result of elect
 		valid      bool
 		assigned   []int32
-		quorum     policy.Quorum
+		quorum     monitor.Quorum
 		electorate electorate
 	}
 }
 
-func newBallotBox(rule Rule, checks []policy.Check, reports []Heard) *ballotBox {
+func newBallotBox(rule Rule, checks []policy.Check, reports []VantageReport) *ballotBox {
 	freshFor := rule.FreshFor
 	if freshFor == 0 {
 		freshFor = DefaultFreshFor
 	}
 	n := len(rule.Assigned)
-	rule.reduced = slices.ContainsFunc(rule.Assigned, func(a Assigned) bool { return a.Absent })
+	rule.reduced = slices.ContainsFunc(rule.Assigned, func(a Vantage) bool { return a.Absent })
 	b := &ballotBox{blank: make([]policy.Ballot, n), reports: make([][]policy.Opinion, n), rule: rule, checks: checks}
 	for i, a := range rule.Assigned {
 		b.allVantages = append(b.allVantages, int32(i))
@@ -119,8 +122,8 @@ func newBallotBox(rule Rule, checks []policy.Check, reports []Heard) *ballotBox 
 }
 
 // latestReport returns the most recent report from a vantage, or nil.
-func latestReport(reports []Heard, id string) *Heard {
-	var found *Heard
+func latestReport(reports []VantageReport, id string) *VantageReport {
+	var found *VantageReport
 	for i := range reports {
 		if h := &reports[i]; h.Vantage == id && (found == nil || h.Age < found.Age) {
 			found = h

@@ -8,13 +8,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"pgregory.net/rapid"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // judgeAll is a reference implementation of Step that looks up each check by key.
-func judgeAll(s *policy.State, checks []policy.Check, reports []Heard, rule Rule, now int64) []policy.Edge {
-	var edges []policy.Edge
+func judgeAll(s *policy.State, checks []policy.Check, reports []VantageReport, rule Rule, now int64) []policy.VerdictChange {
+	var edges []policy.VerdictChange
 	for _, c := range checks {
 		var ballots []policy.Ballot
 		for _, a := range rule.Assigned {
@@ -44,7 +47,7 @@ func judgeAll(s *policy.State, checks []policy.Check, reports []Heard, rule Rule
 			prev = policy.Verdict{Check: c.ID, Ramp: 100}
 		}
 		if v, changed := Judge(prev, c, ballots, rule, now); changed {
-			edges = append(edges, policy.Edge{Verdict: v, Was: prev.Status})
+			edges = append(edges, policy.VerdictChange{Verdict: v, Was: prev.Status})
 		}
 	}
 	return edges
@@ -71,18 +74,18 @@ func TestStepAgainstOracle(t *testing.T) {
 			}
 		}
 		rule := Rule{FreshFor: 10, Reachable: true, OnlyRemove: rapid.Bool().Draw(t, "onlyRemove")}
-		var reports []Heard
+		var reports []VantageReport
 		for i := range rapid.IntRange(0, 4).Draw(t, "vantages") {
 			id := fmt.Sprint("v", i)
 			if rapid.IntRange(0, 5).Draw(t, "assigned") > 0 {
-				rule.Assigned = append(rule.Assigned, Assigned{ID: id, Label: "node " + id})
+				rule.Assigned = append(rule.Assigned, Vantage{ID: id, Label: "node " + id})
 			}
-			h := Heard{Vantage: id, Age: policy.Duration(rapid.IntRange(0, 12).Draw(t, "age"))}
+			h := VantageReport{Vantage: id, Age: units.Duration(rapid.IntRange(0, 12).Draw(t, "age"))}
 			h.Abstaining = rapid.IntRange(0, 5).Draw(t, "abstains") == 0
 			for _, check := range checks {
 				var o policy.Opinion
 				if rapid.IntRange(0, 5).Draw(t, "hasOpinion") > 0 {
-					o = policy.Opinion{Key: check.Key, Status: rapid.SampledFrom(statuses).Draw(t, "says"), Cause: policy.CauseStatus, Detail: 503}
+					o = policy.Opinion{Key: check.Key, Status: rapid.SampledFrom(statuses).Draw(t, "says"), Cause: monitor.CauseStatus, Detail: 503}
 				}
 				h.Opinions = append(h.Opinions, o)
 			}
@@ -98,7 +101,7 @@ func TestStepAgainstOracle(t *testing.T) {
 		if s.Hash() != before {
 			t.Fatal("Step changed the state")
 		}
-		if !slices.IsSortedFunc(got, func(a, b policy.Edge) int { return strings.Compare(a.Check, b.Check) }) {
+		if !slices.IsSortedFunc(got, func(a, b policy.VerdictChange) int { return strings.Compare(a.Check, b.Check) }) {
 			t.Fatalf("edges out of order: %+v", got)
 		}
 	})
@@ -109,18 +112,18 @@ func TestNewLeaderWaitsForQuorum(t *testing.T) {
 	c := policy.Check{ID: "web/a@m", Revision: 1}
 	s := policy.NewState()
 	s.Verdicts.Set(c.ID, policy.Verdict{Check: c.ID, Status: policy.Up, Revision: 1, Ramp: 100})
-	rule := Rule{Reachable: true, Assigned: []Assigned{{ID: "1", Label: "ns1"}, {ID: "2", Label: "ns2"}, {ID: "3", Label: "ns3"}}}
-	down := func(id string, age time.Duration) Heard {
-		return Heard{Vantage: id, Age: policy.Duration(age), Opinions: []policy.Opinion{{Key: 1, Status: policy.Down, Cause: policy.CauseTimeout}}}
+	rule := Rule{Reachable: true, Assigned: []Vantage{{ID: "1", Label: "ns1"}, {ID: "2", Label: "ns2"}, {ID: "3", Label: "ns3"}}}
+	down := func(id string, age time.Duration) VantageReport {
+		return VantageReport{Vantage: id, Age: units.Duration(age), Opinions: []policy.Opinion{{Key: 1, Status: policy.Down, Cause: monitor.CauseTimeout}}}
 	}
 	now := int64(time.Hour)
-	if e := Step(s, []policy.Check{c}, []Heard{down("1", 0)}, rule, now); len(e) != 0 {
+	if e := Step(s, []policy.Check{c}, []VantageReport{down("1", 0)}, rule, now); len(e) != 0 {
 		t.Errorf("its own report alone: %+v", e)
 	}
-	if e := Step(s, []policy.Check{c}, []Heard{down("1", 0), down("2", time.Minute)}, rule, now); len(e) != 0 {
+	if e := Step(s, []policy.Check{c}, []VantageReport{down("1", 0), down("2", time.Minute)}, rule, now); len(e) != 0 {
 		t.Errorf("with a stale second one: %+v", e)
 	}
-	e := Step(s, []policy.Check{c}, []Heard{down("1", 0), down("2", 0)}, rule, now)
+	e := Step(s, []policy.Check{c}, []VantageReport{down("1", 0), down("2", 0)}, rule, now)
 	if len(e) != 1 || e[0].Status != policy.Down || e[0].Ballots[0].Error != "timeout" || e[0].Was != policy.Up || e[0].Ballots[2] != (policy.Ballot{Vantage: "ns3", Absent: Silent}) {
 		t.Errorf("two of three: %+v", e)
 	}
@@ -143,22 +146,22 @@ func TestMassFailure(t *testing.T) {
 
 // uniformCluster returns a state in which n checks are up, and three vantages that report the given status for all of
 // them.
-func uniformCluster(n int, status policy.Status) (*policy.State, []policy.Check, []Heard, Rule) {
+func uniformCluster(n int, status policy.Status) (*policy.State, []policy.Check, []VantageReport, Rule) {
 	s := policy.NewState()
 	var checks []policy.Check
 	rule := Rule{Reachable: true}
-	reports := make([]Heard, 3)
+	reports := make([]VantageReport, 3)
 	for i := range n {
 		id := fmt.Sprintf("pool-%03d/endpoint-%02d@web", i/20, i%20)
 		checks = append(checks, policy.Check{ID: id, Revision: 1})
 		s.Verdicts.Set(id, policy.Verdict{Check: id, Status: policy.Up, Revision: 1, Ramp: 100})
 		for v := range reports {
-			reports[v].Opinions = append(reports[v].Opinions, policy.Opinion{Key: uint64(i + 1), Status: status, Cause: policy.CauseStatus, Detail: 503})
+			reports[v].Opinions = append(reports[v].Opinions, policy.Opinion{Key: uint64(i + 1), Status: status, Cause: monitor.CauseStatus, Detail: 503})
 		}
 	}
 	for v := range reports {
 		reports[v].Vantage = fmt.Sprint(v)
-		rule.Assigned = append(rule.Assigned, Assigned{ID: reports[v].Vantage, Label: fmt.Sprint("ns", v)})
+		rule.Assigned = append(rule.Assigned, Vantage{ID: reports[v].Vantage, Label: fmt.Sprint("ns", v)})
 	}
 	return s, checks, reports, rule
 }

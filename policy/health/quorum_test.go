@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // parseLocatedBallots returns one ballot per letter (u up, d down, s silent), each from a different region. The first
@@ -28,9 +29,9 @@ func parseLocatedBallots(votes string) []policy.Ballot {
 }
 
 func TestQuorumSettings(t *testing.T) {
-	q := func(agree string) policy.Quorum { return policy.Quorum{Agree: agree} }
+	q := func(agree string) monitor.Quorum { return monitor.Quorum{Agree: agree} }
 	for _, c := range []struct {
-		quorum policy.Quorum
+		quorum monitor.Quorum
 		votes  string
 		want   policy.Status
 	}{
@@ -39,10 +40,10 @@ func TestQuorumSettings(t *testing.T) {
 		{q("all"), "ddu", policy.Up}, {q("all"), "ddd", policy.Down}, {q("all"), "dds", policy.Down}, {q("all"), "dss", policy.Unknown},
 		{q("any"), "uud", policy.Down}, {q("any"), "uuu", policy.Up}, {q("any"), "dss", policy.Unknown}, // one vantage does not decide for three
 		{q("2"), "dduuu", policy.Down}, {q("2"), "duuuu", policy.Up}, {q("2"), "ddsss", policy.Unknown}, {q("3"), "dduuu", policy.Up}, {q("5"), "ddd", policy.Down}, {q("5"), "ddu", policy.Up}, {q("all"), "du", policy.Up},
-		{policy.Quorum{Providers: 2}, "ddu", policy.Unknown}, // both have provider p1
-		{policy.Quorum{Providers: 2}, "udd", policy.Down}, {policy.Quorum{Providers: 2}, "uud", policy.Up},
-		{policy.Quorum{Providers: 2, Continents: 2}, "ddd", policy.Down}, {policy.Quorum{Regions: 3}, "ddu", policy.Unknown}, {policy.Quorum{Regions: 2}, "ddu", policy.Down},
-		{policy.Quorum{Agree: "any", Continents: 2}, "uduu", policy.Unknown},
+		{monitor.Quorum{Providers: 2}, "ddu", policy.Unknown}, // both have provider p1
+		{monitor.Quorum{Providers: 2}, "udd", policy.Down}, {monitor.Quorum{Providers: 2}, "uud", policy.Up},
+		{monitor.Quorum{Providers: 2, Continents: 2}, "ddd", policy.Down}, {monitor.Quorum{Regions: 3}, "ddu", policy.Unknown}, {monitor.Quorum{Regions: 2}, "ddu", policy.Down},
+		{monitor.Quorum{Agree: "any", Continents: 2}, "uduu", policy.Unknown},
 	} {
 		if got := countVotes(parseLocatedBallots(c.votes), c.quorum); got != c.want {
 			t.Errorf("%s by %s is %v, want %v", c.votes, c.quorum, got, c.want)
@@ -52,7 +53,7 @@ func TestQuorumSettings(t *testing.T) {
 
 // With manual resume, a check comes up only after an operator resumes it, and the next failure holds it down again.
 func TestManualResume(t *testing.T) {
-	check := policy.Check{ID: "web/a@m", Revision: 1, Monitor: policy.Monitor{Resume: policy.Manual}}
+	check := policy.Check{ID: "web/a@m", Revision: 1, Monitor: monitor.Monitor{Resume: monitor.ResumeManual}}
 	v, now := policy.Verdict{Check: check.ID, Ramp: 100}, int64(1e12)
 	step := func(votes, want, waits string) {
 		t.Helper()
@@ -79,9 +80,9 @@ func TestExclusive(t *testing.T) {
 	s := policy.NewState()
 	var checks []policy.Check
 	for _, id := range []string{"db/a@m", "db/b@m", "db/c@m", "other/a@m"} {
-		checks = append(checks, policy.Check{ID: id, Endpoint: "endpoint/" + id[:strings.IndexByte(id, '@')], Revision: 1, Monitor: policy.Monitor{Name: "m", Exclusive: true}})
+		checks = append(checks, policy.Check{ID: id, Endpoint: "endpoint/" + id[:strings.IndexByte(id, '@')], Revision: 1, Monitor: monitor.Monitor{Name: "m", Exclusive: true}})
 	}
-	rule, now := Rule{Reachable: true, Assigned: []Assigned{{ID: "1", Label: "ns1"}}}, int64(1e12)
+	rule, now := Rule{Reachable: true, Assigned: []Vantage{{ID: "1", Label: "ns1"}}}, int64(1e12)
 	step := func(votes, want string) {
 		t.Helper()
 		var o []policy.Opinion
@@ -90,7 +91,7 @@ func TestExclusive(t *testing.T) {
 		}
 		s = s.Clone()
 		now += 1e12
-		edges := Step(s, checks, []Heard{{Vantage: "1", Node: "ns1", Opinions: o}}, rule, now)
+		edges := Step(s, checks, []VantageReport{{Vantage: "1", Node: "ns1", Opinions: o}}, rule, now)
 		for _, e := range edges {
 			s.Verdicts.Set(e.Check, e.Verdict)
 		}
@@ -102,7 +103,7 @@ func TestExclusive(t *testing.T) {
 		if strings.TrimSpace(got) != want {
 			t.Fatalf("after %s: %s, want %s", votes, got, want)
 		}
-		if more := Step(s, checks, []Heard{{Vantage: "1", Node: "ns1", Opinions: o}}, rule, now); len(more) != 0 {
+		if more := Step(s, checks, []VantageReport{{Vantage: "1", Node: "ns1", Opinions: o}}, rule, now); len(more) != 0 {
 			t.Fatalf("after %s: the same look again changes %+v", votes, more)
 		}
 	}
@@ -125,7 +126,7 @@ func TestExclusive(t *testing.T) {
 	if !slices.Equal(ballots, before.Ballots) {
 		t.Error("a look has changed ballots that the state holds")
 	}
-	if edges := Step(s, checks, []Heard{{Vantage: "1", Node: "ns1", Opinions: make([]policy.Opinion, 4)}}, Rule{Assigned: rule.Assigned}, now); len(edges) != 0 {
+	if edges := Step(s, checks, []VantageReport{{Vantage: "1", Node: "ns1", Opinions: make([]policy.Opinion, 4)}}, Rule{Assigned: rule.Assigned}, now); len(edges) != 0 {
 		t.Errorf("a judge that is blind changes %+v", edges)
 	}
 	step("dddu", "d d d u")

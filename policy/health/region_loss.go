@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // An Outcome classifies how a monitor reaches its verdicts after a region or provider is lost. Later values are worse.
@@ -29,7 +30,7 @@ type Loss struct {
 	Outcome Outcome // of the monitor's worst check, wherever its endpoint is
 	// Within bounds the time from the loss until a hanging endpoint has enough votes for down. It excludes an election,
 	// cluster.grace and publication. It is 0 for Never and NoNodes.
-	Within policy.Duration
+	Within units.Duration
 }
 
 // Losses returns a Loss for each monitor that probes an endpoint and each region and provider that has a vantage, sorted by
@@ -60,7 +61,7 @@ func Losses(s *policy.State) []Loss {
 
 // representativeChecks returns enough checks to cover every assignment. Without budgets, that is one for each monitor
 // and region.
-func representativeChecks(s *policy.State, vantages []Assigned) (checks []policy.Check) {
+func representativeChecks(s *policy.State, vantages []Vantage) (checks []policy.Check) {
 	if newProbeBudgets(vantages) != nil {
 		return s.Checks()
 	}
@@ -68,7 +69,7 @@ func representativeChecks(s *policy.State, vantages []Assigned) (checks []policy
 	for _, o := range s.Pools.Refs {
 		for i := range o.Spec.Endpoints {
 			e := &o.Spec.Endpoints[i]
-			names, _ := o.Spec.SetOf(e).Names()
+			names, _ := o.Spec.MonitorsOf(e).Names()
 			for _, name := range names {
 				region := e.RegionOr(&o.Spec)
 				if seen[[2]string{name, region}] {
@@ -86,7 +87,7 @@ func representativeChecks(s *policy.State, vantages []Assigned) (checks []policy
 
 // simulateLoss returns each monitor's Loss for one domain.
 func simulateLoss(s *policy.State, checks []policy.Check, rule Rule, domain string) []Loss {
-	var reports []Heard
+	var reports []VantageReport
 	var voters, votersLeft, nodesLeft int
 	left, later := make([]bool, len(rule.Assigned)), slices.Clone(rule.Assigned)
 	for i, v := range rule.Assigned {
@@ -98,7 +99,7 @@ func simulateLoss(s *policy.State, checks []policy.Check, rule Rule, domain stri
 			later[i].Absent = !v.Node
 			continue
 		}
-		left[i], reports = true, append(reports, Heard{Vantage: v.ID})
+		left[i], reports = true, append(reports, VantageReport{Vantage: v.ID})
 		if v.Node {
 			nodesLeft++
 		}
@@ -134,7 +135,7 @@ func simulateLoss(s *policy.State, checks []policy.Check, rule Rule, domain stri
 				loss.Outcome = Island
 			}
 		case !leaderless && afterAbsence.canDecide(*afterAbsence.electorate(i), m.Quorum):
-			loss.Outcome, loss.Within = Delayed, AbsentAfter+policy.Duration(m.Fall)*m.Interval+m.Timeout
+			loss.Outcome, loss.Within = Delayed, AbsentAfter+units.Duration(m.Fall)*m.Interval+m.Timeout
 		default:
 			loss.Outcome = Never
 		}
@@ -154,7 +155,7 @@ func DescribeLosses(losses []Loss, outcomes ...Outcome) (list []string) {
 		}
 		for _, outcome := range outcomes {
 			var domains []string
-			var within policy.Duration
+			var within units.Duration
 			for _, l := range losses[:n] {
 				if l.Outcome == outcome {
 					domains, within = append(domains, strings.Replace(l.Domain, "/", " ", 1)), max(within, l.Within)
@@ -170,7 +171,7 @@ func DescribeLosses(losses []Loss, outcomes ...Outcome) (list []string) {
 }
 
 // consequence describes the outcome for a warning, with advice where there is any.
-func (o Outcome) consequence(within policy.Duration) string {
+func (o Outcome) consequence(within units.Duration) string {
 	switch o {
 	case Prompt:
 		return fmt.Sprintf("it marks endpoints down within %s", within.Brief())

@@ -9,11 +9,14 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // cluster returns a state with one endpoint in region 1. Each member is n (node) or a (agent), followed by its region. Regions 4
 // and 5 belong to region 1's provider, and every other region to one of its own.
-func cluster(members string, m policy.Monitor) *policy.State {
+func cluster(members string, m monitor.Monitor) *policy.State {
 	s := policy.NewState()
 	for region, provider := range map[string]string{"1": "p1", "2": "p2", "3": "p3", "4": "p1", "5": "p1"} {
 		s.Regions.Set(region, policy.Object[policy.Region]{Spec: policy.Region{Name: region, Provider: provider}})
@@ -22,8 +25,8 @@ func cluster(members string, m policy.Monitor) *policy.State {
 		id := fmt.Sprint(i)
 		s.Members.Set(id, policy.Member{ID: id, Node: id, Region: text[1:], Agent: text[0] == 'a', Voter: text[0] == 'n'})
 	}
-	m.Name, m.TCP = "m", &policy.TCPCheck{Port: 80}
-	s.Monitors.Set("m", policy.Object[policy.Monitor]{Spec: m})
+	m.Name, m.TCP = "m", &monitor.TCPCheck{Port: 80}
+	s.Monitors.Set("m", policy.Object[monitor.Monitor]{Spec: m})
 	s.Pools.Set("web", policy.Object[policy.Pool]{Spec: policy.Pool{
 		Name: "web", Region: "1", Monitor: "m", Endpoints: []policy.Endpoint{{Name: "a", Address: netip.MustParseAddr("192.0.2.1")}},
 	}})
@@ -35,14 +38,14 @@ func cluster(members string, m policy.Monitor) *policy.State {
 func verdictAfter(s *policy.State, votes string) policy.Status {
 	checks, vantages := s.Checks(), Vantages(s)
 	rule := Rule{Assigned: vantages, Of: Assign(s, checks, vantages), Reachable: true}
-	var reports []Heard
+	var reports []VantageReport
 	for i, v := range vantages {
 		if votes[i] != 's' {
-			reports = append(reports, Heard{Vantage: v.ID, Opinions: make([]policy.Opinion, 1)})
+			reports = append(reports, VantageReport{Vantage: v.ID, Opinions: make([]policy.Opinion, 1)})
 		}
 	}
 	for _, h := range reports {
-		if len(Workload(checks, rule, h.Vantage, StandIn(checks, reports, rule, h.Vantage))) > 0 {
+		if len(Workload(checks, rule, h.Vantage, StandInChecks(checks, reports, rule, h.Vantage))) > 0 {
 			h.Opinions[0].Status = map[byte]policy.Status{'u': policy.Up, 'd': policy.Down}[votes[h.Vantage[0]-'0']]
 		}
 	}
@@ -53,17 +56,17 @@ func verdictAfter(s *policy.State, votes string) policy.Status {
 }
 
 var (
-	defaults   = policy.Monitor{}
-	sameRegion = policy.Monitor{Vantages: policy.VantageRule{SameRegion: true}}
+	defaults   = monitor.Monitor{}
+	sameRegion = monitor.Monitor{Vantages: monitor.VantageRule{SameRegion: true}}
 )
 
 func TestVotesAfterALoss(t *testing.T) {
-	nearest := func(n, others int) policy.Monitor {
-		return policy.Monitor{Vantages: policy.VantageRule{Nearest: n, Others: others}}
+	nearest := func(n, others int) monitor.Monitor {
+		return monitor.Monitor{Vantages: monitor.VantageRule{Nearest: n, Others: others}}
 	}
 	for _, c := range []struct {
 		name, members string
-		monitor       policy.Monitor
+		monitor       monitor.Monitor
 		says          string
 		want          policy.Status
 	}{
@@ -84,8 +87,8 @@ func TestVotesAfterALoss(t *testing.T) {
 		{"nodes always count", "n1 n1 n2 n3", defaults, "ssdd", policy.Unknown},
 		{"stand-ins do not outvote the assigned", "a1 a1 a1 n2 n3 n4", sameRegion, "ussddd", policy.Unknown},
 		{"stand-ins wait for an assigned vantage that has just started", "a1 a1 n2 n3 n4", sameRegion, "psddd", policy.Unknown},
-		{"an explicit quorum is kept", "n1 n2 n3", policy.Monitor{Quorum: policy.Quorum{Regions: 3}}, "sdd", policy.Unknown},
-		{"an explicit number is kept", "n1 a1 n2 n3", policy.Monitor{Quorum: policy.Quorum{Agree: "4"}}, "ssdd", policy.Unknown},
+		{"an explicit quorum is kept", "n1 n2 n3", monitor.Monitor{Quorum: monitor.Quorum{Regions: 3}}, "sdd", policy.Unknown},
+		{"an explicit number is kept", "n1 a1 n2 n3", monitor.Monitor{Quorum: monitor.Quorum{Agree: "4"}}, "ssdd", policy.Unknown},
 	} {
 		if got := verdictAfter(cluster(c.members, c.monitor), c.says); got != c.want {
 			t.Errorf("%s: %v, want %v", c.name, got, c.want)
@@ -96,7 +99,7 @@ func TestVotesAfterALoss(t *testing.T) {
 func TestLosses(t *testing.T) {
 	for _, c := range []struct {
 		members string
-		monitor policy.Monitor
+		monitor monitor.Monitor
 		domain  string
 		want    Outcome
 		within  time.Duration
@@ -105,16 +108,16 @@ func TestLosses(t *testing.T) {
 		{"n1 a1 n2 n3", defaults, "region/1", Prompt, 35 * time.Second},
 		{"n1 n2 n3", sameRegion, "region/1", Prompt, 37 * time.Second},
 		{"n1 n2 n3", sameRegion, "region/2", Prompt, 35 * time.Second},
-		{"n1 n2 n3", policy.Monitor{Quorum: policy.Quorum{Regions: 3}}, "region/1", Never, 0},
-		{"n1 n2 n3", policy.Monitor{Quorum: policy.Quorum{Agree: "3"}}, "provider/p2", Never, 0},
+		{"n1 n2 n3", monitor.Monitor{Quorum: monitor.Quorum{Regions: 3}}, "region/1", Never, 0},
+		{"n1 n2 n3", monitor.Monitor{Quorum: monitor.Quorum{Agree: "3"}}, "provider/p2", Never, 0},
 		{"n1 a1 n2 n2", defaults, "region/1", Delayed, 95 * time.Second},
 		{"a1 n2", sameRegion, "region/1", Delayed, 95 * time.Second},
 		{"n1 n4 n2", defaults, "provider/p1", Island, 35 * time.Second},
-		{"n1 n4 n2", policy.Monitor{Quorum: policy.Quorum{Regions: 2}}, "provider/p1", Island, 35 * time.Second},
+		{"n1 n4 n2", monitor.Monitor{Quorum: monitor.Quorum{Regions: 2}}, "provider/p1", Island, 35 * time.Second},
 		{"n1 a2", defaults, "region/1", NoNodes, 0},
 	} {
 		losses := Losses(cluster(c.members, c.monitor))
-		if want := (Loss{c.domain, "m", c.want, policy.Duration(c.within)}); !slices.Contains(losses, want) {
+		if want := (Loss{c.domain, "m", c.want, units.Duration(c.within)}); !slices.Contains(losses, want) {
 			t.Errorf("%s: got %v, want %v", c.members, losses, want)
 		}
 	}
@@ -129,8 +132,8 @@ func TestDescribeLosses(t *testing.T) {
 
 func TestStalled(t *testing.T) {
 	for regions, want := range map[int]int{2: 0, 3: 1} {
-		s := cluster("n1 n2 n3", policy.Monitor{Quorum: policy.Quorum{Regions: regions}})
-		if got := Stalled(s.Checks(), []Heard{{Vantage: "1"}, {Vantage: "2"}}, Rule{Assigned: Vantages(s)}); len(got) != want {
+		s := cluster("n1 n2 n3", monitor.Monitor{Quorum: monitor.Quorum{Regions: regions}})
+		if got := StalledMonitors(s.Checks(), []VantageReport{{Vantage: "1"}, {Vantage: "2"}}, Rule{Assigned: Vantages(s)}); len(got) != want {
 			t.Errorf("a quorum of %d regions: %q are stalled", regions, got)
 		}
 	}
@@ -142,8 +145,8 @@ func TestStandbys(t *testing.T) {
 		s.Pools.Set(name, policy.Object[policy.Pool]{Spec: policy.Pool{Name: name, Endpoints: []policy.Endpoint{{Name: "a", Address: netip.MustParseAddr(address)}}}})
 	}
 	for _, svc := range []policy.Service{
-		{Name: policy.MustName("www.example.com"), Steer: policy.Steering{Pool: "web"}, LastResort: &policy.LastResort{Steering: policy.Steering{Pool: "sorry"}}},
-		{Name: policy.MustName("other.example.com"), Steer: policy.Steering{Pool: "unrelated"}},
+		{Name: dnszone.MustName("www.example.com"), Steer: policy.Steering{Pool: "web"}, LastResort: &policy.LastResort{Steering: policy.Steering{Pool: "sorry"}}},
+		{Name: dnszone.MustName("other.example.com"), Steer: policy.Steering{Pool: "unrelated"}},
 	} {
 		s.Services.Set(svc.ID(), policy.Object[policy.Service]{Spec: svc})
 	}

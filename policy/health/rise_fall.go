@@ -6,6 +6,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // MaxError is the maximum length, in bytes, of the error text in a sample or ballot.
@@ -16,12 +18,12 @@ const MaxError = 120
 type Track struct {
 	status  policy.Status
 	against int // consecutive samples that contradict status
-	cause   policy.Cause
+	cause   monitor.Cause
 	detail  uint16
 	latency uint32 // microseconds
 
-	replication policy.Standing // from the last sample, except that Lagging follows rise and fall
-	lag         policy.Duration
+	replication policy.ReplicationStatus // from the last sample, except that Lagging follows rise and fall
+	lag         units.Duration
 	lagAgainst  int // consecutive samples that contradict replication.Lagging
 }
 
@@ -33,10 +35,10 @@ type Track struct {
 // A refused sample is no evidence about the target, so it resets the track and keeps only the cause. So does a failure
 // while the vantage is cut off: if it counted, the vantage would vote every target down the moment its network
 // returned.
-func (t Track) Next(s policy.Sample, rule policy.Monitor) Track {
+func (t Track) Next(s policy.Sample, rule monitor.Monitor) Track {
 	switch failed := s.OK == rule.Invert; {
 	case s.Refused:
-		return Track{cause: policy.CauseNotSent, detail: s.Detail}
+		return Track{cause: monitor.CauseNotSent, detail: s.Detail}
 	case s.Blind && failed:
 		return Track{cause: causeOf(s), detail: s.Detail}
 	}
@@ -57,20 +59,20 @@ func (t Track) Next(s policy.Sample, rule policy.Monitor) Track {
 		t.status, t.against = observed, 0
 	}
 	if t.status == policy.Up && s.OK {
-		t.cause, t.detail = policy.CauseNone, 0 // healthy, so the old failure is irrelevant
+		t.cause, t.detail = monitor.CauseNone, 0 // healthy, so the old failure is irrelevant
 	}
 	return t
 }
 
 // withRole returns the track with the database role from a sample. The role changes at once, because writers must
 // follow a promotion. The lagging flag follows rise and fall, so a replica that falls behind briefly keeps its readers.
-func (t Track) withRole(s policy.Sample, rule policy.Monitor) Track {
+func (t Track) withRole(s policy.Sample, rule monitor.Monitor) Track {
 	was := t.replication
-	if t.replication, t.lag = s.Standing, s.Lag; s.Standing.Role != policy.RoleReplica {
+	if t.replication, t.lag = s.Standing, s.Lag; s.Standing.Role != monitor.RoleReplica {
 		t.lagAgainst = 0
 		return t
 	}
-	if was.Role != policy.RoleReplica || was.Lagging == s.Standing.Lagging {
+	if was.Role != monitor.RoleReplica || was.Lagging == s.Standing.Lagging {
 		t.lagAgainst = 0
 		return t
 	}
@@ -87,9 +89,9 @@ func (t Track) withRole(s policy.Sample, rule policy.Monitor) Track {
 }
 
 // causeOf returns the cause of a failed sample, or CauseOther if it has none.
-func causeOf(s policy.Sample) policy.Cause {
-	if s.Cause == policy.CauseNone {
-		return policy.CauseOther
+func causeOf(s policy.Sample) monitor.Cause {
+	if s.Cause == monitor.CauseNone {
+		return monitor.CauseOther
 	}
 	return s.Cause
 }
@@ -98,7 +100,7 @@ func causeOf(s policy.Sample) policy.Cause {
 func (t Track) Opinion(check policy.Check) policy.Opinion {
 	return policy.Opinion{
 		Key: check.Key, Status: t.status, Against: uint8(min(t.against, math.MaxUint8)), Cause: t.cause, Detail: t.detail, Latency: t.latency,
-		Roles: check.Monitor.SeesRoles(), Standing: t.replication, Lag: t.lag,
+		Roles: check.Monitor.ObservesRoles(), Standing: t.replication, Lag: t.lag,
 	}
 }
 
@@ -108,9 +110,9 @@ func (t Track) Against() int { return t.against }
 // Status returns the status that rise and fall have established.
 func (t Track) Status() policy.Status { return t.status }
 
-// Clip truncates an error text to MaxError bytes without splitting a character. A truncated result is a copy, so that
+// TruncateError truncates an error text to MaxError bytes without splitting a character. A truncated result is a copy, so that
 // it does not keep the long text in memory.
-func Clip(text string) string {
+func TruncateError(text string) string {
 	if len(text) <= MaxError {
 		return text
 	}

@@ -7,13 +7,16 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"pgregory.net/rapid"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // play feeds a track one sample per character: + is a success, - a failure and ! a refusal; ~ is a failure and # a
 // success while the vantage abstains. It returns the status after each sample, as u, d or ?.
-func play(samples string, rule policy.Monitor) string {
+func play(samples string, rule monitor.Monitor) string {
 	var t Track
 	var b strings.Builder
 	for _, c := range samples {
@@ -47,7 +50,7 @@ func TestTrack(t *testing.T) {
 		{"what failed before must fail again", "+---~---", "uuud???d", 3, 2},
 		{"a success counts, however it came", "+---##", "uuuddu", 3, 2},
 	} {
-		if got := play(c.samples, policy.Monitor{Fall: c.fall, Rise: c.rise}); got != c.want {
+		if got := play(c.samples, monitor.Monitor{Fall: c.fall, Rise: c.rise}); got != c.want {
 			t.Errorf("%s: %s gives %s, want %s", c.what, c.samples, got, c.want)
 		}
 	}
@@ -55,7 +58,7 @@ func TestTrack(t *testing.T) {
 
 // An inverted monitor sees a network outage as a success, which is no evidence either.
 func TestTrackOfAnInvertedMonitor(t *testing.T) {
-	rule := policy.Monitor{Fall: 1, Rise: 1, Invert: true}
+	rule := monitor.Monitor{Fall: 1, Rise: 1, Invert: true}
 	track := Track{}.Next(policy.Sample{}, rule)
 	if track = track.Next(policy.Sample{OK: true, Blind: true}, rule); track.Status() != policy.Unknown {
 		t.Errorf("a probe that failed in a cut makes it %v", track.Status())
@@ -66,21 +69,21 @@ func TestTrackOfAnInvertedMonitor(t *testing.T) {
 }
 
 func TestTrackKeepsCauseAndLatency(t *testing.T) {
-	rule := policy.Monitor{Fall: 2, Rise: 2}
+	rule := monitor.Monitor{Fall: 2, Rise: 2}
 	check := policy.Check{ID: "web/a@m", Revision: 7, Key: 99}
 	var track Track
-	const ms = policy.Duration(time.Millisecond)
+	const ms = units.Duration(time.Millisecond)
 	for _, step := range []struct {
 		sample policy.Sample
 		want   policy.Opinion
 	}{
 		{policy.Sample{OK: true, Took: 12 * ms}, policy.Opinion{Status: policy.Up, Latency: 12_000}},
-		{policy.Sample{Cause: policy.CauseRefused, Took: 3 * ms}, policy.Opinion{Status: policy.Up, Against: 1, Cause: policy.CauseRefused, Latency: 12_000}},
-		{policy.Sample{Cause: policy.CauseStatus, Detail: 503}, policy.Opinion{Status: policy.Down, Cause: policy.CauseStatus, Detail: 503, Latency: 12_000}},
-		{policy.Sample{OK: true, Took: 9 * ms}, policy.Opinion{Status: policy.Down, Against: 1, Cause: policy.CauseStatus, Detail: 503, Latency: 9_000}},
-		{policy.Sample{OK: true, Took: 2 * policy.Duration(time.Hour)}, policy.Opinion{Status: policy.Up, Latency: math.MaxUint32}},
-		{policy.Sample{Error: "of no known cause"}, policy.Opinion{Status: policy.Up, Against: 1, Cause: policy.CauseOther, Latency: math.MaxUint32}},
-		{policy.Sample{Refused: true, Error: "private"}, policy.Opinion{Cause: policy.CauseNotSent}},
+		{policy.Sample{Cause: monitor.CauseRefused, Took: 3 * ms}, policy.Opinion{Status: policy.Up, Against: 1, Cause: monitor.CauseRefused, Latency: 12_000}},
+		{policy.Sample{Cause: monitor.CauseStatus, Detail: 503}, policy.Opinion{Status: policy.Down, Cause: monitor.CauseStatus, Detail: 503, Latency: 12_000}},
+		{policy.Sample{OK: true, Took: 9 * ms}, policy.Opinion{Status: policy.Down, Against: 1, Cause: monitor.CauseStatus, Detail: 503, Latency: 9_000}},
+		{policy.Sample{OK: true, Took: 2 * units.Duration(time.Hour)}, policy.Opinion{Status: policy.Up, Latency: math.MaxUint32}},
+		{policy.Sample{Error: "of no known cause"}, policy.Opinion{Status: policy.Up, Against: 1, Cause: monitor.CauseOther, Latency: math.MaxUint32}},
+		{policy.Sample{Refused: true, Error: "private"}, policy.Opinion{Cause: monitor.CauseNotSent}},
 	} {
 		track = track.Next(step.sample, rule)
 		step.want.Key = 99
@@ -89,7 +92,7 @@ func TestTrackKeepsCauseAndLatency(t *testing.T) {
 		}
 	}
 	for range 300 {
-		track = track.Next(policy.Sample{}, policy.Monitor{Fall: 1000, Rise: 1})
+		track = track.Next(policy.Sample{}, monitor.Monitor{Fall: 1000, Rise: 1})
 	}
 	if got := track.Opinion(check).Against; got != 255 {
 		t.Errorf("300 failures on the way to a fall of 1000: %d against", got)
@@ -101,7 +104,7 @@ func TestTrackAgainstHistory(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		fall, rise := rapid.IntRange(1, 5).Draw(t, "fall"), rapid.IntRange(1, 5).Draw(t, "rise")
 		samples := rapid.StringOfN(rapid.RuneFrom([]rune("+-")), 0, 60, -1).Draw(t, "samples")
-		got := play(samples, policy.Monitor{Fall: fall, Rise: rise})
+		got := play(samples, monitor.Monitor{Fall: fall, Rise: rise})
 		for i := range samples {
 			want := byte('?')
 			for end := 1; end <= i+1; end++ {
@@ -125,7 +128,7 @@ func TestTrackAgainstHistory(t *testing.T) {
 func TestClip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := rapid.String().Draw(t, "text") + strings.Repeat("é", rapid.IntRange(0, 80).Draw(t, "n"))
-		got := Clip(text)
+		got := TruncateError(text)
 		switch {
 		case len(text) <= MaxError && got != text:
 			t.Fatalf("a short text was changed to %q", got)

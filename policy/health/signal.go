@@ -25,6 +25,6 @@ func judgeSignal(s *policy.State, prev policy.Verdict, check *policy.Check, rule
 	if !verdictChanged(prev, v) {
 		return prev, false
 	}
-	v.Ballots = []policy.Ballot{{Vantage: r.Vantage(), Status: status, Error: Clip(r.Text())}}
+	v.Ballots = []policy.Ballot{{Vantage: r.Vantage(), Status: status, Error: TruncateError(r.Text())}}
 	return v, true
 }

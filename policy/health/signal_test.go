@@ -5,13 +5,15 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 const second = int64(time.Second)
 
 // signalCheck returns a check that follows the signal "ok".
-func signalCheck(m policy.Monitor, whenStale string) policy.Check {
-	m.Name, m.Signal = "billing", &policy.SignalCheck{Name: "ok", WhenStale: whenStale}
+func signalCheck(m monitor.Monitor, whenStale string) policy.Check {
+	m.Name, m.Signal = "billing", &monitor.SignalCheck{Name: "ok", WhenStale: whenStale}
 	return policy.Check{ID: "web/a@billing", Revision: 7, Monitor: m.WithDefaults()}
 }
 
@@ -25,7 +27,7 @@ type signalFixture struct {
 
 // setSignal sets the signal at a time in seconds. It stays fresh for 60 s.
 func (f *signalFixture) setSignal(status policy.Status, at int64) {
-	f.s.Signals.Set("ok", policy.Signal{Name: "ok", Status: status, Reason: "why", At: at * second, MaxAge: policy.Duration(60 * second)})
+	f.s.Signals.Set("ok", policy.Signal{Name: "ok", Status: status, Reason: "why", At: at * second, MaxAge: units.Duration(60 * second)})
 }
 
 // stepAt runs Step at a time in seconds, stores the edges and returns the verdict.
@@ -47,15 +49,15 @@ func (f *signalFixture) want(now int64, status policy.Status) {
 
 func TestSignalVerdicts(t *testing.T) {
 	for whenStale, want := range map[string][3]policy.Status{ // never set; stale after up; stale after down
-		"":                  {policy.Unknown, policy.Up, policy.Down},
-		policy.StaleKeep:    {policy.Unknown, policy.Up, policy.Down},
-		policy.StaleUp:      {policy.Up, policy.Up, policy.Up},
-		policy.StaleDown:    {policy.Down, policy.Down, policy.Down},
-		policy.StaleUnknown: {policy.Unknown, policy.Unknown, policy.Unknown},
+		"":                   {policy.Unknown, policy.Up, policy.Down},
+		monitor.StaleKeep:    {policy.Unknown, policy.Up, policy.Down},
+		monitor.StaleUp:      {policy.Up, policy.Up, policy.Up},
+		monitor.StaleDown:    {policy.Down, policy.Down, policy.Down},
+		monitor.StaleUnknown: {policy.Unknown, policy.Unknown, policy.Unknown},
 	} {
 		for _, invert := range []bool{false, true} {
 			for i, first := range []policy.Status{policy.Unknown, policy.Up, policy.Down} {
-				x := &signalFixture{T: t, s: policy.NewState(), check: signalCheck(policy.Monitor{Invert: invert}, whenStale)}
+				x := &signalFixture{T: t, s: policy.NewState(), check: signalCheck(monitor.Monitor{Invert: invert}, whenStale)}
 				if first != policy.Unknown {
 					sent := first
 					if invert {
@@ -75,7 +77,7 @@ func TestSignalVerdicts(t *testing.T) {
 
 // A signal's verdict has one ballot that explains it, and repeating a step yields no second edge.
 func TestSignalBallot(t *testing.T) {
-	x := &signalFixture{T: t, s: policy.NewState(), check: signalCheck(policy.Monitor{}, policy.StaleDown)}
+	x := &signalFixture{T: t, s: policy.NewState(), check: signalCheck(monitor.Monitor{}, monitor.StaleDown)}
 	wants := func(now int64, text string) {
 		t.Helper()
 		edges := Step(x.s, []policy.Check{x.check}, nil, x.rule, now*second)
@@ -99,7 +101,7 @@ func TestSignalBallot(t *testing.T) {
 // A leader with unreachable reference targets still judges signals. A node in island mode, which cannot receive
 // signals, leaves their verdicts alone.
 func TestSignalWhenCutOff(t *testing.T) {
-	x := &signalFixture{T: t, s: policy.NewState(), check: signalCheck(policy.Monitor{}, policy.StaleDown)}
+	x := &signalFixture{T: t, s: policy.NewState(), check: signalCheck(monitor.Monitor{}, monitor.StaleDown)}
 	x.setSignal(policy.Up, 100)
 	x.want(100, policy.Up) // Reachable is false
 	for _, rule := range []Rule{{Reachable: true, Only: []bool{}}, {Reachable: true, OnlyRemove: true}} {
@@ -112,14 +114,14 @@ func TestSignalWhenCutOff(t *testing.T) {
 
 // A new leader grants a grace period to signals that could not be renewed before it was elected.
 func TestSignalNewLeader(t *testing.T) {
-	x := &signalFixture{T: t, s: policy.NewState(), check: signalCheck(policy.Monitor{}, policy.StaleDown)}
+	x := &signalFixture{T: t, s: policy.NewState(), check: signalCheck(monitor.Monitor{}, monitor.StaleDown)}
 	x.setSignal(policy.Up, 100)
 	x.want(100, policy.Up)
 	x.rule.Began = 500 * second
 	x.want(529, policy.Up)
 	x.want(530, policy.Down)
 	x.rule.Began = 595 * second // set under this leader, so there is no grace period
-	x.s.Signals.Set("ok", policy.Signal{Name: "ok", Status: policy.Up, At: 600 * second, MaxAge: policy.Duration(10 * second)})
+	x.s.Signals.Set("ok", policy.Signal{Name: "ok", Status: policy.Up, At: 600 * second, MaxAge: units.Duration(10 * second)})
 	x.want(609, policy.Up)
 	x.want(610, policy.Down)
 }
@@ -127,8 +129,8 @@ func TestSignalNewLeader(t *testing.T) {
 // Hold-down, penalty, ramp and manual resume apply to signals as to any verdict. Passing through unknown does not
 // bypass them.
 func TestSignalRecovery(t *testing.T) {
-	m := policy.Monitor{HoldDown: policy.Duration(20 * second), Ramp: policy.Duration(90 * second)}
-	x := &signalFixture{T: t, s: policy.NewState(), check: signalCheck(m, policy.StaleUnknown)}
+	m := monitor.Monitor{HoldDown: units.Duration(20 * second), Ramp: units.Duration(90 * second)}
+	x := &signalFixture{T: t, s: policy.NewState(), check: signalCheck(m, monitor.StaleUnknown)}
 	x.setSignal(policy.Up, 0)
 	x.want(0, policy.Up)
 	x.setSignal(policy.Down, 10)
@@ -157,9 +159,9 @@ func TestSignalRecovery(t *testing.T) {
 	}
 
 	// A penalty decays while the verdict is not down, including while it is unknown.
-	for unknownFor, want := range map[int64]policy.Duration{1: 40 * policy.Duration(second), 61: 20 * policy.Duration(second)} {
-		x = &signalFixture{T: t, s: policy.NewState(), check: signalCheck(policy.Monitor{}, policy.StaleUnknown)}
-		x.s.Verdicts.Set(x.check.ID, policy.Verdict{Check: x.check.ID, Status: policy.Up, Revision: 7, Ramp: 100, Penalty: 40 * policy.Duration(second), PenaltyAt: 1})
+	for unknownFor, want := range map[int64]units.Duration{1: 40 * units.Duration(second), 61: 20 * units.Duration(second)} {
+		x = &signalFixture{T: t, s: policy.NewState(), check: signalCheck(monitor.Monitor{}, monitor.StaleUnknown)}
+		x.s.Verdicts.Set(x.check.ID, policy.Verdict{Check: x.check.ID, Status: policy.Up, Revision: 7, Ramp: 100, Penalty: 40 * units.Duration(second), PenaltyAt: 1})
 		x.want(70, policy.Unknown)
 		x.setSignal(policy.Down, 70+unknownFor)
 		if v := x.stepAt(70 + unknownFor); v.Status != policy.Down || v.Penalty != want {
@@ -167,8 +169,8 @@ func TestSignalRecovery(t *testing.T) {
 		}
 	}
 
-	m = policy.Monitor{Resume: policy.Manual}
-	x = &signalFixture{T: t, s: policy.NewState(), check: signalCheck(m, policy.StaleUnknown)}
+	m = monitor.Monitor{Resume: monitor.ResumeManual}
+	x = &signalFixture{T: t, s: policy.NewState(), check: signalCheck(m, monitor.StaleUnknown)}
 	x.setSignal(policy.Down, 0)
 	x.want(0, policy.Down)
 	x.s.Signals.Delete("ok")
@@ -184,7 +186,7 @@ func TestSignalRecovery(t *testing.T) {
 // A signal check has no vantages, and does not affect the probed checks next to it.
 func TestSignalBesideProbes(t *testing.T) {
 	s, checks, reports, rule := uniformCluster(1, policy.Down)
-	c := signalCheck(policy.Monitor{}, policy.StaleKeep)
+	c := signalCheck(monitor.Monitor{}, monitor.StaleKeep)
 	c.ID = checks[0].ID + "x" // sorts directly after the first check
 	checks = append(checks, c)
 	rule.Of = Assign(s, checks, rule.Assigned)

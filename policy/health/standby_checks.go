@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // maxStandbys limits the connections that a node opens to test its own network.
@@ -36,7 +37,7 @@ func Standbys(s *policy.State) (list []policy.Check) {
 }
 
 // standbysOf returns the first probing monitor of a service, or nil, and the targets of its unmonitored endpoints.
-func standbysOf(s *policy.State, svc *policy.Service) (monitor *policy.Monitor, standbys []policy.Check) {
+func standbysOf(s *policy.State, svc *policy.Service) (monitor *monitor.Monitor, standbys []policy.Check) {
 	for name := range s.PoolsOf(svc) {
 		pool := s.Pools.Ref(name)
 		if pool == nil {
@@ -44,7 +45,7 @@ func standbysOf(s *policy.State, svc *policy.Service) (monitor *policy.Monitor, 
 		}
 		for i := range pool.Spec.Endpoints {
 			e := &pool.Spec.Endpoints[i]
-			names, _ := pool.Spec.SetOf(e).Names()
+			names, _ := pool.Spec.MonitorsOf(e).Names()
 			probed := false
 			for _, name := range names {
 				if m := s.Monitors.Ref(name); m != nil && m.Spec.Signal == nil {

@@ -4,17 +4,19 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
-// Near returns the minimum time until each check's verdict can change, given the samples that already contradict it.
+// TimeToChange returns the minimum time until each check's verdict can change, given the samples that already contradict it.
 // Each missing sample takes one interval, or the confirm spacing (gdnsd's rule, applied to a quorum). Checks without
 // contradicting samples are omitted, since the monitor's fall and rise give their time. Only the checks whose index is
 // set in only are considered.
-func Near(s *policy.State, checks []policy.Check, only []bool, reports []Heard, rule Rule) map[string]policy.Duration {
+func TimeToChange(s *policy.State, checks []policy.Check, only []bool, reports []VantageReport, rule Rule) map[string]units.Duration {
 	if !rule.Reachable {
 		return nil // verdicts are frozen
 	}
-	var near map[string]policy.Duration
+	var near map[string]units.Duration
 	box := newBallotBox(rule, checks, reports)
 	for i := range checks {
 		if !only[i] {
@@ -23,13 +25,13 @@ func Near(s *policy.State, checks []policy.Check, only []bool, reports []Heard, 
 		v, _ := s.Verdicts.Get(checks[i].ID)
 		if samples, ok := box.samplesUntilChange(i, v.Status, checks[i].Monitor); ok {
 			if near == nil {
-				near = map[string]policy.Duration{}
+				near = map[string]units.Duration{}
 			}
 			spacing := checks[i].Monitor.Interval
 			if v.Status == policy.Up {
 				spacing = checks[i].Monitor.FailureSpacing()
 			}
-			near[checks[i].ID] = spacing * policy.Duration(samples)
+			near[checks[i].ID] = spacing * units.Duration(samples)
 		}
 	}
 	return near
@@ -37,7 +39,7 @@ func Near(s *policy.State, checks []policy.Check, only []bool, reports []Heard, 
 
 // samplesUntilChange returns how many more samples a verdict needs to change. ok is false if that is still the
 // monitor's full fall or rise.
-func (b *ballotBox) samplesUntilChange(check int, verdict policy.Status, m policy.Monitor) (n int, ok bool) {
+func (b *ballotBox) samplesUntilChange(check int, verdict policy.Status, m monitor.Monitor) (n int, ok bool) {
 	full := m.Fall
 	switch verdict {
 	case policy.Unknown:

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // TestTimeToChange checks how many samples a verdict still needs to change, across its voters.
@@ -35,25 +37,25 @@ func TestTimeToChange(t *testing.T) {
 		{"those who have no opinion do not vote", up, "", []vantage{{none, 0}, {up, 5}, {up, 0}}, 0},
 		{"no verdict yet", none, "", []vantage{{none, 0}, {none, 0}, {none, 0}}, 0},
 	} {
-		m := policy.Monitor{Interval: policy.Duration(10 * time.Second), Fall: 6, Rise: 3, Quorum: policy.Quorum{Agree: c.quorum}}
+		m := monitor.Monitor{Interval: units.Duration(10 * time.Second), Fall: 6, Rise: 3, Quorum: monitor.Quorum{Agree: c.quorum}}
 		checks := []policy.Check{{ID: "p/a@m", Monitor: m}}
 		s := policy.NewState()
 		s.Verdicts.Set("p/a@m", policy.Verdict{Check: "p/a@m", Status: c.verdict})
 		rule := Rule{Reachable: true}
-		var reports []Heard
+		var reports []VantageReport
 		for i, v := range c.heard {
 			id := fmt.Sprint("v", i)
-			rule.Assigned = append(rule.Assigned, Assigned{ID: id})
-			reports = append(reports, Heard{Vantage: id, Opinions: []policy.Opinion{{Status: v.says, Against: v.against}}})
+			rule.Assigned = append(rule.Assigned, Vantage{ID: id})
+			reports = append(reports, VantageReport{Vantage: id, Opinions: []policy.Opinion{{Status: v.says, Against: v.against}}})
 		}
-		if got := Near(s, checks, []bool{true}, reports, rule)["p/a@m"]; got != policy.Duration(c.want)*m.Interval {
+		if got := TimeToChange(s, checks, []bool{true}, reports, rule)["p/a@m"]; got != units.Duration(c.want)*m.Interval {
 			t.Errorf("%s: %v, want %d samples", c.name, got, c.want)
 		}
-		if got := Near(s, checks, []bool{false}, reports, rule); got != nil {
+		if got := TimeToChange(s, checks, []bool{false}, reports, rule); got != nil {
 			t.Errorf("%s: nobody asked, and there is %v", c.name, got)
 		}
 		rule.Reachable = false
-		if got := Near(s, checks, []bool{true}, reports, rule); got != nil {
+		if got := TimeToChange(s, checks, []bool{true}, reports, rule); got != nil {
 			t.Errorf("%s: a blind judge says %v", c.name, got)
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Reasons why a vantage's ballot does not count (policy.Ballot.Absent).
@@ -16,23 +18,23 @@ const (
 
 // The flap penalty (I-10).
 const (
-	firstPenalty    = policy.Duration(5 * time.Second)
-	maxPenalty      = policy.Duration(5 * time.Minute)
-	penaltyHalfLife = policy.Duration(60 * time.Second) // being up for this long halves the penalty
+	firstPenalty    = units.Duration(5 * time.Second)
+	maxPenalty      = units.Duration(5 * time.Minute)
+	penaltyHalfLife = units.Duration(60 * time.Second) // being up for this long halves the penalty
 )
 
 // Rule holds the parameters for turning opinions into verdicts.
 type Rule struct {
 	// Assigned lists the vantages that should vote. A quorum is counted against all of them, whether or not they
 	// report, so one vantage never decides for three.
-	Assigned []Assigned
+	Assigned []Vantage
 	// Of holds, for each check in order, the indexes into Assigned of its voters. A nil entry, or a nil Of, means all
 	// vantages.
 	Of [][]int32
 	// Only marks the vantages in Assigned that count in island mode. If it is nil, all that are not absent count.
 	Only []bool
 	// FreshFor is the maximum age of a report. Zero means DefaultFreshFor.
-	FreshFor policy.Duration
+	FreshFor units.Duration
 	// Reachable is true if some reference target of the judging node answers. Otherwise the node may be cut off, and
 	// its verdicts are frozen.
 	Reachable bool
@@ -50,10 +52,10 @@ type Rule struct {
 }
 
 // DefaultFreshFor is how long a report counts by default: five reporting periods of one second.
-const DefaultFreshFor = policy.Duration(5 * time.Second)
+const DefaultFreshFor = units.Duration(5 * time.Second)
 
-// Assigned describes a vantage that should vote.
-type Assigned struct {
+// Vantage describes a vantage that should vote.
+type Vantage struct {
 	ID    string // member ID, as in policy.Report.Vantage
 	Label string // node name, as shown in ballots
 	// The vantage's location, for quorums by failure domain. Unknown parts are "".
@@ -89,7 +91,7 @@ func Judge(prev policy.Verdict, check policy.Check, ballots []policy.Ballot, rul
 		}
 	}
 	v.Standing = nil
-	if rule.Roles && check.Monitor.SeesRoles() {
+	if rule.Roles && check.Monitor.ObservesRoles() {
 		v.Standing = agreedRole(prev.Standing, v.Status, ballots)
 		if rule.legacyRoles {
 			v.Standing = legacyRole(v.Standing)
@@ -115,14 +117,14 @@ func verdictChanged(a, b policy.Verdict) bool {
 func storedBallots(ballots []policy.Ballot) []policy.Ballot {
 	list := slices.Clone(ballots)
 	for i := range list {
-		list[i].Region, list[i].Provider, list[i].Continent, list[i].Standing = "", "", "", policy.Standing{}
+		list[i].Region, list[i].Provider, list[i].Continent, list[i].Standing = "", "", "", policy.ReplicationStatus{}
 	}
 	return list
 }
 
 // countVotes returns the status that the vantages agree on. It returns Unknown if too few vote, if they are tied, or if
 // the votes for down come from fewer failure domains than the quorum requires.
-func countVotes(ballots []policy.Ballot, quorum policy.Quorum) policy.Status {
+func countVotes(ballots []policy.Ballot, quorum monitor.Quorum) policy.Status {
 	up, down := 0, 0
 	for i := range ballots {
 		switch {
@@ -151,7 +153,7 @@ func countVotes(ballots []policy.Ballot, quorum policy.Quorum) policy.Status {
 
 // quorum returns the quorum needed to mark a check down. While agents are left out, a majority is smaller and could
 // come from a single location, so it must span two regions if the voters do.
-func (r *Rule) quorum(q policy.Quorum, ballots []policy.Ballot) policy.Quorum {
+func (r *Rule) quorum(q monitor.Quorum, ballots []policy.Ballot) monitor.Quorum {
 	if !r.reduced || !q.Majority() {
 		return q
 	}
@@ -171,7 +173,7 @@ func (r *Rule) quorum(q policy.Quorum, ballots []policy.Ballot) policy.Quorum {
 }
 
 // spansDomains reports whether the votes for down come from as many regions, providers and continents as q requires.
-func spansDomains(ballots []policy.Ballot, q policy.Quorum) bool {
+func spansDomains(ballots []policy.Ballot, q monitor.Quorum) bool {
 	if q.Regions+q.Providers+q.Continents == 0 {
 		return true
 	}

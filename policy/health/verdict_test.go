@@ -6,8 +6,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"pgregory.net/rapid"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // parseBallots returns one ballot per letter: u up, d down, s silent, a abstains, p pending.
@@ -32,7 +35,7 @@ func parseBallots(votes string) []policy.Ballot {
 	return list
 }
 
-var check = policy.Check{ID: "web/a@m", Revision: 3, Monitor: policy.Monitor{Fall: 3, Rise: 2}}
+var check = policy.Check{ID: "web/a@m", Revision: 3, Monitor: monitor.Monitor{Fall: 3, Rise: 2}}
 
 func TestMajorityQuorum(t *testing.T) {
 	for _, c := range []struct {
@@ -82,7 +85,7 @@ type scriptStep struct {
 }
 
 // runScript applies a script to the verdict of one check, starting at a state clock of one hour.
-func runScript(t *testing.T, m policy.Monitor, script []scriptStep) policy.Verdict {
+func runScript(t *testing.T, m monitor.Monitor, script []scriptStep) policy.Verdict {
 	t.Helper()
 	c := check
 	c.Monitor = m
@@ -100,17 +103,17 @@ func runScript(t *testing.T, m policy.Monitor, script []scriptStep) policy.Verdi
 func TestRecovery(t *testing.T) {
 	const s = time.Second
 	t.Run("a simple failure heals at once", func(t *testing.T) {
-		runScript(t, policy.Monitor{}, []scriptStep{
+		runScript(t, monitor.Monitor{}, []scriptStep{
 			{0, "uuu", policy.Up, 100, 0},
 			{1 * s, "ddd", policy.Down, 100, 0}, // right after the first verdict: not a flap
 			{2 * s, "uuu", policy.Up, 100, 0},
 		})
 	})
 	t.Run("an endpoint that starts down heals at once", func(t *testing.T) {
-		runScript(t, policy.Monitor{}, []scriptStep{{0, "ddd", policy.Down, 100, 0}, {1 * s, "uuu", policy.Up, 100, 0}})
+		runScript(t, monitor.Monitor{}, []scriptStep{{0, "ddd", policy.Down, 100, 0}, {1 * s, "uuu", policy.Up, 100, 0}})
 	})
 	t.Run("hold-down", func(t *testing.T) {
-		runScript(t, policy.Monitor{HoldDown: policy.Duration(10 * s)}, []scriptStep{
+		runScript(t, monitor.Monitor{HoldDown: units.Duration(10 * s)}, []scriptStep{
 			{0, "uuu", policy.Up, 100, 0},
 			{5 * s, "ddd", policy.Down, 100, 0},
 			{6 * s, "uuu", policy.Down, 100, 0},
@@ -119,7 +122,7 @@ func TestRecovery(t *testing.T) {
 		})
 	})
 	t.Run("flaps double and calm halves", func(t *testing.T) {
-		runScript(t, policy.Monitor{}, []scriptStep{
+		runScript(t, monitor.Monitor{}, []scriptStep{
 			{0, "uuu", policy.Up, 100, 0},
 			{100 * s, "ddd", policy.Down, 100, 0},
 			{101 * s, "uuu", policy.Up, 100, 0},
@@ -150,7 +153,7 @@ func TestRecovery(t *testing.T) {
 		}
 	})
 	t.Run("ramp", func(t *testing.T) {
-		m := policy.Monitor{Ramp: policy.Duration(90 * s)}
+		m := monitor.Monitor{Ramp: units.Duration(90 * s)}
 		runScript(t, m, []scriptStep{
 			{0, "uuu", policy.Up, 100, 0}, // a first verdict is no recovery
 			{1 * s, "ddd", policy.Down, 100, 0},
@@ -236,8 +239,8 @@ func TestOnlyRemove(t *testing.T) {
 func TestJudgeProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := check
-		c.Monitor.HoldDown = policy.Duration(rapid.IntRange(0, 120).Draw(t, "holdDown")) * policy.Duration(time.Second)
-		c.Monitor.Ramp = policy.Duration(rapid.IntRange(0, 60).Draw(t, "ramp")) * policy.Duration(time.Second)
+		c.Monitor.HoldDown = units.Duration(rapid.IntRange(0, 120).Draw(t, "holdDown")) * units.Duration(time.Second)
+		c.Monitor.Ramp = units.Duration(rapid.IntRange(0, 60).Draw(t, "ramp")) * units.Duration(time.Second)
 		n := rapid.IntRange(1, 5).Draw(t, "vantages")
 		v := policy.Verdict{Check: c.ID, Ramp: 100}
 		now := int64(time.Hour)
@@ -285,7 +288,7 @@ func TestFlappingIsBounded(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := check
 		hold := rapid.Int64Range(1, 100).Draw(t, "holdDown")
-		c.Monitor.HoldDown = policy.Duration(hold)
+		c.Monitor.HoldDown = units.Duration(hold)
 		v := policy.Verdict{Check: c.ID, Ramp: 100}
 		var recoveries []int64
 		for now := int64(1); now < 1000; now++ {

@@ -4,6 +4,8 @@ import (
 	"cmp"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // advanceVerdict moves a verdict one step towards the majority's status. It works like a circuit breaker: closed (up),
@@ -11,7 +13,7 @@ import (
 //
 // majority is Unknown only for a stale signal. An unknown endpoint may be served, so going from down to unknown has the
 // same conditions as going up.
-func advanceVerdict(v policy.Verdict, m policy.Monitor, majority policy.Status, now int64) policy.Verdict {
+func advanceVerdict(v policy.Verdict, m monitor.Monitor, majority policy.Status, now int64) policy.Verdict {
 	if v.Waits == policy.WaitsForPenalty {
 		v.Waits = "" // set again below if it still applies
 	}
@@ -24,7 +26,7 @@ func advanceVerdict(v policy.Verdict, m policy.Monitor, majority policy.Status, 
 		}
 		v.Status, v.Since, v.Ramp = majority, now, cmp.Or(v.Ramp, 100)
 	case v.Status == policy.Up && majority == policy.Unknown:
-		v.Penalty = Remembered(v, now)
+		v.Penalty = RemainingPenalty(v, now)
 		v.Status, v.Since = policy.Unknown, now
 	case v.Status == policy.Up && majority == policy.Down:
 		v.Penalty = flapPenalty(v, now)
@@ -36,7 +38,7 @@ func advanceVerdict(v policy.Verdict, m policy.Monitor, majority policy.Status, 
 			if majority == policy.Up && !Held(v, m, now) {
 				v.Waits = policy.WaitsForPenalty
 			}
-		case m.Resume == policy.Manual && !v.Resumed:
+		case m.Resume == monitor.ResumeManual && !v.Resumed:
 			v.Waits = policy.WaitsForOperator
 		default:
 			v.Status, v.Since, v.Waits, v.Resumed = majority, now, "", false
@@ -49,14 +51,14 @@ func advanceVerdict(v policy.Verdict, m policy.Monitor, majority policy.Status, 
 }
 
 // Held reports whether the monitor's holdDown or manual resume keeps a verdict down, regardless of probe results.
-func Held(v policy.Verdict, m policy.Monitor, now int64) bool {
-	return v.Status == policy.Down && (elapsed(v.Since, now) < m.HoldDown || m.Resume == policy.Manual && !v.Resumed)
+func Held(v policy.Verdict, m monitor.Monitor, now int64) bool {
+	return v.Status == policy.Down && (elapsed(v.Since, now) < m.HoldDown || m.Resume == monitor.ResumeManual && !v.Resumed)
 }
 
 // flapPenalty returns the penalty for an endpoint that goes from up to down now. The first failure of a stable endpoint
 // has none. A failure within a minute of recovery gets firstPenalty, and one while a penalty remains doubles it.
-func flapPenalty(v policy.Verdict, now int64) policy.Duration {
-	if p := Remembered(v, now); p > 0 {
+func flapPenalty(v policy.Verdict, now int64) units.Duration {
+	if p := RemainingPenalty(v, now); p > 0 {
 		return min(2*p, maxPenalty)
 	}
 	recovered := v.PenaltyAt != 0 // it has been down before, so Since is a recovery
@@ -66,9 +68,9 @@ func flapPenalty(v policy.Verdict, now int64) policy.Duration {
 	return 0
 }
 
-// Remembered returns what remains of a verdict's flap penalty. Each minute that the verdict is not down halves it, and
+// RemainingPenalty returns what remains of a verdict's flap penalty. Each minute that the verdict is not down halves it, and
 // a remainder below the first penalty becomes 0. It does not decay while the verdict is down.
-func Remembered(v policy.Verdict, now int64) policy.Duration {
+func RemainingPenalty(v policy.Verdict, now int64) units.Duration {
 	p := v.Penalty
 	if v.Status != policy.Down {
 		for e := elapsed(v.Since, now); e >= penaltyHalfLife && p > 0; e -= penaltyHalfLife {
@@ -82,7 +84,7 @@ func Remembered(v policy.Verdict, now int64) policy.Duration {
 
 // rampPercent returns the percentage of its weight that an endpoint has at the time since after its recovery. It starts
 // at 10, rises in steps of 10, and reaches 100 after the duration over.
-func rampPercent(over, since policy.Duration) int {
+func rampPercent(over, since units.Duration) int {
 	if over <= 0 || since >= over {
 		return 100
 	}
@@ -90,4 +92,4 @@ func rampPercent(over, since policy.Duration) int {
 }
 
 // elapsed returns the time between two readings of the state clock. It is never negative.
-func elapsed(from, to int64) policy.Duration { return policy.Duration(max(0, to-from)) }
+func elapsed(from, to int64) units.Duration { return units.Duration(max(0, to-from)) }

@@ -121,7 +121,7 @@ func recordsBesideService(s *policy.State, service string, name dnszone.Name) *d
 	if z == nil || z.Owner(name) == nil {
 		return &dnszone.Owner{}
 	}
-	return &dnszone.Owner{RRsets: s.Unhidden(&s.Services.Ref(service).Spec, z, name, z.Owner(name).RRsets)}
+	return &dnszone.Owner{RRsets: s.VisibleRRsets(&s.Services.Ref(service).Spec, z, name, z.Owner(name).RRsets)}
 }
 
 // affectedNames returns the sorted names whose overrides may differ between two states.

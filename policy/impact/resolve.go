@@ -68,10 +68,10 @@ func resolveStep(s *policy.State, host string) (list []string) {
 func primaryAddresses(s *policy.State, name dnszone.Name, z *dnszone.Zone) (list []string) {
 	for ; name != "" && (z == nil || name.Under(z.Name)); name = name.Parent() {
 		f := s.Fetched.Ref(name.Key())
-		if f == nil || s.SourceOf(f) == nil || s.IsCatalog(name) {
+		if f == nil || s.SecondarySettings(f) == nil || s.IsCatalog(name) {
 			continue
 		}
-		for _, a := range s.SourceOf(f).Addresses() {
+		for _, a := range s.SecondarySettings(f).Addresses() {
 			list = append(list, a.Addr().String())
 		}
 	}

@@ -88,7 +88,7 @@ func Uses(s *policy.State) []Use {
 		c.addDrill("drill-plan/"+name, &o.Spec)
 	}
 	for id, run := range s.Drills.Refs {
-		if !run.Over() { // it has its own copy of the plan
+		if !run.Ended() { // it has its own copy of the plan
 			c.addDrill("drill/"+id, &run.Plan)
 		}
 	}
@@ -194,7 +194,7 @@ func (c *useCollector) addPool(p *policy.Pool, monitors map[string]*monitor.Moni
 	}
 	for i := range p.Endpoints {
 		e := &p.Endpoints[i]
-		names, _ := p.SetOf(e).Names()
+		names, _ := p.MonitorsOf(e).Names()
 		for _, name := range names {
 			if m := monitors[name]; m != nil {
 				c.addProbe(object, e, m)
@@ -212,7 +212,7 @@ func (c *useCollector) addProbe(object string, e *policy.Endpoint, m *monitor.Mo
 	for pointer, ref := range m.Secrets() {
 		u := Use{Secret: ref.Secret, Object: object, Purpose: purposeOf(pointer)}
 		if strings.HasPrefix(pointer, "/redis/sentinels/") {
-			for host, port := range m.Redis.Sentinels.Places() {
+			for host, port := range m.Redis.Sentinels.HostPorts() {
 				c.addHost(u, host, port)
 			}
 			continue
@@ -299,8 +299,8 @@ func canonicalHost(host string) string {
 	return host
 }
 
-// Added returns the uses that only the later of two states has.
-func Added(before, after *policy.State) []Use {
+// AddedUses returns the uses that only the later of two states has.
+func AddedUses(before, after *policy.State) []Use {
 	old := map[Use]bool{}
 	for _, u := range Uses(before) {
 		old[u] = true

@@ -101,8 +101,8 @@ type Sentinels struct {
 // MaxSentinels is the maximum number of Sentinels in one monitor.
 const MaxSentinels = 9
 
-// Places iterates over the host and port of each valid address.
-func (s *Sentinels) Places() iter.Seq2[string, int] {
+// HostPorts iterates over the host and port of each valid address.
+func (s *Sentinels) HostPorts() iter.Seq2[string, int] {
 	return func(yield func(string, int) bool) {
 		for _, a := range s.Addresses {
 			if host, port, err := parseSentinelAddress(a); err == nil && !yield(host, port) {
@@ -279,11 +279,11 @@ func (m *Monitor) requiredRole() string {
 	return ""
 }
 
-// SeesRoles reports whether the monitor observes the role of a database server.
-func (m *Monitor) SeesRoles() bool { return m.requiredRole() != "" }
+// ObservesRoles reports whether the monitor observes the role of a database server.
+func (m *Monitor) ObservesRoles() bool { return m.requiredRole() != "" }
 
-// WantsPrimary reports whether the monitor counts only a primary as up.
-func (m *Monitor) WantsPrimary() bool {
+// RequiresPrimary reports whether the monitor counts only a primary as up.
+func (m *Monitor) RequiresPrimary() bool {
 	return m.requiredRole() == RolePrimary
 }
 

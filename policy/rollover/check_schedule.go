@@ -14,15 +14,15 @@ const (
 	maxIntervalSecure  = time.Hour
 )
 
-// NextLook returns when the leader should check a zone again, if it last did so at clock.
-func NextLook(s *policy.Signing, clock int64) int64 {
+// NextCheck returns when the leader should check a zone again, if it last did so at clock.
+func NextCheck(s *policy.Signing, clock int64) int64 {
 	limit := maxIntervalWaiting
 	if StateOf(s) == Secure && !slices.ContainsFunc(s.Foreign, isRemoved) {
 		limit = maxIntervalSecure
 	}
 	age := time.Duration(clock - max(s.Wait.Began, s.Parent.Since))
 	interval := min(max(age/backoff, time.Second), limit)
-	if every := time.Duration(s.Policy.ParentOrDefault().CheckEvery); every != 0 && (every < interval || !Spreading(s)) {
+	if every := time.Duration(s.Policy.ParentOrDefault().CheckEvery); every != 0 && (every < interval || !Propagating(s)) {
 		interval = every
 	}
 	_, due := Due(s)

@@ -7,13 +7,15 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // maxBroken is how many broken delegations are reported at once.
 const maxBroken = 10
 
 // OwnParent returns a zone's parent if this cluster is the parent's primary, and otherwise nil.
-func OwnParent(s *policy.State, zone policy.Name) *policy.Zone {
+func OwnParent(s *policy.State, zone dnszone.Name) *dnszone.Zone {
 	if parent := servedParent(s, zone); parent != nil && !s.Fetched.Has(parent.Name.Key()) {
 		return parent
 	}
@@ -21,7 +23,7 @@ func OwnParent(s *policy.State, zone policy.Name) *policy.Zone {
 }
 
 // servedParent returns a zone's parent if this cluster serves it, and otherwise nil.
-func servedParent(s *policy.State, zone policy.Name) *policy.Zone {
+func servedParent(s *policy.State, zone dnszone.Name) *dnszone.Zone {
 	parent := s.ZoneFor(zone.Parent())
 	if parent == nil {
 		return nil
@@ -35,27 +37,27 @@ func servedParent(s *policy.State, zone policy.Name) *policy.Zone {
 }
 
 // rrsetAt returns the RRset of a name and type in z. It may be empty.
-func rrsetAt(z *policy.Zone, name policy.Name, typ uint16) policy.RRset {
+func rrsetAt(z *dnszone.Zone, name dnszone.Name, typ uint16) dnszone.RRset {
 	if o := z.Owner(name); o != nil && o.Find(typ) != nil {
 		return *o.Find(typ)
 	}
-	return policy.RRset{Type: typ}
+	return dnszone.RRset{Type: typ}
 }
 
 // delegated reports whether z has NS records at the name.
-func delegated(z *policy.Zone, name policy.Name) bool {
-	return len(rrsetAt(z, name, policy.TypeNS).Data) > 0
+func delegated(z *dnszone.Zone, name dnszone.Name) bool {
+	return len(rrsetAt(z, name, dnszone.TypeNS).Data) > 0
 }
 
 // DSIn returns a child's DS RRset in its parent zone. It may be empty.
-func DSIn(parent *policy.Zone, child policy.Name) policy.RRset {
-	return rrsetAt(parent, child, policy.TypeDS)
+func DSIn(parent *dnszone.Zone, child dnszone.Name) dnszone.RRset {
+	return rrsetAt(parent, child, dnszone.TypeDS)
 }
 
-// Family returns the cluster's zones at or below a name, in order.
-func Family(s *policy.State, top policy.Name) (zones []*policy.Zone) {
+// ZonesUnder returns the cluster's zones at or below a name, in order.
+func ZonesUnder(s *policy.State, top dnszone.Name) (zones []*dnszone.Zone) {
 	apex := top.Key()
-	s.Zones.From(apex, func(key string, z *policy.Zone) bool {
+	s.Zones.Ascend(apex, func(key string, z *dnszone.Zone) bool {
 		below := strings.HasPrefix(key, apex)
 		if below {
 			zones = append(zones, z)
@@ -67,10 +69,10 @@ func Family(s *policy.State, top policy.Name) (zones []*policy.Zone) {
 
 // ChangedChildren returns, in order, the cluster's zones whose records of type typ (DS or NS) differ between two
 // versions of a parent.
-func ChangedChildren(s *policy.State, was, is *policy.Zone, typ uint16) (children []*policy.Zone) {
+func ChangedChildren(s *policy.State, was, is *dnszone.Zone, typ uint16) (children []*dnszone.Zone) {
 	keys, related := is.Owners.Since(was.Owners)
 	if !related {
-		children = Family(s, is.Name)
+		children = ZonesUnder(s, is.Name)
 	}
 	slices.Sort(keys)
 	for _, key := range slices.Compact(keys) {
@@ -78,18 +80,18 @@ func ChangedChildren(s *policy.State, was, is *policy.Zone, typ uint16) (childre
 			children = append(children, z)
 		}
 	}
-	return slices.DeleteFunc(children, func(z *policy.Zone) bool {
+	return slices.DeleteFunc(children, func(z *dnszone.Zone) bool {
 		return z.Name == is.Name || slices.EqualFunc(rrsetAt(was, z.Name, typ).Data, rrsetAt(is, z.Name, typ).Data, bytes.Equal)
 	})
 }
 
 // answersSigned reports whether a zone is served with signatures, Meridian's or its primary's.
-func answersSigned(s *policy.State, z *policy.Zone) bool {
+func answersSigned(s *policy.State, z *dnszone.Zone) bool {
 	return s.Signings.Has(z.Name.Key()) || s.Presigned(z)
 }
 
 // signedParent is like servedParent, but returns nil unless the parent is signed or about to be.
-func signedParent(s *policy.State, zone policy.Name) *policy.Zone {
+func signedParent(s *policy.State, zone dnszone.Name) *dnszone.Zone {
 	if parent := servedParent(s, zone); parent != nil && (answersSigned(s, parent) || s.SigningPolicies.Has(parent.Name.String())) {
 		return parent
 	}
@@ -97,7 +99,7 @@ func signedParent(s *policy.State, zone policy.Name) *policy.Zone {
 }
 
 // BrokenDelegations explains which of these zones cannot validate because of their signed parent in this cluster.
-func BrokenDelegations(s *policy.State, zones []*policy.Zone) (list []string) {
+func BrokenDelegations(s *policy.State, zones []*dnszone.Zone) (list []string) {
 	for _, z := range zones {
 		switch parent := signedParent(s, z.Name); {
 		case len(list) == maxBroken:
@@ -114,12 +116,12 @@ func BrokenDelegations(s *policy.State, zones []*policy.Zone) (list []string) {
 }
 
 // CheckChild rejects a DS RRset, in one of the cluster's zones, that would break the hosted child zone.
-func CheckChild(s *policy.State, child *policy.Zone, set [][]byte) error {
+func CheckChild(s *policy.State, child *dnszone.Zone, set [][]byte) error {
 	if signing := s.Signings.Ref(child.Name.Key()); signing != nil {
 		return CheckDS(signing, set)
 	}
 	if len(set) > 0 && !s.Presigned(child) && signedParent(s, child.Name) != nil {
-		return policy.Errorf(policy.Unsafe, "DS records would break zone %s, because it is not signed; sign it or import its keys first", child.Name)
+		return apierr.Errorf(apierr.Unsafe, "DS records would break zone %s, because it is not signed; sign it or import its keys first", child.Name)
 	}
 	return nil
 }
@@ -140,7 +142,7 @@ func CheckDS(s *policy.Signing, set [][]byte) error {
 	}
 	oldKeyCached := len(s.Steps) > 0 && s.Steps[0] == stepReplaceKSK
 	if slices.ContainsFunc(usableDS(set), unmatched) || oldKeyCached && !has(isRetiring) {
-		return policy.Errorf(policy.Unsafe, "these DS records would break signed zone %[1]s, because they do not match the keys that resolvers can use now; see meridian zone ds %[1]s", s.Zone)
+		return apierr.Errorf(apierr.Unsafe, "these DS records would break signed zone %[1]s, because they do not match the keys that resolvers can use now; see meridian zone ds %[1]s", s.Zone)
 	}
 	return nil
 }

@@ -1,10 +1,14 @@
 package rollover
 
-import "github.com/meridian-gtm/meridian/policy"
+import (
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+)
 
 // CheckDelegation rejects a change after which validators would reject names that worked before, because a zone's
 // signed parent has no NS records for it. BrokenDelegations warns of the harmless cases.
-func CheckDelegation(before, after *policy.State, zone policy.Name) error {
+func CheckDelegation(before, after *policy.State, zone dnszone.Name) error {
 	parent := signedParent(after, zone)
 	if parent == nil || delegated(parent, zone) || !mayBeValidated(before, parent.Name) {
 		return nil
@@ -12,17 +16,17 @@ func CheckDelegation(before, after *policy.State, zone policy.Name) error {
 	switch holder := before.ZoneFor(zone); {
 	case alreadyBroken(before, holder):
 	case holder.Name == zone:
-		return policy.Errorf(policy.Unsafe, "validating resolvers would reject zone %[1]s, because its signed parent %[2]s would have no NS records for it; "+
+		return apierr.Errorf(apierr.Unsafe, "validating resolvers would reject zone %[1]s, because its signed parent %[2]s would have no NS records for it; "+
 			"keep them until %[1]s is deleted", zone, parent.Name)
 	case answersUnder(before, holder, zone):
-		return policy.Errorf(policy.Unsafe, "zone %[1]s would hide names that work now, and validating resolvers would reject them, "+
+		return apierr.Errorf(apierr.Unsafe, "zone %[1]s would hide names that work now, and validating resolvers would reject them, "+
 			"because its signed parent %[2]s would have no NS records for it; add those to %[2]s first", zone, parent.Name)
 	}
 	return nil
 }
 
 // mayBeValidated reports whether resolvers may have a DS record or a trust anchor for a zone.
-func mayBeValidated(state *policy.State, zone policy.Name) bool {
+func mayBeValidated(state *policy.State, zone dnszone.Name) bool {
 	s := state.Signings.Ref(zone.Key())
 	switch {
 	case s == nil:
@@ -35,8 +39,8 @@ func mayBeValidated(state *policy.State, zone policy.Name) bool {
 }
 
 // alreadyBroken reports whether a zone, or one above it, has a broken delegation.
-func alreadyBroken(s *policy.State, z *policy.Zone) bool {
-	var chain []*policy.Zone
+func alreadyBroken(s *policy.State, z *dnszone.Zone) bool {
+	var chain []*dnszone.Zone
 	for ; z != nil; z = servedParent(s, z.Name) {
 		chain = append(chain, z)
 	}
@@ -44,8 +48,8 @@ func alreadyBroken(s *policy.State, z *policy.Zone) bool {
 }
 
 // answersUnder reports whether a zone's records or services answer at or below a name, also through a wildcard.
-func answersUnder(s *policy.State, z *policy.Zone, top policy.Name) bool {
-	steered := map[policy.Name]bool{} // with empty non-terminals
+func answersUnder(s *policy.State, z *dnszone.Zone, top dnszone.Name) bool {
+	steered := map[dnszone.Name]bool{} // with empty non-terminals
 	for _, o := range s.Services.Refs {
 		for _, name := range o.Spec.Owners() {
 			if name.Under(z.Name) && s.ZoneFor(name).Name == z.Name {
@@ -55,7 +59,7 @@ func answersUnder(s *policy.State, z *policy.Zone, top policy.Name) bool {
 			}
 		}
 	}
-	exists := func(name policy.Name) bool { return steered[name] || z.Owner(name) != nil }
+	exists := func(name dnszone.Name) bool { return steered[name] || z.Owner(name) != nil }
 	encloser := top
 	for encloser != z.Name && !exists(encloser) {
 		encloser = encloser.Parent()

@@ -6,14 +6,15 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
-// Damage lists the sealed private keys that cannot be decrypted. It stops matching a key once an import repairs that.
-type Damage [][]byte
+// DamagedKeys lists the sealed private keys that cannot be decrypted. It stops matching a key once an import repairs that.
+type DamagedKeys [][]byte
 
 // FindDamage returns the zone's KSKs that open cannot unseal. It returns nil if another key fails too, because a new
 // KSK would not help then.
-func FindDamage(s *policy.Signing, open func(name string, sealed []byte) ([]byte, error)) (d Damage) {
+func FindDamage(s *policy.Signing, open func(name string, sealed []byte) ([]byte, error)) (d DamagedKeys) {
 	for _, k := range s.Keys {
 		switch _, err := open(k.SealName(), k.Sealed); {
 		case err == nil:
@@ -27,15 +28,15 @@ func FindDamage(s *policy.Signing, open func(name string, sealed []byte) ([]byte
 }
 
 // includes reports whether k is one of the damaged keys.
-func (d Damage) includes(k policy.ZoneKey) bool {
+func (d DamagedKeys) includes(k policy.ZoneKey) bool {
 	return slices.ContainsFunc(d, func(sealed []byte) bool { return bytes.Equal(sealed, k.Sealed) })
 }
 
 // EmergencyKeys is like NextKeys for a lost KSK. Unlike other rollovers, this one may interrupt another.
-func EmergencyKeys(s *policy.Signing, r Request, d Damage) (Order, error) {
+func EmergencyKeys(s *policy.Signing, r Request, d DamagedKeys) (KeySpec, error) {
 	split := slices.ContainsFunc(s.Keys, func(k policy.ZoneKey) bool { return k.Role == policy.KeyKSK })
 	if why := whyUninterruptible(s, d); why != "" && split {
-		return Order{}, policy.Errorf(policy.Unsafe, "cannot replace the KSK of zone %[1]s now: "+why, s.Zone)
+		return KeySpec{}, apierr.Errorf(apierr.Unsafe, "cannot replace the KSK of zone %[1]s now: "+why, s.Zone)
 	}
 	resting := *s
 	resting.Steps = nil
@@ -47,7 +48,7 @@ func InEmergency(s *policy.Signing) bool { return slices.Contains(s.Steps, stepR
 
 // whyUninterruptible returns why an emergency rollover cannot begin and what to do, or "" if it can. The result is a
 // format string that takes the zone's name.
-func whyUninterruptible(s *policy.Signing, d Damage) string {
+func whyUninterruptible(s *policy.Signing, d DamagedKeys) string {
 	const (
 		status = " (see meridian zone status %[1]s)"
 		resign = "run meridian zone unsign %[1]s, and sign the zone again once it is unsigned"
@@ -61,7 +62,7 @@ func whyUninterruptible(s *policy.Signing, d Damage) string {
 		return "signing is still starting; try again afterwards" + status + ", or " + resign
 	case combined || len(algorithms(s.Keys)) > 1:
 		return "a change of algorithm or key scheme is replacing all keys; finish it" + status + ", or " + resign
-	case len(ToShare(s)) > 0:
+	case len(KeysToShare(s)) > 0:
 		return "the other signer must publish the new ZSK first; try again after this step" + status
 	case len(s.Keys) >= MaxKeys, InEmergency(s) && !slices.ContainsFunc(s.Keys, d.includes):
 		return "an emergency rollover is already running; finish it" + status + ", or " + resign
@@ -71,7 +72,7 @@ func whyUninterruptible(s *policy.Signing, d Damage) string {
 
 // Emergency begins replacing every KSK with the one that EmergencyKeys specified (RFC 7583 section 3.3.2). A ZSK
 // rollover that it interrupts continues afterwards.
-func Emergency(was *policy.Signing, r Request, d Damage, keys []policy.ZoneKey, now Now) (*policy.Signing, error) {
+func Emergency(was *policy.Signing, r Request, d DamagedKeys, keys []policy.ZoneKey, now LogPosition) (*policy.Signing, error) {
 	order, err := EmergencyKeys(was, r, d)
 	if err := cmp.Or(err, order.check(keys)); err != nil {
 		return nil, err

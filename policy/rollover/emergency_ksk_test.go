@@ -7,14 +7,15 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // emergency begins an emergency KSK rollover.
-func (sim *simulation) emergency(d Damage) error {
+func (sim *simulation) emergency(d DamagedKeys) error {
 	r := Request{Emergency: true}
 	order, err := EmergencyKeys(sim.signing, r, d)
 	if err == nil {
-		keys, _ := order.Make(sim)
+		keys, _ := order.Generate(sim)
 		sim.mustSet(Emergency(sim.signing, r, d, keys, sim.now))
 	}
 	return err
@@ -25,7 +26,7 @@ func TestEmergencyIsSafeOrExplainsAtAnyStep(t *testing.T) {
 	for seed := range uint64(120) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			sim := newSimulation(t, seed)
-			sim.sign(policy.SigningPolicy{Keys: policy.KeysSplit, KeyTTL: policy.Seconds(sim.ttl()), Margin: 1})
+			sim.sign(policy.SigningPolicy{Keys: policy.KeysSplit, KeyTTL: units.Seconds(sim.ttl()), Margin: 1})
 			sim.runUntil(Secure)
 			_ = sim.roll(pick(sim, Request{}, Request{Role: policy.KeyKSK}, Request{Role: policy.KeyZSK}, Request{Emergency: true}, Request{Algorithm: 15}))
 			for left := 1 + sim.random.IntN(len(sim.signing.Steps)); len(sim.signing.Steps) > left || !sim.oneIn(4); {
@@ -59,7 +60,7 @@ func TestEmergencyKeepsATrustedKeyBesideADamagedOne(t *testing.T) {
 	sim := secureSimulation(t, policy.SigningPolicy{Keys: policy.KeysSplit})
 	_ = sim.roll(Request{Role: policy.KeyKSK})
 	sim.signing.Keys[2].Sealed = []byte("damaged")
-	if err := sim.emergency(Damage{[]byte("damaged")}); err != nil || sim.signing.Keys[2].SignsKeys {
+	if err := sim.emergency(DamagedKeys{[]byte("damaged")}); err != nil || sim.signing.Keys[2].SignsKeys {
 		t.Fatalf("%v: %+v", err, sim.signing.Keys)
 	}
 	sim.runUntil(Secure)

@@ -6,7 +6,9 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // Limits on the records of other signers.
@@ -26,7 +28,7 @@ func isMultiSigner(s *policy.Signing) bool { return slices.ContainsFunc(s.Foreig
 
 // needsDS reports whether the parent should have a DS record for a foreign record.
 func needsDS(r policy.ForeignRecord) bool {
-	return isKept(r) && (r.Type != policy.TypeDNSKEY || hasSEPFlag(r.Data))
+	return isKept(r) && (r.Type != dnszone.TypeDNSKEY || hasSEPFlag(r.Data))
 }
 
 // foreignDSUnknown reports whether the zone has another signer whose DS record cannot be derived from the foreign
@@ -37,18 +39,18 @@ func foreignDSUnknown(s *policy.Signing) bool {
 
 // Identify returns the key tag and algorithm of a foreign record.
 func Identify(r policy.ForeignRecord) (uint16, policy.Algorithm) {
-	if r.Type == policy.TypeCDS {
+	if r.Type == dnszone.TypeCDS {
 		return binary.BigEndian.Uint16(r.Data), policy.Algorithm(r.Data[dsAlgorithmAt])
 	}
 	return dnskey.Tag(r.Data), AlgorithmOf(r.Data)
 }
 
 // sameKey reports whether two DNSKEY, CDNSKEY or CDS records refer to the same key.
-func sameKey(zone policy.Name, a, b policy.ForeignRecord) bool {
+func sameKey(zone dnszone.Name, a, b policy.ForeignRecord) bool {
 	switch {
-	case (a.Type == policy.TypeCDS) == (b.Type == policy.TypeCDS):
+	case (a.Type == dnszone.TypeCDS) == (b.Type == dnszone.TypeCDS):
 		return bytes.Equal(a.Data, b.Data)
-	case a.Type == policy.TypeCDS:
+	case a.Type == dnszone.TypeCDS:
 		return refersTo(zone, a.Data, b.Data)
 	}
 	return refersTo(zone, b.Data, a.Data)
@@ -58,7 +60,7 @@ func sameKey(zone policy.Name, a, b policy.ForeignRecord) bool {
 func matchesForeign(s *policy.Signing, selected func(policy.ForeignRecord) bool) func(ds []byte) bool {
 	return func(ds []byte) bool {
 		return slices.ContainsFunc(s.Foreign, func(r policy.ForeignRecord) bool {
-			return selected(r) && sameKey(s.Zone, r, policy.ForeignRecord{Type: policy.TypeCDS, Data: ds})
+			return selected(r) && sameKey(s.Zone, r, policy.ForeignRecord{Type: dnszone.TypeCDS, Data: ds})
 		})
 	}
 }
@@ -68,16 +70,16 @@ func isRemoved(r policy.ForeignRecord) bool { return !isKept(r) }
 // isOwnKey reports whether a record refers to one of the zone's own keys.
 func isOwnKey(s *policy.Signing, r policy.ForeignRecord) bool {
 	return slices.ContainsFunc(s.Keys, func(k policy.ZoneKey) bool {
-		return sameKey(s.Zone, r, policy.ForeignRecord{Type: policy.TypeDNSKEY, Data: k.DNSKEY})
+		return sameKey(s.Zone, r, policy.ForeignRecord{Type: dnszone.TypeDNSKEY, Data: k.DNSKEY})
 	})
 }
 
 // existingKeys returns the DNSKEY records in the zone's own data, as imported or transferred.
-func existingKeys(z *policy.Zone) (list []policy.ForeignRecord) {
-	if set := z.Owner(z.Name).Find(policy.TypeDNSKEY); set != nil {
+func existingKeys(z *dnszone.Zone) (list []policy.ForeignRecord) {
+	if set := z.Owner(z.Name).Find(dnszone.TypeDNSKEY); set != nil {
 		for _, data := range set.Data {
 			if len(data) > headerSize {
-				list = append(list, policy.ForeignRecord{Type: policy.TypeDNSKEY, Data: data})
+				list = append(list, policy.ForeignRecord{Type: dnszone.TypeDNSKEY, Data: data})
 			}
 		}
 	}
@@ -88,23 +90,23 @@ func existingKeys(z *policy.Zone) (list []policy.ForeignRecord) {
 func checkRecords(records []policy.ForeignRecord) error {
 	for _, r := range records {
 		size := len(r.Data) - headerSize
-		if size <= 0 || size > maxForeignSize || !slices.Contains([]uint16{policy.TypeDNSKEY, policy.TypeCDNSKEY, policy.TypeCDS}, r.Type) {
-			return policy.Errorf(policy.Invalid, "foreign records must be DNSKEY, CDNSKEY or CDS records of at most %d bytes", maxForeignSize)
+		if size <= 0 || size > maxForeignSize || !slices.Contains([]uint16{dnszone.TypeDNSKEY, dnszone.TypeCDNSKEY, dnszone.TypeCDS}, r.Type) {
+			return apierr.Errorf(apierr.Invalid, "foreign records must be DNSKEY, CDNSKEY or CDS records of at most %d bytes", maxForeignSize)
 		}
 		tag, algorithm := Identify(r)
-		if r.Type == policy.TypeCDS {
+		if r.Type == dnszone.TypeCDS {
 			if digest := digests[r.Data[dsDigestTypeAt]]; digest == nil || digest().Size() != size {
-				return policy.Errorf(policy.Invalid, "the CDS record for key %d has no valid SHA-256, SHA-384 or SHA-1 digest", tag)
+				return apierr.Errorf(apierr.Invalid, "the CDS record for key %d has no valid SHA-256, SHA-384 or SHA-1 digest", tag)
 			}
 		} else if want, fixed := keySizes[algorithm]; fixed && want != size || r.Data[0]&1 == 0 || r.Data[2] != 3 {
-			return policy.Errorf(policy.Invalid, "key %d is not a valid zone key; check its flags and protocol, and that it was copied whole", tag)
+			return apierr.Errorf(apierr.Invalid, "key %d is not a valid zone key; check its flags and protocol, and that it was copied whole", tag)
 		}
 	}
 	return nil
 }
 
 // AddForeign publishes another signer's records. It skips those of the zone's own keys, which that signer also serves.
-func AddForeign(was *policy.Signing, records []policy.ForeignRecord, now Now) (*policy.Signing, error) {
+func AddForeign(was *policy.Signing, records []policy.ForeignRecord, now LogPosition) (*policy.Signing, error) {
 	if err := checkRecords(records); err != nil {
 		return nil, err
 	}
@@ -116,14 +118,14 @@ func AddForeign(was *policy.Signing, records []policy.ForeignRecord, now Now) (*
 		case isOwnKey(s, r), i >= 0 && isKept(s.Foreign[i]):
 			continue
 		case len(algorithms(s.Keys)) > 1:
-			return nil, policy.Errorf(policy.Unsafe, "zone %s has keys of two algorithms; finish the algorithm rollover before adding foreign keys", s.Zone)
+			return nil, apierr.Errorf(apierr.Unsafe, "zone %s has keys of two algorithms; finish the algorithm rollover before adding foreign keys", s.Zone)
 		case algorithm != Algorithm(s):
-			return nil, policy.Errorf(policy.Unsafe, "foreign key %d uses algorithm %d, but zone %s is signed with algorithm %d; every RRset needs a signature of "+
+			return nil, apierr.Errorf(apierr.Unsafe, "foreign key %d uses algorithm %d, but zone %s is signed with algorithm %d; every RRset needs a signature of "+
 				"every algorithm in the DNSKEY set (RFC 4035 section 2.2), so both providers must use the same one", tag, algorithm, s.Zone, Algorithm(s))
 		case i >= 0:
 			s.Foreign[i].DropAt = 0
 		case len(s.Foreign) == MaxForeign:
-			return nil, policy.Errorf(policy.Invalid, "a zone can have at most %d foreign records; remove unused ones first", MaxForeign)
+			return nil, apierr.Errorf(apierr.Invalid, "a zone can have at most %d foreign records; remove unused ones first", MaxForeign)
 		default:
 			s.Foreign = append(s.Foreign, policy.ForeignRecord{Type: r.Type, Data: r.Data})
 		}
@@ -135,7 +137,7 @@ func AddForeign(was *policy.Signing, records []policy.ForeignRecord, now Now) (*
 // RemoveForeign withdraws another signer's keys from the CDS records. They stay in the DNSKEY set until the parent has
 // dropped their DS records, and at least for cached, the nanoseconds for which resolvers may cache that signer's
 // answers.
-func RemoveForeign(was *policy.Signing, records []policy.ForeignRecord, cached int64, now Now) (*policy.Signing, error) {
+func RemoveForeign(was *policy.Signing, records []policy.ForeignRecord, cached int64, now LogPosition) (*policy.Signing, error) {
 	if err := checkRecords(records); err != nil {
 		return nil, err
 	}
@@ -151,22 +153,22 @@ func RemoveForeign(was *policy.Signing, records []policy.ForeignRecord, cached i
 			}
 		}
 		if tag, _ := Identify(r); !found {
-			return nil, policy.Errorf(policy.NotFound, "zone %[1]s has no foreign key %[2]d; see meridian zone key list %[1]s", s.Zone, tag)
+			return nil, apierr.Errorf(apierr.NotFound, "zone %[1]s has no foreign key %[2]d; see meridian zone key list %[1]s", s.Zone, tag)
 		}
 	}
 	if s.Changed != was.Changed && anyDS(s, matchesForeign(s, isRemoved)) && !anyDS(s, matchesForeign(s, isKept)) && (s.Standby || !allParentsHave(s, isAnchor)) {
-		return nil, policy.Errorf(policy.Unsafe, "resolvers trust zone %[1]s only through these foreign keys; publish its own DS record first: see meridian zone status %[1]s", s.Zone)
+		return nil, apierr.Errorf(apierr.Unsafe, "resolvers trust zone %[1]s only through these foreign keys; publish its own DS record first: see meridian zone status %[1]s", s.Zone)
 	}
 	return s, nil
 }
 
-// Withdrawn returns the tags of all foreign keys that would be pending removal after RemoveForeign. It returns nil if
+// WithdrawnTags returns the tags of all foreign keys that would be pending removal after RemoveForeign. It returns nil if
 // that call would fail or change nothing. was may be nil.
-func Withdrawn(was *policy.Signing, records []policy.ForeignRecord) (tags []uint16) {
+func WithdrawnTags(was *policy.Signing, records []policy.ForeignRecord) (tags []uint16) {
 	if was == nil {
 		return nil
 	}
-	s, err := RemoveForeign(was, records, 0, Now{Index: was.Changed + 1})
+	s, err := RemoveForeign(was, records, 0, LogPosition{Index: was.Changed + 1})
 	if err != nil || s.Changed == was.Changed {
 		return nil
 	}
@@ -179,7 +181,7 @@ func Withdrawn(was *policy.Signing, records []policy.ForeignRecord) (tags []uint
 }
 
 // dropForeign deletes the removed foreign records that no resolver needs any longer.
-func dropForeign(s *policy.Signing, now Now) {
+func dropForeign(s *policy.Signing, now LogPosition) {
 	if !parentKnown(s) || anyDS(s, matchesForeign(s, isRemoved)) || now.Clock < s.Parent.Settles {
 		return
 	}
@@ -192,7 +194,7 @@ func dropForeign(s *policy.Signing, now Now) {
 
 // FollowPrimary mirrors changes to the keys of a secondary zone's primary, for as long as that is a signer too.
 // A key that cannot be mirrored never stops a transfer. Warnings reports it.
-func FollowPrimary(s *policy.Signing, was, is *policy.Zone, now Now) *policy.Signing {
+func FollowPrimary(s *policy.Signing, was, is *dnszone.Zone, now LogPosition) *policy.Signing {
 	if !isMultiSigner(s) && !s.Standby {
 		return s
 	}
@@ -205,7 +207,7 @@ func FollowPrimary(s *policy.Signing, was, is *policy.Zone, now Now) *policy.Sig
 			s = next
 		}
 	}
-	if s.Standby && len(gone) > 0 && !SharedBy(s, is) { // the primary has dropped our keys again
+	if s.Standby && len(gone) > 0 && !HasSharedKeys(s, is) { // the primary has dropped our keys again
 		s = clone(s)
 		s.Steps = []policy.SigningStep{stepShare, stepAddDS, stepSign}
 		restartWait(s, now)
@@ -214,7 +216,7 @@ func FollowPrimary(s *policy.Signing, was, is *policy.Zone, now Now) *policy.Sig
 }
 
 // keysOnlyIn returns the DNSKEY records that z has and other lacks.
-func keysOnlyIn(z, other *policy.Zone) []policy.ForeignRecord {
+func keysOnlyIn(z, other *dnszone.Zone) []policy.ForeignRecord {
 	return slices.DeleteFunc(existingKeys(z), func(r policy.ForeignRecord) bool { return hasKey(existingKeys(other), r.Data) })
 }
 
@@ -222,8 +224,8 @@ func hasKey(records []policy.ForeignRecord, key []byte) bool {
 	return slices.ContainsFunc(records, func(r policy.ForeignRecord) bool { return bytes.Equal(r.Data, key) })
 }
 
-// ToShare returns the keys that other signers must publish before the current step can end.
-func ToShare(s *policy.Signing) (keys [][]byte) {
+// KeysToShare returns the keys that other signers must publish before the current step can end.
+func KeysToShare(s *policy.Signing) (keys [][]byte) {
 	replacesZSK := Step(s) == stepPublish && slices.Contains(s.Steps, stepSwitchSignatures)
 	if !(s.Standby && s.Leaving == "" || replacesZSK && isMultiSigner(s)) {
 		return nil
@@ -236,8 +238,8 @@ func ToShare(s *policy.Signing) (keys [][]byte) {
 	return keys
 }
 
-// SharedBy reports whether a zone, as its primary sends it, has the keys of ToShare or is not signed.
-func SharedBy(s *policy.Signing, z *policy.Zone) bool {
+// HasSharedKeys reports whether a zone, as its primary sends it, has the keys of KeysToShare or is not signed.
+func HasSharedKeys(s *policy.Signing, z *dnszone.Zone) bool {
 	theirs := existingKeys(z)
-	return len(theirs) == 0 || !slices.ContainsFunc(ToShare(s), func(key []byte) bool { return !hasKey(theirs, key) })
+	return len(theirs) == 0 || !slices.ContainsFunc(KeysToShare(s), func(key []byte) bool { return !hasKey(theirs, key) })
 }

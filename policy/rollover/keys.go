@@ -7,7 +7,9 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // MaxKeys is how many keys can be imported for a zone.
@@ -57,8 +59,8 @@ func rolesOf(scheme string) []policy.KeyRole {
 	return []policy.KeyRole{policy.KeyCombined}
 }
 
-// Order specifies the keys to generate: one of the algorithm for each role.
-type Order struct {
+// KeySpec specifies the keys to generate: one of the algorithm for each role.
+type KeySpec struct {
 	Algorithm policy.Algorithm
 	Roles     []policy.KeyRole
 	taken     []uint16 // key tags that the zone has already
@@ -71,8 +73,8 @@ type KeyMaker interface {
 	Seal(name string, value []byte) ([]byte, error)
 }
 
-// Make generates and seals the keys. Their tags are unique in the zone, because validators tolerate few collisions.
-func (o Order) Make(maker KeyMaker) (keys []policy.ZoneKey, _ error) {
+// Generate generates and seals the keys. Their tags are unique in the zone, because validators tolerate few collisions.
+func (o KeySpec) Generate(maker KeyMaker) (keys []policy.ZoneKey, _ error) {
 	taken := slices.Clone(o.taken)
 	for len(keys) < len(o.Roles) {
 		role, flags := o.Roles[len(keys)], uint16(dnskey.FlagsKSK)
@@ -104,24 +106,24 @@ func Seal(pair dnskey.Pair, maker KeyMaker) (key policy.ZoneKey, err error) {
 }
 
 // check rejects keys that do not match the specification, because the zone changed while they were generated.
-func (o Order) check(keys []policy.ZoneKey) error {
+func (o KeySpec) check(keys []policy.ZoneKey) error {
 	ordered := func(k policy.ZoneKey, role policy.KeyRole) bool {
 		return k.Role == role && len(k.DNSKEY) > headerSize && AlgorithmOf(k.DNSKEY) == o.Algorithm
 	}
 	if !slices.EqualFunc(keys, o.Roles, ordered) {
-		return policy.Errorf(policy.Conflict, "the zone's signing changed while its keys were being made; try again")
+		return apierr.Errorf(apierr.Conflict, "the zone's signing changed while its keys were being made; try again")
 	}
 	return nil
 }
 
 // FirstKeys specifies the keys for an unsigned zone. A zone that came with DNSKEY records keeps their algorithm.
-func FirstKeys(z *policy.Zone, p policy.SigningPolicy) (Order, error) {
-	o := Order{Algorithm: p.Algorithm, Roles: rolesOf(p.Keys)}
+func FirstKeys(z *dnszone.Zone, p policy.SigningPolicy) (KeySpec, error) {
+	o := KeySpec{Algorithm: p.Algorithm, Roles: rolesOf(p.Keys)}
 	for _, r := range existingKeys(z) {
 		theirs := AlgorithmOf(r.Data)
 		o.Algorithm, o.taken = cmp.Or(o.Algorithm, theirs), append(o.taken, dnskey.Tag(r.Data))
 		if theirs != o.Algorithm || !theirs.Supported() {
-			return o, policy.Errorf(policy.Unsafe, "zone %s has a DNSKEY record of algorithm %d, and a signed zone must move in with the one algorithm it has (8, 13 or 15); "+
+			return o, apierr.Errorf(apierr.Unsafe, "zone %s has a DNSKEY record of algorithm %d, and a signed zone must move in with the one algorithm it has (8, 13 or 15); "+
 				"roll the algorithm before or after the move, or delete the zone's DNSKEY records if its parent has no DS record", z.Name, theirs)
 		}
 	}
@@ -137,7 +139,7 @@ func assignRoles(keys []policy.ZoneKey) error {
 		})
 		switch {
 		case !split && !hasSEPFlag(k.DNSKEY):
-			return policy.Errorf(policy.Invalid, "key %d is a ZSK, and its KSK is missing; import all of the zone's keys together", dnskey.Tag(k.DNSKEY))
+			return apierr.Errorf(apierr.Invalid, "key %d is a ZSK, and its KSK is missing; import all of the zone's keys together", dnskey.Tag(k.DNSKEY))
 		case !split:
 			keys[i].Role = policy.KeyCombined
 		case hasSEPFlag(k.DNSKEY):
@@ -155,7 +157,7 @@ func keyIndex(keys []policy.ZoneKey, record []byte) int {
 }
 
 // addKeys adds the keys that the zone does not have yet. They are not yet published or signing.
-func addKeys(s *policy.Signing, keys []policy.ZoneKey, now Now) {
+func addKeys(s *policy.Signing, keys []policy.ZoneKey, now LogPosition) {
 	for _, k := range keys {
 		if keyIndex(s.Keys, k.DNSKEY) < 0 {
 			s.Keys = append(s.Keys, policy.ZoneKey{ID: k.ID, DNSKEY: k.DNSKEY, Sealed: k.Sealed, Role: k.Role, Created: now.Clock})

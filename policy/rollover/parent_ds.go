@@ -11,6 +11,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // The layout of DS and DNSKEY records (RFC 4034 sections 2.1 and 5.1).
@@ -25,7 +26,7 @@ const (
 var digests = map[byte]func() hash.Hash{1: sha1.New, 2: sha256.New, 4: sha512.New384}
 
 // refersTo reports whether a DS record is the digest of a key.
-func refersTo(zone policy.Name, ds, key []byte) bool {
+func refersTo(zone dnszone.Name, ds, key []byte) bool {
 	if len(ds) <= headerSize || digests[ds[dsDigestTypeAt]] == nil {
 		return false
 	}
@@ -161,7 +162,7 @@ func wantedDS(s *policy.Signing) (ds, keys [][]byte) {
 		return nil, nil
 	}
 	for _, r := range s.Foreign {
-		if needsDS(r) && r.Type != policy.TypeCDS {
+		if needsDS(r) && r.Type != dnszone.TypeCDS {
 			keys = append(keys, r.Data)
 		}
 	}
@@ -170,7 +171,7 @@ func wantedDS(s *policy.Signing) (ds, keys [][]byte) {
 	}
 	for _, r := range s.Foreign {
 		listed := func(key []byte) bool { return refersTo(s.Zone, r.Data, key) }
-		if needsDS(r) && r.Type == policy.TypeCDS && !slices.ContainsFunc(keys, listed) {
+		if needsDS(r) && r.Type == dnszone.TypeCDS && !slices.ContainsFunc(keys, listed) {
 			ds = append(ds, r.Data)
 		}
 	}

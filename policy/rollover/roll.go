@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
 )
 
@@ -16,9 +17,9 @@ type Request struct {
 }
 
 // NextKeys specifies the keys for a rollover, or returns why it cannot begin.
-func NextKeys(s *policy.Signing, r Request) (Order, error) {
+func NextKeys(s *policy.Signing, r Request) (KeySpec, error) {
 	target := cmp.Or(s.Policy.Keys, keyScheme(s))
-	o := Order{Algorithm: cmp.Or(r.Algorithm, s.Policy.Algorithm, Algorithm(s)), Roles: rolesOf(target)}
+	o := KeySpec{Algorithm: cmp.Or(r.Algorithm, s.Policy.Algorithm, Algorithm(s)), Roles: rolesOf(target)}
 	if r.Emergency { // a pending change of policy can wait
 		r.Role, o.Algorithm, target = cmp.Or(r.Role, policy.KeyKSK), cmp.Or(r.Algorithm, Algorithm(s)), keyScheme(s)
 	}
@@ -26,20 +27,20 @@ func NextKeys(s *policy.Signing, r Request) (Order, error) {
 	combined := keyScheme(s) == policy.KeysCombined
 	switch {
 	case r.Role != "" && r.Role != policy.KeyKSK && r.Role != policy.KeyZSK:
-		return o, policy.Errorf(policy.Invalid, "the role must be ksk or zsk, not %q; omit it to roll all keys", r.Role)
+		return o, apierr.Errorf(apierr.Invalid, "the role must be ksk or zsk, not %q; omit it to roll all keys", r.Role)
 	case r.Emergency && combined:
-		return o, policy.Errorf(policy.Unsafe, "zone %[1]s has a combined key, which also signs its answers, so a lost one cannot be replaced securely; the only option is "+
+		return o, apierr.Errorf(apierr.Unsafe, "zone %[1]s has a combined key, which also signs its answers, so a lost one cannot be replaced securely; the only option is "+
 			"to remove the DS record at the parent: run meridian zone unsign %[1]s, and sign the zone again once it is unsigned", s.Zone)
 	case Step(s) != "":
 		status := Describe(s)
-		return o, policy.Errorf(policy.Unsafe, "cannot start a rollover while zone %s is %s: it is waiting for %s", s.Zone, status.State, status.WaitText())
+		return o, apierr.Errorf(apierr.Unsafe, "cannot start a rollover while zone %s is %s: it is waiting for %s", s.Zone, status.State, status.WaitText())
 	case newAlgorithm && len(s.Foreign) > 0:
-		return o, policy.Errorf(policy.Unsafe, "cannot change the algorithm of zone %s while it has foreign keys: all signers must use the same one (RFC 4035 section 2.2)", s.Zone)
+		return o, apierr.Errorf(apierr.Unsafe, "cannot change the algorithm of zone %s while it has foreign keys: all signers must use the same one (RFC 4035 section 2.2)", s.Zone)
 	case combined && r.Role == policy.KeyZSK:
-		return o, policy.Errorf(policy.Invalid, "zone %s has one combined key and no ZSK; roll without naming a role", s.Zone)
+		return o, apierr.Errorf(apierr.Invalid, "zone %s has one combined key and no ZSK; roll without naming a role", s.Zone)
 	case combined || r.Role == "":
 	case newAlgorithm || target != keyScheme(s):
-		return o, policy.Errorf(policy.Invalid, "a change of algorithm or key scheme replaces all keys; it cannot be an emergency, or for one role alone")
+		return o, apierr.Errorf(apierr.Invalid, "a change of algorithm or key scheme replaces all keys; it cannot be an emergency, or for one role alone")
 	default:
 		o.Roles = []policy.KeyRole{r.Role}
 	}
@@ -50,7 +51,7 @@ func NextKeys(s *policy.Signing, r Request) (Order, error) {
 }
 
 // Roll begins a rollover to the keys that NextKeys specified.
-func Roll(was *policy.Signing, r Request, keys []policy.ZoneKey, now Now) (*policy.Signing, error) {
+func Roll(was *policy.Signing, r Request, keys []policy.ZoneKey, now LogPosition) (*policy.Signing, error) {
 	order, err := NextKeys(was, r)
 	if err := cmp.Or(err, order.check(keys)); err != nil {
 		return nil, err

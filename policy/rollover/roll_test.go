@@ -7,6 +7,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // secureSimulation returns a simulation whose zone is secure under the policy.
@@ -58,7 +60,7 @@ func TestLostKSKSignsNoNewKeySet(t *testing.T) {
 
 func TestKeysRollAtTheEndOfTheirLifetime(t *testing.T) {
 	const lifetime = 10 * time.Minute
-	sim := secureSimulation(t, policy.SigningPolicy{Keys: policy.KeysSplit, ZSKLifetime: policy.Duration(lifetime)})
+	sim := secureSimulation(t, policy.SigningPolicy{Keys: policy.KeysSplit, ZSKLifetime: units.Duration(lifetime)})
 	sim.runUntil(Rolling)
 	keys := sim.signing.Keys
 	if age := time.Duration(sim.now.Clock - keys[1].Created); age != lifetime || keys[0].Retiring || !keys[1].Retiring {
@@ -74,9 +76,9 @@ func TestCDSIsCompleteOrAbsent(t *testing.T) {
 		add          policy.ForeignRecord
 		cds, cdnskey int
 	}{
-		{policy.ForeignRecord{Type: policy.TypeDNSKEY, Data: zsk}, 0, 0},
-		{policy.ForeignRecord{Type: policy.TypeCDS, Data: dnskey.DS(sim.zone.Name, ksk)}, 2, 0},
-		{policy.ForeignRecord{Type: policy.TypeCDNSKEY, Data: ksk}, 2, 2},
+		{policy.ForeignRecord{Type: dnszone.TypeDNSKEY, Data: zsk}, 0, 0},
+		{policy.ForeignRecord{Type: dnszone.TypeCDS, Data: dnskey.DS(sim.zone.Name, ksk)}, 2, 0},
+		{policy.ForeignRecord{Type: dnszone.TypeCDNSKEY, Data: ksk}, 2, 2},
 	} {
 		sim.mustSet(AddForeign(sim.signing, []policy.ForeignRecord{c.add}, sim.now))
 		if s := sim.signing; len(s.CDS) != c.cds || len(s.CDNSKEY) != c.cdnskey {
@@ -84,10 +86,10 @@ func TestCDSIsCompleteOrAbsent(t *testing.T) {
 		}
 	}
 	sim.checkRollRejected(Request{Algorithm: 15}, "foreign keys")
-	if s := Leave(sim.signing, false, sim.now); len(s.CDS) != 0 {
+	if s := BeginUnsign(sim.signing, false, sim.now); len(s.CDS) != 0 {
 		t.Error("leaving asks the parent to remove the other signer's DS record")
 	}
-	if err := sim.roll(Request{}); err != nil || len(ToShare(sim.signing)) != 1 {
+	if err := sim.roll(Request{}); err != nil || len(KeysToShare(sim.signing)) != 1 {
 		t.Errorf("the rollover does not wait for the other signer: %v", err)
 	}
 }

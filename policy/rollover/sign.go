@@ -6,14 +6,16 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 const maxDefaultKeyTTL = 3600
 
 // Start begins signing a zone with the keys that FirstKeys specified. secondary is set if the zone comes from another
 // primary.
-func Start(z *policy.Zone, secondary bool, p policy.SigningPolicy, keys []policy.ZoneKey, now Now) (*policy.Signing, error) {
+func Start(z *dnszone.Zone, secondary bool, p policy.SigningPolicy, keys []policy.ZoneKey, now LogPosition) (*policy.Signing, error) {
 	order, err := FirstKeys(z, p)
 	if err := cmp.Or(err, order.check(keys)); err != nil {
 		return nil, err
@@ -22,9 +24,9 @@ func Start(z *policy.Zone, secondary bool, p policy.SigningPolicy, keys []policy
 }
 
 // Import signs a zone with the keys that signed it elsewhere.
-func Import(z *policy.Zone, secondary bool, p policy.SigningPolicy, keys []policy.ZoneKey, now Now) (*policy.Signing, error) {
+func Import(z *dnszone.Zone, secondary bool, p policy.SigningPolicy, keys []policy.ZoneKey, now LogPosition) (*policy.Signing, error) {
 	if len(keys) == 0 || len(keys) > MaxKeys || slices.ContainsFunc(keys, func(k policy.ZoneKey) bool { return len(k.DNSKEY) <= headerSize }) {
-		return nil, policy.Errorf(policy.Invalid, "import between 1 and %d valid keys", MaxKeys)
+		return nil, apierr.Errorf(apierr.Invalid, "import between 1 and %d valid keys", MaxKeys)
 	}
 	keys = slices.Clone(keys)
 	if err := assignRoles(keys); err != nil {
@@ -35,20 +37,20 @@ func Import(z *policy.Zone, secondary bool, p policy.SigningPolicy, keys []polic
 		return nil, err
 	}
 	if Outdated(s) {
-		return nil, policy.Errorf(policy.Conflict, "these are %s keys of algorithm %s, but the signing policy asks for others; move the zone in as it is, and change the policy afterwards", keyScheme(s), Algorithm(s))
+		return nil, apierr.Errorf(apierr.Conflict, "these are %s keys of algorithm %s, but the signing policy asks for others; move the zone in as it is, and change the policy afterwards", keyScheme(s), Algorithm(s))
 	}
 	s.Imported = true
 	return s, nil
 }
 
 // newSigning returns a zone's first Signing. A secondary zone that arrives signed starts on standby.
-func newSigning(z *policy.Zone, secondary bool, p policy.SigningPolicy, keys []policy.ZoneKey, now Now) (*policy.Signing, error) {
+func newSigning(z *dnszone.Zone, secondary bool, p policy.SigningPolicy, keys []policy.ZoneKey, now LogPosition) (*policy.Signing, error) {
 	s := &policy.Signing{Zone: z.Name, Steps: []policy.SigningStep{stepSign}}
 	addKeys(s, keys, now)
 	s = Configure(s, z, p, now)
 	existing := existingKeys(z)
 	if len(existing) > 0 {
-		s.FormerKeyTTL = z.Owner(z.Name).Find(policy.TypeDNSKEY).TTL
+		s.FormerKeyTTL = z.Owner(z.Name).Find(dnszone.TypeDNSKEY).TTL
 	}
 	if secondary && len(existing) > 0 {
 		s.Standby, s.Steps = true, []policy.SigningStep{stepShare, stepAddDS, stepSign}
@@ -66,7 +68,7 @@ func Supersedes(s *policy.Signing, keys []policy.ZoneKey) bool {
 }
 
 // Repair replaces the private halves of a signed zone's keys. It never adds a key, so an old backup does no harm.
-func Repair(was *policy.Signing, keys []policy.ZoneKey, now Now) (*policy.Signing, error) {
+func Repair(was *policy.Signing, keys []policy.ZoneKey, now LogPosition) (*policy.Signing, error) {
 	s, found := clone(was), false
 	var tags []uint16
 	for _, k := range keys {
@@ -76,14 +78,14 @@ func Repair(was *policy.Signing, keys []policy.ZoneKey, now Now) (*policy.Signin
 		}
 	}
 	if !found {
-		return nil, policy.Errorf(policy.Unsafe, "zone %s is already signed, and does not use the keys %v; other keys can only be imported into an unsigned zone", s.Zone, tags)
+		return nil, apierr.Errorf(apierr.Unsafe, "zone %s is already signed, and does not use the keys %v; other keys can only be imported into an unsigned zone", s.Zone, tags)
 	}
 	markChanged(s, now)
 	return s, nil
 }
 
 // Configure applies a signing policy. A different algorithm or key scheme makes a rollover [Due].
-func Configure(was *policy.Signing, z *policy.Zone, p policy.SigningPolicy, now Now) *policy.Signing {
+func Configure(was *policy.Signing, z *dnszone.Zone, p policy.SigningPolicy, now LogPosition) *policy.Signing {
 	s := clone(was)
 	s.Policy, s.Denial, s.Validity = p, cmp.Or(p.Denial, policy.DenialNSEC), cmp.Or(p.Validity, policy.DefaultValidity)
 	quarter := uint32(time.Duration(s.Validity) / 4 / time.Second)
@@ -95,9 +97,9 @@ func Configure(was *policy.Signing, z *policy.Zone, p policy.SigningPolicy, now 
 	return s
 }
 
-// Leave begins unsigning a zone. If the zone has moved to another provider, its DS records stay, and so do its
+// BeginUnsign begins unsigning a zone. If the zone has moved to another provider, its DS records stay, and so do its
 // signatures.
-func Leave(was *policy.Signing, moved bool, now Now) *policy.Signing {
+func BeginUnsign(was *policy.Signing, moved bool, now LogPosition) *policy.Signing {
 	if moved && !was.Standby {
 		return setLeaving(was, stepHandOver, now)
 	}
@@ -107,11 +109,13 @@ func Leave(was *policy.Signing, moved bool, now Now) *policy.Signing {
 // HandingOver reports whether a zone is being unsigned because it has moved to another provider.
 func HandingOver(s *policy.Signing) bool { return s.Leaving == stepHandOver }
 
-// Stay cancels Leave, and resumes the step that it interrupted.
-func Stay(was *policy.Signing, now Now) *policy.Signing { return setLeaving(was, "", now) }
+// CancelUnsign cancels Leave, and resumes the step that it interrupted.
+func CancelUnsign(was *policy.Signing, now LogPosition) *policy.Signing {
+	return setLeaving(was, "", now)
+}
 
 // setLeaving returns a copy of was with the given unsigning step, or with none if step is empty.
-func setLeaving(was *policy.Signing, step policy.SigningStep, now Now) *policy.Signing {
+func setLeaving(was *policy.Signing, step policy.SigningStep, now LogPosition) *policy.Signing {
 	s := clone(was)
 	if s.Leaving != step {
 		s.Leaving = step
@@ -121,7 +125,7 @@ func setLeaving(was *policy.Signing, step policy.SigningStep, now Now) *policy.S
 }
 
 // Restored adapts a Signing from a backup to a cluster that never had it. The current step starts its wait again.
-func Restored(was *policy.Signing, now Now) *policy.Signing {
+func Restored(was *policy.Signing, now LogPosition) *policy.Signing {
 	s := clone(was)
 	s.Parent.Since, s.Imported = 0, true
 	restartWait(s, now)
@@ -149,24 +153,24 @@ func CheckDelete(s *policy.Signing, clock int64) error {
 	if s.Leaving != "" {
 		advice = "see meridian zone status %[1]s"
 	}
-	return policy.Errorf(policy.Unsafe, "cannot delete signed zone %[1]s: %[2]s; "+advice, s.Zone, why)
+	return apierr.Errorf(apierr.Unsafe, "cannot delete signed zone %[1]s: %[2]s; "+advice, s.Zone, why)
 }
 
 // CheckPolicy rejects a policy that would hide the parent's DS records from the safety checks.
 func CheckPolicy(s *policy.Signing, p policy.SigningPolicy) error {
 	if p.ParentOrDefault().None && hasDS(s) {
-		return policy.Errorf(policy.Unsafe, "zone %s cannot be declared to have no parent: its parent has DS records for it", s.Zone)
+		return apierr.Errorf(apierr.Unsafe, "zone %s cannot be declared to have no parent: its parent has DS records for it", s.Zone)
 	}
 	return nil
 }
 
 // CheckUnsign rejects unsigning a zone that has services and would then be served with its primary's signatures.
-func CheckUnsign(state *policy.State, z *policy.Zone) error {
+func CheckUnsign(state *policy.State, z *dnszone.Zone) error {
 	if !state.Fetched.Has(z.Name.Key()) || !z.Signed() {
 		return nil
 	}
 	if _, steered := SteeredTTLs(state)[z.Name]; steered {
-		return policy.Errorf(policy.Conflict, "zone %s arrives signed from its primary, whose signatures do not cover its services; delete those, or unsign the zone at the primary first", z.Name)
+		return apierr.Errorf(apierr.Conflict, "zone %s arrives signed from its primary, whose signatures do not cover its services; delete those, or unsign the zone at the primary first", z.Name)
 	}
 	return nil
 }

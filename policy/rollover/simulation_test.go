@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // keySet has one bit for each key that a simulation has generated.
@@ -30,8 +32,8 @@ func (c cache[T]) add(answer T, now int64, ttl uint32) {
 type simulation struct {
 	*testing.T
 	random    *rand.Rand
-	now       Now
-	zone      *policy.Zone
+	now       LogPosition
+	zone      *dnszone.Zone
 	generated [][]byte
 
 	signing, lagging *policy.Signing
@@ -45,11 +47,11 @@ type simulation struct {
 
 func newSimulation(t *testing.T, seed uint64) *simulation {
 	sim := &simulation{
-		T: t, random: rand.New(rand.NewPCG(seed, 1)), now: Now{1, 1}, zone: policy.NewZone(policy.MustName("example.com")),
+		T: t, random: rand.New(rand.NewPCG(seed, 1)), now: LogPosition{1, 1}, zone: dnszone.New(dnszone.MustName("example.com")),
 		ds: cache[keySet]{}, signatures: cache[keySet]{}, keys: cache[keyAnswer]{},
 	}
 	sim.zoneTTL, sim.parents = sim.ttl(), [2]policy.ParentAnswer{{Server: "a", TTL: sim.ttl()}, {Server: "b", TTL: sim.ttl()}}
-	sim.mustSet(nil, sim.zone.Set(sim.zone.Name, policy.RRset{Type: policy.TypeSOA, TTL: 5, Data: [][]byte{make([]byte, 22)}}))
+	sim.mustSet(nil, sim.zone.Set(sim.zone.Name, dnszone.RRset{Type: dnszone.TypeSOA, TTL: 5, Data: [][]byte{make([]byte, 22)}}))
 	return sim
 }
 
@@ -79,14 +81,14 @@ func pick[T any](sim *simulation, choices ...T) T { return choices[sim.random.In
 
 func (sim *simulation) sign(p policy.SigningPolicy) {
 	order, _ := FirstKeys(sim.zone, p)
-	keys, _ := order.Make(sim)
+	keys, _ := order.Generate(sim)
 	sim.mustSet(Start(sim.zone, false, p, keys, sim.now))
 }
 
 func (sim *simulation) roll(r Request) error {
 	order, err := NextKeys(sim.signing, r)
 	if err == nil {
-		keys, _ := order.Make(sim)
+		keys, _ := order.Generate(sim)
 		sim.mustSet(Roll(sim.signing, r, keys, sim.now))
 	}
 	return err
@@ -183,14 +185,14 @@ func (sim *simulation) validate() {
 
 // randomOperation does something that an operator might do at any moment.
 func (sim *simulation) randomOperation() {
-	p := policy.SigningPolicy{KeyTTL: policy.Seconds(sim.ttl()), Margin: 1, Keys: pick(sim, "", "", policy.KeysSplit, policy.KeysSplit, policy.KeysCombined)}
+	p := policy.SigningPolicy{KeyTTL: units.Seconds(sim.ttl()), Margin: 1, Keys: pick(sim, "", "", policy.KeysSplit, policy.KeysSplit, policy.KeysCombined)}
 	switch s := sim.signing; {
 	case s == nil:
 		sim.sign(p)
 	case sim.oneIn(20):
-		sim.mustSet(Leave(s, false, sim.now), nil)
+		sim.mustSet(BeginUnsign(s, false, sim.now), nil)
 	case sim.oneIn(8):
-		sim.mustSet(Stay(s, sim.now), nil)
+		sim.mustSet(CancelUnsign(s, sim.now), nil)
 	case sim.oneIn(5):
 		sim.mustSet(Configure(s, sim.zone, p, sim.now), nil)
 	case sim.oneIn(4):

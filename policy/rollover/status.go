@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // The DNSSEC states of a zone.
@@ -101,7 +102,7 @@ func waitingFor(s *policy.Signing) (what string, until int64) {
 		return "every server of the parent to drop the old DS record", 0
 	case needsParent:
 		return "every server of the parent to have the new DS record", 0
-	case Spreading(s):
+	case Propagating(s):
 		return "all nameservers to answer with " + step.description, 0
 	case step.parentReady != nil:
 		return "the parent's earlier answers to expire from caches", max(parentCacheExpiry(s), s.Wait.Until)
@@ -128,7 +129,7 @@ func operatorAction(s *policy.Signing, status Status) string {
 	case status.DSWithoutKey:
 		text = "no DS record at the parent matches a key in use, so validating resolvers reject Meridian's answers for %s; " +
 			"correct or remove the DS records, or add the keys of the provider they belong to with meridian zone key add-foreign"
-	case step != stepAddDS && Spreading(s) && len(ToShare(s)) > 0:
+	case step != stepAddDS && Propagating(s) && len(KeysToShare(s)) > 0:
 		text = "add Meridian's keys to the other signer's DNSKEY set: meridian zone key list %s --dnskey"
 	case status.KeyWithoutDS && (step == stepAddDS || isMultiSigner(s)):
 		text = "add the new DS record at the parent, and keep the existing ones: meridian zone ds %s"
@@ -150,8 +151,8 @@ func AtParent(s *policy.Signing, key policy.ZoneKey) bool {
 }
 
 // Warnings returns the problems with a zone's signing, beyond Status.Action.
-func Warnings(state *policy.State, z *policy.Zone) (list []string) {
-	list = BrokenDelegations(state, Family(state, z.Name))
+func Warnings(state *policy.State, z *dnszone.Zone) (list []string) {
+	list = BrokenDelegations(state, ZonesUnder(state, z.Name))
 	warn := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
 	s := state.SigningOf(z.Name.Key())
 	if s == nil {
@@ -177,7 +178,7 @@ func Warnings(state *policy.State, z *policy.Zone) (list []string) {
 	if _, err := NextKeys(s, Request{}); err != nil && Step(s) == "" {
 		warn("%v", err)
 	}
-	if _, err := AddForeign(s, existingKeys(z), Now{}); err != nil && isMultiSigner(s) {
+	if _, err := AddForeign(s, existingKeys(z), LogPosition{}); err != nil && isMultiSigner(s) {
 		warn("%v", err)
 	}
 	if s.Leaving == stepRemoveDS {

@@ -67,8 +67,8 @@ var steps = map[policy.SigningStep]stepSpec{
 	stepHandOver: {waitsForZoneTTL: true, description: "no CDS records"},
 }
 
-// Now is the position of a change in the log and in time.
-type Now struct {
+// LogPosition is the position of a change in the log and in time.
+type LogPosition struct {
 	Index uint64
 	Clock int64
 }
@@ -92,7 +92,7 @@ func Step(s *policy.Signing) policy.SigningStep {
 
 // Advance records findings, and moves to the next step if that is safe. It returns nil when signing has ended.
 // lingering is the zone's entry in State.Lingering.
-func Advance(was *policy.Signing, f Findings, lingering int64, now Now) *policy.Signing {
+func Advance(was *policy.Signing, f Findings, lingering int64, now LogPosition) *policy.Signing {
 	if f.Changed != was.Changed {
 		return was
 	}
@@ -106,7 +106,7 @@ func Advance(was *policy.Signing, f Findings, lingering int64, now Now) *policy.
 	if Step(s) == "" {
 		return s
 	}
-	if Spreading(s) && s.Changed == f.Changed {
+	if Propagating(s) && s.Changed == f.Changed {
 		if s.Wait.Behind = f.Behind; f.Served {
 			s.KeysLinger, s.FormerKeyTTL = KeysExpire(s, now.Clock), 0
 			s.Wait.Until = now.Clock + cacheTime(s, f.LargestTTL, lingering, now.Clock)
@@ -127,8 +127,8 @@ func Advance(was *policy.Signing, f Findings, lingering int64, now Now) *policy.
 	return s
 }
 
-// Spreading reports whether the current step is still waiting for all servers to answer with its records.
-func Spreading(s *policy.Signing) bool { return Step(s) != "" && s.Wait.Until == 0 }
+// Propagating reports whether the current step is still waiting for all servers to answer with its records.
+func Propagating(s *policy.Signing) bool { return Step(s) != "" && s.Wait.Until == 0 }
 
 // stepFinished reports whether no resolver can depend on the records from before the current step. asked is set if the
 // parent was just checked.
@@ -139,7 +139,7 @@ func stepFinished(s *policy.Signing, asked bool, clock int64) bool {
 	case name == stepRemoveDS && (s.Standby && !anyParentHas(s, isAnchor) || !mayHaveDS(s)):
 		return asked
 	case name == stepSign && s.Imported && allParentsHave(s, isCurrentAnchor): // it was secure all along
-		return !Spreading(s)
+		return !Propagating(s)
 	case steps[name].parentReady != nil:
 		return s.Wait.Over && asked && steps[name].parentReady(s) && clock >= parentCacheExpiry(s)
 	}
@@ -147,7 +147,7 @@ func stepFinished(s *policy.Signing, asked bool, clock int64) bool {
 }
 
 // beginStep starts the first of s.Steps, if there is one.
-func beginStep(s *policy.Signing, now Now) {
+func beginStep(s *policy.Signing, now LogPosition) {
 	switch Step(s) {
 	case stepRemove:
 		s.Keys = slices.DeleteFunc(s.Keys, isRetiring)
@@ -163,13 +163,13 @@ func beginStep(s *policy.Signing, now Now) {
 }
 
 // restartWait makes the current step wait from the beginning.
-func restartWait(s *policy.Signing, now Now) {
+func restartWait(s *policy.Signing, now LogPosition) {
 	s.Wait = policy.SigningWait{Began: now.Clock}
 	markChanged(s, now)
 }
 
 // markChanged records that the served records have changed, and recomputes the CDS and CDNSKEY records.
-func markChanged(s *policy.Signing, now Now) {
+func markChanged(s *policy.Signing, now LogPosition) {
 	s.Changed = now.Index
 	s.CDS, s.CDNSKEY = cdsRecords(s)
 }

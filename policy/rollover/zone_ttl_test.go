@@ -3,7 +3,7 @@ package rollover
 import (
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // The result is stored, so a node that has restarted must get the same one.
@@ -12,16 +12,16 @@ func TestLoweredIgnoresHowAZoneWasBuilt(t *testing.T) {
 	for range 200 {
 		was := sim.zone
 		sim.zone = was.Copy()
-		owner := policy.MustName(pick(sim, "a.example.com", "b.example.com"))
-		sim.mustSet(nil, sim.zone.Set(owner, policy.RRset{Type: policy.TypeA, TTL: sim.ttl(), Data: pick(sim, nil, [][]byte{{192, 0, 2, 1}})}))
+		owner := dnszone.MustName(pick(sim, "a.example.com", "b.example.com"))
+		sim.mustSet(nil, sim.zone.Set(owner, dnszone.RRset{Type: dnszone.TypeA, TTL: sim.ttl(), Data: pick(sim, nil, [][]byte{{192, 0, 2, 1}})}))
 		data, _ := was.MarshalBinary()
-		reloaded, err := policy.ParseZone(data)
+		reloaded, err := dnszone.Parse(data)
 		sim.mustSet(nil, err)
 		want := LargestTTL(was, nil)
 		if want <= LargestTTL(sim.zone, nil) {
 			want = 0
 		}
-		if edited, restarted := Lowered(was, sim.zone), Lowered(reloaded, sim.zone); edited != want || restarted != want {
+		if edited, restarted := LoweredTTL(was, sim.zone), LoweredTTL(reloaded, sim.zone); edited != want || restarted != want {
 			t.Fatalf("got %d, and %d after a restart; want %d", edited, restarted, want)
 		}
 	}

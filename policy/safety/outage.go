@@ -130,7 +130,7 @@ func anyFailure(s *policy.State) bool {
 func findOutages(s *policy.State, down map[string]bool) (list []Outage) {
 	view := newHealthView(s, down)
 	view.ignorePenalty = true
-	common := &outageFinder{healthView: view, forces: s.Forces(""), pools: map[string]availability{}}
+	common := &outageFinder{healthView: view, forces: s.ActiveControls(""), pools: map[string]availability{}}
 	own := map[string]bool{}
 	for _, c := range s.Controls.Refs {
 		if t, _ := policy.ParseTarget(c.Target); t.Kind == "service" {
@@ -140,7 +140,7 @@ func findOutages(s *policy.State, down map[string]bool) (list []Outage) {
 	for id, o := range s.Services.Refs {
 		v := common
 		if own[id] {
-			v = &outageFinder{healthView: view, forces: s.Forces(id).Rehearsed(), pools: map[string]availability{}}
+			v = &outageFinder{healthView: view, forces: s.ActiveControls(id).WithoutServiceForceDowns(), pools: map[string]availability{}}
 		}
 		if outage, ok := v.service(&o.Spec); ok {
 			outage.Service = id

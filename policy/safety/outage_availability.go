@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // availability summarizes the endpoints under a steering branch. The sets have a bit for each policy.AnswerKind.
@@ -55,7 +56,7 @@ func (a *availability) failing() uint16 {
 // outageFinder finds outages under one set of controls.
 type outageFinder struct {
 	healthView
-	forces policy.Forces
+	forces policy.ActiveControls
 	pools  map[string]availability
 
 	fence  availability // of the current service: the first fenced branch that is failing
@@ -136,10 +137,10 @@ func (finder *outageFinder) leaf(t *policy.Steering) availability {
 	}
 	all := finder.pool(&o.Spec)
 	p, known := finder.state.Primaries.Get(t.Pool)
-	if !known || t.Role != policy.RolePrimary && !finder.wantsPrimary(&o.Spec) {
+	if !known || t.Role != monitor.RolePrimary && !finder.wantsPrimary(&o.Spec) {
 		return all
 	}
-	writers := availability{has: all.has, addressed: all.addressed, undrained: all.has, pinned: t.Role == policy.RolePrimary && p.Endpoint != ""}
+	writers := availability{has: all.has, addressed: all.addressed, undrained: all.has, pinned: t.Role == monitor.RolePrimary && p.Endpoint != ""}
 	if p.Lost != 0 {
 		writers.poolWithoutPrimary = t.Pool
 	} else {
@@ -151,9 +152,9 @@ func (finder *outageFinder) leaf(t *policy.Steering) availability {
 // wantsPrimary reports whether any monitor of the pool requires the primary role.
 func (finder *outageFinder) wantsPrimary(pool *policy.Pool) bool {
 	for i := range pool.Endpoints {
-		names, _ := pool.SetOf(&pool.Endpoints[i]).Names()
+		names, _ := pool.MonitorsOf(&pool.Endpoints[i]).Names()
 		for _, name := range names {
-			if o := finder.state.Monitors.Ref(name); o != nil && o.Spec.WantsPrimary() {
+			if o := finder.state.Monitors.Ref(name); o != nil && o.Spec.RequiresPrimary() {
 				return true
 			}
 		}
@@ -169,10 +170,10 @@ func (finder *outageFinder) pool(pool *policy.Pool) availability {
 	}
 	for i := range pool.Endpoints {
 		e := &pool.Endpoints[i]
-		f, kinds := finder.forces.On(pool, e), kindsOf(finder.state, e)
+		f, kinds := finder.forces.EffectOn(pool, e), kindsOf(finder.state, e)
 		works := f.Up != "" || finder.endpointHealth(pool, e).Status != policy.Down
 		one := availability{has: kinds, general: true}
-		if !e.Alias() {
+		if !e.IsCNAME() {
 			one.addressed = kinds
 		}
 		if f.Drained == "" {

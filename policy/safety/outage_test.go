@@ -7,12 +7,14 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // monitoredState returns baseState with a monitor on every pool. The named pools are down, and the others up.
 func monitoredState(down ...string) *policy.State {
 	s := baseState()
-	s.Monitors.Set("m", policy.Object[policy.Monitor]{Spec: policy.Monitor{Name: "m", TCP: &policy.TCPCheck{Port: 80}}})
+	s.Monitors.Set("m", policy.Object[monitor.Monitor]{Spec: monitor.Monitor{Name: "m", TCP: &monitor.TCPCheck{Port: 80}}})
 	for _, name := range []string{"us", "eu", "ap"} {
 		o, _ := s.Pools.Get(name)
 		o.Spec.Monitor = "m"
@@ -30,7 +32,7 @@ func monitoredState(down ...string) *policy.State {
 
 // withSteering replaces the steering of www.example.com in s, and returns s.
 func withSteering(s *policy.State, tree policy.Steering, resort *policy.LastResort) *policy.State {
-	s.Services.Set("www.example.com", policy.Object[policy.Service]{Spec: policy.Service{Name: policy.MustName("www.example.com"), Steer: tree, LastResort: resort}})
+	s.Services.Set("www.example.com", policy.Object[policy.Service]{Spec: policy.Service{Name: dnszone.MustName("www.example.com"), Steer: tree, LastResort: resort}})
 	return s
 }
 
@@ -83,7 +85,7 @@ func TestOutagesAfterPlannedDrain(t *testing.T) {
 }
 
 func TestWritersWithoutPrimary(t *testing.T) {
-	s := drain(withSteering(monitoredState(), policy.Steering{Pool: "us", Role: policy.RolePrimary}, nil), "endpoint/us/a")
+	s := drain(withSteering(monitoredState(), policy.Steering{Pool: "us", Role: monitor.RolePrimary}, nil), "endpoint/us/a")
 	s.Primaries.Set("us", policy.Primary{Endpoint: "a"})
 	if got := Outages(s, nil); len(got) != 0 {
 		t.Errorf("a drained primary still takes writes: %+v", got)
@@ -98,19 +100,19 @@ func TestWritersWithoutPrimary(t *testing.T) {
 func TestRuleCountsHealth(t *testing.T) {
 	for _, overall := range []bool{false, true} {
 		s := withRule(monitoredState("eu"), policy.SafetyRule{Name: "keep", Overall: overall, AtLeast: &policy.AtLeast{Regions: 2, Healthy: true}})
-		if err := Check(s, drain(s, "region/us"), For{}); err == nil || !strings.Contains(err.Error(), "healthy, undrained endpoint in 2 of the regions") {
+		if err := Check(s, drain(s, "region/us"), Options{}); err == nil || !strings.Contains(err.Error(), "healthy, undrained endpoint in 2 of the regions") {
 			t.Errorf("drain of a needed region: %v", err)
 		}
-		if err := Check(s, drain(s, "region/eu"), For{}); err != nil {
+		if err := Check(s, drain(s, "region/eu"), Options{}); err != nil {
 			t.Errorf("drain of a dead region: %v", err)
 		}
 		s.Verdicts.Delete("eu/a@m")
-		if Check(s, drain(s, "region/us"), For{}) == nil {
+		if Check(s, drain(s, "region/us"), Options{}) == nil {
 			t.Error("a region without a verdict counts as healthy")
 		}
 	}
 	s := withRule(monitoredState("eu"), policy.SafetyRule{Name: "keep", AtLeast: &policy.AtLeast{Regions: 2}})
-	if err := Check(s, drain(s, "region/us"), For{}); err != nil {
+	if err := Check(s, drain(s, "region/us"), Options{}); err != nil {
 		t.Errorf("a rule without healthy: %v", err)
 	}
 }

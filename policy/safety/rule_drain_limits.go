@@ -26,7 +26,7 @@ func (ck checker) limitBreaches(rule *policy.SafetyRule) (texts []message.Text) 
 	if rule.CountsHealth() && !rule.Overall {
 		// The index does not cover health.
 		for id, o := range ck.after.Services.Refs {
-			if rule.Guards(&o.Spec) {
+			if rule.CoversService(&o.Spec) {
 				now = append(now, id)
 			}
 		}
@@ -95,13 +95,13 @@ func (s stateView) measures(rule *policy.SafetyRule, of serviceSeq) (list []meas
 		for _, o := range s.Services.Refs {
 			pools = slices.AppendSeq(pools, s.PoolsOf(&o.Spec))
 		}
-		out := steer.Out(s.State, "")
-		r := steer.ReachOf(s.State, pools, func(p *policy.Pool, e *policy.Endpoint) bool { return !out(p, e) })
+		out := steer.ExcludedFunc(s.State, "")
+		r := steer.CoverageOf(s.State, pools, func(p *policy.Pool, e *policy.Endpoint) bool { return !out(p, e) })
 		list = append(list, atLeastMeasures(a, r, "all services together", nil)...)
 	} else if a != nil {
 		for id, o := range of {
-			if rule.Guards(&o.Spec) {
-				list = append(list, atLeastMeasures(a, steer.UndrainedReach(s.State, &o.Spec), "service "+id, &o.Spec)...)
+			if rule.CoversService(&o.Spec) {
+				list = append(list, atLeastMeasures(a, steer.UndrainedCoverage(s.State, &o.Spec), "service "+id, &o.Spec)...)
 			}
 		}
 	}
@@ -135,7 +135,7 @@ func (s stateView) measures(rule *policy.SafetyRule, of serviceSeq) (list []meas
 func (s stateView) guardedService(rule *policy.SafetyRule) *policy.Service {
 	if rule.Service != "" {
 		for _, o := range s.Services.Refs {
-			if rule.Guards(&o.Spec) {
+			if rule.CoversService(&o.Spec) {
 				return &o.Spec
 			}
 		}
@@ -153,7 +153,7 @@ func ofService(svc *policy.Service) string {
 
 // atLeastMeasures returns a measure for each minimum that is set in a, given what remains undrained. subject names the
 // measured services in messages.
-func atLeastMeasures(a *policy.AtLeast, r steer.Reach, subject string, svc *policy.Service) (list []measure) {
+func atLeastMeasures(a *policy.AtLeast, r steer.Coverage, subject string, svc *policy.Service) (list []measure) {
 	for _, c := range []struct {
 		what string
 		want int
@@ -209,7 +209,7 @@ func (s stateView) fullyDrained(svc *policy.Service, in func(*policy.Pool, *poli
 	if svc != nil {
 		service = svc.ID()
 	}
-	isOut := steer.Out(s.State, service)
+	isOut := steer.ExcludedFunc(s.State, service)
 	count := func(name string) {
 		o, ok := s.Pools.Get(name)
 		if !ok {

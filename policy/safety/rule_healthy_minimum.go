@@ -21,7 +21,7 @@ type healthView struct {
 }
 
 func newHealthView(s *policy.State, down map[string]bool) healthView {
-	return healthView{state: s, down: down, domains: health.Domains(s, down)}
+	return healthView{state: s, down: down, domains: health.DownDomains(s, down)}
 }
 
 // endpointHealth returns an endpoint's health. An endpoint in a failed failure domain counts as down.
@@ -44,9 +44,9 @@ const healthyPrefix = "healthy "
 func (s stateView) healthyMeasures(rule *policy.SafetyRule, of serviceSeq) (list []measure) {
 	view := newHealthView(s.State, nil)
 	add := func(pools []string, service, subject string, svc *policy.Service) {
-		forces := s.Forces(service).Rehearsed()
-		r := steer.ReachOf(s.State, pools, func(pool *policy.Pool, e *policy.Endpoint) bool {
-			f, h := forces.On(pool, e), view.endpointHealth(pool, e)
+		forces := s.ActiveControls(service).WithoutServiceForceDowns()
+		r := steer.CoverageOf(s.State, pools, func(pool *policy.Pool, e *policy.Endpoint) bool {
+			f, h := forces.EffectOn(pool, e), view.endpointHealth(pool, e)
 			pending := s.needsVerdict && h.Status == policy.Unknown && len(h.Checks) > 0
 			return f.Drained == "" && f.Down == "" && (f.Up != "" || h.Status != policy.Down && !pending)
 		})
@@ -74,7 +74,7 @@ func (s stateView) healthyMeasures(rule *policy.SafetyRule, of serviceSeq) (list
 		return list
 	}
 	for id, o := range of {
-		if rule.Guards(&o.Spec) {
+		if rule.CoversService(&o.Spec) {
 			add(slices.Collect(s.PoolsOf(&o.Spec)), id, "service "+id, &o.Spec)
 		}
 	}

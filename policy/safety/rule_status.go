@@ -18,22 +18,22 @@ const (
 	Broken    = "broken"    // by an override, or since before the rule existed
 )
 
-// Standing is the current status of a safety rule.
-type Standing struct {
+// RuleStatus is the current status of a safety rule.
+type RuleStatus struct {
 	Rule  string
 	State string
 	Wants []string // the rule's requirements
 	Says  []string // the reasons for State
 }
 
-// Standings returns the status of all rules, in order of names, at the time now on the state's clock. up reports
+// RuleStatuses returns the status of all rules, in order of names, at the time now on the state's clock. up reports
 // whether an endpoint is up. acting holds the current effects of rules for automation, by rule name.
-func Standings(s *policy.State, now int64, up func(pool, endpoint string) bool, acting map[string][]steer.Kept) []Standing {
-	list := []Standing{}
+func RuleStatuses(s *policy.State, now int64, up func(pool, endpoint string) bool, acting map[string][]steer.RuleStatus) []RuleStatus {
+	list := []RuleStatus{}
 	at := newStateView(s)
 	for name, o := range s.SafetyRules.All {
 		rule := &o.Spec
-		v := Standing{Rule: name, State: Satisfied, Wants: rule.Wants(), Says: []string{}}
+		v := RuleStatus{Rule: name, State: Satisfied, Wants: rule.Requirements(), Says: []string{}}
 		report := func(state, format string, args ...any) {
 			if v.State == Satisfied || v.State == AtLimit && state != AtLimit || state == Broken || state == Acting && v.State != Broken {
 				v.State = state
@@ -70,10 +70,10 @@ func Standings(s *policy.State, now int64, up func(pool, endpoint string) bool, 
 
 // unhealthyShortfalls describes the minimums of a rule that are missed when endpoints that are down count as drained.
 func (s stateView) unhealthyShortfalls(rule *policy.SafetyRule, up func(pool, endpoint string) bool) (texts []string) {
-	out := steer.Out(s.State, "")
+	out := steer.ExcludedFunc(s.State, "")
 	in := func(p *policy.Pool, e *policy.Endpoint) bool { return !out(p, e) && up(p.Name, e.Name) }
 	note := func(pools []string, subject string, svc *policy.Service) {
-		for _, m := range atLeastMeasures(rule.AtLeast, steer.ReachOf(s.State, pools, in), subject, svc) {
+		for _, m := range atLeastMeasures(rule.AtLeast, steer.CoverageOf(s.State, pools, in), subject, svc) {
 			if m.shortfall > 0 {
 				texts = append(texts, "counting endpoints that are down, it "+m.text.String())
 			}
@@ -81,7 +81,7 @@ func (s stateView) unhealthyShortfalls(rule *policy.SafetyRule, up func(pool, en
 	}
 	var all []string
 	for id, o := range s.Services.All {
-		if !rule.Guards(&o.Spec) {
+		if !rule.CoversService(&o.Spec) {
 			continue
 		}
 		var pools []string

@@ -22,25 +22,25 @@ func diffControls(before, after *policy.State) (m controlChanges) {
 	}
 	in := func(s *policy.State, id string) (c policy.Control, ok bool) {
 		c, ok = s.Controls.Get(id)
-		return c, ok && c.Acts()
+		return c, ok && c.Active()
 	}
 	for id, c := range after.Controls.All {
 		old, was := in(before, id)
 		switch {
-		case !c.Acts():
+		case !c.Active():
 		case !was || old.Target != c.Target || old.Action != c.Action:
 			m.put = append(m.put, c)
 		case c.Phase == policy.Returning && old.Phase != policy.Returning && c.Problem == "": // a gradual lift counts now, and not again when it ends
 			m.lifted = append(m.lifted, c)
 		case !reflect.DeepEqual(old.Decision(), c.Decision()):
 			m.modified = append(m.modified, c)
-			if c.Kept() < old.Kept() {
+			if c.KeptPercent() < old.KeptPercent() {
 				m.tightened = append(m.tightened, c)
 			}
 		}
 	}
 	for id, c := range before.Controls.All {
-		if _, is := in(after, id); !is && c.Acts() {
+		if _, is := in(after, id); !is && c.Active() {
 			m.lifted = append(m.lifted, c)
 		}
 	}
@@ -139,7 +139,7 @@ func (ck checker) coveredControls(rule *policy.SafetyRule, s *policy.State, list
 		}
 	}
 	for _, c := range list {
-		if rule.Binds(actorKind(c)) && targetOverlaps(s, c.Target, svc, rule.Targets) {
+		if rule.AppliesToActor(actorKind(c)) && targetOverlaps(s, c.Target, svc, rule.Targets) {
 			found = append(found, c)
 		}
 	}
@@ -195,8 +195,8 @@ func targetOverlaps(s *policy.State, target string, svc *policy.Service, others 
 	return false
 }
 
-// Paced returns the sorted names of the minBetween rules for which the change counts as a change of controls.
-func Paced(before, after *policy.State) (rules []string) {
+// PacedRules returns the sorted names of the minBetween rules for which the change counts as a change of controls.
+func PacedRules(before, after *policy.State) (rules []string) {
 	m := diffControls(before, after)
 	if len(m.put)+len(m.lifted) == 0 {
 		return nil

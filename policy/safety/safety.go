@@ -11,12 +11,15 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/cowtree"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// For holds the context of a safety check: who makes the change, when, and with which overrides.
-type For struct {
+// Options holds the context of a safety check: who makes the change, when, and with which overrides.
+type Options struct {
 	Actor string
 	// Override names the safety rules that the change may break. It must name exactly those that it does break, except
 	// for those in Spent, which another part of the change has already broken.
@@ -34,7 +37,7 @@ type For struct {
 // Check rejects a change that leaves a service with no undrained endpoint for a kind of answer that it had
 // (docs/design.md, "Never empty"), or that breaks a safety rule, or breaks it further than before. The rules are those
 // of the state after. The error has a problem for each broken rule, with a remedy.
-func Check(before, after *policy.State, by For) error { return Look(before, after, by).Refusal(by) }
+func Check(before, after *policy.State, by Options) error { return Evaluate(before, after, by).Err(by) }
 
 // Breach is a safety rule that a change breaks.
 type Breach struct {
@@ -44,22 +47,22 @@ type Breach struct {
 	text message.Text // Text, with its format and arguments
 }
 
-// Found holds the safety problems of a change.
-type Found struct {
+// Findings holds the safety problems of a change.
+type Findings struct {
 	Empty    []string       // describes services left with no undrained endpoint; cannot be overridden
 	Breaches []Breach       // in order of rules
 	empty    []message.Text // Empty, with formats and arguments
 	noun     string
-	rules    *policy.Tree[policy.Object[policy.SafetyRule]]
+	rules    *cowtree.Tree[policy.Object[policy.SafetyRule]]
 }
 
-// Look returns all safety problems of a change, ignoring its overrides.
-func Look(before, after *policy.State, by For) Found {
+// Evaluate returns all safety problems of a change, ignoring its overrides.
+func Evaluate(before, after *policy.State, by Options) Findings {
 	ck := checker{before: newStateView(before), after: newStateView(after), by: by, controls: diffControls(before, after), deleted: deletedServices(before, after)}
 	// An edit may reset verdicts, so only a control has to wait for them.
 	ck.before.needsVerdict = !configChanged(before, after)
 	ck.after.needsVerdict = ck.before.needsVerdict
-	f := Found{noun: ck.controls.noun(), rules: after.SafetyRules}
+	f := Findings{noun: ck.controls.noun(), rules: after.SafetyRules}
 	if before.Controls.Len() == 0 && after.Controls.Len() == 0 && after.SafetyRules.Len() == 0 {
 		return f
 	}
@@ -73,7 +76,7 @@ func Look(before, after *policy.State, by For) Found {
 	for name, o := range after.SafetyRules.All {
 		rule := &o.Spec
 		var texts []message.Text
-		if slices.ContainsFunc(actors, rule.Binds) {
+		if slices.ContainsFunc(actors, rule.AppliesToActor) {
 			texts = ck.limitBreaches(rule)
 		}
 		if !by.Alone {
@@ -94,20 +97,20 @@ func configChanged(before, after *policy.State) bool {
 		before.Regions.Sum() != after.Regions.Sum() || before.SafetyRules.Sum() != after.SafetyRules.Sum()
 }
 
-// Refusal returns the error that rejects the change, or nil if there are no problems or all are overridden. An override
+// Err returns the error that rejects the change, or nil if there are no problems or all are overridden. An override
 // of a rule that is not broken is an error too.
-func (f Found) Refusal(by For) error {
-	var p policy.Problems
+func (f Findings) Err(by Options) error {
+	var p apierr.Problems
 	for _, text := range f.Empty {
 		p.Add("", "%s", textFor(text, f.empty...))
 	}
 	for _, b := range f.Breaches {
 		if !slices.Contains(by.Override, b.Rule) {
-			p = append(p, policy.Problem{Rule: b.Rule}.WithText(textFor(b.Text, b.text)))
+			p = append(p, apierr.Problem{Rule: b.Rule}.WithText(textFor(b.Text, b.text)))
 		}
 	}
 	if len(p) > 0 {
-		return &policy.Error{Kind: policy.Unsafe, Message: "the " + f.noun + " is refused", Problems: p}
+		return &apierr.Error{Kind: apierr.Unsafe, Message: "the " + f.noun + " is refused", Problems: p}
 	}
 	for i, name := range by.Override {
 		broken := slices.ContainsFunc(f.Breaches, func(b Breach) bool { return b.Rule == name })
@@ -134,31 +137,31 @@ func textFor(s string, among ...message.Text) message.Text {
 // checker evaluates one change, from the states before and after it.
 type checker struct {
 	before, after stateView
-	by            For
+	by            Options
 	controls      controlChanges
-	deleted       map[policy.Name]string
+	deleted       map[dnszone.Name]string
 }
 
 // stateView is a state with cached results about it.
 type stateView struct {
 	*policy.State
-	undrained map[string]steer.Left // by service ID
+	undrained map[string]steer.EndpointCounts // by service ID
 	// needsVerdict keeps monitored endpoints from counting as healthy until they have a verdict.
 	needsVerdict bool
 }
 
 func newStateView(s *policy.State) stateView {
-	return stateView{State: s, undrained: map[string]steer.Left{}}
+	return stateView{State: s, undrained: map[string]steer.EndpointCounts{}}
 }
 
 // undrainedOf returns the endpoints of a service that no control drains.
-func (s stateView) undrainedOf(id string) (l steer.Left, ok bool) {
+func (s stateView) undrainedOf(id string) (l steer.EndpointCounts, ok bool) {
 	if l, ok := s.undrained[id]; ok {
 		return l, true
 	}
 	o, ok := s.Services.Get(id)
 	if ok {
-		l = steer.Undrained(s.State, &o.Spec)
+		l = steer.CountUndrained(s.State, &o.Spec)
 		s.undrained[id] = l
 	}
 	return l, ok
@@ -179,11 +182,11 @@ func (ck checker) formerID(svc *policy.Service) (id string, ok bool) {
 }
 
 // deletedServices maps each name of the deleted services to the service's ID.
-func deletedServices(before, after *policy.State) map[policy.Name]string {
+func deletedServices(before, after *policy.State) map[dnszone.Name]string {
 	if before.Services.Sum() == after.Services.Sum() {
 		return nil
 	}
-	gone := map[policy.Name]string{}
+	gone := map[dnszone.Name]string{}
 	for _, id := range after.Services.Touched(before.Services) {
 		if o, ok := before.Services.Get(id); ok && !after.Services.Has(id) {
 			for _, n := range o.Spec.Owners() {
@@ -214,7 +217,7 @@ func (ck checker) liftAdvice(lead string, match func(policy.Control) bool) messa
 	var list []string
 	first := int64(0)
 	for id, c := range ck.before.Controls.All {
-		if !ck.after.Controls.Has(id) || !c.Acts() || !removesTraffic(c) || !match(c) {
+		if !ck.after.Controls.Has(id) || !c.Active() || !removesTraffic(c) || !match(c) {
 			continue
 		}
 		list = append(list, fmt.Sprintf("the %s %s of %s", c.Action, id, c.Target))

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 var (
@@ -23,7 +25,7 @@ func baseState() *policy.State {
 		s.Pools.Set(name, policy.Object[policy.Pool]{Spec: policy.Pool{Name: name, Region: region, Endpoints: endpoints}})
 		return policy.Branch{Steering: policy.Steering{Pool: name}}
 	}
-	svc := policy.Service{Name: policy.MustName("www.example.com"), Steer: policy.Steering{Nearest: []policy.Branch{
+	svc := policy.Service{Name: dnszone.MustName("www.example.com"), Steer: policy.Steering{Nearest: []policy.Branch{
 		pool("us", "us", policy.Endpoint{Name: "a", AZ: "a", Address: v4a}, policy.Endpoint{Name: "b", AZ: "b", Address: v4b}),
 		pool("eu", "eu", policy.Endpoint{Name: "a", Addresses: []netip.Addr{v4a, v6a}}),
 		pool("ap", "ap", policy.Endpoint{Name: "a", Addresses: []netip.Addr{v4a, v6a}}),
@@ -64,7 +66,7 @@ func withRule(s *policy.State, r policy.SafetyRule) *policy.State {
 }
 
 func TestDrain(t *testing.T) {
-	www := policy.MustName("www.example.com")
+	www := dnszone.MustName("www.example.com")
 	keep := func(n int, to ...string) policy.SafetyRule {
 		return policy.SafetyRule{Name: "keep", AtLeast: &policy.AtLeast{Regions: n}, AppliesTo: to}
 	}
@@ -91,7 +93,7 @@ func TestDrain(t *testing.T) {
 		{"rule kept", withRule(baseState(), keep(2)), []string{"region/us"}, nil},
 		{"rule broken", withRule(drain(baseState(), "region/us"), keep(2)), []string{"region/eu"}, []string{`safety rule "keep" requires 2 undrained regions for service www.example.com; 1 would be left (ap)`}},
 		{"rule of that very service", withRule(drain(baseState(), "region/us"), policy.SafetyRule{Name: "keep", Service: www, AtLeast: &policy.AtLeast{Regions: 2}}), []string{"region/eu"}, []string{"1 would be left"}},
-		{"rule of another service", withRule(drain(baseState(), "region/us"), policy.SafetyRule{Name: "keep", Service: policy.MustName("x"), AtLeast: &policy.AtLeast{Regions: 2}}), []string{"region/eu"}, nil},
+		{"rule of another service", withRule(drain(baseState(), "region/us"), policy.SafetyRule{Name: "keep", Service: dnszone.MustName("x"), AtLeast: &policy.AtLeast{Regions: 2}}), []string{"region/eu"}, nil},
 		{"rule for drills", withRule(drain(baseState(), "region/us"), keep(2, "drill")), []string{"region/eu"}, nil},
 		{"rule for operators", withRule(drain(baseState(), "region/us"), keep(2, "drill", "operator")), []string{"region/eu"}, []string{"keep"}},
 		{"broken before and no worse", withRule(drain(baseState(), "region/us", "region/eu"), keep(3)), []string{"endpoint/us/a"}, nil},
@@ -100,14 +102,14 @@ func TestDrain(t *testing.T) {
 		{"none would be left", withRule(drain(baseState(), "region/us", "region/eu"), keep(1)), []string{"region/ap"}, []string{"0 would be left (none)"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			err := Check(c.before, drain(c.before, c.targets...), For{})
+			err := Check(c.before, drain(c.before, c.targets...), Options{})
 			if len(c.refused) == 0 {
 				if err != nil {
 					t.Fatalf("refused: %v", err)
 				}
 				return
 			}
-			if policy.KindOf(err) != policy.Unsafe {
+			if apierr.KindOf(err) != apierr.Unsafe {
 				t.Fatalf("not refused as unsafe: %v", err)
 			}
 			for _, f := range c.refused {
@@ -128,13 +130,13 @@ func TestDrainIgnoresHealth(t *testing.T) {
 	}
 	s.Verdicts.Set("us/a@m", policy.Verdict{Status: policy.Down})
 	s.Verdicts.Set("us/b@m", policy.Verdict{Status: policy.Down})
-	if err := Check(s, drain(s, "region/us"), For{}); err != nil {
+	if err := Check(s, drain(s, "region/us"), Options{}); err != nil {
 		t.Errorf("draining a dead region: %v", err)
 	}
 	for _, check := range []string{"eu/a@m", "ap/a@m"} {
 		s.Verdicts.Set(check, policy.Verdict{Status: policy.Down})
 	}
-	if err := Check(s, drain(s, "region/us", "region/eu"), For{}); err != nil {
+	if err := Check(s, drain(s, "region/us", "region/eu"), Options{}); err != nil {
 		t.Errorf("draining while all is down, with a member left: %v", err)
 	}
 }
@@ -144,7 +146,7 @@ func TestDrainOfManyServices(t *testing.T) {
 	s := baseState()
 	var want []string
 	for i := range 10_000 {
-		svc := policy.Service{Name: policy.MustName(fmt.Sprintf("s%05d.example.com", i)), Steer: policy.Steering{Failover: []policy.Branch{{Steering: policy.Steering{Pool: "us"}}, {Steering: policy.Steering{Pool: "eu"}}}}}
+		svc := policy.Service{Name: dnszone.MustName(fmt.Sprintf("s%05d.example.com", i)), Steer: policy.Steering{Failover: []policy.Branch{{Steering: policy.Steering{Pool: "us"}}, {Steering: policy.Steering{Pool: "eu"}}}}}
 		if i%2_500 == 0 {
 			svc.Steer = policy.Steering{Pool: "us"}
 			want = append(want, svc.ID())

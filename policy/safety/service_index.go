@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/cowtree"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
@@ -15,8 +16,8 @@ import (
 // pool. It is immutable, and also works for later states: pools and services that have changed since are checked
 // directly.
 type index struct {
-	services  *policy.Tree[policy.Object[policy.Service]]
-	pools     *policy.Tree[policy.Object[policy.Pool]]
+	services  *cowtree.Tree[policy.Object[policy.Service]]
+	pools     *cowtree.Tree[policy.Object[policy.Pool]]
 	templates uint64 // checksum of the templates table
 
 	// sites has one endpoint for each combination of region, availability zone and labels. Only a control that names a
@@ -107,7 +108,7 @@ func newIndex(s *policy.State) *index {
 
 // shapeOf returns a service's shape and a key that identifies it. It adds any new sites to the index.
 func (x *index) shapeOf(s *policy.State, svc *policy.Service, sites map[[3]string]int32) (sh shape, text []byte) {
-	sh.fences = s.Fences(&svc.Steer)
+	sh.fences = s.HasFence(&svc.Steer)
 	text = fmt.Append(text, sh.fences)
 	for pool, e := range endpointsOf(s, svc) {
 		key := [3]string{e.RegionOr(pool), e.AZ}
@@ -156,7 +157,7 @@ func endpointsOf(s *policy.State, svc *policy.Service) func(yield func(*policy.P
 // kindsOf returns a bit set of the policy.AnswerKinds that an endpoint has.
 func kindsOf(s *policy.State, e *policy.Endpoint) (kinds uint16) {
 	for k := range policy.AnswerKinds {
-		if s.Has(e, k) {
+		if s.EndpointHas(e, k) {
 			kinds |= 1 << k
 		}
 	}
@@ -166,7 +167,7 @@ func kindsOf(s *policy.State, e *policy.Endpoint) (kinds uint16) {
 // possiblyEmpty returns the services that controls leave without an endpoint for some kind of answer, as a whole or in
 // a fenced branch. It may return others too.
 func (x *index) possiblyEmpty(s *policy.State) []string {
-	isOut := steer.Out(s, "")
+	isOut := steer.ExcludedFunc(s, "")
 	siteOut := make([]bool, len(x.sites))
 	for i := range x.sites {
 		siteOut[i] = isOut(&policy.Pool{}, &x.sites[i])
@@ -190,16 +191,16 @@ func (x *index) possiblyEmpty(s *policy.State) []string {
 		for pool, e := range endpointsOf(s, svc) {
 			count(isOut(pool, e), kindsOf(s, e))
 		}
-		return out&^left != 0 || out != 0 && s.Fences(&svc.Steer)
+		return out&^left != 0 || out != 0 && s.HasFence(&svc.Steer)
 	})
 }
 
 // possiblyBelow returns the services that controls leave with less than a rule's minimum. It may return others too.
 func (x *index) possiblyBelow(s *policy.State, floor *policy.AtLeast) []string {
-	isOut := steer.Out(s, "")
+	isOut := steer.ExcludedFunc(s, "")
 	return x.matching(s, func(id string, _ *shape) bool {
 		pools := slices.Collect(s.PoolsOf(&x.services.Ref(id).Spec))
-		reach := steer.ReachOf(s, pools, func(p *policy.Pool, e *policy.Endpoint) bool { return !isOut(p, e) })
+		reach := steer.CoverageOf(s, pools, func(p *policy.Pool, e *policy.Endpoint) bool { return !isOut(p, e) })
 		return slices.ContainsFunc(atLeastMeasures(floor, reach, "", nil), func(m measure) bool { return m.shortfall > 0 })
 	})
 }
@@ -241,7 +242,7 @@ func (x *index) exceptions(s *policy.State) (services []string, pools map[uint32
 	for _, name := range s.Pools.Touched(x.pools) {
 		pools[poolHash(name)] = true
 	}
-	for name := range s.Flattening {
+	for name := range s.FlatteningPools {
 		pools[poolHash(name)] = true
 	}
 	for _, c := range s.Controls.Refs {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
@@ -40,7 +41,7 @@ func TestIndexFindsEveryAffectedService(t *testing.T) {
 			putPool(pool())
 		case 1:
 			tree := policy.Steering{Failover: []policy.Branch{{Steering: policy.Steering{Pool: pool()}}, {Steering: policy.Steering{Pool: pool()}}}}
-			s.Services.Set(id, policy.Object[policy.Service]{Spec: policy.Service{Name: policy.MustName(id), Steer: tree}})
+			s.Services.Set(id, policy.Object[policy.Service]{Spec: policy.Service{Name: dnszone.MustName(id), Steer: tree}})
 		case 2:
 			x = newIndex(s)
 		default:
@@ -51,8 +52,8 @@ func TestIndexFindsEveryAffectedService(t *testing.T) {
 		floor := &policy.AtLeast{Regions: r.IntN(3), Capacity: 50}
 		losers, below := x.possiblyEmpty(s), x.possiblyBelow(s, floor)
 		for id, o := range s.Services.Refs {
-			left, listed := steer.Undrained(s, &o.Spec), slices.Contains(losers, id)
-			if reach := steer.UndrainedReach(s, &o.Spec); (len(reach.Regions) < floor.Regions || reach.Capacity < 49.9) && !slices.Contains(below, id) {
+			left, listed := steer.CountUndrained(s, &o.Spec), slices.Contains(losers, id)
+			if reach := steer.UndrainedCoverage(s, &o.Spec); (len(reach.Regions) < floor.Regions || reach.Capacity < 49.9) && !slices.Contains(below, id) {
 				t.Fatalf("step %d: %s is left with %+v and is not listed", step, id, reach)
 			}
 			if !listed {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // Reach describes which regions and endpoints currently answer each country. Countries are weighted by their share of
@@ -53,7 +54,7 @@ const (
 func (s *Snapshot) Reach(service string, typ uint16, assume []string) (*Reach, *Service, error) {
 	svc := s.serviceByID(service)
 	if svc == nil {
-		return nil, nil, policy.Errorf(policy.NotFound, "there is no service %q", service)
+		return nil, nil, apierr.Errorf(apierr.NotFound, "there is no service %q", service)
 	}
 	if len(assume) > 0 {
 		tree, err := s.treeAssuming(svc, assume)
@@ -68,7 +69,7 @@ func (s *Snapshot) Reach(service string, typ uint16, assume []string) (*Reach, *
 	r := &Reach{Service: service, Services: 1, Assumed: assume, Index: s.State.Index}
 	k, ok := svc.Kind(typ)
 	if !ok {
-		return nil, nil, policy.Errorf(policy.Invalid, "service %s has no endpoints with records of that type", service)
+		return nil, nil, apierr.Errorf(apierr.Invalid, "service %s has no endpoints with records of that type", service)
 	}
 	r.Type = k.TypeName()
 	w := newReachTally()
@@ -84,9 +85,9 @@ func (s *Snapshot) ReachFrom(before *Snapshot, svc *Service, typ uint16) Effect 
 	return effectForKind(svc.ID, before.serviceByID(svc.ID), svc, k, s.newAddressSample())
 }
 
-// World returns the distribution of answers by country and region, averaged over all services. It does not list
+// WorldReach returns the distribution of answers by country and region, averaged over all services. It does not list
 // endpoints.
-func (s *Snapshot) World() *Reach {
+func (s *Snapshot) WorldReach() *Reach {
 	r := &Reach{Index: s.State.Index}
 	groups := map[*classifier][]serviceKind{}
 	var order []*classifier

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // TestReachMatchesExplain compares each country's distribution in a Reach with the explanation for that country, with
@@ -15,7 +16,7 @@ func TestReachMatchesExplain(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, assume := range [][]string{nil, {"down:region/us"}, {"drain:endpoint/own1/a", "share:region/eu=50"}} {
-		r, _, err := s.Reach("s1.example.com", policy.TypeA, assume)
+		r, _, err := s.Reach("s1.example.com", dnszone.TypeA, assume)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -31,7 +32,7 @@ func TestReachMatchesExplain(t *testing.T) {
 			if c.Country == "" || i > 40 {
 				continue
 			}
-			x, err := s.Explain(ExplainQuery{Name: policy.MustName("s1.example.com"), Type: policy.TypeA, Somebody: policy.Subject{Country: c.Country}, Assume: assume})
+			x, err := s.Explain(ExplainQuery{Name: dnszone.MustName("s1.example.com"), Type: dnszone.TypeA, Somebody: policy.LatencySubject{Country: c.Country}, Assume: assume})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -66,7 +67,7 @@ func TestWorldIsTheMeanOfServices(t *testing.T) {
 	}
 	mean := map[string]float64{}
 	for _, svc := range s.Services.All() {
-		r, _, err := s.Reach(svc.ID, policy.TypeA, nil)
+		r, _, err := s.Reach(svc.ID, dnszone.TypeA, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -74,7 +75,7 @@ func TestWorldIsTheMeanOfServices(t *testing.T) {
 			mean[g.Region] += g.Probability / 130
 		}
 	}
-	w := s.World()
+	w := s.WorldReach()
 	if w.Services != 130 || w.LeftOut != 0 || len(w.Regions) != 3 || len(w.Countries) < 200 {
 		t.Errorf("%d services, %d left out, %+v", w.Services, w.LeftOut, w.Regions)
 	}
@@ -95,14 +96,14 @@ func TestReachWithoutData(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, _, err := s.Reach("s0.example.com", policy.TypeA, nil)
+	r, _, err := s.Reach("s0.example.com", dnszone.TypeA, nil)
 	if err != nil || len(r.Countries) != 1 || r.Countries[0].Weight != 1 || len(r.Regions) == 0 {
 		t.Errorf("%+v %v", r, err)
 	}
-	if _, _, err := s.Reach("s0.example.com", policy.TypeMX, nil); err == nil {
+	if _, _, err := s.Reach("s0.example.com", dnszone.TypeMX, nil); err == nil {
 		t.Error("a service without MX says who gets them")
 	}
-	if _, _, err := s.Reach("none.example.com", policy.TypeA, nil); err == nil {
+	if _, _, err := s.Reach("none.example.com", dnszone.TypeA, nil); err == nil {
 		t.Error("a service that is not there says who gets what")
 	}
 }
@@ -112,8 +113,8 @@ func BenchmarkWorld(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	s.World()
+	s.WorldReach()
 	for b.Loop() {
-		s.World()
+		s.WorldReach()
 	}
 }

@@ -6,7 +6,9 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // manyServices returns a state with n services. Each has one pool of its own, and every 64 services share three more.
@@ -15,7 +17,7 @@ func manyServices(n int, steer func(own ...policy.Branch) policy.Steering) *poli
 	for name, iata := range map[string]string{"us": "IAD", "eu": "FRA", "ap": "SIN"} {
 		s.Regions.Set(name, policy.Object[policy.Region]{Rev: 1, Spec: policy.Region{Name: name, Place: &policy.Place{IATA: iata}}})
 	}
-	s.Monitors.Set("m", policy.Object[policy.Monitor]{Rev: 1, Spec: policy.Monitor{Name: "m", TCP: &policy.TCPCheck{Port: 1}}})
+	s.Monitors.Set("m", policy.Object[monitor.Monitor]{Rev: 1, Spec: monitor.Monitor{Name: "m", TCP: &monitor.TCPCheck{Port: 1}}})
 	address := netip.MustParseAddr("10.0.0.0")
 	put := func(name, region string) {
 		p := policy.Pool{Name: name, Region: region, Monitor: "m"}
@@ -26,7 +28,7 @@ func manyServices(n int, steer func(own ...policy.Branch) policy.Steering) *poli
 		}
 		s.Pools.Set(name, policy.Object[policy.Pool]{Rev: 1, Spec: p})
 	}
-	z := &policy.Zone{Name: policy.MustName("example.com"), Rev: 1, Owners: policy.NewZone(policy.MustName("example.com")).Owners}
+	z := &dnszone.Zone{Name: dnszone.MustName("example.com"), Rev: 1, Owners: dnszone.New(dnszone.MustName("example.com")).Owners}
 	s.Zones.Set(z.Name.Key(), z)
 	for i := range (n + 63) / 64 {
 		for region := range s.Regions.All {
@@ -35,7 +37,7 @@ func manyServices(n int, steer func(own ...policy.Branch) policy.Steering) *poli
 	}
 	for i := range n {
 		put(fmt.Sprintf("own%d", i), "us")
-		svc := policy.Service{Name: policy.MustName(fmt.Sprintf("s%d.example.com", i)), Steer: steer(
+		svc := policy.Service{Name: dnszone.MustName(fmt.Sprintf("s%d.example.com", i)), Steer: steer(
 			policy.Branch{Steering: policy.Steering{Pool: fmt.Sprintf("own%d", i)}},
 			policy.Branch{Steering: policy.Steering{Pool: fmt.Sprintf("shared%d-eu", i/64)}},
 			policy.Branch{Steering: policy.Steering{Pool: fmt.Sprintf("shared%d-ap", i/64)}})}

@@ -204,11 +204,11 @@ func (t *latencies) lowest(c *client, regions []string, l *childCost) {
 			return
 		}
 	}
-	if c.asn != 0 && try(policy.Subject{ASN: c.asn}.String()) {
+	if c.asn != 0 && try(policy.LatencySubject{ASN: c.asn}.String()) {
 		return
 	}
 	if c.place.Country != "" {
-		try(policy.Subject{Country: c.place.Country}.String())
+		try(policy.LatencySubject{Country: c.place.Country}.String())
 	}
 }
 

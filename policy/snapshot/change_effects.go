@@ -177,7 +177,7 @@ func (s *Snapshot) AllEffectsFrom(before *Snapshot) []Effect {
 func (s *Snapshot) effectsFrom(before *Snapshot, limit int) (list []Effect, more int) {
 	var w *addressSample
 	known := map[[2]*steer.Tree]Effect{} // services that share a tree have the same effect
-	for _, id := range s.Differing(before) {
+	for _, id := range s.ChangedServices(before) {
 		if len(list) == limit {
 			more++
 			continue
@@ -204,9 +204,9 @@ func (s *Snapshot) effectsFrom(before *Snapshot, limit int) (list []Effect, more
 	return list, more
 }
 
-// Differing returns the sorted IDs of the services whose answers may differ from those in before. It omits services
+// ChangedServices returns the sorted IDs of the services whose answers may differ from those in before. It omits services
 // whose compiled form was reused because none of their inputs changed.
-func (s *Snapshot) Differing(before *Snapshot) (list []string) {
+func (s *Snapshot) ChangedServices(before *Snapshot) (list []string) {
 	names := map[string]bool{}
 	for _, snap := range []*Snapshot{before, s} {
 		for _, svc := range snap.Services.All() {

@@ -31,11 +31,11 @@ type classifier struct {
 	rankers  []ranker
 	rtt      *latencies
 	table    *geo.Table
-	prefixes []netip.Prefix // prefixes that the branches match or have measurements for
-	asns     []uint32       // AS numbers, likewise
-	within   [][]int        // by prefix: itself and the prefixes that contain it, longest first
-	bounded  bool           // a pool has a capacity, so classes also differ by added cost
-	private  geo.Private    // non-routable networks that the branches or the overrides name
+	prefixes []netip.Prefix      // prefixes that the branches match or have measurements for
+	asns     []uint32            // AS numbers, likewise
+	within   [][]int             // by prefix: itself and the prefixes that contain it, longest first
+	bounded  bool                // a pool has a capacity, so classes also differ by added cost
+	private  geo.PrivateNetworks // non-routable networks that the branches or the overrides name
 }
 
 // classifierKey returns a string that identifies everything that a tree's ordered branches use to rank clients.
@@ -62,7 +62,7 @@ func classifierKey(t *steer.Tree, rtt *latencies) string {
 		}
 		b.WriteByte('|')
 	}
-	if t.Bounded() {
+	if t.HasCapacity() {
 		b.WriteString("capacity")
 	}
 	return b.String()
@@ -116,7 +116,7 @@ func (s *Snapshot) addClassifier(g *classifier) {
 
 // newClassifier collects the client properties that a tree uses. The caller must call build before any lookup.
 func newClassifier(key string, t *steer.Tree, table *geo.Table, rtt *latencies) *classifier {
-	g := &classifier{key: key, table: table, rtt: rtt, bounded: t.Bounded()}
+	g := &classifier{key: key, table: table, rtt: rtt, bounded: t.HasCapacity()}
 	for _, n := range t.Ordered {
 		g.rankers = append(g.rankers, newRanker(n))
 		g.firstChoice = append(g.firstChoice, make([]bool, len(n.Children)))
@@ -128,7 +128,7 @@ func newClassifier(key string, t *steer.Tree, table *geo.Table, rtt *latencies) 
 		}
 		if n.Kind == "latency" {
 			for subject := range rtt.bySubject {
-				s, _ := policy.ParseSubject(subject)
+				s, _ := policy.ParseLatencySubject(subject)
 				if s.Prefix.IsValid() {
 					g.prefixes = append(g.prefixes, s.Prefix)
 				} else if s.ASN != 0 {
@@ -138,7 +138,7 @@ func newClassifier(key string, t *steer.Tree, table *geo.Table, rtt *latencies) 
 		}
 	}
 	g.nestPrefixes()
-	g.private = geo.NewPrivate(g.prefixes, table.Named())
+	g.private = geo.NewPrivateNetworks(g.prefixes, table.OverridePrefixes())
 	slices.Sort(g.asns)
 	g.asns = slices.Compact(g.asns)
 	return g

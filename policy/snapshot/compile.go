@@ -11,18 +11,19 @@ import (
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/steer"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Local holds the inputs that only this node has. They are not part of the State or its hash.
 type Local struct {
-	Geo        *geo.Table                 // nil: no client has a place
-	Down       map[string]bool            // checks that this node considers down while it has no leader
-	Passing    map[string]steer.Fallback  // this node's ranks for checks that are down, in island mode
-	Writers    map[string]steer.Writers   // this node's own view of database primaries, by pool
-	Near       map[string]policy.Duration // time until each check with contradicting samples may change; see [health.Near]
-	Controls   []policy.Control           // controls on this node only, in addition to the state's
-	Expired    []string                   // secondary zones, by key, that expired while this node had no leader
-	Generation uint64                     // increases when any other field changes at the same index
+	Geo        *geo.Table                // nil: no client has a place
+	Down       map[string]bool           // checks that this node considers down while it has no leader
+	Passing    map[string]steer.Fallback // this node's ranks for checks that are down, in island mode
+	Writers    map[string]steer.Writers  // this node's own view of database primaries, by pool
+	Near       map[string]units.Duration // time until each check with contradicting samples may change; see [health.TimeToChange]
+	Controls   []policy.Control          // controls on this node only, in addition to the state's
+	Expired    []string                  // secondary zones, by key, that expired while this node had no leader
+	Generation uint64                    // increases when any other field changes at the same index
 }
 
 // Compile builds the snapshot of a state. It reuses whatever has not changed since prev, which may be nil. Client
@@ -50,7 +51,7 @@ func compileWith(prev *Snapshot, state *policy.State, local Local, folds bool) (
 		Position: policy.Position{Epoch: state.Epoch, Index: state.Index, Generation: local.Generation},
 		State:    state, local: local, folded: folds, evaluatedByTree: new(sync.Map),
 	}
-	s.domains = health.Domains(state, local.Down)
+	s.domains = health.DownDomains(state, local.Down)
 	s.hasOwnControls = servicesWithControls(state)
 	if d, ok := s.deltaSince(prev); ok && folds == prev.folded {
 		return s, s.update(prev, d)
@@ -85,15 +86,15 @@ func compileWith(prev *Snapshot, state *policy.State, local Local, folds bool) (
 		return nil, errRefold
 	}
 	s.buildClassifiers()
-	s.Services = LaterList(len(services), func(i int32) *Service { return services[i] }, s.refreshService)
+	s.Services = NewLazyList(len(services), func(i int32) *Service { return services[i] }, s.refreshService)
 	s.overlayZones(prev)
 	s.interned = nil
 	return s, nil
 }
 
 // poolInputs returns the inputs for resolving a pool that are not in the state.
-func (s *Snapshot) poolInputs() steer.Beside {
-	return steer.Beside{Down: s.local.Down, Passing: s.local.Passing, Writers: s.local.Writers, Near: s.local.Near, Domains: s.domains}
+func (s *Snapshot) poolInputs() steer.PoolInputs {
+	return steer.PoolInputs{Down: s.local.Down, Passing: s.local.Passing, Writers: s.local.Writers, Near: s.local.Near, Domains: s.domains}
 }
 
 // nameIndex maps the names of pools and services to their list indexes. It is shared until the next full compilation.
@@ -190,7 +191,7 @@ func (s *Snapshot) loadClientData(prev *Snapshot) {
 	s.geo, s.census = prev.geo, prev.census
 	if s.geo == nil || prev.local.Geo != s.local.Geo || prev.State.Places.Sum() != s.State.Places.Sum() {
 		if s.geo = s.local.Geo; s.geo == nil {
-			s.geo = geo.Nowhere()
+			s.geo = geo.EmptyTable()
 		}
 		if list := placeOverrides(s.State); len(list) > 0 {
 			s.geo = s.geo.Override(list)

@@ -15,7 +15,7 @@ import (
 func (s *Snapshot) compileService(prev *Snapshot, old *Service, id string, o *policy.Object[policy.Service]) (*Service, error) {
 	pool := s.poolsOf(old, id, &o.Spec)
 	if old != nil && !s.hasAutomationRule(&o.Spec) && old.spec == o && s.canReuseClassifiers(prev) && (prev.rtt == s.rtt || !old.usesLatency) &&
-		prev.State.Templates.Sum() == s.State.Templates.Sum() && (!old.tree.Bounded() || s.sameDemand(prev, old)) && old.usesPools(pool) {
+		prev.State.Templates.Sum() == s.State.Templates.Sum() && (!old.tree.HasCapacity() || s.sameDemand(prev, old)) && old.usesPools(pool) {
 		s.addClassifier(old.classifier)
 		return old, nil
 	}
@@ -28,7 +28,7 @@ func (s *Snapshot) compileService(prev *Snapshot, old *Service, id string, o *po
 		return nil, err
 	}
 	ttl := o.Spec.TTLRange()
-	tree.Keep(s.State, &o.Spec)
+	tree.ApplySafetyRules(s.State, &o.Spec)
 	svc := &Service{compiled: compiled{ID: id, Common: new(atomic.Value), TTL: uint32(ttl.Max), minTTL: uint32(ttl.Min), spec: o, tree: tree.Bare(), outcomes: &noOutcomes, classifier: s.classifierFor(prev, tree)}}
 	if o.Spec.Sticky != nil {
 		k := o.Spec.Sticky.WithDefaults()
@@ -38,7 +38,7 @@ func (s *Snapshot) compileService(prev *Snapshot, old *Service, id string, o *po
 	for _, p := range tree.Pools {
 		svc.aliases = svc.aliases || slices.ContainsFunc(p.Answers, func(a steer.Answers) bool { return a.CNAME != "" })
 	}
-	if shares && !tree.Bounded() { // with a capacity, the service's own load affects its answers
+	if shares && !tree.HasCapacity() { // with a capacity, the service's own load affects its answers
 		s.interned[key] = svc
 	}
 	return svc, nil
@@ -87,7 +87,7 @@ func (s *Snapshot) evaluatedCopy(last *Service, pool func(name string) *steer.Po
 		svc.tree = s.fullTree(last)
 	} else {
 		svc.tree = s.rebuildTree(last, pool)
-		svc.tree.Keep(s.State, last.Spec())
+		svc.tree.ApplySafetyRules(s.State, last.Spec())
 		bare = svc.tree.Bare()
 	}
 	s.evaluate(svc)
@@ -133,7 +133,7 @@ func (s *Snapshot) buildClassifiers() {
 type evalScratch struct {
 	known   map[setKey]int32
 	sets    []AnswerSet
-	classes []steer.Crowd
+	classes []steer.WeightedClass
 	table   outcomeTable
 }
 
@@ -161,7 +161,7 @@ func (s *Snapshot) evaluate(svc *Service) {
 // its pools.
 func (s *Snapshot) hasAutomationRule(svc *policy.Service) bool {
 	for _, o := range s.State.SafetyRules.All {
-		if o.Spec.Binds(policy.ForAutomation) && o.Spec.Guards(svc) {
+		if o.Spec.AppliesToActor(policy.ForAutomation) && o.Spec.CoversService(svc) {
 			return true
 		}
 	}
@@ -169,17 +169,17 @@ func (s *Snapshot) hasAutomationRule(svc *policy.Service) bool {
 }
 
 // weightedClasses returns a service's client classes, with the share of each that overloaded pools shed.
-func (s *Snapshot) weightedClasses(svc *Service) []steer.Crowd {
+func (s *Snapshot) weightedClasses(svc *Service) []steer.WeightedClass {
 	return s.appendWeightedClasses(nil, svc)
 }
 
 // appendWeightedClasses is like weightedClasses, but appends to list, which must be empty.
-func (s *Snapshot) appendWeightedClasses(list []steer.Crowd, svc *Service) []steer.Crowd {
+func (s *Snapshot) appendWeightedClasses(list []steer.WeightedClass, svc *Service) []steer.WeightedClass {
 	g := svc.classifier
 	for i := range g.orders {
-		list = append(list, steer.Crowd{Class: steer.Class{Orders: g.orders[i]}, Weight: g.weight[i], Extra: g.extraCost[i]})
+		list = append(list, steer.WeightedClass{Class: steer.Class{Orders: g.orders[i]}, Weight: g.weight[i], Extra: g.extraCost[i]})
 	}
-	if svc.tree.Bounded() {
+	if svc.tree.HasCapacity() {
 		for k := range policy.AnswerKinds {
 			if svc.tree.Serves[k] { // one kind decides for all, so that they stay together
 				svc.tree.Shed(list, k, svc.familiesTogether(), s.demand(svc.ID))

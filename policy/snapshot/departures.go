@@ -7,10 +7,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// Handed calls yield for each endpoint that the service may give to some client, with the largest TTL in seconds that
+// EachServedEndpoint calls yield for each endpoint that the service may give to some client, with the largest TTL in seconds that
 // it may have. All kinds of answer count, including flattened names and CNAMEs. The response section makes no
 // difference, because additional records carry the TTL decided here too.
-func (svc *Service) Handed(yield func(endpoint string, ttl uint32)) {
+func (svc *Service) EachServedEndpoint(yield func(endpoint string, ttl uint32)) {
 	for endpoint, ttl := range svc.servedTTLs() {
 		yield(endpoint, ttl)
 	}
@@ -49,26 +49,26 @@ func (svc *Service) servedTTLs() map[string]uint32 {
 // Departure describes an endpoint that leaves the answers of a group of identically steered services between two
 // snapshots, or stays with a lower TTL.
 type Departure struct {
-	Services []Place
+	Services []ServiceRef
 	Endpoint string // "endpoint/web/a"
 	TTL      uint32 // the largest TTL that it was served with
 	Stays    bool   // it is still served, with a lower TTL
 }
 
-// Place identifies a service by its ID and its index in [Snapshot.Services].
-type Place struct {
+// ServiceRef identifies a service by its ID and its index in [Snapshot.Services].
+type ServiceRef struct {
 	ID string // "www.example.com"
 	At int32
 }
 
-// Left returns the departures between prev and s, each with at least one service. It skips services that both snapshots
+// DeparturesSince returns the departures between prev and s, each with at least one service. It skips services that both snapshots
 // share, and compares identically steered services only once.
-func (s *Snapshot) Left(prev *Snapshot) (list []Departure) {
+func (s *Snapshot) DeparturesSince(prev *Snapshot) (list []Departure) {
 	type step struct {
 		was, is  *steer.Tree // the tree determines the answers
 		declared bool        // the service's configuration changed
 	}
-	groups := map[step][]Place{}
+	groups := map[step][]ServiceRef{}
 	first := map[step][2]*Service{}
 	var order []step
 	compare := func(i int32, old, svc *Service) {
@@ -85,10 +85,10 @@ func (s *Snapshot) Left(prev *Snapshot) (list []Departure) {
 		if groups[k] == nil {
 			order, first[k] = append(order, k), [2]*Service{old, svc}
 		}
-		groups[k] = append(groups[k], Place{old.ID, i})
+		groups[k] = append(groups[k], ServiceRef{old.ID, i})
 	}
 	if prev.index == s.index { // most services have the same index in both
-		for i := range prev.Services.Unlike(&s.Services) {
+		for i := range prev.Services.Diff(&s.Services) {
 			if old := prev.Services.At(i); int(i) < s.Services.Len() && s.Services.Last(i).ID == old.ID {
 				compare(i, old, s.Services.At(i))
 			} else {
@@ -125,9 +125,9 @@ func (svc *Service) hasAnyEndpoint(endpoints map[string]bool) bool {
 	})
 }
 
-// Serving calls yield for each service and each of the endpoints that it currently answers with, passing the largest
+// EachServing calls yield for each service and each of the endpoints that it currently answers with, passing the largest
 // TTL.
-func (s *Snapshot) Serving(endpoints map[string]bool, yield func(at int32, service, endpoint string, ttl uint32)) {
+func (s *Snapshot) EachServing(endpoints map[string]bool, yield func(at int32, service, endpoint string, ttl uint32)) {
 	var pools []int32
 	for id := range endpoints {
 		pool, _, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")

@@ -7,14 +7,16 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/steer"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
 // ExplainQuery asks what a client would be answered, and why.
 type ExplainQuery struct {
-	Name   policy.Name
+	Name   dnszone.Name
 	Type   uint16
 	Client netip.Prefix // a whole address, or an EDNS Client Subnet prefix
 	// Told is true if Client comes from a resolver's EDNS Client Subnet option, which is implied if it is not a single
@@ -23,7 +25,7 @@ type ExplainQuery struct {
 	Told     bool
 	Resolver netip.Addr
 	// Somebody, if set, replaces Client with an arbitrary client in a country or an autonomous system.
-	Somebody policy.Subject
+	Somebody policy.LatencySubject
 	// City narrows Somebody, which must be its country, to one city.
 	City *geo.City
 	// Assume lists hypothetical conditions for this query. "down:TARGET" and "up:TARGET" are verdicts. "drain:TARGET",
@@ -39,28 +41,28 @@ func (q *ExplainQuery) query() *Query {
 
 // Explanation is the answer to an ExplainQuery.
 type Explanation struct {
-	Name   policy.Name `json:"name"`
-	Type   string      `json:"type"`
-	Client string      `json:"client"`
+	Name   dnszone.Name `json:"name"`
+	Type   string       `json:"type"`
+	Client string       `json:"client"`
 	// Result is "answer", "nodata", "static" (records of the zone, not steered),
 	// "servfail" (unconfirmed: refuse), "nxdomain" or "refused" (no zone here holds the name).
-	Result       string          `json:"result"`
-	Zone         policy.Name     `json:"zone,omitempty"`
-	Owner        policy.Name     `json:"-"` // Name, or the wildcard, delegation or DNAME that answers for it
-	Service      string          `json:"service,omitempty"`
-	Place        *ExplainedPlace `json:"place,omitempty"`
-	Distribution []Share         `json:"distribution"`
-	TTL          uint32          `json:"ttl"`
-	Scope        uint8           `json:"scope"`
-	Tier         string          `json:"tier,omitempty"`
-	Sticky       string          `json:"sticky,omitempty"` // the endpoint that a sticky client has
-	Branches     []steer.Step    `json:"branches,omitempty"`
-	Distances    []Leg           `json:"distances,omitempty"`
-	Endpoints    []Standing      `json:"endpoints,omitempty"`
-	Reasons      []string        `json:"reasons"`
-	Assumed      []string        `json:"assumed,omitempty"`
-	Index        uint64          `json:"index"`
-	Position     policy.Position `json:"position"`
+	Result       string           `json:"result"`
+	Zone         dnszone.Name     `json:"zone,omitempty"`
+	Owner        dnszone.Name     `json:"-"` // Name, or the wildcard, delegation or DNAME that answers for it
+	Service      string           `json:"service,omitempty"`
+	Place        *ExplainedPlace  `json:"place,omitempty"`
+	Distribution []Share          `json:"distribution"`
+	TTL          uint32           `json:"ttl"`
+	Scope        uint8            `json:"scope"`
+	Tier         string           `json:"tier,omitempty"`
+	Sticky       string           `json:"sticky,omitempty"` // the endpoint that a sticky client has
+	Branches     []steer.Step     `json:"branches,omitempty"`
+	Distances    []BranchDistance `json:"distances,omitempty"`
+	Endpoints    []EndpointStatus `json:"endpoints,omitempty"`
+	Reasons      []string         `json:"reasons"`
+	Assumed      []string         `json:"assumed,omitempty"`
+	Index        uint64           `json:"index"`
+	Position     policy.Position  `json:"position"`
 }
 
 // ExplainedPlace is the client's presumed location and the source of that information.
@@ -86,8 +88,8 @@ type Share struct {
 	Regions     []string `json:"regions,omitempty"`
 }
 
-// Leg is the distance or latency from the client to one child of a nearest or latency branch.
-type Leg struct {
+// BranchDistance is the distance or latency from the client to one child of a nearest or latency branch.
+type BranchDistance struct {
 	Branch string  `json:"branch"`
 	Km     float64 `json:"km"`               // great-circle distance
 	Ms     float64 `json:"ms,omitempty"`     // for latency: the measured round-trip time, if any
@@ -95,21 +97,21 @@ type Leg struct {
 	Source string  `json:"source,omitempty"` // for latency: where Ms comes from, or why distance is used
 }
 
-// Standing describes an endpoint's health and controls as the decision used them.
-type Standing struct {
-	Endpoint string           `json:"endpoint"`
-	Region   string           `json:"region,omitempty"`
-	Measured policy.Status    `json:"measured"`
-	Status   policy.Status    `json:"status"`         // the effective status
-	Role     string           `json:"role,omitempty"` // of a database server
-	Drained  string           `json:"drained,omitempty"`
-	Forced   string           `json:"forced,omitempty"` // the control that forces Status
-	Share    *int             `json:"share,omitempty"`  // percentage of its usual clients that it keeps; nil for all
-	Shared   string           `json:"shared,omitempty"` // the control that sets Share
-	Why      string           `json:"why,omitempty"`
-	Quorum   string           `json:"quorum,omitempty"` // "3/3": how many of the assigned vantages agreed
-	Ballots  []policy.Ballot  `json:"ballots,omitempty"`
-	Since    *policy.Duration `json:"for,omitempty"` // age of the verdict, on the state clock
+// EndpointStatus describes an endpoint's health and controls as the decision used them.
+type EndpointStatus struct {
+	Endpoint string          `json:"endpoint"`
+	Region   string          `json:"region,omitempty"`
+	Measured policy.Status   `json:"measured"`
+	Status   policy.Status   `json:"status"`         // the effective status
+	Role     string          `json:"role,omitempty"` // of a database server
+	Drained  string          `json:"drained,omitempty"`
+	Forced   string          `json:"forced,omitempty"` // the control that forces Status
+	Share    *int            `json:"share,omitempty"`  // percentage of its usual clients that it keeps; nil for all
+	Shared   string          `json:"shared,omitempty"` // the control that sets Share
+	Why      string          `json:"why,omitempty"`
+	Quorum   string          `json:"quorum,omitempty"` // "3/3": how many of the assigned vantages agreed
+	Ballots  []policy.Ballot `json:"ballots,omitempty"`
+	Since    *units.Duration `json:"for,omitempty"` // age of the verdict, on the state clock
 }
 
 // Explain answers an ExplainQuery. It runs the same evaluation as Compile, with a trace.
@@ -121,7 +123,7 @@ func (s *Snapshot) Explain(q ExplainQuery) (*Explanation, error) {
 	switch {
 	case q.City != nil:
 		x.Client = "city/" + q.City.ID()
-	case q.Somebody != (policy.Subject{}):
+	case q.Somebody != (policy.LatencySubject{}):
 		x.Client = q.Somebody.String()
 	case q.Client.IsSingleIP():
 		x.Client = q.Client.Addr().String()
@@ -134,7 +136,7 @@ func (s *Snapshot) Explain(q ExplainQuery) (*Explanation, error) {
 	}
 	z := s.zones[static.Name.Key()]
 	x.Zone = z.Name
-	owner, at, hidden := policy.Lookup(z.Owners, z.Name, q.Name)
+	owner, at, hidden := dnszone.Lookup(z.Owners, z.Name, q.Name)
 	x.Owner = at
 	if hidden {
 		x.Result = "static"
@@ -176,10 +178,10 @@ func (s *Snapshot) Explain(q ExplainQuery) (*Explanation, error) {
 }
 
 // explainStatic fills in x for a query that the zone's own records answer.
-func (s *Snapshot) explainStatic(x *Explanation, z *Zone, o *policy.Owner, typ uint16) {
+func (s *Snapshot) explainStatic(x *Explanation, z *Zone, o *dnszone.Owner, typ uint16) {
 	set := o.Find(typ)
 	if set == nil {
-		set = o.Find(policy.TypeCNAME)
+		set = o.Find(dnszone.TypeCNAME)
 	}
 	if set == nil {
 		x.Result, x.TTL = "nodata", z.NegativeTTL
@@ -214,8 +216,8 @@ func (s *Snapshot) explainSteered(x *Explanation, svc *Service, tree *steer.Tree
 		s.explainOrder(x, svc, n, &svc.classifier.rankers[i], &cl)
 	}
 	class := steer.Class{Orders: orders}
-	if at := slices.IndexFunc(svc.classifier.orders, func(o [][]uint8) bool { return slices.EqualFunc(o, orders, slices.Equal[[]uint8]) }); at >= 0 && tree.Bounded() {
-		if w := svc.clientSource(q.query()); q.Somebody == (policy.Subject{}) && w.addr.IsValid() {
+	if at := slices.IndexFunc(svc.classifier.orders, func(o [][]uint8) bool { return slices.EqualFunc(o, orders, slices.Equal[[]uint8]) }); at >= 0 && tree.HasCapacity() {
+		if w := svc.clientSource(q.query()); q.Somebody == (policy.LatencySubject{}) && w.addr.IsValid() {
 			c, _ := svc.classifier.lookup(w.addr, w.bits)
 			at = int(c)
 		}
@@ -239,7 +241,7 @@ func (s *Snapshot) explainSteered(x *Explanation, svc *Service, tree *steer.Tree
 		share := Share{Probability: o.probs[i], Endpoint: set.Endpoints[0], Endpoints: set.Endpoints, Region: set.Regions[0], Regions: set.Regions, Answers: formatRData(set.Type, set.Data)}
 		if set.CNAME != "" {
 			share.Answers = append(share.Answers, set.CNAME.FQDN())
-		} else if set.Type != q.Type && q.Type != policy.TypeANY {
+		} else if set.Type != q.Type && q.Type != dnszone.TypeANY {
 			x.Reasons = append(x.Reasons, fmt.Sprintf("%s is not a CNAME and has no %s: its clients get NODATA", strings.Join(set.Endpoints, ", "), x.Type))
 		}
 		x.TTL = min(x.TTL, set.TTL)
@@ -273,7 +275,7 @@ func (s *Snapshot) explainSteered(x *Explanation, svc *Service, tree *steer.Tree
 
 // explainSticky adds to x which answer this client of a sticky service keeps.
 func (x *Explanation) explainSticky(svc, tmp *Service, b *outcomeBuilder, r steer.Result, k policy.AnswerKind, q ExplainQuery) {
-	if q.Somebody != (policy.Subject{}) {
+	if q.Somebody != (policy.LatencySubject{}) {
 		x.Reasons = append(x.Reasons, fmt.Sprintf("sticky: each /%d (IPv4) or /%d (IPv6) keeps one of these answers while it is available", svc.sticky.IPv4, svc.sticky.IPv6))
 		return
 	}
@@ -309,24 +311,24 @@ func (s *Snapshot) explainFlattened(x *Explanation, tree *steer.Tree) {
 				}
 			}
 			if r, _ := s.State.ResolutionOf(&o.Spec.Endpoints[i]); r.Failing != 0 {
-				x.Reasons = append(x.Reasons, p.Members[i].ID+": "+r.Trouble())
+				x.Reasons = append(x.Reasons, p.Members[i].ID+": "+r.Problem())
 			}
 		}
 	}
 }
 
 // explainEndpoint describes the health of member i of a pool.
-func (s *Snapshot) explainEndpoint(p *steer.Pool, i int, k policy.AnswerKind) Standing {
+func (s *Snapshot) explainEndpoint(p *steer.Pool, i int, k policy.AnswerKind) EndpointStatus {
 	m := &p.Members[i]
-	st := Standing{Endpoint: m.ID, Region: m.Region, Measured: m.Measured, Status: m.Status, Role: m.Role, Drained: m.Drained, Forced: m.Forced, Why: m.Why}
+	st := EndpointStatus{Endpoint: m.ID, Region: m.Region, Measured: m.Measured, Status: m.Status, Role: m.Role, Drained: m.Drained, Forced: m.Forced, Why: m.Why}
 	if m.Share != 100 {
 		st.Share, st.Shared = &m.Share, m.Shared
 	}
-	if p.Spares(m, k) {
+	if p.ServesInPanic(m, k) {
 		st.Status, st.Why = policy.Up, p.Panic
 	}
 	if o, ok := s.State.Pools.Get(p.Name); ok && i < len(o.Spec.Endpoints) {
-		if v, ok := s.State.Telling(&o.Spec, &o.Spec.Endpoints[i], s.local.Down); ok {
+		if v, ok := s.State.DecisiveVerdict(&o.Spec, &o.Spec.Endpoints[i], s.local.Down); ok {
 			agreed := 0
 			for _, b := range v.Ballots {
 				if b.Absent == "" && b.Status == v.Status {
@@ -338,7 +340,7 @@ func (s *Snapshot) explainEndpoint(p *steer.Pool, i int, k policy.AnswerKind) St
 				st.Quorum = fmt.Sprintf("%d/%d", agreed, len(v.Ballots))
 			}
 			if v.Since > 0 {
-				age := policy.Duration(max(0, s.State.Clock-v.Since))
+				age := units.Duration(max(0, s.State.Clock-v.Since))
 				st.Since = &age
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
@@ -18,7 +19,7 @@ func (s *Snapshot) treeAssuming(svc *Service, list []string) (*steer.Tree, error
 	}
 	state := s.State.WithControls(controls)
 	by := s.poolInputs()
-	by.Service, by.Domains = svc.ID, health.DomainsAssuming(state, s.local.Down, assumed)
+	by.Service, by.Domains = svc.ID, health.DownDomainsAssuming(state, s.local.Down, assumed)
 	pools := map[string]*steer.Pool{}
 	for name := range state.PoolsOf(svc.Spec()) {
 		o, ok := state.Pools.Get(name)
@@ -32,12 +33,12 @@ func (s *Snapshot) treeAssuming(svc *Service, list []string) (*steer.Tree, error
 				m.Assume(status)
 			}
 		}
-		p.Settle()
+		p.UpdatePanic()
 		pools[name] = p
 	}
 	tree, err := steer.Build(&svc.spec.Spec, func(name string) *steer.Pool { return pools[name] }, state.Template)
 	if err == nil {
-		tree.Keep(state, svc.Spec())
+		tree.ApplySafetyRules(state, svc.Spec())
 	}
 	return tree, err
 }
@@ -63,23 +64,23 @@ func (s *Snapshot) parseAssumptions(list []string) (status map[string]policy.Sta
 				id = id[:at]
 			}
 		}
-		id = policy.PlainTarget(id)
+		id = policy.CanonicalTarget(id)
 		t, err := policy.ParseTarget(id)
 		if c.Target = id; !ok || err != nil {
-			return nil, nil, policy.Errorf(policy.Invalid, "%q is not an assumption; write %s, as in down:region/us-east", a, assumptionSyntax)
+			return nil, nil, apierr.Errorf(apierr.Invalid, "%q is not an assumption; write %s, as in down:region/us-east", a, assumptionSyntax)
 		}
 		switch c.Action {
 		case policy.Drain, policy.ForceUp, policy.ForceDown, policy.Share:
 			controls = append(controls, c)
 		case "down", "up":
-			for pool, e := range s.State.Covered(t) {
+			for pool, e := range s.State.CoveredEndpoints(t) {
 				at := policy.EndpointID(pool.Name, e.Name)
 				if status[at] = policy.Up; verb == "down" {
 					status[at] = policy.Down
 				}
 			}
 		default:
-			return nil, nil, policy.Errorf(policy.Invalid, "%q is not an assumption; write %s, as in down:region/us-east", a, assumptionSyntax)
+			return nil, nil, apierr.Errorf(apierr.Invalid, "%q is not an assumption; write %s, as in down:region/us-east", a, assumptionSyntax)
 		}
 	}
 	return status, controls, nil

@@ -88,7 +88,7 @@ func (s *Snapshot) explainOrder(x *Explanation, svc *Service, n *steer.Node, a *
 		}
 	}
 	for i, l := range costs {
-		to := Leg{Branch: n.Children[i].Path, Km: l.km, Ms: l.ms, Biased: l.cost}
+		to := BranchDistance{Branch: n.Children[i].Path, Km: l.km, Ms: l.ms, Biased: l.cost}
 		switch {
 		case l.subject != "":
 			age := time.Duration(max(0, s.State.Clock-l.at)).Round(time.Second)
@@ -165,7 +165,7 @@ func (x *Explanation) addScopeReason(svc *Service) {
 func (x *Explanation) explainSplit(svc, tmp *Service, o *outcome, q ExplainQuery) {
 	x.Reasons = append(x.Reasons, "each client network gets either a hostname or addresses, the same for every type, because a CNAME holds for all types")
 	src := svc.clientSource(q.query())
-	if q.Somebody != (policy.Subject{}) || !src.addr.IsValid() {
+	if q.Somebody != (policy.LatencySubject{}) || !src.addr.IsValid() {
 		return
 	}
 	tmp.sticky = svc.sticky

@@ -8,8 +8,12 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/steer"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // tierState returns a state with one service that fails over from pool p (endpoints a and b, both required) in region
@@ -18,12 +22,12 @@ func tierState() *policy.State {
 	s := policy.NewState()
 	s.Index = 1
 	s.Zones.Set(apex.Key(), zoneOf(1))
-	s.Monitors.Set("m", policy.Object[policy.Monitor]{Rev: 1, Spec: policy.Monitor{Name: "m", TCP: &policy.TCPCheck{Port: 1}}})
+	s.Monitors.Set("m", policy.Object[monitor.Monitor]{Rev: 1, Spec: monitor.Monitor{Name: "m", TCP: &monitor.TCPCheck{Port: 1}}})
 	s.Regions.Set("r0", region("r0", "IAD"))
 	s.Regions.Set("r1", region("r1", "FRA"))
 	next := byte(0)
 	for _, p := range []policy.Pool{
-		{Name: "p", Region: "r0", Monitor: "m", MinAvailable: policy.Amount{Count: 2}, Endpoints: []policy.Endpoint{{Name: "a"}, {Name: "b"}}},
+		{Name: "p", Region: "r0", Monitor: "m", MinAvailable: units.Amount{Count: 2}, Endpoints: []policy.Endpoint{{Name: "a"}, {Name: "b"}}},
 		{Name: "q", Region: "r1", Monitor: "m", Endpoints: []policy.Endpoint{{Name: "c"}}},
 	} {
 		for i := range p.Endpoints {
@@ -33,7 +37,7 @@ func tierState() *policy.State {
 		}
 		s.Pools.Set(p.Name, policy.Object[policy.Pool]{Rev: 1, Spec: p})
 	}
-	putService(s, policy.Service{Name: policy.MustName("www.example.com"), Steer: policy.Steering{
+	putService(s, policy.Service{Name: dnszone.MustName("www.example.com"), Steer: policy.Steering{
 		Failover: []policy.Branch{{Steering: policy.Steering{Pool: "p"}}, {Steering: policy.Steering{Pool: "q"}}},
 	}})
 	return s
@@ -72,7 +76,7 @@ func TestTiers(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			x, err := compiled.Explain(snapshot.ExplainQuery{Name: policy.MustName("www.example.com"), Type: policy.TypeA, Client: netip.MustParsePrefix("8.8.8.8/32")})
+			x, err := compiled.Explain(snapshot.ExplainQuery{Name: dnszone.MustName("www.example.com"), Type: dnszone.TypeA, Client: netip.MustParsePrefix("8.8.8.8/32")})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -107,7 +111,7 @@ func TestIslandIsExplained(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	x, err := compiled.Explain(snapshot.ExplainQuery{Name: policy.MustName("www.example.com"), Type: policy.TypeA, Client: netip.MustParsePrefix("8.8.8.8/32")})
+	x, err := compiled.Explain(snapshot.ExplainQuery{Name: dnszone.MustName("www.example.com"), Type: dnszone.TypeA, Client: netip.MustParsePrefix("8.8.8.8/32")})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -164,7 +168,7 @@ func TestUnmatchablePrefixWarnings(t *testing.T) {
 func TestQuorumWarnings(t *testing.T) {
 	s := tierState()
 	o, _ := s.Monitors.Get("m")
-	o.Spec.Quorum = policy.Quorum{Regions: 2, Continents: 1}
+	o.Spec.Quorum = monitor.Quorum{Regions: 2, Continents: 1}
 	s.Monitors.Set("m", o)
 	warned := func() string { return strings.Join(compile(t, nil, s, snapshot.Local{}).Warnings(), "; ") }
 	s.Members.Set("1", policy.Member{ID: "1", Node: "ns1", Region: "r0"})
@@ -180,7 +184,7 @@ func TestQuorumWarnings(t *testing.T) {
 // TestSignalWarnings checks that a missing or stale signal causes a warning, and a fresh one does not.
 func TestSignalWarnings(t *testing.T) {
 	s := tierState()
-	s.Monitors.Set("m", policy.Object[policy.Monitor]{Rev: 9, Spec: policy.Monitor{Name: "m", Signal: &policy.SignalCheck{Name: "ok"}}})
+	s.Monitors.Set("m", policy.Object[monitor.Monitor]{Rev: 9, Spec: monitor.Monitor{Name: "m", Signal: &monitor.SignalCheck{Name: "ok"}}})
 	warned := func() string { return strings.Join(compile(t, nil, s, snapshot.Local{}).Warnings(), "; ") }
 	if w := warned(); !strings.Contains(w, "monitor m: signal ok has never been set, so its endpoints follow whenStale: keep") {
 		t.Error(w)
@@ -198,15 +202,15 @@ func TestSignalWarnings(t *testing.T) {
 }
 
 func TestCredentialWarnings(t *testing.T) {
-	secret := &policy.SecretRef{Secret: "s"}
-	for want, m := range map[string]policy.Monitor{
-		"would expose its authorization": {HTTPS: &policy.HTTPCheck{Insecure: true, Authorization: secret}},
-		"would expose its password":      {Redis: &policy.RedisCheck{TLS: policy.TLSRequire, Password: secret}},
-		"":                               {HTTPS: &policy.HTTPCheck{Authorization: secret}},
+	secret := &secrets.Ref{Secret: "s"}
+	for want, m := range map[string]monitor.Monitor{
+		"would expose its authorization": {HTTPS: &monitor.HTTPCheck{Insecure: true, Authorization: secret}},
+		"would expose its password":      {Redis: &monitor.RedisCheck{TLS: monitor.TLSRequire, Password: secret}},
+		"":                               {HTTPS: &monitor.HTTPCheck{Authorization: secret}},
 	} {
 		s := tierState()
 		m.Name = "m"
-		s.Monitors.Set("m", policy.Object[policy.Monitor]{Rev: 9, Spec: m})
+		s.Monitors.Set("m", policy.Object[monitor.Monitor]{Rev: 9, Spec: m})
 		if w := strings.Join(compile(t, nil, s, snapshot.Local{}).Warnings(), "; "); !strings.Contains(w, want) || want == "" && strings.Contains(w, "would expose") {
 			t.Errorf("%q, want %q", w, want)
 		}
@@ -228,19 +232,19 @@ func TestSignalsCompileNothing(t *testing.T) {
 // An explanation names the primary, and the reason that writers stay with a drained one.
 func TestWritersAreExplained(t *testing.T) {
 	s := tierState()
-	for check, role := range map[string]string{"p/a@m": policy.RolePrimary, "p/b@m": policy.RoleReplica} {
+	for check, role := range map[string]string{"p/a@m": monitor.RolePrimary, "p/b@m": monitor.RoleReplica} {
 		v, _ := s.Verdicts.Get(check)
-		v.Standing = &policy.Standing{Role: role}
+		v.Standing = &policy.ReplicationStatus{Role: role}
 		s.Verdicts.Set(check, v)
 	}
 	s.Primaries.Set("p", policy.Primary{Endpoint: "a"})
-	putService(s, policy.Service{Name: policy.MustName("db.example.com"), TTL: &policy.TTL{Max: 30, Min: 5}, Steer: policy.Steering{Pool: "p", Role: policy.RolePrimary}})
+	putService(s, policy.Service{Name: dnszone.MustName("db.example.com"), TTL: &policy.TTL{Max: 30, Min: 5}, Steer: policy.Steering{Pool: "p", Role: monitor.RolePrimary}})
 	drain(s, "c1", "region/r0")
 	compiled, err := snapshot.Compile(nil, s, snapshot.Local{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	x, err := compiled.Explain(snapshot.ExplainQuery{Name: policy.MustName("db.example.com"), Type: policy.TypeA, Client: netip.MustParsePrefix("198.51.100.7/32")})
+	x, err := compiled.Explain(snapshot.ExplainQuery{Name: dnszone.MustName("db.example.com"), Type: dnszone.TypeA, Client: netip.MustParsePrefix("198.51.100.7/32")})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -252,7 +256,7 @@ func TestWritersAreExplained(t *testing.T) {
 			t.Errorf("it does not say %q:\n%s", want, x.Text())
 		}
 	}
-	if len(x.Endpoints) == 0 || x.Endpoints[0].Role != policy.RolePrimary {
+	if len(x.Endpoints) == 0 || x.Endpoints[0].Role != monitor.RolePrimary {
 		t.Errorf("the roles are missing: %+v", x.Endpoints)
 	}
 }
@@ -260,9 +264,9 @@ func TestWritersAreExplained(t *testing.T) {
 func TestScopeIsExplainedOnlyForAddresses(t *testing.T) {
 	compiled := compile(t, nil, tierState(), snapshot.Local{})
 	for _, q := range []snapshot.ExplainQuery{
-		{Client: netip.MustParsePrefix("192.0.2.7/32")}, {Somebody: policy.Subject{Country: "DE"}}, {Somebody: policy.Subject{ASN: 64500}},
+		{Client: netip.MustParsePrefix("192.0.2.7/32")}, {Somebody: policy.LatencySubject{Country: "DE"}}, {Somebody: policy.LatencySubject{ASN: 64500}},
 	} {
-		q.Name, q.Type = policy.MustName("www.example.com"), policy.TypeA
+		q.Name, q.Type = dnszone.MustName("www.example.com"), dnszone.TypeA
 		x, err := compiled.Explain(q)
 		if err != nil {
 			t.Fatal(err)

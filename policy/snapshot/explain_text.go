@@ -13,7 +13,7 @@ import (
 // Text formats the explanation for people. Any extra sections are inserted before the reasons.
 func (x *Explanation) Text(sections ...string) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s %s for client %s", x.Name.Both(), x.Type, x.Client)
+	fmt.Fprintf(&b, "%s %s for client %s", x.Name.Display(), x.Type, x.Client)
 	if len(x.Assumed) > 0 {
 		fmt.Fprintf(&b, ", assuming %s", strings.Join(x.Assumed, ", "))
 	}
@@ -93,7 +93,7 @@ func perMille(shares []Share) []float64 {
 
 // note returns the latency and bias details that follow a leg's distance. If anything was measured, ranking uses
 // milliseconds instead of kilometres.
-func (l Leg) note() string {
+func (l BranchDistance) note() string {
 	switch {
 	case l.Ms > 0 && l.Biased != l.Ms:
 		return fmt.Sprintf("  (%.1f ms, %s; %.1f ms with bias)", l.Ms, l.Source, l.Biased)

@@ -3,7 +3,7 @@ package snapshot
 import (
 	"net/netip"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // ClassOf returns a client's class for the service at an index.
@@ -27,6 +27,6 @@ func (s *Snapshot) Reused(from *Snapshot) int {
 func (s *Snapshot) Updated() bool { return s.sharesClassifiers }
 
 // SameZone reports whether two snapshots share a zone.
-func (s *Snapshot) SameZone(other *Snapshot, name policy.Name) bool {
+func (s *Snapshot) SameZone(other *Snapshot, name dnszone.Name) bool {
 	return s.zones[name.Key()] == other.zones[name.Key()]
 }

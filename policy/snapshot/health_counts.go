@@ -6,11 +6,12 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/querystats"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
 // Count counts the endpoints by effective status, and lists the services that have unavailable endpoints, worst first.
-func (s *Snapshot) Count() (e policy.EndpointCount, list policy.ServiceCount) {
+func (s *Snapshot) Count() (e querystats.EndpointCount, list querystats.ServiceCount) {
 	for _, p := range s.pools.All() {
 		for i := range p.Members {
 			switch m := &p.Members[i]; {
@@ -27,33 +28,33 @@ func (s *Snapshot) Count() (e policy.EndpointCount, list policy.ServiceCount) {
 			}
 		}
 	}
-	list.Items = []policy.ServiceShort{}
+	list.Items = []querystats.DegradedService{}
 	for _, svc := range s.Services.All() {
 		list.All++
 		if up, all := s.Healthy(svc.ID); up < all {
-			list.Items = append(list.Items, policy.ServiceShort{Service: svc.ID, Up: up, Endpoints: all})
+			list.Items = append(list.Items, querystats.DegradedService{Service: svc.ID, Up: up, Endpoints: all})
 		}
 	}
 	list.Short = len(list.Items)
-	slices.SortFunc(list.Items, func(a, b policy.ServiceShort) int {
+	slices.SortFunc(list.Items, func(a, b querystats.DegradedService) int {
 		return cmp.Or(cmp.Compare(a.Up*b.Endpoints, b.Up*a.Endpoints), strings.Compare(a.Service, b.Service))
 	})
-	list.Items = list.Items[:min(len(list.Items), policy.MaxShort)]
+	list.Items = list.Items[:min(len(list.Items), querystats.MaxDegradedServices)]
 	return e, list
 }
 
 // servedByPanic reports whether a member is down but served because its pool is in panic mode.
 func servedByPanic(p *steer.Pool, m *steer.Member) bool {
 	for k := range policy.AnswerKinds {
-		if m.Has[k] && p.Spares(m, k) {
+		if m.Has[k] && p.ServesInPanic(m, k) {
 			return true
 		}
 	}
 	return false
 }
 
-// Islanded reports whether this node considers an endpoint down on its own, in island mode.
-func (s *Snapshot) Islanded(pool, endpoint string) bool {
+// DownInIslandMode reports whether this node considers an endpoint down on its own, in island mode.
+func (s *Snapshot) DownInIslandMode(pool, endpoint string) bool {
 	for check := range s.local.Down {
 		if id, _, _ := strings.Cut(check, "@"); id == pool+"/"+endpoint {
 			return true
@@ -62,8 +63,8 @@ func (s *Snapshot) Islanded(pool, endpoint string) bool {
 	return false
 }
 
-// OwnDown returns the checks that only this node considers down, in island mode. The caller must not modify the map.
-func (s *Snapshot) OwnDown() map[string]bool { return s.local.Down }
+// LocallyDown returns the checks that only this node considers down, in island mode. The caller must not modify the map.
+func (s *Snapshot) LocallyDown() map[string]bool { return s.local.Down }
 
 // Unhealthy counts the undrained endpoints of a service that are down, and those with no verdict yet.
 func (s *Snapshot) Unhealthy(service string) (down, unknown int) {

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/querystats"
 )
 
 func TestCount(t *testing.T) {
@@ -24,7 +25,7 @@ func TestCount(t *testing.T) {
 		t.Fatal(err)
 	}
 	e, services := s.Count()
-	if want := (policy.EndpointCount{Up: 4, Degraded: 2, Down: 2, Drained: 1, Unknown: 1}); e != want {
+	if want := (querystats.EndpointCount{Up: 4, Degraded: 2, Down: 2, Drained: 1, Unknown: 1}); e != want {
 		t.Errorf("%+v, want %+v", e, want)
 	}
 	// s1 lacks own1/b, shared0-eu/a and shared0-ap/a; s0 own0/a and the shared ones.

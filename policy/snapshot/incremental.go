@@ -7,7 +7,9 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/cowtree"
 	"github.com/meridian-gtm/meridian/policy/steer"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // A delta lists what may have changed since the previous snapshot. Everything else can be reused.
@@ -117,7 +119,7 @@ func (s *Snapshot) deltaSince(prev *Snapshot) (d delta, ok bool) {
 
 // editedKeys returns the sorted keys whose values differ between two trees. ok is false if a key was added or removed,
 // or the differences are unknown.
-func editedKeys[T any](newTree, oldTree *policy.Tree[T]) (names []string, ok bool) {
+func editedKeys[T any](newTree, oldTree *cowtree.Tree[T]) (names []string, ok bool) {
 	if newTree.Sum() == oldTree.Sum() && newTree.Len() == oldTree.Len() {
 		return nil, true
 	}
@@ -144,14 +146,14 @@ func boundedPools(s *policy.State, o *policy.Object[policy.Service]) (pools []st
 
 // flatteningPools returns the pools that have an endpoint that flattens a hostname.
 func flatteningPools(s *policy.State) (pools []string) {
-	for name := range s.Flattening {
+	for name := range s.FlatteningPools {
 		pools = append(pools, name)
 	}
 	return pools
 }
 
 // changedKeys returns the keys whose values differ between two maps.
-func changedKeys(a, b map[string]policy.Duration) (keys []string) {
+func changedKeys(a, b map[string]units.Duration) (keys []string) {
 	for k, v := range a {
 		if b[k] != v {
 			keys = append(keys, k)
@@ -171,7 +173,7 @@ func (s *Snapshot) update(prev *Snapshot, d delta) error {
 	s.geo, s.census, s.rtt, s.index, s.dependents, s.classifiers, s.zones, s.sharesClassifiers = prev.geo, prev.census, prev.rtt, prev.index, prev.dependents, prev.classifiers, prev.zones, true
 	s.pools, s.Services, s.moved, s.newPools = prev.pools, prev.Services, prev.moved, prev.newPools
 	if d.all {
-		s.pools, s.Services = s.pools.AllAnew(s.refreshPool), s.Services.AllAnew(s.refreshService)
+		s.pools, s.Services = s.pools.InvalidateAll(s.refreshPool), s.Services.InvalidateAll(s.refreshService)
 	}
 	if len(d.added)+len(d.deleted) > 0 {
 		s.moved = cloneIndexes(s.moved)
@@ -195,9 +197,9 @@ func (s *Snapshot) update(prev *Snapshot, d delta) error {
 	}
 	recompile := s.dependentsOf(reshaped)
 	if slices.ContainsFunc(refreshed, func(i int32) bool { return s.dependents.At(i).len() > s.Services.Len()/2 }) {
-		s.Services = s.Services.AllAnew(s.refreshService) // faster than listing them
+		s.Services = s.Services.InvalidateAll(s.refreshService) // faster than listing them
 	} else if len(refreshed) > 0 {
-		s.Services = s.Services.Anew(s.dependentsOf(refreshed), nil, s.refreshService)
+		s.Services = s.Services.Invalidate(s.dependentsOf(refreshed), nil, s.refreshService)
 	}
 	for i, id := range d.added {
 		s.moved[id] = int32(s.Services.Len() + i)
@@ -232,7 +234,7 @@ func (s *Snapshot) removeService(index int32) []overlay {
 	gone, last := s.Services.Last(index), s.Services.Last(end)
 	s.updateDependents(index, gone.Spec(), last.Spec())
 	s.updateDependents(end, last.Spec(), new(policy.Service))
-	s.Services = s.Services.Anew([]int32{index}, func(int32) *Service { return last }, s.refreshService).Shorter()
+	s.Services = s.Services.Invalidate([]int32{index}, func(int32) *Service { return last }, s.refreshService).DropLast()
 	s.moved[last.ID] = index
 	s.moved[gone.ID] = deletedIndex
 	return append(overlays(last.Spec(), index), overlays(gone.Spec(), deletedIndex)...)
@@ -249,8 +251,8 @@ func (s *Snapshot) addPools(prev *Snapshot, names []string) {
 		indexes[i] = int32(s.pools.Len() + i)
 		s.newPools[name] = indexes[i]
 	}
-	s.dependents = s.dependents.Longer(len(names)).With(indexes, func(int32) *dependents { return new(dependents) })
-	s.pools = s.pools.Longer(len(names)).With(indexes, func(i int32) *steer.Pool { return s.newPool(prev, names[i-indexes[0]]) })
+	s.dependents = s.dependents.Grow(len(names)).With(indexes, func(int32) *dependents { return new(dependents) })
+	s.pools = s.pools.Grow(len(names)).With(indexes, func(i int32) *steer.Pool { return s.newPool(prev, names[i-indexes[0]]) })
 }
 
 // newPool resolves the named pool against the current state.
@@ -317,7 +319,7 @@ func (s *Snapshot) recompileServices(prev *Snapshot, indexes []int32, edited map
 			unused = append(unused, last.classifier)
 		}
 	}
-	s.Services = s.Services.Longer(added).Anew(indexes, func(i int32) *Service {
+	s.Services = s.Services.Grow(added).Invalidate(indexes, func(i int32) *Service {
 		at, _ := slices.BinarySearch(indexes, i)
 		return services[at]
 	}, s.refreshService)

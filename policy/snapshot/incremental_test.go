@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // Adding and deleting services and pools, among other changes, gives the same result as a full compilation, and rarely
@@ -21,9 +22,9 @@ func TestAddAndDeleteMatchFullCompile(t *testing.T) {
 		return s
 	}
 	r := rand.New(rand.NewPCG(5, 6))
-	apex := policy.MustName("example.com")
+	apex := dnszone.MustName("example.com")
 	state := manyServices(770, nearestOf) // so that the last chunk is added and removed
-	state.Zones.Set(apex.Key(), policy.NewZone(apex))
+	state.Zones.Set(apex.Key(), dnszone.New(apex))
 	s, quick := compile(nil, state), 0
 	const steps = 240
 	for step := range steps {
@@ -63,7 +64,7 @@ func addOrDelete(r *rand.Rand, s *policy.State) {
 		pool.Spec.Name = fmt.Sprint("new", r.IntN(100))
 		s.Pools.Set(pool.Spec.Name, pool)
 		steering := nearestOf(policy.Branch{Steering: policy.Steering{Pool: pool.Spec.Name}}, policy.Branch{Steering: policy.Steering{Pool: "shared1-us"}})
-		s.Services.Set(id, policy.Object[policy.Service]{Rev: s.Index, Spec: policy.Service{Name: policy.MustName(id), Steer: steering}})
+		s.Services.Set(id, policy.Object[policy.Service]{Rev: s.Index, Spec: policy.Service{Name: dnszone.MustName(id), Steer: steering}})
 	default:
 		changeSomething(r, s)
 	}
@@ -87,7 +88,7 @@ func describe(s, prev *Snapshot) []string {
 			list = append(list, fmt.Sprint(p.Name, " serves ", s.Services.At(user).ID, " of ", s.dependentCount(p.Name)))
 		}
 	}
-	for _, d := range s.Left(prev) {
+	for _, d := range s.DeparturesSince(prev) {
 		for _, svc := range d.Services {
 			list = append(list, fmt.Sprint(d.Endpoint, " left ", svc, d.TTL, d.Stays))
 		}

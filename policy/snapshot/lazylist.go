@@ -11,7 +11,7 @@ import (
 type List[T any] struct {
 	chunks []atomic.Pointer[chunk[T]]
 	length int
-	// lazyChunk creates the chunks that [List.AllAnew] left nil. Finish clears it.
+	// lazyChunk creates the chunks that [List.InvalidateAll] left nil. Finish clears it.
 	lazyChunk *atomic.Pointer[func(n int) *chunk[T]]
 }
 
@@ -148,9 +148,9 @@ func NewList[T any](n int, at func(int32) *T) List[T] {
 	return l
 }
 
-// LaterList returns a list of n elements, in which element i is built on first access by build(i, last(i)). last is
+// NewLazyList returns a list of n elements, in which element i is built on first access by build(i, last(i)). last is
 // called immediately.
-func LaterList[T any](n int, last func(int32) *T, build func(i int32, last *T) *T) List[T] {
+func NewLazyList[T any](n int, last func(int32) *T, build func(i int32, last *T) *T) List[T] {
 	l := new(List[T]).resized(n)
 	for c := range l.chunks {
 		builder := &chunkBuilder[T]{build: build, last: new([1 << chunkBits]*T)}
@@ -162,11 +162,11 @@ func LaterList[T any](n int, last func(int32) *T, build func(i int32, last *T) *
 	return l
 }
 
-// Longer returns a copy of l with n more elements, which the caller must set with [List.With] or [List.Anew].
-func (l List[T]) Longer(n int) List[T] { return l.resized(l.length + n) }
+// Grow returns a copy of l with n more elements, which the caller must set with [List.With] or [List.Invalidate].
+func (l List[T]) Grow(n int) List[T] { return l.resized(l.length + n) }
 
-// Shorter returns a copy of l without its last element.
-func (l List[T]) Shorter() List[T] {
+// DropLast returns a copy of l without its last element.
+func (l List[T]) DropLast() List[T] {
 	l = l.With([]int32{int32(l.length - 1)}, func(int32) *T { return nil }) // copy the chunk: Finish must not mark the longer list done
 	return l.resized(l.length - 1)
 }
@@ -177,10 +177,10 @@ func (l List[T]) With(indexes []int32, at func(int32) *T) List[T] {
 	return l.edit(indexes, nil, func(c *chunk[T], i int32) { c.elems[i&chunkMask].Store(at(i)) })
 }
 
-// Anew returns a copy of l in which the elements at the sorted indexes are rebuilt on first access. The rebuild starts
+// Invalidate returns a copy of l in which the elements at the sorted indexes are rebuilt on first access. The rebuild starts
 // from last(i), or from the old element if last is nil. The copy shares all other chunks. In the affected chunks, build
 // also replaces the function of any element that is still unbuilt.
-func (l List[T]) Anew(indexes []int32, last func(int32) *T, build func(i int32, last *T) *T) List[T] {
+func (l List[T]) Invalidate(indexes []int32, last func(int32) *T, build func(i int32, last *T) *T) List[T] {
 	return l.edit(indexes, build, func(c *chunk[T], i int32) {
 		if c.elems[i&chunkMask].Store(nil); last != nil {
 			c.builder.Load().last[i&chunkMask] = last(i)
@@ -188,8 +188,8 @@ func (l List[T]) Anew(indexes []int32, last func(int32) *T, build func(i int32, 
 	})
 }
 
-// AllAnew is like [List.Anew] for every index. Even the chunks are created only on first access.
-func (l List[T]) AllAnew(build func(i int32, last *T) *T) List[T] {
+// InvalidateAll is like [List.Invalidate] for every index. Even the chunks are created only on first access.
+func (l List[T]) InvalidateAll(build func(i int32, last *T) *T) List[T] {
 	old := l.resized(l.length) // create all of l's chunks, so that creating a new one does not recurse
 	later := func(n int) *chunk[T] { return old.chunk(n).invalidated(build) }
 	l.chunks, l.lazyChunk = make([]atomic.Pointer[chunk[T]], len(l.chunks)), new(atomic.Pointer[func(int) *chunk[T]])
@@ -247,9 +247,9 @@ func (c *chunk[T]) copy(build func(i int32, last *T) *T) *chunk[T] {
 	return next
 }
 
-// Unlike iterates over the indexes of l at which other does not hold the same pointer. It skips shared chunks, and
+// Diff iterates over the indexes of l at which other does not hold the same pointer. It skips shared chunks, and
 // builds the elements that it compares.
-func (l *List[T]) Unlike(other *List[T]) iter.Seq[int32] {
+func (l *List[T]) Diff(other *List[T]) iter.Seq[int32] {
 	return func(yield func(int32) bool) {
 		for c := range l.chunks {
 			if c < len(other.chunks) && l.chunk(c) == other.chunk(c) {

@@ -35,9 +35,9 @@ func TestListBuildsOnceOnFirstAccess(t *testing.T) {
 	const i = chunkLen + 3
 	base := NewList(2*chunkLen+1, itemAt)
 	for name, l := range map[string]List[listItem]{
-		"new":         LaterList(base.Len(), itemAt, build),
-		"one invalid": base.Anew([]int32{i}, nil, build),
-		"all invalid": base.AllAnew(build),
+		"new":         NewLazyList(base.Len(), itemAt, build),
+		"one invalid": base.Invalidate([]int32{i}, nil, build),
+		"all invalid": base.InvalidateAll(build),
 	} {
 		builds = 0
 		if got := l.Last(i).value; got != i || builds != 0 {
@@ -54,7 +54,7 @@ func TestListBuildsOnceOnFirstAccess(t *testing.T) {
 func TestListSkipsUnusedVersions(t *testing.T) {
 	builds := 0
 	build := addThousand(&builds)
-	l := NewList(10, itemAt).AllAnew(build).Anew([]int32{4}, nil, build).AllAnew(build)
+	l := NewList(10, itemAt).InvalidateAll(build).Invalidate([]int32{4}, nil, build).InvalidateAll(build)
 	if got := l.At(4).value; got != 1004 || builds != 1 {
 		t.Errorf("got %d after %d builds, want 1004 after one", got, builds)
 	}
@@ -62,13 +62,13 @@ func TestListSkipsUnusedVersions(t *testing.T) {
 
 func TestListSharesUnchangedChunks(t *testing.T) {
 	builds := 0
-	base := LaterList(3*chunkLen, itemAt, addThousand(&builds))
+	base := NewLazyList(3*chunkLen, itemAt, addThousand(&builds))
 	for i := range int32(chunkLen) {
 		base.At(chunkLen + i)
 	}
-	next := base.With([]int32{chunkLen + 7}, itemAt).Longer(1).With([]int32{3 * chunkLen}, itemAt)
+	next := base.With([]int32{chunkLen + 7}, itemAt).Grow(1).With([]int32{3 * chunkLen}, itemAt)
 	builds = 0
-	if got, want := slices.Collect(next.Unlike(&base)), []int32{chunkLen + 7, 3 * chunkLen}; !slices.Equal(got, want) || builds != 0 {
+	if got, want := slices.Collect(next.Diff(&base)), []int32{chunkLen + 7, 3 * chunkLen}; !slices.Equal(got, want) || builds != 0 {
 		t.Errorf("indexes %v differ after %d builds, want %v after none", got, builds, want)
 	}
 	if got := base.Unshared(&next); len(got) != chunkLen || got[0] != chunkLen {
@@ -78,7 +78,7 @@ func TestListSharesUnchangedChunks(t *testing.T) {
 
 func TestListFinishStopsAndResumes(t *testing.T) {
 	builds := 0
-	l := NewList(chunkLen+10, itemAt).AllAnew(addThousand(&builds))
+	l := NewList(chunkLen+10, itemAt).InvalidateAll(addThousand(&builds))
 	if l.Finish(func() bool { return builds < 20 }) || builds >= chunkLen {
 		t.Fatalf("Finish did not stop: %d builds", builds)
 	}
@@ -90,7 +90,7 @@ func TestListFinishStopsAndResumes(t *testing.T) {
 func TestListFinishReleasesPreviousElements(t *testing.T) {
 	base := NewList(3, itemAt)
 	previous := weak.Make(base.At(1))
-	l := base.AllAnew(addThousand(new(int)))
+	l := base.InvalidateAll(addThousand(new(int)))
 	l.Finish(keepGoing)
 	if runtime.GC(); previous.Value() != nil {
 		t.Error("the finished list keeps a previous element alive")
@@ -99,8 +99,8 @@ func TestListFinishReleasesPreviousElements(t *testing.T) {
 }
 
 func TestListFinishLeavesLongerOriginalIntact(t *testing.T) {
-	long := LaterList(5, itemAt, addThousand(new(int)))
-	short := long.Shorter()
+	long := NewLazyList(5, itemAt, addThousand(new(int)))
+	short := long.DropLast()
 	short.Finish(keepGoing)
 	if got := long.At(4); short.Len() != 4 || got == nil || got.value != 1004 {
 		t.Errorf("the shorter list has %d elements, and the original ends in %v", short.Len(), got)
@@ -111,7 +111,7 @@ func TestListConcurrentReadersAgree(t *testing.T) {
 	var got [4]*listItem
 	var building, done sync.WaitGroup
 	building.Add(len(got))
-	l := NewList(1, itemAt).AllAnew(func(i int32, _ *listItem) *listItem {
+	l := NewList(1, itemAt).InvalidateAll(func(i int32, _ *listItem) *listItem {
 		building.Done()
 		building.Wait() // make every reader build its own version
 		return itemAt(i)
@@ -150,17 +150,17 @@ func TestListMatchesSlices(t *testing.T) {
 			for range n {
 				indexes, want = append(indexes, int32(len(want))), append(want, 0)
 			}
-			l = l.Longer(n).Anew(indexes, fresh, rebuild)
+			l = l.Grow(n).Invalidate(indexes, fresh, rebuild)
 		case op == 1:
-			l, want = l.Shorter(), want[:len(want)-1]
+			l, want = l.DropLast(), want[:len(want)-1]
 		case op == 2:
 			l = l.With(indexes, fresh)
 		case op == 3:
-			l = l.Anew(indexes, fresh, rebuild)
+			l = l.Invalidate(indexes, fresh, rebuild)
 		case op == 4:
-			l = l.Anew(indexes, nil, rebuild)
+			l = l.Invalidate(indexes, nil, rebuild)
 		case op == 5:
-			l = l.AllAnew(rebuild)
+			l = l.InvalidateAll(rebuild)
 		default:
 			l.Finish(func() bool { return r.IntN(50) > 0 })
 		}

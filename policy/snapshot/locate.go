@@ -6,8 +6,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
-// Where describes the location of an address and the source of that information.
-type Where struct {
+// Location describes the location of an address and the source of that information.
+type Location struct {
 	Address     netip.Addr   `json:"address"`
 	Country     string       `json:"country,omitempty"`
 	Continent   string       `json:"continent,omitempty"`
@@ -21,10 +21,10 @@ type Where struct {
 	ASNDatabase *geo.Source  `json:"asnDatabase,omitempty"`
 }
 
-// Where locates an address as decisions do. An IPv6 address that embeds an IPv4 address has the location of the latter.
-func (s *Snapshot) Where(a netip.Addr) *Where {
+// Locate locates an address as decisions do. An IPv6 address that embeds an IPv4 address has the location of the latter.
+func (s *Snapshot) Locate(a netip.Addr) *Location {
 	f := s.geo.Find(a)
-	w := &Where{
+	w := &Location{
 		Address: a, Country: f.Place.Country, Continent: f.Place.Continent, Subdivision: f.Place.Subdivision, City: f.Place.City,
 		ASN: f.ASN, Network: f.Network, Override: f.Override,
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/maxmind/mmdbwriter/mmdbtype"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
@@ -198,7 +199,7 @@ func accuracyState() *policy.State {
 			Endpoints: []policy.Endpoint{{Name: "a", Address: netip.AddrFrom4([4]byte{192, 0, 2, byte(i + 1)})}}}})
 		nearest = append(nearest, policy.Branch{Steering: policy.Steering{Pool: name}})
 	}
-	putService(s, policy.Service{Name: policy.MustName("www.example.com"), Steer: policy.Steering{Nearest: nearest}})
+	putService(s, policy.Service{Name: dnszone.MustName("www.example.com"), Steer: policy.Steering{Nearest: nearest}})
 	return s
 }
 
@@ -219,7 +220,7 @@ func TestNearestMatchesIndependentDistance(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	kind, _ := policy.AnswerKindOf(policy.TypeA)
+	kind, _ := policy.AnswerKindOf(dnszone.TypeA)
 	var regions [6][3]float64
 	for i, at := range accuracyRegions {
 		regions[i] = vector(at[0], at[1])

@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/steer"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // MaxVariants is the maximum number of different answers for one class of clients. Beyond it, the least likely ones are
@@ -61,7 +62,7 @@ func (b *outcomeBuilder) outcome(r steer.Result, k policy.AnswerKind) outcome {
 	}
 	ttl := b.svc.TTL
 	if least := b.svc.minTTL; r.Need > 0 && least < ttl {
-		ttl = min(ttl, max(least, uint32(min(int64(r.Need/policy.Duration(1e9)), math.MaxUint32))))
+		ttl = min(ttl, max(least, uint32(min(int64(r.Need/units.Duration(1e9)), math.MaxUint32))))
 	}
 	o := outcome{tier: r.Tier, ttl: ttl, split: r.Split}
 	if r.Declined {

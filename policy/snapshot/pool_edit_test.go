@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // sharingServices returns a state whose services alternate between two trees. Both use the pool shared0-eu, in a branch
@@ -80,20 +81,20 @@ func TestEditedPoolsMatchFullCompile(t *testing.T) {
 func TestADualStackEndpointThatBecomesAnAlias(t *testing.T) {
 	state := withPoolEdited(sharingServices(), func(p *policy.Pool) { p.Endpoints[0].Addresses = []netip.Addr{netip.MustParseAddr("2001:db8::1")} })
 	s := mustCompile(t, mustCompile(t, nil, state), withPoolEdited(state, toAlias))
-	if types := s.Services.At(0).AppendTypes(nil); !slices.Contains(types, policy.TypeCNAME) {
+	if types := s.Services.At(0).AppendTypes(nil); !slices.Contains(types, dnszone.TypeCNAME) {
 		t.Errorf("the service has the types %v", types)
 	}
 }
 
 func toAlias(p *policy.Pool) {
-	p.Endpoints[0] = policy.Endpoint{Name: "a", Hostname: policy.MustName("lb.example.net")}
+	p.Endpoints[0] = policy.Endpoint{Name: "a", Hostname: dnszone.MustName("lb.example.net")}
 }
 
 // Identically steered services share their answers, but only the one with a long name may need a size warning.
 func TestPoolWarningsCheckEachName(t *testing.T) {
 	state := sharingServices()
 	o, _ := state.Services.Get("s0.example.com")
-	o.Spec.Name = policy.MustName(strings.Repeat(strings.Repeat("z", 60)+".", 3) + "example.com")
+	o.Spec.Name = dnszone.MustName(strings.Repeat(strings.Repeat("z", 60)+".", 3) + "example.com")
 	state.Services.Set(o.Spec.ID(), o)
 	s := mustCompile(t, mustCompile(t, nil, state), withPoolEdited(state, func(p *policy.Pool) {
 		for i := range 68 {

@@ -4,13 +4,14 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
 // AppendTypes appends every RR type that some endpoint of the service can answer with, regardless of health.
 func (s *Service) AppendTypes(types []uint16) []uint16 {
 	if s.aliases {
-		types = append(types, policy.TypeCNAME)
+		types = append(types, dnszone.TypeCNAME)
 	}
 	for k := range policy.AnswerKinds {
 		if s.tree.Serves[k] && (!s.aliases || s.hasRecords(k)) {

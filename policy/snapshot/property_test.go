@@ -16,7 +16,9 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 var families = []policy.AnswerKind{policy.IPv4, policy.IPv6}
@@ -56,11 +58,11 @@ func drawLocal(t *rapid.T, s *policy.State, generation uint64) snapshot.Local {
 }
 
 // drawNear draws the time until some checks may change.
-func drawNear(t *rapid.T, s *policy.State) map[string]policy.Duration {
-	near := map[string]policy.Duration{}
+func drawNear(t *rapid.T, s *policy.State) map[string]units.Duration {
+	near := map[string]units.Duration{}
 	for _, c := range s.Checks() {
 		if n := rapid.IntRange(0, 3).Draw(t, "samples"); n > 0 {
-			near[c.ID] = policy.Duration(n) * policy.Duration(time.Second)
+			near[c.ID] = units.Duration(n) * units.Duration(time.Second)
 		}
 	}
 	return near
@@ -68,12 +70,12 @@ func drawNear(t *rapid.T, s *policy.State) map[string]policy.Duration {
 
 // hasAddress reports whether a service has an endpoint that is not an alias and has an address of family k.
 func hasAddress(s *policy.State, svc *policy.Service, k policy.AnswerKind) bool {
-	return s.AnyEndpoint(svc, func(e *policy.Endpoint) bool { return !e.Alias() && s.Has(e, k) })
+	return s.AnyEndpoint(svc, func(e *policy.Endpoint) bool { return !e.IsCNAME() && s.EndpointHas(e, k) })
 }
 
 // isMixed reports whether a service has both aliases and addresses.
 func isMixed(s *policy.State, svc *policy.Service) bool {
-	return s.AnyEndpoint(svc, (*policy.Endpoint).Alias) && (hasAddress(s, svc, policy.IPv4) || hasAddress(s, svc, policy.IPv6))
+	return s.AnyEndpoint(svc, (*policy.Endpoint).IsCNAME) && (hasAddress(s, svc, policy.IPv4) || hasAddress(s, svc, policy.IPv6))
 }
 
 // isSplit reports whether an explanation divides clients between aliases and addresses by their network.
@@ -121,7 +123,7 @@ func sameSet(a, b []string) bool {
 }
 
 // resolveOnWire sends a packet to a responder, and returns the addresses or the CNAME target in the answer.
-func resolveOnWire(t *rapid.T, v *answer.View, name policy.Name, f policy.AnswerKind, client netip.Addr, random uint64) []string {
+func resolveOnWire(t *rapid.T, v *answer.View, name dnszone.Name, f policy.AnswerKind, client netip.Addr, random uint64) []string {
 	q := new(dns.Msg)
 	q.SetQuestion(name.FQDN(), f.Type())
 	packet, err := q.Pack()

@@ -9,6 +9,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // This file generates random services with every kind of branch and option.
@@ -18,9 +20,9 @@ func drawService(t *rapid.T, s *policy.State, i int) policy.Service {
 	for name := range s.Pools.All {
 		pools = append(pools, name)
 	}
-	ttl := rapid.SampledFrom([]policy.Seconds{1, 30, 300}).Draw(t, "ttl")
+	ttl := rapid.SampledFrom([]units.Seconds{1, 30, 300}).Draw(t, "ttl")
 	svc := policy.Service{
-		Name: policy.MustName(fmt.Sprintf("s%d.example.com", i)), Steer: drawSteering(t, pools, true, 3),
+		Name: dnszone.MustName(fmt.Sprintf("s%d.example.com", i)), Steer: drawSteering(t, pools, true, 3),
 		Families: rapid.SampledFrom([]string{"", "independent"}).Draw(t, "together"),
 		TTL:      &policy.TTL{Min: ttl, Max: ttl},
 		Sticky:   rapid.SampledFrom([]*policy.Sticky{nil, nil, {}, {IPv4: 20, IPv6: 40}, {IPv4: 32, IPv6: 128}}).Draw(t, "sticky"),
@@ -42,7 +44,7 @@ func hasAlias(s *policy.State, svc *policy.Service) bool {
 	for name := range s.PoolsOf(svc) {
 		p, _ := s.Pools.Get(name)
 		for i := range p.Spec.Endpoints {
-			if p.Spec.Endpoints[i].Alias() {
+			if p.Spec.Endpoints[i].IsCNAME() {
 				return true
 			}
 		}
@@ -162,9 +164,9 @@ func drawMeasured(t *rapid.T, s *policy.State) {
 		s.Places.Set(o.ID(), policy.Object[policy.PlaceOverride]{Rev: s.Revision, Spec: o})
 	}
 	for range rapid.IntRange(0, 4).Draw(t, "measured") {
-		subject := policy.Subject{Prefix: drawNet(t)}
+		subject := policy.LatencySubject{Prefix: drawNet(t)}
 		if rapid.IntRange(0, 3).Draw(t, "of") == 0 {
-			subject = policy.Subject{Country: rapid.SampledFrom(countries).Draw(t, "country")}
+			subject = policy.LatencySubject{Country: rapid.SampledFrom(countries).Draw(t, "country")}
 		}
 		l := policy.Latency{Subject: subject.String()}
 		for _, r := range regions {
@@ -176,7 +178,7 @@ func drawMeasured(t *rapid.T, s *policy.State) {
 	}
 	for i := range rapid.IntRange(0, 3).Draw(t, "loads") {
 		target := rapid.SampledFrom([]string{"pool/p0", "pool/p1", "endpoint/p2/a", "region/r0", "service/s0.example.com"}).Draw(t, "target")
-		s.Loads.Set(target, policy.Load{Target: target, Value: float64(rapid.IntRange(0, 150).Draw(t, "load")), At: int64(i), MaxAge: policy.Duration(time.Minute)})
+		s.Loads.Set(target, policy.Load{Target: target, Value: float64(rapid.IntRange(0, 150).Draw(t, "load")), At: int64(i), MaxAge: units.Duration(time.Minute)})
 	}
 }
 

@@ -14,14 +14,17 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
 // This file generates random states for the property tests: regions, pools, services and their health.
 
 var (
-	apex     = policy.MustName("example.com")
+	apex     = dnszone.MustName("example.com")
 	airports = []string{"IAD", "FRA", "SIN", "GRU", "SYD", ""}
 )
 
@@ -94,7 +97,7 @@ func region(name, iata string) policy.Object[policy.Region] {
 }
 
 // zoneOf returns the services' zone at a revision.
-func zoneOf(rev uint64) *policy.Zone {
+func zoneOf(rev uint64) *dnszone.Zone {
 	text := fmt.Sprintf("$TTL 300\n@ SOA ns hostmaster %d 1h 15m 2w 60\n@ NS ns\nns A 192.0.2.53\n", rev)
 	z, _, err := zonefile.Parse(strings.NewReader(text), apex, "zone", zonefile.Limits{})
 	if err != nil {
@@ -111,7 +114,7 @@ func drawState(t *rapid.T) *policy.State {
 	s := policy.NewState()
 	s.Index, s.Revision = 1, 1
 	s.Zones.Set(apex.Key(), zoneOf(1))
-	s.Monitors.Set("m", policy.Object[policy.Monitor]{Rev: 1, Spec: policy.Monitor{Name: "m", TCP: &policy.TCPCheck{Port: 1}}})
+	s.Monitors.Set("m", policy.Object[monitor.Monitor]{Rev: 1, Spec: monitor.Monitor{Name: "m", TCP: &monitor.TCPCheck{Port: 1}}})
 	for _, name := range regions {
 		s.Regions.Set(name, region(name, rapid.SampledFrom(airports).Draw(t, "place")))
 	}
@@ -175,8 +178,8 @@ func drawPool(t *rapid.T, name string, families []string) policy.Pool {
 	if rapid.IntRange(0, 3).Draw(t, "bounded") == 0 {
 		p.Capacity = &policy.Capacity{Limit: 100}
 	}
-	p.MinAvailable = rapid.SampledFrom([]policy.Amount{{}, {}, {Count: 1}, {Count: min(2, n)}, {Share: 50}, {Share: 100}}).Draw(t, "min")
-	p.PanicThreshold = rapid.SampledFrom([]policy.Percent{0, 0, 50, 100}).Draw(t, "panic")
+	p.MinAvailable = rapid.SampledFrom([]units.Amount{{}, {}, {Count: 1}, {Count: min(2, n)}, {Share: 50}, {Share: 100}}).Draw(t, "min")
+	p.PanicThreshold = rapid.SampledFrom([]units.Percent{0, 0, 50, 100}).Draw(t, "panic")
 	for i := range n {
 		e := policy.Endpoint{Name: string(rune('a' + i)), Region: rapid.SampledFrom([]string{"", "", "r0", "r3"}).Draw(t, "in"), AZ: rapid.SampledFrom([]string{"", "y", "z"}).Draw(t, "zone")}
 		k := byte(rapid.IntRange(1, 250).Draw(t, "address"))
@@ -189,9 +192,9 @@ func drawPool(t *rapid.T, name string, families []string) policy.Pool {
 		case "46":
 			e.Addresses = []netip.Addr{v4, v6}
 		case "flat":
-			e.Hostname, e.Resolve = policy.MustName("ns.example.com"), "flatten"
+			e.Hostname, e.Resolve = dnszone.MustName("ns.example.com"), "flatten"
 		case "cname":
-			e.Hostname = policy.MustName(fmt.Sprintf("lb%d.example.net", k))
+			e.Hostname = dnszone.MustName(fmt.Sprintf("lb%d.example.net", k))
 		}
 		if w := rapid.SampledFrom([]int{-1, -1, 0, 0, 1, 3, 1_000_000}).Draw(t, "weight"); w >= 0 {
 			e.Weight = &w
@@ -203,7 +206,7 @@ func drawPool(t *rapid.T, name string, families []string) policy.Pool {
 
 // drawRules draws downWhen thresholds for the failure domains.
 func drawRules(t *rapid.T, s *policy.State) {
-	percents := []policy.Percent{0, 0, 1, 50, 100}
+	percents := []units.Percent{0, 0, 1, 50, 100}
 	for _, name := range regions {
 		o, _ := s.Regions.Get(name)
 		o.Rev, o.Spec.DownWhen = s.Revision, nil
@@ -228,7 +231,7 @@ func hasKind(s *policy.State, svc *policy.Service, k policy.AnswerKind) bool {
 	for name := range s.PoolsOf(svc) {
 		p, _ := s.Pools.Get(name)
 		for i := range p.Spec.Endpoints {
-			if s.Has(&p.Spec.Endpoints[i], k) {
+			if s.EndpointHas(&p.Spec.Endpoints[i], k) {
 				return true
 			}
 		}
@@ -242,7 +245,7 @@ func drawControl(t *rapid.T, s *policy.State, id string) {
 		ID: id, CreatedAt: rapid.Int64Range(0, 3).Draw(t, "age"),
 		Target: rapid.SampledFrom(append([]string{"service/s0.example.com", "service/s1.example.com", "label/tier=gold"}, targets...)).Draw(t, "on"),
 		Action: rapid.SampledFrom([]policy.Action{policy.Drain, policy.ForceUp, policy.ForceDown, policy.Share}).Draw(t, "action"),
-		Phase:  rapid.SampledFrom([]policy.Phase{policy.InForce, policy.InForce, policy.Near}).Draw(t, "phase"),
+		Phase:  rapid.SampledFrom([]policy.Phase{policy.InForce, policy.InForce, policy.Imminent}).Draw(t, "phase"),
 	}
 	if c.Action == policy.Share {
 		c.Share = rapid.SampledFrom([]int{0, 10, 50, 100}).Draw(t, "kept")

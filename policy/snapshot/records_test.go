@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
@@ -40,7 +41,7 @@ func addrs(list ...string) (out []netip.Addr) {
 func recordsState(t testing.TB, pools []policy.Pool, services ...policy.Service) *policy.State {
 	t.Helper()
 	s := policy.NewState()
-	z, _, err := zonefile.Parse(strings.NewReader(recordsZone), policy.MustName("example.com"), "", zonefile.Limits{})
+	z, _, err := zonefile.Parse(strings.NewReader(recordsZone), dnszone.MustName("example.com"), "", zonefile.Limits{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +69,7 @@ func twoRegions() []policy.Pool {
 
 func service(name string, s policy.Steering) policy.Service {
 	ttl := policy.TTL{Max: 30, Min: 30}
-	return policy.Service{Name: policy.MustName(name), TTL: &ttl, Steer: s}
+	return policy.Service{Name: dnszone.MustName(name), TTL: &ttl, Steer: s}
 }
 
 func pool(name string) policy.Branch { return policy.Branch{Steering: policy.Steering{Pool: name}} }
@@ -100,7 +101,7 @@ func explain(t testing.TB, s *Snapshot, name, typ, client string, assume ...stri
 		t.Fatal(err)
 	}
 	a := netip.MustParseAddr(client)
-	x, err := s.Explain(ExplainQuery{Name: policy.MustName(name), Type: n, Client: netip.PrefixFrom(a, a.BitLen()), Assume: assume})
+	x, err := s.Explain(ExplainQuery{Name: dnszone.MustName(name), Type: n, Client: netip.PrefixFrom(a, a.BitLen()), Assume: assume})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -120,8 +121,8 @@ func summarize(x *Explanation) string {
 
 func TestExplainOfRecords(t *testing.T) {
 	pools := append(twoRegions(),
-		policy.Pool{Name: "host", Region: "us", Endpoints: []policy.Endpoint{{Name: "lb", Hostname: policy.MustName("lb.example.net")}}},
-		policy.Pool{Name: "flat", Region: "us", Endpoints: []policy.Endpoint{{Name: "lb", Hostname: policy.MustName("alias.example.com"), Resolve: "flatten", Records: map[string][]string{"TXT": {"flat"}}}}},
+		policy.Pool{Name: "host", Region: "us", Endpoints: []policy.Endpoint{{Name: "lb", Hostname: dnszone.MustName("lb.example.net")}}},
+		policy.Pool{Name: "flat", Region: "us", Endpoints: []policy.Endpoint{{Name: "lb", Hostname: dnszone.MustName("alias.example.com"), Resolve: "flatten", Records: map[string][]string{"TXT": {"flat"}}}}},
 	)
 	s := compile(t, nil, recordsState(t, pools,
 		service("www.example.com", nearest("us", "eu")), service("host.example.com", policy.Steering{Pool: "host"}),
@@ -157,14 +158,14 @@ func TestExplainOfRecords(t *testing.T) {
 
 // Endpoint records are parsed once and reused, but a zone change reaches the endpoints that flatten its names.
 func TestCompileReusesAnswers(t *testing.T) {
-	pools := append(twoRegions(), policy.Pool{Name: "flat", Endpoints: []policy.Endpoint{{Name: "lb", Hostname: policy.MustName("alias.example.com"), Resolve: "flatten"}}})
+	pools := append(twoRegions(), policy.Pool{Name: "flat", Endpoints: []policy.Endpoint{{Name: "lb", Hostname: dnszone.MustName("alias.example.com"), Resolve: "flatten"}}})
 	state := recordsState(t, pools, service("www.example.com", nearest("us", "eu")), service("flat.example.com", policy.Steering{Pool: "flat"}))
 	one := compile(t, nil, state)
 	state = state.Clone()
 	state.Index++
-	z, _ := state.Zones.Get(policy.MustName("example.com").Key())
+	z, _ := state.Zones.Get(dnszone.MustName("example.com").Key())
 	z = z.Copy()
-	if err := z.Set(policy.MustName("lb.example.com"), policy.RRset{Type: policy.TypeA, TTL: 5, Data: [][]byte{{192, 0, 2, 99}}}); err != nil {
+	if err := z.Set(dnszone.MustName("lb.example.com"), dnszone.RRset{Type: dnszone.TypeA, TTL: 5, Data: [][]byte{{192, 0, 2, 99}}}); err != nil {
 		t.Fatal(err)
 	}
 	state.Zones.Set(z.Name.Key(), z)

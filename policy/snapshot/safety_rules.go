@@ -7,10 +7,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// Kept returns the current status of the safety rules for automation that are not satisfied, by rule name, with one
+// AutomationRuleStatus returns the current status of the safety rules for automation that are not satisfied, by rule name, with one
 // entry per service and outcome. An entry has Acts set only if the rule determines some client's answer.
-func (s *Snapshot) Kept() map[string][]steer.Kept {
-	all := map[string][]steer.Kept{}
+func (s *Snapshot) AutomationRuleStatus() map[string][]steer.RuleStatus {
+	all := map[string][]steer.RuleStatus{}
 	for _, svc := range s.Services.All() {
 		for k := range policy.AnswerKinds {
 			for _, kept := range svc.tree.Kept[k] {

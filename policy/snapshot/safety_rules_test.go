@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/steer"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // A safety rule for automation changes an answer only where nothing is available, so it never serves down endpoints
@@ -20,7 +21,7 @@ func TestAutomationRulesNeverMixDownWithUp(t *testing.T) {
 		local := drawLocal(t, without, 0)
 		with := without.Clone()
 		with.SafetyRules.Set("keep", policy.Object[policy.SafetyRule]{Rev: 1, Spec: policy.SafetyRule{
-			Name: "keep", AppliesTo: []string{policy.ForAutomation}, AtLeast: &policy.AtLeast{Regions: rapid.IntRange(1, 4).Draw(t, "regions"), Capacity: policy.Percent(rapid.IntRange(0, 90).Draw(t, "share"))},
+			Name: "keep", AppliesTo: []string{policy.ForAutomation}, AtLeast: &policy.AtLeast{Regions: rapid.IntRange(1, 4).Draw(t, "regions"), Capacity: units.Percent(rapid.IntRange(0, 90).Draw(t, "share"))},
 		}})
 		plain, kept := compile(t, nil, without, local), compile(t, nil, with, local)
 		again := compile(t, plain, with, local) // compiled incrementally

@@ -3,7 +3,7 @@ package snapshot
 import (
 	"iter"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
@@ -50,7 +50,7 @@ func (s *Snapshot) Tiers(yield func(*Service, Tiers) bool) {
 // It uses A records where there are any. An answer with several regions is split evenly between them.
 func (svc *Service) RegionShares() map[string]float64 {
 	shares, weights := map[string]float64{}, svc.classifier.locatedWeights()
-	kind, _ := svc.Kind(policy.TypeANY)
+	kind, _ := svc.Kind(dnszone.TypeANY)
 	for class := range svc.outcomes[kind] {
 		o := &svc.outcomes[kind][class]
 		for i, set := range o.sets {

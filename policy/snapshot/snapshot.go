@@ -13,6 +13,8 @@ import (
 	"sync/atomic"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/cowtree"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
@@ -49,16 +51,16 @@ type Snapshot struct {
 
 // Zone is a zone with its steered names overlaid.
 type Zone struct {
-	Name        policy.Name
-	Owners      *policy.Tree[*policy.Owner] // by Name.Key; Owner.Service is set on steered names
-	Apex        *policy.Owner
-	SOA         *policy.RRset
+	Name        dnszone.Name
+	Owners      *cowtree.Tree[*dnszone.Owner] // by Name.Key; Owner.Service is set on steered names
+	Apex        *dnszone.Owner
+	SOA         *dnszone.RRset
 	NegativeTTL uint32          // TTL of the SOA in a negative answer (RFC 2308 section 3)
 	Signing     *policy.Signing // nil unless Meridian signs the zone
 	Presigned   bool            // it came from its primary with signatures, and is served with those
 	Expired     bool            // its primaries have been unreachable for too long
 
-	static         *policy.Zone
+	static         *dnszone.Zone
 	overlaid       []overlay // the steered names overlaid on static
 	overlaysEdited bool      // steered names have been edited since overlaid was set
 	managed        bool      // its apex has a serial or keys that static lacks
@@ -132,7 +134,7 @@ func (s *Service) Kind(typ uint16) (k policy.AnswerKind, ok bool) {
 	if k, ok := policy.AnswerKindOf(typ); ok && s.tree.Serves[k] {
 		return k, true
 	}
-	if typ != policy.TypeANY && !s.aliases {
+	if typ != dnszone.TypeANY && !s.aliases {
 		return 0, false
 	}
 	for k := range policy.AnswerKinds {
@@ -151,9 +153,9 @@ type AnswerSet struct {
 	Endpoints []string // "endpoint/web-us-east/a"
 	Regions   []string // the endpoints' distinct regions
 	Type      uint16
-	TTL       uint32      // the service's TTL, or a flattened hostname's if that is lower
-	Data      [][]byte    // RDATA, in a fixed order
-	CNAME     policy.Name // if not "", the answer for every type
+	TTL       uint32       // the service's TTL, or a flattened hostname's if that is lower
+	Data      [][]byte     // RDATA, in a fixed order
+	CNAME     dnszone.Name // if not "", the answer for every type
 }
 
 // Query holds the inputs of a decision other than the snapshot.

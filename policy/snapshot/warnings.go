@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/steer"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
@@ -93,12 +94,12 @@ func (s *Snapshot) monitorWarnings() []string {
 
 // otherWarnings returns the warnings about monitors, receivers, places and zones.
 func (s *Snapshot) otherWarnings() []string {
-	list := append(s.monitorWarnings(), HiddenWarnings(s.State.Hidden())...)
+	list := append(s.monitorWarnings(), HiddenWarnings(s.State.HiddenRRsets())...)
 	for _, o := range s.State.Receivers.All {
 		list = append(list, o.Spec.Warnings()...)
 	}
 	for key, o := range s.State.Places.All {
-		if o.Spec.ASN == 0 && !geo.Inhabited(o.Spec.CIDR) {
+		if o.Spec.ASN == 0 && !geo.CanMatchClient(o.Spec.CIDR) {
 			list = append(list, fmt.Sprintf("place %s matches no client: %s", key, unmatchableReason))
 		}
 	}
@@ -159,7 +160,7 @@ func (s *Snapshot) geoWarnings(n *steer.Node, add func(format string, args ...an
 			continue
 		}
 		for _, cidr := range c.Match.CIDRs {
-			if !geo.Inhabited(cidr) {
+			if !geo.CanMatchClient(cidr) {
 				add("%s matches %s, which contains no clients: %s", c.Path, cidr, unmatchableReason)
 			}
 		}
@@ -232,7 +233,7 @@ func (svc *Service) familyWarnings(tree *steer.Tree) []string {
 		for k := range policy.AnswerKinds {
 			switch {
 			case r == "" || !serves[k] || has[r][k]:
-			case !k.Family():
+			case !k.IsAddress():
 				list = append(list, fmt.Sprintf("service %s: region %s has no %s endpoint, so its clients get the %s records of another region", svc.ID, r, k, k))
 			case together:
 				list = append(list, fmt.Sprintf("service %s: region %s has no %s endpoint, so it gets no clients while a region with both IPv4 and IPv6 is available (families: together); set families: independent to steer them separately", svc.ID, r, k))
@@ -254,7 +255,7 @@ func (s *Snapshot) answerWarnings(pool *policy.Pool) (list []string) {
 				if _, err := s.State.Flatten(e.Hostname); err != nil {
 					list = append(list, fmt.Sprintf("%s flattens %s and is skipped: %v", id, e.Hostname, err.Error()))
 				} else if r, _ := s.State.ResolutionOf(e); r.Failing != 0 {
-					list = append(list, fmt.Sprintf("%s flattens %s: %s", id, e.Hostname, r.Trouble()))
+					list = append(list, fmt.Sprintf("%s flattens %s: %s", id, e.Hostname, r.Problem()))
 				}
 			}
 		}
@@ -267,9 +268,9 @@ const maxHintWarnings = 20
 
 // HintWarnings warns of a zone's SVCB and HTTPS records whose address hints are for a steered name. Clients may connect
 // to the hinted addresses without a lookup (RFC 9460 section 7.3), bypassing steering.
-func HintWarnings(state *policy.State, z *policy.Zone) (list []string) {
-	steered := sync.OnceValue(func() map[policy.Name]string { // few zones have hints
-		names := map[policy.Name]string{}
+func HintWarnings(state *policy.State, z *dnszone.Zone) (list []string) {
+	steered := sync.OnceValue(func() map[dnszone.Name]string { // few zones have hints
+		names := map[dnszone.Name]string{}
 		for id, o := range state.Services.All {
 			for _, n := range o.Spec.Owners() {
 				names[n] = id
@@ -278,12 +279,12 @@ func HintWarnings(state *policy.State, z *policy.Zone) (list []string) {
 		return names
 	})
 	more := 0
-	for name, set := range z.SetsOf(policy.TypeSVCB, policy.TypeHTTPS) {
+	for name, set := range z.SetsOf(dnszone.TypeSVCB, dnszone.TypeHTTPS) {
 		for _, d := range set.Data {
-			priority, target, _ := policy.ReadSVCB(d)
+			priority, target, _ := dnszone.ReadSVCB(d)
 			hints := zonefile.Hints(d)
-			of := policy.DataName(target)
-			if of == policy.Root && priority > 0 {
+			of := dnszone.NameFromRData(target)
+			if of == dnszone.Root && priority > 0 {
 				of = name
 			}
 			if len(hints) == 0 {
@@ -309,7 +310,7 @@ func HintWarnings(state *policy.State, z *policy.Zone) (list []string) {
 
 // aliasWarnings returns warnings for a service that has both hostname and address endpoints.
 func (svc *Service) aliasWarnings(tree *steer.Tree) (list []string) {
-	if path := tree.Divides(); path != "" {
+	if path := tree.SplitPath(); path != "" {
 		list = append(list, fmt.Sprintf("service %s: %s divides clients between addresses and a hostname. A CNAME holds for every type, so each client network or resolver always gets the same one of the two, and the weights hold only over many of them; set resolve: flatten on the hostname to divide every query", svc.ID, path))
 	}
 	if tree.Mixed() && !tree.HasAddresses(policy.IPv4) {
@@ -346,7 +347,7 @@ func (s *Snapshot) ttlWarnings(svc *Service) []string {
 // fitsUDPUnderAnyName reports whether sizeWarnings would be empty even for the longest name.
 func (svc *Service) fitsUDPUnderAnyName() bool {
 	return !slices.ContainsFunc(svc.Sets, func(set AnswerSet) bool {
-		return policy.MaxName+zonefile.AnswerSize("", "", policy.RRset{Type: set.Type, Data: set.Data}) > zonefile.SafeAnswer
+		return dnszone.MaxNameLength+zonefile.AnswerSize("", "", dnszone.RRset{Type: set.Type, Data: set.Data}) > zonefile.MaxSafeResponse
 	})
 }
 
@@ -354,10 +355,10 @@ func (svc *Service) fitsUDPUnderAnyName() bool {
 func (svc *Service) sizeWarnings() (list []string) {
 	for _, n := range svc.spec.Spec.Owners() {
 		for _, set := range svc.Sets {
-			rr := policy.RRset{Type: set.Type, Data: set.Data}
-			if size := zonefile.AnswerSize("", n, rr); size > zonefile.SafeAnswer {
+			rr := dnszone.RRset{Type: set.Type, Data: set.Data}
+			if size := zonefile.AnswerSize("", n, rr); size > zonefile.MaxSafeResponse {
 				list = append(list, fmt.Sprintf("service %s: %s has %d %s records, giving a response of about %d bytes for %s; responses over %d need TCP, or are fragmented and may be lost (RFC 9715)",
-					svc.ID, strings.Join(set.Endpoints, ", "), len(set.Data), zonefile.TypeString(set.Type), size, n, zonefile.SafeAnswer))
+					svc.ID, strings.Join(set.Endpoints, ", "), len(set.Data), zonefile.TypeString(set.Type), size, n, zonefile.MaxSafeResponse))
 			}
 		}
 	}

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // quorumWarnings warns of monitors that require votes from more failure domains than the vantages span, and so can
@@ -23,11 +23,11 @@ func (s *Snapshot) quorumWarnings() (list []string) {
 		for _, part := range []struct {
 			want int
 			what string
-			of   func(health.Assigned) string
+			of   func(health.Vantage) string
 		}{
-			{q.Regions, "regions", func(a health.Assigned) string { return a.Region }},
-			{q.Providers, "providers", func(a health.Assigned) string { return a.Provider }},
-			{q.Continents, "continents", func(a health.Assigned) string { return a.Continent }},
+			{q.Regions, "regions", func(a health.Vantage) string { return a.Region }},
+			{q.Providers, "providers", func(a health.Vantage) string { return a.Provider }},
+			{q.Continents, "continents", func(a health.Vantage) string { return a.Continent }},
 		} {
 			are := map[string]bool{}
 			for _, a := range vantages {
@@ -46,12 +46,12 @@ func (s *Snapshot) quorumWarnings() (list []string) {
 
 // budgetWarnings warns of vantages that are assigned more probes than their budget because no other vantage is
 // eligible.
-func (s *Snapshot) budgetWarnings(vantages []health.Assigned) (list []string) {
-	if !slices.ContainsFunc(vantages, func(v health.Assigned) bool { return v.Budget > 0 }) {
+func (s *Snapshot) budgetWarnings(vantages []health.Vantage) (list []string) {
+	if !slices.ContainsFunc(vantages, func(v health.Vantage) bool { return v.Budget > 0 }) {
 		return nil
 	}
 	checks := s.State.Checks()
-	for i, r := range health.Rates(checks, health.Assign(s.State, checks, vantages), vantages) {
+	for i, r := range health.ProbeRates(checks, health.Assign(s.State, checks, vantages), vantages) {
 		if v := vantages[i]; v.Budget > 0 && r > float64(v.Budget) {
 			list = append(list, fmt.Sprintf("vantage %s is assigned %.4g probes a second, over its budget of %d, and the monitors allow no other vantage; add agents, raise probing.budget, or probe less often", v.Label, r, v.Budget))
 		}
@@ -86,7 +86,7 @@ func (s *Snapshot) credentialWarnings() (list []string) {
 		switch {
 		case m.HTTPS != nil && m.HTTPS.Insecure && m.HTTPS.Authorization != nil:
 			list = append(list, fmt.Sprintf("monitor %s: servers with an invalid certificate are not probed, even with insecure, because the probe would expose its authorization header", m.Name))
-		case m.Redis != nil && m.Redis.TLS == policy.TLSRequire && m.Redis.Password != nil:
+		case m.Redis != nil && m.Redis.TLS == monitor.TLSRequire && m.Redis.Password != nil:
 			list = append(list, fmt.Sprintf("monitor %s: servers with an invalid certificate are not probed, even with tls: require, because the probe would expose its password", m.Name))
 		}
 	}

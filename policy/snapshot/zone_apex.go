@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // zonesWithChangedApex returns the sorted keys of the zones whose signing, serial or expiry differs between two states.
@@ -27,16 +28,16 @@ func (z *Zone) updateApex(s *policy.State) {
 		if z.Owners == z.static.Owners {
 			z.Owners = z.Owners.Copy()
 		}
-		z.edit(z.Name, func(o *policy.Owner) { o.RRsets = s.ServedApex(z.static) })
+		z.edit(z.Name, func(o *dnszone.Owner) { o.RRsets = s.ServedApex(z.static) })
 	}
 	z.managed, z.SOA, z.NegativeTTL, z.Presigned = managed, nil, 0, false
 	if z.Apex, _ = z.Owners.Get(key); z.Apex == nil {
 		return
 	}
-	if z.SOA = z.Apex.Find(policy.TypeSOA); z.SOA != nil {
+	if z.SOA = z.Apex.Find(dnszone.TypeSOA); z.SOA != nil {
 		z.NegativeTTL = min(z.SOA.TTL, soaMinimum(z.SOA.Data[0]))
 	}
-	z.Presigned = fetched != nil && z.Signing == nil && z.Apex.Find(policy.TypeRRSIG) != nil
+	z.Presigned = fetched != nil && z.Signing == nil && z.Apex.Find(dnszone.TypeRRSIG) != nil
 }
 
 // soaMinimum returns the MINIMUM field, the last in an SOA's RDATA (RFC 1035 section 3.3.13).

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -46,7 +47,7 @@ func (s *Snapshot) hideConflicts(prev *Snapshot) {
 }
 
 // updateOwner makes a steered name hold exactly its visible RRsets.
-func (h hider) updateOwner(key string, name policy.Name) {
+func (h hider) updateOwner(key string, name dnszone.Name) {
 	z := h.zones[key]
 	given := z.static.Owner(name)
 	if given == nil {
@@ -63,14 +64,14 @@ func (h hider) updateOwner(key string, name policy.Name) {
 	if served == nil || served.Service == 0 { // its service was deleted
 		return
 	}
-	sets = h.State.Unhidden(h.Services.Last(served.Service-1).Spec(), z.static, name, sets)
-	if slices.EqualFunc(sets, served.RRsets, func(a, b policy.RRset) bool { return a.Type == b.Type }) {
+	sets = h.State.VisibleRRsets(h.Services.Last(served.Service-1).Spec(), z.static, name, sets)
+	if slices.EqualFunc(sets, served.RRsets, func(a, b dnszone.RRset) bool { return a.Type == b.Type }) {
 		return
 	}
 	z = h.writableZone(key)
-	z.edit(name, func(o *policy.Owner) { o.RRsets = sets })
+	z.edit(name, func(o *dnszone.Owner) { o.RRsets = sets })
 	z.Apex, _ = z.Owners.Get(key)
-	z.SOA = z.Apex.Find(policy.TypeSOA)
+	z.SOA = z.Apex.Find(dnszone.TypeSOA)
 }
 
 // writableZone returns a copy of a zone that no other snapshot shares.

@@ -6,22 +6,23 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // Records hide and reappear as records, services and endpoints change, and earlier snapshots stay as they were.
 func TestServicesHideThePrimarysRecords(t *testing.T) {
-	r, apex := rand.New(rand.NewPCG(5, 6)), policy.MustName("example.com")
-	names := []policy.Name{policy.MustName("a.example.com"), policy.MustName("b.a.example.com")}
-	types := []uint16{policy.TypeA, policy.TypeAAAA, policy.TypeCNAME, policy.TypeTXT}
+	r, apex := rand.New(rand.NewPCG(5, 6)), dnszone.MustName("example.com")
+	names := []dnszone.Name{dnszone.MustName("a.example.com"), dnszone.MustName("b.a.example.com")}
+	types := []uint16{dnszone.TypeA, dnszone.TypeAAAA, dnszone.TypeCNAME, dnszone.TypeTXT}
 	endpoints := []policy.Endpoint{ // they answer the first three types
-		{Address: netip.MustParseAddr("192.0.2.1")}, {Address: netip.MustParseAddr("2001:db8::1")}, {Hostname: policy.MustName("cdn.example")},
+		{Address: netip.MustParseAddr("192.0.2.1")}, {Address: netip.MustParseAddr("2001:db8::1")}, {Hostname: dnszone.MustName("cdn.example")},
 	}
 	state := manyServices(100, nearestOf)
-	state.Zones.Set(apex.Key(), policy.NewZone(apex))
-	state.Fetched.Set(apex.Key(), policy.Fetched{Zone: apex})
+	state.Zones.Set(apex.Key(), dnszone.New(apex))
+	state.Fetched.Set(apex.Key(), policy.SecondaryZoneState{Zone: apex})
 	check := func(s *Snapshot, answered uint16) {
 		for name, set := range s.State.ZoneFor(apex).Sets {
-			want := s.State.Services.Has(name.String()) && (set.Type == answered || set.Type == policy.TypeCNAME || answered == policy.TypeCNAME)
+			want := s.State.Services.Has(name.String()) && (set.Type == answered || set.Type == dnszone.TypeCNAME || answered == dnszone.TypeCNAME)
 			if o, _ := s.zones[apex.Key()].Owners.Get(name.Key()); (o.Find(set.Type) == nil) != want {
 				t.Fatalf("at index %d, type %d of %s: hidden should be %v", s.State.Index, set.Type, name, want)
 			}
@@ -43,7 +44,7 @@ func TestServicesHideThePrimarysRecords(t *testing.T) {
 			state.Services.Set(name.String(), policy.Object[policy.Service]{Rev: step, Spec: policy.Service{Name: name, Steer: policy.Steering{Pool: "p"}}})
 		default:
 			z := state.ZoneFor(apex).Copy()
-			if err := z.Set(name, policy.RRset{Type: types[r.IntN(4)], Data: [][]byte{{0}}[:r.IntN(2)]}); err != nil {
+			if err := z.Set(name, dnszone.RRset{Type: types[r.IntN(4)], Data: [][]byte{{0}}[:r.IntN(2)]}); err != nil {
 				t.Fatal(err)
 			}
 			state.Zones.Set(apex.Key(), z)

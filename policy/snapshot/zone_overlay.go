@@ -6,11 +6,12 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // An overlay marks a name in a zone as steered by a service. index is the value for Owner.Service.
 type overlay struct {
-	name  policy.Name
+	name  dnszone.Name
 	index int32
 }
 
@@ -31,7 +32,7 @@ func (s *Snapshot) overlayZones(prev *Snapshot) {
 		return
 	}
 	s.zones = make(map[string]*Zone, s.State.Zones.Len())
-	steered := map[policy.Name][]overlay{}
+	steered := map[dnszone.Name][]overlay{}
 	for i := range int32(s.Services.Len()) {
 		for _, n := range s.Services.Last(i).spec.Spec.Owners() {
 			if z := s.State.ZoneFor(n); z != nil {
@@ -75,7 +76,7 @@ func (s *Snapshot) SameZones(other *Snapshot) bool {
 }
 
 // newZone returns the served form of a zone, with the given steered names overlaid.
-func newZone(state *policy.State, static *policy.Zone, over []overlay) *Zone {
+func newZone(state *policy.State, static *dnszone.Zone, over []overlay) *Zone {
 	z := &Zone{Name: static.Name, Owners: static.Owners, static: static, overlaid: over}
 	if len(over) > 0 {
 		z.Owners = static.Owners.Copy()
@@ -106,11 +107,11 @@ func (s *Snapshot) editZones(edited []string, steered []overlay) {
 		static, _ := s.State.Zones.Get(key)
 		z := open(key)
 		for _, owner := range static.Owners.Touched(z.static.Owners) {
-			var sets []policy.RRset
+			var sets []dnszone.RRset
 			if o, ok := static.Owners.Get(owner); ok {
 				sets = o.RRsets
 			}
-			z.edit(policy.NameOfKey(owner), func(o *policy.Owner) { o.RRsets = sets })
+			z.edit(dnszone.NameOfKey(owner), func(o *dnszone.Owner) { o.RRsets = sets })
 		}
 		z.static = static
 	}
@@ -130,12 +131,12 @@ func (s *Snapshot) editZones(edited []string, steered []overlay) {
 
 // applyOverlay points a name at its service, or clears the service.
 func (z *Zone) applyOverlay(over overlay) {
-	z.edit(over.name, func(o *policy.Owner) { o.Service = over.index })
+	z.edit(over.name, func(o *dnszone.Owner) { o.Service = over.index })
 }
 
 // edit replaces the owner at a name with a changed copy. It adds and removes empty non-terminals as needed.
-func (z *Zone) edit(name policy.Name, change func(*policy.Owner)) {
-	key, next := name.Key(), new(policy.Owner)
+func (z *Zone) edit(name dnszone.Name, change func(*dnszone.Owner)) {
+	key, next := name.Key(), new(dnszone.Owner)
 	old, existed := z.Owners.Get(key)
 	if existed {
 		*next = *old
@@ -145,10 +146,10 @@ func (z *Zone) edit(name policy.Name, change func(*policy.Owner)) {
 	if len(next.RRsets) > 0 || next.Children > 0 || next.Service > 0 {
 		z.Owners.Set(key, next)
 		if !existed {
-			policy.Adopt(z.Owners, z.Name, name)
+			dnszone.LinkOwner(z.Owners, z.Name, name)
 		}
 	} else if existed {
 		z.Owners.Delete(key)
-		policy.Orphan(z.Owners, z.Name, name)
+		dnszone.UnlinkOwner(z.Owners, z.Name, name)
 	}
 }

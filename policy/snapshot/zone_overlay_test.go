@@ -7,18 +7,20 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Editing records and adding services gives the same names and answers as a full compilation, and rarely needs one.
 func TestEditedZonesMatchFullCompile(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
-	apex := policy.MustName("example.com")
+	apex := dnszone.MustName("example.com")
 	state := manyServices(250, nearestOf) // added services soon need another chunk
-	state.Zones.Set(apex.Key(), policy.NewZone(apex))
+	state.Zones.Set(apex.Key(), dnszone.New(apex))
 	model, _ := state.Services.Get("s1.example.com")
 	names := func(s *Snapshot) (list []string) {
 		for key, o := range s.zones[apex.Key()].Owners.All {
-			line := fmt.Sprint(policy.NameOfKey(key), o.RRsets, o.Children)
+			line := fmt.Sprint(dnszone.NameOfKey(key), o.RRsets, o.Children)
 			if o.Service > 0 {
 				svc := s.Services.At(o.Service - 1)
 				line += fmt.Sprint(svc.ID, svc.servedTTLs(), s.serviceByID(svc.ID) == svc)
@@ -33,7 +35,7 @@ func TestEditedZonesMatchFullCompile(t *testing.T) {
 	for step := range uint64(steps) {
 		state = state.Clone()
 		state.Index++
-		name := policy.MustName(fmt.Sprintf("%sn%d.example.com", []string{"", "a.", "b.a.", "*."}[r.IntN(4)], r.IntN(5)))
+		name := dnszone.MustName(fmt.Sprintf("%sn%d.example.com", []string{"", "a.", "b.a.", "*."}[r.IntN(4)], r.IntN(5)))
 		switch n := r.IntN(20); {
 		case n == 0:
 			state.Services.Delete(name.String())
@@ -46,7 +48,7 @@ func TestEditedZonesMatchFullCompile(t *testing.T) {
 			state.Verdicts.Set(v.Check, v)
 		default:
 			z := state.ZoneFor(name).Copy()
-			if err := z.Set(name, policy.RRset{Type: policy.TypeTXT, Data: [][]byte{{1, byte(step)}}[:r.IntN(2)]}); err != nil {
+			if err := z.Set(name, dnszone.RRset{Type: dnszone.TypeTXT, Data: [][]byte{{1, byte(step)}}[:r.IntN(2)]}); err != nil {
 				t.Fatal(err)
 			}
 			state.Zones.Set(apex.Key(), z)
@@ -64,7 +66,7 @@ func TestEditedZonesMatchFullCompile(t *testing.T) {
 		}
 		if s != nil && next.index == s.index {
 			quick++
-			if got, want := len(next.Left(s)) > 0, len(whole.Left(s)) > 0; got != want {
+			if got, want := len(next.DeparturesSince(s)) > 0, len(whole.DeparturesSince(s)) > 0; got != want {
 				t.Fatalf("step %d: endpoints left the answers: %v, want %v", step, got, want)
 			}
 		}
@@ -79,7 +81,7 @@ func TestEditedZonesMatchFullCompile(t *testing.T) {
 func TestDraftWithSameRevisionIsNotReused(t *testing.T) {
 	base := manyServices(3, nearestOf)
 	var s *Snapshot
-	for _, ttl := range []policy.Seconds{77, 99} {
+	for _, ttl := range []units.Seconds{77, 99} {
 		state := base.Clone()
 		o, _ := state.Services.Get("s1.example.com")
 		o.Rev, o.Spec.TTL = 1000, &policy.TTL{Min: ttl, Max: ttl}
@@ -107,13 +109,13 @@ func TestSharingABoundedPoolRecompilesItsServices(t *testing.T) {
 	}
 	state = state.Clone()
 	added, _ := state.Services.Get("s1.example.com")
-	added.Spec.Name = policy.MustName("new.example.com")
+	added.Spec.Name = dnszone.MustName("new.example.com")
 	state.Services.Set(added.Spec.ID(), added)
 	after, err := Compile(before, state, Local{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, want := after.Differing(before), []string{"new.example.com", "s1.example.com"}; !slices.Equal(got, want) {
+	if got, want := after.ChangedServices(before), []string{"new.example.com", "s1.example.com"}; !slices.Equal(got, want) {
 		t.Errorf("recompiled %q, want %q", got, want)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // answerForm selects the members that an evaluation considers, by whether they answer with a CNAME or with addresses.
@@ -118,8 +119,8 @@ func filterShares(shares []Share, keep func(*Member) bool) (kept []Share, part f
 	return normalized(kept), sumParts(kept)
 }
 
-// Divides returns the path of the first branch that shares clients between aliases and addresses by weight, or "".
-func (t *Tree) Divides() string {
+// SplitPath returns the path of the first branch that shares clients between aliases and addresses by weight, or "".
+func (t *Tree) SplitPath() string {
 	if !t.Mixed() {
 		return ""
 	}
@@ -128,7 +129,7 @@ func (t *Tree) Divides() string {
 	return path
 }
 
-// findSplit reports whether a branch has weighted aliases and weighted addresses, and sets path as [Tree.Divides]
+// findSplit reports whether a branch has weighted aliases and weighted addresses, and sets path as [Tree.SplitPath]
 // describes.
 func (n *Node) findSplit(path *string) (aliases, addresses bool) {
 	divides := false
@@ -138,7 +139,7 @@ func (n *Node) findSplit(path *string) (aliases, addresses bool) {
 				aliases, addresses = aliases || m.Alias, addresses || !m.Alias
 			}
 		}
-		divides = aliases && addresses && n.Role != policy.RolePrimary
+		divides = aliases && addresses && n.Role != monitor.RolePrimary
 	}
 	groups := map[int][2]bool{} // by group of children that share by weight: has aliases, has addresses
 	for _, c := range n.Children {

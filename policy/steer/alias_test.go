@@ -37,8 +37,8 @@ func TestAliasesBesideAddresses(t *testing.T) {
 				t.Errorf("%s: %s gets %q, want %q", name, k, formatShares(got), want)
 			}
 		}
-		if got := tree.Divides() != ""; got != (c.svc == split) {
-			t.Errorf("%s: Divides is %q", name, tree.Divides())
+		if got := tree.SplitPath() != ""; got != (c.svc == split) {
+			t.Errorf("%s: Divides is %q", name, tree.SplitPath())
 		}
 	}
 }

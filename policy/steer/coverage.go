@@ -6,8 +6,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Reach describes the regions, providers and capacity covered by a subset of some pools' endpoints.
-type Reach struct {
+// Coverage describes the regions, providers and capacity covered by a subset of some pools' endpoints.
+type Coverage struct {
 	Regions   []string // regions that have one of the endpoints, sorted
 	Providers []string // providers of those regions, sorted
 	// Capacity is the subset's percentage of the pools' total. It is based on the capacity that the pools or their
@@ -16,9 +16,9 @@ type Reach struct {
 	Declared bool
 }
 
-// ReachOf returns the [Reach] of the endpoints of pools for which in returns true. Each pool counts once. A pool's
+// CoverageOf returns the [Coverage] of the endpoints of pools for which in returns true. Each pool counts once. A pool's
 // capacity is divided among its endpoints by weight, and a region's among its endpoints whose pools declare none.
-func ReachOf(s *policy.State, pools []string, in func(*policy.Pool, *policy.Endpoint) bool) Reach {
+func CoverageOf(s *policy.State, pools []string, in func(*policy.Pool, *policy.Endpoint) bool) Coverage {
 	type part struct {
 		pool   *policy.Pool
 		region string
@@ -28,7 +28,7 @@ func ReachOf(s *policy.State, pools []string, in func(*policy.Pool, *policy.Endp
 	var parts []part
 	ofPool, ofRegion := map[string]float64{}, map[string]float64{} // total weights, for dividing capacity
 	seen := map[string]bool{}
-	r := Reach{Declared: true}
+	r := Coverage{Declared: true}
 	for _, name := range pools {
 		o, ok := s.Pools.Get(name)
 		if !ok || seen[name] {
@@ -85,12 +85,12 @@ func ReachOf(s *policy.State, pools []string, in func(*policy.Pool, *policy.Endp
 	return r
 }
 
-// Out returns a function that reports whether a control takes an endpoint out of the answers as long as any other is
+// ExcludedFunc returns a function that reports whether a control takes an endpoint out of the answers as long as any other is
 // left. It includes the controls on the given service, unless that is "".
-func Out(s *policy.State, service string) func(*policy.Pool, *policy.Endpoint) bool {
-	forces := s.Forces(service).Rehearsed()
+func ExcludedFunc(s *policy.State, service string) func(*policy.Pool, *policy.Endpoint) bool {
+	forces := s.ActiveControls(service).WithoutServiceForceDowns()
 	return func(pool *policy.Pool, e *policy.Endpoint) bool {
-		f := forces.On(pool, e)
+		f := forces.EffectOn(pool, e)
 		return f.Drained != "" || f.Down != ""
 	}
 }

@@ -3,13 +3,14 @@ package steer
 import (
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // followsPrimary reports whether a branch has role: primary and its pool's primary is known. The branch then serves
 // only that member, regardless of health and controls, because writes sent elsewhere are rejected or lost. Only a new
 // primary replaces it.
-func (n *Node) followsPrimary() bool { return n.Role == policy.RolePrimary && n.Pool.primary() >= 0 }
+func (n *Node) followsPrimary() bool { return n.Role == monitor.RolePrimary && n.Pool.primary() >= 0 }
 
 // primary returns the index of the pool's primary in p.Members, or -1.
 func (p *Pool) primary() int {
@@ -32,13 +33,13 @@ func (e *evaluation) roleRank(n *Node, m *Member) int {
 		return rankUnusable
 	case m.Role == "" && m.Pending:
 		return rankWanted // its role is not known yet
-	case n.Role == policy.RolePrimary && m.Role == policy.RoleReplica:
+	case n.Role == monitor.RolePrimary && m.Role == monitor.RoleReplica:
 		return rankOtherRole
-	case n.Role == policy.RolePrimary:
+	case n.Role == monitor.RolePrimary:
 		return rankWanted
-	case m.Role == policy.RolePrimary && !m.Primary && n.Pool.primary() >= 0:
+	case m.Role == monitor.RolePrimary && !m.Primary && n.Pool.primary() >= 0:
 		return rankUnusable
-	case m.Role != policy.RoleReplica:
+	case m.Role != monitor.RoleReplica:
 		return rankOtherRole
 	case m.Hidden:
 		return rankHidden
@@ -75,7 +76,7 @@ func (e *evaluation) membersInRole(n *Node, want func(*Member) bool) []int {
 		list = append(list, i)
 	}
 	list = withoutReserves(p, list)
-	if n.Role == policy.RolePrimary && len(list) > 1 {
+	if n.Role == monitor.RolePrimary && len(list) > 1 {
 		return list[:1] // even before a primary is known, writers must go to a single server
 	}
 	return list
@@ -105,9 +106,9 @@ func (e *evaluation) withoutUnfit(p *Pool, list []int) []int {
 // minTimeToFailover returns the minimum time until a branch with role: primary may get another primary. A failover
 // comes without warning, so answers normally keep their full TTL. They are short-lived while the primary is missing or
 // unconfirmed, or is about to change.
-func (p *Pool) minTimeToFailover() policy.Duration {
+func (p *Pool) minTimeToFailover() units.Duration {
 	m := &p.Members[p.primary()]
-	if p.Unconfirmed || m.Near || m.Drained != "" || m.Role != policy.RolePrimary {
+	if p.Unconfirmed || m.Near || m.Drained != "" || m.Role != monitor.RolePrimary {
 		return 1
 	}
 	return m.Doubt
@@ -116,15 +117,15 @@ func (p *Pool) minTimeToFailover() policy.Duration {
 // whyNotInRole returns the reason that a branch with a role skips an otherwise usable member.
 func (n *Node) whyNotInRole(m *Member) string {
 	switch {
-	case n.followsPrimary() && m.Role == policy.RolePrimary:
+	case n.followsPrimary() && m.Role == monitor.RolePrimary:
 		return "also claims to be the primary, but another server takes precedence"
 	case n.followsPrimary():
 		return "is not the primary"
-	case n.Role == policy.RolePrimary:
+	case n.Role == monitor.RolePrimary:
 		return "is a replica"
-	case m.Role == policy.RolePrimary && !m.Primary && n.Pool.primary() >= 0:
+	case m.Role == monitor.RolePrimary && !m.Primary && n.Pool.primary() >= 0:
 		return "also claims to be the primary, but another server takes precedence"
-	case m.Role == policy.RolePrimary:
+	case m.Role == monitor.RolePrimary:
 		return "is the primary, and a replica is available"
 	case m.Hidden:
 		return "has the tag noloadbalance"
@@ -147,7 +148,7 @@ func (t *Tree) refusesWriters(p *Pool) bool {
 		return false
 	}
 	for _, n := range t.leaves {
-		if n.Pool == p && n.Role != policy.RolePrimary && (n.Role != "" || !p.onlyPrimary) {
+		if n.Pool == p && n.Role != monitor.RolePrimary && (n.Role != "" || !p.onlyPrimary) {
 			return false
 		}
 	}

@@ -5,15 +5,17 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"pgregory.net/rapid"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 func forRole(role string, b policy.Branch) policy.Branch { b.Role = role; return b }
 
 func TestRoles(t *testing.T) {
-	writers, readers := forRole(policy.RolePrimary, pool("p")).Steering, forRole(policy.RoleReplica, pool("p")).Steering
-	fresh := failover(forRole(policy.RoleReplica, pool("p")), forRole(policy.RolePrimary, pool("p")))
+	writers, readers := forRole(monitor.RolePrimary, pool("p")).Steering, forRole(monitor.RoleReplica, pool("p")).Steering
+	fresh := failover(forRole(monitor.RoleReplica, pool("p")), forRole(monitor.RolePrimary, pool("p")))
 	of := func(endpoints ...string) *world { return newWorld().pool("p", "us", 0, endpoints...) }
 	for _, c := range []struct {
 		name  string
@@ -67,7 +69,7 @@ func TestOnlyPromotionMovesWriters(t *testing.T) {
 		w := newWorld().pool("p", "us", 0, "a up primary holds", "b up replica in=eu")
 		action.ID = "c1"
 		w.s.Controls.Set("c1", action)
-		r := w.tree(t, forRole(policy.RolePrimary, pool("p")).Steering).Evaluate(v4, Class{Shed: map[string]float64{"p": 1}}, true, nil)
+		r := w.tree(t, forRole(monitor.RolePrimary, pool("p")).Steering).Evaluate(v4, Class{Shed: map[string]float64{"p": 1}}, true, nil)
 		if got := shares(r); !approxEqual(got, parseShares(t, "p/a")) {
 			t.Errorf("%s: %s", action.Action, formatShares(got))
 		}
@@ -82,7 +84,7 @@ func TestRolesInAnyWorld(t *testing.T) {
 		for name, o := range w.s.Pools.All {
 			at := rapid.IntRange(0, len(o.Spec.Endpoints)-1).Draw(t, "primary of "+name)
 			w.s.Primaries.Set(name, policy.Primary{Endpoint: o.Spec.Endpoints[at].Name})
-			svc.Steer = forRole(policy.RolePrimary, pool(name)).Steering
+			svc.Steer = forRole(monitor.RolePrimary, pool(name)).Steering
 			tree := w.treeOf(t, svc)
 			for k := range policy.AnswerKinds {
 				want := map[string]float64{}
@@ -93,7 +95,7 @@ func TestRolesInAnyWorld(t *testing.T) {
 					t.Fatalf("%s: writers get %s, and the primary is %s", k, formatShares(got), formatShares(want))
 				}
 			}
-			svc.Steer = forRole(policy.RoleReplica, pool(name)).Steering
+			svc.Steer = forRole(monitor.RoleReplica, pool(name)).Steering
 			tree = w.treeOf(t, svc)
 			members := tree.Pools[0].Members
 			for k := range policy.AnswerKinds {
@@ -123,7 +125,7 @@ func TestMonitorRequiringPrimary(t *testing.T) {
 		{[]string{"a down replica", "b down replica"}, "p/a 0.5, p/b 0.5", DrainedDown},
 	} {
 		w := newWorld()
-		w.s.Monitors.Set("m", policy.Object[policy.Monitor]{Rev: 1, Spec: policy.Monitor{Name: "m", Postgres: &policy.DatabaseCheck{User: "u", Role: policy.RolePrimary}}})
+		w.s.Monitors.Set("m", policy.Object[monitor.Monitor]{Rev: 1, Spec: monitor.Monitor{Name: "m", Postgres: &monitor.DatabaseCheck{User: "u", Role: monitor.RolePrimary}}})
 		r := w.pool("p", "us", 0, c.endpoints...).tree(t, pool("p").Steering).Evaluate(v4, Class{}, true, nil)
 		if got := shares(r); !approxEqual(got, parseShares(t, c.want)) || r.Tier != c.tier {
 			t.Errorf("%s: tier %d: %s, want %d: %s", strings.Join(c.endpoints, ", "), r.Tier, formatShares(got), c.tier, c.want)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Tier is the degree to which an evaluation had to relax its requirements to find an answer (docs/design.md, "Never
@@ -76,7 +77,7 @@ type Result struct {
 	// Resort is the lastResort of the root branch if it applied, or "" for the default of serving all as if healthy.
 	Resort string
 	// Need is the minimum time until a verdict that the result depends on can change, or 0 if none can.
-	Need policy.Duration
+	Need units.Duration
 	// Fallback is the worst rank of down members that was admitted because the tier had nothing else.
 	Fallback Fallback
 	// GaveWay is true if drains that give way were ignored because nothing else works.
@@ -120,7 +121,7 @@ func (t *Tree) Evaluate(k policy.AnswerKind, class Class, together bool, trace *
 		return Result{Tier: Nothing}
 	}
 	var r Result
-	if t.Mixed() && k.Family() && !t.PerFamily {
+	if t.Mixed() && k.IsAddress() && !t.PerFamily {
 		r = t.evaluateMixed(k, class, together, trace)
 	} else {
 		r = t.evaluate(k, anyForm, class, together, trace)

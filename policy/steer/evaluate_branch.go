@@ -4,12 +4,13 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // branch returns a branch's distribution, applying its lastResort where the tier calls for it. The result is empty if
 // the branch is unavailable, and sums to less than 1 if it sheds clients. need is the minimum time until the result can
 // change, or 0.
-func (e *evaluation) branch(n *Node, k policy.AnswerKind) (shares []Share, need policy.Duration) {
+func (e *evaluation) branch(n *Node, k policy.AnswerKind) (shares []Share, need units.Duration) {
 	if e.tier == LastResort && n.Resort != nil && !e.overrideResort {
 		return e.resort(n, k)
 	}
@@ -23,7 +24,7 @@ func (e *evaluation) branch(n *Node, k policy.AnswerKind) (shares []Share, need 
 // childResult caches the evaluation of one child of a branch.
 type childResult struct {
 	shares          []Share // empty if the child is unavailable
-	need            policy.Duration
+	need            units.Duration
 	evaluated, kept bool
 }
 
@@ -31,7 +32,7 @@ type childResult struct {
 const fewChildren = 8
 
 // branchWithoutResort is like branch, but ignores the node's own lastResort.
-func (e *evaluation) branchWithoutResort(n *Node, k policy.AnswerKind) (shares []Share, need policy.Duration) {
+func (e *evaluation) branchWithoutResort(n *Node, k policy.AnswerKind) (shares []Share, need units.Duration) {
 	if n.Kind == "pool" {
 		return e.pool(n, k)
 	}
@@ -74,7 +75,7 @@ func (e *evaluation) evalChild(n *Node, k policy.AnswerKind, children []childRes
 }
 
 // sooner returns the smaller of two durations, where 0 means never.
-func sooner(a, b policy.Duration) policy.Duration {
+func sooner(a, b units.Duration) units.Duration {
 	if a == 0 || b != 0 && b < a {
 		return b
 	}
@@ -83,7 +84,7 @@ func sooner(a, b policy.Duration) policy.Duration {
 
 // inOrder gives the clients to the first available child and the others in its group. Clients that those shed go to the
 // next child. Only evaluated children contribute to need.
-func (e *evaluation) inOrder(n *Node, k policy.AnswerKind, order []int, children []childResult) (shares []Share, need policy.Duration) {
+func (e *evaluation) inOrder(n *Node, k policy.AnswerKind, order []int, children []childResult) (shares []Share, need units.Duration) {
 	left := 1.0
 	var stages []Share
 	for at, i := range order {

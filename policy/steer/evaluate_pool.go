@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // members returns the indexes of the members of a pool branch that may serve at the evaluation's tier. If only is not
@@ -46,7 +48,7 @@ func (e *evaluation) eligibleMembers(n *Node, want func(*Member) bool) []int {
 func (m *Member) downBefore(cutoff int64) bool { return m.failed() && m.Fell < cutoff }
 
 // pool returns the distribution of a pool branch, with the same results as branch.
-func (e *evaluation) pool(n *Node, k policy.AnswerKind) (shares []Share, need policy.Duration) {
+func (e *evaluation) pool(n *Node, k policy.AnswerKind) (shares []Share, need units.Duration) {
 	p := n.Pool
 	members := e.members(n, k, e.regions)
 	at := e.beginStep(n)
@@ -82,7 +84,7 @@ func (e *evaluation) pool(n *Node, k policy.AnswerKind) (shares []Share, need po
 }
 
 // primary gives all of a branch's clients to the pool's primary.
-func (e *evaluation) primary(n *Node, k policy.AnswerKind, members []int, at *int) (shares []Share, need policy.Duration) {
+func (e *evaluation) primary(n *Node, k policy.AnswerKind, members []int, at *int) (shares []Share, need units.Duration) {
 	for _, i := range members {
 		m := &n.Pool.Members[i]
 		shares = append(shares, Share{Name: m.ID, Part: 1, Pool: n.Pool, Member: i})
@@ -91,7 +93,7 @@ func (e *evaluation) primary(n *Node, k policy.AnswerKind, members []int, at *in
 			e.traceNote(at, "%s was the primary, but this node has no leader, and no cluster manager confirms it", m.ID)
 		case m.Drained != "":
 			e.traceNote(at, "%s is drained by control %s, but receives writes until another server is promoted", m.ID, m.Drained)
-		case m.Role != policy.RolePrimary:
+		case m.Role != monitor.RolePrimary:
 			e.traceNote(at, "%s was the primary, and no other server has been promoted yet", m.ID)
 		}
 	}
@@ -134,7 +136,7 @@ func (e *evaluation) memberParts(p *Pool, k policy.AnswerKind, members []int) (p
 const lastGoodSpan = int64(time.Minute)
 
 // resort returns a branch's distribution under its lastResort, when nothing in the tree is available.
-func (e *evaluation) resort(n *Node, k policy.AnswerKind) (shares []Share, need policy.Duration) {
+func (e *evaluation) resort(n *Node, k policy.AnswerKind) (shares []Share, need units.Duration) {
 	outer := e.lastGoodCutoff
 	defer func() { e.lastGoodCutoff = outer }()
 	e.lastGoodCutoff = 0

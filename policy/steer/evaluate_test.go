@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
@@ -317,7 +318,7 @@ func TestTrace(t *testing.T) {
 	}
 	// A member that only this node considers down has island mode as its reason.
 	o, _ := w.s.Pools.Get("eu")
-	p := NewPool(w.s, &o.Spec, answersOf(&o.Spec), Beside{Down: map[string]bool{"eu/a@m": true}})
+	p := NewPool(w.s, &o.Spec, answersOf(&o.Spec), PoolInputs{Down: map[string]bool{"eu/a@m": true}})
 	if m := p.Members[0]; m.Status != policy.Down || m.Measured != policy.Up || !strings.Contains(m.Why, "no leader") {
 		t.Errorf("island mode: %+v", m)
 	}
@@ -352,12 +353,12 @@ func TestUndrained(t *testing.T) {
 		pool("eu", "eu", 0, "a up 4", "b up 6+MX+TXT drained", "c up 6 in=ap").
 		pool("x", "", 0, "a up 4")
 	svc := &policy.Service{Steer: failover(pool("us"), pool("eu"), pool("us"), pool("x"), pool("gone"))}
-	l := Undrained(w.s, svc)
-	if l.Endpoints != [policy.AnswerKinds]int{4, 2, 1} || !slices.Equal(UndrainedReach(w.s, svc).Regions, []string{"ap", "eu", "us"}) {
+	l := CountUndrained(w.s, svc)
+	if l.Endpoints != [policy.AnswerKinds]int{4, 2, 1} || !slices.Equal(UndrainedCoverage(w.s, svc).Regions, []string{"ap", "eu", "us"}) {
 		t.Errorf("%+v", l)
 	}
 	w.drain("region/us")
-	if l := Undrained(w.s, svc); l.Endpoints != [policy.AnswerKinds]int{2, 1} || !slices.Equal(UndrainedReach(w.s, svc).Regions, []string{"ap", "eu"}) {
+	if l := CountUndrained(w.s, svc); l.Endpoints != [policy.AnswerKinds]int{2, 1} || !slices.Equal(UndrainedCoverage(w.s, svc).Regions, []string{"ap", "eu"}) {
 		t.Errorf("after a drain: %+v", l)
 	}
 }
@@ -375,7 +376,7 @@ func TestPoolEqual(t *testing.T) {
 		w := newWorld().pool("us", "us", 1, "a up 46", "b down w=3")
 		change(w)
 		o, _ := w.s.Pools.Get("us")
-		return NewPool(w.s, &o.Spec, answersOf(&o.Spec), Beside{Domains: w.domains})
+		return NewPool(w.s, &o.Spec, answersOf(&o.Spec), PoolInputs{Domains: w.domains})
 	}
 	base := make(func(*world) {})
 	edit := func(change func(*policy.Pool)) func(*world) {
@@ -408,7 +409,7 @@ func TestPoolEqual(t *testing.T) {
 		},
 		"address": edit(func(p *policy.Pool) { p.Endpoints[0].Addresses = p.Endpoints[0].Addresses[:1] }),
 		"hostname": edit(func(p *policy.Pool) {
-			p.Endpoints[1].Address, p.Endpoints[1].Hostname = p.Endpoints[0].Address, policy.MustName("x.y")
+			p.Endpoints[1].Address, p.Endpoints[1].Hostname = p.Endpoints[0].Address, dnszone.MustName("x.y")
 		}),
 		"records": edit(func(p *policy.Pool) { p.Endpoints[0].Records = map[string][]string{"TXT": {"other"}} }),
 		"weight":  edit(func(p *policy.Pool) { p.Endpoints[0].Weight = ptr(0) }),

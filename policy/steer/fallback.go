@@ -19,7 +19,7 @@ const (
 
 // fallbackRank returns the Fallback of an endpoint that is down. need is the number of checks that must pass for it to
 // be up.
-func fallbackRank(s *policy.State, h *policy.Health, need int, inputs Beside) Fallback {
+func fallbackRank(s *policy.State, h *policy.Health, need int, inputs PoolInputs) Fallback {
 	var count [PassingElsewhere + 1]int
 	for _, id := range h.Down {
 		rank, local := inputs.Passing[id]
@@ -39,8 +39,8 @@ func fallbackRank(s *policy.State, h *policy.Health, need int, inputs Beside) Fa
 
 // AwaitsPenalty reports whether an endpoint that is down according to h waits only for flap penalties.
 func AwaitsPenalty(s *policy.State, pool *policy.Pool, e *policy.Endpoint, h *policy.Health) bool {
-	_, need := pool.SetOf(e).Names()
-	return fallbackRank(s, h, need, Beside{}) == Passing
+	_, need := pool.MonitorsOf(e).Names()
+	return fallbackRank(s, h, need, PoolInputs{}) == Passing
 }
 
 // A pass is one attempt at a result: a tier and the exceptions allowed in it.

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // waiting marks the verdict on an endpoint as down only for its flap penalty.
@@ -39,7 +40,7 @@ func TestPenaltyComesBeforeFailure(t *testing.T) {
 		"among the drained":       {two("a down drained", "a down drained"), policy.Service{Steer: tree}, "eu/a"},
 		"for readers": {
 			newWorld().pool("db", "us", 0, "a down", "b down replica").waiting("db/b"),
-			policy.Service{Steer: policy.Steering{Pool: "db", Role: policy.RoleReplica}}, "db/b",
+			policy.Service{Steer: policy.Steering{Pool: "db", Role: monitor.RoleReplica}}, "db/b",
 		},
 		"it ends a panic": {panics("a up", "b down", "c down"), policy.Service{Steer: pool("us").Steering}, "us/a 1/2, us/b 1/2"},
 	} {

@@ -11,6 +11,9 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 func ptr[T any](v T) *T { return &v }
@@ -33,7 +36,7 @@ func newWorld() *world {
 		}
 		w.s.Regions.Set(name, policy.Object[policy.Region]{Rev: 1, Spec: r})
 	}
-	w.s.Monitors.Set("m", policy.Object[policy.Monitor]{Rev: 1, Spec: policy.Monitor{Name: "m", TCP: &policy.TCPCheck{Port: 1}}})
+	w.s.Monitors.Set("m", policy.Object[monitor.Monitor]{Rev: 1, Spec: monitor.Monitor{Name: "m", TCP: &monitor.TCPCheck{Port: 1}}})
 	return w
 }
 
@@ -41,7 +44,7 @@ func newWorld() *world {
 // [primary|replica|lagging] [holds]". FAMILY is 4 (the default), 6, 46, cname or empty, followed by any record types:
 // 46+MX+TXT.
 func (w *world) pool(name, region string, minAvailable int, endpoints ...string) *world {
-	p := policy.Pool{Name: name, Region: region, Monitor: "m", MinAvailable: policy.Amount{Count: minAvailable}}
+	p := policy.Pool{Name: name, Region: region, Monitor: "m", MinAvailable: units.Amount{Count: minAvailable}}
 	for _, text := range endpoints {
 		f := strings.Fields(text)
 		w.next++
@@ -78,11 +81,11 @@ func (w *world) pool(name, region string, minAvailable int, endpoints ...string)
 			case "gold":
 				e.Labels = map[string]string{"tier": "gold"}
 			case "primary", "replica":
-				v.Standing = &policy.Standing{Role: key}
+				v.Standing = &policy.ReplicationStatus{Role: key}
 			case "lagging":
-				v.Standing = &policy.Standing{Role: policy.RoleReplica, Lagging: true}
+				v.Standing = &policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: true}
 			case "hidden":
-				v.Standing = &policy.Standing{Role: policy.RoleReplica, Lagging: true, Hidden: true}
+				v.Standing = &policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: true, Hidden: true}
 			case "holds": // the pool's designated primary
 				w.s.Primaries.Set(name, policy.Primary{Endpoint: f[0]})
 			case "drained":
@@ -99,7 +102,7 @@ func (w *world) pool(name, region string, minAvailable int, endpoints ...string)
 		case "46":
 			e.Addresses = []netip.Addr{v4, v6}
 		case "cname":
-			e.Hostname = policy.MustName("lb.example.net")
+			e.Hostname = dnszone.MustName("lb.example.net")
 		}
 		p.Endpoints = append(p.Endpoints, e)
 		if v.Status != policy.Unknown {
@@ -146,7 +149,7 @@ func (w *world) treeOf(t interface{ Fatalf(string, ...any) }, svc *policy.Servic
 			return nil
 		}
 		if pools[name] == nil {
-			pools[name] = NewPool(w.s, &o.Spec, answersOf(&o.Spec), Beside{Domains: w.domains, Service: svc.ID()})
+			pools[name] = NewPool(w.s, &o.Spec, answersOf(&o.Spec), PoolInputs{Domains: w.domains, Service: svc.ID()})
 		}
 		return pools[name]
 	}, w.s.Template)
@@ -163,8 +166,8 @@ func answersOf(p *policy.Pool) (list []Answers) {
 		e := &p.Endpoints[i]
 		a := Answers{CNAME: e.Hostname}
 		for k := range policy.AnswerKinds {
-			set := policy.RRset{Type: k.Type()}
-			if k.Family() {
+			set := dnszone.RRset{Type: k.Type()}
+			if k.IsAddress() {
 				set = e.AddressSet(k)
 			}
 			for _, text := range e.Records[k.String()] {

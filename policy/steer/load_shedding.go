@@ -82,13 +82,13 @@ func (p *Pressure) addLoad(c policy.Capacity, load float64, pools int) {
 	p.Room = min(p.Room, max(0, low-load)/float64(pools))
 }
 
-// Bounded reports whether any pool of the tree has a capacity.
-func (t *Tree) Bounded() bool {
+// HasCapacity reports whether any pool of the tree has a capacity.
+func (t *Tree) HasCapacity() bool {
 	return slices.ContainsFunc(t.Pools, func(p *Pool) bool { return p.Pressure.Bounded })
 }
 
-// Crowd is a class of clients with its share of all clients (Weight) and the added cost of its second choice (Extra).
-type Crowd struct {
+// WeightedClass is a class of clients with its share of all clients (Weight) and the added cost of its second choice (Extra).
+type WeightedClass struct {
 	Class
 	Weight float64
 	Extra  float64
@@ -118,7 +118,7 @@ func (d Demand) pressureOn(p *Pool, clients float64) Pressure {
 
 // Shed decides what share of each class the overloaded pools send elsewhere, and stores it in the classes. Classes with
 // the cheapest alternative move first, and only as far as the destination has spare capacity.
-func (t *Tree) Shed(classes []Crowd, k policy.AnswerKind, together bool, d Demand) {
+func (t *Tree) Shed(classes []WeightedClass, k policy.AnswerKind, together bool, d Demand) {
 	if !d.Known && !slices.ContainsFunc(t.Pools, func(p *Pool) bool { return p.Pressure.Shed > 0 }) {
 		return
 	}

@@ -10,10 +10,10 @@ import (
 )
 
 // equalClasses returns classes of equal weight with the order us, ap, eu and the given added costs in kilometres.
-func equalClasses(extra ...float64) []Crowd {
-	var list []Crowd
+func equalClasses(extra ...float64) []WeightedClass {
+	var list []WeightedClass
 	for _, e := range extra {
-		list = append(list, Crowd{Class: Class{Orders: [][]uint8{{0, 1, 2}}}, Weight: 1 / float64(len(extra)), Extra: e})
+		list = append(list, WeightedClass{Class: Class{Orders: [][]uint8{{0, 1, 2}}}, Weight: 1 / float64(len(extra)), Extra: e})
 	}
 	return list
 }
@@ -33,7 +33,7 @@ func loadedWorld(load, apLoad float64) *world {
 }
 
 // shedShares returns the share of each class that us sheds.
-func shedShares(w *world, t *testing.T, crowds []Crowd) (list []float64) {
+func shedShares(w *world, t *testing.T, crowds []WeightedClass) (list []float64) {
 	tree := w.tree(t, nearest(pool("us"), pool("ap"), pool("eu")))
 	tree.Shed(crowds, policy.IPv4, true, Demand{Sharers: oneSharer})
 	for i := range crowds {
@@ -86,7 +86,7 @@ func TestShedAmongSiblings(t *testing.T) {
 	for apLoad, want := range map[float64]float64{0: 1, 80: 0, 200: 0} {
 		w := loadedWorld(160, apLoad)
 		tree := w.tree(t, weighted(pool("us"), pool("ap")))
-		crowds := []Crowd{{Weight: 1}}
+		crowds := []WeightedClass{{Weight: 1}}
 		tree.Shed(crowds, policy.IPv4, true, Demand{Sharers: oneSharer})
 		if got := crowds[0].Shed["us"]; want == 0 && got > 0 || want > 0 && math.Abs(got-0.5) > 1e-6 { // ap has room for half of 160
 			t.Errorf("with %v at ap, us sheds %v", apLoad, got)

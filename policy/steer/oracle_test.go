@@ -11,8 +11,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"pgregory.net/rapid"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // An oracle evaluates a service by the rules of docs/steering.md, one rule at a time, directly on the state and without
@@ -68,7 +71,7 @@ func (o *oracle) covering(p *policy.Pool, e *policy.Endpoint) (list []policy.Con
 		case "label/tier=" + e.Labels["tier"]:
 			covers = e.Labels["tier"] != ""
 		}
-		if covers && c.Phase != policy.Planned && c.Phase != policy.Near && c.Phase != policy.Refused {
+		if covers && c.Phase != policy.Planned && c.Phase != policy.Imminent && c.Phase != policy.Refused {
 			list = append(list, c)
 		}
 	}
@@ -635,9 +638,9 @@ func drawWorld(t *rapid.T) (*world, *policy.Service) {
 		if rapid.IntRange(0, 7).Draw(t, "monitor") == 0 {
 			o.Spec.Monitor = ""
 		}
-		o.Spec.PanicThreshold = policy.Percent(rapid.SampledFrom([]int{0, 0, 34, 50, 100}).Draw(t, "panic"))
+		o.Spec.PanicThreshold = units.Percent(rapid.SampledFrom([]int{0, 0, 34, 50, 100}).Draw(t, "panic"))
 		if share := rapid.SampledFrom([]int{0, 0, 0, 1, 34, 50, 100}).Draw(t, "share"); share > 0 {
-			o.Spec.MinAvailable = policy.Amount{Share: policy.Percent(share)}
+			o.Spec.MinAvailable = units.Amount{Share: units.Percent(share)}
 		}
 		w.s.Pools.Set(name, o)
 	}
@@ -652,7 +655,7 @@ func drawWorld(t *rapid.T) (*world, *policy.Service) {
 		tree := drawSteering(t, names, []string{"one"}[:i], 2)
 		w.s.Templates.Set(name, policy.Object[policy.Template]{Spec: policy.Template{Name: name, Steer: tree}})
 	}
-	svc := &policy.Service{Name: policy.MustName("www.example.com"), Steer: drawSteering(t, names, []string{"one", "two"}, 3)}
+	svc := &policy.Service{Name: dnszone.MustName("www.example.com"), Steer: drawSteering(t, names, []string{"one", "two"}, 3)}
 	svc.Families = rapid.SampledFrom([]string{"", "independent"}).Draw(t, "families option")
 	return w, svc
 }
@@ -666,7 +669,7 @@ func drawControls(t *rapid.T, w *world) {
 				"service/www.example.com", "service/other.example.com"}).Draw(t, "target"),
 			Action: rapid.SampledFrom([]policy.Action{policy.Drain, policy.ForceUp, policy.ForceDown, policy.Share, policy.Share}).Draw(t, "action"),
 			Source: rapid.SampledFrom([]policy.Source{policy.ByOperator, policy.ByOperator, policy.ByDrill, policy.ByAutomation}).Draw(t, "source"),
-			Phase:  rapid.SampledFrom([]policy.Phase{policy.InForce, policy.InForce, policy.InForce, policy.Planned, policy.Near, policy.Refused}).Draw(t, "phase"),
+			Phase:  rapid.SampledFrom([]policy.Phase{policy.InForce, policy.InForce, policy.InForce, policy.Planned, policy.Imminent, policy.Refused}).Draw(t, "phase"),
 		}
 		if c.Action == policy.Share {
 			c.Share = rapid.SampledFrom([]int{0, 20, 50, 100}).Draw(t, "kept")
@@ -847,7 +850,7 @@ func checkInvariants(t *rapid.T, tree *Tree, f policy.AnswerKind, r Result) {
 		if m.Drained != "" && undrained && always {
 			t.Fatalf("%s: %s is served though drained, and not all is", f, m.ID)
 		}
-		if m.Status == policy.Down && !p.Pool.Spares(m, f) {
+		if m.Status == policy.Down && !p.Pool.ServesInPanic(m, f) {
 			down++
 		} else {
 			live++

@@ -7,12 +7,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Settle recomputes whether the pool is in panic mode, which means that health would remove more members than
+// UpdatePanic recomputes whether the pool is in panic mode, which means that health would remove more members than
 // panicThreshold allows. Call it again after changing a member's status.
 //
 // It counts only undrained members with a weight that have a verdict or are forced. A member that awaits its first
 // verdict was never served, so health does not remove it, and a reserve stays a reserve.
-func (p *Pool) Settle() {
+func (p *Pool) UpdatePanic() {
 	up, passing, counted := 0, 0, 0
 	for i := range p.Members {
 		if m := &p.Members[i]; m.countsForPanic() {
@@ -41,8 +41,8 @@ func (p *Pool) Panics(k policy.AnswerKind) bool {
 	return p.panicsFor(func(m *Member) bool { return m.Has[k] })
 }
 
-// Spares reports whether a member is down but served anyway because the pool is in panic mode.
-func (p *Pool) Spares(m *Member, k policy.AnswerKind) bool {
+// ServesInPanic reports whether a member is down but served anyway because the pool is in panic mode.
+func (p *Pool) ServesInPanic(m *Member, k policy.AnswerKind) bool {
 	return m.Status == policy.Down && p.panicKeeps(m) && p.Panics(k)
 }
 

@@ -9,7 +9,10 @@ import (
 	"sync/atomic"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Member is an endpoint with its verdicts and controls applied. There may be very many, so the small fields are grouped
@@ -17,14 +20,14 @@ import (
 type Member struct {
 	ID       string // "endpoint/web/a"
 	Region   string
-	*Remarks                 // shared: replace it instead of modifying it
-	Weight   int             // as configured
-	Share    int             // percentage of its usual clients that it keeps
-	Ramp     int             // percentage of its weight that it has regained
-	Since    int64           // state clock at the last change of Measured
-	Fell     int64           // state clock at which it went down or was forced down
-	Need     policy.Duration // minimum time until its verdict can change; 0 if it cannot
-	Doubt    policy.Duration // the same while samples already contradict its verdict; otherwise 0
+	*Remarks                // shared: replace it instead of modifying it
+	Weight   int            // as configured
+	Share    int            // percentage of its usual clients that it keeps
+	Ramp     int            // percentage of its weight that it has regained
+	Since    int64          // state clock at the last change of Measured
+	Fell     int64          // state clock at which it went down or was forced down
+	Need     units.Duration // minimum time until its verdict can change; 0 if it cannot
+	Doubt    units.Duration // the same while samples already contradict its verdict; otherwise 0
 
 	Measured policy.Status
 	Status   policy.Status // effective status, ignoring drains
@@ -99,7 +102,7 @@ func (m *Member) failed() bool {
 
 // minTimeToChange returns the minimum time until the member's status can change, or 0 if it cannot. It is 1 ns if a
 // control is about to change it.
-func (m *Member) minTimeToChange() policy.Duration {
+func (m *Member) minTimeToChange() units.Duration {
 	switch {
 	case m.Near:
 		return 1
@@ -115,7 +118,7 @@ type Pool struct {
 	Min  int // number of available members required
 	// Threshold is the minimum share of Members that must be up for health to remove any, or 0 to disable panic mode.
 	// Panic describes the shortfall while fewer are up, and is otherwise "".
-	Threshold policy.Percent
+	Threshold units.Percent
 	Panic     string
 	// Unconfirmed is true if this node has no leader and no cluster manager confirms the primary. Refuses is true if
 	// the node then refuses writers.
@@ -131,12 +134,12 @@ type Pool struct {
 
 // Answers holds the records that a member is answered with.
 type Answers struct {
-	CNAME policy.Name    // if not "", the member is an alias and Sets is empty
-	Sets  []policy.RRset // one for each kind that it has; their TTLs cap the answer's TTL
+	CNAME dnszone.Name    // if not "", the member is an alias and Sets is empty
+	Sets  []dnszone.RRset // one for each kind that it has; their TTLs cap the answer's TTL
 }
 
 // Find returns the member's RRset for a kind of answer, or nil.
-func (a *Answers) Find(k policy.AnswerKind) *policy.RRset {
+func (a *Answers) Find(k policy.AnswerKind) *dnszone.RRset {
 	for i := range a.Sets {
 		if a.Sets[i].Type == k.Type() {
 			return &a.Sets[i]
@@ -148,30 +151,30 @@ func (a *Answers) Find(k policy.AnswerKind) *policy.RRset {
 // kinds returns the kinds of answer that the member has. An alias has both address families.
 func (a *Answers) kinds() (has [policy.AnswerKinds]bool) {
 	for k := range policy.AnswerKinds {
-		has[k] = a.CNAME != "" && k.Family() || a.Find(k) != nil
+		has[k] = a.CNAME != "" && k.IsAddress() || a.Find(k) != nil
 	}
 	return has
 }
 
 func (a Answers) equal(b Answers) bool {
-	return a.CNAME == b.CNAME && slices.EqualFunc(a.Sets, b.Sets, func(x, y policy.RRset) bool {
+	return a.CNAME == b.CNAME && slices.EqualFunc(a.Sets, b.Sets, func(x, y dnszone.RRset) bool {
 		return x.Type == y.Type && x.TTL == y.TTL && slices.EqualFunc(x.Data, y.Data, bytes.Equal)
 	})
 }
 
-// Beside holds the inputs for resolving a pool other than the state.
-type Beside struct {
-	Service string                     // the service whose controls apply; "" for all services without controls of their own
-	Down    map[string]bool            // checks that only this node considers down (island mode)
-	Passing map[string]Fallback        // this node's ranks for checks that are down, overriding their verdicts
-	Writers map[string]Writers         // this node's own view of database primaries, by pool
-	Near    map[string]policy.Duration // time until each check with contradicting samples may change
-	Domains map[string]string          // failure domains that count as down, with the reason
+// PoolInputs holds the inputs for resolving a pool other than the state.
+type PoolInputs struct {
+	Service string                    // the service whose controls apply; "" for all services without controls of their own
+	Down    map[string]bool           // checks that only this node considers down (island mode)
+	Passing map[string]Fallback       // this node's ranks for checks that are down, overriding their verdicts
+	Writers map[string]Writers        // this node's own view of database primaries, by pool
+	Near    map[string]units.Duration // time until each check with contradicting samples may change
+	Domains map[string]string         // failure domains that count as down, with the reason
 }
 
 // NewPool resolves a pool against the verdicts, controls and places in the state. answers holds the records of each
 // endpoint.
-func NewPool(s *policy.State, spec *policy.Pool, answers []Answers, inputs Beside) *Pool {
+func NewPool(s *policy.State, spec *policy.Pool, answers []Answers, inputs PoolInputs) *Pool {
 	p := &Pool{Members: make([]Member, 0, len(spec.Endpoints))}
 	p.resolve(s, spec, answers, inputs)
 	return p
@@ -181,7 +184,7 @@ var scratchPools = sync.Pool{New: func() any { return new(Pool) }}
 
 // Renew is like [NewPool], but returns p itself if the new pool would be equal to it. p may be nil. A drain leaves most
 // pools unchanged, and copies of them would fragment the heap.
-func (p *Pool) Renew(s *policy.State, spec *policy.Pool, answers []Answers, inputs Beside) *Pool {
+func (p *Pool) Renew(s *policy.State, spec *policy.Pool, answers []Answers, inputs PoolInputs) *Pool {
 	scratch := scratchPools.Get().(*Pool)
 	defer scratchPools.Put(scratch)
 	scratch.resolve(s, spec, answers, inputs)
@@ -199,10 +202,10 @@ func (p *Pool) Renew(s *policy.State, spec *policy.Pool, answers []Answers, inpu
 }
 
 // resolve overwrites p with the resolved pool, reusing the capacity of p.Members.
-func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, inputs Beside) {
+func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, inputs PoolInputs) {
 	*p = Pool{Name: spec.Name, Min: spec.MinAvailable.Of(len(spec.Endpoints)), Threshold: spec.PanicThreshold, Answers: answers, Members: p.Members[:0]}
 	var center centroid
-	forces := s.Forces(inputs.Service)
+	forces := s.ActiveControls(inputs.Service)
 	primary, _ := s.Primaries.Get(spec.Name)
 	writers := inputs.Writers[spec.Name]
 	primary.Endpoint = cmp.Or(writers.Primary, primary.Endpoint)
@@ -217,27 +220,27 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 			Weight: e.WeightOr1(), Measured: h.Status, Status: h.Status, Ramp: h.Ramp, Since: h.Since,
 			Pending: len(h.Checks) > 0 && h.Status == policy.Unknown, Alias: answers[i].CNAME != "",
 		}
-		names, need := spec.SetOf(e).Names()
+		names, need := spec.MonitorsOf(e).Names()
 		if h.Status == policy.Down {
 			m.Fallback = fallbackRank(s, &h, need, inputs)
 		}
 		for _, name := range names {
 			if o, ok := s.Monitors.Get(name); ok {
 				m.Need = sooner(m.Need, minVerdictTime(o.Spec.WithDefaults(), h.Status))
-				m.Unfit = m.Unfit || o.Spec.WantsPrimary()
+				m.Unfit = m.Unfit || o.Spec.RequiresPrimary()
 			}
 			m.Doubt = sooner(m.Doubt, inputs.Near[policy.CheckID(spec, e, name)])
 		}
 		m.Need = sooner(m.Need, m.Doubt)
-		if st := s.Standing(spec, e); st != nil {
+		if st := s.ReplicationStatusOf(spec, e); st != nil {
 			remarks.Role, m.Lagging, m.Hidden = st.Role, st.Lagging, st.Hidden
 		}
 		m.Primary = e.Name == primary.Endpoint
 		if e.Name == writers.Primary {
-			remarks.Role, m.Lagging = policy.RolePrimary, false
+			remarks.Role, m.Lagging = monitor.RolePrimary, false
 		}
 		p.onlyPrimary = p.onlyPrimary || m.Unfit
-		m.Unfit = m.Unfit && !m.Primary && remarks.Role == policy.RoleReplica
+		m.Unfit = m.Unfit && !m.Primary && remarks.Role == monitor.RoleReplica
 		switch {
 		case h.Own:
 			m.Measured = s.Health(spec, e, nil).Status
@@ -251,7 +254,7 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 		if m.Measured == policy.Down {
 			m.Fell = m.Since
 		}
-		m.applyControls(&remarks, forces.On(spec, e))
+		m.applyControls(&remarks, forces.EffectOn(spec, e))
 		m.Remarks = remarks.intern()
 		p.Members = append(p.Members, m)
 		if r := s.Region(region); r != nil {
@@ -263,7 +266,7 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 	if own := poolPressure(s, spec); own != noPressure {
 		p.Pressure = new(own)
 	}
-	p.Settle()
+	p.UpdatePanic()
 }
 
 // applyDomainOutage marks a member as down if one of its failure domains counts as down.
@@ -280,7 +283,7 @@ func (m *Member) applyDomainOutage(r *Remarks, s *policy.State, spec *policy.Poo
 }
 
 // applyControls applies the combined effect of the controls on a member. It leaves Measured unchanged.
-func (m *Member) applyControls(r *Remarks, f policy.Force) {
+func (m *Member) applyControls(r *Remarks, f policy.ControlEffect) {
 	r.Drained, m.Share, r.Shared, m.Near = f.Drained, f.Share, f.Shared, f.Near
 	r.GivesWay = f.GivesWay
 	if f.Up != "" {
@@ -314,12 +317,12 @@ func (p *Pool) SameShape(q *Pool) bool {
 
 // minVerdictTime returns the minimum time that a monitor needs to change a verdict: the required number of samples, an
 // interval apart (gdnsd's rule) or closer with confirm. A signal may change at any moment.
-func minVerdictTime(m policy.Monitor, status policy.Status) policy.Duration {
+func minVerdictTime(m monitor.Monitor, status policy.Status) units.Duration {
 	if m.Signal != nil {
 		return 1
 	}
 	if status == policy.Down {
-		return m.Interval * policy.Duration(m.Rise)
+		return m.Interval * units.Duration(m.Rise)
 	}
-	return m.Interval + m.FailureSpacing()*policy.Duration(m.Fall-1)
+	return m.Interval + m.FailureSpacing()*units.Duration(m.Fall-1)
 }

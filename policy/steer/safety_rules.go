@@ -7,9 +7,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Kept is the status of a safety rule for automation, for one kind of answer. Such a rule never serves down endpoints
+// RuleStatus is the status of a safety rule for automation, for one kind of answer. Such a rule never serves down endpoints
 // alongside healthy ones. It only decides what is served when nothing is available.
-type Kept struct {
+type RuleStatus struct {
 	Rule string
 	// Acts is true if lastResort would serve less than the rule requires. All undrained endpoints are then served when
 	// nothing is available.
@@ -17,15 +17,15 @@ type Kept struct {
 	Text string // describes the shortfall; "" if the rule is satisfied
 }
 
-// Keep evaluates the safety rules for automation that cover svc, and stores the results in t.Kept. Call it once the
+// ApplySafetyRules evaluates the safety rules for automation that cover svc, and stores the results in t.Kept. Call it once the
 // tree's pools are final. The results depend only on their current status, not on their history.
-func (t *Tree) Keep(s *policy.State, svc *policy.Service) {
+func (t *Tree) ApplySafetyRules(s *policy.State, svc *policy.Service) {
 	for name, o := range s.SafetyRules.All {
-		if o.Spec.AtLeast == nil || !o.Spec.Binds(policy.ForAutomation) || !o.Spec.Guards(svc) {
+		if o.Spec.AtLeast == nil || !o.Spec.AppliesToActor(policy.ForAutomation) || !o.Spec.CoversService(svc) {
 			continue
 		}
 		if t.Kept == nil {
-			t.Kept = map[policy.AnswerKind][]Kept{}
+			t.Kept = map[policy.AnswerKind][]RuleStatus{}
 		}
 		for k := range policy.AnswerKinds {
 			if t.Serves[k] {
@@ -38,40 +38,40 @@ func (t *Tree) Keep(s *policy.State, svc *policy.Service) {
 }
 
 // ruleStatus evaluates the minimum of one safety rule for a kind of answer.
-func (t *Tree) ruleStatus(s *policy.State, want *policy.AtLeast, k policy.AnswerKind) Kept {
+func (t *Tree) ruleStatus(s *policy.State, want *policy.AtLeast, k policy.AnswerKind) RuleStatus {
 	resort, whole, alive := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	t.Root.collectResort(k, 0, resort)
 	for _, p := range t.Pools {
 		for i := range p.Members {
 			if m := &p.Members[i]; m.Has[k] && m.Drained == "" {
 				whole[m.ID] = true
-				alive[m.ID] = m.Status != policy.Down || p.Spares(m, k)
+				alive[m.ID] = m.Status != policy.Down || p.ServesInPanic(m, k)
 			}
 		}
 	}
-	reach := func(in map[string]bool) Reach {
+	reach := func(in map[string]bool) Coverage {
 		names := make([]string, len(t.Pools))
 		for i, p := range t.Pools {
 			names[i] = p.Name
 		}
-		return ReachOf(s, names, func(p *policy.Pool, e *policy.Endpoint) bool { return in[policy.EndpointID(p.Name, e.Name)] })
+		return CoverageOf(s, names, func(p *policy.Pool, e *policy.Endpoint) bool { return in[policy.EndpointID(p.Name, e.Name)] })
 	}
 	live := reach(alive)
 	text, enough := shortfall(want, live)
 	if enough {
-		return Kept{}
+		return RuleStatus{}
 	}
 	if _, ok := shortfall(want, reach(whole)); !ok {
-		return Kept{Text: text + "; the rest is drained, so the rule does not change the answers"}
+		return RuleStatus{Text: text + "; the rest is drained, so the rule does not change the answers"}
 	}
 	if _, ok := shortfall(want, reach(resort)); ok {
-		return Kept{Text: text + "; down endpoints stay out while any are up, and if none are, lastResort satisfies the rule"}
+		return RuleStatus{Text: text + "; down endpoints stay out while any are up, and if none are, lastResort satisfies the rule"}
 	}
-	return Kept{Acts: true, Text: text + "; down endpoints stay out while any are up, and if none are, the rule overrides lastResort and serves everything undrained"}
+	return RuleStatus{Acts: true, Text: text + "; down endpoints stay out while any are up, and if none are, the rule overrides lastResort and serves everything undrained"}
 }
 
 // shortfall describes how r falls short of a rule's minimum. enough is true if it does not.
-func shortfall(want *policy.AtLeast, r Reach) (text string, enough bool) {
+func shortfall(want *policy.AtLeast, r Coverage) (text string, enough bool) {
 	var list []string
 	if n := len(r.Regions); n < want.Regions {
 		list = append(list, fmt.Sprintf("%d regions, and %d are available", want.Regions, n))

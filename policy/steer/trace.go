@@ -128,7 +128,7 @@ func (e *evaluation) whyNot(n *Node, m *Member, k policy.AnswerKind) string {
 	up := func(o Member) bool {
 		return e.considers(&o, k) && o.Status == policy.Up && !e.drained(&o)
 	}
-	down := e.down(m) && !p.Spares(m, k)
+	down := e.down(m) && !p.ServesInPanic(m, k)
 	switch {
 	case m.Alias && e.form == onlyAddresses:
 		return "is a hostname, and this client gets addresses"
@@ -162,7 +162,7 @@ func (e *evaluation) whyNot(n *Node, m *Member, k policy.AnswerKind) string {
 
 // lacksText returns the reason for skipping a member without a kind of answer.
 func lacksText(k policy.AnswerKind) string {
-	if k.Family() {
+	if k.IsAddress() {
 		return "has no " + k.String() + " address"
 	}
 	return "has no " + k.String() + " record"

@@ -50,11 +50,11 @@ type Resort struct {
 // Tree is a compiled steering tree.
 type Tree struct {
 	Root    *Node
-	Ordered []*Node                      // the branches whose order of children depends on the client, parents first
-	Pools   []*Pool                      // every pool once, in order of first use
-	leaves  []*Node                      // one node for each distinct pool and role
-	Serves  [policy.AnswerKinds]bool     // whether any endpoint has each kind of answer
-	Kept    map[policy.AnswerKind][]Kept // status of the safety rules for automation, set by [Tree.Keep]
+	Ordered []*Node                            // the branches whose order of children depends on the client, parents first
+	Pools   []*Pool                            // every pool once, in order of first use
+	leaves  []*Node                            // one node for each distinct pool and role
+	Serves  [policy.AnswerKinds]bool           // whether any endpoint has each kind of answer
+	Kept    map[policy.AnswerKind][]RuleStatus // status of the safety rules for automation, set by [Tree.ApplySafetyRules]
 	// PerFamily selects the results that are stored below policy.FeatureFailover: each family chooses between aliases
 	// and addresses by itself, and keeping the families together may skip a working last resort.
 	PerFamily bool
@@ -157,7 +157,7 @@ func (t builder) template(s *policy.Steering, path string, depth int) (*Node, er
 	if tree == nil {
 		return nil, fmt.Errorf("there is no template %q", s.Template)
 	}
-	n, err := t.node(tree.Under(s), joinPath(path, "template "+s.Template), depth+1)
+	n, err := t.node(tree.ExpandedAt(s), joinPath(path, "template "+s.Template), depth+1)
 	if err != nil {
 		return nil, err
 	}

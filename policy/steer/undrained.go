@@ -6,32 +6,32 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Left counts a service's endpoints, by kind of answer, according to whether a control takes them out of the answers:
+// EndpointCounts counts a service's endpoints, by kind of answer, according to whether a control takes them out of the answers:
 // by a drain, a share of 0 or a force-down. Forcing the whole service down does not count, because that is how its last
 // resort is rehearsed.
-type Left struct {
+type EndpointCounts struct {
 	Endpoints [policy.AnswerKinds]int
 	Out       [policy.AnswerKinds]int // endpoints that a control takes out; Endpoints counts the others
-	Fenced    []Fenced                // the same counts for each geo branch that clients cannot leave
+	Fenced    []FencedCounts          // the same counts for each geo branch that clients cannot leave
 }
 
-// Fenced holds the counts of [Left] for one child of a fenced geo branch.
-type Fenced struct {
+// FencedCounts holds the counts of [EndpointCounts] for one child of a fenced geo branch.
+type FencedCounts struct {
 	Path      string
 	Endpoints [policy.AnswerKinds]int
 	Out       [policy.AnswerKinds]int
 }
 
 // Drained reports whether a control takes out any endpoint.
-func (l *Left) Drained() bool {
+func (l *EndpointCounts) Drained() bool {
 	none := [policy.AnswerKinds]int{}
-	return l.Out != none || slices.ContainsFunc(l.Fenced, func(f Fenced) bool { return f.Out != none })
+	return l.Out != none || slices.ContainsFunc(l.Fenced, func(f FencedCounts) bool { return f.Out != none })
 }
 
-// Undrained counts the endpoints of a service that controls take out, and those that remain. It ignores health.
-func Undrained(s *policy.State, svc *policy.Service) Left {
-	c := endpointCounter{s: s, out: Out(s, svc.ID()), seen: map[string]bool{}}
-	var l Left
+// CountUndrained counts the endpoints of a service that controls take out, and those that remain. It ignores health.
+func CountUndrained(s *policy.State, svc *policy.Service) EndpointCounts {
+	c := endpointCounter{s: s, out: ExcludedFunc(s, svc.ID()), seen: map[string]bool{}}
+	var l EndpointCounts
 	for name := range s.PoolsOf(svc) {
 		c.add(name, &l.Endpoints, &l.Out)
 	}
@@ -39,13 +39,13 @@ func Undrained(s *policy.State, svc *policy.Service) Left {
 	return l
 }
 
-// UndrainedReach returns the regions, providers and capacity of the endpoints of a service that no control takes out.
-func UndrainedReach(s *policy.State, svc *policy.Service) Reach {
-	out := Out(s, svc.ID())
-	return ReachOf(s, slices.Collect(s.PoolsOf(svc)), func(pool *policy.Pool, e *policy.Endpoint) bool { return !out(pool, e) })
+// UndrainedCoverage returns the regions, providers and capacity of the endpoints of a service that no control takes out.
+func UndrainedCoverage(s *policy.State, svc *policy.Service) Coverage {
+	out := ExcludedFunc(s, svc.ID())
+	return CoverageOf(s, slices.Collect(s.PoolsOf(svc)), func(pool *policy.Pool, e *policy.Endpoint) bool { return !out(pool, e) })
 }
 
-// An endpointCounter counts endpoints for [Undrained], visiting each pool once.
+// An endpointCounter counts endpoints for [CountUndrained], visiting each pool once.
 type endpointCounter struct {
 	s    *policy.State
 	out  func(*policy.Pool, *policy.Endpoint) bool
@@ -65,7 +65,7 @@ func (c endpointCounter) add(name string, left, out *[policy.AnswerKinds]int) {
 			counts = out
 		}
 		for k := range policy.AnswerKinds {
-			if c.s.Has(e, k) {
+			if c.s.EndpointHas(e, k) {
 				counts[k]++
 			}
 		}
@@ -73,7 +73,7 @@ func (c endpointCounter) add(name string, left, out *[policy.AnswerKinds]int) {
 }
 
 // countFenced appends the counts for every child of a fenced branch under t to list.
-func (c endpointCounter) countFenced(t *policy.Steering, path string, depth int, list *[]Fenced) {
+func (c endpointCounter) countFenced(t *policy.Steering, path string, depth int, list *[]FencedCounts) {
 	if depth > policy.MaxDepth {
 		return
 	}
@@ -87,7 +87,7 @@ func (c endpointCounter) countFenced(t *policy.Steering, path string, depth int,
 	for i := range children {
 		at := childPath(joinPath(path, kind), kind, i, t)
 		if t.Fence {
-			f, in := Fenced{Path: at}, endpointCounter{c.s, c.out, map[string]bool{}}
+			f, in := FencedCounts{Path: at}, endpointCounter{c.s, c.out, map[string]bool{}}
 			for name := range c.s.PoolsOf(&policy.Service{Steer: children[i].Steering}) {
 				in.add(name, &f.Endpoints, &f.Out)
 			}

@@ -16,8 +16,8 @@ func Actor(s *policy.State, actor string) string {
 
 var word = regexp.MustCompile(`[\w./-]+`)
 
-// Named returns a message with token names in place of token IDs.
-func Named(s *policy.State, text string) string {
+// WithTokenNames returns a message with token names in place of token IDs.
+func WithTokenNames(s *policy.State, text string) string {
 	return word.ReplaceAllStringFunc(text, func(w string) string { return Actor(s, w) })
 }
 
@@ -25,19 +25,19 @@ func Named(s *policy.State, text string) string {
 func Control(s *policy.State, c policy.Control) string {
 	var did string
 	switch {
-	case c.Phase == policy.Near && c.Drill != "":
+	case c.Phase == policy.Imminent && c.Drill != "":
 		did = "lowered the TTLs for " + c.Target
-	case c.Phase == policy.Planned || c.Phase == policy.Near:
+	case c.Phase == policy.Planned || c.Phase == policy.Imminent:
 		did = fmt.Sprintf("scheduled a %s of %s", c.Action, c.Target)
 	case c.Action == policy.ForceUp:
 		did = "forced " + c.Target + " up"
 	case c.Action == policy.ForceDown:
 		did = "forced " + c.Target + " down"
-	case c.Action == policy.Share && c.OnItsWay():
+	case c.Action == policy.Share && c.HasStepsLeft():
 		did = "started changing the share of " + c.Target
 	case c.Action == policy.Share:
-		did = fmt.Sprintf("set the share of %s to %d %%", c.Target, c.Kept())
-	case c.OnItsWay():
+		did = fmt.Sprintf("set the share of %s to %d %%", c.Target, c.KeptPercent())
+	case c.HasStepsLeft():
 		did = "started draining " + c.Target
 	default:
 		did = "drained " + c.Target

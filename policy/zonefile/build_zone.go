@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // buildZone builds and checks the zone from the parsed records. It records any errors and warnings in p.
-func (p *parser) buildZone() *policy.Zone {
+func (p *parser) buildZone() *dnszone.Zone {
 	if !p.findApex() {
 		return nil
 	}
@@ -40,7 +40,7 @@ func (p *parser) buildZone() *policy.Zone {
 
 // warnDoubledOrigin warns of names that repeat the zone name, which suggests a missing trailing dot.
 func (p *parser) warnDoubledOrigin(s *recordSet) {
-	if p.apex == policy.Root {
+	if p.apex == dnszone.Root {
 		return
 	}
 	twice := p.apex[:len(p.apex)-1] + p.apex
@@ -57,15 +57,15 @@ func (p *parser) warnDoubledOrigin(s *recordSet) {
 // rejectRootSOA records an error, and returns true, if the SOA record is at the root by mistake. Some exports begin
 // with "$ORIGIN ." and give the SOA record the owner @.
 func (p *parser) rejectRootSOA(soa *recordSet) bool {
-	if soa.name != policy.Root || p.apex == policy.Root {
+	if soa.name != dnszone.Root || p.apex == dnszone.Root {
 		return false
 	}
-	common := policy.Name("")
+	common := dnszone.Name("")
 	for i := range p.sets.list {
 		switch n := p.sets.list[i].name; {
-		case n == policy.Root && p.sets.list[i].typ != policy.TypeSOA:
+		case n == dnszone.Root && p.sets.list[i].typ != dnszone.TypeSOA:
 			return false // the root has other records too, so this is intended
-		case n == policy.Root:
+		case n == dnszone.Root:
 		case common == "":
 			common = n
 		default:
@@ -74,7 +74,7 @@ func (p *parser) rejectRootSOA(soa *recordSet) bool {
 			}
 		}
 	}
-	if common == "" || common == policy.Root {
+	if common == "" || common == dnszone.Root {
 		return false
 	}
 	p.fail(diagnosticAt(int(soa.lines[0]), 0, "the preceding $ORIGIN puts the SOA record at the root; use %s as its owner", common.FQDN()))
@@ -86,7 +86,7 @@ func (p *parser) rejectRootSOA(soa *recordSet) bool {
 func (p *parser) findApex() bool {
 	var soa []*recordSet
 	for i := range p.sets.list {
-		if p.sets.list[i].typ == policy.TypeSOA {
+		if p.sets.list[i].typ == dnszone.TypeSOA {
 			soa = append(soa, p.sets.list[i])
 		}
 	}
@@ -132,8 +132,8 @@ func (s *recordSet) dedupe() {
 }
 
 // assemble builds the tree of owners.
-func (p *parser) assemble() *policy.Zone {
-	z := policy.NewZone(p.apex)
+func (p *parser) assemble() *dnszone.Zone {
+	z := dnszone.New(p.apex)
 	sets := slices.Clone(p.sets.list)
 	slices.SortFunc(sets, func(a, b *recordSet) int {
 		return cmp.Or(strings.Compare(a.key, b.key), cmp.Compare(a.typ, b.typ))
@@ -143,7 +143,7 @@ func (p *parser) assemble() *policy.Zone {
 		s.key = ""                   // the zone keeps its own copy
 		data := slices.Clone(s.data) // s keeps the order of the lines
 		slices.SortFunc(data, bytes.Compare)
-		if err := fill.Put(s.name, policy.RRset{Type: s.typ, TTL: s.ttl, Data: data}); err != nil {
+		if err := fill.Put(s.name, dnszone.RRset{Type: s.typ, TTL: s.ttl, Data: data}); err != nil {
 			p.fail(diagnosticAt(int(s.lines[0]), 0, "%v", err))
 		}
 	}

@@ -1,13 +1,15 @@
 package zonefile
 
-import "github.com/meridian-gtm/meridian/policy"
+import (
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+)
 
 // checkAliasMode warns of SVCB and HTTPS data that clients ignore: parameters in AliasMode, and other records beside
 // one in AliasMode (RFC 9460 sections 2.4.1 and 2.4.2).
-func (c *checker) checkAliasMode(name policy.Name, set policy.RRset) {
+func (c *checker) checkAliasMode(name dnszone.Name, set dnszone.RRset) {
 	typ := TypeString(set.Type)
 	for _, d := range set.Data {
-		priority, _, params := policy.ReadSVCB(d)
+		priority, _, params := dnszone.ReadSVCB(d)
 		if priority > 0 {
 			continue
 		}

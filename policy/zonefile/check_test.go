@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // headText occupies lines 1 to 6.
@@ -66,22 +66,22 @@ func TestWarningSingleNameServer(t *testing.T) {
 
 // Check works on a Zone that was not parsed from a file.
 func TestCheck(t *testing.T) {
-	set := func(z *policy.Zone, name string, ttl uint32, text string) {
+	set := func(z *dnszone.Zone, name string, ttl uint32, text string) {
 		t.Helper()
 		word, data, _ := strings.Cut(text, " ")
 		typ, err := ParseType(word)
 		if err != nil {
 			t.Fatal(err)
 		}
-		wire, err := ParseRData(typ, data, policy.Root)
+		wire, err := ParseRData(typ, data, dnszone.Root)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := z.Set(policy.MustName(name), policy.RRset{Type: typ, TTL: ttl, Data: [][]byte{wire}}); err != nil {
+		if err := z.Set(dnszone.MustName(name), dnszone.RRset{Type: typ, TTL: ttl, Data: [][]byte{wire}}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	z := policy.NewZone(example)
+	z := dnszone.New(example)
 	errs, warnings := Check(z)
 	if got := strings.Join(problemStrings(errs), "|"); got != "example.com has no SOA record; a zone needs one at its apex|example.com has no NS record; a zone needs its name servers at its apex" || len(warnings) > 0 {
 		t.Errorf("empty zone: %s, %q", got, problemStrings(warnings))
@@ -93,10 +93,10 @@ func TestCheck(t *testing.T) {
 	}
 	set(z, "w.example.com", 60, "CNAME x.")
 	set(z, "w.example.com", 60, "TXT x")
-	if err := z.Set(policy.MustName("w.example.com"), policy.RRset{Type: 255, Data: [][]byte{{}}}); err != nil {
+	if err := z.Set(dnszone.MustName("w.example.com"), dnszone.RRset{Type: 255, Data: [][]byte{{}}}); err != nil {
 		t.Fatal(err)
 	}
-	z.Owner(policy.MustName("w.example.com")).RRsets[0].TTL = 1 << 31 // Zone.Set would reject this
+	z.Owner(dnszone.MustName("w.example.com")).RRsets[0].TTL = 1 << 31 // Zone.Set would reject this
 	errs, _ = Check(z)
 	want := "w.example.com CNAME: TTL 2147483648 exceeds the maximum of 2147483647 (RFC 2181 section 8)|w.example.com: ANY is not a type that a zone can hold|" +
 		"w.example.com has a CNAME and also TXT, ANY; a CNAME cannot coexist with other records (RFC 2181 section 10.1)"
@@ -119,14 +119,14 @@ deep.sub NS ns.example.net.
 w DS 1 8 2 0123456789012345678901234567890123456789012345678901234567890123
 $GENERATE 1-80 many A 192.0.2.$
 `)
-	w := z.Owner(policy.MustName("c.example.com")) // Parse would reject these edits
-	w.RRsets = append(w.RRsets, policy.RRset{Type: policy.TypeTXT, Data: [][]byte{{0}}})
+	w := z.Owner(dnszone.MustName("c.example.com")) // Parse would reject these edits
+	w.RRsets = append(w.RRsets, dnszone.RRset{Type: dnszone.TypeTXT, Data: [][]byte{{0}}})
 	w.RRsets[0].Data = append(w.RRsets[0].Data, []byte("\x01y\x00"))
 	z.Owner(example).RRsets[0].TTL = 1 << 31
 	var errs, warnings []string
 	for key := range z.Owners.All {
-		errs = append(errs, Mistakes(z, policy.NameOfKey(key))...)
-		warnings = append(warnings, Warnings(z, policy.NameOfKey(key))...)
+		errs = append(errs, NameErrors(z, dnszone.NameOfKey(key))...)
+		warnings = append(warnings, Warnings(z, dnszone.NameOfKey(key))...)
 	}
 	wantErrs, wantWarnings := Check(z)
 	for what, lists := range map[string][2][]string{"errors": {errs, problemStrings(wantErrs)}, "warnings": {warnings, problemStrings(wantWarnings)}} {
@@ -139,19 +139,19 @@ $GENERATE 1-80 many A 192.0.2.$
 }
 
 func TestZoneCycles(t *testing.T) {
-	served := map[policy.Name]*policy.Zone{}
+	served := map[dnszone.Name]*dnszone.Zone{}
 	for zone, servers := range map[string]string{
 		"example.com": "@ NS ns1.example.net.\n@ NS ns2.example.org.\n", "example.net": "@ NS NS.EXAMPLE.com.\n", "example.org": "@ NS ns.example.net.\n",
 		"inside.test": "@ NS ns.inside.test.\n@ NS ns.example.com.\n", "outside.test": "@ NS ns.example.com.\n@ NS ns.elsewhere.test.\n",
 		"a.test": "@ NS ns.b.test.\n", "b.test": "@ NS ns.inside.test.\n", "into.test": "@ NS ns.example.com.\n",
 	} {
-		z, _, err := Parse(strings.NewReader("$TTL 60\n@ SOA a. b. 1 2 3 4 5\n"+servers), policy.MustName(zone), "z", Limits{})
+		z, _, err := Parse(strings.NewReader("$TTL 60\n@ SOA a. b. 1 2 3 4 5\n"+servers), dnszone.MustName(zone), "z", Limits{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		served[z.Name] = z
 	}
-	holder := func(n policy.Name) *policy.Zone {
+	holder := func(n dnszone.Name) *dnszone.Zone {
 		for ; n != ""; n = n.Parent() {
 			if served[n] != nil {
 				return served[n]
@@ -167,7 +167,7 @@ func TestZoneCycles(t *testing.T) {
 		if stuck {
 			want = "the name servers of " + zone + " cannot be resolved, because zones example.com and example.net depend on each other; give one of them an in-zone name server with glue in its parent, or an external name server"
 		}
-		if got := Ring(served[policy.MustName(zone)], holder); got != want {
+		if got := CycleWarning(served[dnszone.MustName(zone)], holder); got != want {
 			t.Errorf("%s: %q, want %q", zone, got, want)
 		}
 	}

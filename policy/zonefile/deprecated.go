@@ -1,6 +1,9 @@
 package zonefile
 
-import "github.com/meridian-gtm/meridian/policy"
+import (
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
+)
 
 // ParseRR parses one record in presentation form, such as "www 300 IN A 192.0.2.1". Relative names are completed with
 // origin, and are errors if origin is "". ttl is the TTL, in seconds, of a record that has none. Errors are
@@ -37,3 +40,28 @@ func ParseRR(text string, origin policy.Name, ttl uint32) (policy.Name, policy.R
 	s := p.sets.list[0]
 	return s.name, policy.RRset{Type: s.typ, TTL: s.ttl, Data: s.data}, nil
 }
+
+// Deprecated: Use [NameErrors].
+func Mistakes(z *policy.Zone, name policy.Name) []string { return NameErrors(z, name) }
+
+// Deprecated: Use [NameErrorTexts].
+func MistakeTexts(z *policy.Zone, name policy.Name) (list []message.Text) {
+	return NameErrorTexts(z, name)
+}
+
+// Deprecated: Use [CycleWarning].
+func Ring(zone *policy.Zone, zoneFor func(policy.Name) *policy.Zone) string {
+	return CycleWarning(zone, zoneFor)
+}
+
+// Deprecated: Use [CheckStorable].
+func Storable(t uint16) error { return CheckStorable(t) }
+
+// Deprecated: Use [NormalizeKeys].
+func TidyKeys(text string) string { return NormalizeKeys(text) }
+
+// Deprecated: Use [NormalizeValues].
+func PlainValues(typ string, texts []string) { NormalizeValues(typ, texts) }
+
+// Deprecated: Use [MaxSafeResponse].
+const SafeAnswer = MaxSafeResponse

@@ -8,6 +8,9 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/textfile"
 )
 
 // bareKey matches the start of a DNSKEY's data alone, as dig +short and providers' consoles show it.
@@ -19,8 +22,8 @@ var indentedOwner = regexp.MustCompile(`(?m)^[ \t]+([^\s;]*\.)`)
 // namedAlgorithm matches a key's flags and protocol, and an algorithm given by its name (RFC 4034 section 2.2).
 var namedAlgorithm = regexp.MustCompile(`(\b\d+\s+3\s+)([A-Za-z][\w-]*)`)
 
-// TidyKeys rewrites pasted key records in the one spelling that miekg/dns reads.
-func TidyKeys(text string) string {
+// NormalizeKeys rewrites pasted key records in the one spelling that miekg/dns reads.
+func NormalizeKeys(text string) string {
 	return namedAlgorithm.ReplaceAllStringFunc(indentedOwner.ReplaceAllString(text, "$1"), func(fields string) string {
 		m := namedAlgorithm.FindStringSubmatch(fields)
 		if number, ok := dns.StringToAlgorithm[strings.ToUpper(m[2])]; ok {
@@ -32,39 +35,39 @@ func TidyKeys(text string) string {
 
 // KeyRecords parses a zone's DNSKEY, CDNSKEY, CDS and DS records, as dig and key tools print them. DS records become
 // CDS records, and signatures are skipped.
-func KeyRecords(zone policy.Name, text string) (list []policy.ForeignRecord, _ error) {
-	if text = string(policy.PlainText([]byte(text))); !strings.Contains(text, "(") { // no record spans lines
+func KeyRecords(zone dnszone.Name, text string) (list []policy.ForeignRecord, _ error) {
+	if text = string(textfile.Normalize([]byte(text))); !strings.Contains(text, "(") { // no record spans lines
 		text = bareKey.ReplaceAllString(text, "@ DNSKEY $0")
 	}
-	text = TidyKeys(text)
+	text = NormalizeKeys(text)
 	parser := dns.NewZoneParser(strings.NewReader(text), zone.FQDN(), "")
 	parser.SetDefaultTTL(0)
 	if strings.Contains(strings.ToUpper(text), "$GENERATE") {
-		return nil, policy.Errorf(policy.Invalid, "$GENERATE cannot be used for keys")
+		return nil, apierr.Errorf(apierr.Invalid, "$GENERATE cannot be used for keys")
 	}
 	for rr, ok := parser.Next(); ok; rr, ok = parser.Next() {
 		header, typ := rr.Header(), rr.Header().Rrtype
 		switch typ {
-		case policy.TypeRRSIG:
+		case dnszone.TypeRRSIG:
 			continue
-		case policy.TypeDS:
-			typ = policy.TypeCDS
-		case policy.TypeDNSKEY, policy.TypeCDNSKEY, policy.TypeCDS:
+		case dnszone.TypeDS:
+			typ = dnszone.TypeCDS
+		case dnszone.TypeDNSKEY, dnszone.TypeCDNSKEY, dnszone.TypeCDS:
 		default:
-			return nil, policy.Errorf(policy.Invalid, "expected DNSKEY, CDNSKEY, CDS or DS records, not %s", TypeString(typ))
+			return nil, apierr.Errorf(apierr.Invalid, "expected DNSKEY, CDNSKEY, CDS or DS records, not %s", TypeString(typ))
 		}
 		name := strings.TrimSuffix(header.Name, "."+zone.FQDN()) // the zone's name may lack its final dot
-		if owner, err := policy.ParseName(name); err != nil || owner != zone {
-			return nil, policy.Errorf(policy.Invalid, "a record belongs to %q, not to zone %s", header.Name, zone)
+		if owner, err := dnszone.ParseName(name); err != nil || owner != zone {
+			return nil, apierr.Errorf(apierr.Invalid, "a record belongs to %q, not to zone %s", header.Name, zone)
 		}
 		data, err := ParseRData(typ, strings.TrimPrefix(rr.String(), header.String()), zone)
 		if err != nil {
-			return nil, policy.Errorf(policy.Invalid, "invalid %s record: %s", TypeString(header.Rrtype), messageOnly(err))
+			return nil, apierr.Errorf(apierr.Invalid, "invalid %s record: %s", TypeString(header.Rrtype), messageOnly(err))
 		}
 		list = append(list, policy.ForeignRecord{Type: typ, Data: data})
 	}
 	if err := parser.Err(); err != nil {
-		return nil, policy.Errorf(policy.Invalid, "%s; give whole records, such as %s DNSKEY 257 3 13 ...", strings.TrimPrefix(err.Error(), "dns: "), zone.FQDN())
+		return nil, apierr.Errorf(apierr.Invalid, "%s; give whole records, such as %s DNSKEY 257 3 13 ...", strings.TrimPrefix(err.Error(), "dns: "), zone.FQDN())
 	}
 	return list, nil
 }

@@ -3,11 +3,11 @@ package zonefile
 import (
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 func TestKeyRecordsAsPasted(t *testing.T) {
-	zone := policy.MustName("example.com")
+	zone := dnszone.MustName("example.com")
 	for _, start := range []string{"example.com. 60 IN DNSKEY ", "Example.com DNSKEY ", "  example.com. DNSKEY ", "", "  "} {
 		list, err := KeyRecords(zone, start+"257 3 13 YWJj ZGVm\r\n")
 		if err != nil || len(list) != 1 || string(list[0].Data) != "\x01\x01\x03\x0dabcdef" {

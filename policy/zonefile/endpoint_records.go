@@ -10,18 +10,20 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // Records parses an endpoint's records into RRsets. Names in them must be absolute. Each set has the maximum TTL,
 // because the service decides an answer's TTL. The problems have pointers into the endpoint ("/records/MX/0"), and a
 // set with a problem is omitted. Unsupported types are left for policy.Config.Validate to report.
-func Records(e *policy.Endpoint) (sets []policy.RRset, problems policy.Problems) {
+func Records(e *policy.Endpoint) (sets []dnszone.RRset, problems apierr.Problems) {
 	for _, key := range slices.Sorted(maps.Keys(e.Records)) {
 		typ, err := ParseType(key)
 		if err != nil {
 			continue
 		}
-		set := policy.RRset{Type: typ, TTL: policy.MaxTTL}
+		set := dnszone.RRset{Type: typ, TTL: dnszone.MaxTTL}
 		found := len(problems)
 		for i, text := range e.Records[key] {
 			at := fmt.Sprintf("/records/%s/%d", key, i)
@@ -30,7 +32,7 @@ func Records(e *policy.Endpoint) (sets []policy.RRset, problems policy.Problems)
 				problems.Add(at, "%s", messageOnly(err))
 				continue
 			}
-			if typ == policy.TypeSVCB || typ == policy.TypeHTTPS {
+			if typ == dnszone.TypeSVCB || typ == dnszone.TypeHTTPS {
 				checkHints(&problems, at, e, data)
 			}
 			set.Data = append(set.Data, data)
@@ -46,7 +48,7 @@ func Records(e *policy.Endpoint) (sets []policy.RRset, problems policy.Problems)
 
 // messageOnly returns the message of a parse error without its position, which is always line 1.
 func messageOnly(err error) string {
-	var e *policy.Error
+	var e *apierr.Error
 	if errors.As(err, &e) && len(e.Problems) == 1 {
 		return e.Problems[0].Message
 	}
@@ -55,7 +57,7 @@ func messageOnly(err error) string {
 
 // checkHints adds a problem for each address hint in an endpoint's SVCB or HTTPS record that is not one of its own
 // addresses. Clients may connect to hints without a lookup (RFC 9460 section 7.3), bypassing steering.
-func checkHints(p *policy.Problems, at string, e *policy.Endpoint, data []byte) {
+func checkHints(p *apierr.Problems, at string, e *policy.Endpoint, data []byte) {
 	own := e.Addrs()
 	for _, a := range Hints(data) {
 		if slices.Contains(own, a) {
@@ -75,10 +77,10 @@ func checkHints(p *policy.Problems, at string, e *policy.Endpoint, data []byte) 
 
 // Hints returns the sorted addresses in the ipv4hint and ipv6hint of an SVCB or HTTPS record.
 func Hints(rdata []byte) []netip.Addr {
-	_, _, params := policy.ReadSVCB(rdata)
+	_, _, params := dnszone.ReadSVCB(rdata)
 	var list []netip.Addr
-	for key, size := range map[uint16]int{policy.ParamIPv4Hint: 4, policy.ParamIPv6Hint: 16} {
-		value, _ := policy.Param(params, key)
+	for key, size := range map[uint16]int{dnszone.ParamIPv4Hint: 4, dnszone.ParamIPv6Hint: 16} {
+		value, _ := dnszone.SVCBParam(params, key)
 		for ; len(value) >= size; value = value[size:] {
 			a, _ := netip.AddrFromSlice(value[:size])
 			list = append(list, a)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 func FuzzGrant(f *testing.F) {
@@ -30,7 +31,7 @@ func FuzzKeyRecords(f *testing.F) {
 	f.Add("example.net. CDS 55648 13 2 b4c8c1fe2e7477127b27115656ad6256f424625bf5c1e2770ce6d6e37df61d17\n")
 	f.Add(key)
 	f.Fuzz(func(t *testing.T, text string) {
-		records, _ := KeyRecords(policy.MustName("example.net"), TidyKeys(text))
+		records, _ := KeyRecords(dnszone.MustName("example.net"), NormalizeKeys(text))
 		for _, r := range records {
 			if _, err := FormatRData(r.Type, r.Data); err != nil {
 				t.Error(err)

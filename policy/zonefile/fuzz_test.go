@@ -6,7 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // FuzzParse checks that Parse never panics, that every rejection has a reason, and that every accepted zone survives a
@@ -32,10 +33,10 @@ func FuzzParse(f *testing.F) {
 	}
 	limits := Limits{Bytes: 1 << 20, Records: 5000, Generate: 300}
 	f.Fuzz(func(t *testing.T, in string) {
-		for _, apex := range []policy.Name{"", example} {
+		for _, apex := range []dnszone.Name{"", example} {
 			z, _, err := Parse(strings.NewReader(in), apex, "fuzz", limits)
 			if err != nil {
-				if z != nil || policy.KindOf(err) != policy.Invalid || len(problemsOf(t, err)) == 0 {
+				if z != nil || apierr.KindOf(err) != apierr.Invalid || len(problemsOf(t, err)) == 0 {
 					t.Fatalf("refused badly: %v", err)
 				}
 				continue
@@ -62,7 +63,7 @@ func FuzzRData(f *testing.F) {
 		if len(data) == 0 && text != `\# 0` {
 			t.Logf("type %d: %q", typ, text)
 		}
-		again, err := ParseRData(typ, text, policy.Root)
+		again, err := ParseRData(typ, text, dnszone.Root)
 		if err != nil || !bytes.Equal(again, data) {
 			t.Fatalf("type %d, data %x: text %q gives %x, %v", typ, data, text, again, err)
 		}

@@ -1,6 +1,8 @@
 package zonefile
 
-import "github.com/meridian-gtm/meridian/policy"
+import (
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+)
 
 // Estimates of a node's peak allocation, in bytes, for importing one record.
 const (
@@ -10,10 +12,10 @@ const (
 )
 
 // Cost estimates the memory that a node needs to import a sequence of records. The zero value is ready to use.
-type Cost struct{ last policy.Name }
+type Cost struct{ last dnszone.Name }
 
 // Of returns the cost in bytes of the next record, given its owner and the length of its data.
-func (c *Cost) Of(owner policy.Name, data int) int64 {
+func (c *Cost) Of(owner dnszone.Name, data int) int64 {
 	cost := recordCost + byteCopies*(len(owner)+data)
 	// A name also creates those of its ancestors that do not exist yet, which can be over a hundred.
 	for above := owner.Parent(); above != "" && !c.last.Under(above); above = above.Parent() {
@@ -39,7 +41,7 @@ type Tally struct {
 func (t *Tally) Full() bool { return t.full }
 
 // Add charges for a record. Parse calls it for each record of a file.
-func (t *Tally) Add(owner policy.Name, data int) error {
+func (t *Tally) Add(owner dnszone.Name, data int) error {
 	if t.Charge == nil {
 		return nil
 	}

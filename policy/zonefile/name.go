@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // errNoOrigin is wrapped by the error for a relative name when no origin is known.
@@ -17,7 +17,7 @@ func appendName(dst []byte, text string, origin []byte) ([]byte, error) {
 	if text == "." {
 		return append(dst, 0), nil
 	}
-	text, err := policy.ASCIIName(text)
+	text, err := dnszone.ASCIIName(text)
 	if err != nil {
 		return nil, err
 	}
@@ -62,8 +62,8 @@ func appendName(dst []byte, text string, origin []byte) ([]byte, error) {
 	default:
 		dst = append(dst, origin...)
 	}
-	if n := len(dst) - base; n > policy.MaxName {
-		return nil, fmt.Errorf("name %q is %d bytes long with its origin; the limit is %d", shorten(text), n, policy.MaxName)
+	if n := len(dst) - base; n > dnszone.MaxNameLength {
+		return nil, fmt.Errorf("name %q is %d bytes long with its origin; the limit is %d", shorten(text), n, dnszone.MaxNameLength)
 	}
 	return dst, nil
 }
@@ -87,7 +87,7 @@ func unescape(text string) (byte, int, error) {
 }
 
 // ownerName converts a name in wire form to a policy.Name, which is in lower case.
-func ownerName(wire []byte) policy.Name { return policy.Name(lowered(wire)) }
+func ownerName(wire []byte) dnszone.Name { return dnszone.Name(lowered(wire)) }
 
 // lowered returns a copy of a wire name in lower case. Length bytes are below 'A', so they are unaffected.
 func lowered(wire []byte) []byte {
@@ -103,7 +103,7 @@ func lowered(wire []byte) []byte {
 
 // nameLen returns the length of the wire name at the start of b, or 0 if it is malformed.
 func nameLen(b []byte) int {
-	for i := 0; i < len(b) && i < policy.MaxName && b[i] <= 63; i += 1 + int(b[i]) {
+	for i := 0; i < len(b) && i < dnszone.MaxNameLength && b[i] <= 63; i += 1 + int(b[i]) {
 		if b[i] == 0 {
 			return i + 1
 		}
@@ -112,7 +112,7 @@ func nameLen(b []byte) int {
 }
 
 // nameText returns a wire name in absolute presentation form, preserving its case.
-func nameText(wire []byte) string { return policy.Name(wire).FQDN() }
+func nameText(wire []byte) string { return dnszone.Name(wire).FQDN() }
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 

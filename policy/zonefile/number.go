@@ -5,7 +5,7 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // parseSeconds parses a plain number of seconds, or BIND's form with units, such as 1h30m. The units w, d, h, m and s
@@ -52,8 +52,8 @@ func parseTTL(text string) (uint32, error) {
 
 // ttlInRange returns an error if a TTL exceeds the limit of RFC 2181 section 8.
 func ttlInRange(v uint32) error {
-	if v > policy.MaxTTL {
-		return fmt.Errorf("TTL %d exceeds the maximum of %d (RFC 2181 section 8)", v, uint32(policy.MaxTTL))
+	if v > dnszone.MaxTTL {
+		return fmt.Errorf("TTL %d exceeds the maximum of %d (RFC 2181 section 8)", v, uint32(dnszone.MaxTTL))
 	}
 	return nil
 }

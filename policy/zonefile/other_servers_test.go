@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // acceptLines returns the lines of testdata/accept.txt, which named-checkzone 9.18, nsd-checkzone 4.6 and Knot DNS 3.2
@@ -71,7 +71,7 @@ func findTool(t *testing.T, tool, debian string) string {
 	return ""
 }
 
-func exportOf(t *testing.T, z *policy.Zone) []byte {
+func exportOf(t *testing.T, z *dnszone.Zone) []byte {
 	t.Helper()
 	var b bytes.Buffer
 	if err := Write(&b, z); err != nil {
@@ -209,7 +209,7 @@ func TestFerretZones(t *testing.T) {
 		if err := d.Decode(&c); err != nil {
 			t.Fatal(err)
 		}
-		apex, err := policy.ParseName(c.Origin)
+		apex, err := dnszone.ParseName(c.Origin)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -9,7 +9,9 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/textfile"
 )
 
 // Parse reads a whole master file. apex is the zone's name, or "" to use the owner of the file's SOA record. file is
@@ -22,22 +24,22 @@ import (
 // The text may have any encoding that [policy.ReadText] accepts. Relative names before any $ORIGIN are completed with
 // apex, or with the absolute owner of the SOA record. A record without a TTL takes that of $TTL, else the last explicit
 // one, else the SOA's minimum (as in RFC 1035 and BIND). $INCLUDE is rejected.
-func Parse(r io.Reader, apex policy.Name, file string, limits Limits) (*policy.Zone, []policy.Problem, error) {
+func Parse(r io.Reader, apex dnszone.Name, file string, limits Limits) (*dnszone.Zone, []apierr.Problem, error) {
 	if apex != "" && !apex.Valid() {
-		return nil, nil, policy.Errorf(policy.Invalid, "the zone's name is malformed")
+		return nil, nil, apierr.Errorf(apierr.Invalid, "the zone's name is malformed")
 	}
 	limits = limits.withDefaults()
 	p := &parser{
 		file:            file,
 		limits:          limits,
-		lex:             newLexer(policy.ReadText(r), limits),
+		lex:             newLexer(textfile.NewReader(r), limits),
 		apex:            apex,
 		generatedBefore: limits.Tally.generated,
 		origin:          []byte(apex),
 		sets:            recordStore{index: map[setKey]int{}},
 	}
 	p.read()
-	var zone *policy.Zone
+	var zone *dnszone.Zone
 	if len(p.errs.list) == 0 {
 		zone = p.buildZone()
 	}
@@ -48,7 +50,7 @@ func Parse(r io.Reader, apex policy.Name, file string, limits Limits) (*policy.Z
 			noun = "mistake"
 		}
 		message := fmt.Sprintf("the zone file has %d %s, so nothing was imported", len(errs), noun)
-		return nil, warnings, &policy.Error{Kind: policy.Invalid, Message: message, Problems: errs}
+		return nil, warnings, &apierr.Error{Kind: apierr.Invalid, Message: message, Problems: errs}
 	}
 	return zone, warnings, nil
 }
@@ -58,9 +60,9 @@ type parser struct {
 	file            string
 	limits          Limits
 	lex             *lexer
-	apex            policy.Name
+	apex            dnszone.Name
 	origin          []byte // wire form, case preserved; empty while unknown
-	owner           policy.Name
+	owner           dnszone.Name
 	badOwner        bool    // the last owner was invalid, so records that inherit it are skipped
 	ttl             *uint32 // set by $TTL
 	lastTTL         *uint32 // the last explicit TTL
@@ -163,7 +165,7 @@ func (p *parser) entry(e entry) {
 	}
 }
 
-func (p *parser) parseOwner(t token) (policy.Name, *diagnostic) {
+func (p *parser) parseOwner(t token) (dnszone.Name, *diagnostic) {
 	if t.quoted {
 		return "", t.errorf("an owner name must not be quoted")
 	}
@@ -179,7 +181,7 @@ func (p *parser) parseOwner(t token) (policy.Name, *diagnostic) {
 }
 
 // record parses "[TTL] [class] type data" and stores the record.
-func (p *parser) record(owner policy.Name, tokens []token) *diagnostic {
+func (p *parser) record(owner dnszone.Name, tokens []token) *diagnostic {
 	if strings.HasPrefix(tokens[0].text, "[") && ageStamp.MatchString(tokens[0].text) && !tokens[0].quoted && len(tokens) > 1 {
 		tokens = tokens[1:] // skip the aging timestamp of a Windows server
 	}
@@ -187,7 +189,7 @@ func (p *parser) record(owner policy.Name, tokens []token) *diagnostic {
 	if f != nil {
 		return f
 	}
-	if h.typ == policy.TypeSOA && len(p.origin) == 0 && owner != policy.Root { // the owner is absolute, so it can serve as the origin
+	if h.typ == dnszone.TypeSOA && len(p.origin) == 0 && owner != dnszone.Root { // the owner is absolute, so it can serve as the origin
 		p.origin = []byte(owner)
 	}
 	p.warnUnquotedText(h)
@@ -219,7 +221,7 @@ var ageStamp = regexp.MustCompile(`(?i)^\[AGE:[0-9]+\]$`)
 
 // warnUnquotedText warns of unquoted TXT and SPF data that is cut off by a comment or split into several strings.
 func (p *parser) warnUnquotedText(h recordHeader) {
-	if h.typ != policy.TypeTXT && h.typ != dns.TypeSPF || len(h.rest) == 0 {
+	if h.typ != dnszone.TypeTXT && h.typ != dns.TypeSPF || len(h.rest) == 0 {
 		return
 	}
 	last := h.rest[len(h.rest)-1]
@@ -273,7 +275,7 @@ func parseHeader(tokens []token) (recordHeader, *diagnostic) {
 		default:
 			typ, err := ParseType(t.text)
 			if err == nil {
-				err = Storable(typ)
+				err = CheckStorable(typ)
 			}
 			if err != nil {
 				return h, t.errorf("%v", err)
@@ -295,7 +297,7 @@ func (p *parser) ttlOf(h recordHeader, rdata []byte, at token) (uint32, *diagnos
 		return *p.ttl, nil
 	case p.lastTTL != nil:
 		return *p.lastTTL, nil
-	case h.typ != policy.TypeSOA:
+	case h.typ != dnszone.TypeSOA:
 		return 0, at.errorf("the record has no TTL, and neither $TTL nor a record before it gives one; put $TTL at the top")
 	}
 	minimum := binary.BigEndian.Uint32(rdata[len(rdata)-4:])

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/iotest"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // headText occupies lines 1 to 6, so each test's input starts at line 7.
@@ -200,7 +200,7 @@ func (e *endlessReader) Read(p []byte) (int, error) {
 func TestLimitStopsReading(t *testing.T) {
 	var e endlessReader
 	_, _, err := Parse(&e, example, "z", Limits{Bytes: 1 << 20})
-	if policy.KindOf(err) != policy.Invalid || e.read > 2<<20 {
+	if apierr.KindOf(err) != apierr.Invalid || e.read > 2<<20 {
 		t.Errorf("%d bytes read: %v", e.read, err)
 	}
 }

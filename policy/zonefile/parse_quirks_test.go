@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 const twoServers = "@ NS ns1.example.org.\n@ NS ns2.example.org.\n"
@@ -24,7 +24,7 @@ func TestZoneNameFromExports(t *testing.T) {
 			}
 		case err != nil:
 			t.Errorf("%s: %v", c.name, err)
-		case z.Name != example || z.Owner(policy.MustName("www.example.com")) == nil:
+		case z.Name != example || z.Owner(dnszone.MustName("www.example.com")) == nil:
 			t.Errorf("%s: %v", c.name, z.Name)
 		}
 	}

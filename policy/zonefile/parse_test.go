@@ -9,7 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 var update = flag.Bool("update", false, "write the golden files anew")
@@ -22,9 +23,9 @@ ns1 A 192.0.2.1
 ns2 A 192.0.2.2
 `
 
-var example = policy.MustName("example.com")
+var example = dnszone.MustName("example.com")
 
-func parse(t *testing.T, text string) (*policy.Zone, []policy.Problem) {
+func parse(t *testing.T, text string) (*dnszone.Zone, []apierr.Problem) {
 	t.Helper()
 	z, warnings, err := Parse(strings.NewReader(text), example, "z", Limits{})
 	if err != nil {
@@ -36,17 +37,17 @@ func parse(t *testing.T, text string) (*policy.Zone, []policy.Problem) {
 // problemsOf returns the problems of an Invalid error, one string each.
 func problemsOf(t *testing.T, err error) []string {
 	t.Helper()
-	var e *policy.Error
+	var e *apierr.Error
 	if !errors.As(err, &e) {
 		t.Fatalf("error is %T, want *policy.Error: %v", err, err)
 	}
-	if e.Kind != policy.Invalid {
+	if e.Kind != apierr.Invalid {
 		t.Errorf("kind %q, want invalid", e.Kind)
 	}
 	return problemStrings(e.Problems)
 }
 
-func problemStrings(ps []policy.Problem) []string {
+func problemStrings(ps []apierr.Problem) []string {
 	var out []string
 	for _, p := range ps {
 		out = append(out, p.String())
@@ -55,7 +56,7 @@ func problemStrings(ps []policy.Problem) []string {
 }
 
 // recordLines returns the records of z as "owner ttl type data", except those of headText.
-func recordLines(t *testing.T, z *policy.Zone) []string {
+func recordLines(t *testing.T, z *dnszone.Zone) []string {
 	t.Helper()
 	var out []string
 	for name, set := range z.Sets {
@@ -155,10 +156,10 @@ func TestParseTTLWithoutDirective(t *testing.T) {
 func TestParseApex(t *testing.T) {
 	const file = "$TTL 60\n$ORIGIN org.\nexample SOA a. b. 1 2 3 4 5\nexample NS a.\nexample NS b.\nw.example A 192.0.2.9\n"
 	z, _, err := Parse(strings.NewReader(file), "", "z", Limits{})
-	if err != nil || z.Name != policy.MustName("example.org") {
+	if err != nil || z.Name != dnszone.MustName("example.org") {
 		t.Errorf("apex from the SOA: %v, %v", z, err)
 	}
-	if z, _, err := Parse(strings.NewReader(file), policy.MustName("example.org"), "z", Limits{}); err != nil || z.Records != 4 {
+	if z, _, err := Parse(strings.NewReader(file), dnszone.MustName("example.org"), "z", Limits{}); err != nil || z.Records != 4 {
 		t.Errorf("apex as given: %v, %v", z, err)
 	}
 	_, _, err = Parse(strings.NewReader(file), example, "z", Limits{})
@@ -169,12 +170,12 @@ func TestParseApex(t *testing.T) {
 	if _, _, err := Parse(strings.NewReader(root), "", "z", Limits{}); err == nil {
 		t.Error("a relative name without any origin is accepted")
 	}
-	z, _, err = Parse(strings.NewReader(root), policy.Root, "z", Limits{})
+	z, _, err = Parse(strings.NewReader(root), dnszone.Root, "z", Limits{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	roundTrip(t, z)
-	if _, _, err := Parse(strings.NewReader(file), "\x03", "z", Limits{}); policy.KindOf(err) != policy.Invalid {
+	if _, _, err := Parse(strings.NewReader(file), "\x03", "z", Limits{}); apierr.KindOf(err) != apierr.Invalid {
 		t.Errorf("malformed apex: %v", err)
 	}
 }
@@ -215,7 +216,7 @@ func TestParseSample(t *testing.T) {
 func roundTrip(t interface {
 	Helper()
 	Fatalf(string, ...any)
-}, z *policy.Zone) {
+}, z *dnszone.Zone) {
 	t.Helper()
 	var first, second bytes.Buffer
 	if err := Write(&first, z); err != nil {
@@ -237,25 +238,25 @@ func roundTrip(t interface {
 }
 
 func TestRData(t *testing.T) {
-	wire, err := ParseRData(policy.TypeSRV, "1 2 3 host", example)
+	wire, err := ParseRData(dnszone.TypeSRV, "1 2 3 host", example)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, err := FormatRData(policy.TypeSRV, wire); err != nil || got != "1 2 3 host.example.com." {
+	if got, err := FormatRData(dnszone.TypeSRV, wire); err != nil || got != "1 2 3 host.example.com." {
 		t.Errorf("%q, %v", got, err)
 	}
-	if _, err := ParseRData(policy.TypeA, "192.0.2.1\n192.0.2.2", example); policy.KindOf(err) != policy.Invalid {
+	if _, err := ParseRData(dnszone.TypeA, "192.0.2.1\n192.0.2.2", example); apierr.KindOf(err) != apierr.Invalid {
 		t.Errorf("two data: %v", err)
 	}
 	for _, bad := range []struct {
 		typ  uint16
 		wire string
 	}{
-		{policy.TypeA, "\x01"}, {policy.TypeA, ""}, {policy.TypeMX, "\x00\x0a\xc0\x00"}, {policy.TypeTXT, ""}, {policy.TypeTXT, "\x05a"},
-		{policy.TypeNS, "\x03foo"}, {policy.TypeSOA, "\x00\x00\x00"}, {65, "\x00\x01\x00\x00\x03\x00\x02"},
-		{policy.TypeMX, "\x00\x0a"}, {policy.TypeSRV, "\x00\x0a\x00\x0a\x00\x0a"}, {policy.TypeSOA, "\x00"}, {24, "\x00\x01\x08\x02\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00"},
+		{dnszone.TypeA, "\x01"}, {dnszone.TypeA, ""}, {dnszone.TypeMX, "\x00\x0a\xc0\x00"}, {dnszone.TypeTXT, ""}, {dnszone.TypeTXT, "\x05a"},
+		{dnszone.TypeNS, "\x03foo"}, {dnszone.TypeSOA, "\x00\x00\x00"}, {65, "\x00\x01\x00\x00\x03\x00\x02"},
+		{dnszone.TypeMX, "\x00\x0a"}, {dnszone.TypeSRV, "\x00\x0a\x00\x0a\x00\x0a"}, {dnszone.TypeSOA, "\x00"}, {24, "\x00\x01\x08\x02\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00"},
 	} {
-		if got, err := FormatRData(bad.typ, []byte(bad.wire)); policy.KindOf(err) != policy.Invalid {
+		if got, err := FormatRData(bad.typ, []byte(bad.wire)); apierr.KindOf(err) != apierr.Invalid {
 			t.Errorf("%s %x: %q, %v", TypeString(bad.typ), bad.wire, got, err)
 		}
 	}

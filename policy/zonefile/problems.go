@@ -5,25 +5,25 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
-func (d *diagnostic) problem(file string) policy.Problem {
-	return policy.Problem{File: file, Line: d.line, Column: d.col, Message: d.msg}
+func (d *diagnostic) problem(file string) apierr.Problem {
+	return apierr.Problem{File: file, Line: d.line, Column: d.col, Message: d.msg}
 }
 
 // invalid returns the diagnostic as a *policy.Error of kind Invalid. what names the unreadable input.
 func (d *diagnostic) invalid(what, file string) error {
-	return &policy.Error{Kind: policy.Invalid, Message: what + " cannot be read", Problems: []policy.Problem{d.problem(file)}}
+	return &apierr.Error{Kind: apierr.Invalid, Message: what + " cannot be read", Problems: []apierr.Problem{d.problem(file)}}
 }
 
 // A problemList collects up to maxProblems errors or warnings.
 type problemList struct {
-	list []policy.Problem
+	list []apierr.Problem
 	more bool // at least one problem was dropped
 }
 
-func (l *problemList) add(p policy.Problem) {
+func (l *problemList) add(p apierr.Problem) {
 	if len(l.list) >= maxProblems {
 		l.more = true
 		return
@@ -35,10 +35,10 @@ func (l *problemList) add(p policy.Problem) {
 func (l *problemList) full() bool { return l.more }
 
 // sorted returns the problems by line, with a final entry if some were dropped.
-func (l *problemList) sorted(file, what string) []policy.Problem {
-	slices.SortStableFunc(l.list, func(a, b policy.Problem) int { return a.Line - b.Line })
+func (l *problemList) sorted(file, what string) []apierr.Problem {
+	slices.SortStableFunc(l.list, func(a, b apierr.Problem) int { return a.Line - b.Line })
 	if l.more {
-		l.list = append(l.list, policy.Problem{File: file, Message: fmt.Sprintf("there are more than %d %s; only these are listed", maxProblems, what)})
+		l.list = append(l.list, apierr.Problem{File: file, Message: fmt.Sprintf("there are more than %d %s; only these are listed", maxProblems, what)})
 		l.more = false
 	}
 	return l.list
@@ -46,11 +46,11 @@ func (l *problemList) sorted(file, what string) []policy.Problem {
 
 // asInvalid converts err to a *policy.Error of kind Invalid, unless it is nil or already a *policy.Error.
 func asInvalid(err error) error {
-	var e *policy.Error
+	var e *apierr.Error
 	if err == nil || errors.As(err, &e) {
 		return err
 	}
-	return policy.Errorf(policy.Invalid, "%v", err)
+	return apierr.Errorf(apierr.Invalid, "%v", err)
 }
 
 // A diagnostic is an error or warning with its position in the file. Line 0 means unknown.

@@ -10,7 +10,7 @@ import (
 	"github.com/miekg/dns"
 	"pgregory.net/rapid"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // drawWire draws a wire name below origin, with arbitrary bytes in its labels.
@@ -22,7 +22,7 @@ func drawWire(t *rapid.T, origin []byte) []byte {
 			rapid.SliceOfN(rapid.Byte(), 1, 8),
 			rapid.SliceOfN(rapid.Byte(), 63, 63),
 		).Draw(t, "label")
-		if len(wire)+1+len(label)+len(origin) > policy.MaxName {
+		if len(wire)+1+len(label)+len(origin) > dnszone.MaxNameLength {
 			break
 		}
 		wire = append(append(wire, byte(len(label))), label...)
@@ -31,12 +31,12 @@ func drawWire(t *rapid.T, origin []byte) []byte {
 }
 
 // drawSet draws an RRset of a type that drawZone may put anywhere.
-func drawSet(t *rapid.T) policy.RRset {
-	types := []uint16{policy.TypeA, policy.TypeAAAA, policy.TypeMX, policy.TypeTXT, policy.TypeSRV, dns.TypePTR, dns.TypeCAA, dns.TypeNAPTR,
+func drawSet(t *rapid.T) dnszone.RRset {
+	types := []uint16{dnszone.TypeA, dnszone.TypeAAAA, dnszone.TypeMX, dnszone.TypeTXT, dnszone.TypeSRV, dns.TypePTR, dns.TypeCAA, dns.TypeNAPTR,
 		dns.TypeURI, dns.TypeTLSA, dns.TypeHINFO, dns.TypeHTTPS, dns.TypeDNSKEY, dns.TypeNULL, dns.TypeSPF, 65280, 65300}
-	set := policy.RRset{
+	set := dnszone.RRset{
 		Type: rapid.SampledFrom(types).Draw(t, "type"),
-		TTL:  rapid.OneOf(rapid.SampledFrom([]uint32{0, 60, 3600, policy.MaxTTL}), rapid.Uint32Range(0, policy.MaxTTL)).Draw(t, "ttl"),
+		TTL:  rapid.OneOf(rapid.SampledFrom([]uint32{0, 60, 3600, dnszone.MaxTTL}), rapid.Uint32Range(0, dnszone.MaxTTL)).Draw(t, "ttl"),
 	}
 	for range rapid.IntRange(1, 3).Draw(t, "records") {
 		set.Data = append(set.Data, drawData(t, set.Type))
@@ -59,17 +59,17 @@ func drawData(t *rapid.T, typ uint16) []byte {
 	}
 	join := func(parts ...[]byte) []byte { return bytes.Join(parts, nil) }
 	switch typ {
-	case policy.TypeA:
+	case dnszone.TypeA:
 		return drawBytes(4, 4)
-	case policy.TypeAAAA:
+	case dnszone.TypeAAAA:
 		return drawBytes(16, 16)
-	case policy.TypeMX:
+	case dnszone.TypeMX:
 		return join(u16(), name())
-	case policy.TypeSRV:
+	case dnszone.TypeSRV:
 		return join(u16(), u16(), u16(), name())
 	case dns.TypePTR:
 		return name()
-	case policy.TypeTXT, dns.TypeSPF:
+	case dnszone.TypeTXT, dns.TypeSPF:
 		out := str()
 		for range rapid.IntRange(0, 6).Draw(t, "strings") {
 			out = append(out, str()...)
@@ -92,12 +92,12 @@ func drawData(t *rapid.T, typ uint16) []byte {
 	return drawBytes(0, 400) // \# forms
 }
 
-func drawZone(t *rapid.T) *policy.Zone {
+func drawZone(t *rapid.T) *dnszone.Zone {
 	apex := ownerName(drawWire(t, []byte("\x07example\x00")))
 	if apex.Wildcard() || rapid.IntRange(0, 9).Draw(t, "root") == 0 {
-		apex = policy.Root
+		apex = dnszone.Root
 	}
-	z := policy.NewZone(apex)
+	z := dnszone.New(apex)
 	must := func(err error) {
 		if err != nil {
 			t.Fatalf("%v", err)
@@ -105,8 +105,8 @@ func drawZone(t *rapid.T) *policy.Zone {
 	}
 	soa := append(drawWire(t, []byte{0}), drawWire(t, []byte{0})...)
 	soa = append(soa, rapid.SliceOfN(rapid.Byte(), 20, 20).Draw(t, "soa")...)
-	must(z.Set(apex, policy.RRset{Type: policy.TypeSOA, TTL: 60, Data: [][]byte{soa}}))
-	must(z.Set(apex, policy.RRset{Type: policy.TypeNS, TTL: 60, Data: [][]byte{drawWire(t, []byte{0})}}))
+	must(z.Set(apex, dnszone.RRset{Type: dnszone.TypeSOA, TTL: 60, Data: [][]byte{soa}}))
+	must(z.Set(apex, dnszone.RRset{Type: dnszone.TypeNS, TTL: 60, Data: [][]byte{drawWire(t, []byte{0})}}))
 	for range rapid.IntRange(0, 8).Draw(t, "owners") {
 		owner := apex
 		if rapid.Bool().Draw(t, "below") {
@@ -141,22 +141,22 @@ func TestRoundTripProperty(t *testing.T) {
 func TestRoundTripLong(t *testing.T) {
 	long := bytes.Repeat([]byte{0xff}, 60_000)
 	txt := []byte{}
-	for len(txt)+256 <= policy.MaxData {
+	for len(txt)+256 <= dnszone.MaxRDataLength {
 		txt = append(append(txt, 255), long[:255]...)
 	}
 	for typ, data := range map[uint16][]byte{
-		policy.TypeTXT:     txt,
+		dnszone.TypeTXT:    txt,
 		dns.TypeCAA:        append([]byte("\x00\x05issue"), long...),
 		dns.TypeURI:        append([]byte{0, 1, 0, 1}, long...),
 		dns.TypeHIP:        append([]byte{1, 8, 0, 1, 0xff, 0xff}, bytes.Repeat([]byte{0}, 60_000)...),
 		dns.TypeOPENPGPKEY: long,
 		dns.TypeTLSA:       append([]byte{3, 1, 1}, long...),
 		dns.TypeHTTPS:      append([]byte{0, 1, 0, 0xff, 1, 0xea, 0x60}, long...),
-		65280:              bytes.Repeat([]byte{1}, policy.MaxData),
+		65280:              bytes.Repeat([]byte{1}, dnszone.MaxRDataLength),
 	} {
 		t.Run(TypeString(typ), func(t *testing.T) {
 			z, _ := parse(t, headText)
-			if err := z.Set(policy.MustName("long.example.com"), policy.RRset{Type: typ, TTL: 5, Data: [][]byte{data}}); err != nil {
+			if err := z.Set(dnszone.MustName("long.example.com"), dnszone.RRset{Type: typ, TTL: 5, Data: [][]byte{data}}); err != nil {
 				t.Fatal(err)
 			}
 			roundTrip(t, z)
@@ -180,7 +180,7 @@ func TestAssembleMatchesSet(t *testing.T) {
 			key   string
 			owner string
 		}
-		list := func(z *policy.Zone) (out []entry) {
+		list := func(z *dnszone.Zone) (out []entry) {
 			for key, o := range z.Owners.All {
 				out = append(out, entry{key, fmt.Sprintf("%d %v", o.Children, o.RRsets)})
 			}
@@ -221,11 +221,11 @@ func TestSecondsProperty(t *testing.T) {
 func TestNameOfKey(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		name := ownerName(drawWire(t, []byte{0}))
-		if got := policy.NameOfKey(name.Key()); got != name {
+		if got := dnszone.NameOfKey(name.Key()); got != name {
 			t.Fatalf("%q, want %q", got, name)
 		}
 	})
-	if got := policy.NameOfKey(""); got != policy.Root {
+	if got := dnszone.NameOfKey(""); got != dnszone.Root {
 		t.Errorf("root: %q", got)
 	}
 }

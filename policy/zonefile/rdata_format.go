@@ -11,7 +11,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // FormatRData returns the presentation form of uncompressed wire RDATA, with absolute names. [ParseRData] converts the
@@ -28,7 +28,7 @@ func FormatRData(typ uint16, rdata []byte) (string, error) {
 	// miekg/dns takes quadratic time to format a HIP record.
 	if rr != nil && typ != dns.TypeNULL && (typ != dns.TypeHIP || len(rdata) <= 4096) {
 		text := trimEmptyParams(typ, strings.TrimSpace(strings.TrimPrefix(rr.String(), rr.Header().String())))
-		if again, err := ParseRData(typ, text, policy.Root); err == nil && bytes.Equal(again, rdata) {
+		if again, err := ParseRData(typ, text, dnszone.Root); err == nil && bytes.Equal(again, rdata) {
 			return text, nil
 		}
 	}
@@ -55,20 +55,20 @@ func trimEmptyParams(typ uint16, text string) string {
 func formatCommon(typ uint16, d []byte) (string, bool) {
 	u16 := func(at int) string { return strconv.Itoa(int(binary.BigEndian.Uint16(d[at:]))) }
 	switch typ {
-	case policy.TypeA:
+	case dnszone.TypeA:
 		return netip.AddrFrom4([4]byte(d)).String(), true
-	case policy.TypeAAAA:
+	case dnszone.TypeAAAA:
 		return netip.AddrFrom16([16]byte(d)).String(), true
-	case policy.TypeNS, policy.TypeCNAME, policy.TypeDNAME, dns.TypePTR:
+	case dnszone.TypeNS, dnszone.TypeCNAME, dnszone.TypeDNAME, dns.TypePTR:
 		return nameText(d), true
-	case policy.TypeMX:
+	case dnszone.TypeMX:
 		return u16(0) + " " + nameText(d[2:]), true
-	case policy.TypeSRV:
+	case dnszone.TypeSRV:
 		return u16(0) + " " + u16(2) + " " + u16(4) + " " + nameText(d[6:]), true
-	case policy.TypeSOA:
+	case dnszone.TypeSOA:
 		fields, numbers := soaText(d)
 		return strings.Join(append(fields, numbers...), " "), true
-	case policy.TypeTXT, dns.TypeSPF:
+	case dnszone.TypeTXT, dns.TypeSPF:
 		return stringsText(d), true
 	case dns.TypeCAA:
 		tag := 2 + int(d[1])

@@ -13,13 +13,13 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // ParseRData converts one record's data from presentation form to uncompressed wire form. Relative names are completed
 // with origin, and are errors if origin is "". Names keep their case. The \# form of RFC 3597 works for every type.
 // Errors are *policy.Error of kind Invalid.
-func ParseRData(typ uint16, text string, origin policy.Name) ([]byte, error) {
+func ParseRData(typ uint16, text string, origin dnszone.Name) ([]byte, error) {
 	l := newTextLexer(text)
 	e, f := l.next()
 	var wire []byte
@@ -47,21 +47,21 @@ func encodeRData(typ uint16, tokens []token, origin []byte, line int) ([]byte, *
 	}
 	c := fieldEncoder{typ: typ, tokens: tokens, origin: origin}
 	switch typ {
-	case policy.TypeA, policy.TypeAAAA:
-		c.addr(typ == policy.TypeA)
-	case policy.TypeNS, policy.TypeCNAME, policy.TypeDNAME, dns.TypePTR:
+	case dnszone.TypeA, dnszone.TypeAAAA:
+		c.addr(typ == dnszone.TypeA)
+	case dnszone.TypeNS, dnszone.TypeCNAME, dnszone.TypeDNAME, dns.TypePTR:
 		c.name()
-	case policy.TypeMX:
+	case dnszone.TypeMX:
 		c.uint16("preference")
 		c.name()
-	case policy.TypeSRV:
+	case dnszone.TypeSRV:
 		c.uint16("priority")
 		c.uint16("weight")
 		c.uint16("port")
 		c.name()
-	case policy.TypeSOA:
+	case dnszone.TypeSOA:
 		c.soa()
-	case policy.TypeTXT, dns.TypeSPF:
+	case dnszone.TypeTXT, dns.TypeSPF:
 		c.strings()
 	case dns.TypeCAA:
 		c.caa()
@@ -258,8 +258,8 @@ func (e *fieldEncoder) done() ([]byte, *diagnostic) {
 	case e.at < len(e.tokens):
 		t := e.tokens[e.at]
 		return nil, t.errorf("unexpected %q after the data of the %s record", shorten(t.text), TypeString(e.typ))
-	case len(e.out) > policy.MaxData:
-		return nil, e.tokens[0].errorf("the data is %d bytes long; the limit is %d", len(e.out), policy.MaxData)
+	case len(e.out) > dnszone.MaxRDataLength:
+		return nil, e.tokens[0].errorf("the data is %d bytes long; the limit is %d", len(e.out), dnszone.MaxRDataLength)
 	}
 	return e.out, nil
 }
@@ -302,8 +302,8 @@ func validate(typ uint16, wire []byte) error {
 
 // unpack validates RDATA and returns it as a miekg/dns record. The record is nil for unknown types, CAA and URI.
 func unpack(typ uint16, wire []byte) (dns.RR, error) {
-	if len(wire) > policy.MaxData {
-		return nil, fmt.Errorf("the data is %d bytes long; the limit is %d", len(wire), policy.MaxData)
+	if len(wire) > dnszone.MaxRDataLength {
+		return nil, fmt.Errorf("the data is %d bytes long; the limit is %d", len(wire), dnszone.MaxRDataLength)
 	}
 	switch _, known := dns.TypeToRR[typ]; {
 	case !known:
@@ -359,8 +359,8 @@ const rrHeaderLen = 1 + 10
 func pack(rr dns.RR, sizeHint int) ([]byte, error) {
 	buf := make([]byte, rrHeaderLen+sizeHint+64)
 	n, err := dns.PackRR(rr, buf, 0, nil, false)
-	if err != nil && len(buf) < rrHeaderLen+policy.MaxData {
-		buf = make([]byte, rrHeaderLen+policy.MaxData)
+	if err != nil && len(buf) < rrHeaderLen+dnszone.MaxRDataLength {
+		buf = make([]byte, rrHeaderLen+dnszone.MaxRDataLength)
 		n, err = dns.PackRR(rr, buf, 0, nil, false)
 	}
 	if err != nil {

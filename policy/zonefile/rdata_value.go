@@ -6,7 +6,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // ParseValue parses record data that was given on its own: as a command argument, a JSON string or a line in a form. It
@@ -17,8 +17,8 @@ func ParseValue(typ uint16, text string) ([]byte, error) {
 	text = strings.TrimRight(text, "\r\n") // added by files and here-documents
 	if !isGeneric(text) {
 		switch typ {
-		case policy.TypeA, policy.TypeAAAA, policy.TypeNS, policy.TypeCNAME, policy.TypeDNAME, dns.TypePTR, policy.TypeMX, policy.TypeSRV, policy.TypeSOA:
-		case policy.TypeTXT, dns.TypeSPF:
+		case dnszone.TypeA, dnszone.TypeAAAA, dnszone.TypeNS, dnszone.TypeCNAME, dnszone.TypeDNAME, dns.TypePTR, dnszone.TypeMX, dnszone.TypeSRV, dnszone.TypeSOA:
+		case dnszone.TypeTXT, dns.TypeSPF:
 			return parseTXTValue(typ, text)
 		case dns.TypeCAA, dns.TypeURI:
 			var err error
@@ -47,8 +47,8 @@ func ValueText(typ uint16, text string) (string, error) {
 
 const semicolonMessage = `there is a semicolon outside the quotes; quote the whole text, and write \" for each quote inside`
 
-// PlainValues applies [ValueText] to each of texts in place. It leaves invalid values unchanged.
-func PlainValues(typ string, texts []string) {
+// NormalizeValues applies [ValueText] to each of texts in place. It leaves invalid values unchanged.
+func NormalizeValues(typ string, texts []string) {
 	t, err := ParseType(typ)
 	for i, text := range texts {
 		if err == nil {
@@ -103,8 +103,8 @@ func parseTXTValue(typ uint16, text string) ([]byte, error) {
 			rest = rest[n:]
 		}
 	}
-	if len(out) > policy.MaxData {
-		return nil, diagnosticAt(1, 0, "the data is %d bytes long; the limit is %d", len(out), policy.MaxData).invalid(what, "")
+	if len(out) > dnszone.MaxRDataLength {
+		return nil, diagnosticAt(1, 0, "the data is %d bytes long; the limit is %d", len(out), dnszone.MaxRDataLength).invalid(what, "")
 	}
 	return out, nil
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // A standalone value is taken whole: comments and splitting at spaces apply only to files.
@@ -67,7 +67,7 @@ func TestParseValue(t *testing.T) {
 			t.Errorf("%s %s becomes %s: %v, %v", c.typ, c.in, text, err, wrong)
 		}
 	}
-	if text, err := ValueText(policy.TypeMX, "10  mx.example.org."); text != "10  mx.example.org." || err != nil {
+	if text, err := ValueText(dnszone.TypeMX, "10  mx.example.org."); text != "10  mx.example.org." || err != nil {
 		t.Errorf("a value that reads the same in a file became %q, %v", text, err)
 	}
 }

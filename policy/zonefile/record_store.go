@@ -5,18 +5,18 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // setKey identifies an RRset.
 type setKey struct {
-	name policy.Name
+	name dnszone.Name
 	typ  uint16
 }
 
 // recordSet is an RRset that is being parsed.
 type recordSet struct {
-	name   policy.Name
+	name   dnszone.Name
 	key    string // the name's sort key
 	typ    uint16
 	ttl    uint32
@@ -40,7 +40,7 @@ type inlineSet struct {
 }
 
 // newSet returns an empty RRset from the preallocated block.
-func (r *recordStore) newSet(name policy.Name, typ uint16, ttl uint32) *recordSet {
+func (r *recordStore) newSet(name dnszone.Name, typ uint16, ttl uint32) *recordSet {
 	if len(r.free) == 0 {
 		r.free = make([]inlineSet, 64)
 	}
@@ -51,7 +51,7 @@ func (r *recordStore) newSet(name policy.Name, typ uint16, ttl uint32) *recordSe
 }
 
 // add stores a record, and may return a warning. As in BIND, the first TTL of an RRset applies to all its records.
-func (r *recordStore) add(name policy.Name, typ uint16, ttl uint32, rdata []byte, line int) *diagnostic {
+func (r *recordStore) add(name dnszone.Name, typ uint16, ttl uint32, rdata []byte, line int) *diagnostic {
 	k, ok := r.index[setKey{name, typ}]
 	if !ok {
 		k = len(r.list)
@@ -71,7 +71,7 @@ func (r *recordStore) add(name policy.Name, typ uint16, ttl uint32, rdata []byte
 }
 
 // line returns the line of an RRset's nth distinct record, counting from 0, or 0 if there is none.
-func (r *recordStore) line(name policy.Name, typ uint16, nth int) int {
+func (r *recordStore) line(name dnszone.Name, typ uint16, nth int) int {
 	if s := r.find(name, typ); s != nil && nth < len(s.lines) {
 		return int(s.lines[nth])
 	}
@@ -79,7 +79,7 @@ func (r *recordStore) line(name policy.Name, typ uint16, nth int) int {
 }
 
 // find returns an RRset, or nil. A linear search is enough for the few that problems refer to.
-func (r *recordStore) find(name policy.Name, typ uint16) *recordSet {
+func (r *recordStore) find(name dnszone.Name, typ uint16) *recordSet {
 	for i := range r.list {
 		if r.list[i].typ == typ && r.list[i].name == name {
 			return r.list[i]
@@ -89,7 +89,7 @@ func (r *recordStore) find(name policy.Name, typ uint16) *recordSet {
 }
 
 // lineOf returns the line of the record with the given data, or 0.
-func (r *recordStore) lineOf(name policy.Name, typ uint16, rdata []byte) int {
+func (r *recordStore) lineOf(name dnszone.Name, typ uint16, rdata []byte) int {
 	if s := r.find(name, typ); s != nil {
 		for i, d := range s.data {
 			if bytes.Equal(d, rdata) {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // TypeString returns a type's mnemonic, or the form TYPE123 if it has none (RFC 3597 section 5).
@@ -19,7 +19,7 @@ func TypeString(t uint16) string {
 }
 
 // ParseType parses a mnemonic or the form TYPE123, in any case. It also accepts types that no zone can hold (see
-// [Storable]).
+// [CheckStorable]).
 func ParseType(s string) (uint16, error) {
 	upper := strings.ToUpper(s)
 	if t, ok := dns.StringToType[upper]; ok && t != dns.TypeNone && t != dns.TypeReserved {
@@ -34,8 +34,8 @@ func ParseType(s string) (uint16, error) {
 	return 0, fmt.Errorf("unknown record type %q; write TYPE and its number for one without a name", shorten(s))
 }
 
-// Storable returns an error if a zone cannot hold records of type t.
-func Storable(t uint16) error {
+// CheckStorable returns an error if a zone cannot hold records of type t.
+func CheckStorable(t uint16) error {
 	// RFC 6895 section 3.1: 128 to 255 are query types and meta-types.
 	if t == 0 || t == dns.TypeOPT || 128 <= t && t <= 255 {
 		return fmt.Errorf("%s is not a type that a zone can hold", TypeString(t))
@@ -47,11 +47,11 @@ func Storable(t uint16) error {
 type nameLayout struct{ skip, count int }
 
 var nameLayouts = map[uint16]nameLayout{
-	policy.TypeNS: {0, 1}, dns.TypeMD: {0, 1}, dns.TypeMF: {0, 1}, policy.TypeCNAME: {0, 1},
-	policy.TypeSOA: {0, 2}, dns.TypeMB: {0, 1}, dns.TypeMG: {0, 1}, dns.TypeMR: {0, 1},
-	dns.TypePTR: {0, 1}, dns.TypeMINFO: {0, 2}, policy.TypeMX: {2, 1}, dns.TypeRP: {0, 2},
+	dnszone.TypeNS: {0, 1}, dns.TypeMD: {0, 1}, dns.TypeMF: {0, 1}, dnszone.TypeCNAME: {0, 1},
+	dnszone.TypeSOA: {0, 2}, dns.TypeMB: {0, 1}, dns.TypeMG: {0, 1}, dns.TypeMR: {0, 1},
+	dns.TypePTR: {0, 1}, dns.TypeMINFO: {0, 2}, dnszone.TypeMX: {2, 1}, dns.TypeRP: {0, 2},
 	dns.TypeAFSDB: {2, 1}, dns.TypeRT: {2, 1}, dns.TypePX: {2, 2}, dns.TypeKX: {2, 1},
-	policy.TypeSRV: {6, 1}, policy.TypeDNAME: {0, 1},
+	dnszone.TypeSRV: {6, 1}, dnszone.TypeDNAME: {0, 1},
 }
 
 // Canonical returns RDATA with its embedded names in lower case, for comparison (RFC 4034 section 6.2).
@@ -70,7 +70,7 @@ func Canonical(typ uint16, rdata []byte) []byte {
 }
 
 // targetName returns, in lower case, the name at the end of RDATA that has exactly one. It returns "" for other types.
-func targetName(typ uint16, rdata []byte) policy.Name {
+func targetName(typ uint16, rdata []byte) dnszone.Name {
 	l, ok := nameLayouts[typ]
 	if !ok || l.count != 1 || len(rdata) <= l.skip || nameLen(rdata[l.skip:]) != len(rdata)-l.skip {
 		return ""

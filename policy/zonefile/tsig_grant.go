@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // ParseGrant parses a grant of a TSIG key: NAME, *.NAME, name:NAME, subtree:NAME or acme:NAME, followed by optional
@@ -27,7 +28,7 @@ func ParseGrant(text string) (g policy.UpdateGrant, err error) {
 		if err != nil {
 			return g, err
 		}
-		if g.Match == policy.GrantACME && typ != policy.TypeTXT {
+		if g.Match == policy.GrantACME && typ != dnszone.TypeTXT {
 			return g, fmt.Errorf("an acme: grant covers only TXT records, not %s", word)
 		}
 		g.Types = append(g.Types, typ)
@@ -46,7 +47,7 @@ func parseGrantName(text string) (g policy.UpdateGrant, err error) {
 	if g.Match != policy.GrantName && g.Match != policy.GrantSubtree && g.Match != policy.GrantACME {
 		return g, fmt.Errorf("%q is not a kind of grant; write NAME, *.NAME, subtree:NAME or acme:NAME", match)
 	}
-	if g.Name, err = policy.ParseName(name); err != nil {
+	if g.Name, err = dnszone.ParseName(name); err != nil {
 		return g, err
 	}
 	// Check the name as FormatGrants writes it, which drops escapes and the final dot.

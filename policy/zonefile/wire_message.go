@@ -7,12 +7,12 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // WireRecord is a record of a DNS message, with its names uncompressed.
 type WireRecord struct {
-	Name policy.Name
+	Name dnszone.Name
 	Type uint16
 	TTL  uint32
 	Data []byte
@@ -25,7 +25,7 @@ var errMalformed = errors.New("the DNS message is malformed")
 func ReadAnswers(msg []byte) ([]WireRecord, error) {
 	r := messageReader{msg: msg}
 	header := r.take(12)
-	var scratch [policy.MaxName]byte
+	var scratch [dnszone.MaxNameLength]byte
 	for n := binary.BigEndian.Uint16(header[4:]); n > 0 && !r.broken; n-- {
 		r.name(scratch[:0])
 		r.take(4)
@@ -39,7 +39,7 @@ func ReadAnswers(msg []byte) ([]WireRecord, error) {
 			return nil, errMalformed
 		}
 		rr := WireRecord{Name: ownerName(owner), Type: binary.BigEndian.Uint16(fixed), TTL: binary.BigEndian.Uint32(fixed[4:])}
-		if rr.TTL > policy.MaxTTL { // RFC 2181 section 8
+		if rr.TTL > dnszone.MaxTTL { // RFC 2181 section 8
 			rr.TTL = 0
 		}
 		data := messageReader{msg: msg[:end], at: r.at}
@@ -57,12 +57,12 @@ func ReadAnswers(msg []byte) ([]WireRecord, error) {
 // wellFormed reports whether data is valid RDATA of a type that a zone can hold.
 func wellFormed(typ uint16, data []byte) bool {
 	switch typ {
-	case policy.TypeA:
+	case dnszone.TypeA:
 		return len(data) == 4
-	case policy.TypeAAAA:
+	case dnszone.TypeAAAA:
 		return len(data) == 16
 	}
-	return Storable(typ) == nil && validate(typ, data) == nil
+	return CheckStorable(typ) == nil && validate(typ, data) == nil
 }
 
 // A messageReader reads a DNS message in wire format. It sets broken if the message is malformed.
@@ -98,7 +98,7 @@ func (r *messageReader) name(out []byte) []byte {
 			continue
 		}
 		out = append(append(out, byte(n)), r.take(n)...)
-		if r.broken = r.broken || n > 63 || len(out)-start > policy.MaxName; n == 0 {
+		if r.broken = r.broken || n > 63 || len(out)-start > dnszone.MaxNameLength; n == 0 {
 			break
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 const (
@@ -20,7 +20,7 @@ const (
 // equal files: $ORIGIN, $TTL (the most frequent TTL, or the smallest on a tie), the SOA, and then the names in
 // canonical order (RFC 4034 section 6.1). Invalid RDATA gives a *policy.Error of kind Invalid. Other errors come from
 // w.
-func Write(w io.Writer, z *policy.Zone) error {
+func Write(w io.Writer, z *dnszone.Zone) error {
 	x := exporter{w: bufio.NewWriter(w), apex: z.Name}
 	ttls := map[uint32]int{}
 	x.width = 1
@@ -28,7 +28,7 @@ func Write(w io.Writer, z *policy.Zone) error {
 		for _, set := range o.RRsets {
 			ttls[set.TTL] += len(set.Data)
 		}
-		if n := len(x.relative(policy.NameOfKey(key))); n <= maxColumn && len(o.RRsets) > 0 {
+		if n := len(x.relative(dnszone.NameOfKey(key))); n <= maxColumn && len(o.RRsets) > 0 {
 			x.width = max(x.width, n)
 		}
 	}
@@ -44,9 +44,9 @@ func Write(w io.Writer, z *policy.Zone) error {
 		}
 	}
 	for key, o := range z.Owners.All {
-		name := policy.NameOfKey(key)
+		name := dnszone.NameOfKey(key)
 		for _, set := range o.RRsets {
-			if name == z.Name && set.Type == policy.TypeSOA {
+			if name == z.Name && set.Type == dnszone.TypeSOA {
 				continue
 			}
 			if err := x.writeSet(name, set); err != nil {
@@ -60,22 +60,22 @@ func Write(w io.Writer, z *policy.Zone) error {
 // exporter holds the state for writing one zone.
 type exporter struct {
 	w     *bufio.Writer // keeps the first error until Flush
-	apex  policy.Name
+	apex  dnszone.Name
 	ttl   uint32
-	width int         // width of the owner column
-	owner policy.Name // owner of the previous line
+	width int          // width of the owner column
+	owner dnszone.Name // owner of the previous line
 }
 
 // relative returns a name of the zone relative to $ORIGIN.
-func (x *exporter) relative(name policy.Name) string {
+func (x *exporter) relative(name dnszone.Name) string {
 	if name == x.apex {
 		return "@"
 	}
-	return (name[:len(name)-len(x.apex)] + policy.Root).String()
+	return (name[:len(name)-len(x.apex)] + dnszone.Root).String()
 }
 
 // writeSet writes each record of an RRset, omitting a repeated owner and the default TTL.
-func (x *exporter) writeSet(name policy.Name, set policy.RRset) error {
+func (x *exporter) writeSet(name dnszone.Name, set dnszone.RRset) error {
 	for _, d := range set.Data {
 		owner, ttl := "", ""
 		if name != x.owner {
@@ -100,7 +100,7 @@ func (x *exporter) formatData(typ uint16, d []byte) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if typ == policy.TypeSOA {
+	if typ == dnszone.TypeSOA {
 		return x.formatSOA(d), nil
 	}
 	if len(text) <= wrapAt {
@@ -173,7 +173,7 @@ func hexFields(d []byte) []string {
 }
 
 // WriteRRset writes each record on one line, with its absolute name and TTL. Such lines can be streamed in any order.
-func WriteRRset(w io.Writer, name policy.Name, set policy.RRset) error {
+func WriteRRset(w io.Writer, name dnszone.Name, set dnszone.RRset) error {
 	for _, data := range set.Data {
 		text, err := FormatRData(set.Type, data)
 		if err != nil {

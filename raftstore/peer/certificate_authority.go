@@ -10,7 +10,7 @@ import (
 	"math/big"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // Lifetimes of certificates. A node renews its own when a third of its lifetime is left.
@@ -86,10 +86,10 @@ func (a *Authority) IssueAgent(csr []byte, id string) ([]byte, error) {
 func (a *Authority) issue(csr []byte, nodeID string, names []string) ([]byte, error) {
 	request, err := x509.ParseCertificateRequest(csr)
 	if err != nil {
-		return nil, policy.Errorf(policy.Invalid, "the certificate request cannot be read: %v", err)
+		return nil, apierr.Errorf(apierr.Invalid, "the certificate request cannot be read: %v", err)
 	}
 	if err := request.CheckSignature(); err != nil {
-		return nil, policy.Errorf(policy.Invalid, "the certificate request is not signed by its own key: %v", err)
+		return nil, apierr.Errorf(apierr.Invalid, "the certificate request is not signed by its own key: %v", err)
 	}
 	ca, err := x509.ParseCertificate(a.Certificate)
 	if err != nil {

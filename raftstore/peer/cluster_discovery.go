@@ -8,15 +8,15 @@ import (
 	"strings"
 )
 
-// Visitor identifies an existing cluster, and the address of one of its nodes, as discovered by a node that has not
+// DiscoveredCluster identifies an existing cluster, and the address of one of its nodes, as discovered by a node that has not
 // joined one. It is not authenticated.
-type Visitor struct {
+type DiscoveredCluster struct {
 	Cluster string // the cluster's ID
 	From    netip.Addr
 }
 
-// Visitor waits until a cluster's node connects while this one has no identity. It returns false if ctx is done first.
-func (p *Port) Visitor(ctx context.Context) (v Visitor, ok bool) {
+// AwaitCluster waits until a cluster's node connects while this one has no identity. It returns false if ctx is done first.
+func (p *Port) AwaitCluster(ctx context.Context) (v DiscoveredCluster, ok bool) {
 	select {
 	case v = <-p.contacts:
 		return v, true
@@ -32,7 +32,7 @@ func (p *Port) recordContact(hello *tls.ClientHelloInfo) {
 		return
 	}
 	select {
-	case p.contacts <- Visitor{cluster, remoteIP(hello.Conn)}:
+	case p.contacts <- DiscoveredCluster{cluster, remoteIP(hello.Conn)}:
 	default: // one is already pending
 	}
 }
@@ -45,9 +45,9 @@ func clusterOf(name string) (id string, ok bool) {
 	return id, ok && validateLabel("cluster id", id) == nil
 }
 
-// Visit returns the cluster that the node at addr belongs to, from its unverified certificate. It fails if no node is
+// DiscoverCluster returns the cluster that the node at addr belongs to, from its unverified certificate. It fails if no node is
 // there, or the node has not joined a cluster.
-func Visit(ctx context.Context, addr string) (v Visitor, err error) {
+func DiscoverCluster(ctx context.Context, addr string) (v DiscoveredCluster, err error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	raw, err := dialer.DialContext(ctx, "tcp", addr)
@@ -61,7 +61,7 @@ func Visit(ctx context.Context, addr string) (v Visitor, err error) {
 	}
 	for _, name := range conn.ConnectionState().PeerCertificates[0].DNSNames {
 		if id, ok := clusterOf(name); ok {
-			return Visitor{id, remoteIP(raw)}, nil
+			return DiscoveredCluster{id, remoteIP(raw)}, nil
 		}
 	}
 	return v, fmt.Errorf("the server at %s is not a cluster node", addr)

@@ -5,7 +5,7 @@
 //   - "meridian-raft/1": streams for Raft ([Streams]), with mutual TLS;
 //   - "meridian-call/1": RPCs between members ([Port.Handle], [Port.Call]), with mutual TLS;
 //   - "meridian-join/1": the exchange in which a new node gets its certificate ([Port.ServeJoin], [Join]);
-//   - "meridian-vacant/1": a check whether a node has no cluster's data ([Vacant]).
+//   - "meridian-vacant/1": a check whether a node has no cluster's data ([IsVacant]).
 //
 // With mutual TLS, both ends need a certificate from the cluster's own authority. It must carry this cluster's server
 // role ("server.<cluster-id>.meridian"), or for some calls its agent role, and one node ID

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // The ALPN protocols of the port.
@@ -189,7 +189,7 @@ func validateLabel(what, id string) error {
 		ok = ok && (c >= 'a' && c <= 'z' || c >= '0' && c <= '9' || c == '-')
 	}
 	if !ok {
-		return policy.Errorf(policy.Invalid, "%s %q is not a DNS label of a-z, 0-9 and inner hyphens, 1 to 63 long", what, id)
+		return apierr.Errorf(apierr.Invalid, "%s %q is not a DNS label of a-z, 0-9 and inner hyphens, 1 to 63 long", what, id)
 	}
 	return nil
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // JoinRequest describes a node or agent that wants to join the cluster.
@@ -91,13 +92,13 @@ func Join(ctx context.Context, addr, token string, request JoinRequest) (JoinRep
 	defer cancel()
 	raw, err := dialer.DialContext(ctx, "tcp", addr)
 	if err != nil {
-		return JoinReply{}, policy.Errorf(policy.Unavailable, "the node at %s cannot be reached to join: %v", addr, err)
+		return JoinReply{}, apierr.Errorf(apierr.Unavailable, "the node at %s cannot be reached to join: %v", addr, err)
 	}
 	defer func() { _ = raw.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = raw.Close() })()
 	conn := tls.Client(raw, joinClientConfig())
 	if err := conn.HandshakeContext(ctx); err != nil {
-		return JoinReply{}, policy.Errorf(policy.Unavailable, "the node at %s does not answer on its cluster port (it may not have joined itself yet): %v", addr, err)
+		return JoinReply{}, apierr.Errorf(apierr.Unavailable, "the node at %s does not answer on its cluster port (it may not have joined itself yet): %v", addr, err)
 	}
 	return runJoinClient(conn, addr, JoinKey(token), request)
 }
@@ -123,31 +124,31 @@ func runJoinClient(conn *tls.Conn, addr string, key []byte, request JoinRequest)
 		return JoinReply{}, err
 	}
 	if _, err := conn.Write(append(mine, joinProof(key, "client", exporter, mine)...)); err != nil {
-		return JoinReply{}, policy.Errorf(policy.Unavailable, "joining at %s: %v", addr, err)
+		return JoinReply{}, apierr.Errorf(apierr.Unavailable, "joining at %s: %v", addr, err)
 	}
 	theirs := make([]byte, 64)
 	if _, err := io.ReadFull(conn, theirs); err != nil {
-		return JoinReply{}, policy.Errorf(policy.Invalid, "the node at %s does not accept this join token (or is rate-limiting joins); create a new token and try again", addr)
+		return JoinReply{}, apierr.Errorf(apierr.Invalid, "the node at %s does not accept this join token (or is rate-limiting joins); create a new token and try again", addr)
 	}
 	if !hmac.Equal(theirs[32:], joinProof(key, "server", exporter, mine, theirs[:32])) {
-		return JoinReply{}, policy.Errorf(policy.Invalid, "the server at %s does not know the join token: it is not a node of this cluster, or the connection is being intercepted", addr)
+		return JoinReply{}, apierr.Errorf(apierr.Invalid, "the server at %s does not know the join token: it is not a node of this cluster, or the connection is being intercepted", addr)
 	}
 	body, err := json.Marshal(request)
 	if err != nil {
 		return JoinReply{}, err
 	}
 	if err := writeFrame(conn, body); err != nil {
-		return JoinReply{}, policy.Errorf(policy.Unavailable, "joining at %s: %v", addr, err)
+		return JoinReply{}, apierr.Errorf(apierr.Unavailable, "joining at %s: %v", addr, err)
 	}
 	status := make([]byte, 1)
 	if _, err = io.ReadFull(conn, status); err == nil {
 		body, err = readFrame(conn)
 	}
 	if err != nil {
-		return JoinReply{}, policy.Errorf(policy.Unavailable, "joining at %s ended without an answer; try again: %v", addr, err)
+		return JoinReply{}, apierr.Errorf(apierr.Unavailable, "joining at %s ended without an answer; try again: %v", addr, err)
 	}
 	if status[0] != 0 {
-		refusal := new(policy.Error)
+		refusal := new(apierr.Error)
 		if err := json.Unmarshal(body, refusal); err != nil {
 			return JoinReply{}, fmt.Errorf("reading why %s refused the join: %w", addr, err)
 		}
@@ -202,7 +203,7 @@ func (j *joinServer) serve(ctx context.Context, conn *tls.Conn, state tls.Connec
 	request := JoinRequest{}
 	var reply JoinReply
 	if err = json.Unmarshal(body, &request); err != nil {
-		err = policy.Errorf(policy.Invalid, "the join request cannot be read: %v", err)
+		err = apierr.Errorf(apierr.Invalid, "the join request cannot be read: %v", err)
 	} else {
 		request.Key = key
 		_ = conn.SetDeadline(time.Now().Add(joinTimeout))
@@ -227,9 +228,9 @@ func matchKey(keys [][]byte, hello, exporter []byte) []byte {
 func writeJoinReply(conn net.Conn, reply JoinReply, err error) {
 	status, value := byte(0), any(reply)
 	if err != nil {
-		refusal := new(policy.Error)
+		refusal := new(apierr.Error)
 		if !errors.As(err, &refusal) {
-			refusal = policy.Errorf(policy.Unavailable, "%v", err)
+			refusal = apierr.Errorf(apierr.Unavailable, "%v", err)
 		}
 		status, value = 1, refusal
 	}
@@ -274,7 +275,7 @@ func (p *Port) ServeRejoin(fn func(ctx context.Context, from string, r JoinReque
 	p.Handle(callRejoin, func(ctx context.Context, from string, body []byte) ([]byte, error) {
 		var request JoinRequest
 		if err := json.Unmarshal(body, &request); err != nil {
-			return nil, policy.Errorf(policy.Invalid, "the join request cannot be read: %v", err)
+			return nil, apierr.Errorf(apierr.Invalid, "the join request cannot be read: %v", err)
 		}
 		reply, err := fn(ctx, from, request)
 		if err != nil {

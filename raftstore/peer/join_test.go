@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 const testToken = "mj_7f3a9c1e5b2d8064"
@@ -29,7 +30,7 @@ func startJoinServer(t *testing.T) (*Port, *Authority, *atomic.Int32) {
 			t.Error("the request does not carry the key that was proved")
 		}
 		if r.NodeLabel == "taken" {
-			return JoinReply{}, policy.Errorf(policy.Conflict, "the label is taken")
+			return JoinReply{}, apierr.Errorf(apierr.Conflict, "the label is taken")
 		}
 		cert, err := a.Issue(r.CSR, r.NodeID)
 		return JoinReply{ClusterID: "c1", CA: a.Certificate, Certificate: cert, ClusterKey: []byte("kek"),
@@ -55,7 +56,7 @@ func TestJoin(t *testing.T) {
 		t.Errorf("the certificate is good for %v", left)
 	}
 	p := startPort(t, nil)
-	if _, err := p.Call(t.Context(), server.Addr().String(), "echo", nil); policy.KindOf(err) != policy.Unavailable {
+	if _, err := p.Call(t.Context(), server.Addr().String(), "echo", nil); apierr.KindOf(err) != apierr.Unavailable {
 		t.Errorf("a call before joining: %v", err)
 	}
 	if _, err := server.Call(t.Context(), p.Addr().String(), "echo", nil); err == nil {
@@ -67,7 +68,7 @@ func TestJoin(t *testing.T) {
 		t.Errorf("after joining: %q, %v", got, err)
 	}
 	request.NodeLabel = "taken"
-	if _, err := Join(t.Context(), server.Addr().String(), testToken, request); policy.KindOf(err) != policy.Conflict {
+	if _, err := Join(t.Context(), server.Addr().String(), testToken, request); apierr.KindOf(err) != apierr.Conflict {
 		t.Errorf("a refused join: %v", err)
 	}
 }
@@ -81,12 +82,12 @@ func TestRejoin(t *testing.T) {
 	was := must(NewIdentity("", "c1", a.Certificate, must(a.Issue(must(NewRequest(key, "n2")), "n2")), key))
 	p := startPort(t, was)
 	request := JoinRequest{NodeID: "n3", NodeLabel: "second", CSR: must(NewRequest(key, "n3"))}
-	if _, err := p.Rejoin(t.Context(), addr, request); policy.KindOf(err) != policy.NotFound {
+	if _, err := p.Rejoin(t.Context(), addr, request); apierr.KindOf(err) != apierr.NotFound {
 		t.Errorf("a node that does not know the call: %v", err)
 	}
 	server.ServeRejoin(func(_ context.Context, from string, r JoinRequest) (JoinReply, error) {
 		if from != "n2" || r.NodeLabel != "second" {
-			return JoinReply{}, policy.Errorf(policy.Conflict, "%s asks for %s", from, r.NodeLabel)
+			return JoinReply{}, apierr.Errorf(apierr.Conflict, "%s asks for %s", from, r.NodeLabel)
 		}
 		cert, err := a.Issue(r.CSR, r.NodeID)
 		return JoinReply{ClusterID: "c1", CA: a.Certificate, Certificate: cert}, err
@@ -99,7 +100,7 @@ func TestRejoin(t *testing.T) {
 	if got, err := p.Call(t.Context(), addr, "echo", []byte("in")); err != nil || string(got) != "n3:in" {
 		t.Errorf("it calls as %q, %v", got, err)
 	}
-	if _, err := p.Rejoin(t.Context(), addr, request); policy.KindOf(err) != policy.Conflict {
+	if _, err := p.Rejoin(t.Context(), addr, request); apierr.KindOf(err) != apierr.Conflict {
 		t.Errorf("a refused one: %v", err)
 	}
 }
@@ -108,7 +109,7 @@ func TestJoinWithWrongTokenLearnsNothingAndIsLimited(t *testing.T) {
 	server, _, served := startJoinServer(t)
 	addr := server.Addr().String()
 	for range maxFailures {
-		if _, err := Join(t.Context(), addr, "wrong", JoinRequest{NodeID: "n2"}); policy.KindOf(err) != policy.Invalid {
+		if _, err := Join(t.Context(), addr, "wrong", JoinRequest{NodeID: "n2"}); apierr.KindOf(err) != apierr.Invalid {
 			t.Fatalf("a wrong token: %v", err)
 		}
 	}
@@ -192,7 +193,7 @@ func TestJoinerRefusesServerWithoutToken(t *testing.T) {
 		rest <- b
 	}()
 	_, err := Join(t.Context(), l.Addr().String(), testToken, JoinRequest{NodeID: "n2"})
-	if policy.KindOf(err) != policy.Invalid {
+	if apierr.KindOf(err) != apierr.Invalid {
 		t.Errorf("the joiner took it for a node: %v", err)
 	}
 	if b := <-rest; len(b) != 0 {
@@ -204,7 +205,7 @@ func TestJoinUnreachableNode(t *testing.T) {
 	l := must(net.Listen("tcp", "127.0.0.1:0"))
 	addr := l.Addr().String()
 	_ = l.Close()
-	if _, err := Join(t.Context(), addr, testToken, JoinRequest{}); policy.KindOf(err) != policy.Unavailable {
+	if _, err := Join(t.Context(), addr, testToken, JoinRequest{}); apierr.KindOf(err) != apierr.Unavailable {
 		t.Errorf("joining nowhere: %v", err)
 	}
 }
@@ -213,13 +214,13 @@ func TestIssueTakesOnlyTheKey(t *testing.T) {
 	a := must(NewAuthority("c1"))
 	key := must(NewKey())
 	for _, id := range []string{"", "a.b", "UPPER", "-x", "x y", strings.Repeat("a", 64)} {
-		if _, err := a.Issue(must(NewRequest(key, "n")), id); policy.KindOf(err) != policy.Invalid {
+		if _, err := a.Issue(must(NewRequest(key, "n")), id); apierr.KindOf(err) != apierr.Invalid {
 			t.Errorf("node id %q: %v", id, err)
 		}
 	}
 	csr := must(NewRequest(key, "n2"))
 	csr[len(csr)-1] ^= 1
-	if _, err := a.Issue(csr, "n2"); policy.KindOf(err) != policy.Invalid {
+	if _, err := a.Issue(csr, "n2"); apierr.KindOf(err) != apierr.Invalid {
 		t.Errorf("a request with a broken signature: %v", err)
 	}
 	cert := must(a.Issue(must(NewRequest(key, "root")), "n2"))

@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // Limits of the port. They apply before the other end is authenticated.
@@ -32,10 +32,10 @@ type Config struct {
 	Logger   *slog.Logger
 
 	// Refuse reports whether a member was removed, and must be rejected despite its valid certificate. Its calls fail
-	// with an error that [Removed] recognizes. Nil rejects none.
+	// with an error that [IsRemoved] recognizes. Nil rejects none.
 	Refuse func(nodeID string) bool
 	// Behind reports whether a rejected member may come back with Rejoin, because the cluster was recovered without it.
-	// Its other calls fail with an error that [LeftBehind] recognizes. Nil means that none may.
+	// Its other calls fail with an error that [IsLeftBehind] recognizes. Nil means that none may.
 	Behind func(nodeID string) bool
 	// Agent reports whether the member at an address must be an agent rather than a node. Nil means that none is.
 	Agent func(addr string) bool
@@ -52,7 +52,7 @@ type Port struct {
 	log         *slog.Logger
 	identity    atomic.Pointer[Identity]
 	hasIdentity chan struct{} // closed when identity is first set
-	contacts    chan Visitor
+	contacts    chan DiscoveredCluster
 	vacant      atomic.Pointer[tls.Config] // set by DeclareVacant
 	streams     *Streams
 	calls       calls
@@ -71,7 +71,7 @@ func New(cfg Config) (*Port, error) {
 	if cfg.Listener == nil || cfg.Logger == nil {
 		return nil, errors.New("peer: a port needs a listener and a logger")
 	}
-	p := &Port{cfg: cfg, log: cfg.Logger, hasIdentity: make(chan struct{}), contacts: make(chan Visitor, 1), open: map[*trackedConn]struct{}{}, perAddr: map[netip.Addr]int{}}
+	p := &Port{cfg: cfg, log: cfg.Logger, hasIdentity: make(chan struct{}), contacts: make(chan DiscoveredCluster, 1), open: map[*trackedConn]struct{}{}, perAddr: map[netip.Addr]int{}}
 	if cfg.Identity != nil {
 		p.SetIdentity(cfg.Identity)
 	}
@@ -199,7 +199,7 @@ func (p *Port) route(ctx context.Context, c *trackedConn, listener *chanListener
 		err = fmt.Errorf("%s is an agent, and agents do not take part in Raft", from.id)
 	}
 	if err == nil && state.NegotiatedProtocol != protoCall && p.isRemoved(from.id) { // calls get an error instead; see calls.serveHTTP
-		err = NotMember(from.id)
+		err = NotMemberError(from.id)
 	}
 	if err != nil {
 		level := slog.LevelDebug // a rejected peer reconnects at once
@@ -283,7 +283,7 @@ func (p *Port) authenticate(state tls.ConnectionState) (from caller, expires tim
 func (p *Port) dial(ctx context.Context, expect, addr, proto string) (*tls.Conn, time.Time, error) {
 	id := p.identity.Load()
 	if id == nil {
-		return nil, time.Time{}, policy.Errorf(policy.Unavailable, "this node has not joined a cluster yet")
+		return nil, time.Time{}, apierr.Errorf(apierr.Unavailable, "this node has not joined a cluster yet")
 	}
 	if expect == "" && p.cfg.Expect != nil {
 		expect = p.cfg.Expect(addr)

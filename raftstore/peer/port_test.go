@@ -16,7 +16,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -85,7 +85,7 @@ func TestCalls(t *testing.T) {
 	p1, p2 := startPort(t, newTestIdentity(t, a, "n1")), startPort(t, newTestIdentity(t, a, "n2"))
 	p2.Handle("echo", echo)
 	p2.Handle("refuse", func(context.Context, string, []byte) ([]byte, error) {
-		return nil, &policy.Error{Kind: policy.Invalid, Message: "no", Problems: policy.Problems{{Pointer: "/a", Message: "b"}}}
+		return nil, &apierr.Error{Kind: apierr.Invalid, Message: "no", Problems: apierr.Problems{{Pointer: "/a", Message: "b"}}}
 	})
 	p2.Handle("plain", func(context.Context, string, []byte) ([]byte, error) { return nil, errors.New("plain") })
 	p2.Handle("panic", func(context.Context, string, []byte) ([]byte, error) { panic("handler") })
@@ -98,16 +98,16 @@ func TestCalls(t *testing.T) {
 		}
 	}
 	_, err := p1.Call(ctx, addr, "refuse", nil)
-	var refusal *policy.Error
-	if !errors.As(err, &refusal) || refusal.Kind != policy.Invalid || len(refusal.Problems) != 1 || refusal.Problems[0].Pointer != "/a" {
+	var refusal *apierr.Error
+	if !errors.As(err, &refusal) || refusal.Kind != apierr.Invalid || len(refusal.Problems) != 1 || refusal.Problems[0].Pointer != "/a" {
 		t.Errorf("a refusal came back as %#v", err)
 	}
-	for name, want := range map[string]policy.Kind{"plain": policy.Unavailable, "panic": policy.Unavailable, "unknown": policy.NotFound} {
-		if _, err := p1.Call(ctx, addr, name, nil); policy.KindOf(err) != want || Unsent(err) {
-			t.Errorf("%s: %v (kind %q, unsent %v), want kind %q", name, err, policy.KindOf(err), Unsent(err), want)
+	for name, want := range map[string]apierr.Kind{"plain": apierr.Unavailable, "panic": apierr.Unavailable, "unknown": apierr.NotFound} {
+		if _, err := p1.Call(ctx, addr, name, nil); apierr.KindOf(err) != want || IsUnsent(err) {
+			t.Errorf("%s: %v (kind %q, unsent %v), want kind %q", name, err, apierr.KindOf(err), IsUnsent(err), want)
 		}
 	}
-	if _, err := p1.Call(ctx, addr, "echo", make([]byte, MaxBody+1)); policy.KindOf(err) != policy.Invalid {
+	if _, err := p1.Call(ctx, addr, "echo", make([]byte, MaxBody+1)); apierr.KindOf(err) != apierr.Invalid {
 		t.Errorf("a call over the limit: %v", err)
 	}
 	big := must(p1.Call(ctx, addr, "echo", make([]byte, MaxBody-3)))
@@ -131,7 +131,7 @@ func TestCallEndsWithContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	go func() { <-entered; cancel() }()
 	_, err := p1.Call(ctx, p2.Addr().String(), "hang", nil)
-	if policy.KindOf(err) != policy.Unavailable || Unsent(err) || !errors.Is(err, context.Canceled) {
+	if apierr.KindOf(err) != apierr.Unavailable || IsUnsent(err) || !errors.Is(err, context.Canceled) {
 		t.Errorf("the call ended with %v", err)
 	}
 	<-ended // the handler's context is canceled too
@@ -139,8 +139,8 @@ func TestCallEndsWithContext(t *testing.T) {
 	l := must(net.Listen("tcp", "127.0.0.1:0"))
 	closed := l.Addr().String()
 	_ = l.Close()
-	if _, err := p1.Call(t.Context(), closed, "hang", nil); policy.KindOf(err) != policy.Unavailable || !Unsent(err) {
-		t.Errorf("calling a closed port: %v, unsent %v", err, Unsent(err))
+	if _, err := p1.Call(t.Context(), closed, "hang", nil); apierr.KindOf(err) != apierr.Unavailable || !IsUnsent(err) {
+		t.Errorf("calling a closed port: %v, unsent %v", err, IsUnsent(err))
 	}
 }
 
@@ -280,7 +280,7 @@ func TestRefusedAndUnexpectedNodes(t *testing.T) {
 	server.Handle("echo", echo)
 	gone := startPort(t, newTestIdentity(t, a, "gone"))
 	for range 2 { // on one connection
-		if _, err := gone.Call(t.Context(), server.Addr().String(), "echo", nil); !Removed(err, "gone") || Removed(err, "n2") {
+		if _, err := gone.Call(t.Context(), server.Addr().String(), "echo", nil); !IsRemoved(err, "gone") || IsRemoved(err, "n2") {
 			t.Errorf("a removed node is told %v", err)
 		}
 	}
@@ -340,10 +340,10 @@ func TestClusterDiscovery(t *testing.T) {
 	for _, p := range []*Port{lost, member} {
 		p.ServeJoin(func(context.Context, JoinRequest) (JoinReply, error) { return JoinReply{}, nil }, func() [][]byte { return nil })
 	}
-	if v, err := Visit(t.Context(), lost.Addr().String()); err == nil {
+	if v, err := DiscoverCluster(t.Context(), lost.Addr().String()); err == nil {
 		t.Errorf("a node without a cluster says that it is of %v", v)
 	}
-	if v, err := Visit(t.Context(), member.Addr().String()); err != nil || v.Cluster != "c1" || !v.From.IsLoopback() {
+	if v, err := DiscoverCluster(t.Context(), member.Addr().String()); err != nil || v.Cluster != "c1" || !v.From.IsLoopback() {
 		t.Errorf("a member says that it is %+v, %v", v, err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -352,12 +352,12 @@ func TestClusterDiscovery(t *testing.T) {
 		_, err := member.Call(ctx, lost.Addr().String(), "echo", nil)
 		called <- err
 	}()
-	if v, ok := lost.Visitor(t.Context()); !ok || v.Cluster != "c1" || !v.From.IsLoopback() {
+	if v, ok := lost.AwaitCluster(t.Context()); !ok || v.Cluster != "c1" || !v.From.IsLoopback() {
 		t.Errorf("the caller is %+v, %v", v, ok)
 	}
 	cancel()
 	<-called
-	if v, ok := lost.Visitor(ctx); ok {
+	if v, ok := lost.AwaitCluster(ctx); ok {
 		t.Errorf("nobody else has called, and it is %+v", v)
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // MaxBody is the largest request or response of a call, in bytes.
@@ -88,8 +88,8 @@ func (p *Port) Handle(name string, fn Handler) {
 	p.calls.handlers[name] = fn
 }
 
-// HandleAll is like Handle, but agents may make the call too.
-func (p *Port) HandleAll(name string, fn Handler) {
+// HandleForAgents is like Handle, but agents may make the call too.
+func (p *Port) HandleForAgents(name string, fn Handler) {
 	p.Handle(name, fn)
 	p.calls.mu.Lock()
 	defer p.calls.mu.Unlock()
@@ -98,15 +98,15 @@ func (p *Port) HandleAll(name string, fn Handler) {
 }
 
 // Call makes an RPC to the node at addr and returns the response. If that node rejects the call, the error is its
-// policy.Error. If there is no response, the error is of kind policy.Unavailable, and [Unsent] reports whether the
+// policy.Error. If there is no response, the error is of kind policy.Unavailable, and [IsUnsent] reports whether the
 // request was never sent. Call returns when ctx is done, and takes at most 3 s to connect.
 func (p *Port) Call(ctx context.Context, addr, name string, body []byte) ([]byte, error) {
 	if len(body) > MaxBody {
-		return nil, policy.Errorf(policy.Invalid, "a call of %d bytes is over the limit of %d", len(body), MaxBody)
+		return nil, apierr.Errorf(apierr.Invalid, "a call of %d bytes is over the limit of %d", len(body), MaxBody)
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+addr+callPath+name, bytes.NewReader(body))
 	if err != nil {
-		return nil, policy.Errorf(policy.Invalid, "the address %q of a node is malformed: %v", addr, err)
+		return nil, apierr.Errorf(apierr.Invalid, "the address %q of a node is malformed: %v", addr, err)
 	}
 	res, err := p.calls.client.Load().RoundTrip(req)
 	if err != nil {
@@ -126,7 +126,7 @@ func (p *Port) Call(ctx context.Context, addr, name string, body []byte) ([]byte
 	if ctx.Err() != nil { // the other end may only be reporting the cancellation
 		return nil, &CallError{Addr: addr, Name: name, Err: ctx.Err()}
 	}
-	var refusal policy.Error
+	var refusal apierr.Error
 	if json.Unmarshal(answer, &refusal) == nil && refusal.Kind != "" {
 		return nil, &refusal
 	}
@@ -145,11 +145,11 @@ func (e *CallError) Error() string {
 
 // Unwrap returns both the kind and the cause.
 func (e *CallError) Unwrap() []error {
-	return []error{policy.Errorf(policy.Unavailable, "%s", e.Error()), e.Err}
+	return []error{apierr.Errorf(apierr.Unavailable, "%s", e.Error()), e.Err}
 }
 
-// Unsent reports whether a call failed before the other node could have received it, so that it is safe to retry.
-func Unsent(err error) bool { return errors.As(err, new(*unsentError)) }
+// IsUnsent reports whether a call failed before the other node could have received it, so that it is safe to retry.
+func IsUnsent(err error) bool { return errors.As(err, new(*unsentError)) }
 
 // unsentError wraps a failure to connect.
 type unsentError struct{ err error }
@@ -171,7 +171,7 @@ func (c *calls) serveHTTP(w http.ResponseWriter, r *http.Request) {
 		if c.port.shouldLogRejection(from.id, time.Now()) {
 			c.port.log.Warn("rejected a call from a removed node", "id", from.id, "from", r.RemoteAddr)
 		}
-		writeError(w, NotMember(from.id))
+		writeError(w, NotMemberError(from.id))
 		return
 	}
 	c.mu.RLock()
@@ -179,16 +179,16 @@ func (c *calls) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	c.mu.RUnlock()
 	fn := handlers[name]
 	if !ok || fn == nil || r.Method != http.MethodPost {
-		writeError(w, policy.Errorf(policy.NotFound, "this node does not support the call %q; it may run an older version or be starting", name))
+		writeError(w, apierr.Errorf(apierr.NotFound, "this node does not support the call %q; it may run an older version or be starting", name))
 		return
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, MaxBody))
 	if err != nil {
-		writeError(w, policy.Errorf(policy.Invalid, "the call %q could not be read: %v", name, err))
+		writeError(w, apierr.Errorf(apierr.Invalid, "the call %q could not be read: %v", name, err))
 		return
 	}
 	if from.agent && !forAgents[name] {
-		writeError(w, policy.Errorf(policy.Conflict, "%s is an agent, and the call %q is for nodes", from.id, name))
+		writeError(w, apierr.Errorf(apierr.Conflict, "%s is an agent, and the call %q is for nodes", from.id, name))
 		return
 	}
 	answer, err := c.callHandler(r.Context(), fn, from.id, name, body)
@@ -205,7 +205,7 @@ func (c *calls) callHandler(ctx context.Context, fn Handler, from, name string, 
 	defer func() {
 		if r := recover(); r != nil {
 			c.port.log.Error("a call's handler panicked; this is a bug", "call", name, "from", from, "panic", r)
-			err = policy.Errorf(policy.Unavailable, "call %s failed inside the other node; see its log", name)
+			err = apierr.Errorf(apierr.Unavailable, "call %s failed inside the other node; see its log", name)
 		}
 	}()
 	return fn(ctx, from, body)
@@ -213,9 +213,9 @@ func (c *calls) callHandler(ctx context.Context, fn Handler, from, name string, 
 
 // writeError sends err to the caller as a policy.Error in JSON.
 func writeError(w http.ResponseWriter, err error) {
-	var refusal *policy.Error
+	var refusal *apierr.Error
 	if !errors.As(err, &refusal) {
-		refusal = policy.Errorf(policy.Unavailable, "%v", err)
+		refusal = apierr.Errorf(apierr.Unavailable, "%v", err)
 	}
 	body, err := json.Marshal(refusal)
 	if err != nil { // strings always encode

@@ -12,7 +12,7 @@ import (
 // show that, because members also refuse joins while they start or have no majority.
 const protoVacant = "meridian-vacant/1"
 
-// DeclareVacant makes the port confirm to [Vacant] that this node holds no cluster's data, until it gets an identity.
+// DeclareVacant makes the port confirm to [IsVacant] that this node holds no cluster's data, until it gets an identity.
 func (p *Port) DeclareVacant() error {
 	public, key, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
@@ -32,9 +32,9 @@ func (p *Port) DeclareVacant() error {
 	return nil
 }
 
-// Vacant reports whether the node at addr confirms that it holds no cluster's data. Like [Visit], it guards against
+// IsVacant reports whether the node at addr confirms that it holds no cluster's data. Like [DiscoverCluster], it guards against
 // accidents and is not authenticated: no certificate authority exists yet.
-func Vacant(ctx context.Context, addr string) bool {
+func IsVacant(ctx context.Context, addr string) bool {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	config := joinClientConfig()

@@ -50,6 +50,6 @@ func oldProgram(ctx context.Context, out io.Writer, addr, token string) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintln(out, "reason:", audit.JSON200.Items[0].Reason, api.Country.Valid())
+	fmt.Fprintln(out, "reason:", audit.JSON200.Items[0].Reason, api.GeoSourceKindCountry.Valid())
 	return nil
 }

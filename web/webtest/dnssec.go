@@ -6,6 +6,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // GenerateKey generates a DNSSEC key pair.
@@ -14,12 +15,12 @@ func (n *Node) GenerateKey(algorithm uint8, flags uint16) (pkcs8, record []byte,
 }
 
 // SignedZone yields the records of a zone with their signatures at a given time.
-func (n *Node) SignedZone(flat *policy.Zone, signing *policy.Signing, at time.Time, yield func(policy.Name, policy.RRset) bool) error {
+func (n *Node) SignedZone(flat *dnszone.Zone, signing *policy.Signing, at time.Time, yield func(dnszone.Name, dnszone.RRset) bool) error {
 	signer, err := sign.Open(signing, n.Open)
 	if err != nil {
 		return err
 	}
-	return signer.Zone(flat, at, yield)
+	return signer.SignZone(flat, at, yield)
 }
 
 // ServersNeeding returns no servers, as if the parent could not be reached.

@@ -7,15 +7,15 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Tell adds an event to the node's event stream.
-func (n *Node) Tell(ev policy.Event) {
+// AddEvent adds an event to the node's event stream.
+func (n *Node) AddEvent(ev policy.Event) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.emit(ev)
 }
 
-// Forget drops the first events from the retained history, as an overflow would.
-func (n *Node) Forget(events uint64) {
+// DropEvents drops the first events from the retained history, as an overflow would.
+func (n *Node) DropEvents(events uint64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.dropped = events

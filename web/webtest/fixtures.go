@@ -46,27 +46,29 @@ services:
         - {pool: web-eu}
 `
 
-// Verdict records a verdict on a check, such as "web-eu/a@web", with votes from ns1 and ns2.
-func (n *Node) Verdict(check string, status policy.Status) {
+// SetVerdict records a verdict on a check, such as "web-eu/a@web", with votes from ns1 and ns2.
+func (n *Node) SetVerdict(check string, status policy.Status) {
 	ballots := []policy.Ballot{{Vantage: "ns1", Status: status}, {Vantage: "ns2", Status: status}, {Vantage: "ns3", Absent: "silent"}}
 	v := policy.Verdict{Check: check, Status: status, Since: Start.UnixNano(), Ballots: ballots, Ramp: 100}
-	n.mustApply(change.RecordVerdicts{Edges: []policy.Edge{{Verdict: v}}})
+	n.mustApply(change.RecordVerdicts{Edges: []policy.VerdictChange{{Verdict: v}}})
 }
 
-// Grant creates a token with the given secret and role, bypassing the API.
-func (n *Node) Grant(id, token, role string) {
+// AddToken creates a token with the given secret and role, bypassing the API.
+func (n *Node) AddToken(id, token, role string) {
 	hash := sha256.Sum256([]byte(token))
 	n.mustApply(change.PutToken{Token: policy.Token{ID: id, Name: id, Hash: hash[:], Role: role}})
 }
 
-// Record records verdict changes, as the leader would.
-func (n *Node) Record(edges ...policy.Edge) { n.mustApply(change.RecordVerdicts{Edges: edges}) }
+// RecordVerdicts records verdict changes, as the leader would.
+func (n *Node) RecordVerdicts(edges ...policy.VerdictChange) {
+	n.mustApply(change.RecordVerdicts{Edges: edges})
+}
 
-// Hold sets the condition that a check's down verdict waits for, and the endpoint IDs of its rival primaries.
-func (n *Node) Hold(check, waits string, rivals ...string) {
+// HoldVerdict sets the condition that a check's down verdict waits for, and the endpoint IDs of its rival primaries.
+func (n *Node) HoldVerdict(check, waits string, rivals ...string) {
 	v, _ := n.State().Verdicts.Get(check)
 	v.Waits, v.Rivals = waits, rivals
-	n.mustApply(change.RecordVerdicts{Edges: []policy.Edge{{Verdict: v}}})
+	n.mustApply(change.RecordVerdicts{Edges: []policy.VerdictChange{{Verdict: v}}})
 }
 
 // Loopback is a client's address on this machine, for requests without a connection.

@@ -6,7 +6,11 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/querystats"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Certificates returns one made-up certificate for each check, in the order of the checks.
@@ -38,11 +42,11 @@ func (n *Node) Health(take func(*policy.EndpointHealth) bool) []policy.EndpointH
 						h.Checks = append(h.Checks, c)
 						continue
 					}
-					c.Reports = append(c.Reports, policy.HealthVoice{Vantage: "ns1", Status: v.Status, Fresh: true, Latency: policy.Duration(12 * time.Millisecond), Age: policy.Duration(time.Second)})
+					c.Reports = append(c.Reports, policy.VantageOpinion{Vantage: "ns1", Status: v.Status, Fresh: true, Latency: units.Duration(12 * time.Millisecond), Age: units.Duration(time.Second)})
 					h.Checks = append(h.Checks, c)
 				}
 			}
-			f := s.Forces("").On(&o.Spec, e)
+			f := s.ActiveControls("").EffectOn(&o.Spec, e)
 			switch h.Controls = f.IDs(); {
 			case f.Drained != "":
 				h.Effective = "drained"
@@ -51,7 +55,7 @@ func (n *Node) Health(take func(*policy.EndpointHealth) bool) []policy.EndpointH
 			case f.Down != "":
 				h.Effective = policy.Down.String()
 			}
-			if h.Judge(); take(&h) {
+			if h.SetState(); take(&h) {
 				list = append(list, h)
 			}
 		}
@@ -60,11 +64,11 @@ func (n *Node) Health(take func(*policy.EndpointHealth) bool) []policy.EndpointH
 }
 
 // sampleEvidence returns the result of a probe that took 12 ms and failed if down is set.
-func sampleEvidence(down bool) policy.Evidence {
-	const ms = policy.Duration(time.Millisecond)
-	e := policy.Evidence{At: Start, OK: true, Took: 12 * ms, Phases: policy.Phases{Connect: 4 * ms, FirstByte: 7 * ms}, Address: "192.0.2.11:8080"}
+func sampleEvidence(down bool) policy.SampleView {
+	const ms = units.Duration(time.Millisecond)
+	e := policy.SampleView{At: Start, OK: true, Took: 12 * ms, Phases: policy.ProbeTimings{Connect: 4 * ms, FirstByte: 7 * ms}, Address: "192.0.2.11:8080"}
 	if down {
-		e = policy.Evidence{At: Start, Cause: policy.CauseRefused, Error: "connection refused", Took: 12 * ms}
+		e = policy.SampleView{At: Start, Cause: monitor.CauseRefused, Error: "connection refused", Took: 12 * ms}
 	}
 	return e
 }
@@ -79,20 +83,20 @@ func (n *Node) Evidence(_ context.Context, id string) (policy.EndpointHealth, er
 		for i := range h.Checks {
 			c := &h.Checks[i]
 			if h.Measured != policy.Unknown {
-				c.History = []policy.VerdictEdge{{Edge: policy.Edge{Verdict: c.Verdict.Verdict}, Circuit: c.Circuit, Index: 9, At: Start}}
+				c.History = []policy.VerdictEvent{{Edge: policy.VerdictChange{Verdict: c.Verdict.Verdict}, Circuit: c.Circuit, Index: 9, At: Start}}
 			}
-			if len(c.Reports) > 0 && strings.HasPrefix(c.Reports[0].Vantage, policy.SignalVoice) {
+			if len(c.Reports) > 0 && strings.HasPrefix(c.Reports[0].Vantage, policy.SignalVantagePrefix) {
 				continue
 			}
-			c.Samples = []policy.VantageEvidence{
-				{Vantage: "ns1", Samples: []policy.Evidence{sampleEvidence(h.Measured == policy.Down)}},
-				{Vantage: "ns2", Error: "cannot be asked: no answer", Samples: []policy.Evidence{}},
-				{Vantage: "ns3", Samples: []policy.Evidence{}},
+			c.Samples = []policy.VantageSamples{
+				{Vantage: "ns1", Samples: []policy.SampleView{sampleEvidence(h.Measured == policy.Down)}},
+				{Vantage: "ns2", Error: "cannot be asked: no answer", Samples: []policy.SampleView{}},
+				{Vantage: "ns3", Samples: []policy.SampleView{}},
 			}
 		}
 		return h, nil
 	}
-	return policy.EndpointHealth{}, policy.Errorf(policy.NotFound, "there is no endpoint %q; write POOL/ENDPOINT, as meridian get health lists them", id)
+	return policy.EndpointHealth{}, apierr.Errorf(apierr.NotFound, "there is no endpoint %q; write POOL/ENDPOINT, as meridian get health lists them", id)
 }
 
 // Probe returns the same sample as Evidence.
@@ -102,11 +106,11 @@ func (n *Node) Probe(ctx context.Context, id, vantage, monitor string) (policy.P
 	case err != nil:
 		return policy.ProbeResult{}, err
 	case len(h.Checks) == 0:
-		return policy.ProbeResult{}, policy.Errorf(policy.Conflict, "no monitor checks %s; give its pool a monitor", h.Endpoint)
+		return policy.ProbeResult{}, apierr.Errorf(apierr.Conflict, "no monitor checks %s; give its pool a monitor", h.Endpoint)
 	case monitor != "" && monitor != h.Checks[0].Monitor:
-		return policy.ProbeResult{}, policy.Errorf(policy.Invalid, "monitor %q does not check %s", monitor, h.Endpoint)
+		return policy.ProbeResult{}, apierr.Errorf(apierr.Invalid, "monitor %q does not check %s", monitor, h.Endpoint)
 	case vantage != "" && vantage != "ns1":
-		return policy.ProbeResult{}, policy.Errorf(policy.Invalid, "there is no vantage %q; there are ns1, ns2, ns3", vantage)
+		return policy.ProbeResult{}, apierr.Errorf(apierr.Invalid, "there is no vantage %q; there are ns1, ns2, ns3", vantage)
 	}
 	return policy.ProbeResult{
 		Endpoint: h.Endpoint, Check: h.Checks[0].Check, Monitor: h.Checks[0].Monitor, Kind: "http", Vantage: "ns1", Evidence: h.Checks[0].Samples[0].Samples[0],
@@ -114,18 +118,18 @@ func (n *Node) Probe(ctx context.Context, id, vantage, monitor string) (policy.P
 }
 
 // Stats reports 50 queries a second for 10 seconds from each reachable member.
-func (n *Node) Stats(context.Context) policy.Stats {
+func (n *Node) Stats(context.Context) querystats.Summary {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	out := policy.Stats{Nodes: []policy.NodeStats{}, Missing: []string{}, Index: n.state.Index, Services: policy.ServiceCount{Items: []policy.ServiceShort{}}}
+	out := querystats.Summary{Nodes: []querystats.NodeStats{}, Missing: []string{}, Index: n.state.Index, Services: querystats.ServiceCount{Items: []querystats.DegradedService{}}}
 	for _, m := range n.state.Members.All {
 		if n.unreachable[m.Node] {
 			out.Missing = append(out.Missing, m.Node)
 			continue
 		}
-		s := policy.NodeStats{Node: m.Node, ID: m.ID, Uptime: policy.Duration(10 * time.Second), Queries: 50, ByTransport: policy.TransportRates{UDP: 50}, Answers: policy.AnswerRates{NoError: 50}, Age: policy.Duration(time.Second)}
+		s := querystats.NodeStats{Node: m.Node, ID: m.ID, Uptime: units.Duration(10 * time.Second), Queries: 50, ByTransport: querystats.TransportRates{UDP: 50}, Answers: querystats.AnswerRates{NoError: 50}, Age: units.Duration(time.Second)}
 		for i := range 2 {
-			s.History = append(s.History, policy.TrafficInterval{Until: Start.Add(time.Duration(i) * 5 * time.Second), Queries: 50})
+			s.History = append(s.History, querystats.TrafficInterval{Until: Start.Add(time.Duration(i) * 5 * time.Second), Queries: 50})
 		}
 		out.Queries += s.Queries
 		out.Nodes = append(out.Nodes, s)
@@ -139,15 +143,15 @@ func (n *Node) Stats(context.Context) policy.Stats {
 // History returns six steps from ns1 for each of an endpoint's checks. The endpoint is down in the last step.
 func (n *Node) History(ctx context.Context, q policy.HistoryQuery) (policy.EndpointHistory, error) {
 	e, err := n.Evidence(ctx, q.Endpoint)
-	h := policy.EndpointHistory{Endpoint: e.Endpoint, From: q.From, To: q.To, Step: max(q.Step, policy.HistoryFinest), Checks: []policy.CheckHistory{}, Missing: []string{}}
+	h := policy.EndpointHistory{Endpoint: e.Endpoint, From: q.From, To: q.To, Step: max(q.Step, policy.HistoryResolution), Checks: []policy.CheckHistory{}, Missing: []string{}}
 	for _, c := range e.Checks {
-		past := policy.CheckHistory{Check: c.Check, Monitor: c.Monitor, Changes: []policy.VerdictEdge{}}
+		past := policy.CheckHistory{Check: c.Check, Monitor: c.Monitor, Changes: []policy.VerdictEvent{}}
 		v := policy.VantageHistory{Vantage: "ns1"}
 		for i := range 6 {
 			at := q.To.Add(time.Duration(i-6) * time.Duration(h.Step))
 			down := float64(i / 5)
 			past.Timeline = append(past.Timeline, policy.TimelinePoint{At: at, Status: policy.Up + policy.Status(i/5), Down: down})
-			v.Points = append(v.Points, policy.VantagePoint{At: at, Latency: policy.Duration(20 * time.Millisecond), Max: policy.Duration(30 * time.Millisecond), Loss: down})
+			v.Points = append(v.Points, policy.VantagePoint{At: at, Latency: units.Duration(20 * time.Millisecond), Max: units.Duration(30 * time.Millisecond), Loss: down})
 		}
 		past.Vantages = []policy.VantageHistory{v}
 		past.Changes = append(past.Changes, c.History...)

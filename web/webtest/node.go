@@ -15,10 +15,14 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/drill"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/querystats"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Token is the secret of the admin token that New creates.
@@ -41,7 +45,7 @@ type Node struct {
 	beacons     []string
 	lastWindows map[string]policy.NodeWindow // each member's last window for each change, from when it was reachable
 	observed    []policy.Observation
-	sampling    policy.SampleRequest
+	sampling    querystats.SampleRequest
 	sampled     uint64
 	now         func() time.Time
 
@@ -59,7 +63,7 @@ func New() *Node {
 	n.mustApply(change.PutMember{Member: newMember(2)})
 	n.mustApply(change.PutMember{Member: newMember(3)})
 	n.state = n.state.Clone()
-	n.state.Feature = policy.FeatureLevel // set directly, so that tests need not count the leader's log entry
+	n.state.Feature = feature.Latest // set directly, so that tests need not count the leader's log entry
 	return n
 }
 
@@ -67,7 +71,7 @@ func newMember(i int) policy.Member {
 	return policy.Member{
 		ID: fmt.Sprintf("id-%d", i), Node: fmt.Sprintf("ns%d", i), Region: []string{"", "us-east", "eu-central", "ap-southeast"}[i],
 		Cluster: fmt.Sprintf("192.0.2.%d:7300", i), API: fmt.Sprintf("192.0.2.%d:8080", i), DNS: []string{fmt.Sprintf("192.0.2.%d:53", i)},
-		Feature: policy.FeatureLevel, Voter: true,
+		Feature: feature.Latest, Voter: true,
 	}
 }
 
@@ -78,20 +82,20 @@ func (n *Node) mustApply(b change.Body) {
 	}
 }
 
-// Do applies a change as if another client had made it.
-func (n *Node) Do(c change.Change) (policy.Outcome, error) {
+// Apply applies a change as if another client had made it.
+func (n *Node) Apply(c change.Change) (policy.Outcome, error) {
 	return n.Propose(context.Background(), c)
 }
 
-// Outage makes every write fail with err. A nil err ends the failures.
-func (n *Node) Outage(err error) {
+// FailWrites makes every write fail with err. A nil err ends the failures.
+func (n *Node) FailWrites(err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.outage = err
 }
 
-// CutOff makes a member unreachable if cut is true, and reachable otherwise.
-func (n *Node) CutOff(node string, cut bool) {
+// SetUnreachable makes a member unreachable if cut is true, and reachable otherwise.
+func (n *Node) SetUnreachable(node string, cut bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.unreachable[node] = cut
@@ -105,15 +109,15 @@ func (n *Node) SetFeature(level int) {
 	n.state.Feature = level
 }
 
-// Earlier makes the named members support only the previous feature level if the flag is true, and the current one
+// SetOlderVersion makes the named members support only the previous feature level if the flag is true, and the current one
 // otherwise.
-func (n *Node) Earlier(older bool, labels ...string) {
+func (n *Node) SetOlderVersion(older bool, labels ...string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.state = n.state.Clone()
 	for id, m := range n.state.Members.All {
 		if slices.Contains(labels, m.Node) {
-			m.Feature = policy.FeatureLevel
+			m.Feature = feature.Latest
 			if older {
 				m.Feature--
 			}
@@ -152,8 +156,8 @@ func (n *Node) State() *policy.State {
 	return n.state
 }
 
-// Return replaces the node's state with s, without applying a change or waking waiters.
-func (n *Node) Return(s *policy.State) {
+// SetState replaces the node's state with s, without applying a change or waking waiters.
+func (n *Node) SetState(s *policy.State) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.state = s
@@ -166,11 +170,11 @@ func (n *Node) Changed() <-chan struct{} {
 	return n.changed
 }
 
-// Propose applies a change at once, unless [Node.Outage] has set an error.
+// Propose applies a change at once, unless [Node.FailWrites] has set an error.
 func (n *Node) Propose(_ context.Context, c change.Change) (policy.Outcome, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if err := change.Proposable(n.state, c.Body); err != nil {
+	if err := change.CheckProposal(n.state, c.Body); err != nil {
 		return policy.Outcome{}, err
 	}
 	if n.outage != nil {
@@ -183,7 +187,7 @@ func (n *Node) Propose(_ context.Context, c change.Change) (policy.Outcome, erro
 		c, err = change.Decode(data)
 	}
 	if err != nil {
-		return policy.Outcome{}, policy.Errorf(policy.Invalid, "%v", err)
+		return policy.Outcome{}, apierr.Errorf(apierr.Invalid, "%v", err)
 	}
 	next, out, err := change.Apply(n.state, index, c)
 	if err != nil {
@@ -254,14 +258,14 @@ func (n *Node) Expel(ctx context.Context, label string, c change.Change) (policy
 		if m.Node == label {
 			if n.mu.Lock(); !n.unreachable[label] {
 				n.mu.Unlock()
-				return policy.Outcome{}, policy.Errorf(policy.Conflict, "%s is alive: stop it first", label)
+				return policy.Outcome{}, apierr.Errorf(apierr.Conflict, "%s is alive: stop it first", label)
 			}
 			n.mu.Unlock()
 			c.Body = change.DeleteMember{ID: id}
 			return n.Propose(ctx, c)
 		}
 	}
-	return policy.Outcome{}, policy.Errorf(policy.NotFound, "there is no member %q", label)
+	return policy.Outcome{}, apierr.Errorf(apierr.NotFound, "there is no member %q", label)
 }
 
 // Cluster returns the status of the members. Unreachable ones were last heard from 9 seconds ago.
@@ -270,17 +274,17 @@ func (n *Node) Cluster(context.Context) policy.ClusterStatus {
 	defer n.mu.Unlock()
 	s := n.state
 	c := policy.ClusterStatus{Node: "ns1", ID: "id-1", Role: "leader", Leader: "ns1", Term: 2, Commit: s.Index, Applied: s.Index, Feature: &policy.FeatureStatus{Level: s.Feature}}
-	if c.Feature.Able, c.Feature.Behind = s.Able(); c.Feature.Able > s.Feature {
-		c.Feature.RaisedIn = new(policy.Duration(24 * time.Hour))
+	if c.Feature.Able, c.Feature.Behind = s.SupportedFeatureLevel(); c.Feature.Able > s.Feature {
+		c.Feature.RaisedIn = new(units.Duration(24 * time.Hour))
 	}
 	for _, m := range s.Members.All {
-		st := policy.MemberStatus{Member: m, LastHeard: policy.Duration(9 * time.Second)}
+		st := policy.MemberStatus{Member: m, LastHeard: units.Duration(9 * time.Second)}
 		if !n.unreachable[m.Node] {
-			st.Reachable, st.Applied, st.LastHeard = true, s.Index, policy.Duration(40*time.Millisecond)
+			st.Reachable, st.Applied, st.LastHeard = true, s.Index, units.Duration(40*time.Millisecond)
 			st.Published, st.Hash = policy.Position{Epoch: s.Epoch, Index: s.Index}, fmt.Sprintf("%016x", s.Hash())
 			st.Version, st.Certificate = "v0.7.0", &policy.NodeCertificate{Expires: time.Date(2027, 1, 2, 3, 4, 5, 0, time.UTC)}
 			if m.Node != "ns1" {
-				st.Clock = &policy.ClockDifference{Difference: policy.Duration(-1200 * time.Microsecond), Uncertainty: policy.Duration(400 * time.Microsecond)}
+				st.Clock = &policy.ClockDifference{Difference: units.Duration(-1200 * time.Microsecond), Uncertainty: units.Duration(400 * time.Microsecond)}
 			}
 		}
 		c.Members = append(c.Members, st)
@@ -333,7 +337,7 @@ func (n *Node) Preflight(_ context.Context, plan *policy.DrillPlan) []policy.Dri
 // TestNotification returns a failed delivery.
 func (n *Node) TestNotification(_ context.Context, name string) (policy.Delivery, error) {
 	if !n.State().Receivers.Has(name) {
-		return policy.Delivery{}, policy.Errorf(policy.NotFound, "there is no notification %q", name)
+		return policy.Delivery{}, apierr.Errorf(apierr.NotFound, "there is no notification %q", name)
 	}
 	return policy.Delivery{ID: "t1", Receiver: name, At: Start, Status: policy.Failed, Attempts: 1, Notices: 1, Text: "a test", Error: "connection refused", Test: true}, nil
 }

@@ -5,11 +5,11 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/querystats"
 )
 
 // Sample stores the sampling settings.
-func (n *Node) Sample(ctx context.Context, r policy.SampleRequest) policy.QuerySample {
+func (n *Node) Sample(ctx context.Context, r querystats.SampleRequest) querystats.QuerySample {
 	n.mu.Lock()
 	n.sampling = r
 	n.mu.Unlock()
@@ -18,20 +18,20 @@ func (n *Node) Sample(ctx context.Context, r policy.SampleRequest) policy.QueryS
 
 // Queries returns up to three made-up queries while sampling is on. Each call increases the count of sampled queries by
 // one.
-func (n *Node) Queries(_ context.Context, limit int) policy.QuerySample {
+func (n *Node) Queries(_ context.Context, limit int) querystats.QuerySample {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	out := policy.QuerySample{Every: n.sampling.Every, Items: []policy.SampledQuery{}, Names: []policy.Tally{}, Countries: []policy.Tally{}, Answers: []policy.Tally{}, Missing: []string{}}
+	out := querystats.QuerySample{Every: n.sampling.Every, Items: []querystats.SampledQuery{}, Names: []querystats.Tally{}, Countries: []querystats.Tally{}, Answers: []querystats.Tally{}, Missing: []string{}}
 	if out.Every == 0 {
 		return out
 	}
 	n.sampled++
 	out.Sampled, out.Until = n.sampled, Start.Add(time.Duration(n.sampling.For))
 	for range min(limit, 3) {
-		out.Items = append(out.Items, policy.SampledQuery{
-			At: Start, Node: "ns1", Name: "www.example.com", Type: "A", Client: policy.SampledClient(netip.MustParseAddr("91.10.3.77")), Country: "DE", Answers: []string{"198.51.100.1"}, Rcode: "NOERROR", Scope: 16,
+		out.Items = append(out.Items, querystats.SampledQuery{
+			At: Start, Node: "ns1", Name: "www.example.com", Type: "A", Client: querystats.SampledClient(netip.MustParseAddr("91.10.3.77")), Country: "DE", Answers: []string{"198.51.100.1"}, Rcode: "NOERROR", Scope: 16,
 		})
 	}
-	out.Names = append(out.Names, policy.Tally{Key: "www.example.com", Count: n.sampled})
+	out.Names = append(out.Names, querystats.Tally{Key: "www.example.com", Count: n.sampled})
 	return out
 }

@@ -4,10 +4,11 @@ import (
 	"context"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // Transfers reports every secondary as current.
-func (n *Node) Transfers(_ context.Context, s *policy.State, zones []policy.Name) []policy.TransferStatus {
+func (n *Node) Transfers(_ context.Context, s *policy.State, zones []dnszone.Name) []policy.TransferStatus {
 	list := []policy.TransferStatus{}
 	for _, zone := range zones {
 		e, _ := s.Editions.Get(zone.Key())

@@ -9,9 +9,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// At sets the time against which TTL windows are judged. By default that is the real time, at which windows from
+// SetTime sets the time against which TTL windows are judged. By default that is the real time, at which windows from
 // [Start] have closed.
-func (n *Node) At(now time.Time) {
+func (n *Node) SetTime(now time.Time) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.now = func() time.Time { return now }
@@ -30,7 +30,7 @@ func (n *Node) Windows(ctx context.Context, list []policy.WindowQuery) (windows 
 			nodes = append(nodes, n.memberWindow(q, p))
 		}
 		n.mu.Lock()
-		windows = append(windows, policy.JoinWindow(q, nodes, n.now()))
+		windows = append(windows, policy.MergeNodeWindows(q, nodes, n.now()))
 		n.mu.Unlock()
 	}
 	return windows
@@ -102,7 +102,7 @@ func (n *Node) Residual(_ context.Context, q policy.ResidualQuery) (out policy.R
 	defer n.mu.Unlock()
 	for _, o := range n.observed {
 		if o.At.After(q.Since) && (slices.Contains(q.Names, o.Endpoint) || o.Endpoint == "" && slices.Contains(q.Services, o.Service)) {
-			out.Items = append(out.Items, policy.Residual{
+			out.Items = append(out.Items, policy.ResidualTraffic{
 				Client: policy.ClientPrefix(o.Client), To: o.Endpoint, Source: o.Source, Count: o.Count, First: o.At, Last: o.At, Country: "DE",
 			})
 		}

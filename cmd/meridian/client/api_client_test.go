@@ -103,7 +103,7 @@ func TestApplyFailsOnConcurrentChange(t *testing.T) {
 		if r.Method == http.MethodPut && r.URL.Query().Get("dryRun") != "true" && once.CompareAndSwap(false, true) {
 			cfg := *node.State().Config()
 			cfg.Regions[0].Provider = "theirs"
-			if out, err := node.Do(change.Change{Body: change.PutConfig{Config: cfg}}); err != nil || out.Refused != nil {
+			if out, err := node.Apply(change.Change{Body: change.PutConfig{Config: cfg}}); err != nil || out.Refused != nil {
 				t.Error(err, out.Refused)
 			}
 		}

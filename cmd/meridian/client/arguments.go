@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // trimEach trims the spaces around each item of a list flag that was typed as "a, b".
@@ -22,7 +22,7 @@ func trimEach(list []string) (out []string) {
 type durationFlag time.Duration
 
 func (d *durationFlag) Set(text string) error {
-	return (*policy.Duration)(d).UnmarshalText([]byte(text))
+	return (*units.Duration)(d).UnmarshalText([]byte(text))
 }
 
 func (d *durationFlag) Type() string { return "duration" }
@@ -54,7 +54,7 @@ func nameAndTypeArgs(cmd *cobra.Command, args []string) error {
 
 // parsePositiveDuration validates a flag's duration and returns it in the API's format.
 func parsePositiveDuration(flag, text string) (string, error) {
-	var d policy.Duration
+	var d units.Duration
 	if err := d.UnmarshalText([]byte(text)); err != nil || d <= 0 {
 		return "", fmt.Errorf("--%s %q is not a positive duration, such as 30m or 2h", flag, text)
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/document"
 )
 
@@ -73,8 +73,8 @@ func (g *globalFlags) printCheckResult(w io.Writer, file string, found, warnings
 
 // validationProblems returns one line per problem in a validation error, or nil for any other error.
 func validationProblems(err error) []string {
-	var e *policy.Error
-	if !errors.As(err, &e) || e.Kind != policy.Invalid {
+	var e *apierr.Error
+	if !errors.As(err, &e) || e.Kind != apierr.Invalid {
 		return nil
 	}
 	if len(e.Problems) == 0 {

@@ -108,7 +108,7 @@ func printAlarms(w io.Writer, critical, warnings []string) {
 // printFailureTolerance prints how many more voters and vantages the cluster can lose.
 func printFailureTolerance(w io.Writer, s api.ClusterStatus) {
 	if s.Spare != nil {
-		spare := policy.Spare{Voters: s.Spare.Voters, Vantages: s.Spare.Vantages}
-		fmt.Fprintf(w, "%s\n%s\n", spare.Changes(), spare.Verdicts())
+		spare := policy.FailureTolerance{Voters: s.Spare.Voters, Vantages: s.Spare.Vantages}
+		fmt.Fprintf(w, "%s\n%s\n", spare.DescribeChanges(), spare.DescribeVerdicts())
 	}
 }

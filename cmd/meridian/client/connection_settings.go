@@ -102,7 +102,7 @@ func checkTokenFileMode(file string) error {
 		return err
 	}
 	if mode := info.Mode().Perm(); mode&0o077 != 0 {
-		return fmt.Errorf("%s contains a token and is readable by other users (mode %04o); run chmod 600 %s", file, mode, Quote(file))
+		return fmt.Errorf("%s contains a token and is readable by other users (mode %04o); run chmod 600 %s", file, mode, ShellQuote(file))
 	}
 	return nil
 }

@@ -77,7 +77,7 @@ token is stored in the contexts file.`,
 			}
 			name := args[0]
 			if _, ok := p.Contexts[name]; ok {
-				return fmt.Errorf("context %q already exists; remove it first: meridian context remove %s", name, Quote(name))
+				return fmt.Errorf("context %q already exists; remove it first: meridian context remove %s", name, ShellQuote(name))
 			}
 			if p.Contexts == nil {
 				p.Contexts = map[string]apiContext{}

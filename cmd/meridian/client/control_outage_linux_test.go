@@ -20,7 +20,7 @@ func TestDrainAsksBeforeOutage(t *testing.T) {
 		{"drain region/eu-central --reason x", "n\n", false, true},
 	} {
 		node := loadedNode(t)
-		node.Verdict("web-eu/a@web", policy.Down)
+		node.SetVerdict("web-eu/a@web", policy.Down)
 		keyboard, tty := openPTY(t)
 		if _, err := keyboard.WriteString(c.typed); err != nil {
 			t.Fatal(err)

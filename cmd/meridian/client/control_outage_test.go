@@ -9,7 +9,7 @@ import (
 
 func TestDrainOfLastHealthyRegion(t *testing.T) {
 	node := loadedNode(t)
-	node.Verdict("web-eu/a@web", policy.Down)
+	node.SetVerdict("web-eu/a@web", policy.Down)
 	addr := apiServer(t, node).URL
 	run := func(line, input string, wantCode int, want string) {
 		t.Helper()
@@ -30,14 +30,14 @@ func TestDrainOfLastHealthyRegion(t *testing.T) {
 	run("drain region/us-east --reason x --give-way --wait", "", 1, "gives way")
 	run("explain www.example.com A", "", 0, "their drain gives way")
 	run("get controls", "", 0, "gave way")
-	node.Verdict("web-eu/a@web", policy.Up)
+	node.SetVerdict("web-eu/a@web", policy.Up)
 	if out, _ := runLine(t, addr, "explain www.example.com A", ""); strings.Contains(out, "gives way") || !strings.Contains(out, "198.51.100.1") {
 		t.Errorf("the drain still gives way:\n%s", out)
 	}
 	run("undrain region/us-east", "", 0, "--give-way")
 
-	node.Verdict("web-eu/a@web", policy.Down)
-	node.Verdict("web-us-east/a@web", policy.Up)
+	node.SetVerdict("web-eu/a@web", policy.Down)
+	node.SetVerdict("web-us-east/a@web", policy.Up)
 	run("apply -f -", "safetyRules: [{name: keep, atLeast: {healthy: true}}]", 1, "healthy needs a minimum")
 	run("apply -f -", "safetyRules: [{name: keep, atLeast: {regions: 1, healthy: true}}]", 0, "")
 	run("drain region/us-east --reason x", "", 1, "--override keep")

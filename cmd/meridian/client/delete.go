@@ -68,7 +68,7 @@ func deleteObjects(cmd *cobra.Command, g *globalFlags, objects []string, force, 
 	}
 	for _, object := range objects {
 		kind, name, ok := strings.Cut(object, "/")
-		dropped, known := policy.KindOfObject(kind)
+		dropped, known := policy.FindObjectKind(kind)
 		switch {
 		case kind == "zone" && ok:
 			return fmt.Errorf("to delete a zone, run meridian zone delete %s", name)

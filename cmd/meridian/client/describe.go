@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -192,7 +193,7 @@ func (d *objectDescription) loadZone(ctx context.Context, c *apiClient, cfg *pol
 	if err != nil {
 		return r, err
 	}
-	apex, err := policy.ParseName(name)
+	apex, err := dnszone.ParseName(name)
 	if err != nil {
 		return r, err
 	}
@@ -216,7 +217,7 @@ func (d *objectDescription) loadZone(ctx context.Context, c *apiClient, cfg *pol
 	}{apex.String(), list.Items[i].Records, top.Items})
 	for j := range cfg.Services {
 		s := &cfg.Services[j]
-		if slices.ContainsFunc(s.Owners(), func(n policy.Name) bool { return n.Under(apex) }) {
+		if slices.ContainsFunc(s.Owners(), func(n dnszone.Name) bool { return n.Under(apex) }) {
 			r.services = append(r.services, s.ID())
 		}
 	}

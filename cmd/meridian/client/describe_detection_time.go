@@ -6,19 +6,21 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // detectionTime is how long a monitor takes to detect a hung endpoint.
 type detectionTime struct {
-	Expected policy.Duration `json:"expected"` // while the vantages that vote now keep working
-	AtMost   policy.Duration `json:"atMost"`   // when some of them are lost too
+	Expected units.Duration `json:"expected"` // while the vantages that vote now keep working
+	AtMost   units.Duration `json:"atMost"`   // when some of them are lost too
 }
 
 // detectionTimeOf returns the detection time of object, or nil unless it is a monitor that probes. endpoints must hold
 // only that monitor's checks.
 func detectionTimeOf(cfg *policy.Config, object string, endpoints []api.EndpointHealth) *detectionTime {
-	i := slices.IndexFunc(cfg.Monitors, func(m policy.Monitor) bool { return object == "monitor/"+m.Name })
+	i := slices.IndexFunc(cfg.Monitors, func(m monitor.Monitor) bool { return object == "monitor/"+m.Name })
 	if i < 0 || cfg.Monitors[i].Signal != nil {
 		return nil
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/miekg/dns"
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -61,7 +61,7 @@ Exits with 1 if a node does not respond.`,
   meridian dig example.com SOA --server 127.0.0.1:5301 --tcp`,
 		Args: nameAndTypeArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			name, err := policy.ASCIIName(args[0])
+			name, err := dnszone.ASCIIName(args[0])
 			if err != nil {
 				return err
 			}

@@ -51,7 +51,7 @@ The webhook protocol has no authentication: whoever reaches --listen acts with y
 			group.Go(func() error { return serveHTTP(ctx, "--listen", listen, provider.Handler(), log) })
 			if health != "" {
 				group.Go(func() error {
-					return serveHTTP(ctx, "--health-listen", health, http.HandlerFunc(externaldns.Health), log)
+					return serveHTTP(ctx, "--health-listen", health, http.HandlerFunc(externaldns.HandleHealth), log)
 				})
 			}
 			return group.Wait()

@@ -6,7 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // orDash returns s, or "-" if s is empty, for a table cell.
@@ -45,8 +46,8 @@ func truncateLine(line string) string {
 	return line
 }
 
-// Quote quotes a word for a shell, if it needs quoting.
-func Quote(word string) string {
+// ShellQuote quotes a word for a shell, if it needs quoting.
+func ShellQuote(word string) string {
 	if word != "" && !strings.ContainsFunc(word, func(r rune) bool {
 		return !(r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-_.:/@%+,=", r))
 	}) {
@@ -104,13 +105,13 @@ func roundDuration(text string) string {
 	if err != nil {
 		return text
 	}
-	return policy.Duration(d).Brief()
+	return units.Duration(d).Brief()
 }
 
 // withUnicodeName returns a DNS name, together with its Unicode form if it is internationalized.
 func withUnicodeName(name string) string {
-	if n, err := policy.ParseName(name); err == nil && n.Unicode() != "" {
-		return n.Both()
+	if n, err := dnszone.ParseName(name); err == nil && n.Unicode() != "" {
+		return n.Display()
 	}
 	return name
 }

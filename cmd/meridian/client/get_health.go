@@ -128,7 +128,7 @@ func printHoldReason(w io.Writer, endpoint string, v api.Verdict) {
 
 // printVantageReports prints each vantage's current opinion of a check, next to its ballot.
 func printVantageReports(w io.Writer, c api.CheckHealth) {
-	if len(c.Reports) == 1 && strings.HasPrefix(c.Reports[0].Vantage, policy.SignalVoice) {
+	if len(c.Reports) == 1 && strings.HasPrefix(c.Reports[0].Vantage, policy.SignalVantagePrefix) {
 		printSignal(w, c.Reports[0])
 		return
 	}
@@ -164,7 +164,7 @@ func printSignal(w io.Writer, v api.HealthVoice) {
 	case !v.Fresh:
 		status += " (stale)"
 	}
-	printTable(w, []string{"SIGNAL", "SAYS", "GIVEN", "WHY"}, [][]string{{strings.TrimPrefix(v.Vantage, policy.SignalVoice), status, given, orDash(v.Error)}})
+	printTable(w, []string{"SIGNAL", "SAYS", "GIVEN", "WHY"}, [][]string{{strings.TrimPrefix(v.Vantage, policy.SignalVantagePrefix), status, given, orDash(v.Error)}})
 }
 
 // printSamples prints the timings of each vantage's latest probes.

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -45,7 +46,7 @@ var objectColumns = map[string]resourceKind{
 	},
 	"monitors": {
 		heading: []string{"NAME", "CHECK", "INTERVAL", "TIMEOUT", "FALL", "RISE"},
-		rows: rowPerItem(func(m policy.Monitor) []string {
+		rows: rowPerItem(func(m monitor.Monitor) []string {
 			d := m.WithDefaults()
 			if m.Signal != nil {
 				return []string{m.Name, d.Text(), "-", "-", "-", "-"}
@@ -245,7 +246,7 @@ func controlRow(v api.Control) []string {
 
 // ruleRequirementsText lists what a safety rule requires.
 func ruleRequirementsText(r *policy.SafetyRule) string {
-	return strings.Join(r.Wants(), "; ")
+	return strings.Join(r.Requirements(), "; ")
 }
 
 // placeText formats a place as its IATA code, cloud region or coordinates.

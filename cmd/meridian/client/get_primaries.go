@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -95,15 +97,15 @@ func handoverProgress(v api.Control, now time.Time) (text string, err error) {
 func measuredStatusText(h api.EndpointHealth) string {
 	text := string(h.Measured)
 	switch {
-	case h.Role == policy.RolePrimary && !h.Writers:
+	case h.Role == monitor.RolePrimary && !h.Writers:
 		return text + ", claims to be primary"
-	case h.Role == policy.RolePrimary:
+	case h.Role == monitor.RolePrimary:
 		return text + ", primary"
 	case slices.ContainsFunc(h.Checks, func(c api.CheckHealth) bool { return c.Verdict.Standing.Hidden }):
 		text += ", replica, noloadbalance"
-	case h.Role == policy.RoleReplica:
+	case h.Role == monitor.RoleReplica:
 		text += ", replica"
-		lag := policy.Duration(0)
+		lag := units.Duration(0)
 		if err := lag.UnmarshalText([]byte(h.Lag)); h.Lag != "" && err == nil {
 			text += ", " + policy.LagText(lag)
 		} else if h.Lagging {

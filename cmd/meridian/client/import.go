@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/migrate"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
@@ -107,12 +107,12 @@ and AAAA records become one service if they use the same routing.`,
 }
 
 // singleZoneCommand makes c an import command for a format whose file holds one zone, and adds --name.
-func (o *importOptions) singleZoneCommand(c *cobra.Command, translate func(text []byte, file string, name policy.Name) (*migrate.Result, error)) *cobra.Command {
+func (o *importOptions) singleZoneCommand(c *cobra.Command, translate func(text []byte, file string, name dnszone.Name) (*migrate.Result, error)) *cobra.Command {
 	var zone string
 	c.RunE = func(cmd *cobra.Command, args []string) error {
-		var name policy.Name
+		var name dnszone.Name
 		if zone != "" {
-			n, err := policy.ParseName(zone)
+			n, err := dnszone.ParseName(zone)
 			if err != nil {
 				return fmt.Errorf("--name: %w", err)
 			}
@@ -190,7 +190,7 @@ func (o *importOptions) writeResult(cmd *cobra.Command, r *migrate.Result, err e
 }
 
 // writeZone writes a zone file into the --zones directory, or reports that the zone was skipped.
-func (o *importOptions) writeZone(cmd *cobra.Command, z *policy.Zone) error {
+func (o *importOptions) writeZone(cmd *cobra.Command, z *dnszone.Zone) error {
 	errs := cmd.ErrOrStderr()
 	if o.zones == "" {
 		fmt.Fprintf(errs, "Skipped zone %s (%s). Pass --zones DIR to write it.\n", z.Name, countText(z.Records, "record"))

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/textfile"
 )
 
 // readFile reads a file, or standard input for "-".
@@ -27,7 +28,7 @@ func readFile(c *cobra.Command, file string) ([]byte, error) {
 // readText is like readFile, but normalizes the encoding and line endings of the text. See [policy.PlainText].
 func readText(c *cobra.Command, file string) ([]byte, error) {
 	data, err := readFile(c, file)
-	return policy.PlainText(data), err
+	return textfile.Normalize(data), err
 }
 
 // promptHidden reads a line from the terminal without echoing it. Standard input must be a terminal.

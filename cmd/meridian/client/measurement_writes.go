@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -30,7 +30,7 @@ func parseMaxAge(text string) (string, error) {
 	if text == "" {
 		return "", nil
 	}
-	var d policy.Duration
+	var d units.Duration
 	if err := d.UnmarshalText([]byte(text)); err != nil || d <= 0 {
 		return "", fmt.Errorf("--max-age %q is not a positive duration, such as 30s or 2h", text)
 	}

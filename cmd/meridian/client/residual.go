@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -29,7 +29,7 @@ Give a control's ID, or a TARGET with --since. TARGET is one of
 		RunE: func(cmd *cobra.Command, args []string) error {
 			params := api.GetResidualParams{Control: args[0]}
 			if strings.Contains(args[0], "/") {
-				var ago policy.Duration
+				var ago units.Duration
 				at, err := time.Parse(time.RFC3339, since)
 				if err != nil {
 					if err := ago.UnmarshalText([]byte(since)); err != nil || ago <= 0 {

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -52,7 +53,7 @@ its binding.`,
   meridian secret set db-password`,
 		Args: exactlyOneArg("NAME", "such as db-password"), ValidArgsFunction: completeArgs(g, kindNames("secrets")),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := policy.CheckLabel(args[0]); err != nil {
+			if err := apierr.CheckLabel(args[0]); err != nil {
 				return err
 			}
 			conn, err := g.connect()

@@ -10,6 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -45,7 +47,7 @@ their effect.`,
 			return fmt.Errorf("%s takes a NAME, and up or down; see %s --help", cmd.CommandPath(), cmd.CommandPath())
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := policy.CheckLabel(args[0]); err != nil {
+			if err := apierr.CheckLabel(args[0]); err != nil {
 				return err
 			}
 			if forget {
@@ -120,7 +122,7 @@ func (c *apiClient) signalUndoCommand(ctx context.Context, name string) ([]strin
 	if isErrorKind(err, "not-found") {
 		return []string{"signal", name, "--delete"}, nil
 	}
-	undoArgs := []string{"signal", name, string(v.Status), "--max-age", policy.Duration(v.StaleAt.Sub(v.At)).String()}
+	undoArgs := []string{"signal", name, string(v.Status), "--max-age", units.Duration(v.StaleAt.Sub(v.At)).String()}
 	if v.Reason != "" {
 		undoArgs = append(undoArgs, "--reason", v.Reason)
 	}

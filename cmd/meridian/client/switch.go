@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -41,7 +41,7 @@ it covers only while that switch is on.`,
 			if strings.TrimSpace(reason) == "" {
 				return errors.New("changing a switch needs a reason: add --reason TEXT for the next person on call")
 			}
-			if err := policy.CheckLabel(args[0]); err != nil {
+			if err := apierr.CheckLabel(args[0]); err != nil {
 				return err
 			}
 			conn, err := g.connect()

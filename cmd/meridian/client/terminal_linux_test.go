@@ -56,7 +56,7 @@ func runOnTTY(t *testing.T, addr string, args ...string) string {
 
 func TestColoursOnlyOnTerminals(t *testing.T) {
 	node := loadedNode(t)
-	node.Verdict("web-us-east/a@web", policy.Down)
+	node.SetVerdict("web-us-east/a@web", policy.Down)
 	addr := apiServer(t, node).URL
 	uncoloured, _ := runArgs(t, addr, "get", "health")
 	if strings.Contains(uncoloured, "\x1b") {

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -57,7 +58,7 @@ attach that secret to a pool, or to change where a pool sends it.`,
 			}
 			body := api.TokenWrite{Name: args[0], Role: api.Role(role), Scopes: scopes}
 			if lifetime != "" {
-				var d policy.Duration
+				var d units.Duration
 				if err := d.UnmarshalText([]byte(lifetime)); err != nil || d <= 0 {
 					return fmt.Errorf("--expires-in %q is not a positive duration, such as 2160h", lifetime)
 				}

@@ -14,6 +14,8 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/web"
 	"github.com/meridian-gtm/meridian/web/webtest"
@@ -114,24 +116,24 @@ func (s *transcriptSession) replay(transcript string) string {
 func (s *transcriptSession) runDirective(words []string) {
 	switch words[0] {
 	case "cutoff":
-		s.node.CutOff(words[1], true)
+		s.node.SetUnreachable(words[1], true)
 	case "feature":
-		s.node.SetFeature(policy.FeatureLevel - 1)
+		s.node.SetFeature(feature.Latest - 1)
 	case "earlier", "upgraded":
-		s.node.Earlier(words[0] == "earlier", words[1:]...)
+		s.node.SetOlderVersion(words[0] == "earlier", words[1:]...)
 	case "outage":
-		s.node.Outage(policy.Errorf(policy.Unavailable, "no leader: a majority of the voters cannot be reached"))
+		s.node.FailWrites(apierr.Errorf(apierr.Unavailable, "no leader: a majority of the voters cannot be reached"))
 	case "verdict":
 		var status policy.Status
 		if err := status.UnmarshalText([]byte(words[2])); err != nil {
 			s.t.Fatal(err)
 		}
-		s.node.Verdict(words[1], status)
+		s.node.SetVerdict(words[1], status)
 	case "judge":
 		state := s.node.State()
-		s.node.Record(health.Step(state, state.Checks(), nil, health.Rule{}, state.Clock)...) // evaluates signals only, since there are no reports
+		s.node.RecordVerdicts(health.Step(state, state.Checks(), nil, health.Rule{}, state.Clock)...) // evaluates signals only, since there are no reports
 	case "hold":
-		s.node.Hold(words[1], words[2], words[3:]...)
+		s.node.HoldVerdict(words[1], words[2], words[3:]...)
 	case "setenv":
 		s.t.Setenv(words[1], strings.ReplaceAll(strings.Join(words[2:], " "), "$URL", s.url))
 	default:

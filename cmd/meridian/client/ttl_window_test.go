@@ -25,7 +25,7 @@ func TestDrainWaits(t *testing.T) {
 		t.Errorf("%d: %s", code, out)
 	}
 	runLine(t, s.URL, "undrain region/us-east", "")
-	node.CutOff("ns3", true)
+	node.SetUnreachable("ns3", true)
 	out, code = runLine(t, s.URL, "drain region/us-east --reason x --wait", "")
 	if code != 1 || !strings.Contains(out, "incomplete: ns3 cannot be reached\n") || !strings.Contains(out, "Error: cannot confirm the drain on unreachable nodes: ns3") {
 		t.Errorf("%d: %s", code, out)

@@ -12,7 +12,7 @@ import (
 func printUndo(w io.Writer, words ...string) {
 	quoted := make([]string, len(words))
 	for i, word := range words {
-		quoted[i] = Quote(word)
+		quoted[i] = ShellQuote(word)
 	}
 	fmt.Fprintf(w, "Undo: meridian %s\n", strings.Join(quoted, " "))
 }

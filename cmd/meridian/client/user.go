@@ -202,7 +202,7 @@ func userPasswordCommand(g *globalFlags) *cobra.Command {
 				return err
 			}
 			return sendWrite(cmd, g, call, "User "+args[0]+" has a new password and is logged out everywhere.", func(out io.Writer) {
-				printNoUndo(out, "the old password cannot be recovered; set it again with meridian user passwd "+Quote(args[0]))
+				printNoUndo(out, "the old password cannot be recovered; set it again with meridian user passwd "+ShellQuote(args[0]))
 			})
 		},
 	}
@@ -238,7 +238,7 @@ func userRemoveCommand(g *globalFlags) *cobra.Command {
 				return err
 			}
 			return sendWrite(cmd, g, call, "Removed user "+args[0]+".", func(out io.Writer) {
-				printNoUndo(out, "create the user again with meridian user add "+Quote(args[0])+" --role ROLE")
+				printNoUndo(out, "create the user again with meridian user add "+ShellQuote(args[0])+" --role ROLE")
 			})
 		},
 	}

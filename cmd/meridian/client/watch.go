@@ -16,7 +16,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -59,7 +59,7 @@ func (w *watcher) run(cmd *cobra.Command, g *globalFlags, draw func() error) err
 	if w.every == "" {
 		return draw()
 	}
-	var every policy.Duration
+	var every units.Duration
 	if err := every.UnmarshalText([]byte(w.every)); err != nil || time.Duration(every) < minWatchInterval {
 		return fmt.Errorf("--watch %q must be an interval of at least %v, such as 2s", w.every, minWatchInterval)
 	}

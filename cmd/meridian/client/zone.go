@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -142,7 +143,7 @@ func deleteZone(cmd *cobra.Command, g *globalFlags, zone string, yes bool, dryRu
 	}
 	impact, signed := "zone "+zone, false
 	for _, z := range list.Items {
-		if n, err := policy.ParseName(zone); err == nil && z.Name == n.String() {
+		if n, err := dnszone.ParseName(zone); err == nil && z.Name == n.String() {
 			impact, signed = zoneDeletionImpact(z, &cfg), z.Dnssec != "" && z.Dnssec != "unsigned"
 		}
 	}
@@ -176,7 +177,7 @@ func deleteZone(cmd *cobra.Command, g *globalFlags, zone string, yes bool, dryRu
 
 // zoneDeletionImpact describes a zone's record count and the steered names that would block its deletion.
 func zoneDeletionImpact(zone api.ZoneSummary, cfg *policy.Config) string {
-	apex, err := policy.ParseName(zone.Name)
+	apex, err := dnszone.ParseName(zone.Name)
 	var steered []string
 	for i := range cfg.Services {
 		for _, n := range cfg.Services[i].Owners() {

@@ -46,7 +46,7 @@ secure, 2 if it is insecure or bogus, and 1 if the check could not be completed.
 			if done, err := g.printCheckResult(out, args[0], found, noted); done || err != nil {
 				return err
 			}
-			fmt.Fprintf(out, "%s is valid: zone %s with %s.\n", args[0], zone.Name.Both(), countText(zone.Records, "record"))
+			fmt.Fprintf(out, "%s is valid: zone %s with %s.\n", args[0], zone.Name.Display(), countText(zone.Records, "record"))
 			return nil
 		},
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/dnscheck"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // dnssecCheckFlags holds the flags of zone check --dnssec.
@@ -43,7 +43,7 @@ func (f *dnssecCheckFlags) validateArgs(cmd *cobra.Command, args []string) error
 
 // run validates the live zone's DNSSEC and prints the report. It returns errFound unless the zone is secure.
 func (f *dnssecCheckFlags) run(cmd *cobra.Command, g *globalFlags, name string) error {
-	zone, err := policy.ParseName(name)
+	zone, err := dnszone.ParseName(name)
 	if err != nil {
 		return err
 	}

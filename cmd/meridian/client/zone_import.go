@@ -8,18 +8,19 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // parseZoneFile parses a zone file locally, to learn its apex and to find errors without a node. name is the value of
 // --name.
-func parseZoneFile(text []byte, file, name string) (*policy.Zone, []policy.Problem, error) {
-	var apex policy.Name
+func parseZoneFile(text []byte, file, name string) (*dnszone.Zone, []apierr.Problem, error) {
+	var apex dnszone.Name
 	if name != "" {
 		var err error
-		if apex, err = policy.ParseName(name); err != nil {
+		if apex, err = dnszone.ParseName(name); err != nil {
 			return nil, nil, fmt.Errorf("--name: %w", err)
 		}
 	}
@@ -64,7 +65,7 @@ A replaced zone is saved in your cache directory so you can undo the import.`,
 
 // importZone uploads a zone file, saves the zone that it replaces, and prints the result. parsed and warnings come from
 // parsing text locally.
-func importZone(cmd *cobra.Command, g *globalFlags, conn *apiClient, parsed *policy.Zone, file string, text []byte, warnings []policy.Problem, dryRun bool) error {
+func importZone(cmd *cobra.Command, g *globalFlags, conn *apiClient, parsed *dnszone.Zone, file string, text []byte, warnings []apierr.Problem, dryRun bool) error {
 	zone := parsed.Name.String()
 	conn.extendTimeout(cmd.Context(), 3*time.Minute)
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
@@ -96,13 +97,13 @@ func importZone(cmd *cobra.Command, g *globalFlags, conn *apiClient, parsed *pol
 	}
 	switch {
 	case before == nil:
-		fmt.Fprintf(out, "Created zone %s at revision %d.\n", parsed.Name.Both(), result.Revision)
+		fmt.Fprintf(out, "Created zone %s at revision %d.\n", parsed.Name.Display(), result.Revision)
 	case unquoteETag(before.revision()) == fmt.Sprint(result.Revision):
 		fmt.Fprintf(out, "No changes: zone %s already matches the file (revision %d).\n", zone, result.Revision)
 		printWarnings(out, result.Warnings)
 		return nil
 	default:
-		fmt.Fprintf(out, "Replaced zone %s at revision %d (previously %s).\n", parsed.Name.Both(), result.Revision, unquoteETag(before.revision()))
+		fmt.Fprintf(out, "Replaced zone %s at revision %d (previously %s).\n", parsed.Name.Display(), result.Revision, unquoteETag(before.revision()))
 	}
 	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	if before == nil {
@@ -125,7 +126,7 @@ type zoneImportDiff struct {
 }
 
 // previewZoneImport compares the current zone, if any, with next and prints the records that differ.
-func previewZoneImport(cmd *cobra.Command, g *globalFlags, zone string, before *apiResponse, next *policy.Zone) error {
+func previewZoneImport(cmd *cobra.Command, g *globalFlags, zone string, before *apiResponse, next *dnszone.Zone) error {
 	d := zoneImportDiff{DryRun: true, Zone: zone, Exists: before != nil, Adds: []string{}, Removes: []string{}}
 	var old []string
 	if before != nil {
@@ -171,7 +172,7 @@ func previewZoneImport(cmd *cobra.Command, g *globalFlags, zone string, before *
 }
 
 // recordLines returns a zone's records as sorted lines of text.
-func recordLines(z *policy.Zone) (lines []string, err error) {
+func recordLines(z *dnszone.Zone) (lines []string, err error) {
 	for name, set := range z.Sets {
 		for _, data := range set.Data {
 			text, err := zonefile.FormatRData(set.Type, data)

@@ -16,7 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/policy/keyfile"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -191,7 +191,7 @@ func (c *apiClient) exportBINDKeys(ctx context.Context, zone, dir string) (map[s
 		return nil, err
 	}
 	if len(pairs) != len(status.Keys) {
-		return nil, policy.Errorf(policy.Conflict, "the keys of zone %s changed during the export; try again", zone)
+		return nil, apierr.Errorf(apierr.Conflict, "the keys of zone %s changed during the export; try again", zone)
 	}
 	files := map[string][]byte{}
 	for i, pair := range pairs {

@@ -12,7 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -111,12 +112,12 @@ func completeRecord(g *globalFlags) cobra.CompletionFunc {
 
 // parseTTL parses a TTL such as 300 or 5m, and returns it in seconds.
 func parseTTL(text string) (uint32, error) {
-	if n, err := strconv.ParseUint(text, 10, 32); err == nil && n <= policy.MaxTTL {
+	if n, err := strconv.ParseUint(text, 10, 32); err == nil && n <= dnszone.MaxTTL {
 		return uint32(n), nil
 	}
-	var d policy.Duration
-	if err := d.UnmarshalText([]byte(text)); err != nil || d < 0 || int64(d)/1e9 > policy.MaxTTL || int64(d)%1e9 != 0 {
-		return 0, fmt.Errorf("TTL %q is not a number of seconds from 0 to %d; write 300 or 5m", text, policy.MaxTTL)
+	var d units.Duration
+	if err := d.UnmarshalText([]byte(text)); err != nil || d < 0 || int64(d)/1e9 > dnszone.MaxTTL || int64(d)%1e9 != 0 {
+		return 0, fmt.Errorf("TTL %q is not a number of seconds from 0 to %d; write 300 or 5m", text, dnszone.MaxTTL)
 	}
 	return uint32(int64(d) / 1e9), nil
 }
@@ -132,7 +133,7 @@ func validateRData(typ string, texts []string) error {
 		if _, err := zonefile.ParseValue(t, text); err != nil {
 			joined := strings.Join(texts, " ")
 			if _, whole := zonefile.ParseValue(t, joined); whole == nil && len(texts) > 1 {
-				return fmt.Errorf("%w\nEach record is one argument: did you mean %s?", err, Quote(joined))
+				return fmt.Errorf("%w\nEach record is one argument: did you mean %s?", err, ShellQuote(joined))
 			}
 			return err
 		}
@@ -257,7 +258,7 @@ func getRecords(cmd *cobra.Command, g *globalFlags, args []string, params api.Li
 	}
 	printTable(out, recordHeading, recordRows(all.Items))
 	if all.Next != "" {
-		fmt.Fprintf(out, "Next page: --after %s\n", Quote(all.Next))
+		fmt.Fprintf(out, "Next page: --after %s\n", ShellQuote(all.Next))
 	}
 	return nil
 }

@@ -13,6 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -44,7 +46,7 @@ type secondaryWrite struct {
 func (w *secondaryWrite) command(c *cobra.Command, run func() error) *cobra.Command {
 	c.Args, c.ValidArgsFunction = exactlyOneArg("ZONE", "such as example.com"), completeArgs(w.g, kindNames("secondary-zones"))
 	c.RunE = func(_ *cobra.Command, args []string) error {
-		name, err := policy.ParseName(args[0])
+		name, err := dnszone.ParseName(args[0])
 		if err != nil {
 			return err
 		}
@@ -102,7 +104,7 @@ func (w *secondaryWrite) awaitTransfer() error {
 		}
 		return nil
 	}
-	return fmt.Errorf("the transfer is still running after %v; follow it with meridian zone secondary status %s", w.timeout, Quote(w.zone))
+	return fmt.Errorf("the transfer is still running after %v; follow it with meridian zone secondary status %s", w.timeout, ShellQuote(w.zone))
 }
 
 // secondaryFlags holds the settings of a secondary zone, as given on the command line.
@@ -117,11 +119,11 @@ type secondaryFlags struct {
 func (f *secondaryFlags) requestBody(zone string) (_ []byte, err error) {
 	spec := f.SecondaryZone
 	spec.Primaries = trimEach(spec.Primaries)
-	if spec.Name = policy.MustName(zone); len(spec.Primaries) == 0 {
+	if spec.Name = dnszone.MustName(zone); len(spec.Primaries) == 0 {
 		return nil, errors.New("name the server to transfer from, such as --primary 192.0.2.1")
 	}
 	if f.key != "" {
-		if spec.Key, err = policy.ParseName(f.key); err != nil {
+		if spec.Key, err = dnszone.ParseName(f.key); err != nil {
 			return nil, fmt.Errorf("--key: %w", err)
 		}
 	}
@@ -129,10 +131,10 @@ func (f *secondaryFlags) requestBody(zone string) (_ []byte, err error) {
 		spec.TLS = &policy.PrimaryTLS{ServerName: f.serverName}
 	}
 	if f.ca != "" {
-		spec.TLS.CA = &policy.SecretRef{Secret: f.ca}
+		spec.TLS.CA = &secrets.Ref{Secret: f.ca}
 	}
 	if f.certificate != "" {
-		spec.TLS.ClientCertificate = &policy.SecretRef{Secret: f.certificate}
+		spec.TLS.ClientCertificate = &secrets.Ref{Secret: f.certificate}
 	}
 	for _, text := range trimEach(f.allowNotify) {
 		prefix, _ := netip.ParsePrefix(text)

@@ -78,11 +78,11 @@ func printSecondarySummary(w io.Writer, z api.SecondaryStatus) {
 	printWarnings(w, warnings)
 	if len(z.Awaiting) > 0 {
 		fmt.Fprintf(w, "Held for approval, because they would take names from other zones: %s\n", awaitingMembersText(z))
-		fmt.Fprintf(w, "Delegate each, or run: meridian zone secondary approve %s --member ZONE\n", Quote(z.Name))
+		fmt.Fprintf(w, "Delegate each, or run: meridian zone secondary approve %s --member ZONE\n", ShellQuote(z.Name))
 	}
 	if z.Hold != "" {
 		fmt.Fprintf(w, "The catalog needs approval, because %s.\nStill served: %s\n", z.Hold, shortList(z.Held))
-		fmt.Fprintf(w, "Fix the catalog, or run: meridian zone secondary approve %s\n", Quote(z.Name))
+		fmt.Fprintf(w, "Fix the catalog, or run: meridian zone secondary approve %s\n", ShellQuote(z.Name))
 	}
 }
 

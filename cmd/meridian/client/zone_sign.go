@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -76,7 +76,7 @@ func (f *signingPolicyFlags) mergedPolicy(cmd *cobra.Command, conn *apiClient, z
 		}
 	}
 	if changed("key-ttl") {
-		if err := (*policy.Seconds)(&p.KeyTTL).UnmarshalText([]byte(cmp.Or(f.keyTTL, "0"))); err != nil {
+		if err := (*units.Seconds)(&p.KeyTTL).UnmarshalText([]byte(cmp.Or(f.keyTTL, "0"))); err != nil {
 			return p, "", fmt.Errorf("--key-ttl: %w", err)
 		}
 	}
@@ -94,7 +94,7 @@ func (f *signingPolicyFlags) mergedPolicy(cmd *cobra.Command, conn *apiClient, z
 
 // daysToHours rewrites a duration such as "90d" in hours, which older nodes require. It returns other text unchanged.
 func daysToHours(text string) string {
-	var d policy.Duration
+	var d units.Duration
 	if strings.HasSuffix(text, "d") && d.UnmarshalText([]byte(text)) == nil {
 		return fmt.Sprintf("%.0fh", time.Duration(d).Hours())
 	}
@@ -145,7 +145,7 @@ func (w *signingWrite) send(cmd *cobra.Command, zone string, call func(context.C
 	status.Warnings = slices.DeleteFunc(status.Warnings, func(text string) bool { return slices.Contains(result.Warnings, text) })
 	printSigningState(out, status)
 	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
-	fmt.Fprintf(out, "Follow it: meridian zone status %s\n", Quote(status.Zone))
+	fmt.Fprintf(out, "Follow it: meridian zone status %s\n", ShellQuote(status.Zone))
 	return nil
 }
 

@@ -12,6 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -75,7 +77,7 @@ replaces the flags you pass. Use another --name for secondaries with another key
 
 // defaultTransferName derives the name of transfer settings from a zone name or wildcard.
 func defaultTransferName(zone string) string {
-	if name, err := policy.ParseName(zone); err == nil {
+	if name, err := dnszone.ParseName(zone); err == nil {
 		zone = name.String()
 	}
 	return strings.NewReplacer("*", "all", "/", "-").Replace(strings.TrimLeft(zone, "_"))
@@ -83,7 +85,7 @@ func defaultTransferName(zone string) string {
 
 // enableTransfer merges the flags into the named transfer settings, creating them if needed, and prints the result.
 func enableTransfer(cmd *cobra.Command, g *globalFlags, given api.ZoneTransfer, dryRun *dryRunner) error {
-	if err := policy.CheckLabel(given.Name); err != nil {
+	if err := apierr.CheckLabel(given.Name); err != nil {
 		return fmt.Errorf("%w; choose a name for the settings with --name", err)
 	}
 	conn, err := g.connect()
@@ -94,7 +96,7 @@ func enableTransfer(cmd *cobra.Command, g *globalFlags, given api.ZoneTransfer, 
 	t, r, err := decode[api.ZoneTransfer](readResponse(conn.GetZoneTransfer(cmd.Context(), given.Name)))
 	if err == nil {
 		revision = r.revision()
-	} else if !isErrorKind(err, string(policy.NotFound)) {
+	} else if !isErrorKind(err, string(apierr.NotFound)) {
 		return err
 	}
 	if err := mergeTransfer(&t, given, cmd.Flags().Changed); err != nil {
@@ -127,7 +129,7 @@ func enableTransfer(cmd *cobra.Command, g *globalFlags, given api.ZoneTransfer, 
 func mergeTransfer(t *api.ZoneTransfer, given api.ZoneTransfer, passed func(flag string) bool) error {
 	t.Name = given.Name
 	for _, zone := range given.Zones {
-		name, err := policy.ParseName(zone)
+		name, err := dnszone.ParseName(zone)
 		if err != nil {
 			return err
 		}
@@ -172,10 +174,10 @@ first. The zones' serials never fall back.`,
 			return err
 		}
 		t, r, err := decode[api.ZoneTransfer](readResponse(conn.GetZoneTransfer(cmd.Context(), args[0])))
-		if isErrorKind(err, string(policy.NotFound)) {
+		if isErrorKind(err, string(apierr.NotFound)) {
 			t, r, err = decode[api.ZoneTransfer](readResponse(conn.GetZoneTransfer(cmd.Context(), defaultTransferName(args[0]))))
 		}
-		if isErrorKind(err, string(policy.NotFound)) {
+		if isErrorKind(err, string(apierr.NotFound)) {
 			return fmt.Errorf("no transfer settings are named %s; list them with meridian get zone-transfers", args[0])
 		} else if err != nil {
 			return err

@@ -13,7 +13,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // The results of a check (RFC 4033 section 5).
@@ -32,21 +32,21 @@ type Options struct {
 
 // Report is the outcome of a check.
 type Report struct {
-	Zone     policy.Name `json:"zone"`
-	Resolver string      `json:"resolver"`
-	Result   string      `json:"result"`
-	Chain    []Link      `json:"chain"`
-	Problems []string    `json:"problems"`
-	Warnings []string    `json:"warnings"`
+	Zone     dnszone.Name `json:"zone"`
+	Resolver string       `json:"resolver"`
+	Result   string       `json:"result"`
+	Chain    []Link       `json:"chain"`
+	Problems []string     `json:"problems"`
+	Warnings []string     `json:"warnings"`
 }
 
 // Link is one zone on the way down from the trust anchor. Keys are given by their tags.
 type Link struct {
-	Zone    policy.Name `json:"zone"`
-	Result  string      `json:"result"`
-	DS      []uint16    `json:"ds"`
-	Keys    []uint16    `json:"keys"`
-	Expires time.Time   `json:"expires,omitzero"` // when the signature on the DNSKEY set expires
+	Zone    dnszone.Name `json:"zone"`
+	Result  string       `json:"result"`
+	DS      []uint16     `json:"ds"`
+	Keys    []uint16     `json:"keys"`
+	Expires time.Time    `json:"expires,omitzero"` // when the signature on the DNSKEY set expires
 }
 
 // checker holds the state of one check.
@@ -58,13 +58,13 @@ type checker struct {
 }
 
 // Check validates a zone. An error means that the check could not be completed.
-func Check(ctx context.Context, zone policy.Name, options Options) (*Report, error) {
+func Check(ctx context.Context, zone dnszone.Name, options Options) (*Report, error) {
 	c := checker{Options: options}
 	c.report = Report{Zone: zone, Resolver: c.Resolver, Result: Secure, Problems: []string{}, Warnings: []string{}}
-	var path []policy.Name
+	var path []dnszone.Name
 	top := zone
 	for ; c.Anchors[top.FQDN()] == nil; top = top.Parent() {
-		if top == policy.Root {
+		if top == dnszone.Root {
 			return nil, fmt.Errorf("no trust anchor is at or above %s", zone)
 		}
 		path = append(path, top)
@@ -99,7 +99,7 @@ func (c *checker) addProblem(err error) {
 
 // descend follows the chain of trust down to name, one label below the previous name. It adds a link only if name
 // starts a zone.
-func (c *checker) descend(ctx context.Context, name policy.Name) error {
+func (c *checker) descend(ctx context.Context, name dnszone.Name) error {
 	response, err := queryUnvalidated(ctx, c.Resolver, name.FQDN(), dns.TypeDS)
 	if err != nil {
 		return err
@@ -124,7 +124,7 @@ func (c *checker) descend(ctx context.Context, name policy.Name) error {
 
 // checkInsecureDelegation verifies the parent's proof that a zone has no DS record, and marks the result insecure or
 // bogus.
-func (c *checker) checkInsecureDelegation(zone policy.Name, response *dns.Msg) {
+func (c *checker) checkInsecureDelegation(zone dnszone.Name, response *dns.Msg) {
 	if c.report.Result != Secure {
 		return
 	}
@@ -143,12 +143,12 @@ func (c *checker) checkInsecureDelegation(zone policy.Name, response *dns.Msg) {
 }
 
 // addLink fetches a zone's keys, verifies them against the parent's DS records, and appends the zone to the chain.
-func (c *checker) addLink(ctx context.Context, zone policy.Name, parent []*dns.DS) error {
+func (c *checker) addLink(ctx context.Context, zone dnszone.Name, parent []*dns.DS) error {
 	set, err := lookupRRset(ctx, c.Resolver, zone.FQDN(), dns.TypeDNSKEY)
 	if err != nil {
 		return err
 	}
-	if zone == policy.Root && len(set.signatures) == 0 {
+	if zone == dnszone.Root && len(set.signatures) == 0 {
 		return fmt.Errorf("%s returns no signed root keys; choose a resolver that supports DNSSEC", c.Resolver)
 	}
 	c.ds, c.keys = parent, recordsOfType[*dns.DNSKEY](set.records)

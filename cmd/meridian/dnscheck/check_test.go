@@ -10,6 +10,8 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
@@ -26,9 +28,9 @@ func must[T any](v T, err error) T {
 // signedZone returns a zone signed with a new key, and its DS record. The signatures are valid for an hour from now
 // plus offset.
 func signedZone(name, records string, denial policy.Denial, offset time.Duration) (text, ds string) {
-	apex := policy.MustName(name)
+	apex := dnszone.MustName(name)
 	private, key, err := sign.Generate(dnskey.ECDSAP256, dnskey.FlagsKSK)
-	signing := &policy.Signing{Zone: apex, Denial: denial, Validity: policy.Duration(time.Hour), KeyTTL: 60,
+	signing := &policy.Signing{Zone: apex, Denial: denial, Validity: units.Duration(time.Hour), KeyTTL: 60,
 		Keys: []policy.ZoneKey{{DNSKEY: must(key, err), Published: true, SignsKeys: true, SignsZone: true}}}
 	z, _, err := zonefile.Parse(strings.NewReader(bareZone+records), apex, "", zonefile.Limits{})
 	for _, set := range signing.Apex() {
@@ -36,8 +38,8 @@ func signedZone(name, records string, denial policy.Denial, offset time.Duration
 	}
 	var out strings.Builder
 	signer := must(sign.Open(signing, func(string, []byte) ([]byte, error) { return private, nil }))
-	err = signer.Zone(z, time.Now().Add(offset), func(n policy.Name, set policy.RRset) bool { return zonefile.WriteRRset(&out, n, set) == nil })
-	return must(out.String(), err), fmt.Sprintf("%s. DS %s\n", name, must(zonefile.FormatRData(policy.TypeDS, dnskey.DS(apex, key))))
+	err = signer.SignZone(z, time.Now().Add(offset), func(n dnszone.Name, set dnszone.RRset) bool { return zonefile.WriteRRset(&out, n, set) == nil })
+	return must(out.String(), err), fmt.Sprintf("%s. DS %s\n", name, must(zonefile.FormatRData(dnszone.TypeDS, dnskey.DS(apex, key))))
 }
 
 // One NSD serves the parent and all children, so it can stand in for a resolver.
@@ -78,7 +80,7 @@ func TestCheck(t *testing.T) {
 	options := Options{Resolver: server.Addr, Anchors: must(ParseAnchors(anchor))}
 	expect := func(zone, result, wantText string) {
 		t.Helper()
-		r, err := Check(t.Context(), policy.MustName(zone), options)
+		r, err := Check(t.Context(), dnszone.MustName(zone), options)
 		if err != nil || r.Result != result || len(r.Chain) != 2 || !strings.Contains(fmt.Sprint(r.Problems, r.Warnings), wantText) {
 			t.Errorf("%s: want %s and %q, got %+v, %v", zone, result, wantText, r, err)
 		}
@@ -87,7 +89,7 @@ func TestCheck(t *testing.T) {
 		expect(c.name+".test", c.result, c.says)
 	}
 	for zone, wantText := range map[string]string{"missing.test": "finds no zone", "example.com": "no trust anchor"} {
-		if _, err := Check(t.Context(), policy.MustName(zone), options); err == nil || !strings.Contains(err.Error(), wantText) {
+		if _, err := Check(t.Context(), dnszone.MustName(zone), options); err == nil || !strings.Contains(err.Error(), wantText) {
 			t.Errorf("%s: want %q, got %v", zone, wantText, err)
 		}
 	}

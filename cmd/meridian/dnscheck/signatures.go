@@ -8,7 +8,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // verify checks that one of the keys signs the set, and returns when that signature expires.
@@ -111,7 +111,7 @@ func denialCovers(response *dns.Msg, name string) bool {
 
 // canonicalSortKey returns a string that sorts in the canonical DNS order of name.
 func canonicalSortKey(name string) string {
-	var wire [policy.MaxName]byte
+	var wire [dnszone.MaxNameLength]byte
 	_, _ = dns.PackDomainName(name, wire[:], 0, nil, false) // the name has been in a message, so it packs
-	return string(policy.AppendKey(nil, wire[:]))
+	return string(dnszone.AppendKey(nil, wire[:]))
 }

@@ -69,7 +69,7 @@ func ParseAnchors(text string) (Anchors, error) {
 		text = bindAnchorsToRecords(text)
 	}
 	anchors := Anchors{}
-	parser := dns.NewZoneParser(strings.NewReader(zonefile.TidyKeys(text)), ".", "")
+	parser := dns.NewZoneParser(strings.NewReader(zonefile.NormalizeKeys(text)), ".", "")
 	parser.SetDefaultTTL(0)
 	for rr, ok := parser.Next(); ok; rr, ok = parser.Next() {
 		if err := validateAnchor(rr); err != nil {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -67,7 +68,7 @@ func (m *mirror) batchFor(changes []*nameChange, in planIntent) (batch, error) {
 
 // validateRecord checks that a record has a valid name and a managed type, and is in a managed zone.
 func (b *batchBuilder) validateRecord(r record) error {
-	if _, err := policy.ParseName(r.Name); err != nil {
+	if _, err := dnszone.ParseName(r.Name); err != nil {
 		return err
 	}
 	switch {

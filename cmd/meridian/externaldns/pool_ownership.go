@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -121,7 +122,7 @@ func (b *batchBuilder) dissentingOwner(owners []string, pool *policy.Pool, askin
 // checkServiceConsent rejects a target unless one of the service's names requests it, and the provider's token covers
 // the service.
 func (b *batchBuilder) checkServiceConsent(service *policy.Service, pool, target string) error {
-	if !slices.ContainsFunc(service.Owners(), func(n policy.Name) bool { return b.intent.wants[poolRequest{n.String(), pool, target}] }) {
+	if !slices.ContainsFunc(service.Owners(), func(n dnszone.Name) bool { return b.intent.wants[poolRequest{n.String(), pool, target}] }) {
 		return foreignPoolError(pool, "service "+service.ID())
 	}
 	for _, name := range service.Owners() {

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // claimPrefix, followed by a DNS name, is the label key of an endpoint that ExternalDNS added for that name. A pool has
@@ -177,7 +178,7 @@ func newEndpoint(r record, target string) (e policy.Endpoint, err error) {
 		e.Weight = &weight
 	}
 	if r.Type == "CNAME" {
-		e.Hostname, err = policy.ParseName(target)
+		e.Hostname, err = dnszone.ParseName(target)
 	} else if e.Address, err = netip.ParseAddr(target); err != nil || e.Address.Is4() != (r.Type == "A") {
 		err = fmt.Errorf("target %q is not an address for an %s record", target, r.Type)
 	}

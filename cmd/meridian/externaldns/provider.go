@@ -65,12 +65,12 @@ func (p *Provider) Handler() http.Handler {
 	mux.HandleFunc("GET /records", p.handleListRecords)
 	mux.HandleFunc("POST /records", p.handleApplyChanges)
 	mux.HandleFunc("POST /adjustendpoints", p.handleAdjustEndpoints)
-	mux.HandleFunc("GET /healthz", Health)
+	mux.HandleFunc("GET /healthz", HandleHealth)
 	return mux
 }
 
-// Health answers liveness and readiness probes.
-func Health(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") }
+// HandleHealth answers liveness and readiness probes.
+func HandleHealth(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") }
 
 // handleNegotiate sends the domain filter. ExternalDNS reads it only once, so it lists zones only if they were named at
 // startup.

@@ -8,7 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -102,7 +103,7 @@ func (r record) adjusted() record {
 
 // normalizeName returns a DNS name in lower case without the final dot.
 func normalizeName(name string) string {
-	if n, err := policy.ParseName(name); err == nil {
+	if n, err := dnszone.ParseName(name); err == nil {
 		return n.String()
 	}
 	return name
@@ -110,7 +111,7 @@ func normalizeName(name string) string {
 
 // objectName converts text to a valid name for a pool or endpoint. Different texts give different names.
 func objectName(text string) string {
-	if policy.CheckLabel(text) == nil {
+	if apierr.CheckLabel(text) == nil {
 		return text
 	}
 	words := strings.FieldsFunc(strings.ToLower(text), func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') })

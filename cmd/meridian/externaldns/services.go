@@ -5,12 +5,14 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // serviceFor builds the service that the provider creates for a name. The service picks the nearest pool if every
 // member has a region, and otherwise splits traffic by weight.
 func serviceFor(name string, members []member) policy.Service {
-	owner, _ := policy.ParseName(name) // validateRecord has parsed it
+	owner, _ := dnszone.ParseName(name) // validateRecord has parsed it
 	service := policy.Service{Name: owner}
 	var branches []policy.Branch
 	for _, m := range members {
@@ -19,7 +21,7 @@ func serviceFor(name string, members []member) policy.Service {
 		}
 		weight := branches[len(branches)-1].Weight
 		*weight = max(*weight, m.endpoint.WeightOr1())
-		if ttl := policy.Seconds(m.ttl); ttl > 0 && (service.TTL == nil || ttl < service.TTL.Max) {
+		if ttl := units.Seconds(m.ttl); ttl > 0 && (service.TTL == nil || ttl < service.TTL.Max) {
 			service.TTL = &policy.TTL{Max: ttl, Min: ttl}
 		}
 	}

@@ -236,8 +236,8 @@ func (b *builder) finish() (*Result, error) {
 func (b *builder) addressFamilies(s *policy.Service) (v4, v6 bool) {
 	for pool := range poolsOf(s) {
 		for _, e := range b.findPool(pool).Endpoints {
-			v4 = v4 || !e.Alias() && e.Has(policy.IPv4)
-			v6 = v6 || !e.Alias() && e.Has(policy.IPv6)
+			v4 = v4 || !e.IsCNAME() && e.Has(policy.IPv4)
+			v6 = v6 || !e.IsCNAME() && e.Has(policy.IPv6)
 		}
 	}
 	return v4, v6
@@ -258,7 +258,7 @@ func (b *builder) validateService(s pendingService, owners map[policy.Name]bool)
 	for pool := range poolsOf(&s.spec) {
 		if p := b.findPool(pool); p != nil && !slices.ContainsFunc(trial.Pools, func(o policy.Pool) bool { return o.Name == pool }) {
 			trial.Pools = append(trial.Pools, *p)
-			alias = alias || slices.ContainsFunc(p.Endpoints, func(e policy.Endpoint) bool { return e.Alias() })
+			alias = alias || slices.ContainsFunc(p.Endpoints, func(e policy.Endpoint) bool { return e.IsCNAME() })
 		}
 	}
 	var e *policy.Error

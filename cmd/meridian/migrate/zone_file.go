@@ -228,7 +228,7 @@ func absoluteName(text string, origin policy.Name) (policy.Name, error) {
 func addRecords(zone *policy.Zone, owner policy.Name, typ string, ttl uint32, data []string) error {
 	t, err := zonefile.ParseType(typ)
 	if err == nil {
-		err = zonefile.Storable(t)
+		err = zonefile.CheckStorable(t)
 	}
 	if err != nil {
 		return err

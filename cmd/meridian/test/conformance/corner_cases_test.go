@@ -10,7 +10,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -72,7 +72,7 @@ func TestCorners(t *testing.T) {
 	}
 	var questions []zoneQuestion
 	seen := map[string]bool{}
-	z, _, err := zonefile.Parse(strings.NewReader(zone.Text), policy.MustName(zone.Name), "corners", zonefile.Limits{})
+	z, _, err := zonefile.Parse(strings.NewReader(zone.Text), dnszone.MustName(zone.Name), "corners", zonefile.Limits{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,7 +91,7 @@ func TestCorners(t *testing.T) {
 		ask(owner, few...)
 		ask(strings.ToUpper(owner), set.Type)
 		for _, below := range []string{"www.", "*.", "a.b.", strings.Repeat("x", 60) + ".", "QQ."} {
-			if n, err := policy.ParseName(below + owner); err == nil {
+			if n, err := dnszone.ParseName(below + owner); err == nil {
 				ask(n.FQDN(), few...)
 			}
 		}

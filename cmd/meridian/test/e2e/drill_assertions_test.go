@@ -280,7 +280,7 @@ func (d *drillRun) assertControlsOnce() {
 		case k.Drill != d.id:
 		case k.Target != "region/"+d.region.Name:
 			t.Errorf("the run controlled %s", k.Target)
-		case k.Phase == policy.Near:
+		case k.Phase == policy.Imminent:
 			near++
 		default:
 			force++

@@ -11,14 +11,14 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
 // lastQuery is the query of the latest ask step, and its explanation.
 type lastQuery struct {
-	name        policy.Name
+	name        dnszone.Name
 	typ         uint16
 	client      netip.Prefix
 	ecs         bool
@@ -66,7 +66,7 @@ func (s *scenario) ask(args []string) {
 	if err != nil {
 		s.Fatal(err)
 	}
-	s.last = lastQuery{name: policy.MustName(name), typ: typ, client: netip.MustParsePrefix("127.0.0.1/32")}
+	s.last = lastQuery{name: dnszone.MustName(name), typ: typ, client: netip.MustParsePrefix("127.0.0.1/32")}
 	for i := 2; i+1 < len(args); i += 2 {
 		switch args[i] {
 		case "from":

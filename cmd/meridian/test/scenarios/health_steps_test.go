@@ -41,7 +41,7 @@ type leadership struct {
 func newLeadership(start int64, each bool) leadership {
 	l := leadership{nodeClocks: map[string]*nodeClock{}, leader: vantages[0], base: start, edges: map[string]int{}, changeLeaders: each}
 	for _, v := range vantages {
-		l.nodeClocks[v] = &nodeClock{keeper: raftstore.NewTimekeeper(raftstore.Reading{Wall: start})}
+		l.nodeClocks[v] = &nodeClock{keeper: raftstore.NewTimekeeper(raftstore.ClockReading{Wall: start})}
 	}
 	return l
 }
@@ -55,14 +55,14 @@ func (s *scenario) allChecks() []policy.Check {
 }
 
 // clockReading returns a node's wall and monotonic clocks.
-func (s *scenario) clockReading(node string) raftstore.Reading {
-	return raftstore.Reading{Wall: s.start + int64(s.elapsed+s.nodeClocks[node].offset), Mono: s.elapsed}
+func (s *scenario) clockReading(node string) raftstore.ClockReading {
+	return raftstore.ClockReading{Wall: s.start + int64(s.elapsed+s.nodeClocks[node].offset), Mono: s.elapsed}
 }
 
 // observeClock shows the State clock to every node's Timekeeper.
 func (s *scenario) observeClock() {
 	for node, m := range s.nodeClocks {
-		m.keeper.Saw(s.state.Clock, s.clockReading(node))
+		m.keeper.Observe(s.state.Clock, s.clockReading(node))
 	}
 }
 
@@ -122,7 +122,7 @@ func (s *scenario) changeLeader(next string) {
 	}
 	s.state = state
 	s.leader, s.began = next, s.elapsed
-	s.base = s.nodeClocks[next].keeper.Begin(s.clockReading(next))
+	s.base = s.nodeClocks[next].keeper.StartTerm(s.clockReading(next))
 	if s.base < s.state.Clock {
 		s.Fatalf("%s leads by a clock that goes back by %v", next, time.Duration(s.state.Clock-s.base))
 	}
@@ -141,7 +141,7 @@ func (s *scenario) changeLeader(next string) {
 }
 
 // countEdges counts the verdicts that change between up and down.
-func (s *scenario) countEdges(edges []policy.Edge) {
+func (s *scenario) countEdges(edges []policy.VerdictChange) {
 	for _, e := range edges {
 		if e.Was != policy.Unknown && e.Was != e.Status {
 			s.edges[e.Check]++

@@ -11,10 +11,13 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -32,11 +35,11 @@ type scenario struct {
 	dns     *loopbackServer // nil to use Explain and Decide
 	refused string          // why the last step was rejected, or ""
 
-	tracks     map[string]health.Track    // by vantage, check and its revision
-	nonVoting  map[string]string          // vantages that do not vote: "silent" or "abstains"
-	down       map[string]bool            // checks that an island considers down
-	near       map[string]policy.Duration // how soon verdicts may change
-	generation uint64                     // generation of down and near
+	tracks     map[string]health.Track   // by vantage, check and its revision
+	nonVoting  map[string]string         // vantages that do not vote: "silent" or "abstains"
+	down       map[string]bool           // checks that an island considers down
+	near       map[string]units.Duration // how soon verdicts may change
+	generation uint64                    // generation of down and near
 	leadership
 
 	last   lastQuery
@@ -57,7 +60,7 @@ func runScenario(t *testing.T, base, script scenarioScript, udp, leaders bool) {
 	if udp {
 		s.dns = newLoopbackServer(t)
 	}
-	s.apply("", change.RaiseFeature{Level: policy.FeatureLevel})
+	s.apply("", change.RaiseFeature{Level: feature.Latest})
 	s.step("zone zone")
 	s.step("config base.yaml")
 	if s.files["config.yaml"] != "" {
@@ -133,7 +136,7 @@ func (s *scenario) step(line string) {
 	case "config", "replace":
 		s.applyConfig(args[0], verb == "config")
 	case "zone":
-		z, _, err := zonefile.Parse(strings.NewReader(s.files[args[0]]), policy.MustName("example.com"), args[0], zonefile.Limits{})
+		z, _, err := zonefile.Parse(strings.NewReader(s.files[args[0]]), dnszone.MustName("example.com"), args[0], zonefile.Limits{})
 		if s.recordRefusal(err); err == nil {
 			s.apply("", change.PutZone{Zone: z})
 		}
@@ -219,7 +222,7 @@ func (s *scenario) clockStep(verb, text string) {
 
 // expire removes the controls and measurements that have expired, as the leader does.
 func (s *scenario) expire() {
-	if change.Overdue(s.state, s.now) || change.Unsteady(s.state, s.now) {
+	if change.ControlsDue(s.state, s.now) || change.RampStepsDue(s.state, s.now) {
 		s.apply("", change.ExpireControls{})
 	}
 	if s.state.Loads.Len()+s.state.Latencies.Len()+s.state.Signals.Len() > 0 {
@@ -245,7 +248,7 @@ func (s *scenario) parseControl(verb string, args []string) (reason string, body
 			}
 		}
 		if len(args) == 3 && args[1] == "over" {
-			b.Over = policy.Duration(s.parseDuration(args[2]))
+			b.Over = units.Duration(s.parseDuration(args[2]))
 		}
 		return "", b
 	}
@@ -262,12 +265,12 @@ func (s *scenario) parseControl(verb string, args []string) (reason string, body
 	for ; len(args) > 1; args = args[2:] {
 		switch args[0] {
 		case "for":
-			b.ExpiresIn = policy.Duration(s.parseDuration(args[1]))
+			b.ExpiresIn = units.Duration(s.parseDuration(args[1]))
 			continue
 		case "over":
-			ramp.Over = policy.Duration(s.parseDuration(args[1]))
+			ramp.Over = units.Duration(s.parseDuration(args[1]))
 		case "every":
-			ramp.Every = policy.Duration(s.parseDuration(args[1]))
+			ramp.Every = units.Duration(s.parseDuration(args[1]))
 		case "steps":
 			for text := range strings.SplitSeq(args[1], ",") {
 				n, err := strconv.Atoi(text)
@@ -333,7 +336,7 @@ func (s *scenario) signal(args []string) {
 		s.Fatal(err)
 	}
 	if len(args) > 3 {
-		b.MaxAge = policy.Duration(s.parseDuration(args[3]))
+		b.MaxAge = units.Duration(s.parseDuration(args[3]))
 	}
 	s.apply("", b)
 	s.evaluate()
@@ -364,7 +367,7 @@ func (s *scenario) setVerdicts(verb string, targets []string) {
 	if err := status.UnmarshalText([]byte(verb)); err != nil {
 		s.Fatal(err)
 	}
-	var edges []policy.Edge
+	var edges []policy.VerdictChange
 	for _, target := range targets {
 		for _, c := range s.checksOf(target) {
 			v := policy.Verdict{Check: c.ID, Status: status, Since: s.now, Revision: c.Revision, Ramp: 100}
@@ -377,21 +380,21 @@ func (s *scenario) setVerdicts(verb string, targets []string) {
 				s.tracks[trackKey(name, c)] = track
 			}
 			was, _ := s.state.Verdicts.Get(c.ID)
-			edges = append(edges, policy.Edge{Verdict: v, Was: was.Status})
+			edges = append(edges, policy.VerdictChange{Verdict: v, Was: was.Status})
 		}
 	}
 	s.apply("", change.RecordVerdicts{Edges: edges})
 }
 
 // reports returns the leader's reports from those of the named vantages that are not silent, and the voting rule.
-func (s *scenario) reports(names []string) (list []health.Heard, rule health.Rule) {
+func (s *scenario) reports(names []string) (list []health.VantageReport, rule health.Rule) {
 	rule.Reachable = true
 	for _, v := range names {
-		rule.Assigned = append(rule.Assigned, health.Assigned{ID: v, Label: v})
+		rule.Assigned = append(rule.Assigned, health.Vantage{ID: v, Label: v})
 		if s.nonVoting[v] == health.Silent || s.reported != nil && !s.reported[v] {
 			continue
 		}
-		h := health.Heard{Vantage: v, Node: v, Abstaining: s.nonVoting[v] == health.Abstains}
+		h := health.VantageReport{Vantage: v, Node: v, Abstaining: s.nonVoting[v] == health.Abstains}
 		for _, c := range s.allChecks() {
 			h.Opinions = append(h.Opinions, s.tracks[trackKey(v, c)].Opinion(c))
 		}
@@ -407,7 +410,7 @@ func (s *scenario) evaluate() {
 		s.countEdges(edges)
 		s.apply("", change.RecordVerdicts{Edges: edges})
 	}
-	if s.state.Ahead() == 0 {
+	if s.state.TTLLeadTime() == 0 {
 		return
 	}
 	// Each node also predicts verdict changes, for services with a TTL range.
@@ -416,7 +419,7 @@ func (s *scenario) evaluate() {
 	for i := range all {
 		all[i] = true
 	}
-	if near := health.Near(s.state, checks, all, list, rule); !maps.Equal(near, s.near) {
+	if near := health.TimeToChange(s.state, checks, all, list, rule); !maps.Equal(near, s.near) {
 		s.near = near
 		s.generation++
 		s.publish()
