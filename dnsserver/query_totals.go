@@ -17,7 +17,7 @@ func (s *Server) Totals() (t Totals) {
 	for transport, queries := range map[transport]*uint64{udp: &t.UDP, tcp: &t.TCP, dot: &t.DoT} {
 		sum := s.metrics.sum(transport)
 		*queries = sum.queries
-		t.Dropped += sum.unanswerable + sum.unsent + sum.panics + sum.limited
+		t.Dropped += sum.unanswerable + sum.unsent + sum.panics + sum.limited + sum.stale
 		for code, n := range sum.responses {
 			switch uint16(code) {
 			case wire.NoError:

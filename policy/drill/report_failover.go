@@ -229,7 +229,7 @@ func fallTime(s *policy.State, endpoints []string) (longest int64) {
 		for _, name := range names {
 			if o, ok := s.Monitors.Get(name); ok {
 				m := o.Spec.WithDefaults()
-				longest = max(longest, int64(m.Interval)*int64(m.Fall)+int64(m.Timeout))
+				longest = max(longest, int64(m.DetectionTime(1)))
 			}
 		}
 	}

@@ -58,7 +58,7 @@ func TestTiers(t *testing.T) {
 		"and nothing else":     {"bc", "", "a", steer.BelowMin, []string{"endpoint/p/b: down", "endpoint/q/c: down"}},
 		"drained goes first":   {"", "ab", "c", steer.Available, []string{"endpoint/p/a: drained by control ca"}},
 		"down before drained":  {"ab", "c", "ab", steer.LastResort, []string{"endpoint/q/c: drained by control cc"}},
-		"all down":             {"abc", "", "ab", steer.LastResort, nil},
+		"all down":             {"abc", "", "ab", steer.LastResort, []string{"pool q: nothing is healthy, and a higher-priority branch comes first"}},
 		"all drained":          {"", "abc", "ab", steer.Drained, nil},
 		"drained, partly down": {"ab", "abc", "c", steer.Drained, []string{"endpoint/p/a: down"}},
 		"drained and down":     {"abc", "abc", "ab", steer.DrainedDown, nil},

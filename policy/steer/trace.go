@@ -60,6 +60,8 @@ func (e *evaluation) traceChildren(at *int, n *Node, k policy.AnswerKind, order 
 			e.traceDropped(at, "%s: nothing %s", n.Children[i].Path, e.wantedText(k))
 		case n.Kind == "weighted":
 			e.traceDropped(at, "%s: weight 0, standby only", n.Children[i].Path)
+		case e.tier.asIfHealthy():
+			e.traceDropped(at, "%s: nothing is healthy, and %s comes first", n.Children[i].Path, preferred(n.Kind))
 		default:
 			e.traceDropped(at, "%s: %s is available", n.Children[i].Path, preferred(n.Kind))
 		}

@@ -296,4 +296,5 @@ func (s *Store) close() {
 		p.file.Close()
 	}
 	s.pages, s.locations = nil, map[string]location{}
+	s.verdicts.close()
 }

@@ -31,6 +31,16 @@ type verdictLog struct {
 
 func (l *verdictLog) path(which string) string { return filepath.Join(l.dir, "edges-"+which) }
 
+// close closes the file. A later append opens it again.
+func (l *verdictLog) close() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.file != nil {
+		l.file.Close()
+		l.file = nil
+	}
+}
+
 // append writes a line, and rotates the file if it is full.
 func (l *verdictLog) append(line []byte) error {
 	l.mu.Lock()
