@@ -9,12 +9,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
-// absentAfter is how long an agent is silent until no verdict waits for its vote any more.
+// absentAfter is how long an agent must be silent before verdicts stop waiting for its vote.
 const absentAfter = health.AbsentAfter
 
-// attend records which agents have fallen silent, so that others take over their
-// checks, and which are heard again. Nodes are never left out of the count: those that are cut
-// off would decide alone. Who leads has heard nobody before, so it waits as long from its beginning.
+// attend marks silent agents as absent, so that other vantages take over their checks, and unmarks those that report
+// again. Nodes are never marked: a minority that is cut off could then decide alone. Silence counts from the start of
+// the leader's term at the earliest.
 func (d *duties) attend(ctx context.Context) {
 	s := d.state()
 	if s.Feature < policy.FeatureRestore {

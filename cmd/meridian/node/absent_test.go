@@ -9,7 +9,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
-// Three agents of six vantages die: after a minute they are absent, and verdicts go on. One that is heard again is back.
+// Three agents among six vantages die. After a minute they are absent and verdicts resume. One that reports again is
+// present again.
 func TestDutiesAttend(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := stateWith(3)
@@ -21,7 +22,7 @@ func TestDutiesAttend(t *testing.T) {
 		began := time.Now()
 		defer l.start(t)()
 		seq := uint64(0)
-		tell := func(upTo time.Duration, says policy.Status, ids ...string) { // once a second
+		tell := func(upTo time.Duration, says policy.Status, ids ...string) { // reports once a second
 			for time.Since(began) < upTo {
 				seq++
 				for _, id := range ids {
@@ -68,7 +69,7 @@ func TestDutiesAttend(t *testing.T) {
 	})
 }
 
-// A leader that has just begun has heard nobody, or long ago; and before all can apply it nobody is absent.
+// A new leader waits a full minute before it marks agents absent, and marks none until every node supports that.
 func TestDutiesAttendWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for name, c := range map[string]struct {
@@ -86,7 +87,7 @@ func TestDutiesAttendWaits(t *testing.T) {
 			s.Members.Set("a2", policy.Member{ID: "a2", Node: "a2", Cluster: "a2:7300", Feature: policy.FeatureLevel, Agent: true, Absent: true})
 			l := lead(t, s)
 			l.hearing.take(saying(s, "a1", 1, up, up, up))
-			time.Sleep(time.Hour) // it followed then
+			time.Sleep(time.Hour) // the node was a follower then
 			l.since = time.Now()
 			time.Sleep(c.after)
 			l.attend(t.Context())
@@ -100,7 +101,7 @@ func TestDutiesAttendWaits(t *testing.T) {
 	})
 }
 
-// What an absent agent is asked to probe stays, so that it has opinions when it is back.
+// An absent agent keeps its checks, so that it has opinions when it returns.
 func TestAbsentAgentKeepsItsChecks(t *testing.T) {
 	s := stateWith(2)
 	s.Members.Set("a1", policy.Member{ID: "a1", Node: "a1", Agent: true, Absent: true})

@@ -11,33 +11,31 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Nodes that apply the same changes have the same state, unless a disk or memory
-// has lied to one of them. Then it answers wrongly, and whoever is built from it does,
-// too. So each node compares the hash of its state with what the others had at the
-// same place. One that is alone with its state against more than half of all voters,
-// time and again, joins anew and takes theirs. Only voters that run the same build count: between builds, the
-// cause may be the program, and rejoining would not help.
+// Disk or memory corruption can make replicas diverge. Such a node answers wrongly, and passes its state on to nodes
+// that are restored from it. Nodes therefore compare state hashes at the same index. A node that repeatedly disagrees
+// with a majority of all voters discards its state and rejoins. Only voters that run the same build count: between
+// builds the cause may be the program, and rejoining would not help.
 const (
 	accordEvery = 2 * time.Second
-	accordTimes = 3         // in a row that a node finds itself to be wrong until it acts
-	accordAgain = time.Hour // after it has joined anew for that: if it comes to be wrong again so soon, that does not help
+	accordTimes = 3         // consecutive mismatches before the node acts
+	accordAgain = time.Hour // if the node diverges again this soon, rejoining does not help
 )
 
-// statusRequest asks a member for its status, and for the hash of its state at a position.
+// statusRequest asks a member for its status, and for its state hash at a position.
 type statusRequest struct {
 	Sum policy.Position `json:"sum,omitzero"`
 }
 
-// holding is the state that a node had at a position.
+// holding is the hash of a node's state at a position.
 type holding struct {
 	At     policy.Position `json:"at"`
 	Hash   string          `json:"hash"`
-	Level  int             `json:"level"`            // that it can apply
-	Build  string          `json:"build,omitempty"`  // see buildID; empty if unknown
-	Leader string          `json:"leader,omitempty"` // the id of the one that it hears now
+	Level  int             `json:"level"`            // the highest feature level that the node supports
+	Build  string          `json:"build,omitempty"`  // digest of the executable; empty if unknown
+	Leader string          `json:"leader,omitempty"` // ID of the node's current leader
 }
 
-// holds is what this node had at a position, or nil if it does not know that any more, or not yet.
+// holds returns this node's state hash at a position, or nil if it no longer has that hash or has not got there yet.
 func (n *Node) holds(at policy.Position) *holding {
 	store := n.store.Load()
 	if store == nil || at.Index == 0 {
@@ -50,8 +48,9 @@ func (n *Node) holds(at policy.Position) *holding {
 	return &holding{At: at, Hash: fmt.Sprintf("%016x", sum), Level: policy.FeatureLevel, Build: buildID(), Leader: store.Status().Leader}
 }
 
-// outvoted finds voters of this node's build that agree on another state than this node's. If they are more than half of all voters, it gives
-// their number, and the leader if they and this node all hear the same one.
+// outvoted looks for a majority of all voters that run this node's build and agree on a hash other than mine. It
+// returns their number, or 0 if there is no such majority. leader is set only if they and this node all follow the same
+// one.
 func outvoted(mine holding, voters []string, said map[string]holding) (by int, leader string) {
 	against := map[string][]holding{}
 	for _, id := range voters {
@@ -71,21 +70,21 @@ func outvoted(mine holding, voters []string, said map[string]holding) (by int, l
 	return 0, ""
 }
 
-// accord is what a node has found of late.
+// accord counts consecutive state hash mismatches and decides how the node reacts.
 type accord struct {
-	times int       // in a row that it was wrong
-	left  time.Time // when it last joined anew for that
+	times int       // consecutive checks that a majority contradicted
+	left  time.Time // when the node last rejoined because of a mismatch
 }
 
-// What a node does that is wrong.
+// The reactions to a state hash check.
 const (
 	stays  = iota
-	yields // leadership: it may be as before when another leads
-	leaves // its id, and its state
-	warns  // and does no more: nobody could take it in, or it would be as before
+	yields // a leader must step down before it can rejoin
+	leaves // discard the ID and the state
+	warns  // only log: no leader could admit the node, or rejoining did not help
 )
 
-// step takes the next finding. self is this node's id.
+// step records the result of one check, as outvoted returns it, and returns the action to take. self is this node's ID.
 func (a *accord) step(by int, leader, self string, now time.Time) int {
 	if by == 0 {
 		a.times = 0
@@ -107,7 +106,7 @@ func (a *accord) step(by int, leader, self string, now time.Time) int {
 	return leaves
 }
 
-// agree compares this node's state with the others' until ctx ends.
+// agree compares this node's state hash with those of the other nodes until ctx is done, and reacts if it has diverged.
 func (n *Node) agree(ctx context.Context) error {
 	var a accord
 	buildID() // reads the whole executable, which is too slow for the first status request
@@ -154,7 +153,7 @@ func (n *Node) agree(ctx context.Context) error {
 	})
 }
 
-// distrust ends answers until there is a later state than now: this one is wrong.
+// distrust marks the current state as corrupt. The server stops answering until a later state arrives.
 func (p *publisher) distrust() {
 	p.mu.Lock()
 	if p.state != nil {
@@ -164,28 +163,29 @@ func (p *publisher) distrust() {
 	p.poke()
 }
 
-// distrusts says whether the newest state is known to be wrong.
+// distrusts reports whether the newest state is known to be corrupt.
 func (p *publisher) distrusts() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.isWrong()
 }
 
-// isWrong is distrusts, for who holds mu.
+// isWrong reports whether the newest state is known to be corrupt. The caller must hold p.mu.
 func (p *publisher) isWrong() bool {
 	return p.wrong.Index > 0 && !p.wrong.Before(p.state.Position())
 }
 
-// standpoint is the state that a member holds at an index, for whoever looks at the cluster.
+// standpoint is the state hash that one member reports at an index.
 type standpoint struct {
 	node  string
 	voter bool
 	index uint64
-	hash  string // "": it does not say
+	hash  string // empty if the member did not report one
 	build string
 }
 
-// standpointOf is what a member has said of its state. One of an earlier version says it of its newest state alone.
+// standpointOf extracts a member's state hash from its status. Earlier releases report only the hash of their newest
+// state.
 func standpointOf(m policy.Member, said toldStatus) standpoint {
 	if h := said.Sum; h != nil {
 		return standpoint{m.Node, m.Voter, h.At.Index, h.Hash, h.Build}
@@ -193,8 +193,8 @@ func standpointOf(m policy.Member, said toldStatus) standpoint {
 	return standpoint{m.Node, m.Voter, said.Applied, said.Hash, ""}
 }
 
-// disagreements says which nodes hold other states than others at the same index, and who of them is wrong. all are
-// the members of the cluster.
+// disagreements raises an alarm if nodes have different state hashes at the same index, and names those in the
+// minority. all must have an entry for every member.
 func disagreements(all []standpoint, a *policy.Amiss) {
 	voters := 0
 	indexes := map[uint64]map[string][]standpoint{}

@@ -19,7 +19,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// A node is outvoted by more than half of all voters that held one other state at the very same place, and by nobody else.
+// Only a majority of all voters, with one other hash at the same position, outvotes a node.
 func TestWhoIsOutvoted(t *testing.T) {
 	at := policy.Position{Epoch: 1, Index: 42}
 	mine := holding{At: at, Hash: "a", Level: 8, Build: "x", Leader: "m2"}
@@ -65,7 +65,7 @@ func TestWhoIsOutvoted(t *testing.T) {
 	}
 }
 
-// A node that is wrong once does nothing; one that is wrong time and again leaves, but once in a while only, and never while it or nobody leads.
+// A node rejoins only after repeated mismatches, at most once an hour, and never while it leads or there is no leader.
 func TestWhatAWrongNodeDoes(t *testing.T) {
 	var a accord
 	now := time.Now()
@@ -78,7 +78,7 @@ func TestWhatAWrongNodeDoes(t *testing.T) {
 	}
 	step(stays, 2, "m2")
 	step(stays, 2, "m2")
-	step(stays, 0, "") // it was right in between
+	step(stays, 0, "") // a match resets the count
 	step(stays, 2, "m1")
 	step(stays, 2, "m1")
 	step(yields, 2, "m1")
@@ -86,7 +86,7 @@ func TestWhatAWrongNodeDoes(t *testing.T) {
 	step(leaves, 2, "m2")
 	step(stays, 2, "m2")
 	step(stays, 2, "m2")
-	for range 2 * accordAgain / accordEvery { // joining anew has not helped
+	for range 2 * accordAgain / accordEvery { // rejoining has not helped
 		step(warns, 2, "m2")
 	}
 	step(stays, 0, "")
@@ -96,7 +96,7 @@ func TestWhatAWrongNodeDoes(t *testing.T) {
 	step(leaves, 2, "m2")
 }
 
-// Whoever looks at the cluster is told who is wrong, and never to take out those who are right.
+// The alarm names the diverged nodes, and never those in the majority.
 func TestDisagreements(t *testing.T) {
 	view := func(node, hash string, index uint64) standpoint { return standpoint{node, true, index, hash, "x"} }
 	gone, agent, older := view("ns9", "", 0), standpoint{node: "a1"}, view("ns3", "b", 42)
@@ -124,7 +124,7 @@ func TestDisagreements(t *testing.T) {
 	}
 }
 
-// rewrite gives a node that is stopped another state at the same index, with all its checksums.
+// rewrite edits the state in a stopped node's journal, keeping its index and giving it valid checksums.
 func rewrite(t *testing.T, dir string, edit func(*policy.State)) {
 	t.Helper()
 	_, s, err := journal.Open(dir, quiet())
@@ -139,7 +139,7 @@ func rewrite(t *testing.T, dir string, edit func(*policy.State)) {
 	must(t, f.Close())
 }
 
-// A node with a state that is whole, and not what the others have, takes theirs. It may have led.
+// A node whose state is well-formed but differs from the others' replaces it with theirs.
 func TestAWrongNodeTakesTheStateOfTheOthers(t *testing.T) {
 	nodes, cfgs, stops := threeNodes(t)
 	old := nodes[1].id()
@@ -173,7 +173,7 @@ func TestAWrongNodeTakesTheStateOfTheOthers(t *testing.T) {
 	}
 }
 
-// What a publisher is told to distrust answers nobody any more, whatever else changes, and nothing of it is in what comes next.
+// A state marked as corrupt is never served again, whatever else changes, and the next view reuses nothing from it.
 func TestWhatIsWrongIsNotAnswered(t *testing.T) {
 	cfg := dnsserver.Config{Listen: []string{"127.0.0.1:0"}}
 	sockets, err := dnsserver.Listen(cfg)
@@ -191,7 +191,7 @@ func TestWhatIsWrongIsNotAnswered(t *testing.T) {
 		}
 		return m.Answer[0].(*dns.A).A.String()
 	}
-	state := func(index uint64, pool string) *policy.State { // of the same revision, whatever the pool
+	state := func(index uint64, pool string) *policy.State { // the revision is the same for either pool
 		s := stateAt(t, index)
 		for i, name := range []string{"a", "b"} {
 			s.Pools.Set(name, policy.Object[policy.Pool]{Rev: 1, Spec: policy.Pool{Name: name, Endpoints: []policy.Endpoint{{Name: "x", Address: netip.AddrFrom4([4]byte{192, 0, 2, byte(i + 1)})}}}})

@@ -13,18 +13,17 @@ import (
 
 const (
 	actsFile = "audit.jsonl"
-	maxActs  = 1 << 20 // octets of a file; the one before is kept beside it
+	maxActs  = 1 << 20 // bytes; one rotated file is kept as well
 	maxShown = 1000
 )
 
-// acts is a node's own record of what never goes through Raft, in two files of a bounded size. It is
-// on the disk when Note returns.
+// acts is a node's own audit log, for actions that never go through Raft. It uses two files of bounded size.
 type acts struct {
 	dir   string
 	mutex sync.Mutex
 }
 
-// Note records an act.
+// Note appends an entry, and returns once it is on disk.
 func (a *acts) Note(act policy.Act) error {
 	line, err := json.Marshal(act)
 	if err != nil {
@@ -52,7 +51,7 @@ func (a *acts) Note(act policy.Act) error {
 	return err
 }
 
-// Acts are the newest acts on record, the newest first. A line that a crash has cut off is passed over.
+// Acts returns the latest entries, newest first. It skips lines that a crash has truncated.
 func (a *acts) Acts() (list []policy.Act, err error) {
 	a.mutex.Lock()
 	defer a.mutex.Unlock()

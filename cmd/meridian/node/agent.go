@@ -25,13 +25,13 @@ import (
 )
 
 const (
-	attendEvery      = time.Second      // how often an agent asks what it has to probe, one node after the other
-	assignmentWithin = 30 * time.Second // it may be large, and the line slow
+	attendEvery      = time.Second      // between requests for the assignment, each to the next node
+	assignmentWithin = 30 * time.Second // an assignment may be large, and the link slow
 	lostAfter        = time.Minute
 )
 
-// Agent is a vantage alone: it probes what the cluster assigns to it and tells
-// every node what it sees. It holds no state, no key of the cluster, and answers no DNS.
+// Agent is a cluster member that only probes. It runs the checks assigned to it and reports to every node. It holds
+// neither the state nor the cluster key, and serves no DNS.
 type Agent struct {
 	cfg  Config
 	opts Options
@@ -41,26 +41,26 @@ type Agent struct {
 	keeper     *keeper
 	port       *peer.Port
 	cluster    net.Listener
-	pages      net.Listener // nil without api.listen
+	pages      net.Listener // serves /healthz, /readyz and /metrics; nil without api.listen
 	prober     *probes.Prober
 	references *probes.References
 	lookups    *lookups
 	crashes    *crashloop.Guard
 	before     *predecessor
-	successor  io.ReadWriteCloser // the line to the process that takes this one's place
+	successor  io.ReadWriteCloser // connection to the process that replaces this one
 
 	id   atomic.Pointer[string]
-	task atomic.Pointer[assignment] // nil until a node has given one
-	turn int                        // whose turn it is to be asked
+	task atomic.Pointer[assignment] // nil until a node has sent one
+	turn int                        // selects the node to ask next
 
 	mu       sync.Mutex
-	asked    map[string]bool // the nodes that owe an answer
-	attended time.Time       // when a node last answered, or that was last complained of
-	removed  bool            // a node has said so; it is for good
+	asked    map[string]bool // addresses with a request in flight
+	attended time.Time       // when a node last answered, or the lack of answers was last logged
+	removed  bool            // a node reported this agent's removal, which is permanent
 	asking   sync.WaitGroup
 }
 
-// NewAgent opens everything an agent needs. Nothing runs until Run; an error leaves nothing open.
+// NewAgent opens an agent's data directory and listeners. Nothing runs until Run, and an error leaves nothing open.
 func NewAgent(cfg Config, opts Options) (_ *Agent, err error) {
 	a := &Agent{cfg: cfg, opts: opts, log: opts.Log.With("agent", cfg.Node), registry: prometheus.NewRegistry(), keeper: &keeper{dir: cfg.DataDir}, lookups: newLookups(cfg.Probing.Resolvers), attended: time.Now(), asked: map[string]bool{}}
 	a.before = newPredecessor(opts.Before, func() {
@@ -121,7 +121,7 @@ func (a *Agent) close() {
 	}
 }
 
-// Run probes until ctx ends or another process has taken this one's place.
+// Run probes until ctx is done or a new process has replaced this one.
 func (a *Agent) Run(outer context.Context) error {
 	work, ctx := errgroup.WithContext(outer)
 	a.before.relieve()
@@ -160,6 +160,7 @@ func (a *Agent) Run(outer context.Context) error {
 	return err
 }
 
+// self returns the agent's member record, as its configuration describes it.
 func (a *Agent) self() policy.Member {
 	m := policy.Member{
 		Node: a.cfg.Node, Region: a.cfg.Region, Cluster: a.cfg.Cluster.Advertise, Feature: policy.FeatureLevel, Agent: true, Budget: a.cfg.Probing.Budget,
@@ -170,7 +171,7 @@ func (a *Agent) self() policy.Member {
 	return m
 }
 
-// enter gives the agent its identity: the one it has, or one from a node that it joins at.
+// enter loads the agent's identity, or obtains one by joining the cluster.
 func (a *Agent) enter(ctx context.Context) error {
 	id, err := a.keeper.read(nodeIDFile)
 	if err != nil {
@@ -200,6 +201,7 @@ func (a *Agent) enter(ctx context.Context) error {
 	})
 }
 
+// joinAt makes one attempt to join through the node at addr, and stores the certificate that it issues.
 func (a *Agent) joinAt(ctx context.Context, addr, id string) error {
 	key, csr, err := newRequest(id)
 	if err != nil {
@@ -222,6 +224,7 @@ func (a *Agent) joinAt(ctx context.Context, addr, id string) error {
 	return a.keeper.remove(nextIDFile)
 }
 
+// assume reads the certificate for id from the data directory and starts using it.
 func (a *Agent) assume(id string) error {
 	identity, err := a.keeper.identity(id)
 	if err != nil {
@@ -235,7 +238,7 @@ func (a *Agent) assume(id string) error {
 	return nil
 }
 
-// nodes are the cluster ports to ask: those of the last assignment, and those of the configuration.
+// nodes returns the cluster addresses to contact: those in the last assignment, then those in cluster.join.
 func (a *Agent) nodes() (addrs []string) {
 	seen := map[string]bool{}
 	add := func(addr string) {
@@ -255,7 +258,8 @@ func (a *Agent) nodes() (addrs []string) {
 	return addrs
 }
 
-// attend asks the next node what there is to probe, unless that one still owes an answer: a node that hangs holds up nobody.
+// attend asks the next node for the agent's assignment, in the background. It skips a node that has not answered the
+// last request, so a hung node delays nothing.
 func (a *Agent) attend(ctx context.Context) {
 	addrs := a.nodes()
 	a.turn++
@@ -284,13 +288,14 @@ func (a *Agent) attend(ctx context.Context) {
 	})
 }
 
-// answered takes what a node has said. What an earlier state said is passed over: nodes may be behind.
+// answered applies a node's response to an assignment request. It ignores assignments older than the current one,
+// because nodes may lag.
 func (a *Agent) answered(addr string, next assignment, err error) {
 	old := a.task.Load()
 	switch {
-	case a.removed: // a node that is behind does not bring it back
+	case a.removed: // a lagging node must not revive the agent
 		return
-	case policy.KindOf(err) == policy.Conflict: // said by a node: this agent is none of the cluster's any more
+	case policy.KindOf(err) == policy.Conflict: // the agent is no longer a member
 		a.removed = true
 		a.log.Error("this agent was removed from the cluster and has stopped probing. To add it back, start it with an empty data directory and MERIDIAN_TOKEN", "said by", addr)
 		a.task.Store(nil)
@@ -319,6 +324,7 @@ func (a *Agent) answered(addr string, next assignment, err error) {
 	a.references.SetTargets(targets)
 }
 
+// report sends the agent's opinions to every node until ctx is done.
 func (a *Agent) report(ctx context.Context) error {
 	r := reporter{
 		octets: reportOctets(a.registry),
@@ -346,14 +352,14 @@ func (a *Agent) report(ctx context.Context) error {
 	return r.Run(ctx)
 }
 
-// keepUp tells the cluster what has changed at this agent, and has its certificate renewed in time.
+// keepUp announces changes in the agent's member record, and renews its certificate when that is due.
 func (a *Agent) keepUp(ctx context.Context) {
 	t := a.task.Load()
 	if t == nil {
 		return
 	}
 	m := a.self()
-	if m.Absent = t.Self.Absent; !reflect.DeepEqual(m, t.Self) { // whether it is absent is the leader's to say
+	if m.Absent = t.Self.Absent; !reflect.DeepEqual(m, t.Self) { // only the leader decides absence
 		a.anywhere(ctx, "sending this agent's details to the cluster", func(ctx context.Context, addr string) error {
 			return callJSON(ctx, a.port, addr, "announce", m, nil)
 		})
@@ -363,7 +369,7 @@ func (a *Agent) keepUp(ctx context.Context) {
 	}
 }
 
-// anywhere does something at the first node that lets it.
+// anywhere calls do for one node after another until it succeeds. what describes the action in the log.
 func (a *Agent) anywhere(ctx context.Context, what string, do func(ctx context.Context, addr string) error) {
 	var err error
 	for _, addr := range a.nodes() {
@@ -377,6 +383,7 @@ func (a *Agent) anywhere(ctx context.Context, what string, do func(ctx context.C
 	a.log.Warn(what+"; retrying", "error", err)
 }
 
+// renew has the node at addr issue a new certificate, and starts using it.
 func (a *Agent) renew(ctx context.Context, addr string) error {
 	next, err := a.keeper.renew(*a.id.Load(), func(csr []byte) ([]byte, error) { return a.port.Call(ctx, addr, "renew", csr) })
 	if err == nil {
@@ -385,6 +392,7 @@ func (a *Agent) renew(ctx context.Context, addr string) error {
 	return err
 }
 
+// secret returns the value of a secret in the current assignment.
 func (a *Agent) secret(name string) (string, error) {
 	if t := a.task.Load(); t != nil {
 		if v, ok := t.Secrets[name]; ok {
@@ -394,7 +402,7 @@ func (a *Agent) secret(name string) (string, error) {
 	return "", fmt.Errorf("there is no secret %q", name)
 }
 
-// find is a check as this agent probes it, or nil.
+// find returns the assigned check with the given ID, or nil.
 func (a *Agent) find(id string) *policy.Check {
 	if t := a.task.Load(); t != nil {
 		for i := range t.Checks {

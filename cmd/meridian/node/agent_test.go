@@ -19,13 +19,14 @@ import (
 
 var loopbackOnly = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
 
-// agentConfig is an agent's that joins at a node.
+// agentConfig returns the configuration of an agent that joins at the given address.
 func agentConfig(t *testing.T, name, join string) Config {
 	c := nodeConfig(t, name, join)
 	c.Role, c.DNS, c.Region = RoleAgent, DNS{}, "us-east"
 	return c
 }
 
+// probesFrom starts an agent, and returns it with a function that stops it.
 func probesFrom(t *testing.T, cfg Config, token string) (*Agent, func()) {
 	t.Helper()
 	if err := cfg.Complete(); err != nil {
@@ -38,9 +39,8 @@ func probesFrom(t *testing.T, cfg Config, token string) (*Agent, func()) {
 	return a, background(t, a)
 }
 
-// TestAgent: an agent joins, is given its checks and their secrets, is heard and
-// counted, can be asked what it saw, may do nothing that is for nodes, comes back under its
-// name, and is out of every quorum when it is removed.
+// An agent joins, receives its checks and secrets, votes, and returns samples on request. It cannot make calls reserved
+// for nodes, keeps its ID across a move, and leaves every quorum when it is removed.
 func TestAgent(t *testing.T) {
 	target, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -77,7 +77,7 @@ pools:
 	if err != nil {
 		t.Fatal(err)
 	}
-	// It joins by a token that is good for nothing else.
+	// The agent joins with a token that permits nothing else.
 	const joinToken = "join-token-0123456789"
 	hash := sha256.Sum256([]byte(joinToken))
 	joinKey, err := n.SealJoinKey("join", joinToken)
@@ -114,7 +114,7 @@ pools:
 		}
 	}
 
-	// It has no state, no key of the cluster and no secret on its disk, and may not ask what nodes may.
+	// Its disk holds no state, cluster key or secret, and it cannot make the calls of nodes.
 	_ = filepath.WalkDir(cfg.DataDir, func(path string, d os.DirEntry, _ error) error {
 		if d.IsDir() {
 			return nil
@@ -138,7 +138,7 @@ pools:
 		_ = c.Close()
 	}
 
-	// Whom the leader takes for absent is back with the next report.
+	// An agent marked as absent is present again after its next report.
 	gone := m
 	gone.Absent = true
 	if out, err := n.Propose(t.Context(), change.Change{Actor: "test", Body: change.PutMember{Member: gone}}); err != nil || out.Refused != nil {
@@ -146,7 +146,7 @@ pools:
 	}
 	eventually(t, "it is back", func() bool { m, _ := memberOf(n, "probe1"); return !m.Absent })
 
-	// It cannot say that it is a node or absent, nor that it is where one is, nor where it answers DNS.
+	// It cannot announce that it is a node or absent, that it serves DNS, or that it has a node's address.
 	told := a.self()
 	told.Absent = true
 	told.Agent, told.Voter, told.DNS, told.API = false, true, []string{"192.0.2.1:53"}, "192.0.2.1:80"
@@ -161,7 +161,7 @@ pools:
 		t.Errorf("an agent at a node's address: %v", err)
 	}
 
-	// Nor may a node's directory serve an agent.
+	// An agent refuses a node's data directory.
 	wrong := agentConfig(t, "probe2", first.Cluster.Listen)
 	wrong.DataDir = first.DataDir
 	if err := wrong.Complete(); err != nil {
@@ -171,7 +171,7 @@ pools:
 		t.Errorf("an agent in a node's directory: %v", err)
 	}
 
-	// It comes back under its name at another address.
+	// It restarts at another address with the same ID.
 	stop()
 	again := cfg
 	again.Cluster.Listen = free(t)
@@ -199,7 +199,7 @@ pools:
 		t.Errorf("renewed: %v", err)
 	}
 
-	// Thrown out while it runs, by its id, it counts no more, may call no more, and knows it.
+	// Removed by ID while it runs, it loses its vote and its access, and notices.
 	if _, err := n.Expel(t.Context(), "nobody", change.Change{Actor: "test"}); policy.KindOf(err) != policy.NotFound {
 		t.Errorf("removed nobody: %v", err)
 	}

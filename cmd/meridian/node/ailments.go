@@ -11,15 +11,17 @@ import (
 )
 
 const (
-	// lowDisk is what a data directory should have left: history alone may grow by as much.
+	// lowDisk is the free space below which a node warns. The health history alone may grow by this much.
 	lowDisk = 1 << 30
-	// fileSoon is when a certificate from files should have been renewed: those for 90 days are when 30 are left.
+	// fileSoon is how long before its expiry a certificate file causes a warning. Certificates valid for 90 days are
+	// normally renewed with 30 left.
 	fileSoon = 14 * 24 * time.Hour
-	// references is how many reference targets tell a node that is cut off from the death of all others.
+	// references is how many reference targets a node needs to tell its own isolation from the failure of all other
+	// regions.
 	references = 2
 )
 
-// ailments is what is amiss with this node, by its own account. Others put its label before each.
+// ailments returns this node's own problems. The cluster status prefixes each with the node's label.
 func (n *Node) ailments(now time.Time) (a policy.Amiss) {
 	store := n.store.Load()
 	if store == nil || n.expelled() {
@@ -74,7 +76,7 @@ func (n *Node) ailments(now time.Time) (a policy.Amiss) {
 	return a
 }
 
-// forbidden warns of checks that have no verdict and that this node may not or cannot probe.
+// forbidden warns if a check has no verdict and this node is not allowed or not able to probe it.
 func forbidden(a *policy.Amiss, s *policy.State, list *checkList, opinions []policy.Opinion) {
 	for _, o := range opinions {
 		at, ok := list.index[o.Key]
@@ -96,7 +98,8 @@ func crashAlarm(a *policy.Amiss, crashes *crashloop.Guard) {
 	}
 }
 
-// blindness says why a vantage abstains. That is critical if it is the only node.
+// blindness warns that a vantage abstains because it reaches no reference target. This is an alarm if it is the only
+// node.
 func blindness(a *policy.Amiss, abstains, alone bool) {
 	switch {
 	case abstains && alone:
@@ -106,7 +109,8 @@ func blindness(a *policy.Amiss, abstains, alone bool) {
 	}
 }
 
-// outside counts the hosts of reference targets that are neither members nor endpoints, which may fail with a region.
+// outside counts the distinct hosts among the reference targets that are neither members nor endpoints, which could
+// fail together with a region.
 func outside(targets []string, s *policy.State) int {
 	if len(targets) < references {
 		return len(targets)
@@ -134,6 +138,7 @@ func outside(targets []string, s *policy.State) int {
 	return count
 }
 
+// hostOf returns the host of "host:port", or all of addr if it has no port.
 func hostOf(addr string) string {
 	host, _, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -142,7 +147,7 @@ func hostOf(addr string) string {
 	return host
 }
 
-// loopback says whether an address is of this machine alone, which nothing cuts off.
+// loopback reports whether addr has a loopback IP address, which no network failure can cut off.
 func loopback(addr string) bool {
 	ip := net.ParseIP(hostOf(addr))
 	return ip != nil && ip.IsLoopback()

@@ -28,13 +28,13 @@ func TestReferencesOutsideAllRegions(t *testing.T) {
 	}
 }
 
-// A node says itself what is wrong with it, and the others repeat that.
+// A node reports its own problems, and the others include them in the cluster status.
 func TestAilmentsOfOthers(t *testing.T) {
 	first := nodeConfig(t, "ns1")
 	n1, _ := runs(t, first)
 	second := nodeConfig(t, "ns2", first.Cluster.Listen)
 	_, port, _ := net.SplitHostPort(second.Cluster.Listen)
-	second.Cluster.Listen, second.Cluster.Advertise = "127.0.0.1:"+port, "localhost:"+port // a name may be of any machine
+	second.Cluster.Listen, second.Cluster.Advertise = "127.0.0.1:"+port, "localhost:"+port // a hostname does not count as loopback
 	runs(t, second)
 	eventually(t, "ns2 has joined, and tells that it may be cut off", func() bool {
 		c := n1.Cluster(t.Context())

@@ -11,8 +11,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/safety"
 )
 
-// amiss says what of the cluster an operator should look at: who is missing and how many more may be, what members
-// say of themselves, clocks, certificates and versions. disagreements has the rest.
+// amiss derives the cluster's problems from its status: missing members, failure tolerance, the members' own problems,
+// clocks, certificates and versions.
 func amiss(c policy.ClusterStatus, now time.Time) (a policy.Amiss) {
 	missing(c, &a)
 	accounts(c, &a)
@@ -41,7 +41,7 @@ func amiss(c policy.ClusterStatus, now time.Time) (a policy.Amiss) {
 	return a
 }
 
-// outagesFirst puts the services that have no working endpoint ahead of all other problems.
+// outagesFirst inserts the services that have no working endpoint before all other problems.
 func outagesFirst(a *policy.Amiss, outages []safety.Outage, now int64) {
 	const most = 10
 	var down, yielding []string
@@ -62,7 +62,7 @@ func outagesFirst(a *policy.Amiss, outages []safety.Outage, now int64) {
 	a.Critical = slices.Concat(down, a.Critical)
 }
 
-// missing says who is not there, and what comes of it.
+// missing reports unreachable nodes and silent or absent agents, and the effect on failure tolerance.
 func missing(c policy.ClusterStatus, a *policy.Amiss) {
 	var silent, absent []string
 	voters, reached, gone := 0, 0, false
@@ -106,7 +106,7 @@ func missing(c policy.ClusterStatus, a *policy.Amiss) {
 	}
 }
 
-// agents names those of whom something is said, but not all of a crowd.
+// agents returns the start of a sentence about agents, such as "agents a, b are". It names at most ten.
 func agents(labels []string) string {
 	const most = 10
 	if len(labels) == 1 {
@@ -118,7 +118,7 @@ func agents(labels []string) string {
 	return "agents " + strings.Join(labels, ", ") + " are"
 }
 
-// accounts repeats what members say of themselves, once where several say the same.
+// accounts adds the problems that members report about themselves, merging identical ones.
 func accounts(c policy.ClusterStatus, a *policy.Amiss) {
 	by := map[string][]string{}
 	var texts []string
@@ -142,7 +142,7 @@ func accounts(c policy.ClusterStatus, a *policy.Amiss) {
 	}
 }
 
-// mixed says which versions and feature levels there are, when there are several.
+// mixed warns if members run different versions or support different feature levels.
 func mixed(c policy.ClusterStatus, a *policy.Amiss) {
 	versions := map[string][]string{}
 	levels := map[int]bool{}
@@ -171,4 +171,5 @@ func mixed(c policy.ClusterStatus, a *policy.Amiss) {
 	}
 }
 
+// day formats the day on which a certificate expires.
 func day(c *policy.NodeCertificate) string { return c.Expires.UTC().Format(time.DateOnly) }

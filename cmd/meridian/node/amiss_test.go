@@ -18,7 +18,7 @@ func TestWhatIsAmissWithMembers(t *testing.T) {
 		}
 	}
 	now := end.Add(-20 * 24 * time.Hour)
-	old := policy.MemberStatus{Member: policy.Member{Node: "ns9", Feature: 6}, Reachable: true} // of a version that says nothing
+	old := policy.MemberStatus{Member: policy.Member{Node: "ns9", Feature: 6}, Reachable: true} // an earlier release reports no details
 	of := func(authority *policy.NodeCertificate, members ...policy.MemberStatus) policy.Amiss {
 		return amiss(policy.ClusterStatus{Node: "ns1", Leader: "ns1", Members: members, Authority: authority}, now)
 	}
@@ -48,9 +48,9 @@ func TestWhatIsAmissWithMembers(t *testing.T) {
 	}
 }
 
-// Who is missing is named, with how many more may go; what members say of themselves is told once.
+// Alarms name the missing members and the failure tolerance, and merge identical problems of members.
 func TestWhoIsMissing(t *testing.T) {
-	world := func(letters string) (list []policy.MemberStatus) { // v: a voter, g: one that is gone, a: an agent, s: a silent one, x: an absent one
+	world := func(letters string) (list []policy.MemberStatus) { // v: voter, g: unreachable voter, a: agent, s: silent agent, x: absent agent
 		for i, l := range letters {
 			m := policy.MemberStatus{Member: policy.Member{Node: string(l) + string(rune('1'+i)), Voter: l == 'v' || l == 'g', Agent: l != 'v' && l != 'g', Absent: l == 'x'}, Reachable: l == 'v' || l == 'a'}
 			if l == 's' || l == 'x' {
@@ -67,7 +67,7 @@ func TestWhoIsMissing(t *testing.T) {
 		critical, warnings []string
 	}{
 		{"vvvaaa", "v1", policy.Spare{Voters: 1, Vantages: 2}, nil, nil},
-		{"v", "v1", policy.Spare{}, nil, nil}, // nobody is missing who was ever there
+		{"v", "v1", policy.Spare{}, nil, nil}, // one node, with no member missing
 		{"vvg", "v1", policy.Spare{}, nil, []string{"node g3 cannot be reached from v1", "if one more vantage is lost, verdicts are frozen", "if one more voter is lost, changes are blocked"}},
 		{"vvvvg", "v1", policy.Spare{Voters: 1, Vantages: 1}, nil, []string{"node g5 cannot be reached from v1"}},
 		{"vgg", "", policy.Spare{Voters: -1, Vantages: -1},

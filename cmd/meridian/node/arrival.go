@@ -13,43 +13,41 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// A node that starts may be behind the others: by what was changed while it was
-// away, or by everything, when it is new. Raft brings it all that in order, and if it
-// answered by each state on the way, it would send clients to addresses that were
-// given up long ago. So it asks the others how far they are, and shows nothing new
-// before it is as far. What it has on its disk it answers by when nobody else is
-// there, and also when catching up takes too long: soon if that was true a moment
-// ago, so that nodes which are restarted one after the other, and have no leader for
-// a while, do not all fall silent. A node that was cut off for a while does the same
-// when it hears a leader again, and answers on meanwhile.
+// A starting node may be behind the others: by the changes made while it was down, or by everything if it is new. Raft
+// delivers those in order, and serving each intermediate state would send clients to addresses that were retired long
+// ago. So the node asks the others for their position, and publishes nothing new until it has reached it.
+//
+// It serves the state on its disk if no other node responds, and also if catching up takes too long. If that state was
+// current a moment ago it does so early, so that a rolling restart with a leaderless gap does not silence every node. A
+// node that was cut off catches up in the same way once it has a leader again, and keeps serving meanwhile.
 const (
-	soonAfter  = time.Second      // from the start, a node answers by its disk if nobody says that this is out of date
-	lateAfter  = 10 * time.Second // from the start it does so in any case; and for so long what was true then is not out of date
-	levelAge   = time.Second      // what a node shows was the newest so long ago at the most, when it counts as level with the others
-	stuckAfter = 5 * time.Second  // without progress: whoever was ahead may be gone, so the others are asked again
-	cutOff     = 5 * time.Second  // without a leader
+	soonAfter  = time.Second      // until the stored state is served, unless a peer shows it to be stale
+	lateAfter  = 10 * time.Second // until it is served in any case; also how long a state must lag to be stale
+	levelAge   = time.Second      // a node that lags by no more than this has caught up
+	stuckAfter = 5 * time.Second  // without progress; the peer that was ahead may be gone, so ask again
+	cutOff     = 5 * time.Second  // without a leader, after which the node must catch up again
 	reachEvery = 10 * time.Millisecond
 )
 
-// arrival brings a node level with the others.
+// arrival brings a node up to date with the others, and decides when it starts serving.
 type arrival struct {
-	kept    bool                                                     // the disk has what this node answered by last
-	others  func() []string                                          // addresses of the other nodes, as far as they are known
-	ask     func(ctx context.Context, addr string) (progress, error) // how far another node is
-	reached func() policy.Position                                   // how far this one is, shown or not
-	led     func() bool                                              // a leader is heard
-	answer  func()                                                   // lets answers begin by what is shown
-	level   func()                                                   // shows all, and lets answers begin
-	over    func() bool                                              // all is shown
+	kept    bool                                                     // the disk holds the last state that this node served
+	others  func() []string                                          // returns the known addresses of the other nodes
+	ask     func(ctx context.Context, addr string) (progress, error) // returns another node's progress
+	reached func() policy.Position                                   // returns this node's position, published or not
+	led     func() bool                                              // reports whether this node has a leader
+	answer  func()                                                   // starts serving the state that is visible now
+	level   func()                                                   // makes all applied changes visible and starts serving
+	over    func() bool                                              // reports whether catching up is over
 }
 
-// progress is how far another node is.
+// progress is another node's position in the log.
 type progress struct {
 	at     policy.Position
-	beyond time.Duration // since when it has been further than the node that asks; 0 if it is not
+	beyond time.Duration // how long it has been ahead of the asking node; 0 if it is not
 }
 
-// run ends when the node is level with the others.
+// run returns when the node has caught up, or ctx is done.
 func (a *arrival) run(ctx context.Context) {
 	var outdated atomic.Bool
 	if a.kept {
@@ -75,12 +73,12 @@ func (a *arrival) run(ctx context.Context) {
 			if !there {
 				continue
 			}
-			if took > levelAge && took < last { // much has come meanwhile, but less each time
+			if took > levelAge && took < last { // more changes came in meanwhile, but the gap is shrinking
 				last = took
 				continue
 			}
 			a.level()
-		case a.led() && time.Since(lastHeard) > lateAfter && a.reached().Index > 0: // others reach this node, and it does not reach them
+		case a.led() && time.Since(lastHeard) > lateAfter && a.reached().Index > 0: // the leader reaches this node, but its own calls fail
 			a.level()
 		}
 		select {
@@ -91,7 +89,8 @@ func (a *arrival) run(ctx context.Context) {
 	}
 }
 
-// newest is how far the others are, as soon as most nodes, this one among them, have been heard, or after soonAfter.
+// newest returns the furthest progress among the other nodes, and whether any answered. It waits for a majority,
+// counting this node, or for soonAfter.
 func (a *arrival) newest(ctx context.Context) (newest progress, heard bool) {
 	type told struct {
 		progress
@@ -99,7 +98,7 @@ func (a *arrival) newest(ctx context.Context) (newest progress, heard bool) {
 	}
 	addrs := a.others()
 	if len(addrs) == 0 {
-		return newest, a.kept // the only node there is; or a new one, which will know of others
+		return newest, a.kept // the only node, or a new one that will learn of others
 	}
 	var asking sync.WaitGroup
 	defer asking.Wait()
@@ -130,7 +129,8 @@ func (a *arrival) newest(ctx context.Context) (newest progress, heard bool) {
 	return newest, heard
 }
 
-// reach waits until this node is as far as others were, and says how long that took. It gives up when nothing moves.
+// reach waits until this node has reached a position, and returns how long that took. It gives up if the node stops
+// advancing.
 func (a *arrival) reach(ctx context.Context, newest policy.Position) (took time.Duration, there bool) {
 	began := time.Now()
 	at, moved := a.reached(), began
@@ -151,7 +151,8 @@ func (a *arrival) reach(ctx context.Context, newest policy.Position) (took time.
 	return time.Since(began), true
 }
 
-// arrive is the arrival of this node.
+// arrive brings the node up to date at startup, and again whenever it has been cut off or has rejoined, until ctx is
+// done.
 func (n *Node) arrive(ctx context.Context) error {
 	a := arrival{
 		kept: n.kept, others: n.otherPorts, ask: n.askProgress, answer: n.publisher.release,
@@ -164,7 +165,7 @@ func (n *Node) arrive(ctx context.Context) error {
 		},
 		level: func() {
 			if store := n.store.Load(); store != nil {
-				store.Release() // runStore lets answers begin, by what that shows
+				store.Release() // runStore then starts serving the released state
 			} else {
 				n.publisher.release()
 			}
@@ -191,7 +192,7 @@ func (n *Node) arrive(ctx context.Context) error {
 		case <-time.After(cadence.Next(pulseEvery)):
 		}
 		store := n.store.Load()
-		if store == nil { // it joins again
+		if store == nil { // the node is rejoining
 			continue
 		}
 		if n.leaderless() >= cutOff {
@@ -203,7 +204,8 @@ func (n *Node) arrive(ctx context.Context) error {
 	}
 }
 
-// otherPorts are the cluster ports of the other nodes. One that has no state yet knows those of Raft, and where it joins.
+// otherPorts returns the cluster addresses of the other nodes. A node without a state uses Raft's configuration and
+// cluster.join.
 func (n *Node) otherPorts() (list []string) {
 	for _, m := range n.others() {
 		list = append(list, m.Cluster)
@@ -221,7 +223,7 @@ func (n *Node) otherPorts() (list []string) {
 	return slices.DeleteFunc(slices.Compact(list), func(addr string) bool { return addr == n.cfg.Cluster.Advertise })
 }
 
-// askProgress asks another node how far it is. Nodes of earlier versions answer all of it, too.
+// askProgress asks the node at addr for its progress, using only calls that earlier releases also answer.
 func (n *Node) askProgress(ctx context.Context, addr string) (p progress, err error) {
 	var told toldStatus
 	if err := n.call(ctx, addr, "status", struct{}{}, &told); err != nil {
@@ -233,7 +235,7 @@ func (n *Node) askProgress(ctx context.Context, addr string) (p progress, err er
 	}
 	here := n.State().Position()
 	p.at = policy.Position{Epoch: told.Published.Epoch, Index: told.Applied}
-	if p.at.Epoch == 0 { // it answers nobody yet, and so does not say
+	if p.at.Epoch == 0 { // it has not published yet, so it reports no epoch
 		p.at.Epoch = here.Epoch
 	}
 	if here.Index > 0 && here.Before(p.at) {
@@ -242,7 +244,7 @@ func (n *Node) askProgress(ctx context.Context, addr string) (p progress, err er
 			return p, err
 		}
 		p.beyond = 1
-		if !next.PublishedAt.IsZero() { // else it answers nobody yet, and does not know
+		if !next.PublishedAt.IsZero() { // zero if it has not published yet
 			p.beyond = max(1, told.At.Sub(next.PublishedAt))
 		}
 	}

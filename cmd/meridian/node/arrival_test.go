@@ -12,9 +12,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// When a node that starts answers, and when it shows what the others have.
+// The test checks when a starting node begins to serve, and when it has caught up.
 func TestArrival(t *testing.T) {
-	type others map[string]func(since time.Duration) uint64 // how far each is; 0: it refuses, and silent ones take for ever
+	type others map[string]func(since time.Duration) uint64 // each peer's index; 0 refuses the call, and silent never answers
 	const never, silent = time.Duration(-1), ^uint64(0)
 	at := func(index uint64) func(time.Duration) uint64 { return func(time.Duration) uint64 { return index } }
 	until := func(end time.Duration, index, after uint64) func(time.Duration) uint64 {
@@ -31,7 +31,7 @@ func TestArrival(t *testing.T) {
 		led      bool
 		others   others
 		own      func(time.Duration) uint64
-		beyond   time.Duration // since when those that are further have been so, at the start
+		beyond   time.Duration // how long the peers that are ahead had been so at the start
 		answers  time.Duration
 		complete time.Duration
 	}{
@@ -57,7 +57,7 @@ func TestArrival(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
 			complete := never
-			var first atomic.Int64 // timers begin answers, too
+			var first atomic.Int64 // also set from timers
 			first.Store(int64(never))
 			begins := func() { first.CompareAndSwap(int64(never), int64(time.Since(began))) }
 			var addrs []string

@@ -10,18 +10,19 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// reply is what a member said, or why it said nothing.
+// reply is one member's response to a broadcast, or the reason that there is none.
 type reply[T any] struct {
 	policy.Member
-	said       T // zero with an err
+	said       T // the zero value if the call failed
 	err        error
 	asked, got time.Time
 }
 
-// askAll asks all members the same question at once, and lists what each of them said in time, in the order of members.
-// Where this node is among them, here answers.
-// Nobody waits for a member that has been silent for a while. It is only asked for its status, which is to show
-// who can be reached.
+// askAll makes the same call to all members concurrently, and returns their replies in the order of members. If this
+// node is among them, local answers for it.
+//
+// A member that has been silent for a while gets an error without being called, so that it delays nothing. The "status"
+// call is the exception, because its purpose is to show which members can be reached.
 func askAll[T any](ctx context.Context, n *Node, members []policy.Member, within time.Duration, name string, in any, here func(context.Context) (T, error)) []reply[T] {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
@@ -41,7 +42,7 @@ func askAll[T any](ctx context.Context, n *Node, members []policy.Member, within
 			}
 			r.got = time.Now()
 			if r.err != nil {
-				r.said = *new(T) // an answer that is broken may have been read in part
+				r.said = *new(T) // a malformed response may be partly decoded
 			}
 		})
 	}
@@ -57,7 +58,7 @@ func (n *Node) call(ctx context.Context, addr, name string, in, out any) error {
 	return callJSON(ctx, n.port, addr, name, in, out)
 }
 
-// callJSON asks another member something. out may be nil.
+// callJSON makes a call on the cluster port with a JSON request and response. out may be nil.
 func callJSON(ctx context.Context, p *peer.Port, addr, name string, in, out any) error {
 	body, err := json.Marshal(in)
 	if err != nil {
@@ -70,7 +71,7 @@ func callJSON(ctx context.Context, p *peer.Port, addr, name string, in, out any)
 	return json.Unmarshal(answer, out)
 }
 
-// nodesOf lists the members that are nodes, but for one.
+// nodesOf returns the members that are nodes, not agents, leaving out the one with the ID except.
 func nodesOf(s *policy.State, but string) []policy.Member {
 	var list []policy.Member
 	for id, m := range s.Members.All {
@@ -81,7 +82,7 @@ func nodesOf(s *policy.State, but string) []policy.Member {
 	return list
 }
 
-// vantagesOf lists all members: agents probe as nodes do.
+// vantagesOf returns all members, since both nodes and agents probe.
 func vantagesOf(s *policy.State) []policy.Member {
 	var list []policy.Member
 	for _, m := range s.Members.All {

@@ -47,7 +47,7 @@ func memberPort(t *testing.T, a *peer.Authority, id string) (*peer.Port, policy.
 	return p, policy.Member{ID: id, Node: "ns" + id[1:], Cluster: l.Addr().String()}
 }
 
-// TestAskAll: nobody answers before everybody is asked, so that asking one after the other fails.
+// No member answers until all have been called, so calling them one by one would fail.
 func TestAskAll(t *testing.T) {
 	a, err := peer.NewAuthority("c")
 	if err != nil {
@@ -93,7 +93,7 @@ func TestAskAll(t *testing.T) {
 	}
 }
 
-// TestAskAllWaitsForNobody: a member that hangs costs its own answer.
+// A member that hangs loses only its own reply.
 func TestAskAllWaitsForNobody(t *testing.T) {
 	a, err := peer.NewAuthority("c")
 	if err != nil {

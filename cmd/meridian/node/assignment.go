@@ -16,26 +16,26 @@ import (
 	"github.com/meridian-gtm/meridian/web"
 )
 
-// assignmentRequest is an agent's question what it has to probe.
+// assignmentRequest asks a node which checks an agent should run.
 type assignmentRequest struct {
-	Have string `json:"have,omitempty"` // the digest of what it has
+	Have string `json:"have,omitempty"` // digest of the agent's current assignment
 }
 
-// assignment is all that an agent has of the cluster.
+// assignment is the work given to an agent, and all that the agent knows of the cluster.
 type assignment struct {
-	Same    bool              `json:"same,omitempty"` // as the agent has it; nothing else is told then
+	Same    bool              `json:"same,omitempty"` // the agent's assignment is current; only At is set
 	Digest  string            `json:"digest,omitempty"`
 	At      policy.Position   `json:"at"`
-	Self    policy.Member     `json:"self"`            // the agent as it is recorded
-	Nodes   []policy.Member   `json:"nodes"`           // to report to
-	Checks  []policy.Check    `json:"checks"`          // in order of ids
-	Secrets map[string]string `json:"secrets"`         // that its checks need, opened; they never touch its disk
-	Roles   bool              `json:"roles,omitempty"` // reports may tell of the roles of database servers
+	Self    policy.Member     `json:"self"`            // the agent's member record
+	Nodes   []policy.Member   `json:"nodes"`           // the nodes to report to
+	Checks  []policy.Check    `json:"checks"`          // sorted by ID
+	Secrets map[string]string `json:"secrets"`         // unsealed secrets that the checks need; never written to the agent's disk
+	Roles   bool              `json:"roles,omitempty"` // reports may include the roles of database servers
 
 	Steered *policy.SteeredNames `json:"steered,omitempty"` // only if a check follows redirects
 }
 
-// assigned answers an agent.
+// assigned serves an agent's request for its assignment.
 func (n *Node) assigned(_ context.Context, from string, body []byte) ([]byte, error) {
 	var ask assignmentRequest
 	if err := json.Unmarshal(body, &ask); err != nil {
@@ -76,7 +76,7 @@ func (n *Node) assigned(_ context.Context, from string, body []byte) ([]byte, er
 	return json.Marshal(a)
 }
 
-// renewed gives an agent another certificate: it cannot make one itself, as nodes do.
+// renewed serves an agent's request for a new certificate. Unlike a node, an agent cannot issue its own.
 func (n *Node) renewed(ctx context.Context, from string, csr []byte) ([]byte, error) {
 	s := n.State()
 	if m, ok := s.Members.Get(from); !ok || !m.Agent {
@@ -92,7 +92,7 @@ func (n *Node) renewed(ctx context.Context, from string, csr []byte) ([]byte, er
 	return authority.IssueAgent(csr, from)
 }
 
-// agentAt says whether an agent, and no node, is at an address of the cluster.
+// agentAt reports whether a cluster address belongs to an agent and to no node.
 func (n *Node) agentAt(addr string) (agent bool) {
 	for _, m := range n.State().Members.All {
 		if m.Cluster == addr {
@@ -105,7 +105,7 @@ func (n *Node) agentAt(addr string) (agent bool) {
 	return agent
 }
 
-// servePages serves what a supervisor and Prometheus ask of an agent.
+// servePages serves an agent's /healthz, /readyz and /metrics until ctx is done.
 func servePages(ctx context.Context, l net.Listener, registry *prometheus.Registry, ready func() bool) error {
 	pages := http.NewServeMux()
 	pages.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })

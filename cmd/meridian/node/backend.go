@@ -15,19 +15,19 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// settleFor is how long an operator's write waits for nodes that can be reached.
+// settleFor is how long a write waits for the reachable nodes to publish it.
 const settleFor = 2 * time.Second
 
 // openWithin is how long a write waits for Raft to start.
 const openWithin = 10 * time.Second
 
-// State is the newest state this node has.
+// State returns this node's newest state.
 func (n *Node) State() *policy.State { return n.publisher.newest() }
 
-// Changed is closed when State becomes another.
+// Changed returns a channel that is closed when the state next changes.
 func (n *Node) Changed() <-chan struct{} { return n.publisher.another() }
 
-// Propose puts a change through Raft, from whichever node it comes in at.
+// Propose commits a change through Raft. Any node accepts changes, and forwards them to the leader.
 func (n *Node) Propose(ctx context.Context, c change.Change) (policy.Outcome, error) {
 	if err := change.Proposable(n.State(), c.Body); err != nil {
 		return policy.Outcome{}, err
@@ -49,8 +49,8 @@ func (n *Node) Propose(ctx context.Context, c change.Change) (policy.Outcome, er
 	return out, err
 }
 
-// awaitStore returns Raft's store, or nil if it does not run. A restarted node is ready as soon as it answers
-// from its journal, which can be before Raft has opened its files. A write that comes then waits for them.
+// awaitStore returns the Raft store, waiting for it to start, or nil if it is not running. A restarted node is ready as
+// soon as it serves its journal, which can be before Raft has opened its files.
 func (n *Node) awaitStore(ctx context.Context) *raftstore.Store {
 	ctx, cancel := context.WithTimeout(ctx, openWithin)
 	defer cancel()
@@ -63,7 +63,8 @@ func (n *Node) awaitStore(ctx context.Context) *raftstore.Store {
 	return n.store.Load()
 }
 
-// follow waits until State is at an index or later: it is taken from the store beside whoever proposes.
+// follow waits until State has reached index. Another goroutine copies states from the store, so State can lag a
+// proposal that has returned.
 func (n *Node) follow(ctx context.Context, index uint64) {
 	ctx, cancel := context.WithTimeout(ctx, settleFor)
 	defer cancel()
@@ -76,15 +77,16 @@ func (n *Node) follow(ctx context.Context, index uint64) {
 	}
 }
 
-// SealJoinKey is the sealed verifier of a token with which nodes may join.
+// SealJoinKey returns the sealed verifier for a token with which nodes may join.
 func (n *Node) SealJoinKey(id, token string) ([]byte, error) {
 	return n.keeper.Seal("join/"+id, peer.JoinKey(token))
 }
 
-// Beacon gathers what a client has measured, to be brought in with what others have.
+// Beacon records round-trip times that a client has measured. They are committed later, together with those of other
+// clients.
 func (n *Node) Beacon(client netip.Addr, rtts []policy.RTT) { n.beacons.hear(client, rtts) }
 
-// problem says why Raft is not running on this node.
+// problem returns the reason that Raft is not running on this node.
 func (n *Node) problem() string {
 	if p := n.trouble.Load(); p != nil {
 		return *p
@@ -92,13 +94,13 @@ func (n *Node) problem() string {
 	return "it is still starting; try again"
 }
 
-// settleRequest asks a node whether it answers by a change.
+// settleRequest asks a node to confirm that it has published and journalled the change at Index.
 type settleRequest struct {
 	Index uint64 `json:"index"`
 }
 
-// Settle waits until every node that can be reached has published and
-// journalled the change at index, or for two seconds, and tells how each fared.
+// Settle waits up to two seconds for every reachable node to publish and journal the change at index, and returns each
+// node's result.
 func (n *Node) Settle(ctx context.Context, index uint64) []policy.Publication {
 	here := func(ctx context.Context) (policy.Publication, error) { return n.settled(ctx, index), nil }
 	replies := askAll(ctx, n, nodesOf(n.State(), ""), settleFor, "settle", settleRequest{index}, here)
@@ -112,10 +114,10 @@ func (n *Node) Settle(ctx context.Context, index uint64) []policy.Publication {
 	return list
 }
 
-// settled waits for this node alone.
+// settled waits until this node has published and journalled the change at index.
 func (n *Node) settled(ctx context.Context, index uint64) policy.Publication {
 	p := policy.Publication{Reachable: true}
-	if store := n.store.Load(); n.simulated == nil && (store == nil || store.Held() || n.expelled()) { // nobody is to wait for that
+	if store := n.store.Load(); n.simulated == nil && (store == nil || store.Held() || n.expelled()) { // writes do not wait for such a node
 		p.Error = "it is behind the others and catching up"
 		return p
 	}
@@ -130,7 +132,7 @@ func (n *Node) settled(ctx context.Context, index uint64) policy.Publication {
 	return p
 }
 
-// answerPeers registers what other nodes ask of this one.
+// answerPeers registers the handlers for calls from other members.
 func (n *Node) answerPeers() {
 	n.port.HandleAll("report", func(_ context.Context, from string, body []byte) ([]byte, error) { return n.answerReport(from, body) })
 	n.port.Handle("settle", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
@@ -161,7 +163,7 @@ func (n *Node) answerPeers() {
 	})
 }
 
-// heardReport takes another vantage's report.
+// heardReport decodes and records a report, which must be the sender's own.
 func (n *Node) heardReport(from string, body []byte) ([]byte, error) {
 	var r policy.Report
 	if err := r.UnmarshalBinary(body); err != nil {
@@ -174,7 +176,7 @@ func (n *Node) heardReport(from string, body []byte) ([]byte, error) {
 	return nil, nil
 }
 
-// Snapshot is what queries that come now are answered from.
+// Snapshot returns the snapshot from which queries are being answered.
 func (n *Node) Snapshot() (*snapshot.Snapshot, error) {
 	s := n.publisher.snapshot()
 	if s == nil {
@@ -183,24 +185,25 @@ func (n *Node) Snapshot() (*snapshot.Snapshot, error) {
 	return s, nil
 }
 
-// Draft compiles a state on the side.
+// Draft compiles a hypothetical state without publishing it.
 func (n *Node) Draft(s *policy.State) (*snapshot.Snapshot, error) {
 	_, local := n.publisher.given()
 	return snapshot.Compile(n.publisher.snapshot(), n.foreseen(s), local)
 }
 
-// Events sends what happened after seq, then what happens, until ctx ends.
+// Events returns a channel of the events after the given sequence number, followed by new ones, until ctx is done.
 func (n *Node) Events(ctx context.Context, after uint64) <-chan policy.Event {
 	return n.events.watch(ctx, after)
 }
 
-// Open decrypts what Seal made under the same name.
+// Open decrypts a value that Seal encrypted under the same name.
 func (n *Node) Open(name string, sealed []byte) ([]byte, error) { return n.keeper.open(name, sealed) }
 
-// Seal encrypts a value under the cluster's key.
+// Seal encrypts a value with the cluster key.
 func (n *Node) Seal(name string, value []byte) ([]byte, error) { return n.keeper.Seal(name, value) }
 
-// Ready is nil once the node answers DNS by its state, and so knows who may write.
+// Ready returns nil once the node serves DNS from a state, and therefore knows the API tokens. Otherwise it returns the
+// reason.
 func (n *Node) Ready() error {
 	at, _, err := n.publisher.position()
 	store := n.store.Load()

@@ -10,7 +10,8 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 
-// A node of an earlier version stops at a change that it does not know, so none gets into the log while there is one.
+// A node of an earlier release halts at an unknown change, so such a change must not enter the log while that node is a
+// member.
 func TestProposeAsksWhetherAllCanApply(t *testing.T) {
 	n := &Node{publisher: newPublisher("ns1", nil, nil, quiet())}
 	s := policy.NewState()

@@ -17,13 +17,14 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// Backup is where and how often this node writes a backup of the state that it has.
+// Backup configures the node's scheduled backups of the state.
 type Backup struct {
 	Dir     string          `json:"dir"`
 	Every   policy.Duration `json:"every,omitempty"`   // default 24h; 1m to 720h
-	Keep    int             `json:"keep,omitempty"`    // of this node's; default 7, 1 to 1000
-	History bool            `json:"history,omitempty"` // the audit too
-	// PassphraseFile holds what the credentials are sealed with; without it the cluster's key alone opens them.
+	Keep    int             `json:"keep,omitempty"`    // how many of this node's backups to keep; default 7, 1 to 1000
+	History bool            `json:"history,omitempty"` // include the audit log
+	// PassphraseFile holds the passphrase that seals the credentials in a backup. Without it, only the cluster key
+	// unseals them.
 	PassphraseFile string `json:"passphraseFile,omitempty"`
 }
 
@@ -56,28 +57,28 @@ func (b *Backup) validate(p *policy.Problems) {
 }
 
 const (
-	backupLook  = 10 * time.Second // whether one is due
-	backupRetry = time.Minute      // after one that failed
+	backupLook  = 10 * time.Second // between checks whether a backup is due
+	backupRetry = time.Minute      // after a failure
 	backupTime  = "20060102T150405Z"
 	backupEnd   = ".backup"
 )
 
-// backups writes them by schedule. Nothing else of the node waits for it.
+// backups writes backups on a schedule. Nothing else in the node waits for it.
 type backups struct {
 	cfg           Backup
 	node, version string
 	state         func() *policy.State
 	open          func(name string, sealed []byte) ([]byte, error)
 	log           *slog.Logger
-	audit         func(policy.Act) error // the node's own log: a schedule would push changes out of the cluster's
+	audit         func(policy.Act) error // writes to the node's own audit log, since scheduled backups would flood the cluster's
 
 	mu     sync.Mutex
-	newest time.Time // that is there; zero: none
-	err    error     // of the last try
+	newest time.Time // time of the latest backup; zero if there is none
+	err    error     // result of the last attempt
 	tried  time.Time
 }
 
-// Run writes backups until ctx ends.
+// Run writes backups until ctx is done.
 func (b *backups) Run(ctx context.Context) error {
 	if b.cfg.Dir == "" {
 		return nil
@@ -85,7 +86,7 @@ func (b *backups) Run(ctx context.Context) error {
 	return every(ctx, backupLook, func() { b.look(time.Now()) })
 }
 
-// look writes one if it is due. By the names of the files it goes on where the process before has stopped.
+// look writes a backup if one is due, and deletes the oldest. The file names carry the schedule across restarts.
 func (b *backups) look(now time.Time) {
 	s := b.state()
 	if s.Index == 0 || b.failed() != nil && now.Sub(b.tried) < backupRetry {
@@ -121,8 +122,8 @@ func (b *backups) path(at time.Time) string {
 	return filepath.Join(b.cfg.Dir, b.node+"-"+at.UTC().Format(backupTime)+backupEnd)
 }
 
-// times are when this node's backups were taken that are there, the oldest first. Those of a time to come, by a clock
-// that was wrong, count as older than all others: they neither hold the next one up nor outlast it.
+// times returns the times of this node's existing backups, oldest first. Backups that a wrong clock dated in the future
+// sort first, so they neither delay the next backup nor outlive it.
 func (b *backups) times(now time.Time) (list []time.Time, err error) {
 	files, err := os.ReadDir(b.cfg.Dir)
 	for _, f := range files {
@@ -140,7 +141,7 @@ func (b *backups) times(now time.Time) (list []time.Time, err error) {
 	return list, err
 }
 
-// write writes one under another name, and renames it when all of it is on the disk.
+// write writes a backup of s to a temporary file, and renames it once it is on disk.
 func (b *backups) write(s *policy.State, now time.Time) error {
 	how := change.Backup{Node: b.node, Version: b.version, TakenAt: now, History: b.cfg.History, Open: b.open}
 	if file := b.cfg.PassphraseFile; file != "" {
@@ -174,6 +175,7 @@ func (b *backups) write(s *policy.State, now time.Time) error {
 	return syncDir(b.cfg.Dir)
 }
 
+// note stores the result of an attempt made at now.
 func (b *backups) note(newest, now time.Time, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -182,20 +184,21 @@ func (b *backups) note(newest, now time.Time, err error) {
 	}
 }
 
+// failed returns the error of the last attempt, or nil.
 func (b *backups) failed() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.err
 }
 
-// at is when the newest was taken, in seconds since 1970; 0: there is none.
+// at returns the time of the latest backup in Unix seconds, or 0 if there is none.
 func (b *backups) at() float64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return float64(max(0, b.newest.Unix()))
 }
 
-// warnings say that there is no fresh backup.
+// warnings returns a warning if the last attempt failed.
 func (b *backups) warnings() []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()

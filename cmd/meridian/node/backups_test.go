@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// scheduled writes backups of a state into a new directory.
+// scheduled returns a scheduler that backs up a fixed state into a new directory.
 func scheduled(t *testing.T, cfg Backup) *backups {
 	cfg.Dir = filepath.Join(t.TempDir(), "new")
 	cfg.defaults()
@@ -23,6 +23,7 @@ func scheduled(t *testing.T, cfg Backup) *backups {
 	return &backups{cfg: cfg, node: "ns1", state: func() *policy.State { return s }, log: quiet(), audit: (&acts{dir: t.TempDir()}).Note}
 }
 
+// files lists the files in dir, and checks that only their owner can read them.
 func files(t *testing.T, dir string) (names []string) {
 	t.Helper()
 	list, err := os.ReadDir(dir)
@@ -62,7 +63,7 @@ func TestBackupsBySchedule(t *testing.T) {
 	if err != nil || h.Node != "ns1" || h.TakenAt.Hour() != 2 || s.Pools.Len() != 1 {
 		t.Errorf("%+v, %v", h, err)
 	}
-	// The next process goes on from there.
+	// A new process continues the schedule.
 	next := scheduled(t, b.cfg)
 	next.cfg.Dir = b.cfg.Dir
 	next.look(h.TakenAt.Add(59 * time.Minute))
@@ -71,7 +72,7 @@ func TestBackupsBySchedule(t *testing.T) {
 	}
 }
 
-// A clock that was ahead for a while costs no backups once it is right.
+// A clock that was ahead for a while causes no missed backups once it is corrected.
 func TestBackupsAfterWrongClock(t *testing.T) {
 	b := scheduled(t, Backup{Every: policy.Duration(time.Hour), Keep: 3})
 	now := time.Date(2026, 1, 2, 3, 0, 0, 0, time.UTC)
@@ -83,7 +84,7 @@ func TestBackupsAfterWrongClock(t *testing.T) {
 	}
 }
 
-// What fails is told until it works, and leaves nothing half.
+// A failure is reported until a backup succeeds, and leaves no partial file.
 func TestBackupsFail(t *testing.T) {
 	b := scheduled(t, Backup{PassphraseFile: filepath.Join(t.TempDir(), "passphrase")})
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)

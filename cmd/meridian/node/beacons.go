@@ -15,28 +15,27 @@ import (
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
-// How beacons become latencies. What clients send never goes through Raft one
-// by one: each node gathers what comes to it, for a minute.
+// Beacons never go through Raft one by one. Each node aggregates those it receives for a minute.
 const (
 	beaconEvery    = time.Minute
-	beaconPlaces   = 50_000    // networks with a region each that a node gathers for at once; the one not heard of for longest goes
-	beaconSamples  = 16        // of a place that are kept: the latest
-	beaconHalfLife = time.Hour // in which an old value loses half its weight
-	beaconRenew    = time.Hour // before its end a value that has not moved is put again
-	beaconMinMs    = 2         // a median that is nearer than this, or than a tenth, has not moved
+	beaconPlaces   = 50_000    // pairs of network and region that a node tracks; the least recently seen is evicted
+	beaconSamples  = 16        // latest samples kept for each pair
+	beaconHalfLife = time.Hour // a stored value loses half its weight in this time
+	beaconRenew    = time.Hour // an unchanged value is stored again this long before it expires
+	beaconMinMs    = 2         // a difference up to this, or up to a tenth, is no change
 )
 
-// beaconPlace is what is measured: from where, and to where.
+// beaconPlace identifies a measured path, from a client network to a region.
 type beaconPlace struct {
 	network netip.Prefix
 	region  string
 }
 
-// beaconCell is what a minute has brought for one place.
+// beaconCell holds the samples collected for one path since the last flush.
 type beaconCell struct {
 	place  beaconPlace
-	latest [beaconSamples]float64 // a ring, in milliseconds
-	count  int                    // of all that came
+	latest [beaconSamples]float64 // ring buffer, in milliseconds
+	count  int                    // samples received in total
 }
 
 func (c *beaconCell) add(ms float64) {
@@ -44,13 +43,13 @@ func (c *beaconCell) add(ms float64) {
 	c.count++
 }
 
-// median is the middle of the latest samples.
+// median returns the median of the latest samples.
 func (c *beaconCell) median() float64 {
 	s := slices.Sorted(slices.Values(c.latest[:min(c.count, beaconSamples)]))
 	return (s[(len(s)-1)/2] + s[len(s)/2]) / 2
 }
 
-// beacons gathers what clients have measured, and brings what has moved into State.
+// beacons aggregates the round-trip times that clients measure, and commits those that have changed to the state.
 type beacons struct {
 	propose func(context.Context, change.Change) (policy.Outcome, error)
 	state   func() *policy.State
@@ -59,10 +58,10 @@ type beacons struct {
 
 	mu    sync.Mutex
 	cells map[beaconPlace]*list.Element
-	order list.List // of *beaconCell, the one heard of last at the back
+	order list.List // of *beaconCell, most recently seen last
 }
 
-// hear takes in what one client has measured.
+// hear records one client's measurements.
 func (b *beacons) hear(client netip.Addr, rtts []policy.RTT) {
 	network := beaconNetwork(client)
 	b.mu.Lock()
@@ -72,7 +71,7 @@ func (b *beacons) hear(client netip.Addr, rtts []policy.RTT) {
 	}
 }
 
-// beaconNetwork is the /24 or /48 that stands for a client. IPv4 inside IPv6 counts as IPv4.
+// beaconNetwork returns the /24 or /48 that represents a client. An IPv4 address embedded in IPv6 counts as IPv4.
 func beaconNetwork(client netip.Addr) netip.Prefix {
 	a, _, _ := geo.Normalize(client.WithZone(""), client.BitLen())
 	bits := 48
@@ -82,7 +81,8 @@ func beaconNetwork(client netip.Addr) netip.Prefix {
 	return netip.PrefixFrom(a, bits).Masked()
 }
 
-// cell finds the place's cell or makes room for it.
+// cell returns the samples for a path, creating the entry and evicting the oldest if necessary. The caller must hold
+// the lock.
 func (b *beacons) cell(p beaconPlace) *beaconCell {
 	if e, ok := b.cells[p]; ok {
 		b.order.MoveToBack(e)
@@ -100,7 +100,7 @@ func (b *beacons) cell(p beaconPlace) *beaconCell {
 	return c
 }
 
-// take gives what has been gathered, that of longest ago first, and begins anew.
+// take removes and returns all collected samples, least recently seen first.
 func (b *beacons) take() []*beaconCell {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -113,13 +113,13 @@ func (b *beacons) take() []*beaconCell {
 	return cells
 }
 
-// giveBack keeps for the next minute what could not be brought in, as far as there is room.
+// giveBack keeps samples that could not be committed for the next flush, as far as there is space.
 func (b *beacons) giveBack(cells []*beaconCell) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, c := range slices.Backward(cells) {
 		if _, ok := b.cells[c.place]; ok || len(b.cells) >= beaconPlaces {
-			continue // there is something newer
+			continue // newer samples exist, or there is no space
 		}
 		if b.cells == nil {
 			b.cells = map[beaconPlace]*list.Element{}
@@ -128,19 +128,19 @@ func (b *beacons) giveBack(cells []*beaconCell) {
 	}
 }
 
-// Run brings what has moved into State, once a minute, until ctx ends.
+// Run flushes the collected samples once a minute until ctx is done.
 func (b *beacons) Run(ctx context.Context) error {
 	return every(ctx, beaconEvery, func() { b.bring(ctx) })
 }
 
-// bring proposes one change with what has moved, or none.
+// bring proposes one change with the latencies that have changed, if any.
 func (b *beacons) bring(ctx context.Context) {
 	cells := b.take()
 	if len(cells) == 0 {
 		return
 	}
 	s := b.state()
-	m := moved(s, max(s.Clock, time.Now().UnixNano()), cells) // another node's State has the clock of the last change
+	m := moved(s, max(s.Clock, time.Now().UnixNano()), cells) // on a follower, s.Clock is the time of the last change
 	b.giveBack(m.later)
 	if m.full > 0 {
 		b.log.Warn("the latency table is full, so beacons from new networks are dropped; delete some entries, or use wider networks", "most", policy.MaxLatencies, "left out", m.full)
@@ -157,23 +157,23 @@ func (b *beacons) bring(ctx context.Context) {
 	}
 }
 
-// movement is what becomes of the cells of a minute.
+// movement is the outcome of comparing collected samples with the state.
 type movement struct {
 	put   []change.Measurement
-	from  []*beaconCell // what put was made of
-	later []*beaconCell // what one change has no room for
-	full  int           // places that State has no room for
+	from  []*beaconCell // the samples behind put
+	later []*beaconCell // samples that do not fit in this change
+	full  int           // paths dropped because the latency table is full
 }
 
-// moved finds the medians to bring in: those of new places, those that are off
-// by more than a tenth and by more than beaconMinMs, and those whose entry is
-// about to expire. What is put is the old value and the median, blended by the old one's age.
+// moved selects the medians to commit: those of new paths, those that differ by more than a tenth and more than
+// beaconMinMs, and those whose entry is about to expire. Each is blended with the stored value according to that
+// value's age.
 func moved(s *policy.State, now int64, cells []*beaconCell) (m movement) {
-	subjects := map[string]int{} // regions that each would have
+	subjects := map[string]int{} // number of regions that each network would have
 	room := policy.MaxLatencies - s.Latencies.Len()
 	for _, c := range cells {
 		if !s.Regions.Has(c.place.region) {
-			continue // it has gone meanwhile
+			continue // the region was deleted meanwhile
 		}
 		key := c.place.network.String()
 		l, known := s.Latencies.Get(key)
@@ -214,7 +214,8 @@ func moved(s *policy.State, now int64, cells []*beaconCell) (m movement) {
 	return m
 }
 
-// blend is an old value and a fresh one; the old one's weight halves with every half-life of its age.
+// blend returns a weighted average of an old and a fresh value. The old value's weight halves with every beaconHalfLife
+// of its age.
 func blend(old float64, age time.Duration, fresh float64) float64 {
 	w := math.Exp2(-max(0, age.Seconds()) / beaconHalfLife.Seconds())
 	return old*w + fresh*(1-w)

@@ -18,7 +18,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// gathering is beacons over a state that proposals change at once.
+// gathering is an aggregator whose proposals are applied immediately.
 type gathering struct {
 	*led
 	beacons
@@ -37,13 +37,14 @@ func gather(t *testing.T) *gathering {
 	return g
 }
 
+// from records samples from a client to a region.
 func (g *gathering) from(client, region string, samples ...float64) {
 	for _, ms := range samples {
 		g.beacons.hear(netip.MustParseAddr(client), []policy.RTT{{Region: region, Ms: ms}})
 	}
 }
 
-// rtt is what State has of a subject and region.
+// rtt returns the stored latency from a network to a region.
 func (g *gathering) rtt(t *testing.T, subject, region string) policy.RTT {
 	t.Helper()
 	l, _ := g.now().Latencies.Get(subject)
@@ -88,7 +89,7 @@ func TestBeaconMedian(t *testing.T) {
 	})
 }
 
-// However much comes in, there is one change a minute, and none when nothing has moved.
+// There is one change a minute however many beacons arrive, and none if no latency has changed.
 func TestBeaconsOncePerMinute(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := gather(t)
@@ -113,7 +114,7 @@ func TestBeaconsOncePerMinute(t *testing.T) {
 		if r := g.rtt(t, "2a02:8100:1::/48", "eu"); r.Ms != 7 || r.Samples != 1 {
 			t.Errorf("%+v", r)
 		}
-		g.from("91.10.3.77", "us", 45.6) // nearer than a tenth
+		g.from("91.10.3.77", "us", 45.6) // differs by less than a tenth
 		g.from("2a02:8100:1::1", "eu", 9)
 		minute()
 		minute()
@@ -148,7 +149,7 @@ func TestBeaconsBlendByAge(t *testing.T) {
 		if r := g.rtt(t, "91.10.3.0/24", "us"); r.Ms != 60 || r.Samples != 3 || r.At != time.Now().UnixNano() {
 			t.Errorf("it is %+v at %d", r, time.Now().UnixNano())
 		}
-		// What stays the same is put again before it expires, and not earlier.
+		// An unchanged value is stored again just before it expires, and no earlier.
 		time.Sleep(time.Duration(policy.DefaultLatencyAge) - beaconRenew - 1)
 		g.from("91.10.3.77", "us", 60)
 		g.bring(t.Context())
@@ -164,7 +165,7 @@ func TestBeaconsBlendByAge(t *testing.T) {
 	})
 }
 
-// What could not be brought in waits for the next minute; what came in meanwhile is newer.
+// Samples that could not be committed wait for the next flush, unless newer ones arrive.
 func TestBeaconsWaitForALeader(t *testing.T) {
 	g := gather(t)
 	g.fail = errors.New("no leader")
@@ -189,14 +190,14 @@ func TestBeaconsWaitForALeader(t *testing.T) {
 	}
 }
 
-// The node's memory and State are bounded; what does not fit is never half of a refused change.
+// Both the node's memory and the state are bounded, and an excess never causes a change to be rejected.
 func TestBeaconsAreBounded(t *testing.T) {
 	g := gather(t)
 	client := func(i int) netip.Addr { return netip.AddrFrom4([4]byte{91, byte(i >> 8), byte(i), 1}) }
 	for i := range beaconPlaces + 10 {
 		g.beacons.hear(client(i), []policy.RTT{{Region: "us", Ms: 5}})
 		if i == beaconPlaces-1 {
-			g.beacons.hear(client(0), []policy.RTT{{Region: "us", Ms: 5}}) // heard of again
+			g.beacons.hear(client(0), []policy.RTT{{Region: "us", Ms: 5}}) // seen again
 		}
 	}
 	cells := g.take()

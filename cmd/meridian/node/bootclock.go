@@ -6,5 +6,5 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 
-// machineClock runs on from one process to the next, and says of which boot it is.
+// machineClock returns the machine's boot ID and uptime, which continue from one process to the next.
 func machineClock() (boot string, now time.Duration) { return raftstore.BootID(), raftstore.Uptime() }

@@ -20,32 +20,33 @@ import (
 
 const (
 	glassTokenFile    = "breakglass.token"
-	glassControlsFile = "breakglass.json" // the drains in force on this node alone
+	glassControlsFile = "breakglass.json" // local drains in force
 	maxLocalControls  = 100
 
 	glassTokenHead = "mbg_"
-	glassTokenLen  = len(glassTokenHead) + 43 // 32 octets
+	glassTokenLen  = len(glassTokenHead) + 43 // 32 bytes in base64
 )
 
-// breakGlass lets whoever has this node's own token drain on this node alone while it has no leader. Token
-// and drains are files of the node's; nothing of them is ever in Raft (A-11).
+// breakGlass lets the holder of this node's break-glass token drain targets on this node alone while it has no leader.
+// The token and the drains are local files, and never go through Raft (A-11).
 type breakGlass struct {
-	acts      // what was done so, and which calls were refused
+	acts      // records break-glass actions and refused calls
 	label     string
 	keeper    *keeper
 	log       *slog.Logger
 	now       func() time.Time
 	state     func() *policy.State
-	leader    func() string // label, or "" without one
+	leader    func() string // returns the leader's label, or "" if there is none
 	publish   func(ctx context.Context, list []policy.Control) error
 	tokenHash [sha256.Size]byte
-	turn      sync.Mutex // of who changes what is in force
-	disk      sync.Mutex // of who writes it down
+	turn      sync.Mutex // serializes changes to the drains
+	disk      sync.Mutex // serializes writes of the file
 	mu        sync.Mutex
 	controls  []policy.Control
 }
 
-// load reads the token, which it makes at the first start, and the drains that were in force. No damage to either keeps a node from starting.
+// load reads the token, creating it on the first start, and the saved drains. Damage to either never stops the node
+// from starting.
 func (g *breakGlass) load() {
 	text, err := g.keeper.read(glassTokenFile)
 	token := strings.TrimSpace(string(text))
@@ -78,8 +79,8 @@ func (g *breakGlass) load() {
 	}
 }
 
-// keptControl is a drain on the disk, with a checksum, since another target would be drained for one flipped bit.
-// Earlier versions write none, and pass over this one.
+// keptControl is a drain as stored on disk. It has a checksum because one flipped bit could drain another target.
+// Earlier releases neither write nor check it.
 type keptControl struct {
 	policy.Control
 	Sum uint32 `json:"sum,omitempty"`
@@ -89,6 +90,7 @@ func (c *keptControl) sum() uint32 {
 	return crc32.ChecksumIEEE(fmt.Appendf(nil, "%s %s %s %d", c.ID, c.Target, c.Action, c.ExpiresAt))
 }
 
+// writeControls encodes drains for the file, each with its checksum.
 func writeControls(list []policy.Control) ([]byte, error) {
 	kept := make([]keptControl, len(list))
 	for i, c := range list {
@@ -98,7 +100,7 @@ func writeControls(list []policy.Control) ([]byte, error) {
 	return json.Marshal(kept)
 }
 
-// readControls gives those that are whole, and an error when not all are.
+// readControls decodes the file. It returns the intact drains, and an error if any are damaged.
 func readControls(data []byte) (list []policy.Control, err error) {
 	var kept []keptControl
 	if err := json.Unmarshal(data, &kept); err != nil {
@@ -114,16 +116,16 @@ func readControls(data []byte) (list []policy.Control, err error) {
 	return list, err
 }
 
-// Node is the node's label.
+// Node returns the node's label.
 func (g *breakGlass) Node() string { return g.label }
 
-// Is says whether a token is this node's own.
+// Is reports whether token is this node's break-glass token.
 func (g *breakGlass) Is(token string) bool {
 	sum := sha256.Sum256([]byte(token))
 	return subtle.ConstantTimeCompare(sum[:], g.tokenHash[:]) == 1
 }
 
-// Controls are the drains in force on this node alone.
+// Controls returns the local drains that are in force.
 func (g *breakGlass) Controls() (list []policy.Control) {
 	now := g.now().UnixNano()
 	for _, c := range g.all() {
@@ -134,14 +136,14 @@ func (g *breakGlass) Controls() (list []policy.Control) {
 	return list
 }
 
-// all are those that were put in force, of which some may have expired.
+// all returns the local drains, including expired ones that have not been removed yet.
 func (g *breakGlass) all() []policy.Control {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.controls
 }
 
-// Drain puts a drain in force on this node alone, and returns when it answers so.
+// Drain puts a drain in force on this node alone, and returns once the node serves it.
 func (g *breakGlass) Drain(ctx context.Context, c policy.Control, lasts policy.Duration) (policy.Control, error) {
 	if leader := g.leader(); leader != "" {
 		return c, policy.Errorf(policy.Conflict, "the cluster has a leader (%s), so a local drain is not needed: drain with an operator token (meridian drain %s)", leader, c.Target)
@@ -178,7 +180,7 @@ func (g *breakGlass) Drain(ctx context.Context, c policy.Control, lasts policy.D
 	return c, g.set(ctx, next)
 }
 
-// covers says whether any endpoint is within a target.
+// covers reports whether a target contains any endpoint.
 func covers(s *policy.State, target string) bool {
 	t, err := policy.ParseTarget(target)
 	if err != nil {
@@ -190,7 +192,7 @@ func covers(s *policy.State, target string) bool {
 	return false
 }
 
-// Lift ends a drain of this node alone.
+// Lift ends a local drain.
 func (g *breakGlass) Lift(ctx context.Context, id string) error {
 	g.turn.Lock()
 	defer g.turn.Unlock()
@@ -207,7 +209,7 @@ func (g *breakGlass) Lift(ctx context.Context, id string) error {
 	return g.set(ctx, left)
 }
 
-// set answers by what is in force from here on, and keeps it on the disk. A disk that is full or hangs is no reason not to act.
+// set replaces the local drains, publishes them and saves them. A full or hung disk does not prevent publication.
 func (g *breakGlass) set(ctx context.Context, list []policy.Control) error {
 	g.mu.Lock()
 	g.controls = list
@@ -227,7 +229,7 @@ func (g *breakGlass) set(ctx context.Context, list []policy.Control) error {
 	return err
 }
 
-// keep writes down what is in force by the time that the disk is free.
+// keep writes the drains to disk, as they are once any earlier write has finished.
 func (g *breakGlass) keep() {
 	g.disk.Lock()
 	defer g.disk.Unlock()
@@ -240,9 +242,9 @@ func (g *breakGlass) keep() {
 	}
 }
 
-// step lets go what has expired. It waits for nothing: the pulse of the node calls it.
+// step removes expired drains. It never blocks, because the node's tick calls it.
 func (g *breakGlass) step(ctx context.Context) {
-	if !g.turn.TryLock() { // somebody is at it, and this is called again soon
+	if !g.turn.TryLock() { // a change is in progress; the next tick tries again
 		return
 	}
 	defer g.turn.Unlock()
@@ -256,11 +258,11 @@ func (g *breakGlass) step(ctx context.Context) {
 		}
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	cancel() // nobody waits for it
+	cancel() // do not wait for publication or the disk
 	_ = g.set(ctx, list)
 }
 
-// warnings are for whoever asks how the cluster is.
+// warnings describes each local drain for the cluster status.
 func (g *breakGlass) warnings() (list []string) {
 	for _, c := range g.Controls() {
 		list = append(list, fmt.Sprintf("only this node drains %s (%s, by %s) until %s: %s; lift it here (meridian undrain %s), or drain it cluster-wide",

@@ -16,7 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// glass is a node's break-glass with a clock, a leader that may be there, and what was published last.
+// glass is a break-glass controller with a fake clock and leader. It records the drains published last.
 type glass struct {
 	*breakGlass
 	at        time.Time
@@ -73,7 +73,7 @@ func TestBreakGlassDrain(t *testing.T) {
 	}{
 		{"endpoint/web/a", policy.Duration(25 * time.Hour), policy.Invalid}, {"endpoint/web/a", -1, policy.Invalid},
 		{"endpoint/web/x", 0, policy.NotFound}, {"zone/example.com", 0, policy.Invalid},
-		{"pool/web", 0, policy.Unsafe}, // it is all there is
+		{"pool/web", 0, policy.Unsafe}, // the only pool
 	} {
 		if _, err := g.drain(c.target, c.lasts); policy.KindOf(err) != c.kind {
 			t.Errorf("%s for %v: %v, want %s", c.target, c.lasts, err, c.kind)
@@ -93,14 +93,14 @@ func TestBreakGlassDrain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The drains before count: the third is the last there is.
+	// Earlier drains count: a third would remove the last endpoint.
 	if _, err := g.drain("endpoint/web/c", 0); policy.KindOf(err) != policy.Unsafe {
 		t.Errorf("the last: %v", err)
 	}
 	if w := g.warnings(); len(w) != 2 || !strings.Contains(w[0], "endpoint/web/a") {
 		t.Errorf("%q", w)
 	}
-	// A restart keeps them, and an hour ends the first.
+	// The drains survive a restart, and the first expires after an hour.
 	g = newGlass(t, dir)
 	if got := g.Controls(); len(got) != 2 || !reflect.DeepEqual(got[0], first) {
 		t.Fatalf("after a restart: %+v", got)
@@ -111,20 +111,20 @@ func TestBreakGlassDrain(t *testing.T) {
 		t.Errorf("after an hour: %+v", got)
 	}
 	eventually(t, "what has expired leaves the disk", func() bool { return len(newGlass(t, dir).controls) == 1 })
-	g.boss = "ns2" // with a leader it may be lifted, too
+	g.boss = "ns2" // drains can be lifted even with a leader
 	if err := g.Lift(t.Context(), second.ID); err != nil || len(g.published) != 0 || g.Lift(t.Context(), second.ID) == nil {
 		t.Errorf("%v %+v", err, g.published)
 	}
 }
 
-// Nothing waits for a disk that hangs but whoever drains, for a while.
+// A hung disk does not block expiry or the status.
 func TestBreakGlassWhileTheDiskHangs(t *testing.T) {
 	g := newGlass(t, t.TempDir())
 	if _, err := g.drain("endpoint/web/a", 0); err != nil {
 		t.Fatal(err)
 	}
 	next := g.keeper.path(glassControlsFile + ".new")
-	if err := syscall.Mkfifo(next, 0o600); err != nil { // opening it takes until somebody reads
+	if err := syscall.Mkfifo(next, 0o600); err != nil { // opening it blocks until there is a reader
 		t.Fatal(err)
 	}
 	g.at = g.at.Add(time.Hour)
@@ -152,11 +152,11 @@ func TestBreakGlassWithADamagedFile(t *testing.T) {
 	}
 }
 
-// The record of a node is bounded, keeps the newest, and outlives a line that was cut off.
+// The local audit log is bounded, keeps the newest entries, and tolerates a truncated line.
 func TestActs(t *testing.T) {
 	a := &acts{dir: t.TempDir()}
 	for i := range 6000 {
-		if i%1000 != 0 { // fsync is slow, and not what this is about
+		if i%1000 != 0 { // bypass fsync, which is slow
 			line := fmt.Sprintf(`{"at":"2026-01-02T03:04:05Z","kind":"refused","call":"GET /%d","text":"%s"}`+"\n", i, strings.Repeat("x", 400))
 			f, err := os.OpenFile(filepath.Join(a.dir, actsFile), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 			if err != nil {

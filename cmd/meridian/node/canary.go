@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// canaries ends those whose condition has come true or whose time is over, and publishes what has passed.
+// canaries ends canaries whose abort condition holds or whose time is up, and publishes the drafts that passed.
 func (d *duties) canaries(ctx context.Context) {
 	s, now := d.state(), d.clock()
 	before := d.trials
@@ -32,11 +32,11 @@ func (d *duties) canaries(ctx context.Context) {
 	}
 }
 
-// headEvery is how often the head of the audit goes to the log, if it is another one.
+// headEvery is the shortest interval between log lines with the head of the audit log.
 const headEvery = int64(time.Hour)
 
-// tellHead writes the head of the audit to the log, which is kept elsewhere: who cuts entries off its
-// end cannot take that back (S-20).
+// tellHead logs the hash at the head of the audit log if it has changed. The process log is kept elsewhere, so
+// truncating the audit log cannot go unnoticed (S-20).
 func (d *duties) tellHead() {
 	h, now := d.state().AuditHead, d.clock()
 	if h == nil || h.Hash == d.head || d.headAt != 0 && now-d.headAt < headEvery {

@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// trying is a state in which ns1 tries a draft of a region for a minute.
+// trying returns a state in which ns1 serves a draft, which adds a region, as a canary for one minute.
 func trying(t *testing.T, hold bool, abort ...string) (s *policy.State, draft string) {
 	t.Helper()
 	s = policy.NewState()
@@ -46,13 +46,13 @@ func TestDutiesEndCanaries(t *testing.T) {
 		hold      bool
 		abort     []string
 		spoil     func(*policy.State)
-		at        time.Duration // when it has ended
+		at        time.Duration // when the canary ends
 		published bool
 		state     string
 	}{
 		"passed": {at: time.Minute, published: true, state: policy.CanaryPassed},
 		"held":   {hold: true, at: time.Minute, state: policy.CanaryPassed},
-		"stale":  {abort: []string{"signal:slo"}, at: 30 * time.Second, state: policy.CanaryAborted}, // which nobody gives again
+		"stale":  {abort: []string{"signal:slo"}, at: 30 * time.Second, state: policy.CanaryAborted}, // the signal is never refreshed
 		"no place": {spoil: func(s *policy.State) {
 			s.ReviewRules.Set("r", policy.Object[policy.ReviewRule]{Spec: policy.ReviewRule{Name: "r", Kinds: []string{"region"}}})
 		}, at: time.Minute, state: policy.CanaryAborted},
@@ -85,7 +85,7 @@ func TestDutiesEndCanaries(t *testing.T) {
 	}
 }
 
-// A verdict reaches the answers of a node that tries a draft, though the draft is not made anew for it.
+// A verdict reaches the answers of a canary node without the draft being applied again.
 func TestVerdictReachesCanary(t *testing.T) {
 	s, id := trying(t, false)
 	s = s.Clone()

@@ -11,16 +11,15 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// certificate is a certificate with its key, from PEM files. One that has
-// expired is used all the same: some clients do not look, and the others are
-// no worse off than with none.
+// certificate holds a TLS certificate that can be replaced while it is in use. An expired one is still served: some
+// clients do not check, and the others are no worse off than without one.
 type certificate struct {
 	cert, key string
 	now       atomic.Pointer[tls.Certificate]
 }
 
-// openCertificate reads a certificate and gives what watches its files. at is
-// where it stands in the node's file; use, "dns" or "api", tells its metric apart.
+// openCertificate loads a certificate and key from PEM files, and returns a watcher that reloads them. section is its
+// place in the node's configuration, and use ("dns" or "api") labels its expiry metric.
 func openCertificate(at, use, cert, key string, log *slog.Logger, reg prometheus.Registerer) (*certificate, *watched, error) {
 	c := &certificate{cert: cert, key: key}
 	w := &watched{what: "the certificate of " + at, files: []string{cert, key}, load: c.load, log: log}
@@ -33,9 +32,10 @@ func openCertificate(at, use, cert, key string, log *slog.Logger, reg prometheus
 	return c, w, reg.Register(expiry(use, func() time.Time { return c.now.Load().Leaf.NotAfter }))
 }
 
-// current is the certificate in use.
+// current returns the certificate in use.
 func (c *certificate) current() *tls.Certificate { return c.now.Load() }
 
+// load reads the files, and reports whether the certificate has changed.
 func (c *certificate) load() (changed bool, err error) {
 	next, err := tls.LoadX509KeyPair(c.cert, c.key)
 	if err != nil {

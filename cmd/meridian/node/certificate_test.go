@@ -18,7 +18,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// writePair writes a certificate that signs itself, and a key: its own, or another one.
+// writePair writes a self-signed certificate and a key, which matches it only if own is set.
 func writePair(t *testing.T, cert, key string, serial int64, end time.Time, own bool) {
 	t.Helper()
 	var keys [2]*ecdsa.PrivateKey
@@ -46,13 +46,13 @@ func writePair(t *testing.T, cert, key string, serial int64, end time.Time, own 
 		if err := os.WriteFile(next, pem.EncodeToMemory(block), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.Rename(next, file); err != nil { // another file, whatever the clock of the file system
+		if err := os.Rename(next, file); err != nil { // a new inode, so the change shows whatever the file system's clock
 			t.Fatal(err)
 		}
 	}
 }
 
-// A new pair is taken; a bad one is told of once, and leaves the old one in use.
+// A new pair is loaded. An invalid one is logged once, and the old one stays in use.
 func TestCertificateReload(t *testing.T) {
 	dir := t.TempDir()
 	cert, key := filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem")

@@ -19,9 +19,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
-// TestBenchChange measures what changes cost one node that steers many services, from the entry of the log to the answers
-// and to the TTL window: nearest over three pools of their own, or over the same 50 pools. It asserts nothing. `make bench`
-// runs it; MERIDIAN_BENCH_SERVICES has other numbers of services ("1000 10000").
+// TestBenchChange measures what changes cost a node with many services, from the log entry to the answers and the TTL
+// window. Each service steers to the nearest of three pools of its own, or of 50 shared pools. It asserts nothing.
+// `make bench` runs it, and MERIDIAN_BENCH_SERVICES sets the numbers of services ("1000 10000").
 func TestBenchChange(t *testing.T) {
 	if os.Getenv("MERIDIAN_BENCH") == "" {
 		t.Skip("set MERIDIAN_BENCH=1, or run make bench")
@@ -45,12 +45,12 @@ func TestBenchChange(t *testing.T) {
 	}
 }
 
-// timings are what each kind of change took with a number of services.
+// timings holds the durations of each kind of change for one number of services.
 type timings struct {
 	services int
 	kinds    []string
 	ms       map[string][]float64
-	heap     uint64 // MiB that were live at the end
+	heap     uint64 // live MiB at the end
 }
 
 func (m *timings) add(kind string, took time.Duration) {
@@ -80,7 +80,7 @@ func printGrowth(pools string, runs []*timings) {
 	}
 }
 
-// steered is a document of n services in the zone example.com.
+// steered returns a configuration of n services in the zone example.com.
 func steered(n int, shared bool) (c policy.Config) {
 	for i, iata := range []string{"IAD", "FRA", "SIN", "SFO", "GRU", "NRT"} {
 		c.Regions = append(c.Regions, policy.Region{Name: fmt.Sprintf("r%d", i), Place: &policy.Place{IATA: iata}})
@@ -114,7 +114,7 @@ func steered(n int, shared bool) (c policy.Config) {
 	return c
 }
 
-// bench is one node's way from the log to the answers.
+// bench is one node's path from the log to the answers.
 type bench struct {
 	t     *testing.T
 	state *policy.State
@@ -123,7 +123,7 @@ type bench struct {
 	validated change.ValidationCache // as the Raft store has
 }
 
-// apply applies a change as Raft has it done, and publishes what it made.
+// apply applies a change as Raft would, and returns the time until it is served.
 func (b *bench) apply(body change.Body) time.Duration {
 	b.t.Helper()
 	start := time.Now()
@@ -139,6 +139,7 @@ func (b *bench) apply(body change.Body) time.Duration {
 	return time.Since(start)
 }
 
+// benchChange times each kind of change with n services.
 func benchChange(t *testing.T, n int, shared bool) *timings {
 	cfg := dnsserver.Config{Listen: []string{"127.0.0.1:0"}}
 	sockets, err := dnsserver.Listen(cfg)
@@ -177,7 +178,7 @@ func benchChange(t *testing.T, n int, shared bool) *timings {
 		if _, err := p.wait(ctx, b.state.Index); err != nil {
 			t.Fatal(err)
 		}
-		for !left.knows(ctx, b.state.Index) && ctx.Err() == nil { // each call waits for some time
+		for !left.knows(ctx, b.state.Index) && ctx.Err() == nil { // each call blocks for a while
 			continue
 		}
 	}
@@ -228,7 +229,7 @@ func benchChange(t *testing.T, n int, shared bool) *timings {
 	return m
 }
 
-// benchRounds is how often each change is made.
+// benchRounds returns how often each change is made.
 func benchRounds() int {
 	if n, err := strconv.Atoi(os.Getenv("MERIDIAN_BENCH_ROUNDS")); err == nil {
 		return n

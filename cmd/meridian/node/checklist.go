@@ -10,22 +10,23 @@ import (
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
-// checkList is the checks of one configuration, in order of their ids, and where each is.
+// checkList holds the checks of one configuration, sorted by ID, with indexes and the vantages assigned to each.
 type checkList struct {
 	checks []policy.Check
-	index  map[uint64]int   // by Check.Key
-	of     map[string][]int // by endpoint id: the places of its checks
+	index  map[uint64]int   // position by Check.Key
+	of     map[string][]int // positions by endpoint ID
 
-	ranged    []bool // by check: a service with a range of TTLs rests on it
+	ranged    []bool // by position: a service with a TTL range depends on the check
 	anyRanged bool
 
 	vantages []health.Assigned
-	assigned [][]int32 // by check: those of the vantages that probe it; nil: all
+	assigned [][]int32 // by position: indexes of the vantages that probe it; nil for all
 
 	notesOnce sync.Once
 	notes     []string
 }
 
+// listOf builds the check list of a state.
 func listOf(s *policy.State) *checkList {
 	checks := s.Checks()
 	l := &checkList{checks: checks, index: make(map[uint64]int, len(checks)), of: make(map[string][]int, len(checks))}
@@ -39,7 +40,8 @@ func listOf(s *policy.State) *checkList {
 	return l
 }
 
-// ranged says which checks a service with a range of TTLs rests on.
+// ranged reports for each check whether a service with a TTL range depends on it, and whether there is any such
+// service.
 func ranged(s *policy.State, checks []policy.Check) (of []bool, any bool) {
 	pools := map[string]bool{}
 	for _, o := range s.Services.Refs {
@@ -57,12 +59,12 @@ func ranged(s *policy.State, checks []policy.Check) (of []bool, any bool) {
 	return of, len(pools) > 0
 }
 
-// rule is how the opinions of the assigned vantages become verdicts.
+// rule returns the voting rule that turns the assigned vantages' opinions into verdicts.
 func (l *checkList) rule(reachable bool) health.Rule {
 	return health.Rule{Assigned: l.vantages, Of: l.assigned, Reachable: reachable}
 }
 
-// mine lists the checks that a vantage is assigned to.
+// mine returns the checks assigned to the vantage with the given member ID.
 func (l *checkList) mine(id string) []policy.Check {
 	return health.Workload(l.checks, l.rule(true), id, nil)
 }
@@ -73,13 +75,12 @@ func (l *checkList) lossNotes(s *policy.State) []string {
 	return l.notes
 }
 
-// align puts opinions in order of the checks. What is of no check of the list, or
-// of another revision of it, is left out.
+// align returns opinions in the order of the list's checks. It drops those for unknown checks or for other revisions.
 func (l *checkList) align(opinions []policy.Opinion) []policy.Opinion {
 	aligned := make([]policy.Opinion, len(l.checks))
 	for i := range opinions {
 		o := &opinions[i]
-		at := i // of the same configuration: nothing has to be looked up
+		at := i // with the same configuration, no lookup is needed
 		if i >= len(aligned) || l.checks[i].Key != o.Key {
 			var ok bool
 			if at, ok = l.index[o.Key]; !ok {
@@ -91,7 +92,7 @@ func (l *checkList) align(opinions []policy.Opinion) []policy.Opinion {
 	return aligned
 }
 
-// find is where a check is in the list, or -1.
+// find returns the position of a check, or -1.
 func (l *checkList) find(id string) int {
 	i, ok := slices.BinarySearchFunc(l.checks, id, func(c policy.Check, id string) int { return strings.Compare(c.ID, id) })
 	if !ok {
@@ -100,7 +101,7 @@ func (l *checkList) find(id string) int {
 	return i
 }
 
-// get is a check, or nil.
+// get returns the check with the given ID, or nil.
 func (l *checkList) get(id string) *policy.Check {
 	if at := l.find(id); at >= 0 {
 		return &l.checks[at]
@@ -108,7 +109,7 @@ func (l *checkList) get(id string) *policy.Check {
 	return nil
 }
 
-// checkCache keeps the list of checks for as long as all that it is made from stays the same.
+// checkCache caches the check list until the configuration it was built from changes. The zero value is ready to use.
 type checkCache struct {
 	mu       sync.Mutex
 	sums     [4]uint64
@@ -117,6 +118,7 @@ type checkCache struct {
 	list     *checkList
 }
 
+// of returns the check list of s.
 func (c *checkCache) of(s *policy.State) *checkList {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -133,7 +135,7 @@ func (c *checkCache) of(s *policy.State) *checkList {
 	return c.list
 }
 
-// monitoredPools is all that a service contributes to a list of checks: the monitored pools that it uses, each with
+// monitoredPools returns all that a service contributes to a check list: the monitored pools that it uses, each with
 // whether the service's TTL is fixed. o may be nil.
 func monitoredPools(s *policy.State, o *policy.Object[policy.Service]) map[string]bool {
 	if o == nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// changes makes some, and gives the index of the last.
+// changes commits the given number of changes, and returns the index of the last.
 func changes(t *testing.T, n *Node, many int) (index uint64) {
 	t.Helper()
 	for i := range many {
@@ -26,12 +26,13 @@ func changes(t *testing.T, n *Node, many int) (index uint64) {
 	return index
 }
 
+// votes returns a condition that holds when n sees the member with the given label as a voter.
 func votes(n *Node, label string) func() bool {
 	return func() bool { m, _ := memberOf(n, label); return m.Voter }
 }
 
-// What a node answers by first is no older than what the others had when it
-// started, whether it is new or was away; and only that goes into its journal.
+// The first state that a new or returning node serves is no older than the cluster's when it started. A new node
+// journals nothing older either.
 func TestNothingOldIsAnswered(t *testing.T) {
 	first := nodeConfig(t, "ns1")
 	n1, _ := runs(t, first)
@@ -66,8 +67,8 @@ func TestNothingOldIsAnswered(t *testing.T) {
 	}
 }
 
-// A node that was removed while it was away is told when it comes back: it
-// answers nobody, says what to do, and knows after the next start without being told.
+// A node that was removed while it was down learns so when it returns. It stops serving, explains the remedy, and
+// remembers its removal after a restart.
 func TestARemovedNodeStops(t *testing.T) {
 	first := nodeConfig(t, "ns1")
 	n1, _ := runs(t, first)
@@ -99,7 +100,7 @@ func TestARemovedNodeStops(t *testing.T) {
 	}
 }
 
-// One that is removed while it runs, since nobody hears it, stops when it hears of that.
+// A node that is removed while it runs stops serving when it learns of that.
 func TestARemovedNodeStopsWhileItRuns(t *testing.T) {
 	first := nodeConfig(t, "ns1")
 	n1, _ := runs(t, first)
@@ -117,7 +118,7 @@ func TestARemovedNodeStopsWhileItRuns(t *testing.T) {
 	})
 }
 
-// A first node that has lost its disk makes no second cluster, though its file says so.
+// A first node that has lost its disk creates no second cluster, despite bootstrap: true.
 func TestALostFirstNodeMakesNoSecondCluster(t *testing.T) {
 	first, second := nodeConfig(t, "ns1"), nodeConfig(t, "ns2")
 	second.Cluster.Bootstrap, second.Cluster.Join = false, []string{first.Cluster.Listen}
@@ -131,7 +132,7 @@ func TestALostFirstNodeMakesNoSecondCluster(t *testing.T) {
 	t.Run("it says how to go on", func(t *testing.T) {
 		lost := first
 		lost.DataDir = t.TempDir()
-		lost.Cluster.Advertise = "192.0.2.1:7300" // not loopback, so it listens first; nobody hears of it
+		lost.Cluster.Advertise = "192.0.2.1:7300" // not loopback, so it listens for an existing cluster first; never announced
 		err := fails(t, lost, testToken)
 		if policy.KindOf(err) != policy.Conflict || !strings.Contains(err.Error(), "of cluster "+cluster) || !strings.Contains(err.Error(), "cluster.join") {
 			t.Errorf("%v", err)

@@ -22,8 +22,8 @@ import (
 // Config is a node's own configuration file. It is not replicated.
 type Config struct {
 	Node    string  `json:"node"`             // label, unique in the cluster
-	Role    string  `json:"role,omitempty"`   // node (default), or agent: a vantage alone, without DNS, API and Raft
-	Region  string  `json:"region,omitempty"` // where this node stands, as a vantage
+	Role    string  `json:"role,omitempty"`   // node (default), or agent, which only probes and has no DNS, API or Raft
+	Region  string  `json:"region,omitempty"` // the region from which this member probes
 	DataDir string  `json:"dataDir"`
 	DNS     DNS     `json:"dns"`
 	API     API     `json:"api"`
@@ -38,68 +38,69 @@ type Config struct {
 	ACME          *acme.Config  `json:"acme,omitempty"`
 }
 
-// Notifications is where receivers of notifications may be.
+// Notifications restricts where notifications may be sent.
 type Notifications struct {
-	// Allow are loopback and private hosts that may be told, beside those of probing.allow. Only to hosts of either list
-	// may notifications go in plain HTTP.
+	// Allow lists loopback and private networks that may receive notifications, in addition to probing.allow. Plain
+	// HTTP is allowed only to hosts in one of the two lists.
 	Allow []netip.Prefix `json:"allow,omitempty"`
 }
 
-// DNS is where and how queries are answered.
+// DNS configures the DNS server.
 type DNS = dnsserver.Config
 
-// API is where the REST API listens.
+// API configures the REST API's listener.
 type API struct {
 	Listen   string `json:"listen"`             // default 127.0.0.1:8080
 	TLS      *TLS   `json:"tls,omitempty"`      // serve HTTPS
 	Insecure bool   `json:"insecure,omitempty"` // allow plain HTTP on an address that is not loopback
-	// TrustedProxies are the addresses of reverse proxies: their X-Forwarded-For says who asks, and what comes from
-	// there was never asked on this machine.
+	// TrustedProxies are the addresses of reverse proxies. Their X-Forwarded-For header identifies the client, and
+	// their requests never count as local.
 	TrustedProxies []netip.Prefix `json:"trustedProxies,omitempty"`
 }
 
-// TLS is a certificate and its key, as PEM files.
+// TLS names the PEM files of a certificate and its key.
 type TLS struct {
 	Cert string `json:"cert"`
 	Key  string `json:"key"`
 }
 
-// Cluster is how this node finds the others.
+// Cluster configures the cluster port, and how the node finds the others.
 type Cluster struct {
 	Listen    string          `json:"listen"`              // default 0.0.0.0:7300
-	Advertise string          `json:"advertise,omitempty"` // what others dial; default listen, which then must name an address
-	Bootstrap bool            `json:"bootstrap,omitempty"` // start a cluster of one, only in an empty data directory, and only where there is none
+	Advertise string          `json:"advertise,omitempty"` // the address that others dial; defaults to Listen, which must then name a host
+	Bootstrap bool            `json:"bootstrap,omitempty"` // create a one-node cluster, if the data directory is empty and no cluster is found
 	Join      []string        `json:"join,omitempty"`      // cluster ports of nodes to join
-	Grace     policy.Duration `json:"grace,omitempty"`     // without a leader until this node judges by itself; 1s to 1h, default 10s
+	Grace     policy.Duration `json:"grace,omitempty"`     // time without a leader before island mode; 1s to 1h, default 10s
 	// WaitForPeers delays Bootstrap until every node in Join is up and has an empty data directory.
 	WaitForPeers bool `json:"waitForPeers,omitempty"`
-	// RaftMultiplier stretches Raft's timeouts for slow lines: 1 (the default) is for
-	// round trips up to 50 ms, 3 for 150 ms, 5 for 300 ms; 1 to 20, the same on every node.
+	// RaftMultiplier scales Raft's timeouts for slow links: 1 (the default) suits round trips up to 50 ms, 3 suits 150
+	// ms, and 5 suits 300 ms. It ranges from 1 to 20, and must be the same on every node.
 	RaftMultiplier float64 `json:"raftMultiplier,omitempty"`
-	// UpgradeAfter is for how long every member has to be of a version with a higher feature level before this node, when it
-	// leads, puts that in force; 1s to 8760h, default 24h.
+	// UpgradeAfter is how long every member must have supported a higher feature level before this node, as leader,
+	// enables it. It ranges from 1s to 8760h, and defaults to 24h.
 	UpgradeAfter policy.Duration `json:"upgradeAfter,omitempty"`
 }
 
-// Geo is where clients' places come from.
+// Geo names the databases that locate clients. Both are reloaded when they change.
 type Geo struct {
-	Database string `json:"database,omitempty"` // MaxMind City or Country file; read again when it changes; default the embedded country data
-	ASN      string `json:"asn,omitempty"`      // ASN file in the same format, for the AS numbers of clients; read again when it changes; default none are known
+	Database string `json:"database,omitempty"` // MaxMind City or Country file; defaults to the embedded country data
+	ASN      string `json:"asn,omitempty"`      // MaxMind ASN file; without it, AS numbers are unknown
 }
 
-// Probing is what this node may probe, and how it knows that it is not cut off itself.
+// Probing configures which targets a member may probe, and how it detects that its own network has failed.
 type Probing struct {
-	Allow     []netip.Prefix `json:"allow,omitempty"`     // loopback and private targets that may be probed all the same
-	Reference []string       `json:"reference,omitempty"` // "tcp://ADDRESS:PORT"; when none answers the node abstains
-	// Exec are the programs that exec monitors may run here: absolute paths by the names that monitors use.
+	Allow     []netip.Prefix `json:"allow,omitempty"`     // loopback and private networks that may be probed
+	Reference []string       `json:"reference,omitempty"` // "tcp://ADDRESS:PORT"; the member abstains if none responds
+	// Exec maps the program names that exec monitors use to absolute paths. No other programs may run.
 	Exec map[string]string `json:"exec,omitempty"`
-	// Resolvers look up the host names of endpoints, for probes and for answers: "ADDRESS:PORT"; default those of the system.
+	// Resolvers resolve endpoints' hostnames, for probes and for answers. Each is "ADDRESS:PORT". The default is the
+	// system's resolvers.
 	Resolvers []string `json:"resolvers,omitempty"`
-	// Budget is how many probes a second this vantage is given at the most; 0, the default, is any number, up to 1000000.
+	// Budget is the most probes a second that this vantage is assigned, up to 1000000. The default, 0, means no limit.
 	Budget int `json:"budget,omitempty"`
 }
 
-// Roles of what "meridian serve" runs.
+// The values of [Config.Role].
 const (
 	RoleNode  = "node"
 	RoleAgent = "agent"
@@ -114,7 +115,7 @@ func LoadConfig(file string) (*Config, error) {
 	return ParseConfig(data, file)
 }
 
-// ParseConfig reads a node's configuration; every mistake is reported with its line and column.
+// ParseConfig parses and validates a node's configuration. The error lists every problem with its line and column.
 func ParseConfig(data []byte, file string) (*Config, error) {
 	var c Config
 	if err := document.DecodeInto(data, file, &c); err != nil {
@@ -155,7 +156,7 @@ func (c *Config) defaults() {
 	c.Backup.defaults()
 }
 
-// Validate lists every mistake at once.
+// Validate returns an error that lists every problem in c, or nil.
 func (c *Config) Validate() error {
 	var p policy.Problems
 	if err := policy.CheckLabel(c.Node); err != nil {
@@ -245,16 +246,17 @@ func (c *Config) Validate() error {
 	return p.Err("the node's configuration is not valid")
 }
 
-// exposes refuses an API that others reach without encryption, unless that is meant.
+// exposes rejects an unencrypted API on an address other than loopback, unless api.insecure allows it.
 func (c *Config) exposes(p *policy.Problems, why string) {
 	if ip, ok := address(p, "/api/listen", c.API.Listen); ok && !ip.IsLoopback() && !c.HTTPS() && !c.API.Insecure {
 		p.Add("/api/listen", "%s is not loopback, and %s", c.API.Listen, why)
 	}
 }
 
+// maxBudget is the upper limit of probing.budget.
 const maxBudget = 1_000_000
 
-// validateAgent refuses what an agent has no use for.
+// validateAgent rejects settings that do not apply to an agent.
 func (c *Config) validateAgent(p *policy.Problems) {
 	if c.API.Listen != "" {
 		c.exposes(p, "an agent serves /metrics without authentication; listen on loopback, or set api.insecure: true on a trusted network")
@@ -285,8 +287,8 @@ func (c *Config) validateAgent(p *policy.Problems) {
 	}
 }
 
-// address checks "HOST:PORT" and gives the address when HOST is one. It is not
-// valid for a name: what that stands for is not known here.
+// address validates "HOST:PORT", adding any problem to p at the given JSON pointer. It returns HOST as an IP address,
+// which is the zero Addr for a name other than localhost.
 func address(p *policy.Problems, at, s string) (ip netip.Addr, ok bool) {
 	host, port, err := net.SplitHostPort(s)
 	if err != nil {
@@ -307,7 +309,7 @@ func address(p *policy.Problems, at, s string) (ip netip.Addr, ok bool) {
 	return ip, true
 }
 
-// Complete fills in the defaults of a configuration made in code, and validates it.
+// Complete fills in the defaults of a configuration built in code, and validates it.
 func (c *Config) Complete() error {
 	c.defaults()
 	return c.Validate()

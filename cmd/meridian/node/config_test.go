@@ -32,7 +32,7 @@ func TestConfigDefaults(t *testing.T) {
 	}
 }
 
-// Every mistake is told at once, each with its line and column.
+// All problems are reported together, each with its line and column.
 func TestConfigMistakesAtOnce(t *testing.T) {
 	text := `node: "no spaces"
 region: "-x"
@@ -53,7 +53,7 @@ probing:
 `
 	_, err := ParseConfig([]byte(text), "node.yaml")
 	got := problemsOf(t, err)
-	want := []string{ // what is missing at the top has no place
+	want := []string{ // a missing top-level key has no position
 		"1:7 /node", "0:0 /dataDir", "2:9 /region", "4:12 /dns/listen/0", "4:25 /dns/listen/1", "5:12 /dns/udpSize", "8:3 /api/tls",
 		"9:1 /cluster/advertise", "12:10 /cluster/join/0", "13:10 /cluster/grace", "15:11 /probing/allow/0",
 		"16:15 /probing/reference/0", "16:32 /probing/reference/1",
@@ -70,6 +70,7 @@ probing:
 	}
 }
 
+// problemsOf returns the problems in err as "line:column pointer".
 func problemsOf(t *testing.T, err error) []string {
 	t.Helper()
 	var e *policy.Error
@@ -87,7 +88,7 @@ func TestConfigRules(t *testing.T) {
 	for text, want := range map[string]string{
 		`api: {listen: "192.0.2.1:8080"}`:                                 "/api/listen",
 		`api: {listen: ":8080"}`:                                          "/api/listen",
-		`api: {listen: "ns1.example.com:8080"}`:                           "/api/listen", // what a name stands for is not known here
+		`api: {listen: "ns1.example.com:8080"}`:                           "/api/listen", // a hostname does not count as loopback
 		`api: {listen: "0.0.0.0:8080", insecure: true}`:                   "",
 		`api: {listen: "0.0.0.0:8080", tls: {cert: c, key: k}}`:           "",
 		`api: {listen: "[::1]:8080"}`:                                     "",

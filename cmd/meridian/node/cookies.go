@@ -13,13 +13,14 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// How the key of DNS cookies rolls over. RFC 7873 section 7.1 wants a key to be
-// in use for a day and not for more than 26 hours, and its end hard to foretell:
-// this comes to 23 to 25 hours. RFC 9018 section 5 wants a new key known to all servers
-// before one signs with it, which takes less than a second here, but for a
-// node that is cut off: it has an hour to come back. And it wants the old
-// key to be good for as long as its cookies are, which is an hour, whatever the zones' TTLs;
-// another hour is for nodes that hear late of the new one.
+// The schedule for rolling the DNS cookie key.
+//
+// RFC 7873 section 7.1 asks that a key be used for about a day, at most 26 hours, and that its end be hard to predict.
+// This schedule gives 23 to 25 hours.
+//
+// RFC 9018 section 5 requires that all servers know a new key before any signs with it. That takes under a second here,
+// and a node that is cut off gets an hour to return. The old key must stay valid as long as its cookies, which is an
+// hour whatever the zones' TTLs. A second hour allows for nodes that learn of the new key late.
 const (
 	cookieLearning   = time.Hour
 	cookieForgetting = 2 * time.Hour
@@ -27,8 +28,8 @@ const (
 	cookieJitter     = 2 * time.Hour
 )
 
-// roll takes the next step in the rollover of the cookie key when it is due.
-// Whatever is random is drawn here, so that applying it is not.
+// roll proposes the next step of the cookie key rollover if it is due. All random values are drawn here, so that
+// applying the change is deterministic.
 func (d *duties) roll(ctx context.Context) {
 	s := d.state()
 	c, now := s.Cluster.Cookies, d.clock()
@@ -60,17 +61,17 @@ func (d *duties) roll(ctx context.Context) {
 	d.do(ctx, b)
 }
 
-// cookieJar hands the cluster's cookie keys to the DNS server. Without them,
-// because there are none yet or this node has no cluster key, the server goes on with what it has.
+// cookieJar passes the cluster's cookie keys to the DNS server. If there are none yet, or they cannot be unsealed, the
+// server keeps the keys it has.
 type cookieJar struct {
 	open   func(name string, sealed []byte) ([]byte, error)
 	set    func(*dnsserver.CookieKeys)
 	log    *slog.Logger
 	inUse  *policy.Cookies
-	failed *policy.Cookies // what has been complained about
+	failed *policy.Cookies // keys whose failure has already been logged
 }
 
-// take puts keys in use.
+// take puts the keys of c in use, if they have changed.
 func (j *cookieJar) take(c *policy.Cookies) {
 	if c == nil || c == j.inUse {
 		return
@@ -85,6 +86,7 @@ func (j *cookieJar) take(c *policy.Cookies) {
 	}
 }
 
+// opened unseals the keys of c.
 func (j *cookieJar) opened(c *policy.Cookies) (*dnsserver.CookieKeys, error) {
 	var sign *dnsserver.CookieKey
 	var verify []dnsserver.CookieKey

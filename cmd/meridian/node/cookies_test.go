@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// fakeCluster applies what a leader proposes, as every node does, and keeps its bytes.
+// fakeCluster encodes and applies a leader's proposals as Raft would, and keeps the encoded log.
 type fakeCluster struct {
 	t     *testing.T
 	state *policy.State
@@ -53,15 +53,15 @@ func (f *fakeCluster) leader(k *keeper) *duties {
 		propose: f.propose, seal: k.Seal, log: slog.New(slog.DiscardHandler)}
 }
 
-// jar is a node's, and the keys it put in use last.
+// jar returns a node's key loader, and a function that returns the keys it last put in use.
 func jar(k *keeper) (*cookieJar, func() *dnsserver.CookieKeys) {
 	var keys *dnsserver.CookieKeys
 	return &cookieJar{open: k.open, set: func(k *dnsserver.CookieKeys) { keys = k }, log: slog.New(slog.DiscardHandler)},
 		func() *dnsserver.CookieKeys { return keys }
 }
 
-// Over a week no key signs for more than 26 hours, and whichever step of the
-// rollover two nodes have heard of, they accept each other's cookies. A second leader goes on where the first stopped.
+// Over a week, no key signs for more than 26 hours, and two nodes one step apart accept each other's cookies. Two
+// leaders take turns.
 func TestCookieRollover(t *testing.T) {
 	f := newFakeCluster(t)
 	seal := random(32)
@@ -121,7 +121,7 @@ func TestCookieRollover(t *testing.T) {
 	}
 }
 
-// Nodes of an earlier version could not apply it.
+// Nodes of an earlier release could not apply the change.
 func TestCookiesWaitForFeature(t *testing.T) {
 	f := newFakeCluster(t)
 	f.state.Feature = policy.FeatureCookies - 1
@@ -131,7 +131,7 @@ func TestCookiesWaitForFeature(t *testing.T) {
 	}
 }
 
-// A node that cannot open the keys leaves the server's own in place, and takes them once it can.
+// A node that cannot unseal the keys leaves the server's own in place, and loads them once it can.
 func TestCookieJarWithoutKey(t *testing.T) {
 	f := newFakeCluster(t)
 	seal := random(32)
@@ -152,7 +152,7 @@ func TestCookieJarWithoutKey(t *testing.T) {
 	}
 }
 
-// Everything that dns may say is read and checked, with the place of each mistake.
+// Every setting of the dns section is parsed and validated, with the position of each problem.
 func TestDNSConfig(t *testing.T) {
 	c, err := ParseConfig([]byte(`node: ns1
 dataDir: /x

@@ -8,18 +8,17 @@ import (
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
-// countdownEvery is how often TTLs are looked at: they are whole seconds.
+// countdownEvery is how often the countdown is updated. TTLs are whole seconds.
 const countdownEvery = time.Second
 
-// countdown follows how soon verdicts may change, for services with a range of
-// TTLs. Where there are none it does nothing.
+// countdown estimates how soon each verdict may change, so that services with a TTL range can lower their TTL in time.
 type countdown struct {
 	of   map[string]policy.Duration
 	next time.Time
 }
 
-// step takes a look when it is time, and says whether anything has changed. A
-// node without a leader counts nothing down: no verdict comes then.
+// step updates the estimates if that is due, and reports whether they changed. Without a leader there are none, because
+// no verdict can change.
 func (c *countdown) step(s *policy.State, list *checkList, h *hearing, led bool, now time.Time) (changed bool) {
 	if now.Before(c.next) {
 		return false

@@ -8,8 +8,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// TestCountdown: samples against a verdict are seen within a second, only where a
-// service has a range of TTLs, and not by a node that has no leader.
+// Samples that contradict a verdict start a countdown within a second, but only for services with a TTL range, and only
+// with a leader.
 func TestCountdown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := stateWith(1)
@@ -35,7 +35,7 @@ func TestCountdown(t *testing.T) {
 			}
 		}
 		hear(2)
-		step(true, false, 0) // a fixed TTL rests on nothing
+		step(true, false, 0) // a fixed TTL has no countdown
 		service.TTL = &policy.TTL{Max: 300, Min: 5}
 		s = s.Clone()
 		s.Services.Set("www.example.com", policy.Object[policy.Service]{Rev: 2, Spec: service})

@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// addressesOf are the addresses at which members of the cluster are known.
+// addressesOf returns the IP addresses of the members' cluster, API and DNS listeners.
 func addressesOf(members []policy.Member) (list []netip.Addr) {
 	for _, m := range members {
 		for _, addr := range append([]string{m.Cluster, m.API}, m.DNS...) {
@@ -26,10 +26,11 @@ func addressesOf(members []policy.Member) (list []netip.Addr) {
 	return list
 }
 
+// inside reports whether a is a private, loopback or link-local address.
 func inside(a netip.Addr) bool { return a.IsPrivate() || a.IsLoopback() || a.IsLinkLocalUnicast() }
 
-// judgeServers says when none of the servers to which the parent sends clients is a node of this cluster, whose addresses
-// are given. Where the cluster knows itself by private addresses alone, and the servers have public ones, nobody can tell.
+// judgeServers marks a delegation as wrong if none of the delegated servers has the address of one of the nodes. It
+// cannot tell, and does nothing, if the nodes have only private addresses and the servers have public ones.
 func judgeServers(out *policy.Delegation, nodes []netip.Addr) {
 	var names []string
 	seen, public := false, slices.ContainsFunc(nodes, func(a netip.Addr) bool { return !inside(a) })

@@ -7,7 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// A domain that is wholly with somebody else is not in order, however well its parent and its records agree.
+// A zone that is delegated only to other providers is wrong, even if its parent and its NS records agree.
 func TestDelegationToOthers(t *testing.T) {
 	outside := policy.Member{Node: "ns1", Cluster: "192.0.2.1:7946", DNS: []string{"0.0.0.0:53"}}
 	private := policy.Member{Node: "ns1", Cluster: "10.0.0.1:7946", DNS: []string{":53"}}

@@ -23,23 +23,23 @@ import (
 const (
 	delegationWithin = 5 * time.Second
 	askWithin        = 1500 * time.Millisecond
-	maxParents       = 4  // servers of the parent that are asked
-	maxNameservers   = 32 // of the zone that are asked
-	maxDelegations   = 4  // looks at once
+	maxParents       = 4  // the most parent servers to query
+	maxNameservers   = 32 // the most servers of the zone to query
+	maxDelegations   = 4  // the most concurrent checks
 )
 
-// delegator asks other DNS servers what they know of a zone. Each address is judged when its socket is about to
-// connect, by the rules for probes (S-16); a resolver that the node's system is configured with is the operator's own choice.
+// delegator sends queries to other DNS servers. It checks each address against the rules for probes just before
+// connecting (S-16). Configured resolvers are exempt, because the operator chose them.
 type delegator struct {
 	guard  probes.Guard
-	system []string // the system's resolvers, HOST:PORT
-	port   string   // of nameservers; a seam
+	system []string // recursive resolvers, as HOST:PORT
+	port   string   // of nameservers; 53 except in tests
 	signed bool     // the zone is served with signatures
-	rrsigs bool     // ask for signatures
-	failed func()   // is told of each query that no server answers; may be nil
+	rrsigs bool     // set the DO bit, to get signatures
+	failed func()   // called for each query that no server answers; may be nil
 }
 
-// Delegation asks the parent of a zone how it delegates it, and the servers there whether they serve it.
+// Delegation checks how a zone's parent delegates it, and whether the delegated servers serve it.
 func (n *Node) Delegation(ctx context.Context, zone policy.Name, resolver netip.Addr) (policy.Delegation, error) {
 	z, ok := n.State().Zones.Get(zone.Key())
 	if !ok {
@@ -61,20 +61,21 @@ func (n *Node) Delegation(ctx context.Context, zone policy.Name, resolver netip.
 	return out, nil
 }
 
-// look compares what the parent has with what the zone has.
+// look compares the parent's delegation with the zone's own records. If resolver is valid, it replaces the system's
+// resolvers.
 func (d *delegator) look(ctx context.Context, z *policy.Zone, resolver netip.Addr) policy.Delegation {
 	ctx, cancel := context.WithTimeout(ctx, delegationWithin)
 	defer cancel()
 	out := policy.Delegation{Zone: z.Name.String(), Wanted: wantedNS(z), Parents: []policy.ParentServer{}, Servers: []policy.DelegatedServer{}, Warnings: []string{}}
 	via := d.system
-	check := false // the system's resolvers may be on loopback or private
+	check := false // the system's resolvers may have loopback or private addresses
 	if resolver.IsValid() {
 		via, check = d.at([]string{resolver.String()}), true
 	}
 	ask := func(name string, typ uint16) (*dns.Msg, error) { return d.ask(ctx, via, check, true, name, typ) }
 	labels := dns.SplitDomainName(z.Name.FQDN())
 	parent, hosts := "", []string(nil)
-	for i := 1; i <= len(labels); i++ { // the closest name above that is a zone
+	for i := 1; i <= len(labels); i++ { // find the closest enclosing zone
 		name := dns.Fqdn(strings.Join(labels[i:], "."))
 		m, err := ask(name, dns.TypeNS)
 		if err != nil {
@@ -101,7 +102,7 @@ func (d *delegator) look(ctx context.Context, z *policy.Zone, resolver netip.Add
 	return out
 }
 
-// wantedNS are the names of the NS records at the zone's apex.
+// wantedNS returns the sorted targets of the NS records at a zone's apex.
 func wantedNS(z *policy.Zone) []string {
 	list := []string{}
 	if o, ok := z.Owners.Get(z.Name.Key()); ok {
@@ -117,9 +118,10 @@ func wantedNS(z *policy.Zone) []string {
 	return list
 }
 
+// tidy returns name in lower case, without the trailing dot.
 func tidy(name string) string { return strings.ToLower(strings.TrimSuffix(name, ".")) }
 
-// addresses resolves a host by the resolver.
+// addresses resolves a host's A and AAAA records with the given query function, ignoring errors.
 func addresses(ask func(string, uint16) (*dns.Msg, error), host string) (list []string) {
 	for _, typ := range []uint16{dns.TypeA, dns.TypeAAAA} {
 		m, err := ask(host, typ)
@@ -138,6 +140,7 @@ func addresses(ask func(string, uint16) (*dns.Msg, error), host string) (list []
 	return list
 }
 
+// askParents asks each of the parent's servers for the zone's NS records, glue and DS records.
 func (d *delegator) askParents(ctx context.Context, out *policy.Delegation, zone string, hosts []string, ask func(string, uint16) (*dns.Msg, error)) {
 	out.Parents = make([]policy.ParentServer, len(hosts))
 	var all sync.WaitGroup
@@ -179,7 +182,7 @@ func (d *delegator) askParents(ctx context.Context, out *policy.Delegation, zone
 	all.Wait()
 }
 
-// askServers asks each server that the parent names whether it answers for the zone.
+// askServers asks each delegated server for the zone's SOA record, to see whether it is authoritative.
 func (d *delegator) askServers(ctx context.Context, out *policy.Delegation, zone string, ask func(string, uint16) (*dns.Msg, error)) {
 	glue := map[string][]string{}
 	var names []string
@@ -221,7 +224,8 @@ func (d *delegator) askServers(ctx context.Context, out *policy.Delegation, zone
 	all.Wait()
 }
 
-// judgeDelegation says what is to be mended where.
+// judgeDelegation sets a delegation's state and warnings from the collected responses. signed reports whether the zone
+// is served with signatures.
 func judgeDelegation(out *policy.Delegation, signed bool) {
 	warn := func(format string, args ...any) { out.Warnings = append(out.Warnings, fmt.Sprintf(format, args...)) }
 	told := 0
@@ -267,6 +271,7 @@ func judgeDelegation(out *policy.Delegation, signed bool) {
 	}
 }
 
+// at adds the nameserver port to each address.
 func (d *delegator) at(addresses []string) (list []string) {
 	for _, a := range addresses {
 		list = append(list, net.JoinHostPort(a, d.port))
@@ -274,7 +279,8 @@ func (d *delegator) at(addresses []string) (list []string) {
 	return list
 }
 
-// ask puts a question to the first of some servers that answers, over TCP when the answer is too long for UDP.
+// ask queries up to three servers in turn, and returns the first response. It retries over TCP after a truncated one.
+// If guarded is set, the addresses must pass the guard.
 func (d *delegator) ask(ctx context.Context, servers []string, check, recurse bool, name string, typ uint16) (m *dns.Msg, err error) {
 	err = errors.New("it has no address")
 	dialer := &net.Dialer{Control: func(_, address string, _ syscall.RawConn) error {

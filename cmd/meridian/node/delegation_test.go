@@ -14,7 +14,8 @@ import (
 	"github.com/meridian-gtm/meridian/probes"
 )
 
-// parentOf is the port of a DNS server that is resolver, parent and nameserver at once, and delegates zone.example so.
+// parentOf starts a DNS server that acts as resolver, parent and nameserver, and returns its port. It delegates
+// zone.example with the given referral, and also serves the records in more.
 func parentOf(t *testing.T, referral []string, more ...string) (port string) {
 	t.Helper()
 	pc, err := net.ListenPacket("udp", "127.0.0.1:0")
@@ -48,7 +49,7 @@ func parentOf(t *testing.T, referral []string, more ...string) (port string) {
 				}
 			}
 		}
-		_ = w.WriteMsg(m) // who asked sees that there is none
+		_ = w.WriteMsg(m) // the client notices a missing response
 	})}
 	done := make(chan error, 1)
 	go func() { done <- s.ActivateAndServe() }()
@@ -72,7 +73,7 @@ func TestDelegation(t *testing.T) {
 	for what, c := range map[string]struct {
 		referral, records []string
 		allow             []netip.Prefix
-		named             bool // the resolver is one that the caller names
+		named             bool // the caller specifies the resolver
 		state             string
 		says              []string
 	}{

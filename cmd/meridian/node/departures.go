@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// departureTold is one of a node's departures, with ages as windowTold has them.
+// departureTold is one of a node's departures as sent to a peer. As in windowTold, times are ages.
 type departureTold struct {
 	Service  string         `json:"service"`
 	Endpoint string         `json:"endpoint"`
@@ -26,7 +26,7 @@ type departureTold struct {
 	Last     *time.Duration `json:"last,omitempty"`
 }
 
-// tellDepartures is what left this node's answers, oldest first.
+// tellDepartures returns the endpoints that recently left this node's answers, oldest first.
 func (n *Node) tellDepartures() []departureTold {
 	latest, now := n.left.latest(), time.Now()
 	list := make([]departureTold, 0, len(latest))
@@ -59,12 +59,13 @@ func (e *departed) missed(started time.Time) bool {
 	return e.by != "" && e.decided != 0 && e.last.IsZero() && e.left.After(started) && started.Sub(time.Unix(0, e.decided)) > restart
 }
 
-// Departures asks every node what left its answers of late, and joins what was one decision.
+// Departures asks every node which endpoints recently left its answers, and merges the entries that stem from one
+// decision.
 func (n *Node) Departures(ctx context.Context) policy.Departures {
 	members := nodesOf(n.State(), "")
-	var outside []reply[[]outlookTold] // an earlier version has nothing to say of that
+	var outside []reply[[]outlookTold] // earlier releases do not answer this call
 	var both sync.WaitGroup
-	var led []reply[ledTold] // likewise
+	var led []reply[ledTold] // nor this one
 	both.Go(func() {
 		led = askAll(ctx, n, members, time.Second, "led", struct{}{}, func(context.Context) (ledTold, error) { return n.left.led.tell(time.Now()), nil })
 	})
@@ -92,13 +93,14 @@ func (n *Node) Departures(ctx context.Context) policy.Departures {
 	return out
 }
 
-// joiner puts what several nodes tell of one decision together.
+// joiner merges the departures that several nodes report for the same decision.
 type joiner struct{ by map[string]*policy.Departure }
 
+// add merges in a departure that node reported at now.
 func (j *joiner) add(node string, t departureTold, now time.Time) {
 	key := fmt.Sprint(t.Service, "\n", t.Endpoint, "\n", t.Cause, "\n", t.By, "\n", t.Decided)
 	if t.Decided == 0 {
-		key += "\n" + node // of this node alone
+		key += "\n" + node // a local decision
 	}
 	d := j.by[key]
 	if d == nil {
@@ -122,6 +124,7 @@ func (j *joiner) add(node string, t departureTold, now time.Time) {
 	d.Nodes = append(d.Nodes, n)
 }
 
+// later returns the later of two times.
 func later(a, b time.Time) time.Time {
 	if b.After(a) {
 		return b
@@ -129,7 +132,7 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// list is the newest first.
+// list returns the merged departures, newest first.
 func (j *joiner) list() []policy.Departure {
 	list := make([]policy.Departure, 0, len(j.by))
 	for _, d := range j.by {
@@ -142,8 +145,8 @@ func (j *joiner) list() []policy.Departure {
 	return list[:min(len(list), keepDepartures)]
 }
 
-// failedOver is when anything left this node's answers last because it was found down, or another one promoted, which is
-// what ends the drain of a primary, too; zero: never.
+// failedOver returns when an endpoint last left this node's answers because it was found down or another was promoted,
+// or the zero time. Drains count too, because the drain of a primary ends in a promotion.
 func (n *Node) failedOver() (newest time.Time) {
 	for e := range n.left.newestFirst {
 		if e.cause == policy.LeftVerdict || e.cause == policy.LeftIsland || e.cause == policy.LeftPromotion || e.cause == string(policy.Drain) {

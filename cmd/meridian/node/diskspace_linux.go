@@ -2,7 +2,7 @@ package node
 
 import "golang.org/x/sys/unix"
 
-// diskSpace is how many octets are left on the disk of a directory, and how many it has; zeros when nobody knows.
+// diskSpace returns the free and total bytes of the file system that holds dir, or zeros if they are unknown.
 func diskSpace(dir string) (left, of uint64) {
 	var st unix.Statfs_t
 	if unix.Statfs(dir, &st) != nil {

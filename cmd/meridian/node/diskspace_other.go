@@ -2,5 +2,5 @@
 
 package node
 
-// diskSpace is not known here.
+// diskSpace returns zeros, which mean unknown, on this platform.
 func diskSpace(string) (left, of uint64) { return 0, 0 }

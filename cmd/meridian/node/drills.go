@@ -14,58 +14,60 @@ import (
 const (
 	drillTick   = 250 * time.Millisecond
 	failureTick = time.Second     // vantages forget when a failure began soon after it ends
-	drillAsk    = 3 * time.Minute // for one question to the outside
+	drillAsk    = 3 * time.Minute // for one preflight, window or webhook request
 
-	maxNotedFailures = 50 // decisions of which it is found out when the first probe failed, and rules
+	maxNotedFailures = 50 // the most failure onsets, and safety rules, noted for one report
 )
 
-// drillWorld is what runs ask of the outside.
+// drillWorld is everything outside the state that drills and their reports depend on.
 type drillWorld interface {
-	// preflight checks what State does not say.
+	// preflight runs the checks of a plan that the state alone cannot answer.
 	preflight(ctx context.Context, s *policy.State, plan *policy.DrillPlan) []policy.DrillCheck
-	// window says when nobody has an answer of before a change any more, and which nodes cannot be asked. The change
-	// takes what the run's plan takes out of answers, or brings it back.
+	// window returns when no resolver holds an answer from before the change at index, and the nodes that cannot be
+	// reached. The change removes the drill's targets from the answers or, if back is set, restores them.
 	window(ctx context.Context, s *policy.State, r *policy.Drill, index uint64, back bool) (until time.Time, nodes []string, err error)
-	// failedOver is when anything left this node's answers last because it was found down, or another one promoted; zero: never.
+	// failedOver returns when an endpoint last left this node's answers because it was found down or another was
+	// promoted, or the zero time.
 	failedOver() time.Time
-	// Departures is what left the answers of the nodes of late.
+	// Departures returns the endpoints that recently left the nodes' answers.
 	Departures(ctx context.Context) policy.Departures
-	// residual is who came to endpoints between two times, by what was observed.
+	// residual returns the clients that were observed at the endpoints between two times.
 	residual(ctx context.Context, endpoints []string, from, to int64) policy.Residuals
-	// firstFailed is when the first of the probes failed after which an endpoint was found down; 0 when it cannot be told.
+	// firstFailed returns when the first probe failed in the failure that led to a verdict, or 0 if that is unknown.
 	firstFailed(ctx context.Context, endpoint string, decided int64) int64
-	// acting is what safety rules for automation do now.
+	// acting describes the safety rules for automation that are taking effect.
 	acting() []string
-	// webhook makes the call of a step.
+	// webhook calls the webhook of a step, and returns its HTTP status.
 	webhook(ctx context.Context, r *policy.Drill, step int) (code int, err error)
 }
 
-// driller takes drills on while this node leads.
+// driller advances drills, and writes the reports of drills and failovers, during one leader term.
 type driller struct {
 	*duties
 	world drillWorld
-	told  time.Time   // up to when failovers are reported; failures' own, as the next
-	noted drill.Noted // of those that are not
-	began time.Time   // when this node began to lead
-	idle  bool        // the last look found nothing to report, now or later
+	told  time.Time   // failovers up to this time have been reported
+	noted drill.Noted // facts collected about failovers that are not reported yet
+	began time.Time   // start of the leader's term
+	idle  bool        // the last check found no failover to report, now or later
 
 	mu     sync.Mutex
 	asking map[asked]bool
 	all    sync.WaitGroup
 }
 
+// asked identifies a background task: one step of a drill, or the writing of its report.
 type asked struct {
 	id   string
 	step int
 }
 
-// reporting stands in the place of a step's number while the report of a run is written.
+// reporting takes the place of the step number in the task that writes a report.
 const reporting = -1
 
-// awaitNodes is how long a report waits for nodes that cannot be asked, after the end of the drill or failure that it is of.
+// awaitNodes is how long after the end of a drill or failure its report waits for unreachable nodes.
 const awaitNodes = 15 * time.Second
 
-// drills leads until ctx ends.
+// drills advances drills and reports failovers until ctx is done.
 func (d *duties) drills(ctx context.Context, world drillWorld) {
 	v := &driller{duties: d, world: world, began: time.Now(), asking: map[asked]bool{}}
 	defer v.all.Wait()
@@ -73,7 +75,7 @@ func (d *duties) drills(ctx context.Context, world drillWorld) {
 	_ = every(ctx, drillTick, func() { v.look(ctx) })
 }
 
-// look does what is due now.
+// look starts scheduled drills, advances running ones and reports those that have ended.
 func (d *driller) look(ctx context.Context) {
 	s := d.state()
 	if s.Feature < policy.FeatureDrill {
@@ -83,14 +85,14 @@ func (d *driller) look(ctx context.Context) {
 	for _, r := range s.Drills.All {
 		if !r.Over() {
 			d.take(ctx, r.ID)
-		} else if !r.Reported && r.Phase != policy.DrillSkipped { // of what never began there is nothing to report
+		} else if !r.Reported && r.Phase != policy.DrillSkipped { // a skipped drill gets no report
 			d.aside(asked{r.ID, reporting}, func() { d.report(ctx, r.ID) })
 		}
 	}
 }
 
-// report writes the report of a run that is over, unless it has one. A report is written once, so it waits a little
-// for nodes that cannot be asked what they answered: they may be restarting.
+// report writes the report of a finished drill, unless it has one. A report is written only once, so it waits briefly
+// for unreachable nodes, which may be restarting.
 func (d *driller) report(ctx context.Context, id string) {
 	s := d.state()
 	r, ok := s.Drills.Get(id)
@@ -109,8 +111,8 @@ func (d *driller) report(ctx context.Context, id string) {
 	d.do(ctx, change.PutReport{Report: v})
 }
 
-// failures reports the failovers that are over. The nodes are asked only while there may be one that is not reported:
-// a new leader does not know what the others removed without it.
+// failures writes the reports of failovers that have ended. It queries the nodes only while there may be an unreported
+// one, which includes the start of a term: a new leader does not know what the others removed without it.
 func (d *driller) failures(ctx context.Context) {
 	s := d.state()
 	newest := d.world.failedOver()
@@ -136,7 +138,7 @@ func (d *driller) failures(ctx context.Context) {
 	}
 }
 
-// note keeps what is known of failures only while they last.
+// note records facts that are available only while a failure lasts: when it began, and which safety rules took effect.
 func (d *driller) note(ctx context.Context, list []policy.Departure) {
 	if len(list) == 0 {
 		return
@@ -165,7 +167,7 @@ func (d *driller) note(ctx context.Context, list []policy.Departure) {
 	}
 }
 
-// after adds to a report who came after its window.
+// after adds to a report the clients that still came after its TTL window had closed.
 func (d *driller) after(ctx context.Context, v policy.EvacuationReport, endpoints []string) policy.EvacuationReport {
 	if v.At.Closed == 0 || v.At.Restored != 0 && v.At.Restored <= v.At.Closed {
 		return v
@@ -179,7 +181,7 @@ func (d *driller) after(ctx context.Context, v policy.EvacuationReport, endpoint
 	return v
 }
 
-// take has a run go on as far as it can now.
+// take takes all steps of a drill that are due, and starts the requests that the next ones wait for.
 func (d *driller) take(ctx context.Context, id string) {
 	for range policy.MaxDrillSteps {
 		s := d.state()
@@ -202,7 +204,7 @@ func (d *driller) take(ctx context.Context, id string) {
 	}
 }
 
-// aside does something slow without holding up the drills. Of what has the same key only one runs at a time.
+// aside runs do in the background, unless a task with the same key is running.
 func (d *driller) aside(key asked, do func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -220,12 +222,12 @@ func (d *driller) aside(key asked, do func()) {
 	})
 }
 
-// ask1 asks the outside for what a step waits for, once at a time.
+// ask1 makes the request that a step waits for in the background, and commits its result.
 func (d *driller) ask1(ctx context.Context, s *policy.State, r policy.Drill, a drill.Ask) {
 	d.aside(asked{r.ID, a.Step}, func() {
 		inner, cancel := context.WithTimeout(ctx, drillAsk)
 		defer cancel()
-		d.all.Go(func() { // what a run does not wait for any more is not gone on with
+		d.all.Go(func() { // cancel the request once the drill no longer waits for it
 			_ = every(inner, drillTick, func() {
 				if now, ok := d.state().Drills.Get(r.ID); !ok || !slices.Contains(drill.Asks(&now), a) {
 					cancel()
@@ -233,7 +235,7 @@ func (d *driller) ask1(ctx context.Context, s *policy.State, r policy.Drill, a d
 			})
 		})
 		out, ok := d.answer(inner, s, &r, a)
-		if !ok || ctx.Err() != nil { // asked again: by the next look, or by the next leader
+		if !ok || ctx.Err() != nil { // the next tick, or the next leader, tries again
 			return
 		}
 		if err := d.ask(ctx, out); err != nil && ctx.Err() == nil {
@@ -242,6 +244,7 @@ func (d *driller) ask1(ctx context.Context, s *policy.State, r policy.Drill, a d
 	})
 }
 
+// answer runs a step's preflight, window or webhook request. ok is false if there is no result yet.
 func (d *driller) answer(ctx context.Context, s *policy.State, r *policy.Drill, a drill.Ask) (out change.SettleDrill, ok bool) {
 	out = change.SettleDrill{ID: r.ID, Step: a.Step}
 	switch a.Kind {
@@ -263,7 +266,7 @@ func (d *driller) answer(ctx context.Context, s *policy.State, r *policy.Drill, 
 	return out, true
 }
 
-// changedBy is the index of the last change that the steps before one made to answers.
+// changedBy returns the log index of the last change to the answers made by the steps before step.
 func changedBy(r *policy.Drill, step int) (index uint64) {
 	for i := range r.Steps {
 		if st := &r.Steps[i]; st.Group < r.Steps[step].Group && st.State == policy.StepDone && st.Kind != policy.StepWindow {
@@ -273,7 +276,7 @@ func changedBy(r *policy.Drill, step int) (index uint64) {
 	return index
 }
 
-// schedule starts the runs that are due, each instant once.
+// schedule starts the scheduled drills that are due, once for each scheduled time.
 func (d *driller) schedule(ctx context.Context, s *policy.State) {
 	now := d.clock()
 	var fresh []string
@@ -288,7 +291,7 @@ func (d *driller) schedule(ctx context.Context, s *policy.State) {
 			continue
 		}
 		for n, at := range drill.Due(&plan, from, now) {
-			if n > 0 && d.state().Index == s.Index { // the one before did not go through
+			if n > 0 && d.state().Index == s.Index { // the previous proposal failed
 				break
 			}
 			d.do(ctx, change.StartDrill{Plan: name, Due: at})

@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// missingFor is a world in which a node cannot be asked at first.
+// missingFor is an environment in which one node is unreachable until a given time.
 type missingFor struct {
 	drillWorld
 	until time.Time
@@ -26,7 +26,7 @@ func (w missingFor) Departures(context.Context) (d policy.Departures) {
 
 func (w missingFor) failedOver() time.Time { return time.Time{} }
 
-// A report is written once, so it waits for a node that is restarting, and not for ever for one that is gone.
+// A report is written only once, so it waits for a restarting node, but not forever.
 func TestReportWaitsForNodes(t *testing.T) {
 	for away, want := range map[time.Duration]time.Duration{0: 0, 5 * time.Second: 5 * time.Second, time.Hour: awaitNodes} {
 		synctest.Test(t, func(t *testing.T) {

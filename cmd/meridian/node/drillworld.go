@@ -13,7 +13,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// preflight checks what State does not say: who would go where and whether there is room, and whether the cluster is whole.
+// preflight runs the checks of a plan that the state alone cannot answer: quorum, remaining nameservers, Patroni, and
+// the capacity of the regions that would take over.
 func (n *Node) preflight(ctx context.Context, s *policy.State, plan *policy.DrillPlan) (list []policy.DrillCheck) {
 	status := n.Cluster(ctx)
 	list = append(list, quorum(status), servers(status, plan))
@@ -32,13 +33,13 @@ func (n *Node) preflight(ctx context.Context, s *policy.State, plan *policy.Dril
 	return append(list, policy.DrillCheck{Name: drill.CheckCapacity, Result: policy.CheckFail, Text: "cannot calculate where clients would move: " + err.Error()})
 }
 
-// Preflight is every check of a plan, for somebody who asks before.
+// Preflight runs every check of a drill plan, without starting the drill.
 func (n *Node) Preflight(ctx context.Context, plan *policy.DrillPlan) []policy.DrillCheck {
 	s := n.State()
 	return append(drill.Preflight(s, plan, "", time.Now().UnixNano()), n.preflight(ctx, s, plan)...)
 }
 
-// quorum wants as many voters reachable as leave a majority when one more goes.
+// quorum fails without a majority of reachable voters, and warns if any voter is unreachable.
 func quorum(c policy.ClusterStatus) policy.DrillCheck {
 	voters, there := 0, 0
 	var lost []string
@@ -66,7 +67,7 @@ func quorum(c policy.ClusterStatus) policy.DrillCheck {
 	return out
 }
 
-// servers wants other nodes that answer DNS when a plan silences some.
+// servers fails unless some reachable node keeps serving DNS while a plan silences others.
 func servers(c policy.ClusterStatus, plan *policy.DrillPlan) policy.DrillCheck {
 	silent := map[string]bool{}
 	for _, st := range plan.Compile() {
@@ -87,13 +88,13 @@ func servers(c policy.ClusterStatus, plan *policy.DrillPlan) policy.DrillCheck {
 	return out
 }
 
-// room works out what the regions that remain would have to carry: of each region that is taken out its load goes where
-// its clients go, by the share of clients.
+// room compares the load that the remaining regions would carry with their capacity. An evacuated region's load is
+// divided in proportion to where its clients go.
 func room(s *policy.State, plan *policy.DrillPlan, effects []snapshot.Effect, now int64) policy.DrillCheck {
-	gone := map[string]float64{}             // region: load
-	moves := map[string]map[string]float64{} // from, to: share, of all services
-	total := map[string]float64{}            // from
-	gains := map[string]float64{}            // to
+	gone := map[string]float64{}             // load by evacuated region
+	moves := map[string]map[string]float64{} // share of clients by source and destination, summed over services
+	total := map[string]float64{}            // share by source
+	gains := map[string]float64{}            // mean share by destination
 	for _, e := range effects {
 		for _, m := range e.AllMoves() {
 			if moves[m.From] == nil {
@@ -146,6 +147,7 @@ func room(s *policy.State, plan *policy.DrillPlan, effects []snapshot.Effect, no
 	return out
 }
 
+// worse returns b, unless a is already a failure.
 func worse(a, b string) string {
 	if a == policy.CheckFail {
 		return a
@@ -153,7 +155,8 @@ func worse(a, b string) string {
 	return b
 }
 
-// window asks every node when it published a change, and with which TTL it handed out before what that takes out.
+// window returns when no resolver holds an answer from before the change at index, and the nodes that cannot be
+// reached. It asks every node when it published the change, and which TTLs it served before.
 func (n *Node) window(ctx context.Context, s *policy.State, r *policy.Drill, index uint64, back bool) (until time.Time, lost []string, err error) {
 	plan := &r.Plan
 	if !back {
@@ -191,12 +194,13 @@ func (n *Node) window(ctx context.Context, s *policy.State, r *policy.Drill, ind
 	return until.Add(time.Duration(drill.Window(s, plan))), lost, nil
 }
 
-// webhook makes the call of a step, with a key that is the same whoever makes it and how often.
+// webhook calls the webhook of a step. Its idempotency key is the same for every leader and every attempt.
 func (n *Node) webhook(ctx context.Context, r *policy.Drill, step int) (int, error) {
 	return n.notifier.Call(ctx, drill.Webhook(r, step))
 }
 
-// residual is who came to endpoints between two times of State's clock, which is near the wall clock that logs go by.
+// residual returns the clients observed at endpoints between two times of the state's clock, which is close to the wall
+// clock that logs use.
 func (n *Node) residual(ctx context.Context, endpoints []string, from, to int64) policy.Residuals {
 	q := policy.ResidualQuery{Since: time.Unix(0, from)}
 	if to != 0 {
@@ -209,7 +213,7 @@ func (n *Node) residual(ctx context.Context, endpoints []string, from, to int64)
 	return n.Residual(ctx, q)
 }
 
-// acting is what safety rules for automation do now, a line each.
+// acting returns one line for each safety rule for automation that is taking effect.
 func (n *Node) acting() (list []string) {
 	snap := n.publisher.snapshot()
 	if snap == nil {

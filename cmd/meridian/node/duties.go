@@ -15,18 +15,19 @@ import (
 )
 
 const (
-	// verdictSlot has one entry of Raft at most, with the edges of a look: that is all that a mass failure writes.
+	// verdictSlot is the period in which the leader writes at most one entry of verdict changes. That bounds what a
+	// mass failure adds to the log.
 	verdictSlot = 200 * time.Millisecond
-	slowTick    = time.Second // expiry, promotion, feature level, cookie key, what is measured
+	slowTick    = time.Second // for expiry, promotion, the feature level, the cookie key and canaries
 
-	// maxEdges and maxOctets are how many go into one entry, so that it stays one (256 KiB)
-	// and Raft takes it in its stride. The rest comes with the next slot.
+	// maxEdges and maxOctets limit the verdict changes in one log entry, so that it stays under 256 KiB and is not
+	// split. The rest waits for the next slot.
 	maxEdges  = 500
 	maxOctets = 224 << 10
 )
 
-// duties is what the leader does. Each is a pure step over State, so that
-// another leader goes on where this one stops.
+// duties runs the leader's periodic tasks. Each reads the state and proposes one idempotent step, so a new leader
+// continues where the last one stopped.
 type duties struct {
 	actor   string
 	state   func() *policy.State
@@ -38,20 +39,20 @@ type duties struct {
 	upgrade *upgrade
 	seal    func(name string, value []byte) ([]byte, error)
 	log     *slog.Logger
-	began   int64 // clock at the beginning of run
+	began   int64 // the state's clock at the start of the term
 	since   time.Time
-	head    string // of the audit, as it was last told to the log
+	head    string // the audit head that was logged last
 	headAt  int64
-	trials  map[string]*change.Trial // of drafts in use at some nodes, by draft
-	stepped int64                    // clock when it last looked at controls that go in steps
+	trials  map[string]*change.Trial // compiled canaries, by draft ID
+	stepped int64                    // the state's clock when gradual controls were last checked
 }
 
-// run leads until ctx ends.
+// run performs the duties until ctx is done.
 func (d *duties) run(ctx context.Context) {
 	d.began, d.since = d.clock(), time.Now()
 	var beside sync.WaitGroup
 	defer beside.Wait()
-	beside.Go(func() { // a node that hangs while it joins is asked for a second, and many agents may go at once: no verdict waits for that
+	beside.Go(func() { // verdicts must not wait for a hung joining node, or for many agents that vanish at once
 		_ = every(ctx, slowTick, func() {
 			if err := d.promote(ctx); err != nil && ctx.Err() == nil {
 				d.log.Warn("promoting a node to voter", "error", err)
@@ -66,13 +67,13 @@ func (d *duties) run(ctx context.Context) {
 	wrote := d.judge(ctx)
 	for {
 		fresh := d.hearing.fresh
-		if wrote { // what comes in now waits for the next slot
+		if wrote { // new reports wait for the next slot
 			fresh = nil
 		}
 		select {
 		case <-ctx.Done():
 			return
-		case <-fresh: // an edge does not wait for the end of its slot
+		case <-fresh: // a verdict change does not wait for the end of its slot
 			wrote = d.judge(ctx)
 		case <-end.C:
 			end.Reset(cadence.Next(verdictSlot))
@@ -92,9 +93,9 @@ func (d *duties) run(ctx context.Context) {
 	}
 }
 
-// judge writes the edges of one look into Raft, and says whether there were any.
-// That this node reaches nothing itself is in its own report, as another vantage's
-// is in that: who leads makes no difference to what the vantages agree on.
+// judge counts the vantages' opinions, proposes the verdict changes, and reports whether there were any. The leader's
+// own loss of connectivity shows in its report like that of any other vantage, so the result does not depend on which
+// node leads.
 func (d *duties) judge(ctx context.Context) bool {
 	s := d.state()
 	list := d.checks.of(s)
@@ -108,7 +109,7 @@ func (d *duties) judge(ctx context.Context) bool {
 	return true
 }
 
-// bounded is as many edges as one entry takes; what has to leave the answers goes first.
+// bounded returns as many verdict changes as fit in one log entry, failures first.
 func bounded(edges []policy.Edge) []policy.Edge {
 	octets := 0
 	for i := range edges {
@@ -127,7 +128,7 @@ func bounded(edges []policy.Edge) []policy.Edge {
 	return edges
 }
 
-// octetsOf is about how long an edge is in the log: its texts, and the keys and numbers around them.
+// octetsOf estimates the encoded size of a verdict change in bytes.
 func octetsOf(e *policy.Edge) int {
 	n := 240 + len(e.Check)
 	for i := range e.Ballots {
@@ -140,7 +141,7 @@ func octetsOf(e *policy.Edge) int {
 	return n
 }
 
-// expire lifts controls whose time is over, begins those whose time has come, and once a second takes those on that go in steps.
+// expire lifts expired controls, starts planned ones that are due, and advances gradual ones once a second.
 func (d *duties) expire(ctx context.Context) {
 	s, now := d.state(), d.clock()
 	look := now-d.stepped >= int64(time.Second) || now < d.stepped
@@ -152,14 +153,14 @@ func (d *duties) expire(ctx context.Context) {
 	}
 }
 
-// forget takes out measured latencies and loads that are too old, and marks such signals.
+// forget removes outdated latencies and loads, and marks outdated signals as stale.
 func (d *duties) forget(ctx context.Context) {
 	if change.Outdated(d.state(), d.clock()) {
 		d.do(ctx, change.ExpireMeasured{})
 	}
 }
 
-// raise puts a feature level in force once every member has been able to apply it for long enough.
+// raise enables a feature level once every member has supported it for long enough.
 func (d *duties) raise(ctx context.Context) {
 	s := d.state()
 	if in := d.upgrade.raisedIn(s, time.Now()); in != nil && *in == 0 {
@@ -169,14 +170,14 @@ func (d *duties) raise(ctx context.Context) {
 	}
 }
 
-// do proposes a duty's change. A failure is not final: the next look comes to the same conclusion.
+// do proposes a change and only logs a failure, since the duty's next run reaches the same conclusion.
 func (d *duties) do(ctx context.Context, b change.Body) {
 	if err := d.ask(ctx, b); err != nil && ctx.Err() == nil {
 		d.log.Warn("a leader task failed; retrying", "kind", change.KindOf(b), "error", err)
 	}
 }
 
-// ask proposes a change. Its refusal is an error.
+// ask proposes a change with a timeout of five seconds. A rejection is returned as an error.
 func (d *duties) ask(ctx context.Context, b change.Body) error {
 	limit, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()

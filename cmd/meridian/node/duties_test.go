@@ -17,18 +17,19 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// led is a leader's duties over a state that proposals change at once.
+// led runs a leader's duties on a fake log.
 type led struct {
 	duties
-	mu    sync.Mutex // the test looks on while the duties run
+	mu    sync.Mutex // the test reads while the duties run
 	s     *policy.State
 	calls []call
 	fail  error
-	// refusals says that a change may be refused.
+	// refusals makes rejected changes acceptable to the test.
 	refusals bool
 	grown    int // calls of promote
 }
 
+// call records the kind and time of a proposal.
 type call struct {
 	kind string
 	at   time.Duration
@@ -83,30 +84,32 @@ func (l *led) start(t *testing.T) (stop func()) {
 	return func() { cancel(); <-done }
 }
 
-// hear takes a report of every member of a state.
+// hear stores a report with the given statuses from every member of s.
 func (l *led) hear(s *policy.State, seq uint64, statuses ...policy.Status) {
 	for id := range s.Members.All {
 		l.hearing.take(saying(s, id, seq, statuses...))
 	}
 }
 
-// now is the state as it is, and done what was proposed.
+// now returns the current state.
 func (l *led) now() *policy.State {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.s
 }
 
+// done returns the proposals so far.
 func (l *led) done() []call {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.Clone(l.calls)
 }
 
+// kinds formats the proposals so far, for failure messages.
 func (l *led) kinds() string { return fmt.Sprint(l.done()) }
 
-// No slot has more than one entry, whatever happens: an edge goes at once, and what comes after it in the same slot waits for
-// the next one. While nothing happens nothing is written.
+// No slot has more than one log entry. A verdict change is written at once, and later ones in the same slot wait for
+// the next. An idle cluster writes nothing.
 func TestDutiesWriteOncePerSlot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := stateWith(3)
@@ -135,7 +138,7 @@ func TestDutiesWriteOncePerSlot(t *testing.T) {
 		if len(l.done()) != 1 || l.done()[0].at != 10*verdictSlot+30*time.Millisecond {
 			t.Fatalf("the first edge waits: %s", l.kinds())
 		}
-		for i := 1; i < storm; i++ { // an edge every 5 ms for a second
+		for i := 1; i < storm; i++ { // a verdict change every 5 ms for a second
 			time.Sleep(5 * time.Millisecond)
 			statuses[i] = up
 			l.hear(s, uint64(i+1), statuses...)
@@ -161,7 +164,7 @@ func TestDutiesWriteOncePerSlot(t *testing.T) {
 	})
 }
 
-// Whatever many vantages have to say of an edge, an entry stays one that is not cut into pieces.
+// However many ballots the verdict changes carry, an entry stays small enough not to be split.
 func TestEdgesFitOneEntry(t *testing.T) {
 	edges := make([]policy.Edge, maxEdges)
 	for i := range edges {
@@ -181,7 +184,7 @@ func TestEdgesFitOneEntry(t *testing.T) {
 	}
 }
 
-// A mass failure goes in entries of a bounded size, and what is down before what has come up.
+// A mass failure is written in entries of bounded size, failures before recoveries.
 func TestDutiesWriteInBoundedEntries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := stateWith(1)
@@ -229,7 +232,7 @@ func TestDutiesJudge(t *testing.T) {
 		if l.judge(t.Context()) {
 			t.Error("it judged again without a change")
 		}
-		cut := lead(t, stateWith(3)) // its own report says that it reaches nothing
+		cut := lead(t, stateWith(3)) // the leader's own report abstains
 		own := saying(cut.now(), "m1", 1, down, down, down)
 		own.Abstaining = true
 		cut.hearing.take(own)
@@ -305,7 +308,7 @@ func TestDutiesExpireAndRaise(t *testing.T) {
 	}
 }
 
-// A feature level waits until every member has been able to apply it for a day, whoever has led meanwhile.
+// A feature level is raised only after every member has supported it for a day.
 func TestDutiesRaiseLate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := stateWith(2)
@@ -343,7 +346,7 @@ func TestDutiesRaiseLate(t *testing.T) {
 	})
 }
 
-// What was measured goes when it is too old, and nothing is proposed before.
+// Measurements are removed when they expire, and nothing is proposed earlier.
 func TestDutiesForget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := stateWith(1)

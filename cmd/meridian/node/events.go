@@ -13,44 +13,45 @@ import (
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
-// backlog is how many events a node keeps for those who connect again.
+// backlog is how many events a node keeps for subscribers that reconnect.
 const backlog = 1024
 
-// events is a node's bounded history of what happened, and those who watch it.
+// events holds a node's recent events and wakes their subscribers.
 type events struct {
 	node string
 
 	mu    sync.Mutex
 	seq   uint64
-	ring  []policy.Event                  // oldest first; the last backlog count
-	added chan struct{}                   // closed when the ring grows
-	edges map[string][]policy.VerdictEdge // by check, newest first, edgesKept at most
+	ring  []policy.Event                  // oldest first; only the last backlog entries are served
+	added chan struct{}                   // closed when an event is added
+	edges map[string][]policy.VerdictEdge // recent verdict changes by check, newest first
 
-	keep func(policy.VerdictEdge) // on the disk, without waiting for it; nil: nowhere
+	keep func(policy.VerdictEdge) // saves a verdict change without blocking; may be nil
 }
 
-// edgesKept is how many changes of a check's verdict a node remembers.
+// edgesKept is how many verdict changes a node remembers for each check.
 const edgesKept = 8
 
+// newEvents returns an empty log for the node with the given label.
 func newEvents(node string) *events {
-	// Sequence numbers go on growing across restarts, so that a watcher that comes back misses nothing new.
+	// Sequence numbers keep growing across restarts, so a subscriber that reconnects misses no new event.
 	return &events{node: node, seq: uint64(time.Now().UnixMilli()) << 10, added: make(chan struct{}), edges: map[string][]policy.VerdictEdge{}}
 }
 
-// tell adds an event.
+// tell adds an event, setting its sequence number, time and node.
 func (e *events) tell(ev policy.Event) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.seq++
 	ev.Seq, ev.At, ev.Node = e.seq, time.Now(), e.node
-	if e.ring = append(e.ring, ev); len(e.ring) >= 2*backlog { // not each time: a storm of verdicts must not copy it with every one
+	if e.ring = append(e.ring, ev); len(e.ring) >= 2*backlog { // trim rarely, so that a storm of verdicts does not copy it each time
 		e.ring = append(e.ring[:0:0], e.ring[len(e.ring)-backlog:]...)
 	}
 	close(e.added)
 	e.added = make(chan struct{})
 }
 
-// since gives the events after seq, and a channel that closes when there are more.
+// since returns the events after seq, and a channel that is closed when there are more.
 func (e *events) since(seq uint64) ([]policy.Event, <-chan struct{}) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -61,7 +62,7 @@ func (e *events) since(seq uint64) ([]policy.Event, <-chan struct{}) {
 	return append([]policy.Event(nil), e.ring[i:]...), e.added
 }
 
-// watch sends the events after seq, then each new one, until ctx ends.
+// watch returns a channel of the events after seq, followed by new ones, until ctx is done.
 func (e *events) watch(ctx context.Context, seq uint64) <-chan policy.Event {
 	out := make(chan policy.Event)
 	go func() {
@@ -86,7 +87,7 @@ func (e *events) watch(ctx context.Context, seq uint64) <-chan policy.Event {
 	return out
 }
 
-// controlText is a control that was made, or that has come to another phase.
+// controlText describes a control that is new or has entered another phase.
 func controlText(s *policy.State, c policy.Control) string {
 	switch c.Phase {
 	case policy.Planned:
@@ -99,7 +100,7 @@ func controlText(s *policy.State, c policy.Control) string {
 	return wording.Control(s, c)
 }
 
-// stepText is a control that has gone a step, or is held or turned back.
+// stepText describes a gradual control that has advanced, paused, resumed or turned back.
 func stepText(s *policy.State, c, was policy.Control) string {
 	switch {
 	case c.Phase == policy.Paused:
@@ -114,7 +115,7 @@ func stepText(s *policy.State, c, was policy.Control) string {
 	return fmt.Sprintf("%s of %s: %d %% of its traffic left (step %d of %d)", c.Action, c.Target, c.Kept(), c.Ramp.Done, len(c.Ramp.Steps))
 }
 
-// tellControls tells of controls that were made, moved on, or are gone.
+// tellControls emits events for controls that were created, have advanced or have ended.
 func (e *events) tellControls(old, next *policy.State) {
 	for id, c := range next.Controls.All {
 		was, ok := old.Controls.Get(id)
@@ -147,7 +148,7 @@ func (e *events) tellControls(old, next *policy.State) {
 	}
 }
 
-// tellChanges tells what differs between two states that were published one after the other.
+// tellChanges emits events for the differences between two consecutively published states.
 func (e *events) tellChanges(old, next *policy.State) {
 	if old.Verdicts.Sum() != next.Verdicts.Sum() {
 		e.tellVerdicts(old, next)
@@ -201,7 +202,7 @@ func (e *events) tellChanges(old, next *policy.State) {
 	}
 }
 
-// tellDrills tells of runs that are new, go into another phase, or have more in their timeline.
+// tellDrills emits events for drills that are new, have changed phase or have new timeline entries.
 func (e *events) tellDrills(old, next *policy.State) {
 	for id, r := range next.Drills.All {
 		was, _ := old.Drills.Get(id)
@@ -222,7 +223,7 @@ func (e *events) tellDrills(old, next *policy.State) {
 	}
 }
 
-// tellSignals tells of signals that say something else, have become stale, are fresh again, or are gone.
+// tellSignals emits events for signals that changed status, became stale or fresh, or were deleted.
 func (e *events) tellSignals(old, next *policy.State) {
 	tell := func(v policy.Signal, format string, args ...any) {
 		e.tell(policy.Event{Type: "signal", Index: next.Index, Object: policy.SignalVoice + v.Name, Data: v, Text: fmt.Sprintf("signal "+v.Name+" "+format, args...)})
@@ -248,6 +249,7 @@ func (e *events) tellSignals(old, next *policy.State) {
 	}
 }
 
+// because returns ": " and the reason, or "" if there is none.
 func because(reason string) string {
 	if reason == "" {
 		return ""
@@ -255,7 +257,7 @@ func because(reason string) string {
 	return ": " + reason
 }
 
-// tellVerdicts tells of changes of status, and of circuits that close; the steps of a ramp are no news.
+// tellVerdicts emits events for verdicts that changed status or circuit state. The steps of a ramp produce none.
 func (e *events) tellVerdicts(old, next *policy.State) {
 	for id, v := range next.Verdicts.All {
 		was, _ := old.Verdicts.Get(id)
@@ -290,6 +292,7 @@ func orUnknown(circuit string) string {
 	return circuit
 }
 
+// remember adds a verdict change to its check's recent history, and passes it on to be saved.
 func (e *events) remember(edge policy.VerdictEdge) {
 	if e.keep != nil {
 		e.keep(edge)
@@ -300,13 +303,14 @@ func (e *events) remember(edge policy.VerdictEdge) {
 	e.edges[edge.Check] = append([]policy.VerdictEdge{edge}, kept[:min(len(kept), edgesKept-1)]...)
 }
 
-// edgesOf is the last changes of a check's verdict that this node has seen since it started, newest first.
+// edgesOf returns the latest changes of a check's verdict since this process started, newest first.
 func (e *events) edgesOf(check string) []policy.VerdictEdge {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return e.edges[check] // remember makes a new list each time
+	return e.edges[check] // the slice is replaced, never modified
 }
 
+// tellZones emits events for zones that were created, changed or deleted.
 func (e *events) tellZones(old, next *policy.State) {
 	for key, z := range next.Zones.All {
 		if was, ok := old.Zones.Get(key); !ok || was.Rev != z.Rev {
@@ -321,13 +325,14 @@ func (e *events) tellZones(old, next *policy.State) {
 	}
 }
 
+// endpointOf returns the ID of the endpoint that a check ID refers to.
 func endpointOf(check string) string {
 	endpoint, _, _ := strings.Cut(check, "@")
 	return "endpoint/" + endpoint
 }
 
-// ballots says how many of the assigned vantages agreed, and what one that found it
-// down saw, or which signal it was.
+// ballots summarizes the votes behind a verdict: how many vantages agreed and one error that they saw, or the signal
+// that decided it.
 func ballots(v policy.Verdict) string {
 	if b, ok := policy.SignalBallot(v.Ballots); ok {
 		return b.Vantage + because(b.Error)

@@ -33,7 +33,7 @@ func TestEventsAreBoundedAndInOrder(t *testing.T) {
 	}
 }
 
-// A watcher that comes back after a restart gets what the new process tells, and nothing of before twice.
+// A subscriber that reconnects after a restart gets the new process's events.
 func TestEventsGoOnAfterRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		old := newEvents("ns1")
@@ -59,7 +59,7 @@ func TestEventsWatch(t *testing.T) {
 		}
 		list, _ := e.since(0)
 		ctx, cancel := context.WithCancel(t.Context())
-		ch := e.watch(ctx, list[0].Seq) // it has the first already
+		ch := e.watch(ctx, list[0].Seq) // the subscriber has seen the first
 		if ev := <-ch; ev.Index != 1 {
 			t.Errorf("resumes at %d", ev.Index)
 		}
@@ -76,7 +76,7 @@ func TestEventsWatch(t *testing.T) {
 		if ev := <-ch; ev.Index != 3 {
 			t.Errorf("a live one: %d", ev.Index)
 		}
-		e.tell(policy.Event{Index: 4}) // nobody reads it
+		e.tell(policy.Event{Index: 4}) // never read
 		synctest.Wait()
 		cancel()
 		synctest.Wait()

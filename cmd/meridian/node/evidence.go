@@ -15,10 +15,11 @@ import (
 	"github.com/meridian-gtm/meridian/probes"
 )
 
-// evidenceWithin is how long another node has to say what it saw.
+// evidenceWithin is how long another vantage has to return its samples.
 const evidenceWithin = time.Second
 
-// Health lists the endpoints that take wants, in order of pools, as this node knows them. take sees all but the reports. It asks nobody.
+// Health returns the health of the endpoints that match accepts, ordered by pool. match sees everything but the
+// vantages' reports. Health makes no calls to other members.
 func (n *Node) Health(take func(*policy.EndpointHealth) bool) []policy.EndpointHealth {
 	v := n.view()
 	var list []policy.EndpointHealth
@@ -33,10 +34,10 @@ func (n *Node) Health(take func(*policy.EndpointHealth) bool) []policy.EndpointH
 	return list
 }
 
-// Certificates are those that endpoints showed to this node's own probes.
+// Certificates returns the certificates that endpoints presented to this node's probes.
 func (n *Node) Certificates() []policy.SeenCertificate { return n.prober.Certificates() }
 
-// view is what the health of endpoints is read from, at one time.
+// view holds the inputs for reading endpoints' health at one moment.
 type view struct {
 	state  *policy.State
 	snap   *snapshot.Snapshot // may be nil
@@ -44,9 +45,10 @@ type view struct {
 	checks *checkList
 	prober *probes.Prober // may be nil
 	now    int64
-	voices func() []health.Heard // none are asked for where no endpoint is taken
+	voices func() []health.Heard // lazy, because no endpoint may match
 }
 
+// view captures the current inputs.
 func (n *Node) view() *view {
 	s := n.State()
 	checks := n.checks.of(s)
@@ -59,7 +61,7 @@ func (n *Node) view() *view {
 	}
 }
 
-// of is an endpoint's health without the reports of vantages.
+// of returns an endpoint's health, without the vantages' reports.
 func (v *view) of(pool *policy.Pool, e *policy.Endpoint) policy.EndpointHealth {
 	is := v.state.Health(pool, e, nil)
 	h := policy.EndpointHealth{
@@ -98,7 +100,7 @@ func (v *view) of(pool *policy.Pool, e *policy.Endpoint) policy.EndpointHealth {
 	return h
 }
 
-// stands says whether an endpoint is a healthy standby: it is down for answers only because a monitor wants the primary.
+// stands reports whether an endpoint is a healthy standby, which is down only because a monitor requires the primary.
 func (v *view) stands(h *policy.EndpointHealth) bool {
 	return h.State == policy.Down.String() && h.Role == policy.RoleReplica && h.Measured == policy.Down && !slices.ContainsFunc(h.Checks, func(c policy.CheckHealth) bool {
 		m, ok := v.state.Monitors.Get(c.Monitor)
@@ -106,7 +108,7 @@ func (v *view) stands(h *policy.EndpointHealth) bool {
 	})
 }
 
-// report adds what vantages say.
+// report adds the vantages' opinions and the replication lag to h.
 func (v *view) report(h *policy.EndpointHealth) {
 	for i, at := range v.checks.of[h.Endpoint] {
 		h.Checks[i].Reports = append(h.Checks[i].Reports, voicesOn(v.voices(), at)...)
@@ -114,7 +116,7 @@ func (v *view) report(h *policy.EndpointHealth) {
 	h.Lag = medianLag(h.Checks)
 }
 
-// medianLag is how far behind vantages say that a replica is.
+// medianLag returns the median replication lag in the fresh reports, or nil if there is none.
 func medianLag(checks []policy.CheckHealth) *policy.Duration {
 	var lags []policy.Duration
 	for _, c := range checks {
@@ -131,7 +133,7 @@ func medianLag(checks []policy.CheckHealth) *policy.Duration {
 	return &lags[len(lags)/2]
 }
 
-// voicesOn lists what vantages hold of the check at a place in the list of checks.
+// voicesOn returns the vantages' opinions of the check at a position in the check list, sorted by vantage.
 func voicesOn(voices []health.Heard, check int) []policy.HealthVoice {
 	var list []policy.HealthVoice
 	for _, v := range voices {
@@ -152,7 +154,7 @@ func voicesOn(voices []health.Heard, check int) []policy.HealthVoice {
 	return list
 }
 
-// endpoint finds an endpoint by its id, "endpoint/POOL/NAME" or without the prefix.
+// endpoint returns an endpoint and its pool by ID, which is "endpoint/POOL/NAME" or "POOL/NAME".
 func endpoint(s *policy.State, id string) (*policy.Pool, *policy.Endpoint, error) {
 	pool, name, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
 	if o, ok := s.Pools.Get(pool); ok {
@@ -165,9 +167,8 @@ func endpoint(s *policy.State, id string) (*policy.Pool, *policy.Endpoint, error
 	return nil, nil, policy.Errorf(policy.NotFound, "there is no endpoint %q; use POOL/ENDPOINT, as listed by meridian get health", id)
 }
 
-// Evidence is all there is to know of one endpoint's health: what Health says,
-// the samples of every vantage that answers within a second, and the last edges
-// of the verdicts that this node has seen.
+// Evidence returns an endpoint's health in full: the result of Health, the samples of every vantage that answers within
+// a second, and the recent verdict changes that this node has seen.
 func (n *Node) Evidence(ctx context.Context, id string) (policy.EndpointHealth, error) {
 	v := n.view()
 	pool, e, err := endpoint(v.state, id)
@@ -178,7 +179,7 @@ func (n *Node) Evidence(ctx context.Context, id string) (policy.EndpointHealth, 
 	v.report(&h)
 	var ask evidenceRequest
 	for _, at := range v.checks.of[h.Endpoint] {
-		if c := &v.checks.checks[at]; c.Monitor.Signal == nil { // else nobody takes samples
+		if c := &v.checks.checks[at]; c.Monitor.Signal == nil { // signals have no samples
 			ask.Checks = append(ask.Checks, c.ID)
 		}
 	}
@@ -206,13 +207,15 @@ func (n *Node) Evidence(ctx context.Context, id string) (policy.EndpointHealth, 
 	return h, nil
 }
 
-// evidenceRequest asks a vantage what it saw of checks; evidenceAnswer says it, by check.
+// evidenceRequest asks a vantage for its recent samples of some checks.
 type evidenceRequest struct {
 	Checks []string `json:"checks"`
 }
+
+// evidenceAnswer holds a vantage's recent samples by check ID.
 type evidenceAnswer map[string][]policy.Evidence
 
-// gather asks all vantages what they saw, in order of labels.
+// gather asks all vantages for their samples, and returns the replies sorted by label.
 func (n *Node) gather(ctx context.Context, s *policy.State, ask evidenceRequest) []reply[evidenceAnswer] {
 	members := vantagesOf(s)
 	slices.SortFunc(members, func(a, b policy.Member) int {
@@ -221,10 +224,10 @@ func (n *Node) gather(ctx context.Context, s *policy.State, ask evidenceRequest)
 	return askAll(ctx, n, members, evidenceWithin, "evidence", ask, func(context.Context) (evidenceAnswer, error) { return evidence(n.prober, ask), nil })
 }
 
-// unreachable says in short why a vantage gave no answer.
+// unreachable returns a short message for a vantage that did not answer.
 func unreachable(err error) string { return health.Clip("unreachable: " + err.Error()) }
 
-// evidence is what a prober saw of checks.
+// evidence returns a prober's recent samples of the requested checks.
 func evidence(p *probes.Prober, ask evidenceRequest) evidenceAnswer {
 	answer := evidenceAnswer{}
 	for _, check := range ask.Checks {
@@ -233,6 +236,7 @@ func evidence(p *probes.Prober, ask evidenceRequest) evidenceAnswer {
 	return answer
 }
 
+// askedEvidence serves another node's request for a prober's samples.
 func askedEvidence(p *probes.Prober, body []byte) ([]byte, error) {
 	var ask evidenceRequest
 	if err := json.Unmarshal(body, &ask); err != nil {
@@ -241,6 +245,7 @@ func askedEvidence(p *probes.Prober, body []byte) ([]byte, error) {
 	return json.Marshal(evidence(p, ask))
 }
 
+// followsRedirects reports whether a check follows HTTP redirects.
 func followsRedirects(c policy.Check) bool {
 	m := c.Monitor
 	return m.HTTP != nil && m.HTTP.FollowRedirects > 0 || m.HTTPS != nil && m.HTTPS.FollowRedirects > 0

@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/probes"
 )
 
-// seeing is a node, m1, of a state, with a prober that never runs.
+// seeing returns the service of node m1 for a state, with a prober that is not running.
 func seeing(t *testing.T, s *policy.State) *Node {
 	t.Helper()
 	p, err := probes.New(probes.Config{Kinds: map[string]probes.Kind{"tcp": func(context.Context, probes.Target) policy.Sample {
@@ -46,7 +46,7 @@ func TestHealthAsksNobody(t *testing.T) {
 	}
 }
 
-// A standby is down for answers where a monitor wants the primary; its state says that it is well, unless something else is amiss.
+// A standby is down for answers if a monitor requires the primary, but its state is up unless another check fails.
 func TestAStandbyIsWell(t *testing.T) {
 	s := stateWith(1)
 	s.Monitors.Set("db", policy.Object[policy.Monitor]{Rev: 1, Spec: policy.Monitor{Name: "db", Postgres: &policy.DatabaseCheck{User: "u", Role: policy.RolePrimary}}})
@@ -119,7 +119,7 @@ func TestProbeIsRefused(t *testing.T) {
 	}
 }
 
-// Another node names a check at a revision; it cannot name a target.
+// A peer can request only a known check at its current revision.
 func TestAskedProbe(t *testing.T) {
 	s := stateWith(2)
 	n := seeing(t, s)
@@ -144,7 +144,7 @@ func TestAskedProbe(t *testing.T) {
 	}
 }
 
-// A node remembers the last edges of each verdict, with ballots, and forgets checks that are gone.
+// A node remembers the latest changes of each verdict, with their ballots, and forgets deleted checks.
 func TestEdgesAreRemembered(t *testing.T) {
 	e := newEvents("ns1")
 	s := stateWith(1)

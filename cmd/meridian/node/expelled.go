@@ -8,11 +8,11 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// expelledFile holds the id under which this node was removed from its cluster. That there is one says that it was, whatever became of its content.
+// expelledFile holds the ID under which this node was removed from its cluster. Only its existence matters.
 const expelledFile = "removed-id"
 
-// turnedAway looks whether a call failed because this node was removed from the
-// cluster. Such a node gets no news any more: so it stops answering, for good.
+// turnedAway inspects the error of a call to the node at the address by. If this node was removed from the cluster, it
+// gets no more updates, so it stops serving permanently. If the cluster was recovered without it, it rejoins.
 func (n *Node) turnedAway(err error, by string) {
 	id := n.id()
 	if peer.LeftBehind(err, id) {
@@ -23,7 +23,7 @@ func (n *Node) turnedAway(err error, by string) {
 	if err == nil || n.joining.Load() || !peer.Removed(err, id) || n.expelled() {
 		return
 	}
-	n.turned.Do(func() { // several say so at once
+	n.turned.Do(func() { // several peers may report it at once
 		if err := n.keeper.write(expelledFile, []byte(id)); err != nil {
 			n.log.Error("could not record this node's removal; after a restart, it must learn of it from another node", "error", err)
 		}
@@ -32,13 +32,14 @@ func (n *Node) turnedAway(err error, by string) {
 	})
 }
 
-// wasExpelled says whether this node was removed when it last ran. One that lost Raft's directory and has a token joins anew.
+// wasExpelled reports whether an earlier run recorded this node's removal. A node that has a token and no Raft data
+// joins afresh instead.
 func (n *Node) wasExpelled() bool {
 	_, err := os.Lstat(n.keeper.path(expelledFile))
 	return err == nil && (n.opts.Token == "" || raftstore.Remembers(n.keeper.path(raftDir)))
 }
 
-// withdraw has this node answer nobody, and take no part in the cluster, for as long as it runs.
+// withdraw stops this node from serving DNS and taking part in the cluster, for the rest of the process.
 func (n *Node) withdraw() {
 	n.withdrawn.Do(func() {
 		text := fmt.Sprintf("this node was removed from its cluster and no longer serves DNS. Shut it down or, to add it back, stop it, move %s away and start it with cluster.join and MERIDIAN_TOKEN", n.cfg.DataDir)
@@ -49,7 +50,7 @@ func (n *Node) withdraw() {
 	})
 }
 
-// expelled says whether this node was removed from the cluster.
+// expelled reports whether this node was removed from the cluster.
 func (n *Node) expelled() bool {
 	select {
 	case <-n.out:

@@ -11,7 +11,7 @@ import (
 // maxTroubledZones is how many secondary zones are named at once. One dead primary can affect thousands.
 const maxTroubledZones = 10
 
-// fetchTrouble says what an operator should know about a secondary zone, or returns "".
+// fetchTrouble describes the problem of a secondary zone, or returns "" if it has none.
 func fetchTrouble(f *policy.Fetched) string {
 	switch {
 	case f.Expired:
@@ -28,7 +28,7 @@ func fetchTrouble(f *policy.Fetched) string {
 	return ""
 }
 
-// troubledZones adds secondary zones to the cluster's warnings.
+// troubledZones adds the problems of secondary zones to a.
 func troubledZones(s *policy.State, a *policy.Amiss) {
 	count := map[bool]int{}
 	for _, f := range s.Fetched.Refs {
@@ -48,7 +48,8 @@ func troubledZones(s *policy.State, a *policy.Amiss) {
 	}
 }
 
-// tellFetched reports secondary zones whose trouble began, changed or ended, and records that became hidden.
+// tellFetched emits events for secondary zones whose problem began, changed or ended, and for records that became
+// hidden.
 func (e *events) tellFetched(old, next *policy.State) {
 	told, transferred := 0, false
 	tell := func(zone policy.Name, text string) {
@@ -83,6 +84,7 @@ func (e *events) tellFetched(old, next *policy.State) {
 	}
 }
 
+// newlyHidden returns the hidden record sets in next that did not exist in old.
 func newlyHidden(old, next *policy.State) (list []policy.HiddenSet) {
 	for _, h := range next.Hidden() {
 		if z, ok := old.Zones.Get(h.Zone.Key()); !ok || z.Owner(h.Name) == nil || z.Owner(h.Name).Find(h.Type) == nil {

@@ -23,14 +23,15 @@ const (
 	relayBatch     = 500 // notices in one call
 )
 
-// fetching is a node's part in keeping secondary zones.
+// fetching keeps secondary zones up to date. It accepts NOTIFY on every node, refreshes the zones on the leader, and
+// expires them when there is no leader.
 type fetching struct {
 	node    *Node
 	inbox   secondary.Inbox
 	metrics *fetchMetrics
 }
 
-// zoneNotice is a NOTIFY on its way to the leader.
+// zoneNotice is a NOTIFY that is being relayed to the leader.
 type zoneNotice struct {
 	Zone policy.Name `json:"zone"`
 	From netip.Addr  `json:"from"`
@@ -50,7 +51,7 @@ func (f *fetching) open(n *Node) {
 	})
 }
 
-// lead is the leader's duty to refresh secondary zones.
+// lead refreshes secondary zones until ctx is done. Only the leader runs it.
 func (f *fetching) lead(ctx context.Context, d *duties) {
 	n := f.node
 	// Primaries are usually private. The guard still refuses cloud metadata services and the node's own ports.
@@ -85,7 +86,7 @@ func (f *fetching) notify(_ context.Context, r *dnsserver.Request) {
 		f.inbox.Add(secondary.Notices{r.Name: from})
 		response := r.Response(dns.RcodeSuccess)
 		response.Authoritative, result = true, "ok"
-		_ = r.Send(response) // the primary repeats it
+		_ = r.Send(response) // if it is lost, the primary sends the NOTIFY again
 	}
 	f.metrics.notifies.WithLabelValues(result).Inc()
 }
@@ -117,8 +118,8 @@ func (f *fetching) relay(ctx context.Context) error {
 	})
 }
 
-// expire ends zones on time while no leader can. It continues the state's clock by monotonic time, and consults the
-// wall clock only for the time that the process was not running.
+// expire expires secondary zones locally while there is no leader to do so. It continues the state's clock by monotonic
+// time, and uses the wall clock only for the time that the process was not running.
 func (f *fetching) expire(ctx context.Context) error {
 	n := f.node
 	seen, seenAt := n.State().Clock, time.Now()

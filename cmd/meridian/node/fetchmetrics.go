@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// fetchMetrics reports on secondary zones and consumed catalogs.
+// fetchMetrics is the Prometheus collector for secondary zones and consumed catalogs.
 type fetchMetrics struct {
 	state               func() *policy.State
 	transfers, notifies *prometheus.CounterVec
@@ -46,6 +46,7 @@ func newFetchMetrics(state func() *policy.State, registry prometheus.Registerer)
 	return m
 }
 
+// count counts one incoming transfer by type and result.
 func (m *fetchMetrics) count(incremental bool, err error) {
 	kind, result := "axfr", "ok"
 	if incremental {

@@ -42,8 +42,8 @@ func onset(vantages []policy.VantageEvidence, interval time.Duration, decided in
 	return starts[i]
 }
 
-// failedSince returns when the run of failures began that lasted until a decision, or 0 if the samples do not show it.
-// They are newest first.
+// failedSince returns when the run of failed samples began that lasted until a decision, or 0 if the samples do not
+// show it. The samples are newest first.
 func failedSince(samples []policy.Evidence, decided int64) (first int64) {
 	for _, e := range samples {
 		switch before := e.At.UnixNano() <= decided; {

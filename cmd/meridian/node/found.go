@@ -14,14 +14,13 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// foundAfter is how long a node listens for a cluster that it was part of, before it makes a new one. Members
-// call each other several times a second.
+// foundAfter is how long a node listens for a cluster that it belonged to before it creates a new one. Members call
+// each other several times a second.
 const foundAfter = 3 * time.Second
 
-// wanted says whether this node, whose file tells it to make a cluster, is to join
-// one instead. A node that has lost its disk still has that file, and would take
-// writes beside the cluster that it was the first node of. The others go on calling
-// it, and name their cluster when they do; and those that it is to join are asked.
+// wanted reports whether a node configured with bootstrap should join an existing cluster instead. A first node that
+// has lost its disk still has that setting, and would otherwise create a second cluster. It detects the old one by the
+// members' incoming calls, which name their cluster, and by asking the addresses in cluster.join.
 func (n *Node) wanted(ctx context.Context) (bool, error) {
 	if n.cfg.Cluster.WaitForPeers { // first, because an interrupted join leaves files behind
 		if exists, err := n.awaitPeers(ctx); exists || err != nil {
@@ -65,7 +64,7 @@ func (n *Node) wanted(ctx context.Context) (bool, error) {
 	return true, nil
 }
 
-// found makes a new cluster of this node alone.
+// found creates the keys and admin token of a new one-node cluster, and returns the change that initializes it.
 func (n *Node) found() (*change.Change, error) {
 	clusterID, seal := randomID(), random(32)
 	token, record, err := newToken(n.opts.Token)
@@ -125,14 +124,14 @@ func (n *Node) found() (*change.Change, error) {
 	}, nil
 }
 
-// empty refuses to make a cluster where there may have been one.
+// empty returns an error if the data directory holds anything that a previous cluster may have left.
 func (n *Node) empty() error {
 	list, err := os.ReadDir(n.cfg.DataDir)
 	if err != nil {
 		return err
 	}
 	for _, f := range list {
-		if !slices.Contains([]string{journalDir, historyDir, windowFile, glassTokenFile, actsFile, temporaryFile, crashloop.File, policy.SocketName, "lost+found"}, f.Name()) { // what a start makes, whatever comes of it
+		if !slices.Contains([]string{journalDir, historyDir, windowFile, glassTokenFile, actsFile, temporaryFile, crashloop.File, policy.SocketName, "lost+found"}, f.Name()) { // every start may create these
 			return policy.Errorf(policy.Conflict, "bootstrap: true needs an empty data directory, but %s contains %s; move it away to start a new cluster, or restore the whole directory to keep the old one", n.cfg.DataDir, f.Name())
 		}
 	}

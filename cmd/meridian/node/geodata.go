@@ -11,16 +11,16 @@ import (
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
-// geodata puts the geographic data of a node together, which comes out of two files.
+// geodata combines the location database and the ASN database, which are reloaded separately.
 type geodata struct {
 	set func(*geo.Table)
 
 	mu    sync.Mutex
 	table *geo.Table
-	asns  *geo.ASNs // nil: there are none
+	asns  *geo.ASNs // nil without an ASN database
 }
 
-// use takes over what is not nil.
+// use replaces whichever database is not nil, and publishes the combination.
 func (g *geodata) use(table *geo.Table, asns *geo.ASNs) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -33,8 +33,8 @@ func (g *geodata) use(table *geo.Table, asns *geo.ASNs) {
 	g.set(g.table.WithASNs(g.asns))
 }
 
-// openGeo puts geographic data in use: the embedded country data, or a file,
-// and AS numbers if there is a file of them. It gives what watches the files.
+// openGeo loads the configured location database, or the embedded country data, and the ASN database if there is one.
+// It passes the result to set, and returns watchers that do so again when a file changes.
 func openGeo(cfg Geo, set func(*geo.Table), log *slog.Logger) (list []*watched, err error) {
 	g := &geodata{set: set}
 	database := &geofile{file: cfg.Database, read: func(name string, data []byte) error {
@@ -74,14 +74,14 @@ func openGeo(cfg Geo, set func(*geo.Table), log *slog.Logger) (list []*watched, 
 	return list, nil
 }
 
-// geofile is one of the files, for watched.
+// geofile is a database file, with the checksum of the content last loaded.
 type geofile struct {
 	file string
 	read func(name string, data []byte) error
 	sum  [32]byte
 }
 
-// load reads the file if its content is another than the last time.
+// load parses the file if its content has changed.
 func (f *geofile) load() (changed bool, err error) {
 	data, err := os.ReadFile(f.file)
 	if err != nil {

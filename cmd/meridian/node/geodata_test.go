@@ -19,13 +19,13 @@ import (
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
-// countryFile is a database that puts 192.0.2.0/24 in a country.
+// countryFile returns a database that puts 192.0.2.0/24 in a country.
 func countryFile(t *testing.T, country string) []byte {
 	t.Helper()
 	return geoFile(t, "GeoLite2-Country", mmdbtype.Map{"country": mmdbtype.Map{"iso_code": mmdbtype.String(country)}})
 }
 
-// asnFile is a database that gives 192.0.2.0/24 an AS number.
+// asnFile returns a database that gives 192.0.2.0/24 an AS number.
 func asnFile(t *testing.T, n uint32) []byte {
 	t.Helper()
 	return geoFile(t, "GeoLite2-ASN", mmdbtype.Map{"autonomous_system_number": mmdbtype.Uint32(n)})
@@ -47,6 +47,7 @@ func geoFile(t *testing.T, databaseType string, record mmdbtype.Map) []byte {
 	return b.Bytes()
 }
 
+// geoWatch records the databases that the watchers load, and their log.
 type geoWatch struct {
 	watched []*watched
 	sets    int
@@ -67,20 +68,20 @@ func (w *geoWatch) look() {
 	}
 }
 
-// country is where the data in use puts 192.0.2.1.
+// country returns the country of 192.0.2.1 in the current database.
 func (w *geoWatch) country() string {
 	place, _ := w.now.Lookup(netip.MustParseAddr("192.0.2.1"))
 	return w.now.Places()[place].Country
 }
 
-// errors counts the lines of that level, and begins anew.
+// errors returns the number of errors logged since the last call.
 func (w *geoWatch) errors() int {
 	n := strings.Count(w.log.String(), "level=ERROR")
 	w.log.Reset()
 	return n
 }
 
-// The file is read again when it changes; one that is bad or gone leaves the data in use, and is named once.
+// The file is reloaded when it changes. An invalid or missing one is logged once, and the old data stays in use.
 func TestGeodataFollowsItsFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "geo.mmdb")
 	if _, err := watchGeo(Geo{Database: file}); err == nil || !strings.Contains(err.Error(), "geo.database") {
@@ -108,17 +109,17 @@ func TestGeodataFollowsItsFile(t *testing.T) {
 		errors  int
 	}{
 		{func() {}, "DE", 1, 0},
-		{func() { replace(germany) }, "DE", 1, 0}, // another file of the same content
+		{func() { replace(germany) }, "DE", 1, 0}, // a new file with the same content
 		{func() { replace(japan) }, "JP", 2, 0},
 		{func() { replace(germany[:len(germany)/2]) }, "JP", 2, 1}, // half copied
 		{func() {}, "JP", 2, 0},
-		{func() { replace([]byte("not a database")) }, "JP", 2, 1}, // another mistake is told too
-		{func() { _ = os.Remove(file) }, "JP", 2, 1},               // and so is its end
-		{func() { replace(japan) }, "JP", 2, 0},                    // as it was
+		{func() { replace([]byte("not a database")) }, "JP", 2, 1}, // a different error is logged too
+		{func() { _ = os.Remove(file) }, "JP", 2, 1},               // and so is its deletion
+		{func() { replace(japan) }, "JP", 2, 0},                    // restored
 		{func() { _ = os.Remove(file) }, "JP", 2, 1},
 		{func() {}, "JP", 2, 0},
 		{func() { replace(germany) }, "DE", 3, 0},
-		{func() { // written in place, to the same length
+		{func() { // overwritten in place, with the same length
 			if err := os.WriteFile(file, japan, 0o600); err != nil {
 				t.Fatal(err)
 			}
@@ -133,7 +134,7 @@ func TestGeodataFollowsItsFile(t *testing.T) {
 	}
 }
 
-// Run looks every filePoll, and the embedded data needs no looking at.
+// Run polls the file every filePoll, and the embedded data has no watcher.
 func TestGeodataRun(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "geo.mmdb")
 	germany, japan := countryFile(t, "DE"), countryFile(t, "JP")
@@ -168,7 +169,7 @@ func TestGeodataRun(t *testing.T) {
 	}
 }
 
-// The two files are read apart: a bad one of one kind leaves the other alone.
+// The two databases are reloaded independently: an invalid one does not affect the other.
 func TestGeodataHasAnASNFile(t *testing.T) {
 	dir := t.TempDir()
 	cfg := Geo{Database: filepath.Join(dir, "geo.mmdb"), ASN: filepath.Join(dir, "asn.mmdb")}

@@ -19,12 +19,13 @@ func (n *Node) handleDNS() {
 	})
 }
 
-// handsOff reports whether the handlers have anything to do in a state.
+// handsOff reports whether a state has TSIG keys, secondaries or secondary zones, without which those handlers have
+// nothing to do.
 func handsOff(s *policy.State) bool {
 	return s.TSIGKeys.Len()+s.Editions.Len()+s.Fetched.Len() > 0
 }
 
-// tsigKey returns a TSIG key with its secrets, or nil if it does not exist or this node cannot open it.
+// tsigKey returns a TSIG key with its secrets, or nil if it does not exist or cannot be unsealed.
 func (n *Node) tsigKey(name policy.Name) *tsig.Key {
 	stored := n.State().TSIGKeys.Ref(name.Key())
 	if stored == nil {

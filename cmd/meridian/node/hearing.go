@@ -9,34 +9,36 @@ import (
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
-// hearing is the last report of every vantage that this node has heard, itself included.
+// hearing holds the latest report of every vantage, including this node.
 type hearing struct {
 	mu    sync.Mutex
-	last  map[string]*heard // by member id
-	fresh chan struct{}     // a report with a new opinion came in
+	last  map[string]*heard // by member ID
+	fresh chan struct{}     // signalled when a report has a changed opinion
 
-	missed map[string]time.Time // of whom no report has come: since when there should be one
+	missed map[string]time.Time // for members that have never reported: when a report was first expected
 }
 
+// heard is a vantage's latest report, with its time of arrival.
 type heard struct {
-	report policy.Report // as it came
-	at     time.Time     // monotonic
+	report policy.Report
+	at     time.Time // monotonic
 
-	// opinions are the report's, in order of the checks of list: made when they
-	// are asked for, and anew when the checks have changed.
+	// opinions holds the report's opinions in the order of list. It is built on demand, and rebuilt when the list
+	// changes.
 	list     *checkList
 	opinions []policy.Opinion
 }
 
+// newHearing returns an empty table.
 func newHearing() *hearing {
 	return &hearing{last: map[string]*heard{}, fresh: make(chan struct{}, 1), missed: map[string]time.Time{}}
 }
 
-// take notes a report, unless a later one of the same process is there. It returns the keys of the checks that
-// have started to fail since the vantage's last report.
+// take stores a report, unless a later one from the same process is already there. It returns the keys of the checks
+// that have started to fail since the vantage's last report.
 func (h *hearing) take(r policy.Report) (suspected []uint64) {
 	if r.Vantage == "" {
-		return nil // a node that has not joined yet has no voice
+		return nil // a node that has not joined yet has no vote
 	}
 	h.mu.Lock()
 	old, ok := h.last[r.Vantage]
@@ -51,7 +53,7 @@ func (h *hearing) take(r policy.Report) (suspected []uint64) {
 		suspected = health.Suspicions(&old.report, &r)
 	}
 	if ok && sameOpinions(old.report, r) {
-		return suspected // nothing to judge anew; the judge's own tick sees to ages
+		return suspected // nothing to recount; the leader's own tick handles ageing
 	}
 	select {
 	case h.fresh <- struct{}{}:
@@ -60,6 +62,7 @@ func (h *hearing) take(r policy.Report) (suspected []uint64) {
 	return suspected
 }
 
+// sameOpinions reports whether two reports would lead to the same verdicts.
 func sameOpinions(a, b policy.Report) bool {
 	if a.Abstaining != b.Abstaining || len(a.Opinions) != len(b.Opinions) {
 		return false
@@ -73,7 +76,7 @@ func sameOpinions(a, b policy.Report) bool {
 	return true
 }
 
-// all lists what was heard on the checks of a list, with ages; labels come from the members of the state.
+// all returns each member's opinions in the order of checks, with the age of its report.
 func (h *hearing) all(s *policy.State, checks *checkList) []health.Heard {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -84,11 +87,11 @@ func (h *hearing) all(s *policy.State, checks *checkList) []health.Heard {
 	}
 	for id, v := range h.last {
 		m, ok := s.Members.Get(id)
-		if !ok { // removed, or not known here yet: then its next report comes in a moment
+		if !ok { // removed, or not known here yet, in which case it soon reports again
 			delete(h.last, id)
 			continue
 		}
-		if slices.Contains(ignored, m.Node) { // a drill feigns that it is not heard
+		if slices.Contains(ignored, m.Node) { // a drill simulates its silence
 			continue
 		}
 		if v.list != checks {
@@ -101,7 +104,7 @@ func (h *hearing) all(s *policy.State, checks *checkList) []health.Heard {
 	return list
 }
 
-// ages says how long ago each vantage was heard, by member id.
+// ages returns the age of each vantage's latest report, by member ID.
 func (h *hearing) ages() map[string]policy.Duration {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -112,10 +115,11 @@ func (h *hearing) ages() map[string]policy.Duration {
 	return ages
 }
 
-// silentAfter is how long a member may say nothing until nobody waits for its answers any more. Reports come once a second at least.
+// silentAfter is how long a member may send no report before broadcasts stop waiting for it. Reports come at least once
+// a second.
 const silentAfter = 3 * time.Second
 
-// silence is how long a member has said nothing, or 0 when that is not long yet.
+// silence returns how long a member has been silent, or 0 if that is no longer than silentAfter.
 func (h *hearing) silence(id string) time.Duration {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -125,7 +129,7 @@ func (h *hearing) silence(id string) time.Duration {
 	return 0
 }
 
-// present lists, without opinions, the members that were heard within health.StandInAfter or have not had the time yet.
+// present lists, without opinions, the members that reported within health.StandInAfter or have not had the time yet.
 func (h *hearing) present(s *policy.State) (list []health.Heard) {
 	var ignored []string
 	if s.Drills.Len() > 0 {
@@ -146,14 +150,14 @@ func (h *hearing) quiet(id string) time.Duration {
 	since, ok := h.missed[id]
 	if v := h.last[id]; v != nil {
 		since = v.at
-	} else if !ok { // it is new, or this node is
+	} else if !ok { // either that member or this node is new
 		since = time.Now()
 		h.missed[id] = since
 	}
 	return time.Since(since)
 }
 
-// lately says which of the assigned vantages were heard lately, by their places.
+// lately reports for each assigned vantage whether it has a fresh report.
 func lately(list []health.Assigned, voices []health.Heard) []bool {
 	heard := make([]bool, len(list))
 	for i, a := range list {

@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
+// report returns a report with one opinion for each status, for the check keys 1, 2 and so on.
 func report(vantage string, boot, seq uint64, statuses ...policy.Status) policy.Report {
 	r := policy.Report{Vantage: vantage, Boot: boot, Seq: seq}
 	for i, s := range statuses {
@@ -21,7 +22,7 @@ func report(vantage string, boot, seq uint64, statuses ...policy.Status) policy.
 	return r
 }
 
-// woke says whether the judge was called, and takes the call.
+// woke reports whether the table has signalled a changed opinion, and consumes the signal.
 func (h *hearing) woke() bool {
 	select {
 	case <-h.fresh:
@@ -34,9 +35,9 @@ func (h *hearing) woke() bool {
 func TestHearing(t *testing.T) {
 	for name, c := range map[string]struct {
 		reports []policy.Report
-		seq     uint64 // of the one that stands
+		seq     uint64 // of the report that is kept
 		boot    uint64
-		woke    bool // by the last
+		woke    bool // the last report signalled a change
 	}{
 		"the first":              {[]policy.Report{report("m1", 1, 1, up)}, 1, 1, true},
 		"without a name":         {[]policy.Report{report("", 1, 1, up)}, 0, 0, false},
@@ -70,7 +71,7 @@ func TestHearing(t *testing.T) {
 	}
 }
 
-// Many opinions while the judge is busy call it once.
+// Many changed opinions signal a busy leader only once.
 func TestHearingDoesNotBlock(t *testing.T) {
 	h := newHearing()
 	for i := range uint64(100) {
@@ -105,7 +106,7 @@ func TestHearingAgesAndWithin(t *testing.T) {
 	})
 }
 
-// A node that has just started has heard nobody, and takes nobody for dead yet.
+// A node that has just started has no reports, and must not assume that any member is dead.
 func TestWhoMayRunIsNotRemoved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := stateWith(1)
@@ -119,7 +120,7 @@ func TestWhoMayRunIsNotRemoved(t *testing.T) {
 		}
 		expel(policy.Conflict)
 		time.Sleep(silentAfter + 1)
-		expel(policy.Unavailable) // it would be, if there were a store
+		expel(policy.Unavailable) // the removal is allowed, but Raft is not running
 		n.hearing.take(report("m9", 1, 1, up))
 		time.Sleep(silentAfter + 1)
 		expel(policy.Conflict)
@@ -163,25 +164,25 @@ func TestCheckCache(t *testing.T) {
 	if len(c.of(next).checks) != 1 {
 		t.Error("the list is of an old configuration")
 	}
-	back := s.Clone() // a recovered cluster may come to the same revision with other content
+	back := s.Clone() // a recovered cluster may reach the same revision with other content
 	back.Epoch, back.ConfigRevision = 1, next.ConfigRevision
 	if len(c.of(back).checks) != 3 {
 		t.Error("the list is of an old epoch")
 	}
 }
 
-// A report is read by the checks of the moment, in whichever order it names
-// them; when they change it is read anew, and what it says of an old revision is nothing.
+// A report's opinions are matched to the current checks by key, in any order. When the checks change they are matched
+// again, and opinions of old revisions are dropped.
 func TestHearingAligns(t *testing.T) {
 	s := stateWith(1)
 	h := newHearing()
 	r := saying(s, "m1", 1, up, down, unknown)
-	r.Opinions = append(r.Opinions, policy.Opinion{Key: 42, Status: down}) // of no check
+	r.Opinions = append(r.Opinions, policy.Opinion{Key: 42, Status: down}) // an unknown check
 	reads := func(s *policy.State, want string) {
 		t.Helper()
 		got := ""
 		list := listOf(s)
-		for range 2 { // the second time from what it has made
+		for range 2 { // the second round uses the cache
 			voices := h.all(s, list)
 			got = ""
 			for i, o := range voices[0].Opinions {
@@ -205,7 +206,7 @@ func TestHearingAligns(t *testing.T) {
 	edited.ConfigRevision++
 	p, _ := edited.Pools.Get("web")
 	p.Spec.Endpoints = append([]policy.Endpoint{{Name: "0", Address: netip.MustParseAddr("203.0.113.9")}}, p.Spec.Endpoints...)
-	p.Spec.Endpoints[2].Address = netip.MustParseAddr("203.0.113.10") // b's check is another now
+	p.Spec.Endpoints[2].Address = netip.MustParseAddr("203.0.113.10") // b's check gets a new key
 	edited.Pools.Set("web", p)
 	reads(edited, "?u??")
 	reads(s, "ud?") // and back
@@ -214,7 +215,7 @@ func TestHearingAligns(t *testing.T) {
 	}
 }
 
-// What comes over the wire of another version, or from another node than it says, is refused.
+// A report with an unknown format version, or in another member's name, is refused.
 func TestReportOfAnotherVersion(t *testing.T) {
 	body, err := (&policy.Report{Vantage: "m1", Boot: 1, Seq: 1}).MarshalBinary()
 	if err != nil {

@@ -10,24 +10,25 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// island decides health for a node that has had no leader for a grace time, from its own probes and the vantages it
-// still hears. It removes endpoints, and brings one back only where nothing else is available. It is never persisted,
-// and freezes while the node abstains (docs/design.md, "Island mode").
+// island decides health for a node that has had no leader for a grace period, from its own probes and the reports it
+// still receives. It removes endpoints, and brings one back only where nothing else is available. It is never
+// persisted, and freezes while the node abstains (docs/design.md, "Island mode").
 type island struct {
 	grace   time.Duration
 	self    string        // this node's member ID
-	state   *policy.State // with the island's own verdicts, to step again
+	state   *policy.State // a copy of the state with the island's own verdicts
 	base    uint64        // index that state was cloned from
 	down    map[string]bool
 	passing map[string]steer.Fallback // as in snapshot.Local; replaced, never changed
-	until   time.Time                 // after a leader is back: when to trust its verdicts alone
+	until   time.Time                 // after a leader returns: when its verdicts alone apply again
 }
 
-// afterLeader is how long the island's verdicts outlast the return of a
-// leader, so that it has judged by fresh reports before they go.
+// afterLeader is how long the island's verdicts outlast the return of a leader, so that the leader can decide on fresh
+// reports first.
 const afterLeader = time.Duration(health.DefaultFreshFor) + 2*time.Second
 
-// step updates the island. It returns the checks that this node alone holds to be down, and whether they changed.
+// step updates the island's verdicts. It returns the checks that only this node considers down, and whether that set
+// changed.
 func (i *island) step(s *policy.State, list *checkList, voices []health.Heard, leaderless time.Duration, blind bool, now time.Time) (down map[string]bool, changed bool) {
 	if leaderless < i.grace {
 		return i.leave(s, list, voices, now)
@@ -37,7 +38,7 @@ func (i *island) step(s *policy.State, list *checkList, voices []health.Heard, l
 		return i.down, false
 	}
 	if i.state == nil || i.base != s.Index {
-		i.state, i.base = s.Clone(), s.Index // i.down stays: it is what is in use, until told otherwise
+		i.state, i.base = s.Clone(), s.Index // i.down stays in use until it is recomputed
 	}
 	rule := list.rule(true)
 	rule.Only = lately(list.vantages, voices)
@@ -101,7 +102,7 @@ func (i *island) leave(s *policy.State, list *checkList, voices []health.Heard, 
 	return i.set(left)
 }
 
-// opinions returns this node's opinion of a check, and the one that most of the other vantages it hears have.
+// opinions returns this node's opinion of a check, and the majority opinion of the other vantages with fresh reports.
 func (i *island) opinions(voices []health.Heard, check int) (own, others policy.Status) {
 	var votes [policy.Down + 1]int
 	for _, v := range voices {
@@ -122,7 +123,8 @@ func (i *island) opinions(voices []health.Heard, check int) (own, others policy.
 	return own, others
 }
 
-// rank notes how good a fallback a check is that counts as down. Without any opinion, its replicated verdict decides.
+// rank records how good a fallback the endpoint of a down check is. Without any opinion, its replicated verdict
+// decides.
 func (i *island) rank(c *policy.Check, v policy.Verdict, own, others policy.Status, clock int64) {
 	fenced := c.Monitor.Exclusive && v.Status == policy.Down && v.Waits != policy.WaitsForPenalty
 	switch {
@@ -138,6 +140,7 @@ func (i *island) rank(c *policy.Check, v policy.Verdict, own, others policy.Stat
 	}
 }
 
+// set replaces the set of down checks, and returns it with whether it changed.
 func (i *island) set(down map[string]bool) (map[string]bool, bool) {
 	if maps.Equal(down, i.down) {
 		return i.down, false

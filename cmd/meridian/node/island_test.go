@@ -16,7 +16,7 @@ const (
 	grace             = 10 * time.Second
 )
 
-// names is what an island leaves out, as text.
+// names joins the sorted keys of m with spaces.
 func names(m map[string]bool) string {
 	return strings.Join(slices.Sorted(maps.Keys(m)), " ")
 }
@@ -70,9 +70,9 @@ func TestIsland(t *testing.T) {
 	}
 }
 
-// look is one step of an island's life.
+// look is the input and expected result of one island update.
 type look struct {
-	after      time.Duration // since the look before
+	after      time.Duration // since the previous step
 	state      *policy.State
 	voices     []health.Heard
 	leaderless time.Duration
@@ -93,8 +93,8 @@ func runIsland(t *testing.T, i *island, looks []look) {
 	}
 }
 
-// Island mode follows what it hears, freezes while blind, and is left one check
-// after the other, or as a whole when the leader has had the time to judge.
+// Island mode follows the reports and freezes while the node abstains. It ends check by check, or altogether once the
+// leader has had time to decide.
 func TestIslandLife(t *testing.T) {
 	s := judged(stateWith(3), map[string]policy.Status{"web/a@tcp": up, "web/b@tcp": up, "web/c@tcp": up})
 	both := []health.Heard{voice(s, "m1", down, down, up)}
@@ -104,7 +104,7 @@ func TestIslandLife(t *testing.T) {
 	t.Run("recovers", func(t *testing.T) {
 		runIsland(t, &island{grace: grace}, []look{
 			{0, s, both, grace, false, "web/a@tcp web/b@tcp", true},
-			{second, s, well, grace + second, true, "web/a@tcp web/b@tcp", false}, // blind: frozen
+			{second, s, well, grace + second, true, "web/a@tcp web/b@tcp", false}, // abstaining, so frozen
 			{time.Minute, s, well, grace + time.Minute, false, "", true},
 			{second, s, well, grace + time.Minute, false, "", false},
 		})
@@ -112,10 +112,10 @@ func TestIslandLife(t *testing.T) {
 	t.Run("leader agrees with one", func(t *testing.T) {
 		runIsland(t, &island{grace: grace}, []look{
 			{0, s, both, grace, false, "web/a@tcp web/b@tcp", true},
-			{second, s, both, 0, false, "web/a@tcp web/b@tcp", false}, // a new leader has not judged yet
+			{second, s, both, 0, false, "web/a@tcp web/b@tcp", false}, // the new leader has not decided yet
 			{second, agreed, both, 0, false, "web/b@tcp", true},
 			{afterLeader - second, agreed, both, 0, false, "web/b@tcp", false},
-			{second, agreed, both, 0, false, "", true}, // it has had the time, and does not think so
+			{second, agreed, both, 0, false, "", true}, // the leader has had time, and disagrees
 			{second, agreed, both, 0, false, "", false},
 		})
 	})
@@ -123,16 +123,16 @@ func TestIslandLife(t *testing.T) {
 		runIsland(t, &island{grace: time.Second}, []look{
 			{0, s, both, grace, false, "web/a@tcp web/b@tcp", true},
 			{second, s, both, 0, false, "web/a@tcp web/b@tcp", false},
-			{second, s, both, second, false, "web/a@tcp web/b@tcp", false},             // gone again
-			{afterLeader, s, both, second, false, "web/a@tcp web/b@tcp", false},        // so nothing is let go
-			{second, s, both, 0, false, "web/a@tcp web/b@tcp", false},                  // and the time counts from the new one
-			{afterLeader, s, both, 0, false, "web/a@tcp web/b@tcp", false},             // to its very end
-			{time.Nanosecond, s, both, 0, false, "", true},                             //
-			{second, s, both, 2 * second, false, "web/a@tcp web/b@tcp", true},          // an island anew
-			{second, at(s, 12), both, 3 * second, false, "web/a@tcp web/b@tcp", false}, // on a state that came in late
+			{second, s, both, second, false, "web/a@tcp web/b@tcp", false},      // the leader is lost again
+			{afterLeader, s, both, second, false, "web/a@tcp web/b@tcp", false}, // so the removals stay
+			{second, s, both, 0, false, "web/a@tcp web/b@tcp", false},           // and the timer restarts with the next leader
+			{afterLeader, s, both, 0, false, "web/a@tcp web/b@tcp", false},      // until its last moment
+			{time.Nanosecond, s, both, 0, false, "", true},
+			{second, s, both, 2 * second, false, "web/a@tcp web/b@tcp", true},          // island mode again
+			{second, at(s, 12), both, 3 * second, false, "web/a@tcp web/b@tcp", false}, // with a state that arrived late
 		})
 	})
-	// A state that comes in late says of both what the island found: it has nothing to add, and must say so.
+	// A late state agrees with both of the island's verdicts, which must be reported as a change to an empty set.
 	t.Run("a late state agrees", func(t *testing.T) {
 		late := judged(at(s, 12), map[string]policy.Status{"web/a@tcp": down, "web/b@tcp": down})
 		runIsland(t, &island{grace: time.Second}, []look{

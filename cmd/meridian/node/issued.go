@@ -15,9 +15,10 @@ import (
 // temporaryFile is the self-signed certificate that is served until the first one is issued.
 const temporaryFile = "acme-temporary.crt"
 
-// acmeAPI and acmeDNS report whether a listener uses the ACME certificate. Certificate files take precedence.
+// acmeAPI reports whether the API uses the ACME certificate. Certificate files take precedence.
 func (c *Config) acmeAPI() bool { return c.ACME.Serves(acme.API) && c.API.TLS == nil }
 
+// acmeDNS reports whether DNS over TLS uses the ACME certificate. Certificate files take precedence.
 func (c *Config) acmeDNS() bool {
 	t := c.DNS.TLS
 	return c.ACME.Serves(acme.DNS) && len(t.Listen) > 0 && t.Cert == "" && t.Key == ""
@@ -88,6 +89,7 @@ func (n *Node) openACME() (err error) {
 	return n.keeper.write(temporaryFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: temporary.Leaf.Raw}))
 }
 
+// keepCertificate obtains and renews the ACME certificate, if one is configured, until ctx is done.
 func (n *Node) keepCertificate(ctx context.Context) error {
 	if n.acme != nil {
 		n.acme.Run(ctx)
@@ -95,6 +97,7 @@ func (n *Node) keepCertificate(ctx context.Context) error {
 	return nil
 }
 
+// acmeWarnings returns a warning while the ACME certificate cannot be issued.
 func (n *Node) acmeWarnings() []string {
 	if n.acme != nil {
 		if err := n.acme.Problem(); err != nil {

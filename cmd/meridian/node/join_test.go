@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// fails starts a node that must end by itself, and gives the reason.
+// fails runs a node that must stop by itself, and returns its error.
 func fails(t *testing.T, cfg Config, token string) error {
 	t.Helper()
 	if err := cfg.Complete(); err != nil {
@@ -34,7 +34,7 @@ func fails(t *testing.T, cfg Config, token string) error {
 	return nil
 }
 
-// Each wrong start ends with a reason that says what to do, and leaves the cluster as it was.
+// Each misconfigured start fails with a message that gives the remedy, and leaves the cluster unchanged.
 func TestWrongStarts(t *testing.T) {
 	first := nodeConfig(t, "ns1")
 	n1, _ := runs(t, first)
@@ -77,7 +77,7 @@ func TestWrongStarts(t *testing.T) {
 		})
 	}
 	t.Run("a label in use", func(t *testing.T) {
-		n, stop := runs(t, nodeConfig(t, "ns1", first.Cluster.Listen)) // it may be ns1 itself, wiped: so it goes on for a while
+		n, stop := runs(t, nodeConfig(t, "ns1", first.Cluster.Listen)) // it could be ns1 with a wiped disk, so it keeps trying for a while
 		eventually(t, "it says why it does not join", func() bool {
 			return strings.Contains(n.Cluster(t.Context()).Problem, `a node "ns1" is in the cluster and alive`)
 		})
@@ -95,7 +95,7 @@ func TestWrongStarts(t *testing.T) {
 	}
 }
 
-// What was a member of one cluster serves what it has and does not go over to another.
+// A former member of one cluster keeps serving its state, and does not join another cluster.
 func TestSecondClusterIsRefused(t *testing.T) {
 	first, second := nodeConfig(t, "ns1"), nodeConfig(t, "other")
 	n1, stop := runs(t, first)
@@ -125,7 +125,7 @@ func TestSecondClusterIsRefused(t *testing.T) {
 	}
 }
 
-// A write's answer says of every node whether it has published and journalled the change, and names who cannot be asked.
+// Settle reports for every node whether it has published and journalled a change, and names the unreachable ones.
 func TestSettleNamesWhoIsMissing(t *testing.T) {
 	first := nodeConfig(t, "ns1")
 	n1, _ := runs(t, first)
@@ -158,7 +158,7 @@ func TestSettleNamesWhoIsMissing(t *testing.T) {
 	}
 }
 
-// Only tokens that are good, and that are for joining, let nodes join.
+// Only unexpired tokens with a suitable role let nodes join.
 func TestJoinKeys(t *testing.T) {
 	s := stateWith(1)
 	n := seeing(t, s)

@@ -15,13 +15,13 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// seek asks the nodes of the cluster, one after the other, to be taken in, until one does.
+// seek asks the cluster's nodes in turn to admit this one, until one does. If id is empty, it joins under a new ID.
 func (n *Node) seek(ctx context.Context, id string) error {
 	addrs := append([]string(nil), n.cfg.Cluster.Join...)
 	for _, m := range n.others() {
 		addrs = append(addrs, m.Cluster)
 	}
-	if first := n.recovered.Load(); first != nil { // others may be of the cluster as it was
+	if first := n.recovered.Load(); first != nil { // the other addresses may belong to the old cluster
 		addrs = append([]string{*first}, addrs...)
 	}
 	known, proof := n.State().Index > 0, n.opts.Token != "" || n.port.Identity() != nil
@@ -29,12 +29,12 @@ func (n *Node) seek(ctx context.Context, id string) error {
 	case len(addrs) == 0 && !known:
 		return policy.Errorf(policy.Invalid, "this node is not in a cluster: set cluster.bootstrap: true to start one, or list the cluster ports of existing nodes in cluster.join")
 	case !proof && !known:
-		if p := n.trouble.Load(); p != nil { // it was a member
+		if p := n.trouble.Load(); p != nil { // it was a member before
 			return policy.Errorf(policy.Invalid, "%s", *p)
 		}
 		return policy.Errorf(policy.Invalid, "joining %s needs the cluster's token in MERIDIAN_TOKEN; it is in admin.token of the first node's data directory", strings.Join(addrs, ", "))
 	case len(addrs) == 0 || !proof:
-		<-ctx.Done() // it serves what its journal holds; bereft has said what to do
+		<-ctx.Done() // keep serving the journal; the remedy has been logged
 		return ctx.Err()
 	}
 	if id == "" {
@@ -43,7 +43,7 @@ func (n *Node) seek(ctx context.Context, id string) error {
 			return err
 		}
 	}
-	n.joining.Store(n.opts.Token != "") // without one, who says that it was removed is right
+	n.joining.Store(n.opts.Token != "") // without a token, a peer's report of removal is final
 	defer n.joining.Store(false)
 	began := time.Now()
 	return joining(ctx, addrs, func(addr string) (final bool, err error) {
@@ -62,7 +62,8 @@ func (n *Node) seek(ctx context.Context, id string) error {
 	})
 }
 
-// joining tries addresses one after the other, and again, until one try is final.
+// joining calls try for each address in turn, with backoff between rounds, until try reports a final result or ctx is
+// done.
 func joining(ctx context.Context, addrs []string, try func(addr string) (final bool, err error)) error {
 	for wait := 250 * time.Millisecond; ; wait = min(2*wait, 5*time.Second) {
 		for _, addr := range addrs {
@@ -78,8 +79,8 @@ func joining(ctx context.Context, addrs []string, try func(addr string) (final b
 	}
 }
 
-// reserve makes an id under which to join, the same one until that is done. It is
-// none that the node has: under that it may have voted, or others may have heard it.
+// reserve returns the ID under which to join, which stays the same until the join completes. It is never the node's
+// current ID, which may have voted or be known to others.
 func (k *keeper) reserve() (string, error) {
 	next := k.memberID(nextIDFile)
 	if was, _ := k.identity(""); next != "" && (was == nil || was.NodeID != next) {
@@ -89,7 +90,7 @@ func (k *keeper) reserve() (string, error) {
 	return id, k.write(nextIDFile, []byte(id))
 }
 
-// newRequest makes a key, and a certificate request with it.
+// newRequest generates a private key and a certificate request for the given member ID.
 func newRequest(id string) (key, csr []byte, err error) {
 	if key, err = peer.NewKey(); err != nil {
 		return nil, nil, err
@@ -98,14 +99,15 @@ func newRequest(id string) (key, csr []byte, err error) {
 	return key, csr, err
 }
 
+// jitter returns a random duration between 0 and d.
 func jitter(d time.Duration) time.Duration {
 	var b [1]byte
 	rand.Read(b[:])
 	return d * time.Duration(b[0]) / 255
 }
 
-// request makes a certificate request for another id. A node that has a
-// certificate keeps its key, so that a crash between the two files leaves it an identity.
+// request returns a key and a certificate request for a new member ID. A node that has a certificate keeps its key, so
+// that a crash between writing the two files leaves a valid pair.
 func (k *keeper) request(id string) (key, csr []byte, err error) {
 	if was, _ := k.identity(""); was == nil {
 		return newRequest(id)
@@ -117,6 +119,7 @@ func (k *keeper) request(id string) (key, csr []byte, err error) {
 	return key, csr, err
 }
 
+// joinAt makes one attempt to join through the node at addr, and stores the identity that it issues.
 func (n *Node) joinAt(ctx context.Context, addr, id string) error {
 	key, csr, err := n.keeper.request(id)
 	if err != nil {
@@ -136,11 +139,11 @@ func (n *Node) joinAt(ctx context.Context, addr, id string) error {
 	if err := n.keeper.keep(id, reply.ClusterID, reply.CA, reply.Certificate, key, reply.ClusterKey); err != nil {
 		return err
 	}
-	if err := errors.Join(n.keeper.remove(expelledFile), n.keeper.remove(nextIDFile)); err != nil { // first, so that no id is used twice
+	if err := errors.Join(n.keeper.remove(expelledFile), n.keeper.remove(nextIDFile)); err != nil { // first, so that no ID is used twice
 		return err
 	}
 	if !raftstore.Remembers(n.keeper.path(raftDir)) {
-		if err := n.keeper.setAside(raftDir, asideSuffix); err != nil { // what is left of the id before
+		if err := n.keeper.setAside(raftDir, asideSuffix); err != nil { // remains of the previous ID
 			return err
 		}
 	}
@@ -156,7 +159,7 @@ func (n *Node) joinAt(ctx context.Context, addr, id string) error {
 	return nil
 }
 
-// joinKeys are the verifiers of the tokens that a joining node may use.
+// joinKeys returns the verifiers of the tokens with which a node may join.
 func (n *Node) joinKeys() [][]byte {
 	var keys [][]byte
 	s := n.State()
@@ -172,12 +175,13 @@ func (n *Node) joinKeys() [][]byte {
 	return keys
 }
 
-// join takes a node in that has proved to know a token.
+// join serves the join request of a member that has proved it knows a token.
 func (n *Node) join(ctx context.Context, r peer.JoinRequest) (peer.JoinReply, error) {
 	return n.admit(ctx, r, "")
 }
 
-// admit takes a node in: as a member without a vote, until it has caught up. from is the id of the member that it has proved to be, or "".
+// admit adds a member and issues its certificate. A node is a non-voter until it has caught up. from is the old ID of a
+// rejoining node, proved by its certificate, or "".
 func (n *Node) admit(ctx context.Context, r peer.JoinRequest, from string) (peer.JoinReply, error) {
 	store := n.store.Load()
 	if store == nil {
@@ -192,13 +196,13 @@ func (n *Node) admit(ctx context.Context, r peer.JoinRequest, from string) (peer
 		ID: r.NodeID, Node: r.NodeLabel, Region: r.Region, Cluster: r.ClusterAddr, API: r.APIAddr, DNS: r.DNS, Feature: r.Feature, Agent: r.Agent, Budget: r.Budget,
 	}
 	if !next.Agent && s.Feature < policy.FeatureHealth {
-		next.Budget = 0 // told later
+		next.Budget = 0 // announced later
 	}
 	body := change.PutMember{Member: next}
 	if err := next.Check(); err != nil {
 		return peer.JoinReply{}, err
 	}
-	if err := change.Proposable(s, body); err != nil { // the joiner tries again: the level may be about to be raised
+	if err := change.Proposable(s, body); err != nil { // the joiner retries, as the feature level may soon be raised
 		return peer.JoinReply{}, err
 	}
 	if r.Feature < s.Feature {
@@ -258,7 +262,8 @@ func (n *Node) admit(ctx context.Context, r peer.JoinRequest, from string) (peer
 	return reply, nil
 }
 
-// authority is the cluster's, with its key opened. now is nil for the time as it is.
+// authority returns the cluster's certificate authority, with its key unsealed. now overrides its clock, and may be
+// nil.
 func (n *Node) authority(s *policy.State, now func() time.Time) (*peer.Authority, error) {
 	key, err := n.keeper.open(authorityKey, s.Cluster.CAKey)
 	if err != nil {
@@ -267,7 +272,8 @@ func (n *Node) authority(s *policy.State, now func() time.Time) (*peer.Authority
 	return &peer.Authority{ClusterID: s.Cluster.ID, Certificate: s.Cluster.CA, Key: key, Now: now}, nil
 }
 
-// expel takes a member out for good: of Raft first, so that it has no vote when its record goes.
+// expel removes a member permanently, without checking whether it still runs. It leaves Raft first, so that it has no
+// vote once its record is gone.
 func (n *Node) expel(ctx context.Context, m policy.Member, c change.Change) (policy.Outcome, error) {
 	store := n.store.Load()
 	if store == nil {
@@ -282,9 +288,10 @@ func (n *Node) expel(ctx context.Context, m policy.Member, c change.Change) (pol
 	return store.Propose(ctx, c)
 }
 
-// Expel takes a member out for good, by its label or id. A node must be stopped: one that runs would go on with the answers of its last state.
+// Expel permanently removes the member with the given label or ID. A node must be stopped first, or it would keep
+// serving its last state.
 func (n *Node) Expel(ctx context.Context, label string, c change.Change) (policy.Outcome, error) {
-	m, ok := n.State().Members.Get(label) // an id says whom, whatever it calls itself
+	m, ok := n.State().Members.Get(label) // an ID takes precedence over labels
 	if !ok {
 		m, _ = member(n.State(), label, "")
 	}
@@ -293,7 +300,7 @@ func (n *Node) Expel(ctx context.Context, label string, c change.Change) (policy
 		return policy.Outcome{}, policy.Errorf(policy.NotFound, "there is no member %q; meridian cluster status lists them", label)
 	case m.ID == n.id():
 		return policy.Outcome{}, policy.Errorf(policy.Conflict, "%s cannot remove itself; stop it, and send the request to another node", label)
-	case !m.Agent && n.hears(m.ID): // an agent has no vote and answers nobody: it may be thrown out
+	case !m.Agent && n.hears(m.ID): // an agent neither votes nor serves DNS, so it may be running
 		return policy.Outcome{}, policy.Errorf(policy.Conflict, "%s was still running within the last %v: stop it first, wait that long, and try again", label, 2*health.DefaultFreshFor)
 	case !m.Agent && n.mayRun(m.ID):
 		return policy.Outcome{}, policy.Errorf(policy.Conflict, "%s has not been up long enough to know whether %s is running: try again in a few seconds", n.cfg.Node, label)
@@ -303,16 +310,16 @@ func (n *Node) Expel(ctx context.Context, label string, c change.Change) (policy
 		n.log.Info("a member was removed from the cluster", "member", m.Node, "id", m.ID, "by", c.Actor)
 		limit, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
-		_, _ = n.publisher.wait(limit, out.Index) // so that nobody waits for it any more
+		_, _ = n.publisher.wait(limit, out.Index) // so that later writes do not wait for the removed node
 	}
 	return out, err
 }
 
-// hears says whether a member has reported lately.
+// hears reports whether a member has sent a report recently.
 func (n *Node) hears(id string) bool {
 	age, ok := n.hearing.ages()[id]
 	return ok && age <= 2*health.DefaultFreshFor
 }
 
-// mayRun says whether a member was heard lately, or might have been if this node had listened for long enough.
+// mayRun reports whether a member has reported recently, or this node has not been up long enough to tell.
 func (n *Node) mayRun(id string) bool { return n.hears(id) || n.hearing.silence(id) == 0 }

@@ -18,8 +18,8 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// The files of a data directory. Raft's own directory holds the server id,
-// since an id must not outlive the votes it has cast.
+// The files of a data directory. The server ID is in Raft's directory, because an ID must not outlive the votes it has
+// cast.
 const (
 	raftDir     = "raft"
 	tlsDir      = "tls"
@@ -29,36 +29,37 @@ const (
 	certFile    = "tls/node.crt"
 	caFile      = "tls/ca.crt"
 	clusterFile = "tls/cluster-id"
-	nodeIDFile  = "tls/node-id" // whose certificate it is
-	nextIDFile  = "join-id"     // the id under which this node is trying to join
+	nodeIDFile  = "tls/node-id" // the ID that the certificate was issued to
+	nextIDFile  = "join-id"     // the ID under which this node is trying to join
 	sealFile    = "cluster.key"
 	tokenFile   = "admin.token"
 )
 
-// keeper holds what a node has on disk to prove who it is, and the key that
-// opens the cluster's secrets.
+// keeper is a member's data directory. It holds the member's identity, and the cluster key that seals secrets.
 type keeper struct {
 	dir  string
 	mu   sync.RWMutex
-	seal []byte // the cluster's key; nil until the node is part of a cluster, and while it has to be had from another node
+	seal []byte // nil until the node has joined, or while the key must be fetched from a peer
 }
 
-// key is the cluster's, or nil.
+// key returns the cluster key, or nil.
 func (k *keeper) key() []byte {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
 	return k.seal
 }
 
+// setKey puts a cluster key in use, without saving it.
 func (k *keeper) setKey(key []byte) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.seal = key
 }
 
+// path returns the path of a file in the directory.
 func (k *keeper) path(name string) string { return filepath.Join(k.dir, name) }
 
-// read gives a file's content, or nil when there is none.
+// read returns a file's content, or nil if it does not exist.
 func (k *keeper) read(name string) ([]byte, error) {
 	b, err := os.ReadFile(k.path(name))
 	if errors.Is(err, os.ErrNotExist) {
@@ -67,7 +68,7 @@ func (k *keeper) read(name string) ([]byte, error) {
 	return b, err
 }
 
-// write replaces a file, which outlasts a crash of the machine when write returns.
+// write replaces a file atomically, and returns once it is on disk.
 func (k *keeper) write(name string, data []byte) error {
 	path := k.path(name)
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
@@ -76,7 +77,7 @@ func (k *keeper) write(name string, data []byte) error {
 	return replaceFile(path, data, true)
 }
 
-// remove deletes a file, if there is one.
+// remove deletes a file if it exists.
 func (k *keeper) remove(name string) error {
 	if err := os.Remove(k.path(name)); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
@@ -84,7 +85,7 @@ func (k *keeper) remove(name string) error {
 	return nil
 }
 
-// load reads the cluster's key, if the node has one.
+// load reads the cluster key, if the directory has one.
 func (k *keeper) load() error {
 	b, err := k.read(sealFile)
 	if err != nil {
@@ -97,7 +98,8 @@ func (k *keeper) load() error {
 	return nil
 }
 
-// identity is the node's identity on the cluster port, or nil before it has joined.
+// identity loads the member's identity for the cluster port. It returns nil if the member has not joined. Unless id is
+// empty, the certificate must be for that ID.
 func (k *keeper) identity(id string) (*peer.Identity, error) {
 	var parts [4][]byte
 	for i, name := range []string{clusterFile, caFile, certFile, keyFile} {
@@ -112,11 +114,11 @@ func (k *keeper) identity(id string) (*peer.Identity, error) {
 	return peer.NewIdentity(id, string(parts[0]), parts[1], parts[2], parts[3])
 }
 
-// keep stores what makes the node part of a cluster. The cluster's id comes last: without it the rest does not count.
+// keep saves a member's certificates and keys. The cluster ID is written last, because the rest is ignored without it.
 func (k *keeper) keep(nodeID, clusterID string, ca, cert, key, seal []byte) error {
 	for _, f := range []struct {
 		name string
-		data []byte // nil: there is none
+		data []byte // nil to skip the file
 	}{{caFile, ca}, {keyFile, key}, {sealFile, seal}, {certFile, cert}, {nodeIDFile, []byte(nodeID)}, {clusterFile, []byte(clusterID)}} {
 		if f.data == nil {
 			continue
@@ -131,7 +133,7 @@ func (k *keeper) keep(nodeID, clusterID string, ca, cert, key, seal []byte) erro
 	return nil
 }
 
-// renew has another certificate issued for the same key, and keeps it.
+// renew has issue sign a new certificate for the existing key, saves it, and returns the new identity.
 func (k *keeper) renew(id string, issue func(csr []byte) ([]byte, error)) (*peer.Identity, error) {
 	key, err := k.read(keyFile)
 	if err != nil {
@@ -151,7 +153,7 @@ func (k *keeper) renew(id string, issue func(csr []byte) ([]byte, error)) (*peer
 	return k.identity(id)
 }
 
-// Seal encrypts a value under the cluster's key (XChaCha20-Poly1305), bound to its name.
+// Seal encrypts a value with the cluster key (XChaCha20-Poly1305), bound to its name.
 func (k *keeper) Seal(name string, value []byte) ([]byte, error) {
 	key := k.key()
 	if key == nil {
@@ -165,7 +167,7 @@ func (k *keeper) Seal(name string, value []byte) ([]byte, error) {
 	return aead.Seal(nonce, nonce, value, []byte(name)), nil
 }
 
-// open decrypts what Seal made.
+// open decrypts a value that Seal encrypted under the same name.
 func (k *keeper) open(name string, sealed []byte) ([]byte, error) {
 	key := k.key()
 	if key == nil {
@@ -185,15 +187,18 @@ func (k *keeper) open(name string, sealed []byte) ([]byte, error) {
 	return value, nil
 }
 
+// random returns n cryptographically random bytes.
 func random(n int) []byte {
 	b := make([]byte, n)
 	rand.Read(b) // never fails (crypto/rand, Go 1.24)
 	return b
 }
 
+// randomID returns 16 random hexadecimal digits.
 func randomID() string { return hex.EncodeToString(random(8)) }
 
-// newToken is the admin token: the operator's MERIDIAN_TOKEN, or a random one of 256 bits.
+// newToken returns the bootstrap admin token and its record. It uses the given MERIDIAN_TOKEN, or 256 random bits if
+// that is empty.
 func newToken(given string) (token string, record policy.Token, err error) {
 	token = given
 	if token == "" {

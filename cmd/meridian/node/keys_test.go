@@ -81,7 +81,7 @@ func TestNewToken(t *testing.T) {
 	}
 }
 
-// Everything a node keeps is for its own eyes, and replaced whole.
+// Every file is private to the node's user, and is replaced as a whole.
 func TestKeeperFiles(t *testing.T) {
 	dir := t.TempDir()
 	k := &keeper{dir: dir}
@@ -149,7 +149,7 @@ func TestKeeperFiles(t *testing.T) {
 	if id, err := again.identity("m2"); err == nil {
 		t.Errorf("another node's certificate is taken: %+v", id)
 	}
-	// A crash before the cluster's id was written leaves a node that is in no cluster.
+	// After a crash before the cluster ID is written, the node has no identity.
 	if err := os.Remove(k.path(clusterFile)); err != nil {
 		t.Fatal(err)
 	}

@@ -22,7 +22,8 @@ type largeZones struct {
 	running  sync.WaitGroup
 }
 
-// compile makes the view that follows old, which may be nil. If it leaves a transfer out, it calls again when that is ready.
+// compile builds the view that follows old, which may be nil. If it leaves a large transfer out, it calls again once
+// that is indexed.
 func (l *largeZones) compile(old *dnsserver.View, state *policy.State, local snapshot.Local, again func()) (*dnsserver.View, error) {
 	var prev *snapshot.Snapshot
 	var large []string
@@ -52,6 +53,7 @@ func (l *largeZones) compile(old *dnsserver.View, state *policy.State, local sna
 	return view(old, next), nil
 }
 
+// prepare compiles and indexes state in the background, then calls done.
 func (l *largeZones) prepare(old *dnsserver.View, state *policy.State, local snapshot.Local, done func()) {
 	result := make(chan *answer.Prepared, 1)
 	l.prepared = result
@@ -91,6 +93,7 @@ func withZonesOf(s, other *policy.State, keys []string) *policy.State {
 	return &mixed
 }
 
+// withEntriesOf returns a copy of t in which the given keys are as in other.
 func withEntriesOf[V any](t, other *policy.Tree[V], keys []string) *policy.Tree[V] {
 	t = t.Copy()
 	for _, key := range keys {

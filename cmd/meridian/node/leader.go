@@ -8,13 +8,14 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 
-// watchLeader notes who leads, and tells of a change.
+// watchLeader passes Raft's current leader to the leader tracker.
 func (n *Node) watchLeader() {
 	if store := n.store.Load(); store != nil {
 		n.noteLeader(store.Status())
 	}
 }
 
+// noteLeader records the leader in a Raft status, and emits an event if it has changed.
 func (n *Node) noteLeader(st raftstore.Status) {
 	n.leaderMu.Lock()
 	defer n.leaderMu.Unlock()
@@ -40,7 +41,7 @@ func (n *Node) noteLeader(st raftstore.Status) {
 	n.events.tell(policy.Event{Type: "leader", Index: n.State().Index, Object: label, Text: text})
 }
 
-// leaderLabel is the leader's label, or "" when this node has none.
+// leaderLabel returns the leader's label, or "" if this node has no leader.
 func (n *Node) leaderLabel() string {
 	n.leaderMu.Lock()
 	defer n.leaderMu.Unlock()
@@ -53,7 +54,7 @@ func (n *Node) leaderLabel() string {
 	return n.leader
 }
 
-// leaderless is how long this node has had no leader.
+// leaderless returns how long this node has had no leader, or 0 if it has one.
 func (n *Node) leaderless() time.Duration {
 	n.leaderMu.Lock()
 	defer n.leaderMu.Unlock()

@@ -8,15 +8,16 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// maxLedPeriods bounds a ledLog.
+// maxLedPeriods bounds the size of a ledLog.
 const maxLedPeriods = 64
 
-// ledLog records when this process had a leader.
+// ledLog records the periods in which this process had a leader.
 type ledLog struct {
 	mu      sync.Mutex
 	periods []policy.Period // oldest first
 }
 
+// note records whether the node has a leader from now on.
 func (l *ledLog) note(hasLeader bool, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -32,9 +33,11 @@ func (l *ledLog) note(hasLeader bool, now time.Time) {
 	}
 }
 
-// ledTold is a ledLog for other nodes: the ages of each period's start and end. The end's is 0 while the period lasts.
+// ledTold is a ledLog as sent to a peer: the ages of each period's start and end. The end's age is 0 while the period
+// lasts.
 type ledTold [][2]time.Duration
 
+// tell returns the periods as ages at now.
 func (l *ledLog) tell(now time.Time) ledTold {
 	l.mu.Lock()
 	defer l.mu.Unlock()

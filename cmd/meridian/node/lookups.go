@@ -20,40 +20,41 @@ import (
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
-// How a vantage resolves the host names that are answered by their addresses. The rates hold whether lookups succeed or not.
+// The limits for resolving endpoints' hostnames. They apply whether or not lookups succeed.
 const (
 	lookupEvery    = 200 * time.Millisecond
-	maxLookups     = 16 // that run at once, and that begin in one lookupEvery
+	maxLookups     = 16 // the most lookups that run at once, or start in one lookupEvery
 	minLookup      = 5 * time.Second
 	lookAgain      = 10 * time.Second // after a failure
-	standFor       = 30 * time.Second // of failures, until a vantage does not speak for its last answer any more
-	forgetLookup   = time.Minute      // after no node has asked for it
+	standFor       = 30 * time.Second // after failing for this long, the last answer is withdrawn
+	forgetLookup   = time.Minute      // a name is dropped if no node has asked for it for this long
 	firstLookup    = 2500 * time.Millisecond
 	lookupWithin   = 5 * time.Second
-	resolverPeriod = 4 // answers of which the longest TTL counts: resolvers count it down
+	resolverPeriod = 4 // the largest TTL of this many answers is used, as resolvers count TTLs down
 )
 
-// lookups resolves host names for as long as nodes ask for them, each when its TTL ends.
+// lookups keeps hostnames resolved for as long as nodes ask for them, refreshing each when its TTL expires.
 type lookups struct {
 	ask      func(ctx context.Context, name string, typ uint16) (*dns.Msg, error)
-	failures prometheus.Counter // also of the node's other queries to resolvers and parents
+	failures prometheus.Counter // also counts the node's other queries to resolvers and parents
 
 	mu      sync.Mutex
 	names   map[policy.Name]*lookup
 	running int
 }
 
-// lookup is what a vantage knows of one name.
+// lookup is the cache entry of one hostname.
 type lookup struct {
 	said   health.Lookup
-	known  chan struct{} // closed when there was a first answer, or failure
-	ttls   []uint32      // of the last answers
-	wanted time.Time     // when a node asked last
+	known  chan struct{} // closed after the first answer or failure
+	ttls   []uint32      // of the latest answers
+	wanted time.Time     // when a node last asked for the name
 	due    time.Time
-	failed time.Time // since when there was no answer; zero: there was
+	failed time.Time // start of the current run of failures, or zero
 	busy   bool
 }
 
+// newLookups returns a resolver that queries the given servers, or the system's if there are none.
 func newLookups(resolvers []string) *lookups {
 	failures := prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "meridian_lookup_failures_total", Help: "Queries for host names, delegations and DNSSEC records that got no usable response.",
@@ -68,7 +69,7 @@ func newLookups(resolvers []string) *lookups {
 	}}
 }
 
-// systemResolvers are those that the system is configured with now, HOST:PORT.
+// systemResolvers returns the resolvers currently in /etc/resolv.conf, as HOST:PORT.
 func systemResolvers() (list []string) {
 	if c, err := dns.ClientConfigFromFile("/etc/resolv.conf"); err == nil {
 		for _, s := range c.Servers {
@@ -78,8 +79,8 @@ func systemResolvers() (list []string) {
 	return list
 }
 
-// proberResolver makes probes look up host names where this node's configuration says, one resolver after the other;
-// nil without any stands for the system's.
+// proberResolver returns a resolver for probes that uses the given servers in turn. If there are none it returns nil,
+// which selects the system's.
 func proberResolver(resolvers []string) *net.Resolver {
 	if len(resolvers) == 0 {
 		return nil
@@ -90,7 +91,7 @@ func proberResolver(resolvers []string) *net.Resolver {
 	}}
 }
 
-// Run resolves until ctx ends.
+// Run resolves names until ctx is done.
 func (l *lookups) Run(ctx context.Context) error {
 	var all sync.WaitGroup
 	defer all.Wait()
@@ -101,7 +102,8 @@ func (l *lookups) Run(ctx context.Context) error {
 	})
 }
 
-// begin takes the names whose time has come, those that wait longest first, and forgets those that nobody wants.
+// begin marks the names that are due as busy and returns them, longest waiting first. It also drops names that no node
+// asks for.
 func (l *lookups) begin(now time.Time) (names []policy.Name) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -123,6 +125,7 @@ func (l *lookups) begin(now time.Time) (names []policy.Name) {
 	return names
 }
 
+// look resolves both address families of a name and stores the result.
 func (l *lookups) look(ctx context.Context, n policy.Name) {
 	limited, cancel := context.WithTimeout(ctx, lookupWithin)
 	defer cancel()
@@ -141,7 +144,7 @@ func (l *lookups) look(ctx context.Context, n policy.Name) {
 	}
 }
 
-// lookOne asks for the addresses of one family.
+// lookOne resolves a name's addresses of one family.
 func lookOne(ctx context.Context, ask func(context.Context, string, uint16) (*dns.Msg, error), n policy.Name, typ uint16) (v health.Lookup, err error) {
 	m, err := ask(ctx, n.FQDN(), typ)
 	if err != nil {
@@ -162,7 +165,7 @@ func lookOne(ctx context.Context, ask func(context.Context, string, uint16) (*dn
 		}
 		a, ok := netip.AddrFromSlice(ip)
 		if a = a.Unmap(); !ok || a.Is4() != (typ == dns.TypeA) || a.IsUnspecified() || a.IsMulticast() {
-			continue // a resolver that blocks names says 0.0.0.0
+			continue // blocking resolvers return 0.0.0.0
 		}
 		v.Addresses = append(v.Addresses, a)
 		if owner, err := policy.ParseName(rr.Header().Name); err == nil {
@@ -175,7 +178,7 @@ func lookOne(ctx context.Context, ask func(context.Context, string, uint16) (*dn
 	return v, nil
 }
 
-// take notes what a lookup has brought for both families. Where one of them fails, its addresses stay.
+// take stores the results of the A and AAAA lookups. If one of them failed, that family keeps its addresses.
 func (v *lookup) take(of [2]health.Lookup, errs [2]error, now time.Time) {
 	v.busy = false
 	next := health.Lookup{TTL: policy.MaxResolvedTTL}
@@ -191,7 +194,7 @@ func (v *lookup) take(of [2]health.Lookup, errs [2]error, now time.Time) {
 			next.TTL, next.Owner = min(next.TTL, o.TTL), o.Owner
 		}
 	}
-	if next.Owner == "" { // neither has brought any
+	if next.Owner == "" { // neither lookup returned an address
 		err := errs[0]
 		if err == nil {
 			err = errs[1]
@@ -219,7 +222,8 @@ func (v *lookup) take(of [2]health.Lookup, errs [2]error, now time.Time) {
 	}
 }
 
-// tell says what is known of names, and goes on resolving them. One that is new is waited for, as long as ctx allows.
+// tell returns the current results for names, and keeps them resolved. It waits for the first result of a new name as
+// long as ctx allows.
 func (l *lookups) tell(ctx context.Context, names []policy.Name) []health.Lookup {
 	said := make([]health.Lookup, len(names))
 	now := time.Now()
@@ -254,7 +258,7 @@ func (l *lookups) tell(ctx context.Context, names []policy.Name) []health.Lookup
 	return said
 }
 
-// asked answers another node.
+// asked serves another node's request to resolve names.
 func (l *lookups) asked(ctx context.Context, body []byte) ([]byte, error) {
 	var names []policy.Name
 	if err := json.Unmarshal(body, &names); err != nil {

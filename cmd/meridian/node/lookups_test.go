@@ -16,7 +16,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// says answers questions of one type with records, or fails with what begins with "!".
+// says returns a query function that gives the records or response code listed for each type. An entry that begins with
+// "!" is an error.
 func says(answers map[uint16]string) func(context.Context, string, uint16) (*dns.Msg, error) {
 	return func(_ context.Context, name string, typ uint16) (*dns.Msg, error) {
 		m := new(dns.Msg).SetQuestion(name, typ)
@@ -37,7 +38,7 @@ func says(answers map[uint16]string) func(context.Context, string, uint16) (*dns
 	}
 }
 
-// TestLookups: what a vantage says of a name while its resolver says one thing after the other.
+// The test checks a vantage's result for a name as its resolver's responses change.
 func TestLookups(t *testing.T) {
 	const a, aaaa = dns.TypeA, dns.TypeAAAA
 	synctest.Test(t, func(t *testing.T) {
@@ -58,12 +59,12 @@ func TestLookups(t *testing.T) {
 			answers map[uint16]string
 			want    string
 		}{
-			{0, map[uint16]string{a: "SERVFAIL", aaaa: "SERVFAIL"}, "SERVFAIL"}, // at first there is nothing to stand by
+			{0, map[uint16]string{a: "SERVFAIL", aaaa: "SERVFAIL"}, "SERVFAIL"}, // there is no earlier answer to keep
 			{11 * time.Second, map[uint16]string{a: "db.example.net. 60 CNAME x.example.org.; x.example.org. 20 A 192.0.2.2; x.example.org. 20 A 192.0.2.1", aaaa: ""}, "192.0.2.1 192.0.2.2 for 20 s, of x.example.org"},
-			{5 * time.Second, map[uint16]string{a: "NXDOMAIN"}, "192.0.2.1 192.0.2.2 for 20 s, of x.example.org"}, // its TTL is not over
+			{5 * time.Second, map[uint16]string{a: "NXDOMAIN"}, "192.0.2.1 192.0.2.2 for 20 s, of x.example.org"}, // the TTL has not expired
 			{22 * time.Second, map[uint16]string{a: "NXDOMAIN"}, "192.0.2.1 192.0.2.2 for 20 s, of x.example.org"},
 			{35 * time.Second, map[uint16]string{a: "NXDOMAIN"}, "NXDOMAIN"},
-			{11 * time.Second, map[uint16]string{a: "x. 3 A 192.0.2.1", aaaa: "x. 30 AAAA 2001:db8::1; x. 30 AAAA ::"}, "192.0.2.1 2001:db8::1 for 20 s, of x"}, // the longest of the last TTLs
+			{11 * time.Second, map[uint16]string{a: "x. 3 A 192.0.2.1", aaaa: "x. 30 AAAA 2001:db8::1; x. 30 AAAA ::"}, "192.0.2.1 2001:db8::1 for 20 s, of x"}, // the largest of the recent TTLs
 			{6 * time.Second, map[uint16]string{a: "!no route", aaaa: "x. 30 AAAA 2001:db8::2"}, "192.0.2.1 2001:db8::2 for 30 s, of x"},
 			{31 * time.Second, map[uint16]string{a: "x. 90000 A 0.0.0.0"}, "192.0.2.1 2001:db8::2 for 30 s, of x"},
 			{45 * time.Second, map[uint16]string{a: "x. 90000 A 0.0.0.0"}, "it has neither A nor AAAA records"},
@@ -97,7 +98,7 @@ func TestLookups(t *testing.T) {
 	})
 }
 
-// TestLookupsArePaced: with many names, all failing and slow, no more lookups run than are allowed.
+// The concurrency limit holds even with many names whose lookups all time out.
 func TestLookupsArePaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())

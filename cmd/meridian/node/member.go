@@ -14,10 +14,11 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// authorityKey is the name under which the cluster authority's key is sealed.
+// authorityKey is the name under which the key of the cluster's certificate authority is sealed.
 const authorityKey = "cluster-ca"
 
-// takePart makes this node part of its cluster and keeps it there until ctx ends, or until it is removed.
+// takePart makes this node a member of its cluster and runs Raft, rejoining when necessary, until ctx is done or the
+// node is removed.
 func (n *Node) takePart(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -39,7 +40,7 @@ func (n *Node) takePart(ctx context.Context) error {
 	return err
 }
 
-// runStore runs Raft under one id. It ends with errLeft when the node is to have another.
+// runStore runs Raft under one member ID. It returns errLeft if the node must rejoin under another.
 func (n *Node) runStore(outer context.Context) error {
 	ctx, cancel := context.WithCancel(outer)
 	defer cancel()
@@ -75,7 +76,7 @@ func (n *Node) runStore(outer context.Context) error {
 	}
 	defer n.registry.Unregister(registry)
 	select {
-	case <-n.leaving: // that was the id before
+	case <-n.leaving: // drop a request that concerned the previous ID
 	default:
 	}
 	n.store.Store(store)
@@ -95,7 +96,7 @@ func (n *Node) runStore(outer context.Context) error {
 		if !held {
 			n.publisher.release()
 		}
-		if !serving && store.State().Cluster.ID != "" { // before that there is nothing to join, and no token to know
+		if !serving && store.State().Cluster.ID != "" { // until then there is no cluster to join, and no token
 			n.port.ServeJoin(n.join, n.joinKeys)
 			n.port.ServeRejoin(n.takeBack)
 			n.answerKey()
@@ -116,7 +117,7 @@ func (n *Node) runStore(outer context.Context) error {
 	}
 }
 
-// report sends this node's opinions to the others, from when it has an identity.
+// report sends this node's opinions to the other nodes until ctx is done.
 func (n *Node) report(ctx context.Context) error {
 	r := reporter{
 		octets: reportOctets(n.registry), members: n.others, changed: n.prober.Changed(), take: n.takeReport,
@@ -134,7 +135,7 @@ func (n *Node) report(ctx context.Context) error {
 	return r.Run(ctx)
 }
 
-// lead is the leader's duties.
+// lead runs all of the leader's duties until ctx is done.
 func (n *Node) lead(ctx context.Context, _ uint64) {
 	store := n.store.Load()
 	d := duties{
@@ -153,7 +154,8 @@ func (n *Node) lead(ctx context.Context, _ uint64) {
 	d.run(ctx)
 }
 
-// promote gives a vote to nodes that have caught up, and follows those that have moved.
+// promote is the leader's duty to maintain Raft's configuration. It updates moved addresses, removes replaced members,
+// and promotes nodes that have caught up.
 func (n *Node) promote(ctx context.Context) error {
 	if err := errors.Join(n.relocate(ctx), n.dismiss(ctx)); err != nil {
 		return err
@@ -186,8 +188,8 @@ func (n *Node) promote(ctx context.Context) error {
 	return nil
 }
 
-// enter gives the node its identity: the one it has, a new cluster's, or one
-// from the nodes it joins. It does not return before it has one.
+// enter blocks until the node has an identity: its stored one, that of a new cluster, or one obtained by joining.
+// bootstrap is the first change of a new cluster, and joined reports that the ID is new to an existing one.
 func (n *Node) enter(ctx context.Context) (bootstrap *change.Change, joined bool, err error) {
 	id, votes := n.keeper.memberID(idFile), raftstore.Remembers(n.keeper.path(raftDir))
 	identity, damage := n.identify(id)
@@ -213,19 +215,20 @@ func (n *Node) enter(ctx context.Context) (bootstrap *change.Change, joined bool
 	if !fresh {
 		n.bereft(identity, votes, damage)
 	}
-	if votes { // under its own id, for which it needs a certificate
+	if votes { // keep the ID, and get only a new certificate
 		return nil, false, n.seek(ctx, id)
 	}
 	return nil, true, n.seek(ctx, "")
 }
 
-// assume makes an identity this node's own.
+// assume starts using an identity.
 func (n *Node) assume(id *peer.Identity) {
 	n.serverID.Store(&id.NodeID)
 	n.port.SetIdentity(id)
 }
 
-// bereft says what this node lacks to be a member as before. It answers by what it has.
+// bereft logs that the Raft log or the cluster certificate is unusable, and how to recover. The node keeps serving its
+// last state.
 func (n *Node) bereft(identity *peer.Identity, votes bool, damage error) {
 	text := fmt.Sprintf("the Raft log (%s) and this node's voting record are gone, so its id cannot be reused", n.keeper.path(raftDir))
 	if votes {
@@ -235,7 +238,7 @@ func (n *Node) bereft(identity *peer.Identity, votes bool, damage error) {
 		}
 	}
 	if identity != nil {
-		n.assume(identity) // until it has another it is who it was, and its reports count
+		n.assume(identity) // keep the old identity until there is a new one, so that its reports count
 	}
 	switch {
 	case len(n.others())+len(n.cfg.Cluster.Join) == 0:
@@ -249,9 +252,9 @@ func (n *Node) bereft(identity *peer.Identity, votes bool, damage error) {
 	n.log.Error(text)
 }
 
-// lost has this node join again when its id is of no use any more.
+// lost handles the loss of Raft's data: the node rejoins under a new ID if it knows any other node.
 func (n *Node) lost(why error) {
-	if len(n.others())+len(n.cfg.Cluster.Join) > 0 { // what it knew of the others may be lost as well
+	if len(n.others())+len(n.cfg.Cluster.Join) > 0 { // its list of members may be lost too
 		n.rejoin(why.Error())
 		return
 	}
@@ -259,18 +262,18 @@ func (n *Node) lost(why error) {
 	n.trouble.Store(&text)
 }
 
-// forlorn is what helps a node that is of no use to its cluster, and has no other to turn to.
+// forlorn is the remedy for a node that cannot run Raft and knows no other node.
 const forlorn = "to rebuild a cluster from its data, stop it, run meridian recover --config node.yaml, and start it again"
 
-// replacement says how to replace this node by itself.
+// replacement returns instructions for replacing this node with an empty one on the same machine.
 func (n *Node) replacement() string {
 	return fmt.Sprintf("to replace this node, stop it, move %s away, and start it with cluster.join and a token in MERIDIAN_TOKEN (meridian token create %s --role node)", n.cfg.DataDir, n.cfg.Node)
 }
 
-// self is what this node says of itself to the cluster.
+// self returns this node's member record, as its configuration describes it.
 func (n *Node) self() policy.Member { return asMember(n.cfg, n.id()) }
 
-// asMember is a node as the cluster records it.
+// asMember returns the member record of a node with the given configuration and ID.
 func asMember(c Config, id string) policy.Member {
 	return policy.Member{
 		ID: id, Node: c.Node, Region: c.Region, Cluster: c.Cluster.Advertise, API: c.API.Listen,

@@ -7,7 +7,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// registerMetrics shows what an operator is paged by. Each is read at the scrape.
+// registerMetrics registers the node's own metrics. Each is computed when it is scraped.
 func (n *Node) registerMetrics() {
 	n.registry.MustRegister(n.lookups.failures)
 	gauge := func(name, help string, read func() float64) {
@@ -68,7 +68,7 @@ func (n *Node) registerMetrics() {
 	}))
 }
 
-// expiry shows when the certificate for a use runs out: cluster, dns or api.
+// expiry returns a gauge of a certificate's expiry time. use is "cluster", "dns" or "api".
 func expiry(use string, read func() time.Time) prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Namespace: "meridian", Subsystem: "node", Name: "certificate_expiry_seconds", ConstLabels: prometheus.Labels{"use": use},
@@ -76,7 +76,7 @@ func expiry(use string, read func() time.Time) prometheus.Collector {
 	}, func() float64 { return float64(read().Unix()) })
 }
 
-// Gather reads every metric of the node, as a scrape would.
+// Gather returns all of the node's metrics, as a scrape would.
 func (n *Node) Gather() ([]*dto.MetricFamily, error) {
 	return n.cfg.Metrics.LimitZones(n.registry).Gather()
 }

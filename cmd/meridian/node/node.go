@@ -33,20 +33,20 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// Options are what a node is given besides its configuration file.
+// Options holds the settings of a node or agent that do not come from its configuration file.
 type Options struct {
-	Token   string // MERIDIAN_TOKEN: the admin token at bootstrap, and the proof when joining; "" makes a random one
+	Token   string // MERIDIAN_TOKEN: the admin token at bootstrap (random if empty), or the join token
 	Version string // of the binary
-	Memory  int64  // bytes that the process may use; 0: unknown
+	Memory  int64  // bytes that the process may use; 0 if unknown
 	Log     *slog.Logger
-	Notify  func(line string) // one line for the person who started it: the admin token at first start
+	Notify  func(line string) // shows the operator the admin token at the first start
 	// Terminal reports that Notify writes to a terminal. Otherwise it gets only the path of the token's file.
 	Terminal bool
 
-	Sockets    []*os.File               // for DNS, that are open already
-	Before     io.ReadWriteCloser       // the line to the process whose place this one takes; nil: there is none
-	Answers    func(sockets []*os.File) // told once that this process answers DNS; nil: nobody
-	Succession Succession               // with no Start the node has no successor
+	Sockets    []*os.File               // DNS sockets that are already open
+	Before     io.ReadWriteCloser       // connection to the process that this one replaces, or nil
+	Answers    func(sockets []*os.File) // called once when this process serves DNS; may be nil
+	Succession Succession               // graceful restarts are off if its Start is nil
 }
 
 // TuneProcess sets up the scheduling of a process that runs one node. Call it between New and Run.
@@ -135,8 +135,8 @@ type Node struct {
 	ledLast  string // the last leader that was known
 }
 
-// New opens everything a node needs: its directory, its sockets, its
-// geographic data. Nothing runs until Run; an error leaves nothing open.
+// New opens a node's data directory, sockets and geographic data. Nothing runs until Run, and an error leaves nothing
+// open.
 func New(cfg Config, opts Options) (_ *Node, err error) {
 	n := &Node{ // not the result, which an error makes nil before the listeners are closed
 		cfg: cfg, opts: opts, log: opts.Log.With("node", cfg.Node), registry: prometheus.NewRegistry(),
@@ -235,6 +235,7 @@ func New(cfg Config, opts Options) (_ *Node, err error) {
 	return n, nil
 }
 
+// openDNS opens the DNS sockets and the certificate for DNS over TLS, and creates the server.
 func (n *Node) openDNS() error {
 	cfg := n.cfg.DNS
 	cfg.Signing.Unseal = n.keeper.open
@@ -256,7 +257,7 @@ func (n *Node) openDNS() error {
 	return err
 }
 
-// openVantage makes what a node and an agent probe with; standbys and told may be nil.
+// openVantage creates the prober and the reference-target checker of a node or agent. standbys and onSample may be nil.
 func openVantage(cfg Config, crashes *crashloop.Guard, secret func(name string) (string, error), steered func() *policy.SteeredNames, standbys func() []policy.Check, told func(check string, s policy.Sample, before, after policy.Opinion), log *slog.Logger, registry *prometheus.Registry) (prober *probes.Prober, references *probes.References, err error) {
 	registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "meridian_node_crash_loop", Help: "1 while probes and incoming transfers are paused because the process kept crashing soon after it started.",
@@ -281,7 +282,7 @@ func openVantage(cfg Config, crashes *crashloop.Guard, secret func(name string) 
 	return prober, references, err
 }
 
-// ownPorts are the node's own listeners, which no probe may reach (S-16).
+// ownPorts returns the addresses of a member's own listeners, which no probe may reach (S-16).
 func ownPorts(c Config) []netip.AddrPort {
 	var list []netip.AddrPort
 	for _, l := range slices.Concat([]string{c.API.Listen, c.Cluster.Listen}, c.DNS.Listen, c.DNS.TLS.Listen) {
@@ -302,7 +303,7 @@ func ownPorts(c Config) []netip.AddrPort {
 	return list
 }
 
-// secret opens a credential of the cluster, for a probe.
+// secret returns the unsealed value of one of the cluster's secrets.
 func (n *Node) secret(name string) (string, error) {
 	s, ok := n.State().Secrets.Get(name)
 	if !ok {
@@ -312,7 +313,7 @@ func (n *Node) secret(name string) (string, error) {
 	return string(v), err
 }
 
-// removed says whether a node is no longer a member, so that it is turned away.
+// removed reports whether a member was removed, so that its connections are refused.
 func (n *Node) removed(id string) bool { return n.State().Removed.Has(id) }
 
 func (n *Node) closeListeners() {
@@ -333,7 +334,8 @@ func (n *Node) id() string {
 	return ""
 }
 
-// Run serves until ctx ends or another process has taken this one's place. It stops in order: API, store, DNS last.
+// Run serves until ctx is done or a new process has replaced this one. It stops the API and Raft first, then the
+// journal and publisher, and DNS last.
 func (n *Node) Run(ctx context.Context) error {
 	answering, stopAnswers := context.WithCancel(context.WithoutCancel(ctx))
 	var answers sync.WaitGroup
@@ -345,7 +347,7 @@ func (n *Node) Run(ctx context.Context) error {
 	defer endAnswers()
 	outer, stopOuter := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopOuter()
-	// The journal outlasts everything that may still change State.
+	// The journal outlives everything that may still change the state.
 	lasting, lastingCtx := errgroup.WithContext(outer)
 	lasting.Go(func() error { return n.journal.Run(lastingCtx) })
 	lasting.Go(func() error { return n.publisher.Run(lastingCtx) })
@@ -361,7 +363,7 @@ func (n *Node) Run(ctx context.Context) error {
 	defer unreachable()
 	parted := make(chan struct{})
 	context.AfterFunc(workCtx, func() {
-		<-parted // leadership is handed over by the cluster port
+		<-parted // transferring leadership needs the cluster port
 		unreachable()
 	})
 	work.Go(func() error { return n.port.Run(reachable) })
@@ -394,7 +396,7 @@ func (n *Node) Run(ctx context.Context) error {
 	work.Go(func() error { return n.arrive(workCtx) })
 	work.Go(func() error { return n.agree(workCtx) })
 	work.Go(func() error { return n.succeeded(workCtx) })
-	work.Go(func() error { // what lasts ends early only by failing, and takes the rest down with it
+	work.Go(func() error { // the long-lived group ends early only on failure, which stops the node
 		select {
 		case <-lastingCtx.Done():
 			return errors.New("the journal or the publisher has stopped")
@@ -417,10 +419,10 @@ func (n *Node) Run(ctx context.Context) error {
 	return err
 }
 
-// adopt takes a state for what depends on it.
+// adopt passes a new state to the components that depend on it.
 func (n *Node) adopt(s *policy.State) {
 	if s.Index == 0 {
-		return // this node has none yet
+		return // this node has no state yet
 	}
 	before := n.State()
 	n.publisher.give(s)
@@ -437,7 +439,7 @@ func (n *Node) adopt(s *policy.State) {
 	n.references.SetTargets(others)
 }
 
-// others lists the other nodes, where they are.
+// others returns the other nodes, with the addresses at which they were last found.
 func (n *Node) others() []policy.Member {
 	list := nodesOf(n.State(), n.id())
 	for i, m := range list {

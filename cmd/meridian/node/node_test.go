@@ -22,7 +22,7 @@ func free(t *testing.T) string {
 	return peertest.Addr(t, "127.68.0.1")
 }
 
-// What a node's file says of DNS over TLS is what it does; a new certificate needs no restart.
+// A node serves DNS over TLS as configured, and loads a new certificate without a restart.
 func TestNodeServesDNSOverTLS(t *testing.T) {
 	dir := t.TempDir()
 	cert, key := filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem")
@@ -72,7 +72,7 @@ cluster: {listen: %q, bootstrap: true}
 	eventually(t, "the new certificate is shown", func() bool { return serial() == 2 })
 }
 
-// An address that is taken is an error, and gives the others back.
+// An address that is in use is an error, and New releases the other listeners.
 func TestNewWithTakenAddress(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/probes"
 )
 
-// silence is how long a member is not heard until receivers are told.
+// silence is how long a member must be silent before it is reported as lost.
 const silence = 10 * time.Second
 
 func (n *Node) newNotifier() *notify.Notifier {
@@ -41,7 +41,8 @@ func (n *Node) newNotifier() *notify.Notifier {
 	})
 }
 
-// watchMembers looks who is not heard any more. While there is no leader nobody is told, and the next one looks anew.
+// watchMembers tells the notifier which members have gone silent. It does nothing without a leader; the next leader
+// checks again.
 func (n *Node) watchMembers(s *policy.State) {
 	if s.Receivers.Len() == 0 || n.leaderless() > 0 {
 		return
@@ -56,7 +57,7 @@ func (n *Node) watchMembers(s *policy.State) {
 	}
 }
 
-// answerNotified registers what other nodes ask of the one that leads.
+// answerNotified registers the calls by which other nodes reach the leader's notifier.
 func (n *Node) answerNotified() {
 	n.port.Handle("notified", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.notifier.Standing()) })
 	n.port.Handle("notify", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
@@ -72,7 +73,7 @@ func (n *Node) answerNotified() {
 	})
 }
 
-// delivers is the member that delivers notifications; self says that it is this node.
+// delivers returns the member that delivers notifications, which is the leader, and whether that is this node.
 func (n *Node) delivers() (m policy.Member, self bool, err error) {
 	store := n.store.Load()
 	if store == nil {
@@ -85,7 +86,7 @@ func (n *Node) delivers() (m policy.Member, self bool, err error) {
 	return m, m.ID == n.id(), nil
 }
 
-// Notifications is how receivers fare, as the node that leads knows it.
+// Notifications returns the delivery status of each receiver, as the leader knows it.
 func (n *Node) Notifications(ctx context.Context) (out policy.Notifications, err error) {
 	m, self, err := n.delivers()
 	if err != nil || self {
@@ -95,7 +96,7 @@ func (n *Node) Notifications(ctx context.Context) (out policy.Notifications, err
 	return out, err
 }
 
-// TestNotification sends a receiver a test from the node that leads.
+// TestNotification has the leader send a test notification to a receiver.
 func (n *Node) TestNotification(ctx context.Context, name string) (d policy.Delivery, err error) {
 	if !n.State().Receivers.Has(name) {
 		return d, policy.Errorf(policy.NotFound, "there is no notification %q", name)

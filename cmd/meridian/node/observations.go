@@ -13,36 +13,37 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// observeSlot is how finely an observation's time is kept.
+// observeSlot is the time resolution of stored observations.
 const observeSlot = 10 * time.Second
 
-// observationKey is what is counted together.
+// observationKey identifies the observations that are counted together.
 type observationKey struct {
 	client      netip.Prefix
 	to, service string
 	source      string
-	slot        int64 // of observeSlot, since 1970
+	slot        int64 // number of observeSlot periods since 1970
 }
 
+// observationCell counts the observations with one key.
 type observationCell struct {
 	key         observationKey
 	count       int
-	first, last time.Time // by the clock of who observed
-	heard       time.Time // by this node's, monotonic
+	first, last time.Time // by the observer's clock
+	heard       time.Time // by this node's monotonic clock
 }
 
-// observations are who was seen to come where, on this node alone: they are not
-// replicated and end with the process. There are policy.MaxObservations cells;
-// beyond that, and after policy.ObservationsKept, what was heard first goes.
+// observations stores which clients were seen at which endpoints. It is local to the node and kept only in memory. The
+// oldest entries are dropped beyond policy.MaxObservations, and after policy.ObservationsKept.
 type observations struct {
 	mu    sync.Mutex
 	cells map[observationKey]*list.Element
-	order list.List // of *observationCell, the one heard first ahead
+	order list.List // of *observationCell, oldest first
 }
 
-// Observe takes observations in.
+// Observe records which clients were seen at endpoints, as reported by access logs.
 func (n *Node) Observe(batch []policy.Observation) { n.observed.take(batch, time.Now()) }
 
+// take stores a batch of observations received at now.
 func (o *observations) take(batch []policy.Observation, now time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -72,13 +73,15 @@ func (o *observations) drop(e *list.Element) {
 	delete(o.cells, o.order.Remove(e).(*observationCell).key)
 }
 
+// forget drops the entries that are too old. The caller must hold o.mu.
 func (o *observations) forget(now time.Time) {
 	for e := o.order.Front(); e != nil && now.Sub(e.Value.(*observationCell).heard) > time.Duration(policy.ObservationsKept); e = o.order.Front() {
 		o.drop(e)
 	}
 }
 
-// find lists who came after a time. Of a cell that began before it only the last is known to have come after.
+// find returns the clients seen in a query's period, most frequent first. Of an entry that began before the period,
+// only the last observation is known to be in it.
 func (o *observations) find(q policy.ResidualQuery) []policy.Residual {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -97,7 +100,7 @@ func (o *observations) find(q policy.ResidualQuery) []policy.Residual {
 			continue
 		}
 		first, last, count := c.first, c.last, c.count
-		if !q.Until.IsZero() && !last.Before(q.Until) { // of those only the first is known to have come before
+		if !q.Until.IsZero() && !last.Before(q.Until) { // only the first is known to be before Until
 			if last, count = first, 1; !last.Before(q.Until) || !last.After(q.Since) {
 				continue
 			}
@@ -124,7 +127,7 @@ func (o *observations) find(q policy.ResidualQuery) []policy.Residual {
 	return sortResidual(items)
 }
 
-// sortResidual puts who comes most ahead.
+// sortResidual sorts items by descending count, and returns them.
 func sortResidual(items []policy.Residual) []policy.Residual {
 	slices.SortFunc(items, func(a, b policy.Residual) int {
 		return cmp.Or(cmp.Compare(b.Count, a.Count), a.Client.Addr().Compare(b.Client.Addr()), cmp.Compare(a.To, b.To), cmp.Compare(a.Source, b.Source))
@@ -132,7 +135,7 @@ func sortResidual(items []policy.Residual) []policy.Residual {
 	return items
 }
 
-// Residual asks every node who came after a time to something that was drained, and says where they are.
+// Residual asks every node which clients still came to drained targets in a period, and adds their locations.
 func (n *Node) Residual(ctx context.Context, q policy.ResidualQuery) (out policy.Residuals) {
 	replies := askAll(ctx, n, nodesOf(n.State(), ""), time.Second, "residual", q, func(context.Context) ([]policy.Residual, error) { return n.observed.find(q), nil })
 	sum := map[observationKey]*policy.Residual{}
@@ -168,12 +171,13 @@ func (n *Node) Residual(ctx context.Context, q policy.ResidualQuery) (out policy
 	return out
 }
 
-// logSources says which sources of observations bear on a query.
+// logSources lists the sources of observations that bear on a query.
 type logSources struct {
 	Naming  map[string]bool `json:"naming"`  // have reported any of its targets, at any time
 	Current map[string]bool `json:"current"` // have reported anything within its period
 }
 
+// sources returns the sources that bear on q, among those that reported to this node.
 func (o *observations) sources(q policy.ResidualQuery) logSources {
 	found, named, used := logSources{map[string]bool{}, map[string]bool{}}, map[string]bool{}, map[string]bool{}
 	for _, name := range q.Names {
@@ -196,8 +200,8 @@ func (o *observations) sources(q policy.ResidualQuery) logSources {
 	return found
 }
 
-// logsCover reports whether every log that has named a query's targets went on into its period, and there is such a log.
-// A log that merely ends may have stopped being sent.
+// logsCover reports whether there is a log that has named a query's targets, and every such log continued into its
+// period. A log that merely ends may no longer be sent.
 func (n *Node) logsCover(ctx context.Context, q policy.ResidualQuery) bool {
 	naming, current := map[string]bool{}, map[string]bool{}
 	for _, r := range askAll(ctx, n, nodesOf(n.State(), ""), time.Second, "sources", q, func(context.Context) (logSources, error) { return n.observed.sources(q), nil }) {

@@ -15,55 +15,57 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// How a node looks at the answers of all nodes from outside.
+// The limits for probing the nodes' answers.
 const (
-	maxLooking = 8 // at once: each asks every node
+	maxLooking = 8 // concurrent watches, each of which queries every node
 	keepLooks  = 200
-	lookFast   = 50 * time.Millisecond // between two questions to a node, at first
+	lookFast   = 50 * time.Millisecond // between queries to a node, at first
 	lookSlow   = time.Second
 	fastFor    = 3 * time.Second
-	lookAfter  = 2 * time.Second  // after the TTL window
-	longestAsk = 15 * time.Minute // for one
+	lookAfter  = 2 * time.Second  // how long a watch outlasts the TTL window
+	longestAsk = 15 * time.Minute // for one watch
 	dnsWithin  = time.Second
 )
 
-// onlooker asks every node's DNS what clients would be answered, while something leaves the answers and while a drill has
-// a nameserver silent: what reports say of a failover as clients saw it.
+// onlooker queries every node's DNS as a client would, while an endpoint leaves the answers or a drill silences a
+// nameserver. Reports use the results to show a failover as clients saw it.
 type onlooker struct {
 	node  string
 	state func() *policy.State
-	tell  func(l *looked) // nil: nobody. For tests
+	tell  func(l *looked) // called when a watch ends; only tests set it
 
 	todo chan *looked
 
 	mu   sync.Mutex
 	busy int
-	list []*looked // the latest, in order of their beginning
+	list []*looked // the latest watches, oldest first
 }
 
-// looked is what one thing looks like from here.
+// looked holds the answers observed for one departure or drill.
 type looked struct {
-	policy.Outlook // of the decision; its Node and counts are not set
+	policy.Outlook // describes the decision; Node and the counts are not set
 	before         *snapshot.Snapshot
-	names          []string // that the answers may call the endpoint
+	names          []string // the addresses and hostnames by which answers may name the endpoint
 	until          time.Time
 
 	mu  sync.Mutex
 	saw map[string]*policy.Outlook // by node
 }
 
+// newOnlooker returns a prober for the node with the given label.
 func newOnlooker(node string, state func() *policy.State) *onlooker {
 	return &onlooker{node: node, state: state, todo: make(chan *looked, maxLooking)}
 }
 
-// leaves begins to look at what left this node's answers: for each decision at one service and endpoint of it. It does not wait.
+// leaves starts one watch for each decision behind the departures, on one of its services and endpoints. It does not
+// block.
 func (o *onlooker) leaves(l leaving, gone []departed) {
 	seen := map[string]bool{}
 	for _, e := range gone {
 		if key := e.cause + " " + e.by; e.cause != policy.LeftIsland && !seen[key] {
 			seen[key] = true
-			names := o.state().NamesOf(e.endpoint)[1:] // its id is in no answer
-			if len(names) == 0 {                       // it is not declared any more
+			names := o.state().NamesOf(e.endpoint)[1:] // skip the endpoint's ID, which no answer contains
+			if len(names) == 0 {                       // the endpoint was deleted
 				continue
 			}
 			o.begin(&looked{
@@ -74,7 +76,7 @@ func (o *onlooker) leaves(l leaving, gone []departed) {
 	}
 }
 
-// drills begins to look at the nodes while a drill has some of them silent.
+// drills starts a watch for each drill that silences nodes.
 func (o *onlooker) drills() {
 	s := o.state()
 	for _, r := range s.Drills.All {
@@ -82,19 +84,21 @@ func (o *onlooker) drills() {
 		if len(r.Silent) == 0 || r.Over() || o.looking(by) {
 			continue
 		}
-		for id := range s.Services.All { // any: that it is answered is what counts
+		for id := range s.Services.All { // any service shows whether a node answers
 			o.begin(&looked{Outlook: policy.Outlook{Service: id, By: by}, until: time.Unix(0, r.ExpiresAt)})
 			break
 		}
 	}
 }
 
+// looking reports whether there is a watch for the given cause.
 func (o *onlooker) looking(by string) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return slices.ContainsFunc(o.list, func(l *looked) bool { return l.By == by })
 }
 
+// begin queues a watch, unless too many are running.
 func (o *onlooker) begin(l *looked) {
 	l.Observer, l.saw = o.node, map[string]*policy.Outlook{}
 	o.mu.Lock()
@@ -106,10 +110,10 @@ func (o *onlooker) begin(l *looked) {
 	if o.list = append(o.list, l); len(o.list) > keepLooks {
 		o.list = o.list[1:]
 	}
-	o.todo <- l // as many as may be busy fit in
+	o.todo <- l // never blocks: the channel has space for every running watch
 }
 
-// Run looks until ctx ends.
+// Run runs the queued watches until ctx is done.
 func (o *onlooker) Run(ctx context.Context) error {
 	var all sync.WaitGroup
 	defer all.Wait()
@@ -129,12 +133,12 @@ func (o *onlooker) Run(ctx context.Context) error {
 	}
 }
 
-// look asks every node until it is over.
+// look queries every node repeatedly until the watch ends.
 func (o *onlooker) look(ctx context.Context, l *looked) {
 	ctx, cancel := context.WithTimeout(ctx, longestAsk)
 	defer cancel()
 	client := l.client()
-	l.before = nil // it is large
+	l.before = nil // release the snapshot, which is large
 	began := time.Now()
 	var all sync.WaitGroup
 	for _, m := range nodesOf(o.state(), "") {
@@ -162,7 +166,7 @@ func (o *onlooker) look(ctx context.Context, l *looked) {
 	}
 }
 
-// going says whether what is looked at goes on.
+// going reports whether a watch is still needed. That of a drill ends when no node is silenced.
 func (o *onlooker) going(l *looked) bool {
 	id, ok := strings.CutPrefix(l.By, "drill/")
 	if !ok {
@@ -172,7 +176,8 @@ func (o *onlooker) going(l *looked) bool {
 	return ok && !r.Over() && len(r.Silent) > 0
 }
 
-// client is a client that what left was answered to, and whether it asks for IPv6. Without one the nodes are asked for this one's own address.
+// client returns a client, and its address family, that used to get the departed endpoint. With the zero Client,
+// queries carry no client subnet.
 func (l *looked) client() (c snapshot.Client) {
 	if l.before != nil {
 		c, _ = l.before.ClientOf(l.Service, l.Endpoint)
@@ -180,7 +185,7 @@ func (l *looked) client() (c snapshot.Client) {
 	return c
 }
 
-// ask asks a node once.
+// ask sends one query to a node and records the result.
 func (l *looked) ask(ctx context.Context, node, addr string, client snapshot.Client) {
 	ctx, cancel := context.WithTimeout(ctx, dnsWithin)
 	defer cancel()
@@ -195,7 +200,7 @@ func (l *looked) ask(ctx context.Context, node, addr string, client snapshot.Cli
 		q.IsEdns0().Option = append(q.IsEdns0().Option, &dns.EDNS0_SUBNET{Code: dns.EDNS0SUBNET, Family: 1, SourceNetmask: 24, Address: net.IP(client.Address.AsSlice()).Mask(net.CIDRMask(24, 32))})
 	}
 	r, _, err := new(dns.Client).ExchangeContext(ctx, q, addr)
-	if err != nil && ctx.Err() == context.Canceled { // this node stops
+	if err != nil && ctx.Err() == context.Canceled { // this node is stopping
 		return
 	}
 	at := time.Now()
@@ -218,7 +223,7 @@ func (l *looked) ask(ctx context.Context, node, addr string, client snapshot.Cli
 	}
 }
 
-// named says whether a record names what left.
+// named reports whether a record names the departed endpoint.
 func (l *looked) named(rr dns.RR) bool {
 	name := ""
 	switch v := rr.(type) {
@@ -234,7 +239,8 @@ func (l *looked) named(rr dns.RR) bool {
 	})
 }
 
-// dnsAddress is where other nodes ask a node's DNS; one that listens everywhere is asked where the cluster knows it.
+// dnsAddress returns the address at which to query a member's DNS, or "". For a wildcard listener it uses the host of
+// the cluster address.
 func dnsAddress(m policy.Member) string {
 	for _, addr := range m.DNS {
 		host, port, err := net.SplitHostPort(addr)
@@ -251,7 +257,7 @@ func dnsAddress(m policy.Member) string {
 	return ""
 }
 
-// told is what was seen, with ages in place of times: another node's clock is another.
+// told returns the observations for a peer, with ages in place of times because clocks differ.
 func (o *onlooker) told() []outlookTold {
 	o.mu.Lock()
 	looks := slices.Clone(o.list)
@@ -277,12 +283,14 @@ func (o *onlooker) told() []outlookTold {
 	return list
 }
 
+// outlookTold is one node's observed answers as sent to a peer.
 type outlookTold struct {
 	policy.Outlook
 	NamedAgo   *time.Duration `json:"namedAgo,omitempty"`
 	WithoutAgo *time.Duration `json:"withoutAgo,omitempty"`
 }
 
+// by converts the ages to times, given when the message arrived.
 func (t outlookTold) by(now time.Time) policy.Outlook {
 	v := t.Outlook
 	v.Named, v.Without = time.Time{}, time.Time{}

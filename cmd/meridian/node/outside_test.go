@@ -12,7 +12,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// nameserver answers every question by what it is given, or not at all.
+// nameserver starts a DNS server and returns its address. It answers every query with the record that answer returns,
+// or not at all if that is "".
 func nameserver(t *testing.T, answer func() string) string {
 	t.Helper()
 	pc, err := net.ListenPacket("udp", "127.0.0.1:0")
@@ -38,7 +39,8 @@ func nameserver(t *testing.T, answer func() string) string {
 	return pc.LocalAddr().String()
 }
 
-// The onlooker counts what each node answers, and knows the last answer that named what left and the first without it.
+// The prober counts each node's answers, and records the last that named the departed endpoint and the first that did
+// not.
 func TestOnlooker(t *testing.T) {
 	var gone atomic.Bool
 	slow := nameserver(t, func() string {
@@ -103,7 +105,6 @@ func TestDNSAddress(t *testing.T) {
 	}
 }
 
-// failedSince is the beginning of the run of failures before a decision.
 func TestFailedSince(t *testing.T) {
 	at := func(s int64) time.Time { return time.Unix(s, 0) }
 	samples := []policy.Evidence{{At: at(9)}, {At: at(8)}, {At: at(7), Refused: true}, {At: at(6)}, {At: at(5), OK: true}, {At: at(4)}}

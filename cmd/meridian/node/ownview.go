@@ -12,13 +12,14 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// ownView is what a node concludes about endpoints by itself, where the replicated verdicts may be out of date.
+// ownView holds a node's own conclusions about endpoints, for when the replicated verdicts may be out of date.
 type ownView struct {
 	island  island
 	writers writerGuard
 	local   snapshot.Local // only Down, Passing and Writers are set
 }
 
+// newOwnView returns a view that overrides verdicts after the node has had no leader for grace.
 func newOwnView(grace time.Duration) *ownView {
 	return &ownView{island: island{grace: grace}, writers: writerGuard{grace: grace}}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// servedBy lists the endpoints of the pool web that a node with a view hands out, such as "ab".
+// servedBy returns the endpoints of the pool web that a node with the view v serves, such as "ab".
 func servedBy(t *testing.T, s *policy.State, v *ownView) string {
 	t.Helper()
 	snap, err := snapshot.Compile(nil, s, v.local)

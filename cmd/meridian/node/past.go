@@ -11,10 +11,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// historyDir is where a node keeps the history of health.
+// historyDir holds the health history.
 const historyDir = "history"
 
-// historyRequest asks a node for what it kept of checks. Times are ages by the clock of who asks, in nanoseconds.
+// historyRequest asks a node for its history of some checks. From and To are ages, so that clocks need not agree.
 type historyRequest struct {
 	Checks []string      `json:"checks"`
 	From   time.Duration `json:"from"`
@@ -22,15 +22,16 @@ type historyRequest struct {
 	Step   time.Duration `json:"step"`
 }
 
-// historyAnswer is what it kept, by check. Points are steps of the node's own clock.
+// historyAnswer holds a node's history by check ID. Points are aligned to that node's clock.
 type historyAnswer map[string]historyOf
 
+// historyOf is one node's history of one check.
 type historyOf struct {
 	Points []policy.HistoryPoint `json:"points"`
 	Edges  []policy.VerdictEdge  `json:"edges"`
 }
 
-// keepHistory keeps the history of health until ctx ends.
+// keepHistory records the health history until ctx is done.
 func (n *Node) keepHistory(ctx context.Context) error {
 	var known *checkList
 	return n.past.Run(ctx, func() (checks []string, verdict func(string) (policy.Status, bool)) {
@@ -48,14 +49,14 @@ func (n *Node) keepHistory(ctx context.Context) error {
 	})
 }
 
-// sampled takes note of a sample of this vantage's own, unless it says nothing of the target.
+// sampled adds one of this vantage's samples to the history, unless it says nothing about the target.
 func (n *Node) sampled(check string, s policy.Sample, _, _ policy.Opinion) {
 	if !s.Refused && !s.Blind {
 		n.past.Sample(check, s.OK, time.Duration(s.Took))
 	}
 }
 
-// tellHistory is what this node has.
+// tellHistory reads this node's part of the history.
 func (n *Node) tellHistory(ask historyRequest) (historyAnswer, error) {
 	now := time.Now()
 	from, to := now.Add(-ask.From), now.Add(-ask.To)
@@ -80,7 +81,7 @@ func (n *Node) tellHistory(ask historyRequest) (historyAnswer, error) {
 	return answer, nil
 }
 
-// History asks every node what it kept of an endpoint's checks, for two seconds at most.
+// History asks every node for its history of an endpoint's checks, waiting at most two seconds, and merges the replies.
 func (n *Node) History(ctx context.Context, q policy.HistoryQuery) (policy.EndpointHistory, error) {
 	s := n.State()
 	pool, e, err := endpoint(s, q.Endpoint)
@@ -113,7 +114,7 @@ func (n *Node) History(ctx context.Context, q policy.HistoryQuery) (policy.Endpo
 	return h, nil
 }
 
-// askHistory asks all nodes; this one's own answer is first, then those of others in order of labels. Agents keep none.
+// askHistory returns each node's history: this node's first, then the others' by label. Agents keep none.
 func (n *Node) askHistory(ctx context.Context, s *policy.State, ask historyRequest) []reply[historyAnswer] {
 	members := nodesOf(s, n.id())
 	slices.SortFunc(members, func(a, b policy.Member) int { return strings.Compare(a.Node+a.ID, b.Node+b.ID) })
@@ -121,8 +122,8 @@ func (n *Node) askHistory(ctx context.Context, s *policy.State, ask historyReque
 	return askAll(ctx, n, members, settleFor, "history", ask, func(context.Context) (historyAnswer, error) { return n.tellHistory(ask) })
 }
 
-// joinHistory puts what nodes told of a check together: each vantage by itself, and of each step of the verdict what the first
-// that knows it says, since all follow the same.
+// joinHistory merges the nodes' histories of a check. Samples stay separate by vantage. Each point of the verdict comes
+// from the first node that has it, since all follow the same verdicts.
 func joinHistory(c *policy.CheckHistory, told []reply[historyAnswer]) {
 	line := map[int64]policy.TimelinePoint{}
 	seen := map[uint64]bool{}
@@ -156,6 +157,7 @@ func joinHistory(c *policy.CheckHistory, told []reply[historyAnswer]) {
 	c.Changes = append([]policy.VerdictEdge{}, c.Changes[:min(len(c.Changes), policy.MaxChanges)]...)
 }
 
+// answerHistory registers the call by which other nodes read this node's history.
 func (n *Node) answerHistory() {
 	n.port.Handle("history", func(_ context.Context, _ string, body []byte) ([]byte, error) {
 		var ask historyRequest

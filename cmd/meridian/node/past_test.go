@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// TestHistoryOfOneNode: samples that say nothing of the target are left out, and edges come from the events.
+// The history omits samples that say nothing about the target, and picks a step that suits the period.
 func TestHistoryOfOneNode(t *testing.T) {
 	s := judged(stateWith(1), map[string]policy.Status{"web/a@tcp": down})
 	n := seeing(t, s)
@@ -43,7 +43,7 @@ func TestHistoryOfOneNode(t *testing.T) {
 	}
 }
 
-// TestHistoriesAreJoined: gaps in the verdicts of the node that is asked are filled by others, and each vantage stands alone.
+// Other nodes fill the gaps in this node's verdict history, while samples stay separate by vantage.
 func TestHistoriesAreJoined(t *testing.T) {
 	base := time.Date(2026, 1, 2, 3, 4, 0, 0, time.UTC)
 	at := func(i int) time.Time { return base.Add(time.Duration(i) * time.Minute) }

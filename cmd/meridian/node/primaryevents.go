@@ -6,7 +6,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// tellPrimaries tells of pools that have another primary, none, or several, and of handovers.
+// tellPrimaries emits events for pools whose primary changed, was lost or is contested, and for handovers.
 func (e *events) tellPrimaries(old, next *policy.State) {
 	tell := func(pool string, data any, format string, args ...any) {
 		e.tell(policy.Event{Type: "primary", Index: next.Index, Object: "pool/" + pool, Data: data, Text: "pool " + pool + ": " + fmt.Sprintf(format, args...)})

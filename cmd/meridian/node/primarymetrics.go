@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// primaryMetrics shows the primaries and replicas of pools whose monitor tells roles. Pools of other kinds have none.
+// primaryMetrics is the Prometheus collector for the primaries and replicas of database pools.
 type primaryMetrics struct{ node *Node }
 
 var (

@@ -13,14 +13,14 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// probeRequest asks a vantage for one probe of a check at a revision.
+// probeRequest asks a vantage to run a check once. Key identifies the check's revision.
 type probeRequest struct {
 	Check string `json:"check"`
 	Key   uint64 `json:"key"`
 }
 
-// Probe makes one probe of an endpoint at once, at a vantage (this node by
-// default), by a monitor (its only one by default), and tells what came of it.
+// Probe probes an endpoint now and returns the result. vantage defaults to this node, and monitor to the endpoint's
+// only one.
 func (n *Node) Probe(ctx context.Context, id, vantage, monitor string) (policy.ProbeResult, error) {
 	s := n.State()
 	pool, e, err := endpoint(s, id)
@@ -53,7 +53,7 @@ func (n *Node) Probe(ctx context.Context, id, vantage, monitor string) (policy.P
 	return r, err
 }
 
-// chosen is an endpoint's check by a monitor, or its only one.
+// chosen returns an endpoint's check for the named monitor, or its only check if monitor is empty.
 func chosen(list *checkList, endpoint, monitor string) (*policy.Check, error) {
 	var names []string
 	for _, at := range list.of[endpoint] {
@@ -72,7 +72,7 @@ func chosen(list *checkList, endpoint, monitor string) (*policy.Check, error) {
 	return nil, policy.Errorf(policy.Invalid, "monitor %q does not check %s; it is checked by %s", monitor, endpoint, strings.Join(names, ", "))
 }
 
-// member finds a vantage by the label of its node; without one it is this node.
+// member returns the member with the given label or, if label is empty, the one whose ID is own.
 func member(s *policy.State, label, own string) (policy.Member, error) {
 	var labels []string
 	for id, m := range s.Members.All {
@@ -88,8 +88,8 @@ func member(s *policy.State, label, own string) (policy.Member, error) {
 	return policy.Member{}, policy.Errorf(policy.Invalid, "there is no vantage %q; there are %s", label, strings.Join(labels, ", "))
 }
 
-// askedProbe makes a probe for another node. It goes by the vantage's own
-// list of checks: a caller names a check and cannot name a target.
+// askedProbe serves another node's request for an immediate probe. It looks the check up in the vantage's own list, so
+// a caller cannot choose an arbitrary target.
 func askedProbe(ctx context.Context, p *probes.Prober, find func(check string) *policy.Check, body []byte) ([]byte, error) {
 	var ask probeRequest
 	if err := json.Unmarshal(body, &ask); err != nil {

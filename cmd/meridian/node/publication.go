@@ -11,21 +11,21 @@ import (
 	"github.com/meridian-gtm/meridian/policy/safety"
 )
 
-// publication is when this node had a position, or answered by nothing before it.
+// publication records when this node received or published a position.
 type publication struct {
 	at policy.Position
 	on time.Time
 }
 
-// keepPublications is for how many views a node can tell when it published them.
+// keepPublications is how many publication times a node remembers.
 const keepPublications = 4096
 
-// tellSoon is how long a publication waits until it is known what left the answers: whoever waits for the one mostly finds
-// the other. With very many services it is known later.
+// tellSoon is how long a publication waits for its departures to be computed, so that callers who wait for it usually
+// find those too. With very many services they come later.
 const tellSoon = 50 * time.Millisecond
 
-// watchLeaving sees the swaps off one after the other: none is left before those
-// ahead of it, because each waits for every view before its own.
+// watchLeaving completes swaps in order, each once its previous view is out of use. None can complete before an earlier
+// one, because each waits for all earlier views.
 func (p *publisher) watchLeaving(ctx context.Context) {
 	for {
 		p.mu.Lock()
@@ -53,7 +53,7 @@ func (p *publisher) watchLeaving(ctx context.Context) {
 	}
 }
 
-// settle notes that nobody uses a view before this one any more.
+// settle records a swap as published, now that no earlier view is in use, and starts computing its effects.
 func (p *publisher) settle(ctx context.Context, d departure) {
 	l := leaving{next: d.next.Snapshot(), applied: p.applied(d.at.Index), left: time.Now()}
 	if d.old != nil {
@@ -64,7 +64,7 @@ func (p *publisher) settle(ctx context.Context, d departure) {
 	p.telling = settled
 	p.tellers.Go(func() {
 		defer close(settled)
-		<-before // in order
+		<-before // keep swaps in order
 		p.workOut(ctx, l, found)
 	})
 	soon := time.NewTimer(tellSoon)
@@ -82,10 +82,11 @@ func (p *publisher) settle(ctx context.Context, d departure) {
 	}
 }
 
-// workOut tells what a swap took out of answers, and what happened with it.
+// workOut finishes evaluating the new snapshot, passes the swap to the callback, closes found, and emits the swap's
+// events.
 func (p *publisher) workOut(ctx context.Context, l leaving, found chan<- struct{}) {
 	safety.Prepare(l.next.State)
-	l.next.Finish(func() bool { // no query waits for it
+	l.next.Finish(func() bool { // so that queries need not evaluate services
 		runtime.Gosched()
 		return ctx.Err() == nil
 	})
@@ -100,7 +101,7 @@ func (p *publisher) workOut(ctx context.Context, l leaving, found chan<- struct{
 	p.events.tellChanges(before, l.next.State)
 }
 
-// noted appends to a list that keeps the last keepPublications, and cuts it seldom.
+// noted appends p to a list of at most keepPublications entries, dropping the older half when it is full.
 func noted(list []publication, p publication) []publication {
 	if list = append(list, p); len(list) > keepPublications {
 		list = append(list[:0:0], list[keepPublications/2:]...)
@@ -108,7 +109,8 @@ func noted(list []publication, p publication) []publication {
 	return list
 }
 
-// applied is when this node was given the change at index; zero when that was before it started, or too long ago.
+// applied returns when this node received the change at index, or the zero time if that was before it started or too
+// long ago.
 func (p *publisher) applied(index uint64) time.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -122,10 +124,11 @@ func (p *publisher) applied(index uint64) time.Time {
 	return p.gave[i].on
 }
 
-// restarted says whether the change at index was there when this process began.
+// restarted reports whether the change at index was in the journal when this process started.
 func (p *publisher) restarted(index uint64) bool { return p.base != nil && index <= p.base.Index }
 
-// position is the latest that is served and nothing before it: no answer of an earlier view is on its way.
+// position returns the latest position that is fully published, with no answer from an earlier view still in flight,
+// and when that happened. err is the error of the last compilation.
 func (p *publisher) position() (at policy.Position, on time.Time, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -135,7 +138,7 @@ func (p *publisher) position() (at policy.Position, on time.Time, err error) {
 	return at, on, p.err
 }
 
-// wait returns when the change at index is in what is served, with the time from which it was.
+// wait blocks until the change at index is published, and returns the time of publication.
 func (p *publisher) wait(ctx context.Context, index uint64) (time.Time, error) {
 	for {
 		p.mu.Lock()

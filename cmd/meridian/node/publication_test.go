@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// newTestPublisher has a server without sockets, so that no worker holds a view.
+// newTestPublisher returns a publisher whose server has no sockets, so that no worker holds a view.
 func newTestPublisher(t *testing.T) *publisher {
 	t.Helper()
 	server, err := dnsserver.New(dnsserver.Config{Listen: []string{"127.0.0.1:5300"}}, &dnsserver.Sockets{}, quiet(), nil)
@@ -22,7 +22,7 @@ func newTestPublisher(t *testing.T) *publisher {
 	return newPublisher("ns1", server, newEvents("ns1"), quiet())
 }
 
-// running starts it; the test's end, or stop, ends it.
+// running runs the publisher until stop is called.
 func (p *publisher) running(t *testing.T) (stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -36,20 +36,21 @@ func (p *publisher) running(t *testing.T) (stop func()) {
 	}
 }
 
-// broken cannot be compiled: its service has no pool.
+// broken returns a copy of s that cannot be compiled, because its service has no pool.
 func broken(s *policy.State) *policy.State {
 	s = s.Clone()
 	s.Pools.Delete("web")
 	return s
 }
 
+// epoch returns a copy of s in epoch n.
 func epoch(s *policy.State, n uint64) *policy.State {
 	s = s.Clone()
 	s.Epoch = n
 	return s
 }
 
-// I-02: what is served never goes back in (epoch, index, generation), whatever is handed over.
+// The served position never goes back in (epoch, index, generation), whatever states arrive (I-02).
 func TestPublisherOnlyGoesForward(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newTestPublisher(t)
@@ -89,7 +90,7 @@ func TestPublisherOnlyGoesForward(t *testing.T) {
 	})
 }
 
-// What came in before or between is passed over, and only the last is compiled.
+// Of the states that arrive before a compilation, only the last is compiled.
 func TestPublisherCoalesces(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newTestPublisher(t)
@@ -109,7 +110,7 @@ func TestPublisherCoalesces(t *testing.T) {
 	})
 }
 
-// I-13: a state that cannot be compiled leaves the last good view in place, and says why.
+// A state that cannot be compiled leaves the last good view in place, and its error is reported (I-13).
 func TestPublisherKeepsTheLastGoodView(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newTestPublisher(t)
@@ -169,7 +170,7 @@ func TestPublisherWait(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		began := time.Now()
-		p.give(at(s, 6)) // 5 was coalesced away: what 6 has in it 5 has too
+		p.give(at(s, 6)) // 6 includes the change at 5
 		if r := <-five; r.err != nil || !r.on.Equal(began) {
 			t.Errorf("5 is served from %v, %v; want %v", r.on, r.err, began)
 		}
@@ -186,7 +187,7 @@ func TestPublisherWait(t *testing.T) {
 	})
 }
 
-// The memory of when things were published is bounded, and what is left of it is right.
+// The list of publication times is bounded, and its remaining entries are right.
 func TestPublisherForgets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newTestPublisher(t)
@@ -211,7 +212,7 @@ func TestPublisherForgets(t *testing.T) {
 	})
 }
 
-// Watchers are told what a published state brought, and of what never came to be published nothing.
+// Events describe published states only.
 func TestPublisherTells(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newTestPublisher(t)
@@ -236,7 +237,7 @@ func TestPublisherTells(t *testing.T) {
 	})
 }
 
-// setDown changes the node's own verdicts.
+// setDown replaces the node's local verdicts.
 func (p *publisher) setDown(down map[string]bool) {
 	p.change(func(l *snapshot.Local) { l.Down = down })
 }

@@ -13,52 +13,52 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// publisher turns states into views: it compiles the newest one and swaps it in
-// at once; beside that it notes when the last worker had left the view before,
-// which a client that reads slowly may put off. Whatever comes in while it compiles is coalesced. A state that cannot be compiled leaves the last good view in place (I-13).
+// publisher compiles states into views and swaps them into the DNS server. States that arrive during a compilation are
+// coalesced, and one that cannot be compiled leaves the last good view in place (I-13). It also tracks when the last
+// worker has left the previous view, which a slow reader can delay.
 type publisher struct {
-	node   string       // label of this node, for the drafts that are in use here
-	canary *time.Timer  // of the end of a canary; Run's own
-	trial  change.Trial // of the draft in use here; Run's own
-	drill  *time.Timer  // likewise, of a drill
-	large  largeZones   // Run's own
+	node   string       // this node's label, which selects its canaries
+	canary *time.Timer  // fires when a canary ends; owned by Run
+	trial  change.Trial // the compiled canary; owned by Run
+	drill  *time.Timer  // fires when a drill ends; owned by Run
+	large  largeZones   // owned by Run
 	server *dnsserver.Server
 	events *events
 	log    *slog.Logger
-	base   *policy.State   // the journal's, by which the process before answered; nil: none
-	before *dnsserver.View // of base, until answers begin; Run's own, as are based and muted
-	based  bool            // base was compiled, if it can be
-	muted  bool            // what is in use is wrong, and nobody is answered by it
-	other  *predecessor    // that answers until this process does
-	saw    func(leaving)   // told of each swap when nobody uses the answers before it any more; nil: nobody
+	base   *policy.State   // the journal's state, which the previous process served; may be nil
+	before *dnsserver.View // the view of base, until serving starts; owned by Run, like the next two
+	based  bool            // compiling base has been attempted
+	muted  bool            // the server is silent because its view is corrupt
+	other  *predecessor    // serves DNS until this process does
+	saw    func(leaving)   // called for each swap once the previous view is out of use; may be nil
 
 	mu        sync.Mutex
-	gave      []publication // when each state was given, in order of positions
-	state     *policy.State // newest given
+	gave      []publication // when each state arrived, in order
+	state     *policy.State // the newest state
 	local     snapshot.Local
 	changed   bool
-	held      bool            // nothing is answered yet: this node may be behind the others
-	stopped   bool            // nor ever again
-	wrong     policy.Position // states up to here are not answered by; zero: none is wrong
+	held      bool            // serving has not started, because this node may be behind
+	stopped   bool            // serving has stopped permanently
+	wrong     policy.Position // states up to here are corrupt; zero if none is
 	wake      chan struct{}
-	current   *snapshot.Snapshot // swapped in last
-	leaving   []departure        // swaps whose view before is still in use, in order of positions
-	left      chan struct{}      // rings when leaving grows
-	published []publication      // in order of positions, the last keepPublications
+	current   *snapshot.Snapshot // swapped in most recently
+	leaving   []departure        // swaps whose previous view is still in use, in order
+	left      chan struct{}      // signalled when a swap is queued
+	published []publication      // the latest publications, in order
 	advanced  chan struct{}      // closed when published grows
-	err       error              // of the last compilation
-	moved     chan struct{}      // closed when state becomes another; nil while nobody waits
+	err       error              // from the last compilation
+	moved     chan struct{}      // closed when state changes; nil while there is no waiter
 
-	telling <-chan struct{} // closed when all that left so far has been told of; watchLeaving's own
+	telling <-chan struct{} // closed when all swaps so far are processed; owned by watchLeaving
 	tellers sync.WaitGroup
 }
 
-// departure is a swap that is to be told of when the view before is out of use.
+// departure is a swap that is waiting for its previous view to go out of use.
 type departure struct {
 	left      <-chan struct{}
 	at        policy.Position
-	old, next *dnsserver.View // old is nil for the first
-	before    bool            // it was the process before that answered by next
+	old, next *dnsserver.View // old is nil for the first view
+	before    bool            // only the previous process served next
 }
 
 func newPublisher(node string, server *dnsserver.Server, ev *events, log *slog.Logger) *publisher {
@@ -68,7 +68,7 @@ func newPublisher(node string, server *dnsserver.Server, ev *events, log *slog.L
 	}
 }
 
-// give hands over a state. One that is not later than what is there is passed over (I-02).
+// give hands the publisher a new state. It ignores one that is not later than the current one (I-02).
 func (p *publisher) give(s *policy.State) {
 	p.mu.Lock()
 	later := p.state == nil || p.state.Position().Before(s.Position())
@@ -86,7 +86,7 @@ func (p *publisher) give(s *policy.State) {
 	}
 }
 
-// another is closed when the newest state is another than now.
+// another returns a channel that is closed when a newer state arrives.
 func (p *publisher) another() <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -96,17 +96,17 @@ func (p *publisher) another() <-chan struct{} {
 	return p.moved
 }
 
-// setGeo puts other geographic data in use.
+// setGeo replaces the geographic data.
 func (p *publisher) setGeo(t *geo.Table) {
 	p.change(func(l *snapshot.Local) { l.Geo = t })
 }
 
-// setNear tells how soon checks may change.
+// setNear replaces the estimates of how soon each check's verdict may change.
 func (p *publisher) setNear(near map[string]policy.Duration) {
 	p.change(func(l *snapshot.Local) { l.Near = near })
 }
 
-// setControls puts drains of this node alone in force, and waits until they are answered by.
+// setControls replaces the local drains, and waits until they are published.
 func (p *publisher) setControls(ctx context.Context, list []policy.Control) error {
 	p.change(func(l *snapshot.Local) { l.Controls = list })
 	p.mu.Lock()
@@ -128,6 +128,7 @@ func (p *publisher) setControls(ctx context.Context, list []policy.Control) erro
 	}
 }
 
+// change lets set modify the local inputs, and schedules a compilation.
 func (p *publisher) change(set func(*snapshot.Local)) {
 	p.mu.Lock()
 	set(&p.local)
@@ -139,14 +140,15 @@ func (p *publisher) change(set func(*snapshot.Local)) {
 
 func (p *publisher) poke() { ring(p.wake) }
 
+// ring signals a channel with a buffer of one, without blocking.
 func ring(bell chan struct{}) {
 	select {
 	case bell <- struct{}{}:
-	default: // it rings already
+	default: // already signalled
 	}
 }
 
-// newest is the latest state given, published or not yet.
+// newest returns the newest state, whether or not it is published. It returns an empty state before the first.
 func (p *publisher) newest() *policy.State {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -156,14 +158,14 @@ func (p *publisher) newest() *policy.State {
 	return p.state
 }
 
-// snapshot is what queries that come now are answered from, or nil.
+// snapshot returns the snapshot from which queries are being answered, or nil.
 func (p *publisher) snapshot() *snapshot.Snapshot {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.current
 }
 
-// release lets answers begin, by the newest state.
+// release lets serving start, from the newest state.
 func (p *publisher) release() {
 	p.mu.Lock()
 	p.held = false
@@ -171,7 +173,7 @@ func (p *publisher) release() {
 	p.poke()
 }
 
-// stop ends answers for good.
+// stop stops serving permanently.
 func (p *publisher) stop() {
 	p.mu.Lock()
 	p.stopped = true
@@ -179,14 +181,14 @@ func (p *publisher) stop() {
 	p.poke()
 }
 
-// holds says whether answers have yet to begin.
+// holds reports whether serving has yet to start.
 func (p *publisher) holds() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.held
 }
 
-// Run publishes until ctx ends.
+// Run publishes states until ctx is done.
 func (p *publisher) Run(ctx context.Context) error {
 	var wg sync.WaitGroup
 	defer p.tellers.Wait()
@@ -215,7 +217,7 @@ func (p *publisher) Run(ctx context.Context) error {
 			p.other.relieve()
 			continue
 		}
-		if p.base != nil && !p.based { // while answers are held back, if they are: the first time takes longest
+		if p.base != nil && !p.based { // compile it even while held, as the first compilation is the slowest
 			p.before, p.based = p.view(nil, p.base, local), true
 		}
 		if state != nil && changed && !held {
@@ -224,8 +226,8 @@ func (p *publisher) Run(ctx context.Context) error {
 	}
 }
 
-// publish puts a state in use. What leaves with the first one is what the
-// process before had handed out by the journal's state; it may still answer by that for a moment.
+// publish compiles a state and swaps it in. The first swap counts as replacing the journal's state, which the previous
+// process served and may still be serving.
 func (p *publisher) publish(state *policy.State, local snapshot.Local) {
 	old, view := p.server.View(), (*dnsserver.View)(nil)
 	var leaving []departure
@@ -239,7 +241,7 @@ func (p *publisher) publish(state *policy.State, local snapshot.Local) {
 		}
 	}
 	if p.muted {
-		view = p.view(nil, state, local) // nothing of the view before is right
+		view = p.view(nil, state, local) // reuse nothing from the corrupt view
 	} else if view == nil {
 		view = p.view(old, state, local)
 	}
@@ -254,7 +256,7 @@ func (p *publisher) publish(state *policy.State, local snapshot.Local) {
 	p.before = nil
 	if p.muted {
 		p.muted = false
-		p.change(func(*snapshot.Local) {}) // which also says whether it is to be silent for a drill
+		p.change(func(*snapshot.Local) {}) // recompile, which ends the silence unless a drill requires it
 	}
 	p.mu.Lock()
 	p.current, p.err = view.Snapshot(), nil
@@ -263,14 +265,15 @@ func (p *publisher) publish(state *policy.State, local snapshot.Local) {
 	ring(p.left)
 }
 
-// over is a wait for nobody.
+// over is a channel that is always closed.
 var over = func() <-chan struct{} {
 	ch := make(chan struct{})
 	close(ch)
 	return ch
 }()
 
-// view compiles a state; old is the view before, or nil. It gives nil when that cannot be done.
+// view compiles a state with this node's canaries and drills applied. old is the previous view, or nil. It returns nil
+// if compilation fails.
 func (p *publisher) view(old *dnsserver.View, state *policy.State, local snapshot.Local) *dnsserver.View {
 	now := time.Now()
 	if p.canary != nil {
@@ -279,14 +282,14 @@ func (p *publisher) view(old *dnsserver.View, state *policy.State, local snapsho
 	if p.drill != nil {
 		p.drill.Stop()
 	}
-	if ends := change.CanaryEnds(state, p.node); ends > now.UnixNano() { // whose end a node that is cut off does not hear of
+	if ends := change.CanaryEnds(state, p.node); ends > now.UnixNano() { // a node that is cut off must end it by itself
 		p.canary = time.AfterFunc(time.Duration(ends-now.UnixNano()), func() { p.change(func(*snapshot.Local) {}) })
 	}
 	if ends := change.DrillEnds(state, now.UnixNano()); ends != 0 { // likewise
 		p.drill = time.AfterFunc(time.Duration(ends-now.UnixNano()), func() { p.change(func(*snapshot.Local) {}) })
 	}
 	state, err := p.trial.Canaried(state, p.node, now.UnixNano())
-	if err != nil { // the leader ends the canary for it
+	if err != nil { // the leader will end the canary
 		p.log.Warn("the canary draft on this node no longer applies; publishing the state without it", "index", state.Index, "error", err)
 	}
 	if !p.muted {

@@ -17,10 +17,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// patience is how long tests wait for what must happen.
+// patience is how long tests wait for something that must happen.
 const patience = 20 * time.Second
 
-// stateAt is a state with a zone that has a large set of records, at an index and a configuration revision.
+// stateAt returns a state with a zone that has one large record set. index is also its configuration revision.
 func stateAt(t *testing.T, index uint64) *policy.State {
 	t.Helper()
 	const zone = "$TTL 300\n@ IN SOA ns1 h 7 3600 600 86400 60\n@ IN NS ns1\nns1 IN A 192.0.2.53\n$GENERATE 1-500 huge IN TXT \"record number $ of many that fill the buffers of a connection\"\n"
@@ -34,6 +34,7 @@ func stateAt(t *testing.T, index uint64) *policy.State {
 	return s
 }
 
+// eventually polls f until it returns true, and fails the test if that takes too long. what describes the condition.
 func eventually(t *testing.T, what string, f func() bool) {
 	t.Helper()
 	tick := time.NewTicker(5 * time.Millisecond)
@@ -48,8 +49,8 @@ func eventually(t *testing.T, what string, f func() bool) {
 	}
 }
 
-// A client that does not take its answer puts off when the view before counts as
-// left, and nothing else: the views after it are served at once, and told of in order.
+// A client that does not read its response delays only the confirmation of later views. They are served at once, and
+// confirmed in order.
 func TestPublisherPassesSlowReaders(t *testing.T) {
 	cfg := dnsserver.Config{Listen: []string{"127.0.0.1:0"}, TCP: dnsserver.TCPConfig{WriteTimeout: policy.Duration(time.Minute)}}
 	sockets, err := dnsserver.Listen(cfg)
@@ -88,7 +89,7 @@ func TestPublisherPassesSlowReaders(t *testing.T) {
 	packet, _ := new(dns.Msg).SetQuestion("huge.example.test.", dns.TypeTXT).Pack()
 	query := append(binary.BigEndian.AppendUint16(nil, uint16(len(packet))), packet...)
 	conn.SetWriteDeadline(time.Now().Add(time.Second))
-	for err == nil { // until nothing goes any more, because the answers are not taken
+	for err == nil { // until the buffers are full of unread responses
 		_, err = conn.Write(query)
 	}
 	for i := uint64(2); i <= 5; i++ {

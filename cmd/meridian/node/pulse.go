@@ -7,7 +7,8 @@ import (
 
 const pulseEvery = 100 * time.Millisecond
 
-// pulse looks at what changes with time alone: the leader, silent vantages and island mode.
+// pulse updates what changes with time alone, until ctx is done: the leader, local drains, silent members and island
+// mode.
 func (n *Node) pulse(ctx context.Context) error {
 	w := newHealthWatch(time.Duration(n.cfg.Cluster.Grace))
 	return every(ctx, pulseEvery, func() {
@@ -20,7 +21,7 @@ func (n *Node) pulse(ctx context.Context) error {
 	})
 }
 
-// healthWatch is what followHealth keeps between calls.
+// healthWatch derives a node's local inputs from probe results: island verdicts, database writers and TTL countdowns.
 type healthWatch struct {
 	own  *ownView
 	near countdown
@@ -28,7 +29,7 @@ type healthWatch struct {
 
 func newHealthWatch(grace time.Duration) *healthWatch { return &healthWatch{own: newOwnView(grace)} }
 
-// followHealth updates what this node probes, and the local inputs to its answers that come from probes.
+// followHealth updates the checks that this node probes, and publishes the local inputs if they have changed.
 func (n *Node) followHealth(w *healthWatch) {
 	n.updateProbes()
 	s := n.State()

@@ -18,13 +18,13 @@ import (
 
 const (
 	drainEvery  = 200 * time.Millisecond
-	sampleKept  = 10 * time.Minute // after sampling has ended
+	sampleKept  = 10 * time.Minute // how long samples are kept after sampling ends
 	maxAnswers  = 8
 	sketchSlots = 100
 )
 
-// tap is the sample of queries on this node: none until somebody asks for it, and forgotten 10 minutes after its end.
-// What is more of a client's address than its network never gets here.
+// tap collects a sample of this node's queries on request, and forgets it ten minutes after sampling ends. It stores
+// only a client's network, never its full address.
 type tap struct {
 	set     func(every int)
 	samples func(func(dnsserver.Sample)) uint64
@@ -40,7 +40,7 @@ type tap struct {
 	top     [3]sketch             // names, countries, answers
 }
 
-// turn turns sampling on or off.
+// turn starts a new sample, or stops sampling if r.Every is 0.
 func (t *tap) turn(r policy.SampleRequest, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -52,11 +52,12 @@ func (t *tap) turn(r policy.SampleRequest, now time.Time) {
 	t.until, t.sampled, t.dropped, t.items, t.top = now.Add(time.Duration(r.For)), 0, 0, nil, [3]sketch{}
 }
 
-// Run takes samples away until ctx ends.
+// Run collects samples from the DNS server until ctx is done.
 func (t *tap) Run(ctx context.Context) error {
 	return every(ctx, drainEvery, func() { t.step(time.Now()) })
 }
 
+// step collects the pending samples, stops sampling when its time is up, and drops old results.
 func (t *tap) step(now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -78,6 +79,7 @@ func (t *tap) step(now time.Time) {
 	}
 }
 
+// take stores a query and counts it in the top lists. The caller must hold the lock.
 func (t *tap) take(q policy.SampledQuery) {
 	t.sampled++
 	if t.items = append(t.items, q); len(t.items) >= 2*policy.MaxSampled {
@@ -92,13 +94,13 @@ func (t *tap) take(q policy.SampledQuery) {
 	}
 }
 
-// readSample makes a sample readable. What is no query is left out.
+// readSample decodes a sampled query and its response. ok is false if it is not a valid query.
 func readSample(s dnsserver.Sample, country func(netip.Addr) string) (q policy.SampledQuery, ok bool) {
 	var asked, told dns.Msg
 	if asked.Unpack(s.Query) != nil || len(asked.Question) != 1 {
 		return q, false
 	}
-	_ = told.Unpack(s.Response) // of one that was cut off there is at least the beginning
+	_ = told.Unpack(s.Response) // a truncated response still yields its beginning
 	client := s.Client
 	subnet := func(m *dns.Msg) *dns.EDNS0_SUBNET {
 		if o := m.IsEdns0(); o != nil {
@@ -130,7 +132,7 @@ func readSample(s dnsserver.Sample, country func(netip.Addr) string) (q policy.S
 	return q, true
 }
 
-// tell is what there is, with times as ages.
+// tell returns up to limit sampled queries, newest first, and the top lists. Times are given as ages.
 func (t *tap) tell(limit int, now time.Time) policy.QuerySample {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -148,7 +150,7 @@ func (t *tap) tell(limit int, now time.Time) policy.QuerySample {
 	return out
 }
 
-// sketch counts what there is most of in 100 places (Metwally, Agrawal and El Abbadi 2005: Space-Saving).
+// sketch finds the most frequent keys with 100 counters (Metwally, Agrawal and El Abbadi 2005: Space-Saving).
 type sketch struct{ of map[string]*policy.Tally }
 
 func (s *sketch) add(key string) {
@@ -181,6 +183,7 @@ func (s *sketch) list() []policy.Tally {
 	return topOf(list)
 }
 
+// topOf sorts list by descending count, and returns it.
 func topOf(list []policy.Tally) []policy.Tally {
 	slices.SortFunc(list, func(a, b policy.Tally) int {
 		return cmp.Or(cmp.Compare(b.Count, a.Count), strings.Compare(a.Key, b.Key))
@@ -193,22 +196,24 @@ type queriesRequest struct {
 	Limit int `json:"limit"`
 }
 
-// Sample turns sampling on every node on or off, for a second at most, and says what is sampled then.
+// Sample turns query sampling on or off on every node, waiting at most a second, and returns the resulting status.
 func (n *Node) Sample(ctx context.Context, r policy.SampleRequest) policy.QuerySample {
 	n.log.Info("query sampling changed", "oneOf", r.Every, "for", time.Duration(r.For))
 	return n.askQueries(ctx, "sample", r, func() policy.QuerySample { return n.sampleHere(r) }, 0)
 }
 
-// Queries is what was sampled of late on every node, the newest first. Each is asked for a second at most.
+// Queries returns the latest sampled queries of all nodes, newest first. It waits at most a second.
 func (n *Node) Queries(ctx context.Context, limit int) policy.QuerySample {
 	return n.askQueries(ctx, "queries", queriesRequest{limit}, func() policy.QuerySample { return n.tap.tell(limit, time.Now()) }, limit)
 }
 
+// sampleHere turns sampling on or off on this node, and returns its status.
 func (n *Node) sampleHere(r policy.SampleRequest) policy.QuerySample {
 	n.tap.turn(r, time.Now())
 	return n.tap.tell(0, time.Now())
 }
 
+// askQueries makes a sampling call to every node, and merges the replies.
 func (n *Node) askQueries(ctx context.Context, call string, ask any, here func() policy.QuerySample, limit int) policy.QuerySample {
 	replies := askAll(ctx, n, nodesOf(n.State(), ""), time.Second, call, ask, func(context.Context) (policy.QuerySample, error) { return here(), nil })
 	out := policy.QuerySample{Items: []policy.SampledQuery{}, Missing: []string{}}
@@ -228,7 +233,7 @@ func (n *Node) askQueries(ctx context.Context, call string, ask any, here func()
 	return out
 }
 
-// joinQueries adds what a node has told, with its times put by this node's clock.
+// joinQueries merges one node's sample into out, converting its times to this node's clock.
 func joinQueries(out *policy.QuerySample, told policy.QuerySample, now time.Time) {
 	out.Sampled, out.Dropped = out.Sampled+told.Sampled, out.Dropped+told.Dropped
 	if told.Every > 0 {
@@ -255,6 +260,7 @@ func joinQueries(out *policy.QuerySample, told policy.QuerySample, now time.Time
 	}
 }
 
+// answerQueries registers the calls by which other nodes control and read query sampling.
 func (n *Node) answerQueries() {
 	n.port.Handle("sample", func(_ context.Context, _ string, body []byte) ([]byte, error) {
 		var r policy.SampleRequest
@@ -272,7 +278,7 @@ func (n *Node) answerQueries() {
 	})
 }
 
-// countryOf is where this node takes an address to be.
+// countryOf returns the country in which this node locates an address, or "".
 func (n *Node) countryOf(a netip.Addr) string {
 	if snap := n.publisher.snapshot(); snap != nil {
 		return snap.Where(a).Country

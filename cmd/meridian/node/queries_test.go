@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// sampleOf is a sample of a query of a client by way of a resolver.
+// sampleOf returns a sampled query that a resolver sent for a client subnet, with its response.
 func sampleOf(t *testing.T, name, subnet string, answers ...string) dnsserver.Sample {
 	t.Helper()
 	q := new(dns.Msg).SetQuestion(name, dns.TypeA)
@@ -43,7 +43,7 @@ func sampleOf(t *testing.T, name, subnet string, answers ...string) dnsserver.Sa
 	return s
 }
 
-// TestTap: nothing before it is turned on nor after its time, no more of a client than its network, and bounded tables.
+// Sampling runs only for the requested time, stores only clients' networks, and keeps its tables bounded.
 func TestTap(t *testing.T) {
 	var waiting []dnsserver.Sample
 	every := -1
@@ -92,7 +92,7 @@ func TestTap(t *testing.T) {
 	}
 }
 
-// TestQueriesAreJoined: counts add up, and times are put by the clock of who asks.
+// Counts are summed, and times are converted to the asking node's clock.
 func TestQueriesAreJoined(t *testing.T) {
 	now, wrong := time.Now(), time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC)
 	var out policy.QuerySample

@@ -8,8 +8,8 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 
-// openJournal reads the journal. What damage has taken from it is in Raft's files, too;
-// if it is not, the other nodes know what this one has answered by, and it waits for them.
+// openJournal opens the journal in a data directory. It recovers entries lost to damage from Raft's files. If those are
+// incomplete too, the node must catch up from the others before it serves.
 func (n *Node) openJournal() (err error) {
 	if n.journal, n.journalled, err = journal.Open(n.keeper.path(journalDir), n.log); err != nil {
 		return err
@@ -42,10 +42,10 @@ func (n *Node) openJournal() (err error) {
 	return nil
 }
 
-// recallMore is for a journal that may have had more than it tells. Raft's files say whether there was more, but not
-// how much of that the cluster committed, unless this node is all of it.
+// recallMore handles a journal whose newest file is missing or empty. Raft's files show whether there were later
+// entries, but not whether those were committed, unless this is the only node.
 func (n *Node) recallMore() {
-	s, _ := raftstore.Recall(n.keeper.path(raftDir), n.journalled, math.MaxUint64, n.log) // it always ends with an error, where the files end
+	s, _ := raftstore.Recall(n.keeper.path(raftDir), n.journalled, math.MaxUint64, n.log) // always fails where the files end
 	if s.Index == n.journalled.Index {
 		return
 	}
@@ -59,7 +59,8 @@ func (n *Node) recallMore() {
 		"index", n.journalled.Index)
 }
 
-// regained is how far this node is, which is nowhere as long as it lacks what damage has taken from it.
+// regained returns at, or the zero Position if the node has not yet caught up with the entries lost from a damaged
+// journal.
 func (n *Node) regained(at policy.Position) policy.Position {
 	if !n.kept && at.Index < n.journal.Reached() && (n.journalled == nil || n.journalled.Epoch == at.Epoch) {
 		return policy.Position{}

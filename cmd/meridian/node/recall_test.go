@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// A node whose journal is damaged has what was in it from Raft's files, though nobody else is there.
+// A node recovers a damaged journal from Raft's files, even with no other node running.
 func TestDamagedJournalIsRecalled(t *testing.T) {
 	first := nodeConfig(t, "ns1")
 	n1, stop := runs(t, first)
@@ -42,7 +42,7 @@ func TestDamagedJournalIsRecalled(t *testing.T) {
 	}
 }
 
-// A node whose journal has lost what came after its base does not answer by the base, which may be of long ago.
+// A node whose journal has lost the entries after its base does not serve the base, which may be very old.
 func TestEmptiedJournal(t *testing.T) {
 	first := nodeConfig(t, "ns1")
 	n1, stop := runs(t, first)
@@ -87,7 +87,7 @@ func TestEmptiedJournal(t *testing.T) {
 	}
 }
 
-// A node knows when damage has taken from it what it had answered by.
+// A node detects that damage has cost it a state that it had served.
 func TestDamageOfAllThatIsNew(t *testing.T) {
 	dir := t.TempDir()
 	for i := range uint64(2) {
@@ -98,7 +98,7 @@ func TestDamageOfAllThatIsNew(t *testing.T) {
 		j.Replace(at(stateWith(3), 10+i))
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
-		if err := j.Run(ctx); err != nil { // it writes what it has, and ends
+		if err := j.Run(ctx); err != nil { // flushes and returns
 			t.Fatal(err)
 		}
 	}

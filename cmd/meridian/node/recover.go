@@ -22,30 +22,31 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// Recovery makes a cluster of one node out of its data directory, when the majority is lost for good. The node is not
-// running, and cannot be started before the recovery is closed.
+// Recovery rebuilds a one-node cluster from a node's data directory, after the majority has been lost permanently. The
+// node must be stopped, and cannot start until the Recovery is closed.
 type Recovery struct {
 	cfg     Config
 	log     *slog.Logger
 	keeper  *keeper
 	remains *raftstore.Remains
 
-	id        string // that the node is to have
+	id        string // the node's new ID
 	cert, key []byte
 	port      *peer.Port
 	others    []Relative
 	stop      func()
 }
 
-// Relative is another node of the cluster that is to be recovered.
+// Relative is another node of the cluster that is being recovered.
 type Relative struct {
 	policy.Member
-	Answers bool // then the rest is said by it
+	Answers bool // it responded, and the other fields come from it
 	epoch   uint64
 	raftstore.Standing
 }
 
-// NewRecovery reads what a node has, and asks the others whether they are there. It changes nothing.
+// NewRecovery reads a node's data and contacts the other nodes. It returns an error if recovery is unnecessary or would
+// lose data, and changes nothing.
 func NewRecovery(ctx context.Context, cfg Config, log *slog.Logger) (_ *Recovery, err error) {
 	r := &Recovery{cfg: cfg, log: log, keeper: &keeper{dir: cfg.DataDir}, id: randomID(), stop: func() {}}
 	defer func() {
@@ -59,7 +60,7 @@ func NewRecovery(ctx context.Context, cfg Config, log *slog.Logger) (_ *Recovery
 	if _, err := os.Stat(r.keeper.path(recoveredDir)); err == nil {
 		return nil, policy.Errorf(policy.Conflict, "%s is already recovered; start the node (meridian serve)", cfg.DataDir)
 	}
-	listener, err := net.Listen("tcp", cfg.Cluster.Listen) // which a node that runs has, and one that starts needs
+	listener, err := net.Listen("tcp", cfg.Cluster.Listen) // fails if the node runs, and keeps it from starting
 	if err != nil {
 		return nil, fmt.Errorf("the cluster port: %w; stop the node first, or check cluster.listen", err)
 	}
@@ -71,7 +72,7 @@ func NewRecovery(ctx context.Context, cfg Config, log *slog.Logger) (_ *Recovery
 		return nil, err
 	}
 	r.ask(ctx)
-	if slices.ContainsFunc(r.others, func(m Relative) bool { return m.Led }) { // or the leader died a moment ago
+	if slices.ContainsFunc(r.others, func(m Relative) bool { return m.Led }) { // its leader may have died a moment ago
 		select {
 		case <-time.After(raftstore.LedFor):
 		case <-ctx.Done():
@@ -82,7 +83,7 @@ func NewRecovery(ctx context.Context, cfg Config, log *slog.Logger) (_ *Recovery
 	return r, r.needed()
 }
 
-// read finds the newest state that the node has.
+// read finds the newest state in the journal and Raft's files.
 func (r *Recovery) read() error {
 	if err := r.keeper.load(); err != nil {
 		return err
@@ -103,7 +104,7 @@ func (r *Recovery) read() error {
 	return nil
 }
 
-// open gives the node another identity, with which it can ask the others, too.
+// open issues the node's new identity, and starts a cluster port with it for calling the others.
 func (r *Recovery) open(listener net.Listener) error {
 	cluster := r.remains.State.Cluster
 	authority := peer.Authority{ClusterID: cluster.ID, Certificate: cluster.CA}
@@ -135,7 +136,7 @@ func (r *Recovery) open(listener net.Listener) error {
 	return nil
 }
 
-// ask looks for the other nodes where the state and the node's file have them.
+// ask asks for the status of the nodes listed in the state and in cluster.join.
 func (r *Recovery) ask(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
@@ -173,10 +174,10 @@ func (r *Recovery) ask(ctx context.Context) {
 	slices.SortFunc(r.others, func(a, b Relative) int { return strings.Compare(a.Node, b.Node) })
 }
 
-// needed refuses what would do harm: to recover a cluster that lives, or out of less than there is.
+// needed returns an error if the cluster is still alive or already recovered, or if another node has newer data.
 func (r *Recovery) needed() error {
 	s, voters, living := r.remains.State, 0, 0
-	if r.remains.Short == nil { // else it has no vote
+	if r.remains.Short == nil { // a node with incomplete data cannot vote
 		living++
 	}
 	for _, m := range nodesOf(s, "") {
@@ -196,7 +197,7 @@ func (r *Recovery) needed() error {
 		return policy.Errorf(policy.Conflict, "recovery is not needed: %d of %d nodes are available, which is a majority. Start this node, or replace it if its data is damaged", living, voters)
 	}
 	for _, m := range r.others {
-		if m.Led { // by nodes that this one does not know of
+		if m.Led { // its majority may consist of nodes unknown here
 			return policy.Errorf(policy.Conflict, "the cluster is still running: %s at %s has a leader. Start this node, or replace it", m.Node, m.Cluster)
 		}
 		if m.Last > r.remains.Last {
@@ -206,16 +207,16 @@ func (r *Recovery) needed() error {
 	return nil
 }
 
-// State is the newest that the node has.
+// State returns the newest state that the node has.
 func (r *Recovery) State() *policy.State { return r.remains.State }
 
-// Short says why that may be less than the node once had, or nil.
+// Short returns the reason that State may be older than what the node once had, or nil.
 func (r *Recovery) Short() error { return r.remains.Short }
 
-// Others are the other nodes, by their labels.
+// Others returns the other nodes, sorted by label.
 func (r *Recovery) Others() []Relative { return r.others }
 
-// Close lets the node be started.
+// Close releases the data directory and cluster port, so that the node can start.
 func (r *Recovery) Close() {
 	r.stop()
 	if r.remains != nil {
@@ -223,13 +224,14 @@ func (r *Recovery) Close() {
 	}
 }
 
-// Directories of a recovery. What it makes is called recovered when it is whole.
+// A recovery writes to recoveringDir, and renames it to recoveredDir when it is complete.
 const (
 	recoveredDir  = "recovered"
 	recoveringDir = "recovered.new"
 )
 
-// Run makes what the node is to start with. Nothing that it has is touched: its next start puts the one in place of the other.
+// Run writes the data of the new cluster beside the node's existing data, which it leaves untouched. The node's next
+// start swaps them.
 func (r *Recovery) Run() (err error) {
 	s := r.remains.State
 	member := asMember(r.cfg, r.id)
@@ -244,7 +246,7 @@ func (r *Recovery) Run() (err error) {
 		return err
 	}
 	made := &keeper{dir: r.keeper.path(recoveringDir)}
-	if err := os.RemoveAll(made.dir); err != nil { // of a run that was cut off
+	if err := os.RemoveAll(made.dir); err != nil { // left by an interrupted run
 		return err
 	}
 	defer func() {
@@ -276,7 +278,7 @@ func (r *Recovery) Run() (err error) {
 	return syncDir(r.cfg.DataDir)
 }
 
-// inherit gives a directory to whom another belongs: the node runs as a user of its own, and root recovers it.
+// inherit gives everything in dir the owner of from. Recovery may run as root, while the node runs as its own user.
 func inherit(dir, from string) error {
 	info, err := os.Stat(from)
 	if err != nil {
@@ -294,13 +296,14 @@ func inherit(dir, from string) error {
 	})
 }
 
-// behind says whether the cluster was recovered without a node. Such a one may come back.
+// behind reports whether the cluster was recovered without a member. Unlike a removed member, it may rejoin.
 func (n *Node) behind(id string) bool {
 	at, ok := n.State().Removed.Get(id)
 	return ok && at == policy.LeftBehind
 }
 
-// takeOver puts what a recovery has made in place of what the node had, which is kept aside. Where it is cut off the next start goes on.
+// takeOver swaps in the data that a recovery has written, if any, and keeps the old data aside. If it is interrupted,
+// the next call continues.
 func (k *keeper) takeOver() error {
 	made := &keeper{dir: k.path(recoveredDir)}
 	if _, err := os.Stat(made.dir); errors.Is(err, os.ErrNotExist) {
@@ -308,7 +311,7 @@ func (k *keeper) takeOver() error {
 	}
 	for _, part := range []string{raftDir, tlsDir, journalDir} {
 		if _, err := os.Stat(made.path(part)); errors.Is(err, os.ErrNotExist) {
-			continue // it is in its place
+			continue // already moved
 		}
 		if err := os.Rename(k.path(part), made.path(part+".before")); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return err

@@ -14,7 +14,7 @@ import (
 	"github.com/miekg/dns"
 )
 
-// recovers makes a cluster of a stopped node.
+// recovers recovers a cluster from a stopped node.
 func recovers(t *testing.T, cfg Config) {
 	t.Helper()
 	if err := cfg.Complete(); err != nil {
@@ -30,7 +30,7 @@ func recovers(t *testing.T, cfg Config) {
 	}
 }
 
-// refuses wants no recovery of a node, for a reason.
+// refuses checks that recovery of a node is refused with an error that contains why.
 func refuses(t *testing.T, cfg Config, why string) {
 	t.Helper()
 	if err := cfg.Complete(); err != nil {
@@ -45,7 +45,7 @@ func refuses(t *testing.T, cfg Config, why string) {
 	}
 }
 
-// One of three nodes is left. It goes on as a cluster of its own with all that it had, and another joins it.
+// One of three nodes survives. It continues as a cluster of its own with all its data, and another node joins it.
 func TestRecoverOneOfThree(t *testing.T) {
 	first := nodeConfig(t, "ns1")
 	n1, stop1 := runs(t, first)
@@ -80,7 +80,7 @@ func TestRecoverOneOfThree(t *testing.T) {
 	refuses(t, first, "recovery is not needed")
 }
 
-// Wherever a recovery is cut off, the node starts: as it was, or recovered.
+// Wherever a recovery is interrupted, the node starts, either unchanged or recovered.
 func TestRecoveryIsCutOff(t *testing.T) {
 	cfg := nodeConfig(t, "ns1")
 	n, stop := runs(t, cfg)
@@ -88,14 +88,14 @@ func TestRecoveryIsCutOff(t *testing.T) {
 	changes(t, n, 3)
 	stop()
 	k := &keeper{dir: cfg.DataDir}
-	if err := os.MkdirAll(k.path(filepath.Join(recoveringDir, raftDir)), 0o700); err != nil { // before it was whole
+	if err := os.MkdirAll(k.path(filepath.Join(recoveringDir, raftDir)), 0o700); err != nil { // an incomplete recovery
 		t.Fatal(err)
 	}
 	for cut := range 7 {
 		was := n.State().Epoch
 		recovers(t, cfg)
 		made := &keeper{dir: k.path(recoveredDir)}
-		for i, part := range []string{raftDir, tlsDir, journalDir} { // as takeOver does it, up to a step
+		for i, part := range []string{raftDir, tlsDir, journalDir} { // perform the first cut steps of the swap
 			if cut > 2*i {
 				must(t, os.Rename(k.path(part), made.path(part+".before")))
 			}
@@ -113,7 +113,7 @@ func TestRecoveryIsCutOff(t *testing.T) {
 	}
 }
 
-// A node that runs as a user of its own can read what root has recovered.
+// A node that runs as its own user can read the files that root has recovered.
 func TestRecoveredFilesAreTheNodes(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("only root gives files away")
@@ -139,7 +139,7 @@ func TestRecoveredFilesAreTheNodes(t *testing.T) {
 	}))
 }
 
-// Without its files a recovery says what is missing, and changes nothing.
+// A recovery that lacks files reports which, and changes nothing.
 func TestRecoverNeedsItsFiles(t *testing.T) {
 	cfg := nodeConfig(t, "ns1")
 	refuses(t, cfg, "there is no node data")
@@ -153,8 +153,8 @@ func TestRecoverNeedsItsFiles(t *testing.T) {
 	refuses(t, agent, "is an agent")
 }
 
-// Two of five nodes are left. One is recovered, and the other joins it by itself, answering all the while; so do those that
-// come back with their old data, though they would have a majority of the old cluster.
+// Two of five nodes survive. One is recovered, and the other joins it automatically while it keeps serving. So do the
+// nodes that return with their old data, although they would be a majority of the old cluster.
 func TestOthersJoinWhatWasRecovered(t *testing.T) {
 	first := nodeConfig(t, "ns1")
 	nodes, cfgs, stops := []*Node{}, []Config{}, []func(){}

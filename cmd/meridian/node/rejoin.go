@@ -11,21 +11,20 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// errLeft ends a run of the store, after which the node joins under another id.
+// errLeft ends a run of the Raft store, after which the node joins under a new ID.
 var errLeft = errors.New("this node has given up its id")
 
-// rejoin has this node, while it runs, leave its id in the cluster and join under
-// another one, proved by its certificate. It answers on by what it has until it is
-// level with the others. It gives up its vote first, and so must not be told to when the
-// others have no majority without it.
+// rejoin makes the running node give up its ID and join under a new one, authenticated by its certificate. It keeps
+// serving its current state until it has caught up. It gives up its vote first, so the other nodes must have a majority
+// without it.
 func (n *Node) rejoin(why string) {
 	select {
 	case n.leaving <- why:
-	default: // it is about to
+	default: // already requested
 	}
 }
 
-// leave sets aside what Raft knew under the old id. Raft is closed.
+// leave moves the old ID's Raft data aside, and discards the state if it has diverged. Raft must have stopped.
 func (n *Node) leave(ctx context.Context, why string) error {
 	n.port.ServeJoin(nil, nil)
 	n.port.ServeRejoin(nil)
@@ -52,12 +51,11 @@ func (n *Node) leave(ctx context.Context, why string) error {
 	}
 }
 
-// leftFor begins the label of a member that is coming back under another id,
-// which follows. Its certificate is good until the new one has come to it, for it
-// may have to ask again; and its label is free for the new one.
+// leftFor followed by a new ID is the label of a member that is rejoining under that ID. This frees its label, while
+// its old certificate stays valid in case it has to ask again.
 const leftFor = "left-for-"
 
-// takeBack lets a member join under another id.
+// takeBack serves the request of the member from to join again under a new ID.
 func (n *Node) takeBack(ctx context.Context, from string, r peer.JoinRequest) (peer.JoinReply, error) {
 	store := n.store.Load()
 	if store == nil {
@@ -66,7 +64,7 @@ func (n *Node) takeBack(ctx context.Context, from string, r peer.JoinRequest) (p
 	was, ok := store.State().Members.Get(from)
 	if n.behind(from) {
 		if m, err := member(store.State(), r.NodeLabel, ""); err == nil && m.ID != r.NodeID && n.hears(m.ID) {
-			return peer.JoinReply{}, peer.NotMember(from) // another has its place
+			return peer.JoinReply{}, peer.NotMember(from) // another node has taken its label
 		}
 		ok = true
 	}
@@ -77,7 +75,7 @@ func (n *Node) takeBack(ctx context.Context, from string, r peer.JoinRequest) (p
 	return n.admit(ctx, r, from)
 }
 
-// part takes the vote from a member that comes back as next.
+// part removes a member from Raft, and relabels it as being replaced by the ID next.
 func (n *Node) part(ctx context.Context, was policy.Member, next string) error {
 	store := n.store.Load()
 	if store == nil {
@@ -92,7 +90,7 @@ func (n *Node) part(ctx context.Context, was policy.Member, next string) error {
 	return err
 }
 
-// dismiss takes out the members that have come back under another id. It is a duty of the leader.
+// dismiss removes the old records of members that have rejoined under a new ID. Only the leader calls it.
 func (n *Node) dismiss(ctx context.Context) error {
 	s := n.store.Load().State()
 	for _, m := range s.Members.All {
@@ -107,7 +105,8 @@ func (n *Node) dismiss(ctx context.Context) error {
 	return nil
 }
 
-// askBack asks the node at addr to take this one back for its certificate, or else for its token.
+// askBack asks the node at addr to admit this one. It authenticates with the node's certificate if it has one, and
+// otherwise with its token.
 func (n *Node) askBack(ctx context.Context, addr string, r peer.JoinRequest) (peer.JoinReply, error) {
 	was := n.port.Identity()
 	if was != nil {

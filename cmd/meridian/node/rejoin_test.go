@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// runsAgain starts a node that has no token.
+// runsAgain starts a node without a token, and returns it with a function that stops it.
 func runsAgain(t *testing.T, cfg Config) (*Node, func()) {
 	t.Helper()
 	if err := cfg.Complete(); err != nil {
@@ -27,7 +27,7 @@ func runsAgain(t *testing.T, cfg Config) (*Node, func()) {
 	return n, background(t, n)
 }
 
-// threeNodes starts a cluster and gives its nodes with their configurations, when all of them vote.
+// threeNodes starts a three-node cluster, and returns once all nodes are ready voters.
 func threeNodes(t *testing.T) (nodes []*Node, cfgs []Config, stops []func()) {
 	t.Helper()
 	for i := range 3 {
@@ -49,7 +49,8 @@ func threeNodes(t *testing.T) (nodes []*Node, cfgs []Config, stops []func()) {
 	return nodes, cfgs, stops
 }
 
-// replaced says whether a member votes under another id than old, which is gone with all traces.
+// replaced returns a condition that holds when the member with the given label votes under a new ID, and old has been
+// removed.
 func replaced(n *Node, label, old string) func() bool {
 	return func() bool {
 		s := n.State()
@@ -58,7 +59,7 @@ func replaced(n *Node, label, old string) func() bool {
 	}
 }
 
-// A member that has lost Raft's directory is taken back for its certificate, whatever else is gone or got lost on the way.
+// A member that has lost Raft's directory rejoins with its certificate, whatever else was lost.
 func TestAMemberComesBackByItsCertificate(t *testing.T) {
 	nodes, cfgs, stops := threeNodes(t)
 	n1, n2, stop := nodes[0], nodes[1], stops[1]
@@ -99,7 +100,7 @@ func TestAMemberComesBackByItsCertificate(t *testing.T) {
 	}
 }
 
-// A node that is told to, while it runs, leaves its id and joins again; its clients do not notice.
+// A running node can rejoin under a new ID without its clients noticing.
 func TestARunningNodeJoinsAgain(t *testing.T) {
 	nodes, _, _ := threeNodes(t)
 	client := &dns.Client{Timeout: patience}
@@ -123,7 +124,7 @@ func TestARunningNodeJoinsAgain(t *testing.T) {
 	}
 }
 
-// A certificate is no good for who was removed, nor for the label of another node that lives.
+// A certificate cannot readmit a removed node, or claim the label of another running node.
 func TestWhoIsNotTakenBack(t *testing.T) {
 	nodes, cfgs, stops := threeNodes(t)
 	n1, n2 := nodes[0], nodes[1]

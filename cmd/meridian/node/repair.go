@@ -11,14 +11,15 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// A damaged file keeps no node from starting where the same is in another file, in
-// the state or at other nodes. What was damaged stays beside what takes its place.
+// A damaged file does not stop a node from starting if its content can be had from another file, the state or other
+// nodes. The damaged copy is kept beside its replacement.
 const (
 	damagedSuffix = ".damaged"
-	asideSuffix   = ".aside" // of what is whole, but of no use any more
+	asideSuffix   = ".aside" // for data that is intact but obsolete
 )
 
-// setAside gives a file or directory another name, in place of what had that name before.
+// setAside renames a file or directory by adding suffix, replacing anything of that name. It does nothing if the file
+// does not exist.
 func (k *keeper) setAside(name, suffix string) error {
 	path := k.path(name)
 	if _, err := os.Lstat(path); errors.Is(err, os.ErrNotExist) {
@@ -30,7 +31,7 @@ func (k *keeper) setAside(name, suffix string) error {
 	return os.Rename(path, path+suffix)
 }
 
-// replace writes a file in place of one that is damaged or missing.
+// replace writes a file, first setting aside any damaged copy.
 func (k *keeper) replace(name string, data []byte) error {
 	if err := k.setAside(name, damagedSuffix); err != nil {
 		return err
@@ -38,7 +39,7 @@ func (k *keeper) replace(name string, data []byte) error {
 	return k.write(name, data)
 }
 
-// memberID reads a file that holds an id, or gives "" when it holds none.
+// memberID returns the member ID in a file, or "" if the file is missing or malformed.
 func (k *keeper) memberID(name string) string {
 	b, err := k.read(name)
 	if err != nil || len(b) != len(randomID()) {
@@ -52,9 +53,8 @@ func (k *keeper) memberID(name string) string {
 	return string(b)
 }
 
-// identify gives the node's identity, or nil when it has none. Out of the state and the
-// cluster's key a node can make itself another certificate, for the member that it
-// is: by id, or by its label.
+// identify loads the node's identity, or returns nil if it has none. If the certificate is damaged, the node issues
+// itself a new one from the state and the cluster key. It finds its member record by id, or else by its label.
 func (n *Node) identify(id string) (*peer.Identity, error) {
 	identity, damage := n.keeper.identity("")
 	s := n.State()
@@ -94,7 +94,8 @@ func (n *Node) identify(id string) (*peer.Identity, error) {
 	return peer.NewIdentity(id, s.Cluster.ID, s.Cluster.CA, cert, key)
 }
 
-// restoreID puts the files right that say who this node is. Raft's directory is whole otherwise.
+// restoreID rewrites the files that hold this node's ID if they are damaged. The rest of Raft's directory must be
+// intact.
 func (n *Node) restoreID(id string) {
 	for _, name := range []string{idFile, nodeIDFile} {
 		if n.keeper.memberID(name) == id {
@@ -107,10 +108,10 @@ func (n *Node) restoreID(id string) {
 	}
 }
 
-// callKey asks a node for the cluster's key.
+// callKey is the call that asks a node for the cluster key.
 const callKey = "key"
 
-// answerKey lets other nodes have the cluster's key back. They had it when they joined.
+// answerKey registers the call by which other nodes recover the cluster key, which they received when they joined.
 func (n *Node) answerKey() {
 	n.port.Handle(callKey, func(context.Context, string, []byte) ([]byte, error) {
 		if key := n.keeper.key(); n.opensWith(key) {
@@ -120,17 +121,18 @@ func (n *Node) answerKey() {
 	})
 }
 
-// opensWith says whether a key is the cluster's.
+// opensWith reports whether key is the cluster key, by unsealing the authority's key with it.
 func (n *Node) opensWith(key []byte) bool {
 	_, err := (&keeper{seal: key}).open(authorityKey, n.State().Cluster.CAKey)
 	return err == nil
 }
 
-// regainKey gets the cluster's key from another node if this one's is damaged. It returns when it is right.
+// regainKey fetches the cluster key from another node if this node's copy is damaged. It returns once the key is right,
+// or ctx is done.
 func (n *Node) regainKey(ctx context.Context) {
 	told := false
 	for ; ctx.Err() == nil; pause(ctx, time.Second) {
-		if n.State().Cluster.CAKey == nil { // it is not known yet what the key has to open
+		if n.State().Cluster.CAKey == nil { // no state yet to test the key against
 			continue
 		}
 		if n.opensWith(n.keeper.key()) {
@@ -156,6 +158,7 @@ func (n *Node) regainKey(ctx context.Context) {
 	}
 }
 
+// pause waits for d, or until ctx is done.
 func pause(ctx context.Context, d time.Duration) {
 	select {
 	case <-ctx.Done():

@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// damages are what becomes of a file on a bad disk.
+// damages maps the name of each kind of disk damage to a function that inflicts it on a file.
 var damages = map[string]func(t *testing.T, path string){
 	"missing": func(t *testing.T, path string) { must(t, os.Remove(path)) },
 	"empty":   func(t *testing.T, path string) { must(t, os.Truncate(path, 0)) },
@@ -33,6 +33,7 @@ var damages = map[string]func(t *testing.T, path string){
 	},
 }
 
+// must fails the test if err is not nil.
 func must(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
@@ -40,8 +41,8 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// Whichever file of a node is damaged, and however: it starts without a token, as
-// the member that it was, answers, votes, and opens the cluster's secrets.
+// With any one file damaged in any way, a node starts without a token under its old ID, serves, votes and has the
+// cluster key.
 func TestOneDamagedFile(t *testing.T) {
 	nodes, cfgs, stops := threeNodes(t)
 	n1, n2, stop := nodes[0], nodes[1], stops[1]
@@ -75,7 +76,7 @@ func TestOneDamagedFile(t *testing.T) {
 	}
 }
 
-// An id under which to join is kept until that is done, unless it is damaged, or the node has had it.
+// A reserved ID is kept until the join completes, unless it is damaged or the node has already used it.
 func TestReservedID(t *testing.T) {
 	k := &keeper{dir: t.TempDir()}
 	first, err := k.reserve()
@@ -103,7 +104,7 @@ func TestReservedID(t *testing.T) {
 	}
 }
 
-// A drain of this node alone whose target is damaged drains nothing else; those that are whole stay in force.
+// A local drain with a damaged target drains nothing else, and the intact drains stay in force.
 func TestDamagedDrain(t *testing.T) {
 	dir := t.TempDir()
 	g := newGlass(t, dir)
@@ -115,7 +116,7 @@ func TestDamagedDrain(t *testing.T) {
 	text, err := os.ReadFile(file)
 	must(t, err)
 	must(t, os.WriteFile(file, bytes.Replace(text, []byte("web/b"), []byte("web/c"), 1), 0o600))
-	for range 2 { // the second start finds nothing amiss
+	for range 2 { // the second start finds a repaired file
 		if got := newGlass(t, dir).Controls(); len(got) != 1 || got[0].Target != first.Target {
 			t.Errorf("in force are %+v", got)
 		}
@@ -125,7 +126,7 @@ func TestDamagedDrain(t *testing.T) {
 	}
 }
 
-// A node that is alone and has lost Raft's log answers on, says which command helps, and that does.
+// A lone node that has lost Raft's log keeps serving and names the command that repairs it, which works.
 func TestAloneWithoutItsLog(t *testing.T) {
 	cfg := nodeConfig(t, "ns1")
 	n, stop := runs(t, cfg)
@@ -147,7 +148,7 @@ func TestAloneWithoutItsLog(t *testing.T) {
 	}
 }
 
-// A node that has lost its journal, too, knows no other member; it finds them where it is to join.
+// A node that has also lost its journal knows no members, and finds them through cluster.join.
 func TestWithoutLogAndJournal(t *testing.T) {
 	nodes, cfgs, stops := threeNodes(t)
 	old := nodes[1].id()

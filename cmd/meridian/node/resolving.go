@@ -15,10 +15,11 @@ import (
 
 const (
 	resolveEvery = 2 * time.Second
-	maxResolved  = 100 // names in one entry of the log; the others come with the next
+	maxResolved  = 100 // the most names in one log entry; the rest follow in the next
 )
 
-// resolve is a duty of the leader: it settles what host names outside the zones stand for, by what all vantages were told of them.
+// resolve commits the addresses of external hostnames, as agreed by the vantages, and removes unused ones. Only the
+// leader calls it.
 func (n *Node) resolve(ctx context.Context, d *duties) {
 	s := d.state()
 	names := change.Resolvable(s)
@@ -31,7 +32,7 @@ func (n *Node) resolve(ctx context.Context, d *duties) {
 	}
 }
 
-// resolved are the names of which the vantages say something else than the state.
+// resolved asks all vantages to resolve names, and returns the resolutions that differ from the state.
 func (n *Node) resolved(ctx context.Context, s *policy.State, names []policy.Name, now int64) (list []policy.Resolution) {
 	if len(names) == 0 {
 		return nil
@@ -52,7 +53,7 @@ func (n *Node) resolved(ctx context.Context, s *policy.State, names []policy.Nam
 			if said[j].Vantage = r.Node; i < len(r.said) {
 				said[j].Lookup = r.said[i]
 			}
-			if id, ok := steered[said[j].Owner]; ok { // else its addresses would be answered for good because they are answered
+			if id, ok := steered[said[j].Owner]; ok { // a loop, in which the addresses would sustain themselves forever
 				said[j].Lookup = health.Lookup{Error: fmt.Sprintf("it points back to %s, which service %s steers", said[j].Owner, id)}
 			}
 		}
@@ -65,7 +66,8 @@ func (n *Node) resolved(ctx context.Context, s *policy.State, names []policy.Nam
 	return list
 }
 
-// resolveFirst has host names resolved that a change brings, so that what it makes has an answer from the first moment.
+// resolveFirst resolves and commits the new hostnames in a change before it is proposed, so that its endpoints have
+// addresses from the start.
 func (n *Node) resolveFirst(ctx context.Context, c change.Change) error {
 	s := n.State()
 	names, must := change.Unresolved(s, c)
@@ -96,7 +98,7 @@ func (n *Node) resolveFirst(ctx context.Context, c change.Change) error {
 	return err
 }
 
-// foreseen is a state that may come to be, with the addresses of the host names that are new in it.
+// foreseen returns a hypothetical state with the addresses of its new hostnames filled in.
 func (n *Node) foreseen(s *policy.State) *policy.State {
 	names := slices.DeleteFunc(s.OutsideNames(), func(name policy.Name) bool { return s.Resolutions.Has(name.Key()) })
 	if len(names) == 0 {
@@ -109,7 +111,7 @@ func (n *Node) foreseen(s *policy.State) *policy.State {
 	return s
 }
 
-// tellResolutions tells of host names that have other addresses, cannot be resolved any more, or can again.
+// tellResolutions emits events for hostnames whose addresses changed, or that stopped or resumed resolving.
 func (e *events) tellResolutions(old, next *policy.State) {
 	for _, key := range next.Resolutions.Touched(old.Resolutions) {
 		r, ok := next.Resolutions.Get(key)
@@ -135,6 +137,7 @@ func (e *events) tellResolutions(old, next *policy.State) {
 	}
 }
 
+// addressList joins addresses with commas.
 func addressList(list []netip.Addr) string {
 	texts := make([]string, len(list))
 	for i, a := range list {
@@ -143,7 +146,7 @@ func addressList(list []netip.Addr) string {
 	return strings.Join(texts, ", ")
 }
 
-// unresolved says which host names of endpoints cannot be resolved.
+// unresolved warns of endpoint hostnames that cannot be resolved.
 func unresolved(s *policy.State, a *policy.Amiss) {
 	const most = 10
 	more := 0

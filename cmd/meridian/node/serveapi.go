@@ -16,11 +16,11 @@ import (
 	"github.com/meridian-gtm/meridian/web"
 )
 
-// openSocket opens the API's Unix socket, which only the node's own user and root can reach. A node does without where the
-// path is too long for one: what it proves can be had over loopback in most cases.
+// openSocket opens the API's Unix socket, which only the node's user and root can reach. It returns nil on failure,
+// such as a path that is too long, since loopback can usually serve instead.
 func (n *Node) openSocket() net.Listener {
 	path := n.keeper.path(policy.SocketName)
-	_ = os.Remove(path) // that a process left which was killed; the API's port is ours by now, so nobody serves there
+	_ = os.Remove(path) // left by a killed process; this one holds the API port, so it is not in use
 	l, err := net.Listen("unix", path)
 	if err == nil {
 		if err = os.Chmod(path, 0o600); err == nil {
@@ -32,7 +32,7 @@ func (n *Node) openSocket() net.Listener {
 	return nil
 }
 
-// serveAPI serves the API until ctx ends.
+// serveAPI serves the API until ctx is done.
 func (n *Node) serveAPI(ctx context.Context) error {
 	handler := web.New(web.Config{
 		Node: n, Local: n.glass, Log: n.log, Registry: n.registry, Proxies: n.cfg.API.TrustedProxies, Version: n.opts.Version,
@@ -44,7 +44,7 @@ func (n *Node) serveAPI(ctx context.Context) error {
 		limit, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 		defer cancel()
 		if server.Shutdown(limit) != nil {
-			server.Close() // event streams end only so
+			server.Close() // event streams never end by themselves
 		}
 	})
 	defer stop()

@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
-// withSignal is stateWith, with the pool checked by a signal too, for which down follows when it is stale.
+// withSignal is like stateWith, but a signal also checks the pool, and means down when it is stale.
 func withSignal(members int) *policy.State {
 	s := stateWith(members).Clone()
 	s.Feature = policy.FeatureLevel
@@ -22,7 +22,7 @@ func withSignal(members int) *policy.State {
 	return s
 }
 
-// Nobody probes for a signal; what others say of the checks beside it still lands in its place.
+// No vantage probes a signal, and opinions of the other checks still land in the right positions.
 func TestSignalIsNotProbed(t *testing.T) {
 	s := withSignal(2)
 	list := listOf(s)
@@ -69,7 +69,7 @@ func TestSignalInEvidence(t *testing.T) {
 	}
 }
 
-// The leader judges signals, though it is blind and hears nobody, and marks one that has grown stale once.
+// The leader decides signals even without any reports, and marks a stale one only once.
 func TestDutiesSignals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := withSignal(3)
@@ -98,7 +98,7 @@ func TestDutiesSignals(t *testing.T) {
 	})
 }
 
-// What grew stale while there was no leader may be given to the new one first.
+// A new leader allows time to refresh a signal that became stale while there was no leader.
 func TestDutiesSignalsOfBefore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := judged(withSignal(1), map[string]policy.Status{"web/a@billing": up})
@@ -118,7 +118,7 @@ func TestDutiesSignalsOfBefore(t *testing.T) {
 	})
 }
 
-// An island takes nothing out by a signal: nobody can give it one.
+// Island mode ignores signals, which cannot be refreshed without a leader.
 func TestIslandSignals(t *testing.T) {
 	s := judged(withSignal(3), map[string]policy.Status{"web/a@billing": up, "web/a@tcp": up})
 	i := island{grace: grace}

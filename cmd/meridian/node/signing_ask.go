@@ -24,13 +24,14 @@ const (
 	maxKeyRecordBytes  = 8 << 10
 )
 
-// keyAsker asks other servers for the records at a zone's apex or, with rrsigs, for their signatures instead.
+// keyAsker queries other servers for the records at a zone's apex or, if the client asks for signatures, for those
+// instead.
 type keyAsker struct {
 	delegator
 	policy policy.SigningPolicy
 }
 
-// keyAnswer is one server's records of the type that was asked for.
+// keyAnswer holds one server's records of the requested type, or the reason for its failure.
 type keyAnswer struct {
 	server  string
 	data    [][]byte
@@ -38,6 +39,7 @@ type keyAnswer struct {
 	failure string
 }
 
+// newKeyAsker returns a client for the zone of a signing policy.
 func newKeyAsker(cfg Config, p policy.SigningPolicy) *keyAsker {
 	resolvers := cfg.Probing.Resolvers
 	if len(resolvers) == 0 {
@@ -108,6 +110,7 @@ func (k *keyAsker) findParent(ctx context.Context) (parent policy.Name, hosts []
 	return "", nil, errors.New("the resolver knows no zone above this one")
 }
 
+// resolve sends a recursive query to the policy's resolver, or else to the node's.
 func (k *keyAsker) resolve(ctx context.Context, name string, typ uint16) (*dns.Msg, error) {
 	via, guarded := k.system, false
 	if addr, err := policy.SigningAddress(k.policy.ParentOrDefault().Resolver); err == nil {
@@ -126,7 +129,7 @@ func (k *keyAsker) resolve(ctx context.Context, name string, typ uint16) (*dns.M
 	return m, nil
 }
 
-// askEach asks servers, each a host name or an address, concurrently.
+// askEach queries servers concurrently. Each is a hostname or an address.
 func (k *keyAsker) askEach(ctx context.Context, servers []string, typ uint16) []keyAnswer {
 	answers := make([][]keyAnswer, len(servers))
 	var all sync.WaitGroup
@@ -143,7 +146,7 @@ func (k *keyAsker) askEach(ctx context.Context, servers []string, typ uint16) []
 	return slices.Concat(answers...)
 }
 
-// askHost asks each address of a host, and gives their different answers. An address family that fails altogether is
+// askHost queries each address of a host, and returns the distinct answers. An address family that fails altogether is
 // left out if the other works, because many nodes have only one.
 func (k *keyAsker) askHost(ctx context.Context, host string, typ uint16) (list []keyAnswer) {
 	found := addresses(func(name string, typ uint16) (*dns.Msg, error) { return k.resolve(ctx, name, typ) }, dns.Fqdn(host))
@@ -171,7 +174,8 @@ func (k *keyAsker) askHost(ctx context.Context, host string, typ uint16) (list [
 	return slices.CompactFunc(list, func(a, b keyAnswer) bool { return reflect.DeepEqual(a, b) })
 }
 
-// askAddress words its failures without ports or times, so that a lasting one is written to the log only once.
+// askAddress queries one address. Its failure messages omit ports and times, so that a lasting failure is committed
+// only once.
 func (k *keyAsker) askAddress(ctx context.Context, server string, addr netip.AddrPort, typ uint16) keyAnswer {
 	failed := func(why string) keyAnswer { return keyAnswer{server: server, failure: why} }
 	if err := k.guard.Check(addr); err != nil {
@@ -210,6 +214,7 @@ func (k *keyAsker) askAddress(ctx context.Context, server string, addr netip.Add
 	return answer
 }
 
+// ownedBy reports whether name is the owner of rr.
 func ownedBy(rr dns.RR, name policy.Name) bool {
 	owner, err := policy.ParseName(rr.Header().Name)
 	return err == nil && owner == name

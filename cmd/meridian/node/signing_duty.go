@@ -17,10 +17,10 @@ import (
 const (
 	signingTick  = 200 * time.Millisecond
 	signingRetry = 5 * time.Second // after findings or keys failed to reach the state
-	signingLooks = 64              // zones that are looked at concurrently, and that share a log entry
+	signingLooks = 64              // the most zones that are inspected concurrently, and share a log entry
 )
 
-// GenerateKey makes a DNSSEC key pair.
+// GenerateKey generates a DNSSEC key pair.
 func (n *Node) GenerateKey(algorithm uint8, flags uint16) (pkcs8, record []byte, err error) {
 	return sign.Generate(algorithm, flags)
 }
@@ -34,8 +34,8 @@ func (n *Node) SignedZone(flat *policy.Zone, signing *policy.Signing, at time.Ti
 	return signer.Zone(flat, at, yield)
 }
 
-// signingDuty decides when the leader looks at each signed zone, and records the findings that are news.
-// It holds only a schedule, so a new leader starts by looking at every zone.
+// signingDuty decides when the leader inspects each signed zone, and commits the findings that change the state. It
+// holds only a schedule, so a new leader starts by inspecting every zone.
 type signingDuty struct {
 	*duties
 	look func(ctx context.Context, s *policy.State, zone policy.Name) change.ZoneFindings
@@ -47,13 +47,13 @@ type signingDuty struct {
 	done     chan signingLook
 }
 
-// signingLook is the result of one look at a zone.
+// signingLook is the result of inspecting one zone.
 type signingLook struct {
 	change.ZoneFindings
 	began int64
 }
 
-// tendSignings moves signed zones through their steps until ctx ends.
+// tendSignings moves signed zones through their steps until ctx is done. Only the leader runs it.
 func (n *Node) tendSignings(ctx context.Context, d *duties) {
 	inspector := &signingInspector{node: n, clock: d.clock}
 	duty := &signingDuty{
@@ -69,14 +69,14 @@ func (n *Node) tendSignings(ctx context.Context, d *duties) {
 	})
 }
 
-// schedule has a zone looked at no later than at.
+// schedule has a zone inspected no later than at.
 func (d *signingDuty) schedule(key string, at int64) {
 	if old, ok := d.due[key]; !ok || at < old {
 		d.due[key], d.earliest = at, min(d.earliest, at)
 	}
 }
 
-// follow schedules the zones that a new state concerns.
+// follow schedules the zones that are affected by the changes in s.
 func (d *signingDuty) follow(s *policy.State) {
 	was := d.seen
 	d.seen = s
@@ -104,7 +104,7 @@ func (d *signingDuty) follow(s *policy.State) {
 	}
 }
 
-// launch starts the looks that are due.
+// launch starts the inspections that are due.
 func (d *signingDuty) launch(ctx context.Context, looks *sync.WaitGroup) {
 	s, now := d.seen, d.clock()
 	if now < d.earliest {
@@ -124,7 +124,7 @@ func (d *signingDuty) launch(ctx context.Context, looks *sync.WaitGroup) {
 	}
 }
 
-// record proposes what the finished looks have found, and schedules the next ones.
+// record proposes the findings of finished inspections, and schedules the next ones.
 func (d *signingDuty) record(ctx context.Context) {
 	var finished []signingLook
 	var news []change.ZoneFindings

@@ -17,20 +17,22 @@ const (
 	recheckNodes = time.Second
 )
 
-// signingInspector finds out what package rollover needs to know about a zone.
+// signingInspector collects the facts about a zone that package rollover needs.
 type signingInspector struct {
 	node  *Node
 	clock func() int64
 
 	mu        sync.Mutex // guards what all zones share
-	served    uint64     // every node answers by this index
-	behind    []string   // the nodes that were behind at asked
+	served    uint64     // every node has published this index
+	behind    []string   // the nodes that were behind when last asked
 	asked     time.Time
 	able      uint64 // every node could sign at this index
 	steered   map[policy.Name]uint32
 	steeredOf [2]uint64
 }
 
+// look generates any keys that are due, and finds out which servers serve the zone's current keys and what its parent
+// publishes.
 func (i *signingInspector) look(ctx context.Context, state *policy.State, zone policy.Name) change.ZoneFindings {
 	f := change.ZoneFindings{Zone: zone}
 	z, _ := state.Zones.Get(zone.Key())
@@ -61,7 +63,7 @@ func (i *signingInspector) look(ctx context.Context, state *policy.State, zone p
 	return f
 }
 
-// makeKeys fills an order unless it was refused, which the zone's status reports.
+// makeKeys generates the keys of an order, unless it was refused, which the zone's status reports.
 func (i *signingInspector) makeKeys(order rollover.Order, refused error) []policy.ZoneKey {
 	if refused != nil {
 		return nil
@@ -73,6 +75,7 @@ func (i *signingInspector) makeKeys(order rollover.Order, refused error) []polic
 	return keys
 }
 
+// steeredTTLs is rollover.SteeredTTLs with a cache.
 func (i *signingInspector) steeredTTLs(s *policy.State) map[policy.Name]uint32 {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -89,7 +92,8 @@ func (i *signingInspector) serversBehind(ctx context.Context, s *policy.State, z
 	return behind
 }
 
-// nodesBehind includes unreachable nodes, because those may still be answering queries.
+// nodesBehind lists the nodes that have not published index. It includes unreachable nodes, because those may still be
+// answering queries.
 func (i *signingInspector) nodesBehind(ctx context.Context, index uint64) []string {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -143,6 +147,8 @@ func (i *signingInspector) signersBehind(ctx context.Context, z *policy.Zone, s 
 	return i.node.keyAsker(s.Policy).lacking(ctx, wantedNS(z), keys)
 }
 
+// parent returns the DS records that a zone's parent publishes. If this cluster hosts the parent, they come from the
+// state.
 func (i *signingInspector) parent(ctx context.Context, state *policy.State, s *policy.Signing) *policy.ParentView {
 	settings, own := s.Policy.ParentOrDefault(), rollover.OwnParent(state, s.Zone)
 	switch {

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	rrsigTagAt = 16 // where the key tag is in the RDATA of an RRSIG record
+	rrsigTagAt = 16 // offset of the key tag in the RDATA of an RRSIG record
 	// roundWithin limits each round of queries, so that a silent server leaves time for the next.
 	roundWithin = 2 * askWithin
 )
@@ -56,7 +56,7 @@ func (k *keyAsker) delegatedSignatures(ctx context.Context, types ...uint16) (li
 	return list, ok
 }
 
-// signedOnly lists the servers that gave signatures for a record set, all of which match.
+// signedOnly lists the servers that returned at least one signature for a record set, and only ones that match.
 func signedOnly(answers []keyAnswer, match func(rrsig []byte) bool) (servers []string) {
 	for _, a := range answers {
 		if len(a.data) > 0 && !slices.ContainsFunc(a.data, func(rrsig []byte) bool { return !match(rrsig) }) {
@@ -67,7 +67,7 @@ func signedOnly(answers []keyAnswer, match func(rrsig []byte) bool) (servers []s
 	return slices.Compact(servers)
 }
 
-// ServersNeeding lists the delegated servers of a zone that are seen to sign with none but the keys of some tags.
+// ServersNeeding lists the delegated servers of a zone that are seen to sign only with keys that have the given tags.
 func (n *Node) ServersNeeding(ctx context.Context, s *policy.Signing, tags []uint16) []string {
 	ctx, cancel := context.WithTimeout(ctx, 3*roundWithin)
 	defer cancel()
@@ -77,10 +77,11 @@ func (n *Node) ServersNeeding(ctx context.Context, s *policy.Signing, tags []uin
 	})
 }
 
-// stillDelegated begins the entry of SigningWait.Behind that holds up a zone which has not moved yet.
+// stillDelegated begins the entry of SigningWait.Behind for a zone whose delegation has not moved away yet.
 const stillDelegated = "the parent to stop delegating to "
 
-// holdForDelegation adds to the servers that are behind while the parent delegates to this cluster or its secondaries.
+// holdForDelegation returns behind, or a reason to keep waiting if the parent still delegates to this cluster or its
+// secondaries.
 func (i *signingInspector) holdForDelegation(ctx context.Context, state *policy.State, s *policy.Signing, behind []string) []string {
 	var ours []string
 	if len(s.Wait.Behind) > 0 {
@@ -113,8 +114,8 @@ func ownServers(answers []keyAnswer, own [][]byte, before []string) []string {
 	return slices.Compact(servers)
 }
 
-// soaSignatures are the current ones, and the previous ones that secondaries may still have. There are none if this
-// node cannot sign the zone.
+// soaSignatures returns this cluster's current SOA signatures, and the previous ones that secondaries may still serve.
+// It returns none if this node cannot sign the zone.
 func (i *signingInspector) soaSignatures(state *policy.State, s *policy.Signing) [][]byte {
 	z, ok := state.Zones.Get(s.Zone.Key())
 	signer, err := sign.Open(s, i.node.Open)

@@ -7,7 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/rollover"
 )
 
-// tellSignings reports the zones whose DNSSEC state, step or required action has changed.
+// tellSignings emits events for zones whose DNSSEC state, step or required action has changed.
 func (e *events) tellSignings(old, next *policy.State) {
 	for _, key := range next.SigningsTouched(old) {
 		was, is := rollover.Describe(old.SigningOf(key)), rollover.Describe(next.SigningOf(key))
@@ -26,7 +26,7 @@ func (e *events) tellSignings(old, next *policy.State) {
 	}
 }
 
-// signingMetrics shows where each signed zone stands. Unsigned zones have no series.
+// signingMetrics is the Prometheus collector for the DNSSEC state of signed zones. Unsigned zones have no series.
 type signingMetrics struct{ state func() *policy.State }
 
 var (

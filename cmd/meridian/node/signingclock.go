@@ -53,8 +53,9 @@ func (n *Node) clocksAhead(ctx context.Context) []time.Duration {
 	return ahead
 }
 
-// agreedClock is the median of clocks, of which the first is this node's. Of two middle ones it takes the one nearer
-// to the time known so far. A clock that is close to the median is kept, because NTP is more precise than a round trip.
+// agreedClock returns the median of clock offsets, of which the first is this node's. Of two middle values it takes the
+// one nearer to known. It keeps this node's clock if that is close to the median, because NTP is more precise than a
+// round trip.
 func agreedClock(clocks []time.Duration, known time.Duration) time.Duration {
 	sorted := slices.Sorted(slices.Values(clocks))
 	median := sorted[(len(sorted)-1)/2]

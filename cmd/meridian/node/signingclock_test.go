@@ -32,7 +32,7 @@ func TestAgreedClock(t *testing.T) {
 	}
 }
 
-// signsAt reports whether a node's signature of example.test's SOA is valid so far from now.
+// signsAt reports whether a node's signature of example.test's SOA is valid at the given offset from now.
 func signsAt(n *Node, ahead time.Duration) bool {
 	m, err := dns.Exchange(new(dns.Msg).SetQuestion("example.test.", dns.TypeSOA).SetEdns0(1232, true), n.cfg.DNS.Listen[0])
 	return err == nil && len(m.Answer) == 2 && m.Answer[1].(*dns.RRSIG).ValidityPeriod(time.Now().Add(ahead))

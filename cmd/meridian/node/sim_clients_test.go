@@ -11,30 +11,32 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// simLedger is what clients were told. They may count on this: no node answers by nothing, nor by
-// a state before one that its machine has answered by; there is one state for each change; the state's clock is
-// not ahead; and a write that was acknowledged comes after all that were acknowledged before it, and stays.
+// simLedger records what clients were told, and checks these guarantees:
+//   - No node serves an empty state, or one older than its machine has served.
+//   - Each log index has only one state.
+//   - The state's clock is not ahead.
+//   - An acknowledged write follows all writes acknowledged before it began, and is never lost.
 type simLedger struct {
 	w      *simWorld
 	mu     sync.Mutex
-	hashes map[uint64]uint64 // of the states that somebody answered by, by their last change
+	hashes map[uint64]uint64 // of the states that were served, by index
 	shown  map[*simMachine]policy.Position
 	acked  map[string]policy.Outcome
-	newest uint64 // of those
+	newest uint64 // the highest acknowledged index
 }
 
 func newSimLedger(w *simWorld) *simLedger {
 	return &simLedger{w: w, hashes: map[uint64]uint64{}, shown: map[*simMachine]policy.Position{}, acked: map[string]policy.Outcome{}}
 }
 
-// last is the newest change that was acknowledged.
+// last returns the highest acknowledged index.
 func (l *simLedger) last() uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.newest
 }
 
-// answers checks a state by which a machine answers from now on.
+// answers checks a state that a machine starts to serve.
 func (l *simLedger) answers(m *simMachine, s *policy.State) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -54,7 +56,8 @@ func (l *simLedger) answers(m *simMachine, s *policy.State) {
 	l.hashes[s.Index], l.shown[m] = hash, at
 }
 
-// wrote notes a write that was acknowledged. When it was begun, last was the newest one that was.
+// wrote checks and records an acknowledged write. last was the highest acknowledged index when it began, and based is
+// the revision it required, if any.
 func (l *simLedger) wrote(last uint64, based *uint64, o policy.Outcome) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -68,7 +71,7 @@ func (l *simLedger) wrote(last uint64, based *uint64, o policy.Outcome) {
 	l.newest = max(l.newest, o.Index)
 }
 
-// kept checks that a state has all that was acknowledged.
+// kept checks that a state contains every acknowledged write.
 func (l *simLedger) kept(s *policy.State) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -79,7 +82,7 @@ func (l *simLedger) kept(s *policy.State) {
 	}
 }
 
-// write changes something, at one node after the other until that is acknowledged.
+// write proposes a change at random nodes until one acknowledges it.
 func (w *simWorld) write(ctx context.Context, r *rand.Rand, request string) {
 	last := w.ledger.last()
 	c := change.Change{Request: request, Actor: "test", Body: change.PutSecret{Secret: policy.Secret{Name: request, Sealed: make([]byte, 1+r.IntN(500))}}}
@@ -103,7 +106,7 @@ func (w *simWorld) write(ctx context.Context, r *rand.Rand, request string) {
 		stop()
 		cancel()
 		switch {
-		case n.port.up.Err() != nil: // a node that was killed tells nobody anything
+		case n.port.up.Err() != nil: // a killed node returns no response
 		case err == nil:
 			w.ledger.wrote(last, c.IfMatch, o)
 			return

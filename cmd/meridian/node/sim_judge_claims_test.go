@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/safety"
 )
 
-// checkClaims asks a random node what an operator would.
+// checkClaims checks what a random node would tell an operator about windows and outages.
 func (j *simJudge) checkClaims() {
 	v := simPick(j.rand, j.servers...)
 	if j.truth.Load().vanished[v.region] || len(j.history)%2 == 0 {
@@ -94,7 +94,7 @@ func (j *simJudge) checkReports() {
 	}
 }
 
-// moment is the index of the last tick before a time of the state's clock.
+// moment returns the index of the last tick before a time of the state's clock.
 func (j *simJudge) moment(clock int64) int {
 	i, _ := slices.BinarySearchFunc(j.history, time.Unix(0, clock), func(m simMoment, at time.Time) int { return m.at.Compare(at) })
 	return max(0, i-1)
@@ -168,5 +168,5 @@ func (j *simJudge) checkOnset(r *policy.EvacuationReport, targets []*simEndpoint
 	}
 }
 
-// simSince is the time from the start of the simulation to a time of the state's clock.
+// simSince returns the time from the start of the simulation to a time of the state's clock.
 func simSince(clock int64) time.Duration { return simNow() - time.Since(time.Unix(0, clock)) }

@@ -23,13 +23,14 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 
+// simElection is how long an election takes.
 const simElection = 2 * time.Second
 
 var errSimNetwork = errors.New("the network is cut")
 
-// simVantage is a node or an agent. All that probes, votes, publishes, answers and reports is the product's.
+// simVantage is a simulated node or agent. It probes, votes, publishes, answers and reports with the product's code.
 type simVantage struct {
-	*Node  // of an agent, only prober and references are set
+	*Node  // an agent uses only its prober and references
 	name   string
 	region int
 	agent  bool
@@ -37,8 +38,8 @@ type simVantage struct {
 	started time.Time
 	health  *healthWatch
 	led     bool       // it has a leader
-	applied int        // entries of the log
-	list    *checkList // of an agent
+	applied int        // number of log entries applied
+	list    *checkList // an agent's assigned checks come from this list
 
 	view    *dnsserver.View // that answers were sampled from
 	answers *simAnswers
@@ -49,8 +50,8 @@ type simLog struct {
 	mu     sync.Mutex
 	states []*policy.State
 
-	leader  *simVantage // nil: none
-	vacant  time.Time   // since when
+	leader  *simVantage // nil if there is none
+	vacant  time.Time   // since when there has been no leader
 	resign  context.CancelFunc
 	driller *driller
 	leading context.Context
@@ -89,6 +90,7 @@ func (j *simJudge) propose(by *simVantage, c change.Change) (policy.Outcome, err
 	return out, err
 }
 
+// replicate delivers the log to the nodes that the leader can reach.
 func (j *simJudge) replicate() {
 	for _, v := range j.servers {
 		if v.applied == len(j.states) || j.leader == nil || !j.connected(j.leader, v) {
@@ -143,6 +145,7 @@ func (simDrillWorld) preflight(context.Context, *policy.State, *policy.DrillPlan
 	return nil
 }
 
+// lead makes v the leader.
 func (j *simJudge) lead(v *simVantage) {
 	j.leader = v
 	j.leading, j.resign = context.WithCancel(j.ctx)
@@ -187,7 +190,7 @@ func (j *simJudge) work(tick int) {
 	}
 }
 
-// answerCall is the cluster port, without the encoding.
+// answerCall stands in for the cluster port, without the encoding.
 func (j *simJudge) answerCall(ctx context.Context, from *simVantage, addr, name string, in, out any) error {
 	to := j.vantages[slices.IndexFunc(j.vantages, func(v *simVantage) bool { return v.name == hostOf(addr) })]
 	if !j.connected(from, to) {
@@ -205,7 +208,7 @@ func (j *simJudge) answerCall(ctx context.Context, from *simVantage, addr, name 
 		reply = to.left.led.tell(time.Now())
 	case "evidence":
 		reply = evidence(to.prober, in.(evidenceRequest))
-	case "outside", "residual", "sources": // nobody looks from outside, and nobody sends logs
+	case "outside", "residual", "sources": // the simulation has no answer prober and no access logs
 		return nil
 	default:
 		j.t.Errorf("the simulation does not know the call %q", name)
@@ -252,6 +255,7 @@ func (j *simJudge) addVantage(name string, region int, agent bool) {
 	j.running.Go(func() { _ = n.publisher.Run(j.ctx) })
 }
 
+// openProber starts a vantage's prober and reference checks against the simulated world.
 func (j *simJudge) openProber(v *simVantage) {
 	random := func() func() float64 {
 		var mu sync.Mutex

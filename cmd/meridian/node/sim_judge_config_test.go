@@ -74,7 +74,7 @@ type simService struct {
 	minTTL  uint32
 }
 
-// simAddress is an endpoint's address of a family. Its last byte is one more than the endpoint's index.
+// simAddress returns an endpoint's address of a family. Its last byte is one more than the endpoint's index.
 func simAddress(endpoint, family int) netip.Addr {
 	if family == 0 {
 		return netip.AddrFrom4([4]byte{192, 0, 2, byte(endpoint + 1)})
@@ -82,10 +82,10 @@ func simAddress(endpoint, family int) netip.Addr {
 	return netip.AddrFrom16([16]byte{0x20, 1, 0xd, 0xb8, 15: byte(endpoint + 1)})
 }
 
-// simClient is the address of a region's clients, and of their own resolver.
+// simClient returns the address of a region's clients, and of their own resolver.
 func simClient(region int) netip.Addr { return netip.AddrFrom4([4]byte{45, 33, byte(region), 1}) }
 
-// simZones are the zone of the services, and one with a hostname for each endpoint.
+// simZones returns the zone of the services, and a zone with a hostname for each endpoint.
 func simZones(ttl, negativeTTL int) (zones []*policy.Zone) {
 	head := fmt.Sprintf("$TTL %d\n@ %d SOA ns hostmaster 1 1h 15m 2w %[2]d\n@ NS ns\nns A 127.0.0.1\n", ttl, negativeTTL)
 	hosts := head
@@ -100,13 +100,14 @@ func simZones(ttl, negativeTTL int) (zones []*policy.Zone) {
 	return zones
 }
 
-// simDraw draws a simConfig.
+// simDraw generates a random simConfig.
 type simDraw struct {
 	*simConfig
 	*rand.Rand
 	sections map[string][]string
 }
 
+// simPick returns a random element of list.
 func simPick[T any](r *rand.Rand, list ...T) T { return list[r.IntN(len(list))] }
 
 func (d *simDraw) add(section, format string, args ...any) {

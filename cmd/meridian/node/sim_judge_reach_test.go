@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
-// still reports whether the world has been still for the detection time of docs/guarantee.md, and so much more.
+// still reports whether the world has been unchanged for the detection time of docs/guarantee.md, plus more.
 func (j *simJudge) still(more time.Duration) bool {
 	detection := j.probing + 2*simTick + more
 	return time.Since(j.changed) >= detection && time.Since(j.rewired) >= detection+simElection+time.Duration(health.DefaultFreshFor)
@@ -75,7 +75,7 @@ func (j *simJudge) seen(t *simTruth, e *simEndpoint, reporting []*simVantage, li
 	return true
 }
 
-// simDuty is what a node owes its clients: never an endpoint that is bad while one that is good exists.
+// simDuty classifies endpoints for one node, which must never serve a bad one while a good one exists.
 type simDuty struct{ good, bad [simMaxEndpoints]bool }
 
 // usable reports whether no choice of the operator keeps an endpoint out.
@@ -89,7 +89,7 @@ func (j *simJudge) usable(s *policy.State, e *simEndpoint, holdDownOver bool) bo
 	})
 }
 
-// duty is that of the nodes that have a leader, once the world is still.
+// duty returns the expectation for nodes that have a leader, once the world is stable.
 func (j *simJudge) duty() (d simDuty) {
 	t, s := j.truth.Load(), j.state()
 	list := j.leader.checks.of(s)
@@ -102,7 +102,7 @@ func (j *simJudge) duty() (d simDuty) {
 	return d
 }
 
-// ownDuty is that of a node without a leader, which goes by its own probes.
+// ownDuty returns the expectation for a node without a leader, which goes by its own probes.
 func (j *simJudge) ownDuty(v *simVantage) (d simDuty) {
 	t, s := j.truth.Load(), v.State()
 	for _, e := range j.endpoints {
@@ -113,7 +113,8 @@ func (j *simJudge) ownDuty(v *simVantage) (d simDuty) {
 	return d
 }
 
-// agreedDuty holds at once, still or not: a node with a leader follows the verdicts that are right.
+// agreedDuty returns the expectation that holds even while the world changes: a node with a leader follows the verdicts
+// that are right.
 func (j *simJudge) agreedDuty(v *simVantage) (d simDuty) {
 	t, s := j.truth.Load(), v.State()
 	for _, e := range j.endpoints {
@@ -127,6 +128,7 @@ func (j *simJudge) agreedDuty(v *simVantage) (d simDuty) {
 	return d
 }
 
+// throughout reports whether holds was true at every tick since a time.
 func (j *simJudge) throughout(since time.Time, holds func(*simTruth) bool) bool {
 	for i := len(j.history) - 1; i >= 0 && !j.history[i].at.Before(since); i-- {
 		if !holds(j.history[i].truth) {

@@ -48,7 +48,7 @@ func simAsk(r *answer.Responder, view *dnsserver.View, q simQuestion, req answer
 type simResolver struct {
 	address netip.Addr
 	subnets bool // it sends EDNS Client Subnet, and keeps answers by scope
-	// aliasFirst says that a cached CNAME hides cached records of the type asked for. Resolvers differ in that.
+	// aliasFirst makes a cached CNAME hide cached records of the requested type. Resolvers differ in this.
 	aliasFirst bool
 	rand       *rand.Rand
 	cache      map[simCacheKey][]simCached

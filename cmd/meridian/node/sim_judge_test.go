@@ -66,7 +66,7 @@ type simJudge struct {
 	faults  map[string]bool
 }
 
-// simMoment is the world at one tick, and what each node answered in it.
+// simMoment records the world at one tick, and what each node answered in it.
 type simMoment struct {
 	at       time.Time
 	truth    *simTruth
@@ -75,7 +75,7 @@ type simMoment struct {
 	withheld []uint32 // by service, the endpoints that the leader does not hand out; nil without one
 }
 
-// simAnswers is what one view answers, by service, region of the client and family.
+// simAnswers holds the answers of one view, by service, client region and address family.
 type simAnswers [][simMaxRegions][2]simReply
 
 // simReply joins the responses to one question.
@@ -94,6 +94,7 @@ func (r *simReply) add(addresses []netip.Addr) {
 
 func (r simReply) has(e *simEndpoint) bool { return r.endpoints&(1<<e.index) != 0 }
 
+// judgeSchedule runs and checks the schedule of one seed.
 func judgeSchedule(t *testing.T, seed uint64) {
 	r := rand.New(rand.NewPCG(seed, 1))
 	ctx, cancel := context.WithCancel(t.Context())
@@ -195,7 +196,7 @@ func (j *simJudge) run(d time.Duration) {
 	}
 }
 
-// observe notes what each node answers now.
+// observe records what each node answers now.
 func (j *simJudge) observe() {
 	m := simMoment{at: time.Now(), truth: j.truth.Load(), answers: make([]*simAnswers, len(j.servers))}
 	for i, v := range j.servers {
@@ -221,7 +222,8 @@ func (j *simJudge) observe() {
 	j.history = append(j.history, m)
 }
 
-// withheld asks the snapshot, because samples miss endpoints with a small share.
+// withheld returns, by service, a bit set of the endpoints that v does not serve. It asks the snapshot, because samples
+// miss endpoints with a small share.
 func (j *simJudge) withheld(v *simVantage) (list []uint32) {
 	snap := v.dns.View().Snapshot()
 	for _, svc := range j.services {
@@ -233,6 +235,7 @@ func (j *simJudge) withheld(v *simVantage) (list []uint32) {
 	return list
 }
 
+// sample queries a node for every service, region and family.
 func (j *simJudge) sample(v *simVantage) *simAnswers {
 	answers := make(simAnswers, len(j.services))
 	for i, svc := range j.services {
@@ -254,7 +257,7 @@ func (j *simJudge) sample(v *simVantage) *simAnswers {
 	return &answers
 }
 
-// serves reports whether anybody gets an endpoint for a service, and with which TTL at least.
+// serves reports whether any client gets an endpoint for a service, and a lower bound of its TTL.
 func (a *simAnswers) serves(service int, e *simEndpoint) (ttl time.Duration, ok bool) {
 	if a == nil {
 		return 0, false

@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/probes"
 )
 
+// simBackend is the condition of a simulated endpoint.
 type simBackend uint8
 
 const (
@@ -127,7 +128,7 @@ func (j *simJudge) manage() {
 	}
 }
 
-// simEvents are what may happen to a region, each as often as it is listed.
+// simEvents lists what may happen to a region. Repeats make an event more likely.
 var simEvents = []func(j *simJudge, region int){
 	(*simJudge).vanish, (*simJudge).vanish, (*simJudge).vanish, (*simJudge).isolate, (*simJudge).isolate, (*simJudge).cutOneWay,
 	(*simJudge).failRegion, (*simJudge).failRegion, (*simJudge).failOne, (*simJudge).failOne, (*simJudge).flap, (*simJudge).dieIsolated,

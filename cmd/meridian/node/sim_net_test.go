@@ -14,12 +14,12 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// simNet is the network between simulated machines. What is sent while a line is cut arrives when it is mended.
+// simNet is the network between simulated machines. Data sent while a link is cut arrives when it is restored.
 type simNet struct {
 	mu    sync.Mutex
 	ports map[string]*simPort // by address
-	cut   map[[2]string]bool  // nothing goes from the first address to the second
-	other chan struct{}       // closed when lines are cut or mended
+	cut   map[[2]string]bool  // links that are cut, by source and destination address
+	other chan struct{}       // closed when links are cut or restored
 	addrs []string
 }
 
@@ -27,7 +27,7 @@ func newSimNet() *simNet {
 	return &simNet{ports: map[string]*simPort{}, cut: map[[2]string]bool{}, other: make(chan struct{})}
 }
 
-// lines cuts those for which broken is true, and mends all others.
+// lines cuts the links for which broken returns true, and restores all others.
 func (n *simNet) lines(broken func(from, to string) bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -40,7 +40,7 @@ func (n *simNet) lines(broken func(from, to string) bool) {
 	n.other = make(chan struct{})
 }
 
-// isCut says whether a line is cut, and gives what is closed when that may have changed.
+// isCut reports whether a link is cut, and returns a channel that is closed when that may have changed.
 func (n *simNet) isCut(from, to string) (bool, <-chan struct{}) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -53,7 +53,7 @@ func (n *simNet) at(addr string) *simPort {
 	return n.ports[addr]
 }
 
-// latency is of one packet; now and then one is sent again.
+// latency returns a random delay for one packet, occasionally that of a retransmission.
 func latency() time.Duration {
 	if rand.N(200) == 0 {
 		return 200 * time.Millisecond
@@ -61,7 +61,7 @@ func latency() time.Duration {
 	return time.Millisecond/4 + rand.N(4*time.Millisecond)
 }
 
-// travel takes the time that a packet needs, which may be for ever.
+// travel waits for as long as a packet takes, which is until ctx is done if the link stays cut.
 func (n *simNet) travel(ctx context.Context, from, to string) error {
 	late := time.After(latency())
 	for {
@@ -82,11 +82,11 @@ func (n *simNet) travel(ctx context.Context, from, to string) error {
 	}
 }
 
-// simPort is the cluster port of one process: Streams and Calls.
+// simPort is the cluster port of one process. It implements the store's Streams and Calls.
 type simPort struct {
 	net      *simNet
 	addr, id string
-	refuse   func(id string) bool // a member that was removed
+	refuse   func(id string) bool // reports whether a member was removed
 	up       context.Context
 	down     context.CancelFunc
 	incoming chan net.Conn
@@ -94,11 +94,11 @@ type simPort struct {
 	mu       sync.Mutex
 	handlers map[string]peer.Handler
 	conns    map[*simConn]struct{}
-	whole    context.Context // ends with Cut
+	whole    context.Context // cancelled by Cut
 	sever    context.CancelFunc
 }
 
-// listen opens a port; close makes it as if the process had been killed.
+// listen opens a port. Closing it has the effect of killing the process.
 func (n *simNet) listen(addr, id string, refuse func(string) bool) *simPort {
 	p := &simPort{net: n, addr: addr, id: id, refuse: refuse, incoming: make(chan net.Conn), handlers: map[string]peer.Handler{}, conns: map[*simConn]struct{}{}}
 	p.up, p.down = context.WithCancel(context.Background())
@@ -195,7 +195,7 @@ func (p *simPort) Handle(name string, fn peer.Handler) {
 	p.handlers[name] = fn
 }
 
-// Call is refused at once where nothing runs, and unknown in its outcome when the answer does not come.
+// Call fails at once if nothing listens at addr. If no response arrives, its outcome is unknown.
 func (p *simPort) Call(ctx context.Context, addr, name string, body []byte) ([]byte, error) {
 	lost := func(err error) error {
 		return policy.Errorf(policy.Unavailable, "call %s to %s got no answer: %v", name, addr, err)
@@ -243,21 +243,21 @@ func (p *simPort) Call(ctx context.Context, addr, name string, body []byte) ([]b
 	}
 }
 
-// simRemoved is how a member that was removed is turned away.
+// simRemoved is the error text that a removed member gets.
 const simRemoved = "not a member any more"
 
 // simPipe is one direction of a connection.
 type simPipe struct {
 	net      *simNet
 	from, to string
-	more     chan struct{} // there is another packet, or the reader has closed
+	more     chan struct{} // signalled when a packet arrives or the reader closes
 
 	mu      sync.Mutex
 	packets []simPacket
 	closed  bool // by the reader
 }
 
-// simPacket is on its way until due. One without data ends the stream.
+// simPacket is in transit until due. A packet without data ends the stream.
 type simPacket struct {
 	due  time.Time
 	data []byte
@@ -285,7 +285,7 @@ func (p *simPipe) send(data []byte) {
 	p.poke()
 }
 
-// take reads what has arrived. Without an error and without data there is none yet, but maybe at due.
+// take reads data that has arrived. If it returns neither data nor an error, more may arrive at due.
 func (p *simPipe) take(b []byte) (n int, due time.Time, news <-chan struct{}, err error) {
 	cut, news := p.net.isCut(p.from, p.to)
 	p.mu.Lock()
@@ -312,7 +312,7 @@ type simConn struct {
 	port    *simPort
 	in, out *simPipe
 	mu      sync.Mutex
-	limit   time.Time // of reads that begin
+	limit   time.Time // deadline for new reads
 }
 
 func (c *simConn) Read(b []byte) (int, error) {
@@ -365,7 +365,7 @@ func (c *simConn) Close() error {
 	return nil
 }
 
-// end lets reads here fail at once, and those at the other end when they have read all.
+// end makes local reads fail at once, and remote reads after the remaining data.
 func (c *simConn) end() {
 	c.in.mu.Lock()
 	was := c.in.closed

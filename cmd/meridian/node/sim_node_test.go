@@ -18,27 +18,27 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 
-// simNode is one run of a Node without DNS, API, probes and certificates. Who may join is
-// simpler, too; all that decides what it answers by is the product's.
+// simNode is one run of a node without DNS, API, probes or certificates, and with a simplified join. The code that
+// decides which state it serves is the product's.
 type simNode struct {
 	*Node   // as far as its journal
 	m       *simMachine
 	dir, id string
 	port    *simPort
-	least   uint64 // what a node that is new must have when it begins to answer
+	least   uint64 // the lowest index that a new node may start serving
 	store   atomic.Pointer[raftstore.Store]
-	removed atomic.Bool // from the cluster, as others say
+	removed atomic.Bool // a peer reported its removal
 
 	ctx    context.Context
 	cancel context.CancelFunc
 	ended  chan struct{}
 
 	mu      sync.Mutex
-	begun   bool // it may answer
+	begun   bool // it may serve
 	answers []simAnswer
 }
 
-// simAnswer is a state by which a node has answered since some moment.
+// simAnswer records when a node started to serve a position.
 type simAnswer struct {
 	at    policy.Position
 	since time.Time
@@ -54,10 +54,10 @@ func simWrite(dir, name, text string) {
 	simCheck(errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)))
 }
 
-// simNext has the id under which a node asks to be taken in.
+// simNext is the file with the ID under which a node is trying to join.
 const simNext = "next-id"
 
-// run starts a node on what is in the machine's directory.
+// run starts a node on the machine's directory.
 func (m *simMachine) run(found bool) *simNode {
 	n := &simNode{m: m, dir: m.dir, id: simRead(m.dir, idFile), ended: make(chan struct{}), least: m.w.ledger.last()}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
@@ -101,7 +101,7 @@ func (n *simNode) state() *policy.State {
 
 var simNothing = policy.NewState()
 
-// takePart has the node join if it must, and then runs its store.
+// takePart joins the cluster if necessary, and then runs the Raft store.
 func (n *simNode) takePart(joins, found bool) {
 	var first *change.Change
 	if found {
@@ -117,7 +117,7 @@ func (n *simNode) takePart(joins, found bool) {
 		OnRestore:     n.journal.Replace,
 		PromoteStable: 300 * time.Millisecond,
 	}
-	if n.m.w.compacts { // so often that logs do not reach back to where those who were away are
+	if n.m.w.compacts { // so often that returning nodes need a snapshot
 		cfg.SnapshotInterval, cfg.SnapshotThreshold, cfg.TrailingLogs = 2*time.Second, 20, 10
 	}
 	store, err := raftstore.Open(cfg)
@@ -154,7 +154,7 @@ func (n *simNode) member() policy.Member {
 	return policy.Member{ID: n.id, Node: n.m.name, Cluster: n.m.name, Feature: policy.FeatureLevel}
 }
 
-// join asks the others to be taken in, until one does.
+// join asks the other machines in turn to admit the node, until one does.
 func (n *simNode) join() bool {
 	body, err := json.Marshal(n.member())
 	simCheck(err)
@@ -176,7 +176,7 @@ func (n *simNode) join() bool {
 	return false
 }
 
-// takeIn makes a node a member, in place of what was at its machine before.
+// takeIn admits a node, replacing any earlier member on its machine.
 func (n *simNode) takeIn(ctx context.Context, _ string, body []byte) ([]byte, error) {
 	store := n.store.Load()
 	if store == nil {
@@ -199,7 +199,7 @@ func (n *simNode) takeIn(ctx context.Context, _ string, body []byte) ([]byte, er
 	return nil, store.AddNonvoter(ctx, next.ID, next.Cluster)
 }
 
-// expel takes a member out for good.
+// expel removes a member permanently.
 func (n *simNode) expel(ctx context.Context, id string) error {
 	store := n.store.Load()
 	if err := store.Remove(ctx, id); err != nil {
@@ -209,7 +209,7 @@ func (n *simNode) expel(ctx context.Context, id string) error {
 	return err
 }
 
-// lead gives a vote to nodes that have caught up.
+// lead promotes nodes that have caught up.
 func (n *simNode) lead(ctx context.Context, _ uint64) {
 	store := n.store.Load()
 	for ; ctx.Err() == nil; simSleep(ctx, 300*time.Millisecond) {
@@ -221,7 +221,7 @@ func (n *simNode) lead(ctx context.Context, _ uint64) {
 	}
 }
 
-// begin lets answers begin, by what the node has.
+// begin starts serving the node's current state.
 func (n *simNode) begin() {
 	n.mu.Lock()
 	n.begun = true
@@ -229,7 +229,7 @@ func (n *simNode) begin() {
 	n.answer()
 }
 
-// answer answers by the newest state from now on, if answers have begun.
+// answer serves the newest state from now on, if serving has started.
 func (n *simNode) answer() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -245,7 +245,7 @@ func (n *simNode) answer() {
 	n.m.w.ledger.answers(n.m, s)
 }
 
-// shows is the change by which the node answers.
+// shows returns the index that the node serves, or 0.
 func (n *simNode) shows() uint64 {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -255,7 +255,7 @@ func (n *simNode) shows() uint64 {
 	return n.answers[len(n.answers)-1].at.Index
 }
 
-// simProgress is how far a node is, and since when it has been beyond another.
+// simProgress is a node's position, and how long it has been ahead of the caller.
 type simProgress struct {
 	At     policy.Position
 	Beyond time.Duration
@@ -278,7 +278,7 @@ func (n *simNode) tellProgress(_ context.Context, _ string, body []byte) ([]byte
 	return json.Marshal(p)
 }
 
-// askProgress asks another node how far it is.
+// askProgress asks another node for its progress.
 func (n *simNode) askProgress(ctx context.Context, addr string) (progress, error) {
 	here, err := json.Marshal(n.state().Position())
 	simCheck(err)
@@ -294,7 +294,7 @@ func (n *simNode) askProgress(ctx context.Context, addr string) (progress, error
 	return progress{p.At, p.Beyond}, err
 }
 
-// arrive is that of Node, with this one's parts.
+// arrive runs the product's catch-up logic on the simulated node, as the membership manager does.
 func (n *simNode) arrive() {
 	a := arrival{
 		kept: n.kept, others: n.otherPorts, ask: n.askProgress, answer: n.begin,
@@ -326,7 +326,7 @@ func (n *simNode) arrive() {
 	}
 }
 
-// otherPorts are the addresses of the other nodes, as far as this one knows them.
+// otherPorts returns the known addresses of the other nodes.
 func (n *simNode) otherPorts() (list []string) {
 	for _, m := range nodesOf(n.state(), n.id) {
 		list = append(list, m.Cluster)

@@ -16,8 +16,8 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// simSteps are what may happen, each as often as it is here. Those that harm a
-// disk do so at two machines at most: of nothing may most copies go.
+// simSteps lists the possible faults. Repeats make one more likely. At most two machines' disks are damaged, so that a
+// majority of copies always survives.
 var simSteps = []func(w *simWorld, m *simMachine, r *rand.Rand) string{
 	simSplit, simSplit, simCut, simHeal, simHeal,
 	simSwitch, simSwitch, simSwitch, simSwitch, simSwitch, simRestart,
@@ -25,13 +25,13 @@ var simSteps = []func(w *simWorld, m *simMachine, r *rand.Rand) string{
 	simSetClock,
 }
 
-// step has something happen, and says what.
+// step injects a random fault, and returns its description.
 func (w *simWorld) step(r *rand.Rand) string {
 	at, m := simNow(), w.machines[r.IntN(len(w.machines))]
 	return fmt.Sprintf("%12v: %s", at.Round(time.Millisecond), simSteps[r.IntN(len(simSteps))](w, m, r))
 }
 
-// frail gives a machine whose disk may lose something, and switches it off.
+// frail kills and returns a machine whose disk may be damaged: m, or one that is damaged already.
 func (w *simWorld) frail(m *simMachine, r *rand.Rand) *simMachine {
 	var harmed []*simMachine
 	for _, other := range w.machines {
@@ -111,7 +111,7 @@ func simFlip(w *simWorld, m *simMachine, r *rand.Rand) string {
 	switch r.IntN(4) {
 	case 0:
 		what = m.flipEntry(r)
-	case 1: // then nothing makes up for it
+	case 1: // no journal to recover the entry from
 		what = m.flipEntry(r) + ", and no journal"
 		simCheck(os.RemoveAll(filepath.Join(m.dir, journalDir)))
 	default:
@@ -121,7 +121,7 @@ func simFlip(w *simWorld, m *simMachine, r *rand.Rand) string {
 	return fmt.Sprintf("%s starts with a flipped bit in %s", m.name, what)
 }
 
-// flipEntry harms an entry of Raft's log.
+// flipEntry flips a bit in an entry of Raft's log.
 func (m *simMachine) flipEntry(r *rand.Rand) (what string) {
 	what = "nothing"
 	path := filepath.Join(m.dir, raftDir, "raft.db")
@@ -146,7 +146,7 @@ func (m *simMachine) flipEntry(r *rand.Rand) (what string) {
 	return what
 }
 
-// flipFile harms the journal or a raft snapshot.
+// flipFile flips a bit in the journal or a raft snapshot.
 func (m *simMachine) flipFile(r *rand.Rand) string {
 	var files []string
 	for _, dir := range []string{journalDir, filepath.Join(raftDir, "snapshots")} {
@@ -176,7 +176,7 @@ func simFlipIn(b []byte, r *rand.Rand) string {
 	return fmt.Sprintf("octet %d of %d", i, len(b))
 }
 
-// simExpel takes a machine out of the cluster, and starts it as if nobody had.
+// simExpel removes a machine from the cluster, and then starts it again.
 func simExpel(w *simWorld, m *simMachine, r *rand.Rand) string {
 	m = w.frail(m, r)
 	id, why := simRead(m.dir, idFile), "nobody could"
@@ -195,7 +195,7 @@ func simExpel(w *simWorld, m *simMachine, r *rand.Rand) string {
 	return fmt.Sprintf("%s is removed (%s) and started", m.name, why)
 }
 
-// simSetClock has one machine have a wrong wall clock. With two, a majority of three that reach each other may be wrong.
+// simSetClock makes one machine's wall clock wrong. With two, most of a three-node majority could be wrong.
 func simSetClock(w *simWorld, m *simMachine, r *rand.Rand) string {
 	by := time.Duration(r.Int64N(int64(4*time.Hour))) - 2*time.Hour
 	for _, other := range w.machines {

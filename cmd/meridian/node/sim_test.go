@@ -16,13 +16,12 @@ import (
 	"time"
 )
 
-// TestSimulation has five machines go through random schedules of faults while clients
-// write, and checks what a client may count on: see simLedger. Stores, journals and
-// arrivals are the product's; disks are directories in memory, and the network and all clocks are simulated.
+// TestSimulation puts five machines through random schedules of faults while clients write, and checks the guarantees
+// listed at simLedger. The Raft store, journal and catch-up logic are the product's. Disks are directories in memory,
+// and the network and all clocks are simulated.
 //
-// The seed decides what happens to which machine, and when. How the nodes get along
-// with it is a little different each time: the order of goroutines, what select takes, and Raft's
-// own timers are beyond synctest. So a seed that failed may have to run some times until it does so again.
+// The seed determines which fault hits which machine, and when. The nodes' reactions vary a little, because synctest
+// does not control goroutine order, select or Raft's random timers. A failing seed may need several runs to fail again.
 //
 //	MERIDIAN_SIM       how many schedules; 50 if it is not set
 //	MERIDIAN_SIM_SEED  the first seed; 1 if it is not set
@@ -37,7 +36,7 @@ func TestSimulation(t *testing.T) {
 	}
 }
 
-// simSetting reads a number from the environment.
+// simSetting returns the number in an environment variable, or otherwise if it is not set.
 func simSetting(name string, otherwise int) int {
 	if n, err := strconv.Atoi(os.Getenv(name)); err == nil {
 		return n
@@ -45,6 +44,7 @@ func simSetting(name string, otherwise int) int {
 	return otherwise
 }
 
+// simulate runs and checks the schedule of one seed.
 func simulate(t *testing.T, seed uint64) {
 	log, kept := slog.DiscardHandler, new(bytes.Buffer)
 	dir := os.Getenv("MERIDIAN_SIM_LOG")
@@ -98,7 +98,7 @@ func simulate(t *testing.T, seed uint64) {
 	for range many {
 		steps = append(steps, w.step(rand.New(rand.NewPCG(r.Uint64(), 0))))
 		due = due.Add(time.Duration(r.Int64N(int64(time.Second))))
-		time.Sleep(time.Until(due)) // the step before may have taken longer
+		time.Sleep(time.Until(due)) // the previous step may have taken longer
 	}
 	if err := w.mend(); err != nil {
 		t.Error(err)

@@ -17,15 +17,15 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 
-// simWorld is five machines, their network, and what clients were told.
+// simWorld holds five machines, their network, and the record of what clients were told.
 type simWorld struct {
 	t        *testing.T
 	dir      string
 	net      *simNet
-	compacts bool // its nodes make raft snapshots, and forget the log before
+	compacts bool // nodes take raft snapshots often, and truncate the log
 	machines []*simMachine
 	ledger   *simLedger
-	ids      atomic.Int64 // given to nodes
+	ids      atomic.Int64 // counts the IDs given to nodes
 	wrongs   atomic.Int64
 }
 
@@ -42,7 +42,7 @@ func newSimWorld(t *testing.T, log *slog.Logger) *simWorld {
 	return w
 }
 
-// simDir is a directory in memory, where there is one.
+// simDir returns a temporary directory, in memory if possible.
 func simDir(t *testing.T) string {
 	dir, err := os.MkdirTemp("/dev/shm", "meridian-sim-")
 	if err != nil {
@@ -52,14 +52,14 @@ func simDir(t *testing.T) string {
 	return dir
 }
 
-// wrong says what must not be. The first is the one to look at.
+// wrong reports a violated guarantee. Only the first three are shown, and the first matters most.
 func (w *simWorld) wrong(format string, args ...any) {
 	if w.wrongs.Add(1) <= 3 {
 		w.t.Errorf("%v: %s", simNow(), fmt.Sprintf(format, args...))
 	}
 }
 
-// simNow is the time since the beginning, which in a bubble is that moment.
+// simNow returns the time since the start of the synctest bubble.
 func simNow() time.Duration { return time.Since(time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)) }
 
 func simSleep(ctx context.Context, d time.Duration) {
@@ -69,27 +69,27 @@ func simSleep(ctx context.Context, d time.Duration) {
 	}
 }
 
-// simCheck is for what cannot fail but by a mistake of the simulation.
+// simCheck panics on an error, which can only be a bug in the simulation.
 func simCheck(err error) {
 	if err != nil {
 		panic(err)
 	}
 }
 
-// simMachine has a disk, an address, which is its name, and a wall clock. It runs a node or is off.
+// simMachine has a disk, a wall clock and a name, which is also its address. It runs a node or is off.
 type simMachine struct {
 	w      *simWorld
 	name   string
 	log    *slog.Logger
 	dir    string
-	disks  int          // it has had
-	harmed bool         // its disk has lost something
-	ahead  atomic.Int64 // is its wall clock
+	disks  int          // how many disks it has had
+	harmed bool         // its disk has lost data
+	ahead  atomic.Int64 // offset of its wall clock
 	node   atomic.Pointer[simNode]
 	killed []*simNode
 }
 
-// clocks are those of a machine that is never switched off, whatever becomes of its nodes.
+// clocks reads the machine's clocks. The machine never reboots, whatever happens to its nodes.
 func (m *simMachine) clocks() raftstore.Reading {
 	now := simNow()
 	return raftstore.Reading{Wall: time.Now().UnixNano() + m.ahead.Load(), Mono: now, Boot: m.name, Up: now}
@@ -102,12 +102,13 @@ func (m *simMachine) wipe() {
 	simCheck(os.Mkdir(m.dir, 0o700))
 }
 
-// forget takes all that Raft knew from a machine that is off.
+// forget deletes Raft's directory on a machine that is off.
 func (m *simMachine) forget() { simCheck(os.RemoveAll(filepath.Join(m.dir, raftDir))) }
 
 func (m *simMachine) start(found bool) { m.node.Store(m.run(found)) }
 
-// kill ends the node as kill -9 does, between two writes to its disk. Its goroutines go on for a moment, on a disk that nobody reads again.
+// kill stops the node like kill -9, between two writes to its disk. Its goroutines run briefly on a copy of the disk
+// that is never read again.
 func (m *simMachine) kill() {
 	n := m.node.Swap(nil)
 	if n == nil {
@@ -122,7 +123,7 @@ func (m *simMachine) kill() {
 	m.killed = append(m.killed, n)
 }
 
-// stop ends the node as a planned stop does.
+// stop shuts the node down gracefully.
 func (m *simMachine) stop() {
 	if n := m.node.Swap(nil); n != nil {
 		n.cancel()
@@ -130,7 +131,7 @@ func (m *simMachine) stop() {
 	}
 }
 
-// running lists the nodes that run and have joined.
+// running returns the nodes that are running and have joined.
 func (w *simWorld) running() (list []*simNode) {
 	for _, m := range w.machines {
 		if n := m.node.Load(); n != nil && n.store.Load() != nil {
@@ -140,7 +141,7 @@ func (w *simWorld) running() (list []*simNode) {
 	return list
 }
 
-// whole says what keeps the cluster from being five voters who answer by one state, or nil.
+// whole returns nil if all five nodes vote and serve the same state, and otherwise the reason.
 func (w *simWorld) whole() error {
 	nodes := w.running()
 	if len(nodes) < len(w.machines) {
@@ -163,13 +164,13 @@ func (w *simWorld) whole() error {
 	return nil
 }
 
-// mend does what an operator does when all is over, until the cluster is whole.
+// mend repairs the network and the machines as an operator would, until the cluster is healthy.
 func (w *simWorld) mend() error {
 	w.net.lines(func(string, string) bool { return false })
 	for _, m := range w.machines {
 		m.ahead.Store(0)
 	}
-	since := map[*simMachine]time.Time{} // it has no leader
+	since := map[*simMachine]time.Time{} // when each lost its leader
 	for deadline := time.Now().Add(5 * time.Minute); ; time.Sleep(200 * time.Millisecond) {
 		err := w.whole()
 		if err == nil {
@@ -212,7 +213,7 @@ func (w *simWorld) mend() error {
 	}
 }
 
-// close ends all nodes.
+// close stops all nodes.
 func (w *simWorld) close() {
 	var all sync.WaitGroup
 	for _, m := range w.machines {

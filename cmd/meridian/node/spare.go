@@ -5,7 +5,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
-// spare is how many more members may go. there says which of those that vote in Raft have not.
+// spare returns how many more voters and vantages the cluster can lose. present reports whether a voter is available.
 func (n *Node) spare(there func(id string) bool) *policy.Spare {
 	s := n.State()
 	voters, up := 0, 0
@@ -29,7 +29,7 @@ func (n *Node) stalled(s *policy.State, a *policy.Amiss) {
 	}
 }
 
-// heard says who has reported lately, this node included.
+// heard returns a function that reports whether a member, including this node, has a fresh report.
 func (n *Node) heard() func(id string) bool {
 	ages := n.hearing.ages()
 	return func(id string) bool {

@@ -14,12 +14,12 @@ import (
 
 const (
 	sampleEvery  = 5 * time.Second
-	samplesKept  = int(10*time.Minute/sampleEvery) + 1 // an interval is between two
-	rateInterval = 2                                   // samples that the present rates go back
+	samplesKept  = int(10*time.Minute/sampleEvery) + 1 // one more than the number of intervals
+	rateInterval = 2                                   // current rates span this many intervals
 )
 
-// traffic keeps what the counters of the DNS server were of late. They are read
-// every 5 seconds; whoever answers queries does nothing for it.
+// traffic keeps recent readings of the DNS server's counters. It reads them every five seconds, which adds no work to
+// the query path.
 type traffic struct {
 	totals func() dnsserver.Totals
 	began  time.Time
@@ -28,22 +28,25 @@ type traffic struct {
 	samples []trafficSample // oldest first
 }
 
+// trafficSample is one reading of the counters.
 type trafficSample struct {
-	at time.Time // with its monotonic clock
+	at time.Time // includes the monotonic clock
 	dnsserver.Totals
 }
 
+// newTraffic returns a history with a first reading, taken at now.
 func newTraffic(totals func() dnsserver.Totals, now time.Time) *traffic {
 	t := &traffic{totals: totals, began: now}
 	t.take(now)
 	return t
 }
 
-// Run takes samples until ctx ends.
+// Run reads the counters until ctx is done.
 func (t *traffic) Run(ctx context.Context) error {
 	return every(ctx, sampleEvery, func() { t.take(time.Now()) })
 }
 
+// take reads the counters and drops the oldest reading if necessary.
 func (t *traffic) take(now time.Time) {
 	totals := t.totals()
 	t.mu.Lock()
@@ -54,7 +57,7 @@ func (t *traffic) take(now time.Time) {
 	t.samples = append(t.samples, trafficSample{now, totals})
 }
 
-// tell is what the samples say at a time.
+// tell returns the current query rates and their history.
 func (t *traffic) tell(now time.Time) policy.NodeStats {
 	t.mu.Lock()
 	samples := slices.Clone(t.samples)
@@ -81,6 +84,7 @@ func (t *traffic) tell(now time.Time) policy.NodeStats {
 	return s
 }
 
+// perSecond returns the rate of a counter that went from a to b between two readings.
 func perSecond(from, to trafficSample, a, b uint64) float64 {
 	if d := to.at.Sub(from.at).Seconds(); d > 0 {
 		return float64(b-a) / d
@@ -88,7 +92,7 @@ func perSecond(from, to trafficSample, a, b uint64) float64 {
 	return 0
 }
 
-// counted is what was counted in a snapshot, for as long as that is the one in use.
+// counted caches the endpoint and service counts of the current snapshot.
 type counted struct {
 	mu        sync.Mutex
 	of        *snapshot.Snapshot
@@ -106,14 +110,14 @@ func (c *counted) in(s *snapshot.Snapshot) (policy.EndpointCount, policy.Service
 	return c.endpoints, c.services
 }
 
-// tellStats is this node's own part.
+// tellStats returns this node's query rates.
 func (n *Node) tellStats() policy.NodeStats {
 	s := n.traffic.tell(time.Now())
 	s.Node, s.ID = n.cfg.Node, n.id()
 	return s
 }
 
-// Stats asks every node how busy it is, for a second at most.
+// Stats returns the query rates of every node, waiting at most a second, and counts of endpoints and services.
 func (n *Node) Stats(ctx context.Context) policy.Stats {
 	state := n.State()
 	replies := askAll(ctx, n, nodesOf(state, ""), time.Second, "stats", struct{}{}, func(context.Context) (policy.NodeStats, error) { return n.tellStats(), nil })
@@ -138,7 +142,8 @@ func (n *Node) Stats(ctx context.Context) policy.Stats {
 	return out
 }
 
-// byClock puts the times of what another node told by this one's clock: no wall clock of another plays a part (I-21).
+// byClock converts the times in another node's statistics to this node's clock, so that the other's wall clock has no
+// effect (I-21).
 func byClock(s *policy.NodeStats, now time.Time) {
 	if len(s.History) == 0 {
 		return

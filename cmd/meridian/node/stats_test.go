@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// TestTrafficRates feeds counters by hand: the present rate goes back 10 seconds, the history 10 minutes, and no more is kept.
+// Current rates cover ten seconds, and the history ten minutes and no more.
 func TestTrafficRates(t *testing.T) {
 	var totals dnsserver.Totals
 	now := time.Now()
@@ -34,7 +34,7 @@ func TestTrafficRates(t *testing.T) {
 	}
 }
 
-// TestTrafficOfANodeWithAnotherClock: its times are put by the clock of who asks.
+// Another node's times are converted to the asking node's clock.
 func TestTrafficOfANodeWithAnotherClock(t *testing.T) {
 	wrong := time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC)
 	tr := newTraffic(func() dnsserver.Totals { return dnsserver.Totals{} }, wrong)

@@ -12,27 +12,27 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// What is pointed out to an operator.
 const (
-	// maxClockDifference is what a machine that keeps time is far within, and what a round trip around the world does not
-	// hide. Beyond it what two nodes tell is in the wrong order, though times are shown to the second.
+	// maxClockDifference is the clock difference that causes a warning. A synchronized machine is well within it, and a
+	// round trip around the world does not hide it. Beyond it, events of two nodes appear out of order even when shown
+	// to the second.
 	maxClockDifference = 500 * time.Millisecond
-	// certificateSoon is what a member's certificate has left when it has not been renewed for three months, though it was tried.
+	// certificateSoon is the remaining lifetime of a member's certificate after three months of failed renewals.
 	certificateSoon = 30 * 24 * time.Hour
-	// authoritySoon is when certificates begin to outlast the authority that signs them.
+	// authoritySoon is the authority's remaining lifetime at which new certificates begin to outlast it.
 	authoritySoon = peer.NodeLifetime
 )
 
-// toldStatus is what a member says of itself to the node that asks.
+// toldStatus is a member's reply to a status request. Earlier releases send only the MemberStatus.
 type toldStatus struct {
 	policy.MemberStatus
-	At       time.Time        `json:"at"`                 // its wall clock, when it answers; an earlier version does not say
-	Sum      *holding         `json:"sum,omitempty"`      // what it had where it was asked for that; nil if it does not know, or is of an earlier version
-	Able     int              `json:"able"`               // the feature level of the version that runs; an earlier version does not say
-	RaisedIn *policy.Duration `json:"raisedIn,omitempty"` // when it would raise the level in force, if it leads
+	At       time.Time        `json:"at"`                 // the member's wall clock
+	Sum      *holding         `json:"sum,omitempty"`      // its state hash at the requested position; nil if unknown
+	Able     int              `json:"able"`               // the highest feature level that it supports
+	RaisedIn *policy.Duration `json:"raisedIn,omitempty"` // when it would raise the feature level, if it were the leader
 }
 
-// standing is what this node says of itself to the others.
+// standing returns this node's own status.
 func (n *Node) standing() policy.MemberStatus {
 	s := n.State()
 	at, _, _ := n.publisher.position()
@@ -43,14 +43,14 @@ func (n *Node) standing() policy.MemberStatus {
 	}
 }
 
-// told is that for a node that asks.
+// told returns this node's reply to a status request.
 func (n *Node) told(ask statusRequest) toldStatus {
 	return toldStatus{
 		MemberStatus: n.standing(), At: n.wall(), Sum: n.holds(ask.Sum), Able: policy.FeatureLevel, RaisedIn: n.upgrade.raisedIn(n.State(), time.Now()),
 	}
 }
 
-// certificateOf is when an identity runs out; nil before there is one.
+// certificateOf returns the expiry status of a member's certificate, or nil if id is nil.
 func certificateOf(id *peer.Identity, now time.Time) *policy.NodeCertificate {
 	if id == nil {
 		return nil
@@ -58,7 +58,7 @@ func certificateOf(id *peer.Identity, now time.Time) *policy.NodeCertificate {
 	return &policy.NodeCertificate{Expires: id.Expires().UTC(), Soon: id.Expires().Sub(now) < certificateSoon}
 }
 
-// authorityOf is when the cluster's authority runs out; nil before there is one.
+// authorityOf returns the expiry status of the cluster's certificate authority, or nil if there is none yet.
 func authorityOf(c policy.Cluster, now time.Time) *policy.NodeCertificate {
 	ca, err := x509.ParseCertificate(c.CA)
 	if err != nil {
@@ -67,16 +67,16 @@ func authorityOf(c policy.Cluster, now time.Time) *policy.NodeCertificate {
 	return &policy.NodeCertificate{Expires: ca.NotAfter.UTC(), Soon: ca.NotAfter.Sub(now) < authoritySoon}
 }
 
-// clockDifference is by how much the clock that said at, in the answer to a call that began then and took so long, is
-// ahead. It was read somewhere in between: so the middle is at most half of that off.
+// clockDifference estimates how far another member's clock is ahead, given that it read at during a call with the given
+// start and duration. It assumes the middle of the call, so the error is at most half the duration.
 func clockDifference(began time.Time, took time.Duration, at time.Time) *policy.ClockDifference {
-	ahead := at.Sub(began.Add(took / 2).Round(0)) // Round leaves out the monotonic clock
+	ahead := at.Sub(began.Add(took / 2).Round(0)) // Round strips the monotonic reading
 	return &policy.ClockDifference{
 		Difference: policy.Duration(ahead), Uncertainty: policy.Duration(took / 2), Off: ahead.Abs()-took/2 > maxClockDifference,
 	}
 }
 
-// Cluster is the cluster as this node sees it now.
+// Cluster asks every member for its status, and returns the cluster's status and problems as this node sees them.
 func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus {
 	s := n.State()
 	c := policy.ClusterStatus{Node: n.cfg.Node, ID: n.id(), Role: "none", Applied: s.Index, Authority: authorityOf(s.Cluster, time.Now())}
@@ -101,7 +101,7 @@ func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus {
 	var views []standpoint
 	here := func(context.Context) (toldStatus, error) {
 		told := n.told(ask)
-		told.At = time.Time{} // there is nothing to compare its clock with
+		told.At = time.Time{} // no need to compare this node's clock with itself
 		return told, nil
 	}
 	for _, r := range askAll(ctx, n, vantagesOf(s), time.Second, "status", ask, here) {
@@ -116,7 +116,7 @@ func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus {
 		reached[r.ID] = st.Reachable
 		c.Members = append(c.Members, st)
 		views = append(views, standpointOf(r.Member, r.said))
-		if st.Reachable && r.said.Able < policy.FeatureLevel && !slices.Contains(behind, r.Node) { // it has gone back to an earlier version just now
+		if st.Reachable && r.said.Able < policy.FeatureLevel && !slices.Contains(behind, r.Node) { // it was just downgraded
 			able, behind = min(able, s.Feature), append(behind, r.Node)
 		}
 		if r.Node == c.Leader {
@@ -128,7 +128,7 @@ func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus {
 	}
 	c.Spare = n.spare(func(id string) bool { return reached[id] })
 	c.Amiss, c.Notes = amiss(c, time.Now()), n.checks.of(s).lossNotes(s)
-	if c.Leader != "" && c.Spare.Vantages >= 0 { // otherwise amiss has raised the alarm
+	if c.Leader != "" && c.Spare.Vantages >= 0 { // otherwise there is an alarm already
 		n.stalled(s, &c.Amiss)
 	}
 	_, local := n.publisher.given()

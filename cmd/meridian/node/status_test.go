@@ -12,7 +12,7 @@ import (
 func TestClockDifference(t *testing.T) {
 	began := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	for name, c := range map[string]struct {
-		took, at    time.Duration // at is what the other clock said, after the call began
+		took, at    time.Duration // at is the other clock's reading, relative to the start of the call
 		ahead, open time.Duration
 		off         bool
 	}{
@@ -62,7 +62,7 @@ func TestCertificatesThatEndSoon(t *testing.T) {
 	}
 }
 
-// A member says what it runs, and by which clock; the node that asks sees how far that is ahead of its own.
+// A member reports its version and clock, and the asking node computes the clock difference.
 func TestMembersTellVersionAndClock(t *testing.T) {
 	first := nodeConfig(t, "ns1")
 	n1, _ := runs(t, first)

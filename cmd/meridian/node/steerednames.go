@@ -13,6 +13,7 @@ type steeredCache struct {
 	names *policy.SteeredNames
 }
 
+// of returns the steered names of s.
 func (c *steeredCache) of(s *policy.State) *policy.SteeredNames {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -22,8 +23,10 @@ func (c *steeredCache) of(s *policy.State) *policy.SteeredNames {
 	return c.names
 }
 
+// steeredNames returns the index of the names that services steer.
 func (n *Node) steeredNames() *policy.SteeredNames { return n.steered.of(n.State()) }
 
+// steeredNames returns the steered names in the current assignment, or nil.
 func (a *Agent) steeredNames() *policy.SteeredNames {
 	if task := a.task.Load(); task != nil {
 		return task.Steered

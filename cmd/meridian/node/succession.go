@@ -12,46 +12,49 @@ import (
 	"time"
 )
 
-// A node starts anew, by another version or another node.yaml, without a query lost: its process starts a
-// successor, and answers DNS until that does. Both have the same sockets, and a line between them on which
-// each step is one octet:
+// A node restarts, with a new binary or configuration, without losing a query: its process starts a new one, and
+// serves DNS until that does. Both have the same sockets, and a connection on which each step is one byte:
 //
-//  1. The successor has read its configuration, and asks for the place.
-//  2. The process before gives leadership away, ends Raft, the journal and all else but DNS, and says so.
-//  3. The successor starts as any node, publishes, and says so.
-//  4. The process before ends its answers, and then the line.
+//  1. The new process has read its configuration, and asks to take over.
+//  2. The old process transfers leadership, stops everything but DNS, and signals.
+//  3. The new process starts like any node, publishes, and signals.
+//  4. The old process stops serving DNS, and closes the connection.
 //
-// When the successor ends before step 3, the process before starts the node anew in itself, by the same steps.
+// If the new process exits before step 3, the old one restarts the node within itself, by the same steps.
 
-// Succession is how a process comes by its successor.
+// Succession tells a node when and how to start the process that replaces it.
 type Succession struct {
-	Wanted <-chan os.Signal                                              // asks for one
-	Start  func(sockets []*os.File) (line io.ReadWriteCloser, err error) // starts it
+	Wanted <-chan os.Signal                                              // each value requests a restart
+	Start  func(sockets []*os.File) (line io.ReadWriteCloser, err error) // starts the new process, and returns a connection to it
 }
 
+// say signals the next step of the handover to the other process.
 func say(line io.Writer) error {
 	_, err := line.Write([]byte{1})
 	return err
 }
 
+// hear waits for the other process to signal the next step.
 func hear(line io.Reader) error {
 	_, err := io.ReadFull(line, make([]byte, 1))
 	return err
 }
 
-// predecessor is the process whose place this one takes, if there is one.
+// predecessor is the process that this one replaces, if there is one.
 type predecessor struct {
-	line    io.ReadWriteCloser // nil: there is none
-	answers func()             // called when this process answers DNS
+	line    io.ReadWriteCloser // nil if there is no old process
+	answers func()             // called when this process serves DNS
 	once    sync.Once
-	ended   chan struct{} // closed when nobody but this process answers
+	ended   chan struct{} // closed when only this process serves DNS
 }
 
+// newPredecessor returns a handle for the process at the other end of conn, which may be nil. onServing is called once
+// this process serves DNS.
 func newPredecessor(line io.ReadWriteCloser, answers func()) *predecessor {
 	return &predecessor{line: line, answers: answers, ended: make(chan struct{})}
 }
 
-// leaves waits until the place is free.
+// leaves asks the old process to release the data directory and every port but DNS, and waits until it has.
 func (p *predecessor) leaves() error {
 	if p.line == nil {
 		return nil
@@ -66,26 +69,28 @@ func (p *predecessor) leaves() error {
 	return nil
 }
 
-// relieve says that this process answers DNS, or never will.
+// relieve tells the old process to stop serving DNS, because this one now serves or never will. It does not block, and
+// only the first call has an effect.
 func (p *predecessor) relieve() {
 	p.once.Do(func() {
-		go func() { // so that nothing waits for it that publishes
+		go func() { // publishing must not wait for the other process
 			defer close(p.ended)
 			p.answers()
 			if p.line != nil && say(p.line) == nil {
-				_ = hear(p.line) // until it ends
+				_ = hear(p.line) // returns when the connection closes
 			}
 		}()
 	})
 }
 
-// errSucceeded ends all that a node does but its answers.
+// errSucceeded stops everything in a node but DNS, because a new process is taking over.
 var errSucceeded = errors.New("handing over to a new process")
 
-// claimed starts a successor whenever one is wanted, and gives the line to the first that asks for the place; nil when ctx ends before.
+// claimed starts a new process whenever a restart is requested, and returns the connection to the first that asks to
+// take over. It returns nil if ctx is done first.
 func (s Succession) claimed(ctx context.Context, before *predecessor, sockets func() ([]*os.File, error), log *slog.Logger) io.ReadWriteCloser {
 	select {
-	case <-before.ended: // until then there is nothing to hand on
+	case <-before.ended: // finish the previous handover first
 	case <-ctx.Done():
 		return nil
 	}
@@ -116,7 +121,7 @@ func (s Succession) claimed(ctx context.Context, before *predecessor, sockets fu
 	}
 }
 
-// answers tells who started this process that it answers DNS.
+// answers passes the DNS sockets to Options.Answers, to signal that this process serves DNS.
 func (n *Node) answers() {
 	if n.opts.Answers == nil {
 		return
@@ -129,7 +134,7 @@ func (n *Node) answers() {
 	closeAll(sockets)
 }
 
-// succeeded ends with errSucceeded when a successor asks for the place.
+// succeeded returns errSucceeded when a new process asks to take over, or nil when ctx is done.
 func (n *Node) succeeded(ctx context.Context) error {
 	if n.successor = n.opts.Succession.claimed(ctx, n.before, n.sockets.Files, n.log); n.successor != nil {
 		return errSucceeded
@@ -137,7 +142,8 @@ func (n *Node) succeeded(ctx context.Context) error {
 	return nil
 }
 
-// outlast answers DNS, and does nothing else, until somebody else does or ctx ends; end ends the answers.
+// outlast serves only DNS until the new process does, or ctx is done. end stops the DNS server. If the new process
+// fails, the node restarts within this one.
 func (n *Node) outlast(ctx context.Context, end func()) error {
 	n.log.Info("serving DNS until the new process is ready")
 	if standIn(ctx, n.successor, end) {
@@ -161,9 +167,11 @@ func (n *Node) outlast(ctx context.Context, end func()) error {
 	return nil
 }
 
+// againAfter is the pause between attempts to restart the node within the process.
 const againAfter = 5 * time.Second
 
-// standIn leaves the place to a successor, and ends the answers when that answers. It is false when that never did.
+// standIn tells the new process to start, and calls end to stop serving DNS once that process serves. It reports
+// whether the handover completed.
 func standIn(ctx context.Context, successor io.ReadWriteCloser, end func()) (relieved bool) {
 	defer successor.Close()
 	stop := context.AfterFunc(ctx, func() { successor.Close() })
@@ -175,7 +183,7 @@ func standIn(ctx context.Context, successor io.ReadWriteCloser, end func()) (rel
 	return true
 }
 
-// again starts the node in this process, as a successor.
+// again starts a new Node in this process, which takes over as a new process would. ended receives its result.
 func (n *Node) again(ctx context.Context) (line io.ReadWriteCloser, ended <-chan error) {
 	mine, its := net.Pipe()
 	done := make(chan error, 1)
@@ -193,10 +201,11 @@ func (n *Node) again(ctx context.Context) (line io.ReadWriteCloser, ended <-chan
 		}
 		done <- err
 	}()
-	_ = hear(mine) // it asks for the place; standIn finds out when it does not
+	_ = hear(mine) // its request to take over; a failure shows in the handover
 	return mine, done
 }
 
+// closeAll closes files, ignoring errors.
 func closeAll(files []*os.File) {
 	for _, f := range files {
 		f.Close()

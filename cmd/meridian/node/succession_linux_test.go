@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Whatever becomes of its successors, a node answers every query, and is whole again after each.
+// Whatever happens to the new processes, a node answers every query, and is fully working after each attempt.
 func TestSuccession(t *testing.T) {
 	cfg := nodeConfig(t, "ns1")
 	if err := cfg.Complete(); err != nil {
@@ -64,12 +64,12 @@ func TestSuccession(t *testing.T) {
 	})
 
 	succeedBy(func([]*os.File) (io.ReadWriteCloser, error) { return nil, io.ErrUnexpectedEOF })
-	succeedBy(func([]*os.File) (io.ReadWriteCloser, error) { // it ends with nothing asked
+	succeedBy(func([]*os.File) (io.ReadWriteCloser, error) { // exits without asking to take over
 		mine, its := net.Pipe()
 		return mine, its.Close()
 	})
 	took := make(chan struct{})
-	succeedBy(func([]*os.File) (io.ReadWriteCloser, error) { // it takes the place, and ends before it answers
+	succeedBy(func([]*os.File) (io.ReadWriteCloser, error) { // takes over, and exits before it serves
 		mine, its := net.Pipe()
 		go func() {
 			defer close(took)
@@ -89,7 +89,7 @@ func TestSuccession(t *testing.T) {
 	succeedBy(func(sockets []*os.File) (io.ReadWriteCloser, error) {
 		mine, its := net.Pipe()
 		opts := Options{Token: testToken, Log: slog.New(slog.DiscardHandler), Before: its}
-		for _, f := range sockets { // another process has its own descriptors
+		for _, f := range sockets { // a real process has its own descriptors
 			fd, err := unix.Dup(int(f.Fd()))
 			if err != nil {
 				return nil, err
@@ -119,7 +119,7 @@ func TestSuccession(t *testing.T) {
 	t.Logf("%d queries were answered", asked)
 }
 
-// What the process before answered by counts as handed out until that has ended.
+// Answers of the old process count as served until that process has stopped.
 func TestWindowsCountThePredecessor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mine, its := net.Pipe()
@@ -144,7 +144,7 @@ func TestWindowsCountThePredecessor(t *testing.T) {
 	})
 }
 
-// An agent leaves its place, with its ports, to a successor, and complains when that never works.
+// An agent hands its ports over to a new process, and returns an error if that process fails.
 func TestAgentSuccession(t *testing.T) {
 	for name, works := range map[string]bool{"it works": true, "it ends before": false} {
 		t.Run(name, func(t *testing.T) {

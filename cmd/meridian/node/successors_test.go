@@ -7,7 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// What speaks against members that cannot take over says nothing of those that can.
+// The reasons against ineligible endpoints do not mention the eligible ones.
 func TestSuccessors(t *testing.T) {
 	s := policy.NewState()
 	s.Monitors.Set("db", policy.Object[policy.Monitor]{Rev: 1, Spec: policy.Monitor{Name: "db", HTTP: &policy.HTTPCheck{Roles: &policy.HTTPRoles{Primary: "/primary", Replica: "/replica"}}}})

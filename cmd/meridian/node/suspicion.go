@@ -19,6 +19,7 @@ type suspicionRelay struct {
 	waiting map[string]*relayed // by agent
 }
 
+// relayed holds the check keys that are queued for one agent.
 type relayed struct {
 	keys  []uint64
 	asked time.Time
@@ -54,7 +55,7 @@ func (r *suspicionRelay) take(agent string) (reply []byte) {
 	return reply
 }
 
-// relayedKeys decodes the result of take.
+// relayedKeys decodes the check keys in the reply to an agent's report.
 func relayedKeys(reply []byte) (keys []uint64) {
 	for ; len(reply) >= 8; reply = reply[8:] {
 		keys = append(keys, binary.LittleEndian.Uint64(reply))
@@ -79,7 +80,7 @@ func (n *Node) takeReport(r policy.Report) {
 	n.suspicions.add(r.Vantage, keys)
 }
 
-// answerReport takes a report from a peer. The reply to an agent holds the suspicions of the others.
+// answerReport serves a report from another member. The reply to an agent holds the other vantages' suspicions.
 func (n *Node) answerReport(from string, body []byte) ([]byte, error) {
 	if _, err := n.heardReport(from, body); err != nil {
 		return nil, err

@@ -17,15 +17,16 @@ import (
 	"github.com/meridian-gtm/meridian/probes"
 )
 
-// patroniWithin is how long Patroni has to say how its cluster is.
+// patroniWithin is how long Patroni has to return its cluster's status.
 const patroniWithin = 5 * time.Second
 
-// handovers takes pools on whose primary is drained, or contested, while this node leads. switchover has another one promoted.
+// handovers advances pools whose primary is drained or contested, until ctx is done. It calls switchover to have
+// another primary promoted, once for each request made in this term. Only the leader runs it.
 func (d *duties) handovers(ctx context.Context, switchover func(ctx context.Context, s *policy.State, pool *policy.Pool, h policy.Handover) error) {
 	var all sync.WaitGroup
 	defer all.Wait()
-	mine := d.actor + "/" + rand.Text() + "/" // whoever led before, this node too, may have made its calls
-	made := map[string]string{}               // the last one, by pool
+	mine := d.actor + "/" + rand.Text() + "/" // unique to this term: earlier leaders may already have made their calls
+	made := map[string]string{}               // the last call made, by pool
 	_ = every(ctx, drillTick, func() {
 		s := d.state()
 		if s.Feature < policy.FeatureRoles {
@@ -37,7 +38,7 @@ func (d *duties) handovers(ctx context.Context, switchover func(ctx context.Cont
 			}
 			s = d.state()
 		}
-		for name, h := range s.Handovers.All { // a step may also come about after its proposal has failed
+		for name, h := range s.Handovers.All { // a proposal that returned an error may still have been committed
 			o, ok := s.Pools.Get(name)
 			if !ok || o.Spec.Switchover == nil || !strings.HasPrefix(h.Call, mine) || made[name] == h.Call {
 				continue
@@ -55,7 +56,7 @@ func (d *duties) handovers(ctx context.Context, switchover func(ctx context.Cont
 	})
 }
 
-// switchover asks for another primary, once. Whether there is one is for the probes to say.
+// switchover asks Patroni or the pool's webhook, once, to promote another primary. Only probes confirm the result.
 func (n *Node) switchover(ctx context.Context, s *policy.State, pool *policy.Pool, h policy.Handover) error {
 	w := pool.Switchover
 	if w.Webhook != nil {
@@ -77,8 +78,8 @@ func (n *Node) switchover(ctx context.Context, s *policy.State, pool *policy.Poo
 	return n.prober.Switchover(ctx, check, h.From, to)
 }
 
-// successors are the members of a pool that may become its primary, as far as the state knows, but for those that are out.
-// why says what is against the others.
+// successors returns the endpoints of a pool that the state shows to be eligible as its primary, in order of
+// preference, and the reasons against the others. out excludes endpoints, and may be nil.
 func successors(s *policy.State, pool *policy.Pool, out func(*policy.Endpoint) bool) (names, why []string) {
 	for {
 		name, others := s.Successor(pool, func(e *policy.Endpoint) bool { return slices.Contains(names, e.Name) || out != nil && out(e) })
@@ -91,7 +92,8 @@ func successors(s *policy.State, pool *policy.Pool, out func(*policy.Endpoint) b
 	}
 }
 
-// patroniOf is how Patroni beside an endpoint is spoken to: as the endpoint's http or https monitor does.
+// patroniOf returns the check with which to call Patroni at an endpoint: its http or https check, with the pool's
+// Patroni port and credentials.
 func (n *Node) patroniOf(s *policy.State, pool *policy.Pool, endpoint string) (policy.Check, error) {
 	list := n.checks.of(s)
 	for _, at := range list.of[policy.EndpointID(pool.Name, endpoint)] {
@@ -116,7 +118,7 @@ func (n *Node) patroniOf(s *policy.State, pool *policy.Pool, endpoint string) (p
 	return policy.Check{}, fmt.Errorf("calls to Patroni need an http or https monitor, but none checks %s/%s", pool.Name, endpoint)
 }
 
-// callSwitchover calls a pool's webhook.
+// callSwitchover calls a pool's switchover webhook.
 func (n *Node) callSwitchover(ctx context.Context, s *policy.State, pool *policy.Pool, h policy.Handover) error {
 	w := pool.Switchover.Webhook
 	c, _ := s.Controls.Get(h.Control)
@@ -141,7 +143,8 @@ func (n *Node) callSwitchover(ctx context.Context, s *policy.State, pool *policy
 	return nil
 }
 
-// patroniChecks is what Patroni says of a pool from which a drill takes the primary.
+// patroniChecks asks Patroni whether a pool could switch over, as a preflight check for a drill that takes out its
+// primary.
 func (n *Node) patroniChecks(ctx context.Context, s *policy.State, pool *policy.Pool, out func(*policy.Endpoint) bool) (list []policy.DrillCheck) {
 	is, _ := s.Primaries.Get(pool.Name)
 	add := func(result, format string, args ...any) {

@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// drainedPrimary is a pool whose primary a is drained, and whose replica b can take over.
+// drainedPrimary returns a state with a pool whose primary a is drained, and whose replica b can take over.
 func drainedPrimary() *policy.State {
 	s := policy.NewState()
 	s.Feature = policy.FeatureRoles
@@ -30,8 +30,8 @@ func drainedPrimary() *policy.State {
 	return s
 }
 
-// The outcome of the step that begins a switchover may come too late for the leader. It makes the call all the same, once, and
-// whoever leads after it makes none.
+// The proposal that starts a switchover may time out and still commit. The leader then makes the call exactly once, and
+// later leaders make none.
 func TestSwitchoverIsAskedForOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := lead(t, drainedPrimary())

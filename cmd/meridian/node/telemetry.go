@@ -12,10 +12,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Metrics says which objects have metrics of their own, and who may read them.
+// Metrics configures which objects have metrics of their own, and who may read them.
 type Metrics = metrics.Config
 
-// Dnstap says where sampled queries go.
+// Dnstap configures where sampled queries are sent.
 type Dnstap = dnstap.Config
 
 func (c *Config) validateTelemetry(p *policy.Problems) {
@@ -32,12 +32,13 @@ func (c *Config) validateTelemetry(p *policy.Problems) {
 	}
 }
 
-// telemetry reports what the node steers.
+// telemetry holds the exporters for steering metrics and dnstap.
 type telemetry struct {
 	metrics *metrics.Collector
 	dnstap  *dnstap.Sender // nil without a collector
 }
 
+// openTelemetry creates the exporters and registers their metrics.
 func (n *Node) openTelemetry() {
 	t := &n.telemetry
 	t.metrics = metrics.New(n.cfg.Metrics, metrics.Sources{DNS: n.dns, Windows: n.left.remaining, Certificates: n.Certificates})
@@ -51,7 +52,7 @@ func (n *Node) openTelemetry() {
 	}
 }
 
-// Run sends samples until ctx ends.
+// Run sends dnstap samples until ctx is done.
 func (t *telemetry) Run(ctx context.Context) error {
 	if t.dnstap != nil {
 		t.dnstap.Run(ctx)
@@ -65,7 +66,8 @@ func (n *Node) probed(check string, s policy.Sample, before, after policy.Opinio
 	n.telemetry.metrics.Probed(check, s, time.Now())
 }
 
-// failovers counts a service once, however many of its endpoints failed together.
+// failovers returns the services that failed over, by cause. A service counts once, however many of its endpoints
+// failed together.
 func failovers(left []windowGroup) map[metrics.Failover]bool {
 	found := map[metrics.Failover]bool{}
 	for _, g := range left {
@@ -78,7 +80,7 @@ func failovers(left []windowGroup) map[metrics.Failover]bool {
 	return found
 }
 
-// remaining lists the TTL windows that are still open.
+// remaining returns the time left in each TTL window that is still open.
 func (t *tracker) remaining() metrics.Windows {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -15,7 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/probes"
 )
 
-// maxStaleListed is how many services one entry names. With more, nodes look at all of them.
+// maxStaleListed is the most services that one log entry names. With more, it tells nodes to check all services.
 const maxStaleListed = 500
 
 // openTransfers prepares this node to be a primary for other name servers.
@@ -40,7 +40,7 @@ func (n *Node) openTransfers() {
 	})
 }
 
-// answeredState is the newest state, once SOA queries get its serials. The view's own state will not do for
+// answeredState returns the newest state, once SOA queries return its serials. The view's own state will not do for
 // transfers, because it includes this node's canary and break-glass drains.
 func (n *Node) answeredState(ctx context.Context) *policy.State {
 	s := n.State()
@@ -52,7 +52,7 @@ func (n *Node) answeredState(ctx context.Context) *policy.State {
 	return s
 }
 
-// Transfers asks all nodes what they know of the secondaries of some zones.
+// Transfers returns the transfer status of some zones' secondaries, merged from all nodes.
 func (n *Node) Transfers(ctx context.Context, s *policy.State, zones []policy.Name) []policy.TransferStatus {
 	here := func(context.Context) ([]xfrout.Report, error) { return n.transfers.Reports(zones), nil }
 	replies := askAll(ctx, n, nodesOf(s, ""), 2*time.Second, "transfers", zones, here)
@@ -89,7 +89,8 @@ func (n *Node) secondariesBehind(ctx context.Context, s *policy.State, zone poli
 	return slices.DeleteFunc(behind, func(address string) bool { return address == "" })
 }
 
-// raiseSerials passes failovers, drains and renewed signatures on to secondaries, with at most one entry a tick.
+// raiseSerials raises zones' serials until ctx is done, so that failovers, drains and renewed signatures reach
+// secondaries. It writes at most one entry a tick. Only the leader runs it.
 func (d *duties) raiseSerials(ctx context.Context, signingTime func() time.Time) {
 	var checked *policy.State
 	var renewed int64

@@ -7,9 +7,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// upgrade knows for how long every member has been able to apply a feature level. A cluster stays at the one before for a
-// while: until it leaves that, nodes can go back to the version before. Each node counts for itself, so that another leader
-// goes on where the last one stopped.
+// upgrade tracks how long every member has supported a feature level. The cluster stays at the old level for a while,
+// so that nodes can still be downgraded. Every node keeps its own timer, so a change of leader does not restart it.
 type upgrade struct {
 	after time.Duration
 
@@ -18,7 +17,7 @@ type upgrade struct {
 	since time.Time
 }
 
-// due is the highest level that every member can apply, and in how long it is to come into force.
+// due updates the timer. It returns the highest level that every member supports, and the time until that level is due.
 func (u *upgrade) due(s *policy.State, now time.Time) (level int, in time.Duration) {
 	level, _ = s.Able()
 	u.mu.Lock()
@@ -29,7 +28,7 @@ func (u *upgrade) due(s *policy.State, now time.Time) (level int, in time.Durati
 	return level, max(0, u.after-now.Sub(u.since))
 }
 
-// raisedIn is due, for others; nil when nothing is to be raised.
+// raisedIn returns the time until the feature level is raised, or nil if there is nothing to raise.
 func (u *upgrade) raisedIn(s *policy.State, now time.Time) *policy.Duration {
 	if level, in := u.due(s, now); s.Cluster.ID != "" && level > s.Feature {
 		return new(policy.Duration(in))

@@ -17,12 +17,12 @@ import (
 
 const (
 	upkeepEvery = 5 * time.Second
-	renewAt     = peer.NodeLifetime / 3 // what is left of a certificate when another is made
-	renewAgain  = 10 * time.Minute      // after a failure: there are months
+	renewAt     = peer.NodeLifetime / 3 // remaining lifetime at which a certificate is renewed
+	renewAgain  = 10 * time.Minute      // after a failure; there are months to spare
 )
 
-// keepUp sees to it, until ctx ends, that the cluster knows this node as it is
-// now, that the node knows the cluster's clock, and that its certificate does not run out.
+// keepUp keeps the node's member record current, saves the cluster clock and renews the node's certificate, until ctx
+// is done.
 func (n *Node) keepUp(ctx context.Context) error {
 	var failed time.Time
 	return every(ctx, upkeepEvery, func() {
@@ -44,15 +44,14 @@ func (n *Node) keepUp(ctx context.Context) error {
 	})
 }
 
-// announce tells the cluster when addresses, region or feature level in the
-// node's record are not what the node was started with. A leader that looks for
-// this node where it was does not reach it, so that it knows none: then any other node brings the news in.
+// announce updates this node's member record if its addresses, region or feature level have changed. A node that has
+// moved may have no leader, because the leader calls its old address. It then sends the record through any other node.
 func (n *Node) announce(ctx context.Context) error {
 	record, ok := n.State().Members.Get(n.id())
 	next := n.self()
 	next.Voter = record.Voter
 	if n.State().Feature < policy.FeatureHealth {
-		next.Budget = 0 // some node could not read it
+		next.Budget = 0 // an older node could not decode it
 	}
 	if n.store.Load() == nil || !ok || reflect.DeepEqual(record, next) {
 		return nil
@@ -72,7 +71,7 @@ func (n *Node) announce(ctx context.Context) error {
 	return err
 }
 
-// announced takes what a node says of itself.
+// announced serves a member's request to update its own record.
 func (n *Node) announced(ctx context.Context, from string, body []byte) ([]byte, error) {
 	var m policy.Member
 	if len(body) > maxAnnouncement {
@@ -83,12 +82,12 @@ func (n *Node) announced(ctx context.Context, from string, body []byte) ([]byte,
 	}
 	record, ok := n.State().Members.Get(from)
 	if ok && m.ID == from && !record.Agent && n.leaderless() > 0 {
-		n.met.note(record, m.Cluster) // so that one can be elected
+		n.met.note(record, m.Cluster) // so that a leader can be elected
 	}
 	if !ok || m.ID != from || n.leaderless() > 0 {
 		return nil, policy.Errorf(policy.Unavailable, "node %s cannot be recorded here now", from)
 	}
-	m.Voter, m.Agent, m.Absent = record.Voter, record.Agent, record.Absent // not theirs to say
+	m.Voter, m.Agent, m.Absent = record.Voter, record.Agent, record.Absent // members may not set these themselves
 	if m.Agent {
 		m.Node, m.API, m.DNS = record.Node, "", nil
 	}
@@ -101,15 +100,16 @@ func (n *Node) announced(ctx context.Context, from string, body []byte) ([]byte,
 	return nil, n.record(ctx, m)
 }
 
-// maxAnnouncement is more than what any member has to say of itself, in octets.
+// maxAnnouncement is the size limit of a member record, in bytes.
 const maxAnnouncement = 64 << 10
 
-// seldom lets each member do something once in upkeepEvery.
+// seldom limits each member to one action per upkeepEvery. The zero value is ready to use.
 type seldom struct {
 	mu   sync.Mutex
 	last map[string]time.Time
 }
 
+// allow reports whether the member may act now, and if so counts the action.
 func (s *seldom) allow(id string, now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -123,7 +123,7 @@ func (s *seldom) allow(id string, now time.Time) bool {
 	return true
 }
 
-// record puts a member's record into State.
+// record commits a member record.
 func (n *Node) record(ctx context.Context, m policy.Member) error {
 	store := n.store.Load()
 	if store == nil {
@@ -136,8 +136,8 @@ func (n *Node) record(ctx context.Context, m policy.Member) error {
 	return err
 }
 
-// renew makes another certificate for the same key while the old one is good, or when that was made by a clock
-// that was ahead. Every node can: the authority's key is in State, sealed with the cluster's key.
+// renew renews this node's certificate, for the same key, if that is due or the certificate was issued by a clock that
+// was ahead. Every node can do so, because the authority's key is in the state, sealed with the cluster key.
 func (n *Node) renew(ctx context.Context, now time.Time) error {
 	id, s := n.port.Identity(), n.State()
 	if id == nil || id.NodeID != n.id() || s.Cluster.CAKey == nil || !s.Members.Has(id.NodeID) {
@@ -152,7 +152,7 @@ func (n *Node) renew(ctx context.Context, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	if !checked && left > 0 && !ahead { // others may refuse one that is out of date, and then none ever answers
+	if !checked && left > 0 && !ahead { // peers may refuse an invalid certificate, so that cannot wait for a check
 		return fmt.Errorf("cannot check this node's clock because no other node responds; the certificate is valid until %s", id.Expires().UTC().Format(time.DateOnly))
 	}
 	authority, err := n.authority(s, func() time.Time { return now })
@@ -168,11 +168,12 @@ func (n *Node) renew(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-// maxClockError is how far off the clock may be by which a certificate is made: earlier versions refuse what is from further ahead.
+// maxClockError is how far off a clock may be and still issue certificates. Earlier releases refuse certificates from
+// further in the future.
 const maxClockError = time.Hour
 
-// checkClock asks the other nodes what time it is, and fails when most of those who answer contradict
-// this one. checked is false when none answers; a node without others has to believe itself.
+// checkClock compares this node's clock with the others', and returns an error if most of those that answer contradict
+// it. checked is false if none answers, unless this is the only node.
 func (n *Node) checkClock(ctx context.Context) (checked bool, err error) {
 	others := n.others()
 	var off []time.Duration
@@ -191,14 +192,14 @@ func (n *Node) checkClock(ctx context.Context) (checked bool, err error) {
 	return true, nil
 }
 
-// relocate gives Raft the addresses that members have announced. It is a duty of the leader.
+// relocate gives Raft the addresses that members have announced. Only the leader calls it.
 func (n *Node) relocate(ctx context.Context) error {
 	store := n.store.Load()
 	s := store.State()
 	servers := store.Status().Servers
 	for _, server := range servers {
 		m, ok := s.Members.Get(server.ID)
-		if !ok || slices.ContainsFunc(servers, func(r raftstore.Server) bool { return r.Addr == m.Cluster }) { // it is there, or another has to move first
+		if !ok || slices.ContainsFunc(servers, func(r raftstore.Server) bool { return r.Addr == m.Cluster }) { // Raft has the address, or another server must vacate it first
 			continue
 		}
 		move := store.AddNonvoter
@@ -213,7 +214,7 @@ func (n *Node) relocate(ctx context.Context) error {
 	return nil
 }
 
-// replaces is the id under which this node was a member before it lost Raft's directory, or "".
+// replaces returns the ID that this node had before it lost Raft's directory, or "".
 func (n *Node) replaces() string {
 	if id := n.port.Identity(); id != nil {
 		return id.NodeID
@@ -221,16 +222,16 @@ func (n *Node) replaces() string {
 	return n.keeper.memberID(nodeIDFile)
 }
 
-// inUse is how long a node that is told that another has its label goes on
-// trying: the other may be itself, killed and wiped a moment ago, and still heard of.
+// inUse is how long a joining member keeps trying when its label is in use. The holder may be its own previous process,
+// killed and wiped a moment ago.
 const inUse = 30 * time.Second
 
-// hopeless says whether joining has failed for good, for a node that serves nothing meanwhile.
+// hopeless reports whether the node should stop trying to join. A node that has a state to serve never stops.
 func (n *Node) hopeless(err error, began time.Time) bool {
 	return n.State().Index == 0 && hopeless(err, began)
 }
 
-// hopeless says whether joining has failed for good.
+// hopeless reports whether a join error is permanent, given when the attempts began.
 func hopeless(err error, began time.Time) bool {
 	kind := policy.KindOf(err)
 	return kind == policy.Invalid || kind == policy.Conflict && time.Since(began) > inUse

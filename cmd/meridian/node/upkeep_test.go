@@ -16,7 +16,7 @@ import (
 
 const testToken = "upkeep-token-0123456789"
 
-// runs starts a node with a configuration, and gives it with what stops it.
+// runs starts a node with the test token, and returns it with a function that stops it.
 func runs(t *testing.T, cfg Config) (*Node, func()) {
 	t.Helper()
 	if err := cfg.Complete(); err != nil {
@@ -29,7 +29,7 @@ func runs(t *testing.T, cfg Config) (*Node, func()) {
 	return n, background(t, n)
 }
 
-// background runs a node or an agent until stop is called, or the test ends.
+// background runs r until stop is called or the test ends.
 func background(t *testing.T, n interface{ Run(context.Context) error }) (stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -45,6 +45,7 @@ func background(t *testing.T, n interface{ Run(context.Context) error }) (stop f
 	return stop
 }
 
+// nodeConfig returns the configuration of a node on loopback addresses. It bootstraps unless join is given.
 func nodeConfig(t *testing.T, name string, join ...string) Config {
 	return Config{
 		Node: name, DataDir: t.TempDir(), DNS: DNS{Listen: []string{free(t)}}, API: API{Listen: free(t)},
@@ -52,7 +53,7 @@ func nodeConfig(t *testing.T, name string, join ...string) Config {
 	}
 }
 
-// memberOf is what a node's state says of the member with a label.
+// memberOf returns the member with the given label in a node's state.
 func memberOf(n *Node, label string) (policy.Member, bool) {
 	for _, m := range n.State().Members.All {
 		if m.Node == label {
@@ -62,14 +63,13 @@ func memberOf(n *Node, label string) (policy.Member, bool) {
 	return policy.Member{}, false
 }
 
-// TestAMemberMovesRenewsAndComesBack goes through what happens to a node in a
-// life: its addresses change, its certificate grows old, its Raft directory is lost.
+// A member changes its addresses, renews its certificate, and rejoins after losing its Raft directory.
 func TestAMemberMovesRenewsAndComesBack(t *testing.T) {
 	first := nodeConfig(t, "ns1")
 	n1, _ := runs(t, first)
 	second := nodeConfig(t, "ns2", first.Cluster.Listen)
 	_, stop := runs(t, second)
-	runs(t, nodeConfig(t, "ns3", first.Cluster.Listen)) // with two nodes there is no majority while one moves
+	runs(t, nodeConfig(t, "ns3", first.Cluster.Listen)) // two nodes would have no majority while one moves
 	eventually(t, "all vote", func() bool {
 		m2, ok2 := memberOf(n1, "ns2")
 		m3, ok3 := memberOf(n1, "ns3")
@@ -114,14 +114,15 @@ func TestAMemberMovesRenewsAndComesBack(t *testing.T) {
 	if err := os.RemoveAll(n2.keeper.path(raftDir)); err != nil {
 		t.Fatal(err)
 	}
-	runs(t, second) // at once: ns1 has just heard the old member's reports
+	runs(t, second) // immediately, while ns1 still has fresh reports of the old member
 	eventually(t, "ns2 is back under another id, and the old one is gone", func() bool {
 		m, ok := memberOf(n1, "ns2")
 		return ok && m.ID != old.ID && m.Voter && n1.State().Removed.Has(old.ID)
 	})
 }
 
-// A node whose clock the others contradict makes no certificates, which they might refuse. One that was made so is replaced.
+// A node whose clock the others contradict issues no certificates, which they might refuse. It replaces one that a
+// wrong clock issued.
 func TestCertificatesUnderAWrongClock(t *testing.T) {
 	first := nodeConfig(t, "ns1")
 	n1, _ := runs(t, first)
@@ -135,7 +136,7 @@ func TestCertificatesUnderAWrongClock(t *testing.T) {
 	}
 	var ahead atomic.Int64
 	n2.wall = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
-	ahead.Store(int64(-48 * time.Hour)) // as it looks from a node that is ahead itself
+	ahead.Store(int64(-48 * time.Hour)) // to ns1, this looks the same as being ahead itself
 	stop := background(t, n2)
 	eventually(t, "ns2 is a member", func() bool { m, ok := memberOf(n1, "ns2"); return ok && m.Voter })
 	before := n1.port.Identity()

@@ -15,10 +15,11 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
+// quiet returns a logger that discards its output.
 func quiet() *slog.Logger { return slog.New(slog.NewTextHandler(io.Discard, nil)) }
 
-// stateWith has the members m1 (label ns1) and so on, and a pool "web" of the
-// endpoints a, b, c in one monitored service.
+// stateWith returns a state with the members m1 (label ns1), m2 and so on. Its one service uses the monitored pool
+// "web", with the endpoints a, b and c.
 func stateWith(members int) *policy.State {
 	s := policy.NewState()
 	s.Index, s.Clock, s.ConfigRevision = 10, int64(time.Hour), 1
@@ -37,7 +38,7 @@ func stateWith(members int) *policy.State {
 	return s
 }
 
-// judged sets verdicts: "web/a@tcp" and its status.
+// judged returns a copy of s with the given verdicts, by check ID such as "web/a@tcp".
 func judged(s *policy.State, verdicts map[string]policy.Status) *policy.State {
 	s = s.Clone()
 	checks := s.Checks()
@@ -49,19 +50,19 @@ func judged(s *policy.State, verdicts map[string]policy.Status) *policy.State {
 	return s
 }
 
-// at is the same state at another index.
+// at returns a copy of s at another index.
 func at(s *policy.State, index uint64) *policy.State {
 	s = s.Clone()
 	s.Index = index
 	return s
 }
 
-// voice is a fresh opinion of a vantage on each of the state's checks, in their order.
+// voice returns a vantage's fresh opinions, with one status for each of the state's checks.
 func voice(s *policy.State, vantage string, statuses ...policy.Status) health.Heard {
 	return health.Heard{Vantage: vantage, Opinions: saying(s, vantage, 1, statuses...).Opinions}
 }
 
-// saying is a vantage's report of one status for each of the state's checks, in their order.
+// saying returns a vantage's report, with one status for each of the state's checks.
 func saying(s *policy.State, vantage string, seq uint64, statuses ...policy.Status) policy.Report {
 	r := policy.Report{Vantage: vantage, Boot: 1, Seq: seq}
 	for i, c := range s.Checks() {

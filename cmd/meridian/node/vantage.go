@@ -11,19 +11,21 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// A vantage sends its table at a constant rate: once in each period, which
-// grows with the table so that no more than reportRate octets a second go to a node.
+// A vantage sends its report at a constant rate: once in each period. The period grows with the report, so that
+// at most reportRate bytes a second go to each node.
 const (
 	minReportPeriod = 200 * time.Millisecond
 	maxReportPeriod = time.Second
 	reportRate      = 384 << 10
 )
 
+// reportPeriod returns the period for a report of the given size in bytes.
 func reportPeriod(octets int) time.Duration {
 	return min(maxReportPeriod, max(minReportPeriod, time.Duration(octets)*time.Second/reportRate))
 }
 
-// untilReport is the wait for a period's end. A longer period follows the table's size, and is never cut short.
+// untilReport returns the wait until a period ends. The shortest period is aligned with other periodic tasks, and
+// longer ones are never cut short.
 func untilReport(period time.Duration) time.Duration {
 	if period == minReportPeriod {
 		return cadence.Next(period)
@@ -31,7 +33,7 @@ func untilReport(period time.Duration) time.Duration {
 	return period
 }
 
-// reportOctets counts what a vantage sends, which is the same when all is well and when all fails.
+// reportOctets registers and returns the counter of report bytes sent, whose rate does not depend on failures.
 func reportOctets(registry *prometheus.Registry) prometheus.Counter {
 	c := prometheus.NewCounter(prometheus.CounterOpts{
 		Namespace: "meridian", Subsystem: "probe", Name: "report_octets_total", Help: "Bytes of health reports sent to other nodes. The rate does not depend on failures.",
@@ -40,24 +42,23 @@ func reportOctets(registry *prometheus.Registry) prometheus.Counter {
 	return c
 }
 
-// reporter sends this vantage's table to every node once in each period: at its
-// end, or at once when an opinion changes. A node that does not take one in time
-// does not hold up the others, and gets the newest next.
+// reporter sends a vantage's report to every node once in each period: at its end, or immediately when an opinion
+// changes. A slow node does not delay the others, and gets the newest report next.
 type reporter struct {
-	members func() []policy.Member // the other nodes
+	members func() []policy.Member // returns the nodes to send to
 	table   func() policy.Report
 	changed <-chan struct{}
-	take    func(policy.Report) // this node's own hearing
+	take    func(policy.Report) // delivers the report locally
 	send    func(ctx context.Context, addr string, body []byte) error
-	octets  prometheus.Counter // sent
+	octets  prometheus.Counter // counts the bytes sent
 
 	mu      sync.Mutex
-	sending map[string]bool // by address; true: something newer is waiting
+	sending map[string]bool // addresses with a send in flight; true if a newer report is waiting
 	latest  []byte
 	running sync.WaitGroup
 }
 
-// Run reports until ctx ends.
+// Run sends reports until ctx is done.
 func (r *reporter) Run(ctx context.Context) error {
 	r.sending = map[string]bool{}
 	defer r.running.Wait()
@@ -67,7 +68,7 @@ func (r *reporter) Run(ctx context.Context) error {
 	sent := false
 	for {
 		changed := r.changed
-		if sent { // what changes now waits for the next period
+		if sent { // further changes wait for the next period
 			changed = nil
 		}
 		select {
@@ -93,7 +94,7 @@ func (r *reporter) Run(ctx context.Context) error {
 	}
 }
 
-// report sends the table as it is now, and says how long it is.
+// report sends the current report, and returns its size in bytes.
 func (r *reporter) report(ctx context.Context) (octets int, err error) {
 	report := r.table()
 	r.take(report)
@@ -110,7 +111,7 @@ func (r *reporter) report(ctx context.Context) (octets int, err error) {
 	return len(body), nil
 }
 
-// start sends the latest table to an address, unless that is going on already: then it goes next.
+// start sends the latest report to addr in the background. If a send is in flight, the report follows it.
 func (r *reporter) start(ctx context.Context, addr string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -126,7 +127,7 @@ func (r *reporter) start(ctx context.Context, addr string) {
 			r.mu.Unlock()
 			limit, cancel := context.WithTimeout(ctx, maxReportPeriod)
 			r.octets.Add(float64(len(body)))
-			_ = r.send(limit, addr, body) // who is not heard from shows in the status; the next table comes within a second
+			_ = r.send(limit, addr, body) // silence shows in the status, and the next report follows within a second
 			cancel()
 			r.mu.Lock()
 			if again = r.sending[addr]; again {

@@ -13,8 +13,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// A vantage sends one table in each period, whatever changes: a change at
-// once, the changes after it in the same period with the next.
+// A vantage sends one report per period, whatever changes. The first change is sent at once, and later ones wait
+// for the next period.
 func TestReportsAtAConstantRate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		changed := make(chan struct{}, 1)
@@ -67,7 +67,7 @@ func TestReportsAtAConstantRate(t *testing.T) {
 			}
 		}
 		counts(22, "changes all the time")
-		opinions.Store(reportRate) // 17 octets each: the longest period
+		opinions.Store(reportRate) // 17 bytes each, which gives the longest period
 		time.Sleep(2 * maxReportPeriod)
 		synctest.Wait()
 		mu.Lock()

@@ -11,21 +11,21 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/cadence"
 )
 
-// filePoll is how often watched files are looked at for a change.
+// filePoll is how often watched files are checked for changes.
 const filePoll = 2 * time.Second
 
-// watched is files that are read again when one of them changes. What is wrong
-// with the new ones is logged once, and what was read before stays in use.
+// watched reloads a set of files when one of them changes. If the new content is invalid, it logs the error once and
+// the old content stays in use.
 type watched struct {
-	what  string // for the log: "the geographic database"
+	what  string // for the log, such as "the geographic database"
 	files []string
 	load  func() (changed bool, err error)
 	log   *slog.Logger
 
-	seen []os.FileInfo // of the files when they were read last; nil for one that was not there
+	seen []os.FileInfo // file information at the last load; nil for a missing file
 }
 
-// start reads the files for the first time. Only here is a missing or broken one an error.
+// start loads the files for the first time. Only here is a missing or invalid file returned as an error.
 func (w *watched) start() error {
 	w.seen = w.stat()
 	_, err := w.load()
@@ -35,17 +35,18 @@ func (w *watched) start() error {
 func (w *watched) stat() []os.FileInfo {
 	list := make([]os.FileInfo, len(w.files))
 	for i, f := range w.files {
-		list[i], _ = os.Stat(f) // load tells what is wrong
+		list[i], _ = os.Stat(f) // load reports any error
 	}
 	return list
 }
 
-// Run watches the files until ctx ends.
+// Run watches the files until ctx is done.
 func (w *watched) Run(ctx context.Context) error {
 	return every(ctx, filePoll, w.look)
 }
 
-// every does something at an interval, the first time within one, until ctx ends.
+// every calls do once per interval until ctx is done, aligned with the process's other periodic tasks. The first call
+// comes within one interval. It always returns nil.
 func every(ctx context.Context, interval time.Duration, do func()) error {
 	tick := time.NewTimer(cadence.Next(interval))
 	defer tick.Stop()
@@ -60,7 +61,7 @@ func every(ctx context.Context, interval time.Duration, do func()) error {
 	}
 }
 
-// look reads the files again if one is another than before.
+// look reloads the files if any has changed.
 func (w *watched) look() {
 	now := w.stat()
 	if slices.EqualFunc(now, w.seen, sameFile) {
@@ -75,6 +76,7 @@ func (w *watched) look() {
 	}
 }
 
+// sameFile reports whether a and b describe the same, unmodified file. Either may be nil.
 func sameFile(a, b os.FileInfo) bool {
 	if a == nil || b == nil {
 		return a == b

@@ -11,31 +11,32 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 
-// A node looks for others where its file has it join, too. When so many have moved at once that none can be elected,
-// nobody could record where they are now. And a cluster that was recovered out of two nodes is two, which call each other nowhere else.
+// A node keeps polling the addresses in cluster.join, for two reasons. If so many nodes move at once that no leader can
+// be elected, their new addresses cannot be committed. And a cluster that was recovered twice is two clusters, which
+// have no other contact.
 const (
 	lookEvery = time.Second // without a leader
-	ledEvery  = 5           // looks, with one
+	ledEvery  = 5           // with a leader, only one poll in this many runs
 )
 
-// whereabouts is what this node has found where it is to join.
+// whereabouts holds the results of polling cluster.join.
 type whereabouts struct {
 	mu    sync.Mutex
-	moved map[string]move // by member
-	rival map[string]bool // nodes of the other cluster, and whether they were there at two looks, for a new member is not known everywhere at once
+	moved map[string]move // by member ID
+	rival map[string]bool // nodes of a diverged cluster; true after two polls, as a new member is not known everywhere at once
 }
 
-// move is a member that answers elsewhere than the cluster has it.
+// move is a member's recorded address, and the one at which it responds.
 type move struct{ from, to string }
 
-// found is where a member has been found, or "".
+// found returns the address at which a member was found, or "".
 func (w *whereabouts) found(id string) string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.moved[id].to
 }
 
-// where is the address of a member that the cluster, or Raft, has at addr.
+// where returns the address at which to reach a member that the state or Raft lists at addr.
 func (n *Node) where(id, addr string) string {
 	if to := n.met.found(id); to != "" {
 		return to
@@ -43,7 +44,9 @@ func (n *Node) where(id, addr string) string {
 	return recorded(n.State(), id, addr)
 }
 
-// recorded is the address of a member that Raft has at addr: Raft takes no two at one, and so does not follow two that swap theirs.
+// recorded returns addr, Raft's address for a member, unless the state gives that to another member, in which case it
+// returns the member's recorded address. Raft allows no duplicate addresses, so it cannot follow two members that swap
+// theirs.
 func recorded(s *policy.State, id, addr string) string {
 	for other, m := range s.Members.All {
 		if other == id || m.Cluster != addr {
@@ -56,7 +59,7 @@ func recorded(s *policy.State, id, addr string) string {
 	return addr
 }
 
-// note keeps where a member answers.
+// note records the address at which a member responds.
 func (w *whereabouts) note(m policy.Member, at string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -66,7 +69,7 @@ func (w *whereabouts) note(m policy.Member, at string) {
 	w.moved[m.ID] = move{m.Cluster, at}
 }
 
-// settle forgets the moves that the cluster has recorded, and Raft too.
+// settle forgets the moves that both the state and Raft have recorded.
 func (w *whereabouts) settle(s *policy.State, servers []raftstore.Server) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -76,7 +79,7 @@ func (w *whereabouts) settle(s *policy.State, servers []raftstore.Server) {
 	})
 }
 
-// amiss says what an operator has to decide.
+// amiss raises an alarm for each node that belongs to a diverged copy of this cluster.
 func (w *whereabouts) amiss(a *policy.Amiss) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -88,7 +91,8 @@ func (w *whereabouts) amiss(a *policy.Amiss) {
 	}
 }
 
-// look asks where this node is to join who is there, for as long as ctx lasts.
+// look polls the cluster.join addresses until ctx is done, to find members that have moved and to detect a split
+// cluster.
 func (n *Node) look(ctx context.Context) error {
 	looks := 0
 	return every(ctx, lookEvery, func() {
@@ -113,7 +117,7 @@ func (n *Node) look(ctx context.Context) error {
 		}
 		asking.Wait()
 		if !led {
-			_ = n.announce(limit) // so that they know where this one is; keepUp says what is wrong
+			_ = n.announce(limit) // tell them this node's address; the periodic announcement logs errors
 			return
 		}
 		n.met.mu.Lock()
@@ -122,7 +126,7 @@ func (n *Node) look(ctx context.Context) error {
 	})
 }
 
-// meet asks who is at an address.
+// meet asks the node at addr for its status, and records whether it has moved or belongs to a diverged cluster.
 func (n *Node) meet(ctx context.Context, addr string, led bool, rival map[string]bool) {
 	var told toldStatus
 	if err := n.call(ctx, addr, "status", struct{}{}, &told); err != nil {
@@ -135,7 +139,7 @@ func (n *Node) meet(ctx context.Context, addr string, led bool, rival map[string
 	case id == "" || id == n.id():
 	case known && !led:
 		n.met.note(m, addr)
-	case known && m.Cluster != addr && !n.hears(id): // it may know nobody whom it could tell
+	case known && m.Cluster != addr && !n.hears(id): // it may be unable to reach any node to announce itself
 		n.log.Info("a member answers at another address", "member", m.Node, "from", m.Cluster, "to", addr)
 		m.Cluster = addr
 		if err := n.record(ctx, m); err != nil {

@@ -8,8 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 
-// All nodes get other addresses at once, two of them each other's. They find each other where their files have them join, and
-// nothing is lost.
+// All nodes change addresses at once, and two swap theirs. They find each other through cluster.join, and lose no data.
 func TestAllHaveMoved(t *testing.T) {
 	nodes, cfgs, stops := threeNodes(t)
 	last := changes(t, nodes[0], 5)
@@ -22,7 +21,7 @@ func TestAllHaveMoved(t *testing.T) {
 	}
 	cfgs[1].Cluster.Listen, cfgs[2].Cluster.Listen = was[2], was[1] // two swap theirs
 	for i := range cfgs {
-		cfgs[i].Cluster.Join = []string{cfgs[0].Cluster.Listen} // the least that can do: the first knows nobody
+		cfgs[i].Cluster.Join = []string{cfgs[0].Cluster.Listen} // the minimum that can work: the first node knows no other address
 	}
 	for i := range cfgs {
 		nodes[i], _ = runsAgain(t, cfgs[i])
@@ -51,7 +50,7 @@ func TestAllHaveMoved(t *testing.T) {
 	})
 }
 
-// A move is known until the state and Raft both have it.
+// A move is remembered until both the state and Raft have it.
 func TestSettledMoves(t *testing.T) {
 	record := func(addr string) *policy.State {
 		s := policy.NewState()
@@ -79,7 +78,8 @@ func TestSettledMoves(t *testing.T) {
 	}
 }
 
-// Two nodes of one cluster are recovered. Each goes on by itself, and they do not mix; who can meet the other says so.
+// Two nodes of one cluster are each recovered. They stay separate, and the one that can reach the other raises an
+// alarm.
 func TestRecoveredTwice(t *testing.T) {
 	nodes, cfgs, stops := threeNodes(t)
 	changes(t, nodes[0], 3)

@@ -12,60 +12,61 @@ import (
 )
 
 const (
-	keepDepartures = 1000        // that are told of, however old
-	maxDepartures  = 10_000      // that are kept while resolvers may hold them
+	keepDepartures = 1000        // the latest departures are kept, however old
+	maxDepartures  = 10_000      // the most that are kept while resolvers may hold them
 	pruneEvery     = time.Second // unless the list is full
 
-	knowWithin = 250 * time.Millisecond // for whoever asks what left by a change that has just been published
+	knowWithin = 250 * time.Millisecond // the longest wait for the departures of a change that was just published
 )
 
-// departed is an endpoint that left the answers of a service on this node.
-// Times have a monotonic part, so that a wall clock that is set moves none of them.
+// departed records that an endpoint left the answers of a service on this node. Its times include the monotonic clock,
+// so setting the wall clock does not move them.
 type departed struct {
 	service, endpoint string
 	cause, by         string
 	index             uint64
-	decided           int64     // State clock; 0 when it is not known
-	applied           time.Time // when this node applied the change; zero when it is not known
-	left              time.Time // the last worker had left the answers with it
-	ttl               uint32    // the largest that until is made of
-	until             time.Time // from then on no resolver that abides by TTLs holds it, but for policy.WindowSlack
-	last              time.Time // answer that named it; zero: none that this node knows of
-	stays             bool      // it is still handed out, with a lower TTL
-	// others are more services that it left likewise: where there are too many to be kept one by one.
+	decided           int64     // by the state's clock; 0 if unknown
+	applied           time.Time // when this node applied the change; zero if unknown
+	left              time.Time // when the last worker stopped serving the endpoint
+	ttl               uint32    // the TTL that determined until
+	until             time.Time // when caches expire it, not counting policy.WindowSlack
+	last              time.Time // the last answer that named it; zero if none is known
+	stays             bool      // it is still served, but with a lower TTL
+	// others lists further services that it left, if there are too many to track one by one.
 	others []snapshot.Place
 }
 
-// tracker knows what left this node's answers and until when resolvers may
-// hold it. What it costs follows what changes between two snapshots.
+// tracker records which endpoints left this node's answers, and until when resolvers may cache them. Its cost is
+// proportional to the difference between two snapshots.
 type tracker struct {
 	now func() time.Time
-	led ledLog // tells what this node removed without a leader from what the whole cluster did
+	led ledLog // distinguishes removals without a leader from those of the whole cluster
 
 	mu      sync.Mutex
-	list    []departed // in order of left
-	dropped departed   // stands for what the list had no room for: the longest until of them
+	list    []departed // in order of departure
+	dropped departed   // the longest-lived of the entries that did not fit in list
 	at      policy.Position
-	knew    chan struct{}      // closed when at is another
-	settled *snapshot.Snapshot // the latest that nobody uses one before of
-	entries int                // how often the list has changed, for the file
+	knew    chan struct{}      // closed when at changes
+	settled *snapshot.Snapshot // the latest snapshot whose predecessors are all out of use
+	entries int                // counts changes to list, so that the file knows when to sync
 	pruned  time.Time
 	ring    func()
 }
 
+// newTracker returns an empty tracker that reads the time from now.
 func newTracker(now func() time.Time) *tracker {
 	return &tracker{now: now, ring: func() {}, knew: make(chan struct{})}
 }
 
-// leaving is one swap of answers, seen when nobody uses those before any more.
+// leaving describes the replacement of one snapshot by the next, once the old one is out of use.
 type leaving struct {
-	old, next *snapshot.Snapshot // old is nil for the first
+	old, next *snapshot.Snapshot // old is nil for the first snapshot
 	applied   time.Time
-	left      time.Time                                                      // when nobody used old any more; zero: now
-	last      func(service int32, yield func(endpoint string, at time.Time)) // of the answers before
+	left      time.Time                                                      // when old went out of use; zero means now
+	last      func(service int32, yield func(endpoint string, at time.Time)) // yields when old last served each endpoint
 }
 
-// lastGiven is when the answers before last named an endpoint of a service; zero if they never did.
+// lastGiven returns when the old snapshot last served an endpoint for a service, or the zero time.
 func (l *leaving) lastGiven(service int32, endpoint string) (last time.Time) {
 	l.last(service, func(given string, at time.Time) {
 		if given == endpoint {
@@ -75,7 +76,7 @@ func (l *leaving) lastGiven(service int32, endpoint string) (last time.Time) {
 	return last
 }
 
-// see notes what a swap took out of answers, and gives what is gone.
+// see records the departures and lowered TTLs of a swap, and returns the departures.
 func (t *tracker) see(l leaving) (gone []departed) {
 	now := t.now()
 	t.mu.Lock()
@@ -132,8 +133,8 @@ func (t *tracker) see(l leaving) (gone []departed) {
 	return gone
 }
 
-// longest finds, by service and endpoint, the entry of the list that resolvers may hold longest. It skips most entries
-// that the departures have nothing to do with.
+// longest returns, by service and endpoint, the position of the entry that resolvers may cache longest. It considers
+// only the endpoints in leaving.
 func (t *tracker) longest(leaving []snapshot.Departure) map[[2]string]int {
 	if len(leaving) == 0 {
 		return nil
@@ -151,7 +152,8 @@ func (t *tracker) longest(leaving []snapshot.Departure) map[[2]string]int {
 	return by
 }
 
-// about goes through the entries of some endpoints. Those of one endpoint mostly come in a row, which takes one lookup.
+// about yields the positions of the entries for some endpoints. Consecutive entries for one endpoint share a map
+// lookup.
 func (t *tracker) about(endpoints map[string]bool) iter.Seq[int] {
 	return func(yield func(int) bool) {
 		wanted := false
@@ -166,7 +168,7 @@ func (t *tracker) about(endpoints map[string]bool) iter.Seq[int] {
 	}
 }
 
-// add appends a departure. What resolvers hold from before with a longer TTL counts on.
+// add appends a departure, extending it if resolvers may still cache an earlier answer with a longer TTL.
 func (t *tracker) add(e departed, before map[[2]string]int) {
 	if at, ok := before[[2]string{e.service, e.endpoint}]; ok && t.list[at].until.After(e.until) {
 		e.until, e.ttl = t.list[at].until, t.list[at].ttl
@@ -175,7 +177,7 @@ func (t *tracker) add(e departed, before map[[2]string]int) {
 	t.entries++
 }
 
-// prune forgets what no resolver holds and is not among the latest.
+// prune drops expired entries that are not among the latest, and enforces the size limit.
 func (t *tracker) prune(now time.Time) {
 	if len(t.list) <= keepDepartures || len(t.list) <= maxDepartures && now.Sub(t.pruned) < pruneEvery {
 		return
@@ -203,9 +205,8 @@ func (t *tracker) prune(now time.Time) {
 	}
 }
 
-// cover counts every endpoint of every service that a snapshot does not hand
-// out as handed out until now, with the service's largest TTL: what the process
-// before did is not known. Without a snapshot those that it would hand out count too.
+// cover assumes that the previous process served every endpoint of every service in s until now, with the service's
+// largest TTL. It skips the endpoints that the snapshot now, which may be nil, still serves.
 func (t *tracker) cover(s *policy.State, now *snapshot.Snapshot) {
 	at := t.now()
 	served := map[[2]string]bool{}
@@ -224,7 +225,7 @@ func (t *tracker) cover(s *policy.State, now *snapshot.Snapshot) {
 			for i := range pool.Spec.Endpoints {
 				e := policy.EndpointID(name, pool.Spec.Endpoints[i].Name)
 				if !served[[2]string{id, e}] {
-					served[[2]string{id, e}] = true // a service may have a pool twice
+					served[[2]string{id, e}] = true // a service may use a pool twice
 					t.list = append(t.list, departed{
 						service: id, endpoint: e, cause: policy.LeftRestart, index: s.Index, left: at, ttl: ttl, until: at.Add(time.Duration(ttl) * time.Second),
 					})
@@ -236,17 +237,17 @@ func (t *tracker) cover(s *policy.State, now *snapshot.Snapshot) {
 	t.prune(at)
 }
 
-// held is what is known of some endpoints.
+// held summarizes how long resolvers may cache a set of endpoints.
 type held struct {
 	ttl     uint32
-	until   time.Time // zero: none was ever handed out
-	left    time.Time // of those that left at an index or later: when each first did, the latest of it
+	until   time.Time // zero if none was ever served
+	left    time.Time // the latest of their first departures at or after the given index
 	applied time.Time
 	last    time.Time
-	served  map[string]bool // those that are handed out, or were until a moment ago
+	served  map[string]bool // those that are served, or were until a moment ago
 }
 
-// knows says whether what left by the change at an index has been noted, and waits for that a little.
+// knows waits briefly for the departures of the change at index to be recorded, and reports whether they are.
 func (t *tracker) knows(ctx context.Context, index uint64) bool {
 	ctx, cancel := context.WithTimeout(ctx, knowWithin)
 	defer cancel()
@@ -265,12 +266,14 @@ func (t *tracker) knows(ctx context.Context, index uint64) bool {
 	}
 }
 
-// held gives until when resolvers may hold endpoints; services are ids, none for all.
+// held returns how long resolvers may cache endpoints for the services with the given IDs, or for all if there are
+// none.
 func (t *tracker) held(endpoints map[string]bool, services []string, index uint64) held {
 	return t.heldBeside(nil, endpoints, services, index)
 }
 
-// heldBeside is held for a caller who looks by himself at what a snapshot hands out.
+// heldBeside returns how long resolvers may cache endpoints. It ignores what the snapshot seen is serving, which the
+// caller checks itself.
 func (t *tracker) heldBeside(seen *snapshot.Snapshot, endpoints map[string]bool, services []string, index uint64) (h held) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -290,7 +293,7 @@ func (t *tracker) heldBeside(seen *snapshot.Snapshot, endpoints map[string]bool,
 		if !of(e.service) {
 			continue
 		}
-		// Windows that closed before the change are none of its own.
+		// Skip windows that belong to earlier changes and have closed.
 		if e.index < index && !e.until.Add(time.Duration(policy.WindowSlack)).After(now) {
 			continue
 		}
@@ -314,7 +317,7 @@ func (t *tracker) heldBeside(seen *snapshot.Snapshot, endpoints map[string]bool,
 	return h
 }
 
-// by are the endpoints that left by some controls.
+// by returns the endpoints that left the answers because of the given controls.
 func (t *tracker) by(controls []string) (endpoints []string) {
 	if len(controls) == 0 {
 		return nil
@@ -329,7 +332,7 @@ func (t *tracker) by(controls []string) (endpoints []string) {
 	return endpoints
 }
 
-// of says of services whether they are in a list, which has all when it is empty.
+// of returns a function that reports whether a service is in services. An empty list matches all.
 func of(services []string) func(service string) bool {
 	in := make(map[string]bool, len(services))
 	for _, id := range services {
@@ -338,14 +341,14 @@ func of(services []string) func(service string) bool {
 	return func(service string) bool { return len(in) == 0 || in[service] }
 }
 
-// latest is the departures that are told of, oldest first.
+// latest returns the latest departures, oldest first.
 func (t *tracker) latest() []departed {
 	list := slices.AppendSeq(make([]departed, 0, keepDepartures), t.newestFirst)
 	slices.Reverse(list)
 	return list
 }
 
-// newestFirst goes through the latest departures backwards. It holds the lock meanwhile.
+// newestFirst yields the latest departures, newest first, while holding the lock.
 func (t *tracker) newestFirst(yield func(departed) bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -20,19 +20,20 @@ const (
 	www = "www.example.com"
 )
 
+// failer is the part of testing.T that rapid.T also has.
 type failer interface {
 	Helper()
 	Fatal(args ...any)
 }
 
-// answering is a node's answers over a time that tests make pass.
+// answering feeds a tracker with published states, on a fake clock.
 type answering struct {
 	t       failer
 	now     time.Time
 	tracker *tracker
 	snap    *snapshot.Snapshot
 	state   *policy.State
-	given   time.Time // the last answer that named a
+	given   time.Time // time of the last answer that named endpoint a
 }
 
 func newAnswering(t failer) *answering {
@@ -41,7 +42,7 @@ func newAnswering(t failer) *answering {
 	return w
 }
 
-// put publishes a state.
+// put publishes a state, and returns its departures.
 func (w *answering) put(s *policy.State) []departed {
 	w.t.Helper()
 	if w.state != nil && s.Index <= w.state.Index {
@@ -62,7 +63,8 @@ func (w *answering) put(s *policy.State) []departed {
 
 func (w *answering) pass(d time.Duration) { w.now = w.now.Add(d) }
 
-// open is how long the window of an endpoint is still open, without the slack.
+// open returns the time left in an endpoint's window, without the slack. It returns the maximum if the endpoint is
+// served.
 func (w *answering) open(endpoint string) time.Duration {
 	h := w.tracker.held(map[string]bool{endpoint: true}, nil, 0)
 	if h.served[endpoint] {
@@ -85,7 +87,7 @@ func lifted(s *policy.State, id string) *policy.State {
 	return s
 }
 
-// ttl is a state whose service has a TTL.
+// ttl returns a copy of s in which the service has a TTL of n seconds.
 func ttl(s *policy.State, n uint32) *policy.State {
 	s = s.Clone()
 	o, _ := s.Services.Get(www)
@@ -94,6 +96,7 @@ func ttl(s *policy.State, n uint32) *policy.State {
 	return s
 }
 
+// allUp returns a state in which all endpoints are up, and the TTL is 30 seconds.
 func allUp() *policy.State {
 	return ttl(judged(stateWith(1), map[string]policy.Status{"web/a@tcp": policy.Up, "web/b@tcp": policy.Up, "web/c@tcp": policy.Up}), 30)
 }
@@ -167,7 +170,7 @@ func TestALoweredTTLCountsOn(t *testing.T) {
 	}
 }
 
-// What is answered again is no drained endpoint, and leaves anew.
+// An endpoint that is served again has no window, and gets a new one when it next leaves.
 func TestWhatIsServedAgainIsNotClosed(t *testing.T) {
 	w := newAnswering(t)
 	s := allUp()
@@ -183,7 +186,7 @@ func TestWhatIsServedAgainIsNotClosed(t *testing.T) {
 	if left := w.open(epA); left != 30*time.Second {
 		t.Errorf("the window is open for %v", left)
 	}
-	// Everything is drained: the endpoints are answered though drained (tier 3).
+	// With everything drained, the endpoints are still served (tier 3).
 	all := s.Clone()
 	all.Controls.Set("c14", policy.Control{ID: "c14", Target: "pool/web", Action: policy.Drain, CreatedAt: 9})
 	w.put(all)
@@ -192,13 +195,13 @@ func TestWhatIsServedAgainIsNotClosed(t *testing.T) {
 	}
 }
 
-// kept is a keeper of a tracker, in a directory.
+// keeper returns a store for the fixture's tracker in dir, on a machine with the given boot ID.
 func (w *answering) keeper(dir, boot string) *windowKeeper {
 	began := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	return newWindowKeeper(w.tracker, dir, func() (string, time.Duration) { return boot, w.now.Sub(began) }, quiet())
 }
 
-// again is the node after a restart that took a while.
+// again returns the fixture after a restart that took the given time.
 func (w *answering) again(dir, boot string, took time.Duration, journal *policy.State) *answering {
 	w.t.Helper()
 	r := newAnswering(w.t)
@@ -248,7 +251,7 @@ func TestWindowsOutliveTheProcess(t *testing.T) {
 	})
 	t.Run("killed between publication and file", func(t *testing.T) {
 		w, _, dir := start(t)
-		w.put(gone) // and in the journal, but not in the file
+		w.put(gone) // the journal has it, but the file does not
 		r := w.again(dir, "boot-1", time.Minute, gone)
 		if left := r.open(epA); left != 30*time.Second {
 			t.Errorf("the window is open for %v, not the service's TTL from the start of the process", left)
@@ -335,8 +338,8 @@ func TestTheTrackerIsBounded(t *testing.T) {
 	}
 }
 
-// TestPropertyWindows has a resolver that abides by TTLs ask at any time for what
-// may be answered, and compares what it still holds with what the tracker promises.
+// A resolver that respects TTLs queries at random times. It must never hold an endpoint after the tracker's window has
+// closed.
 func TestPropertyWindows(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := newAnswering(t)
@@ -345,7 +348,7 @@ func TestPropertyWindows(t *testing.T) {
 		fetch := func() {
 			for i := range w.snap.Services.Len() {
 				svc := w.snap.Services.At(int32(i))
-				for r := range 64 { // every answer that there is
+				for r := range 64 { // cover every possible answer
 					d := w.snap.Decide(snapshot.Query{Service: int32(i), Kind: policy.IPv4, Rand: uint64(r) << 58})
 					if d.Set < 0 {
 						continue
@@ -378,7 +381,7 @@ func TestPropertyWindows(t *testing.T) {
 				w.pass(time.Duration(rapid.Int64Range(0, int64(90*time.Second)).Draw(t, "time")))
 			}
 			if always || rapid.Bool().Draw(t, "asked") {
-				fetch() // in the last moment before
+				fetch() // just before the change
 			}
 			w.put(s)
 			for _, name := range names {
@@ -396,7 +399,7 @@ func TestPropertyWindows(t *testing.T) {
 				}
 			}
 		}
-		// Padded it is not: with a resolver that asked in the last moment, the promise is just what it holds.
+		// The window is not padded: it matches the cache of a resolver that asked at the last moment.
 		fetch()
 		w.put(drained(s, "c-last", epA))
 		h := w.tracker.held(map[string]bool{epA: true}, nil, 0)

@@ -14,44 +14,45 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// lookFor bounds a look at windows that waits for no publication: a list is not to hang for a node that is gone.
+// lookFor limits a query that does not wait for publication, so that a dead node does not hang a list of windows.
 const lookFor = time.Second
 
-// keepWindows is for how many changes a node remembers what the others said of them.
+// keepWindows is the number of queries for which a node caches the other nodes' replies.
 const keepWindows = 1024
 
-// windowAsk asks a node about windows. Wait lets it wait for its publication, for as long as a write does.
+// windowAsk asks a node about TTL windows. If Wait is set, the node waits for publication as long as a write does.
 type windowAsk struct {
 	Queries []policy.WindowQuery `json:"queries"`
 	Wait    bool                 `json:"wait"`
 }
 
-// windowTold is a node's answer about one of them. Times are ages, and times to
-// go, in nanoseconds of its monotonic clock: its wall clock plays no part (I-21).
+// windowTold is a node's reply about one window. Its times are durations on the node's monotonic clock, so its wall
+// clock has no effect (I-21).
 type windowTold struct {
 	Published  *time.Duration `json:"published,omitempty"`
-	Out        *time.Duration `json:"out,omitempty"` // in place of Published while it is being worked out what left the answers
+	Out        *time.Duration `json:"out,omitempty"` // replaces Published while the departures are being computed
 	Journalled *time.Duration `json:"journalled,omitempty"`
 	Applied    *time.Duration `json:"applied,omitempty"`
 	Last       *time.Duration `json:"last,omitempty"`
 	TTL        uint32         `json:"ttl"`
-	ToGo       *time.Duration `json:"toGo,omitempty"` // until no resolver holds any of it, WindowSlack included
+	ToGo       *time.Duration `json:"toGo,omitempty"` // until all caches have expired, including WindowSlack
 	Served     []string       `json:"served,omitempty"`
 	Error      string         `json:"error,omitempty"`
 }
 
-// Window asks every node how far a change is that takes endpoints out of answers, and adds the secondaries.
+// Window returns the TTL window of a change that removes endpoints from the answers, across all nodes and secondaries.
 func (n *Node) Window(ctx context.Context, q policy.WindowQuery) policy.Window {
 	w := n.nodesWindow(ctx, q)
 	return n.transfers.Extend(n.State(), q, w)
 }
 
-// nodesWindow is Window without the secondaries.
+// nodesWindow returns the TTL window of a change across the nodes, waiting for them to publish it. It ignores
+// secondaries.
 func (n *Node) nodesWindow(ctx context.Context, q policy.WindowQuery) policy.Window {
 	return n.windows(ctx, []policy.WindowQuery{q}, true)[0]
 }
 
-// Windows is Window of several changes, without waiting for nodes that have yet to publish them.
+// Windows is like Window for several changes, but does not wait for nodes to publish them.
 func (n *Node) Windows(ctx context.Context, list []policy.WindowQuery) []policy.Window {
 	windows := n.windows(ctx, list, false)
 	for i, q := range list {
@@ -60,6 +61,7 @@ func (n *Node) Windows(ctx context.Context, list []policy.WindowQuery) []policy.
 	return windows
 }
 
+// windows asks every node about several windows, and merges the replies. If wait is set, nodes wait for publication.
 func (n *Node) windows(ctx context.Context, list []policy.WindowQuery, wait bool) []policy.Window {
 	limit := settleFor
 	if !wait {
@@ -90,7 +92,7 @@ func (n *Node) mayServeAgain(q policy.WindowQuery) bool {
 	})
 }
 
-// nodeWindow is what a member said of one of several windows, by this node's clock.
+// nodeWindow returns a member's reply about window k of n, converted to this node's clock.
 func nodeWindow(r *reply[[]windowTold], k, of int) (w policy.NodeWindow) {
 	switch {
 	case r.err != nil:
@@ -104,7 +106,7 @@ func nodeWindow(r *reply[[]windowTold], k, of int) (w policy.NodeWindow) {
 	return w
 }
 
-// by is an answer by the clock of the node that got it at a time.
+// by converts the durations to times, given when the reply arrived.
 func (t *windowTold) by(now time.Time) policy.NodeWindow {
 	ago := func(age *time.Duration) time.Time {
 		if age == nil {
@@ -123,7 +125,7 @@ func (t *windowTold) by(now time.Time) policy.NodeWindow {
 	return w
 }
 
-// tellWindows answers for this node.
+// tellWindows returns this node's replies to a window request.
 func (n *Node) tellWindows(ctx context.Context, ask windowAsk) []windowTold {
 	if !ask.Wait {
 		done, cancel := context.WithCancel(ctx)
@@ -137,6 +139,7 @@ func (n *Node) tellWindows(ctx context.Context, ask windowAsk) []windowTold {
 	return list
 }
 
+// tellWindow returns this node's part of one window.
 func (n *Node) tellWindow(ctx context.Context, q policy.WindowQuery) (t windowTold) {
 	p := n.settled(ctx, q.Index)
 	t.Error = p.Error
@@ -159,7 +162,7 @@ func (n *Node) tellWindow(ctx context.Context, q policy.WindowQuery) (t windowTo
 	for _, e := range n.left.by(q.By) {
 		endpoints[e] = true
 	}
-	in, view := of(q.Services), n.dns.View() // what has just come in is in no list yet
+	in, view := of(q.Services), n.dns.View() // the current view may be newer than the tracker
 	h := n.left.heldBeside(view.Snapshot(), endpoints, q.Services, q.Index)
 	view.Snapshot().Serving(endpoints, func(at int32, service, endpoint string, ttl uint32) {
 		if !in(service) {
@@ -182,14 +185,14 @@ func (n *Node) tellWindow(ctx context.Context, q policy.WindowQuery) (t windowTo
 		return &d
 	}
 	published, applied := p.PublishedAt, n.publisher.applied(q.Index)
-	if h.left.After(published) { // planned ahead, or ramped: it left later than the change was made
+	if h.left.After(published) { // a planned or gradual drain takes effect after its change
 		published, applied = h.left, h.applied
-	} else if n.publisher.restarted(q.Index) && !h.left.IsZero() { // the process before published it
+	} else if n.publisher.restarted(q.Index) && !h.left.IsZero() { // the previous process published it
 		published, applied = h.left, h.applied
 	}
 	t.Published, t.Journalled, t.Applied, t.Last = age(published), age(p.JournalledAt), age(applied), age(h.last)
 	if len(t.Served) == 0 {
-		closes := published // nothing was ever handed out
+		closes := published // if nothing was ever served
 		if !h.until.IsZero() {
 			closes = h.until.Add(time.Duration(policy.WindowSlack))
 		}
@@ -199,16 +202,17 @@ func (n *Node) tellWindow(ctx context.Context, q policy.WindowQuery) (t windowTo
 	return t
 }
 
-// knownWindows remembers what nodes said: one that has published a change has
-// done so for good, so when it is out of reach later what it said then counts.
+// knownWindows caches the nodes' replies about windows. Publication is permanent, so a reply stays valid if the node
+// later becomes unreachable.
 type knownWindows struct {
 	mu    sync.Mutex
 	by    map[string][]policy.NodeWindow
 	order []string // oldest first
 }
 
+// keep stores the nodes' replies to q, and returns them with cached ones in place of those of unreachable nodes.
 func (k *knownWindows) keep(q policy.WindowQuery, heard []policy.NodeWindow) []policy.NodeWindow {
-	sum := sha256.New() // of names that may be many
+	sum := sha256.New() // the lists of names may be long
 	fmt.Fprint(sum, q.Index, "/", strings.Join(q.Services, ","), "/", strings.Join(q.Endpoints, ","), "/", strings.Join(q.By, ","))
 	key := string(sum.Sum(nil))
 	k.mu.Lock()
@@ -236,7 +240,7 @@ func (k *knownWindows) keep(q policy.WindowQuery, heard []policy.NodeWindow) []p
 	return nodes
 }
 
-// answerWindows registers what other nodes ask of this one's answers.
+// answerWindows registers the calls by which other nodes read this node's windows and departures.
 func (n *Node) answerWindows() {
 	n.port.Handle("window", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
 		var ask windowAsk

@@ -7,8 +7,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// causeOf says why an endpoint left the answers of a service: a control that
-// has come in force, or else its own health, or what was declared, or else that others are preferred now.
+// causeOf returns why an endpoint left the answers of a service, the object responsible, and when that was decided. The
+// cause is a promotion, a control, the endpoint's health, a configuration change, or else a preference for other
+// endpoints.
 func causeOf(old, next *snapshot.Snapshot, service, endpoint string) (cause, by string, decided int64) {
 	was, is := old.State, next.State
 	pool, name, _ := strings.Cut(strings.TrimPrefix(endpoint, "endpoint/"), "/")
@@ -63,6 +64,7 @@ func causeOf(old, next *snapshot.Snapshot, service, endpoint string) (cause, by 
 	return policy.LeftSteering, "", is.Clock
 }
 
+// find returns the endpoint of p with the given name, or nil.
 func find(p *policy.Pool, name string) *policy.Endpoint {
 	for i := range p.Endpoints {
 		if p.Endpoints[i].Name == name {

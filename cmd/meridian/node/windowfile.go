@@ -19,43 +19,39 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// What left the answers outlives the process in windows.json. The process
-// before may have died at any moment, so at the start
+// Departures are saved in windows.json, so that they survive a restart. The previous process may have died at any
+// moment, so at startup:
+//   - Endpoints that the journal's state serves count as served until they leave again.
+//   - Departures in the file count as recorded.
+//   - If the file is missing, damaged or older than the journal's state, departures may have been lost. Every endpoint
+//     that the journal's state does not serve then counts as served until now, with its service's largest TTL.
 //
-//   - what the journal's state hands out counts as handed out until it leaves again:
-//     it is answered by once more, and the process before did until it died;
-//   - what the file says has left counts as it says;
-//   - when the file does not reach the journal's state, because the process died
-//     before it was written, or it is missing or damaged, then nobody knows what left in
-//     between: every endpoint that the journal's state does not hand out counts as handed
-//     out until now, with the largest TTL of its service.
-//
-// What is left out: an endpoint that came into answers by a change that neither
-// file nor journal has, less than windowFileEvery before the process died, and that
-// another change had taken out again before this node came back.
+// One case is missed: an endpoint that entered the answers less than windowFileEvery before the crash, by a change that
+// neither the file nor the journal has, and that left again before this node returned.
 const (
 	windowFile      = "windows.json"
 	windowFileEvery = 100 * time.Millisecond
-	// windowFilePerByte makes a large file wait longer: 1 MB a second at most.
+	// windowFilePerByte delays the next write of a large file, to at most 1 MB a second.
 	windowFilePerByte = time.Microsecond
 )
 
-// bootClock is a clock that runs on while a machine does, process or not. Where
-// there is none, boot is "" and time to go counts from the start anew, which is never too short.
+// bootClock reads a clock that runs for as long as the machine does. If there is none, boot is "", and remaining times
+// restart when the process does, which is never too short.
 type bootClock func() (boot string, now time.Duration)
 
-// windowRecord is the file, before the checksum line.
+// windowRecord is the JSON content of the file, which follows the checksum line.
 type windowRecord struct {
 	Boot      string        `json:"boot,omitempty"`
-	Clock     time.Duration `json:"clock"` // of boot, in nanoseconds
+	Clock     time.Duration `json:"clock"` // time since boot, in nanoseconds
 	Wall      time.Time     `json:"wall"`
 	Epoch     uint64        `json:"epoch"`
-	Index     uint64        `json:"index"` // that answers were at
+	Index     uint64        `json:"index"` // of the published state
 	Departed  []windowEntry `json:"departed"`
 	DroppedTo time.Duration `json:"droppedToGo,omitempty"`
 	Dropped   uint32        `json:"droppedTTL,omitempty"`
 }
 
+// windowEntry is one departure in the file.
 type windowEntry struct {
 	Service  string        `json:"service"`
 	Endpoint string        `json:"endpoint"`
@@ -63,24 +59,24 @@ type windowEntry struct {
 	By       string        `json:"by,omitempty"`
 	Index    uint64        `json:"index"`
 	Decided  int64         `json:"decided,omitempty"`
-	Applied  time.Duration `json:"applied,omitempty"` // ages when it was written, in nanoseconds; 0 not known
+	Applied  time.Duration `json:"applied,omitempty"` // like the next two, an age in nanoseconds; 0 if unknown
 	Left     time.Duration `json:"left"`
 	Last     time.Duration `json:"last,omitempty"`
 	TTL      uint32        `json:"ttl"`
-	ToGo     time.Duration `json:"toGo"` // below 0: closed
+	ToGo     time.Duration `json:"toGo"` // negative if the window has closed
 	Stays    bool          `json:"stays,omitempty"`
 }
 
-// windowKeeper keeps a tracker's list on the disk.
+// windowKeeper saves a tracker's departures to disk, and restores them at startup.
 type windowKeeper struct {
 	tracker *tracker
 	path    string
 	clock   bootClock
 	log     *slog.Logger
 	wake    chan struct{}
-	read    bool // the file was there and whole
+	read    bool // the file existed and was intact
 	reached policy.Position
-	saved   int // tracker.entries that are in the file, for sure
+	saved   int // the tracker's change count at the last synced write
 	failed  bool
 
 	// Reused by each save, which would otherwise leave megabytes of garbage.
@@ -88,6 +84,7 @@ type windowKeeper struct {
 	text     bytes.Buffer
 }
 
+// newWindowKeeper loads the file in dir into t. It sets a damaged file aside.
 func newWindowKeeper(t *tracker, dir string, clock bootClock, log *slog.Logger) *windowKeeper {
 	k := &windowKeeper{tracker: t, path: filepath.Join(dir, windowFile), clock: clock, log: log, wake: make(chan struct{}, 1)}
 	t.ring = func() { ring(k.wake) }
@@ -110,7 +107,7 @@ func (k *windowKeeper) load() error {
 	}
 	t, now := k.tracker, k.tracker.now()
 	boot, clock := k.clock()
-	since, shown := time.Duration(0), max(0, now.Sub(r.Wall)) // since it was written: for what counts, and for display
+	since, shown := time.Duration(0), max(0, now.Sub(r.Wall)) // the file's age: a safe value for expiry, and a likely one for display
 	if boot != "" && boot == r.Boot && clock >= r.Clock {
 		since = clock - r.Clock
 		shown = since
@@ -132,8 +129,8 @@ func (k *windowKeeper) load() error {
 	return nil
 }
 
-// begin settles what the process before may have handed out, given the state
-// that the journal had and what is answered by now.
+// begin accounts for departures that the previous process may have failed to save. journalled is the journal's state,
+// and now is its snapshot, or nil if it did not compile.
 func (k *windowKeeper) begin(journalled *policy.State, now *snapshot.Snapshot) {
 	k.tracker.mu.Lock()
 	defer k.tracker.mu.Unlock()
@@ -146,7 +143,7 @@ func (k *windowKeeper) begin(journalled *policy.State, now *snapshot.Snapshot) {
 	k.tracker.cover(journalled, now)
 }
 
-// Run writes the file when there is something to write, until ctx ends, and then once more.
+// Run saves the file whenever the tracker changes, and once more when ctx is done.
 func (k *windowKeeper) Run(ctx context.Context) error {
 	pace := time.NewTicker(windowFileEvery)
 	defer pace.Stop()
@@ -167,8 +164,8 @@ func (k *windowKeeper) Run(ctx context.Context) error {
 	}
 }
 
-// save writes the file and returns its size. Only new departures wait for the disk: a position that
-// is lost with the machine makes the next start more careful than it need be.
+// save writes the file and returns its size. It syncs only if there are new departures: losing a newer position merely
+// makes the next start more cautious.
 func (k *windowKeeper) save() int {
 	r, entries := k.record()
 	data := k.encode(r)
@@ -184,6 +181,7 @@ func (k *windowKeeper) save() int {
 	return len(data)
 }
 
+// record returns the file's content and the tracker's change count.
 func (k *windowKeeper) record() (r windowRecord, entries int) {
 	t := k.tracker
 	t.mu.Lock()
@@ -217,12 +215,13 @@ const windowHead = 9
 func (k *windowKeeper) encode(r windowRecord) []byte {
 	k.text.Reset()
 	k.text.Write(make([]byte, windowHead))
-	_ = json.NewEncoder(&k.text).Encode(r) // numbers and texts always encode
+	_ = json.NewEncoder(&k.text).Encode(r) // numbers and strings always encode
 	data := k.text.Bytes()
 	copy(data, fmt.Sprintf("%08x\n", crc32.ChecksumIEEE(data[windowHead:len(data)-1])))
 	return data
 }
 
+// readWindows verifies the file's checksum and decodes it.
 func readWindows(data []byte) (r windowRecord, err error) {
 	if len(data) < windowHead+1 {
 		return r, errors.New("it is truncated")

@@ -13,13 +13,13 @@ import (
 )
 
 const (
-	maxWatches  = 64              // windows that a node follows at once, for its events; more are not told of
-	watchPoll   = time.Second     // between two looks while some node has yet to publish
-	watchGiveUp = 5 * time.Minute // for a node that cannot be asked; what is known is told then
+	maxWatches  = 64              // the most windows followed at once; further ones get no events
+	watchPoll   = time.Second     // between queries while some node has yet to publish
+	watchGiveUp = 5 * time.Minute // after this, a window is reported as incomplete
 )
 
-// windowWatches follow what left this node's answers until it is published
-// everywhere, and until the window closes, and tell both as events.
+// windowWatches follows the TTL windows of this node's departures. It emits one event when all nodes have published the
+// change, and another when the window closes.
 type windowWatches struct {
 	ask  func(context.Context, policy.WindowQuery) policy.Window
 	tell func(policy.Event)
@@ -29,23 +29,24 @@ type windowWatches struct {
 	busy int
 }
 
-// windowGroup is what left by one decision.
+// windowGroup holds the departures caused by one decision.
 type windowGroup struct {
 	query policy.WindowQuery
 	cause string
 	by    string
 }
 
+// newWindowWatches returns a watcher that reads windows with query, and passes events to emit.
 func newWindowWatches(ask func(context.Context, policy.WindowQuery) policy.Window, tell func(policy.Event)) *windowWatches {
 	return &windowWatches{ask: ask, tell: tell, todo: make(chan windowGroup, maxWatches)}
 }
 
-// sawLeave notes a swap of answers.
+// sawLeave records the departures of a swap, updates the metrics, and starts following their windows.
 func (n *Node) sawLeave(l leaving) {
 	if l.old == nil {
 		served := l.next
 		if n.journalled != nil && n.journalled.Position() != (policy.Position{Epoch: l.next.Position.Epoch, Index: l.next.Position.Index}) {
-			served = nil // the journal's state could not be compiled: all that it may have handed out counts
+			served = nil // the journal's state did not compile, so assume that it served everything
 		}
 		n.leftFile.begin(n.journalled, served)
 	}
@@ -58,7 +59,7 @@ func (n *Node) sawLeave(l leaving) {
 	n.onlooker.leaves(l, gone)
 }
 
-// groups puts together what left by one decision.
+// groups groups departures by the decision that caused them.
 func groups(gone []departed) (list []windowGroup) {
 	type decision struct{ cause, by string }
 	at := map[decision]int{}
@@ -67,7 +68,7 @@ func groups(gone []departed) (list []windowGroup) {
 		name  string
 	}
 	endpoints, services := map[named]bool{}, map[named]bool{}
-	many := map[*snapshot.Place]int{} // the group that a long list of services was added to last
+	many := map[*snapshot.Place]int{} // one more than the group that each long list of services was last added to
 	add := func(seen map[named]bool, group int, name string, to *[]string) {
 		if key := (named{group, name}); !seen[key] {
 			seen[key] = true
@@ -103,10 +104,10 @@ func groups(gone []departed) (list []windowGroup) {
 	return list
 }
 
-// follow begins to follow a group if there is room. It does not wait.
+// follow starts following a group's window, unless too many are being followed. It does not block.
 func (w *windowWatches) follow(g windowGroup) {
 	if g.cause == policy.LeftIsland {
-		return // nobody else did so
+		return // a local decision has no cluster-wide window
 	}
 	w.mu.Lock()
 	room := w.busy < maxWatches
@@ -115,11 +116,11 @@ func (w *windowWatches) follow(g windowGroup) {
 	}
 	w.mu.Unlock()
 	if room {
-		w.todo <- g // as many as may be busy fit in
+		w.todo <- g // never blocks: the channel has space for every running watch
 	}
 }
 
-// Run follows until ctx ends.
+// Run follows windows until ctx is done.
 func (w *windowWatches) Run(ctx context.Context) error {
 	var all sync.WaitGroup
 	defer all.Wait()
@@ -138,7 +139,7 @@ func (w *windowWatches) Run(ctx context.Context) error {
 	}
 }
 
-// watch tells when a window opens and when it closes. One whose endpoints are answered by again is followed no further.
+// watch emits events when a window opens and closes. It stops if the endpoints are served again.
 func (w *windowWatches) watch(ctx context.Context, g windowGroup) {
 	began, open := time.Now(), false
 	for {
@@ -177,11 +178,13 @@ func (w *windowWatches) watch(ctx context.Context, g windowGroup) {
 	}
 }
 
+// onlySecondariesServe reports whether secondaries still serve a window's endpoints, but no node does.
 func onlySecondariesServe(w policy.Window) bool {
 	serves := func(n policy.NodeWindow) bool { return len(n.StillServed) > 0 }
 	return len(w.StillServed) > 0 && len(w.Nodes) > 0 && !slices.ContainsFunc(w.Nodes, serves)
 }
 
+// names names the group's first endpoint, and counts the others.
 func (g *windowGroup) names() string {
 	if n := len(g.query.Endpoints); n > 1 {
 		return fmt.Sprintf("%s and %d more", g.query.Endpoints[0], n-1)
@@ -189,6 +192,7 @@ func (g *windowGroup) names() string {
 	return g.query.Endpoints[0]
 }
 
+// event returns the event for the group's window v.
 func (g *windowGroup) event(v policy.Window, text string) policy.Event {
 	object := g.by
 	if object == "" || g.cause == policy.LeftVerdict {
@@ -200,7 +204,7 @@ func (g *windowGroup) event(v policy.Window, text string) policy.Event {
 	}}
 }
 
-// WindowEvent is the data of an event of the type "window".
+// WindowEvent is the data of an event of type "window".
 type WindowEvent struct {
 	State       policy.WindowState `json:"state"`
 	Cause       string             `json:"cause"`

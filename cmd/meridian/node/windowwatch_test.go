@@ -12,8 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// What the journal had is answered by before what came after it, however soon
-// that came: so what it handed out is seen to leave.
+// The journal's state is published before any later one, however soon that arrives, so that its departures are seen.
 func TestTheJournalIsPublishedFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newTestPublisher(t)
@@ -89,7 +88,7 @@ func TestWindowsAreTold(t *testing.T) {
 			}) {
 				w.follow(g)
 			}
-			time.Sleep(10 * time.Minute) // of the bubble
+			time.Sleep(10 * time.Minute) // fake time
 			cancel()
 			<-done
 			if asked.Index != 17 || len(asked.Endpoints) != 2 || len(asked.Services) != 1 {
@@ -110,7 +109,7 @@ func TestWindowsAreTold(t *testing.T) {
 	}
 }
 
-// What a node said before it was lost counts, once it had published.
+// A node's reply stays valid after it becomes unreachable, provided that it had published the change.
 func TestWhatALostNodeSaidCounts(t *testing.T) {
 	var k knownWindows
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
@@ -137,7 +136,7 @@ func TestWhatALostNodeSaidCounts(t *testing.T) {
 	}
 }
 
-// Wall clocks play no part: an answer is ages, and the one who asks counts from its own clock.
+// Replies hold ages, which the asking node converts with its own clock.
 func TestWindowsAreToldAsAges(t *testing.T) {
 	ms := func(n int) *time.Duration { d := time.Duration(n) * time.Millisecond; return &d }
 	now := time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC)
@@ -165,7 +164,7 @@ func TestObservationsAreBoundedAndForgotten(t *testing.T) {
 		if len(got) != 1 || got[0].Client.String() != "198.51.100.0/24" || got[0].Count != 4 || !got[0].First.Equal(began.Add(11*time.Second)) || !got[0].Last.Equal(began.Add(12*time.Second)) {
 			t.Fatalf("%+v", got)
 		}
-		q.Until = began.Add(12 * time.Second) // the second of the two came then, and counts no more
+		q.Until = began.Add(12 * time.Second) // the second observation is at Until, so it is excluded
 		if got := o.find(q); len(got) != 1 || got[0].Count != 1 || !got[0].Last.Equal(began.Add(11*time.Second)) {
 			t.Errorf("until then there is %+v", got)
 		}

@@ -20,7 +20,7 @@ type workload struct {
 	standbysOf [2]uint64 // epoch and configuration revision
 }
 
-// update calls set with the checks to probe if they have changed. heard comes from hearing.present.
+// update calls set with the checks to probe if they have changed. present lists the vantages that are reporting.
 func (w *workload) update(list *checkList, id string, heard []health.Heard, set func([]policy.Check)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

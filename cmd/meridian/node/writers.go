@@ -16,14 +16,14 @@ import (
 // writersEvery is how often a node with a leader compares the replicated primaries with what the managers say.
 const writersEvery = time.Second
 
-// writerGuard keeps a node from sending writers to a deposed primary while no verdict can tell it so. It follows the
-// cluster manager as the vantages in reach see it, and notes where no manager confirms a primary.
+// writerGuard keeps a node from sending writers to a deposed primary while no verdict can reach it. It follows the
+// cluster manager as the reachable vantages see it, and records where no manager confirms a primary.
 type writerGuard struct {
 	grace time.Duration
 	self  string                   // this node's member ID
 	of    map[string]steer.Writers // as in snapshot.Local; replaced, never changed
 
-	list  *checkList // that pools was made from
+	list  *checkList // the list that pools was built from
 	pools []*rolePool
 	until time.Time // afterLeader from when the node last had no leader
 	next  time.Time
@@ -32,8 +32,8 @@ type writerGuard struct {
 // rolePool is a pool whose monitor observes roles.
 type rolePool struct {
 	name     string
-	checks   []int        // places in the checkList
-	followed primaryClaim // in place of the replicated primary; zero if none
+	checks   []int        // positions in the check list
+	followed primaryClaim // overrides the replicated primary; zero if it does not
 	behind   time.Time    // since when the leader has missed a promotion
 }
 
@@ -48,7 +48,7 @@ func (c primaryClaim) sameCluster(other primaryClaim) bool {
 	return c.Term != 0 && other.Term != 0 && c.Cluster != 0 && c.Cluster == other.Cluster
 }
 
-// step updates of, and reports whether it changed.
+// step recomputes the writers of each pool, and reports whether they changed.
 func (g *writerGuard) step(s *policy.State, list *checkList, voices []health.Heard, leaderless time.Duration, now time.Time) bool {
 	if leaderless > 0 {
 		g.until = now.Add(afterLeader)
@@ -94,7 +94,7 @@ func (g *writerGuard) index(list *checkList) {
 	}
 }
 
-// decide returns what writers of a pool get from this node.
+// decide returns where this node sends the writers of a pool.
 func (g *writerGuard) decide(s *policy.State, p *rolePool, voices []health.Heard, leaderless time.Duration, now time.Time) steer.Writers {
 	spec := s.Pools.Ref(p.name)
 	if spec == nil || s.HasRouters(&spec.Spec) {
@@ -131,14 +131,15 @@ func (g *writerGuard) decide(s *policy.State, p *rolePool, voices []health.Heard
 	return w
 }
 
-// sighting is what the vantages in reach see of a pool.
+// sighting summarizes what the reachable vantages see of a pool's roles.
 type sighting struct {
-	decided   []primaryClaim  // that a manager backs
+	decided   []primaryClaim  // claims that a cluster manager backs
 	claimants []string        // all endpoints that take writes
 	gone      map[string]bool // endpoints that are down or replicas
-	probed    bool            // this node has made every probe of its own
+	probed    bool            // this node has a result for each of its own checks
 }
 
+// look collects the fresh opinions of a pool's endpoints.
 func (g *writerGuard) look(p *rolePool, voices []health.Heard) sighting {
 	seen := sighting{gone: map[string]bool{}}
 	for _, v := range voices {
@@ -163,6 +164,7 @@ func (g *writerGuard) look(p *rolePool, voices []health.Heard) sighting {
 // assigned reports whether this node probes a check.
 func (g *writerGuard) assigned(check int) bool { return g.list.assignedTo(check, g.self) }
 
+// add merges in one opinion of an endpoint.
 func (s *sighting) add(endpoint string, o *policy.Opinion) {
 	if o.Standing.Role != policy.RolePrimary {
 		s.gone[endpoint] = s.gone[endpoint] || o.Standing.Role == policy.RoleReplica || o.Status == policy.Down
@@ -198,7 +200,7 @@ func (s *sighting) named(last primaryClaim) (named primaryClaim, ok bool) {
 	return claims[at], true
 }
 
-// writersText says what writers of a pool get from this node.
+// writersText describes where this node sends the writers of a pool.
 func writersText(s *policy.State, pool string, w steer.Writers) string {
 	known, _ := s.Primaries.Get(pool)
 	spec := s.Pools.Ref(pool)
