@@ -21,7 +21,7 @@ func (d *duties) attend(ctx context.Context) {
 		return
 	}
 	ages := map[string]policy.Duration{}
-	for _, v := range d.hearing.all(s, d.checks.of(s)) {
+	for _, v := range d.hearing.all(s, d.checks(s)) {
 		ages[v.Vantage] = v.Age
 	}
 	reign := policy.Duration(time.Since(d.since))

@@ -36,7 +36,7 @@ type holding struct {
 }
 
 // holds returns this node's state hash at a position, or nil if it no longer has that hash or has not got there yet.
-func (n *Node) holds(at policy.Position) *holding {
+func (n *manager) holds(at policy.Position) *holding {
 	store := n.store.Load()
 	if store == nil || at.Index == 0 {
 		return nil
@@ -107,7 +107,7 @@ func (a *accord) step(by int, leader, self string, now time.Time) int {
 }
 
 // agree compares this node's state hash with those of the other nodes until ctx is done, and reacts if it has diverged.
-func (n *Node) agree(ctx context.Context) error {
+func (n *manager) agree(ctx context.Context) error {
 	var a accord
 	buildID() // reads the whole executable, which is too slow for the first status request
 	return every(ctx, accordEvery, func() {
@@ -127,18 +127,18 @@ func (n *Node) agree(ctx context.Context) error {
 			}
 		}
 		mine := n.holds(sum.At)
-		if mine == nil || !slices.Contains(voters, n.id()) {
+		if mine == nil || !slices.Contains(voters, n.id.get()) {
 			a.times = 0
 			return
 		}
 		said := map[string]holding{}
-		for _, r := range askAll[toldStatus](ctx, n, n.others(), time.Second, "status", statusRequest{sum.At}, nil) {
+		for _, r := range askAll[toldStatus](ctx, n.peers, n.others(), time.Second, "status", statusRequest{sum.At}, nil) {
 			if r.said.Sum != nil && r.said.ID == r.ID {
 				said[r.ID] = *r.said.Sum
 			}
 		}
 		by, leader := outvoted(*mine, voters, said)
-		switch what := a.step(by, leader, n.id(), time.Now()); what {
+		switch what := a.step(by, leader, n.id.get(), time.Now()); what {
 		case yields:
 			n.log.Error("this leader's state differs from the majority's; transferring leadership", "index", sum.At.Index, "voters", by)
 			store.Yield()

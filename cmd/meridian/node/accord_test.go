@@ -142,7 +142,7 @@ func rewrite(t *testing.T, dir string, edit func(*policy.State)) {
 // A node whose state is well-formed but differs from the others' replaces it with theirs.
 func TestAWrongNodeTakesTheStateOfTheOthers(t *testing.T) {
 	nodes, cfgs, stops := threeNodes(t)
-	old := nodes[1].id()
+	old := nodes[1].id.get()
 	stops[1]()
 	rewrite(t, nodes[1].keeper.path(journalDir), func(s *policy.State) { s.Secrets.Set("wrong", policy.Secret{Name: "wrong", Sealed: []byte("x")}) })
 	n2, stop := runsAgain(t, cfgs[1])

@@ -12,7 +12,6 @@ import (
 )
 
 const (
-	actsFile = "audit.jsonl"
 	maxActs  = 1 << 20 // bytes; one rotated file is kept as well
 	maxShown = 1000
 )
@@ -22,6 +21,9 @@ type acts struct {
 	dir   string
 	mutex sync.Mutex
 }
+
+// newActs returns the audit log in the directory dir.
+func newActs(dir string) *acts { return &acts{dir: dir} }
 
 // Note appends an entry, and returns once it is on disk.
 func (a *acts) Note(act policy.Act) error {

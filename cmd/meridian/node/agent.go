@@ -30,11 +30,21 @@ const (
 	lostAfter        = time.Minute
 )
 
-// Agent is a cluster member that only probes. It runs the checks assigned to it and reports to every node. It holds
+// agentOptions holds the settings of an agent that do not come from its configuration file.
+type agentOptions struct {
+	Token      string // proves the right to join
+	Version    string // of the binary
+	Log        *slog.Logger
+	Before     io.ReadWriteCloser       // connection to the process that this one replaces, or nil
+	Answers    func(sockets []*os.File) // called once, with nil, when this process has taken over; may be nil
+	Succession Succession
+}
+
+// agentImpl is a cluster member that only probes. It runs the checks assigned to it and reports to every node. It holds
 // neither the state nor the cluster key, and serves no DNS.
-type Agent struct {
+type agentImpl struct {
 	cfg  Config
-	opts Options
+	opts agentOptions
 	log  *slog.Logger
 
 	registry   *prometheus.Registry
@@ -60,9 +70,9 @@ type Agent struct {
 	asking   sync.WaitGroup
 }
 
-// NewAgent opens an agent's data directory and listeners. Nothing runs until Run, and an error leaves nothing open.
-func NewAgent(cfg Config, opts Options) (_ *Agent, err error) {
-	a := &Agent{cfg: cfg, opts: opts, log: opts.Log.With("agent", cfg.Node), registry: prometheus.NewRegistry(), keeper: &keeper{dir: cfg.DataDir}, lookups: newLookups(cfg.Probing.Resolvers), attended: time.Now(), asked: map[string]bool{}}
+// newAgent opens an agent's data directory and listeners. Nothing runs until Run, and an error leaves nothing open.
+func newAgent(cfg Config, opts agentOptions) (_ *agentImpl, err error) {
+	a := &agentImpl{cfg: cfg, opts: opts, log: opts.Log.With("agent", cfg.Node), registry: prometheus.NewRegistry(), keeper: newKeeper(cfg.DataDir), lookups: newLookups(cfg.Probing.Resolvers), attended: time.Now(), asked: map[string]bool{}}
 	a.before = newPredecessor(opts.Before, func() {
 		if opts.Answers != nil {
 			opts.Answers(nil)
@@ -113,7 +123,7 @@ func NewAgent(cfg Config, opts Options) (_ *Agent, err error) {
 	return a, nil
 }
 
-func (a *Agent) close() {
+func (a *agentImpl) close() {
 	for _, l := range []net.Listener{a.cluster, a.pages} {
 		if l != nil {
 			l.Close()
@@ -122,11 +132,11 @@ func (a *Agent) close() {
 }
 
 // Run probes until ctx is done or a new process has replaced this one.
-func (a *Agent) Run(outer context.Context) error {
+func (a *agentImpl) Run(outer context.Context) error {
 	work, ctx := errgroup.WithContext(outer)
 	a.before.relieve()
 	work.Go(func() error {
-		if a.successor = a.opts.Succession.claimed(ctx, a.before, func() ([]*os.File, error) { return nil, nil }, a.log); a.successor != nil {
+		if a.successor = claimed(ctx, a.opts.Succession, a.before, func() ([]*os.File, error) { return nil, nil }, a.log); a.successor != nil {
 			return errSucceeded
 		}
 		return nil
@@ -160,8 +170,25 @@ func (a *Agent) Run(outer context.Context) error {
 	return err
 }
 
+// Agent is a cluster member that only probes. It holds neither the state nor the cluster key, and serves no DNS.
+type Agent struct{ impl *agentImpl }
+
+// NewAgent opens an agent's data directory and listeners. Nothing runs until Run, and an error leaves nothing open.
+func NewAgent(cfg Config, opts Options) (*Agent, error) {
+	impl, err := newAgent(cfg, agentOptions{
+		Token: opts.Token, Version: opts.Version, Log: opts.Log, Before: opts.Before, Answers: opts.Answers, Succession: opts.Succession,
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &Agent{impl}, nil
+}
+
+// Run probes until ctx is done or a new process has replaced this one.
+func (a *Agent) Run(ctx context.Context) error { return a.impl.Run(ctx) }
+
 // self returns the agent's member record, as its configuration describes it.
-func (a *Agent) self() policy.Member {
+func (a *agentImpl) self() policy.Member {
 	m := policy.Member{
 		Node: a.cfg.Node, Region: a.cfg.Region, Cluster: a.cfg.Cluster.Advertise, Feature: policy.FeatureLevel, Agent: true, Budget: a.cfg.Probing.Budget,
 	}
@@ -172,7 +199,7 @@ func (a *Agent) self() policy.Member {
 }
 
 // enter loads the agent's identity, or obtains one by joining the cluster.
-func (a *Agent) enter(ctx context.Context) error {
+func (a *agentImpl) enter(ctx context.Context) error {
 	id, err := a.keeper.read(nodeIDFile)
 	if err != nil {
 		return err
@@ -202,7 +229,7 @@ func (a *Agent) enter(ctx context.Context) error {
 }
 
 // joinAt makes one attempt to join through the node at addr, and stores the certificate that it issues.
-func (a *Agent) joinAt(ctx context.Context, addr, id string) error {
+func (a *agentImpl) joinAt(ctx context.Context, addr, id string) error {
 	key, csr, err := newRequest(id)
 	if err != nil {
 		return err
@@ -225,7 +252,7 @@ func (a *Agent) joinAt(ctx context.Context, addr, id string) error {
 }
 
 // assume reads the certificate for id from the data directory and starts using it.
-func (a *Agent) assume(id string) error {
+func (a *agentImpl) assume(id string) error {
 	identity, err := a.keeper.identity(id)
 	if err != nil {
 		return err
@@ -239,7 +266,7 @@ func (a *Agent) assume(id string) error {
 }
 
 // nodes returns the cluster addresses to contact: those in the last assignment, then those in cluster.join.
-func (a *Agent) nodes() (addrs []string) {
+func (a *agentImpl) nodes() (addrs []string) {
 	seen := map[string]bool{}
 	add := func(addr string) {
 		if !seen[addr] {
@@ -260,7 +287,7 @@ func (a *Agent) nodes() (addrs []string) {
 
 // attend asks the next node for the agent's assignment, in the background. It skips a node that has not answered the
 // last request, so a hung node delays nothing.
-func (a *Agent) attend(ctx context.Context) {
+func (a *agentImpl) attend(ctx context.Context) {
 	addrs := a.nodes()
 	a.turn++
 	addr := addrs[a.turn%len(addrs)]
@@ -290,7 +317,7 @@ func (a *Agent) attend(ctx context.Context) {
 
 // answered applies a node's response to an assignment request. It ignores assignments older than the current one,
 // because nodes may lag.
-func (a *Agent) answered(addr string, next assignment, err error) {
+func (a *agentImpl) answered(addr string, next assignment, err error) {
 	old := a.task.Load()
 	switch {
 	case a.removed: // a lagging node must not revive the agent
@@ -325,7 +352,7 @@ func (a *Agent) answered(addr string, next assignment, err error) {
 }
 
 // report sends the agent's opinions to every node until ctx is done.
-func (a *Agent) report(ctx context.Context) error {
+func (a *agentImpl) report(ctx context.Context) error {
 	r := reporter{
 		octets: reportOctets(a.registry),
 		members: func() []policy.Member {
@@ -353,7 +380,7 @@ func (a *Agent) report(ctx context.Context) error {
 }
 
 // keepUp announces changes in the agent's member record, and renews its certificate when that is due.
-func (a *Agent) keepUp(ctx context.Context) {
+func (a *agentImpl) keepUp(ctx context.Context) {
 	t := a.task.Load()
 	if t == nil {
 		return
@@ -370,7 +397,7 @@ func (a *Agent) keepUp(ctx context.Context) {
 }
 
 // anywhere calls do for one node after another until it succeeds. what describes the action in the log.
-func (a *Agent) anywhere(ctx context.Context, what string, do func(ctx context.Context, addr string) error) {
+func (a *agentImpl) anywhere(ctx context.Context, what string, do func(ctx context.Context, addr string) error) {
 	var err error
 	for _, addr := range a.nodes() {
 		limit, cancel := context.WithTimeout(ctx, 5*time.Second)
@@ -384,7 +411,7 @@ func (a *Agent) anywhere(ctx context.Context, what string, do func(ctx context.C
 }
 
 // renew has the node at addr issue a new certificate, and starts using it.
-func (a *Agent) renew(ctx context.Context, addr string) error {
+func (a *agentImpl) renew(ctx context.Context, addr string) error {
 	next, err := a.keeper.renew(*a.id.Load(), func(csr []byte) ([]byte, error) { return a.port.Call(ctx, addr, "renew", csr) })
 	if err == nil {
 		a.port.SetIdentity(next)
@@ -393,7 +420,7 @@ func (a *Agent) renew(ctx context.Context, addr string) error {
 }
 
 // secret returns the value of a secret in the current assignment.
-func (a *Agent) secret(name string) (string, error) {
+func (a *agentImpl) secret(name string) (string, error) {
 	if t := a.task.Load(); t != nil {
 		if v, ok := t.Secrets[name]; ok {
 			return v, nil
@@ -403,7 +430,7 @@ func (a *Agent) secret(name string) (string, error) {
 }
 
 // find returns the assigned check with the given ID, or nil.
-func (a *Agent) find(id string) *policy.Check {
+func (a *agentImpl) find(id string) *policy.Check {
 	if t := a.task.Load(); t != nil {
 		for i := range t.Checks {
 			if t.Checks[i].ID == id {

@@ -27,12 +27,12 @@ func agentConfig(t *testing.T, name, join string) Config {
 }
 
 // probesFrom starts an agent, and returns it with a function that stops it.
-func probesFrom(t *testing.T, cfg Config, token string) (*Agent, func()) {
+func probesFrom(t *testing.T, cfg Config, token string) (*agentImpl, func()) {
 	t.Helper()
 	if err := cfg.Complete(); err != nil {
 		t.Fatal(err)
 	}
-	a, err := NewAgent(cfg, Options{Token: token, Log: slog.New(slog.DiscardHandler)})
+	a, err := newAgent(cfg, agentOptions{Token: token, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,7 +58,10 @@ func TestAgent(t *testing.T) {
 	}()
 	first := nodeConfig(t, "ns1")
 	first.Probing.Allow = loopbackOnly
-	n, _ := runs(t, first)
+	must(t, first.Complete())
+	n, err := New(first, Options{Token: testToken, Log: quiet()})
+	must(t, err)
+	background(t, n)
 	eventually(t, "the feature level is raised", func() bool { return n.State().Feature == policy.FeatureLevel })
 	_, port, _ := net.SplitHostPort(target.Addr().String())
 	doc, err := document.Decode([]byte(`
@@ -98,7 +101,7 @@ pools:
 		return err == nil && h.Measured == policy.Up && len(h.Checks) == 1 && len(h.Checks[0].Reports) == 2 &&
 			len(h.Checks[0].Samples) == 2 && len(h.Checks[0].Samples[1].Samples) > 0 && h.Checks[0].Samples[1].Vantage == "probe1"
 	})
-	if v, err := a.secret("pw"); err != nil || v != "s3cret" {
+	if v, err := a.testSecret("pw"); err != nil || v != "s3cret" {
 		t.Errorf("the agent's secret: %q, %v", v, err)
 	}
 	if r, err := n.Probe(t.Context(), "web/a", "probe1", ""); err != nil || !r.Evidence.OK || r.Vantage != "probe1" {
@@ -126,11 +129,11 @@ pools:
 		return nil
 	})
 	for _, name := range []string{"settle", "status", "evidence", "probe", "raft.propose", "raft.member"} {
-		if _, err := a.port.Call(t.Context(), first.Cluster.Listen, name, []byte("{}")); err == nil || !strings.Contains(err.Error(), "is for nodes") {
+		if _, err := a.testPort().Call(t.Context(), first.Cluster.Listen, name, []byte("{}")); err == nil || !strings.Contains(err.Error(), "is for nodes") {
 			t.Errorf("an agent's call %q: %v", name, err)
 		}
 	}
-	if c, err := a.port.Streams().Dial("", first.Cluster.Listen, time.Second); err == nil {
+	if c, err := a.testPort().Streams().Dial("", first.Cluster.Listen, time.Second); err == nil {
 		_ = c.SetReadDeadline(time.Now().Add(patience))
 		if _, err := c.Read(make([]byte, 1)); err == nil {
 			t.Error("an agent has a stream of Raft")
@@ -147,17 +150,17 @@ pools:
 	eventually(t, "it is back", func() bool { m, _ := memberOf(n, "probe1"); return !m.Absent })
 
 	// It cannot announce that it is a node or absent, that it serves DNS, or that it has a node's address.
-	told := a.self()
+	told := a.testSelf()
 	told.Absent = true
 	told.Agent, told.Voter, told.DNS, told.API = false, true, []string{"192.0.2.1:53"}, "192.0.2.1:80"
-	if err := callJSON(t.Context(), a.port, first.Cluster.Listen, "announce", told, nil); err != nil {
+	if err := callJSON(t.Context(), a.testPort(), first.Cluster.Listen, "announce", told, nil); err != nil {
 		t.Fatal(err)
 	}
 	if is, _ := memberOf(n, "probe1"); !is.Agent || is.Absent || is.Voter || len(is.DNS) > 0 || is.API != "" {
 		t.Errorf("an agent has made itself %+v", is)
 	}
 	told.Cluster = first.Cluster.Listen
-	if err := callJSON(t.Context(), a.port, first.Cluster.Listen, "announce", told, nil); policy.KindOf(err) != policy.Conflict {
+	if err := callJSON(t.Context(), a.testPort(), first.Cluster.Listen, "announce", told, nil); policy.KindOf(err) != policy.Conflict {
 		t.Errorf("an agent at a node's address: %v", err)
 	}
 
@@ -182,7 +185,7 @@ pools:
 		return is.ID == m.ID && is.Cluster == again.Cluster.Listen && is.Agent
 	})
 	page := func(path string) int {
-		r, err := http.Get("http://" + b.pages.Addr().String() + path)
+		r, err := http.Get("http://" + b.testPages() + path)
 		if err != nil {
 			return 0
 		}
@@ -190,12 +193,12 @@ pools:
 		return r.StatusCode
 	}
 	eventually(t, "it is ready", func() bool { return page("/readyz") == 200 && page("/metrics") == 200 })
-	cert, err := b.port.Call(t.Context(), first.Cluster.Listen, "renew", []byte("no request"))
+	cert, err := b.testPort().Call(t.Context(), first.Cluster.Listen, "renew", []byte("no request"))
 	if err == nil {
 		t.Errorf("a certificate for no request: %x", cert)
 	}
-	was := b.port.Identity().Certificate.Leaf.SerialNumber
-	if err := b.renew(t.Context(), first.Cluster.Listen); err != nil || b.port.Identity().Certificate.Leaf.SerialNumber.Cmp(was) == 0 || !b.port.Identity().Agent {
+	was := b.testPort().Identity().Certificate.Leaf.SerialNumber
+	if err := b.testRenew(t.Context(), first.Cluster.Listen); err != nil || b.testPort().Identity().Certificate.Leaf.SerialNumber.Cmp(was) == 0 || !b.testPort().Identity().Agent {
 		t.Errorf("renewed: %v", err)
 	}
 
@@ -206,13 +209,13 @@ pools:
 	if _, err := n.Expel(t.Context(), m.ID, change.Change{Actor: "test"}); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "it knows that it was removed", func() bool { return b.task.Load() == nil && page("/readyz") == http.StatusServiceUnavailable })
-	if err := callJSON(t.Context(), b.port, first.Cluster.Listen, "assignment", assignmentRequest{}, nil); err == nil {
+	eventually(t, "it knows that it was removed", func() bool { return !b.testAssigned() && page("/readyz") == http.StatusServiceUnavailable })
+	if err := callJSON(t.Context(), b.testPort(), first.Cluster.Listen, "assignment", struct{}{}, nil); err == nil {
 		t.Error("it is answered still")
 	}
 	eventually(t, "the node decides alone again", func() bool {
 		_, ok := memberOf(n, "probe1")
-		return !ok && len(n.checks.of(n.State()).vantages) == 1
+		return !ok && len(listOf(n.State()).vantages) == 1
 	})
 }
 

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"crypto/x509"
 	"net"
 	"slices"
 	"strings"
@@ -23,13 +24,13 @@ const (
 
 // ailments returns this node's own problems. The cluster status prefixes each with the node's label.
 func (n *Node) ailments(now time.Time) (a policy.Amiss) {
-	store := n.store.Load()
-	if store == nil || n.expelled() {
-		a.Alarm("not participating in the cluster: %s", n.problem())
+	store := n.members.raft()
+	if store == nil || n.members.expelled() {
+		a.Alarm("not participating in the cluster: %s", n.members.problem())
 	} else if st := store.Status(); st.Problem != "" {
 		text := st.Problem
-		if p := n.trouble.Load(); p != nil {
-			text += "; " + *p
+		if remedy, ok := n.members.remedy(); ok {
+			text += "; " + remedy
 		}
 		a.Alarm("cannot follow the cluster: %s", text)
 	} else if st.Unsaved {
@@ -45,35 +46,48 @@ func (n *Node) ailments(now time.Time) (a policy.Amiss) {
 	if err := n.dns.CanSign(); err != nil {
 		a.Alarm("cannot sign answers, so validating resolvers get SERVFAIL from this node: %v", err)
 	}
-	if left, of := diskSpace(n.cfg.DataDir); of > 0 && left < lowDisk && left < of/5 {
-		a.Warn("the disk of %s has %d of %d MiB left: free up space", n.cfg.DataDir, left>>20, of>>20)
+	diskAlarm(&a, n.cfg.DataDir)
+	if n.dnsCert != nil {
+		certificateAlarm(&a, "dns.tls", n.dnsCert.current().Leaf, now)
 	}
-	for _, c := range []struct {
-		of string
-		*certificate
-	}{{"dns.tls", n.dnsCert}, {"api.tls", n.apiCert}} {
-		if c.certificate == nil {
-			continue
-		}
-		leaf := c.current().Leaf
-		switch left := leaf.NotAfter.Sub(now); {
-		case left < 0:
-			a.Alarm("the certificate of %s expired on %s: replace it", c.of, leaf.NotAfter.UTC().Format(time.DateOnly))
-		case left < min(fileSoon, leaf.NotAfter.Sub(leaf.NotBefore)/4):
-			a.Warn("the certificate of %s expires on %s: replace it", c.of, leaf.NotAfter.UTC().Format(time.DateOnly))
-		}
+	if n.apiCert != nil {
+		certificateAlarm(&a, "api.tls", n.apiCert.current().Leaf, now)
 	}
-	_, local := n.publisher.given()
+	local := n.publisher.localInputs()
 	writersAmiss(&a, n.State(), local.Writers)
-	blindness(&a, n.references.Abstaining(), len(nodesOf(n.State(), n.id())) == 0)
-	forbidden(&a, n.State(), n.checks.of(n.State()), n.prober.Report().Opinions)
-	if s := n.State(); len(nodesOf(s, n.id())) > 0 && !loopback(n.cfg.Cluster.Advertise) && outside(n.cfg.Probing.Reference, s) < references {
-		a.Warn("probing.reference needs %d targets outside your regions. Without them, an isolated node assumes that the other regions are down and moves their clients to the endpoints it can reach", references)
+	blindness(&a, n.vantage.references.Abstaining(), len(nodesOf(n.State(), n.id.get())) == 0)
+	forbidden(&a, n.State(), n.vantage.checks(n.State()), n.vantage.prober.Report().Opinions)
+	if s := n.State(); len(nodesOf(s, n.id.get())) > 0 {
+		referenceAlarm(&a, s, n.cfg.Cluster.Advertise, n.cfg.Probing.Reference)
 	}
 	for _, text := range slices.Concat(n.glass.warnings(), n.backups.warnings(), n.acmeWarnings()) {
 		a.Warn("%s", text)
 	}
 	return a
+}
+
+// diskAlarm warns if the disk that holds dir is nearly full.
+func diskAlarm(a *policy.Amiss, dir string) {
+	if left, of := diskSpace(dir); of > 0 && left < lowDisk && left < of/5 {
+		a.Warn("the disk of %s has %d of %d MiB left: free up space", dir, left>>20, of>>20)
+	}
+}
+
+// certificateAlarm reports a TLS certificate that has expired or soon will. section is its place in the configuration.
+func certificateAlarm(a *policy.Amiss, section string, leaf *x509.Certificate, now time.Time) {
+	switch left := leaf.NotAfter.Sub(now); {
+	case left < 0:
+		a.Alarm("the certificate of %s expired on %s: replace it", section, leaf.NotAfter.UTC().Format(time.DateOnly))
+	case left < min(fileSoon, leaf.NotAfter.Sub(leaf.NotBefore)/4):
+		a.Warn("the certificate of %s expires on %s: replace it", section, leaf.NotAfter.UTC().Format(time.DateOnly))
+	}
+}
+
+// referenceAlarm warns if a node at the cluster address addr has too few reference targets outside the regions.
+func referenceAlarm(a *policy.Amiss, s *policy.State, addr string, targets []string) {
+	if !loopback(addr) && outside(targets, s) < references {
+		a.Warn("probing.reference needs %d targets outside your regions. Without them, an isolated node assumes that the other regions are down and moves their clients to the endpoints it can reach", references)
+	}
 }
 
 // forbidden warns if a check has no verdict and this node is not allowed or not able to probe it.

@@ -21,11 +21,12 @@ import (
 // current a moment ago it does so early, so that a rolling restart with a leaderless gap does not silence every node. A
 // node that was cut off catches up in the same way once it has a leader again, and keeps serving meanwhile.
 const (
-	soonAfter  = time.Second      // until the stored state is served, unless a peer shows it to be stale
-	lateAfter  = 10 * time.Second // until it is served in any case; also how long a state must lag to be stale
-	levelAge   = time.Second      // a node that lags by no more than this has caught up
-	stuckAfter = 5 * time.Second  // without progress; the peer that was ahead may be gone, so ask again
-	cutOff     = 5 * time.Second  // without a leader, after which the node must catch up again
+	soonAfter  = time.Second            // until the stored state is served, unless a peer shows it to be stale
+	lateAfter  = 10 * time.Second       // until it is served in any case; also how long a state must lag to be stale
+	levelAge   = time.Second            // a node that lags by no more than this has caught up
+	stuckAfter = 5 * time.Second        // without progress; the peer that was ahead may be gone, so ask again
+	cutOff     = 5 * time.Second        // without a leader, after which the node must catch up again
+	holdPoll   = 100 * time.Millisecond // between checks whether the node was cut off
 	reachEvery = 10 * time.Millisecond
 )
 
@@ -153,15 +154,15 @@ func (a *arrival) reach(ctx context.Context, newest policy.Position) (took time.
 
 // arrive brings the node up to date at startup, and again whenever it has been cut off or has rejoined, until ctx is
 // done.
-func (n *Node) arrive(ctx context.Context) error {
+func (n *manager) arrive(ctx context.Context) error {
 	a := arrival{
-		kept: n.kept, others: n.otherPorts, ask: n.askProgress, answer: n.publisher.release,
-		led: func() bool { return n.leaderless() == 0 },
+		kept: n.journal.kept, others: n.otherPorts, ask: n.askProgress, answer: n.publisher.release,
+		led: func() bool { return n.leaders.leaderless() == 0 },
 		reached: func() policy.Position {
 			if store := n.store.Load(); store != nil {
-				return n.regained(store.Reached())
+				return n.journal.regained(store.Reached())
 			}
-			return n.regained(n.State().Position())
+			return n.journal.regained(n.state().Position())
 		},
 		level: func() {
 			if store := n.store.Load(); store != nil {
@@ -189,13 +190,13 @@ func (n *Node) arrive(ctx context.Context) error {
 			return nil
 		case <-n.out:
 			return nil
-		case <-time.After(cadence.Next(pulseEvery)):
+		case <-time.After(cadence.Next(holdPoll)):
 		}
 		store := n.store.Load()
 		if store == nil { // the node is rejoining
 			continue
 		}
-		if n.leaderless() >= cutOff {
+		if n.leaders.leaderless() >= cutOff {
 			store.Hold()
 		}
 		if store.Held() {
@@ -206,11 +207,11 @@ func (n *Node) arrive(ctx context.Context) error {
 
 // otherPorts returns the cluster addresses of the other nodes. A node without a state uses Raft's configuration and
 // cluster.join.
-func (n *Node) otherPorts() (list []string) {
+func (n *manager) otherPorts() (list []string) {
 	for _, m := range n.others() {
 		list = append(list, m.Cluster)
 	}
-	if n.State().Index > 0 {
+	if n.state().Index > 0 {
 		return list
 	}
 	list = append(list, n.cfg.Cluster.Join...)
@@ -224,23 +225,23 @@ func (n *Node) otherPorts() (list []string) {
 }
 
 // askProgress asks the node at addr for its progress, using only calls that earlier releases also answer.
-func (n *Node) askProgress(ctx context.Context, addr string) (p progress, err error) {
+func (n *manager) askProgress(ctx context.Context, addr string) (p progress, err error) {
 	var told toldStatus
-	if err := n.call(ctx, addr, "status", struct{}{}, &told); err != nil {
+	if err := n.peers.call(ctx, addr, "status", struct{}{}, &told); err != nil {
 		n.turnedAway(err, addr)
 		return p, err
 	}
 	if told.Applied == 0 {
 		return p, errors.New("it has no state yet")
 	}
-	here := n.State().Position()
+	here := n.state().Position()
 	p.at = policy.Position{Epoch: told.Published.Epoch, Index: told.Applied}
 	if p.at.Epoch == 0 { // it has not published yet, so it reports no epoch
 		p.at.Epoch = here.Epoch
 	}
 	if here.Index > 0 && here.Before(p.at) {
 		var next policy.Publication
-		if err := n.call(ctx, addr, "settle", settleRequest{here.Index + 1}, &next); err != nil {
+		if err := n.peers.call(ctx, addr, "settle", settleRequest{here.Index + 1}, &next); err != nil {
 			return p, err
 		}
 		p.beyond = 1

@@ -10,6 +10,15 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
+// rpcClient makes calls from this node to other members.
+type rpcClient struct {
+	self func() string // returns this node's member ID
+	// silence returns how long a member has sent no report, or 0 if that is no longer than silentAfter.
+	silence func(id string) time.Duration
+	// call makes one call, as callJSON does. Simulations replace it.
+	call func(ctx context.Context, addr, name string, in, out any) error
+}
+
 // reply is one member's response to a broadcast, or the reason that there is none.
 type reply[T any] struct {
 	policy.Member
@@ -23,7 +32,7 @@ type reply[T any] struct {
 //
 // A member that has been silent for a while gets an error without being called, so that it delays nothing. The "status"
 // call is the exception, because its purpose is to show which members can be reached.
-func askAll[T any](ctx context.Context, n *Node, members []policy.Member, within time.Duration, name string, in any, here func(context.Context) (T, error)) []reply[T] {
+func askAll[T any](ctx context.Context, c *rpcClient, members []policy.Member, within time.Duration, name string, in any, here func(context.Context) (T, error)) []reply[T] {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	replies := make([]reply[T], len(members))
@@ -32,13 +41,13 @@ func askAll[T any](ctx context.Context, n *Node, members []policy.Member, within
 		all.Go(func() {
 			r := &replies[i]
 			r.Member, r.asked = m, time.Now()
-			switch silence := n.hearing.silence(m.ID); {
-			case m.ID == n.id():
+			switch silence := c.silence(m.ID); {
+			case m.ID == c.self():
 				r.said, r.err = here(ctx)
 			case silence > 0 && name != "status":
 				r.err = policy.Errorf(policy.Unavailable, "no contact for %s", policy.Duration(silence).Brief())
 			default:
-				r.err = n.call(ctx, m.Cluster, name, in, &r.said)
+				r.err = c.call(ctx, m.Cluster, name, in, &r.said)
 			}
 			r.got = time.Now()
 			if r.err != nil {
@@ -48,14 +57,6 @@ func askAll[T any](ctx context.Context, n *Node, members []policy.Member, within
 	}
 	all.Wait()
 	return replies
-}
-
-// call asks another member something, as JSON.
-func (n *Node) call(ctx context.Context, addr, name string, in, out any) error {
-	if n.simulated != nil {
-		return n.simulated(ctx, addr, name, in, out)
-	}
-	return callJSON(ctx, n.port, addr, name, in, out)
 }
 
 // callJSON makes a call on the cluster port with a JSON request and response. out may be nil.

@@ -47,16 +47,25 @@ func memberPort(t *testing.T, a *peer.Authority, id string) (*peer.Port, policy.
 	return p, policy.Member{ID: id, Node: "ns" + id[1:], Cluster: l.Addr().String()}
 }
 
+// clientOn returns the client of member m1, to which no member is silent.
+func clientOn(p *peer.Port) *rpcClient {
+	return &rpcClient{
+		self: func() string { return "m1" }, silence: func(string) time.Duration { return 0 },
+		call: func(ctx context.Context, addr, name string, in, out any) error {
+			return callJSON(ctx, p, addr, name, in, out)
+		},
+	}
+}
+
 // No member answers until all have been called, so calling them one by one would fail.
 func TestAskAll(t *testing.T) {
 	a, err := peer.NewAuthority("c")
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := seeing(t, stateWith(0))
 	var m1, m2, m3 policy.Member
-	var p2, p3 *peer.Port
-	n.port, m1 = memberPort(t, a, "m1")
+	var p1, p2, p3 *peer.Port
+	p1, m1 = memberPort(t, a, "m1")
 	p2, m2 = memberPort(t, a, "m2")
 	p3, m3 = memberPort(t, a, "m3")
 	var asked atomic.Int32
@@ -81,7 +90,7 @@ func TestAskAll(t *testing.T) {
 		}
 		return nil, policy.Errorf(policy.Conflict, "not now")
 	})
-	replies := askAll(t.Context(), n, []policy.Member{m3, m1, m2}, patience/3, "name", 7, func(ctx context.Context) (string, error) { return "myself", meet(ctx) })
+	replies := askAll(t.Context(), clientOn(p1), []policy.Member{m3, m1, m2}, patience/3, "name", 7, func(ctx context.Context) (string, error) { return "myself", meet(ctx) })
 	if r := replies[0]; r.Node != "ns3" || r.said != "" || policy.KindOf(r.err) != policy.Conflict {
 		t.Errorf("who refuses: %+v", r)
 	}
@@ -99,16 +108,15 @@ func TestAskAllWaitsForNobody(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := seeing(t, stateWith(0))
 	var m1, m2 policy.Member
-	var p2 *peer.Port
-	n.port, m1 = memberPort(t, a, "m1")
+	var p1, p2 *peer.Port
+	p1, m1 = memberPort(t, a, "m1")
 	p2, m2 = memberPort(t, a, "m2")
 	p2.Handle("name", func(ctx context.Context, _ string, _ []byte) ([]byte, error) {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	})
-	replies := askAll(t.Context(), n, []policy.Member{m1, m2}, 100*time.Millisecond, "name", nil, func(context.Context) (string, error) { return "myself", nil })
+	replies := askAll(t.Context(), clientOn(p1), []policy.Member{m1, m2}, 100*time.Millisecond, "name", nil, func(context.Context) (string, error) { return "myself", nil })
 	if r := replies[0]; r.said != "myself" || r.err != nil {
 		t.Errorf("this node: %+v", r)
 	}

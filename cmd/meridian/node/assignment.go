@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"net"
 	"net/http"
 	"slices"
@@ -35,13 +36,21 @@ type assignment struct {
 	Steered *policy.SteeredNames `json:"steered,omitempty"` // only if a check follows redirects
 }
 
+// assigner is a node's side of the protocol: it gives agents their assignments.
+type assigner struct {
+	state   func() *policy.State
+	vantage *nodeVantage
+	secret  func(name string) (string, error) // unseals a secret
+	log     *slog.Logger
+}
+
 // assigned serves an agent's request for its assignment.
-func (n *Node) assigned(_ context.Context, from string, body []byte) ([]byte, error) {
+func (n *assigner) assigned(_ context.Context, from string, body []byte) ([]byte, error) {
 	var ask assignmentRequest
 	if err := json.Unmarshal(body, &ask); err != nil {
 		return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
 	}
-	s := n.State()
+	s := n.state()
 	self, ok := s.Members.Get(from)
 	if !ok {
 		return nil, policy.Errorf(policy.Unavailable, "this node knows no member %s (yet)", from)
@@ -55,10 +64,10 @@ func (n *Node) assigned(_ context.Context, from string, body []byte) ([]byte, er
 		return json.Marshal(assignment{Same: true, At: s.Position()})
 	}
 	a := assignment{
-		Digest: digest, At: s.Position(), Self: self, Nodes: nodesOf(s, ""), Checks: n.checks.of(s).mine(from), Secrets: map[string]string{}, Roles: roles,
+		Digest: digest, At: s.Position(), Self: self, Nodes: nodesOf(s, ""), Checks: n.vantage.checks(s).mine(from), Secrets: map[string]string{}, Roles: roles,
 	}
 	if slices.ContainsFunc(a.Checks, followsRedirects) {
-		a.Steered = n.steered.of(s)
+		a.Steered = n.vantage.steeredIn(s)
 	}
 	for i := range a.Checks {
 		for _, ref := range a.Checks[i].Monitor.Secrets() {
@@ -77,8 +86,8 @@ func (n *Node) assigned(_ context.Context, from string, body []byte) ([]byte, er
 }
 
 // renewed serves an agent's request for a new certificate. Unlike a node, an agent cannot issue its own.
-func (n *Node) renewed(ctx context.Context, from string, csr []byte) ([]byte, error) {
-	s := n.State()
+func (n *manager) renewed(ctx context.Context, from string, csr []byte) ([]byte, error) {
+	s := n.state()
 	if m, ok := s.Members.Get(from); !ok || !m.Agent {
 		return nil, policy.Errorf(policy.Conflict, "%s is not an agent of this cluster", from)
 	}
@@ -93,8 +102,8 @@ func (n *Node) renewed(ctx context.Context, from string, csr []byte) ([]byte, er
 }
 
 // agentAt reports whether a cluster address belongs to an agent and to no node.
-func (n *Node) agentAt(addr string) (agent bool) {
-	for _, m := range n.State().Members.All {
+func agentAt(s *policy.State, addr string) (agent bool) {
+	for _, m := range s.Members.All {
 		if m.Cluster == addr {
 			if !m.Agent {
 				return false

@@ -10,7 +10,7 @@ import (
 
 // awaitPeers blocks until a node in cluster.join turns out to have a cluster, or all confirm that they are empty.
 // Silence decides nothing: an unreachable peer may hold the cluster that this node belonged to before it lost its disk.
-func (n *Node) awaitPeers(ctx context.Context) (exists bool, err error) {
+func (n *manager) awaitPeers(ctx context.Context) (exists bool, err error) {
 	defer n.trouble.Store(nil)
 	logged := ""
 	for {

@@ -32,14 +32,14 @@ func (n *Node) Propose(ctx context.Context, c change.Change) (policy.Outcome, er
 	if err := change.Proposable(n.State(), c.Body); err != nil {
 		return policy.Outcome{}, err
 	}
-	store := n.awaitStore(ctx)
+	store := n.members.awaitStore(ctx)
 	if store == nil {
-		return policy.Outcome{}, policy.Errorf(policy.Unavailable, "this node cannot take writes: %s", n.problem())
+		return policy.Outcome{}, policy.Errorf(policy.Unavailable, "this node cannot take writes: %s", n.members.problem())
 	}
 	if n.publisher.holds() {
 		return policy.Outcome{}, policy.Errorf(policy.Unavailable, "this node cannot accept writes until it has caught up; try again, or use another node")
 	}
-	if err := n.resolveFirst(ctx, c); err != nil {
+	if err := n.hostnames.resolveFirst(ctx, c, store.Propose); err != nil {
 		return policy.Outcome{}, err
 	}
 	out, err := store.Propose(ctx, c)
@@ -51,7 +51,7 @@ func (n *Node) Propose(ctx context.Context, c change.Change) (policy.Outcome, er
 
 // awaitStore returns the Raft store, waiting for it to start, or nil if it is not running. A restarted node is ready as
 // soon as it serves its journal, which can be before Raft has opened its files.
-func (n *Node) awaitStore(ctx context.Context) *raftstore.Store {
+func (n *manager) awaitStore(ctx context.Context) *raftstore.Store {
 	ctx, cancel := context.WithTimeout(ctx, openWithin)
 	defer cancel()
 	for n.store.Load() == nil && n.trouble.Load() == nil && ctx.Err() == nil {
@@ -87,7 +87,7 @@ func (n *Node) SealJoinKey(id, token string) ([]byte, error) {
 func (n *Node) Beacon(client netip.Addr, rtts []policy.RTT) { n.beacons.hear(client, rtts) }
 
 // problem returns the reason that Raft is not running on this node.
-func (n *Node) problem() string {
+func (n *manager) problem() string {
 	if p := n.trouble.Load(); p != nil {
 		return *p
 	}
@@ -99,11 +99,22 @@ type settleRequest struct {
 	Index uint64 `json:"index"`
 }
 
+// confirmer waits until nodes have published a change and written it to their journals.
+type confirmer struct {
+	state     func() *policy.State
+	peers     *rpcClient
+	publisher *publisher
+	journal   interface {
+		Wait(ctx context.Context, index uint64) (time.Time, error)
+	}
+	catchingUp func() bool // reports whether this node is not following the log
+}
+
 // Settle waits up to two seconds for every reachable node to publish and journal the change at index, and returns each
 // node's result.
-func (n *Node) Settle(ctx context.Context, index uint64) []policy.Publication {
+func (n *confirmer) Settle(ctx context.Context, index uint64) []policy.Publication {
 	here := func(ctx context.Context) (policy.Publication, error) { return n.settled(ctx, index), nil }
-	replies := askAll(ctx, n, nodesOf(n.State(), ""), settleFor, "settle", settleRequest{index}, here)
+	replies := askAll(ctx, n.peers, nodesOf(n.state(), ""), settleFor, "settle", settleRequest{index}, here)
 	list := make([]policy.Publication, len(replies))
 	for i, r := range replies {
 		if list[i] = r.said; r.err != nil {
@@ -115,9 +126,9 @@ func (n *Node) Settle(ctx context.Context, index uint64) []policy.Publication {
 }
 
 // settled waits until this node has published and journalled the change at index.
-func (n *Node) settled(ctx context.Context, index uint64) policy.Publication {
+func (n *confirmer) settled(ctx context.Context, index uint64) policy.Publication {
 	p := policy.Publication{Reachable: true}
-	if store := n.store.Load(); n.simulated == nil && (store == nil || store.Held() || n.expelled()) { // writes do not wait for such a node
+	if n.catchingUp() { // writes do not wait for such a node
 		p.Error = "it is behind the others and catching up"
 		return p
 	}
@@ -132,27 +143,34 @@ func (n *Node) settled(ctx context.Context, index uint64) policy.Publication {
 	return p
 }
 
+// handleSettle serves another node's request to confirm a change.
+func (n *confirmer) handleSettle(ctx context.Context, _ string, body []byte) ([]byte, error) {
+	var req settleRequest
+	if err := json.Unmarshal(body, &req); err != nil {
+		return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
+	}
+	ctx, cancel := context.WithTimeout(ctx, settleFor-100*time.Millisecond)
+	defer cancel()
+	return json.Marshal(n.settled(ctx, req.Index))
+}
+
 // answerPeers registers the handlers for calls from other members.
 func (n *Node) answerPeers() {
-	n.port.HandleAll("report", func(_ context.Context, from string, body []byte) ([]byte, error) { return n.answerReport(from, body) })
-	n.port.Handle("settle", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
-		var req settleRequest
-		if err := json.Unmarshal(body, &req); err != nil {
-			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
-		}
-		ctx, cancel := context.WithTimeout(ctx, settleFor-100*time.Millisecond)
-		defer cancel()
-		return json.Marshal(n.settled(ctx, req.Index))
-	})
-	n.answerNotified()
+	// Agents may make these calls too.
+	assignments := &assigner{state: n.State, vantage: n.vantage, secret: n.secret, log: n.log}
+	n.port.HandleAll("report", n.vantage.answerReport)
+	n.port.HandleAll("announce", n.members.announced)
+	n.port.HandleAll("assignment", assignments.assigned)
+	n.port.HandleAll("renew", n.members.renewed)
+
+	n.port.Handle("settle", n.confirmer.handleSettle)
 	n.port.Handle("can-sign", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.dns.CanSign() == nil) })
-	n.port.HandleAll("announce", n.announced)
-	n.port.HandleAll("assignment", n.assigned)
-	n.port.HandleAll("renew", n.renewed)
-	n.port.Handle("evidence", func(_ context.Context, _ string, body []byte) ([]byte, error) { return askedEvidence(n.prober, body) })
+	n.port.Handle("evidence", func(_ context.Context, _ string, body []byte) ([]byte, error) {
+		return askedEvidence(n.vantage.prober, body)
+	})
 	n.port.Handle("resolve", func(ctx context.Context, _ string, body []byte) ([]byte, error) { return n.lookups.asked(ctx, body) })
 	n.port.Handle("probe", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
-		return askedProbe(ctx, n.prober, n.checks.of(n.State()).get, body)
+		return askedProbe(ctx, n.vantage.prober, n.vantage.checks(n.State()).get, body)
 	})
 	n.port.Handle("status", func(_ context.Context, _ string, body []byte) ([]byte, error) {
 		var ask statusRequest
@@ -161,10 +179,15 @@ func (n *Node) answerPeers() {
 		}
 		return json.Marshal(n.told(ask))
 	})
+	n.answerNotified()
+	n.windows.answerWindows(n.port)
+	n.residual.handle(n.port)
+	n.evidence.answerHistory(n.port)
+	n.traffic.answerQueries(n.port)
 }
 
 // heardReport decodes and records a report, which must be the sender's own.
-func (n *Node) heardReport(from string, body []byte) ([]byte, error) {
+func (n *nodeVantage) heardReport(from string, body []byte) ([]byte, error) {
 	var r policy.Report
 	if err := r.UnmarshalBinary(body); err != nil {
 		return nil, err
@@ -187,8 +210,8 @@ func (n *Node) Snapshot() (*snapshot.Snapshot, error) {
 
 // Draft compiles a hypothetical state without publishing it.
 func (n *Node) Draft(s *policy.State) (*snapshot.Snapshot, error) {
-	_, local := n.publisher.given()
-	return snapshot.Compile(n.publisher.snapshot(), n.foreseen(s), local)
+	local := n.publisher.localInputs()
+	return snapshot.Compile(n.publisher.snapshot(), n.hostnames.foreseen(s), local)
 }
 
 // Events returns a channel of the events after the given sequence number, followed by new ones, until ctx is done.
@@ -206,10 +229,10 @@ func (n *Node) Seal(name string, value []byte) ([]byte, error) { return n.keeper
 // reason.
 func (n *Node) Ready() error {
 	at, _, err := n.publisher.position()
-	store := n.store.Load()
+	store := n.members.raft()
 	switch {
-	case n.expelled():
-		return errors.New(n.problem())
+	case n.members.expelled():
+		return errors.New(n.members.problem())
 	case n.publisher.distrusts():
 		return errors.New("this node's state differed from the majority's; it will answer again after it rejoins and catches up")
 	case err != nil:
@@ -219,5 +242,101 @@ func (n *Node) Ready() error {
 	case store != nil && store.Held():
 		return fmt.Errorf("this node is catching up with the others, and is at change %d", store.Reached().Index)
 	}
-	return fmt.Errorf("no state is published yet: %s", n.problem())
+	return fmt.Errorf("no state is published yet: %s", n.members.problem())
+}
+
+// Expel permanently removes the member with the given label or ID. A node must be stopped first, or it would keep
+// serving its last state.
+func (n *Node) Expel(ctx context.Context, label string, c change.Change) (policy.Outcome, error) {
+	return n.members.Expel(ctx, label, c)
+}
+
+// Settle waits up to two seconds for every reachable node to publish and journal the change at index, and returns each
+// node's result.
+func (n *Node) Settle(ctx context.Context, index uint64) []policy.Publication {
+	return n.confirmer.Settle(ctx, index)
+}
+
+// Departures asks every node which endpoints recently left its answers, and merges the entries that stem from one
+// decision.
+func (n *Node) Departures(ctx context.Context) policy.Departures {
+	return n.windows.Departures(ctx)
+}
+
+// Observe records which clients were seen at endpoints, as reported by access logs.
+func (n *Node) Observe(batch []policy.Observation) {
+	n.residual.Observe(batch)
+}
+
+// Residual asks every node which clients still came to drained targets in a period, and adds their locations.
+func (n *Node) Residual(ctx context.Context, q policy.ResidualQuery) policy.Residuals {
+	return n.residual.Residual(ctx, q)
+}
+
+// Health returns the health of the endpoints that match accepts, ordered by pool. match sees everything but the
+// vantages' reports. Health makes no calls to other members.
+func (n *Node) Health(match func(*policy.EndpointHealth) bool) []policy.EndpointHealth {
+	return n.evidence.Health(match)
+}
+
+// Evidence returns an endpoint's health in full: the result of Health, the samples of every vantage that answers within
+// a second, and the recent verdict changes that this node has seen.
+func (n *Node) Evidence(ctx context.Context, id string) (policy.EndpointHealth, error) {
+	return n.evidence.Evidence(ctx, id)
+}
+
+// History asks every node for its history of an endpoint's checks, waiting at most two seconds, and merges the replies.
+func (n *Node) History(ctx context.Context, q policy.HistoryQuery) (policy.EndpointHistory, error) {
+	return n.evidence.History(ctx, q)
+}
+
+// Probe probes an endpoint now and returns the result. vantage defaults to this node, and monitor to the endpoint's
+// only one.
+func (n *Node) Probe(ctx context.Context, id, vantage, monitor string) (policy.ProbeResult, error) {
+	return n.evidence.Probe(ctx, id, vantage, monitor)
+}
+
+// Stats returns the query rates of every node, waiting at most a second, and counts of endpoints and services.
+func (n *Node) Stats(ctx context.Context) policy.Stats {
+	return n.traffic.Stats(ctx)
+}
+
+// Sample turns query sampling on or off on every node, waiting at most a second, and returns the resulting status.
+func (n *Node) Sample(ctx context.Context, r policy.SampleRequest) policy.QuerySample {
+	return n.traffic.Sample(ctx, r)
+}
+
+// Queries returns the latest sampled queries of all nodes, newest first. It waits at most a second.
+func (n *Node) Queries(ctx context.Context, limit int) policy.QuerySample {
+	return n.traffic.Queries(ctx, limit)
+}
+
+// Preflight runs every check of a drill plan, without starting the drill.
+func (n *Node) Preflight(ctx context.Context, plan *policy.DrillPlan) []policy.DrillCheck {
+	return n.drillEnv.Preflight(ctx, plan)
+}
+
+// Delegation checks how a zone's parent delegates it, and whether the delegated servers serve it.
+func (n *Node) Delegation(ctx context.Context, zone policy.Name, resolver netip.Addr) (policy.Delegation, error) {
+	return n.delegations.Delegation(ctx, zone, resolver)
+}
+
+// Transfers returns the transfer status of some zones' secondaries, merged from all nodes.
+func (n *Node) Transfers(ctx context.Context, s *policy.State, zones []policy.Name) []policy.TransferStatus {
+	return n.outgoing.Transfers(ctx, s, zones)
+}
+
+// GenerateKey generates a DNSSEC key pair.
+func (n *Node) GenerateKey(algorithm uint8, flags uint16) (pkcs8, record []byte, err error) {
+	return n.signing.GenerateKey(algorithm, flags)
+}
+
+// SignedZone yields the records of a zone with their signatures at a given time.
+func (n *Node) SignedZone(flat *policy.Zone, signing *policy.Signing, at time.Time, yield func(policy.Name, policy.RRset) bool) error {
+	return n.signing.SignedZone(flat, signing, at, yield)
+}
+
+// ServersNeeding lists the delegated servers of a zone that are seen to sign only with keys that have the given tags.
+func (n *Node) ServersNeeding(ctx context.Context, s *policy.Signing, tags []uint16) []string {
+	return n.signing.ServersNeeding(ctx, s, tags)
 }

@@ -26,7 +26,7 @@ func TestProposeAsksWhetherAllCanApply(t *testing.T) {
 
 func TestAWriteWaitsForRaftToStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n, store := new(Node), new(raftstore.Store)
+		n, store := new(manager), new(raftstore.Store)
 		if n.awaitStore(t.Context()) != nil {
 			t.Fatal("got a store that never opened")
 		}

@@ -17,10 +17,11 @@ import (
 // scheduled returns a scheduler that backs up a fixed state into a new directory.
 func scheduled(t *testing.T, cfg Backup) *backups {
 	cfg.Dir = filepath.Join(t.TempDir(), "new")
-	cfg.defaults()
+	node := Config{Node: "ns1", DataDir: "/d", Backup: cfg}
+	must(t, node.Complete())
 	s := stateWith(1)
 	s.Feature = policy.FeatureLevel
-	return &backups{cfg: cfg, node: "ns1", state: func() *policy.State { return s }, log: quiet(), audit: (&acts{dir: t.TempDir()}).Note}
+	return &backups{cfg: node.Backup, node: "ns1", state: func() *policy.State { return s }, log: quiet(), audit: newActs(t.TempDir()).Note}
 }
 
 // files lists the files in dir, and checks that only their owner can read them.
@@ -116,7 +117,7 @@ func TestBackupsFail(t *testing.T) {
 }
 
 func TestScheduledBackupsAreInTheNodesAuditLog(t *testing.T) {
-	b, log := scheduled(t, Backup{}), &acts{dir: t.TempDir()}
+	b, log := scheduled(t, Backup{}), newActs(t.TempDir())
 	b.audit = log.Note
 	b.look(time.Now())
 	if list, err := log.Acts(); err != nil || len(list) != 1 || list[0].Kind != policy.ActBackup {

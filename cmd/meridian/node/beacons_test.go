@@ -13,14 +13,15 @@ import (
 	"testing/synctest"
 	"time"
 
+	"pgregory.net/rapid"
+
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
-	"pgregory.net/rapid"
 )
 
 // gathering is an aggregator whose proposals are applied immediately.
 type gathering struct {
-	*led
+	*fakeLog
 	beacons
 	logs bytes.Buffer
 }
@@ -32,8 +33,8 @@ func gather(t *testing.T) *gathering {
 	for _, r := range []string{"us", "eu"} {
 		s.Regions.Set(r, policy.Object[policy.Region]{Rev: 1, Spec: policy.Region{Name: r}})
 	}
-	g := &gathering{led: lead(t, s)}
-	g.beacons = beacons{propose: g.duties.propose, state: g.now, actor: "node/ns1", log: slog.New(slog.NewTextHandler(&g.logs, nil))}
+	g := &gathering{fakeLog: newFakeLog(t, s)}
+	g.beacons = beacons{propose: g.apply, state: g.now, actor: "node/ns1", log: slog.New(slog.NewTextHandler(&g.logs, nil))}
 	return g
 }
 

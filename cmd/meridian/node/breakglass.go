@@ -19,18 +19,19 @@ import (
 )
 
 const (
-	glassTokenFile    = "breakglass.token"
-	glassControlsFile = "breakglass.json" // local drains in force
-	maxLocalControls  = 100
+	maxLocalControls = 100
 
 	glassTokenHead = "mbg_"
 	glassTokenLen  = len(glassTokenHead) + 43 // 32 bytes in base64
 )
 
+// glassTimeout is how long a change of the local drains waits for publication and for the disk.
+const glassTimeout = 2 * time.Second
+
 // breakGlass lets the holder of this node's break-glass token drain targets on this node alone while it has no leader.
 // The token and the drains are local files, and never go through Raft.
 type breakGlass struct {
-	acts      // records break-glass actions and refused calls
+	*acts     // records break-glass actions and refused calls
 	label     string
 	keeper    *keeper
 	log       *slog.Logger
@@ -214,7 +215,7 @@ func (g *breakGlass) set(ctx context.Context, list []policy.Control) error {
 	g.mu.Lock()
 	g.controls = list
 	g.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, settleFor)
+	ctx, cancel := context.WithTimeout(ctx, glassTimeout)
 	defer cancel()
 	kept := make(chan struct{})
 	go func() {

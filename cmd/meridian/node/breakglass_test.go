@@ -29,7 +29,7 @@ func newGlass(t *testing.T, dir string) *glass {
 	s := stateWith(1)
 	g := &glass{at: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}
 	g.breakGlass = &breakGlass{
-		acts: acts{dir: dir}, label: "ns1", keeper: &keeper{dir: dir}, log: quiet(), now: func() time.Time { return g.at }, state: func() *policy.State { return s },
+		acts: newActs(dir), label: "ns1", keeper: newKeeper(dir), log: quiet(), now: func() time.Time { return g.at }, state: func() *policy.State { return s },
 		leader: func() string { return g.boss }, publish: func(_ context.Context, list []policy.Control) error { g.published = slices.Clone(list); return nil },
 	}
 	g.load()
@@ -154,7 +154,7 @@ func TestBreakGlassWithADamagedFile(t *testing.T) {
 
 // The local audit log is bounded, keeps the newest entries, and tolerates a truncated line.
 func TestActs(t *testing.T) {
-	a := &acts{dir: t.TempDir()}
+	a := newActs(t.TempDir())
 	for i := range 6000 {
 		if i%1000 != 0 { // bypass fsync, which is slow
 			line := fmt.Sprintf(`{"at":"2026-01-02T03:04:05Z","kind":"refused","call":"GET /%d","text":"%s"}`+"\n", i, strings.Repeat("x", 400))

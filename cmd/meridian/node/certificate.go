@@ -35,6 +35,9 @@ func openCertificate(at, use, cert, key string, log *slog.Logger, reg prometheus
 // current returns the certificate in use.
 func (c *certificate) current() *tls.Certificate { return c.now.Load() }
 
+// set replaces the certificate in use.
+func (c *certificate) set(cert *tls.Certificate) { c.now.Store(cert) }
+
 // load reads the files, and reports whether the certificate has changed.
 func (c *certificate) load() (changed bool, err error) {
 	next, err := tls.LoadX509KeyPair(c.cert, c.key)

@@ -157,8 +157,8 @@ func benchChange(t *testing.T, n int, shared bool) *timings {
 	}
 	p := newPublisher("ns1", server, newEvents("ns1"), log)
 	left := newTracker(time.Now)
-	p.saw = func(l leaving) { groups(left.see(l)) }
-	p.local.Geo = table
+	p.onSwap(func(l leaving) { groups(left.see(l)) })
+	p.setGeo(table)
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 2)
 	go func() { done <- server.Run(ctx) }()

@@ -43,11 +43,10 @@ func TestNothingOldIsAnswered(t *testing.T) {
 		was := changes(t, n1, 200)
 		n2, stop := runs(t, second)
 		eventually(t, "it is ready", func() bool { return n2.Ready() == nil })
-		n2.publisher.mu.Lock()
-		began := n2.publisher.published[0].at.Index
-		n2.publisher.mu.Unlock()
-		if began < was {
-			t.Errorf("%s: it begins to answer by change %d, and %d was there when it started", how, began, was)
+		began, err := n2.publisher.wait(t.Context(), 0) // the first publication
+		must(t, err)
+		if current, err := n2.publisher.wait(t.Context(), was); err != nil || !current.Equal(began) {
+			t.Errorf("%s: its first publication lacks change %d, which was there when it started (%v)", how, was, err)
 		}
 		if _, err := n2.journal.Wait(t.Context(), was); err != nil {
 			t.Fatal(err)
@@ -79,13 +78,13 @@ func TestARemovedNodeStops(t *testing.T) {
 	eventually(t, "the second answers", func() bool { return n2.Ready() == nil })
 	m, _ := memberOf(n1, "ns2")
 	stop()
-	if out, err := n1.expel(t.Context(), m, change.Change{Actor: "test"}); err != nil || out.Refused != nil {
+	if out, err := n1.members.expel(t.Context(), m, change.Change{Actor: "test"}); err != nil || out.Refused != nil {
 		t.Fatal(err, out.Refused)
 	}
 	eventually(t, "the third has heard of it", func() bool { _, ok := memberOf(third, "ns2"); return !ok })
 	for _, when := range []string{"told", "after another start, alone"} {
 		n2, stop = runs(t, second)
-		eventually(t, when+": it knows that it was removed", n2.expelled)
+		eventually(t, when+": it knows that it was removed", n2.members.expelled)
 		if err := n2.Ready(); err == nil || !strings.Contains(err.Error(), "was removed from its cluster") || !strings.Contains(err.Error(), "start it with cluster.join") {
 			t.Errorf("%s: it says %v", when, err)
 		}
@@ -107,10 +106,10 @@ func TestARemovedNodeStopsWhileItRuns(t *testing.T) {
 	n2, _ := runs(t, nodeConfig(t, "ns2", first.Cluster.Listen))
 	eventually(t, "it votes and answers", func() bool { return votes(n1, "ns2")() && n2.Ready() == nil })
 	m, _ := memberOf(n1, "ns2")
-	if _, err := n1.expel(t.Context(), m, change.Change{Actor: "test"}); err != nil {
+	if _, err := n1.members.expel(t.Context(), m, change.Change{Actor: "test"}); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "it knows that it was removed", n2.expelled)
+	eventually(t, "it knows that it was removed", n2.members.expelled)
 	client := &dns.Client{Timeout: 100 * time.Millisecond}
 	eventually(t, "nobody is answered", func() bool {
 		_, _, err := client.Exchange(new(dns.Msg).SetQuestion("example.com.", dns.TypeA), n2.cfg.DNS.Listen[0])

@@ -28,9 +28,15 @@ const (
 	cookieJitter     = 2 * time.Hour
 )
 
+// cookieRoller is the leader's duty to replace the cluster's cookie key.
+type cookieRoller struct {
+	*leaderTerm
+	seal func(name string, value []byte) ([]byte, error)
+}
+
 // roll proposes the next step of the cookie key rollover if it is due. All random values are drawn here, so that
 // applying the change is deterministic.
-func (d *duties) roll(ctx context.Context) {
+func (d *cookieRoller) roll(ctx context.Context) {
 	s := d.state()
 	c, now := s.Cluster.Cookies, d.clock()
 	if s.Cluster.ID == "" || s.Feature < policy.FeatureCookies || c != nil && now < c.Due {

@@ -48,9 +48,9 @@ func newFakeCluster(t *testing.T) *fakeCluster {
 	return f
 }
 
-func (f *fakeCluster) leader(k *keeper) *duties {
-	return &duties{actor: "node/ns1", state: func() *policy.State { return f.state }, clock: func() int64 { return f.now },
-		propose: f.propose, seal: k.Seal, log: slog.New(slog.DiscardHandler)}
+func (f *fakeCluster) leader(k *keeper) *cookieRoller {
+	term := &leaderTerm{actor: "node/ns1", state: func() *policy.State { return f.state }, clock: func() int64 { return f.now }, propose: f.propose, log: slog.New(slog.DiscardHandler)}
+	return &cookieRoller{leaderTerm: term, seal: k.Seal}
 }
 
 // jar returns a node's key loader, and a function that returns the keys it last put in use.
@@ -65,9 +65,9 @@ func jar(k *keeper) (*cookieJar, func() *dnsserver.CookieKeys) {
 func TestCookieRollover(t *testing.T) {
 	f := newFakeCluster(t)
 	seal := random(32)
-	leaders := []*duties{f.leader(&keeper{seal: seal}), f.leader(&keeper{seal: seal})}
-	ahead, aheadKeys := jar(&keeper{seal: seal})
-	behind, behindKeys := jar(&keeper{seal: seal})
+	leaders := []*cookieRoller{f.leader(keeperWithKey(seal)), f.leader(keeperWithKey(seal))}
+	ahead, aheadKeys := jar(keeperWithKey(seal))
+	behind, behindKeys := jar(keeperWithKey(seal))
 	signs, since := "", f.now
 	client, asked := netip.MustParseAddr("192.0.2.1"), []byte("12345678")
 	for end := f.now + int64(7*24*time.Hour); f.now < end; f.now += int64(time.Minute) {
@@ -95,7 +95,7 @@ func TestCookieRollover(t *testing.T) {
 			signs, since = c.Signing, f.now
 		}
 		for _, k := range c.Keys {
-			b, err := (&keeper{seal: seal}).open(policy.CookieSealName(k.ID), k.Sealed)
+			b, err := keeperWithKey(seal).open(policy.CookieSealName(k.ID), k.Sealed)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -125,7 +125,7 @@ func TestCookieRollover(t *testing.T) {
 func TestCookiesWaitForFeature(t *testing.T) {
 	f := newFakeCluster(t)
 	f.state.Feature = policy.FeatureCookies - 1
-	f.leader(&keeper{seal: random(32)}).roll(t.Context())
+	f.leader(keeperWithKey(random(32))).roll(t.Context())
 	if len(f.steps) > 0 {
 		t.Errorf("steps %v at feature level %d", f.steps, f.state.Feature)
 	}
@@ -135,17 +135,17 @@ func TestCookiesWaitForFeature(t *testing.T) {
 func TestCookieJarWithoutKey(t *testing.T) {
 	f := newFakeCluster(t)
 	seal := random(32)
-	f.leader(&keeper{seal: seal}).roll(t.Context())
+	f.leader(keeperWithKey(seal)).roll(t.Context())
 	k := &keeper{}
 	j, keys := jar(k)
 	j.take(nil)
 	j.take(f.state.Cluster.Cookies)
-	k.seal = random(32)
+	k.setKey(random(32))
 	j.take(f.state.Cluster.Cookies)
 	if keys() != nil {
 		t.Error("keys were put in use that cannot be opened")
 	}
-	k.seal = seal
+	k.setKey(seal)
 	j.take(f.state.Cluster.Cookies)
 	if keys() == nil {
 		t.Error("the keys are not in use")

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -34,36 +35,50 @@ type delegator struct {
 	guard  probes.Guard
 	system []string // recursive resolvers, as HOST:PORT
 	port   string   // of nameservers; 53 except in tests
-	signed bool     // the zone is served with signatures
 	rrsigs bool     // set the DO bit, to get signatures
 	failed func()   // called for each query that no server answers; may be nil
 }
 
+// delegationChecker checks the delegations of the cluster's zones, a limited number at a time.
+type delegationChecker struct {
+	state       func() *policy.State
+	guard       probes.Guard // restricts the servers that may be queried
+	queryFailed func()       // called for each query that no server answers
+
+	running atomic.Int32
+}
+
 // Delegation checks how a zone's parent delegates it, and whether the delegated servers serve it.
-func (n *Node) Delegation(ctx context.Context, zone policy.Name, resolver netip.Addr) (policy.Delegation, error) {
-	z, ok := n.State().Zones.Get(zone.Key())
+func (n *delegationChecker) Delegation(ctx context.Context, zone policy.Name, resolver netip.Addr) (policy.Delegation, error) {
+	z, ok := n.state().Zones.Get(zone.Key())
 	if !ok {
 		return policy.Delegation{}, policy.Errorf(policy.NotFound, "there is no zone %q", zone)
 	}
-	if n.delegations.Add(1) > maxDelegations {
-		n.delegations.Add(-1)
+	if n.running.Add(1) > maxDelegations {
+		n.running.Add(-1)
 		return policy.Delegation{}, policy.Errorf(policy.TooMany, "the limit of %d concurrent delegation checks is reached; try again", maxDelegations)
 	}
-	defer n.delegations.Add(-1)
-	d := delegator{guard: probes.Guard{Allow: n.cfg.Probing.Allow, Own: ownPorts(n.cfg)}, port: "53", system: systemResolvers(), failed: n.lookups.failures.Inc}
-	signing := n.State().SigningOf(zone.Key())
-	d.signed = signing != nil || n.State().Presigned(z)
+	defer n.running.Add(-1)
+	d := delegationCheck{delegator: delegator{guard: n.guard, port: "53", system: systemResolvers(), failed: n.queryFailed}}
+	signing := n.state().SigningOf(zone.Key())
+	d.signed = signing != nil || n.state().Presigned(z)
 	out := d.look(ctx, z, resolver)
 	if status := rollover.Describe(signing); status.DSWithoutKey && status.Action != "" {
 		out.State, out.Warnings = policy.DelegationWrong, append(out.Warnings, status.Action)
 	}
-	judgeServers(&out, addressesOf(nodesOf(n.State(), "")))
+	judgeServers(&out, addressesOf(nodesOf(n.state(), "")))
 	return out, nil
+}
+
+// delegationCheck is one check of one zone.
+type delegationCheck struct {
+	delegator
+	signed bool // the zone is served with signatures
 }
 
 // look compares the parent's delegation with the zone's own records. If resolver is valid, it replaces the system's
 // resolvers.
-func (d *delegator) look(ctx context.Context, z *policy.Zone, resolver netip.Addr) policy.Delegation {
+func (d *delegationCheck) look(ctx context.Context, z *policy.Zone, resolver netip.Addr) policy.Delegation {
 	ctx, cancel := context.WithTimeout(ctx, delegationWithin)
 	defer cancel()
 	out := policy.Delegation{Zone: z.Name.String(), Wanted: wantedNS(z), Parents: []policy.ParentServer{}, Servers: []policy.DelegatedServer{}, Warnings: []string{}}
@@ -141,7 +156,7 @@ func addresses(ask func(string, uint16) (*dns.Msg, error), host string) (list []
 }
 
 // askParents asks each of the parent's servers for the zone's NS records, glue and DS records.
-func (d *delegator) askParents(ctx context.Context, out *policy.Delegation, zone string, hosts []string, ask func(string, uint16) (*dns.Msg, error)) {
+func (d *delegationCheck) askParents(ctx context.Context, out *policy.Delegation, zone string, hosts []string, ask func(string, uint16) (*dns.Msg, error)) {
 	out.Parents = make([]policy.ParentServer, len(hosts))
 	var all sync.WaitGroup
 	for i, host := range hosts {
@@ -183,7 +198,7 @@ func (d *delegator) askParents(ctx context.Context, out *policy.Delegation, zone
 }
 
 // askServers asks each delegated server for the zone's SOA record, to see whether it is authoritative.
-func (d *delegator) askServers(ctx context.Context, out *policy.Delegation, zone string, ask func(string, uint16) (*dns.Msg, error)) {
+func (d *delegationCheck) askServers(ctx context.Context, out *policy.Delegation, zone string, ask func(string, uint16) (*dns.Msg, error)) {
 	glue := map[string][]string{}
 	var names []string
 	for _, p := range out.Parents {

@@ -87,7 +87,7 @@ func TestDelegation(t *testing.T) {
 		"servers that may not be asked (S-16)":    {good, []string{soa}, nil, false, policy.DelegationUnknown, nil},
 		"a resolver that may not be asked (S-16)": {good, []string{soa}, nil, true, policy.DelegationUnknown, nil},
 	} {
-		d := delegator{guard: probes.Guard{Allow: c.allow}, port: parentOf(t, c.referral, c.records...)}
+		d := delegationCheck{delegator: delegator{guard: probes.Guard{Allow: c.allow}, port: parentOf(t, c.referral, c.records...)}}
 		var resolver netip.Addr
 		if d.system = []string{"127.0.0.1:" + d.port}; c.named {
 			d.system, resolver = nil, netip.MustParseAddr("127.0.0.1")

@@ -27,11 +27,11 @@ type departureTold struct {
 }
 
 // tellDepartures returns the endpoints that recently left this node's answers, oldest first.
-func (n *Node) tellDepartures() []departureTold {
-	latest, now := n.left.latest(), time.Now()
+func (n *windowService) tellDepartures() []departureTold {
+	latest, now := n.recorder.left.latest(), time.Now()
 	list := make([]departureTold, 0, len(latest))
 	for _, e := range latest {
-		if e.missed(n.traffic.began) {
+		if e.missed(n.started) {
 			continue
 		}
 		d := departureTold{
@@ -52,6 +52,9 @@ func (n *Node) tellDepartures() []departureTold {
 	return list
 }
 
+// tellLed returns the periods in which this node had a leader.
+func (n *windowService) tellLed() ledTold { return n.recorder.left.led.tell(time.Now()) }
+
 // missed reports whether a removal was decided well before this process started, and this process never returned the
 // endpoint. The time of the departure then only bounds when the process before stopped, which may have been long ago.
 func (e *departed) missed(started time.Time) bool {
@@ -61,18 +64,18 @@ func (e *departed) missed(started time.Time) bool {
 
 // Departures asks every node which endpoints recently left its answers, and merges the entries that stem from one
 // decision.
-func (n *Node) Departures(ctx context.Context) policy.Departures {
-	members := nodesOf(n.State(), "")
+func (n *windowService) Departures(ctx context.Context) policy.Departures {
+	members := nodesOf(n.state(), "")
 	var outside []reply[[]outlookTold] // earlier releases do not answer this call
 	var both sync.WaitGroup
 	var led []reply[ledTold] // nor this one
 	both.Go(func() {
-		led = askAll(ctx, n, members, time.Second, "led", struct{}{}, func(context.Context) (ledTold, error) { return n.left.led.tell(time.Now()), nil })
+		led = askAll(ctx, n.peers, members, time.Second, "led", struct{}{}, func(context.Context) (ledTold, error) { return n.tellLed(), nil })
 	})
 	both.Go(func() {
-		outside = askAll(ctx, n, members, time.Second, "outside", struct{}{}, func(context.Context) ([]outlookTold, error) { return n.onlooker.told(), nil })
+		outside = askAll(ctx, n.peers, members, time.Second, "outside", struct{}{}, func(context.Context) ([]outlookTold, error) { return n.recorder.onlooker.told(), nil })
 	})
-	told := askAll(ctx, n, members, time.Second, "departures", struct{}{}, func(context.Context) ([]departureTold, error) { return n.tellDepartures(), nil })
+	told := askAll(ctx, n.peers, members, time.Second, "departures", struct{}{}, func(context.Context) ([]departureTold, error) { return n.tellDepartures(), nil })
 	both.Wait()
 	out := policy.Departures{Leaderless: leaderlessPeriods(led)}
 	j := joiner{by: map[string]*policy.Departure{}}
@@ -147,8 +150,8 @@ func (j *joiner) list() []policy.Departure {
 
 // failedOver returns when an endpoint last left this node's answers because it was found down or another was promoted,
 // or the zero time. Drains count too, because the drain of a primary ends in a promotion.
-func (n *Node) failedOver() (newest time.Time) {
-	for e := range n.left.newestFirst {
+func (n *windowService) failedOver() (newest time.Time) {
+	for e := range n.recorder.left.newestFirst {
 		if e.cause == policy.LeftVerdict || e.cause == policy.LeftIsland || e.cause == policy.LeftPromotion || e.cause == string(policy.Drain) {
 			newest = later(newest, e.left)
 		}

@@ -43,7 +43,7 @@ type drillWorld interface {
 
 // driller advances drills, and writes the reports of drills and failovers, during one leader term.
 type driller struct {
-	*duties
+	*leaderTerm
 	world drillWorld
 	told  time.Time   // failovers up to this time have been reported
 	noted drill.Noted // facts collected about failovers that are not reported yet
@@ -67,12 +67,16 @@ const reporting = -1
 // awaitNodes is how long after the end of a drill or failure its report waits for unreachable nodes.
 const awaitNodes = 15 * time.Second
 
-// drills advances drills and reports failovers until ctx is done.
-func (d *duties) drills(ctx context.Context, world drillWorld) {
-	v := &driller{duties: d, world: world, began: time.Now(), asking: map[asked]bool{}}
-	defer v.all.Wait()
-	v.all.Go(func() { _ = every(ctx, failureTick, func() { v.failures(ctx) }) })
-	_ = every(ctx, drillTick, func() { v.look(ctx) })
+// newDriller returns a runner for a term that starts now.
+func newDriller(term *leaderTerm, env drillWorld) *driller {
+	return &driller{leaderTerm: term, world: env, began: time.Now(), asking: map[asked]bool{}}
+}
+
+// run advances drills and reports failovers until ctx is done.
+func (d *driller) run(ctx context.Context) {
+	defer d.all.Wait()
+	d.all.Go(func() { _ = every(ctx, failureTick, func() { d.failures(ctx) }) })
+	_ = every(ctx, drillTick, func() { d.look(ctx) })
 }
 
 // look starts scheduled drills, advances running ones and reports those that have ended.

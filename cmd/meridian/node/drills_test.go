@@ -38,7 +38,7 @@ func TestReportWaitsForNodes(t *testing.T) {
 			}})
 			ctx, stop := context.WithCancel(t.Context())
 			written := time.Duration(-1)
-			d := &duties{
+			d := &leaderTerm{
 				state: func() *policy.State { return s }, clock: func() int64 { return time.Now().UnixNano() }, log: slog.New(slog.DiscardHandler),
 				propose: func(_ context.Context, c change.Change) (policy.Outcome, error) {
 					if _, ok := c.Body.(change.PutReport); ok {
@@ -48,7 +48,7 @@ func TestReportWaitsForNodes(t *testing.T) {
 					return policy.Outcome{}, nil
 				},
 			}
-			d.drills(ctx, missingFor{until: began.Add(away)})
+			newDriller(d, missingFor{until: began.Add(away)}).run(ctx)
 			if written < want || written > want+time.Second {
 				t.Errorf("with a node that is away for %v the report came after %v, not %v", away, written, want)
 			}

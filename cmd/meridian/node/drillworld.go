@@ -13,29 +13,50 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
+// clusterEnv is the [Env] of a real cluster.
+type clusterEnv struct {
+	drillWindows
+	state         func() *policy.State
+	snapshot      func() *snapshot.Snapshot // returns the served snapshot, or nil
+	status        func(context.Context) policy.ClusterStatus
+	compile       func(*policy.State) (*snapshot.Snapshot, error) // compiles a hypothetical state
+	settle        func(ctx context.Context, index uint64) []policy.Publication
+	evidence      func(ctx context.Context, endpoint string) (policy.EndpointHealth, error)
+	findResidual  func(context.Context, policy.ResidualQuery) policy.Residuals
+	callWebhook   func(context.Context, policy.WebhookCall) (code int, err error)
+	patroniChecks func(ctx context.Context, s *policy.State, pool *policy.Pool, out func(*policy.Endpoint) bool) []policy.DrillCheck
+}
+
+// drillWindows reads the nodes' TTL windows and departures.
+type drillWindows interface {
+	nodesWindow(ctx context.Context, q policy.WindowQuery) policy.Window
+	Departures(ctx context.Context) policy.Departures
+	failedOver() time.Time
+}
+
 // preflight runs the checks of a plan that the state alone cannot answer: quorum, remaining nameservers, Patroni, and
 // the capacity of the regions that would take over.
-func (n *Node) preflight(ctx context.Context, s *policy.State, plan *policy.DrillPlan) (list []policy.DrillCheck) {
-	status := n.Cluster(ctx)
+func (n *clusterEnv) preflight(ctx context.Context, s *policy.State, plan *policy.DrillPlan) (list []policy.DrillCheck) {
+	status := n.status(ctx)
 	list = append(list, quorum(status), servers(status, plan))
 	for pool := range drill.Evacuates(s, plan) {
 		if w := pool.Switchover; w != nil && w.Patroni != nil {
 			list = append(list, n.patroniChecks(ctx, s, pool, drill.Out(s, plan, pool))...)
 		}
 	}
-	before, err := n.Draft(s)
+	before, err := n.compile(s)
 	if err == nil {
 		var after *snapshot.Snapshot
-		if after, err = n.Draft(drill.Evacuated(s, plan)); err == nil {
-			return append(list, room(s, plan, after.AllEffectsFrom(before), n.State().Clock))
+		if after, err = n.compile(drill.Evacuated(s, plan)); err == nil {
+			return append(list, room(s, plan, after.AllEffectsFrom(before), n.state().Clock))
 		}
 	}
 	return append(list, policy.DrillCheck{Name: drill.CheckCapacity, Result: policy.CheckFail, Text: "cannot calculate where clients would move: " + err.Error()})
 }
 
 // Preflight runs every check of a drill plan, without starting the drill.
-func (n *Node) Preflight(ctx context.Context, plan *policy.DrillPlan) []policy.DrillCheck {
-	s := n.State()
+func (n *clusterEnv) Preflight(ctx context.Context, plan *policy.DrillPlan) []policy.DrillCheck {
+	s := n.state()
 	return append(drill.Preflight(s, plan, "", time.Now().UnixNano()), n.preflight(ctx, s, plan)...)
 }
 
@@ -157,7 +178,7 @@ func worse(a, b string) string {
 
 // window returns when no resolver holds an answer from before the change at index, and the nodes that cannot be
 // reached. It asks every node when it published the change, and which TTLs it served before.
-func (n *Node) window(ctx context.Context, s *policy.State, r *policy.Drill, index uint64, back bool) (until time.Time, lost []string, err error) {
+func (n *clusterEnv) window(ctx context.Context, s *policy.State, r *policy.Drill, index uint64, back bool) (until time.Time, lost []string, err error) {
 	plan := &r.Plan
 	if !back {
 		w := n.nodesWindow(ctx, policy.WindowQuery{Index: index, Endpoints: drill.Endpoints(s, plan), By: drill.Controls(r)})
@@ -176,7 +197,7 @@ func (n *Node) window(ctx context.Context, s *policy.State, r *policy.Drill, ind
 		}
 		return until, w.Unreachable(), nil
 	}
-	nodes := n.Settle(ctx, index)
+	nodes := n.settle(ctx, index)
 	for _, p := range nodes {
 		switch {
 		case p.PublishedAt.After(until):
@@ -195,27 +216,27 @@ func (n *Node) window(ctx context.Context, s *policy.State, r *policy.Drill, ind
 }
 
 // webhook calls the webhook of a step. Its idempotency key is the same for every leader and every attempt.
-func (n *Node) webhook(ctx context.Context, r *policy.Drill, step int) (int, error) {
-	return n.notifier.Call(ctx, drill.Webhook(r, step))
+func (n *clusterEnv) webhook(ctx context.Context, r *policy.Drill, step int) (int, error) {
+	return n.callWebhook(ctx, drill.Webhook(r, step))
 }
 
 // residual returns the clients observed at endpoints between two times of the state's clock, which is close to the wall
 // clock that logs use.
-func (n *Node) residual(ctx context.Context, endpoints []string, from, to int64) policy.Residuals {
+func (n *clusterEnv) residual(ctx context.Context, endpoints []string, from, to int64) policy.Residuals {
 	q := policy.ResidualQuery{Since: time.Unix(0, from)}
 	if to != 0 {
 		q.Until = time.Unix(0, to)
 	}
-	s := n.State()
+	s := n.state()
 	for _, id := range endpoints {
 		q.Names = append(q.Names, s.NamesOf(id)...)
 	}
-	return n.Residual(ctx, q)
+	return n.findResidual(ctx, q)
 }
 
 // acting returns one line for each safety rule for automation that is taking effect.
-func (n *Node) acting() (list []string) {
-	snap := n.publisher.snapshot()
+func (n *clusterEnv) acting() (list []string) {
+	snap := n.snapshot()
 	if snap == nil {
 		return nil
 	}

@@ -29,16 +29,13 @@ const (
 // duties runs the leader's periodic tasks. Each reads the state and proposes one idempotent step, so a new leader
 // continues where the last one stopped.
 type duties struct {
-	actor   string
-	state   func() *policy.State
-	clock   func() int64
-	propose func(context.Context, change.Change) (policy.Outcome, error)
-	hearing *hearing
-	checks  *checkCache
-	promote func(context.Context) error
-	upgrade *upgrade
-	seal    func(name string, value []byte) ([]byte, error)
-	log     *slog.Logger
+	*leaderTerm
+	hearing     *hearing
+	checks      func(*policy.State) *checkList
+	promote     func(context.Context) error // maintains Raft's configuration
+	upgrade     *upgrade
+	rollCookies func(context.Context) // advances the cookie key rollover
+
 	began   int64 // the state's clock at the start of the term
 	since   time.Time
 	head    string // the audit head that was logged last
@@ -47,9 +44,12 @@ type duties struct {
 	stepped int64                    // the state's clock when gradual controls were last checked
 }
 
+// begin marks the start of the term. Run calls it, and so must a caller that performs the duties one by one.
+func (d *duties) begin() { d.began, d.since = d.clock(), time.Now() }
+
 // run performs the duties until ctx is done.
 func (d *duties) run(ctx context.Context) {
-	d.began, d.since = d.clock(), time.Now()
+	d.begin()
 	var beside sync.WaitGroup
 	defer beside.Wait()
 	beside.Go(func() { // verdicts must not wait for a hung joining node, or for many agents that vanish at once
@@ -66,7 +66,7 @@ func (d *duties) run(ctx context.Context) {
 	defer end.Stop()
 	wrote := d.judge(ctx)
 	for {
-		fresh := d.hearing.fresh
+		fresh := d.hearing.changed()
 		if wrote { // new reports wait for the next slot
 			fresh = nil
 		}
@@ -86,7 +86,7 @@ func (d *duties) run(ctx context.Context) {
 			d.expire(ctx)
 			d.forget(ctx)
 			d.raise(ctx)
-			d.roll(ctx)
+			d.rollCookies(ctx)
 			d.canaries(ctx)
 			d.tellHead()
 		}
@@ -98,7 +98,7 @@ func (d *duties) run(ctx context.Context) {
 // node leads.
 func (d *duties) judge(ctx context.Context) bool {
 	s := d.state()
-	list := d.checks.of(s)
+	list := d.checks(s)
 	rule := list.rule(true)
 	rule.Began = d.began
 	edges := health.Step(s, list.checks, d.hearing.all(s, list), rule, d.clock())
@@ -170,15 +170,24 @@ func (d *duties) raise(ctx context.Context) {
 	}
 }
 
+// leaderTerm gives a duty access to the Raft log while this node is the leader.
+type leaderTerm struct {
+	actor   string // names the leader in the audit log
+	state   func() *policy.State
+	clock   func() int64 // returns the state's clock, in Unix nanoseconds
+	propose func(context.Context, change.Change) (policy.Outcome, error)
+	log     *slog.Logger
+}
+
 // do proposes a change and only logs a failure, since the duty's next run reaches the same conclusion.
-func (d *duties) do(ctx context.Context, b change.Body) {
+func (d *leaderTerm) do(ctx context.Context, b change.Body) {
 	if err := d.ask(ctx, b); err != nil && ctx.Err() == nil {
 		d.log.Warn("a leader task failed; retrying", "kind", change.KindOf(b), "error", err)
 	}
 }
 
 // ask proposes a change with a timeout of five seconds. A rejection is returned as an error.
-func (d *duties) ask(ctx context.Context, b change.Body) error {
+func (d *leaderTerm) ask(ctx context.Context, b change.Body) error {
 	limit, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	_, err := d.propose(limit, change.Change{Actor: d.actor, Body: b})

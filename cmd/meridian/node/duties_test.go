@@ -17,16 +17,55 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
+// fakeLog stands in for Raft: it applies a leader's proposals to a state immediately.
+type fakeLog struct {
+	mu       sync.Mutex // guards the fields, since tests read them while duties run
+	s        *policy.State
+	fail     error // if set, every proposal fails with it
+	refusals bool  // a rejected change is not a test failure
+
+	t     *testing.T
+	began time.Time
+	base  int64
+	calls []call
+}
+
+// newFakeLog returns a log that starts at s.
+func newFakeLog(t *testing.T, s *policy.State) *fakeLog {
+	return &fakeLog{t: t, s: s, began: time.Now(), base: s.Clock}
+}
+
+// stateClock returns the state's clock.
+func (l *fakeLog) stateClock() int64 { return l.base + int64(time.Since(l.began)) }
+
+// apply records and applies a change, whose actor must be "node/ns1".
+func (l *fakeLog) apply(_ context.Context, c change.Change) (policy.Outcome, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.calls = append(l.calls, call{string(change.KindOf(c.Body)), time.Since(l.began)})
+	if l.fail != nil {
+		return policy.Outcome{}, l.fail
+	}
+	if c.Actor != "node/ns1" {
+		l.t.Errorf("the actor is %q", c.Actor)
+	}
+	c.Clock = l.stateClock()
+	next, out, err := change.Apply(l.s, l.s.Index+1, c)
+	if err != nil || out.Refused != nil && !l.refusals {
+		l.t.Errorf("%s: %v, %v", change.KindOf(c.Body), err, out.Refused)
+	}
+	l.s = next
+	if err == nil && out.Refused != nil {
+		err = out.Refused
+	}
+	return out, err
+}
+
 // led runs a leader's duties on a fake log.
 type led struct {
 	duties
-	mu    sync.Mutex // the test reads while the duties run
-	s     *policy.State
-	calls []call
-	fail  error
-	// refusals makes rejected changes acceptable to the test.
-	refusals bool
-	grown    int // calls of promote
+	*fakeLog
+	grown int // calls of promote
 }
 
 // call records the kind and time of a proposal.
@@ -36,41 +75,15 @@ type call struct {
 }
 
 func lead(t *testing.T, s *policy.State) *led {
-	t.Helper()
-	l := &led{s: s}
-	began := time.Now()
-	base := s.Clock
+	l := &led{fakeLog: newFakeLog(t, s)}
 	l.duties = duties{
-		actor: "node/ns1", state: l.now, clock: func() int64 { return base + int64(time.Since(began)) },
-		seal:    func(_ string, value []byte) ([]byte, error) { return value, nil },
-		hearing: newHearing(), checks: &checkCache{}, log: quiet(),
+		leaderTerm: &leaderTerm{actor: "node/ns1", state: l.now, clock: l.stateClock, propose: l.apply, log: quiet()},
+		hearing:    newHearing(), checks: new(checkCache).of, upgrade: &upgrade{}, rollCookies: func(context.Context) {},
 		promote: func(context.Context) error {
 			l.mu.Lock()
 			defer l.mu.Unlock()
 			l.grown++
 			return nil
-		},
-		upgrade: &upgrade{},
-		propose: func(_ context.Context, c change.Change) (policy.Outcome, error) {
-			l.mu.Lock()
-			defer l.mu.Unlock()
-			l.calls = append(l.calls, call{string(change.KindOf(c.Body)), time.Since(began)})
-			if l.fail != nil {
-				return policy.Outcome{}, l.fail
-			}
-			if c.Actor != "node/ns1" {
-				t.Errorf("the actor is %q", c.Actor)
-			}
-			c.Clock = l.clock()
-			next, out, err := change.Apply(l.s, l.s.Index+1, c)
-			if err != nil || out.Refused != nil && !l.refusals {
-				t.Errorf("%s: %v, %v", change.KindOf(c.Body), err, out.Refused)
-			}
-			l.s = next
-			if err == nil && out.Refused != nil {
-				err = out.Refused
-			}
-			return out, err
 		},
 	}
 	return l
@@ -92,21 +105,21 @@ func (l *led) hear(s *policy.State, seq uint64, statuses ...policy.Status) {
 }
 
 // now returns the current state.
-func (l *led) now() *policy.State {
+func (l *fakeLog) now() *policy.State {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.s
 }
 
 // done returns the proposals so far.
-func (l *led) done() []call {
+func (l *fakeLog) done() []call {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.Clone(l.calls)
 }
 
 // kinds formats the proposals so far, for failure messages.
-func (l *led) kinds() string { return fmt.Sprint(l.done()) }
+func (l *fakeLog) kinds() string { return fmt.Sprint(l.done()) }
 
 // No slot has more than one log entry. A verdict change is written at once, and later ones in the same slot wait for
 // the next. An idle cluster writes nothing.

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/history"
+
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -18,9 +20,22 @@ import (
 // evidenceWithin is how long another vantage has to return its samples.
 const evidenceWithin = time.Second
 
+// evidenceService answers questions about the health of endpoints, from this node's data and from other vantages.
+type evidenceService struct {
+	node          string        // this node's label
+	id            func() string // returns this node's member ID
+	state         func() *policy.State
+	peers         *rpcClient
+	vantage       *nodeVantage
+	past          *history.Store
+	snapshot      func() *snapshot.Snapshot               // returns the served snapshot, or nil
+	local         func() snapshot.Local                   // returns the node's local inputs
+	recentChanges func(check string) []policy.VerdictEdge // returns a check's latest verdict changes
+}
+
 // Health returns the health of the endpoints that match accepts, ordered by pool. match sees everything but the
 // vantages' reports. Health makes no calls to other members.
-func (n *Node) Health(take func(*policy.EndpointHealth) bool) []policy.EndpointHealth {
+func (n *evidenceService) Health(take func(*policy.EndpointHealth) bool) []policy.EndpointHealth {
 	v := n.view()
 	var list []policy.EndpointHealth
 	for _, o := range v.state.Pools.All {
@@ -35,7 +50,7 @@ func (n *Node) Health(take func(*policy.EndpointHealth) bool) []policy.EndpointH
 }
 
 // Certificates returns the certificates that endpoints presented to this node's probes.
-func (n *Node) Certificates() []policy.SeenCertificate { return n.prober.Certificates() }
+func (n *Node) Certificates() []policy.SeenCertificate { return n.vantage.prober.Certificates() }
 
 // view holds the inputs for reading endpoints' health at one moment.
 type view struct {
@@ -49,14 +64,14 @@ type view struct {
 }
 
 // view captures the current inputs.
-func (n *Node) view() *view {
-	s := n.State()
-	checks := n.checks.of(s)
-	_, local := n.publisher.given()
+func (n *evidenceService) view() *view {
+	s := n.state()
+	checks := n.vantage.checks(s)
+	local := n.local()
 	return &view{
-		state: s, snap: n.publisher.snapshot(), forces: s.WithControls(local.Controls).Forces(""), checks: checks, prober: n.prober, now: max(s.Clock, time.Now().UnixNano()),
+		state: s, snap: n.snapshot(), forces: s.WithControls(local.Controls).Forces(""), checks: checks, prober: n.vantage.prober, now: max(s.Clock, time.Now().UnixNano()),
 		voices: sync.OnceValue(func() []health.Heard {
-			return slices.DeleteFunc(n.hearing.all(s, checks), func(v health.Heard) bool { m, _ := s.Members.Get(v.Vantage); return m.Absent })
+			return slices.DeleteFunc(n.vantage.hearing.all(s, checks), func(v health.Heard) bool { m, _ := s.Members.Get(v.Vantage); return m.Absent })
 		}),
 	}
 }
@@ -169,7 +184,7 @@ func endpoint(s *policy.State, id string) (*policy.Pool, *policy.Endpoint, error
 
 // Evidence returns an endpoint's health in full: the result of Health, the samples of every vantage that answers within
 // a second, and the recent verdict changes that this node has seen.
-func (n *Node) Evidence(ctx context.Context, id string) (policy.EndpointHealth, error) {
+func (n *evidenceService) Evidence(ctx context.Context, id string) (policy.EndpointHealth, error) {
 	v := n.view()
 	pool, e, err := endpoint(v.state, id)
 	if err != nil {
@@ -189,7 +204,7 @@ func (n *Node) Evidence(ctx context.Context, id string) (policy.EndpointHealth, 
 	}
 	for i := range h.Checks {
 		c := &h.Checks[i]
-		c.History = n.events.edgesOf(c.Check)
+		c.History = n.recentChanges(c.Check)
 		if !slices.Contains(ask.Checks, c.Check) {
 			continue
 		}
@@ -216,12 +231,12 @@ type evidenceRequest struct {
 type evidenceAnswer map[string][]policy.Evidence
 
 // gather asks all vantages for their samples, and returns the replies sorted by label.
-func (n *Node) gather(ctx context.Context, s *policy.State, ask evidenceRequest) []reply[evidenceAnswer] {
+func (n *evidenceService) gather(ctx context.Context, s *policy.State, ask evidenceRequest) []reply[evidenceAnswer] {
 	members := vantagesOf(s)
 	slices.SortFunc(members, func(a, b policy.Member) int {
 		return cmp.Or(strings.Compare(a.Node, b.Node), strings.Compare(a.ID, b.ID))
 	})
-	return askAll(ctx, n, members, evidenceWithin, "evidence", ask, func(context.Context) (evidenceAnswer, error) { return evidence(n.prober, ask), nil })
+	return askAll(ctx, n.peers, members, evidenceWithin, "evidence", ask, func(context.Context) (evidenceAnswer, error) { return evidence(n.vantage.prober, ask), nil })
 }
 
 // unreachable returns a short message for a vantage that did not answer.

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -14,7 +16,7 @@ import (
 )
 
 // seeing returns the service of node m1 for a state, with a prober that is not running.
-func seeing(t *testing.T, s *policy.State) *Node {
+func seeing(t *testing.T, s *policy.State) *evidenceService {
 	t.Helper()
 	p, err := probes.New(probes.Config{Kinds: map[string]probes.Kind{"tcp": func(context.Context, probes.Target) policy.Sample {
 		return policy.Sample{OK: true, Took: 7}
@@ -22,17 +24,19 @@ func seeing(t *testing.T, s *policy.State) *Node {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := &Node{hearing: newHearing(), events: newEvents("ns1"), prober: p, publisher: newPublisher("ns1", nil, nil, quiet())}
-	n.publisher.state = s
-	id := "m1"
-	n.serverID.Store(&id)
-	return n
+	id, reports := func() string { return "m1" }, newHearing()
+	return &evidenceService{
+		node: "ns1", id: id, state: func() *policy.State { return s },
+		peers: &rpcClient{self: id, silence: reports.silence}, vantage: &nodeVantage{hearing: reports, prober: p},
+		snapshot: func() *snapshot.Snapshot { return nil }, local: func() snapshot.Local { return snapshot.Local{} },
+		recentChanges: func(string) []policy.VerdictEdge { return nil },
+	}
 }
 
 func TestHealthAsksNobody(t *testing.T) {
 	s := judged(stateWith(3), map[string]policy.Status{"web/a@tcp": up, "web/b@tcp": down})
 	n := seeing(t, s)
-	n.hearing.take(saying(s, "m2", 1, up, down, unknown))
+	n.vantage.hearing.take(saying(s, "m2", 1, up, down, unknown))
 	list := n.Health(func(*policy.EndpointHealth) bool { return true })
 	var got []string
 	for _, h := range list {
@@ -129,7 +133,7 @@ func TestAskedProbe(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return askedProbe(t.Context(), n.prober, n.checks.of(n.State()).get, body)
+		return askedProbe(t.Context(), n.vantage.prober, n.vantage.checks(s).get, body)
 	}
 	if _, err := ask(probeRequest{c.ID, c.Key + 1}); policy.KindOf(err) != policy.Conflict {
 		t.Errorf("at another revision: %v", err)

@@ -8,13 +8,10 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// expelledFile holds the ID under which this node was removed from its cluster. Only its existence matters.
-const expelledFile = "removed-id"
-
 // turnedAway inspects the error of a call to the node at the address by. If this node was removed from the cluster, it
 // gets no more updates, so it stops serving permanently. If the cluster was recovered without it, it rejoins.
-func (n *Node) turnedAway(err error, by string) {
-	id := n.id()
+func (n *manager) turnedAway(err error, by string) {
+	id := n.id.get()
 	if peer.LeftBehind(err, id) {
 		n.recovered.Store(&by)
 		n.rejoin("the node at " + by + " reports that the cluster was recovered without it")
@@ -34,13 +31,13 @@ func (n *Node) turnedAway(err error, by string) {
 
 // wasExpelled reports whether an earlier run recorded this node's removal. A node that has a token and no Raft data
 // joins afresh instead.
-func (n *Node) wasExpelled() bool {
+func (n *manager) wasExpelled() bool {
 	_, err := os.Lstat(n.keeper.path(expelledFile))
-	return err == nil && (n.opts.Token == "" || raftstore.Remembers(n.keeper.path(raftDir)))
+	return err == nil && (n.token == "" || raftstore.Remembers(n.keeper.path(raftDir)))
 }
 
 // withdraw stops this node from serving DNS and taking part in the cluster, for the rest of the process.
-func (n *Node) withdraw() {
+func (n *manager) withdraw() {
 	n.withdrawn.Do(func() {
 		text := fmt.Sprintf("this node was removed from its cluster and no longer serves DNS. Shut it down or, to add it back, stop it, move %s away and start it with cluster.join and MERIDIAN_TOKEN", n.cfg.DataDir)
 		n.trouble.Store(&text)
@@ -51,7 +48,7 @@ func (n *Node) withdraw() {
 }
 
 // expelled reports whether this node was removed from the cluster.
-func (n *Node) expelled() bool {
+func (n *manager) expelled() bool {
 	select {
 	case <-n.out:
 		return true

@@ -14,8 +14,10 @@ const maxTroubledZones = 10
 // fetchTrouble describes the problem of a secondary zone, or returns "" if it has none.
 func fetchTrouble(f *policy.Fetched) string {
 	switch {
+	case f.Expired && f.Problem == "":
+		return fmt.Sprintf("secondary zone %s has expired and answers SERVFAIL", f.Zone)
 	case f.Expired:
-		return fmt.Sprintf("secondary zone %s has expired and answers SERVFAIL%s", f.Zone, because(f.Problem))
+		return fmt.Sprintf("secondary zone %s has expired and answers SERVFAIL: %s", f.Zone, f.Problem)
 	case f.Problem != "":
 		return fmt.Sprintf("secondary zone %s cannot be refreshed: %s", f.Zone, f.Problem)
 	case f.Hold != "":

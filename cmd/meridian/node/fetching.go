@@ -3,9 +3,16 @@ package node
 import (
 	"context"
 	"encoding/json"
+	"log/slog"
 	"net/netip"
 	"slices"
 	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
+	"github.com/meridian-gtm/meridian/dnsserver/tsig"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 
 	"github.com/miekg/dns"
 
@@ -26,9 +33,28 @@ const (
 // fetching keeps secondary zones up to date. It accepts NOTIFY on every node, refreshes the zones on the leader, and
 // expires them when there is no leader.
 type fetching struct {
-	node    *Node
+	id       func() string // returns this node's member ID
+	state    func() *policy.State
+	peers    *rpcClient
+	leaders  leaderSource
+	where    func(id, addr string) string    // returns a member's current address
+	setLocal func(set func(*snapshot.Local)) // modifies the node's local inputs
+	wall     func() time.Time                // reads the wall clock
+	tsigKey  func(policy.Name) *tsig.Key
+	secret   func(name string) (string, error)
+	guard    probes.Guard // the node's rules for probes
+	crashes  *crashloop.Guard
+	memory   int64 // bytes that the process may use; 0 if unknown
+	log      *slog.Logger
+
 	inbox   secondary.Inbox
 	metrics *fetchMetrics
+}
+
+// leaderSource reports the leader that a node follows.
+type leaderSource interface {
+	leaderID() string
+	leaderless() time.Duration
 }
 
 // zoneNotice is a NOTIFY that is being relayed to the leader.
@@ -37,9 +63,10 @@ type zoneNotice struct {
 	From netip.Addr  `json:"from"`
 }
 
-func (f *fetching) open(n *Node) {
-	f.node, f.metrics = n, newFetchMetrics(n.State, n.registry)
-	n.port.Handle(callZoneNotify, func(_ context.Context, _ string, body []byte) ([]byte, error) {
+// open registers the metrics and the call that relays NOTIFY. It must be called before any other method.
+func (f *fetching) open(port *peer.Port, registry prometheus.Registerer) {
+	f.metrics = newFetchMetrics(f.state, registry)
+	port.Handle(callZoneNotify, func(_ context.Context, _ string, body []byte) ([]byte, error) {
 		var list []zoneNotice
 		if err := json.Unmarshal(body, &list); err != nil {
 			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
@@ -52,25 +79,24 @@ func (f *fetching) open(n *Node) {
 }
 
 // lead refreshes secondary zones until ctx is done. Only the leader runs it.
-func (f *fetching) lead(ctx context.Context, d *duties) {
-	n := f.node
+func (f *fetching) lead(ctx context.Context, d *leaderTerm) {
 	// Primaries are usually private. The guard still refuses cloud metadata services and the node's own ports.
 	anywhere := []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0"), netip.MustParsePrefix("::/0")}
-	guard := probes.Guard{Allow: append(anywhere, n.cfg.Probing.Allow...), Own: ownPorts(n.cfg)}
+	guard := probes.Guard{Allow: append(anywhere, f.guard.Allow...), Own: f.guard.Own}
 	fetcher := secondary.Fetcher{
-		State: d.state, Clock: d.clock, Now: n.wall, Key: n.tsigKey, Secret: n.secret,
-		Check: guard.Check, Count: f.metrics.count, Inbox: &f.inbox, Log: n.log, Memory: n.opts.Memory,
+		State: d.state, Clock: d.clock, Now: f.wall, Key: f.tsigKey, Secret: f.secret,
+		Check: guard.Check, Count: f.metrics.count, Inbox: &f.inbox, Log: f.log, Memory: f.memory,
 		Propose: func(ctx context.Context, b change.Body) error {
 			_, err := d.propose(ctx, change.Change{Actor: d.actor, Body: b})
 			return err
 		},
 	}
-	_ = n.crashes.Do(ctx, func(ctx context.Context) error { fetcher.Run(ctx); return nil })
+	_ = f.crashes.Do(ctx, func(ctx context.Context) error { fetcher.Run(ctx); return nil })
 }
 
 // notify answers a NOTIFY (RFC 1996). It is only a hint: the leader asks the configured primaries.
 func (f *fetching) notify(_ context.Context, r *dnsserver.Request) {
-	s, from, result := f.node.State(), r.Client.Unmap(), "refused"
+	s, from, result := f.state(), r.Client.Unmap(), "refused"
 	var source *policy.SecondaryZone
 	if zone := s.Fetched.Ref(r.Name.Key()); zone != nil {
 		source = s.SourceOf(zone)
@@ -94,12 +120,9 @@ func (f *fetching) notify(_ context.Context, r *dnsserver.Request) {
 // relay passes NOTIFY messages to the leader, and keeps them while there is none.
 func (f *fetching) relay(ctx context.Context) error {
 	return every(ctx, relayEvery, func() {
-		n := f.node
-		n.leaderMu.Lock()
-		id := n.leader
-		n.leaderMu.Unlock()
-		leader, ok := n.State().Members.Get(id)
-		if !ok || id == n.id() {
+		id := f.leaders.leaderID()
+		leader, ok := f.state().Members.Get(id)
+		if !ok || id == f.id() {
 			return
 		}
 		notices := f.inbox.Take()
@@ -109,7 +132,7 @@ func (f *fetching) relay(ctx context.Context) error {
 		}
 		for batch := range slices.Chunk(list, relayBatch) {
 			ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
-			err := n.call(ctx, n.where(id, leader.Cluster), callZoneNotify, batch, nil)
+			err := f.peers.call(ctx, f.where(id, leader.Cluster), callZoneNotify, batch, nil)
 			if cancel(); err != nil {
 				f.inbox.Add(notices)
 				return
@@ -121,17 +144,16 @@ func (f *fetching) relay(ctx context.Context) error {
 // expire expires secondary zones locally while there is no leader to do so. It continues the state's clock by monotonic
 // time, and uses the wall clock only for the time that the process was not running.
 func (f *fetching) expire(ctx context.Context) error {
-	n := f.node
-	seen, seenAt := n.State().Clock, time.Now()
-	clock := max(seen, n.wall().UnixNano())
+	seen, seenAt := f.state().Clock, time.Now()
+	clock := max(seen, f.wall().UnixNano())
 	var published []string
 	return every(ctx, slowTick, func() {
-		s := n.State()
-		if n.leaderless() == 0 && s.Clock != seen {
+		s := f.state()
+		if f.leaders.leaderless() == 0 && s.Clock != seen {
 			seen, clock, seenAt = s.Clock, s.Clock, time.Now()
 		}
 		var expired []string
-		if now := clock + int64(time.Since(seenAt)); n.leaderless() > 0 {
+		if now := clock + int64(time.Since(seenAt)); f.leaders.leaderless() > 0 {
 			for key, zone := range s.Fetched.Refs {
 				if !zone.Expired && s.Lapsed(zone, now) {
 					expired = append(expired, key)
@@ -139,11 +161,11 @@ func (f *fetching) expire(ctx context.Context) error {
 			}
 		}
 		if len(expired) > len(published) {
-			n.log.Error("secondary zones have expired, because there is no leader to refresh them", "zones", len(expired))
+			f.log.Error("secondary zones have expired, because there is no leader to refresh them", "zones", len(expired))
 		}
 		if !slices.Equal(expired, published) {
 			published = expired
-			n.publisher.change(func(l *snapshot.Local) { l.Expired = expired })
+			f.setLocal(func(l *snapshot.Local) { l.Expired = expired })
 		}
 	})
 }

@@ -9,13 +9,13 @@ import (
 )
 
 // firstFailed returns when the first probe failed in the failure that led to a decision, or 0 if no vantage saw it begin.
-func (n *Node) firstFailed(ctx context.Context, endpoint string, decided int64) (first int64) {
-	h, err := n.Evidence(ctx, endpoint)
+func (n *clusterEnv) firstFailed(ctx context.Context, endpoint string, decided int64) (first int64) {
+	h, err := n.evidence(ctx, endpoint)
 	if err != nil {
 		return 0
 	}
 	for _, c := range h.Checks {
-		o, _ := n.State().Monitors.Get(c.Monitor)
+		o, _ := n.state().Monitors.Get(c.Monitor)
 		at := onset(c.Samples, time.Duration(o.Spec.WithDefaults().Interval), decided)
 		if c.Verdict.Since == decided {
 			return at

@@ -21,7 +21,7 @@ const foundAfter = 3 * time.Second
 // wanted reports whether a node configured with bootstrap should join an existing cluster instead. A first node that
 // has lost its disk still has that setting, and would otherwise create a second cluster. It detects the old one by the
 // members' incoming calls, which name their cluster, and by asking the addresses in cluster.join.
-func (n *Node) wanted(ctx context.Context) (bool, error) {
+func (n *manager) wanted(ctx context.Context) (bool, error) {
 	if n.cfg.Cluster.WaitForPeers { // first, because an interrupted join leaves files behind
 		if exists, err := n.awaitPeers(ctx); exists || err != nil {
 			return exists, err
@@ -65,9 +65,9 @@ func (n *Node) wanted(ctx context.Context) (bool, error) {
 }
 
 // found creates the keys and admin token of a new one-node cluster, and returns the change that initializes it.
-func (n *Node) found() (*change.Change, error) {
+func (n *manager) found() (*change.Change, error) {
 	clusterID, seal := randomID(), random(32)
-	token, record, err := newToken(n.opts.Token)
+	token, record, err := newToken(n.token)
 	if err != nil {
 		return nil, err
 	}
@@ -106,12 +106,12 @@ func (n *Node) found() (*change.Change, error) {
 		return nil, err
 	}
 	n.assume(identity)
-	if n.opts.Token == "" && n.opts.Notify != nil {
+	if n.token == "" && n.notify != nil {
 		line := "The admin token is in " + n.keeper.path(tokenFile)
-		if n.opts.Terminal {
+		if n.terminal {
 			line = fmt.Sprintf("admin token (kept in %s): %s", n.keeper.path(tokenFile), token)
 		}
-		n.opts.Notify(line)
+		n.notify(line)
 	}
 	member := n.self()
 	member.Voter = true
@@ -125,7 +125,7 @@ func (n *Node) found() (*change.Change, error) {
 }
 
 // empty returns an error if the data directory holds anything that a previous cluster may have left.
-func (n *Node) empty() error {
+func (n *manager) empty() error {
 	list, err := os.ReadDir(n.cfg.DataDir)
 	if err != nil {
 		return err

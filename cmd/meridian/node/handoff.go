@@ -14,7 +14,7 @@ func (n *Node) handleDNS() {
 		Keys:     n.tsigKey,
 		Notify:   n.fetching.notify,
 		Rejected: updates.Rejected,
-		Transfer: n.transfers.Serve,
+		Transfer: n.outgoing.Serve,
 		Update:   updates.Handle,
 	})
 }

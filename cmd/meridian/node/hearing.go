@@ -34,6 +34,9 @@ func newHearing() *hearing {
 	return &hearing{last: map[string]*heard{}, fresh: make(chan struct{}, 1), missed: map[string]time.Time{}}
 }
 
+// changed returns a channel that is signalled when a report has a changed opinion.
+func (h *hearing) changed() <-chan struct{} { return h.fresh }
+
 // take stores a report, unless a later one from the same process is already there. It returns the keys of the checks
 // that have started to fail since the vantage's last report.
 func (h *hearing) take(r policy.Report) (suspected []uint64) {

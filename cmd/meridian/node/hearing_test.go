@@ -111,7 +111,8 @@ func TestWhoMayRunIsNotRemoved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := stateWith(1)
 		s.Members.Set("m9", policy.Member{ID: "m9", Node: "ns9"})
-		n := &Node{hearing: newHearing(), publisher: &publisher{state: s}}
+		reports := newHearing()
+		n := newManager(managerConfig{id: new(ownID), state: func() *policy.State { return s }, reports: reports})
 		expel := func(want policy.Kind) {
 			t.Helper()
 			if _, err := n.Expel(t.Context(), "ns9", change.Change{}); policy.KindOf(err) != want {
@@ -121,7 +122,7 @@ func TestWhoMayRunIsNotRemoved(t *testing.T) {
 		expel(policy.Conflict)
 		time.Sleep(silentAfter + 1)
 		expel(policy.Unavailable) // the removal is allowed, but Raft is not running
-		n.hearing.take(report("m9", 1, 1, up))
+		reports.take(saying(s, "m9", 1, up, up, up))
 		time.Sleep(silentAfter + 1)
 		expel(policy.Conflict)
 	})
@@ -221,7 +222,7 @@ func TestReportOfAnotherVersion(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := &Node{hearing: newHearing()}
+	n := &nodeVantage{hearing: newHearing()}
 	if _, err := n.heardReport("m1", body); err != nil || len(n.hearing.ages()) != 1 {
 		t.Errorf("a good report: %v", err)
 	}

@@ -12,9 +12,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// temporaryFile is the self-signed certificate that is served until the first one is issued.
-const temporaryFile = "acme-temporary.crt"
-
 // acmeAPI reports whether the API uses the ACME certificate. Certificate files take precedence.
 func (c *Config) acmeAPI() bool { return c.ACME.Serves(acme.API) && c.API.TLS == nil }
 
@@ -31,7 +28,7 @@ func (c *Config) HTTPS() bool { return c.API.TLS != nil || c.acmeAPI() }
 func (c *Config) validateDNS() error {
 	dns := c.DNS
 	if c.acmeDNS() {
-		dns.TLS.Certificate = new(certificate).current
+		dns.TLS.Certificate = func() *tls.Certificate { return nil }
 	}
 	return dns.Validate()
 }
@@ -62,7 +59,7 @@ func (n *Node) openACME() (err error) {
 	n.acme, err = acme.New(n.cfg.ACME, acme.Node{
 		Label: n.cfg.Node, Log: n.log, State: n.State, Propose: n.Propose, Seal: n.keeper.Seal, Open: n.keeper.open, Behind: n.serversBehind,
 		Use: func(issued *tls.Certificate) {
-			cert.now.Store(issued)
+			cert.set(issued)
 			_ = n.keeper.remove(temporaryFile) // it does no harm if it stays
 		},
 	})
@@ -77,14 +74,14 @@ func (n *Node) openACME() (err error) {
 		n.dnsCert = cert
 		n.registry.MustRegister(expiry("dns", n.acme.Expires))
 	}
-	if n.journalled != nil && n.acme.Take(n.journalled) == nil && cert.current() != nil {
+	if n.journal.journalled != nil && n.acme.Take(n.journal.journalled) == nil && cert.current() != nil {
 		return nil
 	}
 	temporary, err := n.acme.Temporary()
 	if err != nil {
 		return err
 	}
-	cert.now.Store(temporary)
+	cert.set(temporary)
 	n.log.Info("serving a self-signed certificate until ACME issues one; pass its file to --ca", "file", n.keeper.path(temporaryFile))
 	return n.keeper.write(temporaryFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: temporary.Leaf.Raw}))
 }
@@ -115,5 +112,5 @@ func (n *Node) serversBehind(ctx context.Context, zone policy.Name) (servers []s
 			servers = append(servers, p.Node)
 		}
 	}
-	return append(servers, n.secondariesBehind(ctx, s, zone)...)
+	return append(servers, n.outgoing.secondariesBehind(ctx, s, zone)...)
 }

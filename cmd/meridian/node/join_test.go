@@ -40,7 +40,7 @@ func TestWrongStarts(t *testing.T) {
 	n1, _ := runs(t, first)
 	eventually(t, "the cluster is there and hears itself", func() bool {
 		m, ok := memberOf(n1, "ns1")
-		return ok && n1.hears(m.ID)
+		return ok && n1.members.hears(m.ID)
 	})
 	for name, c := range map[string]struct {
 		cfg   func() Config
@@ -82,10 +82,10 @@ func TestWrongStarts(t *testing.T) {
 			return strings.Contains(n.Cluster(t.Context()).Problem, `a node "ns1" is in the cluster and alive`)
 		})
 		err := policy.Errorf(policy.Conflict, "in use")
-		if n.hopeless(err, time.Now()) || !n.hopeless(err, time.Now().Add(-inUse-time.Second)) {
+		if n.members.hopeless(err, time.Now()) || !n.members.hopeless(err, time.Now().Add(-inUse-time.Second)) {
 			t.Error("it gives up at once, or never")
 		}
-		if n.Ready() == nil || n.store.Load() != nil {
+		if n.Ready() == nil || n.members.raft() != nil {
 			t.Error("it acts as a member")
 		}
 		stop()
@@ -161,8 +161,7 @@ func TestSettleNamesWhoIsMissing(t *testing.T) {
 // Only unexpired tokens with a suitable role let nodes join.
 func TestJoinKeys(t *testing.T) {
 	s := stateWith(1)
-	n := seeing(t, s)
-	n.keeper = &keeper{seal: random(32)}
+	n := newManager(managerConfig{state: func() *policy.State { return s }, keeper: keeperWithKey(random(32))})
 	s.Cluster.JoinKeys = map[string][]byte{}
 	for id, token := range map[string]policy.Token{
 		"good": {Role: policy.RoleNode}, "later": {Role: policy.RoleAdmin, ExpiresAt: time.Now().Add(time.Hour).UnixNano()},

@@ -16,7 +16,7 @@ import (
 )
 
 // seek asks the cluster's nodes in turn to admit this one, until one does. If id is empty, it joins under a new ID.
-func (n *Node) seek(ctx context.Context, id string) error {
+func (n *manager) seek(ctx context.Context, id string) error {
 	addrs := append([]string(nil), n.cfg.Cluster.Join...)
 	for _, m := range n.others() {
 		addrs = append(addrs, m.Cluster)
@@ -24,7 +24,7 @@ func (n *Node) seek(ctx context.Context, id string) error {
 	if first := n.recovered.Load(); first != nil { // the other addresses may belong to the old cluster
 		addrs = append([]string{*first}, addrs...)
 	}
-	known, proof := n.State().Index > 0, n.opts.Token != "" || n.port.Identity() != nil
+	known, proof := n.state().Index > 0, n.token != "" || n.port.Identity() != nil
 	switch {
 	case len(addrs) == 0 && !known:
 		return policy.Errorf(policy.Invalid, "this node is not in a cluster: set cluster.bootstrap: true to start one, or list the cluster ports of existing nodes in cluster.join")
@@ -43,7 +43,7 @@ func (n *Node) seek(ctx context.Context, id string) error {
 			return err
 		}
 	}
-	n.joining.Store(n.opts.Token != "") // without a token, a peer's report of removal is final
+	n.joining.Store(n.token != "") // without a token, a peer's report of removal is final
 	defer n.joining.Store(false)
 	began := time.Now()
 	return joining(ctx, addrs, func(addr string) (final bool, err error) {
@@ -120,7 +120,7 @@ func (k *keeper) request(id string) (key, csr []byte, err error) {
 }
 
 // joinAt makes one attempt to join through the node at addr, and stores the identity that it issues.
-func (n *Node) joinAt(ctx context.Context, addr, id string) error {
+func (n *manager) joinAt(ctx context.Context, addr, id string) error {
 	key, csr, err := n.keeper.request(id)
 	if err != nil {
 		return err
@@ -133,7 +133,7 @@ func (n *Node) joinAt(ctx context.Context, addr, id string) error {
 	if err != nil {
 		return err
 	}
-	if was := n.State().Cluster.ID; was != "" && was != reply.ClusterID {
+	if was := n.state().Cluster.ID; was != "" && was != reply.ClusterID {
 		return policy.Errorf(policy.Conflict, "%s is in cluster %s, but this node's journal belongs to cluster %s; empty its data directory to change clusters", addr, reply.ClusterID, was)
 	}
 	if err := n.keeper.keep(id, reply.ClusterID, reply.CA, reply.Certificate, key, reply.ClusterKey); err != nil {
@@ -160,9 +160,9 @@ func (n *Node) joinAt(ctx context.Context, addr, id string) error {
 }
 
 // joinKeys returns the verifiers of the tokens with which a node may join.
-func (n *Node) joinKeys() [][]byte {
+func (n *manager) joinKeys() [][]byte {
 	var keys [][]byte
-	s := n.State()
+	s := n.state()
 	now := max(s.Clock, time.Now().UnixNano())
 	for id, sealed := range s.Cluster.JoinKeys {
 		if t, ok := s.Tokens.Get(id); !ok || t.Expired(now) || !t.Joins() {
@@ -176,13 +176,13 @@ func (n *Node) joinKeys() [][]byte {
 }
 
 // join serves the join request of a member that has proved it knows a token.
-func (n *Node) join(ctx context.Context, r peer.JoinRequest) (peer.JoinReply, error) {
+func (n *manager) join(ctx context.Context, r peer.JoinRequest) (peer.JoinReply, error) {
 	return n.admit(ctx, r, "")
 }
 
 // admit adds a member and issues its certificate. A node is a non-voter until it has caught up. from is the old ID of a
 // rejoining node, proved by its certificate, or "".
-func (n *Node) admit(ctx context.Context, r peer.JoinRequest, from string) (peer.JoinReply, error) {
+func (n *manager) admit(ctx context.Context, r peer.JoinRequest, from string) (peer.JoinReply, error) {
 	store := n.store.Load()
 	if store == nil {
 		return peer.JoinReply{}, policy.Errorf(policy.Unavailable, "this node cannot accept joins right now")
@@ -264,7 +264,7 @@ func (n *Node) admit(ctx context.Context, r peer.JoinRequest, from string) (peer
 
 // authority returns the cluster's certificate authority, with its key unsealed. now overrides its clock, and may be
 // nil.
-func (n *Node) authority(s *policy.State, now func() time.Time) (*peer.Authority, error) {
+func (n *manager) authority(s *policy.State, now func() time.Time) (*peer.Authority, error) {
 	key, err := n.keeper.open(authorityKey, s.Cluster.CAKey)
 	if err != nil {
 		return nil, err
@@ -274,7 +274,7 @@ func (n *Node) authority(s *policy.State, now func() time.Time) (*peer.Authority
 
 // expel removes a member permanently, without checking whether it still runs. It leaves Raft first, so that it has no
 // vote once its record is gone.
-func (n *Node) expel(ctx context.Context, m policy.Member, c change.Change) (policy.Outcome, error) {
+func (n *manager) expel(ctx context.Context, m policy.Member, c change.Change) (policy.Outcome, error) {
 	store := n.store.Load()
 	if store == nil {
 		return policy.Outcome{}, policy.Errorf(policy.Unavailable, "this node cannot take writes: %s", n.problem())
@@ -290,15 +290,15 @@ func (n *Node) expel(ctx context.Context, m policy.Member, c change.Change) (pol
 
 // Expel permanently removes the member with the given label or ID. A node must be stopped first, or it would keep
 // serving its last state.
-func (n *Node) Expel(ctx context.Context, label string, c change.Change) (policy.Outcome, error) {
-	m, ok := n.State().Members.Get(label) // an ID takes precedence over labels
+func (n *manager) Expel(ctx context.Context, label string, c change.Change) (policy.Outcome, error) {
+	m, ok := n.state().Members.Get(label) // an ID takes precedence over labels
 	if !ok {
-		m, _ = member(n.State(), label, "")
+		m, _ = member(n.state(), label, "")
 	}
 	switch {
 	case m.ID == "":
 		return policy.Outcome{}, policy.Errorf(policy.NotFound, "there is no member %q; meridian cluster status lists them", label)
-	case m.ID == n.id():
+	case m.ID == n.id.get():
 		return policy.Outcome{}, policy.Errorf(policy.Conflict, "%s cannot remove itself; stop it, and send the request to another node", label)
 	case !m.Agent && n.hears(m.ID): // an agent neither votes nor serves DNS, so it may be running
 		return policy.Outcome{}, policy.Errorf(policy.Conflict, "%s was still running within the last %v: stop it first, wait that long, and try again", label, 2*health.DefaultFreshFor)
@@ -316,10 +316,10 @@ func (n *Node) Expel(ctx context.Context, label string, c change.Change) (policy
 }
 
 // hears reports whether a member has sent a report recently.
-func (n *Node) hears(id string) bool {
-	age, ok := n.hearing.ages()[id]
+func (n *manager) hears(id string) bool {
+	age, ok := n.reports.ages()[id]
 	return ok && age <= 2*health.DefaultFreshFor
 }
 
 // mayRun reports whether a member has reported recently, or this node has not been up long enough to tell.
-func (n *Node) mayRun(id string) bool { return n.hears(id) || n.hearing.silence(id) == 0 }
+func (n *manager) mayRun(id string) bool { return n.hears(id) || n.reports.silence(id) == 0 }

@@ -33,6 +33,14 @@ const (
 	nextIDFile  = "join-id"     // the ID under which this node is trying to join
 	sealFile    = "cluster.key"
 	tokenFile   = "admin.token"
+
+	expelledFile      = "removed-id"   // exists if this node was removed from its cluster; holds its ID
+	historyDir        = "history"      // the health history
+	windowFile        = "windows.json" // departures whose TTL windows must survive a restart
+	actsFile          = "audit.jsonl"  // the node's own audit log
+	glassTokenFile    = "breakglass.token"
+	glassControlsFile = "breakglass.json"    // local drains in force
+	temporaryFile     = "acme-temporary.crt" // the self-signed certificate that is served until ACME issues one
 )
 
 // keeper is a member's data directory. It holds the member's identity, and the cluster key that seals secrets.
@@ -41,6 +49,15 @@ type keeper struct {
 	mu   sync.RWMutex
 	seal []byte // nil until the node has joined, or while the key must be fetched from a peer
 }
+
+// newKeeper returns the data directory at path, without reading or creating it.
+func newKeeper(path string) *keeper { return &keeper{dir: path} }
+
+// keeperWithKey returns a Dir without files, which can only seal and unseal with key.
+func keeperWithKey(key []byte) *keeper { return &keeper{seal: key} }
+
+// root returns the path of the directory itself.
+func (k *keeper) root() string { return k.dir }
 
 // key returns the cluster key, or nil.
 func (k *keeper) key() []byte {

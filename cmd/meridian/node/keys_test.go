@@ -13,7 +13,7 @@ import (
 )
 
 func TestSealAndOpen(t *testing.T) {
-	k, other := &keeper{seal: random(32)}, &keeper{seal: random(32)}
+	k, other := keeperWithKey(random(32)), keeperWithKey(random(32))
 	for _, value := range [][]byte{nil, []byte("x"), random(4096)} {
 		sealed, err := k.Seal("probe-token", value)
 		if err != nil {
@@ -84,7 +84,7 @@ func TestNewToken(t *testing.T) {
 // Every file is private to the node's user, and is replaced as a whole.
 func TestKeeperFiles(t *testing.T) {
 	dir := t.TempDir()
-	k := &keeper{dir: dir}
+	k := newKeeper(dir)
 	if id, err := k.identity("m1"); id != nil || err != nil {
 		t.Errorf("an identity out of nothing: %v, %v", id, err)
 	}
@@ -139,7 +139,7 @@ func TestKeeperFiles(t *testing.T) {
 	if err != nil || files != 7 {
 		t.Errorf("%d files, %v", files, err)
 	}
-	again := &keeper{dir: dir}
+	again := newKeeper(dir)
 	if err := again.load(); err != nil || !bytes.Equal(again.seal, k.seal) {
 		t.Errorf("the cluster's key after a restart: %v", err)
 	}
@@ -159,7 +159,7 @@ func TestKeeperFiles(t *testing.T) {
 	if err := os.WriteFile(k.path(sealFile), []byte("short"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := (&keeper{dir: dir}).load(); err == nil || !strings.Contains(err.Error(), "5 bytes, not 32") || !strings.Contains(err.Error(), sealFile) {
+	if err := newKeeper(dir).load(); err == nil || !strings.Contains(err.Error(), "5 bytes, not 32") || !strings.Contains(err.Error(), sealFile) {
 		t.Errorf("a damaged key: %v", err)
 	}
 }

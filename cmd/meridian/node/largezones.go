@@ -107,7 +107,7 @@ func withEntriesOf[V any](t, other *policy.Tree[V], keys []string) *policy.Tree[
 }
 
 // awaitIndexed holds an outgoing transfer of a large zone until queries get the serial that it has in s.
-func (n *Node) awaitIndexed(ctx context.Context, s *policy.State, zone policy.Name) {
+func (n *outgoing) awaitIndexed(ctx context.Context, s *policy.State, zone policy.Name) {
 	z, ok := s.Zones.Get(zone.Key())
 	if !ok || z.Records < largeZone {
 		return

@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -17,9 +20,105 @@ import (
 // authorityKey is the name under which the key of the cluster's certificate authority is sealed.
 const authorityKey = "cluster-ca"
 
+// ownID holds this node's member ID, which changes when it rejoins. The zero value is a node that has not joined.
+type ownID struct{ p atomic.Pointer[string] }
+
+// get returns the ID, or "" if there is none yet.
+func (i *ownID) get() string {
+	if p := i.p.Load(); p != nil {
+		return *p
+	}
+	return ""
+}
+
+// set replaces the ID.
+func (i *ownID) set(id string) { i.p.Store(&id) }
+
+// servingGate controls whether the node serves its state.
+type servingGate interface {
+	release()
+	stop()
+	distrust()
+	distrusts() bool
+	wait(ctx context.Context, index uint64) (time.Time, error)
+}
+
+// liveness knows when each member last sent a report.
+type liveness interface {
+	ages() map[string]policy.Duration
+	silence(id string) time.Duration
+}
+
+// managerConfig holds the dependencies of a [Manager].
+type managerConfig struct {
+	cfg      Config
+	token    string            // the admin token at bootstrap, or the join token; may be empty
+	notify   func(line string) // shows the operator a new admin token; may be nil
+	terminal bool              // the token itself may be shown, not only its path
+
+	id        *ownID // set by the Manager
+	state     func() *policy.State
+	keeper    *keeper
+	journal   *nodeJournal
+	port      *peer.Port
+	peers     *rpcClient
+	publisher servingGate
+	reports   liveness
+	leaders   *leaderTracker
+	log       *slog.Logger
+	registry  *prometheus.Registry
+
+	onState   func(*policy.State)                     // receives the store's visible state whenever that may have changed
+	onCommit  func(*policy.State)                     // receives the state after every commit
+	onRemoved func()                                  // called once Raft has stopped after this node's removal
+	lead      func(context.Context, *raftstore.Store) // runs the leader's duties until the term ends
+}
+
+// manager makes a node a member of its cluster and keeps it one. It owns the Raft store.
+type manager struct {
+	managerConfig
+
+	store         atomic.Pointer[raftstore.Store] // nil while Raft is not running
+	trouble       atomic.Pointer[string]          // why the node is not taking part, or how to repair it
+	joining       atomic.Bool                     // the node is joining with its token
+	leaving       chan string                     // carries the reason for a rejoin
+	wrong         atomic.Bool                     // the state has diverged, so the rejoin must discard it
+	recovered     atomic.Pointer[string]          // address of a node whose cluster was recovered without this one
+	out           chan struct{}                   // closed when the node is removed from the cluster
+	withdrawn     sync.Once
+	turned        sync.Once
+	met           whereabouts
+	announcements seldom
+}
+
+// newManager returns a Manager. Nothing happens until its Run methods are called.
+func newManager(cfg managerConfig) *manager {
+	return &manager{managerConfig: cfg, leaving: make(chan string, 1), out: make(chan struct{})}
+}
+
+// raft returns the Raft store, or nil while Raft is not running.
+func (n *manager) raft() *raftstore.Store { return n.store.Load() }
+
+// remedy returns the recorded explanation of why the node is not taking part, if there is one.
+func (n *manager) remedy() (text string, ok bool) {
+	if p := n.trouble.Load(); p != nil {
+		return *p, true
+	}
+	return "", false
+}
+
+// catchingUp reports whether the node is not following the log, because it is starting, behind or removed.
+func (n *manager) catchingUp() bool {
+	store := n.store.Load()
+	return store == nil || store.Held() || n.expelled()
+}
+
+// splitAlarms raises an alarm for each node that belongs to a diverged copy of this cluster.
+func (n *manager) splitAlarms(a *policy.Amiss) { n.met.amiss(a) }
+
 // takePart makes this node a member of its cluster and runs Raft, rejoining when necessary, until ctx is done or the
 // node is removed.
-func (n *Node) takePart(ctx context.Context) error {
+func (n *manager) takePart(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go func() {
@@ -34,14 +133,14 @@ func (n *Node) takePart(ctx context.Context) error {
 		err = n.runStore(ctx)
 	}
 	if n.expelled() {
-		n.updateProbes()
+		n.onRemoved()
 		return nil
 	}
 	return err
 }
 
 // runStore runs Raft under one member ID. It returns errLeft if the node must rejoin under another.
-func (n *Node) runStore(outer context.Context) error {
+func (n *manager) runStore(outer context.Context) error {
 	ctx, cancel := context.WithCancel(outer)
 	defer cancel()
 	bootstrap, joined, err := n.enter(ctx)
@@ -51,18 +150,18 @@ func (n *Node) runStore(outer context.Context) error {
 		}
 		return err
 	}
-	initial := n.State()
+	initial := n.state()
 	if initial.Index == 0 || n.publisher.distrusts() {
 		initial = nil
 	}
 	registry := prometheus.NewRegistry()
 	store, err := raftstore.Open(raftstore.Config{
-		Dir: n.keeper.path(raftDir), ServerID: n.id(), LocalAddr: n.cfg.Cluster.Advertise,
+		Dir: n.keeper.path(raftDir), ServerID: n.id.get(), LocalAddr: n.cfg.Cluster.Advertise,
 		Streams: n.port.Streams(), Calls: n.port, Logger: n.log, Registry: registry,
 		Bootstrap: bootstrap, Initial: initial, Joined: joined, Hold: bootstrap == nil, Multiplier: n.cfg.Cluster.RaftMultiplier,
 		OnCommit: func(c raftstore.Commit) {
 			n.journal.Append(c.Index, c.Data, c.State)
-			n.transfers.Saw(c.State)
+			n.onCommit(c.State)
 		},
 		OnRestore: n.journal.Replace,
 		OnLost:    n.lost,
@@ -83,7 +182,7 @@ func (n *Node) runStore(outer context.Context) error {
 	done := make(chan error, 1)
 	go func() { done <- store.Run(ctx) }()
 	led := make(chan error, 1)
-	go func() { led <- store.Lead(ctx, n.lead) }()
+	go func() { led <- store.Lead(ctx, func(ctx context.Context, _ uint64) { n.lead(ctx, store) }) }()
 	var beside sync.WaitGroup
 	defer beside.Wait()
 	defer cancel()
@@ -92,7 +191,7 @@ func (n *Node) runStore(outer context.Context) error {
 	serving := false
 	for {
 		held := store.Held()
-		n.adopt(store.State())
+		n.onState(store.State())
 		if !held {
 			n.publisher.release()
 		}
@@ -120,15 +219,15 @@ func (n *Node) runStore(outer context.Context) error {
 // report sends this node's opinions to the other nodes until ctx is done.
 func (n *Node) report(ctx context.Context) error {
 	r := reporter{
-		octets: reportOctets(n.registry), members: n.others, changed: n.prober.Changed(), take: n.takeReport,
+		octets: reportOctets(n.registry), members: n.members.others, changed: n.vantage.prober.Changed(), take: n.vantage.takeReport,
 		table: func() policy.Report {
-			r := n.prober.Report()
-			r.Vantage, r.Roles = n.id(), n.State().Feature >= policy.FeatureRoles
+			r := n.vantage.prober.Report()
+			r.Vantage, r.Roles = n.id.get(), n.State().Feature >= policy.FeatureRoles
 			return r
 		},
 		send: func(ctx context.Context, addr string, body []byte) error {
 			_, err := n.port.Call(ctx, addr, "report", body)
-			n.turnedAway(err, addr)
+			n.members.turnedAway(err, addr)
 			return err
 		},
 	}
@@ -136,27 +235,25 @@ func (n *Node) report(ctx context.Context) error {
 }
 
 // lead runs all of the leader's duties until ctx is done.
-func (n *Node) lead(ctx context.Context, _ uint64) {
-	store := n.store.Load()
-	d := duties{
-		actor: "node/" + n.cfg.Node, state: store.State, clock: store.Clock, propose: store.Propose, hearing: n.hearing,
-		checks: &n.checks, promote: n.promote, upgrade: &n.upgrade, seal: n.keeper.Seal, log: n.log,
-	}
-	var told sync.WaitGroup
-	defer told.Wait()
-	told.Go(func() { n.fetching.lead(ctx, &d) })
-	told.Go(func() { d.drills(ctx, n) })
-	told.Go(func() { d.raiseSerials(ctx, n.dns.SigningTime) })
-	told.Go(func() { n.tendSignings(ctx, &d) })
-	told.Go(func() { _ = every(ctx, resolveEvery, func() { n.resolve(ctx, &d) }) })
-	told.Go(func() { d.handovers(ctx, n.switchover) })
-	told.Go(func() { n.notifier.Lead(ctx, n.Changed) })
+func (n *Node) lead(ctx context.Context, store *raftstore.Store) {
+	term := &leaderTerm{actor: n.actor(), state: store.State, clock: store.Clock, propose: store.Propose, log: n.log}
+	roller := &cookieRoller{leaderTerm: term, seal: n.keeper.Seal}
+	d := duties{leaderTerm: term, hearing: n.vantage.hearing, checks: n.vantage.checks, promote: n.members.promote, upgrade: &n.upgrade, rollCookies: roller.roll}
+	var tasks sync.WaitGroup
+	defer tasks.Wait()
+	tasks.Go(func() { n.fetching.lead(ctx, term) })
+	tasks.Go(func() { newDriller(term, n.drillEnv).run(ctx) })
+	tasks.Go(func() { raiseSerials(ctx, term, n.dns.SigningTime) })
+	tasks.Go(func() { n.signing.tendSignings(ctx, term) })
+	tasks.Go(func() { _ = every(ctx, resolveEvery, func() { n.hostnames.resolve(ctx, term) }) })
+	tasks.Go(func() { handovers(ctx, term, n.switcher.switchover) })
+	tasks.Go(func() { n.notifier.Lead(ctx, n.Changed) })
 	d.run(ctx)
 }
 
 // promote is the leader's duty to maintain Raft's configuration. It updates moved addresses, removes replaced members,
 // and promotes nodes that have caught up.
-func (n *Node) promote(ctx context.Context) error {
+func (n *manager) promote(ctx context.Context) error {
 	if err := errors.Join(n.relocate(ctx), n.dismiss(ctx)); err != nil {
 		return err
 	}
@@ -190,7 +287,7 @@ func (n *Node) promote(ctx context.Context) error {
 
 // enter blocks until the node has an identity: its stored one, that of a new cluster, or one obtained by joining.
 // bootstrap is the first change of a new cluster, and joined reports that the ID is new to an existing one.
-func (n *Node) enter(ctx context.Context) (bootstrap *change.Change, joined bool, err error) {
+func (n *manager) enter(ctx context.Context) (bootstrap *change.Change, joined bool, err error) {
 	id, votes := n.keeper.memberID(idFile), raftstore.Remembers(n.keeper.path(raftDir))
 	identity, damage := n.identify(id)
 	if identity != nil && votes {
@@ -198,7 +295,7 @@ func (n *Node) enter(ctx context.Context) (bootstrap *change.Change, joined bool
 		n.restoreID(identity.NodeID)
 		return nil, false, nil
 	}
-	fresh := !votes && identity == nil && damage == nil && n.State().Index == 0 && n.keeper.key() == nil
+	fresh := !votes && identity == nil && damage == nil && n.state().Index == 0 && n.keeper.key() == nil
 	if fresh {
 		if err := n.port.DeclareVacant(); err != nil {
 			return nil, false, err
@@ -222,14 +319,14 @@ func (n *Node) enter(ctx context.Context) (bootstrap *change.Change, joined bool
 }
 
 // assume starts using an identity.
-func (n *Node) assume(id *peer.Identity) {
-	n.serverID.Store(&id.NodeID)
+func (n *manager) assume(id *peer.Identity) {
+	n.id.set(id.NodeID)
 	n.port.SetIdentity(id)
 }
 
 // bereft logs that the Raft log or the cluster certificate is unusable, and how to recover. The node keeps serving its
 // last state.
-func (n *Node) bereft(identity *peer.Identity, votes bool, damage error) {
+func (n *manager) bereft(identity *peer.Identity, votes bool, damage error) {
 	text := fmt.Sprintf("the Raft log (%s) and this node's voting record are gone, so its id cannot be reused", n.keeper.path(raftDir))
 	if votes {
 		text = fmt.Sprintf("the key or certificate of the cluster port (%s) cannot be used", n.keeper.path(tlsDir))
@@ -245,7 +342,7 @@ func (n *Node) bereft(identity *peer.Identity, votes bool, damage error) {
 		text += "; it knows no other node of its cluster; " + forlorn
 	case identity != nil:
 		text += "; it will use its certificate to rejoin with a new id once it reaches another node"
-	case n.opts.Token == "":
+	case n.token == "":
 		text += "; " + n.replacement()
 	}
 	n.trouble.Store(&text)
@@ -253,7 +350,7 @@ func (n *Node) bereft(identity *peer.Identity, votes bool, damage error) {
 }
 
 // lost handles the loss of Raft's data: the node rejoins under a new ID if it knows any other node.
-func (n *Node) lost(why error) {
+func (n *manager) lost(why error) {
 	if len(n.others())+len(n.cfg.Cluster.Join) > 0 { // its list of members may be lost too
 		n.rejoin(why.Error())
 		return
@@ -266,12 +363,12 @@ func (n *Node) lost(why error) {
 const forlorn = "to rebuild a cluster from its data, stop it, run meridian recover --config node.yaml, and start it again"
 
 // replacement returns instructions for replacing this node with an empty one on the same machine.
-func (n *Node) replacement() string {
+func (n *manager) replacement() string {
 	return fmt.Sprintf("to replace this node, stop it, move %s away, and start it with cluster.join and a token in MERIDIAN_TOKEN (meridian token create %s --role node)", n.cfg.DataDir, n.cfg.Node)
 }
 
 // self returns this node's member record, as its configuration describes it.
-func (n *Node) self() policy.Member { return asMember(n.cfg, n.id()) }
+func (n *manager) self() policy.Member { return asMember(n.cfg, n.id.get()) }
 
 // asMember returns the member record of a node with the given configuration and ID.
 func asMember(c Config, id string) policy.Member {

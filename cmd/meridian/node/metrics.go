@@ -16,7 +16,7 @@ func (n *Node) registerMetrics() {
 	gauge("memory_available_bytes", "Memory that this process may use, by its cgroup, its data limit or the machine; 0 if unknown.",
 		func() float64 { return float64(n.opts.Memory) })
 	gauge("leaderless_seconds", "Time since this node last had a leader; 0 while it has one. Without a leader DNS is still served, but writes and expiries wait.",
-		func() float64 { return n.leaderless().Seconds() })
+		func() float64 { return n.leaders.leaderless().Seconds() })
 	gauge("published_index", "Raft index of the state that queries are answered from.", func() float64 {
 		at, _, _ := n.publisher.position()
 		return float64(at.Index)
@@ -54,11 +54,11 @@ func (n *Node) registerMetrics() {
 	gauge("stale_signals", "Signals not refreshed within their maximum age. Monitors that use them follow whenStale.",
 		func() float64 { return float64(n.State().StaleSignals(time.Now().UnixNano())) })
 	gauge("spare_voters", "How many more Raft voters the cluster can lose and still accept changes, as seen by this node. Below 0, changes are blocked.",
-		func() float64 { return float64(n.spare(n.heard()).Voters) })
+		func() float64 { return float64(n.vantage.spare(n.vantage.heard()).Voters) })
 	gauge("spare_vantages", "How many more vantages the cluster can lose and still reach verdicts, as seen by this node. Below 0, some verdicts are frozen.",
-		func() float64 { return float64(n.spare(n.heard()).Vantages) })
-	n.registry.MustRegister(primaryMetrics{n})
-	n.registry.MustRegister(signingMetrics{n.State})
+		func() float64 { return float64(n.vantage.spare(n.vantage.heard()).Vantages) })
+	n.registry.MustRegister(n.evidence.collector())
+	n.registry.MustRegister(newSigningMetrics(n.State))
 	n.openTelemetry()
 	n.registry.MustRegister(expiry("cluster", func() time.Time {
 		if id := n.port.Identity(); id != nil {

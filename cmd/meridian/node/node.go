@@ -12,8 +12,9 @@ import (
 	"slices"
 	"strconv"
 	"sync"
-	"sync/atomic"
 	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/metrics"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
@@ -22,14 +23,11 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/acme"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/history"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/journal"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/notify"
 	"github.com/meridian-gtm/meridian/dnsserver"
-	"github.com/meridian-gtm/meridian/dnsserver/xfrout"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/probes"
-	"github.com/meridian-gtm/meridian/raftstore"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -52,97 +50,74 @@ type Options struct {
 // TuneProcess sets up the scheduling of a process that runs one node. Call it between New and Run.
 func TuneProcess() { dnsserver.TuneProcess() }
 
-// Node is one running node.
+// Node is a cluster member that serves DNS, probes and stores the state. It creates its components, connects them,
+// and starts and stops them. Its exported methods are the backend of the REST API.
 type Node struct {
-	cfg  Config
-	opts Options
-	log  *slog.Logger
+	cfg      Config
+	opts     Options
+	log      *slog.Logger
+	registry *prometheus.Registry
+	started  time.Time
+	wall     func() time.Time // time.Now, except in tests
 
-	registry   *prometheus.Registry
-	keeper     *keeper
-	journal    *journal.Journal
-	journalled *policy.State // what the journal held at the start, or nil
-	kept       bool          // that is what this node answered by last, or nobody knows more
-	sockets    *dnsserver.Sockets
-	dns        *dnsserver.Server
-	before     *predecessor
-	successor  io.ReadWriteCloser // the line to the process that takes this one's place
-	publisher  *publisher
-	events     *events
-	hearing    *hearing
-	checks     checkCache
-	steered    steeredCache
-	upgrade    upgrade
-	workload   workload
-	probesMu   sync.Mutex
-	suspicions suspicionRelay
-	watched    []*watched   // files that are read again when they change
-	apiCert    *certificate // nil without TLS
-	dnsCert    *certificate // likewise
-	cookies    cookieJar
-	acme       *acme.Manager
-	beacons    beacons
-	left       *tracker
-	leftFile   *windowKeeper
-	watches    *windowWatches
-	onlooker   *onlooker
-	fetching   fetching
+	// Files and listeners.
+	keeper    *keeper
+	journal   *nodeJournal
+	sockets   *dnsserver.Sockets
+	api       net.Listener
+	socket    net.Listener // the API's Unix socket; nil if it could not be opened
+	cluster   net.Listener
+	watched   []*watched   // reload certificates and geographic data
+	apiCert   *certificate // nil without TLS
+	dnsCert   *certificate // nil without TLS
+	acme      *acme.Manager
+	before    *predecessor
+	successor io.ReadWriteCloser // connection to the process that replaces this one
 
-	windowsKnown knownWindows
-	observed     observations
-	traffic      *traffic
-	counted      counted
-	past         *history.Store
-	tap          *tap
-	telemetry    telemetry
-	delegations  atomic.Int32 // that are being looked at
+	// The cluster.
+	id      ownID
+	port    *peer.Port
+	peers   *rpcClient
+	members *manager
+	leaders *leaderTracker
+	upgrade upgrade
 
-	glass    *breakGlass
-	notifier *notify.Notifier
-	backups  *backups
+	// Serving.
+	dns       *dnsserver.Server
+	publisher *publisher
+	confirmer *confirmer
+	cookies   cookieJar
+	signing   *signingService
+	outgoing  *outgoing
+	fetching  *fetching
+	glass     *breakGlass
 
-	announcements seldom
-	transfers     *xfrout.Server
-	port          *peer.Port
-	api           net.Listener
-	socket        net.Listener // of the API too, for who is on this machine; nil when it cannot be
-	cluster       net.Listener
-	prober        *probes.Prober
-	references    *probes.References
-	lookups       *lookups
-	crashes       *crashloop.Guard
+	// Health and measurements.
+	vantage   *nodeVantage
+	crashes   *crashloop.Guard
+	lookups   *lookups
+	hostnames *hostnameService
+	beacons   *beacons
+	switcher  *switcher
+	drillEnv  *clusterEnv
 
-	joining   atomic.Bool   // it asks to be taken in, for its token
-	leaving   chan string   // why it is to have another id
-	wrong     atomic.Bool   // and another state, too: nobody is to be answered by this one
-	out       chan struct{} // closed when it was removed from the cluster
-	withdrawn sync.Once
-	turned    sync.Once              // away, by the others
-	recovered atomic.Pointer[string] // the cluster port of a node of the cluster as it was recovered without this one
-
-	met      whereabouts
-	store    atomic.Pointer[raftstore.Store]
-	serverID atomic.Pointer[string]
-	trouble  atomic.Pointer[string]
-
-	wall func() time.Time // time.Now, but for tests
-	// simulated replaces calls to other members in a simulation, which has no Raft. It is nil in production.
-	simulated func(ctx context.Context, addr, name string, in, out any) error
-
-	leaderMu sync.Mutex
-	leaderAt time.Time // when a leader was last known
-	leader   string
-	ledLast  string // the last leader that was known
+	// Reporting to operators.
+	events      *events
+	evidence    *evidenceService
+	recorder    *windowRecorder
+	windows     *windowService
+	residual    *residualService
+	traffic     *trafficService
+	delegations *delegationChecker
+	notifier    *notify.Notifier
+	backups     *backups
+	telemetry   telemetry
 }
 
 // New opens a node's data directory, sockets and geographic data. Nothing runs until Run, and an error leaves nothing
 // open.
 func New(cfg Config, opts Options) (_ *Node, err error) {
-	n := &Node{ // not the result, which an error makes nil before the listeners are closed
-		cfg: cfg, opts: opts, log: opts.Log.With("node", cfg.Node), registry: prometheus.NewRegistry(),
-		keeper: &keeper{dir: cfg.DataDir}, events: newEvents(cfg.Node), hearing: newHearing(), lookups: newLookups(cfg.Probing.Resolvers), leaderAt: time.Now(), wall: time.Now,
-		leaving: make(chan string, 1), out: make(chan struct{}), upgrade: upgrade{after: time.Duration(cfg.Cluster.UpgradeAfter)},
-	}
+	n := newNode(cfg, opts) // not the result, which an error sets to nil before the listeners are closed
 	defer func() {
 		if err != nil {
 			n.closeListeners()
@@ -166,7 +141,7 @@ func New(cfg Config, opts Options) (_ *Node, err error) {
 	if identity, _ := n.keeper.identity(""); identity != nil && identity.Agent {
 		return nil, fmt.Errorf("%s is the data directory of an agent; give the node one of its own", cfg.DataDir)
 	}
-	if err := n.openJournal(); err != nil {
+	if n.journal, err = openJournal(n.keeper, n.log); err != nil {
 		return nil, err
 	}
 	if err := n.openACME(); err != nil {
@@ -177,20 +152,14 @@ func New(cfg Config, opts Options) (_ *Node, err error) {
 	}
 	n.cookies = cookieJar{open: n.keeper.open, set: n.dns.SetCookieKeys, log: n.log}
 	n.publisher = newPublisher(cfg.Node, n.dns, n.events, n.log)
-	n.traffic = newTraffic(n.dns.Totals, time.Now())
-	n.tap = &tap{set: n.dns.SetSampling, samples: n.dns.Samples, country: n.countryOf, node: cfg.Node}
-	n.left = newTracker(time.Now)
-	n.leftFile = newWindowKeeper(n.left, cfg.DataDir, machineClock, n.log)
-	n.watches = newWindowWatches(n.Window, n.events.tell)
-	n.onlooker = newOnlooker(n.cfg.Node, n.State)
-	n.publisher.base, n.publisher.saw, n.publisher.held = n.journalled, n.sawLeave, true
-	n.publisher.other = n.before
+	n.openRecorder()
+	n.publisher.resume(n.journal.journalled, n.before)
+	n.publisher.onSwap(n.recorder.sawLeave)
 	n.glass = &breakGlass{
-		acts: acts{dir: cfg.DataDir}, label: cfg.Node, keeper: n.keeper, log: n.log, now: time.Now, state: n.State, leader: n.leaderLabel, publish: n.publisher.setControls,
+		acts: newActs(cfg.DataDir), label: cfg.Node, keeper: n.keeper, log: n.log, now: time.Now, state: n.State, leader: n.leaders.leaderLabel, publish: n.publisher.setControls,
 	}
 	n.glass.load()
 	n.publisher.change(func(l *snapshot.Local) { l.Controls = n.glass.Controls() })
-	n.beacons = beacons{propose: n.Propose, state: n.State, actor: "node/" + cfg.Node, log: n.log}
 	files, err := openGeo(cfg.Geo, n.publisher.setGeo, n.log)
 	if err != nil {
 		return nil, err
@@ -210,30 +179,132 @@ func New(cfg Config, opts Options) (_ *Node, err error) {
 		return nil, fmt.Errorf("the cluster port: %w; is another node running, or cluster.listen wrong?", err)
 	}
 	n.socket = n.openSocket()
-	if n.port, err = peer.New(peer.Config{Listener: n.cluster, Logger: n.log, Refuse: n.removed, Behind: n.behind, Agent: n.agentAt}); err != nil {
+	if n.port, err = peer.New(peer.Config{
+		Listener: n.cluster, Logger: n.log,
+		Refuse: func(id string) bool { return isRemoved(n.State(), id) },
+		Behind: func(id string) bool { return behind(n.State(), id) },
+		Agent:  func(addr string) bool { return agentAt(n.State(), addr) },
+	}); err != nil {
 		return nil, err
 	}
-	n.answerPeers()
-	n.openTransfers()
-	n.answerWindows()
-	n.answerHistory()
-	n.fetching.open(n)
-	n.answerQueries()
 	n.crashes = crashloop.New(cfg.DataDir, n.log)
-	if n.prober, n.references, err = openVantage(cfg, n.crashes, n.secret, n.steeredNames, n.standbys, n.probed, n.log, n.registry); err != nil {
+	v := n.vantage
+	if v.prober, v.references, err = openVantage(cfg, n.crashes, n.secret, v.steeredNames, v.standbys, n.probed, n.log, n.registry); err != nil {
 		return nil, err
 	}
 	n.notifier = n.newNotifier()
-	n.backups = &backups{cfg: cfg.Backup, node: cfg.Node, version: opts.Version, state: n.State, open: n.keeper.open, log: n.log, audit: func(a policy.Act) error { return n.glass.Note(a) }}
+	n.connectCluster()
+	n.connectReporting()
+	n.connectZones()
+	n.answerPeers()
 	n.handleDNS()
 	n.registerMetrics()
-	n.past = history.Open(n.keeper.path(historyDir), n.log)
-	n.events.keep = n.past.Edge
-	if n.wasExpelled() {
-		n.withdraw()
+	n.evidence.past = history.Open(n.keeper.path(historyDir), n.log)
+	n.events.keep = n.evidence.past.Edge
+	if n.members.wasExpelled() {
+		n.members.withdraw()
 	}
 	return n, nil
 }
+
+// newNode returns a Node with the components that need no files or sockets. Their callbacks refer to components that
+// New creates later.
+func newNode(cfg Config, opts Options) *Node {
+	n := &Node{
+		cfg: cfg, opts: opts, log: opts.Log.With("node", cfg.Node), registry: prometheus.NewRegistry(), wall: time.Now,
+		keeper: newKeeper(cfg.DataDir), events: newEvents(cfg.Node), lookups: newLookups(cfg.Probing.Resolvers),
+		upgrade: upgrade{after: time.Duration(cfg.Cluster.UpgradeAfter)},
+	}
+	n.vantage = &nodeVantage{state: n.State, id: n.id.get, removed: func() bool { return n.members.expelled() }, hearing: newHearing()}
+	n.peers = &rpcClient{
+		self: n.id.get, silence: n.vantage.hearing.silence,
+		call: func(ctx context.Context, addr, name string, in, out any) error {
+			return callJSON(ctx, n.port, addr, name, in, out)
+		},
+	}
+	n.leaders = newLeaderTracker(leaderConfig{
+		state: n.State, id: n.id.get, emit: n.events.tell,
+		onElected: func(previous string, term uint64) { n.notifier.Leads(previous, term) },
+		onChange:  func(hasLeader bool) { n.recorder.left.noteLeader(hasLeader) },
+	})
+	return n
+}
+
+// openRecorder creates the parts that track TTL windows, and loads the saved windows.
+func (n *Node) openRecorder() {
+	n.started = time.Now()
+	tracker := newTracker(time.Now)
+	n.recorder = &windowRecorder{
+		left:       tracker,
+		leftFile:   newWindowKeeper(tracker, n.cfg.DataDir, machineClock, n.log),
+		watches:    newWindowWatches(n.Window, n.events.tell),
+		onlooker:   newOnlooker(n.cfg.Node, n.State),
+		journalled: n.journal.journalled,
+		published: func(s *snapshot.Snapshot, at time.Time, failovers map[metrics.Failover]bool) {
+			n.telemetry.metrics.Published(s, at, failovers)
+		},
+	}
+}
+
+// connectCluster creates the components that take part in Raft or propose changes.
+func (n *Node) connectCluster() {
+	n.members = newManager(managerConfig{
+		cfg: n.cfg, token: n.opts.Token, notify: n.opts.Notify, terminal: n.opts.Terminal,
+		id: &n.id, state: n.State, keeper: n.keeper, journal: n.journal, port: n.port, peers: n.peers,
+		publisher: n.publisher, reports: n.vantage.hearing, leaders: n.leaders, log: n.log, registry: n.registry,
+		onState: n.adopt, onCommit: func(s *policy.State) { n.outgoing.Saw(s) }, onRemoved: n.vantage.updateProbes, lead: n.lead,
+	})
+	n.confirmer = &confirmer{state: n.State, peers: n.peers, publisher: n.publisher, journal: n.journal, catchingUp: n.members.catchingUp}
+	n.hostnames = &hostnameService{actor: n.actor(), state: n.State, peers: n.peers, lookups: n.lookups}
+	n.beacons = &beacons{propose: n.Propose, state: n.State, actor: n.actor(), log: n.log}
+	n.switcher = &switcher{checks: n.vantage.checks, prober: n.vantage.prober, callOnce: n.notifier.Once}
+}
+
+// connectReporting creates the components that answer operators' questions. It must follow connectCluster.
+func (n *Node) connectReporting() {
+	served := n.publisher.snapshot
+	n.evidence = &evidenceService{
+		node: n.cfg.Node, id: n.id.get, state: n.State, peers: n.peers, vantage: n.vantage,
+		snapshot: served, local: n.publisher.localInputs, recentChanges: n.events.edgesOf,
+	}
+	n.windows = &windowService{
+		state: n.State, peers: n.peers, recorder: n.recorder, dns: n.dns, publisher: n.publisher,
+		settled: n.confirmer.settled, leaderless: n.leaders.leaderless, started: n.started,
+	}
+	n.residual = &residualService{state: n.State, peers: n.peers, snapshot: served}
+	n.traffic = newTrafficService(trafficConfig{node: n.cfg.Node, id: n.id.get, state: n.State, peers: n.peers, dns: n.dns, snapshot: served, log: n.log}, n.started)
+	n.drillEnv = &clusterEnv{
+		drillWindows: n.windows, state: n.State, snapshot: served, status: n.Cluster, compile: n.Draft, settle: n.Settle,
+		evidence: n.Evidence, findResidual: n.Residual, callWebhook: n.notifier.Call, patroniChecks: n.switcher.patroniChecks,
+	}
+	n.backups = &backups{
+		cfg: n.cfg.Backup, node: n.cfg.Node, version: n.opts.Version, state: n.State, open: n.keeper.open, log: n.log,
+		audit: func(a policy.Act) error { return n.glass.Note(a) },
+	}
+}
+
+// connectZones creates the components that deal with other nameservers. It must follow connectCluster.
+func (n *Node) connectZones() {
+	guard := probes.Guard{Allow: n.cfg.Probing.Allow, Own: ownPorts(n.cfg)}
+	wall := func() time.Time { return n.wall() }
+	n.outgoing = newOutgoing(outgoingConfig{
+		node: n.cfg.Node, state: n.State, changed: n.Changed, awaitPublished: n.publisher.wait, peers: n.peers,
+		dns: n.dns, unseal: n.keeper.open, tsigKey: n.tsigKey, guard: guard, log: n.log,
+	}, n.port, n.registry)
+	n.fetching = &fetching{
+		id: n.id.get, state: n.State, peers: n.peers, leaders: n.leaders, where: n.members.where, setLocal: n.publisher.change, wall: wall,
+		tsigKey: n.tsigKey, secret: n.secret, guard: guard, crashes: n.crashes, memory: n.opts.Memory, log: n.log,
+	}
+	n.fetching.open(n.port, n.registry)
+	n.signing = &signingService{
+		cfg: n.cfg, state: n.State, peers: n.peers, others: n.members.others, keys: n.keeper, dns: n.dns, wall: wall,
+		settle: n.Settle, secondariesBehind: n.outgoing.secondariesBehind, queryFailed: n.lookups.failures.Inc, log: n.log,
+	}
+	n.delegations = &delegationChecker{state: n.State, guard: guard, queryFailed: n.lookups.failures.Inc}
+}
+
+// actor returns the name under which this node's own changes appear in the audit log.
+func (n *Node) actor() string { return "node/" + n.cfg.Node }
 
 // openDNS opens the DNS sockets and the certificate for DNS over TLS, and creates the server.
 func (n *Node) openDNS() error {
@@ -313,8 +384,8 @@ func (n *Node) secret(name string) (string, error) {
 	return string(v), err
 }
 
-// removed reports whether a member was removed, so that its connections are refused.
-func (n *Node) removed(id string) bool { return n.State().Removed.Has(id) }
+// isRemoved reports whether a member was removed, so that its connections are refused.
+func isRemoved(s *policy.State, id string) bool { return s.Removed.Has(id) }
 
 func (n *Node) closeListeners() {
 	for _, l := range []net.Listener{n.api, n.socket, n.cluster} {
@@ -325,13 +396,6 @@ func (n *Node) closeListeners() {
 	if n.sockets != nil {
 		n.sockets.Close()
 	}
-}
-
-func (n *Node) id() string {
-	if p := n.serverID.Load(); p != nil {
-		return *p
-	}
-	return ""
 }
 
 // Run serves until ctx is done or a new process has replaced this one. It stops the API and Raft first, then the
@@ -351,12 +415,12 @@ func (n *Node) Run(ctx context.Context) error {
 	lasting, lastingCtx := errgroup.WithContext(outer)
 	lasting.Go(func() error { return n.journal.Run(lastingCtx) })
 	lasting.Go(func() error { return n.publisher.Run(lastingCtx) })
-	lasting.Go(func() error { return n.leftFile.Run(lastingCtx) })
-	lasting.Go(func() error { return n.traffic.Run(lastingCtx) })
-	lasting.Go(func() error { return n.tap.Run(lastingCtx) })
+	lasting.Go(func() error { return n.recorder.leftFile.Run(lastingCtx) })
+	lasting.Go(func() error { return n.traffic.rates.Run(lastingCtx) })
+	lasting.Go(func() error { return n.traffic.tap.Run(lastingCtx) })
 	lasting.Go(func() error { return n.telemetry.Run(lastingCtx) })
-	if n.journalled != nil {
-		n.adopt(n.journalled)
+	if n.journal.journalled != nil {
+		n.adopt(n.journal.journalled)
 	}
 	work, workCtx := errgroup.WithContext(ctx)
 	reachable, unreachable := context.WithCancel(outer)
@@ -373,28 +437,28 @@ func (n *Node) Run(ctx context.Context) error {
 		work.Go(func() error { return w.Run(workCtx) })
 	}
 	work.Go(func() error { n.crashes.Run(workCtx); return nil })
-	work.Go(func() error { return n.crashes.Do(workCtx, n.prober.Run) })
-	work.Go(func() error { return n.references.Run(workCtx) })
+	work.Go(func() error { return n.crashes.Do(workCtx, n.vantage.prober.Run) })
+	work.Go(func() error { return n.vantage.references.Run(workCtx) })
 	work.Go(func() error { return n.lookups.Run(workCtx) })
 	work.Go(func() error { return n.fetching.relay(workCtx) })
 	work.Go(func() error { return n.fetching.expire(workCtx) })
 	work.Go(func() error { return n.pulse(workCtx) })
 	work.Go(func() error { return n.report(workCtx) })
-	work.Go(func() error { return n.keepUp(workCtx) })
-	work.Go(func() error { return n.keepSigningClock(workCtx) })
-	work.Go(func() error { return n.look(workCtx) })
+	work.Go(func() error { return n.members.keepUp(workCtx) })
+	work.Go(func() error { return n.signing.keepSigningClock(workCtx) })
+	work.Go(func() error { return n.members.look(workCtx) })
 	work.Go(func() error { return n.beacons.Run(workCtx) })
-	work.Go(func() error { return n.transfers.Run(workCtx) })
-	work.Go(func() error { return n.watches.Run(workCtx) })
-	work.Go(func() error { return n.onlooker.Run(workCtx) })
-	work.Go(func() error { return n.keepHistory(workCtx) })
+	work.Go(func() error { return n.outgoing.Run(workCtx) })
+	work.Go(func() error { return n.recorder.watches.Run(workCtx) })
+	work.Go(func() error { return n.recorder.onlooker.Run(workCtx) })
+	work.Go(func() error { return n.evidence.keepHistory(workCtx) })
 	work.Go(func() error { return n.backups.Run(workCtx) })
 	work.Go(func() error {
 		defer close(parted)
-		return n.takePart(workCtx)
+		return n.members.takePart(workCtx)
 	})
-	work.Go(func() error { return n.arrive(workCtx) })
-	work.Go(func() error { return n.agree(workCtx) })
+	work.Go(func() error { return n.members.arrive(workCtx) })
+	work.Go(func() error { return n.members.agree(workCtx) })
 	work.Go(func() error { return n.succeeded(workCtx) })
 	work.Go(func() error { // the long-lived group ends early only on failure, which stops the node
 		select {
@@ -431,17 +495,17 @@ func (n *Node) adopt(s *policy.State) {
 		n.notifier.Saw(before, s)
 	}
 	n.cookies.take(s.Cluster.Cookies)
-	n.updateProbes()
+	n.vantage.updateProbes()
 	var others []string
-	for _, m := range nodesOf(s, n.id()) {
+	for _, m := range nodesOf(s, n.id.get()) {
 		others = append(others, m.Cluster)
 	}
-	n.references.SetTargets(others)
+	n.vantage.references.SetTargets(others)
 }
 
 // others returns the other nodes, with the addresses at which they were last found.
-func (n *Node) others() []policy.Member {
-	list := nodesOf(n.State(), n.id())
+func (n *manager) others() []policy.Member {
+	list := nodesOf(n.state(), n.id.get())
 	for i, m := range list {
 		list[i].Cluster = n.where(m.ID, m.Cluster)
 	}

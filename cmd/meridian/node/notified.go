@@ -44,15 +44,13 @@ func (n *Node) newNotifier() *notify.Notifier {
 // watchMembers tells the notifier which members have gone silent. It does nothing without a leader; the next leader
 // checks again.
 func (n *Node) watchMembers(s *policy.State) {
-	if s.Receivers.Len() == 0 || n.leaderless() > 0 {
+	if s.Receivers.Len() == 0 || n.leaders.leaderless() > 0 {
 		return
 	}
-	n.leaderMu.Lock()
-	leads := n.leader == n.id()
-	n.leaderMu.Unlock()
-	for id, age := range n.hearing.ages() {
-		if m, ok := s.Members.Get(id); ok && id != n.id() {
-			n.notifier.Lost(m.Node, time.Duration(age) > silence, leads, time.Duration(age), func() policy.Spare { return *n.spare(n.heard()) })
+	leads := n.leaders.leaderID() == n.id.get()
+	for id, age := range n.vantage.hearing.ages() {
+		if m, ok := s.Members.Get(id); ok && id != n.id.get() {
+			n.notifier.Lost(m.Node, time.Duration(age) > silence, leads, time.Duration(age), func() policy.Spare { return *n.vantage.spare(n.vantage.heard()) })
 		}
 	}
 }
@@ -75,15 +73,15 @@ func (n *Node) answerNotified() {
 
 // delivers returns the member that delivers notifications, which is the leader, and whether that is this node.
 func (n *Node) delivers() (m policy.Member, self bool, err error) {
-	store := n.store.Load()
+	store := n.members.raft()
 	if store == nil {
-		return m, false, policy.Errorf(policy.Unavailable, "this node cannot reach a leader: %s", n.problem())
+		return m, false, policy.Errorf(policy.Unavailable, "this node cannot reach a leader: %s", n.members.problem())
 	}
 	m, ok := n.State().Members.Get(store.Status().Leader)
 	if !ok {
 		return m, false, policy.Errorf(policy.Unavailable, "there is no leader, so notifications are not being sent")
 	}
-	return m, m.ID == n.id(), nil
+	return m, m.ID == n.id.get(), nil
 }
 
 // Notifications returns the delivery status of each receiver, as the leader knows it.
@@ -92,7 +90,7 @@ func (n *Node) Notifications(ctx context.Context) (out policy.Notifications, err
 	if err != nil || self {
 		return n.notifier.Standing(), err
 	}
-	err = n.call(ctx, m.Cluster, "notified", struct{}{}, &out)
+	err = n.peers.call(ctx, m.Cluster, "notified", struct{}{}, &out)
 	return out, err
 }
 
@@ -108,6 +106,6 @@ func (n *Node) TestNotification(ctx context.Context, name string) (d policy.Deli
 	if self {
 		return n.notifier.Test(ctx, name)
 	}
-	err = n.call(ctx, m.Cluster, "notify", name, &d)
+	err = n.peers.call(ctx, m.Cluster, "notify", name, &d)
 	return d, err
 }

@@ -4,11 +4,15 @@ import (
 	"cmp"
 	"container/list"
 	"context"
+	"encoding/json"
 	"maps"
 	"net/netip"
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 
 	"github.com/meridian-gtm/meridian/policy"
 )
@@ -40,8 +44,35 @@ type observations struct {
 	order list.List // of *observationCell, oldest first
 }
 
+// residualService finds the clients that still reach drained endpoints, from the observations of all nodes.
+type residualService struct {
+	state    func() *policy.State
+	peers    *rpcClient
+	snapshot func() *snapshot.Snapshot // returns the served snapshot, or nil
+
+	observed observations
+}
+
+// handle registers the calls by which other nodes read this node's observations.
+func (n *residualService) handle(port *peer.Port) {
+	port.Handle("sources", func(_ context.Context, _ string, body []byte) ([]byte, error) {
+		var q policy.ResidualQuery
+		if err := json.Unmarshal(body, &q); err != nil {
+			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
+		}
+		return json.Marshal(n.observed.sources(q))
+	})
+	port.Handle("residual", func(_ context.Context, _ string, body []byte) ([]byte, error) {
+		var q policy.ResidualQuery
+		if err := json.Unmarshal(body, &q); err != nil {
+			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
+		}
+		return json.Marshal(n.observed.find(q))
+	})
+}
+
 // Observe records which clients were seen at endpoints, as reported by access logs.
-func (n *Node) Observe(batch []policy.Observation) { n.observed.take(batch, time.Now()) }
+func (n *residualService) Observe(batch []policy.Observation) { n.observed.take(batch, time.Now()) }
 
 // take stores a batch of observations received at now.
 func (o *observations) take(batch []policy.Observation, now time.Time) {
@@ -136,8 +167,8 @@ func sortResidual(items []policy.Residual) []policy.Residual {
 }
 
 // Residual asks every node which clients still came to drained targets in a period, and adds their locations.
-func (n *Node) Residual(ctx context.Context, q policy.ResidualQuery) (out policy.Residuals) {
-	replies := askAll(ctx, n, nodesOf(n.State(), ""), time.Second, "residual", q, func(context.Context) ([]policy.Residual, error) { return n.observed.find(q), nil })
+func (n *residualService) Residual(ctx context.Context, q policy.ResidualQuery) (out policy.Residuals) {
+	replies := askAll(ctx, n.peers, nodesOf(n.state(), ""), time.Second, "residual", q, func(context.Context) ([]policy.Residual, error) { return n.observed.find(q), nil })
 	sum := map[observationKey]*policy.Residual{}
 	for _, from := range replies {
 		if from.err != nil {
@@ -158,7 +189,7 @@ func (n *Node) Residual(ctx context.Context, q policy.ResidualQuery) (out policy
 			}
 		}
 	}
-	snap := n.publisher.snapshot()
+	snap := n.snapshot()
 	for _, r := range sum {
 		if snap != nil {
 			w := snap.Where(r.Client.Addr())
@@ -202,9 +233,9 @@ func (o *observations) sources(q policy.ResidualQuery) logSources {
 
 // logsCover reports whether there is a log that has named a query's targets, and every such log continued into its
 // period. A log that merely ends may no longer be sent.
-func (n *Node) logsCover(ctx context.Context, q policy.ResidualQuery) bool {
+func (n *residualService) logsCover(ctx context.Context, q policy.ResidualQuery) bool {
 	naming, current := map[string]bool{}, map[string]bool{}
-	for _, r := range askAll(ctx, n, nodesOf(n.State(), ""), time.Second, "sources", q, func(context.Context) (logSources, error) { return n.observed.sources(q), nil }) {
+	for _, r := range askAll(ctx, n.peers, nodesOf(n.state(), ""), time.Second, "sources", q, func(context.Context) (logSources, error) { return n.observed.sources(q), nil }) {
 		if r.err != nil {
 			return false
 		}

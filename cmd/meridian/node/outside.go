@@ -22,8 +22,9 @@ const (
 	lookFast   = 50 * time.Millisecond // between queries to a node, at first
 	lookSlow   = time.Second
 	fastFor    = 3 * time.Second
-	lookAfter  = 2 * time.Second  // how long a watch outlasts the TTL window
-	longestAsk = 15 * time.Minute // for one watch
+	lookAfter  = 2 * time.Second        // how long a watch outlasts the TTL window
+	longestAsk = 15 * time.Minute       // for one watch
+	drillPoll  = 250 * time.Millisecond // between checks for drills that silence nodes
 	dnsWithin  = time.Second
 )
 
@@ -117,7 +118,7 @@ func (o *onlooker) begin(l *looked) {
 func (o *onlooker) Run(ctx context.Context) error {
 	var all sync.WaitGroup
 	defer all.Wait()
-	all.Go(func() { _ = every(ctx, drillTick, o.drills) })
+	all.Go(func() { _ = every(ctx, drillPoll, o.drills) })
 	for {
 		select {
 		case <-ctx.Done():

@@ -7,12 +7,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/meridian-gtm/meridian/raftstore/peer"
+
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/history"
 	"github.com/meridian-gtm/meridian/policy"
 )
-
-// historyDir holds the health history.
-const historyDir = "history"
 
 // historyRequest asks a node for its history of some checks. From and To are ages, so that clocks need not agree.
 type historyRequest struct {
@@ -32,11 +31,11 @@ type historyOf struct {
 }
 
 // keepHistory records the health history until ctx is done.
-func (n *Node) keepHistory(ctx context.Context) error {
+func (n *evidenceService) keepHistory(ctx context.Context) error {
 	var known *checkList
 	return n.past.Run(ctx, func() (checks []string, verdict func(string) (policy.Status, bool)) {
-		s := n.State()
-		if list := n.checks.of(s); list != known {
+		s := n.state()
+		if list := n.vantage.checks(s); list != known {
 			known, checks = list, make([]string, 0, len(list.checks))
 			for i := range list.checks {
 				checks = append(checks, list.checks[i].ID)
@@ -50,14 +49,14 @@ func (n *Node) keepHistory(ctx context.Context) error {
 }
 
 // sampled adds one of this vantage's samples to the history, unless it says nothing about the target.
-func (n *Node) sampled(check string, s policy.Sample, _, _ policy.Opinion) {
+func (n *evidenceService) sampled(check string, s policy.Sample) {
 	if !s.Refused && !s.Blind {
 		n.past.Sample(check, s.OK, time.Duration(s.Took))
 	}
 }
 
 // tellHistory reads this node's part of the history.
-func (n *Node) tellHistory(ask historyRequest) (historyAnswer, error) {
+func (n *evidenceService) tellHistory(ask historyRequest) (historyAnswer, error) {
 	now := time.Now()
 	from, to := now.Add(-ask.From), now.Add(-ask.To)
 	answer := historyAnswer{}
@@ -82,8 +81,8 @@ func (n *Node) tellHistory(ask historyRequest) (historyAnswer, error) {
 }
 
 // History asks every node for its history of an endpoint's checks, waiting at most two seconds, and merges the replies.
-func (n *Node) History(ctx context.Context, q policy.HistoryQuery) (policy.EndpointHistory, error) {
-	s := n.State()
+func (n *evidenceService) History(ctx context.Context, q policy.HistoryQuery) (policy.EndpointHistory, error) {
+	s := n.state()
 	pool, e, err := endpoint(s, q.Endpoint)
 	if err != nil {
 		return policy.EndpointHistory{}, err
@@ -94,7 +93,7 @@ func (n *Node) History(ctx context.Context, q policy.HistoryQuery) (policy.Endpo
 		Endpoint: policy.EndpointID(pool.Name, e.Name), From: q.From.UTC(), To: q.To.UTC(), Step: policy.Duration(step), Checks: []policy.CheckHistory{}, Missing: []string{},
 	}
 	ask := historyRequest{From: now.Sub(q.From), To: now.Sub(q.To), Step: step}
-	checks := n.checks.of(s)
+	checks := n.vantage.checks(s)
 	for _, at := range checks.of[h.Endpoint] {
 		ask.Checks = append(ask.Checks, checks.checks[at].ID)
 		h.Checks = append(h.Checks, policy.CheckHistory{Check: checks.checks[at].ID, Monitor: checks.checks[at].Monitor.Name, Timeline: []policy.TimelinePoint{}, Vantages: []policy.VantageHistory{}})
@@ -115,11 +114,11 @@ func (n *Node) History(ctx context.Context, q policy.HistoryQuery) (policy.Endpo
 }
 
 // askHistory returns each node's history: this node's first, then the others' by label. Agents keep none.
-func (n *Node) askHistory(ctx context.Context, s *policy.State, ask historyRequest) []reply[historyAnswer] {
+func (n *evidenceService) askHistory(ctx context.Context, s *policy.State, ask historyRequest) []reply[historyAnswer] {
 	members := nodesOf(s, n.id())
 	slices.SortFunc(members, func(a, b policy.Member) int { return strings.Compare(a.Node+a.ID, b.Node+b.ID) })
-	members = append([]policy.Member{{ID: n.id(), Node: n.cfg.Node}}, members...)
-	return askAll(ctx, n, members, settleFor, "history", ask, func(context.Context) (historyAnswer, error) { return n.tellHistory(ask) })
+	members = append([]policy.Member{{ID: n.id(), Node: n.node}}, members...)
+	return askAll(ctx, n.peers, members, settleFor, "history", ask, func(context.Context) (historyAnswer, error) { return n.tellHistory(ask) })
 }
 
 // joinHistory merges the nodes' histories of a check. Samples stay separate by vantage. Each point of the verdict comes
@@ -158,8 +157,8 @@ func joinHistory(c *policy.CheckHistory, told []reply[historyAnswer]) {
 }
 
 // answerHistory registers the call by which other nodes read this node's history.
-func (n *Node) answerHistory() {
-	n.port.Handle("history", func(_ context.Context, _ string, body []byte) ([]byte, error) {
+func (n *evidenceService) answerHistory(port *peer.Port) {
+	port.Handle("history", func(_ context.Context, _ string, body []byte) ([]byte, error) {
 		var ask historyRequest
 		if err := json.Unmarshal(body, &ask); err != nil || ask.Step < history.Finest || ask.From < ask.To || ask.From > history.Span+time.Hour || int64((ask.From-ask.To)/ask.Step) > history.MaxPoints+1 {
 			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)

@@ -14,13 +14,12 @@ func TestHistoryOfOneNode(t *testing.T) {
 	s := judged(stateWith(1), map[string]policy.Status{"web/a@tcp": down})
 	n := seeing(t, s)
 	n.past = history.Open(t.TempDir(), quiet())
-	n.events.keep = n.past.Edge
 	end := time.Now().Truncate(history.Finest)
 	n.past.SetChecks([]string{"web/a@tcp"})
-	n.sampled("web/a@tcp", policy.Sample{OK: true, Took: policy.Duration(20 * time.Millisecond)}, policy.Opinion{}, policy.Opinion{})
-	n.sampled("web/a@tcp", policy.Sample{OK: false}, policy.Opinion{}, policy.Opinion{})
-	n.sampled("web/a@tcp", policy.Sample{Refused: true}, policy.Opinion{}, policy.Opinion{})
-	n.sampled("web/a@tcp", policy.Sample{Blind: true}, policy.Opinion{}, policy.Opinion{})
+	n.sampled("web/a@tcp", policy.Sample{OK: true, Took: policy.Duration(20 * time.Millisecond)})
+	n.sampled("web/a@tcp", policy.Sample{OK: false})
+	n.sampled("web/a@tcp", policy.Sample{Refused: true})
+	n.sampled("web/a@tcp", policy.Sample{Blind: true})
 	n.past.Tick(end, func(check string) (policy.Status, bool) {
 		v, ok := s.Verdicts.Get(check)
 		return v.Status, ok

@@ -9,7 +9,10 @@ import (
 )
 
 // primaryMetrics is the Prometheus collector for the primaries and replicas of database pools.
-type primaryMetrics struct{ node *Node }
+type primaryMetrics struct{ service *evidenceService }
+
+// collector returns the metrics of database pools.
+func (n *evidenceService) collector() prometheus.Collector { return primaryMetrics{n} }
 
 var (
 	primaryDesc = prometheus.NewDesc("meridian_database_primary", "1 for the endpoint that receives a pool's writes.", []string{"pool", "endpoint"}, nil)
@@ -26,7 +29,7 @@ func (m primaryMetrics) Describe(ch chan<- *prometheus.Desc) {
 }
 
 func (m primaryMetrics) Collect(ch chan<- prometheus.Metric) {
-	v := m.node.view()
+	v := m.service.view()
 	gauge := func(d *prometheus.Desc, value float64, labels ...string) {
 		ch <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
 	}

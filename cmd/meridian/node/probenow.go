@@ -21,13 +21,13 @@ type probeRequest struct {
 
 // Probe probes an endpoint now and returns the result. vantage defaults to this node, and monitor to the endpoint's
 // only one.
-func (n *Node) Probe(ctx context.Context, id, vantage, monitor string) (policy.ProbeResult, error) {
-	s := n.State()
+func (n *evidenceService) Probe(ctx context.Context, id, vantage, monitor string) (policy.ProbeResult, error) {
+	s := n.state()
 	pool, e, err := endpoint(s, id)
 	if err != nil {
 		return policy.ProbeResult{}, err
 	}
-	c, err := chosen(n.checks.of(s), policy.EndpointID(pool.Name, e.Name), monitor)
+	c, err := chosen(n.vantage.checks(s), policy.EndpointID(pool.Name, e.Name), monitor)
 	if err != nil {
 		return policy.ProbeResult{}, err
 	}
@@ -40,11 +40,11 @@ func (n *Node) Probe(ctx context.Context, id, vantage, monitor string) (policy.P
 	}
 	var r policy.ProbeResult
 	if m.ID == n.id() {
-		r, err = n.prober.Now(ctx, *c)
+		r, err = n.vantage.prober.Now(ctx, *c)
 	} else {
 		limit, cancel := context.WithTimeout(ctx, time.Duration(c.Monitor.Timeout)+evidenceWithin)
 		defer cancel()
-		err = n.call(limit, m.Cluster, "probe", probeRequest{c.ID, c.Key}, &r)
+		err = n.peers.call(limit, m.Cluster, "probe", probeRequest{c.ID, c.Key}, &r)
 		if lost := new(peer.CallError); errors.As(err, &lost) {
 			err = policy.Errorf(policy.Unavailable, "vantage %s %s", m.Node, unreachable(lost.Err))
 		}

@@ -33,7 +33,7 @@ func (p *publisher) watchLeaving(ctx context.Context) {
 		p.leaving = nil
 		p.mu.Unlock()
 		for _, d := range list {
-			for _, gone := range []<-chan struct{}{d.left, p.other.ended} {
+			for _, gone := range []<-chan struct{}{d.left, p.other.done()} {
 				select {
 				case <-gone:
 				case <-ctx.Done():

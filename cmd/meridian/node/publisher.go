@@ -61,12 +61,22 @@ type departure struct {
 	before    bool            // only the previous process served next
 }
 
+// newPublisher returns a publisher for the node with the given label, which serves states as soon as they arrive.
 func newPublisher(node string, server *dnsserver.Server, ev *events, log *slog.Logger) *publisher {
 	return &publisher{
 		node: node, server: server, events: ev, log: log, other: newPredecessor(nil, func() {}),
 		wake: make(chan struct{}, 1), left: make(chan struct{}, 1), advanced: make(chan struct{}), telling: over,
 	}
 }
+
+// resume prepares the publisher to continue from an earlier process, and holds back serving until Release. base is
+// the journal's state, or nil, and old serves DNS until this process does. It must be called before Run.
+func (p *publisher) resume(base *policy.State, old *predecessor) {
+	p.base, p.other, p.held = base, old, true
+}
+
+// onSwap has f called for each swap once the previous view is out of use. It must be called before Run.
+func (p *publisher) onSwap(f func(leaving)) { p.saw = f }
 
 // give hands the publisher a new state. It ignores one that is not later than the current one (I-02).
 func (p *publisher) give(s *policy.State) {
@@ -307,9 +317,9 @@ func (p *publisher) view(old *dnsserver.View, state *policy.State, local snapsho
 	return next
 }
 
-// given is the newest state and local facts.
-func (p *publisher) given() (*policy.State, snapshot.Local) {
+// localInputs returns the current local inputs.
+func (p *publisher) localInputs() snapshot.Local {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.state, p.local
+	return p.local
 }

@@ -10,6 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/meridian-gtm/meridian/raftstore/peer"
+
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/dnsserver"
@@ -197,25 +199,25 @@ type queriesRequest struct {
 }
 
 // Sample turns query sampling on or off on every node, waiting at most a second, and returns the resulting status.
-func (n *Node) Sample(ctx context.Context, r policy.SampleRequest) policy.QuerySample {
+func (n *trafficService) Sample(ctx context.Context, r policy.SampleRequest) policy.QuerySample {
 	n.log.Info("query sampling changed", "oneOf", r.Every, "for", time.Duration(r.For))
 	return n.askQueries(ctx, "sample", r, func() policy.QuerySample { return n.sampleHere(r) }, 0)
 }
 
 // Queries returns the latest sampled queries of all nodes, newest first. It waits at most a second.
-func (n *Node) Queries(ctx context.Context, limit int) policy.QuerySample {
+func (n *trafficService) Queries(ctx context.Context, limit int) policy.QuerySample {
 	return n.askQueries(ctx, "queries", queriesRequest{limit}, func() policy.QuerySample { return n.tap.tell(limit, time.Now()) }, limit)
 }
 
 // sampleHere turns sampling on or off on this node, and returns its status.
-func (n *Node) sampleHere(r policy.SampleRequest) policy.QuerySample {
+func (n *trafficService) sampleHere(r policy.SampleRequest) policy.QuerySample {
 	n.tap.turn(r, time.Now())
 	return n.tap.tell(0, time.Now())
 }
 
 // askQueries makes a sampling call to every node, and merges the replies.
-func (n *Node) askQueries(ctx context.Context, call string, ask any, here func() policy.QuerySample, limit int) policy.QuerySample {
-	replies := askAll(ctx, n, nodesOf(n.State(), ""), time.Second, call, ask, func(context.Context) (policy.QuerySample, error) { return here(), nil })
+func (n *trafficService) askQueries(ctx context.Context, call string, ask any, here func() policy.QuerySample, limit int) policy.QuerySample {
+	replies := askAll(ctx, n.peers, nodesOf(n.state(), ""), time.Second, call, ask, func(context.Context) (policy.QuerySample, error) { return here(), nil })
 	out := policy.QuerySample{Items: []policy.SampledQuery{}, Missing: []string{}}
 	for _, r := range replies {
 		if r.err != nil {
@@ -260,16 +262,17 @@ func joinQueries(out *policy.QuerySample, told policy.QuerySample, now time.Time
 	}
 }
 
-// answerQueries registers the calls by which other nodes control and read query sampling.
-func (n *Node) answerQueries() {
-	n.port.Handle("sample", func(_ context.Context, _ string, body []byte) ([]byte, error) {
+// answerQueries registers the calls by which other nodes read query rates and control query sampling.
+func (n *trafficService) answerQueries(port *peer.Port) {
+	port.Handle("stats", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.tellStats()) })
+	port.Handle("sample", func(_ context.Context, _ string, body []byte) ([]byte, error) {
 		var r policy.SampleRequest
 		if err := json.Unmarshal(body, &r); err != nil || r.Every < 0 || r.For > policy.MaxSampling {
 			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
 		}
 		return json.Marshal(n.sampleHere(r))
 	})
-	n.port.Handle("queries", func(_ context.Context, _ string, body []byte) ([]byte, error) {
+	port.Handle("queries", func(_ context.Context, _ string, body []byte) ([]byte, error) {
 		var r queriesRequest
 		if err := json.Unmarshal(body, &r); err != nil || r.Limit < 0 {
 			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
@@ -279,8 +282,8 @@ func (n *Node) answerQueries() {
 }
 
 // countryOf returns the country in which this node locates an address, or "".
-func (n *Node) countryOf(a netip.Addr) string {
-	if snap := n.publisher.snapshot(); snap != nil {
+func (n *trafficService) countryOf(a netip.Addr) string {
+	if snap := n.snapshot(); snap != nil {
 		return snap.Where(a).Country
 	}
 	return ""

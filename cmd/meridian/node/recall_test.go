@@ -68,9 +68,8 @@ func TestEmptiedJournal(t *testing.T) {
 	})
 	at := n1.State().Index
 	empty(n1)
-	n1 = &Node{keeper: n1.keeper, log: quiet()}
-	if err := n1.openJournal(); err != nil || !n1.kept || n1.journalled.Index < at {
-		t.Errorf("the only node is at %d of %d, and that is all: %v, %v", n1.journalled.Index, at, n1.kept, err)
+	if j, err := openJournal(n1.keeper, quiet()); err != nil || !j.kept || j.journalled.Index < at {
+		t.Errorf("the only node is at %d of %d, and that is all: %v, %v", j.journalled.Index, at, j.kept, err)
 	}
 
 	n1, stop = runs(t, first)
@@ -81,9 +80,8 @@ func TestEmptiedJournal(t *testing.T) {
 	})
 	stop2()
 	empty(n1)
-	n1 = &Node{keeper: n1.keeper, log: quiet()}
-	if err := n1.openJournal(); err != nil || n1.kept {
-		t.Errorf("one of two is at %d, and that is all: %v, %v", n1.journalled.Index, n1.kept, err)
+	if j, err := openJournal(n1.keeper, quiet()); err != nil || j.kept {
+		t.Errorf("one of two is at %d, and that is all: %v, %v", j.journalled.Index, j.kept, err)
 	}
 }
 
@@ -102,9 +100,9 @@ func TestDamageOfAllThatIsNew(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	opened := func() *Node {
-		n := &Node{keeper: &keeper{dir: dir}, log: quiet()}
-		if err := n.openJournal(); err != nil {
+	opened := func() *nodeJournal {
+		n, err := openJournal(newKeeper(dir), quiet())
+		if err != nil {
 			t.Fatal(err)
 		}
 		return n

@@ -48,7 +48,7 @@ type Relative struct {
 // NewRecovery reads a node's data and contacts the other nodes. It returns an error if recovery is unnecessary or would
 // lose data, and changes nothing.
 func NewRecovery(ctx context.Context, cfg Config, log *slog.Logger) (_ *Recovery, err error) {
-	r := &Recovery{cfg: cfg, log: log, keeper: &keeper{dir: cfg.DataDir}, id: randomID(), stop: func() {}}
+	r := &Recovery{cfg: cfg, log: log, keeper: newKeeper(cfg.DataDir), id: randomID(), stop: func() {}}
 	defer func() {
 		if err != nil {
 			r.Close()
@@ -245,13 +245,13 @@ func (r *Recovery) Run() (err error) {
 	if err != nil {
 		return err
 	}
-	made := &keeper{dir: r.keeper.path(recoveringDir)}
-	if err := os.RemoveAll(made.dir); err != nil { // left by an interrupted run
+	made := newKeeper(r.keeper.path(recoveringDir))
+	if err := os.RemoveAll(made.root()); err != nil { // left by an interrupted run
 		return err
 	}
 	defer func() {
 		if err != nil {
-			err = errors.Join(fmt.Errorf("nothing has been changed: %w", err), os.RemoveAll(made.dir))
+			err = errors.Join(fmt.Errorf("nothing has been changed: %w", err), os.RemoveAll(made.root()))
 		}
 	}()
 	if err := made.keep(r.id, s.Cluster.ID, s.Cluster.CA, r.cert, r.key, nil); err != nil {
@@ -266,13 +266,13 @@ func (r *Recovery) Run() (err error) {
 	if err := journal.Write(made.path(journalDir), next, r.log); err != nil {
 		return err
 	}
-	if err := inherit(made.dir, r.cfg.DataDir); err != nil {
+	if err := inherit(made.root(), r.cfg.DataDir); err != nil {
 		return err
 	}
-	if err := syncDir(made.dir); err != nil {
+	if err := syncDir(made.root()); err != nil {
 		return err
 	}
-	if err := os.Rename(made.dir, r.keeper.path(recoveredDir)); err != nil {
+	if err := os.Rename(made.root(), r.keeper.path(recoveredDir)); err != nil {
 		return err
 	}
 	return syncDir(r.cfg.DataDir)
@@ -297,15 +297,15 @@ func inherit(dir, from string) error {
 }
 
 // behind reports whether the cluster was recovered without a member. Unlike a removed member, it may rejoin.
-func (n *Node) behind(id string) bool {
-	at, ok := n.State().Removed.Get(id)
+func behind(s *policy.State, id string) bool {
+	at, ok := s.Removed.Get(id)
 	return ok && at == policy.LeftBehind
 }
 
 // takeOver swaps in the data that a recovery has written, if any, and keeps the old data aside. If it is interrupted,
 // the next call continues.
 func (k *keeper) takeOver() error {
-	made := &keeper{dir: k.path(recoveredDir)}
+	made := newKeeper(k.path(recoveredDir))
 	if _, err := os.Stat(made.dir); errors.Is(err, os.ErrNotExist) {
 		return nil
 	}

@@ -87,14 +87,14 @@ func TestRecoveryIsCutOff(t *testing.T) {
 	eventually(t, "it is ready", func() bool { return n.Ready() == nil })
 	changes(t, n, 3)
 	stop()
-	k := &keeper{dir: cfg.DataDir}
+	k := newKeeper(cfg.DataDir)
 	if err := os.MkdirAll(k.path(filepath.Join(recoveringDir, raftDir)), 0o700); err != nil { // an incomplete recovery
 		t.Fatal(err)
 	}
 	for cut := range 7 {
 		was := n.State().Epoch
 		recovers(t, cfg)
-		made := &keeper{dir: k.path(recoveredDir)}
+		made := newKeeper(k.path(recoveredDir))
 		for i, part := range []string{raftDir, tlsDir, journalDir} { // perform the first cut steps of the swap
 			if cut > 2*i {
 				must(t, os.Rename(k.path(part), made.path(part+".before")))
@@ -104,7 +104,7 @@ func TestRecoveryIsCutOff(t *testing.T) {
 			}
 		}
 		n, stop = runs(t, cfg)
-		eventually(t, "it leads", func() bool { return n.store.Load() != nil && n.leaderless() == 0 })
+		eventually(t, "it leads", func() bool { return n.members.raft() != nil && n.leaders.leaderless() == 0 })
 		changes(t, n, 1)
 		if s := n.State(); s.Epoch != was+1 || !s.Secrets.Has("s2") {
 			t.Errorf("cut off after %d steps: epoch %d after %d", cut, s.Epoch, was)

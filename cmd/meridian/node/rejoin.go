@@ -17,7 +17,7 @@ var errLeft = errors.New("this node has given up its id")
 // rejoin makes the running node give up its ID and join under a new one, authenticated by its certificate. It keeps
 // serving its current state until it has caught up. It gives up its vote first, so the other nodes must have a majority
 // without it.
-func (n *Node) rejoin(why string) {
+func (n *manager) rejoin(why string) {
 	select {
 	case n.leaving <- why:
 	default: // already requested
@@ -25,18 +25,16 @@ func (n *Node) rejoin(why string) {
 }
 
 // leave moves the old ID's Raft data aside, and discards the state if it has diverged. Raft must have stopped.
-func (n *Node) leave(ctx context.Context, why string) error {
+func (n *manager) leave(ctx context.Context, why string) error {
 	n.port.ServeJoin(nil, nil)
 	n.port.ServeRejoin(nil)
 	n.store.Store(nil)
-	n.leaderMu.Lock()
-	n.leader = ""
-	n.leaderMu.Unlock()
+	n.leaders.forget()
 	if n.wrong.Swap(false) {
 		n.publisher.distrust()
 		n.journal.Forget()
 	}
-	n.log.Warn("this node is rejoining the cluster with a new id", "id", n.id(), "why", why)
+	n.log.Warn("this node is rejoining the cluster with a new id", "id", n.id.get(), "why", why)
 	for {
 		err := n.keeper.setAside(raftDir, asideSuffix)
 		if err == nil {
@@ -56,13 +54,13 @@ func (n *Node) leave(ctx context.Context, why string) error {
 const leftFor = "left-for-"
 
 // takeBack serves the request of the member from to join again under a new ID.
-func (n *Node) takeBack(ctx context.Context, from string, r peer.JoinRequest) (peer.JoinReply, error) {
+func (n *manager) takeBack(ctx context.Context, from string, r peer.JoinRequest) (peer.JoinReply, error) {
 	store := n.store.Load()
 	if store == nil {
 		return peer.JoinReply{}, policy.Errorf(policy.Unavailable, "this node cannot accept joins right now")
 	}
 	was, ok := store.State().Members.Get(from)
-	if n.behind(from) {
+	if behind(n.state(), from) {
 		if m, err := member(store.State(), r.NodeLabel, ""); err == nil && m.ID != r.NodeID && n.hears(m.ID) {
 			return peer.JoinReply{}, peer.NotMember(from) // another node has taken its label
 		}
@@ -76,7 +74,7 @@ func (n *Node) takeBack(ctx context.Context, from string, r peer.JoinRequest) (p
 }
 
 // part removes a member from Raft, and relabels it as being replaced by the ID next.
-func (n *Node) part(ctx context.Context, was policy.Member, next string) error {
+func (n *manager) part(ctx context.Context, was policy.Member, next string) error {
 	store := n.store.Load()
 	if store == nil {
 		return policy.Errorf(policy.Unavailable, "this node cannot accept joins right now")
@@ -91,7 +89,7 @@ func (n *Node) part(ctx context.Context, was policy.Member, next string) error {
 }
 
 // dismiss removes the old records of members that have rejoined under a new ID. Only the leader calls it.
-func (n *Node) dismiss(ctx context.Context) error {
+func (n *manager) dismiss(ctx context.Context) error {
 	s := n.store.Load().State()
 	for _, m := range s.Members.All {
 		next, left := strings.CutPrefix(m.Node, leftFor)
@@ -107,14 +105,14 @@ func (n *Node) dismiss(ctx context.Context) error {
 
 // askBack asks the node at addr to admit this one. It authenticates with the node's certificate if it has one, and
 // otherwise with its token.
-func (n *Node) askBack(ctx context.Context, addr string, r peer.JoinRequest) (peer.JoinReply, error) {
+func (n *manager) askBack(ctx context.Context, addr string, r peer.JoinRequest) (peer.JoinReply, error) {
 	was := n.port.Identity()
 	if was != nil {
 		reply, err := n.port.Rejoin(ctx, addr, r)
 		switch {
 		case err == nil || ctx.Err() != nil:
 			return reply, err
-		case n.opts.Token != "":
+		case n.token != "":
 			n.log.Info("could not rejoin with this node's certificate; trying its token", "at", addr, "error", err)
 		case policy.KindOf(err) == policy.NotFound:
 			return reply, policy.Errorf(policy.NotFound, "it is starting, or runs an older version that needs a token to rejoin: upgrade it, or start this node with MERIDIAN_TOKEN")
@@ -123,5 +121,5 @@ func (n *Node) askBack(ctx context.Context, addr string, r peer.JoinRequest) (pe
 			return reply, err
 		}
 	}
-	return peer.Join(ctx, addr, n.opts.Token, r)
+	return peer.Join(ctx, addr, n.token, r)
 }

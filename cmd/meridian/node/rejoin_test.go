@@ -90,7 +90,7 @@ func TestAMemberComesBackByItsCertificate(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, err := n1.takeBack(t.Context(), old.ID, peer.JoinRequest{NodeID: id, NodeLabel: "ns2", ClusterAddr: old.Cluster, DNS: old.DNS, Feature: old.Feature, CSR: csr}); err != nil {
+			if _, err := n1.members.takeBack(t.Context(), old.ID, peer.JoinRequest{NodeID: id, NodeLabel: "ns2", ClusterAddr: old.Cluster, DNS: old.DNS, Feature: old.Feature, CSR: csr}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -105,8 +105,8 @@ func TestARunningNodeJoinsAgain(t *testing.T) {
 	nodes, _, _ := threeNodes(t)
 	client := &dns.Client{Timeout: patience}
 	for _, n := range nodes[:2] { // the first leads
-		old := n.id()
-		n.rejoin("a test")
+		old := n.id.get()
+		n.members.rejoin("a test")
 		eventually(t, n.cfg.Node+" votes under another id", func() bool {
 			if _, _, err := client.Exchange(new(dns.Msg).SetQuestion("example.com.", dns.TypeA), n.cfg.DNS.Listen[0]); err != nil {
 				t.Fatalf("%s answers nobody: %v", n.cfg.Node, err)
@@ -120,7 +120,7 @@ func TestARunningNodeJoinsAgain(t *testing.T) {
 		if _, err := n.Propose(t.Context(), change.Change{Actor: "test", Body: change.PutSecret{Secret: policy.Secret{Name: "after", Sealed: []byte("x")}}}); err != nil {
 			t.Errorf("%s takes no writes: %v", n.cfg.Node, err)
 		}
-		eventually(t, n.cfg.Node+" has all there is", func() bool { return !n.store.Load().Held() })
+		eventually(t, n.cfg.Node+" has all there is", func() bool { return !n.members.raft().Held() })
 	}
 }
 
@@ -128,16 +128,16 @@ func TestARunningNodeJoinsAgain(t *testing.T) {
 func TestWhoIsNotTakenBack(t *testing.T) {
 	nodes, cfgs, stops := threeNodes(t)
 	n1, n2 := nodes[0], nodes[1]
-	eventually(t, "the third is heard", func() bool { m, _ := memberOf(n1, "ns3"); return n1.hears(m.ID) })
-	old := n2.id()
+	eventually(t, "the third is heard", func() bool { m, _ := memberOf(n1, "ns3"); return n1.members.hears(m.ID) })
+	old := n2.id.get()
 	_, csr, err := newRequest("x1")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := n1.takeBack(t.Context(), old, peer.JoinRequest{NodeID: "x1", NodeLabel: "ns2", ClusterAddr: "192.0.2.1:7300", Feature: policy.FeatureLevel - 1, CSR: csr}); policy.KindOf(err) != policy.Conflict || !strings.Contains(err.Error(), "feature level") {
+	if _, err := n1.members.takeBack(t.Context(), old, peer.JoinRequest{NodeID: "x1", NodeLabel: "ns2", ClusterAddr: "192.0.2.1:7300", Feature: policy.FeatureLevel - 1, CSR: csr}); policy.KindOf(err) != policy.Conflict || !strings.Contains(err.Error(), "feature level") {
 		t.Errorf("a node of an earlier version than the cluster needs: %v", err)
 	}
-	if _, err := n1.takeBack(t.Context(), old, peer.JoinRequest{NodeID: "x1", NodeLabel: "ns3", ClusterAddr: "192.0.2.1:7300", Feature: policy.FeatureLevel, CSR: csr}); policy.KindOf(err) == "" {
+	if _, err := n1.members.takeBack(t.Context(), old, peer.JoinRequest{NodeID: "x1", NodeLabel: "ns3", ClusterAddr: "192.0.2.1:7300", Feature: policy.FeatureLevel, CSR: csr}); policy.KindOf(err) == "" {
 		t.Errorf("it takes the label of another: %v", err)
 	}
 	if m, _ := memberOf(n1, "ns2"); m.ID != old || !m.Voter {
@@ -145,14 +145,14 @@ func TestWhoIsNotTakenBack(t *testing.T) {
 	}
 	stops[1]()
 	m, _ := memberOf(n1, "ns2")
-	if _, err := n1.expel(t.Context(), m, change.Change{Actor: "test"}); err != nil {
+	if _, err := n1.members.expel(t.Context(), m, change.Change{Actor: "test"}); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.RemoveAll(n2.keeper.path(raftDir)); err != nil {
 		t.Fatal(err)
 	}
 	n2, _ = runsAgain(t, cfgs[1])
-	eventually(t, "it is told that it was removed", n2.expelled)
+	eventually(t, "it is told that it was removed", n2.members.expelled)
 	if _, ok := memberOf(n1, "ns2"); ok {
 		t.Error("it was taken back")
 	}

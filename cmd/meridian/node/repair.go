@@ -55,9 +55,9 @@ func (k *keeper) memberID(name string) string {
 
 // identify loads the node's identity, or returns nil if it has none. If the certificate is damaged, the node issues
 // itself a new one from the state and the cluster key. It finds its member record by id, or else by its label.
-func (n *Node) identify(id string) (*peer.Identity, error) {
+func (n *manager) identify(id string) (*peer.Identity, error) {
 	identity, damage := n.keeper.identity("")
-	s := n.State()
+	s := n.state()
 	if identity != nil || s.Cluster.CAKey == nil {
 		return identity, damage
 	}
@@ -96,7 +96,7 @@ func (n *Node) identify(id string) (*peer.Identity, error) {
 
 // restoreID rewrites the files that hold this node's ID if they are damaged. The rest of Raft's directory must be
 // intact.
-func (n *Node) restoreID(id string) {
+func (n *manager) restoreID(id string) {
 	for _, name := range []string{idFile, nodeIDFile} {
 		if n.keeper.memberID(name) == id {
 			continue
@@ -112,7 +112,7 @@ func (n *Node) restoreID(id string) {
 const callKey = "key"
 
 // answerKey registers the call by which other nodes recover the cluster key, which they received when they joined.
-func (n *Node) answerKey() {
+func (n *manager) answerKey() {
 	n.port.Handle(callKey, func(context.Context, string, []byte) ([]byte, error) {
 		if key := n.keeper.key(); n.opensWith(key) {
 			return key, nil
@@ -122,17 +122,17 @@ func (n *Node) answerKey() {
 }
 
 // opensWith reports whether key is the cluster key, by unsealing the authority's key with it.
-func (n *Node) opensWith(key []byte) bool {
-	_, err := (&keeper{seal: key}).open(authorityKey, n.State().Cluster.CAKey)
+func (n *manager) opensWith(key []byte) bool {
+	_, err := keeperWithKey(key).open(authorityKey, n.state().Cluster.CAKey)
 	return err == nil
 }
 
 // regainKey fetches the cluster key from another node if this node's copy is damaged. It returns once the key is right,
 // or ctx is done.
-func (n *Node) regainKey(ctx context.Context) {
+func (n *manager) regainKey(ctx context.Context) {
 	told := false
 	for ; ctx.Err() == nil; pause(ctx, time.Second) {
-		if n.State().Cluster.CAKey == nil { // no state yet to test the key against
+		if n.state().Cluster.CAKey == nil { // no state yet to test the key against
 			continue
 		}
 		if n.opensWith(n.keeper.key()) {

@@ -46,7 +46,7 @@ func must(t *testing.T, err error) {
 func TestOneDamagedFile(t *testing.T) {
 	nodes, cfgs, stops := threeNodes(t)
 	n1, n2, stop := nodes[0], nodes[1], stops[1]
-	old := n2.id()
+	old := n2.id.get()
 	key := n1.keeper.key()
 	var files []string
 	must(t, filepath.WalkDir(n2.cfg.DataDir, func(path string, d fs.DirEntry, err error) error {
@@ -67,9 +67,9 @@ func TestOneDamagedFile(t *testing.T) {
 			what := file + " " + how
 			eventually(t, what+": it is ready", func() bool { return n2.Ready() == nil })
 			eventually(t, what+": it votes as before", func() bool {
-				store := n2.store.Load()
+				store := n2.members.raft()
 				m, _ := memberOf(n1, "ns2")
-				return store != nil && store.Status().Leader != "" && n2.id() == old && m.ID == old && m.Voter
+				return store != nil && store.Status().Leader != "" && n2.id.get() == old && m.ID == old && m.Voter
 			})
 			eventually(t, what+": it has the cluster's key", func() bool { return bytes.Equal(n2.keeper.key(), key) })
 		}
@@ -78,7 +78,7 @@ func TestOneDamagedFile(t *testing.T) {
 
 // A reserved ID is kept until the join completes, unless it is damaged or the node has already used it.
 func TestReservedID(t *testing.T) {
-	k := &keeper{dir: t.TempDir()}
+	k := newKeeper(t.TempDir())
 	first, err := k.reserve()
 	must(t, err)
 	if again, err := k.reserve(); err != nil || again != first {
@@ -143,7 +143,7 @@ func TestAloneWithoutItsLog(t *testing.T) {
 		stop()
 		recovers(t, cfg)
 		n, stop = runsAgain(t, cfg)
-		eventually(t, how+": it takes changes again", func() bool { return n.Ready() == nil && n.leaderless() == 0 })
+		eventually(t, how+": it takes changes again", func() bool { return n.Ready() == nil && n.leaders.leaderless() == 0 })
 		changes(t, n, 1)
 	}
 }
@@ -151,7 +151,7 @@ func TestAloneWithoutItsLog(t *testing.T) {
 // A node that has also lost its journal knows no members, and finds them through cluster.join.
 func TestWithoutLogAndJournal(t *testing.T) {
 	nodes, cfgs, stops := threeNodes(t)
-	old := nodes[1].id()
+	old := nodes[1].id.get()
 	stops[1]()
 	must(t, os.RemoveAll(nodes[1].keeper.path(journalDir)))
 	damages["cut off"](t, nodes[1].keeper.path(raftDir+"/raft.db"))

@@ -18,9 +18,17 @@ const (
 	maxResolved  = 100 // the most names in one log entry; the rest follow in the next
 )
 
+// hostnameService combines the vantages' lookups into the addresses that the state holds for external hostnames.
+type hostnameService struct {
+	actor   string // names this node in the audit log
+	state   func() *policy.State
+	peers   *rpcClient
+	lookups *lookups // this node's own
+}
+
 // resolve commits the addresses of external hostnames, as agreed by the vantages, and removes unused ones. Only the
 // leader calls it.
-func (n *Node) resolve(ctx context.Context, d *duties) {
+func (n *hostnameService) resolve(ctx context.Context, d *leaderTerm) {
 	s := d.state()
 	names := change.Resolvable(s)
 	if len(names) == 0 && len(change.UnusedResolutions(s)) == 0 {
@@ -33,13 +41,13 @@ func (n *Node) resolve(ctx context.Context, d *duties) {
 }
 
 // resolved asks all vantages to resolve names, and returns the resolutions that differ from the state.
-func (n *Node) resolved(ctx context.Context, s *policy.State, names []policy.Name, now int64) (list []policy.Resolution) {
+func (n *hostnameService) resolved(ctx context.Context, s *policy.State, names []policy.Name, now int64) (list []policy.Resolution) {
 	if len(names) == 0 {
 		return nil
 	}
 	vantages := slices.DeleteFunc(vantagesOf(s), func(m policy.Member) bool { return m.Absent })
 	here := func(ctx context.Context) ([]health.Lookup, error) { return n.lookups.tell(ctx, names), nil }
-	replies := askAll(ctx, n, vantages, firstLookup, "resolve", names, here)
+	replies := askAll(ctx, n.peers, vantages, firstLookup, "resolve", names, here)
 	var owners []policy.Name
 	for _, r := range replies {
 		for _, l := range r.said {
@@ -68,8 +76,8 @@ func (n *Node) resolved(ctx context.Context, s *policy.State, names []policy.Nam
 
 // resolveFirst resolves and commits the new hostnames in a change before it is proposed, so that its endpoints have
 // addresses from the start.
-func (n *Node) resolveFirst(ctx context.Context, c change.Change) error {
-	s := n.State()
+func (n *hostnameService) resolveFirst(ctx context.Context, c change.Change, propose func(context.Context, change.Change) (policy.Outcome, error)) error {
+	s := n.state()
 	names, must := change.Unresolved(s, c)
 	if len(names) == 0 {
 		return nil
@@ -94,12 +102,12 @@ func (n *Node) resolveFirst(ctx context.Context, c change.Change) error {
 	if len(list) == 0 {
 		return nil
 	}
-	_, err := n.store.Load().Propose(ctx, change.Change{Actor: "node/" + n.cfg.Node, Body: change.RecordResolutions{Resolutions: list}})
+	_, err := propose(ctx, change.Change{Actor: n.actor, Body: change.RecordResolutions{Resolutions: list}})
 	return err
 }
 
 // foreseen returns a hypothetical state with the addresses of its new hostnames filled in.
-func (n *Node) foreseen(s *policy.State) *policy.State {
+func (n *hostnameService) foreseen(s *policy.State) *policy.State {
 	names := slices.DeleteFunc(s.OutsideNames(), func(name policy.Name) bool { return s.Resolutions.Has(name.Key()) })
 	if len(names) == 0 {
 		return s

@@ -63,7 +63,7 @@ func TestSignalInEvidence(t *testing.T) {
 	}
 	s = s.Clone()
 	s.Signals.Set("ok", policy.Signal{Name: "ok", Status: up, Reason: "paid", At: time.Now().UnixNano(), MaxAge: policy.Duration(time.Hour)})
-	n.publisher.state = s
+	n.state = func() *policy.State { return s }
 	if h, err = n.Evidence(t.Context(), "web/a"); err != nil || h.Checks[0].Reports[0].Status != up || !h.Checks[0].Reports[0].Fresh || h.Checks[0].Reports[0].Error != "paid" {
 		t.Errorf("%+v, %v", h.Checks[0], err)
 	}

@@ -50,9 +50,9 @@ func newKeyAsker(cfg Config, p policy.SigningPolicy) *keyAsker {
 }
 
 // keyAsker is like newKeyAsker, but counts failures in the node's metrics.
-func (n *Node) keyAsker(p policy.SigningPolicy) *keyAsker {
+func (n *signingService) keyAsker(p policy.SigningPolicy) *keyAsker {
 	k := newKeyAsker(n.cfg, p)
-	k.failed = n.lookups.failures.Inc
+	k.failed = n.queryFailed
 	return k
 }
 

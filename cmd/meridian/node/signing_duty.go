@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"log/slog"
 	"math"
 	"reflect"
 	"slices"
@@ -20,14 +21,42 @@ const (
 	signingLooks = 64              // the most zones that are inspected concurrently, and share a log entry
 )
 
+// signingService holds the dependencies of a node's DNSSEC tasks.
+type signingService struct {
+	cfg    Config
+	state  func() *policy.State
+	peers  *rpcClient
+	others func() []policy.Member // returns the other nodes
+	keys   *keeper                // seals and unseals private keys
+	dns    signingServer
+	wall   func() time.Time // reads the wall clock
+	settle func(ctx context.Context, index uint64) []policy.Publication
+	// secondariesBehind lists the secondaries that do not serve a zone as s has it.
+	secondariesBehind func(ctx context.Context, s *policy.State, zone policy.Name) []string
+	queryFailed       func() // called for each query that no server answers
+	log               *slog.Logger
+}
+
+// signingServer is the part of the DNS server that signs answers.
+type signingServer interface {
+	CanSign() error
+	SigningTime() time.Time
+	SetSigningTime(time.Time)
+}
+
+// Seal encrypts a private key with the cluster key. With GenerateKey, it implements rollover.KeyMaker.
+func (n *signingService) Seal(name string, value []byte) ([]byte, error) {
+	return n.keys.Seal(name, value)
+}
+
 // GenerateKey generates a DNSSEC key pair.
-func (n *Node) GenerateKey(algorithm uint8, flags uint16) (pkcs8, record []byte, err error) {
+func (n *signingService) GenerateKey(algorithm uint8, flags uint16) (pkcs8, record []byte, err error) {
 	return sign.Generate(algorithm, flags)
 }
 
 // SignedZone yields the records of a zone with their signatures at a given time.
-func (n *Node) SignedZone(flat *policy.Zone, signing *policy.Signing, at time.Time, yield func(policy.Name, policy.RRset) bool) error {
-	signer, err := sign.Open(signing, n.Open)
+func (n *signingService) SignedZone(flat *policy.Zone, signing *policy.Signing, at time.Time, yield func(policy.Name, policy.RRset) bool) error {
+	signer, err := sign.Open(signing, n.keys.open)
 	if err != nil {
 		return policy.Errorf(policy.Unavailable, "%v; try another node", err)
 	}
@@ -37,7 +66,7 @@ func (n *Node) SignedZone(flat *policy.Zone, signing *policy.Signing, at time.Ti
 // signingDuty decides when the leader inspects each signed zone, and commits the findings that change the state. It
 // holds only a schedule, so a new leader starts by inspecting every zone.
 type signingDuty struct {
-	*duties
+	*leaderTerm
 	look func(ctx context.Context, s *policy.State, zone policy.Name) change.ZoneFindings
 
 	seen     *policy.State
@@ -54,10 +83,10 @@ type signingLook struct {
 }
 
 // tendSignings moves signed zones through their steps until ctx is done. Only the leader runs it.
-func (n *Node) tendSignings(ctx context.Context, d *duties) {
-	inspector := &signingInspector{node: n, clock: d.clock}
+func (n *signingService) tendSignings(ctx context.Context, d *leaderTerm) {
+	inspector := &signingInspector{signingService: n, clock: d.clock}
 	duty := &signingDuty{
-		duties: d, look: inspector.look, seen: policy.NewState(),
+		leaderTerm: d, look: inspector.look, seen: policy.NewState(),
 		due: map[string]int64{}, looking: map[string]bool{}, done: make(chan signingLook, signingLooks),
 	}
 	var looks sync.WaitGroup

@@ -19,7 +19,7 @@ const (
 
 // signingInspector collects the facts about a zone that package rollover needs.
 type signingInspector struct {
-	node  *Node
+	*signingService
 	clock func() int64
 
 	mu        sync.Mutex // guards what all zones share
@@ -68,9 +68,9 @@ func (i *signingInspector) makeKeys(order rollover.Order, refused error) []polic
 	if refused != nil {
 		return nil
 	}
-	keys, err := order.Make(i.node)
+	keys, err := order.Make(i.signingService)
 	if err != nil {
-		i.node.log.Error("cannot make DNSSEC keys; retrying", "error", err)
+		i.log.Error("cannot make DNSSEC keys; retrying", "error", err)
 	}
 	return keys
 }
@@ -87,7 +87,7 @@ func (i *signingInspector) steeredTTLs(s *policy.State) map[policy.Name]uint32 {
 
 // serversBehind lists the nodes and secondaries that do not serve a zone as the state has it.
 func (i *signingInspector) serversBehind(ctx context.Context, s *policy.State, zone policy.Name) []string {
-	behind := append(i.nodesBehind(ctx, s.Index), i.node.secondariesBehind(ctx, s, zone)...)
+	behind := append(i.nodesBehind(ctx, s.Index), i.secondariesBehind(ctx, s, zone)...)
 	slices.Sort(behind)
 	return behind
 }
@@ -102,7 +102,7 @@ func (i *signingInspector) nodesBehind(ctx context.Context, index uint64) []stri
 	}
 	if len(i.behind) == 0 || time.Since(i.asked) >= recheckNodes {
 		i.behind = nil
-		for _, p := range i.node.Settle(ctx, index) {
+		for _, p := range i.settle(ctx, index) {
 			if !p.Done() {
 				i.behind = append(i.behind, "node "+p.Node)
 			}
@@ -121,8 +121,8 @@ func (i *signingInspector) nodesUnable(ctx context.Context, s *policy.State) (li
 	if s.Index <= i.able {
 		return nil
 	}
-	here := func(context.Context) (bool, error) { return i.node.dns.CanSign() == nil, nil }
-	for _, r := range askAll(ctx, i.node, nodesOf(s, ""), settleFor, "can-sign", nil, here) {
+	here := func(context.Context) (bool, error) { return i.dns.CanSign() == nil, nil }
+	for _, r := range askAll(ctx, i.peers, nodesOf(s, ""), settleFor, "can-sign", nil, here) {
 		if !r.said {
 			list = append(list, "node "+r.Node)
 		}
@@ -144,7 +144,7 @@ func (i *signingInspector) signersBehind(ctx context.Context, z *policy.Zone, s 
 	case s.Standby && len(s.Policy.OtherSigners) == 0:
 		return nil
 	}
-	return i.node.keyAsker(s.Policy).lacking(ctx, wantedNS(z), keys)
+	return i.keyAsker(s.Policy).lacking(ctx, wantedNS(z), keys)
 }
 
 // parent returns the DS records that a zone's parent publishes. If this cluster hosts the parent, they come from the
@@ -155,7 +155,7 @@ func (i *signingInspector) parent(ctx context.Context, state *policy.State, s *p
 	case settings.None:
 		return &policy.ParentView{}
 	case own == nil || len(settings.Servers) > 0:
-		return i.node.keyAsker(s.Policy).parent(ctx)
+		return i.keyAsker(s.Policy).parent(ctx)
 	}
 	set := rollover.DSIn(own, s.Zone)
 	answer := policy.ParentAnswer{Server: "this cluster", DS: set.Data, TTL: set.TTL}

@@ -68,7 +68,7 @@ func signedOnly(answers []keyAnswer, match func(rrsig []byte) bool) (servers []s
 }
 
 // ServersNeeding lists the delegated servers of a zone that are seen to sign only with keys that have the given tags.
-func (n *Node) ServersNeeding(ctx context.Context, s *policy.Signing, tags []uint16) []string {
+func (n *signingService) ServersNeeding(ctx context.Context, s *policy.Signing, tags []uint16) []string {
 	ctx, cancel := context.WithTimeout(ctx, 3*roundWithin)
 	defer cancel()
 	answers, _ := n.keyAsker(s.Policy).delegatedSignatures(ctx, dns.TypeSOA, dns.TypeDNSKEY)
@@ -89,8 +89,8 @@ func (i *signingInspector) holdForDelegation(ctx context.Context, state *policy.
 			ours = strings.Split(names, ", ")
 		}
 	}
-	if answers, ok := i.node.keyAsker(s.Policy).delegatedSignatures(ctx, dns.TypeSOA); ok {
-		own := append(i.soaSignatures(state, s), i.soaSignatures(i.node.State(), s)...) // the serial may have changed meanwhile
+	if answers, ok := i.keyAsker(s.Policy).delegatedSignatures(ctx, dns.TypeSOA); ok {
+		own := append(i.soaSignatures(state, s), i.soaSignatures(i.state(), s)...) // the serial may have changed meanwhile
 		ours = ownServers(answers, own, ours)
 	}
 	if len(ours) == 0 {
@@ -118,11 +118,11 @@ func ownServers(answers []keyAnswer, own [][]byte, before []string) []string {
 // It returns none if this node cannot sign the zone.
 func (i *signingInspector) soaSignatures(state *policy.State, s *policy.Signing) [][]byte {
 	z, ok := state.Zones.Get(s.Zone.Key())
-	signer, err := sign.Open(s, i.node.Open)
+	signer, err := sign.Open(s, i.keys.open)
 	if !ok || err != nil {
 		return nil
 	}
-	now := i.node.dns.SigningTime()
+	now := i.dns.SigningTime()
 	for _, set := range state.ServedApex(z) {
 		if set.Type == policy.TypeSOA {
 			current, _ := signer.Sign(s.Zone, set, now)

@@ -29,6 +29,9 @@ func (e *events) tellSignings(old, next *policy.State) {
 // signingMetrics is the Prometheus collector for the DNSSEC state of signed zones. Unsigned zones have no series.
 type signingMetrics struct{ state func() *policy.State }
 
+// newSigningMetrics returns the metrics of the signed zones in the current state.
+func newSigningMetrics(state func() *policy.State) prometheus.Collector { return signingMetrics{state} }
+
 var (
 	signingStateDesc = prometheus.NewDesc("meridian_dnssec_zone_state",
 		"1 for the current DNSSEC state of a signed zone.", []string{"zone", "state"}, nil)

@@ -13,11 +13,11 @@ const (
 
 // keepSigningClock sets the time for DNSSEC signatures to the median of the nodes' wall clocks, so that one wrong
 // clock cannot make a zone bogus. While no peer answers, the last result runs on by the monotonic clock.
-func (n *Node) keepSigningClock(ctx context.Context) error {
+func (n *signingService) keepSigningClock(ctx context.Context) error {
 	var next time.Time
 	measured, pause := false, signingClockTick
 	return every(ctx, signingClockTick, func() {
-		s := n.State()
+		s := n.state()
 		if s.Signings.Len() == 0 || time.Now().Before(next) {
 			return
 		}
@@ -43,9 +43,9 @@ func (n *Node) keepSigningClock(ctx context.Context) error {
 }
 
 // clocksAhead returns how far each reachable node's wall clock is ahead of time.Now, starting with this node's.
-func (n *Node) clocksAhead(ctx context.Context) []time.Duration {
+func (n *signingService) clocksAhead(ctx context.Context) []time.Duration {
 	ahead := []time.Duration{time.Until(n.wall())}
-	for _, r := range askAll[toldStatus](ctx, n, n.others(), time.Second, "status", struct{}{}, nil) {
+	for _, r := range askAll[toldStatus](ctx, n.peers, n.others(), time.Second, "status", struct{}{}, nil) {
 		if !r.said.At.IsZero() {
 			ahead = append(ahead, time.Duration(clockDifference(r.asked, r.got.Sub(r.asked), r.said.At).Difference))
 		}

@@ -32,7 +32,7 @@ func (j *simJudge) checkWindows(v *simVantage) {
 			continue
 		}
 		q := s.WindowOf(c, j.drains[id])
-		w := v.windows(j.ctx, []policy.WindowQuery{q}, false)[0]
+		w := v.windows.windows(j.ctx, []policy.WindowQuery{q}, false)[0]
 		for _, name := range q.Endpoints {
 			if until := j.held[j.byID[name].index]; !w.ClosesAt.IsZero() && until.After(w.ClosesAt) {
 				j.fault("window", "%s says that the window of %s is %s and closes in %v, but resolvers may hold %s for %v",
@@ -45,7 +45,7 @@ func (j *simJudge) checkWindows(v *simVantage) {
 // checkOutages checks the list of outages that cluster check, drains and "safe to power off" go by.
 func (j *simJudge) checkOutages(v *simVantage) {
 	s, d := v.State(), j.duty()
-	_, local := v.publisher.given()
+	local := v.publisher.localInputs()
 	outages := safety.Outages(s, local.Down)
 	for _, svc := range j.services {
 		at := slices.IndexFunc(outages, func(o safety.Outage) bool { return o.Service == svc.name })

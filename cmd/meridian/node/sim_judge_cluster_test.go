@@ -53,6 +53,7 @@ type simLog struct {
 	leader  *simVantage // nil if there is none
 	vacant  time.Time   // since when there has been no leader
 	resign  context.CancelFunc
+	duties  *duties
 	driller *driller
 	leading context.Context
 }
@@ -134,12 +135,12 @@ func (j *simJudge) elect() {
 		if v.led = j.leader != nil && j.connected(j.leader, v); v.led {
 			st.Leader = j.leader.name
 		}
-		v.noteLeader(st)
+		v.leaders.noteLeader(st)
 	}
 }
 
 // simDrillWorld skips the checks before a drill that need Raft.
-type simDrillWorld struct{ *Node }
+type simDrillWorld struct{ *clusterEnv }
 
 func (simDrillWorld) preflight(context.Context, *policy.State, *policy.DrillPlan) []policy.DrillCheck {
 	return nil
@@ -149,44 +150,45 @@ func (simDrillWorld) preflight(context.Context, *policy.State, *policy.DrillPlan
 func (j *simJudge) lead(v *simVantage) {
 	j.leader = v
 	j.leading, j.resign = context.WithCancel(j.ctx)
-	d := &duties{
-		actor: "node/" + v.name, state: v.State, clock: func() int64 { return time.Now().UnixNano() }, hearing: v.hearing, checks: &v.checks, log: v.log,
+	term := &leaderTerm{
+		actor: v.actor(), state: v.State, clock: func() int64 { return time.Now().UnixNano() }, log: v.log,
 		propose: func(_ context.Context, c change.Change) (policy.Outcome, error) { return j.propose(v, c) },
-		began:   time.Now().UnixNano(), since: time.Now(),
 	}
-	j.driller = &driller{duties: d, world: simDrillWorld{v.Node}, began: time.Now(), asking: map[asked]bool{}}
+	j.duties = &duties{leaderTerm: term, hearing: v.vantage.hearing, checks: v.vantage.checks}
+	j.duties.begin()
+	j.driller = newDriller(term, simDrillWorld{v.drillEnv})
 }
 
 // work does one tick's worth of the periodic tasks of every member.
 func (j *simJudge) work(tick int) {
 	j.elect()
 	for _, from := range j.vantages {
-		r := from.prober.Report()
+		r := from.vantage.prober.Report()
 		r.Vantage = from.name
 		for _, to := range j.servers {
 			if !j.connected(from, to) {
 				continue
 			}
-			if to.takeReport(r); from.agent {
-				from.prober.Suspect(relayedKeys(to.suspicions.take(from.name)))
-				if list := to.checks.of(to.State()); to.led && list != from.list && to == j.leader {
+			if to.vantage.takeReport(r); from.agent {
+				from.vantage.prober.Suspect(relayedKeys(to.vantage.takeSuspicions(from.name)))
+				if list := to.vantage.checks(to.State()); to.led && list != from.list && to == j.leader {
 					from.list = list
-					from.prober.SetChecks(list.mine(from.name))
+					from.vantage.prober.SetChecks(list.mine(from.name))
 				}
 			}
 		}
 	}
-	if d, ctx := j.driller, j.leading; j.leader != nil {
+	if d, ctx := j.duties, j.leading; j.leader != nil {
 		d.judge(ctx)
 		d.attend(ctx)
 		d.expire(ctx)
-		d.look(ctx)
+		j.driller.look(ctx)
 		if tick%4 == 0 {
-			d.failures(ctx)
+			j.driller.failures(ctx)
 		}
 	}
 	for _, v := range j.servers {
-		v.followHealth(v.health)
+		v.health.followHealth()
 	}
 }
 
@@ -199,15 +201,15 @@ func (j *simJudge) answerCall(ctx context.Context, from *simVantage, addr, name 
 	var reply any
 	switch name {
 	case "window":
-		reply = to.tellWindows(ctx, in.(windowAsk))
+		reply = to.windows.tellWindows(ctx, in.(windowAsk))
 	case "settle":
-		reply = to.settled(ctx, in.(settleRequest).Index)
+		reply = to.confirmer.settled(ctx, in.(settleRequest).Index)
 	case "departures":
-		reply = to.tellDepartures()
+		reply = to.windows.tellDepartures()
 	case "led":
-		reply = to.left.led.tell(time.Now())
+		reply = to.windows.tellLed()
 	case "evidence":
-		reply = evidence(to.prober, in.(evidenceRequest))
+		reply = evidence(to.vantage.prober, in.(evidenceRequest))
 	case "outside", "residual", "sources": // the simulation has no answer prober and no access logs
 		return nil
 	default:
@@ -226,7 +228,7 @@ func (simConnection) Close() error { return nil }
 // addVantage starts a node or an agent.
 func (j *simJudge) addVantage(name string, region int, agent bool) {
 	log := slog.New(slog.DiscardHandler)
-	n := &Node{cfg: Config{Node: name}, log: log, hearing: newHearing(), events: newEvents(name), wall: time.Now, leaderAt: time.Now()}
+	n := newNode(Config{Node: name, DataDir: filepath.Join(j.dir, name), Cluster: Cluster{Grace: policy.Duration(j.grace)}}, Options{Log: log})
 	v := &simVantage{Node: n, name: name, region: region, agent: agent, started: time.Now()}
 	j.vantages = append(j.vantages, v)
 	j.openProber(v)
@@ -238,17 +240,20 @@ func (j *simJudge) addVantage(name string, region int, agent bool) {
 		return
 	}
 	j.servers = append(j.servers, v)
-	n.serverID.Store(&name)
-	n.keeper = &keeper{dir: filepath.Join(j.dir, name)}
-	simCheck(n.openJournal())
+	n.id.set(name)
+	n.journal, err = openJournal(n.keeper, log)
+	simCheck(err)
 	unlimited := dnsserver.RateLimit{ResponsesPerSecond: new(0), SignedBytesPerSecond: new(0)}
 	n.dns, err = dnsserver.New(dnsserver.Config{Listen: []string{"127.0.0.1:5300"}, RateLimit: unlimited}, &dnsserver.Sockets{}, log, nil)
 	simCheck(err)
-	n.left, n.publisher, n.onlooker = newTracker(time.Now), newPublisher(name, n.dns, n.events, log), newOnlooker(name, n.State)
-	n.traffic = newTraffic(n.dns.Totals, time.Now())
-	n.publisher.saw = func(l leaving) { n.left.see(l) }
-	n.notifier, v.health = notify.New(notify.Config{Node: name, State: n.State, Log: log}), newHealthWatch(j.grace)
-	n.simulated = func(ctx context.Context, addr, name string, in, out any) error {
+	n.publisher, n.started = newPublisher(name, n.dns, n.events, log), time.Now()
+	n.recorder = &windowRecorder{left: newTracker(time.Now), onlooker: newOnlooker(name, n.State)}
+	n.publisher.onSwap(func(l leaving) { n.recorder.left.see(l) })
+	n.notifier, v.health = notify.New(notify.Config{Node: name, State: n.State, Log: log}), n.healthWatch()
+	n.connectCluster()
+	n.connectReporting()
+	n.confirmer.catchingUp = func() bool { return false } // simLog replaces Raft
+	n.peers.call = func(ctx context.Context, addr, name string, in, out any) error {
 		return j.answerCall(ctx, v, addr, name, in, out)
 	}
 	j.running.Go(func() { _ = n.journal.Run(j.ctx) })
@@ -267,7 +272,7 @@ func (j *simJudge) openProber(v *simVantage) {
 		}
 	}
 	cfg := probes.ReferencesConfig{
-		Rand: random(), Answers: func() (int, int) { return v.prober.Answers() },
+		Rand: random(), Answers: func() (int, int) { return v.vantage.prober.Answers() },
 		Dial: func(ctx context.Context, _, address string) (net.Conn, error) {
 			to := v.region // reference targets can be reached from any region that exists
 			if n, ok := strings.CutPrefix(address, "ns"); ok {
@@ -284,23 +289,23 @@ func (j *simJudge) openProber(v *simVantage) {
 		cfg.Targets = []string{"tcp://outside:443"}
 	}
 	if !v.agent {
-		cfg.Standbys = func(ctx context.Context) bool { return v.prober.AnyReplies(ctx, health.Standbys(v.State())) }
+		cfg.Standbys = func(ctx context.Context) bool { return v.vantage.prober.AnyReplies(ctx, health.Standbys(v.State())) }
 	}
 	var err error
-	v.references, err = probes.NewReferences(cfg)
+	v.vantage.references, err = probes.NewReferences(cfg)
 	simCheck(err)
 	if v.agent {
 		var nodes []string
 		for i := range j.nodes {
 			nodes = append(nodes, fmt.Sprintf("ns%d:7300", i+1))
 		}
-		v.references.SetTargets(nodes)
+		v.vantage.references.SetTargets(nodes)
 	}
-	v.prober, err = probes.New(probes.Config{
-		Vantage: v.name, Boot: 1 + j.rand.Uint64N(1<<32), Rand: random(), Abstaining: v.references.Abstaining, Unanswered: v.references.TryStandbys,
+	v.vantage.prober, err = probes.New(probes.Config{
+		Vantage: v.name, Boot: 1 + j.rand.Uint64N(1<<32), Rand: random(), Abstaining: v.vantage.references.Abstaining, Unanswered: v.vantage.references.TryStandbys,
 		Kinds: map[string]probes.Kind{"tcp": j.probe(v.region), "redis": j.probe(v.region)},
 	})
 	simCheck(err)
-	j.running.Go(func() { _ = v.prober.Run(j.ctx) })
-	j.running.Go(func() { _ = v.references.Run(j.ctx) })
+	j.running.Go(func() { _ = v.vantage.prober.Run(j.ctx) })
+	j.running.Go(func() { _ = v.vantage.references.Run(j.ctx) })
 }

@@ -92,7 +92,7 @@ func (j *simJudge) usable(s *policy.State, e *simEndpoint, holdDownOver bool) bo
 // duty returns the expectation for nodes that have a leader, once the world is stable.
 func (j *simJudge) duty() (d simDuty) {
 	t, s := j.truth.Load(), j.state()
-	list := j.leader.checks.of(s)
+	list := j.leader.vantage.checks(s)
 	reporting := slices.DeleteFunc(slices.Clone(j.vantages), func(v *simVantage) bool { return !j.connected(v, j.leader) || j.mayAbstain(t, v, list) })
 	for _, e := range j.endpoints {
 		if monitored := len(e.pool.monitors) > 0; !monitored || j.seen(t, e, reporting, list) {
@@ -106,7 +106,7 @@ func (j *simJudge) duty() (d simDuty) {
 func (j *simJudge) ownDuty(v *simVantage) (d simDuty) {
 	t, s := j.truth.Load(), v.State()
 	for _, e := range j.endpoints {
-		if j.probes(v, e, v.checks.of(s)) {
+		if j.probes(v, e, v.vantage.checks(s)) {
 			d.good[e.index], d.bad[e.index] = t.passes(v.region, e) && j.usable(s, e, false), !t.passes(v.region, e) && !e.pool.panics
 		}
 	}
@@ -209,7 +209,7 @@ func (j *simJudge) checkNodes() {
 			d = led
 		case v.led && !j.still(0):
 			kind, d = "reach after a verdict", new(j.agreedDuty(v))
-		case !v.led && j.still(j.grace) && !v.references.Abstaining():
+		case !v.led && j.still(j.grace) && !v.vantage.references.Abstaining():
 			kind, d = "reach without a leader", new(j.ownDuty(v))
 		case !v.led:
 			d = &simDuty{}
@@ -232,7 +232,7 @@ func (j *simJudge) checkNodes() {
 
 func (j *simJudge) checkWriters(v *simVantage, svc *simService, reply simReply) {
 	t := j.truth.Load()
-	_, local := v.publisher.given()
+	local := v.publisher.localInputs()
 	var alarms policy.Amiss
 	writersAmiss(&alarms, v.State(), local.Writers)
 	switch right := reply.endpoints == 1<<t.primary.index; {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -21,7 +22,9 @@ import (
 // simNode is one run of a node without DNS, API, probes or certificates, and with a simplified join. The code that
 // decides which state it serves is the product's.
 type simNode struct {
-	*Node   // as far as its journal
+	keeper  *keeper
+	journal *nodeJournal
+	log     *slog.Logger
 	m       *simMachine
 	dir, id string
 	port    *simPort
@@ -69,8 +72,10 @@ func (m *simMachine) run(found bool) *simNode {
 		n.id = fmt.Sprintf("%s-%d", m.name, m.w.ids.Add(1))
 		simWrite(m.dir, map[bool]string{true: simNext, false: idFile}[joins], n.id)
 	}
-	n.Node = &Node{keeper: &keeper{dir: m.dir}, log: m.log.With("id", n.id)}
-	simCheck(n.openJournal())
+	n.keeper, n.log = newKeeper(m.dir), m.log.With("id", n.id)
+	var err error
+	n.journal, err = openJournal(n.keeper, n.log)
+	simCheck(err)
 	n.port = m.w.net.listen(m.name, n.id, func(id string) bool { return n.state().Removed.Has(id) })
 	n.port.Handle("join", n.takeIn)
 	n.port.Handle("progress", n.tellProgress)
@@ -93,8 +98,8 @@ func (n *simNode) state() *policy.State {
 	if s := n.store.Load(); s != nil {
 		return s.State()
 	}
-	if n.journalled != nil {
-		return n.journalled
+	if n.journal.journalled != nil {
+		return n.journal.journalled
 	}
 	return simNothing
 }
@@ -112,7 +117,7 @@ func (n *simNode) takePart(joins, found bool) {
 	}
 	cfg := raftstore.Config{
 		Dir: n.keeper.path(raftDir), ServerID: n.id, LocalAddr: n.m.name, Streams: n.port, Calls: n.port, Logger: n.log, Clocks: n.m.clocks,
-		Bootstrap: first, Initial: n.journalled, Joined: joins, Hold: !found,
+		Bootstrap: first, Initial: n.journal.journalled, Joined: joins, Hold: !found,
 		OnCommit:      func(c raftstore.Commit) { n.journal.Append(c.Index, c.Data, c.State) },
 		OnRestore:     n.journal.Replace,
 		PromoteStable: 300 * time.Millisecond,
@@ -238,7 +243,7 @@ func (n *simNode) answer() {
 	if !n.begun || s.Index == 0 || n.removed.Load() || n.port.up.Err() != nil || last >= 0 && n.answers[last].at == s.Position() {
 		return
 	}
-	if last < 0 && n.journalled == nil && s.Index < n.least {
+	if last < 0 && n.journal.journalled == nil && s.Index < n.least {
 		n.m.w.wrong("%s is new, and begins to answer by change %d; %d was acknowledged when it started", n.m.name, s.Index, n.least)
 	}
 	n.answers = append(n.answers, simAnswer{s.Position(), time.Now()})
@@ -297,13 +302,13 @@ func (n *simNode) askProgress(ctx context.Context, addr string) (progress, error
 // arrive runs the product's catch-up logic on the simulated node, as the membership manager does.
 func (n *simNode) arrive() {
 	a := arrival{
-		kept: n.kept, others: n.otherPorts, ask: n.askProgress, answer: n.begin,
+		kept: n.journal.kept, others: n.otherPorts, ask: n.askProgress, answer: n.begin,
 		led: func() bool { store := n.store.Load(); return store != nil && store.Status().Leader != "" },
 		reached: func() policy.Position {
 			if store := n.store.Load(); store != nil {
-				return n.regained(store.Reached())
+				return n.journal.regained(store.Reached())
 			}
-			return n.regained(n.state().Position())
+			return n.journal.regained(n.state().Position())
 		},
 		level: func() {
 			if store := n.store.Load(); store != nil {
@@ -315,7 +320,7 @@ func (n *simNode) arrive() {
 		over: func() bool { store := n.store.Load(); return n.removed.Load() || store != nil && !store.Held() },
 	}
 	a.run(n.ctx)
-	for ; n.ctx.Err() == nil && !n.removed.Load(); simSleep(n.ctx, pulseEvery) {
+	for ; n.ctx.Err() == nil && !n.removed.Load(); simSleep(n.ctx, holdPoll) {
 		store := n.store.Load()
 		if st := store.Status(); st.Leader == "" && st.LastContact >= cutOff {
 			store.Hold()

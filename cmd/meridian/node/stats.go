@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"log/slog"
 	"slices"
 	"strings"
 	"sync"
@@ -110,17 +111,43 @@ func (c *counted) in(s *snapshot.Snapshot) (policy.EndpointCount, policy.Service
 	return c.endpoints, c.services
 }
 
+// trafficConfig holds the dependencies of a [Service].
+type trafficConfig struct {
+	node     string        // this node's label
+	id       func() string // returns this node's member ID
+	state    func() *policy.State
+	peers    *rpcClient
+	dns      *dnsserver.Server
+	snapshot func() *snapshot.Snapshot // returns the served snapshot, or nil
+	log      *slog.Logger
+}
+
+// trafficService reports the query rates and sampled queries of all nodes. The node runs its two collectors.
+type trafficService struct {
+	trafficConfig
+	rates   *traffic
+	tap     *tap
+	counted counted
+}
+
+// newTrafficService returns a Service for a process that started at the given time.
+func newTrafficService(cfg trafficConfig, started time.Time) *trafficService {
+	s := &trafficService{trafficConfig: cfg, rates: newTraffic(cfg.dns.Totals, started)}
+	s.tap = &tap{set: cfg.dns.SetSampling, samples: cfg.dns.Samples, country: s.countryOf, node: cfg.node}
+	return s
+}
+
 // tellStats returns this node's query rates.
-func (n *Node) tellStats() policy.NodeStats {
-	s := n.traffic.tell(time.Now())
-	s.Node, s.ID = n.cfg.Node, n.id()
+func (n *trafficService) tellStats() policy.NodeStats {
+	s := n.rates.tell(time.Now())
+	s.Node, s.ID = n.node, n.id()
 	return s
 }
 
 // Stats returns the query rates of every node, waiting at most a second, and counts of endpoints and services.
-func (n *Node) Stats(ctx context.Context) policy.Stats {
-	state := n.State()
-	replies := askAll(ctx, n, nodesOf(state, ""), time.Second, "stats", struct{}{}, func(context.Context) (policy.NodeStats, error) { return n.tellStats(), nil })
+func (n *trafficService) Stats(ctx context.Context) policy.Stats {
+	state := n.state()
+	replies := askAll(ctx, n.peers, nodesOf(state, ""), time.Second, "stats", struct{}{}, func(context.Context) (policy.NodeStats, error) { return n.tellStats(), nil })
 	out := policy.Stats{Nodes: []policy.NodeStats{}, Missing: []string{}, Index: state.Index, Services: policy.ServiceCount{Items: []policy.ServiceShort{}}}
 	for _, r := range replies {
 		if r.err != nil {
@@ -135,7 +162,7 @@ func (n *Node) Stats(ctx context.Context) policy.Stats {
 	}
 	slices.SortFunc(out.Nodes, func(a, b policy.NodeStats) int { return strings.Compare(a.Node+a.ID, b.Node+b.ID) })
 	slices.Sort(out.Missing)
-	if snap := n.publisher.snapshot(); snap != nil {
+	if snap := n.snapshot(); snap != nil {
 		out.Index = snap.State.Index
 		out.Endpoints, out.Services = n.counted.in(snap)
 	}

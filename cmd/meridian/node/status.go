@@ -36,7 +36,7 @@ type toldStatus struct {
 func (n *Node) standing() policy.MemberStatus {
 	s := n.State()
 	at, _, _ := n.publisher.position()
-	m, _ := s.Members.Get(n.id())
+	m, _ := s.Members.Get(n.id.get())
 	return policy.MemberStatus{
 		Member: m, Reachable: true, Applied: s.Index, Published: at, Hash: fmt.Sprintf("%016x", s.Hash()),
 		Version: n.opts.Version, Certificate: certificateOf(n.port.Identity(), time.Now()), Amiss: n.ailments(time.Now()),
@@ -46,7 +46,7 @@ func (n *Node) standing() policy.MemberStatus {
 // told returns this node's reply to a status request.
 func (n *Node) told(ask statusRequest) toldStatus {
 	return toldStatus{
-		MemberStatus: n.standing(), At: n.wall(), Sum: n.holds(ask.Sum), Able: policy.FeatureLevel, RaisedIn: n.upgrade.raisedIn(n.State(), time.Now()),
+		MemberStatus: n.standing(), At: n.wall(), Sum: n.members.holds(ask.Sum), Able: policy.FeatureLevel, RaisedIn: n.upgrade.raisedIn(n.State(), time.Now()),
 	}
 }
 
@@ -79,22 +79,22 @@ func clockDifference(began time.Time, took time.Duration, at time.Time) *policy.
 // Cluster asks every member for its status, and returns the cluster's status and problems as this node sees them.
 func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus {
 	s := n.State()
-	c := policy.ClusterStatus{Node: n.cfg.Node, ID: n.id(), Role: "none", Applied: s.Index, Authority: authorityOf(s.Cluster, time.Now())}
-	if store := n.store.Load(); store != nil && !n.expelled() {
+	c := policy.ClusterStatus{Node: n.cfg.Node, ID: n.id.get(), Role: "none", Applied: s.Index, Authority: authorityOf(s.Cluster, time.Now())}
+	if store := n.members.raft(); store != nil && !n.members.expelled() {
 		st := store.Status()
 		c.Role, c.Term, c.Commit, c.Problem = st.Role, st.Term, st.Commit, st.Problem
-		c.StateAge = policy.Duration(n.leaderless())
+		c.StateAge = policy.Duration(n.leaders.leaderless())
 		if m, ok := s.Members.Get(st.Leader); ok {
 			c.Leader = m.Node
 		}
 	} else {
-		c.Problem = n.problem()
+		c.Problem = n.members.problem()
 	}
 	able, behind := s.Able()
 	var raisedIn *policy.Duration
-	ages, reached := n.hearing.ages(), map[string]bool{}
+	ages, reached := n.vantage.hearing.ages(), map[string]bool{}
 	var ask statusRequest
-	if store := n.store.Load(); store != nil {
+	if store := n.members.raft(); store != nil {
 		sum, _ := store.Settled()
 		ask.Sum = sum.At
 	}
@@ -104,12 +104,12 @@ func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus {
 		told.At = time.Time{} // no need to compare this node's clock with itself
 		return told, nil
 	}
-	for _, r := range askAll(ctx, n, vantagesOf(s), time.Second, "status", ask, here) {
+	for _, r := range askAll(ctx, n.peers, vantagesOf(s), time.Second, "status", ask, here) {
 		st := r.said.MemberStatus
 		if !r.said.At.IsZero() {
 			st.Clock = clockDifference(r.asked, r.got.Sub(r.asked), r.said.At)
 		}
-		st.Member, st.LastHeard = r.Member, policy.Duration(time.Since(n.traffic.began))
+		st.Member, st.LastHeard = r.Member, policy.Duration(time.Since(n.started))
 		if age, ok := ages[r.ID]; ok {
 			st.LastHeard = age
 		}
@@ -126,15 +126,15 @@ func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus {
 	if s.Cluster.ID != "" {
 		c.Feature = &policy.FeatureStatus{Level: s.Feature, Able: able, Behind: behind, RaisedIn: raisedIn}
 	}
-	c.Spare = n.spare(func(id string) bool { return reached[id] })
-	c.Amiss, c.Notes = amiss(c, time.Now()), n.checks.of(s).lossNotes(s)
+	c.Spare = n.vantage.spare(func(id string) bool { return reached[id] })
+	c.Amiss, c.Notes = amiss(c, time.Now()), n.vantage.checks(s).lossNotes(s)
 	if c.Leader != "" && c.Spare.Vantages >= 0 { // otherwise there is an alarm already
-		n.stalled(s, &c.Amiss)
+		n.vantage.stalled(s, &c.Amiss)
 	}
-	_, local := n.publisher.given()
+	local := n.publisher.localInputs()
 	outagesFirst(&c.Amiss, safety.Outages(s.WithControls(local.Controls), local.Down), max(s.Clock, time.Now().UnixNano()))
 	disagreements(views, &c.Amiss)
-	n.met.amiss(&c.Amiss)
+	n.members.splitAlarms(&c.Amiss)
 	troubledZones(s, &c.Amiss)
 	unresolved(s, &c.Amiss)
 	return c

@@ -24,10 +24,10 @@ func (c *steeredCache) of(s *policy.State) *policy.SteeredNames {
 }
 
 // steeredNames returns the index of the names that services steer.
-func (n *Node) steeredNames() *policy.SteeredNames { return n.steered.of(n.State()) }
+func (n *nodeVantage) steeredNames() *policy.SteeredNames { return n.steered.of(n.state()) }
 
 // steeredNames returns the steered names in the current assignment, or nil.
-func (a *Agent) steeredNames() *policy.SteeredNames {
+func (a *agentImpl) steeredNames() *policy.SteeredNames {
 	if task := a.task.Load(); task != nil {
 		return task.Steered
 	}

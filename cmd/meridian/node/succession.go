@@ -54,6 +54,9 @@ func newPredecessor(line io.ReadWriteCloser, answers func()) *predecessor {
 	return &predecessor{line: line, answers: answers, ended: make(chan struct{})}
 }
 
+// done returns a channel that is closed when only this process serves DNS.
+func (p *predecessor) done() <-chan struct{} { return p.ended }
+
 // leaves asks the old process to release the data directory and every port but DNS, and waits until it has.
 func (p *predecessor) leaves() error {
 	if p.line == nil {
@@ -88,7 +91,7 @@ var errSucceeded = errors.New("handing over to a new process")
 
 // claimed starts a new process whenever a restart is requested, and returns the connection to the first that asks to
 // take over. It returns nil if ctx is done first.
-func (s Succession) claimed(ctx context.Context, before *predecessor, sockets func() ([]*os.File, error), log *slog.Logger) io.ReadWriteCloser {
+func claimed(ctx context.Context, s Succession, before *predecessor, sockets func() ([]*os.File, error), log *slog.Logger) io.ReadWriteCloser {
 	select {
 	case <-before.ended: // finish the previous handover first
 	case <-ctx.Done():
@@ -136,7 +139,7 @@ func (n *Node) answers() {
 
 // succeeded returns errSucceeded when a new process asks to take over, or nil when ctx is done.
 func (n *Node) succeeded(ctx context.Context) error {
-	if n.successor = n.opts.Succession.claimed(ctx, n.before, n.sockets.Files, n.log); n.successor != nil {
+	if n.successor = claimed(ctx, n.opts.Succession, n.before, n.sockets.Files, n.log); n.successor != nil {
 		return errSucceeded
 	}
 	return nil

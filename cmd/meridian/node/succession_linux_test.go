@@ -132,7 +132,7 @@ func TestWindowsCountThePredecessor(t *testing.T) {
 		p.base = at(s, 10)
 		p.give(at(s, 20))
 		defer p.running(t)()
-		if err := hear(mine); err != nil {
+		if _, err := mine.Read(make([]byte, 1)); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(3 * time.Second)
@@ -155,14 +155,14 @@ func TestAgentSuccession(t *testing.T) {
 			wanted := make(chan os.Signal, 1)
 			wanted <- nil
 			successor := make(chan error, 1)
-			a, err := NewAgent(cfg, Options{Token: testToken, Log: quiet(), Succession: Succession{Wanted: wanted, Start: func([]*os.File) (io.ReadWriteCloser, error) {
+			a, err := newAgent(cfg, agentOptions{Token: testToken, Log: quiet(), Succession: Succession{Wanted: wanted, Start: func([]*os.File) (io.ReadWriteCloser, error) {
 				mine, its := net.Pipe()
 				go func() {
 					defer its.Close()
-					next, err := NewAgent(cfg, Options{Token: testToken, Log: quiet(), Before: its})
+					next, err := newAgent(cfg, agentOptions{Token: testToken, Log: quiet(), Before: its})
 					if err == nil && works {
 						next.before.relieve()
-						<-next.before.ended
+						<-next.before.done()
 					}
 					if err == nil {
 						next.close()

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"encoding/binary"
 	"slices"
 	"sync"
@@ -64,12 +65,12 @@ func relayedKeys(reply []byte) (keys []uint64) {
 }
 
 // takeReport records a report, which may be this node's own, and has the other vantages confirm the new failures in it.
-func (n *Node) takeReport(r policy.Report) {
+func (n *nodeVantage) takeReport(r policy.Report) {
 	keys := n.hearing.take(r)
 	if len(keys) == 0 {
 		return
 	}
-	list := n.checks.of(n.State())
+	list := n.cache.of(n.state())
 	keys = slices.DeleteFunc(keys, func(key uint64) bool {
 		at, ok := list.index[key]
 		return !ok || list.checks[at].Monitor.Confirm == 0
@@ -81,12 +82,12 @@ func (n *Node) takeReport(r policy.Report) {
 }
 
 // answerReport serves a report from another member. The reply to an agent holds the other vantages' suspicions.
-func (n *Node) answerReport(from string, body []byte) ([]byte, error) {
+func (n *nodeVantage) answerReport(_ context.Context, from string, body []byte) ([]byte, error) {
 	if _, err := n.heardReport(from, body); err != nil {
 		return nil, err
 	}
-	if m, _ := n.State().Members.Get(from); !m.Agent {
+	if m, _ := n.state().Members.Get(from); !m.Agent {
 		return nil, nil
 	}
-	return n.suspicions.take(from), nil
+	return n.takeSuspicions(from), nil
 }

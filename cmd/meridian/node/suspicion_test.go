@@ -23,14 +23,14 @@ func TestSuspicionReachesAgents(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		n := &Node{hearing: newHearing(), publisher: &publisher{state: s}, prober: prober}
+		n := &nodeVantage{hearing: newHearing(), state: func() *policy.State { return s }, id: func() string { return "m1" }, prober: prober}
 		seq := uint64(0)
 		send := func(from string, against uint8) []uint64 {
 			seq++
 			r := saying(s, from, seq, up, up, up)
 			r.Opinions[1].Against = against
 			body, _ := r.MarshalBinary()
-			reply, err := n.answerReport(from, body)
+			reply, err := n.answerReport(t.Context(), from, body)
 			if err != nil {
 				t.Fatal(err)
 			}

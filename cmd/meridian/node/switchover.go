@@ -20,14 +20,17 @@ import (
 // patroniWithin is how long Patroni has to return its cluster's status.
 const patroniWithin = 5 * time.Second
 
+// handoverTick is how often the leader checks for handovers.
+const handoverTick = 250 * time.Millisecond
+
 // handovers advances pools whose primary is drained or contested, until ctx is done. It calls switchover to have
 // another primary promoted, once for each request made in this term. Only the leader runs it.
-func (d *duties) handovers(ctx context.Context, switchover func(ctx context.Context, s *policy.State, pool *policy.Pool, h policy.Handover) error) {
+func handovers(ctx context.Context, d *leaderTerm, switchover func(ctx context.Context, s *policy.State, pool *policy.Pool, h policy.Handover) error) {
 	var all sync.WaitGroup
 	defer all.Wait()
 	mine := d.actor + "/" + rand.Text() + "/" // unique to this term: earlier leaders may already have made their calls
 	made := map[string]string{}               // the last call made, by pool
-	_ = every(ctx, drillTick, func() {
+	_ = every(ctx, handoverTick, func() {
 		s := d.state()
 		if s.Feature < policy.FeatureRoles {
 			return
@@ -56,8 +59,15 @@ func (d *duties) handovers(ctx context.Context, switchover func(ctx context.Cont
 	})
 }
 
+// switcher asks a database's cluster manager to promote another primary.
+type switcher struct {
+	checks   func(*policy.State) *checkList
+	prober   *probes.Prober                                                  // makes the calls to Patroni
+	callOnce func(context.Context, policy.WebhookCall) (code int, err error) // calls a webhook without retries
+}
+
 // switchover asks Patroni or the pool's webhook, once, to promote another primary. Only probes confirm the result.
-func (n *Node) switchover(ctx context.Context, s *policy.State, pool *policy.Pool, h policy.Handover) error {
+func (n *switcher) switchover(ctx context.Context, s *policy.State, pool *policy.Pool, h policy.Handover) error {
 	w := pool.Switchover
 	if w.Webhook != nil {
 		return n.callSwitchover(ctx, s, pool, h)
@@ -94,8 +104,8 @@ func successors(s *policy.State, pool *policy.Pool, out func(*policy.Endpoint) b
 
 // patroniOf returns the check with which to call Patroni at an endpoint: its http or https check, with the pool's
 // Patroni port and credentials.
-func (n *Node) patroniOf(s *policy.State, pool *policy.Pool, endpoint string) (policy.Check, error) {
-	list := n.checks.of(s)
+func (n *switcher) patroniOf(s *policy.State, pool *policy.Pool, endpoint string) (policy.Check, error) {
+	list := n.checks(s)
 	for _, at := range list.of[policy.EndpointID(pool.Name, endpoint)] {
 		c := list.checks[at]
 		for _, h := range []**policy.HTTPCheck{&c.Monitor.HTTP, &c.Monitor.HTTPS} {
@@ -119,7 +129,7 @@ func (n *Node) patroniOf(s *policy.State, pool *policy.Pool, endpoint string) (p
 }
 
 // callSwitchover calls a pool's switchover webhook.
-func (n *Node) callSwitchover(ctx context.Context, s *policy.State, pool *policy.Pool, h policy.Handover) error {
+func (n *switcher) callSwitchover(ctx context.Context, s *policy.State, pool *policy.Pool, h policy.Handover) error {
 	w := pool.Switchover.Webhook
 	c, _ := s.Controls.Get(h.Control)
 	call := policy.WebhookCall{URL: w.URL, Secret: w.Secret, Key: fmt.Sprintf("switchover/%s/%d", pool.Name, h.At), Body: []byte(w.Body)}
@@ -133,7 +143,7 @@ func (n *Node) callSwitchover(ctx context.Context, s *policy.State, pool *policy
 			Reason  string `json:"reason,omitempty"`
 		}{pool.Name, h.From, h.To, h.Control, c.Actor, c.Reason})
 	}
-	code, err := n.notifier.Once(ctx, call)
+	code, err := n.callOnce(ctx, call)
 	if err == nil && (code < 200 || code > 299) {
 		err = errors.New("status " + fmt.Sprint(code))
 	}
@@ -145,7 +155,7 @@ func (n *Node) callSwitchover(ctx context.Context, s *policy.State, pool *policy
 
 // patroniChecks asks Patroni whether a pool could switch over, as a preflight check for a drill that takes out its
 // primary.
-func (n *Node) patroniChecks(ctx context.Context, s *policy.State, pool *policy.Pool, out func(*policy.Endpoint) bool) (list []policy.DrillCheck) {
+func (n *switcher) patroniChecks(ctx context.Context, s *policy.State, pool *policy.Pool, out func(*policy.Endpoint) bool) (list []policy.DrillCheck) {
 	is, _ := s.Primaries.Get(pool.Name)
 	add := func(result, format string, args ...any) {
 		list = append(list, policy.DrillCheck{Name: "patroni", Result: result, Text: "pool " + pool.Name + ": " + fmt.Sprintf(format, args...)})

@@ -34,10 +34,10 @@ func drainedPrimary() *policy.State {
 // later leaders make none.
 func TestSwitchoverIsAskedForOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := lead(t, drainedPrimary())
-		propose := l.propose
-		l.propose = func(ctx context.Context, c change.Change) (policy.Outcome, error) {
-			out, err := propose(ctx, c)
+		l := newFakeLog(t, drainedPrimary())
+		term := &leaderTerm{actor: "node/ns1", state: l.now, clock: l.stateClock, log: quiet()}
+		term.propose = func(ctx context.Context, c change.Change) (policy.Outcome, error) {
+			out, err := l.apply(ctx, c)
 			if err == nil {
 				err = errors.New("outcome unknown")
 			}
@@ -46,7 +46,7 @@ func TestSwitchoverIsAskedForOnce(t *testing.T) {
 		var calls []string
 		for range 2 { // leaders
 			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
-			l.handovers(ctx, func(_ context.Context, _ *policy.State, _ *policy.Pool, h policy.Handover) error {
+			handovers(ctx, term, func(_ context.Context, _ *policy.State, _ *policy.Pool, h policy.Handover) error {
 				calls = append(calls, h.From+" to "+h.To)
 				return nil
 			})

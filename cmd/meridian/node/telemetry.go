@@ -41,7 +41,7 @@ type telemetry struct {
 // openTelemetry creates the exporters and registers their metrics.
 func (n *Node) openTelemetry() {
 	t := &n.telemetry
-	t.metrics = metrics.New(n.cfg.Metrics, metrics.Sources{DNS: n.dns, Windows: n.left.remaining, Certificates: n.Certificates})
+	t.metrics = metrics.New(n.cfg.Metrics, metrics.Sources{DNS: n.dns, Windows: n.recorder.left.remaining, Certificates: n.Certificates})
 	n.registry.MustRegister(t.metrics, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "meridian_node_info", Help: "Always 1. Its labels describe this node.",
 		ConstLabels: prometheus.Labels{"node": n.cfg.Node, "region": n.cfg.Region, "version": n.opts.Version},
@@ -61,8 +61,8 @@ func (t *telemetry) Run(ctx context.Context) error {
 }
 
 // probed passes one of this node's own samples on to the history and the metrics.
-func (n *Node) probed(check string, s policy.Sample, before, after policy.Opinion) {
-	n.sampled(check, s, before, after)
+func (n *Node) probed(check string, s policy.Sample, _, _ policy.Opinion) {
+	n.evidence.sampled(check, s)
 	n.telemetry.metrics.Probed(check, s, time.Now())
 }
 

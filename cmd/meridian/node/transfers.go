@@ -3,10 +3,17 @@ package node
 import (
 	"context"
 	"encoding/json"
+	"log/slog"
 	"net/netip"
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/meridian-gtm/meridian/dnsserver"
+	"github.com/meridian-gtm/meridian/dnsserver/tsig"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 
 	"github.com/meridian-gtm/meridian/dnsserver/xfrout"
 	"github.com/meridian-gtm/meridian/policy"
@@ -18,44 +25,66 @@ import (
 // maxStaleListed is the most services that one log entry names. With more, it tells nodes to check all services.
 const maxStaleListed = 500
 
-// openTransfers prepares this node to be a primary for other name servers.
-func (n *Node) openTransfers() {
+// outgoingConfig holds the dependencies of an [Outgoing].
+type outgoingConfig struct {
+	node           string // this node's label
+	state          func() *policy.State
+	changed        func() <-chan struct{} // returns a channel that is closed when the state changes
+	awaitPublished func(ctx context.Context, index uint64) (time.Time, error)
+	peers          *rpcClient
+	dns            *dnsserver.Server
+	unseal         func(name string, sealed []byte) ([]byte, error)
+	tsigKey        func(policy.Name) *tsig.Key
+	guard          probes.Guard // restricts the secondaries that may be contacted
+	log            *slog.Logger
+}
+
+// outgoing makes a node a primary for other nameservers.
+type outgoing struct {
+	*xfrout.Server
+	outgoingConfig
+}
+
+// newOutgoing returns an Outgoing, and registers its metrics and its calls on the cluster port.
+func newOutgoing(cfg outgoingConfig, port *peer.Port, registry prometheus.Registerer) *outgoing {
+	n := &outgoing{outgoingConfig: cfg}
 	var sources []netip.Addr
 	for _, addr := range n.dns.Addrs() {
 		if at, err := netip.ParseAddrPort(addr.String()); err == nil {
 			sources = append(sources, at.Addr().Unmap())
 		}
 	}
-	n.transfers = xfrout.New(xfrout.Config{
-		Node: n.cfg.Node, State: n.answeredState, Changed: n.Changed, Unseal: n.keeper.open, Key: n.tsigKey, Sources: sources,
-		Guard: probes.Guard{Allow: n.cfg.Probing.Allow, Own: ownPorts(n.cfg)}.Check, Log: n.log, AwaitZone: n.awaitIndexed,
+	n.Server = xfrout.New(xfrout.Config{
+		Node: n.node, State: n.answeredState, Changed: n.changed, Unseal: n.unseal, Key: n.tsigKey, Sources: sources,
+		Guard: n.guard.Check, Log: n.log, AwaitZone: n.awaitIndexed,
 	})
-	n.registry.MustRegister(n.transfers)
-	n.port.Handle("transfers", func(_ context.Context, _ string, body []byte) ([]byte, error) {
+	registry.MustRegister(n.Server)
+	port.Handle("transfers", func(_ context.Context, _ string, body []byte) ([]byte, error) {
 		var zones []policy.Name
 		if err := json.Unmarshal(body, &zones); err != nil {
 			return nil, err
 		}
-		return json.Marshal(n.transfers.Reports(zones))
+		return json.Marshal(n.Server.Reports(zones))
 	})
+	return n
 }
 
 // answeredState returns the newest state, once SOA queries return its serials. The view's own state will not do for
 // transfers, because it includes this node's canary and break-glass drains.
-func (n *Node) answeredState(ctx context.Context) *policy.State {
-	s := n.State()
+func (n *outgoing) answeredState(ctx context.Context) *policy.State {
+	s := n.state()
 	if view := n.dns.View(); view == nil || view.Snapshot().State.Editions.Sum() != s.Editions.Sum() {
 		ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 		defer cancel()
-		_, _ = n.publisher.wait(ctx, s.Index) // a state that does not compile can still be transferred
+		_, _ = n.awaitPublished(ctx, s.Index) // a state that does not compile can still be transferred
 	}
 	return s
 }
 
 // Transfers returns the transfer status of some zones' secondaries, merged from all nodes.
-func (n *Node) Transfers(ctx context.Context, s *policy.State, zones []policy.Name) []policy.TransferStatus {
-	here := func(context.Context) ([]xfrout.Report, error) { return n.transfers.Reports(zones), nil }
-	replies := askAll(ctx, n, nodesOf(s, ""), 2*time.Second, "transfers", zones, here)
+func (n *outgoing) Transfers(ctx context.Context, s *policy.State, zones []policy.Name) []policy.TransferStatus {
+	here := func(context.Context) ([]xfrout.Report, error) { return n.Server.Reports(zones), nil }
+	replies := askAll(ctx, n.peers, nodesOf(s, ""), 2*time.Second, "transfers", zones, here)
 	list := make([]policy.TransferStatus, len(zones))
 	for i, zone := range zones {
 		var reports []xfrout.Report
@@ -70,15 +99,15 @@ func (n *Node) Transfers(ctx context.Context, s *policy.State, zones []policy.Na
 }
 
 // secondariesBehind asks a zone's secondaries, and lists those that do not serve its version in s or a later one.
-func (n *Node) secondariesBehind(ctx context.Context, s *policy.State, zone policy.Name) []string {
+func (n *outgoing) secondariesBehind(ctx context.Context, s *policy.State, zone policy.Name) []string {
 	secondaries := s.Secondaries(zone)
 	want, _ := s.Editions.Get(zone.Key())
 	behind := make([]string, len(secondaries))
 	var asked sync.WaitGroup
 	for i, secondary := range secondaries {
 		asked.Go(func() {
-			serial, err := n.transfers.Serial(ctx, secondary, zone)
-			newest, _ := n.State().Editions.Get(zone.Key())
+			serial, err := n.Server.Serial(ctx, secondary, zone)
+			newest, _ := n.state().Editions.Get(zone.Key())
 			foreign := serial != want.Serial && policy.SerialAfter(serial, newest.Serial) // it has a copy from elsewhere
 			if err != nil || policy.SerialAfter(want.Serial, serial) || foreign {
 				behind[i] = secondary.Address.String()
@@ -91,7 +120,7 @@ func (n *Node) secondariesBehind(ctx context.Context, s *policy.State, zone poli
 
 // raiseSerials raises zones' serials until ctx is done, so that failovers, drains and renewed signatures reach
 // secondaries. It writes at most one entry a tick. Only the leader runs it.
-func (d *duties) raiseSerials(ctx context.Context, signingTime func() time.Time) {
+func raiseSerials(ctx context.Context, d *leaderTerm, signingTime func() time.Time) {
 	var checked *policy.State
 	var renewed int64
 	_ = every(ctx, verdictSlot, func() {

@@ -23,7 +23,7 @@ const (
 
 // keepUp keeps the node's member record current, saves the cluster clock and renews the node's certificate, until ctx
 // is done.
-func (n *Node) keepUp(ctx context.Context) error {
+func (n *manager) keepUp(ctx context.Context) error {
 	var failed time.Time
 	return every(ctx, upkeepEvery, func() {
 		if err := n.announce(ctx); err != nil && ctx.Err() == nil {
@@ -46,17 +46,17 @@ func (n *Node) keepUp(ctx context.Context) error {
 
 // announce updates this node's member record if its addresses, region or feature level have changed. A node that has
 // moved may have no leader, because the leader calls its old address. It then sends the record through any other node.
-func (n *Node) announce(ctx context.Context) error {
-	record, ok := n.State().Members.Get(n.id())
+func (n *manager) announce(ctx context.Context) error {
+	record, ok := n.state().Members.Get(n.id.get())
 	next := n.self()
 	next.Voter = record.Voter
-	if n.State().Feature < policy.FeatureHealth {
+	if n.state().Feature < policy.FeatureHealth {
 		next.Budget = 0 // an older node could not decode it
 	}
 	if n.store.Load() == nil || !ok || reflect.DeepEqual(record, next) {
 		return nil
 	}
-	if n.leaderless() == 0 {
+	if n.leaders.leaderless() == 0 {
 		return n.record(ctx, next)
 	}
 	body, err := json.Marshal(next)
@@ -72,7 +72,7 @@ func (n *Node) announce(ctx context.Context) error {
 }
 
 // announced serves a member's request to update its own record.
-func (n *Node) announced(ctx context.Context, from string, body []byte) ([]byte, error) {
+func (n *manager) announced(ctx context.Context, from string, body []byte) ([]byte, error) {
 	var m policy.Member
 	if len(body) > maxAnnouncement {
 		return nil, policy.Errorf(policy.Invalid, "the member record has %d bytes; the limit is %d", len(body), maxAnnouncement)
@@ -80,11 +80,11 @@ func (n *Node) announced(ctx context.Context, from string, body []byte) ([]byte,
 	if err := json.Unmarshal(body, &m); err != nil {
 		return nil, policy.Errorf(policy.Invalid, "cannot read the member record: %v", err)
 	}
-	record, ok := n.State().Members.Get(from)
-	if ok && m.ID == from && !record.Agent && n.leaderless() > 0 {
+	record, ok := n.state().Members.Get(from)
+	if ok && m.ID == from && !record.Agent && n.leaders.leaderless() > 0 {
 		n.met.note(record, m.Cluster) // so that a leader can be elected
 	}
-	if !ok || m.ID != from || n.leaderless() > 0 {
+	if !ok || m.ID != from || n.leaders.leaderless() > 0 {
 		return nil, policy.Errorf(policy.Unavailable, "node %s cannot be recorded here now", from)
 	}
 	m.Voter, m.Agent, m.Absent = record.Voter, record.Agent, record.Absent // members may not set these themselves
@@ -124,7 +124,7 @@ func (s *seldom) allow(id string, now time.Time) bool {
 }
 
 // record commits a member record.
-func (n *Node) record(ctx context.Context, m policy.Member) error {
+func (n *manager) record(ctx context.Context, m policy.Member) error {
 	store := n.store.Load()
 	if store == nil {
 		return policy.Errorf(policy.Unavailable, "Raft is not running here")
@@ -138,9 +138,9 @@ func (n *Node) record(ctx context.Context, m policy.Member) error {
 
 // renew renews this node's certificate, for the same key, if that is due or the certificate was issued by a clock that
 // was ahead. Every node can do so, because the authority's key is in the state, sealed with the cluster key.
-func (n *Node) renew(ctx context.Context, now time.Time) error {
-	id, s := n.port.Identity(), n.State()
-	if id == nil || id.NodeID != n.id() || s.Cluster.CAKey == nil || !s.Members.Has(id.NodeID) {
+func (n *manager) renew(ctx context.Context, now time.Time) error {
+	id, s := n.port.Identity(), n.state()
+	if id == nil || id.NodeID != n.id.get() || s.Cluster.CAKey == nil || !s.Members.Has(id.NodeID) {
 		return nil
 	}
 	left := id.Expires().Sub(now)
@@ -174,10 +174,10 @@ const maxClockError = time.Hour
 
 // checkClock compares this node's clock with the others', and returns an error if most of those that answer contradict
 // it. checked is false if none answers, unless this is the only node.
-func (n *Node) checkClock(ctx context.Context) (checked bool, err error) {
+func (n *manager) checkClock(ctx context.Context) (checked bool, err error) {
 	others := n.others()
 	var off []time.Duration
-	for _, r := range askAll[toldStatus](ctx, n, others, time.Second, "status", struct{}{}, nil) {
+	for _, r := range askAll[toldStatus](ctx, n.peers, others, time.Second, "status", struct{}{}, nil) {
 		if !r.said.At.IsZero() {
 			off = append(off, time.Duration(clockDifference(r.asked, r.got.Sub(r.asked), r.said.At).Difference).Abs())
 		}
@@ -193,7 +193,7 @@ func (n *Node) checkClock(ctx context.Context) (checked bool, err error) {
 }
 
 // relocate gives Raft the addresses that members have announced. Only the leader calls it.
-func (n *Node) relocate(ctx context.Context) error {
+func (n *manager) relocate(ctx context.Context) error {
 	store := n.store.Load()
 	s := store.State()
 	servers := store.Status().Servers
@@ -215,7 +215,7 @@ func (n *Node) relocate(ctx context.Context) error {
 }
 
 // replaces returns the ID that this node had before it lost Raft's directory, or "".
-func (n *Node) replaces() string {
+func (n *manager) replaces() string {
 	if id := n.port.Identity(); id != nil {
 		return id.NodeID
 	}
@@ -227,8 +227,8 @@ func (n *Node) replaces() string {
 const inUse = 30 * time.Second
 
 // hopeless reports whether the node should stop trying to join. A node that has a state to serve never stops.
-func (n *Node) hopeless(err error, began time.Time) bool {
-	return n.State().Index == 0 && hopeless(err, began)
+func (n *manager) hopeless(err error, began time.Time) bool {
+	return n.state().Index == 0 && hopeless(err, began)
 }
 
 // hopeless reports whether a join error is permanent, given when the attempts began.

@@ -30,11 +30,11 @@ func runs(t *testing.T, cfg Config) (*Node, func()) {
 }
 
 // background runs r until stop is called or the test ends.
-func background(t *testing.T, n interface{ Run(context.Context) error }) (stop func()) {
+func background(t *testing.T, r interface{ Run(context.Context) error }) (stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
-	go func() { done <- n.Run(ctx) }()
+	go func() { done <- r.Run(ctx) }()
 	stop = sync.OnceFunc(func() {
 		cancel()
 		if err := <-done; err != nil {
@@ -54,7 +54,7 @@ func nodeConfig(t *testing.T, name string, join ...string) Config {
 }
 
 // memberOf returns the member with the given label in a node's state.
-func memberOf(n *Node, label string) (policy.Member, bool) {
+func memberOf(n interface{ State() *policy.State }, label string) (policy.Member, bool) {
 	for _, m := range n.State().Members.All {
 		if m.Node == label {
 			return m, true
@@ -85,7 +85,7 @@ func TestAMemberMovesRenewsAndComesBack(t *testing.T) {
 		return ok && m.ID == old.ID && m.Voter && slices.Equal(m.DNS, second.DNS.Listen) && m.Cluster == second.Cluster.Listen
 	})
 	eventually(t, "Raft reaches it there", func() bool {
-		for _, s := range n1.store.Load().Status().Servers {
+		for _, s := range n1.members.raft().Status().Servers {
 			if s.ID == old.ID && s.Addr == second.Cluster.Listen && s.Voter {
 				m, _ := n2.State().Members.Get(old.ID)
 				return m.Cluster == second.Cluster.Listen
@@ -95,10 +95,10 @@ func TestAMemberMovesRenewsAndComesBack(t *testing.T) {
 	})
 
 	before := n2.port.Identity()
-	if err := n2.renew(t.Context(), before.Expires().Add(-renewAt-time.Hour)); err != nil || n2.port.Identity() != before {
+	if err := n2.members.renew(t.Context(), before.Expires().Add(-renewAt-time.Hour)); err != nil || n2.port.Identity() != before {
 		t.Errorf("a certificate with more than a third left is renewed: %v", err)
 	}
-	if err := n2.renew(t.Context(), before.Expires().Add(-renewAt+time.Hour)); err != nil {
+	if err := n2.members.renew(t.Context(), before.Expires().Add(-renewAt+time.Hour)); err != nil {
 		t.Fatal(err)
 	}
 	after := n2.port.Identity()
@@ -141,23 +141,23 @@ func TestCertificatesUnderAWrongClock(t *testing.T) {
 	eventually(t, "ns2 is a member", func() bool { m, ok := memberOf(n1, "ns2"); return ok && m.Voter })
 	before := n1.port.Identity()
 	due := before.Expires().Add(-renewAt + time.Hour)
-	eventually(t, "ns2 is asked", func() bool { checked, err := n1.checkClock(t.Context()); return checked || err != nil })
-	if err := n1.renew(t.Context(), due); err == nil || !strings.Contains(err.Error(), "the clock of ns1 is off by 48h") || n1.port.Identity() != before {
+	eventually(t, "ns2 is asked", func() bool { checked, err := n1.members.checkClock(t.Context()); return checked || err != nil })
+	if err := n1.members.renew(t.Context(), due); err == nil || !strings.Contains(err.Error(), "the clock of ns1 is off by 48h") || n1.port.Identity() != before {
 		t.Errorf("with a clock that is off by two days: %v", err)
 	}
 	ahead.Store(0)
-	if err := n1.renew(t.Context(), due); err != nil || n1.port.Identity() == before {
+	if err := n1.members.renew(t.Context(), due); err != nil || n1.port.Identity() == before {
 		t.Errorf("with the right clock: %v", err)
 	}
 	future := n1.port.Identity()
 	stop()
-	if err := n1.renew(t.Context(), future.Expires().Add(-renewAt+time.Hour)); err == nil || n1.port.Identity() != future {
+	if err := n1.members.renew(t.Context(), future.Expires().Add(-renewAt+time.Hour)); err == nil || n1.port.Identity() != future {
 		t.Errorf("with nobody to ask: %v", err)
 	}
-	if err := n1.renew(t.Context(), time.Now()); err != nil || !n1.port.Identity().Expires().Before(future.Expires()) {
+	if err := n1.members.renew(t.Context(), time.Now()); err != nil || !n1.port.Identity().Expires().Before(future.Expires()) {
 		t.Errorf("the certificate was made by a clock eight months ahead, and stays: %v", err)
 	}
-	if err := n1.renew(t.Context(), future.Expires().Add(time.Hour)); err != nil || !n1.port.Identity().Expires().After(future.Expires()) {
+	if err := n1.members.renew(t.Context(), future.Expires().Add(time.Hour)); err != nil || !n1.port.Identity().Expires().After(future.Expires()) {
 		t.Errorf("the certificate has run out, and nobody answers: %v", err)
 	}
 }

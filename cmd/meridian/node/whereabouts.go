@@ -37,11 +37,11 @@ func (w *whereabouts) found(id string) string {
 }
 
 // where returns the address at which to reach a member that the state or Raft lists at addr.
-func (n *Node) where(id, addr string) string {
+func (n *manager) where(id, addr string) string {
 	if to := n.met.found(id); to != "" {
 		return to
 	}
-	return recorded(n.State(), id, addr)
+	return recorded(n.state(), id, addr)
 }
 
 // recorded returns addr, Raft's address for a member, unless the state gives that to another member, in which case it
@@ -93,7 +93,7 @@ func (w *whereabouts) amiss(a *policy.Amiss) {
 
 // look polls the cluster.join addresses until ctx is done, to find members that have moved and to detect a split
 // cluster.
-func (n *Node) look(ctx context.Context) error {
+func (n *manager) look(ctx context.Context) error {
 	looks := 0
 	return every(ctx, lookEvery, func() {
 		store := n.store.Load()
@@ -101,9 +101,9 @@ func (n *Node) look(ctx context.Context) error {
 			return
 		}
 		looks++
-		led := n.leaderless() == 0
+		led := n.leaders.leaderless() == 0
 		if led {
-			n.met.settle(n.State(), store.Status().Servers)
+			n.met.settle(n.state(), store.Status().Servers)
 		}
 		if led && looks%ledEvery != 0 {
 			return
@@ -127,16 +127,16 @@ func (n *Node) look(ctx context.Context) error {
 }
 
 // meet asks the node at addr for its status, and records whether it has moved or belongs to a diverged cluster.
-func (n *Node) meet(ctx context.Context, addr string, led bool, rival map[string]bool) {
+func (n *manager) meet(ctx context.Context, addr string, led bool, rival map[string]bool) {
 	var told toldStatus
-	if err := n.call(ctx, addr, "status", struct{}{}, &told); err != nil {
+	if err := n.peers.call(ctx, addr, "status", struct{}{}, &told); err != nil {
 		n.turnedAway(err, addr)
 		return
 	}
-	s, id := n.State(), told.ID
+	s, id := n.state(), told.ID
 	m, known := s.Members.Get(id)
 	switch {
-	case id == "" || id == n.id():
+	case id == "" || id == n.id.get():
 	case known && !led:
 		n.met.note(m, addr)
 	case known && m.Cluster != addr && !n.hears(id): // it may be unable to reach any node to announce itself

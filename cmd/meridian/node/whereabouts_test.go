@@ -39,11 +39,10 @@ func TestAllHaveMoved(t *testing.T) {
 	}
 	eventually(t, "the moves are settled", func() bool {
 		for _, n := range nodes {
-			n.met.mu.Lock()
-			left := len(n.met.moved)
-			n.met.mu.Unlock()
-			if left > 0 {
-				return false
+			for id := range n.State().Members.All {
+				if n.members.where(id, "") != "" { // it still overrides the address
+					return false
+				}
 			}
 		}
 		return true

@@ -58,6 +58,9 @@ func newTracker(now func() time.Time) *tracker {
 	return &tracker{now: now, ring: func() {}, knew: make(chan struct{})}
 }
 
+// noteLeader records whether the node has a leader from now on.
+func (t *tracker) noteLeader(hasLeader bool) { t.led.note(hasLeader, time.Now()) }
+
 // leaving describes the replacement of one snapshot by the next, once the old one is out of use.
 type leaving struct {
 	old, next *snapshot.Snapshot // old is nil for the first snapshot

@@ -11,6 +11,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/meridian-gtm/meridian/dnsserver"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
+
 	"github.com/meridian-gtm/meridian/policy"
 )
 
@@ -42,40 +45,61 @@ type windowTold struct {
 
 // Window returns the TTL window of a change that removes endpoints from the answers, across all nodes and secondaries.
 func (n *Node) Window(ctx context.Context, q policy.WindowQuery) policy.Window {
-	w := n.nodesWindow(ctx, q)
-	return n.transfers.Extend(n.State(), q, w)
+	w := n.windows.nodesWindow(ctx, q)
+	return n.outgoing.Extend(n.State(), q, w)
+}
+
+// windowService answers questions about TTL windows and departures, for this node and for the whole cluster.
+type windowService struct {
+	state     func() *policy.State
+	peers     *rpcClient
+	recorder  *windowRecorder
+	dns       *dnsserver.Server
+	publisher publicationLog
+	// settled waits until this node has published and journalled a change.
+	settled    func(ctx context.Context, index uint64) policy.Publication
+	leaderless func() time.Duration // returns how long the node has had no leader
+	started    time.Time            // when this process started
+
+	known knownWindows
+}
+
+// publicationLog knows when this node received each change.
+type publicationLog interface {
+	applied(index uint64) time.Time
+	restarted(index uint64) bool
 }
 
 // nodesWindow returns the TTL window of a change across the nodes, waiting for them to publish it. It ignores
 // secondaries.
-func (n *Node) nodesWindow(ctx context.Context, q policy.WindowQuery) policy.Window {
+func (n *windowService) nodesWindow(ctx context.Context, q policy.WindowQuery) policy.Window {
 	return n.windows(ctx, []policy.WindowQuery{q}, true)[0]
 }
 
 // Windows is like Window for several changes, but does not wait for nodes to publish them.
 func (n *Node) Windows(ctx context.Context, list []policy.WindowQuery) []policy.Window {
-	windows := n.windows(ctx, list, false)
+	windows := n.windows.windows(ctx, list, false)
 	for i, q := range list {
-		windows[i] = n.transfers.Extend(n.State(), q, windows[i])
+		windows[i] = n.outgoing.Extend(n.State(), q, windows[i])
 	}
 	return windows
 }
 
 // windows asks every node about several windows, and merges the replies. If wait is set, nodes wait for publication.
-func (n *Node) windows(ctx context.Context, list []policy.WindowQuery, wait bool) []policy.Window {
+func (n *windowService) windows(ctx context.Context, list []policy.WindowQuery, wait bool) []policy.Window {
 	limit := settleFor
 	if !wait {
 		limit = lookFor
 	}
 	ask := windowAsk{list, wait}
-	replies := askAll(ctx, n, nodesOf(n.State(), ""), limit, "window", ask, func(ctx context.Context) ([]windowTold, error) { return n.tellWindows(ctx, ask), nil })
+	replies := askAll(ctx, n.peers, nodesOf(n.state(), ""), limit, "window", ask, func(ctx context.Context) ([]windowTold, error) { return n.tellWindows(ctx, ask), nil })
 	windows := make([]policy.Window, len(list))
 	for k, q := range list {
 		nodes := make([]policy.NodeWindow, len(replies))
 		for i := range replies {
 			nodes[i] = nodeWindow(&replies[i], k, len(list))
 		}
-		if known := n.windowsKnown.keep(q, nodes); !n.mayServeAgain(q) {
+		if known := n.known.keep(q, nodes); !n.mayServeAgain(q) {
 			nodes = known
 		}
 		windows[k] = policy.JoinWindow(q, nodes, time.Now())
@@ -85,9 +109,9 @@ func (n *Node) windows(ctx context.Context, list []policy.WindowQuery, wait bool
 
 // mayServeAgain reports whether a node that is out of reach may serve a window's endpoints again without this node's
 // knowledge: this node may have missed a promotion or another drain, and a drain may give way in island mode.
-func (n *Node) mayServeAgain(q policy.WindowQuery) bool {
+func (n *windowService) mayServeAgain(q policy.WindowQuery) bool {
 	return n.leaderless() > silentAfter || slices.ContainsFunc(q.By, func(id string) bool {
-		c, _ := n.State().Controls.Get(strings.TrimPrefix(id, "control/"))
+		c, _ := n.state().Controls.Get(strings.TrimPrefix(id, "control/"))
 		return c.GiveWay
 	})
 }
@@ -126,7 +150,7 @@ func (t *windowTold) by(now time.Time) policy.NodeWindow {
 }
 
 // tellWindows returns this node's replies to a window request.
-func (n *Node) tellWindows(ctx context.Context, ask windowAsk) []windowTold {
+func (n *windowService) tellWindows(ctx context.Context, ask windowAsk) []windowTold {
 	if !ask.Wait {
 		done, cancel := context.WithCancel(ctx)
 		cancel()
@@ -140,13 +164,13 @@ func (n *Node) tellWindows(ctx context.Context, ask windowAsk) []windowTold {
 }
 
 // tellWindow returns this node's part of one window.
-func (n *Node) tellWindow(ctx context.Context, q policy.WindowQuery) (t windowTold) {
+func (n *windowService) tellWindow(ctx context.Context, q policy.WindowQuery) (t windowTold) {
 	p := n.settled(ctx, q.Index)
 	t.Error = p.Error
 	if p.PublishedAt.IsZero() {
 		return t
 	}
-	if !n.left.knows(ctx, q.Index) {
+	if !n.recorder.left.knows(ctx, q.Index) {
 		out := time.Since(p.PublishedAt)
 		t.Out = &out
 		if !p.JournalledAt.IsZero() {
@@ -159,11 +183,11 @@ func (n *Node) tellWindow(ctx context.Context, q policy.WindowQuery) (t windowTo
 	for _, e := range q.Endpoints {
 		endpoints[e] = true
 	}
-	for _, e := range n.left.by(q.By) {
+	for _, e := range n.recorder.left.by(q.By) {
 		endpoints[e] = true
 	}
 	in, view := of(q.Services), n.dns.View() // the current view may be newer than the tracker
-	h := n.left.heldBeside(view.Snapshot(), endpoints, q.Services, q.Index)
+	h := n.recorder.left.heldBeside(view.Snapshot(), endpoints, q.Services, q.Index)
 	view.Snapshot().Serving(endpoints, func(at int32, service, endpoint string, ttl uint32) {
 		if !in(service) {
 			return
@@ -241,8 +265,8 @@ func (k *knownWindows) keep(q policy.WindowQuery, heard []policy.NodeWindow) []p
 }
 
 // answerWindows registers the calls by which other nodes read this node's windows and departures.
-func (n *Node) answerWindows() {
-	n.port.Handle("window", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
+func (n *windowService) answerWindows(port *peer.Port) {
+	port.Handle("window", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
 		var ask windowAsk
 		if err := json.Unmarshal(body, &ask); err != nil {
 			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
@@ -251,24 +275,9 @@ func (n *Node) answerWindows() {
 		defer cancel()
 		return json.Marshal(n.tellWindows(ctx, ask))
 	})
-	n.port.Handle("departures", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.tellDepartures()) })
-	n.port.Handle("led", func(context.Context, string, []byte) ([]byte, error) {
-		return json.Marshal(n.left.led.tell(time.Now()))
+	port.Handle("departures", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.tellDepartures()) })
+	port.Handle("led", func(context.Context, string, []byte) ([]byte, error) {
+		return json.Marshal(n.tellLed())
 	})
-	n.port.Handle("sources", func(_ context.Context, _ string, body []byte) ([]byte, error) {
-		var q policy.ResidualQuery
-		if err := json.Unmarshal(body, &q); err != nil {
-			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
-		}
-		return json.Marshal(n.observed.sources(q))
-	})
-	n.port.Handle("outside", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.onlooker.told()) })
-	n.port.Handle("stats", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.tellStats()) })
-	n.port.Handle("residual", func(_ context.Context, _ string, body []byte) ([]byte, error) {
-		var q policy.ResidualQuery
-		if err := json.Unmarshal(body, &q); err != nil {
-			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
-		}
-		return json.Marshal(n.observed.find(q))
-	})
+	port.Handle("outside", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.recorder.onlooker.told()) })
 }

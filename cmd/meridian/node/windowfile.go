@@ -29,7 +29,6 @@ import (
 // One case is missed: an endpoint that entered the answers less than windowFileEvery before the crash, by a change that
 // neither the file nor the journal has, and that left again before this node returned.
 const (
-	windowFile      = "windows.json"
 	windowFileEvery = 100 * time.Millisecond
 	// windowFilePerByte delays the next write of a large file, to at most 1 MB a second.
 	windowFilePerByte = time.Microsecond
@@ -89,7 +88,7 @@ func newWindowKeeper(t *tracker, dir string, clock bootClock, log *slog.Logger) 
 	k := &windowKeeper{tracker: t, path: filepath.Join(dir, windowFile), clock: clock, log: log, wake: make(chan struct{}, 1)}
 	t.ring = func() { ring(k.wake) }
 	if err := k.load(); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		_ = (&keeper{dir: dir}).setAside(windowFile, damagedSuffix)
+		_ = newKeeper(dir).setAside(windowFile, damagedSuffix)
 		log.Warn("cannot read the saved TTL windows; restarting them with the largest TTLs", "file", k.path, "error", err)
 	}
 	return k

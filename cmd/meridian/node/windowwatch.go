@@ -8,6 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/metrics"
+
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
@@ -41,8 +43,18 @@ func newWindowWatches(ask func(context.Context, policy.WindowQuery) policy.Windo
 	return &windowWatches{ask: ask, tell: tell, todo: make(chan windowGroup, maxWatches)}
 }
 
+// windowRecorder passes each swap of a node's answers to the parts that track its departures. The node runs those parts.
+type windowRecorder struct {
+	left       *tracker
+	leftFile   *windowKeeper
+	watches    *windowWatches
+	onlooker   *onlooker
+	journalled *policy.State                                                  // the journal's state at startup, or nil
+	published  func(*snapshot.Snapshot, time.Time, map[metrics.Failover]bool) // updates the metrics
+}
+
 // sawLeave records the departures of a swap, updates the metrics, and starts following their windows.
-func (n *Node) sawLeave(l leaving) {
+func (n *windowRecorder) sawLeave(l leaving) {
 	if l.old == nil {
 		served := l.next
 		if n.journalled != nil && n.journalled.Position() != (policy.Position{Epoch: l.next.Position.Epoch, Index: l.next.Position.Index}) {
@@ -52,7 +64,7 @@ func (n *Node) sawLeave(l leaving) {
 	}
 	gone := n.left.see(l)
 	left := groups(gone)
-	n.telemetry.metrics.Published(l.next, l.left, failovers(left))
+	n.published(l.next, l.left, failovers(left))
 	for _, g := range left {
 		n.watches.follow(g)
 	}

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/meridian-gtm/meridian/probes"
+
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
 )
@@ -45,17 +47,43 @@ func (w *workload) standbysFor(s *policy.State) []policy.Check {
 	return w.standbys
 }
 
+// nodeVantage is a node's part in health checking. It decides which checks the node probes, and holds the reports of all
+// vantages. The exported fields must be set before use.
+type nodeVantage struct {
+	state      func() *policy.State
+	id         func() string // returns this node's member ID
+	removed    func() bool   // reports whether the node was removed from the cluster
+	hearing    *hearing
+	prober     *probes.Prober
+	references *probes.References
+
+	cache      checkCache
+	steered    steeredCache
+	workload   workload
+	probesMu   sync.Mutex
+	suspicions suspicionRelay
+}
+
+// checks returns the check list of s, which is cached.
+func (n *nodeVantage) checks(s *policy.State) *checkList { return n.cache.of(s) }
+
+// steeredIn returns the steered names of s, which are cached.
+func (n *nodeVantage) steeredIn(s *policy.State) *policy.SteeredNames { return n.steered.of(s) }
+
+// takeSuspicions returns the encoded keys of the checks that other vantages began to suspect since the agent last asked.
+func (n *nodeVantage) takeSuspicions(agent string) []byte { return n.suspicions.take(agent) }
+
 // updateProbes gives the prober the checks that follow from the current state and from which vantages are missing.
-func (n *Node) updateProbes() {
+func (n *nodeVantage) updateProbes() {
 	n.probesMu.Lock() // so that an older state cannot overtake a newer one
 	defer n.probesMu.Unlock()
-	if n.expelled() {
+	if n.removed() {
 		n.prober.SetChecks(nil)
 		return
 	}
-	s := n.State()
-	n.workload.update(n.checks.of(s), n.id(), n.hearing.present(s), n.prober.SetChecks)
+	s := n.state()
+	n.workload.update(n.cache.of(s), n.id(), n.hearing.present(s), n.prober.SetChecks)
 }
 
 // standbys returns the unmonitored endpoints that the node may try in order to test its own network.
-func (n *Node) standbys() []policy.Check { return n.workload.standbysFor(n.State()) }
+func (n *nodeVantage) standbys() []policy.Check { return n.workload.standbysFor(n.state()) }
