@@ -12,35 +12,35 @@ import (
 // absentAfter is how long an agent must be silent before verdicts stop waiting for its vote.
 const absentAfter = health.AbsentAfter
 
-// attend marks silent agents as absent, so that other vantages take over their checks, and unmarks those that report
+// markAbsentAgents marks silent agents as absent, so that other vantages take over their checks, and unmarks those that report
 // again. Nodes are never marked: a minority that is cut off could then decide alone. Silence counts from the start of
 // the leader's term at the earliest.
-func (d *duties) attend(ctx context.Context) {
+func (d *duties) markAbsentAgents(ctx context.Context) {
 	s := d.state()
 	if s.Feature < policy.FeatureRestore {
 		return
 	}
 	ages := map[string]policy.Duration{}
-	for _, v := range d.hearing.all(s, d.checks(s)) {
+	for _, v := range d.reports.opinions(s, d.checks(s)) {
 		ages[v.Vantage] = v.Age
 	}
-	reign := policy.Duration(time.Since(d.since))
+	inOffice := policy.Duration(time.Since(d.startTime))
 	for id, m := range s.Members.All {
 		age, heard := ages[id]
 		if !heard {
-			age = reign
+			age = inOffice
 		}
 		switch {
 		case !m.Agent:
 			continue
 		case m.Absent && heard && age <= health.DefaultFreshFor:
 			d.log.Info("an agent is reporting again; its votes count", "agent", m.Node)
-		case !m.Absent && min(age, reign) >= absentAfter:
+		case !m.Absent && min(age, inOffice) >= absentAfter:
 			d.log.Warn("an agent stopped reporting and is marked absent; other vantages take over its probes", "agent", m.Node, "for", time.Duration(age))
 		default:
 			continue
 		}
 		m.Absent = !m.Absent
-		d.do(ctx, change.PutMember{Member: m})
+		d.tryCommit(ctx, change.PutMember{Member: m})
 	}
 }

@@ -11,66 +11,66 @@ import (
 
 // Three agents among six vantages die. After a minute they are absent and verdicts resume. One that reports again is
 // present again.
-func TestDutiesAttend(t *testing.T) {
+func TestSilentAgentsBecomeAbsent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := stateWith(3)
+		s := newTestState(3)
 		s.Feature = policy.FeatureLevel
 		for _, id := range []string{"a1", "a2", "a3"} {
 			s.Members.Set(id, policy.Member{ID: id, Node: id, Cluster: id + ":7300", Feature: policy.FeatureLevel, Agent: true})
 		}
-		l := lead(t, s)
+		l := newTestLeader(t, s)
 		began := time.Now()
 		defer l.start(t)()
 		seq := uint64(0)
-		tell := func(upTo time.Duration, says policy.Status, ids ...string) { // reports once a second
+		emit := func(upTo time.Duration, says policy.Status, ids ...string) { // reports once a second
 			for time.Since(began) < upTo {
 				seq++
 				for _, id := range ids {
-					l.hearing.take(saying(s, id, seq, says, up, up))
+					l.reports.add(reportOf(s, id, seq, says, up, up))
 				}
 				time.Sleep(time.Second)
 				synctest.Wait()
 			}
 		}
 		absent := func() (ids string) {
-			for id, m := range l.now().Members.All {
+			for id, m := range l.latest().Members.All {
 				if m.Absent {
 					ids += id
 				}
 			}
 			return ids
 		}
-		verdict := func() policy.Status { v, _ := l.now().Verdicts.Get("web/a@tcp"); return v.Status }
-		tell(10*time.Second, up, "m1", "m2", "m3", "a1", "a2", "a3")
+		verdict := func() policy.Status { v, _ := l.latest().Verdicts.Get("web/a@tcp"); return v.Status }
+		emit(10*time.Second, up, "m1", "m2", "m3", "a1", "a2", "a3")
 		if verdict() != up {
 			t.Fatalf("all hold it to be up: %s", verdict())
 		}
-		tell(68*time.Second, down, "m1", "m2", "m3")
+		emit(68*time.Second, down, "m1", "m2", "m3")
 		if absent() != "" || verdict() != up {
 			t.Errorf("within a minute %q are absent, and the verdict is %s", absent(), verdict())
 		}
-		tell(72*time.Second, down, "m1", "m2", "m3")
+		emit(72*time.Second, down, "m1", "m2", "m3")
 		if absent() != "a1a2a3" || verdict() != down {
 			t.Errorf("after a minute %q are absent, and the verdict is %s", absent(), verdict())
 		}
-		tell(200*time.Second, down, "m1", "m2") // a node is never absent
+		emit(200*time.Second, down, "m1", "m2") // a node is never absent
 		if absent() != "a1a2a3" {
 			t.Errorf("a silent node: %q are absent", absent())
 		}
-		tell(202*time.Second, down, "m1", "m2", "a2")
+		emit(202*time.Second, down, "m1", "m2", "a2")
 		if absent() != "a1a3" {
 			t.Errorf("after a2 was heard %q are absent", absent())
 		}
-		proposed := len(l.done())
-		tell(250*time.Second, down, "m1", "m2", "a2")
-		if len(l.done()) != proposed {
-			t.Errorf("though nothing happens: %s", l.kinds())
+		proposed := len(l.proposals())
+		emit(250*time.Second, down, "m1", "m2", "a2")
+		if len(l.proposals()) != proposed {
+			t.Errorf("though nothing happens: %s", l.summary())
 		}
 	})
 }
 
 // A new leader waits a full minute before it marks agents absent, and marks none until every node supports that.
-func TestDutiesAttendWaits(t *testing.T) {
+func TestNewLeaderWaitsBeforeMarkingAbsent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for name, c := range map[string]struct {
 			feature int
@@ -81,20 +81,20 @@ func TestDutiesAttendWaits(t *testing.T) {
 			"a minute later": {policy.FeatureLevel, time.Duration(absentAfter) + time.Second, true},
 			"an older node":  {policy.FeatureRestore - 1, time.Hour, false},
 		} {
-			s := stateWith(1)
+			s := newTestState(1)
 			s.Feature = c.feature
 			s.Members.Set("a1", policy.Member{ID: "a1", Node: "a1", Cluster: "a1:7300", Feature: policy.FeatureLevel, Agent: true})
 			s.Members.Set("a2", policy.Member{ID: "a2", Node: "a2", Cluster: "a2:7300", Feature: policy.FeatureLevel, Agent: true, Absent: true})
-			l := lead(t, s)
-			l.hearing.take(saying(s, "a1", 1, up, up, up))
+			l := newTestLeader(t, s)
+			l.reports.add(reportOf(s, "a1", 1, up, up, up))
 			time.Sleep(time.Hour) // the node was a follower then
-			l.since = time.Now()
+			l.startTime = time.Now()
 			time.Sleep(c.after)
-			l.attend(t.Context())
-			if m, _ := l.now().Members.Get("a1"); m.Absent != c.absent {
+			l.markAbsentAgents(t.Context())
+			if m, _ := l.latest().Members.Get("a1"); m.Absent != c.absent {
 				t.Errorf("%s: absent is %v", name, m.Absent)
 			}
-			if m, _ := l.now().Members.Get("a2"); !m.Absent {
+			if m, _ := l.latest().Members.Get("a2"); !m.Absent {
 				t.Errorf("%s: an agent is back that nobody has heard", name)
 			}
 		}
@@ -103,14 +103,14 @@ func TestDutiesAttendWaits(t *testing.T) {
 
 // An absent agent keeps its checks, so that it has opinions when it returns.
 func TestAbsentAgentKeepsItsChecks(t *testing.T) {
-	s := stateWith(2)
+	s := newTestState(2)
 	s.Members.Set("a1", policy.Member{ID: "a1", Node: "a1", Agent: true, Absent: true})
-	list := listOf(s)
-	if n := len(list.mine("a1")); n != 3 {
+	list := newCheckList(s)
+	if n := len(list.checksOf("a1")); n != 3 {
 		t.Errorf("%d checks of 3", n)
 	}
-	voices := []health.Heard{voice(s, "m1", up, up, up), voice(s, "m2", up, up, up)}
-	if n := health.Spare(list.checks, voices, list.rule(true)); n != 0 {
+	opinions := []health.Heard{opinionsOf(s, "m1", up, up, up), opinionsOf(s, "m2", up, up, up)}
+	if n := health.Spare(list.checks, opinions, list.rule(true)); n != 0 {
 		t.Errorf("%d vantages of two may go", n)
 	}
 }

@@ -16,9 +16,9 @@ import (
 // with a majority of all voters discards its state and rejoins. Only voters that run the same build count: between
 // builds the cause may be the program, and rejoining would not help.
 const (
-	accordEvery = 2 * time.Second
-	accordTimes = 3         // consecutive mismatches before the node acts
-	accordAgain = time.Hour // if the node diverges again this soon, rejoining does not help
+	hashCheckInterval      = 2 * time.Second
+	mismatchesBeforeAction = 3         // consecutive mismatches before the node acts
+	minRejoinInterval      = time.Hour // if the node diverges again this soon, rejoining does not help
 )
 
 // statusRequest asks a member for its status, and for its state hash at a position.
@@ -26,8 +26,8 @@ type statusRequest struct {
 	Sum policy.Position `json:"sum,omitzero"`
 }
 
-// holding is the hash of a node's state at a position.
-type holding struct {
+// stateHash is the hash of a node's state at a position.
+type stateHash struct {
 	At     policy.Position `json:"at"`
 	Hash   string          `json:"hash"`
 	Level  int             `json:"level"`            // the highest feature level that the node supports
@@ -35,9 +35,9 @@ type holding struct {
 	Leader string          `json:"leader,omitempty"` // ID of the node's current leader
 }
 
-// holds returns this node's state hash at a position, or nil if it no longer has that hash or has not got there yet.
-func (n *manager) holds(at policy.Position) *holding {
-	store := n.store.Load()
+// stateHashAt returns this node's state hash at a position, or nil if it no longer has that hash or has not got there yet.
+func (member *manager) stateHashAt(at policy.Position) *stateHash {
+	store := member.store.Load()
 	if store == nil || at.Index == 0 {
 		return nil
 	}
@@ -45,16 +45,16 @@ func (n *manager) holds(at policy.Position) *holding {
 	if !ok {
 		return nil
 	}
-	return &holding{At: at, Hash: fmt.Sprintf("%016x", sum), Level: policy.FeatureLevel, Build: buildID(), Leader: store.Status().Leader}
+	return &stateHash{At: at, Hash: fmt.Sprintf("%016x", sum), Level: policy.FeatureLevel, Build: buildID(), Leader: store.Status().Leader}
 }
 
-// outvoted looks for a majority of all voters that run this node's build and agree on a hash other than mine. It
+// findOpposingMajority looks for a majority of all voters that run this node's build and agree on a hash other than mine. It
 // returns their number, or 0 if there is no such majority. leader is set only if they and this node all follow the same
 // one.
-func outvoted(mine holding, voters []string, said map[string]holding) (by int, leader string) {
-	against := map[string][]holding{}
+func findOpposingMajority(mine stateHash, voters []string, results map[string]stateHash) (by int, leader string) {
+	against := map[string][]stateHash{}
 	for _, id := range voters {
-		if h, ok := said[id]; ok && h.At == mine.At && h.Build == mine.Build && h.Build != "" && h.Hash != mine.Hash {
+		if h, ok := results[id]; ok && h.At == mine.At && h.Build == mine.Build && h.Build != "" && h.Hash != mine.Hash {
 			against[h.Hash] = append(against[h.Hash], h)
 		}
 	}
@@ -62,7 +62,7 @@ func outvoted(mine holding, voters []string, said map[string]holding) (by int, l
 		if 2*len(list) <= len(voters) {
 			continue
 		}
-		if slices.ContainsFunc(list, func(h holding) bool { return h.Leader != mine.Leader }) {
+		if slices.ContainsFunc(list, func(h stateHash) bool { return h.Leader != mine.Leader }) {
 			return len(list), ""
 		}
 		return len(list), mine.Leader
@@ -70,50 +70,50 @@ func outvoted(mine holding, voters []string, said map[string]holding) (by int, l
 	return 0, ""
 }
 
-// accord counts consecutive state hash mismatches and decides how the node reacts.
-type accord struct {
-	times int       // consecutive checks that a majority contradicted
-	left  time.Time // when the node last rejoined because of a mismatch
+// corruptionChecker counts consecutive state hash mismatches and decides how the node reacts.
+type corruptionChecker struct {
+	mismatches int       // consecutive checks that a majority contradicted
+	lastRejoin time.Time // when the node last rejoined because of a mismatch
 }
 
 // The reactions to a state hash check.
 const (
-	stays  = iota
-	yields // a leader must step down before it can rejoin
-	leaves // discard the ID and the state
-	warns  // only log: no leader could admit the node, or rejoining did not help
+	actionNone           = iota
+	actionTransferLeader // a leader must step down before it can rejoin
+	actionRejoin         // discard the ID and the state
+	actionAlarm          // only log: no leader could admit the node, or rejoining did not help
 )
 
-// step records the result of one check, as outvoted returns it, and returns the action to take. self is this node's ID.
-func (a *accord) step(by int, leader, self string, now time.Time) int {
+// nextAction records the result of one check, as outvoted returns it, and returns the action to take. self is this node's ID.
+func (c *corruptionChecker) nextAction(by int, leader, self string, now time.Time) int {
 	if by == 0 {
-		a.times = 0
-		return stays
+		c.mismatches = 0
+		return actionNone
 	}
-	a.times++
+	c.mismatches++
 	switch {
-	case a.times < accordTimes:
-		return stays
+	case c.mismatches < mismatchesBeforeAction:
+		return actionNone
 	case leader == self:
-		return yields
-	case !a.left.IsZero() && now.Sub(a.left) < accordAgain:
-		a.left = now
-		return warns
+		return actionTransferLeader
+	case !c.lastRejoin.IsZero() && now.Sub(c.lastRejoin) < minRejoinInterval:
+		c.lastRejoin = now
+		return actionAlarm
 	case leader == "":
-		return warns
+		return actionAlarm
 	}
-	a.times, a.left = 0, now
-	return leaves
+	c.mismatches, c.lastRejoin = 0, now
+	return actionRejoin
 }
 
-// agree compares this node's state hash with those of the other nodes until ctx is done, and reacts if it has diverged.
-func (n *manager) agree(ctx context.Context) error {
-	var a accord
+// runHashChecks compares this node's state hash with those of the other nodes until ctx is done, and reacts if it has diverged.
+func (member *manager) runHashChecks(ctx context.Context) error {
+	var a corruptionChecker
 	buildID() // reads the whole executable, which is too slow for the first status request
-	return every(ctx, accordEvery, func() {
-		store := n.store.Load()
-		if store == nil || store.Held() || n.expelled() {
-			a.times = 0
+	return every(ctx, hashCheckInterval, func() {
+		store := member.store.Load()
+		if store == nil || store.Held() || member.isRemoved() {
+			a.mismatches = 0
 			return
 		}
 		sum, ok := store.Settled()
@@ -126,57 +126,57 @@ func (n *manager) agree(ctx context.Context) error {
 				voters = append(voters, server.ID)
 			}
 		}
-		mine := n.holds(sum.At)
-		if mine == nil || !slices.Contains(voters, n.id.get()) {
-			a.times = 0
+		mine := member.stateHashAt(sum.At)
+		if mine == nil || !slices.Contains(voters, member.id.get()) {
+			a.mismatches = 0
 			return
 		}
-		said := map[string]holding{}
-		for _, r := range askAll[toldStatus](ctx, n.peers, n.others(), time.Second, "status", statusRequest{sum.At}, nil) {
-			if r.said.Sum != nil && r.said.ID == r.ID {
-				said[r.ID] = *r.said.Sum
+		results := map[string]stateHash{}
+		for _, r := range broadcast[statusReply](ctx, member.peers, member.otherNodes(), time.Second, "status", statusRequest{sum.At}, nil) {
+			if r.value.Sum != nil && r.value.ID == r.ID {
+				results[r.ID] = *r.value.Sum
 			}
 		}
-		by, leader := outvoted(*mine, voters, said)
-		switch what := a.step(by, leader, n.id.get(), time.Now()); what {
-		case yields:
-			n.log.Error("this leader's state differs from the majority's; transferring leadership", "index", sum.At.Index, "voters", by)
+		by, leader := findOpposingMajority(*mine, voters, results)
+		switch what := a.nextAction(by, leader, member.id.get(), time.Now()); what {
+		case actionTransferLeader:
+			member.log.Error("this leader's state differs from the majority's; transferring leadership", "index", sum.At.Index, "voters", by)
 			store.Yield()
-		case leaves:
-			n.wrong.Store(true)
-			n.rejoin(fmt.Sprintf("its state at index %d differs from that of %d of %d voters", sum.At.Index, by, len(voters)))
-		case warns:
-			if a.times == accordTimes {
-				n.log.Error("this node's state differs from the majority's and cannot be repaired automatically; "+n.replacement(), "index", sum.At.Index, "voters", by)
+		case actionRejoin:
+			member.diverged.Store(true)
+			member.rejoin(fmt.Sprintf("its state at index %d differs from that of %d of %d voters", sum.At.Index, by, len(voters)))
+		case actionAlarm:
+			if a.mismatches == mismatchesBeforeAction {
+				member.log.Error("this node's state differs from the majority's and cannot be repaired automatically; "+member.replacementAdvice(), "index", sum.At.Index, "voters", by)
 			}
 		}
 	})
 }
 
-// distrust marks the current state as corrupt. The server stops answering until a later state arrives.
-func (p *publisher) distrust() {
+// markCorrupt marks the current state as corrupt. The server stops answering until a later state arrives.
+func (p *publisher) markCorrupt() {
 	p.mu.Lock()
 	if p.state != nil {
-		p.wrong = p.state.Position()
+		p.corruptUpTo = p.state.Position()
 	}
 	p.mu.Unlock()
-	p.poke()
+	p.schedule()
 }
 
-// distrusts reports whether the newest state is known to be corrupt.
-func (p *publisher) distrusts() bool {
+// isCorrupt reports whether the newest state is known to be corrupt.
+func (p *publisher) isCorrupt() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.isWrong()
+	return p.isCorruptLocked()
 }
 
-// isWrong reports whether the newest state is known to be corrupt. The caller must hold p.mu.
-func (p *publisher) isWrong() bool {
-	return p.wrong.Index > 0 && !p.wrong.Before(p.state.Position())
+// isCorruptLocked reports whether the newest state is known to be corrupt. The caller must hold p.mu.
+func (p *publisher) isCorruptLocked() bool {
+	return p.corruptUpTo.Index > 0 && !p.corruptUpTo.Before(p.state.Position())
 }
 
-// standpoint is the state hash that one member reports at an index.
-type standpoint struct {
+// memberHash is the state hash that one member reports at an index.
+type memberHash struct {
 	node  string
 	voter bool
 	index uint64
@@ -184,20 +184,20 @@ type standpoint struct {
 	build string
 }
 
-// standpointOf extracts a member's state hash from its status. Earlier releases report only the hash of their newest
+// memberHashOf extracts a member's state hash from its status. Earlier releases report only the hash of their newest
 // state.
-func standpointOf(m policy.Member, said toldStatus) standpoint {
-	if h := said.Sum; h != nil {
-		return standpoint{m.Node, m.Voter, h.At.Index, h.Hash, h.Build}
+func memberHashOf(m policy.Member, results statusReply) memberHash {
+	if h := results.Sum; h != nil {
+		return memberHash{m.Node, m.Voter, h.At.Index, h.Hash, h.Build}
 	}
-	return standpoint{m.Node, m.Voter, said.Applied, said.Hash, ""}
+	return memberHash{m.Node, m.Voter, results.Applied, results.Hash, ""}
 }
 
-// disagreements raises an alarm if nodes have different state hashes at the same index, and names those in the
+// addHashMismatches raises an alarm if nodes have different state hashes at the same index, and names those in the
 // minority. all must have an entry for every member.
-func disagreements(all []standpoint, a *policy.Amiss) {
+func addHashMismatches(all []memberHash, a *policy.Amiss) {
 	voters := 0
-	indexes := map[uint64]map[string][]standpoint{}
+	indexes := map[uint64]map[string][]memberHash{}
 	for _, s := range all {
 		if s.voter {
 			voters++
@@ -206,7 +206,7 @@ func disagreements(all []standpoint, a *policy.Amiss) {
 			continue
 		}
 		if indexes[s.index] == nil {
-			indexes[s.index] = map[string][]standpoint{}
+			indexes[s.index] = map[string][]memberHash{}
 		}
 		indexes[s.index][s.hash] = append(indexes[s.index][s.hash], s)
 	}

@@ -12,29 +12,29 @@ import (
 )
 
 const (
-	maxActs  = 1 << 20 // bytes; one rotated file is kept as well
-	maxShown = 1000
+	maxAuditBytes   = 1 << 20 // bytes; one rotated file is kept as well
+	maxAuditEntries = 1000
 )
 
-// acts is a node's own audit log, for actions that never go through Raft. It uses two files of bounded size.
-type acts struct {
-	dir   string
-	mutex sync.Mutex
+// auditLog is a node's own audit log, for actions that never go through Raft. It uses two files of bounded size.
+type auditLog struct {
+	directory string
+	mutex     sync.Mutex
 }
 
-// newActs returns the audit log in the directory dir.
-func newActs(dir string) *acts { return &acts{dir: dir} }
+// newAuditLog returns the audit log in the directory dir.
+func newAuditLog(dir string) *auditLog { return &auditLog{directory: dir} }
 
 // Note appends an entry, and returns once it is on disk.
-func (a *acts) Note(act policy.Act) error {
-	line, err := json.Marshal(act)
+func (l *auditLog) Note(act policy.Act) error {
+	conn, err := json.Marshal(act)
 	if err != nil {
 		return err
 	}
-	a.mutex.Lock()
-	defer a.mutex.Unlock()
-	path := filepath.Join(a.dir, actsFile)
-	if st, err := os.Stat(path); err == nil && st.Size()+int64(len(line)) >= maxActs {
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	path := filepath.Join(l.directory, auditFile)
+	if st, err := os.Stat(path); err == nil && st.Size()+int64(len(conn)) >= maxAuditBytes {
 		if err := os.Rename(path, path+".old"); err != nil {
 			return err
 		}
@@ -43,7 +43,7 @@ func (a *acts) Note(act policy.Act) error {
 	if err != nil {
 		return err
 	}
-	_, err = f.Write(append(line, '\n'))
+	_, err = f.Write(append(conn, '\n'))
 	if err == nil {
 		err = f.Sync()
 	}
@@ -54,19 +54,19 @@ func (a *acts) Note(act policy.Act) error {
 }
 
 // Acts returns the latest entries, newest first. It skips lines that a crash has truncated.
-func (a *acts) Acts() (list []policy.Act, err error) {
-	a.mutex.Lock()
-	defer a.mutex.Unlock()
-	for _, name := range []string{actsFile + ".old", actsFile} {
-		f, err := os.Open(filepath.Join(a.dir, name))
+func (l *auditLog) Acts() (list []policy.Act, err error) {
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	for _, name := range []string{auditFile + ".old", auditFile} {
+		f, err := os.Open(filepath.Join(l.directory, name))
 		if os.IsNotExist(err) {
 			continue
 		}
 		if err != nil {
 			return nil, err
 		}
-		lines := bufio.NewScanner(io.LimitReader(f, 2*maxActs))
-		lines.Buffer(nil, maxActs)
+		lines := bufio.NewScanner(io.LimitReader(f, 2*maxAuditBytes))
+		lines.Buffer(nil, maxAuditBytes)
 		for lines.Scan() {
 			var act policy.Act
 			if json.Unmarshal(lines.Bytes(), &act) == nil && !act.At.IsZero() {
@@ -78,5 +78,5 @@ func (a *acts) Acts() (list []policy.Act, err error) {
 	for i, j := 0, len(list)-1; i < j; i, j = i+1, j-1 {
 		list[i], list[j] = list[j], list[i]
 	}
-	return list[:min(len(list), maxShown)], nil
+	return list[:min(len(list), maxAuditEntries)], nil
 }

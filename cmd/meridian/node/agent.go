@@ -25,9 +25,9 @@ import (
 )
 
 const (
-	attendEvery      = time.Second      // between requests for the assignment, each to the next node
-	assignmentWithin = 30 * time.Second // an assignment may be large, and the link slow
-	lostAfter        = time.Minute
+	assignmentInterval    = time.Second      // between requests for the assignment, each to the next node
+	assignmentTimeout     = 30 * time.Second // an assignment may be large, and the link slow
+	warnNoAssignmentAfter = time.Minute
 )
 
 // agentOptions holds the settings of an agent that do not come from its configuration file.
@@ -47,45 +47,45 @@ type agentImpl struct {
 	opts agentOptions
 	log  *slog.Logger
 
-	registry   *prometheus.Registry
-	keeper     *keeper
-	port       *peer.Port
-	cluster    net.Listener
-	pages      net.Listener // serves /healthz, /readyz and /metrics; nil without api.listen
-	prober     *probes.Prober
-	references *probes.References
-	lookups    *lookups
-	crashes    *crashloop.Guard
-	before     *predecessor
-	successor  io.ReadWriteCloser // connection to the process that replaces this one
+	registry       *prometheus.Registry
+	dir            *dataDir
+	port           *peer.Port
+	cluster        net.Listener
+	statusListener net.Listener // serves /healthz, /readyz and /metrics; nil without api.listen
+	prober         *probes.Prober
+	references     *probes.References
+	lookups        *hostResolver
+	crashes        *crashloop.Guard
+	oldProcess     *oldProcess
+	newProcess     io.ReadWriteCloser // connection to the process that replaces this one
 
-	id   atomic.Pointer[string]
-	task atomic.Pointer[assignment] // nil until a node has sent one
-	turn int                        // selects the node to ask next
+	id         atomic.Pointer[string]
+	assignment atomic.Pointer[assignment] // nil until a node has sent one
+	turn       int                        // selects the node to ask next
 
-	mu       sync.Mutex
-	asked    map[string]bool // addresses with a request in flight
-	attended time.Time       // when a node last answered, or the lack of answers was last logged
-	removed  bool            // a node reported this agent's removal, which is permanent
-	asking   sync.WaitGroup
+	mu          sync.Mutex
+	inFlight    map[string]bool // addresses with a request in flight
+	lastContact time.Time       // when a node last answered, or the lack of answers was last logged
+	removed     bool            // a node reported this agent's removal, which is permanent
+	requests    sync.WaitGroup
 }
 
 // newAgent opens an agent's data directory and listeners. Nothing runs until Run, and an error leaves nothing open.
 func newAgent(cfg Config, opts agentOptions) (_ *agentImpl, err error) {
-	a := &agentImpl{cfg: cfg, opts: opts, log: opts.Log.With("agent", cfg.Node), registry: prometheus.NewRegistry(), keeper: newKeeper(cfg.DataDir), lookups: newLookups(cfg.Probing.Resolvers), attended: time.Now(), asked: map[string]bool{}}
-	a.before = newPredecessor(opts.Before, func() {
+	a := &agentImpl{cfg: cfg, opts: opts, log: opts.Log.With("agent", cfg.Node), registry: prometheus.NewRegistry(), dir: newDataDir(cfg.DataDir), lookups: newHostResolver(cfg.Probing.Resolvers), lastContact: time.Now(), inFlight: map[string]bool{}}
+	a.oldProcess = newOldProcess(opts.Before, func() {
 		if opts.Answers != nil {
 			opts.Answers(nil)
 		}
 	})
-	if err := a.before.leaves(); err != nil {
+	if err := a.oldProcess.awaitRelease(); err != nil {
 		return nil, err
 	}
 	a.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	if err := os.MkdirAll(cfg.DataDir, 0o700); err != nil {
 		return nil, fmt.Errorf("the data directory: %w", err)
 	}
-	if b, err := a.keeper.read(sealFile); err != nil || b != nil {
+	if b, err := a.dir.read(clusterKeyFile); err != nil || b != nil {
 		return nil, errors.Join(err, fmt.Errorf("%s is the data directory of a node; give the agent one of its own", cfg.DataDir))
 	}
 	defer func() {
@@ -97,7 +97,7 @@ func newAgent(cfg Config, opts agentOptions) (_ *agentImpl, err error) {
 		return nil, fmt.Errorf("the cluster port: %w; is another node running, or cluster.listen wrong?", err)
 	}
 	if cfg.API.Listen != "" {
-		if a.pages, err = net.Listen("tcp", cfg.API.Listen); err != nil {
+		if a.statusListener, err = net.Listen("tcp", cfg.API.Listen); err != nil {
 			return nil, fmt.Errorf("the status pages: %w; is another node running, or api.listen wrong?", err)
 		}
 	}
@@ -105,26 +105,28 @@ func newAgent(cfg Config, opts agentOptions) (_ *agentImpl, err error) {
 		return nil, err
 	}
 	a.crashes = crashloop.New(cfg.DataDir, a.log)
-	if a.prober, a.references, err = openVantage(cfg, a.crashes, a.secret, a.steeredNames, nil, nil, a.log, a.registry); err != nil {
+	if a.prober, a.references, err = newProber(cfg, a.crashes, a.secret, a.steeredNames, nil, nil, a.log, a.registry); err != nil {
 		return nil, err
 	}
-	a.port.Handle("evidence", func(_ context.Context, _ string, body []byte) ([]byte, error) { return askedEvidence(a.prober, body) })
-	a.port.Handle("resolve", func(ctx context.Context, _ string, body []byte) ([]byte, error) { return a.lookups.asked(ctx, body) })
+	a.port.Handle("evidence", func(_ context.Context, _ string, body []byte) ([]byte, error) { return handleEvidence(a.prober, body) })
+	a.port.Handle("resolve", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
+		return a.lookups.handleResolve(ctx, body)
+	})
 	a.port.Handle("probe", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
-		return askedProbe(ctx, a.prober, a.find, body)
+		return handleProbe(ctx, a.prober, a.findCheck, body)
 	})
 	a.port.Handle("status", func(context.Context, string, []byte) ([]byte, error) {
 		now := time.Now()
-		st := policy.MemberStatus{Member: a.self(), Reachable: true, Version: a.opts.Version, Certificate: certificateOf(a.port.Identity(), now)}
-		crashAlarm(&st.Amiss, a.crashes)
-		blindness(&st.Amiss, a.references.Abstaining(), false)
-		return json.Marshal(toldStatus{MemberStatus: st, At: now, Able: policy.FeatureLevel})
+		st := policy.MemberStatus{Member: a.ownRecord(), Reachable: true, Version: a.opts.Version, Certificate: certificateStatus(a.port.Identity(), now)}
+		addCrashLoop(&st.Amiss, a.crashes)
+		addAbstention(&st.Amiss, a.references.Abstaining(), false)
+		return json.Marshal(statusReply{MemberStatus: st, At: now, Able: policy.FeatureLevel})
 	})
 	return a, nil
 }
 
 func (a *agentImpl) close() {
-	for _, l := range []net.Listener{a.cluster, a.pages} {
+	for _, l := range []net.Listener{a.cluster, a.statusListener} {
 		if l != nil {
 			l.Close()
 		}
@@ -134,19 +136,21 @@ func (a *agentImpl) close() {
 // Run probes until ctx is done or a new process has replaced this one.
 func (a *agentImpl) Run(outer context.Context) error {
 	work, ctx := errgroup.WithContext(outer)
-	a.before.relieve()
+	a.oldProcess.dismiss()
 	work.Go(func() error {
-		if a.successor = claimed(ctx, a.opts.Succession, a.before, func() ([]*os.File, error) { return nil, nil }, a.log); a.successor != nil {
-			return errSucceeded
+		if a.newProcess = awaitNewProcess(ctx, a.opts.Succession, a.oldProcess, func() ([]*os.File, error) { return nil, nil }, a.log); a.newProcess != nil {
+			return errReplaced
 		}
 		return nil
 	})
 	work.Go(func() error { return a.port.Run(ctx) })
-	if a.pages != nil {
-		work.Go(func() error { return servePages(ctx, a.pages, a.registry, func() bool { return a.task.Load() != nil }) })
+	if a.statusListener != nil {
+		work.Go(func() error {
+			return serveStatusPages(ctx, a.statusListener, a.registry, func() bool { return a.assignment.Load() != nil })
+		})
 	}
 	work.Go(func() error {
-		if err := a.enter(ctx); err != nil {
+		if err := a.obtainIdentity(ctx); err != nil {
 			if ctx.Err() != nil {
 				return nil
 			}
@@ -156,14 +160,14 @@ func (a *agentImpl) Run(outer context.Context) error {
 		work.Go(func() error { return a.crashes.Do(ctx, a.prober.Run) })
 		work.Go(func() error { return a.references.Run(ctx) })
 		work.Go(func() error { return a.lookups.Run(ctx) })
-		work.Go(func() error { return a.report(ctx) })
-		work.Go(func() error { return every(ctx, upkeepEvery, func() { a.keepUp(ctx) }) })
-		defer a.asking.Wait()
-		return every(ctx, attendEvery, func() { a.attend(ctx) })
+		work.Go(func() error { return a.runReporter(ctx) })
+		work.Go(func() error { return every(ctx, maintenanceInterval, func() { a.maintainMembership(ctx) }) })
+		defer a.requests.Wait()
+		return every(ctx, assignmentInterval, func() { a.pollAssignment(ctx) })
 	})
 	err := work.Wait()
-	if errors.Is(err, errSucceeded) {
-		if err = nil; !standIn(outer, a.successor, func() {}) && outer.Err() == nil {
+	if errors.Is(err, errReplaced) {
+		if err = nil; !handOver(outer, a.newProcess, func() {}) && outer.Err() == nil {
 			err = errors.New("the replacement process exited (see its log); restart the agent")
 		}
 	}
@@ -187,8 +191,8 @@ func NewAgent(cfg Config, opts Options) (*Agent, error) {
 // Run probes until ctx is done or a new process has replaced this one.
 func (a *Agent) Run(ctx context.Context) error { return a.impl.Run(ctx) }
 
-// self returns the agent's member record, as its configuration describes it.
-func (a *agentImpl) self() policy.Member {
+// ownRecord returns the agent's member record, as its configuration describes it.
+func (a *agentImpl) ownRecord() policy.Member {
 	m := policy.Member{
 		Node: a.cfg.Node, Region: a.cfg.Region, Cluster: a.cfg.Cluster.Advertise, Feature: policy.FeatureLevel, Agent: true, Budget: a.cfg.Probing.Budget,
 	}
@@ -198,29 +202,29 @@ func (a *agentImpl) self() policy.Member {
 	return m
 }
 
-// enter loads the agent's identity, or obtains one by joining the cluster.
-func (a *agentImpl) enter(ctx context.Context) error {
-	id, err := a.keeper.read(nodeIDFile)
+// obtainIdentity loads the agent's identity, or obtains one by joining the cluster.
+func (a *agentImpl) obtainIdentity(ctx context.Context) error {
+	id, err := a.dir.read(nodeIDFile)
 	if err != nil {
 		return err
 	}
 	if id != nil {
-		return a.assume(string(id))
+		return a.loadIdentity(string(id))
 	}
 	if a.opts.Token == "" {
 		return policy.Errorf(policy.Invalid, "joining needs a cluster token in MERIDIAN_TOKEN; an admin can create one with meridian token create %s --role node", a.cfg.Node)
 	}
-	reserved, err := a.keeper.reserve()
+	reserved, err := a.dir.reserveID()
 	if err != nil {
 		return err
 	}
 	began := time.Now()
-	return joining(ctx, a.cfg.Cluster.Join, func(addr string) (final bool, err error) {
+	return retryJoin(ctx, a.cfg.Cluster.Join, func(addr string) (final bool, err error) {
 		if err = a.joinAt(ctx, addr, reserved); err == nil {
 			return true, nil
 		}
 		err = fmt.Errorf("joining at %s: %w", addr, err)
-		if hopeless(err, began) {
+		if joinFailedPermanently(err, began) {
 			return true, err
 		}
 		a.log.Warn("this agent has not joined yet; retrying", "error", err)
@@ -230,30 +234,30 @@ func (a *agentImpl) enter(ctx context.Context) error {
 
 // joinAt makes one attempt to join through the node at addr, and stores the certificate that it issues.
 func (a *agentImpl) joinAt(ctx context.Context, addr, id string) error {
-	key, csr, err := newRequest(id)
+	key, csr, err := newKeyAndRequest(id)
 	if err != nil {
 		return err
 	}
-	m := a.self()
+	m := a.ownRecord()
 	reply, err := peer.Join(ctx, addr, a.opts.Token, peer.JoinRequest{
 		NodeID: id, NodeLabel: m.Node, Region: m.Region, ClusterAddr: m.Cluster, CSR: csr, Feature: m.Feature, Agent: true, Budget: m.Budget,
 	})
 	if err != nil {
 		return err
 	}
-	if err := a.keeper.keep(id, reply.ClusterID, reply.CA, reply.Certificate, key, nil); err != nil {
+	if err := a.dir.saveIdentity(id, reply.ClusterID, reply.CA, reply.Certificate, key, nil); err != nil {
 		return err
 	}
-	if err := a.assume(id); err != nil {
+	if err := a.loadIdentity(id); err != nil {
 		return err
 	}
 	a.log.Info("this agent has joined the cluster", "cluster", reply.ClusterID, "at", addr)
-	return a.keeper.remove(nextIDFile)
+	return a.dir.remove(nextIDFile)
 }
 
-// assume reads the certificate for id from the data directory and starts using it.
-func (a *agentImpl) assume(id string) error {
-	identity, err := a.keeper.identity(id)
+// loadIdentity reads the certificate for id from the data directory and starts using it.
+func (a *agentImpl) loadIdentity(id string) error {
+	identity, err := a.dir.loadIdentity(id)
 	if err != nil {
 		return err
 	}
@@ -265,8 +269,8 @@ func (a *agentImpl) assume(id string) error {
 	return nil
 }
 
-// nodes returns the cluster addresses to contact: those in the last assignment, then those in cluster.join.
-func (a *agentImpl) nodes() (addrs []string) {
+// nodeAddrs returns the cluster addresses to contact: those in the last assignment, then those in cluster.join.
+func (a *agentImpl) nodeAddrs() (addrs []string) {
 	seen := map[string]bool{}
 	add := func(addr string) {
 		if !seen[addr] {
@@ -274,7 +278,7 @@ func (a *agentImpl) nodes() (addrs []string) {
 			addrs = append(addrs, addr)
 		}
 	}
-	if t := a.task.Load(); t != nil {
+	if t := a.assignment.Load(); t != nil {
 		for _, m := range t.Nodes {
 			add(m.Cluster)
 		}
@@ -285,64 +289,64 @@ func (a *agentImpl) nodes() (addrs []string) {
 	return addrs
 }
 
-// attend asks the next node for the agent's assignment, in the background. It skips a node that has not answered the
+// pollAssignment asks the next node for the agent's assignment, in the background. It skips a node that has not answered the
 // last request, so a hung node delays nothing.
-func (a *agentImpl) attend(ctx context.Context) {
-	addrs := a.nodes()
+func (a *agentImpl) pollAssignment(ctx context.Context) {
+	addrs := a.nodeAddrs()
 	a.turn++
 	addr := addrs[a.turn%len(addrs)]
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.asked[addr] || a.removed {
+	if a.inFlight[addr] || a.removed {
 		return
 	}
-	a.asked[addr] = true
-	ask := assignmentRequest{}
-	if t := a.task.Load(); t != nil {
-		ask.Have = t.Digest
+	a.inFlight[addr] = true
+	req := assignmentRequest{}
+	if t := a.assignment.Load(); t != nil {
+		req.Have = t.Digest
 	}
-	a.asking.Go(func() {
-		limit, cancel := context.WithTimeout(ctx, assignmentWithin)
+	a.requests.Go(func() {
+		limit, cancel := context.WithTimeout(ctx, assignmentTimeout)
 		defer cancel()
 		var next assignment
-		err := callJSON(limit, a.port, addr, "assignment", ask, &next)
+		err := callJSON(limit, a.port, addr, "assignment", req, &next)
 		a.mu.Lock()
 		defer a.mu.Unlock()
-		delete(a.asked, addr)
+		delete(a.inFlight, addr)
 		if ctx.Err() == nil {
-			a.answered(addr, next, err)
+			a.applyAssignment(addr, next, err)
 		}
 	})
 }
 
-// answered applies a node's response to an assignment request. It ignores assignments older than the current one,
+// applyAssignment applies a node's response to an assignment request. It ignores assignments older than the current one,
 // because nodes may lag.
-func (a *agentImpl) answered(addr string, next assignment, err error) {
-	old := a.task.Load()
+func (a *agentImpl) applyAssignment(addr string, next assignment, err error) {
+	old := a.assignment.Load()
 	switch {
 	case a.removed: // a lagging node must not revive the agent
 		return
 	case policy.KindOf(err) == policy.Conflict: // the agent is no longer a member
 		a.removed = true
 		a.log.Error("this agent was removed from the cluster and has stopped probing. To add it back, start it with an empty data directory and MERIDIAN_TOKEN", "said by", addr)
-		a.task.Store(nil)
+		a.assignment.Store(nil)
 		a.prober.SetChecks(nil)
 		return
 	case err != nil:
-		if time.Since(a.attended) > lostAfter {
-			a.attended = time.Now()
+		if time.Since(a.lastContact) > warnNoAssignmentAfter {
+			a.lastContact = time.Now()
 			a.log.Warn("no probe assignment received recently; check whether this agent was removed (meridian cluster status)", "last asked", addr, "error", err)
 		}
 		return
 	}
-	a.attended = time.Now()
+	a.lastContact = time.Now()
 	if next.Same || old != nil && next.At.Before(old.At) {
 		return
 	}
 	if old == nil || old.Digest != next.Digest {
 		a.log.Info("probe assignment", "checks", len(next.Checks), "nodes", len(next.Nodes), "index", next.At.Index)
 	}
-	a.task.Store(&next)
+	a.assignment.Store(&next)
 	a.prober.SetChecks(next.Checks)
 	targets := make([]string, len(next.Nodes))
 	for i, m := range next.Nodes {
@@ -351,55 +355,55 @@ func (a *agentImpl) answered(addr string, next assignment, err error) {
 	a.references.SetTargets(targets)
 }
 
-// report sends the agent's opinions to every node until ctx is done.
-func (a *agentImpl) report(ctx context.Context) error {
+// runReporter sends the agent's opinions to every node until ctx is done.
+func (a *agentImpl) runReporter(ctx context.Context) error {
 	r := reporter{
-		octets: reportOctets(a.registry),
-		members: func() []policy.Member {
-			if t := a.task.Load(); t != nil {
+		bytesSent: newBytesCounter(a.registry),
+		recipients: func() []policy.Member {
+			if t := a.assignment.Load(); t != nil {
 				return t.Nodes
 			}
 			return nil
 		},
-		changed: a.prober.Changed(), take: func(policy.Report) {},
-		table: func() policy.Report {
+		changed: a.prober.Changed(), deliverLocal: func(policy.Report) {},
+		current: func() policy.Report {
 			r := a.prober.Report()
 			r.Vantage = *a.id.Load()
-			if t := a.task.Load(); t != nil {
+			if t := a.assignment.Load(); t != nil {
 				r.Roles = t.Roles
 			}
 			return r
 		},
 		send: func(ctx context.Context, addr string, body []byte) error {
 			reply, err := a.port.Call(ctx, addr, "report", body)
-			a.prober.Suspect(relayedKeys(reply))
+			a.prober.Suspect(decodeSuspicions(reply))
 			return err
 		},
 	}
 	return r.Run(ctx)
 }
 
-// keepUp announces changes in the agent's member record, and renews its certificate when that is due.
-func (a *agentImpl) keepUp(ctx context.Context) {
-	t := a.task.Load()
+// maintainMembership announces changes in the agent's member record, and renews its certificate when that is due.
+func (a *agentImpl) maintainMembership(ctx context.Context) {
+	t := a.assignment.Load()
 	if t == nil {
 		return
 	}
-	m := a.self()
+	m := a.ownRecord()
 	if m.Absent = t.Self.Absent; !reflect.DeepEqual(m, t.Self) { // only the leader decides absence
-		a.anywhere(ctx, "sending this agent's details to the cluster", func(ctx context.Context, addr string) error {
+		a.tryEachNode(ctx, "sending this agent's details to the cluster", func(ctx context.Context, addr string) error {
 			return callJSON(ctx, a.port, addr, "announce", m, nil)
 		})
 	}
-	if time.Until(a.port.Identity().Expires()) <= renewAt {
-		a.anywhere(ctx, "renewing this agent's certificate", a.renew)
+	if time.Until(a.port.Identity().Expires()) <= renewWhenLeft {
+		a.tryEachNode(ctx, "renewing this agent's certificate", a.renewCertificate)
 	}
 }
 
-// anywhere calls do for one node after another until it succeeds. what describes the action in the log.
-func (a *agentImpl) anywhere(ctx context.Context, what string, do func(ctx context.Context, addr string) error) {
+// tryEachNode calls do for one node after another until it succeeds. what describes the action in the log.
+func (a *agentImpl) tryEachNode(ctx context.Context, what string, do func(ctx context.Context, addr string) error) {
 	var err error
-	for _, addr := range a.nodes() {
+	for _, addr := range a.nodeAddrs() {
 		limit, cancel := context.WithTimeout(ctx, 5*time.Second)
 		err = do(limit, addr)
 		cancel()
@@ -410,9 +414,9 @@ func (a *agentImpl) anywhere(ctx context.Context, what string, do func(ctx conte
 	a.log.Warn(what+"; retrying", "error", err)
 }
 
-// renew has the node at addr issue a new certificate, and starts using it.
-func (a *agentImpl) renew(ctx context.Context, addr string) error {
-	next, err := a.keeper.renew(*a.id.Load(), func(csr []byte) ([]byte, error) { return a.port.Call(ctx, addr, "renew", csr) })
+// renewCertificate has the node at addr issue a new certificate, and starts using it.
+func (a *agentImpl) renewCertificate(ctx context.Context, addr string) error {
+	next, err := a.dir.renewCertificate(*a.id.Load(), func(csr []byte) ([]byte, error) { return a.port.Call(ctx, addr, "renew", csr) })
 	if err == nil {
 		a.port.SetIdentity(next)
 	}
@@ -421,7 +425,7 @@ func (a *agentImpl) renew(ctx context.Context, addr string) error {
 
 // secret returns the value of a secret in the current assignment.
 func (a *agentImpl) secret(name string) (string, error) {
-	if t := a.task.Load(); t != nil {
+	if t := a.assignment.Load(); t != nil {
 		if v, ok := t.Secrets[name]; ok {
 			return v, nil
 		}
@@ -429,9 +433,9 @@ func (a *agentImpl) secret(name string) (string, error) {
 	return "", fmt.Errorf("there is no secret %q", name)
 }
 
-// find returns the assigned check with the given ID, or nil.
-func (a *agentImpl) find(id string) *policy.Check {
-	if t := a.task.Load(); t != nil {
+// findCheck returns the assigned check with the given ID, or nil.
+func (a *agentImpl) findCheck(id string) *policy.Check {
+	if t := a.assignment.Load(); t != nil {
 		for i := range t.Checks {
 			if t.Checks[i].ID == id {
 				return &t.Checks[i]

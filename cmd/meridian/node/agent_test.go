@@ -26,8 +26,8 @@ func agentConfig(t *testing.T, name, join string) Config {
 	return c
 }
 
-// probesFrom starts an agent, and returns it with a function that stops it.
-func probesFrom(t *testing.T, cfg Config, token string) (*agentImpl, func()) {
+// startAgent starts an agent, and returns it with a function that stops it.
+func startAgent(t *testing.T, cfg Config, token string) (*agentImpl, func()) {
 	t.Helper()
 	if err := cfg.Complete(); err != nil {
 		t.Fatal(err)
@@ -36,7 +36,7 @@ func probesFrom(t *testing.T, cfg Config, token string) (*agentImpl, func()) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return a, background(t, a)
+	return a, runInBackground(t, a)
 }
 
 // An agent joins, receives its checks and secrets, votes, and returns samples on request. It cannot make calls reserved
@@ -59,9 +59,9 @@ func TestAgent(t *testing.T) {
 	first := nodeConfig(t, "ns1")
 	first.Probing.Allow = loopbackOnly
 	must(t, first.Complete())
-	n, err := New(first, Options{Token: testToken, Log: quiet()})
+	n, err := New(first, Options{Token: testToken, Log: discardLog()})
 	must(t, err)
-	background(t, n)
+	runInBackground(t, n)
 	eventually(t, "the feature level is raised", func() bool { return n.State().Feature == policy.FeatureLevel })
 	_, port, _ := net.SplitHostPort(target.Addr().String())
 	doc, err := document.Decode([]byte(`
@@ -95,7 +95,7 @@ pools:
 	}
 	cfg := agentConfig(t, "probe1", first.Cluster.Listen)
 	cfg.Probing.Allow, cfg.Probing.Budget = loopbackOnly, 100
-	a, stop := probesFrom(t, cfg, joinToken)
+	a, stop := startAgent(t, cfg, joinToken)
 	eventually(t, "both vantages agree", func() bool {
 		h, err := n.Evidence(t.Context(), "web/a")
 		return err == nil && h.Measured == policy.Up && len(h.Checks) == 1 && len(h.Checks[0].Reports) == 2 &&
@@ -150,17 +150,17 @@ pools:
 	eventually(t, "it is back", func() bool { m, _ := memberOf(n, "probe1"); return !m.Absent })
 
 	// It cannot announce that it is a node or absent, that it serves DNS, or that it has a node's address.
-	told := a.testSelf()
-	told.Absent = true
-	told.Agent, told.Voter, told.DNS, told.API = false, true, []string{"192.0.2.1:53"}, "192.0.2.1:80"
-	if err := callJSON(t.Context(), a.testPort(), first.Cluster.Listen, "announce", told, nil); err != nil {
+	reply := a.testSelf()
+	reply.Absent = true
+	reply.Agent, reply.Voter, reply.DNS, reply.API = false, true, []string{"192.0.2.1:53"}, "192.0.2.1:80"
+	if err := callJSON(t.Context(), a.testPort(), first.Cluster.Listen, "announce", reply, nil); err != nil {
 		t.Fatal(err)
 	}
 	if is, _ := memberOf(n, "probe1"); !is.Agent || is.Absent || is.Voter || len(is.DNS) > 0 || is.API != "" {
 		t.Errorf("an agent has made itself %+v", is)
 	}
-	told.Cluster = first.Cluster.Listen
-	if err := callJSON(t.Context(), a.testPort(), first.Cluster.Listen, "announce", told, nil); policy.KindOf(err) != policy.Conflict {
+	reply.Cluster = first.Cluster.Listen
+	if err := callJSON(t.Context(), a.testPort(), first.Cluster.Listen, "announce", reply, nil); policy.KindOf(err) != policy.Conflict {
 		t.Errorf("an agent at a node's address: %v", err)
 	}
 
@@ -170,16 +170,16 @@ pools:
 	if err := wrong.Complete(); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := NewAgent(wrong, Options{Log: quiet()}); err == nil || !strings.Contains(err.Error(), "directory of a node") {
+	if _, err := NewAgent(wrong, Options{Log: discardLog()}); err == nil || !strings.Contains(err.Error(), "directory of a node") {
 		t.Errorf("an agent in a node's directory: %v", err)
 	}
 
 	// It restarts at another address with the same ID.
 	stop()
 	again := cfg
-	again.Cluster.Listen = free(t)
+	again.Cluster.Listen = freeAddr(t)
 	again.Cluster.Advertise, again.API.Listen = "", "127.0.0.1:0"
-	b, _ := probesFrom(t, again, "")
+	b, _ := startAgent(t, again, "")
 	eventually(t, "it comes back under its name, elsewhere", func() bool {
 		is, _ := memberOf(n, "probe1")
 		return is.ID == m.ID && is.Cluster == again.Cluster.Listen && is.Agent
@@ -215,7 +215,7 @@ pools:
 	}
 	eventually(t, "the node decides alone again", func() bool {
 		_, ok := memberOf(n, "probe1")
-		return !ok && len(listOf(n.State()).vantages) == 1
+		return !ok && len(newCheckList(n.State()).vantages) == 1
 	})
 }
 

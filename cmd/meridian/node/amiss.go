@@ -11,11 +11,11 @@ import (
 	"github.com/meridian-gtm/meridian/policy/safety"
 )
 
-// amiss derives the cluster's problems from its status: missing members, failure tolerance, the members' own problems,
+// forCluster derives the cluster's problems from its status: missing members, failure tolerance, the members' own problems,
 // clocks, certificates and versions.
-func amiss(c policy.ClusterStatus, now time.Time) (a policy.Amiss) {
-	missing(c, &a)
-	accounts(c, &a)
+func forCluster(c policy.ClusterStatus, now time.Time) (a policy.Amiss) {
+	addMissingMembers(c, &a)
+	addMemberProblems(c, &a)
 	for _, m := range c.Members {
 		if m.Clock != nil && m.Clock.Off {
 			d := time.Duration(m.Clock.Difference)
@@ -29,20 +29,20 @@ func amiss(c policy.ClusterStatus, now time.Time) (a policy.Amiss) {
 		switch {
 		case m.Certificate == nil || !m.Certificate.Soon:
 		case m.Certificate.Expires.Before(now):
-			a.Alarm("the certificate of %s expired on %s, so other nodes reject it; check its log for the renewal error", m.Node, day(m.Certificate))
+			a.Alarm("the certificate of %s expired on %s, so other nodes reject it; check its log for the renewal error", m.Node, expiryDate(m.Certificate))
 		default:
-			a.Warn("the certificate of %s expires on %s and was not renewed automatically four months ahead; check its log for the error", m.Node, day(m.Certificate))
+			a.Warn("the certificate of %s expires on %s and was not renewed automatically four months ahead; check its log for the error", m.Node, expiryDate(m.Certificate))
 		}
 	}
 	if c.Authority != nil && c.Authority.Soon {
-		a.Warn("the cluster's certificate authority expires on %s; all cluster certificates expire with it", day(c.Authority))
+		a.Warn("the cluster's certificate authority expires on %s; all cluster certificates expire with it", expiryDate(c.Authority))
 	}
-	mixed(c, &a)
+	addMixedVersions(c, &a)
 	return a
 }
 
-// outagesFirst inserts the services that have no working endpoint before all other problems.
-func outagesFirst(a *policy.Amiss, outages []safety.Outage, now int64) {
+// prependOutages inserts the services that have no working endpoint before all other problems.
+func prependOutages(a *policy.Amiss, outages []safety.Outage, now int64) {
 	const most = 10
 	var down, yielding []string
 	for i := range outages {
@@ -62,8 +62,8 @@ func outagesFirst(a *policy.Amiss, outages []safety.Outage, now int64) {
 	a.Critical = slices.Concat(down, a.Critical)
 }
 
-// missing reports unreachable nodes and silent or absent agents, and the effect on failure tolerance.
-func missing(c policy.ClusterStatus, a *policy.Amiss) {
+// addMissingMembers reports unreachable nodes and silent or absent agents, and the effect on failure tolerance.
+func addMissingMembers(c policy.ClusterStatus, a *policy.Amiss) {
 	var silent, absent []string
 	voters, reached, gone := 0, 0, false
 	for _, m := range c.Members {
@@ -76,7 +76,7 @@ func missing(c policy.ClusterStatus, a *policy.Amiss) {
 		switch {
 		case m.Absent:
 			absent = append(absent, m.Node)
-		case m.Agent && time.Duration(m.LastHeard) > silence:
+		case m.Agent && time.Duration(m.LastHeard) > memberLostAfter:
 			silent = append(silent, m.Node)
 		case !m.Agent && !m.Reachable:
 			gone = true
@@ -99,15 +99,15 @@ func missing(c policy.ClusterStatus, a *policy.Amiss) {
 		a.Warn("%s", spare.Changes())
 	}
 	if len(silent) > 0 {
-		a.Warn("%s silent: other vantages take over after a minute without a report", agents(silent))
+		a.Warn("%s silent: other vantages take over after a minute without a report", describeAgents(silent))
 	}
 	if len(absent) > 0 {
-		a.Warn("%s absent: other vantages have taken over, and a down verdict now needs votes from two regions; remove agents that will not return (meridian cluster remove %s)", agents(absent), absent[0])
+		a.Warn("%s absent: other vantages have taken over, and a down verdict now needs votes from two regions; remove agents that will not return (meridian cluster remove %s)", describeAgents(absent), absent[0])
 	}
 }
 
-// agents returns the start of a sentence about agents, such as "agents a, b are". It names at most ten.
-func agents(labels []string) string {
+// describeAgents returns the start of a sentence about agents, such as "agents a, b are". It names at most ten.
+func describeAgents(labels []string) string {
 	const most = 10
 	if len(labels) == 1 {
 		return "agent " + labels[0] + " is"
@@ -118,8 +118,8 @@ func agents(labels []string) string {
 	return "agents " + strings.Join(labels, ", ") + " are"
 }
 
-// accounts adds the problems that members report about themselves, merging identical ones.
-func accounts(c policy.ClusterStatus, a *policy.Amiss) {
+// addMemberProblems adds the problems that members report about themselves, merging identical ones.
+func addMemberProblems(c policy.ClusterStatus, a *policy.Amiss) {
 	by := map[string][]string{}
 	var texts []string
 	critical := map[string]bool{}
@@ -133,17 +133,17 @@ func accounts(c policy.ClusterStatus, a *policy.Amiss) {
 		}
 	}
 	for _, text := range texts {
-		say := a.Warn
+		add := a.Warn
 		if critical[text] {
-			say = a.Alarm
+			add = a.Alarm
 		}
 		slices.Sort(by[text])
-		say("%s: %s", strings.Join(by[text], ", "), text)
+		add("%s: %s", strings.Join(by[text], ", "), text)
 	}
 }
 
-// mixed warns if members run different versions or support different feature levels.
-func mixed(c policy.ClusterStatus, a *policy.Amiss) {
+// addMixedVersions warns if members run different versions or support different feature levels.
+func addMixedVersions(c policy.ClusterStatus, a *policy.Amiss) {
 	versions := map[string][]string{}
 	levels := map[int]bool{}
 	for _, m := range c.Members {
@@ -171,5 +171,5 @@ func mixed(c policy.ClusterStatus, a *policy.Amiss) {
 	}
 }
 
-// day formats the day on which a certificate expires.
-func day(c *policy.NodeCertificate) string { return c.Expires.UTC().Format(time.DateOnly) }
+// expiryDate formats the day on which a certificate expires.
+func expiryDate(c *policy.NodeCertificate) string { return c.Expires.UTC().Format(time.DateOnly) }

@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-func TestWhatIsAmissWithMembers(t *testing.T) {
+func TestClockCertificateAndVersionAlarms(t *testing.T) {
 	end := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	member := func(node, version string) policy.MemberStatus {
 		return policy.MemberStatus{
@@ -20,7 +20,7 @@ func TestWhatIsAmissWithMembers(t *testing.T) {
 	now := end.Add(-20 * 24 * time.Hour)
 	old := policy.MemberStatus{Member: policy.Member{Node: "ns9", Feature: 6}, Reachable: true} // an earlier release reports no details
 	of := func(authority *policy.NodeCertificate, members ...policy.MemberStatus) policy.Amiss {
-		return amiss(policy.ClusterStatus{Node: "ns1", Leader: "ns1", Members: members, Authority: authority}, now)
+		return forCluster(policy.ClusterStatus{Node: "ns1", Leader: "ns1", Members: members, Authority: authority}, now)
 	}
 	if got := of(nil, member("ns1", "v1"), member("ns2", "v1"), old).Warnings; got != nil {
 		t.Errorf("nothing is amiss: %q", got)
@@ -49,7 +49,7 @@ func TestWhatIsAmissWithMembers(t *testing.T) {
 }
 
 // Alarms name the missing members and the failure tolerance, and merge identical problems of members.
-func TestWhoIsMissing(t *testing.T) {
+func TestMissingMemberAlarms(t *testing.T) {
 	world := func(letters string) (list []policy.MemberStatus) { // v: voter, g: unreachable voter, a: agent, s: silent agent, x: absent agent
 		for i, l := range letters {
 			m := policy.MemberStatus{Member: policy.Member{Node: string(l) + string(rune('1'+i)), Voter: l == 'v' || l == 'g', Agent: l != 'v' && l != 'g', Absent: l == 'x'}, Reachable: l == 'v' || l == 'a'}
@@ -78,7 +78,7 @@ func TestWhoIsMissing(t *testing.T) {
 		{"vvvx", "v1", policy.Spare{Voters: 1, Vantages: 1}, nil,
 			[]string{"agent x4 is absent: other vantages have taken over, and a down verdict now needs votes from two regions; remove agents that will not return (meridian cluster remove x4)"}},
 	} {
-		got := amiss(policy.ClusterStatus{Node: "v1", Leader: c.leader, Members: world(c.members), Spare: &c.spare}, time.Now())
+		got := forCluster(policy.ClusterStatus{Node: "v1", Leader: c.leader, Members: world(c.members), Spare: &c.spare}, time.Now())
 		if !slices.Equal(got.Critical, c.critical) || !slices.Equal(got.Warnings, slices.Concat(c.critical, c.warnings)) {
 			t.Errorf("%s: %q", c.members, got)
 		}
@@ -88,7 +88,7 @@ func TestWhoIsMissing(t *testing.T) {
 	list[0].Warn("the disk is slow")
 	list[2].Alarm("the journal is gone")
 	list[2].Warn("the disk is slow")
-	got := amiss(policy.ClusterStatus{Node: "v1", Leader: "v1", Members: list}, time.Now())
+	got := forCluster(policy.ClusterStatus{Node: "v1", Leader: "v1", Members: list}, time.Now())
 	if !slices.Equal(got.Warnings, []string{"v3: the journal is gone", "v1, v3: the disk is slow"}) || !slices.Equal(got.Critical, got.Warnings[:1]) {
 		t.Errorf("%q", got)
 	}

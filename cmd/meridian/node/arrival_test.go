@@ -13,7 +13,7 @@ import (
 )
 
 // The test checks when a starting node begins to serve, and when it has caught up.
-func TestArrival(t *testing.T) {
+func TestCatchUp(t *testing.T) {
 	type others map[string]func(since time.Duration) uint64 // each peer's index; 0 refuses the call, and silent never answers
 	const never, silent = time.Duration(-1), ^uint64(0)
 	at := func(index uint64) func(time.Duration) uint64 { return func(time.Duration) uint64 { return index } }
@@ -36,15 +36,15 @@ func TestArrival(t *testing.T) {
 		complete time.Duration
 	}{
 		{"the only node", true, false, nil, at(5), 0, 0, 0},
-		{"alone", true, false, others{"a": at(0), "b": at(0)}, at(5), 0, soonAfter, never},
-		{"alone, and the others are silent", true, false, others{"a": at(silent), "b": at(silent)}, at(5), 0, soonAfter, never},
+		{"alone", true, false, others{"a": at(0), "b": at(0)}, at(5), 0, serveStoredAfter, never},
+		{"alone, and the others are silent", true, false, others{"a": at(silent), "b": at(silent)}, at(5), 0, serveStoredAfter, never},
 		{"as far as the others", true, true, others{"a": at(5), "b": at(4)}, at(5), 0, 0, 0},
 		{"one of two is silent", true, true, others{"a": at(silent), "b": at(5)}, at(5), 0, 0, 0},
 		{"two of four are silent", true, true, others{"a": at(silent), "b": at(5), "c": at(5), "d": at(silent)}, at(5), 0, 0, 0},
-		{"three of four are silent", true, true, others{"a": at(silent), "b": at(5), "c": at(silent), "d": at(silent)}, at(5), 0, soonAfter, soonAfter},
+		{"three of four are silent", true, true, others{"a": at(silent), "b": at(5), "c": at(silent), "d": at(silent)}, at(5), 0, serveStoredAfter, serveStoredAfter},
 		{"a little behind", true, true, others{"a": at(9), "b": at(9)}, until(300*time.Millisecond, 5, 9), time.Hour, 300 * time.Millisecond, 300 * time.Millisecond},
-		{"far behind", true, true, others{"a": at(9), "b": at(9)}, until(25*time.Second, 5, 9), time.Hour, lateAfter, 25 * time.Second},
-		{"behind since a moment ago, and there is no leader", true, false, others{"a": at(9), "b": at(9)}, until(8*time.Second, 5, 9), time.Second, soonAfter, 8 * time.Second},
+		{"far behind", true, true, others{"a": at(9), "b": at(9)}, until(25*time.Second, 5, 9), time.Hour, serveStaleAfter, 25 * time.Second},
+		{"behind since a moment ago, and there is no leader", true, false, others{"a": at(9), "b": at(9)}, until(8*time.Second, 5, 9), time.Second, serveStoredAfter, 8 * time.Second},
 		{"who was ahead is gone", true, true, others{"a": until(time.Second, 100, 9)}, at(9), time.Hour, stuckAfter, stuckAfter},
 		{"new", false, true, others{"a": at(9000)}, func(d time.Duration) uint64 { return uint64(d / time.Millisecond) }, 0, 9 * time.Second, 9 * time.Second},
 		{"new, and much is written", false, true, others{"a": func(d time.Duration) uint64 { return 9000 + uint64(d/(2*time.Millisecond)) }},
@@ -52,7 +52,7 @@ func TestArrival(t *testing.T) {
 		{"new and slower than what is written", false, true, others{"a": func(d time.Duration) uint64 { return 1000 + uint64(d/time.Millisecond) }},
 			func(d time.Duration) uint64 { return uint64(d / (2 * time.Millisecond)) }, 0, 6 * time.Second, 6 * time.Second},
 		{"new and alone", false, false, others{"a": at(0)}, at(5), 0, never, never},
-		{"new, and it reaches nobody", false, true, others{"a": at(0)}, at(5), 0, lateAfter, lateAfter},
+		{"new, and it reaches nobody", false, true, others{"a": at(0)}, at(5), 0, serveStaleAfter, serveStaleAfter},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
@@ -64,9 +64,9 @@ func TestArrival(t *testing.T) {
 			for a := range c.others {
 				addrs = append(addrs, a)
 			}
-			a := arrival{
-				kept: c.kept, others: func() []string { return addrs }, led: func() bool { return c.led }, answer: begins,
-				ask: func(ctx context.Context, addr string) (progress, error) {
+			a := catchUp{
+				hasStoredState: c.kept, peerAddrs: func() []string { return addrs }, hasLeader: func() bool { return c.led }, startServing: begins,
+				fetchProgress: func(ctx context.Context, addr string) (progress, error) {
 					index := c.others[addr](time.Since(began))
 					switch index {
 					case 0:
@@ -77,27 +77,27 @@ func TestArrival(t *testing.T) {
 					}
 					p := progress{at: policy.Position{Epoch: 1, Index: index}}
 					if index > c.own(time.Since(began)) {
-						p.beyond = c.beyond + time.Since(began)
+						p.aheadFor = c.beyond + time.Since(began)
 					}
 					return p, nil
 				},
-				reached: func() policy.Position { return policy.Position{Epoch: 1, Index: c.own(time.Since(began))} },
-				level:   func() { begins(); complete = time.Since(began) },
-				over:    func() bool { return complete != never },
+				position: func() policy.Position { return policy.Position{Epoch: 1, Index: c.own(time.Since(began))} },
+				finish:   func() { begins(); complete = time.Since(began) },
+				finished: func() bool { return complete != never },
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 			defer cancel()
 			a.run(ctx)
 			answers := time.Duration(first.Load())
-			near := func(got, want time.Duration) bool { return got >= want && got <= want+want/10+2*reachEvery }
+			near := func(got, want time.Duration) bool { return got >= want && got <= want+want/10+2*progressPoll }
 			if !near(answers, c.answers) || !near(complete, c.complete) || (answers == never) != (c.answers == never) || (complete == never) != (c.complete == never) {
-				t.Errorf("%s: it answers after %v and has all after %v; want %v and %v", c.what, told(answers), told(complete), told(c.answers), told(c.complete))
+				t.Errorf("%s: it answers after %v and has all after %v; want %v and %v", c.what, formatDelay(answers), formatDelay(complete), formatDelay(c.answers), formatDelay(c.complete))
 			}
 		})
 	}
 }
 
-func told(d time.Duration) string {
+func formatDelay(d time.Duration) string {
 	if d < 0 {
 		return "never"
 	}

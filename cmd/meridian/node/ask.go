@@ -22,36 +22,36 @@ type rpcClient struct {
 // reply is one member's response to a broadcast, or the reason that there is none.
 type reply[T any] struct {
 	policy.Member
-	said       T // the zero value if the call failed
-	err        error
-	asked, got time.Time
+	value              T // the zero value if the call failed
+	err                error
+	sentAt, receivedAt time.Time
 }
 
-// askAll makes the same call to all members concurrently, and returns their replies in the order of members. If this
+// broadcast makes the same call to all members concurrently, and returns their replies in the order of members. If this
 // node is among them, local answers for it.
 //
 // A member that has been silent for a while gets an error without being called, so that it delays nothing. The "status"
 // call is the exception, because its purpose is to show which members can be reached.
-func askAll[T any](ctx context.Context, c *rpcClient, members []policy.Member, within time.Duration, name string, in any, here func(context.Context) (T, error)) []reply[T] {
-	ctx, cancel := context.WithTimeout(ctx, within)
+func broadcast[T any](ctx context.Context, c *rpcClient, members []policy.Member, timeout time.Duration, name string, in any, local func(context.Context) (T, error)) []reply[T] {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	replies := make([]reply[T], len(members))
 	var all sync.WaitGroup
 	for i, m := range members {
 		all.Go(func() {
 			r := &replies[i]
-			r.Member, r.asked = m, time.Now()
+			r.Member, r.sentAt = m, time.Now()
 			switch silence := c.silence(m.ID); {
 			case m.ID == c.self():
-				r.said, r.err = here(ctx)
+				r.value, r.err = local(ctx)
 			case silence > 0 && name != "status":
 				r.err = policy.Errorf(policy.Unavailable, "no contact for %s", policy.Duration(silence).Brief())
 			default:
-				r.err = c.call(ctx, m.Cluster, name, in, &r.said)
+				r.err = c.call(ctx, m.Cluster, name, in, &r.value)
 			}
-			r.got = time.Now()
+			r.receivedAt = time.Now()
 			if r.err != nil {
-				r.said = *new(T) // a malformed response may be partly decoded
+				r.value = *new(T) // a malformed response may be partly decoded
 			}
 		})
 	}
@@ -72,19 +72,19 @@ func callJSON(ctx context.Context, p *peer.Port, addr, name string, in, out any)
 	return json.Unmarshal(answer, out)
 }
 
-// nodesOf returns the members that are nodes, not agents, leaving out the one with the ID except.
-func nodesOf(s *policy.State, but string) []policy.Member {
+// nodeMembers returns the members that are nodes, not agents, leaving out the one with the ID except.
+func nodeMembers(s *policy.State, except string) []policy.Member {
 	var list []policy.Member
 	for id, m := range s.Members.All {
-		if id != but && !m.Agent {
+		if id != except && !m.Agent {
 			list = append(list, m)
 		}
 	}
 	return list
 }
 
-// vantagesOf returns all members, since both nodes and agents probe.
-func vantagesOf(s *policy.State) []policy.Member {
+// vantageMembers returns all members, since both nodes and agents probe.
+func vantageMembers(s *policy.State) []policy.Member {
 	var list []policy.Member
 	for _, m := range s.Members.All {
 		list = append(list, m)

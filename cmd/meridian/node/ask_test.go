@@ -15,7 +15,7 @@ import (
 // memberPort runs the cluster port of a member on loopback until the test ends.
 func memberPort(t *testing.T, a *peer.Authority, id string) (*peer.Port, policy.Member) {
 	t.Helper()
-	key, csr, err := newRequest(id)
+	key, csr, err := newKeyAndRequest(id)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,7 +31,7 @@ func memberPort(t *testing.T, a *peer.Authority, id string) (*peer.Port, policy.
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := peer.New(peer.Config{Listener: l, Identity: identity, Logger: quiet()})
+	p, err := peer.New(peer.Config{Listener: l, Identity: identity, Logger: discardLog()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,7 +58,7 @@ func clientOn(p *peer.Port) *rpcClient {
 }
 
 // No member answers until all have been called, so calling them one by one would fail.
-func TestAskAll(t *testing.T) {
+func TestBroadcastIsConcurrent(t *testing.T) {
 	a, err := peer.NewAuthority("c")
 	if err != nil {
 		t.Fatal(err)
@@ -90,20 +90,20 @@ func TestAskAll(t *testing.T) {
 		}
 		return nil, policy.Errorf(policy.Conflict, "not now")
 	})
-	replies := askAll(t.Context(), clientOn(p1), []policy.Member{m3, m1, m2}, patience/3, "name", 7, func(ctx context.Context) (string, error) { return "myself", meet(ctx) })
-	if r := replies[0]; r.Node != "ns3" || r.said != "" || policy.KindOf(r.err) != policy.Conflict {
+	replies := broadcast(t.Context(), clientOn(p1), []policy.Member{m3, m1, m2}, patience/3, "name", 7, func(ctx context.Context) (string, error) { return "myself", meet(ctx) })
+	if r := replies[0]; r.Node != "ns3" || r.value != "" || policy.KindOf(r.err) != policy.Conflict {
 		t.Errorf("who refuses: %+v", r)
 	}
-	if r := replies[1]; r.Node != "ns1" || r.said != "myself" || r.err != nil {
+	if r := replies[1]; r.Node != "ns1" || r.value != "myself" || r.err != nil {
 		t.Errorf("this node: %+v", r)
 	}
-	if r := replies[2]; r.Node != "ns2" || r.said != "m2 hears m1 ask 7" || r.err != nil || r.asked.IsZero() || r.got.Before(r.asked) {
+	if r := replies[2]; r.Node != "ns2" || r.value != "m2 hears m1 ask 7" || r.err != nil || r.sentAt.IsZero() || r.receivedAt.Before(r.sentAt) {
 		t.Errorf("another: %+v", r)
 	}
 }
 
 // A member that hangs loses only its own reply.
-func TestAskAllWaitsForNobody(t *testing.T) {
+func TestBroadcastTimesOutHungMember(t *testing.T) {
 	a, err := peer.NewAuthority("c")
 	if err != nil {
 		t.Fatal(err)
@@ -116,8 +116,8 @@ func TestAskAllWaitsForNobody(t *testing.T) {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	})
-	replies := askAll(t.Context(), clientOn(p1), []policy.Member{m1, m2}, 100*time.Millisecond, "name", nil, func(context.Context) (string, error) { return "myself", nil })
-	if r := replies[0]; r.said != "myself" || r.err != nil {
+	replies := broadcast(t.Context(), clientOn(p1), []policy.Member{m1, m2}, 100*time.Millisecond, "name", nil, func(context.Context) (string, error) { return "myself", nil })
+	if r := replies[0]; r.value != "myself" || r.err != nil {
 		t.Errorf("this node: %+v", r)
 	}
 	if r := replies[1]; policy.KindOf(r.err) != policy.Unavailable || !strings.Contains(r.err.Error(), "deadline") {

@@ -44,13 +44,13 @@ type assigner struct {
 	log     *slog.Logger
 }
 
-// assigned serves an agent's request for its assignment.
-func (n *assigner) assigned(_ context.Context, from string, body []byte) ([]byte, error) {
-	var ask assignmentRequest
-	if err := json.Unmarshal(body, &ask); err != nil {
+// handleAssignment serves an agent's request for its assignment.
+func (as *assigner) handleAssignment(_ context.Context, from string, body []byte) ([]byte, error) {
+	var req assignmentRequest
+	if err := json.Unmarshal(body, &req); err != nil {
 		return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
 	}
-	s := n.state()
+	s := as.state()
 	self, ok := s.Members.Get(from)
 	if !ok {
 		return nil, policy.Errorf(policy.Unavailable, "this node knows no member %s (yet)", from)
@@ -60,23 +60,23 @@ func (n *assigner) assigned(_ context.Context, from string, body []byte) ([]byte
 	if roles {
 		digest += "-roles"
 	}
-	if digest == ask.Have {
+	if digest == req.Have {
 		return json.Marshal(assignment{Same: true, At: s.Position()})
 	}
 	a := assignment{
-		Digest: digest, At: s.Position(), Self: self, Nodes: nodesOf(s, ""), Checks: n.vantage.checks(s).mine(from), Secrets: map[string]string{}, Roles: roles,
+		Digest: digest, At: s.Position(), Self: self, Nodes: nodeMembers(s, ""), Checks: as.vantage.checks(s).checksOf(from), Secrets: map[string]string{}, Roles: roles,
 	}
 	if slices.ContainsFunc(a.Checks, followsRedirects) {
-		a.Steered = n.vantage.steeredIn(s)
+		a.Steered = as.vantage.steeredIn(s)
 	}
 	for i := range a.Checks {
 		for _, ref := range a.Checks[i].Monitor.Secrets() {
 			if _, ok := a.Secrets[ref.Secret]; ok {
 				continue
 			}
-			value, err := n.secret(ref.Secret)
+			value, err := as.secret(ref.Secret)
 			if err != nil {
-				n.log.Warn("could not provide a secret to an agent", "agent", self.Node, "secret", ref.Secret, "error", err)
+				as.log.Warn("could not provide a secret to an agent", "agent", self.Node, "secret", ref.Secret, "error", err)
 				continue
 			}
 			a.Secrets[ref.Secret] = value
@@ -85,24 +85,24 @@ func (n *assigner) assigned(_ context.Context, from string, body []byte) ([]byte
 	return json.Marshal(a)
 }
 
-// renewed serves an agent's request for a new certificate. Unlike a node, an agent cannot issue its own.
-func (n *manager) renewed(ctx context.Context, from string, csr []byte) ([]byte, error) {
-	s := n.state()
-	if m, ok := s.Members.Get(from); !ok || !m.Agent {
+// handleRenewAgent serves an agent's request for a new certificate. Unlike a node, an agent cannot issue its own.
+func (m *manager) handleRenewAgent(ctx context.Context, from string, csr []byte) ([]byte, error) {
+	s := m.state()
+	if member, ok := s.Members.Get(from); !ok || !member.Agent {
 		return nil, policy.Errorf(policy.Conflict, "%s is not an agent of this cluster", from)
 	}
-	if _, err := n.checkClock(ctx); err != nil {
+	if _, err := m.checkClock(ctx); err != nil {
 		return nil, err
 	}
-	authority, err := n.authority(s, nil)
+	authority, err := m.authority(s, nil)
 	if err != nil {
 		return nil, err
 	}
 	return authority.IssueAgent(csr, from)
 }
 
-// agentAt reports whether a cluster address belongs to an agent and to no node.
-func agentAt(s *policy.State, addr string) (agent bool) {
+// isAgentAddr reports whether a cluster address belongs to an agent and to no node.
+func isAgentAddr(s *policy.State, addr string) (agent bool) {
 	for _, m := range s.Members.All {
 		if m.Cluster == addr {
 			if !m.Agent {
@@ -114,8 +114,8 @@ func agentAt(s *policy.State, addr string) (agent bool) {
 	return agent
 }
 
-// servePages serves an agent's /healthz, /readyz and /metrics until ctx is done.
-func servePages(ctx context.Context, l net.Listener, registry *prometheus.Registry, ready func() bool) error {
+// serveStatusPages serves an agent's /healthz, /readyz and /metrics until ctx is done.
+func serveStatusPages(ctx context.Context, l net.Listener, registry *prometheus.Registry, ready func() bool) error {
 	pages := http.NewServeMux()
 	pages.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
 	pages.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {

@@ -10,17 +10,17 @@ import (
 
 // awaitPeers blocks until a node in cluster.join turns out to have a cluster, or all confirm that they are empty.
 // Silence decides nothing: an unreachable peer may hold the cluster that this node belonged to before it lost its disk.
-func (n *manager) awaitPeers(ctx context.Context) (exists bool, err error) {
-	defer n.trouble.Store(nil)
+func (member *manager) awaitPeers(ctx context.Context) (exists bool, err error) {
+	defer member.problemText.Store(nil)
 	logged := ""
 	for {
 		var unknown []string
-		for _, addr := range n.cfg.Cluster.Join {
-			if addr == n.cfg.Cluster.Advertise || peer.Vacant(ctx, addr) {
+		for _, addr := range member.config.Cluster.Join {
+			if addr == member.config.Cluster.Advertise || peer.Vacant(ctx, addr) {
 				continue
 			}
 			if v, err := peer.Visit(ctx, addr); err == nil {
-				n.log.Info("joining the existing cluster", "cluster", v.Cluster, "node", addr)
+				member.log.Info("joining the existing cluster", "cluster", v.Cluster, "node", addr)
 				return true, nil
 			}
 			unknown = append(unknown, addr)
@@ -31,13 +31,13 @@ func (n *manager) awaitPeers(ctx context.Context) (exists bool, err error) {
 		text := "waiting for " + strings.Join(unknown, ", ") + ": with cluster.waitForPeers, a cluster is created only when all peers are up and empty"
 		if text != logged {
 			logged = text
-			n.trouble.Store(&text)
-			n.log.Info(text)
+			member.problemText.Store(&text)
+			member.log.Info(text)
 		}
 		select {
 		case <-ctx.Done():
 			return false, ctx.Err()
-		case <-time.After(lookEvery):
+		case <-time.After(discoveryInterval):
 		}
 	}
 }

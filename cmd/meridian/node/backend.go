@@ -15,17 +15,17 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// settleFor is how long a write waits for the reachable nodes to publish it.
-const settleFor = 2 * time.Second
+// settleTimeout is how long a write waits for the reachable nodes to publish it.
+const settleTimeout = 2 * time.Second
 
-// openWithin is how long a write waits for Raft to start.
-const openWithin = 10 * time.Second
+// storeStartTimeout is how long a write waits for Raft to start.
+const storeStartTimeout = 10 * time.Second
 
 // State returns this node's newest state.
-func (n *Node) State() *policy.State { return n.publisher.newest() }
+func (n *Node) State() *policy.State { return n.publisher.latestState() }
 
 // Changed returns a channel that is closed when the state next changes.
-func (n *Node) Changed() <-chan struct{} { return n.publisher.another() }
+func (n *Node) Changed() <-chan struct{} { return n.publisher.stateChanged() }
 
 // Propose commits a change through Raft. Any node accepts changes, and forwards them to the leader.
 func (n *Node) Propose(ctx context.Context, c change.Change) (policy.Outcome, error) {
@@ -36,37 +36,37 @@ func (n *Node) Propose(ctx context.Context, c change.Change) (policy.Outcome, er
 	if store == nil {
 		return policy.Outcome{}, policy.Errorf(policy.Unavailable, "this node cannot take writes: %s", n.members.problem())
 	}
-	if n.publisher.holds() {
+	if n.publisher.isHeld() {
 		return policy.Outcome{}, policy.Errorf(policy.Unavailable, "this node cannot accept writes until it has caught up; try again, or use another node")
 	}
-	if err := n.hostnames.resolveFirst(ctx, c, store.Propose); err != nil {
+	if err := n.hostnames.resolveNewNames(ctx, c, store.Propose); err != nil {
 		return policy.Outcome{}, err
 	}
 	out, err := store.Propose(ctx, c)
 	if err == nil && !store.Held() {
-		n.follow(ctx, out.Index)
+		n.awaitIndex(ctx, out.Index)
 	}
 	return out, err
 }
 
 // awaitStore returns the Raft store, waiting for it to start, or nil if it is not running. A restarted node is ready as
 // soon as it serves its journal, which can be before Raft has opened its files.
-func (n *manager) awaitStore(ctx context.Context) *raftstore.Store {
-	ctx, cancel := context.WithTimeout(ctx, openWithin)
+func (member *manager) awaitStore(ctx context.Context) *raftstore.Store {
+	ctx, cancel := context.WithTimeout(ctx, storeStartTimeout)
 	defer cancel()
-	for n.store.Load() == nil && n.trouble.Load() == nil && ctx.Err() == nil {
+	for member.store.Load() == nil && member.problemText.Load() == nil && ctx.Err() == nil {
 		select {
 		case <-ctx.Done():
-		case <-time.After(reachEvery):
+		case <-time.After(progressPoll):
 		}
 	}
-	return n.store.Load()
+	return member.store.Load()
 }
 
-// follow waits until State has reached index. Another goroutine copies states from the store, so State can lag a
+// awaitIndex waits until State has reached index. Another goroutine copies states from the store, so State can lag a
 // proposal that has returned.
-func (n *Node) follow(ctx context.Context, index uint64) {
-	ctx, cancel := context.WithTimeout(ctx, settleFor)
+func (n *Node) awaitIndex(ctx context.Context, index uint64) {
+	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
 	for moved := n.Changed(); n.State().Index < index; moved = n.Changed() {
 		select {
@@ -79,16 +79,16 @@ func (n *Node) follow(ctx context.Context, index uint64) {
 
 // SealJoinKey returns the sealed verifier for a token with which nodes may join.
 func (n *Node) SealJoinKey(id, token string) ([]byte, error) {
-	return n.keeper.Seal("join/"+id, peer.JoinKey(token))
+	return n.dir.Seal("join/"+id, peer.JoinKey(token))
 }
 
 // Beacon records round-trip times that a client has measured. They are committed later, together with those of other
 // clients.
-func (n *Node) Beacon(client netip.Addr, rtts []policy.RTT) { n.beacons.hear(client, rtts) }
+func (n *Node) Beacon(client netip.Addr, rtts []policy.RTT) { n.beacons.record(client, rtts) }
 
 // problem returns the reason that Raft is not running on this node.
-func (n *manager) problem() string {
-	if p := n.trouble.Load(); p != nil {
+func (member *manager) problem() string {
+	if p := member.problemText.Load(); p != nil {
 		return *p
 	}
 	return "it is still starting; try again"
@@ -112,12 +112,12 @@ type confirmer struct {
 
 // Settle waits up to two seconds for every reachable node to publish and journal the change at index, and returns each
 // node's result.
-func (n *confirmer) Settle(ctx context.Context, index uint64) []policy.Publication {
-	here := func(ctx context.Context) (policy.Publication, error) { return n.settled(ctx, index), nil }
-	replies := askAll(ctx, n.peers, nodesOf(n.state(), ""), settleFor, "settle", settleRequest{index}, here)
+func (c *confirmer) Settle(ctx context.Context, index uint64) []policy.Publication {
+	local := func(ctx context.Context) (policy.Publication, error) { return c.settleLocal(ctx, index), nil }
+	replies := broadcast(ctx, c.peers, nodeMembers(c.state(), ""), settleTimeout, "settle", settleRequest{index}, local)
 	list := make([]policy.Publication, len(replies))
 	for i, r := range replies {
-		if list[i] = r.said; r.err != nil {
+		if list[i] = r.value; r.err != nil {
 			list[i] = policy.Publication{Error: r.err.Error()}
 		}
 		list[i].Node, list[i].ID = r.Node, r.ID
@@ -125,69 +125,71 @@ func (n *confirmer) Settle(ctx context.Context, index uint64) []policy.Publicati
 	return list
 }
 
-// settled waits until this node has published and journalled the change at index.
-func (n *confirmer) settled(ctx context.Context, index uint64) policy.Publication {
+// settleLocal waits until this node has published and journalled the change at index.
+func (c *confirmer) settleLocal(ctx context.Context, index uint64) policy.Publication {
 	p := policy.Publication{Reachable: true}
-	if n.catchingUp() { // writes do not wait for such a node
+	if c.catchingUp() { // writes do not wait for such a node
 		p.Error = "it is behind the others and catching up"
 		return p
 	}
 	var err error
-	if p.PublishedAt, err = n.publisher.wait(ctx, index); err != nil {
+	if p.PublishedAt, err = c.publisher.wait(ctx, index); err != nil {
 		p.Error = fmt.Sprintf("not published yet: %v", err)
 		return p
 	}
-	if p.JournalledAt, err = n.journal.Wait(ctx, index); err != nil {
+	if p.JournalledAt, err = c.journal.Wait(ctx, index); err != nil {
 		p.Error = fmt.Sprintf("published, but not on its disk yet: %v", err)
 	}
 	return p
 }
 
 // handleSettle serves another node's request to confirm a change.
-func (n *confirmer) handleSettle(ctx context.Context, _ string, body []byte) ([]byte, error) {
+func (c *confirmer) handleSettle(ctx context.Context, _ string, body []byte) ([]byte, error) {
 	var req settleRequest
 	if err := json.Unmarshal(body, &req); err != nil {
 		return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, settleFor-100*time.Millisecond)
+	ctx, cancel := context.WithTimeout(ctx, settleTimeout-100*time.Millisecond)
 	defer cancel()
-	return json.Marshal(n.settled(ctx, req.Index))
+	return json.Marshal(c.settleLocal(ctx, req.Index))
 }
 
-// answerPeers registers the handlers for calls from other members.
-func (n *Node) answerPeers() {
+// registerPeerHandlers registers the handlers for calls from other members.
+func (n *Node) registerPeerHandlers() {
 	// Agents may make these calls too.
 	assignments := &assigner{state: n.State, vantage: n.vantage, secret: n.secret, log: n.log}
-	n.port.HandleAll("report", n.vantage.answerReport)
-	n.port.HandleAll("announce", n.members.announced)
-	n.port.HandleAll("assignment", assignments.assigned)
-	n.port.HandleAll("renew", n.members.renewed)
+	n.port.HandleAll("report", n.vantage.handleReport)
+	n.port.HandleAll("announce", n.members.handleAnnounce)
+	n.port.HandleAll("assignment", assignments.handleAssignment)
+	n.port.HandleAll("renew", n.members.handleRenewAgent)
 
 	n.port.Handle("settle", n.confirmer.handleSettle)
 	n.port.Handle("can-sign", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.dns.CanSign() == nil) })
 	n.port.Handle("evidence", func(_ context.Context, _ string, body []byte) ([]byte, error) {
-		return askedEvidence(n.vantage.prober, body)
+		return handleEvidence(n.vantage.prober, body)
 	})
-	n.port.Handle("resolve", func(ctx context.Context, _ string, body []byte) ([]byte, error) { return n.lookups.asked(ctx, body) })
+	n.port.Handle("resolve", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
+		return n.resolver.handleResolve(ctx, body)
+	})
 	n.port.Handle("probe", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
-		return askedProbe(ctx, n.vantage.prober, n.vantage.checks(n.State()).get, body)
+		return handleProbe(ctx, n.vantage.prober, n.vantage.checks(n.State()).get, body)
 	})
 	n.port.Handle("status", func(_ context.Context, _ string, body []byte) ([]byte, error) {
-		var ask statusRequest
-		if err := json.Unmarshal(body, &ask); err != nil {
+		var req statusRequest
+		if err := json.Unmarshal(body, &req); err != nil {
 			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
 		}
-		return json.Marshal(n.told(ask))
+		return json.Marshal(n.statusReply(req))
 	})
-	n.answerNotified()
-	n.windows.answerWindows(n.port)
-	n.residual.handle(n.port)
-	n.evidence.answerHistory(n.port)
-	n.traffic.answerQueries(n.port)
+	n.registerNotifierHandlers()
+	n.windows.registerHandlers(n.port)
+	n.residual.registerHandlers(n.port)
+	n.evidence.registerHandlers(n.port)
+	n.traffic.registerHandlers(n.port)
 }
 
-// heardReport decodes and records a report, which must be the sender's own.
-func (n *nodeVantage) heardReport(from string, body []byte) ([]byte, error) {
+// decodeReport decodes and records a report, which must be the sender's own.
+func (v *nodeVantage) decodeReport(from string, body []byte) ([]byte, error) {
 	var r policy.Report
 	if err := r.UnmarshalBinary(body); err != nil {
 		return nil, err
@@ -195,7 +197,7 @@ func (n *nodeVantage) heardReport(from string, body []byte) ([]byte, error) {
 	if r.Vantage != from {
 		return nil, policy.Errorf(policy.Invalid, "a report of vantage %s from node %s", r.Vantage, from)
 	}
-	n.takeReport(r)
+	v.addReport(r)
 	return nil, nil
 }
 
@@ -211,29 +213,29 @@ func (n *Node) Snapshot() (*snapshot.Snapshot, error) {
 // Draft compiles a hypothetical state without publishing it.
 func (n *Node) Draft(s *policy.State) (*snapshot.Snapshot, error) {
 	local := n.publisher.localInputs()
-	return snapshot.Compile(n.publisher.snapshot(), n.hostnames.foreseen(s), local)
+	return snapshot.Compile(n.publisher.snapshot(), n.hostnames.withResolutions(s), local)
 }
 
 // Events returns a channel of the events after the given sequence number, followed by new ones, until ctx is done.
 func (n *Node) Events(ctx context.Context, after uint64) <-chan policy.Event {
-	return n.events.watch(ctx, after)
+	return n.events.subscribe(ctx, after)
 }
 
 // Open decrypts a value that Seal encrypted under the same name.
-func (n *Node) Open(name string, sealed []byte) ([]byte, error) { return n.keeper.open(name, sealed) }
+func (n *Node) Open(name string, sealed []byte) ([]byte, error) { return n.dir.unseal(name, sealed) }
 
 // Seal encrypts a value with the cluster key.
-func (n *Node) Seal(name string, value []byte) ([]byte, error) { return n.keeper.Seal(name, value) }
+func (n *Node) Seal(name string, value []byte) ([]byte, error) { return n.dir.Seal(name, value) }
 
 // Ready returns nil once the node serves DNS from a state, and therefore knows the API tokens. Otherwise it returns the
 // reason.
 func (n *Node) Ready() error {
 	at, _, err := n.publisher.position()
-	store := n.members.raft()
+	store := n.members.raftStore()
 	switch {
-	case n.members.expelled():
+	case n.members.isRemoved():
 		return errors.New(n.members.problem())
-	case n.publisher.distrusts():
+	case n.publisher.isCorrupt():
 		return errors.New("this node's state differed from the majority's; it will answer again after it rejoins and catches up")
 	case err != nil:
 		return fmt.Errorf("the newest state cannot be compiled: %w", err)
@@ -248,7 +250,7 @@ func (n *Node) Ready() error {
 // Expel permanently removes the member with the given label or ID. A node must be stopped first, or it would keep
 // serving its last state.
 func (n *Node) Expel(ctx context.Context, label string, c change.Change) (policy.Outcome, error) {
-	return n.members.Expel(ctx, label, c)
+	return n.members.RemoveMember(ctx, label, c)
 }
 
 // Settle waits up to two seconds for every reachable node to publish and journal the change at index, and returns each
@@ -270,7 +272,7 @@ func (n *Node) Observe(batch []policy.Observation) {
 
 // Residual asks every node which clients still came to drained targets in a period, and adds their locations.
 func (n *Node) Residual(ctx context.Context, q policy.ResidualQuery) policy.Residuals {
-	return n.residual.Residual(ctx, q)
+	return n.residual.Find(ctx, q)
 }
 
 // Health returns the health of the endpoints that match accepts, ordered by pool. match sees everything but the
@@ -318,7 +320,7 @@ func (n *Node) Preflight(ctx context.Context, plan *policy.DrillPlan) []policy.D
 
 // Delegation checks how a zone's parent delegates it, and whether the delegated servers serve it.
 func (n *Node) Delegation(ctx context.Context, zone policy.Name, resolver netip.Addr) (policy.Delegation, error) {
-	return n.delegations.Delegation(ctx, zone, resolver)
+	return n.delegations.Check(ctx, zone, resolver)
 }
 
 // Transfers returns the transfer status of some zones' secondaries, merged from all nodes.

@@ -28,7 +28,7 @@ type Backup struct {
 	PassphraseFile string `json:"passphraseFile,omitempty"`
 }
 
-func (b *Backup) defaults() {
+func (b *Backup) setDefaults() {
 	if b.Dir == "" {
 		return
 	}
@@ -57,78 +57,78 @@ func (b *Backup) validate(p *policy.Problems) {
 }
 
 const (
-	backupLook  = 10 * time.Second // between checks whether a backup is due
-	backupRetry = time.Minute      // after a failure
-	backupTime  = "20060102T150405Z"
-	backupEnd   = ".backup"
+	backupCheckInterval = 10 * time.Second // between checks whether a backup is due
+	backupRetry         = time.Minute      // after a failure
+	fileTimeLayout      = "20060102T150405Z"
+	fileSuffix          = ".backup"
 )
 
-// backups writes backups on a schedule. Nothing else in the node waits for it.
-type backups struct {
-	cfg           Backup
+// backupScheduler writes backups on a schedule. Nothing else in the node waits for it.
+type backupScheduler struct {
+	config        Backup
 	node, version string
 	state         func() *policy.State
-	open          func(name string, sealed []byte) ([]byte, error)
+	unseal        func(name string, sealed []byte) ([]byte, error)
 	log           *slog.Logger
 	audit         func(policy.Act) error // writes to the node's own audit log, since scheduled backups would flood the cluster's
 
-	mu     sync.Mutex
-	newest time.Time // time of the latest backup; zero if there is none
-	err    error     // result of the last attempt
-	tried  time.Time
+	mu          sync.Mutex
+	newest      time.Time // time of the latest backup; zero if there is none
+	err         error     // result of the last attempt
+	lastAttempt time.Time
 }
 
 // Run writes backups until ctx is done.
-func (b *backups) Run(ctx context.Context) error {
-	if b.cfg.Dir == "" {
+func (state *backupScheduler) Run(ctx context.Context) error {
+	if state.config.Dir == "" {
 		return nil
 	}
-	return every(ctx, backupLook, func() { b.look(time.Now()) })
+	return every(ctx, backupCheckInterval, func() { state.writeIfDue(time.Now()) })
 }
 
-// look writes a backup if one is due, and deletes the oldest. The file names carry the schedule across restarts.
-func (b *backups) look(now time.Time) {
-	s := b.state()
-	if s.Index == 0 || b.failed() != nil && now.Sub(b.tried) < backupRetry {
+// writeIfDue writes a backup if one is due, and deletes the oldest. The file names carry the schedule across restarts.
+func (s *backupScheduler) writeIfDue(now time.Time) {
+	state := s.state()
+	if state.Index == 0 || s.lastError() != nil && now.Sub(s.lastAttempt) < backupRetry {
 		return
 	}
-	err := os.MkdirAll(b.cfg.Dir, 0o700)
+	err := os.MkdirAll(s.config.Dir, 0o700)
 	var times []time.Time
 	if err == nil {
-		times, err = b.times(now)
+		times, err = s.listBackups(now)
 	}
-	if n := len(times); err == nil && n > 0 && now.Sub(times[n-1]) < time.Duration(b.cfg.Every) && !times[n-1].After(now) {
-		b.note(times[n-1], now, nil)
+	if n := len(times); err == nil && n > 0 && now.Sub(times[n-1]) < time.Duration(s.config.Every) && !times[n-1].After(now) {
+		s.recordAttempt(times[n-1], now, nil)
 		return
 	}
 	if err == nil {
-		err = b.write(s, now)
+		err = s.write(state, now)
 	}
 	if err != nil {
-		b.log.Error("a backup could not be written; retrying", "dir", b.cfg.Dir, "error", err)
-		b.note(time.Time{}, now, err)
+		s.log.Error("a backup could not be written; retrying", "dir", s.config.Dir, "error", err)
+		s.recordAttempt(time.Time{}, now, err)
 		return
 	}
-	b.log.Info("a backup was written", "file", b.path(now), "revision", s.Revision)
-	b.note(now, now, nil)
-	for i := 0; i <= len(times)-b.cfg.Keep; i++ {
-		if err := os.Remove(b.path(times[i])); err != nil {
-			b.log.Warn("an old backup could not be removed", "error", err)
+	s.log.Info("a backup was written", "file", s.path(now), "revision", state.Revision)
+	s.recordAttempt(now, now, nil)
+	for i := 0; i <= len(times)-s.config.Keep; i++ {
+		if err := os.Remove(s.path(times[i])); err != nil {
+			s.log.Warn("an old backup could not be removed", "error", err)
 		}
 	}
 }
 
-func (b *backups) path(at time.Time) string {
-	return filepath.Join(b.cfg.Dir, b.node+"-"+at.UTC().Format(backupTime)+backupEnd)
+func (state *backupScheduler) path(at time.Time) string {
+	return filepath.Join(state.config.Dir, state.node+"-"+at.UTC().Format(fileTimeLayout)+fileSuffix)
 }
 
-// times returns the times of this node's existing backups, oldest first. Backups that a wrong clock dated in the future
+// listBackups returns the times of this node's existing backups, oldest first. Backups that a wrong clock dated in the future
 // sort first, so they neither delay the next backup nor outlive it.
-func (b *backups) times(now time.Time) (list []time.Time, err error) {
-	files, err := os.ReadDir(b.cfg.Dir)
+func (state *backupScheduler) listBackups(now time.Time) (list []time.Time, err error) {
+	files, err := os.ReadDir(state.config.Dir)
 	for _, f := range files {
-		name, mine := strings.CutPrefix(f.Name(), b.node+"-")
-		if at, err := time.Parse(backupTime+backupEnd, name); mine && err == nil {
+		name, mine := strings.CutPrefix(f.Name(), state.node+"-")
+		if at, err := time.Parse(fileTimeLayout+fileSuffix, name); mine && err == nil {
 			list = append(list, at)
 		}
 	}
@@ -142,72 +142,72 @@ func (b *backups) times(now time.Time) (list []time.Time, err error) {
 }
 
 // write writes a backup of s to a temporary file, and renames it once it is on disk.
-func (b *backups) write(s *policy.State, now time.Time) error {
-	how := change.Backup{Node: b.node, Version: b.version, TakenAt: now, History: b.cfg.History, Open: b.open}
-	if file := b.cfg.PassphraseFile; file != "" {
+func (s *backupScheduler) write(state *policy.State, now time.Time) error {
+	how := change.Backup{Node: s.node, Version: s.version, TakenAt: now, History: s.config.History, Open: s.unseal}
+	if file := s.config.PassphraseFile; file != "" {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			return fmt.Errorf("backup.passphraseFile: %w", err)
 		}
-		how.Passphrase, how.Salt = strings.TrimRight(string(text), "\r\n"), random(backup.SaltSize)
+		how.Passphrase, how.Salt = strings.TrimRight(string(text), "\r\n"), randomBytes(backup.SaltSize)
 		if err := backup.CheckPassphrase(how.Passphrase); err != nil {
 			return fmt.Errorf("backup.passphraseFile: %w", err)
 		}
 	}
-	act := policy.Act{At: now.UTC(), Kind: policy.ActBackup, Actor: "node/" + b.node, Call: "schedule", Text: how.Describe(b.path(now))}
-	if err := b.audit(act); err != nil {
-		b.log.Error("a backup is in no audit log", "file", b.path(now), "error", err)
+	act := policy.Act{At: now.UTC(), Kind: policy.ActBackup, Actor: "node/" + s.node, Call: "schedule", Text: how.Describe(s.path(now))}
+	if err := s.audit(act); err != nil {
+		s.log.Error("a backup is in no audit log", "file", s.path(now), "error", err)
 	}
-	begun := filepath.Join(b.cfg.Dir, b.node+".new")
+	begun := filepath.Join(s.config.Dir, s.node+".new")
 	f, err := os.OpenFile(begun, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
 	}
-	if _, err = how.Write(f, s); err == nil {
+	if _, err = how.Write(f, state); err == nil {
 		err = f.Sync()
 	}
 	if err = errors.Join(err, f.Close()); err == nil {
-		err = os.Rename(begun, b.path(now))
+		err = os.Rename(begun, s.path(now))
 	}
 	if err != nil {
 		return errors.Join(err, os.Remove(begun))
 	}
-	return syncDir(b.cfg.Dir)
+	return syncDir(s.config.Dir)
 }
 
-// note stores the result of an attempt made at now.
-func (b *backups) note(newest, now time.Time, err error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.err, b.tried = err, now; err == nil {
-		b.newest = newest
+// recordAttempt stores the result of an attempt made at now.
+func (state *backupScheduler) recordAttempt(newest, now time.Time, err error) {
+	state.mu.Lock()
+	defer state.mu.Unlock()
+	if state.err, state.lastAttempt = err, now; err == nil {
+		state.newest = newest
 	}
 }
 
-// failed returns the error of the last attempt, or nil.
-func (b *backups) failed() error {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.err
+// lastError returns the error of the last attempt, or nil.
+func (state *backupScheduler) lastError() error {
+	state.mu.Lock()
+	defer state.mu.Unlock()
+	return state.err
 }
 
-// at returns the time of the latest backup in Unix seconds, or 0 if there is none.
-func (b *backups) at() float64 {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return float64(max(0, b.newest.Unix()))
+// latestUnix returns the time of the latest backup in Unix seconds, or 0 if there is none.
+func (state *backupScheduler) latestUnix() float64 {
+	state.mu.Lock()
+	defer state.mu.Unlock()
+	return float64(max(0, state.newest.Unix()))
 }
 
 // warnings returns a warning if the last attempt failed.
-func (b *backups) warnings() []string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.err == nil {
+func (state *backupScheduler) warnings() []string {
+	state.mu.Lock()
+	defer state.mu.Unlock()
+	if state.err == nil {
 		return nil
 	}
 	newest := "there is none"
-	if !b.newest.IsZero() {
-		newest = "the newest is from " + b.newest.UTC().Format(time.RFC3339)
+	if !state.newest.IsZero() {
+		newest = "the newest is from " + state.newest.UTC().Format(time.RFC3339)
 	}
-	return []string{fmt.Sprintf("cannot write backups to %s (%s): %v", b.cfg.Dir, newest, b.err)}
+	return []string{fmt.Sprintf("cannot write backups to %s (%s): %v", state.config.Dir, newest, state.err)}
 }

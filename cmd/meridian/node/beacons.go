@@ -17,62 +17,62 @@ import (
 
 // Beacons never go through Raft one by one. Each node aggregates those it receives for a minute.
 const (
-	beaconEvery    = time.Minute
-	beaconPlaces   = 50_000    // pairs of network and region that a node tracks; the least recently seen is evicted
-	beaconSamples  = 16        // latest samples kept for each pair
-	beaconHalfLife = time.Hour // a stored value loses half its weight in this time
-	beaconRenew    = time.Hour // an unchanged value is stored again this long before it expires
-	beaconMinMs    = 2         // a difference up to this, or up to a tenth, is no change
+	flushInterval  = time.Minute
+	maxPaths       = 50_000    // pairs of network and region that a node tracks; the least recently seen is evicted
+	samplesPerPath = 16        // latest samples kept for each pair
+	halfLife       = time.Hour // a stored value loses half its weight in this time
+	renewBefore    = time.Hour // an unchanged value is stored again this long before it expires
+	minChangeMs    = 2         // a difference up to this, or up to a tenth, is no change
 )
 
-// beaconPlace identifies a measured path, from a client network to a region.
-type beaconPlace struct {
+// networkPath identifies a measured path, from a client network to a region.
+type networkPath struct {
 	network netip.Prefix
 	region  string
 }
 
-// beaconCell holds the samples collected for one path since the last flush.
-type beaconCell struct {
-	place  beaconPlace
-	latest [beaconSamples]float64 // ring buffer, in milliseconds
-	count  int                    // samples received in total
+// pathSamples holds the samples collected for one path since the last flush.
+type pathSamples struct {
+	path   networkPath
+	latest [samplesPerPath]float64 // ring buffer, in milliseconds
+	count  int                     // samples received in total
 }
 
-func (c *beaconCell) add(ms float64) {
-	c.latest[c.count%beaconSamples] = ms
+func (c *pathSamples) add(ms float64) {
+	c.latest[c.count%samplesPerPath] = ms
 	c.count++
 }
 
 // median returns the median of the latest samples.
-func (c *beaconCell) median() float64 {
-	s := slices.Sorted(slices.Values(c.latest[:min(c.count, beaconSamples)]))
+func (c *pathSamples) median() float64 {
+	s := slices.Sorted(slices.Values(c.latest[:min(c.count, samplesPerPath)]))
 	return (s[(len(s)-1)/2] + s[len(s)/2]) / 2
 }
 
-// beacons aggregates the round-trip times that clients measure, and commits those that have changed to the state.
-type beacons struct {
+// aggregator aggregates the round-trip times that clients measure, and commits those that have changed to the state.
+type aggregator struct {
 	propose func(context.Context, change.Change) (policy.Outcome, error)
 	state   func() *policy.State
 	actor   string
 	log     *slog.Logger
 
 	mu    sync.Mutex
-	cells map[beaconPlace]*list.Element
-	order list.List // of *beaconCell, most recently seen last
+	paths map[networkPath]*list.Element
+	order list.List // of *pathSamples, most recently seen last
 }
 
-// hear records one client's measurements.
-func (b *beacons) hear(client netip.Addr, rtts []policy.RTT) {
-	network := beaconNetwork(client)
-	b.mu.Lock()
-	defer b.mu.Unlock()
+// record records one client's measurements.
+func (a *aggregator) record(client netip.Addr, rtts []policy.RTT) {
+	network := clientNetwork(client)
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	for _, r := range rtts {
-		b.cell(beaconPlace{network, r.Region}).add(r.Ms)
+		a.samplesFor(networkPath{network, r.Region}).add(r.Ms)
 	}
 }
 
-// beaconNetwork returns the /24 or /48 that represents a client. An IPv4 address embedded in IPv6 counts as IPv4.
-func beaconNetwork(client netip.Addr) netip.Prefix {
+// clientNetwork returns the /24 or /48 that represents a client. An IPv4 address embedded in IPv6 counts as IPv4.
+func clientNetwork(client netip.Addr) netip.Prefix {
 	a, _, _ := geo.Normalize(client.WithZone(""), client.BitLen())
 	bits := 48
 	if a.Is4() {
@@ -81,109 +81,109 @@ func beaconNetwork(client netip.Addr) netip.Prefix {
 	return netip.PrefixFrom(a, bits).Masked()
 }
 
-// cell returns the samples for a path, creating the entry and evicting the oldest if necessary. The caller must hold
+// samplesFor returns the samples for a path, creating the entry and evicting the oldest if necessary. The caller must hold
 // the lock.
-func (b *beacons) cell(p beaconPlace) *beaconCell {
-	if e, ok := b.cells[p]; ok {
-		b.order.MoveToBack(e)
-		return e.Value.(*beaconCell)
+func (a *aggregator) samplesFor(p networkPath) *pathSamples {
+	if e, ok := a.paths[p]; ok {
+		a.order.MoveToBack(e)
+		return e.Value.(*pathSamples)
 	}
-	if len(b.cells) >= beaconPlaces {
-		oldest := b.order.Remove(b.order.Front()).(*beaconCell)
-		delete(b.cells, oldest.place)
+	if len(a.paths) >= maxPaths {
+		oldest := a.order.Remove(a.order.Front()).(*pathSamples)
+		delete(a.paths, oldest.path)
 	}
-	c := &beaconCell{place: p}
-	if b.cells == nil {
-		b.cells = map[beaconPlace]*list.Element{}
+	c := &pathSamples{path: p}
+	if a.paths == nil {
+		a.paths = map[networkPath]*list.Element{}
 	}
-	b.cells[p] = b.order.PushBack(c)
+	a.paths[p] = a.order.PushBack(c)
 	return c
 }
 
-// take removes and returns all collected samples, least recently seen first.
-func (b *beacons) take() []*beaconCell {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	cells := make([]*beaconCell, 0, len(b.cells))
-	for e := b.order.Front(); e != nil; e = e.Next() {
-		cells = append(cells, e.Value.(*beaconCell))
+// takeAll removes and returns all collected samples, least recently seen first.
+func (a *aggregator) takeAll() []*pathSamples {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	cells := make([]*pathSamples, 0, len(a.paths))
+	for e := a.order.Front(); e != nil; e = e.Next() {
+		cells = append(cells, e.Value.(*pathSamples))
 	}
-	b.cells = nil
-	b.order.Init()
+	a.paths = nil
+	a.order.Init()
 	return cells
 }
 
-// giveBack keeps samples that could not be committed for the next flush, as far as there is space.
-func (b *beacons) giveBack(cells []*beaconCell) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
+// requeue keeps samples that could not be committed for the next flush, as far as there is space.
+func (a *aggregator) requeue(cells []*pathSamples) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	for _, c := range slices.Backward(cells) {
-		if _, ok := b.cells[c.place]; ok || len(b.cells) >= beaconPlaces {
+		if _, ok := a.paths[c.path]; ok || len(a.paths) >= maxPaths {
 			continue // newer samples exist, or there is no space
 		}
-		if b.cells == nil {
-			b.cells = map[beaconPlace]*list.Element{}
+		if a.paths == nil {
+			a.paths = map[networkPath]*list.Element{}
 		}
-		b.cells[c.place] = b.order.PushFront(c)
+		a.paths[c.path] = a.order.PushFront(c)
 	}
 }
 
 // Run flushes the collected samples once a minute until ctx is done.
-func (b *beacons) Run(ctx context.Context) error {
-	return every(ctx, beaconEvery, func() { b.bring(ctx) })
+func (a *aggregator) Run(ctx context.Context) error {
+	return every(ctx, flushInterval, func() { a.flush(ctx) })
 }
 
-// bring proposes one change with the latencies that have changed, if any.
-func (b *beacons) bring(ctx context.Context) {
-	cells := b.take()
+// flush proposes one change with the latencies that have changed, if any.
+func (a *aggregator) flush(ctx context.Context) {
+	cells := a.takeAll()
 	if len(cells) == 0 {
 		return
 	}
-	s := b.state()
-	m := moved(s, max(s.Clock, time.Now().UnixNano()), cells) // on a follower, s.Clock is the time of the last change
-	b.giveBack(m.later)
-	if m.full > 0 {
-		b.log.Warn("the latency table is full, so beacons from new networks are dropped; delete some entries, or use wider networks", "most", policy.MaxLatencies, "left out", m.full)
+	s := a.state()
+	m := changedLatencies(s, max(s.Clock, time.Now().UnixNano()), cells) // on a follower, s.Clock is the time of the last change
+	a.requeue(m.deferred)
+	if m.dropped > 0 {
+		a.log.Warn("the latency table is full, so beacons from new networks are dropped; delete some entries, or use wider networks", "most", policy.MaxLatencies, "left out", m.dropped)
 	}
 	if len(m.put) == 0 {
 		return
 	}
 	limit, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	_, err := b.propose(limit, change.Change{Actor: b.actor, Body: change.PutLatency{Measurements: m.put}})
+	_, err := a.propose(limit, change.Change{Actor: a.actor, Body: change.PutLatency{Measurements: m.put}})
 	if err != nil && ctx.Err() == nil {
-		b.giveBack(m.from)
-		b.log.Warn("could not save beacon measurements; retrying in a minute", "measurements", len(m.put), "error", err)
+		a.requeue(m.sources)
+		a.log.Warn("could not save beacon measurements; retrying in a minute", "measurements", len(m.put), "error", err)
 	}
 }
 
-// movement is the outcome of comparing collected samples with the state.
-type movement struct {
-	put   []change.Measurement
-	from  []*beaconCell // the samples behind put
-	later []*beaconCell // samples that do not fit in this change
-	full  int           // paths dropped because the latency table is full
+// latencyUpdate is the outcome of comparing collected samples with the state.
+type latencyUpdate struct {
+	put      []change.Measurement
+	sources  []*pathSamples // the samples behind put
+	deferred []*pathSamples // samples that do not fit in this change
+	dropped  int            // paths dropped because the latency table is full
 }
 
-// moved selects the medians to commit: those of new paths, those that differ by more than a tenth and more than
-// beaconMinMs, and those whose entry is about to expire. Each is blended with the stored value according to that
+// changedLatencies selects the medians to commit: those of new paths, those that differ by more than a tenth and more than
+// minChangeMs, and those whose entry is about to expire. Each is blended with the stored value according to that
 // value's age.
-func moved(s *policy.State, now int64, cells []*beaconCell) (m movement) {
+func changedLatencies(s *policy.State, now int64, cells []*pathSamples) (m latencyUpdate) {
 	subjects := map[string]int{} // number of regions that each network would have
-	room := policy.MaxLatencies - s.Latencies.Len()
+	space := policy.MaxLatencies - s.Latencies.Len()
 	for _, c := range cells {
-		if !s.Regions.Has(c.place.region) {
+		if !s.Regions.Has(c.path.region) {
 			continue // the region was deleted meanwhile
 		}
-		key := c.place.network.String()
+		key := c.path.network.String()
 		l, known := s.Latencies.Get(key)
-		old, ok := l.Region(c.place.region)
+		old, ok := l.Region(c.path.region)
 		median := c.median()
-		if ok && math.Abs(median-old.Ms) <= max(beaconMinMs, old.Ms/10) && old.Due()-now > int64(beaconRenew) {
+		if ok && math.Abs(median-old.Ms) <= max(minChangeMs, old.Ms/10) && old.Due()-now > int64(renewBefore) {
 			continue
 		}
 		if len(m.put) == change.MaxMeasured {
-			m.later = append(m.later, c)
+			m.deferred = append(m.deferred, c)
 			continue
 		}
 		n, met := subjects[key]
@@ -192,31 +192,31 @@ func moved(s *policy.State, now int64, cells []*beaconCell) (m movement) {
 		}
 		switch {
 		case ok:
-		case !known && !met && room == 0, n == policy.MaxLatencyRegions:
-			m.full++
+		case !known && !met && space == 0, n == policy.MaxLatencyRegions:
+			m.dropped++
 			continue
 		default:
 			if !known && !met {
-				room--
+				space--
 			}
 			n++
 		}
 		subjects[key] = n
-		next := change.Measurement{Subject: key, Region: c.place.region, Ms: median, Samples: min(c.count, change.MaxSamples)}
+		next := change.Measurement{Subject: key, Region: c.path.region, Ms: median, Samples: min(c.count, change.MaxSamples)}
 		if ok {
 			next.Ms = blend(old.Ms, time.Duration(now-old.At), median)
 			next.Samples = min(old.Samples+c.count, change.MaxSamples)
 		}
 		next.Ms = max(0.01, math.Round(next.Ms*100)/100)
 		m.put = append(m.put, next)
-		m.from = append(m.from, c)
+		m.sources = append(m.sources, c)
 	}
 	return m
 }
 
-// blend returns a weighted average of an old and a fresh value. The old value's weight halves with every beaconHalfLife
+// blend returns a weighted average of an old and a fresh value. The old value's weight halves with every halfLife
 // of its age.
 func blend(old float64, age time.Duration, fresh float64) float64 {
-	w := math.Exp2(-max(0, age.Seconds()) / beaconHalfLife.Seconds())
+	w := math.Exp2(-max(0, age.Seconds()) / halfLife.Seconds())
 	return old*w + fresh*(1-w)
 }

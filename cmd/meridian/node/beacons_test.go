@@ -19,36 +19,36 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// gathering is an aggregator whose proposals are applied immediately.
-type gathering struct {
+// testAggregator is an aggregator whose proposals are applied immediately.
+type testAggregator struct {
 	*fakeLog
-	beacons
+	aggregator
 	logs bytes.Buffer
 }
 
-func gather(t *testing.T) *gathering {
+func newTestAggregator(t *testing.T) *testAggregator {
 	t.Helper()
-	s := stateWith(1)
+	s := newTestState(1)
 	s.Cluster.ID, s.Feature, s.Clock = "c", policy.FeatureSteering, time.Now().UnixNano()
 	for _, r := range []string{"us", "eu"} {
 		s.Regions.Set(r, policy.Object[policy.Region]{Rev: 1, Spec: policy.Region{Name: r}})
 	}
-	g := &gathering{fakeLog: newFakeLog(t, s)}
-	g.beacons = beacons{propose: g.apply, state: g.now, actor: "node/ns1", log: slog.New(slog.NewTextHandler(&g.logs, nil))}
+	g := &testAggregator{fakeLog: newFakeLog(t, s)}
+	g.aggregator = aggregator{propose: g.apply, state: g.latest, actor: "node/ns1", log: slog.New(slog.NewTextHandler(&g.logs, nil))}
 	return g
 }
 
 // from records samples from a client to a region.
-func (g *gathering) from(client, region string, samples ...float64) {
+func (g *testAggregator) from(client, region string, samples ...float64) {
 	for _, ms := range samples {
-		g.beacons.hear(netip.MustParseAddr(client), []policy.RTT{{Region: region, Ms: ms}})
+		g.aggregator.record(netip.MustParseAddr(client), []policy.RTT{{Region: region, Ms: ms}})
 	}
 }
 
 // rtt returns the stored latency from a network to a region.
-func (g *gathering) rtt(t *testing.T, subject, region string) policy.RTT {
+func (g *testAggregator) rtt(t *testing.T, subject, region string) policy.RTT {
 	t.Helper()
-	l, _ := g.now().Latencies.Get(subject)
+	l, _ := g.latest().Latencies.Get(subject)
 	r, ok := l.Region(region)
 	if !ok {
 		t.Fatalf("State has no latency of %s and %s", subject, region)
@@ -61,7 +61,7 @@ func TestBeaconNetwork(t *testing.T) {
 		"91.10.3.77": "91.10.3.0/24", "2a02:8100:1:2:3::4": "2a02:8100:1::/48", "::ffff:91.10.3.77": "91.10.3.0/24",
 		"64:ff9b::91.10.3.77": "91.10.3.0/24", "2002:5b0a:034d::1": "91.10.3.0/24", "2001:0:4136:e378:8000:63bf:a4f5:fcb2": "91.10.3.0/24", "2a02:8100::1%eth0": "2a02:8100::/48",
 	} {
-		if got := beaconNetwork(netip.MustParseAddr(client)); got.String() != want {
+		if got := clientNetwork(netip.MustParseAddr(client)); got.String() != want {
 			t.Errorf("%s counts for %s, want %s", client, got, want)
 		}
 	}
@@ -69,12 +69,12 @@ func TestBeaconNetwork(t *testing.T) {
 
 func TestBeaconMedian(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		all := rapid.SliceOfN(rapid.Float64Range(0.1, 1000), 1, 3*beaconSamples).Draw(t, "samples")
-		var c beaconCell
+		all := rapid.SliceOfN(rapid.Float64Range(0.1, 1000), 1, 3*samplesPerPath).Draw(t, "samples")
+		var c pathSamples
 		for _, ms := range all {
 			c.add(ms)
 		}
-		latest := all[max(0, len(all)-beaconSamples):]
+		latest := all[max(0, len(all)-samplesPerPath):]
 		below, above := 0, 0
 		for _, ms := range latest {
 			if ms < c.median() {
@@ -93,15 +93,15 @@ func TestBeaconMedian(t *testing.T) {
 // There is one change a minute however many beacons arrive, and none if no latency has changed.
 func TestBeaconsOncePerMinute(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := gather(t)
+		g := newTestAggregator(t)
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error)
-		go func() { done <- g.beacons.Run(ctx) }()
+		go func() { done <- g.aggregator.Run(ctx) }()
 		defer func() { cancel(); <-done }()
-		minute := func() { time.Sleep(beaconEvery); synctest.Wait() }
+		minute := func() { time.Sleep(flushInterval); synctest.Wait() }
 		minute()
-		if len(g.done()) != 0 {
-			t.Fatalf("nothing was heard, and it proposed %s", g.kinds())
+		if len(g.proposals()) != 0 {
+			t.Fatalf("nothing was heard, and it proposed %s", g.summary())
 		}
 		for range 100 {
 			g.from("91.10.3.77", "us", 40, 50, 42)
@@ -109,8 +109,8 @@ func TestBeaconsOncePerMinute(t *testing.T) {
 		}
 		g.from("2a02:8100:1::1", "eu", 7)
 		minute()
-		if r := g.rtt(t, "91.10.3.0/24", "us"); len(g.done()) != 1 || r.Ms != 41.5 || r.Samples != 400 || r.MaxAge != 0 {
-			t.Fatalf("%s: %+v", g.kinds(), r)
+		if r := g.rtt(t, "91.10.3.0/24", "us"); len(g.proposals()) != 1 || r.Ms != 41.5 || r.Samples != 400 || r.MaxAge != 0 {
+			t.Fatalf("%s: %+v", g.summary(), r)
 		}
 		if r := g.rtt(t, "2a02:8100:1::/48", "eu"); r.Ms != 7 || r.Samples != 1 {
 			t.Errorf("%+v", r)
@@ -119,14 +119,14 @@ func TestBeaconsOncePerMinute(t *testing.T) {
 		g.from("2a02:8100:1::1", "eu", 9)
 		minute()
 		minute()
-		if len(g.done()) != 1 {
-			t.Errorf("nothing has moved, and it proposed %s", g.kinds())
+		if len(g.proposals()) != 1 {
+			t.Errorf("nothing has moved, and it proposed %s", g.summary())
 		}
 		g.from("91.10.3.77", "us", 45.7)
 		g.from("2a02:8100:1::1", "eu", 9.1)
 		minute()
-		if len(g.done()) != 2 {
-			t.Errorf("both have moved, and it proposed %s", g.kinds())
+		if len(g.proposals()) != 2 {
+			t.Errorf("both have moved, and it proposed %s", g.summary())
 		}
 	})
 }
@@ -141,51 +141,51 @@ func TestBeaconsBlendByAge(t *testing.T) {
 		}
 	}
 	synctest.Test(t, func(t *testing.T) {
-		g := gather(t)
+		g := newTestAggregator(t)
 		g.from("91.10.3.77", "us", 100)
-		g.bring(t.Context())
+		g.flush(t.Context())
 		time.Sleep(time.Hour)
 		g.from("91.10.3.77", "us", 20, 20)
-		g.bring(t.Context())
+		g.flush(t.Context())
 		if r := g.rtt(t, "91.10.3.0/24", "us"); r.Ms != 60 || r.Samples != 3 || r.At != time.Now().UnixNano() {
 			t.Errorf("it is %+v at %d", r, time.Now().UnixNano())
 		}
 		// An unchanged value is stored again just before it expires, and no earlier.
-		time.Sleep(time.Duration(policy.DefaultLatencyAge) - beaconRenew - 1)
+		time.Sleep(time.Duration(policy.DefaultLatencyAge) - renewBefore - 1)
 		g.from("91.10.3.77", "us", 60)
-		g.bring(t.Context())
-		if len(g.done()) != 2 {
-			t.Errorf("it was put again too early: %s", g.kinds())
+		g.flush(t.Context())
+		if len(g.proposals()) != 2 {
+			t.Errorf("it was put again too early: %s", g.summary())
 		}
 		time.Sleep(time.Nanosecond)
 		g.from("91.10.3.77", "us", 60)
-		g.bring(t.Context())
-		if r := g.rtt(t, "91.10.3.0/24", "us"); len(g.done()) != 3 || r.Ms != 60 {
-			t.Errorf("it was not put again: %s, %+v", g.kinds(), r)
+		g.flush(t.Context())
+		if r := g.rtt(t, "91.10.3.0/24", "us"); len(g.proposals()) != 3 || r.Ms != 60 {
+			t.Errorf("it was not put again: %s, %+v", g.summary(), r)
 		}
 	})
 }
 
 // Samples that could not be committed wait for the next flush, unless newer ones arrive.
 func TestBeaconsWaitForALeader(t *testing.T) {
-	g := gather(t)
+	g := newTestAggregator(t)
 	g.fail = errors.New("no leader")
 	g.from("91.10.3.77", "us", 40)
 	g.from("91.10.4.77", "us", 50)
-	g.bring(t.Context())
+	g.flush(t.Context())
 	if !strings.Contains(g.logs.String(), "retrying in a minute") {
 		t.Errorf("the log is %q", g.logs.String())
 	}
 	g.fail = nil
-	g.bring(t.Context())
-	if a, b := g.rtt(t, "91.10.3.0/24", "us"), g.rtt(t, "91.10.4.0/24", "us"); a.Ms != 40 || b.Ms != 50 || len(g.done()) != 2 {
-		t.Errorf("%+v, %+v, %s", a, b, g.kinds())
+	g.flush(t.Context())
+	if a, b := g.rtt(t, "91.10.3.0/24", "us"), g.rtt(t, "91.10.4.0/24", "us"); a.Ms != 40 || b.Ms != 50 || len(g.proposals()) != 2 {
+		t.Errorf("%+v, %+v, %s", a, b, g.summary())
 	}
 	g.from("91.10.5.77", "us", 40)
-	old := g.take()
+	old := g.takeAll()
 	g.from("91.10.5.77", "us", 99)
-	g.giveBack(old)
-	g.bring(t.Context())
+	g.requeue(old)
+	g.flush(t.Context())
 	if r := g.rtt(t, "91.10.5.0/24", "us"); r.Ms != 99 {
 		t.Errorf("%+v", r)
 	}
@@ -193,47 +193,47 @@ func TestBeaconsWaitForALeader(t *testing.T) {
 
 // Both the node's memory and the state are bounded, and an excess never causes a change to be rejected.
 func TestBeaconsAreBounded(t *testing.T) {
-	g := gather(t)
+	g := newTestAggregator(t)
 	client := func(i int) netip.Addr { return netip.AddrFrom4([4]byte{91, byte(i >> 8), byte(i), 1}) }
-	for i := range beaconPlaces + 10 {
-		g.beacons.hear(client(i), []policy.RTT{{Region: "us", Ms: 5}})
-		if i == beaconPlaces-1 {
-			g.beacons.hear(client(0), []policy.RTT{{Region: "us", Ms: 5}}) // seen again
+	for i := range maxPaths + 10 {
+		g.aggregator.record(client(i), []policy.RTT{{Region: "us", Ms: 5}})
+		if i == maxPaths-1 {
+			g.aggregator.record(client(0), []policy.RTT{{Region: "us", Ms: 5}}) // seen again
 		}
 	}
-	cells := g.take()
-	if len(cells) != beaconPlaces || cells[0].place.network != beaconNetwork(client(11)) {
-		t.Fatalf("%d places, the oldest %v", len(cells), cells[0].place)
+	cells := g.takeAll()
+	if len(cells) != maxPaths || cells[0].path.network != clientNetwork(client(11)) {
+		t.Fatalf("%d places, the oldest %v", len(cells), cells[0].path)
 	}
-	g.giveBack(cells)
-	g.bring(t.Context())
-	if n := g.now().Latencies.Len(); n != change.MaxMeasured {
+	g.requeue(cells)
+	g.flush(t.Context())
+	if n := g.latest().Latencies.Len(); n != change.MaxMeasured {
 		t.Fatalf("one change brought %d", n)
 	}
 	for range 4 {
-		g.bring(t.Context())
+		g.flush(t.Context())
 	}
-	if n := g.now().Latencies.Len(); n != beaconPlaces || len(g.take()) != 0 {
-		t.Errorf("in the end there are %d of %d", n, beaconPlaces)
+	if n := g.latest().Latencies.Len(); n != maxPaths || len(g.takeAll()) != 0 {
+		t.Errorf("in the end there are %d of %d", n, maxPaths)
 	}
 
-	g = gather(t)
+	g = newTestAggregator(t)
 	for i := range policy.MaxLatencies - 1 {
 		key := fmt.Sprintf("asn/%d", i+1)
-		g.s.Latencies.Set(key, policy.Latency{Subject: key, Regions: []policy.RTT{{Region: "us", Ms: 1, At: time.Now().UnixNano()}}})
+		g.current.Latencies.Set(key, policy.Latency{Subject: key, Regions: []policy.RTT{{Region: "us", Ms: 1, At: time.Now().UnixNano()}}})
 	}
 	g.from("91.10.3.77", "us", 40)
 	g.from("91.10.4.77", "us", 40)
 	g.from("91.10.3.77", "eu", 40)
-	g.bring(t.Context())
-	if n := g.now().Latencies.Len(); n != policy.MaxLatencies || g.rtt(t, "91.10.3.0/24", "eu").Ms != 40 || !strings.Contains(g.logs.String(), `"left out"=1`) {
+	g.flush(t.Context())
+	if n := g.latest().Latencies.Len(); n != policy.MaxLatencies || g.rtt(t, "91.10.3.0/24", "eu").Ms != 40 || !strings.Contains(g.logs.String(), `"left out"=1`) {
 		t.Errorf("%d subjects; the log is %q", n, g.logs.String())
 	}
 
-	g = gather(t)
+	g = newTestAggregator(t)
 	g.from("91.10.3.77", "mars", 40)
-	g.bring(t.Context())
-	if len(g.done()) != 0 {
-		t.Errorf("a region that has gone is proposed: %s", g.kinds())
+	g.flush(t.Context())
+	if len(g.proposals()) != 0 {
+		t.Errorf("a region that has gone is proposed: %s", g.summary())
 	}
 }

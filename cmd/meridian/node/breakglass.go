@@ -21,27 +21,27 @@ import (
 const (
 	maxLocalControls = 100
 
-	glassTokenHead = "mbg_"
-	glassTokenLen  = len(glassTokenHead) + 43 // 32 bytes in base64
+	tokenPrefix = "mbg_"
+	tokenLength = len(tokenPrefix) + 43 // 32 bytes in base64
 )
 
-// glassTimeout is how long a change of the local drains waits for publication and for the disk.
-const glassTimeout = 2 * time.Second
+// changeTimeout is how long a change of the local drains waits for publication and for the disk.
+const changeTimeout = 2 * time.Second
 
 // breakGlass lets the holder of this node's break-glass token drain targets on this node alone while it has no leader.
 // The token and the drains are local files, and never go through Raft (A-11).
 type breakGlass struct {
-	*acts     // records break-glass actions and refused calls
+	*auditLog // records break-glass actions and refused calls
 	label     string
-	keeper    *keeper
+	dir       *dataDir
 	log       *slog.Logger
 	now       func() time.Time
 	state     func() *policy.State
 	leader    func() string // returns the leader's label, or "" if there is none
 	publish   func(ctx context.Context, list []policy.Control) error
 	tokenHash [sha256.Size]byte
-	turn      sync.Mutex // serializes changes to the drains
-	disk      sync.Mutex // serializes writes of the file
+	changeMu  sync.Mutex // serializes changes to the drains
+	diskMu    sync.Mutex // serializes writes of the file
 	mu        sync.Mutex
 	controls  []policy.Control
 }
@@ -49,51 +49,51 @@ type breakGlass struct {
 // load reads the token, creating it on the first start, and the saved drains. Damage to either never stops the node
 // from starting.
 func (g *breakGlass) load() {
-	text, err := g.keeper.read(glassTokenFile)
+	text, err := g.dir.read(breakGlassTokenFile)
 	token := strings.TrimSpace(string(text))
-	if len(token) != glassTokenLen {
+	if len(token) != tokenLength {
 		if err != nil || token != "" {
-			g.log.Error("the break-glass token was damaged and has been replaced", "file", g.keeper.path(glassTokenFile), "error", err)
+			g.log.Error("the break-glass token was damaged and has been replaced", "file", g.dir.path(breakGlassTokenFile), "error", err)
 		}
-		token = glassTokenHead + base64.RawURLEncoding.EncodeToString(random(32))
-		if err := g.keeper.replace(glassTokenFile, []byte(token+"\n")); err != nil {
+		token = tokenPrefix + base64.RawURLEncoding.EncodeToString(randomBytes(32))
+		if err := g.dir.replaceDamaged(breakGlassTokenFile, []byte(token+"\n")); err != nil {
 			g.log.Error("could not save the break-glass token, so it is unavailable until the next start", "error", err)
 		}
 	}
 	g.tokenHash = sha256.Sum256([]byte(token))
-	data, err := g.keeper.read(glassControlsFile)
+	data, err := g.dir.read(breakGlassDrainsFile)
 	if err == nil && data == nil {
 		return
 	}
 	if err == nil {
-		g.controls, err = readControls(data)
+		g.controls, err = decodeControls(data)
 	}
 	if err == nil {
 		return
 	}
-	g.log.Error("this node's local drains are damaged and not in effect; create them again", "kept in", g.keeper.path(glassControlsFile+damagedSuffix), "error", err)
-	if data, err = writeControls(g.controls); err == nil {
-		err = g.keeper.replace(glassControlsFile, data)
+	g.log.Error("this node's local drains are damaged and not in effect; create them again", "kept in", g.dir.path(breakGlassDrainsFile+damagedSuffix), "error", err)
+	if data, err = encodeControls(g.controls); err == nil {
+		err = g.dir.replaceDamaged(breakGlassDrainsFile, data)
 	}
 	if err != nil {
 		g.log.Error("could not save this node's local drains; a restart will end them", "error", err)
 	}
 }
 
-// keptControl is a drain as stored on disk. It has a checksum because one flipped bit could drain another target.
+// storedControl is a drain as stored on disk. It has a checksum because one flipped bit could drain another target.
 // Earlier releases neither write nor check it.
-type keptControl struct {
+type storedControl struct {
 	policy.Control
 	Sum uint32 `json:"sum,omitempty"`
 }
 
-func (c *keptControl) sum() uint32 {
+func (c *storedControl) sum() uint32 {
 	return crc32.ChecksumIEEE(fmt.Appendf(nil, "%s %s %s %d", c.ID, c.Target, c.Action, c.ExpiresAt))
 }
 
-// writeControls encodes drains for the file, each with its checksum.
-func writeControls(list []policy.Control) ([]byte, error) {
-	kept := make([]keptControl, len(list))
+// encodeControls encodes drains for the file, each with its checksum.
+func encodeControls(list []policy.Control) ([]byte, error) {
+	kept := make([]storedControl, len(list))
 	for i, c := range list {
 		kept[i].Control = c
 		kept[i].Sum = kept[i].sum()
@@ -101,9 +101,9 @@ func writeControls(list []policy.Control) ([]byte, error) {
 	return json.Marshal(kept)
 }
 
-// readControls decodes the file. It returns the intact drains, and an error if any are damaged.
-func readControls(data []byte) (list []policy.Control, err error) {
-	var kept []keptControl
+// decodeControls decodes the file. It returns the intact drains, and an error if any are damaged.
+func decodeControls(data []byte) (list []policy.Control, err error) {
+	var kept []storedControl
 	if err := json.Unmarshal(data, &kept); err != nil {
 		return nil, err
 	}
@@ -161,8 +161,8 @@ func (g *breakGlass) Drain(ctx context.Context, c policy.Control, lasts policy.D
 	if _, err := policy.ParseTarget(c.Target); err != nil {
 		return c, err
 	}
-	g.turn.Lock()
-	defer g.turn.Unlock()
+	g.changeMu.Lock()
+	defer g.changeMu.Unlock()
 	list := g.Controls()
 	if len(list) >= maxLocalControls {
 		return c, policy.Errorf(policy.Conflict, "this node has reached the limit of %d local drains; lift some", len(list))
@@ -172,7 +172,7 @@ func (g *breakGlass) Drain(ctx context.Context, c policy.Control, lasts policy.D
 	before := g.state().WithControls(list)
 	next := append(list, c)
 	after := g.state().WithControls(next)
-	if !covers(after, c.Target) {
+	if !hasEndpoints(after, c.Target) {
 		return c, policy.Errorf(policy.NotFound, "there is no endpoint in %s; list them with meridian get pools", c.Target)
 	}
 	if err := safety.Check(before, after, safety.For{Alone: true}); err != nil {
@@ -181,8 +181,8 @@ func (g *breakGlass) Drain(ctx context.Context, c policy.Control, lasts policy.D
 	return c, g.set(ctx, next)
 }
 
-// covers reports whether a target contains any endpoint.
-func covers(s *policy.State, target string) bool {
+// hasEndpoints reports whether a target contains any endpoint.
+func hasEndpoints(s *policy.State, target string) bool {
 	t, err := policy.ParseTarget(target)
 	if err != nil {
 		return false
@@ -195,8 +195,8 @@ func covers(s *policy.State, target string) bool {
 
 // Lift ends a local drain.
 func (g *breakGlass) Lift(ctx context.Context, id string) error {
-	g.turn.Lock()
-	defer g.turn.Unlock()
+	g.changeMu.Lock()
+	defer g.changeMu.Unlock()
 	var left []policy.Control
 	list := g.Controls()
 	for _, c := range list {
@@ -215,12 +215,12 @@ func (g *breakGlass) set(ctx context.Context, list []policy.Control) error {
 	g.mu.Lock()
 	g.controls = list
 	g.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, glassTimeout)
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	kept := make(chan struct{})
 	go func() {
 		defer close(kept)
-		g.keep()
+		g.save()
 	}()
 	err := g.publish(ctx, list)
 	select {
@@ -230,25 +230,25 @@ func (g *breakGlass) set(ctx context.Context, list []policy.Control) error {
 	return err
 }
 
-// keep writes the drains to disk, as they are once any earlier write has finished.
-func (g *breakGlass) keep() {
-	g.disk.Lock()
-	defer g.disk.Unlock()
-	data, err := writeControls(g.all())
+// save writes the drains to disk, as they are once any earlier write has finished.
+func (g *breakGlass) save() {
+	g.diskMu.Lock()
+	defer g.diskMu.Unlock()
+	data, err := encodeControls(g.all())
 	if err == nil {
-		err = g.keeper.write(glassControlsFile, data)
+		err = g.dir.write(breakGlassDrainsFile, data)
 	}
 	if err != nil {
 		g.log.Error("could not save this node's local drains; a restart will end them", "error", err)
 	}
 }
 
-// step removes expired drains. It never blocks, because the node's tick calls it.
-func (g *breakGlass) step(ctx context.Context) {
-	if !g.turn.TryLock() { // a change is in progress; the next tick tries again
+// removeExpired removes expired drains. It never blocks, because the node's tick calls it.
+func (g *breakGlass) removeExpired(ctx context.Context) {
+	if !g.changeMu.TryLock() { // a change is in progress; the next tick tries again
 		return
 	}
-	defer g.turn.Unlock()
+	defer g.changeMu.Unlock()
 	list, all := g.Controls(), g.all()
 	if len(list) == len(all) {
 		return

@@ -16,34 +16,34 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// glass is a break-glass controller with a fake clock and leader. It records the drains published last.
-type glass struct {
+// testController is a break-glass controller with a fake clock and leader. It records the drains published last.
+type testController struct {
 	*breakGlass
-	at        time.Time
-	boss      string
-	published []policy.Control
+	at          time.Time
+	leaderLabel string
+	published   []policy.Control
 }
 
-func newGlass(t *testing.T, dir string) *glass {
+func newTestController(t *testing.T, dir string) *testController {
 	t.Helper()
-	s := stateWith(1)
-	g := &glass{at: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}
+	s := newTestState(1)
+	g := &testController{at: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}
 	g.breakGlass = &breakGlass{
-		acts: newActs(dir), label: "ns1", keeper: newKeeper(dir), log: quiet(), now: func() time.Time { return g.at }, state: func() *policy.State { return s },
-		leader: func() string { return g.boss }, publish: func(_ context.Context, list []policy.Control) error { g.published = slices.Clone(list); return nil },
+		auditLog: newAuditLog(dir), label: "ns1", dir: newDataDir(dir), log: discardLog(), now: func() time.Time { return g.at }, state: func() *policy.State { return s },
+		leader: func() string { return g.leaderLabel }, publish: func(_ context.Context, list []policy.Control) error { g.published = slices.Clone(list); return nil },
 	}
 	g.load()
 	return g
 }
 
-func (g *glass) drain(target string, lasts policy.Duration) (policy.Control, error) {
+func (g *testController) drain(target string, lasts policy.Duration) (policy.Control, error) {
 	return g.Drain(context.Background(), policy.Control{Target: target, Reason: "cut off", Actor: "break-glass/ns1"}, lasts)
 }
 
 func TestBreakGlassToken(t *testing.T) {
 	dir := t.TempDir()
-	g := newGlass(t, dir)
-	file := filepath.Join(dir, glassTokenFile)
+	g := newTestController(t, dir)
+	file := filepath.Join(dir, breakGlassTokenFile)
 	text, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
@@ -52,20 +52,20 @@ func TestBreakGlassToken(t *testing.T) {
 	if st, err := os.Stat(file); err != nil || st.Mode().Perm() != 0o600 || len(token) != 47 {
 		t.Errorf("%v %v, %d characters", st.Mode(), err, len(token))
 	}
-	again := newGlass(t, dir)
-	if !g.Is(token) || !again.Is(token) || g.Is("") || g.Is(token+"x") || newGlass(t, t.TempDir()).Is(token) {
+	again := newTestController(t, dir)
+	if !g.Is(token) || !again.Is(token) || g.Is("") || g.Is(token+"x") || newTestController(t, t.TempDir()).Is(token) {
 		t.Error("the token is not this node's, or not this node's alone")
 	}
 }
 
 func TestBreakGlassDrain(t *testing.T) {
 	dir := t.TempDir()
-	g := newGlass(t, dir)
-	g.boss = "ns2"
+	g := newTestController(t, dir)
+	g.leaderLabel = "ns2"
 	if _, err := g.drain("endpoint/web/a", 0); policy.KindOf(err) != policy.Conflict || !strings.Contains(err.Error(), "leader (ns2)") {
 		t.Errorf("with a leader: %v", err)
 	}
-	g.boss = ""
+	g.leaderLabel = ""
 	for _, c := range []struct {
 		target string
 		lasts  policy.Duration
@@ -101,17 +101,17 @@ func TestBreakGlassDrain(t *testing.T) {
 		t.Errorf("%q", w)
 	}
 	// The drains survive a restart, and the first expires after an hour.
-	g = newGlass(t, dir)
+	g = newTestController(t, dir)
 	if got := g.Controls(); len(got) != 2 || !reflect.DeepEqual(got[0], first) {
 		t.Fatalf("after a restart: %+v", got)
 	}
 	g.at = g.at.Add(time.Hour)
-	g.step(t.Context())
+	g.removeExpired(t.Context())
 	if got := g.Controls(); len(got) != 1 || !reflect.DeepEqual(got[0], second) || len(g.published) != 1 {
 		t.Errorf("after an hour: %+v", got)
 	}
-	eventually(t, "what has expired leaves the disk", func() bool { return len(newGlass(t, dir).controls) == 1 })
-	g.boss = "ns2" // drains can be lifted even with a leader
+	eventually(t, "what has expired leaves the disk", func() bool { return len(newTestController(t, dir).controls) == 1 })
+	g.leaderLabel = "ns2" // drains can be lifted even with a leader
 	if err := g.Lift(t.Context(), second.ID); err != nil || len(g.published) != 0 || g.Lift(t.Context(), second.ID) == nil {
 		t.Errorf("%v %+v", err, g.published)
 	}
@@ -119,18 +119,18 @@ func TestBreakGlassDrain(t *testing.T) {
 
 // A hung disk does not block expiry or the status.
 func TestBreakGlassWhileTheDiskHangs(t *testing.T) {
-	g := newGlass(t, t.TempDir())
+	g := newTestController(t, t.TempDir())
 	if _, err := g.drain("endpoint/web/a", 0); err != nil {
 		t.Fatal(err)
 	}
-	next := g.keeper.path(glassControlsFile + ".new")
+	next := g.dir.path(breakGlassDrainsFile + ".new")
 	if err := syscall.Mkfifo(next, 0o600); err != nil { // opening it blocks until there is a reader
 		t.Fatal(err)
 	}
 	g.at = g.at.Add(time.Hour)
 	var over atomic.Bool
 	go func() {
-		g.step(t.Context())
+		g.removeExpired(t.Context())
 		over.Store(len(g.warnings()) == 0)
 	}()
 	eventually(t, "the pulse goes on", over.Load)
@@ -139,30 +139,30 @@ func TestBreakGlassWhileTheDiskHangs(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	eventually(t, "it was written", g.disk.TryLock)
+	eventually(t, "it was written", g.diskMu.TryLock)
 }
 
 func TestBreakGlassWithADamagedFile(t *testing.T) {
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, glassControlsFile), []byte("{"), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, breakGlassDrainsFile), []byte("{"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if g := newGlass(t, dir); len(g.Controls()) != 0 {
+	if g := newTestController(t, dir); len(g.Controls()) != 0 {
 		t.Error("drains of nothing")
 	}
 }
 
 // The local audit log is bounded, keeps the newest entries, and tolerates a truncated line.
-func TestActs(t *testing.T) {
-	a := newActs(t.TempDir())
+func TestAuditLogRotation(t *testing.T) {
+	a := newAuditLog(t.TempDir())
 	for i := range 6000 {
 		if i%1000 != 0 { // bypass fsync, which is slow
-			line := fmt.Sprintf(`{"at":"2026-01-02T03:04:05Z","kind":"refused","call":"GET /%d","text":"%s"}`+"\n", i, strings.Repeat("x", 400))
-			f, err := os.OpenFile(filepath.Join(a.dir, actsFile), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+			conn := fmt.Sprintf(`{"at":"2026-01-02T03:04:05Z","kind":"refused","call":"GET /%d","text":"%s"}`+"\n", i, strings.Repeat("x", 400))
+			f, err := os.OpenFile(filepath.Join(a.directory, auditFile), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 			if err != nil {
 				t.Fatal(err)
 			}
-			f.WriteString(line)
+			f.WriteString(conn)
 			f.Close()
 			continue
 		}
@@ -170,17 +170,17 @@ func TestActs(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	f, err := os.OpenFile(filepath.Join(a.dir, actsFile), os.O_APPEND|os.O_WRONLY, 0o600)
+	f, err := os.OpenFile(filepath.Join(a.directory, auditFile), os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		t.Fatal(err)
 	}
 	f.WriteString(`{"at":"2026-`)
 	f.Close()
 	list, err := a.Acts()
-	if err != nil || len(list) != maxShown || list[0].Call != "GET /5999" {
+	if err != nil || len(list) != maxAuditEntries || list[0].Call != "GET /5999" {
 		t.Fatalf("%d, %v", len(list), err)
 	}
-	files, _ := filepath.Glob(filepath.Join(a.dir, "*"))
+	files, _ := filepath.Glob(filepath.Join(a.directory, "*"))
 	if len(files) != 2 {
 		t.Errorf("%q", files)
 	}

@@ -8,8 +8,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// canaries ends canaries whose abort condition holds or whose time is up, and publishes the drafts that passed.
-func (d *duties) canaries(ctx context.Context) {
+// advanceCanaries ends canaries whose abort condition holds or whose time is up, and publishes the drafts that passed.
+func (d *duties) advanceCanaries(ctx context.Context) {
 	s, now := d.state(), d.clock()
 	before := d.trials
 	d.trials = map[string]*change.Trial{}
@@ -25,23 +25,23 @@ func (d *duties) canaries(ctx context.Context) {
 		if body == nil {
 			continue
 		}
-		err := d.ask(ctx, body)
+		err := d.commit(ctx, body)
 		if _, publish := body.(change.PublishDraft); publish && err != nil && ctx.Err() == nil {
-			_ = d.ask(ctx, change.EndCanary{ID: v.ID, Problem: "the canary passed, but publishing failed: " + err.Error()})
+			_ = d.commit(ctx, change.EndCanary{ID: v.ID, Problem: "the canary passed, but publishing failed: " + err.Error()})
 		}
 	}
 }
 
-// headEvery is the shortest interval between log lines with the head of the audit log.
-const headEvery = int64(time.Hour)
+// auditHeadInterval is the shortest interval between log lines with the head of the audit log.
+const auditHeadInterval = int64(time.Hour)
 
-// tellHead logs the hash at the head of the audit log if it has changed. The process log is kept elsewhere, so
+// logAuditHead logs the hash at the head of the audit log if it has changed. The process log is kept elsewhere, so
 // truncating the audit log cannot go unnoticed (S-20).
-func (d *duties) tellHead() {
+func (d *duties) logAuditHead() {
 	h, now := d.state().AuditHead, d.clock()
-	if h == nil || h.Hash == d.head || d.headAt != 0 && now-d.headAt < headEvery {
+	if h == nil || h.Hash == d.auditHead || d.auditHeadAt != 0 && now-d.auditHeadAt < auditHeadInterval {
 		return
 	}
-	d.head, d.headAt = h.Hash, now
+	d.auditHead, d.auditHeadAt = h.Hash, now
 	d.log.Info("the head of the audit", "seq", h.Seq, "hash", h.Hash)
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// trying returns a state in which ns1 serves a draft, which adds a region, as a canary for one minute.
-func trying(t *testing.T, hold bool, abort ...string) (s *policy.State, draft string) {
+// stateWithCanary returns a state in which ns1 serves a draft, which adds a region, as a canary for one minute.
+func stateWithCanary(t *testing.T, hold bool, abort ...string) (s *policy.State, draft string) {
 	t.Helper()
 	s = policy.NewState()
 	s.Feature, s.Cluster.ID = policy.FeatureLevel, "c"
@@ -59,22 +59,22 @@ func TestDutiesEndCanaries(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s, id := trying(t, c.hold, c.abort...)
+				s, id := stateWithCanary(t, c.hold, c.abort...)
 				if c.spoil != nil {
 					s = s.Clone()
 					c.spoil(s)
 				}
-				l := lead(t, s)
-				l.refusals = true
+				l := newTestLeader(t, s)
+				l.allowRejections = true
 				defer l.start(t)()
-				look := func() policy.Draft { v, _ := l.now().Drafts.Get(id); return v }
+				insp := func() policy.Draft { v, _ := l.latest().Drafts.Get(id); return v }
 				time.Sleep(c.at - 2*time.Second)
-				if v := look(); !v.Running("ns1") {
+				if v := insp(); !v.Running("ns1") {
 					t.Fatalf("ended too early: %+v", v.Canary)
 				}
 				time.Sleep(4 * time.Second)
-				v := look()
-				if v.Canary.State != c.state || (v.Closed == policy.DraftPublished) != c.published || l.now().Regions.Has("sa") != c.published {
+				v := insp()
+				if v.Canary.State != c.state || (v.Closed == policy.DraftPublished) != c.published || l.latest().Regions.Has("sa") != c.published {
 					t.Fatalf("%+v with the canary %+v", v, v.Canary)
 				}
 				if c.state == policy.CanaryAborted && v.Canary.Problem == "" {
@@ -87,7 +87,7 @@ func TestDutiesEndCanaries(t *testing.T) {
 
 // A verdict reaches the answers of a canary node without the draft being applied again.
 func TestVerdictReachesCanary(t *testing.T) {
-	s, id := trying(t, false)
+	s, id := stateWithCanary(t, false)
 	s = s.Clone()
 	v, _ := s.Drafts.Get(id)
 	v.Canary.EndsAt = time.Now().Add(time.Hour).UnixNano()
@@ -112,7 +112,7 @@ func TestVerdictReachesCanary(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	p := newPublisher("ns1", server, newEvents("ns1"), slog.New(slog.DiscardHandler))
+	p := newPublisher("ns1", server, newEventLog("ns1"), slog.New(slog.DiscardHandler))
 	served := func() *policy.State {
 		p.publish(s, snapshot.Local{})
 		return p.snapshot().State

@@ -20,16 +20,16 @@ type certificate struct {
 
 // openCertificate loads a certificate and key from PEM files, and returns a watcher that reloads them. section is its
 // place in the node's configuration, and use ("dns" or "api") labels its expiry metric.
-func openCertificate(at, use, cert, key string, log *slog.Logger, reg prometheus.Registerer) (*certificate, *watched, error) {
+func openCertificate(section, use, cert, key string, log *slog.Logger, reg prometheus.Registerer) (*certificate, *fileWatcher, error) {
 	c := &certificate{cert: cert, key: key}
-	w := &watched{what: "the certificate of " + at, files: []string{cert, key}, load: c.load, log: log}
-	if err := w.start(); err != nil {
-		return nil, nil, fmt.Errorf("%s: %w", at, err)
+	w := &fileWatcher{description: "the certificate of " + section, files: []string{cert, key}, load: c.load, log: log}
+	if err := w.loadFirst(); err != nil {
+		return nil, nil, fmt.Errorf("%s: %w", section, err)
 	}
 	if end := c.now.Load().Leaf.NotAfter; time.Now().After(end) {
-		log.Error("the certificate of "+at+" has expired; clients that check it will not connect", "file", cert, "expired", end)
+		log.Error("the certificate of "+section+" has expired; clients that check it will not connect", "file", cert, "expired", end)
 	}
-	return c, w, reg.Register(expiry(use, func() time.Time { return c.now.Load().Leaf.NotAfter }))
+	return c, w, reg.Register(expiryGauge(use, func() time.Time { return c.now.Load().Leaf.NotAfter }))
 }
 
 // current returns the certificate in use.

@@ -91,7 +91,7 @@ func TestCertificateReload(t *testing.T) {
 	} {
 		text.Reset()
 		step.change()
-		w.look()
+		w.reloadIfChanged()
 		if n := c.current().Leaf.SerialNumber.Int64(); n != step.serial {
 			t.Errorf("%s: certificate %d is in use, want %d", step.what, n, step.serial)
 		}

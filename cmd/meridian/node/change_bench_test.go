@@ -80,8 +80,8 @@ func printGrowth(pools string, runs []*timings) {
 	}
 }
 
-// steered returns a configuration of n services in the zone example.com.
-func steered(n int, shared bool) (c policy.Config) {
+// steeredConfig returns a configuration of n services in the zone example.com.
+func steeredConfig(n int, shared bool) (c policy.Config) {
 	for i, iata := range []string{"IAD", "FRA", "SIN", "SFO", "GRU", "NRT"} {
 		c.Regions = append(c.Regions, policy.Region{Name: fmt.Sprintf("r%d", i), Place: &policy.Place{IATA: iata}})
 	}
@@ -132,7 +132,7 @@ func (b *bench) apply(body change.Body) time.Duration {
 		b.t.Fatal(err, out.Refused)
 	}
 	b.state = next
-	b.p.give(next)
+	b.p.setState(next)
 	for b.p.snapshot() == nil || b.p.snapshot().Position.Index < next.Index {
 		runtime.Gosched() // a sleep would take longer than most changes
 	}
@@ -155,9 +155,9 @@ func benchChange(t *testing.T, n int, shared bool) *timings {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := newPublisher("ns1", server, newEvents("ns1"), log)
+	p := newPublisher("ns1", server, newEventLog("ns1"), log)
 	left := newTracker(time.Now)
-	p.onSwap(func(l leaving) { groups(left.see(l)) })
+	p.onSwap(func(l swap) { groupByDecision(left.record(l)) })
 	p.setGeo(table)
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 2)
@@ -168,17 +168,17 @@ func benchChange(t *testing.T, n int, shared bool) *timings {
 		<-done
 		<-done
 	}()
-	b := &bench{t: t, state: stateAt(t, 1), p: p}
+	b := &bench{t: t, state: stateWithZone(t, 1), p: p}
 	b.state.Feature = policy.FeatureDrill
 	z := policy.NewZone(policy.MustName("example.com"))
 	b.state.Zones.Set(z.Name.Key(), z)
 	m := &timings{services: n, ms: map[string][]float64{}}
-	m.add("first document", b.apply(change.PutConfig{Config: steered(n, shared)}))
+	m.add("first document", b.apply(change.PutConfig{Config: steeredConfig(n, shared)}))
 	settled := func() {
 		if _, err := p.wait(ctx, b.state.Index); err != nil {
 			t.Fatal(err)
 		}
-		for !left.knows(ctx, b.state.Index) && ctx.Err() == nil { // each call blocks for a while
+		for !left.awaitIndex(ctx, b.state.Index) && ctx.Err() == nil { // each call blocks for a while
 			continue
 		}
 	}

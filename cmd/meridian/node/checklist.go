@@ -12,12 +12,12 @@ import (
 
 // checkList holds the checks of one configuration, sorted by ID, with indexes and the vantages assigned to each.
 type checkList struct {
-	checks []policy.Check
-	index  map[uint64]int   // position by Check.Key
-	of     map[string][]int // positions by endpoint ID
+	checks     []policy.Check
+	byKey      map[uint64]int   // position by Check.Key
+	byEndpoint map[string][]int // positions by endpoint ID
 
-	ranged    []bool // by position: a service with a TTL range depends on the check
-	anyRanged bool
+	hasTTLRange []bool // by position: a service with a TTL range depends on the check
+	anyTTLRange bool
 
 	vantages []health.Assigned
 	assigned [][]int32 // by position: indexes of the vantages that probe it; nil for all
@@ -26,23 +26,23 @@ type checkList struct {
 	notes     []string
 }
 
-// listOf builds the check list of a state.
-func listOf(s *policy.State) *checkList {
+// newCheckList builds the check list of a state.
+func newCheckList(s *policy.State) *checkList {
 	checks := s.Checks()
-	l := &checkList{checks: checks, index: make(map[uint64]int, len(checks)), of: make(map[string][]int, len(checks))}
+	l := &checkList{checks: checks, byKey: make(map[uint64]int, len(checks)), byEndpoint: make(map[string][]int, len(checks))}
 	for i := range checks {
-		l.of[checks[i].Endpoint] = append(l.of[checks[i].Endpoint], i)
-		l.index[checks[i].Key] = i
+		l.byEndpoint[checks[i].Endpoint] = append(l.byEndpoint[checks[i].Endpoint], i)
+		l.byKey[checks[i].Key] = i
 	}
-	l.ranged, l.anyRanged = ranged(s, checks)
+	l.hasTTLRange, l.anyTTLRange = checksWithTTLRange(s, checks)
 	l.vantages = health.Vantages(s)
 	l.assigned = health.Assign(s, checks, l.vantages)
 	return l
 }
 
-// ranged reports for each check whether a service with a TTL range depends on it, and whether there is any such
+// checksWithTTLRange reports for each check whether a service with a TTL range depends on it, and whether there is any such
 // service.
-func ranged(s *policy.State, checks []policy.Check) (of []bool, any bool) {
+func checksWithTTLRange(s *policy.State, checks []policy.Check) (of []bool, any bool) {
 	pools := map[string]bool{}
 	for _, o := range s.Services.Refs {
 		if !o.Spec.TTLRange().Fixed() {
@@ -64,8 +64,8 @@ func (l *checkList) rule(reachable bool) health.Rule {
 	return health.Rule{Assigned: l.vantages, Of: l.assigned, Reachable: reachable}
 }
 
-// mine returns the checks assigned to the vantage with the given member ID.
-func (l *checkList) mine(id string) []policy.Check {
+// checksOf returns the checks assigned to the vantage with the given member ID.
+func (l *checkList) checksOf(id string) []policy.Check {
 	return health.Workload(l.checks, l.rule(true), id, nil)
 }
 
@@ -83,7 +83,7 @@ func (l *checkList) align(opinions []policy.Opinion) []policy.Opinion {
 		at := i // with the same configuration, no lookup is needed
 		if i >= len(aligned) || l.checks[i].Key != o.Key {
 			var ok bool
-			if at, ok = l.index[o.Key]; !ok {
+			if at, ok = l.byKey[o.Key]; !ok {
 				continue
 			}
 		}
@@ -92,8 +92,8 @@ func (l *checkList) align(opinions []policy.Opinion) []policy.Opinion {
 	return aligned
 }
 
-// find returns the position of a check, or -1.
-func (l *checkList) find(id string) int {
+// positionOf returns the position of a check, or -1.
+func (l *checkList) positionOf(id string) int {
 	i, ok := slices.BinarySearchFunc(l.checks, id, func(c policy.Check, id string) int { return strings.Compare(c.ID, id) })
 	if !ok {
 		return -1
@@ -103,7 +103,7 @@ func (l *checkList) find(id string) int {
 
 // get returns the check with the given ID, or nil.
 func (l *checkList) get(id string) *policy.Check {
-	if at := l.find(id); at >= 0 {
+	if at := l.positionOf(id); at >= 0 {
 		return &l.checks[at]
 	}
 	return nil
@@ -118,8 +118,8 @@ type checkCache struct {
 	list     *checkList
 }
 
-// of returns the check list of s.
-func (c *checkCache) of(s *policy.State) *checkList {
+// get returns the check list of s.
+func (c *checkCache) get(s *policy.State) *checkList {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	sums := [4]uint64{s.Members.Sum(), s.Regions.Sum(), s.Monitors.Sum(), s.Templates.Sum()}
@@ -129,7 +129,7 @@ func (c *checkCache) of(s *policy.State) *checkList {
 	}) || slices.ContainsFunc(s.Services.Touched(c.services), func(id string) bool {
 		return !maps.Equal(monitoredPools(s, c.services.Ref(id)), monitoredPools(s, s.Services.Ref(id)))
 	}) {
-		c.list = listOf(s)
+		c.list = newCheckList(s)
 	}
 	c.sums, c.pools, c.services = sums, s.Pools, s.Services
 	return c.list

@@ -121,14 +121,14 @@ func ParseConfig(data []byte, file string) (*Config, error) {
 	if err := document.DecodeInto(data, file, &c); err != nil {
 		return nil, err
 	}
-	c.defaults()
+	c.setDefaults()
 	if err := c.Validate(); err != nil {
 		return nil, document.Locate(data, file, err)
 	}
 	return &c, nil
 }
 
-func (c *Config) defaults() {
+func (c *Config) setDefaults() {
 	if c.Role == "" {
 		c.Role = RoleNode
 	}
@@ -153,7 +153,7 @@ func (c *Config) defaults() {
 	if c.Cluster.RaftMultiplier == 0 {
 		c.Cluster.RaftMultiplier = 1
 	}
-	c.Backup.defaults()
+	c.Backup.setDefaults()
 }
 
 // Validate returns an error that lists every problem in c, or nil.
@@ -176,7 +176,7 @@ func (c *Config) Validate() error {
 		if errors.As(c.validateDNS(), &dns) {
 			p = append(p, dns.Problems...)
 		}
-		c.exposes(&p, "tokens would be sent unencrypted; set api.tls: {cert, key}, or api.insecure: true if a proxy terminates TLS")
+		c.validateExposure(&p, "tokens would be sent unencrypted; set api.tls: {cert, key}, or api.insecure: true if a proxy terminates TLS")
 	case RoleAgent:
 		c.validateAgent(&p)
 	default:
@@ -185,12 +185,12 @@ func (c *Config) Validate() error {
 	if t := c.API.TLS; t != nil && (t.Cert == "" || t.Key == "") {
 		p.Add("/api/tls", "tls needs both cert and key")
 	}
-	address(&p, "/cluster/listen", c.Cluster.Listen)
-	if ip, _ := address(&p, "/cluster/advertise", c.Cluster.Advertise); ip.IsUnspecified() && (len(c.Cluster.Join) > 0 || c.Cluster.Bootstrap) {
+	validateAddress(&p, "/cluster/listen", c.Cluster.Listen)
+	if ip, _ := validateAddress(&p, "/cluster/advertise", c.Cluster.Advertise); ip.IsUnspecified() && (len(c.Cluster.Join) > 0 || c.Cluster.Bootstrap) {
 		p.Add("/cluster/advertise", "other nodes cannot dial %s; set cluster.advertise to this node's own address and port", c.Cluster.Advertise)
 	}
 	for i, j := range c.Cluster.Join {
-		address(&p, fmt.Sprintf("/cluster/join/%d", i), j)
+		validateAddress(&p, fmt.Sprintf("/cluster/join/%d", i), j)
 	}
 	if g := time.Duration(c.Cluster.Grace); g < time.Second || g > time.Hour {
 		p.Add("/cluster/grace", "the grace period must be between 1s and 1h, not %v", c.Cluster.Grace)
@@ -210,7 +210,7 @@ func (c *Config) Validate() error {
 			p.Add(fmt.Sprintf("/probing/reference/%d", i), "%q is not a reference target; write tcp://ADDRESS:PORT", r)
 			continue
 		}
-		address(&p, fmt.Sprintf("/probing/reference/%d", i), addr)
+		validateAddress(&p, fmt.Sprintf("/probing/reference/%d", i), addr)
 	}
 	for i, r := range c.Probing.Resolvers {
 		if _, err := netip.ParseAddrPort(r); err != nil {
@@ -246,9 +246,9 @@ func (c *Config) Validate() error {
 	return p.Err("the node's configuration is not valid")
 }
 
-// exposes rejects an unencrypted API on an address other than loopback, unless api.insecure allows it.
-func (c *Config) exposes(p *policy.Problems, why string) {
-	if ip, ok := address(p, "/api/listen", c.API.Listen); ok && !ip.IsLoopback() && !c.HTTPS() && !c.API.Insecure {
+// validateExposure rejects an unencrypted API on an address other than loopback, unless api.insecure allows it.
+func (c *Config) validateExposure(p *policy.Problems, why string) {
+	if ip, ok := validateAddress(p, "/api/listen", c.API.Listen); ok && !ip.IsLoopback() && !c.HTTPS() && !c.API.Insecure {
 		p.Add("/api/listen", "%s is not loopback, and %s", c.API.Listen, why)
 	}
 }
@@ -259,7 +259,7 @@ const maxBudget = 1_000_000
 // validateAgent rejects settings that do not apply to an agent.
 func (c *Config) validateAgent(p *policy.Problems) {
 	if c.API.Listen != "" {
-		c.exposes(p, "an agent serves /metrics without authentication; listen on loopback, or set api.insecure: true on a trusted network")
+		c.validateExposure(p, "an agent serves /metrics without authentication; listen on loopback, or set api.insecure: true on a trusted network")
 	}
 	if len(c.DNS.Listen) > 0 || len(c.DNS.TLS.Listen) > 0 {
 		p.Add("/dns", "an agent does not serve DNS; remove dns, or set role: node")
@@ -287,9 +287,9 @@ func (c *Config) validateAgent(p *policy.Problems) {
 	}
 }
 
-// address validates "HOST:PORT", adding any problem to p at the given JSON pointer. It returns HOST as an IP address,
+// validateAddress validates "HOST:PORT", adding any problem to p at the given JSON pointer. It returns HOST as an IP address,
 // which is the zero Addr for a name other than localhost.
-func address(p *policy.Problems, at, s string) (ip netip.Addr, ok bool) {
+func validateAddress(p *policy.Problems, at, s string) (ip netip.Addr, ok bool) {
 	host, port, err := net.SplitHostPort(s)
 	if err != nil {
 		p.Add(at, "%q is not an address and port (127.0.0.1:5300, [::1]:5300)", s)
@@ -311,6 +311,6 @@ func address(p *policy.Problems, at, s string) (ip netip.Addr, ok bool) {
 
 // Complete fills in the defaults of a configuration built in code, and validates it.
 func (c *Config) Complete() error {
-	c.defaults()
+	c.setDefaults()
 	return c.Validate()
 }

@@ -22,10 +22,10 @@ import (
 // and a node that is cut off gets an hour to return. The old key must stay valid as long as its cookies, which is an
 // hour whatever the zones' TTLs. A second hour allows for nodes that learn of the new key late.
 const (
-	cookieLearning   = time.Hour
-	cookieForgetting = 2 * time.Hour
-	cookieResting    = 20 * time.Hour // and up to cookieJitter more
-	cookieJitter     = 2 * time.Hour
+	distributeFor = time.Hour
+	verifyOldFor  = 2 * time.Hour
+	restFor       = 20 * time.Hour // and up to restJitter more
+	restJitter    = 2 * time.Hour
 )
 
 // cookieRoller is the leader's duty to replace the cluster's cookie key.
@@ -36,14 +36,14 @@ type cookieRoller struct {
 
 // roll proposes the next step of the cookie key rollover if it is due. All random values are drawn here, so that
 // applying the change is deterministic.
-func (d *cookieRoller) roll(ctx context.Context) {
-	s := d.state()
-	c, now := s.Cluster.Cookies, d.clock()
+func (r *cookieRoller) roll(ctx context.Context) {
+	s := r.state()
+	c, now := s.Cluster.Cookies, r.clock()
 	if s.Cluster.ID == "" || s.Feature < policy.FeatureCookies || c != nil && now < c.Due {
 		return
 	}
 	b := change.RollCookies{Step: c.Next()}
-	wait := cookieResting + rand.N(cookieJitter)
+	wait := restFor + rand.N(restJitter)
 	if c != nil {
 		b.From = c.Signing
 	}
@@ -51,53 +51,53 @@ func (d *cookieRoller) roll(ctx context.Context) {
 	case b.Step == policy.CookieLearn:
 		b.Key.ID = randomID()
 		var key dnsserver.CookieKey
-		copy(key[:], random(len(key)))
+		copy(key[:], randomBytes(len(key)))
 		var err error
-		if b.Key.Sealed, err = d.seal(policy.CookieSealName(b.Key.ID), key[:]); err != nil {
-			d.log.Warn("could not create a new DNS cookie key; retrying", "error", err)
+		if b.Key.Sealed, err = r.seal(policy.CookieSealName(b.Key.ID), key[:]); err != nil {
+			r.log.Warn("could not create a new DNS cookie key; retrying", "error", err)
 			return
 		}
 		if c != nil {
-			wait = cookieLearning
+			wait = distributeFor
 		}
 	case b.Step == policy.CookieSign:
-		wait = cookieForgetting
+		wait = verifyOldFor
 	}
 	b.Due = now + int64(wait)
-	d.do(ctx, b)
+	r.tryCommit(ctx, b)
 }
 
-// cookieJar passes the cluster's cookie keys to the DNS server. If there are none yet, or they cannot be unsealed, the
+// keyLoader passes the cluster's cookie keys to the DNS server. If there are none yet, or they cannot be unsealed, the
 // server keeps the keys it has.
-type cookieJar struct {
-	open   func(name string, sealed []byte) ([]byte, error)
-	set    func(*dnsserver.CookieKeys)
-	log    *slog.Logger
-	inUse  *policy.Cookies
-	failed *policy.Cookies // keys whose failure has already been logged
+type keyLoader struct {
+	unseal  func(name string, sealed []byte) ([]byte, error)
+	setKeys func(*dnsserver.CookieKeys)
+	log     *slog.Logger
+	inUse   *policy.Cookies
+	failed  *policy.Cookies // keys whose failure has already been logged
 }
 
-// take puts the keys of c in use, if they have changed.
-func (j *cookieJar) take(c *policy.Cookies) {
-	if c == nil || c == j.inUse {
+// load puts the keys of c in use, if they have changed.
+func (l *keyLoader) load(c *policy.Cookies) {
+	if c == nil || c == l.inUse {
 		return
 	}
-	keys, err := j.opened(c)
+	keys, err := l.unsealKeys(c)
 	if err == nil {
-		j.set(keys)
-		j.inUse = c
-	} else if c != j.failed {
-		j.failed = c
-		j.log.Warn("cannot use the cluster's DNS cookie key; other nodes will reject this node's cookies until this is fixed", "error", err)
+		l.setKeys(keys)
+		l.inUse = c
+	} else if c != l.failed {
+		l.failed = c
+		l.log.Warn("cannot use the cluster's DNS cookie key; other nodes will reject this node's cookies until this is fixed", "error", err)
 	}
 }
 
-// opened unseals the keys of c.
-func (j *cookieJar) opened(c *policy.Cookies) (*dnsserver.CookieKeys, error) {
+// unsealKeys unseals the keys of c.
+func (l *keyLoader) unsealKeys(c *policy.Cookies) (*dnsserver.CookieKeys, error) {
 	var sign *dnsserver.CookieKey
 	var verify []dnsserver.CookieKey
 	for _, k := range c.Keys {
-		b, err := j.open(policy.CookieSealName(k.ID), k.Sealed)
+		b, err := l.unseal(policy.CookieSealName(k.ID), k.Sealed)
 		if err != nil {
 			return nil, err
 		}

@@ -48,15 +48,15 @@ func newFakeCluster(t *testing.T) *fakeCluster {
 	return f
 }
 
-func (f *fakeCluster) leader(k *keeper) *cookieRoller {
+func (f *fakeCluster) leader(k *dataDir) *cookieRoller {
 	term := &leaderTerm{actor: "node/ns1", state: func() *policy.State { return f.state }, clock: func() int64 { return f.now }, propose: f.propose, log: slog.New(slog.DiscardHandler)}
 	return &cookieRoller{leaderTerm: term, seal: k.Seal}
 }
 
-// jar returns a node's key loader, and a function that returns the keys it last put in use.
-func jar(k *keeper) (*cookieJar, func() *dnsserver.CookieKeys) {
+// newTestLoader returns a node's key loader, and a function that returns the keys it last put in use.
+func newTestLoader(k *dataDir) (*keyLoader, func() *dnsserver.CookieKeys) {
 	var keys *dnsserver.CookieKeys
-	return &cookieJar{open: k.open, set: func(k *dnsserver.CookieKeys) { keys = k }, log: slog.New(slog.DiscardHandler)},
+	return &keyLoader{unseal: k.unseal, setKeys: func(k *dnsserver.CookieKeys) { keys = k }, log: slog.New(slog.DiscardHandler)},
 		func() *dnsserver.CookieKeys { return keys }
 }
 
@@ -64,10 +64,10 @@ func jar(k *keeper) (*cookieJar, func() *dnsserver.CookieKeys) {
 // leaders take turns.
 func TestCookieRollover(t *testing.T) {
 	f := newFakeCluster(t)
-	seal := random(32)
-	leaders := []*cookieRoller{f.leader(keeperWithKey(seal)), f.leader(keeperWithKey(seal))}
-	ahead, aheadKeys := jar(keeperWithKey(seal))
-	behind, behindKeys := jar(keeperWithKey(seal))
+	seal := randomBytes(32)
+	leaders := []*cookieRoller{f.leader(withKey(seal)), f.leader(withKey(seal))}
+	ahead, aheadKeys := newTestLoader(withKey(seal))
+	behind, behindKeys := newTestLoader(withKey(seal))
 	signs, since := "", f.now
 	client, asked := netip.MustParseAddr("192.0.2.1"), []byte("12345678")
 	for end := f.now + int64(7*24*time.Hour); f.now < end; f.now += int64(time.Minute) {
@@ -77,7 +77,7 @@ func TestCookieRollover(t *testing.T) {
 			continue
 		}
 		c := f.state.Cluster.Cookies
-		ahead.take(c)
+		ahead.load(c)
 		if behindKeys() != nil {
 			for _, pair := range [][2]*dnsserver.CookieKeys{{aheadKeys(), behindKeys()}, {behindKeys(), aheadKeys()}} {
 				var reply, again [24]byte
@@ -87,7 +87,7 @@ func TestCookieRollover(t *testing.T) {
 				}
 			}
 		}
-		behind.take(c)
+		behind.load(c)
 		if c.Signing != signs {
 			if age := time.Duration(f.now - since); signs != "" && (age > 26*time.Hour || age < 20*time.Hour) {
 				t.Errorf("key %s signed for %v", signs, age)
@@ -95,7 +95,7 @@ func TestCookieRollover(t *testing.T) {
 			signs, since = c.Signing, f.now
 		}
 		for _, k := range c.Keys {
-			b, err := keeperWithKey(seal).open(policy.CookieSealName(k.ID), k.Sealed)
+			b, err := withKey(seal).unseal(policy.CookieSealName(k.ID), k.Sealed)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -125,28 +125,28 @@ func TestCookieRollover(t *testing.T) {
 func TestCookiesWaitForFeature(t *testing.T) {
 	f := newFakeCluster(t)
 	f.state.Feature = policy.FeatureCookies - 1
-	f.leader(keeperWithKey(random(32))).roll(t.Context())
+	f.leader(withKey(randomBytes(32))).roll(t.Context())
 	if len(f.steps) > 0 {
 		t.Errorf("steps %v at feature level %d", f.steps, f.state.Feature)
 	}
 }
 
 // A node that cannot unseal the keys leaves the server's own in place, and loads them once it can.
-func TestCookieJarWithoutKey(t *testing.T) {
+func TestLoaderWithoutClusterKey(t *testing.T) {
 	f := newFakeCluster(t)
-	seal := random(32)
-	f.leader(keeperWithKey(seal)).roll(t.Context())
-	k := &keeper{}
-	j, keys := jar(k)
-	j.take(nil)
-	j.take(f.state.Cluster.Cookies)
-	k.setKey(random(32))
-	j.take(f.state.Cluster.Cookies)
+	seal := randomBytes(32)
+	f.leader(withKey(seal)).roll(t.Context())
+	k := &dataDir{}
+	j, keys := newTestLoader(k)
+	j.load(nil)
+	j.load(f.state.Cluster.Cookies)
+	k.setKey(randomBytes(32))
+	j.load(f.state.Cluster.Cookies)
 	if keys() != nil {
 		t.Error("keys were put in use that cannot be opened")
 	}
 	k.setKey(seal)
-	j.take(f.state.Cluster.Cookies)
+	j.load(f.state.Cluster.Cookies)
 	if keys() == nil {
 		t.Error("the keys are not in use")
 	}

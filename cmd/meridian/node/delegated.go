@@ -10,8 +10,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// addressesOf returns the IP addresses of the members' cluster, API and DNS listeners.
-func addressesOf(members []policy.Member) (list []netip.Addr) {
+// memberAddresses returns the IP addresses of the members' cluster, API and DNS listeners.
+func memberAddresses(members []policy.Member) (list []netip.Addr) {
 	for _, m := range members {
 		for _, addr := range append([]string{m.Cluster, m.API}, m.DNS...) {
 			host, _, err := net.SplitHostPort(addr)
@@ -26,19 +26,19 @@ func addressesOf(members []policy.Member) (list []netip.Addr) {
 	return list
 }
 
-// inside reports whether a is a private, loopback or link-local address.
-func inside(a netip.Addr) bool { return a.IsPrivate() || a.IsLoopback() || a.IsLinkLocalUnicast() }
+// isInternal reports whether a is a private, loopback or link-local address.
+func isInternal(a netip.Addr) bool { return a.IsPrivate() || a.IsLoopback() || a.IsLinkLocalUnicast() }
 
-// judgeServers marks a delegation as wrong if none of the delegated servers has the address of one of the nodes. It
+// checkDelegatedToCluster marks a delegation as wrong if none of the delegated servers has the address of one of the nodes. It
 // cannot tell, and does nothing, if the nodes have only private addresses and the servers have public ones.
-func judgeServers(out *policy.Delegation, nodes []netip.Addr) {
+func checkDelegatedToCluster(out *policy.Delegation, nodes []netip.Addr) {
 	var names []string
-	seen, public := false, slices.ContainsFunc(nodes, func(a netip.Addr) bool { return !inside(a) })
+	seen, public := false, slices.ContainsFunc(nodes, func(a netip.Addr) bool { return !isInternal(a) })
 	for _, s := range out.Servers {
 		names = append(names, s.Name)
 		for _, text := range s.Addresses {
 			a, err := netip.ParseAddr(text)
-			if err == nil && (slices.Contains(nodes, a.Unmap()) || !public && !inside(a)) {
+			if err == nil && (slices.Contains(nodes, a.Unmap()) || !public && !isInternal(a)) {
 				return
 			}
 			seen = seen || err == nil

@@ -29,7 +29,7 @@ func TestDelegationToOthers(t *testing.T) {
 		for i, addr := range c.servers {
 			out.Servers = append(out.Servers, policy.DelegatedServer{Name: string(rune('a'+i)) + ".example", Addresses: strings.Fields(addr)})
 		}
-		judgeServers(&out, addressesOf([]policy.Member{c.member}))
+		checkDelegatedToCluster(&out, memberAddresses([]policy.Member{c.member}))
 		if len(out.Warnings) != len(c.says) || (out.State == policy.DelegationOK) != (len(c.says) == 0) {
 			t.Errorf("%s: %+v", c.what, out)
 			continue

@@ -22,21 +22,21 @@ import (
 )
 
 const (
-	delegationWithin = 5 * time.Second
-	askWithin        = 1500 * time.Millisecond
-	maxParents       = 4  // the most parent servers to query
-	maxNameservers   = 32 // the most servers of the zone to query
-	maxDelegations   = 4  // the most concurrent checks
+	checkTimeout        = 5 * time.Second
+	queryTimeout        = 1500 * time.Millisecond
+	maxParents          = 4  // the most parent servers to query
+	maxNameservers      = 32 // the most servers of the zone to query
+	maxConcurrentChecks = 4  // the most concurrent checks
 )
 
-// delegator sends queries to other DNS servers. It checks each address against the rules for probes just before
+// dnsClient sends queries to other DNS servers. It checks each address against the rules for probes just before
 // connecting (S-16). Configured resolvers are exempt, because the operator chose them.
-type delegator struct {
-	guard  probes.Guard
-	system []string // recursive resolvers, as HOST:PORT
-	port   string   // of nameservers; 53 except in tests
-	rrsigs bool     // set the DO bit, to get signatures
-	failed func()   // called for each query that no server answers; may be nil
+type dnsClient struct {
+	guard          probes.Guard
+	resolvers      []string // recursive resolvers, as HOST:PORT
+	port           string   // of nameservers; 53 except in tests
+	wantSignatures bool     // set the DO bit, to get signatures
+	onFailure      func()   // called for each query that no server answers; may be nil
 }
 
 // delegationChecker checks the delegations of the cluster's zones, a limited number at a time.
@@ -48,51 +48,51 @@ type delegationChecker struct {
 	running atomic.Int32
 }
 
-// Delegation checks how a zone's parent delegates it, and whether the delegated servers serve it.
-func (n *delegationChecker) Delegation(ctx context.Context, zone policy.Name, resolver netip.Addr) (policy.Delegation, error) {
-	z, ok := n.state().Zones.Get(zone.Key())
+// Check checks how a zone's parent delegates it, and whether the delegated servers serve it.
+func (c *delegationChecker) Check(ctx context.Context, zone policy.Name, resolver netip.Addr) (policy.Delegation, error) {
+	z, ok := c.state().Zones.Get(zone.Key())
 	if !ok {
 		return policy.Delegation{}, policy.Errorf(policy.NotFound, "there is no zone %q", zone)
 	}
-	if n.running.Add(1) > maxDelegations {
-		n.running.Add(-1)
-		return policy.Delegation{}, policy.Errorf(policy.TooMany, "the limit of %d concurrent delegation checks is reached; try again", maxDelegations)
+	if c.running.Add(1) > maxConcurrentChecks {
+		c.running.Add(-1)
+		return policy.Delegation{}, policy.Errorf(policy.TooMany, "the limit of %d concurrent delegation checks is reached; try again", maxConcurrentChecks)
 	}
-	defer n.running.Add(-1)
-	d := delegationCheck{delegator: delegator{guard: n.guard, port: "53", system: systemResolvers(), failed: n.queryFailed}}
-	signing := n.state().SigningOf(zone.Key())
-	d.signed = signing != nil || n.state().Presigned(z)
-	out := d.look(ctx, z, resolver)
+	defer c.running.Add(-1)
+	d := delegationCheck{dnsClient: dnsClient{guard: c.guard, port: "53", resolvers: systemResolvers(), onFailure: c.queryFailed}}
+	signing := c.state().SigningOf(zone.Key())
+	d.signed = signing != nil || c.state().Presigned(z)
+	out := d.run(ctx, z, resolver)
 	if status := rollover.Describe(signing); status.DSWithoutKey && status.Action != "" {
 		out.State, out.Warnings = policy.DelegationWrong, append(out.Warnings, status.Action)
 	}
-	judgeServers(&out, addressesOf(nodesOf(n.state(), "")))
+	checkDelegatedToCluster(&out, memberAddresses(nodeMembers(c.state(), "")))
 	return out, nil
 }
 
 // delegationCheck is one check of one zone.
 type delegationCheck struct {
-	delegator
+	dnsClient
 	signed bool // the zone is served with signatures
 }
 
-// look compares the parent's delegation with the zone's own records. If resolver is valid, it replaces the system's
+// run compares the parent's delegation with the zone's own records. If resolver is valid, it replaces the system's
 // resolvers.
-func (d *delegationCheck) look(ctx context.Context, z *policy.Zone, resolver netip.Addr) policy.Delegation {
-	ctx, cancel := context.WithTimeout(ctx, delegationWithin)
+func (d *delegationCheck) run(ctx context.Context, z *policy.Zone, resolver netip.Addr) policy.Delegation {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
-	out := policy.Delegation{Zone: z.Name.String(), Wanted: wantedNS(z), Parents: []policy.ParentServer{}, Servers: []policy.DelegatedServer{}, Warnings: []string{}}
-	via := d.system
+	out := policy.Delegation{Zone: z.Name.String(), Wanted: apexNameservers(z), Parents: []policy.ParentServer{}, Servers: []policy.DelegatedServer{}, Warnings: []string{}}
+	via := d.resolvers
 	check := false // the system's resolvers may have loopback or private addresses
 	if resolver.IsValid() {
-		via, check = d.at([]string{resolver.String()}), true
+		via, check = d.withPort([]string{resolver.String()}), true
 	}
-	ask := func(name string, typ uint16) (*dns.Msg, error) { return d.ask(ctx, via, check, true, name, typ) }
+	req := func(name string, typ uint16) (*dns.Msg, error) { return d.query(ctx, via, check, true, name, typ) }
 	labels := dns.SplitDomainName(z.Name.FQDN())
 	parent, hosts := "", []string(nil)
 	for i := 1; i <= len(labels); i++ { // find the closest enclosing zone
 		name := dns.Fqdn(strings.Join(labels[i:], "."))
-		m, err := ask(name, dns.TypeNS)
+		m, err := req(name, dns.TypeNS)
 		if err != nil {
 			out.State, out.Problem = policy.DelegationUnknown, fmt.Sprintf("no resolver responds (%v); set one with resolver=ADDRESS, or check from a machine with network access", err)
 			return out
@@ -111,20 +111,20 @@ func (d *delegationCheck) look(ctx context.Context, z *policy.Zone, resolver net
 		return out
 	}
 	slices.Sort(hosts)
-	d.askParents(ctx, &out, z.Name.FQDN(), hosts[:min(len(hosts), maxParents)], ask)
-	d.askServers(ctx, &out, z.Name.FQDN(), ask)
-	judgeDelegation(&out, d.signed)
+	d.queryParents(ctx, &out, z.Name.FQDN(), hosts[:min(len(hosts), maxParents)], req)
+	d.queryServers(ctx, &out, z.Name.FQDN(), req)
+	evaluate(&out, d.signed)
 	return out
 }
 
-// wantedNS returns the sorted targets of the NS records at a zone's apex.
-func wantedNS(z *policy.Zone) []string {
+// apexNameservers returns the sorted targets of the NS records at a zone's apex.
+func apexNameservers(z *policy.Zone) []string {
 	list := []string{}
 	if o, ok := z.Owners.Get(z.Name.Key()); ok {
 		if set := o.Find(dns.TypeNS); set != nil {
 			for _, data := range set.Data {
 				if text, err := zonefile.FormatRData(dns.TypeNS, data); err == nil {
-					list = append(list, tidy(text))
+					list = append(list, normalizeName(text))
 				}
 			}
 		}
@@ -133,13 +133,13 @@ func wantedNS(z *policy.Zone) []string {
 	return list
 }
 
-// tidy returns name in lower case, without the trailing dot.
-func tidy(name string) string { return strings.ToLower(strings.TrimSuffix(name, ".")) }
+// normalizeName returns name in lower case, without the trailing dot.
+func normalizeName(name string) string { return strings.ToLower(strings.TrimSuffix(name, ".")) }
 
-// addresses resolves a host's A and AAAA records with the given query function, ignoring errors.
-func addresses(ask func(string, uint16) (*dns.Msg, error), host string) (list []string) {
+// resolveHost resolves a host's A and AAAA records with the given query function, ignoring errors.
+func resolveHost(req func(string, uint16) (*dns.Msg, error), host string) (list []string) {
 	for _, typ := range []uint16{dns.TypeA, dns.TypeAAAA} {
-		m, err := ask(host, typ)
+		m, err := req(host, typ)
 		if err != nil {
 			continue
 		}
@@ -155,29 +155,29 @@ func addresses(ask func(string, uint16) (*dns.Msg, error), host string) (list []
 	return list
 }
 
-// askParents asks each of the parent's servers for the zone's NS records, glue and DS records.
-func (d *delegationCheck) askParents(ctx context.Context, out *policy.Delegation, zone string, hosts []string, ask func(string, uint16) (*dns.Msg, error)) {
+// queryParents asks each of the parent's servers for the zone's NS records, glue and DS records.
+func (d *delegationCheck) queryParents(ctx context.Context, out *policy.Delegation, zone string, hosts []string, req func(string, uint16) (*dns.Msg, error)) {
 	out.Parents = make([]policy.ParentServer, len(hosts))
 	var all sync.WaitGroup
 	for i, host := range hosts {
 		all.Go(func() {
 			p := &out.Parents[i]
-			*p = policy.ParentServer{Name: tidy(host), NS: []string{}, DS: []string{}, Glue: map[string][]string{}}
-			to := addresses(ask, host)
-			m, err := d.ask(ctx, d.at(to), true, false, zone, dns.TypeNS)
+			*p = policy.ParentServer{Name: normalizeName(host), NS: []string{}, DS: []string{}, Glue: map[string][]string{}}
+			to := resolveHost(req, host)
+			m, err := d.query(ctx, d.withPort(to), true, false, zone, dns.TypeNS)
 			if err != nil {
 				p.Error = err.Error()
 				return
 			}
 			for _, rr := range append(m.Answer, m.Ns...) {
 				if ns, ok := rr.(*dns.NS); ok && strings.EqualFold(rr.Header().Name, zone) {
-					p.NS = append(p.NS, tidy(ns.Ns))
+					p.NS = append(p.NS, normalizeName(ns.Ns))
 				}
 			}
 			slices.Sort(p.NS)
 			p.NS = slices.Compact(p.NS)
 			for _, rr := range m.Extra {
-				name := tidy(rr.Header().Name)
+				name := normalizeName(rr.Header().Name)
 				switch rr := rr.(type) {
 				case *dns.A:
 					p.Glue[name] = append(p.Glue[name], rr.A.String())
@@ -185,7 +185,7 @@ func (d *delegationCheck) askParents(ctx context.Context, out *policy.Delegation
 					p.Glue[name] = append(p.Glue[name], rr.AAAA.String())
 				}
 			}
-			if m, err := d.ask(ctx, d.at(to), true, false, zone, dns.TypeDS); err == nil {
+			if m, err := d.query(ctx, d.withPort(to), true, false, zone, dns.TypeDS); err == nil {
 				for _, rr := range m.Answer {
 					if ds, ok := rr.(*dns.DS); ok {
 						p.DS = append(p.DS, fmt.Sprintf("%d %d %d %s", ds.KeyTag, ds.Algorithm, ds.DigestType, strings.ToUpper(ds.Digest)))
@@ -197,8 +197,8 @@ func (d *delegationCheck) askParents(ctx context.Context, out *policy.Delegation
 	all.Wait()
 }
 
-// askServers asks each delegated server for the zone's SOA record, to see whether it is authoritative.
-func (d *delegationCheck) askServers(ctx context.Context, out *policy.Delegation, zone string, ask func(string, uint16) (*dns.Msg, error)) {
+// queryServers asks each delegated server for the zone's SOA record, to see whether it is authoritative.
+func (d *delegationCheck) queryServers(ctx context.Context, out *policy.Delegation, zone string, req func(string, uint16) (*dns.Msg, error)) {
 	glue := map[string][]string{}
 	var names []string
 	for _, p := range out.Parents {
@@ -219,10 +219,10 @@ func (d *delegationCheck) askServers(ctx context.Context, out *policy.Delegation
 			s := &out.Servers[i]
 			*s = policy.DelegatedServer{Name: names[i], Addresses: glue[names[i]]}
 			if len(s.Addresses) == 0 {
-				s.Addresses = addresses(ask, dns.Fqdn(names[i]))
+				s.Addresses = resolveHost(req, dns.Fqdn(names[i]))
 			}
 			s.Addresses = append([]string{}, s.Addresses...)
-			m, err := d.ask(ctx, d.at(s.Addresses), true, false, zone, dns.TypeSOA)
+			m, err := d.query(ctx, d.withPort(s.Addresses), true, false, zone, dns.TypeSOA)
 			switch {
 			case err != nil:
 				s.Error = err.Error()
@@ -239,16 +239,16 @@ func (d *delegationCheck) askServers(ctx context.Context, out *policy.Delegation
 	all.Wait()
 }
 
-// judgeDelegation sets a delegation's state and warnings from the collected responses. signed reports whether the zone
+// evaluate sets a delegation's state and warnings from the collected responses. signed reports whether the zone
 // is served with signatures.
-func judgeDelegation(out *policy.Delegation, signed bool) {
+func evaluate(out *policy.Delegation, signed bool) {
 	warn := func(format string, args ...any) { out.Warnings = append(out.Warnings, fmt.Sprintf(format, args...)) }
-	told := 0
+	reply := 0
 	for _, p := range out.Parents {
 		if p.Error != "" {
 			continue
 		}
-		told++
+		reply++
 		if len(p.NS) == 0 {
 			warn("%s does not delegate %s: give the registrar the nameservers %s", p.Name, out.Zone, strings.Join(out.Wanted, ", "))
 			continue
@@ -270,7 +270,7 @@ func judgeDelegation(out *policy.Delegation, signed bool) {
 			warn("%s has DS records, but the zone is unsigned here, so validating resolvers reject it; import its keys (meridian zone key import), or remove the DS records at the registrar", p.Name)
 		}
 	}
-	if told == 0 {
+	if reply == 0 {
 		out.State, out.Problem = policy.DelegationUnknown, "no server of the parent zone responds; check from a machine with network access"
 		return
 	}
@@ -286,32 +286,32 @@ func judgeDelegation(out *policy.Delegation, signed bool) {
 	}
 }
 
-// at adds the nameserver port to each address.
-func (d *delegator) at(addresses []string) (list []string) {
+// withPort adds the nameserver port to each address.
+func (c *dnsClient) withPort(addresses []string) (list []string) {
 	for _, a := range addresses {
-		list = append(list, net.JoinHostPort(a, d.port))
+		list = append(list, net.JoinHostPort(a, c.port))
 	}
 	return list
 }
 
-// ask queries up to three servers in turn, and returns the first response. It retries over TCP after a truncated one.
+// query queries up to three servers in turn, and returns the first response. It retries over TCP after a truncated one.
 // If guarded is set, the addresses must pass the guard.
-func (d *delegator) ask(ctx context.Context, servers []string, check, recurse bool, name string, typ uint16) (m *dns.Msg, err error) {
+func (c *dnsClient) query(ctx context.Context, servers []string, guarded, recurse bool, name string, typ uint16) (m *dns.Msg, err error) {
 	err = errors.New("it has no address")
 	dialer := &net.Dialer{Control: func(_, address string, _ syscall.RawConn) error {
 		to, err := netip.ParseAddrPort(address)
-		if err == nil && check {
-			err = d.guard.Check(to)
+		if err == nil && guarded {
+			err = c.guard.Check(to)
 		}
 		return err
 	}}
 	q := new(dns.Msg).SetQuestion(name, typ)
 	q.RecursionDesired = recurse
-	q.SetEdns0(1232, d.rrsigs)
+	q.SetEdns0(1232, c.wantSignatures)
 	for _, server := range servers[:min(len(servers), 3)] {
 		for _, network := range []string{"udp", "tcp"} {
-			limited, cancel := context.WithTimeout(ctx, askWithin)
-			client := dns.Client{Net: network, Dialer: dialer, Timeout: askWithin, UDPSize: 1232}
+			limited, cancel := context.WithTimeout(ctx, queryTimeout)
+			client := dns.Client{Net: network, Dialer: dialer, Timeout: queryTimeout, UDPSize: 1232}
 			m, _, err = client.ExchangeContext(limited, q, server)
 			cancel()
 			if err != nil || !m.Truncated {
@@ -322,8 +322,8 @@ func (d *delegator) ask(ctx context.Context, servers []string, check, recurse bo
 			return m, nil
 		}
 	}
-	if d.failed != nil {
-		d.failed()
+	if c.onFailure != nil {
+		c.onFailure()
 	}
 	return nil, err
 }

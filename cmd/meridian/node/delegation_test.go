@@ -14,9 +14,9 @@ import (
 	"github.com/meridian-gtm/meridian/probes"
 )
 
-// parentOf starts a DNS server that acts as resolver, parent and nameserver, and returns its port. It delegates
+// startParentServer starts a DNS server that acts as resolver, parent and nameserver, and returns its port. It delegates
 // zone.example with the given referral, and also serves the records in more.
-func parentOf(t *testing.T, referral []string, more ...string) (port string) {
+func startParentServer(t *testing.T, referral []string, more ...string) (port string) {
 	t.Helper()
 	pc, err := net.ListenPacket("udp", "127.0.0.1:0")
 	if err != nil {
@@ -87,12 +87,12 @@ func TestDelegation(t *testing.T) {
 		"servers that may not be asked (S-16)":    {good, []string{soa}, nil, false, policy.DelegationUnknown, nil},
 		"a resolver that may not be asked (S-16)": {good, []string{soa}, nil, true, policy.DelegationUnknown, nil},
 	} {
-		d := delegationCheck{delegator: delegator{guard: probes.Guard{Allow: c.allow}, port: parentOf(t, c.referral, c.records...)}}
+		d := delegationCheck{dnsClient: dnsClient{guard: probes.Guard{Allow: c.allow}, port: startParentServer(t, c.referral, c.records...)}}
 		var resolver netip.Addr
-		if d.system = []string{"127.0.0.1:" + d.port}; c.named {
-			d.system, resolver = nil, netip.MustParseAddr("127.0.0.1")
+		if d.resolvers = []string{"127.0.0.1:" + d.port}; c.named {
+			d.resolvers, resolver = nil, netip.MustParseAddr("127.0.0.1")
 		}
-		got := d.look(t.Context(), z, resolver)
+		got := d.run(t.Context(), z, resolver)
 		if got.State != c.state || (c.state == policy.DelegationUnknown) != (got.Problem != "") || len(got.Warnings) != len(c.says) || !slices.Equal(got.Wanted, []string{"ns1.zone.example", "ns2.example"}) {
 			t.Errorf("%s: %+v", what, got)
 		}

@@ -11,8 +11,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// departureTold is one of a node's departures as sent to a peer. As in windowTold, times are ages.
-type departureTold struct {
+// departureReply is one of a node's departures as sent to a peer. As in windowReply, times are ages.
+type departureReply struct {
 	Service  string         `json:"service"`
 	Endpoint string         `json:"endpoint"`
 	Cause    string         `json:"cause"`
@@ -26,22 +26,22 @@ type departureTold struct {
 	Last     *time.Duration `json:"last,omitempty"`
 }
 
-// tellDepartures returns the endpoints that recently left this node's answers, oldest first.
-func (n *windowService) tellDepartures() []departureTold {
-	latest, now := n.recorder.left.latest(), time.Now()
-	list := make([]departureTold, 0, len(latest))
+// localDepartures returns the endpoints that recently left this node's answers, oldest first.
+func (svc *windowService) localDepartures() []departureReply {
+	latest, now := svc.recorder.tracker.latest(), time.Now()
+	list := make([]departureReply, 0, len(latest))
 	for _, e := range latest {
-		if e.missed(n.started) {
+		if e.predatesProcess(svc.started) {
 			continue
 		}
-		d := departureTold{
+		d := departureReply{
 			Service: e.service, Endpoint: e.endpoint, Cause: e.cause, By: e.by, Index: e.index, Decided: e.decided,
-			Left: now.Sub(e.left), TTL: e.ttl, ToGo: e.until.Add(time.Duration(policy.WindowSlack)).Sub(now),
+			Left: now.Sub(e.leftAt), TTL: e.ttl, ToGo: e.until.Add(time.Duration(policy.WindowSlack)).Sub(now),
 		}
 		for _, t := range []struct {
 			at time.Time
 			to **time.Duration
-		}{{e.applied, &d.Applied}, {e.last, &d.Last}} {
+		}{{e.applied, &d.Applied}, {e.lastAnswer, &d.Last}} {
 			if !t.at.IsZero() {
 				age := now.Sub(t.at)
 				*t.to = &age
@@ -52,66 +52,68 @@ func (n *windowService) tellDepartures() []departureTold {
 	return list
 }
 
-// tellLed returns the periods in which this node had a leader.
-func (n *windowService) tellLed() ledTold { return n.recorder.left.led.tell(time.Now()) }
+// localLeaderPeriods returns the periods in which this node had a leader.
+func (svc *windowService) localLeaderPeriods() leaderPeriodsReply {
+	return svc.recorder.tracker.leaders.ages(time.Now())
+}
 
-// missed reports whether a removal was decided well before this process started, and this process never returned the
+// predatesProcess reports whether a removal was decided well before this process started, and this process never returned the
 // endpoint. The time of the departure then only bounds when the process before stopped, which may have been long ago.
-func (e *departed) missed(started time.Time) bool {
+func (e *departureEntry) predatesProcess(started time.Time) bool {
 	const restart = 5 * time.Second // the bound is close enough within it
-	return e.by != "" && e.decided != 0 && e.last.IsZero() && e.left.After(started) && started.Sub(time.Unix(0, e.decided)) > restart
+	return e.by != "" && e.decided != 0 && e.lastAnswer.IsZero() && e.leftAt.After(started) && started.Sub(time.Unix(0, e.decided)) > restart
 }
 
 // Departures asks every node which endpoints recently left its answers, and merges the entries that stem from one
 // decision.
-func (n *windowService) Departures(ctx context.Context) policy.Departures {
-	members := nodesOf(n.state(), "")
-	var outside []reply[[]outlookTold] // earlier releases do not answer this call
+func (svc *windowService) Departures(ctx context.Context) policy.Departures {
+	members := nodeMembers(svc.state(), "")
+	var outside []reply[[]observedReply] // earlier releases do not answer this call
 	var both sync.WaitGroup
-	var led []reply[ledTold] // nor this one
+	var hasLeader []reply[leaderPeriodsReply] // nor this one
 	both.Go(func() {
-		led = askAll(ctx, n.peers, members, time.Second, "led", struct{}{}, func(context.Context) (ledTold, error) { return n.tellLed(), nil })
+		hasLeader = broadcast(ctx, svc.peers, members, time.Second, "led", struct{}{}, func(context.Context) (leaderPeriodsReply, error) { return svc.localLeaderPeriods(), nil })
 	})
 	both.Go(func() {
-		outside = askAll(ctx, n.peers, members, time.Second, "outside", struct{}{}, func(context.Context) ([]outlookTold, error) { return n.recorder.onlooker.told(), nil })
+		outside = broadcast(ctx, svc.peers, members, time.Second, "outside", struct{}{}, func(context.Context) ([]observedReply, error) { return svc.recorder.prober.results(), nil })
 	})
-	told := askAll(ctx, n.peers, members, time.Second, "departures", struct{}{}, func(context.Context) ([]departureTold, error) { return n.tellDepartures(), nil })
+	replies := broadcast(ctx, svc.peers, members, time.Second, "departures", struct{}{}, func(context.Context) ([]departureReply, error) { return svc.localDepartures(), nil })
 	both.Wait()
-	out := policy.Departures{Leaderless: leaderlessPeriods(led)}
-	j := joiner{by: map[string]*policy.Departure{}}
-	for i, r := range told {
+	out := policy.Departures{Leaderless: leaderlessPeriods(hasLeader)}
+	j := departureMerger{byDecision: map[string]*policy.Departure{}}
+	for i, r := range replies {
 		if r.err != nil {
 			out.Missing = append(out.Missing, r.Node)
 			continue
 		}
 		out.Asked = append(out.Asked, r.Node)
-		for _, d := range r.said {
-			j.add(r.Node, d, r.got)
+		for _, d := range r.value {
+			j.add(r.Node, d, r.receivedAt)
 		}
-		for _, t := range outside[i].said {
-			out.Outside = append(out.Outside, t.by(outside[i].got))
+		for _, t := range outside[i].value {
+			out.Outside = append(out.Outside, t.atTime(outside[i].receivedAt))
 		}
 	}
 	out.Items = j.list()
 	return out
 }
 
-// joiner merges the departures that several nodes report for the same decision.
-type joiner struct{ by map[string]*policy.Departure }
+// departureMerger merges the departures that several nodes report for the same decision.
+type departureMerger struct{ byDecision map[string]*policy.Departure }
 
 // add merges in a departure that node reported at now.
-func (j *joiner) add(node string, t departureTold, now time.Time) {
+func (m *departureMerger) add(node string, t departureReply, now time.Time) {
 	key := fmt.Sprint(t.Service, "\n", t.Endpoint, "\n", t.Cause, "\n", t.By, "\n", t.Decided)
 	if t.Decided == 0 {
 		key += "\n" + node // a local decision
 	}
-	d := j.by[key]
+	d := m.byDecision[key]
 	if d == nil {
 		d = &policy.Departure{Service: t.Service, Endpoint: t.Endpoint, Cause: t.Cause, By: t.By, Index: t.Index}
 		if t.Decided != 0 {
 			d.DecidedAt = time.Unix(0, t.Decided).UTC()
 		}
-		j.by[key] = d
+		m.byDecision[key] = d
 	}
 	n := policy.NodeDeparture{Node: node, Index: t.Index, PublishedAt: now.Add(-t.Left), MaxTTL: t.TTL, ClosesAt: now.Add(t.ToGo)}
 	if t.Last != nil {
@@ -136,9 +138,9 @@ func later(a, b time.Time) time.Time {
 }
 
 // list returns the merged departures, newest first.
-func (j *joiner) list() []policy.Departure {
-	list := make([]policy.Departure, 0, len(j.by))
-	for _, d := range j.by {
+func (m *departureMerger) list() []policy.Departure {
+	list := make([]policy.Departure, 0, len(m.byDecision))
+	for _, d := range m.byDecision {
 		slices.SortFunc(d.Nodes, func(a, b policy.NodeDeparture) int { return cmp.Compare(a.Node, b.Node) })
 		list = append(list, *d)
 	}
@@ -148,12 +150,12 @@ func (j *joiner) list() []policy.Departure {
 	return list[:min(len(list), keepDepartures)]
 }
 
-// failedOver returns when an endpoint last left this node's answers because it was found down or another was promoted,
+// lastFailover returns when an endpoint last left this node's answers because it was found down or another was promoted,
 // or the zero time. Drains count too, because the drain of a primary ends in a promotion.
-func (n *windowService) failedOver() (newest time.Time) {
-	for e := range n.recorder.left.newestFirst {
+func (svc *windowService) lastFailover() (newest time.Time) {
+	for e := range svc.recorder.tracker.newestFirst {
 		if e.cause == policy.LeftVerdict || e.cause == policy.LeftIsland || e.cause == policy.LeftPromotion || e.cause == string(policy.Drain) {
-			newest = later(newest, e.left)
+			newest = later(newest, e.leftAt)
 		}
 	}
 	return newest

@@ -12,92 +12,92 @@ import (
 )
 
 const (
-	drillTick   = 250 * time.Millisecond
-	failureTick = time.Second     // vantages forget when a failure began soon after it ends
-	drillAsk    = 3 * time.Minute // for one preflight, window or webhook request
+	drillTick      = 250 * time.Millisecond
+	failureTick    = time.Second     // vantages forget when a failure began soon after it ends
+	requestTimeout = 3 * time.Minute // for one preflight, window or webhook request
 
 	maxNotedFailures = 50 // the most failure onsets, and safety rules, noted for one report
 )
 
-// drillWorld is everything outside the state that drills and their reports depend on.
-type drillWorld interface {
-	// preflight runs the checks of a plan that the state alone cannot answer.
-	preflight(ctx context.Context, s *policy.State, plan *policy.DrillPlan) []policy.DrillCheck
-	// window returns when no resolver holds an answer from before the change at index, and the nodes that cannot be
+// drillEnv is everything outside the state that drills and their reports depend on.
+type drillEnv interface {
+	// checkCluster runs the checks of a plan that the state alone cannot answer.
+	checkCluster(ctx context.Context, s *policy.State, plan *policy.DrillPlan) []policy.DrillCheck
+	// windowEnd returns when no resolver holds an answer from before the change at index, and the nodes that cannot be
 	// reached. The change removes the drill's targets from the answers or, if back is set, restores them.
-	window(ctx context.Context, s *policy.State, r *policy.Drill, index uint64, back bool) (until time.Time, nodes []string, err error)
-	// failedOver returns when an endpoint last left this node's answers because it was found down or another was
+	windowEnd(ctx context.Context, s *policy.State, r *policy.Drill, index uint64, back bool) (until time.Time, nodes []string, err error)
+	// lastFailover returns when an endpoint last left this node's answers because it was found down or another was
 	// promoted, or the zero time.
-	failedOver() time.Time
+	lastFailover() time.Time
 	// Departures returns the endpoints that recently left the nodes' answers.
 	Departures(ctx context.Context) policy.Departures
 	// residual returns the clients that were observed at the endpoints between two times.
 	residual(ctx context.Context, endpoints []string, from, to int64) policy.Residuals
-	// firstFailed returns when the first probe failed in the failure that led to a verdict, or 0 if that is unknown.
-	firstFailed(ctx context.Context, endpoint string, decided int64) int64
-	// acting describes the safety rules for automation that are taking effect.
-	acting() []string
-	// webhook calls the webhook of a step, and returns its HTTP status.
-	webhook(ctx context.Context, r *policy.Drill, step int) (code int, err error)
+	// failureOnset returns when the first probe failed in the failure that led to a verdict, or 0 if that is unknown.
+	failureOnset(ctx context.Context, endpoint string, decided int64) int64
+	// activeRules describes the safety rules for automation that are taking effect.
+	activeRules() []string
+	// callStepWebhook calls the webhook of a step, and returns its HTTP status.
+	callStepWebhook(ctx context.Context, r *policy.Drill, step int) (code int, err error)
 }
 
-// driller advances drills, and writes the reports of drills and failovers, during one leader term.
-type driller struct {
+// drillRunner advances drills, and writes the reports of drills and failovers, during one leader term.
+type drillRunner struct {
 	*leaderTerm
-	world drillWorld
-	told  time.Time   // failovers up to this time have been reported
-	noted drill.Noted // facts collected about failovers that are not reported yet
-	began time.Time   // start of the leader's term
-	idle  bool        // the last check found no failover to report, now or later
+	env          drillEnv
+	reportedUpTo time.Time   // failovers up to this time have been reported
+	noted        drill.Noted // facts collected about failovers that are not reported yet
+	began        time.Time   // start of the leader's term
+	idle         bool        // the last check found no failover to report, now or later
 
-	mu     sync.Mutex
-	asking map[asked]bool
-	all    sync.WaitGroup
+	mu      sync.Mutex
+	running map[taskKey]bool
+	tasks   sync.WaitGroup
 }
 
-// asked identifies a background task: one step of a drill, or the writing of its report.
-type asked struct {
+// taskKey identifies a background task: one step of a drill, or the writing of its report.
+type taskKey struct {
 	id   string
 	step int
 }
 
-// reporting takes the place of the step number in the task that writes a report.
-const reporting = -1
+// reportStep takes the place of the step number in the task that writes a report.
+const reportStep = -1
 
-// awaitNodes is how long after the end of a drill or failure its report waits for unreachable nodes.
-const awaitNodes = 15 * time.Second
+// missingNodeWait is how long after the end of a drill or failure its report waits for unreachable nodes.
+const missingNodeWait = 15 * time.Second
 
-// newDriller returns a runner for a term that starts now.
-func newDriller(term *leaderTerm, env drillWorld) *driller {
-	return &driller{leaderTerm: term, world: env, began: time.Now(), asking: map[asked]bool{}}
+// newDrillRunner returns a runner for a term that starts now.
+func newDrillRunner(term *leaderTerm, env drillEnv) *drillRunner {
+	return &drillRunner{leaderTerm: term, env: env, began: time.Now(), running: map[taskKey]bool{}}
 }
 
 // run advances drills and reports failovers until ctx is done.
-func (d *driller) run(ctx context.Context) {
-	defer d.all.Wait()
-	d.all.Go(func() { _ = every(ctx, failureTick, func() { d.failures(ctx) }) })
-	_ = every(ctx, drillTick, func() { d.look(ctx) })
+func (d *drillRunner) run(ctx context.Context) {
+	defer d.tasks.Wait()
+	d.tasks.Go(func() { _ = every(ctx, failureTick, func() { d.reportFailovers(ctx) }) })
+	_ = every(ctx, drillTick, func() { d.tick(ctx) })
 }
 
-// look starts scheduled drills, advances running ones and reports those that have ended.
-func (d *driller) look(ctx context.Context) {
+// tick starts scheduled drills, advances running ones and reports those that have ended.
+func (d *drillRunner) tick(ctx context.Context) {
 	s := d.state()
 	if s.Feature < policy.FeatureDrill {
 		return
 	}
-	d.schedule(ctx, s)
+	d.startScheduled(ctx, s)
 	for _, r := range s.Drills.All {
 		if !r.Over() {
-			d.take(ctx, r.ID)
+			d.advance(ctx, r.ID)
 		} else if !r.Reported && r.Phase != policy.DrillSkipped { // a skipped drill gets no report
-			d.aside(asked{r.ID, reporting}, func() { d.report(ctx, r.ID) })
+			d.startTask(taskKey{r.ID, reportStep}, func() { d.reportDrill(ctx, r.ID) })
 		}
 	}
 }
 
-// report writes the report of a finished drill, unless it has one. A report is written only once, so it waits briefly
+// reportDrill writes the report of a finished drill, unless it has one. A report is written only once, so it waits briefly
 // for unreachable nodes, which may be restarting.
-func (d *driller) report(ctx context.Context, id string) {
+func (d *drillRunner) reportDrill(ctx context.Context, id string) {
 	s := d.state()
 	r, ok := s.Drills.Get(id)
 	if !ok || r.Reported {
@@ -105,45 +105,45 @@ func (d *driller) report(ctx context.Context, id string) {
 	}
 	v := drill.Report(&r)
 	if v.At.Decided != 0 {
-		told := d.world.Departures(ctx)
-		if len(told.Missing) > 0 && d.clock()-r.EndedAt < int64(awaitNodes) {
+		reply := d.env.Departures(ctx)
+		if len(reply.Missing) > 0 && d.clock()-r.EndedAt < int64(missingNodeWait) {
 			return
 		}
-		v = d.after(ctx, drill.Told(v, &r, told), drill.Endpoints(s, &r.Plan))
+		v = d.addResidualTraffic(ctx, drill.Told(v, &r, reply), drill.Endpoints(s, &r.Plan))
 	}
 	v.WithoutPrimary = drill.WithoutPrimary(s, &r)
-	d.do(ctx, change.PutReport{Report: v})
+	d.tryCommit(ctx, change.PutReport{Report: v})
 }
 
-// failures writes the reports of failovers that have ended. It queries the nodes only while there may be an unreported
+// reportFailovers writes the reports of failovers that have ended. It queries the nodes only while there may be an unreported
 // one, which includes the start of a term: a new leader does not know what the others removed without it.
-func (d *driller) failures(ctx context.Context) {
+func (d *drillRunner) reportFailovers(ctx context.Context) {
 	s := d.state()
-	newest := d.world.failedOver()
-	if s.Feature < policy.FeatureDrill || d.idle && !newest.After(d.told) {
+	newest := d.env.lastFailover()
+	if s.Feature < policy.FeatureDrill || d.idle && !newest.After(d.reportedUpTo) {
 		return
 	}
-	all := d.world.Departures(ctx)
-	d.note(ctx, all.Items)
+	all := d.env.Departures(ctx)
+	d.collectFailureFacts(ctx, all.Items)
 	due, pending := drill.Failovers(s, all, d.noted, d.clock())
 	promoted, open := drill.Promotions(s, all, d.clock())
 	for i := range promoted {
 		d.noted.AddFirst(&promoted[i])
 	}
-	due, pending = append(due, promoted...), pending || open || len(all.Missing) > 0 && time.Since(d.began) < awaitNodes
+	due, pending = append(due, promoted...), pending || open || len(all.Missing) > 0 && time.Since(d.began) < missingNodeWait
 	for _, v := range due {
-		if len(all.Missing) > 0 && v.Result == "recovered" && d.clock()-v.At.Ended < int64(awaitNodes) {
+		if len(all.Missing) > 0 && v.Result == "recovered" && d.clock()-v.At.Ended < int64(missingNodeWait) {
 			continue
 		}
-		d.do(ctx, change.PutReport{Report: d.after(ctx, v, v.Targets)})
+		d.tryCommit(ctx, change.PutReport{Report: d.addResidualTraffic(ctx, v, v.Targets)})
 	}
 	if d.idle = len(due) == 0 && !pending; d.idle {
-		d.told, d.noted = newest, drill.Noted{}
+		d.reportedUpTo, d.noted = newest, drill.Noted{}
 	}
 }
 
-// note records facts that are available only while a failure lasts: when it began, and which safety rules took effect.
-func (d *driller) note(ctx context.Context, list []policy.Departure) {
+// collectFailureFacts records facts that are available only while a failure lasts: when it began, and which safety rules took effect.
+func (d *drillRunner) collectFailureFacts(ctx context.Context, list []policy.Departure) {
 	if len(list) == 0 {
 		return
 	}
@@ -154,29 +154,29 @@ func (d *driller) note(ctx context.Context, list []policy.Departure) {
 		switch gone.Cause {
 		case policy.LeftVerdict, policy.LeftPromotion:
 			at := gone.DecidedAt.UnixNano()
-			if _, known := d.noted.First[at]; !known && gone.DecidedAt.After(d.told) && len(d.noted.First) < maxNotedFailures {
-				d.noted.First[at] = d.world.firstFailed(ctx, gone.Endpoint, at)
+			if _, known := d.noted.First[at]; !known && gone.DecidedAt.After(d.reportedUpTo) && len(d.noted.First) < maxNotedFailures {
+				d.noted.First[at] = d.env.failureOnset(ctx, gone.Endpoint, at)
 			}
 		case policy.LeftIsland:
 			key := drill.LocalKey(&gone)
-			if _, known := d.noted.Local[key]; !known && gone.PublishedAt.After(d.told) && len(d.noted.Local) < maxNotedFailures {
-				d.noted.Local[key] = d.world.firstFailed(ctx, gone.Endpoint, gone.PublishedAt.UnixNano())
+			if _, known := d.noted.Local[key]; !known && gone.PublishedAt.After(d.reportedUpTo) && len(d.noted.Local) < maxNotedFailures {
+				d.noted.Local[key] = d.env.failureOnset(ctx, gone.Endpoint, gone.PublishedAt.UnixNano())
 			}
 		}
 	}
-	for _, text := range d.world.acting() {
+	for _, text := range d.env.activeRules() {
 		if len(d.noted.Rules) < maxNotedFailures && !slices.Contains(d.noted.Rules, text) {
 			d.noted.Rules = append(d.noted.Rules, text)
 		}
 	}
 }
 
-// after adds to a report the clients that still came after its TTL window had closed.
-func (d *driller) after(ctx context.Context, v policy.EvacuationReport, endpoints []string) policy.EvacuationReport {
+// addResidualTraffic adds to a report the clients that still came after its TTL window had closed.
+func (d *drillRunner) addResidualTraffic(ctx context.Context, v policy.EvacuationReport, endpoints []string) policy.EvacuationReport {
 	if v.At.Closed == 0 || v.At.Restored != 0 && v.At.Restored <= v.At.Closed {
 		return v
 	}
-	found := d.world.residual(ctx, endpoints, v.At.Closed, v.At.Restored)
+	found := d.env.residual(ctx, endpoints, v.At.Closed, v.At.Restored)
 	if len(found.Items) == 0 && (!found.Measured || d.state().Feature < policy.FeatureFailover) {
 		return v
 	}
@@ -185,8 +185,8 @@ func (d *driller) after(ctx context.Context, v policy.EvacuationReport, endpoint
 	return v
 }
 
-// take takes all steps of a drill that are due, and starts the requests that the next ones wait for.
-func (d *driller) take(ctx context.Context, id string) {
+// advance takes all steps of a drill that are due, and starts the requests that the next ones wait for.
+func (d *drillRunner) advance(ctx context.Context, id string) {
 	for range policy.MaxDrillSteps {
 		s := d.state()
 		r, ok := s.Drills.Get(id)
@@ -195,11 +195,11 @@ func (d *driller) take(ctx context.Context, id string) {
 		}
 		if _, due := drill.Next(s, r, d.clock()); !due {
 			for _, a := range drill.Asks(&r) {
-				d.ask1(ctx, s, r, a)
+				d.startRequest(ctx, s, r, a)
 			}
 			return
 		}
-		if err := d.ask(ctx, change.StepDrill{ID: id, Seq: r.Seq}); err != nil {
+		if err := d.commit(ctx, change.StepDrill{ID: id, Seq: r.Seq}); err != nil {
 			if ctx.Err() == nil {
 				d.log.Debug("could not advance a drill; retrying", "drill", id, "error", err)
 			}
@@ -208,61 +208,61 @@ func (d *driller) take(ctx context.Context, id string) {
 	}
 }
 
-// aside runs do in the background, unless a task with the same key is running.
-func (d *driller) aside(key asked, do func()) {
+// startTask runs do in the background, unless a task with the same key is running.
+func (d *drillRunner) startTask(key taskKey, do func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.asking[key] {
+	if d.running[key] {
 		return
 	}
-	d.asking[key] = true
-	d.all.Go(func() {
+	d.running[key] = true
+	d.tasks.Go(func() {
 		defer func() {
 			d.mu.Lock()
-			delete(d.asking, key)
+			delete(d.running, key)
 			d.mu.Unlock()
 		}()
 		do()
 	})
 }
 
-// ask1 makes the request that a step waits for in the background, and commits its result.
-func (d *driller) ask1(ctx context.Context, s *policy.State, r policy.Drill, a drill.Ask) {
-	d.aside(asked{r.ID, a.Step}, func() {
-		inner, cancel := context.WithTimeout(ctx, drillAsk)
+// startRequest makes the request that a step waits for in the background, and commits its result.
+func (d *drillRunner) startRequest(ctx context.Context, s *policy.State, r policy.Drill, a drill.Ask) {
+	d.startTask(taskKey{r.ID, a.Step}, func() {
+		inner, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
-		d.all.Go(func() { // cancel the request once the drill no longer waits for it
+		d.tasks.Go(func() { // cancel the request once the drill no longer waits for it
 			_ = every(inner, drillTick, func() {
 				if now, ok := d.state().Drills.Get(r.ID); !ok || !slices.Contains(drill.Asks(&now), a) {
 					cancel()
 				}
 			})
 		})
-		out, ok := d.answer(inner, s, &r, a)
+		out, ok := d.runRequest(inner, s, &r, a)
 		if !ok || ctx.Err() != nil { // the next tick, or the next leader, tries again
 			return
 		}
-		if err := d.ask(ctx, out); err != nil && ctx.Err() == nil {
+		if err := d.commit(ctx, out); err != nil && ctx.Err() == nil {
 			d.log.Debug("could not save the result of a drill step; retrying", "drill", r.ID, "error", err)
 		}
 	})
 }
 
-// answer runs a step's preflight, window or webhook request. ok is false if there is no result yet.
-func (d *driller) answer(ctx context.Context, s *policy.State, r *policy.Drill, a drill.Ask) (out change.SettleDrill, ok bool) {
+// runRequest runs a step's preflight, window or webhook request. ok is false if there is no result yet.
+func (d *drillRunner) runRequest(ctx context.Context, s *policy.State, r *policy.Drill, a drill.Ask) (out change.SettleDrill, ok bool) {
 	out = change.SettleDrill{ID: r.ID, Step: a.Step}
 	switch a.Kind {
 	case policy.StepPreflight:
-		out.Checks = d.world.preflight(ctx, s, &r.Plan)
+		out.Checks = d.env.checkCluster(ctx, s, &r.Plan)
 	case policy.StepWindow:
-		until, nodes, err := d.world.window(ctx, s, r, changedBy(r, a.Step), !r.Acts())
+		until, nodes, err := d.env.windowEnd(ctx, s, r, lastChangeIndex(r, a.Step), !r.Acts())
 		if err != nil {
 			d.log.Debug("the end of a TTL window is not known yet", "drill", r.ID, "error", err)
 			return out, false
 		}
 		out.Until, out.Nodes = until.UnixNano(), nodes
 	case policy.StepWebhook:
-		code, err := d.world.webhook(ctx, r, a.Step)
+		code, err := d.env.callStepWebhook(ctx, r, a.Step)
 		if out.Code = code; err != nil {
 			out.Problem = err.Error()
 		}
@@ -270,8 +270,8 @@ func (d *driller) answer(ctx context.Context, s *policy.State, r *policy.Drill, 
 	return out, true
 }
 
-// changedBy returns the log index of the last change to the answers made by the steps before step.
-func changedBy(r *policy.Drill, step int) (index uint64) {
+// lastChangeIndex returns the log index of the last change to the answers made by the steps before step.
+func lastChangeIndex(r *policy.Drill, step int) (index uint64) {
 	for i := range r.Steps {
 		if st := &r.Steps[i]; st.Group < r.Steps[step].Group && st.State == policy.StepDone && st.Kind != policy.StepWindow {
 			index = max(index, st.Index)
@@ -280,8 +280,8 @@ func changedBy(r *policy.Drill, step int) (index uint64) {
 	return index
 }
 
-// schedule starts the scheduled drills that are due, once for each scheduled time.
-func (d *driller) schedule(ctx context.Context, s *policy.State) {
+// startScheduled starts the scheduled drills that are due, once for each scheduled time.
+func (d *drillRunner) startScheduled(ctx context.Context, s *policy.State) {
 	now := d.clock()
 	var fresh []string
 	for name, o := range s.DrillPlans.All {
@@ -298,7 +298,7 @@ func (d *driller) schedule(ctx context.Context, s *policy.State) {
 			if n > 0 && d.state().Index == s.Index { // the previous proposal failed
 				break
 			}
-			d.do(ctx, change.StartDrill{Plan: name, Due: at})
+			d.tryCommit(ctx, change.StartDrill{Plan: name, Due: at})
 		}
 	}
 	gone := false
@@ -307,6 +307,6 @@ func (d *driller) schedule(ctx context.Context, s *policy.State) {
 		gone = gone || !ok || o.Spec.Schedule == nil
 	}
 	if len(fresh) > 0 || gone {
-		d.do(ctx, change.NoteSchedules{Plans: fresh})
+		d.tryCommit(ctx, change.NoteSchedules{Plans: fresh})
 	}
 }

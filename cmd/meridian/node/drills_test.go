@@ -11,24 +11,24 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// missingFor is an environment in which one node is unreachable until a given time.
-type missingFor struct {
-	drillWorld
+// envWithMissingNode is an environment in which one node is unreachable until a given time.
+type envWithMissingNode struct {
+	drillEnv
 	until time.Time
 }
 
-func (w missingFor) Departures(context.Context) (d policy.Departures) {
+func (w envWithMissingNode) Departures(context.Context) (d policy.Departures) {
 	if time.Now().Before(w.until) {
 		d.Missing = []string{"ns3"}
 	}
 	return d
 }
 
-func (w missingFor) failedOver() time.Time { return time.Time{} }
+func (w envWithMissingNode) lastFailover() time.Time { return time.Time{} }
 
 // A report is written only once, so it waits for a restarting node, but not forever.
 func TestReportWaitsForNodes(t *testing.T) {
-	for away, want := range map[time.Duration]time.Duration{0: 0, 5 * time.Second: 5 * time.Second, time.Hour: awaitNodes} {
+	for away, want := range map[time.Duration]time.Duration{0: 0, 5 * time.Second: 5 * time.Second, time.Hour: missingNodeWait} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
 			s := policy.NewState()
@@ -48,7 +48,7 @@ func TestReportWaitsForNodes(t *testing.T) {
 					return policy.Outcome{}, nil
 				},
 			}
-			newDriller(d, missingFor{until: began.Add(away)}).run(ctx)
+			newDrillRunner(d, envWithMissingNode{until: began.Add(away)}).run(ctx)
 			if written < want || written > want+time.Second {
 				t.Errorf("with a node that is away for %v the report came after %v, not %v", away, written, want)
 			}

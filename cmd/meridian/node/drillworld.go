@@ -29,39 +29,39 @@ type clusterEnv struct {
 
 // drillWindows reads the nodes' TTL windows and departures.
 type drillWindows interface {
-	nodesWindow(ctx context.Context, q policy.WindowQuery) policy.Window
+	acrossNodes(ctx context.Context, q policy.WindowQuery) policy.Window
 	Departures(ctx context.Context) policy.Departures
-	failedOver() time.Time
+	lastFailover() time.Time
 }
 
-// preflight runs the checks of a plan that the state alone cannot answer: quorum, remaining nameservers, Patroni, and
+// checkCluster runs the checks of a plan that the state alone cannot answer: quorum, remaining nameservers, Patroni, and
 // the capacity of the regions that would take over.
-func (n *clusterEnv) preflight(ctx context.Context, s *policy.State, plan *policy.DrillPlan) (list []policy.DrillCheck) {
-	status := n.status(ctx)
-	list = append(list, quorum(status), servers(status, plan))
+func (env *clusterEnv) checkCluster(ctx context.Context, s *policy.State, plan *policy.DrillPlan) (list []policy.DrillCheck) {
+	status := env.status(ctx)
+	list = append(list, checkQuorum(status), checkNameservers(status, plan))
 	for pool := range drill.Evacuates(s, plan) {
 		if w := pool.Switchover; w != nil && w.Patroni != nil {
-			list = append(list, n.patroniChecks(ctx, s, pool, drill.Out(s, plan, pool))...)
+			list = append(list, env.patroniChecks(ctx, s, pool, drill.Out(s, plan, pool))...)
 		}
 	}
-	before, err := n.compile(s)
+	before, err := env.compile(s)
 	if err == nil {
 		var after *snapshot.Snapshot
-		if after, err = n.compile(drill.Evacuated(s, plan)); err == nil {
-			return append(list, room(s, plan, after.AllEffectsFrom(before), n.state().Clock))
+		if after, err = env.compile(drill.Evacuated(s, plan)); err == nil {
+			return append(list, checkCapacity(s, plan, after.AllEffectsFrom(before), env.state().Clock))
 		}
 	}
 	return append(list, policy.DrillCheck{Name: drill.CheckCapacity, Result: policy.CheckFail, Text: "cannot calculate where clients would move: " + err.Error()})
 }
 
 // Preflight runs every check of a drill plan, without starting the drill.
-func (n *clusterEnv) Preflight(ctx context.Context, plan *policy.DrillPlan) []policy.DrillCheck {
-	s := n.state()
-	return append(drill.Preflight(s, plan, "", time.Now().UnixNano()), n.preflight(ctx, s, plan)...)
+func (env *clusterEnv) Preflight(ctx context.Context, plan *policy.DrillPlan) []policy.DrillCheck {
+	s := env.state()
+	return append(drill.Preflight(s, plan, "", time.Now().UnixNano()), env.checkCluster(ctx, s, plan)...)
 }
 
-// quorum fails without a majority of reachable voters, and warns if any voter is unreachable.
-func quorum(c policy.ClusterStatus) policy.DrillCheck {
+// checkQuorum fails without a majority of reachable voters, and warns if any voter is unreachable.
+func checkQuorum(c policy.ClusterStatus) policy.DrillCheck {
 	voters, there := 0, 0
 	var lost []string
 	for _, m := range c.Members {
@@ -88,8 +88,8 @@ func quorum(c policy.ClusterStatus) policy.DrillCheck {
 	return out
 }
 
-// servers fails unless some reachable node keeps serving DNS while a plan silences others.
-func servers(c policy.ClusterStatus, plan *policy.DrillPlan) policy.DrillCheck {
+// checkNameservers fails unless some reachable node keeps serving DNS while a plan silences others.
+func checkNameservers(c policy.ClusterStatus, plan *policy.DrillPlan) policy.DrillCheck {
 	silent := map[string]bool{}
 	for _, st := range plan.Compile() {
 		if st.SilenceNode != "" {
@@ -109,9 +109,9 @@ func servers(c policy.ClusterStatus, plan *policy.DrillPlan) policy.DrillCheck {
 	return out
 }
 
-// room compares the load that the remaining regions would carry with their capacity. An evacuated region's load is
+// checkCapacity compares the load that the remaining regions would carry with their capacity. An evacuated region's load is
 // divided in proportion to where its clients go.
-func room(s *policy.State, plan *policy.DrillPlan, effects []snapshot.Effect, now int64) policy.DrillCheck {
+func checkCapacity(s *policy.State, plan *policy.DrillPlan, effects []snapshot.Effect, now int64) policy.DrillCheck {
 	gone := map[string]float64{}             // load by evacuated region
 	moves := map[string]map[string]float64{} // share of clients by source and destination, summed over services
 	total := map[string]float64{}            // share by source
@@ -176,12 +176,12 @@ func worse(a, b string) string {
 	return b
 }
 
-// window returns when no resolver holds an answer from before the change at index, and the nodes that cannot be
+// windowEnd returns when no resolver holds an answer from before the change at index, and the nodes that cannot be
 // reached. It asks every node when it published the change, and which TTLs it served before.
-func (n *clusterEnv) window(ctx context.Context, s *policy.State, r *policy.Drill, index uint64, back bool) (until time.Time, lost []string, err error) {
+func (env *clusterEnv) windowEnd(ctx context.Context, s *policy.State, r *policy.Drill, index uint64, back bool) (until time.Time, lost []string, err error) {
 	plan := &r.Plan
 	if !back {
-		w := n.nodesWindow(ctx, policy.WindowQuery{Index: index, Endpoints: drill.Endpoints(s, plan), By: drill.Controls(r)})
+		w := env.acrossNodes(ctx, policy.WindowQuery{Index: index, Endpoints: drill.Endpoints(s, plan), By: drill.Controls(r)})
 		for i := range w.Nodes {
 			if at := w.Nodes[i].ClosesAt; at.After(until) {
 				until = at
@@ -197,7 +197,7 @@ func (n *clusterEnv) window(ctx context.Context, s *policy.State, r *policy.Dril
 		}
 		return until, w.Unreachable(), nil
 	}
-	nodes := n.settle(ctx, index)
+	nodes := env.settle(ctx, index)
 	for _, p := range nodes {
 		switch {
 		case p.PublishedAt.After(until):
@@ -215,28 +215,28 @@ func (n *clusterEnv) window(ctx context.Context, s *policy.State, r *policy.Dril
 	return until.Add(time.Duration(drill.Window(s, plan))), lost, nil
 }
 
-// webhook calls the webhook of a step. Its idempotency key is the same for every leader and every attempt.
-func (n *clusterEnv) webhook(ctx context.Context, r *policy.Drill, step int) (int, error) {
-	return n.callWebhook(ctx, drill.Webhook(r, step))
+// callStepWebhook calls the webhook of a step. Its idempotency key is the same for every leader and every attempt.
+func (env *clusterEnv) callStepWebhook(ctx context.Context, r *policy.Drill, step int) (int, error) {
+	return env.callWebhook(ctx, drill.Webhook(r, step))
 }
 
 // residual returns the clients observed at endpoints between two times of the state's clock, which is close to the wall
 // clock that logs use.
-func (n *clusterEnv) residual(ctx context.Context, endpoints []string, from, to int64) policy.Residuals {
+func (env *clusterEnv) residual(ctx context.Context, endpoints []string, from, to int64) policy.Residuals {
 	q := policy.ResidualQuery{Since: time.Unix(0, from)}
 	if to != 0 {
 		q.Until = time.Unix(0, to)
 	}
-	s := n.state()
+	s := env.state()
 	for _, id := range endpoints {
 		q.Names = append(q.Names, s.NamesOf(id)...)
 	}
-	return n.findResidual(ctx, q)
+	return env.findResidual(ctx, q)
 }
 
-// acting returns one line for each safety rule for automation that is taking effect.
-func (n *clusterEnv) acting() (list []string) {
-	snap := n.snapshot()
+// activeRules returns one line for each safety rule for automation that is taking effect.
+func (env *clusterEnv) activeRules() (list []string) {
+	snap := env.snapshot()
 	if snap == nil {
 		return nil
 	}

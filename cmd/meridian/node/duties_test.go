@@ -19,20 +19,20 @@ import (
 
 // fakeLog stands in for Raft: it applies a leader's proposals to a state immediately.
 type fakeLog struct {
-	mu       sync.Mutex // guards the fields, since tests read them while duties run
-	s        *policy.State
-	fail     error // if set, every proposal fails with it
-	refusals bool  // a rejected change is not a test failure
+	mu              sync.Mutex // guards the fields, since tests read them while duties run
+	current         *policy.State
+	fail            error // if set, every proposal fails with it
+	allowRejections bool  // a rejected change is not a test failure
 
 	t     *testing.T
 	began time.Time
 	base  int64
-	calls []call
+	calls []proposal
 }
 
 // newFakeLog returns a log that starts at s.
 func newFakeLog(t *testing.T, s *policy.State) *fakeLog {
-	return &fakeLog{t: t, s: s, began: time.Now(), base: s.Clock}
+	return &fakeLog{t: t, current: s, began: time.Now(), base: s.Clock}
 }
 
 // stateClock returns the state's clock.
@@ -42,7 +42,7 @@ func (l *fakeLog) stateClock() int64 { return l.base + int64(time.Since(l.began)
 func (l *fakeLog) apply(_ context.Context, c change.Change) (policy.Outcome, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.calls = append(l.calls, call{string(change.KindOf(c.Body)), time.Since(l.began)})
+	l.calls = append(l.calls, proposal{string(change.KindOf(c.Body)), time.Since(l.began)})
 	if l.fail != nil {
 		return policy.Outcome{}, l.fail
 	}
@@ -50,39 +50,39 @@ func (l *fakeLog) apply(_ context.Context, c change.Change) (policy.Outcome, err
 		l.t.Errorf("the actor is %q", c.Actor)
 	}
 	c.Clock = l.stateClock()
-	next, out, err := change.Apply(l.s, l.s.Index+1, c)
-	if err != nil || out.Refused != nil && !l.refusals {
+	next, out, err := change.Apply(l.current, l.current.Index+1, c)
+	if err != nil || out.Refused != nil && !l.allowRejections {
 		l.t.Errorf("%s: %v, %v", change.KindOf(c.Body), err, out.Refused)
 	}
-	l.s = next
+	l.current = next
 	if err == nil && out.Refused != nil {
 		err = out.Refused
 	}
 	return out, err
 }
 
-// led runs a leader's duties on a fake log.
-type led struct {
+// testLeader runs a leader's duties on a fake log.
+type testLeader struct {
 	duties
 	*fakeLog
-	grown int // calls of promote
+	promotions int // calls of promote
 }
 
-// call records the kind and time of a proposal.
-type call struct {
+// proposal records the kind and time of a proposal.
+type proposal struct {
 	kind string
 	at   time.Duration
 }
 
-func lead(t *testing.T, s *policy.State) *led {
-	l := &led{fakeLog: newFakeLog(t, s)}
+func newTestLeader(t *testing.T, s *policy.State) *testLeader {
+	l := &testLeader{fakeLog: newFakeLog(t, s)}
 	l.duties = duties{
-		leaderTerm: &leaderTerm{actor: "node/ns1", state: l.now, clock: l.stateClock, propose: l.apply, log: quiet()},
-		hearing:    newHearing(), checks: new(checkCache).of, upgrade: &upgrade{}, rollCookies: func(context.Context) {},
+		leaderTerm: &leaderTerm{actor: "node/ns1", state: l.latest, clock: l.stateClock, propose: l.apply, log: discardLog()},
+		reports:    newReportTable(), checks: new(checkCache).get, upgrade: &upgradeTimer{}, rollCookies: func(context.Context) {},
 		promote: func(context.Context) error {
 			l.mu.Lock()
 			defer l.mu.Unlock()
-			l.grown++
+			l.promotions++
 			return nil
 		},
 	}
@@ -90,42 +90,42 @@ func lead(t *testing.T, s *policy.State) *led {
 }
 
 // start runs the duties until stop.
-func (l *led) start(t *testing.T) (stop func()) {
+func (l *testLeader) start(t *testing.T) (stop func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	go func() { l.run(ctx); close(done) }()
 	return func() { cancel(); <-done }
 }
 
-// hear stores a report with the given statuses from every member of s.
-func (l *led) hear(s *policy.State, seq uint64, statuses ...policy.Status) {
+// addReports stores a report with the given statuses from every member of s.
+func (l *testLeader) addReports(s *policy.State, seq uint64, statuses ...policy.Status) {
 	for id := range s.Members.All {
-		l.hearing.take(saying(s, id, seq, statuses...))
+		l.reports.add(reportOf(s, id, seq, statuses...))
 	}
 }
 
-// now returns the current state.
-func (l *fakeLog) now() *policy.State {
+// latest returns the current state.
+func (l *fakeLog) latest() *policy.State {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.s
+	return l.current
 }
 
-// done returns the proposals so far.
-func (l *fakeLog) done() []call {
+// proposals returns the proposals so far.
+func (l *fakeLog) proposals() []proposal {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.Clone(l.calls)
 }
 
-// kinds formats the proposals so far, for failure messages.
-func (l *fakeLog) kinds() string { return fmt.Sprint(l.done()) }
+// summary formats the proposals so far, for failure messages.
+func (l *fakeLog) summary() string { return fmt.Sprint(l.proposals()) }
 
 // No slot has more than one log entry. A verdict change is written at once, and later ones in the same slot wait for
 // the next. An idle cluster writes nothing.
 func TestDutiesWriteOncePerSlot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := stateWith(3)
+		s := newTestState(3)
 		const storm = 200
 		p, _ := s.Pools.Get("web")
 		p.Spec.Endpoints = nil
@@ -133,42 +133,42 @@ func TestDutiesWriteOncePerSlot(t *testing.T) {
 			p.Spec.Endpoints = append(p.Spec.Endpoints, policy.Endpoint{Name: fmt.Sprintf("e%03d", i), Address: netip.AddrFrom4([4]byte{203, 0, 113, byte(i)})})
 		}
 		s.Pools.Set("web", p)
-		l := lead(t, s)
+		l := newTestLeader(t, s)
 		defer l.start(t)()
 		synctest.Wait()
-		if len(l.done()) != 0 {
-			t.Fatalf("nothing was heard, and it proposed %s", l.kinds())
+		if len(l.proposals()) != 0 {
+			t.Fatalf("nothing was heard, and it proposed %s", l.summary())
 		}
 		time.Sleep(10*verdictSlot + 30*time.Millisecond)
 		synctest.Wait()
-		if len(l.done()) != 0 {
-			t.Fatalf("nothing happened, and it proposed %s", l.kinds())
+		if len(l.proposals()) != 0 {
+			t.Fatalf("nothing happened, and it proposed %s", l.summary())
 		}
 		statuses := make([]policy.Status, storm)
 		statuses[0] = up
-		l.hear(s, 1, statuses...)
+		l.addReports(s, 1, statuses...)
 		synctest.Wait()
-		if len(l.done()) != 1 || l.done()[0].at != 10*verdictSlot+30*time.Millisecond {
-			t.Fatalf("the first edge waits: %s", l.kinds())
+		if len(l.proposals()) != 1 || l.proposals()[0].at != 10*verdictSlot+30*time.Millisecond {
+			t.Fatalf("the first edge waits: %s", l.summary())
 		}
 		for i := 1; i < storm; i++ { // a verdict change every 5 ms for a second
 			time.Sleep(5 * time.Millisecond)
 			statuses[i] = up
-			l.hear(s, uint64(i+1), statuses...)
+			l.addReports(s, uint64(i+1), statuses...)
 		}
 		time.Sleep(10 * verdictSlot)
 		synctest.Wait()
-		if l.now().Verdicts.Len() != storm {
-			t.Errorf("%d verdicts of %d: %s", l.now().Verdicts.Len(), storm, l.kinds())
+		if l.latest().Verdicts.Len() != storm {
+			t.Errorf("%d verdicts of %d: %s", l.latest().Verdicts.Len(), storm, l.summary())
 		}
 		inSlot := map[time.Duration]int{}
-		for _, c := range l.done() {
+		for _, c := range l.proposals() {
 			inSlot[c.at/verdictSlot]++
 		}
 		first, last := time.Duration(10), (10*verdictSlot+30*time.Millisecond+(storm-1)*5*time.Millisecond)/verdictSlot
 		for i, n := range inSlot {
 			if n > 1 || i < first || i > last+1 {
-				t.Errorf("%d entries in slot %d: %v", n, i, l.kinds())
+				t.Errorf("%d entries in slot %d: %v", n, i, l.summary())
 			}
 		}
 		if n := time.Duration(len(inSlot)); n < last-first {
@@ -178,8 +178,8 @@ func TestDutiesWriteOncePerSlot(t *testing.T) {
 }
 
 // However many ballots the verdict changes carry, an entry stays small enough not to be split.
-func TestEdgesFitOneEntry(t *testing.T) {
-	edges := make([]policy.Edge, maxEdges)
+func TestVerdictChangesFitOneEntry(t *testing.T) {
+	edges := make([]policy.Edge, maxVerdictChanges)
 	for i := range edges {
 		e := &edges[i]
 		e.Verdict = policy.Verdict{Check: fmt.Sprintf("%s/%03d@%s", strings.Repeat("p", 60), i, strings.Repeat("m", 60)), Status: down, Since: math.MaxInt64, Revision: math.MaxUint64, Penalty: math.MaxInt64, PenaltyAt: math.MaxInt64, Waits: policy.WaitsForOperator}
@@ -187,12 +187,12 @@ func TestEdgesFitOneEntry(t *testing.T) {
 			e.Ballots = append(e.Ballots, policy.Ballot{Vantage: strings.Repeat("v", 63), Status: down, Absent: "abstains", Error: strings.Repeat("e", 120)})
 		}
 	}
-	part := bounded(edges)
+	part := limitToOneEntry(edges)
 	body, err := change.EncodeBody(change.RecordVerdicts{Edges: part})
 	if err != nil || len(body) > 256<<10 || len(part) == 0 || len(part) == len(edges) {
 		t.Errorf("%d of %d edges are %d octets, %v", len(part), len(edges), len(body), err)
 	}
-	if few := bounded(edges[:3]); len(few) != 3 {
+	if few := limitToOneEntry(edges[:3]); len(few) != 3 {
 		t.Errorf("%d of 3 edges", len(few))
 	}
 }
@@ -200,75 +200,75 @@ func TestEdgesFitOneEntry(t *testing.T) {
 // A mass failure is written in entries of bounded size, failures before recoveries.
 func TestDutiesWriteInBoundedEntries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := stateWith(1)
+		s := newTestState(1)
 		p, _ := s.Pools.Get("web")
 		p.Spec.Endpoints = nil
-		statuses := make([]policy.Status, 3*maxEdges/2)
+		statuses := make([]policy.Status, 3*maxVerdictChanges/2)
 		for i := range statuses {
 			p.Spec.Endpoints = append(p.Spec.Endpoints, policy.Endpoint{Name: fmt.Sprintf("e%04d", i), Address: netip.AddrFrom4([4]byte{203, 0, byte(i >> 8), byte(i)})})
 			statuses[i] = up
-			if i >= maxEdges {
+			if i >= maxVerdictChanges {
 				statuses[i] = down
 			}
 		}
 		s.Pools.Set("web", p)
-		l := lead(t, s)
-		l.hear(s, 1, statuses...)
-		l.judge(t.Context())
-		if n := l.now().Verdicts.Len(); n != maxEdges {
+		l := newTestLeader(t, s)
+		l.addReports(s, 1, statuses...)
+		l.decideVerdicts(t.Context())
+		if n := l.latest().Verdicts.Len(); n != maxVerdictChanges {
 			t.Fatalf("%d edges in one entry", n)
 		}
-		for i := maxEdges; i < len(statuses); i++ {
-			if v, _ := l.now().Verdicts.Get(fmt.Sprintf("web/e%04d@tcp", i)); v.Status != down {
+		for i := maxVerdictChanges; i < len(statuses); i++ {
+			if v, _ := l.latest().Verdicts.Get(fmt.Sprintf("web/e%04d@tcp", i)); v.Status != down {
 				t.Fatalf("e%04d is %s after the first entry", i, v.Status)
 			}
 		}
-		if l.judge(t.Context()); l.now().Verdicts.Len() != len(statuses) {
-			t.Errorf("%d verdicts after the second entry", l.now().Verdicts.Len())
+		if l.decideVerdicts(t.Context()); l.latest().Verdicts.Len() != len(statuses) {
+			t.Errorf("%d verdicts after the second entry", l.latest().Verdicts.Len())
 		}
 	})
 }
 
-func TestDutiesJudge(t *testing.T) {
+func TestDecideVerdicts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := lead(t, stateWith(3))
-		v := func() policy.Status { v, _ := l.now().Verdicts.Get("web/a@tcp"); return v.Status }
+		l := newTestLeader(t, newTestState(3))
+		v := func() policy.Status { v, _ := l.latest().Verdicts.Get("web/a@tcp"); return v.Status }
 		two := func(seq uint64, s policy.Status) {
 			for _, id := range []string{"m1", "m2"} {
-				l.hearing.take(saying(l.s, id, seq, s, up, up))
+				l.reports.add(reportOf(l.current, id, seq, s, up, up))
 			}
 		}
 		two(1, down)
-		if !l.judge(t.Context()) || v() != down {
+		if !l.decideVerdicts(t.Context()) || v() != down {
 			t.Errorf("two of three found it down: %s", v())
 		}
-		if l.judge(t.Context()) {
+		if l.decideVerdicts(t.Context()) {
 			t.Error("it judged again without a change")
 		}
-		cut := lead(t, stateWith(3)) // the leader's own report abstains
-		own := saying(cut.now(), "m1", 1, down, down, down)
+		cut := newTestLeader(t, newTestState(3)) // the leader's own report abstains
+		own := reportOf(cut.latest(), "m1", 1, down, down, down)
 		own.Abstaining = true
-		cut.hearing.take(own)
-		cut.hearing.take(saying(cut.now(), "m2", 1, down, up, up))
-		if cut.judge(t.Context()) {
+		cut.reports.add(own)
+		cut.reports.add(reportOf(cut.latest(), "m2", 1, down, up, up))
+		if cut.decideVerdicts(t.Context()) {
 			t.Error("one decided with a leader that is cut off")
 		}
-		cut.hearing.take(saying(cut.now(), "m3", 1, down, up, up))
-		if !cut.judge(t.Context()) || cut.now().Verdicts.Len() != 3 {
-			t.Errorf("a leader that is cut off does not go by the two that are not: %s", cut.kinds())
+		cut.reports.add(reportOf(cut.latest(), "m3", 1, down, up, up))
+		if !cut.decideVerdicts(t.Context()) || cut.latest().Verdicts.Len() != 3 {
+			t.Errorf("a leader that is cut off does not go by the two that are not: %s", cut.summary())
 		}
-		one := lead(t, stateWith(3))
-		one.hearing.take(saying(one.now(), "m1", 1, down, down, down))
-		if one.judge(t.Context()) {
+		one := newTestLeader(t, newTestState(3))
+		one.reports.add(reportOf(one.latest(), "m1", 1, down, down, down))
+		if one.decideVerdicts(t.Context()) {
 			t.Error("one decided for three")
 		}
 		one.fail = errors.New("not the leader any more")
-		one.hear(one.now(), 2, down, up, up)
-		if !one.judge(t.Context()) || len(one.done()) != 1 {
-			t.Errorf("a failed proposal: %s", one.kinds())
+		one.addReports(one.latest(), 2, down, up, up)
+		if !one.decideVerdicts(t.Context()) || len(one.proposals()) != 1 {
+			t.Errorf("a failed proposal: %s", one.summary())
 		}
 		one.fail = nil
-		if !one.judge(t.Context()) {
+		if !one.decideVerdicts(t.Context()) {
 			t.Error("a failed proposal is not tried again")
 		}
 	})
@@ -276,27 +276,27 @@ func TestDutiesJudge(t *testing.T) {
 
 func TestDutiesExpireAndRaise(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := stateWith(2)
+		s := newTestState(2)
 		s.Feature, s.Cluster.ID = policy.FeatureLevel, "c"
 		s.Cluster.Cookies = &policy.Cookies{Due: math.MaxInt64} // nothing else is due
 		s.Controls.Set("c1", policy.Control{ID: "c1", Target: "pool/web", Action: policy.Drain, ExpiresAt: s.Clock + int64(90*time.Second)})
 		s.Controls.Set("c2", policy.Control{ID: "c2", Target: "pool/web", Action: policy.Drain})
-		l := lead(t, s)
+		l := newTestLeader(t, s)
 		defer l.start(t)()
 		time.Sleep(90*time.Second - 1)
 		synctest.Wait()
-		if len(l.done()) != 0 || l.now().Controls.Len() != 2 {
-			t.Fatalf("before its time: %s", l.kinds())
+		if len(l.proposals()) != 0 || l.latest().Controls.Len() != 2 {
+			t.Fatalf("before its time: %s", l.summary())
 		}
 		time.Sleep(slowTick)
 		synctest.Wait()
-		if l.now().Controls.Has("c1") || !l.now().Controls.Has("c2") || len(l.done()) != 1 {
-			t.Errorf("after it: %s", l.kinds())
+		if l.latest().Controls.Has("c1") || !l.latest().Controls.Has("c2") || len(l.proposals()) != 1 {
+			t.Errorf("after it: %s", l.summary())
 		}
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		if l.grown < 80 {
-			t.Errorf("nodes were looked at for promotion %d times in 90 s", l.grown)
+		if l.promotions < 80 {
+			t.Errorf("nodes were looked at for promotion %d times in 90 s", l.promotions)
 		}
 	})
 	for name, c := range map[string]struct {
@@ -310,39 +310,39 @@ func TestDutiesExpireAndRaise(t *testing.T) {
 		"no cluster yet":        {policy.FeatureLevel - 1, policy.FeatureLevel, "", 0},
 		"one can do still more": {policy.FeatureLevel - 1, policy.FeatureLevel + 1, "c", 1},
 	} {
-		s := stateWith(2)
+		s := newTestState(2)
 		s.Feature, s.Cluster.ID = c.feature, c.cluster
 		s.Members.Set("m2", policy.Member{ID: "m2", Node: "ns2", Feature: c.member})
-		l := lead(t, s)
-		l.raise(t.Context())
-		if len(l.done()) != c.want || c.want == 1 && l.now().Feature != policy.FeatureLevel {
-			t.Errorf("%s: proposed %s", name, l.kinds())
+		l := newTestLeader(t, s)
+		l.raiseFeatureLevel(t.Context())
+		if len(l.proposals()) != c.want || c.want == 1 && l.latest().Feature != policy.FeatureLevel {
+			t.Errorf("%s: proposed %s", name, l.summary())
 		}
 	}
 }
 
 // A feature level is raised only after every member has supported it for a day.
-func TestDutiesRaiseLate(t *testing.T) {
+func TestFeatureLevelIsRaisedAfterDelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := stateWith(2)
+		s := newTestState(2)
 		s.Feature, s.Cluster.ID = policy.FeatureLevel-1, "c"
 		s.Cluster.Cookies = &policy.Cookies{Due: math.MaxInt64} // nothing else is due
-		l := lead(t, s)
-		l.upgrade = &upgrade{after: 24 * time.Hour}
+		l := newTestLeader(t, s)
+		l.upgrade = &upgradeTimer{delay: 24 * time.Hour}
 		can := func(level int) {
 			l.mu.Lock()
 			defer l.mu.Unlock()
-			l.s = l.s.Clone()
-			m, _ := l.s.Members.Get("m2")
+			l.current = l.current.Clone()
+			m, _ := l.current.Members.Get("m2")
 			m.Feature = level
-			l.s.Members.Set(m.ID, m)
+			l.current.Members.Set(m.ID, m)
 		}
 		at := func(now time.Duration, what string, level int, in *policy.Duration) {
 			t.Helper()
 			time.Sleep(now)
-			l.raise(t.Context())
-			if got := l.upgrade.raisedIn(l.now(), time.Now()); l.now().Feature != level || (got == nil) != (in == nil) || got != nil && *got != *in {
-				t.Errorf("%s: feature level %d, raised in %v", what, l.now().Feature, got)
+			l.raiseFeatureLevel(t.Context())
+			if got := l.upgrade.raisedIn(l.latest(), time.Now()); l.latest().Feature != level || (got == nil) != (in == nil) || got != nil && *got != *in {
+				t.Errorf("%s: feature level %d, raised in %v", what, l.latest().Feature, got)
 			}
 		}
 		hours := func(n int) *policy.Duration { return new(policy.Duration(time.Duration(n) * time.Hour)) }
@@ -360,14 +360,14 @@ func TestDutiesRaiseLate(t *testing.T) {
 }
 
 // Measurements are removed when they expire, and nothing is proposed earlier.
-func TestDutiesForget(t *testing.T) {
+func TestMeasurementsExpire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := stateWith(1)
+		s := newTestState(1)
 		s.Feature = policy.FeatureLevel
 		s.Loads.Set("pool/web", policy.Load{Target: "pool/web", At: s.Clock, MaxAge: policy.Duration(30 * time.Second)})
 		s.Latencies.Set("asn/1", policy.Latency{Subject: "asn/1", Regions: []policy.RTT{
 			{Region: "eu", Ms: 1, At: s.Clock, MaxAge: policy.Duration(40 * time.Second)}, {Region: "us", Ms: 1, At: s.Clock - int64(23*time.Hour+55*time.Minute)}}})
-		l := lead(t, s)
+		l := newTestLeader(t, s)
 		defer l.start(t)()
 		for _, step := range []struct {
 			until          time.Duration
@@ -376,9 +376,9 @@ func TestDutiesForget(t *testing.T) {
 		}{{29 * time.Second, 1, 2, 0}, {31 * time.Second, 0, 2, 1}, {39 * time.Second, 0, 2, 1}, {41 * time.Second, 0, 1, 2}, {299 * time.Second, 0, 1, 2}, {301 * time.Second, 0, 0, 3}} {
 			time.Sleep(step.until - time.Duration(l.clock()-s.Clock))
 			synctest.Wait()
-			asn, _ := l.now().Latencies.Get("asn/1")
-			if l.now().Loads.Len() != step.loads || len(asn.Regions) != step.regions || len(l.done()) != step.calls {
-				t.Errorf("after %v: %d loads, %+v, %s", step.until, l.now().Loads.Len(), asn, l.kinds())
+			asn, _ := l.latest().Latencies.Get("asn/1")
+			if l.latest().Loads.Len() != step.loads || len(asn.Regions) != step.regions || len(l.proposals()) != step.calls {
+				t.Errorf("after %v: %d loads, %+v, %s", step.until, l.latest().Loads.Len(), asn, l.summary())
 			}
 		}
 	})

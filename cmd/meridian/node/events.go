@@ -13,57 +13,57 @@ import (
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
-// backlog is how many events a node keeps for subscribers that reconnect.
-const backlog = 1024
+// maxEvents is how many events a node keeps for subscribers that reconnect.
+const maxEvents = 1024
 
-// events holds a node's recent events and wakes their subscribers.
-type events struct {
+// eventLog holds a node's recent events and wakes their subscribers.
+type eventLog struct {
 	node string
 
-	mu    sync.Mutex
-	seq   uint64
-	ring  []policy.Event                  // oldest first; only the last backlog entries are served
-	added chan struct{}                   // closed when an event is added
-	edges map[string][]policy.VerdictEdge // recent verdict changes by check, newest first
+	mu             sync.Mutex
+	seq            uint64
+	ring           []policy.Event                  // oldest first; only the last backlog entries are served
+	added          chan struct{}                   // closed when an event is added
+	verdictChanges map[string][]policy.VerdictEdge // recent verdict changes by check, newest first
 
-	keep func(policy.VerdictEdge) // saves a verdict change without blocking; may be nil
+	saveVerdictChange func(policy.VerdictEdge) // saves a verdict change without blocking; may be nil
 }
 
-// edgesKept is how many verdict changes a node remembers for each check.
-const edgesKept = 8
+// maxChangesPerCheck is how many verdict changes a node remembers for each check.
+const maxChangesPerCheck = 8
 
-// newEvents returns an empty log for the node with the given label.
-func newEvents(node string) *events {
+// newEventLog returns an empty log for the node with the given label.
+func newEventLog(node string) *eventLog {
 	// Sequence numbers keep growing across restarts, so a subscriber that reconnects misses no new event.
-	return &events{node: node, seq: uint64(time.Now().UnixMilli()) << 10, added: make(chan struct{}), edges: map[string][]policy.VerdictEdge{}}
+	return &eventLog{node: node, seq: uint64(time.Now().UnixMilli()) << 10, added: make(chan struct{}), verdictChanges: map[string][]policy.VerdictEdge{}}
 }
 
-// tell adds an event, setting its sequence number, time and node.
-func (e *events) tell(ev policy.Event) {
+// emit adds an event, setting its sequence number, time and node.
+func (e *eventLog) emit(ev policy.Event) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.seq++
 	ev.Seq, ev.At, ev.Node = e.seq, time.Now(), e.node
-	if e.ring = append(e.ring, ev); len(e.ring) >= 2*backlog { // trim rarely, so that a storm of verdicts does not copy it each time
-		e.ring = append(e.ring[:0:0], e.ring[len(e.ring)-backlog:]...)
+	if e.ring = append(e.ring, ev); len(e.ring) >= 2*maxEvents { // trim rarely, so that a storm of verdicts does not copy it each time
+		e.ring = append(e.ring[:0:0], e.ring[len(e.ring)-maxEvents:]...)
 	}
 	close(e.added)
 	e.added = make(chan struct{})
 }
 
 // since returns the events after seq, and a channel that is closed when there are more.
-func (e *events) since(seq uint64) ([]policy.Event, <-chan struct{}) {
+func (e *eventLog) since(seq uint64) ([]policy.Event, <-chan struct{}) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	i, first := len(e.ring), max(0, len(e.ring)-backlog)
+	i, first := len(e.ring), max(0, len(e.ring)-maxEvents)
 	for i > first && e.ring[i-1].Seq > seq {
 		i--
 	}
 	return append([]policy.Event(nil), e.ring[i:]...), e.added
 }
 
-// watch returns a channel of the events after seq, followed by new ones, until ctx is done.
-func (e *events) watch(ctx context.Context, seq uint64) <-chan policy.Event {
+// subscribe returns a channel of the events after seq, followed by new ones, until ctx is done.
+func (e *eventLog) subscribe(ctx context.Context, seq uint64) <-chan policy.Event {
 	out := make(chan policy.Event)
 	go func() {
 		defer close(out)
@@ -115,8 +115,8 @@ func stepText(s *policy.State, c, was policy.Control) string {
 	return fmt.Sprintf("%s of %s: %d %% of its traffic left (step %d of %d)", c.Action, c.Target, c.Kept(), c.Ramp.Done, len(c.Ramp.Steps))
 }
 
-// tellControls emits events for controls that were created, have advanced or have ended.
-func (e *events) tellControls(old, next *policy.State) {
+// emitControls emits events for controls that were created, have advanced or have ended.
+func (e *eventLog) emitControls(old, next *policy.State) {
 	for id, c := range next.Controls.All {
 		was, ok := old.Controls.Get(id)
 		text := ""
@@ -129,7 +129,7 @@ func (e *events) tellControls(old, next *policy.State) {
 			text = fmt.Sprintf("%s of %s: %s", c.Action, c.Target, wording.Named(next, c.Problem))
 		}
 		if text != "" {
-			e.tell(policy.Event{Type: "control", Index: next.Index, Object: "control/" + id, Data: c, Text: text})
+			e.emit(policy.Event{Type: "control", Index: next.Index, Object: "control/" + id, Data: c, Text: text})
 		}
 	}
 	for id, c := range old.Controls.All {
@@ -143,67 +143,67 @@ func (e *events) tellControls(old, next *policy.State) {
 		if c.Phase == policy.Returning && c.Problem != "" {
 			why = "rolled back: " + wording.Named(next, c.Problem)
 		}
-		e.tell(policy.Event{Type: "control", Index: next.Index, Object: "control/" + id, Data: c,
+		e.emit(policy.Event{Type: "control", Index: next.Index, Object: "control/" + id, Data: c,
 			Text: fmt.Sprintf("%s of %s %s", c.Action, c.Target, why)})
 	}
 }
 
-// tellChanges emits events for the differences between two consecutively published states.
-func (e *events) tellChanges(old, next *policy.State) {
+// emitChanges emits events for the differences between two consecutively published states.
+func (e *eventLog) emitChanges(old, next *policy.State) {
 	if old.Verdicts.Sum() != next.Verdicts.Sum() {
-		e.tellVerdicts(old, next)
+		e.emitVerdicts(old, next)
 	}
 	if old.Primaries.Sum() != next.Primaries.Sum() || old.Handovers.Sum() != next.Handovers.Sum() {
-		e.tellPrimaries(old, next)
+		e.emitPrimaries(old, next)
 	}
 	if old.Controls.Sum() != next.Controls.Sum() {
-		e.tellControls(old, next)
+		e.emitControls(old, next)
 	}
 	if old.Drills.Sum() != next.Drills.Sum() {
-		e.tellDrills(old, next)
+		e.emitDrills(old, next)
 	}
 	if old.Signals.Sum() != next.Signals.Sum() {
-		e.tellSignals(old, next)
+		e.emitSignals(old, next)
 	}
 	if old.Resolutions.Sum() != next.Resolutions.Sum() {
-		e.tellResolutions(old, next)
+		e.emitResolutions(old, next)
 	}
 	if old.ConfigRevision != next.ConfigRevision {
-		e.tell(policy.Event{Type: "config", Index: next.Index, Text: fmt.Sprintf("configuration changed (revision %d)", next.ConfigRevision)})
+		e.emit(policy.Event{Type: "config", Index: next.Index, Text: fmt.Sprintf("configuration changed (revision %d)", next.ConfigRevision)})
 	}
-	e.tellFetched(old, next)
-	e.tellSignings(old, next)
+	e.emitSecondaryZones(old, next)
+	e.emitSignings(old, next)
 	if old.Zones.Sum() != next.Zones.Sum() {
-		e.tellZones(old, next)
+		e.emitZones(old, next)
 	}
 	if old.Members.Sum() != next.Members.Sum() {
 		for id, m := range next.Members.All {
 			if was, ok := old.Members.Get(id); !ok {
-				e.tell(policy.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf("node %s has joined", m.Node)})
+				e.emit(policy.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf("node %s has joined", m.Node)})
 			} else if was.Voter != m.Voter {
 				text := "node %s is no longer a voter"
 				if m.Voter {
 					text = "node %s is now a voter"
 				}
-				e.tell(policy.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf(text, m.Node)})
+				e.emit(policy.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf(text, m.Node)})
 			} else if was.Absent != m.Absent {
 				text := "agent %s is reporting again, and its votes count"
 				if m.Absent {
 					text = "agent %s is absent: other vantages take over its probes"
 				}
-				e.tell(policy.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf(text, m.Node)})
+				e.emit(policy.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf(text, m.Node)})
 			}
 		}
 		for id, m := range old.Members.All {
 			if !next.Members.Has(id) {
-				e.tell(policy.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf("node %s was removed", m.Node)})
+				e.emit(policy.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf("node %s was removed", m.Node)})
 			}
 		}
 	}
 }
 
-// tellDrills emits events for drills that are new, have changed phase or have new timeline entries.
-func (e *events) tellDrills(old, next *policy.State) {
+// emitDrills emits events for drills that are new, have changed phase or have new timeline entries.
+func (e *eventLog) emitDrills(old, next *policy.State) {
 	for id, r := range next.Drills.All {
 		was, _ := old.Drills.Get(id)
 		if was.Seq == r.Seq && was.Phase == r.Phase {
@@ -215,72 +215,72 @@ func (e *events) tellDrills(old, next *policy.State) {
 		}
 		text := fmt.Sprintf("%s %s (%s) %s", kind, id, r.Plan.Name, wording.DrillPhase(r.Phase))
 		if n := len(r.Timeline); n > 0 {
-			if said := strings.TrimPrefix(wording.Named(next, r.Timeline[n-1].Text), r.Phase+": "); said != r.Phase {
-				text += ": " + said
+			if results := strings.TrimPrefix(wording.Named(next, r.Timeline[n-1].Text), r.Phase+": "); results != r.Phase {
+				text += ": " + results
 			}
 		}
-		e.tell(policy.Event{Type: "drill", Index: next.Index, Object: "drill/" + id, Text: text})
+		e.emit(policy.Event{Type: "drill", Index: next.Index, Object: "drill/" + id, Text: text})
 	}
 }
 
-// tellSignals emits events for signals that changed status, became stale or fresh, or were deleted.
-func (e *events) tellSignals(old, next *policy.State) {
-	tell := func(v policy.Signal, format string, args ...any) {
-		e.tell(policy.Event{Type: "signal", Index: next.Index, Object: policy.SignalVoice + v.Name, Data: v, Text: fmt.Sprintf("signal "+v.Name+" "+format, args...)})
+// emitSignals emits events for signals that changed status, became stale or fresh, or were deleted.
+func (e *eventLog) emitSignals(old, next *policy.State) {
+	emit := func(v policy.Signal, format string, args ...any) {
+		e.emit(policy.Event{Type: "signal", Index: next.Index, Object: policy.SignalVoice + v.Name, Data: v, Text: fmt.Sprintf("signal "+v.Name+" "+format, args...)})
 	}
 	for name, v := range next.Signals.All {
 		was, ok := old.Signals.Get(name)
 		switch {
 		case v.Stale && !was.Stale:
-			tell(v, "is stale: it was last set at %s and is valid for %v", time.Unix(0, v.At).UTC().Format(time.RFC3339), v.MaxAge)
+			emit(v, "is stale: it was last set at %s and is valid for %v", time.Unix(0, v.At).UTC().Format(time.RFC3339), v.MaxAge)
 		case v.Stale:
 		case !ok:
-			tell(v, "is %s, first set by %s%s", v.Status, wording.Actor(next, v.Actor), because(v.Reason))
+			emit(v, "is %s, first set by %s%s", v.Status, wording.Actor(next, v.Actor), reasonSuffix(v.Reason))
 		case v.Status != was.Status:
-			tell(v, "is %s (was %s), set by %s%s", v.Status, was.Status, wording.Actor(next, v.Actor), because(v.Reason))
+			emit(v, "is %s (was %s), set by %s%s", v.Status, was.Status, wording.Actor(next, v.Actor), reasonSuffix(v.Reason))
 		case was.Stale:
-			tell(v, "was refreshed by %s and is %s%s", wording.Actor(next, v.Actor), v.Status, because(v.Reason))
+			emit(v, "was refreshed by %s and is %s%s", wording.Actor(next, v.Actor), v.Status, reasonSuffix(v.Reason))
 		}
 	}
 	for name, v := range old.Signals.All {
 		if !next.Signals.Has(name) {
-			tell(v, "was deleted")
+			emit(v, "was deleted")
 		}
 	}
 }
 
-// because returns ": " and the reason, or "" if there is none.
-func because(reason string) string {
+// reasonSuffix returns ": " and the reason, or "" if there is none.
+func reasonSuffix(reason string) string {
 	if reason == "" {
 		return ""
 	}
 	return ": " + reason
 }
 
-// tellVerdicts emits events for verdicts that changed status or circuit state. The steps of a ramp produce none.
-func (e *events) tellVerdicts(old, next *policy.State) {
+// emitVerdicts emits events for verdicts that changed status or circuit state. The steps of a ramp produce none.
+func (e *eventLog) emitVerdicts(old, next *policy.State) {
 	for id, v := range next.Verdicts.All {
 		was, _ := old.Verdicts.Get(id)
 		if v.Resumed && !was.Resumed {
-			e.tell(policy.Event{Type: "verdict", Index: next.Index, Object: endpointOf(id), Data: v,
-				Text: fmt.Sprintf("%s was resumed: it comes up when the vantages agree", endpointOf(id))})
+			e.emit(policy.Event{Type: "verdict", Index: next.Index, Object: endpointOfCheck(id), Data: v,
+				Text: fmt.Sprintf("%s was resumed: it comes up when the vantages agree", endpointOfCheck(id))})
 		}
 		if was.Status == v.Status && was.Circuit() == v.Circuit() {
 			continue
 		}
 		edge := policy.VerdictEdge{Edge: policy.Edge{Verdict: v, Was: was.Status}, Circuit: v.Circuit(), Index: next.Index, At: time.Unix(0, next.Clock).UTC()}
-		endpoint := endpointOf(id)
+		endpoint := endpointOfCheck(id)
 		text := fmt.Sprintf("%s is back at full weight: circuit %s", endpoint, v.Circuit())
 		if was.Status != v.Status {
 			edge.At = time.Unix(0, v.Since).UTC()
-			text = fmt.Sprintf("%s is %s, was %s: circuit %s (%s)", endpoint, v.Status, was.Status, orUnknown(v.Circuit()), ballots(v))
+			text = fmt.Sprintf("%s is %s, was %s: circuit %s (%s)", endpoint, v.Status, was.Status, orUnknown(v.Circuit()), describeBallots(v))
 		}
-		e.remember(edge)
-		e.tell(policy.Event{Type: "verdict", Index: next.Index, Object: endpoint, Data: edge, Text: text})
+		e.recordVerdictChange(edge)
+		e.emit(policy.Event{Type: "verdict", Index: next.Index, Object: endpoint, Data: edge, Text: text})
 	}
 	if old.Verdicts.Len() > next.Verdicts.Len() {
 		e.mu.Lock()
-		maps.DeleteFunc(e.edges, func(id string, _ []policy.VerdictEdge) bool { return !next.Verdicts.Has(id) })
+		maps.DeleteFunc(e.verdictChanges, func(id string, _ []policy.VerdictEdge) bool { return !next.Verdicts.Has(id) })
 		e.mu.Unlock()
 	}
 }
@@ -292,50 +292,50 @@ func orUnknown(circuit string) string {
 	return circuit
 }
 
-// remember adds a verdict change to its check's recent history, and passes it on to be saved.
-func (e *events) remember(edge policy.VerdictEdge) {
-	if e.keep != nil {
-		e.keep(edge)
+// recordVerdictChange adds a verdict change to its check's recent history, and passes it on to be saved.
+func (e *eventLog) recordVerdictChange(edge policy.VerdictEdge) {
+	if e.saveVerdictChange != nil {
+		e.saveVerdictChange(edge)
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	kept := e.edges[edge.Check]
-	e.edges[edge.Check] = append([]policy.VerdictEdge{edge}, kept[:min(len(kept), edgesKept-1)]...)
+	kept := e.verdictChanges[edge.Check]
+	e.verdictChanges[edge.Check] = append([]policy.VerdictEdge{edge}, kept[:min(len(kept), maxChangesPerCheck-1)]...)
 }
 
-// edgesOf returns the latest changes of a check's verdict since this process started, newest first.
-func (e *events) edgesOf(check string) []policy.VerdictEdge {
+// recentChanges returns the latest changes of a check's verdict since this process started, newest first.
+func (e *eventLog) recentChanges(check string) []policy.VerdictEdge {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return e.edges[check] // the slice is replaced, never modified
+	return e.verdictChanges[check] // the slice is replaced, never modified
 }
 
-// tellZones emits events for zones that were created, changed or deleted.
-func (e *events) tellZones(old, next *policy.State) {
+// emitZones emits events for zones that were created, changed or deleted.
+func (e *eventLog) emitZones(old, next *policy.State) {
 	for key, z := range next.Zones.All {
 		if was, ok := old.Zones.Get(key); !ok || was.Rev != z.Rev {
-			e.tell(policy.Event{Type: "zone", Index: next.Index, Object: "zone/" + z.Name.String(),
+			e.emit(policy.Event{Type: "zone", Index: next.Index, Object: "zone/" + z.Name.String(),
 				Text: fmt.Sprintf("zone %s is at revision %d with %d records", z.Name, z.Rev, z.Records)})
 		}
 	}
 	for key, z := range old.Zones.All {
 		if !next.Zones.Has(key) {
-			e.tell(policy.Event{Type: "zone", Index: next.Index, Object: "zone/" + z.Name.String(), Text: fmt.Sprintf("zone %s was deleted", z.Name)})
+			e.emit(policy.Event{Type: "zone", Index: next.Index, Object: "zone/" + z.Name.String(), Text: fmt.Sprintf("zone %s was deleted", z.Name)})
 		}
 	}
 }
 
-// endpointOf returns the ID of the endpoint that a check ID refers to.
-func endpointOf(check string) string {
+// endpointOfCheck returns the ID of the endpoint that a check ID refers to.
+func endpointOfCheck(check string) string {
 	endpoint, _, _ := strings.Cut(check, "@")
 	return "endpoint/" + endpoint
 }
 
-// ballots summarizes the votes behind a verdict: how many vantages agreed and one error that they saw, or the signal
+// describeBallots summarizes the votes behind a verdict: how many vantages agreed and one error that they saw, or the signal
 // that decided it.
-func ballots(v policy.Verdict) string {
+func describeBallots(v policy.Verdict) string {
 	if b, ok := policy.SignalBallot(v.Ballots); ok {
-		return b.Vantage + because(b.Error)
+		return b.Vantage + reasonSuffix(b.Error)
 	}
 	agreed, saw := 0, ""
 	for _, b := range v.Ballots {

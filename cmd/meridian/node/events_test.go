@@ -12,13 +12,13 @@ import (
 )
 
 func TestEventsAreBoundedAndInOrder(t *testing.T) {
-	e := newEvents("ns1")
+	e := newEventLog("ns1")
 	first := e.seq
-	for i := range backlog + 10 {
-		e.tell(policy.Event{Type: "test", Index: uint64(i)})
+	for i := range maxEvents + 10 {
+		e.emit(policy.Event{Type: "test", Index: uint64(i)})
 	}
 	list, _ := e.since(0)
-	if len(list) != backlog || list[0].Index != 10 {
+	if len(list) != maxEvents || list[0].Index != 10 {
 		t.Fatalf("%d events, the first is %d", len(list), list[0].Index)
 	}
 	for i, ev := range list {
@@ -26,7 +26,7 @@ func TestEventsAreBoundedAndInOrder(t *testing.T) {
 			t.Fatalf("event %d is %+v", i, ev)
 		}
 	}
-	for after, want := range map[uint64]int{list[0].Seq: backlog - 1, list[backlog-3].Seq: 2, list[backlog-1].Seq: 0, 1 << 63: 0} {
+	for after, want := range map[uint64]int{list[0].Seq: maxEvents - 1, list[maxEvents-3].Seq: 2, list[maxEvents-1].Seq: 0, 1 << 63: 0} {
 		if rest, _ := e.since(after); len(rest) != want || want > 0 && rest[0].Seq != after+1 {
 			t.Errorf("after %d there are %d, want %d", after, len(rest), want)
 		}
@@ -36,15 +36,15 @@ func TestEventsAreBoundedAndInOrder(t *testing.T) {
 // A subscriber that reconnects after a restart gets the new process's events.
 func TestEventsGoOnAfterRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		old := newEvents("ns1")
+		old := newEventLog("ns1")
 		for range 5000 {
-			old.tell(policy.Event{Type: "old"})
+			old.emit(policy.Event{Type: "old"})
 		}
 		list, _ := old.since(0)
 		last := list[len(list)-1].Seq
 		time.Sleep(5 * time.Millisecond) // the restart
-		next := newEvents("ns1")
-		next.tell(policy.Event{Type: "new"})
+		next := newEventLog("ns1")
+		next.emit(policy.Event{Type: "new"})
 		if list, _ := next.since(last); len(list) != 1 {
 			t.Errorf("%d events after the restart", len(list))
 		}
@@ -53,13 +53,13 @@ func TestEventsGoOnAfterRestart(t *testing.T) {
 
 func TestEventsWatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		e := newEvents("ns1")
+		e := newEventLog("ns1")
 		for i := range 3 {
-			e.tell(policy.Event{Index: uint64(i)})
+			e.emit(policy.Event{Index: uint64(i)})
 		}
 		list, _ := e.since(0)
 		ctx, cancel := context.WithCancel(t.Context())
-		ch := e.watch(ctx, list[0].Seq) // the subscriber has seen the first
+		ch := e.subscribe(ctx, list[0].Seq) // the subscriber has seen the first
 		if ev := <-ch; ev.Index != 1 {
 			t.Errorf("resumes at %d", ev.Index)
 		}
@@ -72,11 +72,11 @@ func TestEventsWatch(t *testing.T) {
 			t.Errorf("told twice: %+v", ev)
 		default:
 		}
-		e.tell(policy.Event{Index: 3})
+		e.emit(policy.Event{Index: 3})
 		if ev := <-ch; ev.Index != 3 {
 			t.Errorf("a live one: %d", ev.Index)
 		}
-		e.tell(policy.Event{Index: 4}) // never read
+		e.emit(policy.Event{Index: 4}) // never read
 		synctest.Wait()
 		cancel()
 		synctest.Wait()
@@ -89,7 +89,7 @@ func TestEventsWatch(t *testing.T) {
 }
 
 func TestEventTexts(t *testing.T) {
-	base := stateWith(2)
+	base := newTestState(2)
 	base.Clock = 1000
 	ballots := []policy.Ballot{{Vantage: "ns1", Status: down, Error: "connection refused"}, {Vantage: "ns2", Absent: "silent"}, {Vantage: "ns3", Status: down}}
 	zone := policy.MustName("example.com")
@@ -243,8 +243,8 @@ func TestEventTexts(t *testing.T) {
 		}
 		next := old.Clone()
 		c.next(next)
-		e := newEvents("ns1")
-		e.tellChanges(old, next)
+		e := newEventLog("ns1")
+		e.emitChanges(old, next)
 		list, _ := e.since(0)
 		var got []string
 		for _, ev := range list {

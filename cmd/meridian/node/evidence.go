@@ -17,8 +17,8 @@ import (
 	"github.com/meridian-gtm/meridian/probes"
 )
 
-// evidenceWithin is how long another vantage has to return its samples.
-const evidenceWithin = time.Second
+// evidenceTimeout is how long another vantage has to return its samples.
+const evidenceTimeout = time.Second
 
 // evidenceService answers questions about the health of endpoints, from this node's data and from other vantages.
 type evidenceService struct {
@@ -27,7 +27,7 @@ type evidenceService struct {
 	state         func() *policy.State
 	peers         *rpcClient
 	vantage       *nodeVantage
-	past          *history.Store
+	store         *history.Store
 	snapshot      func() *snapshot.Snapshot               // returns the served snapshot, or nil
 	local         func() snapshot.Local                   // returns the node's local inputs
 	recentChanges func(check string) []policy.VerdictEdge // returns a check's latest verdict changes
@@ -35,13 +35,13 @@ type evidenceService struct {
 
 // Health returns the health of the endpoints that match accepts, ordered by pool. match sees everything but the
 // vantages' reports. Health makes no calls to other members.
-func (n *evidenceService) Health(take func(*policy.EndpointHealth) bool) []policy.EndpointHealth {
-	v := n.view()
+func (svc *evidenceService) Health(match func(*policy.EndpointHealth) bool) []policy.EndpointHealth {
+	v := svc.view()
 	var list []policy.EndpointHealth
 	for _, o := range v.state.Pools.All {
 		for i := range o.Spec.Endpoints {
-			if h := v.of(&o.Spec, &o.Spec.Endpoints[i]); take(&h) {
-				v.report(&h)
+			if h := v.endpointHealth(&o.Spec, &o.Spec.Endpoints[i]); match(&h) {
+				v.addReports(&h)
 				list = append(list, h)
 			}
 		}
@@ -52,32 +52,32 @@ func (n *evidenceService) Health(take func(*policy.EndpointHealth) bool) []polic
 // Certificates returns the certificates that endpoints presented to this node's probes.
 func (n *Node) Certificates() []policy.SeenCertificate { return n.vantage.prober.Certificates() }
 
-// view holds the inputs for reading endpoints' health at one moment.
-type view struct {
-	state  *policy.State
-	snap   *snapshot.Snapshot // may be nil
-	forces policy.Forces
-	checks *checkList
-	prober *probes.Prober // may be nil
-	now    int64
-	voices func() []health.Heard // lazy, because no endpoint may match
+// healthView holds the inputs for reading endpoints' health at one moment.
+type healthView struct {
+	state    *policy.State
+	snap     *snapshot.Snapshot // may be nil
+	forces   policy.Forces
+	checks   *checkList
+	prober   *probes.Prober // may be nil
+	now      int64
+	opinions func() []health.Heard // lazy, because no endpoint may match
 }
 
 // view captures the current inputs.
-func (n *evidenceService) view() *view {
-	s := n.state()
-	checks := n.vantage.checks(s)
-	local := n.local()
-	return &view{
-		state: s, snap: n.snapshot(), forces: s.WithControls(local.Controls).Forces(""), checks: checks, prober: n.vantage.prober, now: max(s.Clock, time.Now().UnixNano()),
-		voices: sync.OnceValue(func() []health.Heard {
-			return slices.DeleteFunc(n.vantage.hearing.all(s, checks), func(v health.Heard) bool { m, _ := s.Members.Get(v.Vantage); return m.Absent })
+func (svc *evidenceService) view() *healthView {
+	s := svc.state()
+	checks := svc.vantage.checks(s)
+	local := svc.local()
+	return &healthView{
+		state: s, snap: svc.snapshot(), forces: s.WithControls(local.Controls).Forces(""), checks: checks, prober: svc.vantage.prober, now: max(s.Clock, time.Now().UnixNano()),
+		opinions: sync.OnceValue(func() []health.Heard {
+			return slices.DeleteFunc(svc.vantage.reports.opinions(s, checks), func(v health.Heard) bool { m, _ := s.Members.Get(v.Vantage); return m.Absent })
 		}),
 	}
 }
 
-// of returns an endpoint's health, without the vantages' reports.
-func (v *view) of(pool *policy.Pool, e *policy.Endpoint) policy.EndpointHealth {
+// endpointHealth returns an endpoint's health, without the vantages' reports.
+func (v *healthView) endpointHealth(pool *policy.Pool, e *policy.Endpoint) policy.EndpointHealth {
 	is := v.state.Health(pool, e, nil)
 	h := policy.EndpointHealth{
 		Endpoint: policy.EndpointID(pool.Name, e.Name), Pool: pool.Name, Region: e.RegionOr(pool),
@@ -86,7 +86,7 @@ func (v *view) of(pool *policy.Pool, e *policy.Endpoint) policy.EndpointHealth {
 	if is.Since != 0 {
 		h.Since = time.Unix(0, is.Since)
 	}
-	for _, at := range v.checks.of[h.Endpoint] {
+	for _, at := range v.checks.byEndpoint[h.Endpoint] {
 		h.Checks = append(h.Checks, v.state.HealthOf(&v.checks.checks[at], v.now))
 		if c := &v.checks.checks[at]; h.Warning == "" && followsRedirects(*c) && v.prober != nil {
 			h.Warning = v.prober.Warning(c.ID)
@@ -109,24 +109,24 @@ func (v *view) of(pool *policy.Pool, e *policy.Endpoint) policy.EndpointHealth {
 		h.Effective = "drained"
 	}
 	h.Judge()
-	if v.stands(&h) {
+	if v.isHealthyStandby(&h) {
 		h.State = policy.Up.String()
 	}
 	return h
 }
 
-// stands reports whether an endpoint is a healthy standby, which is down only because a monitor requires the primary.
-func (v *view) stands(h *policy.EndpointHealth) bool {
+// isHealthyStandby reports whether an endpoint is a healthy standby, which is down only because a monitor requires the primary.
+func (v *healthView) isHealthyStandby(h *policy.EndpointHealth) bool {
 	return h.State == policy.Down.String() && h.Role == policy.RoleReplica && h.Measured == policy.Down && !slices.ContainsFunc(h.Checks, func(c policy.CheckHealth) bool {
 		m, ok := v.state.Monitors.Get(c.Monitor)
 		return c.Verdict.Status == policy.Down && !(ok && m.Spec.WantsPrimary())
 	})
 }
 
-// report adds the vantages' opinions and the replication lag to h.
-func (v *view) report(h *policy.EndpointHealth) {
-	for i, at := range v.checks.of[h.Endpoint] {
-		h.Checks[i].Reports = append(h.Checks[i].Reports, voicesOn(v.voices(), at)...)
+// addReports adds the vantages' opinions and the replication lag to h.
+func (v *healthView) addReports(h *policy.EndpointHealth) {
+	for i, at := range v.checks.byEndpoint[h.Endpoint] {
+		h.Checks[i].Reports = append(h.Checks[i].Reports, opinionsOn(v.opinions(), at)...)
 	}
 	h.Lag = medianLag(h.Checks)
 }
@@ -148,10 +148,10 @@ func medianLag(checks []policy.CheckHealth) *policy.Duration {
 	return &lags[len(lags)/2]
 }
 
-// voicesOn returns the vantages' opinions of the check at a position in the check list, sorted by vantage.
-func voicesOn(voices []health.Heard, check int) []policy.HealthVoice {
+// opinionsOn returns the vantages' opinions of the check at a position in the check list, sorted by vantage.
+func opinionsOn(opinions []health.Heard, check int) []policy.HealthVoice {
 	var list []policy.HealthVoice
-	for _, v := range voices {
+	for _, v := range opinions {
 		o := &v.Opinions[check]
 		if *o == (policy.Opinion{}) {
 			continue
@@ -169,8 +169,8 @@ func voicesOn(voices []health.Heard, check int) []policy.HealthVoice {
 	return list
 }
 
-// endpoint returns an endpoint and its pool by ID, which is "endpoint/POOL/NAME" or "POOL/NAME".
-func endpoint(s *policy.State, id string) (*policy.Pool, *policy.Endpoint, error) {
+// endpointByID returns an endpoint and its pool by ID, which is "endpoint/POOL/NAME" or "POOL/NAME".
+func endpointByID(s *policy.State, id string) (*policy.Pool, *policy.Endpoint, error) {
 	pool, name, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
 	if o, ok := s.Pools.Get(pool); ok {
 		for i := range o.Spec.Endpoints {
@@ -184,34 +184,34 @@ func endpoint(s *policy.State, id string) (*policy.Pool, *policy.Endpoint, error
 
 // Evidence returns an endpoint's health in full: the result of Health, the samples of every vantage that answers within
 // a second, and the recent verdict changes that this node has seen.
-func (n *evidenceService) Evidence(ctx context.Context, id string) (policy.EndpointHealth, error) {
-	v := n.view()
-	pool, e, err := endpoint(v.state, id)
+func (svc *evidenceService) Evidence(ctx context.Context, id string) (policy.EndpointHealth, error) {
+	v := svc.view()
+	pool, e, err := endpointByID(v.state, id)
 	if err != nil {
 		return policy.EndpointHealth{}, err
 	}
-	h := v.of(pool, e)
-	v.report(&h)
-	var ask evidenceRequest
-	for _, at := range v.checks.of[h.Endpoint] {
+	h := v.endpointHealth(pool, e)
+	v.addReports(&h)
+	var req evidenceRequest
+	for _, at := range v.checks.byEndpoint[h.Endpoint] {
 		if c := &v.checks.checks[at]; c.Monitor.Signal == nil { // signals have no samples
-			ask.Checks = append(ask.Checks, c.ID)
+			req.Checks = append(req.Checks, c.ID)
 		}
 	}
-	var answers []reply[evidenceAnswer]
-	if len(ask.Checks) > 0 {
-		answers = n.gather(ctx, v.state, ask)
+	var answers []reply[evidenceReply]
+	if len(req.Checks) > 0 {
+		answers = svc.gatherSamples(ctx, v.state, req)
 	}
 	for i := range h.Checks {
 		c := &h.Checks[i]
-		c.History = n.recentChanges(c.Check)
-		if !slices.Contains(ask.Checks, c.Check) {
+		c.History = svc.recentChanges(c.Check)
+		if !slices.Contains(req.Checks, c.Check) {
 			continue
 		}
 		for _, r := range answers {
-			seen := policy.VantageEvidence{Vantage: r.Node, Samples: r.said[c.Check]}
+			seen := policy.VantageEvidence{Vantage: r.Node, Samples: r.value[c.Check]}
 			if r.err != nil {
-				seen.Error = unreachable(r.err)
+				seen.Error = unreachableText(r.err)
 			}
 			if seen.Samples == nil {
 				seen.Samples = []policy.Evidence{}
@@ -227,37 +227,37 @@ type evidenceRequest struct {
 	Checks []string `json:"checks"`
 }
 
-// evidenceAnswer holds a vantage's recent samples by check ID.
-type evidenceAnswer map[string][]policy.Evidence
+// evidenceReply holds a vantage's recent samples by check ID.
+type evidenceReply map[string][]policy.Evidence
 
-// gather asks all vantages for their samples, and returns the replies sorted by label.
-func (n *evidenceService) gather(ctx context.Context, s *policy.State, ask evidenceRequest) []reply[evidenceAnswer] {
-	members := vantagesOf(s)
+// gatherSamples asks all vantages for their samples, and returns the replies sorted by label.
+func (svc *evidenceService) gatherSamples(ctx context.Context, s *policy.State, req evidenceRequest) []reply[evidenceReply] {
+	members := vantageMembers(s)
 	slices.SortFunc(members, func(a, b policy.Member) int {
 		return cmp.Or(strings.Compare(a.Node, b.Node), strings.Compare(a.ID, b.ID))
 	})
-	return askAll(ctx, n.peers, members, evidenceWithin, "evidence", ask, func(context.Context) (evidenceAnswer, error) { return evidence(n.vantage.prober, ask), nil })
+	return broadcast(ctx, svc.peers, members, evidenceTimeout, "evidence", req, func(context.Context) (evidenceReply, error) { return collectEvidence(svc.vantage.prober, req), nil })
 }
 
-// unreachable returns a short message for a vantage that did not answer.
-func unreachable(err error) string { return health.Clip("unreachable: " + err.Error()) }
+// unreachableText returns a short message for a vantage that did not answer.
+func unreachableText(err error) string { return health.Clip("unreachable: " + err.Error()) }
 
-// evidence returns a prober's recent samples of the requested checks.
-func evidence(p *probes.Prober, ask evidenceRequest) evidenceAnswer {
-	answer := evidenceAnswer{}
-	for _, check := range ask.Checks {
+// collectEvidence returns a prober's recent samples of the requested checks.
+func collectEvidence(p *probes.Prober, req evidenceRequest) evidenceReply {
+	answer := evidenceReply{}
+	for _, check := range req.Checks {
 		answer[check] = p.Evidence(check)
 	}
 	return answer
 }
 
-// askedEvidence serves another node's request for a prober's samples.
-func askedEvidence(p *probes.Prober, body []byte) ([]byte, error) {
-	var ask evidenceRequest
-	if err := json.Unmarshal(body, &ask); err != nil {
+// handleEvidence serves another node's request for a prober's samples.
+func handleEvidence(p *probes.Prober, body []byte) ([]byte, error) {
+	var req evidenceRequest
+	if err := json.Unmarshal(body, &req); err != nil {
 		return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
 	}
-	return json.Marshal(evidence(p, ask))
+	return json.Marshal(collectEvidence(p, req))
 }
 
 // followsRedirects reports whether a check follows HTTP redirects.

@@ -15,8 +15,8 @@ import (
 	"github.com/meridian-gtm/meridian/probes"
 )
 
-// seeing returns the service of node m1 for a state, with a prober that is not running.
-func seeing(t *testing.T, s *policy.State) *evidenceService {
+// newTestService returns the service of node m1 for a state, with a prober that is not running.
+func newTestService(t *testing.T, s *policy.State) *evidenceService {
 	t.Helper()
 	p, err := probes.New(probes.Config{Kinds: map[string]probes.Kind{"tcp": func(context.Context, probes.Target) policy.Sample {
 		return policy.Sample{OK: true, Took: 7}
@@ -24,19 +24,19 @@ func seeing(t *testing.T, s *policy.State) *evidenceService {
 	if err != nil {
 		t.Fatal(err)
 	}
-	id, reports := func() string { return "m1" }, newHearing()
+	id, reports := func() string { return "m1" }, newReportTable()
 	return &evidenceService{
 		node: "ns1", id: id, state: func() *policy.State { return s },
-		peers: &rpcClient{self: id, silence: reports.silence}, vantage: &nodeVantage{hearing: reports, prober: p},
+		peers: &rpcClient{self: id, silence: reports.silence}, vantage: &nodeVantage{reports: reports, prober: p},
 		snapshot: func() *snapshot.Snapshot { return nil }, local: func() snapshot.Local { return snapshot.Local{} },
 		recentChanges: func(string) []policy.VerdictEdge { return nil },
 	}
 }
 
-func TestHealthAsksNobody(t *testing.T) {
-	s := judged(stateWith(3), map[string]policy.Status{"web/a@tcp": up, "web/b@tcp": down})
-	n := seeing(t, s)
-	n.vantage.hearing.take(saying(s, "m2", 1, up, down, unknown))
+func TestHealthUsesLocalDataOnly(t *testing.T) {
+	s := withVerdicts(newTestState(3), map[string]policy.Status{"web/a@tcp": up, "web/b@tcp": down})
+	n := newTestService(t, s)
+	n.vantage.reports.add(reportOf(s, "m2", 1, up, down, unknown))
 	list := n.Health(func(*policy.EndpointHealth) bool { return true })
 	var got []string
 	for _, h := range list {
@@ -51,20 +51,20 @@ func TestHealthAsksNobody(t *testing.T) {
 }
 
 // A standby is down for answers if a monitor requires the primary, but its state is up unless another check fails.
-func TestAStandbyIsWell(t *testing.T) {
-	s := stateWith(1)
+func TestHealthyStandbyIsUp(t *testing.T) {
+	s := newTestState(1)
 	s.Monitors.Set("db", policy.Object[policy.Monitor]{Rev: 1, Spec: policy.Monitor{Name: "db", Postgres: &policy.DatabaseCheck{User: "u", Role: policy.RolePrimary}}})
 	pool, _ := s.Pools.Get("web")
 	pool.Spec.Monitor, pool.Spec.Monitors = "", &policy.MonitorSet{All: []string{"db", "tcp"}}
 	s.Pools.Set("web", pool)
-	s = judged(s, map[string]policy.Status{"web/a@db": up, "web/a@tcp": up, "web/b@db": down, "web/b@tcp": up, "web/c@db": down, "web/c@tcp": down})
+	s = withVerdicts(s, map[string]policy.Status{"web/a@db": up, "web/a@tcp": up, "web/b@db": down, "web/b@tcp": up, "web/c@db": down, "web/c@tcp": down})
 	for id, role := range map[string]string{"web/a@db": policy.RolePrimary, "web/b@db": policy.RoleReplica, "web/c@db": policy.RoleReplica} {
 		v, _ := s.Verdicts.Get(id)
 		v.Standing = &policy.Standing{Role: role}
 		s.Verdicts.Set(id, v)
 	}
 	var got []string
-	for _, h := range seeing(t, s).Health(func(*policy.EndpointHealth) bool { return true }) {
+	for _, h := range newTestService(t, s).Health(func(*policy.EndpointHealth) bool { return true }) {
 		got = append(got, fmt.Sprint(h.Endpoint, " ", h.Effective, " ", h.State))
 	}
 	if text := strings.Join(got, ", "); text != "endpoint/web/a up up, endpoint/web/b down up, endpoint/web/c down down" {
@@ -74,11 +74,11 @@ func TestAStandbyIsWell(t *testing.T) {
 
 // The metrics of databases, as docs/metrics.md lists them.
 func TestPrimaryMetrics(t *testing.T) {
-	s := stateWith(1)
+	s := newTestState(1)
 	s.Primaries.Set("web", policy.Primary{Endpoint: "a", Rivals: []string{"b"}})
 	s.Primaries.Set("gone", policy.Primary{Endpoint: "a"})
 	registry := prometheus.NewPedanticRegistry()
-	registry.MustRegister(primaryMetrics{seeing(t, s)})
+	registry.MustRegister(primaryMetrics{newTestService(t, s)})
 	families, err := registry.Gather()
 	if err != nil {
 		t.Fatal(err)
@@ -95,10 +95,10 @@ func TestPrimaryMetrics(t *testing.T) {
 }
 
 func TestProbeIsRefused(t *testing.T) {
-	s := stateWith(2)
+	s := newTestState(2)
 	loose := policy.Pool{Name: "loose", Endpoints: []policy.Endpoint{{Name: "a"}}}
 	s.Pools.Set("loose", policy.Object[policy.Pool]{Spec: loose})
-	n := seeing(t, s)
+	n := newTestService(t, s)
 	for name, c := range map[string]struct {
 		endpoint, vantage, monitor string
 		kind                       policy.Kind
@@ -124,24 +124,24 @@ func TestProbeIsRefused(t *testing.T) {
 }
 
 // A peer can request only a known check at its current revision.
-func TestAskedProbe(t *testing.T) {
-	s := stateWith(2)
-	n := seeing(t, s)
+func TestHandleProbe(t *testing.T) {
+	s := newTestState(2)
+	n := newTestService(t, s)
 	c := s.Checks()[0]
-	ask := func(r probeRequest) ([]byte, error) {
+	req := func(r probeRequest) ([]byte, error) {
 		body, err := json.Marshal(r)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return askedProbe(t.Context(), n.vantage.prober, n.vantage.checks(s).get, body)
+		return handleProbe(t.Context(), n.vantage.prober, n.vantage.checks(s).get, body)
 	}
-	if _, err := ask(probeRequest{c.ID, c.Key + 1}); policy.KindOf(err) != policy.Conflict {
+	if _, err := req(probeRequest{c.ID, c.Key + 1}); policy.KindOf(err) != policy.Conflict {
 		t.Errorf("at another revision: %v", err)
 	}
-	if _, err := ask(probeRequest{"web/x@tcp", c.Key}); policy.KindOf(err) != policy.Conflict {
+	if _, err := req(probeRequest{"web/x@tcp", c.Key}); policy.KindOf(err) != policy.Conflict {
 		t.Errorf("of no check: %v", err)
 	}
-	answer, err := ask(probeRequest{c.ID, c.Key})
+	answer, err := req(probeRequest{c.ID, c.Key})
 	var r policy.ProbeResult
 	if err != nil || json.Unmarshal(answer, &r) != nil || r.Check != c.ID || !r.Evidence.OK {
 		t.Errorf("%s, %v", answer, err)
@@ -149,25 +149,25 @@ func TestAskedProbe(t *testing.T) {
 }
 
 // A node remembers the latest changes of each verdict, with their ballots, and forgets deleted checks.
-func TestEdgesAreRemembered(t *testing.T) {
-	e := newEvents("ns1")
-	s := stateWith(1)
+func TestRecentVerdictChanges(t *testing.T) {
+	e := newEventLog("ns1")
+	s := newTestState(1)
 	for i := range 20 {
-		next := at(s, s.Index+1)
+		next := atIndex(s, s.Index+1)
 		next.Verdicts.Set("web/a@tcp", policy.Verdict{
 			Check: "web/a@tcp", Status: []policy.Status{down, up}[i%2], Ramp: 100, Since: int64(i), Ballots: []policy.Ballot{{Vantage: "ns1"}},
 		})
-		e.tellChanges(s, next)
+		e.emitChanges(s, next)
 		s = next
 	}
-	list := e.edgesOf("web/a@tcp")
-	if len(list) != edgesKept || list[0].Status != up || list[0].Was != down || list[0].Circuit != "closed" || list[0].Index != s.Index || len(list[7].Ballots) != 1 || list[7].Since != 12 {
+	list := e.recentChanges("web/a@tcp")
+	if len(list) != maxChangesPerCheck || list[0].Status != up || list[0].Was != down || list[0].Circuit != "closed" || list[0].Index != s.Index || len(list[7].Ballots) != 1 || list[7].Since != 12 {
 		t.Errorf("%+v", list)
 	}
-	next := at(s, s.Index+1)
+	next := atIndex(s, s.Index+1)
 	next.Verdicts.Delete("web/a@tcp")
-	e.tellChanges(s, next)
-	if len(e.edges) != 0 {
-		t.Errorf("a check that is gone is remembered: %v", e.edges)
+	e.emitChanges(s, next)
+	if len(e.verdictChanges) != 0 {
+		t.Errorf("a check that is gone is remembered: %v", e.verdictChanges)
 	}
 }

@@ -9,9 +9,11 @@ import (
 
 // These methods give the external test, which needs a whole node, access to an agent's internals.
 
-func (a *agentImpl) testPort() *peer.Port                             { return a.port }
-func (a *agentImpl) testSecret(name string) (string, error)           { return a.secret(name) }
-func (a *agentImpl) testSelf() policy.Member                          { return a.self() }
-func (a *agentImpl) testPages() string                                { return a.pages.Addr().String() }
-func (a *agentImpl) testRenew(ctx context.Context, addr string) error { return a.renew(ctx, addr) }
-func (a *agentImpl) testAssigned() bool                               { return a.task.Load() != nil }
+func (a *agentImpl) testPort() *peer.Port                   { return a.port }
+func (a *agentImpl) testSecret(name string) (string, error) { return a.secret(name) }
+func (a *agentImpl) testSelf() policy.Member                { return a.ownRecord() }
+func (a *agentImpl) testPages() string                      { return a.statusListener.Addr().String() }
+func (a *agentImpl) testRenew(ctx context.Context, addr string) error {
+	return a.renewCertificate(ctx, addr)
+}
+func (a *agentImpl) testAssigned() bool { return a.assignment.Load() != nil }

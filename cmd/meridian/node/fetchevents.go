@@ -8,11 +8,11 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// maxTroubledZones is how many secondary zones are named at once. One dead primary can affect thousands.
-const maxTroubledZones = 10
+// maxZonesListed is how many secondary zones are named at once. One dead primary can affect thousands.
+const maxZonesListed = 10
 
-// fetchTrouble describes the problem of a secondary zone, or returns "" if it has none.
-func fetchTrouble(f *policy.Fetched) string {
+// secondaryZoneProblem describes the problem of a secondary zone, or returns "" if it has none.
+func secondaryZoneProblem(f *policy.Fetched) string {
 	switch {
 	case f.Expired && f.Problem == "":
 		return fmt.Sprintf("secondary zone %s has expired and answers SERVFAIL", f.Zone)
@@ -30,59 +30,59 @@ func fetchTrouble(f *policy.Fetched) string {
 	return ""
 }
 
-// troubledZones adds the problems of secondary zones to a.
-func troubledZones(s *policy.State, a *policy.Amiss) {
+// addSecondaryZones adds the problems of secondary zones to a.
+func addSecondaryZones(s *policy.State, a *policy.Amiss) {
 	count := map[bool]int{}
 	for _, f := range s.Fetched.Refs {
-		text, critical, add := fetchTrouble(f), f.Expired || f.Blocked, a.Warn
+		text, critical, add := secondaryZoneProblem(f), f.Expired || f.Blocked, a.Warn
 		if text == "" || f.Held {
 			continue
 		}
 		if critical {
 			add = a.Alarm
 		}
-		if count[critical]++; count[critical] <= maxTroubledZones {
+		if count[critical]++; count[critical] <= maxZonesListed {
 			add("%s", text)
 		}
 	}
-	if max(count[true], count[false]) > maxTroubledZones {
+	if max(count[true], count[false]) > maxZonesListed {
 		a.Warn("%d secondary zones need attention in total; see meridian zone secondary status", count[true]+count[false])
 	}
 }
 
-// tellFetched emits events for secondary zones whose problem began, changed or ended, and for records that became
+// emitSecondaryZones emits events for secondary zones whose problem began, changed or ended, and for records that became
 // hidden.
-func (e *events) tellFetched(old, next *policy.State) {
-	told, transferred := 0, false
-	tell := func(zone policy.Name, text string) {
-		if told++; told <= maxTroubledZones {
-			e.tell(policy.Event{Type: "zone", Index: next.Index, Object: "zone/" + zone.String(), Text: text})
+func (e *eventLog) emitSecondaryZones(old, next *policy.State) {
+	reply, transferred := 0, false
+	emit := func(zone policy.Name, text string) {
+		if reply++; reply <= maxZonesListed {
+			e.emit(policy.Event{Type: "zone", Index: next.Index, Object: "zone/" + zone.String(), Text: text})
 		}
 	}
 	for _, key := range next.Fetched.Touched(old.Fetched) {
 		was, _ := old.Fetched.Get(key)
 		is, ok := next.Fetched.Get(key)
 		transferred = transferred || is.Transferred > was.Transferred
-		switch text := fetchTrouble(&is); {
-		case !ok || text == fetchTrouble(&was):
+		switch text := secondaryZoneProblem(&is); {
+		case !ok || text == secondaryZoneProblem(&was):
 		case text == "":
-			tell(is.Zone, fmt.Sprintf("secondary zone %s is up to date again", is.Zone))
+			emit(is.Zone, fmt.Sprintf("secondary zone %s is up to date again", is.Zone))
 		default:
-			tell(is.Zone, text)
+			emit(is.Zone, text)
 		}
 	}
 	if transferred {
 		for _, o := range impact.Overrides(old, next) {
 			if z := next.ZoneFor(o.Name); z != nil {
-				tell(z.Name, o.String())
+				emit(z.Name, o.String())
 			}
 		}
 		for _, h := range newlyHidden(old, next) {
-			tell(h.Zone, snapshot.HiddenWarnings([]policy.HiddenSet{h})[0])
+			emit(h.Zone, snapshot.HiddenWarnings([]policy.HiddenSet{h})[0])
 		}
 	}
-	if more := told - maxTroubledZones; more > 0 {
-		e.tell(policy.Event{Type: "zone", Index: next.Index, Text: fmt.Sprintf("%d more changes in secondary zones; see meridian zone secondary status", more)})
+	if more := reply - maxZonesListed; more > 0 {
+		e.emit(policy.Event{Type: "zone", Index: next.Index, Text: fmt.Sprintf("%d more changes in secondary zones; see meridian zone secondary status", more)})
 	}
 }
 

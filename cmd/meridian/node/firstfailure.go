@@ -8,14 +8,14 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// firstFailed returns when the first probe failed in the failure that led to a decision, or 0 if no vantage saw it begin.
-func (n *clusterEnv) firstFailed(ctx context.Context, endpoint string, decided int64) (first int64) {
-	h, err := n.evidence(ctx, endpoint)
+// failureOnset returns when the first probe failed in the failure that led to a decision, or 0 if no vantage saw it begin.
+func (env *clusterEnv) failureOnset(ctx context.Context, endpoint string, decided int64) (first int64) {
+	h, err := env.evidence(ctx, endpoint)
 	if err != nil {
 		return 0
 	}
 	for _, c := range h.Checks {
-		o, _ := n.state().Monitors.Get(c.Monitor)
+		o, _ := env.state().Monitors.Get(c.Monitor)
 		at := onset(c.Samples, time.Duration(o.Spec.WithDefaults().Interval), decided)
 		if c.Verdict.Since == decided {
 			return at

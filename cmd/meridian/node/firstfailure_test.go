@@ -35,14 +35,14 @@ func TestFirstFailure(t *testing.T) {
 
 func TestLeaderlessPeriods(t *testing.T) {
 	at := func(s int64) time.Time { return time.Unix(s, 0) }
-	node := func(changes ...int64) reply[ledTold] {
-		var log ledLog
+	node := func(changes ...int64) reply[leaderPeriodsReply] {
+		var log leaderLog
 		for i, s := range changes {
-			log.note(i%2 == 0, at(s))
+			log.record(i%2 == 0, at(s))
 		}
-		return reply[ledTold]{said: log.tell(at(100)), got: at(100)}
+		return reply[leaderPeriodsReply]{value: log.ages(at(100)), receivedAt: at(100)}
 	}
-	got := leaderlessPeriods([]reply[ledTold]{node(1, 10, 30, 50, 71), node(2, 51, 70), node(80)})
+	got := leaderlessPeriods([]reply[leaderPeriodsReply]{node(1, 10, 30, 50, 71), node(2, 51, 70), node(80)})
 	if want := []policy.Period{{To: at(1)}, {From: at(51), To: at(70)}}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
@@ -50,21 +50,21 @@ func TestLeaderlessPeriods(t *testing.T) {
 
 func TestRestartIsNoTimeOfPublication(t *testing.T) {
 	started := time.Unix(1000, 0)
-	e := departed{cause: policy.LeftVerdict, by: "check/us/a@web", decided: started.Add(-time.Minute).UnixNano(), left: started.Add(time.Second)}
-	if !e.missed(started) {
+	e := departureEntry{cause: policy.LeftVerdict, by: "check/us/a@web", decided: started.Add(-time.Minute).UnixNano(), leftAt: started.Add(time.Second)}
+	if !e.predatesProcess(started) {
 		t.Error("the restart counts as the node's removal")
 	}
-	if e.last = e.left; e.missed(started) {
+	if e.lastAnswer = e.leftAt; e.predatesProcess(started) {
 		t.Error("answers after the restart do not count")
 	}
 }
 
-func TestOutagesHeadProblems(t *testing.T) {
+func TestOutagesComeFirst(t *testing.T) {
 	var a policy.Amiss
 	a.Warn("a warning")
 	a.Alarm("an alarm")
 	now := int64(time.Hour)
-	outagesFirst(&a, []safety.Outage{{Service: "db", Pool: "db", Since: now - int64(time.Second)}, {Service: "www"}}, now)
+	prependOutages(&a, []safety.Outage{{Service: "db", Pool: "db", Since: now - int64(time.Second)}, {Service: "www"}}, now)
 	if len(a.Critical) != 2 || len(a.Warnings) != 3 || !strings.HasPrefix(a.Warnings[0], "service www") || !slices.Equal(a.Warnings[:2], a.Critical) {
 		t.Errorf("got %+v", a)
 	}

@@ -14,36 +14,36 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// foundAfter is how long a node listens for a cluster that it belonged to before it creates a new one. Members call
+// bootstrapDelay is how long a node listens for a cluster that it belonged to before it creates a new one. Members call
 // each other several times a second.
-const foundAfter = 3 * time.Second
+const bootstrapDelay = 3 * time.Second
 
-// wanted reports whether a node configured with bootstrap should join an existing cluster instead. A first node that
+// shouldJoinExisting reports whether a node configured with bootstrap should join an existing cluster instead. A first node that
 // has lost its disk still has that setting, and would otherwise create a second cluster. It detects the old one by the
 // members' incoming calls, which name their cluster, and by asking the addresses in cluster.join.
-func (n *manager) wanted(ctx context.Context) (bool, error) {
-	if n.cfg.Cluster.WaitForPeers { // first, because an interrupted join leaves files behind
-		if exists, err := n.awaitPeers(ctx); exists || err != nil {
+func (member *manager) shouldJoinExisting(ctx context.Context) (bool, error) {
+	if member.config.Cluster.WaitForPeers { // first, because an interrupted join leaves files behind
+		if exists, err := member.awaitPeers(ctx); exists || err != nil {
 			return exists, err
 		}
 	}
-	if err := n.empty(); err != nil {
+	if err := member.checkDataDirEmpty(); err != nil {
 		return false, err
 	}
-	limit, cancel := context.WithTimeout(ctx, foundAfter)
+	limit, cancel := context.WithTimeout(ctx, bootstrapDelay)
 	defer cancel()
-	met := make(chan peer.Visitor, len(n.cfg.Cluster.Join)+1)
+	met := make(chan peer.Visitor, len(member.config.Cluster.Join)+1)
 	var looking sync.WaitGroup
-	for _, addr := range n.cfg.Cluster.Join {
+	for _, addr := range member.config.Cluster.Join {
 		looking.Go(func() {
 			if v, err := peer.Visit(limit, addr); err == nil {
 				met <- v
 			}
 		})
 	}
-	if ip, _ := address(new(policy.Problems), "", n.cfg.Cluster.Advertise); !ip.IsLoopback() {
+	if ip, _ := validateAddress(new(policy.Problems), "", member.config.Cluster.Advertise); !ip.IsLoopback() {
 		looking.Go(func() {
-			if v, ok := n.port.Visitor(limit); ok {
+			if v, ok := member.port.Visitor(limit); ok {
 				met <- v
 			}
 		})
@@ -56,18 +56,18 @@ func (n *manager) wanted(ctx context.Context) (bool, error) {
 	switch {
 	case !ok:
 		return false, ctx.Err()
-	case len(n.cfg.Cluster.Join) == 0:
+	case len(member.config.Cluster.Join) == 0:
 		return false, policy.Errorf(policy.Conflict, "ignoring bootstrap: true: a node of cluster %s is calling from %s, so this node was a member and has lost its data. To rejoin, "+
 			"list the cluster ports of running nodes in cluster.join, remove bootstrap, and start it with MERIDIAN_TOKEN. To create a new cluster anyway, choose another port in cluster.listen", v.Cluster, v.From)
 	}
-	n.log.Warn("ignoring bootstrap: true: joining the existing cluster", "cluster", v.Cluster, "node", v.From)
+	member.log.Warn("ignoring bootstrap: true: joining the existing cluster", "cluster", v.Cluster, "node", v.From)
 	return true, nil
 }
 
-// found creates the keys and admin token of a new one-node cluster, and returns the change that initializes it.
-func (n *manager) found() (*change.Change, error) {
-	clusterID, seal := randomID(), random(32)
-	token, record, err := newToken(n.token)
+// bootstrapCluster creates the keys and admin token of a new one-node cluster, and returns the change that initializes it.
+func (m *manager) bootstrapCluster() (*change.Change, error) {
+	clusterID, seal := randomID(), randomBytes(32)
+	token, record, err := newAdminToken(m.token)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +76,7 @@ func (n *manager) found() (*change.Change, error) {
 		return nil, err
 	}
 	id := randomID()
-	key, csr, err := newRequest(id)
+	key, csr, err := newKeyAndRequest(id)
 	if err != nil {
 		return nil, err
 	}
@@ -84,39 +84,39 @@ func (n *manager) found() (*change.Change, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := n.keeper.keep(id, clusterID, authority.Certificate, cert, key, seal); err != nil {
+	if err := m.dir.saveIdentity(id, clusterID, authority.Certificate, cert, key, seal); err != nil {
 		return nil, err
 	}
-	sealedCA, err := n.keeper.Seal(authorityKey, authority.Key)
+	sealedCA, err := m.dir.Seal(authorityKeyName, authority.Key)
 	if err != nil {
 		return nil, err
 	}
-	joinKey, err := n.keeper.Seal("join/"+record.ID, peer.JoinKey(token))
+	joinKey, err := m.dir.Seal("join/"+record.ID, peer.JoinKey(token))
 	if err != nil {
 		return nil, err
 	}
-	if err := n.keeper.write(tokenFile, []byte(token+"\n")); err != nil {
+	if err := m.dir.write(tokenFile, []byte(token+"\n")); err != nil {
 		return nil, err
 	}
-	if err := n.keeper.write(idFile, []byte(id)); err != nil {
+	if err := m.dir.write(serverIDFile, []byte(id)); err != nil {
 		return nil, err
 	}
-	identity, err := n.keeper.identity(id)
+	identity, err := m.dir.loadIdentity(id)
 	if err != nil {
 		return nil, err
 	}
-	n.assume(identity)
-	if n.token == "" && n.notify != nil {
-		line := "The admin token is in " + n.keeper.path(tokenFile)
-		if n.terminal {
-			line = fmt.Sprintf("admin token (kept in %s): %s", n.keeper.path(tokenFile), token)
+	m.useIdentity(identity)
+	if m.token == "" && m.notify != nil {
+		conn := "The admin token is in " + m.dir.path(tokenFile)
+		if m.terminal {
+			conn = fmt.Sprintf("admin token (kept in %s): %s", m.dir.path(tokenFile), token)
 		}
-		n.notify(line)
+		m.notify(conn)
 	}
-	member := n.self()
+	member := m.ownRecord()
 	member.Voter = true
 	return &change.Change{
-		Request: "init-" + clusterID, Actor: "node/" + n.cfg.Node, Clock: time.Now().UnixNano(),
+		Request: "init-" + clusterID, Actor: "node/" + m.config.Node, Clock: time.Now().UnixNano(),
 		Body: change.InitCluster{
 			Cluster: policy.Cluster{ID: clusterID, CA: authority.Certificate, CAKey: sealedCA, JoinKeys: map[string][]byte{record.ID: joinKey}},
 			Member:  member, Token: record, Feature: policy.FeatureLevel,
@@ -124,15 +124,15 @@ func (n *manager) found() (*change.Change, error) {
 	}, nil
 }
 
-// empty returns an error if the data directory holds anything that a previous cluster may have left.
-func (n *manager) empty() error {
-	list, err := os.ReadDir(n.cfg.DataDir)
+// checkDataDirEmpty returns an error if the data directory holds anything that a previous cluster may have left.
+func (member *manager) checkDataDirEmpty() error {
+	list, err := os.ReadDir(member.config.DataDir)
 	if err != nil {
 		return err
 	}
 	for _, f := range list {
-		if !slices.Contains([]string{journalDir, historyDir, windowFile, glassTokenFile, actsFile, temporaryFile, crashloop.File, policy.SocketName, "lost+found"}, f.Name()) { // every start may create these
-			return policy.Errorf(policy.Conflict, "bootstrap: true needs an empty data directory, but %s contains %s; move it away to start a new cluster, or restore the whole directory to keep the old one", n.cfg.DataDir, f.Name())
+		if !slices.Contains([]string{journalDir, historyDir, windowFile, breakGlassTokenFile, auditFile, temporaryCertFile, crashloop.File, policy.SocketName, "lost+found"}, f.Name()) { // every start may create these
+			return policy.Errorf(policy.Conflict, "bootstrap: true needs an empty data directory, but %s contains %s; move it away to start a new cluster, or restore the whole directory to keep the old one", member.config.DataDir, f.Name())
 		}
 	}
 	return nil

@@ -11,8 +11,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
-// geodata combines the location database and the ASN database, which are reloaded separately.
-type geodata struct {
+// geoDatabases combines the location database and the ASN database, which are reloaded separately.
+type geoDatabases struct {
 	set func(*geo.Table)
 
 	mu    sync.Mutex
@@ -21,7 +21,7 @@ type geodata struct {
 }
 
 // use replaces whichever database is not nil, and publishes the combination.
-func (g *geodata) use(table *geo.Table, asns *geo.ASNs) {
+func (g *geoDatabases) use(table *geo.Table, asns *geo.ASNs) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if table != nil {
@@ -35,16 +35,16 @@ func (g *geodata) use(table *geo.Table, asns *geo.ASNs) {
 
 // openGeo loads the configured location database, or the embedded country data, and the ASN database if there is one.
 // It passes the result to set, and returns watchers that do so again when a file changes.
-func openGeo(cfg Geo, set func(*geo.Table), log *slog.Logger) (list []*watched, err error) {
-	g := &geodata{set: set}
-	database := &geofile{file: cfg.Database, read: func(name string, data []byte) error {
+func openGeo(cfg Geo, set func(*geo.Table), log *slog.Logger) (list []*fileWatcher, err error) {
+	g := &geoDatabases{set: set}
+	database := &databaseFile{file: cfg.Database, read: func(name string, data []byte) error {
 		t, err := geo.Load(data, name)
 		if err == nil {
 			g.use(t, nil)
 		}
 		return err
 	}}
-	numbers := &geofile{file: cfg.ASN, read: func(name string, data []byte) error {
+	numbers := &databaseFile{file: cfg.ASN, read: func(name string, data []byte) error {
 		a, err := geo.LoadASN(name, data)
 		if err == nil {
 			g.use(nil, a)
@@ -58,15 +58,15 @@ func openGeo(cfg Geo, set func(*geo.Table), log *slog.Logger) (list []*watched, 
 		}
 		g.use(t, nil)
 	} else {
-		w := &watched{what: "the geographic database", files: []string{cfg.Database}, load: database.load, log: log}
-		if err := w.start(); err != nil {
+		w := &fileWatcher{description: "the geographic database", files: []string{cfg.Database}, load: database.load, log: log}
+		if err := w.loadFirst(); err != nil {
 			return nil, fmt.Errorf("geo.database: %w", err)
 		}
 		list = append(list, w)
 	}
 	if cfg.ASN != "" {
-		w := &watched{what: "the ASN database", files: []string{cfg.ASN}, load: numbers.load, log: log}
-		if err := w.start(); err != nil {
+		w := &fileWatcher{description: "the ASN database", files: []string{cfg.ASN}, load: numbers.load, log: log}
+		if err := w.loadFirst(); err != nil {
 			return nil, fmt.Errorf("geo.asn: %w", err)
 		}
 		list = append(list, w)
@@ -74,15 +74,15 @@ func openGeo(cfg Geo, set func(*geo.Table), log *slog.Logger) (list []*watched, 
 	return list, nil
 }
 
-// geofile is a database file, with the checksum of the content last loaded.
-type geofile struct {
+// databaseFile is a database file, with the checksum of the content last loaded.
+type databaseFile struct {
 	file string
 	read func(name string, data []byte) error
 	sum  [32]byte
 }
 
 // load parses the file if its content has changed.
-func (f *geofile) load() (changed bool, err error) {
+func (f *databaseFile) load() (changed bool, err error) {
 	data, err := os.ReadFile(f.file)
 	if err != nil {
 		return false, err

@@ -49,7 +49,7 @@ func geoFile(t *testing.T, databaseType string, record mmdbtype.Map) []byte {
 
 // geoWatch records the databases that the watchers load, and their log.
 type geoWatch struct {
-	watched []*watched
+	watched []*fileWatcher
 	sets    int
 	now     *geo.Table
 	log     bytes.Buffer
@@ -62,9 +62,9 @@ func watchGeo(cfg Geo) (*geoWatch, error) {
 	return w, err
 }
 
-func (w *geoWatch) look() {
+func (w *geoWatch) poll() {
 	for _, f := range w.watched {
-		f.look()
+		f.reloadIfChanged()
 	}
 }
 
@@ -127,7 +127,7 @@ func TestGeodataFollowsItsFile(t *testing.T) {
 		}, "JP", 4, 0},
 	} {
 		c.do()
-		w.look()
+		w.poll()
 		if got := w.errors(); w.country() != c.country || w.sets != c.sets || got != c.errors {
 			t.Fatalf("step %d: in %s after %d sets with %d errors told; want %s, %d, %d", i, w.country(), w.sets, got, c.country, c.sets, c.errors)
 		}
@@ -208,7 +208,7 @@ func TestGeodataHasAnASNFile(t *testing.T) {
 		{func() { write(cfg.Database, countryFile(t, "DE")) }, "DE", 64501, 0},
 	} {
 		c.do()
-		w.look()
+		w.poll()
 		if f := w.now.Find(netip.MustParseAddr("192.0.2.1")); f.Place.Country != c.country || f.ASN != c.asn || w.errors() != c.errors {
 			t.Fatalf("step %d: %+v, want %s of AS%d", i, f, c.country, c.asn)
 		}

@@ -7,21 +7,21 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// handleDNS gives the DNS server its handlers for updates, NOTIFY and transfers.
-func (n *Node) handleDNS() {
+// registerDNSHandlers gives the DNS server its handlers for updates, NOTIFY and transfers.
+func (n *Node) registerDNSHandlers() {
 	updates := update.New(n, n.log, n.registry)
 	n.dns.Handle(dnsserver.Handlers{
 		Keys:     n.tsigKey,
-		Notify:   n.fetching.notify,
+		Notify:   n.incoming.handleNotify,
 		Rejected: updates.Rejected,
 		Transfer: n.outgoing.Serve,
 		Update:   updates.Handle,
 	})
 }
 
-// handsOff reports whether a state has TSIG keys, secondaries or secondary zones, without which those handlers have
+// needsHandOff reports whether a state has TSIG keys, secondaries or secondary zones, without which those handlers have
 // nothing to do.
-func handsOff(s *policy.State) bool {
+func needsHandOff(s *policy.State) bool {
 	return s.TSIGKeys.Len()+s.Editions.Len()+s.Fetched.Len() > 0
 }
 
@@ -36,7 +36,7 @@ func (n *Node) tsigKey(name policy.Name) *tsig.Key {
 		if len(sealed) == 0 {
 			continue
 		}
-		secret, err := n.keeper.open(stored.SealName(), sealed)
+		secret, err := n.dir.unseal(stored.SealName(), sealed)
 		if err != nil {
 			return nil
 		}

@@ -9,17 +9,17 @@ import (
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
-// hearing holds the latest report of every vantage, including this node.
-type hearing struct {
+// reportTable holds the latest report of every vantage, including this node.
+type reportTable struct {
 	mu    sync.Mutex
-	last  map[string]*heard // by member ID
-	fresh chan struct{}     // signalled when a report has a changed opinion
+	last  map[string]*receivedReport // by member ID
+	fresh chan struct{}              // signalled when a report has a changed opinion
 
-	missed map[string]time.Time // for members that have never reported: when a report was first expected
+	expectedSince map[string]time.Time // for members that have never reported: when a report was first expected
 }
 
-// heard is a vantage's latest report, with its time of arrival.
-type heard struct {
+// receivedReport is a vantage's latest report, with its time of arrival.
+type receivedReport struct {
 	report policy.Report
 	at     time.Time // monotonic
 
@@ -29,29 +29,29 @@ type heard struct {
 	opinions []policy.Opinion
 }
 
-// newHearing returns an empty table.
-func newHearing() *hearing {
-	return &hearing{last: map[string]*heard{}, fresh: make(chan struct{}, 1), missed: map[string]time.Time{}}
+// newReportTable returns an empty table.
+func newReportTable() *reportTable {
+	return &reportTable{last: map[string]*receivedReport{}, fresh: make(chan struct{}, 1), expectedSince: map[string]time.Time{}}
 }
 
 // changed returns a channel that is signalled when a report has a changed opinion.
-func (h *hearing) changed() <-chan struct{} { return h.fresh }
+func (t *reportTable) changed() <-chan struct{} { return t.fresh }
 
-// take stores a report, unless a later one from the same process is already there. It returns the keys of the checks
+// add stores a report, unless a later one from the same process is already there. It returns the keys of the checks
 // that have started to fail since the vantage's last report.
-func (h *hearing) take(r policy.Report) (suspected []uint64) {
+func (t *reportTable) add(r policy.Report) (suspected []uint64) {
 	if r.Vantage == "" {
 		return nil // a node that has not joined yet has no vote
 	}
-	h.mu.Lock()
-	old, ok := h.last[r.Vantage]
+	t.mu.Lock()
+	old, ok := t.last[r.Vantage]
 	if ok && old.report.Boot == r.Boot && old.report.Seq >= r.Seq {
-		h.mu.Unlock()
+		t.mu.Unlock()
 		return nil
 	}
-	h.last[r.Vantage] = &heard{report: r, at: time.Now()}
-	delete(h.missed, r.Vantage)
-	h.mu.Unlock()
+	t.last[r.Vantage] = &receivedReport{report: r, at: time.Now()}
+	delete(t.expectedSince, r.Vantage)
+	t.mu.Unlock()
 	if ok {
 		suspected = health.Suspicions(&old.report, &r)
 	}
@@ -59,7 +59,7 @@ func (h *hearing) take(r policy.Report) (suspected []uint64) {
 		return suspected // nothing to recount; the leader's own tick handles ageing
 	}
 	select {
-	case h.fresh <- struct{}{}:
+	case t.fresh <- struct{}{}:
 	default:
 	}
 	return suspected
@@ -79,19 +79,19 @@ func sameOpinions(a, b policy.Report) bool {
 	return true
 }
 
-// all returns each member's opinions in the order of checks, with the age of its report.
-func (h *hearing) all(s *policy.State, checks *checkList) []health.Heard {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	list := make([]health.Heard, 0, len(h.last))
+// opinions returns each member's opinions in the order of checks, with the age of its report.
+func (t *reportTable) opinions(s *policy.State, checks *checkList) []health.Heard {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	list := make([]health.Heard, 0, len(t.last))
 	var ignored []string
 	if s.Drills.Len() > 0 {
 		ignored = s.IgnoredVantages(time.Now().UnixNano())
 	}
-	for id, v := range h.last {
+	for id, v := range t.last {
 		m, ok := s.Members.Get(id)
 		if !ok { // removed, or not known here yet, in which case it soon reports again
-			delete(h.last, id)
+			delete(t.last, id)
 			continue
 		}
 		if slices.Contains(ignored, m.Node) { // a drill simulates its silence
@@ -108,11 +108,11 @@ func (h *hearing) all(s *policy.State, checks *checkList) []health.Heard {
 }
 
 // ages returns the age of each vantage's latest report, by member ID.
-func (h *hearing) ages() map[string]policy.Duration {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	ages := make(map[string]policy.Duration, len(h.last))
-	for id, v := range h.last {
+func (t *reportTable) ages() map[string]policy.Duration {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	ages := make(map[string]policy.Duration, len(t.last))
+	for id, v := range t.last {
 		ages[id] = policy.Duration(time.Since(v.at))
 	}
 	return ages
@@ -123,48 +123,48 @@ func (h *hearing) ages() map[string]policy.Duration {
 const silentAfter = 3 * time.Second
 
 // silence returns how long a member has been silent, or 0 if that is no longer than silentAfter.
-func (h *hearing) silence(id string) time.Duration {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if d := h.quiet(id); d > silentAfter {
+func (t *reportTable) silence(id string) time.Duration {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if d := t.sinceLastReport(id); d > silentAfter {
 		return d
 	}
 	return 0
 }
 
 // present lists, without opinions, the members that reported within health.StandInAfter or have not had the time yet.
-func (h *hearing) present(s *policy.State) (list []health.Heard) {
+func (t *reportTable) present(s *policy.State) (list []health.Heard) {
 	var ignored []string
 	if s.Drills.Len() > 0 {
 		ignored = s.IgnoredVantages(time.Now().UnixNano())
 	}
-	h.mu.Lock()
-	defer h.mu.Unlock()
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	for id, m := range s.Members.All {
-		if policy.Duration(h.quiet(id)) <= health.StandInAfter && !slices.Contains(ignored, m.Node) {
-			list = append(list, health.Heard{Vantage: id, Abstaining: h.last[id] != nil && h.last[id].report.Abstaining})
+		if policy.Duration(t.sinceLastReport(id)) <= health.StandInAfter && !slices.Contains(ignored, m.Node) {
+			list = append(list, health.Heard{Vantage: id, Abstaining: t.last[id] != nil && t.last[id].report.Abstaining})
 		}
 	}
 	return list
 }
 
-// quiet returns the time since a member's last report, or since one was first expected. The caller must hold h.mu.
-func (h *hearing) quiet(id string) time.Duration {
-	since, ok := h.missed[id]
-	if v := h.last[id]; v != nil {
+// sinceLastReport returns the time since a member's last report, or since one was first expected. The caller must hold h.mu.
+func (t *reportTable) sinceLastReport(id string) time.Duration {
+	since, ok := t.expectedSince[id]
+	if v := t.last[id]; v != nil {
 		since = v.at
 	} else if !ok { // either that member or this node is new
 		since = time.Now()
-		h.missed[id] = since
+		t.expectedSince[id] = since
 	}
 	return time.Since(since)
 }
 
-// lately reports for each assigned vantage whether it has a fresh report.
-func lately(list []health.Assigned, voices []health.Heard) []bool {
+// freshVantages reports for each assigned vantage whether it has a fresh report.
+func freshVantages(list []health.Assigned, opinions []health.Heard) []bool {
 	heard := make([]bool, len(list))
 	for i, a := range list {
-		for _, v := range voices {
+		for _, v := range opinions {
 			heard[i] = heard[i] || v.Vantage == a.ID && v.Age <= health.DefaultFreshFor
 		}
 	}

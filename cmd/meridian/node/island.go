@@ -23,27 +23,27 @@ type island struct {
 	until   time.Time                 // after a leader returns: when its verdicts alone apply again
 }
 
-// afterLeader is how long the island's verdicts outlast the return of a leader, so that the leader can decide on fresh
+// leaderReturnGrace is how long the island's verdicts outlast the return of a leader, so that the leader can decide on fresh
 // reports first.
-const afterLeader = time.Duration(health.DefaultFreshFor) + 2*time.Second
+const leaderReturnGrace = time.Duration(health.DefaultFreshFor) + 2*time.Second
 
 // step updates the island's verdicts. It returns the checks that only this node considers down, and whether that set
 // changed.
-func (i *island) step(s *policy.State, list *checkList, voices []health.Heard, leaderless time.Duration, blind bool, now time.Time) (down map[string]bool, changed bool) {
+func (i *island) step(s *policy.State, list *checkList, opinions []health.Heard, leaderless time.Duration, abstaining bool, now time.Time) (down map[string]bool, changed bool) {
 	if leaderless < i.grace {
-		return i.leave(s, list, voices, now)
+		return i.leave(s, list, opinions, now)
 	}
 	i.until = time.Time{}
-	if blind {
+	if abstaining {
 		return i.down, false
 	}
 	if i.state == nil || i.base != s.Index {
 		i.state, i.base = s.Clone(), s.Index // i.down stays in use until it is recomputed
 	}
 	rule := list.rule(true)
-	rule.Only = lately(list.vantages, voices)
+	rule.Only = freshVantages(list.vantages, opinions)
 	clock := s.Clock + int64(leaderless) // only differences matter: hold-downs and ramps go on
-	edges := health.Step(i.state, list.checks, voices, rule, clock)
+	edges := health.Step(i.state, list.checks, opinions, rule, clock)
 	if len(edges) > 0 {
 		next := i.state.Clone()
 		for _, e := range edges {
@@ -56,7 +56,7 @@ func (i *island) step(s *policy.State, list *checkList, voices []health.Heard, l
 		c := &list.checks[at]
 		agreed, _ := s.Verdicts.Get(c.ID)
 		local, _ := i.state.Verdicts.Get(c.ID)
-		own, others := i.opinions(voices, at)
+		own, others := i.opinions(opinions, at)
 		if own == policy.Down && others == policy.Up && !list.assignedTo(at, i.self) {
 			own = policy.Unknown // a stand-in may have no route to the endpoint
 		}
@@ -64,48 +64,48 @@ func (i *island) step(s *policy.State, list *checkList, voices []health.Heard, l
 			down[c.ID] = true
 		}
 		if agreed.Status == policy.Down || down[c.ID] {
-			i.rank(c, local, own, others, clock)
+			i.rankFallback(c, local, own, others, clock)
 		}
 	}
-	return i.set(down)
+	return i.setDown(down)
 }
 
 // leave ends island mode once a leader has been back for long enough. Until then, a removal ends as soon as the
 // leader agrees with it or this node's own probes pass.
-func (i *island) leave(s *policy.State, list *checkList, voices []health.Heard, now time.Time) (map[string]bool, bool) {
+func (i *island) leave(s *policy.State, list *checkList, opinions []health.Heard, now time.Time) (map[string]bool, bool) {
 	if i.until.IsZero() {
-		i.until = now.Add(afterLeader)
+		i.until = now.Add(leaderReturnGrace)
 	}
 	if len(i.down)+len(i.passing) == 0 || now.After(i.until) {
 		i.state, i.passing = nil, nil
-		return i.set(nil)
+		return i.setDown(nil)
 	}
 	left := map[string]bool{}
 	i.passing = map[string]steer.Fallback{}
 	for at := range list.checks {
 		c := &list.checks[at]
 		v, _ := s.Verdicts.Get(c.ID)
-		own, others := i.opinions(voices, at)
+		own, others := i.opinions(opinions, at)
 		if v.Status != policy.Down && i.down[c.ID] && own != policy.Up {
 			left[c.ID] = true
 		}
 		// The others may have been cut off too, or their reports may not reach this node: the verdict stands unless all contradict it.
-		if v.Status == policy.Up && (others == policy.Unknown || slices.ContainsFunc(voices, func(h health.Heard) bool {
+		if v.Status == policy.Up && (others == policy.Unknown || slices.ContainsFunc(opinions, func(h health.Heard) bool {
 			return h.Age <= health.DefaultFreshFor && at < len(h.Opinions) && h.Opinions[at].Status == policy.Up
 		})) {
 			others = policy.Up
 		}
 		if v.Status == policy.Down || left[c.ID] {
-			i.rank(c, v, own, others, s.Clock)
+			i.rankFallback(c, v, own, others, s.Clock)
 		}
 	}
-	return i.set(left)
+	return i.setDown(left)
 }
 
 // opinions returns this node's opinion of a check, and the majority opinion of the other vantages with fresh reports.
-func (i *island) opinions(voices []health.Heard, check int) (own, others policy.Status) {
+func (i *island) opinions(opinions []health.Heard, check int) (own, others policy.Status) {
 	var votes [policy.Down + 1]int
-	for _, v := range voices {
+	for _, v := range opinions {
 		switch {
 		case v.Age > health.DefaultFreshFor || v.Abstaining || check >= len(v.Opinions):
 		case v.Vantage == i.self:
@@ -123,9 +123,9 @@ func (i *island) opinions(voices []health.Heard, check int) (own, others policy.
 	return own, others
 }
 
-// rank records how good a fallback the endpoint of a down check is. Without any opinion, its replicated verdict
+// rankFallback records how good a fallback the endpoint of a down check is. Without any opinion, its replicated verdict
 // decides.
-func (i *island) rank(c *policy.Check, v policy.Verdict, own, others policy.Status, clock int64) {
+func (i *island) rankFallback(c *policy.Check, v policy.Verdict, own, others policy.Status, clock int64) {
 	fenced := c.Monitor.Exclusive && v.Status == policy.Down && v.Waits != policy.WaitsForPenalty
 	switch {
 	case own == policy.Unknown && others == policy.Unknown:
@@ -140,8 +140,8 @@ func (i *island) rank(c *policy.Check, v policy.Verdict, own, others policy.Stat
 	}
 }
 
-// set replaces the set of down checks, and returns it with whether it changed.
-func (i *island) set(down map[string]bool) (map[string]bool, bool) {
+// setDown replaces the set of down checks, and returns it with whether it changed.
+func (i *island) setDown(down map[string]bool) (map[string]bool, bool) {
 	if maps.Equal(down, i.down) {
 		return i.down, false
 	}

@@ -12,22 +12,22 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// acmeAPI reports whether the API uses the ACME certificate. Certificate files take precedence.
-func (c *Config) acmeAPI() bool { return c.ACME.Serves(acme.API) && c.API.TLS == nil }
+// ACMEForAPI reports whether the API uses the ACME certificate. Certificate files take precedence.
+func (c *Config) ACMEForAPI() bool { return c.ACME.Serves(acme.API) && c.API.TLS == nil }
 
-// acmeDNS reports whether DNS over TLS uses the ACME certificate. Certificate files take precedence.
-func (c *Config) acmeDNS() bool {
+// ACMEForDNS reports whether DNS over TLS uses the ACME certificate. Certificate files take precedence.
+func (c *Config) ACMEForDNS() bool {
 	t := c.DNS.TLS
 	return c.ACME.Serves(acme.DNS) && len(t.Listen) > 0 && t.Cert == "" && t.Key == ""
 }
 
 // HTTPS reports whether the API uses TLS.
-func (c *Config) HTTPS() bool { return c.API.TLS != nil || c.acmeAPI() }
+func (c *Config) HTTPS() bool { return c.API.TLS != nil || c.ACMEForAPI() }
 
 // validateDNS is DNS.Validate, but needs no certificate files if ACME provides the certificate.
 func (c *Config) validateDNS() error {
 	dns := c.DNS
-	if c.acmeDNS() {
+	if c.ACMEForDNS() {
 		dns.TLS.Certificate = func() *tls.Certificate { return nil }
 	}
 	return dns.Validate()
@@ -39,9 +39,9 @@ func (c *Config) validateACME(p *policy.Problems) {
 		return
 	case c.Role == RoleAgent:
 		p.Add("/acme", "an agent does not serve TLS; remove acme")
-	case !c.acmeAPI() && !c.acmeDNS():
+	case !c.ACMEForAPI() && !c.ACMEForDNS():
 		p.Add("/acme", "no listener would use the certificate; check acme.for, remove the certificate files, or set dns.tls.listen")
-	case c.acmeAPI() && c.API.Insecure && len(c.ACME.For) == 0:
+	case c.ACMEForAPI() && c.API.Insecure && len(c.ACME.For) == 0:
 		p.Add("/acme", "this turns on HTTPS for the API; remove api.insecure, or keep plain HTTP with for: [dns]")
 	}
 	c.ACME.Validate(p)
@@ -57,24 +57,24 @@ func (n *Node) openACME() (err error) {
 	}
 	cert := new(certificate)
 	n.acme, err = acme.New(n.cfg.ACME, acme.Node{
-		Label: n.cfg.Node, Log: n.log, State: n.State, Propose: n.Propose, Seal: n.keeper.Seal, Open: n.keeper.open, Behind: n.serversBehind,
+		Label: n.cfg.Node, Log: n.log, State: n.State, Propose: n.Propose, Seal: n.dir.Seal, Open: n.dir.unseal, Behind: n.serversBehind,
 		Use: func(issued *tls.Certificate) {
 			cert.set(issued)
-			_ = n.keeper.remove(temporaryFile) // it does no harm if it stays
+			_ = n.dir.remove(temporaryCertFile) // it does no harm if it stays
 		},
 	})
 	if err != nil {
 		return err
 	}
-	if n.cfg.acmeAPI() {
+	if n.cfg.ACMEForAPI() {
 		n.apiCert = cert
-		n.registry.MustRegister(expiry("api", n.acme.Expires))
+		n.registry.MustRegister(expiryGauge("api", n.acme.Expires))
 	}
-	if n.cfg.acmeDNS() {
+	if n.cfg.ACMEForDNS() {
 		n.dnsCert = cert
-		n.registry.MustRegister(expiry("dns", n.acme.Expires))
+		n.registry.MustRegister(expiryGauge("dns", n.acme.Expires))
 	}
-	if n.journal.journalled != nil && n.acme.Take(n.journal.journalled) == nil && cert.current() != nil {
+	if n.journal.initial != nil && n.acme.Take(n.journal.initial) == nil && cert.current() != nil {
 		return nil
 	}
 	temporary, err := n.acme.Temporary()
@@ -82,12 +82,12 @@ func (n *Node) openACME() (err error) {
 		return err
 	}
 	cert.set(temporary)
-	n.log.Info("serving a self-signed certificate until ACME issues one; pass its file to --ca", "file", n.keeper.path(temporaryFile))
-	return n.keeper.write(temporaryFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: temporary.Leaf.Raw}))
+	n.log.Info("serving a self-signed certificate until ACME issues one; pass its file to --ca", "file", n.dir.path(temporaryCertFile))
+	return n.dir.write(temporaryCertFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: temporary.Leaf.Raw}))
 }
 
-// keepCertificate obtains and renews the ACME certificate, if one is configured, until ctx is done.
-func (n *Node) keepCertificate(ctx context.Context) error {
+// runACME obtains and renews the ACME certificate, if one is configured, until ctx is done.
+func (n *Node) runACME(ctx context.Context) error {
 	if n.acme != nil {
 		n.acme.Run(ctx)
 	}

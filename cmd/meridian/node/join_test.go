@@ -14,8 +14,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// fails runs a node that must stop by itself, and returns its error.
-func fails(t *testing.T, cfg Config, token string) error {
+// runUntilError runs a node that must stop by itself, and returns its error.
+func runUntilError(t *testing.T, cfg Config, token string) error {
 	t.Helper()
 	if err := cfg.Complete(); err != nil {
 		t.Fatal(err)
@@ -35,12 +35,12 @@ func fails(t *testing.T, cfg Config, token string) error {
 }
 
 // Each misconfigured start fails with a message that gives the remedy, and leaves the cluster unchanged.
-func TestWrongStarts(t *testing.T) {
+func TestMisconfiguredStarts(t *testing.T) {
 	first := nodeConfig(t, "ns1")
-	n1, _ := runs(t, first)
+	n1, _ := startNode(t, first)
 	eventually(t, "the cluster is there and hears itself", func() bool {
 		m, ok := memberOf(n1, "ns1")
-		return ok && n1.members.hears(m.ID)
+		return ok && n1.members.reportedRecently(m.ID)
 	})
 	for name, c := range map[string]struct {
 		cfg   func() Config
@@ -62,14 +62,14 @@ func TestWrongStarts(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg := c.cfg()
-			err := fails(t, cfg, c.token)
+			err := runUntilError(t, cfg, c.token)
 			if !strings.Contains(err.Error(), c.want) || c.kind != "" && policy.KindOf(err) != c.kind {
 				t.Errorf("%v (%v), want %q", err, policy.KindOf(err), c.want)
 			}
 			if c.token != "" && strings.Contains(err.Error(), c.token) {
 				t.Error("the reason repeats the token")
 			}
-			for _, f := range []string{idFile, clusterFile, sealFile} {
+			for _, f := range []string{serverIDFile, clusterIDFile, clusterKeyFile} {
 				if _, err := os.Stat(filepath.Join(cfg.DataDir, f)); !errors.Is(err, os.ErrNotExist) {
 					t.Errorf("it has left %s behind", f)
 				}
@@ -77,15 +77,15 @@ func TestWrongStarts(t *testing.T) {
 		})
 	}
 	t.Run("a label in use", func(t *testing.T) {
-		n, stop := runs(t, nodeConfig(t, "ns1", first.Cluster.Listen)) // it could be ns1 with a wiped disk, so it keeps trying for a while
+		n, stop := startNode(t, nodeConfig(t, "ns1", first.Cluster.Listen)) // it could be ns1 with a wiped disk, so it keeps trying for a while
 		eventually(t, "it says why it does not join", func() bool {
 			return strings.Contains(n.Cluster(t.Context()).Problem, `a node "ns1" is in the cluster and alive`)
 		})
 		err := policy.Errorf(policy.Conflict, "in use")
-		if n.members.hopeless(err, time.Now()) || !n.members.hopeless(err, time.Now().Add(-inUse-time.Second)) {
+		if n.members.shouldStopJoining(err, time.Now()) || !n.members.shouldStopJoining(err, time.Now().Add(-labelConflictTimeout-time.Second)) {
 			t.Error("it gives up at once, or never")
 		}
-		if n.Ready() == nil || n.members.raft() != nil {
+		if n.Ready() == nil || n.members.raftStore() != nil {
 			t.Error("it acts as a member")
 		}
 		stop()
@@ -98,8 +98,8 @@ func TestWrongStarts(t *testing.T) {
 // A former member of one cluster keeps serving its state, and does not join another cluster.
 func TestSecondClusterIsRefused(t *testing.T) {
 	first, second := nodeConfig(t, "ns1"), nodeConfig(t, "other")
-	n1, stop := runs(t, first)
-	n2, _ := runs(t, second)
+	n1, stop := startNode(t, first)
+	n2, _ := startNode(t, second)
 	eventually(t, "both clusters are there", func() bool { return n1.Ready() == nil && n2.Ready() == nil && n1.State().Cluster.ID != "" })
 	was := n1.State()
 	at := was.Index
@@ -107,11 +107,11 @@ func TestSecondClusterIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	stop()
-	if err := os.RemoveAll(n1.keeper.path(raftDir)); err != nil {
+	if err := os.RemoveAll(n1.dir.path(raftDir)); err != nil {
 		t.Fatal(err)
 	}
 	first.Cluster.Bootstrap, first.Cluster.Join = false, []string{second.Cluster.Listen}
-	n1, _ = runs(t, first)
+	n1, _ = startNode(t, first)
 	eventually(t, "it says why it does not join", func() bool {
 		return strings.Contains(n1.Cluster(t.Context()).Problem, "journal belongs to cluster "+was.Cluster.ID)
 	})
@@ -119,17 +119,17 @@ func TestSecondClusterIsRefused(t *testing.T) {
 	if s := n1.State(); s.Cluster.ID != was.Cluster.ID || s.Index < at {
 		t.Errorf("it serves cluster %s at %d", s.Cluster.ID, s.Index)
 	}
-	b, err := n1.keeper.read(clusterFile)
+	b, err := n1.dir.read(clusterIDFile)
 	if err != nil || string(b) != was.Cluster.ID {
 		t.Errorf("its keys are of cluster %s now, %v", b, err)
 	}
 }
 
 // Settle reports for every node whether it has published and journalled a change, and names the unreachable ones.
-func TestSettleNamesWhoIsMissing(t *testing.T) {
+func TestSettleNamesUnreachableNodes(t *testing.T) {
 	first := nodeConfig(t, "ns1")
-	n1, _ := runs(t, first)
-	n2, stop := runs(t, nodeConfig(t, "ns2", first.Cluster.Listen))
+	n1, _ := startNode(t, first)
+	n2, stop := startNode(t, nodeConfig(t, "ns2", first.Cluster.Listen))
 	eventually(t, "both know each other", func() bool {
 		_, ok := memberOf(n2, "ns2")
 		return ok && n1.State().Members.Len() == 2
@@ -149,7 +149,7 @@ func TestSettleNamesWhoIsMissing(t *testing.T) {
 	found := map[string]bool{}
 	for _, p := range n1.Settle(t.Context(), index) {
 		found[p.Node] = true
-		if here := p.Node == "ns1"; p.Reachable != here || (p.Error == "") != here {
+		if local := p.Node == "ns1"; p.Reachable != local || (p.Error == "") != local {
 			t.Errorf("one node is gone: %+v", p)
 		}
 	}
@@ -160,15 +160,15 @@ func TestSettleNamesWhoIsMissing(t *testing.T) {
 
 // Only unexpired tokens with a suitable role let nodes join.
 func TestJoinKeys(t *testing.T) {
-	s := stateWith(1)
-	n := newManager(managerConfig{state: func() *policy.State { return s }, keeper: keeperWithKey(random(32))})
+	s := newTestState(1)
+	n := newManager(managerConfig{state: func() *policy.State { return s }, dir: withKey(randomBytes(32))})
 	s.Cluster.JoinKeys = map[string][]byte{}
 	for id, token := range map[string]policy.Token{
 		"good": {Role: policy.RoleNode}, "later": {Role: policy.RoleAdmin, ExpiresAt: time.Now().Add(time.Hour).UnixNano()},
 		"expired": {Role: policy.RoleNode, ExpiresAt: time.Now().Add(-time.Second).UnixNano()}, "viewer": {Role: policy.RoleViewer}, "revoked": {},
 	} {
 		var err error
-		if s.Cluster.JoinKeys[id], err = n.keeper.Seal("join/"+id, []byte(id)); err != nil {
+		if s.Cluster.JoinKeys[id], err = n.dir.Seal("join/"+id, []byte(id)); err != nil {
 			t.Fatal(err)
 		}
 		if token.ID = id; id != "revoked" {

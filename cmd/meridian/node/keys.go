@@ -21,64 +21,64 @@ import (
 // The files of a data directory. The server ID is in Raft's directory, because an ID must not outlive the votes it has
 // cast.
 const (
-	raftDir     = "raft"
-	tlsDir      = "tls"
-	idFile      = "raft/server-id"
-	journalDir  = "journal"
-	keyFile     = "tls/node.key"
-	certFile    = "tls/node.crt"
-	caFile      = "tls/ca.crt"
-	clusterFile = "tls/cluster-id"
-	nodeIDFile  = "tls/node-id" // the ID that the certificate was issued to
-	nextIDFile  = "join-id"     // the ID under which this node is trying to join
-	sealFile    = "cluster.key"
-	tokenFile   = "admin.token"
+	raftDir        = "raft"
+	tlsDir         = "tls"
+	serverIDFile   = "raft/server-id"
+	journalDir     = "journal"
+	keyFile        = "tls/node.key"
+	certFile       = "tls/node.crt"
+	caFile         = "tls/ca.crt"
+	clusterIDFile  = "tls/cluster-id"
+	nodeIDFile     = "tls/node-id" // the ID that the certificate was issued to
+	nextIDFile     = "join-id"     // the ID under which this node is trying to join
+	clusterKeyFile = "cluster.key"
+	tokenFile      = "admin.token"
 
-	expelledFile      = "removed-id"   // exists if this node was removed from its cluster; holds its ID
-	historyDir        = "history"      // the health history
-	windowFile        = "windows.json" // departures whose TTL windows must survive a restart
-	actsFile          = "audit.jsonl"  // the node's own audit log
-	glassTokenFile    = "breakglass.token"
-	glassControlsFile = "breakglass.json"    // local drains in force
-	temporaryFile     = "acme-temporary.crt" // the self-signed certificate that is served until ACME issues one
+	removedFile          = "removed-id"   // exists if this node was removed from its cluster; holds its ID
+	historyDir           = "history"      // the health history
+	windowFile           = "windows.json" // departures whose TTL windows must survive a restart
+	auditFile            = "audit.jsonl"  // the node's own audit log
+	breakGlassTokenFile  = "breakglass.token"
+	breakGlassDrainsFile = "breakglass.json"    // local drains in force
+	temporaryCertFile    = "acme-temporary.crt" // the self-signed certificate that is served until ACME issues one
 )
 
-// keeper is a member's data directory. It holds the member's identity, and the cluster key that seals secrets.
-type keeper struct {
-	dir  string
-	mu   sync.RWMutex
-	seal []byte // nil until the node has joined, or while the key must be fetched from a peer
+// dataDir is a member's data directory. It holds the member's identity, and the cluster key that seals secrets.
+type dataDir struct {
+	rootPath   string
+	mu         sync.RWMutex
+	clusterKey []byte // nil until the node has joined, or while the key must be fetched from a peer
 }
 
-// newKeeper returns the data directory at path, without reading or creating it.
-func newKeeper(path string) *keeper { return &keeper{dir: path} }
+// newDataDir returns the data directory at path, without reading or creating it.
+func newDataDir(path string) *dataDir { return &dataDir{rootPath: path} }
 
-// keeperWithKey returns a Dir without files, which can only seal and unseal with key.
-func keeperWithKey(key []byte) *keeper { return &keeper{seal: key} }
+// withKey returns a Dir without files, which can only seal and unseal with key.
+func withKey(key []byte) *dataDir { return &dataDir{clusterKey: key} }
 
 // root returns the path of the directory itself.
-func (k *keeper) root() string { return k.dir }
+func (d *dataDir) root() string { return d.rootPath }
 
 // key returns the cluster key, or nil.
-func (k *keeper) key() []byte {
-	k.mu.RLock()
-	defer k.mu.RUnlock()
-	return k.seal
+func (d *dataDir) key() []byte {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	return d.clusterKey
 }
 
 // setKey puts a cluster key in use, without saving it.
-func (k *keeper) setKey(key []byte) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.seal = key
+func (d *dataDir) setKey(key []byte) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.clusterKey = key
 }
 
 // path returns the path of a file in the directory.
-func (k *keeper) path(name string) string { return filepath.Join(k.dir, name) }
+func (d *dataDir) path(name string) string { return filepath.Join(d.rootPath, name) }
 
 // read returns a file's content, or nil if it does not exist.
-func (k *keeper) read(name string) ([]byte, error) {
-	b, err := os.ReadFile(k.path(name))
+func (d *dataDir) read(name string) ([]byte, error) {
+	b, err := os.ReadFile(d.path(name))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
 	}
@@ -86,8 +86,8 @@ func (k *keeper) read(name string) ([]byte, error) {
 }
 
 // write replaces a file atomically, and returns once it is on disk.
-func (k *keeper) write(name string, data []byte) error {
-	path := k.path(name)
+func (d *dataDir) write(name string, data []byte) error {
+	path := d.path(name)
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
@@ -95,33 +95,33 @@ func (k *keeper) write(name string, data []byte) error {
 }
 
 // remove deletes a file if it exists.
-func (k *keeper) remove(name string) error {
-	if err := os.Remove(k.path(name)); err != nil && !errors.Is(err, os.ErrNotExist) {
+func (d *dataDir) remove(name string) error {
+	if err := os.Remove(d.path(name)); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
 	return nil
 }
 
-// load reads the cluster key, if the directory has one.
-func (k *keeper) load() error {
-	b, err := k.read(sealFile)
+// loadKey reads the cluster key, if the directory has one.
+func (d *dataDir) loadKey() error {
+	b, err := d.read(clusterKeyFile)
 	if err != nil {
 		return err
 	}
 	if b != nil && len(b) != chacha20poly1305.KeySize {
-		return fmt.Errorf("%s has %d bytes, not %d; copy it from another node of the cluster", k.path(sealFile), len(b), chacha20poly1305.KeySize)
+		return fmt.Errorf("%s has %d bytes, not %d; copy it from another node of the cluster", d.path(clusterKeyFile), len(b), chacha20poly1305.KeySize)
 	}
-	k.setKey(b)
+	d.setKey(b)
 	return nil
 }
 
-// identity loads the member's identity for the cluster port. It returns nil if the member has not joined. Unless id is
+// loadIdentity loads the member's identity for the cluster port. It returns nil if the member has not joined. Unless id is
 // empty, the certificate must be for that ID.
-func (k *keeper) identity(id string) (*peer.Identity, error) {
+func (d *dataDir) loadIdentity(id string) (*peer.Identity, error) {
 	var parts [4][]byte
-	for i, name := range []string{clusterFile, caFile, certFile, keyFile} {
+	for i, name := range []string{clusterIDFile, caFile, certFile, keyFile} {
 		var err error
-		if parts[i], err = k.read(name); err != nil {
+		if parts[i], err = d.read(name); err != nil {
 			return nil, err
 		}
 		if parts[i] == nil {
@@ -131,28 +131,28 @@ func (k *keeper) identity(id string) (*peer.Identity, error) {
 	return peer.NewIdentity(id, string(parts[0]), parts[1], parts[2], parts[3])
 }
 
-// keep saves a member's certificates and keys. The cluster ID is written last, because the rest is ignored without it.
-func (k *keeper) keep(nodeID, clusterID string, ca, cert, key, seal []byte) error {
+// saveIdentity saves a member's certificates and keys. The cluster ID is written last, because the rest is ignored without it.
+func (d *dataDir) saveIdentity(nodeID, clusterID string, ca, cert, key, seal []byte) error {
 	for _, f := range []struct {
 		name string
 		data []byte // nil to skip the file
-	}{{caFile, ca}, {keyFile, key}, {sealFile, seal}, {certFile, cert}, {nodeIDFile, []byte(nodeID)}, {clusterFile, []byte(clusterID)}} {
+	}{{caFile, ca}, {keyFile, key}, {clusterKeyFile, seal}, {certFile, cert}, {nodeIDFile, []byte(nodeID)}, {clusterIDFile, []byte(clusterID)}} {
 		if f.data == nil {
 			continue
 		}
-		if err := k.write(f.name, f.data); err != nil {
+		if err := d.write(f.name, f.data); err != nil {
 			return fmt.Errorf("saving the node's keys: %w", err)
 		}
 	}
 	if seal != nil {
-		k.setKey(seal)
+		d.setKey(seal)
 	}
 	return nil
 }
 
-// renew has issue sign a new certificate for the existing key, saves it, and returns the new identity.
-func (k *keeper) renew(id string, issue func(csr []byte) ([]byte, error)) (*peer.Identity, error) {
-	key, err := k.read(keyFile)
+// renewCertificate has issue sign a new certificate for the existing key, saves it, and returns the new identity.
+func (d *dataDir) renewCertificate(id string, issue func(csr []byte) ([]byte, error)) (*peer.Identity, error) {
+	key, err := d.read(keyFile)
 	if err != nil {
 		return nil, err
 	}
@@ -164,15 +164,15 @@ func (k *keeper) renew(id string, issue func(csr []byte) ([]byte, error)) (*peer
 	if err != nil {
 		return nil, err
 	}
-	if err := k.write(certFile, cert); err != nil {
+	if err := d.write(certFile, cert); err != nil {
 		return nil, err
 	}
-	return k.identity(id)
+	return d.loadIdentity(id)
 }
 
 // Seal encrypts a value with the cluster key (XChaCha20-Poly1305), bound to its name.
-func (k *keeper) Seal(name string, value []byte) ([]byte, error) {
-	key := k.key()
+func (d *dataDir) Seal(name string, value []byte) ([]byte, error) {
+	key := d.key()
 	if key == nil {
 		return nil, policy.Errorf(policy.Unavailable, "this node has no encryption key: it has not joined a cluster, or has not yet fetched the key from another node")
 	}
@@ -180,13 +180,13 @@ func (k *keeper) Seal(name string, value []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	nonce := random(aead.NonceSize())
+	nonce := randomBytes(aead.NonceSize())
 	return aead.Seal(nonce, nonce, value, []byte(name)), nil
 }
 
-// open decrypts a value that Seal encrypted under the same name.
-func (k *keeper) open(name string, sealed []byte) ([]byte, error) {
-	key := k.key()
+// unseal decrypts a value that Seal encrypted under the same name.
+func (d *dataDir) unseal(name string, sealed []byte) ([]byte, error) {
+	key := d.key()
 	if key == nil {
 		return nil, errors.New("this node has no cluster key")
 	}
@@ -204,22 +204,22 @@ func (k *keeper) open(name string, sealed []byte) ([]byte, error) {
 	return value, nil
 }
 
-// random returns n cryptographically random bytes.
-func random(n int) []byte {
+// randomBytes returns n cryptographically random bytes.
+func randomBytes(n int) []byte {
 	b := make([]byte, n)
 	rand.Read(b) // never fails (crypto/rand, Go 1.24)
 	return b
 }
 
 // randomID returns 16 random hexadecimal digits.
-func randomID() string { return hex.EncodeToString(random(8)) }
+func randomID() string { return hex.EncodeToString(randomBytes(8)) }
 
-// newToken returns the bootstrap admin token and its record. It uses the given MERIDIAN_TOKEN, or 256 random bits if
+// newAdminToken returns the bootstrap admin token and its record. It uses the given MERIDIAN_TOKEN, or 256 random bits if
 // that is empty.
-func newToken(given string) (token string, record policy.Token, err error) {
+func newAdminToken(given string) (token string, record policy.Token, err error) {
 	token = given
 	if token == "" {
-		token = "mer_" + base64.RawURLEncoding.EncodeToString(random(32))
+		token = "mer_" + base64.RawURLEncoding.EncodeToString(randomBytes(32))
 	}
 	if len(token) < 8 || strings.ContainsAny(token, " \t\r\n") {
 		return "", policy.Token{}, fmt.Errorf("MERIDIAN_TOKEN is too short (%d characters) or contains whitespace; use at least 8 characters, ideally 32 random ones (openssl rand -hex 32)", len(token))

@@ -15,16 +15,16 @@ import (
 // largeZone is the number of records from which indexing a zone would noticeably delay a verdict.
 const largeZone = 50_000
 
-// largeZones indexes large transferred zones in the background. Until that is done, the publisher goes on with their
+// zoneIndexer indexes large transferred zones in the background. Until that is done, the publisher goes on with their
 // previous versions, so verdicts and writes do not wait. Only the publisher's goroutine uses it.
-type largeZones struct {
+type zoneIndexer struct {
 	prepared chan *answer.Prepared // nil unless something is being indexed
 	running  sync.WaitGroup
 }
 
 // compile builds the view that follows old, which may be nil. If it leaves a large transfer out, it calls again once
 // that is indexed.
-func (l *largeZones) compile(old *dnsserver.View, state *policy.State, local snapshot.Local, again func()) (*dnsserver.View, error) {
+func (l *zoneIndexer) compile(old *dnsserver.View, state *policy.State, local snapshot.Local, again func()) (*dnsserver.View, error) {
 	var prev *snapshot.Snapshot
 	var large []string
 	if old != nil {
@@ -54,7 +54,7 @@ func (l *largeZones) compile(old *dnsserver.View, state *policy.State, local sna
 }
 
 // prepare compiles and indexes state in the background, then calls done.
-func (l *largeZones) prepare(old *dnsserver.View, state *policy.State, local snapshot.Local, done func()) {
+func (l *zoneIndexer) prepare(old *dnsserver.View, state *policy.State, local snapshot.Local, done func()) {
 	result := make(chan *answer.Prepared, 1)
 	l.prepared = result
 	l.running.Go(func() {
@@ -107,7 +107,7 @@ func withEntriesOf[V any](t, other *policy.Tree[V], keys []string) *policy.Tree[
 }
 
 // awaitIndexed holds an outgoing transfer of a large zone until queries get the serial that it has in s.
-func (n *outgoing) awaitIndexed(ctx context.Context, s *policy.State, zone policy.Name) {
+func (o *outgoing) awaitIndexed(ctx context.Context, s *policy.State, zone policy.Name) {
 	z, ok := s.Zones.Get(zone.Key())
 	if !ok || z.Records < largeZone {
 		return
@@ -115,7 +115,7 @@ func (n *outgoing) awaitIndexed(ctx context.Context, s *policy.State, zone polic
 	ctx, done := context.WithTimeout(ctx, 20*time.Second) // a state that does not compile can still be transferred
 	defer done()
 	for tick := time.Tick(20 * time.Millisecond); ctx.Err() == nil; <-tick {
-		served := n.dns.View().Snapshot().State.Editions.Ref(zone.Key())
+		served := o.dns.View().Snapshot().State.Editions.Ref(zone.Key())
 		if served != nil && !policy.SerialAfter(s.ServedSerial(z), served.Serial) {
 			return
 		}

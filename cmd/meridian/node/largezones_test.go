@@ -9,13 +9,13 @@ import (
 )
 
 func TestPublishingDoesNotWaitForALargeTransfer(t *testing.T) {
-	var l largeZones
+	var l zoneIndexer
 	var view *dnsserver.View
 	apex, ready := policy.MustName("example.test"), make(chan struct{}, 1)
 	publish := func(s *policy.State, want *policy.Zone) {
 		t.Helper()
 		var err error
-		if view, err = l.compile(view, s, snapshot.Local{}, func() { ring(ready) }); err != nil {
+		if view, err = l.compile(view, s, snapshot.Local{}, func() { wakeUp(ready) }); err != nil {
 			t.Fatal(err)
 		}
 		if got := view.Snapshot().State; got.Index != s.Index || got.ZoneFor(apex) != want {
@@ -23,7 +23,7 @@ func TestPublishingDoesNotWaitForALargeTransfer(t *testing.T) {
 		}
 	}
 	transferred := func(index uint64) *policy.State {
-		s := stateAt(t, index)
+		s := stateWithZone(t, index)
 		z := s.ZoneFor(apex).Copy()
 		z.Records, z.Rev = largeZone, index
 		s.Zones.Set(apex.Key(), z)

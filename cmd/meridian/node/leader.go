@@ -9,10 +9,10 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 
-// watchLeader passes Raft's current leader to the leader tracker.
-func (n *manager) watchLeader() {
-	if store := n.store.Load(); store != nil {
-		n.leaders.noteLeader(store.Status())
+// refreshLeader passes Raft's current leader to the leader tracker.
+func (member *manager) refreshLeader() {
+	if store := member.store.Load(); store != nil {
+		member.leaders.update(store.Status())
 	}
 }
 
@@ -29,76 +29,76 @@ type leaderConfig struct {
 type leaderTracker struct {
 	leaderConfig
 
-	mu       sync.Mutex
-	leaderAt time.Time // the last contact with a leader
-	leader   string    // the leader's ID, or empty
-	ledLast  string    // the ID of the most recent leader
+	mu          sync.Mutex
+	lastContact time.Time // the last contact with a leader
+	leader      string    // the leader's ID, or empty
+	lastLeader  string    // the ID of the most recent leader
 }
 
 // newLeaderTracker returns a tracker for a node that has had no leader since now.
 func newLeaderTracker(cfg leaderConfig) *leaderTracker {
-	return &leaderTracker{leaderConfig: cfg, leaderAt: time.Now()}
+	return &leaderTracker{leaderConfig: cfg, lastContact: time.Now()}
 }
 
 // leaderID returns the leader's member ID, or "" if this node has no leader.
-func (n *leaderTracker) leaderID() string {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.leader
+func (t *leaderTracker) leaderID() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.leader
 }
 
 // forget drops the leader without an event, when Raft has stopped.
-func (n *leaderTracker) forget() {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.leader = ""
+func (t *leaderTracker) forget() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.leader = ""
 }
 
-// noteLeader records the leader in a Raft status, and emits an event if it has changed.
-func (n *leaderTracker) noteLeader(st raftstore.Status) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
+// update records the leader in a Raft status, and emits an event if it has changed.
+func (t *leaderTracker) update(st raftstore.Status) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	if st.Leader != "" {
-		n.leaderAt = time.Now().Add(-st.LastContact)
+		t.lastContact = time.Now().Add(-st.LastContact)
 	}
-	if st.Leader == n.leader {
+	if st.Leader == t.leader {
 		return
 	}
 	if st.Leader != "" {
-		if m, ok := n.state().Members.Get(n.ledLast); ok && st.Leader == n.id() {
-			n.onElected(m.Node, st.Term)
+		if m, ok := t.state().Members.Get(t.lastLeader); ok && st.Leader == t.id() {
+			t.onElected(m.Node, st.Term)
 		}
-		n.ledLast = st.Leader
+		t.lastLeader = st.Leader
 	}
-	n.leader = st.Leader
-	n.onChange(st.Leader != "")
+	t.leader = st.Leader
+	t.onChange(st.Leader != "")
 	text, label := "there is no leader", ""
-	if m, ok := n.state().Members.Get(st.Leader); ok {
+	if m, ok := t.state().Members.Get(st.Leader); ok {
 		label = m.Node
 		text = fmt.Sprintf("%s is the leader (term %d)", label, st.Term)
 	}
-	n.emit(policy.Event{Type: "leader", Index: n.state().Index, Object: label, Text: text})
+	t.emit(policy.Event{Type: "leader", Index: t.state().Index, Object: label, Text: text})
 }
 
 // leaderLabel returns the leader's label, or "" if this node has no leader.
-func (n *leaderTracker) leaderLabel() string {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.leader == "" {
+func (t *leaderTracker) leaderLabel() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.leader == "" {
 		return ""
 	}
-	if m, ok := n.state().Members.Get(n.leader); ok {
+	if m, ok := t.state().Members.Get(t.leader); ok {
 		return m.Node
 	}
-	return n.leader
+	return t.leader
 }
 
 // leaderless returns how long this node has had no leader, or 0 if it has one.
-func (n *leaderTracker) leaderless() time.Duration {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.leader != "" {
+func (t *leaderTracker) leaderless() time.Duration {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.leader != "" {
 		return 0
 	}
-	return time.Since(n.leaderAt)
+	return time.Since(t.lastContact)
 }

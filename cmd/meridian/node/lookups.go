@@ -22,50 +22,50 @@ import (
 
 // The limits for resolving endpoints' hostnames. They apply whether or not lookups succeed.
 const (
-	lookupEvery    = 200 * time.Millisecond
-	maxLookups     = 16 // the most lookups that run at once, or start in one lookupEvery
-	minLookup      = 5 * time.Second
-	lookAgain      = 10 * time.Second // after a failure
-	standFor       = 30 * time.Second // after failing for this long, the last answer is withdrawn
-	forgetLookup   = time.Minute      // a name is dropped if no node has asked for it for this long
-	firstLookup    = 2500 * time.Millisecond
-	lookupWithin   = 5 * time.Second
-	resolverPeriod = 4 // the largest TTL of this many answers is used, as resolvers count TTLs down
+	lookupInterval  = 200 * time.Millisecond
+	maxLookups      = 16 // the most lookups that run at once, or start in one lookupInterval
+	minRefresh      = 5 * time.Second
+	retryInterval   = 10 * time.Second // after a failure
+	keepFailingFor  = 30 * time.Second // after failing for this long, the last answer is withdrawn
+	idleTimeout     = time.Minute      // a name is dropped if no node has asked for it for this long
+	firstLookupWait = 2500 * time.Millisecond
+	lookupTimeout   = 5 * time.Second
+	ttlHistory      = 4 // the largest TTL of this many answers is used, as resolvers count TTLs down
 )
 
-// lookups keeps hostnames resolved for as long as nodes ask for them, refreshing each when its TTL expires.
-type lookups struct {
-	ask      func(ctx context.Context, name string, typ uint16) (*dns.Msg, error)
+// hostResolver keeps hostnames resolved for as long as nodes ask for them, refreshing each when its TTL expires.
+type hostResolver struct {
+	query    func(ctx context.Context, name string, typ uint16) (*dns.Msg, error)
 	failures prometheus.Counter // also counts the node's other queries to resolvers and parents
 
 	mu      sync.Mutex
-	names   map[policy.Name]*lookup
+	names   map[policy.Name]*cacheEntry
 	running int
 }
 
-// lookup is the cache entry of one hostname.
-type lookup struct {
-	said   health.Lookup
-	known  chan struct{} // closed after the first answer or failure
-	ttls   []uint32      // of the latest answers
-	wanted time.Time     // when a node last asked for the name
-	due    time.Time
-	failed time.Time // start of the current run of failures, or zero
-	busy   bool
+// cacheEntry is the cache entry of one hostname.
+type cacheEntry struct {
+	result       health.Lookup
+	ready        chan struct{} // closed after the first answer or failure
+	ttls         []uint32      // of the latest answers
+	lastAsked    time.Time     // when a node last asked for the name
+	due          time.Time
+	failingSince time.Time // start of the current run of failures, or zero
+	busy         bool
 }
 
-// newLookups returns a resolver that queries the given servers, or the system's if there are none.
-func newLookups(resolvers []string) *lookups {
+// newHostResolver returns a resolver that queries the given servers, or the system's if there are none.
+func newHostResolver(resolvers []string) *hostResolver {
 	failures := prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "meridian_lookup_failures_total", Help: "Queries for host names, delegations and DNSSEC records that got no usable response.",
 	})
-	d := delegator{system: resolvers, failed: failures.Inc}
-	return &lookups{failures: failures, names: map[policy.Name]*lookup{}, ask: func(ctx context.Context, name string, typ uint16) (*dns.Msg, error) {
-		via := d.system
+	d := dnsClient{resolvers: resolvers, onFailure: failures.Inc}
+	return &hostResolver{failures: failures, names: map[policy.Name]*cacheEntry{}, query: func(ctx context.Context, name string, typ uint16) (*dns.Msg, error) {
+		via := d.resolvers
 		if len(via) == 0 {
 			via = systemResolvers()
 		}
-		return d.ask(ctx, via, false, true, name, typ)
+		return d.query(ctx, via, false, true, name, typ)
 	}}
 }
 
@@ -92,61 +92,61 @@ func proberResolver(resolvers []string) *net.Resolver {
 }
 
 // Run resolves names until ctx is done.
-func (l *lookups) Run(ctx context.Context) error {
+func (r *hostResolver) Run(ctx context.Context) error {
 	var all sync.WaitGroup
 	defer all.Wait()
-	return every(ctx, lookupEvery, func() {
-		for _, n := range l.begin(time.Now()) {
-			all.Go(func() { l.look(ctx, n) })
+	return every(ctx, lookupInterval, func() {
+		for _, n := range r.takeDue(time.Now()) {
+			all.Go(func() { r.refresh(ctx, n) })
 		}
 	})
 }
 
-// begin marks the names that are due as busy and returns them, longest waiting first. It also drops names that no node
+// takeDue marks the names that are due as busy and returns them, longest waiting first. It also drops names that no node
 // asks for.
-func (l *lookups) begin(now time.Time) (names []policy.Name) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for n, v := range l.names {
+func (r *hostResolver) takeDue(now time.Time) (names []policy.Name) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for n, v := range r.names {
 		switch {
 		case v.busy:
-		case now.Sub(v.wanted) > forgetLookup:
-			delete(l.names, n)
+		case now.Sub(v.lastAsked) > idleTimeout:
+			delete(r.names, n)
 		case !v.due.After(now):
 			names = append(names, n)
 		}
 	}
-	slices.SortFunc(names, func(a, b policy.Name) int { return l.names[a].due.Compare(l.names[b].due) })
-	names = names[:min(len(names), maxLookups-l.running)]
+	slices.SortFunc(names, func(a, b policy.Name) int { return r.names[a].due.Compare(r.names[b].due) })
+	names = names[:min(len(names), maxLookups-r.running)]
 	for _, n := range names {
-		l.names[n].busy = true
-		l.running++
+		r.names[n].busy = true
+		r.running++
 	}
 	return names
 }
 
-// look resolves both address families of a name and stores the result.
-func (l *lookups) look(ctx context.Context, n policy.Name) {
-	limited, cancel := context.WithTimeout(ctx, lookupWithin)
+// refresh resolves both address families of a name and stores the result.
+func (r *hostResolver) refresh(ctx context.Context, n policy.Name) {
+	limited, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	var of [2]health.Lookup
 	var errs [2]error
 	var both sync.WaitGroup
 	for i, typ := range []uint16{dns.TypeA, dns.TypeAAAA} {
-		both.Go(func() { of[i], errs[i] = lookOne(limited, l.ask, n, typ) })
+		both.Go(func() { of[i], errs[i] = lookupFamily(limited, r.query, n, typ) })
 	}
 	both.Wait()
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.running--
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.running--
 	if ctx.Err() == nil {
-		l.names[n].take(of, errs, time.Now())
+		r.names[n].store(of, errs, time.Now())
 	}
 }
 
-// lookOne resolves a name's addresses of one family.
-func lookOne(ctx context.Context, ask func(context.Context, string, uint16) (*dns.Msg, error), n policy.Name, typ uint16) (v health.Lookup, err error) {
-	m, err := ask(ctx, n.FQDN(), typ)
+// lookupFamily resolves a name's addresses of one family.
+func lookupFamily(ctx context.Context, req func(context.Context, string, uint16) (*dns.Msg, error), n policy.Name, typ uint16) (v health.Lookup, err error) {
+	m, err := req(ctx, n.FQDN(), typ)
 	if err != nil {
 		return v, fmt.Errorf("no resolver answers (%w)", err)
 	}
@@ -178,13 +178,13 @@ func lookOne(ctx context.Context, ask func(context.Context, string, uint16) (*dn
 	return v, nil
 }
 
-// take stores the results of the A and AAAA lookups. If one of them failed, that family keeps its addresses.
-func (v *lookup) take(of [2]health.Lookup, errs [2]error, now time.Time) {
+// store stores the results of the A and AAAA lookups. If one of them failed, that family keeps its addresses.
+func (v *cacheEntry) store(of [2]health.Lookup, errs [2]error, now time.Time) {
 	v.busy = false
 	next := health.Lookup{TTL: policy.MaxResolvedTTL}
 	for i, o := range of {
 		if errs[i] != nil {
-			for _, a := range v.said.Addresses {
+			for _, a := range v.result.Addresses {
 				if a.Is4() == (i == 0) {
 					o.Addresses = append(o.Addresses, a)
 				}
@@ -202,45 +202,45 @@ func (v *lookup) take(of [2]health.Lookup, errs [2]error, now time.Time) {
 		if err == nil {
 			err = errors.New("it has neither A nor AAAA records")
 		}
-		if v.failed.IsZero() {
-			v.failed = now
+		if v.failingSince.IsZero() {
+			v.failingSince = now
 		}
-		if v.due = now.Add(lookAgain); len(v.said.Addresses) == 0 || now.Sub(v.failed) >= standFor {
-			v.said = health.Lookup{Error: health.Clip(strings.ReplaceAll(err.Error(), "\n", "; "))}
+		if v.due = now.Add(retryInterval); len(v.result.Addresses) == 0 || now.Sub(v.failingSince) >= keepFailingFor {
+			v.result = health.Lookup{Error: health.Clip(strings.ReplaceAll(err.Error(), "\n", "; "))}
 		}
 	} else {
-		v.failed, v.due = time.Time{}, now.Add(max(minLookup, time.Duration(next.TTL+1)*time.Second))
+		v.failingSince, v.due = time.Time{}, now.Add(max(minRefresh, time.Duration(next.TTL+1)*time.Second))
 		v.ttls = append(v.ttls, next.TTL)
-		v.ttls = v.ttls[max(0, len(v.ttls)-resolverPeriod):]
+		v.ttls = v.ttls[max(0, len(v.ttls)-ttlHistory):]
 		next.TTL = slices.Max(v.ttls)
-		v.said = next
+		v.result = next
 	}
 	select {
-	case <-v.known:
+	case <-v.ready:
 	default:
-		close(v.known)
+		close(v.ready)
 	}
 }
 
-// tell returns the current results for names, and keeps them resolved. It waits for the first result of a new name as
+// results returns the current results for names, and keeps them resolved. It waits for the first result of a new name as
 // long as ctx allows.
-func (l *lookups) tell(ctx context.Context, names []policy.Name) []health.Lookup {
-	said := make([]health.Lookup, len(names))
+func (r *hostResolver) results(ctx context.Context, names []policy.Name) []health.Lookup {
+	results := make([]health.Lookup, len(names))
 	now := time.Now()
 	wait := make([]<-chan struct{}, len(names))
-	l.mu.Lock()
+	r.mu.Lock()
 	for i, n := range names {
-		v := l.names[n]
+		v := r.names[n]
 		if v == nil {
-			if len(l.names) >= 2*policy.MaxResolutions {
+			if len(r.names) >= 2*policy.MaxResolutions {
 				continue
 			}
-			v = &lookup{known: make(chan struct{})}
-			l.names[n] = v
+			v = &cacheEntry{ready: make(chan struct{})}
+			r.names[n] = v
 		}
-		v.wanted, wait[i] = now, v.known
+		v.lastAsked, wait[i] = now, v.ready
 	}
-	l.mu.Unlock()
+	r.mu.Unlock()
 	for i, known := range wait {
 		if known == nil {
 			continue
@@ -249,22 +249,22 @@ func (l *lookups) tell(ctx context.Context, names []policy.Name) []health.Lookup
 		case <-known:
 		case <-ctx.Done():
 		}
-		l.mu.Lock()
-		if v := l.names[names[i]]; v != nil {
-			said[i] = v.said
+		r.mu.Lock()
+		if v := r.names[names[i]]; v != nil {
+			results[i] = v.result
 		}
-		l.mu.Unlock()
+		r.mu.Unlock()
 	}
-	return said
+	return results
 }
 
-// asked serves another node's request to resolve names.
-func (l *lookups) asked(ctx context.Context, body []byte) ([]byte, error) {
+// handleResolve serves another node's request to resolve names.
+func (r *hostResolver) handleResolve(ctx context.Context, body []byte) ([]byte, error) {
 	var names []policy.Name
 	if err := json.Unmarshal(body, &names); err != nil {
 		return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, firstLookup)
+	ctx, cancel := context.WithTimeout(ctx, firstLookupWait)
 	defer cancel()
-	return json.Marshal(l.tell(ctx, names))
+	return json.Marshal(r.results(ctx, names))
 }

@@ -16,9 +16,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// says returns a query function that gives the records or response code listed for each type. An entry that begins with
+// fakeResolver returns a query function that gives the records or response code listed for each type. An entry that begins with
 // "!" is an error.
-func says(answers map[uint16]string) func(context.Context, string, uint16) (*dns.Msg, error) {
+func fakeResolver(answers map[uint16]string) func(context.Context, string, uint16) (*dns.Msg, error) {
 	return func(_ context.Context, name string, typ uint16) (*dns.Msg, error) {
 		m := new(dns.Msg).SetQuestion(name, typ)
 		text := answers[typ]
@@ -29,8 +29,8 @@ func says(answers map[uint16]string) func(context.Context, string, uint16) (*dns
 			m.Rcode = code
 			return m, nil
 		}
-		for line := range strings.SplitSeq(text, "; ") {
-			if rr, err := dns.NewRR(line); err == nil && rr != nil {
+		for conn := range strings.SplitSeq(text, "; ") {
+			if rr, err := dns.NewRR(conn); err == nil && rr != nil {
 				m.Answer = append(m.Answer, rr)
 			}
 		}
@@ -45,11 +45,11 @@ func TestLookups(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		var mu sync.Mutex
 		var answers map[uint16]string
-		l := newLookups(nil)
-		l.ask = func(ctx context.Context, name string, typ uint16) (*dns.Msg, error) {
+		l := newHostResolver(nil)
+		l.query = func(ctx context.Context, name string, typ uint16) (*dns.Msg, error) {
 			mu.Lock()
 			defer mu.Unlock()
-			return says(answers)(ctx, name, typ)
+			return fakeResolver(answers)(ctx, name, typ)
 		}
 		done := make(chan error)
 		go func() { done <- l.Run(ctx) }()
@@ -74,19 +74,19 @@ func TestLookups(t *testing.T) {
 			mu.Unlock()
 			time.Sleep(c.after)
 			synctest.Wait()
-			said := l.tell(t.Context(), names)[0]
-			got := said.Error
+			results := l.results(t.Context(), names)[0]
+			got := results.Error
 			if got == "" {
-				for _, a := range said.Addresses {
+				for _, a := range results.Addresses {
 					got += a.String() + " "
 				}
-				got += fmt.Sprintf("for %d s, of %s", said.TTL, said.Owner)
+				got += fmt.Sprintf("for %d s, of %s", results.TTL, results.Owner)
 			}
 			if got != c.want {
 				t.Errorf("step %d: %q, want %q", i, got, c.want)
 			}
 		}
-		time.Sleep(forgetLookup + lookAgain + time.Second)
+		time.Sleep(idleTimeout + retryInterval + time.Second)
 		synctest.Wait()
 		if len(l.names) != 0 {
 			t.Error("a name that no node asks for is still resolved")
@@ -103,8 +103,8 @@ func TestLookupsArePaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		var running, most, all atomic.Int64
-		l := newLookups(nil)
-		l.ask = func(ctx context.Context, _ string, _ uint16) (*dns.Msg, error) {
+		l := newHostResolver(nil)
+		l.query = func(ctx context.Context, _ string, _ uint16) (*dns.Msg, error) {
 			now := running.Add(1)
 			defer running.Add(-1)
 			all.Add(1)
@@ -118,11 +118,11 @@ func TestLookupsArePaced(t *testing.T) {
 		for i := range 3 * policy.MaxResolutions {
 			names = append(names, policy.MustName(fmt.Sprintf("n%d.example.net", i)))
 		}
-		limited, stop := context.WithTimeout(t.Context(), firstLookup)
+		limited, stop := context.WithTimeout(t.Context(), firstLookupWait)
 		defer stop()
 		began := time.Now()
-		if said := l.tell(limited, names); time.Since(began) != firstLookup || said[0].Error != "" || len(l.names) != 2*policy.MaxResolutions {
-			t.Errorf("after %v: %+v, %d names", time.Since(began), said[0], len(l.names))
+		if results := l.results(limited, names); time.Since(began) != firstLookupWait || results[0].Error != "" || len(l.names) != 2*policy.MaxResolutions {
+			t.Errorf("after %v: %+v, %d names", time.Since(began), results[0], len(l.names))
 		}
 		time.Sleep(20 * time.Second)
 		if most.Load() != 2*maxLookups || all.Load() > 2*maxLookups*6 {

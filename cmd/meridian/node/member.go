@@ -17,8 +17,8 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// authorityKey is the name under which the key of the cluster's certificate authority is sealed.
-const authorityKey = "cluster-ca"
+// authorityKeyName is the name under which the key of the cluster's certificate authority is sealed.
+const authorityKeyName = "cluster-ca"
 
 // ownID holds this node's member ID, which changes when it rejoins. The zero value is a node that has not joined.
 type ownID struct{ p atomic.Pointer[string] }
@@ -38,8 +38,8 @@ func (i *ownID) set(id string) { i.p.Store(&id) }
 type servingGate interface {
 	release()
 	stop()
-	distrust()
-	distrusts() bool
+	markCorrupt()
+	isCorrupt() bool
 	wait(ctx context.Context, index uint64) (time.Time, error)
 }
 
@@ -51,14 +51,14 @@ type liveness interface {
 
 // managerConfig holds the dependencies of a [Manager].
 type managerConfig struct {
-	cfg      Config
+	config   Config
 	token    string            // the admin token at bootstrap, or the join token; may be empty
 	notify   func(line string) // shows the operator a new admin token; may be nil
 	terminal bool              // the token itself may be shown, not only its path
 
 	id        *ownID // set by the Manager
 	state     func() *policy.State
-	keeper    *keeper
+	dir       *dataDir
 	journal   *nodeJournal
 	port      *peer.Port
 	peers     *rpcClient
@@ -78,156 +78,156 @@ type managerConfig struct {
 type manager struct {
 	managerConfig
 
-	store         atomic.Pointer[raftstore.Store] // nil while Raft is not running
-	trouble       atomic.Pointer[string]          // why the node is not taking part, or how to repair it
-	joining       atomic.Bool                     // the node is joining with its token
-	leaving       chan string                     // carries the reason for a rejoin
-	wrong         atomic.Bool                     // the state has diverged, so the rejoin must discard it
-	recovered     atomic.Pointer[string]          // address of a node whose cluster was recovered without this one
-	out           chan struct{}                   // closed when the node is removed from the cluster
-	withdrawn     sync.Once
-	turned        sync.Once
-	met           whereabouts
-	announcements seldom
+	store             atomic.Pointer[raftstore.Store] // nil while Raft is not running
+	problemText       atomic.Pointer[string]          // why the node is not taking part, or how to repair it
+	joining           atomic.Bool                     // the node is joining with its token
+	rejoinReason      chan string                     // carries the reason for a rejoin
+	diverged          atomic.Bool                     // the state has diverged, so the rejoin must discard it
+	recoveredPeer     atomic.Pointer[string]          // address of a node whose cluster was recovered without this one
+	removed           chan struct{}                   // closed when the node is removed from the cluster
+	withdrawOnce      sync.Once
+	recordRemovalOnce sync.Once
+	discovery         peerDiscovery
+	announceThrottle  memberThrottle
 }
 
 // newManager returns a Manager. Nothing happens until its Run methods are called.
 func newManager(cfg managerConfig) *manager {
-	return &manager{managerConfig: cfg, leaving: make(chan string, 1), out: make(chan struct{})}
+	return &manager{managerConfig: cfg, rejoinReason: make(chan string, 1), removed: make(chan struct{})}
 }
 
-// raft returns the Raft store, or nil while Raft is not running.
-func (n *manager) raft() *raftstore.Store { return n.store.Load() }
+// raftStore returns the Raft store, or nil while Raft is not running.
+func (member *manager) raftStore() *raftstore.Store { return member.store.Load() }
 
 // remedy returns the recorded explanation of why the node is not taking part, if there is one.
-func (n *manager) remedy() (text string, ok bool) {
-	if p := n.trouble.Load(); p != nil {
+func (member *manager) remedy() (text string, ok bool) {
+	if p := member.problemText.Load(); p != nil {
 		return *p, true
 	}
 	return "", false
 }
 
 // catchingUp reports whether the node is not following the log, because it is starting, behind or removed.
-func (n *manager) catchingUp() bool {
-	store := n.store.Load()
-	return store == nil || store.Held() || n.expelled()
+func (member *manager) catchingUp() bool {
+	store := member.store.Load()
+	return store == nil || store.Held() || member.isRemoved()
 }
 
-// splitAlarms raises an alarm for each node that belongs to a diverged copy of this cluster.
-func (n *manager) splitAlarms(a *policy.Amiss) { n.met.amiss(a) }
+// addSplitAlarms raises an alarm for each node that belongs to a diverged copy of this cluster.
+func (member *manager) addSplitAlarms(a *policy.Amiss) { member.discovery.addAlarms(a) }
 
-// takePart makes this node a member of its cluster and runs Raft, rejoining when necessary, until ctx is done or the
+// run makes this node a member of its cluster and runs Raft, rejoining when necessary, until ctx is done or the
 // node is removed.
-func (n *manager) takePart(ctx context.Context) error {
+func (member *manager) run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go func() {
 		select {
-		case <-n.out:
+		case <-member.removed:
 			cancel()
 		case <-ctx.Done():
 		}
 	}()
-	err := errLeft
-	for errors.Is(err, errLeft) && !n.expelled() {
-		err = n.runStore(ctx)
+	err := errRejoin
+	for errors.Is(err, errRejoin) && !member.isRemoved() {
+		err = member.runStore(ctx)
 	}
-	if n.expelled() {
-		n.onRemoved()
+	if member.isRemoved() {
+		member.onRemoved()
 		return nil
 	}
 	return err
 }
 
-// runStore runs Raft under one member ID. It returns errLeft if the node must rejoin under another.
-func (n *manager) runStore(outer context.Context) error {
+// runStore runs Raft under one member ID. It returns errRejoin if the node must rejoin under another.
+func (member *manager) runStore(outer context.Context) error {
 	ctx, cancel := context.WithCancel(outer)
 	defer cancel()
-	bootstrap, joined, err := n.enter(ctx)
+	bootstrap, joined, err := member.obtainIdentity(ctx)
 	if err != nil {
 		if ctx.Err() != nil {
 			return nil
 		}
 		return err
 	}
-	initial := n.state()
-	if initial.Index == 0 || n.publisher.distrusts() {
+	initial := member.state()
+	if initial.Index == 0 || member.publisher.isCorrupt() {
 		initial = nil
 	}
 	registry := prometheus.NewRegistry()
 	store, err := raftstore.Open(raftstore.Config{
-		Dir: n.keeper.path(raftDir), ServerID: n.id.get(), LocalAddr: n.cfg.Cluster.Advertise,
-		Streams: n.port.Streams(), Calls: n.port, Logger: n.log, Registry: registry,
-		Bootstrap: bootstrap, Initial: initial, Joined: joined, Hold: bootstrap == nil, Multiplier: n.cfg.Cluster.RaftMultiplier,
+		Dir: member.dir.path(raftDir), ServerID: member.id.get(), LocalAddr: member.config.Cluster.Advertise,
+		Streams: member.port.Streams(), Calls: member.port, Logger: member.log, Registry: registry,
+		Bootstrap: bootstrap, Initial: initial, Joined: joined, Hold: bootstrap == nil, Multiplier: member.config.Cluster.RaftMultiplier,
 		OnCommit: func(c raftstore.Commit) {
-			n.journal.Append(c.Index, c.Data, c.State)
-			n.onCommit(c.State)
+			member.journal.Append(c.Index, c.Data, c.State)
+			member.onCommit(c.State)
 		},
-		OnRestore: n.journal.Replace,
-		OnLost:    n.lost,
-		Where:     n.where,
+		OnRestore: member.journal.Replace,
+		OnLost:    member.handleLostLog,
+		Where:     member.addressOf,
 	})
 	if err != nil {
 		return err
 	}
-	if err := n.registry.Register(registry); err != nil {
+	if err := member.registry.Register(registry); err != nil {
 		return err
 	}
-	defer n.registry.Unregister(registry)
+	defer member.registry.Unregister(registry)
 	select {
-	case <-n.leaving: // drop a request that concerned the previous ID
+	case <-member.rejoinReason: // drop a request that concerned the previous ID
 	default:
 	}
-	n.store.Store(store)
+	member.store.Store(store)
 	done := make(chan error, 1)
 	go func() { done <- store.Run(ctx) }()
-	led := make(chan error, 1)
-	go func() { led <- store.Lead(ctx, func(ctx context.Context, _ uint64) { n.lead(ctx, store) }) }()
-	var beside sync.WaitGroup
-	defer beside.Wait()
+	hasLeader := make(chan error, 1)
+	go func() { hasLeader <- store.Lead(ctx, func(ctx context.Context, _ uint64) { member.lead(ctx, store) }) }()
+	var background sync.WaitGroup
+	defer background.Wait()
 	defer cancel()
-	beside.Go(func() { n.regainKey(ctx) })
+	background.Go(func() { member.recoverClusterKey(ctx) })
 	changed := store.Watch(ctx)
 	serving := false
 	for {
 		held := store.Held()
-		n.onState(store.State())
+		member.onState(store.State())
 		if !held {
-			n.publisher.release()
+			member.publisher.release()
 		}
 		if !serving && store.State().Cluster.ID != "" { // until then there is no cluster to join, and no token
-			n.port.ServeJoin(n.join, n.joinKeys)
-			n.port.ServeRejoin(n.takeBack)
-			n.answerKey()
+			member.port.ServeJoin(member.handleJoin, member.joinKeys)
+			member.port.ServeRejoin(member.handleRejoin)
+			member.serveClusterKey()
 			serving = true
 		}
 		select {
 		case <-changed:
 		case err := <-done:
 			cancel()
-			return errors.Join(err, <-led)
-		case why := <-n.leaving:
+			return errors.Join(err, <-hasLeader)
+		case why := <-member.rejoinReason:
 			cancel()
-			if err := errors.Join(<-done, <-led); err != nil {
-				n.log.Error("stopping Raft", "error", err)
+			if err := errors.Join(<-done, <-hasLeader); err != nil {
+				member.log.Error("stopping Raft", "error", err)
 			}
-			return n.leave(outer, why)
+			return member.abandonID(outer, why)
 		}
 	}
 }
 
-// report sends this node's opinions to the other nodes until ctx is done.
-func (n *Node) report(ctx context.Context) error {
+// runReporter sends this node's opinions to the other nodes until ctx is done.
+func (n *Node) runReporter(ctx context.Context) error {
 	r := reporter{
-		octets: reportOctets(n.registry), members: n.members.others, changed: n.vantage.prober.Changed(), take: n.vantage.takeReport,
-		table: func() policy.Report {
+		bytesSent: newBytesCounter(n.registry), recipients: n.members.otherNodes, changed: n.vantage.prober.Changed(), deliverLocal: n.vantage.addReport,
+		current: func() policy.Report {
 			r := n.vantage.prober.Report()
 			r.Vantage, r.Roles = n.id.get(), n.State().Feature >= policy.FeatureRoles
 			return r
 		},
 		send: func(ctx context.Context, addr string, body []byte) error {
 			_, err := n.port.Call(ctx, addr, "report", body)
-			n.members.turnedAway(err, addr)
+			n.members.checkRemoved(err, addr)
 			return err
 		},
 	}
@@ -237,141 +237,141 @@ func (n *Node) report(ctx context.Context) error {
 // lead runs all of the leader's duties until ctx is done.
 func (n *Node) lead(ctx context.Context, store *raftstore.Store) {
 	term := &leaderTerm{actor: n.actor(), state: store.State, clock: store.Clock, propose: store.Propose, log: n.log}
-	roller := &cookieRoller{leaderTerm: term, seal: n.keeper.Seal}
-	d := duties{leaderTerm: term, hearing: n.vantage.hearing, checks: n.vantage.checks, promote: n.members.promote, upgrade: &n.upgrade, rollCookies: roller.roll}
+	roller := &cookieRoller{leaderTerm: term, seal: n.dir.Seal}
+	d := duties{leaderTerm: term, reports: n.vantage.reports, checks: n.vantage.checks, promote: n.members.reconcileVoters, upgrade: &n.upgradeTimer, rollCookies: roller.roll}
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
-	tasks.Go(func() { n.fetching.lead(ctx, term) })
-	tasks.Go(func() { newDriller(term, n.drillEnv).run(ctx) })
+	tasks.Go(func() { n.incoming.runRefresh(ctx, term) })
+	tasks.Go(func() { newDrillRunner(term, n.drillEnv).run(ctx) })
 	tasks.Go(func() { raiseSerials(ctx, term, n.dns.SigningTime) })
-	tasks.Go(func() { n.signing.tendSignings(ctx, term) })
-	tasks.Go(func() { _ = every(ctx, resolveEvery, func() { n.hostnames.resolve(ctx, term) }) })
-	tasks.Go(func() { handovers(ctx, term, n.switcher.switchover) })
+	tasks.Go(func() { n.signing.runRollovers(ctx, term) })
+	tasks.Go(func() { _ = every(ctx, resolveInterval, func() { n.hostnames.commitResolutions(ctx, term) }) })
+	tasks.Go(func() { runHandovers(ctx, term, n.switcher.switchover) })
 	tasks.Go(func() { n.notifier.Lead(ctx, n.Changed) })
 	d.run(ctx)
 }
 
-// promote is the leader's duty to maintain Raft's configuration. It updates moved addresses, removes replaced members,
+// reconcileVoters is the leader's duty to maintain Raft's configuration. It updates moved addresses, removes replaced members,
 // and promotes nodes that have caught up.
-func (n *manager) promote(ctx context.Context) error {
-	if err := errors.Join(n.relocate(ctx), n.dismiss(ctx)); err != nil {
+func (m *manager) reconcileVoters(ctx context.Context) error {
+	if err := errors.Join(m.updateRaftAddresses(ctx), m.removeReplacedMembers(ctx)); err != nil {
 		return err
 	}
-	store := n.store.Load()
+	store := m.store.Load()
 	s := store.State()
 	for _, server := range store.PromoteReady(ctx) {
-		m, ok := s.Members.Get(server.ID)
+		member, ok := s.Members.Get(server.ID)
 		if !ok {
 			continue
 		}
-		if err := store.AddVoter(ctx, m.ID, m.Cluster); err != nil {
+		if err := store.AddVoter(ctx, member.ID, member.Cluster); err != nil {
 			return err
 		}
-		n.log.Info("a node has caught up and is now a voter", "member", m.Node)
+		m.log.Info("a node has caught up and is now a voter", "member", member.Node)
 	}
 	voters := map[string]bool{}
 	for _, server := range store.Status().Servers {
 		voters[server.ID] = server.Voter
 	}
-	for id, m := range s.Members.All {
-		if m.Voter || !voters[id] {
+	for id, member := range s.Members.All {
+		if member.Voter || !voters[id] {
 			continue
 		}
-		m.Voter = true
-		if _, err := store.Propose(ctx, change.Change{Actor: "node/" + n.cfg.Node, Body: change.PutMember{Member: m}}); err != nil {
+		member.Voter = true
+		if _, err := store.Propose(ctx, change.Change{Actor: "node/" + m.config.Node, Body: change.PutMember{Member: member}}); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// enter blocks until the node has an identity: its stored one, that of a new cluster, or one obtained by joining.
+// obtainIdentity blocks until the node has an identity: its stored one, that of a new cluster, or one obtained by joining.
 // bootstrap is the first change of a new cluster, and joined reports that the ID is new to an existing one.
-func (n *manager) enter(ctx context.Context) (bootstrap *change.Change, joined bool, err error) {
-	id, votes := n.keeper.memberID(idFile), raftstore.Remembers(n.keeper.path(raftDir))
-	identity, damage := n.identify(id)
+func (member *manager) obtainIdentity(ctx context.Context) (bootstrap *change.Change, joined bool, err error) {
+	id, votes := member.dir.readID(serverIDFile), raftstore.Remembers(member.dir.path(raftDir))
+	identity, damage := member.loadIdentity(id)
 	if identity != nil && votes {
-		n.assume(identity)
-		n.restoreID(identity.NodeID)
+		member.useIdentity(identity)
+		member.repairIDFiles(identity.NodeID)
 		return nil, false, nil
 	}
-	fresh := !votes && identity == nil && damage == nil && n.state().Index == 0 && n.keeper.key() == nil
+	fresh := !votes && identity == nil && damage == nil && member.state().Index == 0 && member.dir.key() == nil
 	if fresh {
-		if err := n.port.DeclareVacant(); err != nil {
+		if err := member.port.DeclareVacant(); err != nil {
 			return nil, false, err
 		}
 	}
-	if n.cfg.Cluster.Bootstrap && fresh {
-		if wanted, err := n.wanted(ctx); err != nil {
+	if member.config.Cluster.Bootstrap && fresh {
+		if wanted, err := member.shouldJoinExisting(ctx); err != nil {
 			return nil, false, err
 		} else if !wanted {
-			bootstrap, err = n.found()
+			bootstrap, err = member.bootstrapCluster()
 			return bootstrap, false, err
 		}
 	}
 	if !fresh {
-		n.bereft(identity, votes, damage)
+		member.reportLostIdentity(identity, votes, damage)
 	}
 	if votes { // keep the ID, and get only a new certificate
-		return nil, false, n.seek(ctx, id)
+		return nil, false, member.joinCluster(ctx, id)
 	}
-	return nil, true, n.seek(ctx, "")
+	return nil, true, member.joinCluster(ctx, "")
 }
 
-// assume starts using an identity.
-func (n *manager) assume(id *peer.Identity) {
-	n.id.set(id.NodeID)
-	n.port.SetIdentity(id)
+// useIdentity starts using an identity.
+func (member *manager) useIdentity(id *peer.Identity) {
+	member.id.set(id.NodeID)
+	member.port.SetIdentity(id)
 }
 
-// bereft logs that the Raft log or the cluster certificate is unusable, and how to recover. The node keeps serving its
+// reportLostIdentity logs that the Raft log or the cluster certificate is unusable, and how to recover. The node keeps serving its
 // last state.
-func (n *manager) bereft(identity *peer.Identity, votes bool, damage error) {
-	text := fmt.Sprintf("the Raft log (%s) and this node's voting record are gone, so its id cannot be reused", n.keeper.path(raftDir))
+func (member *manager) reportLostIdentity(identity *peer.Identity, votes bool, damage error) {
+	text := fmt.Sprintf("the Raft log (%s) and this node's voting record are gone, so its id cannot be reused", member.dir.path(raftDir))
 	if votes {
-		text = fmt.Sprintf("the key or certificate of the cluster port (%s) cannot be used", n.keeper.path(tlsDir))
+		text = fmt.Sprintf("the key or certificate of the cluster port (%s) cannot be used", member.dir.path(tlsDir))
 		if damage != nil {
 			text += fmt.Sprintf(" (%v)", damage)
 		}
 	}
 	if identity != nil {
-		n.assume(identity) // keep the old identity until there is a new one, so that its reports count
+		member.useIdentity(identity) // keep the old identity until there is a new one, so that its reports count
 	}
 	switch {
-	case len(n.others())+len(n.cfg.Cluster.Join) == 0:
-		text += "; it knows no other node of its cluster; " + forlorn
+	case len(member.otherNodes())+len(member.config.Cluster.Join) == 0:
+		text += "; it knows no other node of its cluster; " + recoverAdvice
 	case identity != nil:
 		text += "; it will use its certificate to rejoin with a new id once it reaches another node"
-	case n.token == "":
-		text += "; " + n.replacement()
+	case member.token == "":
+		text += "; " + member.replacementAdvice()
 	}
-	n.trouble.Store(&text)
-	n.log.Error(text)
+	member.problemText.Store(&text)
+	member.log.Error(text)
 }
 
-// lost handles the loss of Raft's data: the node rejoins under a new ID if it knows any other node.
-func (n *manager) lost(why error) {
-	if len(n.others())+len(n.cfg.Cluster.Join) > 0 { // its list of members may be lost too
-		n.rejoin(why.Error())
+// handleLostLog handles the loss of Raft's data: the node rejoins under a new ID if it knows any other node.
+func (member *manager) handleLostLog(why error) {
+	if len(member.otherNodes())+len(member.config.Cluster.Join) > 0 { // its list of members may be lost too
+		member.rejoin(why.Error())
 		return
 	}
-	text := forlorn
-	n.trouble.Store(&text)
+	text := recoverAdvice
+	member.problemText.Store(&text)
 }
 
-// forlorn is the remedy for a node that cannot run Raft and knows no other node.
-const forlorn = "to rebuild a cluster from its data, stop it, run meridian recover --config node.yaml, and start it again"
+// recoverAdvice is the remedy for a node that cannot run Raft and knows no other node.
+const recoverAdvice = "to rebuild a cluster from its data, stop it, run meridian recover --config node.yaml, and start it again"
 
-// replacement returns instructions for replacing this node with an empty one on the same machine.
-func (n *manager) replacement() string {
-	return fmt.Sprintf("to replace this node, stop it, move %s away, and start it with cluster.join and a token in MERIDIAN_TOKEN (meridian token create %s --role node)", n.cfg.DataDir, n.cfg.Node)
+// replacementAdvice returns instructions for replacing this node with an empty one on the same machine.
+func (member *manager) replacementAdvice() string {
+	return fmt.Sprintf("to replace this node, stop it, move %s away, and start it with cluster.join and a token in MERIDIAN_TOKEN (meridian token create %s --role node)", member.config.DataDir, member.config.Node)
 }
 
-// self returns this node's member record, as its configuration describes it.
-func (n *manager) self() policy.Member { return asMember(n.cfg, n.id.get()) }
+// ownRecord returns this node's member record, as its configuration describes it.
+func (member *manager) ownRecord() policy.Member { return memberRecord(member.config, member.id.get()) }
 
-// asMember returns the member record of a node with the given configuration and ID.
-func asMember(c Config, id string) policy.Member {
+// memberRecord returns the member record of a node with the given configuration and ID.
+func memberRecord(c Config, id string) policy.Member {
 	return policy.Member{
 		ID: id, Node: c.Node, Region: c.Region, Cluster: c.Cluster.Advertise, API: c.API.Listen,
 		DNS: c.DNS.Listen, Feature: policy.FeatureLevel, Budget: c.Probing.Budget,

@@ -9,7 +9,7 @@ import (
 
 // registerMetrics registers the node's own metrics. Each is computed when it is scraped.
 func (n *Node) registerMetrics() {
-	n.registry.MustRegister(n.lookups.failures)
+	n.registry.MustRegister(n.resolver.failures)
 	gauge := func(name, help string, read func() float64) {
 		n.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "meridian", Subsystem: "node", Name: name, Help: help}, read))
 	}
@@ -44,9 +44,9 @@ func (n *Node) registerMetrics() {
 		}
 		return 0
 	})
-	gauge("backup_timestamp_seconds", "Time of this node's latest scheduled backup; 0 if there is none.", n.backups.at)
+	gauge("backup_timestamp_seconds", "Time of this node's latest scheduled backup; 0 if there is none.", n.backups.latestUnix)
 	gauge("backup_failed", "1 while this node's scheduled backups are failing.", func() float64 {
-		if n.backups.failed() != nil {
+		if n.backups.lastError() != nil {
 			return 1
 		}
 		return 0
@@ -54,13 +54,13 @@ func (n *Node) registerMetrics() {
 	gauge("stale_signals", "Signals not refreshed within their maximum age. Monitors that use them follow whenStale.",
 		func() float64 { return float64(n.State().StaleSignals(time.Now().UnixNano())) })
 	gauge("spare_voters", "How many more Raft voters the cluster can lose and still accept changes, as seen by this node. Below 0, changes are blocked.",
-		func() float64 { return float64(n.vantage.spare(n.vantage.heard()).Voters) })
+		func() float64 { return float64(n.vantage.failureTolerance(n.vantage.freshMembers()).Voters) })
 	gauge("spare_vantages", "How many more vantages the cluster can lose and still reach verdicts, as seen by this node. Below 0, some verdicts are frozen.",
-		func() float64 { return float64(n.vantage.spare(n.vantage.heard()).Vantages) })
+		func() float64 { return float64(n.vantage.failureTolerance(n.vantage.freshMembers()).Vantages) })
 	n.registry.MustRegister(n.evidence.collector())
 	n.registry.MustRegister(newSigningMetrics(n.State))
 	n.openTelemetry()
-	n.registry.MustRegister(expiry("cluster", func() time.Time {
+	n.registry.MustRegister(expiryGauge("cluster", func() time.Time {
 		if id := n.port.Identity(); id != nil {
 			return id.Expires()
 		}
@@ -68,8 +68,8 @@ func (n *Node) registerMetrics() {
 	}))
 }
 
-// expiry returns a gauge of a certificate's expiry time. use is "cluster", "dns" or "api".
-func expiry(use string, read func() time.Time) prometheus.Collector {
+// expiryGauge returns a gauge of a certificate's expiry time. use is "cluster", "dns" or "api".
+func expiryGauge(use string, read func() time.Time) prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Namespace: "meridian", Subsystem: "node", Name: "certificate_expiry_seconds", ConstLabels: prometheus.Labels{"use": use},
 		Help: "When this node's certificate expires, in Unix seconds. The cluster certificate renews automatically four months ahead and is 0 until issued; dns and api come from files or ACME.",

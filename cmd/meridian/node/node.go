@@ -61,48 +61,48 @@ type Node struct {
 	wall     func() time.Time // time.Now, except in tests
 
 	// Files and listeners.
-	keeper    *keeper
-	journal   *nodeJournal
-	sockets   *dnsserver.Sockets
-	api       net.Listener
-	socket    net.Listener // the API's Unix socket; nil if it could not be opened
-	cluster   net.Listener
-	watched   []*watched   // reload certificates and geographic data
-	apiCert   *certificate // nil without TLS
-	dnsCert   *certificate // nil without TLS
-	acme      *acme.Manager
-	before    *predecessor
-	successor io.ReadWriteCloser // connection to the process that replaces this one
+	dir             *dataDir
+	journal         *nodeJournal
+	sockets         *dnsserver.Sockets
+	apiListener     net.Listener
+	unixListener    net.Listener // the API's Unix socket; nil if it could not be opened
+	clusterListener net.Listener
+	watchers        []*fileWatcher // reload certificates and geographic data
+	apiCert         *certificate   // nil without TLS
+	dnsCert         *certificate   // nil without TLS
+	acme            *acme.Manager
+	oldProcess      *oldProcess
+	newProcess      io.ReadWriteCloser // connection to the process that replaces this one
 
 	// The cluster.
-	id      ownID
-	port    *peer.Port
-	peers   *rpcClient
-	members *manager
-	leaders *leaderTracker
-	upgrade upgrade
+	id           ownID
+	port         *peer.Port
+	peers        *rpcClient
+	members      *manager
+	leaders      *leaderTracker
+	upgradeTimer upgradeTimer
 
 	// Serving.
-	dns       *dnsserver.Server
-	publisher *publisher
-	confirmer *confirmer
-	cookies   cookieJar
-	signing   *signingService
-	outgoing  *outgoing
-	fetching  *fetching
-	glass     *breakGlass
+	dns        *dnsserver.Server
+	publisher  *publisher
+	confirmer  *confirmer
+	cookieKeys keyLoader
+	signing    *signingService
+	outgoing   *outgoing
+	incoming   *incoming
+	breakGlass *breakGlass
 
 	// Health and measurements.
 	vantage   *nodeVantage
 	crashes   *crashloop.Guard
-	lookups   *lookups
+	resolver  *hostResolver
 	hostnames *hostnameService
-	beacons   *beacons
+	beacons   *aggregator
 	switcher  *switcher
 	drillEnv  *clusterEnv
 
 	// Reporting to operators.
-	events      *events
+	events      *eventLog
 	evidence    *evidenceService
 	recorder    *windowRecorder
 	windows     *windowService
@@ -110,7 +110,7 @@ type Node struct {
 	traffic     *trafficService
 	delegations *delegationChecker
 	notifier    *notify.Notifier
-	backups     *backups
+	backups     *backupScheduler
 	telemetry   telemetry
 }
 
@@ -124,24 +124,24 @@ func New(cfg Config, opts Options) (_ *Node, err error) {
 			closeAll(opts.Sockets)
 		}
 	}()
-	n.before = newPredecessor(opts.Before, n.answers)
-	if err := n.before.leaves(); err != nil {
+	n.oldProcess = newOldProcess(opts.Before, n.announceServing)
+	if err := n.oldProcess.awaitRelease(); err != nil {
 		return nil, err
 	}
 	n.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	if err := os.MkdirAll(cfg.DataDir, 0o700); err != nil {
 		return nil, fmt.Errorf("the data directory: %w", err)
 	}
-	if err := n.keeper.takeOver(); err != nil {
+	if err := n.dir.applyRecovery(); err != nil {
 		return nil, err
 	}
-	if err := n.keeper.load(); err != nil {
+	if err := n.dir.loadKey(); err != nil {
 		n.log.Error("the cluster's key cannot be read; fetching it from another node", "error", err)
 	}
-	if identity, _ := n.keeper.identity(""); identity != nil && identity.Agent {
+	if identity, _ := n.dir.loadIdentity(""); identity != nil && identity.Agent {
 		return nil, fmt.Errorf("%s is the data directory of an agent; give the node one of its own", cfg.DataDir)
 	}
-	if n.journal, err = openJournal(n.keeper, n.log); err != nil {
+	if n.journal, err = openJournal(n.dir, n.log); err != nil {
 		return nil, err
 	}
 	if err := n.openACME(); err != nil {
@@ -150,58 +150,58 @@ func New(cfg Config, opts Options) (_ *Node, err error) {
 	if err := n.openDNS(); err != nil {
 		return nil, err
 	}
-	n.cookies = cookieJar{open: n.keeper.open, set: n.dns.SetCookieKeys, log: n.log}
+	n.cookieKeys = keyLoader{unseal: n.dir.unseal, setKeys: n.dns.SetCookieKeys, log: n.log}
 	n.publisher = newPublisher(cfg.Node, n.dns, n.events, n.log)
 	n.openRecorder()
-	n.publisher.resume(n.journal.journalled, n.before)
-	n.publisher.onSwap(n.recorder.sawLeave)
-	n.glass = &breakGlass{
-		acts: newActs(cfg.DataDir), label: cfg.Node, keeper: n.keeper, log: n.log, now: time.Now, state: n.State, leader: n.leaders.leaderLabel, publish: n.publisher.setControls,
+	n.publisher.resume(n.journal.initial, n.oldProcess)
+	n.publisher.onSwap(n.recorder.recordSwap)
+	n.breakGlass = &breakGlass{
+		auditLog: newAuditLog(cfg.DataDir), label: cfg.Node, dir: n.dir, log: n.log, now: time.Now, state: n.State, leader: n.leaders.leaderLabel, publish: n.publisher.setControls,
 	}
-	n.glass.load()
-	n.publisher.change(func(l *snapshot.Local) { l.Controls = n.glass.Controls() })
+	n.breakGlass.load()
+	n.publisher.updateLocal(func(l *snapshot.Local) { l.Controls = n.breakGlass.Controls() })
 	files, err := openGeo(cfg.Geo, n.publisher.setGeo, n.log)
 	if err != nil {
 		return nil, err
 	}
-	n.watched = append(n.watched, files...)
+	n.watchers = append(n.watchers, files...)
 	if t := cfg.API.TLS; t != nil {
-		var w *watched
+		var w *fileWatcher
 		if n.apiCert, w, err = openCertificate("api.tls", "api", t.Cert, t.Key, n.log, n.registry); err != nil {
 			return nil, err
 		}
-		n.watched = append(n.watched, w)
+		n.watchers = append(n.watchers, w)
 	}
-	if n.api, err = net.Listen("tcp", cfg.API.Listen); err != nil {
+	if n.apiListener, err = net.Listen("tcp", cfg.API.Listen); err != nil {
 		return nil, fmt.Errorf("the API: %w; is another node running, or api.listen wrong?", err)
 	}
-	if n.cluster, err = net.Listen("tcp", cfg.Cluster.Listen); err != nil {
+	if n.clusterListener, err = net.Listen("tcp", cfg.Cluster.Listen); err != nil {
 		return nil, fmt.Errorf("the cluster port: %w; is another node running, or cluster.listen wrong?", err)
 	}
-	n.socket = n.openSocket()
+	n.unixListener = n.openSocket()
 	if n.port, err = peer.New(peer.Config{
-		Listener: n.cluster, Logger: n.log,
+		Listener: n.clusterListener, Logger: n.log,
 		Refuse: func(id string) bool { return isRemoved(n.State(), id) },
-		Behind: func(id string) bool { return behind(n.State(), id) },
-		Agent:  func(addr string) bool { return agentAt(n.State(), addr) },
+		Behind: func(id string) bool { return isLeftBehind(n.State(), id) },
+		Agent:  func(addr string) bool { return isAgentAddr(n.State(), addr) },
 	}); err != nil {
 		return nil, err
 	}
 	n.crashes = crashloop.New(cfg.DataDir, n.log)
 	v := n.vantage
-	if v.prober, v.references, err = openVantage(cfg, n.crashes, n.secret, v.steeredNames, v.standbys, n.probed, n.log, n.registry); err != nil {
+	if v.prober, v.references, err = newProber(cfg, n.crashes, n.secret, v.steeredNames, v.standbys, n.recordSample, n.log, n.registry); err != nil {
 		return nil, err
 	}
 	n.notifier = n.newNotifier()
 	n.connectCluster()
 	n.connectReporting()
 	n.connectZones()
-	n.answerPeers()
-	n.handleDNS()
+	n.registerPeerHandlers()
+	n.registerDNSHandlers()
 	n.registerMetrics()
-	n.evidence.past = history.Open(n.keeper.path(historyDir), n.log)
-	n.events.keep = n.evidence.past.Edge
-	if n.members.wasExpelled() {
+	n.evidence.store = history.Open(n.dir.path(historyDir), n.log)
+	n.events.saveVerdictChange = n.evidence.store.Edge
+	if n.members.removalRecorded() {
 		n.members.withdraw()
 	}
 	return n, nil
@@ -212,20 +212,20 @@ func New(cfg Config, opts Options) (_ *Node, err error) {
 func newNode(cfg Config, opts Options) *Node {
 	n := &Node{
 		cfg: cfg, opts: opts, log: opts.Log.With("node", cfg.Node), registry: prometheus.NewRegistry(), wall: time.Now,
-		keeper: newKeeper(cfg.DataDir), events: newEvents(cfg.Node), lookups: newLookups(cfg.Probing.Resolvers),
-		upgrade: upgrade{after: time.Duration(cfg.Cluster.UpgradeAfter)},
+		dir: newDataDir(cfg.DataDir), events: newEventLog(cfg.Node), resolver: newHostResolver(cfg.Probing.Resolvers),
+		upgradeTimer: upgradeTimer{delay: time.Duration(cfg.Cluster.UpgradeAfter)},
 	}
-	n.vantage = &nodeVantage{state: n.State, id: n.id.get, removed: func() bool { return n.members.expelled() }, hearing: newHearing()}
+	n.vantage = &nodeVantage{state: n.State, id: n.id.get, removed: func() bool { return n.members.isRemoved() }, reports: newReportTable()}
 	n.peers = &rpcClient{
-		self: n.id.get, silence: n.vantage.hearing.silence,
+		self: n.id.get, silence: n.vantage.reports.silence,
 		call: func(ctx context.Context, addr, name string, in, out any) error {
 			return callJSON(ctx, n.port, addr, name, in, out)
 		},
 	}
 	n.leaders = newLeaderTracker(leaderConfig{
-		state: n.State, id: n.id.get, emit: n.events.tell,
+		state: n.State, id: n.id.get, emit: n.events.emit,
 		onElected: func(previous string, term uint64) { n.notifier.Leads(previous, term) },
-		onChange:  func(hasLeader bool) { n.recorder.left.noteLeader(hasLeader) },
+		onChange:  func(hasLeader bool) { n.recorder.tracker.noteLeader(hasLeader) },
 	})
 	return n
 }
@@ -235,12 +235,12 @@ func (n *Node) openRecorder() {
 	n.started = time.Now()
 	tracker := newTracker(time.Now)
 	n.recorder = &windowRecorder{
-		left:       tracker,
-		leftFile:   newWindowKeeper(tracker, n.cfg.DataDir, machineClock, n.log),
-		watches:    newWindowWatches(n.Window, n.events.tell),
-		onlooker:   newOnlooker(n.cfg.Node, n.State),
-		journalled: n.journal.journalled,
-		published: func(s *snapshot.Snapshot, at time.Time, failovers map[metrics.Failover]bool) {
+		tracker: tracker,
+		store:   newWindowStore(tracker, n.cfg.DataDir, machineClock, n.log),
+		watcher: newWindowWatcher(n.Window, n.events.emit),
+		prober:  newAnswerProber(n.cfg.Node, n.State),
+		initial: n.journal.initial,
+		onPublished: func(s *snapshot.Snapshot, at time.Time, failovers map[metrics.Failover]bool) {
 			n.telemetry.metrics.Published(s, at, failovers)
 		},
 	}
@@ -249,14 +249,14 @@ func (n *Node) openRecorder() {
 // connectCluster creates the components that take part in Raft or propose changes.
 func (n *Node) connectCluster() {
 	n.members = newManager(managerConfig{
-		cfg: n.cfg, token: n.opts.Token, notify: n.opts.Notify, terminal: n.opts.Terminal,
-		id: &n.id, state: n.State, keeper: n.keeper, journal: n.journal, port: n.port, peers: n.peers,
-		publisher: n.publisher, reports: n.vantage.hearing, leaders: n.leaders, log: n.log, registry: n.registry,
-		onState: n.adopt, onCommit: func(s *policy.State) { n.outgoing.Saw(s) }, onRemoved: n.vantage.updateProbes, lead: n.lead,
+		config: n.cfg, token: n.opts.Token, notify: n.opts.Notify, terminal: n.opts.Terminal,
+		id: &n.id, state: n.State, dir: n.dir, journal: n.journal, port: n.port, peers: n.peers,
+		publisher: n.publisher, reports: n.vantage.reports, leaders: n.leaders, log: n.log, registry: n.registry,
+		onState: n.applyState, onCommit: func(s *policy.State) { n.outgoing.Saw(s) }, onRemoved: n.vantage.updateProbes, lead: n.lead,
 	})
 	n.confirmer = &confirmer{state: n.State, peers: n.peers, publisher: n.publisher, journal: n.journal, catchingUp: n.members.catchingUp}
-	n.hostnames = &hostnameService{actor: n.actor(), state: n.State, peers: n.peers, lookups: n.lookups}
-	n.beacons = &beacons{propose: n.Propose, state: n.State, actor: n.actor(), log: n.log}
+	n.hostnames = &hostnameService{actor: n.actor(), state: n.State, peers: n.peers, resolver: n.resolver}
+	n.beacons = &aggregator{propose: n.Propose, state: n.State, actor: n.actor(), log: n.log}
 	n.switcher = &switcher{checks: n.vantage.checks, prober: n.vantage.prober, callOnce: n.notifier.Once}
 }
 
@@ -265,21 +265,21 @@ func (n *Node) connectReporting() {
 	served := n.publisher.snapshot
 	n.evidence = &evidenceService{
 		node: n.cfg.Node, id: n.id.get, state: n.State, peers: n.peers, vantage: n.vantage,
-		snapshot: served, local: n.publisher.localInputs, recentChanges: n.events.edgesOf,
+		snapshot: served, local: n.publisher.localInputs, recentChanges: n.events.recentChanges,
 	}
 	n.windows = &windowService{
 		state: n.State, peers: n.peers, recorder: n.recorder, dns: n.dns, publisher: n.publisher,
-		settled: n.confirmer.settled, leaderless: n.leaders.leaderless, started: n.started,
+		settleLocal: n.confirmer.settleLocal, leaderless: n.leaders.leaderless, started: n.started,
 	}
 	n.residual = &residualService{state: n.State, peers: n.peers, snapshot: served}
 	n.traffic = newTrafficService(trafficConfig{node: n.cfg.Node, id: n.id.get, state: n.State, peers: n.peers, dns: n.dns, snapshot: served, log: n.log}, n.started)
 	n.drillEnv = &clusterEnv{
 		drillWindows: n.windows, state: n.State, snapshot: served, status: n.Cluster, compile: n.Draft, settle: n.Settle,
-		evidence: n.Evidence, findResidual: n.Residual, callWebhook: n.notifier.Call, patroniChecks: n.switcher.patroniChecks,
+		evidence: n.Evidence, findResidual: n.Residual, callWebhook: n.notifier.Call, patroniChecks: n.switcher.preflightPatroni,
 	}
-	n.backups = &backups{
-		cfg: n.cfg.Backup, node: n.cfg.Node, version: n.opts.Version, state: n.State, open: n.keeper.open, log: n.log,
-		audit: func(a policy.Act) error { return n.glass.Note(a) },
+	n.backups = &backupScheduler{
+		config: n.cfg.Backup, node: n.cfg.Node, version: n.opts.Version, state: n.State, unseal: n.dir.unseal, log: n.log,
+		audit: func(a policy.Act) error { return n.breakGlass.Note(a) },
 	}
 }
 
@@ -289,18 +289,18 @@ func (n *Node) connectZones() {
 	wall := func() time.Time { return n.wall() }
 	n.outgoing = newOutgoing(outgoingConfig{
 		node: n.cfg.Node, state: n.State, changed: n.Changed, awaitPublished: n.publisher.wait, peers: n.peers,
-		dns: n.dns, unseal: n.keeper.open, tsigKey: n.tsigKey, guard: guard, log: n.log,
+		dns: n.dns, unseal: n.dir.unseal, tsigKey: n.tsigKey, guard: guard, log: n.log,
 	}, n.port, n.registry)
-	n.fetching = &fetching{
-		id: n.id.get, state: n.State, peers: n.peers, leaders: n.leaders, where: n.members.where, setLocal: n.publisher.change, wall: wall,
+	n.incoming = &incoming{
+		id: n.id.get, state: n.State, peers: n.peers, leaders: n.leaders, addressOf: n.members.addressOf, setLocal: n.publisher.updateLocal, wall: wall,
 		tsigKey: n.tsigKey, secret: n.secret, guard: guard, crashes: n.crashes, memory: n.opts.Memory, log: n.log,
 	}
-	n.fetching.open(n.port, n.registry)
+	n.incoming.register(n.port, n.registry)
 	n.signing = &signingService{
-		cfg: n.cfg, state: n.State, peers: n.peers, others: n.members.others, keys: n.keeper, dns: n.dns, wall: wall,
-		settle: n.Settle, secondariesBehind: n.outgoing.secondariesBehind, queryFailed: n.lookups.failures.Inc, log: n.log,
+		config: n.cfg, state: n.State, peers: n.peers, others: n.members.otherNodes, keys: n.dir, dns: n.dns, wall: wall,
+		settle: n.Settle, secondariesBehind: n.outgoing.secondariesBehind, queryFailed: n.resolver.failures.Inc, log: n.log,
 	}
-	n.delegations = &delegationChecker{state: n.State, guard: guard, queryFailed: n.lookups.failures.Inc}
+	n.delegations = &delegationChecker{state: n.State, guard: guard, queryFailed: n.resolver.failures.Inc}
 }
 
 // actor returns the name under which this node's own changes appear in the audit log.
@@ -309,16 +309,16 @@ func (n *Node) actor() string { return "node/" + n.cfg.Node }
 // openDNS opens the DNS sockets and the certificate for DNS over TLS, and creates the server.
 func (n *Node) openDNS() error {
 	cfg := n.cfg.DNS
-	cfg.Signing.Unseal = n.keeper.open
+	cfg.Signing.Unseal = n.dir.unseal
 	var err error
-	if n.cfg.acmeDNS() {
+	if n.cfg.ACMEForDNS() {
 		cfg.TLS.Certificate = n.dnsCert.current
 	} else if t := cfg.TLS; len(t.Listen) > 0 {
-		var w *watched
+		var w *fileWatcher
 		if n.dnsCert, w, err = openCertificate("dns.tls", "dns", t.Cert, t.Key, n.log, n.registry); err != nil {
 			return err
 		}
-		n.watched = append(n.watched, w)
+		n.watchers = append(n.watchers, w)
 		cfg.TLS.Certificate = n.dnsCert.current
 	}
 	if n.sockets, err = dnsserver.Listen(cfg, n.opts.Sockets...); err != nil {
@@ -328,8 +328,8 @@ func (n *Node) openDNS() error {
 	return err
 }
 
-// openVantage creates the prober and the reference-target checker of a node or agent. standbys and onSample may be nil.
-func openVantage(cfg Config, crashes *crashloop.Guard, secret func(name string) (string, error), steered func() *policy.SteeredNames, standbys func() []policy.Check, told func(check string, s policy.Sample, before, after policy.Opinion), log *slog.Logger, registry *prometheus.Registry) (prober *probes.Prober, references *probes.References, err error) {
+// newProber creates the prober and the reference-target checker of a node or agent. standbys and onSample may be nil.
+func newProber(cfg Config, crashes *crashloop.Guard, secret func(name string) (string, error), steered func() *policy.SteeredNames, standbys func() []policy.Check, reply func(check string, s policy.Sample, before, after policy.Opinion), log *slog.Logger, registry *prometheus.Registry) (prober *probes.Prober, references *probes.References, err error) {
 	registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "meridian_node_crash_loop", Help: "1 while probes and incoming transfers are paused because the process kept crashing soon after it started.",
 	}, func() float64 {
@@ -346,7 +346,7 @@ func openVantage(cfg Config, crashes *crashloop.Guard, secret func(name string) 
 		return nil, nil, err
 	}
 	prober, err = probes.New(probes.Config{
-		Vantage: cfg.Node, Guard: probes.Guard{Allow: cfg.Probing.Allow, Own: ownPorts(cfg)}, Exec: cfg.Probing.Exec, Secret: secret, Steered: steered, OnSample: told, Paused: crashes.Err,
+		Vantage: cfg.Node, Guard: probes.Guard{Allow: cfg.Probing.Allow, Own: ownPorts(cfg)}, Exec: cfg.Probing.Exec, Secret: secret, Steered: steered, OnSample: reply, Paused: crashes.Err,
 		Abstaining: references.Abstaining, Unanswered: references.TryStandbys, ExtraRate: cfg.Probing.Budget,
 		Resolver: proberResolver(cfg.Probing.Resolvers), Log: log, Registry: registry,
 	})
@@ -380,7 +380,7 @@ func (n *Node) secret(name string) (string, error) {
 	if !ok {
 		return "", fmt.Errorf("there is no secret %q", name)
 	}
-	v, err := n.keeper.open(name, s.Sealed)
+	v, err := n.dir.unseal(name, s.Sealed)
 	return string(v), err
 }
 
@@ -388,7 +388,7 @@ func (n *Node) secret(name string) (string, error) {
 func isRemoved(s *policy.State, id string) bool { return s.Removed.Has(id) }
 
 func (n *Node) closeListeners() {
-	for _, l := range []net.Listener{n.api, n.socket, n.cluster} {
+	for _, l := range []net.Listener{n.apiListener, n.unixListener, n.clusterListener} {
 		if l != nil {
 			l.Close()
 		}
@@ -415,12 +415,12 @@ func (n *Node) Run(ctx context.Context) error {
 	lasting, lastingCtx := errgroup.WithContext(outer)
 	lasting.Go(func() error { return n.journal.Run(lastingCtx) })
 	lasting.Go(func() error { return n.publisher.Run(lastingCtx) })
-	lasting.Go(func() error { return n.recorder.leftFile.Run(lastingCtx) })
+	lasting.Go(func() error { return n.recorder.store.Run(lastingCtx) })
 	lasting.Go(func() error { return n.traffic.rates.Run(lastingCtx) })
-	lasting.Go(func() error { return n.traffic.tap.Run(lastingCtx) })
+	lasting.Go(func() error { return n.traffic.sampler.Run(lastingCtx) })
 	lasting.Go(func() error { return n.telemetry.Run(lastingCtx) })
-	if n.journal.journalled != nil {
-		n.adopt(n.journal.journalled)
+	if n.journal.initial != nil {
+		n.applyState(n.journal.initial)
 	}
 	work, workCtx := errgroup.WithContext(ctx)
 	reachable, unreachable := context.WithCancel(outer)
@@ -432,34 +432,34 @@ func (n *Node) Run(ctx context.Context) error {
 	})
 	work.Go(func() error { return n.port.Run(reachable) })
 	work.Go(func() error { return n.serveAPI(workCtx) })
-	work.Go(func() error { return n.keepCertificate(workCtx) })
-	for _, w := range n.watched {
+	work.Go(func() error { return n.runACME(workCtx) })
+	for _, w := range n.watchers {
 		work.Go(func() error { return w.Run(workCtx) })
 	}
 	work.Go(func() error { n.crashes.Run(workCtx); return nil })
 	work.Go(func() error { return n.crashes.Do(workCtx, n.vantage.prober.Run) })
 	work.Go(func() error { return n.vantage.references.Run(workCtx) })
-	work.Go(func() error { return n.lookups.Run(workCtx) })
-	work.Go(func() error { return n.fetching.relay(workCtx) })
-	work.Go(func() error { return n.fetching.expire(workCtx) })
-	work.Go(func() error { return n.pulse(workCtx) })
-	work.Go(func() error { return n.report(workCtx) })
-	work.Go(func() error { return n.members.keepUp(workCtx) })
-	work.Go(func() error { return n.signing.keepSigningClock(workCtx) })
-	work.Go(func() error { return n.members.look(workCtx) })
+	work.Go(func() error { return n.resolver.Run(workCtx) })
+	work.Go(func() error { return n.incoming.runRelay(workCtx) })
+	work.Go(func() error { return n.incoming.runExpiry(workCtx) })
+	work.Go(func() error { return n.runTicks(workCtx) })
+	work.Go(func() error { return n.runReporter(workCtx) })
+	work.Go(func() error { return n.members.runMaintenance(workCtx) })
+	work.Go(func() error { return n.signing.runClock(workCtx) })
+	work.Go(func() error { return n.members.runDiscovery(workCtx) })
 	work.Go(func() error { return n.beacons.Run(workCtx) })
 	work.Go(func() error { return n.outgoing.Run(workCtx) })
-	work.Go(func() error { return n.recorder.watches.Run(workCtx) })
-	work.Go(func() error { return n.recorder.onlooker.Run(workCtx) })
-	work.Go(func() error { return n.evidence.keepHistory(workCtx) })
+	work.Go(func() error { return n.recorder.watcher.Run(workCtx) })
+	work.Go(func() error { return n.recorder.prober.Run(workCtx) })
+	work.Go(func() error { return n.evidence.runHistory(workCtx) })
 	work.Go(func() error { return n.backups.Run(workCtx) })
 	work.Go(func() error {
 		defer close(parted)
-		return n.members.takePart(workCtx)
+		return n.members.run(workCtx)
 	})
-	work.Go(func() error { return n.members.arrive(workCtx) })
-	work.Go(func() error { return n.members.agree(workCtx) })
-	work.Go(func() error { return n.succeeded(workCtx) })
+	work.Go(func() error { return n.members.runCatchUp(workCtx) })
+	work.Go(func() error { return n.members.runHashChecks(workCtx) })
+	work.Go(func() error { return n.awaitRestart(workCtx) })
 	work.Go(func() error { // the long-lived group ends early only on failure, which stops the node
 		select {
 		case <-lastingCtx.Done():
@@ -469,7 +469,7 @@ func (n *Node) Run(ctx context.Context) error {
 		}
 	})
 	err := work.Wait()
-	succeeded := errors.Is(err, errSucceeded)
+	succeeded := errors.Is(err, errReplaced)
 	if ctx.Err() != nil || succeeded {
 		err = nil
 	}
@@ -478,36 +478,36 @@ func (n *Node) Run(ctx context.Context) error {
 		err = e
 	}
 	if succeeded {
-		return n.outlast(ctx, endAnswers)
+		return n.lameDuck(ctx, endAnswers)
 	}
 	return err
 }
 
-// adopt passes a new state to the components that depend on it.
-func (n *Node) adopt(s *policy.State) {
+// applyState passes a new state to the components that depend on it.
+func (n *Node) applyState(s *policy.State) {
 	if s.Index == 0 {
 		return // this node has no state yet
 	}
 	before := n.State()
-	n.publisher.give(s)
-	n.dns.SetHandOff(handsOff(n.State()))
+	n.publisher.setState(s)
+	n.dns.SetHandOff(needsHandOff(n.State()))
 	if s = n.State(); s != before {
 		n.notifier.Saw(before, s)
 	}
-	n.cookies.take(s.Cluster.Cookies)
+	n.cookieKeys.load(s.Cluster.Cookies)
 	n.vantage.updateProbes()
 	var others []string
-	for _, m := range nodesOf(s, n.id.get()) {
+	for _, m := range nodeMembers(s, n.id.get()) {
 		others = append(others, m.Cluster)
 	}
 	n.vantage.references.SetTargets(others)
 }
 
-// others returns the other nodes, with the addresses at which they were last found.
-func (n *manager) others() []policy.Member {
-	list := nodesOf(n.state(), n.id.get())
-	for i, m := range list {
-		list[i].Cluster = n.where(m.ID, m.Cluster)
+// otherNodes returns the other nodes, with the addresses at which they were last found.
+func (m *manager) otherNodes() []policy.Member {
+	list := nodeMembers(m.state(), m.id.get())
+	for i, member := range list {
+		list[i].Cluster = m.addressOf(member.ID, member.Cluster)
 	}
 	return list
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
-// free returns a loopback address that stays reserved for the test, also while its node restarts.
-func free(t *testing.T) string {
+// freeAddr returns a loopback address that stays reserved for the test, also while its node restarts.
+func freeAddr(t *testing.T) string {
 	t.Helper()
 	return peertest.Addr(t, "127.68.0.1")
 }
@@ -28,7 +28,7 @@ func TestNodeServesDNSOverTLS(t *testing.T) {
 	cert, key := filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem")
 	end := time.Now().Add(time.Hour)
 	writePair(t, cert, key, 1, end, true)
-	secure := free(t)
+	secure := freeAddr(t)
 	text := fmt.Sprintf(`node: ns1
 dataDir: %q
 dns:
@@ -36,7 +36,7 @@ dns:
   tls: {listen: [%q], cert: %q, key: %q}
 api: {listen: %q}
 cluster: {listen: %q, bootstrap: true}
-`, filepath.Join(dir, "data"), secure, cert, key, free(t), free(t))
+`, filepath.Join(dir, "data"), secure, cert, key, freeAddr(t), freeAddr(t))
 	cfg, err := ParseConfig([]byte(text), "node.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -79,7 +79,7 @@ func TestNewWithTakenAddress(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	secure := free(t)
+	secure := freeAddr(t)
 	cfg := Config{Node: "ns1", DataDir: t.TempDir(), DNS: DNS{Listen: []string{secure}}, API: API{Listen: l.Addr().String()}}
 	if err := cfg.Complete(); err != nil {
 		t.Fatal(err)

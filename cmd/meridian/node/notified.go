@@ -14,8 +14,8 @@ import (
 	"github.com/meridian-gtm/meridian/probes"
 )
 
-// silence is how long a member must be silent before it is reported as lost.
-const silence = 10 * time.Second
+// memberLostAfter is how long a member must be silent before it is reported as lost.
+const memberLostAfter = 10 * time.Second
 
 func (n *Node) newNotifier() *notify.Notifier {
 	allow := slices.Concat(n.cfg.Probing.Allow, n.cfg.Notifications.Allow)
@@ -41,22 +41,22 @@ func (n *Node) newNotifier() *notify.Notifier {
 	})
 }
 
-// watchMembers tells the notifier which members have gone silent. It does nothing without a leader; the next leader
+// reportLostMembers tells the notifier which members have gone silent. It does nothing without a leader; the next leader
 // checks again.
-func (n *Node) watchMembers(s *policy.State) {
+func (n *Node) reportLostMembers(s *policy.State) {
 	if s.Receivers.Len() == 0 || n.leaders.leaderless() > 0 {
 		return
 	}
 	leads := n.leaders.leaderID() == n.id.get()
-	for id, age := range n.vantage.hearing.ages() {
+	for id, age := range n.vantage.reports.ages() {
 		if m, ok := s.Members.Get(id); ok && id != n.id.get() {
-			n.notifier.Lost(m.Node, time.Duration(age) > silence, leads, time.Duration(age), func() policy.Spare { return *n.vantage.spare(n.vantage.heard()) })
+			n.notifier.Lost(m.Node, time.Duration(age) > memberLostAfter, leads, time.Duration(age), func() policy.Spare { return *n.vantage.failureTolerance(n.vantage.freshMembers()) })
 		}
 	}
 }
 
-// answerNotified registers the calls by which other nodes reach the leader's notifier.
-func (n *Node) answerNotified() {
+// registerNotifierHandlers registers the calls by which other nodes reach the leader's notifier.
+func (n *Node) registerNotifierHandlers() {
 	n.port.Handle("notified", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.notifier.Standing()) })
 	n.port.Handle("notify", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
 		var name string
@@ -71,9 +71,9 @@ func (n *Node) answerNotified() {
 	})
 }
 
-// delivers returns the member that delivers notifications, which is the leader, and whether that is this node.
-func (n *Node) delivers() (m policy.Member, self bool, err error) {
-	store := n.members.raft()
+// notifyingMember returns the member that delivers notifications, which is the leader, and whether that is this node.
+func (n *Node) notifyingMember() (m policy.Member, self bool, err error) {
+	store := n.members.raftStore()
 	if store == nil {
 		return m, false, policy.Errorf(policy.Unavailable, "this node cannot reach a leader: %s", n.members.problem())
 	}
@@ -86,7 +86,7 @@ func (n *Node) delivers() (m policy.Member, self bool, err error) {
 
 // Notifications returns the delivery status of each receiver, as the leader knows it.
 func (n *Node) Notifications(ctx context.Context) (out policy.Notifications, err error) {
-	m, self, err := n.delivers()
+	m, self, err := n.notifyingMember()
 	if err != nil || self {
 		return n.notifier.Standing(), err
 	}
@@ -99,7 +99,7 @@ func (n *Node) TestNotification(ctx context.Context, name string) (d policy.Deli
 	if !n.State().Receivers.Has(name) {
 		return d, policy.Errorf(policy.NotFound, "there is no notification %q", name)
 	}
-	m, self, err := n.delivers()
+	m, self, err := n.notifyingMember()
 	if err != nil {
 		return d, err
 	}

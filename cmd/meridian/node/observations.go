@@ -17,15 +17,15 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// observeSlot is the time resolution of stored observations.
-const observeSlot = 10 * time.Second
+// timeSlot is the time resolution of stored observations.
+const timeSlot = 10 * time.Second
 
 // observationKey identifies the observations that are counted together.
 type observationKey struct {
 	client      netip.Prefix
 	to, service string
 	source      string
-	slot        int64 // number of observeSlot periods since 1970
+	slot        int64 // number of timeSlot periods since 1970
 }
 
 // observationCell counts the observations with one key.
@@ -33,12 +33,12 @@ type observationCell struct {
 	key         observationKey
 	count       int
 	first, last time.Time // by the observer's clock
-	heard       time.Time // by this node's monotonic clock
+	receivedAt  time.Time // by this node's monotonic clock
 }
 
-// observations stores which clients were seen at which endpoints. It is local to the node and kept only in memory. The
+// observationStore stores which clients were seen at which endpoints. It is local to the node and kept only in memory. The
 // oldest entries are dropped beyond policy.MaxObservations, and after policy.ObservationsKept.
-type observations struct {
+type observationStore struct {
 	mu    sync.Mutex
 	cells map[observationKey]*list.Element
 	order list.List // of *observationCell, oldest first
@@ -50,40 +50,40 @@ type residualService struct {
 	peers    *rpcClient
 	snapshot func() *snapshot.Snapshot // returns the served snapshot, or nil
 
-	observed observations
+	observed observationStore
 }
 
-// handle registers the calls by which other nodes read this node's observations.
-func (n *residualService) handle(port *peer.Port) {
+// registerHandlers registers the calls by which other nodes read this node's observations.
+func (svc *residualService) registerHandlers(port *peer.Port) {
 	port.Handle("sources", func(_ context.Context, _ string, body []byte) ([]byte, error) {
 		var q policy.ResidualQuery
 		if err := json.Unmarshal(body, &q); err != nil {
 			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
 		}
-		return json.Marshal(n.observed.sources(q))
+		return json.Marshal(svc.observed.sources(q))
 	})
 	port.Handle("residual", func(_ context.Context, _ string, body []byte) ([]byte, error) {
 		var q policy.ResidualQuery
 		if err := json.Unmarshal(body, &q); err != nil {
 			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
 		}
-		return json.Marshal(n.observed.find(q))
+		return json.Marshal(svc.observed.find(q))
 	})
 }
 
 // Observe records which clients were seen at endpoints, as reported by access logs.
-func (n *residualService) Observe(batch []policy.Observation) { n.observed.take(batch, time.Now()) }
+func (svc *residualService) Observe(batch []policy.Observation) { svc.observed.add(batch, time.Now()) }
 
-// take stores a batch of observations received at now.
-func (o *observations) take(batch []policy.Observation, now time.Time) {
+// add stores a batch of observations received at now.
+func (o *observationStore) add(batch []policy.Observation, now time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.cells == nil {
 		o.cells = map[observationKey]*list.Element{}
 	}
-	o.forget(now)
+	o.dropExpired(now)
 	for _, b := range batch {
-		k := observationKey{policy.ClientPrefix(b.Client), b.Endpoint, b.Service, b.Source, b.At.UnixNano() / int64(observeSlot)}
+		k := observationKey{policy.ClientPrefix(b.Client), b.Endpoint, b.Service, b.Source, b.At.UnixNano() / int64(timeSlot)}
 		if e, ok := o.cells[k]; ok {
 			c := e.Value.(*observationCell)
 			c.count += b.Count
@@ -96,27 +96,27 @@ func (o *observations) take(batch []policy.Observation, now time.Time) {
 		if len(o.cells) >= policy.MaxObservations {
 			o.drop(o.order.Front())
 		}
-		o.cells[k] = o.order.PushBack(&observationCell{key: k, count: b.Count, first: b.At, last: b.At, heard: now})
+		o.cells[k] = o.order.PushBack(&observationCell{key: k, count: b.Count, first: b.At, last: b.At, receivedAt: now})
 	}
 }
 
-func (o *observations) drop(e *list.Element) {
+func (o *observationStore) drop(e *list.Element) {
 	delete(o.cells, o.order.Remove(e).(*observationCell).key)
 }
 
-// forget drops the entries that are too old. The caller must hold o.mu.
-func (o *observations) forget(now time.Time) {
-	for e := o.order.Front(); e != nil && now.Sub(e.Value.(*observationCell).heard) > time.Duration(policy.ObservationsKept); e = o.order.Front() {
+// dropExpired drops the entries that are too old. The caller must hold o.mu.
+func (o *observationStore) dropExpired(now time.Time) {
+	for e := o.order.Front(); e != nil && now.Sub(e.Value.(*observationCell).receivedAt) > time.Duration(policy.ObservationsKept); e = o.order.Front() {
 		o.drop(e)
 	}
 }
 
 // find returns the clients seen in a query's period, most frequent first. Of an entry that began before the period,
 // only the last observation is known to be in it.
-func (o *observations) find(q policy.ResidualQuery) []policy.Residual {
+func (o *observationStore) find(q policy.ResidualQuery) []policy.Residual {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.forget(time.Now())
+	o.dropExpired(time.Now())
 	found, named, used := map[observationKey]*policy.Residual{}, map[string]bool{}, map[string]bool{}
 	for _, n := range q.Names {
 		named[n] = true
@@ -166,16 +166,16 @@ func sortResidual(items []policy.Residual) []policy.Residual {
 	return items
 }
 
-// Residual asks every node which clients still came to drained targets in a period, and adds their locations.
-func (n *residualService) Residual(ctx context.Context, q policy.ResidualQuery) (out policy.Residuals) {
-	replies := askAll(ctx, n.peers, nodesOf(n.state(), ""), time.Second, "residual", q, func(context.Context) ([]policy.Residual, error) { return n.observed.find(q), nil })
+// Find asks every node which clients still came to drained targets in a period, and adds their locations.
+func (svc *residualService) Find(ctx context.Context, q policy.ResidualQuery) (out policy.Residuals) {
+	replies := broadcast(ctx, svc.peers, nodeMembers(svc.state(), ""), time.Second, "residual", q, func(context.Context) ([]policy.Residual, error) { return svc.observed.find(q), nil })
 	sum := map[observationKey]*policy.Residual{}
 	for _, from := range replies {
 		if from.err != nil {
 			out.Missing = append(out.Missing, from.Node)
 			continue
 		}
-		for _, r := range from.said {
+		for _, r := range from.value {
 			k := observationKey{client: r.Client, to: r.To, source: r.Source}
 			have := sum[k]
 			if have == nil {
@@ -189,7 +189,7 @@ func (n *residualService) Residual(ctx context.Context, q policy.ResidualQuery) 
 			}
 		}
 	}
-	snap := n.snapshot()
+	snap := svc.snapshot()
 	for _, r := range sum {
 		if snap != nil {
 			w := snap.Where(r.Client.Addr())
@@ -198,7 +198,7 @@ func (n *residualService) Residual(ctx context.Context, q policy.ResidualQuery) 
 		out.Items = append(out.Items, *r)
 	}
 	out.Items = sortResidual(out.Items)
-	out.Measured = len(out.Missing) == 0 && (len(out.Items) > 0 || n.logsCover(ctx, q))
+	out.Measured = len(out.Missing) == 0 && (len(out.Items) > 0 || svc.logsCover(ctx, q))
 	return out
 }
 
@@ -209,7 +209,7 @@ type logSources struct {
 }
 
 // sources returns the sources that bear on q, among those that reported to this node.
-func (o *observations) sources(q policy.ResidualQuery) logSources {
+func (o *observationStore) sources(q policy.ResidualQuery) logSources {
 	found, named, used := logSources{map[string]bool{}, map[string]bool{}}, map[string]bool{}, map[string]bool{}
 	for _, name := range q.Names {
 		named[name] = true
@@ -233,14 +233,14 @@ func (o *observations) sources(q policy.ResidualQuery) logSources {
 
 // logsCover reports whether there is a log that has named a query's targets, and every such log continued into its
 // period. A log that merely ends may no longer be sent.
-func (n *residualService) logsCover(ctx context.Context, q policy.ResidualQuery) bool {
+func (svc *residualService) logsCover(ctx context.Context, q policy.ResidualQuery) bool {
 	naming, current := map[string]bool{}, map[string]bool{}
-	for _, r := range askAll(ctx, n.peers, nodesOf(n.state(), ""), time.Second, "sources", q, func(context.Context) (logSources, error) { return n.observed.sources(q), nil }) {
+	for _, r := range broadcast(ctx, svc.peers, nodeMembers(svc.state(), ""), time.Second, "sources", q, func(context.Context) (logSources, error) { return svc.observed.sources(q), nil }) {
 		if r.err != nil {
 			return false
 		}
-		maps.Copy(naming, r.said.Naming)
-		maps.Copy(current, r.said.Current)
+		maps.Copy(naming, r.value.Naming)
+		maps.Copy(current, r.value.Current)
 	}
 	for source := range naming {
 		if !current[source] {

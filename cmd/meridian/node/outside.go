@@ -17,142 +17,142 @@ import (
 
 // The limits for probing the nodes' answers.
 const (
-	maxLooking = 8 // concurrent watches, each of which queries every node
-	keepLooks  = 200
-	lookFast   = 50 * time.Millisecond // between queries to a node, at first
-	lookSlow   = time.Second
-	fastFor    = 3 * time.Second
-	lookAfter  = 2 * time.Second        // how long a watch outlasts the TTL window
-	longestAsk = 15 * time.Minute       // for one watch
-	drillPoll  = 250 * time.Millisecond // between checks for drills that silence nodes
-	dnsWithin  = time.Second
+	maxAnswerWatches  = 8 // concurrent watches, each of which queries every node
+	maxKeptWatches    = 200
+	fastQueryInterval = 50 * time.Millisecond // between queries to a node, at first
+	slowQueryInterval = time.Second
+	fastFor           = 3 * time.Second
+	watchAfterWindow  = 2 * time.Second        // how long a watch outlasts the TTL window
+	maxWatchDuration  = 15 * time.Minute       // for one watch
+	drillPoll         = 250 * time.Millisecond // between checks for drills that silence nodes
+	answerTimeout     = time.Second
 )
 
-// onlooker queries every node's DNS as a client would, while an endpoint leaves the answers or a drill silences a
+// answerProber queries every node's DNS as a client would, while an endpoint leaves the answers or a drill silences a
 // nameserver. Reports use the results to show a failover as clients saw it.
-type onlooker struct {
-	node  string
-	state func() *policy.State
-	tell  func(l *looked) // called when a watch ends; only tests set it
+type answerProber struct {
+	node   string
+	state  func() *policy.State
+	onDone func(l *answerWatch) // called when a watch ends; only tests set it
 
-	todo chan *looked
+	todo chan *answerWatch
 
 	mu   sync.Mutex
 	busy int
-	list []*looked // the latest watches, oldest first
+	list []*answerWatch // the latest watches, oldest first
 }
 
-// looked holds the answers observed for one departure or drill.
-type looked struct {
+// answerWatch holds the answers observed for one departure or drill.
+type answerWatch struct {
 	policy.Outlook // describes the decision; Node and the counts are not set
 	before         *snapshot.Snapshot
 	names          []string // the addresses and hostnames by which answers may name the endpoint
 	until          time.Time
 
-	mu  sync.Mutex
-	saw map[string]*policy.Outlook // by node
+	mu     sync.Mutex
+	byNode map[string]*policy.Outlook // by node
 }
 
-// newOnlooker returns a prober for the node with the given label.
-func newOnlooker(node string, state func() *policy.State) *onlooker {
-	return &onlooker{node: node, state: state, todo: make(chan *looked, maxLooking)}
+// newAnswerProber returns a prober for the node with the given label.
+func newAnswerProber(node string, state func() *policy.State) *answerProber {
+	return &answerProber{node: node, state: state, todo: make(chan *answerWatch, maxAnswerWatches)}
 }
 
-// leaves starts one watch for each decision behind the departures, on one of its services and endpoints. It does not
+// watchDepartures starts one watch for each decision behind the departures, on one of its services and endpoints. It does not
 // block.
-func (o *onlooker) leaves(l leaving, gone []departed) {
+func (p *answerProber) watchDepartures(l swap, gone []departureEntry) {
 	seen := map[string]bool{}
 	for _, e := range gone {
 		if key := e.cause + " " + e.by; e.cause != policy.LeftIsland && !seen[key] {
 			seen[key] = true
-			names := o.state().NamesOf(e.endpoint)[1:] // skip the endpoint's ID, which no answer contains
+			names := p.state().NamesOf(e.endpoint)[1:] // skip the endpoint's ID, which no answer contains
 			if len(names) == 0 {                       // the endpoint was deleted
 				continue
 			}
-			o.begin(&looked{
+			p.enqueue(&answerWatch{
 				Outlook: policy.Outlook{Service: e.service, Endpoint: e.endpoint, Cause: e.cause, By: e.by, Decided: e.decided},
-				before:  l.old, names: names, until: e.until.Add(lookAfter),
+				before:  l.old, names: names, until: e.until.Add(watchAfterWindow),
 			})
 		}
 	}
 }
 
-// drills starts a watch for each drill that silences nodes.
-func (o *onlooker) drills() {
-	s := o.state()
+// watchDrills starts a watch for each drill that silences nodes.
+func (p *answerProber) watchDrills() {
+	s := p.state()
 	for _, r := range s.Drills.All {
 		by := "drill/" + r.ID
-		if len(r.Silent) == 0 || r.Over() || o.looking(by) {
+		if len(r.Silent) == 0 || r.Over() || p.isWatching(by) {
 			continue
 		}
 		for id := range s.Services.All { // any service shows whether a node answers
-			o.begin(&looked{Outlook: policy.Outlook{Service: id, By: by}, until: time.Unix(0, r.ExpiresAt)})
+			p.enqueue(&answerWatch{Outlook: policy.Outlook{Service: id, By: by}, until: time.Unix(0, r.ExpiresAt)})
 			break
 		}
 	}
 }
 
-// looking reports whether there is a watch for the given cause.
-func (o *onlooker) looking(by string) bool {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return slices.ContainsFunc(o.list, func(l *looked) bool { return l.By == by })
+// isWatching reports whether there is a watch for the given cause.
+func (p *answerProber) isWatching(by string) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.ContainsFunc(p.list, func(l *answerWatch) bool { return l.By == by })
 }
 
-// begin queues a watch, unless too many are running.
-func (o *onlooker) begin(l *looked) {
-	l.Observer, l.saw = o.node, map[string]*policy.Outlook{}
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if o.busy == maxLooking {
+// enqueue queues a watch, unless too many are running.
+func (p *answerProber) enqueue(l *answerWatch) {
+	l.Observer, l.byNode = p.node, map[string]*policy.Outlook{}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.busy == maxAnswerWatches {
 		return
 	}
-	o.busy++
-	if o.list = append(o.list, l); len(o.list) > keepLooks {
-		o.list = o.list[1:]
+	p.busy++
+	if p.list = append(p.list, l); len(p.list) > maxKeptWatches {
+		p.list = p.list[1:]
 	}
-	o.todo <- l // never blocks: the channel has space for every running watch
+	p.todo <- l // never blocks: the channel has space for every running watch
 }
 
 // Run runs the queued watches until ctx is done.
-func (o *onlooker) Run(ctx context.Context) error {
+func (p *answerProber) Run(ctx context.Context) error {
 	var all sync.WaitGroup
 	defer all.Wait()
-	all.Go(func() { _ = every(ctx, drillPoll, o.drills) })
+	all.Go(func() { _ = every(ctx, drillPoll, p.watchDrills) })
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case l := <-o.todo:
+		case l := <-p.todo:
 			all.Go(func() {
-				o.look(ctx, l)
-				o.mu.Lock()
-				o.busy--
-				o.mu.Unlock()
+				p.runWatch(ctx, l)
+				p.mu.Lock()
+				p.busy--
+				p.mu.Unlock()
 			})
 		}
 	}
 }
 
-// look queries every node repeatedly until the watch ends.
-func (o *onlooker) look(ctx context.Context, l *looked) {
-	ctx, cancel := context.WithTimeout(ctx, longestAsk)
+// runWatch queries every node repeatedly until the watch ends.
+func (p *answerProber) runWatch(ctx context.Context, l *answerWatch) {
+	ctx, cancel := context.WithTimeout(ctx, maxWatchDuration)
 	defer cancel()
 	client := l.client()
 	l.before = nil // release the snapshot, which is large
 	began := time.Now()
 	var all sync.WaitGroup
-	for _, m := range nodesOf(o.state(), "") {
+	for _, m := range nodeMembers(p.state(), "") {
 		addr := dnsAddress(m)
 		if addr == "" {
 			continue
 		}
 		all.Go(func() {
-			for ctx.Err() == nil && time.Now().Before(l.until) && o.going(l) {
-				l.ask(ctx, m.Node, addr, client)
-				pause := lookSlow
+			for ctx.Err() == nil && time.Now().Before(l.until) && p.stillNeeded(l) {
+				l.queryNode(ctx, m.Node, addr, client)
+				pause := slowQueryInterval
 				if time.Since(began) < fastFor {
-					pause = lookFast
+					pause = fastQueryInterval
 				}
 				select {
 				case <-ctx.Done():
@@ -162,33 +162,33 @@ func (o *onlooker) look(ctx context.Context, l *looked) {
 		})
 	}
 	all.Wait()
-	if o.tell != nil {
-		o.tell(l)
+	if p.onDone != nil {
+		p.onDone(l)
 	}
 }
 
-// going reports whether a watch is still needed. That of a drill ends when no node is silenced.
-func (o *onlooker) going(l *looked) bool {
+// stillNeeded reports whether a watch is still needed. That of a drill ends when no node is silenced.
+func (p *answerProber) stillNeeded(l *answerWatch) bool {
 	id, ok := strings.CutPrefix(l.By, "drill/")
 	if !ok {
 		return true
 	}
-	r, ok := o.state().Drills.Get(id)
+	r, ok := p.state().Drills.Get(id)
 	return ok && !r.Over() && len(r.Silent) > 0
 }
 
 // client returns a client, and its address family, that used to get the departed endpoint. With the zero Client,
 // queries carry no client subnet.
-func (l *looked) client() (c snapshot.Client) {
+func (l *answerWatch) client() (c snapshot.Client) {
 	if l.before != nil {
 		c, _ = l.before.ClientOf(l.Service, l.Endpoint)
 	}
 	return c
 }
 
-// ask sends one query to a node and records the result.
-func (l *looked) ask(ctx context.Context, node, addr string, client snapshot.Client) {
-	ctx, cancel := context.WithTimeout(ctx, dnsWithin)
+// queryNode sends one query to a node and records the result.
+func (l *answerWatch) queryNode(ctx context.Context, node, addr string, client snapshot.Client) {
+	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
 	kind := dns.TypeA
 	if client.Kind == policy.IPv6 {
@@ -207,25 +207,25 @@ func (l *looked) ask(ctx context.Context, node, addr string, client snapshot.Cli
 	at := time.Now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	v := l.saw[node]
+	v := l.byNode[node]
 	if v == nil {
 		v = &policy.Outlook{}
-		l.saw[node] = v
+		l.byNode[node] = v
 	}
 	v.Asked++
 	if err != nil || r.Rcode != dns.RcodeSuccess {
 		return
 	}
 	v.Answered++
-	if slices.ContainsFunc(r.Answer, l.named) {
+	if slices.ContainsFunc(r.Answer, l.namesEndpoint) {
 		v.Named, v.Without = at, time.Time{}
 	} else if v.Without.IsZero() {
 		v.Without = at
 	}
 }
 
-// named reports whether a record names the departed endpoint.
-func (l *looked) named(rr dns.RR) bool {
+// namesEndpoint reports whether a record names the departed endpoint.
+func (l *answerWatch) namesEndpoint(rr dns.RR) bool {
 	name := ""
 	switch v := rr.(type) {
 	case *dns.A:
@@ -258,11 +258,11 @@ func dnsAddress(m policy.Member) string {
 	return ""
 }
 
-// told returns the observations for a peer, with ages in place of times because clocks differ.
-func (o *onlooker) told() []outlookTold {
-	o.mu.Lock()
-	looks := slices.Clone(o.list)
-	o.mu.Unlock()
+// results returns the observations for a peer, with ages in place of times because clocks differ.
+func (p *answerProber) results() []observedReply {
+	p.mu.Lock()
+	count := slices.Clone(p.list)
+	p.mu.Unlock()
 	now := time.Now()
 	age := func(at time.Time) *time.Duration {
 		if at.IsZero() {
@@ -271,11 +271,11 @@ func (o *onlooker) told() []outlookTold {
 		d := now.Sub(at)
 		return &d
 	}
-	var list []outlookTold
-	for _, l := range looks {
+	var list []observedReply
+	for _, l := range count {
 		l.mu.Lock()
-		for node, v := range l.saw {
-			t := outlookTold{Outlook: l.Outlook, NamedAgo: age(v.Named), WithoutAgo: age(v.Without)}
+		for node, v := range l.byNode {
+			t := observedReply{Outlook: l.Outlook, NamedAgo: age(v.Named), WithoutAgo: age(v.Without)}
 			t.Node, t.Asked, t.Answered = node, v.Asked, v.Answered
 			list = append(list, t)
 		}
@@ -284,15 +284,15 @@ func (o *onlooker) told() []outlookTold {
 	return list
 }
 
-// outlookTold is one node's observed answers as sent to a peer.
-type outlookTold struct {
+// observedReply is one node's observed answers as sent to a peer.
+type observedReply struct {
 	policy.Outlook
 	NamedAgo   *time.Duration `json:"namedAgo,omitempty"`
 	WithoutAgo *time.Duration `json:"withoutAgo,omitempty"`
 }
 
-// by converts the ages to times, given when the message arrived.
-func (t outlookTold) by(now time.Time) policy.Outlook {
+// atTime converts the ages to times, given when the message arrived.
+func (t observedReply) atTime(now time.Time) policy.Outlook {
 	v := t.Outlook
 	v.Named, v.Without = time.Time{}, time.Time{}
 	if t.NamedAgo != nil {

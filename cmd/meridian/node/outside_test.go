@@ -12,9 +12,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// nameserver starts a DNS server and returns its address. It answers every query with the record that answer returns,
+// startNameserver starts a DNS server and returns its address. It answers every query with the record that answer returns,
 // or not at all if that is "".
-func nameserver(t *testing.T, answer func() string) string {
+func startNameserver(t *testing.T, answer func() string) string {
 	t.Helper()
 	pc, err := net.ListenPacket("udp", "127.0.0.1:0")
 	if err != nil {
@@ -41,9 +41,9 @@ func nameserver(t *testing.T, answer func() string) string {
 
 // The prober counts each node's answers, and records the last that named the departed endpoint and the first that did
 // not.
-func TestOnlooker(t *testing.T) {
+func TestAnswerProber(t *testing.T) {
 	var gone atomic.Bool
-	slow := nameserver(t, func() string {
+	slow := startNameserver(t, func() string {
 		if gone.Load() {
 			return "A 192.0.2.2"
 		}
@@ -51,24 +51,24 @@ func TestOnlooker(t *testing.T) {
 	})
 	s := allUp()
 	s.Members.Set("1", policy.Member{ID: "1", Node: "slow", Cluster: "127.0.0.1:1", DNS: []string{slow}})
-	s.Members.Set("2", policy.Member{ID: "2", Node: "host", Cluster: "127.0.0.1:1", DNS: []string{nameserver(t, func() string { return "CNAME A.example.net." })}})
-	s.Members.Set("3", policy.Member{ID: "3", Node: "mute", Cluster: "127.0.0.1:1", DNS: []string{nameserver(t, func() string { return "" })}})
-	o := newOnlooker("slow", func() *policy.State { return s })
-	over := make(chan *looked, 1)
-	o.tell = func(l *looked) { over <- l }
+	s.Members.Set("2", policy.Member{ID: "2", Node: "host", Cluster: "127.0.0.1:1", DNS: []string{startNameserver(t, func() string { return "CNAME A.example.net." })}})
+	s.Members.Set("3", policy.Member{ID: "3", Node: "mute", Cluster: "127.0.0.1:1", DNS: []string{startNameserver(t, func() string { return "" })}})
+	o := newAnswerProber("slow", func() *policy.State { return s })
+	over := make(chan *answerWatch, 1)
+	o.onDone = func(l *answerWatch) { over <- l }
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error)
 	go func() { done <- o.Run(ctx) }()
 	defer func() { cancel(); <-done }()
 
-	o.begin(&looked{
+	o.enqueue(&answerWatch{
 		Outlook: policy.Outlook{Service: "www.example.com", Endpoint: epA, Cause: policy.LeftVerdict, By: "x", Decided: 7},
 		names:   []string{"192.0.2.1", "a.example.net"}, until: time.Now().Add(time.Hour),
 	})
 	saw := func(node string) policy.Outlook {
-		for _, v := range o.told() {
+		for _, v := range o.results() {
 			if v.Node == node {
-				return v.by(time.Now())
+				return v.atTime(time.Now())
 			}
 		}
 		return policy.Outlook{}

@@ -11,16 +11,16 @@ import (
 
 // The history omits samples that say nothing about the target, and picks a step that suits the period.
 func TestHistoryOfOneNode(t *testing.T) {
-	s := judged(stateWith(1), map[string]policy.Status{"web/a@tcp": down})
-	n := seeing(t, s)
-	n.past = history.Open(t.TempDir(), quiet())
+	s := withVerdicts(newTestState(1), map[string]policy.Status{"web/a@tcp": down})
+	n := newTestService(t, s)
+	n.store = history.Open(t.TempDir(), discardLog())
 	end := time.Now().Truncate(history.Finest)
-	n.past.SetChecks([]string{"web/a@tcp"})
-	n.sampled("web/a@tcp", policy.Sample{OK: true, Took: policy.Duration(20 * time.Millisecond)})
-	n.sampled("web/a@tcp", policy.Sample{OK: false})
-	n.sampled("web/a@tcp", policy.Sample{Refused: true})
-	n.sampled("web/a@tcp", policy.Sample{Blind: true})
-	n.past.Tick(end, func(check string) (policy.Status, bool) {
+	n.store.SetChecks([]string{"web/a@tcp"})
+	n.recordSample("web/a@tcp", policy.Sample{OK: true, Took: policy.Duration(20 * time.Millisecond)})
+	n.recordSample("web/a@tcp", policy.Sample{OK: false})
+	n.recordSample("web/a@tcp", policy.Sample{Refused: true})
+	n.recordSample("web/a@tcp", policy.Sample{Blind: true})
+	n.store.Tick(end, func(check string) (policy.Status, bool) {
 		v, ok := s.Verdicts.Get(check)
 		return v.Status, ok
 	})
@@ -47,15 +47,15 @@ func TestHistoriesAreJoined(t *testing.T) {
 	base := time.Date(2026, 1, 2, 3, 4, 0, 0, time.UTC)
 	at := func(i int) time.Time { return base.Add(time.Duration(i) * time.Minute) }
 	edge := func(index uint64) policy.VerdictEdge { return policy.VerdictEdge{Index: index, At: at(int(index))} }
-	told := []reply[historyAnswer]{
-		{Member: policy.Member{Node: "ns2"}, said: historyAnswer{"c": {Points: []policy.HistoryPoint{{At: at(0), Judged: true, Status: down, Down: 1}, {At: at(3), Judged: true, Status: up}}, Edges: []policy.VerdictEdge{edge(2)}}}},
-		{Member: policy.Member{Node: "ns1"}, said: historyAnswer{"c": {
+	replies := []reply[historyReply]{
+		{Member: policy.Member{Node: "ns2"}, value: historyReply{"c": {Points: []policy.HistoryPoint{{At: at(0), Judged: true, Status: down, Down: 1}, {At: at(3), Judged: true, Status: up}}, Edges: []policy.VerdictEdge{edge(2)}}}},
+		{Member: policy.Member{Node: "ns1"}, value: historyReply{"c": {
 			Points: []policy.HistoryPoint{{At: at(0), Judged: true, Status: up, Probed: true, Loss: 1}, {At: at(1), Judged: true, Status: up, Probed: true}, {At: at(2), Probed: true}},
 			Edges:  []policy.VerdictEdge{edge(3), edge(2)},
 		}}},
 	}
 	c := policy.CheckHistory{Check: "c"}
-	joinHistory(&c, told)
+	mergeHistory(&c, replies)
 	var status []policy.Status
 	for _, p := range c.Timeline {
 		status = append(status, p.Status)

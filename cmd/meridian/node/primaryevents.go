@@ -6,43 +6,43 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// tellPrimaries emits events for pools whose primary changed, was lost or is contested, and for handovers.
-func (e *events) tellPrimaries(old, next *policy.State) {
-	tell := func(pool string, data any, format string, args ...any) {
-		e.tell(policy.Event{Type: "primary", Index: next.Index, Object: "pool/" + pool, Data: data, Text: "pool " + pool + ": " + fmt.Sprintf(format, args...)})
+// emitPrimaries emits events for pools whose primary changed, was lost or is contested, and for handovers.
+func (e *eventLog) emitPrimaries(old, next *policy.State) {
+	emit := func(pool string, data any, format string, args ...any) {
+		e.emit(policy.Event{Type: "primary", Index: next.Index, Object: "pool/" + pool, Data: data, Text: "pool " + pool + ": " + fmt.Sprintf(format, args...)})
 	}
 	for name, is := range next.Primaries.All {
 		was, known := old.Primaries.Get(name)
 		switch {
 		case is.Endpoint != was.Endpoint && is.Endpoint != "" && is.Before != "":
-			tell(name, is, "%s was promoted and now receives writes; the previous primary was %s", is.Endpoint, is.Before)
+			emit(name, is, "%s was promoted and now receives writes; the previous primary was %s", is.Endpoint, is.Before)
 		case is.Endpoint != was.Endpoint && is.Endpoint != "":
-			tell(name, is, "%s is the primary", is.Endpoint)
+			emit(name, is, "%s is the primary", is.Endpoint)
 		case is.Lost != 0 && was.Lost == 0 && known:
-			tell(name, is, "%s", is.Vacancy())
+			emit(name, is, "%s", is.Vacancy())
 		case is.Lost == 0 && was.Lost != 0:
-			tell(name, is, "%s is the primary again", is.Endpoint)
+			emit(name, is, "%s is the primary again", is.Endpoint)
 		}
 		if is.Alarmed && !was.Alarmed {
-			tell(name, is, "%s. %s", is.Contest(), is.Advice())
+			emit(name, is, "%s. %s", is.Contest(), is.Advice())
 		} else if was.Alarmed && !is.Alarmed && is.Lost == 0 {
-			tell(name, is, "only %s claims to be the primary", is.Endpoint)
+			emit(name, is, "only %s claims to be the primary", is.Endpoint)
 		}
 	}
 	for name, h := range next.Handovers.All {
 		was, _ := old.Handovers.Get(name)
 		switch {
 		case h.Told && !was.Told:
-			tell(name, h, "%s is drained (%s) but still receives writes, because no new primary has been promoted yet", h.From, h.Control)
+			emit(name, h, "%s is drained (%s) but still receives writes, because no new primary has been promoted yet", h.From, h.Control)
 		case h.Phase == was.Phase:
 		case h.Phase == policy.HandoverLowering:
-			tell(name, h, "%s is drained; services use their minimum TTL before the switchover", h.From)
+			emit(name, h, "%s is drained; services use their minimum TTL before the switchover", h.From)
 		case h.Phase == policy.HandoverSwitching:
-			tell(name, h, "requested a switchover from %s to %s", h.From, h.To)
+			emit(name, h, "requested a switchover from %s to %s", h.From, h.To)
 		case h.Problem != "":
-			tell(name, h, "the switchover from %s failed: %s; writes still go there", h.From, h.Problem)
+			emit(name, h, "the switchover from %s failed: %s; writes still go there", h.From, h.Problem)
 		default:
-			tell(name, h, "%s is drained (%s) but receives writes until another server is promoted", h.From, h.Control)
+			emit(name, h, "%s is drained (%s) but receives writes until another server is promoted", h.From, h.Control)
 		}
 	}
 }

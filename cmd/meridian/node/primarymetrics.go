@@ -12,7 +12,7 @@ import (
 type primaryMetrics struct{ service *evidenceService }
 
 // collector returns the metrics of database pools.
-func (n *evidenceService) collector() prometheus.Collector { return primaryMetrics{n} }
+func (svc *evidenceService) collector() prometheus.Collector { return primaryMetrics{svc} }
 
 var (
 	primaryDesc = prometheus.NewDesc("meridian_database_primary", "1 for the endpoint that receives a pool's writes.", []string{"pool", "endpoint"}, nil)
@@ -48,8 +48,8 @@ func (m primaryMetrics) Collect(ch chan<- prometheus.Metric) {
 			gauge(primaryDesc, 1, pool, is.Endpoint)
 		}
 		for i := range o.Spec.Endpoints {
-			h := v.of(&o.Spec, &o.Spec.Endpoints[i])
-			if v.report(&h); h.Role == policy.RoleReplica && h.Lag != nil {
+			h := v.endpointHealth(&o.Spec, &o.Spec.Endpoints[i])
+			if v.addReports(&h); h.Role == policy.RoleReplica && h.Lag != nil {
 				gauge(lagDesc, time.Duration(*h.Lag).Seconds(), pool, o.Spec.Endpoints[i].Name)
 			}
 		}

@@ -11,121 +11,121 @@ import (
 	"github.com/meridian-gtm/meridian/policy/safety"
 )
 
-// publication records when this node received or published a position.
-type publication struct {
-	at policy.Position
-	on time.Time
+// timedPosition records when this node received or published a position.
+type timedPosition struct {
+	position policy.Position
+	time     time.Time
 }
 
-// keepPublications is how many publication times a node remembers.
-const keepPublications = 4096
+// maxPublications is how many publication times a node remembers.
+const maxPublications = 4096
 
-// tellSoon is how long a publication waits for its departures to be computed, so that callers who wait for it usually
+// departureWait is how long a publication waits for its departures to be computed, so that callers who wait for it usually
 // find those too. With very many services they come later.
-const tellSoon = 50 * time.Millisecond
+const departureWait = 50 * time.Millisecond
 
-// watchLeaving completes swaps in order, each once its previous view is out of use. None can complete before an earlier
+// completeSwaps completes swaps in order, each once its previous view is out of use. None can complete before an earlier
 // one, because each waits for all earlier views.
-func (p *publisher) watchLeaving(ctx context.Context) {
+func (p *publisher) completeSwaps(ctx context.Context) {
 	for {
 		p.mu.Lock()
-		list := p.leaving
-		p.leaving = nil
+		list := p.pending
+		p.pending = nil
 		p.mu.Unlock()
 		for _, d := range list {
-			for _, gone := range []<-chan struct{}{d.left, p.other.done()} {
+			for _, gone := range []<-chan struct{}{d.oldViewUnused, p.oldProcess.done()} {
 				select {
 				case <-gone:
 				case <-ctx.Done():
 					return
 				}
 			}
-			p.settle(ctx, d)
+			p.completeSwap(ctx, d)
 		}
 		if len(list) > 0 {
 			continue
 		}
 		select {
-		case <-p.left:
+		case <-p.swapQueued:
 		case <-ctx.Done():
 			return
 		}
 	}
 }
 
-// settle records a swap as published, now that no earlier view is in use, and starts computing its effects.
-func (p *publisher) settle(ctx context.Context, d departure) {
-	l := leaving{next: d.next.Snapshot(), applied: p.applied(d.at.Index), left: time.Now()}
+// completeSwap records a swap as published, now that no earlier view is in use, and starts computing its effects.
+func (p *publisher) completeSwap(ctx context.Context, d pendingSwap) {
+	l := swap{next: d.next.Snapshot(), applied: p.appliedAt(d.at.Index), unusedAt: time.Now()}
 	if d.old != nil {
 		l.old = d.old.Snapshot()
-		l.last = func(service int32, yield func(string, time.Time)) { p.server.LastGiven(d.old, service, yield) }
+		l.lastAnswers = func(service int32, yield func(string, time.Time)) { p.server.LastGiven(d.old, service, yield) }
 	}
-	found, settled, before := make(chan struct{}), make(chan struct{}), p.telling
-	p.telling = settled
-	p.tellers.Go(func() {
+	found, settled, before := make(chan struct{}), make(chan struct{}), p.processed
+	p.processed = settled
+	p.processors.Go(func() {
 		defer close(settled)
 		<-before // keep swaps in order
-		p.workOut(ctx, l, found)
+		p.processSwap(ctx, l, found)
 	})
-	soon := time.NewTimer(tellSoon)
+	soon := time.NewTimer(departureWait)
 	defer soon.Stop()
 	select {
 	case <-found:
 	case <-soon.C:
 	}
-	if !d.before {
+	if !d.byOldProcess {
 		p.mu.Lock()
-		p.published = noted(p.published, publication{d.at, l.left})
+		p.published = appendBounded(p.published, timedPosition{d.at, l.unusedAt})
 		close(p.advanced)
 		p.advanced = make(chan struct{})
 		p.mu.Unlock()
 	}
 }
 
-// workOut finishes evaluating the new snapshot, passes the swap to the callback, closes found, and emits the swap's
+// processSwap finishes evaluating the new snapshot, passes the swap to the callback, closes found, and emits the swap's
 // events.
-func (p *publisher) workOut(ctx context.Context, l leaving, found chan<- struct{}) {
+func (p *publisher) processSwap(ctx context.Context, l swap, found chan<- struct{}) {
 	safety.Prepare(l.next.State)
 	l.next.Finish(func() bool { // so that queries need not evaluate services
 		runtime.Gosched()
 		return ctx.Err() == nil
 	})
-	if ctx.Err() == nil && p.saw != nil {
-		p.saw(l)
+	if ctx.Err() == nil && p.swapCallback != nil {
+		p.swapCallback(l)
 	}
 	close(found)
 	before := policy.NewState()
 	if l.old != nil {
 		before = l.old.State
 	}
-	p.events.tellChanges(before, l.next.State)
+	p.events.emitChanges(before, l.next.State)
 }
 
-// noted appends p to a list of at most keepPublications entries, dropping the older half when it is full.
-func noted(list []publication, p publication) []publication {
-	if list = append(list, p); len(list) > keepPublications {
-		list = append(list[:0:0], list[keepPublications/2:]...)
+// appendBounded appends p to a list of at most maxPublications entries, dropping the older half when it is full.
+func appendBounded(list []timedPosition, p timedPosition) []timedPosition {
+	if list = append(list, p); len(list) > maxPublications {
+		list = append(list[:0:0], list[maxPublications/2:]...)
 	}
 	return list
 }
 
-// applied returns when this node received the change at index, or the zero time if that was before it started or too
+// appliedAt returns when this node received the change at index, or the zero time if that was before it started or too
 // long ago.
-func (p *publisher) applied(index uint64) time.Time {
+func (p *publisher) appliedAt(index uint64) time.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(p.gave) == 0 || index <= p.gave[0].at.Index {
+	if len(p.received) == 0 || index <= p.received[0].position.Index {
 		return time.Time{}
 	}
-	i, _ := slices.BinarySearchFunc(p.gave, index, func(g publication, index uint64) int { return cmp.Compare(g.at.Index, index) })
-	if i == len(p.gave) {
+	i, _ := slices.BinarySearchFunc(p.received, index, func(g timedPosition, index uint64) int { return cmp.Compare(g.position.Index, index) })
+	if i == len(p.received) {
 		return time.Time{}
 	}
-	return p.gave[i].on
+	return p.received[i].time
 }
 
-// restarted reports whether the change at index was in the journal when this process started.
-func (p *publisher) restarted(index uint64) bool { return p.base != nil && index <= p.base.Index }
+// predatesProcess reports whether the change at index was in the journal when this process started.
+func (p *publisher) predatesProcess(index uint64) bool { return p.base != nil && index <= p.base.Index }
 
 // position returns the latest position that is fully published, with no answer from an earlier view still in flight,
 // and when that happened. err is the error of the last compilation.
@@ -133,7 +133,7 @@ func (p *publisher) position() (at policy.Position, on time.Time, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if n := len(p.published); n > 0 {
-		at, on = p.published[n-1].at, p.published[n-1].on
+		at, on = p.published[n-1].position, p.published[n-1].time
 	}
 	return at, on, p.err
 }
@@ -143,9 +143,9 @@ func (p *publisher) wait(ctx context.Context, index uint64) (time.Time, error) {
 	for {
 		p.mu.Lock()
 		for _, v := range p.published {
-			if v.at.Index >= index {
+			if v.position.Index >= index {
 				p.mu.Unlock()
-				return v.on, nil
+				return v.time, nil
 			}
 		}
 		advanced, err := p.advanced, p.err

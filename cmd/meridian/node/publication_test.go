@@ -15,15 +15,15 @@ import (
 // newTestPublisher returns a publisher whose server has no sockets, so that no worker holds a view.
 func newTestPublisher(t *testing.T) *publisher {
 	t.Helper()
-	server, err := dnsserver.New(dnsserver.Config{Listen: []string{"127.0.0.1:5300"}}, &dnsserver.Sockets{}, quiet(), nil)
+	server, err := dnsserver.New(dnsserver.Config{Listen: []string{"127.0.0.1:5300"}}, &dnsserver.Sockets{}, discardLog(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return newPublisher("ns1", server, newEvents("ns1"), quiet())
+	return newPublisher("ns1", server, newEventLog("ns1"), discardLog())
 }
 
-// running runs the publisher until stop is called.
-func (p *publisher) running(t *testing.T) (stop func()) {
+// start runs the publisher until stop is called.
+func (p *publisher) start(t *testing.T) (stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
@@ -36,15 +36,15 @@ func (p *publisher) running(t *testing.T) (stop func()) {
 	}
 }
 
-// broken returns a copy of s that cannot be compiled, because its service has no pool.
-func broken(s *policy.State) *policy.State {
+// uncompilable returns a copy of s that cannot be compiled, because its service has no pool.
+func uncompilable(s *policy.State) *policy.State {
 	s = s.Clone()
 	s.Pools.Delete("web")
 	return s
 }
 
-// epoch returns a copy of s in epoch n.
-func epoch(s *policy.State, n uint64) *policy.State {
+// inEpoch returns a copy of s in epoch n.
+func inEpoch(s *policy.State, n uint64) *policy.State {
 	s = s.Clone()
 	s.Epoch = n
 	return s
@@ -54,21 +54,21 @@ func epoch(s *policy.State, n uint64) *policy.State {
 func TestPublisherOnlyGoesForward(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newTestPublisher(t)
-		defer p.running(t)()
-		s := stateWith(1)
+		defer p.start(t)()
+		s := newTestState(1)
 		pos := func(e, i, g uint64) policy.Position { return policy.Position{Epoch: e, Index: i, Generation: g} }
 		for n, c := range []struct {
 			do   func()
 			want policy.Position
 		}{
 			{func() { p.setGeo(nil) }, pos(0, 0, 0)}, // nothing to publish yet
-			{func() { p.give(at(s, 5)) }, pos(0, 5, 1)},
-			{func() { p.give(at(s, 4)) }, pos(0, 5, 1)},
-			{func() { p.give(at(s, 5)) }, pos(0, 5, 1)},
+			{func() { p.setState(atIndex(s, 5)) }, pos(0, 5, 1)},
+			{func() { p.setState(atIndex(s, 4)) }, pos(0, 5, 1)},
+			{func() { p.setState(atIndex(s, 5)) }, pos(0, 5, 1)},
 			{func() { p.setDown(map[string]bool{"web/a@tcp": true}) }, pos(0, 5, 2)},
-			{func() { p.give(at(s, 6)) }, pos(0, 6, 2)},
-			{func() { p.give(epoch(at(s, 2), 1)) }, pos(1, 2, 2)}, // recovery begins at a lower index
-			{func() { p.give(at(s, 7)) }, pos(1, 2, 2)},           // a straggler of the old epoch
+			{func() { p.setState(atIndex(s, 6)) }, pos(0, 6, 2)},
+			{func() { p.setState(inEpoch(atIndex(s, 2), 1)) }, pos(1, 2, 2)}, // recovery begins at a lower index
+			{func() { p.setState(atIndex(s, 7)) }, pos(1, 2, 2)},             // a straggler of the old epoch
 			{func() { p.setDown(nil) }, pos(1, 2, 3)},
 		} {
 			c.do()
@@ -83,8 +83,8 @@ func TestPublisherOnlyGoesForward(t *testing.T) {
 		}
 		list := p.published
 		for i := range list[1:] {
-			if !list[i].at.Before(list[i+1].at) {
-				t.Errorf("%v came after %v", list[i+1].at, list[i].at)
+			if !list[i].position.Before(list[i+1].position) {
+				t.Errorf("%v came after %v", list[i+1].position, list[i].position)
 			}
 		}
 	})
@@ -94,17 +94,17 @@ func TestPublisherOnlyGoesForward(t *testing.T) {
 func TestPublisherCoalesces(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newTestPublisher(t)
-		s := stateWith(1)
+		s := newTestState(1)
 		for i := range uint64(50) {
-			p.give(at(s, i+1))
+			p.setState(atIndex(s, i+1))
 			p.setDown(nil)
 		}
-		if p.newest().Index != 50 {
-			t.Errorf("the newest is %d before it is published", p.newest().Index)
+		if p.latestState().Index != 50 {
+			t.Errorf("the newest is %d before it is published", p.latestState().Index)
 		}
-		defer p.running(t)()
+		defer p.start(t)()
 		synctest.Wait()
-		if len(p.published) != 1 || p.published[0].at.Index != 50 || p.published[0].at.Generation != 50 {
+		if len(p.published) != 1 || p.published[0].position.Index != 50 || p.published[0].position.Generation != 50 {
 			t.Errorf("published %v", p.published)
 		}
 	})
@@ -114,18 +114,18 @@ func TestPublisherCoalesces(t *testing.T) {
 func TestPublisherKeepsTheLastGoodView(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newTestPublisher(t)
-		defer p.running(t)()
-		s := stateWith(1)
-		p.give(at(s, 5))
+		defer p.start(t)()
+		s := newTestState(1)
+		p.setState(atIndex(s, 5))
 		synctest.Wait()
 		good := p.server.View()
-		p.give(broken(at(s, 6)))
+		p.setState(uncompilable(atIndex(s, 6)))
 		synctest.Wait()
 		got, _, err := p.position()
 		if p.server.View() != good || got.Index != 5 || err == nil || !strings.Contains(err.Error(), `there is no pool "web"`) {
 			t.Fatalf("at %v, %v", got, err)
 		}
-		if p.newest().Index != 6 || p.snapshot().Position.Index != 5 {
+		if p.latestState().Index != 6 || p.snapshot().Position.Index != 5 {
 			t.Error("the newest state is what Raft has, the snapshot what is served")
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -133,7 +133,7 @@ func TestPublisherKeepsTheLastGoodView(t *testing.T) {
 		if _, err := p.wait(ctx, 6); err == nil || !strings.Contains(err.Error(), `there is no pool "web"`) {
 			t.Errorf("waiting for it ends with %v, want the reason", err)
 		}
-		p.give(at(s, 7))
+		p.setState(atIndex(s, 7))
 		synctest.Wait()
 		if got, _, err := p.position(); got.Index != 7 || err != nil {
 			t.Errorf("a good one after it: at %v, %v", got, err)
@@ -144,8 +144,8 @@ func TestPublisherKeepsTheLastGoodView(t *testing.T) {
 func TestPublisherWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newTestPublisher(t)
-		defer p.running(t)()
-		s := stateWith(1)
+		defer p.start(t)()
+		s := newTestState(1)
 		ctx, cancel := context.WithCancel(t.Context())
 		type result struct {
 			on  time.Time
@@ -161,7 +161,7 @@ func TestPublisherWait(t *testing.T) {
 			return ch
 		}
 		five, never := waits(t.Context(), 5), waits(ctx, 9)
-		p.give(at(s, 4))
+		p.setState(atIndex(s, 4))
 		synctest.Wait()
 		select {
 		case r := <-five:
@@ -170,7 +170,7 @@ func TestPublisherWait(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		began := time.Now()
-		p.give(at(s, 6)) // 6 includes the change at 5
+		p.setState(atIndex(s, 6)) // 6 includes the change at 5
 		if r := <-five; r.err != nil || !r.on.Equal(began) {
 			t.Errorf("5 is served from %v, %v; want %v", r.on, r.err, began)
 		}
@@ -188,48 +188,48 @@ func TestPublisherWait(t *testing.T) {
 }
 
 // The list of publication times is bounded, and its remaining entries are right.
-func TestPublisherForgets(t *testing.T) {
+func TestPublicationTimesAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newTestPublisher(t)
-		defer p.running(t)()
+		defer p.start(t)()
 		s := policy.NewState()
-		for i := range uint64(keepPublications - 1) {
-			p.published = append(p.published, publication{policy.Position{Index: i + 1}, time.Now()})
+		for i := range uint64(maxPublications - 1) {
+			p.published = append(p.published, timedPosition{policy.Position{Index: i + 1}, time.Now()})
 		}
-		defer p.running(t)()
+		defer p.start(t)()
 		for i := range uint64(3) {
 			time.Sleep(time.Second)
-			p.give(at(s, keepPublications+i))
+			p.setState(atIndex(s, maxPublications+i))
 			synctest.Wait()
 		}
-		if n := len(p.published); n > keepPublications || n < keepPublications/2 {
+		if n := len(p.published); n > maxPublications || n < maxPublications/2 {
 			t.Errorf("%d are kept", n)
 		}
-		on, err := p.wait(t.Context(), keepPublications+2)
-		if at, last, _ := p.position(); err != nil || !on.Equal(last) || at.Index != keepPublications+2 {
+		on, err := p.wait(t.Context(), maxPublications+2)
+		if at, last, _ := p.position(); err != nil || !on.Equal(last) || at.Index != maxPublications+2 {
 			t.Errorf("the last: %v, %v", on, err)
 		}
 	})
 }
 
 // Events describe published states only.
-func TestPublisherTells(t *testing.T) {
+func TestPublisherEmitsEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newTestPublisher(t)
-		defer p.running(t)()
-		s := stateWith(1)
-		p.give(at(s, 5))
+		defer p.start(t)()
+		s := newTestState(1)
+		p.setState(atIndex(s, 5))
 		synctest.Wait()
 		list, _ := p.events.since(0)
 		seen := list[len(list)-1].Seq
-		bad := judged(broken(at(s, 6)), nil)
+		bad := withVerdicts(uncompilable(atIndex(s, 6)), nil)
 		bad.Verdicts.Set("web/a@tcp", policy.Verdict{Check: "web/a@tcp", Status: down})
-		p.give(bad)
+		p.setState(bad)
 		synctest.Wait()
 		if list, _ = p.events.since(seen); len(list) != 0 {
 			t.Errorf("told of what is not served: %v", list)
 		}
-		p.give(judged(at(s, 7), map[string]policy.Status{"web/b@tcp": up}))
+		p.setState(withVerdicts(atIndex(s, 7), map[string]policy.Status{"web/b@tcp": up}))
 		synctest.Wait()
 		if list, _ = p.events.since(seen); len(list) != 1 || list[0].Object != "endpoint/web/b" || list[0].Index != 7 {
 			t.Errorf("told %v", list)
@@ -239,5 +239,5 @@ func TestPublisherTells(t *testing.T) {
 
 // setDown replaces the node's local verdicts.
 func (p *publisher) setDown(down map[string]bool) {
-	p.change(func(l *snapshot.Local) { l.Down = down })
+	p.updateLocal(func(l *snapshot.Local) { l.Down = down })
 }

@@ -17,115 +17,115 @@ import (
 // coalesced, and one that cannot be compiled leaves the last good view in place (I-13). It also tracks when the last
 // worker has left the previous view, which a slow reader can delay.
 type publisher struct {
-	node   string       // this node's label, which selects its canaries
-	canary *time.Timer  // fires when a canary ends; owned by Run
-	trial  change.Trial // the compiled canary; owned by Run
-	drill  *time.Timer  // fires when a drill ends; owned by Run
-	large  largeZones   // owned by Run
-	server *dnsserver.Server
-	events *events
-	log    *slog.Logger
-	base   *policy.State   // the journal's state, which the previous process served; may be nil
-	before *dnsserver.View // the view of base, until serving starts; owned by Run, like the next two
-	based  bool            // compiling base has been attempted
-	muted  bool            // the server is silent because its view is corrupt
-	other  *predecessor    // serves DNS until this process does
-	saw    func(leaving)   // called for each swap once the previous view is out of use; may be nil
+	node         string       // this node's label, which selects its canaries
+	canaryTimer  *time.Timer  // fires when a canary ends; owned by Run
+	trial        change.Trial // the compiled canary; owned by Run
+	drillTimer   *time.Timer  // fires when a drill ends; owned by Run
+	large        zoneIndexer  // owned by Run
+	server       *dnsserver.Server
+	events       *eventLog
+	log          *slog.Logger
+	base         *policy.State   // the journal's state, which the previous process served; may be nil
+	baseView     *dnsserver.View // the view of base, until serving starts; owned by Run, like the next two
+	baseCompiled bool            // compiling base has been attempted
+	muted        bool            // the server is silent because its view is corrupt
+	oldProcess   *oldProcess     // serves DNS until this process does
+	swapCallback func(swap)      // called for each swap once the previous view is out of use; may be nil
 
-	mu        sync.Mutex
-	gave      []publication // when each state arrived, in order
-	state     *policy.State // the newest state
-	local     snapshot.Local
-	changed   bool
-	held      bool            // serving has not started, because this node may be behind
-	stopped   bool            // serving has stopped permanently
-	wrong     policy.Position // states up to here are corrupt; zero if none is
-	wake      chan struct{}
-	current   *snapshot.Snapshot // swapped in most recently
-	leaving   []departure        // swaps whose previous view is still in use, in order
-	left      chan struct{}      // signalled when a swap is queued
-	published []publication      // the latest publications, in order
-	advanced  chan struct{}      // closed when published grows
-	err       error              // from the last compilation
-	moved     chan struct{}      // closed when state changes; nil while there is no waiter
+	mu          sync.Mutex
+	received    []timedPosition // when each state arrived, in order
+	state       *policy.State   // the newest state
+	local       snapshot.Local
+	dirty       bool
+	held        bool            // serving has not started, because this node may be behind
+	stopped     bool            // serving has stopped permanently
+	corruptUpTo policy.Position // states up to here are corrupt; zero if none is
+	wake        chan struct{}
+	current     *snapshot.Snapshot // swapped in most recently
+	pending     []pendingSwap      // swaps whose previous view is still in use, in order
+	swapQueued  chan struct{}      // signalled when a swap is queued
+	published   []timedPosition    // the latest publications, in order
+	advanced    chan struct{}      // closed when published grows
+	err         error              // from the last compilation
+	newState    chan struct{}      // closed when state changes; nil while there is no waiter
 
-	telling <-chan struct{} // closed when all swaps so far are processed; owned by watchLeaving
-	tellers sync.WaitGroup
+	processed  <-chan struct{} // closed when all swaps so far are processed; owned by watchLeaving
+	processors sync.WaitGroup
 }
 
-// departure is a swap that is waiting for its previous view to go out of use.
-type departure struct {
-	left      <-chan struct{}
-	at        policy.Position
-	old, next *dnsserver.View // old is nil for the first view
-	before    bool            // only the previous process served next
+// pendingSwap is a swap that is waiting for its previous view to go out of use.
+type pendingSwap struct {
+	oldViewUnused <-chan struct{}
+	at            policy.Position
+	old, next     *dnsserver.View // old is nil for the first view
+	byOldProcess  bool            // only the previous process served next
 }
 
 // newPublisher returns a publisher for the node with the given label, which serves states as soon as they arrive.
-func newPublisher(node string, server *dnsserver.Server, ev *events, log *slog.Logger) *publisher {
+func newPublisher(node string, server *dnsserver.Server, ev *eventLog, log *slog.Logger) *publisher {
 	return &publisher{
-		node: node, server: server, events: ev, log: log, other: newPredecessor(nil, func() {}),
-		wake: make(chan struct{}, 1), left: make(chan struct{}, 1), advanced: make(chan struct{}), telling: over,
+		node: node, server: server, events: ev, log: log, oldProcess: newOldProcess(nil, func() {}),
+		wake: make(chan struct{}, 1), swapQueued: make(chan struct{}, 1), advanced: make(chan struct{}), processed: closedChan,
 	}
 }
 
 // resume prepares the publisher to continue from an earlier process, and holds back serving until Release. base is
 // the journal's state, or nil, and old serves DNS until this process does. It must be called before Run.
-func (p *publisher) resume(base *policy.State, old *predecessor) {
-	p.base, p.other, p.held = base, old, true
+func (p *publisher) resume(base *policy.State, old *oldProcess) {
+	p.base, p.oldProcess, p.held = base, old, true
 }
 
 // onSwap has f called for each swap once the previous view is out of use. It must be called before Run.
-func (p *publisher) onSwap(f func(leaving)) { p.saw = f }
+func (p *publisher) onSwap(f func(swap)) { p.swapCallback = f }
 
-// give hands the publisher a new state. It ignores one that is not later than the current one (I-02).
-func (p *publisher) give(s *policy.State) {
+// setState hands the publisher a new state. It ignores one that is not later than the current one (I-02).
+func (p *publisher) setState(s *policy.State) {
 	p.mu.Lock()
 	later := p.state == nil || p.state.Position().Before(s.Position())
 	if later {
-		p.state, p.changed = s, true
-		p.gave = noted(p.gave, publication{s.Position(), time.Now()})
-		if p.moved != nil {
-			close(p.moved)
-			p.moved = nil
+		p.state, p.dirty = s, true
+		p.received = appendBounded(p.received, timedPosition{s.Position(), time.Now()})
+		if p.newState != nil {
+			close(p.newState)
+			p.newState = nil
 		}
 	}
 	p.mu.Unlock()
 	if later {
-		p.poke()
+		p.schedule()
 	}
 }
 
-// another returns a channel that is closed when a newer state arrives.
-func (p *publisher) another() <-chan struct{} {
+// stateChanged returns a channel that is closed when a newer state arrives.
+func (p *publisher) stateChanged() <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.moved == nil {
-		p.moved = make(chan struct{})
+	if p.newState == nil {
+		p.newState = make(chan struct{})
 	}
-	return p.moved
+	return p.newState
 }
 
 // setGeo replaces the geographic data.
 func (p *publisher) setGeo(t *geo.Table) {
-	p.change(func(l *snapshot.Local) { l.Geo = t })
+	p.updateLocal(func(l *snapshot.Local) { l.Geo = t })
 }
 
-// setNear replaces the estimates of how soon each check's verdict may change.
-func (p *publisher) setNear(near map[string]policy.Duration) {
-	p.change(func(l *snapshot.Local) { l.Near = near })
+// setCountdowns replaces the estimates of how soon each check's verdict may change.
+func (p *publisher) setCountdowns(near map[string]policy.Duration) {
+	p.updateLocal(func(l *snapshot.Local) { l.Near = near })
 }
 
 // setControls replaces the local drains, and waits until they are published.
 func (p *publisher) setControls(ctx context.Context, list []policy.Control) error {
-	p.change(func(l *snapshot.Local) { l.Controls = list })
+	p.updateLocal(func(l *snapshot.Local) { l.Controls = list })
 	p.mu.Lock()
 	generation := p.local.Generation
 	p.mu.Unlock()
 	for {
 		p.mu.Lock()
 		n, advanced := len(p.published), p.advanced
-		done := n > 0 && p.published[n-1].at.Generation >= generation
+		done := n > 0 && p.published[n-1].position.Generation >= generation
 		p.mu.Unlock()
 		if done {
 			return nil
@@ -138,28 +138,28 @@ func (p *publisher) setControls(ctx context.Context, list []policy.Control) erro
 	}
 }
 
-// change lets set modify the local inputs, and schedules a compilation.
-func (p *publisher) change(set func(*snapshot.Local)) {
+// updateLocal lets set modify the local inputs, and schedules a compilation.
+func (p *publisher) updateLocal(set func(*snapshot.Local)) {
 	p.mu.Lock()
 	set(&p.local)
 	p.local.Generation++
-	p.changed = true
+	p.dirty = true
 	p.mu.Unlock()
-	p.poke()
+	p.schedule()
 }
 
-func (p *publisher) poke() { ring(p.wake) }
+func (p *publisher) schedule() { wakeUp(p.wake) }
 
-// ring signals a channel with a buffer of one, without blocking.
-func ring(bell chan struct{}) {
+// wakeUp signals a channel with a buffer of one, without blocking.
+func wakeUp(bell chan struct{}) {
 	select {
 	case bell <- struct{}{}:
 	default: // already signalled
 	}
 }
 
-// newest returns the newest state, whether or not it is published. It returns an empty state before the first.
-func (p *publisher) newest() *policy.State {
+// latestState returns the newest state, whether or not it is published. It returns an empty state before the first.
+func (p *publisher) latestState() *policy.State {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.state == nil {
@@ -180,7 +180,7 @@ func (p *publisher) release() {
 	p.mu.Lock()
 	p.held = false
 	p.mu.Unlock()
-	p.poke()
+	p.schedule()
 }
 
 // stop stops serving permanently.
@@ -188,11 +188,11 @@ func (p *publisher) stop() {
 	p.mu.Lock()
 	p.stopped = true
 	p.mu.Unlock()
-	p.poke()
+	p.schedule()
 }
 
-// holds reports whether serving has yet to start.
-func (p *publisher) holds() bool {
+// isHeld reports whether serving has yet to start.
+func (p *publisher) isHeld() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.held
@@ -201,10 +201,10 @@ func (p *publisher) holds() bool {
 // Run publishes states until ctx is done.
 func (p *publisher) Run(ctx context.Context) error {
 	var wg sync.WaitGroup
-	defer p.tellers.Wait()
+	defer p.processors.Wait()
 	defer p.large.running.Wait()
 	defer wg.Wait()
-	wg.Go(func() { p.watchLeaving(ctx) })
+	wg.Go(func() { p.completeSwaps(ctx) })
 	for {
 		select {
 		case <-ctx.Done():
@@ -212,23 +212,23 @@ func (p *publisher) Run(ctx context.Context) error {
 		case <-p.wake:
 		}
 		p.mu.Lock()
-		state, local, changed, held, stopped := p.state, p.local, p.changed, p.held, p.stopped
-		p.changed = changed && held
-		wrong := p.isWrong()
+		state, local, changed, held, stopped := p.state, p.local, p.dirty, p.held, p.stopped
+		p.dirty = changed && held
+		wrong := p.isCorruptLocked()
 		p.mu.Unlock()
 		if stopped {
 			p.server.SetSilent(true)
-			p.other.relieve()
+			p.oldProcess.dismiss()
 			continue
 		}
 		if wrong {
 			p.muted = true
 			p.server.SetSilent(true)
-			p.other.relieve()
+			p.oldProcess.dismiss()
 			continue
 		}
-		if p.base != nil && !p.based { // compile it even while held, as the first compilation is the slowest
-			p.before, p.based = p.view(nil, p.base, local), true
+		if p.base != nil && !p.baseCompiled { // compile it even while held, as the first compilation is the slowest
+			p.baseView, p.baseCompiled = p.compileView(nil, p.base, local), true
 		}
 		if state != nil && changed && !held {
 			p.publish(state, local)
@@ -240,20 +240,20 @@ func (p *publisher) Run(ctx context.Context) error {
 // process served and may still be serving.
 func (p *publisher) publish(state *policy.State, local snapshot.Local) {
 	old, view := p.server.View(), (*dnsserver.View)(nil)
-	var leaving []departure
-	if old == nil && p.before != nil {
+	var leaving []pendingSwap
+	if old == nil && p.baseView != nil {
 		at := policy.Position{Epoch: state.Epoch, Index: state.Index, Generation: local.Generation}
-		if p.before.Position() == at {
-			view = p.before
+		if p.baseView.Position() == at {
+			view = p.baseView
 		} else {
-			old = p.before
-			leaving = append(leaving, departure{left: over, at: old.Position(), next: old, before: true})
+			old = p.baseView
+			leaving = append(leaving, pendingSwap{oldViewUnused: closedChan, at: old.Position(), next: old, byOldProcess: true})
 		}
 	}
 	if p.muted {
-		view = p.view(nil, state, local) // reuse nothing from the corrupt view
+		view = p.compileView(nil, state, local) // reuse nothing from the corrupt view
 	} else if view == nil {
-		view = p.view(old, state, local)
+		view = p.compileView(old, state, local)
 	}
 	if view == nil {
 		return
@@ -262,41 +262,41 @@ func (p *publisher) publish(state *policy.State, local snapshot.Local) {
 	if !ok {
 		return
 	}
-	p.other.relieve()
-	p.before = nil
+	p.oldProcess.dismiss()
+	p.baseView = nil
 	if p.muted {
 		p.muted = false
-		p.change(func(*snapshot.Local) {}) // recompile, which ends the silence unless a drill requires it
+		p.updateLocal(func(*snapshot.Local) {}) // recompile, which ends the silence unless a drill requires it
 	}
 	p.mu.Lock()
 	p.current, p.err = view.Snapshot(), nil
-	p.leaving = append(append(p.leaving, leaving...), departure{left: left, at: view.Position(), old: old, next: view})
+	p.pending = append(append(p.pending, leaving...), pendingSwap{oldViewUnused: left, at: view.Position(), old: old, next: view})
 	p.mu.Unlock()
-	ring(p.left)
+	wakeUp(p.swapQueued)
 }
 
-// over is a channel that is always closed.
-var over = func() <-chan struct{} {
+// closedChan is a channel that is always closed.
+var closedChan = func() <-chan struct{} {
 	ch := make(chan struct{})
 	close(ch)
 	return ch
 }()
 
-// view compiles a state with this node's canaries and drills applied. old is the previous view, or nil. It returns nil
+// compileView compiles a state with this node's canaries and drills applied. old is the previous view, or nil. It returns nil
 // if compilation fails.
-func (p *publisher) view(old *dnsserver.View, state *policy.State, local snapshot.Local) *dnsserver.View {
+func (p *publisher) compileView(old *dnsserver.View, state *policy.State, local snapshot.Local) *dnsserver.View {
 	now := time.Now()
-	if p.canary != nil {
-		p.canary.Stop()
+	if p.canaryTimer != nil {
+		p.canaryTimer.Stop()
 	}
-	if p.drill != nil {
-		p.drill.Stop()
+	if p.drillTimer != nil {
+		p.drillTimer.Stop()
 	}
 	if ends := change.CanaryEnds(state, p.node); ends > now.UnixNano() { // a node that is cut off must end it by itself
-		p.canary = time.AfterFunc(time.Duration(ends-now.UnixNano()), func() { p.change(func(*snapshot.Local) {}) })
+		p.canaryTimer = time.AfterFunc(time.Duration(ends-now.UnixNano()), func() { p.updateLocal(func(*snapshot.Local) {}) })
 	}
 	if ends := change.DrillEnds(state, now.UnixNano()); ends != 0 { // likewise
-		p.drill = time.AfterFunc(time.Duration(ends-now.UnixNano()), func() { p.change(func(*snapshot.Local) {}) })
+		p.drillTimer = time.AfterFunc(time.Duration(ends-now.UnixNano()), func() { p.updateLocal(func(*snapshot.Local) {}) })
 	}
 	state, err := p.trial.Canaried(state, p.node, now.UnixNano())
 	if err != nil { // the leader will end the canary
@@ -306,7 +306,7 @@ func (p *publisher) view(old *dnsserver.View, state *policy.State, local snapsho
 		p.server.SetSilent(state.Silenced(p.node, now.UnixNano()))
 	}
 	state = change.Undrilled(state, now.UnixNano())
-	next, err := p.large.compile(old, state, local, func() { p.change(func(*snapshot.Local) {}) })
+	next, err := p.large.compile(old, state, local, func() { p.updateLocal(func(*snapshot.Local) {}) })
 	if err != nil {
 		p.log.Error("the state cannot be compiled; serving the last good view", "index", state.Index, "error", err)
 		p.mu.Lock()

@@ -20,8 +20,8 @@ import (
 // patience is how long tests wait for something that must happen.
 const patience = 20 * time.Second
 
-// stateAt returns a state with a zone that has one large record set. index is also its configuration revision.
-func stateAt(t *testing.T, index uint64) *policy.State {
+// stateWithZone returns a state with a zone that has one large record set. index is also its configuration revision.
+func stateWithZone(t *testing.T, index uint64) *policy.State {
 	t.Helper()
 	const zone = "$TTL 300\n@ IN SOA ns1 h 7 3600 600 86400 60\n@ IN NS ns1\nns1 IN A 192.0.2.53\n$GENERATE 1-500 huge IN TXT \"record number $ of many that fill the buffers of a connection\"\n"
 	z, _, err := zonefile.Parse(strings.NewReader(zone), policy.MustName("example.test"), "example.test", zonefile.Limits{})
@@ -62,7 +62,7 @@ func TestPublisherPassesSlowReaders(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ev := newEvents("ns1")
+	ev := newEventLog("ns1")
 	p := newPublisher("ns1", server, ev, log)
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 2)
@@ -79,7 +79,7 @@ func TestPublisherPassesSlowReaders(t *testing.T) {
 	published := func() uint64 { at, _, _ := p.position(); return at.Index }
 	served := func() uint64 { return p.snapshot().Position.Index }
 
-	p.give(stateAt(t, 1))
+	p.setState(stateWithZone(t, 1))
 	eventually(t, "the first view is published", func() bool { return published() == 1 })
 	conn, err := net.Dial("tcp", sockets.Addrs()[0].String())
 	if err != nil {
@@ -93,7 +93,7 @@ func TestPublisherPassesSlowReaders(t *testing.T) {
 		_, err = conn.Write(query)
 	}
 	for i := uint64(2); i <= 5; i++ {
-		p.give(stateAt(t, i))
+		p.setState(stateWithZone(t, i))
 		eventually(t, "the next view is served", func() bool { return served() == i && server.View().Position().Index == i })
 	}
 	if n := published(); n != 1 {
@@ -114,26 +114,26 @@ func TestPublisherPassesSlowReaders(t *testing.T) {
 	p.mu.Lock()
 	var order []uint64
 	for _, v := range p.published {
-		order = append(order, v.at.Index)
+		order = append(order, v.position.Index)
 	}
 	p.mu.Unlock()
 	if len(order) != 5 || order[0] != 1 || order[4] != 5 || order[2] != 3 {
 		t.Errorf("published in the order %v", order)
 	}
-	var told []uint64
+	var reply []uint64
 	eventually(t, "everything is told", func() bool {
-		told = nil
+		reply = nil
 		list, _ := ev.since(0)
 		for _, e := range list {
 			if e.Type == "config" {
-				told = append(told, e.Index)
+				reply = append(reply, e.Index)
 			}
 		}
-		return len(told) == 5
+		return len(reply) == 5
 	})
-	for i, index := range told {
+	for i, index := range reply {
 		if index != uint64(i+1) {
-			t.Errorf("told in the order %v", told)
+			t.Errorf("told in the order %v", reply)
 			break
 		}
 	}

@@ -9,35 +9,35 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-const pulseEvery = 100 * time.Millisecond
+const tickInterval = 100 * time.Millisecond
 
-// pulse updates what changes with time alone, until ctx is done: the leader, local drains, silent members and island
+// runTicks updates what changes with time alone, until ctx is done: the leader, local drains, silent members and island
 // mode.
-func (n *Node) pulse(ctx context.Context) error {
-	w := n.healthWatch()
-	return every(ctx, pulseEvery, func() {
-		n.members.watchLeader()
-		n.glass.step(ctx)
+func (n *Node) runTicks(ctx context.Context) error {
+	w := n.newHealthWatcher()
+	return every(ctx, tickInterval, func() {
+		n.members.refreshLeader()
+		n.breakGlass.removeExpired(ctx)
 		s := n.State()
-		n.watchMembers(s)
-		n.upgrade.due(s, time.Now())
-		w.followHealth()
+		n.reportLostMembers(s)
+		n.upgradeTimer.update(s, time.Now())
+		w.update()
 	})
 }
 
-// healthWatch returns a watcher that derives this node's local inputs from probe results.
-func (n *Node) healthWatch() *healthWatch {
-	return newHealthWatch(watchConfig{
+// healthWatcher returns a watcher that derives this node's local inputs from probe results.
+func (n *Node) newHealthWatcher() *healthWatcher {
+	return newHealthWatcher(watchConfig{
 		grace: time.Duration(n.cfg.Cluster.Grace), state: n.State, id: n.id.get, leaderless: n.leaders.leaderless,
-		vantage: n.vantage, publisher: n.publisher, emit: n.events.tell, log: n.log,
+		vantage: n.vantage, publisher: n.publisher, emit: n.events.emit, log: n.log,
 	})
 }
 
-// healthWatch derives a node's local inputs from probe results: island verdicts, database writers and TTL countdowns.
-type healthWatch struct {
+// healthWatcher derives a node's local inputs from probe results: island verdicts, database writers and TTL countdowns.
+type healthWatcher struct {
 	watchConfig
-	own  *ownView
-	near countdown
+	view      *localView
+	countdown countdown
 }
 
 // watchConfig holds the dependencies of a Watcher.
@@ -54,30 +54,30 @@ type watchConfig struct {
 
 // localPublisher publishes a node's local inputs.
 type localPublisher interface {
-	change(set func(*snapshot.Local))
-	setNear(near map[string]policy.Duration)
+	updateLocal(set func(*snapshot.Local))
+	setCountdowns(near map[string]policy.Duration)
 }
 
-// newHealthWatch returns a Watcher that starts by following the cluster's verdicts.
-func newHealthWatch(cfg watchConfig) *healthWatch {
-	return &healthWatch{watchConfig: cfg, own: newOwnView(cfg.grace)}
+// newHealthWatcher returns a Watcher that starts by following the cluster's verdicts.
+func newHealthWatcher(cfg watchConfig) *healthWatcher {
+	return &healthWatcher{watchConfig: cfg, view: newLocalView(cfg.grace)}
 }
 
-// followHealth updates the checks that this node probes, and publishes the local inputs if they have changed.
-func (n *healthWatch) followHealth() {
-	n.vantage.updateProbes()
-	s := n.state()
-	list := n.vantage.checks(s)
-	if n.near.step(s, list, n.vantage.hearing, n.leaderless() == 0, time.Now()) {
-		n.publisher.setNear(n.near.of)
+// update updates the checks that this node probes, and publishes the local inputs if they have changed.
+func (w *healthWatcher) update() {
+	w.vantage.updateProbes()
+	s := w.state()
+	list := w.vantage.checks(s)
+	if w.countdown.step(s, list, w.vantage.reports, w.leaderless() == 0, time.Now()) {
+		w.publisher.setCountdowns(w.countdown.remaining)
 	}
-	was := n.own.local
-	if !n.own.step(s, list, n.id(), n.vantage.hearing.all(s, list), n.leaderless(), n.vantage.references.Abstaining(), time.Now()) {
+	was := w.view.local
+	if !w.view.step(s, list, w.id(), w.vantage.reports.opinions(s, list), w.leaderless(), w.vantage.references.Abstaining(), time.Now()) {
 		return
 	}
-	n.publisher.change(n.own.apply)
-	for _, e := range n.own.events(s, was) {
-		n.log.Warn(e.Text)
-		n.emit(e)
+	w.publisher.updateLocal(w.view.apply)
+	for _, e := range w.view.events(s, was) {
+		w.log.Warn(e.Text)
+		w.emit(e)
 	}
 }

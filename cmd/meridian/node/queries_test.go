@@ -44,10 +44,10 @@ func sampleOf(t *testing.T, name, subnet string, answers ...string) dnsserver.Sa
 }
 
 // Sampling runs only for the requested time, stores only clients' networks, and keeps its tables bounded.
-func TestTap(t *testing.T) {
+func TestQuerySampler(t *testing.T) {
 	var waiting []dnsserver.Sample
 	every := -1
-	tp := &tap{node: "ns1", set: func(n int) { every = n }, country: func(netip.Addr) string { return "DE" }, samples: func(yield func(dnsserver.Sample)) uint64 {
+	tp := &querySampler{node: "ns1", set: func(n int) { every = n }, country: func(netip.Addr) string { return "DE" }, samples: func(yield func(dnsserver.Sample)) uint64 {
 		for _, s := range waiting {
 			yield(s)
 		}
@@ -56,13 +56,13 @@ func TestTap(t *testing.T) {
 	}}
 	now := time.Now()
 	waiting = []dnsserver.Sample{sampleOf(t, "www.example.com.", "91.10.3.77")}
-	if tp.step(now); tp.sampled != 0 || every != -1 {
+	if tp.collect(now); tp.sampled != 0 || every != -1 {
 		t.Error("it samples though nobody has asked for it")
 	}
-	tp.turn(policy.SampleRequest{Every: 100, For: policy.Duration(time.Minute)}, now)
+	tp.configure(policy.SampleRequest{Every: 100, For: policy.Duration(time.Minute)}, now)
 	waiting = []dnsserver.Sample{sampleOf(t, "WWW.example.com.", "91.10.3.77", "198.51.100.1", "198.51.100.2"), {Query: []byte("nonsense")}}
-	tp.step(now)
-	got := tp.tell(10, now)
+	tp.collect(now)
+	got := tp.result(10, now)
 	if every != 100 || len(got.Items) != 1 || got.Dropped != 3 {
 		t.Fatalf("%+v", got)
 	}
@@ -77,17 +77,17 @@ func TestTap(t *testing.T) {
 		}
 		waiting = append(waiting, s)
 	}
-	tp.step(now)
-	if got = tp.tell(1<<20, now); len(got.Items) != policy.MaxSampled || len(got.Names) != sketchSlots || got.Names[0].Key != "often.example.com" || got.Names[0].Count-got.Names[0].Over > policy.MaxSampled || got.Names[0].Count < policy.MaxSampled {
+	tp.collect(now)
+	if got = tp.result(1<<20, now); len(got.Items) != policy.MaxSampled || len(got.Names) != sketchSlots || got.Names[0].Key != "often.example.com" || got.Names[0].Count-got.Names[0].Over > policy.MaxSampled || got.Names[0].Count < policy.MaxSampled {
 		t.Errorf("%d items, %d names, %+v", len(got.Items), len(got.Names), got.Names[0])
 	}
 	if len(tp.items) > 2*policy.MaxSampled {
 		t.Errorf("%d are kept", len(tp.items))
 	}
-	if tp.step(now.Add(time.Minute)); every != 0 || tp.tell(1, now).Every != 0 || len(tp.tell(1, now).Items) != 1 {
+	if tp.collect(now.Add(time.Minute)); every != 0 || tp.result(1, now).Every != 0 || len(tp.result(1, now).Items) != 1 {
 		t.Errorf("after its time one of %d is sampled", every)
 	}
-	if tp.step(now.Add(time.Minute + sampleKept + 1)); len(tp.tell(1, now).Items) != 0 || len(tp.tell(1, now).Names) != 0 {
+	if tp.collect(now.Add(time.Minute + sampleRetention + 1)); len(tp.result(1, now).Items) != 0 || len(tp.result(1, now).Names) != 0 {
 		t.Error("it is not forgotten")
 	}
 }
@@ -97,7 +97,7 @@ func TestQueriesAreJoined(t *testing.T) {
 	now, wrong := time.Now(), time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC)
 	var out policy.QuerySample
 	for range 2 {
-		joinQueries(&out, policy.QuerySample{
+		mergeSample(&out, policy.QuerySample{
 			Every: 5, Sampled: 2, Dropped: 1, ToGo: policy.Duration(time.Minute), Ago: policy.Duration(time.Second),
 			Items: []policy.SampledQuery{{At: wrong}, {At: wrong.Add(-time.Second)}}, Names: []policy.Tally{{Key: "a", Count: 2, Over: 1}},
 		}, now)

@@ -12,32 +12,32 @@ import (
 // nodeJournal is a node's journal, together with the state that it held at startup.
 type nodeJournal struct {
 	*journal.Journal
-	journalled *policy.State // the state at startup, or nil
-	kept       bool          // that state is the last one that the node served, or no other node can have more
+	initial  *policy.State // the state at startup, or nil
+	complete bool          // that state is the last one that the node served, or no other node can have more
 }
 
 // openJournal opens the journal in a data directory. It recovers entries lost to damage from Raft's files. If those are
 // incomplete too, the node must catch up from the others before it serves.
-func openJournal(dir *keeper, log *slog.Logger) (n *nodeJournal, err error) {
-	n = new(nodeJournal)
-	if n.Journal, n.journalled, err = journal.Open(dir.path(journalDir), log); err != nil {
+func openJournal(dir *dataDir, log *slog.Logger) (j *nodeJournal, err error) {
+	j = new(nodeJournal)
+	if j.Journal, j.initial, err = journal.Open(dir.path(journalDir), log); err != nil {
 		return nil, err
 	}
-	n.kept = n.journalled != nil
-	if n.Emptied() {
-		n.recallMore(dir, log)
-		return n, nil
+	j.complete = j.initial != nil
+	if j.Emptied() {
+		j.recoverEmptied(dir, log)
+		return j, nil
 	}
-	reached := n.Reached()
-	if reached == 0 || n.journalled != nil && n.journalled.Index >= reached {
-		return n, nil
+	reached := j.Reached()
+	if reached == 0 || j.initial != nil && j.initial.Index >= reached {
+		return j, nil
 	}
-	s, err := raftstore.Recall(dir.path(raftDir), n.journalled, reached, log)
-	n.kept = err == nil || len(nodesOf(s, "")) == 1
+	s, err := raftstore.Recall(dir.path(raftDir), j.initial, reached, log)
+	j.complete = err == nil || len(nodeMembers(s, "")) == 1
 	switch {
 	case err == nil:
 		log.Warn("the journal is damaged; recovering from Raft's files", "index", s.Index)
-	case n.kept:
+	case j.complete:
 		log.Error("the journal is damaged and Raft's files are incomplete; this is the only node, so it continues with the remaining data",
 			"journal", reached, "index", s.Index, "error", err)
 	default:
@@ -45,33 +45,33 @@ func openJournal(dir *keeper, log *slog.Logger) (n *nodeJournal, err error) {
 			"journal", reached, "index", s.Index, "error", err)
 	}
 	if s.Index > 0 {
-		n.journalled = s
-		n.Replace(s)
+		j.initial = s
+		j.Replace(s)
 	}
-	return n, nil
+	return j, nil
 }
 
-// recallMore handles a journal whose newest file is missing or empty. Raft's files show whether there were later
+// recoverEmptied handles a journal whose newest file is missing or empty. Raft's files show whether there were later
 // entries, but not whether those were committed, unless this is the only node.
-func (n *nodeJournal) recallMore(dir *keeper, log *slog.Logger) {
-	s, _ := raftstore.Recall(dir.path(raftDir), n.journalled, math.MaxUint64, log) // always fails where the files end
-	if s.Index == n.journalled.Index {
+func (j *nodeJournal) recoverEmptied(dir *dataDir, log *slog.Logger) {
+	s, _ := raftstore.Recall(dir.path(raftDir), j.initial, math.MaxUint64, log) // always fails where the files end
+	if s.Index == j.initial.Index {
 		return
 	}
-	if n.kept = len(nodesOf(s, "")) == 1; n.kept {
+	if j.complete = len(nodeMembers(s, "")) == 1; j.complete {
 		log.Warn("the newest journal file was missing or empty; recovering from Raft's files", "index", s.Index)
-		n.journalled = s
-		n.Replace(s)
+		j.initial = s
+		j.Replace(s)
 		return
 	}
 	log.Error("the newest journal file was missing or empty; this node will not answer until it has caught up: start another node, and check this disk",
-		"index", n.journalled.Index)
+		"index", j.initial.Index)
 }
 
-// regained returns at, or the zero Position if the node has not yet caught up with the entries lost from a damaged
+// recoveredPosition returns at, or the zero Position if the node has not yet caught up with the entries lost from a damaged
 // journal.
-func (n *nodeJournal) regained(at policy.Position) policy.Position {
-	if !n.kept && at.Index < n.Reached() && (n.journalled == nil || n.journalled.Epoch == at.Epoch) {
+func (j *nodeJournal) recoveredPosition(at policy.Position) policy.Position {
+	if !j.complete && at.Index < j.Reached() && (j.initial == nil || j.initial.Epoch == at.Epoch) {
 		return policy.Position{}
 	}
 	return at

@@ -11,11 +11,11 @@ import (
 )
 
 // A node recovers a damaged journal from Raft's files, even with no other node running.
-func TestDamagedJournalIsRecalled(t *testing.T) {
+func TestDamagedJournalIsRecoveredFromRaft(t *testing.T) {
 	first := nodeConfig(t, "ns1")
-	n1, stop := runs(t, first)
+	n1, stop := startNode(t, first)
 	second := nodeConfig(t, "ns2", first.Cluster.Listen)
-	n2, stop2 := runs(t, second)
+	n2, stop2 := startNode(t, second)
 	eventually(t, "both vote", func() bool {
 		m, ok := memberOf(n2, "ns2")
 		return ok && m.Voter
@@ -26,7 +26,7 @@ func TestDamagedJournalIsRecalled(t *testing.T) {
 	}
 	stop()
 	stop2()
-	bases, err := filepath.Glob(n2.keeper.path(journalDir + "/base-*"))
+	bases, err := filepath.Glob(n2.dir.path(journalDir + "/base-*"))
 	if err != nil || len(bases) == 0 {
 		t.Fatal(bases, err)
 	}
@@ -35,7 +35,7 @@ func TestDamagedJournalIsRecalled(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	n2, _ = runs(t, second)
+	n2, _ = startNode(t, second)
 	eventually(t, "it answers", func() bool { return n2.Ready() == nil })
 	if s := n2.State(); s.Index < at || s.Cluster.ID != n1.State().Cluster.ID {
 		t.Errorf("it is at %d, and was at %d", s.Index, at)
@@ -45,14 +45,14 @@ func TestDamagedJournalIsRecalled(t *testing.T) {
 // A node whose journal has lost the entries after its base does not serve the base, which may be very old.
 func TestEmptiedJournal(t *testing.T) {
 	first := nodeConfig(t, "ns1")
-	n1, stop := runs(t, first)
+	n1, stop := startNode(t, first)
 	empty := func(n *Node) {
 		t.Helper()
 		if _, err := n.journal.Wait(t.Context(), n.State().Index); err != nil {
 			t.Fatal(err)
 		}
 		stop()
-		logs, err := filepath.Glob(n.keeper.path(journalDir + "/log-*"))
+		logs, err := filepath.Glob(n.dir.path(journalDir + "/log-*"))
 		if err != nil || len(logs) == 0 {
 			t.Fatal(logs, err)
 		}
@@ -68,32 +68,32 @@ func TestEmptiedJournal(t *testing.T) {
 	})
 	at := n1.State().Index
 	empty(n1)
-	if j, err := openJournal(n1.keeper, quiet()); err != nil || !j.kept || j.journalled.Index < at {
-		t.Errorf("the only node is at %d of %d, and that is all: %v, %v", j.journalled.Index, at, j.kept, err)
+	if j, err := openJournal(n1.dir, discardLog()); err != nil || !j.complete || j.initial.Index < at {
+		t.Errorf("the only node is at %d of %d, and that is all: %v, %v", j.initial.Index, at, j.complete, err)
 	}
 
-	n1, stop = runs(t, first)
-	n2, stop2 := runs(t, nodeConfig(t, "ns2", first.Cluster.Listen))
+	n1, stop = startNode(t, first)
+	n2, stop2 := startNode(t, nodeConfig(t, "ns2", first.Cluster.Listen))
 	eventually(t, "both vote", func() bool {
 		m, ok := memberOf(n2, "ns2")
 		return ok && m.Voter
 	})
 	stop2()
 	empty(n1)
-	if j, err := openJournal(n1.keeper, quiet()); err != nil || j.kept {
-		t.Errorf("one of two is at %d, and that is all: %v, %v", j.journalled.Index, j.kept, err)
+	if j, err := openJournal(n1.dir, discardLog()); err != nil || j.complete {
+		t.Errorf("one of two is at %d, and that is all: %v, %v", j.initial.Index, j.complete, err)
 	}
 }
 
 // A node detects that damage has cost it a state that it had served.
-func TestDamageOfAllThatIsNew(t *testing.T) {
+func TestLostJournalEntriesAreDetected(t *testing.T) {
 	dir := t.TempDir()
 	for i := range uint64(2) {
-		j, _, err := journal.Open(filepath.Join(dir, journalDir), quiet())
+		j, _, err := journal.Open(filepath.Join(dir, journalDir), discardLog())
 		if err != nil {
 			t.Fatal(err)
 		}
-		j.Replace(at(stateWith(3), 10+i))
+		j.Replace(atIndex(newTestState(3), 10+i))
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		if err := j.Run(ctx); err != nil { // flushes and returns
@@ -101,23 +101,23 @@ func TestDamageOfAllThatIsNew(t *testing.T) {
 		}
 	}
 	opened := func() *nodeJournal {
-		n, err := openJournal(newKeeper(dir), quiet())
+		n, err := openJournal(newDataDir(dir), discardLog())
 		if err != nil {
 			t.Fatal(err)
 		}
 		return n
 	}
-	if n := opened(); !n.kept || n.journalled.Index != 11 {
-		t.Errorf("undamaged it is at %d, and that is all: %v", n.journalled.Index, n.kept)
+	if n := opened(); !n.complete || n.initial.Index != 11 {
+		t.Errorf("undamaged it is at %d, and that is all: %v", n.initial.Index, n.complete)
 	}
 	if err := os.WriteFile(filepath.Join(dir, journalDir, "base-000000000000000b"), []byte("damaged"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	n := opened()
-	if n.kept || n.journalled.Index != 10 {
-		t.Errorf("damaged it is at %d, and that is all: %v", n.journalled.Index, n.kept)
+	if n.complete || n.initial.Index != 10 {
+		t.Errorf("damaged it is at %d, and that is all: %v", n.initial.Index, n.complete)
 	}
-	if less, again := n.regained(policy.Position{Index: 10}), n.regained(policy.Position{Index: 11}); less.Index != 0 || again.Index != 11 {
+	if less, again := n.recoveredPosition(policy.Position{Index: 10}), n.recoveredPosition(policy.Position{Index: 11}); less.Index != 0 || again.Index != 11 {
 		t.Errorf("it is as far as %v, and later as %v", less, again)
 	}
 }

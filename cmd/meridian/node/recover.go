@@ -27,7 +27,7 @@ import (
 type Recovery struct {
 	cfg     Config
 	log     *slog.Logger
-	keeper  *keeper
+	dir     *dataDir
 	remains *raftstore.Remains
 
 	id        string // the node's new ID
@@ -48,7 +48,7 @@ type Relative struct {
 // NewRecovery reads a node's data and contacts the other nodes. It returns an error if recovery is unnecessary or would
 // lose data, and changes nothing.
 func NewRecovery(ctx context.Context, cfg Config, log *slog.Logger) (_ *Recovery, err error) {
-	r := &Recovery{cfg: cfg, log: log, keeper: newKeeper(cfg.DataDir), id: randomID(), stop: func() {}}
+	r := &Recovery{cfg: cfg, log: log, dir: newDataDir(cfg.DataDir), id: randomID(), stop: func() {}}
 	defer func() {
 		if err != nil {
 			r.Close()
@@ -57,7 +57,7 @@ func NewRecovery(ctx context.Context, cfg Config, log *slog.Logger) (_ *Recovery
 	if cfg.Role == RoleAgent {
 		return nil, policy.Errorf(policy.Invalid, "%s is an agent and has no state to recover a cluster from", cfg.Node)
 	}
-	if _, err := os.Stat(r.keeper.path(recoveredDir)); err == nil {
+	if _, err := os.Stat(r.dir.path(recoveredDir)); err == nil {
 		return nil, policy.Errorf(policy.Conflict, "%s is already recovered; start the node (meridian serve)", cfg.DataDir)
 	}
 	listener, err := net.Listen("tcp", cfg.Cluster.Listen) // fails if the node runs, and keeps it from starting
@@ -65,37 +65,37 @@ func NewRecovery(ctx context.Context, cfg Config, log *slog.Logger) (_ *Recovery
 		return nil, fmt.Errorf("the cluster port: %w; stop the node first, or check cluster.listen", err)
 	}
 	r.stop = func() { _ = listener.Close() }
-	if err := r.read(); err != nil {
+	if err := r.readState(); err != nil {
 		return nil, err
 	}
-	if err := r.open(listener); err != nil {
+	if err := r.openPort(listener); err != nil {
 		return nil, err
 	}
-	r.ask(ctx)
+	r.queryPeers(ctx)
 	if slices.ContainsFunc(r.others, func(m Relative) bool { return m.Led }) { // its leader may have died a moment ago
 		select {
 		case <-time.After(raftstore.LedFor):
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
-		r.ask(ctx)
+		r.queryPeers(ctx)
 	}
-	return r, r.needed()
+	return r, r.checkNeeded()
 }
 
-// read finds the newest state in the journal and Raft's files.
-func (r *Recovery) read() error {
-	if err := r.keeper.load(); err != nil {
+// readState finds the newest state in the journal and Raft's files.
+func (r *Recovery) readState() error {
+	if err := r.dir.loadKey(); err != nil {
 		return err
 	}
-	if _, err := os.Stat(r.keeper.path(journalDir)); err != nil {
+	if _, err := os.Stat(r.dir.path(journalDir)); err != nil {
 		return fmt.Errorf("there is no node data in %s: %w", r.cfg.DataDir, err)
 	}
-	_, journalled, err := journal.Open(r.keeper.path(journalDir), r.log)
+	_, journalled, err := journal.Open(r.dir.path(journalDir), r.log)
 	if err != nil {
 		return err
 	}
-	if r.remains, err = raftstore.Salvage(r.keeper.path(raftDir), journalled, r.log); err != nil {
+	if r.remains, err = raftstore.Salvage(r.dir.path(raftDir), journalled, r.log); err != nil {
 		return err
 	}
 	if r.remains.State.Cluster.ID == "" {
@@ -104,16 +104,16 @@ func (r *Recovery) read() error {
 	return nil
 }
 
-// open issues the node's new identity, and starts a cluster port with it for calling the others.
-func (r *Recovery) open(listener net.Listener) error {
+// openPort issues the node's new identity, and starts a cluster port with it for calling the others.
+func (r *Recovery) openPort(listener net.Listener) error {
 	cluster := r.remains.State.Cluster
 	authority := peer.Authority{ClusterID: cluster.ID, Certificate: cluster.CA}
 	var err error
-	if authority.Key, err = r.keeper.open(authorityKey, cluster.CAKey); err != nil {
-		return fmt.Errorf("%w; copy %s from any other node of the cluster", err, sealFile)
+	if authority.Key, err = r.dir.unseal(authorityKeyName, cluster.CAKey); err != nil {
+		return fmt.Errorf("%w; copy %s from any other node of the cluster", err, clusterKeyFile)
 	}
 	var csr []byte
-	if r.key, csr, err = newRequest(r.id); err != nil {
+	if r.key, csr, err = newKeyAndRequest(r.id); err != nil {
 		return err
 	}
 	if r.cert, err = authority.Issue(csr, r.id); err != nil {
@@ -136,15 +136,15 @@ func (r *Recovery) open(listener net.Listener) error {
 	return nil
 }
 
-// ask asks for the status of the nodes listed in the state and in cluster.join.
-func (r *Recovery) ask(ctx context.Context) {
+// queryPeers asks for the status of the nodes listed in the state and in cluster.join.
+func (r *Recovery) queryPeers(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
 	s := r.remains.State
-	old, _ := r.keeper.read(nodeIDFile)
+	old, _ := r.dir.read(nodeIDFile)
 	r.others = nil
 	addrs := slices.Clone(r.cfg.Cluster.Join)
-	for _, m := range nodesOf(s, string(old)) {
+	for _, m := range nodeMembers(s, string(old)) {
 		if m.Node != r.cfg.Node {
 			r.others = append(r.others, Relative{Member: m})
 			addrs = append(addrs, m.Cluster)
@@ -158,11 +158,11 @@ func (r *Recovery) ask(ctx context.Context) {
 			continue
 		}
 		all.Go(func() {
-			var told toldStatus
-			if callJSON(ctx, r.port, addr, "status", struct{}{}, &told) != nil {
+			var reply statusReply
+			if callJSON(ctx, r.port, addr, "status", struct{}{}, &reply) != nil {
 				return
 			}
-			at := Relative{Member: told.Member, Answers: true, epoch: told.Published.Epoch}
+			at := Relative{Member: reply.Member, Answers: true, epoch: reply.Published.Epoch}
 			at.Standing, _ = raftstore.Ask(ctx, r.port, addr)
 			at.Cluster = addr
 			mu.Lock()
@@ -174,13 +174,13 @@ func (r *Recovery) ask(ctx context.Context) {
 	slices.SortFunc(r.others, func(a, b Relative) int { return strings.Compare(a.Node, b.Node) })
 }
 
-// needed returns an error if the cluster is still alive or already recovered, or if another node has newer data.
-func (r *Recovery) needed() error {
+// checkNeeded returns an error if the cluster is still alive or already recovered, or if another node has newer data.
+func (r *Recovery) checkNeeded() error {
 	s, voters, living := r.remains.State, 0, 0
 	if r.remains.Short == nil { // a node with incomplete data cannot vote
 		living++
 	}
-	for _, m := range nodesOf(s, "") {
+	for _, m := range nodeMembers(s, "") {
 		if m.Voter {
 			voters++
 		}
@@ -234,7 +234,7 @@ const (
 // start swaps them.
 func (r *Recovery) Run() (err error) {
 	s := r.remains.State
-	member := asMember(r.cfg, r.id)
+	member := memberRecord(r.cfg, r.id)
 	member.Voter = true
 	next, out, err := change.Apply(s, change.RecoveredIndex(s, time.Now().UnixNano()), change.Change{
 		Actor: "node/" + r.cfg.Node, Reason: "the majority was lost", Body: change.RecoverCluster{Member: member},
@@ -245,7 +245,7 @@ func (r *Recovery) Run() (err error) {
 	if err != nil {
 		return err
 	}
-	made := newKeeper(r.keeper.path(recoveringDir))
+	made := newDataDir(r.dir.path(recoveringDir))
 	if err := os.RemoveAll(made.root()); err != nil { // left by an interrupted run
 		return err
 	}
@@ -254,10 +254,10 @@ func (r *Recovery) Run() (err error) {
 			err = errors.Join(fmt.Errorf("nothing has been changed: %w", err), os.RemoveAll(made.root()))
 		}
 	}()
-	if err := made.keep(r.id, s.Cluster.ID, s.Cluster.CA, r.cert, r.key, nil); err != nil {
+	if err := made.saveIdentity(r.id, s.Cluster.ID, s.Cluster.CA, r.cert, r.key, nil); err != nil {
 		return err
 	}
-	if err := made.write(idFile, []byte(r.id)); err != nil {
+	if err := made.write(serverIDFile, []byte(r.id)); err != nil {
 		return err
 	}
 	if err := raftstore.Found(made.path(raftDir), r.id, member.Cluster, next, r.log); err != nil {
@@ -266,20 +266,20 @@ func (r *Recovery) Run() (err error) {
 	if err := journal.Write(made.path(journalDir), next, r.log); err != nil {
 		return err
 	}
-	if err := inherit(made.root(), r.cfg.DataDir); err != nil {
+	if err := chownLike(made.root(), r.cfg.DataDir); err != nil {
 		return err
 	}
 	if err := syncDir(made.root()); err != nil {
 		return err
 	}
-	if err := os.Rename(made.root(), r.keeper.path(recoveredDir)); err != nil {
+	if err := os.Rename(made.root(), r.dir.path(recoveredDir)); err != nil {
 		return err
 	}
 	return syncDir(r.cfg.DataDir)
 }
 
-// inherit gives everything in dir the owner of from. Recovery may run as root, while the node runs as its own user.
-func inherit(dir, from string) error {
+// chownLike gives everything in dir the owner of from. Recovery may run as root, while the node runs as its own user.
+func chownLike(dir, from string) error {
 	info, err := os.Stat(from)
 	if err != nil {
 		return err
@@ -296,32 +296,32 @@ func inherit(dir, from string) error {
 	})
 }
 
-// behind reports whether the cluster was recovered without a member. Unlike a removed member, it may rejoin.
-func behind(s *policy.State, id string) bool {
+// isLeftBehind reports whether the cluster was recovered without a member. Unlike a removed member, it may rejoin.
+func isLeftBehind(s *policy.State, id string) bool {
 	at, ok := s.Removed.Get(id)
 	return ok && at == policy.LeftBehind
 }
 
-// takeOver swaps in the data that a recovery has written, if any, and keeps the old data aside. If it is interrupted,
+// applyRecovery swaps in the data that a recovery has written, if any, and keeps the old data aside. If it is interrupted,
 // the next call continues.
-func (k *keeper) takeOver() error {
-	made := newKeeper(k.path(recoveredDir))
-	if _, err := os.Stat(made.dir); errors.Is(err, os.ErrNotExist) {
+func (d *dataDir) applyRecovery() error {
+	made := newDataDir(d.path(recoveredDir))
+	if _, err := os.Stat(made.rootPath); errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
 	for _, part := range []string{raftDir, tlsDir, journalDir} {
 		if _, err := os.Stat(made.path(part)); errors.Is(err, os.ErrNotExist) {
 			continue // already moved
 		}
-		if err := os.Rename(k.path(part), made.path(part+".before")); err != nil && !errors.Is(err, os.ErrNotExist) {
+		if err := os.Rename(d.path(part), made.path(part+".before")); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return err
 		}
-		if err := os.Rename(made.path(part), k.path(part)); err != nil {
+		if err := os.Rename(made.path(part), d.path(part)); err != nil {
 			return err
 		}
 	}
-	if err := errors.Join(syncDir(made.dir), syncDir(k.dir)); err != nil {
+	if err := errors.Join(syncDir(made.rootPath), syncDir(d.rootPath)); err != nil {
 		return err
 	}
-	return os.Rename(made.dir, k.path("before-recovery-"+time.Now().UTC().Format("20060102T150405.000")))
+	return os.Rename(made.rootPath, d.path("before-recovery-"+time.Now().UTC().Format("20060102T150405.000")))
 }

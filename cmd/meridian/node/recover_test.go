@@ -14,8 +14,8 @@ import (
 	"github.com/miekg/dns"
 )
 
-// recovers recovers a cluster from a stopped node.
-func recovers(t *testing.T, cfg Config) {
+// recoverCluster recovers a cluster from a stopped node.
+func recoverCluster(t *testing.T, cfg Config) {
 	t.Helper()
 	if err := cfg.Complete(); err != nil {
 		t.Fatal(err)
@@ -30,8 +30,8 @@ func recovers(t *testing.T, cfg Config) {
 	}
 }
 
-// refuses checks that recovery of a node is refused with an error that contains why.
-func refuses(t *testing.T, cfg Config, why string) {
+// expectRecoveryRefused checks that recovery of a node is refused with an error that contains why.
+func expectRecoveryRefused(t *testing.T, cfg Config, why string) {
 	t.Helper()
 	if err := cfg.Complete(); err != nil {
 		t.Fatal(err)
@@ -48,53 +48,53 @@ func refuses(t *testing.T, cfg Config, why string) {
 // One of three nodes survives. It continues as a cluster of its own with all its data, and another node joins it.
 func TestRecoverOneOfThree(t *testing.T) {
 	first := nodeConfig(t, "ns1")
-	n1, stop1 := runs(t, first)
+	n1, stop1 := startNode(t, first)
 	second := nodeConfig(t, "ns2", first.Cluster.Listen)
-	_, stop2 := runs(t, second)
-	n3, stop3 := runs(t, nodeConfig(t, "ns3", first.Cluster.Listen))
-	eventually(t, "three vote", func() bool { return votes(n1, "ns2")() && votes(n1, "ns3")() && n3.Ready() == nil })
-	last := changes(t, n1, 20)
+	_, stop2 := startNode(t, second)
+	n3, stop3 := startNode(t, nodeConfig(t, "ns3", first.Cluster.Listen))
+	eventually(t, "three vote", func() bool { return isVoter(n1, "ns2")() && isVoter(n1, "ns3")() && n3.Ready() == nil })
+	last := commitChanges(t, n1, 20)
 	eventually(t, "the first has them", func() bool { return n1.State().Index >= last })
 	was := n1.State()
-	refuses(t, first, "stop the node first")
+	expectRecoveryRefused(t, first, "stop the node first")
 	stop1()
-	refuses(t, first, "recovery is not needed: 3 of 3")
+	expectRecoveryRefused(t, first, "recovery is not needed: 3 of 3")
 	stop3()
-	refuses(t, first, "recovery is not needed: 2 of 3")
+	expectRecoveryRefused(t, first, "recovery is not needed: 2 of 3")
 	stop2()
-	recovers(t, first)
-	refuses(t, first, "is already recovered")
+	recoverCluster(t, first)
+	expectRecoveryRefused(t, first, "is already recovered")
 
-	n1, stop1 = runs(t, first)
+	n1, stop1 = startNode(t, first)
 	eventually(t, "it is ready", func() bool { return n1.Ready() == nil })
 	now := n1.State()
 	if now.Epoch != was.Epoch+1 || now.Index <= was.Index || now.Secrets.Sum() != was.Secrets.Sum() || now.Members.Len() != 1 {
 		t.Errorf("it has epoch %d, index %d and %d members after epoch %d, index %d", now.Epoch, now.Index, now.Members.Len(), was.Epoch, was.Index)
 	}
-	changes(t, n1, 1)
+	commitChanges(t, n1, 1)
 	fresh := nodeConfig(t, "ns2", first.Cluster.Listen)
-	n2, _ := runs(t, fresh)
-	eventually(t, "another joins, and votes", votes(n1, "ns2"))
+	n2, _ := startNode(t, fresh)
+	eventually(t, "another joins, and votes", isVoter(n1, "ns2"))
 	eventually(t, "it is ready", func() bool { return n2.Ready() == nil })
 	stop1()
-	refuses(t, first, "recovery is not needed")
+	expectRecoveryRefused(t, first, "recovery is not needed")
 }
 
 // Wherever a recovery is interrupted, the node starts, either unchanged or recovered.
 func TestRecoveryIsCutOff(t *testing.T) {
 	cfg := nodeConfig(t, "ns1")
-	n, stop := runs(t, cfg)
+	n, stop := startNode(t, cfg)
 	eventually(t, "it is ready", func() bool { return n.Ready() == nil })
-	changes(t, n, 3)
+	commitChanges(t, n, 3)
 	stop()
-	k := newKeeper(cfg.DataDir)
+	k := newDataDir(cfg.DataDir)
 	if err := os.MkdirAll(k.path(filepath.Join(recoveringDir, raftDir)), 0o700); err != nil { // an incomplete recovery
 		t.Fatal(err)
 	}
 	for cut := range 7 {
 		was := n.State().Epoch
-		recovers(t, cfg)
-		made := newKeeper(k.path(recoveredDir))
+		recoverCluster(t, cfg)
+		made := newDataDir(k.path(recoveredDir))
 		for i, part := range []string{raftDir, tlsDir, journalDir} { // perform the first cut steps of the swap
 			if cut > 2*i {
 				must(t, os.Rename(k.path(part), made.path(part+".before")))
@@ -103,9 +103,9 @@ func TestRecoveryIsCutOff(t *testing.T) {
 				must(t, os.Rename(made.path(part), k.path(part)))
 			}
 		}
-		n, stop = runs(t, cfg)
-		eventually(t, "it leads", func() bool { return n.members.raft() != nil && n.leaders.leaderless() == 0 })
-		changes(t, n, 1)
+		n, stop = startNode(t, cfg)
+		eventually(t, "it leads", func() bool { return n.members.raftStore() != nil && n.leaders.leaderless() == 0 })
+		commitChanges(t, n, 1)
 		if s := n.State(); s.Epoch != was+1 || !s.Secrets.Has("s2") {
 			t.Errorf("cut off after %d steps: epoch %d after %d", cut, s.Epoch, was)
 		}
@@ -120,14 +120,14 @@ func TestRecoveredFilesAreTheNodes(t *testing.T) {
 	}
 	const nobody = 65534
 	cfg := nodeConfig(t, "ns1")
-	n, stop := runs(t, cfg)
+	n, stop := startNode(t, cfg)
 	eventually(t, "it is ready", func() bool { return n.Ready() == nil })
 	stop()
 	give := func(path string, _ fs.DirEntry, err error) error {
 		return errors.Join(err, os.Lchown(path, nobody, nobody))
 	}
 	must(t, filepath.WalkDir(cfg.DataDir, give))
-	recovers(t, cfg)
+	recoverCluster(t, cfg)
 	must(t, filepath.WalkDir(cfg.DataDir, func(path string, d fs.DirEntry, err error) error {
 		must(t, err)
 		info, err := d.Info()
@@ -142,15 +142,15 @@ func TestRecoveredFilesAreTheNodes(t *testing.T) {
 // A recovery that lacks files reports which, and changes nothing.
 func TestRecoverNeedsItsFiles(t *testing.T) {
 	cfg := nodeConfig(t, "ns1")
-	refuses(t, cfg, "there is no node data")
-	n, stop := runs(t, cfg)
+	expectRecoveryRefused(t, cfg, "there is no node data")
+	n, stop := startNode(t, cfg)
 	eventually(t, "it is ready", func() bool { return n.Ready() == nil })
 	stop()
-	must(t, os.Remove(filepath.Join(cfg.DataDir, sealFile)))
-	refuses(t, cfg, "copy cluster.key from any other node")
+	must(t, os.Remove(filepath.Join(cfg.DataDir, clusterKeyFile)))
+	expectRecoveryRefused(t, cfg, "copy cluster.key from any other node")
 	agent := nodeConfig(t, "ns1", cfg.Cluster.Listen)
 	agent.Role, agent.DNS, agent.API = RoleAgent, DNS{}, API{}
-	refuses(t, agent, "is an agent")
+	expectRecoveryRefused(t, agent, "is an agent")
 }
 
 // Two of five nodes survive. One is recovered, and the other joins it automatically while it keeps serving. So do the
@@ -163,33 +163,33 @@ func TestOthersJoinWhatWasRecovered(t *testing.T) {
 		if i > 0 {
 			cfg = nodeConfig(t, fmt.Sprintf("ns%d", i+1), first.Cluster.Listen)
 		}
-		n, stop := runs(t, cfg)
+		n, stop := startNode(t, cfg)
 		nodes, cfgs, stops = append(nodes, n), append(cfgs, cfg), append(stops, stop)
 	}
 	for i := range 4 {
-		eventually(t, "all vote", votes(nodes[0], cfgs[i+1].Node))
+		eventually(t, "all vote", isVoter(nodes[0], cfgs[i+1].Node))
 	}
-	changes(t, nodes[0], 3)
+	commitChanges(t, nodes[0], 3)
 	eventually(t, "the second has them", func() bool { return nodes[1].State().Secrets.Has("s2") && nodes[1].Ready() == nil })
 	for i := 4; i >= 2; i-- {
 		stops[i]()
 	}
 	stops[0]()
-	recovers(t, first)
-	n1, _ := runs(t, first)
+	recoverCluster(t, first)
+	n1, _ := startNode(t, first)
 	client := &dns.Client{Timeout: patience}
 	eventually(t, "the other that is left votes in the recovered cluster", func() bool {
 		if _, _, err := client.Exchange(new(dns.Msg).SetQuestion("example.com.", dns.TypeA), nodes[1].cfg.DNS.Listen[0]); err != nil {
 			t.Fatalf("it answers nobody: %v", err)
 		}
-		return votes(n1, "ns2")() && nodes[1].State().Position() == n1.State().Position()
+		return isVoter(n1, "ns2")() && nodes[1].State().Position() == n1.State().Position()
 	})
 	for i := 2; i < 5; i++ {
-		nodes[i], _ = runsAgain(t, cfgs[i])
+		nodes[i], _ = restartNode(t, cfgs[i])
 	}
 	for i := 2; i < 5; i++ {
 		eventually(t, "it has come back", func() bool {
-			return votes(n1, cfgs[i].Node)() && nodes[i].Ready() == nil && nodes[i].State().Epoch == 2
+			return isVoter(n1, cfgs[i].Node)() && nodes[i].Ready() == nil && nodes[i].State().Epoch == 2
 		})
 	}
 	if s := n1.State(); s.Members.Len() != 5 || !s.Secrets.Has("s2") {

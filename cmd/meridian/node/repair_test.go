@@ -44,10 +44,10 @@ func must(t *testing.T, err error) {
 // With any one file damaged in any way, a node starts without a token under its old ID, serves, votes and has the
 // cluster key.
 func TestOneDamagedFile(t *testing.T) {
-	nodes, cfgs, stops := threeNodes(t)
+	nodes, cfgs, stops := startThreeNodes(t)
 	n1, n2, stop := nodes[0], nodes[1], stops[1]
 	old := n2.id.get()
-	key := n1.keeper.key()
+	key := n1.dir.key()
 	var files []string
 	must(t, filepath.WalkDir(n2.cfg.DataDir, func(path string, d fs.DirEntry, err error) error {
 		name := strings.TrimPrefix(path, n2.cfg.DataDir+"/")
@@ -62,44 +62,44 @@ func TestOneDamagedFile(t *testing.T) {
 	for _, file := range files {
 		for how, damage := range damages {
 			stop()
-			damage(t, n2.keeper.path(file))
-			n2, stop = runsAgain(t, cfgs[1])
+			damage(t, n2.dir.path(file))
+			n2, stop = restartNode(t, cfgs[1])
 			what := file + " " + how
 			eventually(t, what+": it is ready", func() bool { return n2.Ready() == nil })
 			eventually(t, what+": it votes as before", func() bool {
-				store := n2.members.raft()
+				store := n2.members.raftStore()
 				m, _ := memberOf(n1, "ns2")
 				return store != nil && store.Status().Leader != "" && n2.id.get() == old && m.ID == old && m.Voter
 			})
-			eventually(t, what+": it has the cluster's key", func() bool { return bytes.Equal(n2.keeper.key(), key) })
+			eventually(t, what+": it has the cluster's key", func() bool { return bytes.Equal(n2.dir.key(), key) })
 		}
 	}
 }
 
 // A reserved ID is kept until the join completes, unless it is damaged or the node has already used it.
 func TestReservedID(t *testing.T) {
-	k := newKeeper(t.TempDir())
-	first, err := k.reserve()
+	k := newDataDir(t.TempDir())
+	first, err := k.reserveID()
 	must(t, err)
-	if again, err := k.reserve(); err != nil || again != first {
+	if again, err := k.reserveID(); err != nil || again != first {
 		t.Errorf("%s, then %s, %v", first, again, err)
 	}
 	for _, how := range []string{"empty", "cut off", "missing"} {
 		damages[how](t, k.path(nextIDFile))
-		if next, err := k.reserve(); err != nil || next == first || k.memberID(nextIDFile) != next {
+		if next, err := k.reserveID(); err != nil || next == first || k.readID(nextIDFile) != next {
 			t.Errorf("%s: %q, %v", how, next, err)
 		}
 	}
-	id, err := k.reserve()
+	id, err := k.reserveID()
 	must(t, err)
 	authority, err := peer.NewAuthority("c1")
 	must(t, err)
-	key, csr, err := newRequest(id)
+	key, csr, err := newKeyAndRequest(id)
 	must(t, err)
 	cert, err := authority.Issue(csr, id)
 	must(t, err)
-	must(t, k.keep(id, "c1", authority.Certificate, cert, key, random(32)))
-	if next, err := k.reserve(); err != nil || next == id {
+	must(t, k.saveIdentity(id, "c1", authority.Certificate, cert, key, randomBytes(32)))
+	if next, err := k.reserveID(); err != nil || next == id {
 		t.Errorf("it would join under the id that it has had: %v", err)
 	}
 }
@@ -107,17 +107,17 @@ func TestReservedID(t *testing.T) {
 // A local drain with a damaged target drains nothing else, and the intact drains stay in force.
 func TestDamagedDrain(t *testing.T) {
 	dir := t.TempDir()
-	g := newGlass(t, dir)
+	g := newTestController(t, dir)
 	first, err := g.drain("endpoint/web/a", 0)
 	must(t, err)
 	_, err = g.drain("endpoint/web/b", 0)
 	must(t, err)
-	file := filepath.Join(dir, glassControlsFile)
+	file := filepath.Join(dir, breakGlassDrainsFile)
 	text, err := os.ReadFile(file)
 	must(t, err)
 	must(t, os.WriteFile(file, bytes.Replace(text, []byte("web/b"), []byte("web/c"), 1), 0o600))
 	for range 2 { // the second start finds a repaired file
-		if got := newGlass(t, dir).Controls(); len(got) != 1 || got[0].Target != first.Target {
+		if got := newTestController(t, dir).Controls(); len(got) != 1 || got[0].Target != first.Target {
 			t.Errorf("in force are %+v", got)
 		}
 	}
@@ -129,33 +129,33 @@ func TestDamagedDrain(t *testing.T) {
 // A lone node that has lost Raft's log keeps serving and names the command that repairs it, which works.
 func TestAloneWithoutItsLog(t *testing.T) {
 	cfg := nodeConfig(t, "ns1")
-	n, stop := runs(t, cfg)
+	n, stop := startNode(t, cfg)
 	eventually(t, "it is ready", func() bool { return n.Ready() == nil })
-	changes(t, n, 1)
+	commitChanges(t, n, 1)
 	for _, how := range []string{"missing", "cut off"} {
 		stop()
-		damages[how](t, n.keeper.path(raftDir+"/raft.db"))
-		n, stop = runsAgain(t, cfg)
+		damages[how](t, n.dir.path(raftDir+"/raft.db"))
+		n, stop = restartNode(t, cfg)
 		eventually(t, how+": it says what helps", func() bool {
 			return strings.Contains(strings.Join(n.Cluster(t.Context()).Critical, "\n"), "meridian recover")
 		})
 		eventually(t, how+": it answers", func() bool { return n.Ready() == nil })
 		stop()
-		recovers(t, cfg)
-		n, stop = runsAgain(t, cfg)
+		recoverCluster(t, cfg)
+		n, stop = restartNode(t, cfg)
 		eventually(t, how+": it takes changes again", func() bool { return n.Ready() == nil && n.leaders.leaderless() == 0 })
-		changes(t, n, 1)
+		commitChanges(t, n, 1)
 	}
 }
 
 // A node that has also lost its journal knows no members, and finds them through cluster.join.
 func TestWithoutLogAndJournal(t *testing.T) {
-	nodes, cfgs, stops := threeNodes(t)
+	nodes, cfgs, stops := startThreeNodes(t)
 	old := nodes[1].id.get()
 	stops[1]()
-	must(t, os.RemoveAll(nodes[1].keeper.path(journalDir)))
-	damages["cut off"](t, nodes[1].keeper.path(raftDir+"/raft.db"))
-	n, _ := runsAgain(t, cfgs[1])
-	eventually(t, "it votes under another id", replaced(nodes[0], "ns2", old))
+	must(t, os.RemoveAll(nodes[1].dir.path(journalDir)))
+	damages["cut off"](t, nodes[1].dir.path(raftDir+"/raft.db"))
+	n, _ := restartNode(t, cfgs[1])
+	eventually(t, "it votes under another id", rejoinedAs(nodes[0], "ns2", old))
 	eventually(t, "it answers", func() bool { return n.Ready() == nil })
 }

@@ -14,70 +14,70 @@ import (
 )
 
 const (
-	resolveEvery = 2 * time.Second
-	maxResolved  = 100 // the most names in one log entry; the rest follow in the next
+	resolveInterval = 2 * time.Second
+	maxResolved     = 100 // the most names in one log entry; the rest follow in the next
 )
 
 // hostnameService combines the vantages' lookups into the addresses that the state holds for external hostnames.
 type hostnameService struct {
-	actor   string // names this node in the audit log
-	state   func() *policy.State
-	peers   *rpcClient
-	lookups *lookups // this node's own
+	actor    string // names this node in the audit log
+	state    func() *policy.State
+	peers    *rpcClient
+	resolver *hostResolver // this node's own
 }
 
-// resolve commits the addresses of external hostnames, as agreed by the vantages, and removes unused ones. Only the
+// commitResolutions commits the addresses of external hostnames, as agreed by the vantages, and removes unused ones. Only the
 // leader calls it.
-func (n *hostnameService) resolve(ctx context.Context, d *leaderTerm) {
+func (svc *hostnameService) commitResolutions(ctx context.Context, d *leaderTerm) {
 	s := d.state()
 	names := change.Resolvable(s)
 	if len(names) == 0 && len(change.UnusedResolutions(s)) == 0 {
 		return
 	}
-	list := n.resolved(ctx, s, names, d.clock())
+	list := svc.changedResolutions(ctx, s, names, d.clock())
 	if len(list) > 0 || len(change.UnusedResolutions(s)) > 0 {
-		d.do(ctx, change.RecordResolutions{Resolutions: list[:min(len(list), maxResolved)]})
+		d.tryCommit(ctx, change.RecordResolutions{Resolutions: list[:min(len(list), maxResolved)]})
 	}
 }
 
-// resolved asks all vantages to resolve names, and returns the resolutions that differ from the state.
-func (n *hostnameService) resolved(ctx context.Context, s *policy.State, names []policy.Name, now int64) (list []policy.Resolution) {
+// changedResolutions asks all vantages to resolve names, and returns the resolutions that differ from the state.
+func (svc *hostnameService) changedResolutions(ctx context.Context, s *policy.State, names []policy.Name, now int64) (list []policy.Resolution) {
 	if len(names) == 0 {
 		return nil
 	}
-	vantages := slices.DeleteFunc(vantagesOf(s), func(m policy.Member) bool { return m.Absent })
-	here := func(ctx context.Context) ([]health.Lookup, error) { return n.lookups.tell(ctx, names), nil }
-	replies := askAll(ctx, n.peers, vantages, firstLookup, "resolve", names, here)
+	vantages := slices.DeleteFunc(vantageMembers(s), func(m policy.Member) bool { return m.Absent })
+	local := func(ctx context.Context) ([]health.Lookup, error) { return svc.resolver.results(ctx, names), nil }
+	replies := broadcast(ctx, svc.peers, vantages, firstLookupWait, "resolve", names, local)
 	var owners []policy.Name
 	for _, r := range replies {
-		for _, l := range r.said {
+		for _, l := range r.value {
 			owners = append(owners, l.Owner)
 		}
 	}
 	steered := s.SteeredBy(owners...)
 	for i, name := range names {
-		said := make([]health.Said, len(replies))
+		results := make([]health.Said, len(replies))
 		for j, r := range replies {
-			if said[j].Vantage = r.Node; i < len(r.said) {
-				said[j].Lookup = r.said[i]
+			if results[j].Vantage = r.Node; i < len(r.value) {
+				results[j].Lookup = r.value[i]
 			}
-			if id, ok := steered[said[j].Owner]; ok { // a loop, in which the addresses would sustain themselves forever
-				said[j].Lookup = health.Lookup{Error: fmt.Sprintf("it points back to %s, which service %s steers", said[j].Owner, id)}
+			if id, ok := steered[results[j].Owner]; ok { // a loop, in which the addresses would sustain themselves forever
+				results[j].Lookup = health.Lookup{Error: fmt.Sprintf("it points back to %s, which service %s steers", results[j].Owner, id)}
 			}
 		}
 		was, _ := s.Resolutions.Get(name.Key())
 		was.Name = name
-		if next, changed := health.Resolve(was, said, now); changed {
+		if next, changed := health.Resolve(was, results, now); changed {
 			list = append(list, next)
 		}
 	}
 	return list
 }
 
-// resolveFirst resolves and commits the new hostnames in a change before it is proposed, so that its endpoints have
+// resolveNewNames resolves and commits the new hostnames in a change before it is proposed, so that its endpoints have
 // addresses from the start.
-func (n *hostnameService) resolveFirst(ctx context.Context, c change.Change, propose func(context.Context, change.Change) (policy.Outcome, error)) error {
-	s := n.state()
+func (svc *hostnameService) resolveNewNames(ctx context.Context, c change.Change, propose func(context.Context, change.Change) (policy.Outcome, error)) error {
+	s := svc.state()
 	names, must := change.Unresolved(s, c)
 	if len(names) == 0 {
 		return nil
@@ -85,7 +85,7 @@ func (n *hostnameService) resolveFirst(ctx context.Context, c change.Change, pro
 	if len(names) > maxResolved {
 		return policy.Errorf(policy.Invalid, "this adds %d hostnames to resolve, but the limit is %d per change: add them in batches", len(names), maxResolved)
 	}
-	list := n.resolved(ctx, s, names, max(s.Clock, time.Now().UnixNano()))
+	list := svc.changedResolutions(ctx, s, names, max(s.Clock, time.Now().UnixNano()))
 	var p policy.Problems
 	for _, name := range names {
 		i := slices.IndexFunc(list, func(r policy.Resolution) bool { return r.Name == name })
@@ -102,25 +102,25 @@ func (n *hostnameService) resolveFirst(ctx context.Context, c change.Change, pro
 	if len(list) == 0 {
 		return nil
 	}
-	_, err := propose(ctx, change.Change{Actor: n.actor, Body: change.RecordResolutions{Resolutions: list}})
+	_, err := propose(ctx, change.Change{Actor: svc.actor, Body: change.RecordResolutions{Resolutions: list}})
 	return err
 }
 
-// foreseen returns a hypothetical state with the addresses of its new hostnames filled in.
-func (n *hostnameService) foreseen(s *policy.State) *policy.State {
+// withResolutions returns a hypothetical state with the addresses of its new hostnames filled in.
+func (svc *hostnameService) withResolutions(s *policy.State) *policy.State {
 	names := slices.DeleteFunc(s.OutsideNames(), func(name policy.Name) bool { return s.Resolutions.Has(name.Key()) })
 	if len(names) == 0 {
 		return s
 	}
 	s = s.Clone()
-	for _, r := range n.resolved(context.Background(), s, names[:min(len(names), maxResolved)], max(s.Clock, time.Now().UnixNano())) {
+	for _, r := range svc.changedResolutions(context.Background(), s, names[:min(len(names), maxResolved)], max(s.Clock, time.Now().UnixNano())) {
 		s.Resolutions.Set(r.Name.Key(), r)
 	}
 	return s
 }
 
-// tellResolutions emits events for hostnames whose addresses changed, or that stopped or resumed resolving.
-func (e *events) tellResolutions(old, next *policy.State) {
+// emitResolutions emits events for hostnames whose addresses changed, or that stopped or resumed resolving.
+func (e *eventLog) emitResolutions(old, next *policy.State) {
 	for _, key := range next.Resolutions.Touched(old.Resolutions) {
 		r, ok := next.Resolutions.Get(key)
 		if !ok {
@@ -140,7 +140,7 @@ func (e *events) tellResolutions(old, next *policy.State) {
 			text = fmt.Sprintf("%s resolves again, to the same addresses", r.Name)
 		}
 		if text != "" {
-			e.tell(policy.Event{Type: "hostname", Index: next.Index, Object: "hostname/" + r.Name.String(), Data: r, Text: text})
+			e.emit(policy.Event{Type: "hostname", Index: next.Index, Object: "hostname/" + r.Name.String(), Data: r, Text: text})
 		}
 	}
 }
@@ -154,8 +154,8 @@ func addressList(list []netip.Addr) string {
 	return strings.Join(texts, ", ")
 }
 
-// unresolved warns of endpoint hostnames that cannot be resolved.
-func unresolved(s *policy.State, a *policy.Amiss) {
+// addUnresolvedHostnames warns of endpoint hostnames that cannot be resolved.
+func addUnresolvedHostnames(s *policy.State, a *policy.Amiss) {
 	const most = 10
 	more := 0
 	for _, name := range s.OutsideNames() {

@@ -19,7 +19,7 @@ import (
 // openSocket opens the API's Unix socket, which only the node's user and root can reach. It returns nil on failure,
 // such as a path that is too long, since loopback can usually serve instead.
 func (n *Node) openSocket() net.Listener {
-	path := n.keeper.path(policy.SocketName)
+	path := n.dir.path(policy.SocketName)
 	_ = os.Remove(path) // left by a killed process; this one holds the API port, so it is not in use
 	l, err := net.Listen("unix", path)
 	if err == nil {
@@ -35,7 +35,7 @@ func (n *Node) openSocket() net.Listener {
 // serveAPI serves the API until ctx is done.
 func (n *Node) serveAPI(ctx context.Context) error {
 	handler := web.New(web.Config{
-		Node: n, Local: n.glass, Log: n.log, Registry: n.registry, Proxies: n.cfg.API.TrustedProxies, Version: n.opts.Version,
+		Node: n, Local: n.breakGlass, Log: n.log, Registry: n.registry, Proxies: n.cfg.API.TrustedProxies, Version: n.opts.Version,
 		Gatherer: n, MetricsNeedToken: n.cfg.Metrics.RequireToken, SigningTime: n.dns.SigningTime, Memory: n.opts.Memory,
 	})
 	server := web.NewServer(handler)
@@ -65,12 +65,12 @@ func (n *Node) serveAPI(ctx context.Context) error {
 	}
 	serve(func() error {
 		if n.apiCert != nil {
-			return server.ServeTLS(n.api, "", "")
+			return server.ServeTLS(n.apiListener, "", "")
 		}
-		return server.Serve(n.api)
+		return server.Serve(n.apiListener)
 	})
-	if n.socket != nil {
-		serve(func() error { return server.Serve(n.socket) })
+	if n.unixListener != nil {
+		serve(func() error { return server.Serve(n.unixListener) })
 	}
 	return all.Wait()
 }

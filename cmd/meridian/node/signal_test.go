@@ -10,9 +10,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
-// withSignal is like stateWith, but a signal also checks the pool, and means down when it is stale.
+// withSignal is like newTestState, but a signal also checks the pool, and means down when it is stale.
 func withSignal(members int) *policy.State {
-	s := stateWith(members).Clone()
+	s := newTestState(members).Clone()
 	s.Feature = policy.FeatureLevel
 	s.Monitors.Set("billing", policy.Object[policy.Monitor]{Spec: policy.Monitor{Name: "billing", Signal: &policy.SignalCheck{Name: "ok", WhenStale: policy.StaleDown}}})
 	o, _ := s.Pools.Get("web")
@@ -25,8 +25,8 @@ func withSignal(members int) *policy.State {
 // No vantage probes a signal, and opinions of the other checks still land in the right positions.
 func TestSignalIsNotProbed(t *testing.T) {
 	s := withSignal(2)
-	list := listOf(s)
-	mine := list.mine("m1")
+	list := newCheckList(s)
+	mine := list.checksOf("m1")
 	if len(mine) != 3 || len(list.checks) != 6 {
 		t.Fatalf("%d of %d checks are to be probed", len(mine), len(list.checks))
 	}
@@ -46,7 +46,7 @@ func TestSignalIsNotProbed(t *testing.T) {
 
 func TestSignalInEvidence(t *testing.T) {
 	s := withSignal(1)
-	n := seeing(t, s)
+	n := newTestService(t, s)
 	if _, err := n.Probe(t.Context(), "web/a", "", "billing"); policy.KindOf(err) != policy.Conflict || !strings.Contains(err.Error(), "monitor billing follows the signal ok, so there is nothing to probe") {
 		t.Errorf("probe: %v", err)
 	}
@@ -73,11 +73,11 @@ func TestSignalInEvidence(t *testing.T) {
 func TestDutiesSignals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := withSignal(3)
-		l := lead(t, s)
+		l := newTestLeader(t, s)
 		defer l.start(t)()
 		l.mu.Lock()
-		l.s = l.s.Clone()
-		l.s.Signals.Set("ok", policy.Signal{Name: "ok", Status: up, At: l.clock(), MaxAge: policy.Duration(10 * time.Second)})
+		l.current = l.current.Clone()
+		l.current.Signals.Set("ok", policy.Signal{Name: "ok", Status: up, At: l.clock(), MaxAge: policy.Duration(10 * time.Second)})
 		l.mu.Unlock()
 		for _, step := range []struct {
 			until  time.Duration
@@ -86,24 +86,24 @@ func TestDutiesSignals(t *testing.T) {
 		}{{time.Second, up, false}, {9 * time.Second, up, false}, {12 * time.Second, down, true}, {time.Minute, down, true}} {
 			time.Sleep(step.until - time.Duration(l.clock()-s.Clock))
 			synctest.Wait()
-			v, _ := l.now().Verdicts.Get("web/a@billing")
-			signal, _ := l.now().Signals.Get("ok")
+			v, _ := l.latest().Verdicts.Get("web/a@billing")
+			signal, _ := l.latest().Signals.Get("ok")
 			if v.Status != step.status || signal.Stale != step.stale {
 				t.Errorf("after %v: %+v, %+v", step.until, v, signal)
 			}
 		}
-		if kinds := l.kinds(); strings.Count(kinds, "measured.expire") != 1 {
+		if kinds := l.summary(); strings.Count(kinds, "measured.expire") != 1 {
 			t.Errorf("proposed %s", kinds)
 		}
 	})
 }
 
 // A new leader allows time to refresh a signal that became stale while there was no leader.
-func TestDutiesSignalsOfBefore(t *testing.T) {
+func TestNewLeaderWaitsForStaleSignals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := judged(withSignal(1), map[string]policy.Status{"web/a@billing": up})
+		s := withVerdicts(withSignal(1), map[string]policy.Status{"web/a@billing": up})
 		s.Signals.Set("ok", policy.Signal{Name: "ok", Status: up, At: s.Clock - int64(time.Hour), MaxAge: policy.Duration(time.Minute)})
-		l := lead(t, s)
+		l := newTestLeader(t, s)
 		defer l.start(t)()
 		for _, step := range []struct {
 			until  time.Duration
@@ -111,7 +111,7 @@ func TestDutiesSignalsOfBefore(t *testing.T) {
 		}{{29 * time.Second, up}, {31 * time.Second, down}} {
 			time.Sleep(step.until - time.Duration(l.clock()-s.Clock))
 			synctest.Wait()
-			if v, _ := l.now().Verdicts.Get("web/a@billing"); v.Status != step.status {
+			if v, _ := l.latest().Verdicts.Get("web/a@billing"); v.Status != step.status {
 				t.Errorf("after %v: %+v", step.until, v)
 			}
 		}
@@ -120,9 +120,9 @@ func TestDutiesSignalsOfBefore(t *testing.T) {
 
 // Island mode ignores signals, which cannot be refreshed without a leader.
 func TestIslandSignals(t *testing.T) {
-	s := judged(withSignal(3), map[string]policy.Status{"web/a@billing": up, "web/a@tcp": up})
+	s := withVerdicts(withSignal(3), map[string]policy.Status{"web/a@billing": up, "web/a@tcp": up})
 	i := island{grace: grace}
-	if down, changed := i.step(s, listOf(s), []health.Heard{}, time.Hour, false, time.Now()); changed || len(down) > 0 {
+	if down, changed := i.step(s, newCheckList(s), []health.Heard{}, time.Hour, false, time.Now()); changed || len(down) > 0 {
 		t.Errorf("it takes out %v", down)
 	}
 }

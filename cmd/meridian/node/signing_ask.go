@@ -24,57 +24,57 @@ const (
 	maxKeyRecordBytes  = 8 << 10
 )
 
-// keyAsker queries other servers for the records at a zone's apex or, if the client asks for signatures, for those
+// apexClient queries other servers for the records at a zone's apex or, if the client asks for signatures, for those
 // instead.
-type keyAsker struct {
-	delegator
+type apexClient struct {
+	dnsClient
 	policy policy.SigningPolicy
 }
 
-// keyAnswer holds one server's records of the requested type, or the reason for its failure.
-type keyAnswer struct {
+// apexAnswer holds one server's records of the requested type, or the reason for its failure.
+type apexAnswer struct {
 	server  string
 	data    [][]byte
 	ttl     uint32
 	failure string
 }
 
-// newKeyAsker returns a client for the zone of a signing policy.
-func newKeyAsker(cfg Config, p policy.SigningPolicy) *keyAsker {
+// newApexClient returns a client for the zone of a signing policy.
+func newApexClient(cfg Config, p policy.SigningPolicy) *apexClient {
 	resolvers := cfg.Probing.Resolvers
 	if len(resolvers) == 0 {
 		resolvers = systemResolvers()
 	}
 	cfg.DNS.Listen = nil // this node may itself be a server of the zone or of its parent
-	return &keyAsker{delegator{guard: probes.Guard{Allow: cfg.Probing.Allow, Own: ownPorts(cfg)}, system: resolvers, port: "53"}, p}
+	return &apexClient{dnsClient{guard: probes.Guard{Allow: cfg.Probing.Allow, Own: ownPorts(cfg)}, resolvers: resolvers, port: "53"}, p}
 }
 
-// keyAsker is like newKeyAsker, but counts failures in the node's metrics.
-func (n *signingService) keyAsker(p policy.SigningPolicy) *keyAsker {
-	k := newKeyAsker(n.cfg, p)
-	k.failed = n.queryFailed
+// clientFor is like newApexClient, but counts failures in the node's metrics.
+func (svc *signingService) clientFor(p policy.SigningPolicy) *apexClient {
+	k := newApexClient(svc.config, p)
+	k.onFailure = svc.queryFailed
 	return k
 }
 
-// parent asks every server of the parent for the zone's DS records.
-func (k *keyAsker) parent(ctx context.Context) *policy.ParentView {
-	zone, servers, err := k.findParent(ctx)
+// parentDS asks every server of the parent for the zone's DS records.
+func (c *apexClient) parentDS(ctx context.Context) *policy.ParentView {
+	zone, servers, err := c.findParent(ctx)
 	if err != nil {
 		return &policy.ParentView{Problem: "cannot find the parent's nameservers: " + err.Error()}
 	}
 	view := &policy.ParentView{Zone: zone}
-	for _, a := range k.askEach(ctx, servers, dns.TypeDS) {
+	for _, a := range c.queryAll(ctx, servers, dns.TypeDS) {
 		view.Servers = append(view.Servers, policy.ParentAnswer{Server: a.server, DS: a.data, TTL: a.ttl, Error: a.failure})
 	}
 	return view
 }
 
-// lacking lists the other signers, by default the given nameservers, whose DNSKEY set lacks one of the keys.
-func (k *keyAsker) lacking(ctx context.Context, nameservers []string, keys [][]byte) (list []string) {
-	if len(k.policy.OtherSigners) > 0 {
-		nameservers = k.policy.OtherSigners
+// signersLacking lists the other signers, by default the given nameservers, whose DNSKEY set lacks one of the keys.
+func (c *apexClient) signersLacking(ctx context.Context, nameservers []string, keys [][]byte) (list []string) {
+	if len(c.policy.OtherSigners) > 0 {
+		nameservers = c.policy.OtherSigners
 	}
-	for _, a := range k.askEach(ctx, nameservers, dns.TypeDNSKEY) {
+	for _, a := range c.queryAll(ctx, nameservers, dns.TypeDNSKEY) {
 		missing := func(key []byte) bool { _, found := slices.BinarySearchFunc(a.data, key, bytes.Compare); return !found }
 		if a.failure != "" {
 			list = append(list, a.server+" ("+a.failure+")")
@@ -86,18 +86,18 @@ func (k *keyAsker) lacking(ctx context.Context, nameservers []string, keys [][]b
 }
 
 // findParent finds the closest zone above, and its nameservers, unless the policy lists those.
-func (k *keyAsker) findParent(ctx context.Context) (parent policy.Name, hosts []string, _ error) {
-	if listed := k.policy.ParentOrDefault().Servers; len(listed) > 0 {
+func (c *apexClient) findParent(ctx context.Context) (parent policy.Name, hosts []string, _ error) {
+	if listed := c.policy.ParentOrDefault().Servers; len(listed) > 0 {
 		return "", listed, nil
 	}
-	for parent = k.policy.Name.Parent(); parent != ""; parent = parent.Parent() {
-		m, err := k.resolve(ctx, parent.FQDN(), dns.TypeNS)
+	for parent = c.policy.Name.Parent(); parent != ""; parent = parent.Parent() {
+		m, err := c.resolve(ctx, parent.FQDN(), dns.TypeNS)
 		if err != nil {
 			return "", nil, err
 		}
 		for _, rr := range m.Answer {
 			if ns, ok := rr.(*dns.NS); ok && ownedBy(rr, parent) {
-				hosts = append(hosts, tidy(ns.Ns))
+				hosts = append(hosts, normalizeName(ns.Ns))
 			}
 		}
 		if len(hosts) > policy.MaxParentServers {
@@ -111,15 +111,15 @@ func (k *keyAsker) findParent(ctx context.Context) (parent policy.Name, hosts []
 }
 
 // resolve sends a recursive query to the policy's resolver, or else to the node's.
-func (k *keyAsker) resolve(ctx context.Context, name string, typ uint16) (*dns.Msg, error) {
-	via, guarded := k.system, false
-	if addr, err := policy.SigningAddress(k.policy.ParentOrDefault().Resolver); err == nil {
-		if err := k.guard.Check(addr); err != nil {
+func (c *apexClient) resolve(ctx context.Context, name string, typ uint16) (*dns.Msg, error) {
+	via, guarded := c.resolvers, false
+	if addr, err := policy.SigningAddress(c.policy.ParentOrDefault().Resolver); err == nil {
+		if err := c.guard.Check(addr); err != nil {
 			return nil, err
 		}
 		via, guarded = []string{addr.String()}, true
 	}
-	m, err := k.ask(ctx, via, guarded, true, name, typ)
+	m, err := c.query(ctx, via, guarded, true, name, typ)
 	switch {
 	case err != nil:
 		return nil, errors.New("no resolver responds")
@@ -129,16 +129,16 @@ func (k *keyAsker) resolve(ctx context.Context, name string, typ uint16) (*dns.M
 	return m, nil
 }
 
-// askEach queries servers concurrently. Each is a hostname or an address.
-func (k *keyAsker) askEach(ctx context.Context, servers []string, typ uint16) []keyAnswer {
-	answers := make([][]keyAnswer, len(servers))
+// queryAll queries servers concurrently. Each is a hostname or an address.
+func (c *apexClient) queryAll(ctx context.Context, servers []string, typ uint16) []apexAnswer {
+	answers := make([][]apexAnswer, len(servers))
 	var all sync.WaitGroup
 	for i, server := range servers {
 		all.Go(func() {
 			if addr, err := policy.SigningAddress(server); err == nil {
-				answers[i] = []keyAnswer{k.askAddress(ctx, server, addr, typ)}
+				answers[i] = []apexAnswer{c.queryAddress(ctx, server, addr, typ)}
 			} else {
-				answers[i] = k.askHost(ctx, server, typ)
+				answers[i] = c.queryHost(ctx, server, typ)
 			}
 		})
 	}
@@ -146,43 +146,43 @@ func (k *keyAsker) askEach(ctx context.Context, servers []string, typ uint16) []
 	return slices.Concat(answers...)
 }
 
-// askHost queries each address of a host, and returns the distinct answers. An address family that fails altogether is
+// queryHost queries each address of a host, and returns the distinct answers. An address family that fails altogether is
 // left out if the other works, because many nodes have only one.
-func (k *keyAsker) askHost(ctx context.Context, host string, typ uint16) (list []keyAnswer) {
-	found := addresses(func(name string, typ uint16) (*dns.Msg, error) { return k.resolve(ctx, name, typ) }, dns.Fqdn(host))
+func (c *apexClient) queryHost(ctx context.Context, host string, typ uint16) (list []apexAnswer) {
+	found := resolveHost(func(name string, typ uint16) (*dns.Msg, error) { return c.resolve(ctx, name, typ) }, dns.Fqdn(host))
 	slices.Sort(found)
 	if len(found) > maxServerAddresses {
-		return []keyAnswer{{server: host, failure: fmt.Sprintf("it has %d addresses, and at most %d can be checked", len(found), maxServerAddresses)}}
+		return []apexAnswer{{server: host, failure: fmt.Sprintf("it has %d addresses, and at most %d can be checked", len(found), maxServerAddresses)}}
 	}
-	families := map[bool][]keyAnswer{} // by whether it is IPv4
+	families := map[bool][]apexAnswer{} // by whether it is IPv4
 	for _, text := range found {
-		if addr, err := netip.ParseAddrPort(net.JoinHostPort(text, k.port)); err == nil {
-			families[addr.Addr().Is4()] = append(families[addr.Addr().Is4()], k.askAddress(ctx, host, addr, typ))
+		if addr, err := netip.ParseAddrPort(net.JoinHostPort(text, c.port)); err == nil {
+			families[addr.Addr().Is4()] = append(families[addr.Addr().Is4()], c.queryAddress(ctx, host, addr, typ))
 		}
 	}
 	failure := ""
-	for _, answers := range [][]keyAnswer{families[true], families[false]} {
-		if slices.ContainsFunc(answers, func(a keyAnswer) bool { return a.failure == "" }) {
+	for _, answers := range [][]apexAnswer{families[true], families[false]} {
+		if slices.ContainsFunc(answers, func(a apexAnswer) bool { return a.failure == "" }) {
 			list = append(list, answers...)
 		} else if len(answers) > 0 {
 			failure = cmp.Or(failure, answers[0].failure)
 		}
 	}
 	if len(list) == 0 {
-		return []keyAnswer{{server: host, failure: cmp.Or(failure, "cannot resolve its name")}}
+		return []apexAnswer{{server: host, failure: cmp.Or(failure, "cannot resolve its name")}}
 	}
-	return slices.CompactFunc(list, func(a, b keyAnswer) bool { return reflect.DeepEqual(a, b) })
+	return slices.CompactFunc(list, func(a, b apexAnswer) bool { return reflect.DeepEqual(a, b) })
 }
 
-// askAddress queries one address. Its failure messages omit ports and times, so that a lasting failure is committed
+// queryAddress queries one address. Its failure messages omit ports and times, so that a lasting failure is committed
 // only once.
-func (k *keyAsker) askAddress(ctx context.Context, server string, addr netip.AddrPort, typ uint16) keyAnswer {
-	failed := func(why string) keyAnswer { return keyAnswer{server: server, failure: why} }
-	if err := k.guard.Check(addr); err != nil {
+func (c *apexClient) queryAddress(ctx context.Context, server string, addr netip.AddrPort, typ uint16) apexAnswer {
+	failed := func(why string) apexAnswer { return apexAnswer{server: server, failure: why} }
+	if err := c.guard.Check(addr); err != nil {
 		return failed(err.Error())
 	}
-	zone := k.policy.Name
-	m, err := k.ask(ctx, []string{addr.String(), addr.String()}, true, false, zone.FQDN(), typ) // twice, if a packet is lost
+	zone := c.policy.Name
+	m, err := c.query(ctx, []string{addr.String(), addr.String()}, true, false, zone.FQDN(), typ) // twice, if a packet is lost
 	ownSOA := func(rr dns.RR) bool { return rr.Header().Rrtype == dns.TypeSOA && ownedBy(rr, zone) }
 	switch {
 	case err != nil || m.Truncated:
@@ -196,18 +196,18 @@ func (k *keyAsker) askAddress(ctx context.Context, server string, addr netip.Add
 	case typ == dns.TypeDS && slices.ContainsFunc(m.Ns, ownSOA):
 		return failed("it serves the zone itself, not its parent")
 	}
-	if k.rrsigs {
+	if c.wantSignatures {
 		typ = dns.TypeRRSIG
 	}
-	answer, room := keyAnswer{server: server}, make([]byte, maxKeyRecordBytes)
+	answer, space := apexAnswer{server: server}, make([]byte, maxKeyRecordBytes)
 	for _, rr := range m.Answer {
 		if header := rr.Header(); header.Rrtype == typ && ownedBy(rr, zone) {
-			end, err := dns.PackRR(rr, room, 0, nil, false)
+			end, err := dns.PackRR(rr, space, 0, nil, false)
 			if err != nil {
 				return failed("its answer is malformed or too large")
 			}
-			answer.data = append(answer.data, bytes.Clone(room[end-int(header.Rdlength):end]))
-			answer.ttl, room = max(answer.ttl, min(header.Ttl, policy.MaxTTL)), room[end:]
+			answer.data = append(answer.data, bytes.Clone(space[end-int(header.Rdlength):end]))
+			answer.ttl, space = max(answer.ttl, min(header.Ttl, policy.MaxTTL)), space[end:]
 		}
 	}
 	slices.SortFunc(answer.data, bytes.Compare)

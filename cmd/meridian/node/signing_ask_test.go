@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
-func TestKeyAsker(t *testing.T) {
+func TestApexClient(t *testing.T) {
 	const apex = "@ 60 SOA ns.example. admin 1 60 60 60 60\n@ 60 NS ns.example.\n"
 	ns := peertest.NewNameserver(t, peertest.NSD)
 	ns.Start(
@@ -17,19 +17,19 @@ func TestKeyAsker(t *testing.T) {
 			"signed 77 DS 1 13 2 " + strings.Repeat("ab", 32) + "\n"},
 		peertest.Zone{Name: "child.test", Text: apex + "@ 60 DNSKEY 256 3 13 AQID\n"},
 	)
-	asker := func(zone string, parent policy.ParentSettings) *keyAsker {
+	asker := func(zone string, parent policy.ParentSettings) *apexClient {
 		var cfg Config
 		cfg.Probing.Allow, cfg.Probing.Resolvers = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}, []string{ns.Addr}
-		k := newKeyAsker(cfg, policy.SigningPolicy{Name: policy.MustName(zone), Parent: &parent})
+		k := newApexClient(cfg, policy.SigningPolicy{Name: policy.MustName(zone), Parent: &parent})
 		_, k.port, _ = strings.Cut(ns.Addr, ":")
 		return k
 	}
 
-	found := asker("signed.example", policy.ParentSettings{}).parent(t.Context()).Servers
+	found := asker("signed.example", policy.ParentSettings{}).parentDS(t.Context()).Servers
 	if len(found) != 2 || found[0].Error == "" || found[1].Server != "ns.example" || len(found[1].DS) != 1 || found[1].TTL != 77 {
 		t.Errorf("a parent with one broken server: %+v", found)
 	}
-	if view := asker("a.invalid", policy.ParentSettings{}).parent(t.Context()); !strings.Contains(view.Problem, "REFUSED") {
+	if view := asker("a.invalid", policy.ParentSettings{}).parentDS(t.Context()); !strings.Contains(view.Problem, "REFUSED") {
 		t.Errorf("a failing resolver: %+v", view)
 	}
 
@@ -42,18 +42,18 @@ func TestKeyAsker(t *testing.T) {
 		"child.test":      "it serves the zone itself, not its parent",
 		"a.invalid":       "it returns REFUSED",
 	} {
-		if got := asker(zone, listed).parent(t.Context()).Servers[0]; got.Error != want || len(got.DS) != 0 {
+		if got := asker(zone, listed).parentDS(t.Context()).Servers[0]; got.Error != want || len(got.DS) != 0 {
 			t.Errorf("%s: %+v, want the error %q", zone, got, want)
 		}
 	}
 	guarded := asker("signed.example", listed)
 	guarded.guard.Allow = nil
-	if got := guarded.parent(t.Context()).Servers[0]; !strings.Contains(got.Error, "probing.allow") {
+	if got := guarded.parentDS(t.Context()).Servers[0]; !strings.Contains(got.Error, "probing.allow") {
 		t.Errorf("an address that is not allowed: %+v", got)
 	}
 
 	for key, want := range map[string]int{"\x01\x00\x03\x0d\x01\x02\x03": 0, "\x01\x00\x03\x0d\x09": 1} {
-		if got := asker("child.test", listed).lacking(t.Context(), []string{"ns.example"}, [][]byte{[]byte(key)}); len(got) != want {
+		if got := asker("child.test", listed).signersLacking(t.Context(), []string{"ns.example"}, [][]byte{[]byte(key)}); len(got) != want {
 			t.Errorf("signers that lack key %x: %q", key, got)
 		}
 	}

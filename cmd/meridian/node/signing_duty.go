@@ -16,18 +16,18 @@ import (
 )
 
 const (
-	signingTick  = 200 * time.Millisecond
-	signingRetry = 5 * time.Second // after findings or keys failed to reach the state
-	signingLooks = 64              // the most zones that are inspected concurrently, and share a log entry
+	signingTick    = 200 * time.Millisecond
+	signingRetry   = 5 * time.Second // after findings or keys failed to reach the state
+	maxInspections = 64              // the most zones that are inspected concurrently, and share a log entry
 )
 
 // signingService holds the dependencies of a node's DNSSEC tasks.
 type signingService struct {
-	cfg    Config
+	config Config
 	state  func() *policy.State
 	peers  *rpcClient
 	others func() []policy.Member // returns the other nodes
-	keys   *keeper                // seals and unseals private keys
+	keys   *dataDir               // seals and unseals private keys
 	dns    signingServer
 	wall   func() time.Time // reads the wall clock
 	settle func(ctx context.Context, index uint64) []policy.Publication
@@ -45,68 +45,68 @@ type signingServer interface {
 }
 
 // Seal encrypts a private key with the cluster key. With GenerateKey, it implements rollover.KeyMaker.
-func (n *signingService) Seal(name string, value []byte) ([]byte, error) {
-	return n.keys.Seal(name, value)
+func (svc *signingService) Seal(name string, value []byte) ([]byte, error) {
+	return svc.keys.Seal(name, value)
 }
 
 // GenerateKey generates a DNSSEC key pair.
-func (n *signingService) GenerateKey(algorithm uint8, flags uint16) (pkcs8, record []byte, err error) {
+func (svc *signingService) GenerateKey(algorithm uint8, flags uint16) (pkcs8, record []byte, err error) {
 	return sign.Generate(algorithm, flags)
 }
 
 // SignedZone yields the records of a zone with their signatures at a given time.
-func (n *signingService) SignedZone(flat *policy.Zone, signing *policy.Signing, at time.Time, yield func(policy.Name, policy.RRset) bool) error {
-	signer, err := sign.Open(signing, n.keys.open)
+func (svc *signingService) SignedZone(flat *policy.Zone, signing *policy.Signing, at time.Time, yield func(policy.Name, policy.RRset) bool) error {
+	signer, err := sign.Open(signing, svc.keys.unseal)
 	if err != nil {
 		return policy.Errorf(policy.Unavailable, "%v; try another node", err)
 	}
 	return signer.Zone(flat, at, yield)
 }
 
-// signingDuty decides when the leader inspects each signed zone, and commits the findings that change the state. It
+// rolloverScheduler decides when the leader inspects each signed zone, and commits the findings that change the state. It
 // holds only a schedule, so a new leader starts by inspecting every zone.
-type signingDuty struct {
+type rolloverScheduler struct {
 	*leaderTerm
-	look func(ctx context.Context, s *policy.State, zone policy.Name) change.ZoneFindings
+	inspect func(ctx context.Context, s *policy.State, zone policy.Name) change.ZoneFindings
 
-	seen     *policy.State
-	due      map[string]int64 // by Name.Key
-	earliest int64            // nothing is due before this
-	looking  map[string]bool
-	done     chan signingLook
+	seen       *policy.State
+	due        map[string]int64 // by Name.Key
+	earliest   int64            // nothing is due before this
+	inspecting map[string]bool
+	done       chan inspection
 }
 
-// signingLook is the result of inspecting one zone.
-type signingLook struct {
+// inspection is the result of inspecting one zone.
+type inspection struct {
 	change.ZoneFindings
 	began int64
 }
 
-// tendSignings moves signed zones through their steps until ctx is done. Only the leader runs it.
-func (n *signingService) tendSignings(ctx context.Context, d *leaderTerm) {
-	inspector := &signingInspector{signingService: n, clock: d.clock}
-	duty := &signingDuty{
-		leaderTerm: d, look: inspector.look, seen: policy.NewState(),
-		due: map[string]int64{}, looking: map[string]bool{}, done: make(chan signingLook, signingLooks),
+// runRollovers moves signed zones through their steps until ctx is done. Only the leader runs it.
+func (svc *signingService) runRollovers(ctx context.Context, d *leaderTerm) {
+	inspector := &signingInspector{signingService: svc, clock: d.clock}
+	duty := &rolloverScheduler{
+		leaderTerm: d, inspect: inspector.inspect, seen: policy.NewState(),
+		due: map[string]int64{}, inspecting: map[string]bool{}, done: make(chan inspection, maxInspections),
 	}
-	var looks sync.WaitGroup
-	defer looks.Wait()
+	var count sync.WaitGroup
+	defer count.Wait()
 	_ = every(ctx, signingTick, func() { // returns nil
-		duty.record(ctx)
-		duty.follow(d.state())
-		duty.launch(ctx, &looks)
+		duty.commitFindings(ctx)
+		duty.scheduleChanged(d.state())
+		duty.launch(ctx, &count)
 	})
 }
 
 // schedule has a zone inspected no later than at.
-func (d *signingDuty) schedule(key string, at int64) {
+func (d *rolloverScheduler) schedule(key string, at int64) {
 	if old, ok := d.due[key]; !ok || at < old {
 		d.due[key], d.earliest = at, min(d.earliest, at)
 	}
 }
 
-// follow schedules the zones that are affected by the changes in s.
-func (d *signingDuty) follow(s *policy.State) {
+// scheduleChanged schedules the zones that are affected by the changes in s.
+func (d *rolloverScheduler) scheduleChanged(s *policy.State) {
 	was := d.seen
 	d.seen = s
 	if s == was || s.SigningPolicies.Len()+s.Signings.Len()+s.Takeovers.Len() == 0 {
@@ -134,48 +134,48 @@ func (d *signingDuty) follow(s *policy.State) {
 }
 
 // launch starts the inspections that are due.
-func (d *signingDuty) launch(ctx context.Context, looks *sync.WaitGroup) {
+func (d *rolloverScheduler) launch(ctx context.Context, count *sync.WaitGroup) {
 	s, now := d.seen, d.clock()
 	if now < d.earliest {
 		return
 	}
 	d.earliest = math.MaxInt64
 	for key, at := range d.due {
-		if at > now || d.looking[key] || len(d.looking) == signingLooks {
+		if at > now || d.inspecting[key] || len(d.inspecting) == maxInspections {
 			d.earliest = min(d.earliest, at)
 			continue
 		}
 		delete(d.due, key)
 		if zone := policy.NameOfKey(key); s.Zones.Has(key) && (s.SigningOf(key) != nil || s.SigningPolicies.Has(zone.String())) {
-			d.looking[key] = true
-			looks.Go(func() { d.done <- signingLook{d.look(ctx, s, zone), now} })
+			d.inspecting[key] = true
+			count.Go(func() { d.done <- inspection{d.inspect(ctx, s, zone), now} })
 		}
 	}
 }
 
-// record proposes the findings of finished inspections, and schedules the next ones.
-func (d *signingDuty) record(ctx context.Context) {
-	var finished []signingLook
-	var news []change.ZoneFindings
+// commitFindings proposes the findings of finished inspections, and schedules the next ones.
+func (d *rolloverScheduler) commitFindings(ctx context.Context) {
+	var finished []inspection
+	var changed []change.ZoneFindings
 	s := d.state()
 	for range len(d.done) {
-		look := <-d.done
-		finished = append(finished, look)
-		if next := look.Next(s, rollover.Now{Index: s.Index + 1, Clock: d.clock()}); !reflect.DeepEqual(next, s.SigningOf(look.Zone.Key())) {
-			news = append(news, look.ZoneFindings)
+		insp := <-d.done
+		finished = append(finished, insp)
+		if next := insp.Next(s, rollover.Now{Index: s.Index + 1, Clock: d.clock()}); !reflect.DeepEqual(next, s.SigningOf(insp.Zone.Key())) {
+			changed = append(changed, insp.ZoneFindings)
 		}
 	}
-	if len(news) > 0 {
-		d.do(ctx, change.StepSignings{Zones: news})
+	if len(changed) > 0 {
+		d.tryCommit(ctx, change.StepSignings{Zones: changed})
 	}
-	for _, look := range finished {
-		key := look.Zone.Key()
-		delete(d.looking, key)
+	for _, insp := range finished {
+		key := insp.Zone.Key()
+		delete(d.inspecting, key)
 		signing := d.state().SigningOf(key)
 		if signing != nil {
-			d.schedule(key, rollover.NextLook(signing, look.began))
+			d.schedule(key, rollover.NextLook(signing, insp.began))
 		}
-		proposed := slices.ContainsFunc(news, func(f change.ZoneFindings) bool { return f.Zone == look.Zone })
+		proposed := slices.ContainsFunc(changed, func(f change.ZoneFindings) bool { return f.Zone == insp.Zone })
 		if signing == nil || proposed && signing == s.SigningOf(key) {
 			d.schedule(key, d.clock()+int64(signingRetry))
 		}

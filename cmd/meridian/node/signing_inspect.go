@@ -25,15 +25,15 @@ type signingInspector struct {
 	mu        sync.Mutex // guards what all zones share
 	served    uint64     // every node has published this index
 	behind    []string   // the nodes that were behind when last asked
-	asked     time.Time
-	able      uint64 // every node could sign at this index
+	askedAt   time.Time
+	canSignAt uint64 // every node could sign at this index
 	steered   map[policy.Name]uint32
 	steeredOf [2]uint64
 }
 
-// look generates any keys that are due, and finds out which servers serve the zone's current keys and what its parent
+// inspect generates any keys that are due, and finds out which servers serve the zone's current keys and what its parent
 // publishes.
-func (i *signingInspector) look(ctx context.Context, state *policy.State, zone policy.Name) change.ZoneFindings {
+func (i *signingInspector) inspect(ctx context.Context, state *policy.State, zone policy.Name) change.ZoneFindings {
 	f := change.ZoneFindings{Zone: zone}
 	z, _ := state.Zones.Get(zone.Key())
 	s := state.SigningOf(zone.Key())
@@ -59,7 +59,7 @@ func (i *signingInspector) look(ctx context.Context, state *policy.State, zone p
 			f.Behind = behind
 		}
 	}
-	f.Parent = i.parent(ctx, state, s)
+	f.Parent = i.parentDS(ctx, state, s)
 	return f
 }
 
@@ -100,14 +100,14 @@ func (i *signingInspector) nodesBehind(ctx context.Context, index uint64) []stri
 	if index <= i.served {
 		return nil
 	}
-	if len(i.behind) == 0 || time.Since(i.asked) >= recheckNodes {
+	if len(i.behind) == 0 || time.Since(i.askedAt) >= recheckNodes {
 		i.behind = nil
 		for _, p := range i.settle(ctx, index) {
 			if !p.Done() {
 				i.behind = append(i.behind, "node "+p.Node)
 			}
 		}
-		if i.asked = time.Now(); len(i.behind) == 0 {
+		if i.askedAt = time.Now(); len(i.behind) == 0 {
 			i.served = index
 		}
 	}
@@ -118,17 +118,17 @@ func (i *signingInspector) nodesBehind(ctx context.Context, index uint64) []stri
 func (i *signingInspector) nodesUnable(ctx context.Context, s *policy.State) (list []string) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if s.Index <= i.able {
+	if s.Index <= i.canSignAt {
 		return nil
 	}
-	here := func(context.Context) (bool, error) { return i.dns.CanSign() == nil, nil }
-	for _, r := range askAll(ctx, i.peers, nodesOf(s, ""), settleFor, "can-sign", nil, here) {
-		if !r.said {
+	local := func(context.Context) (bool, error) { return i.dns.CanSign() == nil, nil }
+	for _, r := range broadcast(ctx, i.peers, nodeMembers(s, ""), settleTimeout, "can-sign", nil, local) {
+		if !r.value {
 			list = append(list, "node "+r.Node)
 		}
 	}
 	if len(list) == 0 {
-		i.able = s.Index
+		i.canSignAt = s.Index
 	}
 	return list
 }
@@ -144,18 +144,18 @@ func (i *signingInspector) signersBehind(ctx context.Context, z *policy.Zone, s 
 	case s.Standby && len(s.Policy.OtherSigners) == 0:
 		return nil
 	}
-	return i.keyAsker(s.Policy).lacking(ctx, wantedNS(z), keys)
+	return i.clientFor(s.Policy).signersLacking(ctx, apexNameservers(z), keys)
 }
 
-// parent returns the DS records that a zone's parent publishes. If this cluster hosts the parent, they come from the
+// parentDS returns the DS records that a zone's parent publishes. If this cluster hosts the parent, they come from the
 // state.
-func (i *signingInspector) parent(ctx context.Context, state *policy.State, s *policy.Signing) *policy.ParentView {
+func (i *signingInspector) parentDS(ctx context.Context, state *policy.State, s *policy.Signing) *policy.ParentView {
 	settings, own := s.Policy.ParentOrDefault(), rollover.OwnParent(state, s.Zone)
 	switch {
 	case settings.None:
 		return &policy.ParentView{}
 	case own == nil || len(settings.Servers) > 0:
-		return i.keyAsker(s.Policy).parent(ctx)
+		return i.clientFor(s.Policy).parentDS(ctx)
 	}
 	set := rollover.DSIn(own, s.Zone)
 	answer := policy.ParentAnswer{Server: "this cluster", DS: set.Data, TTL: set.TTL}

@@ -16,34 +16,34 @@ import (
 )
 
 const (
-	rrsigTagAt = 16 // offset of the key tag in the RDATA of an RRSIG record
-	// roundWithin limits each round of queries, so that a silent server leaves time for the next.
-	roundWithin = 2 * askWithin
+	rrsigKeyTagOffset = 16 // offset of the key tag in the RDATA of an RRSIG record
+	// roundTimeout limits each round of queries, so that a silent server leaves time for the next.
+	roundTimeout = 2 * queryTimeout
 )
 
 // delegatedSignatures asks the servers that the parent delegates to for their signatures of some types at the apex.
 // ok is false if the parent could not be asked, or lists too many servers to ask them all.
-func (k *keyAsker) delegatedSignatures(ctx context.Context, types ...uint16) (list []keyAnswer, ok bool) {
-	if k.policy.ParentOrDefault().None {
+func (c *apexClient) delegatedSignatures(ctx context.Context, types ...uint16) (list []apexAnswer, ok bool) {
+	if c.policy.ParentOrDefault().None {
 		return nil, true
 	}
-	_, parents, err := k.findParent(ctx)
+	_, parents, err := c.findParent(ctx)
 	if err != nil {
 		return nil, false
 	}
-	round := func(servers []string, typ uint16) []keyAnswer {
-		ctx, cancel := context.WithTimeout(ctx, roundWithin)
+	round := func(servers []string, typ uint16) []apexAnswer {
+		ctx, cancel := context.WithTimeout(ctx, roundTimeout)
 		defer cancel()
-		asker := *k
-		asker.rrsigs = typ != dns.TypeNS
-		return asker.askEach(ctx, servers, typ)
+		asker := *c
+		asker.wantSignatures = typ != dns.TypeNS
+		return asker.queryAll(ctx, servers, typ)
 	}
 	var hosts []string
 	for _, a := range round(parents, dns.TypeNS) {
 		ok = ok || a.failure == ""
 		for _, data := range a.data {
 			if name, err := zonefile.FormatRData(dns.TypeNS, data); err == nil {
-				hosts = append(hosts, tidy(name))
+				hosts = append(hosts, normalizeName(name))
 			}
 		}
 	}
@@ -57,7 +57,7 @@ func (k *keyAsker) delegatedSignatures(ctx context.Context, types ...uint16) (li
 }
 
 // signedOnly lists the servers that returned at least one signature for a record set, and only ones that match.
-func signedOnly(answers []keyAnswer, match func(rrsig []byte) bool) (servers []string) {
+func signedOnly(answers []apexAnswer, match func(rrsig []byte) bool) (servers []string) {
 	for _, a := range answers {
 		if len(a.data) > 0 && !slices.ContainsFunc(a.data, func(rrsig []byte) bool { return !match(rrsig) }) {
 			servers = append(servers, a.server)
@@ -68,12 +68,12 @@ func signedOnly(answers []keyAnswer, match func(rrsig []byte) bool) (servers []s
 }
 
 // ServersNeeding lists the delegated servers of a zone that are seen to sign only with keys that have the given tags.
-func (n *signingService) ServersNeeding(ctx context.Context, s *policy.Signing, tags []uint16) []string {
-	ctx, cancel := context.WithTimeout(ctx, 3*roundWithin)
+func (svc *signingService) ServersNeeding(ctx context.Context, s *policy.Signing, tags []uint16) []string {
+	ctx, cancel := context.WithTimeout(ctx, 3*roundTimeout)
 	defer cancel()
-	answers, _ := n.keyAsker(s.Policy).delegatedSignatures(ctx, dns.TypeSOA, dns.TypeDNSKEY)
+	answers, _ := svc.clientFor(s.Policy).delegatedSignatures(ctx, dns.TypeSOA, dns.TypeDNSKEY)
 	return signedOnly(answers, func(rrsig []byte) bool {
-		return len(rrsig) >= rrsigTagAt+2 && slices.Contains(tags, binary.BigEndian.Uint16(rrsig[rrsigTagAt:]))
+		return len(rrsig) >= rrsigKeyTagOffset+2 && slices.Contains(tags, binary.BigEndian.Uint16(rrsig[rrsigKeyTagOffset:]))
 	})
 }
 
@@ -89,7 +89,7 @@ func (i *signingInspector) holdForDelegation(ctx context.Context, state *policy.
 			ours = strings.Split(names, ", ")
 		}
 	}
-	if answers, ok := i.keyAsker(s.Policy).delegatedSignatures(ctx, dns.TypeSOA); ok {
+	if answers, ok := i.clientFor(s.Policy).delegatedSignatures(ctx, dns.TypeSOA); ok {
 		own := append(i.soaSignatures(state, s), i.soaSignatures(i.state(), s)...) // the serial may have changed meanwhile
 		ours = ownServers(answers, own, ours)
 	}
@@ -101,7 +101,7 @@ func (i *signingInspector) holdForDelegation(ctx context.Context, state *policy.
 
 // ownServers picks this cluster's servers from those that the parent delegates to. Their addresses may be translated,
 // so they are known by their signatures, which are deterministic. One that cannot be judged counts as it did before.
-func ownServers(answers []keyAnswer, own [][]byte, before []string) []string {
+func ownServers(answers []apexAnswer, own [][]byte, before []string) []string {
 	servers := signedOnly(answers, func(rrsig []byte) bool {
 		return slices.ContainsFunc(own, func(mine []byte) bool { return bytes.Equal(mine, rrsig) })
 	})
@@ -118,7 +118,7 @@ func ownServers(answers []keyAnswer, own [][]byte, before []string) []string {
 // It returns none if this node cannot sign the zone.
 func (i *signingInspector) soaSignatures(state *policy.State, s *policy.Signing) [][]byte {
 	z, ok := state.Zones.Get(s.Zone.Key())
-	signer, err := sign.Open(s, i.keys.open)
+	signer, err := sign.Open(s, i.keys.unseal)
 	if !ok || err != nil {
 		return nil
 	}

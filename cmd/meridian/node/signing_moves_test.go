@@ -7,7 +7,7 @@ import (
 
 func TestOwnServers(t *testing.T) {
 	own := [][]byte{[]byte("ours")}
-	answers := []keyAnswer{
+	answers := []apexAnswer{
 		{server: "same", data: own},
 		{server: "other", data: [][]byte{[]byte("theirs")}},
 		{server: "unsigned"},

@@ -7,8 +7,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/rollover"
 )
 
-// tellSignings emits events for zones whose DNSSEC state, step or required action has changed.
-func (e *events) tellSignings(old, next *policy.State) {
+// emitSignings emits events for zones whose DNSSEC state, step or required action has changed.
+func (e *eventLog) emitSignings(old, next *policy.State) {
 	for _, key := range next.SigningsTouched(old) {
 		was, is := rollover.Describe(old.SigningOf(key)), rollover.Describe(next.SigningOf(key))
 		if was.State == is.State && was.Step == is.Step && was.Action == is.Action {
@@ -22,7 +22,7 @@ func (e *events) tellSignings(old, next *policy.State) {
 		if is.Action != "" {
 			text += "; " + is.Action
 		}
-		e.tell(policy.Event{Type: "dnssec", Index: next.Index, Object: "zone/" + zone, Text: text})
+		e.emit(policy.Event{Type: "dnssec", Index: next.Index, Object: "zone/" + zone, Text: text})
 	}
 }
 

@@ -7,47 +7,47 @@ import (
 )
 
 const (
-	signingClockTick  = 100 * time.Millisecond
-	signingClockEvery = 5 * time.Second
+	signingClockTick = 100 * time.Millisecond
+	maxClockInterval = 5 * time.Second
 )
 
-// keepSigningClock sets the time for DNSSEC signatures to the median of the nodes' wall clocks, so that one wrong
+// runClock sets the time for DNSSEC signatures to the median of the nodes' wall clocks, so that one wrong
 // clock cannot make a zone bogus. While no peer answers, the last result runs on by the monotonic clock.
-func (n *signingService) keepSigningClock(ctx context.Context) error {
+func (svc *signingService) runClock(ctx context.Context) error {
 	var next time.Time
 	measured, pause := false, signingClockTick
 	return every(ctx, signingClockTick, func() {
-		s := n.state()
+		s := svc.state()
 		if s.Signings.Len() == 0 || time.Now().Before(next) {
 			return
 		}
-		if len(n.others()) == 0 {
-			n.dns.SetSigningTime(time.Time{})
+		if len(svc.others()) == 0 {
+			svc.dns.SetSigningTime(time.Time{})
 			return
 		}
-		ahead := n.clocksAhead(ctx)
+		ahead := svc.clocksAhead(ctx)
 		known := time.Unix(0, s.Clock)
 		if measured {
-			known = n.dns.SigningTime()
+			known = svc.dns.SigningTime()
 		}
 		switch {
 		case len(ahead) > 1:
-			n.dns.SetSigningTime(time.Now().Add(agreedClock(ahead, time.Until(known))))
+			svc.dns.SetSigningTime(time.Now().Add(agreedClock(ahead, time.Until(known))))
 			measured = true
-		case !measured && n.wall().Before(known): // restarted alone, with a clock that went back
-			n.dns.SetSigningTime(known)
+		case !measured && svc.wall().Before(known): // restarted alone, with a clock that went back
+			svc.dns.SetSigningTime(known)
 			measured = true
 		}
-		next, pause = time.Now().Add(pause), min(2*pause, signingClockEvery)
+		next, pause = time.Now().Add(pause), min(2*pause, maxClockInterval)
 	})
 }
 
 // clocksAhead returns how far each reachable node's wall clock is ahead of time.Now, starting with this node's.
-func (n *signingService) clocksAhead(ctx context.Context) []time.Duration {
-	ahead := []time.Duration{time.Until(n.wall())}
-	for _, r := range askAll[toldStatus](ctx, n.peers, n.others(), time.Second, "status", struct{}{}, nil) {
-		if !r.said.At.IsZero() {
-			ahead = append(ahead, time.Duration(clockDifference(r.asked, r.got.Sub(r.asked), r.said.At).Difference))
+func (svc *signingService) clocksAhead(ctx context.Context) []time.Duration {
+	ahead := []time.Duration{time.Until(svc.wall())}
+	for _, r := range broadcast[statusReply](ctx, svc.peers, svc.others(), time.Second, "status", struct{}{}, nil) {
+		if !r.value.At.IsZero() {
+			ahead = append(ahead, time.Duration(clockDifference(r.sentAt, r.receivedAt.Sub(r.sentAt), r.value.At).Difference))
 		}
 	}
 	return ahead

@@ -41,7 +41,7 @@ func signsAt(n *Node, ahead time.Duration) bool {
 func TestSigningFollowsPeersAndSurvivesThem(t *testing.T) {
 	const ahead = 30 * 24 * time.Hour
 	first := nodeConfig(t, "ns1")
-	n1, stop := runs(t, first)
+	n1, stop := startNode(t, first)
 	stops := []func(){stop}
 	eventually(t, "ns1 can sign zones", func() bool { return n1.State().Feature >= policy.FeatureZones })
 	apex := policy.MustName("example.test")
@@ -74,13 +74,13 @@ func TestSigningFollowsPeersAndSurvivesThem(t *testing.T) {
 			t.Fatal(err)
 		}
 		n.wall = func() time.Time { return time.Now().Add(ahead) }
-		stops = append(stops, background(t, n))
+		stops = append(stops, runInBackground(t, n))
 		eventually(t, name+" votes", func() bool { m, ok := memberOf(n1, name); return ok && m.Voter })
 	}
 	eventually(t, "ns1 signs by its peers' clocks", func() bool { return signsAt(n1, ahead) })
 	for _, stop := range stops {
 		stop()
 	}
-	n1, _ = runsAgain(t, first)
+	n1, _ = restartNode(t, first)
 	eventually(t, "ns1 signs after a restart alone", func() bool { return signsAt(n1, 0) && n1.Ready() == nil })
 }

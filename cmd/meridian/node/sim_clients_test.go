@@ -29,62 +29,62 @@ func newSimLedger(w *simWorld) *simLedger {
 	return &simLedger{w: w, hashes: map[uint64]uint64{}, shown: map[*simMachine]policy.Position{}, acked: map[string]policy.Outcome{}}
 }
 
-// last returns the highest acknowledged index.
-func (l *simLedger) last() uint64 {
+// lastAcknowledged returns the highest acknowledged index.
+func (l *simLedger) lastAcknowledged() uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.newest
 }
 
-// answers checks a state that a machine starts to serve.
-func (l *simLedger) answers(m *simMachine, s *policy.State) {
+// checkServed checks a state that a machine starts to serve.
+func (l *simLedger) checkServed(m *simMachine, s *policy.State) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	at, hash := s.Position(), s.Hash()
 	if s.Cluster.ID == "" {
-		l.w.wrong("%s answers by an empty state, of change %d", m.name, s.Index)
+		l.w.violation("%s answers by an empty state, of change %d", m.name, s.Index)
 	}
 	if before := l.shown[m]; at.Before(before) {
-		l.w.wrong("%s answers by change %d, and did so by %d before", m.name, at.Index, before.Index)
+		l.w.violation("%s answers by change %d, and did so by %d before", m.name, at.Index, before.Index)
 	}
 	if was, ok := l.hashes[s.Index]; ok && was != hash {
-		l.w.wrong("%s answers by another state of change %d than others", m.name, s.Index)
+		l.w.violation("%s answers by another state of change %d than others", m.name, s.Index)
 	}
 	if ahead := time.Duration(s.Clock - time.Now().UnixNano()); ahead > time.Second {
-		l.w.wrong("the state's clock is %v ahead at change %d", ahead, s.Index)
+		l.w.violation("the state's clock is %v ahead at change %d", ahead, s.Index)
 	}
 	l.hashes[s.Index], l.shown[m] = hash, at
 }
 
-// wrote checks and records an acknowledged write. last was the highest acknowledged index when it began, and based is
+// recordWrite checks and records an acknowledged write. last was the highest acknowledged index when it began, and based is
 // the revision it required, if any.
-func (l *simLedger) wrote(last uint64, based *uint64, o policy.Outcome) {
+func (l *simLedger) recordWrite(last uint64, based *uint64, o policy.Outcome) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if o.Index <= last {
-		l.w.wrong("%s was taken as change %d, and %d had been acknowledged when it was begun", o.Request, o.Index, last)
+		l.w.violation("%s was taken as change %d, and %d had been acknowledged when it was begun", o.Request, o.Index, last)
 	}
 	if based != nil && o.Revision != *based+1 {
-		l.w.wrong("%s was based on revision %d, and made %d", o.Request, *based, o.Revision)
+		l.w.violation("%s was based on revision %d, and made %d", o.Request, *based, o.Revision)
 	}
 	l.acked[o.Request] = o
 	l.newest = max(l.newest, o.Index)
 }
 
-// kept checks that a state contains every acknowledged write.
-func (l *simLedger) kept(s *policy.State) {
+// checkNoneLost checks that a state contains every acknowledged write.
+func (l *simLedger) checkNoneLost(s *policy.State) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for request, o := range l.acked {
 		if got, ok := s.Requests.Get(request); !ok || got.Index != o.Index || !s.Secrets.Has(request) {
-			l.w.wrong("%s was acknowledged as change %d, and is lost (%+v)", request, o.Index, got)
+			l.w.violation("%s was acknowledged as change %d, and is lost (%+v)", request, o.Index, got)
 		}
 	}
 }
 
 // write proposes a change at random nodes until one acknowledges it.
 func (w *simWorld) write(ctx context.Context, r *rand.Rand, request string) {
-	last := w.ledger.last()
+	last := w.ledger.lastAcknowledged()
 	c := change.Change{Request: request, Actor: "test", Body: change.PutSecret{Secret: policy.Secret{Name: request, Sealed: make([]byte, 1+r.IntN(500))}}}
 	conditional := r.IntN(2) == 0
 	for ; ctx.Err() == nil; simSleep(ctx, 50*time.Millisecond) {
@@ -108,12 +108,12 @@ func (w *simWorld) write(ctx context.Context, r *rand.Rand, request string) {
 		switch {
 		case n.port.up.Err() != nil: // a killed node returns no response
 		case err == nil:
-			w.ledger.wrote(last, c.IfMatch, o)
+			w.ledger.recordWrite(last, c.IfMatch, o)
 			return
 		case policy.KindOf(err) == policy.Stale:
 			return
 		case policy.KindOf(err) != policy.Unavailable && !strings.Contains(err.Error(), simRemoved):
-			w.wrong("%s at %s: %v", request, n.m.name, err)
+			w.violation("%s at %s: %v", request, n.m.name, err)
 			return
 		}
 	}

@@ -18,7 +18,7 @@ func (j *simJudge) checkClaims() {
 		return
 	}
 	j.checkWindows(v)
-	if v.led && j.still(0) {
+	if v.led && j.stableFor(0) {
 		j.checkOutages(v)
 	}
 }
@@ -32,7 +32,7 @@ func (j *simJudge) checkWindows(v *simVantage) {
 			continue
 		}
 		q := s.WindowOf(c, j.drains[id])
-		w := v.windows.windows(j.ctx, []policy.WindowQuery{q}, false)[0]
+		w := v.windows.queryNodes(j.ctx, []policy.WindowQuery{q}, false)[0]
 		for _, name := range q.Endpoints {
 			if until := j.held[j.byID[name].index]; !w.ClosesAt.IsZero() && until.After(w.ClosesAt) {
 				j.fault("window", "%s says that the window of %s is %s and closes in %v, but resolvers may hold %s for %v",
@@ -44,7 +44,7 @@ func (j *simJudge) checkWindows(v *simVantage) {
 
 // checkOutages checks the list of outages that cluster check, drains and "safe to power off" go by.
 func (j *simJudge) checkOutages(v *simVantage) {
-	s, d := v.State(), j.duty()
+	s, d := v.State(), j.expectation()
 	local := v.publisher.localInputs()
 	outages := safety.Outages(s, local.Down)
 	for _, svc := range j.services {
@@ -56,7 +56,7 @@ func (j *simJudge) checkOutages(v *simVantage) {
 		hopeless := true
 		for _, p := range svc.all {
 			for _, e := range p.endpoints {
-				pool, spec, err := endpoint(s, e.String())
+				pool, spec, err := endpointByID(s, e.String())
 				simCheck(err)
 				hopeless = hopeless && (d.bad[e.index] || s.Forces("").On(pool, spec).Drained != "")
 				if d.good[e.index] && slices.Contains(svc.tree, p) {

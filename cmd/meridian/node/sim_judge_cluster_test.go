@@ -36,7 +36,7 @@ type simVantage struct {
 	agent  bool
 
 	started time.Time
-	health  *healthWatch
+	health  *healthWatcher
 	led     bool       // it has a leader
 	applied int        // number of log entries applied
 	list    *checkList // an agent's assigned checks come from this list
@@ -54,7 +54,7 @@ type simLog struct {
 	vacant  time.Time   // since when there has been no leader
 	resign  context.CancelFunc
 	duties  *duties
-	driller *driller
+	drills  *drillRunner
 	leading context.Context
 }
 
@@ -101,7 +101,7 @@ func (j *simJudge) replicate() {
 			v.journal.Append(s.Index, []byte{0}, s)
 		}
 		v.applied = len(j.states)
-		v.adopt(j.states[v.applied-1])
+		v.applyState(j.states[v.applied-1])
 	}
 }
 
@@ -135,14 +135,14 @@ func (j *simJudge) elect() {
 		if v.led = j.leader != nil && j.connected(j.leader, v); v.led {
 			st.Leader = j.leader.name
 		}
-		v.leaders.noteLeader(st)
+		v.leaders.update(st)
 	}
 }
 
-// simDrillWorld skips the checks before a drill that need Raft.
-type simDrillWorld struct{ *clusterEnv }
+// simDrillEnv skips the checks before a drill that need Raft.
+type simDrillEnv struct{ *clusterEnv }
 
-func (simDrillWorld) preflight(context.Context, *policy.State, *policy.DrillPlan) []policy.DrillCheck {
+func (simDrillEnv) checkCluster(context.Context, *policy.State, *policy.DrillPlan) []policy.DrillCheck {
 	return nil
 }
 
@@ -154,9 +154,9 @@ func (j *simJudge) lead(v *simVantage) {
 		actor: v.actor(), state: v.State, clock: func() int64 { return time.Now().UnixNano() }, log: v.log,
 		propose: func(_ context.Context, c change.Change) (policy.Outcome, error) { return j.propose(v, c) },
 	}
-	j.duties = &duties{leaderTerm: term, hearing: v.vantage.hearing, checks: v.vantage.checks}
+	j.duties = &duties{leaderTerm: term, reports: v.vantage.reports, checks: v.vantage.checks}
 	j.duties.begin()
-	j.driller = newDriller(term, simDrillWorld{v.drillEnv})
+	j.drills = newDrillRunner(term, simDrillEnv{v.drillEnv})
 }
 
 // work does one tick's worth of the periodic tasks of every member.
@@ -169,31 +169,31 @@ func (j *simJudge) work(tick int) {
 			if !j.connected(from, to) {
 				continue
 			}
-			if to.vantage.takeReport(r); from.agent {
-				from.vantage.prober.Suspect(relayedKeys(to.vantage.takeSuspicions(from.name)))
+			if to.vantage.addReport(r); from.agent {
+				from.vantage.prober.Suspect(decodeSuspicions(to.vantage.takeSuspicions(from.name)))
 				if list := to.vantage.checks(to.State()); to.led && list != from.list && to == j.leader {
 					from.list = list
-					from.vantage.prober.SetChecks(list.mine(from.name))
+					from.vantage.prober.SetChecks(list.checksOf(from.name))
 				}
 			}
 		}
 	}
 	if d, ctx := j.duties, j.leading; j.leader != nil {
-		d.judge(ctx)
-		d.attend(ctx)
-		d.expire(ctx)
-		j.driller.look(ctx)
+		d.decideVerdicts(ctx)
+		d.markAbsentAgents(ctx)
+		d.expireControls(ctx)
+		j.drills.tick(ctx)
 		if tick%4 == 0 {
-			j.driller.failures(ctx)
+			j.drills.reportFailovers(ctx)
 		}
 	}
 	for _, v := range j.servers {
-		v.health.followHealth()
+		v.health.update()
 	}
 }
 
-// answerCall stands in for the cluster port, without the encoding.
-func (j *simJudge) answerCall(ctx context.Context, from *simVantage, addr, name string, in, out any) error {
+// handleCall stands in for the cluster port, without the encoding.
+func (j *simJudge) handleCall(ctx context.Context, from *simVantage, addr, name string, in, out any) error {
 	to := j.vantages[slices.IndexFunc(j.vantages, func(v *simVantage) bool { return v.name == hostOf(addr) })]
 	if !j.connected(from, to) {
 		return errSimNetwork
@@ -201,15 +201,15 @@ func (j *simJudge) answerCall(ctx context.Context, from *simVantage, addr, name 
 	var reply any
 	switch name {
 	case "window":
-		reply = to.windows.tellWindows(ctx, in.(windowAsk))
+		reply = to.windows.localWindows(ctx, in.(windowRequest))
 	case "settle":
-		reply = to.confirmer.settled(ctx, in.(settleRequest).Index)
+		reply = to.confirmer.settleLocal(ctx, in.(settleRequest).Index)
 	case "departures":
-		reply = to.windows.tellDepartures()
+		reply = to.windows.localDepartures()
 	case "led":
-		reply = to.windows.tellLed()
+		reply = to.windows.localLeaderPeriods()
 	case "evidence":
-		reply = evidence(to.vantage.prober, in.(evidenceRequest))
+		reply = collectEvidence(to.vantage.prober, in.(evidenceRequest))
 	case "outside", "residual", "sources": // the simulation has no answer prober and no access logs
 		return nil
 	default:
@@ -241,20 +241,20 @@ func (j *simJudge) addVantage(name string, region int, agent bool) {
 	}
 	j.servers = append(j.servers, v)
 	n.id.set(name)
-	n.journal, err = openJournal(n.keeper, log)
+	n.journal, err = openJournal(n.dir, log)
 	simCheck(err)
 	unlimited := dnsserver.RateLimit{ResponsesPerSecond: new(0), SignedBytesPerSecond: new(0)}
 	n.dns, err = dnsserver.New(dnsserver.Config{Listen: []string{"127.0.0.1:5300"}, RateLimit: unlimited}, &dnsserver.Sockets{}, log, nil)
 	simCheck(err)
 	n.publisher, n.started = newPublisher(name, n.dns, n.events, log), time.Now()
-	n.recorder = &windowRecorder{left: newTracker(time.Now), onlooker: newOnlooker(name, n.State)}
-	n.publisher.onSwap(func(l leaving) { n.recorder.left.see(l) })
-	n.notifier, v.health = notify.New(notify.Config{Node: name, State: n.State, Log: log}), n.healthWatch()
+	n.recorder = &windowRecorder{tracker: newTracker(time.Now), prober: newAnswerProber(name, n.State)}
+	n.publisher.onSwap(func(l swap) { n.recorder.tracker.record(l) })
+	n.notifier, v.health = notify.New(notify.Config{Node: name, State: n.State, Log: log}), n.newHealthWatcher()
 	n.connectCluster()
 	n.connectReporting()
 	n.confirmer.catchingUp = func() bool { return false } // simLog replaces Raft
 	n.peers.call = func(ctx context.Context, addr, name string, in, out any) error {
-		return j.answerCall(ctx, v, addr, name, in, out)
+		return j.handleCall(ctx, v, addr, name, in, out)
 	}
 	j.running.Go(func() { _ = n.journal.Run(j.ctx) })
 	j.running.Go(func() { _ = n.publisher.Run(j.ctx) })

@@ -119,7 +119,7 @@ func resolverViews(t *testing.T) (healthy, failed, declining *dnsserver.View) {
 	for _, svc := range config.Services {
 		s.Services.Set(svc.ID(), policy.Object[policy.Service]{Spec: svc})
 	}
-	s = judged(s, map[string]policy.Status{"four/a@m": policy.Up})
+	s = withVerdicts(s, map[string]policy.Status{"four/a@m": policy.Up})
 	view := func(local snapshot.Local) *dnsserver.View {
 		snap, err := snapshot.Compile(nil, s, local)
 		simCheck(err)

@@ -11,8 +11,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
-// still reports whether the world has been unchanged for the detection time of docs/guarantee.md, plus more.
-func (j *simJudge) still(more time.Duration) bool {
+// stableFor reports whether the world has been unchanged for the detection time of docs/guarantee.md, plus more.
+func (j *simJudge) stableFor(more time.Duration) bool {
 	detection := j.probing + 2*simTick + more
 	return time.Since(j.changed) >= detection && time.Since(j.rewired) >= detection+simElection+time.Duration(health.DefaultFreshFor)
 }
@@ -36,7 +36,7 @@ func (j *simJudge) mayAbstain(t *simTruth, v *simVantage, list *checkList) bool 
 
 // probes reports whether a vantage is assigned to every check of a monitored endpoint.
 func (j *simJudge) probes(v *simVantage, e *simEndpoint, list *checkList) bool {
-	checks := list.of[e.String()]
+	checks := list.byEndpoint[e.String()]
 	return len(checks) > 0 && !slices.ContainsFunc(checks, func(at int) bool { return !simAssigned(list, at, v) })
 }
 
@@ -45,9 +45,9 @@ func simAssigned(list *checkList, check int, v *simVantage) bool {
 	return who == nil || slices.ContainsFunc(who, func(i int32) bool { return list.vantages[i].ID == v.name })
 }
 
-// seen reports whether a quorum of vantages sees an endpoint as its clients do. That includes the loss of any one
+// seenByQuorum reports whether a quorum of vantages sees an endpoint as its clients do. That includes the loss of any one
 // region that no warning announced.
-func (j *simJudge) seen(t *simTruth, e *simEndpoint, reporting []*simVantage, list *checkList) bool {
+func (j *simJudge) seenByQuorum(t *simTruth, e *simEndpoint, reporting []*simVantage, list *checkList) bool {
 	if slices.ContainsFunc(reporting, func(v *simVantage) bool { return t.passes(v.region, e) != t.works(e) }) {
 		return false
 	}
@@ -59,7 +59,7 @@ func (j *simJudge) seen(t *simTruth, e *simEndpoint, reporting []*simVantage, li
 			continue
 		}
 		assigned, votes, regions, providers := 0, 0, map[int]bool{}, map[int]bool{}
-		check := list.find(e.pool.name + "/" + e.name + "@" + m.name)
+		check := list.positionOf(e.pool.name + "/" + e.name + "@" + m.name)
 		for _, v := range j.vantages {
 			if !simAssigned(list, check, v) {
 				continue
@@ -75,35 +75,35 @@ func (j *simJudge) seen(t *simTruth, e *simEndpoint, reporting []*simVantage, li
 	return true
 }
 
-// simDuty classifies endpoints for one node, which must never serve a bad one while a good one exists.
-type simDuty struct{ good, bad [simMaxEndpoints]bool }
+// simExpectation classifies endpoints for one node, which must never serve a bad one while a good one exists.
+type simExpectation struct{ good, bad [simMaxEndpoints]bool }
 
 // usable reports whether no choice of the operator keeps an endpoint out.
 func (j *simJudge) usable(s *policy.State, e *simEndpoint, holdDownOver bool) bool {
-	pool, spec, err := endpoint(s, e.String())
+	pool, spec, err := endpointByID(s, e.String())
 	simCheck(err)
 	f := s.Forces("").On(pool, spec)
 	return f.Drained == "" && f.Down == "" && !j.downWhen[e.region] && !slices.ContainsFunc(e.pool.monitors, func(m *simMonitor) bool {
 		v, _ := s.Verdicts.Get(policy.CheckID(pool, spec, m.name))
-		return m.manual && (v.Status == policy.Down || !holdDownOver) || m.holdDown > 0 && !(holdDownOver && j.still(m.holdDown+j.ttl))
+		return m.manual && (v.Status == policy.Down || !holdDownOver) || m.holdDown > 0 && !(holdDownOver && j.stableFor(m.holdDown+j.ttl))
 	})
 }
 
-// duty returns the expectation for nodes that have a leader, once the world is stable.
-func (j *simJudge) duty() (d simDuty) {
+// expectation returns the expectation for nodes that have a leader, once the world is stable.
+func (j *simJudge) expectation() (d simExpectation) {
 	t, s := j.truth.Load(), j.state()
 	list := j.leader.vantage.checks(s)
 	reporting := slices.DeleteFunc(slices.Clone(j.vantages), func(v *simVantage) bool { return !j.connected(v, j.leader) || j.mayAbstain(t, v, list) })
 	for _, e := range j.endpoints {
-		if monitored := len(e.pool.monitors) > 0; !monitored || j.seen(t, e, reporting, list) {
+		if monitored := len(e.pool.monitors) > 0; !monitored || j.seenByQuorum(t, e, reporting, list) {
 			d.good[e.index], d.bad[e.index] = t.works(e) && j.usable(s, e, true), monitored && !t.works(e) && !e.pool.panics
 		}
 	}
 	return d
 }
 
-// ownDuty returns the expectation for a node without a leader, which goes by its own probes.
-func (j *simJudge) ownDuty(v *simVantage) (d simDuty) {
+// leaderlessExpectation returns the expectation for a node without a leader, which goes by its own probes.
+func (j *simJudge) leaderlessExpectation(v *simVantage) (d simExpectation) {
 	t, s := j.truth.Load(), v.State()
 	for _, e := range j.endpoints {
 		if j.probes(v, e, v.vantage.checks(s)) {
@@ -113,12 +113,12 @@ func (j *simJudge) ownDuty(v *simVantage) (d simDuty) {
 	return d
 }
 
-// agreedDuty returns the expectation that holds even while the world changes: a node with a leader follows the verdicts
+// verdictExpectation returns the expectation that holds even while the world changes: a node with a leader follows the verdicts
 // that are right.
-func (j *simJudge) agreedDuty(v *simVantage) (d simDuty) {
+func (j *simJudge) verdictExpectation(v *simVantage) (d simExpectation) {
 	t, s := j.truth.Load(), v.State()
 	for _, e := range j.endpoints {
-		pool, spec, err := endpoint(s, e.String())
+		pool, spec, err := endpointByID(s, e.String())
 		simCheck(err)
 		h := s.Health(pool, spec, nil)
 		d.good[e.index] = h.Status == policy.Up && j.usable(s, e, true) && !slices.ContainsFunc(j.vantages, func(v *simVantage) bool { return !t.passes(v.region, e) })
@@ -146,8 +146,8 @@ func (j *simJudge) failedSince(e *simEndpoint, since time.Time) bool {
 	return j.throughout(since, func(t *simTruth) bool { return !t.works(e) })
 }
 
-// owed returns a good endpoint that a client of a service can use, or nil.
-func (j *simJudge) owed(d *simDuty, svc *simService, region, family int) *simEndpoint {
+// goodEndpointFor returns a good endpoint that a client of a service can use, or nil.
+func (j *simJudge) goodEndpointFor(d *simExpectation, svc *simService, region, family int) *simEndpoint {
 	pools := svc.tree
 	if svc.fenced != nil {
 		pools = svc.fenced[region : region+1]
@@ -179,7 +179,7 @@ func (j *simJudge) aliasServes(svc *simService, alias *simEndpoint, family int) 
 }
 
 // checkReply checks what one client gets.
-func (j *simJudge) checkReply(kind, from string, d *simDuty, svc *simService, region, family int, reply simReply) {
+func (j *simJudge) checkReply(kind, from string, d *simExpectation, svc *simService, region, family int, reply simReply) {
 	got := "no address"
 	wrong := reply.empty
 	for _, e := range j.endpoints {
@@ -190,40 +190,40 @@ func (j *simJudge) checkReply(kind, from string, d *simDuty, svc *simService, re
 	if !wrong || svc.writers {
 		return
 	}
-	if good := j.owed(d, svc, region, family); good != nil {
+	if good := j.goodEndpointFor(d, svc, region, family); good != nil {
 		j.fault(kind, "%s gives a client in r%d %s for %s (%s), although %s works", from, region, got, svc.name, policy.AnswerKind(family), good)
 	}
 }
 
 // checkNodes checks what each node answers.
 func (j *simJudge) checkNodes() {
-	var led *simDuty
+	var hasLeader *simExpectation
 	for i, answers := range j.history[len(j.history)-1].answers {
 		v := j.servers[i]
-		kind, d := "reach", led
+		kind, d := "reach", hasLeader
 		switch {
 		case answers == nil:
 			continue
-		case v.led && j.still(0) && led == nil:
-			led = new(j.duty())
-			d = led
-		case v.led && !j.still(0):
-			kind, d = "reach after a verdict", new(j.agreedDuty(v))
-		case !v.led && j.still(j.grace) && !v.vantage.references.Abstaining():
-			kind, d = "reach without a leader", new(j.ownDuty(v))
+		case v.led && j.stableFor(0) && hasLeader == nil:
+			hasLeader = new(j.expectation())
+			d = hasLeader
+		case v.led && !j.stableFor(0):
+			kind, d = "reach after a verdict", new(j.verdictExpectation(v))
+		case !v.led && j.stableFor(j.grace) && !v.vantage.references.Abstaining():
+			kind, d = "reach without a leader", new(j.leaderlessExpectation(v))
 		case !v.led:
-			d = &simDuty{}
+			d = &simExpectation{}
 		}
 		for s, svc := range j.services {
 			for region := range j.regions {
 				for family, reply := range (*answers)[s][region] {
 					j.checkReply(kind, v.name, d, svc, region, family, reply)
-					if reply.failed && !(svc.writers && j.refuses && !(v.led && j.still(afterLeader))) {
+					if reply.failed && !(svc.writers && j.refuses && !(v.led && j.stableFor(leaderReturnGrace))) {
 						j.fault("refusal", "%s answers SERVFAIL for %s", v.name, svc.name)
 					}
 				}
 			}
-			if svc.writers && j.still(max(j.grace, afterLeader)) {
+			if svc.writers && j.stableFor(max(j.grace, leaderReturnGrace)) {
 				j.checkWriters(v, svc, (*answers)[s][0][0])
 			}
 		}
@@ -234,7 +234,7 @@ func (j *simJudge) checkWriters(v *simVantage, svc *simService, reply simReply) 
 	t := j.truth.Load()
 	local := v.publisher.localInputs()
 	var alarms policy.Amiss
-	writersAmiss(&alarms, v.State(), local.Writers)
+	addWriterAlarms(&alarms, v.State(), local.Writers)
 	switch right := reply.endpoints == 1<<t.primary.index; {
 	case j.named(t, v.region) && !right:
 		j.fault("writers", "%s does not give writers %s, which it sees the manager name", v.name, t.primary)
@@ -248,11 +248,11 @@ func (j *simJudge) checkWriters(v *simVantage, svc *simService, reply simReply) 
 
 // checkResolvers has some clients ask for every type in a random order, and checks what they get from the caches.
 func (j *simJudge) checkResolvers() {
-	var d simDuty
+	var d simExpectation
 	t := j.truth.Load()
 	answering := slices.DeleteFunc(slices.Clone(j.servers), func(v *simVantage) bool { return t.vanished[v.region] })
-	if len(answering) > 0 && j.still(j.ttl) && !slices.ContainsFunc(answering, func(v *simVantage) bool { return !v.led }) {
-		d = j.duty()
+	if len(answering) > 0 && j.stableFor(j.ttl) && !slices.ContainsFunc(answering, func(v *simVantage) bool { return !v.led }) {
+		d = j.expectation()
 	}
 	for region := range j.regions {
 		r, svc := j.resolvers[simPick(j.rand, region, j.regions)], simPick(j.rand, j.services...)

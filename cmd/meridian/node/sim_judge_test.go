@@ -114,14 +114,14 @@ func judgeSchedule(t *testing.T, seed uint64) {
 			simPick(r, simEvents...)(j, r.IntN(j.regions))
 			j.run(time.Duration(r.IntN(8)) * time.Second)
 		}
-		for end := time.Now().Add(2 * time.Minute); !j.still(j.ttl+3*simTick) && time.Now().Before(end); {
+		for end := time.Now().Add(2 * time.Minute); !j.stableFor(j.ttl+3*simTick) && time.Now().Before(end); {
 			j.run(simTick)
 		}
 	}
 	for region := range j.regions { // reports are written when a failure is over
 		j.restore(region)
 	}
-	j.mendNetwork(0)
+	j.restoreNetwork(0)
 	j.run(j.probing + j.ttl + 12*time.Second)
 	j.checkReports()
 }

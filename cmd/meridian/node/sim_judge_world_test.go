@@ -132,7 +132,7 @@ func (j *simJudge) manage() {
 var simEvents = []func(j *simJudge, region int){
 	(*simJudge).vanish, (*simJudge).vanish, (*simJudge).vanish, (*simJudge).isolate, (*simJudge).isolate, (*simJudge).cutOneWay,
 	(*simJudge).failRegion, (*simJudge).failRegion, (*simJudge).failOne, (*simJudge).failOne, (*simJudge).flap, (*simJudge).dieIsolated,
-	(*simJudge).restore, (*simJudge).restore, (*simJudge).mendNetwork,
+	(*simJudge).restore, (*simJudge).restore, (*simJudge).restoreNetwork,
 	(*simJudge).drain, (*simJudge).drain, (*simJudge).drill, (*simJudge).switchOver,
 }
 
@@ -197,10 +197,10 @@ func (j *simJudge) dieIsolated(region int) {
 	j.run(j.grace + j.probing + 6*time.Second)
 	j.failRegion(region)
 	j.run(j.probing + simTick)
-	j.mendNetwork(region)
+	j.restoreNetwork(region)
 }
 
-func (j *simJudge) mendNetwork(int) {
+func (j *simJudge) restoreNetwork(int) {
 	j.alter(func(t *simTruth) { t.cut, t.vanished = simTruth{}.cut, simTruth{}.vanished }, "the network is whole")
 }
 

@@ -16,19 +16,19 @@ import (
 
 // simNet is the network between simulated machines. Data sent while a link is cut arrives when it is restored.
 type simNet struct {
-	mu    sync.Mutex
-	ports map[string]*simPort // by address
-	cut   map[[2]string]bool  // links that are cut, by source and destination address
-	other chan struct{}       // closed when links are cut or restored
-	addrs []string
+	mu      sync.Mutex
+	ports   map[string]*simPort // by address
+	cut     map[[2]string]bool  // links that are cut, by source and destination address
+	changed chan struct{}       // closed when links are cut or restored
+	addrs   []string
 }
 
 func newSimNet() *simNet {
-	return &simNet{ports: map[string]*simPort{}, cut: map[[2]string]bool{}, other: make(chan struct{})}
+	return &simNet{ports: map[string]*simPort{}, cut: map[[2]string]bool{}, changed: make(chan struct{})}
 }
 
-// lines cuts the links for which broken returns true, and restores all others.
-func (n *simNet) lines(broken func(from, to string) bool) {
+// setLinks cuts the links for which broken returns true, and restores all others.
+func (n *simNet) setLinks(broken func(from, to string) bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, from := range n.addrs {
@@ -36,15 +36,15 @@ func (n *simNet) lines(broken func(from, to string) bool) {
 			n.cut[[2]string{from, to}] = from != to && broken(from, to)
 		}
 	}
-	close(n.other)
-	n.other = make(chan struct{})
+	close(n.changed)
+	n.changed = make(chan struct{})
 }
 
 // isCut reports whether a link is cut, and returns a channel that is closed when that may have changed.
 func (n *simNet) isCut(from, to string) (bool, <-chan struct{}) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.cut[[2]string{from, to}], n.other
+	return n.cut[[2]string{from, to}], n.changed
 }
 
 func (n *simNet) at(addr string) *simPort {
@@ -130,9 +130,9 @@ func (p *simPort) Accept(ctx context.Context) (net.Conn, error) {
 
 func (p *simPort) Dial(id, addr string, timeout time.Duration) (net.Conn, error) {
 	p.mu.Lock()
-	whole := p.whole
+	intact := p.whole
 	p.mu.Unlock()
-	ctx, cancel := context.WithTimeout(whole, min(timeout, 3*time.Second))
+	ctx, cancel := context.WithTimeout(intact, min(timeout, 3*time.Second))
 	defer cancel()
 	if err := errors.Join(p.net.travel(ctx, p.addr, addr), p.net.travel(ctx, addr, p.addr)); err != nil {
 		return nil, err
@@ -142,9 +142,9 @@ func (p *simPort) Dial(id, addr string, timeout time.Duration) (net.Conn, error)
 		return nil, errors.New("connection refused")
 	}
 	there, back := newSimPipe(p.net, p.addr, addr), newSimPipe(p.net, addr, p.addr)
-	here, far := &simConn{port: p, in: back, out: there}, &simConn{port: other, in: there, out: back}
-	if !p.add(here) || !other.add(far) {
-		_ = here.Close()
+	local, far := &simConn{port: p, in: back, out: there}, &simConn{port: other, in: there, out: back}
+	if !p.add(local) || !other.add(far) {
+		_ = local.Close()
 		return nil, peer.ErrCut
 	}
 	go func() {
@@ -157,7 +157,7 @@ func (p *simPort) Dial(id, addr string, timeout time.Duration) (net.Conn, error)
 		case <-other.up.Done():
 		}
 	}()
-	return here, nil
+	return local, nil
 }
 
 func (p *simPort) add(c *simConn) bool {

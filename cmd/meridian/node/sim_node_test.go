@@ -22,7 +22,7 @@ import (
 // simNode is one run of a node without DNS, API, probes or certificates, and with a simplified join. The code that
 // decides which state it serves is the product's.
 type simNode struct {
-	keeper  *keeper
+	data    *dataDir
 	journal *nodeJournal
 	log     *slog.Logger
 	m       *simMachine
@@ -62,7 +62,7 @@ const simNext = "next-id"
 
 // run starts a node on the machine's directory.
 func (m *simMachine) run(found bool) *simNode {
-	n := &simNode{m: m, dir: m.dir, id: simRead(m.dir, idFile), ended: make(chan struct{}), least: m.w.ledger.last()}
+	n := &simNode{m: m, dir: m.dir, id: simRead(m.dir, serverIDFile), ended: make(chan struct{}), least: m.w.ledger.lastAcknowledged()}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	joins := n.id == "" && !found
 	if joins {
@@ -70,20 +70,20 @@ func (m *simMachine) run(found bool) *simNode {
 	}
 	if n.id == "" {
 		n.id = fmt.Sprintf("%s-%d", m.name, m.w.ids.Add(1))
-		simWrite(m.dir, map[bool]string{true: simNext, false: idFile}[joins], n.id)
+		simWrite(m.dir, map[bool]string{true: simNext, false: serverIDFile}[joins], n.id)
 	}
-	n.keeper, n.log = newKeeper(m.dir), m.log.With("id", n.id)
+	n.data, n.log = newDataDir(m.dir), m.log.With("id", n.id)
 	var err error
-	n.journal, err = openJournal(n.keeper, n.log)
+	n.journal, err = openJournal(n.data, n.log)
 	simCheck(err)
 	n.port = m.w.net.listen(m.name, n.id, func(id string) bool { return n.state().Removed.Has(id) })
-	n.port.Handle("join", n.takeIn)
-	n.port.Handle("progress", n.tellProgress)
+	n.port.Handle("join", n.handleJoin)
+	n.port.Handle("progress", n.handleProgress)
 	lasting, stop := context.WithCancel(context.Background())
 	var all, written sync.WaitGroup
 	written.Go(func() { _ = n.journal.Run(lasting) })
-	all.Go(func() { n.takePart(joins, found) })
-	all.Go(n.arrive)
+	all.Go(func() { n.runStore(joins, found) })
+	all.Go(n.runCatchUp)
 	go func() {
 		all.Wait()
 		stop()
@@ -98,16 +98,16 @@ func (n *simNode) state() *policy.State {
 	if s := n.store.Load(); s != nil {
 		return s.State()
 	}
-	if n.journal.journalled != nil {
-		return n.journal.journalled
+	if n.journal.initial != nil {
+		return n.journal.initial
 	}
 	return simNothing
 }
 
 var simNothing = policy.NewState()
 
-// takePart joins the cluster if necessary, and then runs the Raft store.
-func (n *simNode) takePart(joins, found bool) {
+// runStore joins the cluster if necessary, and then runs the Raft store.
+func (n *simNode) runStore(joins, found bool) {
 	var first *change.Change
 	if found {
 		first = &change.Change{Request: "found", Actor: "test", Body: &change.InitCluster{
@@ -116,8 +116,8 @@ func (n *simNode) takePart(joins, found bool) {
 		return
 	}
 	cfg := raftstore.Config{
-		Dir: n.keeper.path(raftDir), ServerID: n.id, LocalAddr: n.m.name, Streams: n.port, Calls: n.port, Logger: n.log, Clocks: n.m.clocks,
-		Bootstrap: first, Initial: n.journal.journalled, Joined: joins, Hold: !found,
+		Dir: n.data.path(raftDir), ServerID: n.id, LocalAddr: n.m.name, Streams: n.port, Calls: n.port, Logger: n.log, Clocks: n.m.clocks,
+		Bootstrap: first, Initial: n.journal.initial, Joined: joins, Hold: !found,
 		OnCommit:      func(c raftstore.Commit) { n.journal.Append(c.Index, c.Data, c.State) },
 		OnRestore:     n.journal.Replace,
 		PromoteStable: 300 * time.Millisecond,
@@ -129,10 +129,10 @@ func (n *simNode) takePart(joins, found bool) {
 	simCheck(err)
 	n.store.Store(store)
 	done := make(chan error, 1)
-	var led sync.WaitGroup
-	defer led.Wait()
-	led.Go(func() { _ = store.Lead(n.ctx, n.lead) })
-	led.Go(func() {
+	var hasLeader sync.WaitGroup
+	defer hasLeader.Wait()
+	hasLeader.Go(func() { _ = store.Lead(n.ctx, n.lead) })
+	hasLeader.Go(func() {
 		for ; n.ctx.Err() == nil; simSleep(n.ctx, 5*time.Second) {
 			_ = store.KeepClock(n.ctx)
 		}
@@ -148,7 +148,7 @@ func (n *simNode) takePart(joins, found bool) {
 		case <-changed:
 		case err := <-done:
 			if err != nil && n.port.up.Err() == nil {
-				n.m.w.wrong("%s: its store ended with %v", n.m.name, err)
+				n.m.w.violation("%s: its store ended with %v", n.m.name, err)
 			}
 			return
 		}
@@ -172,8 +172,8 @@ func (n *simNode) join() bool {
 			_, err := n.port.Call(ctx, m.name, "join", body)
 			cancel()
 			if err == nil {
-				simWrite(n.dir, idFile, n.id)
-				_ = os.Remove(n.keeper.path(simNext))
+				simWrite(n.dir, serverIDFile, n.id)
+				_ = os.Remove(n.data.path(simNext))
 				return true
 			}
 		}
@@ -181,8 +181,8 @@ func (n *simNode) join() bool {
 	return false
 }
 
-// takeIn admits a node, replacing any earlier member on its machine.
-func (n *simNode) takeIn(ctx context.Context, _ string, body []byte) ([]byte, error) {
+// handleJoin admits a node, replacing any earlier member on its machine.
+func (n *simNode) handleJoin(ctx context.Context, _ string, body []byte) ([]byte, error) {
 	store := n.store.Load()
 	if store == nil {
 		return nil, policy.Errorf(policy.Unavailable, "it has not joined itself")
@@ -243,15 +243,15 @@ func (n *simNode) answer() {
 	if !n.begun || s.Index == 0 || n.removed.Load() || n.port.up.Err() != nil || last >= 0 && n.answers[last].at == s.Position() {
 		return
 	}
-	if last < 0 && n.journal.journalled == nil && s.Index < n.least {
-		n.m.w.wrong("%s is new, and begins to answer by change %d; %d was acknowledged when it started", n.m.name, s.Index, n.least)
+	if last < 0 && n.journal.initial == nil && s.Index < n.least {
+		n.m.w.violation("%s is new, and begins to answer by change %d; %d was acknowledged when it started", n.m.name, s.Index, n.least)
 	}
 	n.answers = append(n.answers, simAnswer{s.Position(), time.Now()})
-	n.m.w.ledger.answers(n.m, s)
+	n.m.w.ledger.checkServed(n.m, s)
 }
 
-// shows returns the index that the node serves, or 0.
-func (n *simNode) shows() uint64 {
+// servedIndex returns the index that the node serves, or 0.
+func (n *simNode) servedIndex() uint64 {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if len(n.answers) == 0 {
@@ -266,7 +266,7 @@ type simProgress struct {
 	Beyond time.Duration
 }
 
-func (n *simNode) tellProgress(_ context.Context, _ string, body []byte) ([]byte, error) {
+func (n *simNode) handleProgress(_ context.Context, _ string, body []byte) ([]byte, error) {
 	var from policy.Position
 	if err := json.Unmarshal(body, &from); err != nil {
 		return nil, err
@@ -283,11 +283,11 @@ func (n *simNode) tellProgress(_ context.Context, _ string, body []byte) ([]byte
 	return json.Marshal(p)
 }
 
-// askProgress asks another node for its progress.
-func (n *simNode) askProgress(ctx context.Context, addr string) (progress, error) {
-	here, err := json.Marshal(n.state().Position())
+// fetchProgress asks another node for its progress.
+func (n *simNode) fetchProgress(ctx context.Context, addr string) (progress, error) {
+	local, err := json.Marshal(n.state().Position())
 	simCheck(err)
-	told, err := n.port.Call(ctx, addr, "progress", here)
+	reply, err := n.port.Call(ctx, addr, "progress", local)
 	if err != nil {
 		if strings.Contains(err.Error(), simRemoved) {
 			n.removed.Store(true)
@@ -295,34 +295,34 @@ func (n *simNode) askProgress(ctx context.Context, addr string) (progress, error
 		return progress{}, err
 	}
 	var p simProgress
-	err = json.Unmarshal(told, &p)
+	err = json.Unmarshal(reply, &p)
 	return progress{p.At, p.Beyond}, err
 }
 
-// arrive runs the product's catch-up logic on the simulated node, as the membership manager does.
-func (n *simNode) arrive() {
-	a := arrival{
-		kept: n.journal.kept, others: n.otherPorts, ask: n.askProgress, answer: n.begin,
-		led: func() bool { store := n.store.Load(); return store != nil && store.Status().Leader != "" },
-		reached: func() policy.Position {
+// runCatchUp runs the product's catch-up logic on the simulated node, as the membership manager does.
+func (n *simNode) runCatchUp() {
+	a := catchUp{
+		hasStoredState: n.journal.complete, peerAddrs: n.peerAddrs, fetchProgress: n.fetchProgress, startServing: n.begin,
+		hasLeader: func() bool { store := n.store.Load(); return store != nil && store.Status().Leader != "" },
+		position: func() policy.Position {
 			if store := n.store.Load(); store != nil {
-				return n.journal.regained(store.Reached())
+				return n.journal.recoveredPosition(store.Reached())
 			}
-			return n.journal.regained(n.state().Position())
+			return n.journal.recoveredPosition(n.state().Position())
 		},
-		level: func() {
+		finish: func() {
 			if store := n.store.Load(); store != nil {
 				store.Release()
 			} else {
 				n.begin()
 			}
 		},
-		over: func() bool { store := n.store.Load(); return n.removed.Load() || store != nil && !store.Held() },
+		finished: func() bool { store := n.store.Load(); return n.removed.Load() || store != nil && !store.Held() },
 	}
 	a.run(n.ctx)
-	for ; n.ctx.Err() == nil && !n.removed.Load(); simSleep(n.ctx, holdPoll) {
+	for ; n.ctx.Err() == nil && !n.removed.Load(); simSleep(n.ctx, cutOffPoll) {
 		store := n.store.Load()
-		if st := store.Status(); st.Leader == "" && st.LastContact >= cutOff {
+		if st := store.Status(); st.Leader == "" && st.LastContact >= cutOffAfter {
 			store.Hold()
 		}
 		if store.Held() {
@@ -331,9 +331,9 @@ func (n *simNode) arrive() {
 	}
 }
 
-// otherPorts returns the known addresses of the other nodes.
-func (n *simNode) otherPorts() (list []string) {
-	for _, m := range nodesOf(n.state(), n.id) {
+// peerAddrs returns the known addresses of the other nodes.
+func (n *simNode) peerAddrs() (list []string) {
+	for _, m := range nodeMembers(n.state(), n.id) {
 		list = append(list, m.Cluster)
 	}
 	if n.state().Index > 0 {

@@ -31,8 +31,8 @@ func (w *simWorld) step(r *rand.Rand) string {
 	return fmt.Sprintf("%12v: %s", at.Round(time.Millisecond), simSteps[r.IntN(len(simSteps))](w, m, r))
 }
 
-// frail kills and returns a machine whose disk may be damaged: m, or one that is damaged already.
-func (w *simWorld) frail(m *simMachine, r *rand.Rand) *simMachine {
+// pickDamageable kills and returns a machine whose disk may be damaged: m, or one that is damaged already.
+func (w *simWorld) pickDamageable(m *simMachine, r *rand.Rand) *simMachine {
 	var harmed []*simMachine
 	for _, other := range w.machines {
 		if other.harmed {
@@ -55,13 +55,13 @@ func simSplit(w *simWorld, _ *simMachine, r *rand.Rand) string {
 			there += " " + m.name
 		}
 	}
-	w.net.lines(func(from, to string) bool { return side[from] != side[to] })
+	w.net.setLinks(func(from, to string) bool { return side[from] != side[to] })
 	return "the network is split; on one side are:" + there
 }
 
 func simCut(w *simWorld, _ *simMachine, r *rand.Rand) string {
 	cut := ""
-	w.net.lines(func(from, to string) bool {
+	w.net.setLinks(func(from, to string) bool {
 		broken := r.IntN(4) == 0
 		if broken {
 			cut += " " + from + ">" + to
@@ -72,7 +72,7 @@ func simCut(w *simWorld, _ *simMachine, r *rand.Rand) string {
 }
 
 func simHeal(w *simWorld, _ *simMachine, _ *rand.Rand) string {
-	w.net.lines(func(string, string) bool { return false })
+	w.net.setLinks(func(string, string) bool { return false })
 	return "the network is mended"
 }
 
@@ -92,21 +92,21 @@ func simRestart(_ *simWorld, m *simMachine, _ *rand.Rand) string {
 }
 
 func simWipe(w *simWorld, m *simMachine, r *rand.Rand) string {
-	m = w.frail(m, r)
+	m = w.pickDamageable(m, r)
 	m.wipe()
 	m.start(false)
 	return m.name + " starts with an empty disk"
 }
 
 func simForget(w *simWorld, m *simMachine, r *rand.Rand) string {
-	m = w.frail(m, r)
-	m.forget()
+	m = w.pickDamageable(m, r)
+	m.deleteRaftDir()
 	m.start(false)
 	return m.name + " starts with its journal alone"
 }
 
 func simFlip(w *simWorld, m *simMachine, r *rand.Rand) string {
-	m = w.frail(m, r)
+	m = w.pickDamageable(m, r)
 	what := ""
 	switch r.IntN(4) {
 	case 0:
@@ -178,8 +178,8 @@ func simFlipIn(b []byte, r *rand.Rand) string {
 
 // simExpel removes a machine from the cluster, and then starts it again.
 func simExpel(w *simWorld, m *simMachine, r *rand.Rand) string {
-	m = w.frail(m, r)
-	id, why := simRead(m.dir, idFile), "nobody could"
+	m = w.pickDamageable(m, r)
+	id, why := simRead(m.dir, serverIDFile), "nobody could"
 	for _, n := range w.running() {
 		ctx, cancel := context.WithTimeout(n.ctx, 5*time.Second)
 		err := n.expel(ctx, id)

@@ -77,7 +77,7 @@ func simulate(t *testing.T, seed uint64) {
 	for _, m := range w.machines[1:] {
 		m.start(false)
 	}
-	if err := w.mend(); err != nil {
+	if err := w.repair(); err != nil {
 		t.Fatal(err)
 	}
 	pause := 200 * time.Millisecond << r.IntN(5)
@@ -100,18 +100,18 @@ func simulate(t *testing.T, seed uint64) {
 		due = due.Add(time.Duration(r.Int64N(int64(time.Second))))
 		time.Sleep(time.Until(due)) // the previous step may have taken longer
 	}
-	if err := w.mend(); err != nil {
+	if err := w.repair(); err != nil {
 		t.Error(err)
 		return
 	}
 	cancel()
 	clients.Wait()
-	if err := w.mend(); err != nil {
+	if err := w.repair(); err != nil {
 		t.Error(err)
 		return
 	}
 	last := w.machines[0].node.Load().state()
-	w.ledger.kept(last)
+	w.ledger.checkNoneLost(last)
 	for _, n := range w.running() {
 		if s := n.state(); s.Hash() != last.Hash() {
 			t.Errorf("%s and %s have different states at the end: %x and %x", n.m.name, w.machines[0].name, s.Hash(), last.Hash())

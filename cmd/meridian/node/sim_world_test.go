@@ -19,14 +19,14 @@ import (
 
 // simWorld holds five machines, their network, and the record of what clients were told.
 type simWorld struct {
-	t        *testing.T
-	dir      string
-	net      *simNet
-	compacts bool // nodes take raft snapshots often, and truncate the log
-	machines []*simMachine
-	ledger   *simLedger
-	ids      atomic.Int64 // counts the IDs given to nodes
-	wrongs   atomic.Int64
+	t          *testing.T
+	dir        string
+	net        *simNet
+	compacts   bool // nodes take raft snapshots often, and truncate the log
+	machines   []*simMachine
+	ledger     *simLedger
+	ids        atomic.Int64 // counts the IDs given to nodes
+	violations atomic.Int64
 }
 
 func newSimWorld(t *testing.T, log *slog.Logger) *simWorld {
@@ -52,9 +52,9 @@ func simDir(t *testing.T) string {
 	return dir
 }
 
-// wrong reports a violated guarantee. Only the first three are shown, and the first matters most.
-func (w *simWorld) wrong(format string, args ...any) {
-	if w.wrongs.Add(1) <= 3 {
+// violation reports a violated guarantee. Only the first three are shown, and the first matters most.
+func (w *simWorld) violation(format string, args ...any) {
+	if w.violations.Add(1) <= 3 {
 		w.t.Errorf("%v: %s", simNow(), fmt.Sprintf(format, args...))
 	}
 }
@@ -102,8 +102,8 @@ func (m *simMachine) wipe() {
 	simCheck(os.Mkdir(m.dir, 0o700))
 }
 
-// forget deletes Raft's directory on a machine that is off.
-func (m *simMachine) forget() { simCheck(os.RemoveAll(filepath.Join(m.dir, raftDir))) }
+// deleteRaftDir deletes Raft's directory on a machine that is off.
+func (m *simMachine) deleteRaftDir() { simCheck(os.RemoveAll(filepath.Join(m.dir, raftDir))) }
 
 func (m *simMachine) start(found bool) { m.node.Store(m.run(found)) }
 
@@ -141,8 +141,8 @@ func (w *simWorld) running() (list []*simNode) {
 	return list
 }
 
-// whole returns nil if all five nodes vote and serve the same state, and otherwise the reason.
-func (w *simWorld) whole() error {
+// checkHealthy returns nil if all five nodes vote and serve the same state, and otherwise the reason.
+func (w *simWorld) checkHealthy() error {
 	nodes := w.running()
 	if len(nodes) < len(w.machines) {
 		return fmt.Errorf("%d nodes run", len(nodes))
@@ -156,23 +156,23 @@ func (w *simWorld) whole() error {
 				voters++
 			}
 		}
-		if st.Problem != "" || voters != len(nodes) || len(st.Servers) != voters || n.state().Index != want || n.shows() != want {
+		if st.Problem != "" || voters != len(nodes) || len(st.Servers) != voters || n.state().Index != want || n.servedIndex() != want {
 			return fmt.Errorf("%s is at %d and answers by %d, %s is at %d; %d of %d vote, and the leader is %q; %s",
-				n.m.name, n.state().Index, n.shows(), nodes[0].m.name, want, voters, len(st.Servers), st.Leader, st.Problem)
+				n.m.name, n.state().Index, n.servedIndex(), nodes[0].m.name, want, voters, len(st.Servers), st.Leader, st.Problem)
 		}
 	}
 	return nil
 }
 
-// mend repairs the network and the machines as an operator would, until the cluster is healthy.
-func (w *simWorld) mend() error {
-	w.net.lines(func(string, string) bool { return false })
+// repair repairs the network and the machines as an operator would, until the cluster is healthy.
+func (w *simWorld) repair() error {
+	w.net.setLinks(func(string, string) bool { return false })
 	for _, m := range w.machines {
 		m.ahead.Store(0)
 	}
 	since := map[*simMachine]time.Time{} // when each lost its leader
 	for deadline := time.Now().Add(5 * time.Minute); ; time.Sleep(200 * time.Millisecond) {
-		err := w.whole()
+		err := w.checkHealthy()
 		if err == nil {
 			return nil
 		}
@@ -205,7 +205,7 @@ func (w *simWorld) mend() error {
 			if n.removed.Load() {
 				m.wipe()
 			} else {
-				m.forget()
+				m.deleteRaftDir()
 			}
 			m.start(false)
 			delete(since, m)

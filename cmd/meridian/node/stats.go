@@ -14,56 +14,56 @@ import (
 )
 
 const (
-	sampleEvery  = 5 * time.Second
-	samplesKept  = int(10*time.Minute/sampleEvery) + 1 // one more than the number of intervals
-	rateInterval = 2                                   // current rates span this many intervals
+	readInterval = 5 * time.Second
+	maxReadings  = int(10*time.Minute/readInterval) + 1 // one more than the number of intervals
+	rateInterval = 2                                    // current rates span this many intervals
 )
 
-// traffic keeps recent readings of the DNS server's counters. It reads them every five seconds, which adds no work to
+// rateHistory keeps recent readings of the DNS server's counters. It reads them every five seconds, which adds no work to
 // the query path.
-type traffic struct {
+type rateHistory struct {
 	totals func() dnsserver.Totals
 	began  time.Time
 
 	mu      sync.Mutex
-	samples []trafficSample // oldest first
+	samples []counterReading // oldest first
 }
 
-// trafficSample is one reading of the counters.
-type trafficSample struct {
+// counterReading is one reading of the counters.
+type counterReading struct {
 	at time.Time // includes the monotonic clock
 	dnsserver.Totals
 }
 
-// newTraffic returns a history with a first reading, taken at now.
-func newTraffic(totals func() dnsserver.Totals, now time.Time) *traffic {
-	t := &traffic{totals: totals, began: now}
-	t.take(now)
+// newRateHistory returns a history with a first reading, taken at now.
+func newRateHistory(totals func() dnsserver.Totals, now time.Time) *rateHistory {
+	t := &rateHistory{totals: totals, began: now}
+	t.read(now)
 	return t
 }
 
 // Run reads the counters until ctx is done.
-func (t *traffic) Run(ctx context.Context) error {
-	return every(ctx, sampleEvery, func() { t.take(time.Now()) })
+func (h *rateHistory) Run(ctx context.Context) error {
+	return every(ctx, readInterval, func() { h.read(time.Now()) })
 }
 
-// take reads the counters and drops the oldest reading if necessary.
-func (t *traffic) take(now time.Time) {
-	totals := t.totals()
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if len(t.samples) == samplesKept {
-		t.samples = slices.Delete(t.samples, 0, 1)
+// read reads the counters and drops the oldest reading if necessary.
+func (h *rateHistory) read(now time.Time) {
+	totals := h.totals()
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if len(h.samples) == maxReadings {
+		h.samples = slices.Delete(h.samples, 0, 1)
 	}
-	t.samples = append(t.samples, trafficSample{now, totals})
+	h.samples = append(h.samples, counterReading{now, totals})
 }
 
-// tell returns the current query rates and their history.
-func (t *traffic) tell(now time.Time) policy.NodeStats {
-	t.mu.Lock()
-	samples := slices.Clone(t.samples)
-	t.mu.Unlock()
-	s := policy.NodeStats{Uptime: policy.Duration(now.Sub(t.began)), History: []policy.TrafficInterval{}}
+// stats returns the current query rates and their history.
+func (h *rateHistory) stats(now time.Time) policy.NodeStats {
+	h.mu.Lock()
+	samples := slices.Clone(h.samples)
+	h.mu.Unlock()
+	s := policy.NodeStats{Uptime: policy.Duration(now.Sub(h.began)), History: []policy.TrafficInterval{}}
 	last := samples[len(samples)-1]
 	s.Age = policy.Duration(now.Sub(last.at))
 	from := samples[max(0, len(samples)-1-rateInterval)]
@@ -86,27 +86,27 @@ func (t *traffic) tell(now time.Time) policy.NodeStats {
 }
 
 // perSecond returns the rate of a counter that went from a to b between two readings.
-func perSecond(from, to trafficSample, a, b uint64) float64 {
+func perSecond(from, to counterReading, a, b uint64) float64 {
 	if d := to.at.Sub(from.at).Seconds(); d > 0 {
 		return float64(b-a) / d
 	}
 	return 0
 }
 
-// counted caches the endpoint and service counts of the current snapshot.
-type counted struct {
+// countCache caches the endpoint and service counts of the current snapshot.
+type countCache struct {
 	mu        sync.Mutex
-	of        *snapshot.Snapshot
+	snapshot  *snapshot.Snapshot
 	endpoints policy.EndpointCount
 	services  policy.ServiceCount
 }
 
-func (c *counted) in(s *snapshot.Snapshot) (policy.EndpointCount, policy.ServiceCount) {
+func (c *countCache) get(s *snapshot.Snapshot) (policy.EndpointCount, policy.ServiceCount) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.of != s {
+	if c.snapshot != s {
 		c.endpoints, c.services = s.Count()
-		c.of = s
+		c.snapshot = s
 	}
 	return c.endpoints, c.services
 }
@@ -125,53 +125,53 @@ type trafficConfig struct {
 // trafficService reports the query rates and sampled queries of all nodes. The node runs its two collectors.
 type trafficService struct {
 	trafficConfig
-	rates   *traffic
-	tap     *tap
-	counted counted
+	rates   *rateHistory
+	sampler *querySampler
+	counts  countCache
 }
 
 // newTrafficService returns a Service for a process that started at the given time.
 func newTrafficService(cfg trafficConfig, started time.Time) *trafficService {
-	s := &trafficService{trafficConfig: cfg, rates: newTraffic(cfg.dns.Totals, started)}
-	s.tap = &tap{set: cfg.dns.SetSampling, samples: cfg.dns.Samples, country: s.countryOf, node: cfg.node}
+	s := &trafficService{trafficConfig: cfg, rates: newRateHistory(cfg.dns.Totals, started)}
+	s.sampler = &querySampler{set: cfg.dns.SetSampling, samples: cfg.dns.Samples, country: s.countryOf, node: cfg.node}
 	return s
 }
 
-// tellStats returns this node's query rates.
-func (n *trafficService) tellStats() policy.NodeStats {
-	s := n.rates.tell(time.Now())
-	s.Node, s.ID = n.node, n.id()
+// localStats returns this node's query rates.
+func (svc *trafficService) localStats() policy.NodeStats {
+	s := svc.rates.stats(time.Now())
+	s.Node, s.ID = svc.node, svc.id()
 	return s
 }
 
 // Stats returns the query rates of every node, waiting at most a second, and counts of endpoints and services.
-func (n *trafficService) Stats(ctx context.Context) policy.Stats {
-	state := n.state()
-	replies := askAll(ctx, n.peers, nodesOf(state, ""), time.Second, "stats", struct{}{}, func(context.Context) (policy.NodeStats, error) { return n.tellStats(), nil })
+func (svc *trafficService) Stats(ctx context.Context) policy.Stats {
+	state := svc.state()
+	replies := broadcast(ctx, svc.peers, nodeMembers(state, ""), time.Second, "stats", struct{}{}, func(context.Context) (policy.NodeStats, error) { return svc.localStats(), nil })
 	out := policy.Stats{Nodes: []policy.NodeStats{}, Missing: []string{}, Index: state.Index, Services: policy.ServiceCount{Items: []policy.ServiceShort{}}}
 	for _, r := range replies {
 		if r.err != nil {
 			out.Missing = append(out.Missing, r.Node)
 			continue
 		}
-		if r.ID != n.id() {
-			byClock(&r.said, r.got)
+		if r.ID != svc.id() {
+			toLocalClock(&r.value, r.receivedAt)
 		}
-		out.Queries += r.said.Queries
-		out.Nodes = append(out.Nodes, r.said)
+		out.Queries += r.value.Queries
+		out.Nodes = append(out.Nodes, r.value)
 	}
 	slices.SortFunc(out.Nodes, func(a, b policy.NodeStats) int { return strings.Compare(a.Node+a.ID, b.Node+b.ID) })
 	slices.Sort(out.Missing)
-	if snap := n.snapshot(); snap != nil {
+	if snap := svc.snapshot(); snap != nil {
 		out.Index = snap.State.Index
-		out.Endpoints, out.Services = n.counted.in(snap)
+		out.Endpoints, out.Services = svc.counts.get(snap)
 	}
 	return out
 }
 
-// byClock converts the times in another node's statistics to this node's clock, so that the other's wall clock has no
+// toLocalClock converts the times in another node's statistics to this node's clock, so that the other's wall clock has no
 // effect (I-21).
-func byClock(s *policy.NodeStats, now time.Time) {
+func toLocalClock(s *policy.NodeStats, now time.Time) {
 	if len(s.History) == 0 {
 		return
 	}

@@ -13,19 +13,19 @@ import (
 func TestTrafficRates(t *testing.T) {
 	var totals dnsserver.Totals
 	now := time.Now()
-	tr := newTraffic(func() dnsserver.Totals { return totals }, now)
-	if s := tr.tell(now.Add(time.Second)); s.Queries != 0 || len(s.History) != 0 || s.Uptime != policy.Duration(time.Second) || s.Age != policy.Duration(time.Second) {
+	tr := newRateHistory(func() dnsserver.Totals { return totals }, now)
+	if s := tr.stats(now.Add(time.Second)); s.Queries != 0 || len(s.History) != 0 || s.Uptime != policy.Duration(time.Second) || s.Age != policy.Duration(time.Second) {
 		t.Errorf("at first: %+v", s)
 	}
 	for range 200 { // 100 queries a second, of which 10 are refused
-		now = now.Add(sampleEvery)
+		now = now.Add(readInterval)
 		totals.UDP, totals.NoError, totals.Refused = totals.UDP+500, totals.NoError+450, totals.Refused+50
-		tr.take(now)
+		tr.read(now)
 	}
-	now = now.Add(sampleEvery)
+	now = now.Add(readInterval)
 	totals.TCP, totals.NXDomain, totals.Dropped = 1000, 900, 100
-	tr.take(now)
-	s := tr.tell(now)
+	tr.read(now)
+	s := tr.stats(now)
 	if s.Queries != 150 || s.ByTransport.UDP != 50 || s.ByTransport.TCP != 100 || s.Answers.NXDomain != 90 || s.Answers.Refused != 5 || s.Dropped != 10 {
 		t.Errorf("the last 10 s: %+v", s)
 	}
@@ -37,9 +37,9 @@ func TestTrafficRates(t *testing.T) {
 // Another node's times are converted to the asking node's clock.
 func TestTrafficOfANodeWithAnotherClock(t *testing.T) {
 	wrong := time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC)
-	tr := newTraffic(func() dnsserver.Totals { return dnsserver.Totals{} }, wrong)
-	tr.take(wrong.Add(sampleEvery))
-	text, err := json.Marshal(tr.tell(wrong.Add(sampleEvery + time.Second)))
+	tr := newRateHistory(func() dnsserver.Totals { return dnsserver.Totals{} }, wrong)
+	tr.read(wrong.Add(readInterval))
+	text, err := json.Marshal(tr.stats(wrong.Add(readInterval + time.Second)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,7 +48,7 @@ func TestTrafficOfANodeWithAnotherClock(t *testing.T) {
 		t.Fatal(err)
 	}
 	now := time.Now()
-	byClock(&s, now)
+	toLocalClock(&s, now)
 	if at := s.History[0].Until; !at.Equal(now.Add(-time.Second)) {
 		t.Errorf("the sample of a second ago is of %v, and it is %v", at, now)
 	}

@@ -17,54 +17,54 @@ const (
 	// round trip around the world does not hide it. Beyond it, events of two nodes appear out of order even when shown
 	// to the second.
 	maxClockDifference = 500 * time.Millisecond
-	// certificateSoon is the remaining lifetime of a member's certificate after three months of failed renewals.
-	certificateSoon = 30 * 24 * time.Hour
-	// authoritySoon is the authority's remaining lifetime at which new certificates begin to outlast it.
-	authoritySoon = peer.NodeLifetime
+	// certificateWarning is the remaining lifetime of a member's certificate after three months of failed renewals.
+	certificateWarning = 30 * 24 * time.Hour
+	// authorityWarning is the authority's remaining lifetime at which new certificates begin to outlast it.
+	authorityWarning = peer.NodeLifetime
 )
 
-// toldStatus is a member's reply to a status request. Earlier releases send only the MemberStatus.
-type toldStatus struct {
+// statusReply is a member's reply to a status request. Earlier releases send only the MemberStatus.
+type statusReply struct {
 	policy.MemberStatus
 	At       time.Time        `json:"at"`                 // the member's wall clock
-	Sum      *holding         `json:"sum,omitempty"`      // its state hash at the requested position; nil if unknown
+	Sum      *stateHash       `json:"sum,omitempty"`      // its state hash at the requested position; nil if unknown
 	Able     int              `json:"able"`               // the highest feature level that it supports
 	RaisedIn *policy.Duration `json:"raisedIn,omitempty"` // when it would raise the feature level, if it were the leader
 }
 
-// standing returns this node's own status.
-func (n *Node) standing() policy.MemberStatus {
+// ownStatus returns this node's own status.
+func (n *Node) ownStatus() policy.MemberStatus {
 	s := n.State()
 	at, _, _ := n.publisher.position()
 	m, _ := s.Members.Get(n.id.get())
 	return policy.MemberStatus{
 		Member: m, Reachable: true, Applied: s.Index, Published: at, Hash: fmt.Sprintf("%016x", s.Hash()),
-		Version: n.opts.Version, Certificate: certificateOf(n.port.Identity(), time.Now()), Amiss: n.ailments(time.Now()),
+		Version: n.opts.Version, Certificate: certificateStatus(n.port.Identity(), time.Now()), Amiss: n.localAlarms(time.Now()),
 	}
 }
 
-// told returns this node's reply to a status request.
-func (n *Node) told(ask statusRequest) toldStatus {
-	return toldStatus{
-		MemberStatus: n.standing(), At: n.wall(), Sum: n.members.holds(ask.Sum), Able: policy.FeatureLevel, RaisedIn: n.upgrade.raisedIn(n.State(), time.Now()),
+// statusReply returns this node's reply to a status request.
+func (n *Node) statusReply(req statusRequest) statusReply {
+	return statusReply{
+		MemberStatus: n.ownStatus(), At: n.wall(), Sum: n.members.stateHashAt(req.Sum), Able: policy.FeatureLevel, RaisedIn: n.upgradeTimer.raisedIn(n.State(), time.Now()),
 	}
 }
 
-// certificateOf returns the expiry status of a member's certificate, or nil if id is nil.
-func certificateOf(id *peer.Identity, now time.Time) *policy.NodeCertificate {
+// certificateStatus returns the expiry status of a member's certificate, or nil if id is nil.
+func certificateStatus(id *peer.Identity, now time.Time) *policy.NodeCertificate {
 	if id == nil {
 		return nil
 	}
-	return &policy.NodeCertificate{Expires: id.Expires().UTC(), Soon: id.Expires().Sub(now) < certificateSoon}
+	return &policy.NodeCertificate{Expires: id.Expires().UTC(), Soon: id.Expires().Sub(now) < certificateWarning}
 }
 
-// authorityOf returns the expiry status of the cluster's certificate authority, or nil if there is none yet.
-func authorityOf(c policy.Cluster, now time.Time) *policy.NodeCertificate {
+// authorityStatus returns the expiry status of the cluster's certificate authority, or nil if there is none yet.
+func authorityStatus(c policy.Cluster, now time.Time) *policy.NodeCertificate {
 	ca, err := x509.ParseCertificate(c.CA)
 	if err != nil {
 		return nil
 	}
-	return &policy.NodeCertificate{Expires: ca.NotAfter.UTC(), Soon: ca.NotAfter.Sub(now) < authoritySoon}
+	return &policy.NodeCertificate{Expires: ca.NotAfter.UTC(), Soon: ca.NotAfter.Sub(now) < authorityWarning}
 }
 
 // clockDifference estimates how far another member's clock is ahead, given that it read at during a call with the given
@@ -79,8 +79,8 @@ func clockDifference(began time.Time, took time.Duration, at time.Time) *policy.
 // Cluster asks every member for its status, and returns the cluster's status and problems as this node sees them.
 func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus {
 	s := n.State()
-	c := policy.ClusterStatus{Node: n.cfg.Node, ID: n.id.get(), Role: "none", Applied: s.Index, Authority: authorityOf(s.Cluster, time.Now())}
-	if store := n.members.raft(); store != nil && !n.members.expelled() {
+	c := policy.ClusterStatus{Node: n.cfg.Node, ID: n.id.get(), Role: "none", Applied: s.Index, Authority: authorityStatus(s.Cluster, time.Now())}
+	if store := n.members.raftStore(); store != nil && !n.members.isRemoved() {
 		st := store.Status()
 		c.Role, c.Term, c.Commit, c.Problem = st.Role, st.Term, st.Commit, st.Problem
 		c.StateAge = policy.Duration(n.leaders.leaderless())
@@ -92,22 +92,22 @@ func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus {
 	}
 	able, behind := s.Able()
 	var raisedIn *policy.Duration
-	ages, reached := n.vantage.hearing.ages(), map[string]bool{}
-	var ask statusRequest
-	if store := n.members.raft(); store != nil {
+	ages, reached := n.vantage.reports.ages(), map[string]bool{}
+	var req statusRequest
+	if store := n.members.raftStore(); store != nil {
 		sum, _ := store.Settled()
-		ask.Sum = sum.At
+		req.Sum = sum.At
 	}
-	var views []standpoint
-	here := func(context.Context) (toldStatus, error) {
-		told := n.told(ask)
-		told.At = time.Time{} // no need to compare this node's clock with itself
-		return told, nil
+	var hashes []memberHash
+	localStatus := func(context.Context) (statusReply, error) {
+		reply := n.statusReply(req)
+		reply.At = time.Time{} // no need to compare this node's clock with itself
+		return reply, nil
 	}
-	for _, r := range askAll(ctx, n.peers, vantagesOf(s), time.Second, "status", ask, here) {
-		st := r.said.MemberStatus
-		if !r.said.At.IsZero() {
-			st.Clock = clockDifference(r.asked, r.got.Sub(r.asked), r.said.At)
+	for _, r := range broadcast(ctx, n.peers, vantageMembers(s), time.Second, "status", req, localStatus) {
+		st := r.value.MemberStatus
+		if !r.value.At.IsZero() {
+			st.Clock = clockDifference(r.sentAt, r.receivedAt.Sub(r.sentAt), r.value.At)
 		}
 		st.Member, st.LastHeard = r.Member, policy.Duration(time.Since(n.started))
 		if age, ok := ages[r.ID]; ok {
@@ -115,27 +115,27 @@ func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus {
 		}
 		reached[r.ID] = st.Reachable
 		c.Members = append(c.Members, st)
-		views = append(views, standpointOf(r.Member, r.said))
-		if st.Reachable && r.said.Able < policy.FeatureLevel && !slices.Contains(behind, r.Node) { // it was just downgraded
+		hashes = append(hashes, memberHashOf(r.Member, r.value))
+		if st.Reachable && r.value.Able < policy.FeatureLevel && !slices.Contains(behind, r.Node) { // it was just downgraded
 			able, behind = min(able, s.Feature), append(behind, r.Node)
 		}
 		if r.Node == c.Leader {
-			raisedIn = r.said.RaisedIn
+			raisedIn = r.value.RaisedIn
 		}
 	}
 	if s.Cluster.ID != "" {
 		c.Feature = &policy.FeatureStatus{Level: s.Feature, Able: able, Behind: behind, RaisedIn: raisedIn}
 	}
-	c.Spare = n.vantage.spare(func(id string) bool { return reached[id] })
-	c.Amiss, c.Notes = amiss(c, time.Now()), n.vantage.checks(s).lossNotes(s)
+	c.Spare = n.vantage.failureTolerance(func(id string) bool { return reached[id] })
+	c.Amiss, c.Notes = forCluster(c, time.Now()), n.vantage.checks(s).lossNotes(s)
 	if c.Leader != "" && c.Spare.Vantages >= 0 { // otherwise there is an alarm already
-		n.vantage.stalled(s, &c.Amiss)
+		n.vantage.addStalledAlarms(s, &c.Amiss)
 	}
 	local := n.publisher.localInputs()
-	outagesFirst(&c.Amiss, safety.Outages(s.WithControls(local.Controls), local.Down), max(s.Clock, time.Now().UnixNano()))
-	disagreements(views, &c.Amiss)
-	n.members.splitAlarms(&c.Amiss)
-	troubledZones(s, &c.Amiss)
-	unresolved(s, &c.Amiss)
+	prependOutages(&c.Amiss, safety.Outages(s.WithControls(local.Controls), local.Down), max(s.Clock, time.Now().UnixNano()))
+	addHashMismatches(hashes, &c.Amiss)
+	n.members.addSplitAlarms(&c.Amiss)
+	addSecondaryZones(s, &c.Amiss)
+	addUnresolvedHostnames(s, &c.Amiss)
 	return c
 }

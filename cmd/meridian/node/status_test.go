@@ -34,16 +34,16 @@ func TestCertificatesThatEndSoon(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := policy.Cluster{CA: authority.Certificate}
-	if a := authorityOf(c, time.Now()); a == nil || a.Soon {
+	if a := authorityStatus(c, time.Now()); a == nil || a.Soon {
 		t.Errorf("a new authority: %+v", a)
 	}
-	if a := authorityOf(c, time.Now().Add(peer.AuthorityLifetime-peer.NodeLifetime+time.Hour)); a == nil || !a.Soon {
+	if a := authorityStatus(c, time.Now().Add(peer.AuthorityLifetime-peer.NodeLifetime+time.Hour)); a == nil || !a.Soon {
 		t.Errorf("an authority with less than a year: %+v", a)
 	}
-	if a := authorityOf(policy.Cluster{}, time.Now()); a != nil {
+	if a := authorityStatus(policy.Cluster{}, time.Now()); a != nil {
 		t.Errorf("no authority: %+v", a)
 	}
-	key, csr, err := newRequest("n1")
+	key, csr, err := newKeyAndRequest("n1")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,17 +55,17 @@ func TestCertificatesThatEndSoon(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for before, soon := range map[time.Duration]bool{renewAt: false, certificateSoon + time.Hour: false, certificateSoon - time.Hour: true} {
-		if got := certificateOf(id, id.Expires().Add(-before)); got.Soon != soon || !got.Expires.Equal(id.Expires()) {
+	for before, soon := range map[time.Duration]bool{renewWhenLeft: false, certificateWarning + time.Hour: false, certificateWarning - time.Hour: true} {
+		if got := certificateStatus(id, id.Expires().Add(-before)); got.Soon != soon || !got.Expires.Equal(id.Expires()) {
 			t.Errorf("%v before its end: %+v", before, got)
 		}
 	}
 }
 
 // A member reports its version and clock, and the asking node computes the clock difference.
-func TestMembersTellVersionAndClock(t *testing.T) {
+func TestStatusHasVersionAndClock(t *testing.T) {
 	first := nodeConfig(t, "ns1")
-	n1, _ := runs(t, first)
+	n1, _ := startNode(t, first)
 	second := nodeConfig(t, "ns2", first.Cluster.Listen)
 	if err := second.Complete(); err != nil {
 		t.Fatal(err)
@@ -75,14 +75,14 @@ func TestMembersTellVersionAndClock(t *testing.T) {
 		t.Fatal(err)
 	}
 	n2.wall = func() time.Time { return time.Now().Add(-time.Hour) }
-	background(t, n2)
+	runInBackground(t, n2)
 	var c policy.ClusterStatus
 	eventually(t, "ns1 reaches ns2", func() bool {
 		c = n1.Cluster(t.Context())
 		return len(c.Members) == 2 && c.Members[0].Reachable && c.Members[1].Reachable
 	})
 	for _, m := range c.Members {
-		if m.Certificate == nil || m.Certificate.Soon || time.Until(m.Certificate.Expires) < renewAt {
+		if m.Certificate == nil || m.Certificate.Soon || time.Until(m.Certificate.Expires) < renewWhenLeft {
 			t.Errorf("%s has the certificate %+v", m.Node, m.Certificate)
 		}
 		if m.Node == "ns1" && (m.Clock != nil || m.Version != "") {

@@ -13,8 +13,8 @@ type steeredCache struct {
 	names *policy.SteeredNames
 }
 
-// of returns the steered names of s.
-func (c *steeredCache) of(s *policy.State) *policy.SteeredNames {
+// get returns the steered names of s.
+func (c *steeredCache) get(s *policy.State) *policy.SteeredNames {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if key := [2]uint64{s.Epoch, s.ConfigRevision}; c.names == nil || c.key != key {
@@ -24,11 +24,11 @@ func (c *steeredCache) of(s *policy.State) *policy.SteeredNames {
 }
 
 // steeredNames returns the index of the names that services steer.
-func (n *nodeVantage) steeredNames() *policy.SteeredNames { return n.steered.of(n.state()) }
+func (v *nodeVantage) steeredNames() *policy.SteeredNames { return v.steered.get(v.state()) }
 
 // steeredNames returns the steered names in the current assignment, or nil.
 func (a *agentImpl) steeredNames() *policy.SteeredNames {
-	if task := a.task.Load(); task != nil {
+	if task := a.assignment.Load(); task != nil {
 		return task.Steered
 	}
 	return nil

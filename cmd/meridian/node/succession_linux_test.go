@@ -18,7 +18,7 @@ import (
 )
 
 // Whatever happens to the new processes, a node answers every query, and is fully working after each attempt.
-func TestSuccession(t *testing.T) {
+func TestGracefulRestart(t *testing.T) {
 	cfg := nodeConfig(t, "ns1")
 	if err := cfg.Complete(); err != nil {
 		t.Fatal(err)
@@ -50,9 +50,9 @@ func TestSuccession(t *testing.T) {
 	eventually(t, "the node answers", ready)
 
 	var over atomic.Bool
-	var asking sync.WaitGroup
+	var requests sync.WaitGroup
 	asked := 0
-	asking.Go(func() {
+	requests.Go(func() {
 		client := dns.Client{Timeout: patience}
 		for !over.Load() {
 			if _, _, err := client.Exchange(new(dns.Msg).SetQuestion("example.com.", dns.TypeA), cfg.DNS.Listen[0]); err != nil {
@@ -65,16 +65,16 @@ func TestSuccession(t *testing.T) {
 
 	succeedBy(func([]*os.File) (io.ReadWriteCloser, error) { return nil, io.ErrUnexpectedEOF })
 	succeedBy(func([]*os.File) (io.ReadWriteCloser, error) { // exits without asking to take over
-		mine, its := net.Pipe()
-		return mine, its.Close()
+		mine, theirs := net.Pipe()
+		return mine, theirs.Close()
 	})
 	took := make(chan struct{})
 	succeedBy(func([]*os.File) (io.ReadWriteCloser, error) { // takes over, and exits before it serves
-		mine, its := net.Pipe()
+		mine, theirs := net.Pipe()
 		go func() {
 			defer close(took)
-			defer its.Close()
-			if err := newPredecessor(its, nil).leaves(); err != nil {
+			defer theirs.Close()
+			if err := newOldProcess(theirs, nil).awaitRelease(); err != nil {
 				t.Error(err)
 			}
 			if ready() {
@@ -87,8 +87,8 @@ func TestSuccession(t *testing.T) {
 	eventually(t, "the node has started anew in its process", ready)
 
 	succeedBy(func(sockets []*os.File) (io.ReadWriteCloser, error) {
-		mine, its := net.Pipe()
-		opts := Options{Token: testToken, Log: slog.New(slog.DiscardHandler), Before: its}
+		mine, theirs := net.Pipe()
+		opts := Options{Token: testToken, Log: slog.New(slog.DiscardHandler), Before: theirs}
 		for _, f := range sockets { // a real process has its own descriptors
 			fd, err := unix.Dup(int(f.Fd()))
 			if err != nil {
@@ -97,7 +97,7 @@ func TestSuccession(t *testing.T) {
 			opts.Sockets = append(opts.Sockets, os.NewFile(uintptr(fd), "dns"))
 		}
 		go func() {
-			defer its.Close()
+			defer theirs.Close()
 			next, err := New(cfg, opts)
 			if err == nil {
 				err = next.Run(ctx)
@@ -111,7 +111,7 @@ func TestSuccession(t *testing.T) {
 	}
 	eventually(t, "the successor answers", ready)
 	over.Store(true)
-	asking.Wait()
+	requests.Wait()
 	cancel()
 	if err := <-done; err != nil {
 		t.Error(err)
@@ -120,18 +120,18 @@ func TestSuccession(t *testing.T) {
 }
 
 // Answers of the old process count as served until that process has stopped.
-func TestWindowsCountThePredecessor(t *testing.T) {
+func TestSwapsWaitForOldProcess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		mine, its := net.Pipe()
+		mine, theirs := net.Pipe()
 		p := newTestPublisher(t)
-		p.other = newPredecessor(its, func() {})
+		p.oldProcess = newOldProcess(theirs, func() {})
 		var seen []time.Duration
 		began := time.Now()
-		p.saw = func(leaving) { seen = append(seen, time.Since(began)) }
-		s := stateWith(1)
-		p.base = at(s, 10)
-		p.give(at(s, 20))
-		defer p.running(t)()
+		p.swapCallback = func(swap) { seen = append(seen, time.Since(began)) }
+		s := newTestState(1)
+		p.base = atIndex(s, 10)
+		p.setState(atIndex(s, 20))
+		defer p.start(t)()
 		if _, err := mine.Read(make([]byte, 1)); err != nil {
 			t.Fatal(err)
 		}
@@ -145,24 +145,24 @@ func TestWindowsCountThePredecessor(t *testing.T) {
 }
 
 // An agent hands its ports over to a new process, and returns an error if that process fails.
-func TestAgentSuccession(t *testing.T) {
+func TestAgentGracefulRestart(t *testing.T) {
 	for name, works := range map[string]bool{"it works": true, "it ends before": false} {
 		t.Run(name, func(t *testing.T) {
-			cfg := agentConfig(t, "probe", free(t))
+			cfg := agentConfig(t, "probe", freeAddr(t))
 			if err := cfg.Complete(); err != nil {
 				t.Fatal(err)
 			}
 			wanted := make(chan os.Signal, 1)
 			wanted <- nil
 			successor := make(chan error, 1)
-			a, err := newAgent(cfg, agentOptions{Token: testToken, Log: quiet(), Succession: Succession{Wanted: wanted, Start: func([]*os.File) (io.ReadWriteCloser, error) {
-				mine, its := net.Pipe()
+			a, err := newAgent(cfg, agentOptions{Token: testToken, Log: discardLog(), Succession: Succession{Wanted: wanted, Start: func([]*os.File) (io.ReadWriteCloser, error) {
+				mine, theirs := net.Pipe()
 				go func() {
-					defer its.Close()
-					next, err := newAgent(cfg, agentOptions{Token: testToken, Log: quiet(), Before: its})
+					defer theirs.Close()
+					next, err := newAgent(cfg, agentOptions{Token: testToken, Log: discardLog(), Before: theirs})
 					if err == nil && works {
-						next.before.relieve()
-						<-next.before.done()
+						next.oldProcess.dismiss()
+						<-next.oldProcess.done()
 					}
 					if err == nil {
 						next.close()

@@ -17,11 +17,11 @@ const maxRelayed = 256
 // as check keys of 8 bytes each. Agents that predate confirm ignore those replies. The zero value is ready to use.
 type suspicionRelay struct {
 	mu      sync.Mutex
-	waiting map[string]*relayed // by agent
+	waiting map[string]*agentQueue // by agent
 }
 
-// relayed holds the check keys that are queued for one agent.
-type relayed struct {
+// agentQueue holds the check keys that are queued for one agent.
+type agentQueue struct {
 	keys  []uint64
 	asked time.Time
 }
@@ -45,49 +45,49 @@ func (r *suspicionRelay) take(agent string) (reply []byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.waiting == nil {
-		r.waiting = map[string]*relayed{}
+		r.waiting = map[string]*agentQueue{}
 	}
 	if w := r.waiting[agent]; w != nil {
 		for _, key := range w.keys {
 			reply = binary.LittleEndian.AppendUint64(reply, key)
 		}
 	}
-	r.waiting[agent] = &relayed{asked: time.Now()}
+	r.waiting[agent] = &agentQueue{asked: time.Now()}
 	return reply
 }
 
-// relayedKeys decodes the check keys in the reply to an agent's report.
-func relayedKeys(reply []byte) (keys []uint64) {
+// decodeSuspicions decodes the check keys in the reply to an agent's report.
+func decodeSuspicions(reply []byte) (keys []uint64) {
 	for ; len(reply) >= 8; reply = reply[8:] {
 		keys = append(keys, binary.LittleEndian.Uint64(reply))
 	}
 	return keys
 }
 
-// takeReport records a report, which may be this node's own, and has the other vantages confirm the new failures in it.
-func (n *nodeVantage) takeReport(r policy.Report) {
-	keys := n.hearing.take(r)
+// addReport records a report, which may be this node's own, and has the other vantages confirm the new failures in it.
+func (v *nodeVantage) addReport(r policy.Report) {
+	keys := v.reports.add(r)
 	if len(keys) == 0 {
 		return
 	}
-	list := n.cache.of(n.state())
+	list := v.cache.get(v.state())
 	keys = slices.DeleteFunc(keys, func(key uint64) bool {
-		at, ok := list.index[key]
+		at, ok := list.byKey[key]
 		return !ok || list.checks[at].Monitor.Confirm == 0
 	})
-	if r.Vantage != n.id() {
-		n.prober.Suspect(keys)
+	if r.Vantage != v.id() {
+		v.prober.Suspect(keys)
 	}
-	n.suspicions.add(r.Vantage, keys)
+	v.suspicions.add(r.Vantage, keys)
 }
 
-// answerReport serves a report from another member. The reply to an agent holds the other vantages' suspicions.
-func (n *nodeVantage) answerReport(_ context.Context, from string, body []byte) ([]byte, error) {
-	if _, err := n.heardReport(from, body); err != nil {
+// handleReport serves a report from another member. The reply to an agent holds the other vantages' suspicions.
+func (v *nodeVantage) handleReport(_ context.Context, from string, body []byte) ([]byte, error) {
+	if _, err := v.decodeReport(from, body); err != nil {
 		return nil, err
 	}
-	if m, _ := n.state().Members.Get(from); !m.Agent {
+	if m, _ := v.state().Members.Get(from); !m.Agent {
 		return nil, nil
 	}
-	return n.takeSuspicions(from), nil
+	return v.takeSuspicions(from), nil
 }

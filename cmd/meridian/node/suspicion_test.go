@@ -14,7 +14,7 @@ import (
 // An agent learns of another vantage's first failure once, in the reply to its own report.
 func TestSuspicionReachesAgents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := stateWith(2)
+		s := newTestState(2)
 		s.Members.Set("a1", policy.Member{ID: "a1", Node: "a1", Agent: true})
 		m, _ := s.Monitors.Get("tcp")
 		m.Spec.Confirm = policy.Duration(time.Second)
@@ -23,18 +23,18 @@ func TestSuspicionReachesAgents(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		n := &nodeVantage{hearing: newHearing(), state: func() *policy.State { return s }, id: func() string { return "m1" }, prober: prober}
+		n := &nodeVantage{reports: newReportTable(), state: func() *policy.State { return s }, id: func() string { return "m1" }, prober: prober}
 		seq := uint64(0)
 		send := func(from string, against uint8) []uint64 {
 			seq++
-			r := saying(s, from, seq, up, up, up)
+			r := reportOf(s, from, seq, up, up, up)
 			r.Opinions[1].Against = against
 			body, _ := r.MarshalBinary()
-			reply, err := n.answerReport(t.Context(), from, body)
+			reply, err := n.handleReport(t.Context(), from, body)
 			if err != nil {
 				t.Fatal(err)
 			}
-			return relayedKeys(reply)
+			return decodeSuspicions(reply)
 		}
 		send("a1", 0)
 		send("m2", 0)
@@ -52,11 +52,11 @@ func TestSuspicionReachesAgents(t *testing.T) {
 // A node probes the checks of a silent vantage until that reports again.
 func TestNodeStandsIn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := stateWith(3)
+		s := newTestState(3)
 		m, _ := s.Monitors.Get("tcp")
 		m.Spec.Vantages.Nearest = 1 // m1
 		s.Monitors.Set("tcp", m)
-		h, list := newHearing(), listOf(s)
+		h, list := newReportTable(), newCheckList(s)
 		var w workload
 		var probing []policy.Check
 		seq := uint64(0)
@@ -64,7 +64,7 @@ func TestNodeStandsIn(t *testing.T) {
 			t.Helper()
 			for _, id := range reporting {
 				seq++
-				h.take(policy.Report{Vantage: id, Seq: seq})
+				h.add(policy.Report{Vantage: id, Seq: seq})
 			}
 			if w.update(list, "m2", h.present(s), func(c []policy.Check) { probing = c }); len(probing) != want {
 				t.Errorf("with reports from %v it probes %d checks, want %d", reporting, len(probing), want)

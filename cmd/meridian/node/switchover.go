@@ -17,29 +17,29 @@ import (
 	"github.com/meridian-gtm/meridian/probes"
 )
 
-// patroniWithin is how long Patroni has to return its cluster's status.
-const patroniWithin = 5 * time.Second
+// patroniTimeout is how long Patroni has to return its cluster's status.
+const patroniTimeout = 5 * time.Second
 
 // handoverTick is how often the leader checks for handovers.
 const handoverTick = 250 * time.Millisecond
 
-// handovers advances pools whose primary is drained or contested, until ctx is done. It calls switchover to have
+// runHandovers advances pools whose primary is drained or contested, until ctx is done. It calls switchover to have
 // another primary promoted, once for each request made in this term. Only the leader runs it.
-func handovers(ctx context.Context, d *leaderTerm, switchover func(ctx context.Context, s *policy.State, pool *policy.Pool, h policy.Handover) error) {
+func runHandovers(ctx context.Context, term *leaderTerm, switchover func(ctx context.Context, s *policy.State, pool *policy.Pool, h policy.Handover) error) {
 	var all sync.WaitGroup
 	defer all.Wait()
-	mine := d.actor + "/" + rand.Text() + "/" // unique to this term: earlier leaders may already have made their calls
-	made := map[string]string{}               // the last call made, by pool
+	mine := term.actor + "/" + rand.Text() + "/" // unique to this term: earlier leaders may already have made their calls
+	made := map[string]string{}                  // the last call made, by pool
 	_ = every(ctx, handoverTick, func() {
-		s := d.state()
+		s := term.state()
 		if s.Feature < policy.FeatureRoles {
 			return
 		}
-		if pools := s.Restless(d.clock()); len(pools) > 0 {
-			if err := d.ask(ctx, change.StepPrimaries{Pools: pools, Call: mine + strconv.FormatInt(d.clock(), 10)}); err != nil && ctx.Err() == nil {
-				d.log.Debug("could not advance a handover; retrying", "error", err)
+		if pools := s.Restless(term.clock()); len(pools) > 0 {
+			if err := term.commit(ctx, change.StepPrimaries{Pools: pools, Call: mine + strconv.FormatInt(term.clock(), 10)}); err != nil && ctx.Err() == nil {
+				term.log.Debug("could not advance a handover; retrying", "error", err)
 			}
-			s = d.state()
+			s = term.state()
 		}
 		for name, h := range s.Handovers.All { // a proposal that returned an error may still have been committed
 			o, ok := s.Pools.Get(name)
@@ -51,8 +51,8 @@ func handovers(ctx context.Context, d *leaderTerm, switchover func(ctx context.C
 				limit, cancel := context.WithTimeout(ctx, time.Duration(o.Spec.Switchover.Lasts()))
 				defer cancel()
 				if err := switchover(limit, s, &o.Spec, h); err != nil && ctx.Err() == nil {
-					d.log.Warn("a switchover was requested but may have failed", "pool", name, "from", h.From, "to", h.To, "error", err)
-					d.do(ctx, change.FailSwitchover{Pool: name, Call: h.Call, Problem: err.Error()})
+					term.log.Warn("a switchover was requested but may have failed", "pool", name, "from", h.From, "to", h.To, "error", err)
+					term.tryCommit(ctx, change.FailSwitchover{Pool: name, Call: h.Call, Problem: err.Error()})
 				}
 			})
 		}
@@ -67,17 +67,17 @@ type switcher struct {
 }
 
 // switchover asks Patroni or the pool's webhook, once, to promote another primary. Only probes confirm the result.
-func (n *switcher) switchover(ctx context.Context, s *policy.State, pool *policy.Pool, h policy.Handover) error {
+func (sw *switcher) switchover(ctx context.Context, s *policy.State, pool *policy.Pool, h policy.Handover) error {
 	w := pool.Switchover
 	if w.Webhook != nil {
-		return n.callSwitchover(ctx, s, pool, h)
+		return sw.callWebhook(ctx, s, pool, h)
 	}
-	check, err := n.patroniOf(s, pool, h.From)
+	check, err := sw.patroniCheck(s, pool, h.From)
 	if err != nil {
 		return err
 	}
 	to := h.To
-	if c, err := n.prober.PatroniCluster(ctx, check); err == nil {
+	if c, err := sw.prober.PatroniCluster(ctx, check); err == nil {
 		among, _ := successors(s, pool, nil)
 		name, why := c.Successor(among)
 		if name == "" {
@@ -85,7 +85,7 @@ func (n *switcher) switchover(ctx context.Context, s *policy.State, pool *policy
 		}
 		to = name
 	}
-	return n.prober.Switchover(ctx, check, h.From, to)
+	return sw.prober.Switchover(ctx, check, h.From, to)
 }
 
 // successors returns the endpoints of a pool that the state shows to be eligible as its primary, in order of
@@ -102,11 +102,11 @@ func successors(s *policy.State, pool *policy.Pool, out func(*policy.Endpoint) b
 	}
 }
 
-// patroniOf returns the check with which to call Patroni at an endpoint: its http or https check, with the pool's
+// patroniCheck returns the check with which to call Patroni at an endpoint: its http or https check, with the pool's
 // Patroni port and credentials.
-func (n *switcher) patroniOf(s *policy.State, pool *policy.Pool, endpoint string) (policy.Check, error) {
-	list := n.checks(s)
-	for _, at := range list.of[policy.EndpointID(pool.Name, endpoint)] {
+func (sw *switcher) patroniCheck(s *policy.State, pool *policy.Pool, endpoint string) (policy.Check, error) {
+	list := sw.checks(s)
+	for _, at := range list.byEndpoint[policy.EndpointID(pool.Name, endpoint)] {
 		c := list.checks[at]
 		for _, h := range []**policy.HTTPCheck{&c.Monitor.HTTP, &c.Monitor.HTTPS} {
 			if *h == nil {
@@ -128,8 +128,8 @@ func (n *switcher) patroniOf(s *policy.State, pool *policy.Pool, endpoint string
 	return policy.Check{}, fmt.Errorf("calls to Patroni need an http or https monitor, but none checks %s/%s", pool.Name, endpoint)
 }
 
-// callSwitchover calls a pool's switchover webhook.
-func (n *switcher) callSwitchover(ctx context.Context, s *policy.State, pool *policy.Pool, h policy.Handover) error {
+// callWebhook calls a pool's switchover webhook.
+func (sw *switcher) callWebhook(ctx context.Context, s *policy.State, pool *policy.Pool, h policy.Handover) error {
 	w := pool.Switchover.Webhook
 	c, _ := s.Controls.Get(h.Control)
 	call := policy.WebhookCall{URL: w.URL, Secret: w.Secret, Key: fmt.Sprintf("switchover/%s/%d", pool.Name, h.At), Body: []byte(w.Body)}
@@ -143,7 +143,7 @@ func (n *switcher) callSwitchover(ctx context.Context, s *policy.State, pool *po
 			Reason  string `json:"reason,omitempty"`
 		}{pool.Name, h.From, h.To, h.Control, c.Actor, c.Reason})
 	}
-	code, err := n.callOnce(ctx, call)
+	code, err := sw.callOnce(ctx, call)
 	if err == nil && (code < 200 || code > 299) {
 		err = errors.New("status " + fmt.Sprint(code))
 	}
@@ -153,19 +153,19 @@ func (n *switcher) callSwitchover(ctx context.Context, s *policy.State, pool *po
 	return nil
 }
 
-// patroniChecks asks Patroni whether a pool could switch over, as a preflight check for a drill that takes out its
+// preflightPatroni asks Patroni whether a pool could switch over, as a preflight check for a drill that takes out its
 // primary.
-func (n *switcher) patroniChecks(ctx context.Context, s *policy.State, pool *policy.Pool, out func(*policy.Endpoint) bool) (list []policy.DrillCheck) {
+func (sw *switcher) preflightPatroni(ctx context.Context, s *policy.State, pool *policy.Pool, out func(*policy.Endpoint) bool) (list []policy.DrillCheck) {
 	is, _ := s.Primaries.Get(pool.Name)
 	add := func(result, format string, args ...any) {
 		list = append(list, policy.DrillCheck{Name: "patroni", Result: result, Text: "pool " + pool.Name + ": " + fmt.Sprintf(format, args...)})
 	}
-	check, err := n.patroniOf(s, pool, is.Endpoint)
+	check, err := sw.patroniCheck(s, pool, is.Endpoint)
 	var c probes.PatroniCluster
 	if err == nil {
-		limit, cancel := context.WithTimeout(ctx, patroniWithin)
+		limit, cancel := context.WithTimeout(ctx, patroniTimeout)
 		defer cancel()
-		c, err = n.prober.PatroniCluster(limit, check)
+		c, err = sw.prober.PatroniCluster(limit, check)
 	}
 	if err != nil {
 		add(policy.CheckWarn, "cannot query Patroni: %v", err)

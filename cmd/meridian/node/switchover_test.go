@@ -35,7 +35,7 @@ func drainedPrimary() *policy.State {
 func TestSwitchoverIsAskedForOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFakeLog(t, drainedPrimary())
-		term := &leaderTerm{actor: "node/ns1", state: l.now, clock: l.stateClock, log: quiet()}
+		term := &leaderTerm{actor: "node/ns1", state: l.latest, clock: l.stateClock, log: discardLog()}
 		term.propose = func(ctx context.Context, c change.Change) (policy.Outcome, error) {
 			out, err := l.apply(ctx, c)
 			if err == nil {
@@ -46,7 +46,7 @@ func TestSwitchoverIsAskedForOnce(t *testing.T) {
 		var calls []string
 		for range 2 { // leaders
 			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
-			handovers(ctx, term, func(_ context.Context, _ *policy.State, _ *policy.Pool, h policy.Handover) error {
+			runHandovers(ctx, term, func(_ context.Context, _ *policy.State, _ *policy.Pool, h policy.Handover) error {
 				calls = append(calls, h.From+" to "+h.To)
 				return nil
 			})
@@ -75,8 +75,8 @@ func TestEventsOfPrimaries(t *testing.T) {
 		old, next := policy.NewState(), policy.NewState()
 		old.Primaries.Set("db", policy.Primary{Endpoint: is.Endpoint, Lost: is.Lost % 2})
 		next.Primaries.Set("db", is)
-		e := newEvents("ns1")
-		e.tellPrimaries(old, next)
+		e := newEventLog("ns1")
+		e.emitPrimaries(old, next)
 		if list, _ := e.since(0); len(list) != 1 || list[0].Text != want {
 			t.Errorf("told: %+v, want %q", list, want)
 		}

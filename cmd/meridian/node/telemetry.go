@@ -41,7 +41,7 @@ type telemetry struct {
 // openTelemetry creates the exporters and registers their metrics.
 func (n *Node) openTelemetry() {
 	t := &n.telemetry
-	t.metrics = metrics.New(n.cfg.Metrics, metrics.Sources{DNS: n.dns, Windows: n.recorder.left.remaining, Certificates: n.Certificates})
+	t.metrics = metrics.New(n.cfg.Metrics, metrics.Sources{DNS: n.dns, Windows: n.recorder.tracker.openWindows, Certificates: n.Certificates})
 	n.registry.MustRegister(t.metrics, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "meridian_node_info", Help: "Always 1. Its labels describe this node.",
 		ConstLabels: prometheus.Labels{"node": n.cfg.Node, "region": n.cfg.Region, "version": n.opts.Version},
@@ -60,15 +60,15 @@ func (t *telemetry) Run(ctx context.Context) error {
 	return nil
 }
 
-// probed passes one of this node's own samples on to the history and the metrics.
-func (n *Node) probed(check string, s policy.Sample, _, _ policy.Opinion) {
-	n.evidence.sampled(check, s)
+// recordSample passes one of this node's own samples on to the history and the metrics.
+func (n *Node) recordSample(check string, s policy.Sample, _, _ policy.Opinion) {
+	n.evidence.recordSample(check, s)
 	n.telemetry.metrics.Probed(check, s, time.Now())
 }
 
 // failovers returns the services that failed over, by cause. A service counts once, however many of its endpoints
 // failed together.
-func failovers(left []windowGroup) map[metrics.Failover]bool {
+func failovers(left []decisionGroup) map[metrics.Failover]bool {
 	found := map[metrics.Failover]bool{}
 	for _, g := range left {
 		if slices.Contains(metrics.FailoverCauses, g.cause) {
@@ -80,8 +80,8 @@ func failovers(left []windowGroup) map[metrics.Failover]bool {
 	return found
 }
 
-// remaining returns the time left in each TTL window that is still open.
-func (t *tracker) remaining() metrics.Windows {
+// openWindows returns the time left in each TTL window that is still open.
+func (t *tracker) openWindows() metrics.Windows {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	closed := t.now().Add(-time.Duration(policy.WindowSlack))
@@ -90,7 +90,7 @@ func (t *tracker) remaining() metrics.Windows {
 	}
 	for i := range t.list {
 		e := &t.list[i]
-		if left := e.until.Sub(closed); left > 0 && !e.stays {
+		if left := e.until.Sub(closed); left > 0 && !e.stillServed {
 			w.Services[e.service] = max(w.Services[e.service], left)
 			w.Endpoints[e.endpoint] = max(w.Endpoints[e.endpoint], left)
 		}

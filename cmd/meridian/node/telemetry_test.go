@@ -33,7 +33,7 @@ func TestTelemetryConfig(t *testing.T) {
 }
 
 func TestOnlyFailuresAreFailovers(t *testing.T) {
-	got := failovers(groups([]departed{
+	got := failovers(groupByDecision([]departureEntry{
 		{service: "www", endpoint: "a", cause: policy.LeftVerdict, by: "check/a"},
 		{service: "www", endpoint: "b", cause: policy.LeftVerdict, by: "check/b"},
 		{service: "api", endpoint: "c", cause: string(policy.Drain)},

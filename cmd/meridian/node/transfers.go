@@ -47,50 +47,50 @@ type outgoing struct {
 
 // newOutgoing returns an Outgoing, and registers its metrics and its calls on the cluster port.
 func newOutgoing(cfg outgoingConfig, port *peer.Port, registry prometheus.Registerer) *outgoing {
-	n := &outgoing{outgoingConfig: cfg}
+	o := &outgoing{outgoingConfig: cfg}
 	var sources []netip.Addr
-	for _, addr := range n.dns.Addrs() {
+	for _, addr := range o.dns.Addrs() {
 		if at, err := netip.ParseAddrPort(addr.String()); err == nil {
 			sources = append(sources, at.Addr().Unmap())
 		}
 	}
-	n.Server = xfrout.New(xfrout.Config{
-		Node: n.node, State: n.answeredState, Changed: n.changed, Unseal: n.unseal, Key: n.tsigKey, Sources: sources,
-		Guard: n.guard.Check, Log: n.log, AwaitZone: n.awaitIndexed,
+	o.Server = xfrout.New(xfrout.Config{
+		Node: o.node, State: o.servedState, Changed: o.changed, Unseal: o.unseal, Key: o.tsigKey, Sources: sources,
+		Guard: o.guard.Check, Log: o.log, AwaitZone: o.awaitIndexed,
 	})
-	registry.MustRegister(n.Server)
+	registry.MustRegister(o.Server)
 	port.Handle("transfers", func(_ context.Context, _ string, body []byte) ([]byte, error) {
 		var zones []policy.Name
 		if err := json.Unmarshal(body, &zones); err != nil {
 			return nil, err
 		}
-		return json.Marshal(n.Server.Reports(zones))
+		return json.Marshal(o.Server.Reports(zones))
 	})
-	return n
+	return o
 }
 
-// answeredState returns the newest state, once SOA queries return its serials. The view's own state will not do for
+// servedState returns the newest state, once SOA queries return its serials. The view's own state will not do for
 // transfers, because it includes this node's canary and break-glass drains.
-func (n *outgoing) answeredState(ctx context.Context) *policy.State {
-	s := n.state()
-	if view := n.dns.View(); view == nil || view.Snapshot().State.Editions.Sum() != s.Editions.Sum() {
+func (o *outgoing) servedState(ctx context.Context) *policy.State {
+	s := o.state()
+	if view := o.dns.View(); view == nil || view.Snapshot().State.Editions.Sum() != s.Editions.Sum() {
 		ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 		defer cancel()
-		_, _ = n.awaitPublished(ctx, s.Index) // a state that does not compile can still be transferred
+		_, _ = o.awaitPublished(ctx, s.Index) // a state that does not compile can still be transferred
 	}
 	return s
 }
 
 // Transfers returns the transfer status of some zones' secondaries, merged from all nodes.
-func (n *outgoing) Transfers(ctx context.Context, s *policy.State, zones []policy.Name) []policy.TransferStatus {
-	here := func(context.Context) ([]xfrout.Report, error) { return n.Server.Reports(zones), nil }
-	replies := askAll(ctx, n.peers, nodesOf(s, ""), 2*time.Second, "transfers", zones, here)
+func (o *outgoing) Transfers(ctx context.Context, s *policy.State, zones []policy.Name) []policy.TransferStatus {
+	local := func(context.Context) ([]xfrout.Report, error) { return o.Server.Reports(zones), nil }
+	replies := broadcast(ctx, o.peers, nodeMembers(s, ""), 2*time.Second, "transfers", zones, local)
 	list := make([]policy.TransferStatus, len(zones))
 	for i, zone := range zones {
 		var reports []xfrout.Report
 		for _, r := range replies {
-			if i < len(r.said) {
-				reports = append(reports, r.said[i])
+			if i < len(r.value) {
+				reports = append(reports, r.value[i])
 			}
 		}
 		list[i] = xfrout.Status(s, zone, reports)
@@ -99,15 +99,15 @@ func (n *outgoing) Transfers(ctx context.Context, s *policy.State, zones []polic
 }
 
 // secondariesBehind asks a zone's secondaries, and lists those that do not serve its version in s or a later one.
-func (n *outgoing) secondariesBehind(ctx context.Context, s *policy.State, zone policy.Name) []string {
+func (o *outgoing) secondariesBehind(ctx context.Context, s *policy.State, zone policy.Name) []string {
 	secondaries := s.Secondaries(zone)
 	want, _ := s.Editions.Get(zone.Key())
 	behind := make([]string, len(secondaries))
 	var asked sync.WaitGroup
 	for i, secondary := range secondaries {
 		asked.Go(func() {
-			serial, err := n.Server.Serial(ctx, secondary, zone)
-			newest, _ := n.state().Editions.Get(zone.Key())
+			serial, err := o.Server.Serial(ctx, secondary, zone)
+			newest, _ := o.state().Editions.Get(zone.Key())
 			foreign := serial != want.Serial && policy.SerialAfter(serial, newest.Serial) // it has a copy from elsewhere
 			if err != nil || policy.SerialAfter(want.Serial, serial) || foreign {
 				behind[i] = secondary.Address.String()
@@ -120,11 +120,11 @@ func (n *outgoing) secondariesBehind(ctx context.Context, s *policy.State, zone 
 
 // raiseSerials raises zones' serials until ctx is done, so that failovers, drains and renewed signatures reach
 // secondaries. It writes at most one entry a tick. Only the leader runs it.
-func raiseSerials(ctx context.Context, d *leaderTerm, signingTime func() time.Time) {
+func raiseSerials(ctx context.Context, term *leaderTerm, signingTime func() time.Time) {
 	var checked *policy.State
 	var renewed int64
 	_ = every(ctx, verdictSlot, func() {
-		s, now := d.state(), signingTime().Unix()
+		s, now := term.state(), signingTime().Unix()
 		var raise change.RaiseSerials
 		if s != checked {
 			raise.Services = edition.Stale(checked, s)
@@ -139,8 +139,8 @@ func raiseSerials(ctx context.Context, d *leaderTerm, signingTime func() time.Ti
 		if len(raise.Services) == 0 && !raise.All && raise.SignAt == 0 {
 			return
 		}
-		if err := d.ask(ctx, raise); err != nil && ctx.Err() == nil {
-			d.log.Warn("a leader task failed; retrying", "kind", change.KindOf(raise), "error", err)
+		if err := term.commit(ctx, raise); err != nil && ctx.Err() == nil {
+			term.log.Warn("a leader task failed; retrying", "kind", change.KindOf(raise), "error", err)
 			checked = nil
 		}
 	})

@@ -15,12 +15,12 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// quiet returns a logger that discards its output.
-func quiet() *slog.Logger { return slog.New(slog.NewTextHandler(io.Discard, nil)) }
+// discardLog returns a logger that discards its output.
+func discardLog() *slog.Logger { return slog.New(slog.NewTextHandler(io.Discard, nil)) }
 
-// stateWith returns a state with the members m1 (label ns1), m2 and so on. Its one service uses the monitored pool
+// newTestState returns a state with the members m1 (label ns1), m2 and so on. Its one service uses the monitored pool
 // "web", with the endpoints a, b and c.
-func stateWith(members int) *policy.State {
+func newTestState(members int) *policy.State {
 	s := policy.NewState()
 	s.Index, s.Clock, s.ConfigRevision = 10, int64(time.Hour), 1
 	for i := range members {
@@ -38,8 +38,8 @@ func stateWith(members int) *policy.State {
 	return s
 }
 
-// judged returns a copy of s with the given verdicts, by check ID such as "web/a@tcp".
-func judged(s *policy.State, verdicts map[string]policy.Status) *policy.State {
+// withVerdicts returns a copy of s with the given verdicts, by check ID such as "web/a@tcp".
+func withVerdicts(s *policy.State, verdicts map[string]policy.Status) *policy.State {
 	s = s.Clone()
 	checks := s.Checks()
 	for i := range checks {
@@ -50,20 +50,20 @@ func judged(s *policy.State, verdicts map[string]policy.Status) *policy.State {
 	return s
 }
 
-// at returns a copy of s at another index.
-func at(s *policy.State, index uint64) *policy.State {
+// atIndex returns a copy of s at another index.
+func atIndex(s *policy.State, index uint64) *policy.State {
 	s = s.Clone()
 	s.Index = index
 	return s
 }
 
-// voice returns a vantage's fresh opinions, with one status for each of the state's checks.
-func voice(s *policy.State, vantage string, statuses ...policy.Status) health.Heard {
-	return health.Heard{Vantage: vantage, Opinions: saying(s, vantage, 1, statuses...).Opinions}
+// opinionsOf returns a vantage's fresh opinions, with one status for each of the state's checks.
+func opinionsOf(s *policy.State, vantage string, statuses ...policy.Status) health.Heard {
+	return health.Heard{Vantage: vantage, Opinions: reportOf(s, vantage, 1, statuses...).Opinions}
 }
 
-// saying returns a vantage's report, with one status for each of the state's checks.
-func saying(s *policy.State, vantage string, seq uint64, statuses ...policy.Status) policy.Report {
+// reportOf returns a vantage's report, with one status for each of the state's checks.
+func reportOf(s *policy.State, vantage string, seq uint64, statuses ...policy.Status) policy.Report {
 	r := policy.Report{Vantage: vantage, Boot: 1, Seq: seq}
 	for i, c := range s.Checks() {
 		r.Opinions = append(r.Opinions, policy.Opinion{Key: c.Key, Status: statuses[i], Cause: policy.CauseRefused})

@@ -20,8 +20,8 @@ const (
 )
 
 // reportPeriod returns the period for a report of the given size in bytes.
-func reportPeriod(octets int) time.Duration {
-	return min(maxReportPeriod, max(minReportPeriod, time.Duration(octets)*time.Second/reportRate))
+func reportPeriod(size int) time.Duration {
+	return min(maxReportPeriod, max(minReportPeriod, time.Duration(size)*time.Second/reportRate))
 }
 
 // untilReport returns the wait until a period ends. The shortest period is aligned with other periodic tasks, and
@@ -33,8 +33,8 @@ func untilReport(period time.Duration) time.Duration {
 	return period
 }
 
-// reportOctets registers and returns the counter of report bytes sent, whose rate does not depend on failures.
-func reportOctets(registry *prometheus.Registry) prometheus.Counter {
+// newBytesCounter registers and returns the counter of report bytes sent, whose rate does not depend on failures.
+func newBytesCounter(registry *prometheus.Registry) prometheus.Counter {
 	c := prometheus.NewCounter(prometheus.CounterOpts{
 		Namespace: "meridian", Subsystem: "probe", Name: "report_octets_total", Help: "Bytes of health reports sent to other nodes. The rate does not depend on failures.",
 	})
@@ -45,12 +45,12 @@ func reportOctets(registry *prometheus.Registry) prometheus.Counter {
 // reporter sends a vantage's report to every node once in each period: at its end, or immediately when an opinion
 // changes. A slow node does not delay the others, and gets the newest report next.
 type reporter struct {
-	members func() []policy.Member // returns the nodes to send to
-	table   func() policy.Report
-	changed <-chan struct{}
-	take    func(policy.Report) // delivers the report locally
-	send    func(ctx context.Context, addr string, body []byte) error
-	octets  prometheus.Counter // counts the bytes sent
+	recipients   func() []policy.Member // returns the nodes to send to
+	current      func() policy.Report
+	changed      <-chan struct{}
+	deliverLocal func(policy.Report) // delivers the report locally
+	send         func(ctx context.Context, addr string, body []byte) error
+	bytesSent    prometheus.Counter // counts the bytes sent
 
 	mu      sync.Mutex
 	sending map[string]bool // addresses with a send in flight; true if a newer report is waiting
@@ -83,21 +83,21 @@ func (r *reporter) Run(ctx context.Context) error {
 		case <-changed:
 			sent = true
 		}
-		octets, err := r.report(ctx)
+		size, err := r.sendCurrent(ctx)
 		if err != nil {
 			return err
 		}
-		if p := reportPeriod(octets); p != period {
+		if p := reportPeriod(size); p != period {
 			period = p
 			end.Reset(period)
 		}
 	}
 }
 
-// report sends the current report, and returns its size in bytes.
-func (r *reporter) report(ctx context.Context) (octets int, err error) {
-	report := r.table()
-	r.take(report)
+// sendCurrent sends the current report, and returns its size in bytes.
+func (r *reporter) sendCurrent(ctx context.Context) (size int, err error) {
+	report := r.current()
+	r.deliverLocal(report)
 	body, err := report.MarshalBinary()
 	if err != nil {
 		return 0, err
@@ -105,14 +105,14 @@ func (r *reporter) report(ctx context.Context) (octets int, err error) {
 	r.mu.Lock()
 	r.latest = body
 	r.mu.Unlock()
-	for _, m := range r.members() {
-		r.start(ctx, m.Cluster)
+	for _, m := range r.recipients() {
+		r.sendTo(ctx, m.Cluster)
 	}
 	return len(body), nil
 }
 
-// start sends the latest report to addr in the background. If a send is in flight, the report follows it.
-func (r *reporter) start(ctx context.Context, addr string) {
+// sendTo sends the latest report to addr in the background. If a send is in flight, the report follows it.
+func (r *reporter) sendTo(ctx context.Context, addr string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if _, busy := r.sending[addr]; busy {
@@ -126,7 +126,7 @@ func (r *reporter) start(ctx context.Context, addr string) {
 			body := r.latest
 			r.mu.Unlock()
 			limit, cancel := context.WithTimeout(ctx, maxReportPeriod)
-			r.octets.Add(float64(len(body)))
+			r.bytesSent.Add(float64(len(body)))
 			_ = r.send(limit, addr, body) // silence shows in the status, and the next report follows within a second
 			cancel()
 			r.mu.Lock()

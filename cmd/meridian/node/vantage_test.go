@@ -23,12 +23,12 @@ func TestReportsAtAConstantRate(t *testing.T) {
 		began := time.Now()
 		var opinions atomic.Int64
 		r := reporter{
-			octets:  reportOctets(prometheus.NewRegistry()),
-			members: func() []policy.Member { return []policy.Member{{Cluster: "peer"}} },
-			table: func() policy.Report {
+			bytesSent:  newBytesCounter(prometheus.NewRegistry()),
+			recipients: func() []policy.Member { return []policy.Member{{Cluster: "peer"}} },
+			current: func() policy.Report {
 				return policy.Report{Vantage: "m1", Opinions: make([]policy.Opinion, opinions.Load())}
 			},
-			changed: changed, take: func(policy.Report) {},
+			changed: changed, deliverLocal: func(policy.Report) {},
 			send: func(context.Context, string, []byte) error {
 				mu.Lock()
 				defer mu.Unlock()

@@ -14,25 +14,25 @@ import (
 // filePoll is how often watched files are checked for changes.
 const filePoll = 2 * time.Second
 
-// watched reloads a set of files when one of them changes. If the new content is invalid, it logs the error once and
+// fileWatcher reloads a set of files when one of them changes. If the new content is invalid, it logs the error once and
 // the old content stays in use.
-type watched struct {
-	what  string // for the log, such as "the geographic database"
-	files []string
-	load  func() (changed bool, err error)
-	log   *slog.Logger
+type fileWatcher struct {
+	description string // for the log, such as "the geographic database"
+	files       []string
+	load        func() (changed bool, err error)
+	log         *slog.Logger
 
 	seen []os.FileInfo // file information at the last load; nil for a missing file
 }
 
-// start loads the files for the first time. Only here is a missing or invalid file returned as an error.
-func (w *watched) start() error {
+// loadFirst loads the files for the first time. Only here is a missing or invalid file returned as an error.
+func (w *fileWatcher) loadFirst() error {
 	w.seen = w.stat()
 	_, err := w.load()
 	return err
 }
 
-func (w *watched) stat() []os.FileInfo {
+func (w *fileWatcher) stat() []os.FileInfo {
 	list := make([]os.FileInfo, len(w.files))
 	for i, f := range w.files {
 		list[i], _ = os.Stat(f) // load reports any error
@@ -41,8 +41,8 @@ func (w *watched) stat() []os.FileInfo {
 }
 
 // Run watches the files until ctx is done.
-func (w *watched) Run(ctx context.Context) error {
-	return every(ctx, filePoll, w.look)
+func (w *fileWatcher) Run(ctx context.Context) error {
+	return every(ctx, filePoll, w.reloadIfChanged)
 }
 
 // every calls do once per interval until ctx is done, aligned with the process's other periodic tasks. The first call
@@ -61,8 +61,8 @@ func every(ctx context.Context, interval time.Duration, do func()) error {
 	}
 }
 
-// look reloads the files if any has changed.
-func (w *watched) look() {
+// reloadIfChanged reloads the files if any has changed.
+func (w *fileWatcher) reloadIfChanged() {
 	now := w.stat()
 	if slices.EqualFunc(now, w.seen, sameFile) {
 		return
@@ -70,9 +70,9 @@ func (w *watched) look() {
 	w.seen = now
 	switch changed, err := w.load(); {
 	case err != nil:
-		w.log.Error(w.what+" cannot be read; keeping the previous version", "file", strings.Join(w.files, " "), "error", err)
+		w.log.Error(w.description+" cannot be read; keeping the previous version", "file", strings.Join(w.files, " "), "error", err)
 	case changed:
-		w.log.Info(w.what+" was reloaded", "file", strings.Join(w.files, " "))
+		w.log.Info(w.description+" was reloaded", "file", strings.Join(w.files, " "))
 	}
 }
 

@@ -15,12 +15,12 @@ import (
 // be elected, their new addresses cannot be committed. And a cluster that was recovered twice is two clusters, which
 // have no other contact.
 const (
-	lookEvery = time.Second // without a leader
-	ledEvery  = 5           // with a leader, only one poll in this many runs
+	discoveryInterval = time.Second // without a leader
+	pollsWithLeader   = 5           // with a leader, only one poll in this many runs
 )
 
-// whereabouts holds the results of polling cluster.join.
-type whereabouts struct {
+// peerDiscovery holds the results of polling cluster.join.
+type peerDiscovery struct {
 	mu    sync.Mutex
 	moved map[string]move // by member ID
 	rival map[string]bool // nodes of a diverged cluster; true after two polls, as a new member is not known everywhere at once
@@ -29,25 +29,25 @@ type whereabouts struct {
 // move is a member's recorded address, and the one at which it responds.
 type move struct{ from, to string }
 
-// found returns the address at which a member was found, or "".
-func (w *whereabouts) found(id string) string {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.moved[id].to
+// foundAddress returns the address at which a member was found, or "".
+func (d *peerDiscovery) foundAddress(id string) string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.moved[id].to
 }
 
-// where returns the address at which to reach a member that the state or Raft lists at addr.
-func (n *manager) where(id, addr string) string {
-	if to := n.met.found(id); to != "" {
+// addressOf returns the address at which to reach a member that the state or Raft lists at addr.
+func (member *manager) addressOf(id, addr string) string {
+	if to := member.discovery.foundAddress(id); to != "" {
 		return to
 	}
-	return recorded(n.state(), id, addr)
+	return recordedAddress(member.state(), id, addr)
 }
 
-// recorded returns addr, Raft's address for a member, unless the state gives that to another member, in which case it
+// recordedAddress returns addr, Raft's address for a member, unless the state gives that to another member, in which case it
 // returns the member's recorded address. Raft allows no duplicate addresses, so it cannot follow two members that swap
 // theirs.
-func recorded(s *policy.State, id, addr string) string {
+func recordedAddress(s *policy.State, id, addr string) string {
 	for other, m := range s.Members.All {
 		if other == id || m.Cluster != addr {
 			continue
@@ -59,97 +59,97 @@ func recorded(s *policy.State, id, addr string) string {
 	return addr
 }
 
-// note records the address at which a member responds.
-func (w *whereabouts) note(m policy.Member, at string) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.moved == nil {
-		w.moved = map[string]move{}
+// noteAddress records the address at which a member responds.
+func (d *peerDiscovery) noteAddress(m policy.Member, at string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.moved == nil {
+		d.moved = map[string]move{}
 	}
-	w.moved[m.ID] = move{m.Cluster, at}
+	d.moved[m.ID] = move{m.Cluster, at}
 }
 
-// settle forgets the moves that both the state and Raft have recorded.
-func (w *whereabouts) settle(s *policy.State, servers []raftstore.Server) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	maps.DeleteFunc(w.moved, func(id string, m move) bool {
+// forgetRecorded forgets the moves that both the state and Raft have recorded.
+func (d *peerDiscovery) forgetRecorded(s *policy.State, servers []raftstore.Server) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	maps.DeleteFunc(d.moved, func(id string, m move) bool {
 		record, ok := s.Members.Get(id)
-		return !ok || (record.Cluster != m.from || m.from == m.to) && slices.ContainsFunc(servers, func(r raftstore.Server) bool { return r.ID == id && recorded(s, id, r.Addr) == record.Cluster })
+		return !ok || (record.Cluster != m.from || m.from == m.to) && slices.ContainsFunc(servers, func(r raftstore.Server) bool { return r.ID == id && recordedAddress(s, id, r.Addr) == record.Cluster })
 	})
 }
 
-// amiss raises an alarm for each node that belongs to a diverged copy of this cluster.
-func (w *whereabouts) amiss(a *policy.Amiss) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for _, at := range slices.Sorted(maps.Keys(w.rival)) {
-		if w.rival[at] {
+// addAlarms raises an alarm for each node that belongs to a diverged copy of this cluster.
+func (d *peerDiscovery) addAlarms(a *policy.Amiss) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, at := range slices.Sorted(maps.Keys(d.rival)) {
+		if d.rival[at] {
 			a.Alarm("%s is in another cluster that was recovered from the same original, and the two have diverged. Keep one. "+
 				"Stop the other's nodes, and start each with an empty data directory, cluster.join and MERIDIAN_TOKEN", at)
 		}
 	}
 }
 
-// look polls the cluster.join addresses until ctx is done, to find members that have moved and to detect a split
+// runDiscovery polls the cluster.join addresses until ctx is done, to find members that have moved and to detect a split
 // cluster.
-func (n *manager) look(ctx context.Context) error {
-	looks := 0
-	return every(ctx, lookEvery, func() {
-		store := n.store.Load()
-		if store == nil || n.expelled() {
+func (member *manager) runDiscovery(ctx context.Context) error {
+	count := 0
+	return every(ctx, discoveryInterval, func() {
+		store := member.store.Load()
+		if store == nil || member.isRemoved() {
 			return
 		}
-		looks++
-		led := n.leaders.leaderless() == 0
-		if led {
-			n.met.settle(n.state(), store.Status().Servers)
+		count++
+		hasLeader := member.leaders.leaderless() == 0
+		if hasLeader {
+			member.discovery.forgetRecorded(member.state(), store.Status().Servers)
 		}
-		if led && looks%ledEvery != 0 {
+		if hasLeader && count%pollsWithLeader != 0 {
 			return
 		}
-		limit, cancel := context.WithTimeout(ctx, lookEvery)
+		limit, cancel := context.WithTimeout(ctx, discoveryInterval)
 		defer cancel()
 		rival := map[string]bool{}
-		var asking sync.WaitGroup
-		for _, addr := range n.cfg.Cluster.Join {
-			asking.Go(func() { n.meet(limit, addr, led, rival) })
+		var requests sync.WaitGroup
+		for _, addr := range member.config.Cluster.Join {
+			requests.Go(func() { member.pollAddress(limit, addr, hasLeader, rival) })
 		}
-		asking.Wait()
-		if !led {
-			_ = n.announce(limit) // tell them this node's address; the periodic announcement logs errors
+		requests.Wait()
+		if !hasLeader {
+			_ = member.announce(limit) // tell them this node's address; the periodic announcement logs errors
 			return
 		}
-		n.met.mu.Lock()
-		n.met.rival = rival
-		n.met.mu.Unlock()
+		member.discovery.mu.Lock()
+		member.discovery.rival = rival
+		member.discovery.mu.Unlock()
 	})
 }
 
-// meet asks the node at addr for its status, and records whether it has moved or belongs to a diverged cluster.
-func (n *manager) meet(ctx context.Context, addr string, led bool, rival map[string]bool) {
-	var told toldStatus
-	if err := n.peers.call(ctx, addr, "status", struct{}{}, &told); err != nil {
-		n.turnedAway(err, addr)
+// pollAddress asks the node at addr for its status, and records whether it has moved or belongs to a diverged cluster.
+func (m *manager) pollAddress(ctx context.Context, addr string, hasLeader bool, rival map[string]bool) {
+	var reply statusReply
+	if err := m.peers.call(ctx, addr, "status", struct{}{}, &reply); err != nil {
+		m.checkRemoved(err, addr)
 		return
 	}
-	s, id := n.state(), told.ID
-	m, known := s.Members.Get(id)
+	s, id := m.state(), reply.ID
+	member, known := s.Members.Get(id)
 	switch {
-	case id == "" || id == n.id.get():
-	case known && !led:
-		n.met.note(m, addr)
-	case known && m.Cluster != addr && !n.hears(id): // it may be unable to reach any node to announce itself
-		n.log.Info("a member answers at another address", "member", m.Node, "from", m.Cluster, "to", addr)
-		m.Cluster = addr
-		if err := n.record(ctx, m); err != nil {
-			n.log.Warn("could not record the new address; retrying", "member", m.Node, "error", err)
+	case id == "" || id == m.id.get():
+	case known && !hasLeader:
+		m.discovery.noteAddress(member, addr)
+	case known && member.Cluster != addr && !m.reportedRecently(id): // it may be unable to reach any node to announce itself
+		m.log.Info("a member answers at another address", "member", member.Node, "from", member.Cluster, "to", addr)
+		member.Cluster = addr
+		if err := m.commitRecord(ctx, member); err != nil {
+			m.log.Warn("could not record the new address; retrying", "member", member.Node, "error", err)
 		}
-	case !known && led && !s.Removed.Has(id) && s.Epoch > 1:
-		at := told.Node + " at " + addr
-		n.met.mu.Lock()
-		defer n.met.mu.Unlock()
-		_, again := n.met.rival[at]
+	case !known && hasLeader && !s.Removed.Has(id) && s.Epoch > 1:
+		at := reply.Node + " at " + addr
+		m.discovery.mu.Lock()
+		defer m.discovery.mu.Unlock()
+		_, again := m.discovery.rival[at]
 		rival[at] = again
 	}
 }

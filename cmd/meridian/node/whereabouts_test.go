@@ -10,21 +10,21 @@ import (
 
 // All nodes change addresses at once, and two swap theirs. They find each other through cluster.join, and lose no data.
 func TestAllHaveMoved(t *testing.T) {
-	nodes, cfgs, stops := threeNodes(t)
-	last := changes(t, nodes[0], 5)
+	nodes, cfgs, stops := startThreeNodes(t)
+	last := commitChanges(t, nodes[0], 5)
 	for i := len(stops) - 1; i >= 0; i-- {
 		stops[i]()
 	}
 	was := []string{cfgs[0].Cluster.Listen, cfgs[1].Cluster.Listen, cfgs[2].Cluster.Listen}
 	for i := range cfgs {
-		cfgs[i].Cluster.Listen, cfgs[i].Cluster.Advertise, cfgs[i].Cluster.Bootstrap = free(t), "", false
+		cfgs[i].Cluster.Listen, cfgs[i].Cluster.Advertise, cfgs[i].Cluster.Bootstrap = freeAddr(t), "", false
 	}
 	cfgs[1].Cluster.Listen, cfgs[2].Cluster.Listen = was[2], was[1] // two swap theirs
 	for i := range cfgs {
 		cfgs[i].Cluster.Join = []string{cfgs[0].Cluster.Listen} // the minimum that can work: the first node knows no other address
 	}
 	for i := range cfgs {
-		nodes[i], _ = runsAgain(t, cfgs[i])
+		nodes[i], _ = restartNode(t, cfgs[i])
 	}
 	for i, n := range nodes {
 		eventually(t, "it is ready, and all are recorded where they are", func() bool {
@@ -35,12 +35,12 @@ func TestAllHaveMoved(t *testing.T) {
 			}
 			return n.Ready() == nil && n.State().Index > last
 		})
-		changes(t, nodes[i], 1)
+		commitChanges(t, nodes[i], 1)
 	}
 	eventually(t, "the moves are settled", func() bool {
 		for _, n := range nodes {
 			for id := range n.State().Members.All {
-				if n.members.where(id, "") != "" { // it still overrides the address
+				if n.members.addressOf(id, "") != "" { // it still overrides the address
 					return false
 				}
 			}
@@ -50,7 +50,7 @@ func TestAllHaveMoved(t *testing.T) {
 }
 
 // A move is remembered until both the state and Raft have it.
-func TestSettledMoves(t *testing.T) {
+func TestRecordedMovesAreForgotten(t *testing.T) {
 	record := func(addr string) *policy.State {
 		s := policy.NewState()
 		s.Members.Set("m", policy.Member{ID: "m", Cluster: addr})
@@ -69,9 +69,9 @@ func TestSettledMoves(t *testing.T) {
 		{"Raft had not when it was found", move{"new", "new"}, "new", "old", "new"},
 		{"and then it had", move{"new", "new"}, "new", "new", ""},
 	} {
-		w := whereabouts{moved: map[string]move{"m": c.move}}
-		w.settle(record(c.record), []raftstore.Server{{ID: "m", Addr: c.server}})
-		if got := w.found("m"); got != c.want {
+		w := peerDiscovery{moved: map[string]move{"m": c.move}}
+		w.forgetRecorded(record(c.record), []raftstore.Server{{ID: "m", Addr: c.server}})
+		if got := w.foundAddress("m"); got != c.want {
 			t.Errorf("%s: it is found at %q, not at %q", c.what, got, c.want)
 		}
 	}
@@ -80,21 +80,21 @@ func TestSettledMoves(t *testing.T) {
 // Two nodes of one cluster are each recovered. They stay separate, and the one that can reach the other raises an
 // alarm.
 func TestRecoveredTwice(t *testing.T) {
-	nodes, cfgs, stops := threeNodes(t)
-	changes(t, nodes[0], 3)
+	nodes, cfgs, stops := startThreeNodes(t)
+	commitChanges(t, nodes[0], 3)
 	for i := len(stops) - 1; i >= 0; i-- {
 		stops[i]()
 	}
-	recovers(t, cfgs[0])
-	recovers(t, cfgs[1])
+	recoverCluster(t, cfgs[0])
+	recoverCluster(t, cfgs[1])
 	var two []*Node
 	for i := range 2 {
-		n, _ := runsAgain(t, cfgs[i])
+		n, _ := restartNode(t, cfgs[i])
 		two = append(two, n)
 	}
 	for i, n := range two {
 		eventually(t, "it is ready", func() bool { return n.Ready() == nil })
-		changes(t, n, 4+i)
+		commitChanges(t, n, 4+i)
 	}
 	eventually(t, "the second says that there is another cluster", func() bool {
 		return strings.Contains(strings.Join(two[1].Cluster(t.Context()).Warnings, "\n"), "ns1 at "+cfgs[0].Cluster.Listen+" is in another cluster")

@@ -14,64 +14,64 @@ import (
 const (
 	keepDepartures = 1000        // the latest departures are kept, however old
 	maxDepartures  = 10_000      // the most that are kept while resolvers may hold them
-	pruneEvery     = time.Second // unless the list is full
+	pruneInterval  = time.Second // unless the list is full
 
-	knowWithin = 250 * time.Millisecond // the longest wait for the departures of a change that was just published
+	recordTimeout = 250 * time.Millisecond // the longest wait for the departures of a change that was just published
 )
 
-// departed records that an endpoint left the answers of a service on this node. Its times include the monotonic clock,
+// departureEntry records that an endpoint left the answers of a service on this node. Its times include the monotonic clock,
 // so setting the wall clock does not move them.
-type departed struct {
+type departureEntry struct {
 	service, endpoint string
 	cause, by         string
 	index             uint64
 	decided           int64     // by the state's clock; 0 if unknown
 	applied           time.Time // when this node applied the change; zero if unknown
-	left              time.Time // when the last worker stopped serving the endpoint
+	leftAt            time.Time // when the last worker stopped serving the endpoint
 	ttl               uint32    // the TTL that determined until
 	until             time.Time // when caches expire it, not counting policy.WindowSlack
-	last              time.Time // the last answer that named it; zero if none is known
-	stays             bool      // it is still served, but with a lower TTL
-	// others lists further services that it left, if there are too many to track one by one.
-	others []snapshot.Place
+	lastAnswer        time.Time // the last answer that named it; zero if none is known
+	stillServed       bool      // it is still served, but with a lower TTL
+	// moreServices lists further services that it left, if there are too many to track one by one.
+	moreServices []snapshot.Place
 }
 
 // tracker records which endpoints left this node's answers, and until when resolvers may cache them. Its cost is
 // proportional to the difference between two snapshots.
 type tracker struct {
-	now func() time.Time
-	led ledLog // distinguishes removals without a leader from those of the whole cluster
+	now     func() time.Time
+	leaders leaderLog // distinguishes removals without a leader from those of the whole cluster
 
-	mu      sync.Mutex
-	list    []departed // in order of departure
-	dropped departed   // the longest-lived of the entries that did not fit in list
-	at      policy.Position
-	knew    chan struct{}      // closed when at changes
-	settled *snapshot.Snapshot // the latest snapshot whose predecessors are all out of use
-	entries int                // counts changes to list, so that the file knows when to sync
-	pruned  time.Time
-	ring    func()
+	mu       sync.Mutex
+	list     []departureEntry // in order of departure
+	dropped  departureEntry   // the longest-lived of the entries that did not fit in list
+	at       policy.Position
+	advanced chan struct{}      // closed when at changes
+	settled  *snapshot.Snapshot // the latest snapshot whose predecessors are all out of use
+	changes  int                // counts changes to list, so that the file knows when to sync
+	pruned   time.Time
+	onChange func()
 }
 
 // newTracker returns an empty tracker that reads the time from now.
 func newTracker(now func() time.Time) *tracker {
-	return &tracker{now: now, ring: func() {}, knew: make(chan struct{})}
+	return &tracker{now: now, onChange: func() {}, advanced: make(chan struct{})}
 }
 
 // noteLeader records whether the node has a leader from now on.
-func (t *tracker) noteLeader(hasLeader bool) { t.led.note(hasLeader, time.Now()) }
+func (t *tracker) noteLeader(hasLeader bool) { t.leaders.record(hasLeader, time.Now()) }
 
-// leaving describes the replacement of one snapshot by the next, once the old one is out of use.
-type leaving struct {
-	old, next *snapshot.Snapshot // old is nil for the first snapshot
-	applied   time.Time
-	left      time.Time                                                      // when old went out of use; zero means now
-	last      func(service int32, yield func(endpoint string, at time.Time)) // yields when old last served each endpoint
+// swap describes the replacement of one snapshot by the next, once the old one is out of use.
+type swap struct {
+	old, next   *snapshot.Snapshot // old is nil for the first snapshot
+	applied     time.Time
+	unusedAt    time.Time                                                      // when old went out of use; zero means now
+	lastAnswers func(service int32, yield func(endpoint string, at time.Time)) // yields when old last served each endpoint
 }
 
-// lastGiven returns when the old snapshot last served an endpoint for a service, or the zero time.
-func (l *leaving) lastGiven(service int32, endpoint string) (last time.Time) {
-	l.last(service, func(given string, at time.Time) {
+// lastAnswer returns when the old snapshot last served an endpoint for a service, or the zero time.
+func (l *swap) lastAnswer(service int32, endpoint string) (last time.Time) {
+	l.lastAnswers(service, func(given string, at time.Time) {
 		if given == endpoint {
 			last = later(last, at)
 		}
@@ -79,16 +79,16 @@ func (l *leaving) lastGiven(service int32, endpoint string) (last time.Time) {
 	return last
 }
 
-// see records the departures and lowered TTLs of a swap, and returns the departures.
-func (t *tracker) see(l leaving) (gone []departed) {
+// record records the departures and lowered TTLs of a swap, and returns the departures.
+func (t *tracker) record(l swap) (gone []departureEntry) {
 	now := t.now()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.at, t.settled = l.next.Position, l.next
-	defer t.ring()
-	close(t.knew)
-	t.knew = make(chan struct{})
-	left := l.left
+	defer t.onChange()
+	close(t.advanced)
+	t.advanced = make(chan struct{})
+	left := l.unusedAt
 	if left.IsZero() {
 		left = now
 	}
@@ -96,24 +96,24 @@ func (t *tracker) see(l leaving) (gone []departed) {
 		return nil
 	}
 	list := l.next.Left(l.old)
-	before, room := t.longest(list), maxDepartures
+	before, space := t.longestCached(list), maxDepartures
 	for _, d := range list {
-		e := departed{
-			endpoint: d.Endpoint, index: l.next.Position.Index, applied: l.applied, left: left,
-			ttl: d.TTL, until: left.Add(time.Duration(d.TTL) * time.Second), stays: d.Stays,
+		e := departureEntry{
+			endpoint: d.Endpoint, index: l.next.Position.Index, applied: l.applied, leftAt: left,
+			ttl: d.TTL, until: left.Add(time.Duration(d.TTL) * time.Second), stillServed: d.Stays,
 		}
 		if !d.Stays {
-			e.cause, e.by, e.decided = causeOf(l.old, l.next, d.Services[0].ID, d.Endpoint)
+			e.cause, e.by, e.decided = departureCause(l.old, l.next, d.Services[0].ID, d.Endpoint)
 		}
-		n := min(len(d.Services), room)
-		room -= n
+		n := min(len(d.Services), space)
+		space -= n
 		if !d.Stays {
 			gone = slices.Grow(gone, n+1)
 		}
 		for _, svc := range d.Services[:n] {
 			e.service = svc.ID
 			if !d.Stays {
-				e.last = l.lastGiven(svc.At, d.Endpoint)
+				e.lastAnswer = l.lastAnswer(svc.At, d.Endpoint)
 			}
 			t.add(e, before)
 			if !d.Stays {
@@ -123,12 +123,12 @@ func (t *tracker) see(l leaving) (gone []departed) {
 		if n == len(d.Services) {
 			continue
 		}
-		e.service, e.last = d.Services[n].ID, time.Time{}
+		e.service, e.lastAnswer = d.Services[n].ID, time.Time{}
 		if e.until.After(t.dropped.until) {
 			t.dropped = e
 		}
 		if !d.Stays {
-			e.others = d.Services[n+1:]
+			e.moreServices = d.Services[n+1:]
 			gone = append(gone, e)
 		}
 	}
@@ -136,9 +136,9 @@ func (t *tracker) see(l leaving) (gone []departed) {
 	return gone
 }
 
-// longest returns, by service and endpoint, the position of the entry that resolvers may cache longest. It considers
+// longestCached returns, by service and endpoint, the position of the entry that resolvers may cache longest. It considers
 // only the endpoints in leaving.
-func (t *tracker) longest(leaving []snapshot.Departure) map[[2]string]int {
+func (t *tracker) longestCached(leaving []snapshot.Departure) map[[2]string]int {
 	if len(leaving) == 0 {
 		return nil
 	}
@@ -146,7 +146,7 @@ func (t *tracker) longest(leaving []snapshot.Departure) map[[2]string]int {
 	for _, d := range leaving {
 		endpoints[d.Endpoint] = true
 	}
-	for i := range t.about(endpoints) {
+	for i := range t.entriesOf(endpoints) {
 		key := [2]string{t.list[i].service, t.list[i].endpoint}
 		if at, ok := by[key]; !ok || t.list[i].until.After(t.list[at].until) {
 			by[key] = i
@@ -155,9 +155,9 @@ func (t *tracker) longest(leaving []snapshot.Departure) map[[2]string]int {
 	return by
 }
 
-// about yields the positions of the entries for some endpoints. Consecutive entries for one endpoint share a map
+// entriesOf yields the positions of the entries for some endpoints. Consecutive entries for one endpoint share a map
 // lookup.
-func (t *tracker) about(endpoints map[string]bool) iter.Seq[int] {
+func (t *tracker) entriesOf(endpoints map[string]bool) iter.Seq[int] {
 	return func(yield func(int) bool) {
 		wanted := false
 		for i := range t.list {
@@ -172,17 +172,17 @@ func (t *tracker) about(endpoints map[string]bool) iter.Seq[int] {
 }
 
 // add appends a departure, extending it if resolvers may still cache an earlier answer with a longer TTL.
-func (t *tracker) add(e departed, before map[[2]string]int) {
+func (t *tracker) add(e departureEntry, before map[[2]string]int) {
 	if at, ok := before[[2]string{e.service, e.endpoint}]; ok && t.list[at].until.After(e.until) {
 		e.until, e.ttl = t.list[at].until, t.list[at].ttl
 	}
 	t.list = append(t.list, e)
-	t.entries++
+	t.changes++
 }
 
 // prune drops expired entries that are not among the latest, and enforces the size limit.
 func (t *tracker) prune(now time.Time) {
-	if len(t.list) <= keepDepartures || len(t.list) <= maxDepartures && now.Sub(t.pruned) < pruneEvery {
+	if len(t.list) <= keepDepartures || len(t.list) <= maxDepartures && now.Sub(t.pruned) < pruneInterval {
 		return
 	}
 	t.pruned = now
@@ -208,9 +208,9 @@ func (t *tracker) prune(now time.Time) {
 	}
 }
 
-// cover assumes that the previous process served every endpoint of every service in s until now, with the service's
+// assumeAllServed assumes that the previous process served every endpoint of every service in s until now, with the service's
 // largest TTL. It skips the endpoints that the snapshot now, which may be nil, still serves.
-func (t *tracker) cover(s *policy.State, now *snapshot.Snapshot) {
+func (t *tracker) assumeAllServed(s *policy.State, now *snapshot.Snapshot) {
 	at := t.now()
 	served := map[[2]string]bool{}
 	if now != nil {
@@ -229,19 +229,19 @@ func (t *tracker) cover(s *policy.State, now *snapshot.Snapshot) {
 				e := policy.EndpointID(name, pool.Spec.Endpoints[i].Name)
 				if !served[[2]string{id, e}] {
 					served[[2]string{id, e}] = true // a service may use a pool twice
-					t.list = append(t.list, departed{
-						service: id, endpoint: e, cause: policy.LeftRestart, index: s.Index, left: at, ttl: ttl, until: at.Add(time.Duration(ttl) * time.Second),
+					t.list = append(t.list, departureEntry{
+						service: id, endpoint: e, cause: policy.LeftRestart, index: s.Index, leftAt: at, ttl: ttl, until: at.Add(time.Duration(ttl) * time.Second),
 					})
 				}
 			}
 		}
 	}
-	t.entries++
+	t.changes++
 	t.prune(at)
 }
 
-// held summarizes how long resolvers may cache a set of endpoints.
-type held struct {
+// cacheStatus summarizes how long resolvers may cache a set of endpoints.
+type cacheStatus struct {
 	ttl     uint32
 	until   time.Time // zero if none was ever served
 	left    time.Time // the latest of their first departures at or after the given index
@@ -250,13 +250,13 @@ type held struct {
 	served  map[string]bool // those that are served, or were until a moment ago
 }
 
-// knows waits briefly for the departures of the change at index to be recorded, and reports whether they are.
-func (t *tracker) knows(ctx context.Context, index uint64) bool {
-	ctx, cancel := context.WithTimeout(ctx, knowWithin)
+// awaitIndex waits briefly for the departures of the change at index to be recorded, and reports whether they are.
+func (t *tracker) awaitIndex(ctx context.Context, index uint64) bool {
+	ctx, cancel := context.WithTimeout(ctx, recordTimeout)
 	defer cancel()
 	for {
 		t.mu.Lock()
-		at, knew := t.at.Index, t.knew
+		at, knew := t.at.Index, t.advanced
 		t.mu.Unlock()
 		if at >= index {
 			return true
@@ -269,18 +269,18 @@ func (t *tracker) knows(ctx context.Context, index uint64) bool {
 	}
 }
 
-// held returns how long resolvers may cache endpoints for the services with the given IDs, or for all if there are
+// cachedUntil returns how long resolvers may cache endpoints for the services with the given IDs, or for all if there are
 // none.
-func (t *tracker) held(endpoints map[string]bool, services []string, index uint64) held {
-	return t.heldBeside(nil, endpoints, services, index)
+func (t *tracker) cachedUntil(endpoints map[string]bool, services []string, index uint64) cacheStatus {
+	return t.cachedUntilExcept(nil, endpoints, services, index)
 }
 
-// heldBeside returns how long resolvers may cache endpoints. It ignores what the snapshot seen is serving, which the
+// cachedUntilExcept returns how long resolvers may cache endpoints. It ignores what the snapshot seen is serving, which the
 // caller checks itself.
-func (t *tracker) heldBeside(seen *snapshot.Snapshot, endpoints map[string]bool, services []string, index uint64) (h held) {
+func (t *tracker) cachedUntilExcept(seen *snapshot.Snapshot, endpoints map[string]bool, services []string, index uint64) (h cacheStatus) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	now, of := t.now(), of(services)
+	now, of := t.now(), serviceFilter(services)
 	h.served = map[string]bool{}
 	if t.settled != nil && t.settled != seen {
 		t.settled.Serving(endpoints, func(_ int32, service, endpoint string, ttl uint32) {
@@ -291,7 +291,7 @@ func (t *tracker) heldBeside(seen *snapshot.Snapshot, endpoints map[string]bool,
 		})
 	}
 	first := map[[2]string]bool{}
-	for i := range t.about(endpoints) {
+	for i := range t.entriesOf(endpoints) {
 		e := &t.list[i]
 		if !of(e.service) {
 			continue
@@ -304,13 +304,13 @@ func (t *tracker) heldBeside(seen *snapshot.Snapshot, endpoints map[string]bool,
 			h.until = e.until
 		}
 		h.ttl = max(h.ttl, e.ttl)
-		if e.last.After(h.last) {
-			h.last = e.last
+		if e.lastAnswer.After(h.last) {
+			h.last = e.lastAnswer
 		}
-		if pair := [2]string{e.service, e.endpoint}; !e.stays && e.index >= index && !first[pair] {
+		if pair := [2]string{e.service, e.endpoint}; !e.stillServed && e.index >= index && !first[pair] {
 			first[pair] = true
-			if e.left.After(h.left) {
-				h.left, h.applied = e.left, e.applied
+			if e.leftAt.After(h.left) {
+				h.left, h.applied = e.leftAt, e.applied
 			}
 		}
 	}
@@ -320,8 +320,8 @@ func (t *tracker) heldBeside(seen *snapshot.Snapshot, endpoints map[string]bool,
 	return h
 }
 
-// by returns the endpoints that left the answers because of the given controls.
-func (t *tracker) by(controls []string) (endpoints []string) {
+// removedBy returns the endpoints that left the answers because of the given controls.
+func (t *tracker) removedBy(controls []string) (endpoints []string) {
 	if len(controls) == 0 {
 		return nil
 	}
@@ -335,8 +335,8 @@ func (t *tracker) by(controls []string) (endpoints []string) {
 	return endpoints
 }
 
-// of returns a function that reports whether a service is in services. An empty list matches all.
-func of(services []string) func(service string) bool {
+// serviceFilter returns a function that reports whether a service is in services. An empty list matches all.
+func serviceFilter(services []string) func(service string) bool {
 	in := make(map[string]bool, len(services))
 	for _, id := range services {
 		in[id] = true
@@ -345,18 +345,18 @@ func of(services []string) func(service string) bool {
 }
 
 // latest returns the latest departures, oldest first.
-func (t *tracker) latest() []departed {
-	list := slices.AppendSeq(make([]departed, 0, keepDepartures), t.newestFirst)
+func (t *tracker) latest() []departureEntry {
+	list := slices.AppendSeq(make([]departureEntry, 0, keepDepartures), t.newestFirst)
 	slices.Reverse(list)
 	return list
 }
 
 // newestFirst yields the latest departures, newest first, while holding the lock.
-func (t *tracker) newestFirst(yield func(departed) bool) {
+func (t *tracker) newestFirst(yield func(departureEntry) bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for i, n := len(t.list)-1, 0; i >= 0 && n < keepDepartures; i-- {
-		if e := &t.list[i]; !e.stays && e.cause != policy.LeftRestart {
+		if e := &t.list[i]; !e.stillServed && e.cause != policy.LeftRestart {
 			if n++; !yield(*e) {
 				return
 			}

@@ -26,8 +26,8 @@ type failer interface {
 	Fatal(args ...any)
 }
 
-// answering feeds a tracker with published states, on a fake clock.
-type answering struct {
+// trackerFixture feeds a tracker with published states, on a fake clock.
+type trackerFixture struct {
 	t       failer
 	now     time.Time
 	tracker *tracker
@@ -36,44 +36,44 @@ type answering struct {
 	given   time.Time // time of the last answer that named endpoint a
 }
 
-func newAnswering(t failer) *answering {
-	w := &answering{t: t, now: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}
+func newTrackerFixture(t failer) *trackerFixture {
+	w := &trackerFixture{t: t, now: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}
 	w.tracker = newTracker(func() time.Time { return w.now })
 	return w
 }
 
-// put publishes a state, and returns its departures.
-func (w *answering) put(s *policy.State) []departed {
+// publish publishes a state, and returns its departures.
+func (w *trackerFixture) publish(s *policy.State) []departureEntry {
 	w.t.Helper()
 	if w.state != nil && s.Index <= w.state.Index {
-		s = at(s, w.state.Index+1)
+		s = atIndex(s, w.state.Index+1)
 	}
 	next, err := snapshot.Compile(w.snap, s, snapshot.Local{})
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	l := leaving{old: w.snap, next: next, last: func(_ int32, yield func(string, time.Time)) {
+	l := swap{old: w.snap, next: next, lastAnswers: func(_ int32, yield func(string, time.Time)) {
 		if !w.given.IsZero() {
 			yield(epA, w.given)
 		}
 	}}
 	w.snap, w.state = next, s
-	return w.tracker.see(l)
+	return w.tracker.record(l)
 }
 
-func (w *answering) pass(d time.Duration) { w.now = w.now.Add(d) }
+func (w *trackerFixture) advance(d time.Duration) { w.now = w.now.Add(d) }
 
-// open returns the time left in an endpoint's window, without the slack. It returns the maximum if the endpoint is
+// timeLeft returns the time left in an endpoint's window, without the slack. It returns the maximum if the endpoint is
 // served.
-func (w *answering) open(endpoint string) time.Duration {
-	h := w.tracker.held(map[string]bool{endpoint: true}, nil, 0)
+func (w *trackerFixture) timeLeft(endpoint string) time.Duration {
+	h := w.tracker.cachedUntil(map[string]bool{endpoint: true}, nil, 0)
 	if h.served[endpoint] {
 		return math.MaxInt64
 	}
 	return h.until.Sub(w.now)
 }
 
-func drained(s *policy.State, id string, endpoints ...string) *policy.State {
+func withDrain(s *policy.State, id string, endpoints ...string) *policy.State {
 	s = s.Clone()
 	for _, e := range endpoints {
 		s.Controls.Set(id, policy.Control{ID: id, Target: e, Action: policy.Drain, CreatedAt: s.Clock + 5})
@@ -81,14 +81,14 @@ func drained(s *policy.State, id string, endpoints ...string) *policy.State {
 	return s
 }
 
-func lifted(s *policy.State, id string) *policy.State {
+func withoutControl(s *policy.State, id string) *policy.State {
 	s = s.Clone()
 	s.Controls.Delete(id)
 	return s
 }
 
-// ttl returns a copy of s in which the service has a TTL of n seconds.
-func ttl(s *policy.State, n uint32) *policy.State {
+// withTTL returns a copy of s in which the service has a TTL of n seconds.
+func withTTL(s *policy.State, n uint32) *policy.State {
 	s = s.Clone()
 	o, _ := s.Services.Get(www)
 	o.Spec.TTL, o.Rev = &policy.TTL{Min: policy.Seconds(n), Max: policy.Seconds(n)}, o.Rev+1
@@ -98,36 +98,36 @@ func ttl(s *policy.State, n uint32) *policy.State {
 
 // allUp returns a state in which all endpoints are up, and the TTL is 30 seconds.
 func allUp() *policy.State {
-	return ttl(judged(stateWith(1), map[string]policy.Status{"web/a@tcp": policy.Up, "web/b@tcp": policy.Up, "web/c@tcp": policy.Up}), 30)
+	return withTTL(withVerdicts(newTestState(1), map[string]policy.Status{"web/a@tcp": policy.Up, "web/b@tcp": policy.Up, "web/c@tcp": policy.Up}), 30)
 }
 
-func TestWhatLeavesCountsForItsTTL(t *testing.T) {
-	w := newAnswering(t)
+func TestDepartureIsCachedForItsTTL(t *testing.T) {
+	w := newTrackerFixture(t)
 	s := allUp()
-	w.put(s)
+	w.publish(s)
 	w.given = w.now
-	w.pass(10 * time.Second)
-	gone := w.put(drained(s, "c11", epA))
+	w.advance(10 * time.Second)
+	gone := w.publish(withDrain(s, "c11", epA))
 	if len(gone) != 1 || gone[0].endpoint != epA || gone[0].service != www || gone[0].cause != "drain" || gone[0].by != "control/c11" || gone[0].ttl != 30 ||
-		gone[0].index != 11 || gone[0].decided != s.Clock+5 || !gone[0].last.Equal(w.given) {
+		gone[0].index != 11 || gone[0].decided != s.Clock+5 || !gone[0].lastAnswer.Equal(w.given) {
 		t.Fatalf("what left is %+v", gone)
 	}
-	w.pass(29 * time.Second)
-	if left := w.open(epA); left != time.Second {
+	w.advance(29 * time.Second)
+	if left := w.timeLeft(epA); left != time.Second {
 		t.Errorf("the window is open for %v, not 1 s", left)
 	}
-	if w.open(epB) != math.MaxInt64 {
+	if w.timeLeft(epB) != math.MaxInt64 {
 		t.Error("b is not answered by")
 	}
 }
 
-func TestCausesOfLeaving(t *testing.T) {
+func TestDepartureCauses(t *testing.T) {
 	up := allUp()
 	spec := up.Clone()
 	o, _ := spec.Pools.Get("web")
 	o.Rev, o.Spec.Endpoints = 2, o.Spec.Endpoints[1:]
 	spec.Pools.Set("web", o)
-	down := judged(up, map[string]policy.Status{"web/a@tcp": policy.Down})
+	down := withVerdicts(up, map[string]policy.Status{"web/a@tcp": policy.Down})
 	v, _ := down.Verdicts.Get("web/a@tcp")
 	v.Since = 77
 	down.Verdicts.Set("web/a@tcp", v)
@@ -139,11 +139,11 @@ func TestCausesOfLeaving(t *testing.T) {
 	}{
 		{"a verdict", down, policy.LeftVerdict, 77},
 		{"the document", spec, policy.LeftConfiguration, up.Clock},
-		{"a drain of what is down too", drained(down, "c9", epA), "drain", up.Clock + 5},
+		{"a drain of what is down too", withDrain(down, "c9", epA), "drain", up.Clock + 5},
 	} {
-		w := newAnswering(t)
-		w.put(up)
-		gone := w.put(c.next)
+		w := newTrackerFixture(t)
+		w.publish(up)
+		gone := w.publish(c.next)
 		if len(gone) != 1 || gone[0].cause != c.cause || gone[0].decided != c.decided {
 			t.Errorf("%s: %+v", c.what, gone)
 		}
@@ -151,121 +151,121 @@ func TestCausesOfLeaving(t *testing.T) {
 }
 
 // A TTL that was lowered before the drain leaves resolvers with the longer one.
-func TestALoweredTTLCountsOn(t *testing.T) {
-	w := newAnswering(t)
-	s := ttl(allUp(), 300)
-	w.put(s)
-	s = ttl(s, 30)
-	if gone := w.put(s); len(gone) != 0 {
+func TestEarlierLongerTTLStillCounts(t *testing.T) {
+	w := newTrackerFixture(t)
+	s := withTTL(allUp(), 300)
+	w.publish(s)
+	s = withTTL(s, 30)
+	if gone := w.publish(s); len(gone) != 0 {
 		t.Errorf("a lower TTL takes %v out", gone)
 	}
-	w.pass(100 * time.Second)
-	w.put(drained(s, "c11", epA))
-	if left := w.open(epA); left != 200*time.Second {
+	w.advance(100 * time.Second)
+	w.publish(withDrain(s, "c11", epA))
+	if left := w.timeLeft(epA); left != 200*time.Second {
 		t.Errorf("the window is open for %v, not the 200 s that the TTL before leaves", left)
 	}
-	w.pass(170 * time.Second)
-	if left := w.open(epA); left != 30*time.Second {
+	w.advance(170 * time.Second)
+	if left := w.timeLeft(epA); left != 30*time.Second {
 		t.Errorf("the window is open for %v, not 30 s", left)
 	}
 }
 
 // An endpoint that is served again has no window, and gets a new one when it next leaves.
-func TestWhatIsServedAgainIsNotClosed(t *testing.T) {
-	w := newAnswering(t)
+func TestEndpointServedAgainHasNoWindow(t *testing.T) {
+	w := newTrackerFixture(t)
 	s := allUp()
-	w.put(s)
-	w.put(drained(s, "c11", epA))
-	w.pass(10 * time.Second)
-	w.put(s)
-	if w.open(epA) != math.MaxInt64 {
+	w.publish(s)
+	w.publish(withDrain(s, "c11", epA))
+	w.advance(10 * time.Second)
+	w.publish(s)
+	if w.timeLeft(epA) != math.MaxInt64 {
 		t.Error("a window of what is answered is about to close")
 	}
-	w.pass(time.Hour)
-	w.put(drained(s, "c13", epA))
-	if left := w.open(epA); left != 30*time.Second {
+	w.advance(time.Hour)
+	w.publish(withDrain(s, "c13", epA))
+	if left := w.timeLeft(epA); left != 30*time.Second {
 		t.Errorf("the window is open for %v", left)
 	}
 	// With everything drained, the endpoints are still served (tier 3).
 	all := s.Clone()
 	all.Controls.Set("c14", policy.Control{ID: "c14", Target: "pool/web", Action: policy.Drain, CreatedAt: 9})
-	w.put(all)
-	if h := w.tracker.held(map[string]bool{epA: true}, nil, 14); !h.served[epA] {
+	w.publish(all)
+	if h := w.tracker.cachedUntil(map[string]bool{epA: true}, nil, 14); !h.served[epA] {
 		t.Error("nobody says that a drained endpoint is answered because nothing else is left")
 	}
 }
 
-// keeper returns a store for the fixture's tracker in dir, on a machine with the given boot ID.
-func (w *answering) keeper(dir, boot string) *windowKeeper {
+// newStore returns a store for the fixture's tracker in dir, on a machine with the given boot ID.
+func (w *trackerFixture) newStore(dir, boot string) *windowStore {
 	began := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	return newWindowKeeper(w.tracker, dir, func() (string, time.Duration) { return boot, w.now.Sub(began) }, quiet())
+	return newWindowStore(w.tracker, dir, func() (string, time.Duration) { return boot, w.now.Sub(began) }, discardLog())
 }
 
-// again returns the fixture after a restart that took the given time.
-func (w *answering) again(dir, boot string, took time.Duration, journal *policy.State) *answering {
+// afterRestart returns the fixture after a restart that took the given time.
+func (w *trackerFixture) afterRestart(dir, boot string, took time.Duration, journal *policy.State) *trackerFixture {
 	w.t.Helper()
-	r := newAnswering(w.t)
+	r := newTrackerFixture(w.t)
 	r.now = w.now.Add(took)
-	k := r.keeper(dir, boot)
+	k := r.newStore(dir, boot)
 	first, err := snapshot.Compile(nil, journal, snapshot.Local{})
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	k.begin(journal, first)
-	r.put(journal)
+	k.accountForRestart(journal, first)
+	r.publish(journal)
 	return r
 }
 
 func TestWindowsOutliveTheProcess(t *testing.T) {
 	up := allUp()
-	gone := at(drained(up, "c11", epA), 11)
-	start := func(t *testing.T) (*answering, *windowKeeper, string) {
-		w := newAnswering(t)
+	gone := atIndex(withDrain(up, "c11", epA), 11)
+	start := func(t *testing.T) (*trackerFixture, *windowStore, string) {
+		w := newTrackerFixture(t)
 		dir := t.TempDir()
-		k := w.keeper(dir, "boot-1")
-		k.begin(nil, nil)
-		w.put(at(up, 10))
+		k := w.newStore(dir, "boot-1")
+		k.accountForRestart(nil, nil)
+		w.publish(atIndex(up, 10))
 		k.save()
 		return w, k, dir
 	}
 	t.Run("what the file has goes on", func(t *testing.T) {
 		w, k, dir := start(t)
-		w.put(gone)
-		w.pass(5 * time.Second)
+		w.publish(gone)
+		w.advance(5 * time.Second)
 		k.save()
-		r := w.again(dir, "boot-1", 10*time.Second, gone)
-		if left := r.open(epA); left != 15*time.Second {
+		r := w.afterRestart(dir, "boot-1", 10*time.Second, gone)
+		if left := r.timeLeft(epA); left != 15*time.Second {
 			t.Errorf("the window is open for %v, not 15 s", left)
 		}
-		if l := r.tracker.latest(); len(l) != 1 || l[0].cause != "drain" || !l[0].left.Equal(w.now.Add(-5*time.Second)) {
+		if l := r.tracker.latest(); len(l) != 1 || l[0].cause != "drain" || !l[0].leftAt.Equal(w.now.Add(-5*time.Second)) {
 			t.Errorf("it tells of %+v", l)
 		}
 	})
 	t.Run("after another boot nobody knows how long it took", func(t *testing.T) {
 		w, k, dir := start(t)
-		w.put(gone)
+		w.publish(gone)
 		k.save()
-		if left := w.again(dir, "boot-2", time.Hour, gone).open(epA); left != 30*time.Second {
+		if left := w.afterRestart(dir, "boot-2", time.Hour, gone).timeLeft(epA); left != 30*time.Second {
 			t.Errorf("the window is open for %v, not 30 s from the start", left)
 		}
 	})
 	t.Run("killed between publication and file", func(t *testing.T) {
 		w, _, dir := start(t)
-		w.put(gone) // the journal has it, but the file does not
-		r := w.again(dir, "boot-1", time.Minute, gone)
-		if left := r.open(epA); left != 30*time.Second {
+		w.publish(gone) // the journal has it, but the file does not
+		r := w.afterRestart(dir, "boot-1", time.Minute, gone)
+		if left := r.timeLeft(epA); left != 30*time.Second {
 			t.Errorf("the window is open for %v, not the service's TTL from the start of the process", left)
 		}
 	})
 	t.Run("killed before the journal had it", func(t *testing.T) {
 		w, _, dir := start(t)
-		w.put(gone)
-		r := w.again(dir, "boot-1", time.Minute, at(up, 10))
-		if r.open(epA) != math.MaxInt64 {
+		w.publish(gone)
+		r := w.afterRestart(dir, "boot-1", time.Minute, atIndex(up, 10))
+		if r.timeLeft(epA) != math.MaxInt64 {
 			t.Error("what the journal's state hands out is not answered")
 		}
-		r.put(gone)
-		if left := r.open(epA); left != 30*time.Second {
+		r.publish(gone)
+		if left := r.timeLeft(epA); left != 30*time.Second {
 			t.Errorf("the window is open for %v", left)
 		}
 	})
@@ -283,16 +283,16 @@ func TestWindowsOutliveTheProcess(t *testing.T) {
 	} {
 		t.Run(what, func(t *testing.T) {
 			w, k, dir := start(t)
-			w.put(gone)
+			w.publish(gone)
 			k.save()
 			if err := damage(dir + "/" + windowFile); err != nil {
 				t.Fatal(err)
 			}
-			r := w.again(dir, "boot-1", time.Hour, gone)
-			if left := r.open(epA); left != 30*time.Second {
+			r := w.afterRestart(dir, "boot-1", time.Hour, gone)
+			if left := r.timeLeft(epA); left != 30*time.Second {
 				t.Errorf("the window is open for %v, not as long as it might be", left)
 			}
-			if r.open(epB) != math.MaxInt64 {
+			if r.timeLeft(epB) != math.MaxInt64 {
 				t.Error("b is not answered")
 			}
 			if l := r.tracker.latest(); len(l) != 0 {
@@ -301,24 +301,24 @@ func TestWindowsOutliveTheProcess(t *testing.T) {
 		})
 	}
 	t.Run("a state that cannot be compiled", func(t *testing.T) {
-		r := newAnswering(t)
-		r.keeper(t.TempDir(), "boot-1").begin(up, nil)
-		r.put(gone)
-		if left := r.open(epA); left != 30*time.Second {
+		r := newTrackerFixture(t)
+		r.newStore(t.TempDir(), "boot-1").accountForRestart(up, nil)
+		r.publish(gone)
+		if left := r.timeLeft(epA); left != 30*time.Second {
 			t.Errorf("the window is open for %v", left)
 		}
 	})
 }
 
 func TestTheTrackerIsBounded(t *testing.T) {
-	w := newAnswering(t)
+	w := newTrackerFixture(t)
 	s := allUp()
-	w.put(s)
-	w.put(drained(s, "c11", epA))
+	w.publish(s)
+	w.publish(withDrain(s, "c11", epA))
 	long := w.now.Add(30 * time.Second)
 	for i := range maxDepartures + 2*keepDepartures {
 		w.tracker.mu.Lock()
-		w.tracker.add(departed{service: "other.example.com", endpoint: fmt.Sprint("endpoint/other/", i), left: w.now, until: w.now.Add(20 * time.Second)}, nil)
+		w.tracker.add(departureEntry{service: "other.example.com", endpoint: fmt.Sprint("endpoint/other/", i), leftAt: w.now, until: w.now.Add(20 * time.Second)}, nil)
 		w.tracker.mu.Unlock()
 		if i%keepDepartures == 0 {
 			w.tracker.mu.Lock()
@@ -333,7 +333,7 @@ func TestTheTrackerIsBounded(t *testing.T) {
 	if n > maxDepartures {
 		t.Errorf("%d departures are kept", n)
 	}
-	if h := w.tracker.held(map[string]bool{epA: true}, nil, 0); h.until.Before(long) {
+	if h := w.tracker.cachedUntil(map[string]bool{epA: true}, nil, 0); h.until.Before(long) {
 		t.Error("a window that there was no room for closes too early")
 	}
 }
@@ -342,7 +342,7 @@ func TestTheTrackerIsBounded(t *testing.T) {
 // closed.
 func TestPropertyWindows(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := newAnswering(t)
+		w := newTrackerFixture(t)
 		s := allUp()
 		held := map[string]time.Time{} // by endpoint; a resolver counts whole seconds, so it may hold an answer a second longer
 		fetch := func() {
@@ -359,7 +359,7 @@ func TestPropertyWindows(t *testing.T) {
 				}
 			}
 		}
-		w.put(s)
+		w.publish(s)
 		fetch()
 		always := rapid.Bool().Draw(t, "always asked")
 		names := []string{"a", "b", "c"}
@@ -368,25 +368,25 @@ func TestPropertyWindows(t *testing.T) {
 			id, check := "c-"+name, "web/"+name+"@tcp"
 			switch rapid.IntRange(0, 5).Draw(t, "what") {
 			case 0:
-				s = drained(s, id, "endpoint/web/"+name)
+				s = withDrain(s, id, "endpoint/web/"+name)
 			case 1:
-				s = lifted(s, id)
+				s = withoutControl(s, id)
 			case 2:
-				s = judged(s, map[string]policy.Status{check: policy.Down})
+				s = withVerdicts(s, map[string]policy.Status{check: policy.Down})
 			case 3:
-				s = judged(s, map[string]policy.Status{check: policy.Up})
+				s = withVerdicts(s, map[string]policy.Status{check: policy.Up})
 			case 4:
-				s = ttl(s, rapid.SampledFrom([]uint32{0, 1, 5, 30, 300}).Draw(t, "ttl"))
+				s = withTTL(s, rapid.SampledFrom([]uint32{0, 1, 5, 30, 300}).Draw(t, "ttl"))
 			case 5:
-				w.pass(time.Duration(rapid.Int64Range(0, int64(90*time.Second)).Draw(t, "time")))
+				w.advance(time.Duration(rapid.Int64Range(0, int64(90*time.Second)).Draw(t, "time")))
 			}
 			if always || rapid.Bool().Draw(t, "asked") {
 				fetch() // just before the change
 			}
-			w.put(s)
+			w.publish(s)
 			for _, name := range names {
 				e := "endpoint/web/" + name
-				h := w.tracker.held(map[string]bool{e: true}, nil, 0)
+				h := w.tracker.cachedUntil(map[string]bool{e: true}, nil, 0)
 				if h.served[e] {
 					continue
 				}
@@ -401,8 +401,8 @@ func TestPropertyWindows(t *testing.T) {
 		}
 		// The window is not padded: it matches the cache of a resolver that asked at the last moment.
 		fetch()
-		w.put(drained(s, "c-last", epA))
-		h := w.tracker.held(map[string]bool{epA: true}, nil, 0)
+		w.publish(withDrain(s, "c-last", epA))
+		h := w.tracker.cachedUntil(map[string]bool{epA: true}, nil, 0)
 		if hold, closes := held[epA], h.until.Add(time.Duration(policy.WindowSlack)); always && !h.served[epA] && hold.After(w.now) && closes.Sub(hold) > 250*time.Millisecond {
 			t.Fatalf("the window closes %v after the last resolver is through with it", closes.Sub(hold))
 		}
@@ -412,13 +412,13 @@ func TestPropertyWindows(t *testing.T) {
 func TestDeparturesOfOneDecisionAreJoined(t *testing.T) {
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	ms := func(n int) *time.Duration { d := time.Duration(n) * time.Millisecond; return &d }
-	j := joiner{by: map[string]*policy.Departure{}}
-	verdict := departureTold{Service: www, Endpoint: epA, Cause: policy.LeftVerdict, Decided: 7, Index: 20, TTL: 30, Left: time.Second, ToGo: 30 * time.Second, Applied: ms(1500)}
+	j := departureMerger{byDecision: map[string]*policy.Departure{}}
+	verdict := departureReply{Service: www, Endpoint: epA, Cause: policy.LeftVerdict, Decided: 7, Index: 20, TTL: 30, Left: time.Second, ToGo: 30 * time.Second, Applied: ms(1500)}
 	j.add("ns1", verdict, now)
 	verdict.Index, verdict.Left, verdict.ToGo, verdict.TTL, verdict.Applied, verdict.Last = 21, 800*time.Millisecond, 31*time.Second, 31, ms(1400), ms(900)
 	j.add("ns2", verdict, now)
-	j.add("ns1", departureTold{Service: www, Endpoint: epA, Cause: policy.LeftIsland, Index: 20, Left: time.Minute}, now)
-	j.add("ns2", departureTold{Service: www, Endpoint: epA, Cause: policy.LeftIsland, Index: 20, Left: time.Minute}, now)
+	j.add("ns1", departureReply{Service: www, Endpoint: epA, Cause: policy.LeftIsland, Index: 20, Left: time.Minute}, now)
+	j.add("ns2", departureReply{Service: www, Endpoint: epA, Cause: policy.LeftIsland, Index: 20, Left: time.Minute}, now)
 	list := j.list()
 	if len(list) != 3 {
 		t.Fatalf("%d departures", len(list))

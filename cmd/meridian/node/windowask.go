@@ -17,21 +17,21 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// lookFor limits a query that does not wait for publication, so that a dead node does not hang a list of windows.
-const lookFor = time.Second
+// noWaitTimeout limits a query that does not wait for publication, so that a dead node does not hang a list of windows.
+const noWaitTimeout = time.Second
 
-// keepWindows is the number of queries for which a node caches the other nodes' replies.
-const keepWindows = 1024
+// maxCachedWindows is the number of queries for which a node caches the other nodes' replies.
+const maxCachedWindows = 1024
 
-// windowAsk asks a node about TTL windows. If Wait is set, the node waits for publication as long as a write does.
-type windowAsk struct {
+// windowRequest asks a node about TTL windows. If Wait is set, the node waits for publication as long as a write does.
+type windowRequest struct {
 	Queries []policy.WindowQuery `json:"queries"`
 	Wait    bool                 `json:"wait"`
 }
 
-// windowTold is a node's reply about one window. Its times are durations on the node's monotonic clock, so its wall
+// windowReply is a node's reply about one window. Its times are durations on the node's monotonic clock, so its wall
 // clock has no effect (I-21).
-type windowTold struct {
+type windowReply struct {
 	Published  *time.Duration `json:"published,omitempty"`
 	Out        *time.Duration `json:"out,omitempty"` // replaces Published while the departures are being computed
 	Journalled *time.Duration `json:"journalled,omitempty"`
@@ -45,7 +45,7 @@ type windowTold struct {
 
 // Window returns the TTL window of a change that removes endpoints from the answers, across all nodes and secondaries.
 func (n *Node) Window(ctx context.Context, q policy.WindowQuery) policy.Window {
-	w := n.windows.nodesWindow(ctx, q)
+	w := n.windows.acrossNodes(ctx, q)
 	return n.outgoing.Extend(n.State(), q, w)
 }
 
@@ -56,50 +56,50 @@ type windowService struct {
 	recorder  *windowRecorder
 	dns       *dnsserver.Server
 	publisher publicationLog
-	// settled waits until this node has published and journalled a change.
-	settled    func(ctx context.Context, index uint64) policy.Publication
-	leaderless func() time.Duration // returns how long the node has had no leader
-	started    time.Time            // when this process started
+	// settleLocal waits until this node has published and journalled a change.
+	settleLocal func(ctx context.Context, index uint64) policy.Publication
+	leaderless  func() time.Duration // returns how long the node has had no leader
+	started     time.Time            // when this process started
 
-	known knownWindows
+	cache replyCache
 }
 
 // publicationLog knows when this node received each change.
 type publicationLog interface {
-	applied(index uint64) time.Time
-	restarted(index uint64) bool
+	appliedAt(index uint64) time.Time
+	predatesProcess(index uint64) bool
 }
 
-// nodesWindow returns the TTL window of a change across the nodes, waiting for them to publish it. It ignores
+// acrossNodes returns the TTL window of a change across the nodes, waiting for them to publish it. It ignores
 // secondaries.
-func (n *windowService) nodesWindow(ctx context.Context, q policy.WindowQuery) policy.Window {
-	return n.windows(ctx, []policy.WindowQuery{q}, true)[0]
+func (svc *windowService) acrossNodes(ctx context.Context, q policy.WindowQuery) policy.Window {
+	return svc.queryNodes(ctx, []policy.WindowQuery{q}, true)[0]
 }
 
 // Windows is like Window for several changes, but does not wait for nodes to publish them.
 func (n *Node) Windows(ctx context.Context, list []policy.WindowQuery) []policy.Window {
-	windows := n.windows.windows(ctx, list, false)
+	windows := n.windows.queryNodes(ctx, list, false)
 	for i, q := range list {
 		windows[i] = n.outgoing.Extend(n.State(), q, windows[i])
 	}
 	return windows
 }
 
-// windows asks every node about several windows, and merges the replies. If wait is set, nodes wait for publication.
-func (n *windowService) windows(ctx context.Context, list []policy.WindowQuery, wait bool) []policy.Window {
-	limit := settleFor
+// queryNodes asks every node about several windows, and merges the replies. If wait is set, nodes wait for publication.
+func (svc *windowService) queryNodes(ctx context.Context, list []policy.WindowQuery, wait bool) []policy.Window {
+	limit := settleTimeout
 	if !wait {
-		limit = lookFor
+		limit = noWaitTimeout
 	}
-	ask := windowAsk{list, wait}
-	replies := askAll(ctx, n.peers, nodesOf(n.state(), ""), limit, "window", ask, func(ctx context.Context) ([]windowTold, error) { return n.tellWindows(ctx, ask), nil })
+	req := windowRequest{list, wait}
+	replies := broadcast(ctx, svc.peers, nodeMembers(svc.state(), ""), limit, "window", req, func(ctx context.Context) ([]windowReply, error) { return svc.localWindows(ctx, req), nil })
 	windows := make([]policy.Window, len(list))
 	for k, q := range list {
 		nodes := make([]policy.NodeWindow, len(replies))
 		for i := range replies {
 			nodes[i] = nodeWindow(&replies[i], k, len(list))
 		}
-		if known := n.known.keep(q, nodes); !n.mayServeAgain(q) {
+		if known := svc.cache.merge(q, nodes); !svc.mayServeAgain(q) {
 			nodes = known
 		}
 		windows[k] = policy.JoinWindow(q, nodes, time.Now())
@@ -109,29 +109,29 @@ func (n *windowService) windows(ctx context.Context, list []policy.WindowQuery, 
 
 // mayServeAgain reports whether a node that is out of reach may serve a window's endpoints again without this node's
 // knowledge: this node may have missed a promotion or another drain, and a drain may give way in island mode.
-func (n *windowService) mayServeAgain(q policy.WindowQuery) bool {
-	return n.leaderless() > silentAfter || slices.ContainsFunc(q.By, func(id string) bool {
-		c, _ := n.state().Controls.Get(strings.TrimPrefix(id, "control/"))
+func (svc *windowService) mayServeAgain(q policy.WindowQuery) bool {
+	return svc.leaderless() > silentAfter || slices.ContainsFunc(q.By, func(id string) bool {
+		c, _ := svc.state().Controls.Get(strings.TrimPrefix(id, "control/"))
 		return c.GiveWay
 	})
 }
 
 // nodeWindow returns a member's reply about window k of n, converted to this node's clock.
-func nodeWindow(r *reply[[]windowTold], k, of int) (w policy.NodeWindow) {
+func nodeWindow(r *reply[[]windowReply], k, n int) (w policy.NodeWindow) {
 	switch {
 	case r.err != nil:
 		w.Error = r.err.Error()
-	case len(r.said) != of:
-		w.Error = fmt.Sprintf("it answered %d of %d queries", len(r.said), of)
+	case len(r.value) != n:
+		w.Error = fmt.Sprintf("it answered %d of %d queries", len(r.value), n)
 	default:
-		w = r.said[k].by(r.got)
+		w = r.value[k].atTime(r.receivedAt)
 	}
 	w.Node, w.ID = r.Node, r.ID
 	return w
 }
 
-// by converts the durations to times, given when the reply arrived.
-func (t *windowTold) by(now time.Time) policy.NodeWindow {
+// atTime converts the durations to times, given when the reply arrived.
+func (t *windowReply) atTime(now time.Time) policy.NodeWindow {
 	ago := func(age *time.Duration) time.Time {
 		if age == nil {
 			return time.Time{}
@@ -149,28 +149,28 @@ func (t *windowTold) by(now time.Time) policy.NodeWindow {
 	return w
 }
 
-// tellWindows returns this node's replies to a window request.
-func (n *windowService) tellWindows(ctx context.Context, ask windowAsk) []windowTold {
-	if !ask.Wait {
+// localWindows returns this node's replies to a window request.
+func (svc *windowService) localWindows(ctx context.Context, req windowRequest) []windowReply {
+	if !req.Wait {
 		done, cancel := context.WithCancel(ctx)
 		cancel()
 		ctx = done
 	}
-	list := make([]windowTold, len(ask.Queries))
-	for i, q := range ask.Queries {
-		list[i] = n.tellWindow(ctx, q)
+	list := make([]windowReply, len(req.Queries))
+	for i, q := range req.Queries {
+		list[i] = svc.localWindow(ctx, q)
 	}
 	return list
 }
 
-// tellWindow returns this node's part of one window.
-func (n *windowService) tellWindow(ctx context.Context, q policy.WindowQuery) (t windowTold) {
-	p := n.settled(ctx, q.Index)
+// localWindow returns this node's part of one window.
+func (svc *windowService) localWindow(ctx context.Context, q policy.WindowQuery) (t windowReply) {
+	p := svc.settleLocal(ctx, q.Index)
 	t.Error = p.Error
 	if p.PublishedAt.IsZero() {
 		return t
 	}
-	if !n.recorder.left.knows(ctx, q.Index) {
+	if !svc.recorder.tracker.awaitIndex(ctx, q.Index) {
 		out := time.Since(p.PublishedAt)
 		t.Out = &out
 		if !p.JournalledAt.IsZero() {
@@ -183,17 +183,17 @@ func (n *windowService) tellWindow(ctx context.Context, q policy.WindowQuery) (t
 	for _, e := range q.Endpoints {
 		endpoints[e] = true
 	}
-	for _, e := range n.recorder.left.by(q.By) {
+	for _, e := range svc.recorder.tracker.removedBy(q.By) {
 		endpoints[e] = true
 	}
-	in, view := of(q.Services), n.dns.View() // the current view may be newer than the tracker
-	h := n.recorder.left.heldBeside(view.Snapshot(), endpoints, q.Services, q.Index)
+	in, view := serviceFilter(q.Services), svc.dns.View() // the current view may be newer than the tracker
+	h := svc.recorder.tracker.cachedUntilExcept(view.Snapshot(), endpoints, q.Services, q.Index)
 	view.Snapshot().Serving(endpoints, func(at int32, service, endpoint string, ttl uint32) {
 		if !in(service) {
 			return
 		}
 		h.served[endpoint], h.ttl = true, max(h.ttl, ttl)
-		n.dns.LastGiven(view, at, func(e string, at time.Time) {
+		svc.dns.LastGiven(view, at, func(e string, at time.Time) {
 			if endpoints[e] {
 				h.last = later(h.last, at)
 			}
@@ -208,10 +208,10 @@ func (n *windowService) tellWindow(ctx context.Context, q policy.WindowQuery) (t
 		d := now.Sub(at)
 		return &d
 	}
-	published, applied := p.PublishedAt, n.publisher.applied(q.Index)
+	published, applied := p.PublishedAt, svc.publisher.appliedAt(q.Index)
 	if h.left.After(published) { // a planned or gradual drain takes effect after its change
 		published, applied = h.left, h.applied
-	} else if n.publisher.restarted(q.Index) && !h.left.IsZero() { // the previous process published it
+	} else if svc.publisher.predatesProcess(q.Index) && !h.left.IsZero() { // the previous process published it
 		published, applied = h.left, h.applied
 	}
 	t.Published, t.Journalled, t.Applied, t.Last = age(published), age(p.JournalledAt), age(applied), age(h.last)
@@ -226,29 +226,29 @@ func (n *windowService) tellWindow(ctx context.Context, q policy.WindowQuery) (t
 	return t
 }
 
-// knownWindows caches the nodes' replies about windows. Publication is permanent, so a reply stays valid if the node
+// replyCache caches the nodes' replies about windows. Publication is permanent, so a reply stays valid if the node
 // later becomes unreachable.
-type knownWindows struct {
-	mu    sync.Mutex
-	by    map[string][]policy.NodeWindow
-	order []string // oldest first
+type replyCache struct {
+	mu      sync.Mutex
+	byQuery map[string][]policy.NodeWindow
+	order   []string // oldest first
 }
 
-// keep stores the nodes' replies to q, and returns them with cached ones in place of those of unreachable nodes.
-func (k *knownWindows) keep(q policy.WindowQuery, heard []policy.NodeWindow) []policy.NodeWindow {
+// merge stores the nodes' replies to q, and returns them with cached ones in place of those of unreachable nodes.
+func (c *replyCache) merge(q policy.WindowQuery, heard []policy.NodeWindow) []policy.NodeWindow {
 	sum := sha256.New() // the lists of names may be long
 	fmt.Fprint(sum, q.Index, "/", strings.Join(q.Services, ","), "/", strings.Join(q.Endpoints, ","), "/", strings.Join(q.By, ","))
 	key := string(sum.Sum(nil))
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	old, ok := k.by[key]
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	old, ok := c.byQuery[key]
 	if !ok {
-		if k.by == nil {
-			k.by = map[string][]policy.NodeWindow{}
+		if c.byQuery == nil {
+			c.byQuery = map[string][]policy.NodeWindow{}
 		}
-		if k.order = append(k.order, key); len(k.order) > keepWindows {
-			delete(k.by, k.order[0])
-			k.order = k.order[1:]
+		if c.order = append(c.order, key); len(c.order) > maxCachedWindows {
+			delete(c.byQuery, c.order[0])
+			c.order = c.order[1:]
 		}
 	}
 	nodes := slices.Clone(heard)
@@ -260,24 +260,26 @@ func (k *knownWindows) keep(q policy.WindowQuery, heard []policy.NodeWindow) []p
 			}
 		}
 	}
-	k.by[key] = nodes
+	c.byQuery[key] = nodes
 	return nodes
 }
 
-// answerWindows registers the calls by which other nodes read this node's windows and departures.
-func (n *windowService) answerWindows(port *peer.Port) {
+// registerHandlers registers the calls by which other nodes read this node's windows and departures.
+func (svc *windowService) registerHandlers(port *peer.Port) {
 	port.Handle("window", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
-		var ask windowAsk
-		if err := json.Unmarshal(body, &ask); err != nil {
+		var req windowRequest
+		if err := json.Unmarshal(body, &req); err != nil {
 			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
 		}
-		ctx, cancel := context.WithTimeout(ctx, settleFor-100*time.Millisecond)
+		ctx, cancel := context.WithTimeout(ctx, settleTimeout-100*time.Millisecond)
 		defer cancel()
-		return json.Marshal(n.tellWindows(ctx, ask))
+		return json.Marshal(svc.localWindows(ctx, req))
 	})
-	port.Handle("departures", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.tellDepartures()) })
+	port.Handle("departures", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(svc.localDepartures()) })
 	port.Handle("led", func(context.Context, string, []byte) ([]byte, error) {
-		return json.Marshal(n.tellLed())
+		return json.Marshal(svc.localLeaderPeriods())
 	})
-	port.Handle("outside", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.recorder.onlooker.told()) })
+	port.Handle("outside", func(context.Context, string, []byte) ([]byte, error) {
+		return json.Marshal(svc.recorder.prober.results())
+	})
 }

@@ -7,14 +7,14 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// causeOf returns why an endpoint left the answers of a service, the object responsible, and when that was decided. The
+// departureCause returns why an endpoint left the answers of a service, the object responsible, and when that was decided. The
 // cause is a promotion, a control, the endpoint's health, a configuration change, or else a preference for other
 // endpoints.
-func causeOf(old, next *snapshot.Snapshot, service, endpoint string) (cause, by string, decided int64) {
+func departureCause(old, next *snapshot.Snapshot, service, endpoint string) (cause, by string, decided int64) {
 	was, is := old.State, next.State
 	pool, name, _ := strings.Cut(strings.TrimPrefix(endpoint, "endpoint/"), "/")
 	o, ok := is.Pools.Get(pool)
-	e := find(&o.Spec, name)
+	e := poolEndpoint(&o.Spec, name)
 	svc, there := is.Services.Get(service)
 	if !ok || e == nil || !there {
 		return policy.LeftConfiguration, "", is.Clock
@@ -64,8 +64,8 @@ func causeOf(old, next *snapshot.Snapshot, service, endpoint string) (cause, by 
 	return policy.LeftSteering, "", is.Clock
 }
 
-// find returns the endpoint of p with the given name, or nil.
-func find(p *policy.Pool, name string) *policy.Endpoint {
+// poolEndpoint returns the endpoint of p with the given name, or nil.
+func poolEndpoint(p *policy.Pool, name string) *policy.Endpoint {
 	for i := range p.Endpoints {
 		if p.Endpoints[i].Name == name {
 			return &p.Endpoints[i]

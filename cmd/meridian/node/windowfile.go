@@ -26,32 +26,32 @@ import (
 //   - If the file is missing, damaged or older than the journal's state, departures may have been lost. Every endpoint
 //     that the journal's state does not serve then counts as served until now, with its service's largest TTL.
 //
-// One case is missed: an endpoint that entered the answers less than windowFileEvery before the crash, by a change that
+// One case is missed: an endpoint that entered the answers less than minSaveInterval before the crash, by a change that
 // neither the file nor the journal has, and that left again before this node returned.
 const (
-	windowFileEvery = 100 * time.Millisecond
-	// windowFilePerByte delays the next write of a large file, to at most 1 MB a second.
-	windowFilePerByte = time.Microsecond
+	minSaveInterval = 100 * time.Millisecond
+	// saveDelayPerByte delays the next write of a large file, to at most 1 MB a second.
+	saveDelayPerByte = time.Microsecond
 )
 
 // bootClock reads a clock that runs for as long as the machine does. If there is none, boot is "", and remaining times
 // restart when the process does, which is never too short.
 type bootClock func() (boot string, now time.Duration)
 
-// windowRecord is the JSON content of the file, which follows the checksum line.
-type windowRecord struct {
+// fileContents is the JSON content of the file, which follows the checksum line.
+type fileContents struct {
 	Boot      string        `json:"boot,omitempty"`
 	Clock     time.Duration `json:"clock"` // time since boot, in nanoseconds
 	Wall      time.Time     `json:"wall"`
 	Epoch     uint64        `json:"epoch"`
 	Index     uint64        `json:"index"` // of the published state
-	Departed  []windowEntry `json:"departed"`
+	Departed  []fileEntry   `json:"departed"`
 	DroppedTo time.Duration `json:"droppedToGo,omitempty"`
 	Dropped   uint32        `json:"droppedTTL,omitempty"`
 }
 
-// windowEntry is one departure in the file.
-type windowEntry struct {
+// fileEntry is one departure in the file.
+type fileEntry struct {
 	Service  string        `json:"service"`
 	Endpoint string        `json:"endpoint"`
 	Cause    string        `json:"cause,omitempty"`
@@ -66,46 +66,46 @@ type windowEntry struct {
 	Stays    bool          `json:"stays,omitempty"`
 }
 
-// windowKeeper saves a tracker's departures to disk, and restores them at startup.
-type windowKeeper struct {
+// windowStore saves a tracker's departures to disk, and restores them at startup.
+type windowStore struct {
 	tracker *tracker
 	path    string
 	clock   bootClock
 	log     *slog.Logger
 	wake    chan struct{}
-	read    bool // the file existed and was intact
+	loaded  bool // the file existed and was intact
 	reached policy.Position
 	saved   int // the tracker's change count at the last synced write
 	failed  bool
 
 	// Reused by each save, which would otherwise leave megabytes of garbage.
-	departed []windowEntry
+	departed []fileEntry
 	text     bytes.Buffer
 }
 
-// newWindowKeeper loads the file in dir into t. It sets a damaged file aside.
-func newWindowKeeper(t *tracker, dir string, clock bootClock, log *slog.Logger) *windowKeeper {
-	k := &windowKeeper{tracker: t, path: filepath.Join(dir, windowFile), clock: clock, log: log, wake: make(chan struct{}, 1)}
-	t.ring = func() { ring(k.wake) }
+// newWindowStore loads the file in dir into t. It sets a damaged file aside.
+func newWindowStore(t *tracker, dir string, clock bootClock, log *slog.Logger) *windowStore {
+	k := &windowStore{tracker: t, path: filepath.Join(dir, windowFile), clock: clock, log: log, wake: make(chan struct{}, 1)}
+	t.onChange = func() { wakeUp(k.wake) }
 	if err := k.load(); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		_ = newKeeper(dir).setAside(windowFile, damagedSuffix)
+		_ = newDataDir(dir).setAside(windowFile, damagedSuffix)
 		log.Warn("cannot read the saved TTL windows; restarting them with the largest TTLs", "file", k.path, "error", err)
 	}
 	return k
 }
 
 // load reads the file into the tracker.
-func (k *windowKeeper) load() error {
-	data, err := os.ReadFile(k.path)
+func (st *windowStore) load() error {
+	data, err := os.ReadFile(st.path)
 	if err != nil {
 		return err
 	}
-	r, err := readWindows(data)
+	r, err := decodeFile(data)
 	if err != nil {
 		return err
 	}
-	t, now := k.tracker, k.tracker.now()
-	boot, clock := k.clock()
+	t, now := st.tracker, st.tracker.now()
+	boot, clock := st.clock()
 	since, shown := time.Duration(0), max(0, now.Sub(r.Wall)) // the file's age: a safe value for expiry, and a likely one for display
 	if boot != "" && boot == r.Boot && clock >= r.Clock {
 		since = clock - r.Clock
@@ -118,45 +118,45 @@ func (k *windowKeeper) load() error {
 		return now.Add(-age - shown)
 	}
 	for _, e := range r.Departed {
-		t.list = append(t.list, departed{
+		t.list = append(t.list, departureEntry{
 			service: e.Service, endpoint: e.Endpoint, cause: e.Cause, by: e.By, index: e.Index, decided: e.Decided,
-			applied: ago(e.Applied), left: now.Add(-e.Left - shown), last: ago(e.Last), ttl: e.TTL, until: now.Add(e.ToGo - since), stays: e.Stays,
+			applied: ago(e.Applied), leftAt: now.Add(-e.Left - shown), lastAnswer: ago(e.Last), ttl: e.TTL, until: now.Add(e.ToGo - since), stillServed: e.Stays,
 		})
 	}
-	t.dropped = departed{ttl: r.Dropped, until: now.Add(r.DroppedTo - since)}
-	k.read, k.reached = true, policy.Position{Epoch: r.Epoch, Index: r.Index}
+	t.dropped = departureEntry{ttl: r.Dropped, until: now.Add(r.DroppedTo - since)}
+	st.loaded, st.reached = true, policy.Position{Epoch: r.Epoch, Index: r.Index}
 	return nil
 }
 
-// begin accounts for departures that the previous process may have failed to save. journalled is the journal's state,
+// accountForRestart accounts for departures that the previous process may have failed to save. journalled is the journal's state,
 // and now is its snapshot, or nil if it did not compile.
-func (k *windowKeeper) begin(journalled *policy.State, now *snapshot.Snapshot) {
-	k.tracker.mu.Lock()
-	defer k.tracker.mu.Unlock()
+func (st *windowStore) accountForRestart(journalled *policy.State, now *snapshot.Snapshot) {
+	st.tracker.mu.Lock()
+	defer st.tracker.mu.Unlock()
 	if journalled == nil {
 		return
 	}
-	if now != nil && k.read && !k.reached.Before(journalled.Position()) {
+	if now != nil && st.loaded && !st.reached.Before(journalled.Position()) {
 		return
 	}
-	k.tracker.cover(journalled, now)
+	st.tracker.assumeAllServed(journalled, now)
 }
 
 // Run saves the file whenever the tracker changes, and once more when ctx is done.
-func (k *windowKeeper) Run(ctx context.Context) error {
-	pace := time.NewTicker(windowFileEvery)
+func (st *windowStore) Run(ctx context.Context) error {
+	pace := time.NewTicker(minSaveInterval)
 	defer pace.Stop()
 	for {
 		select {
 		case <-ctx.Done():
-			k.save()
+			st.save()
 			return nil
-		case <-k.wake:
+		case <-st.wake:
 		}
-		pace.Reset(max(windowFileEvery, time.Duration(k.save())*windowFilePerByte))
+		pace.Reset(max(minSaveInterval, time.Duration(st.save())*saveDelayPerByte))
 		select {
 		case <-ctx.Done():
-			k.save()
+			st.save()
 			return nil
 		case <-pace.C:
 		}
@@ -165,30 +165,30 @@ func (k *windowKeeper) Run(ctx context.Context) error {
 
 // save writes the file and returns its size. It syncs only if there are new departures: losing a newer position merely
 // makes the next start more cautious.
-func (k *windowKeeper) save() int {
-	r, entries := k.record()
-	data := k.encode(r)
-	err := replaceFile(k.path, data, entries != k.saved)
+func (st *windowStore) save() int {
+	r, entries := st.contents()
+	data := st.encode(r)
+	err := replaceFile(st.path, data, entries != st.saved)
 	if err == nil {
-		k.saved, k.failed = entries, false
+		st.saved, st.failed = entries, false
 		return len(data)
 	}
-	if !k.failed {
-		k.log.Error("cannot save the TTL windows; they will start over after a restart", "file", k.path, "error", err)
+	if !st.failed {
+		st.log.Error("cannot save the TTL windows; they will start over after a restart", "file", st.path, "error", err)
 	}
-	k.failed = true
+	st.failed = true
 	return len(data)
 }
 
-// record returns the file's content and the tracker's change count.
-func (k *windowKeeper) record() (r windowRecord, entries int) {
-	t := k.tracker
+// contents returns the file's content and the tracker's change count.
+func (st *windowStore) contents() (r fileContents, entries int) {
+	t := st.tracker
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := t.now()
-	k.departed = slices.Grow(k.departed[:0], len(t.list))[:len(t.list)]
-	r = windowRecord{Wall: now.Round(0), Epoch: t.at.Epoch, Index: t.at.Index, Departed: k.departed}
-	r.Boot, r.Clock = k.clock()
+	st.departed = slices.Grow(st.departed[:0], len(t.list))[:len(t.list)]
+	r = fileContents{Wall: now.Round(0), Epoch: t.at.Epoch, Index: t.at.Index, Departed: st.departed}
+	r.Boot, r.Clock = st.clock()
 	age := func(at time.Time) time.Duration {
 		if at.IsZero() {
 			return 0
@@ -196,37 +196,37 @@ func (k *windowKeeper) record() (r windowRecord, entries int) {
 		return max(1, now.Sub(at))
 	}
 	for i, e := range t.list {
-		r.Departed[i] = windowEntry{
+		r.Departed[i] = fileEntry{
 			Service: e.service, Endpoint: e.endpoint, Cause: e.cause, By: e.by, Index: e.index, Decided: e.decided,
-			Applied: age(e.applied), Left: now.Sub(e.left), Last: age(e.last), TTL: e.ttl, ToGo: e.until.Sub(now), Stays: e.stays,
+			Applied: age(e.applied), Left: now.Sub(e.leftAt), Last: age(e.lastAnswer), TTL: e.ttl, ToGo: e.until.Sub(now), Stays: e.stillServed,
 		}
 	}
 	if t.dropped.until.After(now) {
 		r.Dropped, r.DroppedTo = t.dropped.ttl, t.dropped.until.Sub(now)
 	}
-	return r, t.entries
+	return r, t.changes
 }
 
-// windowHead is the length of the checksum line.
-const windowHead = 9
+// checksumLineLength is the length of the checksum line.
+const checksumLineLength = 9
 
 // encode returns the file's content, which is valid until the next call.
-func (k *windowKeeper) encode(r windowRecord) []byte {
-	k.text.Reset()
-	k.text.Write(make([]byte, windowHead))
-	_ = json.NewEncoder(&k.text).Encode(r) // numbers and strings always encode
-	data := k.text.Bytes()
-	copy(data, fmt.Sprintf("%08x\n", crc32.ChecksumIEEE(data[windowHead:len(data)-1])))
+func (st *windowStore) encode(r fileContents) []byte {
+	st.text.Reset()
+	st.text.Write(make([]byte, checksumLineLength))
+	_ = json.NewEncoder(&st.text).Encode(r) // numbers and strings always encode
+	data := st.text.Bytes()
+	copy(data, fmt.Sprintf("%08x\n", crc32.ChecksumIEEE(data[checksumLineLength:len(data)-1])))
 	return data
 }
 
-// readWindows verifies the file's checksum and decodes it.
-func readWindows(data []byte) (r windowRecord, err error) {
-	if len(data) < windowHead+1 {
+// decodeFile verifies the file's checksum and decodes it.
+func decodeFile(data []byte) (r fileContents, err error) {
+	if len(data) < checksumLineLength+1 {
 		return r, errors.New("it is truncated")
 	}
-	sum, err := strconv.ParseUint(string(data[:windowHead-1]), 16, 32)
-	body := data[windowHead : len(data)-1]
+	sum, err := strconv.ParseUint(string(data[:checksumLineLength-1]), 16, 32)
+	body := data[checksumLineLength : len(data)-1]
 	if err != nil || crc32.ChecksumIEEE(body) != uint32(sum) {
 		return r, errors.New("it fails its checksum")
 	}

@@ -20,59 +20,59 @@ const (
 	watchGiveUp = 5 * time.Minute // after this, a window is reported as incomplete
 )
 
-// windowWatches follows the TTL windows of this node's departures. It emits one event when all nodes have published the
+// windowWatcher follows the TTL windows of this node's departures. It emits one event when all nodes have published the
 // change, and another when the window closes.
-type windowWatches struct {
-	ask  func(context.Context, policy.WindowQuery) policy.Window
-	tell func(policy.Event)
-	todo chan windowGroup
+type windowWatcher struct {
+	query func(context.Context, policy.WindowQuery) policy.Window
+	emit  func(policy.Event)
+	todo  chan decisionGroup
 
 	mu   sync.Mutex
 	busy int
 }
 
-// windowGroup holds the departures caused by one decision.
-type windowGroup struct {
+// decisionGroup holds the departures caused by one decision.
+type decisionGroup struct {
 	query policy.WindowQuery
 	cause string
 	by    string
 }
 
-// newWindowWatches returns a watcher that reads windows with query, and passes events to emit.
-func newWindowWatches(ask func(context.Context, policy.WindowQuery) policy.Window, tell func(policy.Event)) *windowWatches {
-	return &windowWatches{ask: ask, tell: tell, todo: make(chan windowGroup, maxWatches)}
+// newWindowWatcher returns a watcher that reads windows with query, and passes events to emit.
+func newWindowWatcher(req func(context.Context, policy.WindowQuery) policy.Window, emit func(policy.Event)) *windowWatcher {
+	return &windowWatcher{query: req, emit: emit, todo: make(chan decisionGroup, maxWatches)}
 }
 
 // windowRecorder passes each swap of a node's answers to the parts that track its departures. The node runs those parts.
 type windowRecorder struct {
-	left       *tracker
-	leftFile   *windowKeeper
-	watches    *windowWatches
-	onlooker   *onlooker
-	journalled *policy.State                                                  // the journal's state at startup, or nil
-	published  func(*snapshot.Snapshot, time.Time, map[metrics.Failover]bool) // updates the metrics
+	tracker     *tracker
+	store       *windowStore
+	watcher     *windowWatcher
+	prober      *answerProber
+	initial     *policy.State                                                  // the journal's state at startup, or nil
+	onPublished func(*snapshot.Snapshot, time.Time, map[metrics.Failover]bool) // updates the metrics
 }
 
-// sawLeave records the departures of a swap, updates the metrics, and starts following their windows.
-func (n *windowRecorder) sawLeave(l leaving) {
+// recordSwap records the departures of a swap, updates the metrics, and starts following their windows.
+func (r *windowRecorder) recordSwap(l swap) {
 	if l.old == nil {
 		served := l.next
-		if n.journalled != nil && n.journalled.Position() != (policy.Position{Epoch: l.next.Position.Epoch, Index: l.next.Position.Index}) {
+		if r.initial != nil && r.initial.Position() != (policy.Position{Epoch: l.next.Position.Epoch, Index: l.next.Position.Index}) {
 			served = nil // the journal's state did not compile, so assume that it served everything
 		}
-		n.leftFile.begin(n.journalled, served)
+		r.store.accountForRestart(r.initial, served)
 	}
-	gone := n.left.see(l)
-	left := groups(gone)
-	n.published(l.next, l.left, failovers(left))
+	gone := r.tracker.record(l)
+	left := groupByDecision(gone)
+	r.onPublished(l.next, l.unusedAt, failovers(left))
 	for _, g := range left {
-		n.watches.follow(g)
+		r.watcher.follow(g)
 	}
-	n.onlooker.leaves(l, gone)
+	r.prober.watchDepartures(l, gone)
 }
 
-// groups groups departures by the decision that caused them.
-func groups(gone []departed) (list []windowGroup) {
+// groupByDecision groups departures by the decision that caused them.
+func groupByDecision(gone []departureEntry) (list []decisionGroup) {
 	type decision struct{ cause, by string }
 	at := map[decision]int{}
 	type named struct {
@@ -93,7 +93,7 @@ func groups(gone []departed) (list []windowGroup) {
 		if !ok {
 			i = len(list)
 			at[key] = i
-			g := windowGroup{query: policy.WindowQuery{Index: e.index}, cause: e.cause, by: e.by}
+			g := decisionGroup{query: policy.WindowQuery{Index: e.index}, cause: e.cause, by: e.by}
 			if e.decided != 0 {
 				g.query.DecidedAt = time.Unix(0, e.decided).UTC()
 			}
@@ -101,11 +101,11 @@ func groups(gone []departed) (list []windowGroup) {
 		}
 		add(endpoints, i, e.endpoint, &list[i].query.Endpoints)
 		add(services, i, e.service, &list[i].query.Services)
-		if len(e.others) == 0 || many[&e.others[0]] == i+1 {
+		if len(e.moreServices) == 0 || many[&e.moreServices[0]] == i+1 {
 			continue
 		}
-		many[&e.others[0]] = i + 1
-		for _, o := range e.others {
+		many[&e.moreServices[0]] = i + 1
+		for _, o := range e.moreServices {
 			add(services, i, o.ID, &list[i].query.Services)
 		}
 	}
@@ -117,23 +117,23 @@ func groups(gone []departed) (list []windowGroup) {
 }
 
 // follow starts following a group's window, unless too many are being followed. It does not block.
-func (w *windowWatches) follow(g windowGroup) {
+func (w *windowWatcher) follow(g decisionGroup) {
 	if g.cause == policy.LeftIsland {
 		return // a local decision has no cluster-wide window
 	}
 	w.mu.Lock()
-	room := w.busy < maxWatches
-	if room {
+	space := w.busy < maxWatches
+	if space {
 		w.busy++
 	}
 	w.mu.Unlock()
-	if room {
+	if space {
 		w.todo <- g // never blocks: the channel has space for every running watch
 	}
 }
 
 // Run follows windows until ctx is done.
-func (w *windowWatches) Run(ctx context.Context) error {
+func (w *windowWatcher) Run(ctx context.Context) error {
 	var all sync.WaitGroup
 	defer all.Wait()
 	for {
@@ -152,10 +152,10 @@ func (w *windowWatches) Run(ctx context.Context) error {
 }
 
 // watch emits events when a window opens and closes. It stops if the endpoints are served again.
-func (w *windowWatches) watch(ctx context.Context, g windowGroup) {
+func (w *windowWatcher) watch(ctx context.Context, g decisionGroup) {
 	began, open := time.Now(), false
 	for {
-		v := w.ask(ctx, g.query)
+		v := w.query(ctx, g.query)
 		if ctx.Err() != nil || len(v.StillServed) > 0 && !onlySecondariesServe(v) {
 			return
 		}
@@ -163,22 +163,22 @@ func (w *windowWatches) watch(ctx context.Context, g windowGroup) {
 		switch {
 		case onlySecondariesServe(v):
 			if time.Since(began) > watchGiveUp {
-				w.tell(g.event(v, fmt.Sprintf("no node returns %s any more, but secondaries still may", g.names())))
+				w.emit(g.event(v, fmt.Sprintf("no node returns %s any more, but secondaries still may", g.names())))
 				return
 			}
 		case v.State == policy.WindowDraining || v.State == policy.WindowDrained:
 			if !open {
 				open = true
-				w.tell(g.event(v, fmt.Sprintf("no node returns %s any more; the TTL window closes at %s", g.names(), v.ClosesAt.UTC().Format(time.RFC3339))))
+				w.emit(g.event(v, fmt.Sprintf("no node returns %s any more; the TTL window closes at %s", g.names(), v.ClosesAt.UTC().Format(time.RFC3339))))
 			}
 			if v.State == policy.WindowDrained {
-				w.tell(g.event(v, fmt.Sprintf("the TTL window of %s is closed: resolvers that respect TTLs no longer return it", g.names())))
+				w.emit(g.event(v, fmt.Sprintf("the TTL window of %s is closed: resolvers that respect TTLs no longer return it", g.names())))
 				return
 			}
 			pause = max(time.Millisecond, time.Until(v.ClosesAt))
 		default:
 			if time.Since(began) > watchGiveUp {
-				w.tell(g.event(v, fmt.Sprintf("the TTL window of %s is incomplete: cannot reach %v", g.names(), v.Unreachable())))
+				w.emit(g.event(v, fmt.Sprintf("the TTL window of %s is incomplete: cannot reach %v", g.names(), v.Unreachable())))
 				return
 			}
 		}
@@ -197,7 +197,7 @@ func onlySecondariesServe(w policy.Window) bool {
 }
 
 // names names the group's first endpoint, and counts the others.
-func (g *windowGroup) names() string {
+func (g *decisionGroup) names() string {
 	if n := len(g.query.Endpoints); n > 1 {
 		return fmt.Sprintf("%s and %d more", g.query.Endpoints[0], n-1)
 	}
@@ -205,7 +205,7 @@ func (g *windowGroup) names() string {
 }
 
 // event returns the event for the group's window v.
-func (g *windowGroup) event(v policy.Window, text string) policy.Event {
+func (g *decisionGroup) event(v policy.Window, text string) policy.Event {
 	object := g.by
 	if object == "" || g.cause == policy.LeftVerdict {
 		object = g.query.Endpoints[0]

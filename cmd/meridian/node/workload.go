@@ -15,7 +15,7 @@ type workload struct {
 	mu      sync.Mutex
 	list    *checkList
 	id      string
-	heard   []health.Heard
+	present []health.Heard
 	standIn []int
 
 	standbys   []policy.Check
@@ -23,18 +23,18 @@ type workload struct {
 }
 
 // update calls set with the checks to probe if they have changed. present lists the vantages that are reporting.
-func (w *workload) update(list *checkList, id string, heard []health.Heard, set func([]policy.Check)) {
+func (w *workload) update(list *checkList, id string, present []health.Heard, set func([]policy.Check)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	same := list == w.list && id == w.id
-	if same && slices.EqualFunc(heard, w.heard, func(a, b health.Heard) bool { return a.Vantage == b.Vantage && a.Abstaining == b.Abstaining }) {
+	if same && slices.EqualFunc(present, w.present, func(a, b health.Heard) bool { return a.Vantage == b.Vantage && a.Abstaining == b.Abstaining }) {
 		return
 	}
-	standIn := health.StandIn(list.checks, heard, list.rule(true), id)
+	standIn := health.StandIn(list.checks, present, list.rule(true), id)
 	if !same || !slices.Equal(standIn, w.standIn) {
 		set(health.Workload(list.checks, list.rule(true), id, standIn))
 	}
-	w.list, w.id, w.heard, w.standIn = list, id, heard, standIn
+	w.list, w.id, w.present, w.standIn = list, id, present, standIn
 }
 
 // standbysFor is health.Standbys with a cache.
@@ -53,7 +53,7 @@ type nodeVantage struct {
 	state      func() *policy.State
 	id         func() string // returns this node's member ID
 	removed    func() bool   // reports whether the node was removed from the cluster
-	hearing    *hearing
+	reports    *reportTable
 	prober     *probes.Prober
 	references *probes.References
 
@@ -65,25 +65,25 @@ type nodeVantage struct {
 }
 
 // checks returns the check list of s, which is cached.
-func (n *nodeVantage) checks(s *policy.State) *checkList { return n.cache.of(s) }
+func (v *nodeVantage) checks(s *policy.State) *checkList { return v.cache.get(s) }
 
 // steeredIn returns the steered names of s, which are cached.
-func (n *nodeVantage) steeredIn(s *policy.State) *policy.SteeredNames { return n.steered.of(s) }
+func (v *nodeVantage) steeredIn(s *policy.State) *policy.SteeredNames { return v.steered.get(s) }
 
 // takeSuspicions returns the encoded keys of the checks that other vantages began to suspect since the agent last asked.
-func (n *nodeVantage) takeSuspicions(agent string) []byte { return n.suspicions.take(agent) }
+func (v *nodeVantage) takeSuspicions(agent string) []byte { return v.suspicions.take(agent) }
 
 // updateProbes gives the prober the checks that follow from the current state and from which vantages are missing.
-func (n *nodeVantage) updateProbes() {
-	n.probesMu.Lock() // so that an older state cannot overtake a newer one
-	defer n.probesMu.Unlock()
-	if n.removed() {
-		n.prober.SetChecks(nil)
+func (v *nodeVantage) updateProbes() {
+	v.probesMu.Lock() // so that an older state cannot overtake a newer one
+	defer v.probesMu.Unlock()
+	if v.removed() {
+		v.prober.SetChecks(nil)
 		return
 	}
-	s := n.state()
-	n.workload.update(n.cache.of(s), n.id(), n.hearing.present(s), n.prober.SetChecks)
+	s := v.state()
+	v.workload.update(v.cache.get(s), v.id(), v.reports.present(s), v.prober.SetChecks)
 }
 
 // standbys returns the unmonitored endpoints that the node may try in order to test its own network.
-func (n *nodeVantage) standbys() []policy.Check { return n.workload.standbysFor(n.state()) }
+func (v *nodeVantage) standbys() []policy.Check { return v.workload.standbysFor(v.state()) }

@@ -13,19 +13,19 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// writersEvery is how often a node with a leader compares the replicated primaries with what the managers say.
-const writersEvery = time.Second
+// writersInterval is how often a node with a leader compares the replicated primaries with what the managers say.
+const writersInterval = time.Second
 
 // writerGuard keeps a node from sending writers to a deposed primary while no verdict can reach it. It follows the
 // cluster manager as the reachable vantages see it, and records where no manager confirms a primary.
 type writerGuard struct {
-	grace time.Duration
-	self  string                   // this node's member ID
-	of    map[string]steer.Writers // as in snapshot.Local; replaced, never changed
+	grace  time.Duration
+	self   string                   // this node's member ID
+	byPool map[string]steer.Writers // as in snapshot.Local; replaced, never changed
 
 	list  *checkList // the list that pools was built from
 	pools []*rolePool
-	until time.Time // afterLeader from when the node last had no leader
+	until time.Time // leaderReturnGrace from when the node last had no leader
 	next  time.Time
 }
 
@@ -49,30 +49,30 @@ func (c primaryClaim) sameCluster(other primaryClaim) bool {
 }
 
 // step recomputes the writers of each pool, and reports whether they changed.
-func (g *writerGuard) step(s *policy.State, list *checkList, voices []health.Heard, leaderless time.Duration, now time.Time) bool {
+func (g *writerGuard) step(s *policy.State, list *checkList, opinions []health.Heard, leaderless time.Duration, now time.Time) bool {
 	if leaderless > 0 {
-		g.until = now.Add(afterLeader)
+		g.until = now.Add(leaderReturnGrace)
 	}
-	if now.After(g.until) && len(g.of) == 0 && now.Before(g.next) {
+	if now.After(g.until) && len(g.byPool) == 0 && now.Before(g.next) {
 		return false
 	}
-	g.next = now.Add(writersEvery)
-	g.index(list)
+	g.next = now.Add(writersInterval)
+	g.indexPools(list)
 	of := map[string]steer.Writers{}
 	for _, p := range g.pools {
-		if w := g.decide(s, p, voices, leaderless, now); w != (steer.Writers{}) {
+		if w := g.decide(s, p, opinions, leaderless, now); w != (steer.Writers{}) {
 			of[p.name] = w
 		}
 	}
-	if maps.Equal(of, g.of) {
+	if maps.Equal(of, g.byPool) {
 		return false
 	}
-	g.of = of
+	g.byPool = of
 	return true
 }
 
-// index finds the pools with roles in a list of checks.
-func (g *writerGuard) index(list *checkList) {
+// indexPools finds the pools with roles in a list of checks.
+func (g *writerGuard) indexPools(list *checkList) {
 	if list == g.list {
 		return
 	}
@@ -95,7 +95,7 @@ func (g *writerGuard) index(list *checkList) {
 }
 
 // decide returns where this node sends the writers of a pool.
-func (g *writerGuard) decide(s *policy.State, p *rolePool, voices []health.Heard, leaderless time.Duration, now time.Time) steer.Writers {
+func (g *writerGuard) decide(s *policy.State, p *rolePool, opinions []health.Heard, leaderless time.Duration, now time.Time) steer.Writers {
 	spec := s.Pools.Ref(p.name)
 	if spec == nil || s.HasRouters(&spec.Spec) {
 		return steer.Writers{}
@@ -104,11 +104,11 @@ func (g *writerGuard) decide(s *policy.State, p *rolePool, voices []health.Heard
 	agreed := primaryClaim{known.Endpoint, policy.Standing{Term: known.Term, Cluster: known.Cluster}}
 	newer := func(c primaryClaim) bool { return c.sameCluster(agreed) && c.Term > agreed.Term }
 	alone := !now.After(g.until) // it has no leader, or may not have caught up with one yet
-	if f := p.followed; f.endpoint == agreed.endpoint || find(&spec.Spec, f.endpoint) == nil || !alone && !newer(f) {
+	if f := p.followed; f.endpoint == agreed.endpoint || poolEndpoint(&spec.Spec, f.endpoint) == nil || !alone && !newer(f) {
 		p.followed = primaryClaim{}
 	}
-	seen := g.look(p, voices)
-	named, confirmed := seen.named(cmp.Or(p.followed, agreed))
+	seen := g.observe(p, opinions)
+	named, confirmed := seen.managerPrimary(cmp.Or(p.followed, agreed))
 	missed := confirmed && named.endpoint != agreed.endpoint && newer(named)
 	if !missed || p.behind.IsZero() {
 		p.behind = now
@@ -117,7 +117,7 @@ func (g *writerGuard) decide(s *policy.State, p *rolePool, voices []health.Heard
 	case !confirmed:
 	case named.endpoint == agreed.endpoint:
 		p.followed = primaryClaim{}
-	case leaderless > 0, missed && (alone || p.followed.endpoint != "" || now.Sub(p.behind) >= afterLeader):
+	case leaderless > 0, missed && (alone || p.followed.endpoint != "" || now.Sub(p.behind) >= leaderReturnGrace):
 		p.followed = named
 	}
 	w := steer.Writers{Primary: p.followed.endpoint}
@@ -125,24 +125,24 @@ func (g *writerGuard) decide(s *policy.State, p *rolePool, voices []health.Heard
 	case confirmed || !seen.probed:
 	case leaderless >= g.grace:
 		w.Unconfirmed = true
-	case alone && g.of[p.name].Unconfirmed: // until the state is seen to be right
+	case alone && g.byPool[p.name].Unconfirmed: // until the state is seen to be right
 		w.Unconfirmed = !slices.Equal(seen.claimants, []string{agreed.endpoint})
 	}
 	return w
 }
 
-// sighting summarizes what the reachable vantages see of a pool's roles.
-type sighting struct {
+// poolObservation summarizes what the reachable vantages see of a pool's roles.
+type poolObservation struct {
 	decided   []primaryClaim  // claims that a cluster manager backs
 	claimants []string        // all endpoints that take writes
 	gone      map[string]bool // endpoints that are down or replicas
 	probed    bool            // this node has a result for each of its own checks
 }
 
-// look collects the fresh opinions of a pool's endpoints.
-func (g *writerGuard) look(p *rolePool, voices []health.Heard) sighting {
-	seen := sighting{gone: map[string]bool{}}
-	for _, v := range voices {
+// observe collects the fresh opinions of a pool's endpoints.
+func (g *writerGuard) observe(p *rolePool, opinions []health.Heard) poolObservation {
+	seen := poolObservation{gone: map[string]bool{}}
+	for _, v := range opinions {
 		if v.Age > health.DefaultFreshFor {
 			continue
 		}
@@ -165,7 +165,7 @@ func (g *writerGuard) look(p *rolePool, voices []health.Heard) sighting {
 func (g *writerGuard) assigned(check int) bool { return g.list.assignedTo(check, g.self) }
 
 // add merges in one opinion of an endpoint.
-func (s *sighting) add(endpoint string, o *policy.Opinion) {
+func (s *poolObservation) add(endpoint string, o *policy.Opinion) {
 	if o.Standing.Role != policy.RolePrimary {
 		s.gone[endpoint] = s.gone[endpoint] || o.Standing.Role == policy.RoleReplica || o.Status == policy.Down
 		return
@@ -183,9 +183,9 @@ func (s *sighting) add(endpoint string, o *policy.Opinion) {
 	}
 }
 
-// named returns the primary that the manager names, given the last one. A claim from before that one's promotion is
+// managerPrimary returns the primary that the manager names, given the last one. A claim from before that one's promotion is
 // stale, unless the promotion is seen to have failed.
-func (s *sighting) named(last primaryClaim) (named primaryClaim, ok bool) {
+func (s *poolObservation) managerPrimary(last primaryClaim) (named primaryClaim, ok bool) {
 	var claims []primaryClaim
 	var standings []policy.Standing
 	for _, c := range s.decided {
@@ -200,8 +200,8 @@ func (s *sighting) named(last primaryClaim) (named primaryClaim, ok bool) {
 	return claims[at], true
 }
 
-// writersText describes where this node sends the writers of a pool.
-func writersText(s *policy.State, pool string, w steer.Writers) string {
+// describeWriters describes where this node sends the writers of a pool.
+func describeWriters(s *policy.State, pool string, w steer.Writers) string {
 	known, _ := s.Primaries.Get(pool)
 	spec := s.Pools.Ref(pool)
 	const silent = "pool %s: this node has no leader, and no cluster manager confirms a primary, so "
@@ -217,13 +217,13 @@ func writersText(s *policy.State, pool string, w steer.Writers) string {
 		pool, cmp.Or(w.Primary, known.Endpoint, "the first endpoint"))
 }
 
-// writersAmiss raises an alarm for each pool whose primary is unconfirmed, and warns of those that follow the manager.
-func writersAmiss(a *policy.Amiss, s *policy.State, of map[string]steer.Writers) {
+// addWriterAlarms raises an alarm for each pool whose primary is unconfirmed, and warns of those that follow the manager.
+func addWriterAlarms(a *policy.Amiss, s *policy.State, of map[string]steer.Writers) {
 	for _, pool := range slices.Sorted(maps.Keys(of)) {
-		say := a.Warn
+		add := a.Warn
 		if of[pool].Unconfirmed {
-			say = a.Alarm
+			add = a.Alarm
 		}
-		say("%s", writersText(s, pool, of[pool]))
+		add("%s", describeWriters(s, pool, of[pool]))
 	}
 }
