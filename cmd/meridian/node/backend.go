@@ -2,44 +2,42 @@ package node
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/netip"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
+	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
-	"github.com/meridian-gtm/meridian/raftstore"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// settleTimeout is how long a write waits for the reachable nodes to publish it.
-const settleTimeout = 2 * time.Second
-
-// storeStartTimeout is how long a write waits for Raft to start.
-const storeStartTimeout = 10 * time.Second
+// WindowEvent is the data of an event of type "window".
+type WindowEvent = window.Event
 
 // State returns this node's newest state.
-func (n *Node) State() *policy.State { return n.publisher.latestState() }
+func (n *Node) State() *policy.State { return n.publisher.LatestState() }
 
 // Changed returns a channel that is closed when the state next changes.
-func (n *Node) Changed() <-chan struct{} { return n.publisher.stateChanged() }
+func (n *Node) Changed() <-chan struct{} { return n.publisher.StateChanged() }
 
 // Propose commits a change through Raft. Any node accepts changes, and forwards them to the leader.
 func (n *Node) Propose(ctx context.Context, c change.Change) (policy.Outcome, error) {
 	if err := change.Proposable(n.State(), c.Body); err != nil {
 		return policy.Outcome{}, err
 	}
-	store := n.members.awaitStore(ctx)
+	store := n.members.AwaitStore(ctx)
 	if store == nil {
-		return policy.Outcome{}, policy.Errorf(policy.Unavailable, "this node cannot take writes: %s", n.members.problem())
+		return policy.Outcome{}, policy.Errorf(policy.Unavailable, "this node cannot take writes: %s", n.members.Problem())
 	}
-	if n.publisher.isHeld() {
+	if n.publisher.IsHeld() {
 		return policy.Outcome{}, policy.Errorf(policy.Unavailable, "this node cannot accept writes until it has caught up; try again, or use another node")
 	}
-	if err := n.hostnames.resolveNewNames(ctx, c, store.Propose); err != nil {
+	if err := n.hostnames.ResolveNewNames(ctx, c, store.Propose); err != nil {
 		return policy.Outcome{}, err
 	}
 	out, err := store.Propose(ctx, c)
@@ -49,24 +47,10 @@ func (n *Node) Propose(ctx context.Context, c change.Change) (policy.Outcome, er
 	return out, err
 }
 
-// awaitStore returns the Raft store, waiting for it to start, or nil if it is not running. A restarted node is ready as
-// soon as it serves its journal, which can be before Raft has opened its files.
-func (member *manager) awaitStore(ctx context.Context) *raftstore.Store {
-	ctx, cancel := context.WithTimeout(ctx, storeStartTimeout)
-	defer cancel()
-	for member.store.Load() == nil && member.problemText.Load() == nil && ctx.Err() == nil {
-		select {
-		case <-ctx.Done():
-		case <-time.After(progressPoll):
-		}
-	}
-	return member.store.Load()
-}
-
 // awaitIndex waits until State has reached index. Another goroutine copies states from the store, so State can lag a
 // proposal that has returned.
 func (n *Node) awaitIndex(ctx context.Context, index uint64) {
-	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
+	ctx, cancel := context.WithTimeout(ctx, rpc.SettleTimeout)
 	defer cancel()
 	for moved := n.Changed(); n.State().Index < index; moved = n.Changed() {
 		select {
@@ -84,126 +68,11 @@ func (n *Node) SealJoinKey(id, token string) ([]byte, error) {
 
 // Beacon records round-trip times that a client has measured. They are committed later, together with those of other
 // clients.
-func (n *Node) Beacon(client netip.Addr, rtts []policy.RTT) { n.beacons.record(client, rtts) }
-
-// problem returns the reason that Raft is not running on this node.
-func (member *manager) problem() string {
-	if p := member.problemText.Load(); p != nil {
-		return *p
-	}
-	return "it is still starting; try again"
-}
-
-// settleRequest asks a node to confirm that it has published and journalled the change at Index.
-type settleRequest struct {
-	Index uint64 `json:"index"`
-}
-
-// confirmer waits until nodes have published a change and written it to their journals.
-type confirmer struct {
-	state     func() *policy.State
-	peers     *rpcClient
-	publisher *publisher
-	journal   interface {
-		Wait(ctx context.Context, index uint64) (time.Time, error)
-	}
-	catchingUp func() bool // reports whether this node is not following the log
-}
-
-// Settle waits up to two seconds for every reachable node to publish and journal the change at index, and returns each
-// node's result.
-func (c *confirmer) Settle(ctx context.Context, index uint64) []policy.Publication {
-	local := func(ctx context.Context) (policy.Publication, error) { return c.settleLocal(ctx, index), nil }
-	replies := broadcast(ctx, c.peers, nodeMembers(c.state(), ""), settleTimeout, "settle", settleRequest{index}, local)
-	list := make([]policy.Publication, len(replies))
-	for i, r := range replies {
-		if list[i] = r.value; r.err != nil {
-			list[i] = policy.Publication{Error: r.err.Error()}
-		}
-		list[i].Node, list[i].ID = r.Node, r.ID
-	}
-	return list
-}
-
-// settleLocal waits until this node has published and journalled the change at index.
-func (c *confirmer) settleLocal(ctx context.Context, index uint64) policy.Publication {
-	p := policy.Publication{Reachable: true}
-	if c.catchingUp() { // writes do not wait for such a node
-		p.Error = "it is behind the others and catching up"
-		return p
-	}
-	var err error
-	if p.PublishedAt, err = c.publisher.wait(ctx, index); err != nil {
-		p.Error = fmt.Sprintf("not published yet: %v", err)
-		return p
-	}
-	if p.JournalledAt, err = c.journal.Wait(ctx, index); err != nil {
-		p.Error = fmt.Sprintf("published, but not on its disk yet: %v", err)
-	}
-	return p
-}
-
-// handleSettle serves another node's request to confirm a change.
-func (c *confirmer) handleSettle(ctx context.Context, _ string, body []byte) ([]byte, error) {
-	var req settleRequest
-	if err := json.Unmarshal(body, &req); err != nil {
-		return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
-	}
-	ctx, cancel := context.WithTimeout(ctx, settleTimeout-100*time.Millisecond)
-	defer cancel()
-	return json.Marshal(c.settleLocal(ctx, req.Index))
-}
-
-// registerPeerHandlers registers the handlers for calls from other members.
-func (n *Node) registerPeerHandlers() {
-	// Agents may make these calls too.
-	assignments := &assigner{state: n.State, vantage: n.vantage, secret: n.secret, log: n.log}
-	n.port.HandleAll("report", n.vantage.handleReport)
-	n.port.HandleAll("announce", n.members.handleAnnounce)
-	n.port.HandleAll("assignment", assignments.handleAssignment)
-	n.port.HandleAll("renew", n.members.handleRenewAgent)
-
-	n.port.Handle("settle", n.confirmer.handleSettle)
-	n.port.Handle("can-sign", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.dns.CanSign() == nil) })
-	n.port.Handle("evidence", func(_ context.Context, _ string, body []byte) ([]byte, error) {
-		return handleEvidence(n.vantage.prober, body)
-	})
-	n.port.Handle("resolve", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
-		return n.resolver.handleResolve(ctx, body)
-	})
-	n.port.Handle("probe", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
-		return handleProbe(ctx, n.vantage.prober, n.vantage.checks(n.State()).get, body)
-	})
-	n.port.Handle("status", func(_ context.Context, _ string, body []byte) ([]byte, error) {
-		var req statusRequest
-		if err := json.Unmarshal(body, &req); err != nil {
-			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
-		}
-		return json.Marshal(n.statusReply(req))
-	})
-	n.registerNotifierHandlers()
-	n.windows.registerHandlers(n.port)
-	n.residual.registerHandlers(n.port)
-	n.evidence.registerHandlers(n.port)
-	n.traffic.registerHandlers(n.port)
-}
-
-// decodeReport decodes and records a report, which must be the sender's own.
-func (v *nodeVantage) decodeReport(from string, body []byte) ([]byte, error) {
-	var r policy.Report
-	if err := r.UnmarshalBinary(body); err != nil {
-		return nil, err
-	}
-	if r.Vantage != from {
-		return nil, policy.Errorf(policy.Invalid, "a report of vantage %s from node %s", r.Vantage, from)
-	}
-	v.addReport(r)
-	return nil, nil
-}
+func (n *Node) Beacon(client netip.Addr, rtts []policy.RTT) { n.beacons.Record(client, rtts) }
 
 // Snapshot returns the snapshot from which queries are being answered.
 func (n *Node) Snapshot() (*snapshot.Snapshot, error) {
-	s := n.publisher.snapshot()
+	s := n.publisher.Snapshot()
 	if s == nil {
 		return nil, policy.Errorf(policy.Unavailable, "this node has no state yet; it is still starting")
 	}
@@ -212,17 +81,17 @@ func (n *Node) Snapshot() (*snapshot.Snapshot, error) {
 
 // Draft compiles a hypothetical state without publishing it.
 func (n *Node) Draft(s *policy.State) (*snapshot.Snapshot, error) {
-	local := n.publisher.localInputs()
-	return snapshot.Compile(n.publisher.snapshot(), n.hostnames.withResolutions(s), local)
+	local := n.publisher.LocalInputs()
+	return snapshot.Compile(n.publisher.Snapshot(), n.hostnames.WithResolutions(s), local)
 }
 
 // Events returns a channel of the events after the given sequence number, followed by new ones, until ctx is done.
 func (n *Node) Events(ctx context.Context, after uint64) <-chan policy.Event {
-	return n.events.subscribe(ctx, after)
+	return n.events.Subscribe(ctx, after)
 }
 
 // Open decrypts a value that Seal encrypted under the same name.
-func (n *Node) Open(name string, sealed []byte) ([]byte, error) { return n.dir.unseal(name, sealed) }
+func (n *Node) Open(name string, sealed []byte) ([]byte, error) { return n.dir.Unseal(name, sealed) }
 
 // Seal encrypts a value with the cluster key.
 func (n *Node) Seal(name string, value []byte) ([]byte, error) { return n.dir.Seal(name, value) }
@@ -230,12 +99,12 @@ func (n *Node) Seal(name string, value []byte) ([]byte, error) { return n.dir.Se
 // Ready returns nil once the node serves DNS from a state, and therefore knows the API tokens. Otherwise it returns the
 // reason.
 func (n *Node) Ready() error {
-	at, _, err := n.publisher.position()
-	store := n.members.raftStore()
+	at, _, err := n.publisher.Position()
+	store := n.members.RaftStore()
 	switch {
-	case n.members.isRemoved():
-		return errors.New(n.members.problem())
-	case n.publisher.isCorrupt():
+	case n.members.IsRemoved():
+		return errors.New(n.members.Problem())
+	case n.publisher.IsCorrupt():
 		return errors.New("this node's state differed from the majority's; it will answer again after it rejoins and catches up")
 	case err != nil:
 		return fmt.Errorf("the newest state cannot be compiled: %w", err)
@@ -244,7 +113,7 @@ func (n *Node) Ready() error {
 	case store != nil && store.Held():
 		return fmt.Errorf("this node is catching up with the others, and is at change %d", store.Reached().Index)
 	}
-	return fmt.Errorf("no state is published yet: %s", n.members.problem())
+	return fmt.Errorf("no state is published yet: %s", n.members.Problem())
 }
 
 // Expel permanently removes the member with the given label or ID. A node must be stopped first, or it would keep
@@ -341,4 +210,52 @@ func (n *Node) SignedZone(flat *policy.Zone, signing *policy.Signing, at time.Ti
 // ServersNeeding lists the delegated servers of a zone that are seen to sign only with keys that have the given tags.
 func (n *Node) ServersNeeding(ctx context.Context, s *policy.Signing, tags []uint16) []string {
 	return n.signing.ServersNeeding(ctx, s, tags)
+}
+
+// Window returns the TTL window of a change that removes endpoints from the answers, across all nodes and secondaries.
+func (n *Node) Window(ctx context.Context, q policy.WindowQuery) policy.Window {
+	w := n.windows.AcrossNodes(ctx, q)
+	return n.outgoing.Extend(n.State(), q, w)
+}
+
+// Windows is like Window for several changes, but does not wait for nodes to publish them.
+func (n *Node) Windows(ctx context.Context, list []policy.WindowQuery) []policy.Window {
+	windows := n.windows.QueryNodes(ctx, list, false)
+	for i, q := range list {
+		windows[i] = n.outgoing.Extend(n.State(), q, windows[i])
+	}
+	return windows
+}
+
+// Certificates returns the certificates that endpoints presented to this node's probes.
+func (n *Node) Certificates() []policy.SeenCertificate { return n.vantage.Prober.Certificates() }
+
+// secret returns the unsealed value of one of the cluster's secrets.
+func (n *Node) secret(name string) (string, error) {
+	s, ok := n.State().Secrets.Get(name)
+	if !ok {
+		return "", fmt.Errorf("there is no secret %q", name)
+	}
+	v, err := n.dir.Unseal(name, s.Sealed)
+	return string(v), err
+}
+
+// tsigKey returns a TSIG key with its secrets, or nil if it does not exist or cannot be unsealed.
+func (n *Node) tsigKey(name policy.Name) *tsig.Key {
+	stored := n.State().TSIGKeys.Ref(name.Key())
+	if stored == nil {
+		return nil
+	}
+	key := &tsig.Key{Name: name, Algorithm: stored.Algorithm}
+	for _, sealed := range [][]byte{stored.Sealed, stored.Previous} {
+		if len(sealed) == 0 {
+			continue
+		}
+		secret, err := n.dir.Unseal(stored.SealName(), sealed)
+		if err != nil {
+			return nil
+		}
+		key.Secrets = append(key.Secrets, secret)
+	}
+	return key
 }

@@ -13,6 +13,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/events"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
@@ -118,7 +122,7 @@ func steeredConfig(n int, shared bool) (c policy.Config) {
 type bench struct {
 	t     *testing.T
 	state *policy.State
-	p     *publisher
+	p     *publish.Publisher
 
 	validated change.ValidationCache // as the Raft store has
 }
@@ -132,8 +136,8 @@ func (b *bench) apply(body change.Body) time.Duration {
 		b.t.Fatal(err, out.Refused)
 	}
 	b.state = next
-	b.p.setState(next)
-	for b.p.snapshot() == nil || b.p.snapshot().Position.Index < next.Index {
+	b.p.SetState(next)
+	for b.p.Snapshot() == nil || b.p.Snapshot().Position.Index < next.Index {
 		runtime.Gosched() // a sleep would take longer than most changes
 	}
 	return time.Since(start)
@@ -155,10 +159,10 @@ func benchChange(t *testing.T, n int, shared bool) *timings {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := newPublisher("ns1", server, newEventLog("ns1"), log)
-	left := newTracker(time.Now)
-	p.onSwap(func(l swap) { groupByDecision(left.record(l)) })
-	p.setGeo(table)
+	p := publish.New("ns1", server, events.New("ns1"), log)
+	left := window.NewTracker(time.Now)
+	p.OnSwap(func(l publish.Swap) { window.GroupByDecision(left.Record(l)) })
+	p.SetGeo(table)
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 2)
 	go func() { done <- server.Run(ctx) }()
@@ -168,17 +172,17 @@ func benchChange(t *testing.T, n int, shared bool) *timings {
 		<-done
 		<-done
 	}()
-	b := &bench{t: t, state: stateWithZone(t, 1), p: p}
+	b := &bench{t: t, state: nodetest.StateWithZone(t, 1), p: p}
 	b.state.Feature = policy.FeatureDrill
 	z := policy.NewZone(policy.MustName("example.com"))
 	b.state.Zones.Set(z.Name.Key(), z)
 	m := &timings{services: n, ms: map[string][]float64{}}
 	m.add("first document", b.apply(change.PutConfig{Config: steeredConfig(n, shared)}))
 	settled := func() {
-		if _, err := p.wait(ctx, b.state.Index); err != nil {
+		if _, err := p.Wait(ctx, b.state.Index); err != nil {
 			t.Fatal(err)
 		}
-		for !left.awaitIndex(ctx, b.state.Index) && ctx.Err() == nil { // each call blocks for a while
+		for !left.AwaitIndex(ctx, b.state.Index) && ctx.Err() == nil { // each call blocks for a while
 			continue
 		}
 	}

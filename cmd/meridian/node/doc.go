@@ -1,7 +1,8 @@
-// Package node puts a node of Meridian together: its configuration file, its
-// identity and keys, the journal, the replicated store, the publisher that
-// turns states into views, the vantage, and the leader's duties.
+// Package node runs a member of a Meridian cluster: a [Node], which serves DNS, probes and stores the state, or an
+// [Agent], which only probes.
 //
-// The query path never waits for anything here: it loads one pointer that the
-// publisher swaps.
+// The work is done by the components under internal, which DESIGN.md lists. This package creates them, connects them,
+// and starts and stops them; no component knows Node. Start with [New] and [Node.Run].
+//
+// The query path never waits for anything here: it loads one pointer that the publisher swaps.
 package node

@@ -1,46 +1,27 @@
 package node
 
 import (
-	"context"
 	"errors"
-	"log/slog"
+	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// runUntilError runs a node that must stop by itself, and returns its error.
-func runUntilError(t *testing.T, cfg Config, token string) error {
-	t.Helper()
-	if err := cfg.Complete(); err != nil {
-		t.Fatal(err)
-	}
-	n, err := New(cfg, Options{Token: token, Log: slog.New(slog.DiscardHandler)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	defer cancel()
-	if err := n.Run(ctx); err == nil {
-		t.Fatalf("it went on for %v; its problem is %q", patience, n.Cluster(t.Context()).Problem)
-	} else {
-		return err
-	}
-	return nil
-}
-
 // Each misconfigured start fails with a message that gives the remedy, and leaves the cluster unchanged.
 func TestMisconfiguredStarts(t *testing.T) {
-	first := nodeConfig(t, "ns1")
+	first := nodetest.NodeConfig(t, "ns1")
 	n1, _ := startNode(t, first)
-	eventually(t, "the cluster is there and hears itself", func() bool {
-		m, ok := memberOf(n1, "ns1")
-		return ok && n1.members.reportedRecently(m.ID)
+	nodetest.Eventually(t, "the cluster is there and hears itself", func() bool {
+		m, ok := nodetest.MemberOf(n1, "ns1")
+		return ok && n1.members.ReportedRecently(m.ID)
 	})
 	for name, c := range map[string]struct {
 		cfg   func() Config
@@ -48,17 +29,17 @@ func TestMisconfiguredStarts(t *testing.T) {
 		kind  policy.Kind
 		want  string
 	}{
-		"another token":     {func() Config { return nodeConfig(t, "ns2", first.Cluster.Listen) }, "wrong-token-0123456789", policy.Invalid, "does not accept this join token"},
-		"no token":          {func() Config { return nodeConfig(t, "ns2", first.Cluster.Listen) }, "", policy.Invalid, "MERIDIAN_TOKEN"},
-		"neither way":       {func() Config { c := nodeConfig(t, "ns2"); c.Cluster.Bootstrap = false; return c }, testToken, policy.Invalid, "set cluster.bootstrap: true"},
-		"a token too short": {func() Config { return nodeConfig(t, "ns9") }, "x7Qz1", "", "at least 8"},
+		"another token":     {func() Config { return nodetest.NodeConfig(t, "ns2", first.Cluster.Listen) }, "wrong-token-0123456789", policy.Invalid, "does not accept this join token"},
+		"no token":          {func() Config { return nodetest.NodeConfig(t, "ns2", first.Cluster.Listen) }, "", policy.Invalid, "MERIDIAN_TOKEN"},
+		"neither way":       {func() Config { c := nodetest.NodeConfig(t, "ns2"); c.Cluster.Bootstrap = false; return c }, nodetest.Token, policy.Invalid, "set cluster.bootstrap: true"},
+		"a token too short": {func() Config { return nodetest.NodeConfig(t, "ns9") }, "x7Qz1", "", "at least 8"},
 		"a directory not empty": {func() Config {
-			c := nodeConfig(t, "ns9")
+			c := nodetest.NodeConfig(t, "ns9")
 			if err := os.WriteFile(filepath.Join(c.DataDir, "notes.txt"), nil, 0o600); err != nil {
 				t.Fatal(err)
 			}
 			return c
-		}, testToken, policy.Conflict, "notes.txt"},
+		}, nodetest.Token, policy.Conflict, "notes.txt"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg := c.cfg()
@@ -69,7 +50,7 @@ func TestMisconfiguredStarts(t *testing.T) {
 			if c.token != "" && strings.Contains(err.Error(), c.token) {
 				t.Error("the reason repeats the token")
 			}
-			for _, f := range []string{serverIDFile, clusterIDFile, clusterKeyFile} {
+			for _, f := range []string{datadir.ServerIDFile, datadir.ClusterIDFile, datadir.ClusterKeyFile} {
 				if _, err := os.Stat(filepath.Join(cfg.DataDir, f)); !errors.Is(err, os.ErrNotExist) {
 					t.Errorf("it has left %s behind", f)
 				}
@@ -77,15 +58,15 @@ func TestMisconfiguredStarts(t *testing.T) {
 		})
 	}
 	t.Run("a label in use", func(t *testing.T) {
-		n, stop := startNode(t, nodeConfig(t, "ns1", first.Cluster.Listen)) // it could be ns1 with a wiped disk, so it keeps trying for a while
-		eventually(t, "it says why it does not join", func() bool {
+		n, stop := startNode(t, nodetest.NodeConfig(t, "ns1", first.Cluster.Listen)) // it could be ns1 with a wiped disk, so it keeps trying for a while
+		nodetest.Eventually(t, "it says why it does not join", func() bool {
 			return strings.Contains(n.Cluster(t.Context()).Problem, `a node "ns1" is in the cluster and alive`)
 		})
 		err := policy.Errorf(policy.Conflict, "in use")
-		if n.members.shouldStopJoining(err, time.Now()) || !n.members.shouldStopJoining(err, time.Now().Add(-labelConflictTimeout-time.Second)) {
+		if n.members.ShouldStopJoining(err, time.Now()) || !n.members.ShouldStopJoining(err, time.Now().Add(-membership.LabelConflictTimeout-time.Second)) {
 			t.Error("it gives up at once, or never")
 		}
-		if n.Ready() == nil || n.members.raftStore() != nil {
+		if n.Ready() == nil || n.members.RaftStore() != nil {
 			t.Error("it acts as a member")
 		}
 		stop()
@@ -97,90 +78,95 @@ func TestMisconfiguredStarts(t *testing.T) {
 
 // A former member of one cluster keeps serving its state, and does not join another cluster.
 func TestSecondClusterIsRefused(t *testing.T) {
-	first, second := nodeConfig(t, "ns1"), nodeConfig(t, "other")
+	first, second := nodetest.NodeConfig(t, "ns1"), nodetest.NodeConfig(t, "other")
 	n1, stop := startNode(t, first)
 	n2, _ := startNode(t, second)
-	eventually(t, "both clusters are there", func() bool { return n1.Ready() == nil && n2.Ready() == nil && n1.State().Cluster.ID != "" })
+	nodetest.Eventually(t, "both clusters are there", func() bool { return n1.Ready() == nil && n2.Ready() == nil && n1.State().Cluster.ID != "" })
 	was := n1.State()
 	at := was.Index
 	if _, err := n1.journal.Wait(t.Context(), at); err != nil {
 		t.Fatal(err)
 	}
 	stop()
-	if err := os.RemoveAll(n1.dir.path(raftDir)); err != nil {
+	if err := os.RemoveAll(n1.dir.Path(datadir.RaftDir)); err != nil {
 		t.Fatal(err)
 	}
 	first.Cluster.Bootstrap, first.Cluster.Join = false, []string{second.Cluster.Listen}
 	n1, _ = startNode(t, first)
-	eventually(t, "it says why it does not join", func() bool {
+	nodetest.Eventually(t, "it says why it does not join", func() bool {
 		return strings.Contains(n1.Cluster(t.Context()).Problem, "journal belongs to cluster "+was.Cluster.ID)
 	})
-	eventually(t, "it answers by what it has, which nobody calls out of date", func() bool { return n1.Ready() == nil })
+	nodetest.Eventually(t, "it answers by what it has, which nobody calls out of date", func() bool { return n1.Ready() == nil })
 	if s := n1.State(); s.Cluster.ID != was.Cluster.ID || s.Index < at {
 		t.Errorf("it serves cluster %s at %d", s.Cluster.ID, s.Index)
 	}
-	b, err := n1.dir.read(clusterIDFile)
+	b, err := n1.dir.Read(datadir.ClusterIDFile)
 	if err != nil || string(b) != was.Cluster.ID {
 		t.Errorf("its keys are of cluster %s now, %v", b, err)
 	}
 }
 
-// Settle reports for every node whether it has published and journalled a change, and names the unreachable ones.
-func TestSettleNamesUnreachableNodes(t *testing.T) {
-	first := nodeConfig(t, "ns1")
+// The first state that a new or returning node serves is no older than the cluster's when it started. A new node
+// journals nothing older either.
+func TestStartingNodeServesNoStaleState(t *testing.T) {
+	first := nodetest.NodeConfig(t, "ns1")
 	n1, _ := startNode(t, first)
-	n2, stop := startNode(t, nodeConfig(t, "ns2", first.Cluster.Listen))
-	eventually(t, "both know each other", func() bool {
-		_, ok := memberOf(n2, "ns2")
-		return ok && n1.State().Members.Len() == 2
-	})
-	index := n2.State().Index
-	for _, p := range n1.Settle(t.Context(), index) {
-		if !p.Reachable || p.Error != "" || p.PublishedAt.IsZero() || p.JournalledAt.IsZero() {
-			t.Errorf("%s has change %d: %+v", p.Node, index, p)
+	startNode(t, nodetest.NodeConfig(t, "ns3", first.Cluster.Listen))
+	nodetest.Eventually(t, "there are two voters", isVoter(n1, "ns3"))
+	second := nodetest.NodeConfig(t, "ns2", first.Cluster.Listen)
+	for _, how := range []string{"new", "away"} {
+		was := commitChanges(t, n1, 200)
+		n2, stop := startNode(t, second)
+		nodetest.Eventually(t, "it is ready", func() bool { return n2.Ready() == nil })
+		began, err := n2.publisher.Wait(t.Context(), 0) // the first publication
+		nodetest.Must(t, err)
+		if current, err := n2.publisher.Wait(t.Context(), was); err != nil || !current.Equal(began) {
+			t.Errorf("%s: its first publication lacks change %d, which was there when it started (%v)", how, was, err)
 		}
-	}
-	for _, p := range n1.Settle(t.Context(), index+1000) {
-		if p.Reachable && !strings.Contains(p.Error, "not published yet") {
-			t.Errorf("nobody has that change: %+v", p)
+		if _, err := n2.journal.Wait(t.Context(), was); err != nil {
+			t.Fatal(err)
 		}
-	}
-	stop()
-	found := map[string]bool{}
-	for _, p := range n1.Settle(t.Context(), index) {
-		found[p.Node] = true
-		if local := p.Node == "ns1"; p.Reachable != local || (p.Error == "") != local {
-			t.Errorf("one node is gone: %+v", p)
+		files, err := os.ReadDir(n2.dir.Path(datadir.JournalDir))
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	if len(found) != 2 {
-		t.Errorf("told of %v", found)
+		for _, f := range files {
+			var index uint64
+			if _, err := fmt.Sscanf(f.Name(), "base-%016x", &index); err == nil && how == "new" && index < was {
+				t.Errorf("its journal has a state of change %d", index)
+			}
+		}
+		nodetest.Eventually(t, "it votes", isVoter(n1, "ns2"))
+		stop()
 	}
 }
 
-// Only unexpired tokens with a suitable role let nodes join.
-func TestJoinKeys(t *testing.T) {
-	s := newTestState(1)
-	n := newManager(managerConfig{state: func() *policy.State { return s }, dir: withKey(randomBytes(32))})
-	s.Cluster.JoinKeys = map[string][]byte{}
-	for id, token := range map[string]policy.Token{
-		"good": {Role: policy.RoleNode}, "later": {Role: policy.RoleAdmin, ExpiresAt: time.Now().Add(time.Hour).UnixNano()},
-		"expired": {Role: policy.RoleNode, ExpiresAt: time.Now().Add(-time.Second).UnixNano()}, "viewer": {Role: policy.RoleViewer}, "revoked": {},
-	} {
-		var err error
-		if s.Cluster.JoinKeys[id], err = n.dir.Seal("join/"+id, []byte(id)); err != nil {
-			t.Fatal(err)
+// A first node that has lost its disk creates no second cluster, despite bootstrap: true.
+func TestALostFirstNodeMakesNoSecondCluster(t *testing.T) {
+	first, second := nodetest.NodeConfig(t, "ns1"), nodetest.NodeConfig(t, "ns2")
+	second.Cluster.Bootstrap, second.Cluster.Join = false, []string{first.Cluster.Listen}
+	n1, stop := startNode(t, first)
+	n2, _ := startNode(t, second)
+	startNode(t, nodetest.NodeConfig(t, "ns3", first.Cluster.Listen))
+	nodetest.Eventually(t, "there are three voters", func() bool { return isVoter(n1, "ns2")() && isVoter(n2, "ns3")() })
+	cluster := n1.State().Cluster.ID
+	stop()
+
+	t.Run("it says how to go on", func(t *testing.T) {
+		lost := first
+		lost.DataDir = t.TempDir()
+		lost.Cluster.Advertise = "192.0.2.1:7300" // not loopback, so it listens for an existing cluster first; never announced
+		err := runUntilError(t, lost, nodetest.Token)
+		if policy.KindOf(err) != policy.Conflict || !strings.Contains(err.Error(), "of cluster "+cluster) || !strings.Contains(err.Error(), "cluster.join") {
+			t.Errorf("%v", err)
 		}
-		if token.ID = id; id != "revoked" {
-			s.Tokens.Set(id, token)
+	})
+	t.Run("it joins where it is told to", func(t *testing.T) {
+		first.DataDir, first.Cluster.Join = t.TempDir(), []string{second.Cluster.Listen}
+		n1, _ := startNode(t, first)
+		nodetest.Eventually(t, "it is ready", func() bool { return n1.Ready() == nil })
+		if id := n1.State().Cluster.ID; id != cluster {
+			t.Errorf("it is in the cluster %s, not %s", id, cluster)
 		}
-	}
-	var got []string
-	for _, key := range n.joinKeys() {
-		got = append(got, string(key))
-	}
-	slices.Sort(got)
-	if !slices.Equal(got, []string{"good", "later"}) {
-		t.Errorf("tokens that let nodes join: %q", got)
-	}
+	})
 }

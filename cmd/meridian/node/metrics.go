@@ -1,28 +1,35 @@
 package node
 
 import (
+	"context"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/dnstap"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnssec"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/reload"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/metrics"
+	"github.com/meridian-gtm/meridian/policy"
 )
 
 // registerMetrics registers the node's own metrics. Each is computed when it is scraped.
 func (n *Node) registerMetrics() {
-	n.registry.MustRegister(n.resolver.failures)
+	n.registry.MustRegister(n.resolver.Failures)
 	gauge := func(name, help string, read func() float64) {
 		n.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "meridian", Subsystem: "node", Name: name, Help: help}, read))
 	}
 	gauge("memory_available_bytes", "Memory that this process may use, by its cgroup, its data limit or the machine; 0 if unknown.",
 		func() float64 { return float64(n.opts.Memory) })
 	gauge("leaderless_seconds", "Time since this node last had a leader; 0 while it has one. Without a leader DNS is still served, but writes and expiries wait.",
-		func() float64 { return n.leaders.leaderless().Seconds() })
+		func() float64 { return n.leaders.Leaderless().Seconds() })
 	gauge("published_index", "Raft index of the state that queries are answered from.", func() float64 {
-		at, _, _ := n.publisher.position()
+		at, _, _ := n.publisher.Position()
 		return float64(at.Index)
 	})
 	gauge("published_timestamp_seconds", "When the view that queries are answered from was published.", func() float64 {
-		_, on, _ := n.publisher.position()
+		_, on, _ := n.publisher.Position()
 		if on.IsZero() {
 			return 0
 		}
@@ -39,14 +46,14 @@ func (n *Node) registerMetrics() {
 		return 0
 	})
 	gauge("compile_failed", "1 while the newest state cannot be compiled and an older one is served.", func() float64 {
-		if _, _, err := n.publisher.position(); err != nil {
+		if _, _, err := n.publisher.Position(); err != nil {
 			return 1
 		}
 		return 0
 	})
-	gauge("backup_timestamp_seconds", "Time of this node's latest scheduled backup; 0 if there is none.", n.backups.latestUnix)
+	gauge("backup_timestamp_seconds", "Time of this node's latest scheduled backup; 0 if there is none.", n.backups.LatestUnix)
 	gauge("backup_failed", "1 while this node's scheduled backups are failing.", func() float64 {
-		if n.backups.lastError() != nil {
+		if n.backups.LastError() != nil {
 			return 1
 		}
 		return 0
@@ -54,13 +61,13 @@ func (n *Node) registerMetrics() {
 	gauge("stale_signals", "Signals not refreshed within their maximum age. Monitors that use them follow whenStale.",
 		func() float64 { return float64(n.State().StaleSignals(time.Now().UnixNano())) })
 	gauge("spare_voters", "How many more Raft voters the cluster can lose and still accept changes, as seen by this node. Below 0, changes are blocked.",
-		func() float64 { return float64(n.vantage.failureTolerance(n.vantage.freshMembers()).Voters) })
+		func() float64 { return float64(n.vantage.FailureTolerance(n.vantage.FreshMembers()).Voters) })
 	gauge("spare_vantages", "How many more vantages the cluster can lose and still reach verdicts, as seen by this node. Below 0, some verdicts are frozen.",
-		func() float64 { return float64(n.vantage.failureTolerance(n.vantage.freshMembers()).Vantages) })
-	n.registry.MustRegister(n.evidence.collector())
-	n.registry.MustRegister(newSigningMetrics(n.State))
+		func() float64 { return float64(n.vantage.FailureTolerance(n.vantage.FreshMembers()).Vantages) })
+	n.registry.MustRegister(n.evidence.Collector())
+	n.registry.MustRegister(dnssec.NewCollector(n.State))
 	n.openTelemetry()
-	n.registry.MustRegister(expiryGauge("cluster", func() time.Time {
+	n.registry.MustRegister(reload.ExpiryGauge("cluster", func() time.Time {
 		if id := n.port.Identity(); id != nil {
 			return id.Expires()
 		}
@@ -68,15 +75,41 @@ func (n *Node) registerMetrics() {
 	}))
 }
 
-// expiryGauge returns a gauge of a certificate's expiry time. use is "cluster", "dns" or "api".
-func expiryGauge(use string, read func() time.Time) prometheus.Collector {
-	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Namespace: "meridian", Subsystem: "node", Name: "certificate_expiry_seconds", ConstLabels: prometheus.Labels{"use": use},
-		Help: "When this node's certificate expires, in Unix seconds. The cluster certificate renews automatically four months ahead and is 0 until issued; dns and api come from files or ACME.",
-	}, func() float64 { return float64(read().Unix()) })
-}
-
 // Gather returns all of the node's metrics, as a scrape would.
 func (n *Node) Gather() ([]*dto.MetricFamily, error) {
 	return n.cfg.Metrics.LimitZones(n.registry).Gather()
+}
+
+// telemetry holds the exporters for steering metrics and dnstap.
+type telemetry struct {
+	metrics *metrics.Collector
+	dnstap  *dnstap.Sender // nil without a collector
+}
+
+// openTelemetry creates the exporters and registers their metrics.
+func (n *Node) openTelemetry() {
+	t := &n.telemetry
+	t.metrics = metrics.New(n.cfg.Metrics, metrics.Sources{DNS: n.dns, Windows: n.recorder.Tracker.OpenWindows, Certificates: n.Certificates})
+	n.registry.MustRegister(t.metrics, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "meridian_node_info", Help: "Always 1. Its labels describe this node.",
+		ConstLabels: prometheus.Labels{"node": n.cfg.Node, "region": n.cfg.Region, "version": n.opts.Version},
+	}, func() float64 { return 1 }))
+	if n.cfg.Dnstap != nil {
+		t.dnstap = dnstap.New(*n.cfg.Dnstap, n.dns, n.cfg.Node, n.opts.Version, n.log)
+		n.registry.MustRegister(t.dnstap)
+	}
+}
+
+// Run sends dnstap samples until ctx is done.
+func (t *telemetry) Run(ctx context.Context) error {
+	if t.dnstap != nil {
+		t.dnstap.Run(ctx)
+	}
+	return nil
+}
+
+// recordSample passes one of this node's own samples on to the history and the metrics.
+func (n *Node) recordSample(check string, s policy.Sample, _, _ policy.Opinion) {
+	n.evidence.RecordSample(check, s)
+	n.telemetry.metrics.Probed(check, s, time.Now())
 }

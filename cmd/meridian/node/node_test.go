@@ -13,22 +13,16 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/meridian-gtm/meridian/probes/peertest"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
 )
-
-// freeAddr returns a loopback address that stays reserved for the test, also while its node restarts.
-func freeAddr(t *testing.T) string {
-	t.Helper()
-	return peertest.Addr(t, "127.68.0.1")
-}
 
 // A node serves DNS over TLS as configured, and loads a new certificate without a restart.
 func TestNodeServesDNSOverTLS(t *testing.T) {
 	dir := t.TempDir()
 	cert, key := filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem")
 	end := time.Now().Add(time.Hour)
-	writePair(t, cert, key, 1, end, true)
-	secure := freeAddr(t)
+	nodetest.WriteCertificate(t, cert, key, 1, end, true)
+	secure := nodetest.FreeAddr(t)
 	text := fmt.Sprintf(`node: ns1
 dataDir: %q
 dns:
@@ -36,7 +30,7 @@ dns:
   tls: {listen: [%q], cert: %q, key: %q}
 api: {listen: %q}
 cluster: {listen: %q, bootstrap: true}
-`, filepath.Join(dir, "data"), secure, cert, key, freeAddr(t), freeAddr(t))
+`, filepath.Join(dir, "data"), secure, cert, key, nodetest.FreeAddr(t), nodetest.FreeAddr(t))
 	cfg, err := ParseConfig([]byte(text), "node.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -54,7 +48,7 @@ cluster: {listen: %q, bootstrap: true}
 			t.Error(err)
 		}
 	}()
-	client := dns.Client{Net: "tcp-tls", Timeout: patience, TLSConfig: &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"dot"}}}
+	client := dns.Client{Net: "tcp-tls", Timeout: nodetest.Patience, TLSConfig: &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"dot"}}}
 	serial := func() int64 {
 		conn, err := client.Dial(secure)
 		if err != nil {
@@ -67,9 +61,9 @@ cluster: {listen: %q, bootstrap: true}
 		}
 		return conn.Conn.(*tls.Conn).ConnectionState().PeerCertificates[0].SerialNumber.Int64()
 	}
-	eventually(t, "DNS over TLS is served", func() bool { return serial() == 1 })
-	writePair(t, cert, key, 2, end, true)
-	eventually(t, "the new certificate is shown", func() bool { return serial() == 2 })
+	nodetest.Eventually(t, "DNS over TLS is served", func() bool { return serial() == 1 })
+	nodetest.WriteCertificate(t, cert, key, 2, end, true)
+	nodetest.Eventually(t, "the new certificate is shown", func() bool { return serial() == 2 })
 }
 
 // An address that is in use is an error, and New releases the other listeners.
@@ -79,7 +73,7 @@ func TestNewWithTakenAddress(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	secure := freeAddr(t)
+	secure := nodetest.FreeAddr(t)
 	cfg := Config{Node: "ns1", DataDir: t.TempDir(), DNS: DNS{Listen: []string{secure}}, API: API{Listen: l.Addr().String()}}
 	if err := cfg.Complete(); err != nil {
 		t.Fatal(err)

@@ -8,29 +8,12 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
-
-func TestAgreedClock(t *testing.T) {
-	const h = time.Hour
-	for name, c := range map[string]struct {
-		clocks      []time.Duration
-		known, want time.Duration
-	}{
-		"this node is wrong":        {[]time.Duration{0, h, h}, 0, h},
-		"a peer is wrong":           {[]time.Duration{0, h, 0}, h, 0},
-		"one of two has jumped":     {[]time.Duration{0, -h}, 0, 0},
-		"this of two has jumped":    {[]time.Duration{0, -h}, -h, -h},
-		"round trips are not exact": {[]time.Duration{0, time.Millisecond, time.Millisecond}, 0, 0},
-	} {
-		if got := agreedClock(c.clocks, c.known); got != c.want {
-			t.Errorf("%s: %v, want %v", name, got, c.want)
-		}
-	}
-}
 
 // signsAt reports whether a node's signature of example.test's SOA is valid at the given offset from now.
 func signsAt(n *Node, ahead time.Duration) bool {
@@ -40,10 +23,10 @@ func signsAt(n *Node, ahead time.Duration) bool {
 
 func TestSigningFollowsPeersAndSurvivesThem(t *testing.T) {
 	const ahead = 30 * 24 * time.Hour
-	first := nodeConfig(t, "ns1")
+	first := nodetest.NodeConfig(t, "ns1")
 	n1, stop := startNode(t, first)
 	stops := []func(){stop}
-	eventually(t, "ns1 can sign zones", func() bool { return n1.State().Feature >= policy.FeatureZones })
+	nodetest.Eventually(t, "ns1 can sign zones", func() bool { return n1.State().Feature >= policy.FeatureZones })
 	apex := policy.MustName("example.test")
 	zone, _, err := zonefile.Parse(strings.NewReader("@ 60 SOA ns.test. h.test. 1 3600 600 86400 60\n@ 60 NS ns.test.\n"), apex, "zone", zonefile.Limits{})
 	if err != nil {
@@ -63,24 +46,24 @@ func TestSigningFollowsPeersAndSurvivesThem(t *testing.T) {
 			t.Fatal(err, out.Refused)
 		}
 	}
-	eventually(t, "ns1 signs by its own clock", func() bool { return signsAt(n1, 0) })
+	nodetest.Eventually(t, "ns1 signs by its own clock", func() bool { return signsAt(n1, 0) })
 	for _, name := range []string{"ns2", "ns3"} {
-		cfg := nodeConfig(t, name, first.Cluster.Listen)
+		cfg := nodetest.NodeConfig(t, name, first.Cluster.Listen)
 		if err := cfg.Complete(); err != nil {
 			t.Fatal(err)
 		}
-		n, err := New(cfg, Options{Token: testToken, Log: slog.New(slog.DiscardHandler)})
+		n, err := New(cfg, Options{Token: nodetest.Token, Log: slog.New(slog.DiscardHandler)})
 		if err != nil {
 			t.Fatal(err)
 		}
 		n.wall = func() time.Time { return time.Now().Add(ahead) }
-		stops = append(stops, runInBackground(t, n))
-		eventually(t, name+" votes", func() bool { m, ok := memberOf(n1, name); return ok && m.Voter })
+		stops = append(stops, nodetest.RunInBackground(t, n))
+		nodetest.Eventually(t, name+" votes", func() bool { m, ok := nodetest.MemberOf(n1, name); return ok && m.Voter })
 	}
-	eventually(t, "ns1 signs by its peers' clocks", func() bool { return signsAt(n1, ahead) })
+	nodetest.Eventually(t, "ns1 signs by its peers' clocks", func() bool { return signsAt(n1, ahead) })
 	for _, stop := range stops {
 		stop()
 	}
 	n1, _ = restartNode(t, first)
-	eventually(t, "ns1 signs after a restart alone", func() bool { return signsAt(n1, 0) && n1.Ready() == nil })
+	nodetest.Eventually(t, "ns1 signs after a restart alone", func() bool { return signsAt(n1, 0) && n1.Ready() == nil })
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/safety"
@@ -32,7 +34,7 @@ func (j *simJudge) checkWindows(v *simVantage) {
 			continue
 		}
 		q := s.WindowOf(c, j.drains[id])
-		w := v.windows.queryNodes(j.ctx, []policy.WindowQuery{q}, false)[0]
+		w := v.windows.QueryNodes(j.ctx, []policy.WindowQuery{q}, false)[0]
 		for _, name := range q.Endpoints {
 			if until := j.held[j.byID[name].index]; !w.ClosesAt.IsZero() && until.After(w.ClosesAt) {
 				j.fault("window", "%s says that the window of %s is %s and closes in %v, but resolvers may hold %s for %v",
@@ -45,7 +47,7 @@ func (j *simJudge) checkWindows(v *simVantage) {
 // checkOutages checks the list of outages that cluster check, drains and "safe to power off" go by.
 func (j *simJudge) checkOutages(v *simVantage) {
 	s, d := v.State(), j.expectation()
-	local := v.publisher.localInputs()
+	local := v.publisher.LocalInputs()
 	outages := safety.Outages(s, local.Down)
 	for _, svc := range j.services {
 		at := slices.IndexFunc(outages, func(o safety.Outage) bool { return o.Service == svc.name })
@@ -56,7 +58,7 @@ func (j *simJudge) checkOutages(v *simVantage) {
 		hopeless := true
 		for _, p := range svc.all {
 			for _, e := range p.endpoints {
-				pool, spec, err := endpointByID(s, e.String())
+				pool, spec, err := find.Endpoint(s, e.String())
 				simCheck(err)
 				hopeless = hopeless && (d.bad[e.index] || s.Forces("").On(pool, spec).Drained != "")
 				if d.good[e.index] && slices.Contains(svc.tree, p) {
@@ -125,7 +127,7 @@ func (j *simJudge) checkPublication(r *policy.EvacuationReport, targets []*simEn
 					if !ok {
 						break
 					}
-					until = later(until, j.history[last].at.Add(ttl))
+					until = timing.Later(until, j.history[last].at.Add(ttl))
 				}
 				switch {
 				case j.history[to-1].led[i] && j.history[to-1].truth.works(e): // it may have published, and then seen the recovery

@@ -14,6 +14,15 @@ import (
 	"sync"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/alarms"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/drills"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/island"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/leader"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/notify"
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
@@ -36,10 +45,10 @@ type simVantage struct {
 	agent  bool
 
 	started time.Time
-	health  *healthWatcher
-	led     bool       // it has a leader
-	applied int        // number of log entries applied
-	list    *checkList // an agent's assigned checks come from this list
+	health  *island.Watcher
+	led     bool               // it has a leader
+	applied int                // number of log entries applied
+	list    *vantage.CheckList // an agent's assigned checks come from this list
 
 	view    *dnsserver.View // that answers were sampled from
 	answers *simAnswers
@@ -53,8 +62,8 @@ type simLog struct {
 	leader  *simVantage // nil if there is none
 	vacant  time.Time   // since when there has been no leader
 	resign  context.CancelFunc
-	duties  *duties
-	drills  *drillRunner
+	duties  *leader.Duties
+	drills  *drills.Runner
 	leading context.Context
 }
 
@@ -135,14 +144,14 @@ func (j *simJudge) elect() {
 		if v.led = j.leader != nil && j.connected(j.leader, v); v.led {
 			st.Leader = j.leader.name
 		}
-		v.leaders.update(st)
+		v.leaders.Update(st)
 	}
 }
 
 // simDrillEnv skips the checks before a drill that need Raft.
-type simDrillEnv struct{ *clusterEnv }
+type simDrillEnv struct{ *drills.ClusterEnv }
 
-func (simDrillEnv) checkCluster(context.Context, *policy.State, *policy.DrillPlan) []policy.DrillCheck {
+func (simDrillEnv) CheckCluster(context.Context, *policy.State, *policy.DrillPlan) []policy.DrillCheck {
 	return nil
 }
 
@@ -150,66 +159,66 @@ func (simDrillEnv) checkCluster(context.Context, *policy.State, *policy.DrillPla
 func (j *simJudge) lead(v *simVantage) {
 	j.leader = v
 	j.leading, j.resign = context.WithCancel(j.ctx)
-	term := &leaderTerm{
-		actor: v.actor(), state: v.State, clock: func() int64 { return time.Now().UnixNano() }, log: v.log,
-		propose: func(_ context.Context, c change.Change) (policy.Outcome, error) { return j.propose(v, c) },
+	term := &leader.Term{
+		Actor: v.actor(), State: v.State, Clock: func() int64 { return time.Now().UnixNano() }, Log: v.log,
+		Propose: func(_ context.Context, c change.Change) (policy.Outcome, error) { return j.propose(v, c) },
 	}
-	j.duties = &duties{leaderTerm: term, reports: v.vantage.reports, checks: v.vantage.checks}
-	j.duties.begin()
-	j.drills = newDrillRunner(term, simDrillEnv{v.drillEnv})
+	j.duties = &leader.Duties{Term: term, Reports: v.vantage.Reports, Checks: v.vantage.Checks}
+	j.duties.Begin()
+	j.drills = drills.NewRunner(term, simDrillEnv{v.drillEnv})
 }
 
 // work does one tick's worth of the periodic tasks of every member.
 func (j *simJudge) work(tick int) {
 	j.elect()
 	for _, from := range j.vantages {
-		r := from.vantage.prober.Report()
+		r := from.vantage.Prober.Report()
 		r.Vantage = from.name
 		for _, to := range j.servers {
 			if !j.connected(from, to) {
 				continue
 			}
-			if to.vantage.addReport(r); from.agent {
-				from.vantage.prober.Suspect(decodeSuspicions(to.vantage.takeSuspicions(from.name)))
-				if list := to.vantage.checks(to.State()); to.led && list != from.list && to == j.leader {
+			if to.vantage.AddReport(r); from.agent {
+				from.vantage.Prober.Suspect(vantage.DecodeSuspicions(to.vantage.TakeSuspicions(from.name)))
+				if list := to.vantage.Checks(to.State()); to.led && list != from.list && to == j.leader {
 					from.list = list
-					from.vantage.prober.SetChecks(list.checksOf(from.name))
+					from.vantage.Prober.SetChecks(list.ChecksOf(from.name))
 				}
 			}
 		}
 	}
 	if d, ctx := j.duties, j.leading; j.leader != nil {
-		d.decideVerdicts(ctx)
-		d.markAbsentAgents(ctx)
-		d.expireControls(ctx)
-		j.drills.tick(ctx)
+		d.DecideVerdicts(ctx)
+		d.MarkAbsentAgents(ctx)
+		d.ExpireControls(ctx)
+		j.drills.Tick(ctx)
 		if tick%4 == 0 {
-			j.drills.reportFailovers(ctx)
+			j.drills.ReportFailovers(ctx)
 		}
 	}
 	for _, v := range j.servers {
-		v.health.update()
+		v.health.Update()
 	}
 }
 
 // handleCall stands in for the cluster port, without the encoding.
 func (j *simJudge) handleCall(ctx context.Context, from *simVantage, addr, name string, in, out any) error {
-	to := j.vantages[slices.IndexFunc(j.vantages, func(v *simVantage) bool { return v.name == hostOf(addr) })]
+	to := j.vantages[slices.IndexFunc(j.vantages, func(v *simVantage) bool { return v.name == alarms.HostOf(addr) })]
 	if !j.connected(from, to) {
 		return errSimNetwork
 	}
 	var reply any
 	switch name {
 	case "window":
-		reply = to.windows.localWindows(ctx, in.(windowRequest))
+		reply = to.windows.LocalWindows(ctx, in.(window.Request))
 	case "settle":
-		reply = to.confirmer.settleLocal(ctx, in.(settleRequest).Index)
+		reply = to.confirmer.SettleLocal(ctx, in.(rpc.SettleRequest).Index)
 	case "departures":
-		reply = to.windows.localDepartures()
+		reply = to.windows.LocalDepartures()
 	case "led":
-		reply = to.windows.localLeaderPeriods()
+		reply = to.windows.LocalLeaderPeriods()
 	case "evidence":
-		reply = collectEvidence(to.vantage.prober, in.(evidenceRequest))
+		reply = vantage.CollectEvidence(to.vantage.Prober, in.(vantage.EvidenceRequest))
 	case "outside", "residual", "sources": // the simulation has no answer prober and no access logs
 		return nil
 	default:
@@ -240,20 +249,20 @@ func (j *simJudge) addVantage(name string, region int, agent bool) {
 		return
 	}
 	j.servers = append(j.servers, v)
-	n.id.set(name)
-	n.journal, err = openJournal(n.dir, log)
+	n.id.Set(name)
+	n.journal, err = datadir.OpenJournal(n.dir, log)
 	simCheck(err)
 	unlimited := dnsserver.RateLimit{ResponsesPerSecond: new(0), SignedBytesPerSecond: new(0)}
 	n.dns, err = dnsserver.New(dnsserver.Config{Listen: []string{"127.0.0.1:5300"}, RateLimit: unlimited}, &dnsserver.Sockets{}, log, nil)
 	simCheck(err)
-	n.publisher, n.started = newPublisher(name, n.dns, n.events, log), time.Now()
-	n.recorder = &windowRecorder{tracker: newTracker(time.Now), prober: newAnswerProber(name, n.State)}
-	n.publisher.onSwap(func(l swap) { n.recorder.tracker.record(l) })
+	n.publisher, n.started = publish.New(name, n.dns, n.events, log), time.Now()
+	n.recorder = &window.Recorder{Tracker: window.NewTracker(time.Now), Prober: window.NewAnswerProber(name, n.State)}
+	n.publisher.OnSwap(func(l publish.Swap) { n.recorder.Tracker.Record(l) })
 	n.notifier, v.health = notify.New(notify.Config{Node: name, State: n.State, Log: log}), n.newHealthWatcher()
 	n.connectCluster()
 	n.connectReporting()
-	n.confirmer.catchingUp = func() bool { return false } // simLog replaces Raft
-	n.peers.call = func(ctx context.Context, addr, name string, in, out any) error {
+	n.confirmer.CatchingUp = func() bool { return false } // simLog replaces Raft
+	n.peers.Call = func(ctx context.Context, addr, name string, in, out any) error {
 		return j.handleCall(ctx, v, addr, name, in, out)
 	}
 	j.running.Go(func() { _ = n.journal.Run(j.ctx) })
@@ -272,7 +281,7 @@ func (j *simJudge) openProber(v *simVantage) {
 		}
 	}
 	cfg := probes.ReferencesConfig{
-		Rand: random(), Answers: func() (int, int) { return v.vantage.prober.Answers() },
+		Rand: random(), Answers: func() (int, int) { return v.vantage.Prober.Answers() },
 		Dial: func(ctx context.Context, _, address string) (net.Conn, error) {
 			to := v.region // reference targets can be reached from any region that exists
 			if n, ok := strings.CutPrefix(address, "ns"); ok {
@@ -289,23 +298,23 @@ func (j *simJudge) openProber(v *simVantage) {
 		cfg.Targets = []string{"tcp://outside:443"}
 	}
 	if !v.agent {
-		cfg.Standbys = func(ctx context.Context) bool { return v.vantage.prober.AnyReplies(ctx, health.Standbys(v.State())) }
+		cfg.Standbys = func(ctx context.Context) bool { return v.vantage.Prober.AnyReplies(ctx, health.Standbys(v.State())) }
 	}
 	var err error
-	v.vantage.references, err = probes.NewReferences(cfg)
+	v.vantage.References, err = probes.NewReferences(cfg)
 	simCheck(err)
 	if v.agent {
 		var nodes []string
 		for i := range j.nodes {
 			nodes = append(nodes, fmt.Sprintf("ns%d:7300", i+1))
 		}
-		v.vantage.references.SetTargets(nodes)
+		v.vantage.References.SetTargets(nodes)
 	}
-	v.vantage.prober, err = probes.New(probes.Config{
-		Vantage: v.name, Boot: 1 + j.rand.Uint64N(1<<32), Rand: random(), Abstaining: v.vantage.references.Abstaining, Unanswered: v.vantage.references.TryStandbys,
+	v.vantage.Prober, err = probes.New(probes.Config{
+		Vantage: v.name, Boot: 1 + j.rand.Uint64N(1<<32), Rand: random(), Abstaining: v.vantage.References.Abstaining, Unanswered: v.vantage.References.TryStandbys,
 		Kinds: map[string]probes.Kind{"tcp": j.probe(v.region), "redis": j.probe(v.region)},
 	})
 	simCheck(err)
-	j.running.Go(func() { _ = v.vantage.prober.Run(j.ctx) })
-	j.running.Go(func() { _ = v.vantage.references.Run(j.ctx) })
+	j.running.Go(func() { _ = v.vantage.Prober.Run(j.ctx) })
+	j.running.Go(func() { _ = v.vantage.References.Run(j.ctx) })
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/policy"
@@ -119,7 +120,7 @@ func resolverViews(t *testing.T) (healthy, failed, declining *dnsserver.View) {
 	for _, svc := range config.Services {
 		s.Services.Set(svc.ID(), policy.Object[policy.Service]{Spec: svc})
 	}
-	s = withVerdicts(s, map[string]policy.Status{"four/a@m": policy.Up})
+	s = nodetest.WithVerdicts(s, map[string]policy.Status{"four/a@m": policy.Up})
 	view := func(local snapshot.Local) *dnsserver.View {
 		snap, err := snapshot.Compile(nil, s, local)
 		simCheck(err)

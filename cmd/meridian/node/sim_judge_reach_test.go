@@ -7,6 +7,9 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/island"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
 )
@@ -18,7 +21,7 @@ func (j *simJudge) stableFor(more time.Duration) bool {
 }
 
 // mayAbstain reports whether a vantage has no evidence that its own network works.
-func (j *simJudge) mayAbstain(t *simTruth, v *simVantage, list *checkList) bool {
+func (j *simJudge) mayAbstain(t *simTruth, v *simVantage, list *vantage.CheckList) bool {
 	if j.references {
 		return t.vanished[v.region]
 	}
@@ -35,19 +38,19 @@ func (j *simJudge) mayAbstain(t *simTruth, v *simVantage, list *checkList) bool 
 }
 
 // probes reports whether a vantage is assigned to every check of a monitored endpoint.
-func (j *simJudge) probes(v *simVantage, e *simEndpoint, list *checkList) bool {
-	checks := list.byEndpoint[e.String()]
+func (j *simJudge) probes(v *simVantage, e *simEndpoint, list *vantage.CheckList) bool {
+	checks := list.ByEndpoint[e.String()]
 	return len(checks) > 0 && !slices.ContainsFunc(checks, func(at int) bool { return !simAssigned(list, at, v) })
 }
 
-func simAssigned(list *checkList, check int, v *simVantage) bool {
-	who := list.assigned[check]
-	return who == nil || slices.ContainsFunc(who, func(i int32) bool { return list.vantages[i].ID == v.name })
+func simAssigned(list *vantage.CheckList, check int, v *simVantage) bool {
+	who := list.Assigned[check]
+	return who == nil || slices.ContainsFunc(who, func(i int32) bool { return list.Vantages[i].ID == v.name })
 }
 
 // seenByQuorum reports whether a quorum of vantages sees an endpoint as its clients do. That includes the loss of any one
 // region that no warning announced.
-func (j *simJudge) seenByQuorum(t *simTruth, e *simEndpoint, reporting []*simVantage, list *checkList) bool {
+func (j *simJudge) seenByQuorum(t *simTruth, e *simEndpoint, reporting []*simVantage, list *vantage.CheckList) bool {
 	if slices.ContainsFunc(reporting, func(v *simVantage) bool { return t.passes(v.region, e) != t.works(e) }) {
 		return false
 	}
@@ -59,7 +62,7 @@ func (j *simJudge) seenByQuorum(t *simTruth, e *simEndpoint, reporting []*simVan
 			continue
 		}
 		assigned, votes, regions, providers := 0, 0, map[int]bool{}, map[int]bool{}
-		check := list.positionOf(e.pool.name + "/" + e.name + "@" + m.name)
+		check := list.PositionOf(e.pool.name + "/" + e.name + "@" + m.name)
 		for _, v := range j.vantages {
 			if !simAssigned(list, check, v) {
 				continue
@@ -80,7 +83,7 @@ type simExpectation struct{ good, bad [simMaxEndpoints]bool }
 
 // usable reports whether no choice of the operator keeps an endpoint out.
 func (j *simJudge) usable(s *policy.State, e *simEndpoint, holdDownOver bool) bool {
-	pool, spec, err := endpointByID(s, e.String())
+	pool, spec, err := find.Endpoint(s, e.String())
 	simCheck(err)
 	f := s.Forces("").On(pool, spec)
 	return f.Drained == "" && f.Down == "" && !j.downWhen[e.region] && !slices.ContainsFunc(e.pool.monitors, func(m *simMonitor) bool {
@@ -92,7 +95,7 @@ func (j *simJudge) usable(s *policy.State, e *simEndpoint, holdDownOver bool) bo
 // expectation returns the expectation for nodes that have a leader, once the world is stable.
 func (j *simJudge) expectation() (d simExpectation) {
 	t, s := j.truth.Load(), j.state()
-	list := j.leader.vantage.checks(s)
+	list := j.leader.vantage.Checks(s)
 	reporting := slices.DeleteFunc(slices.Clone(j.vantages), func(v *simVantage) bool { return !j.connected(v, j.leader) || j.mayAbstain(t, v, list) })
 	for _, e := range j.endpoints {
 		if monitored := len(e.pool.monitors) > 0; !monitored || j.seenByQuorum(t, e, reporting, list) {
@@ -106,7 +109,7 @@ func (j *simJudge) expectation() (d simExpectation) {
 func (j *simJudge) leaderlessExpectation(v *simVantage) (d simExpectation) {
 	t, s := j.truth.Load(), v.State()
 	for _, e := range j.endpoints {
-		if j.probes(v, e, v.vantage.checks(s)) {
+		if j.probes(v, e, v.vantage.Checks(s)) {
 			d.good[e.index], d.bad[e.index] = t.passes(v.region, e) && j.usable(s, e, false), !t.passes(v.region, e) && !e.pool.panics
 		}
 	}
@@ -118,7 +121,7 @@ func (j *simJudge) leaderlessExpectation(v *simVantage) (d simExpectation) {
 func (j *simJudge) verdictExpectation(v *simVantage) (d simExpectation) {
 	t, s := j.truth.Load(), v.State()
 	for _, e := range j.endpoints {
-		pool, spec, err := endpointByID(s, e.String())
+		pool, spec, err := find.Endpoint(s, e.String())
 		simCheck(err)
 		h := s.Health(pool, spec, nil)
 		d.good[e.index] = h.Status == policy.Up && j.usable(s, e, true) && !slices.ContainsFunc(j.vantages, func(v *simVantage) bool { return !t.passes(v.region, e) })
@@ -209,7 +212,7 @@ func (j *simJudge) checkNodes() {
 			d = hasLeader
 		case v.led && !j.stableFor(0):
 			kind, d = "reach after a verdict", new(j.verdictExpectation(v))
-		case !v.led && j.stableFor(j.grace) && !v.vantage.references.Abstaining():
+		case !v.led && j.stableFor(j.grace) && !v.vantage.References.Abstaining():
 			kind, d = "reach without a leader", new(j.leaderlessExpectation(v))
 		case !v.led:
 			d = &simExpectation{}
@@ -218,12 +221,12 @@ func (j *simJudge) checkNodes() {
 			for region := range j.regions {
 				for family, reply := range (*answers)[s][region] {
 					j.checkReply(kind, v.name, d, svc, region, family, reply)
-					if reply.failed && !(svc.writers && j.refuses && !(v.led && j.stableFor(leaderReturnGrace))) {
+					if reply.failed && !(svc.writers && j.refuses && !(v.led && j.stableFor(island.LeaderReturnGrace))) {
 						j.fault("refusal", "%s answers SERVFAIL for %s", v.name, svc.name)
 					}
 				}
 			}
-			if svc.writers && j.stableFor(max(j.grace, leaderReturnGrace)) {
+			if svc.writers && j.stableFor(max(j.grace, island.LeaderReturnGrace)) {
 				j.checkWriters(v, svc, (*answers)[s][0][0])
 			}
 		}
@@ -232,9 +235,9 @@ func (j *simJudge) checkNodes() {
 
 func (j *simJudge) checkWriters(v *simVantage, svc *simService, reply simReply) {
 	t := j.truth.Load()
-	local := v.publisher.localInputs()
+	local := v.publisher.LocalInputs()
 	var alarms policy.Amiss
-	addWriterAlarms(&alarms, v.State(), local.Writers)
+	island.AddWriterAlarms(&alarms, v.State(), local.Writers)
 	switch right := reply.endpoints == 1<<t.primary.index; {
 	case j.named(t, v.region) && !right:
 		j.fault("writers", "%s does not give writers %s, which it sees the manager name", v.name, t.primary)

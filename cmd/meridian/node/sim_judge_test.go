@@ -15,6 +15,7 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
@@ -214,7 +215,7 @@ func (j *simJudge) observe() {
 		for service := range j.services {
 			for _, e := range j.endpoints {
 				if ttl, ok := v.answers.serves(service, e); ok {
-					j.held[e.index] = later(j.held[e.index], m.at.Add(ttl))
+					j.held[e.index] = timing.Later(j.held[e.index], m.at.Add(ttl))
 				}
 			}
 		}

@@ -14,6 +14,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/raftstore"
@@ -22,8 +25,8 @@ import (
 // simNode is one run of a node without DNS, API, probes or certificates, and with a simplified join. The code that
 // decides which state it serves is the product's.
 type simNode struct {
-	data    *dataDir
-	journal *nodeJournal
+	data    *datadir.Dir
+	journal *datadir.Journal
 	log     *slog.Logger
 	m       *simMachine
 	dir, id string
@@ -62,7 +65,7 @@ const simNext = "next-id"
 
 // run starts a node on the machine's directory.
 func (m *simMachine) run(found bool) *simNode {
-	n := &simNode{m: m, dir: m.dir, id: simRead(m.dir, serverIDFile), ended: make(chan struct{}), least: m.w.ledger.lastAcknowledged()}
+	n := &simNode{m: m, dir: m.dir, id: simRead(m.dir, datadir.ServerIDFile), ended: make(chan struct{}), least: m.w.ledger.lastAcknowledged()}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	joins := n.id == "" && !found
 	if joins {
@@ -70,11 +73,11 @@ func (m *simMachine) run(found bool) *simNode {
 	}
 	if n.id == "" {
 		n.id = fmt.Sprintf("%s-%d", m.name, m.w.ids.Add(1))
-		simWrite(m.dir, map[bool]string{true: simNext, false: serverIDFile}[joins], n.id)
+		simWrite(m.dir, map[bool]string{true: simNext, false: datadir.ServerIDFile}[joins], n.id)
 	}
-	n.data, n.log = newDataDir(m.dir), m.log.With("id", n.id)
+	n.data, n.log = datadir.New(m.dir), m.log.With("id", n.id)
 	var err error
-	n.journal, err = openJournal(n.data, n.log)
+	n.journal, err = datadir.OpenJournal(n.data, n.log)
 	simCheck(err)
 	n.port = m.w.net.listen(m.name, n.id, func(id string) bool { return n.state().Removed.Has(id) })
 	n.port.Handle("join", n.handleJoin)
@@ -98,8 +101,8 @@ func (n *simNode) state() *policy.State {
 	if s := n.store.Load(); s != nil {
 		return s.State()
 	}
-	if n.journal.initial != nil {
-		return n.journal.initial
+	if n.journal.Initial != nil {
+		return n.journal.Initial
 	}
 	return simNothing
 }
@@ -116,8 +119,8 @@ func (n *simNode) runStore(joins, found bool) {
 		return
 	}
 	cfg := raftstore.Config{
-		Dir: n.data.path(raftDir), ServerID: n.id, LocalAddr: n.m.name, Streams: n.port, Calls: n.port, Logger: n.log, Clocks: n.m.clocks,
-		Bootstrap: first, Initial: n.journal.initial, Joined: joins, Hold: !found,
+		Dir: n.data.Path(datadir.RaftDir), ServerID: n.id, LocalAddr: n.m.name, Streams: n.port, Calls: n.port, Logger: n.log, Clocks: n.m.clocks,
+		Bootstrap: first, Initial: n.journal.Initial, Joined: joins, Hold: !found,
 		OnCommit:      func(c raftstore.Commit) { n.journal.Append(c.Index, c.Data, c.State) },
 		OnRestore:     n.journal.Replace,
 		PromoteStable: 300 * time.Millisecond,
@@ -172,8 +175,8 @@ func (n *simNode) join() bool {
 			_, err := n.port.Call(ctx, m.name, "join", body)
 			cancel()
 			if err == nil {
-				simWrite(n.dir, serverIDFile, n.id)
-				_ = os.Remove(n.data.path(simNext))
+				simWrite(n.dir, datadir.ServerIDFile, n.id)
+				_ = os.Remove(n.data.Path(simNext))
 				return true
 			}
 		}
@@ -243,7 +246,7 @@ func (n *simNode) answer() {
 	if !n.begun || s.Index == 0 || n.removed.Load() || n.port.up.Err() != nil || last >= 0 && n.answers[last].at == s.Position() {
 		return
 	}
-	if last < 0 && n.journal.initial == nil && s.Index < n.least {
+	if last < 0 && n.journal.Initial == nil && s.Index < n.least {
 		n.m.w.violation("%s is new, and begins to answer by change %d; %d was acknowledged when it started", n.m.name, s.Index, n.least)
 	}
 	n.answers = append(n.answers, simAnswer{s.Position(), time.Now()})
@@ -284,7 +287,7 @@ func (n *simNode) handleProgress(_ context.Context, _ string, body []byte) ([]by
 }
 
 // fetchProgress asks another node for its progress.
-func (n *simNode) fetchProgress(ctx context.Context, addr string) (progress, error) {
+func (n *simNode) fetchProgress(ctx context.Context, addr string) (membership.Progress, error) {
 	local, err := json.Marshal(n.state().Position())
 	simCheck(err)
 	reply, err := n.port.Call(ctx, addr, "progress", local)
@@ -292,48 +295,48 @@ func (n *simNode) fetchProgress(ctx context.Context, addr string) (progress, err
 		if strings.Contains(err.Error(), simRemoved) {
 			n.removed.Store(true)
 		}
-		return progress{}, err
+		return membership.Progress{}, err
 	}
 	var p simProgress
 	err = json.Unmarshal(reply, &p)
-	return progress{p.At, p.Beyond}, err
+	return membership.Progress{At: p.At, AheadFor: p.Beyond}, err
 }
 
 // runCatchUp runs the product's catch-up logic on the simulated node, as the membership manager does.
 func (n *simNode) runCatchUp() {
-	a := catchUp{
-		hasStoredState: n.journal.complete, peerAddrs: n.peerAddrs, fetchProgress: n.fetchProgress, startServing: n.begin,
-		hasLeader: func() bool { store := n.store.Load(); return store != nil && store.Status().Leader != "" },
-		position: func() policy.Position {
+	a := membership.CatchUp{
+		HasStoredState: n.journal.Complete, PeerAddrs: n.peerAddrs, FetchProgress: n.fetchProgress, StartServing: n.begin,
+		HasLeader: func() bool { store := n.store.Load(); return store != nil && store.Status().Leader != "" },
+		Position: func() policy.Position {
 			if store := n.store.Load(); store != nil {
-				return n.journal.recoveredPosition(store.Reached())
+				return n.journal.RecoveredPosition(store.Reached())
 			}
-			return n.journal.recoveredPosition(n.state().Position())
+			return n.journal.RecoveredPosition(n.state().Position())
 		},
-		finish: func() {
+		Finish: func() {
 			if store := n.store.Load(); store != nil {
 				store.Release()
 			} else {
 				n.begin()
 			}
 		},
-		finished: func() bool { store := n.store.Load(); return n.removed.Load() || store != nil && !store.Held() },
+		Finished: func() bool { store := n.store.Load(); return n.removed.Load() || store != nil && !store.Held() },
 	}
-	a.run(n.ctx)
-	for ; n.ctx.Err() == nil && !n.removed.Load(); simSleep(n.ctx, cutOffPoll) {
+	a.Run(n.ctx)
+	for ; n.ctx.Err() == nil && !n.removed.Load(); simSleep(n.ctx, membership.CutOffPoll) {
 		store := n.store.Load()
-		if st := store.Status(); st.Leader == "" && st.LastContact >= cutOffAfter {
+		if st := store.Status(); st.Leader == "" && st.LastContact >= membership.CutOffAfter {
 			store.Hold()
 		}
 		if store.Held() {
-			a.run(n.ctx)
+			a.Run(n.ctx)
 		}
 	}
 }
 
 // peerAddrs returns the known addresses of the other nodes.
 func (n *simNode) peerAddrs() (list []string) {
-	for _, m := range nodeMembers(n.state(), n.id) {
+	for _, m := range find.Nodes(n.state(), n.id) {
 		list = append(list, m.Cluster)
 	}
 	if n.state().Index > 0 {

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"go.etcd.io/bbolt"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 )
 
 // simSteps lists the possible faults. Repeats make one more likely. At most two machines' disks are damaged, so that a
@@ -113,7 +115,7 @@ func simFlip(w *simWorld, m *simMachine, r *rand.Rand) string {
 		what = m.flipEntry(r)
 	case 1: // no journal to recover the entry from
 		what = m.flipEntry(r) + ", and no journal"
-		simCheck(os.RemoveAll(filepath.Join(m.dir, journalDir)))
+		simCheck(os.RemoveAll(filepath.Join(m.dir, datadir.JournalDir)))
 	default:
 		what = m.flipFile(r)
 	}
@@ -124,7 +126,7 @@ func simFlip(w *simWorld, m *simMachine, r *rand.Rand) string {
 // flipEntry flips a bit in an entry of Raft's log.
 func (m *simMachine) flipEntry(r *rand.Rand) (what string) {
 	what = "nothing"
-	path := filepath.Join(m.dir, raftDir, "raft.db")
+	path := filepath.Join(m.dir, datadir.RaftDir, "raft.db")
 	if _, err := os.Stat(path); err != nil {
 		return what
 	}
@@ -149,7 +151,7 @@ func (m *simMachine) flipEntry(r *rand.Rand) (what string) {
 // flipFile flips a bit in the journal or a raft snapshot.
 func (m *simMachine) flipFile(r *rand.Rand) string {
 	var files []string
-	for _, dir := range []string{journalDir, filepath.Join(raftDir, "snapshots")} {
+	for _, dir := range []string{datadir.JournalDir, filepath.Join(datadir.RaftDir, "snapshots")} {
 		_ = filepath.WalkDir(filepath.Join(m.dir, dir), func(path string, d fs.DirEntry, err error) error {
 			if err == nil && !d.IsDir() {
 				files = append(files, path)
@@ -179,7 +181,7 @@ func simFlipIn(b []byte, r *rand.Rand) string {
 // simExpel removes a machine from the cluster, and then starts it again.
 func simExpel(w *simWorld, m *simMachine, r *rand.Rand) string {
 	m = w.pickDamageable(m, r)
-	id, why := simRead(m.dir, serverIDFile), "nobody could"
+	id, why := simRead(m.dir, datadir.ServerIDFile), "nobody could"
 	for _, n := range w.running() {
 		ctx, cancel := context.WithTimeout(n.ctx, 5*time.Second)
 		err := n.expel(ctx, id)

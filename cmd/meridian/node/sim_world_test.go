@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 
@@ -103,7 +104,7 @@ func (m *simMachine) wipe() {
 }
 
 // deleteRaftDir deletes Raft's directory on a machine that is off.
-func (m *simMachine) deleteRaftDir() { simCheck(os.RemoveAll(filepath.Join(m.dir, raftDir))) }
+func (m *simMachine) deleteRaftDir() { simCheck(os.RemoveAll(filepath.Join(m.dir, datadir.RaftDir))) }
 
 func (m *simMachine) start(found bool) { m.node.Store(m.run(found)) }
 

@@ -1,0 +1,76 @@
+package node
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/web"
+)
+
+// openSocket opens the API's Unix socket, which only the node's user and root can reach. It returns nil on failure,
+// such as a path that is too long, since loopback can usually serve instead.
+func (n *Node) openSocket() net.Listener {
+	path := n.dir.Path(policy.SocketName)
+	_ = os.Remove(path) // left by a killed process; this one holds the API port, so it is not in use
+	l, err := net.Listen("unix", path)
+	if err == nil {
+		if err = os.Chmod(path, 0o600); err == nil {
+			return l
+		}
+		l.Close()
+	}
+	n.log.Warn("the API has no Unix socket; the break-glass token is accepted only over loopback", "socket", path, "error", err)
+	return nil
+}
+
+// serveAPI serves the API until ctx is done.
+func (n *Node) serveAPI(ctx context.Context) error {
+	handler := web.New(web.Config{
+		Node: n, Local: n.breakGlass, Log: n.log, Registry: n.registry, Proxies: n.cfg.API.TrustedProxies, Version: n.opts.Version,
+		Gatherer: n, MetricsNeedToken: n.cfg.Metrics.RequireToken, SigningTime: n.dns.SigningTime, Memory: n.opts.Memory,
+	})
+	server := web.NewServer(handler)
+	web.LimitConns(server, web.ConnLimit(), n.registry)
+	stop := context.AfterFunc(ctx, func() {
+		limit, cancel := context.WithTimeout(context.Background(), 3*time.Second)
+		defer cancel()
+		if server.Shutdown(limit) != nil {
+			server.Close() // event streams never end by themselves
+		}
+	})
+	defer stop()
+	if n.apiCert != nil {
+		server.TLSConfig = &tls.Config{MinVersion: tls.VersionTLS12,
+			NextProtos:     []string{"h2", "http/1.1"}, // or HTTP/2 is offered but not set up, if the socket is served first
+			GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return n.apiCert.Current(), nil }}
+	}
+	var all errgroup.Group
+	serve := func(f func() error) {
+		all.Go(func() error {
+			if err := f(); !errors.Is(err, http.ErrServerClosed) {
+				server.Close()
+				return fmt.Errorf("the API: %w", err)
+			}
+			return nil
+		})
+	}
+	serve(func() error {
+		if n.apiCert != nil {
+			return server.ServeTLS(n.apiListener, "", "")
+		}
+		return server.Serve(n.apiListener)
+	})
+	if n.unixListener != nil {
+		serve(func() error { return server.Serve(n.unixListener) })
+	}
+	return all.Wait()
+}

@@ -1,0 +1,112 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"testing"
+
+	"go.uber.org/goleak"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+// startNode starts a node with the test token, and returns it with a function that stops it.
+func startNode(t *testing.T, cfg Config) (*Node, func()) {
+	t.Helper()
+	if err := cfg.Complete(); err != nil {
+		t.Fatal(err)
+	}
+	n, err := New(cfg, Options{Token: nodetest.Token, Log: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return n, nodetest.RunInBackground(t, n)
+}
+
+// restartNode starts a node without a token, and returns it with a function that stops it.
+func restartNode(t *testing.T, cfg Config) (*Node, func()) {
+	t.Helper()
+	if err := cfg.Complete(); err != nil {
+		t.Fatal(err)
+	}
+	n, err := New(cfg, Options{Log: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return n, nodetest.RunInBackground(t, n)
+}
+
+// runUntilError runs a node that must stop by itself, and returns its error.
+func runUntilError(t *testing.T, cfg Config, token string) error {
+	t.Helper()
+	if err := cfg.Complete(); err != nil {
+		t.Fatal(err)
+	}
+	n, err := New(cfg, Options{Token: token, Log: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), nodetest.Patience)
+	defer cancel()
+	if err := n.Run(ctx); err == nil {
+		t.Fatalf("it went on for %v; its problem is %q", nodetest.Patience, n.Cluster(t.Context()).Problem)
+	} else {
+		return err
+	}
+	return nil
+}
+
+// startThreeNodes starts a three-node cluster, and returns once all nodes are ready voters.
+func startThreeNodes(t *testing.T) (nodes []*Node, cfgs []Config, stops []func()) {
+	t.Helper()
+	for i := range 3 {
+		cfg := nodetest.NodeConfig(t, fmt.Sprintf("ns%d", i+1))
+		if i > 0 {
+			cfg.Cluster.Bootstrap, cfg.Cluster.Join = false, []string{cfgs[0].Cluster.Listen}
+		}
+		n, stop := startNode(t, cfg)
+		nodes, cfgs, stops = append(nodes, n), append(cfgs, cfg), append(stops, stop)
+	}
+	nodetest.Eventually(t, "all vote and answer", func() bool {
+		for _, n := range nodes {
+			if !isVoter(nodes[0], n.cfg.Node)() || n.Ready() != nil {
+				return false
+			}
+		}
+		return true
+	})
+	return nodes, cfgs, stops
+}
+
+// commitChanges commits the given number of changes, and returns the index of the last.
+func commitChanges(t *testing.T, n *Node, many int) (index uint64) {
+	t.Helper()
+	for i := range many {
+		out, err := n.Propose(t.Context(), change.Change{Actor: "test", Body: change.PutSecret{Secret: policy.Secret{Name: fmt.Sprint("s", i), Sealed: []byte("x")}}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		index = out.Index
+	}
+	return index
+}
+
+// isVoter returns a condition that holds when n sees the member with the given label as a voter.
+func isVoter(n *Node, label string) func() bool {
+	return func() bool { m, _ := nodetest.MemberOf(n, label); return m.Voter }
+}
+
+// rejoinedAs returns a condition that holds when the member with the given label votes under a new ID, and old has been
+// removed.
+func rejoinedAs(n *Node, label, old string) func() bool {
+	return func() bool {
+		s := n.State()
+		m, ok := nodetest.MemberOf(n, label)
+		return ok && m.Voter && m.ID != old && s.Removed.Has(old) && s.Members.Len() == 3
+	}
+}

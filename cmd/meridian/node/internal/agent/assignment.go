@@ -1,0 +1,81 @@
+package agent
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// assignmentRequest asks a node which checks an agent should run.
+type assignmentRequest struct {
+	Have string `json:"have,omitempty"` // digest of the agent's current assignment
+}
+
+// assignment is the work given to an agent, and all that the agent knows of the cluster.
+type assignment struct {
+	Same    bool              `json:"same,omitempty"` // the agent's assignment is current; only At is set
+	Digest  string            `json:"digest,omitempty"`
+	At      policy.Position   `json:"at"`
+	Self    policy.Member     `json:"self"`            // the agent's member record
+	Nodes   []policy.Member   `json:"nodes"`           // the nodes to report to
+	Checks  []policy.Check    `json:"checks"`          // sorted by ID
+	Secrets map[string]string `json:"secrets"`         // unsealed secrets that the checks need; never written to the agent's disk
+	Roles   bool              `json:"roles,omitempty"` // reports may include the roles of database servers
+
+	Steered *policy.SteeredNames `json:"steered,omitempty"` // only if a check follows redirects
+}
+
+// Assigner is a node's side of the protocol: it gives agents their assignments.
+type Assigner struct {
+	State   func() *policy.State
+	Vantage *vantage.Vantage
+	Secret  func(name string) (string, error) // unseals a secret
+	Log     *slog.Logger
+}
+
+// HandleAssignment serves an agent's request for its assignment.
+func (as *Assigner) HandleAssignment(_ context.Context, from string, body []byte) ([]byte, error) {
+	var req assignmentRequest
+	if err := json.Unmarshal(body, &req); err != nil {
+		return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
+	}
+	s := as.State()
+	self, ok := s.Members.Get(from)
+	if !ok {
+		return nil, policy.Errorf(policy.Unavailable, "this node knows no member %s (yet)", from)
+	}
+	roles := s.Feature >= policy.FeatureRoles
+	digest := fmt.Sprintf("%x-%x-%x-%x", s.Epoch, s.ConfigRevision, s.Members.Sum(), s.Secrets.Sum())
+	if roles {
+		digest += "-roles"
+	}
+	if digest == req.Have {
+		return json.Marshal(assignment{Same: true, At: s.Position()})
+	}
+	a := assignment{
+		Digest: digest, At: s.Position(), Self: self, Nodes: find.Nodes(s, ""), Checks: as.Vantage.Checks(s).ChecksOf(from), Secrets: map[string]string{}, Roles: roles,
+	}
+	if slices.ContainsFunc(a.Checks, vantage.FollowsRedirects) {
+		a.Steered = as.Vantage.SteeredIn(s)
+	}
+	for i := range a.Checks {
+		for _, ref := range a.Checks[i].Monitor.Secrets() {
+			if _, ok := a.Secrets[ref.Secret]; ok {
+				continue
+			}
+			value, err := as.Secret(ref.Secret)
+			if err != nil {
+				as.Log.Warn("could not provide a secret to an agent", "agent", self.Node, "secret", ref.Secret, "error", err)
+				continue
+			}
+			a.Secrets[ref.Secret] = value
+		}
+	}
+	return json.Marshal(a)
+}

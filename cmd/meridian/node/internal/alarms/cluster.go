@@ -1,0 +1,194 @@
+package alarms
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/safety"
+)
+
+// MemberLostAfter is how long a member must be silent before it is reported as lost.
+const MemberLostAfter = 10 * time.Second
+
+// ForCluster derives the cluster's problems from its status: missing members, failure tolerance, the members' own problems,
+// clocks, certificates and versions.
+func ForCluster(c policy.ClusterStatus, now time.Time) (a policy.Amiss) {
+	addMissingMembers(c, &a)
+	addMemberProblems(c, &a)
+	for _, m := range c.Members {
+		if m.Clock != nil && m.Clock.Off {
+			d := time.Duration(m.Clock.Difference)
+			way := "ahead of"
+			if d < 0 {
+				way = "behind"
+			}
+			a.Warn("the clock of %s is %s %s that of %s (±%s): check NTP on both. Events may appear out of order, and a node that is off by over an hour cannot renew certificates",
+				m.Node, policy.Duration(d.Abs()).Brief(), way, c.Node, m.Clock.Uncertainty.Brief())
+		}
+		switch {
+		case m.Certificate == nil || !m.Certificate.Soon:
+		case m.Certificate.Expires.Before(now):
+			a.Alarm("the certificate of %s expired on %s, so other nodes reject it; check its log for the renewal error", m.Node, expiryDate(m.Certificate))
+		default:
+			a.Warn("the certificate of %s expires on %s and was not renewed automatically four months ahead; check its log for the error", m.Node, expiryDate(m.Certificate))
+		}
+	}
+	if c.Authority != nil && c.Authority.Soon {
+		a.Warn("the cluster's certificate authority expires on %s; all cluster certificates expire with it", expiryDate(c.Authority))
+	}
+	addMixedVersions(c, &a)
+	return a
+}
+
+// PrependOutages inserts the services that have no working endpoint before all other problems.
+func PrependOutages(a *policy.Amiss, outages []safety.Outage, now int64) {
+	const most = 10
+	var down, yielding []string
+	for i := range outages {
+		if o := &outages[i]; o.GaveWay {
+			yielding = append(yielding, o.String())
+		} else if o.Due(now) {
+			down = append(down, o.String())
+		}
+	}
+	if n := len(down) - most; n > 0 {
+		down = append(down[:most], fmt.Sprintf("services with no working endpoint that are not listed here: %d", n))
+	}
+	if n := len(yielding) - most; n > 0 {
+		yielding = append(yielding[:most], fmt.Sprintf("services that use a drained target and are not listed here: %d", n))
+	}
+	a.Warnings = slices.Concat(down, a.Warnings[:len(a.Critical)], yielding, a.Warnings[len(a.Critical):])
+	a.Critical = slices.Concat(down, a.Critical)
+}
+
+// addMissingMembers reports unreachable nodes and silent or absent agents, and the effect on failure tolerance.
+func addMissingMembers(c policy.ClusterStatus, a *policy.Amiss) {
+	var silent, absent []string
+	voters, reached, gone := 0, 0, false
+	for _, m := range c.Members {
+		if m.Voter {
+			voters++
+			if m.Reachable {
+				reached++
+			}
+		}
+		switch {
+		case m.Absent:
+			absent = append(absent, m.Node)
+		case m.Agent && time.Duration(m.LastHeard) > MemberLostAfter:
+			silent = append(silent, m.Node)
+		case !m.Agent && !m.Reachable:
+			gone = true
+			a.Warn("node %s cannot be reached from %s", m.Node, c.Node)
+		}
+	}
+	var spare policy.Spare
+	if c.Spare != nil {
+		spare = *c.Spare
+	}
+	switch {
+	case c.Leader == "":
+		a.Alarm("the cluster has no leader: DNS is still served, but changes are blocked and verdicts are frozen; %d of %d voters can be reached from %s, and %d are needed", reached, voters, c.Node, voters/2+1)
+	case spare.Vantages < 0:
+		a.Alarm("too few vantages vote on health, so failover cannot happen: %s", spare.Verdicts())
+	case spare.Vantages == 0 && (gone || len(silent) > 0):
+		a.Warn("%s", spare.Verdicts())
+	}
+	if c.Leader != "" && reached < voters && spare.Voters <= 0 {
+		a.Warn("%s", spare.Changes())
+	}
+	if len(silent) > 0 {
+		a.Warn("%s silent: other vantages take over after a minute without a report", describeAgents(silent))
+	}
+	if len(absent) > 0 {
+		a.Warn("%s absent: other vantages have taken over, and a down verdict now needs votes from two regions; remove agents that will not return (meridian cluster remove %s)", describeAgents(absent), absent[0])
+	}
+}
+
+// describeAgents returns the start of a sentence about agents, such as "agents a, b are". It names at most ten.
+func describeAgents(labels []string) string {
+	const most = 10
+	if len(labels) == 1 {
+		return "agent " + labels[0] + " is"
+	}
+	if more := len(labels) - most; more > 0 {
+		return fmt.Sprintf("agents %s and %d more are", strings.Join(labels[:most], ", "), more)
+	}
+	return "agents " + strings.Join(labels, ", ") + " are"
+}
+
+// addMemberProblems adds the problems that members report about themselves, merging identical ones.
+func addMemberProblems(c policy.ClusterStatus, a *policy.Amiss) {
+	by := map[string][]string{}
+	var texts []string
+	critical := map[string]bool{}
+	for _, m := range c.Members {
+		for _, text := range m.Warnings {
+			if by[text] == nil {
+				texts = append(texts, text)
+			}
+			by[text] = append(by[text], m.Node)
+			critical[text] = critical[text] || slices.Contains(m.Critical, text)
+		}
+	}
+	for _, text := range texts {
+		add := a.Warn
+		if critical[text] {
+			add = a.Alarm
+		}
+		slices.Sort(by[text])
+		add("%s: %s", strings.Join(by[text], ", "), text)
+	}
+}
+
+// addMixedVersions warns if members run different versions or support different feature levels.
+func addMixedVersions(c policy.ClusterStatus, a *policy.Amiss) {
+	versions := map[string][]string{}
+	levels := map[int]bool{}
+	for _, m := range c.Members {
+		if m.Version != "" {
+			versions[m.Version] = append(versions[m.Version], m.Node)
+		}
+		if !m.Agent {
+			levels[m.Feature] = true
+		}
+	}
+	const later = "; new features become available once every node is upgraded"
+	switch {
+	case len(versions) > 1:
+		var parts []string
+		for _, v := range slices.Sorted(maps.Keys(versions)) {
+			parts = append(parts, v+" on "+strings.Join(versions[v], ", "))
+		}
+		text := "versions are mixed: " + strings.Join(parts, "; ")
+		if len(levels) > 1 {
+			text += later
+		}
+		a.Warn("%s", text)
+	case len(levels) > 1:
+		a.Warn("nodes have different feature levels (%s)%s", strings.Trim(fmt.Sprint(slices.Sorted(maps.Keys(levels))), "[]"), later)
+	}
+}
+
+// expiryDate formats the day on which a certificate expires.
+func expiryDate(c *policy.NodeCertificate) string { return c.Expires.UTC().Format(time.DateOnly) }
+
+// AddUnresolvedHostnames warns of endpoint hostnames that cannot be resolved.
+func AddUnresolvedHostnames(s *policy.State, a *policy.Amiss) {
+	const most = 10
+	more := 0
+	for _, name := range s.OutsideNames() {
+		if r, _ := s.Resolutions.Get(name.Key()); r.Failing == 0 {
+			continue
+		} else if more++; more <= most {
+			a.Warn("%s", r.Trouble())
+		}
+	}
+	if more > most {
+		a.Warn("%d more endpoint hostnames cannot be resolved; see meridian get health", more-most)
+	}
+}

@@ -1,0 +1,107 @@
+package alarms
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/safety"
+)
+
+func TestClockCertificateAndVersionAlarms(t *testing.T) {
+	end := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
+	member := func(node, version string) policy.MemberStatus {
+		return policy.MemberStatus{
+			Member: policy.Member{Node: node, Feature: 6}, Reachable: true, Applied: 42, Version: version, Certificate: &policy.NodeCertificate{Expires: end},
+			Clock: &policy.ClockDifference{Difference: policy.Duration(1200 * time.Microsecond), Uncertainty: policy.Duration(400 * time.Microsecond)},
+		}
+	}
+	now := end.Add(-20 * 24 * time.Hour)
+	old := policy.MemberStatus{Member: policy.Member{Node: "ns9", Feature: 6}, Reachable: true} // an earlier release reports no details
+	of := func(authority *policy.NodeCertificate, members ...policy.MemberStatus) policy.Amiss {
+		return ForCluster(policy.ClusterStatus{Node: "ns1", Leader: "ns1", Members: members, Authority: authority}, now)
+	}
+	if got := of(nil, member("ns1", "v1"), member("ns2", "v1"), old).Warnings; got != nil {
+		t.Errorf("nothing is amiss: %q", got)
+	}
+	off, ending := member("ns2", "v1"), member("ns3", "v2")
+	off.Clock = &policy.ClockDifference{Difference: policy.Duration(-3210 * time.Millisecond), Uncertainty: policy.Duration(40 * time.Millisecond), Off: true}
+	ending.Certificate.Soon, ending.Feature = true, 7
+	got := of(&policy.NodeCertificate{Expires: end, Soon: true}, member("ns1", "v1"), off, ending)
+	want := []string{
+		"the clock of ns2 is 3.21s behind that of ns1 (±40ms): check NTP on both. Events may appear out of order, and a node that is off by over an hour cannot renew certificates",
+		"the certificate of ns3 expires on 2026-01-02 and was not renewed automatically four months ahead; check its log for the error",
+		"the cluster's certificate authority expires on 2026-01-02; all cluster certificates expire with it",
+		"versions are mixed: v1 on ns1, ns2; v2 on ns3; new features become available once every node is upgraded",
+	}
+	if !slices.Equal(got.Warnings, want) || got.Critical != nil {
+		t.Errorf("%q", got)
+	}
+	now = end.Add(time.Hour)
+	if got := of(nil, ending).Critical; len(got) != 1 || !strings.Contains(got[0], "ns3 expired on 2026-01-02") {
+		t.Errorf("a certificate that has run out: %q", got)
+	}
+	ending.Version, ending.Certificate.Soon = "v1", false
+	if got := of(nil, member("ns1", "v1"), ending).Warnings; !slices.Equal(got, []string{"nodes have different feature levels (6 7); new features become available once every node is upgraded"}) {
+		t.Errorf("%q", got)
+	}
+}
+
+// Alarms name the missing members and the failure tolerance, and merge identical problems of members.
+func TestMissingMemberAlarms(t *testing.T) {
+	world := func(letters string) (list []policy.MemberStatus) { // v: voter, g: unreachable voter, a: agent, s: silent agent, x: absent agent
+		for i, l := range letters {
+			m := policy.MemberStatus{Member: policy.Member{Node: string(l) + string(rune('1'+i)), Voter: l == 'v' || l == 'g', Agent: l != 'v' && l != 'g', Absent: l == 'x'}, Reachable: l == 'v' || l == 'a'}
+			if l == 's' || l == 'x' {
+				m.LastHeard = policy.Duration(time.Minute)
+			}
+			list = append(list, m)
+		}
+		return list
+	}
+	for _, c := range []struct {
+		members            string
+		leader             string
+		spare              policy.Spare
+		critical, warnings []string
+	}{
+		{"vvvaaa", "v1", policy.Spare{Voters: 1, Vantages: 2}, nil, nil},
+		{"v", "v1", policy.Spare{}, nil, nil}, // one node, with no member missing
+		{"vvg", "v1", policy.Spare{}, nil, []string{"node g3 cannot be reached from v1", "if one more vantage is lost, verdicts are frozen", "if one more voter is lost, changes are blocked"}},
+		{"vvvvg", "v1", policy.Spare{Voters: 1, Vantages: 1}, nil, []string{"node g5 cannot be reached from v1"}},
+		{"vgg", "", policy.Spare{Voters: -1, Vantages: -1},
+			[]string{"the cluster has no leader: DNS is still served, but changes are blocked and verdicts are frozen; 1 of 3 voters can be reached from v1, and 2 are needed"},
+			[]string{"node g2 cannot be reached from v1", "node g3 cannot be reached from v1"}},
+		{"vvvsss", "v1", policy.Spare{Voters: 1, Vantages: -1}, []string{"too few vantages vote on health, so failover cannot happen: verdicts are frozen until 1 more vantage can be reached"},
+			[]string{"agents s4, s5, s6 are silent: other vantages take over after a minute without a report"}},
+		{"vvvx", "v1", policy.Spare{Voters: 1, Vantages: 1}, nil,
+			[]string{"agent x4 is absent: other vantages have taken over, and a down verdict now needs votes from two regions; remove agents that will not return (meridian cluster remove x4)"}},
+	} {
+		got := ForCluster(policy.ClusterStatus{Node: "v1", Leader: c.leader, Members: world(c.members), Spare: &c.spare}, time.Now())
+		if !slices.Equal(got.Critical, c.critical) || !slices.Equal(got.Warnings, slices.Concat(c.critical, c.warnings)) {
+			t.Errorf("%s: %q", c.members, got)
+		}
+	}
+
+	list := world("vvv")
+	list[0].Warn("the disk is slow")
+	list[2].Alarm("the journal is gone")
+	list[2].Warn("the disk is slow")
+	got := ForCluster(policy.ClusterStatus{Node: "v1", Leader: "v1", Members: list}, time.Now())
+	if !slices.Equal(got.Warnings, []string{"v3: the journal is gone", "v1, v3: the disk is slow"}) || !slices.Equal(got.Critical, got.Warnings[:1]) {
+		t.Errorf("%q", got)
+	}
+}
+
+func TestOutagesComeFirst(t *testing.T) {
+	var a policy.Amiss
+	a.Warn("a warning")
+	a.Alarm("an alarm")
+	now := int64(time.Hour)
+	PrependOutages(&a, []safety.Outage{{Service: "db", Pool: "db", Since: now - int64(time.Second)}, {Service: "www"}}, now)
+	if len(a.Critical) != 2 || len(a.Warnings) != 3 || !strings.HasPrefix(a.Warnings[0], "service www") || !slices.Equal(a.Warnings[:2], a.Critical) {
+		t.Errorf("got %+v", a)
+	}
+}

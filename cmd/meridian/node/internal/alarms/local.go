@@ -1,0 +1,108 @@
+package alarms
+
+import (
+	"crypto/x509"
+	"net"
+	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+const (
+	// lowDisk is the free space below which a node warns. The health history alone may grow by this much.
+	lowDisk = 1 << 30
+	// certificateFileWarning is how long before its expiry a certificate file causes a warning. Certificates valid for 90 days are
+	// normally renewed with 30 left.
+	certificateFileWarning = 14 * 24 * time.Hour
+	// minReferenceTargets is how many reference targets a node needs to tell its own isolation from the failure of all other
+	// regions.
+	minReferenceTargets = 2
+)
+
+// AddLowDisk warns if the disk that holds dir is nearly full.
+func AddLowDisk(a *policy.Amiss, dir string) {
+	if left, of := diskSpace(dir); of > 0 && left < lowDisk && left < of/5 {
+		a.Warn("the disk of %s has %d of %d MiB left: free up space", dir, left>>20, of>>20)
+	}
+}
+
+// AddCertificateExpiry reports a TLS certificate that has expired or soon will. section is its place in the configuration.
+func AddCertificateExpiry(a *policy.Amiss, section string, leaf *x509.Certificate, now time.Time) {
+	switch left := leaf.NotAfter.Sub(now); {
+	case left < 0:
+		a.Alarm("the certificate of %s expired on %s: replace it", section, leaf.NotAfter.UTC().Format(time.DateOnly))
+	case left < min(certificateFileWarning, leaf.NotAfter.Sub(leaf.NotBefore)/4):
+		a.Warn("the certificate of %s expires on %s: replace it", section, leaf.NotAfter.UTC().Format(time.DateOnly))
+	}
+}
+
+// AddMissingReferences warns if a node at the cluster address addr has too few reference targets outside the regions.
+func AddMissingReferences(a *policy.Amiss, s *policy.State, addr string, targets []string) {
+	if !isLoopback(addr) && countExternalTargets(targets, s) < minReferenceTargets {
+		a.Warn("probing.reference needs %d targets outside your regions. Without them, an isolated node assumes that the other regions are down and moves their clients to the endpoints it can reach", minReferenceTargets)
+	}
+}
+
+// AddCrashLoop raises an alarm while work is paused because of a crash loop.
+func AddCrashLoop(a *policy.Amiss, crashes *crashloop.Guard) {
+	if err := crashes.Err(); err != nil {
+		a.Alarm("%v", err)
+	}
+}
+
+// AddAbstention warns that a vantage abstains because it reaches no reference target. This is an alarm if it is the only
+// node.
+func AddAbstention(a *policy.Amiss, abstains, alone bool) {
+	switch {
+	case abstains && alone:
+		a.Alarm("cannot reach any reference target, so it cannot tell failed endpoints from its own network failing, and keeps its answers; check its network, and list two reachable targets outside your regions in probing.reference")
+	case abstains:
+		a.Warn("cannot reach any reference target, so it does not vote on health: check its network")
+	}
+}
+
+// countExternalTargets counts the distinct hosts among the reference targets that are neither members nor endpoints, which could
+// fail together with a region.
+func countExternalTargets(targets []string, s *policy.State) int {
+	if len(targets) < minReferenceTargets {
+		return len(targets)
+	}
+	own := map[string]bool{}
+	for _, m := range s.Members.All {
+		own[HostOf(m.Cluster)] = true
+	}
+	for _, o := range s.Pools.All {
+		for i := range o.Spec.Endpoints {
+			e := &o.Spec.Endpoints[i]
+			own[e.Hostname.String()] = true
+			for _, addr := range e.Addrs() {
+				own[addr.String()] = true
+			}
+		}
+	}
+	count := 0
+	for _, t := range targets {
+		if host := HostOf(strings.TrimPrefix(t, "tcp://")); !own[host] {
+			own[host] = true
+			count++
+		}
+	}
+	return count
+}
+
+// HostOf returns the host of "host:port", or all of addr if it has no port.
+func HostOf(addr string) string {
+	host, _, err := net.SplitHostPort(addr)
+	if err != nil {
+		return addr
+	}
+	return host
+}
+
+// isLoopback reports whether addr has a loopback IP address, which no network failure can cut off.
+func isLoopback(addr string) bool {
+	ip := net.ParseIP(HostOf(addr))
+	return ip != nil && ip.IsLoopback()
+}

@@ -1,0 +1,84 @@
+package alarms
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// MemberHash is the state hash that one member reports at an index.
+type MemberHash struct {
+	node  string
+	voter bool
+	index uint64
+	hash  string // empty if the member did not report one
+	build string
+}
+
+// MemberHashOf extracts a member's state hash from its status. Earlier releases report only the hash of their newest
+// state.
+func MemberHashOf(m policy.Member, results rpc.StatusReply) MemberHash {
+	if h := results.Sum; h != nil {
+		return MemberHash{m.Node, m.Voter, h.At.Index, h.Hash, h.Build}
+	}
+	return MemberHash{m.Node, m.Voter, results.Applied, results.Hash, ""}
+}
+
+// AddHashMismatches raises an alarm if nodes have different state hashes at the same index, and names those in the
+// minority. all must have an entry for every member.
+func AddHashMismatches(all []MemberHash, a *policy.Amiss) {
+	voters := 0
+	indexes := map[uint64]map[string][]MemberHash{}
+	for _, s := range all {
+		if s.voter {
+			voters++
+		}
+		if s.hash == "" {
+			continue
+		}
+		if indexes[s.index] == nil {
+			indexes[s.index] = map[string][]MemberHash{}
+		}
+		indexes[s.index][s.hash] = append(indexes[s.index][s.hash], s)
+	}
+	for _, index := range slices.Sorted(maps.Keys(indexes)) {
+		of := indexes[index]
+		if len(of) < 2 {
+			continue
+		}
+		var groups, wrong []string
+		right, builds := false, map[string]bool{}
+		for _, group := range of {
+			var nodes []string
+			votes := 0
+			for _, s := range group {
+				nodes = append(nodes, s.node)
+				builds[s.build] = true
+				if s.voter {
+					votes++
+				}
+			}
+			groups = append(groups, strings.Join(nodes, ", "))
+			if 2*votes > voters {
+				right = true
+			} else {
+				wrong = append(wrong, nodes...)
+			}
+		}
+		slices.Sort(groups)
+		slices.Sort(wrong)
+		text := fmt.Sprintf("nodes hold different states at index %d: %s; ", index, strings.Join(groups, " versus "))
+		switch {
+		case len(builds) > 1:
+			a.Warn("%s", text+"they run different builds, which may be the cause, so no node repairs itself: upgrade all nodes to the same binary and check again")
+		case right:
+			a.Alarm("%s", text+"wrong: "+strings.Join(wrong, ", ")+". A diverged node rejoins automatically. If this warning lasts over a minute, stop the node, move its data directory away, and start it with cluster.join and MERIDIAN_TOKEN")
+		default:
+			a.Alarm("%s", text+"no state has a majority: make no changes, and compare the nodes (meridian get config, meridian audit)")
+		}
+	}
+}

@@ -1,0 +1,36 @@
+package alarms
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// The alarm names the diverged nodes, and never those in the majority.
+func TestHashMismatchAlarms(t *testing.T) {
+	view := func(node, hash string, index uint64) MemberHash { return MemberHash{node, true, index, hash, "x"} }
+	gone, agent, older := view("ns9", "", 0), MemberHash{node: "a1"}, view("ns3", "b", 42)
+	older.build = "y"
+	for name, c := range map[string]struct {
+		all      []MemberHash
+		want     string
+		critical bool
+	}{
+		"two against one":      {[]MemberHash{view("ns1", "a", 42), view("ns2", "b", 42), view("ns3", "a", 42), agent, agent, agent}, "ns1, ns3 versus ns2; wrong: ns2.", true},
+		"one against one":      {[]MemberHash{view("ns1", "a", 42), view("ns2", "b", 42)}, "no state has a majority", true},
+		"one is away":          {[]MemberHash{view("ns1", "a", 42), view("ns2", "b", 42), gone}, "no state has a majority", true},
+		"two of five":          {[]MemberHash{view("ns1", "a", 42), view("ns2", "a", 42), view("ns3", "b", 42), gone, gone}, "no state has a majority", true},
+		"two builds":           {[]MemberHash{view("ns1", "a", 42), view("ns2", "a", 42), older}, "upgrade all nodes", false},
+		"one is behind":        {[]MemberHash{view("ns1", "a", 42), view("ns2", "b", 41)}, "", false},
+		"all the same":         {[]MemberHash{view("ns1", "a", 42), view("ns2", "a", 42)}, "", false},
+		"nobody says anything": {[]MemberHash{gone, gone, agent}, "", false},
+	} {
+		var a policy.Amiss
+		AddHashMismatches(c.all, &a)
+		got := strings.Join(a.Warnings, "\n")
+		if !strings.Contains(got, c.want) || (c.want == "") != (got == "") || (len(a.Critical) > 0) != c.critical {
+			t.Errorf("%s: %q", name, a)
+		}
+	}
+}

@@ -1,0 +1,177 @@
+package backups
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/backup"
+	"github.com/meridian-gtm/meridian/policy/change"
+)
+
+const (
+	backupCheckInterval = 10 * time.Second // between checks whether a backup is due
+	backupRetry         = time.Minute      // after a failure
+	fileTimeLayout      = "20060102T150405Z"
+	fileSuffix          = ".backup"
+)
+
+// Scheduler writes backups on a schedule. Nothing else in the node waits for it.
+type Scheduler struct {
+	Config        nodeconfig.Backup
+	Node, Version string
+	State         func() *policy.State
+	Unseal        func(name string, sealed []byte) ([]byte, error)
+	Log           *slog.Logger
+	Audit         func(policy.Act) error // writes to the node's own audit log, since scheduled backups would flood the cluster's
+
+	mu          sync.Mutex
+	newest      time.Time // time of the latest backup; zero if there is none
+	err         error     // result of the last attempt
+	lastAttempt time.Time
+}
+
+// Run writes backups until ctx is done.
+func (state *Scheduler) Run(ctx context.Context) error {
+	if state.Config.Dir == "" {
+		return nil
+	}
+	return timing.Every(ctx, backupCheckInterval, func() { state.writeIfDue(time.Now()) })
+}
+
+// writeIfDue writes a backup if one is due, and deletes the oldest. The file names carry the schedule across restarts.
+func (s *Scheduler) writeIfDue(now time.Time) {
+	state := s.State()
+	if state.Index == 0 || s.LastError() != nil && now.Sub(s.lastAttempt) < backupRetry {
+		return
+	}
+	err := os.MkdirAll(s.Config.Dir, 0o700)
+	var times []time.Time
+	if err == nil {
+		times, err = s.listBackups(now)
+	}
+	if n := len(times); err == nil && n > 0 && now.Sub(times[n-1]) < time.Duration(s.Config.Every) && !times[n-1].After(now) {
+		s.recordAttempt(times[n-1], now, nil)
+		return
+	}
+	if err == nil {
+		err = s.write(state, now)
+	}
+	if err != nil {
+		s.Log.Error("a backup could not be written; retrying", "dir", s.Config.Dir, "error", err)
+		s.recordAttempt(time.Time{}, now, err)
+		return
+	}
+	s.Log.Info("a backup was written", "file", s.path(now), "revision", state.Revision)
+	s.recordAttempt(now, now, nil)
+	for i := 0; i <= len(times)-s.Config.Keep; i++ {
+		if err := os.Remove(s.path(times[i])); err != nil {
+			s.Log.Warn("an old backup could not be removed", "error", err)
+		}
+	}
+}
+
+func (state *Scheduler) path(at time.Time) string {
+	return filepath.Join(state.Config.Dir, state.Node+"-"+at.UTC().Format(fileTimeLayout)+fileSuffix)
+}
+
+// listBackups returns the times of this node's existing backups, oldest first. Backups that a wrong clock dated in the future
+// sort first, so they neither delay the next backup nor outlive it.
+func (state *Scheduler) listBackups(now time.Time) (list []time.Time, err error) {
+	files, err := os.ReadDir(state.Config.Dir)
+	for _, f := range files {
+		name, mine := strings.CutPrefix(f.Name(), state.Node+"-")
+		if at, err := time.Parse(fileTimeLayout+fileSuffix, name); mine && err == nil {
+			list = append(list, at)
+		}
+	}
+	slices.SortFunc(list, func(x, y time.Time) int {
+		if x.After(now) != y.After(now) {
+			return y.Compare(x)
+		}
+		return x.Compare(y)
+	})
+	return list, err
+}
+
+// write writes a backup of s to a temporary file, and renames it once it is on disk.
+func (s *Scheduler) write(state *policy.State, now time.Time) error {
+	how := change.Backup{Node: s.Node, Version: s.Version, TakenAt: now, History: s.Config.History, Open: s.Unseal}
+	if file := s.Config.PassphraseFile; file != "" {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			return fmt.Errorf("backup.passphraseFile: %w", err)
+		}
+		how.Passphrase, how.Salt = strings.TrimRight(string(text), "\r\n"), datadir.RandomBytes(backup.SaltSize)
+		if err := backup.CheckPassphrase(how.Passphrase); err != nil {
+			return fmt.Errorf("backup.passphraseFile: %w", err)
+		}
+	}
+	act := policy.Act{At: now.UTC(), Kind: policy.ActBackup, Actor: "node/" + s.Node, Call: "schedule", Text: how.Describe(s.path(now))}
+	if err := s.Audit(act); err != nil {
+		s.Log.Error("a backup is in no audit log", "file", s.path(now), "error", err)
+	}
+	begun := filepath.Join(s.Config.Dir, s.Node+".new")
+	f, err := os.OpenFile(begun, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+	if _, err = how.Write(f, state); err == nil {
+		err = f.Sync()
+	}
+	if err = errors.Join(err, f.Close()); err == nil {
+		err = os.Rename(begun, s.path(now))
+	}
+	if err != nil {
+		return errors.Join(err, os.Remove(begun))
+	}
+	return datadir.SyncDir(s.Config.Dir)
+}
+
+// recordAttempt stores the result of an attempt made at now.
+func (state *Scheduler) recordAttempt(newest, now time.Time, err error) {
+	state.mu.Lock()
+	defer state.mu.Unlock()
+	if state.err, state.lastAttempt = err, now; err == nil {
+		state.newest = newest
+	}
+}
+
+// LastError returns the error of the last attempt, or nil.
+func (state *Scheduler) LastError() error {
+	state.mu.Lock()
+	defer state.mu.Unlock()
+	return state.err
+}
+
+// LatestUnix returns the time of the latest backup in Unix seconds, or 0 if there is none.
+func (state *Scheduler) LatestUnix() float64 {
+	state.mu.Lock()
+	defer state.mu.Unlock()
+	return float64(max(0, state.newest.Unix()))
+}
+
+// Warnings returns a warning if the last attempt failed.
+func (state *Scheduler) Warnings() []string {
+	state.mu.Lock()
+	defer state.mu.Unlock()
+	if state.err == nil {
+		return nil
+	}
+	newest := "there is none"
+	if !state.newest.IsZero() {
+		newest = "the newest is from " + state.newest.UTC().Format(time.RFC3339)
+	}
+	return []string{fmt.Sprintf("cannot write backups to %s (%s): %v", state.Config.Dir, newest, state.err)}
+}

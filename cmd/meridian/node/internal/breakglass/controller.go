@@ -1,0 +1,274 @@
+package breakglass
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"crypto/subtle"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"hash/crc32"
+	"log/slog"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/safety"
+)
+
+const (
+	maxLocalControls = 100
+
+	tokenPrefix = "mbg_"
+	tokenLength = len(tokenPrefix) + 43 // 32 bytes in base64
+)
+
+// changeTimeout is how long a change of the local drains waits for publication and for the disk.
+const changeTimeout = 2 * time.Second
+
+// Controller lets the holder of this node's break-glass token drain targets on this node alone while it has no leader.
+// The token and the drains are local files, and never go through Raft (A-11).
+type Controller struct {
+	*datadir.AuditLog // records break-glass actions and refused calls
+	Label             string
+	Dir               *datadir.Dir
+	Log               *slog.Logger
+	Now               func() time.Time
+	State             func() *policy.State
+	Leader            func() string // returns the leader's label, or "" if there is none
+	Publish           func(ctx context.Context, list []policy.Control) error
+	tokenHash         [sha256.Size]byte
+	changeMu          sync.Mutex // serializes changes to the drains
+	diskMu            sync.Mutex // serializes writes of the file
+	mu                sync.Mutex
+	controls          []policy.Control
+}
+
+// Load reads the token, creating it on the first start, and the saved drains. Damage to either never stops the node
+// from starting.
+func (g *Controller) Load() {
+	text, err := g.Dir.Read(datadir.BreakGlassTokenFile)
+	token := strings.TrimSpace(string(text))
+	if len(token) != tokenLength {
+		if err != nil || token != "" {
+			g.Log.Error("the break-glass token was damaged and has been replaced", "file", g.Dir.Path(datadir.BreakGlassTokenFile), "error", err)
+		}
+		token = tokenPrefix + base64.RawURLEncoding.EncodeToString(datadir.RandomBytes(32))
+		if err := g.Dir.ReplaceDamaged(datadir.BreakGlassTokenFile, []byte(token+"\n")); err != nil {
+			g.Log.Error("could not save the break-glass token, so it is unavailable until the next start", "error", err)
+		}
+	}
+	g.tokenHash = sha256.Sum256([]byte(token))
+	data, err := g.Dir.Read(datadir.BreakGlassDrainsFile)
+	if err == nil && data == nil {
+		return
+	}
+	if err == nil {
+		g.controls, err = decodeControls(data)
+	}
+	if err == nil {
+		return
+	}
+	g.Log.Error("this node's local drains are damaged and not in effect; create them again", "kept in", g.Dir.Path(datadir.BreakGlassDrainsFile+datadir.DamagedSuffix), "error", err)
+	if data, err = encodeControls(g.controls); err == nil {
+		err = g.Dir.ReplaceDamaged(datadir.BreakGlassDrainsFile, data)
+	}
+	if err != nil {
+		g.Log.Error("could not save this node's local drains; a restart will end them", "error", err)
+	}
+}
+
+// storedControl is a drain as stored on disk. It has a checksum because one flipped bit could drain another target.
+// Earlier releases neither write nor check it.
+type storedControl struct {
+	policy.Control
+	Sum uint32 `json:"sum,omitempty"`
+}
+
+func (c *storedControl) sum() uint32 {
+	return crc32.ChecksumIEEE(fmt.Appendf(nil, "%s %s %s %d", c.ID, c.Target, c.Action, c.ExpiresAt))
+}
+
+// encodeControls encodes drains for the file, each with its checksum.
+func encodeControls(list []policy.Control) ([]byte, error) {
+	kept := make([]storedControl, len(list))
+	for i, c := range list {
+		kept[i].Control = c
+		kept[i].Sum = kept[i].sum()
+	}
+	return json.Marshal(kept)
+}
+
+// decodeControls decodes the file. It returns the intact drains, and an error if any are damaged.
+func decodeControls(data []byte) (list []policy.Control, err error) {
+	var kept []storedControl
+	if err := json.Unmarshal(data, &kept); err != nil {
+		return nil, err
+	}
+	for _, c := range kept {
+		if c.Sum != 0 && c.Sum != c.sum() {
+			err = fmt.Errorf("the drain %s of %s fails its checksum", c.ID, c.Target)
+			continue
+		}
+		list = append(list, c.Control)
+	}
+	return list, err
+}
+
+// Node returns the node's label.
+func (g *Controller) Node() string { return g.Label }
+
+// Is reports whether token is this node's break-glass token.
+func (g *Controller) Is(token string) bool {
+	sum := sha256.Sum256([]byte(token))
+	return subtle.ConstantTimeCompare(sum[:], g.tokenHash[:]) == 1
+}
+
+// Controls returns the local drains that are in force.
+func (g *Controller) Controls() (list []policy.Control) {
+	now := g.Now().UnixNano()
+	for _, c := range g.all() {
+		if c.ExpiresAt > now {
+			list = append(list, c)
+		}
+	}
+	return list
+}
+
+// all returns the local drains, including expired ones that have not been removed yet.
+func (g *Controller) all() []policy.Control {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.controls
+}
+
+// Drain puts a drain in force on this node alone, and returns once the node serves it.
+func (g *Controller) Drain(ctx context.Context, c policy.Control, lasts policy.Duration) (policy.Control, error) {
+	if leader := g.Leader(); leader != "" {
+		return c, policy.Errorf(policy.Conflict, "the cluster has a leader (%s), so a local drain is not needed: drain with an operator token (meridian drain %s)", leader, c.Target)
+	}
+	if lasts == 0 {
+		lasts = policy.LocalDrainLife
+	}
+	switch {
+	case lasts < 0 || lasts > policy.MaxLocalDrainLife:
+		return c, policy.Errorf(policy.Invalid, "a local drain can last up to %v, not %v", policy.MaxLocalDrainLife, lasts)
+	case strings.TrimSpace(c.Reason) == "":
+		return c, policy.Errorf(policy.Invalid, `a drain needs a reason (--reason, or "reason") for the next person on call`)
+	}
+	if _, err := policy.ParseTarget(c.Target); err != nil {
+		return c, err
+	}
+	g.changeMu.Lock()
+	defer g.changeMu.Unlock()
+	list := g.Controls()
+	if len(list) >= maxLocalControls {
+		return c, policy.Errorf(policy.Conflict, "this node has reached the limit of %d local drains; lift some", len(list))
+	}
+	c.ID, c.Action = policy.LocalID(rand.Text()[:8]), policy.Drain
+	c.CreatedAt, c.ExpiresAt = g.Now().UnixNano(), g.Now().Add(time.Duration(lasts)).UnixNano()
+	before := g.State().WithControls(list)
+	next := append(list, c)
+	after := g.State().WithControls(next)
+	if !hasEndpoints(after, c.Target) {
+		return c, policy.Errorf(policy.NotFound, "there is no endpoint in %s; list them with meridian get pools", c.Target)
+	}
+	if err := safety.Check(before, after, safety.For{Alone: true}); err != nil {
+		return c, err
+	}
+	return c, g.set(ctx, next)
+}
+
+// hasEndpoints reports whether a target contains any endpoint.
+func hasEndpoints(s *policy.State, target string) bool {
+	t, err := policy.ParseTarget(target)
+	if err != nil {
+		return false
+	}
+	for range s.Covered(t) {
+		return true
+	}
+	return false
+}
+
+// Lift ends a local drain.
+func (g *Controller) Lift(ctx context.Context, id string) error {
+	g.changeMu.Lock()
+	defer g.changeMu.Unlock()
+	var left []policy.Control
+	list := g.Controls()
+	for _, c := range list {
+		if c.ID != id {
+			left = append(left, c)
+		}
+	}
+	if len(left) == len(list) {
+		return policy.Errorf(policy.NotFound, "there is no control %q on this node; it may have expired or been lifted", id)
+	}
+	return g.set(ctx, left)
+}
+
+// set replaces the local drains, publishes them and saves them. A full or hung disk does not prevent publication.
+func (g *Controller) set(ctx context.Context, list []policy.Control) error {
+	g.mu.Lock()
+	g.controls = list
+	g.mu.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
+	defer cancel()
+	kept := make(chan struct{})
+	go func() {
+		defer close(kept)
+		g.save()
+	}()
+	err := g.Publish(ctx, list)
+	select {
+	case <-kept:
+	case <-ctx.Done():
+	}
+	return err
+}
+
+// save writes the drains to disk, as they are once any earlier write has finished.
+func (g *Controller) save() {
+	g.diskMu.Lock()
+	defer g.diskMu.Unlock()
+	data, err := encodeControls(g.all())
+	if err == nil {
+		err = g.Dir.Write(datadir.BreakGlassDrainsFile, data)
+	}
+	if err != nil {
+		g.Log.Error("could not save this node's local drains; a restart will end them", "error", err)
+	}
+}
+
+// RemoveExpired removes expired drains. It never blocks, because the node's tick calls it.
+func (g *Controller) RemoveExpired(ctx context.Context) {
+	if !g.changeMu.TryLock() { // a change is in progress; the next tick tries again
+		return
+	}
+	defer g.changeMu.Unlock()
+	list, all := g.Controls(), g.all()
+	if len(list) == len(all) {
+		return
+	}
+	for _, c := range all {
+		if c.ExpiresAt <= g.Now().UnixNano() {
+			g.Log.Warn("a local drain has expired", "id", c.ID, "target", c.Target)
+		}
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	cancel() // do not wait for publication or the disk
+	_ = g.set(ctx, list)
+}
+
+// Warnings describes each local drain for the cluster status.
+func (g *Controller) Warnings() (list []string) {
+	for _, c := range g.Controls() {
+		list = append(list, fmt.Sprintf("only this node drains %s (%s, by %s) until %s: %s; lift it here (meridian undrain %s), or drain it cluster-wide",
+			c.Target, c.ID, c.Actor, time.Unix(0, c.ExpiresAt).UTC().Format(time.RFC3339), c.Reason, c.ID))
+	}
+	return list
+}

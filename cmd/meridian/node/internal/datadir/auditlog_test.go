@@ -1,0 +1,49 @@
+package datadir
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// The local audit log is bounded, keeps the newest entries, and tolerates a truncated line.
+func TestAuditLogRotation(t *testing.T) {
+	a := NewAuditLog(t.TempDir())
+	for i := range 6000 {
+		if i%1000 != 0 { // bypass fsync, which is slow
+			conn := fmt.Sprintf(`{"at":"2026-01-02T03:04:05Z","kind":"refused","call":"GET /%d","text":"%s"}`+"\n", i, strings.Repeat("x", 400))
+			f, err := os.OpenFile(filepath.Join(a.directory, AuditFile), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+			if err != nil {
+				t.Fatal(err)
+			}
+			f.WriteString(conn)
+			f.Close()
+			continue
+		}
+		if err := a.Note(policy.Act{At: time.Unix(int64(i), 0), Kind: policy.ActRefused, Call: fmt.Sprintf("GET /%d", i)}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	f, err := os.OpenFile(filepath.Join(a.directory, AuditFile), os.O_APPEND|os.O_WRONLY, 0o600)
+	if err != nil {
+		t.Fatal(err)
+	}
+	f.WriteString(`{"at":"2026-`)
+	f.Close()
+	list, err := a.Acts()
+	if err != nil || len(list) != maxAuditEntries || list[0].Call != "GET /5999" {
+		t.Fatalf("%d, %v", len(list), err)
+	}
+	files, _ := filepath.Glob(filepath.Join(a.directory, "*"))
+	if len(files) != 2 {
+		t.Errorf("%q", files)
+	}
+	if err := a.Note(policy.Act{At: time.Unix(1, 0), Kind: policy.ActBreakGlass, Call: "POST /controls"}); err != nil {
+		t.Fatal(err)
+	}
+}

@@ -1,0 +1,135 @@
+package datadir
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"sync"
+)
+
+// The files of a data directory. The server ID is in Raft's directory, because an ID must not outlive the votes it has
+// cast.
+const (
+	RaftDir        = "raft"
+	TlsDir         = "tls"
+	ServerIDFile   = "raft/server-id"
+	JournalDir     = "journal"
+	keyFile        = "tls/node.key"
+	certFile       = "tls/node.crt"
+	caFile         = "tls/ca.crt"
+	ClusterIDFile  = "tls/cluster-id"
+	NodeIDFile     = "tls/node-id" // the ID that the certificate was issued to
+	NextIDFile     = "join-id"     // the ID under which this node is trying to join
+	ClusterKeyFile = "cluster.key"
+	TokenFile      = "admin.token"
+
+	RemovedFile          = "removed-id"   // exists if this node was removed from its cluster; holds its ID
+	HistoryDir           = "history"      // the health history
+	WindowFile           = "windows.json" // departures whose TTL windows must survive a restart
+	AuditFile            = "audit.jsonl"  // the node's own audit log
+	BreakGlassTokenFile  = "breakglass.token"
+	BreakGlassDrainsFile = "breakglass.json"    // local drains in force
+	TemporaryCertFile    = "acme-temporary.crt" // the self-signed certificate that is served until ACME issues one
+)
+
+// A damaged file does not stop a node from starting if its content can be had from another file, the state or other
+// nodes. The damaged copy is kept beside its replacement.
+const (
+	DamagedSuffix = ".damaged"
+	AsideSuffix   = ".aside" // for data that is intact but obsolete
+)
+
+// Dir is a member's data directory. It holds the member's identity, and the cluster key that seals secrets.
+type Dir struct {
+	rootPath   string
+	mu         sync.RWMutex
+	clusterKey []byte // nil until the node has joined, or while the key must be fetched from a peer
+}
+
+// New returns the data directory at path, without reading or creating it.
+func New(path string) *Dir { return &Dir{rootPath: path} }
+
+// WithKey returns a Dir without files, which can only seal and unseal with key.
+func WithKey(key []byte) *Dir { return &Dir{clusterKey: key} }
+
+// Root returns the path of the directory itself.
+func (d *Dir) Root() string { return d.rootPath }
+
+// Path returns the path of a file in the directory.
+func (d *Dir) Path(name string) string { return filepath.Join(d.rootPath, name) }
+
+// Read returns a file's content, or nil if it does not exist.
+func (d *Dir) Read(name string) ([]byte, error) {
+	b, err := os.ReadFile(d.Path(name))
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, nil
+	}
+	return b, err
+}
+
+// Write replaces a file atomically, and returns once it is on disk.
+func (d *Dir) Write(name string, data []byte) error {
+	path := d.Path(name)
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return err
+	}
+	return ReplaceFile(path, data, true)
+}
+
+// Remove deletes a file if it exists.
+func (d *Dir) Remove(name string) error {
+	if err := os.Remove(d.Path(name)); err != nil && !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// SetAside renames a file or directory by adding suffix, replacing anything of that name. It does nothing if the file
+// does not exist.
+func (d *Dir) SetAside(name, suffix string) error {
+	path := d.Path(name)
+	if _, err := os.Lstat(path); errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	if err := os.RemoveAll(path + suffix); err != nil {
+		return err
+	}
+	return os.Rename(path, path+suffix)
+}
+
+// ReplaceDamaged writes a file, first setting aside any damaged copy.
+func (d *Dir) ReplaceDamaged(name string, data []byte) error {
+	if err := d.SetAside(name, DamagedSuffix); err != nil {
+		return err
+	}
+	return d.Write(name, data)
+}
+
+// ReplaceFile replaces a file as a whole: after a crash there is the old one or the new one. With durable it returns
+// when the new one would outlast a crash of the machine too.
+func ReplaceFile(path string, data []byte, durable bool) error {
+	f, err := os.OpenFile(path+".new", os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(data)
+	if durable && err == nil {
+		err = f.Sync()
+	}
+	if err = errors.Join(err, f.Close()); err == nil {
+		err = os.Rename(path+".new", path)
+	}
+	if err != nil || !durable {
+		return err
+	}
+	return SyncDir(filepath.Dir(path))
+}
+
+// SyncDir makes the names in a directory outlast a crash of the machine.
+func SyncDir(path string) error {
+	dir, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(dir.Sync(), dir.Close())
+}

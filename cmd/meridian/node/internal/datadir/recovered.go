@@ -1,0 +1,37 @@
+package datadir
+
+import (
+	"errors"
+	"os"
+	"time"
+)
+
+// A recovery writes to RecoveringDir, and renames it to RecoveredDir when it is complete.
+const (
+	RecoveredDir  = "recovered"
+	RecoveringDir = "recovered.new"
+)
+
+// ApplyRecovery swaps in the data that a recovery has written, if any, and keeps the old data aside. If it is interrupted,
+// the next call continues.
+func (d *Dir) ApplyRecovery() error {
+	made := New(d.Path(RecoveredDir))
+	if _, err := os.Stat(made.rootPath); errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	for _, part := range []string{RaftDir, TlsDir, JournalDir} {
+		if _, err := os.Stat(made.Path(part)); errors.Is(err, os.ErrNotExist) {
+			continue // already moved
+		}
+		if err := os.Rename(d.Path(part), made.Path(part+".before")); err != nil && !errors.Is(err, os.ErrNotExist) {
+			return err
+		}
+		if err := os.Rename(made.Path(part), d.Path(part)); err != nil {
+			return err
+		}
+	}
+	if err := errors.Join(SyncDir(made.rootPath), SyncDir(d.rootPath)); err != nil {
+		return err
+	}
+	return os.Rename(made.rootPath, d.Path("before-recovery-"+time.Now().UTC().Format("20060102T150405.000")))
+}

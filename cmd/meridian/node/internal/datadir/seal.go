@@ -1,0 +1,74 @@
+package datadir
+
+import (
+	"errors"
+	"fmt"
+
+	"golang.org/x/crypto/chacha20poly1305"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// AuthorityKeyName is the name under which the key of the cluster's certificate authority is sealed.
+const AuthorityKeyName = "cluster-ca"
+
+// Key returns the cluster key, or nil.
+func (d *Dir) Key() []byte {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	return d.clusterKey
+}
+
+// SetKey puts a cluster key in use, without saving it.
+func (d *Dir) SetKey(key []byte) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.clusterKey = key
+}
+
+// LoadKey reads the cluster key, if the directory has one.
+func (d *Dir) LoadKey() error {
+	b, err := d.Read(ClusterKeyFile)
+	if err != nil {
+		return err
+	}
+	if b != nil && len(b) != chacha20poly1305.KeySize {
+		return fmt.Errorf("%s has %d bytes, not %d; copy it from another node of the cluster", d.Path(ClusterKeyFile), len(b), chacha20poly1305.KeySize)
+	}
+	d.SetKey(b)
+	return nil
+}
+
+// Seal encrypts a value with the cluster key (XChaCha20-Poly1305), bound to its name.
+func (d *Dir) Seal(name string, value []byte) ([]byte, error) {
+	key := d.Key()
+	if key == nil {
+		return nil, policy.Errorf(policy.Unavailable, "this node has no encryption key: it has not joined a cluster, or has not yet fetched the key from another node")
+	}
+	aead, err := chacha20poly1305.NewX(key)
+	if err != nil {
+		return nil, err
+	}
+	nonce := RandomBytes(aead.NonceSize())
+	return aead.Seal(nonce, nonce, value, []byte(name)), nil
+}
+
+// Unseal decrypts a value that Seal encrypted under the same name.
+func (d *Dir) Unseal(name string, sealed []byte) ([]byte, error) {
+	key := d.Key()
+	if key == nil {
+		return nil, errors.New("this node has no cluster key")
+	}
+	aead, err := chacha20poly1305.NewX(key)
+	if err != nil {
+		return nil, err
+	}
+	if len(sealed) < aead.NonceSize() {
+		return nil, fmt.Errorf("the secret %q is damaged", name)
+	}
+	value, err := aead.Open(nil, sealed[:aead.NonceSize()], sealed[aead.NonceSize():], []byte(name))
+	if err != nil {
+		return nil, fmt.Errorf("the secret %q cannot be decrypted with this cluster's key", name)
+	}
+	return value, nil
+}

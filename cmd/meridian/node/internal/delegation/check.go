@@ -1,0 +1,235 @@
+package delegation
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/miekg/dns"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnsquery"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/rollover"
+	"github.com/meridian-gtm/meridian/probes"
+)
+
+const (
+	checkTimeout        = 5 * time.Second
+	maxParents          = 4 // the most parent servers to query
+	maxConcurrentChecks = 4 // the most concurrent checks
+)
+
+// Checker checks the delegations of the cluster's zones, a limited number at a time.
+type Checker struct {
+	State       func() *policy.State
+	Guard       probes.Guard // restricts the servers that may be queried
+	QueryFailed func()       // called for each query that no server answers
+
+	running atomic.Int32
+}
+
+// Check checks how a zone's parent delegates it, and whether the delegated servers serve it.
+func (c *Checker) Check(ctx context.Context, zone policy.Name, resolver netip.Addr) (policy.Delegation, error) {
+	z, ok := c.State().Zones.Get(zone.Key())
+	if !ok {
+		return policy.Delegation{}, policy.Errorf(policy.NotFound, "there is no zone %q", zone)
+	}
+	if c.running.Add(1) > maxConcurrentChecks {
+		c.running.Add(-1)
+		return policy.Delegation{}, policy.Errorf(policy.TooMany, "the limit of %d concurrent delegation checks is reached; try again", maxConcurrentChecks)
+	}
+	defer c.running.Add(-1)
+	d := zoneCheck{Client: dnsquery.Client{Guard: c.Guard, Port: "53", Resolvers: dnsquery.SystemResolvers(), OnFailure: c.QueryFailed}}
+	signing := c.State().SigningOf(zone.Key())
+	d.signed = signing != nil || c.State().Presigned(z)
+	out := d.run(ctx, z, resolver)
+	if status := rollover.Describe(signing); status.DSWithoutKey && status.Action != "" {
+		out.State, out.Warnings = policy.DelegationWrong, append(out.Warnings, status.Action)
+	}
+	checkDelegatedToCluster(&out, memberAddresses(find.Nodes(c.State(), "")))
+	return out, nil
+}
+
+// zoneCheck is one check of one zone.
+type zoneCheck struct {
+	dnsquery.Client
+	signed bool // the zone is served with signatures
+}
+
+// run compares the parent's delegation with the zone's own records. If resolver is valid, it replaces the system's
+// resolvers.
+func (d *zoneCheck) run(ctx context.Context, z *policy.Zone, resolver netip.Addr) policy.Delegation {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	out := policy.Delegation{Zone: z.Name.String(), Wanted: dnsquery.ApexNameservers(z), Parents: []policy.ParentServer{}, Servers: []policy.DelegatedServer{}, Warnings: []string{}}
+	via := d.Resolvers
+	check := false // the system's resolvers may have loopback or private addresses
+	if resolver.IsValid() {
+		via, check = d.WithPort([]string{resolver.String()}), true
+	}
+	req := func(name string, typ uint16) (*dns.Msg, error) { return d.Query(ctx, via, check, true, name, typ) }
+	labels := dns.SplitDomainName(z.Name.FQDN())
+	parent, hosts := "", []string(nil)
+	for i := 1; i <= len(labels); i++ { // find the closest enclosing zone
+		name := dns.Fqdn(strings.Join(labels[i:], "."))
+		m, err := req(name, dns.TypeNS)
+		if err != nil {
+			out.State, out.Problem = policy.DelegationUnknown, fmt.Sprintf("no resolver responds (%v); set one with resolver=ADDRESS, or check from a machine with network access", err)
+			return out
+		}
+		for _, rr := range m.Answer {
+			if ns, ok := rr.(*dns.NS); ok && strings.EqualFold(rr.Header().Name, name) {
+				parent, hosts = name, append(hosts, ns.Ns)
+			}
+		}
+		if parent != "" {
+			break
+		}
+	}
+	if out.Parent = strings.TrimSuffix(parent, "."); parent == "" {
+		out.State, out.Problem = policy.DelegationUnknown, "this resolver cannot find the parent zone"
+		return out
+	}
+	slices.Sort(hosts)
+	d.queryParents(ctx, &out, z.Name.FQDN(), hosts[:min(len(hosts), maxParents)], req)
+	d.queryServers(ctx, &out, z.Name.FQDN(), req)
+	evaluate(&out, d.signed)
+	return out
+}
+
+// queryParents asks each of the parent's servers for the zone's NS records, glue and DS records.
+func (d *zoneCheck) queryParents(ctx context.Context, out *policy.Delegation, zone string, hosts []string, req func(string, uint16) (*dns.Msg, error)) {
+	out.Parents = make([]policy.ParentServer, len(hosts))
+	var all sync.WaitGroup
+	for i, host := range hosts {
+		all.Go(func() {
+			p := &out.Parents[i]
+			*p = policy.ParentServer{Name: dnsquery.NormalizeName(host), NS: []string{}, DS: []string{}, Glue: map[string][]string{}}
+			to := dnsquery.ResolveHost(req, host)
+			m, err := d.Query(ctx, d.WithPort(to), true, false, zone, dns.TypeNS)
+			if err != nil {
+				p.Error = err.Error()
+				return
+			}
+			for _, rr := range append(m.Answer, m.Ns...) {
+				if ns, ok := rr.(*dns.NS); ok && strings.EqualFold(rr.Header().Name, zone) {
+					p.NS = append(p.NS, dnsquery.NormalizeName(ns.Ns))
+				}
+			}
+			slices.Sort(p.NS)
+			p.NS = slices.Compact(p.NS)
+			for _, rr := range m.Extra {
+				name := dnsquery.NormalizeName(rr.Header().Name)
+				switch rr := rr.(type) {
+				case *dns.A:
+					p.Glue[name] = append(p.Glue[name], rr.A.String())
+				case *dns.AAAA:
+					p.Glue[name] = append(p.Glue[name], rr.AAAA.String())
+				}
+			}
+			if m, err := d.Query(ctx, d.WithPort(to), true, false, zone, dns.TypeDS); err == nil {
+				for _, rr := range m.Answer {
+					if ds, ok := rr.(*dns.DS); ok {
+						p.DS = append(p.DS, fmt.Sprintf("%d %d %d %s", ds.KeyTag, ds.Algorithm, ds.DigestType, strings.ToUpper(ds.Digest)))
+					}
+				}
+			}
+		})
+	}
+	all.Wait()
+}
+
+// queryServers asks each delegated server for the zone's SOA record, to see whether it is authoritative.
+func (d *zoneCheck) queryServers(ctx context.Context, out *policy.Delegation, zone string, req func(string, uint16) (*dns.Msg, error)) {
+	glue := map[string][]string{}
+	var names []string
+	for _, p := range out.Parents {
+		names = append(names, p.NS...)
+		for name, list := range p.Glue {
+			glue[name] = list
+		}
+	}
+	slices.Sort(names)
+	names = slices.Compact(names)
+	out.Servers = make([]policy.DelegatedServer, min(len(names), dnsquery.MaxNameservers))
+	if len(names) > dnsquery.MaxNameservers {
+		out.Warnings = append(out.Warnings, fmt.Sprintf("the parent lists %d nameservers, and only the first %d were checked", len(names), dnsquery.MaxNameservers))
+	}
+	var all sync.WaitGroup
+	for i := range out.Servers {
+		all.Go(func() {
+			s := &out.Servers[i]
+			*s = policy.DelegatedServer{Name: names[i], Addresses: glue[names[i]]}
+			if len(s.Addresses) == 0 {
+				s.Addresses = dnsquery.ResolveHost(req, dns.Fqdn(names[i]))
+			}
+			s.Addresses = append([]string{}, s.Addresses...)
+			m, err := d.Query(ctx, d.WithPort(s.Addresses), true, false, zone, dns.TypeSOA)
+			switch {
+			case err != nil:
+				s.Error = err.Error()
+			case !m.Authoritative || len(m.Answer) == 0:
+				s.Error = fmt.Sprintf("it returns %s and is not authoritative for the zone", dns.RcodeToString[m.Rcode])
+			default:
+				s.Answers = true
+				if soa, ok := m.Answer[0].(*dns.SOA); ok {
+					s.Serial = soa.Serial
+				}
+			}
+		})
+	}
+	all.Wait()
+}
+
+// evaluate sets a delegation's state and warnings from the collected responses. signed reports whether the zone
+// is served with signatures.
+func evaluate(out *policy.Delegation, signed bool) {
+	warn := func(format string, args ...any) { out.Warnings = append(out.Warnings, fmt.Sprintf(format, args...)) }
+	reply := 0
+	for _, p := range out.Parents {
+		if p.Error != "" {
+			continue
+		}
+		reply++
+		if len(p.NS) == 0 {
+			warn("%s does not delegate %s: give the registrar the nameservers %s", p.Name, out.Zone, strings.Join(out.Wanted, ", "))
+			continue
+		}
+		for _, ns := range out.Wanted {
+			if !slices.Contains(p.NS, ns) {
+				warn("%s does not list %s, which is in the zone's NS records: add it at the registrar, or remove it from the zone", p.Name, ns)
+			}
+			if (ns == out.Zone || strings.HasSuffix(ns, "."+out.Zone)) && slices.Contains(p.NS, ns) && len(p.Glue[ns]) == 0 {
+				warn("%s has no glue for the in-zone nameserver %s: add its addresses at the registrar", p.Name, ns)
+			}
+		}
+		for _, ns := range p.NS {
+			if !slices.Contains(out.Wanted, ns) {
+				warn("%s lists %s, which is not in the zone's NS records: remove it at the registrar, or add it to the zone", p.Name, ns)
+			}
+		}
+		if len(p.DS) > 0 && !signed {
+			warn("%s has DS records, but the zone is unsigned here, so validating resolvers reject it; import its keys (meridian zone key import), or remove the DS records at the registrar", p.Name)
+		}
+	}
+	if reply == 0 {
+		out.State, out.Problem = policy.DelegationUnknown, "no server of the parent zone responds; check from a machine with network access"
+		return
+	}
+	for _, s := range out.Servers {
+		if !s.Answers {
+			warn("the parent delegates to %s, which does not serve the zone: %s", s.Name, s.Error)
+		}
+	}
+	slices.Sort(out.Warnings)
+	out.Warnings = slices.Compact(out.Warnings)
+	if out.State = policy.DelegationOK; len(out.Warnings) > 0 {
+		out.State = policy.DelegationWrong
+	}
+}

@@ -1,0 +1,61 @@
+package delegation
+
+import (
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// memberAddresses returns the IP addresses of the members' cluster, API and DNS listeners.
+func memberAddresses(members []policy.Member) (list []netip.Addr) {
+	for _, m := range members {
+		for _, addr := range append([]string{m.Cluster, m.API}, m.DNS...) {
+			host, _, err := net.SplitHostPort(addr)
+			if err != nil {
+				continue
+			}
+			if ip, err := netip.ParseAddr(host); err == nil && !ip.IsUnspecified() {
+				list = append(list, ip.Unmap())
+			}
+		}
+	}
+	return list
+}
+
+// isInternal reports whether a is a private, loopback or link-local address.
+func isInternal(a netip.Addr) bool { return a.IsPrivate() || a.IsLoopback() || a.IsLinkLocalUnicast() }
+
+// checkDelegatedToCluster marks a delegation as wrong if none of the delegated servers has the address of one of the nodes. It
+// cannot tell, and does nothing, if the nodes have only private addresses and the servers have public ones.
+func checkDelegatedToCluster(out *policy.Delegation, nodes []netip.Addr) {
+	var names []string
+	seen, public := false, slices.ContainsFunc(nodes, func(a netip.Addr) bool { return !isInternal(a) })
+	for _, s := range out.Servers {
+		names = append(names, s.Name)
+		for _, text := range s.Addresses {
+			a, err := netip.ParseAddr(text)
+			if err == nil && (slices.Contains(nodes, a.Unmap()) || !public && !isInternal(a)) {
+				return
+			}
+			seen = seen || err == nil
+		}
+	}
+	if !seen || len(nodes) == 0 {
+		return
+	}
+	out.Warnings = append(out.Warnings, fmt.Sprintf("the parent zone delegates only to servers outside this cluster (%s); at your registrar, set nameservers that point to your nodes", strings.Join(names, ", ")))
+	var old []string
+	for _, ns := range out.Wanted {
+		if slices.Contains(names, ns) {
+			old = append(old, ns)
+		}
+	}
+	if len(old) > 0 {
+		out.Warnings = append(out.Warnings, fmt.Sprintf("the zone's own NS records still list those servers (%s); replace them with your nodes first", strings.Join(old, ", ")))
+	}
+	out.State = policy.DelegationWrong
+}

@@ -1,0 +1,169 @@
+package dnssec
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnsquery"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/rollover"
+)
+
+const (
+	behindAfter  = 2 * time.Second // a server that lags for less is not worth a log entry
+	recheckNodes = time.Second
+)
+
+// signingInspector collects the facts about a zone that package rollover needs.
+type signingInspector struct {
+	*Service
+	clock func() int64
+
+	mu        sync.Mutex // guards what all zones share
+	served    uint64     // every node has published this index
+	behind    []string   // the nodes that were behind when last asked
+	askedAt   time.Time
+	canSignAt uint64 // every node could sign at this index
+	steered   map[policy.Name]uint32
+	steeredOf [2]uint64
+}
+
+// inspect generates any keys that are due, and finds out which servers serve the zone's current keys and what its parent
+// publishes.
+func (i *signingInspector) inspect(ctx context.Context, state *policy.State, zone policy.Name) change.ZoneFindings {
+	f := change.ZoneFindings{Zone: zone}
+	z, _ := state.Zones.Get(zone.Key())
+	s := state.SigningOf(zone.Key())
+	if s == nil {
+		f.Keys = i.makeKeys(rollover.FirstKeys(z, state.SigningPolicies.Ref(zone.String()).Spec))
+		return f
+	}
+	f.Changed = s.Changed
+	if request, at := rollover.Due(s); at != 0 && at <= i.clock() {
+		f.Keys = i.makeKeys(rollover.NextKeys(s, request))
+	}
+	if rollover.Spreading(s) {
+		behind := slices.Concat(i.signersBehind(ctx, z, s), i.serversBehind(ctx, state, zone))
+		if len(behind) == 0 && rollover.StateOf(s) == rollover.Signing {
+			behind = i.nodesUnable(ctx, state)
+		}
+		if rollover.HandingOver(s) {
+			behind = i.holdForDelegation(ctx, state, s, behind)
+		}
+		if f.Served = len(behind) == 0; f.Served {
+			f.LargestTTL = rollover.LargestTTL(z, i.steeredTTLs(state))
+		} else if i.clock()-s.Wait.Began >= int64(behindAfter) {
+			f.Behind = behind
+		}
+	}
+	f.Parent = i.parentDS(ctx, state, s)
+	return f
+}
+
+// makeKeys generates the keys of an order, unless it was refused, which the zone's status reports.
+func (i *signingInspector) makeKeys(order rollover.Order, refused error) []policy.ZoneKey {
+	if refused != nil {
+		return nil
+	}
+	keys, err := order.Make(i.Service)
+	if err != nil {
+		i.Log.Error("cannot make DNSSEC keys; retrying", "error", err)
+	}
+	return keys
+}
+
+// steeredTTLs is rollover.SteeredTTLs with a cache.
+func (i *signingInspector) steeredTTLs(s *policy.State) map[policy.Name]uint32 {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	if of := [2]uint64{s.Services.Sum(), s.Zones.Sum()}; of != i.steeredOf {
+		i.steered, i.steeredOf = rollover.SteeredTTLs(s), of
+	}
+	return i.steered
+}
+
+// serversBehind lists the nodes and secondaries that do not serve a zone as the state has it.
+func (i *signingInspector) serversBehind(ctx context.Context, s *policy.State, zone policy.Name) []string {
+	behind := append(i.nodesBehind(ctx, s.Index), i.SecondariesBehind(ctx, s, zone)...)
+	slices.Sort(behind)
+	return behind
+}
+
+// nodesBehind lists the nodes that have not published index. It includes unreachable nodes, because those may still be
+// answering queries.
+func (i *signingInspector) nodesBehind(ctx context.Context, index uint64) []string {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	if index <= i.served {
+		return nil
+	}
+	if len(i.behind) == 0 || time.Since(i.askedAt) >= recheckNodes {
+		i.behind = nil
+		for _, p := range i.Settle(ctx, index) {
+			if !p.Done() {
+				i.behind = append(i.behind, "node "+p.Node)
+			}
+		}
+		if i.askedAt = time.Now(); len(i.behind) == 0 {
+			i.served = index
+		}
+	}
+	return slices.Clone(i.behind)
+}
+
+// nodesUnable lists the nodes that have published a state but cannot sign with its keys.
+func (i *signingInspector) nodesUnable(ctx context.Context, s *policy.State) (list []string) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	if s.Index <= i.canSignAt {
+		return nil
+	}
+	local := func(context.Context) (bool, error) { return i.DNS.CanSign() == nil, nil }
+	for _, r := range rpc.Broadcast(ctx, i.Peers, find.Nodes(s, ""), rpc.SettleTimeout, "can-sign", nil, local) {
+		if !r.Value {
+			list = append(list, "node "+r.Node)
+		}
+	}
+	if len(list) == 0 {
+		i.canSignAt = s.Index
+	}
+	return list
+}
+
+// signersBehind lists the other signers that do not publish the keys that are about to sign.
+func (i *signingInspector) signersBehind(ctx context.Context, z *policy.Zone, s *policy.Signing) []string {
+	keys := rollover.ToShare(s)
+	switch {
+	case len(keys) == 0:
+		return nil
+	case s.Standby && !rollover.SharedBy(s, z):
+		return []string{"the primary"}
+	case s.Standby && len(s.Policy.OtherSigners) == 0:
+		return nil
+	}
+	return i.clientFor(s.Policy).signersLacking(ctx, dnsquery.ApexNameservers(z), keys)
+}
+
+// parentDS returns the DS records that a zone's parent publishes. If this cluster hosts the parent, they come from the
+// state.
+func (i *signingInspector) parentDS(ctx context.Context, state *policy.State, s *policy.Signing) *policy.ParentView {
+	settings, own := s.Policy.ParentOrDefault(), rollover.OwnParent(state, s.Zone)
+	switch {
+	case settings.None:
+		return &policy.ParentView{}
+	case own == nil || len(settings.Servers) > 0:
+		return i.clientFor(s.Policy).parentDS(ctx)
+	}
+	set := rollover.DSIn(own, s.Zone)
+	answer := policy.ParentAnswer{Server: "this cluster", DS: set.Data, TTL: set.TTL}
+	if behind := i.serversBehind(ctx, state, own.Name); len(behind) > 0 {
+		answer.Error = "waiting for " + strings.Join(behind, ", ")
+	}
+	return &policy.ParentView{Zone: own.Name, Servers: []policy.ParentAnswer{answer}}
+}

@@ -1,0 +1,141 @@
+package dnssec
+
+import (
+	"context"
+	"math"
+	"reflect"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/leader"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/rollover"
+)
+
+const (
+	signingTick    = 200 * time.Millisecond
+	signingRetry   = 5 * time.Second // after findings or keys failed to reach the state
+	maxInspections = 64              // the most zones that are inspected concurrently, and share a log entry
+)
+
+// rolloverScheduler decides when the leader inspects each signed zone, and commits the findings that change the state. It
+// holds only a schedule, so a new leader starts by inspecting every zone.
+type rolloverScheduler struct {
+	*leader.Term
+	inspect func(ctx context.Context, s *policy.State, zone policy.Name) change.ZoneFindings
+
+	seen       *policy.State
+	due        map[string]int64 // by Name.Key
+	earliest   int64            // nothing is due before this
+	inspecting map[string]bool
+	done       chan inspection
+}
+
+// inspection is the result of inspecting one zone.
+type inspection struct {
+	change.ZoneFindings
+	began int64
+}
+
+// RunRollovers moves signed zones through their steps until ctx is done. Only the leader runs it.
+func (svc *Service) RunRollovers(ctx context.Context, d *leader.Term) {
+	inspector := &signingInspector{Service: svc, clock: d.Clock}
+	duty := &rolloverScheduler{
+		Term: d, inspect: inspector.inspect, seen: policy.NewState(),
+		due: map[string]int64{}, inspecting: map[string]bool{}, done: make(chan inspection, maxInspections),
+	}
+	var count sync.WaitGroup
+	defer count.Wait()
+	_ = timing.Every(ctx, signingTick, func() { // returns nil
+		duty.commitFindings(ctx)
+		duty.scheduleChanged(d.State())
+		duty.launch(ctx, &count)
+	})
+}
+
+// schedule has a zone inspected no later than at.
+func (d *rolloverScheduler) schedule(key string, at int64) {
+	if old, ok := d.due[key]; !ok || at < old {
+		d.due[key], d.earliest = at, min(d.earliest, at)
+	}
+}
+
+// scheduleChanged schedules the zones that are affected by the changes in s.
+func (d *rolloverScheduler) scheduleChanged(s *policy.State) {
+	was := d.seen
+	d.seen = s
+	if s == was || s.SigningPolicies.Len()+s.Signings.Len()+s.Takeovers.Len() == 0 {
+		return
+	}
+	for _, name := range s.SigningPolicies.Touched(was.SigningPolicies) {
+		d.schedule(policy.MustName(name).Key(), 0)
+	}
+	for _, key := range s.SigningsTouched(was) {
+		if old, now := was.SigningOf(key), s.SigningOf(key); old == nil || now == nil || old.Changed != now.Changed {
+			d.schedule(key, 0)
+		}
+	}
+	for _, key := range s.Zones.Touched(was.Zones) {
+		if !s.Signings.Has(key) { // it may be ready for its policy, or for a takeover
+			d.schedule(key, 0)
+		}
+		old, _ := was.Zones.Get(key)
+		if now, _ := s.Zones.Get(key); old != nil && now != nil {
+			for _, child := range rollover.ChangedChildren(s, old, now, policy.TypeDS) {
+				d.schedule(child.Name.Key(), 0)
+			}
+		}
+	}
+}
+
+// launch starts the inspections that are due.
+func (d *rolloverScheduler) launch(ctx context.Context, count *sync.WaitGroup) {
+	s, now := d.seen, d.Clock()
+	if now < d.earliest {
+		return
+	}
+	d.earliest = math.MaxInt64
+	for key, at := range d.due {
+		if at > now || d.inspecting[key] || len(d.inspecting) == maxInspections {
+			d.earliest = min(d.earliest, at)
+			continue
+		}
+		delete(d.due, key)
+		if zone := policy.NameOfKey(key); s.Zones.Has(key) && (s.SigningOf(key) != nil || s.SigningPolicies.Has(zone.String())) {
+			d.inspecting[key] = true
+			count.Go(func() { d.done <- inspection{d.inspect(ctx, s, zone), now} })
+		}
+	}
+}
+
+// commitFindings proposes the findings of finished inspections, and schedules the next ones.
+func (d *rolloverScheduler) commitFindings(ctx context.Context) {
+	var finished []inspection
+	var changed []change.ZoneFindings
+	s := d.State()
+	for range len(d.done) {
+		insp := <-d.done
+		finished = append(finished, insp)
+		if next := insp.Next(s, rollover.Now{Index: s.Index + 1, Clock: d.Clock()}); !reflect.DeepEqual(next, s.SigningOf(insp.Zone.Key())) {
+			changed = append(changed, insp.ZoneFindings)
+		}
+	}
+	if len(changed) > 0 {
+		d.TryCommit(ctx, change.StepSignings{Zones: changed})
+	}
+	for _, insp := range finished {
+		key := insp.Zone.Key()
+		delete(d.inspecting, key)
+		signing := d.State().SigningOf(key)
+		if signing != nil {
+			d.schedule(key, rollover.NextLook(signing, insp.began))
+		}
+		proposed := slices.ContainsFunc(changed, func(f change.ZoneFindings) bool { return f.Zone == insp.Zone })
+		if signing == nil || proposed && signing == s.SigningOf(key) {
+			d.schedule(key, d.Clock()+int64(signingRetry))
+		}
+	}
+}

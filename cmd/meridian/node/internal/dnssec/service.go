@@ -1,0 +1,55 @@
+package dnssec
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/dnsserver/sign"
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// Service holds the dependencies of a node's DNSSEC tasks.
+type Service struct {
+	Config nodeconfig.Config
+	State  func() *policy.State
+	Peers  *rpc.Client
+	Others func() []policy.Member // returns the other nodes
+	Keys   *datadir.Dir           // seals and unseals private keys
+	DNS    Server
+	Wall   func() time.Time // reads the wall clock
+	Settle func(ctx context.Context, index uint64) []policy.Publication
+	// SecondariesBehind lists the secondaries that do not serve a zone as s has it.
+	SecondariesBehind func(ctx context.Context, s *policy.State, zone policy.Name) []string
+	QueryFailed       func() // called for each query that no server answers
+	Log               *slog.Logger
+}
+
+// Server is the part of the DNS server that signs answers.
+type Server interface {
+	CanSign() error
+	SigningTime() time.Time
+	SetSigningTime(time.Time)
+}
+
+// GenerateKey generates a DNSSEC key pair.
+func (svc *Service) GenerateKey(algorithm uint8, flags uint16) (pkcs8, record []byte, err error) {
+	return sign.Generate(algorithm, flags)
+}
+
+// Seal encrypts a private key with the cluster key. With GenerateKey, it implements rollover.KeyMaker.
+func (svc *Service) Seal(name string, value []byte) ([]byte, error) {
+	return svc.Keys.Seal(name, value)
+}
+
+// SignedZone yields the records of a zone with their signatures at a given time.
+func (svc *Service) SignedZone(flat *policy.Zone, signing *policy.Signing, at time.Time, yield func(policy.Name, policy.RRset) bool) error {
+	signer, err := sign.Open(signing, svc.Keys.Unseal)
+	if err != nil {
+		return policy.Errorf(policy.Unavailable, "%v; try another node", err)
+	}
+	return signer.Zone(flat, at, yield)
+}

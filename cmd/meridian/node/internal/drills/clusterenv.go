@@ -1,0 +1,109 @@
+package drills
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/drill"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+)
+
+// ClusterEnv is the [Env] of a real cluster.
+type ClusterEnv struct {
+	Windows
+	State         func() *policy.State
+	Snapshot      func() *snapshot.Snapshot // returns the served snapshot, or nil
+	Status        func(context.Context) policy.ClusterStatus
+	Compile       func(*policy.State) (*snapshot.Snapshot, error) // compiles a hypothetical state
+	Settle        func(ctx context.Context, index uint64) []policy.Publication
+	Evidence      func(ctx context.Context, endpoint string) (policy.EndpointHealth, error)
+	FindResidual  func(context.Context, policy.ResidualQuery) policy.Residuals
+	CallWebhook   func(context.Context, policy.WebhookCall) (code int, err error)
+	PatroniChecks func(ctx context.Context, s *policy.State, pool *policy.Pool, out func(*policy.Endpoint) bool) []policy.DrillCheck
+}
+
+// Windows reads the nodes' TTL windows and departures.
+type Windows interface {
+	AcrossNodes(ctx context.Context, q policy.WindowQuery) policy.Window
+	Departures(ctx context.Context) policy.Departures
+	LastFailover() time.Time
+}
+
+// windowEnd returns when no resolver holds an answer from before the change at index, and the nodes that cannot be
+// reached. It asks every node when it published the change, and which TTLs it served before.
+func (env *ClusterEnv) windowEnd(ctx context.Context, s *policy.State, r *policy.Drill, index uint64, back bool) (until time.Time, lost []string, err error) {
+	plan := &r.Plan
+	if !back {
+		w := env.AcrossNodes(ctx, policy.WindowQuery{Index: index, Endpoints: drill.Endpoints(s, plan), By: drill.Controls(r)})
+		for i := range w.Nodes {
+			if at := w.Nodes[i].ClosesAt; at.After(until) {
+				until = at
+			}
+		}
+		switch {
+		case w.State == policy.WindowPublishing:
+			return until, nil, fmt.Errorf("not every node has published it yet")
+		case len(w.StillServed) > 0:
+			return until, nil, fmt.Errorf("%v are still served", w.StillServed)
+		case until.IsZero():
+			until = time.Now()
+		}
+		return until, w.Unreachable(), nil
+	}
+	nodes := env.Settle(ctx, index)
+	for _, p := range nodes {
+		switch {
+		case p.PublishedAt.After(until):
+			until = p.PublishedAt
+		case p.PublishedAt.IsZero() && p.Reachable:
+			return until, nil, fmt.Errorf("%s has not published it yet", p.Node)
+		case p.PublishedAt.IsZero():
+			lost = append(lost, p.Node)
+		}
+	}
+	if until.IsZero() {
+		return until, nil, fmt.Errorf("no node has published it yet")
+	}
+	slices.Sort(lost)
+	return until.Add(time.Duration(drill.Window(s, plan))), lost, nil
+}
+
+// callStepWebhook calls the webhook of a step. Its idempotency key is the same for every leader and every attempt.
+func (env *ClusterEnv) callStepWebhook(ctx context.Context, r *policy.Drill, step int) (int, error) {
+	return env.CallWebhook(ctx, drill.Webhook(r, step))
+}
+
+// residual returns the clients observed at endpoints between two times of the state's clock, which is close to the wall
+// clock that logs use.
+func (env *ClusterEnv) residual(ctx context.Context, endpoints []string, from, to int64) policy.Residuals {
+	q := policy.ResidualQuery{Since: time.Unix(0, from)}
+	if to != 0 {
+		q.Until = time.Unix(0, to)
+	}
+	s := env.State()
+	for _, id := range endpoints {
+		q.Names = append(q.Names, s.NamesOf(id)...)
+	}
+	return env.FindResidual(ctx, q)
+}
+
+// activeRules returns one line for each safety rule for automation that is taking effect.
+func (env *ClusterEnv) activeRules() (list []string) {
+	snap := env.Snapshot()
+	if snap == nil {
+		return nil
+	}
+	all := snap.Kept()
+	for _, rule := range slices.Sorted(maps.Keys(all)) {
+		for _, kept := range all[rule] {
+			if kept.Acts {
+				list = append(list, "rule "+rule+" took effect: "+kept.Text)
+			}
+		}
+	}
+	return list
+}

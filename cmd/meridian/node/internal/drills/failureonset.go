@@ -1,0 +1,60 @@
+package drills
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// failureOnset returns when the first probe failed in the failure that led to a decision, or 0 if no vantage saw it begin.
+func (env *ClusterEnv) failureOnset(ctx context.Context, endpoint string, decided int64) (first int64) {
+	h, err := env.Evidence(ctx, endpoint)
+	if err != nil {
+		return 0
+	}
+	for _, c := range h.Checks {
+		o, _ := env.State().Monitors.Get(c.Monitor)
+		at := onset(c.Samples, time.Duration(o.Spec.WithDefaults().Interval), decided)
+		if c.Verdict.Since == decided {
+			return at
+		}
+		first = max(first, at) // another check may have been failing for long without effect
+	}
+	return first
+}
+
+// onset returns the earliest start of a failure that is within two intervals of the median over vantages.
+// A vantage that has been failing alone for longer does not date the outage.
+func onset(vantages []policy.VantageEvidence, interval time.Duration, decided int64) int64 {
+	var starts []int64
+	for _, v := range vantages {
+		if at := failedSince(v.Samples, decided); at != 0 {
+			starts = append(starts, at)
+		}
+	}
+	if len(starts) == 0 {
+		return 0
+	}
+	slices.Sort(starts)
+	i, _ := slices.BinarySearch(starts, starts[len(starts)/2]-2*int64(interval))
+	return starts[i]
+}
+
+// failedSince returns when the run of failed samples began that lasted until a decision, or 0 if the samples do not
+// show it. The samples are newest first.
+func failedSince(samples []policy.Evidence, decided int64) (first int64) {
+	for _, e := range samples {
+		switch before := e.At.UnixNano() <= decided; {
+		case e.Refused:
+		case e.OK && before:
+			return first
+		case !e.FailingSince.IsZero() && e.FailingSince.UnixNano() <= decided:
+			return e.FailingSince.UnixNano()
+		case before: // an earlier release does not send FailingSince
+			first = e.At.UnixNano()
+		}
+	}
+	return 0
+}

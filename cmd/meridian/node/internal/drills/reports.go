@@ -1,0 +1,101 @@
+package drills
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/drill"
+)
+
+// reportDrill writes the report of a finished drill, unless it has one. A report is written only once, so it waits briefly
+// for unreachable nodes, which may be restarting.
+func (d *Runner) reportDrill(ctx context.Context, id string) {
+	s := d.State()
+	r, ok := s.Drills.Get(id)
+	if !ok || r.Reported {
+		return
+	}
+	v := drill.Report(&r)
+	if v.At.Decided != 0 {
+		reply := d.env.Departures(ctx)
+		if len(reply.Missing) > 0 && d.Clock()-r.EndedAt < int64(missingNodeWait) {
+			return
+		}
+		v = d.addResidualTraffic(ctx, drill.Told(v, &r, reply), drill.Endpoints(s, &r.Plan))
+	}
+	v.WithoutPrimary = drill.WithoutPrimary(s, &r)
+	d.TryCommit(ctx, change.PutReport{Report: v})
+}
+
+// ReportFailovers writes the reports of failovers that have ended. It queries the nodes only while there may be an unreported
+// one, which includes the start of a term: a new leader does not know what the others removed without it.
+func (d *Runner) ReportFailovers(ctx context.Context) {
+	s := d.State()
+	newest := d.env.LastFailover()
+	if s.Feature < policy.FeatureDrill || d.idle && !newest.After(d.reportedUpTo) {
+		return
+	}
+	all := d.env.Departures(ctx)
+	d.collectFailureFacts(ctx, all.Items)
+	due, pending := drill.Failovers(s, all, d.noted, d.Clock())
+	promoted, open := drill.Promotions(s, all, d.Clock())
+	for i := range promoted {
+		d.noted.AddFirst(&promoted[i])
+	}
+	due, pending = append(due, promoted...), pending || open || len(all.Missing) > 0 && time.Since(d.began) < missingNodeWait
+	for _, v := range due {
+		if len(all.Missing) > 0 && v.Result == "recovered" && d.Clock()-v.At.Ended < int64(missingNodeWait) {
+			continue
+		}
+		d.TryCommit(ctx, change.PutReport{Report: d.addResidualTraffic(ctx, v, v.Targets)})
+	}
+	if d.idle = len(due) == 0 && !pending; d.idle {
+		d.reportedUpTo, d.noted = newest, drill.Noted{}
+	}
+}
+
+// collectFailureFacts records facts that are available only while a failure lasts: when it began, and which safety rules took effect.
+func (d *Runner) collectFailureFacts(ctx context.Context, list []policy.Departure) {
+	if len(list) == 0 {
+		return
+	}
+	if d.noted.First == nil {
+		d.noted.First, d.noted.Local = map[int64]int64{}, map[string]int64{}
+	}
+	for _, gone := range list {
+		switch gone.Cause {
+		case policy.LeftVerdict, policy.LeftPromotion:
+			at := gone.DecidedAt.UnixNano()
+			if _, known := d.noted.First[at]; !known && gone.DecidedAt.After(d.reportedUpTo) && len(d.noted.First) < maxNotedFailures {
+				d.noted.First[at] = d.env.failureOnset(ctx, gone.Endpoint, at)
+			}
+		case policy.LeftIsland:
+			key := drill.LocalKey(&gone)
+			if _, known := d.noted.Local[key]; !known && gone.PublishedAt.After(d.reportedUpTo) && len(d.noted.Local) < maxNotedFailures {
+				d.noted.Local[key] = d.env.failureOnset(ctx, gone.Endpoint, gone.PublishedAt.UnixNano())
+			}
+		}
+	}
+	for _, text := range d.env.activeRules() {
+		if len(d.noted.Rules) < maxNotedFailures && !slices.Contains(d.noted.Rules, text) {
+			d.noted.Rules = append(d.noted.Rules, text)
+		}
+	}
+}
+
+// addResidualTraffic adds to a report the clients that still came after its TTL window had closed.
+func (d *Runner) addResidualTraffic(ctx context.Context, v policy.EvacuationReport, endpoints []string) policy.EvacuationReport {
+	if v.At.Closed == 0 || v.At.Restored != 0 && v.At.Restored <= v.At.Closed {
+		return v
+	}
+	found := d.env.residual(ctx, endpoints, v.At.Closed, v.At.Restored)
+	if len(found.Items) == 0 && (!found.Measured || d.State().Feature < policy.FeatureFailover) {
+		return v
+	}
+	v = drill.After(v, found.Items)
+	v.Residual.Measured = len(found.Items) == 0
+	return v
+}

@@ -1,0 +1,71 @@
+package events
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/notify"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/wording"
+)
+
+// emitControls emits events for controls that were created, have advanced or have ended.
+func (e *Log) emitControls(old, next *policy.State) {
+	for id, c := range next.Controls.All {
+		was, ok := old.Controls.Get(id)
+		text := ""
+		switch {
+		case !ok || was.Phase != c.Phase && c.Ramp == nil || c.Ramp != nil && (was.Phase == policy.Planned || was.Phase == policy.Near):
+			text = controlText(next, c)
+		case was.Phase != c.Phase || was.Kept() != c.Kept():
+			text = stepText(next, c, was)
+		case was.Problem != c.Problem && c.Problem != "":
+			text = fmt.Sprintf("%s of %s: %s", c.Action, c.Target, wording.Named(next, c.Problem))
+		}
+		if text != "" {
+			e.Emit(policy.Event{Type: "control", Index: next.Index, Object: "control/" + id, Data: c, Text: text})
+		}
+	}
+	for id, c := range old.Controls.All {
+		if next.Controls.Has(id) {
+			continue
+		}
+		why, ok := notify.ControlEnd(next, c)
+		if !ok {
+			continue
+		}
+		if c.Phase == policy.Returning && c.Problem != "" {
+			why = "rolled back: " + wording.Named(next, c.Problem)
+		}
+		e.Emit(policy.Event{Type: "control", Index: next.Index, Object: "control/" + id, Data: c,
+			Text: fmt.Sprintf("%s of %s %s", c.Action, c.Target, why)})
+	}
+}
+
+// controlText describes a control that is new or has entered another phase.
+func controlText(s *policy.State, c policy.Control) string {
+	switch c.Phase {
+	case policy.Planned:
+		return fmt.Sprintf("%s scheduled a %s of %s for %s: %s", wording.Actor(s, c.Actor), c.Action, c.Target, time.Unix(0, c.StartsAt).UTC().Format(time.RFC3339), c.Reason)
+	case policy.Near:
+		return fmt.Sprintf("%s of %s starts soon: services with a TTL range now use their minimum TTL", c.Action, c.Target)
+	case policy.Refused:
+		return fmt.Sprintf("planned %s of %s was refused: %s", c.Action, c.Target, wording.Named(s, c.Problem))
+	}
+	return wording.Control(s, c)
+}
+
+// stepText describes a gradual control that has advanced, paused, resumed or turned back.
+func stepText(s *policy.State, c, was policy.Control) string {
+	switch {
+	case c.Phase == policy.Paused:
+		return fmt.Sprintf("%s of %s paused with %d %% of its traffic left: %s", c.Action, c.Target, c.Kept(), wording.Named(s, c.Problem))
+	case c.Phase == policy.Returning && was.Phase != policy.Returning && c.Problem != "":
+		return fmt.Sprintf("%s of %s is rolling back, now at %d %% of its traffic: %s", c.Action, c.Target, c.Kept(), wording.Named(s, c.Problem))
+	case c.Phase == policy.Returning:
+		return fmt.Sprintf("%s of %s is being lifted, now at %d %% of its traffic", c.Action, c.Target, c.Kept())
+	case c.Phase == policy.Ramping && was.Phase == policy.Paused && was.Kept() == c.Kept():
+		return fmt.Sprintf("%s of %s resumed", c.Action, c.Target)
+	}
+	return fmt.Sprintf("%s of %s: %d %% of its traffic left (step %d of %d)", c.Action, c.Target, c.Kept(), c.Ramp.Done, len(c.Ramp.Steps))
+}

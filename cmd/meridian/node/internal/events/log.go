@@ -1,0 +1,83 @@
+package events
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// maxEvents is how many events a node keeps for subscribers that reconnect.
+const maxEvents = 1024
+
+// Log holds a node's recent events and wakes their subscribers.
+type Log struct {
+	node string
+
+	mu             sync.Mutex
+	seq            uint64
+	ring           []policy.Event                  // oldest first; only the last backlog entries are served
+	added          chan struct{}                   // closed when an event is added
+	verdictChanges map[string][]policy.VerdictEdge // recent verdict changes by check, newest first
+
+	SaveVerdictChange func(policy.VerdictEdge) // saves a verdict change without blocking; may be nil
+}
+
+// maxChangesPerCheck is how many verdict changes a node remembers for each check.
+const maxChangesPerCheck = 8
+
+// New returns an empty log for the node with the given label.
+func New(node string) *Log {
+	// Sequence numbers keep growing across restarts, so a subscriber that reconnects misses no new event.
+	return &Log{node: node, seq: uint64(time.Now().UnixMilli()) << 10, added: make(chan struct{}), verdictChanges: map[string][]policy.VerdictEdge{}}
+}
+
+// Emit adds an event, setting its sequence number, time and node.
+func (e *Log) Emit(ev policy.Event) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.seq++
+	ev.Seq, ev.At, ev.Node = e.seq, time.Now(), e.node
+	if e.ring = append(e.ring, ev); len(e.ring) >= 2*maxEvents { // trim rarely, so that a storm of verdicts does not copy it each time
+		e.ring = append(e.ring[:0:0], e.ring[len(e.ring)-maxEvents:]...)
+	}
+	close(e.added)
+	e.added = make(chan struct{})
+}
+
+// Since returns the events after seq, and a channel that is closed when there are more.
+func (e *Log) Since(seq uint64) ([]policy.Event, <-chan struct{}) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	i, first := len(e.ring), max(0, len(e.ring)-maxEvents)
+	for i > first && e.ring[i-1].Seq > seq {
+		i--
+	}
+	return append([]policy.Event(nil), e.ring[i:]...), e.added
+}
+
+// Subscribe returns a channel of the events after seq, followed by new ones, until ctx is done.
+func (e *Log) Subscribe(ctx context.Context, seq uint64) <-chan policy.Event {
+	out := make(chan policy.Event)
+	go func() {
+		defer close(out)
+		for {
+			list, more := e.Since(seq)
+			for _, ev := range list {
+				select {
+				case out <- ev:
+					seq = ev.Seq
+				case <-ctx.Done():
+					return
+				}
+			}
+			select {
+			case <-more:
+			case <-ctx.Done():
+				return
+			}
+		}
+	}()
+	return out
+}

@@ -1,0 +1,85 @@
+package events
+
+import (
+	"fmt"
+	"maps"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// emitVerdicts emits events for verdicts that changed status or circuit state. The steps of a ramp produce none.
+func (e *Log) emitVerdicts(old, next *policy.State) {
+	for id, v := range next.Verdicts.All {
+		was, _ := old.Verdicts.Get(id)
+		if v.Resumed && !was.Resumed {
+			e.Emit(policy.Event{Type: "verdict", Index: next.Index, Object: find.EndpointOfCheck(id), Data: v,
+				Text: fmt.Sprintf("%s was resumed: it comes up when the vantages agree", find.EndpointOfCheck(id))})
+		}
+		if was.Status == v.Status && was.Circuit() == v.Circuit() {
+			continue
+		}
+		edge := policy.VerdictEdge{Edge: policy.Edge{Verdict: v, Was: was.Status}, Circuit: v.Circuit(), Index: next.Index, At: time.Unix(0, next.Clock).UTC()}
+		endpoint := find.EndpointOfCheck(id)
+		text := fmt.Sprintf("%s is back at full weight: circuit %s", endpoint, v.Circuit())
+		if was.Status != v.Status {
+			edge.At = time.Unix(0, v.Since).UTC()
+			text = fmt.Sprintf("%s is %s, was %s: circuit %s (%s)", endpoint, v.Status, was.Status, orUnknown(v.Circuit()), describeBallots(v))
+		}
+		e.recordVerdictChange(edge)
+		e.Emit(policy.Event{Type: "verdict", Index: next.Index, Object: endpoint, Data: edge, Text: text})
+	}
+	if old.Verdicts.Len() > next.Verdicts.Len() {
+		e.mu.Lock()
+		maps.DeleteFunc(e.verdictChanges, func(id string, _ []policy.VerdictEdge) bool { return !next.Verdicts.Has(id) })
+		e.mu.Unlock()
+	}
+}
+
+func orUnknown(circuit string) string {
+	if circuit == "" {
+		return "unknown"
+	}
+	return circuit
+}
+
+// recordVerdictChange adds a verdict change to its check's recent history, and passes it on to be saved.
+func (e *Log) recordVerdictChange(edge policy.VerdictEdge) {
+	if e.SaveVerdictChange != nil {
+		e.SaveVerdictChange(edge)
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	kept := e.verdictChanges[edge.Check]
+	e.verdictChanges[edge.Check] = append([]policy.VerdictEdge{edge}, kept[:min(len(kept), maxChangesPerCheck-1)]...)
+}
+
+// RecentChanges returns the latest changes of a check's verdict since this process started, newest first.
+func (e *Log) RecentChanges(check string) []policy.VerdictEdge {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.verdictChanges[check] // the slice is replaced, never modified
+}
+
+// describeBallots summarizes the votes behind a verdict: how many vantages agreed and one error that they saw, or the signal
+// that decided it.
+func describeBallots(v policy.Verdict) string {
+	if b, ok := policy.SignalBallot(v.Ballots); ok {
+		return b.Vantage + reasonSuffix(b.Error)
+	}
+	agreed, saw := 0, ""
+	for _, b := range v.Ballots {
+		if b.Absent == "" && b.Status == v.Status {
+			agreed++
+			if saw == "" && v.Status == policy.Down {
+				saw = b.Error
+			}
+		}
+	}
+	text := fmt.Sprintf("%d of %d vantages", agreed, len(v.Ballots))
+	if saw != "" {
+		text += ": " + saw
+	}
+	return text
+}

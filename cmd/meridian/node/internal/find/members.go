@@ -1,0 +1,66 @@
+package find
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// Nodes returns the members that are nodes, not agents, leaving out the one with the ID except.
+func Nodes(s *policy.State, except string) []policy.Member {
+	var list []policy.Member
+	for id, m := range s.Members.All {
+		if id != except && !m.Agent {
+			list = append(list, m)
+		}
+	}
+	return list
+}
+
+// Vantages returns all members, since both nodes and agents probe.
+func Vantages(s *policy.State) []policy.Member {
+	var list []policy.Member
+	for _, m := range s.Members.All {
+		list = append(list, m)
+	}
+	return list
+}
+
+// Member returns the member with the given label or, if label is empty, the one whose ID is own.
+func Member(s *policy.State, label, own string) (policy.Member, error) {
+	var labels []string
+	for id, m := range s.Members.All {
+		if label == "" && id == own || label != "" && m.Node == label {
+			return m, nil
+		}
+		labels = append(labels, m.Node)
+	}
+	slices.Sort(labels)
+	if label == "" {
+		return policy.Member{}, policy.Errorf(policy.Unavailable, "this node has not joined its cluster yet")
+	}
+	return policy.Member{}, policy.Errorf(policy.Invalid, "there is no vantage %q; there are %s", label, strings.Join(labels, ", "))
+}
+
+// IsRemoved reports whether a member was removed, so that its connections are refused.
+func IsRemoved(s *policy.State, id string) bool { return s.Removed.Has(id) }
+
+// IsLeftBehind reports whether the cluster was recovered without a member. Unlike a removed member, it may rejoin.
+func IsLeftBehind(s *policy.State, id string) bool {
+	at, ok := s.Removed.Get(id)
+	return ok && at == policy.LeftBehind
+}
+
+// IsAgentAddr reports whether a cluster address belongs to an agent and to no node.
+func IsAgentAddr(s *policy.State, addr string) (agent bool) {
+	for _, m := range s.Members.All {
+		if m.Cluster == addr {
+			if !m.Agent {
+				return false
+			}
+			agent = true
+		}
+	}
+	return agent
+}

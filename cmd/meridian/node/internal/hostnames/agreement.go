@@ -1,0 +1,121 @@
+package hostnames
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/leader"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/health"
+)
+
+const (
+	ResolveInterval = 2 * time.Second
+	maxResolved     = 100 // the most names in one log entry; the rest follow in the next
+)
+
+// Service combines the vantages' lookups into the addresses that the state holds for external hostnames.
+type Service struct {
+	Actor    string // names this node in the audit log
+	State    func() *policy.State
+	Peers    *rpc.Client
+	Resolver *Resolver // this node's own
+}
+
+// CommitResolutions commits the addresses of external hostnames, as agreed by the vantages, and removes unused ones. Only the
+// leader calls it.
+func (svc *Service) CommitResolutions(ctx context.Context, d *leader.Term) {
+	s := d.State()
+	names := change.Resolvable(s)
+	if len(names) == 0 && len(change.UnusedResolutions(s)) == 0 {
+		return
+	}
+	list := svc.changedResolutions(ctx, s, names, d.Clock())
+	if len(list) > 0 || len(change.UnusedResolutions(s)) > 0 {
+		d.TryCommit(ctx, change.RecordResolutions{Resolutions: list[:min(len(list), maxResolved)]})
+	}
+}
+
+// changedResolutions asks all vantages to resolve names, and returns the resolutions that differ from the state.
+func (svc *Service) changedResolutions(ctx context.Context, s *policy.State, names []policy.Name, now int64) (list []policy.Resolution) {
+	if len(names) == 0 {
+		return nil
+	}
+	vantages := slices.DeleteFunc(find.Vantages(s), func(m policy.Member) bool { return m.Absent })
+	local := func(ctx context.Context) ([]health.Lookup, error) { return svc.Resolver.results(ctx, names), nil }
+	replies := rpc.Broadcast(ctx, svc.Peers, vantages, firstLookupWait, "resolve", names, local)
+	var owners []policy.Name
+	for _, r := range replies {
+		for _, l := range r.Value {
+			owners = append(owners, l.Owner)
+		}
+	}
+	steered := s.SteeredBy(owners...)
+	for i, name := range names {
+		results := make([]health.Said, len(replies))
+		for j, r := range replies {
+			if results[j].Vantage = r.Node; i < len(r.Value) {
+				results[j].Lookup = r.Value[i]
+			}
+			if id, ok := steered[results[j].Owner]; ok { // a loop, in which the addresses would sustain themselves forever
+				results[j].Lookup = health.Lookup{Error: fmt.Sprintf("it points back to %s, which service %s steers", results[j].Owner, id)}
+			}
+		}
+		was, _ := s.Resolutions.Get(name.Key())
+		was.Name = name
+		if next, changed := health.Resolve(was, results, now); changed {
+			list = append(list, next)
+		}
+	}
+	return list
+}
+
+// ResolveNewNames resolves and commits the new hostnames in a change before it is proposed, so that its endpoints have
+// addresses from the start.
+func (svc *Service) ResolveNewNames(ctx context.Context, c change.Change, propose func(context.Context, change.Change) (policy.Outcome, error)) error {
+	s := svc.State()
+	names, must := change.Unresolved(s, c)
+	if len(names) == 0 {
+		return nil
+	}
+	if len(names) > maxResolved {
+		return policy.Errorf(policy.Invalid, "this adds %d hostnames to resolve, but the limit is %d per change: add them in batches", len(names), maxResolved)
+	}
+	list := svc.changedResolutions(ctx, s, names, max(s.Clock, time.Now().UnixNano()))
+	var p policy.Problems
+	for _, name := range names {
+		i := slices.IndexFunc(list, func(r policy.Resolution) bool { return r.Name == name })
+		switch {
+		case i < 0:
+			p.Add("", "%s cannot be resolved: too few vantages are reachable; see meridian cluster status", name)
+		case len(list[i].Addresses) == 0:
+			p.Add("", "%s cannot be resolved: %s", name, list[i].Error)
+		}
+	}
+	if must && len(p) > 0 {
+		return p.Err("the hostnames of some endpoints with resolve: flatten have no addresses; nothing was changed")
+	}
+	if len(list) == 0 {
+		return nil
+	}
+	_, err := propose(ctx, change.Change{Actor: svc.Actor, Body: change.RecordResolutions{Resolutions: list}})
+	return err
+}
+
+// WithResolutions returns a hypothetical state with the addresses of its new hostnames filled in.
+func (svc *Service) WithResolutions(s *policy.State) *policy.State {
+	names := slices.DeleteFunc(s.OutsideNames(), func(name policy.Name) bool { return s.Resolutions.Has(name.Key()) })
+	if len(names) == 0 {
+		return s
+	}
+	s = s.Clone()
+	for _, r := range svc.changedResolutions(context.Background(), s, names[:min(len(names), maxResolved)], max(s.Clock, time.Now().UnixNano())) {
+		s.Resolutions.Set(r.Name.Key(), r)
+	}
+	return s
+}

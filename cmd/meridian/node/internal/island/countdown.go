@@ -1,0 +1,37 @@
+package island
+
+import (
+	"maps"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/health"
+)
+
+// countdownInterval is how often the countdown is updated. TTLs are whole seconds.
+const countdownInterval = time.Second
+
+// countdown estimates how soon each verdict may change, so that services with a TTL range can lower their TTL in time.
+type countdown struct {
+	remaining map[string]policy.Duration
+	next      time.Time
+}
+
+// step updates the estimates if that is due, and reports whether they changed. Without a leader there are none, because
+// no verdict can change.
+func (c *countdown) step(s *policy.State, list *vantage.CheckList, h *vantage.ReportTable, hasLeader bool, now time.Time) (changed bool) {
+	if now.Before(c.next) {
+		return false
+	}
+	c.next = now.Add(countdownInterval)
+	var near map[string]policy.Duration
+	if list.AnyTTLRange && hasLeader {
+		near = health.Near(s, list.Checks, list.HasTTLRange, h.Opinions(s, list), list.Rule(true))
+	}
+	if maps.Equal(near, c.remaining) {
+		return false
+	}
+	c.remaining = near
+	return true
+}

@@ -1,0 +1,231 @@
+package island
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/steer"
+)
+
+// writersInterval is how often a node with a leader compares the replicated primaries with what the managers say.
+const writersInterval = time.Second
+
+// writerGuard keeps a node from sending writers to a deposed primary while no verdict can reach it. It follows the
+// cluster manager as the reachable vantages see it, and records where no manager confirms a primary.
+type writerGuard struct {
+	grace  time.Duration
+	self   string                   // this node's member ID
+	byPool map[string]steer.Writers // as in snapshot.Local; replaced, never changed
+
+	list  *vantage.CheckList // the list that pools was built from
+	pools []*rolePool
+	until time.Time // LeaderReturnGrace from when the node last had no leader
+	next  time.Time
+}
+
+// rolePool is a pool whose monitor observes roles.
+type rolePool struct {
+	name     string
+	checks   []int        // positions in the check list
+	followed primaryClaim // overrides the replicated primary; zero if it does not
+	behind   time.Time    // since when the leader has missed a promotion
+}
+
+// primaryClaim is an endpoint, by name, that is seen as the primary.
+type primaryClaim struct {
+	endpoint string
+	policy.Standing
+}
+
+// sameCluster reports whether the terms of two claims tell which is newer.
+func (c primaryClaim) sameCluster(other primaryClaim) bool {
+	return c.Term != 0 && other.Term != 0 && c.Cluster != 0 && c.Cluster == other.Cluster
+}
+
+// step recomputes the writers of each pool, and reports whether they changed.
+func (g *writerGuard) step(s *policy.State, list *vantage.CheckList, opinions []health.Heard, leaderless time.Duration, now time.Time) bool {
+	if leaderless > 0 {
+		g.until = now.Add(LeaderReturnGrace)
+	}
+	if now.After(g.until) && len(g.byPool) == 0 && now.Before(g.next) {
+		return false
+	}
+	g.next = now.Add(writersInterval)
+	g.indexPools(list)
+	of := map[string]steer.Writers{}
+	for _, p := range g.pools {
+		if w := g.decide(s, p, opinions, leaderless, now); w != (steer.Writers{}) {
+			of[p.name] = w
+		}
+	}
+	if maps.Equal(of, g.byPool) {
+		return false
+	}
+	g.byPool = of
+	return true
+}
+
+// indexPools finds the pools with roles in a list of checks.
+func (g *writerGuard) indexPools(list *vantage.CheckList) {
+	if list == g.list {
+		return
+	}
+	old := map[string]*rolePool{}
+	for _, p := range g.pools {
+		old[p.name], p.checks = p, nil
+	}
+	g.list, g.pools = list, nil
+	for at := range list.Checks {
+		if !list.Checks[at].Monitor.SeesRoles() {
+			continue
+		}
+		name, _, _ := strings.Cut(list.Checks[at].ID, "/")
+		if len(g.pools) == 0 || g.pools[len(g.pools)-1].name != name {
+			g.pools = append(g.pools, cmp.Or(old[name], &rolePool{name: name}))
+		}
+		p := g.pools[len(g.pools)-1]
+		p.checks = append(p.checks, at)
+	}
+}
+
+// decide returns where this node sends the writers of a pool.
+func (g *writerGuard) decide(s *policy.State, p *rolePool, opinions []health.Heard, leaderless time.Duration, now time.Time) steer.Writers {
+	spec := s.Pools.Ref(p.name)
+	if spec == nil || s.HasRouters(&spec.Spec) {
+		return steer.Writers{}
+	}
+	known, _ := s.Primaries.Get(p.name)
+	agreed := primaryClaim{known.Endpoint, policy.Standing{Term: known.Term, Cluster: known.Cluster}}
+	newer := func(c primaryClaim) bool { return c.sameCluster(agreed) && c.Term > agreed.Term }
+	alone := !now.After(g.until) // it has no leader, or may not have caught up with one yet
+	if f := p.followed; f.endpoint == agreed.endpoint || find.PoolEndpoint(&spec.Spec, f.endpoint) == nil || !alone && !newer(f) {
+		p.followed = primaryClaim{}
+	}
+	seen := g.observe(p, opinions)
+	named, confirmed := seen.managerPrimary(cmp.Or(p.followed, agreed))
+	missed := confirmed && named.endpoint != agreed.endpoint && newer(named)
+	if !missed || p.behind.IsZero() {
+		p.behind = now
+	}
+	switch {
+	case !confirmed:
+	case named.endpoint == agreed.endpoint:
+		p.followed = primaryClaim{}
+	case leaderless > 0, missed && (alone || p.followed.endpoint != "" || now.Sub(p.behind) >= LeaderReturnGrace):
+		p.followed = named
+	}
+	w := steer.Writers{Primary: p.followed.endpoint}
+	switch {
+	case confirmed || !seen.probed:
+	case leaderless >= g.grace:
+		w.Unconfirmed = true
+	case alone && g.byPool[p.name].Unconfirmed: // until the state is seen to be right
+		w.Unconfirmed = !slices.Equal(seen.claimants, []string{agreed.endpoint})
+	}
+	return w
+}
+
+// poolObservation summarizes what the reachable vantages see of a pool's roles.
+type poolObservation struct {
+	decided   []primaryClaim  // claims that a cluster manager backs
+	claimants []string        // all endpoints that take writes
+	gone      map[string]bool // endpoints that are down or replicas
+	probed    bool            // this node has a result for each of its own checks
+}
+
+// observe collects the fresh opinions of a pool's endpoints.
+func (g *writerGuard) observe(p *rolePool, opinions []health.Heard) poolObservation {
+	seen := poolObservation{gone: map[string]bool{}}
+	for _, v := range opinions {
+		if v.Age > health.DefaultFreshFor {
+			continue
+		}
+		waiting := false
+		for _, at := range p.checks {
+			if at >= len(v.Opinions) {
+				continue
+			}
+			o := &v.Opinions[at]
+			name := strings.TrimPrefix(g.list.Checks[at].Endpoint, "endpoint/"+p.name+"/")
+			seen.add(name, o)
+			waiting = waiting || o.Status == policy.Unknown && o.Cause == policy.CauseNone && g.assigned(at)
+		}
+		seen.probed = seen.probed || v.Vantage == g.self && !waiting
+	}
+	return seen
+}
+
+// assigned reports whether this node probes a check.
+func (g *writerGuard) assigned(check int) bool { return g.list.AssignedTo(check, g.self) }
+
+// add merges in one opinion of an endpoint.
+func (s *poolObservation) add(endpoint string, o *policy.Opinion) {
+	if o.Standing.Role != policy.RolePrimary {
+		s.gone[endpoint] = s.gone[endpoint] || o.Standing.Role == policy.RoleReplica || o.Status == policy.Down
+		return
+	}
+	if !slices.Contains(s.claimants, endpoint) {
+		s.claimants = append(s.claimants, endpoint)
+	}
+	at := slices.IndexFunc(s.decided, func(c primaryClaim) bool { return c.endpoint == endpoint })
+	switch {
+	case !o.Standing.Decided:
+	case at < 0:
+		s.decided = append(s.decided, primaryClaim{endpoint, o.Standing})
+	case o.Standing.Term > s.decided[at].Term:
+		s.decided[at].Standing = o.Standing
+	}
+}
+
+// managerPrimary returns the primary that the manager names, given the last one. A claim from before that one's promotion is
+// stale, unless the promotion is seen to have failed.
+func (s *poolObservation) managerPrimary(last primaryClaim) (named primaryClaim, ok bool) {
+	var claims []primaryClaim
+	var standings []policy.Standing
+	for _, c := range s.decided {
+		if c.endpoint == last.endpoint || !c.sameCluster(last) || c.Term >= last.Term || s.gone[last.endpoint] {
+			claims, standings = append(claims, c), append(standings, c.Standing)
+		}
+	}
+	at, _ := policy.Foremost(standings, -1)
+	if at < 0 {
+		return primaryClaim{}, false
+	}
+	return claims[at], true
+}
+
+// describeWriters describes where this node sends the writers of a pool.
+func describeWriters(s *policy.State, pool string, w steer.Writers) string {
+	known, _ := s.Primaries.Get(pool)
+	spec := s.Pools.Ref(pool)
+	const silent = "pool %s: this node has no leader, and no cluster manager confirms a primary, so "
+	switch {
+	case !w.Unconfirmed && w.Primary == "":
+		return fmt.Sprintf("pool %s: this node sends writers to the cluster's primary again", pool)
+	case !w.Unconfirmed:
+		return fmt.Sprintf("pool %s: this node sends writers to %s, which the cluster manager names, although no verdict says so yet", pool, w.Primary)
+	case spec != nil && spec.Spec.Unconfirmed == policy.UnconfirmedRefuse:
+		return fmt.Sprintf(silent+"it answers writers with SERVFAIL (unconfirmed: refuse); restore its connection to the other nodes", pool)
+	}
+	return fmt.Sprintf(silent+"it still sends writers to %s, which may have been deposed; restore its connection to the other nodes, and consider unconfirmed: refuse",
+		pool, cmp.Or(w.Primary, known.Endpoint, "the first endpoint"))
+}
+
+// AddWriterAlarms raises an alarm for each pool whose primary is unconfirmed, and warns of those that follow the manager.
+func AddWriterAlarms(a *policy.Amiss, s *policy.State, of map[string]steer.Writers) {
+	for _, pool := range slices.Sorted(maps.Keys(of)) {
+		add := a.Warn
+		if of[pool].Unconfirmed {
+			add = a.Alarm
+		}
+		add("%s", describeWriters(s, pool, of[pool]))
+	}
+}

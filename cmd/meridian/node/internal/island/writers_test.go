@@ -1,0 +1,55 @@
+package island
+
+import (
+	"testing"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/steer"
+)
+
+func TestWriterGuard(t *testing.T) {
+	s := nodetest.State(3)
+	s.Monitors.Set("tcp", policy.Object[policy.Monitor]{Rev: 1, Spec: policy.Monitor{Name: "tcp", Redis: &policy.RedisCheck{Role: policy.RoleObserve}}})
+	s.Primaries.Set("web", policy.Primary{Endpoint: "a", Decided: true, Term: 1, Cluster: 9})
+	named := func(term uint64) policy.Opinion {
+		return policy.Opinion{Status: policy.Up, Standing: policy.Standing{Role: policy.RolePrimary, Decided: true, Term: term, Cluster: 9}}
+	}
+	var (
+		claims  = policy.Opinion{Status: policy.Up, Standing: policy.Standing{Role: policy.RolePrimary}}
+		replica = policy.Opinion{Status: policy.Up, Standing: policy.Standing{Role: policy.RoleReplica}}
+		lost    = policy.Opinion{Cause: policy.CauseTimeout}
+		none    policy.Opinion
+	)
+	type moment struct {
+		after, leaderless time.Duration
+		a, b              policy.Opinion
+		want              steer.Writers
+	}
+	follows, unconfirmed := steer.Writers{Primary: "b"}, steer.Writers{Unconfirmed: true}
+	for name, moments := range map[string][]moment{
+		"the manager confirms":  {{0, grace, named(1), replica, steer.Writers{}}},
+		"it names another":      {{0, time.Second, claims, named(2), follows}},
+		"it is silent":          {{0, grace - 1, claims, lost, steer.Writers{}}, {0, grace, claims, lost, unconfirmed}},
+		"not probed yet":        {{0, grace, none, replica, steer.Writers{}}},
+		"the new one is kept":   {{0, grace, claims, named(2), follows}, {0, grace, named(1), lost, steer.Writers{Primary: "b", Unconfirmed: true}}},
+		"a promotion fails":     {{0, grace, claims, named(2), follows}, {0, grace, named(1), replica, steer.Writers{}}},
+		"back, but behind":      {{0, grace, claims, named(2), follows}, {time.Minute, 0, claims, lost, follows}},
+		"back, with two claims": {{0, grace, claims, lost, unconfirmed}, {time.Second, 0, claims, claims, unconfirmed}, {0, 0, claims, replica, steer.Writers{}}},
+		"the leader misses it":  {{0, 0, claims, named(2), steer.Writers{}}, {LeaderReturnGrace, 0, claims, named(2), follows}},
+	} {
+		g, list, now := writerGuard{grace: grace, self: "m1"}, vantage.NewCheckList(s), time.Now()
+		for i, m := range moments {
+			now = now.Add(m.after)
+			g.step(s, list, []health.Heard{{Vantage: "m1", Opinions: []policy.Opinion{m.a, m.b, lost}}}, m.leaderless, now)
+			var amiss policy.Amiss
+			AddWriterAlarms(&amiss, s, g.byPool)
+			if g.byPool["web"] != m.want || (len(amiss.Critical) > 0) != m.want.Unconfirmed {
+				t.Errorf("%s, step %d: %+v with alarms %q, want %+v", name, i+1, g.byPool["web"], amiss.Critical, m.want)
+			}
+		}
+	}
+}

@@ -1,0 +1,111 @@
+package leader
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/cadence"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
+)
+
+const (
+	// VerdictSlot is the period in which the leader writes at most one entry of verdict changes. That bounds what a
+	// mass failure adds to the log.
+	VerdictSlot = 200 * time.Millisecond
+	SlowTick    = time.Second // for expiry, promotion, the feature level, the cookie key and canaries
+
+	// maxVerdictChanges and maxEntryBytes limit the verdict changes in one log entry, so that it stays under 256 KiB and is not
+	// split. The rest waits for the next slot.
+	maxVerdictChanges = 500
+	maxEntryBytes     = 224 << 10
+)
+
+// Duties runs the leader's periodic tasks. Each reads the state and proposes one idempotent step, so a new leader
+// continues where the last one stopped.
+type Duties struct {
+	*Term
+	Reports     *vantage.ReportTable
+	Checks      func(*policy.State) *vantage.CheckList
+	Promote     func(context.Context) error // maintains Raft's configuration
+	Upgrade     *UpgradeTimer
+	RollCookies func(context.Context) // advances the cookie key rollover
+
+	startClock    int64 // the state's clock at the start of the term
+	startTime     time.Time
+	auditHead     string // the audit head that was logged last
+	auditHeadAt   int64
+	trials        map[string]*change.Trial // compiled canaries, by draft ID
+	lastRampCheck int64                    // the state's clock when gradual controls were last checked
+}
+
+// Begin marks the start of the term. Run calls it, and so must a caller that performs the duties one by one.
+func (d *Duties) Begin() { d.startClock, d.startTime = d.Clock(), time.Now() }
+
+// Run performs the duties until ctx is done.
+func (d *Duties) Run(ctx context.Context) {
+	d.Begin()
+	var background sync.WaitGroup
+	defer background.Wait()
+	background.Go(func() { // verdicts must not wait for a hung joining node, or for many agents that vanish at once
+		_ = timing.Every(ctx, SlowTick, func() {
+			if err := d.Promote(ctx); err != nil && ctx.Err() == nil {
+				d.Log.Warn("promoting a node to voter", "error", err)
+			}
+			d.MarkAbsentAgents(ctx)
+		})
+	})
+	slow := time.NewTimer(cadence.Next(SlowTick))
+	defer slow.Stop()
+	end := time.NewTimer(cadence.Next(VerdictSlot))
+	defer end.Stop()
+	wrote := d.DecideVerdicts(ctx)
+	for {
+		fresh := d.Reports.Changed()
+		if wrote { // new reports wait for the next slot
+			fresh = nil
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-fresh: // a verdict change does not wait for the end of its slot
+			wrote = d.DecideVerdicts(ctx)
+		case <-end.C:
+			end.Reset(cadence.Next(VerdictSlot))
+			if !wrote {
+				d.DecideVerdicts(ctx)
+			}
+			wrote = false
+		case <-slow.C:
+			slow.Reset(cadence.Next(SlowTick))
+			d.ExpireControls(ctx)
+			d.expireMeasurements(ctx)
+			d.raiseFeatureLevel(ctx)
+			d.RollCookies(ctx)
+			d.advanceCanaries(ctx)
+			d.logAuditHead()
+		}
+	}
+}
+
+// ExpireControls lifts expired controls, starts planned ones that are due, and advances gradual ones once a second.
+func (d *Duties) ExpireControls(ctx context.Context) {
+	s, now := d.State(), d.Clock()
+	insp := now-d.lastRampCheck >= int64(time.Second) || now < d.lastRampCheck
+	if insp {
+		d.lastRampCheck = now
+	}
+	if change.Overdue(s, now) || insp && change.Unsteady(s, now) {
+		d.TryCommit(ctx, change.ExpireControls{})
+	}
+}
+
+// expireMeasurements removes outdated latencies and loads, and marks outdated signals as stale.
+func (d *Duties) expireMeasurements(ctx context.Context) {
+	if change.Outdated(d.State(), d.Clock()) {
+		d.TryCommit(ctx, change.ExpireMeasured{})
+	}
+}

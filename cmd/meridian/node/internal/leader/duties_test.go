@@ -1,0 +1,367 @@
+package leader
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"net/netip"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
+)
+
+// testLeader runs a leader's duties on a fake log.
+type testLeader struct {
+	Duties
+	*nodetest.FakeLog
+	promotions int // calls of promote
+}
+
+func newTestLeader(t *testing.T, s *policy.State) *testLeader {
+	l := &testLeader{FakeLog: nodetest.NewFakeLog(t, s)}
+	l.Duties = Duties{
+		Term:    &Term{Actor: "node/ns1", State: l.Latest, Clock: l.StateClock, Propose: l.Apply, Log: nodetest.DiscardLog()},
+		Reports: vantage.NewReportTable(), Checks: new(vantage.CheckCache).Get, Upgrade: &UpgradeTimer{}, RollCookies: func(context.Context) {},
+		Promote: func(context.Context) error {
+			l.Mu.Lock()
+			defer l.Mu.Unlock()
+			l.promotions++
+			return nil
+		},
+	}
+	return l
+}
+
+// start runs the duties until stop.
+func (l *testLeader) start(t *testing.T) (stop func()) {
+	ctx, cancel := context.WithCancel(t.Context())
+	done := make(chan struct{})
+	go func() { l.Run(ctx); close(done) }()
+	return func() { cancel(); <-done }
+}
+
+// addReports stores a report with the given statuses from every member of s.
+func (l *testLeader) addReports(s *policy.State, seq uint64, statuses ...policy.Status) {
+	for id := range s.Members.All {
+		l.Reports.Add(nodetest.Report(s, id, seq, statuses...))
+	}
+}
+
+// No slot has more than one log entry. A verdict change is written at once, and later ones in the same slot wait for
+// the next. An idle cluster writes nothing.
+func TestDutiesWriteOncePerSlot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := nodetest.State(3)
+		const storm = 200
+		p, _ := s.Pools.Get("web")
+		p.Spec.Endpoints = nil
+		for i := range storm {
+			p.Spec.Endpoints = append(p.Spec.Endpoints, policy.Endpoint{Name: fmt.Sprintf("e%03d", i), Address: netip.AddrFrom4([4]byte{203, 0, 113, byte(i)})})
+		}
+		s.Pools.Set("web", p)
+		l := newTestLeader(t, s)
+		defer l.start(t)()
+		synctest.Wait()
+		if len(l.Proposals()) != 0 {
+			t.Fatalf("nothing was heard, and it proposed %s", l.Summary())
+		}
+		time.Sleep(10*VerdictSlot + 30*time.Millisecond)
+		synctest.Wait()
+		if len(l.Proposals()) != 0 {
+			t.Fatalf("nothing happened, and it proposed %s", l.Summary())
+		}
+		statuses := make([]policy.Status, storm)
+		statuses[0] = policy.Up
+		l.addReports(s, 1, statuses...)
+		synctest.Wait()
+		if len(l.Proposals()) != 1 || l.Proposals()[0].At != 10*VerdictSlot+30*time.Millisecond {
+			t.Fatalf("the first edge waits: %s", l.Summary())
+		}
+		for i := 1; i < storm; i++ { // a verdict change every 5 ms for a second
+			time.Sleep(5 * time.Millisecond)
+			statuses[i] = policy.Up
+			l.addReports(s, uint64(i+1), statuses...)
+		}
+		time.Sleep(10 * VerdictSlot)
+		synctest.Wait()
+		if l.Latest().Verdicts.Len() != storm {
+			t.Errorf("%d verdicts of %d: %s", l.Latest().Verdicts.Len(), storm, l.Summary())
+		}
+		inSlot := map[time.Duration]int{}
+		for _, c := range l.Proposals() {
+			inSlot[c.At/VerdictSlot]++
+		}
+		first, last := time.Duration(10), (10*VerdictSlot+30*time.Millisecond+(storm-1)*5*time.Millisecond)/VerdictSlot
+		for i, n := range inSlot {
+			if n > 1 || i < first || i > last+1 {
+				t.Errorf("%d entries in slot %d: %v", n, i, l.Summary())
+			}
+		}
+		if n := time.Duration(len(inSlot)); n < last-first {
+			t.Errorf("a storm over %d slots was written in %d", last-first, n)
+		}
+	})
+}
+
+// However many ballots the verdict changes carry, an entry stays small enough not to be split.
+func TestVerdictChangesFitOneEntry(t *testing.T) {
+	edges := make([]policy.Edge, maxVerdictChanges)
+	for i := range edges {
+		e := &edges[i]
+		e.Verdict = policy.Verdict{Check: fmt.Sprintf("%s/%03d@%s", strings.Repeat("p", 60), i, strings.Repeat("m", 60)), Status: policy.Down, Since: math.MaxInt64, Revision: math.MaxUint64, Penalty: math.MaxInt64, PenaltyAt: math.MaxInt64, Waits: policy.WaitsForOperator}
+		for range i % 40 {
+			e.Ballots = append(e.Ballots, policy.Ballot{Vantage: strings.Repeat("v", 63), Status: policy.Down, Absent: "abstains", Error: strings.Repeat("e", 120)})
+		}
+	}
+	part := limitToOneEntry(edges)
+	body, err := change.EncodeBody(change.RecordVerdicts{Edges: part})
+	if err != nil || len(body) > 256<<10 || len(part) == 0 || len(part) == len(edges) {
+		t.Errorf("%d of %d edges are %d octets, %v", len(part), len(edges), len(body), err)
+	}
+	if few := limitToOneEntry(edges[:3]); len(few) != 3 {
+		t.Errorf("%d of 3 edges", len(few))
+	}
+}
+
+// A mass failure is written in entries of bounded size, failures before recoveries.
+func TestDutiesWriteInBoundedEntries(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := nodetest.State(1)
+		p, _ := s.Pools.Get("web")
+		p.Spec.Endpoints = nil
+		statuses := make([]policy.Status, 3*maxVerdictChanges/2)
+		for i := range statuses {
+			p.Spec.Endpoints = append(p.Spec.Endpoints, policy.Endpoint{Name: fmt.Sprintf("e%04d", i), Address: netip.AddrFrom4([4]byte{203, 0, byte(i >> 8), byte(i)})})
+			statuses[i] = policy.Up
+			if i >= maxVerdictChanges {
+				statuses[i] = policy.Down
+			}
+		}
+		s.Pools.Set("web", p)
+		l := newTestLeader(t, s)
+		l.addReports(s, 1, statuses...)
+		l.DecideVerdicts(t.Context())
+		if n := l.Latest().Verdicts.Len(); n != maxVerdictChanges {
+			t.Fatalf("%d edges in one entry", n)
+		}
+		for i := maxVerdictChanges; i < len(statuses); i++ {
+			if v, _ := l.Latest().Verdicts.Get(fmt.Sprintf("web/e%04d@tcp", i)); v.Status != policy.Down {
+				t.Fatalf("e%04d is %s after the first entry", i, v.Status)
+			}
+		}
+		if l.DecideVerdicts(t.Context()); l.Latest().Verdicts.Len() != len(statuses) {
+			t.Errorf("%d verdicts after the second entry", l.Latest().Verdicts.Len())
+		}
+	})
+}
+
+func TestDecideVerdicts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newTestLeader(t, nodetest.State(3))
+		v := func() policy.Status { v, _ := l.Latest().Verdicts.Get("web/a@tcp"); return v.Status }
+		two := func(seq uint64, s policy.Status) {
+			for _, id := range []string{"m1", "m2"} {
+				l.Reports.Add(nodetest.Report(l.Current, id, seq, s, policy.Up, policy.Up))
+			}
+		}
+		two(1, policy.Down)
+		if !l.DecideVerdicts(t.Context()) || v() != policy.Down {
+			t.Errorf("two of three found it down: %s", v())
+		}
+		if l.DecideVerdicts(t.Context()) {
+			t.Error("it judged again without a change")
+		}
+		cut := newTestLeader(t, nodetest.State(3)) // the leader's own report abstains
+		own := nodetest.Report(cut.Latest(), "m1", 1, policy.Down, policy.Down, policy.Down)
+		own.Abstaining = true
+		cut.Reports.Add(own)
+		cut.Reports.Add(nodetest.Report(cut.Latest(), "m2", 1, policy.Down, policy.Up, policy.Up))
+		if cut.DecideVerdicts(t.Context()) {
+			t.Error("one decided with a leader that is cut off")
+		}
+		cut.Reports.Add(nodetest.Report(cut.Latest(), "m3", 1, policy.Down, policy.Up, policy.Up))
+		if !cut.DecideVerdicts(t.Context()) || cut.Latest().Verdicts.Len() != 3 {
+			t.Errorf("a leader that is cut off does not go by the two that are not: %s", cut.Summary())
+		}
+		one := newTestLeader(t, nodetest.State(3))
+		one.Reports.Add(nodetest.Report(one.Latest(), "m1", 1, policy.Down, policy.Down, policy.Down))
+		if one.DecideVerdicts(t.Context()) {
+			t.Error("one decided for three")
+		}
+		one.Fail = errors.New("not the leader any more")
+		one.addReports(one.Latest(), 2, policy.Down, policy.Up, policy.Up)
+		if !one.DecideVerdicts(t.Context()) || len(one.Proposals()) != 1 {
+			t.Errorf("a failed proposal: %s", one.Summary())
+		}
+		one.Fail = nil
+		if !one.DecideVerdicts(t.Context()) {
+			t.Error("a failed proposal is not tried again")
+		}
+	})
+}
+
+func TestDutiesExpireAndRaise(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := nodetest.State(2)
+		s.Feature, s.Cluster.ID = policy.FeatureLevel, "c"
+		s.Cluster.Cookies = &policy.Cookies{Due: math.MaxInt64} // nothing else is due
+		s.Controls.Set("c1", policy.Control{ID: "c1", Target: "pool/web", Action: policy.Drain, ExpiresAt: s.Clock + int64(90*time.Second)})
+		s.Controls.Set("c2", policy.Control{ID: "c2", Target: "pool/web", Action: policy.Drain})
+		l := newTestLeader(t, s)
+		defer l.start(t)()
+		time.Sleep(90*time.Second - 1)
+		synctest.Wait()
+		if len(l.Proposals()) != 0 || l.Latest().Controls.Len() != 2 {
+			t.Fatalf("before its time: %s", l.Summary())
+		}
+		time.Sleep(SlowTick)
+		synctest.Wait()
+		if l.Latest().Controls.Has("c1") || !l.Latest().Controls.Has("c2") || len(l.Proposals()) != 1 {
+			t.Errorf("after it: %s", l.Summary())
+		}
+		l.Mu.Lock()
+		defer l.Mu.Unlock()
+		if l.promotions < 80 {
+			t.Errorf("nodes were looked at for promotion %d times in 90 s", l.promotions)
+		}
+	})
+	for name, c := range map[string]struct {
+		feature, member int
+		cluster         string
+		want            int
+	}{
+		"at the level":          {policy.FeatureLevel, policy.FeatureLevel, "c", 0},
+		"all can":               {policy.FeatureLevel - 1, policy.FeatureLevel, "c", 1},
+		"one cannot":            {policy.FeatureLevel - 1, policy.FeatureLevel - 1, "c", 0},
+		"no cluster yet":        {policy.FeatureLevel - 1, policy.FeatureLevel, "", 0},
+		"one can do still more": {policy.FeatureLevel - 1, policy.FeatureLevel + 1, "c", 1},
+	} {
+		s := nodetest.State(2)
+		s.Feature, s.Cluster.ID = c.feature, c.cluster
+		s.Members.Set("m2", policy.Member{ID: "m2", Node: "ns2", Feature: c.member})
+		l := newTestLeader(t, s)
+		l.raiseFeatureLevel(t.Context())
+		if len(l.Proposals()) != c.want || c.want == 1 && l.Latest().Feature != policy.FeatureLevel {
+			t.Errorf("%s: proposed %s", name, l.Summary())
+		}
+	}
+}
+
+// A feature level is raised only after every member has supported it for a day.
+func TestFeatureLevelIsRaisedAfterDelay(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := nodetest.State(2)
+		s.Feature, s.Cluster.ID = policy.FeatureLevel-1, "c"
+		s.Cluster.Cookies = &policy.Cookies{Due: math.MaxInt64} // nothing else is due
+		l := newTestLeader(t, s)
+		l.Upgrade = &UpgradeTimer{Delay: 24 * time.Hour}
+		can := func(level int) {
+			l.Mu.Lock()
+			defer l.Mu.Unlock()
+			l.Current = l.Current.Clone()
+			m, _ := l.Current.Members.Get("m2")
+			m.Feature = level
+			l.Current.Members.Set(m.ID, m)
+		}
+		at := func(now time.Duration, what string, level int, in *policy.Duration) {
+			t.Helper()
+			time.Sleep(now)
+			l.raiseFeatureLevel(t.Context())
+			if got := l.Upgrade.RaisedIn(l.Latest(), time.Now()); l.Latest().Feature != level || (got == nil) != (in == nil) || got != nil && *got != *in {
+				t.Errorf("%s: feature level %d, raised in %v", what, l.Latest().Feature, got)
+			}
+		}
+		hours := func(n int) *policy.Duration { return new(policy.Duration(time.Duration(n) * time.Hour)) }
+		can(policy.FeatureLevel - 1)
+		at(0, "one cannot", policy.FeatureLevel-1, nil)
+		can(policy.FeatureLevel)
+		at(30*time.Hour, "it was upgraded just now", policy.FeatureLevel-1, hours(24))
+		at(23*time.Hour, "an hour before", policy.FeatureLevel-1, hours(1))
+		can(policy.FeatureLevel - 1)
+		at(0, "it has gone back", policy.FeatureLevel-1, nil)
+		can(policy.FeatureLevel)
+		at(0, "it is upgraded again", policy.FeatureLevel-1, hours(24))
+		at(24*time.Hour, "a day later", policy.FeatureLevel, nil)
+	})
+}
+
+// Measurements are removed when they expire, and nothing is proposed earlier.
+func TestMeasurementsExpire(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := nodetest.State(1)
+		s.Feature = policy.FeatureLevel
+		s.Loads.Set("pool/web", policy.Load{Target: "pool/web", At: s.Clock, MaxAge: policy.Duration(30 * time.Second)})
+		s.Latencies.Set("asn/1", policy.Latency{Subject: "asn/1", Regions: []policy.RTT{
+			{Region: "eu", Ms: 1, At: s.Clock, MaxAge: policy.Duration(40 * time.Second)}, {Region: "us", Ms: 1, At: s.Clock - int64(23*time.Hour+55*time.Minute)}}})
+		l := newTestLeader(t, s)
+		defer l.start(t)()
+		for _, step := range []struct {
+			until          time.Duration
+			loads, regions int
+			calls          int
+		}{{29 * time.Second, 1, 2, 0}, {31 * time.Second, 0, 2, 1}, {39 * time.Second, 0, 2, 1}, {41 * time.Second, 0, 1, 2}, {299 * time.Second, 0, 1, 2}, {301 * time.Second, 0, 0, 3}} {
+			time.Sleep(step.until - time.Duration(l.Clock()-s.Clock))
+			synctest.Wait()
+			asn, _ := l.Latest().Latencies.Get("asn/1")
+			if l.Latest().Loads.Len() != step.loads || len(asn.Regions) != step.regions || len(l.Proposals()) != step.calls {
+				t.Errorf("after %v: %d loads, %+v, %s", step.until, l.Latest().Loads.Len(), asn, l.Summary())
+			}
+		}
+	})
+}
+
+// The leader decides signals even without any reports, and marks a stale one only once.
+func TestDutiesSignals(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := nodetest.StateWithSignal(3)
+		l := newTestLeader(t, s)
+		defer l.start(t)()
+		l.Mu.Lock()
+		l.Current = l.Current.Clone()
+		l.Current.Signals.Set("ok", policy.Signal{Name: "ok", Status: policy.Up, At: l.Clock(), MaxAge: policy.Duration(10 * time.Second)})
+		l.Mu.Unlock()
+		for _, step := range []struct {
+			until  time.Duration
+			status policy.Status
+			stale  bool
+		}{{time.Second, policy.Up, false}, {9 * time.Second, policy.Up, false}, {12 * time.Second, policy.Down, true}, {time.Minute, policy.Down, true}} {
+			time.Sleep(step.until - time.Duration(l.Clock()-s.Clock))
+			synctest.Wait()
+			v, _ := l.Latest().Verdicts.Get("web/a@billing")
+			signal, _ := l.Latest().Signals.Get("ok")
+			if v.Status != step.status || signal.Stale != step.stale {
+				t.Errorf("after %v: %+v, %+v", step.until, v, signal)
+			}
+		}
+		if kinds := l.Summary(); strings.Count(kinds, "measured.expire") != 1 {
+			t.Errorf("proposed %s", kinds)
+		}
+	})
+}
+
+// A new leader allows time to refresh a signal that became stale while there was no leader.
+func TestNewLeaderWaitsForStaleSignals(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := nodetest.WithVerdicts(nodetest.StateWithSignal(1), map[string]policy.Status{"web/a@billing": policy.Up})
+		s.Signals.Set("ok", policy.Signal{Name: "ok", Status: policy.Up, At: s.Clock - int64(time.Hour), MaxAge: policy.Duration(time.Minute)})
+		l := newTestLeader(t, s)
+		defer l.start(t)()
+		for _, step := range []struct {
+			until  time.Duration
+			status policy.Status
+		}{{29 * time.Second, policy.Up}, {31 * time.Second, policy.Down}} {
+			time.Sleep(step.until - time.Duration(l.Clock()-s.Clock))
+			synctest.Wait()
+			if v, _ := l.Latest().Verdicts.Get("web/a@billing"); v.Status != step.status {
+				t.Errorf("after %v: %+v", step.until, v)
+			}
+		}
+	})
+}

@@ -1,0 +1,49 @@
+package leader
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
+)
+
+// UpgradeTimer tracks how long every member has supported a feature level. The cluster stays at the old level for a while,
+// so that nodes can still be downgraded. Every node keeps its own timer, so a change of leader does not restart it.
+type UpgradeTimer struct {
+	Delay time.Duration
+
+	mu        sync.Mutex
+	supported int
+	since     time.Time
+}
+
+// Update updates the timer. It returns the highest level that every member supports, and the time until that level is due.
+func (u *UpgradeTimer) Update(s *policy.State, now time.Time) (level int, in time.Duration) {
+	level, _ = s.Able()
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if level != u.supported {
+		u.supported, u.since = level, now
+	}
+	return level, max(0, u.Delay-now.Sub(u.since))
+}
+
+// RaisedIn returns the time until the feature level is raised, or nil if there is nothing to raise.
+func (u *UpgradeTimer) RaisedIn(s *policy.State, now time.Time) *policy.Duration {
+	if level, in := u.Update(s, now); s.Cluster.ID != "" && level > s.Feature {
+		return new(policy.Duration(in))
+	}
+	return nil
+}
+
+// raiseFeatureLevel enables a feature level once every member has supported it for long enough.
+func (d *Duties) raiseFeatureLevel(ctx context.Context) {
+	s := d.State()
+	if in := d.Upgrade.RaisedIn(s, time.Now()); in != nil && *in == 0 {
+		level, _ := s.Able()
+		d.Log.Info("raised the cluster's feature level: every member has supported it for long enough", "from", s.Feature, "to", level)
+		d.TryCommit(ctx, change.RaiseFeature{Level: level})
+	}
+}

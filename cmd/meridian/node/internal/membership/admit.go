@@ -1,0 +1,113 @@
+package membership
+
+import (
+	"context"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
+)
+
+// joinKeys returns the verifiers of the tokens with which a node may join.
+func (member *Manager) joinKeys() [][]byte {
+	var keys [][]byte
+	s := member.State()
+	now := max(s.Clock, time.Now().UnixNano())
+	for id, sealed := range s.Cluster.JoinKeys {
+		if t, ok := s.Tokens.Get(id); !ok || t.Expired(now) || !t.Joins() {
+			continue
+		}
+		if key, err := member.Dir.Unseal("join/"+id, sealed); err == nil {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// handleJoin serves the join request of a member that has proved it knows a token.
+func (member *Manager) handleJoin(ctx context.Context, r peer.JoinRequest) (peer.JoinReply, error) {
+	return member.admit(ctx, r, "")
+}
+
+// admit adds a member and issues its certificate. A node is a non-voter until it has caught up. from is the old ID of a
+// rejoining node, proved by its certificate, or "".
+func (m *Manager) admit(ctx context.Context, r peer.JoinRequest, from string) (peer.JoinReply, error) {
+	store := m.store.Load()
+	if store == nil {
+		return peer.JoinReply{}, policy.Errorf(policy.Unavailable, "this node cannot accept joins right now")
+	}
+	s := store.State()
+	if err := policy.CheckLabel(r.NodeLabel); err != nil {
+		return peer.JoinReply{}, policy.Errorf(policy.Invalid, "%v", err)
+	}
+	actor := "node/" + m.Config.Node
+	next := policy.Member{
+		ID: r.NodeID, Node: r.NodeLabel, Region: r.Region, Cluster: r.ClusterAddr, API: r.APIAddr, DNS: r.DNS, Feature: r.Feature, Agent: r.Agent, Budget: r.Budget,
+	}
+	if !next.Agent && s.Feature < policy.FeatureHealth {
+		next.Budget = 0 // announced later
+	}
+	body := change.PutMember{Member: next}
+	if err := next.Check(); err != nil {
+		return peer.JoinReply{}, err
+	}
+	if err := change.Proposable(s, body); err != nil { // the joiner retries, as the feature level may soon be raised
+		return peer.JoinReply{}, err
+	}
+	if r.Feature < s.Feature {
+		return peer.JoinReply{}, policy.Errorf(policy.Conflict, "%s supports feature level %d, but the cluster is at %d: run the same version as the other nodes", r.NodeLabel, r.Feature, s.Feature)
+	}
+	if was, ok := s.Members.Get(r.NodeID); ok && (was.Agent != r.Agent || was.Node != r.NodeLabel || m.ReportedRecently(was.ID)) {
+		return peer.JoinReply{}, policy.Errorf(policy.Conflict, "another member has the id %s; start with an empty data directory", r.NodeID)
+	}
+	for id, member := range s.Members.All {
+		if id == r.NodeID || id == from || member.Node != r.NodeLabel && member.Node != replacedLabelPrefix+r.NodeID {
+			continue
+		}
+		if member.Agent != r.Agent {
+			return peer.JoinReply{}, policy.Errorf(policy.Conflict, "a member with another role has the label %q; choose another label, or remove that member (meridian cluster remove %s)", member.Node, member.Node)
+		}
+		if member.Agent && m.mayBeRunning(id) {
+			return peer.JoinReply{}, policy.Errorf(policy.Conflict, "an agent %q is in the cluster and alive at %s; start this one with another label", member.Node, member.Cluster)
+		}
+		if id != r.Replaces && m.mayBeRunning(id) {
+			return peer.JoinReply{}, policy.Errorf(policy.Conflict, "a node %q is in the cluster and alive at %s; start this one with another label", member.Node, member.Cluster)
+		}
+		m.Log.Warn("a node is rejoining with an empty data directory; removing its old membership", "member", member.Node, "old", id, "new", r.NodeID)
+		if _, err := m.ForceRemove(ctx, member, change.Change{Actor: actor}); err != nil {
+			return peer.JoinReply{}, err
+		}
+	}
+	authority, err := m.authority(s, nil)
+	if err != nil {
+		return peer.JoinReply{}, err
+	}
+	issue := authority.Issue
+	if r.Agent {
+		issue = authority.IssueAgent
+	}
+	cert, err := issue(r.CSR, r.NodeID)
+	if err != nil {
+		return peer.JoinReply{}, err
+	}
+	if was, ok := s.Members.Get(from); ok {
+		if err := m.demoteVoter(ctx, was, r.NodeID); err != nil {
+			return peer.JoinReply{}, err
+		}
+	}
+	if _, err := store.Propose(ctx, change.Change{Actor: actor, Body: body}); err != nil {
+		return peer.JoinReply{}, err
+	}
+	if r.Agent {
+		return peer.JoinReply{ClusterID: s.Cluster.ID, CA: s.Cluster.CA, Certificate: cert}, nil
+	}
+	if err := store.AddNonvoter(ctx, next.ID, next.Cluster); err != nil {
+		return peer.JoinReply{}, err
+	}
+	reply := peer.JoinReply{ClusterID: s.Cluster.ID, CA: s.Cluster.CA, Certificate: cert, ClusterKey: m.Dir.Key()}
+	for _, member := range store.State().Members.All {
+		reply.Members = append(reply.Members, member)
+	}
+	return reply, nil
+}

@@ -1,0 +1,135 @@
+package membership
+
+import (
+	"context"
+	"encoding/json"
+	"reflect"
+	"sync"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
+)
+
+const (
+	MaintenanceInterval = 5 * time.Second
+	RenewWhenLeft       = peer.NodeLifetime / 3 // remaining lifetime at which a certificate is renewed
+	renewRetry          = 10 * time.Minute      // after a failure; there are months to spare
+)
+
+// RunMaintenance keeps the node's member record current, saves the cluster clock and renews the node's certificate, until ctx
+// is done.
+func (member *Manager) RunMaintenance(ctx context.Context) error {
+	var failed time.Time
+	return timing.Every(ctx, MaintenanceInterval, func() {
+		if err := member.announce(ctx); err != nil && ctx.Err() == nil {
+			member.Log.Warn("could not send this node's details to the cluster; retrying", "error", err)
+		}
+		if store := member.store.Load(); store != nil {
+			if err := store.KeepClock(ctx); err != nil {
+				member.Log.Debug("could not save the cluster clock; retrying", "error", err)
+			}
+		}
+		if time.Since(failed) < renewRetry {
+			return
+		}
+		if err := member.RenewCertificate(ctx, time.Now()); err != nil && ctx.Err() == nil {
+			failed = time.Now()
+			member.Log.Error("could not renew this node's certificate; retrying", "in", renewRetry, "error", err)
+		}
+	})
+}
+
+// announce updates this node's member record if its addresses, region or feature level have changed. A node that has
+// moved may have no leader, because the leader calls its old address. It then sends the record through any other node.
+func (m *Manager) announce(ctx context.Context) error {
+	record, ok := m.State().Members.Get(m.ID.Get())
+	next := m.ownRecord()
+	next.Voter = record.Voter
+	if m.State().Feature < policy.FeatureHealth {
+		next.Budget = 0 // an older node could not decode it
+	}
+	if m.store.Load() == nil || !ok || reflect.DeepEqual(record, next) {
+		return nil
+	}
+	if m.Leaders.Leaderless() == 0 {
+		return m.commitRecord(ctx, next)
+	}
+	body, err := json.Marshal(next)
+	if err != nil {
+		return err
+	}
+	for _, member := range m.OtherNodes() {
+		if _, err = m.Port.Call(ctx, member.Cluster, "announce", body); err == nil {
+			return nil
+		}
+	}
+	return err
+}
+
+// HandleAnnounce serves a member's request to update its own record.
+func (m *Manager) HandleAnnounce(ctx context.Context, from string, body []byte) ([]byte, error) {
+	var member policy.Member
+	if len(body) > maxAnnouncement {
+		return nil, policy.Errorf(policy.Invalid, "the member record has %d bytes; the limit is %d", len(body), maxAnnouncement)
+	}
+	if err := json.Unmarshal(body, &member); err != nil {
+		return nil, policy.Errorf(policy.Invalid, "cannot read the member record: %v", err)
+	}
+	record, ok := m.State().Members.Get(from)
+	if ok && member.ID == from && !record.Agent && m.Leaders.Leaderless() > 0 {
+		m.discovery.noteAddress(record, member.Cluster) // so that a leader can be elected
+	}
+	if !ok || member.ID != from || m.Leaders.Leaderless() > 0 {
+		return nil, policy.Errorf(policy.Unavailable, "node %s cannot be recorded here now", from)
+	}
+	member.Voter, member.Agent, member.Absent = record.Voter, record.Agent, record.Absent // members may not set these themselves
+	if member.Agent {
+		member.Node, member.API, member.DNS = record.Node, "", nil
+	}
+	if reflect.DeepEqual(member, record) {
+		return nil, nil
+	}
+	if !m.announceThrottle.allow(from, time.Now()) {
+		return nil, policy.Errorf(policy.TooMany, "a member may announce itself once in %v", MaintenanceInterval)
+	}
+	return nil, m.commitRecord(ctx, member)
+}
+
+// maxAnnouncement is the size limit of a member record, in bytes.
+const maxAnnouncement = 64 << 10
+
+// memberThrottle limits each member to one action per MaintenanceInterval. The zero value is ready to use.
+type memberThrottle struct {
+	mu   sync.Mutex
+	last map[string]time.Time
+}
+
+// allow reports whether the member may act now, and if so counts the action.
+func (s *memberThrottle) allow(id string, now time.Time) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if now.Sub(s.last[id]) < MaintenanceInterval*9/10 {
+		return false
+	}
+	if s.last == nil || len(s.last) > 10_000 {
+		s.last = map[string]time.Time{}
+	}
+	s.last[id] = now
+	return true
+}
+
+// commitRecord commits a member record.
+func (m *Manager) commitRecord(ctx context.Context, member policy.Member) error {
+	store := m.store.Load()
+	if store == nil {
+		return policy.Errorf(policy.Unavailable, "Raft is not running here")
+	}
+	_, err := store.Propose(ctx, change.Change{Actor: "node/" + member.Node, Body: change.PutMember{Member: member}})
+	if err == nil {
+		m.Log.Info("updated a node's member record", "member", member.Node, "cluster", member.Cluster, "api", member.API, "dns", member.DNS, "region", member.Region)
+	}
+	return err
+}

@@ -1,0 +1,193 @@
+package membership
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/hex"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
+)
+
+// bootstrapDelay is how long a node listens for a cluster that it belonged to before it creates a new one. Members call
+// each other several times a second.
+const bootstrapDelay = 3 * time.Second
+
+// shouldJoinExisting reports whether a node configured with bootstrap should join an existing cluster instead. A first node that
+// has lost its disk still has that setting, and would otherwise create a second cluster. It detects the old one by the
+// members' incoming calls, which name their cluster, and by asking the addresses in cluster.join.
+func (member *Manager) shouldJoinExisting(ctx context.Context) (bool, error) {
+	if member.Config.Cluster.WaitForPeers { // first, because an interrupted join leaves files behind
+		if exists, err := member.awaitPeers(ctx); exists || err != nil {
+			return exists, err
+		}
+	}
+	if err := member.checkDataDirEmpty(); err != nil {
+		return false, err
+	}
+	limit, cancel := context.WithTimeout(ctx, bootstrapDelay)
+	defer cancel()
+	met := make(chan peer.Visitor, len(member.Config.Cluster.Join)+1)
+	var looking sync.WaitGroup
+	for _, addr := range member.Config.Cluster.Join {
+		looking.Go(func() {
+			if v, err := peer.Visit(limit, addr); err == nil {
+				met <- v
+			}
+		})
+	}
+	if ip, _ := nodeconfig.ValidateAddress(new(policy.Problems), "", member.Config.Cluster.Advertise); !ip.IsLoopback() {
+		looking.Go(func() {
+			if v, ok := member.Port.Visitor(limit); ok {
+				met <- v
+			}
+		})
+	}
+	go func() {
+		looking.Wait()
+		close(met)
+	}()
+	v, ok := <-met
+	switch {
+	case !ok:
+		return false, ctx.Err()
+	case len(member.Config.Cluster.Join) == 0:
+		return false, policy.Errorf(policy.Conflict, "ignoring bootstrap: true: a node of cluster %s is calling from %s, so this node was a member and has lost its data. To rejoin, "+
+			"list the cluster ports of running nodes in cluster.join, remove bootstrap, and start it with MERIDIAN_TOKEN. To create a new cluster anyway, choose another port in cluster.listen", v.Cluster, v.From)
+	}
+	member.Log.Warn("ignoring bootstrap: true: joining the existing cluster", "cluster", v.Cluster, "node", v.From)
+	return true, nil
+}
+
+// bootstrapCluster creates the keys and admin token of a new one-node cluster, and returns the change that initializes it.
+func (m *Manager) bootstrapCluster() (*change.Change, error) {
+	clusterID, seal := datadir.RandomID(), datadir.RandomBytes(32)
+	token, record, err := newAdminToken(m.Token)
+	if err != nil {
+		return nil, err
+	}
+	authority, err := peer.NewAuthority(clusterID)
+	if err != nil {
+		return nil, err
+	}
+	id := datadir.RandomID()
+	key, csr, err := datadir.NewKeyAndRequest(id)
+	if err != nil {
+		return nil, err
+	}
+	cert, err := authority.Issue(csr, id)
+	if err != nil {
+		return nil, err
+	}
+	if err := m.Dir.SaveIdentity(id, clusterID, authority.Certificate, cert, key, seal); err != nil {
+		return nil, err
+	}
+	sealedCA, err := m.Dir.Seal(datadir.AuthorityKeyName, authority.Key)
+	if err != nil {
+		return nil, err
+	}
+	joinKey, err := m.Dir.Seal("join/"+record.ID, peer.JoinKey(token))
+	if err != nil {
+		return nil, err
+	}
+	if err := m.Dir.Write(datadir.TokenFile, []byte(token+"\n")); err != nil {
+		return nil, err
+	}
+	if err := m.Dir.Write(datadir.ServerIDFile, []byte(id)); err != nil {
+		return nil, err
+	}
+	identity, err := m.Dir.LoadIdentity(id)
+	if err != nil {
+		return nil, err
+	}
+	m.useIdentity(identity)
+	if m.Token == "" && m.Notify != nil {
+		conn := "The admin token is in " + m.Dir.Path(datadir.TokenFile)
+		if m.Terminal {
+			conn = fmt.Sprintf("admin token (kept in %s): %s", m.Dir.Path(datadir.TokenFile), token)
+		}
+		m.Notify(conn)
+	}
+	member := m.ownRecord()
+	member.Voter = true
+	return &change.Change{
+		Request: "init-" + clusterID, Actor: "node/" + m.Config.Node, Clock: time.Now().UnixNano(),
+		Body: change.InitCluster{
+			Cluster: policy.Cluster{ID: clusterID, CA: authority.Certificate, CAKey: sealedCA, JoinKeys: map[string][]byte{record.ID: joinKey}},
+			Member:  member, Token: record, Feature: policy.FeatureLevel,
+		},
+	}, nil
+}
+
+// checkDataDirEmpty returns an error if the data directory holds anything that a previous cluster may have left.
+func (member *Manager) checkDataDirEmpty() error {
+	list, err := os.ReadDir(member.Config.DataDir)
+	if err != nil {
+		return err
+	}
+	for _, f := range list {
+		if !slices.Contains([]string{datadir.JournalDir, datadir.HistoryDir, datadir.WindowFile, datadir.BreakGlassTokenFile, datadir.AuditFile, datadir.TemporaryCertFile, crashloop.File, policy.SocketName, "lost+found"}, f.Name()) { // every start may create these
+			return policy.Errorf(policy.Conflict, "bootstrap: true needs an empty data directory, but %s contains %s; move it away to start a new cluster, or restore the whole directory to keep the old one", member.Config.DataDir, f.Name())
+		}
+	}
+	return nil
+}
+
+// awaitPeers blocks until a node in cluster.join turns out to have a cluster, or all confirm that they are empty.
+// Silence decides nothing: an unreachable peer may hold the cluster that this node belonged to before it lost its disk.
+func (member *Manager) awaitPeers(ctx context.Context) (exists bool, err error) {
+	defer member.problemText.Store(nil)
+	logged := ""
+	for {
+		var unknown []string
+		for _, addr := range member.Config.Cluster.Join {
+			if addr == member.Config.Cluster.Advertise || peer.Vacant(ctx, addr) {
+				continue
+			}
+			if v, err := peer.Visit(ctx, addr); err == nil {
+				member.Log.Info("joining the existing cluster", "cluster", v.Cluster, "node", addr)
+				return true, nil
+			}
+			unknown = append(unknown, addr)
+		}
+		if len(unknown) == 0 {
+			return false, ctx.Err()
+		}
+		text := "waiting for " + strings.Join(unknown, ", ") + ": with cluster.waitForPeers, a cluster is created only when all peers are up and empty"
+		if text != logged {
+			logged = text
+			member.problemText.Store(&text)
+			member.Log.Info(text)
+		}
+		select {
+		case <-ctx.Done():
+			return false, ctx.Err()
+		case <-time.After(discoveryInterval):
+		}
+	}
+}
+
+// newAdminToken returns the bootstrap admin token and its record. It uses the given MERIDIAN_TOKEN, or 256 random bits if
+// that is empty.
+func newAdminToken(given string) (token string, record policy.Token, err error) {
+	token = given
+	if token == "" {
+		token = "mer_" + base64.RawURLEncoding.EncodeToString(datadir.RandomBytes(32))
+	}
+	if len(token) < 8 || strings.ContainsAny(token, " \t\r\n") {
+		return "", policy.Token{}, fmt.Errorf("MERIDIAN_TOKEN is too short (%d characters) or contains whitespace; use at least 8 characters, ideally 32 random ones (openssl rand -hex 32)", len(token))
+	}
+	hash := sha256.Sum256([]byte(token))
+	return token, policy.Token{ID: hex.EncodeToString(hash[:4]), Name: "bootstrap", Hash: hash[:], Role: policy.RoleAdmin}, nil
+}

@@ -1,0 +1,254 @@
+package membership
+
+import (
+	"context"
+	"errors"
+	"math"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/cadence"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// A starting node may be behind the others: by the changes made while it was down, or by everything if it is new. Raft
+// delivers those in order, and serving each intermediate state would send clients to addresses that were retired long
+// ago. So the node asks the others for their position, and publishes nothing new until it has reached it.
+//
+// It serves the state on its disk if no other node responds, and also if catching up takes too long. If that state was
+// current a moment ago it does so early, so that a rolling restart with a leaderless gap does not silence every node. A
+// node that was cut off catches up in the same way once it has a leader again, and keeps serving meanwhile.
+const (
+	serveStoredAfter = time.Second            // until the stored state is served, unless a peer shows it to be stale
+	serveStaleAfter  = 10 * time.Second       // until it is served in any case; also how long a state must lag to be stale
+	maxCaughtUpLag   = time.Second            // a node that lags by no more than this has caught up
+	stuckAfter       = 5 * time.Second        // without progress; the peer that was ahead may be gone, so ask again
+	CutOffAfter      = 5 * time.Second        // without a leader, after which the node must catch up again
+	CutOffPoll       = 100 * time.Millisecond // between checks whether the node was cut off
+	progressPoll     = 10 * time.Millisecond
+)
+
+// CatchUp brings a node up to date with the others, and decides when it starts serving.
+type CatchUp struct {
+	HasStoredState bool                                                     // the disk holds the last state that this node served
+	PeerAddrs      func() []string                                          // returns the known addresses of the other nodes
+	FetchProgress  func(ctx context.Context, addr string) (Progress, error) // returns another node's progress
+	Position       func() policy.Position                                   // returns this node's position, published or not
+	HasLeader      func() bool                                              // reports whether this node has a leader
+	StartServing   func()                                                   // starts serving the state that is visible now
+	Finish         func()                                                   // makes all applied changes visible and starts serving
+	Finished       func() bool                                              // reports whether catching up is over
+}
+
+// Progress is another node's position in the log.
+type Progress struct {
+	At       policy.Position
+	AheadFor time.Duration // how long it has been ahead of the asking node; 0 if it is not
+}
+
+// Run returns when the node has caught up, or ctx is done.
+func (c *CatchUp) Run(ctx context.Context) {
+	var outdated atomic.Bool
+	if c.HasStoredState {
+		soon := time.AfterFunc(serveStoredAfter, func() {
+			if !outdated.Load() {
+				c.StartServing()
+			}
+		})
+		late := time.AfterFunc(serveStaleAfter, c.StartServing)
+		defer soon.Stop()
+		defer late.Stop()
+	}
+	last, lastHeard, pause := time.Duration(math.MaxInt64), time.Now(), progressPoll
+	for !c.Finished() && ctx.Err() == nil {
+		newest, ok := c.furthestPeer(ctx)
+		switch {
+		case ok:
+			if newest.AheadFor >= serveStaleAfter {
+				outdated.Store(true)
+			}
+			lastHeard = time.Now()
+			took, there := c.waitFor(ctx, newest.At)
+			if !there {
+				continue
+			}
+			if took > maxCaughtUpLag && took < last { // more changes came in meanwhile, but the gap is shrinking
+				last = took
+				continue
+			}
+			c.Finish()
+		case c.HasLeader() && time.Since(lastHeard) > serveStaleAfter && c.Position().Index > 0: // the leader reaches this node, but its own calls fail
+			c.Finish()
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(pause):
+		}
+		pause = min(2*pause, serveStoredAfter/2)
+	}
+}
+
+// furthestPeer returns the furthest progress among the other nodes, and whether any answered. It waits for a majority,
+// counting this node, or for serveStoredAfter.
+func (c *CatchUp) furthestPeer(ctx context.Context) (newest Progress, heard bool) {
+	type reply struct {
+		Progress
+		err error
+	}
+	addrs := c.PeerAddrs()
+	if len(addrs) == 0 {
+		return newest, c.HasStoredState // the only node, or a new one that will learn of others
+	}
+	var requests sync.WaitGroup
+	defer requests.Wait()
+	ctx, cancel := context.WithTimeout(ctx, serveStoredAfter)
+	defer cancel()
+	answers := make(chan reply, len(addrs))
+	for _, addr := range addrs {
+		requests.Go(func() {
+			p, err := c.FetchProgress(ctx, addr)
+			answers <- reply{p, err}
+		})
+	}
+	enough := (len(addrs) + 1) / 2
+	for range addrs {
+		t := <-answers
+		if t.err != nil {
+			continue
+		}
+		heard = true
+		newest.AheadFor = max(newest.AheadFor, t.AheadFor)
+		if newest.At.Before(t.At) {
+			newest.At = t.At
+		}
+		if enough--; enough == 0 {
+			break
+		}
+	}
+	return newest, heard
+}
+
+// waitFor waits until this node has reached a position, and returns how long that took. It gives up if the node stops
+// advancing.
+func (c *CatchUp) waitFor(ctx context.Context, newest policy.Position) (took time.Duration, there bool) {
+	began := time.Now()
+	at, moved := c.Position(), began
+	tick := time.NewTicker(progressPoll)
+	defer tick.Stop()
+	for at.Before(newest) {
+		select {
+		case <-ctx.Done():
+			return 0, false
+		case <-tick.C:
+		}
+		if now := c.Position(); now != at {
+			at, moved = now, time.Now()
+		} else if c.Finished() || time.Since(moved) > stuckAfter {
+			return 0, false
+		}
+	}
+	return time.Since(began), true
+}
+
+// RunCatchUp brings the node up to date at startup, and again whenever it has been cut off or has rejoined, until ctx is
+// done.
+func (member *Manager) RunCatchUp(ctx context.Context) error {
+	a := CatchUp{
+		HasStoredState: member.Journal.Complete, PeerAddrs: member.peerAddrs, FetchProgress: member.fetchProgress, StartServing: member.Publisher.Release,
+		HasLeader: func() bool { return member.Leaders.Leaderless() == 0 },
+		Position: func() policy.Position {
+			if store := member.store.Load(); store != nil {
+				return member.Journal.RecoveredPosition(store.Reached())
+			}
+			return member.Journal.RecoveredPosition(member.State().Position())
+		},
+		Finish: func() {
+			if store := member.store.Load(); store != nil {
+				store.Release() // runStore then starts serving the released state
+			} else {
+				member.Publisher.Release()
+			}
+		},
+		Finished: func() bool {
+			store := member.store.Load()
+			return member.IsRemoved() || store != nil && !store.Held()
+		},
+	}
+	began := time.Now()
+	a.Run(ctx)
+	if ctx.Err() == nil && !member.IsRemoved() {
+		member.Log.Info("this node has caught up", "index", a.Position().Index, "after", time.Since(began).Round(time.Millisecond))
+		if err := member.announce(ctx); err != nil {
+			member.Log.Debug("could not send this node's details to the cluster; retrying", "error", err)
+		}
+	}
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-member.removed:
+			return nil
+		case <-time.After(cadence.Next(CutOffPoll)):
+		}
+		store := member.store.Load()
+		if store == nil { // the node is rejoining
+			continue
+		}
+		if member.Leaders.Leaderless() >= CutOffAfter {
+			store.Hold()
+		}
+		if store.Held() {
+			a.Run(ctx)
+		}
+	}
+}
+
+// peerAddrs returns the cluster addresses of the other nodes. A node without a state uses Raft's configuration and
+// cluster.join.
+func (m *Manager) peerAddrs() (list []string) {
+	for _, member := range m.OtherNodes() {
+		list = append(list, member.Cluster)
+	}
+	if m.State().Index > 0 {
+		return list
+	}
+	list = append(list, m.Config.Cluster.Join...)
+	if store := m.store.Load(); store != nil {
+		for _, server := range store.Status().Servers {
+			list = append(list, server.Addr)
+		}
+	}
+	slices.Sort(list)
+	return slices.DeleteFunc(slices.Compact(list), func(addr string) bool { return addr == m.Config.Cluster.Advertise })
+}
+
+// fetchProgress asks the node at addr for its progress, using only calls that earlier releases also answer.
+func (member *Manager) fetchProgress(ctx context.Context, addr string) (p Progress, err error) {
+	var reply rpc.StatusReply
+	if err := member.Peers.Call(ctx, addr, "status", struct{}{}, &reply); err != nil {
+		member.CheckRemoved(err, addr)
+		return p, err
+	}
+	if reply.Applied == 0 {
+		return p, errors.New("it has no state yet")
+	}
+	local := member.State().Position()
+	p.At = policy.Position{Epoch: reply.Published.Epoch, Index: reply.Applied}
+	if p.At.Epoch == 0 { // it has not published yet, so it reports no epoch
+		p.At.Epoch = local.Epoch
+	}
+	if local.Index > 0 && local.Before(p.At) {
+		var next policy.Publication
+		if err := member.Peers.Call(ctx, addr, "settle", rpc.SettleRequest{Index: local.Index + 1}, &next); err != nil {
+			return p, err
+		}
+		p.AheadFor = 1
+		if !next.PublishedAt.IsZero() { // zero if it has not published yet
+			p.AheadFor = max(1, reply.At.Sub(next.PublishedAt))
+		}
+	}
+	return p, nil
+}

@@ -1,0 +1,105 @@
+package membership
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// The test checks when a starting node begins to serve, and when it has caught up.
+func TestCatchUp(t *testing.T) {
+	type others map[string]func(since time.Duration) uint64 // each peer's index; 0 refuses the call, and silent never answers
+	const never, silent = time.Duration(-1), ^uint64(0)
+	at := func(index uint64) func(time.Duration) uint64 { return func(time.Duration) uint64 { return index } }
+	until := func(end time.Duration, index, after uint64) func(time.Duration) uint64 {
+		return func(since time.Duration) uint64 {
+			if since < end {
+				return index
+			}
+			return after
+		}
+	}
+	for _, c := range []struct {
+		what     string
+		kept     bool
+		led      bool
+		others   others
+		own      func(time.Duration) uint64
+		beyond   time.Duration // how long the peers that are ahead had been so at the start
+		answers  time.Duration
+		complete time.Duration
+	}{
+		{"the only node", true, false, nil, at(5), 0, 0, 0},
+		{"alone", true, false, others{"a": at(0), "b": at(0)}, at(5), 0, serveStoredAfter, never},
+		{"alone, and the others are silent", true, false, others{"a": at(silent), "b": at(silent)}, at(5), 0, serveStoredAfter, never},
+		{"as far as the others", true, true, others{"a": at(5), "b": at(4)}, at(5), 0, 0, 0},
+		{"one of two is silent", true, true, others{"a": at(silent), "b": at(5)}, at(5), 0, 0, 0},
+		{"two of four are silent", true, true, others{"a": at(silent), "b": at(5), "c": at(5), "d": at(silent)}, at(5), 0, 0, 0},
+		{"three of four are silent", true, true, others{"a": at(silent), "b": at(5), "c": at(silent), "d": at(silent)}, at(5), 0, serveStoredAfter, serveStoredAfter},
+		{"a little behind", true, true, others{"a": at(9), "b": at(9)}, until(300*time.Millisecond, 5, 9), time.Hour, 300 * time.Millisecond, 300 * time.Millisecond},
+		{"far behind", true, true, others{"a": at(9), "b": at(9)}, until(25*time.Second, 5, 9), time.Hour, serveStaleAfter, 25 * time.Second},
+		{"behind since a moment ago, and there is no leader", true, false, others{"a": at(9), "b": at(9)}, until(8*time.Second, 5, 9), time.Second, serveStoredAfter, 8 * time.Second},
+		{"who was ahead is gone", true, true, others{"a": until(time.Second, 100, 9)}, at(9), time.Hour, stuckAfter, stuckAfter},
+		{"new", false, true, others{"a": at(9000)}, func(d time.Duration) uint64 { return uint64(d / time.Millisecond) }, 0, 9 * time.Second, 9 * time.Second},
+		{"new, and much is written", false, true, others{"a": func(d time.Duration) uint64 { return 9000 + uint64(d/(2*time.Millisecond)) }},
+			func(d time.Duration) uint64 { return uint64(d / time.Millisecond) }, 0, 17400 * time.Millisecond, 17400 * time.Millisecond},
+		{"new and slower than what is written", false, true, others{"a": func(d time.Duration) uint64 { return 1000 + uint64(d/time.Millisecond) }},
+			func(d time.Duration) uint64 { return uint64(d / (2 * time.Millisecond)) }, 0, 6 * time.Second, 6 * time.Second},
+		{"new and alone", false, false, others{"a": at(0)}, at(5), 0, never, never},
+		{"new, and it reaches nobody", false, true, others{"a": at(0)}, at(5), 0, serveStaleAfter, serveStaleAfter},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			complete := never
+			var first atomic.Int64 // also set from timers
+			first.Store(int64(never))
+			begins := func() { first.CompareAndSwap(int64(never), int64(time.Since(began))) }
+			var addrs []string
+			for a := range c.others {
+				addrs = append(addrs, a)
+			}
+			a := CatchUp{
+				HasStoredState: c.kept, PeerAddrs: func() []string { return addrs }, HasLeader: func() bool { return c.led }, StartServing: begins,
+				FetchProgress: func(ctx context.Context, addr string) (Progress, error) {
+					index := c.others[addr](time.Since(began))
+					switch index {
+					case 0:
+						return Progress{}, errors.New("refused")
+					case silent:
+						<-ctx.Done()
+						return Progress{}, ctx.Err()
+					}
+					p := Progress{At: policy.Position{Epoch: 1, Index: index}}
+					if index > c.own(time.Since(began)) {
+						p.AheadFor = c.beyond + time.Since(began)
+					}
+					return p, nil
+				},
+				Position: func() policy.Position { return policy.Position{Epoch: 1, Index: c.own(time.Since(began))} },
+				Finish:   func() { begins(); complete = time.Since(began) },
+				Finished: func() bool { return complete != never },
+			}
+			ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+			defer cancel()
+			a.Run(ctx)
+			answers := time.Duration(first.Load())
+			near := func(got, want time.Duration) bool { return got >= want && got <= want+want/10+2*progressPoll }
+			if !near(answers, c.answers) || !near(complete, c.complete) || (answers == never) != (c.answers == never) || (complete == never) != (c.complete == never) {
+				t.Errorf("%s: it answers after %v and has all after %v; want %v and %v", c.what, formatDelay(answers), formatDelay(complete), formatDelay(c.answers), formatDelay(c.complete))
+			}
+		})
+	}
+}
+
+func formatDelay(d time.Duration) string {
+	if d < 0 {
+		return "never"
+	}
+	return fmt.Sprint(d)
+}

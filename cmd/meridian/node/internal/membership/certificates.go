@@ -1,0 +1,95 @@
+package membership
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
+)
+
+// authority returns the cluster's certificate authority, with its key unsealed. now overrides its clock, and may be
+// nil.
+func (member *Manager) authority(s *policy.State, now func() time.Time) (*peer.Authority, error) {
+	key, err := member.Dir.Unseal(datadir.AuthorityKeyName, s.Cluster.CAKey)
+	if err != nil {
+		return nil, err
+	}
+	return &peer.Authority{ClusterID: s.Cluster.ID, Certificate: s.Cluster.CA, Key: key, Now: now}, nil
+}
+
+// RenewCertificate renews this node's certificate, for the same key, if that is due or the certificate was issued by a clock that
+// was ahead. Every node can do so, because the authority's key is in the state, sealed with the cluster key.
+func (member *Manager) RenewCertificate(ctx context.Context, now time.Time) error {
+	id, s := member.Port.Identity(), member.State()
+	if id == nil || id.NodeID != member.ID.Get() || s.Cluster.CAKey == nil || !s.Members.Has(id.NodeID) {
+		return nil
+	}
+	left := id.Expires().Sub(now)
+	ahead := left > peer.NodeLifetime+maxClockError
+	if left > RenewWhenLeft && !ahead {
+		return nil
+	}
+	checked, err := member.CheckClock(ctx)
+	if err != nil {
+		return err
+	}
+	if !checked && left > 0 && !ahead { // peers may refuse an invalid certificate, so that cannot wait for a check
+		return fmt.Errorf("cannot check this node's clock because no other node responds; the certificate is valid until %s", id.Expires().UTC().Format(time.DateOnly))
+	}
+	authority, err := member.authority(s, func() time.Time { return now })
+	if err != nil {
+		return err
+	}
+	next, err := member.Dir.RenewCertificate(id.NodeID, func(csr []byte) ([]byte, error) { return authority.Issue(csr, id.NodeID) })
+	if err != nil {
+		return err
+	}
+	member.Port.SetIdentity(next)
+	member.Log.Info("this node has renewed its cluster certificate", "expires", next.Expires())
+	return nil
+}
+
+// HandleRenewAgent serves an agent's request for a new certificate. Unlike a node, an agent cannot issue its own.
+func (m *Manager) HandleRenewAgent(ctx context.Context, from string, csr []byte) ([]byte, error) {
+	s := m.State()
+	if member, ok := s.Members.Get(from); !ok || !member.Agent {
+		return nil, policy.Errorf(policy.Conflict, "%s is not an agent of this cluster", from)
+	}
+	if _, err := m.CheckClock(ctx); err != nil {
+		return nil, err
+	}
+	authority, err := m.authority(s, nil)
+	if err != nil {
+		return nil, err
+	}
+	return authority.IssueAgent(csr, from)
+}
+
+// maxClockError is how far off a clock may be and still issue certificates. Earlier releases refuse certificates from
+// further in the future.
+const maxClockError = time.Hour
+
+// CheckClock compares this node's clock with the others', and returns an error if most of those that answer contradict
+// it. checked is false if none answers, unless this is the only node.
+func (member *Manager) CheckClock(ctx context.Context) (checked bool, err error) {
+	others := member.OtherNodes()
+	var off []time.Duration
+	for _, r := range rpc.Broadcast[rpc.StatusReply](ctx, member.Peers, others, time.Second, "status", struct{}{}, nil) {
+		if !r.Value.At.IsZero() {
+			off = append(off, time.Duration(rpc.ClockDifference(r.SentAt, r.ReceivedAt.Sub(r.SentAt), r.Value.At).Difference).Abs())
+		}
+	}
+	if len(off) == 0 {
+		return len(others) == 0, nil
+	}
+	slices.Sort(off)
+	if by := off[(len(off)-1)/2]; by > maxClockError {
+		return true, policy.Errorf(policy.Conflict, "the clock of %s is off by %s compared with most reachable nodes; check NTP", member.Config.Node, policy.Duration(by).Brief())
+	}
+	return true, nil
+}

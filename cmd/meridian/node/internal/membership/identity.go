@@ -1,0 +1,158 @@
+package membership
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/raftstore"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
+)
+
+// obtainIdentity blocks until the node has an identity: its stored one, that of a new cluster, or one obtained by joining.
+// bootstrap is the first change of a new cluster, and joined reports that the ID is new to an existing one.
+func (member *Manager) obtainIdentity(ctx context.Context) (bootstrap *change.Change, joined bool, err error) {
+	id, votes := member.Dir.ReadID(datadir.ServerIDFile), raftstore.Remembers(member.Dir.Path(datadir.RaftDir))
+	identity, damage := member.loadIdentity(id)
+	if identity != nil && votes {
+		member.useIdentity(identity)
+		member.repairIDFiles(identity.NodeID)
+		return nil, false, nil
+	}
+	fresh := !votes && identity == nil && damage == nil && member.State().Index == 0 && member.Dir.Key() == nil
+	if fresh {
+		if err := member.Port.DeclareVacant(); err != nil {
+			return nil, false, err
+		}
+	}
+	if member.Config.Cluster.Bootstrap && fresh {
+		if wanted, err := member.shouldJoinExisting(ctx); err != nil {
+			return nil, false, err
+		} else if !wanted {
+			bootstrap, err = member.bootstrapCluster()
+			return bootstrap, false, err
+		}
+	}
+	if !fresh {
+		member.reportLostIdentity(identity, votes, damage)
+	}
+	if votes { // keep the ID, and get only a new certificate
+		return nil, false, member.joinCluster(ctx, id)
+	}
+	return nil, true, member.joinCluster(ctx, "")
+}
+
+// useIdentity starts using an identity.
+func (member *Manager) useIdentity(id *peer.Identity) {
+	member.ID.Set(id.NodeID)
+	member.Port.SetIdentity(id)
+}
+
+// loadIdentity loads the node's identity, or returns nil if it has none. If the certificate is damaged, the node issues
+// itself a new one from the state and the cluster key. It finds its member record by id, or else by its label.
+func (m *Manager) loadIdentity(id string) (*peer.Identity, error) {
+	identity, damage := m.Dir.LoadIdentity("")
+	s := m.State()
+	if identity != nil || s.Cluster.CAKey == nil {
+		return identity, damage
+	}
+	if !s.Members.Has(id) {
+		member, err := find.Member(s, m.Config.Node, "")
+		if err != nil {
+			return nil, errors.Join(damage, err)
+		}
+		id = member.ID
+	}
+	if damage == nil {
+		damage = errors.New("a file is missing")
+	}
+	authority, err := m.authority(s, nil)
+	if err != nil {
+		return nil, errors.Join(damage, err)
+	}
+	key, csr, err := datadir.NewKeyAndRequest(id)
+	if err != nil {
+		return nil, err
+	}
+	cert, err := authority.Issue(csr, id)
+	if err != nil {
+		return nil, err
+	}
+	m.Log.Warn("the key or certificate of the cluster port was damaged; creating new ones", "id", id, "kept in", m.Dir.Path(datadir.TlsDir+datadir.DamagedSuffix), "error", damage)
+	err = m.Dir.SetAside(datadir.TlsDir, datadir.DamagedSuffix)
+	if err == nil {
+		err = m.Dir.SaveIdentity(id, s.Cluster.ID, s.Cluster.CA, cert, key, nil)
+	}
+	if err != nil {
+		m.Log.Error("could not save the new key and certificate; the next start creates them again", "error", err)
+	}
+	return peer.NewIdentity(id, s.Cluster.ID, s.Cluster.CA, cert, key)
+}
+
+// repairIDFiles rewrites the files that hold this node's ID if they are damaged. The rest of Raft's directory must be
+// intact.
+func (member *Manager) repairIDFiles(id string) {
+	for _, name := range []string{datadir.ServerIDFile, datadir.NodeIDFile} {
+		if member.Dir.ReadID(name) == id {
+			continue
+		}
+		member.Log.Warn("this node's id file was damaged; using the id in its certificate", "file", member.Dir.Path(name), "id", id)
+		if err := member.Dir.ReplaceDamaged(name, []byte(id)); err != nil {
+			member.Log.Error("could not write the id file; retrying at the next start", "error", err)
+		}
+	}
+}
+
+// previousID returns the ID that this node had before it lost Raft's directory, or "".
+func (member *Manager) previousID() string {
+	if id := member.Port.Identity(); id != nil {
+		return id.NodeID
+	}
+	return member.Dir.ReadID(datadir.NodeIDFile)
+}
+
+// reportLostIdentity logs that the Raft log or the cluster certificate is unusable, and how to recover. The node keeps serving its
+// last state.
+func (member *Manager) reportLostIdentity(identity *peer.Identity, votes bool, damage error) {
+	text := fmt.Sprintf("the Raft log (%s) and this node's voting record are gone, so its id cannot be reused", member.Dir.Path(datadir.RaftDir))
+	if votes {
+		text = fmt.Sprintf("the key or certificate of the cluster port (%s) cannot be used", member.Dir.Path(datadir.TlsDir))
+		if damage != nil {
+			text += fmt.Sprintf(" (%v)", damage)
+		}
+	}
+	if identity != nil {
+		member.useIdentity(identity) // keep the old identity until there is a new one, so that its reports count
+	}
+	switch {
+	case len(member.OtherNodes())+len(member.Config.Cluster.Join) == 0:
+		text += "; it knows no other node of its cluster; " + recoverAdvice
+	case identity != nil:
+		text += "; it will use its certificate to rejoin with a new id once it reaches another node"
+	case member.Token == "":
+		text += "; " + member.replacementAdvice()
+	}
+	member.problemText.Store(&text)
+	member.Log.Error(text)
+}
+
+// handleLostLog handles the loss of Raft's data: the node rejoins under a new ID if it knows any other node.
+func (member *Manager) handleLostLog(why error) {
+	if len(member.OtherNodes())+len(member.Config.Cluster.Join) > 0 { // its list of members may be lost too
+		member.Rejoin(why.Error())
+		return
+	}
+	text := recoverAdvice
+	member.problemText.Store(&text)
+}
+
+// recoverAdvice is the remedy for a node that cannot run Raft and knows no other node.
+const recoverAdvice = "to rebuild a cluster from its data, stop it, run meridian recover --config node.yaml, and start it again"
+
+// replacementAdvice returns instructions for replacing this node with an empty one on the same machine.
+func (member *Manager) replacementAdvice() string {
+	return fmt.Sprintf("to replace this node, stop it, move %s away, and start it with cluster.join and a token in MERIDIAN_TOKEN (meridian token create %s --role node)", member.Config.DataDir, member.Config.Node)
+}

@@ -1,0 +1,162 @@
+package membership
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/raftstore"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
+)
+
+// joinCluster asks the cluster's nodes in turn to admit this one, until one does. If id is empty, it joins under a new ID.
+func (m *Manager) joinCluster(ctx context.Context, id string) error {
+	addrs := append([]string(nil), m.Config.Cluster.Join...)
+	for _, member := range m.OtherNodes() {
+		addrs = append(addrs, member.Cluster)
+	}
+	if first := m.recoveredPeer.Load(); first != nil { // the other addresses may belong to the old cluster
+		addrs = append([]string{*first}, addrs...)
+	}
+	known, proof := m.State().Index > 0, m.Token != "" || m.Port.Identity() != nil
+	switch {
+	case len(addrs) == 0 && !known:
+		return policy.Errorf(policy.Invalid, "this node is not in a cluster: set cluster.bootstrap: true to start one, or list the cluster ports of existing nodes in cluster.join")
+	case !proof && !known:
+		if p := m.problemText.Load(); p != nil { // it was a member before
+			return policy.Errorf(policy.Invalid, "%s", *p)
+		}
+		return policy.Errorf(policy.Invalid, "joining %s needs the cluster's token in MERIDIAN_TOKEN; it is in admin.token of the first node's data directory", strings.Join(addrs, ", "))
+	case len(addrs) == 0 || !proof:
+		<-ctx.Done() // keep serving the journal; the remedy has been logged
+		return ctx.Err()
+	}
+	if id == "" {
+		var err error
+		if id, err = m.Dir.ReserveID(); err != nil {
+			return err
+		}
+	}
+	m.joining.Store(m.Token != "") // without a token, a peer's report of removal is final
+	defer m.joining.Store(false)
+	began := time.Now()
+	return RetryJoin(ctx, addrs, func(addr string) (final bool, err error) {
+		if err = m.joinAt(ctx, addr, id); err == nil {
+			m.problemText.Store(nil)
+			return true, nil
+		}
+		err = fmt.Errorf("joining at %s: %w", addr, err)
+		if m.ShouldStopJoining(err, began) {
+			return true, err
+		}
+		text := err.Error()
+		m.problemText.Store(&text)
+		m.Log.Warn("this node has not joined yet; retrying", "error", err)
+		return false, err
+	})
+}
+
+// RetryJoin calls try for each address in turn, with backoff between rounds, until try reports a final result or ctx is
+// done.
+func RetryJoin(ctx context.Context, addrs []string, try func(addr string) (final bool, err error)) error {
+	for wait := 250 * time.Millisecond; ; wait = min(2*wait, 5*time.Second) {
+		for _, addr := range addrs {
+			if final, err := try(addr); final {
+				return err
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(wait/2 + jitter(wait/2)):
+		}
+	}
+}
+
+// jitter returns a random duration between 0 and d.
+func jitter(d time.Duration) time.Duration {
+	var b [1]byte
+	rand.Read(b[:])
+	return d * time.Duration(b[0]) / 255
+}
+
+// joinAt makes one attempt to join through the node at addr, and stores the identity that it issues.
+func (m *Manager) joinAt(ctx context.Context, addr, id string) error {
+	key, csr, err := m.Dir.CertificateRequest(id)
+	if err != nil {
+		return err
+	}
+	member := m.ownRecord()
+	reply, err := m.requestJoin(ctx, addr, peer.JoinRequest{
+		NodeID: id, NodeLabel: member.Node, Region: member.Region, ClusterAddr: member.Cluster, APIAddr: member.API, DNS: member.DNS, CSR: csr, Feature: member.Feature,
+		Budget: member.Budget, Replaces: m.previousID(),
+	})
+	if err != nil {
+		return err
+	}
+	if was := m.State().Cluster.ID; was != "" && was != reply.ClusterID {
+		return policy.Errorf(policy.Conflict, "%s is in cluster %s, but this node's journal belongs to cluster %s; empty its data directory to change clusters", addr, reply.ClusterID, was)
+	}
+	if err := m.Dir.SaveIdentity(id, reply.ClusterID, reply.CA, reply.Certificate, key, reply.ClusterKey); err != nil {
+		return err
+	}
+	if err := errors.Join(m.Dir.Remove(datadir.RemovedFile), m.Dir.Remove(datadir.NextIDFile)); err != nil { // first, so that no ID is used twice
+		return err
+	}
+	if !raftstore.Remembers(m.Dir.Path(datadir.RaftDir)) {
+		if err := m.Dir.SetAside(datadir.RaftDir, datadir.AsideSuffix); err != nil { // remains of the previous ID
+			return err
+		}
+	}
+	if err := m.Dir.Write(datadir.ServerIDFile, []byte(id)); err != nil {
+		return err
+	}
+	identity, err := m.Dir.LoadIdentity(id)
+	if err != nil {
+		return err
+	}
+	m.useIdentity(identity)
+	m.Log.Info("this node has joined the cluster", "cluster", reply.ClusterID, "at", addr)
+	return nil
+}
+
+// requestJoin asks the node at addr to admit this one. It authenticates with the node's certificate if it has one, and
+// otherwise with its token.
+func (member *Manager) requestJoin(ctx context.Context, addr string, r peer.JoinRequest) (peer.JoinReply, error) {
+	was := member.Port.Identity()
+	if was != nil {
+		reply, err := member.Port.Rejoin(ctx, addr, r)
+		switch {
+		case err == nil || ctx.Err() != nil:
+			return reply, err
+		case member.Token != "":
+			member.Log.Info("could not rejoin with this node's certificate; trying its token", "at", addr, "error", err)
+		case policy.KindOf(err) == policy.NotFound:
+			return reply, policy.Errorf(policy.NotFound, "it is starting, or runs an older version that needs a token to rejoin: upgrade it, or start this node with MERIDIAN_TOKEN")
+		default:
+			member.CheckRemoved(err, addr)
+			return reply, err
+		}
+	}
+	return peer.Join(ctx, addr, member.Token, r)
+}
+
+// LabelConflictTimeout is how long a joining member keeps trying when its label is in use. The holder may be its own previous process,
+// killed and wiped a moment ago.
+const LabelConflictTimeout = 30 * time.Second
+
+// ShouldStopJoining reports whether the node should stop trying to join. A node that has a state to serve never stops.
+func (member *Manager) ShouldStopJoining(err error, began time.Time) bool {
+	return member.State().Index == 0 && JoinFailedPermanently(err, began)
+}
+
+// JoinFailedPermanently reports whether a join error is permanent, given when the attempts began.
+func JoinFailedPermanently(err error, began time.Time) bool {
+	kind := policy.KindOf(err)
+	return kind == policy.Invalid || kind == policy.Conflict && time.Since(began) > LabelConflictTimeout
+}

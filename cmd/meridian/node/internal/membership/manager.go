@@ -1,0 +1,258 @@
+package membership
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/raftstore"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
+)
+
+// ID holds this node's member ID, which changes when it rejoins. The zero value is a node that has not joined.
+type ID struct{ p atomic.Pointer[string] }
+
+// Get returns the ID, or "" if there is none yet.
+func (i *ID) Get() string {
+	if p := i.p.Load(); p != nil {
+		return *p
+	}
+	return ""
+}
+
+// Set replaces the ID.
+func (i *ID) Set(id string) { i.p.Store(&id) }
+
+// Publisher controls whether the node serves its state.
+type Publisher interface {
+	Release()
+	Stop()
+	MarkCorrupt()
+	IsCorrupt() bool
+	Wait(ctx context.Context, index uint64) (time.Time, error)
+}
+
+// Reports knows when each member last sent a report.
+type Reports interface {
+	Ages() map[string]policy.Duration
+	Silence(id string) time.Duration
+}
+
+// Deps holds the dependencies of a [Manager].
+type Deps struct {
+	Config   nodeconfig.Config
+	Token    string            // the admin token at bootstrap, or the join token; may be empty
+	Notify   func(line string) // shows the operator a new admin token; may be nil
+	Terminal bool              // the token itself may be shown, not only its path
+
+	ID        *ID // set by the Manager
+	State     func() *policy.State
+	Dir       *datadir.Dir
+	Journal   *datadir.Journal
+	Port      *peer.Port
+	Peers     *rpc.Client
+	Publisher Publisher
+	Reports   Reports
+	Leaders   *LeaderTracker
+	Log       *slog.Logger
+	Registry  *prometheus.Registry
+
+	OnState   func(*policy.State)                     // receives the store's visible state whenever that may have changed
+	OnCommit  func(*policy.State)                     // receives the state after every commit
+	OnRemoved func()                                  // called once Raft has stopped after this node's removal
+	Lead      func(context.Context, *raftstore.Store) // runs the leader's duties until the term ends
+}
+
+// Manager makes a node a member of its cluster and keeps it one. It owns the Raft store.
+type Manager struct {
+	Deps
+
+	store             atomic.Pointer[raftstore.Store] // nil while Raft is not running
+	problemText       atomic.Pointer[string]          // why the node is not taking part, or how to repair it
+	joining           atomic.Bool                     // the node is joining with its token
+	rejoinReason      chan string                     // carries the reason for a rejoin
+	diverged          atomic.Bool                     // the state has diverged, so the rejoin must discard it
+	recoveredPeer     atomic.Pointer[string]          // address of a node whose cluster was recovered without this one
+	removed           chan struct{}                   // closed when the node is removed from the cluster
+	withdrawOnce      sync.Once
+	recordRemovalOnce sync.Once
+	discovery         peerDiscovery
+	announceThrottle  memberThrottle
+}
+
+// New returns a Manager. Nothing happens until its Run methods are called.
+func New(cfg Deps) *Manager {
+	return &Manager{Deps: cfg, rejoinReason: make(chan string, 1), removed: make(chan struct{})}
+}
+
+// RaftStore returns the Raft store, or nil while Raft is not running.
+func (member *Manager) RaftStore() *raftstore.Store { return member.store.Load() }
+
+// Remedy returns the recorded explanation of why the node is not taking part, if there is one.
+func (member *Manager) Remedy() (text string, ok bool) {
+	if p := member.problemText.Load(); p != nil {
+		return *p, true
+	}
+	return "", false
+}
+
+// Problem returns the reason that Raft is not running on this node.
+func (member *Manager) Problem() string {
+	if p := member.problemText.Load(); p != nil {
+		return *p
+	}
+	return "it is still starting; try again"
+}
+
+// CatchingUp reports whether the node is not following the log, because it is starting, behind or removed.
+func (member *Manager) CatchingUp() bool {
+	store := member.store.Load()
+	return store == nil || store.Held() || member.IsRemoved()
+}
+
+// storeStartTimeout is how long a write waits for Raft to start.
+const storeStartTimeout = 10 * time.Second
+
+// AwaitStore returns the Raft store, waiting for it to start, or nil if it is not running. A restarted node is ready as
+// soon as it serves its journal, which can be before Raft has opened its files.
+func (member *Manager) AwaitStore(ctx context.Context) *raftstore.Store {
+	ctx, cancel := context.WithTimeout(ctx, storeStartTimeout)
+	defer cancel()
+	for member.store.Load() == nil && member.problemText.Load() == nil && ctx.Err() == nil {
+		select {
+		case <-ctx.Done():
+		case <-time.After(progressPoll):
+		}
+	}
+	return member.store.Load()
+}
+
+// Run makes this node a member of its cluster and runs Raft, rejoining when necessary, until ctx is done or the
+// node is removed.
+func (member *Manager) Run(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go func() {
+		select {
+		case <-member.removed:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	err := errRejoin
+	for errors.Is(err, errRejoin) && !member.IsRemoved() {
+		err = member.runStore(ctx)
+	}
+	if member.IsRemoved() {
+		member.OnRemoved()
+		return nil
+	}
+	return err
+}
+
+// runStore runs Raft under one member ID. It returns errRejoin if the node must rejoin under another.
+func (member *Manager) runStore(outer context.Context) error {
+	ctx, cancel := context.WithCancel(outer)
+	defer cancel()
+	bootstrap, joined, err := member.obtainIdentity(ctx)
+	if err != nil {
+		if ctx.Err() != nil {
+			return nil
+		}
+		return err
+	}
+	initial := member.State()
+	if initial.Index == 0 || member.Publisher.IsCorrupt() {
+		initial = nil
+	}
+	registry := prometheus.NewRegistry()
+	store, err := raftstore.Open(raftstore.Config{
+		Dir: member.Dir.Path(datadir.RaftDir), ServerID: member.ID.Get(), LocalAddr: member.Config.Cluster.Advertise,
+		Streams: member.Port.Streams(), Calls: member.Port, Logger: member.Log, Registry: registry,
+		Bootstrap: bootstrap, Initial: initial, Joined: joined, Hold: bootstrap == nil, Multiplier: member.Config.Cluster.RaftMultiplier,
+		OnCommit: func(c raftstore.Commit) {
+			member.Journal.Append(c.Index, c.Data, c.State)
+			member.OnCommit(c.State)
+		},
+		OnRestore: member.Journal.Replace,
+		OnLost:    member.handleLostLog,
+		Where:     member.AddressOf,
+	})
+	if err != nil {
+		return err
+	}
+	if err := member.Registry.Register(registry); err != nil {
+		return err
+	}
+	defer member.Registry.Unregister(registry)
+	select {
+	case <-member.rejoinReason: // drop a request that concerned the previous ID
+	default:
+	}
+	member.store.Store(store)
+	done := make(chan error, 1)
+	go func() { done <- store.Run(ctx) }()
+	hasLeader := make(chan error, 1)
+	go func() { hasLeader <- store.Lead(ctx, func(ctx context.Context, _ uint64) { member.Lead(ctx, store) }) }()
+	var background sync.WaitGroup
+	defer background.Wait()
+	defer cancel()
+	background.Go(func() { member.recoverClusterKey(ctx) })
+	changed := store.Watch(ctx)
+	serving := false
+	for {
+		held := store.Held()
+		member.OnState(store.State())
+		if !held {
+			member.Publisher.Release()
+		}
+		if !serving && store.State().Cluster.ID != "" { // until then there is no cluster to join, and no token
+			member.Port.ServeJoin(member.handleJoin, member.joinKeys)
+			member.Port.ServeRejoin(member.HandleRejoin)
+			member.serveClusterKey()
+			serving = true
+		}
+		select {
+		case <-changed:
+		case err := <-done:
+			cancel()
+			return errors.Join(err, <-hasLeader)
+		case why := <-member.rejoinReason:
+			cancel()
+			if err := errors.Join(<-done, <-hasLeader); err != nil {
+				member.Log.Error("stopping Raft", "error", err)
+			}
+			return member.abandonID(outer, why)
+		}
+	}
+}
+
+// ownRecord returns this node's member record, as its configuration describes it.
+func (member *Manager) ownRecord() policy.Member { return MemberRecord(member.Config, member.ID.Get()) }
+
+// MemberRecord returns the member record of a node with the given configuration and ID.
+func MemberRecord(c nodeconfig.Config, id string) policy.Member {
+	return policy.Member{
+		ID: id, Node: c.Node, Region: c.Region, Cluster: c.Cluster.Advertise, API: c.API.Listen,
+		DNS: c.DNS.Listen, Feature: policy.FeatureLevel, Budget: c.Probing.Budget,
+	}
+}
+
+// OtherNodes returns the other nodes, with the addresses at which they were last found.
+func (m *Manager) OtherNodes() []policy.Member {
+	list := find.Nodes(m.State(), m.ID.Get())
+	for i, member := range list {
+		list[i].Cluster = m.AddressOf(member.ID, member.Cluster)
+	}
+	return list
+}

@@ -1,0 +1,106 @@
+package membership
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
+)
+
+// errRejoin ends a run of the Raft store, after which the node joins under a new ID.
+var errRejoin = errors.New("this node has given up its id")
+
+// Rejoin makes the running node give up its ID and join under a new one, authenticated by its certificate. It keeps
+// serving its current state until it has caught up. It gives up its vote first, so the other nodes must have a majority
+// without it.
+func (member *Manager) Rejoin(why string) {
+	select {
+	case member.rejoinReason <- why:
+	default: // already requested
+	}
+}
+
+// abandonID moves the old ID's Raft data aside, and discards the state if it has diverged. Raft must have stopped.
+func (member *Manager) abandonID(ctx context.Context, why string) error {
+	member.Port.ServeJoin(nil, nil)
+	member.Port.ServeRejoin(nil)
+	member.store.Store(nil)
+	member.Leaders.forget()
+	if member.diverged.Swap(false) {
+		member.Publisher.MarkCorrupt()
+		member.Journal.Forget()
+	}
+	member.Log.Warn("this node is rejoining the cluster with a new id", "id", member.ID.Get(), "why", why)
+	for {
+		err := member.Dir.SetAside(datadir.RaftDir, datadir.AsideSuffix)
+		if err == nil {
+			return errRejoin
+		}
+		member.Log.Error("could not move Raft's directory aside; retrying", "error", err)
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(MaintenanceInterval):
+		}
+	}
+}
+
+// replacedLabelPrefix followed by a new ID is the label of a member that is rejoining under that ID. This frees its label, while
+// its old certificate stays valid in case it has to ask again.
+const replacedLabelPrefix = "left-for-"
+
+// HandleRejoin serves the request of the member from to join again under a new ID.
+func (m *Manager) HandleRejoin(ctx context.Context, from string, r peer.JoinRequest) (peer.JoinReply, error) {
+	store := m.store.Load()
+	if store == nil {
+		return peer.JoinReply{}, policy.Errorf(policy.Unavailable, "this node cannot accept joins right now")
+	}
+	was, ok := store.State().Members.Get(from)
+	if find.IsLeftBehind(m.State(), from) {
+		if member, err := find.Member(store.State(), r.NodeLabel, ""); err == nil && member.ID != r.NodeID && m.ReportedRecently(member.ID) {
+			return peer.JoinReply{}, peer.NotMember(from) // another node has taken its label
+		}
+		ok = true
+	}
+	if !ok || was.Agent || from == r.NodeID {
+		return peer.JoinReply{}, policy.Errorf(policy.Unavailable, "this node knows no member %s that could rejoin as %s", from, r.NodeID)
+	}
+	r.Agent, r.Key = false, nil
+	return m.admit(ctx, r, from)
+}
+
+// demoteVoter removes a member from Raft, and relabels it as being replaced by the ID next.
+func (member *Manager) demoteVoter(ctx context.Context, was policy.Member, next string) error {
+	store := member.store.Load()
+	if store == nil {
+		return policy.Errorf(policy.Unavailable, "this node cannot accept joins right now")
+	}
+	if err := store.Remove(ctx, was.ID); err != nil {
+		return err
+	}
+	member.Log.Warn("a node is rejoining with a new id", "member", was.Node, "old", was.ID, "new", next)
+	was.Node, was.Voter = replacedLabelPrefix+next, false
+	_, err := store.Propose(ctx, change.Change{Actor: "node/" + member.Config.Node, Body: change.PutMember{Member: was}})
+	return err
+}
+
+// removeReplacedMembers removes the old records of members that have rejoined under a new ID. Only the leader calls it.
+func (m *Manager) removeReplacedMembers(ctx context.Context) error {
+	s := m.store.Load().State()
+	for _, member := range s.Members.All {
+		next, left := strings.CutPrefix(member.Node, replacedLabelPrefix)
+		if !left || !m.ReportedRecently(next) && !s.Removed.Has(next) {
+			continue
+		}
+		if _, err := m.ForceRemove(ctx, member, change.Change{Actor: "node/" + m.Config.Node}); err != nil {
+			return err
+		}
+	}
+	return nil
+}

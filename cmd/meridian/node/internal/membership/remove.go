@@ -1,0 +1,119 @@
+package membership
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/raftstore"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
+)
+
+// RemoveMember permanently removes the member with the given label or ID. A node must be stopped first, or it would keep
+// serving its last state.
+func (m *Manager) RemoveMember(ctx context.Context, label string, c change.Change) (policy.Outcome, error) {
+	member, ok := m.State().Members.Get(label) // an ID takes precedence over labels
+	if !ok {
+		member, _ = find.Member(m.State(), label, "")
+	}
+	switch {
+	case member.ID == "":
+		return policy.Outcome{}, policy.Errorf(policy.NotFound, "there is no member %q; meridian cluster status lists them", label)
+	case member.ID == m.ID.Get():
+		return policy.Outcome{}, policy.Errorf(policy.Conflict, "%s cannot remove itself; stop it, and send the request to another node", label)
+	case !member.Agent && m.ReportedRecently(member.ID): // an agent neither votes nor serves DNS, so it may be running
+		return policy.Outcome{}, policy.Errorf(policy.Conflict, "%s was still running within the last %v: stop it first, wait that long, and try again", label, 2*health.DefaultFreshFor)
+	case !member.Agent && m.mayBeRunning(member.ID):
+		return policy.Outcome{}, policy.Errorf(policy.Conflict, "%s has not been up long enough to know whether %s is running: try again in a few seconds", m.Config.Node, label)
+	}
+	out, err := m.ForceRemove(ctx, member, c)
+	if err == nil {
+		m.Log.Info("a member was removed from the cluster", "member", member.Node, "id", member.ID, "by", c.Actor)
+		limit, cancel := context.WithTimeout(ctx, time.Second)
+		defer cancel()
+		_, _ = m.Publisher.Wait(limit, out.Index) // so that later writes do not wait for the removed node
+	}
+	return out, err
+}
+
+// ForceRemove removes a member permanently, without checking whether it still runs. It leaves Raft first, so that it has no
+// vote once its record is gone.
+func (m *Manager) ForceRemove(ctx context.Context, member policy.Member, c change.Change) (policy.Outcome, error) {
+	store := m.store.Load()
+	if store == nil {
+		return policy.Outcome{}, policy.Errorf(policy.Unavailable, "this node cannot take writes: %s", m.Problem())
+	}
+	if !member.Agent {
+		if err := store.Remove(ctx, member.ID); err != nil {
+			return policy.Outcome{}, err
+		}
+	}
+	c.Body = change.DeleteMember{ID: member.ID}
+	return store.Propose(ctx, c)
+}
+
+// ReportedRecently reports whether a member has sent a report recently.
+func (member *Manager) ReportedRecently(id string) bool {
+	age, ok := member.Reports.Ages()[id]
+	return ok && age <= 2*health.DefaultFreshFor
+}
+
+// mayBeRunning reports whether a member has reported recently, or this node has not been up long enough to tell.
+func (member *Manager) mayBeRunning(id string) bool {
+	return member.ReportedRecently(id) || member.Reports.Silence(id) == 0
+}
+
+// CheckRemoved inspects the error of a call to the node at the address by. If this node was removed from the cluster, it
+// gets no more updates, so it stops serving permanently. If the cluster was recovered without it, it rejoins.
+func (member *Manager) CheckRemoved(err error, by string) {
+	id := member.ID.Get()
+	if peer.LeftBehind(err, id) {
+		member.recoveredPeer.Store(&by)
+		member.Rejoin("the node at " + by + " reports that the cluster was recovered without it")
+		return
+	}
+	if err == nil || member.joining.Load() || !peer.Removed(err, id) || member.IsRemoved() {
+		return
+	}
+	member.recordRemovalOnce.Do(func() { // several peers may report it at once
+		if err := member.Dir.Write(datadir.RemovedFile, []byte(id)); err != nil {
+			member.Log.Error("could not record this node's removal; after a restart, it must learn of it from another node", "error", err)
+		}
+		member.Log.Error("another node reports that this node was removed from the cluster", "said by", by)
+		member.Withdraw()
+	})
+}
+
+// RemovalRecorded reports whether an earlier run recorded this node's removal. A node that has a token and no Raft data
+// joins afresh instead.
+func (member *Manager) RemovalRecorded() bool {
+	_, err := os.Lstat(member.Dir.Path(datadir.RemovedFile))
+	return err == nil && (member.Token == "" || raftstore.Remembers(member.Dir.Path(datadir.RaftDir)))
+}
+
+// Withdraw stops this node from serving DNS and taking part in the cluster, for the rest of the process.
+func (member *Manager) Withdraw() {
+	member.withdrawOnce.Do(func() {
+		text := fmt.Sprintf("this node was removed from its cluster and no longer serves DNS. Shut it down or, to add it back, stop it, move %s away and start it with cluster.join and MERIDIAN_TOKEN", member.Config.DataDir)
+		member.problemText.Store(&text)
+		member.Log.Error(text)
+		close(member.removed)
+		member.Publisher.Stop()
+	})
+}
+
+// IsRemoved reports whether this node was removed from the cluster.
+func (member *Manager) IsRemoved() bool {
+	select {
+	case <-member.removed:
+		return true
+	default:
+		return false
+	}
+}

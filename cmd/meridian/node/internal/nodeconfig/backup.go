@@ -1,0 +1,46 @@
+package nodeconfig
+
+import (
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// Backup configures the node's scheduled backups of the state.
+type Backup struct {
+	Dir     string          `json:"dir"`
+	Every   policy.Duration `json:"every,omitempty"`   // default 24h; 1m to 720h
+	Keep    int             `json:"keep,omitempty"`    // how many of this node's backups to keep; default 7, 1 to 1000
+	History bool            `json:"history,omitempty"` // include the audit log
+	// PassphraseFile holds the passphrase that seals the credentials in a backup. Without it, only the cluster key
+	// unseals them.
+	PassphraseFile string `json:"passphraseFile,omitempty"`
+}
+
+func (b *Backup) setDefaults() {
+	if b.Dir == "" {
+		return
+	}
+	if b.Every == 0 {
+		b.Every = policy.Duration(24 * time.Hour)
+	}
+	if b.Keep == 0 {
+		b.Keep = 7
+	}
+}
+
+func (b *Backup) validate(p *policy.Problems) {
+	if *b == (Backup{}) {
+		return
+	}
+	if b.Dir == "" {
+		p.Add("/backup/dir", "backups need a directory (dir: /var/backups/meridian)")
+		return
+	}
+	if e := time.Duration(b.Every); e < time.Minute || e > 30*24*time.Hour {
+		p.Add("/backup/every", "every must be between 1m and 720h, not %v", b.Every)
+	}
+	if b.Keep < 1 || b.Keep > 1000 {
+		p.Add("/backup/keep", "the number of backups must be between 1 and 1000, not %d", b.Keep)
+	}
+}

@@ -1,0 +1,337 @@
+package nodeconfig
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/acme"
+	"github.com/meridian-gtm/meridian/dnsserver"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/document"
+)
+
+// Config is a node's own configuration file. It is not replicated.
+type Config struct {
+	Node    string  `json:"node"`             // label, unique in the cluster
+	Role    string  `json:"role,omitempty"`   // node (default), or agent, which only probes and has no DNS, API or Raft
+	Region  string  `json:"region,omitempty"` // the region from which this member probes
+	DataDir string  `json:"dataDir"`
+	DNS     DNS     `json:"dns"`
+	API     API     `json:"api"`
+	Cluster Cluster `json:"cluster"`
+	Geo     Geo     `json:"geo,omitempty"`
+	Probing Probing `json:"probing,omitempty"`
+	Metrics Metrics `json:"metrics,omitzero"`
+	Dnstap  *Dnstap `json:"dnstap,omitempty"`
+
+	Notifications Notifications `json:"notifications,omitempty"`
+	Backup        Backup        `json:"backup,omitempty"`
+	ACME          *acme.Config  `json:"acme,omitempty"`
+}
+
+// Notifications restricts where notifications may be sent.
+type Notifications struct {
+	// Allow lists loopback and private networks that may receive notifications, in addition to probing.allow. Plain
+	// HTTP is allowed only to hosts in one of the two lists.
+	Allow []netip.Prefix `json:"allow,omitempty"`
+}
+
+// DNS configures the DNS server.
+type DNS = dnsserver.Config
+
+// API configures the REST API's listener.
+type API struct {
+	Listen   string `json:"listen"`             // default 127.0.0.1:8080
+	TLS      *TLS   `json:"tls,omitempty"`      // serve HTTPS
+	Insecure bool   `json:"insecure,omitempty"` // allow plain HTTP on an address that is not loopback
+	// TrustedProxies are the addresses of reverse proxies. Their X-Forwarded-For header identifies the client, and
+	// their requests never count as local.
+	TrustedProxies []netip.Prefix `json:"trustedProxies,omitempty"`
+}
+
+// TLS names the PEM files of a certificate and its key.
+type TLS struct {
+	Cert string `json:"cert"`
+	Key  string `json:"key"`
+}
+
+// Cluster configures the cluster port, and how the node finds the others.
+type Cluster struct {
+	Listen    string          `json:"listen"`              // default 0.0.0.0:7300
+	Advertise string          `json:"advertise,omitempty"` // the address that others dial; defaults to Listen, which must then name a host
+	Bootstrap bool            `json:"bootstrap,omitempty"` // create a one-node cluster, if the data directory is empty and no cluster is found
+	Join      []string        `json:"join,omitempty"`      // cluster ports of nodes to join
+	Grace     policy.Duration `json:"grace,omitempty"`     // time without a leader before island mode; 1s to 1h, default 10s
+	// WaitForPeers delays Bootstrap until every node in Join is up and has an empty data directory.
+	WaitForPeers bool `json:"waitForPeers,omitempty"`
+	// RaftMultiplier scales Raft's timeouts for slow links: 1 (the default) suits round trips up to 50 ms, 3 suits 150
+	// ms, and 5 suits 300 ms. It ranges from 1 to 20, and must be the same on every node.
+	RaftMultiplier float64 `json:"raftMultiplier,omitempty"`
+	// UpgradeAfter is how long every member must have supported a higher feature level before this node, as leader,
+	// enables it. It ranges from 1s to 8760h, and defaults to 24h.
+	UpgradeAfter policy.Duration `json:"upgradeAfter,omitempty"`
+}
+
+// Geo names the databases that locate clients. Both are reloaded when they change.
+type Geo struct {
+	Database string `json:"database,omitempty"` // MaxMind City or Country file; defaults to the embedded country data
+	ASN      string `json:"asn,omitempty"`      // MaxMind ASN file; without it, AS numbers are unknown
+}
+
+// Probing configures which targets a member may probe, and how it detects that its own network has failed.
+type Probing struct {
+	Allow     []netip.Prefix `json:"allow,omitempty"`     // loopback and private networks that may be probed
+	Reference []string       `json:"reference,omitempty"` // "tcp://ADDRESS:PORT"; the member abstains if none responds
+	// Exec maps the program names that exec monitors use to absolute paths. No other programs may run.
+	Exec map[string]string `json:"exec,omitempty"`
+	// Resolvers resolve endpoints' hostnames, for probes and for answers. Each is "ADDRESS:PORT". The default is the
+	// system's resolvers.
+	Resolvers []string `json:"resolvers,omitempty"`
+	// Budget is the most probes a second that this vantage is assigned, up to 1000000. The default, 0, means no limit.
+	Budget int `json:"budget,omitempty"`
+}
+
+// The values of [Config.Role].
+const (
+	RoleNode  = "node"
+	RoleAgent = "agent"
+)
+
+// Load reads a node's configuration file.
+func Load(file string) (*Config, error) {
+	data, err := os.ReadFile(file)
+	if err != nil {
+		return nil, fmt.Errorf("reading the node's configuration: %w", err)
+	}
+	return Parse(data, file)
+}
+
+// Parse parses and validates a node's configuration. The error lists every problem with its line and column.
+func Parse(data []byte, file string) (*Config, error) {
+	var c Config
+	if err := document.DecodeInto(data, file, &c); err != nil {
+		return nil, err
+	}
+	c.setDefaults()
+	if err := c.Validate(); err != nil {
+		return nil, document.Locate(data, file, err)
+	}
+	return &c, nil
+}
+
+func (c *Config) setDefaults() {
+	if c.Role == "" {
+		c.Role = RoleNode
+	}
+	if c.Role != RoleAgent {
+		c.DNS = c.DNS.WithDefaults()
+		if c.API.Listen == "" {
+			c.API.Listen = "127.0.0.1:8080"
+		}
+	}
+	if c.Cluster.Listen == "" {
+		c.Cluster.Listen = "0.0.0.0:7300"
+	}
+	if c.Cluster.Advertise == "" {
+		c.Cluster.Advertise = c.Cluster.Listen
+	}
+	if c.Cluster.Grace == 0 {
+		c.Cluster.Grace = policy.Duration(10 * time.Second)
+	}
+	if c.Cluster.UpgradeAfter == 0 {
+		c.Cluster.UpgradeAfter = policy.Duration(24 * time.Hour)
+	}
+	if c.Cluster.RaftMultiplier == 0 {
+		c.Cluster.RaftMultiplier = 1
+	}
+	c.Backup.setDefaults()
+}
+
+// Validate returns an error that lists every problem in c, or nil.
+func (c *Config) Validate() error {
+	var p policy.Problems
+	if err := policy.CheckLabel(c.Node); err != nil {
+		p.Add("/node", "%v", err)
+	}
+	if c.Region != "" {
+		if err := policy.CheckLabel(c.Region); err != nil {
+			p.Add("/region", "%v", err)
+		}
+	}
+	if c.DataDir == "" {
+		p.Add("/dataDir", "a node needs a directory for its state (dataDir: /var/lib/meridian)")
+	}
+	switch c.Role {
+	case RoleNode:
+		var dns *policy.Error
+		if errors.As(c.validateDNS(), &dns) {
+			p = append(p, dns.Problems...)
+		}
+		c.validateExposure(&p, "tokens would be sent unencrypted; set api.tls: {cert, key}, or api.insecure: true if a proxy terminates TLS")
+	case RoleAgent:
+		c.validateAgent(&p)
+	default:
+		p.Add("/role", "%q is not a role; use node or agent", c.Role)
+	}
+	if t := c.API.TLS; t != nil && (t.Cert == "" || t.Key == "") {
+		p.Add("/api/tls", "tls needs both cert and key")
+	}
+	ValidateAddress(&p, "/cluster/listen", c.Cluster.Listen)
+	if ip, _ := ValidateAddress(&p, "/cluster/advertise", c.Cluster.Advertise); ip.IsUnspecified() && (len(c.Cluster.Join) > 0 || c.Cluster.Bootstrap) {
+		p.Add("/cluster/advertise", "other nodes cannot dial %s; set cluster.advertise to this node's own address and port", c.Cluster.Advertise)
+	}
+	for i, j := range c.Cluster.Join {
+		ValidateAddress(&p, fmt.Sprintf("/cluster/join/%d", i), j)
+	}
+	if g := time.Duration(c.Cluster.Grace); g < time.Second || g > time.Hour {
+		p.Add("/cluster/grace", "the grace period must be between 1s and 1h, not %v", c.Cluster.Grace)
+	}
+	if u := time.Duration(c.Cluster.UpgradeAfter); u < time.Second || u > 8760*time.Hour {
+		p.Add("/cluster/upgradeAfter", "%v must be between 1s and 8760h", c.Cluster.UpgradeAfter)
+	}
+	if m := c.Cluster.RaftMultiplier; m < 1 || m > 20 {
+		p.Add("/cluster/raftMultiplier", "%v must be between 1 and 20", m)
+	}
+	if b := c.Probing.Budget; b < 0 || b > maxBudget {
+		p.Add("/probing/budget", "%d must be between 0 and %d probes a second", b, maxBudget)
+	}
+	for i, r := range c.Probing.Reference {
+		addr, ok := strings.CutPrefix(r, "tcp://")
+		if !ok {
+			p.Add(fmt.Sprintf("/probing/reference/%d", i), "%q is not a reference target; write tcp://ADDRESS:PORT", r)
+			continue
+		}
+		ValidateAddress(&p, fmt.Sprintf("/probing/reference/%d", i), addr)
+	}
+	for i, r := range c.Probing.Resolvers {
+		if _, err := netip.ParseAddrPort(r); err != nil {
+			p.Add(fmt.Sprintf("/probing/resolvers/%d", i), "%q is not the address and port of a resolver (192.0.2.53:53, [2001:db8::53]:53)", r)
+		}
+	}
+	for i, a := range c.Probing.Allow {
+		if a != a.Masked() {
+			p.Add(fmt.Sprintf("/probing/allow/%d", i), "%s has host bits set; write %s", a, a.Masked())
+		}
+	}
+	for i, a := range c.Notifications.Allow {
+		if a != a.Masked() {
+			p.Add(fmt.Sprintf("/notifications/allow/%d", i), "%s has host bits set; write %s", a, a.Masked())
+		}
+	}
+	for i, a := range c.API.TrustedProxies {
+		if a != a.Masked() {
+			p.Add(fmt.Sprintf("/api/trustedProxies/%d", i), "%s has host bits set; write %s", a, a.Masked())
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Probing.Exec)) {
+		if err := policy.CheckLabel(name); err != nil {
+			p.Add("/probing/exec", "%v", err)
+		}
+		if path := c.Probing.Exec[name]; !filepath.IsAbs(path) {
+			p.Add("/probing/exec/"+name, "%q is not an absolute path", path)
+		}
+	}
+	c.Backup.validate(&p)
+	c.validateTelemetry(&p)
+	c.validateACME(&p)
+	return p.Err("the node's configuration is not valid")
+}
+
+// validateExposure rejects an unencrypted API on an address other than loopback, unless api.insecure allows it.
+func (c *Config) validateExposure(p *policy.Problems, why string) {
+	if ip, ok := ValidateAddress(p, "/api/listen", c.API.Listen); ok && !ip.IsLoopback() && !c.HTTPS() && !c.API.Insecure {
+		p.Add("/api/listen", "%s is not loopback, and %s", c.API.Listen, why)
+	}
+}
+
+// maxBudget is the upper limit of probing.budget.
+const maxBudget = 1_000_000
+
+// validateAgent rejects settings that do not apply to an agent.
+func (c *Config) validateAgent(p *policy.Problems) {
+	if c.API.Listen != "" {
+		c.validateExposure(p, "an agent serves /metrics without authentication; listen on loopback, or set api.insecure: true on a trusted network")
+	}
+	if len(c.DNS.Listen) > 0 || len(c.DNS.TLS.Listen) > 0 {
+		p.Add("/dns", "an agent does not serve DNS; remove dns, or set role: node")
+	}
+	if len(c.Notifications.Allow) > 0 {
+		p.Add("/notifications", "an agent does not send notifications; remove notifications")
+	}
+	if c.Backup != (Backup{}) {
+		p.Add("/backup", "an agent has no state to back up; remove backup")
+	}
+	if c.Geo != (Geo{}) {
+		p.Add("/geo", "an agent does not use geographic data; remove geo")
+	}
+	if c.API.TLS != nil {
+		p.Add("/api/tls", "an agent serves /healthz, /readyz and /metrics over plain HTTP; remove api.tls")
+	}
+	if len(c.API.TrustedProxies) > 0 {
+		p.Add("/api/trustedProxies", "an agent does not use client addresses; remove api.trustedProxies")
+	}
+	if c.Cluster.Bootstrap {
+		p.Add("/cluster/bootstrap", "an agent cannot start a cluster; list existing nodes in cluster.join")
+	}
+	if len(c.Cluster.Join) == 0 {
+		p.Add("/cluster/join", "an agent needs the cluster ports of some nodes (join: [192.0.2.53:7300])")
+	}
+}
+
+// ValidateAddress validates "HOST:PORT", adding any problem to p at the given JSON pointer. It returns HOST as an IP address,
+// which is the zero Addr for a name other than localhost.
+func ValidateAddress(p *policy.Problems, at, s string) (ip netip.Addr, ok bool) {
+	host, port, err := net.SplitHostPort(s)
+	if err != nil {
+		p.Add(at, "%q is not an address and port (127.0.0.1:5300, [::1]:5300)", s)
+		return netip.Addr{}, false
+	}
+	if n, err := strconv.Atoi(port); err != nil || n < 0 || n > 65535 {
+		p.Add(at, "port must be between 1 and 65535, not %q", port)
+		return netip.Addr{}, false
+	}
+	if host == "" {
+		return netip.IPv6Unspecified(), true
+	}
+	if strings.EqualFold(host, "localhost") {
+		return netip.AddrFrom4([4]byte{127, 0, 0, 1}), true
+	}
+	ip, _ = netip.ParseAddr(host)
+	return ip, true
+}
+
+// Complete fills in the defaults of a configuration built in code, and validates it.
+func (c *Config) Complete() error {
+	c.setDefaults()
+	return c.Validate()
+}
+
+// OwnPorts returns the addresses of a member's own listeners, which no probe may reach (S-16).
+func OwnPorts(c Config) []netip.AddrPort {
+	var list []netip.AddrPort
+	for _, l := range slices.Concat([]string{c.API.Listen, c.Cluster.Listen}, c.DNS.Listen, c.DNS.TLS.Listen) {
+		host, port, err := net.SplitHostPort(l)
+		if err != nil {
+			continue
+		}
+		number, err := strconv.ParseUint(port, 10, 16)
+		if err != nil {
+			continue
+		}
+		ip, err := netip.ParseAddr(host)
+		if err != nil {
+			ip = netip.IPv6Unspecified()
+		}
+		list = append(list, netip.AddrPortFrom(ip, uint16(number)))
+	}
+	return list
+}

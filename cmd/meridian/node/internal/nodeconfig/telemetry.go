@@ -1,0 +1,27 @@
+package nodeconfig
+
+import (
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/dnstap"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/metrics"
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// Metrics configures which objects have metrics of their own, and who may read them.
+type Metrics = metrics.Config
+
+// Dnstap configures where sampled queries are sent.
+type Dnstap = dnstap.Config
+
+func (c *Config) validateTelemetry(p *policy.Problems) {
+	if c.Role == RoleAgent && !c.Metrics.IsZero() {
+		p.Add("/metrics", "an agent has no tokens, and its metrics name no services or endpoints; remove metrics")
+	}
+	c.Metrics.Validate(p)
+	switch {
+	case c.Dnstap == nil:
+	case c.Role == RoleAgent:
+		p.Add("/dnstap", "an agent does not serve DNS; remove dnstap")
+	default:
+		c.Dnstap.Validate(p)
+	}
+}

@@ -1,0 +1,105 @@
+package publish
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/meridian-gtm/meridian/dnsserver"
+	"github.com/meridian-gtm/meridian/dnsserver/answer"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+)
+
+// LargeZone is the number of records from which indexing a zone would noticeably delay a verdict.
+const LargeZone = 50_000
+
+// zoneIndexer indexes large transferred zones in the background. Until that is done, the publisher goes on with their
+// previous versions, so verdicts and writes do not wait. Only the publisher's goroutine uses it.
+type zoneIndexer struct {
+	prepared chan *answer.Prepared // nil unless something is being indexed
+	running  sync.WaitGroup
+}
+
+// compile builds the view that follows old, which may be nil. If it leaves a large transfer out, it calls again once
+// that is indexed.
+func (l *zoneIndexer) compile(old *dnsserver.View, state *policy.State, local snapshot.Local, again func()) (*dnsserver.View, error) {
+	var prev *snapshot.Snapshot
+	var large []string
+	if old != nil {
+		prev = old.Snapshot()
+		large = largeTransfers(prev.State, state)
+	}
+	view := dnsserver.NewView
+	switch {
+	case len(large) == 0:
+		l.prepared = nil
+	case len(l.prepared) > 0:
+		if p := <-l.prepared; p != nil {
+			prev, view = p.Snapshot, p.View
+		}
+		l.prepared = nil
+	default:
+		if l.prepared == nil {
+			l.prepare(old, state, local, again)
+		}
+		state = withZonesOf(state, prev.State, large)
+	}
+	next, err := snapshot.Compile(prev, state, local)
+	if err != nil {
+		return nil, err
+	}
+	return view(old, next), nil
+}
+
+// prepare compiles and indexes state in the background, then calls done.
+func (l *zoneIndexer) prepare(old *dnsserver.View, state *policy.State, local snapshot.Local, done func()) {
+	result := make(chan *answer.Prepared, 1)
+	l.prepared = result
+	l.running.Go(func() {
+		var p *answer.Prepared
+		if s, err := snapshot.Compile(old.Snapshot(), state, local); err == nil { // the publisher reports an error itself
+			p = answer.Prepare(old, s)
+		}
+		result <- p
+		done()
+	})
+}
+
+// largeTransfers lists the fetched zones, by key, that must be indexed from scratch and can wait for it.
+// A zone that Meridian has just stopped signing cannot: its primary's signature does not cover the old serial.
+func largeTransfers(was, is *policy.State) []string {
+	if is.Fetched.Len() == 0 {
+		return nil
+	}
+	return slices.DeleteFunc(is.Zones.Touched(was.Zones), func(key string) (atOnce bool) {
+		z, ok := is.Zones.Get(key)
+		if !ok || z.Records < LargeZone || !is.Fetched.Has(key) || was.Signings.Has(key) && !is.Signings.Has(key) {
+			return true
+		}
+		if old, ok := was.Zones.Get(key); ok {
+			_, atOnce = z.Owners.Since(old.Owners)
+		}
+		return atOnce
+	})
+}
+
+// withZonesOf returns a state with the records and serials of some zones as they are in another.
+// Keys stay current: they sign any version, and rollovers count on their publication.
+func withZonesOf(s, other *policy.State, keys []string) *policy.State {
+	mixed := *s
+	mixed.Zones, mixed.Editions = withEntriesOf(s.Zones, other.Zones, keys), withEntriesOf(s.Editions, other.Editions, keys)
+	return &mixed
+}
+
+// withEntriesOf returns a copy of t in which the given keys are as in other.
+func withEntriesOf[V any](t, other *policy.Tree[V], keys []string) *policy.Tree[V] {
+	t = t.Copy()
+	for _, key := range keys {
+		if v, ok := other.Get(key); ok {
+			t.Set(key, v)
+		} else {
+			t.Delete(key)
+		}
+	}
+	return t
+}

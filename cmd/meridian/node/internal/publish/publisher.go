@@ -1,0 +1,342 @@
+package publish
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/events"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/restart"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
+	"github.com/meridian-gtm/meridian/dnsserver"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+)
+
+// Publisher compiles states into views and swaps them into the DNS server. States that arrive during a compilation are
+// coalesced, and one that cannot be compiled leaves the last good view in place (I-13). It also tracks when the last
+// worker has left the previous view, which a slow reader can delay.
+type Publisher struct {
+	node         string       // this node's label, which selects its canaries
+	canaryTimer  *time.Timer  // fires when a canary ends; owned by Run
+	trial        change.Trial // the compiled canary; owned by Run
+	drillTimer   *time.Timer  // fires when a drill ends; owned by Run
+	large        zoneIndexer  // owned by Run
+	server       *dnsserver.Server
+	events       *events.Log
+	log          *slog.Logger
+	base         *policy.State       // the journal's state, which the previous process served; may be nil
+	baseView     *dnsserver.View     // the view of base, until serving starts; owned by Run, like the next two
+	baseCompiled bool                // compiling base has been attempted
+	muted        bool                // the server is silent because its view is corrupt
+	old          *restart.OldProcess // serves DNS until this process does
+	swapCallback func(Swap)          // called for each swap once the previous view is out of use; may be nil
+
+	mu          sync.Mutex
+	received    []timedPosition // when each state arrived, in order
+	state       *policy.State   // the newest state
+	local       snapshot.Local
+	dirty       bool
+	held        bool            // serving has not started, because this node may be behind
+	stopped     bool            // serving has stopped permanently
+	corruptUpTo policy.Position // states up to here are corrupt; zero if none is
+	wake        chan struct{}
+	current     *snapshot.Snapshot // swapped in most recently
+	pending     []pendingSwap      // swaps whose previous view is still in use, in order
+	swapQueued  chan struct{}      // signalled when a swap is queued
+	published   []timedPosition    // the latest publications, in order
+	advanced    chan struct{}      // closed when published grows
+	err         error              // from the last compilation
+	newState    chan struct{}      // closed when state changes; nil while there is no waiter
+
+	processed  <-chan struct{} // closed when all swaps so far are processed; owned by watchLeaving
+	processors sync.WaitGroup
+}
+
+// pendingSwap is a swap that is waiting for its previous view to go out of use.
+type pendingSwap struct {
+	oldViewUnused <-chan struct{}
+	at            policy.Position
+	old, next     *dnsserver.View // old is nil for the first view
+	byOldProcess  bool            // only the previous process served next
+}
+
+// New returns a publisher for the node with the given label, which serves states as soon as they arrive.
+func New(node string, server *dnsserver.Server, ev *events.Log, log *slog.Logger) *Publisher {
+	return &Publisher{
+		node: node, server: server, events: ev, log: log, old: restart.NewOldProcess(nil, func() {}),
+		wake: make(chan struct{}, 1), swapQueued: make(chan struct{}, 1), advanced: make(chan struct{}), processed: closedChan,
+	}
+}
+
+// Resume prepares the publisher to continue from an earlier process, and holds back serving until Release. base is
+// the journal's state, or nil, and old serves DNS until this process does. It must be called before Run.
+func (p *Publisher) Resume(base *policy.State, old *restart.OldProcess) {
+	p.base, p.old, p.held = base, old, true
+}
+
+// OnSwap has f called for each swap once the previous view is out of use. It must be called before Run.
+func (p *Publisher) OnSwap(f func(Swap)) { p.swapCallback = f }
+
+// SetState hands the publisher a new state. It ignores one that is not later than the current one (I-02).
+func (p *Publisher) SetState(s *policy.State) {
+	p.mu.Lock()
+	later := p.state == nil || p.state.Position().Before(s.Position())
+	if later {
+		p.state, p.dirty = s, true
+		p.received = appendBounded(p.received, timedPosition{s.Position(), time.Now()})
+		if p.newState != nil {
+			close(p.newState)
+			p.newState = nil
+		}
+	}
+	p.mu.Unlock()
+	if later {
+		p.schedule()
+	}
+}
+
+// StateChanged returns a channel that is closed when a newer state arrives.
+func (p *Publisher) StateChanged() <-chan struct{} {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.newState == nil {
+		p.newState = make(chan struct{})
+	}
+	return p.newState
+}
+
+// SetGeo replaces the geographic data.
+func (p *Publisher) SetGeo(t *geo.Table) {
+	p.UpdateLocal(func(l *snapshot.Local) { l.Geo = t })
+}
+
+// SetCountdowns replaces the estimates of how soon each check's verdict may change.
+func (p *Publisher) SetCountdowns(near map[string]policy.Duration) {
+	p.UpdateLocal(func(l *snapshot.Local) { l.Near = near })
+}
+
+// SetControls replaces the local drains, and waits until they are published.
+func (p *Publisher) SetControls(ctx context.Context, list []policy.Control) error {
+	p.UpdateLocal(func(l *snapshot.Local) { l.Controls = list })
+	p.mu.Lock()
+	generation := p.local.Generation
+	p.mu.Unlock()
+	for {
+		p.mu.Lock()
+		n, advanced := len(p.published), p.advanced
+		done := n > 0 && p.published[n-1].position.Generation >= generation
+		p.mu.Unlock()
+		if done {
+			return nil
+		}
+		select {
+		case <-ctx.Done():
+			return policy.Errorf(policy.Unavailable, "the change is committed, but this node has not confirmed that it serves it: %v", ctx.Err())
+		case <-advanced:
+		}
+	}
+}
+
+// UpdateLocal lets set modify the local inputs, and schedules a compilation.
+func (p *Publisher) UpdateLocal(set func(*snapshot.Local)) {
+	p.mu.Lock()
+	set(&p.local)
+	p.local.Generation++
+	p.dirty = true
+	p.mu.Unlock()
+	p.schedule()
+}
+
+func (p *Publisher) schedule() { timing.Wake(p.wake) }
+
+// LatestState returns the newest state, whether or not it is published. It returns an empty state before the first.
+func (p *Publisher) LatestState() *policy.State {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.state == nil {
+		return policy.NewState()
+	}
+	return p.state
+}
+
+// Snapshot returns the snapshot from which queries are being answered, or nil.
+func (p *Publisher) Snapshot() *snapshot.Snapshot {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.current
+}
+
+// Release lets serving start, from the newest state.
+func (p *Publisher) Release() {
+	p.mu.Lock()
+	p.held = false
+	p.mu.Unlock()
+	p.schedule()
+}
+
+// Stop stops serving permanently.
+func (p *Publisher) Stop() {
+	p.mu.Lock()
+	p.stopped = true
+	p.mu.Unlock()
+	p.schedule()
+}
+
+// IsHeld reports whether serving has yet to start.
+func (p *Publisher) IsHeld() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.held
+}
+
+// Run publishes states until ctx is done.
+func (p *Publisher) Run(ctx context.Context) error {
+	var wg sync.WaitGroup
+	defer p.processors.Wait()
+	defer p.large.running.Wait()
+	defer wg.Wait()
+	wg.Go(func() { p.completeSwaps(ctx) })
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-p.wake:
+		}
+		p.mu.Lock()
+		state, local, changed, held, stopped := p.state, p.local, p.dirty, p.held, p.stopped
+		p.dirty = changed && held
+		wrong := p.isCorruptLocked()
+		p.mu.Unlock()
+		if stopped {
+			p.server.SetSilent(true)
+			p.old.Dismiss()
+			continue
+		}
+		if wrong {
+			p.muted = true
+			p.server.SetSilent(true)
+			p.old.Dismiss()
+			continue
+		}
+		if p.base != nil && !p.baseCompiled { // compile it even while held, as the first compilation is the slowest
+			p.baseView, p.baseCompiled = p.compileView(nil, p.base, local), true
+		}
+		if state != nil && changed && !held {
+			p.publish(state, local)
+		}
+	}
+}
+
+// publish compiles a state and swaps it in. The first swap counts as replacing the journal's state, which the previous
+// process served and may still be serving.
+func (p *Publisher) publish(state *policy.State, local snapshot.Local) {
+	old, view := p.server.View(), (*dnsserver.View)(nil)
+	var leaving []pendingSwap
+	if old == nil && p.baseView != nil {
+		at := policy.Position{Epoch: state.Epoch, Index: state.Index, Generation: local.Generation}
+		if p.baseView.Position() == at {
+			view = p.baseView
+		} else {
+			old = p.baseView
+			leaving = append(leaving, pendingSwap{oldViewUnused: closedChan, at: old.Position(), next: old, byOldProcess: true})
+		}
+	}
+	if p.muted {
+		view = p.compileView(nil, state, local) // reuse nothing from the corrupt view
+	} else if view == nil {
+		view = p.compileView(old, state, local)
+	}
+	if view == nil {
+		return
+	}
+	left, ok := p.server.Publish(view)
+	if !ok {
+		return
+	}
+	p.old.Dismiss()
+	p.baseView = nil
+	if p.muted {
+		p.muted = false
+		p.UpdateLocal(func(*snapshot.Local) {}) // recompile, which ends the silence unless a drill requires it
+	}
+	p.mu.Lock()
+	p.current, p.err = view.Snapshot(), nil
+	p.pending = append(append(p.pending, leaving...), pendingSwap{oldViewUnused: left, at: view.Position(), old: old, next: view})
+	p.mu.Unlock()
+	timing.Wake(p.swapQueued)
+}
+
+// closedChan is a channel that is always closed.
+var closedChan = func() <-chan struct{} {
+	ch := make(chan struct{})
+	close(ch)
+	return ch
+}()
+
+// compileView compiles a state with this node's canaries and drills applied. old is the previous view, or nil. It returns nil
+// if compilation fails.
+func (p *Publisher) compileView(old *dnsserver.View, state *policy.State, local snapshot.Local) *dnsserver.View {
+	now := time.Now()
+	if p.canaryTimer != nil {
+		p.canaryTimer.Stop()
+	}
+	if p.drillTimer != nil {
+		p.drillTimer.Stop()
+	}
+	if ends := change.CanaryEnds(state, p.node); ends > now.UnixNano() { // a node that is cut off must end it by itself
+		p.canaryTimer = time.AfterFunc(time.Duration(ends-now.UnixNano()), func() { p.UpdateLocal(func(*snapshot.Local) {}) })
+	}
+	if ends := change.DrillEnds(state, now.UnixNano()); ends != 0 { // likewise
+		p.drillTimer = time.AfterFunc(time.Duration(ends-now.UnixNano()), func() { p.UpdateLocal(func(*snapshot.Local) {}) })
+	}
+	state, err := p.trial.Canaried(state, p.node, now.UnixNano())
+	if err != nil { // the leader will end the canary
+		p.log.Warn("the canary draft on this node no longer applies; publishing the state without it", "index", state.Index, "error", err)
+	}
+	if !p.muted {
+		p.server.SetSilent(state.Silenced(p.node, now.UnixNano()))
+	}
+	state = change.Undrilled(state, now.UnixNano())
+	next, err := p.large.compile(old, state, local, func() { p.UpdateLocal(func(*snapshot.Local) {}) })
+	if err != nil {
+		p.log.Error("the state cannot be compiled; serving the last good view", "index", state.Index, "error", err)
+		p.mu.Lock()
+		p.err = err
+		p.mu.Unlock()
+		return nil
+	}
+	return next
+}
+
+// LocalInputs returns the current local inputs.
+func (p *Publisher) LocalInputs() snapshot.Local {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.local
+}
+
+// MarkCorrupt marks the current state as corrupt. The server stops answering until a later state arrives.
+func (p *Publisher) MarkCorrupt() {
+	p.mu.Lock()
+	if p.state != nil {
+		p.corruptUpTo = p.state.Position()
+	}
+	p.mu.Unlock()
+	p.schedule()
+}
+
+// IsCorrupt reports whether the newest state is known to be corrupt.
+func (p *Publisher) IsCorrupt() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.isCorruptLocked()
+}
+
+// isCorruptLocked reports whether the newest state is known to be corrupt. The caller must hold p.mu.
+func (p *Publisher) isCorruptLocked() bool {
+	return p.corruptUpTo.Index > 0 && !p.corruptUpTo.Before(p.state.Position())
+}

@@ -1,0 +1,182 @@
+package publish
+
+import (
+	"cmp"
+	"context"
+	"runtime"
+	"slices"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/safety"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+)
+
+// Swap describes the replacement of one snapshot by the next, once the old one is out of use.
+type Swap struct {
+	Old, Next   *snapshot.Snapshot // old is nil for the first snapshot
+	Applied     time.Time
+	UnusedAt    time.Time                                                      // when old went out of use; zero means now
+	LastAnswers func(service int32, yield func(endpoint string, at time.Time)) // yields when old last served each endpoint
+}
+
+// LastAnswer returns when the old snapshot last served an endpoint for a service, or the zero time.
+func (l *Swap) LastAnswer(service int32, endpoint string) (last time.Time) {
+	l.LastAnswers(service, func(given string, at time.Time) {
+		if given == endpoint {
+			last = timing.Later(last, at)
+		}
+	})
+	return last
+}
+
+// timedPosition records when this node received or published a position.
+type timedPosition struct {
+	position policy.Position
+	time     time.Time
+}
+
+// maxPublications is how many publication times a node remembers.
+const maxPublications = 4096
+
+// departureWait is how long a publication waits for its departures to be computed, so that callers who wait for it usually
+// find those too. With very many services they come later.
+const departureWait = 50 * time.Millisecond
+
+// completeSwaps completes swaps in order, each once its previous view is out of use. None can complete before an earlier
+// one, because each waits for all earlier views.
+func (p *Publisher) completeSwaps(ctx context.Context) {
+	for {
+		p.mu.Lock()
+		list := p.pending
+		p.pending = nil
+		p.mu.Unlock()
+		for _, d := range list {
+			for _, gone := range []<-chan struct{}{d.oldViewUnused, p.old.Done()} {
+				select {
+				case <-gone:
+				case <-ctx.Done():
+					return
+				}
+			}
+			p.completeSwap(ctx, d)
+		}
+		if len(list) > 0 {
+			continue
+		}
+		select {
+		case <-p.swapQueued:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// completeSwap records a swap as published, now that no earlier view is in use, and starts computing its effects.
+func (p *Publisher) completeSwap(ctx context.Context, d pendingSwap) {
+	l := Swap{Next: d.next.Snapshot(), Applied: p.AppliedAt(d.at.Index), UnusedAt: time.Now()}
+	if d.old != nil {
+		l.Old = d.old.Snapshot()
+		l.LastAnswers = func(service int32, yield func(string, time.Time)) { p.server.LastGiven(d.old, service, yield) }
+	}
+	found, settled, before := make(chan struct{}), make(chan struct{}), p.processed
+	p.processed = settled
+	p.processors.Go(func() {
+		defer close(settled)
+		<-before // keep swaps in order
+		p.processSwap(ctx, l, found)
+	})
+	soon := time.NewTimer(departureWait)
+	defer soon.Stop()
+	select {
+	case <-found:
+	case <-soon.C:
+	}
+	if !d.byOldProcess {
+		p.mu.Lock()
+		p.published = appendBounded(p.published, timedPosition{d.at, l.UnusedAt})
+		close(p.advanced)
+		p.advanced = make(chan struct{})
+		p.mu.Unlock()
+	}
+}
+
+// processSwap finishes evaluating the new snapshot, passes the swap to the callback, closes found, and emits the swap's
+// events.
+func (p *Publisher) processSwap(ctx context.Context, l Swap, found chan<- struct{}) {
+	safety.Prepare(l.Next.State)
+	l.Next.Finish(func() bool { // so that queries need not evaluate services
+		runtime.Gosched()
+		return ctx.Err() == nil
+	})
+	if ctx.Err() == nil && p.swapCallback != nil {
+		p.swapCallback(l)
+	}
+	close(found)
+	before := policy.NewState()
+	if l.Old != nil {
+		before = l.Old.State
+	}
+	p.events.EmitChanges(before, l.Next.State)
+}
+
+// appendBounded appends p to a list of at most maxPublications entries, dropping the older half when it is full.
+func appendBounded(list []timedPosition, p timedPosition) []timedPosition {
+	if list = append(list, p); len(list) > maxPublications {
+		list = append(list[:0:0], list[maxPublications/2:]...)
+	}
+	return list
+}
+
+// AppliedAt returns when this node received the change at index, or the zero time if that was before it started or too
+// long ago.
+func (p *Publisher) AppliedAt(index uint64) time.Time {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.received) == 0 || index <= p.received[0].position.Index {
+		return time.Time{}
+	}
+	i, _ := slices.BinarySearchFunc(p.received, index, func(g timedPosition, index uint64) int { return cmp.Compare(g.position.Index, index) })
+	if i == len(p.received) {
+		return time.Time{}
+	}
+	return p.received[i].time
+}
+
+// PredatesProcess reports whether the change at index was in the journal when this process started.
+func (p *Publisher) PredatesProcess(index uint64) bool { return p.base != nil && index <= p.base.Index }
+
+// Position returns the latest position that is fully published, with no answer from an earlier view still in flight,
+// and when that happened. err is the error of the last compilation.
+func (p *Publisher) Position() (at policy.Position, on time.Time, err error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if n := len(p.published); n > 0 {
+		at, on = p.published[n-1].position, p.published[n-1].time
+	}
+	return at, on, p.err
+}
+
+// Wait blocks until the change at index is published, and returns the time of publication.
+func (p *Publisher) Wait(ctx context.Context, index uint64) (time.Time, error) {
+	for {
+		p.mu.Lock()
+		for _, v := range p.published {
+			if v.position.Index >= index {
+				p.mu.Unlock()
+				return v.time, nil
+			}
+		}
+		advanced, err := p.advanced, p.err
+		p.mu.Unlock()
+		select {
+		case <-ctx.Done():
+			if err == nil {
+				err = ctx.Err()
+			}
+			return time.Time{}, err
+		case <-advanced:
+		}
+	}
+}

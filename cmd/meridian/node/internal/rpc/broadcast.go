@@ -1,0 +1,77 @@
+package rpc
+
+import (
+	"context"
+	"encoding/json"
+	"sync"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
+)
+
+// Client makes calls from this node to other members.
+type Client struct {
+	Self func() string // returns this node's member ID
+	// Silence returns how long a member has sent no report, or 0 if that is no longer than SilentAfter.
+	Silence func(id string) time.Duration
+	// Call makes one call, as CallJSON does. Simulations replace it.
+	Call func(ctx context.Context, addr, name string, in, out any) error
+}
+
+// SilentAfter is how long a member may send no report before broadcasts stop waiting for it. Reports come at least once
+// a second.
+const SilentAfter = 3 * time.Second
+
+// Reply is one member's response to a broadcast, or the reason that there is none.
+type Reply[T any] struct {
+	policy.Member
+	Value              T // the zero value if the call failed
+	Err                error
+	SentAt, ReceivedAt time.Time
+}
+
+// Broadcast makes the same call to all members concurrently, and returns their replies in the order of members. If this
+// node is among them, local answers for it.
+//
+// A member that has been silent for a while gets an error without being called, so that it delays nothing. The "status"
+// call is the exception, because its purpose is to show which members can be reached.
+func Broadcast[T any](ctx context.Context, c *Client, members []policy.Member, timeout time.Duration, name string, in any, local func(context.Context) (T, error)) []Reply[T] {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	replies := make([]Reply[T], len(members))
+	var all sync.WaitGroup
+	for i, m := range members {
+		all.Go(func() {
+			r := &replies[i]
+			r.Member, r.SentAt = m, time.Now()
+			switch silence := c.Silence(m.ID); {
+			case m.ID == c.Self():
+				r.Value, r.Err = local(ctx)
+			case silence > 0 && name != "status":
+				r.Err = policy.Errorf(policy.Unavailable, "no contact for %s", policy.Duration(silence).Brief())
+			default:
+				r.Err = c.Call(ctx, m.Cluster, name, in, &r.Value)
+			}
+			r.ReceivedAt = time.Now()
+			if r.Err != nil {
+				r.Value = *new(T) // a malformed response may be partly decoded
+			}
+		})
+	}
+	all.Wait()
+	return replies
+}
+
+// CallJSON makes a call on the cluster port with a JSON request and response. out may be nil.
+func CallJSON(ctx context.Context, p *peer.Port, addr, name string, in, out any) error {
+	body, err := json.Marshal(in)
+	if err != nil {
+		return err
+	}
+	answer, err := p.Call(ctx, addr, name, body)
+	if err != nil || out == nil {
+		return err
+	}
+	return json.Unmarshal(answer, out)
+}

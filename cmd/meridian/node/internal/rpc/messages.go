@@ -1,0 +1,38 @@
+package rpc
+
+import (
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// StatusRequest asks a member for its status, and for its state hash at a position.
+type StatusRequest struct {
+	Sum policy.Position `json:"sum,omitzero"`
+}
+
+// StatusReply is a member's reply to a status request. Earlier releases send only the MemberStatus.
+type StatusReply struct {
+	policy.MemberStatus
+	At       time.Time        `json:"at"`                 // the member's wall clock
+	Sum      *StateHash       `json:"sum,omitempty"`      // its state hash at the requested position; nil if unknown
+	Able     int              `json:"able"`               // the highest feature level that it supports
+	RaisedIn *policy.Duration `json:"raisedIn,omitempty"` // when it would raise the feature level, if it were the leader
+}
+
+// StateHash is the hash of a node's state at a position.
+type StateHash struct {
+	At     policy.Position `json:"at"`
+	Hash   string          `json:"hash"`
+	Level  int             `json:"level"`            // the highest feature level that the node supports
+	Build  string          `json:"build,omitempty"`  // digest of the executable; empty if unknown
+	Leader string          `json:"leader,omitempty"` // ID of the node's current leader
+}
+
+// SettleRequest asks a node to confirm that it has published and journalled the change at Index.
+type SettleRequest struct {
+	Index uint64 `json:"index"`
+}
+
+// SettleTimeout is how long a write waits for the reachable nodes to publish it.
+const SettleTimeout = 2 * time.Second

@@ -1,0 +1,271 @@
+package traffic
+
+import (
+	"cmp"
+	"context"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/miekg/dns"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
+	"github.com/meridian-gtm/meridian/dnsserver"
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+const (
+	collectInterval = 200 * time.Millisecond
+	sampleRetention = 10 * time.Minute // how long samples are kept after sampling ends
+	maxAnswers      = 8
+	sketchSlots     = 100
+)
+
+// querySampler collects a sample of this node's queries on request, and forgets it ten minutes after sampling ends. It stores
+// only a client's network, never its full address.
+type querySampler struct {
+	set     func(every int)
+	samples func(func(dnsserver.Sample)) uint64
+	country func(netip.Addr) string
+	node    string
+
+	mu      sync.Mutex
+	every   int
+	until   time.Time
+	sampled uint64
+	dropped uint64
+	items   []policy.SampledQuery // oldest first
+	top     [3]topSketch          // names, countries, answers
+}
+
+// configure starts a new sample, or stops sampling if r.Every is 0.
+func (t *querySampler) configure(r policy.SampleRequest, now time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.set(r.Every)
+	if t.every = r.Every; r.Every == 0 {
+		t.until = now
+		return
+	}
+	t.until, t.sampled, t.dropped, t.items, t.top = now.Add(time.Duration(r.For)), 0, 0, nil, [3]topSketch{}
+}
+
+// Run collects samples from the DNS server until ctx is done.
+func (t *querySampler) Run(ctx context.Context) error {
+	return timing.Every(ctx, collectInterval, func() { t.collect(time.Now()) })
+}
+
+// collect collects the pending samples, stops sampling when its time is up, and drops old results.
+func (t *querySampler) collect(now time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.every == 0 {
+		if len(t.items) > 0 && now.Sub(t.until) > sampleRetention {
+			t.items, t.top = nil, [3]topSketch{}
+		}
+		return
+	}
+	t.dropped = t.samples(func(s dnsserver.Sample) {
+		if q, ok := decodeSample(s, t.country); ok {
+			q.Node = t.node
+			t.add(q)
+		}
+	})
+	if !now.Before(t.until) {
+		t.every = 0
+		t.set(0)
+	}
+}
+
+// add stores a query and counts it in the top lists. The caller must hold the lock.
+func (t *querySampler) add(q policy.SampledQuery) {
+	t.sampled++
+	if t.items = append(t.items, q); len(t.items) >= 2*policy.MaxSampled {
+		t.items = append(t.items[:0:0], t.items[policy.MaxSampled:]...)
+	}
+	t.top[0].add(q.Name)
+	if q.Country != "" {
+		t.top[1].add(q.Country)
+	}
+	if len(q.Answers) > 0 {
+		t.top[2].add(strings.Join(q.Answers, ", "))
+	}
+}
+
+// decodeSample decodes a sampled query and its response. ok is false if it is not a valid query.
+func decodeSample(s dnsserver.Sample, country func(netip.Addr) string) (q policy.SampledQuery, ok bool) {
+	var query, reply dns.Msg
+	if query.Unpack(s.Query) != nil || len(query.Question) != 1 {
+		return q, false
+	}
+	_ = reply.Unpack(s.Response) // a truncated response still yields its beginning
+	client := s.Client
+	subnet := func(m *dns.Msg) *dns.EDNS0_SUBNET {
+		if o := m.IsEdns0(); o != nil {
+			for _, e := range o.Option {
+				if e, ok := e.(*dns.EDNS0_SUBNET); ok {
+					return e
+				}
+			}
+		}
+		return nil
+	}
+	if e := subnet(&query); e != nil && e.SourceNetmask > 0 {
+		if a, ok := netip.AddrFromSlice(e.Address); ok {
+			client = a.Unmap()
+		}
+	}
+	name := query.Question[0]
+	q = policy.SampledQuery{
+		At: s.At, Name: strings.ToLower(strings.TrimSuffix(name.Name, ".")), Type: dns.Type(name.Qtype).String(), Client: policy.SampledClient(client),
+		Country: country(client), Rcode: dns.RcodeToString[reply.Rcode], Answers: []string{},
+	}
+	q.Name = cmp.Or(q.Name, ".")
+	if e := subnet(&reply); e != nil {
+		q.Scope = int(e.SourceScope)
+	}
+	for _, rr := range reply.Answer[:min(len(reply.Answer), maxAnswers)] {
+		q.Answers = append(q.Answers, strings.TrimPrefix(rr.String(), rr.Header().String()))
+	}
+	return q, true
+}
+
+// result returns up to limit sampled queries, newest first, and the top lists. Times are given as ages.
+func (t *querySampler) result(limit int, now time.Time) policy.QuerySample {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	out := policy.QuerySample{Every: t.every, Sampled: t.sampled, Dropped: t.dropped, Items: []policy.SampledQuery{}}
+	if t.every > 0 {
+		out.ToGo = policy.Duration(t.until.Sub(now))
+	}
+	last := t.items[max(0, len(t.items)-min(limit, policy.MaxSampled)):]
+	out.Items = append(out.Items, last...)
+	slices.Reverse(out.Items)
+	if len(out.Items) > 0 {
+		out.Ago = policy.Duration(now.Sub(out.Items[0].At))
+	}
+	out.Names, out.Countries, out.Answers = t.top[0].list(), t.top[1].list(), t.top[2].list()
+	return out
+}
+
+// topSketch finds the most frequent keys with 100 counters (Metwally, Agrawal and El Abbadi 2005: Space-Saving).
+type topSketch struct{ counters map[string]*policy.Tally }
+
+func (s *topSketch) add(key string) {
+	if s.counters == nil {
+		s.counters = make(map[string]*policy.Tally, sketchSlots)
+	}
+	c := s.counters[key]
+	if c == nil {
+		c = &policy.Tally{Key: key}
+		if len(s.counters) >= sketchSlots {
+			least := (*policy.Tally)(nil)
+			for _, x := range s.counters {
+				if least == nil || x.Count < least.Count || x.Count == least.Count && x.Key < least.Key {
+					least = x
+				}
+			}
+			delete(s.counters, least.Key)
+			c.Count, c.Over = least.Count, least.Count
+		}
+		s.counters[key] = c
+	}
+	c.Count++
+}
+
+func (s *topSketch) list() []policy.Tally {
+	list := make([]policy.Tally, 0, len(s.counters))
+	for _, c := range s.counters {
+		list = append(list, *c)
+	}
+	return sortTallies(list)
+}
+
+// sortTallies sorts list by descending count, and returns it.
+func sortTallies(list []policy.Tally) []policy.Tally {
+	slices.SortFunc(list, func(a, b policy.Tally) int {
+		return cmp.Or(cmp.Compare(b.Count, a.Count), strings.Compare(a.Key, b.Key))
+	})
+	return list
+}
+
+// queriesRequest asks a node for its sample.
+type queriesRequest struct {
+	Limit int `json:"limit"`
+}
+
+// Sample turns query sampling on or off on every node, waiting at most a second, and returns the resulting status.
+func (svc *Service) Sample(ctx context.Context, r policy.SampleRequest) policy.QuerySample {
+	svc.Log.Info("query sampling changed", "oneOf", r.Every, "for", time.Duration(r.For))
+	return svc.gatherSamples(ctx, "sample", r, func() policy.QuerySample { return svc.configureLocal(r) }, 0)
+}
+
+// Queries returns the latest sampled queries of all nodes, newest first. It waits at most a second.
+func (svc *Service) Queries(ctx context.Context, limit int) policy.QuerySample {
+	return svc.gatherSamples(ctx, "queries", queriesRequest{limit}, func() policy.QuerySample { return svc.Sampler.result(limit, time.Now()) }, limit)
+}
+
+// configureLocal turns sampling on or off on this node, and returns its status.
+func (svc *Service) configureLocal(r policy.SampleRequest) policy.QuerySample {
+	svc.Sampler.configure(r, time.Now())
+	return svc.Sampler.result(0, time.Now())
+}
+
+// gatherSamples makes a sampling call to every node, and merges the replies.
+func (svc *Service) gatherSamples(ctx context.Context, call string, req any, local func() policy.QuerySample, limit int) policy.QuerySample {
+	replies := rpc.Broadcast(ctx, svc.Peers, find.Nodes(svc.State(), ""), time.Second, call, req, func(context.Context) (policy.QuerySample, error) { return local(), nil })
+	out := policy.QuerySample{Items: []policy.SampledQuery{}, Missing: []string{}}
+	for _, r := range replies {
+		if r.Err != nil {
+			out.Missing = append(out.Missing, r.Node)
+			continue
+		}
+		mergeSample(&out, r.Value, r.ReceivedAt)
+	}
+	slices.SortStableFunc(out.Items, func(a, b policy.SampledQuery) int { return b.At.Compare(a.At) })
+	out.Items = out.Items[:min(len(out.Items), limit)]
+	for _, list := range []*[]policy.Tally{&out.Names, &out.Countries, &out.Answers} {
+		*list = sortTallies(*list)
+		*list = append([]policy.Tally{}, (*list)[:min(len(*list), policy.MaxTop)]...)
+	}
+	return out
+}
+
+// mergeSample merges one node's sample into out, converting its times to this node's clock.
+func mergeSample(out *policy.QuerySample, reply policy.QuerySample, now time.Time) {
+	out.Sampled, out.Dropped = out.Sampled+reply.Sampled, out.Dropped+reply.Dropped
+	if reply.Every > 0 {
+		out.Every = reply.Every
+		out.Until = timing.Later(out.Until, now.Add(time.Duration(reply.ToGo)).Round(0).UTC())
+	}
+	for i := range reply.Items {
+		q := reply.Items[i]
+		q.At = now.Add(-time.Duration(reply.Ago)).Add(q.At.Sub(reply.Items[0].At)).Round(0).UTC()
+		out.Items = append(out.Items, q)
+	}
+	for _, pair := range []struct {
+		to   *[]policy.Tally
+		from []policy.Tally
+	}{{&out.Names, reply.Names}, {&out.Countries, reply.Countries}, {&out.Answers, reply.Answers}} {
+		for _, t := range pair.from {
+			if i := slices.IndexFunc(*pair.to, func(x policy.Tally) bool { return x.Key == t.Key }); i >= 0 {
+				(*pair.to)[i].Count += t.Count
+				(*pair.to)[i].Over += t.Over
+			} else {
+				*pair.to = append(*pair.to, t)
+			}
+		}
+	}
+}
+
+// countryOf returns the country in which this node locates an address, or "".
+func (svc *Service) countryOf(a netip.Addr) string {
+	if snap := svc.Snapshot(); snap != nil {
+		return snap.Where(a).Country
+	}
+	return ""
+}

@@ -1,0 +1,59 @@
+package traffic
+
+import (
+	"context"
+	"encoding/json"
+	"log/slog"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/dnsserver"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
+)
+
+// Deps holds the dependencies of a [Service].
+type Deps struct {
+	Node     string        // this node's label
+	ID       func() string // returns this node's member ID
+	State    func() *policy.State
+	Peers    *rpc.Client
+	DNS      *dnsserver.Server
+	Snapshot func() *snapshot.Snapshot // returns the served snapshot, or nil
+	Log      *slog.Logger
+}
+
+// Service reports the query rates and sampled queries of all nodes. The node runs its two collectors.
+type Service struct {
+	Deps
+	Rates   *rateHistory
+	Sampler *querySampler
+	counts  countCache
+}
+
+// New returns a Service for a process that started at the given time.
+func New(cfg Deps, started time.Time) *Service {
+	s := &Service{Deps: cfg, Rates: newRateHistory(cfg.DNS.Totals, started)}
+	s.Sampler = &querySampler{set: cfg.DNS.SetSampling, samples: cfg.DNS.Samples, country: s.countryOf, node: cfg.Node}
+	return s
+}
+
+// RegisterHandlers registers the calls by which other nodes read query rates and control query sampling.
+func (svc *Service) RegisterHandlers(port *peer.Port) {
+	port.Handle("stats", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(svc.localStats()) })
+	port.Handle("sample", func(_ context.Context, _ string, body []byte) ([]byte, error) {
+		var r policy.SampleRequest
+		if err := json.Unmarshal(body, &r); err != nil || r.Every < 0 || r.For > policy.MaxSampling {
+			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
+		}
+		return json.Marshal(svc.configureLocal(r))
+	})
+	port.Handle("queries", func(_ context.Context, _ string, body []byte) ([]byte, error) {
+		var r queriesRequest
+		if err := json.Unmarshal(body, &r); err != nil || r.Limit < 0 {
+			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
+		}
+		return json.Marshal(svc.Sampler.result(r.Limit, time.Now()))
+	})
+}

@@ -1,0 +1,163 @@
+package vantage
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/health"
+)
+
+// CheckList holds the checks of one configuration, sorted by ID, with indexes and the vantages assigned to each.
+type CheckList struct {
+	Checks     []policy.Check
+	byKey      map[uint64]int   // position by Check.Key
+	ByEndpoint map[string][]int // positions by endpoint ID
+
+	HasTTLRange []bool // by position: a service with a TTL range depends on the check
+	AnyTTLRange bool
+
+	Vantages []health.Assigned
+	Assigned [][]int32 // by position: indexes of the vantages that probe it; nil for all
+
+	notesOnce sync.Once
+	notes     []string
+}
+
+// NewCheckList builds the check list of a state.
+func NewCheckList(s *policy.State) *CheckList {
+	checks := s.Checks()
+	l := &CheckList{Checks: checks, byKey: make(map[uint64]int, len(checks)), ByEndpoint: make(map[string][]int, len(checks))}
+	for i := range checks {
+		l.ByEndpoint[checks[i].Endpoint] = append(l.ByEndpoint[checks[i].Endpoint], i)
+		l.byKey[checks[i].Key] = i
+	}
+	l.HasTTLRange, l.AnyTTLRange = checksWithTTLRange(s, checks)
+	l.Vantages = health.Vantages(s)
+	l.Assigned = health.Assign(s, checks, l.Vantages)
+	return l
+}
+
+// checksWithTTLRange reports for each check whether a service with a TTL range depends on it, and whether there is any such
+// service.
+func checksWithTTLRange(s *policy.State, checks []policy.Check) (of []bool, any bool) {
+	pools := map[string]bool{}
+	for _, o := range s.Services.Refs {
+		if !o.Spec.TTLRange().Fixed() {
+			for name := range s.PoolsOf(&o.Spec) {
+				pools[name] = true
+			}
+		}
+	}
+	of = make([]bool, len(checks))
+	for i := range checks {
+		pool, _, _ := strings.Cut(checks[i].ID, "/")
+		of[i] = pools[pool]
+	}
+	return of, len(pools) > 0
+}
+
+// Rule returns the voting rule that turns the assigned vantages' opinions into verdicts.
+func (l *CheckList) Rule(reachable bool) health.Rule {
+	return health.Rule{Assigned: l.Vantages, Of: l.Assigned, Reachable: reachable}
+}
+
+// ChecksOf returns the checks assigned to the vantage with the given member ID.
+func (l *CheckList) ChecksOf(id string) []policy.Check {
+	return health.Workload(l.Checks, l.Rule(true), id, nil)
+}
+
+// LossNotes describes the monitors that the loss of a region or provider would slow down or stop. s must be a state with this list.
+func (l *CheckList) LossNotes(s *policy.State) []string {
+	l.notesOnce.Do(func() { l.notes = health.DescribeLosses(health.Losses(s), health.Never, health.Delayed, health.Island) })
+	return l.notes
+}
+
+// align returns opinions in the order of the list's checks. It drops those for unknown checks or for other revisions.
+func (l *CheckList) align(opinions []policy.Opinion) []policy.Opinion {
+	aligned := make([]policy.Opinion, len(l.Checks))
+	for i := range opinions {
+		o := &opinions[i]
+		at := i // with the same configuration, no lookup is needed
+		if i >= len(aligned) || l.Checks[i].Key != o.Key {
+			var ok bool
+			if at, ok = l.byKey[o.Key]; !ok {
+				continue
+			}
+		}
+		aligned[at] = *o
+	}
+	return aligned
+}
+
+// PositionOf returns the position of a check, or -1.
+func (l *CheckList) PositionOf(id string) int {
+	i, ok := slices.BinarySearchFunc(l.Checks, id, func(c policy.Check, id string) int { return strings.Compare(c.ID, id) })
+	if !ok {
+		return -1
+	}
+	return i
+}
+
+// Get returns the check with the given ID, or nil.
+func (l *CheckList) Get(id string) *policy.Check {
+	if at := l.PositionOf(id); at >= 0 {
+		return &l.Checks[at]
+	}
+	return nil
+}
+
+// CheckCache caches the check list until the configuration it was built from changes. The zero value is ready to use.
+type CheckCache struct {
+	mu       sync.Mutex
+	sums     [4]uint64
+	pools    *policy.Tree[policy.Object[policy.Pool]]
+	services *policy.Tree[policy.Object[policy.Service]]
+	list     *CheckList
+}
+
+// Get returns the check list of s.
+func (c *CheckCache) Get(s *policy.State) *CheckList {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	sums := [4]uint64{s.Members.Sum(), s.Regions.Sum(), s.Monitors.Sum(), s.Templates.Sum()}
+	if c.list == nil || c.sums != sums || slices.ContainsFunc(s.Pools.Touched(c.pools), func(name string) bool {
+		was, is := c.pools.Ref(name), s.Pools.Ref(name)
+		return was != nil && was.Spec.Monitored() || is != nil && is.Spec.Monitored()
+	}) || slices.ContainsFunc(s.Services.Touched(c.services), func(id string) bool {
+		return !maps.Equal(monitoredPools(s, c.services.Ref(id)), monitoredPools(s, s.Services.Ref(id)))
+	}) {
+		c.list = NewCheckList(s)
+	}
+	c.sums, c.pools, c.services = sums, s.Pools, s.Services
+	return c.list
+}
+
+// monitoredPools returns all that a service contributes to a check list: the monitored pools that it uses, each with
+// whether the service's TTL is fixed. o may be nil.
+func monitoredPools(s *policy.State, o *policy.Object[policy.Service]) map[string]bool {
+	if o == nil {
+		return nil
+	}
+	pools := map[string]bool{}
+	for name := range s.PoolsOf(&o.Spec) {
+		if p := s.Pools.Ref(name); p != nil && p.Spec.Monitored() {
+			pools[name] = o.Spec.TTLRange().Fixed()
+		}
+	}
+	return pools
+}
+
+// AssignedTo reports whether the member id is one of a check's own vantages, as opposed to a stand-in.
+func (l *CheckList) AssignedTo(check int, id string) bool {
+	who := l.Assigned[check]
+	return who == nil || slices.ContainsFunc(who, func(i int32) bool { return l.Vantages[i].ID == id })
+}
+
+// FollowsRedirects reports whether a check follows HTTP redirects.
+func FollowsRedirects(c policy.Check) bool {
+	m := c.Monitor
+	return m.HTTP != nil && m.HTTP.FollowRedirects > 0 || m.HTTPS != nil && m.HTTPS.FollowRedirects > 0
+}

@@ -1,0 +1,169 @@
+package vantage
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/health"
+)
+
+// ReportTable holds the latest report of every vantage, including this node.
+type ReportTable struct {
+	mu    sync.Mutex
+	last  map[string]*receivedReport // by member ID
+	fresh chan struct{}              // signalled when a report has a changed opinion
+
+	expectedSince map[string]time.Time // for members that have never reported: when a report was first expected
+}
+
+// receivedReport is a vantage's latest report, with its time of arrival.
+type receivedReport struct {
+	report policy.Report
+	at     time.Time // monotonic
+
+	// opinions holds the report's opinions in the order of list. It is built on demand, and rebuilt when the list
+	// changes.
+	list     *CheckList
+	opinions []policy.Opinion
+}
+
+// NewReportTable returns an empty table.
+func NewReportTable() *ReportTable {
+	return &ReportTable{last: map[string]*receivedReport{}, fresh: make(chan struct{}, 1), expectedSince: map[string]time.Time{}}
+}
+
+// Changed returns a channel that is signalled when a report has a changed opinion.
+func (t *ReportTable) Changed() <-chan struct{} { return t.fresh }
+
+// Add stores a report, unless a later one from the same process is already there. It returns the keys of the checks
+// that have started to fail since the vantage's last report.
+func (t *ReportTable) Add(r policy.Report) (suspected []uint64) {
+	if r.Vantage == "" {
+		return nil // a node that has not joined yet has no vote
+	}
+	t.mu.Lock()
+	old, ok := t.last[r.Vantage]
+	if ok && old.report.Boot == r.Boot && old.report.Seq >= r.Seq {
+		t.mu.Unlock()
+		return nil
+	}
+	t.last[r.Vantage] = &receivedReport{report: r, at: time.Now()}
+	delete(t.expectedSince, r.Vantage)
+	t.mu.Unlock()
+	if ok {
+		suspected = health.Suspicions(&old.report, &r)
+	}
+	if ok && sameOpinions(old.report, r) {
+		return suspected // nothing to recount; the leader's own tick handles ageing
+	}
+	select {
+	case t.fresh <- struct{}{}:
+	default:
+	}
+	return suspected
+}
+
+// sameOpinions reports whether two reports would lead to the same verdicts.
+func sameOpinions(a, b policy.Report) bool {
+	if a.Abstaining != b.Abstaining || len(a.Opinions) != len(b.Opinions) {
+		return false
+	}
+	for i := range a.Opinions {
+		x, y := &a.Opinions[i], &b.Opinions[i]
+		if x.Key != y.Key || x.Status != y.Status || x.Standing != y.Standing {
+			return false
+		}
+	}
+	return true
+}
+
+// Opinions returns each member's opinions in the order of checks, with the age of its report.
+func (t *ReportTable) Opinions(s *policy.State, checks *CheckList) []health.Heard {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	list := make([]health.Heard, 0, len(t.last))
+	var ignored []string
+	if s.Drills.Len() > 0 {
+		ignored = s.IgnoredVantages(time.Now().UnixNano())
+	}
+	for id, v := range t.last {
+		m, ok := s.Members.Get(id)
+		if !ok { // removed, or not known here yet, in which case it soon reports again
+			delete(t.last, id)
+			continue
+		}
+		if slices.Contains(ignored, m.Node) { // a drill simulates its silence
+			continue
+		}
+		if v.list != checks {
+			v.list, v.opinions = checks, checks.align(v.report.Opinions)
+		}
+		list = append(list, health.Heard{
+			Vantage: id, Node: m.Node, Age: policy.Duration(time.Since(v.at)), Abstaining: v.report.Abstaining, Opinions: v.opinions,
+		})
+	}
+	return list
+}
+
+// Ages returns the age of each vantage's latest report, by member ID.
+func (t *ReportTable) Ages() map[string]policy.Duration {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	ages := make(map[string]policy.Duration, len(t.last))
+	for id, v := range t.last {
+		ages[id] = policy.Duration(time.Since(v.at))
+	}
+	return ages
+}
+
+// Silence returns how long a member has been silent, or 0 if that is no longer than rpc.SilentAfter.
+func (t *ReportTable) Silence(id string) time.Duration {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if d := t.sinceLastReport(id); d > rpc.SilentAfter {
+		return d
+	}
+	return 0
+}
+
+// present lists, without opinions, the members that reported within health.StandInAfter or have not had the time yet.
+func (t *ReportTable) present(s *policy.State) (list []health.Heard) {
+	var ignored []string
+	if s.Drills.Len() > 0 {
+		ignored = s.IgnoredVantages(time.Now().UnixNano())
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for id, m := range s.Members.All {
+		if policy.Duration(t.sinceLastReport(id)) <= health.StandInAfter && !slices.Contains(ignored, m.Node) {
+			list = append(list, health.Heard{Vantage: id, Abstaining: t.last[id] != nil && t.last[id].report.Abstaining})
+		}
+	}
+	return list
+}
+
+// sinceLastReport returns the time since a member's last report, or since one was first expected. The caller must hold h.mu.
+func (t *ReportTable) sinceLastReport(id string) time.Duration {
+	since, ok := t.expectedSince[id]
+	if v := t.last[id]; v != nil {
+		since = v.at
+	} else if !ok { // either that member or this node is new
+		since = time.Now()
+		t.expectedSince[id] = since
+	}
+	return time.Since(since)
+}
+
+// FreshVantages reports for each assigned vantage whether it has a fresh report.
+func FreshVantages(list []health.Assigned, opinions []health.Heard) []bool {
+	heard := make([]bool, len(list))
+	for i, a := range list {
+		for _, v := range opinions {
+			heard[i] = heard[i] || v.Vantage == a.ID && v.Age <= health.DefaultFreshFor
+		}
+	}
+	return heard
+}

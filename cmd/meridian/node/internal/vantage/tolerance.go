@@ -1,0 +1,39 @@
+package vantage
+
+import (
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/health"
+)
+
+// FailureTolerance returns how many more voters and vantages the cluster can lose. present reports whether a voter is available.
+func (v *Vantage) FailureTolerance(present func(id string) bool) *policy.Spare {
+	s := v.State()
+	voters, up := 0, 0
+	for id, m := range s.Members.All {
+		if m.Voter {
+			voters++
+			if present(id) {
+				up++
+			}
+		}
+	}
+	list := v.cache.Get(s)
+	return &policy.Spare{Voters: up - health.Quorum(voters), Vantages: health.Spare(list.Checks, v.Reports.Opinions(s, list), list.Rule(true))}
+}
+
+// AddStalledAlarms raises an alarm for each monitor whose quorum the remaining vantages cannot meet.
+func (v *Vantage) AddStalledAlarms(s *policy.State, a *policy.Amiss) {
+	list := v.cache.Get(s)
+	for _, name := range health.Stalled(list.Checks, v.Reports.Opinions(s, list), list.Rule(true)) {
+		a.Alarm("monitor %s cannot mark endpoints down: the vantages that are left do not meet its quorum; bring the others back, or relax its quorum", name)
+	}
+}
+
+// FreshMembers returns a function that reports whether a member, including this node, has a fresh report.
+func (v *Vantage) FreshMembers() func(id string) bool {
+	ages := v.Reports.Ages()
+	return func(id string) bool {
+		age, ok := ages[id]
+		return ok && age <= health.DefaultFreshFor
+	}
+}

@@ -1,0 +1,146 @@
+package vantage
+
+import (
+	"context"
+	"log/slog"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/probes"
+)
+
+// Vantage is a node's part in health checking. It decides which checks the node probes, and holds the reports of all
+// vantages. The exported fields must be set before use.
+type Vantage struct {
+	State      func() *policy.State
+	ID         func() string // returns this node's member ID
+	Removed    func() bool   // reports whether the node was removed from the cluster
+	Reports    *ReportTable
+	Prober     *probes.Prober
+	References *probes.References
+
+	cache      CheckCache
+	steered    steeredCache
+	workload   workload
+	probesMu   sync.Mutex
+	suspicions suspicionRelay
+}
+
+// Checks returns the check list of s, which is cached.
+func (v *Vantage) Checks(s *policy.State) *CheckList { return v.cache.Get(s) }
+
+// UpdateProbes gives the prober the checks that follow from the current state and from which vantages are missing.
+func (v *Vantage) UpdateProbes() {
+	v.probesMu.Lock() // so that an older state cannot overtake a newer one
+	defer v.probesMu.Unlock()
+	if v.Removed() {
+		v.Prober.SetChecks(nil)
+		return
+	}
+	s := v.State()
+	v.workload.update(v.cache.Get(s), v.ID(), v.Reports.present(s), v.Prober.SetChecks)
+}
+
+// Standbys returns the unmonitored endpoints that the node may try in order to test its own network.
+func (v *Vantage) Standbys() []policy.Check { return v.workload.standbysFor(v.State()) }
+
+// AddReport records a report, which may be this node's own, and has the other vantages confirm the new failures in it.
+func (v *Vantage) AddReport(r policy.Report) {
+	keys := v.Reports.Add(r)
+	if len(keys) == 0 {
+		return
+	}
+	list := v.cache.Get(v.State())
+	keys = slices.DeleteFunc(keys, func(key uint64) bool {
+		at, ok := list.byKey[key]
+		return !ok || list.Checks[at].Monitor.Confirm == 0
+	})
+	if r.Vantage != v.ID() {
+		v.Prober.Suspect(keys)
+	}
+	v.suspicions.add(r.Vantage, keys)
+}
+
+// HandleReport serves a report from another member. The reply to an agent holds the other vantages' suspicions.
+func (v *Vantage) HandleReport(_ context.Context, from string, body []byte) ([]byte, error) {
+	if _, err := v.decodeReport(from, body); err != nil {
+		return nil, err
+	}
+	if m, _ := v.State().Members.Get(from); !m.Agent {
+		return nil, nil
+	}
+	return v.TakeSuspicions(from), nil
+}
+
+// decodeReport decodes and records a report, which must be the sender's own.
+func (v *Vantage) decodeReport(from string, body []byte) ([]byte, error) {
+	var r policy.Report
+	if err := r.UnmarshalBinary(body); err != nil {
+		return nil, err
+	}
+	if r.Vantage != from {
+		return nil, policy.Errorf(policy.Invalid, "a report of vantage %s from node %s", r.Vantage, from)
+	}
+	v.AddReport(r)
+	return nil, nil
+}
+
+// NewProber creates the prober and the reference-target checker of a node or agent. standbys and onSample may be nil.
+func NewProber(cfg nodeconfig.Config, crashes *crashloop.Guard, secret func(name string) (string, error), steered func() *policy.SteeredNames, standbys func() []policy.Check, reply func(check string, s policy.Sample, before, after policy.Opinion), log *slog.Logger, registry *prometheus.Registry) (prober *probes.Prober, references *probes.References, err error) {
+	registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "meridian_node_crash_loop", Help: "1 while probes and incoming transfers are paused because the process kept crashing soon after it started.",
+	}, func() float64 {
+		if crashes.Paused() {
+			return 1
+		}
+		return 0
+	}))
+	references, err = probes.NewReferences(probes.ReferencesConfig{
+		Targets: cfg.Probing.Reference, Log: log, Answers: func() (int, int) { return prober.Answers() },
+		Standbys: func(ctx context.Context) bool { return standbys != nil && prober.AnyReplies(ctx, standbys()) },
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	prober, err = probes.New(probes.Config{
+		Vantage: cfg.Node, Guard: probes.Guard{Allow: cfg.Probing.Allow, Own: nodeconfig.OwnPorts(cfg)}, Exec: cfg.Probing.Exec, Secret: secret, Steered: steered, OnSample: reply, Paused: crashes.Err,
+		Abstaining: references.Abstaining, Unanswered: references.TryStandbys, ExtraRate: cfg.Probing.Budget,
+		Resolver: proberResolver(cfg.Probing.Resolvers), Log: log, Registry: registry,
+	})
+	return prober, references, err
+}
+
+// proberResolver returns a resolver for probes that uses the given servers in turn. If there are none it returns nil,
+// which selects the system's.
+func proberResolver(resolvers []string) *net.Resolver {
+	if len(resolvers) == 0 {
+		return nil
+	}
+	var turn atomic.Uint32
+	return &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, network, resolvers[int(turn.Add(1)-1)%len(resolvers)])
+	}}
+}
+
+// AddUnprobedWarning warns if a check has no verdict and this node is not allowed or not able to probe it.
+func AddUnprobedWarning(a *policy.Amiss, s *policy.State, list *CheckList, opinions []policy.Opinion) {
+	for _, o := range opinions {
+		at, ok := list.byKey[o.Key]
+		if !ok || o.Cause != policy.CauseNotSent {
+			continue
+		}
+		if v, _ := s.Verdicts.Get(list.Checks[at].ID); v.Status == policy.Unknown {
+			endpoint := strings.TrimPrefix(list.Checks[at].Endpoint, "endpoint/")
+			a.Warn("cannot probe %s, so its health is unknown; to see why, run: meridian get health %s", endpoint, endpoint)
+			return // one example is enough
+		}
+	}
+}

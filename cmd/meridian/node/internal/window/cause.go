@@ -1,0 +1,66 @@
+package window
+
+import (
+	"strings"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+)
+
+// departureCause returns why an endpoint left the answers of a service, the object responsible, and when that was decided. The
+// cause is a promotion, a control, the endpoint's health, a configuration change, or else a preference for other
+// endpoints.
+func departureCause(old, next *snapshot.Snapshot, service, endpoint string) (cause, by string, decided int64) {
+	was, is := old.State, next.State
+	pool, name, _ := strings.Cut(strings.TrimPrefix(endpoint, "endpoint/"), "/")
+	o, ok := is.Pools.Get(pool)
+	e := find.PoolEndpoint(&o.Spec, name)
+	svc, there := is.Services.Get(service)
+	if !ok || e == nil || !there {
+		return policy.LeftConfiguration, "", is.Clock
+	}
+	if p, _ := was.Primaries.Get(pool); p.Endpoint == name {
+		if now, _ := is.Primaries.Get(pool); now.Endpoint != name && now.Endpoint != "" {
+			if h, ok := was.Handovers.Get(pool); ok && h.From == name {
+				return string(policy.Drain), "control/" + h.Control, now.Since
+			}
+			return policy.LeftPromotion, "pool/" + pool, now.Since
+		}
+	}
+	var newest policy.Control
+	for id, c := range is.Controls.All {
+		if !c.Acts() || c.Action == policy.ForceUp || c.CreatedAt < newest.CreatedAt {
+			continue
+		}
+		if before, known := was.Controls.Get(id); known && before.Acts() && before.Kept() == c.Kept() {
+			continue
+		}
+		t, err := policy.ParseTarget(c.Target)
+		if err == nil && (t.Covers(is.Region(e.RegionOr(&o.Spec)), &o.Spec, e) || t.Kind == "service" && t.Name == service) {
+			newest = c
+		}
+	}
+	if newest.ID != "" {
+		return string(newest.Action), "control/" + newest.ID, max(newest.CreatedAt, newest.StartsAt)
+	}
+	before, _, _ := old.Effective(pool, name)
+	now, _, _ := next.Effective(pool, name)
+	// A node in island mode may have kept it as a last resort until the verdict arrived.
+	overdue := old.Islanded(pool, name) && is.Health(&o.Spec, e, nil).Status == policy.Down
+	if now != before && now != policy.Up || overdue {
+		if next.Islanded(pool, name) && !old.Islanded(pool, name) {
+			return policy.LeftIsland, "", 0
+		}
+		if v, ok := is.Telling(&o.Spec, e, nil); ok && v.Since > 0 {
+			return policy.LeftVerdict, "check/" + v.Check, v.Since
+		}
+		return policy.LeftVerdict, "", is.Clock
+	}
+	oldPool, _ := was.Pools.Get(pool)
+	oldService, _ := was.Services.Get(service)
+	if oldPool.Rev != o.Rev || oldService.Rev != svc.Rev {
+		return policy.LeftConfiguration, "", is.Clock
+	}
+	return policy.LeftSteering, "", is.Clock
+}

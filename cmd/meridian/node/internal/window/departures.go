@@ -1,0 +1,157 @@
+package window
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// departureReply is one of a node's departures as sent to a peer. As in Reply, times are ages.
+type departureReply struct {
+	Service  string         `json:"service"`
+	Endpoint string         `json:"endpoint"`
+	Cause    string         `json:"cause"`
+	By       string         `json:"by,omitempty"`
+	Index    uint64         `json:"index"`
+	Decided  int64          `json:"decided,omitempty"`
+	Applied  *time.Duration `json:"applied,omitempty"`
+	Left     time.Duration  `json:"left"`
+	TTL      uint32         `json:"ttl"`
+	ToGo     time.Duration  `json:"toGo"`
+	Last     *time.Duration `json:"last,omitempty"`
+}
+
+// LocalDepartures returns the endpoints that recently left this node's answers, oldest first.
+func (svc *Service) LocalDepartures() []departureReply {
+	latest, now := svc.Recorder.Tracker.latest(), time.Now()
+	list := make([]departureReply, 0, len(latest))
+	for _, e := range latest {
+		if e.predatesProcess(svc.Started) {
+			continue
+		}
+		d := departureReply{
+			Service: e.service, Endpoint: e.endpoint, Cause: e.cause, By: e.by, Index: e.index, Decided: e.decided,
+			Left: now.Sub(e.leftAt), TTL: e.ttl, ToGo: e.until.Add(time.Duration(policy.WindowSlack)).Sub(now),
+		}
+		for _, t := range []struct {
+			at time.Time
+			to **time.Duration
+		}{{e.applied, &d.Applied}, {e.lastAnswer, &d.Last}} {
+			if !t.at.IsZero() {
+				age := now.Sub(t.at)
+				*t.to = &age
+			}
+		}
+		list = append(list, d)
+	}
+	return list
+}
+
+// LocalLeaderPeriods returns the periods in which this node had a leader.
+func (svc *Service) LocalLeaderPeriods() leaderPeriodsReply {
+	return svc.Recorder.Tracker.leaders.ages(time.Now())
+}
+
+// predatesProcess reports whether a removal was decided well before this process started, and this process never returned the
+// endpoint. The time of the departure then only bounds when the process before stopped, which may have been long ago.
+func (e *Departure) predatesProcess(started time.Time) bool {
+	const restart = 5 * time.Second // the bound is close enough within it
+	return e.by != "" && e.decided != 0 && e.lastAnswer.IsZero() && e.leftAt.After(started) && started.Sub(time.Unix(0, e.decided)) > restart
+}
+
+// Departures asks every node which endpoints recently left its answers, and merges the entries that stem from one
+// decision.
+func (svc *Service) Departures(ctx context.Context) policy.Departures {
+	members := find.Nodes(svc.State(), "")
+	var outside []rpc.Reply[[]observedReply] // earlier releases do not answer this call
+	var both sync.WaitGroup
+	var hasLeader []rpc.Reply[leaderPeriodsReply] // nor this one
+	both.Go(func() {
+		hasLeader = rpc.Broadcast(ctx, svc.Peers, members, time.Second, "led", struct{}{}, func(context.Context) (leaderPeriodsReply, error) { return svc.LocalLeaderPeriods(), nil })
+	})
+	both.Go(func() {
+		outside = rpc.Broadcast(ctx, svc.Peers, members, time.Second, "outside", struct{}{}, func(context.Context) ([]observedReply, error) { return svc.Recorder.Prober.results(), nil })
+	})
+	replies := rpc.Broadcast(ctx, svc.Peers, members, time.Second, "departures", struct{}{}, func(context.Context) ([]departureReply, error) { return svc.LocalDepartures(), nil })
+	both.Wait()
+	out := policy.Departures{Leaderless: leaderlessPeriods(hasLeader)}
+	j := departureMerger{byDecision: map[string]*policy.Departure{}}
+	for i, r := range replies {
+		if r.Err != nil {
+			out.Missing = append(out.Missing, r.Node)
+			continue
+		}
+		out.Asked = append(out.Asked, r.Node)
+		for _, d := range r.Value {
+			j.add(r.Node, d, r.ReceivedAt)
+		}
+		for _, t := range outside[i].Value {
+			out.Outside = append(out.Outside, t.atTime(outside[i].ReceivedAt))
+		}
+	}
+	out.Items = j.list()
+	return out
+}
+
+// departureMerger merges the departures that several nodes report for the same decision.
+type departureMerger struct{ byDecision map[string]*policy.Departure }
+
+// add merges in a departure that node reported at now.
+func (m *departureMerger) add(node string, t departureReply, now time.Time) {
+	key := fmt.Sprint(t.Service, "\n", t.Endpoint, "\n", t.Cause, "\n", t.By, "\n", t.Decided)
+	if t.Decided == 0 {
+		key += "\n" + node // a local decision
+	}
+	d := m.byDecision[key]
+	if d == nil {
+		d = &policy.Departure{Service: t.Service, Endpoint: t.Endpoint, Cause: t.Cause, By: t.By, Index: t.Index}
+		if t.Decided != 0 {
+			d.DecidedAt = time.Unix(0, t.Decided).UTC()
+		}
+		m.byDecision[key] = d
+	}
+	n := policy.NodeDeparture{Node: node, Index: t.Index, PublishedAt: now.Add(-t.Left), MaxTTL: t.TTL, ClosesAt: now.Add(t.ToGo)}
+	if t.Last != nil {
+		n.LastAnswer = now.Add(-*t.Last)
+	}
+	if t.Applied != nil {
+		if at := now.Add(-*t.Applied); d.CommittedAt.IsZero() || at.Before(d.CommittedAt) {
+			d.CommittedAt = at
+		}
+	}
+	d.Index, d.MaxTTL = min(d.Index, t.Index), max(d.MaxTTL, t.TTL)
+	d.PublishedAt, d.ClosesAt, d.LastAnswer = timing.Later(d.PublishedAt, n.PublishedAt), timing.Later(d.ClosesAt, n.ClosesAt), timing.Later(d.LastAnswer, n.LastAnswer)
+	d.Nodes = append(d.Nodes, n)
+}
+
+// list returns the merged departures, newest first.
+func (m *departureMerger) list() []policy.Departure {
+	list := make([]policy.Departure, 0, len(m.byDecision))
+	for _, d := range m.byDecision {
+		slices.SortFunc(d.Nodes, func(a, b policy.NodeDeparture) int { return cmp.Compare(a.Node, b.Node) })
+		list = append(list, *d)
+	}
+	slices.SortFunc(list, func(a, b policy.Departure) int {
+		return cmp.Or(b.PublishedAt.Compare(a.PublishedAt), cmp.Compare(a.Service, b.Service), cmp.Compare(a.Endpoint, b.Endpoint))
+	})
+	return list[:min(len(list), keepDepartures)]
+}
+
+// LastFailover returns when an endpoint last left this node's answers because it was found down or another was promoted,
+// or the zero time. Drains count too, because the drain of a primary ends in a promotion.
+func (svc *Service) LastFailover() (newest time.Time) {
+	for e := range svc.Recorder.Tracker.newestFirst {
+		if e.cause == policy.LeftVerdict || e.cause == policy.LeftIsland || e.cause == policy.LeftPromotion || e.cause == string(policy.Drain) {
+			newest = timing.Later(newest, e.leftAt)
+		}
+	}
+	return newest
+}

@@ -1,0 +1,240 @@
+package window
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/raftstore"
+)
+
+// Departures are saved in windows.json, so that they survive a restart. The previous process may have died at any
+// moment, so at startup:
+//   - Endpoints that the journal's state serves count as served until they leave again.
+//   - Departures in the file count as recorded.
+//   - If the file is missing, damaged or older than the journal's state, departures may have been lost. Every endpoint
+//     that the journal's state does not serve then counts as served until now, with its service's largest TTL.
+//
+// One case is missed: an endpoint that entered the answers less than minSaveInterval before the crash, by a change that
+// neither the file nor the journal has, and that left again before this node returned.
+const (
+	minSaveInterval = 100 * time.Millisecond
+	// saveDelayPerByte delays the next write of a large file, to at most 1 MB a second.
+	saveDelayPerByte = time.Microsecond
+)
+
+// bootClock reads a clock that runs for as long as the machine does. If there is none, boot is "", and remaining times
+// restart when the process does, which is never too short.
+type bootClock func() (boot string, now time.Duration)
+
+// fileContents is the JSON content of the file, which follows the checksum line.
+type fileContents struct {
+	Boot      string        `json:"boot,omitempty"`
+	Clock     time.Duration `json:"clock"` // time since boot, in nanoseconds
+	Wall      time.Time     `json:"wall"`
+	Epoch     uint64        `json:"epoch"`
+	Index     uint64        `json:"index"` // of the published state
+	Departed  []fileEntry   `json:"departed"`
+	DroppedTo time.Duration `json:"droppedToGo,omitempty"`
+	Dropped   uint32        `json:"droppedTTL,omitempty"`
+}
+
+// fileEntry is one departure in the file.
+type fileEntry struct {
+	Service  string        `json:"service"`
+	Endpoint string        `json:"endpoint"`
+	Cause    string        `json:"cause,omitempty"`
+	By       string        `json:"by,omitempty"`
+	Index    uint64        `json:"index"`
+	Decided  int64         `json:"decided,omitempty"`
+	Applied  time.Duration `json:"applied,omitempty"` // like the next two, an age in nanoseconds; 0 if unknown
+	Left     time.Duration `json:"left"`
+	Last     time.Duration `json:"last,omitempty"`
+	TTL      uint32        `json:"ttl"`
+	ToGo     time.Duration `json:"toGo"` // negative if the window has closed
+	Stays    bool          `json:"stays,omitempty"`
+}
+
+// Store saves a tracker's departures to disk, and restores them at startup.
+type Store struct {
+	tracker *tracker
+	path    string
+	clock   bootClock
+	log     *slog.Logger
+	wake    chan struct{}
+	loaded  bool // the file existed and was intact
+	reached policy.Position
+	saved   int // the tracker's change count at the last synced write
+	failed  bool
+
+	// Reused by each save, which would otherwise leave megabytes of garbage.
+	departed []fileEntry
+	text     bytes.Buffer
+}
+
+// NewStore loads the file in dir into t. It sets a damaged file aside.
+func NewStore(t *tracker, dir string, clock bootClock, log *slog.Logger) *Store {
+	k := &Store{tracker: t, path: filepath.Join(dir, datadir.WindowFile), clock: clock, log: log, wake: make(chan struct{}, 1)}
+	t.onChange = func() { timing.Wake(k.wake) }
+	if err := k.load(); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		_ = datadir.New(dir).SetAside(datadir.WindowFile, datadir.DamagedSuffix)
+		log.Warn("cannot read the saved TTL windows; restarting them with the largest TTLs", "file", k.path, "error", err)
+	}
+	return k
+}
+
+// load reads the file into the tracker.
+func (st *Store) load() error {
+	data, err := os.ReadFile(st.path)
+	if err != nil {
+		return err
+	}
+	r, err := decodeFile(data)
+	if err != nil {
+		return err
+	}
+	t, now := st.tracker, st.tracker.now()
+	boot, clock := st.clock()
+	since, shown := time.Duration(0), max(0, now.Sub(r.Wall)) // the file's age: a safe value for expiry, and a likely one for display
+	if boot != "" && boot == r.Boot && clock >= r.Clock {
+		since = clock - r.Clock
+		shown = since
+	}
+	ago := func(age time.Duration) time.Time {
+		if age == 0 {
+			return time.Time{}
+		}
+		return now.Add(-age - shown)
+	}
+	for _, e := range r.Departed {
+		t.list = append(t.list, Departure{
+			service: e.Service, endpoint: e.Endpoint, cause: e.Cause, by: e.By, index: e.Index, decided: e.Decided,
+			applied: ago(e.Applied), leftAt: now.Add(-e.Left - shown), lastAnswer: ago(e.Last), ttl: e.TTL, until: now.Add(e.ToGo - since), stillServed: e.Stays,
+		})
+	}
+	t.dropped = Departure{ttl: r.Dropped, until: now.Add(r.DroppedTo - since)}
+	st.loaded, st.reached = true, policy.Position{Epoch: r.Epoch, Index: r.Index}
+	return nil
+}
+
+// accountForRestart accounts for departures that the previous process may have failed to save. journalled is the journal's state,
+// and now is its snapshot, or nil if it did not compile.
+func (st *Store) accountForRestart(journalled *policy.State, now *snapshot.Snapshot) {
+	st.tracker.mu.Lock()
+	defer st.tracker.mu.Unlock()
+	if journalled == nil {
+		return
+	}
+	if now != nil && st.loaded && !st.reached.Before(journalled.Position()) {
+		return
+	}
+	st.tracker.assumeAllServed(journalled, now)
+}
+
+// Run saves the file whenever the tracker changes, and once more when ctx is done.
+func (st *Store) Run(ctx context.Context) error {
+	pace := time.NewTicker(minSaveInterval)
+	defer pace.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			st.save()
+			return nil
+		case <-st.wake:
+		}
+		pace.Reset(max(minSaveInterval, time.Duration(st.save())*saveDelayPerByte))
+		select {
+		case <-ctx.Done():
+			st.save()
+			return nil
+		case <-pace.C:
+		}
+	}
+}
+
+// save writes the file and returns its size. It syncs only if there are new departures: losing a newer position merely
+// makes the next start more cautious.
+func (st *Store) save() int {
+	r, entries := st.contents()
+	data := st.encode(r)
+	err := datadir.ReplaceFile(st.path, data, entries != st.saved)
+	if err == nil {
+		st.saved, st.failed = entries, false
+		return len(data)
+	}
+	if !st.failed {
+		st.log.Error("cannot save the TTL windows; they will start over after a restart", "file", st.path, "error", err)
+	}
+	st.failed = true
+	return len(data)
+}
+
+// contents returns the file's content and the tracker's change count.
+func (st *Store) contents() (r fileContents, entries int) {
+	t := st.tracker
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	now := t.now()
+	st.departed = slices.Grow(st.departed[:0], len(t.list))[:len(t.list)]
+	r = fileContents{Wall: now.Round(0), Epoch: t.at.Epoch, Index: t.at.Index, Departed: st.departed}
+	r.Boot, r.Clock = st.clock()
+	age := func(at time.Time) time.Duration {
+		if at.IsZero() {
+			return 0
+		}
+		return max(1, now.Sub(at))
+	}
+	for i, e := range t.list {
+		r.Departed[i] = fileEntry{
+			Service: e.service, Endpoint: e.endpoint, Cause: e.cause, By: e.by, Index: e.index, Decided: e.decided,
+			Applied: age(e.applied), Left: now.Sub(e.leftAt), Last: age(e.lastAnswer), TTL: e.ttl, ToGo: e.until.Sub(now), Stays: e.stillServed,
+		}
+	}
+	if t.dropped.until.After(now) {
+		r.Dropped, r.DroppedTo = t.dropped.ttl, t.dropped.until.Sub(now)
+	}
+	return r, t.changes
+}
+
+// checksumLineLength is the length of the checksum line.
+const checksumLineLength = 9
+
+// encode returns the file's content, which is valid until the next call.
+func (st *Store) encode(r fileContents) []byte {
+	st.text.Reset()
+	st.text.Write(make([]byte, checksumLineLength))
+	_ = json.NewEncoder(&st.text).Encode(r) // numbers and strings always encode
+	data := st.text.Bytes()
+	copy(data, fmt.Sprintf("%08x\n", crc32.ChecksumIEEE(data[checksumLineLength:len(data)-1])))
+	return data
+}
+
+// decodeFile verifies the file's checksum and decodes it.
+func decodeFile(data []byte) (r fileContents, err error) {
+	if len(data) < checksumLineLength+1 {
+		return r, errors.New("it is truncated")
+	}
+	sum, err := strconv.ParseUint(string(data[:checksumLineLength-1]), 16, 32)
+	body := data[checksumLineLength : len(data)-1]
+	if err != nil || crc32.ChecksumIEEE(body) != uint32(sum) {
+		return r, errors.New("it fails its checksum")
+	}
+	return r, json.Unmarshal(body, &r)
+}
+
+// MachineClock returns the machine's boot ID and uptime, which continue from one process to the next.
+func MachineClock() (boot string, now time.Duration) { return raftstore.BootID(), raftstore.Uptime() }

@@ -1,0 +1,110 @@
+package node
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/alarms"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/notify"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/probes"
+)
+
+func (n *Node) newNotifier() *notify.Notifier {
+	allow := slices.Concat(n.cfg.Probing.Allow, n.cfg.Notifications.Allow)
+	failures := prometheus.NewCounter(prometheus.CounterOpts{
+		Name: "meridian_webhook_failures_total", Help: "Failed attempts to send a notification, or to call a drill's or switchover's webhook.",
+	})
+	n.registry.MustRegister(failures)
+	return notify.New(notify.Config{
+		Failed: failures.Inc,
+		Node:   n.cfg.Node, State: n.State, Secret: n.secret, Log: n.log, Allow: allow, Check: probes.Guard{Allow: allow, Own: nodeconfig.OwnPorts(n.cfg)}.Check,
+		Note: func(ctx context.Context, upto map[string]uint64) error {
+			_, err := n.Propose(ctx, change.Change{Actor: "node/" + n.cfg.Node, Body: change.PutNotified{Upto: upto}})
+			return err
+		},
+		Incidents: func(ctx context.Context, receiver string, keys []string) error {
+			body := change.PutIncidents{Receiver: receiver, Keys: keys}
+			if err := change.Admit(n.State(), body); err != nil {
+				return err // while there are nodes of an older version
+			}
+			_, err := n.Propose(ctx, change.Change{Actor: "node/" + n.cfg.Node, Body: body})
+			return err
+		},
+	})
+}
+
+// reportLostMembers tells the notifier which members have gone silent. It does nothing without a leader; the next leader
+// checks again.
+func (n *Node) reportLostMembers(s *policy.State) {
+	if s.Receivers.Len() == 0 || n.leaders.Leaderless() > 0 {
+		return
+	}
+	leads := n.leaders.LeaderID() == n.id.Get()
+	for id, age := range n.vantage.Reports.Ages() {
+		if m, ok := s.Members.Get(id); ok && id != n.id.Get() {
+			n.notifier.Lost(m.Node, time.Duration(age) > alarms.MemberLostAfter, leads, time.Duration(age), func() policy.Spare { return *n.vantage.FailureTolerance(n.vantage.FreshMembers()) })
+		}
+	}
+}
+
+// registerNotifierHandlers registers the calls by which other nodes reach the leader's notifier.
+func (n *Node) registerNotifierHandlers() {
+	n.port.Handle("notified", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.notifier.Standing()) })
+	n.port.Handle("notify", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
+		var name string
+		if err := json.Unmarshal(body, &name); err != nil {
+			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
+		}
+		d, err := n.notifier.Test(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		return json.Marshal(d)
+	})
+}
+
+// notifyingMember returns the member that delivers notifications, which is the leader, and whether that is this node.
+func (n *Node) notifyingMember() (m policy.Member, self bool, err error) {
+	store := n.members.RaftStore()
+	if store == nil {
+		return m, false, policy.Errorf(policy.Unavailable, "this node cannot reach a leader: %s", n.members.Problem())
+	}
+	m, ok := n.State().Members.Get(store.Status().Leader)
+	if !ok {
+		return m, false, policy.Errorf(policy.Unavailable, "there is no leader, so notifications are not being sent")
+	}
+	return m, m.ID == n.id.Get(), nil
+}
+
+// Notifications returns the delivery status of each receiver, as the leader knows it.
+func (n *Node) Notifications(ctx context.Context) (out policy.Notifications, err error) {
+	m, self, err := n.notifyingMember()
+	if err != nil || self {
+		return n.notifier.Standing(), err
+	}
+	err = n.peers.Call(ctx, m.Cluster, "notified", struct{}{}, &out)
+	return out, err
+}
+
+// TestNotification has the leader send a test notification to a receiver.
+func (n *Node) TestNotification(ctx context.Context, name string) (d policy.Delivery, err error) {
+	if !n.State().Receivers.Has(name) {
+		return d, policy.Errorf(policy.NotFound, "there is no notification %q", name)
+	}
+	m, self, err := n.notifyingMember()
+	if err != nil {
+		return d, err
+	}
+	if self {
+		return n.notifier.Test(ctx, name)
+	}
+	err = n.peers.Call(ctx, m.Cluster, "notify", name, &d)
+	return d, err
+}

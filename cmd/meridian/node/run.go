@@ -1,0 +1,187 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/cookies"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/drills"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/hostnames"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/leader"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/restart"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/switchover"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/transfers"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/raftstore"
+)
+
+// Run serves until ctx is done or a new process has replaced this one. It stops the API and Raft first, then the
+// journal and publisher, and DNS last.
+func (n *Node) Run(ctx context.Context) error {
+	answering, stopAnswers := context.WithCancel(context.WithoutCancel(ctx))
+	var answers sync.WaitGroup
+	answers.Go(func() { _ = n.dns.Run(answering) }) // it never fails
+	endAnswers := func() {
+		stopAnswers()
+		answers.Wait()
+	}
+	defer endAnswers()
+	outer, stopOuter := context.WithCancel(context.WithoutCancel(ctx))
+	defer stopOuter()
+	// The journal outlives everything that may still change the state.
+	lasting, lastingCtx := errgroup.WithContext(outer)
+	lasting.Go(func() error { return n.journal.Run(lastingCtx) })
+	lasting.Go(func() error { return n.publisher.Run(lastingCtx) })
+	lasting.Go(func() error { return n.recorder.Store.Run(lastingCtx) })
+	lasting.Go(func() error { return n.traffic.Rates.Run(lastingCtx) })
+	lasting.Go(func() error { return n.traffic.Sampler.Run(lastingCtx) })
+	lasting.Go(func() error { return n.telemetry.Run(lastingCtx) })
+	if n.journal.Initial != nil {
+		n.applyState(n.journal.Initial)
+	}
+	work, workCtx := errgroup.WithContext(ctx)
+	reachable, unreachable := context.WithCancel(outer)
+	defer unreachable()
+	parted := make(chan struct{})
+	context.AfterFunc(workCtx, func() {
+		<-parted // transferring leadership needs the cluster port
+		unreachable()
+	})
+	work.Go(func() error { return n.port.Run(reachable) })
+	work.Go(func() error { return n.serveAPI(workCtx) })
+	work.Go(func() error { return n.runACME(workCtx) })
+	for _, w := range n.watchers {
+		work.Go(func() error { return w.Run(workCtx) })
+	}
+	work.Go(func() error { n.crashes.Run(workCtx); return nil })
+	work.Go(func() error { return n.crashes.Do(workCtx, n.vantage.Prober.Run) })
+	work.Go(func() error { return n.vantage.References.Run(workCtx) })
+	work.Go(func() error { return n.resolver.Run(workCtx) })
+	work.Go(func() error { return n.incoming.RunRelay(workCtx) })
+	work.Go(func() error { return n.incoming.RunExpiry(workCtx) })
+	work.Go(func() error { return n.runTicks(workCtx) })
+	work.Go(func() error { return n.runReporter(workCtx) })
+	work.Go(func() error { return n.members.RunMaintenance(workCtx) })
+	work.Go(func() error { return n.signing.RunClock(workCtx) })
+	work.Go(func() error { return n.members.RunDiscovery(workCtx) })
+	work.Go(func() error { return n.beacons.Run(workCtx) })
+	work.Go(func() error { return n.outgoing.Run(workCtx) })
+	work.Go(func() error { return n.recorder.Watcher.Run(workCtx) })
+	work.Go(func() error { return n.recorder.Prober.Run(workCtx) })
+	work.Go(func() error { return n.evidence.RunHistory(workCtx) })
+	work.Go(func() error { return n.backups.Run(workCtx) })
+	work.Go(func() error {
+		defer close(parted)
+		return n.members.Run(workCtx)
+	})
+	work.Go(func() error { return n.members.RunCatchUp(workCtx) })
+	work.Go(func() error { return n.members.RunHashChecks(workCtx) })
+	work.Go(func() error { return n.awaitRestart(workCtx) })
+	work.Go(func() error { // the long-lived group ends early only on failure, which stops the node
+		select {
+		case <-lastingCtx.Done():
+			return errors.New("the journal or the publisher has stopped")
+		case <-workCtx.Done():
+			return nil
+		}
+	})
+	err := work.Wait()
+	succeeded := errors.Is(err, restart.ErrReplaced)
+	if ctx.Err() != nil || succeeded {
+		err = nil
+	}
+	stopOuter()
+	if e := lasting.Wait(); e != nil && err == nil && ctx.Err() == nil {
+		err = e
+	}
+	if succeeded {
+		return n.lameDuck(ctx, endAnswers)
+	}
+	return err
+}
+
+// applyState passes a new state to the components that depend on it.
+func (n *Node) applyState(s *policy.State) {
+	if s.Index == 0 {
+		return // this node has no state yet
+	}
+	before := n.State()
+	n.publisher.SetState(s)
+	n.dns.SetHandOff(needsHandOff(n.State()))
+	if s = n.State(); s != before {
+		n.notifier.Saw(before, s)
+	}
+	n.cookieKeys.Load(s.Cluster.Cookies)
+	n.vantage.UpdateProbes()
+	var others []string
+	for _, m := range find.Nodes(s, n.id.Get()) {
+		others = append(others, m.Cluster)
+	}
+	n.vantage.References.SetTargets(others)
+}
+
+// needsHandOff reports whether a state has TSIG keys, secondaries or secondary zones, without which those handlers have
+// nothing to do.
+func needsHandOff(s *policy.State) bool {
+	return s.TSIGKeys.Len()+s.Editions.Len()+s.Fetched.Len() > 0
+}
+
+const tickInterval = 100 * time.Millisecond
+
+// runTicks updates what changes with time alone, until ctx is done: the leader, local drains, silent members and island
+// mode.
+func (n *Node) runTicks(ctx context.Context) error {
+	w := n.newHealthWatcher()
+	return timing.Every(ctx, tickInterval, func() {
+		n.members.RefreshLeader()
+		n.breakGlass.RemoveExpired(ctx)
+		s := n.State()
+		n.reportLostMembers(s)
+		n.upgradeTimer.Update(s, time.Now())
+		w.Update()
+	})
+}
+
+// runReporter sends this node's opinions to the other nodes until ctx is done.
+func (n *Node) runReporter(ctx context.Context) error {
+	r := vantage.Reporter{
+		BytesSent: vantage.NewBytesCounter(n.registry), Recipients: n.members.OtherNodes, Changed: n.vantage.Prober.Changed(), DeliverLocal: n.vantage.AddReport,
+		Current: func() policy.Report {
+			r := n.vantage.Prober.Report()
+			r.Vantage, r.Roles = n.id.Get(), n.State().Feature >= policy.FeatureRoles
+			return r
+		},
+		Send: func(ctx context.Context, addr string, body []byte) error {
+			_, err := n.port.Call(ctx, addr, "report", body)
+			n.members.CheckRemoved(err, addr)
+			return err
+		},
+	}
+	return r.Run(ctx)
+}
+
+// lead runs all of the leader's duties until ctx is done.
+func (n *Node) lead(ctx context.Context, store *raftstore.Store) {
+	term := &leader.Term{Actor: n.actor(), State: store.State, Clock: store.Clock, Propose: store.Propose, Log: n.log}
+	roller := &cookies.Roller{Term: term, Seal: n.dir.Seal}
+	d := leader.Duties{Term: term, Reports: n.vantage.Reports, Checks: n.vantage.Checks, Promote: n.members.ReconcileVoters, Upgrade: &n.upgradeTimer, RollCookies: roller.Roll}
+	var tasks sync.WaitGroup
+	defer tasks.Wait()
+	tasks.Go(func() { n.incoming.RunRefresh(ctx, term) })
+	tasks.Go(func() { drills.NewRunner(term, n.drillEnv).Run(ctx) })
+	tasks.Go(func() { transfers.RaiseSerials(ctx, term, n.dns.SigningTime) })
+	tasks.Go(func() { n.signing.RunRollovers(ctx, term) })
+	tasks.Go(func() {
+		_ = timing.Every(ctx, hostnames.ResolveInterval, func() { n.hostnames.CommitResolutions(ctx, term) })
+	})
+	tasks.Go(func() { switchover.RunHandovers(ctx, term, n.switcher.Switchover) })
+	tasks.Go(func() { n.notifier.Lead(ctx, n.Changed) })
+	d.Run(ctx)
+}

@@ -1,0 +1,191 @@
+package node
+
+import (
+	"context"
+	"encoding/json"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/agent"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/backups"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/beacons"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/delegation"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnssec"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/drills"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/events"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/evidence"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/hostnames"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/island"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/leader"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/residual"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/switchover"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/traffic"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/transfers"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/metrics"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/update"
+	"github.com/meridian-gtm/meridian/dnsserver"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/probes"
+)
+
+// newNode returns a Node with the components that need no files or sockets. Their callbacks refer to components that
+// New creates later.
+func newNode(cfg Config, opts Options) *Node {
+	n := &Node{
+		cfg: cfg, opts: opts, log: opts.Log.With("node", cfg.Node), registry: prometheus.NewRegistry(), wall: time.Now,
+		dir: datadir.New(cfg.DataDir), events: events.New(cfg.Node), resolver: hostnames.NewResolver(cfg.Probing.Resolvers),
+		upgradeTimer: leader.UpgradeTimer{Delay: time.Duration(cfg.Cluster.UpgradeAfter)},
+	}
+	n.vantage = &vantage.Vantage{State: n.State, ID: n.id.Get, Removed: func() bool { return n.members.IsRemoved() }, Reports: vantage.NewReportTable()}
+	n.peers = &rpc.Client{
+		Self: n.id.Get, Silence: n.vantage.Reports.Silence,
+		Call: func(ctx context.Context, addr, name string, in, out any) error {
+			return rpc.CallJSON(ctx, n.port, addr, name, in, out)
+		},
+	}
+	n.leaders = membership.NewLeaderTracker(membership.LeaderDeps{
+		State: n.State, ID: n.id.Get, Emit: n.events.Emit,
+		OnElected: func(previous string, term uint64) { n.notifier.Leads(previous, term) },
+		OnChange:  func(hasLeader bool) { n.recorder.Tracker.NoteLeader(hasLeader) },
+	})
+	return n
+}
+
+// openRecorder creates the parts that track TTL windows, and loads the saved windows.
+func (n *Node) openRecorder() {
+	n.started = time.Now()
+	tracker := window.NewTracker(time.Now)
+	n.recorder = &window.Recorder{
+		Tracker: tracker,
+		Store:   window.NewStore(tracker, n.cfg.DataDir, window.MachineClock, n.log),
+		Watcher: window.NewWatcher(n.Window, n.events.Emit),
+		Prober:  window.NewAnswerProber(n.cfg.Node, n.State),
+		Initial: n.journal.Initial,
+		OnPublished: func(s *snapshot.Snapshot, at time.Time, failovers map[metrics.Failover]bool) {
+			n.telemetry.metrics.Published(s, at, failovers)
+		},
+	}
+}
+
+// connectCluster creates the components that take part in Raft or propose changes.
+func (n *Node) connectCluster() {
+	n.members = membership.New(membership.Deps{
+		Config: n.cfg, Token: n.opts.Token, Notify: n.opts.Notify, Terminal: n.opts.Terminal,
+		ID: &n.id, State: n.State, Dir: n.dir, Journal: n.journal, Port: n.port, Peers: n.peers,
+		Publisher: n.publisher, Reports: n.vantage.Reports, Leaders: n.leaders, Log: n.log, Registry: n.registry,
+		OnState: n.applyState, OnCommit: func(s *policy.State) { n.outgoing.Saw(s) }, OnRemoved: n.vantage.UpdateProbes, Lead: n.lead,
+	})
+	n.confirmer = &publish.Confirmer{State: n.State, Peers: n.peers, Publisher: n.publisher, Journal: n.journal, CatchingUp: n.members.CatchingUp}
+	n.hostnames = &hostnames.Service{Actor: n.actor(), State: n.State, Peers: n.peers, Resolver: n.resolver}
+	n.beacons = &beacons.Aggregator{Propose: n.Propose, State: n.State, Actor: n.actor(), Log: n.log}
+	n.switcher = &switchover.Switcher{Checks: n.vantage.Checks, Prober: n.vantage.Prober, CallOnce: n.notifier.Once}
+}
+
+// connectReporting creates the components that answer operators' questions. It must follow connectCluster.
+func (n *Node) connectReporting() {
+	served := n.publisher.Snapshot
+	n.evidence = &evidence.Service{
+		Node: n.cfg.Node, ID: n.id.Get, State: n.State, Peers: n.peers, Vantage: n.vantage,
+		Snapshot: served, Local: n.publisher.LocalInputs, RecentChanges: n.events.RecentChanges,
+	}
+	n.windows = &window.Service{
+		State: n.State, Peers: n.peers, Recorder: n.recorder, DNS: n.dns, Publisher: n.publisher,
+		SettleLocal: n.confirmer.SettleLocal, Leaderless: n.leaders.Leaderless, Started: n.started,
+	}
+	n.residual = &residual.Service{State: n.State, Peers: n.peers, Snapshot: served}
+	n.traffic = traffic.New(traffic.Deps{Node: n.cfg.Node, ID: n.id.Get, State: n.State, Peers: n.peers, DNS: n.dns, Snapshot: served, Log: n.log}, n.started)
+	n.drillEnv = &drills.ClusterEnv{
+		Windows: n.windows, State: n.State, Snapshot: served, Status: n.Cluster, Compile: n.Draft, Settle: n.Settle,
+		Evidence: n.Evidence, FindResidual: n.Residual, CallWebhook: n.notifier.Call, PatroniChecks: n.switcher.PreflightPatroni,
+	}
+	n.backups = &backups.Scheduler{
+		Config: n.cfg.Backup, Node: n.cfg.Node, Version: n.opts.Version, State: n.State, Unseal: n.dir.Unseal, Log: n.log,
+		Audit: func(a policy.Act) error { return n.breakGlass.Note(a) },
+	}
+}
+
+// connectZones creates the components that deal with other nameservers. It must follow connectCluster.
+func (n *Node) connectZones() {
+	guard := probes.Guard{Allow: n.cfg.Probing.Allow, Own: nodeconfig.OwnPorts(n.cfg)}
+	wall := func() time.Time { return n.wall() }
+	n.outgoing = transfers.NewOutgoing(transfers.OutgoingDeps{
+		Node: n.cfg.Node, State: n.State, Changed: n.Changed, AwaitPublished: n.publisher.Wait, Peers: n.peers,
+		DNS: n.dns, Unseal: n.dir.Unseal, TSIGKey: n.tsigKey, Guard: guard, Log: n.log,
+	}, n.port, n.registry)
+	n.incoming = &transfers.Incoming{
+		ID: n.id.Get, State: n.State, Peers: n.peers, Leaders: n.leaders, AddressOf: n.members.AddressOf, SetLocal: n.publisher.UpdateLocal, Wall: wall,
+		TSIGKey: n.tsigKey, Secret: n.secret, Guard: guard, Crashes: n.crashes, Memory: n.opts.Memory, Log: n.log,
+	}
+	n.incoming.Register(n.port, n.registry)
+	n.signing = &dnssec.Service{
+		Config: n.cfg, State: n.State, Peers: n.peers, Others: n.members.OtherNodes, Keys: n.dir, DNS: n.dns, Wall: wall,
+		Settle: n.Settle, SecondariesBehind: n.outgoing.SecondariesBehind, QueryFailed: n.resolver.Failures.Inc, Log: n.log,
+	}
+	n.delegations = &delegation.Checker{State: n.State, Guard: guard, QueryFailed: n.resolver.Failures.Inc}
+}
+
+// actor returns the name under which this node's own changes appear in the audit log.
+func (n *Node) actor() string { return "node/" + n.cfg.Node }
+
+// island.Watcher returns a watcher that derives this node's local inputs from probe results.
+func (n *Node) newHealthWatcher() *island.Watcher {
+	return island.NewWatcher(island.Deps{
+		Grace: time.Duration(n.cfg.Cluster.Grace), State: n.State, ID: n.id.Get, Leaderless: n.leaders.Leaderless,
+		Vantage: n.vantage, Publisher: n.publisher, Emit: n.events.Emit, Log: n.log,
+	})
+}
+
+// registerPeerHandlers registers the handlers for calls from other members.
+func (n *Node) registerPeerHandlers() {
+	// Agents may make these calls too.
+	assignments := &agent.Assigner{State: n.State, Vantage: n.vantage, Secret: n.secret, Log: n.log}
+	n.port.HandleAll("report", n.vantage.HandleReport)
+	n.port.HandleAll("announce", n.members.HandleAnnounce)
+	n.port.HandleAll("assignment", assignments.HandleAssignment)
+	n.port.HandleAll("renew", n.members.HandleRenewAgent)
+
+	n.port.Handle("settle", n.confirmer.HandleSettle)
+	n.port.Handle("can-sign", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.dns.CanSign() == nil) })
+	n.port.Handle("evidence", func(_ context.Context, _ string, body []byte) ([]byte, error) {
+		return vantage.HandleEvidence(n.vantage.Prober, body)
+	})
+	n.port.Handle("resolve", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
+		return n.resolver.HandleResolve(ctx, body)
+	})
+	n.port.Handle("probe", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
+		return vantage.HandleProbe(ctx, n.vantage.Prober, n.vantage.Checks(n.State()).Get, body)
+	})
+	n.port.Handle("status", func(_ context.Context, _ string, body []byte) ([]byte, error) {
+		var req rpc.StatusRequest
+		if err := json.Unmarshal(body, &req); err != nil {
+			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
+		}
+		return json.Marshal(n.statusReply(req))
+	})
+	n.registerNotifierHandlers()
+	n.windows.RegisterHandlers(n.port)
+	n.residual.RegisterHandlers(n.port)
+	n.evidence.RegisterHandlers(n.port)
+	n.traffic.RegisterHandlers(n.port)
+}
+
+// registerDNSHandlers gives the DNS server its handlers for updates, NOTIFY and transfers.
+func (n *Node) registerDNSHandlers() {
+	updates := update.New(n, n.log, n.registry)
+	n.dns.Handle(dnsserver.Handlers{
+		Keys:     n.tsigKey,
+		Notify:   n.incoming.HandleNotify,
+		Rejected: updates.Rejected,
+		Transfer: n.outgoing.Serve,
+		Update:   updates.Handle,
+	})
+}
