@@ -43,11 +43,11 @@ type Scheduler struct {
 }
 
 // Run writes backups until ctx is done.
-func (state *Scheduler) Run(ctx context.Context) error {
-	if state.Config.Dir == "" {
+func (s *Scheduler) Run(ctx context.Context) error {
+	if s.Config.Dir == "" {
 		return nil
 	}
-	return timing.Every(ctx, backupCheckInterval, func() { state.writeIfDue(time.Now()) })
+	return timing.Every(ctx, backupCheckInterval, func() { s.writeIfDue(time.Now()) })
 }
 
 // writeIfDue writes a backup if one is due, and deletes the oldest. The file names carry the schedule across restarts.
@@ -82,16 +82,16 @@ func (s *Scheduler) writeIfDue(now time.Time) {
 	}
 }
 
-func (state *Scheduler) path(at time.Time) string {
-	return filepath.Join(state.Config.Dir, state.Node+"-"+at.UTC().Format(fileTimeLayout)+fileSuffix)
+func (s *Scheduler) path(at time.Time) string {
+	return filepath.Join(s.Config.Dir, s.Node+"-"+at.UTC().Format(fileTimeLayout)+fileSuffix)
 }
 
 // listBackups returns the times of this node's existing backups, oldest first. Backups that a wrong clock dated in the future
 // sort first, so they neither delay the next backup nor outlive it.
-func (state *Scheduler) listBackups(now time.Time) (list []time.Time, err error) {
-	files, err := os.ReadDir(state.Config.Dir)
+func (s *Scheduler) listBackups(now time.Time) (list []time.Time, err error) {
+	files, err := os.ReadDir(s.Config.Dir)
 	for _, f := range files {
-		name, mine := strings.CutPrefix(f.Name(), state.Node+"-")
+		name, mine := strings.CutPrefix(f.Name(), s.Node+"-")
 		if at, err := time.Parse(fileTimeLayout+fileSuffix, name); mine && err == nil {
 			list = append(list, at)
 		}
@@ -140,38 +140,38 @@ func (s *Scheduler) write(state *policy.State, now time.Time) error {
 }
 
 // recordAttempt stores the result of an attempt made at now.
-func (state *Scheduler) recordAttempt(newest, now time.Time, err error) {
-	state.mu.Lock()
-	defer state.mu.Unlock()
-	if state.err, state.lastAttempt = err, now; err == nil {
-		state.newest = newest
+func (s *Scheduler) recordAttempt(newest, now time.Time, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.err, s.lastAttempt = err, now; err == nil {
+		s.newest = newest
 	}
 }
 
 // LastError returns the error of the last attempt, or nil.
-func (state *Scheduler) LastError() error {
-	state.mu.Lock()
-	defer state.mu.Unlock()
-	return state.err
+func (s *Scheduler) LastError() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.err
 }
 
 // LatestUnix returns the time of the latest backup in Unix seconds, or 0 if there is none.
-func (state *Scheduler) LatestUnix() float64 {
-	state.mu.Lock()
-	defer state.mu.Unlock()
-	return float64(max(0, state.newest.Unix()))
+func (s *Scheduler) LatestUnix() float64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return float64(max(0, s.newest.Unix()))
 }
 
 // Warnings returns a warning if the last attempt failed.
-func (state *Scheduler) Warnings() []string {
-	state.mu.Lock()
-	defer state.mu.Unlock()
-	if state.err == nil {
+func (s *Scheduler) Warnings() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.err == nil {
 		return nil
 	}
 	newest := "there is none"
-	if !state.newest.IsZero() {
-		newest = "the newest is from " + state.newest.UTC().Format(time.RFC3339)
+	if !s.newest.IsZero() {
+		newest = "the newest is from " + s.newest.UTC().Format(time.RFC3339)
 	}
-	return []string{fmt.Sprintf("cannot write backups to %s (%s): %v", state.Config.Dir, newest, state.err)}
+	return []string{fmt.Sprintf("cannot write backups to %s (%s): %v", s.Config.Dir, newest, s.err)}
 }

@@ -10,15 +10,15 @@ import (
 )
 
 // joinKeys returns the verifiers of the tokens with which a node may join.
-func (member *Manager) joinKeys() [][]byte {
+func (m *Manager) joinKeys() [][]byte {
 	var keys [][]byte
-	s := member.State()
+	s := m.State()
 	now := max(s.Clock, time.Now().UnixNano())
 	for id, sealed := range s.Cluster.JoinKeys {
 		if t, ok := s.Tokens.Get(id); !ok || t.Expired(now) || !t.Joins() {
 			continue
 		}
-		if key, err := member.Dir.Unseal("join/"+id, sealed); err == nil {
+		if key, err := m.Dir.Unseal("join/"+id, sealed); err == nil {
 			keys = append(keys, key)
 		}
 	}
@@ -26,8 +26,8 @@ func (member *Manager) joinKeys() [][]byte {
 }
 
 // handleJoin serves the join request of a member that has proved it knows a token.
-func (member *Manager) handleJoin(ctx context.Context, r peer.JoinRequest) (peer.JoinReply, error) {
-	return member.admit(ctx, r, "")
+func (m *Manager) handleJoin(ctx context.Context, r peer.JoinRequest) (peer.JoinReply, error) {
+	return m.admit(ctx, r, "")
 }
 
 // admit adds a member and issues its certificate. A node is a non-voter until it has caught up. from is the old ID of a

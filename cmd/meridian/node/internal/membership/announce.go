@@ -21,23 +21,23 @@ const (
 
 // RunMaintenance keeps the node's member record current, saves the cluster clock and renews the node's certificate, until ctx
 // is done.
-func (member *Manager) RunMaintenance(ctx context.Context) error {
+func (m *Manager) RunMaintenance(ctx context.Context) error {
 	var failed time.Time
 	return timing.Every(ctx, MaintenanceInterval, func() {
-		if err := member.announce(ctx); err != nil && ctx.Err() == nil {
-			member.Log.Warn("could not send this node's details to the cluster; retrying", "error", err)
+		if err := m.announce(ctx); err != nil && ctx.Err() == nil {
+			m.Log.Warn("could not send this node's details to the cluster; retrying", "error", err)
 		}
-		if store := member.store.Load(); store != nil {
+		if store := m.store.Load(); store != nil {
 			if err := store.KeepClock(ctx); err != nil {
-				member.Log.Debug("could not save the cluster clock; retrying", "error", err)
+				m.Log.Debug("could not save the cluster clock; retrying", "error", err)
 			}
 		}
 		if time.Since(failed) < renewRetry {
 			return
 		}
-		if err := member.RenewCertificate(ctx, time.Now()); err != nil && ctx.Err() == nil {
+		if err := m.RenewCertificate(ctx, time.Now()); err != nil && ctx.Err() == nil {
 			failed = time.Now()
-			member.Log.Error("could not renew this node's certificate; retrying", "in", renewRetry, "error", err)
+			m.Log.Error("could not renew this node's certificate; retrying", "in", renewRetry, "error", err)
 		}
 	})
 }

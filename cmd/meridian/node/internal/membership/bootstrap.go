@@ -27,29 +27,29 @@ const bootstrapDelay = 3 * time.Second
 // shouldJoinExisting reports whether a node configured with bootstrap should join an existing cluster instead. A first node that
 // has lost its disk still has that setting, and would otherwise create a second cluster. It detects the old one by the
 // members' incoming calls, which name their cluster, and by asking the addresses in cluster.join.
-func (member *Manager) shouldJoinExisting(ctx context.Context) (bool, error) {
-	if member.Config.Cluster.WaitForPeers { // first, because an interrupted join leaves files behind
-		if exists, err := member.awaitPeers(ctx); exists || err != nil {
+func (m *Manager) shouldJoinExisting(ctx context.Context) (bool, error) {
+	if m.Config.Cluster.WaitForPeers { // first, because an interrupted join leaves files behind
+		if exists, err := m.awaitPeers(ctx); exists || err != nil {
 			return exists, err
 		}
 	}
-	if err := member.checkDataDirEmpty(); err != nil {
+	if err := m.checkDataDirEmpty(); err != nil {
 		return false, err
 	}
 	limit, cancel := context.WithTimeout(ctx, bootstrapDelay)
 	defer cancel()
-	met := make(chan peer.Visitor, len(member.Config.Cluster.Join)+1)
+	met := make(chan peer.Visitor, len(m.Config.Cluster.Join)+1)
 	var looking sync.WaitGroup
-	for _, addr := range member.Config.Cluster.Join {
+	for _, addr := range m.Config.Cluster.Join {
 		looking.Go(func() {
 			if v, err := peer.Visit(limit, addr); err == nil {
 				met <- v
 			}
 		})
 	}
-	if ip, _ := nodeconfig.ValidateAddress(new(policy.Problems), "", member.Config.Cluster.Advertise); !ip.IsLoopback() {
+	if ip, _ := nodeconfig.ValidateAddress(new(policy.Problems), "", m.Config.Cluster.Advertise); !ip.IsLoopback() {
 		looking.Go(func() {
-			if v, ok := member.Port.Visitor(limit); ok {
+			if v, ok := m.Port.Visitor(limit); ok {
 				met <- v
 			}
 		})
@@ -62,11 +62,11 @@ func (member *Manager) shouldJoinExisting(ctx context.Context) (bool, error) {
 	switch {
 	case !ok:
 		return false, ctx.Err()
-	case len(member.Config.Cluster.Join) == 0:
+	case len(m.Config.Cluster.Join) == 0:
 		return false, policy.Errorf(policy.Conflict, "ignoring bootstrap: true: a node of cluster %s is calling from %s, so this node was a member and has lost its data. To rejoin, "+
 			"list the cluster ports of running nodes in cluster.join, remove bootstrap, and start it with MERIDIAN_TOKEN. To create a new cluster anyway, choose another port in cluster.listen", v.Cluster, v.From)
 	}
-	member.Log.Warn("ignoring bootstrap: true: joining the existing cluster", "cluster", v.Cluster, "node", v.From)
+	m.Log.Warn("ignoring bootstrap: true: joining the existing cluster", "cluster", v.Cluster, "node", v.From)
 	return true, nil
 }
 
@@ -131,14 +131,14 @@ func (m *Manager) bootstrapCluster() (*change.Change, error) {
 }
 
 // checkDataDirEmpty returns an error if the data directory holds anything that a previous cluster may have left.
-func (member *Manager) checkDataDirEmpty() error {
-	list, err := os.ReadDir(member.Config.DataDir)
+func (m *Manager) checkDataDirEmpty() error {
+	list, err := os.ReadDir(m.Config.DataDir)
 	if err != nil {
 		return err
 	}
 	for _, f := range list {
 		if !slices.Contains([]string{datadir.JournalDir, datadir.HistoryDir, datadir.WindowFile, datadir.BreakGlassTokenFile, datadir.AuditFile, datadir.TemporaryCertFile, crashloop.File, policy.SocketName, "lost+found"}, f.Name()) { // every start may create these
-			return policy.Errorf(policy.Conflict, "bootstrap: true needs an empty data directory, but %s contains %s; move it away to start a new cluster, or restore the whole directory to keep the old one", member.Config.DataDir, f.Name())
+			return policy.Errorf(policy.Conflict, "bootstrap: true needs an empty data directory, but %s contains %s; move it away to start a new cluster, or restore the whole directory to keep the old one", m.Config.DataDir, f.Name())
 		}
 	}
 	return nil
@@ -146,17 +146,17 @@ func (member *Manager) checkDataDirEmpty() error {
 
 // awaitPeers blocks until a node in cluster.join turns out to have a cluster, or all confirm that they are empty.
 // Silence decides nothing: an unreachable peer may hold the cluster that this node belonged to before it lost its disk.
-func (member *Manager) awaitPeers(ctx context.Context) (exists bool, err error) {
-	defer member.problemText.Store(nil)
+func (m *Manager) awaitPeers(ctx context.Context) (exists bool, err error) {
+	defer m.problemText.Store(nil)
 	logged := ""
 	for {
 		var unknown []string
-		for _, addr := range member.Config.Cluster.Join {
-			if addr == member.Config.Cluster.Advertise || peer.Vacant(ctx, addr) {
+		for _, addr := range m.Config.Cluster.Join {
+			if addr == m.Config.Cluster.Advertise || peer.Vacant(ctx, addr) {
 				continue
 			}
 			if v, err := peer.Visit(ctx, addr); err == nil {
-				member.Log.Info("joining the existing cluster", "cluster", v.Cluster, "node", addr)
+				m.Log.Info("joining the existing cluster", "cluster", v.Cluster, "node", addr)
 				return true, nil
 			}
 			unknown = append(unknown, addr)
@@ -167,8 +167,8 @@ func (member *Manager) awaitPeers(ctx context.Context) (exists bool, err error) 
 		text := "waiting for " + strings.Join(unknown, ", ") + ": with cluster.waitForPeers, a cluster is created only when all peers are up and empty"
 		if text != logged {
 			logged = text
-			member.problemText.Store(&text)
-			member.Log.Info(text)
+			m.problemText.Store(&text)
+			m.Log.Info(text)
 		}
 		select {
 		case <-ctx.Done():

@@ -155,49 +155,49 @@ func (c *CatchUp) waitFor(ctx context.Context, newest policy.Position) (took tim
 
 // RunCatchUp brings the node up to date at startup, and again whenever it has been cut off or has rejoined, until ctx is
 // done.
-func (member *Manager) RunCatchUp(ctx context.Context) error {
+func (m *Manager) RunCatchUp(ctx context.Context) error {
 	a := CatchUp{
-		HasStoredState: member.Journal.Complete, PeerAddrs: member.peerAddrs, FetchProgress: member.fetchProgress, StartServing: member.Publisher.Release,
-		HasLeader: func() bool { return member.Leaders.Leaderless() == 0 },
+		HasStoredState: m.Journal.Complete, PeerAddrs: m.peerAddrs, FetchProgress: m.fetchProgress, StartServing: m.Publisher.Release,
+		HasLeader: func() bool { return m.Leaders.Leaderless() == 0 },
 		Position: func() policy.Position {
-			if store := member.store.Load(); store != nil {
-				return member.Journal.RecoveredPosition(store.Reached())
+			if store := m.store.Load(); store != nil {
+				return m.Journal.RecoveredPosition(store.Reached())
 			}
-			return member.Journal.RecoveredPosition(member.State().Position())
+			return m.Journal.RecoveredPosition(m.State().Position())
 		},
 		Finish: func() {
-			if store := member.store.Load(); store != nil {
+			if store := m.store.Load(); store != nil {
 				store.Release() // runStore then starts serving the released state
 			} else {
-				member.Publisher.Release()
+				m.Publisher.Release()
 			}
 		},
 		Finished: func() bool {
-			store := member.store.Load()
-			return member.IsRemoved() || store != nil && !store.Held()
+			store := m.store.Load()
+			return m.IsRemoved() || store != nil && !store.Held()
 		},
 	}
 	began := time.Now()
 	a.Run(ctx)
-	if ctx.Err() == nil && !member.IsRemoved() {
-		member.Log.Info("this node has caught up", "index", a.Position().Index, "after", time.Since(began).Round(time.Millisecond))
-		if err := member.announce(ctx); err != nil {
-			member.Log.Debug("could not send this node's details to the cluster; retrying", "error", err)
+	if ctx.Err() == nil && !m.IsRemoved() {
+		m.Log.Info("this node has caught up", "index", a.Position().Index, "after", time.Since(began).Round(time.Millisecond))
+		if err := m.announce(ctx); err != nil {
+			m.Log.Debug("could not send this node's details to the cluster; retrying", "error", err)
 		}
 	}
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-member.removed:
+		case <-m.removed:
 			return nil
 		case <-time.After(cadence.Next(CutOffPoll)):
 		}
-		store := member.store.Load()
+		store := m.store.Load()
 		if store == nil { // the node is rejoining
 			continue
 		}
-		if member.Leaders.Leaderless() >= CutOffAfter {
+		if m.Leaders.Leaderless() >= CutOffAfter {
 			store.Hold()
 		}
 		if store.Held() {
@@ -226,23 +226,23 @@ func (m *Manager) peerAddrs() (list []string) {
 }
 
 // fetchProgress asks the node at addr for its progress, using only calls that earlier releases also answer.
-func (member *Manager) fetchProgress(ctx context.Context, addr string) (p Progress, err error) {
+func (m *Manager) fetchProgress(ctx context.Context, addr string) (p Progress, err error) {
 	var reply rpc.StatusReply
-	if err := member.Peers.Call(ctx, addr, "status", struct{}{}, &reply); err != nil {
-		member.CheckRemoved(err, addr)
+	if err := m.Peers.Call(ctx, addr, "status", struct{}{}, &reply); err != nil {
+		m.CheckRemoved(err, addr)
 		return p, err
 	}
 	if reply.Applied == 0 {
 		return p, errors.New("it has no state yet")
 	}
-	local := member.State().Position()
+	local := m.State().Position()
 	p.At = policy.Position{Epoch: reply.Published.Epoch, Index: reply.Applied}
 	if p.At.Epoch == 0 { // it has not published yet, so it reports no epoch
 		p.At.Epoch = local.Epoch
 	}
 	if local.Index > 0 && local.Before(p.At) {
 		var next policy.Publication
-		if err := member.Peers.Call(ctx, addr, "settle", rpc.SettleRequest{Index: local.Index + 1}, &next); err != nil {
+		if err := m.Peers.Call(ctx, addr, "settle", rpc.SettleRequest{Index: local.Index + 1}, &next); err != nil {
 			return p, err
 		}
 		p.AheadFor = 1

@@ -14,8 +14,8 @@ import (
 
 // authority returns the cluster's certificate authority, with its key unsealed. now overrides its clock, and may be
 // nil.
-func (member *Manager) authority(s *policy.State, now func() time.Time) (*peer.Authority, error) {
-	key, err := member.Dir.Unseal(datadir.AuthorityKeyName, s.Cluster.CAKey)
+func (m *Manager) authority(s *policy.State, now func() time.Time) (*peer.Authority, error) {
+	key, err := m.Dir.Unseal(datadir.AuthorityKeyName, s.Cluster.CAKey)
 	if err != nil {
 		return nil, err
 	}
@@ -24,9 +24,9 @@ func (member *Manager) authority(s *policy.State, now func() time.Time) (*peer.A
 
 // RenewCertificate renews this node's certificate, for the same key, if that is due or the certificate was issued by a clock that
 // was ahead. Every node can do so, because the authority's key is in the state, sealed with the cluster key.
-func (member *Manager) RenewCertificate(ctx context.Context, now time.Time) error {
-	id, s := member.Port.Identity(), member.State()
-	if id == nil || id.NodeID != member.ID.Get() || s.Cluster.CAKey == nil || !s.Members.Has(id.NodeID) {
+func (m *Manager) RenewCertificate(ctx context.Context, now time.Time) error {
+	id, s := m.Port.Identity(), m.State()
+	if id == nil || id.NodeID != m.ID.Get() || s.Cluster.CAKey == nil || !s.Members.Has(id.NodeID) {
 		return nil
 	}
 	left := id.Expires().Sub(now)
@@ -34,23 +34,23 @@ func (member *Manager) RenewCertificate(ctx context.Context, now time.Time) erro
 	if left > RenewWhenLeft && !ahead {
 		return nil
 	}
-	checked, err := member.CheckClock(ctx)
+	checked, err := m.CheckClock(ctx)
 	if err != nil {
 		return err
 	}
 	if !checked && left > 0 && !ahead { // peers may refuse an invalid certificate, so that cannot wait for a check
 		return fmt.Errorf("cannot check this node's clock because no other node responds; the certificate is valid until %s", id.Expires().UTC().Format(time.DateOnly))
 	}
-	authority, err := member.authority(s, func() time.Time { return now })
+	authority, err := m.authority(s, func() time.Time { return now })
 	if err != nil {
 		return err
 	}
-	next, err := member.Dir.RenewCertificate(id.NodeID, func(csr []byte) ([]byte, error) { return authority.Issue(csr, id.NodeID) })
+	next, err := m.Dir.RenewCertificate(id.NodeID, func(csr []byte) ([]byte, error) { return authority.Issue(csr, id.NodeID) })
 	if err != nil {
 		return err
 	}
-	member.Port.SetIdentity(next)
-	member.Log.Info("this node has renewed its cluster certificate", "expires", next.Expires())
+	m.Port.SetIdentity(next)
+	m.Log.Info("this node has renewed its cluster certificate", "expires", next.Expires())
 	return nil
 }
 
@@ -76,10 +76,10 @@ const maxClockError = time.Hour
 
 // CheckClock compares this node's clock with the others', and returns an error if most of those that answer contradict
 // it. checked is false if none answers, unless this is the only node.
-func (member *Manager) CheckClock(ctx context.Context) (checked bool, err error) {
-	others := member.OtherNodes()
+func (m *Manager) CheckClock(ctx context.Context) (checked bool, err error) {
+	others := m.OtherNodes()
 	var off []time.Duration
-	for _, r := range rpc.Broadcast[rpc.StatusReply](ctx, member.Peers, others, time.Second, "status", struct{}{}, nil) {
+	for _, r := range rpc.Broadcast[rpc.StatusReply](ctx, m.Peers, others, time.Second, "status", struct{}{}, nil) {
 		if !r.Value.At.IsZero() {
 			off = append(off, time.Duration(rpc.ClockDifference(r.SentAt, r.ReceivedAt.Sub(r.SentAt), r.Value.At).Difference).Abs())
 		}
@@ -89,7 +89,7 @@ func (member *Manager) CheckClock(ctx context.Context) (checked bool, err error)
 	}
 	slices.Sort(off)
 	if by := off[(len(off)-1)/2]; by > maxClockError {
-		return true, policy.Errorf(policy.Conflict, "the clock of %s is off by %s compared with most reachable nodes; check NTP", member.Config.Node, policy.Duration(by).Brief())
+		return true, policy.Errorf(policy.Conflict, "the clock of %s is off by %s compared with most reachable nodes; check NTP", m.Config.Node, policy.Duration(by).Brief())
 	}
 	return true, nil
 }

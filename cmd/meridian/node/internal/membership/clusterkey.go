@@ -14,9 +14,9 @@ import (
 const callKey = "key"
 
 // serveClusterKey registers the call by which other nodes recover the cluster key, which they received when they joined.
-func (member *Manager) serveClusterKey() {
-	member.Port.Handle(callKey, func(context.Context, string, []byte) ([]byte, error) {
-		if key := member.Dir.Key(); member.isClusterKey(key) {
+func (m *Manager) serveClusterKey() {
+	m.Port.Handle(callKey, func(context.Context, string, []byte) ([]byte, error) {
+		if key := m.Dir.Key(); m.isClusterKey(key) {
 			return key, nil
 		}
 		return nil, policy.Errorf(policy.Unavailable, "this node does not have the cluster's key either")
@@ -24,8 +24,8 @@ func (member *Manager) serveClusterKey() {
 }
 
 // isClusterKey reports whether key is the cluster key, by unsealing the authority's key with it.
-func (member *Manager) isClusterKey(key []byte) bool {
-	_, err := datadir.WithKey(key).Unseal(datadir.AuthorityKeyName, member.State().Cluster.CAKey)
+func (m *Manager) isClusterKey(key []byte) bool {
+	_, err := datadir.WithKey(key).Unseal(datadir.AuthorityKeyName, m.State().Cluster.CAKey)
 	return err == nil
 }
 

@@ -26,8 +26,8 @@ const (
 )
 
 // StateHashAt returns this node's state hash at a position, or nil if it no longer has that hash or has not got there yet.
-func (member *Manager) StateHashAt(at policy.Position) *rpc.StateHash {
-	store := member.store.Load()
+func (m *Manager) StateHashAt(at policy.Position) *rpc.StateHash {
+	store := m.store.Load()
 	if store == nil || at.Index == 0 {
 		return nil
 	}
@@ -97,12 +97,12 @@ func (c *corruptionChecker) nextAction(by int, leader, self string, now time.Tim
 }
 
 // RunHashChecks compares this node's state hash with those of the other nodes until ctx is done, and reacts if it has diverged.
-func (member *Manager) RunHashChecks(ctx context.Context) error {
+func (m *Manager) RunHashChecks(ctx context.Context) error {
 	var a corruptionChecker
 	buildID() // reads the whole executable, which is too slow for the first status request
 	return timing.Every(ctx, hashCheckInterval, func() {
-		store := member.store.Load()
-		if store == nil || store.Held() || member.IsRemoved() {
+		store := m.store.Load()
+		if store == nil || store.Held() || m.IsRemoved() {
 			a.mismatches = 0
 			return
 		}
@@ -116,28 +116,28 @@ func (member *Manager) RunHashChecks(ctx context.Context) error {
 				voters = append(voters, server.ID)
 			}
 		}
-		mine := member.StateHashAt(sum.At)
-		if mine == nil || !slices.Contains(voters, member.ID.Get()) {
+		mine := m.StateHashAt(sum.At)
+		if mine == nil || !slices.Contains(voters, m.ID.Get()) {
 			a.mismatches = 0
 			return
 		}
 		results := map[string]rpc.StateHash{}
-		for _, r := range rpc.Broadcast[rpc.StatusReply](ctx, member.Peers, member.OtherNodes(), time.Second, "status", rpc.StatusRequest{Sum: sum.At}, nil) {
+		for _, r := range rpc.Broadcast[rpc.StatusReply](ctx, m.Peers, m.OtherNodes(), time.Second, "status", rpc.StatusRequest{Sum: sum.At}, nil) {
 			if r.Value.Sum != nil && r.Value.ID == r.ID {
 				results[r.ID] = *r.Value.Sum
 			}
 		}
 		by, leader := findOpposingMajority(*mine, voters, results)
-		switch what := a.nextAction(by, leader, member.ID.Get(), time.Now()); what {
+		switch what := a.nextAction(by, leader, m.ID.Get(), time.Now()); what {
 		case actionTransferLeader:
-			member.Log.Error("this leader's state differs from the majority's; transferring leadership", "index", sum.At.Index, "voters", by)
+			m.Log.Error("this leader's state differs from the majority's; transferring leadership", "index", sum.At.Index, "voters", by)
 			store.Yield()
 		case actionRejoin:
-			member.diverged.Store(true)
-			member.Rejoin(fmt.Sprintf("its state at index %d differs from that of %d of %d voters", sum.At.Index, by, len(voters)))
+			m.diverged.Store(true)
+			m.Rejoin(fmt.Sprintf("its state at index %d differs from that of %d of %d voters", sum.At.Index, by, len(voters)))
 		case actionAlarm:
 			if a.mismatches == mismatchesBeforeAction {
-				member.Log.Error("this node's state differs from the majority's and cannot be repaired automatically; "+member.replacementAdvice(), "index", sum.At.Index, "voters", by)
+				m.Log.Error("this node's state differs from the majority's and cannot be repaired automatically; "+m.replacementAdvice(), "index", sum.At.Index, "voters", by)
 			}
 		}
 	})

@@ -39,11 +39,11 @@ func (d *peerDiscovery) foundAddress(id string) string {
 }
 
 // AddressOf returns the address at which to reach a member that the state or Raft lists at addr.
-func (member *Manager) AddressOf(id, addr string) string {
-	if to := member.discovery.foundAddress(id); to != "" {
+func (m *Manager) AddressOf(id, addr string) string {
+	if to := m.discovery.foundAddress(id); to != "" {
 		return to
 	}
-	return recordedAddress(member.State(), id, addr)
+	return recordedAddress(m.State(), id, addr)
 }
 
 // recordedAddress returns addr, Raft's address for a member, unless the state gives that to another member, in which case it
@@ -95,17 +95,17 @@ func (d *peerDiscovery) addAlarms(a *policy.Amiss) {
 
 // RunDiscovery polls the cluster.join addresses until ctx is done, to find members that have moved and to detect a split
 // cluster.
-func (member *Manager) RunDiscovery(ctx context.Context) error {
+func (m *Manager) RunDiscovery(ctx context.Context) error {
 	count := 0
 	return timing.Every(ctx, discoveryInterval, func() {
-		store := member.store.Load()
-		if store == nil || member.IsRemoved() {
+		store := m.store.Load()
+		if store == nil || m.IsRemoved() {
 			return
 		}
 		count++
-		hasLeader := member.Leaders.Leaderless() == 0
+		hasLeader := m.Leaders.Leaderless() == 0
 		if hasLeader {
-			member.discovery.forgetRecorded(member.State(), store.Status().Servers)
+			m.discovery.forgetRecorded(m.State(), store.Status().Servers)
 		}
 		if hasLeader && count%pollsWithLeader != 0 {
 			return
@@ -114,17 +114,17 @@ func (member *Manager) RunDiscovery(ctx context.Context) error {
 		defer cancel()
 		rival := map[string]bool{}
 		var requests sync.WaitGroup
-		for _, addr := range member.Config.Cluster.Join {
-			requests.Go(func() { member.pollAddress(limit, addr, hasLeader, rival) })
+		for _, addr := range m.Config.Cluster.Join {
+			requests.Go(func() { m.pollAddress(limit, addr, hasLeader, rival) })
 		}
 		requests.Wait()
 		if !hasLeader {
-			_ = member.announce(limit) // tell them this node's address; the periodic announcement logs errors
+			_ = m.announce(limit) // tell them this node's address; the periodic announcement logs errors
 			return
 		}
-		member.discovery.mu.Lock()
-		member.discovery.rival = rival
-		member.discovery.mu.Unlock()
+		m.discovery.mu.Lock()
+		m.discovery.rival = rival
+		m.discovery.mu.Unlock()
 	})
 }
 
@@ -157,4 +157,4 @@ func (m *Manager) pollAddress(ctx context.Context, addr string, hasLeader bool, 
 }
 
 // AddSplitAlarms raises an alarm for each node that belongs to a diverged copy of this cluster.
-func (member *Manager) AddSplitAlarms(a *policy.Amiss) { member.discovery.addAlarms(a) }
+func (m *Manager) AddSplitAlarms(a *policy.Amiss) { m.discovery.addAlarms(a) }

@@ -14,41 +14,41 @@ import (
 
 // obtainIdentity blocks until the node has an identity: its stored one, that of a new cluster, or one obtained by joining.
 // bootstrap is the first change of a new cluster, and joined reports that the ID is new to an existing one.
-func (member *Manager) obtainIdentity(ctx context.Context) (bootstrap *change.Change, joined bool, err error) {
-	id, votes := member.Dir.ReadID(datadir.ServerIDFile), raftstore.Remembers(member.Dir.Path(datadir.RaftDir))
-	identity, damage := member.loadIdentity(id)
+func (m *Manager) obtainIdentity(ctx context.Context) (bootstrap *change.Change, joined bool, err error) {
+	id, votes := m.Dir.ReadID(datadir.ServerIDFile), raftstore.Remembers(m.Dir.Path(datadir.RaftDir))
+	identity, damage := m.loadIdentity(id)
 	if identity != nil && votes {
-		member.useIdentity(identity)
-		member.repairIDFiles(identity.NodeID)
+		m.useIdentity(identity)
+		m.repairIDFiles(identity.NodeID)
 		return nil, false, nil
 	}
-	fresh := !votes && identity == nil && damage == nil && member.State().Index == 0 && member.Dir.Key() == nil
+	fresh := !votes && identity == nil && damage == nil && m.State().Index == 0 && m.Dir.Key() == nil
 	if fresh {
-		if err := member.Port.DeclareVacant(); err != nil {
+		if err := m.Port.DeclareVacant(); err != nil {
 			return nil, false, err
 		}
 	}
-	if member.Config.Cluster.Bootstrap && fresh {
-		if wanted, err := member.shouldJoinExisting(ctx); err != nil {
+	if m.Config.Cluster.Bootstrap && fresh {
+		if wanted, err := m.shouldJoinExisting(ctx); err != nil {
 			return nil, false, err
 		} else if !wanted {
-			bootstrap, err = member.bootstrapCluster()
+			bootstrap, err = m.bootstrapCluster()
 			return bootstrap, false, err
 		}
 	}
 	if !fresh {
-		member.reportLostIdentity(identity, votes, damage)
+		m.reportLostIdentity(identity, votes, damage)
 	}
 	if votes { // keep the ID, and get only a new certificate
-		return nil, false, member.joinCluster(ctx, id)
+		return nil, false, m.joinCluster(ctx, id)
 	}
-	return nil, true, member.joinCluster(ctx, "")
+	return nil, true, m.joinCluster(ctx, "")
 }
 
 // useIdentity starts using an identity.
-func (member *Manager) useIdentity(id *peer.Identity) {
-	member.ID.Set(id.NodeID)
-	member.Port.SetIdentity(id)
+func (m *Manager) useIdentity(id *peer.Identity) {
+	m.ID.Set(id.NodeID)
+	m.Port.SetIdentity(id)
 }
 
 // loadIdentity loads the node's identity, or returns nil if it has none. If the certificate is damaged, the node issues
@@ -94,65 +94,65 @@ func (m *Manager) loadIdentity(id string) (*peer.Identity, error) {
 
 // repairIDFiles rewrites the files that hold this node's ID if they are damaged. The rest of Raft's directory must be
 // intact.
-func (member *Manager) repairIDFiles(id string) {
+func (m *Manager) repairIDFiles(id string) {
 	for _, name := range []string{datadir.ServerIDFile, datadir.NodeIDFile} {
-		if member.Dir.ReadID(name) == id {
+		if m.Dir.ReadID(name) == id {
 			continue
 		}
-		member.Log.Warn("this node's id file was damaged; using the id in its certificate", "file", member.Dir.Path(name), "id", id)
-		if err := member.Dir.ReplaceDamaged(name, []byte(id)); err != nil {
-			member.Log.Error("could not write the id file; retrying at the next start", "error", err)
+		m.Log.Warn("this node's id file was damaged; using the id in its certificate", "file", m.Dir.Path(name), "id", id)
+		if err := m.Dir.ReplaceDamaged(name, []byte(id)); err != nil {
+			m.Log.Error("could not write the id file; retrying at the next start", "error", err)
 		}
 	}
 }
 
 // previousID returns the ID that this node had before it lost Raft's directory, or "".
-func (member *Manager) previousID() string {
-	if id := member.Port.Identity(); id != nil {
+func (m *Manager) previousID() string {
+	if id := m.Port.Identity(); id != nil {
 		return id.NodeID
 	}
-	return member.Dir.ReadID(datadir.NodeIDFile)
+	return m.Dir.ReadID(datadir.NodeIDFile)
 }
 
 // reportLostIdentity logs that the Raft log or the cluster certificate is unusable, and how to recover. The node keeps serving its
 // last state.
-func (member *Manager) reportLostIdentity(identity *peer.Identity, votes bool, damage error) {
-	text := fmt.Sprintf("the Raft log (%s) and this node's voting record are gone, so its id cannot be reused", member.Dir.Path(datadir.RaftDir))
+func (m *Manager) reportLostIdentity(identity *peer.Identity, votes bool, damage error) {
+	text := fmt.Sprintf("the Raft log (%s) and this node's voting record are gone, so its id cannot be reused", m.Dir.Path(datadir.RaftDir))
 	if votes {
-		text = fmt.Sprintf("the key or certificate of the cluster port (%s) cannot be used", member.Dir.Path(datadir.TlsDir))
+		text = fmt.Sprintf("the key or certificate of the cluster port (%s) cannot be used", m.Dir.Path(datadir.TlsDir))
 		if damage != nil {
 			text += fmt.Sprintf(" (%v)", damage)
 		}
 	}
 	if identity != nil {
-		member.useIdentity(identity) // keep the old identity until there is a new one, so that its reports count
+		m.useIdentity(identity) // keep the old identity until there is a new one, so that its reports count
 	}
 	switch {
-	case len(member.OtherNodes())+len(member.Config.Cluster.Join) == 0:
+	case len(m.OtherNodes())+len(m.Config.Cluster.Join) == 0:
 		text += "; it knows no other node of its cluster; " + recoverAdvice
 	case identity != nil:
 		text += "; it will use its certificate to rejoin with a new id once it reaches another node"
-	case member.Token == "":
-		text += "; " + member.replacementAdvice()
+	case m.Token == "":
+		text += "; " + m.replacementAdvice()
 	}
-	member.problemText.Store(&text)
-	member.Log.Error(text)
+	m.problemText.Store(&text)
+	m.Log.Error(text)
 }
 
 // handleLostLog handles the loss of Raft's data: the node rejoins under a new ID if it knows any other node.
-func (member *Manager) handleLostLog(why error) {
-	if len(member.OtherNodes())+len(member.Config.Cluster.Join) > 0 { // its list of members may be lost too
-		member.Rejoin(why.Error())
+func (m *Manager) handleLostLog(why error) {
+	if len(m.OtherNodes())+len(m.Config.Cluster.Join) > 0 { // its list of members may be lost too
+		m.Rejoin(why.Error())
 		return
 	}
 	text := recoverAdvice
-	member.problemText.Store(&text)
+	m.problemText.Store(&text)
 }
 
 // recoverAdvice is the remedy for a node that cannot run Raft and knows no other node.
 const recoverAdvice = "to rebuild a cluster from its data, stop it, run meridian recover --config node.yaml, and start it again"
 
 // replacementAdvice returns instructions for replacing this node with an empty one on the same machine.
-func (member *Manager) replacementAdvice() string {
-	return fmt.Sprintf("to replace this node, stop it, move %s away, and start it with cluster.join and a token in MERIDIAN_TOKEN (meridian token create %s --role node)", member.Config.DataDir, member.Config.Node)
+func (m *Manager) replacementAdvice() string {
+	return fmt.Sprintf("to replace this node, stop it, move %s away, and start it with cluster.join and a token in MERIDIAN_TOKEN (meridian token create %s --role node)", m.Config.DataDir, m.Config.Node)
 }

@@ -127,23 +127,23 @@ func (m *Manager) joinAt(ctx context.Context, addr, id string) error {
 
 // requestJoin asks the node at addr to admit this one. It authenticates with the node's certificate if it has one, and
 // otherwise with its token.
-func (member *Manager) requestJoin(ctx context.Context, addr string, r peer.JoinRequest) (peer.JoinReply, error) {
-	was := member.Port.Identity()
+func (m *Manager) requestJoin(ctx context.Context, addr string, r peer.JoinRequest) (peer.JoinReply, error) {
+	was := m.Port.Identity()
 	if was != nil {
-		reply, err := member.Port.Rejoin(ctx, addr, r)
+		reply, err := m.Port.Rejoin(ctx, addr, r)
 		switch {
 		case err == nil || ctx.Err() != nil:
 			return reply, err
-		case member.Token != "":
-			member.Log.Info("could not rejoin with this node's certificate; trying its token", "at", addr, "error", err)
+		case m.Token != "":
+			m.Log.Info("could not rejoin with this node's certificate; trying its token", "at", addr, "error", err)
 		case policy.KindOf(err) == policy.NotFound:
 			return reply, policy.Errorf(policy.NotFound, "it is starting, or runs an older version that needs a token to rejoin: upgrade it, or start this node with MERIDIAN_TOKEN")
 		default:
-			member.CheckRemoved(err, addr)
+			m.CheckRemoved(err, addr)
 			return reply, err
 		}
 	}
-	return peer.Join(ctx, addr, member.Token, r)
+	return peer.Join(ctx, addr, m.Token, r)
 }
 
 // LabelConflictTimeout is how long a joining member keeps trying when its label is in use. The holder may be its own previous process,
@@ -151,8 +151,8 @@ func (member *Manager) requestJoin(ctx context.Context, addr string, r peer.Join
 const LabelConflictTimeout = 30 * time.Second
 
 // ShouldStopJoining reports whether the node should stop trying to join. A node that has a state to serve never stops.
-func (member *Manager) ShouldStopJoining(err error, began time.Time) bool {
-	return member.State().Index == 0 && JoinFailedPermanently(err, began)
+func (m *Manager) ShouldStopJoining(err error, began time.Time) bool {
+	return m.State().Index == 0 && JoinFailedPermanently(err, began)
 }
 
 // JoinFailedPermanently reports whether a join error is permanent, given when the attempts began.

@@ -10,9 +10,9 @@ import (
 )
 
 // RefreshLeader passes Raft's current leader to the leader tracker.
-func (member *Manager) RefreshLeader() {
-	if store := member.store.Load(); store != nil {
-		member.Leaders.Update(store.Status())
+func (m *Manager) RefreshLeader() {
+	if store := m.store.Load(); store != nil {
+		m.Leaders.Update(store.Status())
 	}
 }
 

@@ -96,28 +96,28 @@ func New(cfg Deps) *Manager {
 }
 
 // RaftStore returns the Raft store, or nil while Raft is not running.
-func (member *Manager) RaftStore() *raftstore.Store { return member.store.Load() }
+func (m *Manager) RaftStore() *raftstore.Store { return m.store.Load() }
 
 // Remedy returns the recorded explanation of why the node is not taking part, if there is one.
-func (member *Manager) Remedy() (text string, ok bool) {
-	if p := member.problemText.Load(); p != nil {
+func (m *Manager) Remedy() (text string, ok bool) {
+	if p := m.problemText.Load(); p != nil {
 		return *p, true
 	}
 	return "", false
 }
 
 // Problem returns the reason that Raft is not running on this node.
-func (member *Manager) Problem() string {
-	if p := member.problemText.Load(); p != nil {
+func (m *Manager) Problem() string {
+	if p := m.problemText.Load(); p != nil {
 		return *p
 	}
 	return "it is still starting; try again"
 }
 
 // CatchingUp reports whether the node is not following the log, because it is starting, behind or removed.
-func (member *Manager) CatchingUp() bool {
-	store := member.store.Load()
-	return store == nil || store.Held() || member.IsRemoved()
+func (m *Manager) CatchingUp() bool {
+	store := m.store.Load()
+	return store == nil || store.Held() || m.IsRemoved()
 }
 
 // storeStartTimeout is how long a write waits for Raft to start.
@@ -125,101 +125,101 @@ const storeStartTimeout = 10 * time.Second
 
 // AwaitStore returns the Raft store, waiting for it to start, or nil if it is not running. A restarted node is ready as
 // soon as it serves its journal, which can be before Raft has opened its files.
-func (member *Manager) AwaitStore(ctx context.Context) *raftstore.Store {
+func (m *Manager) AwaitStore(ctx context.Context) *raftstore.Store {
 	ctx, cancel := context.WithTimeout(ctx, storeStartTimeout)
 	defer cancel()
-	for member.store.Load() == nil && member.problemText.Load() == nil && ctx.Err() == nil {
+	for m.store.Load() == nil && m.problemText.Load() == nil && ctx.Err() == nil {
 		select {
 		case <-ctx.Done():
 		case <-time.After(progressPoll):
 		}
 	}
-	return member.store.Load()
+	return m.store.Load()
 }
 
 // Run makes this node a member of its cluster and runs Raft, rejoining when necessary, until ctx is done or the
 // node is removed.
-func (member *Manager) Run(ctx context.Context) error {
+func (m *Manager) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go func() {
 		select {
-		case <-member.removed:
+		case <-m.removed:
 			cancel()
 		case <-ctx.Done():
 		}
 	}()
 	err := errRejoin
-	for errors.Is(err, errRejoin) && !member.IsRemoved() {
-		err = member.runStore(ctx)
+	for errors.Is(err, errRejoin) && !m.IsRemoved() {
+		err = m.runStore(ctx)
 	}
-	if member.IsRemoved() {
-		member.OnRemoved()
+	if m.IsRemoved() {
+		m.OnRemoved()
 		return nil
 	}
 	return err
 }
 
 // runStore runs Raft under one member ID. It returns errRejoin if the node must rejoin under another.
-func (member *Manager) runStore(outer context.Context) error {
+func (m *Manager) runStore(outer context.Context) error {
 	ctx, cancel := context.WithCancel(outer)
 	defer cancel()
-	bootstrap, joined, err := member.obtainIdentity(ctx)
+	bootstrap, joined, err := m.obtainIdentity(ctx)
 	if err != nil {
 		if ctx.Err() != nil {
 			return nil
 		}
 		return err
 	}
-	initial := member.State()
-	if initial.Index == 0 || member.Publisher.IsCorrupt() {
+	initial := m.State()
+	if initial.Index == 0 || m.Publisher.IsCorrupt() {
 		initial = nil
 	}
 	registry := prometheus.NewRegistry()
 	store, err := raftstore.Open(raftstore.Config{
-		Dir: member.Dir.Path(datadir.RaftDir), ServerID: member.ID.Get(), LocalAddr: member.Config.Cluster.Advertise,
-		Streams: member.Port.Streams(), Calls: member.Port, Logger: member.Log, Registry: registry,
-		Bootstrap: bootstrap, Initial: initial, Joined: joined, Hold: bootstrap == nil, Multiplier: member.Config.Cluster.RaftMultiplier,
+		Dir: m.Dir.Path(datadir.RaftDir), ServerID: m.ID.Get(), LocalAddr: m.Config.Cluster.Advertise,
+		Streams: m.Port.Streams(), Calls: m.Port, Logger: m.Log, Registry: registry,
+		Bootstrap: bootstrap, Initial: initial, Joined: joined, Hold: bootstrap == nil, Multiplier: m.Config.Cluster.RaftMultiplier,
 		OnCommit: func(c raftstore.Commit) {
-			member.Journal.Append(c.Index, c.Data, c.State)
-			member.OnCommit(c.State)
+			m.Journal.Append(c.Index, c.Data, c.State)
+			m.OnCommit(c.State)
 		},
-		OnRestore: member.Journal.Replace,
-		OnLost:    member.handleLostLog,
-		Where:     member.AddressOf,
+		OnRestore: m.Journal.Replace,
+		OnLost:    m.handleLostLog,
+		Where:     m.AddressOf,
 	})
 	if err != nil {
 		return err
 	}
-	if err := member.Registry.Register(registry); err != nil {
+	if err := m.Registry.Register(registry); err != nil {
 		return err
 	}
-	defer member.Registry.Unregister(registry)
+	defer m.Registry.Unregister(registry)
 	select {
-	case <-member.rejoinReason: // drop a request that concerned the previous ID
+	case <-m.rejoinReason: // drop a request that concerned the previous ID
 	default:
 	}
-	member.store.Store(store)
+	m.store.Store(store)
 	done := make(chan error, 1)
 	go func() { done <- store.Run(ctx) }()
 	hasLeader := make(chan error, 1)
-	go func() { hasLeader <- store.Lead(ctx, func(ctx context.Context, _ uint64) { member.Lead(ctx, store) }) }()
+	go func() { hasLeader <- store.Lead(ctx, func(ctx context.Context, _ uint64) { m.Lead(ctx, store) }) }()
 	var background sync.WaitGroup
 	defer background.Wait()
 	defer cancel()
-	background.Go(func() { member.recoverClusterKey(ctx) })
+	background.Go(func() { m.recoverClusterKey(ctx) })
 	changed := store.Watch(ctx)
 	serving := false
 	for {
 		held := store.Held()
-		member.OnState(store.State())
+		m.OnState(store.State())
 		if !held {
-			member.Publisher.Release()
+			m.Publisher.Release()
 		}
 		if !serving && store.State().Cluster.ID != "" { // until then there is no cluster to join, and no token
-			member.Port.ServeJoin(member.handleJoin, member.joinKeys)
-			member.Port.ServeRejoin(member.HandleRejoin)
-			member.serveClusterKey()
+			m.Port.ServeJoin(m.handleJoin, m.joinKeys)
+			m.Port.ServeRejoin(m.HandleRejoin)
+			m.serveClusterKey()
 			serving = true
 		}
 		select {
@@ -227,18 +227,18 @@ func (member *Manager) runStore(outer context.Context) error {
 		case err := <-done:
 			cancel()
 			return errors.Join(err, <-hasLeader)
-		case why := <-member.rejoinReason:
+		case why := <-m.rejoinReason:
 			cancel()
 			if err := errors.Join(<-done, <-hasLeader); err != nil {
-				member.Log.Error("stopping Raft", "error", err)
+				m.Log.Error("stopping Raft", "error", err)
 			}
-			return member.abandonID(outer, why)
+			return m.abandonID(outer, why)
 		}
 	}
 }
 
 // ownRecord returns this node's member record, as its configuration describes it.
-func (member *Manager) ownRecord() policy.Member { return MemberRecord(member.Config, member.ID.Get()) }
+func (m *Manager) ownRecord() policy.Member { return MemberRecord(m.Config, m.ID.Get()) }
 
 // MemberRecord returns the member record of a node with the given configuration and ID.
 func MemberRecord(c nodeconfig.Config, id string) policy.Member {

@@ -19,30 +19,30 @@ var errRejoin = errors.New("this node has given up its id")
 // Rejoin makes the running node give up its ID and join under a new one, authenticated by its certificate. It keeps
 // serving its current state until it has caught up. It gives up its vote first, so the other nodes must have a majority
 // without it.
-func (member *Manager) Rejoin(why string) {
+func (m *Manager) Rejoin(why string) {
 	select {
-	case member.rejoinReason <- why:
+	case m.rejoinReason <- why:
 	default: // already requested
 	}
 }
 
 // abandonID moves the old ID's Raft data aside, and discards the state if it has diverged. Raft must have stopped.
-func (member *Manager) abandonID(ctx context.Context, why string) error {
-	member.Port.ServeJoin(nil, nil)
-	member.Port.ServeRejoin(nil)
-	member.store.Store(nil)
-	member.Leaders.forget()
-	if member.diverged.Swap(false) {
-		member.Publisher.MarkCorrupt()
-		member.Journal.Forget()
+func (m *Manager) abandonID(ctx context.Context, why string) error {
+	m.Port.ServeJoin(nil, nil)
+	m.Port.ServeRejoin(nil)
+	m.store.Store(nil)
+	m.Leaders.forget()
+	if m.diverged.Swap(false) {
+		m.Publisher.MarkCorrupt()
+		m.Journal.Forget()
 	}
-	member.Log.Warn("this node is rejoining the cluster with a new id", "id", member.ID.Get(), "why", why)
+	m.Log.Warn("this node is rejoining the cluster with a new id", "id", m.ID.Get(), "why", why)
 	for {
-		err := member.Dir.SetAside(datadir.RaftDir, datadir.AsideSuffix)
+		err := m.Dir.SetAside(datadir.RaftDir, datadir.AsideSuffix)
 		if err == nil {
 			return errRejoin
 		}
-		member.Log.Error("could not move Raft's directory aside; retrying", "error", err)
+		m.Log.Error("could not move Raft's directory aside; retrying", "error", err)
 		select {
 		case <-ctx.Done():
 			return nil
@@ -76,17 +76,17 @@ func (m *Manager) HandleRejoin(ctx context.Context, from string, r peer.JoinRequ
 }
 
 // demoteVoter removes a member from Raft, and relabels it as being replaced by the ID next.
-func (member *Manager) demoteVoter(ctx context.Context, was policy.Member, next string) error {
-	store := member.store.Load()
+func (m *Manager) demoteVoter(ctx context.Context, was policy.Member, next string) error {
+	store := m.store.Load()
 	if store == nil {
 		return policy.Errorf(policy.Unavailable, "this node cannot accept joins right now")
 	}
 	if err := store.Remove(ctx, was.ID); err != nil {
 		return err
 	}
-	member.Log.Warn("a node is rejoining with a new id", "member", was.Node, "old", was.ID, "new", next)
+	m.Log.Warn("a node is rejoining with a new id", "member", was.Node, "old", was.ID, "new", next)
 	was.Node, was.Voter = replacedLabelPrefix+next, false
-	_, err := store.Propose(ctx, change.Change{Actor: "node/" + member.Config.Node, Body: change.PutMember{Member: was}})
+	_, err := store.Propose(ctx, change.Change{Actor: "node/" + m.Config.Node, Body: change.PutMember{Member: was}})
 	return err
 }
 

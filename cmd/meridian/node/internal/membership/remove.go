@@ -59,59 +59,59 @@ func (m *Manager) ForceRemove(ctx context.Context, member policy.Member, c chang
 }
 
 // ReportedRecently reports whether a member has sent a report recently.
-func (member *Manager) ReportedRecently(id string) bool {
-	age, ok := member.Reports.Ages()[id]
+func (m *Manager) ReportedRecently(id string) bool {
+	age, ok := m.Reports.Ages()[id]
 	return ok && age <= 2*health.DefaultFreshFor
 }
 
 // mayBeRunning reports whether a member has reported recently, or this node has not been up long enough to tell.
-func (member *Manager) mayBeRunning(id string) bool {
-	return member.ReportedRecently(id) || member.Reports.Silence(id) == 0
+func (m *Manager) mayBeRunning(id string) bool {
+	return m.ReportedRecently(id) || m.Reports.Silence(id) == 0
 }
 
 // CheckRemoved inspects the error of a call to the node at the address by. If this node was removed from the cluster, it
 // gets no more updates, so it stops serving permanently. If the cluster was recovered without it, it rejoins.
-func (member *Manager) CheckRemoved(err error, by string) {
-	id := member.ID.Get()
+func (m *Manager) CheckRemoved(err error, by string) {
+	id := m.ID.Get()
 	if peer.LeftBehind(err, id) {
-		member.recoveredPeer.Store(&by)
-		member.Rejoin("the node at " + by + " reports that the cluster was recovered without it")
+		m.recoveredPeer.Store(&by)
+		m.Rejoin("the node at " + by + " reports that the cluster was recovered without it")
 		return
 	}
-	if err == nil || member.joining.Load() || !peer.Removed(err, id) || member.IsRemoved() {
+	if err == nil || m.joining.Load() || !peer.Removed(err, id) || m.IsRemoved() {
 		return
 	}
-	member.recordRemovalOnce.Do(func() { // several peers may report it at once
-		if err := member.Dir.Write(datadir.RemovedFile, []byte(id)); err != nil {
-			member.Log.Error("could not record this node's removal; after a restart, it must learn of it from another node", "error", err)
+	m.recordRemovalOnce.Do(func() { // several peers may report it at once
+		if err := m.Dir.Write(datadir.RemovedFile, []byte(id)); err != nil {
+			m.Log.Error("could not record this node's removal; after a restart, it must learn of it from another node", "error", err)
 		}
-		member.Log.Error("another node reports that this node was removed from the cluster", "said by", by)
-		member.Withdraw()
+		m.Log.Error("another node reports that this node was removed from the cluster", "said by", by)
+		m.Withdraw()
 	})
 }
 
 // RemovalRecorded reports whether an earlier run recorded this node's removal. A node that has a token and no Raft data
 // joins afresh instead.
-func (member *Manager) RemovalRecorded() bool {
-	_, err := os.Lstat(member.Dir.Path(datadir.RemovedFile))
-	return err == nil && (member.Token == "" || raftstore.Remembers(member.Dir.Path(datadir.RaftDir)))
+func (m *Manager) RemovalRecorded() bool {
+	_, err := os.Lstat(m.Dir.Path(datadir.RemovedFile))
+	return err == nil && (m.Token == "" || raftstore.Remembers(m.Dir.Path(datadir.RaftDir)))
 }
 
 // Withdraw stops this node from serving DNS and taking part in the cluster, for the rest of the process.
-func (member *Manager) Withdraw() {
-	member.withdrawOnce.Do(func() {
-		text := fmt.Sprintf("this node was removed from its cluster and no longer serves DNS. Shut it down or, to add it back, stop it, move %s away and start it with cluster.join and MERIDIAN_TOKEN", member.Config.DataDir)
-		member.problemText.Store(&text)
-		member.Log.Error(text)
-		close(member.removed)
-		member.Publisher.Stop()
+func (m *Manager) Withdraw() {
+	m.withdrawOnce.Do(func() {
+		text := fmt.Sprintf("this node was removed from its cluster and no longer serves DNS. Shut it down or, to add it back, stop it, move %s away and start it with cluster.join and MERIDIAN_TOKEN", m.Config.DataDir)
+		m.problemText.Store(&text)
+		m.Log.Error(text)
+		close(m.removed)
+		m.Publisher.Stop()
 	})
 }
 
 // IsRemoved reports whether this node was removed from the cluster.
-func (member *Manager) IsRemoved() bool {
+func (m *Manager) IsRemoved() bool {
 	select {
-	case <-member.removed:
+	case <-m.removed:
 		return true
 	default:
 		return false
