@@ -23,10 +23,10 @@ const firstInheritedFD = 3
 const predecessorEnv = "MERIDIAN_PREDECESSOR"
 
 // gracefulRestart returns the hooks with which SIGUSR2 replaces this process by the binary that is then on disk.
-func gracefulRestart() node.Succession {
+func gracefulRestart() node.GracefulRestart {
 	wanted := make(chan os.Signal, 1)
 	signal.Notify(wanted, syscall.SIGUSR2)
-	return node.Succession{Wanted: wanted, Start: startSuccessor}
+	return node.GracefulRestart{Wanted: wanted, Start: startSuccessor}
 }
 
 // startSuccessor starts the new process with this one's arguments and sockets, and returns a connection to it.

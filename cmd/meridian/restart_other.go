@@ -11,7 +11,7 @@ import (
 
 // Other systems have no graceful restart and no systemd: a node is stopped and started again.
 
-func gracefulRestart() node.Succession { return node.Succession{} }
+func gracefulRestart() node.GracefulRestart { return node.GracefulRestart{} }
 
 func inheritedFiles() (sockets []*os.File, predecessor io.ReadWriteCloser) { return nil, nil }
 
