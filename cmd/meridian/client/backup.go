@@ -16,6 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
 	"github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -143,34 +144,30 @@ func (c *apiClient) backupToFile(cmd *cobra.Command, params *api.CreateBackupPar
 	if err := checkBackupDestination(file); err != nil {
 		return h, 0, err
 	}
-	f, err := os.CreateTemp(filepath.Dir(file), "."+filepath.Base(file)+".*") // mode 0600
-	if err != nil {
+	created := false
+	err = atomicfile.Write(file, atomicfile.Options{Temp: "." + filepath.Base(file) + ".*", Unique: true}, func(f *os.File) (err error) {
+		created = true
+		ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM) // remove the temporary file on interrupt
+		defer stop()
+		if err = c.downloadBackup(ctx, cmd.ErrOrStderr(), params, f); err == nil {
+			err = f.Sync()
+		}
+		if err == nil {
+			numBytes, err = f.Seek(0, io.SeekCurrent)
+		}
+		if err == nil {
+			_, err = f.Seek(0, io.SeekStart)
+		}
+		if err == nil {
+			h, err = backup.Check(f)
+		}
+		return err
+	})
+	if !created {
 		if failed := new(fs.PathError); errors.As(err, &failed) { // hide the temporary file's name, which the user never chose
 			err = failed.Err
 		}
 		return h, 0, fmt.Errorf("cannot write to directory %s: %w", filepath.Dir(file), err)
-	}
-	defer func() {
-		if err = errors.Join(err, f.Close()); err == nil {
-			err = os.Rename(f.Name(), file)
-		}
-		if err != nil {
-			os.Remove(f.Name())
-		}
-	}()
-	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM) // remove the temporary file on interrupt
-	defer stop()
-	if err = c.downloadBackup(ctx, cmd.ErrOrStderr(), params, f); err == nil {
-		err = f.Sync()
-	}
-	if err == nil {
-		numBytes, err = f.Seek(0, io.SeekCurrent)
-	}
-	if err == nil {
-		_, err = f.Seek(0, io.SeekStart)
-	}
-	if err == nil {
-		h, err = backup.Check(f)
 	}
 	return h, numBytes, err
 }

@@ -14,6 +14,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
 )
 
 // apiContext is a saved context: a cluster's API addresses, its CA and the source of its token.
@@ -71,16 +73,7 @@ func (c contexts) write(file string) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return err
 	}
-	f, err := os.CreateTemp(filepath.Dir(file), ".config-*") // mode 0600
-	if err != nil {
-		return err
-	}
-	defer os.Remove(f.Name())
-	_, err = f.Write(text)
-	if err = errors.Join(err, f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), file)
+	return atomicfile.WriteBytes(file, atomicfile.Options{Temp: ".config-*", Unique: true}, text)
 }
 
 // find returns the named context, or an error that lists the available ones.

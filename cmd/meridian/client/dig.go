@@ -19,6 +19,7 @@ import (
 	"github.com/miekg/dns"
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/dnsclient"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -196,14 +197,7 @@ func dialableAddress(listen, cluster string) string {
 func (q *digQuery) exchange(ctx context.Context, msg *dns.Msg, a *digAnswer) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	network := "udp"
-	if q.tcp {
-		network = "tcp"
-	}
-	res, took, err := (&dns.Client{Net: network, Timeout: 2 * time.Second, UDPSize: 1232}).ExchangeContext(ctx, msg, a.Server)
-	if err == nil && res.Truncated && network == "udp" {
-		res, took, err = (&dns.Client{Net: "tcp", Timeout: 2 * time.Second}).ExchangeContext(ctx, msg, a.Server)
-	}
+	res, took, err := dnsclient.Client{Timeout: 2 * time.Second, TCPOnly: q.tcp}.Exchange(ctx, msg, a.Server)
 	a.Answers = []string{}
 	if err != nil {
 		a.Status, a.Error = "no answer", err.Error()

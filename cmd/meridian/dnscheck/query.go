@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/miekg/dns"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/dnsclient"
 )
 
 const queryTimeout = 3 * time.Second
@@ -16,12 +18,7 @@ const queryTimeout = 3 * time.Second
 func exchange(ctx context.Context, server, name string, typ uint16, checkingDisabled bool) (response *dns.Msg, err error) {
 	query := new(dns.Msg).SetQuestion(name, typ).SetEdns0(1232, true)
 	query.CheckingDisabled = checkingDisabled
-	for _, network := range []string{"udp", "tcp"} {
-		client := dns.Client{Net: network, Timeout: queryTimeout}
-		if response, _, err = client.ExchangeContext(ctx, query, server); err == nil && !response.Truncated {
-			break
-		}
-	}
+	response, _, err = dnsclient.Client{Timeout: queryTimeout, RetryLost: true}.Exchange(ctx, query, server)
 	if err != nil {
 		return nil, fmt.Errorf("%s did not answer %s %s: %w", server, name, dns.Type(typ), err)
 	}

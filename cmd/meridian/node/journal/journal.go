@@ -20,6 +20,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 )
@@ -189,7 +190,7 @@ func (j *Journal) flush() error {
 			j.file.Close()
 			j.file = nil
 		}
-		err = errors.Join(j.prune(0), j.syncDir()) // a power cut must not bring it back
+		err = errors.Join(j.prune(0), atomicfile.SyncDir(j.dir)) // a power cut must not bring it back
 	}
 	if err == nil && !rebase && j.file != nil {
 		err = j.appendToLog(queue)
@@ -235,41 +236,32 @@ func (j *Journal) startGeneration(s *policy.State) error {
 		j.file.Close()
 		j.file = nil
 	}
-	name := j.path("base", s.Index)
-	f, err := os.OpenFile(name+".new", os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	err = errors.Join(change.WriteState(f, s), f.Sync(), f.Close())
-	if err != nil {
-		os.Remove(name + ".new")
-		return err
-	}
-	log, err := os.OpenFile(j.path("log", s.Index), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	n, err := log.Write(appendEntry(nil, entry{index: s.Index}))
+	var log *os.File
+	var n int
+	err := atomicfile.Write(j.path("base", s.Index), atomicfile.Options{}, func(base *os.File) (err error) {
+		if err := errors.Join(change.WriteState(base, s), base.Sync()); err != nil {
+			return err
+		}
+		// The log must be on disk before the base gets its name.
+		if log, err = os.OpenFile(j.path("log", s.Index), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600); err != nil {
+			return err
+		}
+		if n, err = log.Write(appendEntry(nil, entry{index: s.Index})); err != nil {
+			return err
+		}
+		return log.Sync()
+	})
 	if err == nil {
-		err = log.Sync()
-	}
-	if err == nil {
-		err = errors.Join(os.Rename(name+".new", name), j.syncDir())
+		err = atomicfile.SyncDir(j.dir)
 	}
 	if err != nil {
-		log.Close()
+		if log != nil {
+			log.Close()
+		}
 		return err
 	}
 	j.file, j.written = log, int64(n)
 	return j.prune(keepGenerations)
-}
-
-func (j *Journal) syncDir() error {
-	d, err := os.Open(j.dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
 }
 
 // prune deletes all but the newest keep generations.

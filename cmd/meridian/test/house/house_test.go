@@ -61,6 +61,9 @@ var policyLeaves = []string{
 // policyModel is a regular expression for policy, its leaves and their internal helpers.
 var policyModel = "policy|policy/internal/.*|" + strings.Join(policyLeaves, "|")
 
+// component is the prefix of the node's components.
+const component = "cmd/meridian/node/internal/"
+
 // allowedImports lists, for each package, the packages of this module that it may
 // import directly; nil allows all of them. Every package needs a row.
 var allowedImports = map[string][]string{
@@ -118,8 +121,8 @@ var allowedImports = map[string][]string{
 	"web/webtest":               {"policy", "policy/change", "policy/drill", "policy/snapshot", "policy/document", "policy/zonefile", "policy/geo", "web", "dnsserver/sign"},
 	"cmd/meridian":              {"cmd/meridian/node", "cmd/meridian/client"},
 	"cmd/meridian/externaldns":  {"web/api", "policy", "policy/zonefile"},
-	"cmd/meridian/client":       {"cmd/meridian/migrate", "cmd/meridian/dnscheck", "cmd/meridian/externaldns", "web/api", "policy", "policy/backup", "policy/document", "policy/zonefile", "policy/geo", "policy/keyfile"},
-	"cmd/meridian/dnscheck":     {"policy", "policy/dnskey", "policy/zonefile"},
+	"cmd/meridian/client":       {"cmd/meridian/migrate", "cmd/meridian/dnscheck", "cmd/meridian/externaldns", "web/api", "policy", "policy/backup", "policy/document", "policy/zonefile", "policy/geo", "policy/keyfile", "cmd/meridian/internal/atomicfile", "cmd/meridian/internal/dnsclient"},
+	"cmd/meridian/dnscheck":     {"policy", "policy/dnskey", "policy/zonefile", "cmd/meridian/internal/dnsclient"},
 	"cmd/meridian/migrate":      {"policy", "policy/document", "policy/zonefile", "policy/geo"},
 	"cmd/meridian/node":         nil, // wires all the other packages together
 	"cmd/meridian/node/update":  {"policy", "policy/change", "policy/zonefile", "dnsserver", "dnsserver/tsig", "dnsserver/wire"},
@@ -127,12 +130,48 @@ var allowedImports = map[string][]string{
 	"cmd/meridian/node/notify":  {"policy", "policy/drill", "policy/health", "policy/safety", "policy/wording", "policy/rollover"},
 	"cmd/meridian/node/metrics": {"policy", "policy/snapshot", "policy/steer", "dnsserver"},
 	"cmd/meridian/node/dnstap":  {"policy", "policy/snapshot", "dnsserver", "dnsserver/wire"},
-	"cmd/meridian/node/journal": {"policy", "policy/change"},
+	"cmd/meridian/node/journal": {"policy", "policy/change", "cmd/meridian/internal/atomicfile"},
 	"cmd/meridian/node/history": {"policy"},
 	"cmd/meridian/node/cadence": {},
 
 	"cmd/meridian/node/crashloop": {},
 	"cmd/meridian/node/secondary": {"cmd/meridian/node/cadence", "policy", "policy/budget", "policy/change", "policy/zonefile", "dnsserver/tsig"},
+
+	"cmd/meridian/internal/atomicfile": {},
+	"cmd/meridian/internal/dnsclient":  {},
+
+	component + "agent":      {"policy", "probes", "raftstore/peer", "web", "cmd/meridian/node/crashloop", component + "alarms", component + "datadir", component + "find", component + "hostnames", component + "membership", component + "nodeconfig", component + "restart", component + "rpc", component + "timing", component + "vantage"},
+	component + "alarms":     {"policy", "policy/safety", "raftstore/peer", "cmd/meridian/node/crashloop", component + "rpc"},
+	component + "backups":    {"policy", "policy/backup", "policy/change", "cmd/meridian/internal/atomicfile", component + "datadir", component + "nodeconfig", component + "timing"},
+	component + "beacons":    {"policy", "policy/change", "policy/geo", component + "timing"},
+	component + "breakglass": {"policy", "policy/safety", component + "datadir"},
+	component + "cookies":    {"dnsserver", "policy", "policy/change", component + "datadir", component + "leader"},
+	component + "datadir":    {"policy", "raftstore", "raftstore/peer", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/journal", component + "find"},
+	component + "delegation": {"policy", "policy/rollover", "probes", component + "dnsquery", component + "find"},
+	component + "dnsquery":   {"policy", "policy/zonefile", "probes", "cmd/meridian/internal/dnsclient"},
+	component + "dnssec":     {"dnsserver/sign", "policy", "policy/change", "policy/rollover", "policy/zonefile", "probes", component + "datadir", component + "dnsquery", component + "find", component + "leader", component + "nodeconfig", component + "rpc", component + "timing"},
+	component + "drills":     {"policy", "policy/change", "policy/drill", "policy/snapshot", component + "leader", component + "timing"},
+	component + "events":     {"policy", "policy/impact", "policy/rollover", "policy/snapshot", "policy/wording", "cmd/meridian/node/notify", component + "alarms", component + "find"},
+	component + "evidence":   {"policy", "policy/health", "policy/snapshot", "probes", "raftstore/peer", "cmd/meridian/node/history", component + "find", component + "rpc", component + "vantage"},
+	component + "find":       {"policy"},
+	component + "hostnames":  {"policy", "policy/change", "policy/health", component + "dnsquery", component + "find", component + "leader", component + "rpc", component + "timing"},
+	component + "island":     {"policy", "policy/health", "policy/snapshot", "policy/steer", component + "find", component + "vantage"},
+	component + "leader":     {"policy", "policy/change", "policy/health", "cmd/meridian/node/cadence", component + "timing", component + "vantage"},
+	component + "membership": {"policy", "policy/change", "policy/health", "raftstore", "raftstore/peer", "cmd/meridian/node/cadence", "cmd/meridian/node/crashloop", component + "datadir", component + "find", component + "nodeconfig", component + "rpc", component + "timing"},
+	component + "nodeconfig": {"dnsserver", "policy", "policy/document", "cmd/meridian/node/acme", "cmd/meridian/node/dnstap", "cmd/meridian/node/metrics"},
+	component + "nodetest":   {"policy", "policy/change", "policy/health", "policy/zonefile", "probes/peertest", component + "nodeconfig"},
+	component + "publish":    {"dnsserver", "dnsserver/answer", "policy", "policy/change", "policy/geo", "policy/safety", "policy/snapshot", component + "events", component + "find", component + "restart", component + "rpc", component + "timing"},
+	component + "recovery":   {"policy", "policy/change", "raftstore", "raftstore/peer", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/journal", component + "datadir", component + "find", component + "membership", component + "nodeconfig", component + "rpc"},
+	component + "reload":     {"policy/geo", component + "nodeconfig", component + "timing"},
+	component + "residual":   {"policy", "policy/snapshot", "raftstore/peer", component + "find", component + "rpc", component + "timing"},
+	component + "restart":    {},
+	component + "rpc":        {"policy", "raftstore/peer"},
+	component + "switchover": {"policy", "policy/change", "probes", component + "leader", component + "timing", component + "vantage"},
+	component + "timing":     {"cmd/meridian/node/cadence"},
+	component + "traffic":    {"dnsserver", "policy", "policy/snapshot", "raftstore/peer", component + "find", component + "rpc", component + "timing"},
+	component + "transfers":  {"dnsserver", "dnsserver/tsig", "dnsserver/xfrout", "policy", "policy/change", "policy/edition", "policy/snapshot", "probes", "raftstore/peer", "cmd/meridian/node/crashloop", "cmd/meridian/node/secondary", component + "find", component + "leader", component + "publish", component + "rpc", component + "timing"},
+	component + "vantage":    {"policy", "policy/health", "probes", "cmd/meridian/node/cadence", "cmd/meridian/node/crashloop", component + "nodeconfig", component + "rpc"},
+	component + "window":     {"dnsserver", "policy", "policy/snapshot", "raftstore", "raftstore/peer", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/metrics", component + "datadir", component + "find", component + "publish", component + "rpc", component + "timing"},
 }
 
 // bannedImports lists direct imports that packages must not have, with the reasons.

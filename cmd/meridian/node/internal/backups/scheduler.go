@@ -2,7 +2,6 @@ package backups
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -12,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
@@ -105,7 +105,7 @@ func (s *Scheduler) listBackups(now time.Time) (list []time.Time, err error) {
 	return list, err
 }
 
-// write writes a backup of s to a temporary file, and renames it once it is on disk.
+// write writes a backup of state to a temporary file, and renames it once it is on disk.
 func (s *Scheduler) write(state *policy.State, now time.Time) error {
 	how := change.Backup{Node: s.Node, Version: s.Version, TakenAt: now, History: s.Config.History, Open: s.Unseal}
 	if file := s.Config.PassphraseFile; file != "" {
@@ -122,21 +122,10 @@ func (s *Scheduler) write(state *policy.State, now time.Time) error {
 	if err := s.Audit(act); err != nil {
 		s.Log.Error("a backup is in no audit log", "file", s.path(now), "error", err)
 	}
-	begun := filepath.Join(s.Config.Dir, s.Node+".new")
-	f, err := os.OpenFile(begun, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
-	if err != nil {
+	return atomicfile.Write(s.path(now), atomicfile.Options{Temp: s.Node + ".new", Durable: true}, func(f *os.File) error {
+		_, err := how.Write(f, state)
 		return err
-	}
-	if _, err = how.Write(f, state); err == nil {
-		err = f.Sync()
-	}
-	if err = errors.Join(err, f.Close()); err == nil {
-		err = os.Rename(begun, s.path(now))
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(begun))
-	}
-	return datadir.SyncDir(s.Config.Dir)
+	})
 }
 
 // recordAttempt stores the result of an attempt made at now.

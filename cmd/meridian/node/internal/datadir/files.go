@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
 )
 
 // The files of a data directory. The server ID is in Raft's directory, because an ID must not outlive the votes it has
@@ -73,7 +75,7 @@ func (d *Dir) Write(name string, data []byte) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
-	return ReplaceFile(path, data, true)
+	return atomicfile.WriteBytes(path, atomicfile.Options{Durable: true}, data)
 }
 
 // Remove deletes a file if it exists.
@@ -103,33 +105,4 @@ func (d *Dir) ReplaceDamaged(name string, data []byte) error {
 		return err
 	}
 	return d.Write(name, data)
-}
-
-// ReplaceFile replaces a file as a whole: after a crash there is the old one or the new one. With durable it returns
-// when the new one would outlast a crash of the machine too.
-func ReplaceFile(path string, data []byte, durable bool) error {
-	f, err := os.OpenFile(path+".new", os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(data)
-	if durable && err == nil {
-		err = f.Sync()
-	}
-	if err = errors.Join(err, f.Close()); err == nil {
-		err = os.Rename(path+".new", path)
-	}
-	if err != nil || !durable {
-		return err
-	}
-	return SyncDir(filepath.Dir(path))
-}
-
-// SyncDir makes the names in a directory outlast a crash of the machine.
-func SyncDir(path string) error {
-	dir, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
 }

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"os"
 	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
 )
 
 // A recovery writes to RecoveringDir, and renames it to RecoveredDir when it is complete.
@@ -30,7 +32,7 @@ func (d *Dir) ApplyRecovery() error {
 			return err
 		}
 	}
-	if err := errors.Join(SyncDir(made.rootPath), SyncDir(d.rootPath)); err != nil {
+	if err := errors.Join(atomicfile.SyncDir(made.rootPath), atomicfile.SyncDir(d.rootPath)); err != nil {
 		return err
 	}
 	return os.Rename(made.rootPath, d.Path("before-recovery-"+time.Now().UTC().Format("20060102T150405.000")))

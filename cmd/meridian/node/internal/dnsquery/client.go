@@ -12,6 +12,7 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/dnsclient"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/probes"
@@ -50,20 +51,12 @@ func (c *Client) Query(ctx context.Context, servers []string, guarded, recurse b
 		}
 		return err
 	}}
+	client := dnsclient.Client{Timeout: Timeout, Dialer: dialer}
 	q := new(dns.Msg).SetQuestion(name, typ)
 	q.RecursionDesired = recurse
 	q.SetEdns0(1232, c.WantSignatures)
 	for _, server := range servers[:min(len(servers), 3)] {
-		for _, network := range []string{"udp", "tcp"} {
-			limited, cancel := context.WithTimeout(ctx, Timeout)
-			client := dns.Client{Net: network, Dialer: dialer, Timeout: Timeout, UDPSize: 1232}
-			m, _, err = client.ExchangeContext(limited, q, server)
-			cancel()
-			if err != nil || !m.Truncated {
-				break
-			}
-		}
-		if err == nil {
+		if m, _, err = client.Exchange(ctx, q, server); err == nil {
 			return m, nil
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
@@ -268,13 +269,13 @@ func (r *Recovery) Run() (err error) {
 	if err := chownLike(made.Root(), r.cfg.DataDir); err != nil {
 		return err
 	}
-	if err := datadir.SyncDir(made.Root()); err != nil {
+	if err := atomicfile.SyncDir(made.Root()); err != nil {
 		return err
 	}
 	if err := os.Rename(made.Root(), r.dir.Path(datadir.RecoveredDir)); err != nil {
 		return err
 	}
-	return datadir.SyncDir(r.cfg.DataDir)
+	return atomicfile.SyncDir(r.cfg.DataDir)
 }
 
 // chownLike gives everything in dir the owner of from. Recovery may run as root, while the node runs as its own user.

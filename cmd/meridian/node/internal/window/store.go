@@ -15,6 +15,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
@@ -171,7 +172,7 @@ func (st *Store) Run(ctx context.Context) error {
 func (st *Store) save() int {
 	r, entries := st.contents()
 	data := st.encode(r)
-	err := datadir.ReplaceFile(st.path, data, entries != st.saved)
+	err := atomicfile.WriteBytes(st.path, atomicfile.Options{Durable: entries != st.saved}, data)
 	if err == nil {
 		st.saved, st.failed = entries, false
 		return len(data)
