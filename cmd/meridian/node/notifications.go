@@ -40,8 +40,8 @@ func (n *Node) newNotifier() *notify.Notifier {
 	})
 }
 
-// reportLostMembers tells the notifier which members have gone silent. It does nothing without a leader; the next leader
-// checks again.
+// reportLostMembers tells the notifier which members have gone silent. It does nothing without a leader; the next
+// leader checks again.
 func (n *Node) reportLostMembers(s *policy.State) {
 	if s.Receivers.Len() == 0 || n.leaders.Leaderless() > 0 {
 		return

@@ -98,7 +98,7 @@ func TestRecoveryIsCutOff(t *testing.T) {
 		was := n.State().Epoch
 		recoverCluster(t, cfg)
 		made := datadir.New(k.Path(datadir.RecoveredDir))
-		for i, part := range []string{datadir.RaftDir, datadir.TlsDir, datadir.JournalDir} { // perform the first cut steps of the swap
+		for i, part := range []string{datadir.RaftDir, datadir.TLSDir, datadir.JournalDir} { // perform the first cut steps of the swap
 			if cut > 2*i {
 				nodetest.Must(t, os.Rename(k.Path(part), made.Path(part+".before")))
 			}

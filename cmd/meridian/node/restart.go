@@ -61,7 +61,8 @@ func (n *Node) lameDuck(ctx context.Context, end func()) error {
 // restartRetryDelay is the pause between attempts to restart the node within the process.
 const restartRetryDelay = 5 * time.Second
 
-// restartInProcess starts a new Node in this process, which takes over as a new process would. ended receives its result.
+// restartInProcess starts a new Node in this process, which takes over as a new process would. ended receives its
+// result.
 func (n *Node) restartInProcess(ctx context.Context) (conn io.ReadWriteCloser, ended <-chan error) {
 	mine, theirs := net.Pipe()
 	done := make(chan error, 1)

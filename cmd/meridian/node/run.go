@@ -127,12 +127,13 @@ func (n *Node) applyState(s *policy.State) {
 	n.vantage.References.SetTargets(others)
 }
 
-// needsHandOff reports whether a state has TSIG keys, secondaries or secondary zones, without which those handlers have
-// nothing to do.
+// needsHandOff reports whether a state has TSIG keys, secondaries or secondary zones, without which the handlers for
+// updates, NOTIFY and transfers have nothing to do.
 func needsHandOff(s *policy.State) bool {
 	return s.TSIGKeys.Len()+s.Editions.Len()+s.Fetched.Len() > 0
 }
 
+// tickInterval is the period of runTicks.
 const tickInterval = 100 * time.Millisecond
 
 // runTicks updates what changes with time alone, until ctx is done: the leader, local drains, silent members and island

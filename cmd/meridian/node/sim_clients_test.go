@@ -56,8 +56,8 @@ func (l *simLedger) checkServed(m *simMachine, s *policy.State) {
 	l.hashes[s.Index], l.shown[m] = hash, at
 }
 
-// recordWrite checks and records an acknowledged write. last was the highest acknowledged index when it began, and based is
-// the revision it required, if any.
+// recordWrite checks and records an acknowledged write. last was the highest acknowledged index when it began, and
+// based is the revision it required, if any.
 func (l *simLedger) recordWrite(last uint64, based *uint64, o policy.Outcome) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -54,7 +54,8 @@ type simVantage struct {
 	answers *simAnswers
 }
 
-// simLog stands in for Raft, which TestSimulation covers: a leader needs connections to a majority, and replicates at once.
+// simLog stands in for Raft, which TestSimulation covers: a leader needs connections to a majority, and replicates at
+// once.
 type simLog struct {
 	mu     sync.Mutex
 	states []*policy.State

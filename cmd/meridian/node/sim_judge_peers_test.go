@@ -25,8 +25,8 @@ import (
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
-// resolverCases are services, and what is asked of each. "fail" marks the pool four down, "mend" undoes that, and A@1 is
-// a query for a client in region 1. Nothing expires, so that no result depends on timing.
+// resolverCases are services, and what is asked of each. "fail" marks the pool four down, "mend" undoes that, and A@1
+// is a query for a client in region 1. Nothing expires, so that no result depends on timing.
 var resolverCases = []struct{ service, steps string }{
 	{"steer: {pool: both}", "A AAAA HTTPS A"},
 	{"steer: {failover: [{pool: four}, {pool: other}]}", "A fail A AAAA"},
@@ -130,7 +130,8 @@ func resolverViews(t *testing.T) (healthy, failed, declining *dnsserver.View) {
 		view(snapshot.Local{Writers: map[string]steer.Writers{"db": {Unconfirmed: true}}})
 }
 
-// TestResolverModel checks that clients of real resolvers get what they get from simResolver, with either order of precedence.
+// TestResolverModel checks that clients of real resolvers get what they get from simResolver, with either order of
+// precedence.
 func TestResolverModel(t *testing.T) {
 	healthy, failed, declining := resolverViews(t)
 	for _, peer := range realResolvers {

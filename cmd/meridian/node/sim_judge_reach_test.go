@@ -48,8 +48,8 @@ func simAssigned(list *vantage.CheckList, check int, v *simVantage) bool {
 	return who == nil || slices.ContainsFunc(who, func(i int32) bool { return list.Vantages[i].ID == v.name })
 }
 
-// seenByQuorum reports whether a quorum of vantages sees an endpoint as its clients do. That includes the loss of any one
-// region that no warning announced.
+// seenByQuorum reports whether a quorum of vantages sees an endpoint as its clients do. That includes the loss of any
+// one region that no warning announced.
 func (j *simJudge) seenByQuorum(t *simTruth, e *simEndpoint, reporting []*simVantage, list *vantage.CheckList) bool {
 	if slices.ContainsFunc(reporting, func(v *simVantage) bool { return t.passes(v.region, e) != t.works(e) }) {
 		return false
@@ -116,8 +116,8 @@ func (j *simJudge) leaderlessExpectation(v *simVantage) (d simExpectation) {
 	return d
 }
 
-// verdictExpectation returns the expectation that holds even while the world changes: a node with a leader follows the verdicts
-// that are right.
+// verdictExpectation returns the expectation that holds even while the world changes: a node with a leader follows the
+// verdicts that are right.
 func (j *simJudge) verdictExpectation(v *simVantage) (d simExpectation) {
 	t, s := j.truth.Load(), v.State()
 	for _, e := range j.endpoints {

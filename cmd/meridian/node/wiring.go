@@ -136,7 +136,7 @@ func (n *Node) connectZones() {
 // actor returns the name under which this node's own changes appear in the audit log.
 func (n *Node) actor() string { return "node/" + n.cfg.Node }
 
-// island.Watcher returns a watcher that derives this node's local inputs from probe results.
+// newHealthWatcher returns a watcher that derives this node's local inputs from probe results.
 func (n *Node) newHealthWatcher() *island.Watcher {
 	return island.NewWatcher(island.Deps{
 		Grace: time.Duration(n.cfg.Cluster.Grace), State: n.State, ID: n.id.Get, Leaderless: n.leaders.Leaderless,

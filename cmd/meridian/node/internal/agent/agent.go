@@ -285,8 +285,8 @@ func (a *Agent) nodeAddrs() (addrs []string) {
 	return addrs
 }
 
-// pollAssignment asks the next node for the agent's assignment, in the background. It skips a node that has not answered the
-// last request, so a hung node delays nothing.
+// pollAssignment asks the next node for the agent's assignment, in the background. It skips a node that has not
+// answered the last request, so a hung node delays nothing.
 func (a *Agent) pollAssignment(ctx context.Context) {
 	addrs := a.nodeAddrs()
 	a.turn++
@@ -315,8 +315,8 @@ func (a *Agent) pollAssignment(ctx context.Context) {
 	})
 }
 
-// applyAssignment applies a node's response to an assignment request. It ignores assignments older than the current one,
-// because nodes may lag.
+// applyAssignment applies a node's response to an assignment request. It ignores assignments older than the current
+// one, because nodes may lag.
 func (a *Agent) applyAssignment(addr string, next assignment, err error) {
 	old := a.assignment.Load()
 	switch {

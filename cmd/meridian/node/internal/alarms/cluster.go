@@ -14,8 +14,8 @@ import (
 // MemberLostAfter is how long a member must be silent before it is reported as lost.
 const MemberLostAfter = 10 * time.Second
 
-// ForCluster derives the cluster's problems from its status: missing members, failure tolerance, the members' own problems,
-// clocks, certificates and versions.
+// ForCluster derives the cluster's problems from its status: missing members, failure tolerance, the members' own
+// problems, clocks, certificates and versions.
 func ForCluster(c policy.ClusterStatus, now time.Time) (a policy.Amiss) {
 	addMissingMembers(c, &a)
 	addMemberProblems(c, &a)

@@ -13,11 +13,11 @@ import (
 const (
 	// lowDisk is the free space below which a node warns. The health history alone may grow by this much.
 	lowDisk = 1 << 30
-	// certificateFileWarning is how long before its expiry a certificate file causes a warning. Certificates valid for 90 days are
-	// normally renewed with 30 left.
+	// certificateFileWarning is how long before its expiry a certificate file causes a warning. Certificates valid for
+	// 90 days are normally renewed with 30 left.
 	certificateFileWarning = 14 * 24 * time.Hour
-	// minReferenceTargets is how many reference targets a node needs to tell its own isolation from the failure of all other
-	// regions.
+	// minReferenceTargets is how many reference targets a node needs to tell its own isolation from the failure of all
+	// other regions.
 	minReferenceTargets = 2
 )
 
@@ -28,7 +28,8 @@ func AddLowDisk(a *policy.Amiss, dir string) {
 	}
 }
 
-// AddCertificateExpiry reports a TLS certificate that has expired or soon will. section is its place in the configuration.
+// AddCertificateExpiry reports a TLS certificate that has expired or soon will. section is its place in the
+// configuration.
 func AddCertificateExpiry(a *policy.Amiss, section string, leaf *x509.Certificate, now time.Time) {
 	switch left := leaf.NotAfter.Sub(now); {
 	case left < 0:
@@ -52,8 +53,8 @@ func AddCrashLoop(a *policy.Amiss, crashes *crashloop.Guard) {
 	}
 }
 
-// AddAbstention warns that a vantage abstains because it reaches no reference target. This is an alarm if it is the only
-// node.
+// AddAbstention warns that a vantage abstains because it reaches no reference target. This is an alarm if it is the
+// only node.
 func AddAbstention(a *policy.Amiss, abstains, alone bool) {
 	switch {
 	case abstains && alone:
@@ -63,8 +64,8 @@ func AddAbstention(a *policy.Amiss, abstains, alone bool) {
 	}
 }
 
-// countExternalTargets counts the distinct hosts among the reference targets that are neither members nor endpoints, which could
-// fail together with a region.
+// countExternalTargets counts the distinct hosts among the reference targets that are neither members nor endpoints,
+// which could fail together with a region.
 func countExternalTargets(targets []string, s *policy.State) int {
 	if len(targets) < minReferenceTargets {
 		return len(targets)

@@ -86,8 +86,8 @@ func (s *Scheduler) path(at time.Time) string {
 	return filepath.Join(s.Config.Dir, s.Node+"-"+at.UTC().Format(fileTimeLayout)+fileSuffix)
 }
 
-// listBackups returns the times of this node's existing backups, oldest first. Backups that a wrong clock dated in the future
-// sort first, so they neither delay the next backup nor outlive it.
+// listBackups returns the times of this node's existing backups, oldest first. Backups that a wrong clock dated in the
+// future sort first, so they neither delay the next backup nor outlive it.
 func (s *Scheduler) listBackups(now time.Time) (list []time.Time, err error) {
 	files, err := os.ReadDir(s.Config.Dir)
 	for _, f := range files {

@@ -82,8 +82,8 @@ func clientNetwork(client netip.Addr) netip.Prefix {
 	return netip.PrefixFrom(a, bits).Masked()
 }
 
-// samplesFor returns the samples for a path, creating the entry and evicting the oldest if necessary. The caller must hold
-// the lock.
+// samplesFor returns the samples for a path, creating the entry and evicting the oldest if necessary. The caller must
+// hold the lock.
 func (a *Aggregator) samplesFor(p networkPath) *pathSamples {
 	if e, ok := a.paths[p]; ok {
 		a.order.MoveToBack(e)
@@ -166,8 +166,8 @@ type latencyUpdate struct {
 	dropped  int            // paths dropped because the latency table is full
 }
 
-// changedLatencies selects the medians to commit: those of new paths, those that differ by more than a tenth and more than
-// minChangeMs, and those whose entry is about to expire. Each is blended with the stored value according to that
+// changedLatencies selects the medians to commit: those of new paths, those that differ by more than a tenth and more
+// than minChangeMs, and those whose entry is about to expire. Each is blended with the stored value according to that
 // value's age.
 func changedLatencies(s *policy.State, now int64, cells []*pathSamples) (m latencyUpdate) {
 	subjects := map[string]int{} // number of regions that each network would have

@@ -13,7 +13,7 @@ import (
 // cast.
 const (
 	RaftDir        = "raft"
-	TlsDir         = "tls"
+	TLSDir         = "tls"
 	ServerIDFile   = "raft/server-id"
 	JournalDir     = "journal"
 	keyFile        = "tls/node.key"

@@ -8,8 +8,8 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// LoadIdentity loads the member's identity for the cluster port. It returns nil if the member has not joined. Unless id is
-// empty, the certificate must be for that ID.
+// LoadIdentity loads the member's identity for the cluster port. It returns nil if the member has not joined. Unless id
+// is empty, the certificate must be for that ID.
 func (d *Dir) LoadIdentity(id string) (*peer.Identity, error) {
 	var parts [4][]byte
 	for i, name := range []string{ClusterIDFile, caFile, certFile, keyFile} {
@@ -24,7 +24,8 @@ func (d *Dir) LoadIdentity(id string) (*peer.Identity, error) {
 	return peer.NewIdentity(id, string(parts[0]), parts[1], parts[2], parts[3])
 }
 
-// SaveIdentity saves a member's certificates and keys. The cluster ID is written last, because the rest is ignored without it.
+// SaveIdentity saves a member's certificates and keys. The cluster ID is written last, because the rest is ignored
+// without it.
 func (d *Dir) SaveIdentity(nodeID, clusterID string, ca, cert, key, seal []byte) error {
 	for _, f := range []struct {
 		name string
@@ -88,8 +89,8 @@ func (d *Dir) ReserveID() (string, error) {
 	return id, d.Write(NextIDFile, []byte(id))
 }
 
-// CertificateRequest returns a key and a certificate request for a new member ID. A node that has a certificate keeps its key, so
-// that a crash between writing the two files leaves a valid pair.
+// CertificateRequest returns a key and a certificate request for a new member ID. A node that has a certificate keeps
+// its key, so that a crash between writing the two files leaves a valid pair.
 func (d *Dir) CertificateRequest(id string) (key, csr []byte, err error) {
 	if was, _ := d.LoadIdentity(""); was == nil {
 		return NewKeyAndRequest(id)

@@ -69,8 +69,8 @@ func (j *Journal) recoverEmptied(dir *Dir, log *slog.Logger) {
 		"index", j.Initial.Index)
 }
 
-// RecoveredPosition returns at, or the zero Position if the node has not yet caught up with the entries lost from a damaged
-// journal.
+// RecoveredPosition returns at, or the zero Position if the node has not yet caught up with the entries lost from a
+// damaged journal.
 func (j *Journal) RecoveredPosition(at policy.Position) policy.Position {
 	if !j.Complete && at.Index < j.Reached() && (j.Initial == nil || j.Initial.Epoch == at.Epoch) {
 		return policy.Position{}

@@ -14,14 +14,14 @@ const (
 	RecoveringDir = "recovered.new"
 )
 
-// ApplyRecovery swaps in the data that a recovery has written, if any, and keeps the old data aside. If it is interrupted,
-// the next call continues.
+// ApplyRecovery swaps in the data that a recovery has written, if any, and keeps the old data aside. If it is
+// interrupted, the next call continues.
 func (d *Dir) ApplyRecovery() error {
 	made := New(d.Path(RecoveredDir))
 	if _, err := os.Stat(made.rootPath); errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
-	for _, part := range []string{RaftDir, TlsDir, JournalDir} {
+	for _, part := range []string{RaftDir, TLSDir, JournalDir} {
 		if _, err := os.Stat(made.Path(part)); errors.Is(err, os.ErrNotExist) {
 			continue // already moved
 		}

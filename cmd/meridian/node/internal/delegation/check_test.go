@@ -15,8 +15,8 @@ import (
 	"github.com/meridian-gtm/meridian/probes"
 )
 
-// startParentServer starts a DNS server that acts as resolver, parent and nameserver, and returns its port. It delegates
-// zone.example with the given referral, and also serves the records in more.
+// startParentServer starts a DNS server that acts as resolver, parent and nameserver, and returns its port. It
+// delegates zone.example with the given referral, and also serves the records in more.
 func startParentServer(t *testing.T, referral []string, more ...string) (port string) {
 	t.Helper()
 	pc, err := net.ListenPacket("udp", "127.0.0.1:0")

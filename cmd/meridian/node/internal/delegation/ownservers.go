@@ -29,8 +29,8 @@ func memberAddresses(members []policy.Member) (list []netip.Addr) {
 // isInternal reports whether a is a private, loopback or link-local address.
 func isInternal(a netip.Addr) bool { return a.IsPrivate() || a.IsLoopback() || a.IsLinkLocalUnicast() }
 
-// checkDelegatedToCluster marks a delegation as wrong if none of the delegated servers has the address of one of the nodes. It
-// cannot tell, and does nothing, if the nodes have only private addresses and the servers have public ones.
+// checkDelegatedToCluster marks a delegation as wrong if none of the delegated servers has the address of one of the
+// nodes. It cannot tell, and does nothing, if the nodes have only private addresses and the servers have public ones.
 func checkDelegatedToCluster(out *policy.Delegation, nodes []netip.Addr) {
 	var names []string
 	seen, public := false, slices.ContainsFunc(nodes, func(a netip.Addr) bool { return !isInternal(a) })

@@ -148,8 +148,8 @@ func (c *apexClient) queryAll(ctx context.Context, servers []string, typ uint16)
 	return slices.Concat(answers...)
 }
 
-// queryHost queries each address of a host, and returns the distinct answers. An address family that fails altogether is
-// left out if the other works, because many nodes have only one.
+// queryHost queries each address of a host, and returns the distinct answers. An address family that fails altogether
+// is left out if the other works, because many nodes have only one.
 func (c *apexClient) queryHost(ctx context.Context, host string, typ uint16) (list []apexAnswer) {
 	found := dnsquery.ResolveHost(func(name string, typ uint16) (*dns.Msg, error) { return c.resolve(ctx, name, typ) }, dns.Fqdn(host))
 	slices.Sort(found)

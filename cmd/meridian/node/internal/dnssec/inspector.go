@@ -34,8 +34,8 @@ type signingInspector struct {
 	steeredOf [2]uint64
 }
 
-// inspect generates any keys that are due, and finds out which servers serve the zone's current keys and what its parent
-// publishes.
+// inspect generates any keys that are due, and finds out which servers serve the zone's current keys and what its
+// parent publishes.
 func (i *signingInspector) inspect(ctx context.Context, state *policy.State, zone policy.Name) change.ZoneFindings {
 	f := change.ZoneFindings{Zone: zone}
 	z, _ := state.Zones.Get(zone.Key())

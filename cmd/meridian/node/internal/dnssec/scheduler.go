@@ -21,8 +21,8 @@ const (
 	maxInspections = 64              // the most zones that are inspected concurrently, and share a log entry
 )
 
-// rolloverScheduler decides when the leader inspects each signed zone, and commits the findings that change the state. It
-// holds only a schedule, so a new leader starts by inspecting every zone.
+// rolloverScheduler decides when the leader inspects each signed zone, and commits the findings that change the state.
+// It holds only a schedule, so a new leader starts by inspecting every zone.
 type rolloverScheduler struct {
 	*leader.Term
 	inspect func(ctx context.Context, s *policy.State, zone policy.Name) change.ZoneFindings

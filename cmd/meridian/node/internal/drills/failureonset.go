@@ -8,7 +8,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// failureOnset returns when the first probe failed in the failure that led to a decision, or 0 if no vantage saw it begin.
+// failureOnset returns when the first probe failed in the failure that led to a decision, or 0 if no vantage saw it
+// begin.
 func (env *ClusterEnv) failureOnset(ctx context.Context, endpoint string, decided int64) (first int64) {
 	h, err := env.Evidence(ctx, endpoint)
 	if err != nil {

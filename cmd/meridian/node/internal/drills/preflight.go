@@ -13,8 +13,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// CheckCluster runs the checks of a plan that the state alone cannot answer: quorum, remaining nameservers, Patroni, and
-// the capacity of the regions that would take over.
+// CheckCluster runs the checks of a plan that the state alone cannot answer: quorum, remaining nameservers, Patroni,
+// and the capacity of the regions that would take over.
 func (env *ClusterEnv) CheckCluster(ctx context.Context, s *policy.State, plan *policy.DrillPlan) (list []policy.DrillCheck) {
 	status := env.Status(ctx)
 	list = append(list, checkQuorum(status), checkNameservers(status, plan))
@@ -88,8 +88,8 @@ func checkNameservers(c policy.ClusterStatus, plan *policy.DrillPlan) policy.Dri
 	return out
 }
 
-// checkCapacity compares the load that the remaining regions would carry with their capacity. An evacuated region's load is
-// divided in proportion to where its clients go.
+// checkCapacity compares the load that the remaining regions would carry with their capacity. An evacuated region's
+// load is divided in proportion to where its clients go.
 func checkCapacity(s *policy.State, plan *policy.DrillPlan, effects []snapshot.Effect, now int64) policy.DrillCheck {
 	gone := map[string]float64{}             // load by evacuated region
 	moves := map[string]map[string]float64{} // share of clients by source and destination, summed over services

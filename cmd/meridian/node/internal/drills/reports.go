@@ -10,8 +10,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/drill"
 )
 
-// reportDrill writes the report of a finished drill, unless it has one. A report is written only once, so it waits briefly
-// for unreachable nodes, which may be restarting.
+// reportDrill writes the report of a finished drill, unless it has one. A report is written only once, so it waits
+// briefly for unreachable nodes, which may be restarting.
 func (d *Runner) reportDrill(ctx context.Context, id string) {
 	s := d.State()
 	r, ok := s.Drills.Get(id)
@@ -30,8 +30,8 @@ func (d *Runner) reportDrill(ctx context.Context, id string) {
 	d.TryCommit(ctx, change.PutReport{Report: v})
 }
 
-// ReportFailovers writes the reports of failovers that have ended. It queries the nodes only while there may be an unreported
-// one, which includes the start of a term: a new leader does not know what the others removed without it.
+// ReportFailovers writes the reports of failovers that have ended. It queries the nodes only while there may be an
+// unreported one, which includes the start of a term: a new leader does not know what the others removed without it.
 func (d *Runner) ReportFailovers(ctx context.Context) {
 	s := d.State()
 	newest := d.env.LastFailover()
@@ -57,7 +57,8 @@ func (d *Runner) ReportFailovers(ctx context.Context) {
 	}
 }
 
-// collectFailureFacts records facts that are available only while a failure lasts: when it began, and which safety rules took effect.
+// collectFailureFacts records facts that are available only while a failure lasts: when it began, and which safety
+// rules took effect.
 func (d *Runner) collectFailureFacts(ctx context.Context, list []policy.Departure) {
 	if len(list) == 0 {
 		return

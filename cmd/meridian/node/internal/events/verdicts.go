@@ -62,8 +62,8 @@ func (e *Log) RecentChanges(check string) []policy.VerdictEdge {
 	return e.verdictChanges[check] // the slice is replaced, never modified
 }
 
-// describeBallots summarizes the votes behind a verdict: how many vantages agreed and one error that they saw, or the signal
-// that decided it.
+// describeBallots summarizes the votes behind a verdict: how many vantages agreed and one error that they saw, or the
+// signal that decided it.
 func describeBallots(v policy.Verdict) string {
 	if b, ok := policy.SignalBallot(v.Ballots); ok {
 		return b.Vantage + reasonSuffix(b.Error)

@@ -25,8 +25,8 @@ func (e *Log) emitZones(old, next *policy.State) {
 	}
 }
 
-// emitSecondaryZones emits events for secondary zones whose problem began, changed or ended, and for records that became
-// hidden.
+// emitSecondaryZones emits events for secondary zones whose problem began, changed or ended, and for records that
+// became hidden.
 func (e *Log) emitSecondaryZones(old, next *policy.State) {
 	reply, transferred := 0, false
 	emit := func(zone policy.Name, text string) {

@@ -113,7 +113,8 @@ func (v *healthView) endpointHealth(pool *policy.Pool, e *policy.Endpoint) polic
 	return h
 }
 
-// isHealthyStandby reports whether an endpoint is a healthy standby, which is down only because a monitor requires the primary.
+// isHealthyStandby reports whether an endpoint is a healthy standby, which is down only because a monitor requires the
+// primary.
 func (v *healthView) isHealthyStandby(h *policy.EndpointHealth) bool {
 	return h.State == policy.Down.String() && h.Role == policy.RoleReplica && h.Measured == policy.Down && !slices.ContainsFunc(h.Checks, func(c policy.CheckHealth) bool {
 		m, ok := v.state.Monitors.Get(c.Monitor)

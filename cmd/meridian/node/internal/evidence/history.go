@@ -123,8 +123,8 @@ func (svc *Service) gatherHistory(ctx context.Context, s *policy.State, req hist
 	return rpc.Broadcast(ctx, svc.Peers, members, rpc.SettleTimeout, "history", req, func(context.Context) (historyReply, error) { return svc.localHistory(req) })
 }
 
-// mergeHistory merges the nodes' histories of a check. Samples stay separate by vantage. Each point of the verdict comes
-// from the first node that has it, since all follow the same verdicts.
+// mergeHistory merges the nodes' histories of a check. Samples stay separate by vantage. Each point of the verdict
+// comes from the first node that has it, since all follow the same verdicts.
 func mergeHistory(c *policy.CheckHistory, replies []rpc.Reply[historyReply]) {
 	conn := map[int64]policy.TimelinePoint{}
 	seen := map[uint64]bool{}

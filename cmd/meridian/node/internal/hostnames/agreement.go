@@ -27,8 +27,8 @@ type Service struct {
 	Resolver *Resolver // this node's own
 }
 
-// CommitResolutions commits the addresses of external hostnames, as agreed by the vantages, and removes unused ones. Only the
-// leader calls it.
+// CommitResolutions commits the addresses of external hostnames, as agreed by the vantages, and removes unused ones.
+// Only the leader calls it.
 func (svc *Service) CommitResolutions(ctx context.Context, d *leader.Term) {
 	s := d.State()
 	names := change.Resolvable(s)

@@ -81,8 +81,8 @@ func (r *Resolver) Run(ctx context.Context) error {
 	})
 }
 
-// takeDue marks the names that are due as busy and returns them, longest waiting first. It also drops names that no node
-// asks for.
+// takeDue marks the names that are due as busy and returns them, longest waiting first. It also drops names that no
+// node asks for.
 func (r *Resolver) takeDue(now time.Time) (names []policy.Name) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -201,8 +201,8 @@ func (v *cacheEntry) store(of [2]health.Lookup, errs [2]error, now time.Time) {
 	}
 }
 
-// results returns the current results for names, and keeps them resolved. It waits for the first result of a new name as
-// long as ctx allows.
+// results returns the current results for names, and keeps them resolved. It waits for the first result of a new name
+// as long as ctx allows.
 func (r *Resolver) results(ctx context.Context, names []policy.Name) []health.Lookup {
 	results := make([]health.Lookup, len(names))
 	now := time.Now()

@@ -16,8 +16,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// fakeResolver returns a query function that gives the records or response code listed for each type. An entry that begins with
-// "!" is an error.
+// fakeResolver returns a query function that gives the records or response code listed for each type. An entry that
+// begins with "!" is an error.
 func fakeResolver(answers map[uint16]string) func(context.Context, string, uint16) (*dns.Msg, error) {
 	return func(_ context.Context, name string, typ uint16) (*dns.Msg, error) {
 		m := new(dns.Msg).SetQuestion(name, typ)

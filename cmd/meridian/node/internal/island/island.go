@@ -24,8 +24,8 @@ type island struct {
 	until   time.Time                 // after a leader returns: when its verdicts alone apply again
 }
 
-// LeaderReturnGrace is how long the island's verdicts outlast the return of a leader, so that the leader can decide on fresh
-// reports first.
+// LeaderReturnGrace is how long the island's verdicts outlast the return of a leader, so that the leader can decide on
+// fresh reports first.
 const LeaderReturnGrace = time.Duration(health.DefaultFreshFor) + 2*time.Second
 
 // step updates the island's verdicts. It returns the checks that only this node considers down, and whether that set
@@ -90,7 +90,8 @@ func (i *island) leave(s *policy.State, list *vantage.CheckList, opinions []heal
 		if v.Status != policy.Down && i.down[c.ID] && own != policy.Up {
 			left[c.ID] = true
 		}
-		// The others may have been cut off too, or their reports may not reach this node: the verdict stands unless all contradict it.
+		// The others may have been cut off too, or their reports may not reach this node: the verdict stands unless all
+		// contradict it.
 		if v.Status == policy.Up && (others == policy.Unknown || slices.ContainsFunc(opinions, func(h health.Heard) bool {
 			return h.Age <= health.DefaultFreshFor && at < len(h.Opinions) && h.Opinions[at].Status == policy.Up
 		})) {

@@ -48,7 +48,8 @@ func TestLeaderlessNodePrefersItsOwnProbes(t *testing.T) {
 	}
 }
 
-// A node was cut off with a, which then died. The leader knows, and the node's removals of b and c must not leave only a.
+// A node was cut off with a, which then died. The leader knows, and the node's removals of b and c must not leave only
+// a.
 func TestReturningNodeAvoidsItsDeadRegion(t *testing.T) {
 	s := nodetest.WithVerdicts(nodetest.State(3), map[string]policy.Status{"web/a@tcp": policy.Up, "web/b@tcp": policy.Up, "web/c@tcp": policy.Up})
 	v, now := newLocalView(grace), time.Now()

@@ -185,8 +185,8 @@ func (s *poolObservation) add(endpoint string, o *policy.Opinion) {
 	}
 }
 
-// managerPrimary returns the primary that the manager names, given the last one. A claim from before that one's promotion is
-// stale, unless the promotion is seen to have failed.
+// managerPrimary returns the primary that the manager names, given the last one. A claim from before that one's
+// promotion is stale, unless the promotion is seen to have failed.
 func (s *poolObservation) managerPrimary(last primaryClaim) (named primaryClaim, ok bool) {
 	var claims []primaryClaim
 	var standings []policy.Standing
@@ -219,7 +219,8 @@ func describeWriters(s *policy.State, pool string, w steer.Writers) string {
 		pool, cmp.Or(w.Primary, known.Endpoint, "the first endpoint"))
 }
 
-// AddWriterAlarms raises an alarm for each pool whose primary is unconfirmed, and warns of those that follow the manager.
+// AddWriterAlarms raises an alarm for each pool whose primary is unconfirmed, and warns of those that follow the
+// manager.
 func AddWriterAlarms(a *policy.Amiss, s *policy.State, of map[string]steer.Writers) {
 	for _, pool := range slices.Sorted(maps.Keys(of)) {
 		add := a.Warn

@@ -12,9 +12,9 @@ import (
 // absentAfter is how long an agent must be silent before verdicts stop waiting for its vote.
 const absentAfter = health.AbsentAfter
 
-// MarkAbsentAgents marks silent agents as absent, so that other vantages take over their checks, and unmarks those that report
-// again. Nodes are never marked: a minority that is cut off could then decide alone. Silence counts from the start of
-// the leader's term at the earliest.
+// MarkAbsentAgents marks silent agents as absent, so that other vantages take over their checks, and unmarks those that
+// report again. Nodes are never marked: a minority that is cut off could then decide alone. Silence counts from the
+// start of the leader's term at the earliest.
 func (d *Duties) MarkAbsentAgents(ctx context.Context) {
 	s := d.State()
 	if s.Feature < policy.FeatureRestore {

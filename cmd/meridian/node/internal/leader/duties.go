@@ -18,8 +18,8 @@ const (
 	VerdictSlot = 200 * time.Millisecond
 	SlowTick    = time.Second // for expiry, promotion, the feature level, the cookie key and canaries
 
-	// maxVerdictChanges and maxEntryBytes limit the verdict changes in one log entry, so that it stays under 256 KiB and is not
-	// split. The rest waits for the next slot.
+	// maxVerdictChanges and maxEntryBytes limit the verdict changes in one log entry, so that it stays under 256 KiB
+	// and is not split. The rest waits for the next slot.
 	maxVerdictChanges = 500
 	maxEntryBytes     = 224 << 10
 )

@@ -9,8 +9,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// UpgradeTimer tracks how long every member has supported a feature level. The cluster stays at the old level for a while,
-// so that nodes can still be downgraded. Every node keeps its own timer, so a change of leader does not restart it.
+// UpgradeTimer tracks how long every member has supported a feature level. The cluster stays at the old level for a
+// while, so that nodes can still be downgraded. Every node keeps its own timer, so a change of leader does not restart
+// it.
 type UpgradeTimer struct {
 	Delay time.Duration
 
@@ -19,7 +20,8 @@ type UpgradeTimer struct {
 	since     time.Time
 }
 
-// Update updates the timer. It returns the highest level that every member supports, and the time until that level is due.
+// Update updates the timer. It returns the highest level that every member supports, and the time until that level is
+// due.
 func (u *UpgradeTimer) Update(s *policy.State, now time.Time) (level int, in time.Duration) {
 	level, _ = s.Able()
 	u.mu.Lock()

@@ -10,9 +10,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
-// DecideVerdicts counts the vantages' opinions, proposes the verdict changes, and reports whether there were any. The leader's
-// own loss of connectivity shows in its report like that of any other vantage, so the result does not depend on which
-// node leads.
+// DecideVerdicts counts the vantages' opinions, proposes the verdict changes, and reports whether there were any. The
+// leader's own loss of connectivity shows in its report like that of any other vantage, so the result does not depend
+// on which node leads.
 func (d *Duties) DecideVerdicts(ctx context.Context) bool {
 	s := d.State()
 	list := d.Checks(s)

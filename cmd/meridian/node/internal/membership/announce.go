@@ -19,8 +19,8 @@ const (
 	renewRetry          = 10 * time.Minute      // after a failure; there are months to spare
 )
 
-// RunMaintenance keeps the node's member record current, saves the cluster clock and renews the node's certificate, until ctx
-// is done.
+// RunMaintenance keeps the node's member record current, saves the cluster clock and renews the node's certificate,
+// until ctx is done.
 func (m *Manager) RunMaintenance(ctx context.Context) error {
 	var failed time.Time
 	return timing.Every(ctx, MaintenanceInterval, func() {

@@ -24,9 +24,9 @@ import (
 // each other several times a second.
 const bootstrapDelay = 3 * time.Second
 
-// shouldJoinExisting reports whether a node configured with bootstrap should join an existing cluster instead. A first node that
-// has lost its disk still has that setting, and would otherwise create a second cluster. It detects the old one by the
-// members' incoming calls, which name their cluster, and by asking the addresses in cluster.join.
+// shouldJoinExisting reports whether a node configured with bootstrap should join an existing cluster instead. A first
+// node that has lost its disk still has that setting, and would otherwise create a second cluster. It detects the old
+// one by the members' incoming calls, which name their cluster, and by asking the addresses in cluster.join.
 func (m *Manager) shouldJoinExisting(ctx context.Context) (bool, error) {
 	if m.Config.Cluster.WaitForPeers { // first, because an interrupted join leaves files behind
 		if exists, err := m.awaitPeers(ctx); exists || err != nil {
@@ -70,7 +70,8 @@ func (m *Manager) shouldJoinExisting(ctx context.Context) (bool, error) {
 	return true, nil
 }
 
-// bootstrapCluster creates the keys and admin token of a new one-node cluster, and returns the change that initializes it.
+// bootstrapCluster creates the keys and admin token of a new one-node cluster, and returns the change that initializes
+// it.
 func (m *Manager) bootstrapCluster() (*change.Change, error) {
 	clusterID, seal := datadir.RandomID(), datadir.RandomBytes(32)
 	token, record, err := newAdminToken(m.Token)
@@ -178,8 +179,8 @@ func (m *Manager) awaitPeers(ctx context.Context) (exists bool, err error) {
 	}
 }
 
-// newAdminToken returns the bootstrap admin token and its record. It uses the given MERIDIAN_TOKEN, or 256 random bits if
-// that is empty.
+// newAdminToken returns the bootstrap admin token and its record. It uses the given MERIDIAN_TOKEN, or 256 random bits
+// if that is empty.
 func newAdminToken(given string) (token string, record policy.Token, err error) {
 	token = given
 	if token == "" {

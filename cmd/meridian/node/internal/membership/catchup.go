@@ -153,8 +153,8 @@ func (c *CatchUp) waitFor(ctx context.Context, newest policy.Position) (took tim
 	return time.Since(began), true
 }
 
-// RunCatchUp brings the node up to date at startup, and again whenever it has been cut off or has rejoined, until ctx is
-// done.
+// RunCatchUp brings the node up to date at startup, and again whenever it has been cut off or has rejoined, until ctx
+// is done.
 func (m *Manager) RunCatchUp(ctx context.Context) error {
 	a := CatchUp{
 		HasStoredState: m.Journal.Complete, PeerAddrs: m.peerAddrs, FetchProgress: m.fetchProgress, StartServing: m.Publisher.Release,

@@ -22,8 +22,8 @@ func (m *Manager) authority(s *policy.State, now func() time.Time) (*peer.Author
 	return &peer.Authority{ClusterID: s.Cluster.ID, Certificate: s.Cluster.CA, Key: key, Now: now}, nil
 }
 
-// RenewCertificate renews this node's certificate, for the same key, if that is due or the certificate was issued by a clock that
-// was ahead. Every node can do so, because the authority's key is in the state, sealed with the cluster key.
+// RenewCertificate renews this node's certificate, for the same key, if that is due or the certificate was issued by a
+// clock that was ahead. Every node can do so, because the authority's key is in the state, sealed with the cluster key.
 func (m *Manager) RenewCertificate(ctx context.Context, now time.Time) error {
 	id, s := m.Port.Identity(), m.State()
 	if id == nil || id.NodeID != m.ID.Get() || s.Cluster.CAKey == nil || !s.Members.Has(id.NodeID) {

@@ -13,7 +13,8 @@ import (
 // callKey is the call that asks a node for the cluster key.
 const callKey = "key"
 
-// serveClusterKey registers the call by which other nodes recover the cluster key, which they received when they joined.
+// serveClusterKey registers the call by which other nodes recover the cluster key, which they received when they
+// joined.
 func (m *Manager) serveClusterKey() {
 	m.Port.Handle(callKey, func(context.Context, string, []byte) ([]byte, error) {
 		if key := m.Dir.Key(); m.isClusterKey(key) {
@@ -29,8 +30,8 @@ func (m *Manager) isClusterKey(key []byte) bool {
 	return err == nil
 }
 
-// recoverClusterKey fetches the cluster key from another node if this node's copy is damaged. It returns once the key is right,
-// or ctx is done.
+// recoverClusterKey fetches the cluster key from another node if this node's copy is damaged. It returns once the key
+// is right, or ctx is done.
 func (m *Manager) recoverClusterKey(ctx context.Context) {
 	reply := false
 	for ; ctx.Err() == nil; timing.Sleep(ctx, time.Second) {

@@ -25,7 +25,8 @@ const (
 	minRejoinInterval      = time.Hour // if the node diverges again this soon, rejoining does not help
 )
 
-// StateHashAt returns this node's state hash at a position, or nil if it no longer has that hash or has not got there yet.
+// StateHashAt returns this node's state hash at a position, or nil if it no longer has that hash or has not got there
+// yet.
 func (m *Manager) StateHashAt(at policy.Position) *rpc.StateHash {
 	store := m.store.Load()
 	if store == nil || at.Index == 0 {
@@ -38,9 +39,9 @@ func (m *Manager) StateHashAt(at policy.Position) *rpc.StateHash {
 	return &rpc.StateHash{At: at, Hash: fmt.Sprintf("%016x", sum), Level: policy.FeatureLevel, Build: buildID(), Leader: store.Status().Leader}
 }
 
-// findOpposingMajority looks for a majority of all voters that run this node's build and agree on a hash other than mine. It
-// returns their number, or 0 if there is no such majority. leader is set only if they and this node all follow the same
-// one.
+// findOpposingMajority looks for a majority of all voters that run this node's build and agree on a hash other than
+// mine. It returns their number, or 0 if there is no such majority. leader is set only if they and this node all follow
+// the same one.
 func findOpposingMajority(mine rpc.StateHash, voters []string, results map[string]rpc.StateHash) (by int, leader string) {
 	against := map[string][]rpc.StateHash{}
 	for _, id := range voters {
@@ -74,7 +75,8 @@ const (
 	actionAlarm          // only log: no leader could admit the node, or rejoining did not help
 )
 
-// nextAction records the result of one check, as outvoted returns it, and returns the action to take. self is this node's ID.
+// nextAction records the result of one check, as outvoted returns it, and returns the action to take. self is this
+// node's ID.
 func (c *corruptionChecker) nextAction(by int, leader, self string, now time.Time) int {
 	if by == 0 {
 		c.mismatches = 0
@@ -96,7 +98,8 @@ func (c *corruptionChecker) nextAction(by int, leader, self string, now time.Tim
 	return actionRejoin
 }
 
-// RunHashChecks compares this node's state hash with those of the other nodes until ctx is done, and reacts if it has diverged.
+// RunHashChecks compares this node's state hash with those of the other nodes until ctx is done, and reacts if it has
+// diverged.
 func (m *Manager) RunHashChecks(ctx context.Context) error {
 	var a corruptionChecker
 	buildID() // reads the whole executable, which is too slow for the first status request

@@ -46,9 +46,9 @@ func (m *Manager) AddressOf(id, addr string) string {
 	return recordedAddress(m.State(), id, addr)
 }
 
-// recordedAddress returns addr, Raft's address for a member, unless the state gives that to another member, in which case it
-// returns the member's recorded address. Raft allows no duplicate addresses, so it cannot follow two members that swap
-// theirs.
+// recordedAddress returns addr, Raft's address for a member, unless the state gives that to another member, in which
+// case it returns the member's recorded address. Raft allows no duplicate addresses, so it cannot follow two members
+// that swap theirs.
 func recordedAddress(s *policy.State, id, addr string) string {
 	for other, m := range s.Members.All {
 		if other == id || m.Cluster != addr {
@@ -93,8 +93,8 @@ func (d *peerDiscovery) addAlarms(a *policy.Amiss) {
 	}
 }
 
-// RunDiscovery polls the cluster.join addresses until ctx is done, to find members that have moved and to detect a split
-// cluster.
+// RunDiscovery polls the cluster.join addresses until ctx is done, to find members that have moved and to detect a
+// split cluster.
 func (m *Manager) RunDiscovery(ctx context.Context) error {
 	count := 0
 	return timing.Every(ctx, discoveryInterval, func() {

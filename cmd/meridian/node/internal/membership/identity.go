@@ -12,8 +12,8 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// obtainIdentity blocks until the node has an identity: its stored one, that of a new cluster, or one obtained by joining.
-// bootstrap is the first change of a new cluster, and joined reports that the ID is new to an existing one.
+// obtainIdentity blocks until the node has an identity: its stored one, that of a new cluster, or one obtained by
+// joining. bootstrap is the first change of a new cluster, and joined reports that the ID is new to an existing one.
 func (m *Manager) obtainIdentity(ctx context.Context) (bootstrap *change.Change, joined bool, err error) {
 	id, votes := m.Dir.ReadID(datadir.ServerIDFile), raftstore.Remembers(m.Dir.Path(datadir.RaftDir))
 	identity, damage := m.loadIdentity(id)
@@ -81,8 +81,8 @@ func (m *Manager) loadIdentity(id string) (*peer.Identity, error) {
 	if err != nil {
 		return nil, err
 	}
-	m.Log.Warn("the key or certificate of the cluster port was damaged; creating new ones", "id", id, "kept in", m.Dir.Path(datadir.TlsDir+datadir.DamagedSuffix), "error", damage)
-	err = m.Dir.SetAside(datadir.TlsDir, datadir.DamagedSuffix)
+	m.Log.Warn("the key or certificate of the cluster port was damaged; creating new ones", "id", id, "kept in", m.Dir.Path(datadir.TLSDir+datadir.DamagedSuffix), "error", damage)
+	err = m.Dir.SetAside(datadir.TLSDir, datadir.DamagedSuffix)
 	if err == nil {
 		err = m.Dir.SaveIdentity(id, s.Cluster.ID, s.Cluster.CA, cert, key, nil)
 	}
@@ -114,12 +114,12 @@ func (m *Manager) previousID() string {
 	return m.Dir.ReadID(datadir.NodeIDFile)
 }
 
-// reportLostIdentity logs that the Raft log or the cluster certificate is unusable, and how to recover. The node keeps serving its
-// last state.
+// reportLostIdentity logs that the Raft log or the cluster certificate is unusable, and how to recover. The node keeps
+// serving its last state.
 func (m *Manager) reportLostIdentity(identity *peer.Identity, votes bool, damage error) {
 	text := fmt.Sprintf("the Raft log (%s) and this node's voting record are gone, so its id cannot be reused", m.Dir.Path(datadir.RaftDir))
 	if votes {
-		text = fmt.Sprintf("the key or certificate of the cluster port (%s) cannot be used", m.Dir.Path(datadir.TlsDir))
+		text = fmt.Sprintf("the key or certificate of the cluster port (%s) cannot be used", m.Dir.Path(datadir.TLSDir))
 		if damage != nil {
 			text += fmt.Sprintf(" (%v)", damage)
 		}

@@ -14,7 +14,8 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// joinCluster asks the cluster's nodes in turn to admit this one, until one does. If id is empty, it joins under a new ID.
+// joinCluster asks the cluster's nodes in turn to admit this one, until one does. If id is empty, it joins under a new
+// ID.
 func (m *Manager) joinCluster(ctx context.Context, id string) error {
 	addrs := append([]string(nil), m.Config.Cluster.Join...)
 	for _, member := range m.OtherNodes() {
@@ -146,8 +147,8 @@ func (m *Manager) requestJoin(ctx context.Context, addr string, r peer.JoinReque
 	return peer.Join(ctx, addr, m.Token, r)
 }
 
-// LabelConflictTimeout is how long a joining member keeps trying when its label is in use. The holder may be its own previous process,
-// killed and wiped a moment ago.
+// LabelConflictTimeout is how long a joining member keeps trying when its label is in use. The holder may be its own
+// previous process, killed and wiped a moment ago.
 const LabelConflictTimeout = 30 * time.Second
 
 // ShouldStopJoining reports whether the node should stop trying to join. A node that has a state to serve never stops.

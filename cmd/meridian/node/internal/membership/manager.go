@@ -91,8 +91,8 @@ type Manager struct {
 }
 
 // New returns a Manager. Nothing happens until its Run methods are called.
-func New(cfg Deps) *Manager {
-	return &Manager{Deps: cfg, rejoinReason: make(chan string, 1), removed: make(chan struct{})}
+func New(deps Deps) *Manager {
+	return &Manager{Deps: deps, rejoinReason: make(chan string, 1), removed: make(chan struct{})}
 }
 
 // RaftStore returns the Raft store, or nil while Raft is not running.

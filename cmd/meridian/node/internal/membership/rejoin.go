@@ -51,8 +51,8 @@ func (m *Manager) abandonID(ctx context.Context, why string) error {
 	}
 }
 
-// replacedLabelPrefix followed by a new ID is the label of a member that is rejoining under that ID. This frees its label, while
-// its old certificate stays valid in case it has to ask again.
+// replacedLabelPrefix followed by a new ID is the label of a member that is rejoining under that ID. This frees its
+// label, while its old certificate stays valid in case it has to ask again.
 const replacedLabelPrefix = "left-for-"
 
 // HandleRejoin serves the request of the member from to join again under a new ID.

@@ -15,8 +15,8 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// RemoveMember permanently removes the member with the given label or ID. A node must be stopped first, or it would keep
-// serving its last state.
+// RemoveMember permanently removes the member with the given label or ID. A node must be stopped first, or it would
+// keep serving its last state.
 func (m *Manager) RemoveMember(ctx context.Context, label string, c change.Change) (policy.Outcome, error) {
 	member, ok := m.State().Members.Get(label) // an ID takes precedence over labels
 	if !ok {
@@ -42,8 +42,8 @@ func (m *Manager) RemoveMember(ctx context.Context, label string, c change.Chang
 	return out, err
 }
 
-// ForceRemove removes a member permanently, without checking whether it still runs. It leaves Raft first, so that it has no
-// vote once its record is gone.
+// ForceRemove removes a member permanently, without checking whether it still runs. It leaves Raft first, so that it
+// has no vote once its record is gone.
 func (m *Manager) ForceRemove(ctx context.Context, member policy.Member, c change.Change) (policy.Outcome, error) {
 	store := m.store.Load()
 	if store == nil {
@@ -69,8 +69,8 @@ func (m *Manager) mayBeRunning(id string) bool {
 	return m.ReportedRecently(id) || m.Reports.Silence(id) == 0
 }
 
-// CheckRemoved inspects the error of a call to the node at the address by. If this node was removed from the cluster, it
-// gets no more updates, so it stops serving permanently. If the cluster was recovered without it, it rejoins.
+// CheckRemoved inspects the error of a call to the node at the address by. If this node was removed from the cluster,
+// it gets no more updates, so it stops serving permanently. If the cluster was recovered without it, it rejoins.
 func (m *Manager) CheckRemoved(err error, by string) {
 	id := m.ID.Get()
 	if peer.LeftBehind(err, id) {

@@ -9,8 +9,8 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 
-// ReconcileVoters is the leader's duty to maintain Raft's configuration. It updates moved addresses, removes replaced members,
-// and promotes nodes that have caught up.
+// ReconcileVoters is the leader's duty to maintain Raft's configuration. It updates moved addresses, removes replaced
+// members, and promotes nodes that have caught up.
 func (m *Manager) ReconcileVoters(ctx context.Context) error {
 	if err := errors.Join(m.updateRaftAddresses(ctx), m.removeReplacedMembers(ctx)); err != nil {
 		return err

@@ -287,8 +287,8 @@ func (c *Config) validateAgent(p *policy.Problems) {
 	}
 }
 
-// ValidateAddress validates "HOST:PORT", adding any problem to p at the given JSON pointer. It returns HOST as an IP address,
-// which is the zero Addr for a name other than localhost.
+// ValidateAddress validates "HOST:PORT", adding any problem to p at the given JSON pointer. It returns HOST as an IP
+// address, which is the zero Addr for a name other than localhost.
 func ValidateAddress(p *policy.Problems, at, s string) (ip netip.Addr, ok bool) {
 	host, port, err := net.SplitHostPort(s)
 	if err != nil {

@@ -52,7 +52,7 @@ type Publisher struct {
 	err         error              // from the last compilation
 	newState    chan struct{}      // closed when state changes; nil while there is no waiter
 
-	processed  <-chan struct{} // closed when all swaps so far are processed; owned by watchLeaving
+	processed  <-chan struct{} // closed when all swaps so far are processed; owned by completeSwaps
 	processors sync.WaitGroup
 }
 
@@ -277,8 +277,8 @@ var closedChan = func() <-chan struct{} {
 	return ch
 }()
 
-// compileView compiles a state with this node's canaries and drills applied. old is the previous view, or nil. It returns nil
-// if compilation fails.
+// compileView compiles a state with this node's canaries and drills applied. old is the previous view, or nil. It
+// returns nil if compilation fails.
 func (p *Publisher) compileView(old *dnsserver.View, state *policy.State, local snapshot.Local) *dnsserver.View {
 	now := time.Now()
 	if p.canaryTimer != nil {

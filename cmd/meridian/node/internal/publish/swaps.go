@@ -40,12 +40,12 @@ type timedPosition struct {
 // maxPublications is how many publication times a node remembers.
 const maxPublications = 4096
 
-// departureWait is how long a publication waits for its departures to be computed, so that callers who wait for it usually
-// find those too. With very many services they come later.
+// departureWait is how long a publication waits for its departures to be computed, so that callers who wait for it
+// usually find those too. With very many services they come later.
 const departureWait = 50 * time.Millisecond
 
-// completeSwaps completes swaps in order, each once its previous view is out of use. None can complete before an earlier
-// one, because each waits for all earlier views.
+// completeSwaps completes swaps in order, each once its previous view is out of use. None can complete before an
+// earlier one, because each waits for all earlier views.
 func (p *Publisher) completeSwaps(ctx context.Context) {
 	for {
 		p.mu.Lock()

@@ -31,8 +31,8 @@ type observationCell struct {
 	receivedAt  time.Time // by this node's monotonic clock
 }
 
-// observationStore stores which clients were seen at which endpoints. It is local to the node and kept only in memory. The
-// oldest entries are dropped beyond policy.MaxObservations, and after policy.ObservationsKept.
+// observationStore stores which clients were seen at which endpoints. It is local to the node and kept only in memory.
+// The oldest entries are dropped beyond policy.MaxObservations, and after policy.ObservationsKept.
 type observationStore struct {
 	mu    sync.Mutex
 	cells map[observationKey]*list.Element

@@ -87,8 +87,8 @@ func (p *OldProcess) Dismiss() {
 // ErrReplaced stops everything in a node but DNS, because a new process is taking over.
 var ErrReplaced = errors.New("handing over to a new process")
 
-// AwaitNewProcess starts a new process whenever a restart is requested, and returns the connection to the first that asks to
-// take over. It returns nil if ctx is done first.
+// AwaitNewProcess starts a new process whenever a restart is requested, and returns the connection to the first that
+// asks to take over. It returns nil if ctx is done first.
 func AwaitNewProcess(ctx context.Context, s Config, before *OldProcess, sockets func() ([]*os.File, error), log *slog.Logger) io.ReadWriteCloser {
 	select {
 	case <-before.ended: // finish the previous handover first

@@ -21,8 +21,8 @@ const (
 	rateInterval = 2                                    // current rates span this many intervals
 )
 
-// rateHistory keeps recent readings of the DNS server's counters. It reads them every five seconds, which adds no work to
-// the query path.
+// rateHistory keeps recent readings of the DNS server's counters. It reads them every five seconds, which adds no work
+// to the query path.
 type rateHistory struct {
 	totals func() dnsserver.Totals
 	began  time.Time
@@ -145,8 +145,8 @@ func (svc *Service) Stats(ctx context.Context) policy.Stats {
 	return out
 }
 
-// toLocalClock converts the times in another node's statistics to this node's clock, so that the other's wall clock has no
-// effect (I-21).
+// toLocalClock converts the times in another node's statistics to this node's clock, so that the other's wall clock has
+// no effect (I-21).
 func toLocalClock(s *policy.NodeStats, now time.Time) {
 	if len(s.History) == 0 {
 		return

@@ -25,8 +25,8 @@ const (
 	sketchSlots     = 100
 )
 
-// querySampler collects a sample of this node's queries on request, and forgets it ten minutes after sampling ends. It stores
-// only a client's network, never its full address.
+// querySampler collects a sample of this node's queries on request, and forgets it ten minutes after sampling ends. It
+// stores only a client's network, never its full address.
 type querySampler struct {
 	set     func(every int)
 	samples func(func(dnsserver.Sample)) uint64

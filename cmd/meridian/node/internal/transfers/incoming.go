@@ -142,8 +142,8 @@ func (in *Incoming) RunRelay(ctx context.Context) error {
 	})
 }
 
-// RunExpiry expires secondary zones locally while there is no leader to do so. It continues the state's clock by monotonic
-// time, and uses the wall clock only for the time that the process was not running.
+// RunExpiry expires secondary zones locally while there is no leader to do so. It continues the state's clock by
+// monotonic time, and uses the wall clock only for the time that the process was not running.
 func (in *Incoming) RunExpiry(ctx context.Context) error {
 	seen, seenAt := in.State().Clock, time.Now()
 	clock := max(seen, in.Wall().UnixNano())

@@ -40,8 +40,8 @@ func NewCheckList(s *policy.State) *CheckList {
 	return l
 }
 
-// checksWithTTLRange reports for each check whether a service with a TTL range depends on it, and whether there is any such
-// service.
+// checksWithTTLRange reports for each check whether a service with a TTL range depends on it, and whether there is any
+// such service.
 func checksWithTTLRange(s *policy.State, checks []policy.Check) (of []bool, any bool) {
 	pools := map[string]bool{}
 	for _, o := range s.Services.Refs {
@@ -69,7 +69,8 @@ func (l *CheckList) ChecksOf(id string) []policy.Check {
 	return health.Workload(l.Checks, l.Rule(true), id, nil)
 }
 
-// LossNotes describes the monitors that the loss of a region or provider would slow down or stop. s must be a state with this list.
+// LossNotes describes the monitors that the loss of a region or provider would slow down or stop. s must be a state
+// with this list.
 func (l *CheckList) LossNotes(s *policy.State) []string {
 	l.notesOnce.Do(func() { l.notes = health.DescribeLosses(health.Losses(s), health.Never, health.Delayed, health.Island) })
 	return l.notes

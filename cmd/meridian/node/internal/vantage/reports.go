@@ -145,7 +145,8 @@ func (t *ReportTable) present(s *policy.State) (list []health.Heard) {
 	return list
 }
 
-// sinceLastReport returns the time since a member's last report, or since one was first expected. The caller must hold h.mu.
+// sinceLastReport returns the time since a member's last report, or since one was first expected. The caller must hold
+// h.mu.
 func (t *ReportTable) sinceLastReport(id string) time.Duration {
 	since, ok := t.expectedSince[id]
 	if v := t.last[id]; v != nil {

@@ -6,7 +6,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// steeredCache keeps the index of steered names until the configuration changes. Only redirects need it, so it is built on demand.
+// steeredCache keeps the index of steered names until the configuration changes. Only redirects need it, so it is built
+// on demand.
 type steeredCache struct {
 	mu    sync.Mutex
 	key   [2]uint64

@@ -8,11 +8,13 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 )
 
-// maxRelayed limits the suspicions that wait for one agent. The agent finds the rest of a large outage by their regions.
+// maxRelayed limits the suspicions that wait for one agent. The agent finds the rest of a large outage by their
+// regions.
 const maxRelayed = 256
 
-// suspicionRelay passes suspicions on to agents, which receive no reports. They travel in the replies to the agent's own reports,
-// as check keys of 8 bytes each. Agents that predate confirm ignore those replies. The zero value is ready to use.
+// suspicionRelay passes suspicions on to agents, which receive no reports. They travel in the replies to the agent's
+// own reports, as check keys of 8 bytes each. Agents that predate confirm ignore those replies. The zero value is ready
+// to use.
 type suspicionRelay struct {
 	mu      sync.Mutex
 	waiting map[string]*agentQueue // by agent
@@ -62,5 +64,6 @@ func DecodeSuspicions(reply []byte) (keys []uint64) {
 	return keys
 }
 
-// TakeSuspicions returns the encoded keys of the checks that other vantages began to suspect since the agent last asked.
+// TakeSuspicions returns the encoded keys of the checks that other vantages began to suspect since the agent last
+// asked.
 func (v *Vantage) TakeSuspicions(agent string) []byte { return v.suspicions.take(agent) }

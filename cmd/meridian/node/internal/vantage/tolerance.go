@@ -5,7 +5,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
-// FailureTolerance returns how many more voters and vantages the cluster can lose. present reports whether a voter is available.
+// FailureTolerance returns how many more voters and vantages the cluster can lose. present reports whether a voter is
+// available.
 func (v *Vantage) FailureTolerance(present func(id string) bool) *policy.Spare {
 	s := v.State()
 	voters, up := 0, 0

@@ -93,7 +93,8 @@ func (v *Vantage) decodeReport(from string, body []byte) ([]byte, error) {
 	return nil, nil
 }
 
-// NewProber creates the prober and the reference-target checker of a node or agent. standbys and onSample may be nil.
+// NewProber creates the prober and the reference-target checker of a node or agent. standbys and the sample callback
+// may be nil.
 func NewProber(cfg nodeconfig.Config, crashes *crashloop.Guard, secret func(name string) (string, error), steered func() *policy.SteeredNames, standbys func() []policy.Check, reply func(check string, s policy.Sample, before, after policy.Opinion), log *slog.Logger, registry *prometheus.Registry) (prober *probes.Prober, references *probes.References, err error) {
 	registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "meridian_node_crash_loop", Help: "1 while probes and incoming transfers are paused because the process kept crashing soon after it started.",

@@ -61,8 +61,8 @@ func NewAnswerProber(node string, state func() *policy.State) *answerProber {
 	return &answerProber{node: node, state: state, todo: make(chan *answerWatch, maxAnswerWatches)}
 }
 
-// watchDepartures starts one watch for each decision behind the departures, on one of its services and endpoints. It does not
-// block.
+// watchDepartures starts one watch for each decision behind the departures, on one of its services and endpoints. It
+// does not block.
 func (p *answerProber) watchDepartures(l publish.Swap, gone []Departure) {
 	seen := map[string]bool{}
 	for _, e := range gone {

@@ -13,8 +13,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// startNameserver starts a DNS server and returns its address. It answers every query with the record that answer returns,
-// or not at all if that is "".
+// startNameserver starts a DNS server and returns its address. It answers every query with the record that answer
+// returns, or not at all if that is "".
 func startNameserver(t *testing.T, answer func() string) string {
 	t.Helper()
 	pc, err := net.ListenPacket("udp", "127.0.0.1:0")

@@ -8,9 +8,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// departureCause returns why an endpoint left the answers of a service, the object responsible, and when that was decided. The
-// cause is a promotion, a control, the endpoint's health, a configuration change, or else a preference for other
-// endpoints.
+// departureCause returns why an endpoint left the answers of a service, the object responsible, and when that was
+// decided. The cause is a promotion, a control, the endpoint's health, a configuration change, or else a preference for
+// other endpoints.
 func departureCause(old, next *snapshot.Snapshot, service, endpoint string) (cause, by string, decided int64) {
 	was, is := old.State, next.State
 	pool, name, _ := strings.Cut(strings.TrimPrefix(endpoint, "endpoint/"), "/")

@@ -60,8 +60,9 @@ func (svc *Service) LocalLeaderPeriods() leaderPeriodsReply {
 	return svc.Recorder.Tracker.leaders.ages(time.Now())
 }
 
-// predatesProcess reports whether a removal was decided well before this process started, and this process never returned the
-// endpoint. The time of the departure then only bounds when the process before stopped, which may have been long ago.
+// predatesProcess reports whether a removal was decided well before this process started, and this process never
+// returned the endpoint. The time of the departure then only bounds when the process before stopped, which may have
+// been long ago.
 func (e *Departure) predatesProcess(started time.Time) bool {
 	const restart = 5 * time.Second // the bound is close enough within it
 	return e.by != "" && e.decided != 0 && e.lastAnswer.IsZero() && e.leftAt.After(started) && started.Sub(time.Unix(0, e.decided)) > restart
@@ -145,8 +146,8 @@ func (m *departureMerger) list() []policy.Departure {
 	return list[:min(len(list), keepDepartures)]
 }
 
-// LastFailover returns when an endpoint last left this node's answers because it was found down or another was promoted,
-// or the zero time. Drains count too, because the drain of a primary ends in a promotion.
+// LastFailover returns when an endpoint last left this node's answers because it was found down or another was
+// promoted, or the zero time. Drains count too, because the drain of a primary ends in a promotion.
 func (svc *Service) LastFailover() (newest time.Time) {
 	for e := range svc.Recorder.Tracker.newestFirst {
 		if e.cause == policy.LeftVerdict || e.cause == policy.LeftIsland || e.cause == policy.LeftPromotion || e.cause == string(policy.Drain) {

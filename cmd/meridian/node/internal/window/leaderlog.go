@@ -35,8 +35,8 @@ func (l *leaderLog) record(hasLeader bool, now time.Time) {
 	}
 }
 
-// leaderPeriodsReply is a leaderLog as sent to a peer: the ages of each period's start and end. The end's age is 0 while the period
-// lasts.
+// leaderPeriodsReply is a leaderLog as sent to a peer: the ages of each period's start and end. The end's age is 0
+// while the period lasts.
 type leaderPeriodsReply [][2]time.Duration
 
 // ages returns the periods as ages at now.

@@ -132,8 +132,8 @@ func (st *Store) load() error {
 	return nil
 }
 
-// accountForRestart accounts for departures that the previous process may have failed to save. journalled is the journal's state,
-// and now is its snapshot, or nil if it did not compile.
+// accountForRestart accounts for departures that the previous process may have failed to save. journalled is the
+// journal's state, and now is its snapshot, or nil if it did not compile.
 func (st *Store) accountForRestart(journalled *policy.State, now *snapshot.Snapshot) {
 	st.tracker.mu.Lock()
 	defer st.tracker.mu.Unlock()

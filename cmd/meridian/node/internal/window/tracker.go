@@ -120,8 +120,8 @@ func (t *tracker) Record(l publish.Swap) (gone []Departure) {
 	return gone
 }
 
-// longestCached returns, by service and endpoint, the position of the entry that resolvers may cache longest. It considers
-// only the endpoints in leaving.
+// longestCached returns, by service and endpoint, the position of the entry that resolvers may cache longest. It
+// considers only the endpoints in leaving.
 func (t *tracker) longestCached(leaving []snapshot.Departure) map[[2]string]int {
 	if len(leaving) == 0 {
 		return nil
@@ -192,8 +192,8 @@ func (t *tracker) prune(now time.Time) {
 	}
 }
 
-// assumeAllServed assumes that the previous process served every endpoint of every service in s until now, with the service's
-// largest TTL. It skips the endpoints that the snapshot now, which may be nil, still serves.
+// assumeAllServed assumes that the previous process served every endpoint of every service in s until now, with the
+// service's largest TTL. It skips the endpoints that the snapshot now, which may be nil, still serves.
 func (t *tracker) assumeAllServed(s *policy.State, now *snapshot.Snapshot) {
 	at := t.now()
 	served := map[[2]string]bool{}
@@ -253,14 +253,14 @@ func (t *tracker) AwaitIndex(ctx context.Context, index uint64) bool {
 	}
 }
 
-// cachedUntil returns how long resolvers may cache endpoints for the services with the given IDs, or for all if there are
-// none.
+// cachedUntil returns how long resolvers may cache endpoints for the services with the given IDs, or for all if there
+// are none.
 func (t *tracker) cachedUntil(endpoints map[string]bool, services []string, index uint64) cacheStatus {
 	return t.cachedUntilExcept(nil, endpoints, services, index)
 }
 
-// cachedUntilExcept returns how long resolvers may cache endpoints. It ignores what the snapshot seen is serving, which the
-// caller checks itself.
+// cachedUntilExcept returns how long resolvers may cache endpoints. It ignores what the snapshot seen is serving, which
+// the caller checks itself.
 func (t *tracker) cachedUntilExcept(seen *snapshot.Snapshot, endpoints map[string]bool, services []string, index uint64) (h cacheStatus) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
