@@ -112,7 +112,7 @@ func setDefault[T comparable](field *T, value T) {
 	}
 }
 
-// Validate reports all invalid settings at once, as a *policy.Error of kind Invalid with JSON pointers below /dns.
+// Validate reports all invalid settings at once, as a *apierr.Error of kind Invalid with JSON pointers below /dns.
 func (c Config) Validate() error {
 	c = c.WithDefaults()
 	var problems apierr.Problems

@@ -57,7 +57,7 @@ type Server struct {
 }
 
 // New returns a server that takes ownership of sockets. It registers its metrics with reg, unless that is nil. A nil
-// log discards messages. If config is invalid, New returns an error of kind policy.Invalid and the caller keeps the
+// log discards messages. If config is invalid, New returns an error of kind apierr.Invalid and the caller keeps the
 // sockets.
 func New(config Config, sockets *Sockets, log *slog.Logger, reg prometheus.Registerer) (*Server, error) {
 	if err := config.Validate(); err != nil {

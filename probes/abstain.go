@@ -12,6 +12,9 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // ReferenceInterval is the time between attempts to reach the reference targets, and the timeout of each attempt.
@@ -22,7 +25,7 @@ type ReferencesConfig struct {
 	// Targets is probing.reference in the node's configuration, as "tcp://host:port". If there are any, nothing else
 	// counts. The node's operator chooses them, so no Guard applies.
 	Targets []string
-	// Answers returns how many of the vantage's targets were probed and how many replied; use [Prober.Answers]. It
+	// Answers returns how many of the vantage's targets were probed and how many replied; use [Prober.ReplyCounts]. It
 	// matters only without Targets, and may be nil.
 	Answers func() (sampled, ok int)
 	// Standbys reports whether an unmonitored endpoint replies. It is the last resort when there are no Targets
@@ -73,7 +76,7 @@ func NewReferences(cfg ReferencesConfig) (*References, error) {
 	if cfg.Dial != nil {
 		r.dial = cfg.Dial
 	}
-	var problems policy.Problems
+	var problems apierr.Problems
 	for _, t := range cfg.Targets {
 		address, ok := strings.CutPrefix(t, "tcp://")
 		if host, port, err := net.SplitHostPort(address); !ok || err != nil || host == "" || port == "" {
@@ -236,17 +239,17 @@ func (r *References) logTransition() {
 
 // gotReply reports whether anything came back from the target, which proves that this vantage's network works. s must
 // not have been inverted.
-func gotReply(s *policy.Sample, m *policy.Monitor) bool {
+func gotReply(s *policy.Sample, m *monitor.Monitor) bool {
 	switch s.Cause {
-	case policy.CauseRefused, policy.CauseReset, policy.CauseTLS, policy.CauseCertificate, policy.CauseStatus, policy.CauseContent,
-		policy.CauseProtocol, policy.CauseRole, policy.CauseLag:
+	case monitor.CauseRefused, monitor.CauseReset, monitor.CauseTLS, monitor.CauseCertificate, monitor.CauseStatus, monitor.CauseContent,
+		monitor.CauseProtocol, monitor.CauseRole, monitor.CauseLag:
 		return true
 	}
 	return s.OK || s.Phases.Connect > 0 && !isConnectionless(m) // a hanging server's kernel still accepts connections
 }
 
 // isConnectionless reports whether a monitor probes over UDP or ICMP.
-func isConnectionless(m *policy.Monitor) bool {
+func isConnectionless(m *monitor.Monitor) bool {
 	return m.ICMP != nil || m.UDP != nil || m.DNS != nil && m.DNS.Protocol != "tcp"
 }
 
@@ -262,9 +265,9 @@ func (p *Prober) AnyReplies(ctx context.Context, checks []policy.Check) bool {
 	var attempts sync.WaitGroup
 	for _, c := range checks {
 		if !isConnectionless(&c.Monitor) {
-			c.Monitor = policy.Monitor{TCP: &policy.TCPCheck{Port: monitorTCPPort(&c.Monitor)}}
+			c.Monitor = monitor.Monitor{TCP: &monitor.TCPCheck{Port: monitorTCPPort(&c.Monitor)}}
 		}
-		c.Monitor.Timeout = policy.Duration(ReferenceInterval)
+		c.Monitor.Timeout = units.Duration(ReferenceInterval)
 		attempts.Go(func() {
 			if s := p.rawSample(ctx, c, nil); gotReply(&s, &c.Monitor) {
 				found.Store(true)
@@ -277,7 +280,7 @@ func (p *Prober) AnyReplies(ctx context.Context, checks []policy.Check) bool {
 }
 
 // monitorTCPPort returns the TCP port of a monitor that has its defaults.
-func monitorTCPPort(m *policy.Monitor) int {
+func monitorTCPPort(m *monitor.Monitor) int {
 	switch {
 	case m.HTTP != nil:
 		return m.HTTP.Port

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // fakeNetwork is a dialer without sockets. An address connects if it is true in up, fails if it is false, and hangs if
@@ -144,8 +144,8 @@ func TestAbstainingWithoutReferences(t *testing.T) {
 
 func TestBadReferences(t *testing.T) {
 	_, err := NewReferences(ReferencesConfig{Targets: []string{"tcp://192.0.2.7:443", "192.0.2.7:443", "udp://a:1", "tcp://a", "tcp://:1"}})
-	var e *policy.Error
-	if !errors.As(err, &e) || e.Kind != policy.Invalid || len(e.Problems) != 4 {
+	var e *apierr.Error
+	if !errors.As(err, &e) || e.Kind != apierr.Invalid || len(e.Problems) != 4 {
 		t.Errorf("%v", err)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // Constants of Cassandra's native protocol, version 4, which ScyllaDB and Cassandra 2.2 and later support.
@@ -27,7 +27,7 @@ const (
 
 const notCassandraText = "not a Cassandra response"
 
-var errNotCassandra = fail(policy.CauseProtocol, 0, "%s", notCassandraText)
+var errNotCassandra = fail(monitor.CauseProtocol, 0, "%s", notCassandraText)
 
 // probeCassandra logs in and runs one query on one connection. It uses no driver, because drivers open several
 // connections, including some to other nodes.
@@ -43,8 +43,8 @@ func probeCassandra(ctx context.Context, t *Target) error {
 	}
 	defer conn.Close()
 	defer closeOnDone(ctx, conn)()
-	if c.TLS != policy.TLSDisable {
-		if conn, err = t.handshake(ctx, conn, t.serverName(c.SNI, ""), c.TLS == policy.TLSVerify); err != nil {
+	if c.TLS != monitor.TLSDisable {
+		if conn, err = t.handshake(ctx, conn, t.serverName(c.SNI, ""), c.TLS == monitor.TLSVerify); err != nil {
 			return err
 		}
 	}
@@ -66,7 +66,7 @@ func probeCassandra(ctx context.Context, t *Target) error {
 		return errNotCassandra
 	}
 	sent := time.Now()
-	query := binary.BigEndian.AppendUint16(appendCQLBytes(nil, c.Query), policy.Consistencies[c.Consistency])
+	query := binary.BigEndian.AppendUint16(appendCQLBytes(nil, c.Query), monitor.CassandraConsistencies[c.Consistency])
 	query = append(query, cqlPageSize, 0, 0, 0, 1) // one row is enough
 	opcode, _, err = cqlCall(conn, cqlQuery, query)
 	t.Trace.FirstByte = time.Since(sent)
@@ -78,11 +78,11 @@ func probeCassandra(ctx context.Context, t *Target) error {
 
 // checkCassandraLogin returns an error if the monitor has no password, or if it uses TLS and the server's certificate
 // is invalid. Cassandra receives the password as plain text.
-func (t *Target) checkCassandraLogin(c *policy.CassandraCheck) error {
+func (t *Target) checkCassandraLogin(c *monitor.CassandraCheck) error {
 	if c.Password == nil {
-		return fail(policy.CauseContent, 0, "the server requires a user and a password")
+		return fail(monitor.CauseContent, 0, "the server requires a user and a password")
 	}
-	if c.TLS == policy.TLSDisable {
+	if c.TLS == monitor.TLSDisable {
 		return nil
 	}
 	return t.requireVerifiedServer("the password", "set tls: verify, or tls: disable on a trusted network")
@@ -106,7 +106,7 @@ func cqlCall(conn net.Conn, opcode byte, body []byte) (replyOpcode byte, reply [
 	}
 	head := make([]byte, 9)
 	if _, err := io.ReadFull(conn, head); err != nil {
-		return 0, nil, sanitizeError(err, policy.CauseProtocol, notCassandraText)
+		return 0, nil, sanitizeError(err, monitor.CauseProtocol, notCassandraText)
 	}
 	size := binary.BigEndian.Uint32(head[5:])
 	if head[0]&0x80 == 0 || size > maxSessionBytes {
@@ -114,7 +114,7 @@ func cqlCall(conn net.Conn, opcode byte, body []byte) (replyOpcode byte, reply [
 	}
 	reply = make([]byte, size)
 	if _, err := io.ReadFull(conn, reply); err != nil {
-		return 0, nil, sanitizeError(err, policy.CauseProtocol, notCassandraText)
+		return 0, nil, sanitizeError(err, monitor.CauseProtocol, notCassandraText)
 	}
 	if head[1]&cqlHasWarnings != 0 {
 		reply = skipCQLWarnings(reply)
@@ -159,7 +159,7 @@ func cassandraError(body []byte) error {
 		0x2200: "the query is invalid; check that the table exists",
 	}[code]
 	if !ok {
-		return fail(policy.CauseContent, 0, "the server returned error 0x%04x", code)
+		return fail(monitor.CauseContent, 0, "the server returned error 0x%04x", code)
 	}
-	return fail(policy.CauseContent, 0, "%s", text)
+	return fail(monitor.CauseContent, 0, "%s", text)
 }

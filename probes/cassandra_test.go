@@ -7,7 +7,8 @@ import (
 	"net"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -56,23 +57,23 @@ func cassandraMock(password string, code uint32, queries chan<- string) func(net
 
 func TestCassandraMock(t *testing.T) {
 	asked := make(chan string, 1)
-	password := &policy.SecretRef{Secret: "pw"}
+	password := &secrets.Ref{Secret: "pw"}
 	for _, c := range []struct {
 		password string
 		code     uint32
-		check    policy.CassandraCheck
+		check    monitor.CassandraCheck
 		want     string
 		asked    string // the query and its consistency code
 	}{
-		{"", 0, policy.CassandraCheck{}, "", "SELECT key FROM system.local 1"},
-		{peertest.Password, 0, policy.CassandraCheck{User: "probe", Password: password, Query: "SELECT id FROM shop.alive WHERE id = 1"}, "", "SELECT id FROM shop.alive WHERE id = 1 6"},
-		{peertest.Password, 0, policy.CassandraCheck{}, "the server requires a user and a password", ""},
-		{"other", 0, policy.CassandraCheck{User: "probe", Password: password}, "login failed: wrong user or password", ""},
-		{"", 0x1000, policy.CassandraCheck{}, "too few replicas are alive for the requested consistency", ""},
-		{"", 0x7777, policy.CassandraCheck{}, "the server returned error 0x7777", ""},
+		{"", 0, monitor.CassandraCheck{}, "", "SELECT key FROM system.local 1"},
+		{peertest.Password, 0, monitor.CassandraCheck{User: "probe", Password: password, Query: "SELECT id FROM shop.alive WHERE id = 1"}, "", "SELECT id FROM shop.alive WHERE id = 1 6"},
+		{peertest.Password, 0, monitor.CassandraCheck{}, "the server requires a user and a password", ""},
+		{"other", 0, monitor.CassandraCheck{User: "probe", Password: password}, "login failed: wrong user or password", ""},
+		{"", 0x1000, monitor.CassandraCheck{}, "too few replicas are alive for the requested consistency", ""},
+		{"", 0x7777, monitor.CassandraCheck{}, "the server returned error 0x7777", ""},
 	} {
-		c.check.TLS = policy.TLSDisable
-		to := newTarget(t, serveTCP(t, cassandraMock(c.password, c.code, asked)), policy.Monitor{Cassandra: &c.check})
+		c.check.TLS = monitor.TLSDisable
+		to := newTarget(t, serveTCP(t, cassandraMock(c.password, c.code, asked)), monitor.Monitor{Cassandra: &c.check})
 		to.Secret = func(string) (string, error) { return peertest.Password, nil }
 		if s := probeOnce(t, to); c.want != "" {
 			wantError(t, s, c.want)
@@ -85,7 +86,7 @@ func TestCassandraMock(t *testing.T) {
 		}
 	}
 	stranger := newTarget(t, serveTCP(t, func(c net.Conn) { _, _ = io.WriteString(c, "SSH-2.0-hunter2\r\n"); waitClosed(c) }),
-		policy.Monitor{Cassandra: &policy.CassandraCheck{TLS: policy.TLSDisable}})
+		monitor.Monitor{Cassandra: &monitor.CassandraCheck{TLS: monitor.TLSDisable}})
 	wantError(t, probeOnce(t, stranger), notCassandraText)
 }
 

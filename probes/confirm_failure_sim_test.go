@@ -12,6 +12,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // A simOutcome is the result of a simulated probe.
@@ -59,9 +60,9 @@ func newSimulation(t *testing.T, regions, perRegion int, confirm time.Duration) 
 	for i := range s.checks {
 		c := &s.checks[i]
 		c.Region = fmt.Sprint("r", i/perRegion)
-		c.Monitor.Interval, c.Monitor.Timeout, c.Monitor.Confirm = policy.Duration(10*time.Second), policy.Duration(time.Second), policy.Duration(confirm)
+		c.Monitor.Interval, c.Monitor.Timeout, c.Monitor.Confirm = units.Duration(10*time.Second), units.Duration(time.Second), units.Duration(confirm)
 	}
-	s.rule = health.Rule{Assigned: []health.Assigned{{ID: "0"}, {ID: "1"}, {ID: "2"}}, Of: make([][]int32, len(s.checks)), Reachable: true}
+	s.rule = health.Rule{Assigned: []health.Vantage{{ID: "0"}, {ID: "1"}, {ID: "2"}}, Of: make([][]int32, len(s.checks)), Reachable: true}
 	for i, v := range s.rule.Assigned {
 		p, err := New(Config{Vantage: v.ID, Boot: uint64(i + 1), Rand: rand.New(rand.NewPCG(1, uint64(i))).Float64})
 		if err != nil {
@@ -145,12 +146,12 @@ func (s *simulation) report(v int) {
 	keys := health.Suspicions(&s.reports[v], &r)
 	changed := !slices.EqualFunc(s.reports[v].Opinions, r.Opinions, func(a, b policy.Opinion) bool { return a.Status == b.Status })
 	s.reports[v], s.reporting[v] = r, false
-	var reports []health.Heard
+	var reports []health.VantageReport
 	for other, p := range s.probers {
 		if other != v {
 			p.suspect(keys, s.now)
 		}
-		reports = append(reports, health.Heard{Vantage: p.cfg.Vantage, Opinions: s.reports[other].Opinions})
+		reports = append(reports, health.VantageReport{Vantage: p.cfg.Vantage, Opinions: s.reports[other].Opinions})
 	}
 	if !changed {
 		return

@@ -12,13 +12,15 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // confirmingChecks returns one check with interval 10s, timeout 1s, fall 3 and confirm 250ms.
 func confirmingChecks() []policy.Check {
 	c := makeChecks(1)
 	m := &c[0].Monitor
-	m.Interval, m.Timeout, m.Confirm = policy.Duration(10*time.Second), policy.Duration(time.Second), policy.Duration(250*time.Millisecond)
+	m.Interval, m.Timeout, m.Confirm = units.Duration(10*time.Second), units.Duration(time.Second), units.Duration(250*time.Millisecond)
 	return c
 }
 
@@ -73,11 +75,11 @@ func TestConfirmStopsAtASuccess(t *testing.T) {
 func TestScheduleFollowsANewPhase(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, c := newTestProber(t, Config{}), confirmingChecks()
-		c[0].Phase = policy.Duration(2 * time.Second)
+		c[0].Phase = units.Duration(2 * time.Second)
 		w.SetChecks(c)
 		stop := w.start()
 		time.Sleep(5 * time.Second)
-		c[0].Phase = policy.Duration(7 * time.Second)
+		c[0].Phase = units.Duration(7 * time.Second)
 		w.SetChecks(c)
 		time.Sleep(25 * time.Second)
 		stop()
@@ -114,7 +116,7 @@ func TestNewVantageConfirmsItsFirstFailure(t *testing.T) {
 
 // A single node counts the failures of its only endpoint if anything proves that its network works.
 func TestSingleNodeFailsOver(t *testing.T) {
-	timeout := policy.Sample{Cause: policy.CauseTimeout}
+	timeout := policy.Sample{Cause: monitor.CauseTimeout}
 	for _, c := range []struct {
 		name       string
 		failure    policy.Sample
@@ -122,20 +124,20 @@ func TestSingleNodeFailsOver(t *testing.T) {
 		references []string
 		want       string
 	}{
-		{name: "404", failure: policy.Sample{Cause: policy.CauseStatus, Detail: 404}, want: "d"},
-		{name: "refusal", failure: policy.Sample{Cause: policy.CauseRefused}, want: "d"},
-		{name: "bad certificate", failure: policy.Sample{Cause: policy.CauseCertificate}, want: "d"},
-		{name: "accepts and hangs", failure: policy.Sample{Cause: policy.CauseTimeout, Phases: policy.Phases{Connect: 1}}, want: "d"},
+		{name: "404", failure: policy.Sample{Cause: monitor.CauseStatus, Detail: 404}, want: "d"},
+		{name: "refusal", failure: policy.Sample{Cause: monitor.CauseRefused}, want: "d"},
+		{name: "bad certificate", failure: policy.Sample{Cause: monitor.CauseCertificate}, want: "d"},
+		{name: "accepts and hangs", failure: policy.Sample{Cause: monitor.CauseTimeout, Phases: policy.ProbeTimings{Connect: 1}}, want: "d"},
 		{name: "timeout, standby replies", failure: timeout, standby: true, want: "d"},
 		{name: "timeout, standby silent", failure: timeout, want: "?"},
-		{name: "no route", failure: policy.Sample{Cause: policy.CauseUnreachable}, want: "?"},
-		{name: "references decide alone", failure: policy.Sample{Cause: policy.CauseRefused}, standby: true, references: []string{"tcp://192.0.2.7:443"}, want: "?"},
+		{name: "no route", failure: policy.Sample{Cause: monitor.CauseUnreachable}, want: "?"},
+		{name: "references decide alone", failure: policy.Sample{Cause: monitor.CauseRefused}, standby: true, references: []string{"tcp://192.0.2.7:443"}, want: "?"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var p *Prober
 			var failing atomic.Bool
 			r := newReferences(t, &fakeNetwork{tries: map[string]int{}}, ReferencesConfig{
-				Targets: c.references, Answers: func() (int, int) { return p.Answers() },
+				Targets: c.references, Answers: func() (int, int) { return p.ReplyCounts() },
 				Standbys: func(context.Context) bool {
 					if !failing.Load() {
 						t.Errorf("%s: the standby was tried at rest", c.name)
@@ -185,7 +187,7 @@ func TestAnyRepliesOverTCP(t *testing.T) {
 		}
 		host, text, _ := net.SplitHostPort(c.address)
 		port, _ := strconv.Atoi(text)
-		standby := policy.Check{Host: host, Monitor: policy.Monitor{HTTPS: &policy.HTTPCheck{Port: port}}}
+		standby := policy.Check{Host: host, Monitor: monitor.Monitor{HTTPS: &monitor.HTTPCheck{Port: port}}}
 		if got := p.AnyReplies(t.Context(), []policy.Check{standby}); got != c.want {
 			t.Errorf("%s: %v", c.name, got)
 		}

@@ -12,7 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -117,20 +118,20 @@ func (l *recordingServer) web(c net.Conn) {
 // TestNoPasswordWithoutAValidCertificate checks that an unverified server gets no credential, even if the monitor skips
 // verification.
 func TestNoPasswordWithoutAValidCertificate(t *testing.T) {
-	password := &policy.SecretRef{Secret: "pw"}
+	password := &secrets.Ref{Secret: "pw"}
 	for name, c := range map[string]struct {
 		with func(*recordingServer, net.Conn)
-		m    policy.Monitor
+		m    monitor.Monitor
 		sent bool // the credential is sent if the certificate is valid
 	}{
-		"mysql, tls: require": {(*recordingServer).mysql, policy.Monitor{MySQL: &policy.DatabaseCheck{User: "u", Password: password, TLS: policy.TLSRequire, SNI: "www.example.com"}}, true},
-		"mysql, tls: disable": {(*recordingServer).mysql, policy.Monitor{MySQL: &policy.DatabaseCheck{User: "u", Password: password, TLS: policy.TLSDisable}}, false},
-		"redis, tls: require": {(*recordingServer).redis, policy.Monitor{Redis: &policy.RedisCheck{Password: password, TLS: policy.TLSRequire, SNI: "www.example.com"}}, true},
+		"mysql, tls: require": {(*recordingServer).mysql, monitor.Monitor{MySQL: &monitor.DatabaseCheck{User: "u", Password: password, TLS: monitor.TLSRequire, SNI: "www.example.com"}}, true},
+		"mysql, tls: disable": {(*recordingServer).mysql, monitor.Monitor{MySQL: &monitor.DatabaseCheck{User: "u", Password: password, TLS: monitor.TLSDisable}}, false},
+		"redis, tls: require": {(*recordingServer).redis, monitor.Monitor{Redis: &monitor.RedisCheck{Password: password, TLS: monitor.TLSRequire, SNI: "www.example.com"}}, true},
 		"cassandra, tls: require": {func(l *recordingServer, c net.Conn) {
 			cassandraMock(peertest.Password, 0, make(chan string, 1))(l.startTLS(c))
 		},
-			policy.Monitor{Cassandra: &policy.CassandraCheck{User: "u", Password: password, TLS: policy.TLSRequire, SNI: "www.example.com"}}, true},
-		"https, insecure": {(*recordingServer).web, policy.Monitor{HTTPS: &policy.HTTPCheck{Authorization: password, Insecure: true, SNI: "www.example.com"}}, true},
+			monitor.Monitor{Cassandra: &monitor.CassandraCheck{User: "u", Password: password, TLS: monitor.TLSRequire, SNI: "www.example.com"}}, true},
+		"https, insecure": {(*recordingServer).web, monitor.Monitor{HTTPS: &monitor.HTTPCheck{Authorization: password, Insecure: true, SNI: "www.example.com"}}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cert, roots := newCertificate(t, time.Hour)

@@ -17,6 +17,8 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -30,7 +32,7 @@ type realMySQL struct {
 }
 
 func startMySQL(t *testing.T, id int, more ...string) *realMySQL {
-	program := peertest.Current(t, "mysqld")
+	program := peertest.CurrentProgram(t, "mysqld")
 	m := &realMySQL{dir: peertest.Dir(t, ""), port: peertest.Port(t), xPort: peertest.Port(t)}
 	args := []string{"--no-defaults", "--datadir=" + m.dir + "/data", "--innodb-redo-log-capacity=8M", "--innodb-buffer-pool-size=32M", "--skip-name-resolve"}
 	if os.Getuid() == 0 {
@@ -48,7 +50,7 @@ func startMySQL(t *testing.T, id int, more ...string) *realMySQL {
 
 func (m *realMySQL) sql(t *testing.T, statements string) string {
 	t.Helper()
-	return strings.TrimSpace(peertest.Run(t, peertest.Command(t, "", m.dir, peertest.Current(t, "mysql"), "--no-defaults", "-S", m.dir+"/s", "-uroot", "-NBe", statements)))
+	return strings.TrimSpace(peertest.Run(t, peertest.Command(t, "", m.dir, peertest.CurrentProgram(t, "mysql"), "--no-defaults", "-S", m.dir+"/s", "-uroot", "-NBe", statements)))
 }
 
 // member returns m as a pool member. It first logs the probe's user in, so that the server caches the password and
@@ -75,23 +77,23 @@ func TestCurrentMySQLLogin(t *testing.T) {
 	other := rsaIdentity(t)
 	for _, user := range []string{"probe", "old"} {
 		for _, c := range []struct{ tls, pin, fails string }{
-			{policy.TLSVerify, "", "only a common name"},
-			{policy.TLSRequire, "", errUnverifiedPasswordRequest.Error()},
-			{policy.TLSDisable, "", errUnverifiedPasswordRequest.Error()},
-			{policy.TLSVerify, other + file("server-cert.pem"), ""},
-			{policy.TLSRequire, file("server-cert.pem"), ""},
-			{policy.TLSDisable, other + file("public_key.pem"), ""},
-			{policy.TLSVerify, other, "is not pinned"},
-			{policy.TLSRequire, other, errUnverifiedPasswordRequest.Error()},
-			{policy.TLSDisable, other, errKeyNotPinned.Error()},
-			{policy.TLSVerify, "text", "contains no certificate or public key"},
+			{monitor.TLSVerify, "", "only a common name"},
+			{monitor.TLSRequire, "", errUnverifiedPasswordRequest.Error()},
+			{monitor.TLSDisable, "", errUnverifiedPasswordRequest.Error()},
+			{monitor.TLSVerify, other + file("server-cert.pem"), ""},
+			{monitor.TLSRequire, file("server-cert.pem"), ""},
+			{monitor.TLSDisable, other + file("public_key.pem"), ""},
+			{monitor.TLSVerify, other, "is not pinned"},
+			{monitor.TLSRequire, other, errUnverifiedPasswordRequest.Error()},
+			{monitor.TLSDisable, other, errKeyNotPinned.Error()},
+			{monitor.TLSVerify, "text", "contains no certificate or public key"},
 		} {
 			m.sql(t, "FLUSH PRIVILEGES") // as after a restart, the server wants the password itself
-			monitor := mysqlMonitor(policy.RolePrimary, 0)
-			if monitor.MySQL.User, monitor.MySQL.TLS = user, c.tls; c.pin != "" {
-				monitor.MySQL.Pin = &policy.SecretRef{Secret: "pin"}
+			mon := mysqlMonitor(monitor.RolePrimary, 0)
+			if mon.MySQL.User, mon.MySQL.TLS = user, c.tls; c.pin != "" {
+				mon.MySQL.Pin = &secrets.Ref{Secret: "pin"}
 			}
-			to := peerTarget(t, m.port, monitor)
+			to := peerTarget(t, m.port, mon)
 			to.Secret = func(name string) (string, error) {
 				return map[string]string{"pin": c.pin, "pw": peertest.Password}[name], nil
 			}
@@ -109,7 +111,7 @@ func TestCurrentMySQLPair(t *testing.T) {
 		m.sql(t, fmt.Sprintf("CHANGE REPLICATION SOURCE TO SOURCE_HOST='%s', SOURCE_PORT=%d, SOURCE_USER='app', SOURCE_PASSWORD='%s', SOURCE_SSL=1, SOURCE_AUTO_POSITION=1; START REPLICA",
 			peertest.Host, source.port, peertest.Password))
 	}
-	pool := newDBPool(t, mysqlMonitor(policy.RoleObserve, 0), a.member(t), b.member(t))
+	pool := newDBPool(t, mysqlMonitor(monitor.RoleObserve, 0), a.member(t), b.member(t))
 	follow(b, a)
 	pool.await(t, "primary", "replica")
 	follow(a, b)
@@ -138,12 +140,12 @@ func TestCurrentGroupReplication(t *testing.T) {
 	group[0].sql(t, "SET GLOBAL group_replication_bootstrap_group = ON; "+start+"; SET GLOBAL group_replication_bootstrap_group = OFF")
 	group[1].sql(t, start)
 	group[2].sql(t, start)
-	monitor := mysqlMonitor(policy.RoleObserve, time.Minute)
-	pool := newDBPool(t, monitor, members...)
+	mon := mysqlMonitor(monitor.RoleObserve, time.Minute)
+	pool := newDBPool(t, mon, members...)
 	pool.await(t, "primary", "replica", "replica")
-	wantReplication(t, probePeer(t, group[1].port, monitor), policy.Standing{Role: policy.RoleReplica, Lagging: true})
+	wantReplication(t, probePeer(t, group[1].port, mon), policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: true})
 	group[0].sql(t, "GRANT SELECT ON performance_schema.replication_applier_status_by_worker TO probe")
-	awaitLagging := func(want bool, m policy.Monitor) {
+	awaitLagging := func(want bool, m monitor.Monitor) {
 		t.Helper()
 		peertest.Await(t, fmt.Sprint("waiting for lagging to be ", want), func() error {
 			_ = mysqlExec(t, peertest.Host, group[1].port, "probe", "DO 1") // a grant empties the cache
@@ -153,8 +155,8 @@ func TestCurrentGroupReplication(t *testing.T) {
 			return nil
 		})
 	}
-	awaitLagging(false, monitor)
-	lock := peertest.Command(t, "", group[1].dir, peertest.Current(t, "mysql"), "--no-defaults", "-S", group[1].dir+"/s", "-uroot", "-e", "LOCK TABLES shop.orders READ; DO SLEEP(600)")
+	awaitLagging(false, mon)
+	lock := peertest.Command(t, "", group[1].dir, peertest.CurrentProgram(t, "mysql"), "--no-defaults", "-S", group[1].dir+"/s", "-uroot", "-e", "LOCK TABLES shop.orders READ; DO SLEEP(600)")
 	peertest.Start(t, lock, syscall.SIGKILL)
 	var sleeper string
 	peertest.Await(t, "waiting for the lock", func() error {
@@ -164,9 +166,9 @@ func TestCurrentGroupReplication(t *testing.T) {
 		return nil
 	})
 	group[0].sql(t, "INSERT INTO shop.orders VALUES (2)")
-	awaitLagging(true, mysqlMonitor(policy.RoleObserve, time.Second))
+	awaitLagging(true, mysqlMonitor(monitor.RoleObserve, time.Second))
 	group[1].sql(t, "KILL "+sleeper)
-	awaitLagging(false, monitor)
+	awaitLagging(false, mon)
 
 	group[0].sql(t, "STOP GROUP_REPLICATION")
 	peertest.Await(t, "waiting for an election", func() error {
@@ -179,7 +181,7 @@ func TestCurrentGroupReplication(t *testing.T) {
 	for _, m := range group {
 		m.member(t)
 	}
-	pool = newDBPool(t, monitor, members...)
+	pool = newDBPool(t, mon, members...)
 	pool.await(t, "down", "primary", "replica")
 	group[2].kill() // the primary stays writable, but cannot commit
 	pool.await(t, "down", "down", "down")
@@ -219,7 +221,7 @@ func TestCurrentMongoDB(t *testing.T) {
 	start := func(program string, args ...string) dbMember {
 		port, dir := peertest.Port(t), peertest.Dir(t, "")
 		args = append(args, "--bind_ip", peertest.Host, "--port", strconv.Itoa(port), "--nounixsocket", "--quiet")
-		peertest.Start(t, peertest.Command(t, "", dir, peertest.Current(t, program), args...), syscall.SIGKILL)
+		peertest.Start(t, peertest.Command(t, "", dir, peertest.CurrentProgram(t, program), args...), syscall.SIGKILL)
 		peertest.AwaitPort(t, port)
 		return dbMember{peertest.Host, port, func() error {
 			return mongoCommand(port, "config", bson.E{Key: "insert", Value: "orders"}, bson.E{Key: "documents", Value: bson.A{bson.D{}}})
@@ -232,18 +234,18 @@ func TestCurrentMongoDB(t *testing.T) {
 		members = append(members, m)
 		config = append(config, bson.M{"_id": i, "host": fmt.Sprintf("%s:%d", m.host, m.port), "priority": []int{1, 0, 0}[i], "hidden": i == 2})
 	}
-	monitor := policy.Monitor{MongoDB: &policy.MongoDBCheck{TLS: policy.TLSDisable}}
-	pool := newDBPool(t, monitor, members...)
+	mon := monitor.Monitor{MongoDB: &monitor.MongoDBCheck{TLS: monitor.TLSDisable}}
+	pool := newDBPool(t, mon, members...)
 	pool.await(t, "down", "down", "down")
 	if err := mongoCommand(members[0].port, "admin", bson.E{Key: "replSetInitiate", Value: bson.M{"_id": "rs", "configsvr": true, "members": config}}); err != nil {
 		t.Fatal(err)
 	}
 	pool.await(t, "primary", "replica", "down")
-	wantErrorContaining(t, probePeer(t, members[2].port, monitor), "hidden")
+	wantErrorContaining(t, probePeer(t, members[2].port, mon), "hidden")
 
 	router := start("mongos", "--configdb", fmt.Sprintf("rs/%s:%d", peertest.Host, members[0].port))
-	for _, monitor.MongoDB.Role = range []string{policy.RoleObserve, policy.RolePrimary} {
-		wantReplication(t, probePeer(t, router.port, monitor), policy.Standing{Router: true})
+	for _, mon.MongoDB.Role = range []string{monitor.RoleObserve, monitor.RolePrimary} {
+		wantReplication(t, probePeer(t, router.port, mon), policy.ReplicationStatus{Router: true})
 	}
 	if err := router.write(); err != nil {
 		t.Error(err)
@@ -252,8 +254,8 @@ func TestCurrentMongoDB(t *testing.T) {
 
 // TestCurrentObjectStore tries the recipe's advice for a store without MinIO's health paths.
 func TestCurrentObjectStore(t *testing.T) {
-	program, dir := peertest.Current(t, "weed"), peertest.Dir(t, "")
-	identities := peertest.OwnFile(t, "", `{"identities": [{"name": "anonymous", "actions": ["Read:public"]},
+	program, dir := peertest.CurrentProgram(t, "weed"), peertest.Dir(t, "")
+	identities := peertest.PrivateFile(t, "", `{"identities": [{"name": "anonymous", "actions": ["Read:public"]},
 		{"name": "admin", "credentials": [{"accessKey": "a", "secretKey": "b"}], "actions": ["Admin"]}]}`)
 	args := []string{"server", "-dir=" + dir, "-ip=" + peertest.Host, "-master.telemetry=false", "-master.volumeSizeLimitMB=8", "-volume.minFreeSpace=0",
 		"-s3", "-s3.config=" + identities, "-s3.port.iceberg=0", "-s3.localSocket=" + dir + "/s3", "-filer.localSocket=" + dir + "/filer"}
@@ -281,13 +283,13 @@ func TestCurrentObjectStore(t *testing.T) {
 		})
 	}
 	peertest.AwaitPort(t, ports["s3"])
-	probe := func(c policy.HTTPCheck) policy.Sample { return probePeer(t, ports["s3"], policy.Monitor{HTTP: &c}) }
-	public := policy.HTTPCheck{Host: "{service}", Path: "/public/alive", Body: &policy.BodyCheck{Contains: "yes"}}
+	probe := func(c monitor.HTTPCheck) policy.Sample { return probePeer(t, ports["s3"], monitor.Monitor{HTTP: &c}) }
+	public := monitor.HTTPCheck{Host: "{service}", Path: "/public/alive", Body: &monitor.BodyCheck{Contains: "yes"}}
 	wantOK(t, probe(public))
-	wantOK(t, probe(policy.HTTPCheck{Path: "/healthz"}))
-	wantOK(t, probe(policy.HTTPCheck{Path: "/private/alive", Status: policy.Statuses(403)}))
-	wantError(t, probe(policy.HTTPCheck{Path: "/private/alive"}), "status 403, expected 200")
-	wantError(t, probe(policy.HTTPCheck{Path: "/public/gone"}), "status 404, expected 200")
+	wantOK(t, probe(monitor.HTTPCheck{Path: "/healthz"}))
+	wantOK(t, probe(monitor.HTTPCheck{Path: "/private/alive", Status: monitor.HTTPStatuses(403)}))
+	wantError(t, probe(monitor.HTTPCheck{Path: "/private/alive"}), "status 403, expected 200")
+	wantError(t, probe(monitor.HTTPCheck{Path: "/public/gone"}), "status 404, expected 200")
 	kill()
 	wantError(t, probe(public), "connection refused")
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // replicationState is the role and lag that a database server reports.
@@ -21,15 +23,15 @@ type replicationState struct {
 
 // checkRole records a server's replication state in the trace, and returns an error unless it meets the monitor's role
 // and lag limit.
-func (t *Target) checkRole(s replicationState, role string, maxLag policy.Duration) error {
+func (t *Target) checkRole(s replicationState, role string, maxLag units.Duration) error {
 	t.Trace.Standing, t.Trace.Status = s.Standing, s.Role
 	switch s.Role {
 	case "":
 		t.Trace.Status = s.reason
-	case policy.RoleReplica:
+	case monitor.RoleReplica:
 		lag := policy.LagUnknown
 		if s.lagKnown {
-			lag = policy.Duration(s.lag)
+			lag = units.Duration(s.lag)
 		}
 		t.Trace.Lag, t.Trace.Standing.Lagging = lag, !s.lagKnown || maxLag != 0 && lag > maxLag
 		t.Trace.Status += ", " + policy.LagText(lag)
@@ -41,22 +43,22 @@ func (t *Target) checkRole(s replicationState, role string, maxLag policy.Durati
 }
 
 // check returns an error unless s has the wanted role and, if a replica is wanted, a lag within maxLag.
-func (s replicationState) check(role string, maxLag policy.Duration) error {
+func (s replicationState) check(role string, maxLag units.Duration) error {
 	switch {
-	case role == policy.RolePrimary && s.Role == policy.RoleReplica:
-		return fail(policy.CauseRole, 0, "is a replica, expected the primary")
-	case role == policy.RolePrimary && s.Role == "":
-		return fail(policy.CauseRole, 0, "%s, expected the primary", s.reason)
-	case role == policy.RoleReplica && s.Role != policy.RoleReplica:
-		return fail(policy.CauseRole, 0, "is a primary, expected a replica")
-	case role == policy.RoleReplica && s.stopped != nil:
+	case role == monitor.RolePrimary && s.Role == monitor.RoleReplica:
+		return fail(monitor.CauseRole, 0, "is a replica, expected the primary")
+	case role == monitor.RolePrimary && s.Role == "":
+		return fail(monitor.CauseRole, 0, "%s, expected the primary", s.reason)
+	case role == monitor.RoleReplica && s.Role != monitor.RoleReplica:
+		return fail(monitor.CauseRole, 0, "is a primary, expected a replica")
+	case role == monitor.RoleReplica && s.stopped != nil:
 		return s.stopped
-	case role != policy.RoleReplica || maxLag == 0:
+	case role != monitor.RoleReplica || maxLag == 0:
 		return nil
 	case !s.lagKnown:
-		return fail(policy.CauseLag, 0, "lag not known: %s", s.reason)
+		return fail(monitor.CauseLag, 0, "lag not known: %s", s.reason)
 	case s.lag > time.Duration(maxLag):
-		return fail(policy.CauseLag, 0, "lag %v, limit %v", s.lag.Round(100*time.Millisecond), maxLag)
+		return fail(monitor.CauseLag, 0, "lag %v, limit %v", s.lag.Round(100*time.Millisecond), maxLag)
 	}
 	return nil
 }
@@ -82,7 +84,7 @@ type dbSession struct {
 // dial opens the connection. Further calls fail.
 func (s *dbSession) dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	if s.conn != nil {
-		return nil, fail(policy.CauseOther, 0, "a probe has one connection")
+		return nil, fail(monitor.CauseOther, 0, "a probe has one connection")
 	}
 	conn, err := s.t.dial(ctx, s.port)
 	if err != nil {
@@ -101,10 +103,10 @@ func (s *dbSession) close() {
 
 // databaseTLSConfig returns the configuration for a database monitor's TLS mode, or nil if TLS is disabled.
 func (t *Target) databaseTLSConfig(mode, sni string) *tls.Config {
-	if mode == policy.TLSDisable {
+	if mode == monitor.TLSDisable {
 		return nil
 	}
-	return t.tlsConfig(t.serverName(sni, ""), mode == policy.TLSVerify)
+	return t.tlsConfig(t.serverName(sni, ""), mode == monitor.TLSVerify)
 }
 
-var errNoTLS = fail(policy.CauseTLS, 0, "the server does not support TLS; set tls: disable on a trusted network")
+var errNoTLS = fail(monitor.CauseTLS, 0, "the server does not support TLS; set tls: disable on a trusted network")

@@ -13,6 +13,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -30,7 +31,7 @@ type dbPool struct {
 	members []dbMember
 }
 
-func newDBPool(t *testing.T, m policy.Monitor, members ...dbMember) *dbPool {
+func newDBPool(t *testing.T, m monitor.Monitor, members ...dbMember) *dbPool {
 	p, err := New(Config{Guard: loopbackGuard, Secret: func(string) (string, error) { return peertest.Password, nil }})
 	if err != nil {
 		t.Fatal(err)
@@ -71,7 +72,7 @@ func (p *dbPool) await(t *testing.T, want ...string) {
 		return nil
 	})
 	for i, role := range want {
-		if role != policy.RolePrimary {
+		if role != monitor.RolePrimary {
 			continue
 		}
 		if err := p.members[i].write(); err != nil {
@@ -90,7 +91,7 @@ func TestPostgresPrimaryAcceptsWrites(t *testing.T) {
 			return err
 		}}
 	}
-	pool := newDBPool(t, pgMonitor(policy.RoleObserve, 0), member(a), member(b))
+	pool := newDBPool(t, pgMonitor(monitor.RoleObserve, 0), member(a), member(b))
 	pool.await(t, "primary", "replica")
 	a.Query(t, "ALTER SYSTEM SET default_transaction_read_only = on")
 	a.Query(t, "SELECT pg_reload_conf()")
@@ -110,9 +111,9 @@ func TestMariaDBPair(t *testing.T) {
 			return mysqlExec(t, m.Host, m.Port, "app", "REPLACE INTO shop.orders VALUES (1)")
 		}})
 	}
-	monitor := mysqlMonitor(policy.RoleObserve, 0)
-	monitor.MySQL.User = peertest.MariaDBUser
-	pool := newDBPool(t, monitor, members...)
+	mon := mysqlMonitor(monitor.RoleObserve, 0)
+	mon.MySQL.User = peertest.MariaDBUser
+	pool := newDBPool(t, mon, members...)
 	readOnly := func(m *peertest.MariaDB, on bool) { m.Query(t, fmt.Sprintf("SET GLOBAL read_only = %t", on)) }
 
 	pool.await(t, "primary", "replica", "replica")
@@ -120,7 +121,7 @@ func TestMariaDBPair(t *testing.T) {
 	pool.await(t, "none", "replica", "replica") // a read-only source alone promotes nobody
 	a.Follow(t, b)
 	pool.await(t, "replica", "primary", "replica")
-	newDBPool(t, monitor, members[1:]...).await(t, "replica", "replica") // the source is no member
+	newDBPool(t, mon, members[1:]...).await(t, "replica", "replica") // the source is no member
 	a.Query(t, "STOP SLAVE")
 	pool.await(t, "replica", "replica", "replica")
 	a.Query(t, "START SLAVE")
@@ -129,8 +130,8 @@ func TestMariaDBPair(t *testing.T) {
 	readOnly(b, true)
 	pool.await(t, "primary", "replica", "replica")
 
-	monitor.MySQL.Role = policy.RolePrimary
-	newDBPool(t, monitor, members...).await(t, "primary", "down", "down")
+	mon.MySQL.Role = monitor.RolePrimary
+	newDBPool(t, mon, members...).await(t, "primary", "down", "down")
 	c.Kill()
 	b.Kill()
 	pool.await(t, "primary", "down", "down")
@@ -151,9 +152,9 @@ func mysqlExec(t *testing.T, host string, port int, user, statement string) erro
 }
 
 func TestMariaDB12ReadOnlyMock(t *testing.T) {
-	for value, want := range map[string]string{"OFF": policy.RolePrimary, "0": policy.RolePrimary, "ON": "", "NO_LOCK": "", "NO_LOCK_NO_ADMIN": ""} {
+	for value, want := range map[string]string{"OFF": monitor.RolePrimary, "0": monitor.RolePrimary, "ON": "", "NO_LOCK": "", "NO_LOCK_NO_ADMIN": ""} {
 		s := mysqlReplayers[0].run(t, []byte(mysqlHello("mysql_native_password")+mysqlPackets(2, mysqlOKBody)+
 			mysqlVariables("version", "12.3.2-MariaDB", "read_only", value)+mysqlTable([]string{"Slave_IO_Running"})))
-		wantReplication(t, s, policy.Standing{Role: want})
+		wantReplication(t, s, policy.ReplicationStatus{Role: want})
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // dial connects to the check's host over TCP, at the endpoint's own port or else at port.
@@ -56,7 +56,7 @@ func (t *Target) dialTo(ctx context.Context, network, host string, port int) (ne
 	if err != nil {
 		var r *notSentError
 		if errors.As(err, &r) && attempted.Load() {
-			return nil, fail(policy.CauseUnreachable, 0, "no allowed address of %s responds", host)
+			return nil, fail(monitor.CauseUnreachable, 0, "no allowed address of %s responds", host)
 		}
 		return nil, err
 	}

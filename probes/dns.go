@@ -11,7 +11,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // probeDNS sends one query and checks the response's rcode and answers.
@@ -44,7 +44,7 @@ func probeDNS(ctx context.Context, t *Target) error {
 func (t *Target) exchangeDNS(conn net.Conn, q *dns.Msg) (*dns.Msg, error) {
 	d := &dns.Conn{Conn: conn, UDPSize: 1232}
 	if err := d.WriteMsg(q); err != nil {
-		return nil, sanitizeError(err, policy.CauseProtocol, "the query cannot be encoded")
+		return nil, sanitizeError(err, monitor.CauseProtocol, "the query cannot be encoded")
 	}
 	sent := time.Now()
 	_, isUDP := conn.(*net.UDPConn)
@@ -61,13 +61,13 @@ func (t *Target) exchangeDNS(conn net.Conn, q *dns.Msg) (*dns.Msg, error) {
 			t.Trace.Status = dns.RcodeToString[resp.Rcode]
 			return resp, nil
 		}
-		mismatch := err == nil || sanitizeError(err, policy.CauseProtocol, notDNSText).Error() == notDNSText
+		mismatch := err == nil || sanitizeError(err, monitor.CauseProtocol, notDNSText).Error() == notDNSText
 		switch {
 		case mismatch && isUDP && strays < maxStrayDatagrams:
 		case mismatch:
-			return nil, fail(policy.CauseProtocol, 0, notDNSText)
+			return nil, fail(monitor.CauseProtocol, 0, notDNSText)
 		default:
-			return nil, sanitizeError(err, policy.CauseProtocol, notDNSText)
+			return nil, sanitizeError(err, monitor.CauseProtocol, notDNSText)
 		}
 	}
 }
@@ -140,13 +140,13 @@ func parseExpectedAnswers(q dns.Question, answers []string) ([]dns.RR, error) {
 }
 
 // checkDNSResponse returns an error unless resp has an expected rcode and, if want is not empty, one of its records.
-func checkDNSResponse(resp *dns.Msg, c *policy.DNSCheck, want []dns.RR) error {
+func checkDNSResponse(resp *dns.Msg, c *monitor.DNSCheck, want []dns.RR) error {
 	code, ok := dns.RcodeToString[resp.Rcode]
 	if !ok {
 		code = fmt.Sprintf("code %d", resp.Rcode)
 	}
 	if !slices.Contains(c.RCode, code) {
-		return fail(policy.CauseContent, 0, "%s, expected %s", code, strings.Join(c.RCode, " or "))
+		return fail(monitor.CauseContent, 0, "%s, expected %s", code, strings.Join(c.RCode, " or "))
 	}
 	if len(want) == 0 {
 		return nil
@@ -165,7 +165,7 @@ func checkDNSResponse(resp *dns.Msg, c *policy.DNSCheck, want []dns.RR) error {
 		}
 	}
 	if resp.Truncated {
-		return fail(policy.CauseContent, 0, "the response is truncated; use protocol: tcp")
+		return fail(monitor.CauseContent, 0, "the response is truncated; use protocol: tcp")
 	}
-	return fail(policy.CauseContent, 0, "none of the %d %s records in the response matches", count, c.Type)
+	return fail(monitor.CauseContent, 0, "none of the %d %s records in the response matches", count, c.Type)
 }

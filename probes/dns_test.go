@@ -7,7 +7,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 func TestDNS(t *testing.T) {
@@ -49,20 +49,20 @@ func TestDNS(t *testing.T) {
 		t.Cleanup(func() { s.Shutdown() })
 	}
 	for _, c := range []struct {
-		check policy.DNSCheck
+		check monitor.DNSCheck
 		want  string
 	}{
-		{policy.DNSCheck{Name: "{service}"}, ""},
-		{policy.DNSCheck{Name: "{service}", Answers: []string{"192.0.2.9", "192.0.2.1"}}, ""},
-		{policy.DNSCheck{Name: "{service}", Answers: []string{"192.0.2.9"}}, "none of the 1 A records in the response matches"},
-		{policy.DNSCheck{Name: "{service}", Type: "CNAME", Answers: []string{"A.example.com."}}, ""},
-		{policy.DNSCheck{Name: "no.example.com"}, "NXDOMAIN, expected NOERROR"},
-		{policy.DNSCheck{Name: "no.example.com", RCode: []string{"NOERROR", "NXDOMAIN"}}, ""},
-		{policy.DNSCheck{Name: "stray.example.com"}, ""},
+		{monitor.DNSCheck{Name: "{service}"}, ""},
+		{monitor.DNSCheck{Name: "{service}", Answers: []string{"192.0.2.9", "192.0.2.1"}}, ""},
+		{monitor.DNSCheck{Name: "{service}", Answers: []string{"192.0.2.9"}}, "none of the 1 A records in the response matches"},
+		{monitor.DNSCheck{Name: "{service}", Type: "CNAME", Answers: []string{"A.example.com."}}, ""},
+		{monitor.DNSCheck{Name: "no.example.com"}, "NXDOMAIN, expected NOERROR"},
+		{monitor.DNSCheck{Name: "no.example.com", RCode: []string{"NOERROR", "NXDOMAIN"}}, ""},
+		{monitor.DNSCheck{Name: "stray.example.com"}, ""},
 	} {
 		for i, protocol := range []string{"udp", "tcp"} {
 			c.check.Protocol = protocol
-			s := probeOnce(t, newTarget(t, at[i], policy.Monitor{DNS: &c.check}))
+			s := probeOnce(t, newTarget(t, at[i], monitor.Monitor{DNS: &c.check}))
 			if protocol == "tcp" && strings.HasPrefix(c.check.Name, "stray") {
 				wantError(t, s, notDNSText)
 			} else if c.want == "" {
@@ -72,10 +72,10 @@ func TestDNS(t *testing.T) {
 			}
 		}
 	}
-	cut := policy.DNSCheck{Name: "{service}", Recursion: true, Answers: []string{"192.0.2.1"}}
-	wantError(t, probeOnce(t, newTarget(t, at[0], policy.Monitor{DNS: &cut})), "the response is truncated; use protocol: tcp")
-	bad := policy.DNSCheck{Name: "{service}", Answers: []string{"not an address"}}
-	if s := probeOnce(t, newTarget(t, at[0], policy.Monitor{DNS: &bad})); !s.Refused {
+	cut := monitor.DNSCheck{Name: "{service}", Recursion: true, Answers: []string{"192.0.2.1"}}
+	wantError(t, probeOnce(t, newTarget(t, at[0], monitor.Monitor{DNS: &cut})), "the response is truncated; use protocol: tcp")
+	bad := monitor.DNSCheck{Name: "{service}", Answers: []string{"not an address"}}
+	if s := probeOnce(t, newTarget(t, at[0], monitor.Monitor{DNS: &bad})); !s.Refused {
 		t.Errorf("%+v", s)
 	}
 }

@@ -13,13 +13,13 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // failure is a probe error with a known cause. Its text never quotes the target's response.
 type failure struct {
-	cause  policy.Cause
+	cause  monitor.Cause
 	detail uint16
 	text   string
 }
@@ -27,7 +27,7 @@ type failure struct {
 func (f *failure) Error() string { return f.text }
 
 // fail returns a failure with the given cause and a formatted message.
-func fail(cause policy.Cause, detail uint16, format string, args ...any) error {
+func fail(cause monitor.Cause, detail uint16, format string, args ...any) error {
 	return &failure{cause, detail, fmt.Sprintf(format, args...)}
 }
 
@@ -35,43 +35,43 @@ func fail(cause policy.Cause, detail uint16, format string, args ...any) error {
 // or a credential.
 func explainError(err error, t *Target) failure {
 	f := classifyError(err, t)
-	if f.cause == policy.CauseTLS {
+	if f.cause == monitor.CauseTLS {
 		f.text = t.adviseTLS(f.text)
 	}
-	f.text = health.Clip(f.text)
+	f.text = health.TruncateError(f.text)
 	return f
 }
 
 // classifyError is like explainError, but adds no TLS advice and does not shorten the message.
 func classifyError(err error, t *Target) failure {
 	if f, ok := recognizeError(err, t); ok {
-		if f.cause == policy.CauseReset && mayNeedTLS(t.Check.Monitor) {
+		if f.cause == monitor.CauseReset && mayNeedTLS(t.Check.Monitor) {
 			f.text += "; does the server require TLS?"
 		}
 		return f
 	}
 	text := err.Error()                   // safe to show: library errors pass through sanitizeError first
 	if strings.HasPrefix(text, "tls: ") { // crypto/tls has no types for handshake errors
-		return failure{cause: policy.CauseTLS, text: text}
+		return failure{cause: monitor.CauseTLS, text: text}
 	}
-	return failure{cause: policy.CauseOther, text: text}
+	return failure{cause: monitor.CauseOther, text: text}
 }
 
 // mayNeedTLS reports whether a monitor disables TLS for a protocol whose servers just close the connection if they
 // require it.
-func mayNeedTLS(m policy.Monitor) bool {
-	return m.Redis != nil && m.Redis.TLS == policy.TLSDisable ||
-		m.Cassandra != nil && m.Cassandra.TLS == policy.TLSDisable || m.MongoDB != nil && m.MongoDB.TLS == policy.TLSDisable
+func mayNeedTLS(m monitor.Monitor) bool {
+	return m.Redis != nil && m.Redis.TLS == monitor.TLSDisable ||
+		m.Cassandra != nil && m.Cassandra.TLS == monitor.TLSDisable || m.MongoDB != nil && m.MongoDB.TLS == monitor.TLSDisable
 }
 
 // sanitizeError returns err if recognizeError can describe it without quoting the target, and otherwise a failure with
 // the given cause and fallback text. Use it for library errors, which may contain parts of the response.
-func sanitizeError(err error, cause policy.Cause, fallback string) error {
+func sanitizeError(err error, cause monitor.Cause, fallback string) error {
 	if _, ok := recognizeError(err, &Target{}); ok {
 		return err
 	}
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return fail(policy.CauseReset, 0, "connection closed before the end of the response")
+		return fail(monitor.CauseReset, 0, "connection closed before the end of the response")
 	}
 	return fail(cause, 0, "%s", fallback)
 }
@@ -93,41 +93,41 @@ func recognizeError(err error, t *Target) (failure, bool) {
 		record    tls.RecordHeaderError
 		op        *net.OpError
 	)
-	result := func(cause policy.Cause, text string) (failure, bool) { return failure{cause: cause, text: text}, true }
+	result := func(cause monitor.Cause, text string) (failure, bool) { return failure{cause: cause, text: text}, true }
 	switch {
 	case errors.As(err, &refused):
-		return result(policy.CauseNotSent, refused.reason)
+		return result(monitor.CauseNotSent, refused.reason)
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded), errors.As(err, &network) && network.Timeout():
-		return result(policy.CauseTimeout, "timeout after "+t.Check.Monitor.Timeout.String())
+		return result(monitor.CauseTimeout, "timeout after "+t.Check.Monitor.Timeout.String())
 	case errors.As(err, &probeErr):
 		return *probeErr, true
 	case errors.As(err, &lookup) && lookup.IsNotFound:
-		return result(policy.CauseDNS, "no address for "+t.Check.Host)
+		return result(monitor.CauseDNS, "no address for "+t.Check.Host)
 	case errors.As(err, &lookup):
-		return result(policy.CauseDNS, "cannot resolve "+t.Check.Host)
+		return result(monitor.CauseDNS, "cannot resolve "+t.Check.Host)
 	case errors.As(err, &errno):
 		return errnoFailure(errno), true
 	case errors.As(err, &authority):
 		if t.caSecret != "" {
-			return result(policy.CauseCertificate, fmt.Sprintf("certificate signed by none of the authorities in secret %q", t.caSecret))
+			return result(monitor.CauseCertificate, fmt.Sprintf("certificate signed by none of the authorities in secret %q", t.caSecret))
 		}
-		return result(policy.CauseCertificate, unknownAuthorityText)
+		return result(monitor.CauseCertificate, unknownAuthorityText)
 	case errors.As(err, &hostname):
-		return result(policy.CauseCertificate, t.describeHostnameError(hostname))
+		return result(monitor.CauseCertificate, t.describeHostnameError(hostname))
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		if from := invalid.Cert.NotBefore; time.Now().Before(from) {
-			return result(policy.CauseCertificate, "certificate is not valid until "+from.UTC().Format(time.DateOnly)+"; is this node's clock right?")
+			return result(monitor.CauseCertificate, "certificate is not valid until "+from.UTC().Format(time.DateOnly)+"; is this node's clock right?")
 		}
-		return result(policy.CauseCertificate, "certificate expired on "+invalid.Cert.NotAfter.UTC().Format(time.DateOnly)+"; renew it at the server")
+		return result(monitor.CauseCertificate, "certificate expired on "+invalid.Cert.NotAfter.UTC().Format(time.DateOnly)+"; renew it at the server")
 	case errors.As(err, &invalid):
-		return result(policy.CauseCertificate, "certificate is not valid")
+		return result(monitor.CauseCertificate, "certificate is not valid")
 	case errors.As(err, &record):
-		return result(policy.CauseTLS, "not a TLS response")
+		return result(monitor.CauseTLS, "not a TLS response")
 	case errors.As(err, &op) && op.Err != nil:
 		if text := op.Err.Error(); strings.HasPrefix(text, "tls: ") { // a TLS alert
-			return result(policy.CauseTLS, text)
+			return result(monitor.CauseTLS, text)
 		}
-		return result(policy.CauseOther, op.Err.Error())
+		return result(monitor.CauseOther, op.Err.Error())
 	}
 	return failure{}, false
 }
@@ -136,17 +136,17 @@ func recognizeError(err error, t *Target) (failure, bool) {
 func errnoFailure(e syscall.Errno) failure {
 	switch e {
 	case syscall.ECONNREFUSED:
-		return failure{cause: policy.CauseRefused, text: "connection refused"}
+		return failure{cause: monitor.CauseRefused, text: "connection refused"}
 	case syscall.ECONNRESET, syscall.EPIPE:
-		return failure{cause: policy.CauseReset, text: "connection reset"}
+		return failure{cause: monitor.CauseReset, text: "connection reset"}
 	case syscall.ENETUNREACH:
-		return failure{cause: policy.CauseUnreachable, text: "network unreachable"}
+		return failure{cause: monitor.CauseUnreachable, text: "network unreachable"}
 	case syscall.EHOSTUNREACH:
-		return failure{cause: policy.CauseUnreachable, text: "no route to host"}
+		return failure{cause: monitor.CauseUnreachable, text: "no route to host"}
 	case syscall.EMFILE, syscall.ENFILE:
-		return failure{cause: policy.CauseNotSent, text: "this node has too many open files; raise its limit"}
+		return failure{cause: monitor.CauseNotSent, text: "this node has too many open files; raise its limit"}
 	case syscall.EADDRNOTAVAIL:
-		return failure{cause: policy.CauseOther, text: "this node has no free port or no source address for the target"}
+		return failure{cause: monitor.CauseOther, text: "this node has no free port or no source address for the target"}
 	}
-	return failure{cause: policy.CauseOther, text: e.Error()}
+	return failure{cause: monitor.CauseOther, text: e.Error()}
 }

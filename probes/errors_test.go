@@ -16,39 +16,41 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 func TestExplainError(t *testing.T) {
-	to := &Target{Check: policy.Check{Host: "a.test", Monitor: policy.Monitor{Timeout: policy.Duration(time.Second)}}}
+	to := &Target{Check: policy.Check{Host: "a.test", Monitor: monitor.Monitor{Timeout: units.Duration(time.Second)}}}
 	dial := func(err error) error {
 		return &net.OpError{Op: "dial", Net: "tcp", Err: os.NewSyscallError("connect", err)}
 	}
 	for _, c := range []struct {
 		err    error
-		cause  policy.Cause
+		cause  monitor.Cause
 		detail uint16
 		text   string
 	}{
-		{notSent("refused: private"), policy.CauseNotSent, 0, "refused: private"},
-		{fmt.Errorf("reading: %w", context.DeadlineExceeded), policy.CauseTimeout, 0, "timeout after 1s"},
-		{&net.OpError{Op: "read", Err: os.ErrDeadlineExceeded}, policy.CauseTimeout, 0, "timeout after 1s"},
-		{fail(policy.CauseStatus, 503, "status %d", 503), policy.CauseStatus, 503, "status 503"},
-		{fmt.Errorf("the answer: %w", fail(policy.CauseReset, 0, "cut")), policy.CauseReset, 0, "cut"},
-		{&net.DNSError{IsNotFound: true}, policy.CauseDNS, 0, "no address for a.test"},
-		{&net.DNSError{Err: "server misbehaving"}, policy.CauseDNS, 0, "cannot resolve a.test"},
-		{dial(syscall.ECONNREFUSED), policy.CauseRefused, 0, "connection refused"},
-		{dial(syscall.ECONNRESET), policy.CauseReset, 0, "connection reset"},
-		{dial(syscall.ENETUNREACH), policy.CauseUnreachable, 0, "network unreachable"},
-		{dial(syscall.EHOSTUNREACH), policy.CauseUnreachable, 0, "no route to host"},
-		{dial(syscall.EMFILE), policy.CauseNotSent, 0, "this node has too many open files; raise its limit"},
-		{dial(syscall.EINVAL), policy.CauseOther, 0, "invalid argument"},
-		{&tls.CertificateVerificationError{Err: x509.UnknownAuthorityError{}}, policy.CauseCertificate, 0, unknownAuthorityText},
-		{&tls.CertificateVerificationError{Err: x509.CertificateInvalidError{Reason: x509.Expired, Cert: &x509.Certificate{NotAfter: time.Date(2026, 2, 3, 0, 0, 0, 0, time.UTC)}}}, policy.CauseCertificate, 0,
+		{notSent("refused: private"), monitor.CauseNotSent, 0, "refused: private"},
+		{fmt.Errorf("reading: %w", context.DeadlineExceeded), monitor.CauseTimeout, 0, "timeout after 1s"},
+		{&net.OpError{Op: "read", Err: os.ErrDeadlineExceeded}, monitor.CauseTimeout, 0, "timeout after 1s"},
+		{fail(monitor.CauseStatus, 503, "status %d", 503), monitor.CauseStatus, 503, "status 503"},
+		{fmt.Errorf("the answer: %w", fail(monitor.CauseReset, 0, "cut")), monitor.CauseReset, 0, "cut"},
+		{&net.DNSError{IsNotFound: true}, monitor.CauseDNS, 0, "no address for a.test"},
+		{&net.DNSError{Err: "server misbehaving"}, monitor.CauseDNS, 0, "cannot resolve a.test"},
+		{dial(syscall.ECONNREFUSED), monitor.CauseRefused, 0, "connection refused"},
+		{dial(syscall.ECONNRESET), monitor.CauseReset, 0, "connection reset"},
+		{dial(syscall.ENETUNREACH), monitor.CauseUnreachable, 0, "network unreachable"},
+		{dial(syscall.EHOSTUNREACH), monitor.CauseUnreachable, 0, "no route to host"},
+		{dial(syscall.EMFILE), monitor.CauseNotSent, 0, "this node has too many open files; raise its limit"},
+		{dial(syscall.EINVAL), monitor.CauseOther, 0, "invalid argument"},
+		{&tls.CertificateVerificationError{Err: x509.UnknownAuthorityError{}}, monitor.CauseCertificate, 0, unknownAuthorityText},
+		{&tls.CertificateVerificationError{Err: x509.CertificateInvalidError{Reason: x509.Expired, Cert: &x509.Certificate{NotAfter: time.Date(2026, 2, 3, 0, 0, 0, 0, time.UTC)}}}, monitor.CauseCertificate, 0,
 			"certificate expired on 2026-02-03; renew it at the server"},
-		{tls.RecordHeaderError{Msg: "first record does not look like a TLS handshake"}, policy.CauseTLS, 0, "not a TLS response"},
-		{&net.OpError{Op: "remote error", Err: errors.New("tls: handshake failure")}, policy.CauseTLS, 0, "tls: handshake failure"},
-		{errors.New("tls: server selected unsupported protocol version 301"), policy.CauseTLS, 0, "tls: server selected unsupported protocol version 301"},
-		{io.ErrClosedPipe, policy.CauseOther, 0, "io: read/write on closed pipe"},
+		{tls.RecordHeaderError{Msg: "first record does not look like a TLS handshake"}, monitor.CauseTLS, 0, "not a TLS response"},
+		{&net.OpError{Op: "remote error", Err: errors.New("tls: handshake failure")}, monitor.CauseTLS, 0, "tls: handshake failure"},
+		{errors.New("tls: server selected unsupported protocol version 301"), monitor.CauseTLS, 0, "tls: server selected unsupported protocol version 301"},
+		{io.ErrClosedPipe, monitor.CauseOther, 0, "io: read/write on closed pipe"},
 	} {
 		if got := explainError(c.err, to); got != (failure{c.cause, c.detail, c.text}) {
 			t.Errorf("%v: %v %d %q, want %v %d %q", c.err, got.cause, got.detail, got.text, c.cause, c.detail, c.text)

@@ -6,10 +6,11 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
-// Remembered is how many samples of each target are kept as evidence for operators.
-const Remembered = 10
+// MaxRecentSamples is how many samples of each target are kept as evidence for operators.
+const MaxRecentSamples = 10
 
 // recentSamples holds a target's last samples, oldest first.
 type recentSamples []policy.Sample
@@ -30,9 +31,9 @@ func (r recentSamples) add(s policy.Sample) recentSamples {
 			s.Address = before.Address
 		}
 	}
-	if len(r) < Remembered {
+	if len(r) < MaxRecentSamples {
 		if r == nil {
-			r = make(recentSamples, 0, Remembered)
+			r = make(recentSamples, 0, MaxRecentSamples)
 		}
 		return append(r, s)
 	}
@@ -51,8 +52,8 @@ func (r recentSamples) last() (s policy.Sample, ok bool) {
 
 // copyTo copies the trace's timings and findings into a sample.
 func (t *Trace) copyTo(s *policy.Sample) {
-	s.Phases = policy.Phases{
-		DNS: policy.Duration(t.DNS), Connect: policy.Duration(t.Connect), TLS: policy.Duration(t.TLS), FirstByte: policy.Duration(t.FirstByte),
+	s.Phases = policy.ProbeTimings{
+		DNS: units.Duration(t.DNS), Connect: units.Duration(t.Connect), TLS: units.Duration(t.TLS), FirstByte: units.Duration(t.FirstByte),
 	}
 	s.Standing, s.Lag = t.Standing, t.Lag
 	if !t.TLSExpiry.IsZero() {
@@ -84,16 +85,16 @@ func (p *Prober) Certificates() []policy.SeenCertificate {
 
 // Evidence returns the recent samples behind this vantage's opinion of a check, newest first. The list is empty for a
 // check that this vantage does not probe.
-func (p *Prober) Evidence(check string) []policy.Evidence {
+func (p *Prober) Evidence(check string) []policy.SampleView {
 	p.mu.Lock()
 	var kept recentSamples
 	if t := p.findTask(check); t != nil {
 		kept = append(kept, t.job.recent...)
 	}
 	p.mu.Unlock()
-	list := make([]policy.Evidence, len(kept))
+	list := make([]policy.SampleView, len(kept))
 	for i, s := range kept {
-		list[len(kept)-1-i] = s.Evidence(p.base.Add(time.Duration(s.Started)))
+		list[len(kept)-1-i] = s.View(p.base.Add(time.Duration(s.Started)))
 	}
 	return list
 }
@@ -112,8 +113,8 @@ type Trace struct {
 	// Status is the protocol's result in our own words, such as "503", "SERVFAIL" or "NOT_SERVING".
 	Status string
 
-	Standing policy.Standing // a database's replication status, even if its role was the wrong one
-	Lag      policy.Duration // of a replica
+	Standing policy.ReplicationStatus // a database's replication status, even if its role was the wrong one
+	Lag      units.Duration           // of a replica
 
 	connected time.Time
 	excluded  time.Duration // time spent waiting for other things, excluded from the latency

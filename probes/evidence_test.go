@@ -37,7 +37,7 @@ func TestCertificates(t *testing.T) {
 		if seen = w.Certificates(); len(seen) != 2 || seen[0].Seen != want[0].Seen {
 			t.Errorf("while it is down: %+v", seen)
 		}
-		time.Sleep(Remembered * time.Second)
+		time.Sleep(MaxRecentSamples * time.Second)
 		synctest.Wait()
 		if seen = w.Certificates(); len(seen) != 1 || seen[0].Check != c[2].ID {
 			t.Errorf("when nobody remembers it: %+v", seen)
@@ -49,7 +49,7 @@ func TestCertificates(t *testing.T) {
 func TestFailingSinceOutlivesSamples(t *testing.T) {
 	for firstOK, want := range map[bool]int64{true: 2, false: 0} {
 		r := recentSamples{}.add(policy.Sample{OK: firstOK, Started: 1})
-		for i := range int64(3 * Remembered) {
+		for i := range int64(3 * MaxRecentSamples) {
 			r = r.add(policy.Sample{Started: 2 + i})
 		}
 		if s, _ := r.last(); s.FailingSince != want {

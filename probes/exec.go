@@ -11,7 +11,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // probeExec runs a local program. The monitor gives only a name, which the node's own configuration maps to a path, so
@@ -60,12 +60,12 @@ func probeExec(ctx context.Context, t *Target) error {
 	message := stderr.String()
 	t.Trace.Status = strconv.Itoa(exit.ExitCode())
 	if exit.ExitCode() < 0 {
-		return fail(policy.CauseExec, uint16(max(0, exit.ExitCode())), "%s was killed by a signal", c.Command[0])
+		return fail(monitor.CauseExec, uint16(max(0, exit.ExitCode())), "%s was killed by a signal", c.Command[0])
 	}
 	if message == "" {
-		return fail(policy.CauseExec, uint16(max(0, exit.ExitCode())), "%s exited with status %d", c.Command[0], exit.ExitCode())
+		return fail(monitor.CauseExec, uint16(max(0, exit.ExitCode())), "%s exited with status %d", c.Command[0], exit.ExitCode())
 	}
-	return fail(policy.CauseExec, uint16(max(0, exit.ExitCode())), "%s exited with status %d: %s", c.Command[0], exit.ExitCode(), message)
+	return fail(monitor.CauseExec, uint16(max(0, exit.ExitCode())), "%s exited with status %d: %s", c.Command[0], exit.ExitCode(), message)
 }
 
 // firstLineWriter keeps the first 256 bytes written to it. String returns their first line, with unprintable characters

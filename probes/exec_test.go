@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -27,9 +29,9 @@ esac
 	}
 	probe := func(allow bool, words ...string) policy.Sample {
 		t.Helper()
-		m := policy.Monitor{Exec: &policy.ExecCheck{Command: append([]string{"check"}, words...)}}
+		m := monitor.Monitor{Exec: &monitor.ExecCheck{Command: append([]string{"check"}, words...)}}
 		if words[0] == "hang" {
-			m.Interval, m.Timeout = policy.Duration(2*time.Second), policy.Duration(time.Second)
+			m.Interval, m.Timeout = units.Duration(2*time.Second), units.Duration(time.Second)
 		}
 		to := newTarget(t, "127.0.0.1:7", m)
 		to.Check.Endpoint = "endpoint/web/a"

@@ -12,21 +12,23 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 	"go.mongodb.org/mongo-driver/v2/bson"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 var (
-	replayPassword = &policy.SecretRef{Secret: "pw"}
-	replayTrust    = policy.TLSTrust{CA: &policy.SecretRef{Secret: "ca"}}
+	replayPassword = &secrets.Ref{Secret: "pw"}
+	replayTrust    = monitor.TLSTrust{CA: &secrets.Ref{Secret: "ca"}}
 )
 
 const replayName = "www.example.com"
 
 // databaseCheck returns a check that observes the role, over verified TLS if secure is set.
-func databaseCheck(secure bool) *policy.DatabaseCheck {
-	c := &policy.DatabaseCheck{User: "u", Password: replayPassword, TLS: policy.TLSDisable, Role: policy.RoleObserve, MaxLag: policy.Duration(time.Second)}
+func databaseCheck(secure bool) *monitor.DatabaseCheck {
+	c := &monitor.DatabaseCheck{User: "u", Password: replayPassword, TLS: monitor.TLSDisable, Role: monitor.RoleObserve, MaxLag: units.Duration(time.Second)}
 	if secure {
-		c.TLS, c.SNI, c.TLSTrust = policy.TLSVerify, replayName, replayTrust
+		c.TLS, c.SNI, c.TLSTrust = monitor.TLSVerify, replayName, replayTrust
 	}
 	return c
 }
@@ -80,8 +82,8 @@ func mysqlVariables(pairs ...string) string {
 }
 
 var mysqlReplayers = []replayer{
-	{monitor: policy.Monitor{MySQL: databaseCheck(false)}},
-	{monitor: policy.Monitor{MySQL: databaseCheck(true)}, serve: func(c *replayConn, _ int, script []byte) {
+	{monitor: monitor.Monitor{MySQL: databaseCheck(false)}},
+	{monitor: monitor.Monitor{MySQL: databaseCheck(true)}, serve: func(c *replayConn, _ int, script []byte) {
 		if len(script) < 4 || len(script) <= 4+int(script[0]) || script[1] != 0 || script[2] != 0 {
 			c.send(script)
 			return
@@ -92,7 +94,7 @@ var mysqlReplayers = []replayer{
 		c.startTLS()
 		c.send(script[greeting:])
 	}},
-	{monitor: policy.Monitor{MySQL: &policy.DatabaseCheck{User: "u", Password: replayPassword, TLS: policy.TLSDisable, Pin: replayTrust.CA}}},
+	{monitor: monitor.Monitor{MySQL: &monitor.DatabaseCheck{User: "u", Password: replayPassword, TLS: monitor.TLSDisable, Pin: replayTrust.CA}}},
 }
 
 func FuzzMySQL(f *testing.F) {
@@ -164,8 +166,8 @@ func servePostgres(c *replayConn, _ int, script []byte) {
 }
 
 var postgresReplayers = []replayer{
-	{monitor: policy.Monitor{Postgres: databaseCheck(false)}, serve: servePostgres},
-	{monitor: policy.Monitor{Postgres: databaseCheck(true)}, serve: func(c *replayConn, port int, script []byte) {
+	{monitor: monitor.Monitor{Postgres: databaseCheck(false)}, serve: servePostgres},
+	{monitor: monitor.Monitor{Postgres: databaseCheck(true)}, serve: func(c *replayConn, port int, script []byte) {
 		c.readN(8)
 		c.send([]byte("S"))
 		c.startTLS()
@@ -196,8 +198,8 @@ func redisBulkStrings(texts ...string) (s string) {
 }
 
 var redisReplayers = []replayer{
-	{monitor: policy.Monitor{Redis: &policy.RedisCheck{Password: replayPassword, TLS: policy.TLSDisable, Role: policy.RoleObserve}}},
-	{monitor: policy.Monitor{Redis: &policy.RedisCheck{Password: replayPassword, SNI: replayName, TLSTrust: replayTrust, Role: policy.RoleObserve}}, serve: serveTLS},
+	{monitor: monitor.Monitor{Redis: &monitor.RedisCheck{Password: replayPassword, TLS: monitor.TLSDisable, Role: monitor.RoleObserve}}},
+	{monitor: monitor.Monitor{Redis: &monitor.RedisCheck{Password: replayPassword, SNI: replayName, TLSTrust: replayTrust, Role: monitor.RoleObserve}}, serve: serveTLS},
 }
 
 func FuzzRedis(f *testing.F) {
@@ -208,8 +210,8 @@ func FuzzRedis(f *testing.F) {
 // sentinelReplayer plays the script as the Sentinel of a healthy primary, and fails unless that confirms the primary.
 func sentinelReplayer() replayer {
 	return replayer{
-		monitor: policy.Monitor{Redis: &policy.RedisCheck{TLS: policy.TLSDisable, Role: policy.RoleObserve,
-			Sentinels: &policy.Sentinels{Master: "m", Addresses: []string{"127.0.0.1"}}}},
+		monitor: monitor.Monitor{Redis: &monitor.RedisCheck{TLS: monitor.TLSDisable, Role: monitor.RoleObserve,
+			Sentinels: &monitor.Sentinels{Master: "m", Addresses: []string{"127.0.0.1"}}}},
 		serve: func(c *replayConn, port int, script []byte) {
 			if port == 6379 {
 				script = []byte("+PONG\r\n" + redisBulkStrings("role:master\r\n", "run_id:abc\r\n"))
@@ -221,7 +223,7 @@ func sentinelReplayer() replayer {
 				return err
 			}
 			_, why, _ := strings.Cut(t.Trace.Status, "one of them: ")
-			return fail(policy.CauseRole, 0, "no: %s", why)
+			return fail(monitor.CauseRole, 0, "no: %s", why)
 		},
 	}
 }
@@ -236,8 +238,8 @@ func cqlFrame(flags, opcode byte, body string) string {
 }
 
 var cassandraReplayers = []replayer{
-	{monitor: policy.Monitor{Cassandra: &policy.CassandraCheck{User: "u", Password: replayPassword, TLS: policy.TLSDisable}}},
-	{monitor: policy.Monitor{Cassandra: &policy.CassandraCheck{User: "u", Password: replayPassword, SNI: replayName, TLSTrust: replayTrust}}, serve: serveTLS},
+	{monitor: monitor.Monitor{Cassandra: &monitor.CassandraCheck{User: "u", Password: replayPassword, TLS: monitor.TLSDisable}}},
+	{monitor: monitor.Monitor{Cassandra: &monitor.CassandraCheck{User: "u", Password: replayPassword, SNI: replayName, TLSTrust: replayTrust}}, serve: serveTLS},
 }
 
 func FuzzCassandra(f *testing.F) {
@@ -256,8 +258,8 @@ func mongoMessage(document []byte) string {
 }
 
 var mongoReplayers = []replayer{
-	{monitor: policy.Monitor{MongoDB: &policy.MongoDBCheck{TLS: policy.TLSDisable}}},
-	{monitor: policy.Monitor{MongoDB: &policy.MongoDBCheck{SNI: replayName, TLSTrust: replayTrust}}, serve: serveTLS},
+	{monitor: monitor.Monitor{MongoDB: &monitor.MongoDBCheck{TLS: monitor.TLSDisable}}},
+	{monitor: monitor.Monitor{MongoDB: &monitor.MongoDBCheck{SNI: replayName, TLSTrust: replayTrust}}, serve: serveTLS},
 }
 
 func FuzzMongoDB(f *testing.F) {

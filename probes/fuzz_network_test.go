@@ -19,20 +19,20 @@ import (
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 const healthyJSON = `{"checks": [{"state": "ok"}]}`
 
 // replayHTTPMonitor returns a monitor that follows redirects and uses every kind of body check.
-func replayHTTPMonitor(version string, secure bool) policy.Monitor {
-	c := &policy.HTTPCheck{Version: version, Host: replayName, FollowRedirects: 2,
-		Body: &policy.BodyCheck{Contains: "checks", Matches: "s.*e", JSON: &policy.JSONCheck{Path: "$.checks[0].state", Equals: "ok"}}}
+func replayHTTPMonitor(version string, secure bool) monitor.Monitor {
+	c := &monitor.HTTPCheck{Version: version, Host: replayName, FollowRedirects: 2,
+		Body: &monitor.BodyCheck{Contains: "checks", Matches: "s.*e", JSON: &monitor.JSONCheck{Path: "$.checks[0].state", Equals: "ok"}}}
 	if secure {
 		c.TLSTrust = replayTrust
-		return policy.Monitor{HTTPS: c}
+		return monitor.Monitor{HTTPS: c}
 	}
-	return policy.Monitor{HTTP: c}
+	return monitor.Monitor{HTTP: c}
 }
 
 func compressed[W io.WriteCloser](newWriter func(io.Writer) W, text string) string {
@@ -115,13 +115,13 @@ func FuzzGRPC(f *testing.F) {
 		return http2Response([]string{":status", "200", "content-type", "application/grpc"}, string(grpcFrame([]byte(message))), "grpc-status", status)
 	}
 	fuzzReplayers(f, []replayer{
-		{monitor: policy.Monitor{GRPC: &policy.GRPCCheck{Port: 1}}, serve: serveHTTP2},
-		{monitor: policy.Monitor{GRPC: &policy.GRPCCheck{Port: 1, TLS: true, Host: replayName, TLSTrust: replayTrust}}, serve: serveHTTP2OverTLS},
+		{monitor: monitor.Monitor{GRPC: &monitor.GRPCCheck{Port: 1}}, serve: serveHTTP2},
+		{monitor: monitor.Monitor{GRPC: &monitor.GRPCCheck{Port: 1, TLS: true, Host: replayName, TLSTrust: replayTrust}}, serve: serveHTTP2OverTLS},
 	}, replaySeed{0, response("\x12\x01a\x1b\x1c\x08\x01", "0"), true}, replaySeed{1, response("\x08\x01", "0"), true}, replaySeed{0, response("", "14"), false})
 }
 
 var patroniReplayers = []replayer{
-	{monitor: policy.Monitor{HTTP: &policy.HTTPCheck{Roles: &policy.HTTPRoles{Primary: "/primary", Replica: "/replica"}}}},
+	{monitor: monitor.Monitor{HTTP: &monitor.HTTPCheck{Roles: &monitor.HTTPRoles{Primary: "/primary", Replica: "/replica"}}}},
 	{monitor: defaultHTTPMonitor, attempt: func(ctx context.Context, t *Target) error {
 		c, err := t.fetchPatroniCluster(ctx)
 		if name, why := c.Successor([]string{"a", "b"}); err == nil && name == "" {
@@ -146,9 +146,9 @@ func FuzzPatroni(f *testing.F) {
 }
 
 var tlsReplayers = []replayer{
-	{monitor: policy.Monitor{TLS: &policy.TLSCheck{SNI: replayName, TLSTrust: replayTrust, TLSCompat: policy.TLSCompat{LegacyTLS: true}}}},
+	{monitor: monitor.Monitor{TLS: &monitor.TLSCheck{SNI: replayName, TLSTrust: replayTrust, TLSCompat: monitor.TLSCompat{LegacyTLS: true}}}},
 	// The script is the server's certificate.
-	{monitor: policy.Monitor{TLS: &policy.TLSCheck{SNI: replayName, TLSTrust: replayTrust, TLSCompat: policy.TLSCompat{LegacyTLS: true}}},
+	{monitor: monitor.Monitor{TLS: &monitor.TLSCheck{SNI: replayName, TLSTrust: replayTrust, TLSCompat: monitor.TLSCompat{LegacyTLS: true}}},
 		serve: func(c *replayConn, _ int, script []byte) {
 			c.cert = tls.Certificate{Certificate: [][]byte{script}, PrivateKey: c.cert.PrivateKey, Leaf: c.cert.Leaf}
 			serveTLS(c, 0, []byte("x"))
@@ -193,7 +193,7 @@ func serveDNS(c *replayConn, _ int, script []byte) {
 }
 
 func dnsReplayer(rrtype string, answers ...string) replayer {
-	return replayer{monitor: policy.Monitor{DNS: &policy.DNSCheck{Protocol: "tcp", Name: replayName, Type: rrtype, Answers: answers}}, serve: serveDNS}
+	return replayer{monitor: monitor.Monitor{DNS: &monitor.DNSCheck{Protocol: "tcp", Name: replayName, Type: rrtype, Answers: answers}}, serve: serveDNS}
 }
 
 func FuzzDNS(f *testing.F) {
@@ -220,8 +220,8 @@ func FuzzDNS(f *testing.F) {
 // FuzzUDP uses a stream in place of the datagram, which the probe reads in one call.
 func FuzzUDP(f *testing.F) {
 	fuzzReplayers(f, []replayer{
-		{monitor: policy.Monitor{UDP: &policy.UDPCheck{Port: 1, Send: "ping", Matches: "^p(o+)ng"}}},
-		{monitor: policy.Monitor{UDP: &policy.UDPCheck{Port: 1, Send: "ping", ExpectHex: "00ff"}}},
+		{monitor: monitor.Monitor{UDP: &monitor.UDPCheck{Port: 1, Send: "ping", Matches: "^p(o+)ng"}}},
+		{monitor: monitor.Monitor{UDP: &monitor.UDPCheck{Port: 1, Send: "ping", ExpectHex: "00ff"}}},
 	}, replaySeed{0, "pong", true}, replaySeed{1, "a\x00\xff", true}, replaySeed{1, "pong", false})
 }
 

@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // maxAllocation is the manual's bound on what one connection of a probe allocates, garbage included.
@@ -23,7 +25,7 @@ const maxAllocation = 64 << 20
 
 // replayer plays a script of bytes to a real probe, over socket pairs.
 type replayer struct {
-	monitor policy.Monitor
+	monitor monitor.Monitor
 	// serve sends the script on a connection that was made to port. If it is nil, the script is sent unchanged.
 	serve func(c *replayConn, port int, script []byte)
 	// attempt replaces the monitor's probe.
@@ -92,7 +94,7 @@ func (r replayer) run(t *testing.T, script []byte) policy.Sample {
 	var mu sync.Mutex
 	connections := uint64(0)
 	to := newTarget(t, "127.0.0.1:1", r.monitor)
-	to.Check.Port, to.Check.Monitor.Timeout = 0, policy.Duration(time.Minute)
+	to.Check.Port, to.Check.Monitor.Timeout = 0, units.Duration(time.Minute)
 	to.Secret = func(name string) (string, error) {
 		if name == "ca" {
 			return id.pem, nil
@@ -151,9 +153,9 @@ func checkFailure(t *testing.T, s policy.Sample) {
 	switch {
 	case panicked && !strings.HasPrefix(site, "mysql."): // the driver trusts the lengths in a result
 		t.Errorf("panic in %s", site)
-	case s.Cause == policy.CauseTimeout:
+	case s.Cause == monitor.CauseTimeout:
 		t.Error("the probe hung after the end of the response")
-	case !s.OK && (s.Cause == policy.CauseNone || s.Error == ""):
+	case !s.OK && (s.Cause == monitor.CauseNone || s.Error == ""):
 		t.Errorf("a failure without a cause: %+v", s)
 	}
 }

@@ -14,7 +14,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // grpcHealthPath is the Check method of the gRPC health checking protocol.
@@ -53,11 +53,11 @@ func probeGRPC(ctx context.Context, t *Target) error {
 		return err
 	}
 	if resp.StatusCode != http.StatusOK {
-		return fail(policy.CauseProtocol, 0, "HTTP status %d, expected 200: not a gRPC server, or an ingress has no route or backend for host", resp.StatusCode)
+		return fail(monitor.CauseProtocol, 0, "HTTP status %d, expected 200: not a gRPC server, or an ingress has no route or backend for host", resp.StatusCode)
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxBodyBytes))
 	if err != nil {
-		return sanitizeError(err, policy.CauseProtocol, notHTTP2Text)
+		return sanitizeError(err, monitor.CauseProtocol, notHTTP2Text)
 	}
 	// A response without a message has its status in the header.
 	if err := grpcStatusError(cmp.Or(resp.Trailer.Get("Grpc-Status"), resp.Header.Get("Grpc-Status")), c.Service); err != nil {
@@ -75,21 +75,21 @@ func grpcFrame(message []byte) []byte {
 func grpcStatusError(status, service string) error {
 	code, err := strconv.ParseUint(status, 10, 8)
 	if err != nil {
-		return fail(policy.CauseProtocol, 0, "not a gRPC response")
+		return fail(monitor.CauseProtocol, 0, "not a gRPC response")
 	}
 	switch code {
 	case 0:
 		return nil
 	case 5:
-		return fail(policy.CauseContent, 0, "the server does not know the service %q", service)
+		return fail(monitor.CauseContent, 0, "the server does not know the service %q", service)
 	case 7, 16:
-		return fail(policy.CauseContent, 0, "the server denied access (PERMISSION_DENIED or UNAUTHENTICATED)")
+		return fail(monitor.CauseContent, 0, "the server denied access (PERMISSION_DENIED or UNAUTHENTICATED)")
 	case 12:
-		return fail(policy.CauseProtocol, 0, "the server has no health service (grpc.health.v1.Health)")
+		return fail(monitor.CauseProtocol, 0, "the server has no health service (grpc.health.v1.Health)")
 	case 14:
-		return fail(policy.CauseContent, 0, "the server returned UNAVAILABLE")
+		return fail(monitor.CauseContent, 0, "the server returned UNAVAILABLE")
 	}
-	return fail(policy.CauseContent, 0, "gRPC status %d", code)
+	return fail(monitor.CauseContent, 0, "gRPC status %d", code)
 }
 
 // grpcServingStatuses names the health protocol's statuses by number.
@@ -97,7 +97,7 @@ var grpcServingStatuses = []string{"UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE
 
 // checkGRPCServing parses a health response, and returns an error unless its status is SERVING.
 func (t *Target) checkGRPCServing(body []byte) error {
-	malformed := fail(policy.CauseProtocol, 0, "not a gRPC health response")
+	malformed := fail(monitor.CauseProtocol, 0, "not a gRPC health response")
 	if len(body) < 5 || body[0] != 0 || int64(binary.BigEndian.Uint32(body[1:])) != int64(len(body)-5) {
 		return malformed
 	}
@@ -121,7 +121,7 @@ func (t *Target) checkGRPCServing(body []byte) error {
 	}
 	t.Trace.Status = grpcServingStatuses[status]
 	if t.Trace.Status != "SERVING" {
-		return fail(policy.CauseContent, 0, "the service is %s", t.Trace.Status)
+		return fail(monitor.CauseContent, 0, "the service is %s", t.Trace.Status)
 	}
 	return nil
 }

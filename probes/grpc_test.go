@@ -11,7 +11,8 @@ import (
 	"google.golang.org/grpc/health"
 	"google.golang.org/grpc/health/grpc_health_v1"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 func TestGRPC(t *testing.T) {
@@ -35,19 +36,19 @@ func TestGRPC(t *testing.T) {
 	secure := start(h, grpc.Creds(credentials.NewServerTLSFromCert(&cert)))
 	for _, c := range []struct {
 		at    string
-		check policy.GRPCCheck
+		check monitor.GRPCCheck
 		want  string
 	}{
-		{plain, policy.GRPCCheck{}, ""},
-		{plain, policy.GRPCCheck{Service: "down"}, "the service is NOT_SERVING"},
-		{plain, policy.GRPCCheck{Service: "no"}, `the server does not know the service "no"`},
-		{none, policy.GRPCCheck{}, "the server has no health service (grpc.health.v1.Health)"},
-		{secure, policy.GRPCCheck{TLS: true, SNI: "{service}"}, ""},
-		{secure, policy.GRPCCheck{TLS: true, SNI: "other.test"}, "certificate is not valid for other.test; set sni to a name in the certificate"},
-		{closedAddr(t), policy.GRPCCheck{}, "connection refused"},
-		{serveTCP(t, func(c net.Conn) { _, _ = c.Write([]byte("SSH-2.0-hunter2\r\n")); waitClosed(c) }), policy.GRPCCheck{}, notHTTP2Text},
+		{plain, monitor.GRPCCheck{}, ""},
+		{plain, monitor.GRPCCheck{Service: "down"}, "the service is NOT_SERVING"},
+		{plain, monitor.GRPCCheck{Service: "no"}, `the server does not know the service "no"`},
+		{none, monitor.GRPCCheck{}, "the server has no health service (grpc.health.v1.Health)"},
+		{secure, monitor.GRPCCheck{TLS: true, SNI: "{service}"}, ""},
+		{secure, monitor.GRPCCheck{TLS: true, SNI: "other.test"}, "certificate is not valid for other.test; set sni to a name in the certificate"},
+		{closedAddr(t), monitor.GRPCCheck{}, "connection refused"},
+		{serveTCP(t, func(c net.Conn) { _, _ = c.Write([]byte("SSH-2.0-hunter2\r\n")); waitClosed(c) }), monitor.GRPCCheck{}, notHTTP2Text},
 	} {
-		to := newTarget(t, c.at, policy.Monitor{GRPC: &c.check})
+		to := newTarget(t, c.at, monitor.Monitor{GRPC: &c.check})
 		to.Roots = roots
 		if s := probeOnce(t, to); c.want == "" {
 			wantOK(t, s)
@@ -79,20 +80,20 @@ func TestGRPCBehindIngress(t *testing.T) {
 		"server { %[1]s server_name api.example.com; location / { grpc_pass %[2]v; } }", listen, up, down))
 	for i := range s.plain {
 		for _, c := range []struct {
-			check policy.GRPCCheck
+			check monitor.GRPCCheck
 			up    bool
 		}{
-			{policy.GRPCCheck{}, true},
-			{policy.GRPCCheck{Host: "{service}"}, false},
-			{policy.GRPCCheck{TLS: true, SNI: "www.example.com"}, false},
-			{policy.GRPCCheck{TLS: true, Host: "www.example.com"}, false},
-			{policy.GRPCCheck{TLS: true, SNI: "www.example.com", Host: "api.example.com"}, true},
+			{monitor.GRPCCheck{}, true},
+			{monitor.GRPCCheck{Host: "{service}"}, false},
+			{monitor.GRPCCheck{TLS: true, SNI: "www.example.com"}, false},
+			{monitor.GRPCCheck{TLS: true, Host: "www.example.com"}, false},
+			{monitor.GRPCCheck{TLS: true, SNI: "www.example.com", Host: "api.example.com"}, true},
 		} {
 			at := s.plain[i]
 			if c.check.TLS {
-				at, c.check.CA = s.secure[i], &policy.SecretRef{Secret: "ca"}
+				at, c.check.CA = s.secure[i], &secrets.Ref{Secret: "ca"}
 			}
-			to := newTarget(t, at.String(), policy.Monitor{GRPC: &c.check})
+			to := newTarget(t, at.String(), monitor.Monitor{GRPC: &c.check})
 			to.Secret = func(string) (string, error) { return pem, nil }
 			if c.up {
 				wantOK(t, probeOnce(t, to))

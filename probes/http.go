@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // Limits on how much of a response is read, in bytes.
@@ -33,7 +33,7 @@ func probeHTTP(ctx context.Context, t *Target) error {
 
 // runHTTPCheck makes the monitor's request, or the requests that detect a database role, and checks the response and
 // its latency.
-func (t *Target) runHTTPCheck(ctx context.Context, scheme string, c *policy.HTTPCheck) error {
+func (t *Target) runHTTPCheck(ctx context.Context, scheme string, c *monitor.HTTPCheck) error {
 	start, run := time.Now(), t.followRedirects
 	if c.Roles != nil {
 		run = t.detectHTTPRole
@@ -42,13 +42,13 @@ func (t *Target) runHTTPCheck(ctx context.Context, scheme string, c *policy.HTTP
 		return err
 	}
 	if took := time.Since(start) - t.Trace.excluded; c.MaxLatency > 0 && took > time.Duration(c.MaxLatency) {
-		return fail(policy.CauseContent, 0, "responded after %v; the limit is %v", took.Round(time.Millisecond), c.MaxLatency)
+		return fail(monitor.CauseContent, 0, "responded after %v; the limit is %v", took.Round(time.Millisecond), c.MaxLatency)
 	}
 	return nil
 }
 
 // followRedirects makes a request, follows redirects on a new connection each, and checks the final response.
-func (t *Target) followRedirects(ctx context.Context, scheme string, c *policy.HTTPCheck) error {
+func (t *Target) followRedirects(ctx context.Context, scheme string, c *monitor.HTTPCheck) error {
 	h, err := t.firstHop(scheme, c, c.Path)
 	if err != nil {
 		return err
@@ -82,7 +82,7 @@ func (t *Target) followRedirects(ctx context.Context, scheme string, c *policy.H
 
 // roundTrip makes one request on a new connection and passes the response to read. The body is readable until read
 // returns.
-func (t *Target) roundTrip(ctx context.Context, h hop, c *policy.HTTPCheck, read func(*http.Response) error) error {
+func (t *Target) roundTrip(ctx context.Context, h hop, c *monitor.HTTPCheck, read func(*http.Response) error) error {
 	conn, err := t.dialTo(ctx, "tcp", h.host, h.port)
 	if err != nil {
 		return err
@@ -155,9 +155,9 @@ func (t *Target) exchangeHTTP1(_ context.Context, conn net.Conn, req *http.Reque
 	}
 	if err != nil {
 		if limit.N <= 0 {
-			return nil, fail(policy.CauseProtocol, 0, "response header over %d KiB", maxHeaderBytes>>10)
+			return nil, fail(monitor.CauseProtocol, 0, "response header over %d KiB", maxHeaderBytes>>10)
 		}
-		return nil, sanitizeError(err, policy.CauseProtocol, "not an HTTP response")
+		return nil, sanitizeError(err, monitor.CauseProtocol, "not an HTTP response")
 	}
 	// Closing the body would read it to its end, so the caller closes only the connection.
 	limit.N = math.MaxInt64
@@ -166,7 +166,7 @@ func (t *Target) exchangeHTTP1(_ context.Context, conn net.Conn, req *http.Reque
 
 // newRequest builds the request for a hop. It adds the monitor's headers, body and credentials only at the monitor's
 // own origin.
-func (t *Target) newRequest(h hop, c *policy.HTTPCheck) (*http.Request, error) {
+func (t *Target) newRequest(h hop, c *monitor.HTTPCheck) (*http.Request, error) {
 	req := &http.Request{
 		Method: h.method, URL: h.url, Host: h.url.Host, Close: true, // RFC 9112 section 9.6
 		Header: http.Header{"User-Agent": {userAgent}, "Accept": {"*/*"}},
@@ -192,14 +192,14 @@ func (t *Target) newRequest(h hop, c *policy.HTTPCheck) (*http.Request, error) {
 }
 
 // hasExpectedStatus reports whether the monitor accepts the response's status code.
-func hasExpectedStatus(resp *http.Response, c *policy.HTTPCheck) bool {
-	return slices.ContainsFunc(c.Status, func(r policy.StatusRange) bool { return r.Has(resp.StatusCode) })
+func hasExpectedStatus(resp *http.Response, c *monitor.HTTPCheck) bool {
+	return slices.ContainsFunc(c.Status, func(r monitor.StatusRange) bool { return r.Has(resp.StatusCode) })
 }
 
 // checkHTTPResponse returns an error unless the status, headers and body meet the monitor's conditions.
-func checkHTTPResponse(resp *http.Response, c *policy.HTTPCheck) error {
+func checkHTTPResponse(resp *http.Response, c *monitor.HTTPCheck) error {
 	if !hasExpectedStatus(resp, c) {
-		return fail(policy.CauseStatus, uint16(resp.StatusCode), "status %d, expected %s", resp.StatusCode, formatStatuses(c.Status))
+		return fail(monitor.CauseStatus, uint16(resp.StatusCode), "status %d, expected %s", resp.StatusCode, formatStatuses(c.Status))
 	}
 	if err := checkHeaders(resp.Header, c.Headers); err != nil {
 		return err
@@ -225,11 +225,11 @@ func sanitizeHTTPError(err error) error {
 	if err == nil {
 		return nil
 	}
-	return sanitizeError(err, policy.CauseProtocol, "not an HTTP response")
+	return sanitizeError(err, monitor.CauseProtocol, "not an HTTP response")
 }
 
 // formatStatuses formats a list of statuses as "200 or 204".
-func formatStatuses(list []policy.StatusRange) string {
+func formatStatuses(list []monitor.StatusRange) string {
 	text := make([]string, len(list))
 	for i, r := range list {
 		text[i] = r.String()

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // exchangeHTTP2 sends one HTTP/2 request on conn. The transport cannot dial any other connection, and ends when conn is
@@ -23,7 +23,7 @@ func (t *Target) exchangeHTTP2(ctx context.Context, conn net.Conn, req *http.Req
 	sent := time.Now()
 	resp, err := cc.RoundTrip(req.WithContext(ctx))
 	if err != nil {
-		return nil, sanitizeError(err, policy.CauseProtocol, notHTTP2Text)
+		return nil, sanitizeError(err, monitor.CauseProtocol, notHTTP2Text)
 	}
 	t.Trace.FirstByte += time.Since(sent)
 	return resp, nil
@@ -37,7 +37,7 @@ const (
 // newHTTP2Conn starts an HTTP/2 client on conn. The client ends when conn is closed.
 func newHTTP2Conn(ctx context.Context, conn net.Conn, address string) (*http.ClientConn, error) {
 	if secure, ok := conn.(*tls.Conn); ok && secure.ConnectionState().NegotiatedProtocol != "h2" {
-		return nil, fail(policy.CauseProtocol, 0, "the server does not speak HTTP/2 (ALPN)")
+		return nil, fail(monitor.CauseProtocol, 0, "the server does not speak HTTP/2 (ALPN)")
 	}
 	protocols := new(http.Protocols)
 	protocols.SetUnencryptedHTTP2(true) // any TLS is below the filter
@@ -50,7 +50,7 @@ func newHTTP2Conn(ctx context.Context, conn net.Conn, address string) (*http.Cli
 	}
 	cc, err := tr.NewClientConn(ctx, "http", address)
 	if err != nil {
-		return nil, sanitizeError(err, policy.CauseProtocol, notHTTP2Text)
+		return nil, sanitizeError(err, monitor.CauseProtocol, notHTTP2Text)
 	}
 	return cc, nil
 }
@@ -73,7 +73,7 @@ func (c *frameFilter) Read(b []byte) (int, error) {
 		size := int(c.header[0])<<16 | int(c.header[1])<<8 | int(c.header[2])
 		switch {
 		case size > maxHTTP2FrameBytes:
-			return 0, fail(policy.CauseProtocol, 0, notHTTP2Text)
+			return 0, fail(monitor.CauseProtocol, 0, notHTTP2Text)
 		case c.header[3] <= lastStandardType:
 			c.unread, c.left = c.header[:], size
 		default:

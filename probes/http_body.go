@@ -20,7 +20,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // checkHeaders returns an error unless each header in want has a value that matches its regular expression.
@@ -32,19 +32,19 @@ func checkHeaders(got http.Header, want map[string]string) error {
 		}
 		values := got.Values(name)
 		if len(values) == 0 {
-			return fail(policy.CauseContent, 0, "header %s is missing", name)
+			return fail(monitor.CauseContent, 0, "header %s is missing", name)
 		}
 		if !slices.ContainsFunc(values, re.MatchString) {
-			return fail(policy.CauseContent, 0, "header %s does not match", name)
+			return fail(monitor.CauseContent, 0, "header %s does not match", name)
 		}
 	}
 	return nil
 }
 
 // checkBody returns an error unless the response body meets all conditions of c.
-func checkBody(text []byte, c *policy.BodyCheck) error {
+func checkBody(text []byte, c *monitor.BodyCheck) error {
 	if !bytes.Contains(text, []byte(c.Contains)) {
-		return fail(policy.CauseContent, 0, "the body does not contain the expected text")
+		return fail(monitor.CauseContent, 0, "the body does not contain the expected text")
 	}
 	if c.Matches != "" {
 		re, err := regexp.Compile(c.Matches)
@@ -52,7 +52,7 @@ func checkBody(text []byte, c *policy.BodyCheck) error {
 			return notSent("not probed: the regular expression of the body is not valid")
 		}
 		if !re.Match(text) {
-			return fail(policy.CauseContent, 0, "the body does not match")
+			return fail(monitor.CauseContent, 0, "the body does not match")
 		}
 	}
 	if c.JSON != nil {
@@ -62,8 +62,8 @@ func checkBody(text []byte, c *policy.BodyCheck) error {
 }
 
 // checkJSON returns an error unless text is JSON with the expected value at c.Path.
-func checkJSON(text []byte, c *policy.JSONCheck) error {
-	steps, err := policy.ParseJSONPath(c.Path)
+func checkJSON(text []byte, c *monitor.JSONCheck) error {
+	steps, err := monitor.ParseJSONPath(c.Path)
 	if err != nil {
 		return notSent("not probed: the JSON path is not valid")
 	}
@@ -71,7 +71,7 @@ func checkJSON(text []byte, c *policy.JSONCheck) error {
 	d.UseNumber()
 	var v any
 	if err := d.Decode(&v); err != nil {
-		return fail(policy.CauseContent, 0, "the body is not JSON of at most %d KiB", maxBodyBytes>>10)
+		return fail(monitor.CauseContent, 0, "the body is not JSON of at most %d KiB", maxBodyBytes>>10)
 	}
 	for _, s := range steps {
 		ok := false
@@ -86,11 +86,11 @@ func checkJSON(text []byte, c *policy.JSONCheck) error {
 			}
 		}
 		if !ok {
-			return fail(policy.CauseContent, 0, "the body has no %s", c.Path)
+			return fail(monitor.CauseContent, 0, "the body has no %s", c.Path)
 		}
 	}
 	if got, ok := scalarText(v); !ok || got != c.Equals {
-		return fail(policy.CauseContent, 0, "%s in the body is not %q", c.Path, c.Equals)
+		return fail(monitor.CauseContent, 0, "%s in the body is not %q", c.Path, c.Equals)
 	}
 	return nil
 }
@@ -124,7 +124,7 @@ func readBody(resp *http.Response) ([]byte, error) {
 		text, err = io.ReadAll(io.LimitReader(transform.NewReader(body, unicode.BOMOverride(transform.Nop)), maxBodyBytes))
 	}
 	if err != nil && encoding != "" {
-		return text, sanitizeError(err, policy.CauseProtocol, "the body does not match its Content-Encoding")
+		return text, sanitizeError(err, monitor.CauseProtocol, "the body does not match its Content-Encoding")
 	}
 	return text, sanitizeHTTPError(err)
 }
@@ -154,7 +154,7 @@ func decompress(body io.Reader, encoding string) (io.Reader, error) {
 		return flate.NewReader(r), nil // some servers leave out the zlib header
 	}
 	if strings.Contains(encoding, ",") || encoding == "br" || encoding == "zstd" || encoding == "compress" {
-		return nil, fail(policy.CauseContent, 0, "the body's Content-Encoding is not gzip or deflate; ask for one of those in Accept-Encoding")
+		return nil, fail(monitor.CauseContent, 0, "the body's Content-Encoding is not gzip or deflate; ask for one of those in Accept-Encoding")
 	}
 	return r, nil // identity, or a mistake such as UTF-8
 }

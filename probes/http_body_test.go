@@ -8,7 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // TestResetAfterResponse acts like a script under xinetd, whose unread request turns its close into a reset.
@@ -18,10 +19,10 @@ func TestResetAfterResponse(t *testing.T) {
 		_, _ = io.WriteString(c, "HTTP/1.1 200 OK\r\n\r\nPrimary\r\n")
 		_ = c.(*net.TCPConn).SetLinger(0)
 	})
-	for _, c := range []policy.HTTPCheck{
-		{}, {MaxLatency: policy.Duration(time.Minute)}, {Body: &policy.BodyCheck{Contains: "Primary"}}, {Roles: &policy.HTTPRoles{Primary: "/", Replica: "/"}},
+	for _, c := range []monitor.HTTPCheck{
+		{}, {MaxLatency: units.Duration(time.Minute)}, {Body: &monitor.BodyCheck{Contains: "Primary"}}, {Roles: &monitor.HTTPRoles{Primary: "/", Replica: "/"}},
 	} {
-		wantOK(t, probeOnce(t, newTarget(t, at, policy.Monitor{HTTP: &c})))
+		wantOK(t, probeOnce(t, newTarget(t, at, monitor.Monitor{HTTP: &c})))
 	}
 }
 
@@ -47,6 +48,6 @@ func TestMaxLatencyIncludesTheBody(t *testing.T) {
 		_, _ = io.WriteString(c, "HTTP/1.1 200 OK\r\n\r\nhalf")
 		waitClosed(c)
 	})
-	const limit = policy.Duration(100 * time.Millisecond)
-	wantError(t, probeOnce(t, newTarget(t, at, policy.Monitor{HTTP: &policy.HTTPCheck{MaxLatency: limit}, Timeout: limit})), "timeout after 100ms")
+	const limit = units.Duration(100 * time.Millisecond)
+	wantError(t, probeOnce(t, newTarget(t, at, monitor.Monitor{HTTP: &monitor.HTTPCheck{MaxLatency: limit}, Timeout: limit})), "timeout after 100ms")
 }

@@ -13,12 +13,14 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
 // webCase is a monitor and the address that it probes.
 type webCase struct {
-	policy.HTTPCheck
+	monitor.HTTPCheck
 	secure bool
 	at     netip.AddrPort
 }
@@ -29,10 +31,10 @@ func (c webCase) String() string {
 
 // probe runs the case. The secret "ca" holds pem.
 func (c webCase) probe(t *testing.T, pem string) policy.Sample {
-	m := policy.Monitor{HTTP: &c.HTTPCheck}
+	m := monitor.Monitor{HTTP: &c.HTTPCheck}
 	if c.secure {
-		c.CA = &policy.SecretRef{Secret: "ca"}
-		m = policy.Monitor{HTTPS: &c.HTTPCheck}
+		c.CA = &secrets.Ref{Secret: "ca"}
+		m = monitor.Monitor{HTTPS: &c.HTTPCheck}
 	}
 	to := newTarget(t, c.at.String(), m)
 	to.Secret = func(name string) (string, error) { return map[string]string{"ca": pem, "token": "Bearer x"}[name], nil }
@@ -85,14 +87,14 @@ var curlDifferences = []struct {
 
 // webCases crosses versions, TLS, names and addresses with requests. Unless full, only /named gets the other names and addresses.
 func webCases(s webSite, full bool) (cases []webCase) {
-	body := &policy.BodyCheck{JSON: &policy.JSONCheck{Path: "$.status", Equals: "UP"}}
-	token := &policy.SecretRef{Secret: "token"}
-	requests := []policy.HTTPCheck{
+	body := &monitor.BodyCheck{JSON: &monitor.JSONCheck{Path: "$.status", Equals: "UP"}}
+	token := &secrets.Ref{Secret: "token"}
+	requests := []monitor.HTTPCheck{
 		{Path: "/named"}, {Path: "/down"}, {Path: "/auth"}, {Path: "/bom", Body: body}, {Path: "/relative"}, {Path: "/insecure", FollowRedirects: 1},
 		{Path: "/relative", FollowRedirects: 1, Authorization: token}, {Path: "/absolute", FollowRedirects: 1, Authorization: token},
 	}
 	for _, encoding := range []string{"gzip", "deflate", "br, zstd"} {
-		requests = append(requests, policy.HTTPCheck{Path: "/ok", Body: body, RequestHeaders: map[string]string{"Accept-Encoding": encoding}})
+		requests = append(requests, monitor.HTTPCheck{Path: "/ok", Body: body, RequestHeaders: map[string]string{"Accept-Encoding": encoding}})
 	}
 	const www = "www.example.com"
 	for _, r := range requests {

@@ -8,11 +8,12 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // detectHTTPRole finds a database's role from the HTTP agent beside it. Patroni reports the role in its response body,
 // whatever the status code. For other agents, the status codes of the two paths decide.
-func (t *Target) detectHTTPRole(ctx context.Context, scheme string, c *policy.HTTPCheck) error {
+func (t *Target) detectHTTPRole(ctx context.Context, scheme string, c *monitor.HTTPCheck) error {
 	accepted, first, body, err := t.getRolePath(ctx, scheme, c, c.Roles.Primary)
 	if err != nil {
 		return err
@@ -20,22 +21,22 @@ func (t *Target) detectHTTPRole(ctx context.Context, scheme string, c *policy.HT
 	agent, ok := parsePatroniStatus(body)
 	switch {
 	case ok && agent.State != "running":
-		return fail(policy.CauseContent, 0, "Patroni says that PostgreSQL is not running")
+		return fail(monitor.CauseContent, 0, "Patroni says that PostgreSQL is not running")
 	case ok && agent.isPrimary():
 		s := agent.replication()
 		s.Decided = accepted
-		return t.checkRole(s, policy.RoleObserve, 0)
+		return t.checkRole(s, monitor.RoleObserve, 0)
 	case !ok && accepted:
-		return t.checkRole(replicationState{Standing: policy.Standing{Role: policy.RolePrimary}}, policy.RoleObserve, 0)
+		return t.checkRole(replicationState{Standing: policy.ReplicationStatus{Role: monitor.RolePrimary}}, monitor.RoleObserve, 0)
 	}
 	accepted, second, _, err := t.getRolePath(ctx, scheme, c, c.Roles.Replica)
 	if err != nil {
 		return err
 	}
 	if !ok && !accepted {
-		return fail(policy.CauseStatus, uint16(second), "status %d from %s and %d from %s: neither primary nor replica", first, c.Roles.Primary, second, c.Roles.Replica)
+		return fail(monitor.CauseStatus, uint16(second), "status %d from %s and %d from %s: neither primary nor replica", first, c.Roles.Primary, second, c.Roles.Replica)
 	}
-	s := replicationState{Standing: policy.Standing{Role: policy.RoleReplica}}
+	s := replicationState{Standing: policy.ReplicationStatus{Role: monitor.RoleReplica}}
 	if ok {
 		s = agent.replication()
 	}
@@ -43,14 +44,14 @@ func (t *Target) detectHTTPRole(ctx context.Context, scheme string, c *policy.HT
 	if s.Hidden {
 		s.reason = "it has the tag noloadbalance"
 	}
-	err = t.checkRole(s, policy.RoleObserve, 0)
+	err = t.checkRole(s, monitor.RoleObserve, 0)
 	t.Trace.Standing.Lagging = !accepted // the replica path applies its own lag limit
 	return err
 }
 
 // getRolePath requests a role's path. It reports whether the monitor accepts the status code, and returns the status
 // and body.
-func (t *Target) getRolePath(ctx context.Context, scheme string, c *policy.HTTPCheck, path string) (accepted bool, status int, body []byte, err error) {
+func (t *Target) getRolePath(ctx context.Context, scheme string, c *monitor.HTTPCheck, path string) (accepted bool, status int, body []byte, err error) {
 	h, err := t.firstHop(scheme, c, path)
 	if err != nil {
 		return false, 0, nil, err
@@ -97,11 +98,11 @@ func (p patroniStatus) isPrimary() bool { return slices.Contains(patroniPrimaryR
 
 // replication converts Patroni's status to a replicationState.
 func (p patroniStatus) replication() replicationState {
-	s := replicationState{Standing: policy.Standing{Role: policy.RolePrimary, Term: p.Timeline, Cluster: clusterID(p.System)}}
+	s := replicationState{Standing: policy.ReplicationStatus{Role: monitor.RolePrimary, Term: p.Timeline, Cluster: clusterID(p.System)}}
 	if p.isPrimary() {
 		return s
 	}
-	s.Role = policy.RoleReplica
+	s.Role = monitor.RoleReplica
 	if p.Replication == "streaming" && p.XLog.Replayed >= p.XLog.Received {
 		s.lagKnown = true
 	}

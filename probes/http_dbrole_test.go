@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // The mock's bodies and statuses follow Patroni's documentation and version 3.0.2.
@@ -17,23 +19,23 @@ func TestHTTPRolesOfPatroni(t *testing.T) {
 	for name, c := range map[string]struct {
 		body             string
 		primary, replica int // statuses of the paths
-		want             policy.Standing
+		want             policy.ReplicationStatus
 		fails            string
 	}{
 		"leader": {`{"state": "running", "role": "master", "timeline": 3, "xlog": {"location": 67419584}, ` + member + "}", 200, 503,
-			policy.Standing{Role: policy.RolePrimary, Decided: true, Term: 3, Cluster: system}, ""},
+			policy.ReplicationStatus{Role: monitor.RolePrimary, Decided: true, Term: 3, Cluster: system}, ""},
 		"primary without the leader's lock": {`{"state": "running", "role": "primary", "timeline": 2, ` + member + "}", 503, 503,
-			policy.Standing{Role: policy.RolePrimary, Term: 2, Cluster: system}, ""},
-		"replica": {replica + "}", 503, 200, policy.Standing{Role: policy.RoleReplica, Term: 3, Cluster: system}, ""},
+			policy.ReplicationStatus{Role: monitor.RolePrimary, Term: 2, Cluster: system}, ""},
+		"replica": {replica + "}", 503, 200, policy.ReplicationStatus{Role: monitor.RoleReplica, Term: 3, Cluster: system}, ""},
 		"leader that is not promoted yet": {replica + "}", 200, 503,
-			policy.Standing{Role: policy.RoleReplica, Lagging: true, Term: 3, Cluster: system}, ""},
-		"replica that lags": {replica + "}", 503, 503, policy.Standing{Role: policy.RoleReplica, Lagging: true, Term: 3, Cluster: system}, ""},
+			policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: true, Term: 3, Cluster: system}, ""},
+		"replica that lags": {replica + "}", 503, 503, policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: true, Term: 3, Cluster: system}, ""},
 		"noloadbalance": {replica + `, "tags": {"noloadbalance": true}}`, 503, 503,
-			policy.Standing{Role: policy.RoleReplica, Lagging: true, Hidden: true, Term: 3, Cluster: system}, ""},
-		"stopped":       {`{"state": "stopped", "role": "replica", ` + member + "}", 503, 503, policy.Standing{}, "Patroni says that PostgreSQL is not running"},
-		"plain primary": {"yes", 200, 503, policy.Standing{Role: policy.RolePrimary}, ""},
-		"plain replica": {"{}", 404, 200, policy.Standing{Role: policy.RoleReplica}, ""},
-		"plain neither": {"", 503, 404, policy.Standing{}, "status 503 from /primary and 404 from /replica?lag=16MB: neither primary nor replica"},
+			policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: true, Hidden: true, Term: 3, Cluster: system}, ""},
+		"stopped":       {`{"state": "stopped", "role": "replica", ` + member + "}", 503, 503, policy.ReplicationStatus{}, "Patroni says that PostgreSQL is not running"},
+		"plain primary": {"yes", 200, 503, policy.ReplicationStatus{Role: monitor.RolePrimary}, ""},
+		"plain replica": {"{}", 404, 200, policy.ReplicationStatus{Role: monitor.RoleReplica}, ""},
+		"plain neither": {"", 503, 404, policy.ReplicationStatus{}, "status 503 from /primary and 404 from /replica?lag=16MB: neither primary nor replica"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			at := serveHTTP(t, func(w http.ResponseWriter, r *http.Request) {
@@ -45,7 +47,7 @@ func TestHTTPRolesOfPatroni(t *testing.T) {
 				}
 				_, _ = io.WriteString(w, c.body)
 			})
-			s := probeOnce(t, newTarget(t, at, policy.Monitor{HTTP: &policy.HTTPCheck{Roles: &policy.HTTPRoles{Primary: "/primary", Replica: "/replica?lag=16MB"}}}))
+			s := probeOnce(t, newTarget(t, at, monitor.Monitor{HTTP: &monitor.HTTPCheck{Roles: &monitor.HTTPRoles{Primary: "/primary", Replica: "/replica?lag=16MB"}}}))
 			if c.fails != "" {
 				wantError(t, s, c.fails)
 				return
@@ -57,13 +59,13 @@ func TestHTTPRolesOfPatroni(t *testing.T) {
 
 // From Patroni 3.1, a replica reports whether it is streaming, so its lag is known.
 func TestHTTPRolesLag(t *testing.T) {
-	for state, want := range map[string]policy.Duration{"streaming": 0, "in archive recovery": policy.LagUnknown} {
+	for state, want := range map[string]units.Duration{"streaming": 0, "in archive recovery": policy.LagUnknown} {
 		at := serveHTTP(t, func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(http.StatusServiceUnavailable)
 			fmt.Fprintf(w, `{"state": "running", "role": "replica", "replication_state": %q, "xlog": {"received_location": 5, "replayed_location": 5}}`, state)
 		})
-		s := probeOnce(t, newTarget(t, at, policy.Monitor{HTTP: &policy.HTTPCheck{Roles: &policy.HTTPRoles{Primary: "/primary", Replica: "/replica"}}}))
-		if wantReplication(t, s, policy.Standing{Role: policy.RoleReplica, Lagging: true}); s.Lag != want {
+		s := probeOnce(t, newTarget(t, at, monitor.Monitor{HTTP: &monitor.HTTPCheck{Roles: &monitor.HTTPRoles{Primary: "/primary", Replica: "/replica"}}}))
+		if wantReplication(t, s, policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: true}); s.Lag != want {
 			t.Errorf("%s: lag %v, want %v", state, s.Lag, want)
 		}
 	}

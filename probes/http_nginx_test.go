@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -57,16 +57,16 @@ http {
 	peertest.Start(t, peertest.Command(t, "", dir, program, "-p", dir, "-c", filepath.Join(dir, "conf"), "-e", "stderr"), syscall.SIGTERM)
 	peertest.AwaitPort(t, secure)
 
-	type check = policy.HTTPCheck
-	json := func(path, equals string) *policy.BodyCheck {
-		return &policy.BodyCheck{JSON: &policy.JSONCheck{Path: path, Equals: equals}}
+	type check = monitor.HTTPCheck
+	json := func(path, equals string) *monitor.BodyCheck {
+		return &monitor.BodyCheck{JSON: &monitor.JSONCheck{Path: path, Equals: equals}}
 	}
-	ranged := func(text string) []policy.StatusRange {
-		var r policy.StatusRange
+	ranged := func(text string) []monitor.StatusRange {
+		var r monitor.StatusRange
 		if err := r.UnmarshalText([]byte(text)); err != nil {
 			t.Fatal(err)
 		}
-		return []policy.StatusRange{r}
+		return []monitor.StatusRange{r}
 	}
 	for _, c := range []struct {
 		what, scheme string
@@ -84,14 +84,14 @@ http {
 		{"h2, another name", "https", secure, check{SNI: "other.test", Version: "2"}, "certificate is not valid for other.test; set sni to a name in the certificate"},
 		{"head", "http", one, check{Method: "HEAD"}, ""},
 		{"options", "http", one, check{Method: "OPTIONS"}, ""},
-		{"post", "http", one, check{Path: "/echo", Method: "POST", RequestBody: "x", RequestHeaders: map[string]string{"X-Token": "t"}, Body: &policy.BodyCheck{Matches: "^POST$"}}, ""},
+		{"post", "http", one, check{Path: "/echo", Method: "POST", RequestBody: "x", RequestHeaders: map[string]string{"X-Token": "t"}, Body: &monitor.BodyCheck{Matches: "^POST$"}}, ""},
 		{"post by h2", "https", secure, check{SNI: "www.example.com", Version: "2", Path: "/echo", Method: "POST", RequestBody: "x", RequestHeaders: map[string]string{"X-Token": "t"}}, ""},
 		{"post without its header", "http", one, check{Path: "/echo", Method: "POST"}, "status 403, expected 200"},
 		{"header", "http", one, check{Headers: map[string]string{"X-State": `^ready \d+$`}}, ""},
 		{"another header", "http", one, check{Headers: map[string]string{"X-State": `^sad`}}, "header X-State does not match"},
 		{"no header", "http", one, check{Headers: map[string]string{"X-None": ``}}, "header X-None is missing"},
-		{"contains", "http", one, check{Body: &policy.BodyCheck{Contains: `"ok"`}}, ""},
-		{"does not contain", "http", one, check{Body: &policy.BodyCheck{Contains: "sad"}}, "the body does not contain the expected text"},
+		{"contains", "http", one, check{Body: &monitor.BodyCheck{Contains: `"ok"`}}, ""},
+		{"does not contain", "http", one, check{Body: &monitor.BodyCheck{Contains: "sad"}}, "the body does not contain the expected text"},
 		{"json number", "http", one, check{Body: json(`$["checks"][0].n`, "7")}, ""},
 		{"json truth", "http", one, check{Body: json(`$.checks[0].up`, "true")}, ""},
 		{"json other", "http", one, check{Body: json(`$.checks[0].n`, "8")}, `$.checks[0].n in the body is not "8"`},
@@ -107,9 +107,9 @@ http {
 		{"latency", "http", one, check{MaxLatency: 1}, "responded after"},
 	} {
 		t.Run(c.what, func(t *testing.T) {
-			m := policy.Monitor{HTTP: &c.check}
+			m := monitor.Monitor{HTTP: &c.check}
 			if c.scheme == "https" {
-				m = policy.Monitor{HTTPS: &c.check}
+				m = monitor.Monitor{HTTPS: &c.check}
 			}
 			to := newTarget(t, net.JoinHostPort(peertest.Host, strconv.Itoa(c.port)), m)
 			to.Roots = roots
@@ -127,7 +127,7 @@ http {
 		})
 	}
 	// The Guard also applies to the target of a redirect.
-	m := policy.Monitor{HTTP: &check{Path: "/inside", FollowRedirects: 1}}
+	m := monitor.Monitor{HTTP: &check{Path: "/inside", FollowRedirects: 1}}
 	to := newTarget(t, net.JoinHostPort(peertest.Host, strconv.Itoa(one)), m)
 	to.Guard.Allow = nil
 	to.Guard.Allow = append(to.Guard.Allow, peerHostPrefix(t))

@@ -9,7 +9,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // redirectStatuses lists the status codes that a probe can follow.
@@ -29,7 +30,7 @@ type hop struct {
 }
 
 // firstHop returns the monitor's initial request for path.
-func (t *Target) firstHop(scheme string, c *policy.HTTPCheck, path string) (hop, error) {
+func (t *Target) firstHop(scheme string, c *monitor.HTTPCheck, path string) (hop, error) {
 	u, err := url.ParseRequestURI(path)
 	if err != nil {
 		return hop{}, notSent("not probed: the monitor's path is not valid")
@@ -59,13 +60,13 @@ func defaultPort(scheme string) int {
 func (h hop) next(t *Target, location string, status int) (*hop, error) {
 	to, err := h.url.Parse(location)
 	if err != nil || to.Hostname() == "" || to.Scheme != "http" && to.Scheme != "https" {
-		return nil, fail(policy.CauseContent, 0, "redirected to a URL that is not http or https")
+		return nil, fail(monitor.CauseContent, 0, "redirected to a URL that is not http or https")
 	}
-	if host, err := policy.ASCIIName(to.Host); err == nil {
+	if host, err := dnszone.ASCIIName(to.Host); err == nil {
 		to.Host = host
 	}
 	if h.url.Scheme == "https" && to.Scheme == "http" {
-		return nil, fail(policy.CauseContent, 0, "redirected from https to http, which is not followed")
+		return nil, fail(monitor.CauseContent, 0, "redirected from https to http, which is not followed")
 	}
 	first := &h
 	if h.first != nil {
@@ -86,14 +87,14 @@ func (h hop) next(t *Target, location string, status int) (*hop, error) {
 		n.host, n.port = h.host, h.port
 	default:
 		if n.host, n.port = to.Hostname(), urlPort(to); n.port == 0 {
-			return nil, fail(policy.CauseContent, 0, "redirected to a URL that is not http or https")
+			return nil, fail(monitor.CauseContent, 0, "redirected to a URL that is not http or https")
 		}
 		if sameHost(to, first.url) {
 			n.host = t.Check.Host
 		}
 	}
 	if !n.origin && n.method == http.MethodPost {
-		return nil, fail(policy.CauseContent, 0, "the redirect would send the request body elsewhere, so it is not followed")
+		return nil, fail(monitor.CauseContent, 0, "the redirect would send the request body elsewhere, so it is not followed")
 	}
 	return &n, nil
 }
@@ -130,7 +131,7 @@ func (t *Target) findSteeredName(ctx context.Context, host string) (name string,
 	}
 	for range 1 + maxAliases {
 		if steered, serves := names.Lookup(host, &t.Check); steered {
-			parsed, _ := policy.ParseName(host) // Lookup has parsed it
+			parsed, _ := dnszone.ParseName(host) // Lookup has parsed it
 			return parsed.String(), serves
 		}
 		target, err := t.resolver().LookupCNAME(ctx, host)

@@ -13,6 +13,8 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -69,7 +71,7 @@ func TestRedirectToSteeredName(t *testing.T) {
 	for names, pool := range map[string]string{"example.com www.example.com *.app.example.com": "web", "login.example.com": "twin", "x.app.example.com": "other"} {
 		service := policy.Service{Steer: policy.Steering{Pool: pool}}
 		for name := range strings.FieldsSeq(names) {
-			service.Names = append(service.Names, policy.MustName(name))
+			service.Names = append(service.Names, dnszone.MustName(name))
 		}
 		s.Services.Set(service.ID(), policy.Object[policy.Service]{Spec: service})
 	}
@@ -84,12 +86,12 @@ func TestRedirectToSteeredName(t *testing.T) {
 		{"WWW.example.com.", true, false}, {"a.b.app.example.com", true, false}, {"login.example.com", true, false}, {"alias.example.net", true, false},
 		{"x.app.example.com", false, true}, {"stranger.example.net", false, false},
 	} {
-		check := peerTarget(t, port, policy.Monitor{HTTP: &policy.HTTPCheck{Host: "example.com", Path: "/" + c.to, FollowRedirects: 1, Authorization: replayPassword}}).Check
+		check := peerTarget(t, port, monitor.Monitor{HTTP: &monitor.HTTPCheck{Host: "example.com", Path: "/" + c.to, FollowRedirects: 1, Authorization: replayPassword}}).Check
 		p.SetChecks([]policy.Check{check})
 		if got := p.sample(t.Context(), check, nil); got.OK != c.stays || !c.stays && got.Detail != http.StatusBadGateway {
 			t.Errorf("%s: %+v", c.to, got)
 		}
-		if warning := p.Warning(check.ID); (warning != "") != c.warn || c.warn && !strings.Contains(warning, c.to) {
+		if warning := p.RedirectWarning(check.ID); (warning != "") != c.warn || c.warn && !strings.Contains(warning, c.to) {
 			t.Errorf("%s: warning %q", c.to, warning)
 		}
 	}

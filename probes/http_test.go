@@ -17,6 +17,9 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 func TestHTTPStatus(t *testing.T) {
@@ -35,7 +38,7 @@ func TestHTTPStatus(t *testing.T) {
 		{"/200", []int{204, 206}, "status 200, expected 204 or 206"},
 		{"/401", []int{401}, ""},
 	} {
-		s := probeOnce(t, newTarget(t, at, policy.Monitor{HTTP: &policy.HTTPCheck{Path: c.path, Status: policy.Statuses(c.want...)}}))
+		s := probeOnce(t, newTarget(t, at, monitor.Monitor{HTTP: &monitor.HTTPCheck{Path: c.path, Status: monitor.HTTPStatuses(c.want...)}}))
 		if c.err == "" {
 			wantOK(t, s)
 		} else {
@@ -48,31 +51,31 @@ func TestHTTPStatus(t *testing.T) {
 func TestHTTPRequest(t *testing.T) {
 	got := make(chan *http.Request, 1)
 	at := serveHTTP(t, func(w http.ResponseWriter, r *http.Request) { got <- r })
-	probe := func(c policy.HTTPCheck, service string) *http.Request {
+	probe := func(c monitor.HTTPCheck, service string) *http.Request {
 		t.Helper()
-		to := newTarget(t, at, policy.Monitor{HTTP: &c})
+		to := newTarget(t, at, monitor.Monitor{HTTP: &c})
 		to.Check.Service = service
 		to.Secret = func(name string) (string, error) { return "Bearer value-of-" + name, nil }
 		wantOK(t, probeOnce(t, to))
 		return <-got
 	}
-	r := probe(policy.HTTPCheck{Path: "/healthz?deep=1"}, "www.example.com.")
+	r := probe(monitor.HTTPCheck{Path: "/healthz?deep=1"}, "www.example.com.")
 	if r.Method != "GET" || r.RequestURI != "/healthz?deep=1" || r.Host != at || r.UserAgent() != "meridian-probe/1 (+health check)" || !r.Close {
 		t.Errorf("the request: %+v", r)
 	}
 	if len(r.Header["Authorization"]) != 0 {
 		t.Error("credentials that nobody asked for")
 	}
-	if r := probe(policy.HTTPCheck{Host: "{service}"}, "www.example.com."); r.Host != "www.example.com" {
+	if r := probe(monitor.HTTPCheck{Host: "{service}"}, "www.example.com."); r.Host != "www.example.com" {
 		t.Errorf("host %q", r.Host)
 	}
-	if r := probe(policy.HTTPCheck{Host: "{service}:8443"}, "*.app.example.com."); r.Host != "meridian-probe.app.example.com:8443" {
+	if r := probe(monitor.HTTPCheck{Host: "{service}:8443"}, "*.app.example.com."); r.Host != "meridian-probe.app.example.com:8443" {
 		t.Errorf("host %q for a wildcard", r.Host)
 	}
-	if r := probe(policy.HTTPCheck{Authorization: &policy.SecretRef{Secret: "probe"}}, ""); r.Header.Get("Authorization") != "Bearer value-of-probe" {
+	if r := probe(monitor.HTTPCheck{Authorization: &secrets.Ref{Secret: "probe"}}, ""); r.Header.Get("Authorization") != "Bearer value-of-probe" {
 		t.Errorf("authorization %q", r.Header.Get("Authorization"))
 	}
-	if r := probe(policy.HTTPCheck{Path: "//elsewhere.example/x"}, ""); r.RequestURI != "//elsewhere.example/x" || r.Host != at {
+	if r := probe(monitor.HTTPCheck{Path: "//elsewhere.example/x"}, ""); r.RequestURI != "//elsewhere.example/x" || r.Host != at {
 		t.Errorf("a path with two slashes went to %s of %s", r.RequestURI, r.Host)
 	}
 }
@@ -80,7 +83,7 @@ func TestHTTPRequest(t *testing.T) {
 func TestErrorsDoNotRevealSecrets(t *testing.T) {
 	hits := new(atomic.Int32)
 	at := serveHTTP(t, func(w http.ResponseWriter, _ *http.Request) { hits.Add(1); w.WriteHeader(http.StatusUnauthorized) })
-	m := policy.Monitor{HTTP: &policy.HTTPCheck{Authorization: &policy.SecretRef{Secret: "probe"}}}
+	m := monitor.Monitor{HTTP: &monitor.HTTPCheck{Authorization: &secrets.Ref{Secret: "probe"}}}
 	to := newTarget(t, at, m)
 	to.Secret = func(string) (string, error) { return "s3cr3t\r\nX-Injected: 1", nil }
 	wantError(t, probeOnce(t, to), "status 401, expected 200")
@@ -125,14 +128,14 @@ func TestRedirectsAreNotFollowed(t *testing.T) {
 		http.Redirect(w, r, "http://"+inner+"/", http.StatusFound)
 	})
 	wantError(t, probeOnce(t, newTarget(t, at, defaultHTTPMonitor)), "status 302, expected 200")
-	wantOK(t, probeOnce(t, newTarget(t, at, policy.Monitor{HTTP: &policy.HTTPCheck{Status: policy.Statuses(302)}})))
+	wantOK(t, probeOnce(t, newTarget(t, at, monitor.Monitor{HTTP: &monitor.HTTPCheck{Status: monitor.HTTPStatuses(302)}})))
 	if hits.Load() != 0 {
 		t.Errorf("%d requests reached the place a redirect points to", hits.Load())
 	}
 }
 
 func TestHTTPUnusualResponses(t *testing.T) {
-	const soon = policy.Duration(100 * time.Millisecond)
+	const soon = units.Duration(100 * time.Millisecond)
 	endless := func(c net.Conn, text string) {
 		for {
 			if _, err := io.WriteString(c, text); err != nil {
@@ -142,7 +145,7 @@ func TestHTTPUnusualResponses(t *testing.T) {
 	}
 	for _, c := range []struct {
 		what    string
-		timeout policy.Duration
+		timeout units.Duration
 		with    func(net.Conn)
 		err     string
 	}{
@@ -193,7 +196,7 @@ func TestHTTPUnusualResponses(t *testing.T) {
 		}, ""},
 	} {
 		t.Run(c.what, func(t *testing.T) {
-			m := policy.Monitor{HTTP: &policy.HTTPCheck{}, Timeout: c.timeout}
+			m := monitor.Monitor{HTTP: &monitor.HTTPCheck{}, Timeout: c.timeout}
 			s := probeOnce(t, newTarget(t, serveTCP(t, c.with), m))
 			if c.err == "" {
 				wantOK(t, s)
@@ -227,23 +230,23 @@ func TestHTTPS(t *testing.T) {
 	at := s.Listener.Addr().String()
 	roots := x509.NewCertPool()
 	roots.AddCert(s.Certificate()) // for example.com, *.example.com, 127.0.0.1 and ::1
-	probe := func(c policy.HTTPCheck, roots *x509.CertPool) policy.Sample {
-		to := newTarget(t, at, policy.Monitor{HTTPS: &c})
+	probe := func(c monitor.HTTPCheck, roots *x509.CertPool) policy.Sample {
+		to := newTarget(t, at, monitor.Monitor{HTTPS: &c})
 		to.Roots = roots
 		return probeOnce(t, to)
 	}
 	q := func(sni string) string { return "/?sni=" + url.QueryEscape(sni) }
-	wantOK(t, probe(policy.HTTPCheck{Path: q("")}, roots)) // by address: no SNI (RFC 6066 section 3)
-	wantOK(t, probe(policy.HTTPCheck{Path: q("www.example.com"), Host: "{service}"}, roots))
-	wantOK(t, probe(policy.HTTPCheck{Path: q("example.com"), Host: "other.test:8443", SNI: "example.com"}, roots))
-	wantError(t, probe(policy.HTTPCheck{Host: "other.test"}, roots), "certificate is not valid for other.test; set sni to a name in the certificate")
-	wantError(t, probe(policy.HTTPCheck{}, x509.NewCertPool()), unknownAuthorityText)
-	wantOK(t, probe(policy.HTTPCheck{Path: q("other.test"), Host: "other.test", Insecure: true}, x509.NewCertPool()))
+	wantOK(t, probe(monitor.HTTPCheck{Path: q("")}, roots)) // by address: no SNI (RFC 6066 section 3)
+	wantOK(t, probe(monitor.HTTPCheck{Path: q("www.example.com"), Host: "{service}"}, roots))
+	wantOK(t, probe(monitor.HTTPCheck{Path: q("example.com"), Host: "other.test:8443", SNI: "example.com"}, roots))
+	wantError(t, probe(monitor.HTTPCheck{Host: "other.test"}, roots), "certificate is not valid for other.test; set sni to a name in the certificate")
+	wantError(t, probe(monitor.HTTPCheck{}, x509.NewCertPool()), unknownAuthorityText)
+	wantOK(t, probe(monitor.HTTPCheck{Path: q("other.test"), Host: "other.test", Insecure: true}, x509.NewCertPool()))
 
 	plain := serveHTTP(t, func(http.ResponseWriter, *http.Request) {})
-	wantError(t, probeOnce(t, newTarget(t, plain, policy.Monitor{HTTPS: &policy.HTTPCheck{}})), "not a TLS response")
+	wantError(t, probeOnce(t, newTarget(t, plain, monitor.Monitor{HTTPS: &monitor.HTTPCheck{}})), "not a TLS response")
 	silent := serveTCP(t, waitClosed)
-	m := policy.Monitor{HTTPS: &policy.HTTPCheck{}, Timeout: policy.Duration(100 * time.Millisecond)}
+	m := monitor.Monitor{HTTPS: &monitor.HTTPCheck{}, Timeout: units.Duration(100 * time.Millisecond)}
 	wantError(t, probeOnce(t, newTarget(t, silent, m)), "timeout after 100ms")
 }
 
@@ -256,7 +259,7 @@ func BenchmarkHTTPProbe(b *testing.B) {
 	}
 	to := Target{Guard: loopbackGuard, Check: policy.Check{
 		Host: host, Port: s.Listener.Addr().(*net.TCPAddr).Port,
-		Monitor: policy.Monitor{HTTP: &policy.HTTPCheck{}, Interval: policy.Duration(20 * time.Second)}.WithDefaults(),
+		Monitor: monitor.Monitor{HTTP: &monitor.HTTPCheck{}, Interval: units.Duration(20 * time.Second)}.WithDefaults(),
 	}}
 	probe := Kinds()["http"]
 	b.ReportAllocs()

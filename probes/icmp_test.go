@@ -5,11 +5,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 func TestICMP(t *testing.T) {
-	m := policy.Monitor{ICMP: &policy.ICMPCheck{}}
+	m := monitor.Monitor{ICMP: &monitor.ICMPCheck{}}
 	for _, host := range []string{"127.0.0.1", "::1"} {
 		s := probeOnce(t, newTarget(t, net.JoinHostPort(host, "0"), m))
 		if s.Refused && strings.Contains(s.Error, "ping_group_range") {

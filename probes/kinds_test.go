@@ -15,13 +15,15 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // loopbackGuard allows probes of loopback addresses.
 var loopbackGuard = Guard{Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8"), netip.MustParsePrefix("::1/128")}}
 
 // newTarget returns a Target that probes a loopback address with monitor m.
-func newTarget(t *testing.T, address string, m policy.Monitor) Target {
+func newTarget(t *testing.T, address string, m monitor.Monitor) Target {
 	t.Helper()
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
@@ -32,7 +34,7 @@ func newTarget(t *testing.T, address string, m policy.Monitor) Target {
 		t.Fatal(err)
 	}
 	if m.Timeout == 0 {
-		m.Interval, m.Timeout = policy.Duration(time.Minute), policy.Duration(20*time.Second)
+		m.Interval, m.Timeout = units.Duration(time.Minute), units.Duration(20*time.Second)
 	}
 	return Target{
 		Guard: loopbackGuard,
@@ -104,13 +106,13 @@ func closedAddr(t *testing.T) string {
 	return l.Addr().String()
 }
 
-var defaultHTTPMonitor = policy.Monitor{HTTP: &policy.HTTPCheck{}}
+var defaultHTTPMonitor = monitor.Monitor{HTTP: &monitor.HTTPCheck{}}
 
 // Every kind of monitor has a probe, except signals, which come from outside.
 func TestEveryMonitorHasItsProbe(t *testing.T) {
-	monitor := reflect.TypeFor[policy.Monitor]()
-	for i := range monitor.NumField() {
-		f := monitor.Field(i)
+	mon := reflect.TypeFor[monitor.Monitor]()
+	for i := range mon.NumField() {
+		f := mon.Field(i)
 		key, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 		if strings.HasSuffix(f.Type.String(), "Check") && key != "signal" && Kinds()[key] == nil {
 			t.Errorf("monitors of kind %s are never probed: Kinds has no row for them", key)
@@ -133,7 +135,7 @@ func skipRequest(c net.Conn) {
 func waitClosed(c net.Conn) { io.Copy(io.Discard, c) }
 
 // wantReplication fails the test unless the probe succeeded with the given replication status.
-func wantReplication(t *testing.T, s policy.Sample, want policy.Standing) {
+func wantReplication(t *testing.T, s policy.Sample, want policy.ReplicationStatus) {
 	t.Helper()
 	wantOK(t, s)
 	if s.Standing != want {

@@ -10,11 +10,12 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 const notMongoDBText = "not a MongoDB response"
 
-var errNotMongoDB = fail(policy.CauseProtocol, 0, "%s", notMongoDBText)
+var errNotMongoDB = fail(monitor.CauseProtocol, 0, "%s", notMongoDBText)
 
 // mongoHello is MongoDB's response to the hello command, which needs no login.
 type mongoHello struct {
@@ -44,8 +45,8 @@ func probeMongoDB(ctx context.Context, t *Target) error {
 	}
 	defer conn.Close()
 	defer closeOnDone(ctx, conn)()
-	if c.TLS != policy.TLSDisable {
-		if conn, err = t.handshake(ctx, conn, t.serverName(c.SNI, ""), c.TLS == policy.TLSVerify); err != nil {
+	if c.TLS != monitor.TLSDisable {
+		if conn, err = t.handshake(ctx, conn, t.serverName(c.SNI, ""), c.TLS == monitor.TLSVerify); err != nil {
 			return err
 		}
 	}
@@ -61,18 +62,18 @@ func probeMongoDB(ctx context.Context, t *Target) error {
 	}
 	t.Trace.FirstByte = time.Since(sent)
 	if h.OK != 1 {
-		return fail(policy.CauseContent, 0, "the server refused to report its role")
+		return fail(monitor.CauseContent, 0, "the server refused to report its role")
 	}
 	if h.Message == "isdbgrid" {
-		t.Trace.Standing, t.Trace.Status = policy.Standing{Router: true}, "router"
-		if c.Role == policy.RoleReplica {
-			return fail(policy.CauseRole, 0, "is a router (mongos), expected a replica")
+		t.Trace.Standing, t.Trace.Status = policy.ReplicationStatus{Router: true}, "router"
+		if c.Role == monitor.RoleReplica {
+			return fail(monitor.CauseRole, 0, "is a router (mongos), expected a replica")
 		}
 		return nil
 	}
 	s := h.replication()
 	if s.Role == "" {
-		return fail(policy.CauseRole, 0, "%s", s.reason)
+		return fail(monitor.CauseRole, 0, "%s", s.reason)
 	}
 	return t.checkRole(s, c.Role, c.MaxLag)
 }
@@ -84,12 +85,12 @@ func (h *mongoHello) replication() (s replicationState) {
 	}
 	switch {
 	case h.Writable || h.Master:
-		s.Role = policy.RolePrimary
+		s.Role = monitor.RolePrimary
 		s.Term = binary.BigEndian.Uint64(h.ElectionID[4:]) // the first four bytes never change
 	case h.Hidden:
 		s.reason = "is a hidden member, which serves no clients; remove it from the pool"
 	case h.Secondary:
-		s.Role = policy.RoleReplica
+		s.Role = monitor.RoleReplica
 		var last struct {
 			Term int64 `bson:"t"`
 		}
@@ -128,7 +129,7 @@ func sendMongoHello(conn net.Conn, command string) (h mongoHello, err error) {
 	}
 	header := make([]byte, head)
 	if _, err := io.ReadFull(conn, header); err != nil {
-		return h, sanitizeError(err, policy.CauseProtocol, notMongoDBText)
+		return h, sanitizeError(err, monitor.CauseProtocol, notMongoDBText)
 	}
 	size := order.Uint32(header)
 	if size < head || size > maxSessionBytes || order.Uint32(header[12:]) != opMsg || header[head-1] != 0 {
@@ -136,7 +137,7 @@ func sendMongoHello(conn net.Conn, command string) (h mongoHello, err error) {
 	}
 	document = make([]byte, size-head)
 	if _, err := io.ReadFull(conn, document); err != nil {
-		return h, sanitizeError(err, policy.CauseProtocol, notMongoDBText)
+		return h, sanitizeError(err, monitor.CauseProtocol, notMongoDBText)
 	}
 	if len(document) < 4 || uint64(order.Uint32(document)) > uint64(len(document)) { // a checksum may follow
 		return h, errNotMongoDB

@@ -10,6 +10,8 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // mongoMock returns a handler that answers one command, hello or isMaster, with document, and rejects all others.
@@ -51,40 +53,40 @@ func TestMongoDBMock(t *testing.T) {
 	for name, c := range map[string]struct {
 		command string
 		says    bson.D
-		check   policy.MongoDBCheck
-		want    policy.Standing
+		check   monitor.MongoDBCheck
+		want    policy.ReplicationStatus
 		lag     time.Duration
 		fails   string
 	}{
 		"primary": {"hello", bson.D{set, {Key: "isWritablePrimary", Value: true}, {Key: "secondary", Value: false}, {Key: "electionId", Value: election}, wrote(0), clock},
-			policy.MongoDBCheck{Role: "primary"}, policy.Standing{Role: policy.RolePrimary, Term: 7, Cluster: cluster}, 0, ""},
-		"secondary": {"hello", replica(4 * time.Second), policy.MongoDBCheck{MaxLag: policy.Duration(20 * time.Second)},
-			policy.Standing{Role: policy.RoleReplica, Term: 7, Cluster: cluster}, 4 * time.Second, ""},
-		"secondary that lags": {"hello", replica(time.Minute), policy.MongoDBCheck{MaxLag: policy.Duration(20 * time.Second)},
-			policy.Standing{Role: policy.RoleReplica, Lagging: true, Term: 7, Cluster: cluster}, time.Minute, ""},
-		"router": {"hello", bson.D{{Key: "isWritablePrimary", Value: true}, {Key: "msg", Value: "isdbgrid"}, clock}, policy.MongoDBCheck{}, policy.Standing{Router: true}, 0, ""},
-		"hidden": {"hello", append(replica(0), bson.E{Key: "hidden", Value: true}), policy.MongoDBCheck{}, policy.Standing{}, 0,
+			monitor.MongoDBCheck{Role: "primary"}, policy.ReplicationStatus{Role: monitor.RolePrimary, Term: 7, Cluster: cluster}, 0, ""},
+		"secondary": {"hello", replica(4 * time.Second), monitor.MongoDBCheck{MaxLag: units.Duration(20 * time.Second)},
+			policy.ReplicationStatus{Role: monitor.RoleReplica, Term: 7, Cluster: cluster}, 4 * time.Second, ""},
+		"secondary that lags": {"hello", replica(time.Minute), monitor.MongoDBCheck{MaxLag: units.Duration(20 * time.Second)},
+			policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: true, Term: 7, Cluster: cluster}, time.Minute, ""},
+		"router": {"hello", bson.D{{Key: "isWritablePrimary", Value: true}, {Key: "msg", Value: "isdbgrid"}, clock}, monitor.MongoDBCheck{}, policy.ReplicationStatus{Router: true}, 0, ""},
+		"hidden": {"hello", append(replica(0), bson.E{Key: "hidden", Value: true}), monitor.MongoDBCheck{}, policy.ReplicationStatus{}, 0,
 			"is a hidden member, which serves no clients; remove it from the pool"},
-		"before hello":       {"isMaster", bson.D{{Key: "ismaster", Value: true}, clock}, policy.MongoDBCheck{}, policy.Standing{Role: policy.RolePrimary}, 0, ""},
-		"not what is wanted": {"hello", replica(0), policy.MongoDBCheck{Role: "primary"}, policy.Standing{}, 0, "is a replica, expected the primary"},
-		"arbiter":            {"hello", bson.D{set, {Key: "arbiterOnly", Value: true}}, policy.MongoDBCheck{}, policy.Standing{}, 0, "is an arbiter, which has no data"},
-		"recovering": {"hello", bson.D{set, {Key: "secondary", Value: false}}, policy.MongoDBCheck{}, policy.Standing{}, 0,
+		"before hello":       {"isMaster", bson.D{{Key: "ismaster", Value: true}, clock}, monitor.MongoDBCheck{}, policy.ReplicationStatus{Role: monitor.RolePrimary}, 0, ""},
+		"not what is wanted": {"hello", replica(0), monitor.MongoDBCheck{Role: "primary"}, policy.ReplicationStatus{}, 0, "is a replica, expected the primary"},
+		"arbiter":            {"hello", bson.D{set, {Key: "arbiterOnly", Value: true}}, monitor.MongoDBCheck{}, policy.ReplicationStatus{}, 0, "is an arbiter, which has no data"},
+		"recovering": {"hello", bson.D{set, {Key: "secondary", Value: false}}, monitor.MongoDBCheck{}, policy.ReplicationStatus{}, 0,
 			"is neither primary nor secondary: it is starting or recovering, or has no replica set yet"},
-		"another command": {"ping", bson.D{}, policy.MongoDBCheck{}, policy.Standing{}, 0, "the server refused to report its role"},
+		"another command": {"ping", bson.D{}, monitor.MongoDBCheck{}, policy.ReplicationStatus{}, 0, "the server refused to report its role"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c.check.TLS = policy.TLSDisable
-			s := probeOnce(t, newTarget(t, serveTCP(t, mongoMock(c.command, c.says)), policy.Monitor{MongoDB: &c.check}))
+			c.check.TLS = monitor.TLSDisable
+			s := probeOnce(t, newTarget(t, serveTCP(t, mongoMock(c.command, c.says)), monitor.Monitor{MongoDB: &c.check}))
 			if c.fails != "" {
 				wantError(t, s, c.fails)
 				return
 			}
-			if wantReplication(t, s, c.want); s.Lag != policy.Duration(c.lag) {
+			if wantReplication(t, s, c.want); s.Lag != units.Duration(c.lag) {
 				t.Errorf("lag %v, want %v", s.Lag, c.lag)
 			}
 		})
 	}
 	stranger := newTarget(t, serveTCP(t, func(c net.Conn) { _, _ = io.WriteString(c, "SSH-2.0-hunter2, and more\r\n"); waitClosed(c) }),
-		policy.Monitor{MongoDB: &policy.MongoDBCheck{TLS: policy.TLSDisable}})
+		monitor.Monitor{MongoDB: &monitor.MongoDBCheck{TLS: monitor.TLSDisable}})
 	wantError(t, probeOnce(t, stranger), notMongoDBText)
 }

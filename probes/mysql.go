@@ -13,7 +13,7 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // probeMySQL logs in to MySQL or MariaDB and asks for its role.
@@ -27,9 +27,9 @@ func probeMySQL(ctx context.Context, t *Target) error {
 	cfg := mysql.NewConfig()
 	cfg.User, cfg.Passwd, cfg.DBName = c.User, password, c.Database
 	filter := &mysqlFilter{t: t, password: password}
-	if c.TLS != policy.TLSDisable {
+	if c.TLS != monitor.TLSDisable {
 		filter.startTLS = func(conn net.Conn) (net.Conn, error) {
-			return t.handshake(ctx, conn, t.serverName(c.SNI, ""), c.TLS == policy.TLSVerify)
+			return t.handshake(ctx, conn, t.serverName(c.SNI, ""), c.TLS == monitor.TLSVerify)
 		}
 	}
 	cfg.Net, cfg.Addr = "tcp", "probe"
@@ -127,11 +127,11 @@ func mysqlError(err error) error {
 	case errors.Is(err, mysql.ErrNoTLS):
 		return errNoTLS
 	case errors.Is(err, mysql.ErrCleartextPassword), errors.Is(err, mysql.ErrOldPassword), errors.Is(err, mysql.ErrUnknownPlugin):
-		return fail(policy.CauseContent, 0, "the server requires an unsafe or unknown authentication method")
+		return fail(monitor.CauseContent, 0, "the server requires an unsafe or unknown authentication method")
 	case errors.Is(err, mysql.ErrInvalidConn), errors.Is(err, driver.ErrBadConn):
-		return fail(policy.CauseReset, 0, "connection closed before the end of the response")
+		return fail(monitor.CauseReset, 0, "connection closed before the end of the response")
 	default:
-		return sanitizeError(err, policy.CauseProtocol, notMySQLText)
+		return sanitizeError(err, monitor.CauseProtocol, notMySQLText)
 	}
 	text := fmt.Sprintf("the server returned error %d", e.Number)
 	switch e.Number {
@@ -152,5 +152,5 @@ func mysqlError(err error) error {
 	case 1227:
 		text = "the user may not read the replication status; grant it REPLICATION CLIENT (MySQL) or REPLICA MONITOR (MariaDB)"
 	}
-	return &mysqlServerError{fail(policy.CauseContent, 0, "%s", text), e.Number}
+	return &mysqlServerError{fail(monitor.CauseContent, 0, "%s", text), e.Number}
 }

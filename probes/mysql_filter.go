@@ -10,7 +10,7 @@ import (
 	"io"
 	"net"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // mysqlFilter is the driver's connection to a server. It handles TLS itself, so that it sees every packet, and has two
@@ -65,7 +65,7 @@ const (
 )
 
 var (
-	errNotMySQL                  = fail(policy.CauseProtocol, 0, "%s", notMySQLText)
+	errNotMySQL                  = fail(monitor.CauseProtocol, 0, "%s", notMySQLText)
 	errUnverifiedPasswordRequest = notSent("not probed: the server asks for the password but is not verified; set tls: verify, or pin its certificate or RSA key")
 	errKeyNotPinned              = notSent("not probed: the server's RSA key is not pinned, so the password was not sent; add its public_key.pem to pin")
 )

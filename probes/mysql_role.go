@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // mysqlReplication queries a server's role and lag. A server that replicates counts as a replica regardless of
@@ -29,7 +30,7 @@ func (t *Target) mysqlReplication(ctx context.Context, conn driver.Conn, role st
 			return s, err
 		}
 		if status["wsrep_ready"] != "ON" {
-			return s, fail(policy.CauseContent, 0, "the server is not part of its Galera cluster, or has not caught up")
+			return s, fail(monitor.CauseContent, 0, "the server is not part of its Galera cluster, or has not caught up")
 		}
 	}
 	writable := !mysqlOn(vars["read_only"]) && !mysqlOn(vars["innodb_read_only"]) // super_read_only sets the first; Aurora's readers set only the second
@@ -37,9 +38,9 @@ func (t *Target) mysqlReplication(ctx context.Context, conn driver.Conn, role st
 	denied, rds := hasMySQLErrorNumber(err, mysqlAccessDenied), strings.HasPrefix(vars["datadir"], "/rdsdbdata/")
 	switch {
 	case !writable && (vars["aurora_version"] != "" || denied && rds): // Aurora's readers share storage; RDS for MariaDB denies the query
-		s.Role, s.reason = policy.RoleReplica, "the service does not report it"
+		s.Role, s.reason = monitor.RoleReplica, "the service does not report it"
 		return s, nil
-	case denied && (rds || role == policy.RolePrimary):
+	case denied && (rds || role == monitor.RolePrimary):
 	case err != nil:
 		return s, err
 	}
@@ -68,9 +69,9 @@ func (t *Target) mysqlReplication(ctx context.Context, conn driver.Conn, role st
 		s = replicationState{}
 	}
 	switch {
-	case s.Role == policy.RoleReplica:
+	case s.Role == monitor.RoleReplica:
 	case writable:
-		s.Role = policy.RolePrimary
+		s.Role = monitor.RolePrimary
 	default:
 		s.reason = "is read-only (read_only)"
 	}
@@ -116,13 +117,13 @@ func (s *replicationState) addMySQLSource(source map[string]string, writable boo
 	if writable && io == "No" && sql == "No" && !failed {
 		return false, false // promoted: stopped and made writable, though the source is still configured
 	}
-	s.Role = policy.RoleReplica
+	s.Role = monitor.RoleReplica
 	seconds, err := strconv.Atoi(source["seconds_behind_source"] + source["seconds_behind_master"])
 	switch {
 	case s.reason != "": // another source has set it
 	case io != "Yes" || sql != "Yes":
 		s.reason = "its replication is not running"
-		s.stopped = fail(policy.CauseRole, 0, "%s", s.reason)
+		s.stopped = fail(monitor.CauseRole, 0, "%s", s.reason)
 	case err != nil:
 		s.reason = "the server does not report it"
 	default:
@@ -183,13 +184,13 @@ func isMySQLGroupMember(ctx context.Context, conn driver.Conn, standalone bool) 
 			return false, err
 		}
 	}
-	return false, fail(policy.CauseContent, 0, "the server is not an online member of its replication group, or cannot reach a majority")
+	return false, fail(monitor.CauseContent, 0, "the server is not an online member of its replication group, or cannot reach a majority")
 }
 
 // mysqlSecondaryState returns the replication state of a group's secondary. Its lag is the age of the oldest
 // transaction being applied.
 func mysqlSecondaryState(ctx context.Context, conn driver.Conn) (replicationState, error) {
-	s := replicationState{Standing: policy.Standing{Role: policy.RoleReplica}}
+	s := replicationState{Standing: policy.ReplicationStatus{Role: monitor.RoleReplica}}
 	s.reason = "grant the user SELECT on performance_schema.replication_applier_status_by_worker"
 	rows, err := mysqlRows(ctx, conn, mysqlGroupLagQuery)
 	if err != nil || len(rows) != 1 {

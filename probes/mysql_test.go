@@ -14,6 +14,9 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -51,16 +54,16 @@ func TestMariaDBWithTLS(t *testing.T) {
 	port, _, sql := startMariaDB(t, 1, "--ssl-cert="+file, "--ssl-key="+file, "--ssl-ca="+file)
 	sql("CREATE USER probe@'%' IDENTIFIED BY '" + peertest.Password + "' REQUIRE SSL")
 	m := mysqlMonitor("primary", 0)
-	m.MySQL.TLS = policy.TLSRequire
+	m.MySQL.TLS = monitor.TLSRequire
 	wantOK(t, probePeer(t, port, m))
-	m.MySQL.TLS = policy.TLSVerify
+	m.MySQL.TLS = monitor.TLSVerify
 	if s := probePeer(t, port, m); s.OK {
 		t.Errorf("%+v", s)
 	}
 	// With the server's CA and a client certificate, both modes succeed.
-	m.MySQL.SNI, m.MySQL.CA, m.MySQL.ClientCertificate = "www.example.com", &policy.SecretRef{Secret: "pem"}, &policy.SecretRef{Secret: "pem"}
+	m.MySQL.SNI, m.MySQL.CA, m.MySQL.ClientCertificate = "www.example.com", &secrets.Ref{Secret: "pem"}, &secrets.Ref{Secret: "pem"}
 	sql("ALTER USER probe@'%' IDENTIFIED BY '" + peertest.Password + "' REQUIRE X509")
-	for _, mode := range []string{policy.TLSVerify, policy.TLSRequire} {
+	for _, mode := range []string{monitor.TLSVerify, monitor.TLSRequire} {
 		m.MySQL.TLS = mode
 		to := peerTarget(t, port, m)
 		password := to.Secret
@@ -78,9 +81,9 @@ func TestMariaDBWithTLS(t *testing.T) {
 	}
 }
 
-func mysqlMonitor(role string, lag time.Duration) policy.Monitor {
-	return policy.Monitor{MySQL: &policy.DatabaseCheck{
-		User: "probe", Password: &policy.SecretRef{Secret: "pw"}, TLS: policy.TLSDisable, Role: role, MaxLag: policy.Duration(lag)}}
+func mysqlMonitor(role string, lag time.Duration) monitor.Monitor {
+	return monitor.Monitor{MySQL: &monitor.DatabaseCheck{
+		User: "probe", Password: &secrets.Ref{Secret: "pw"}, TLS: monitor.TLSDisable, Role: role, MaxLag: units.Duration(lag)}}
 }
 
 func TestMariaDB(t *testing.T) {
@@ -98,7 +101,7 @@ func TestMariaDB(t *testing.T) {
 	m := mysqlMonitor("", 0)
 	m.MySQL.Password.Secret = "wrong"
 	wantError(t, probePeer(t, primary, m), "login failed: wrong user or password, or the user may not connect from this node or without TLS")
-	for _, mode := range []string{policy.TLSVerify, policy.TLSRequire} {
+	for _, mode := range []string{monitor.TLSVerify, monitor.TLSRequire} {
 		m = mysqlMonitor("", 0)
 		m.MySQL.TLS = mode
 		wantError(t, probePeer(t, primary, m), errNoTLS.Error())
@@ -116,11 +119,11 @@ func TestMariaDB(t *testing.T) {
 		}
 		return nil
 	})
-	wantReplication(t, probePeer(t, primary, mysqlMonitor("observe", 5*time.Second)), policy.Standing{Role: policy.RolePrimary})
+	wantReplication(t, probePeer(t, primary, mysqlMonitor("observe", 5*time.Second)), policy.ReplicationStatus{Role: monitor.RolePrimary})
 	for _, readOnly := range []string{"1", "0"} { // MariaDB's replicas accept writes by default
 		replicaSQL("SET GLOBAL read_only = " + readOnly)
 		wantError(t, probePeer(t, replica, mysqlMonitor("primary", 0)), "is a replica, expected the primary")
-		wantReplication(t, probePeer(t, replica, mysqlMonitor("observe", 5*time.Second)), policy.Standing{Role: policy.RoleReplica})
+		wantReplication(t, probePeer(t, replica, mysqlMonitor("observe", 5*time.Second)), policy.ReplicationStatus{Role: monitor.RoleReplica})
 	}
 	stop()
 	peertest.Await(t, "replication has stopped", func() error {
@@ -130,17 +133,17 @@ func TestMariaDB(t *testing.T) {
 		return nil
 	})
 	s := probePeer(t, replica, mysqlMonitor("observe", 5*time.Second))
-	wantReplication(t, s, policy.Standing{Role: policy.RoleReplica, Lagging: true})
+	wantReplication(t, s, policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: true})
 	if s.Lag != policy.LagUnknown {
 		t.Errorf("lag %v", s.Lag)
 	}
 	replicaSQL("STOP SLAVE 'eu'") // with read_only off this is a promotion, even with the source still configured
-	wantReplication(t, probePeer(t, replica, mysqlMonitor("observe", 0)), policy.Standing{Role: policy.RolePrimary})
+	wantReplication(t, probePeer(t, replica, mysqlMonitor("observe", 0)), policy.ReplicationStatus{Role: monitor.RolePrimary})
 	replicaSQL("SET GLOBAL read_only = 1")
-	wantReplication(t, probePeer(t, replica, mysqlMonitor("observe", 0)), policy.Standing{Role: policy.RoleReplica, Lagging: true})
+	wantReplication(t, probePeer(t, replica, mysqlMonitor("observe", 0)), policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: true})
 	replicaSQL("RESET SLAVE 'eu' ALL")
 	wantError(t, probePeer(t, replica, mysqlMonitor("primary", 0)), "is read-only (read_only), expected the primary")
-	wantReplication(t, probePeer(t, replica, mysqlMonitor("observe", 0)), policy.Standing{})
+	wantReplication(t, probePeer(t, replica, mysqlMonitor("observe", 0)), policy.ReplicationStatus{})
 }
 
 // TestGalera checks that a member that has left its cluster fails, although it still accepts logins.

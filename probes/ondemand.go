@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // Limits on on-demand probes, which must not become a way to overload a target (S-17).
@@ -31,10 +32,10 @@ func (l *onDemandLimiter) acquire(endpoint string, now time.Time) error {
 		}
 	}
 	if _, soon := l.last[endpoint]; soon {
-		return policy.Errorf(policy.TooMany, "%s was probed on demand less than %v ago; try again", endpoint, onDemandInterval)
+		return apierr.Errorf(apierr.TooMany, "%s was probed on demand less than %v ago; try again", endpoint, onDemandInterval)
 	}
 	if l.running >= maxOnDemand {
-		return policy.Errorf(policy.TooMany, "this vantage is already running %d on-demand probes; try again when they finish", l.running)
+		return apierr.Errorf(apierr.TooMany, "this vantage is already running %d on-demand probes; try again when they finish", l.running)
 	}
 	if l.last == nil {
 		l.last = map[string]time.Time{}
@@ -50,11 +51,11 @@ func (l *onDemandLimiter) release() {
 	l.running--
 }
 
-// Now probes a check once, immediately, subject to the Guard. The result is not stored and affects no opinion. It fails
+// ProbeNow probes a check once, immediately, subject to the Guard. The result is not stored and affects no opinion. It fails
 // with TooMany if the endpoint was probed on demand within the last second, or ten such probes are running.
-func (p *Prober) Now(ctx context.Context, check policy.Check) (policy.ProbeResult, error) {
+func (p *Prober) ProbeNow(ctx context.Context, check policy.Check) (policy.ProbeResult, error) {
 	if err := p.cfg.Paused(); err != nil {
-		return policy.ProbeResult{}, policy.Errorf(policy.Conflict, "this vantage %v", err)
+		return policy.ProbeResult{}, apierr.Errorf(apierr.Conflict, "this vantage %v", err)
 	}
 	if err := p.onDemand.acquire(check.Endpoint, time.Now()); err != nil {
 		return policy.ProbeResult{}, err
@@ -64,10 +65,10 @@ func (p *Prober) Now(ctx context.Context, check policy.Check) (policy.ProbeResul
 	at := time.Now()
 	s := p.sample(ctx, check, &trace)
 	if ctx.Err() != nil {
-		return policy.ProbeResult{}, policy.Errorf(policy.Unavailable, "the probe was cancelled")
+		return policy.ProbeResult{}, apierr.Errorf(apierr.Unavailable, "the probe was cancelled")
 	}
 	r := policy.ProbeResult{
-		Endpoint: check.Endpoint, Check: check.ID, Monitor: check.Monitor.Name, Kind: kindOf(check.Monitor), Evidence: s.Evidence(at),
+		Endpoint: check.Endpoint, Check: check.ID, Monitor: check.Monitor.Name, Kind: kindOf(check.Monitor), Evidence: s.View(at),
 	}
 	r.Evidence.TLSVersion, r.Evidence.Status = trace.TLSVersion, trace.Status
 	return r, nil

@@ -5,7 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // An on-demand probe runs at once, affects no opinion, and is limited per endpoint and per node (S-17).
@@ -18,21 +18,21 @@ func TestOnDemandProbe(t *testing.T) {
 		}
 		w.SetChecks(c)
 		w.set(w.down, true, c[0].ID)
-		r, err := w.Now(t.Context(), c[0])
+		r, err := w.ProbeNow(t.Context(), c[0])
 		if err != nil || r.Evidence.OK || r.Evidence.Error != "made up" || r.Monitor != "m" || r.Kind != "tcp" || r.Endpoint != c[0].Endpoint {
 			t.Errorf("%+v, %v", r, err)
 		}
-		if sampled, _ := w.Answers(); sampled != 0 || len(w.Evidence(c[0].ID)) != 0 || statuses(w.Report()) != "????????????" {
+		if sampled, _ := w.ReplyCounts(); sampled != 0 || len(w.Evidence(c[0].ID)) != 0 || statuses(w.Report()) != "????????????" {
 			t.Error("it counts")
 		}
-		if _, err := w.Now(t.Context(), c[0]); policy.KindOf(err) != policy.TooMany {
+		if _, err := w.ProbeNow(t.Context(), c[0]); apierr.KindOf(err) != apierr.TooMany {
 			t.Errorf("again at once: %v", err)
 		}
-		if _, err := w.Now(t.Context(), c[1]); err != nil {
+		if _, err := w.ProbeNow(t.Context(), c[1]); err != nil {
 			t.Errorf("another endpoint: %v", err)
 		}
 		time.Sleep(onDemandInterval)
-		if _, err := w.Now(t.Context(), c[0]); err != nil {
+		if _, err := w.ProbeNow(t.Context(), c[0]); err != nil {
 			t.Errorf("a second later: %v", err)
 		}
 		time.Sleep(onDemandInterval)
@@ -41,17 +41,17 @@ func TestOnDemandProbe(t *testing.T) {
 		}
 		for i := range maxOnDemand {
 			go func() {
-				if _, err := w.Now(t.Context(), c[i]); err != nil {
+				if _, err := w.ProbeNow(t.Context(), c[i]); err != nil {
 					t.Errorf("number %d: %v", i, err)
 				}
 			}()
 		}
 		synctest.Wait()
-		if _, err := w.Now(t.Context(), c[11]); policy.KindOf(err) != policy.TooMany {
+		if _, err := w.ProbeNow(t.Context(), c[11]); apierr.KindOf(err) != apierr.TooMany {
 			t.Errorf("the eleventh at once: %v", err)
 		}
 		time.Sleep(time.Second)
-		if _, err := w.Now(t.Context(), c[11]); err != nil {
+		if _, err := w.ProbeNow(t.Context(), c[11]); err != nil {
 			t.Errorf("when they are done: %v", err)
 		}
 		if len(w.onDemand.last) != 1 {

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // PatroniCluster is the response of Patroni's /cluster route, which describes all members.
@@ -131,7 +132,7 @@ func (t *Target) fetchPatroniCluster(ctx context.Context) (c PatroniCluster, err
 	err = t.callPatroni(ctx, http.MethodGet, "/cluster", "", func(resp *http.Response) error {
 		body, err := readBody(resp)
 		if err == nil && (resp.StatusCode != http.StatusOK || json.Unmarshal(body, &c) != nil || len(c.Members) == 0) {
-			return fail(policy.CauseProtocol, 0, "unexpected response from /cluster (status %d)", resp.StatusCode)
+			return fail(monitor.CauseProtocol, 0, "unexpected response from /cluster (status %d)", resp.StatusCode)
 		}
 		return err
 	})

@@ -13,7 +13,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -42,9 +43,9 @@ func TestPatroniWithPrivateCAMock(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ref := &policy.SecretRef{Secret: "pem"}
-	c := &policy.HTTPCheck{SNI: "www.example.com", TLSTrust: policy.TLSTrust{CA: ref}}
-	check := newTarget(t, api.Listener.Addr().String(), policy.Monitor{HTTPS: c}).Check
+	ref := &secrets.Ref{Secret: "pem"}
+	c := &monitor.HTTPCheck{SNI: "www.example.com", TLSTrust: monitor.TLSTrust{CA: ref}}
+	check := newTarget(t, api.Listener.Addr().String(), monitor.Monitor{HTTPS: c}).Check
 	cluster, err := p.PatroniCluster(t.Context(), check)
 	if name, why := cluster.Successor([]string{"b"}); err != nil || name != "b" {
 		t.Errorf("%+v %v %v", cluster, why, err)
@@ -76,7 +77,7 @@ func TestPatroniAgrees(t *testing.T) {
 			return err
 		}})
 	}
-	pool := newDBPool(t, policy.Monitor{HTTP: &policy.HTTPCheck{Roles: &policy.HTTPRoles{Primary: "/primary", Replica: "/replica?lag=16MB"}}}, members...)
+	pool := newDBPool(t, monitor.Monitor{HTTP: &monitor.HTTPCheck{Roles: &monitor.HTTPRoles{Primary: "/primary", Replica: "/replica?lag=16MB"}}}, members...)
 	pool.await(t, "primary", "replica", "replica")
 	four := !strings.HasPrefix(version, "patroni 3.")
 	if four {

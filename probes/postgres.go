@@ -17,7 +17,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgproto3"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // probePostgres logs in and runs a query. It uses the simple protocol and no startup parameters, so that it also works
@@ -126,12 +126,12 @@ func parsePostgresReplication(role, lag, term [][]byte, queryErr error) (replica
 		s.Cluster = clusterID(string(term[1]))
 	}
 	if string(role[0]) != "t" {
-		if s.Role = policy.RolePrimary; string(role[1]) != "off" {
+		if s.Role = monitor.RolePrimary; string(role[1]) != "off" {
 			s.Role, s.reason = "", "is read-only (default_transaction_read_only)"
 		}
 		return s, nil
 	}
-	s.Role = policy.RoleReplica
+	s.Role = monitor.RoleReplica
 	if lag == nil {
 		s.reason = "the server does not report it"
 		if queryErr != nil {
@@ -162,7 +162,7 @@ var postgresBaseConfig = sync.OnceValues(func() (*pgconn.Config, error) {
 })
 
 // postgresConfig returns the driver configuration for a probe that connects through s.
-func (s *dbSession) postgresConfig(c *policy.DatabaseCheck, password string) (*pgconn.Config, error) {
+func (s *dbSession) postgresConfig(c *monitor.DatabaseCheck, password string) (*pgconn.Config, error) {
 	blank, err := postgresBaseConfig()
 	if err != nil {
 		return nil, notSent("not probed: the environment of this node has PG variables that cannot be read; unset them")
@@ -180,7 +180,7 @@ func (s *dbSession) postgresConfig(c *policy.DatabaseCheck, password string) (*p
 	cfg.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil }
 	cfg.DialFunc = s.dial
 	cfg.RequireAuth = ""
-	if c.TLS != policy.TLSVerify { // or a man in the middle could ask for the password
+	if c.TLS != monitor.TLSVerify { // or a man in the middle could ask for the password
 		cfg.RequireAuth = "!password"
 	}
 	return cfg, nil
@@ -201,30 +201,30 @@ func postgresError(err error) error {
 		case strings.Contains(text, "server refused TLS connection"):
 			return errNoTLS
 		case strings.Contains(text, "require_auth"):
-			return fail(policy.CauseTLS, 0, "the server asks for the password in clear text, which requires tls: verify")
+			return fail(monitor.CauseTLS, 0, "the server asks for the password in clear text, which requires tls: verify")
 		}
-		return sanitizeError(err, policy.CauseProtocol, notPostgresText)
+		return sanitizeError(err, monitor.CauseProtocol, notPostgresText)
 	}
 	switch e.Code {
 	case "28P01":
-		return fail(policy.CauseContent, 0, "login failed: wrong user or password")
+		return fail(monitor.CauseContent, 0, "login failed: wrong user or password")
 	case "28000":
-		return fail(policy.CauseContent, 0, "the server's pg_hba.conf has no entry for this node, user and database, or requires TLS or a client certificate")
+		return fail(monitor.CauseContent, 0, "the server's pg_hba.conf has no entry for this node, user and database, or requires TLS or a client certificate")
 	case "3D000":
-		return fail(policy.CauseContent, 0, "there is no such database")
+		return fail(monitor.CauseContent, 0, "there is no such database")
 	case "53300":
-		return fail(policy.CauseContent, 0, "the server has no connection left (too many clients)")
+		return fail(monitor.CauseContent, 0, "the server has no connection left (too many clients)")
 	case "57P01", "57P02":
-		return fail(policy.CauseContent, 0, "the server is shutting down")
+		return fail(monitor.CauseContent, 0, "the server is shutting down")
 	case "57P03":
-		return fail(policy.CauseContent, 0, "the server is not accepting connections: it is starting up or shutting down")
+		return fail(monitor.CauseContent, 0, "the server is not accepting connections: it is starting up or shutting down")
 	case "57014":
-		return fail(policy.CauseContent, 0, "the server cancelled the query")
+		return fail(monitor.CauseContent, 0, "the server cancelled the query")
 	case "42501":
-		return fail(policy.CauseContent, 0, "permission denied; grant the user pg_monitor")
+		return fail(monitor.CauseContent, 0, "permission denied; grant the user pg_monitor")
 	}
 	if sqlStatePattern.MatchString(e.Code) {
-		return fail(policy.CauseContent, 0, "the server returned error %s", e.Code)
+		return fail(monitor.CauseContent, 0, "the server returned error %s", e.Code)
 	}
 	return errNotPostgres
 }
@@ -236,7 +236,7 @@ const (
 	maxSCRAMIterations = 1_000_000
 )
 
-var errNotPostgres = fail(policy.CauseProtocol, 0, "%s", notPostgresText)
+var errNotPostgres = fail(monitor.CauseProtocol, 0, "%s", notPostgresText)
 
 // postgresFilter passes a server's messages to the driver, above TLS, and limits the work that they can cause.
 type postgresFilter struct {
@@ -281,7 +281,7 @@ func (f *postgresFilter) readMessage() ([]byte, error) {
 			return nil, errNotPostgres
 		}
 		if f.challenged = true; n > maxSCRAMIterations {
-			return nil, fail(policy.CauseProtocol, 0, "the server asks for over %d SCRAM iterations; lower scram_iterations and set the password again", maxSCRAMIterations)
+			return nil, fail(monitor.CauseProtocol, 0, "the server asks for over %d SCRAM iterations; lower scram_iterations and set the password again", maxSCRAMIterations)
 		}
 	}
 	return message, nil

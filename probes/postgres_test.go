@@ -12,17 +12,20 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
 // probePeer probes a peertest server once.
-func probePeer(t *testing.T, port int, m policy.Monitor) policy.Sample {
+func probePeer(t *testing.T, port int, m monitor.Monitor) policy.Sample {
 	t.Helper()
 	return probeOnce(t, peerTarget(t, port, m))
 }
 
 // peerTarget returns a Target for a peertest server. The secret "pw" holds its password, and "wrong" another one.
-func peerTarget(t *testing.T, port int, m policy.Monitor) Target {
+func peerTarget(t *testing.T, port int, m monitor.Monitor) Target {
 	t.Helper()
 	to := newTarget(t, net.JoinHostPort(peertest.Host, strconv.Itoa(port)), m)
 	to.Secret = func(name string) (string, error) {
@@ -31,9 +34,9 @@ func peerTarget(t *testing.T, port int, m policy.Monitor) Target {
 	return to
 }
 
-func pgMonitor(role string, lag time.Duration) policy.Monitor {
-	return policy.Monitor{Postgres: &policy.DatabaseCheck{
-		User: "postgres", Password: &policy.SecretRef{Secret: "pw"}, TLS: policy.TLSDisable, Role: role, MaxLag: policy.Duration(lag)}}
+func pgMonitor(role string, lag time.Duration) monitor.Monitor {
+	return monitor.Monitor{Postgres: &monitor.DatabaseCheck{
+		User: "postgres", Password: &secrets.Ref{Secret: "pw"}, TLS: monitor.TLSDisable, Role: role, MaxLag: units.Duration(lag)}}
 }
 
 func TestPostgresRoles(t *testing.T) {
@@ -48,8 +51,8 @@ func TestPostgresRoles(t *testing.T) {
 	wantError(t, probePeer(t, primary.Port, wantReplica), "is a primary, expected a replica")
 	observe := pgMonitor("observe", 5*time.Second)
 	system := clusterID(primary.Query(t, "SELECT system_identifier FROM pg_control_system()"))
-	wantReplication(t, probePeer(t, primary.Port, observe), policy.Standing{Role: policy.RolePrimary, Term: 1, Cluster: system})
-	wantReplication(t, probePeer(t, replica.Port, observe), policy.Standing{Role: policy.RoleReplica, Term: 1, Cluster: system})
+	wantReplication(t, probePeer(t, primary.Port, observe), policy.ReplicationStatus{Role: monitor.RolePrimary, Term: 1, Cluster: system})
+	wantReplication(t, probePeer(t, replica.Port, observe), policy.ReplicationStatus{Role: monitor.RoleReplica, Term: 1, Cluster: system})
 
 	t.Run("mistakes", func(t *testing.T) {
 		m := pgMonitor("", 0)
@@ -59,7 +62,7 @@ func TestPostgresRoles(t *testing.T) {
 		m.Postgres.Database = "nowhere"
 		wantError(t, probePeer(t, primary.Port, m), "there is no such database")
 		m = pgMonitor("", 0)
-		m.Postgres.TLS = policy.TLSRequire
+		m.Postgres.TLS = monitor.TLSRequire
 		wantError(t, probePeer(t, primary.Port, m), errNoTLS.Error())
 	})
 	t.Run("a reader that may not see the receiver", func(t *testing.T) {
@@ -74,8 +77,8 @@ func TestPostgresRoles(t *testing.T) {
 			return nil
 		})
 		m.Postgres.Role = "observe"
-		wantReplication(t, probePeer(t, primary.Port, m), policy.Standing{Role: policy.RolePrimary, Term: 1, Cluster: system})
-		wantReplication(t, probePeer(t, replica.Port, m), policy.Standing{Role: policy.RoleReplica, Lagging: true, Term: 1, Cluster: system})
+		wantReplication(t, probePeer(t, primary.Port, m), policy.ReplicationStatus{Role: monitor.RolePrimary, Term: 1, Cluster: system})
+		wantReplication(t, probePeer(t, replica.Port, m), policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: true, Term: 1, Cluster: system})
 		m.Postgres.Role = "replica"
 		primary.Query(t, "GRANT pg_monitor TO reader")
 		peertest.Await(t, "the grant has come over", func() error {
@@ -90,10 +93,10 @@ func TestPostgresRoles(t *testing.T) {
 		m.Postgres.User = "reader"
 		for _, c := range []struct {
 			function string
-			want     policy.Standing
+			want     policy.ReplicationStatus
 		}{
-			{"pg_control_system()", policy.Standing{Role: policy.RoleReplica}},
-			{"pg_last_wal_receive_lsn()", policy.Standing{Role: policy.RoleReplica, Lagging: true}},
+			{"pg_control_system()", policy.ReplicationStatus{Role: monitor.RoleReplica}},
+			{"pg_last_wal_receive_lsn()", policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: true}},
 		} {
 			primary.Query(t, "REVOKE EXECUTE ON FUNCTION "+c.function+" FROM PUBLIC")
 			peertest.Await(t, "the user may not call "+c.function, func() error {
@@ -120,8 +123,8 @@ func TestPostgresRoles(t *testing.T) {
 		})
 		wantOK(t, probePeer(t, replica.Port, pgMonitor("replica", 0)))
 		behind := probePeer(t, replica.Port, pgMonitor("observe", 100*time.Millisecond))
-		wantReplication(t, behind, policy.Standing{Role: policy.RoleReplica, Lagging: true, Term: 1, Cluster: system})
-		if behind.Lag <= policy.Duration(100*time.Millisecond) {
+		wantReplication(t, behind, policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: true, Term: 1, Cluster: system})
+		if behind.Lag <= units.Duration(100*time.Millisecond) {
 			t.Errorf("lag %v", behind.Lag)
 		}
 		replica.Query(t, "SELECT pg_wal_replay_resume()")
@@ -141,10 +144,10 @@ func TestPostgresRoles(t *testing.T) {
 			}
 			return nil
 		})
-		wantReplication(t, probePeer(t, replica.Port, observe), policy.Standing{Role: policy.RoleReplica, Lagging: true, Term: 1, Cluster: system})
+		wantReplication(t, probePeer(t, replica.Port, observe), policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: true, Term: 1, Cluster: system})
 		replica.Promote(t)
 		wantOK(t, probePeer(t, replica.Port, wantPrimary))
-		wantReplication(t, probePeer(t, replica.Port, observe), policy.Standing{Role: policy.RolePrimary, Term: 2, Cluster: system})
+		wantReplication(t, probePeer(t, replica.Port, observe), policy.ReplicationStatus{Role: monitor.RolePrimary, Term: 2, Cluster: system})
 		wantError(t, probePeer(t, replica.Port, wantReplica), "is a primary, expected a replica")
 		replica.Query(t, "ALTER SYSTEM SET default_transaction_read_only = on")
 		replica.Query(t, "SELECT pg_reload_conf()")
@@ -176,10 +179,10 @@ func testThroughPgBouncer(t *testing.T, primary, replica *peertest.PG) {
 	wantOK(t, probePeer(t, port, m))
 	m.Postgres.Database = "other"
 	wantError(t, probePeer(t, port, m), "is a replica, expected the primary")
-	m.Postgres.Role, m.Postgres.MaxLag = "replica", policy.Duration(5*time.Second)
+	m.Postgres.Role, m.Postgres.MaxLag = "replica", units.Duration(5*time.Second)
 	wantOK(t, probePeer(t, port, m))
 	m.Postgres.Role = "observe"
-	if s := probePeer(t, port, m); !s.OK || s.Standing.Role != policy.RoleReplica || s.Standing.Lagging || s.Standing.Term != 1 {
+	if s := probePeer(t, port, m); !s.OK || s.Standing.Role != monitor.RoleReplica || s.Standing.Lagging || s.Standing.Term != 1 {
 		t.Errorf("%+v", s)
 	}
 }
@@ -187,7 +190,7 @@ func testThroughPgBouncer(t *testing.T, primary, replica *peertest.PG) {
 // A silent server causes a timeout, and the response of a server with another protocol is not quoted.
 func TestPostgresSilentOrForeignServer(t *testing.T) {
 	m := pgMonitor("primary", 0)
-	m.Interval, m.Timeout = policy.Duration(time.Second), policy.Duration(100*time.Millisecond)
+	m.Interval, m.Timeout = units.Duration(time.Second), units.Duration(100*time.Millisecond)
 	to := newTarget(t, serveTCP(t, waitClosed), m)
 	to.Secret = func(string) (string, error) { return "x", nil }
 	wantError(t, probeOnce(t, to), "timeout after 100ms")

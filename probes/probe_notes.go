@@ -84,8 +84,8 @@ func (p *Prober) noteRedirect(check, name string) {
 	}
 }
 
-// Warning returns a message if redirects make a check probe servers other than its endpoint, and "" otherwise.
-func (p *Prober) Warning(check string) string {
+// RedirectWarning returns a message if redirects make a check probe servers other than its endpoint, and "" otherwise.
+func (p *Prober) RedirectWarning(check string) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	t := p.findTask(check)

@@ -18,6 +18,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // Config configures a Prober. Fields without a stated default must be set.
@@ -85,7 +86,7 @@ type Prober struct {
 	massFailure bool
 
 	onDemand onDemandLimiter
-	pems     PEMs
+	pems     PEMCache
 }
 
 // task holds one check and the track that forms this vantage's opinion of it. The Prober's lock guards it.
@@ -116,7 +117,7 @@ type job struct {
 // request.
 type jobKey struct {
 	revision uint64
-	policy.Sharing
+	monitor.Sharing
 }
 
 func jobKeyOf(c *policy.Check) jobKey {
@@ -220,9 +221,9 @@ func (p *Prober) findTask(check string) *task {
 	return p.tasks[i]
 }
 
-// Answers returns how many targets have been probed, and how many of them replied to their last probe, healthy or not.
+// ReplyCounts returns how many targets have been probed, and how many of them replied to their last probe, healthy or not.
 // It ignores probes that were not sent, and unanswered probes of inverted monitors.
-func (p *Prober) Answers() (sampled, ok int) {
+func (p *Prober) ReplyCounts() (sampled, ok int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.replies.sampled, p.replies.ok
@@ -259,7 +260,7 @@ func (p *Prober) sample(ctx context.Context, check policy.Check, trace *Trace) p
 func (p *Prober) rawSample(ctx context.Context, check policy.Check, trace *Trace) policy.Sample {
 	run := p.cfg.Kinds[kindOf(check.Monitor)]
 	if run == nil {
-		return policy.Sample{Refused: true, Cause: policy.CauseNotSent, Error: "not probed: this version does not support the monitor's type"}
+		return policy.Sample{Refused: true, Cause: monitor.CauseNotSent, Error: "not probed: this version does not support the monitor's type"}
 	}
 	limited, cancel := context.WithTimeout(ctx, time.Duration(check.Monitor.Timeout))
 	defer cancel()
@@ -267,11 +268,11 @@ func (p *Prober) rawSample(ctx context.Context, check policy.Check, trace *Trace
 }
 
 // applyInvert swaps success and failure if the monitor is inverted.
-func applyInvert(s policy.Sample, m *policy.Monitor) policy.Sample {
+func applyInvert(s policy.Sample, m *monitor.Monitor) policy.Sample {
 	if m.Invert && !s.Refused {
 		s.OK = !s.OK
-		if s.Cause, s.Detail, s.Error = policy.CauseNone, 0, ""; !s.OK {
-			s.Cause, s.Error = policy.CauseContent, "the target responds, and the monitor is inverted"
+		if s.Cause, s.Detail, s.Error = monitor.CauseNone, 0, ""; !s.OK {
+			s.Cause, s.Error = monitor.CauseContent, "the target responds, and the monitor is inverted"
 		}
 	}
 	return s
@@ -330,7 +331,7 @@ func (p *Prober) updateTracks(d dueProbe, s policy.Sample, now time.Time) (updat
 		}
 		t.track = t.track.Next(s, t.check.Monitor)
 		after := t.track.Opinion(t.check)
-		suspects := j.confirm != nil && health.Suspects(&before, &after)
+		suspects := j.confirm != nil && health.StartedFailing(&before, &after)
 		if suspects {
 			suspected = append(suspected, t.check.Region)
 		}

@@ -19,6 +19,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // testProber is a Prober with fake targets. It runs in a synctest bubble.
@@ -78,7 +80,7 @@ func (w *testProber) probe(ctx context.Context, to Target) policy.Sample {
 			down = true
 		}
 	}
-	s := policy.Sample{OK: !down && !refused, Refused: refused, Took: policy.Duration(time.Since(start))}
+	s := policy.Sample{OK: !down && !refused, Refused: refused, Took: units.Duration(time.Since(start))}
 	if !s.OK {
 		s.Error = w.errorText
 	} else if end, ok := w.expiry[id]; ok {
@@ -121,8 +123,8 @@ func (w *testProber) start() (stop func()) {
 func makeChecks(n int) []policy.Check {
 	list := make([]policy.Check, n)
 	for i := range list {
-		list[i] = policy.Check{ID: fmt.Sprintf("web/%05d@m", i), Revision: uint64(i + 1), Key: uint64(i + 1), Monitor: policy.Monitor{
-			TCP: &policy.TCPCheck{Port: 1}, Interval: policy.Duration(time.Second), Timeout: policy.Duration(500 * time.Millisecond), Fall: 3, Rise: 2,
+		list[i] = policy.Check{ID: fmt.Sprintf("web/%05d@m", i), Revision: uint64(i + 1), Key: uint64(i + 1), Monitor: monitor.Monitor{
+			TCP: &monitor.TCPCheck{Port: 1}, Interval: units.Duration(time.Second), Timeout: units.Duration(500 * time.Millisecond), Fall: 3, Rise: 2,
 		}}
 	}
 	return list
@@ -152,7 +154,7 @@ func TestProbesKeepTheirInterval(t *testing.T) {
 			t.Errorf("probes at %v, want %v", w.starts[c[0].ID], want)
 		}
 		seen := w.Evidence(c[0].ID)
-		if len(seen) != 4 || !seen[0].At.Equal(w.startedAt.Add(3250*ms)) || seen[0].Took != policy.Duration(300*ms) {
+		if len(seen) != 4 || !seen[0].At.Equal(w.startedAt.Add(3250*ms)) || seen[0].Took != units.Duration(300*ms) {
 			t.Errorf("the samples: %+v", seen)
 		}
 	})
@@ -209,10 +211,10 @@ func TestRefusedIsUnknown(t *testing.T) {
 		w.SetChecks(c)
 		w.run(10 * time.Second)
 		r := w.Report()
-		if statuses(r) != "?u" || r.Opinions[0].Cause != policy.CauseNotSent {
+		if statuses(r) != "?u" || r.Opinions[0].Cause != monitor.CauseNotSent {
 			t.Errorf("%+v", r.Opinions)
 		}
-		if sampled, ok := w.Answers(); sampled != 1 || ok != 1 {
+		if sampled, ok := w.ReplyCounts(); sampled != 1 || ok != 1 {
 			t.Errorf("%d sampled, %d ok; a refused probe was not made", sampled, ok)
 		}
 	})
@@ -225,7 +227,7 @@ func TestTenThousandChecksSpread(t *testing.T) {
 		w := newTestProber(t, Config{Rand: r.Float64})
 		c := makeChecks(10_000)
 		for i := range c {
-			c[i].Monitor.Interval = policy.Duration(10 * time.Second)
+			c[i].Monitor.Interval = units.Duration(10 * time.Second)
 		}
 		w.SetChecks(c)
 		w.run(30*time.Second - 1)
@@ -254,7 +256,7 @@ func TestLongIntervalsSpread(t *testing.T) {
 		w := newTestProber(t, Config{Rand: r.Float64})
 		c := makeChecks(600)
 		for i := range c {
-			c[i].Monitor.Interval = policy.Duration(10 * time.Minute)
+			c[i].Monitor.Interval = units.Duration(10 * time.Minute)
 		}
 		w.SetChecks(c)
 		w.run(41 * time.Minute)
@@ -294,7 +296,7 @@ func TestSharedTargets(t *testing.T) {
 		w := newTestProber(t, Config{Rand: fixedRand(0.5)})
 		c := makeChecks(4)
 		c[1].Revision, c[1].Monitor.Fall = c[0].Revision, 1
-		c[2].Revision, c[2].Monitor.Interval = c[0].Revision, policy.Duration(2*time.Second) // another interval needs its own job
+		c[2].Revision, c[2].Monitor.Interval = c[0].Revision, units.Duration(2*time.Second) // another interval needs its own job
 		w.set(w.down, true, c[0].ID)
 		w.SetChecks(c[:3])
 		stop := w.start()
@@ -331,7 +333,7 @@ func TestRecentSamplesAreBounded(t *testing.T) {
 	for i := range 25 {
 		r = r.add(policy.Sample{Started: int64(i), Error: strings.Repeat("x", 3)})
 	}
-	if len(r) != Remembered || cap(r) != Remembered || r[0].Started != 15 || r[9].Started != 24 {
+	if len(r) != MaxRecentSamples || cap(r) != MaxRecentSamples || r[0].Started != 15 || r[9].Started != 24 {
 		t.Errorf("%d samples (room for %d), from %d to %d", len(r), cap(r), r[0].Started, r[9].Started)
 	}
 	if unsafe.StringData(r[3].Error) != unsafe.StringData(r[9].Error) {
@@ -343,7 +345,7 @@ func TestLongIntervalsStartSoon(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestProber(t, Config{Rand: fixedRand(0.99)})
 		c := makeChecks(1)
-		c[0].Monitor.Interval = policy.Duration(time.Hour)
+		c[0].Monitor.Interval = units.Duration(time.Hour)
 		w.SetChecks(c)
 		w.run(30 * time.Second)
 		if statuses(w.Report()) != "u" {
@@ -398,7 +400,7 @@ func TestSetChecks(t *testing.T) {
 		if got := statuses(r); got != "u??" || r.Opinions[1].Key != c[1].Key || r.Opinions[2].Key != c[3].Key {
 			t.Errorf("right after: %s, %+v", got, r.Opinions)
 		}
-		if sampled, ok := w.Answers(); sampled != 1 || ok != 1 {
+		if sampled, ok := w.ReplyCounts(); sampled != 1 || ok != 1 {
 			t.Errorf("%d sampled, %d ok", sampled, ok)
 		}
 		time.Sleep(time.Second)
@@ -440,12 +442,12 @@ func TestIntervalChangeKeepsTheTrack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestProber(t, Config{Rand: fixedRand(0.5)})
 		c := makeChecks(1)
-		c[0].Monitor.Interval = policy.Duration(time.Hour)
+		c[0].Monitor.Interval = units.Duration(time.Hour)
 		w.SetChecks(c)
 		stop := w.start()
 		time.Sleep(time.Minute)
 		synctest.Wait()
-		c[0].Monitor.Interval = policy.Duration(200 * time.Millisecond)
+		c[0].Monitor.Interval = units.Duration(200 * time.Millisecond)
 		w.SetChecks(c)
 		if statuses(w.Report()) != "u" {
 			t.Error("the track was lost with the interval")
@@ -707,7 +709,7 @@ func TestReportSizeIsConstant(t *testing.T) {
 func TestCutOffVantageDiscardsOpinions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var p *Prober
-		w := newTestProber(t, Config{Rand: fixedRand(0.5), Abstaining: func() bool { n, ok := p.Answers(); return n > 0 && ok == 0 }})
+		w := newTestProber(t, Config{Rand: fixedRand(0.5), Abstaining: func() bool { n, ok := p.ReplyCounts(); return n > 0 && ok == 0 }})
 		p = w.Prober
 		c := makeChecks(4)
 		c[0].Monitor.Interval /= 10 // it goes down before the others reveal the network outage
@@ -772,7 +774,7 @@ func TestReplyCountsOfInvertedMonitors(t *testing.T) {
 			}
 			time.Sleep(2 * time.Second)
 			synctest.Wait()
-			if sampled, ok := w.Answers(); sampled != step.sampled || ok != step.ok {
+			if sampled, ok := w.ReplyCounts(); sampled != step.sampled || ok != step.ok {
 				t.Errorf("with %d down: %d sampled and %d answered, want %d and %d", step.down, sampled, ok, step.sampled, step.ok)
 			}
 		}

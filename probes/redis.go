@@ -10,7 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 // probeRedis logs in, pings, and asks for the role. It implements RESP2 itself, because the protocol is small and
@@ -45,7 +46,7 @@ func probeRedis(ctx context.Context, t *Target) error {
 	}
 	if sentinels != nil {
 		s.Cluster = clusterID("sentinel " + c.Sentinels.Master)
-		if s.Role == policy.RolePrimary {
+		if s.Role == monitor.RolePrimary {
 			server, err := r.call("INFO", "server")
 			if err != nil {
 				return err
@@ -57,7 +58,7 @@ func probeRedis(ctx context.Context, t *Target) error {
 }
 
 // dialRedis connects to a Redis server or Sentinel and logs in.
-func (t *Target) dialRedis(ctx context.Context, port int, user string, secret *policy.SecretRef, mode, sni string) (*redisConn, error) {
+func (t *Target) dialRedis(ctx context.Context, port int, user string, secret *secrets.Ref, mode, sni string) (*redisConn, error) {
 	password, err := t.openSecret(secret)
 	if err != nil {
 		return nil, err
@@ -76,8 +77,8 @@ func (t *Target) dialRedis(ctx context.Context, port int, user string, secret *p
 
 // redisLogin starts TLS if mode requires it, and authenticates if there is a password.
 func (t *Target) redisLogin(ctx context.Context, r *redisConn, user, password, mode, sni string) error {
-	if mode != policy.TLSDisable {
-		secure, err := t.handshake(ctx, r.conn, t.serverName(sni, ""), mode == policy.TLSVerify)
+	if mode != monitor.TLSDisable {
+		secure, err := t.handshake(ctx, r.conn, t.serverName(sni, ""), mode == monitor.TLSVerify)
 		if err != nil {
 			return err
 		}
@@ -116,10 +117,10 @@ func redisReplication(fields map[string]string) (replicationState, error) {
 	var s replicationState
 	switch fields["role"] {
 	case "master":
-		s.Role = policy.RolePrimary
+		s.Role = monitor.RolePrimary
 		return s, nil
 	case "slave":
-		s.Role = policy.RoleReplica
+		s.Role = monitor.RoleReplica
 	default:
 		return s, errNotRedis
 	}
@@ -133,7 +134,7 @@ func redisReplication(fields map[string]string) (replicationState, error) {
 		s.lagKnown, s.lag = true, time.Duration(seconds)*time.Second
 		return s, nil
 	}
-	s.stopped = fail(policy.CauseLag, 0, "%s", s.reason)
+	s.stopped = fail(monitor.CauseLag, 0, "%s", s.reason)
 	return s, nil
 }
 
@@ -151,7 +152,7 @@ func (c *redisConn) close() {
 
 const notRedisText = "not a Redis response"
 
-var errNotRedis = fail(policy.CauseProtocol, 0, "%s", notRedisText)
+var errNotRedis = fail(monitor.CauseProtocol, 0, "%s", notRedisText)
 
 // call sends a command and returns its string reply.
 func (c *redisConn) call(words ...string) (string, error) {
@@ -215,7 +216,7 @@ func (c *redisConn) send(words ...string) error {
 func (c *redisConn) readLine() (kind byte, rest string, err error) {
 	line, err := c.r.ReadSlice('\n') // Redis sends no line over 4 KiB
 	if err != nil {
-		return 0, "", sanitizeError(err, policy.CauseProtocol, notRedisText)
+		return 0, "", sanitizeError(err, monitor.CauseProtocol, notRedisText)
 	}
 	text := strings.TrimRight(string(line), "\r\n")
 	if text == "" {
@@ -238,7 +239,7 @@ func (c *redisConn) readString(kind byte, rest string) (string, error) {
 		}
 		buf := make([]byte, n+2)
 		if _, err := io.ReadFull(c.r, buf); err != nil {
-			return "", sanitizeError(err, policy.CauseProtocol, notRedisText)
+			return "", sanitizeError(err, monitor.CauseProtocol, notRedisText)
 		}
 		return string(buf[:n]), nil
 	}
@@ -246,8 +247,8 @@ func (c *redisConn) readString(kind byte, rest string) (string, error) {
 }
 
 var (
-	errRedisRejected     = fail(policy.CauseContent, 0, "the server refuses the command (ERR)")
-	errRedisNoPermission = fail(policy.CauseContent, 0, "permission denied; allow the user PING and INFO (NOPERM)")
+	errRedisRejected     = fail(monitor.CauseContent, 0, "the server refuses the command (ERR)")
+	errRedisNoPermission = fail(monitor.CauseContent, 0, "permission denied; allow the user PING and INFO (NOPERM)")
 )
 
 // redisError translates an error reply by its first word. It does not quote the server's message.
@@ -255,19 +256,19 @@ func redisError(text string) error {
 	code, _, _ := strings.Cut(text, " ")
 	switch code {
 	case "LOADING":
-		return fail(policy.CauseContent, 0, "is loading its data (LOADING)")
+		return fail(monitor.CauseContent, 0, "is loading its data (LOADING)")
 	case "NOAUTH":
-		return fail(policy.CauseContent, 0, "the server requires a password (NOAUTH)")
+		return fail(monitor.CauseContent, 0, "the server requires a password (NOAUTH)")
 	case "WRONGPASS":
-		return fail(policy.CauseContent, 0, "login failed: wrong user or password (WRONGPASS)")
+		return fail(monitor.CauseContent, 0, "login failed: wrong user or password (WRONGPASS)")
 	case "NOPERM":
 		return errRedisNoPermission
 	case "MASTERDOWN":
-		return fail(policy.CauseContent, 0, "it has no link to its primary (MASTERDOWN)")
+		return fail(monitor.CauseContent, 0, "it has no link to its primary (MASTERDOWN)")
 	case "DENIED":
-		return fail(policy.CauseContent, 0, "the server is in protected mode and rejects this node's address (DENIED)")
+		return fail(monitor.CauseContent, 0, "the server is in protected mode and rejects this node's address (DENIED)")
 	case "ERR":
 		return errRedisRejected
 	}
-	return fail(policy.CauseContent, 0, "the server returned an error")
+	return fail(monitor.CauseContent, 0, "the server returned an error")
 }

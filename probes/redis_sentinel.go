@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // sentinelPoll queries Redis Sentinels concurrently with the probe of a server. The probe does not wait for slow ones
@@ -30,14 +30,14 @@ type sentinelVote struct {
 }
 
 // pollSentinels starts to query all Sentinels concurrently. The Guard applies to each, as to any other target.
-func (t *Target) pollSentinels(ctx context.Context, c *policy.Sentinels) *sentinelPoll {
+func (t *Target) pollSentinels(ctx context.Context, c *monitor.Sentinels) *sentinelPoll {
 	s := &sentinelPoll{n: len(c.Addresses), votes: make(chan sentinelVote, len(c.Addresses))}
 	end := time.Now().Add(time.Minute)
 	if deadline, ok := ctx.Deadline(); ok { // leave time for the server's own replies
 		end = time.Now().Add(time.Until(deadline) * 3 / 4)
 	}
 	ctx, s.cancel = context.WithDeadline(ctx, end)
-	for host, port := range c.Places() {
+	for host, port := range c.HostPorts() {
 		one := *t
 		one.Trace, one.Check.Host, one.Check.Port = new(Trace), host, 0
 		s.queries.Go(func() {
@@ -48,7 +48,7 @@ func (t *Target) pollSentinels(ctx context.Context, c *policy.Sentinels) *sentin
 			})
 			if err != nil {
 				f := one.explainAndCount("sentinel", err)
-				if ctx.Err() != nil || f.cause == policy.CauseTimeout { // their timeout is shorter than the monitor's
+				if ctx.Err() != nil || f.cause == monitor.CauseTimeout { // their timeout is shorter than the monitor's
 					f.text = "no answer in time"
 				}
 				vote.err = &f
@@ -60,7 +60,7 @@ func (t *Target) pollSentinels(ctx context.Context, c *policy.Sentinels) *sentin
 }
 
 // querySentinel asks one Sentinel which server is the primary.
-func (t *Target) querySentinel(ctx context.Context, port int, c *policy.Sentinels) (vote sentinelVote, err error) {
+func (t *Target) querySentinel(ctx context.Context, port int, c *monitor.Sentinels) (vote sentinelVote, err error) {
 	if err := t.loadTrust(c.TLSTrust); err != nil {
 		return vote, err
 	}
@@ -71,10 +71,10 @@ func (t *Target) querySentinel(ctx context.Context, port int, c *policy.Sentinel
 	defer r.close()
 	master, err := r.callMap("SENTINEL", "MASTER", c.Master)
 	if errors.Is(err, errRedisNoPermission) {
-		return vote, fail(policy.CauseContent, 0, "permission denied; allow +sentinel|master (NOPERM)")
+		return vote, fail(monitor.CauseContent, 0, "permission denied; allow +sentinel|master (NOPERM)")
 	}
 	if errors.Is(err, errRedisRejected) {
-		return vote, fail(policy.CauseContent, 0, "it does not know %q, or is not a Sentinel", c.Master)
+		return vote, fail(monitor.CauseContent, 0, "it does not know %q, or is not a Sentinel", c.Master)
 	}
 	if err != nil {
 		return vote, err

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -38,9 +40,9 @@ func TestRedisSentinels(t *testing.T) {
 	replica, _ := startRedis(t, "--replicaof", peertest.Host+" "+strconv.Itoa(primary), "--replica-announce-ip", peertest.Host)
 	addresses, stop := startSentinels(t, 3, primary)
 	m := redisMonitor("observe", 0)
-	m.Redis.Sentinels = &policy.Sentinels{Master: "cache", Addresses: addresses}
+	m.Redis.Sentinels = &monitor.Sentinels{Master: "cache", Addresses: addresses}
 	cluster := clusterID("sentinel cache")
-	await := func(port int, want policy.Standing) {
+	await := func(port int, want policy.ReplicationStatus) {
 		t.Helper()
 		peertest.Await(t, "the server's standing", func() error {
 			s := probePeer(t, port, m)
@@ -53,8 +55,8 @@ func TestRedisSentinels(t *testing.T) {
 			return nil
 		})
 	}
-	await(primary, policy.Standing{Role: policy.RolePrimary, Decided: true, Cluster: cluster})
-	await(replica, policy.Standing{Role: policy.RoleReplica, Cluster: cluster})
+	await(primary, policy.ReplicationStatus{Role: monitor.RolePrimary, Decided: true, Cluster: cluster})
+	await(replica, policy.ReplicationStatus{Role: monitor.RoleReplica, Cluster: cluster})
 	peertest.Await(t, "the Sentinels know each other and the replica", func() error {
 		to := peerTarget(t, primary, m)
 		to.Trace = new(Trace)
@@ -62,7 +64,7 @@ func TestRedisSentinels(t *testing.T) {
 			_, port, _ := strings.Cut(a, ":")
 			n, _ := strconv.Atoi(port)
 			to.Check.Host, to.Check.Port = peertest.Host, 0
-			r, err := to.dialRedis(t.Context(), n, "", nil, policy.TLSDisable, "")
+			r, err := to.dialRedis(t.Context(), n, "", nil, monitor.TLSDisable, "")
 			if err != nil {
 				return err
 			}
@@ -75,19 +77,19 @@ func TestRedisSentinels(t *testing.T) {
 		return nil
 	})
 	kill()
-	await(replica, policy.Standing{Role: policy.RolePrimary, Decided: true, Term: 1, Cluster: cluster})
+	await(replica, policy.ReplicationStatus{Role: monitor.RolePrimary, Decided: true, Term: 1, Cluster: cluster})
 
 	for _, s := range stop[:2] { // one of three is no majority, but the server is still up
 		s()
 	}
-	await(replica, policy.Standing{Role: policy.RolePrimary, Cluster: cluster})
+	await(replica, policy.ReplicationStatus{Role: monitor.RolePrimary, Cluster: cluster})
 	to := peerTarget(t, replica, m)
 	to.Trace = new(Trace)
 	wantOK(t, probeOnce(t, to))
 	if want := "primary: not confirmed by a majority of its Sentinels; one of them: connection refused"; to.Trace.Status != want {
 		t.Errorf("%q, want %q", to.Trace.Status, want)
 	}
-	m.Redis.Sentinels = &policy.Sentinels{Master: "other", Addresses: addresses[2:]}
+	m.Redis.Sentinels = &monitor.Sentinels{Master: "other", Addresses: addresses[2:]}
 	to = peerTarget(t, replica, m)
 	to.Trace = new(Trace)
 	wantOK(t, probeOnce(t, to))
@@ -100,12 +102,12 @@ func TestRedisSentinels(t *testing.T) {
 func TestSentinelsUnderTheGuard(t *testing.T) {
 	primary, _ := startRedis(t)
 	m := redisMonitor("observe", 0)
-	m.Interval, m.Timeout = policy.Duration(2*time.Second), policy.Duration(time.Second)
+	m.Interval, m.Timeout = units.Duration(2*time.Second), units.Duration(time.Second)
 	for address, want := range map[string]string{
 		"192.168.7.7":           "refused: 192.168.7.7 is private; add it to probing.allow in the node's configuration",
 		serveTCP(t, waitClosed): "one of them: no answer in time",
 	} {
-		m.Redis.Sentinels = &policy.Sentinels{Master: "cache", Addresses: []string{address}}
+		m.Redis.Sentinels = &monitor.Sentinels{Master: "cache", Addresses: []string{address}}
 		to := peerTarget(t, primary, m)
 		to.Trace = new(Trace)
 		if s := probeOnce(t, to); !s.OK || s.Standing.Decided || !strings.HasSuffix(to.Trace.Status, want) {

@@ -11,12 +11,15 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
-func redisMonitor(role string, lag time.Duration) policy.Monitor {
-	return policy.Monitor{Redis: &policy.RedisCheck{
-		Password: &policy.SecretRef{Secret: "pw"}, TLS: policy.TLSDisable, Role: role, MaxLag: policy.Duration(lag)}}
+func redisMonitor(role string, lag time.Duration) monitor.Monitor {
+	return monitor.Monitor{Redis: &monitor.RedisCheck{
+		Password: &secrets.Ref{Secret: "pw"}, TLS: monitor.TLSDisable, Role: role, MaxLag: units.Duration(lag)}}
 }
 
 func startRedis(t *testing.T, more ...string) (port int, stop func()) {
@@ -43,8 +46,8 @@ func TestRedis(t *testing.T) {
 	wantOK(t, probePeer(t, primary, redisMonitor("primary", 0)))
 	wantError(t, probePeer(t, replica, redisMonitor("primary", 0)), "is a replica, expected the primary")
 	wantError(t, probePeer(t, primary, wantReplica), "is a primary, expected a replica")
-	wantReplication(t, probePeer(t, primary, redisMonitor("observe", 0)), policy.Standing{Role: policy.RolePrimary})
-	wantReplication(t, probePeer(t, replica, redisMonitor("observe", 30*time.Second)), policy.Standing{Role: policy.RoleReplica})
+	wantReplication(t, probePeer(t, primary, redisMonitor("observe", 0)), policy.ReplicationStatus{Role: monitor.RolePrimary})
+	wantReplication(t, probePeer(t, replica, redisMonitor("observe", 30*time.Second)), policy.ReplicationStatus{Role: monitor.RoleReplica})
 	m := redisMonitor("", 0)
 	m.Redis.Password.Secret = "wrong"
 	wantError(t, probePeer(t, primary, m), "login failed: wrong user or password (WRONGPASS)")
@@ -60,7 +63,7 @@ func TestRedis(t *testing.T) {
 			return nil
 		})
 	}
-	wantReplication(t, probePeer(t, replica, redisMonitor("observe", time.Minute)), policy.Standing{Role: policy.RoleReplica, Lagging: true})
+	wantReplication(t, probePeer(t, replica, redisMonitor("observe", time.Minute)), policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: true})
 }
 
 func TestRedisInvalidResponses(t *testing.T) {

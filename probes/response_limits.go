@@ -7,14 +7,14 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // maxSessionBytes is the most that a probe reads from one TCP connection, including TLS. Every length prefix is checked
 // against it, or a lower limit, before anything is allocated.
 const maxSessionBytes = 1 << 20
 
-var errSessionLimit = fail(policy.CauseProtocol, 0, "the server sends more than %d KiB", maxSessionBytes>>10)
+var errSessionLimit = fail(monitor.CauseProtocol, 0, "the server sends more than %d KiB", maxSessionBytes>>10)
 
 // limitedConn fails with errSessionLimit after maxSessionBytes.
 type limitedConn struct {
@@ -39,7 +39,7 @@ const parserPanicPrefix = "invalid response, which could not be parsed by "
 func catchPanic(f func() error) (err error) {
 	defer func() {
 		if recover() != nil {
-			err = fail(policy.CauseProtocol, 0, "%s%s", parserPanicPrefix, panicSite())
+			err = fail(monitor.CauseProtocol, 0, "%s%s", parserPanicPrefix, panicSite())
 		}
 	}()
 	return f()
@@ -60,7 +60,7 @@ func panicSite() string {
 // explainAndCount is like explainError, but also counts an invalid response in the metrics, under kind.
 func (t *Target) explainAndCount(kind string, err error) failure {
 	f := explainError(err, t)
-	if f.cause == policy.CauseProtocol && t.prober != nil {
+	if f.cause == monitor.CauseProtocol && t.prober != nil {
 		t.prober.metrics.invalid.WithLabelValues(kind).Inc()
 	}
 	return f

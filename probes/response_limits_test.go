@@ -16,7 +16,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // TestHostileResponses replays the most expensive responses known. replayer.run checks the allocation bound.
@@ -105,8 +105,8 @@ func TestPanicFailsOneProbeAndIsCounted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := p.sample(t.Context(), newTarget(t, "127.0.0.1:1", policy.Monitor{TCP: &policy.TCPCheck{}}).Check, nil)
-	if s.Cause != policy.CauseProtocol || !strings.HasPrefix(s.Error, parserPanicPrefix+"probes.TestPanic") || strings.Contains(s.Error, "hunter2") {
+	s := p.sample(t.Context(), newTarget(t, "127.0.0.1:1", monitor.Monitor{TCP: &monitor.TCPCheck{}}).Check, nil)
+	if s.Cause != monitor.CauseProtocol || !strings.HasPrefix(s.Error, parserPanicPrefix+"probes.TestPanic") || strings.Contains(s.Error, "hunter2") {
 		t.Errorf("%+v", s)
 	}
 	stranger := serveTCP(t, func(c net.Conn) { _, _ = c.Write([]byte("SSH-2.0\r\n")); waitClosed(c) })

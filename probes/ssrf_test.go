@@ -14,7 +14,8 @@ import (
 
 	"golang.org/x/net/dns/dnsmessage"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // fakeResolver answers each lookup of a name with the next of its address lists, and then repeats the last one.
@@ -91,7 +92,7 @@ func TestNoProbeReachesLoopback(t *testing.T) {
 		"loop.test.":  {parseAddrs("127.0.0.1")},
 		"mixed.test.": {parseAddrs("127.0.0.1", "127.0.0.2")},
 	}}
-	for _, m := range []policy.Monitor{defaultHTTPMonitor, {HTTPS: &policy.HTTPCheck{Insecure: true}}, {TCP: &policy.TCPCheck{}}} {
+	for _, m := range []monitor.Monitor{defaultHTTPMonitor, {HTTPS: &monitor.HTTPCheck{Insecure: true}}, {TCP: &monitor.TCPCheck{}}} {
 		for _, c := range []struct {
 			host    string
 			refused bool // otherwise any failure will do
@@ -142,7 +143,7 @@ func TestRebinding(t *testing.T) {
 	if first != 1 {
 		t.Errorf("%d look-ups in one probe", first)
 	}
-	to.Check.Monitor.Timeout = policy.Duration(20 * time.Second)
+	to.Check.Monitor.Timeout = units.Duration(20 * time.Second)
 	if s := probeOnce(t, to); !s.Refused {
 		t.Errorf("after it turned to a forbidden one: %+v", s)
 	}

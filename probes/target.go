@@ -12,6 +12,10 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Target is a check together with the settings and state of one probe of it.
@@ -30,7 +34,7 @@ type Target struct {
 	// Trace, if set, receives the probe's timings and findings.
 	Trace *Trace
 	// PEMs caches parsed certificates between probes. If it is nil, each probe parses them again.
-	PEMs *PEMs
+	PEMs *PEMCache
 
 	prober     *Prober          // holds the findings of other probes; may be nil
 	caSecret   string           // the secret that Roots came from, if any
@@ -77,7 +81,7 @@ func Kinds() map[string]Kind {
 }
 
 // kindOf returns the key of a monitor's probe function in Kinds.
-func kindOf(m policy.Monitor) string { return m.Kind() }
+func kindOf(m monitor.Monitor) string { return m.Kind() }
 
 // newKind wraps a probe function as a Kind, which loads the TLS settings, times the probe, recovers from panics and
 // builds the sample.
@@ -91,7 +95,7 @@ func newKind(probe func(context.Context, *Target) error) Kind {
 		if err == nil {
 			err = catchPanic(func() error { return probe(ctx, &t) })
 		}
-		s := policy.Sample{OK: err == nil, Took: policy.Duration(time.Since(start) - t.Trace.excluded)}
+		s := policy.Sample{OK: err == nil, Took: units.Duration(time.Since(start) - t.Trace.excluded)}
 		t.Trace.copyTo(&s)
 		if err != nil {
 			s.Refused = isLocalError(err)
@@ -150,7 +154,7 @@ func (t *Target) resolveAllowed(ctx context.Context, port int) (netip.Addr, erro
 
 // openSecret returns the value of a credential, or "" if ref is nil. It hides Secret's error, which might contain the
 // value.
-func (t *Target) openSecret(ref *policy.SecretRef) (string, error) {
+func (t *Target) openSecret(ref *secrets.Ref) (string, error) {
 	if ref == nil {
 		return "", nil
 	}
@@ -172,7 +176,7 @@ func (t *Target) expandService(text string) string {
 		service = "meridian-probe." + rest
 	}
 	text = strings.ReplaceAll(text, "{service}", service)
-	if ascii, err := policy.ASCIIName(text); err == nil {
+	if ascii, err := dnszone.ASCIIName(text); err == nil {
 		return ascii // as browsers send it
 	}
 	return text

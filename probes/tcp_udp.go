@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // probeUDP sends one datagram and checks the first reply.
@@ -34,13 +34,13 @@ func probeUDP(ctx context.Context, t *Target) error {
 	}
 	t.Trace.FirstByte = time.Since(sent)
 	if !accept(buf[:n]) {
-		return fail(policy.CauseContent, 0, "the response does not match")
+		return fail(monitor.CauseContent, 0, "the response does not match")
 	}
 	return nil
 }
 
 // parseUDPCheck returns the datagram to send, and a function that reports whether a reply is acceptable.
-func parseUDPCheck(c *policy.UDPCheck) (send []byte, accept func([]byte) bool, err error) {
+func parseUDPCheck(c *monitor.UDPCheck) (send []byte, accept func([]byte) bool, err error) {
 	send, expect := []byte(c.Send), []byte(c.Expect)
 	if c.SendHex != "" {
 		send, err = hex.DecodeString(c.SendHex)

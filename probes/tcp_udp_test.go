@@ -6,10 +6,12 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 func TestTCP(t *testing.T) {
-	tcp := policy.Monitor{TCP: &policy.TCPCheck{}}
+	tcp := monitor.Monitor{TCP: &monitor.TCPCheck{}}
 	wantOK(t, probeOnce(t, newTarget(t, serveTCP(t, func(net.Conn) {}), tcp)))
 	wantError(t, probeOnce(t, newTarget(t, closedAddr(t), tcp)), "connection refused")
 	v6, err := net.Listen("tcp", "[::1]:0")
@@ -42,19 +44,19 @@ func TestUDP(t *testing.T) {
 	t.Cleanup(func() { l.Close(); <-done })
 	for _, c := range []struct {
 		at    string
-		check policy.UDPCheck
+		check monitor.UDPCheck
 		want  string
 	}{
-		{"", policy.UDPCheck{Send: "ping", Expect: "got ping"}, ""},
-		{"", policy.UDPCheck{SendHex: "00ff", ExpectHex: "2000ff"}, ""},
-		{"", policy.UDPCheck{Send: "ping", Matches: "^got p[a-z]+$"}, ""},
-		{"", policy.UDPCheck{Send: "ping", Expect: "pong"}, "the response does not match"},
-		{"", policy.UDPCheck{Send: "quiet", Expect: "x"}, "timeout after 100ms"},
-		{closedAddr(t), policy.UDPCheck{Send: "ping", Expect: "x"}, "connection refused"},
+		{"", monitor.UDPCheck{Send: "ping", Expect: "got ping"}, ""},
+		{"", monitor.UDPCheck{SendHex: "00ff", ExpectHex: "2000ff"}, ""},
+		{"", monitor.UDPCheck{Send: "ping", Matches: "^got p[a-z]+$"}, ""},
+		{"", monitor.UDPCheck{Send: "ping", Expect: "pong"}, "the response does not match"},
+		{"", monitor.UDPCheck{Send: "quiet", Expect: "x"}, "timeout after 100ms"},
+		{closedAddr(t), monitor.UDPCheck{Send: "ping", Expect: "x"}, "connection refused"},
 	} {
-		m := policy.Monitor{UDP: &c.check}
+		m := monitor.Monitor{UDP: &c.check}
 		if c.check.Send == "quiet" {
-			m.Interval, m.Timeout = policy.Duration(time.Second), policy.Duration(100*time.Millisecond)
+			m.Interval, m.Timeout = units.Duration(time.Second), units.Duration(100*time.Millisecond)
 		}
 		if c.at == "" {
 			c.at = l.LocalAddr().String()
@@ -84,7 +86,7 @@ func BenchmarkTCPProbe(b *testing.B) {
 	}()
 	to := Target{Guard: loopbackGuard, Check: policy.Check{
 		Host: "127.0.0.1", Port: l.Addr().(*net.TCPAddr).Port,
-		Monitor: policy.Monitor{TCP: &policy.TCPCheck{}, Interval: policy.Duration(20 * time.Second)}.WithDefaults(),
+		Monitor: monitor.Monitor{TCP: &monitor.TCPCheck{}, Interval: units.Duration(20 * time.Second)}.WithDefaults(),
 	}}
 	probe := Kinds()["tcp"]
 	b.ReportAllocs()

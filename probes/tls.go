@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // probeTLS succeeds if the handshake completes, with one of the monitor's ALPN protocols and a certificate that remains
@@ -27,10 +27,10 @@ func probeTLS(ctx context.Context, t *Target) error {
 		return err
 	}
 	if chosen := secure.ConnectionState().NegotiatedProtocol; len(c.ALPN) > 0 && !slices.Contains(c.ALPN, chosen) {
-		return fail(policy.CauseTLS, 0, "the server chose none of the protocols %s", strings.Join(c.ALPN, ", "))
+		return fail(monitor.CauseTLS, 0, "the server chose none of the protocols %s", strings.Join(c.ALPN, ", "))
 	}
 	if left := time.Until(t.Trace.TLSExpiry); c.MinDaysLeft > 0 && left < time.Duration(c.MinDaysLeft)*24*time.Hour {
-		return fail(policy.CauseCertificate, 0, "certificate expires in %.1f days, expected %d or more", left.Hours()/24, c.MinDaysLeft)
+		return fail(monitor.CauseCertificate, 0, "certificate expires in %.1f days, expected %d or more", left.Hours()/24, c.MinDaysLeft)
 	}
 	return nil
 }
@@ -59,7 +59,7 @@ func (t *Target) tlsConfig(name string, verify bool) *tls.Config {
 			t.Trace.TLS += time.Since(t.Trace.connected)
 			t.Trace.TLSVersion = tls.VersionName(s.Version)
 			if len(s.PeerCertificates) == 0 {
-				return fail(policy.CauseTLS, 0, "the server has no certificate")
+				return fail(monitor.CauseTLS, 0, "the server has no certificate")
 			}
 			t.Trace.TLSExpiry, t.stage = s.PeerCertificates[0].NotAfter, max(t.stage, certificateSeen)
 			t.verifyPeer = sync.OnceValue(func() error { return t.verifyChain(s.PeerCertificates, name) })
@@ -87,7 +87,7 @@ func handshakeError(err error) error {
 	if !strings.HasPrefix(text, "tls: ") || strings.ContainsAny(text, `"`) || strings.Contains(text, "x509") {
 		text = "the TLS handshake failed"
 	}
-	return sanitizeError(err, policy.CauseTLS, text)
+	return sanitizeError(err, monitor.CauseTLS, text)
 }
 
 // serverName returns the name for SNI and verification: sni, else host, else the check's host. It removes any port.

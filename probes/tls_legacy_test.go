@@ -12,7 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -54,7 +55,7 @@ func TestOldTLSServers(t *testing.T) {
 	}
 	s.nginxWith(t, config)
 	for i, server := range servers {
-		c := webCase{policy.HTTPCheck{Host: "www.example.com"}, true, s.secure[i]}
+		c := webCase{monitor.HTTPCheck{Host: "www.example.com"}, true, s.secure[i]}
 		wantErrorContaining(t, c.probe(t, named+unnamed), server.cause, "legacyTLS: true")
 		c.LegacyTLS = true
 		wantOK(t, c.probe(t, named+unnamed))
@@ -72,8 +73,8 @@ func TestRenegotiation(t *testing.T) {
 		t.Run(protocol, func(t *testing.T) {
 			s := newWebSite(t, pem)
 			s.apacheWith(t, "SSLProtocol "+protocol)
-			c := webCase{policy.HTTPCheck{Host: "www.example.com", Path: "/private"}, true, s.secure[0]}
-			c.ClientCertificate = &policy.SecretRef{Secret: "ca"}
+			c := webCase{monitor.HTTPCheck{Host: "www.example.com", Path: "/private"}, true, s.secure[0]}
+			c.ClientCertificate = &secrets.Ref{Secret: "ca"}
 			if protocol == "TLSv1.2" {
 				wantErrorContaining(t, c.probe(t, pem), "renegotiation", "legacyTLS: true")
 			}

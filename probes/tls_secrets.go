@@ -9,11 +9,11 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // loadTrust loads the CAs, pins and client certificate that a monitor names into t.
-func (t *Target) loadTrust(m policy.TLSTrust) error {
+func (t *Target) loadTrust(m monitor.TLSTrust) error {
 	if m.CA != nil {
 		text, err := t.openSecret(m.CA)
 		if err != nil {
@@ -49,9 +49,9 @@ func (t *Target) loadTrust(m policy.TLSTrust) error {
 	return nil
 }
 
-// PEMs caches the parsed contents of PEM secrets, because validating an RSA key takes longer than using it. The zero
+// PEMCache caches the parsed contents of PEM secrets, because validating an RSA key takes longer than using it. The zero
 // value is ready to use.
-type PEMs struct {
+type PEMCache struct {
 	mu     sync.Mutex
 	parsed map[[sha256.Size]byte]parsedPEM
 }
@@ -70,7 +70,7 @@ type publicKey interface{ Equal(crypto.PublicKey) bool }
 const maxCachedPEMs = 1000
 
 // parse returns the parsed text, from the cache if possible. A nil p caches nothing.
-func (p *PEMs) parse(text string) parsedPEM {
+func (p *PEMCache) parse(text string) parsedPEM {
 	if p == nil {
 		return parsePEM(text)
 	}

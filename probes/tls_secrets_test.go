@@ -22,6 +22,8 @@ import (
 	"google.golang.org/grpc/health/grpc_health_v1"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -56,15 +58,15 @@ func TestPrivateCAAndClientCertificate(t *testing.T) {
 	go calls.Serve(l)
 	t.Cleanup(calls.Stop)
 
-	ref := &policy.SecretRef{Secret: "pem"}
-	for _, own := range []policy.TLSTrust{{CA: ref, ClientCertificate: ref}, {CA: ref}, {ClientCertificate: ref}} {
+	ref := &secrets.Ref{Secret: "pem"}
+	for _, own := range []monitor.TLSTrust{{CA: ref, ClientCertificate: ref}, {CA: ref}, {ClientCertificate: ref}} {
 		for kind, c := range map[string]struct {
 			at string
-			m  policy.Monitor
+			m  monitor.Monitor
 		}{
-			"https": {web.Listener.Addr().String(), policy.Monitor{HTTPS: &policy.HTTPCheck{SNI: "www.example.com", TLSTrust: own}}},
-			"tls":   {web.Listener.Addr().String(), policy.Monitor{TLS: &policy.TLSCheck{SNI: "www.example.com", TLSTrust: own}}},
-			"grpc":  {l.Addr().String(), policy.Monitor{GRPC: &policy.GRPCCheck{TLS: true, SNI: "www.example.com", TLSTrust: own}}},
+			"https": {web.Listener.Addr().String(), monitor.Monitor{HTTPS: &monitor.HTTPCheck{SNI: "www.example.com", TLSTrust: own}}},
+			"tls":   {web.Listener.Addr().String(), monitor.Monitor{TLS: &monitor.TLSCheck{SNI: "www.example.com", TLSTrust: own}}},
+			"grpc":  {l.Addr().String(), monitor.Monitor{GRPC: &monitor.GRPCCheck{TLS: true, SNI: "www.example.com", TLSTrust: own}}},
 		} {
 			to := newTarget(t, c.at, c.m)
 			to.Secret = func(string) (string, error) { return text, nil }
@@ -97,17 +99,17 @@ func TestPEMFormatVariants(t *testing.T) {
 func TestInvalidPEMSecrets(t *testing.T) {
 	_, whole := newIdentity(t)
 	cert, key, _ := strings.Cut(whole, "-----BEGIN PRIVATE KEY-----")
-	ref := &policy.SecretRef{Secret: "pem"}
+	ref := &secrets.Ref{Secret: "pem"}
 	for _, c := range []struct {
-		own        policy.TLSTrust
+		own        monitor.TLSTrust
 		text, want string
 	}{
-		{policy.TLSTrust{CA: ref}, "hunter2", `not probed: secret "pem" contains no certificate; store the CA certificates in it as PEM`},
-		{policy.TLSTrust{ClientCertificate: ref}, cert, `not probed: secret "pem" needs a certificate and its key, both as unencrypted PEM`},
-		{policy.TLSTrust{ClientCertificate: ref}, key, `not probed: secret "pem" needs a certificate and its key, both as unencrypted PEM`},
+		{monitor.TLSTrust{CA: ref}, "hunter2", `not probed: secret "pem" contains no certificate; store the CA certificates in it as PEM`},
+		{monitor.TLSTrust{ClientCertificate: ref}, cert, `not probed: secret "pem" needs a certificate and its key, both as unencrypted PEM`},
+		{monitor.TLSTrust{ClientCertificate: ref}, key, `not probed: secret "pem" needs a certificate and its key, both as unencrypted PEM`},
 	} {
-		to := newTarget(t, closedAddr(t), policy.Monitor{TLS: &policy.TLSCheck{TLSTrust: c.own}})
-		to.Secret, to.PEMs = func(string) (string, error) { return c.text, nil }, new(PEMs)
+		to := newTarget(t, closedAddr(t), monitor.Monitor{TLS: &monitor.TLSCheck{TLSTrust: c.own}})
+		to.Secret, to.PEMs = func(string) (string, error) { return c.text, nil }, new(PEMCache)
 		for range 2 { // the second time it is cached
 			if s := probeOnce(t, to); !s.Refused || !strings.HasPrefix(c.want, strings.TrimSuffix(s.Error, "...")) {
 				t.Errorf("%+v", s)
@@ -119,9 +121,9 @@ func TestInvalidPEMSecrets(t *testing.T) {
 // PostgreSQL and Redis servers that require client certificates can be probed.
 func TestDatabasesWithClientCertificates(t *testing.T) {
 	_, text := newIdentity(t)
-	ref := &policy.SecretRef{Secret: "pem"}
-	own := policy.TLSTrust{CA: ref, ClientCertificate: ref}
-	probe := func(port int, m policy.Monitor) policy.Sample {
+	ref := &secrets.Ref{Secret: "pem"}
+	own := monitor.TLSTrust{CA: ref, ClientCertificate: ref}
+	probe := func(port int, m monitor.Monitor) policy.Sample {
 		t.Helper()
 		to := peerTarget(t, port, m)
 		to.Secret = func(name string) (string, error) {
@@ -140,7 +142,7 @@ func TestDatabasesWithClientCertificates(t *testing.T) {
 		server.Write(t, server.Query(t, "SHOW hba_file"), "hostssl all all all scram-sha-256 clientcert=verify-ca\n")
 		server.Query(t, "SELECT pg_reload_conf()")
 		m := pgMonitor("primary", 0)
-		m.Postgres.TLS, m.Postgres.SNI, m.Postgres.TLSTrust = policy.TLSVerify, "www.example.com", own
+		m.Postgres.TLS, m.Postgres.SNI, m.Postgres.TLSTrust = monitor.TLSVerify, "www.example.com", own
 		peertest.Await(t, "TLS is on", func() error {
 			if s := probe(server.Port, m); !s.OK {
 				return fmt.Errorf("%+v", s)
@@ -163,7 +165,7 @@ func TestDatabasesWithClientCertificates(t *testing.T) {
 			"--port", "0", "--tls-port", strconv.Itoa(port), "--tls-cert-file", file, "--tls-key-file", file, "--tls-ca-cert-file", file), syscall.SIGTERM)
 		peertest.AwaitPort(t, port)
 		m := redisMonitor("observe", 0)
-		m.Redis.TLS, m.Redis.SNI, m.Redis.TLSTrust = policy.TLSVerify, "www.example.com", own
+		m.Redis.TLS, m.Redis.SNI, m.Redis.TLSTrust = monitor.TLSVerify, "www.example.com", own
 		wantOK(t, probe(port, m))
 		m.Redis.ClientCertificate = nil
 		if s := probe(port, m); s.OK || s.Refused {

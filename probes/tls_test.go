@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // newCertificate returns a self-signed certificate for www.example.com that expires after left, and a pool that trusts
@@ -58,20 +58,20 @@ func TestTLS(t *testing.T) {
 		what  string
 		cert  tls.Certificate
 		roots *x509.CertPool
-		check policy.TLSCheck
+		check monitor.TLSCheck
 		want  string
 	}{
-		{"right", accept, roots, policy.TLSCheck{SNI: "{service}", MinDaysLeft: 9}, ""},
-		{"soon over", accept, roots, policy.TLSCheck{SNI: "{service}", MinDaysLeft: 11}, "certificate expires in 10.0 days, expected 11 or more"},
-		{"soon over, insecure", accept, x509.NewCertPool(), policy.TLSCheck{Insecure: true, MinDaysLeft: 11}, "certificate expires in 10.0 days, expected 11 or more"},
-		{"wrong name", accept, roots, policy.TLSCheck{SNI: "other.test"}, "certificate is not valid for other.test; set sni to a name in the certificate"},
-		{"unknown", accept, x509.NewCertPool(), policy.TLSCheck{SNI: "{service}"}, unknownAuthorityText},
-		{"expired", gone, goneRoots, policy.TLSCheck{SNI: "{service}"}, "certificate expired on " + leaf.NotAfter.Format(time.DateOnly) + "; renew it at the server"},
-		{"expired, insecure", gone, x509.NewCertPool(), policy.TLSCheck{Insecure: true}, ""},
-		{"alpn", accept, roots, policy.TLSCheck{SNI: "{service}", ALPN: []string{"h2", "imap"}}, ""},
+		{"right", accept, roots, monitor.TLSCheck{SNI: "{service}", MinDaysLeft: 9}, ""},
+		{"soon over", accept, roots, monitor.TLSCheck{SNI: "{service}", MinDaysLeft: 11}, "certificate expires in 10.0 days, expected 11 or more"},
+		{"soon over, insecure", accept, x509.NewCertPool(), monitor.TLSCheck{Insecure: true, MinDaysLeft: 11}, "certificate expires in 10.0 days, expected 11 or more"},
+		{"wrong name", accept, roots, monitor.TLSCheck{SNI: "other.test"}, "certificate is not valid for other.test; set sni to a name in the certificate"},
+		{"unknown", accept, x509.NewCertPool(), monitor.TLSCheck{SNI: "{service}"}, unknownAuthorityText},
+		{"expired", gone, goneRoots, monitor.TLSCheck{SNI: "{service}"}, "certificate expired on " + leaf.NotAfter.Format(time.DateOnly) + "; renew it at the server"},
+		{"expired, insecure", gone, x509.NewCertPool(), monitor.TLSCheck{Insecure: true}, ""},
+		{"alpn", accept, roots, monitor.TLSCheck{SNI: "{service}", ALPN: []string{"h2", "imap"}}, ""},
 	} {
 		t.Run(c.what, func(t *testing.T) {
-			to := newTarget(t, serveTLSHandshakes(t, c.cert, "imap"), policy.Monitor{TLS: &c.check})
+			to := newTarget(t, serveTLSHandshakes(t, c.cert, "imap"), monitor.Monitor{TLS: &c.check})
 			to.Roots, to.Trace = c.roots, new(Trace)
 			s := probeOnce(t, to)
 			if c.want == "" {
@@ -84,6 +84,6 @@ func TestTLS(t *testing.T) {
 			}
 		})
 	}
-	to := newTarget(t, serveTLSHandshakes(t, accept), policy.Monitor{TLS: &policy.TLSCheck{Insecure: true, ALPN: []string{"h2"}}})
+	to := newTarget(t, serveTLSHandshakes(t, accept), monitor.Monitor{TLS: &monitor.TLSCheck{Insecure: true, ALPN: []string{"h2"}}})
 	wantError(t, probeOnce(t, to), "the server chose none of the protocols h2")
 }

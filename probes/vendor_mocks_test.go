@@ -14,6 +14,9 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // mysqlMock returns a handler for the MySQL protocol that accepts any login. It answers each statement from results,
@@ -76,16 +79,16 @@ func TestProxySQLMock(t *testing.T) {
 	is := [][]string{{"Variable_name", "Value"}, {"datadir", "/var/lib/mysql/"}, {"read_only", "OFF"}, {"version", "10.11.6-MariaDB-log"}, {"wsrep_on", "OFF"}}
 	for name, c := range map[string]struct {
 		results map[string][][]string
-		want    policy.Standing
+		want    policy.ReplicationStatus
 		fails   string
 	}{
-		"the primary": {map[string][][]string{mysqlVariablesQuery: is, "SHOW ALL REPLICAS STATUS": {{"Slave_IO_Running"}}}, policy.Standing{Role: policy.RolePrimary}, ""},
+		"the primary": {map[string][][]string{mysqlVariablesQuery: is, "SHOW ALL REPLICAS STATUS": {{"Slave_IO_Running"}}}, policy.ReplicationStatus{Role: monitor.RolePrimary}, ""},
 		"a replica": {map[string][][]string{mysqlVariablesQuery: is, "SHOW ALL REPLICAS STATUS": {
-			{"Connection_name", "Slave_IO_Running", "Slave_SQL_Running", "Seconds_Behind_Master"}, {"eu", "Yes", "Yes", "0"}}}, policy.Standing{Role: policy.RoleReplica}, ""},
-		"nobody": {nil, policy.Standing{}, "ProxySQL cannot reach any backend"},
+			{"Connection_name", "Slave_IO_Running", "Slave_SQL_Running", "Seconds_Behind_Master"}, {"eu", "Yes", "Yes", "0"}}}, policy.ReplicationStatus{Role: monitor.RoleReplica}, ""},
+		"nobody": {nil, policy.ReplicationStatus{}, "ProxySQL cannot reach any backend"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := probeOnce(t, newTarget(t, serveTCP(t, mysqlMock(9001, "Max connect timeout reached while reaching hostgroup 0 after 10000ms", c.results)), policy.Monitor{MySQL: &policy.DatabaseCheck{User: "probe", TLS: policy.TLSDisable, Role: policy.RoleObserve}}))
+			s := probeOnce(t, newTarget(t, serveTCP(t, mysqlMock(9001, "Max connect timeout reached while reaching hostgroup 0 after 10000ms", c.results)), monitor.Monitor{MySQL: &monitor.DatabaseCheck{User: "probe", TLS: monitor.TLSDisable, Role: monitor.RoleObserve}}))
 			if c.fails != "" {
 				wantError(t, s, c.fails)
 				return
@@ -109,7 +112,7 @@ func TestRDSMock(t *testing.T) {
 		{maria, "read_only", map[string][][]string{}},
 		{aurora, "innodb_read_only", map[string][][]string{"SHOW REPLICA STATUS": {{"Replica_IO_Running"}}}},
 	} {
-		for value, want := range map[string]policy.Standing{"OFF": {Role: policy.RolePrimary}, "ON": {Role: policy.RoleReplica, Lagging: true}} {
+		for value, want := range map[string]policy.ReplicationStatus{"OFF": {Role: monitor.RolePrimary}, "ON": {Role: monitor.RoleReplica, Lagging: true}} {
 			c.is[c.of] = value
 			rows := [][]string{{"Variable_name", "Value"}}
 			for k, v := range c.is {
@@ -117,7 +120,7 @@ func TestRDSMock(t *testing.T) {
 			}
 			c.shows[mysqlVariablesQuery] = rows
 			m := mysqlMock(mysqlAccessDenied, denied, c.shows)
-			wantReplication(t, probeOnce(t, newTarget(t, serveTCP(t, m), policy.Monitor{MySQL: &policy.DatabaseCheck{User: "probe", TLS: policy.TLSDisable, Role: policy.RoleObserve}})), want)
+			wantReplication(t, probeOnce(t, newTarget(t, serveTCP(t, m), monitor.Monitor{MySQL: &monitor.DatabaseCheck{User: "probe", TLS: monitor.TLSDisable, Role: monitor.RoleObserve}})), want)
 		}
 	}
 }
@@ -135,8 +138,8 @@ func TestCockroachDBMock(t *testing.T) {
 	node.TLS = &tls.Config{Certificates: []tls.Certificate{cert}}
 	node.StartTLS()
 	defer node.Close()
-	to := newTarget(t, node.Listener.Addr().String(), policy.Monitor{HTTPS: &policy.HTTPCheck{
-		Path: "/health?ready=1", SNI: "www.example.com", TLSTrust: policy.TLSTrust{CA: &policy.SecretRef{Secret: "ca"}}}})
+	to := newTarget(t, node.Listener.Addr().String(), monitor.Monitor{HTTPS: &monitor.HTTPCheck{
+		Path: "/health?ready=1", SNI: "www.example.com", TLSTrust: monitor.TLSTrust{CA: &secrets.Ref{Secret: "ca"}}}})
 	to.Secret = func(string) (string, error) { return text, nil }
 	wantOK(t, probeOnce(t, to))
 	ready = false
@@ -165,8 +168,8 @@ func TestObjectStoreMock(t *testing.T) {
 	}{
 		{"public", 200, ""}, {"private", 200, "status 403, expected 200"}, {"private", 403, ""}, {"none", 403, "status 404, expected 403"},
 	} {
-		to := newTarget(t, store.Listener.Addr().String(), policy.Monitor{HTTPS: &policy.HTTPCheck{Host: c.bucket + ".s3.example.com", Path: "/alive", SNI: "www.example.com",
-			Status: policy.Statuses(c.status), TLSTrust: policy.TLSTrust{CA: &policy.SecretRef{Secret: "ca"}}}})
+		to := newTarget(t, store.Listener.Addr().String(), monitor.Monitor{HTTPS: &monitor.HTTPCheck{Host: c.bucket + ".s3.example.com", Path: "/alive", SNI: "www.example.com",
+			Status: monitor.HTTPStatuses(c.status), TLSTrust: monitor.TLSTrust{CA: &secrets.Ref{Secret: "ca"}}}})
 		to.Secret = func(string) (string, error) { return text, nil }
 		if s := probeOnce(t, to); c.fails != "" {
 			wantError(t, s, c.fails)
@@ -221,21 +224,21 @@ func TestYugabyteDBMock(t *testing.T) {
 		}
 		return [][]string{{"1"}}
 	})
-	for role, want := range map[string]policy.Standing{"": {}, policy.RolePrimary: {Role: policy.RolePrimary}, policy.RoleObserve: {Role: policy.RolePrimary}} {
-		wantReplication(t, probeOnce(t, newTarget(t, serveTCP(t, node), policy.Monitor{Postgres: &policy.DatabaseCheck{User: "probe", TLS: policy.TLSDisable, Role: role}})), want)
+	for role, want := range map[string]policy.ReplicationStatus{"": {}, monitor.RolePrimary: {Role: monitor.RolePrimary}, monitor.RoleObserve: {Role: monitor.RolePrimary}} {
+		wantReplication(t, probeOnce(t, newTarget(t, serveTCP(t, node), monitor.Monitor{Postgres: &monitor.DatabaseCheck{User: "probe", TLS: monitor.TLSDisable, Role: role}})), want)
 	}
 }
 
 // The first transaction after an idle period counts as lag only if it is still not replayed a moment later.
 func TestLagAfterIdlePeriodMock(t *testing.T) {
-	for later, want := range map[string]policy.Standing{"0": {Role: policy.RoleReplica, Term: 1}, "1500.1": {Role: policy.RoleReplica, Lagging: true, Term: 1}} {
+	for later, want := range map[string]policy.ReplicationStatus{"0": {Role: monitor.RoleReplica, Term: 1}, "1500.1": {Role: monitor.RoleReplica, Lagging: true, Term: 1}} {
 		m := postgresMock(func(query string) [][]string {
 			if strings.Contains(query, "pg_sleep") {
 				return [][]string{{""}, {later, "1", "streaming"}}
 			}
 			return [][]string{{"t", "off"}, {"1500", "1", "streaming"}, {"1", ""}}
 		})
-		check := policy.DatabaseCheck{User: "probe", TLS: policy.TLSDisable, Role: policy.RoleObserve, MaxLag: policy.Duration(5 * time.Second)}
-		wantReplication(t, probeOnce(t, newTarget(t, serveTCP(t, m), policy.Monitor{Postgres: &check})), want)
+		check := monitor.DatabaseCheck{User: "probe", TLS: monitor.TLSDisable, Role: monitor.RoleObserve, MaxLag: units.Duration(5 * time.Second)}
+		wantReplication(t, probeOnce(t, newTarget(t, serveTCP(t, m), monitor.Monitor{Postgres: &check})), want)
 	}
 }

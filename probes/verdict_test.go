@@ -9,6 +9,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Verdicts follow a real HTTP server as it fails and recovers.
@@ -19,8 +21,8 @@ func TestFromServerToVerdict(t *testing.T) {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
 	})
-	c := newTarget(t, at, policy.Monitor{
-		HTTP: &policy.HTTPCheck{}, Interval: policy.Duration(20 * time.Millisecond), Timeout: policy.Duration(10 * time.Second), Fall: 3, Rise: 2,
+	c := newTarget(t, at, monitor.Monitor{
+		HTTP: &monitor.HTTPCheck{}, Interval: units.Duration(20 * time.Millisecond), Timeout: units.Duration(10 * time.Second), Fall: 3, Rise: 2,
 	}).Check
 	c.Revision = 1
 
@@ -34,9 +36,9 @@ func TestFromServerToVerdict(t *testing.T) {
 	go func() { done <- p.Run(ctx) }()
 
 	s := policy.NewState()
-	rule := health.Rule{Assigned: []health.Assigned{{ID: "v1", Label: "ns1"}}, Reachable: true}
+	rule := health.Rule{Assigned: []health.Vantage{{ID: "v1", Label: "ns1"}}, Reachable: true}
 	clock := int64(time.Hour)
-	verdict := func() policy.Edge {
+	verdict := func() policy.VerdictChange {
 		t.Helper()
 		select {
 		case <-p.Changed():
@@ -44,7 +46,7 @@ func TestFromServerToVerdict(t *testing.T) {
 			t.Fatal("no opinion changed for a minute")
 		}
 		clock++
-		edges := health.Step(s, []policy.Check{c}, []health.Heard{{Vantage: "v1", Opinions: p.Report().Opinions}}, rule, clock)
+		edges := health.Step(s, []policy.Check{c}, []health.VantageReport{{Vantage: "v1", Opinions: p.Report().Opinions}}, rule, clock)
 		if len(edges) != 1 {
 			t.Fatalf("%d edges: %+v", len(edges), edges)
 		}

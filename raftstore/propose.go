@@ -34,7 +34,7 @@ func (e *unknownOutcomeError) Unwrap() error { return e.cause }
 // Propose commits a change, forwarding it to the leader if necessary, and returns its outcome once the local State
 // includes it. For a rejected change, it returns the outcome and also the rejection as the error.
 //
-// It fails with policy.Unavailable, within WriteTimeout, if there is no leader or the outcome is unknown; the change
+// It fails with apierr.Unavailable, within WriteTimeout, if there is no leader or the outcome is unknown; the change
 // may then still be committed. A change with a Request ID can be proposed again and takes effect only once, and Propose
 // itself retries it across leader changes. A change without one is not retried after an unknown outcome. Bodies over
 // 256 KiB are sent in chunks, each with its own WriteTimeout.
@@ -197,7 +197,7 @@ func (i *instance) commitDone() {
 }
 
 // classifyRaftError converts an error from Raft to NotLeader if nothing was proposed, or to an unknownOutcomeError. It
-// returns a policy.Error unchanged.
+// returns a apierr.Error unchanged.
 func classifyRaftError(err error) error {
 	switch {
 	case err == nil:

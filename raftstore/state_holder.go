@@ -184,7 +184,7 @@ func (s *Store) Watch(ctx context.Context) <-chan struct{} {
 	return ch
 }
 
-// Wait blocks until State has reached an index. It fails with policy.Unavailable if ctx is done first.
+// Wait blocks until State has reached an index. It fails with apierr.Unavailable if ctx is done first.
 func (s *Store) Wait(ctx context.Context, index uint64) error {
 	if s.State().Index >= index {
 		return nil

@@ -23,7 +23,7 @@ type Node interface {
 	// Propose appends a change to the replicated log, through the leader, and returns its outcome. It refuses a change
 	// that some member could not apply (change.CheckProposal). If the state rejects the change, the refusal is both in the
 	// outcome and the error. Any other error means that the change was not committed, or that its fate is unknown
-	// (policy.Unavailable). When Propose returns, this node's state has reached the outcome's index, unless ctx ended
+	// (apierr.Unavailable). When Propose returns, this node's state has reached the outcome's index, unless ctx ended
 	// first.
 	Propose(ctx context.Context, c change.Change) (policy.Outcome, error)
 

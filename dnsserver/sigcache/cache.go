@@ -46,7 +46,7 @@ type Subject struct {
 
 	hash    uint32 // hash of content
 	keys    *Keys
-	content []byte // the owner, then the set as policy.AppendRRset writes it
+	content []byte // the owner, then the set as dnszone.AppendRRset writes it
 	sorted  [][]byte
 }
 

@@ -18,7 +18,7 @@ func TestRealSecondariesFollowSignedZone(t *testing.T) {
 			ns, r := peertest.NewNameserver(t, program), newTestPrimary(t)
 			zone := peertest.Zone{Name: "example.com", Primary: r.addr}
 			if ns.Key = peerKey; program != peertest.Knot {
-				zone.Primary, zone.TLSName, ns.CAFile = r.tlsAddr, "ns.example.com", peertest.OwnFile(t, "", r.certificate)
+				zone.Primary, zone.TLSName, ns.CAFile = r.tlsAddr, "ns.example.com", peertest.PrivateFile(t, "", r.certificate)
 			}
 			r.load(300, "sub NS ns.sub\nns.sub A 127.0.0.1\n*.wild TXT any")
 			r.signWith(policy.DenialNSEC3)

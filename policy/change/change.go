@@ -13,11 +13,11 @@ type Change struct {
 	Actor   string  // a token's ID, or a node's label for the leader's duties
 	From    string  // the caller's address, for the audit log
 	Clock   int64   // set by the leader, in nanoseconds
-	IfMatch *uint64 // the revision the change is based on; a mismatch is policy.Stale
+	IfMatch *uint64 // the revision the change is based on; a mismatch is apierr.Stale
 	Reason  string  // for the audit log
 	// Override names the safety rules that the change may break. The actor must still be an admin when the change is
 	// applied.
-	Override []string      // from policy.FeatureDrill
+	Override []string      // from feature.Drill
 	Scopes   policy.Scopes // what the actor may change, checked on apply; empty means everything
 	Syntax   Syntax        // set by the proposing node
 	Body     Body
@@ -73,19 +73,19 @@ var kinds = []kind{
 	{"certificate.finish", 1, func() Body { return new(FinishCertificate) }},
 	{"stage.chunk", 1, func() Body { return new(StageChunk) }},
 	{"stage.commit", 1, func() Body { return new(CommitStaged) }},
-	{"cookies.roll", 1, func() Body { return new(RollCookies) }},             // from policy.FeatureCookies
-	{"latency.put", 1, func() Body { return new(PutLatency) }},               // from policy.FeatureSteering
+	{"cookies.roll", 1, func() Body { return new(RollCookies) }},             // from feature.Cookies
+	{"latency.put", 1, func() Body { return new(PutLatency) }},               // from feature.Steering
 	{"load.put", 1, func() Body { return new(PutLoad) }},                     // likewise
 	{"measured.expire", 1, func() Body { return new(ExpireMeasured) }},       // likewise
-	{"verdict.resume", 1, func() Body { return new(ResumeEndpoint) }},        // from policy.FeatureHealth
+	{"verdict.resume", 1, func() Body { return new(ResumeEndpoint) }},        // from feature.Health
 	{"signal.put", 1, func() Body { return new(PutSignal) }},                 // likewise
 	{"signal.delete", 1, func() Body { return new(DeleteSignal) }},           // likewise
-	{"token.put", 1, func() Body { return new(PutToken) }},                   // from policy.FeatureAccess
+	{"token.put", 1, func() Body { return new(PutToken) }},                   // from feature.Access
 	{"token.delete", 1, func() Body { return new(DeleteToken) }},             // likewise
-	{"revision.rollback", 1, func() Body { return new(Rollback) }},           // from policy.FeatureReview
-	{"object.put", 1, func() Body { return new(PutObject) }},                 // from policy.FeatureReview
+	{"revision.rollback", 1, func() Body { return new(Rollback) }},           // from feature.Review
+	{"object.put", 1, func() Body { return new(PutObject) }},                 // from feature.Review
 	{"object.delete", 1, func() Body { return new(DeleteObject) }},           // likewise
-	{"user.put", 1, func() Body { return new(PutUser) }},                     // from policy.FeatureReview
+	{"user.put", 1, func() Body { return new(PutUser) }},                     // from feature.Review
 	{"user.update", 1, func() Body { return new(UpdateUser) }},               // likewise
 	{"user.delete", 1, func() Body { return new(DeleteUser) }},               // likewise
 	{"session.put", 1, func() Body { return new(PutSession) }},               // likewise
@@ -93,25 +93,25 @@ var kinds = []kind{
 	{"session.delete", 1, func() Body { return new(DeleteSession) }},         // likewise
 	{"oidc.put", 1, func() Body { return new(PutOIDC) }},                     // likewise
 	{"notified.put", 1, func() Body { return new(PutNotified) }},             // likewise
-	{"draft.put", 1, func() Body { return new(PutDraft) }},                   // from policy.FeatureReview
+	{"draft.put", 1, func() Body { return new(PutDraft) }},                   // from feature.Review
 	{"draft.review", 1, func() Body { return new(ReviewDraft) }},             // likewise
 	{"draft.publish", 1, func() Body { return new(PublishDraft) }},           // likewise
 	{"draft.close", 1, func() Body { return new(CloseDraft) }},               // likewise
 	{"canary.start", 1, func() Body { return new(StartCanary) }},             // likewise
 	{"canary.end", 1, func() Body { return new(EndCanary) }},                 // likewise
-	{"switch.put", 1, func() Body { return new(PutSwitch) }},                 // from policy.FeatureDrill
+	{"switch.put", 1, func() Body { return new(PutSwitch) }},                 // from feature.Drill
 	{"switch.delete", 1, func() Body { return new(DeleteSwitch) }},           // likewise
-	{"drill.start", 1, func() Body { return new(StartDrill) }},               // from policy.FeatureDrill
+	{"drill.start", 1, func() Body { return new(StartDrill) }},               // from feature.Drill
 	{"drill.step", 1, func() Body { return new(StepDrill) }},                 // likewise
 	{"drill.result", 1, func() Body { return new(SettleDrill) }},             // likewise
 	{"drill.approve", 1, func() Body { return new(ApproveDrill) }},           // likewise
 	{"drill.abort", 1, func() Body { return new(AbortDrill) }},               // likewise
 	{"drill.schedule", 1, func() Body { return new(NoteSchedules) }},         // likewise
 	{"report.put", 1, func() Body { return new(PutReport) }},                 // likewise
-	{"state.restore", 1, func() Body { return new(Restore) }},                // from policy.FeatureRestore
+	{"state.restore", 1, func() Body { return new(Restore) }},                // from feature.Restore
 	{"incidents.put", 1, func() Body { return new(PutIncidents) }},           // likewise
-	{"serials.raise", 1, func() Body { return new(RaiseSerials) }},           // from policy.FeatureZones
-	{"resolutions.record", 1, func() Body { return new(RecordResolutions) }}, // from policy.FeatureRoles
+	{"serials.raise", 1, func() Body { return new(RaiseSerials) }},           // from feature.Zones
+	{"resolutions.record", 1, func() Body { return new(RecordResolutions) }}, // from feature.Roles
 	{"primaries.step", 1, func() Body { return new(StepPrimaries) }},         // likewise
 	{"switchover.failed", 1, func() Body { return new(FailSwitchover) }},     // likewise
 	{"cluster.recover", 1, func() Body { return new(RecoverCluster) }},       // never in a log

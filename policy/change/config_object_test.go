@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
-// reviewLevelCluster returns a cluster at policy.FeatureReview, which accepts changes to single objects.
+// reviewLevelCluster returns a cluster at feature.Review, which accepts changes to single objects.
 func reviewLevelCluster(t testingT) *testCluster {
 	return startCluster(t).withLevel(feature.Review)
 }

@@ -28,10 +28,10 @@ type PutControl struct {
 	Target    string           `json:"target"`
 	Action    policy.Action    `json:"action"`
 	ExpiresIn units.Duration   `json:"expiresIn,omitempty"` // counted from its start; 0 means until lifted
-	StartsIn  units.Duration   `json:"startsIn,omitempty"`  // 0 means now; from policy.FeatureHealth
-	Share     *int             `json:"share,omitempty"`     // percent, for the share action; this and Ramp need policy.FeatureDrill
+	StartsIn  units.Duration   `json:"startsIn,omitempty"`  // 0 means now; from feature.Health
+	Share     *int             `json:"share,omitempty"`     // percent, for the share action; this and Ramp need feature.Drill
 	Ramp      *policy.RampPlan `json:"ramp,omitempty"`
-	GiveWay   bool             `json:"giveWay,omitempty"` // drains only; from policy.FeatureFailover
+	GiveWay   bool             `json:"giveWay,omitempty"` // drains only; from feature.Failover
 }
 
 // requiredLevel returns the feature level that the control needs.
@@ -289,7 +289,7 @@ func (tx *txn) warnOverlappingControls(c policy.Control) {
 // DeleteControl lifts a control, at once or gradually.
 type DeleteControl struct {
 	ID   string         `json:"id"`
-	Over units.Duration `json:"over,omitempty"` // from policy.FeatureDrill; 0 means at once
+	Over units.Duration `json:"over,omitempty"` // from feature.Drill; 0 means at once
 }
 
 func (b DeleteControl) apply(tx *txn) error {

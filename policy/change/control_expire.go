@@ -113,7 +113,7 @@ func (tx *txn) advanceRamp(c policy.Control) {
 	}
 }
 
-// markMoved records the log index at which a control last advanced. Below policy.FeatureDrill it does not, because
+// markMoved records the log index at which a control last advanced. Below feature.Drill it does not, because
 // older nodes would not.
 func (tx *txn) markMoved(c *policy.Control) {
 	if tx.Feature >= feature.Drill {

@@ -132,7 +132,7 @@ func TestControlsRefused(t *testing.T) {
 	cl.reject(apierr.NotFound, "there are service/www.example.com", PutControl{Target: "service/mars.example.com", Action: policy.ForceDown})
 }
 
-// The newer control features need policy.FeatureDrill, and plain drains do not.
+// The newer control features need feature.Drill, and plain drains do not.
 func TestControlLevels(t *testing.T) {
 	for level, list := range map[int][]Body{
 		0: {PutControl{Target: "region/us", Action: policy.Drain}, DeleteControl{ID: "c1"}},

@@ -23,7 +23,7 @@ type RollKeys struct {
 	Zone    dnszone.Name         `json:"zone"`
 	Request rollover.Request     `json:"request,omitzero"`
 	Keys    []policy.ZoneKey     `json:"keys"`
-	Damage  rollover.DamagedKeys `json:"damage,omitempty"` // in an emergency; from policy.FeatureGuards
+	Damage  rollover.DamagedKeys `json:"damage,omitempty"` // in an emergency; from feature.Guards
 }
 
 // NoteKeyExport records an export of a zone's private keys in the audit log, and changes nothing else.

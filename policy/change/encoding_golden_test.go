@@ -252,7 +252,7 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-// fullState returns a state with a row in every table older than policy.FeatureZones.
+// fullState returns a state with a row in every table older than feature.Zones.
 func fullState(t testingT) *policy.State {
 	cl := startCluster(t)
 	for _, c := range sampleChanges(t) {
@@ -314,7 +314,7 @@ func fullState(t testingT) *policy.State {
 	return cl.s
 }
 
-// zonesState returns a state with a row in every table of policy.FeatureZones.
+// zonesState returns a state with a row in every table of feature.Zones.
 func zonesState(t *testing.T) *policy.State {
 	cl := clusterWithKeys(t)
 	cl.accept(PutObject{Config: policy.Config{ZoneTransfers: []policy.ZoneTransfer{{Name: "all", Zones: []dnszone.Name{name("*")}, Secondaries: []string{"192.0.2.53"}, FollowHealth: true}}}})

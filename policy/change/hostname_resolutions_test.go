@@ -15,7 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
-// External hostnames can be flattened from policy.FeatureRoles. A zone that comes to hold one cannot take its addresses
+// External hostnames can be flattened from feature.Roles. A zone that comes to hold one cannot take its addresses
 // away.
 func TestFlattenExternalHostnames(t *testing.T) {
 	cl := startCluster(t)

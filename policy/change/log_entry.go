@@ -115,7 +115,7 @@ func marshalBody(b Body) ([]byte, error) {
 	return json.Marshal(b)
 }
 
-// Decode decodes the output of Encode. An unknown format, kind or version is a policy.Unsupported error. So are corrupt
+// Decode decodes the output of Encode. An unknown format, kind or version is a apierr.Unsupported error. So are corrupt
 // bytes, since a node must stop applying its log in either case.
 func Decode(b []byte) (Change, error) { return decodeKinds(b, nil) }
 

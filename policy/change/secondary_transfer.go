@@ -25,7 +25,7 @@ type Fetch struct {
 	Asked   uint64                    `json:"asked"`             // Fetched.Asked when the refresh began
 	Done    bool                      `json:"done,omitempty"`    // the refresh has ended
 	Problem string                    `json:"problem,omitempty"` // why the refresh failed
-	Blocked bool                      `json:"blocked,omitempty"` // it ended because of StillBlocked; from policy.FeatureGuards
+	Blocked bool                      `json:"blocked,omitempty"` // it ended because of StillBlocked; from feature.Guards
 	Version *policy.CompletedTransfer `json:"version,omitempty"` // set if the zone was transferred
 
 	// Records come in one or more steps. They are served once the last one arrives.

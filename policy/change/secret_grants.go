@@ -147,7 +147,7 @@ func (tx *txn) checkSecretUse(u impact.Use) error {
 }
 
 // grantUsedSecrets gives each scoped editor the secrets that its pools use, and reports whether anybody got one. It
-// upgrades a state from before policy.FeatureGrants, when no scope was needed for that.
+// upgrades a state from before feature.Grants, when no scope was needed for that.
 func grantUsedSecrets(s *policy.State) (changed bool) {
 	secrets := map[string][]string{} // by pool
 	for _, u := range impact.Uses(s) {
@@ -197,7 +197,7 @@ func grantUsedSecrets(s *policy.State) (changed bool) {
 	return changed
 }
 
-// needsGrants describes the part of a body that needs policy.FeatureGrants, or returns "". Older nodes can propose most
+// needsGrants describes the part of a body that needs feature.Grants, or returns "". Older nodes can propose most
 // of these too, and Apply must reject them as those nodes do, so this is not part of requiredLevel.
 func needsGrants(b Body) string {
 	var scopes policy.Scopes

@@ -24,7 +24,7 @@ import (
 // twice. The last frame holds the state hash, which ReadState checks.
 const stateMagic = "MERIDIAN STATE 1\n"
 
-// checksumTag is the tag of the frame before the last, from policy.FeatureCodes. It holds a CRC-32 of the earlier
+// checksumTag is the tag of the frame before the last, from feature.Codes. It holds a CRC-32 of the earlier
 // frames, because the state's hash leaves out explanations.
 const checksumTag = '#'
 

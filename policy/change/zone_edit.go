@@ -16,7 +16,7 @@ import (
 //
 // A pointer in a rejection identifies the item: "/prerequisites/0", "/updates/2". Failed prerequisites and broken zone
 // rules have the kind Conflict, and malformed edits Invalid. The stored serial changes only when an update replaces the
-// SOA. A zone with a managed serial (policy.Edition) is served with that serial instead.
+// SOA. A zone with a managed serial (policy.ZoneVersion) is served with that serial instead.
 //
 // Its cost grows with the edit and with the number of services and endpoints, but not with the zone.
 type EditZone struct {

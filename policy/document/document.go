@@ -40,7 +40,7 @@ const (
 // The keys under a branch's "to" are moved beside the branch's other keys, as policy.Branch describes. Empty lists stay
 // as written. Services may share their branches.
 //
-// The error is a *policy.Error of kind Invalid with a Problem for each error in the text.
+// The error is a *apierr.Error of kind Invalid with a Problem for each error in the text.
 func Decode(data []byte, file string) (*policy.Config, error) { return DecodeWithin(data, file, nil) }
 
 // DecodeWithin is like Decode, but first passes charge, if set, an estimate of the memory that each part will take. An

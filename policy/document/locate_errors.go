@@ -15,7 +15,7 @@ import (
 // policy.Config.Validate, by looking the pointers up in the configuration's text. A pointer to something absent, such
 // as a missing name, gives the position of the value that should contain it. Problems that have a line keep it.
 //
-// The result is a copy of the *policy.Error in err. Any other error, and nil, is returned as is. The pointers must
+// The result is a copy of the *apierr.Error in err. Any other error, and nil, is returned as is. The pointers must
 // refer to this very text, and those of a merged configuration do not.
 func Locate(data []byte, file string, err error) error {
 	var e *apierr.Error

@@ -64,7 +64,7 @@ func checkText(data []byte) *apierr.Problem {
 }
 
 // Tree parses YAML or JSON into a tree without interpreting it. The tree is nil if the text is empty. The error is a
-// *policy.Error of kind Invalid with the line.
+// *apierr.Error of kind Invalid with the line.
 func Tree(data []byte, file string) (*yaml.Node, error) {
 	root, p := parseText(data)
 	if p == nil {

@@ -23,7 +23,7 @@ type ASNs struct {
 // records have a number, or a string like "AS64500", under autonomous_system_number, as_number or asn. name is the file
 // name, used in messages and in the Source. LoadASN does not retain data.
 //
-// The error, of kind [policy.Invalid], names the file, the problem and the remedy.
+// The error, of kind [apierr.Invalid], names the file, the problem and the remedy.
 func LoadASN(name string, data []byte) (*ASNs, error) {
 	reader, err := openMMDB(data)
 	if err != nil {

@@ -20,7 +20,7 @@ import (
 // or else the population-weighted centroid of its country. name is the file name, used in messages and in the Source.
 // Load does not retain mmdb.
 //
-// The error, of kind [policy.Invalid], names the file, the problem and the remedy.
+// The error, of kind [apierr.Invalid], names the file, the problem and the remedy.
 func Load(mmdb []byte, name string) (*Table, error) {
 	reader, err := openMMDB(mmdb)
 	if err != nil {

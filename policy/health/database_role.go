@@ -68,7 +68,7 @@ func mergeRoleBallots(role string, ballots []policy.Ballot) policy.ReplicationSt
 	return merged
 }
 
-// legacyRole returns s as it is stored below policy.FeatureFailover, where a router counts as a primary.
+// legacyRole returns s as it is stored below feature.Failover, where a router counts as a primary.
 func legacyRole(s *policy.ReplicationStatus) *policy.ReplicationStatus {
 	if s == nil || !s.Hidden && !s.Router {
 		return s

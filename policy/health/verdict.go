@@ -44,10 +44,10 @@ type Rule struct {
 	// before they count as stale, because they could not be renewed without a leader.
 	Began int64
 
-	// Roles enables verdicts on the roles of database servers. It requires policy.FeatureRoles.
+	// Roles enables verdicts on the roles of database servers. It requires feature.Roles.
 	Roles bool
 
-	legacyRoles bool // the cluster is below policy.FeatureFailover
+	legacyRoles bool // the cluster is below feature.Failover
 	reduced     bool // some agents are left out of the count; set by ballotBox
 }
 

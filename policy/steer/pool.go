@@ -49,7 +49,7 @@ type Remarks struct {
 	GivesWay bool   // it serves despite its drains when nothing else works
 	Forced   string // the control that forces Status, or ""
 	Shared   string // the control that sets Share, or ""
-	Role     string // the role that a majority observes: policy.RolePrimary, RoleReplica or ""
+	Role     string // the role that a majority observes: monitor.RolePrimary, RoleReplica or ""
 }
 
 var (

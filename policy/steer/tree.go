@@ -23,7 +23,7 @@ type Node struct {
 	Path     string // position in the tree: "nearest[1].failover[0]"
 	Name     string // unique among its siblings and independent of position: "pool/web"
 	Pool     *Pool
-	Role     string // policy.RolePrimary or RoleReplica to serve only that role; "" for all members
+	Role     string // monitor.RolePrimary or RoleReplica to serve only that role; "" for all members
 	Children []*Node
 	Regions  []string // regions of its pools' members, sorted
 	Min      int      // number of available children required
@@ -55,7 +55,7 @@ type Tree struct {
 	leaves  []*Node                            // one node for each distinct pool and role
 	Serves  [policy.AnswerKinds]bool           // whether any endpoint has each kind of answer
 	Kept    map[policy.AnswerKind][]RuleStatus // status of the safety rules for automation, set by [Tree.ApplySafetyRules]
-	// PerFamily selects the results that are stored below policy.FeatureFailover: each family chooses between aliases
+	// PerFamily selects the results that are stored below feature.Failover: each family chooses between aliases
 	// and addresses by itself, and keeping the families together may skip a working last resort.
 	PerFamily bool
 

@@ -86,7 +86,7 @@ func unescape(text string) (byte, int, error) {
 	return byte(v), 4, nil
 }
 
-// ownerName converts a name in wire form to a policy.Name, which is in lower case.
+// ownerName converts a name in wire form to a dnszone.Name, which is in lower case.
 func ownerName(wire []byte) dnszone.Name { return dnszone.Name(lowered(wire)) }
 
 // lowered returns a copy of a wire name in lower case. Length bytes are below 'A', so they are unaffected.

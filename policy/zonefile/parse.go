@@ -18,10 +18,10 @@ import (
 // the name used in problems. Zero limits mean the defaults.
 //
 // The returned problems are warnings about data that can be served but looks wrong. Any error rejects the whole file.
-// Parse then returns a *policy.Error of kind Invalid with up to 100 Problems, sorted by line, that have File, Line and,
+// Parse then returns a *apierr.Error of kind Invalid with up to 100 Problems, sorted by line, that have File, Line and,
 // where known, Column.
 //
-// The text may have any encoding that [policy.ReadText] accepts. Relative names before any $ORIGIN are completed with
+// The text may have any encoding that [textfile.NewReader] accepts. Relative names before any $ORIGIN are completed with
 // apex, or with the absolute owner of the SOA record. A record without a TTL takes that of $TTL, else the last explicit
 // one, else the SOA's minimum (as in RFC 1035 and BIND). $INCLUDE is rejected.
 func Parse(r io.Reader, apex dnszone.Name, file string, limits Limits) (*dnszone.Zone, []apierr.Problem, error) {

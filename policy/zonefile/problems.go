@@ -12,7 +12,7 @@ func (d *diagnostic) problem(file string) apierr.Problem {
 	return apierr.Problem{File: file, Line: d.line, Column: d.col, Message: d.msg}
 }
 
-// invalid returns the diagnostic as a *policy.Error of kind Invalid. what names the unreadable input.
+// invalid returns the diagnostic as a *apierr.Error of kind Invalid. what names the unreadable input.
 func (d *diagnostic) invalid(what, file string) error {
 	return &apierr.Error{Kind: apierr.Invalid, Message: what + " cannot be read", Problems: []apierr.Problem{d.problem(file)}}
 }
@@ -44,7 +44,7 @@ func (l *problemList) sorted(file, what string) []apierr.Problem {
 	return l.list
 }
 
-// asInvalid converts err to a *policy.Error of kind Invalid, unless it is nil or already a *policy.Error.
+// asInvalid converts err to a *apierr.Error of kind Invalid, unless it is nil or already a *apierr.Error.
 func asInvalid(err error) error {
 	var e *apierr.Error
 	if err == nil || errors.As(err, &e) {

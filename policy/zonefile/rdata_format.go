@@ -16,7 +16,7 @@ import (
 
 // FormatRData returns the presentation form of uncompressed wire RDATA, with absolute names. [ParseRData] converts the
 // result back to the same bytes. Where a type's own form cannot guarantee that, the result uses the \# form of RFC
-// 3597. Malformed data of a known type gives a *policy.Error of kind Invalid.
+// 3597. Malformed data of a known type gives a *apierr.Error of kind Invalid.
 func FormatRData(typ uint16, rdata []byte) (string, error) {
 	rr, err := unpack(typ, rdata)
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 
 // ParseRData converts one record's data from presentation form to uncompressed wire form. Relative names are completed
 // with origin, and are errors if origin is "". Names keep their case. The \# form of RFC 3597 works for every type.
-// Errors are *policy.Error of kind Invalid.
+// Errors are *apierr.Error of kind Invalid.
 func ParseRData(typ uint16, text string, origin dnszone.Name) ([]byte, error) {
 	l := newTextLexer(text)
 	e, f := l.next()

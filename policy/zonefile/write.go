@@ -18,7 +18,7 @@ const (
 
 // Write exports a zone as a master file that [Parse] reads back with identical names, TTLs and bytes. Equal zones give
 // equal files: $ORIGIN, $TTL (the most frequent TTL, or the smallest on a tie), the SOA, and then the names in
-// canonical order (RFC 4034 section 6.1). Invalid RDATA gives a *policy.Error of kind Invalid. Other errors come from
+// canonical order (RFC 4034 section 6.1). Invalid RDATA gives a *apierr.Error of kind Invalid. Other errors come from
 // w.
 func Write(w io.Writer, z *dnszone.Zone) error {
 	x := exporter{w: bufio.NewWriter(w), apex: z.Name}

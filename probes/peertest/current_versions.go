@@ -12,8 +12,8 @@ const CurrentEnv = "MERIDIAN_CURRENT"
 
 func currentDirs() []string { return filepath.SplitList(os.Getenv(CurrentEnv)) }
 
-// Current is like Program, but looks only in CurrentEnv. If that is set, the program must be there.
-func Current(t testing.TB, name string) string {
+// CurrentProgram is like Program, but looks only in CurrentEnv. If that is set, the program must be there.
+func CurrentProgram(t testing.TB, name string) string {
 	t.Helper()
 	if len(currentDirs()) == 0 {
 		t.Skipf("set %s to the directory of %s", CurrentEnv, name)

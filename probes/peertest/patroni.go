@@ -193,8 +193,8 @@ func (p *Patroni) AwaitPrimary(t testing.TB, want *Member) *Member {
 	return got
 }
 
-// AwaitOther waits until a member other than old is the writable leader, and returns it.
-func (p *Patroni) AwaitOther(t testing.TB, old *Member) *Member {
+// AwaitNewPrimary waits until a member other than old is the writable leader, and returns it.
+func (p *Patroni) AwaitNewPrimary(t testing.TB, old *Member) *Member {
 	t.Helper()
 	var now *Member
 	Await(t, "waiting for another primary than "+old.Name, func() error {

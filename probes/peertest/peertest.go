@@ -52,8 +52,8 @@ func Dir(t testing.TB, owner string) string {
 	return dir
 }
 
-// OwnFile writes text to a temporary file that only the system user owner can read, and returns its path.
-func OwnFile(t testing.TB, owner, text string) string {
+// PrivateFile writes text to a temporary file that only the system user owner can read, and returns its path.
+func PrivateFile(t testing.TB, owner, text string) string {
 	t.Helper()
 	file := filepath.Join(Dir(t, owner), "file")
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {

@@ -33,7 +33,7 @@ func PostgresAt(t testing.TB, host string, port int, more ...string) *PG {
 	t.Helper()
 	bin := filepath.Dir(Program(t, "initdb", "/usr/lib/postgresql/*/bin"))
 	p := &PG{Host: host, Port: port, dir: filepath.Join(Dir(t, "postgres"), "data"), bin: bin, more: more}
-	password := OwnFile(t, "postgres", Password)
+	password := PrivateFile(t, "postgres", Password)
 	Run(t, p.command(t, "initdb", "-D", p.dir, "-U", "postgres", "--auth=scram-sha-256", "--pwfile="+password, "--no-sync", "--locale=C", "-E", "UTF8"))
 	p.start(t)
 	return p

@@ -10,8 +10,8 @@ import (
 // function that kills the pooler.
 func PgBouncer(t testing.TB, host string, port int, to string, toPort int, certificate, key string) (kill func()) {
 	t.Helper()
-	users := OwnFile(t, "postgres", fmt.Sprintf("\"postgres\" %[1]q\n\"meridian\" %[1]q\n", Password))
-	config := OwnFile(t, "postgres", fmt.Sprintf("[databases]\n* = host=%s port=%d\n[pgbouncer]\nlisten_addr=%s\nlisten_port=%d\nunix_socket_dir=\nauth_type=scram-sha-256\nauth_file=%s\n"+
+	users := PrivateFile(t, "postgres", fmt.Sprintf("\"postgres\" %[1]q\n\"meridian\" %[1]q\n", Password))
+	config := PrivateFile(t, "postgres", fmt.Sprintf("[databases]\n* = host=%s port=%d\n[pgbouncer]\nlisten_addr=%s\nlisten_port=%d\nunix_socket_dir=\nauth_type=scram-sha-256\nauth_file=%s\n"+
 		"pool_mode=transaction\nserver_login_retry=1\nclient_tls_sslmode=allow\nclient_tls_cert_file=%s\nclient_tls_key_file=%s\n", to, toPort, host, port, users, certificate, key))
 	return Start(t, Command(t, "postgres", Dir(t, "postgres"), Program(t, "pgbouncer"), config), syscall.SIGKILL)
 }
@@ -25,7 +25,7 @@ func (p *Patroni) HAProxy(t testing.TB) (port int) {
 	for _, m := range p.Members {
 		config += fmt.Sprintf("  server %s %s:%d check port %d\n", m.Name, m.Host, p.Port, p.API)
 	}
-	Start(t, Command(t, "", Dir(t, ""), Program(t, "haproxy"), "-db", "-f", OwnFile(t, "", config)), syscall.SIGKILL)
+	Start(t, Command(t, "", Dir(t, ""), Program(t, "haproxy"), "-db", "-f", PrivateFile(t, "", config)), syscall.SIGKILL)
 	AwaitPort(t, port)
 	return port
 }

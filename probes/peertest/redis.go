@@ -119,11 +119,11 @@ func (s *Sentinels) Switchover(t testing.TB) *Redis {
 	if _, err := redisCLI(t, s.Addresses[0], "SENTINEL", "FAILOVER", s.name); err != nil {
 		t.Fatal(err)
 	}
-	return s.AwaitOther(t, old)
+	return s.AwaitNewPrimary(t, old)
 }
 
-// AwaitOther waits until the Sentinels name a primary other than old, and returns it.
-func (s *Sentinels) AwaitOther(t testing.TB, old *Redis) *Redis {
+// AwaitNewPrimary waits until the Sentinels name a primary other than old, and returns it.
+func (s *Sentinels) AwaitNewPrimary(t testing.TB, old *Redis) *Redis {
 	t.Helper()
 	var now *Redis
 	Await(t, "waiting for another primary", func() error {

@@ -85,7 +85,7 @@ func joinProof(key []byte, side string, exporter []byte, nonces ...[]byte) []byt
 }
 
 // Join asks the node at addr to admit this one to its cluster. token is a join token or the cluster's MERIDIAN_TOKEN.
-// The error is of kind policy.Unavailable if the node is unreachable, and policy.Invalid if the two sides do not have
+// The error is of kind apierr.Unavailable if the node is unreachable, and apierr.Invalid if the two sides do not have
 // the same token. Otherwise it is the error that the node returned.
 func Join(ctx context.Context, addr, token string, request JoinRequest) (JoinReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
@@ -247,7 +247,7 @@ func writeJoinReply(conn net.Conn, reply JoinReply, err error) {
 const callRejoin = "rejoin"
 
 // Rejoin asks the node at addr to readmit this member under the ID in the request. This node's certificate proves its
-// former identity. The error is of kind policy.NotFound if the other node does not support the call. It is safe to
+// former identity. The error is of kind apierr.NotFound if the other node does not support the call. It is safe to
 // repeat with the same ID.
 func (p *Port) Rejoin(ctx context.Context, addr string, request JoinRequest) (reply JoinReply, err error) {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)

@@ -28,7 +28,7 @@ func leftBehindError(id string) *apierr.Error {
 // IsLeftBehind reports whether a call was rejected because the cluster was recovered without the member with this ID.
 func IsLeftBehind(err error, id string) bool { return isRejection(err, message.LeftBehind, id) }
 
-// isRejection reports whether err is a policy.Error with the given code that names id.
+// isRejection reports whether err is a apierr.Error with the given code that names id.
 func isRejection(err error, code, id string) bool {
 	var refusal *apierr.Error
 	return errors.As(err, &refusal) && refusal.GetCode() == code && strings.Contains(refusal.Message, id)

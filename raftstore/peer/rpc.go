@@ -98,7 +98,7 @@ func (p *Port) HandleForAgents(name string, fn Handler) {
 }
 
 // Call makes an RPC to the node at addr and returns the response. If that node rejects the call, the error is its
-// policy.Error. If there is no response, the error is of kind policy.Unavailable, and [IsUnsent] reports whether the
+// apierr.Error. If there is no response, the error is of kind apierr.Unavailable, and [IsUnsent] reports whether the
 // request was never sent. Call returns when ctx is done, and takes at most 3 s to connect.
 func (p *Port) Call(ctx context.Context, addr, name string, body []byte) ([]byte, error) {
 	if len(body) > MaxBody {
@@ -133,7 +133,7 @@ func (p *Port) Call(ctx context.Context, addr, name string, body []byte) ([]byte
 	return nil, &CallError{Addr: addr, Name: name, Err: fmt.Errorf("status %s", res.Status)}
 }
 
-// CallError is the error of a call that got no response. Its kind is policy.Unavailable.
+// CallError is the error of a call that got no response. Its kind is apierr.Unavailable.
 type CallError struct {
 	Addr, Name string
 	Err        error
@@ -211,7 +211,7 @@ func (c *calls) callHandler(ctx context.Context, fn Handler, from, name string, 
 	return fn(ctx, from, body)
 }
 
-// writeError sends err to the caller as a policy.Error in JSON.
+// writeError sends err to the caller as a apierr.Error in JSON.
 func writeError(w http.ResponseWriter, err error) {
 	var refusal *apierr.Error
 	if !errors.As(err, &refusal) {

@@ -25,7 +25,7 @@ func readFile(c *cobra.Command, file string) ([]byte, error) {
 	return os.ReadFile(file)
 }
 
-// readText is like readFile, but normalizes the encoding and line endings of the text. See [policy.PlainText].
+// readText is like readFile, but normalizes the encoding and line endings of the text. See [textfile.Normalize].
 func readText(c *cobra.Command, file string) ([]byte, error) {
 	data, err := readFile(c, file)
 	return textfile.Normalize(data), err

@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/acme"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/reload"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // openACME gives the listeners that use ACME a certificate: the one in the journal, or else a temporary one.
@@ -41,10 +41,10 @@ func (n *Node) openACME() (err error) {
 		n.dnsCert = cert
 		n.registry.MustRegister(reload.ExpiryGauge("dns", n.acme.Expires))
 	}
-	if n.journal.Initial != nil && n.acme.Take(n.journal.Initial) == nil && cert.Current() != nil {
+	if n.journal.Initial != nil && n.acme.LoadCertificate(n.journal.Initial) == nil && cert.Current() != nil {
 		return nil
 	}
-	temporary, err := n.acme.Temporary()
+	temporary, err := n.acme.TemporaryCertificate()
 	if err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func (n *Node) acmeWarnings() []string {
 }
 
 // serversBehind lists the reachable nodes and the secondaries that do not yet serve a zone as this node has it.
-func (n *Node) serversBehind(ctx context.Context, zone policy.Name) (servers []string) {
+func (n *Node) serversBehind(ctx context.Context, zone dnszone.Name) (servers []string) {
 	s := n.State()
 	for _, p := range n.Settle(ctx, s.Index) {
 		if p.Reachable && p.PublishedAt.IsZero() {

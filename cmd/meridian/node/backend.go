@@ -11,7 +11,10 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/querystats"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
@@ -27,15 +30,15 @@ func (n *Node) Changed() <-chan struct{} { return n.publisher.StateChanged() }
 
 // Propose commits a change through Raft. Any node accepts changes, and forwards them to the leader.
 func (n *Node) Propose(ctx context.Context, c change.Change) (policy.Outcome, error) {
-	if err := change.Proposable(n.State(), c.Body); err != nil {
+	if err := change.CheckProposal(n.State(), c.Body); err != nil {
 		return policy.Outcome{}, err
 	}
 	store := n.members.AwaitStore(ctx)
 	if store == nil {
-		return policy.Outcome{}, policy.Errorf(policy.Unavailable, "this node cannot take writes: %s", n.members.Problem())
+		return policy.Outcome{}, apierr.Errorf(apierr.Unavailable, "this node cannot take writes: %s", n.members.Problem())
 	}
 	if n.publisher.IsHeld() {
-		return policy.Outcome{}, policy.Errorf(policy.Unavailable, "this node cannot accept writes until it has caught up; try again, or use another node")
+		return policy.Outcome{}, apierr.Errorf(apierr.Unavailable, "this node cannot accept writes until it has caught up; try again, or use another node")
 	}
 	if err := n.hostnames.ResolveNewNames(ctx, c, store.Propose); err != nil {
 		return policy.Outcome{}, err
@@ -74,7 +77,7 @@ func (n *Node) Beacon(client netip.Addr, rtts []policy.RTT) { n.beacons.Record(c
 func (n *Node) Snapshot() (*snapshot.Snapshot, error) {
 	s := n.publisher.Snapshot()
 	if s == nil {
-		return nil, policy.Errorf(policy.Unavailable, "this node has no state yet; it is still starting")
+		return nil, apierr.Errorf(apierr.Unavailable, "this node has no state yet; it is still starting")
 	}
 	return s, nil
 }
@@ -109,9 +112,9 @@ func (n *Node) Ready() error {
 	case err != nil:
 		return fmt.Errorf("the newest state cannot be compiled: %w", err)
 	case at.Index > 0:
-		return n.dns.CanSign()
+		return n.dns.CheckSigning()
 	case store != nil && store.Held():
-		return fmt.Errorf("this node is catching up with the others, and is at change %d", store.Reached().Index)
+		return fmt.Errorf("this node is catching up with the others, and is at change %d", store.ReplicatedPosition().Index)
 	}
 	return fmt.Errorf("no state is published yet: %s", n.members.Problem())
 }
@@ -168,17 +171,17 @@ func (n *Node) Probe(ctx context.Context, id, vantage, monitor string) (policy.P
 }
 
 // Stats returns the query rates of every node, waiting at most a second, and counts of endpoints and services.
-func (n *Node) Stats(ctx context.Context) policy.Stats {
+func (n *Node) Stats(ctx context.Context) querystats.Summary {
 	return n.traffic.Stats(ctx)
 }
 
 // Sample turns query sampling on or off on every node, waiting at most a second, and returns the resulting status.
-func (n *Node) Sample(ctx context.Context, r policy.SampleRequest) policy.QuerySample {
+func (n *Node) Sample(ctx context.Context, r querystats.SampleRequest) querystats.QuerySample {
 	return n.traffic.Sample(ctx, r)
 }
 
 // Queries returns the latest sampled queries of all nodes, newest first. It waits at most a second.
-func (n *Node) Queries(ctx context.Context, limit int) policy.QuerySample {
+func (n *Node) Queries(ctx context.Context, limit int) querystats.QuerySample {
 	return n.traffic.Queries(ctx, limit)
 }
 
@@ -188,12 +191,12 @@ func (n *Node) Preflight(ctx context.Context, plan *policy.DrillPlan) []policy.D
 }
 
 // Delegation checks how a zone's parent delegates it, and whether the delegated servers serve it.
-func (n *Node) Delegation(ctx context.Context, zone policy.Name, resolver netip.Addr) (policy.Delegation, error) {
+func (n *Node) Delegation(ctx context.Context, zone dnszone.Name, resolver netip.Addr) (policy.Delegation, error) {
 	return n.delegations.Check(ctx, zone, resolver)
 }
 
 // Transfers returns the transfer status of some zones' secondaries, merged from all nodes.
-func (n *Node) Transfers(ctx context.Context, s *policy.State, zones []policy.Name) []policy.TransferStatus {
+func (n *Node) Transfers(ctx context.Context, s *policy.State, zones []dnszone.Name) []policy.TransferStatus {
 	return n.outgoing.Transfers(ctx, s, zones)
 }
 
@@ -203,7 +206,7 @@ func (n *Node) GenerateKey(algorithm uint8, flags uint16) (pkcs8, record []byte,
 }
 
 // SignedZone yields the records of a zone with their signatures at a given time.
-func (n *Node) SignedZone(flat *policy.Zone, signing *policy.Signing, at time.Time, yield func(policy.Name, policy.RRset) bool) error {
+func (n *Node) SignedZone(flat *dnszone.Zone, signing *policy.Signing, at time.Time, yield func(dnszone.Name, dnszone.RRset) bool) error {
 	return n.signing.SignedZone(flat, signing, at, yield)
 }
 
@@ -215,14 +218,14 @@ func (n *Node) ServersNeeding(ctx context.Context, s *policy.Signing, tags []uin
 // Window returns the TTL window of a change that removes endpoints from the answers, across all nodes and secondaries.
 func (n *Node) Window(ctx context.Context, q policy.WindowQuery) policy.Window {
 	w := n.windows.AcrossNodes(ctx, q)
-	return n.outgoing.Extend(n.State(), q, w)
+	return n.outgoing.ExtendWindow(n.State(), q, w)
 }
 
 // Windows is like Window for several changes, but does not wait for nodes to publish them.
 func (n *Node) Windows(ctx context.Context, list []policy.WindowQuery) []policy.Window {
 	windows := n.windows.QueryNodes(ctx, list, false)
 	for i, q := range list {
-		windows[i] = n.outgoing.Extend(n.State(), q, windows[i])
+		windows[i] = n.outgoing.ExtendWindow(n.State(), q, windows[i])
 	}
 	return windows
 }
@@ -241,7 +244,7 @@ func (n *Node) secret(name string) (string, error) {
 }
 
 // tsigKey returns a TSIG key with its secrets, or nil if it does not exist or cannot be unsealed.
-func (n *Node) tsigKey(name policy.Name) *tsig.Key {
+func (n *Node) tsigKey(name dnszone.Name) *tsig.Key {
 	stored := n.State().TSIGKeys.Ref(name.Key())
 	if stored == nil {
 		return nil

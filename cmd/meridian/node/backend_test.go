@@ -8,6 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // A node of an earlier release halts at an unknown change, so such a change must not enter the log while that node is a
@@ -15,8 +16,8 @@ import (
 func TestProposeAsksWhetherAllCanApply(t *testing.T) {
 	n := &Node{publisher: publish.New("ns1", nil, nil, nodetest.DiscardLog())}
 	s := policy.NewState()
-	s.Index, s.Feature = 1, policy.FeatureDrill-1
-	s.Members.Set("2", policy.Member{ID: "2", Node: "ns2", Feature: policy.FeatureDrill - 1})
+	s.Index, s.Feature = 1, feature.Drill-1
+	s.Members.Set("2", policy.Member{ID: "2", Node: "ns2", Feature: feature.Drill - 1})
 	n.publisher.SetState(s)
 	_, err := n.Propose(t.Context(), change.Change{Body: change.PutSwitch{Name: "window", On: true}})
 	if err == nil || !strings.Contains(err.Error(), "ns2 supports only level 6") {

@@ -20,7 +20,11 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // TestBenchChange measures what changes cost a node with many services, from the log entry to the answers and the TTL
@@ -89,7 +93,7 @@ func steeredConfig(n int, shared bool) (c policy.Config) {
 	for i, iata := range []string{"IAD", "FRA", "SIN", "SFO", "GRU", "NRT"} {
 		c.Regions = append(c.Regions, policy.Region{Name: fmt.Sprintf("r%d", i), Place: &policy.Place{IATA: iata}})
 	}
-	c.Monitors = []policy.Monitor{{Name: "m", TCP: &policy.TCPCheck{Port: 1}}}
+	c.Monitors = []monitor.Monitor{{Name: "m", TCP: &monitor.TCPCheck{Port: 1}}}
 	a := netip.MustParseAddr("10.0.0.0")
 	pool := func(name string, region, endpoints int) policy.Branch {
 		p := policy.Pool{Name: name, Region: fmt.Sprintf("r%d", region%6), Monitor: "m"}
@@ -113,7 +117,7 @@ func steeredConfig(n int, shared bool) (c policy.Config) {
 				b = append(b, pool(fmt.Sprintf("p%d-%d", i, k), i+k, 1))
 			}
 		}
-		c.Services = append(c.Services, policy.Service{Name: policy.MustName(fmt.Sprintf("s%d.example.com", i)), Steer: policy.Steering{Nearest: b}})
+		c.Services = append(c.Services, policy.Service{Name: dnszone.MustName(fmt.Sprintf("s%d.example.com", i)), Steer: policy.Steering{Nearest: b}})
 	}
 	return c
 }
@@ -173,8 +177,8 @@ func benchChange(t *testing.T, n int, shared bool) *timings {
 		<-done
 	}()
 	b := &bench{t: t, state: nodetest.StateWithZone(t, 1), p: p}
-	b.state.Feature = policy.FeatureDrill
-	z := policy.NewZone(policy.MustName("example.com"))
+	b.state.Feature = feature.Drill
+	z := dnszone.New(dnszone.MustName("example.com"))
 	b.state.Zones.Set(z.Name.Key(), z)
 	m := &timings{services: n, ms: map[string][]float64{}}
 	m.add("first document", b.apply(change.PutConfig{Config: steeredConfig(n, shared)}))
@@ -190,7 +194,7 @@ func benchChange(t *testing.T, n int, shared bool) *timings {
 	poolName := map[bool]string{false: "p1-1", true: "p1"}[shared]
 	edge := func(s policy.Status) change.Body {
 		v := policy.Verdict{Check: poolName + "/e0@m", Status: s, Ramp: 100}
-		return change.RecordVerdicts{Edges: []policy.Edge{{Verdict: v}}}
+		return change.RecordVerdicts{Edges: []policy.VerdictChange{{Verdict: v}}}
 	}
 	b.apply(edge(policy.Up))
 	measure := func(kind string, body change.Body) {
@@ -208,9 +212,9 @@ func benchChange(t *testing.T, n int, shared bool) *timings {
 	}
 	for i := range benchRounds() {
 		svc := b.state.Services.Ref("s1.example.com").Spec
-		svc.TTL = &policy.TTL{Min: policy.Seconds(30 + i), Max: policy.Seconds(30 + i)}
+		svc.TTL = &policy.TTL{Min: units.Seconds(30 + i), Max: units.Seconds(30 + i)}
 		measure("change a service", change.PutObject{Config: policy.Config{Services: []policy.Service{svc}}})
-		svc.Name = policy.MustName(fmt.Sprintf("new%d.example.com", i))
+		svc.Name = dnszone.MustName(fmt.Sprintf("new%d.example.com", i))
 		measure("add a service", change.PutObject{Config: policy.Config{Services: []policy.Service{svc}}})
 		measure("delete a service", change.DeleteObject{Object: fmt.Sprintf("service/s%d.example.com", 2+i)})
 	}

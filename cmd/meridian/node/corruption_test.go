@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/journal"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 // rewriteJournal edits the state in a stopped node's journal, keeping its index and giving it valid checksums.
@@ -35,7 +36,7 @@ func TestDivergedNodeRejoins(t *testing.T) {
 	nodes, cfgs, stops := startThreeNodes(t)
 	old := nodes[1].id.Get()
 	stops[1]()
-	rewriteJournal(t, nodes[1].dir.Path(datadir.JournalDir), func(s *policy.State) { s.Secrets.Set("wrong", policy.Secret{Name: "wrong", Sealed: []byte("x")}) })
+	rewriteJournal(t, nodes[1].dir.Path(datadir.JournalDir), func(s *policy.State) { s.Secrets.Set("wrong", secrets.Secret{Name: "wrong", Sealed: []byte("x")}) })
 	n2, stop := restartNode(t, cfgs[1])
 	nodetest.Eventually(t, "it begins with what it has", func() bool { return n2.State().Secrets.Has("wrong") })
 	nodetest.Eventually(t, "others see who is wrong", func() bool {

@@ -9,8 +9,8 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -87,7 +87,7 @@ func startThreeNodes(t *testing.T) (nodes []*Node, cfgs []Config, stops []func()
 func commitChanges(t *testing.T, n *Node, many int) (index uint64) {
 	t.Helper()
 	for i := range many {
-		out, err := n.Propose(t.Context(), change.Change{Actor: "test", Body: change.PutSecret{Secret: policy.Secret{Name: fmt.Sprint("s", i), Sealed: []byte("x")}}})
+		out, err := n.Propose(t.Context(), change.Change{Actor: "test", Body: change.PutSecret{Secret: secrets.Secret{Name: fmt.Sprint("s", i), Sealed: []byte("x")}}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // Each misconfigured start fails with a message that gives the remedy, and leaves the cluster unchanged.
@@ -26,12 +26,12 @@ func TestMisconfiguredStarts(t *testing.T) {
 	for name, c := range map[string]struct {
 		cfg   func() Config
 		token string
-		kind  policy.Kind
+		kind  apierr.Kind
 		want  string
 	}{
-		"another token":     {func() Config { return nodetest.NodeConfig(t, "ns2", first.Cluster.Listen) }, "wrong-token-0123456789", policy.Invalid, "does not accept this join token"},
-		"no token":          {func() Config { return nodetest.NodeConfig(t, "ns2", first.Cluster.Listen) }, "", policy.Invalid, "MERIDIAN_TOKEN"},
-		"neither way":       {func() Config { c := nodetest.NodeConfig(t, "ns2"); c.Cluster.Bootstrap = false; return c }, nodetest.Token, policy.Invalid, "set cluster.bootstrap: true"},
+		"another token":     {func() Config { return nodetest.NodeConfig(t, "ns2", first.Cluster.Listen) }, "wrong-token-0123456789", apierr.Invalid, "does not accept this join token"},
+		"no token":          {func() Config { return nodetest.NodeConfig(t, "ns2", first.Cluster.Listen) }, "", apierr.Invalid, "MERIDIAN_TOKEN"},
+		"neither way":       {func() Config { c := nodetest.NodeConfig(t, "ns2"); c.Cluster.Bootstrap = false; return c }, nodetest.Token, apierr.Invalid, "set cluster.bootstrap: true"},
 		"a token too short": {func() Config { return nodetest.NodeConfig(t, "ns9") }, "x7Qz1", "", "at least 8"},
 		"a directory not empty": {func() Config {
 			c := nodetest.NodeConfig(t, "ns9")
@@ -39,13 +39,13 @@ func TestMisconfiguredStarts(t *testing.T) {
 				t.Fatal(err)
 			}
 			return c
-		}, nodetest.Token, policy.Conflict, "notes.txt"},
+		}, nodetest.Token, apierr.Conflict, "notes.txt"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg := c.cfg()
 			err := runUntilError(t, cfg, c.token)
-			if !strings.Contains(err.Error(), c.want) || c.kind != "" && policy.KindOf(err) != c.kind {
-				t.Errorf("%v (%v), want %q", err, policy.KindOf(err), c.want)
+			if !strings.Contains(err.Error(), c.want) || c.kind != "" && apierr.KindOf(err) != c.kind {
+				t.Errorf("%v (%v), want %q", err, apierr.KindOf(err), c.want)
 			}
 			if c.token != "" && strings.Contains(err.Error(), c.token) {
 				t.Error("the reason repeats the token")
@@ -62,7 +62,7 @@ func TestMisconfiguredStarts(t *testing.T) {
 		nodetest.Eventually(t, "it says why it does not join", func() bool {
 			return strings.Contains(n.Cluster(t.Context()).Problem, `a node "ns1" is in the cluster and alive`)
 		})
-		err := policy.Errorf(policy.Conflict, "in use")
+		err := apierr.Errorf(apierr.Conflict, "in use")
 		if n.members.ShouldStopJoining(err, time.Now()) || !n.members.ShouldStopJoining(err, time.Now().Add(-membership.LabelConflictTimeout-time.Second)) {
 			t.Error("it gives up at once, or never")
 		}
@@ -157,7 +157,7 @@ func TestALostFirstNodeMakesNoSecondCluster(t *testing.T) {
 		lost.DataDir = t.TempDir()
 		lost.Cluster.Advertise = "192.0.2.1:7300" // not loopback, so it listens for an existing cluster first; never announced
 		err := runUntilError(t, lost, nodetest.Token)
-		if policy.KindOf(err) != policy.Conflict || !strings.Contains(err.Error(), "of cluster "+cluster) || !strings.Contains(err.Error(), "cluster.join") {
+		if apierr.KindOf(err) != apierr.Conflict || !strings.Contains(err.Error(), "of cluster "+cluster) || !strings.Contains(err.Error(), "cluster.join") {
 			t.Errorf("%v", err)
 		}
 	})

@@ -111,5 +111,5 @@ func (t *telemetry) Run(ctx context.Context) error {
 // recordSample passes one of this node's own samples on to the history and the metrics.
 func (n *Node) recordSample(check string, s policy.Sample, _, _ policy.Opinion) {
 	n.evidence.RecordSample(check, s)
-	n.telemetry.metrics.Probed(check, s, time.Now())
+	n.telemetry.metrics.ObserveProbe(check, s, time.Now())
 }

@@ -213,7 +213,7 @@ func New(cfg Config, opts Options) (_ *Node, err error) {
 	n.registerDNSHandlers()
 	n.registerMetrics()
 	n.evidence.Store = history.Open(n.dir.Path(datadir.HistoryDir), n.log)
-	n.events.SaveVerdictChange = n.evidence.Store.Edge
+	n.events.SaveVerdictChange = n.evidence.Store.AddVerdictChange
 	if n.members.RemovalRecorded() {
 		n.members.Withdraw()
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/notify"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/probes"
 )
@@ -31,7 +32,7 @@ func (n *Node) newNotifier() *notify.Notifier {
 		},
 		Incidents: func(ctx context.Context, receiver string, keys []string) error {
 			body := change.PutIncidents{Receiver: receiver, Keys: keys}
-			if err := change.Admit(n.State(), body); err != nil {
+			if err := change.CheckFeatureLevel(n.State(), body); err != nil {
 				return err // while there are nodes of an older version
 			}
 			_, err := n.Propose(ctx, change.Change{Actor: "node/" + n.cfg.Node, Body: body})
@@ -49,18 +50,18 @@ func (n *Node) reportLostMembers(s *policy.State) {
 	leads := n.leaders.LeaderID() == n.id.Get()
 	for id, age := range n.vantage.Reports.Ages() {
 		if m, ok := s.Members.Get(id); ok && id != n.id.Get() {
-			n.notifier.Lost(m.Node, time.Duration(age) > alarms.MemberLostAfter, leads, time.Duration(age), func() policy.Spare { return *n.vantage.FailureTolerance(n.vantage.FreshMembers()) })
+			n.notifier.SetMemberLost(m.Node, time.Duration(age) > alarms.MemberLostAfter, leads, time.Duration(age), func() policy.FailureTolerance { return *n.vantage.FailureTolerance(n.vantage.FreshMembers()) })
 		}
 	}
 }
 
 // registerNotifierHandlers registers the calls by which other nodes reach the leader's notifier.
 func (n *Node) registerNotifierHandlers() {
-	n.port.Handle("notified", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.notifier.Standing()) })
+	n.port.Handle("notified", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.notifier.Status()) })
 	n.port.Handle("notify", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
 		var name string
 		if err := json.Unmarshal(body, &name); err != nil {
-			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
+			return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
 		}
 		d, err := n.notifier.Test(ctx, name)
 		if err != nil {
@@ -74,11 +75,11 @@ func (n *Node) registerNotifierHandlers() {
 func (n *Node) notifyingMember() (m policy.Member, self bool, err error) {
 	store := n.members.RaftStore()
 	if store == nil {
-		return m, false, policy.Errorf(policy.Unavailable, "this node cannot reach a leader: %s", n.members.Problem())
+		return m, false, apierr.Errorf(apierr.Unavailable, "this node cannot reach a leader: %s", n.members.Problem())
 	}
 	m, ok := n.State().Members.Get(store.Status().Leader)
 	if !ok {
-		return m, false, policy.Errorf(policy.Unavailable, "there is no leader, so notifications are not being sent")
+		return m, false, apierr.Errorf(apierr.Unavailable, "there is no leader, so notifications are not being sent")
 	}
 	return m, m.ID == n.id.Get(), nil
 }
@@ -87,7 +88,7 @@ func (n *Node) notifyingMember() (m policy.Member, self bool, err error) {
 func (n *Node) Notifications(ctx context.Context) (out policy.Notifications, err error) {
 	m, self, err := n.notifyingMember()
 	if err != nil || self {
-		return n.notifier.Standing(), err
+		return n.notifier.Status(), err
 	}
 	err = n.peers.Call(ctx, m.Cluster, "notified", struct{}{}, &out)
 	return out, err
@@ -96,7 +97,7 @@ func (n *Node) Notifications(ctx context.Context) (out policy.Notifications, err
 // TestNotification has the leader send a test notification to a receiver.
 func (n *Node) TestNotification(ctx context.Context, name string) (d policy.Delivery, err error) {
 	if !n.State().Receivers.Has(name) {
-		return d, policy.Errorf(policy.NotFound, "there is no notification %q", name)
+		return d, apierr.Errorf(apierr.NotFound, "there is no notification %q", name)
 	}
 	m, self, err := n.notifyingMember()
 	if err != nil {

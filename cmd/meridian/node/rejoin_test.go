@@ -9,8 +9,10 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -72,7 +74,7 @@ func TestARunningNodeJoinsAgain(t *testing.T) {
 			}
 			return rejoinedAs(other, n.cfg.Node, old)() && rejoinedAs(n, n.cfg.Node, old)()
 		})
-		if _, err := n.Propose(t.Context(), change.Change{Actor: "test", Body: change.PutSecret{Secret: policy.Secret{Name: "after", Sealed: []byte("x")}}}); err != nil {
+		if _, err := n.Propose(t.Context(), change.Change{Actor: "test", Body: change.PutSecret{Secret: secrets.Secret{Name: "after", Sealed: []byte("x")}}}); err != nil {
 			t.Errorf("%s takes no writes: %v", n.cfg.Node, err)
 		}
 		nodetest.Eventually(t, n.cfg.Node+" has all there is", func() bool { return !n.members.RaftStore().Held() })
@@ -89,10 +91,10 @@ func TestRejoinIsRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := n1.members.HandleRejoin(t.Context(), old, peer.JoinRequest{NodeID: "x1", NodeLabel: "ns2", ClusterAddr: "192.0.2.1:7300", Feature: policy.FeatureLevel - 1, CSR: csr}); policy.KindOf(err) != policy.Conflict || !strings.Contains(err.Error(), "feature level") {
+	if _, err := n1.members.HandleRejoin(t.Context(), old, peer.JoinRequest{NodeID: "x1", NodeLabel: "ns2", ClusterAddr: "192.0.2.1:7300", Feature: feature.Latest - 1, CSR: csr}); apierr.KindOf(err) != apierr.Conflict || !strings.Contains(err.Error(), "feature level") {
 		t.Errorf("a node of an earlier version than the cluster needs: %v", err)
 	}
-	if _, err := n1.members.HandleRejoin(t.Context(), old, peer.JoinRequest{NodeID: "x1", NodeLabel: "ns3", ClusterAddr: "192.0.2.1:7300", Feature: policy.FeatureLevel, CSR: csr}); policy.KindOf(err) == "" {
+	if _, err := n1.members.HandleRejoin(t.Context(), old, peer.JoinRequest{NodeID: "x1", NodeLabel: "ns3", ClusterAddr: "192.0.2.1:7300", Feature: feature.Latest, CSR: csr}); apierr.KindOf(err) == "" {
 		t.Errorf("it takes the label of another: %v", err)
 	}
 	if m, _ := nodetest.MemberOf(n1, "ns2"); m.ID != old || !m.Voter {

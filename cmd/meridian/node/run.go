@@ -19,6 +19,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/transfers"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 
@@ -116,7 +117,7 @@ func (n *Node) applyState(s *policy.State) {
 	n.publisher.SetState(s)
 	n.dns.SetHandOff(needsHandOff(n.State()))
 	if s = n.State(); s != before {
-		n.notifier.Saw(before, s)
+		n.notifier.ObserveState(before, s)
 	}
 	n.cookieKeys.Load(s.Cluster.Cookies)
 	n.vantage.UpdateProbes()
@@ -156,7 +157,7 @@ func (n *Node) runReporter(ctx context.Context) error {
 		BytesSent: vantage.NewBytesCounter(n.registry), Recipients: n.members.OtherNodes, Changed: n.vantage.Prober.Changed(), DeliverLocal: n.vantage.AddReport,
 		Current: func() policy.Report {
 			r := n.vantage.Prober.Report()
-			r.Vantage, r.Roles = n.id.Get(), n.State().Feature >= policy.FeatureRoles
+			r.Vantage, r.Roles = n.id.Get(), n.State().Feature >= feature.Roles
 			return r
 		},
 		Send: func(ctx context.Context, addr string, body []byte) error {
@@ -183,6 +184,6 @@ func (n *Node) lead(ctx context.Context, store *raftstore.Store) {
 		_ = timing.Every(ctx, hostnames.ResolveInterval, func() { n.hostnames.CommitResolutions(ctx, term) })
 	})
 	tasks.Go(func() { switchover.RunHandovers(ctx, term, n.switcher.Switchover) })
-	tasks.Go(func() { n.notifier.Lead(ctx, n.Changed) })
+	tasks.Go(func() { n.notifier.RunDelivery(ctx, n.Changed) })
 	d.Run(ctx)
 }

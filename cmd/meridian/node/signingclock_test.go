@@ -11,6 +11,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
@@ -26,8 +28,8 @@ func TestSigningFollowsPeersAndSurvivesThem(t *testing.T) {
 	first := nodetest.NodeConfig(t, "ns1")
 	n1, stop := startNode(t, first)
 	stops := []func(){stop}
-	nodetest.Eventually(t, "ns1 can sign zones", func() bool { return n1.State().Feature >= policy.FeatureZones })
-	apex := policy.MustName("example.test")
+	nodetest.Eventually(t, "ns1 can sign zones", func() bool { return n1.State().Feature >= feature.Zones })
+	apex := dnszone.MustName("example.test")
 	zone, _, err := zonefile.Parse(strings.NewReader("@ 60 SOA ns.test. h.test. 1 3600 600 86400 60\n@ 60 NS ns.test.\n"), apex, "zone", zonefile.Limits{})
 	if err != nil {
 		t.Fatal(err)
@@ -37,7 +39,7 @@ func TestSigningFollowsPeersAndSurvivesThem(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	keys, err := order.Make(n1)
+	keys, err := order.Generate(n1)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 // simLedger records what clients were told, and checks these guarantees:
@@ -85,7 +87,7 @@ func (l *simLedger) checkNoneLost(s *policy.State) {
 // write proposes a change at random nodes until one acknowledges it.
 func (w *simWorld) write(ctx context.Context, r *rand.Rand, request string) {
 	last := w.ledger.lastAcknowledged()
-	c := change.Change{Request: request, Actor: "test", Body: change.PutSecret{Secret: policy.Secret{Name: request, Sealed: make([]byte, 1+r.IntN(500))}}}
+	c := change.Change{Request: request, Actor: "test", Body: change.PutSecret{Secret: secrets.Secret{Name: request, Sealed: make([]byte, 1+r.IntN(500))}}}
 	conditional := r.IntN(2) == 0
 	for ; ctx.Err() == nil; simSleep(ctx, 50*time.Millisecond) {
 		nodes := w.running()
@@ -110,9 +112,9 @@ func (w *simWorld) write(ctx context.Context, r *rand.Rand, request string) {
 		case err == nil:
 			w.ledger.recordWrite(last, c.IfMatch, o)
 			return
-		case policy.KindOf(err) == policy.Stale:
+		case apierr.KindOf(err) == apierr.Stale:
 			return
-		case policy.KindOf(err) != policy.Unavailable && !strings.Contains(err.Error(), simRemoved):
+		case apierr.KindOf(err) != apierr.Unavailable && !strings.Contains(err.Error(), simRemoved):
 			w.violation("%s at %s: %v", request, n.m.name, err)
 			return
 		}

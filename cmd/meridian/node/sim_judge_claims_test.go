@@ -60,7 +60,7 @@ func (j *simJudge) checkOutages(v *simVantage) {
 			for _, e := range p.endpoints {
 				pool, spec, err := find.Endpoint(s, e.String())
 				simCheck(err)
-				hopeless = hopeless && (d.bad[e.index] || s.Forces("").On(pool, spec).Drained != "")
+				hopeless = hopeless && (d.bad[e.index] || s.ActiveControls("").EffectOn(pool, spec).Drained != "")
 				if d.good[e.index] && slices.Contains(svc.tree, p) {
 					working = e
 				}

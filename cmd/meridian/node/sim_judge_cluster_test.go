@@ -26,8 +26,11 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/notify"
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/probes"
 	"github.com/meridian-gtm/meridian/raftstore"
 )
@@ -94,7 +97,7 @@ func (j *simJudge) propose(by *simVantage, c change.Change) (policy.Outcome, err
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if by == nil || by != j.leader || !j.hasMajority(by) {
-		return policy.Outcome{}, policy.Errorf(policy.Unavailable, "there is no leader")
+		return policy.Outcome{}, apierr.Errorf(apierr.Unavailable, "there is no leader")
 	}
 	out, err := j.commit(c)
 	j.replicate()
@@ -238,12 +241,12 @@ func (simConnection) Close() error { return nil }
 // addVantage starts a node or an agent.
 func (j *simJudge) addVantage(name string, region int, agent bool) {
 	log := slog.New(slog.DiscardHandler)
-	n := newNode(Config{Node: name, DataDir: filepath.Join(j.dir, name), Cluster: Cluster{Grace: policy.Duration(j.grace)}}, Options{Log: log})
+	n := newNode(Config{Node: name, DataDir: filepath.Join(j.dir, name), Cluster: Cluster{Grace: units.Duration(j.grace)}}, Options{Log: log})
 	v := &simVantage{Node: n, name: name, region: region, agent: agent, started: time.Now()}
 	j.vantages = append(j.vantages, v)
 	j.openProber(v)
 	_, err := j.commit(change.Change{Actor: "test", Body: change.PutMember{Member: policy.Member{
-		ID: name, Node: name, Cluster: name + ":7300", Region: fmt.Sprint("r", region), Agent: agent, Voter: !agent, Feature: policy.FeatureLevel,
+		ID: name, Node: name, Cluster: name + ":7300", Region: fmt.Sprint("r", region), Agent: agent, Voter: !agent, Feature: feature.Latest,
 	}}})
 	simCheck(err)
 	if agent {
@@ -282,7 +285,7 @@ func (j *simJudge) openProber(v *simVantage) {
 		}
 	}
 	cfg := probes.ReferencesConfig{
-		Rand: random(), Answers: func() (int, int) { return v.vantage.Prober.Answers() },
+		Rand: random(), Answers: func() (int, int) { return v.vantage.Prober.ReplyCounts() },
 		Dial: func(ctx context.Context, _, address string) (net.Conn, error) {
 			to := v.region // reference targets can be reached from any region that exists
 			if n, ok := strings.CutPrefix(address, "ns"); ok {

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -42,7 +44,7 @@ type simConfig struct {
 
 type simMonitor struct {
 	name     string
-	quorum   policy.Quorum
+	quorum   monitor.Quorum
 	holdDown time.Duration
 	manual   bool
 }
@@ -86,14 +88,14 @@ func simAddress(endpoint, family int) netip.Addr {
 func simClient(region int) netip.Addr { return netip.AddrFrom4([4]byte{45, 33, byte(region), 1}) }
 
 // simZones returns the zone of the services, and a zone with a hostname for each endpoint.
-func simZones(ttl, negativeTTL int) (zones []*policy.Zone) {
+func simZones(ttl, negativeTTL int) (zones []*dnszone.Zone) {
 	head := fmt.Sprintf("$TTL %d\n@ %d SOA ns hostmaster 1 1h 15m 2w %[2]d\n@ NS ns\nns A 127.0.0.1\n", ttl, negativeTTL)
 	hosts := head
 	for i := range simMaxEndpoints {
 		hosts += fmt.Sprintf("h%d A %s\nh%[1]d AAAA %[3]s\n", i, simAddress(i, 0), simAddress(i, 1))
 	}
 	for _, z := range [][2]string{{"example.com", head}, {"example.net", hosts}} {
-		zone, _, err := zonefile.Parse(strings.NewReader(z[1]), policy.MustName(z[0]), z[0], zonefile.Limits{})
+		zone, _, err := zonefile.Parse(strings.NewReader(z[1]), dnszone.MustName(z[0]), z[0], zonefile.Limits{})
 		simCheck(err)
 		zones = append(zones, zone)
 	}
@@ -173,8 +175,8 @@ func (d *simDraw) monitor() {
 	text := d.timing() + d.sometimes(5, "ramp: 10s") +
 		d.sometimes(3, "vantages: sameRegion", "vantages: {nearest: 2, others: 1}", "vantages: {nearest: 3}", "vantages: {others: 2}")
 	if d.IntN(3) == 0 {
-		m.quorum = simPick(d.Rand, policy.Quorum{Agree: "all"}, policy.Quorum{Agree: "any"}, policy.Quorum{Agree: "2"},
-			policy.Quorum{Regions: 2}, policy.Quorum{Regions: 3}, policy.Quorum{Providers: 2})
+		m.quorum = simPick(d.Rand, monitor.Quorum{Agree: "all"}, monitor.Quorum{Agree: "any"}, monitor.Quorum{Agree: "2"},
+			monitor.Quorum{Regions: 2}, monitor.Quorum{Regions: 3}, monitor.Quorum{Providers: 2})
 		text += ", quorum: " + m.quorum.String()
 	}
 	if d.IntN(10) == 0 {

@@ -20,6 +20,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/steer"
 	"github.com/meridian-gtm/meridian/probes/peertest"
@@ -112,7 +113,7 @@ func resolverViews(t *testing.T) (healthy, failed, declining *dnsserver.View) {
 		s.Zones.Set(z.Name.Key(), z)
 	}
 	for _, m := range config.Monitors {
-		s.Monitors.Set(m.Name, policy.Object[policy.Monitor]{Spec: m})
+		s.Monitors.Set(m.Name, policy.Object[monitor.Monitor]{Spec: m})
 	}
 	for _, p := range config.Pools {
 		s.Pools.Set(p.Name, policy.Object[policy.Pool]{Spec: p})

@@ -85,7 +85,7 @@ type simExpectation struct{ good, bad [simMaxEndpoints]bool }
 func (j *simJudge) usable(s *policy.State, e *simEndpoint, holdDownOver bool) bool {
 	pool, spec, err := find.Endpoint(s, e.String())
 	simCheck(err)
-	f := s.Forces("").On(pool, spec)
+	f := s.ActiveControls("").EffectOn(pool, spec)
 	return f.Drained == "" && f.Down == "" && !j.downWhen[e.region] && !slices.ContainsFunc(e.pool.monitors, func(m *simMonitor) bool {
 		v, _ := s.Verdicts.Get(policy.CheckID(pool, spec, m.name))
 		return m.manual && (v.Status == policy.Down || !holdDownOver) || m.holdDown > 0 && !(holdDownOver && j.stableFor(m.holdDown+j.ttl))
@@ -236,7 +236,7 @@ func (j *simJudge) checkNodes() {
 func (j *simJudge) checkWriters(v *simVantage, svc *simService, reply simReply) {
 	t := j.truth.Load()
 	local := v.publisher.LocalInputs()
-	var alarms policy.Amiss
+	var alarms policy.Alarms
 	island.AddWriterAlarms(&alarms, v.State(), local.Writers)
 	switch right := reply.endpoints == 1<<t.primary.index; {
 	case j.named(t, v.region) && !right:

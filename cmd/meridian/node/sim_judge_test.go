@@ -20,6 +20,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
@@ -141,8 +142,8 @@ func (j *simJudge) start() {
 	if err != nil {
 		j.t.Fatal(err)
 	}
-	founder := policy.Member{ID: "ns1", Node: "ns1", Feature: policy.FeatureLevel}
-	bodies := []change.Body{change.InitCluster{Cluster: policy.Cluster{ID: "c1"}, Member: founder, Token: policy.Token{ID: "t", Hash: []byte{1}, Role: "admin"}, Feature: policy.FeatureLevel}}
+	founder := policy.Member{ID: "ns1", Node: "ns1", Feature: feature.Latest}
+	bodies := []change.Body{change.InitCluster{Cluster: policy.Cluster{ID: "c1"}, Member: founder, Token: policy.Token{ID: "t", Hash: []byte{1}, Role: "admin"}, Feature: feature.Latest}}
 	for _, z := range simZones(int(simHostTTL/time.Second), 10) {
 		bodies = append(bodies, change.PutZone{Zone: z})
 	}
@@ -230,7 +231,7 @@ func (j *simJudge) withheld(v *simVantage) (list []uint32) {
 	for _, svc := range j.services {
 		at, _ := snap.ServiceIndex(svc.name)
 		bits := ^uint32(0)
-		snap.Services.At(at).Handed(func(e string, _ uint32) { bits &^= 1 << j.byID[e].index })
+		snap.Services.At(at).EachServedEndpoint(func(e string, _ uint32) { bits &^= 1 << j.byID[e].index })
 		list = append(list, bits)
 	}
 	return list

@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/probes"
 )
 
@@ -86,17 +87,17 @@ func (j *simJudge) probe(from int) probes.Kind {
 		switch {
 		case !t.replies(from, e):
 			<-ctx.Done()
-			return policy.Sample{Cause: policy.CauseTimeout}
+			return policy.Sample{Cause: monitor.CauseTimeout}
 		case !t.works(e):
-			return policy.Sample{Cause: policy.CauseRefused}
+			return policy.Sample{Cause: monitor.CauseRefused}
 		case e.pool != j.database:
 			return policy.Sample{OK: true}
 		case e == t.primary && j.named(t, from):
-			return policy.Sample{OK: true, Standing: policy.Standing{Role: policy.RolePrimary, Decided: true, Term: t.term, Cluster: 1}}
+			return policy.Sample{OK: true, Standing: policy.ReplicationStatus{Role: monitor.RolePrimary, Decided: true, Term: t.term, Cluster: 1}}
 		case e == t.primary || t.deposed[e.index]:
-			return policy.Sample{OK: true, Standing: policy.Standing{Role: policy.RolePrimary}}
+			return policy.Sample{OK: true, Standing: policy.ReplicationStatus{Role: monitor.RolePrimary}}
 		}
-		return policy.Sample{OK: true, Standing: policy.Standing{Role: policy.RoleReplica}}
+		return policy.Sample{OK: true, Standing: policy.ReplicationStatus{Role: monitor.RoleReplica}}
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -198,7 +198,7 @@ func (p *simPort) Handle(name string, fn peer.Handler) {
 // Call fails at once if nothing listens at addr. If no response arrives, its outcome is unknown.
 func (p *simPort) Call(ctx context.Context, addr, name string, body []byte) ([]byte, error) {
 	lost := func(err error) error {
-		return policy.Errorf(policy.Unavailable, "call %s to %s got no answer: %v", name, addr, err)
+		return apierr.Errorf(apierr.Unavailable, "call %s to %s got no answer: %v", name, addr, err)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -208,16 +208,16 @@ func (p *simPort) Call(ctx context.Context, addr, name string, body []byte) ([]b
 	}
 	other := p.net.at(addr)
 	if other == nil {
-		return nil, policy.Errorf(policy.NotFound, "connection to %s refused", addr)
+		return nil, apierr.Errorf(apierr.NotFound, "connection to %s refused", addr)
 	}
 	if other.refuse(p.id) {
-		return nil, policy.Errorf(policy.Conflict, "%s", simRemoved)
+		return nil, apierr.Errorf(apierr.Conflict, "%s", simRemoved)
 	}
 	other.mu.Lock()
 	fn := other.handlers[name]
 	other.mu.Unlock()
 	if fn == nil {
-		return nil, policy.Errorf(policy.NotFound, "there is no call %s at %s", name, addr)
+		return nil, apierr.Errorf(apierr.NotFound, "there is no call %s at %s", name, addr)
 	}
 	type result struct {
 		answer []byte

@@ -18,7 +18,9 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 
@@ -114,7 +116,7 @@ func (n *simNode) runStore(joins, found bool) {
 	var first *change.Change
 	if found {
 		first = &change.Change{Request: "found", Actor: "test", Body: &change.InitCluster{
-			Cluster: policy.Cluster{ID: "c1"}, Member: n.member(), Token: policy.Token{ID: "t", Hash: []byte{1}, Role: "admin"}, Feature: policy.FeatureLevel}}
+			Cluster: policy.Cluster{ID: "c1"}, Member: n.member(), Token: policy.Token{ID: "t", Hash: []byte{1}, Role: "admin"}, Feature: feature.Latest}}
 	} else if joins && !n.join() {
 		return
 	}
@@ -134,10 +136,10 @@ func (n *simNode) runStore(joins, found bool) {
 	done := make(chan error, 1)
 	var hasLeader sync.WaitGroup
 	defer hasLeader.Wait()
-	hasLeader.Go(func() { _ = store.Lead(n.ctx, n.lead) })
+	hasLeader.Go(func() { _ = store.RunAsLeader(n.ctx, n.lead) })
 	hasLeader.Go(func() {
 		for ; n.ctx.Err() == nil; simSleep(n.ctx, 5*time.Second) {
-			_ = store.KeepClock(n.ctx)
+			_ = store.SyncClock(n.ctx)
 		}
 	})
 	go func() { done <- store.Run(n.ctx) }()
@@ -159,7 +161,7 @@ func (n *simNode) runStore(joins, found bool) {
 }
 
 func (n *simNode) member() policy.Member {
-	return policy.Member{ID: n.id, Node: n.m.name, Cluster: n.m.name, Feature: policy.FeatureLevel}
+	return policy.Member{ID: n.id, Node: n.m.name, Cluster: n.m.name, Feature: feature.Latest}
 }
 
 // join asks the other machines in turn to admit the node, until one does.
@@ -188,7 +190,7 @@ func (n *simNode) join() bool {
 func (n *simNode) handleJoin(ctx context.Context, _ string, body []byte) ([]byte, error) {
 	store := n.store.Load()
 	if store == nil {
-		return nil, policy.Errorf(policy.Unavailable, "it has not joined itself")
+		return nil, apierr.Errorf(apierr.Unavailable, "it has not joined itself")
 	}
 	var next policy.Member
 	if err := json.Unmarshal(body, &next); err != nil {
@@ -221,7 +223,7 @@ func (n *simNode) expel(ctx context.Context, id string) error {
 func (n *simNode) lead(ctx context.Context, _ uint64) {
 	store := n.store.Load()
 	for ; ctx.Err() == nil; simSleep(ctx, 300*time.Millisecond) {
-		for _, server := range store.PromoteReady(ctx) {
+		for _, server := range store.PromotableNonvoters(ctx) {
 			if store.State().Members.Has(server.ID) {
 				_ = store.AddVoter(ctx, server.ID, server.Addr)
 			}
@@ -276,7 +278,7 @@ func (n *simNode) handleProgress(_ context.Context, _ string, body []byte) ([]by
 	}
 	p := simProgress{At: n.state().Position()}
 	if p.At.Index == 0 {
-		return nil, policy.Errorf(policy.Unavailable, "it has no state yet")
+		return nil, apierr.Errorf(apierr.Unavailable, "it has no state yet")
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -309,7 +311,7 @@ func (n *simNode) runCatchUp() {
 		HasLeader: func() bool { store := n.store.Load(); return store != nil && store.Status().Leader != "" },
 		Position: func() policy.Position {
 			if store := n.store.Load(); store != nil {
-				return n.journal.RecoveredPosition(store.Reached())
+				return n.journal.RecoveredPosition(store.ReplicatedPosition())
 			}
 			return n.journal.RecoveredPosition(n.state().Position())
 		},

@@ -91,9 +91,9 @@ type simMachine struct {
 }
 
 // clocks reads the machine's clocks. The machine never reboots, whatever happens to its nodes.
-func (m *simMachine) clocks() raftstore.Reading {
+func (m *simMachine) clocks() raftstore.ClockReading {
 	now := simNow()
-	return raftstore.Reading{Wall: time.Now().UnixNano() + m.ahead.Load(), Mono: now, Boot: m.name, Up: now}
+	return raftstore.ClockReading{Wall: time.Now().UnixNano() + m.ahead.Load(), Mono: now, Boot: m.name, Up: now}
 }
 
 // wipe gives a machine that is off an empty disk.

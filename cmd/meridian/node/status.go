@@ -12,7 +12,9 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/safety"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Cluster asks every member for its status, and returns the cluster's status and problems as this node sees them.
@@ -22,19 +24,19 @@ func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus {
 	if store := n.members.RaftStore(); store != nil && !n.members.IsRemoved() {
 		st := store.Status()
 		c.Role, c.Term, c.Commit, c.Problem = st.Role, st.Term, st.Commit, st.Problem
-		c.StateAge = policy.Duration(n.leaders.Leaderless())
+		c.StateAge = units.Duration(n.leaders.Leaderless())
 		if m, ok := s.Members.Get(st.Leader); ok {
 			c.Leader = m.Node
 		}
 	} else {
 		c.Problem = n.members.Problem()
 	}
-	able, behind := s.Able()
-	var raisedIn *policy.Duration
+	able, behind := s.SupportedFeatureLevel()
+	var raisedIn *units.Duration
 	ages, reached := n.vantage.Reports.Ages(), map[string]bool{}
 	var req rpc.StatusRequest
 	if store := n.members.RaftStore(); store != nil {
-		sum, _ := store.Settled()
+		sum, _ := store.StableHash()
 		req.Sum = sum.At
 	}
 	var hashes []alarms.MemberHash
@@ -48,14 +50,14 @@ func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus {
 		if !r.Value.At.IsZero() {
 			st.Clock = rpc.ClockDifference(r.SentAt, r.ReceivedAt.Sub(r.SentAt), r.Value.At)
 		}
-		st.Member, st.LastHeard = r.Member, policy.Duration(time.Since(n.started))
+		st.Member, st.LastHeard = r.Member, units.Duration(time.Since(n.started))
 		if age, ok := ages[r.ID]; ok {
 			st.LastHeard = age
 		}
 		reached[r.ID] = st.Reachable
 		c.Members = append(c.Members, st)
 		hashes = append(hashes, alarms.MemberHashOf(r.Member, r.Value))
-		if st.Reachable && r.Value.Able < policy.FeatureLevel && !slices.Contains(behind, r.Node) { // it was just downgraded
+		if st.Reachable && r.Value.Able < feature.Latest && !slices.Contains(behind, r.Node) { // it was just downgraded
 			able, behind = min(able, s.Feature), append(behind, r.Node)
 		}
 		if r.Node == c.Leader {
@@ -82,7 +84,7 @@ func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus {
 // statusReply returns this node's reply to a status request.
 func (n *Node) statusReply(req rpc.StatusRequest) rpc.StatusReply {
 	return rpc.StatusReply{
-		MemberStatus: n.ownStatus(), At: n.wall(), Sum: n.members.StateHashAt(req.Sum), Able: policy.FeatureLevel, RaisedIn: n.upgradeTimer.RaisedIn(n.State(), time.Now()),
+		MemberStatus: n.ownStatus(), At: n.wall(), Sum: n.members.StateHashAt(req.Sum), Able: feature.Latest, RaisedIn: n.upgradeTimer.RaisedIn(n.State(), time.Now()),
 	}
 }
 
@@ -98,28 +100,28 @@ func (n *Node) ownStatus() policy.MemberStatus {
 }
 
 // localAlarms returns this node's own problems. The cluster status prefixes each with the node's label.
-func (n *Node) localAlarms(now time.Time) (a policy.Amiss) {
+func (n *Node) localAlarms(now time.Time) (a policy.Alarms) {
 	store := n.members.RaftStore()
 	if store == nil || n.members.IsRemoved() {
-		a.Alarm("not participating in the cluster: %s", n.members.Problem())
+		a.AddCritical("not participating in the cluster: %s", n.members.Problem())
 	} else if st := store.Status(); st.Problem != "" {
 		text := st.Problem
 		if remedy, ok := n.members.Remedy(); ok {
 			text += "; " + remedy
 		}
-		a.Alarm("cannot follow the cluster: %s", text)
+		a.AddCritical("cannot follow the cluster: %s", text)
 	} else if st.Unsaved {
-		a.Warn("cannot save a raft snapshot, so the log keeps growing; check the disk of %s", n.cfg.DataDir)
+		a.AddWarning("cannot save a raft snapshot, so the log keeps growing; check the disk of %s", n.cfg.DataDir)
 	}
 	alarms.AddCrashLoop(&a, n.crashes)
 	if _, _, err := n.journal.Durable(); err != nil {
-		a.Alarm("the journal cannot be written, so a restart without peers would serve older data: %v", err)
+		a.AddCritical("the journal cannot be written, so a restart without peers would serve older data: %v", err)
 	}
 	if _, _, err := n.publisher.Position(); err != nil {
-		a.Alarm("the newest state cannot be compiled, so an older one is served: %v", err)
+		a.AddCritical("the newest state cannot be compiled, so an older one is served: %v", err)
 	}
-	if err := n.dns.CanSign(); err != nil {
-		a.Alarm("cannot sign answers, so validating resolvers get SERVFAIL from this node: %v", err)
+	if err := n.dns.CheckSigning(); err != nil {
+		a.AddCritical("cannot sign answers, so validating resolvers get SERVFAIL from this node: %v", err)
 	}
 	alarms.AddLowDisk(&a, n.cfg.DataDir)
 	if n.dnsCert != nil {
@@ -136,7 +138,7 @@ func (n *Node) localAlarms(now time.Time) (a policy.Amiss) {
 		alarms.AddMissingReferences(&a, s, n.cfg.Cluster.Advertise, n.cfg.Probing.Reference)
 	}
 	for _, text := range slices.Concat(n.breakGlass.Warnings(), n.backups.Warnings(), n.acmeWarnings()) {
-		a.Warn("%s", text)
+		a.AddWarning("%s", text)
 	}
 	return a
 }

@@ -57,6 +57,6 @@ func TestStatusIncludesPeersAlarms(t *testing.T) {
 	startNode(t, second)
 	nodetest.Eventually(t, "ns2 has joined, and tells that it may be cut off", func() bool {
 		c := n1.Cluster(t.Context())
-		return len(c.Warnings) == 1 && strings.HasPrefix(c.Warnings[0], "ns2: probing.reference needs 2 targets") && *c.Spare == (policy.Spare{})
+		return len(c.Warnings) == 1 && strings.HasPrefix(c.Warnings[0], "ns2: probing.reference needs 2 targets") && *c.Spare == (policy.FailureTolerance{})
 	})
 }

@@ -33,6 +33,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/update"
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/probes"
 )
@@ -54,7 +55,7 @@ func newNode(cfg Config, opts Options) *Node {
 	}
 	n.leaders = membership.NewLeaderTracker(membership.LeaderDeps{
 		State: n.State, ID: n.id.Get, Emit: n.events.Emit,
-		OnElected: func(previous string, term uint64) { n.notifier.Leads(previous, term) },
+		OnElected: func(previous string, term uint64) { n.notifier.LeaderChanged(previous, term) },
 		OnChange:  func(hasLeader bool) { n.recorder.Tracker.NoteLeader(hasLeader) },
 	})
 	return n
@@ -71,7 +72,7 @@ func (n *Node) openRecorder() {
 		Prober:  window.NewAnswerProber(n.cfg.Node, n.State),
 		Initial: n.journal.Initial,
 		OnPublished: func(s *snapshot.Snapshot, at time.Time, failovers map[metrics.Failover]bool) {
-			n.telemetry.metrics.Published(s, at, failovers)
+			n.telemetry.metrics.ObserveSnapshot(s, at, failovers)
 		},
 	}
 }
@@ -82,12 +83,12 @@ func (n *Node) connectCluster() {
 		Config: n.cfg, Token: n.opts.Token, Notify: n.opts.Notify, Terminal: n.opts.Terminal,
 		ID: &n.id, State: n.State, Dir: n.dir, Journal: n.journal, Port: n.port, Peers: n.peers,
 		Publisher: n.publisher, Reports: n.vantage.Reports, Leaders: n.leaders, Log: n.log, Registry: n.registry,
-		OnState: n.applyState, OnCommit: func(s *policy.State) { n.outgoing.Saw(s) }, OnRemoved: n.vantage.UpdateProbes, Lead: n.lead,
+		OnState: n.applyState, OnCommit: func(s *policy.State) { n.outgoing.RecordState(s) }, OnRemoved: n.vantage.UpdateProbes, Lead: n.lead,
 	})
 	n.confirmer = &publish.Confirmer{State: n.State, Peers: n.peers, Publisher: n.publisher, Journal: n.journal, CatchingUp: n.members.CatchingUp}
 	n.hostnames = &hostnames.Service{Actor: n.actor(), State: n.State, Peers: n.peers, Resolver: n.resolver}
 	n.beacons = &beacons.Aggregator{Propose: n.Propose, State: n.State, Actor: n.actor(), Log: n.log}
-	n.switcher = &switchover.Switcher{Checks: n.vantage.Checks, Prober: n.vantage.Prober, CallOnce: n.notifier.Once}
+	n.switcher = &switchover.Switcher{Checks: n.vantage.Checks, Prober: n.vantage.Prober, CallOnce: n.notifier.CallOnce}
 }
 
 // connectReporting creates the components that answer operators' questions. It must follow connectCluster.
@@ -109,7 +110,7 @@ func (n *Node) connectReporting() {
 	}
 	n.backups = &backups.Scheduler{
 		Config: n.cfg.Backup, Node: n.cfg.Node, Version: n.opts.Version, State: n.State, Unseal: n.dir.Unseal, Log: n.log,
-		Audit: func(a policy.Act) error { return n.breakGlass.Note(a) },
+		Audit: func(a policy.LocalAuditEntry) error { return n.breakGlass.Note(a) },
 	}
 }
 
@@ -148,13 +149,15 @@ func (n *Node) newHealthWatcher() *island.Watcher {
 func (n *Node) registerPeerHandlers() {
 	// Agents may make these calls too.
 	assignments := &agent.Assigner{State: n.State, Vantage: n.vantage, Secret: n.secret, Log: n.log}
-	n.port.HandleAll("report", n.vantage.HandleReport)
-	n.port.HandleAll("announce", n.members.HandleAnnounce)
-	n.port.HandleAll("assignment", assignments.HandleAssignment)
-	n.port.HandleAll("renew", n.members.HandleRenewAgent)
+	n.port.HandleForAgents("report", n.vantage.HandleReport)
+	n.port.HandleForAgents("announce", n.members.HandleAnnounce)
+	n.port.HandleForAgents("assignment", assignments.HandleAssignment)
+	n.port.HandleForAgents("renew", n.members.HandleRenewAgent)
 
 	n.port.Handle("settle", n.confirmer.HandleSettle)
-	n.port.Handle("can-sign", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.dns.CanSign() == nil) })
+	n.port.Handle("can-sign", func(context.Context, string, []byte) ([]byte, error) {
+		return json.Marshal(n.dns.CheckSigning() == nil)
+	})
 	n.port.Handle("evidence", func(_ context.Context, _ string, body []byte) ([]byte, error) {
 		return vantage.HandleEvidence(n.vantage.Prober, body)
 	})
@@ -167,7 +170,7 @@ func (n *Node) registerPeerHandlers() {
 	n.port.Handle("status", func(_ context.Context, _ string, body []byte) ([]byte, error) {
 		var req rpc.StatusRequest
 		if err := json.Unmarshal(body, &req); err != nil {
-			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
+			return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
 		}
 		return json.Marshal(n.statusReply(req))
 	})
@@ -184,7 +187,7 @@ func (n *Node) registerDNSHandlers() {
 	n.dns.Handle(dnsserver.Handlers{
 		Keys:     n.tsigKey,
 		Notify:   n.incoming.HandleNotify,
-		Rejected: updates.Rejected,
+		Rejected: updates.RecordBadSignature,
 		Transfer: n.outgoing.Serve,
 		Update:   updates.Handle,
 	})

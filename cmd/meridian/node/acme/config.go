@@ -17,6 +17,8 @@ import (
 	"golang.org/x/crypto/acme"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // The listeners that can use the certificate.
@@ -52,7 +54,7 @@ func (c *Config) Serves(listener string) bool {
 var hostNamePattern = regexp.MustCompile(`^(\*\.)?([a-z0-9-]+\.)+[a-z][a-z0-9-]*$`)
 
 // Validate adds the section's problems to p.
-func (c *Config) Validate(p *policy.Problems) {
+func (c *Config) Validate(p *apierr.Problems) {
 	if len(c.Names) == 0 || len(c.Names) > maxNames {
 		p.Add("/acme/names", "list 1 to %d names for the certificate (names: [ns1.example.com])", maxNames)
 	}
@@ -97,11 +99,11 @@ func (c *Config) wantedCertificate() policy.Certificate {
 
 // normalizeName returns a name in lower-case ASCII without the final dot, or "" if it is not valid.
 func normalizeName(text string) string {
-	name, _ := policy.ParseName(text)
+	name, _ := dnszone.ParseName(text)
 	return name.String()
 }
 
 // challengeName returns the owner name of a host's dns-01 TXT record.
-func challengeName(host string) (policy.Name, error) {
-	return policy.ParseName("_acme-challenge." + strings.TrimPrefix(host, "*."))
+func challengeName(host string) (dnszone.Name, error) {
+	return dnszone.ParseName("_acme-challenge." + strings.TrimPrefix(host, "*."))
 }

@@ -5,11 +5,13 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
 func TestConfig(t *testing.T) {
-	var p policy.Problems
+	var p apierr.Problems
 	good := Config{Names: []string{"B.example.com.", "*.bücher.example", "b.example.com"}, AgreeTerms: true}
 	same := Config{Names: []string{"*.xn--bcher-kva.example", "b.example.com"}}
 	if good.Validate(&p); len(p) > 0 || good.wantedCertificate().ID != same.wantedCertificate().ID {
@@ -28,13 +30,13 @@ func TestProofLocation(t *testing.T) {
 		"fetched.test": "_acme-challenge.alias CNAME Proof.own.test.",
 	} {
 		text := "$TTL 60\n@ SOA ns.invalid. ops 1 60 60 60 60\n@ NS ns.invalid.\n" + records + "\n"
-		z, _, err := zonefile.Parse(strings.NewReader(text), policy.MustName(apex), apex, zonefile.Limits{})
+		z, _, err := zonefile.Parse(strings.NewReader(text), dnszone.MustName(apex), apex, zonefile.Limits{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		s.Zones.Set(z.Name.Key(), z)
 	}
-	s.Fetched.Set(policy.MustName("fetched.test").Key(), policy.Fetched{})
+	s.Fetched.Set(dnszone.MustName("fetched.test").Key(), policy.SecondaryZoneState{})
 	for host, want := range map[string]string{
 		"*.own.test": "_acme-challenge.own.test", "alias.fetched.test": "proof.own.test", "fetched.test": "", "away.own.test": "",
 	} {

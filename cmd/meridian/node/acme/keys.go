@@ -39,9 +39,9 @@ func (m *Manager) openKey(sealed []byte) (*ecdsa.PrivateKey, error) {
 	return key, err
 }
 
-// Temporary makes a self-signed certificate for the names and loopback. With it, an operator can reach the API to
+// TemporaryCertificate makes a self-signed certificate for the names and loopback. With it, an operator can reach the API to
 // import the zone that the real certificate depends on.
-func (m *Manager) Temporary() (*tls.Certificate, error) {
+func (m *Manager) TemporaryCertificate() (*tls.Certificate, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, err

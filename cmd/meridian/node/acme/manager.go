@@ -19,6 +19,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/textfile"
 )
 
 const (
@@ -35,7 +37,7 @@ type Node struct {
 	Propose    func(context.Context, change.Change) (policy.Outcome, error)
 	Seal, Open func(name string, value []byte) ([]byte, error)
 	// Behind lists the reachable nodes and the secondaries that do not yet serve a zone as this node does.
-	Behind func(ctx context.Context, zone policy.Name) []string
+	Behind func(ctx context.Context, zone dnszone.Name) []string
 	// Use is called with each new certificate.
 	Use func(*tls.Certificate)
 }
@@ -65,14 +67,14 @@ func New(c *Config, node Node) (*Manager, error) {
 			return nil, fmt.Errorf("acme.ca: %w", err)
 		}
 		transport.TLSClientConfig = &tls.Config{RootCAs: x509.NewCertPool()}
-		if !transport.TLSClientConfig.RootCAs.AppendCertsFromPEM(policy.PlainText(text)) {
+		if !transport.TLSClientConfig.RootCAs.AppendCertsFromPEM(textfile.Normalize(text)) {
 			return nil, fmt.Errorf("acme.ca: %s has no PEM certificate", c.CA)
 		}
 	}
 	if c.EAB != nil {
 		key, err := os.ReadFile(c.EAB.KeyFile)
 		if err == nil {
-			key, err = base64.RawURLEncoding.DecodeString(strings.Trim(string(policy.PlainText(key)), "= \r\n"))
+			key, err = base64.RawURLEncoding.DecodeString(strings.Trim(string(textfile.Normalize(key)), "= \r\n"))
 		}
 		if err != nil {
 			return nil, fmt.Errorf("acme.eab.keyFile must hold the HMAC key in base64url: %w", err)
@@ -103,8 +105,8 @@ func (m *Manager) Problem() error {
 	return m.problem
 }
 
-// Take starts using the certificate stored in s, if it differs from the one in use.
-func (m *Manager) Take(s *policy.State) error {
+// LoadCertificate starts using the certificate stored in s, if it differs from the one in use.
+func (m *Manager) LoadCertificate(s *policy.State) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	stored, _ := s.Certificates.Get(m.want.ID)
@@ -132,7 +134,7 @@ func (m *Manager) Run(ctx context.Context) {
 	for sleep(ctx, pollInterval) {
 		s := m.node.State()
 		stored, _ := s.Certificates.Get(m.want.ID)
-		switch err := m.Take(s); {
+		switch err := m.LoadCertificate(s); {
 		case err != nil:
 			m.setProblem(err)
 		case s.Index > 0 && m.renewalDue(stored, max(s.Clock, time.Now().UnixNano())):

@@ -15,6 +15,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -100,7 +101,7 @@ func (m *Manager) solveChallenges(ctx context.Context, c *claim, client *acme.Cl
 		return fmt.Errorf("the CA asks for %d proofs, but the order has %d names", len(order.AuthzURLs), len(m.want.Names))
 	}
 	var pending []*acme.Challenge
-	zones := map[policy.Name]bool{}
+	zones := map[dnszone.Name]bool{}
 	for _, url := range order.AuthzURLs {
 		auth, err := client.GetAuthorization(ctx, url)
 		if err != nil {
@@ -131,7 +132,7 @@ func (m *Manager) solveChallenges(ctx context.Context, c *claim, client *acme.Cl
 }
 
 // publishProof adds the TXT record for one authorization, and returns its challenge and zone.
-func (m *Manager) publishProof(ctx context.Context, c *claim, client *acme.Client, auth *acme.Authorization) (*acme.Challenge, policy.Name, error) {
+func (m *Manager) publishProof(ctx context.Context, c *claim, client *acme.Client, auth *acme.Authorization) (*acme.Challenge, dnszone.Name, error) {
 	host := auth.Identifier.Value
 	if !slices.Contains(m.want.Names, host) && !slices.Contains(m.want.Names, "*."+host) {
 		return nil, "", fmt.Errorf("the CA asks for proof of %q, which is not in acme.names", host)
@@ -148,15 +149,15 @@ func (m *Manager) publishProof(ctx context.Context, c *claim, client *acme.Clien
 	if err != nil {
 		return nil, "", err
 	}
-	return auth.Challenges[i], zone, c.extend(ctx, policy.DomainProof{Name: name, Text: text})
+	return auth.Challenges[i], zone, c.extend(ctx, policy.ACMEChallenge{Name: name, Text: text})
 }
 
 // awaitPropagation waits until all nameservers of the zones serve the proofs, or for propagationTimeout.
-func (m *Manager) awaitPropagation(ctx context.Context, zones map[policy.Name]bool) {
+func (m *Manager) awaitPropagation(ctx context.Context, zones map[dnszone.Name]bool) {
 	ctx, cancel := context.WithTimeout(ctx, propagationTimeout)
 	defer cancel()
 	for zone := range zones {
-		if warning := change.SlowDenial(m.node.State(), zone); warning != "" {
+		if warning := change.NegativeTTLWarning(m.node.State(), zone); warning != "" {
 			m.node.Log.Warn(warning)
 		}
 		for behind := m.node.Behind(ctx, zone); len(behind) > 0; behind = m.node.Behind(ctx, zone) {
@@ -169,7 +170,7 @@ func (m *Manager) awaitPropagation(ctx context.Context, zones map[policy.Name]bo
 }
 
 // proofLocation returns the name and zone for a host's TXT record. It follows CNAMEs within the cluster's zones.
-func proofLocation(s *policy.State, host string) (name, zone policy.Name, err error) {
+func proofLocation(s *policy.State, host string) (name, zone dnszone.Name, err error) {
 	if name, err = challengeName(host); err != nil {
 		return "", "", err
 	}
@@ -178,8 +179,8 @@ func proofLocation(s *policy.State, host string) (name, zone policy.Name, err er
 		if z == nil {
 			return "", "", fmt.Errorf("no zone here holds %s; import its zone (meridian zone import FILE)", name)
 		}
-		if o := z.Owner(name); o != nil && o.Find(policy.TypeCNAME) != nil {
-			name = policy.Name(zonefile.Canonical(policy.TypeCNAME, o.Find(policy.TypeCNAME).Data[0]))
+		if o := z.Owner(name); o != nil && o.Find(dnszone.TypeCNAME) != nil {
+			name = dnszone.Name(zonefile.Canonical(dnszone.TypeCNAME, o.Find(dnszone.TypeCNAME).Data[0]))
 			continue
 		}
 		if s.Fetched.Has(z.Name.Key()) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
@@ -49,7 +50,7 @@ func (m *Manager) renew(ctx context.Context, replaces int64) error {
 
 // extend acquires or renews the claim, and publishes additional proofs. It returns errClaimTaken if another node holds
 // the claim.
-func (c *claim) extend(ctx context.Context, proofs ...policy.DomainProof) error {
+func (c *claim) extend(ctx context.Context, proofs ...policy.ACMEChallenge) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.body.Proofs = append(c.body.Proofs, proofs...)
@@ -83,7 +84,7 @@ func (m *Manager) propose(ctx context.Context, body change.Body) (policy.Outcome
 	c := change.Change{Request: rand.Text(), Actor: "node/" + m.node.Label, Reason: "certificate for " + m.want.Names[0], Body: body}
 	for {
 		outcome, err := m.node.Propose(ctx, c)
-		if policy.KindOf(err) != policy.Unavailable || !sleep(ctx, pollInterval) {
+		if apierr.KindOf(err) != apierr.Unavailable || !sleep(ctx, pollInterval) {
 			return outcome, err
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 const (
@@ -24,7 +24,7 @@ type Config struct {
 }
 
 // Validate adds the section's problems to p.
-func (c *Config) Validate(p *policy.Problems) {
+func (c *Config) Validate(p *apierr.Problems) {
 	if n := c.sampleEvery(); n < 1 || n > maxEvery {
 		p.Add("/dnstap/every", "%d must be between 1 (every query) and %d; to turn dnstap off, remove the section", n, maxEvery)
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/probes/peertest"
@@ -38,7 +39,7 @@ type fixture struct {
 
 func newFixture(t *testing.T) *fixture {
 	r, log := &fixture{T: t}, slog.New(slog.DiscardHandler)
-	zone, _, err := zonefile.Parse(strings.NewReader(zoneText), policy.MustName("test"), "", zonefile.Limits{})
+	zone, _, err := zonefile.Parse(strings.NewReader(zoneText), dnszone.MustName("test"), "", zonefile.Limits{})
 	r.must(err)
 	state := policy.NewState()
 	state.Zones.Set(zone.Name.Key(), zone)

@@ -33,7 +33,7 @@ type encoder struct {
 }
 
 // write sends a sample as a query and a response, as other authoritative servers do.
-func (e *encoder) write(w pb.Writer, t *dnsserver.Tapped) error {
+func (e *encoder) write(w pb.Writer, t *dnsserver.TapSample) error {
 	m := &pb.Message{
 		Type: pb.Message_AUTH_QUERY.Enum(), SocketFamily: pb.SocketFamily_INET.Enum(), SocketProtocol: socketProtocol(t).Enum(),
 		QueryAddress: t.Client.AsSlice(), QueryMessage: trimToQuestion(t.Query, t.QuerySize),
@@ -63,7 +63,7 @@ func (e *encoder) writeFrame(w pb.Writer, m *pb.Message, extra []byte) (err erro
 }
 
 // describe returns the extra field for a sample.
-func (e *encoder) describe(t *dnsserver.Tapped) steeringExtra {
+func (e *encoder) describe(t *dnsserver.TapSample) steeringExtra {
 	x := steeringExtra{Every: e.every}
 	if t.ResponseSize > len(t.Response) {
 		x.ResponseSize = t.ResponseSize
@@ -82,7 +82,7 @@ func (e *encoder) describe(t *dnsserver.Tapped) steeringExtra {
 	return x
 }
 
-func socketProtocol(t *dnsserver.Tapped) pb.SocketProtocol {
+func socketProtocol(t *dnsserver.TapSample) pb.SocketProtocol {
 	switch {
 	case t.TLS:
 		return pb.SocketProtocol_DOT

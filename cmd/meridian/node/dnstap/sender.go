@@ -45,7 +45,7 @@ type Sender struct {
 // New starts to sample a server's queries. The configuration must be valid.
 func New(c Config, server *dnsserver.Server, node, version string, log *slog.Logger) *Sender {
 	return &Sender{
-		config: c, tap: server.Tap(c.sampleEvery()), log: log.With("collector", c.Address),
+		config: c, tap: server.StartTap(c.sampleEvery()), log: log.With("collector", c.Address),
 		encoder: encoder{identity: []byte(node), version: []byte("meridian " + version), every: c.sampleEvery()},
 	}
 }
@@ -59,7 +59,7 @@ func (s *Sender) Run(ctx context.Context) {
 			warned = time.Now()
 			s.log.Warn("cannot send to the dnstap collector; dropping samples and retrying every second", "error", err)
 		}
-		s.tap.Drain(func(*dnsserver.Tapped) { s.lost.Add(1) })
+		s.tap.Drain(func(*dnsserver.TapSample) { s.lost.Add(1) })
 		sleep(ctx, retryEvery)
 	}
 }
@@ -97,7 +97,7 @@ func (s *Sender) stream(ctx context.Context) error {
 // drain writes all buffered samples, and counts them as sent or lost.
 func (s *Sender) drain(stream *framestream.Writer) (err error) {
 	var taken uint64
-	s.tap.Drain(func(t *dnsserver.Tapped) {
+	s.tap.Drain(func(t *dnsserver.TapSample) {
 		if taken++; err == nil {
 			err = s.encoder.write(stream, t)
 		}

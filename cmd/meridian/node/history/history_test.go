@@ -29,10 +29,10 @@ func constantVerdict(status policy.Status) func(string) (policy.Status, bool) {
 // fill records a slot every 10 seconds between from and to, for one check that answers in 20 ms and fails every other
 // sample.
 func fill(s *Store, from, to time.Time, status func(at time.Time) policy.Status) {
-	for at := from; at.Before(to); at = at.Add(Finest) {
-		s.Sample("p/a@m", true, 20*time.Millisecond)
-		s.Sample("p/a@m", false, 0)
-		s.Tick(at.Add(Finest), constantVerdict(status(at)))
+	for at := from; at.Before(to); at = at.Add(Resolution) {
+		s.AddSample("p/a@m", true, 20*time.Millisecond)
+		s.AddSample("p/a@m", false, 0)
+		s.Tick(at.Add(Resolution), constantVerdict(status(at)))
 	}
 }
 
@@ -61,7 +61,7 @@ func TestRollups(t *testing.T) {
 		down      int     // points with any downtime
 		most      float64 // the largest fraction of downtime in a point
 	}{
-		{time.Hour, Finest, 360, 30, 1},
+		{time.Hour, Resolution, 360, 30, 1},
 		{time.Hour, 10 * time.Minute, 6, 1, 0.5},
 		{3 * time.Hour, time.Minute, 180, 5, 1},
 		{80 * 24 * time.Hour, time.Hour, 3, 1, 5. / 60},
@@ -87,10 +87,10 @@ func TestRollups(t *testing.T) {
 			t.Errorf("%v of %v: %d points are down, %v of one at the most", c.step, c.ago, down, most)
 		}
 	}
-	if b, err := s.Read("p/b@m", now, now.Add(-time.Minute), now.Add(-1), Finest); err != nil || len(b) != 6 || b[0].Probed || !b[0].Judged {
+	if b, err := s.Read("p/b@m", now, now.Add(-time.Minute), now.Add(-1), Resolution); err != nil || len(b) != 6 || b[0].Probed || !b[0].Judged {
 		t.Errorf("of a check that this node does not probe: %+v %v", b, err)
 	}
-	if none, err := s.Read("p/none@m", now, now.Add(-time.Minute), now, Finest); err != nil || none != nil {
+	if none, err := s.Read("p/none@m", now, now.Add(-time.Minute), now, Resolution); err != nil || none != nil {
 		t.Errorf("of no check: %+v %v", none, err)
 	}
 }
@@ -108,7 +108,7 @@ func TestSurvivesKill(t *testing.T) {
 	s.SetChecks([]string{"p/a@m"})
 	fill(s, now, now.Add(30*time.Second), constantStatus(policy.Up))
 	now = now.Add(30 * time.Second)
-	points, err := s.Read("p/a@m", now, now.Add(-time.Hour), now.Add(-1), Finest)
+	points, err := s.Read("p/a@m", now, now.Add(-time.Hour), now.Add(-1), Resolution)
 	if err != nil || len(points) != 360 || points[356].Status() != policy.Down || points[357].Status() != policy.Up {
 		t.Fatalf("%d points, %v", len(points), err)
 	}
@@ -126,7 +126,7 @@ func TestRingsWrapAround(t *testing.T) {
 	fill(s, start, start.Add(2*time.Hour), constantStatus(policy.Down))
 	later := start.Add(2*time.Hour + 100*rings[0].span()) // the same cells, many laps later
 	fill(s, later.Add(-time.Minute), later, constantStatus(policy.Up))
-	points, err := s.Read("p/a@m", later, later.Add(-rings[0].span()+rings[0].resolution), later.Add(-1), Finest)
+	points, err := s.Read("p/a@m", later, later.Add(-rings[0].span()+rings[0].resolution), later.Add(-1), Resolution)
 	if err != nil || len(points) != 6 || points[0].Status() != policy.Up {
 		t.Errorf("%d points, %v", len(points), err)
 	}
@@ -156,7 +156,7 @@ func TestDamagedPage(t *testing.T) {
 		s := Open(dir, log)
 		defer s.close()
 		s.SetChecks([]string{"p/a@m"})
-		points, err := s.Read("p/a@m", start.Add(time.Minute), start, start.Add(time.Minute-1), Finest)
+		points, err := s.Read("p/a@m", start.Add(time.Minute), start, start.Add(time.Minute-1), Resolution)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -187,7 +187,7 @@ func TestUnwritableDirectory(t *testing.T) {
 	s := Open(dir, slog.New(slog.NewTextHandler(&log, nil)))
 	s.SetChecks([]string{"p/a@m"})
 	fill(s, start, start.Add(time.Minute), constantStatus(policy.Up))
-	s.writeVerdictChange(policy.VerdictEdge{})
+	s.writeVerdictChange(policy.VerdictEvent{})
 	if n := strings.Count(log.String(), "cannot save the health history"); n != 1 {
 		t.Errorf("it was said %d times: %s", n, &log)
 	}
@@ -198,7 +198,7 @@ func TestUnwritableDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	fill(s, start, start.Add(time.Minute), constantStatus(policy.Up))
-	if points, err := s.Read("p/a@m", start.Add(time.Minute), start, start.Add(time.Minute-1), Finest); err != nil || len(points) == 0 {
+	if points, err := s.Read("p/a@m", start.Add(time.Minute), start, start.Add(time.Minute-1), Resolution); err != nil || len(points) == 0 {
 		t.Errorf("once the disk is back: %d points, %v", len(points), err)
 	}
 	s.close()
@@ -221,7 +221,7 @@ func TestColumnsAreReused(t *testing.T) {
 	}
 	ids[70] = "p/new@m"
 	s.SetChecks(ids)
-	if points, err := s.Read("p/new@m", start.Add(time.Minute), start, start.Add(time.Minute), Finest); err != nil || len(points) != 0 {
+	if points, err := s.Read("p/new@m", start.Add(time.Minute), start, start.Add(time.Minute), Resolution); err != nil || len(points) != 0 {
 		t.Errorf("a new check has %d points of another, %v", len(points), err)
 	}
 	if _, ok := s.locations["p/a@m"]; ok {
@@ -234,7 +234,7 @@ func TestVerdictLog(t *testing.T) {
 	dir := t.TempDir()
 	s := Open(dir, discardLogger())
 	edge := func(check string, at int) {
-		e := policy.VerdictEdge{Index: uint64(at), At: start.Add(time.Duration(at) * time.Second)}
+		e := policy.VerdictEvent{Index: uint64(at), At: start.Add(time.Duration(at) * time.Second)}
 		e.Check, e.Status, e.Ballots = check, policy.Down, []policy.Ballot{{Vantage: "ns1", Status: policy.Down, Error: "why"}}
 		s.writeVerdictChange(e)
 	}
@@ -248,14 +248,14 @@ func TestVerdictLog(t *testing.T) {
 	fmt.Fprintln(f, `{"check":"p/a@m","sta`)
 	f.Close()
 	edge("p/a@m", 4)
-	list, err := s.Edges("p/a@m", start.Add(2*time.Second).UnixNano(), start.Add(time.Hour).UnixNano())
+	list, err := s.VerdictChanges("p/a@m", start.Add(2*time.Second).UnixNano(), start.Add(time.Hour).UnixNano())
 	if err != nil || len(list) != 2 || list[0].Index != 4 || list[1].Index != 3 || list[0].Ballots[0].Error != "why" {
 		t.Errorf("%+v %v", list, err)
 	}
 	s.verdicts.size = maxVerdictLogBytes
 	edge("p/a@m", 5)
 	edge("p/a@m", 6)
-	if list, err = s.Edges("p/a@m", 0, math.MaxInt64); err != nil || len(list) != 5 || list[0].Index != 6 {
+	if list, err = s.VerdictChanges("p/a@m", 0, math.MaxInt64); err != nil || len(list) != 5 || list[0].Index != 6 {
 		t.Errorf("after the file was full: %d, %v", len(list), err)
 	}
 }
@@ -295,10 +295,10 @@ func BenchmarkTick(b *testing.B) {
 	for b.Loop() {
 		for _, id := range ids {
 			for range 10 {
-				s.Sample(id, true, 20*time.Millisecond)
+				s.AddSample(id, true, 20*time.Millisecond)
 			}
 		}
-		at = at.Add(Finest)
+		at = at.Add(Resolution)
 		s.Tick(at, constantVerdict(policy.Up))
 	}
 }

@@ -17,10 +17,10 @@ import (
 const (
 	// MaxChecks limits how many checks have a history, which takes 922 MB at the limit.
 	MaxChecks = 20_000
-	// Span is how far back the history reaches.
-	Span = 90 * 24 * time.Hour
-	// Finest is the history's finest resolution.
-	Finest = 10 * time.Second
+	// Retention is how far back the history reaches.
+	Retention = 90 * 24 * time.Hour
+	// Resolution is the history's finest resolution.
+	Resolution = 10 * time.Second
 	// MaxPoints limits how many points Read returns for a step from Step.
 	MaxPoints = 1000
 )
@@ -38,7 +38,7 @@ type Store struct {
 	full       bool // there are too many checks, which has been logged
 	lastMinute int64
 	verdicts   verdictLog
-	queue      chan policy.VerdictEdge
+	queue      chan policy.VerdictEvent
 	totalsMu   sync.Mutex
 	totals     map[string]*sampleTotals
 }
@@ -55,7 +55,7 @@ type sampleTotals struct {
 // Open returns a Store for dir, with any history already there. It never fails: unusable files are logged and moved
 // aside.
 func Open(dir string, log *slog.Logger) *Store {
-	s := &Store{dir: dir, log: log, locations: map[string]location{}, totals: map[string]*sampleTotals{}, queue: make(chan policy.VerdictEdge, maxQueue)}
+	s := &Store{dir: dir, log: log, locations: map[string]location{}, totals: map[string]*sampleTotals{}, queue: make(chan policy.VerdictEvent, maxQueue)}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		s.logWriteFailure(err)
 	}
@@ -177,8 +177,8 @@ func (s *Store) placeInPage(i int, free func(name string) bool, checks []string)
 	return checks[len(assigned):]
 }
 
-// Sample adds a sample to the current slot. It never waits for the disk.
-func (s *Store) Sample(check string, ok bool, took time.Duration) {
+// AddSample adds a sample to the current slot. It never waits for the disk.
+func (s *Store) AddSample(check string, ok bool, took time.Duration) {
 	s.totalsMu.Lock()
 	defer s.totalsMu.Unlock()
 	a := s.totals[check]
@@ -201,7 +201,7 @@ func (s *Store) Sample(check string, ok bool, took time.Duration) {
 func (s *Store) Run(ctx context.Context, current func() (checks []string, verdict func(check string) (policy.Status, bool))) error {
 	defer s.close()
 	for {
-		next := time.Now().Truncate(Finest).Add(Finest)
+		next := time.Now().Truncate(Resolution).Add(Resolution)
 		timer := time.NewTimer(time.Until(next))
 		for waiting := true; waiting; {
 			select {

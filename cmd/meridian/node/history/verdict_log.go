@@ -104,15 +104,15 @@ func (l *verdictLog) grep(text []byte, yield func(line []byte)) error {
 	return failure
 }
 
-// Edge queues a verdict change for writing. It never blocks, and drops the change if the disk cannot keep up.
-func (s *Store) Edge(e policy.VerdictEdge) {
+// AddVerdictChange queues a verdict change for writing. It never blocks, and drops the change if the disk cannot keep up.
+func (s *Store) AddVerdictChange(e policy.VerdictEvent) {
 	select {
 	case s.queue <- e:
 	default:
 	}
 }
 
-func (s *Store) writeVerdictChange(e policy.VerdictEdge) {
+func (s *Store) writeVerdictChange(e policy.VerdictEvent) {
 	line, err := json.Marshal(e)
 	if err == nil {
 		err = s.verdicts.append(append(line, '\n'))
@@ -124,12 +124,12 @@ func (s *Store) writeVerdictChange(e policy.VerdictEdge) {
 	}
 }
 
-// Edges returns up to 1000 changes of a check's verdict between from and to on the state's clock, newest first.
-func (s *Store) Edges(check string, from, to int64) ([]policy.VerdictEdge, error) {
+// VerdictChanges returns up to 1000 changes of a check's verdict between from and to on the state's clock, newest first.
+func (s *Store) VerdictChanges(check string, from, to int64) ([]policy.VerdictEvent, error) {
 	name, _ := json.Marshal(check) // a string always encodes
-	var list []policy.VerdictEdge
+	var list []policy.VerdictEvent
 	err := s.verdicts.grep(name, func(line []byte) {
-		var e policy.VerdictEdge
+		var e policy.VerdictEvent
 		if json.Unmarshal(line, &e) != nil || e.Check != check || e.At.UnixNano() < from || e.At.UnixNano() > to {
 			return // torn by a crash, about another check, or out of range
 		}

@@ -58,7 +58,7 @@ type Journal struct {
 }
 
 // Open reads the journal in dir, creating the directory if needed. The state is nil if none is stored or readable; see
-// [Journal.Reached].
+// [Journal.HighestIndex].
 func Open(dir string, log *slog.Logger) (*Journal, *policy.State, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, nil, fmt.Errorf("journal: %w", err)
@@ -134,8 +134,8 @@ func (j *Journal) Replace(s *policy.State) {
 	j.wakeWriter()
 }
 
-// Forget discards the whole journal, because its contents are wrong. The next Append or Replace starts a new one.
-func (j *Journal) Forget() {
+// Discard discards the whole journal, because its contents are wrong. The next Append or Replace starts a new one.
+func (j *Journal) Discard() {
 	j.mu.Lock()
 	j.state, j.queue, j.queued, j.rebase, j.discard = nil, nil, 0, true, true
 	j.mu.Unlock()

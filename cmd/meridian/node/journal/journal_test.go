@@ -14,6 +14,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 var discardLogger = slog.New(slog.NewTextHandler(io.Discard, nil))
@@ -23,7 +24,7 @@ func makeChanges(t *testing.T, s *policy.State, n int) (states []*policy.State, 
 	t.Helper()
 	for range n {
 		i := s.Index + 2 // Raft's own entries leave gaps in the indices
-		b, err := change.Encode(change.Change{Clock: int64(i), Body: change.PutSecret{Secret: policy.Secret{Name: "s" + strconv.FormatUint(i, 10), Sealed: []byte{1}}}})
+		b, err := change.Encode(change.Change{Clock: int64(i), Body: change.PutSecret{Secret: secrets.Secret{Name: "s" + strconv.FormatUint(i, 10), Sealed: []byte{1}}}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -236,8 +237,8 @@ func TestHighestIndexAfterDamage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if j, s := mustOpen(t, dir); j.Reached() != states[5].Index || s.Index != states[5].Index {
-		t.Errorf("an undamaged journal reached %d, and gives %d", j.Reached(), s.Index)
+	if j, s := mustOpen(t, dir); j.HighestIndex() != states[5].Index || s.Index != states[5].Index {
+		t.Errorf("an undamaged journal reached %d, and gives %d", j.HighestIndex(), s.Index)
 	}
 	for at := range whole { // including the length fields
 		harmed := bytes.Clone(whole)
@@ -245,22 +246,22 @@ func TestHighestIndexAfterDamage(t *testing.T) {
 		if err := os.WriteFile(log, harmed, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if j, s := mustOpen(t, dir); s == nil || j.Reached() <= s.Index || at < len(whole)/2 && j.Reached() != states[5].Index { // the second half includes the last entry
-			t.Fatalf("with octet %d damaged it reached %d, and gives %+v", at, j.Reached(), s)
+		if j, s := mustOpen(t, dir); s == nil || j.HighestIndex() <= s.Index || at < len(whole)/2 && j.HighestIndex() != states[5].Index { // the second half includes the last entry
+			t.Fatalf("with octet %d damaged it reached %d, and gives %+v", at, j.HighestIndex(), s)
 		}
 	}
 	if err := errors.Join(os.WriteFile(log, whole, 0o600), os.Truncate(base, 100)); err != nil {
 		t.Fatal(err)
 	}
-	if j, s := mustOpen(t, dir); j.Reached() != states[5].Index || s != nil {
-		t.Errorf("without its base it reached %d, and gives %+v", j.Reached(), s)
+	if j, s := mustOpen(t, dir); j.HighestIndex() != states[5].Index || s != nil {
+		t.Errorf("without its base it reached %d, and gives %+v", j.HighestIndex(), s)
 	}
 	older := new(bytes.Buffer)
 	if err := errors.Join(change.WriteState(older, policy.NewState()), os.WriteFile(j.path("base", 0), older.Bytes(), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	if j, s := mustOpen(t, dir); j.Reached() != states[5].Index || s == nil || s.Index != 0 {
-		t.Errorf("with an older base it reached %d, and gives %+v", j.Reached(), s)
+	if j, s := mustOpen(t, dir); j.HighestIndex() != states[5].Index || s == nil || s.Index != 0 {
+		t.Errorf("with an older base it reached %d, and gives %+v", j.HighestIndex(), s)
 	}
 }
 
@@ -278,27 +279,27 @@ func TestLostFiles(t *testing.T) {
 		}
 	})
 	base, log := j.path("base", states[0].Index), j.path("log", states[0].Index)
-	if j, _ := mustOpen(t, dir); j.Emptied() {
+	if j, _ := mustOpen(t, dir); j.LogLost() {
 		t.Error("a whole journal counts as emptied")
 	}
 	if err := os.Rename(base, base+".away"); err != nil {
 		t.Fatal(err)
 	}
-	if j, s := mustOpen(t, dir); s != nil || j.Reached() != states[5].Index {
-		t.Errorf("without its base it reached %d, and gives %v", j.Reached(), s)
+	if j, s := mustOpen(t, dir); s != nil || j.HighestIndex() != states[5].Index {
+		t.Errorf("without its base it reached %d, and gives %v", j.HighestIndex(), s)
 	}
 	if err := errors.Join(os.Rename(base+".away", base), os.Truncate(log, 0)); err != nil {
 		t.Fatal(err)
 	}
-	if j, s := mustOpen(t, dir); s.Index != states[0].Index || !j.Emptied() {
-		t.Errorf("with an empty log it is at %d, and emptied is %v", s.Index, j.Emptied())
+	if j, s := mustOpen(t, dir); s.Index != states[0].Index || !j.LogLost() {
+		t.Errorf("with an empty log it is at %d, and emptied is %v", s.Index, j.LogLost())
 	}
 	if err := os.Remove(log); err != nil {
 		t.Fatal(err)
 	}
 	j, s := mustOpen(t, dir)
-	if s.Index != states[0].Index || !j.Emptied() {
-		t.Errorf("without its log it is at %d, and emptied is %v", s.Index, j.Emptied())
+	if s.Index != states[0].Index || !j.LogLost() {
+		t.Errorf("without its log it is at %d, and emptied is %v", s.Index, j.LogLost())
 	}
 	j.Replace(states[5]) // a new generation without further changes
 	ctx, cancel := context.WithCancel(t.Context())
@@ -306,8 +307,8 @@ func TestLostFiles(t *testing.T) {
 	if err := j.Run(ctx); err != nil {
 		t.Fatal(err)
 	}
-	if j, s := mustOpen(t, dir); s.Index != states[5].Index || j.Emptied() {
-		t.Errorf("a new generation is at %d, and emptied is %v", s.Index, j.Emptied())
+	if j, s := mustOpen(t, dir); s.Index != states[5].Index || j.LogLost() {
+		t.Errorf("a new generation is at %d, and emptied is %v", s.Index, j.LogLost())
 	}
 }
 
@@ -323,7 +324,7 @@ func TestDiscard(t *testing.T) {
 		if _, err := j.Wait(ctx, states[2].Index); err != nil {
 			t.Fatal(err)
 		}
-		j.Forget()
+		j.Discard()
 	})
 	if _, s := mustOpen(t, dir); s != nil {
 		t.Fatalf("it still has the state at %d", s.Index)

@@ -9,13 +9,13 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// Reached returns the index of the last change that the journal held when it was opened. If it is higher than the index
+// HighestIndex returns the index of the last change that the journal held when it was opened. If it is higher than the index
 // of the state from Open, changes were lost to damage.
-func (j *Journal) Reached() uint64 { return j.highestIndex }
+func (j *Journal) HighestIndex() uint64 { return j.highestIndex }
 
-// Emptied reports whether the newest log was missing or empty when the journal was opened. The journal may then have
-// held changes beyond [Journal.Reached].
-func (j *Journal) Emptied() bool { return j.logLost }
+// LogLost reports whether the newest log was missing or empty when the journal was opened. The journal may then have
+// held changes beyond [Journal.HighestIndex].
+func (j *Journal) LogLost() bool { return j.logLost }
 
 // read returns the newest state that can be recovered, or nil, and records how much was lost.
 func (j *Journal) read() (*policy.State, error) {

@@ -35,7 +35,7 @@ type Failover struct {
 }
 
 // FailoverCauses are the causes of departures that count as failovers.
-var FailoverCauses = []string{policy.LeftVerdict, policy.LeftIsland, policy.LeftPromotion}
+var FailoverCauses = []string{policy.DepartureVerdict, policy.DepartureIsland, policy.DeparturePromotion}
 
 // Collector exports the steering metrics of one node. It is a prometheus.Collector.
 type Collector struct {
@@ -68,9 +68,9 @@ func New(config Config, sources Sources) *Collector {
 	return c
 }
 
-// Published records a snapshot that the node has started to serve, and the failovers that it caused. Calls must be in
+// ObserveSnapshot records a snapshot that the node has started to serve, and the failovers that it caused. Calls must be in
 // order.
-func (c *Collector) Published(snap *snapshot.Snapshot, at time.Time, failovers map[Failover]bool) {
+func (c *Collector) ObserveSnapshot(snap *snapshot.Snapshot, at time.Time, failovers map[Failover]bool) {
 	old := c.latest()
 	p := &published{snap: snap, exported: c.config.exportedServices(snap)}
 	c.sources.DNS.CountServices(snap, p.exported)

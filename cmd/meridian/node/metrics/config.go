@@ -4,7 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
@@ -15,15 +16,15 @@ const (
 
 // Config is the metrics section of node.yaml.
 type Config struct {
-	MaxServices  *int          `json:"maxServices,omitempty"`  // with more services, only those in Services have series
-	MaxEndpoints *int          `json:"maxEndpoints,omitempty"` // likewise for endpoints, and separately for pools
-	MaxZones     *int          `json:"maxZones,omitempty"`     // with more zones, only those with problems have series
-	Services     []policy.Name `json:"services,omitempty"`     // always have series, as do their pools and endpoints
-	RequireToken bool          `json:"requireToken,omitempty"` // from local requests too
+	MaxServices  *int           `json:"maxServices,omitempty"`  // with more services, only those in Services have series
+	MaxEndpoints *int           `json:"maxEndpoints,omitempty"` // likewise for endpoints, and separately for pools
+	MaxZones     *int           `json:"maxZones,omitempty"`     // with more zones, only those with problems have series
+	Services     []dnszone.Name `json:"services,omitempty"`     // always have series, as do their pools and endpoints
+	RequireToken bool           `json:"requireToken,omitempty"` // from local requests too
 }
 
 // Validate adds the section's problems to p.
-func (c *Config) Validate(p *policy.Problems) {
+func (c *Config) Validate(p *apierr.Problems) {
 	check := func(at string, value *int) {
 		if n := limitOrDefault(value); n < 0 || n > maxLimit {
 			p.Add(at, "%d must be between 0 (totals only) and %d", n, maxLimit)

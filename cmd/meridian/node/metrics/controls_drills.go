@@ -31,12 +31,12 @@ func (s sink) sendControls(state *policy.State) {
 	counts := map[policy.Action]int{policy.Drain: 0, policy.Share: 0, policy.ForceUp: 0, policy.ForceDown: 0}
 	series := map[[3]string]merged{}
 	for _, c := range state.Controls.Refs {
-		if !c.Acts() {
+		if !c.Active() {
 			continue
 		}
 		counts[c.Action]++
 		labels := [3]string{string(c.Action), c.Target, cmp.Or(string(c.Source), "operator")}
-		m := merged{c.Since(), c.Kept(), c.Phase == policy.Paused}
+		m := merged{c.Since(), c.KeptPercent(), c.Phase == policy.Paused}
 		if c.Action == policy.ForceDown {
 			m.kept = 0
 		}
@@ -65,7 +65,7 @@ func (s sink) sendDrills(state *policy.State) {
 	for _, run := range state.Drills.Refs {
 		switch plan := run.Plan.Name; {
 		case run.Practice, run.Phase == policy.DrillApproval:
-		case !run.Over():
+		case !run.Ended():
 			running[plan] = true
 		case last[plan] == nil || last[plan].EndedAt < run.EndedAt:
 			last[plan] = run

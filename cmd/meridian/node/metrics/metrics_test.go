@@ -15,7 +15,9 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -28,7 +30,7 @@ type fixture struct {
 
 func newFixture(t testing.TB, config Config, services int) *fixture {
 	s := policy.NewState()
-	zone, _, err := zonefile.Parse(strings.NewReader("@ 60 SOA ns.example. h 1 1 1 1 1\n@ 60 NS ns.example.\n"), policy.MustName("test"), "", zonefile.Limits{})
+	zone, _, err := zonefile.Parse(strings.NewReader("@ 60 SOA ns.example. h 1 1 1 1 1\n@ 60 NS ns.example.\n"), dnszone.MustName("test"), "", zonefile.Limits{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,7 +49,7 @@ func newFixture(t testing.TB, config Config, services int) *fixture {
 			{Name: "a", Region: "us", Address: netip.MustParseAddr("192.0.2.1"), Weight: new(3)},
 			{Name: "b", Region: "eu", Address: netip.MustParseAddr("192.0.2.2")},
 		}}})
-		s.Services.Set(name, policy.Object[policy.Service]{Spec: policy.Service{Name: policy.MustName(name), Steer: policy.Steering{Pool: pool}}})
+		s.Services.Set(name, policy.Object[policy.Service]{Spec: policy.Service{Name: dnszone.MustName(name), Steer: policy.Steering{Pool: pool}}})
 		w.setVerdict(pool+"/a", policy.Up, 100)
 		w.setVerdict(pool+"/b", policy.Up, 100)
 	}
@@ -65,7 +67,7 @@ func (f *fixture) publish(failovers map[Failover]bool) {
 		f.Fatal(err)
 	}
 	snap.Finish(func() bool { return true })
-	f.Published(snap, time.Unix(100, 0), failovers)
+	f.ObserveSnapshot(snap, time.Unix(100, 0), failovers)
 }
 
 func (f *fixture) scrape() string {
@@ -129,9 +131,9 @@ func TestLimits(t *testing.T) {
 	w.publish(nil)
 	w.expect(`metrics_omitted{kind="service"} 0`, `metrics_omitted{kind="pool"} 0`, `metrics_omitted{kind="endpoint"} 6`)
 
-	w = newFixture(t, Config{MaxServices: new(2), MaxEndpoints: new(0), Services: []policy.Name{policy.MustName("s1.test"), policy.MustName("gone.test")}}, 3)
+	w = newFixture(t, Config{MaxServices: new(2), MaxEndpoints: new(0), Services: []dnszone.Name{dnszone.MustName("s1.test"), dnszone.MustName("gone.test")}}, 3)
 	for range 2 {
-		w.publish(map[Failover]bool{{"s1.test", policy.LeftVerdict}: true, {"s2.test", policy.LeftVerdict}: true})
+		w.publish(map[Failover]bool{{"s1.test", policy.DepartureVerdict}: true, {"s2.test", policy.DepartureVerdict}: true})
 	}
 	w.expect(`!s2.test`, `!gone.test`, `!"p0"`, `metrics_omitted{kind="service"} 2`, `metrics_omitted{kind="endpoint"} 4`,
 		`services{state="up"} 3`, `region_endpoints{region="eu",state="up"} 3`, `ttl_window_remaining_seconds 60`,
@@ -159,7 +161,7 @@ func TestVerdictLatencyStartsWithTheLastRunOfFailures(t *testing.T) {
 	w := newFixture(t, Config{}, 1)
 	w.publish(nil)
 	for i, ok := range []bool{false, true, false, false, false} {
-		w.Probed("p0/a@m", policy.Sample{OK: ok, Took: policy.Duration(time.Second / 2)}, time.Unix(95+int64(i), 0))
+		w.ObserveProbe("p0/a@m", policy.Sample{OK: ok, Took: units.Duration(time.Second / 2)}, time.Unix(95+int64(i), 0))
 		w.publish(nil)
 	}
 	w.setVerdict("p0/a", policy.Down, 100)
@@ -175,7 +177,7 @@ func BenchmarkScrape(b *testing.B) {
 			w := newFixture(b, Config{}, services)
 			w.publish(nil)
 			for b.Loop() {
-				w.Published(w.latest().snap, time.Now(), nil)
+				w.ObserveSnapshot(w.latest().snap, time.Now(), nil)
 				b.ReportMetric(float64(strings.Count(w.scrape(), "\nmeridian_")), "series")
 			}
 		})

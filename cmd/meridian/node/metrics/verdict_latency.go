@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/cowtree"
 )
 
 // verdictTimer measures the time from this node's first probe against a verdict until the node serves the new verdict.
@@ -14,8 +15,8 @@ type verdictTimer struct {
 	latency *prometheus.HistogramVec
 
 	mu      sync.Mutex
-	served  *policy.Tree[policy.Verdict] // nil before the first snapshot
-	streaks map[string]streak            // by check
+	served  *cowtree.Tree[policy.Verdict] // nil before the first snapshot
+	streaks map[string]streak             // by check
 }
 
 // streak is an unbroken run of probes that contradict a verdict.
@@ -36,8 +37,8 @@ func newVerdictTimer() *verdictTimer {
 	return v
 }
 
-// Probed records one of the node's own probes when it ends, for the verdict latency metric.
-func (c *Collector) Probed(check string, s policy.Sample, now time.Time) {
+// ObserveProbe records one of the node's own probes when it ends, for the verdict latency metric.
+func (c *Collector) ObserveProbe(check string, s policy.Sample, now time.Time) {
 	v := c.verdicts
 	v.mu.Lock()
 	defer v.mu.Unlock()

@@ -16,10 +16,10 @@ func addPrimaries(s *policy.State, services map[string][]string, conds condition
 		now := fmt.Sprintf("pool %s: %s is the primary", name, primary.Endpoint)
 		if primary.Endpoint != "" || primary.Before != "" { // else it never had one
 			add("primary", primary.Lost != 0 && !inSwitchover(s, name), max(primary.Lost, primary.Since), policy.Critical,
-				fmt.Sprintf("pool %s: %s", name, primary.Vacancy()), now)
+				fmt.Sprintf("pool %s: %s", name, primary.DescribeVacancy()), now)
 		}
 		add("primaries", primary.Alarmed, primary.Contested, policy.Critical,
-			fmt.Sprintf("pool %s: %s. %s", name, primary.Contest(), primary.Advice()), now+", and no other server claims to be")
+			fmt.Sprintf("pool %s: %s. %s", name, primary.DescribeConflict(), primary.Advice()), now+", and no other server claims to be")
 		problem := "no other server has been promoted"
 		if h.Problem != "" {
 			problem = h.Problem

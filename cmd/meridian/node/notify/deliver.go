@@ -20,6 +20,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 // Delivery timings, which tests shorten.
@@ -41,9 +43,9 @@ const (
 	maxErrorLength = 500      // characters of an error
 )
 
-// Lead delivers notices until ctx ends, with one worker per receiver. Only the leader calls it. changed returns a
+// RunDelivery delivers notices until ctx ends, with one worker per receiver. Only the leader calls it. changed returns a
 // channel that fires at the next state change.
-func (n *Notifier) Lead(ctx context.Context, changed func() <-chan struct{}) {
+func (n *Notifier) RunDelivery(ctx context.Context, changed func() <-chan struct{}) {
 	type running struct {
 		of   policy.Receiver
 		stop context.CancelFunc
@@ -216,7 +218,7 @@ func (n *Notifier) deliver(ctx context.Context, r *policy.Receiver, list []polic
 // buildMessages encodes notices in a receiver's format. For PagerDuty it also updates open.
 func (n *Notifier) buildMessages(r *policy.Receiver, list []policy.Notice, open incidents) ([]message, error) {
 	cluster := n.cfg.State().Cluster.ID
-	secret := func(ref *policy.SecretRef) (string, error) {
+	secret := func(ref *secrets.Ref) (string, error) {
 		v, err := n.cfg.Secret(ref.Secret)
 		if err != nil {
 			return "", fmt.Errorf("the secret %q cannot be opened: %w", ref.Secret, err)
@@ -369,7 +371,7 @@ func (n *Notifier) Test(ctx context.Context, name string) (policy.Delivery, erro
 	s := n.cfg.State()
 	o, ok := s.Receivers.Get(name)
 	if !ok {
-		return policy.Delivery{}, policy.Errorf(policy.NotFound, "there is no notification %q", name)
+		return policy.Delivery{}, apierr.Errorf(apierr.NotFound, "there is no notification %q", name)
 	}
 	v := stampNotice(s, policy.Notice{Event: "config", What: "test", Firing: true, Severity: policy.Info, Key: "test", Text: "this is a test of Meridian's notifications; nothing is wrong"}, time.Now().UnixNano())
 	d := policy.Delivery{Receiver: name, At: time.Now(), Status: policy.Delivered, Attempts: 1, Notices: 1, Text: v.Text, Test: true, ID: messageID(name, []policy.Notice{v})}

@@ -4,6 +4,7 @@ import (
 	"maps"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 )
 
@@ -22,14 +23,14 @@ func (c conditions) withSignings(old, next *policy.State) conditions {
 		c = maps.Clone(c)
 	}
 	for _, key := range keys {
-		c.setSigning(policy.NameOfKey(key), next.SigningOf(key))
+		c.setSigning(dnszone.NameOfKey(key), next.SigningOf(key))
 	}
 	return c
 }
 
 // setSigning updates a zone's DNSSEC condition. A failing zone has a separate key, so that it pages even if a routine
 // action is already open.
-func (conds conditions) setSigning(zone policy.Name, s *policy.Signing) {
+func (conds conditions) setSigning(zone dnszone.Name, s *policy.Signing) {
 	routine, failing := "dnssec/"+zone.String(), "dnssec-bogus/"+zone.String()
 	delete(conds, routine)
 	delete(conds, failing)

@@ -7,10 +7,11 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 func TestSigningNotices(t *testing.T) {
-	zone := policy.MustName("example.com")
+	zone := dnszone.MustName("example.com")
 	key := policy.ZoneKey{DNSKEY: []byte{1, 1, 3, 13, 1}, Role: policy.KeyCombined, Published: true, SignsKeys: true, Offered: true}
 	old, was := policy.NewState(), conditions{}
 	for i, c := range []struct {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/safety"
 )
 
@@ -24,7 +25,7 @@ func inSwitchover(s *policy.State, pool string) bool {
 // isHealthyStandby reports whether an endpoint is a working replica, and down only because its monitors want the
 // primary.
 func isHealthyStandby(s *policy.State, pool *policy.Pool, e *policy.Endpoint, h policy.Health) bool {
-	names, _ := pool.SetOf(e).Names()
+	names, _ := pool.MonitorsOf(e).Names()
 	return !slices.ContainsFunc(names, func(name string) bool {
 		id := policy.CheckID(pool, e, name)
 		if !slices.Contains(h.Down, id) {
@@ -32,7 +33,7 @@ func isHealthyStandby(s *policy.State, pool *policy.Pool, e *policy.Endpoint, h 
 		}
 		v, _ := s.Verdicts.Get(id)
 		o, _ := s.Monitors.Get(name)
-		return !o.Spec.WantsPrimary() || v.Standing == nil || v.Standing.Role != policy.RoleReplica
+		return !o.Spec.RequiresPrimary() || v.Standing == nil || v.Standing.Role != monitor.RoleReplica
 	})
 }
 
@@ -57,21 +58,21 @@ func (conds conditions) outdated(old, next *policy.State) bool {
 	return false
 }
 
-// ControlEnd returns the words that complete "drain of region/eu ..." for a control that is no longer in s, such as
+// DescribeControlEnd returns the words that complete "drain of region/eu ..." for a control that is no longer in s, such as
 // "lifted" or "expired". ok is false if a drill used the control only to lower TTLs.
-func ControlEnd(s *policy.State, c policy.Control) (text string, ok bool) {
+func DescribeControlEnd(s *policy.State, c policy.Control) (text string, ok bool) {
 	switch {
-	case c.Phase == policy.Near && c.Drill != "":
+	case c.Phase == policy.Imminent && c.Drill != "":
 		return "", false
 	case c.ExpiresAt != 0 && c.ExpiresAt <= s.Clock:
 		text = "expired"
-	case !c.Acts():
+	case !c.Active():
 		text = "cancelled"
 	default:
 		text = "lifted"
 	}
 	for _, other := range s.Controls.Refs {
-		if other.Target == c.Target && other.Action == c.Action && other.Acts() {
+		if other.Target == c.Target && other.Action == c.Action && other.Active() {
 			return fmt.Sprintf("(%s) %s, but %s still applies", c.ID, text, other.ID), true
 		}
 	}

@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/drill"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // scenario feeds states to a notifier. It has a service in the regions us and eu.
@@ -20,16 +22,16 @@ type scenario struct {
 func newScenario(t *testing.T) *scenario {
 	s := policy.NewState()
 	s.Receivers.Set("r", policy.Object[policy.Receiver]{})
-	s.Monitors.Set("m", policy.Object[policy.Monitor]{Spec: policy.Monitor{Name: "m", TCP: &policy.TCPCheck{Port: 80}}})
-	svc := policy.Service{Name: policy.MustName("www.example.com")}
+	s.Monitors.Set("m", policy.Object[monitor.Monitor]{Spec: monitor.Monitor{Name: "m", TCP: &monitor.TCPCheck{Port: 80}}})
+	svc := policy.Service{Name: dnszone.MustName("www.example.com")}
 	for _, name := range []string{"us", "eu"} {
 		s.Regions.Set(name, policy.Object[policy.Region]{Spec: policy.Region{Name: name}})
-		s.Pools.Set(name, policy.Object[policy.Pool]{Spec: policy.Pool{Name: name, Region: name, Monitor: "m", Endpoints: []policy.Endpoint{{Name: "a", Hostname: policy.MustName(name + ".example.net")}}}})
+		s.Pools.Set(name, policy.Object[policy.Pool]{Spec: policy.Pool{Name: name, Region: name, Monitor: "m", Endpoints: []policy.Endpoint{{Name: "a", Hostname: dnszone.MustName(name + ".example.net")}}}})
 		svc.Steer.Failover = append(svc.Steer.Failover, policy.Branch{Steering: policy.Steering{Pool: name}})
 	}
 	s.Services.Set(svc.ID(), policy.Object[policy.Service]{Spec: svc})
 	n := New(Config{})
-	n.Saw(policy.NewState(), s)
+	n.ObserveState(policy.NewState(), s)
 	return &scenario{t, n, s}
 }
 
@@ -41,7 +43,7 @@ func (s *scenario) step(edit func(*policy.State), critical ...string) string {
 	next.Clock += int64(time.Second)
 	edit(next)
 	_, seq, _, _ := s.n.noticesSince(0)
-	s.n.Saw(s.state, next)
+	s.n.ObserveState(s.state, next)
 	s.state = next
 	list, _, _, _ := s.n.noticesSince(seq)
 	var got, texts []string
@@ -103,7 +105,7 @@ func TestSwitchoverPagesOnlyIfItLasts(t *testing.T) {
 func TestLoweredTTLIsNoLiftedDrain(t *testing.T) {
 	s := newScenario(t)
 	s.step(func(s *policy.State) {
-		s.Controls.Set("c0", policy.Control{ID: "c0", Target: "region/us", Action: policy.Drain, Phase: policy.Near, Drill: "d1"})
+		s.Controls.Set("c0", policy.Control{ID: "c0", Target: "region/us", Action: policy.Drain, Phase: policy.Imminent, Drill: "d1"})
 	})
 	if text := s.step(func(s *policy.State) { s.Controls.Delete("c0"); drainUS(s) }); strings.Contains(text, "lifted") {
 		t.Error(text)

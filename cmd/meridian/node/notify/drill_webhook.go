@@ -31,8 +31,8 @@ func (n *Notifier) Call(ctx context.Context, call policy.WebhookCall) (code int,
 	}
 }
 
-// Once is like Call, but makes a single attempt.
-func (n *Notifier) Once(ctx context.Context, call policy.WebhookCall) (code int, err error) {
+// CallOnce is like Call, but makes a single attempt.
+func (n *Notifier) CallOnce(ctx context.Context, call policy.WebhookCall) (code int, err error) {
 	r, m := callMessage(call)
 	code, _, err = n.send(ctx, r, m)
 	return code, err

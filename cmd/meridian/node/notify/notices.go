@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
@@ -48,7 +49,7 @@ func evaluate(s *policy.State) conditions {
 		listed    map[string]bool // the set of services
 		pool      string          // the last pool whose services were added
 	}
-	inRegion, forces := map[string]*count{}, s.Forces("")
+	inRegion, forces := map[string]*count{}, s.ActiveControls("")
 	unplanned := map[string]bool{} // pools that are down without a drain
 	for _, o := range s.Pools.Refs {
 		pool := &o.Spec
@@ -66,7 +67,7 @@ func evaluate(s *policy.State) conditions {
 				continue
 			}
 			isDown := h.Status == policy.Down
-			isDrained := isDown && forces.On(pool, e).Drained != ""
+			isDrained := isDown && forces.EffectOn(pool, e).Drained != ""
 			if isDrained {
 				drained++
 			}
@@ -94,7 +95,7 @@ func evaluate(s *policy.State) conditions {
 			if isDown {
 				down++
 				since = max(since, h.Since)
-				if v, ok := s.Telling(pool, e, nil); ok {
+				if v, ok := s.DecisiveVerdict(pool, e, nil); ok {
 					c.text = describeDownVotes(v)
 				}
 			}
@@ -112,7 +113,7 @@ func evaluate(s *policy.State) conditions {
 		}
 		conds["pool/"+pool.Name], unplanned[pool.Name] = c, c.down && c.severity == policy.Critical
 	}
-	domains := health.Domains(s, nil)
+	domains := health.DownDomains(s, nil)
 	for name, r := range inRegion {
 		why, ruled := domains["region/"+name]
 		c := condition{down: ruled || r.down == r.all, since: r.since, severity: policy.Critical, regions: []string{name}, services: r.services,
@@ -212,10 +213,10 @@ func stampNotice(s *policy.State, n policy.Notice, at int64) policy.Notice {
 }
 
 // describeRejection returns the message of a change that was rejected as unsafe, with its first reason.
-func describeRejection(s *policy.State, e *policy.Error) string {
-	text := wording.Named(s, e.Message)
+func describeRejection(s *policy.State, e *apierr.Error) string {
+	text := wording.WithTokenNames(s, e.Message)
 	if len(e.Problems) > 0 {
-		text += ": " + wording.Named(s, e.Problems[0].Message)
+		text += ": " + wording.WithTokenNames(s, e.Problems[0].Message)
 	}
 	return text
 }
@@ -255,16 +256,16 @@ func diffNotices(old, next *policy.State, oldConds, nextConds conditions) (list 
 		before, ok := old.Controls.Get(id)
 		switch {
 		case c.Phase == policy.Refused && before.Phase != policy.Refused:
-			add("safety", "refused", "control/"+id, policy.Warning, fmt.Sprintf("the planned %s of %s was refused: %s", c.Action, c.Target, wording.Named(next, c.Problem)), 0)
+			add("safety", "refused", "control/"+id, policy.Warning, fmt.Sprintf("the planned %s of %s was refused: %s", c.Action, c.Target, wording.WithTokenNames(next, c.Problem)), 0)
 		case c.Phase == policy.Paused && before.Phase != policy.Paused && ok, c.Phase == policy.Returning && c.Problem != "" && before.Phase != policy.Returning:
 			what, word := "paused", "paused"
 			if c.Phase == policy.Returning {
 				what, word = "returning", "rolling back"
 			}
-			add("control", what, "control/"+id, policy.Warning, fmt.Sprintf("the %s of %s is %s at %d %% of its traffic: %s", c.Action, c.Target, word, c.Kept(), wording.Named(next, c.Problem)), 0)
+			add("control", what, "control/"+id, policy.Warning, fmt.Sprintf("the %s of %s is %s at %d %% of its traffic: %s", c.Action, c.Target, word, c.KeptPercent(), wording.WithTokenNames(next, c.Problem)), 0)
 		case !ok:
 			add("control", "put", "control/"+id, policy.Info, wording.Control(next, c), c.CreatedAt)
-		case c.Acts() && !before.Acts():
+		case c.Active() && !before.Active():
 			add("control", "put", "control/"+id, policy.Info, wording.Control(next, c), c.Since())
 		}
 	}
@@ -276,12 +277,12 @@ func diffNotices(old, next *policy.State, oldConds, nextConds conditions) (list 
 		if c.ExpiresAt != 0 && c.ExpiresAt <= next.Clock {
 			what = "expired"
 		}
-		if why, ok := ControlEnd(next, c); ok {
+		if why, ok := DescribeControlEnd(next, c); ok {
 			add("control", what, "control/"+id, policy.Info, fmt.Sprintf("%s of %s %s", c.Action, c.Target, why), 0)
 		}
 	}
-	next.RequestLog.From(fmt.Sprintf("%016x", old.Index+1), func(_ string, request string) bool {
-		if o, ok := next.Requests.Get(request); ok && o.Refused != nil && o.Refused.Kind == policy.Unsafe {
+	next.RequestLog.Ascend(fmt.Sprintf("%016x", old.Index+1), func(_ string, request string) bool {
+		if o, ok := next.Requests.Get(request); ok && o.Refused != nil && o.Refused.Kind == apierr.Unsafe {
 			add("safety", "refused", fmt.Sprintf("refusal/%d", o.Index), policy.Warning, describeRejection(next, o.Refused), int64(o.Index))
 			list[len(list)-1].At = time.Unix(0, next.Clock).UTC()
 		}
@@ -292,11 +293,11 @@ func diffNotices(old, next *policy.State, oldConds, nextConds conditions) (list 
 		text := fmt.Sprintf("drill %s (%s)", id, r.Plan.Name)
 		switch {
 		case r.Practice:
-		case r.Over() && !(known && before.Over()):
+		case r.Ended() && !(known && before.Ended()):
 			severity := policy.Info
 			if r.Phase != policy.DrillDone {
 				severity = policy.Warning
-				text += fmt.Sprintf(" %s (%s): %s", wording.DrillPhase(r.Phase), r.Code, wording.Named(next, r.Problem))
+				text += fmt.Sprintf(" %s (%s): %s", wording.DrillPhase(r.Phase), r.Code, wording.WithTokenNames(next, r.Problem))
 			} else {
 				text += " is done"
 			}

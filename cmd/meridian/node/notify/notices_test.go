@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 func TestNoticesNameTokens(t *testing.T) {
@@ -25,7 +26,7 @@ func TestMissedRecoveryTargetWarns(t *testing.T) {
 	old.Drills.Set("d2", policy.Drill{Phase: policy.DrillDone})
 	reported := func(took time.Duration) []policy.Notice {
 		next, met := old.Clone(), took <= 30*time.Second
-		next.Reports.Set("d2", policy.EvacuationReport{Drill: "d2", Plan: "weekly", RTO: policy.Duration(30 * time.Second), Reached: policy.Duration(took), Met: &met})
+		next.Reports.Set("d2", policy.EvacuationReport{Drill: "d2", Plan: "weekly", RTO: units.Duration(30 * time.Second), Reached: units.Duration(took), Met: &met})
 		return diffNotices(old, next, nil, nil)
 	}
 	if got := reported(29 * time.Second); len(got) != 0 {

@@ -52,8 +52,8 @@ func New(cfg Config) *Notifier {
 	return &Notifier{cfg: cfg, more: make(chan struct{}), lost: map[string]policy.Notice{}, delivered: map[string]uint64{}, receivers: map[string]policy.ReceiverStatus{}}
 }
 
-// Saw derives the notices for the change from old to next. It must be called for each state in order.
-func (n *Notifier) Saw(old, next *policy.State) {
+// ObserveState derives the notices for the change from old to next. It must be called for each state in order.
+func (n *Notifier) ObserveState(old, next *policy.State) {
 	if next.Receivers.Len() == 0 {
 		n.mu.Lock()
 		n.conds, n.condsState = nil, nil
@@ -103,9 +103,9 @@ func (n *Notifier) appendLocked(list []policy.Notice) {
 	n.more = make(chan struct{})
 }
 
-// Lost records that a member has become unreachable or reachable again, and adds a notice if this node leads. spare
+// SetMemberLost records that a member has become unreachable or reachable again, and adds a notice if this node leads. spare
 // returns the cluster's remaining failure tolerance.
-func (n *Notifier) Lost(node string, lost, leads bool, silent time.Duration, spare func() policy.Spare) {
+func (n *Notifier) SetMemberLost(node string, lost, leads bool, silent time.Duration, spare func() policy.FailureTolerance) {
 	s := n.cfg.State()
 	key := "member/" + node
 	n.mu.Lock()
@@ -134,8 +134,8 @@ func (n *Notifier) Lost(node string, lost, leads bool, silent time.Duration, spa
 	}
 }
 
-// Leads adds a notice that this node has replaced before as the leader.
-func (n *Notifier) Leads(before string, term uint64) {
+// LeaderChanged adds a notice that this node has replaced before as the leader.
+func (n *Notifier) LeaderChanged(before string, term uint64) {
 	s := n.cfg.State()
 	if s.Receivers.Len() == 0 || before == "" || before == n.cfg.Node {
 		return
@@ -212,8 +212,8 @@ func (n *Notifier) recordDelivery(d policy.Delivery) {
 	}
 }
 
-// Standing returns the status of each receiver, and this node's deliveries, newest first.
-func (n *Notifier) Standing() policy.Notifications {
+// Status returns the status of each receiver, and this node's deliveries, newest first.
+func (n *Notifier) Status() policy.Notifications {
 	s := n.cfg.State()
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -18,7 +18,11 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 func TestMain(m *testing.M) {
@@ -73,12 +77,12 @@ type testCluster struct {
 func newTestCluster(t *testing.T, endpoints int, receivers ...policy.Receiver) *testCluster {
 	w := &testCluster{t: t, state: policy.NewState(), moved: make(chan struct{}), secrets: map[string]string{}}
 	hash := sha256.Sum256([]byte("t"))
-	w.apply(change.InitCluster{Cluster: policy.Cluster{ID: "test"}, Member: policy.Member{ID: "1", Node: "ns1", Cluster: "192.0.2.1:7300", Feature: policy.FeatureLevel, Voter: true}, Token: policy.Token{ID: "t", Hash: hash[:], Role: "admin"}})
-	w.apply(change.RaiseFeature{Level: policy.FeatureLevel})
+	w.apply(change.InitCluster{Cluster: policy.Cluster{ID: "test"}, Member: policy.Member{ID: "1", Node: "ns1", Cluster: "192.0.2.1:7300", Feature: feature.Latest, Voter: true}, Token: policy.Token{ID: "t", Hash: hash[:], Role: "admin"}})
+	w.apply(change.RaiseFeature{Level: feature.Latest})
 	for _, name := range []string{"key", "url", "hook"} {
-		w.apply(change.PutSecret{Secret: policy.Secret{Name: name, Sealed: []byte{1}}})
+		w.apply(change.PutSecret{Secret: secrets.Secret{Name: name, Sealed: []byte{1}}})
 	}
-	c := policy.Config{Regions: []policy.Region{{Name: "us"}, {Name: "eu"}}, Monitors: []policy.Monitor{{Name: "web", TCP: &policy.TCPCheck{Port: 80}}}}
+	c := policy.Config{Regions: []policy.Region{{Name: "us"}, {Name: "eu"}}, Monitors: []monitor.Monitor{{Name: "web", TCP: &monitor.TCPCheck{Port: 80}}}}
 	for i := 0; i < endpoints; i++ {
 		pool, region := fmt.Sprintf("us%d", i/200), "us"
 		if i%200 == 0 {
@@ -113,7 +117,7 @@ func (w *testCluster) apply(b change.Body) {
 	w.mu.Lock()
 	old := w.state
 	next, out, err := change.Apply(old, old.Index+1, change.Change{Actor: "t", Reason: "why", Clock: int64(old.Index+1) * int64(time.Second), Body: b})
-	if err != nil || out.Refused != nil && out.Refused.Kind != policy.Unsafe {
+	if err != nil || out.Refused != nil && out.Refused.Kind != apierr.Unsafe {
 		w.mu.Unlock()
 		w.t.Fatal(err, out.Refused)
 	}
@@ -123,15 +127,15 @@ func (w *testCluster) apply(b change.Body) {
 	list := w.notifiers
 	w.mu.Unlock()
 	for _, n := range list {
-		n.Saw(old, next)
+		n.ObserveState(old, next)
 	}
 }
 
 // setVerdicts gives checks a verdict.
 func (w *testCluster) setVerdicts(status policy.Status, checks ...string) {
-	var edges []policy.Edge
+	var edges []policy.VerdictChange
 	for _, c := range checks {
-		edges = append(edges, policy.Edge{Verdict: policy.Verdict{Check: c, Status: status, Since: w.State().Clock + 1, Ramp: 100,
+		edges = append(edges, policy.VerdictChange{Verdict: policy.Verdict{Check: c, Status: status, Since: w.State().Clock + 1, Ramp: 100,
 			Ballots: []policy.Ballot{{Vantage: "ns1", Status: status, Error: "connection refused"}}}})
 	}
 	w.apply(change.RecordVerdicts{Edges: edges})
@@ -168,7 +172,7 @@ func (w *testCluster) addNotifier() *Notifier {
 func (w *testCluster) lead(n *Notifier) (stop func()) {
 	ctx, cancel := context.WithCancel(w.t.Context())
 	done := make(chan struct{})
-	go func() { n.Lead(ctx, w.changed); close(done) }()
+	go func() { n.RunDelivery(ctx, w.changed); close(done) }()
 	stop = sync.OnceFunc(func() { cancel(); <-done })
 	w.t.Cleanup(stop)
 	eventually(w.t, "it delivers", func() bool {
@@ -192,14 +196,14 @@ func allBodies(p *fakeReceiver) string { return strings.Join(p.received(), "\n")
 
 func TestAWebhookIsSignedAndRetried(t *testing.T) {
 	p := newFakeReceiver(t, 503, 429)
-	w := newTestCluster(t, 2, policy.Receiver{Name: "ops", Webhook: &policy.WebhookReceiver{URL: p.URL + "/x", Secret: &policy.SecretRef{Secret: "hook"}}, Route: &policy.Route{Events: []string{"pool"}}})
+	w := newTestCluster(t, 2, policy.Receiver{Name: "ops", Webhook: &policy.WebhookReceiver{URL: p.URL + "/x", Secret: &secrets.Ref{Secret: "hook"}}, Route: &policy.Route{Events: []string{"pool"}}})
 	w.secrets["hook"] = "s3cret"
 	n := w.addNotifier()
 	w.setVerdicts(policy.Up, "us0/e0@web", "us0/e1@web", "eu/a@web")
 	w.lead(n)
 	w.setVerdicts(policy.Down, "eu/a@web")
 	eventually(t, "three attempts", func() bool {
-		return len(p.received()) >= 3 && len(n.Standing().Deliveries) == 1 && n.Standing().Deliveries[0].Status == policy.Delivered
+		return len(p.received()) >= 3 && len(n.Status().Deliveries) == 1 && n.Status().Deliveries[0].Status == policy.Delivered
 	})
 	var body webhookBody
 	if err := json.Unmarshal([]byte(p.received()[2]), &body); err != nil {
@@ -216,7 +220,7 @@ func TestAWebhookIsSignedAndRetried(t *testing.T) {
 	if _, err := fmt.Sscanf(sig, "t=%d,", &at); err != nil || sig != Sign("s3cret", time.Unix(at, 0), []byte(p.received()[2])) || sig == Sign("other", time.Unix(at, 0), []byte(p.received()[2])) {
 		t.Errorf("the signature is %q", sig)
 	}
-	d := n.Standing().Deliveries[0]
+	d := n.Status().Deliveries[0]
 	if d.Attempts != 3 || d.Code != 202 || d.ID != body.ID || p.heads[2].Get("X-Meridian-Id") != body.ID {
 		t.Errorf("%+v", d)
 	}
@@ -226,7 +230,7 @@ func TestAWebhookIsSignedAndRetried(t *testing.T) {
 func TestAMassFailureIsOneMessage(t *testing.T) {
 	hook, duty := newFakeReceiver(t), newFakeReceiver(t)
 	w := newTestCluster(t, 2000, policy.Receiver{Name: "hook", Webhook: &policy.WebhookReceiver{URL: hook.URL}},
-		policy.Receiver{Name: "duty", PagerDuty: &policy.PagerDutyReceiver{RoutingKey: policy.SecretRef{Secret: "key"}, URL: duty.URL}})
+		policy.Receiver{Name: "duty", PagerDuty: &policy.PagerDutyReceiver{RoutingKey: secrets.Ref{Secret: "key"}, URL: duty.URL}})
 	w.secrets["key"] = "k3y"
 	n := w.addNotifier()
 	w.lead(n)
@@ -254,7 +258,7 @@ func TestAMassFailureIsOneMessage(t *testing.T) {
 
 func TestPagerDutyTriggersAndResolves(t *testing.T) {
 	p := newFakeReceiver(t)
-	w := newTestCluster(t, 2, policy.Receiver{Name: "duty", PagerDuty: &policy.PagerDutyReceiver{RoutingKey: policy.SecretRef{Secret: "key"}, URL: p.URL}, Route: &policy.Route{Events: []string{"region"}}})
+	w := newTestCluster(t, 2, policy.Receiver{Name: "duty", PagerDuty: &policy.PagerDutyReceiver{RoutingKey: secrets.Ref{Secret: "key"}, URL: p.URL}, Route: &policy.Route{Events: []string{"region"}}})
 	w.secrets["key"] = "k3y"
 	n := w.addNotifier()
 	w.lead(n)
@@ -279,14 +283,14 @@ func TestSlackURLStaysSecret(t *testing.T) {
 	p := newFakeReceiver(t)
 	p.Close() // connections are refused
 	live := newFakeReceiver(t)
-	w := newTestCluster(t, 2, policy.Receiver{Name: "chat", Slack: &policy.SlackReceiver{URL: policy.SecretRef{Secret: "url"}}})
+	w := newTestCluster(t, 2, policy.Receiver{Name: "chat", Slack: &policy.SlackReceiver{URL: secrets.Ref{Secret: "url"}}})
 	w.secrets["url"] = p.URL + "/T000/hidden"
 	n := w.addNotifier()
 	w.lead(n)
 	w.setVerdicts(policy.Down, "eu/a@web")
-	eventually(t, "it fails", func() bool { d := n.Standing().Deliveries; return len(d) > 0 && d[0].Attempts > 2 })
-	text, _ := json.Marshal(n.Standing())
-	if strings.Contains(string(text), "hidden") || !strings.Contains(string(text), "refused") || n.Standing().Receivers[0].Failing == "" {
+	eventually(t, "it fails", func() bool { d := n.Status().Deliveries; return len(d) > 0 && d[0].Attempts > 2 })
+	text, _ := json.Marshal(n.Status())
+	if strings.Contains(string(text), "hidden") || !strings.Contains(string(text), "refused") || n.Status().Receivers[0].Failing == "" {
 		t.Errorf("%s", text)
 	}
 	w.mu.Lock()
@@ -296,7 +300,7 @@ func TestSlackURLStaysSecret(t *testing.T) {
 	if err != nil || d.Status != policy.Delivered || !strings.Contains(allBodies(live), `"type":"mrkdwn","verbatim":true`) || !strings.Contains(allBodies(live), "this is a test") {
 		t.Errorf("%+v %v %s", d, err, allBodies(live))
 	}
-	if _, err := n.Test(t.Context(), "nobody"); policy.KindOf(err) != policy.NotFound {
+	if _, err := n.Test(t.Context(), "nobody"); apierr.KindOf(err) != apierr.NotFound {
 		t.Error(err)
 	}
 }
@@ -351,7 +355,7 @@ func TestNewLeaderResumesDelivery(t *testing.T) {
 func (w *testCluster) leadWithoutWaiting(n *Notifier) {
 	ctx, cancel := context.WithCancel(w.t.Context())
 	var all sync.WaitGroup
-	all.Go(func() { n.Lead(ctx, w.changed) })
+	all.Go(func() { n.RunDelivery(ctx, w.changed) })
 	w.t.Cleanup(func() { cancel(); all.Wait() })
 }
 
@@ -391,12 +395,12 @@ func TestNonHealthEvents(t *testing.T) {
 	for id := range w.State().Controls.All {
 		w.apply(change.DeleteControl{ID: id})
 	}
-	w.apply(change.PutMember{Member: policy.Member{ID: "2", Node: "ns2", Cluster: "192.0.2.2:7300", Feature: policy.FeatureLevel}})
-	spare := func() policy.Spare { return policy.Spare{Voters: 1} }
-	n.Lost("ns2", true, true, 12*time.Second, spare)
-	n.Lost("ns2", true, true, 13*time.Second, spare) // a repeat, which is ignored
-	n.Lost("ns2", false, true, 0, spare)
-	n.Leads("ns2", 7)
+	w.apply(change.PutMember{Member: policy.Member{ID: "2", Node: "ns2", Cluster: "192.0.2.2:7300", Feature: feature.Latest}})
+	spare := func() policy.FailureTolerance { return policy.FailureTolerance{Voters: 1} }
+	n.SetMemberLost("ns2", true, true, 12*time.Second, spare)
+	n.SetMemberLost("ns2", true, true, 13*time.Second, spare) // a repeat, which is ignored
+	n.SetMemberLost("ns2", false, true, 0, spare)
+	n.LeaderChanged("ns2", 7)
 	w.apply(change.PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "ap"}}}, Merge: true})
 	for _, want := range []string{`"what":"put"`, `"what":"lifted"`, `"what":"joined"`, "ns2 has not responded for 12s; can lose 1 more voter (beyond that, changes are blocked); if one more vantage is lost, verdicts are frozen", "ns2 is responding again", "ns1 is the new leader (term 7), replacing ns2", "the configuration changed (revision"} {
 		eventually(t, want, func() bool { return strings.Contains(allBodies(p), want) })

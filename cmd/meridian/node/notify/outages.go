@@ -61,7 +61,7 @@ func leaderlessFailures(old, next *policy.State) (list []policy.Notice) {
 		regions, pools := map[string]bool{}, map[string]bool{}
 		for _, target := range v.Targets {
 			if t, err := policy.ParseTarget(target); err == nil {
-				for pool, e := range next.Covered(t) {
+				for pool, e := range next.CoveredEndpoints(t) {
 					regions[e.RegionOr(pool)], pools[pool.Name] = true, true
 				}
 			}

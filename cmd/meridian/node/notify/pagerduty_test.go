@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 // fakePagerDuty validates requests by PagerDuty's Events API v2, and tracks the open incidents.
@@ -66,7 +67,7 @@ func (d *fakePagerDuty) incidents() []string {
 // newPagerDutyCluster returns a fake PagerDuty, and a cluster that sends it endpoint events.
 func newPagerDutyCluster(t *testing.T, endpoints int) (*fakePagerDuty, *testCluster) {
 	d := newFakePagerDuty(t)
-	w := newTestCluster(t, endpoints, policy.Receiver{Name: "duty", PagerDuty: &policy.PagerDutyReceiver{RoutingKey: policy.SecretRef{Secret: "key"}, URL: d.URL},
+	w := newTestCluster(t, endpoints, policy.Receiver{Name: "duty", PagerDuty: &policy.PagerDutyReceiver{RoutingKey: secrets.Ref{Secret: "key"}, URL: d.URL},
 		Route: &policy.Route{Events: []string{"endpoint"}}})
 	w.secrets["key"] = "k3y"
 	t.Cleanup(func() {

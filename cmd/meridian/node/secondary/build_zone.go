@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -34,14 +34,14 @@ func compareRRsets(a, b sortableRecord) int {
 
 // buildZone builds and validates a zone from records in any order. An RRset gets the lowest TTL of its records (RFC
 // 2181 section 5.2).
-func buildZone(apex policy.Name, records []sortableRecord) (*policy.Zone, error) {
+func buildZone(apex dnszone.Name, records []sortableRecord) (*dnszone.Zone, error) {
 	slices.SortFunc(records, compareRRsets)
-	z := policy.NewZone(apex)
+	z := dnszone.New(apex)
 	fill := z.Fill()
-	var suspects []policy.Name // no other names can break a rule
+	var suspects []dnszone.Name // no other names can break a rule
 	for len(records) > 0 {
 		first := records[0]
-		name, set := policy.NameOfKey(first.key), policy.RRset{Type: first.typ, TTL: first.ttl}
+		name, set := dnszone.NameOfKey(first.key), dnszone.RRset{Type: first.typ, TTL: first.ttl}
 		for ; len(records) > 0 && compareRRsets(first, records[0]) == 0; records = records[1:] {
 			set.TTL, set.Data = min(set.TTL, records[0].ttl), append(set.Data, records[0].data)
 		}
@@ -49,7 +49,7 @@ func buildZone(apex policy.Name, records []sortableRecord) (*policy.Zone, error)
 			return nil, err
 		}
 		switch set.Type {
-		case policy.TypeSOA, policy.TypeNS, policy.TypeCNAME, policy.TypeDNAME:
+		case dnszone.TypeSOA, dnszone.TypeNS, dnszone.TypeCNAME, dnszone.TypeDNAME:
 			suspects = append(suspects, name)
 		}
 	}
@@ -59,9 +59,9 @@ func buildZone(apex policy.Name, records []sortableRecord) (*policy.Zone, error)
 
 // withSignedTTL sets an RRSIG set's TTL to the lowest original TTL of its signatures. A name's signatures are stored as
 // one set, which must have the same TTL after AXFR and IXFR.
-func withSignedTTL(set policy.RRset) policy.RRset {
-	if set.Type == policy.TypeRRSIG {
-		set.TTL = policy.MaxTTL
+func withSignedTTL(set dnszone.RRset) dnszone.RRset {
+	if set.Type == dnszone.TypeRRSIG {
+		set.TTL = dnszone.MaxTTL
 		for _, data := range set.Data {
 			set.TTL = min(set.TTL, binary.BigEndian.Uint32(data[rrsigTTL:]))
 		}
@@ -70,11 +70,11 @@ func withSignedTTL(set policy.RRset) policy.RRset {
 }
 
 // signaturesExpire returns the Unix time when the first signature expires, or 0 for an unsigned zone.
-func signaturesExpire(z *policy.Zone) (first int64) {
+func signaturesExpire(z *dnszone.Zone) (first int64) {
 	if !z.Signed() {
 		return 0
 	}
-	for _, set := range z.SetsOf(policy.TypeRRSIG) {
+	for _, set := range z.SetsOf(dnszone.TypeRRSIG) {
 		for _, data := range set.Data {
 			at := int64(binary.BigEndian.Uint32(data[rrsigExpiration:]))
 			first = min(cmp.Or(first, at), at)
@@ -84,9 +84,9 @@ func signaturesExpire(z *policy.Zone) (first int64) {
 }
 
 // validateNames returns an error for the first zone rule that any of the names breaks.
-func validateNames(z *policy.Zone, names []policy.Name) error {
+func validateNames(z *dnszone.Zone, names []dnszone.Name) error {
 	for _, name := range names {
-		if mistakes := zonefile.Mistakes(z, name); len(mistakes) > 0 {
+		if mistakes := zonefile.NameErrors(z, name); len(mistakes) > 0 {
 			return fmt.Errorf("the zone is not valid: %s", mistakes[0])
 		}
 	}
@@ -95,12 +95,12 @@ func validateNames(z *policy.Zone, names []policy.Name) error {
 
 // ixfrPatch collects the changes of an IXFR.
 type ixfrPatch struct {
-	base *policy.Zone
+	base *dnszone.Zone
 	sets map[rrsetKey]*editableRRset
 }
 
 type rrsetKey struct {
-	name policy.Name
+	name dnszone.Name
 	typ  uint16
 }
 
@@ -117,7 +117,7 @@ func (p ixfrPatch) edit(rr zonefile.WireRecord) *editableRRset {
 		return p.sets[id]
 	}
 	set := &editableRRset{data: map[string][]byte{}}
-	if old := cmp.Or(p.base.Owner(rr.Name), new(policy.Owner)).Find(rr.Type); old != nil {
+	if old := cmp.Or(p.base.Owner(rr.Name), new(dnszone.Owner)).Find(rr.Type); old != nil {
 		set.ttl = old.TTL
 		for _, data := range old.Data {
 			set.data[string(zonefile.Canonical(rr.Type, data))] = data
@@ -148,11 +148,11 @@ func (p ixfrPatch) replace(rr zonefile.WireRecord) {
 }
 
 // finish returns a validated copy of the base zone with the changes applied.
-func (p ixfrPatch) finish() (*policy.Zone, error) {
+func (p ixfrPatch) finish() (*dnszone.Zone, error) {
 	z := p.base.Copy()
-	var names []policy.Name
+	var names []dnszone.Name
 	for id, open := range p.sets {
-		set := policy.RRset{Type: id.typ, TTL: open.ttl, Data: slices.Collect(maps.Values(open.data))}
+		set := dnszone.RRset{Type: id.typ, TTL: open.ttl, Data: slices.Collect(maps.Values(open.data))}
 		if err := z.Set(id.name, withSignedTTL(set)); err != nil {
 			return nil, err
 		}

@@ -11,19 +11,20 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // readCatalog returns the members of a catalog zone. A broken catalog must change nothing (RFC 9432 section 5.1).
-func readCatalog(z *policy.Zone) (map[policy.Name]change.CatalogMember, error) {
-	if version := catalogProperty(z, "version", z.Name, policy.TypeTXT); len(version) != 1 || string(version[0]) != "\x012" {
+func readCatalog(z *dnszone.Zone) (map[dnszone.Name]change.CatalogMember, error) {
+	if version := catalogProperty(z, "version", z.Name, dnszone.TypeTXT); len(version) != 1 || string(version[0]) != "\x012" {
 		return nil, errors.New(`this is not a version 2 catalog: it needs exactly one record version TXT "2"`)
 	}
-	members := map[policy.Name]change.CatalogMember{}
+	members := map[dnszone.Name]change.CatalogMember{}
 	for name, set := range z.SetsOf(dns.TypePTR) {
 		if name.Parent() != "\x05zones"+z.Name {
 			continue
 		}
-		m := change.CatalogMember{Zone: policy.DataName(set.Data[0]), ID: strings.TrimSuffix(name.String(), "."+name.Parent().String())}
+		m := change.CatalogMember{Zone: dnszone.NameFromRData(set.Data[0]), ID: strings.TrimSuffix(name.String(), "."+name.Parent().String())}
 		moves := catalogProperty(z, "coo", name, dns.TypePTR)
 		if len(set.Data) > 1 || len(moves) > 1 {
 			return nil, fmt.Errorf("the catalog is broken: %s has more than one PTR record", name)
@@ -32,7 +33,7 @@ func readCatalog(z *policy.Zone) (map[policy.Name]change.CatalogMember, error) {
 			return nil, fmt.Errorf("the catalog is broken: it lists %s twice", m.Zone)
 		}
 		if len(moves) == 1 {
-			m.MovesTo = policy.DataName(moves[0])
+			m.MovesTo = dnszone.NameFromRData(moves[0])
 		}
 		if members[m.Zone] = m; len(members) > policy.MaxCatalogZones {
 			return nil, fmt.Errorf("the catalog is over the limit of %d zones", policy.MaxCatalogZones)
@@ -42,8 +43,8 @@ func readCatalog(z *policy.Zone) (map[policy.Name]change.CatalogMember, error) {
 }
 
 // catalogProperty returns the record data of a type at label.of, or nil.
-func catalogProperty(z *policy.Zone, label string, of policy.Name, typ uint16) [][]byte {
-	name := policy.Name(append([]byte{byte(len(label))}, label...)) + of
+func catalogProperty(z *dnszone.Zone, label string, of dnszone.Name, typ uint16) [][]byte {
+	name := dnszone.Name(append([]byte{byte(len(label))}, label...)) + of
 	if !name.Valid() {
 		return nil
 	}
@@ -54,7 +55,7 @@ func catalogProperty(z *policy.Zone, label string, of policy.Name, typ uint16) [
 }
 
 // catalogChanges fills a step with the difference between a catalog zone and the state.
-func catalogChanges(s *policy.State, z *policy.Zone, step *change.Fetch) error {
+func catalogChanges(s *policy.State, z *dnszone.Zone, step *change.Fetch) error {
 	members, err := readCatalog(z)
 	if err != nil {
 		return err

@@ -17,6 +17,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -140,7 +141,7 @@ func (c *conn) receive(within time.Duration) (records []zonefile.WireRecord, aut
 }
 
 // querySerial returns the serial of the zone's SOA record at the primary.
-func (c *conn) querySerial(zone policy.Name) (uint32, error) {
+func (c *conn) querySerial(zone dnszone.Name) (uint32, error) {
 	if err := c.send(new(dns.Msg).SetQuestion(zone.FQDN(), dns.TypeSOA)); err != nil {
 		return 0, err
 	}
@@ -149,11 +150,11 @@ func (c *conn) querySerial(zone policy.Name) (uint32, error) {
 		return 0, err
 	}
 	for _, rr := range records {
-		if authoritative && rr.Name == zone && rr.Type == policy.TypeSOA {
+		if authoritative && rr.Name == zone && rr.Type == dnszone.TypeSOA {
 			return serialOf(rr), nil
 		}
 	}
 	return 0, errors.New("the server is not authoritative for this zone")
 }
 
-func serialOf(soa zonefile.WireRecord) uint32 { return policy.ReadSOATimers(soa.Data).Serial }
+func serialOf(soa zonefile.WireRecord) uint32 { return dnszone.ReadSOATimers(soa.Data).Serial }

@@ -14,6 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/budget"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 const (
@@ -31,7 +32,7 @@ type Fetcher struct {
 	Clock   func() int64     // State's clock
 	Now     func() time.Time // the wall clock, for TSIG
 	Propose func(context.Context, change.Body) error
-	Key     func(policy.Name) *tsig.Key
+	Key     func(dnszone.Name) *tsig.Key
 	Secret  func(name string) (string, error)
 	Check   func(netip.AddrPort) error        // refuses addresses that must not be contacted
 	Count   func(incremental bool, err error) // called after each transfer
@@ -115,7 +116,7 @@ func (f *Fetcher) scan(ctx context.Context) (lapsed []change.Fetch) {
 		} else if !plan.busy {
 			f.startRefresh(ctx, s, z, plan)
 		}
-		if z.Expired != s.Lapsed(z, now) {
+		if z.Expired != s.SecondaryZoneExpired(z, now) {
 			lapsed, f.nextDue = append(lapsed, change.Fetch{Zone: z.Zone, Asked: z.Asked}), now
 		} else if z.Expires() > now {
 			f.nextDue = min(f.nextDue, z.Expires())
@@ -128,8 +129,8 @@ func (f *Fetcher) scan(ctx context.Context) (lapsed []change.Fetch) {
 }
 
 // startRefresh starts a refresh in the background, unless its lane is full. The end of any refresh causes another scan.
-func (f *Fetcher) startRefresh(ctx context.Context, s *policy.State, z *policy.Fetched, plan *schedule) {
-	source := s.SourceOf(z)
+func (f *Fetcher) startRefresh(ctx context.Context, s *policy.State, z *policy.SecondaryZoneState, plan *schedule) {
+	source := s.SecondarySettings(z)
 	if source == nil {
 		return
 	}
@@ -202,7 +203,7 @@ func (r *refresh) worthRecording(last change.Fetch) bool {
 
 // reschedule sets the next refresh by the SOA's refresh timer after a success, or by exponential backoff after a
 // failure.
-func (p *schedule) reschedule(z policy.Fetched, err error, now int64) {
+func (p *schedule) reschedule(z policy.SecondaryZoneState, err error, now int64) {
 	if z.Last != nil && z.Problem == "" && err == nil {
 		// Rounding down lets many zones share one log entry.
 		interval := seconds(z.Last.Refresh)

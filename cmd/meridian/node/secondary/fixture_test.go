@@ -19,6 +19,8 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
@@ -26,8 +28,8 @@ import (
 const apex = "example.org"
 
 var (
-	zoneName = policy.MustName(apex)
-	keyName  = policy.MustName("transfer")
+	zoneName = dnszone.MustName(apex)
+	keyName  = dnszone.MustName("transfer")
 	secret   = bytes.Repeat([]byte{7}, 32)
 	peerKey  = &peertest.Key{Name: "transfer", Secret: base64.StdEncoding.EncodeToString(secret)}
 )
@@ -44,14 +46,14 @@ type fixture struct {
 
 func newFixture(t *testing.T, options ...func(*Fetcher)) *fixture {
 	r, s := &fixture{t: t}, policy.NewState()
-	s.Feature = policy.FeatureLevel
+	s.Feature = feature.Latest
 	s.TSIGKeys.Set(keyName.Key(), policy.TSIGKey{Name: keyName})
 	r.state.Store(s)
 	r.Fetcher = &Fetcher{
 		State: r.state.Load, Propose: r.apply, Inbox: new(Inbox), Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
 		Clock: func() int64 { return time.Now().UnixNano() + r.ahead.Load() },
 		Now:   func() time.Time { return time.Now().Add(time.Duration(r.skew.Load())) },
-		Key: func(name policy.Name) *tsig.Key { // in the middle of a roll that the primary has not followed yet
+		Key: func(name dnszone.Name) *tsig.Key { // in the middle of a roll that the primary has not followed yet
 			return &tsig.Key{Name: name, Algorithm: "hmac-sha256", Secrets: [][]byte{bytes.Repeat([]byte{8}, 32), secret}}
 		},
 		Secret: func(name string) (string, error) { return string(r.State().Secrets.Ref(name).Sealed), nil },
@@ -77,7 +79,7 @@ func (r *fixture) apply(_ context.Context, b change.Body) error {
 	return err
 }
 
-func (r *fixture) await(what string, holds func(policy.Fetched) bool) (f policy.Fetched) {
+func (r *fixture) await(what string, holds func(policy.SecondaryZoneState) bool) (f policy.SecondaryZoneState) {
 	r.t.Helper()
 	peertest.Await(r.t, what, func() error {
 		if f, _ = r.State().Fetched.Get(zoneName.Key()); !holds(f) {
@@ -90,12 +92,12 @@ func (r *fixture) await(what string, holds func(policy.Fetched) bool) (f policy.
 
 // applyAndAwait makes a change and waits for the refresh that it causes, which must end with this problem or, for "",
 // none.
-func (r *fixture) applyAndAwait(b change.Body, problem string) policy.Fetched {
+func (r *fixture) applyAndAwait(b change.Body, problem string) policy.SecondaryZoneState {
 	r.t.Helper()
 	if err := r.apply(r.t.Context(), b); err != nil {
 		r.t.Fatal(err)
 	}
-	f := r.await("the refresh ends", func(f policy.Fetched) bool { return !f.Pending })
+	f := r.await("the refresh ends", func(f policy.SecondaryZoneState) bool { return !f.Pending })
 	if !strings.Contains(f.Problem, problem) || problem == "" && f.Problem != "" {
 		r.t.Fatalf("the problem is %q, want %q", f.Problem, problem)
 	}
@@ -108,7 +110,7 @@ func (r *fixture) configure(spec policy.SecondaryZone, problem string) {
 	r.applyAndAwait(change.PutObject{Config: policy.Config{SecondaryZones: []policy.SecondaryZone{spec}}}, problem)
 }
 
-func (r *fixture) refresh(problem string) policy.Fetched {
+func (r *fixture) refresh(problem string) policy.SecondaryZoneState {
 	r.t.Helper()
 	return r.applyAndAwait(change.RefreshZone{Zone: zoneName}, problem)
 }

@@ -14,6 +14,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/budget"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -72,7 +74,7 @@ func fuzzRefresh(f *testing.F, catalog bool, first string) {
 		}
 		defer r.lease.Release()
 		r.have, _ = s.Zones.Get(zoneName.Key())
-		var since *policy.Zone
+		var since *dnszone.Zone
 		if incremental {
 			since = r.have
 		}
@@ -84,7 +86,7 @@ func fuzzRefresh(f *testing.F, catalog bool, first string) {
 		return apply(t, s, change.RecordFetches{Fetches: steps})
 	}
 	state := policy.NewState()
-	state.Feature = policy.FeatureLevel
+	state.Feature = feature.Latest
 	state = apply(f, state, change.PutObject{Config: policy.Config{SecondaryZones: []policy.SecondaryZone{source}}})
 	if state = fetch(f, state, false, packAnswers(first)); state.Fetched.Ref(zoneName.Key()).Last == nil {
 		f.Fatal("the first version was not taken")

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
@@ -94,6 +94,6 @@ func (b stepBatcher) commit(ctx context.Context, batch []queuedStep) {
 
 // isRejection reports whether the state machine rejected a change, as opposed to failing to commit it.
 func isRejection(err error) bool {
-	kind := policy.KindOf(err)
-	return kind == policy.Invalid || kind == policy.Conflict || kind == policy.Unsafe
+	kind := apierr.KindOf(err)
+	return kind == apierr.Invalid || kind == apierr.Conflict || kind == apierr.Unsafe
 }

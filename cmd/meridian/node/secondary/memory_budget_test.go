@@ -14,6 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/budget"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -66,7 +67,7 @@ func TestEndlessTransfersDoNotStarveAValidOne(t *testing.T) {
 	r := newFixture(t, func(f *Fetcher) { f.Memory = 256 << 20 })
 	var config policy.Config
 	for i := range maxLaneTransfers + 2 {
-		name := policy.MustName(fmt.Sprintf("endless%d.example", i))
+		name := dnszone.MustName(fmt.Sprintf("endless%d.example", i))
 		config.SecondaryZones = append(config.SecondaryZones, policy.SecondaryZone{Name: name, Primaries: []string{listener.Addr().String()}})
 	}
 	if err := r.apply(t.Context(), change.PutConfig{Config: config}); err != nil {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -137,7 +138,7 @@ func TestTimersAndSeveralPrimaries(t *testing.T) {
 
 	ahead.Load(apex, zoneText(1, 4)) // the serial wraps, and the IXFR deletes a record that the other primary never had
 	r.ahead.Add(int64(time.Hour))
-	if f := r.await("the refresh timer", func(f policy.Fetched) bool { return f.Last.Serial == 1 }); f.Last.Incremental {
+	if f := r.await("the refresh timer", func(f policy.SecondaryZoneState) bool { return f.Last.Serial == 1 }); f.Last.Incremental {
 		t.Error("an IXFR from a different version was applied")
 	}
 	r.wantSameZone(ahead)
@@ -145,21 +146,21 @@ func TestTimersAndSeveralPrimaries(t *testing.T) {
 	behind.Stop()
 	ahead.Load(apex, zoneText(2, 4))
 	r.Inbox.Add(Notices{zoneName: netip.MustParseAddr("127.0.0.1")})
-	r.await("NOTIFY", func(f policy.Fetched) bool { return f.Last.Serial == 2 })
+	r.await("NOTIFY", func(f policy.SecondaryZoneState) bool { return f.Last.Serial == 2 })
 
 	ahead.Stop()
 	r.ahead.Add(int64(23 * time.Hour))
-	r.await("failing", func(f policy.Fetched) bool { return f.Problem != "" && !f.Expired })
+	r.await("failing", func(f policy.SecondaryZoneState) bool { return f.Problem != "" && !f.Expired })
 	r.ahead.Add(int64(time.Hour))
-	r.await("expiry", func(f policy.Fetched) bool { return f.Expired })
+	r.await("expiry", func(f policy.SecondaryZoneState) bool { return f.Expired })
 	for _, spec.ServeExpired = range []bool{true, false} {
 		r.configure(spec, "refused")
-		r.await("serveExpired", func(f policy.Fetched) bool { return f.Expired != spec.ServeExpired })
+		r.await("serveExpired", func(f policy.SecondaryZoneState) bool { return f.Expired != spec.ServeExpired })
 	}
 
 	behind.Start()
 	r.ahead.Add(int64(10 * time.Minute))
-	r.await("an expired zone takes any serial", func(f policy.Fetched) bool { return !f.Expired })
+	r.await("an expired zone takes any serial", func(f policy.SecondaryZoneState) bool { return !f.Expired })
 	r.wantSameZone(behind)
 }
 
@@ -173,14 +174,14 @@ func TestTLS(t *testing.T) {
 		}
 		cert := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: web.Certificate().Raw})
 		ns, r := peertest.NewNameserver(t, program), newFixture(t)
-		ns.Key, ns.CertFile = peerKey, peertest.OwnFile(t, "", string(cert))
-		ns.KeyFile = peertest.OwnFile(t, "", string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})))
+		ns.Key, ns.CertFile = peerKey, peertest.PrivateFile(t, "", string(cert))
+		ns.KeyFile = peertest.PrivateFile(t, "", string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})))
 		ns.Start(peertest.Zone{Name: apex, Text: zoneText(1, 1000)})
-		r.applyAndAwait(change.PutSecret{Secret: policy.Secret{Name: "ca", Sealed: cert}}, "")
+		r.applyAndAwait(change.PutSecret{Secret: secrets.Secret{Name: "ca", Sealed: cert}}, "")
 		over := func(settings policy.PrimaryTLS) policy.SecondaryZone {
 			return policy.SecondaryZone{Primaries: []string{ns.TLSAddr}, Key: keyName, TLS: &settings}
 		}
-		ca := &policy.SecretRef{Secret: "ca"}
+		ca := &secrets.Ref{Secret: "ca"}
 		r.configure(over(policy.PrimaryTLS{ServerName: "example.com"}), "unknown authority")
 		r.configure(over(policy.PrimaryTLS{ServerName: "other.example", CA: ca}), "not other.example")
 		r.configure(over(policy.PrimaryTLS{ServerName: "example.com", CA: ca}), "")

@@ -5,11 +5,11 @@ import (
 	"net/netip"
 	"sync"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // Notices maps each zone to the last sender of a NOTIFY for it.
-type Notices map[policy.Name]netip.Addr
+type Notices map[dnszone.Name]netip.Addr
 
 // Inbox holds accepted NOTIFY messages, one per zone, until the leader takes them. The zero value is empty.
 type Inbox struct {

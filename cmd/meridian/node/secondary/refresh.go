@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/budget"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // skipAfterTimeout is how long a primary that timed out is skipped, so that thousands of zones do not each wait for it.
@@ -24,8 +25,8 @@ type refresh struct {
 	policy.Fetched
 	source   *policy.SecondaryZone
 	catalog  bool
-	have     *policy.Zone // nil if nothing is served yet
-	notifier netip.Addr   // the sender of a NOTIFY, if any
+	have     *dnszone.Zone // nil if nothing is served yet
+	notifier netip.Addr    // the sender of a NOTIFY, if any
 	lease    *budget.Lease
 }
 
@@ -89,7 +90,7 @@ func (r *refresh) tryPrimary(ctx context.Context, primary netip.AddrPort) (steps
 	if change.StillBlocked(r.State(), &r.Fetched, serial) {
 		return []change.Fetch{{Zone: r.Zone, Asked: r.Asked, Done: true, Blocked: true, Problem: r.Problem}}, nil
 	}
-	var since *policy.Zone
+	var since *dnszone.Zone
 	if !r.needsFullTransfer() {
 		since = r.have
 	}
@@ -119,7 +120,7 @@ func (r *refresh) connect(ctx context.Context, primary netip.AddrPort) (c *conn,
 			return nil, 0, fmt.Errorf("TSIG key %s is not available; see meridian tsig list", name)
 		}
 	}
-	for _, key := range key.Each() {
+	for _, key := range key.PerSecret() {
 		if c, err = r.dial(ctx, primary, r.source.TLS, key); err != nil {
 			break
 		}
@@ -145,7 +146,7 @@ func (r *refresh) needsFullTransfer() bool {
 // wantsSerial reports whether a version should be transferred. An older one is an error.
 func (r *refresh) wantsSerial(serial uint32) (bool, error) {
 	switch {
-	case r.needsFullTransfer() || policy.SerialAfter(serial, r.Last.Serial):
+	case r.needsFullTransfer() || dnszone.SerialAfter(serial, r.Last.Serial):
 		return true, nil
 	case serial == r.Last.Serial:
 		return r.catalog && (len(r.Skipped) > 0 || r.Pending), nil // a skipped member's name may be free now
@@ -156,11 +157,11 @@ func (r *refresh) wantsSerial(serial uint32) (bool, error) {
 
 // transfer reads the zone, by IXFR if since is not nil, and returns the steps that store it. It returns none if the
 // version is not wanted.
-func (r *refresh) transfer(c *conn, primary netip.AddrPort, since *policy.Zone) ([]change.Fetch, error) {
+func (r *refresh) transfer(c *conn, primary netip.AddrPort, since *dnszone.Zone) ([]change.Fetch, error) {
 	r.lease.Reset()
 	t := transfer{conn: c, zone: r.Zone, limit: r.source.RecordLimit(), lease: r.lease}
 	if r.catalog {
-		t.limit = policy.MaxFetchedRecords // maxRecords is for its members
+		t.limit = policy.MaxSecondaryRecords // maxRecords is for its members
 	}
 	z, err := t.run(since)
 	if !errors.Is(err, budget.ErrBusy) {
@@ -181,22 +182,22 @@ func (r *refresh) transfer(c *conn, primary netip.AddrPort, since *policy.Zone) 
 	}
 	last := &steps[len(steps)-1]
 	last.Done, last.Sum = true, z.Owners.Sum()
-	last.Version = &policy.FetchedVersion{
-		SOATimers: policy.ReadSOATimers(z.SOA().Data[0]), Primary: primary.String(), Incremental: t.incremental, SignaturesExpire: signaturesExpire(z),
+	last.Version = &policy.CompletedTransfer{
+		SOATimers: dnszone.ReadSOATimers(z.SOA().Data[0]), Primary: primary.String(), Incremental: t.incremental, SignaturesExpire: signaturesExpire(z),
 	}
 	return steps, err
 }
 
 // splitIntoSteps encodes the change from one version of a zone to the next, in steps that each apply in milliseconds.
 // Only the differences go into the log, even after an AXFR.
-func splitIntoSteps(step change.Fetch, have, next *policy.Zone) (steps []change.Fetch) {
-	var last policy.Name
-	add := func(name policy.Name, set policy.RRset) {
+func splitIntoSteps(step change.Fetch, have, next *dnszone.Zone) (steps []change.Fetch) {
+	var last dnszone.Name
+	add := func(name dnszone.Name, set dnszone.RRset) {
 		if len(step.Sets) >= entryBytes && name != last {
 			steps = append(steps, step)
 			step.Sets, step.Continues = nil, true
 		}
-		step.Sets, last = policy.AppendRRset(append(step.Sets, name...), set), name
+		step.Sets, last = dnszone.AppendRRset(append(step.Sets, name...), set), name
 	}
 	if step.Whole = have == nil; step.Whole {
 		for name, set := range next.Sets {
@@ -204,9 +205,9 @@ func splitIntoSteps(step change.Fetch, have, next *policy.Zone) (steps []change.
 		}
 		return append(steps, step)
 	}
-	change.ZoneDiff(have, next, func(name policy.Name, old, set *policy.RRset) {
+	change.ZoneDiff(have, next, func(name dnszone.Name, old, set *dnszone.RRset) {
 		if set == nil {
-			set = &policy.RRset{Type: old.Type}
+			set = &dnszone.RRset{Type: old.Type}
 		}
 		add(name, *set)
 	})

@@ -7,8 +7,8 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/budget"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -23,7 +23,7 @@ const (
 // transfer reads one AXFR or IXFR.
 type transfer struct {
 	conn  *conn
-	zone  policy.Name
+	zone  dnszone.Name
 	limit int // of records
 	lease *budget.Lease
 
@@ -37,7 +37,7 @@ type transfer struct {
 }
 
 // run returns the primary's version of the zone. If have is not nil, it asks only for the changes since then.
-func (t *transfer) run(have *policy.Zone) (*policy.Zone, error) {
+func (t *transfer) run(have *dnszone.Zone) (*dnszone.Zone, error) {
 	request := new(dns.Msg).SetAxfr(t.zone.FQDN())
 	if have != nil {
 		request.SetIxfr(t.zone.FQDN(), have.Serial(), ".", ".")
@@ -52,14 +52,14 @@ func (t *transfer) run(have *policy.Zone) (*policy.Zone, error) {
 	if !t.isSOA(first) {
 		return nil, errors.New("the transfer does not start with the zone's SOA record")
 	}
-	if have != nil && !policy.SerialAfter(serialOf(first), have.Serial()) {
+	if have != nil && !dnszone.SerialAfter(serialOf(first), have.Serial()) {
 		return nil, errors.New("the primary has no changes")
 	}
 	second, err := t.nextRecord()
 	if err != nil {
 		return nil, err
 	}
-	var z *policy.Zone
+	var z *dnszone.Zone
 	if t.incremental = have != nil && t.isSOA(second); t.incremental {
 		z, err = t.readIXFR(have, serialOf(first), second)
 	} else {
@@ -77,7 +77,7 @@ func (t *transfer) run(have *policy.Zone) (*policy.Zone, error) {
 }
 
 func (t *transfer) isSOA(rr zonefile.WireRecord) bool {
-	return rr.Type == policy.TypeSOA && rr.Name == t.zone
+	return rr.Type == dnszone.TypeSOA && rr.Name == t.zone
 }
 
 func (t *transfer) tooLarge() error {
@@ -134,7 +134,7 @@ func (t *transfer) receive() (err error) {
 }
 
 // readAXFR reads the rest of a full transfer, starting with rr, and builds the zone.
-func (t *transfer) readAXFR(soa, rr zonefile.WireRecord) (_ *policy.Zone, err error) {
+func (t *transfer) readAXFR(soa, rr zonefile.WireRecord) (_ *dnszone.Zone, err error) {
 	records := []sortableRecord{newSortableRecord(soa)}
 	for !t.isSOA(rr) {
 		records = append(records, newSortableRecord(rr))
@@ -150,7 +150,7 @@ func (t *transfer) readAXFR(soa, rr zonefile.WireRecord) (_ *policy.Zone, err er
 
 // readIXFR reads a chain of differences, starting with rr, and applies it to a copy of have. Each difference is the old
 // SOA record, deletions, the new SOA record and additions.
-func (t *transfer) readIXFR(have *policy.Zone, final uint32, rr zonefile.WireRecord) (_ *policy.Zone, err error) {
+func (t *transfer) readIXFR(have *dnszone.Zone, final uint32, rr zonefile.WireRecord) (_ *dnszone.Zone, err error) {
 	p := ixfrPatch{base: have, sets: map[rrsetKey]*editableRRset{}}
 	serial, adding := have.Serial(), true
 	for ; err == nil; rr, err = t.nextRecord() {

@@ -10,13 +10,15 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
 // FuzzUpdate reads an update and applies it as it comes from the log. The zone must stay valid.
 func FuzzUpdate(f *testing.F) {
 	const text = "$TTL 60\n@ SOA ns admin 1 3600 600 86400 60\n@ NS ns\nns A 192.0.2.1\nwww CNAME ns\n"
-	apex, key := policy.MustName("example.org"), policy.MustName("key")
+	apex, key := dnszone.MustName("example.org"), dnszone.MustName("key")
 	zone, _, err := zonefile.Parse(strings.NewReader(text), apex, "", zonefile.Limits{})
 	if err != nil {
 		f.Fatal(err)
@@ -26,10 +28,10 @@ func FuzzUpdate(f *testing.F) {
 		f.Fatal(err)
 	}
 	state := policy.NewState()
-	state.Feature = policy.FeatureLevel
+	state.Feature = feature.Latest
 	state, _, _ = change.Apply(state, 1, change.Change{Body: change.PutZone{Zone: zone}})
 	state.TSIGKeys.Set(key.Key(), policy.TSIGKey{Name: key, Grants: []policy.UpdateGrant{grant}})
-	update := func(t testing.TB, packet []byte) *policy.Zone {
+	update := func(t testing.TB, packet []byte) *dnszone.Zone {
 		r := &dnsserver.Request{Msg: new(dns.Msg), Packet: packet}
 		body := &change.UpdateZone{ID: change.UpdateID(key, nil, 1), Key: key, Zone: apex}
 		if r.Msg.Unpack(packet) != nil || len(r.Msg.Question) != 1 || readSections(r, body) != nil {

@@ -17,7 +17,9 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 const (
@@ -42,13 +44,13 @@ type Server struct {
 	limited            prometheus.Counter
 
 	mu         sync.Mutex
-	refilledAt map[policy.Name]time.Time // when each key's token bucket is full again; "" limits logging
+	refilledAt map[dnszone.Name]time.Time // when each key's token bucket is full again; "" limits logging
 }
 
 // New returns a server, and registers its metrics.
 func New(cluster Cluster, log *slog.Logger, reg prometheus.Registerer) *Server {
 	s := &Server{
-		cluster: cluster, log: log, refilledAt: map[policy.Name]time.Time{},
+		cluster: cluster, log: log, refilledAt: map[dnszone.Name]time.Time{},
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "meridian_update_requests_total", Help: "Dynamic updates by response code.",
 		}, []string{"rcode"}),
@@ -69,8 +71,8 @@ func New(cluster Cluster, log *slog.Logger, reg prometheus.Registerer) *Server {
 	return s
 }
 
-// Rejected counts and logs a bad TSIG signature.
-func (s *Server) Rejected(client netip.Addr, err error) {
+// RecordBadSignature counts and logs a bad TSIG signature.
+func (s *Server) RecordBadSignature(client netip.Addr, err error) {
 	code, _ := errors.AsType[tsig.Error](err)
 	s.rejected.WithLabelValues(dns.RcodeToString[int(code)]).Inc()
 	if s.allow("", logsPerMinute, time.Now()) {
@@ -119,7 +121,7 @@ func (s *Server) process(ctx context.Context, r *dnsserver.Request) policy.Updat
 	if err := readSections(r, body); err != nil {
 		return errorAnswer(dns.RcodeFormatError, "%v", err)
 	}
-	if refusal, ok := errors.AsType[*policy.Error](body.Granted(state)); ok && len(key.Grants) == 0 {
+	if refusal, ok := errors.AsType[*apierr.Error](body.CheckGrant(state)); ok && len(key.Grants) == 0 {
 		return change.AnswerTo(policy.Outcome{Refused: refusal}) // or a transfer partner could flush the audit log
 	}
 	if !s.allow(r.Key, key.UpdateRate(), now) {
@@ -136,7 +138,7 @@ func (s *Server) process(ctx context.Context, r *dnsserver.Request) policy.Updat
 }
 
 // allow reports whether key is within its rate limit, and if so takes a token. The bucket holds a minute's worth.
-func (s *Server) allow(key policy.Name, perMinute int, now time.Time) bool {
+func (s *Server) allow(key dnszone.Name, perMinute int, now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	used := max(s.refilledAt[key].Sub(now), 0) + time.Minute/time.Duration(perMinute)

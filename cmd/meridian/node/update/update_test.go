@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // countingCluster accepts every change, and applies none.
@@ -28,9 +29,9 @@ func (c *countingCluster) Propose(context.Context, change.Change) (policy.Outcom
 }
 
 func TestKeyWithoutGrantsWritesNothing(t *testing.T) {
-	zone, key := policy.MustName("example.org"), policy.MustName("transfer")
+	zone, key := dnszone.MustName("example.org"), dnszone.MustName("transfer")
 	cluster := &countingCluster{state: policy.NewState()}
-	cluster.state.Zones.Set(zone.Key(), policy.NewZone(zone))
+	cluster.state.Zones.Set(zone.Key(), dnszone.New(zone))
 	cluster.state.TSIGKeys.Set(key.Key(), policy.TSIGKey{Name: key})
 	msg := new(dns.Msg).SetUpdate(zone.FQDN())
 	packet, err := msg.Pack()

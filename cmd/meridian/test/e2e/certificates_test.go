@@ -117,7 +117,7 @@ func TestOwnCertificate(t *testing.T) {
 	t.Parallel()
 	c := harness.NewCluster(t)
 	url, ca := startPebble(t, c.Nodes[1].DNSAddr, 15*time.Second, true)
-	binding := peertest.OwnFile(t, "", pebbleBindingKey+"\r\n")
+	binding := peertest.PrivateFile(t, "", pebbleBindingKey+"\r\n")
 	section := regexp.MustCompile(`(?m)^acme:\n(  .*\n)+`).FindString(harness.ReadRepoFile(t, "docs/"+certificatesPage))
 	section += fmt.Sprintf("  directory: %s\n  ca: %s\n  eab: {id: ops, keyFile: %s}\n", url, ca, binding)
 	var listeners []string

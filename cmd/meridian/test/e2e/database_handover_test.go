@@ -93,7 +93,7 @@ func (h *handoverTest) configurePool(how string) {
 // title contains title. It returns both.
 func (h *handoverTest) awaitHandover(old *peertest.Member, title string) (*peertest.Member, api.Report) {
 	h.t.Helper()
-	now := h.patroni.AwaitOther(h.t, old)
+	now := h.patroni.AwaitNewPrimary(h.t, old)
 	h.watch.awaitAnswers(ordersRW, now.Host)
 	now.Query(h.t, "CREATE TABLE IF NOT EXISTS written (at timestamptz); INSERT INTO written VALUES (now())")
 	var report api.Report

@@ -123,14 +123,14 @@ func testPatroniRoles(t *testing.T, c *harness.Cluster) {
 	pg3.Lag(t, false)
 
 	pg2.Kill()
-	second := p.AwaitOther(t, pg2)
+	second := p.AwaitNewPrimary(t, pg2)
 	state("the machine of the primary died", second, thirdMember(p, pg2, second))
 	all(func(name string) { w.awaitAbsence(name, pg2.Host) }, readers)
 	w.endAbsence(pg2.Host)
 	pg2.Revive(t)
 
 	second.KillPatroni() // its server keeps accepting writes, unfenced
-	third := p.AwaitOther(t, second)
+	third := p.AwaitNewPrimary(t, second)
 	state("Patroni died alone, and there are two primaries", third, thirdMember(p, second, third))
 	if got := second.Query(t, "SELECT pg_is_in_recovery()"); got != "f" {
 		t.Errorf("%s is no primary any more (%s): there are not two", second.Name, got)
@@ -140,7 +140,7 @@ func testPatroniRoles(t *testing.T, c *harness.Cluster) {
 	second.AwaitReplica(t) // or Patroni might promote it again, without the writes that the third has confirmed
 	thirdMember(p, second, third).AwaitReplica(t)
 	third.Freeze()
-	fourth := p.AwaitOther(t, third)
+	fourth := p.AwaitNewPrimary(t, third)
 	state("the primary is cut off", fourth, thirdMember(p, third, fourth))
 	all(func(name string) { w.awaitAbsence(name, third.Host) }, readers)
 	w.endAbsence(third.Host)
@@ -248,7 +248,7 @@ services:
 	w.awaitAnswers(readers, others(second)...)
 
 	second.Kill()
-	third := s.AwaitOther(t, second)
+	third := s.AwaitNewPrimary(t, second)
 	w.awaitAnswers(writers, third.Host)
 	w.awaitAbsence(readers, second.Host)
 	w.endAbsence(second.Host)

@@ -173,7 +173,7 @@ func TestE2ESecondProvider(t *testing.T) {
 		}
 		return nil
 	})
-	peertest.Run(t, exec.Command(verify, peertest.OwnFile(t, "", strings.Join(records, "\n")+"\n")))
+	peertest.Run(t, exec.Command(verify, peertest.PrivateFile(t, "", strings.Join(records, "\n")+"\n")))
 }
 
 func TestE2EDrainWaitsForSecondaries(t *testing.T) {

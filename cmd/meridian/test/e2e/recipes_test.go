@@ -284,12 +284,12 @@ func (env *recipeEnv) startPatroniRecipes(t *testing.T) []runningRecipe {
 	env.awaitAnswers(t, ordersRW, inVirginia, first.Host)
 	env.awaitAnswers(t, ordersRO, inVirginia, p.Members[1].Host, p.Members[2].Host)
 	handedOver := func(t *testing.T) {
-		env.awaitAnswers(t, ordersRW, inVirginia, p.AwaitOther(t, first).Host)
+		env.awaitAnswers(t, ordersRW, inVirginia, p.AwaitNewPrimary(t, first).Host)
 	}
 	return []runningRecipe{{"patroni", handedOver, func(t *testing.T) {
 		old, _ := p.AwaitAll(t)
 		old.Kill()
-		now := p.AwaitOther(t, old)
+		now := p.AwaitNewPrimary(t, old)
 		env.awaitAnswers(t, ordersRW, inVirginia, now.Host)
 		env.awaitAnswers(t, ordersRO, inVirginia, thirdMember(p, old, now).Host)
 	}}, {"poolers", nil, func(t *testing.T) {
@@ -318,7 +318,7 @@ func (env *recipeEnv) startSessions(t *testing.T) []runningRecipe {
 		inEurope(t)
 		old := r.Primary(t)
 		old.Kill()
-		env.awaitAnswers(t, sessions, inVirginia, r.AwaitOther(t, old).Host)
+		env.awaitAnswers(t, sessions, inVirginia, r.AwaitNewPrimary(t, old).Host)
 	}}}
 }
 
@@ -329,7 +329,7 @@ func (env *recipeEnv) postgresTLSFiles(t *testing.T) (certificate, key string) {
 	for i, name := range []string{env.certFile, env.keyFile} {
 		text, err := os.ReadFile(name)
 		env.Must(err)
-		files[i] = peertest.OwnFile(t, "postgres", string(text))
+		files[i] = peertest.PrivateFile(t, "postgres", string(text))
 	}
 	return files[0], files[1]
 }

@@ -29,6 +29,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/probes"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
@@ -131,7 +133,7 @@ func New(cfg nodeconfig.Config, opts Options) (_ *Agent, err error) {
 		st := policy.MemberStatus{Member: a.ownRecord(), Reachable: true, Version: a.opts.Version, Certificate: alarms.CertificateStatus(a.port.Identity(), now)}
 		alarms.AddCrashLoop(&st.Amiss, a.crashes)
 		alarms.AddAbstention(&st.Amiss, a.references.Abstaining(), false)
-		return json.Marshal(rpc.StatusReply{MemberStatus: st, At: now, Able: policy.FeatureLevel})
+		return json.Marshal(rpc.StatusReply{MemberStatus: st, At: now, Able: feature.Latest})
 	})
 	return a, nil
 }
@@ -190,7 +192,7 @@ func (a *Agent) Run(outer context.Context) error {
 // ownRecord returns the agent's member record, as its configuration describes it.
 func (a *Agent) ownRecord() policy.Member {
 	m := policy.Member{
-		Node: a.cfg.Node, Region: a.cfg.Region, Cluster: a.cfg.Cluster.Advertise, Feature: policy.FeatureLevel, Agent: true, Budget: a.cfg.Probing.Budget,
+		Node: a.cfg.Node, Region: a.cfg.Region, Cluster: a.cfg.Cluster.Advertise, Feature: feature.Latest, Agent: true, Budget: a.cfg.Probing.Budget,
 	}
 	if id := a.id.Load(); id != nil {
 		m.ID = *id
@@ -208,7 +210,7 @@ func (a *Agent) obtainIdentity(ctx context.Context) error {
 		return a.loadIdentity(string(id))
 	}
 	if a.opts.Token == "" {
-		return policy.Errorf(policy.Invalid, "joining needs a cluster token in MERIDIAN_TOKEN; an admin can create one with meridian token create %s --role node", a.cfg.Node)
+		return apierr.Errorf(apierr.Invalid, "joining needs a cluster token in MERIDIAN_TOKEN; an admin can create one with meridian token create %s --role node", a.cfg.Node)
 	}
 	reserved, err := a.dir.ReserveID()
 	if err != nil {
@@ -258,7 +260,7 @@ func (a *Agent) loadIdentity(id string) error {
 		return err
 	}
 	if identity == nil || !identity.Agent {
-		return policy.Errorf(policy.Conflict, "%s is not the data directory of an agent; give this one an empty directory, and MERIDIAN_TOKEN", a.cfg.DataDir)
+		return apierr.Errorf(apierr.Conflict, "%s is not the data directory of an agent; give this one an empty directory, and MERIDIAN_TOKEN", a.cfg.DataDir)
 	}
 	a.id.Store(&id)
 	a.port.SetIdentity(identity)
@@ -322,7 +324,7 @@ func (a *Agent) applyAssignment(addr string, next assignment, err error) {
 	switch {
 	case a.removed: // a lagging node must not revive the agent
 		return
-	case policy.KindOf(err) == policy.Conflict: // the agent is no longer a member
+	case apierr.KindOf(err) == apierr.Conflict: // the agent is no longer a member
 		a.removed = true
 		a.log.Error("this agent was removed from the cluster and has stopped probing. To add it back, start it with an empty data directory and MERIDIAN_TOKEN", "said by", addr)
 		a.assignment.Store(nil)

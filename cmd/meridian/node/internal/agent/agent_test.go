@@ -19,8 +19,11 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 var loopbackOnly = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
@@ -61,7 +64,7 @@ func TestAgent(t *testing.T) {
 	n, err := node.New(first, node.Options{Token: nodetest.Token, Log: nodetest.DiscardLog()})
 	nodetest.Must(t, err)
 	nodetest.RunInBackground(t, n)
-	nodetest.Eventually(t, "the feature level is raised", func() bool { return n.State().Feature == policy.FeatureLevel })
+	nodetest.Eventually(t, "the feature level is raised", func() bool { return n.State().Feature == feature.Latest })
 	_, port, _ := net.SplitHostPort(target.Addr().String())
 	doc, err := document.Decode([]byte(`
 regions: [{name: us-east, provider: aws}]
@@ -87,7 +90,7 @@ pools:
 		t.Fatal(err)
 	}
 	joiner := change.PutToken{Token: policy.Token{ID: "join", Name: "join", Hash: hash[:], Role: policy.RoleNode}, JoinKey: joinKey}
-	for _, b := range []change.Body{joiner, change.PutSecret{Secret: policy.Secret{Name: "pw", Sealed: sealed}}, change.PutConfig{Config: *doc}} {
+	for _, b := range []change.Body{joiner, change.PutSecret{Secret: secrets.Secret{Name: "pw", Sealed: sealed}}, change.PutConfig{Config: *doc}} {
 		if out, err := n.Propose(t.Context(), change.Change{Actor: "test", Body: b}); err != nil || out.Refused != nil {
 			t.Fatal(err, out.Refused)
 		}
@@ -159,7 +162,7 @@ pools:
 		t.Errorf("an agent has made itself %+v", is)
 	}
 	reply.Cluster = first.Cluster.Listen
-	if err := rpc.CallJSON(t.Context(), a.TestPort(), first.Cluster.Listen, "announce", reply, nil); policy.KindOf(err) != policy.Conflict {
+	if err := rpc.CallJSON(t.Context(), a.TestPort(), first.Cluster.Listen, "announce", reply, nil); apierr.KindOf(err) != apierr.Conflict {
 		t.Errorf("an agent at a node's address: %v", err)
 	}
 
@@ -202,7 +205,7 @@ pools:
 	}
 
 	// Removed by ID while it runs, it loses its vote and its access, and notices.
-	if _, err := n.Expel(t.Context(), "nobody", change.Change{Actor: "test"}); policy.KindOf(err) != policy.NotFound {
+	if _, err := n.Expel(t.Context(), "nobody", change.Change{Actor: "test"}); apierr.KindOf(err) != apierr.NotFound {
 		t.Errorf("removed nobody: %v", err)
 	}
 	if _, err := n.Expel(t.Context(), m.ID, change.Change{Actor: "test"}); err != nil {

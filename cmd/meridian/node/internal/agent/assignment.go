@@ -10,6 +10,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // assignmentRequest asks a node which checks an agent should run.
@@ -43,14 +45,14 @@ type Assigner struct {
 func (as *Assigner) HandleAssignment(_ context.Context, from string, body []byte) ([]byte, error) {
 	var req assignmentRequest
 	if err := json.Unmarshal(body, &req); err != nil {
-		return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
+		return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
 	}
 	s := as.State()
 	self, ok := s.Members.Get(from)
 	if !ok {
-		return nil, policy.Errorf(policy.Unavailable, "this node knows no member %s (yet)", from)
+		return nil, apierr.Errorf(apierr.Unavailable, "this node knows no member %s (yet)", from)
 	}
-	roles := s.Feature >= policy.FeatureRoles
+	roles := s.Feature >= feature.Roles
 	digest := fmt.Sprintf("%x-%x-%x-%x", s.Epoch, s.ConfigRevision, s.Members.Sum(), s.Secrets.Sum())
 	if roles {
 		digest += "-roles"

@@ -9,6 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/safety"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // MemberLostAfter is how long a member must be silent before it is reported as lost.
@@ -16,7 +17,7 @@ const MemberLostAfter = 10 * time.Second
 
 // ForCluster derives the cluster's problems from its status: missing members, failure tolerance, the members' own
 // problems, clocks, certificates and versions.
-func ForCluster(c policy.ClusterStatus, now time.Time) (a policy.Amiss) {
+func ForCluster(c policy.ClusterStatus, now time.Time) (a policy.Alarms) {
 	addMissingMembers(c, &a)
 	addMemberProblems(c, &a)
 	for _, m := range c.Members {
@@ -26,26 +27,26 @@ func ForCluster(c policy.ClusterStatus, now time.Time) (a policy.Amiss) {
 			if d < 0 {
 				way = "behind"
 			}
-			a.Warn("the clock of %s is %s %s that of %s (±%s): check NTP on both. Events may appear out of order, and a node that is off by over an hour cannot renew certificates",
-				m.Node, policy.Duration(d.Abs()).Brief(), way, c.Node, m.Clock.Uncertainty.Brief())
+			a.AddWarning("the clock of %s is %s %s that of %s (±%s): check NTP on both. Events may appear out of order, and a node that is off by over an hour cannot renew certificates",
+				m.Node, units.Duration(d.Abs()).Brief(), way, c.Node, m.Clock.Uncertainty.Brief())
 		}
 		switch {
 		case m.Certificate == nil || !m.Certificate.Soon:
 		case m.Certificate.Expires.Before(now):
-			a.Alarm("the certificate of %s expired on %s, so other nodes reject it; check its log for the renewal error", m.Node, expiryDate(m.Certificate))
+			a.AddCritical("the certificate of %s expired on %s, so other nodes reject it; check its log for the renewal error", m.Node, expiryDate(m.Certificate))
 		default:
-			a.Warn("the certificate of %s expires on %s and was not renewed automatically four months ahead; check its log for the error", m.Node, expiryDate(m.Certificate))
+			a.AddWarning("the certificate of %s expires on %s and was not renewed automatically four months ahead; check its log for the error", m.Node, expiryDate(m.Certificate))
 		}
 	}
 	if c.Authority != nil && c.Authority.Soon {
-		a.Warn("the cluster's certificate authority expires on %s; all cluster certificates expire with it", expiryDate(c.Authority))
+		a.AddWarning("the cluster's certificate authority expires on %s; all cluster certificates expire with it", expiryDate(c.Authority))
 	}
 	addMixedVersions(c, &a)
 	return a
 }
 
 // PrependOutages inserts the services that have no working endpoint before all other problems.
-func PrependOutages(a *policy.Amiss, outages []safety.Outage, now int64) {
+func PrependOutages(a *policy.Alarms, outages []safety.Outage, now int64) {
 	const most = 10
 	var down, yielding []string
 	for i := range outages {
@@ -66,7 +67,7 @@ func PrependOutages(a *policy.Amiss, outages []safety.Outage, now int64) {
 }
 
 // addMissingMembers reports unreachable nodes and silent or absent agents, and the effect on failure tolerance.
-func addMissingMembers(c policy.ClusterStatus, a *policy.Amiss) {
+func addMissingMembers(c policy.ClusterStatus, a *policy.Alarms) {
 	var silent, absent []string
 	voters, reached, gone := 0, 0, false
 	for _, m := range c.Members {
@@ -83,29 +84,29 @@ func addMissingMembers(c policy.ClusterStatus, a *policy.Amiss) {
 			silent = append(silent, m.Node)
 		case !m.Agent && !m.Reachable:
 			gone = true
-			a.Warn("node %s cannot be reached from %s", m.Node, c.Node)
+			a.AddWarning("node %s cannot be reached from %s", m.Node, c.Node)
 		}
 	}
-	var spare policy.Spare
+	var spare policy.FailureTolerance
 	if c.Spare != nil {
 		spare = *c.Spare
 	}
 	switch {
 	case c.Leader == "":
-		a.Alarm("the cluster has no leader: DNS is still served, but changes are blocked and verdicts are frozen; %d of %d voters can be reached from %s, and %d are needed", reached, voters, c.Node, voters/2+1)
+		a.AddCritical("the cluster has no leader: DNS is still served, but changes are blocked and verdicts are frozen; %d of %d voters can be reached from %s, and %d are needed", reached, voters, c.Node, voters/2+1)
 	case spare.Vantages < 0:
-		a.Alarm("too few vantages vote on health, so failover cannot happen: %s", spare.Verdicts())
+		a.AddCritical("too few vantages vote on health, so failover cannot happen: %s", spare.DescribeVerdicts())
 	case spare.Vantages == 0 && (gone || len(silent) > 0):
-		a.Warn("%s", spare.Verdicts())
+		a.AddWarning("%s", spare.DescribeVerdicts())
 	}
 	if c.Leader != "" && reached < voters && spare.Voters <= 0 {
-		a.Warn("%s", spare.Changes())
+		a.AddWarning("%s", spare.DescribeChanges())
 	}
 	if len(silent) > 0 {
-		a.Warn("%s silent: other vantages take over after a minute without a report", describeAgents(silent))
+		a.AddWarning("%s silent: other vantages take over after a minute without a report", describeAgents(silent))
 	}
 	if len(absent) > 0 {
-		a.Warn("%s absent: other vantages have taken over, and a down verdict now needs votes from two regions; remove agents that will not return (meridian cluster remove %s)", describeAgents(absent), absent[0])
+		a.AddWarning("%s absent: other vantages have taken over, and a down verdict now needs votes from two regions; remove agents that will not return (meridian cluster remove %s)", describeAgents(absent), absent[0])
 	}
 }
 
@@ -122,7 +123,7 @@ func describeAgents(labels []string) string {
 }
 
 // addMemberProblems adds the problems that members report about themselves, merging identical ones.
-func addMemberProblems(c policy.ClusterStatus, a *policy.Amiss) {
+func addMemberProblems(c policy.ClusterStatus, a *policy.Alarms) {
 	by := map[string][]string{}
 	var texts []string
 	critical := map[string]bool{}
@@ -136,9 +137,9 @@ func addMemberProblems(c policy.ClusterStatus, a *policy.Amiss) {
 		}
 	}
 	for _, text := range texts {
-		add := a.Warn
+		add := a.AddWarning
 		if critical[text] {
-			add = a.Alarm
+			add = a.AddCritical
 		}
 		slices.Sort(by[text])
 		add("%s: %s", strings.Join(by[text], ", "), text)
@@ -146,7 +147,7 @@ func addMemberProblems(c policy.ClusterStatus, a *policy.Amiss) {
 }
 
 // addMixedVersions warns if members run different versions or support different feature levels.
-func addMixedVersions(c policy.ClusterStatus, a *policy.Amiss) {
+func addMixedVersions(c policy.ClusterStatus, a *policy.Alarms) {
 	versions := map[string][]string{}
 	levels := map[int]bool{}
 	for _, m := range c.Members {
@@ -168,9 +169,9 @@ func addMixedVersions(c policy.ClusterStatus, a *policy.Amiss) {
 		if len(levels) > 1 {
 			text += later
 		}
-		a.Warn("%s", text)
+		a.AddWarning("%s", text)
 	case len(levels) > 1:
-		a.Warn("nodes have different feature levels (%s)%s", strings.Trim(fmt.Sprint(slices.Sorted(maps.Keys(levels))), "[]"), later)
+		a.AddWarning("nodes have different feature levels (%s)%s", strings.Trim(fmt.Sprint(slices.Sorted(maps.Keys(levels))), "[]"), later)
 	}
 }
 
@@ -178,17 +179,17 @@ func addMixedVersions(c policy.ClusterStatus, a *policy.Amiss) {
 func expiryDate(c *policy.NodeCertificate) string { return c.Expires.UTC().Format(time.DateOnly) }
 
 // AddUnresolvedHostnames warns of endpoint hostnames that cannot be resolved.
-func AddUnresolvedHostnames(s *policy.State, a *policy.Amiss) {
+func AddUnresolvedHostnames(s *policy.State, a *policy.Alarms) {
 	const most = 10
 	more := 0
-	for _, name := range s.OutsideNames() {
+	for _, name := range s.ExternalNames() {
 		if r, _ := s.Resolutions.Get(name.Key()); r.Failing == 0 {
 			continue
 		} else if more++; more <= most {
-			a.Warn("%s", r.Trouble())
+			a.AddWarning("%s", r.Problem())
 		}
 	}
 	if more > most {
-		a.Warn("%d more endpoint hostnames cannot be resolved; see meridian get health", more-most)
+		a.AddWarning("%d more endpoint hostnames cannot be resolved; see meridian get health", more-most)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/safety"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 func TestClockCertificateAndVersionAlarms(t *testing.T) {
@@ -15,19 +16,19 @@ func TestClockCertificateAndVersionAlarms(t *testing.T) {
 	member := func(node, version string) policy.MemberStatus {
 		return policy.MemberStatus{
 			Member: policy.Member{Node: node, Feature: 6}, Reachable: true, Applied: 42, Version: version, Certificate: &policy.NodeCertificate{Expires: end},
-			Clock: &policy.ClockDifference{Difference: policy.Duration(1200 * time.Microsecond), Uncertainty: policy.Duration(400 * time.Microsecond)},
+			Clock: &policy.ClockDifference{Difference: units.Duration(1200 * time.Microsecond), Uncertainty: units.Duration(400 * time.Microsecond)},
 		}
 	}
 	now := end.Add(-20 * 24 * time.Hour)
 	old := policy.MemberStatus{Member: policy.Member{Node: "ns9", Feature: 6}, Reachable: true} // an earlier release reports no details
-	of := func(authority *policy.NodeCertificate, members ...policy.MemberStatus) policy.Amiss {
+	of := func(authority *policy.NodeCertificate, members ...policy.MemberStatus) policy.Alarms {
 		return ForCluster(policy.ClusterStatus{Node: "ns1", Leader: "ns1", Members: members, Authority: authority}, now)
 	}
 	if got := of(nil, member("ns1", "v1"), member("ns2", "v1"), old).Warnings; got != nil {
 		t.Errorf("nothing is amiss: %q", got)
 	}
 	off, ending := member("ns2", "v1"), member("ns3", "v2")
-	off.Clock = &policy.ClockDifference{Difference: policy.Duration(-3210 * time.Millisecond), Uncertainty: policy.Duration(40 * time.Millisecond), Off: true}
+	off.Clock = &policy.ClockDifference{Difference: units.Duration(-3210 * time.Millisecond), Uncertainty: units.Duration(40 * time.Millisecond), Off: true}
 	ending.Certificate.Soon, ending.Feature = true, 7
 	got := of(&policy.NodeCertificate{Expires: end, Soon: true}, member("ns1", "v1"), off, ending)
 	want := []string{
@@ -55,7 +56,7 @@ func TestMissingMemberAlarms(t *testing.T) {
 		for i, l := range letters {
 			m := policy.MemberStatus{Member: policy.Member{Node: string(l) + string(rune('1'+i)), Voter: l == 'v' || l == 'g', Agent: l != 'v' && l != 'g', Absent: l == 'x'}, Reachable: l == 'v' || l == 'a'}
 			if l == 's' || l == 'x' {
-				m.LastHeard = policy.Duration(time.Minute)
+				m.LastHeard = units.Duration(time.Minute)
 			}
 			list = append(list, m)
 		}
@@ -64,19 +65,19 @@ func TestMissingMemberAlarms(t *testing.T) {
 	for _, c := range []struct {
 		members            string
 		leader             string
-		spare              policy.Spare
+		spare              policy.FailureTolerance
 		critical, warnings []string
 	}{
-		{"vvvaaa", "v1", policy.Spare{Voters: 1, Vantages: 2}, nil, nil},
-		{"v", "v1", policy.Spare{}, nil, nil}, // one node, with no member missing
-		{"vvg", "v1", policy.Spare{}, nil, []string{"node g3 cannot be reached from v1", "if one more vantage is lost, verdicts are frozen", "if one more voter is lost, changes are blocked"}},
-		{"vvvvg", "v1", policy.Spare{Voters: 1, Vantages: 1}, nil, []string{"node g5 cannot be reached from v1"}},
-		{"vgg", "", policy.Spare{Voters: -1, Vantages: -1},
+		{"vvvaaa", "v1", policy.FailureTolerance{Voters: 1, Vantages: 2}, nil, nil},
+		{"v", "v1", policy.FailureTolerance{}, nil, nil}, // one node, with no member missing
+		{"vvg", "v1", policy.FailureTolerance{}, nil, []string{"node g3 cannot be reached from v1", "if one more vantage is lost, verdicts are frozen", "if one more voter is lost, changes are blocked"}},
+		{"vvvvg", "v1", policy.FailureTolerance{Voters: 1, Vantages: 1}, nil, []string{"node g5 cannot be reached from v1"}},
+		{"vgg", "", policy.FailureTolerance{Voters: -1, Vantages: -1},
 			[]string{"the cluster has no leader: DNS is still served, but changes are blocked and verdicts are frozen; 1 of 3 voters can be reached from v1, and 2 are needed"},
 			[]string{"node g2 cannot be reached from v1", "node g3 cannot be reached from v1"}},
-		{"vvvsss", "v1", policy.Spare{Voters: 1, Vantages: -1}, []string{"too few vantages vote on health, so failover cannot happen: verdicts are frozen until 1 more vantage can be reached"},
+		{"vvvsss", "v1", policy.FailureTolerance{Voters: 1, Vantages: -1}, []string{"too few vantages vote on health, so failover cannot happen: verdicts are frozen until 1 more vantage can be reached"},
 			[]string{"agents s4, s5, s6 are silent: other vantages take over after a minute without a report"}},
-		{"vvvx", "v1", policy.Spare{Voters: 1, Vantages: 1}, nil,
+		{"vvvx", "v1", policy.FailureTolerance{Voters: 1, Vantages: 1}, nil,
 			[]string{"agent x4 is absent: other vantages have taken over, and a down verdict now needs votes from two regions; remove agents that will not return (meridian cluster remove x4)"}},
 	} {
 		got := ForCluster(policy.ClusterStatus{Node: "v1", Leader: c.leader, Members: world(c.members), Spare: &c.spare}, time.Now())
@@ -86,9 +87,9 @@ func TestMissingMemberAlarms(t *testing.T) {
 	}
 
 	list := world("vvv")
-	list[0].Warn("the disk is slow")
-	list[2].Alarm("the journal is gone")
-	list[2].Warn("the disk is slow")
+	list[0].AddWarning("the disk is slow")
+	list[2].AddCritical("the journal is gone")
+	list[2].AddWarning("the disk is slow")
 	got := ForCluster(policy.ClusterStatus{Node: "v1", Leader: "v1", Members: list}, time.Now())
 	if !slices.Equal(got.Warnings, []string{"v3: the journal is gone", "v1, v3: the disk is slow"}) || !slices.Equal(got.Critical, got.Warnings[:1]) {
 		t.Errorf("%q", got)
@@ -96,9 +97,9 @@ func TestMissingMemberAlarms(t *testing.T) {
 }
 
 func TestOutagesComeFirst(t *testing.T) {
-	var a policy.Amiss
-	a.Warn("a warning")
-	a.Alarm("an alarm")
+	var a policy.Alarms
+	a.AddWarning("a warning")
+	a.AddCritical("an alarm")
 	now := int64(time.Hour)
 	PrependOutages(&a, []safety.Outage{{Service: "db", Pool: "db", Since: now - int64(time.Second)}, {Service: "www"}}, now)
 	if len(a.Critical) != 2 || len(a.Warnings) != 3 || !strings.HasPrefix(a.Warnings[0], "service www") || !slices.Equal(a.Warnings[:2], a.Critical) {

@@ -22,45 +22,45 @@ const (
 )
 
 // AddLowDisk warns if the disk that holds dir is nearly full.
-func AddLowDisk(a *policy.Amiss, dir string) {
+func AddLowDisk(a *policy.Alarms, dir string) {
 	if left, of := diskSpace(dir); of > 0 && left < lowDisk && left < of/5 {
-		a.Warn("the disk of %s has %d of %d MiB left: free up space", dir, left>>20, of>>20)
+		a.AddWarning("the disk of %s has %d of %d MiB left: free up space", dir, left>>20, of>>20)
 	}
 }
 
 // AddCertificateExpiry reports a TLS certificate that has expired or soon will. section is its place in the
 // configuration.
-func AddCertificateExpiry(a *policy.Amiss, section string, leaf *x509.Certificate, now time.Time) {
+func AddCertificateExpiry(a *policy.Alarms, section string, leaf *x509.Certificate, now time.Time) {
 	switch left := leaf.NotAfter.Sub(now); {
 	case left < 0:
-		a.Alarm("the certificate of %s expired on %s: replace it", section, leaf.NotAfter.UTC().Format(time.DateOnly))
+		a.AddCritical("the certificate of %s expired on %s: replace it", section, leaf.NotAfter.UTC().Format(time.DateOnly))
 	case left < min(certificateFileWarning, leaf.NotAfter.Sub(leaf.NotBefore)/4):
-		a.Warn("the certificate of %s expires on %s: replace it", section, leaf.NotAfter.UTC().Format(time.DateOnly))
+		a.AddWarning("the certificate of %s expires on %s: replace it", section, leaf.NotAfter.UTC().Format(time.DateOnly))
 	}
 }
 
 // AddMissingReferences warns if a node at the cluster address addr has too few reference targets outside the regions.
-func AddMissingReferences(a *policy.Amiss, s *policy.State, addr string, targets []string) {
+func AddMissingReferences(a *policy.Alarms, s *policy.State, addr string, targets []string) {
 	if !isLoopback(addr) && countExternalTargets(targets, s) < minReferenceTargets {
-		a.Warn("probing.reference needs %d targets outside your regions. Without them, an isolated node assumes that the other regions are down and moves their clients to the endpoints it can reach", minReferenceTargets)
+		a.AddWarning("probing.reference needs %d targets outside your regions. Without them, an isolated node assumes that the other regions are down and moves their clients to the endpoints it can reach", minReferenceTargets)
 	}
 }
 
 // AddCrashLoop raises an alarm while work is paused because of a crash loop.
-func AddCrashLoop(a *policy.Amiss, crashes *crashloop.Guard) {
+func AddCrashLoop(a *policy.Alarms, crashes *crashloop.Guard) {
 	if err := crashes.Err(); err != nil {
-		a.Alarm("%v", err)
+		a.AddCritical("%v", err)
 	}
 }
 
 // AddAbstention warns that a vantage abstains because it reaches no reference target. This is an alarm if it is the
 // only node.
-func AddAbstention(a *policy.Amiss, abstains, alone bool) {
+func AddAbstention(a *policy.Alarms, abstains, alone bool) {
 	switch {
 	case abstains && alone:
-		a.Alarm("cannot reach any reference target, so it cannot tell failed endpoints from its own network failing, and keeps its answers; check its network, and list two reachable targets outside your regions in probing.reference")
+		a.AddCritical("cannot reach any reference target, so it cannot tell failed endpoints from its own network failing, and keeps its answers; check its network, and list two reachable targets outside your regions in probing.reference")
 	case abstains:
-		a.Warn("cannot reach any reference target, so it does not vote on health: check its network")
+		a.AddWarning("cannot reach any reference target, so it does not vote on health: check its network")
 	}
 }
 

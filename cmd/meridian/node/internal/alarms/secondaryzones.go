@@ -10,7 +10,7 @@ import (
 const MaxZonesListed = 10
 
 // SecondaryZoneProblem describes the problem of a secondary zone, or returns "" if it has none.
-func SecondaryZoneProblem(f *policy.Fetched) string {
+func SecondaryZoneProblem(f *policy.SecondaryZoneState) string {
 	switch {
 	case f.Expired && f.Problem == "":
 		return fmt.Sprintf("secondary zone %s has expired and answers SERVFAIL", f.Zone)
@@ -29,21 +29,21 @@ func SecondaryZoneProblem(f *policy.Fetched) string {
 }
 
 // AddSecondaryZones adds the problems of secondary zones to a.
-func AddSecondaryZones(s *policy.State, a *policy.Amiss) {
+func AddSecondaryZones(s *policy.State, a *policy.Alarms) {
 	count := map[bool]int{}
 	for _, f := range s.Fetched.Refs {
-		text, critical, add := SecondaryZoneProblem(f), f.Expired || f.Blocked, a.Warn
+		text, critical, add := SecondaryZoneProblem(f), f.Expired || f.Blocked, a.AddWarning
 		if text == "" || f.Held {
 			continue
 		}
 		if critical {
-			add = a.Alarm
+			add = a.AddCritical
 		}
 		if count[critical]++; count[critical] <= MaxZonesListed {
 			add("%s", text)
 		}
 	}
 	if max(count[true], count[false]) > MaxZonesListed {
-		a.Warn("%d secondary zones need attention in total; see meridian zone secondary status", count[true]+count[false])
+		a.AddWarning("%d secondary zones need attention in total; see meridian zone secondary status", count[true]+count[false])
 	}
 }

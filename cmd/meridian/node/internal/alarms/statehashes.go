@@ -30,7 +30,7 @@ func MemberHashOf(m policy.Member, results rpc.StatusReply) MemberHash {
 
 // AddHashMismatches raises an alarm if nodes have different state hashes at the same index, and names those in the
 // minority. all must have an entry for every member.
-func AddHashMismatches(all []MemberHash, a *policy.Amiss) {
+func AddHashMismatches(all []MemberHash, a *policy.Alarms) {
 	voters := 0
 	indexes := map[uint64]map[string][]MemberHash{}
 	for _, s := range all {
@@ -74,11 +74,11 @@ func AddHashMismatches(all []MemberHash, a *policy.Amiss) {
 		text := fmt.Sprintf("nodes hold different states at index %d: %s; ", index, strings.Join(groups, " versus "))
 		switch {
 		case len(builds) > 1:
-			a.Warn("%s", text+"they run different builds, which may be the cause, so no node repairs itself: upgrade all nodes to the same binary and check again")
+			a.AddWarning("%s", text+"they run different builds, which may be the cause, so no node repairs itself: upgrade all nodes to the same binary and check again")
 		case right:
-			a.Alarm("%s", text+"wrong: "+strings.Join(wrong, ", ")+". A diverged node rejoins automatically. If this warning lasts over a minute, stop the node, move its data directory away, and start it with cluster.join and MERIDIAN_TOKEN")
+			a.AddCritical("%s", text+"wrong: "+strings.Join(wrong, ", ")+". A diverged node rejoins automatically. If this warning lasts over a minute, stop the node, move its data directory away, and start it with cluster.join and MERIDIAN_TOKEN")
 		default:
-			a.Alarm("%s", text+"no state has a majority: make no changes, and compare the nodes (meridian get config, meridian audit)")
+			a.AddCritical("%s", text+"no state has a majority: make no changes, and compare the nodes (meridian get config, meridian audit)")
 		}
 	}
 }

@@ -26,7 +26,7 @@ func TestHashMismatchAlarms(t *testing.T) {
 		"all the same":         {[]MemberHash{view("ns1", "a", 42), view("ns2", "a", 42)}, "", false},
 		"nobody says anything": {[]MemberHash{gone, gone, agent}, "", false},
 	} {
-		var a policy.Amiss
+		var a policy.Alarms
 		AddHashMismatches(c.all, &a)
 		got := strings.Join(a.Warnings, "\n")
 		if !strings.Contains(got, c.want) || (c.want == "") != (got == "") || (len(a.Critical) > 0) != c.critical {

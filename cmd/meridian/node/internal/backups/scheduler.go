@@ -34,7 +34,7 @@ type Scheduler struct {
 	State         func() *policy.State
 	Unseal        func(name string, sealed []byte) ([]byte, error)
 	Log           *slog.Logger
-	Audit         func(policy.Act) error // writes to the node's own audit log, since scheduled backups would flood the cluster's
+	Audit         func(policy.LocalAuditEntry) error // writes to the node's own audit log, since scheduled backups would flood the cluster's
 
 	mu          sync.Mutex
 	newest      time.Time // time of the latest backup; zero if there is none
@@ -118,7 +118,7 @@ func (s *Scheduler) write(state *policy.State, now time.Time) error {
 			return fmt.Errorf("backup.passphraseFile: %w", err)
 		}
 	}
-	act := policy.Act{At: now.UTC(), Kind: policy.ActBackup, Actor: "node/" + s.Node, Call: "schedule", Text: how.Describe(s.path(now))}
+	act := policy.LocalAuditEntry{At: now.UTC(), Kind: policy.LocalAuditBackup, Actor: "node/" + s.Node, Call: "schedule", Text: how.Describe(s.path(now))}
 	if err := s.Audit(act); err != nil {
 		s.Log.Error("a backup is in no audit log", "file", s.path(now), "error", err)
 	}

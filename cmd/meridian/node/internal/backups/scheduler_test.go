@@ -15,6 +15,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // newTestScheduler returns a scheduler that backs up a fixed state into a new directory.
@@ -23,7 +25,7 @@ func newTestScheduler(t *testing.T, cfg nodeconfig.Backup) *Scheduler {
 	node := nodeconfig.Config{Node: "ns1", DataDir: "/d", Backup: cfg}
 	nodetest.Must(t, node.Complete())
 	s := nodetest.State(1)
-	s.Feature = policy.FeatureLevel
+	s.Feature = feature.Latest
 	return &Scheduler{Config: node.Backup, Node: "ns1", State: func() *policy.State { return s }, Log: nodetest.DiscardLog(), Audit: datadir.NewAuditLog(t.TempDir()).Note}
 }
 
@@ -44,7 +46,7 @@ func backupFiles(t *testing.T, dir string) (names []string) {
 }
 
 func TestBackupsBySchedule(t *testing.T) {
-	b := newTestScheduler(t, nodeconfig.Backup{Every: policy.Duration(time.Hour), Keep: 2})
+	b := newTestScheduler(t, nodeconfig.Backup{Every: units.Duration(time.Hour), Keep: 2})
 	synctest.Test(t, func(t *testing.T) {
 		go func() { _ = b.Run(t.Context()) }()
 		time.Sleep(time.Minute)
@@ -63,7 +65,7 @@ func TestBackupsBySchedule(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, h, err := change.ReadBackup(bytes.NewReader(data), policy.FeatureLevel)
+	s, h, err := change.ReadBackup(bytes.NewReader(data), feature.Latest)
 	if err != nil || h.Node != "ns1" || h.TakenAt.Hour() != 2 || s.Pools.Len() != 1 {
 		t.Errorf("%+v, %v", h, err)
 	}
@@ -78,7 +80,7 @@ func TestBackupsBySchedule(t *testing.T) {
 
 // A clock that was ahead for a while causes no missed backups once it is corrected.
 func TestBackupsAfterWrongClock(t *testing.T) {
-	b := newTestScheduler(t, nodeconfig.Backup{Every: policy.Duration(time.Hour), Keep: 3})
+	b := newTestScheduler(t, nodeconfig.Backup{Every: units.Duration(time.Hour), Keep: 3})
 	now := time.Date(2026, 1, 2, 3, 0, 0, 0, time.UTC)
 	for _, at := range []time.Duration{-time.Hour, 365 * 24 * time.Hour, 0, time.Minute, 2 * time.Minute, time.Hour} {
 		b.writeIfDue(now.Add(at))
@@ -123,7 +125,7 @@ func TestScheduledBackupsAreInTheNodesAuditLog(t *testing.T) {
 	b, log := newTestScheduler(t, nodeconfig.Backup{}), datadir.NewAuditLog(t.TempDir())
 	b.Audit = log.Note
 	b.writeIfDue(time.Now())
-	if list, err := log.Acts(); err != nil || len(list) != 1 || list[0].Kind != policy.ActBackup {
+	if list, err := log.Acts(); err != nil || len(list) != 1 || list[0].Kind != policy.LocalAuditBackup {
 		t.Errorf("the log has %+v (%v)", list, err)
 	}
 }

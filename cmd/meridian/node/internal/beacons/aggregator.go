@@ -180,7 +180,7 @@ func changedLatencies(s *policy.State, now int64, cells []*pathSamples) (m laten
 		l, known := s.Latencies.Get(key)
 		old, ok := l.Region(c.path.region)
 		median := c.median()
-		if ok && math.Abs(median-old.Ms) <= max(minChangeMs, old.Ms/10) && old.Due()-now > int64(renewBefore) {
+		if ok && math.Abs(median-old.Ms) <= max(minChangeMs, old.Ms/10) && old.ExpiresAt()-now > int64(renewBefore) {
 			continue
 		}
 		if len(m.put) == change.MaxMeasured {

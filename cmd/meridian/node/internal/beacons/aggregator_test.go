@@ -18,6 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // testAggregator is an aggregator whose proposals are applied immediately.
@@ -30,7 +31,7 @@ type testAggregator struct {
 func newTestAggregator(t *testing.T) *testAggregator {
 	t.Helper()
 	s := nodetest.State(1)
-	s.Cluster.ID, s.Feature, s.Clock = "c", policy.FeatureSteering, time.Now().UnixNano()
+	s.Cluster.ID, s.Feature, s.Clock = "c", feature.Steering, time.Now().UnixNano()
 	for _, r := range []string{"us", "eu"} {
 		s.Regions.Set(r, policy.Object[policy.Region]{Rev: 1, Spec: policy.Region{Name: r}})
 	}

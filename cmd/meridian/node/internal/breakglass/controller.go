@@ -16,7 +16,9 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/safety"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 const (
@@ -146,18 +148,18 @@ func (g *Controller) all() []policy.Control {
 }
 
 // Drain puts a drain in force on this node alone, and returns once the node serves it.
-func (g *Controller) Drain(ctx context.Context, c policy.Control, lasts policy.Duration) (policy.Control, error) {
+func (g *Controller) Drain(ctx context.Context, c policy.Control, lasts units.Duration) (policy.Control, error) {
 	if leader := g.Leader(); leader != "" {
-		return c, policy.Errorf(policy.Conflict, "the cluster has a leader (%s), so a local drain is not needed: drain with an operator token (meridian drain %s)", leader, c.Target)
+		return c, apierr.Errorf(apierr.Conflict, "the cluster has a leader (%s), so a local drain is not needed: drain with an operator token (meridian drain %s)", leader, c.Target)
 	}
 	if lasts == 0 {
 		lasts = policy.LocalDrainLife
 	}
 	switch {
 	case lasts < 0 || lasts > policy.MaxLocalDrainLife:
-		return c, policy.Errorf(policy.Invalid, "a local drain can last up to %v, not %v", policy.MaxLocalDrainLife, lasts)
+		return c, apierr.Errorf(apierr.Invalid, "a local drain can last up to %v, not %v", policy.MaxLocalDrainLife, lasts)
 	case strings.TrimSpace(c.Reason) == "":
-		return c, policy.Errorf(policy.Invalid, `a drain needs a reason (--reason, or "reason") for the next person on call`)
+		return c, apierr.Errorf(apierr.Invalid, `a drain needs a reason (--reason, or "reason") for the next person on call`)
 	}
 	if _, err := policy.ParseTarget(c.Target); err != nil {
 		return c, err
@@ -166,7 +168,7 @@ func (g *Controller) Drain(ctx context.Context, c policy.Control, lasts policy.D
 	defer g.changeMu.Unlock()
 	list := g.Controls()
 	if len(list) >= maxLocalControls {
-		return c, policy.Errorf(policy.Conflict, "this node has reached the limit of %d local drains; lift some", len(list))
+		return c, apierr.Errorf(apierr.Conflict, "this node has reached the limit of %d local drains; lift some", len(list))
 	}
 	c.ID, c.Action = policy.LocalID(rand.Text()[:8]), policy.Drain
 	c.CreatedAt, c.ExpiresAt = g.Now().UnixNano(), g.Now().Add(time.Duration(lasts)).UnixNano()
@@ -174,9 +176,9 @@ func (g *Controller) Drain(ctx context.Context, c policy.Control, lasts policy.D
 	next := append(list, c)
 	after := g.State().WithControls(next)
 	if !hasEndpoints(after, c.Target) {
-		return c, policy.Errorf(policy.NotFound, "there is no endpoint in %s; list them with meridian get pools", c.Target)
+		return c, apierr.Errorf(apierr.NotFound, "there is no endpoint in %s; list them with meridian get pools", c.Target)
 	}
-	if err := safety.Check(before, after, safety.For{Alone: true}); err != nil {
+	if err := safety.Check(before, after, safety.Options{Alone: true}); err != nil {
 		return c, err
 	}
 	return c, g.set(ctx, next)
@@ -188,7 +190,7 @@ func hasEndpoints(s *policy.State, target string) bool {
 	if err != nil {
 		return false
 	}
-	for range s.Covered(t) {
+	for range s.CoveredEndpoints(t) {
 		return true
 	}
 	return false
@@ -206,7 +208,7 @@ func (g *Controller) Lift(ctx context.Context, id string) error {
 		}
 	}
 	if len(left) == len(list) {
-		return policy.Errorf(policy.NotFound, "there is no control %q on this node; it may have expired or been lifted", id)
+		return apierr.Errorf(apierr.NotFound, "there is no control %q on this node; it may have expired or been lifted", id)
 	}
 	return g.set(ctx, left)
 }

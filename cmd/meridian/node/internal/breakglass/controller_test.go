@@ -16,6 +16,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // testController is a break-glass controller with a fake clock and leader. It records the drains published last.
@@ -38,7 +40,7 @@ func newTestController(t *testing.T, dir string) *testController {
 	return g
 }
 
-func (g *testController) drain(target string, lasts policy.Duration) (policy.Control, error) {
+func (g *testController) drain(target string, lasts units.Duration) (policy.Control, error) {
 	return g.Drain(context.Background(), policy.Control{Target: target, Reason: "cut off", Actor: "break-glass/ns1"}, lasts)
 }
 
@@ -64,24 +66,24 @@ func TestBreakGlassDrain(t *testing.T) {
 	dir := t.TempDir()
 	g := newTestController(t, dir)
 	g.leaderLabel = "ns2"
-	if _, err := g.drain("endpoint/web/a", 0); policy.KindOf(err) != policy.Conflict || !strings.Contains(err.Error(), "leader (ns2)") {
+	if _, err := g.drain("endpoint/web/a", 0); apierr.KindOf(err) != apierr.Conflict || !strings.Contains(err.Error(), "leader (ns2)") {
 		t.Errorf("with a leader: %v", err)
 	}
 	g.leaderLabel = ""
 	for _, c := range []struct {
 		target string
-		lasts  policy.Duration
-		kind   policy.Kind
+		lasts  units.Duration
+		kind   apierr.Kind
 	}{
-		{"endpoint/web/a", policy.Duration(25 * time.Hour), policy.Invalid}, {"endpoint/web/a", -1, policy.Invalid},
-		{"endpoint/web/x", 0, policy.NotFound}, {"zone/example.com", 0, policy.Invalid},
-		{"pool/web", 0, policy.Unsafe}, // the only pool
+		{"endpoint/web/a", units.Duration(25 * time.Hour), apierr.Invalid}, {"endpoint/web/a", -1, apierr.Invalid},
+		{"endpoint/web/x", 0, apierr.NotFound}, {"zone/example.com", 0, apierr.Invalid},
+		{"pool/web", 0, apierr.Unsafe}, // the only pool
 	} {
-		if _, err := g.drain(c.target, c.lasts); policy.KindOf(err) != c.kind {
+		if _, err := g.drain(c.target, c.lasts); apierr.KindOf(err) != c.kind {
 			t.Errorf("%s for %v: %v, want %s", c.target, c.lasts, err, c.kind)
 		}
 	}
-	if _, err := g.Drain(t.Context(), policy.Control{Target: "endpoint/web/a", Reason: " "}, 0); policy.KindOf(err) != policy.Invalid {
+	if _, err := g.Drain(t.Context(), policy.Control{Target: "endpoint/web/a", Reason: " "}, 0); apierr.KindOf(err) != apierr.Invalid {
 		t.Errorf("without a reason: %v", err)
 	}
 	if len(g.Controls()) != 0 || g.published != nil {
@@ -91,12 +93,12 @@ func TestBreakGlassDrain(t *testing.T) {
 	if err != nil || !first.Local() || first.ExpiresAt != g.at.Add(time.Hour).UnixNano() || len(g.published) != 1 {
 		t.Fatalf("%+v %v", first, err)
 	}
-	second, err := g.drain("endpoint/web/b", policy.Duration(2*time.Hour))
+	second, err := g.drain("endpoint/web/b", units.Duration(2*time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}
 	// Earlier drains count: a third would remove the last endpoint.
-	if _, err := g.drain("endpoint/web/c", 0); policy.KindOf(err) != policy.Unsafe {
+	if _, err := g.drain("endpoint/web/c", 0); apierr.KindOf(err) != apierr.Unsafe {
 		t.Errorf("the last: %v", err)
 	}
 	if w := g.Warnings(); len(w) != 2 || !strings.Contains(w[0], "endpoint/web/a") {

@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // The schedule for rolling the DNS cookie key.
@@ -38,7 +39,7 @@ type Roller struct {
 func (r *Roller) Roll(ctx context.Context) {
 	s := r.State()
 	c, now := s.Cluster.Cookies, r.Clock()
-	if s.Cluster.ID == "" || s.Feature < policy.FeatureCookies || c != nil && now < c.Due {
+	if s.Cluster.ID == "" || s.Feature < feature.Cookies || c != nil && now < c.Due {
 		return
 	}
 	b := change.RollCookies{Step: c.Next()}

@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // fakeCluster encodes and applies a leader's proposals as Raft would, and keeps the encoded log.
@@ -46,7 +47,7 @@ func (f *fakeCluster) propose(_ context.Context, c change.Change) (policy.Outcom
 
 func newFakeCluster(t *testing.T) *fakeCluster {
 	f := &fakeCluster{t: t, state: policy.NewState(), now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC).UnixNano()}
-	f.state.Cluster.ID, f.state.Feature = "c", policy.FeatureCookies
+	f.state.Cluster.ID, f.state.Feature = "c", feature.Cookies
 	return f
 }
 
@@ -126,7 +127,7 @@ func TestCookieRollover(t *testing.T) {
 // Nodes of an earlier release could not apply the change.
 func TestCookiesWaitForFeature(t *testing.T) {
 	f := newFakeCluster(t)
-	f.state.Feature = policy.FeatureCookies - 1
+	f.state.Feature = feature.Cookies - 1
 	f.leader(datadir.WithKey(datadir.RandomBytes(32))).Roll(t.Context())
 	if len(f.steps) > 0 {
 		t.Errorf("steps %v at feature level %d", f.steps, f.state.Feature)

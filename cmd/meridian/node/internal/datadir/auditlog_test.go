@@ -25,7 +25,7 @@ func TestAuditLogRotation(t *testing.T) {
 			f.Close()
 			continue
 		}
-		if err := a.Note(policy.Act{At: time.Unix(int64(i), 0), Kind: policy.ActRefused, Call: fmt.Sprintf("GET /%d", i)}); err != nil {
+		if err := a.Note(policy.LocalAuditEntry{At: time.Unix(int64(i), 0), Kind: policy.LocalAuditRefused, Call: fmt.Sprintf("GET /%d", i)}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -43,7 +43,7 @@ func TestAuditLogRotation(t *testing.T) {
 	if len(files) != 2 {
 		t.Errorf("%q", files)
 	}
-	if err := a.Note(policy.Act{At: time.Unix(1, 0), Kind: policy.ActBreakGlass, Call: "POST /controls"}); err != nil {
+	if err := a.Note(policy.LocalAuditEntry{At: time.Unix(1, 0), Kind: policy.LocalAuditBreakGlass, Call: "POST /controls"}); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -25,15 +25,15 @@ func OpenJournal(dir *Dir, log *slog.Logger) (j *Journal, err error) {
 		return nil, err
 	}
 	j.Complete = j.Initial != nil
-	if j.Emptied() {
+	if j.LogLost() {
 		j.recoverEmptied(dir, log)
 		return j, nil
 	}
-	reached := j.Reached()
+	reached := j.HighestIndex()
 	if reached == 0 || j.Initial != nil && j.Initial.Index >= reached {
 		return j, nil
 	}
-	s, err := raftstore.Recall(dir.Path(RaftDir), j.Initial, reached, log)
+	s, err := raftstore.ReplayLog(dir.Path(RaftDir), j.Initial, reached, log)
 	j.Complete = err == nil || len(find.Nodes(s, "")) == 1
 	switch {
 	case err == nil:
@@ -55,7 +55,7 @@ func OpenJournal(dir *Dir, log *slog.Logger) (j *Journal, err error) {
 // recoverEmptied handles a journal whose newest file is missing or empty. Raft's files show whether there were later
 // entries, but not whether those were committed, unless this is the only node.
 func (j *Journal) recoverEmptied(dir *Dir, log *slog.Logger) {
-	s, _ := raftstore.Recall(dir.Path(RaftDir), j.Initial, math.MaxUint64, log) // always fails where the files end
+	s, _ := raftstore.ReplayLog(dir.Path(RaftDir), j.Initial, math.MaxUint64, log) // always fails where the files end
 	if s.Index == j.Initial.Index {
 		return
 	}
@@ -72,7 +72,7 @@ func (j *Journal) recoverEmptied(dir *Dir, log *slog.Logger) {
 // RecoveredPosition returns at, or the zero Position if the node has not yet caught up with the entries lost from a
 // damaged journal.
 func (j *Journal) RecoveredPosition(at policy.Position) policy.Position {
-	if !j.Complete && at.Index < j.Reached() && (j.Initial == nil || j.Initial.Epoch == at.Epoch) {
+	if !j.Complete && at.Index < j.HighestIndex() && (j.Initial == nil || j.Initial.Epoch == at.Epoch) {
 		return policy.Position{}
 	}
 	return at

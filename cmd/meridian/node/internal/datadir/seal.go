@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/crypto/chacha20poly1305"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // AuthorityKeyName is the name under which the key of the cluster's certificate authority is sealed.
@@ -43,7 +43,7 @@ func (d *Dir) LoadKey() error {
 func (d *Dir) Seal(name string, value []byte) ([]byte, error) {
 	key := d.Key()
 	if key == nil {
-		return nil, policy.Errorf(policy.Unavailable, "this node has no encryption key: it has not joined a cluster, or has not yet fetched the key from another node")
+		return nil, apierr.Errorf(apierr.Unavailable, "this node has no encryption key: it has not joined a cluster, or has not yet fetched the key from another node")
 	}
 	aead, err := chacha20poly1305.NewX(key)
 	if err != nil {

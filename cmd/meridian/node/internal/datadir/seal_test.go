@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 func TestSealAndOpen(t *testing.T) {
@@ -49,7 +49,7 @@ func TestSealAndOpen(t *testing.T) {
 			}
 		}
 	}
-	if _, err := (&Dir{}).Seal("x", nil); policy.KindOf(err) != policy.Unavailable {
+	if _, err := (&Dir{}).Seal("x", nil); apierr.KindOf(err) != apierr.Unavailable {
 		t.Errorf("without a key: %v", err)
 	}
 }

@@ -15,6 +15,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnsquery"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/probes"
 )
@@ -35,14 +37,14 @@ type Checker struct {
 }
 
 // Check checks how a zone's parent delegates it, and whether the delegated servers serve it.
-func (c *Checker) Check(ctx context.Context, zone policy.Name, resolver netip.Addr) (policy.Delegation, error) {
+func (c *Checker) Check(ctx context.Context, zone dnszone.Name, resolver netip.Addr) (policy.Delegation, error) {
 	z, ok := c.State().Zones.Get(zone.Key())
 	if !ok {
-		return policy.Delegation{}, policy.Errorf(policy.NotFound, "there is no zone %q", zone)
+		return policy.Delegation{}, apierr.Errorf(apierr.NotFound, "there is no zone %q", zone)
 	}
 	if c.running.Add(1) > maxConcurrentChecks {
 		c.running.Add(-1)
-		return policy.Delegation{}, policy.Errorf(policy.TooMany, "the limit of %d concurrent delegation checks is reached; try again", maxConcurrentChecks)
+		return policy.Delegation{}, apierr.Errorf(apierr.TooMany, "the limit of %d concurrent delegation checks is reached; try again", maxConcurrentChecks)
 	}
 	defer c.running.Add(-1)
 	d := zoneCheck{Client: dnsquery.Client{Guard: c.Guard, Port: "53", Resolvers: dnsquery.SystemResolvers(), OnFailure: c.QueryFailed}}
@@ -50,7 +52,7 @@ func (c *Checker) Check(ctx context.Context, zone policy.Name, resolver netip.Ad
 	d.signed = signing != nil || c.State().Presigned(z)
 	out := d.run(ctx, z, resolver)
 	if status := rollover.Describe(signing); status.DSWithoutKey && status.Action != "" {
-		out.State, out.Warnings = policy.DelegationWrong, append(out.Warnings, status.Action)
+		out.State, out.Warnings = policy.DelegationWarnings, append(out.Warnings, status.Action)
 	}
 	checkDelegatedToCluster(&out, memberAddresses(find.Nodes(c.State(), "")))
 	return out, nil
@@ -64,7 +66,7 @@ type zoneCheck struct {
 
 // run compares the parent's delegation with the zone's own records. If resolver is valid, it replaces the system's
 // resolvers.
-func (d *zoneCheck) run(ctx context.Context, z *policy.Zone, resolver netip.Addr) policy.Delegation {
+func (d *zoneCheck) run(ctx context.Context, z *dnszone.Zone, resolver netip.Addr) policy.Delegation {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	out := policy.Delegation{Zone: z.Name.String(), Wanted: dnsquery.ApexNameservers(z), Parents: []policy.ParentServer{}, Servers: []policy.DelegatedServer{}, Warnings: []string{}}
@@ -230,6 +232,6 @@ func evaluate(out *policy.Delegation, signed bool) {
 	slices.Sort(out.Warnings)
 	out.Warnings = slices.Compact(out.Warnings)
 	if out.State = policy.DelegationOK; len(out.Warnings) > 0 {
-		out.State = policy.DelegationWrong
+		out.State = policy.DelegationWarnings
 	}
 }

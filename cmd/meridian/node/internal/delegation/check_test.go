@@ -11,6 +11,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnsquery"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/probes"
 )
@@ -64,7 +65,7 @@ func startParentServer(t *testing.T, referral []string, more ...string) (port st
 }
 
 func TestDelegation(t *testing.T) {
-	z, _, err := zonefile.Parse(strings.NewReader("$TTL 60\n@ SOA ns1 h 7 3600 600 86400 60\n@ NS ns1\n@ NS ns2.example.\nns1 A 127.0.0.1\n"), policy.MustName("zone.example"), "zone", zonefile.Limits{})
+	z, _, err := zonefile.Parse(strings.NewReader("$TTL 60\n@ SOA ns1 h 7 3600 600 86400 60\n@ NS ns1\n@ NS ns2.example.\nns1 A 127.0.0.1\n"), dnszone.MustName("zone.example"), "zone", zonefile.Limits{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,10 +80,10 @@ func TestDelegation(t *testing.T) {
 		says              []string
 	}{
 		"right":         {good, []string{soa, "ns2.example. 60 IN A 127.0.0.1"}, loopback, true, policy.DelegationOK, nil},
-		"not delegated": {nil, []string{soa}, loopback, false, policy.DelegationWrong, []string{"give the registrar the nameservers ns1.zone.example, ns2.example"}},
+		"not delegated": {nil, []string{soa}, loopback, false, policy.DelegationWarnings, []string{"give the registrar the nameservers ns1.zone.example, ns2.example"}},
 		"no glue, another server, and DS": {
 			[]string{"zone.example. 60 IN NS ns1.zone.example.", "zone.example. 60 IN NS old.example."},
-			[]string{soa, "ns1.zone.example. 60 IN A 127.0.0.1", "zone.example. 60 IN DS 1 8 2 " + strings.Repeat("ab", 32)}, loopback, false, policy.DelegationWrong,
+			[]string{soa, "ns1.zone.example. 60 IN A 127.0.0.1", "zone.example. 60 IN DS 1 8 2 " + strings.Repeat("ab", 32)}, loopback, false, policy.DelegationWarnings,
 			[]string{"does not list ns2.example", "no glue for the in-zone nameserver ns1.zone.example", "lists old.example", "has DS records", "the parent delegates to old.example, which does not serve the zone"},
 		},
 		"servers that may not be asked (S-16)":    {good, []string{soa}, nil, false, policy.DelegationUnknown, nil},

@@ -57,5 +57,5 @@ func checkDelegatedToCluster(out *policy.Delegation, nodes []netip.Addr) {
 	if len(old) > 0 {
 		out.Warnings = append(out.Warnings, fmt.Sprintf("the zone's own NS records still list those servers (%s); replace them with your nodes first", strings.Join(old, ", ")))
 	}
-	out.State = policy.DelegationWrong
+	out.State = policy.DelegationWarnings
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/dnsclient"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/probes"
 )
@@ -99,7 +99,7 @@ func ResolveHost(req func(string, uint16) (*dns.Msg, error), host string) (list 
 func NormalizeName(name string) string { return strings.ToLower(strings.TrimSuffix(name, ".")) }
 
 // ApexNameservers returns the sorted targets of the NS records at a zone's apex.
-func ApexNameservers(z *policy.Zone) []string {
+func ApexNameservers(z *dnszone.Zone) []string {
 	list := []string{}
 	if o, ok := z.Owners.Get(z.Name.Key()); ok {
 		if set := o.Find(dns.TypeNS); set != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnsquery"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/probes"
 )
 
@@ -88,7 +89,7 @@ func (c *apexClient) signersLacking(ctx context.Context, nameservers []string, k
 }
 
 // findParent finds the closest zone above, and its nameservers, unless the policy lists those.
-func (c *apexClient) findParent(ctx context.Context) (parent policy.Name, hosts []string, _ error) {
+func (c *apexClient) findParent(ctx context.Context) (parent dnszone.Name, hosts []string, _ error) {
 	if listed := c.policy.ParentOrDefault().Servers; len(listed) > 0 {
 		return "", listed, nil
 	}
@@ -115,7 +116,7 @@ func (c *apexClient) findParent(ctx context.Context) (parent policy.Name, hosts 
 // resolve sends a recursive query to the policy's resolver, or else to the node's.
 func (c *apexClient) resolve(ctx context.Context, name string, typ uint16) (*dns.Msg, error) {
 	via, guarded := c.Resolvers, false
-	if addr, err := policy.SigningAddress(c.policy.ParentOrDefault().Resolver); err == nil {
+	if addr, err := policy.ParseSigningAddress(c.policy.ParentOrDefault().Resolver); err == nil {
 		if err := c.Guard.Check(addr); err != nil {
 			return nil, err
 		}
@@ -137,7 +138,7 @@ func (c *apexClient) queryAll(ctx context.Context, servers []string, typ uint16)
 	var all sync.WaitGroup
 	for i, server := range servers {
 		all.Go(func() {
-			if addr, err := policy.SigningAddress(server); err == nil {
+			if addr, err := policy.ParseSigningAddress(server); err == nil {
 				answers[i] = []apexAnswer{c.queryAddress(ctx, server, addr, typ)}
 			} else {
 				answers[i] = c.queryHost(ctx, server, typ)
@@ -209,7 +210,7 @@ func (c *apexClient) queryAddress(ctx context.Context, server string, addr netip
 				return failed("its answer is malformed or too large")
 			}
 			answer.data = append(answer.data, bytes.Clone(space[end-int(header.Rdlength):end]))
-			answer.ttl, space = max(answer.ttl, min(header.Ttl, policy.MaxTTL)), space[end:]
+			answer.ttl, space = max(answer.ttl, min(header.Ttl, dnszone.MaxTTL)), space[end:]
 		}
 	}
 	slices.SortFunc(answer.data, bytes.Compare)
@@ -217,7 +218,7 @@ func (c *apexClient) queryAddress(ctx context.Context, server string, addr netip
 }
 
 // ownedBy reports whether name is the owner of rr.
-func ownedBy(rr dns.RR, name policy.Name) bool {
-	owner, err := policy.ParseName(rr.Header().Name)
+func ownedBy(rr dns.RR, name dnszone.Name) bool {
+	owner, err := dnszone.ParseName(rr.Header().Name)
 	return err == nil && owner == name
 }

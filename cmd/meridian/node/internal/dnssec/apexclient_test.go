@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -21,7 +22,7 @@ func TestApexClient(t *testing.T) {
 	asker := func(zone string, parent policy.ParentSettings) *apexClient {
 		var cfg nodeconfig.Config
 		cfg.Probing.Allow, cfg.Probing.Resolvers = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}, []string{ns.Addr}
-		k := newApexClient(cfg, policy.SigningPolicy{Name: policy.MustName(zone), Parent: &parent})
+		k := newApexClient(cfg, policy.SigningPolicy{Name: dnszone.MustName(zone), Parent: &parent})
 		_, k.Port, _ = strings.Cut(ns.Addr, ":")
 		return k
 	}

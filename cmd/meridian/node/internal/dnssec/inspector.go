@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 )
 
@@ -30,13 +31,13 @@ type signingInspector struct {
 	behind    []string   // the nodes that were behind when last asked
 	askedAt   time.Time
 	canSignAt uint64 // every node could sign at this index
-	steered   map[policy.Name]uint32
+	steered   map[dnszone.Name]uint32
 	steeredOf [2]uint64
 }
 
 // inspect generates any keys that are due, and finds out which servers serve the zone's current keys and what its
 // parent publishes.
-func (i *signingInspector) inspect(ctx context.Context, state *policy.State, zone policy.Name) change.ZoneFindings {
+func (i *signingInspector) inspect(ctx context.Context, state *policy.State, zone dnszone.Name) change.ZoneFindings {
 	f := change.ZoneFindings{Zone: zone}
 	z, _ := state.Zones.Get(zone.Key())
 	s := state.SigningOf(zone.Key())
@@ -48,7 +49,7 @@ func (i *signingInspector) inspect(ctx context.Context, state *policy.State, zon
 	if request, at := rollover.Due(s); at != 0 && at <= i.clock() {
 		f.Keys = i.makeKeys(rollover.NextKeys(s, request))
 	}
-	if rollover.Spreading(s) {
+	if rollover.Propagating(s) {
 		behind := slices.Concat(i.signersBehind(ctx, z, s), i.serversBehind(ctx, state, zone))
 		if len(behind) == 0 && rollover.StateOf(s) == rollover.Signing {
 			behind = i.nodesUnable(ctx, state)
@@ -67,11 +68,11 @@ func (i *signingInspector) inspect(ctx context.Context, state *policy.State, zon
 }
 
 // makeKeys generates the keys of an order, unless it was refused, which the zone's status reports.
-func (i *signingInspector) makeKeys(order rollover.Order, refused error) []policy.ZoneKey {
+func (i *signingInspector) makeKeys(order rollover.KeySpec, refused error) []policy.ZoneKey {
 	if refused != nil {
 		return nil
 	}
-	keys, err := order.Make(i.Service)
+	keys, err := order.Generate(i.Service)
 	if err != nil {
 		i.Log.Error("cannot make DNSSEC keys; retrying", "error", err)
 	}
@@ -79,7 +80,7 @@ func (i *signingInspector) makeKeys(order rollover.Order, refused error) []polic
 }
 
 // steeredTTLs is rollover.SteeredTTLs with a cache.
-func (i *signingInspector) steeredTTLs(s *policy.State) map[policy.Name]uint32 {
+func (i *signingInspector) steeredTTLs(s *policy.State) map[dnszone.Name]uint32 {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	if of := [2]uint64{s.Services.Sum(), s.Zones.Sum()}; of != i.steeredOf {
@@ -89,7 +90,7 @@ func (i *signingInspector) steeredTTLs(s *policy.State) map[policy.Name]uint32 {
 }
 
 // serversBehind lists the nodes and secondaries that do not serve a zone as the state has it.
-func (i *signingInspector) serversBehind(ctx context.Context, s *policy.State, zone policy.Name) []string {
+func (i *signingInspector) serversBehind(ctx context.Context, s *policy.State, zone dnszone.Name) []string {
 	behind := append(i.nodesBehind(ctx, s.Index), i.SecondariesBehind(ctx, s, zone)...)
 	slices.Sort(behind)
 	return behind
@@ -137,12 +138,12 @@ func (i *signingInspector) nodesUnable(ctx context.Context, s *policy.State) (li
 }
 
 // signersBehind lists the other signers that do not publish the keys that are about to sign.
-func (i *signingInspector) signersBehind(ctx context.Context, z *policy.Zone, s *policy.Signing) []string {
-	keys := rollover.ToShare(s)
+func (i *signingInspector) signersBehind(ctx context.Context, z *dnszone.Zone, s *policy.Signing) []string {
+	keys := rollover.KeysToShare(s)
 	switch {
 	case len(keys) == 0:
 		return nil
-	case s.Standby && !rollover.SharedBy(s, z):
+	case s.Standby && !rollover.HasSharedKeys(s, z):
 		return []string{"the primary"}
 	case s.Standby && len(s.Policy.OtherSigners) == 0:
 		return nil

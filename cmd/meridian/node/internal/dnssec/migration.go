@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnsquery"
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -125,7 +126,7 @@ func (i *signingInspector) soaSignatures(state *policy.State, s *policy.Signing)
 	}
 	now := i.DNS.SigningTime()
 	for _, set := range state.ServedApex(z) {
-		if set.Type == policy.TypeSOA {
+		if set.Type == dnszone.TypeSOA {
 			current, _ := signer.Sign(s.Zone, set, now)
 			previous, _ := signer.Sign(s.Zone, set, now.Add(-time.Duration(s.Validity)/2))
 			return append(current, previous...)

@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 )
 
@@ -25,7 +26,7 @@ const (
 // It holds only a schedule, so a new leader starts by inspecting every zone.
 type rolloverScheduler struct {
 	*leader.Term
-	inspect func(ctx context.Context, s *policy.State, zone policy.Name) change.ZoneFindings
+	inspect func(ctx context.Context, s *policy.State, zone dnszone.Name) change.ZoneFindings
 
 	seen       *policy.State
 	due        map[string]int64 // by Name.Key
@@ -71,7 +72,7 @@ func (d *rolloverScheduler) scheduleChanged(s *policy.State) {
 		return
 	}
 	for _, name := range s.SigningPolicies.Touched(was.SigningPolicies) {
-		d.schedule(policy.MustName(name).Key(), 0)
+		d.schedule(dnszone.MustName(name).Key(), 0)
 	}
 	for _, key := range s.SigningsTouched(was) {
 		if old, now := was.SigningOf(key), s.SigningOf(key); old == nil || now == nil || old.Changed != now.Changed {
@@ -84,7 +85,7 @@ func (d *rolloverScheduler) scheduleChanged(s *policy.State) {
 		}
 		old, _ := was.Zones.Get(key)
 		if now, _ := s.Zones.Get(key); old != nil && now != nil {
-			for _, child := range rollover.ChangedChildren(s, old, now, policy.TypeDS) {
+			for _, child := range rollover.ChangedChildren(s, old, now, dnszone.TypeDS) {
 				d.schedule(child.Name.Key(), 0)
 			}
 		}
@@ -104,7 +105,7 @@ func (d *rolloverScheduler) launch(ctx context.Context, count *sync.WaitGroup) {
 			continue
 		}
 		delete(d.due, key)
-		if zone := policy.NameOfKey(key); s.Zones.Has(key) && (s.SigningOf(key) != nil || s.SigningPolicies.Has(zone.String())) {
+		if zone := dnszone.NameOfKey(key); s.Zones.Has(key) && (s.SigningOf(key) != nil || s.SigningPolicies.Has(zone.String())) {
 			d.inspecting[key] = true
 			count.Go(func() { d.done <- inspection{d.inspect(ctx, s, zone), now} })
 		}
@@ -119,7 +120,7 @@ func (d *rolloverScheduler) commitFindings(ctx context.Context) {
 	for range len(d.done) {
 		insp := <-d.done
 		finished = append(finished, insp)
-		if next := insp.Next(s, rollover.Now{Index: s.Index + 1, Clock: d.Clock()}); !reflect.DeepEqual(next, s.SigningOf(insp.Zone.Key())) {
+		if next := insp.Next(s, rollover.LogPosition{Index: s.Index + 1, Clock: d.Clock()}); !reflect.DeepEqual(next, s.SigningOf(insp.Zone.Key())) {
 			changed = append(changed, insp.ZoneFindings)
 		}
 	}
@@ -131,7 +132,7 @@ func (d *rolloverScheduler) commitFindings(ctx context.Context) {
 		delete(d.inspecting, key)
 		signing := d.State().SigningOf(key)
 		if signing != nil {
-			d.schedule(key, rollover.NextLook(signing, insp.began))
+			d.schedule(key, rollover.NextCheck(signing, insp.began))
 		}
 		proposed := slices.ContainsFunc(changed, func(f change.ZoneFindings) bool { return f.Zone == insp.Zone })
 		if signing == nil || proposed && signing == s.SigningOf(key) {

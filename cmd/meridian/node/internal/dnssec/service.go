@@ -10,6 +10,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // Service holds the dependencies of a node's DNSSEC tasks.
@@ -23,7 +25,7 @@ type Service struct {
 	Wall   func() time.Time // reads the wall clock
 	Settle func(ctx context.Context, index uint64) []policy.Publication
 	// SecondariesBehind lists the secondaries that do not serve a zone as s has it.
-	SecondariesBehind func(ctx context.Context, s *policy.State, zone policy.Name) []string
+	SecondariesBehind func(ctx context.Context, s *policy.State, zone dnszone.Name) []string
 	QueryFailed       func() // called for each query that no server answers
 	Log               *slog.Logger
 }
@@ -46,10 +48,10 @@ func (svc *Service) Seal(name string, value []byte) ([]byte, error) {
 }
 
 // SignedZone yields the records of a zone with their signatures at a given time.
-func (svc *Service) SignedZone(flat *policy.Zone, signing *policy.Signing, at time.Time, yield func(policy.Name, policy.RRset) bool) error {
+func (svc *Service) SignedZone(flat *dnszone.Zone, signing *policy.Signing, at time.Time, yield func(dnszone.Name, dnszone.RRset) bool) error {
 	signer, err := sign.Open(signing, svc.Keys.Unseal)
 	if err != nil {
-		return policy.Errorf(policy.Unavailable, "%v; try another node", err)
+		return apierr.Errorf(apierr.Unavailable, "%v; try another node", err)
 	}
-	return signer.Zone(flat, at, yield)
+	return signer.SignZone(flat, at, yield)
 }

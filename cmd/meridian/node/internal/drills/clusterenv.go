@@ -86,7 +86,7 @@ func (env *ClusterEnv) residual(ctx context.Context, endpoints []string, from, t
 	}
 	s := env.State()
 	for _, id := range endpoints {
-		q.Names = append(q.Names, s.NamesOf(id)...)
+		q.Names = append(q.Names, s.ObservableNames(id)...)
 	}
 	return env.FindResidual(ctx, q)
 }
@@ -97,7 +97,7 @@ func (env *ClusterEnv) activeRules() (list []string) {
 	if snap == nil {
 		return nil
 	}
-	all := snap.Kept()
+	all := snap.AutomationRuleStatus()
 	for _, rule := range slices.Sorted(maps.Keys(all)) {
 		for _, kept := range all[rule] {
 			if kept.Acts {

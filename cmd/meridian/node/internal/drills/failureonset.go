@@ -28,7 +28,7 @@ func (env *ClusterEnv) failureOnset(ctx context.Context, endpoint string, decide
 
 // onset returns the earliest start of a failure that is within two intervals of the median over vantages.
 // A vantage that has been failing alone for longer does not date the outage.
-func onset(vantages []policy.VantageEvidence, interval time.Duration, decided int64) int64 {
+func onset(vantages []policy.VantageSamples, interval time.Duration, decided int64) int64 {
 	var starts []int64
 	for _, v := range vantages {
 		if at := failedSince(v.Samples, decided); at != 0 {
@@ -45,7 +45,7 @@ func onset(vantages []policy.VantageEvidence, interval time.Duration, decided in
 
 // failedSince returns when the run of failed samples began that lasted until a decision, or 0 if the samples do not
 // show it. The samples are newest first.
-func failedSince(samples []policy.Evidence, decided int64) (first int64) {
+func failedSince(samples []policy.SampleView, decided int64) (first int64) {
 	for _, e := range samples {
 		switch before := e.At.UnixNano() <= decided; {
 		case e.Refused:

@@ -9,20 +9,22 @@ import (
 
 func TestFirstFailure(t *testing.T) {
 	at := func(s int64) time.Time { return time.Unix(s, 0) }
-	failing := func(since int64) []policy.Evidence { return []policy.Evidence{{At: at(120), FailingSince: at(since)}} }
+	failing := func(since int64) []policy.SampleView {
+		return []policy.SampleView{{At: at(120), FailingSince: at(since)}}
+	}
 	for name, c := range map[string]struct {
-		vantages [][]policy.Evidence
+		vantages [][]policy.SampleView
 		want     int64
 	}{
-		"older than the samples":     {[][]policy.Evidence{failing(41), failing(40), failing(42)}, 40},
-		"one vantage failed earlier": {[][]policy.Evidence{failing(1), failing(41)}, 41},
-		"nobody saw it begin":        {[][]policy.Evidence{{{At: at(99)}, {At: at(98)}}}, 0},
-		"earlier release":            {[][]policy.Evidence{{{At: at(99)}, {At: at(98)}, {At: at(97), OK: true}}}, 98},
-		"a later failure":            {[][]policy.Evidence{failing(110)}, 0},
+		"older than the samples":     {[][]policy.SampleView{failing(41), failing(40), failing(42)}, 40},
+		"one vantage failed earlier": {[][]policy.SampleView{failing(1), failing(41)}, 41},
+		"nobody saw it begin":        {[][]policy.SampleView{{{At: at(99)}, {At: at(98)}}}, 0},
+		"earlier release":            {[][]policy.SampleView{{{At: at(99)}, {At: at(98)}, {At: at(97), OK: true}}}, 98},
+		"a later failure":            {[][]policy.SampleView{failing(110)}, 0},
 	} {
-		var vantages []policy.VantageEvidence
+		var vantages []policy.VantageSamples
 		for _, samples := range c.vantages {
-			vantages = append(vantages, policy.VantageEvidence{Samples: samples})
+			vantages = append(vantages, policy.VantageSamples{Samples: samples})
 		}
 		if got := onset(vantages, time.Second, at(100).UnixNano()); got != at(c.want).UnixNano() {
 			t.Errorf("%s: got %v, want second %d", name, time.Duration(got), c.want)
@@ -32,7 +34,7 @@ func TestFirstFailure(t *testing.T) {
 
 func TestFailedSince(t *testing.T) {
 	at := func(s int64) time.Time { return time.Unix(s, 0) }
-	samples := []policy.Evidence{{At: at(9)}, {At: at(8)}, {At: at(7), Refused: true}, {At: at(6)}, {At: at(5), OK: true}, {At: at(4)}}
+	samples := []policy.SampleView{{At: at(9)}, {At: at(8)}, {At: at(7), Refused: true}, {At: at(6)}, {At: at(5), OK: true}, {At: at(4)}}
 	if got := failedSince(samples, at(8).UnixNano()); got != at(6).UnixNano() {
 		t.Errorf("it is %v", time.Unix(0, got).Unix())
 	}

@@ -18,9 +18,9 @@ import (
 func (env *ClusterEnv) CheckCluster(ctx context.Context, s *policy.State, plan *policy.DrillPlan) (list []policy.DrillCheck) {
 	status := env.Status(ctx)
 	list = append(list, checkQuorum(status), checkNameservers(status, plan))
-	for pool := range drill.Evacuates(s, plan) {
+	for pool := range drill.EvacuatedPrimaryPools(s, plan) {
 		if w := pool.Switchover; w != nil && w.Patroni != nil {
-			list = append(list, env.PatroniChecks(ctx, s, pool, drill.Out(s, plan, pool))...)
+			list = append(list, env.PatroniChecks(ctx, s, pool, drill.EvacuatedFunc(s, plan, pool))...)
 		}
 	}
 	before, err := env.Compile(s)
@@ -107,7 +107,7 @@ func checkCapacity(s *policy.State, plan *policy.DrillPlan, effects []snapshot.E
 	}
 	load := func(region string) (float64, bool) {
 		l, ok := s.Loads.Get("region/" + region)
-		return l.Value, ok && l.Due() > now
+		return l.Value, ok && l.ExpiresAt() > now
 	}
 	for from := range moves {
 		gone[from], _ = load(from)

@@ -8,6 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/drill"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // reportDrill writes the report of a finished drill, unless it has one. A report is written only once, so it waits
@@ -24,7 +25,7 @@ func (d *Runner) reportDrill(ctx context.Context, id string) {
 		if len(reply.Missing) > 0 && d.Clock()-r.EndedAt < int64(missingNodeWait) {
 			return
 		}
-		v = d.addResidualTraffic(ctx, drill.Told(v, &r, reply), drill.Endpoints(s, &r.Plan))
+		v = d.addResidualTraffic(ctx, drill.AddNodeReports(v, &r, reply), drill.Endpoints(s, &r.Plan))
 	}
 	v.WithoutPrimary = drill.WithoutPrimary(s, &r)
 	d.TryCommit(ctx, change.PutReport{Report: v})
@@ -35,7 +36,7 @@ func (d *Runner) reportDrill(ctx context.Context, id string) {
 func (d *Runner) ReportFailovers(ctx context.Context) {
 	s := d.State()
 	newest := d.env.LastFailover()
-	if s.Feature < policy.FeatureDrill || d.idle && !newest.After(d.reportedUpTo) {
+	if s.Feature < feature.Drill || d.idle && !newest.After(d.reportedUpTo) {
 		return
 	}
 	all := d.env.Departures(ctx)
@@ -43,7 +44,7 @@ func (d *Runner) ReportFailovers(ctx context.Context) {
 	due, pending := drill.Failovers(s, all, d.noted, d.Clock())
 	promoted, open := drill.Promotions(s, all, d.Clock())
 	for i := range promoted {
-		d.noted.AddFirst(&promoted[i])
+		d.noted.AddFirstFailure(&promoted[i])
 	}
 	due, pending = append(due, promoted...), pending || open || len(all.Missing) > 0 && time.Since(d.began) < missingNodeWait
 	for _, v := range due {
@@ -53,7 +54,7 @@ func (d *Runner) ReportFailovers(ctx context.Context) {
 		d.TryCommit(ctx, change.PutReport{Report: d.addResidualTraffic(ctx, v, v.Targets)})
 	}
 	if d.idle = len(due) == 0 && !pending; d.idle {
-		d.reportedUpTo, d.noted = newest, drill.Noted{}
+		d.reportedUpTo, d.noted = newest, drill.FailureNotes{}
 	}
 }
 
@@ -68,12 +69,12 @@ func (d *Runner) collectFailureFacts(ctx context.Context, list []policy.Departur
 	}
 	for _, gone := range list {
 		switch gone.Cause {
-		case policy.LeftVerdict, policy.LeftPromotion:
+		case policy.DepartureVerdict, policy.DeparturePromotion:
 			at := gone.DecidedAt.UnixNano()
 			if _, known := d.noted.First[at]; !known && gone.DecidedAt.After(d.reportedUpTo) && len(d.noted.First) < maxNotedFailures {
 				d.noted.First[at] = d.env.failureOnset(ctx, gone.Endpoint, at)
 			}
-		case policy.LeftIsland:
+		case policy.DepartureIsland:
 			key := drill.LocalKey(&gone)
 			if _, known := d.noted.Local[key]; !known && gone.PublishedAt.After(d.reportedUpTo) && len(d.noted.Local) < maxNotedFailures {
 				d.noted.Local[key] = d.env.failureOnset(ctx, gone.Endpoint, gone.PublishedAt.UnixNano())
@@ -93,10 +94,10 @@ func (d *Runner) addResidualTraffic(ctx context.Context, v policy.EvacuationRepo
 		return v
 	}
 	found := d.env.residual(ctx, endpoints, v.At.Closed, v.At.Restored)
-	if len(found.Items) == 0 && (!found.Measured || d.State().Feature < policy.FeatureFailover) {
+	if len(found.Items) == 0 && (!found.Measured || d.State().Feature < feature.Failover) {
 		return v
 	}
-	v = drill.After(v, found.Items)
+	v = drill.AddResidualTraffic(v, found.Items)
 	v.Residual.Measured = len(found.Items) == 0
 	return v
 }

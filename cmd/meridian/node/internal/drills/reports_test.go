@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/leader"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // envWithMissingNode is an environment in which one node is unreachable until a given time.
@@ -33,7 +34,7 @@ func TestReportWaitsForNodes(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
 			s := policy.NewState()
-			s.Feature = policy.FeatureDrill
+			s.Feature = feature.Drill
 			s.Drills.Set("d1", policy.Drill{ID: "d1", Phase: policy.DrillDone, EndedAt: began.UnixNano(), Steps: []policy.DrillStepRun{
 				{DrillStep: policy.DrillStep{Drain: []string{"region/us"}}, Kind: policy.StepDrain, State: policy.StepDone, StartedAt: began.UnixNano(), Controls: []string{"c1"}},
 			}})

@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/drill"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 const (
@@ -47,10 +48,10 @@ type Env interface {
 type Runner struct {
 	*leader.Term
 	env          Env
-	reportedUpTo time.Time   // failovers up to this time have been reported
-	noted        drill.Noted // facts collected about failovers that are not reported yet
-	began        time.Time   // start of the leader's term
-	idle         bool        // the last check found no failover to report, now or later
+	reportedUpTo time.Time          // failovers up to this time have been reported
+	noted        drill.FailureNotes // facts collected about failovers that are not reported yet
+	began        time.Time          // start of the leader's term
+	idle         bool               // the last check found no failover to report, now or later
 
 	mu      sync.Mutex
 	running map[taskKey]bool
@@ -84,12 +85,12 @@ func (d *Runner) Run(ctx context.Context) {
 // Tick starts scheduled drills, advances running ones and reports those that have ended.
 func (d *Runner) Tick(ctx context.Context) {
 	s := d.State()
-	if s.Feature < policy.FeatureDrill {
+	if s.Feature < feature.Drill {
 		return
 	}
 	d.startScheduled(ctx, s)
 	for _, r := range s.Drills.All {
-		if !r.Over() {
+		if !r.Ended() {
 			d.advance(ctx, r.ID)
 		} else if !r.Reported && r.Phase != policy.DrillSkipped { // a skipped drill gets no report
 			d.startTask(taskKey{r.ID, reportStep}, func() { d.reportDrill(ctx, r.ID) })
@@ -102,11 +103,11 @@ func (d *Runner) advance(ctx context.Context, id string) {
 	for range policy.MaxDrillSteps {
 		s := d.State()
 		r, ok := s.Drills.Get(id)
-		if !ok || r.Over() || ctx.Err() != nil {
+		if !ok || r.Ended() || ctx.Err() != nil {
 			return
 		}
 		if _, due := drill.Next(s, r, d.Clock()); !due {
-			for _, a := range drill.Asks(&r) {
+			for _, a := range drill.PendingSteps(&r) {
 				d.startRequest(ctx, s, r, a)
 			}
 			return
@@ -139,13 +140,13 @@ func (d *Runner) startTask(key taskKey, do func()) {
 }
 
 // startRequest makes the request that a step waits for in the background, and commits its result.
-func (d *Runner) startRequest(ctx context.Context, s *policy.State, r policy.Drill, a drill.Ask) {
+func (d *Runner) startRequest(ctx context.Context, s *policy.State, r policy.Drill, a drill.PendingStep) {
 	d.startTask(taskKey{r.ID, a.Step}, func() {
 		inner, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
 		d.tasks.Go(func() { // cancel the request once the drill no longer waits for it
 			_ = timing.Every(inner, drillTick, func() {
-				if now, ok := d.State().Drills.Get(r.ID); !ok || !slices.Contains(drill.Asks(&now), a) {
+				if now, ok := d.State().Drills.Get(r.ID); !ok || !slices.Contains(drill.PendingSteps(&now), a) {
 					cancel()
 				}
 			})
@@ -161,13 +162,13 @@ func (d *Runner) startRequest(ctx context.Context, s *policy.State, r policy.Dri
 }
 
 // runRequest runs a step's preflight, window or webhook request. ok is false if there is no result yet.
-func (d *Runner) runRequest(ctx context.Context, s *policy.State, r *policy.Drill, a drill.Ask) (out change.SettleDrill, ok bool) {
+func (d *Runner) runRequest(ctx context.Context, s *policy.State, r *policy.Drill, a drill.PendingStep) (out change.SettleDrill, ok bool) {
 	out = change.SettleDrill{ID: r.ID, Step: a.Step}
 	switch a.Kind {
 	case policy.StepPreflight:
 		out.Checks = d.env.CheckCluster(ctx, s, &r.Plan)
 	case policy.StepWindow:
-		until, nodes, err := d.env.windowEnd(ctx, s, r, lastChangeIndex(r, a.Step), !r.Acts())
+		until, nodes, err := d.env.windowEnd(ctx, s, r, lastChangeIndex(r, a.Step), !r.Active())
 		if err != nil {
 			d.Log.Debug("the end of a TTL window is not known yet", "drill", r.ID, "error", err)
 			return out, false
@@ -206,7 +207,7 @@ func (d *Runner) startScheduled(ctx context.Context, s *policy.State) {
 			fresh = append(fresh, name)
 			continue
 		}
-		for n, at := range drill.Due(&plan, from, now) {
+		for n, at := range drill.DueTimes(&plan, from, now) {
 			if n > 0 && d.State().Index == s.Index { // the previous proposal failed
 				break
 			}

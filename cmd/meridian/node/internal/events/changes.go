@@ -76,7 +76,7 @@ func (e *Log) emitDrills(old, next *policy.State) {
 		}
 		text := fmt.Sprintf("%s %s (%s) %s", kind, id, r.Plan.Name, wording.DrillPhase(r.Phase))
 		if n := len(r.Timeline); n > 0 {
-			if results := strings.TrimPrefix(wording.Named(next, r.Timeline[n-1].Text), r.Phase+": "); results != r.Phase {
+			if results := strings.TrimPrefix(wording.WithTokenNames(next, r.Timeline[n-1].Text), r.Phase+": "); results != r.Phase {
 				text += ": " + results
 			}
 		}
@@ -87,7 +87,7 @@ func (e *Log) emitDrills(old, next *policy.State) {
 // emitSignals emits events for signals that changed status, became stale or fresh, or were deleted.
 func (e *Log) emitSignals(old, next *policy.State) {
 	emit := func(v policy.Signal, format string, args ...any) {
-		e.Emit(policy.Event{Type: "signal", Index: next.Index, Object: policy.SignalVoice + v.Name, Data: v, Text: fmt.Sprintf("signal "+v.Name+" "+format, args...)})
+		e.Emit(policy.Event{Type: "signal", Index: next.Index, Object: policy.SignalVantagePrefix + v.Name, Data: v, Text: fmt.Sprintf("signal "+v.Name+" "+format, args...)})
 	}
 	for name, v := range next.Signals.All {
 		was, ok := old.Signals.Get(name)

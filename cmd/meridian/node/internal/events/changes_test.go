@@ -8,13 +8,15 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 func TestEventTexts(t *testing.T) {
 	base := nodetest.State(2)
 	base.Clock = 1000
 	ballots := []policy.Ballot{{Vantage: "ns1", Status: policy.Down, Error: "connection refused"}, {Vantage: "ns2", Absent: "silent"}, {Vantage: "ns3", Status: policy.Down}}
-	zone := policy.MustName("example.com")
+	zone := dnszone.MustName("example.com")
 	for name, c := range map[string]struct {
 		old, next func(*policy.State)
 		want      []string
@@ -53,10 +55,10 @@ func TestEventTexts(t *testing.T) {
 		},
 		"a signal that grows stale": {
 			func(s *policy.State) {
-				s.Signals.Set("ok", policy.Signal{Name: "ok", Status: policy.Up, MaxAge: policy.Duration(time.Minute)})
+				s.Signals.Set("ok", policy.Signal{Name: "ok", Status: policy.Up, MaxAge: units.Duration(time.Minute)})
 			},
 			func(s *policy.State) {
-				s.Signals.Set("ok", policy.Signal{Name: "ok", Status: policy.Up, MaxAge: policy.Duration(time.Minute), Stale: true})
+				s.Signals.Set("ok", policy.Signal{Name: "ok", Status: policy.Up, MaxAge: units.Duration(time.Minute), Stale: true})
 			},
 			[]string{"signal signal/ok: signal ok is stale: it was last set at 1970-01-01T00:00:00Z and is valid for 1m0s"},
 		},
@@ -94,7 +96,7 @@ func TestEventTexts(t *testing.T) {
 		}, []string{"control control/c1: anna scheduled a drain of region/us for 1970-01-01T01:00:00Z: repair"}},
 		"a planned drain that begins": {
 			func(s *policy.State) {
-				s.Controls.Set("c1", policy.Control{ID: "c1", Target: "region/us", Action: policy.Drain, Phase: policy.Near})
+				s.Controls.Set("c1", policy.Control{ID: "c1", Target: "region/us", Action: policy.Drain, Phase: policy.Imminent})
 			},
 			func(s *policy.State) {
 				s.Controls.Set("c1", policy.Control{ID: "c1", Target: "region/us", Action: policy.Drain, Actor: "anna", Reason: "repair"})
@@ -103,7 +105,7 @@ func TestEventTexts(t *testing.T) {
 		},
 		"a planned drain that would hurt": {
 			func(s *policy.State) {
-				s.Controls.Set("c1", policy.Control{ID: "c1", Target: "region/us", Action: policy.Drain, Phase: policy.Near})
+				s.Controls.Set("c1", policy.Control{ID: "c1", Target: "region/us", Action: policy.Drain, Phase: policy.Imminent})
 			},
 			func(s *policy.State) {
 				s.Controls.Set("c1", policy.Control{ID: "c1", Target: "region/us", Action: policy.Drain, Phase: policy.Refused, Problem: "nothing would be left"})
@@ -180,8 +182,8 @@ func TestEventTexts(t *testing.T) {
 	}
 }
 
-func zoneAt(n policy.Name, rev uint64) *policy.Zone {
-	z := policy.NewZone(n)
+func zoneAt(n dnszone.Name, rev uint64) *dnszone.Zone {
+	z := dnszone.New(n)
 	z.Rev = rev
 	return z
 }

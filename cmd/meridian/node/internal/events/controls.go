@@ -15,12 +15,12 @@ func (e *Log) emitControls(old, next *policy.State) {
 		was, ok := old.Controls.Get(id)
 		text := ""
 		switch {
-		case !ok || was.Phase != c.Phase && c.Ramp == nil || c.Ramp != nil && (was.Phase == policy.Planned || was.Phase == policy.Near):
+		case !ok || was.Phase != c.Phase && c.Ramp == nil || c.Ramp != nil && (was.Phase == policy.Planned || was.Phase == policy.Imminent):
 			text = controlText(next, c)
-		case was.Phase != c.Phase || was.Kept() != c.Kept():
+		case was.Phase != c.Phase || was.KeptPercent() != c.KeptPercent():
 			text = stepText(next, c, was)
 		case was.Problem != c.Problem && c.Problem != "":
-			text = fmt.Sprintf("%s of %s: %s", c.Action, c.Target, wording.Named(next, c.Problem))
+			text = fmt.Sprintf("%s of %s: %s", c.Action, c.Target, wording.WithTokenNames(next, c.Problem))
 		}
 		if text != "" {
 			e.Emit(policy.Event{Type: "control", Index: next.Index, Object: "control/" + id, Data: c, Text: text})
@@ -30,12 +30,12 @@ func (e *Log) emitControls(old, next *policy.State) {
 		if next.Controls.Has(id) {
 			continue
 		}
-		why, ok := notify.ControlEnd(next, c)
+		why, ok := notify.DescribeControlEnd(next, c)
 		if !ok {
 			continue
 		}
 		if c.Phase == policy.Returning && c.Problem != "" {
-			why = "rolled back: " + wording.Named(next, c.Problem)
+			why = "rolled back: " + wording.WithTokenNames(next, c.Problem)
 		}
 		e.Emit(policy.Event{Type: "control", Index: next.Index, Object: "control/" + id, Data: c,
 			Text: fmt.Sprintf("%s of %s %s", c.Action, c.Target, why)})
@@ -47,10 +47,10 @@ func controlText(s *policy.State, c policy.Control) string {
 	switch c.Phase {
 	case policy.Planned:
 		return fmt.Sprintf("%s scheduled a %s of %s for %s: %s", wording.Actor(s, c.Actor), c.Action, c.Target, time.Unix(0, c.StartsAt).UTC().Format(time.RFC3339), c.Reason)
-	case policy.Near:
+	case policy.Imminent:
 		return fmt.Sprintf("%s of %s starts soon: services with a TTL range now use their minimum TTL", c.Action, c.Target)
 	case policy.Refused:
-		return fmt.Sprintf("planned %s of %s was refused: %s", c.Action, c.Target, wording.Named(s, c.Problem))
+		return fmt.Sprintf("planned %s of %s was refused: %s", c.Action, c.Target, wording.WithTokenNames(s, c.Problem))
 	}
 	return wording.Control(s, c)
 }
@@ -59,13 +59,13 @@ func controlText(s *policy.State, c policy.Control) string {
 func stepText(s *policy.State, c, was policy.Control) string {
 	switch {
 	case c.Phase == policy.Paused:
-		return fmt.Sprintf("%s of %s paused with %d %% of its traffic left: %s", c.Action, c.Target, c.Kept(), wording.Named(s, c.Problem))
+		return fmt.Sprintf("%s of %s paused with %d %% of its traffic left: %s", c.Action, c.Target, c.KeptPercent(), wording.WithTokenNames(s, c.Problem))
 	case c.Phase == policy.Returning && was.Phase != policy.Returning && c.Problem != "":
-		return fmt.Sprintf("%s of %s is rolling back, now at %d %% of its traffic: %s", c.Action, c.Target, c.Kept(), wording.Named(s, c.Problem))
+		return fmt.Sprintf("%s of %s is rolling back, now at %d %% of its traffic: %s", c.Action, c.Target, c.KeptPercent(), wording.WithTokenNames(s, c.Problem))
 	case c.Phase == policy.Returning:
-		return fmt.Sprintf("%s of %s is being lifted, now at %d %% of its traffic", c.Action, c.Target, c.Kept())
-	case c.Phase == policy.Ramping && was.Phase == policy.Paused && was.Kept() == c.Kept():
+		return fmt.Sprintf("%s of %s is being lifted, now at %d %% of its traffic", c.Action, c.Target, c.KeptPercent())
+	case c.Phase == policy.Ramping && was.Phase == policy.Paused && was.KeptPercent() == c.KeptPercent():
 		return fmt.Sprintf("%s of %s resumed", c.Action, c.Target)
 	}
-	return fmt.Sprintf("%s of %s: %d %% of its traffic left (step %d of %d)", c.Action, c.Target, c.Kept(), c.Ramp.Done, len(c.Ramp.Steps))
+	return fmt.Sprintf("%s of %s: %d %% of its traffic left (step %d of %d)", c.Action, c.Target, c.KeptPercent(), c.Ramp.Done, len(c.Ramp.Steps))
 }

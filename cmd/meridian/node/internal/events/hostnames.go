@@ -20,7 +20,7 @@ func (e *Log) emitResolutions(old, next *policy.State) {
 		text := ""
 		switch {
 		case r.Failing != 0 && was.Failing == 0:
-			text = r.Trouble()
+			text = r.Problem()
 		case !slices.Equal(r.Addresses, was.Addresses):
 			text = fmt.Sprintf("%s resolves to %s", r.Name, addressList(r.Addresses))
 			if len(was.Addresses) > 0 {

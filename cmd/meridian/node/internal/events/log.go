@@ -17,11 +17,11 @@ type Log struct {
 
 	mu             sync.Mutex
 	seq            uint64
-	ring           []policy.Event                  // oldest first; only the last backlog entries are served
-	added          chan struct{}                   // closed when an event is added
-	verdictChanges map[string][]policy.VerdictEdge // recent verdict changes by check, newest first
+	ring           []policy.Event                   // oldest first; only the last backlog entries are served
+	added          chan struct{}                    // closed when an event is added
+	verdictChanges map[string][]policy.VerdictEvent // recent verdict changes by check, newest first
 
-	SaveVerdictChange func(policy.VerdictEdge) // saves a verdict change without blocking; may be nil
+	SaveVerdictChange func(policy.VerdictEvent) // saves a verdict change without blocking; may be nil
 }
 
 // maxChangesPerCheck is how many verdict changes a node remembers for each check.
@@ -30,7 +30,7 @@ const maxChangesPerCheck = 8
 // New returns an empty log for the node with the given label.
 func New(node string) *Log {
 	// Sequence numbers keep growing across restarts, so a subscriber that reconnects misses no new event.
-	return &Log{node: node, seq: uint64(time.Now().UnixMilli()) << 10, added: make(chan struct{}), verdictChanges: map[string][]policy.VerdictEdge{}}
+	return &Log{node: node, seq: uint64(time.Now().UnixMilli()) << 10, added: make(chan struct{}), verdictChanges: map[string][]policy.VerdictEvent{}}
 }
 
 // Emit adds an event, setting its sequence number, time and node.

@@ -19,12 +19,12 @@ func (e *Log) emitPrimaries(old, next *policy.State) {
 		case is.Endpoint != was.Endpoint && is.Endpoint != "":
 			emit(name, is, "%s is the primary", is.Endpoint)
 		case is.Lost != 0 && was.Lost == 0 && known:
-			emit(name, is, "%s", is.Vacancy())
+			emit(name, is, "%s", is.DescribeVacancy())
 		case is.Lost == 0 && was.Lost != 0:
 			emit(name, is, "%s is the primary again", is.Endpoint)
 		}
 		if is.Alarmed && !was.Alarmed {
-			emit(name, is, "%s. %s", is.Contest(), is.Advice())
+			emit(name, is, "%s. %s", is.DescribeConflict(), is.Advice())
 		} else if was.Alarmed && !is.Alarmed && is.Lost == 0 {
 			emit(name, is, "only %s claims to be the primary", is.Endpoint)
 		}

@@ -20,7 +20,7 @@ func (e *Log) emitVerdicts(old, next *policy.State) {
 		if was.Status == v.Status && was.Circuit() == v.Circuit() {
 			continue
 		}
-		edge := policy.VerdictEdge{Edge: policy.Edge{Verdict: v, Was: was.Status}, Circuit: v.Circuit(), Index: next.Index, At: time.Unix(0, next.Clock).UTC()}
+		edge := policy.VerdictEvent{Edge: policy.VerdictChange{Verdict: v, Was: was.Status}, Circuit: v.Circuit(), Index: next.Index, At: time.Unix(0, next.Clock).UTC()}
 		endpoint := find.EndpointOfCheck(id)
 		text := fmt.Sprintf("%s is back at full weight: circuit %s", endpoint, v.Circuit())
 		if was.Status != v.Status {
@@ -32,7 +32,7 @@ func (e *Log) emitVerdicts(old, next *policy.State) {
 	}
 	if old.Verdicts.Len() > next.Verdicts.Len() {
 		e.mu.Lock()
-		maps.DeleteFunc(e.verdictChanges, func(id string, _ []policy.VerdictEdge) bool { return !next.Verdicts.Has(id) })
+		maps.DeleteFunc(e.verdictChanges, func(id string, _ []policy.VerdictEvent) bool { return !next.Verdicts.Has(id) })
 		e.mu.Unlock()
 	}
 }
@@ -45,18 +45,18 @@ func orUnknown(circuit string) string {
 }
 
 // recordVerdictChange adds a verdict change to its check's recent history, and passes it on to be saved.
-func (e *Log) recordVerdictChange(edge policy.VerdictEdge) {
+func (e *Log) recordVerdictChange(edge policy.VerdictEvent) {
 	if e.SaveVerdictChange != nil {
 		e.SaveVerdictChange(edge)
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	kept := e.verdictChanges[edge.Check]
-	e.verdictChanges[edge.Check] = append([]policy.VerdictEdge{edge}, kept[:min(len(kept), maxChangesPerCheck-1)]...)
+	e.verdictChanges[edge.Check] = append([]policy.VerdictEvent{edge}, kept[:min(len(kept), maxChangesPerCheck-1)]...)
 }
 
 // RecentChanges returns the latest changes of a check's verdict since this process started, newest first.
-func (e *Log) RecentChanges(check string) []policy.VerdictEdge {
+func (e *Log) RecentChanges(check string) []policy.VerdictEvent {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.verdictChanges[check] // the slice is replaced, never modified

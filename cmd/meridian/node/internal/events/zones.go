@@ -5,6 +5,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/alarms"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -29,7 +30,7 @@ func (e *Log) emitZones(old, next *policy.State) {
 // became hidden.
 func (e *Log) emitSecondaryZones(old, next *policy.State) {
 	reply, transferred := 0, false
-	emit := func(zone policy.Name, text string) {
+	emit := func(zone dnszone.Name, text string) {
 		if reply++; reply <= alarms.MaxZonesListed {
 			e.Emit(policy.Event{Type: "zone", Index: next.Index, Object: "zone/" + zone.String(), Text: text})
 		}
@@ -63,7 +64,7 @@ func (e *Log) emitSecondaryZones(old, next *policy.State) {
 
 // newlyHidden returns the hidden record sets in next that did not exist in old.
 func newlyHidden(old, next *policy.State) (list []policy.HiddenSet) {
-	for _, h := range next.Hidden() {
+	for _, h := range next.HiddenRRsets() {
 		if z, ok := old.Zones.Get(h.Zone.Key()); !ok || z.Owner(h.Name) == nil || z.Owner(h.Name).Find(h.Type) == nil {
 			list = append(list, h)
 		}
@@ -78,7 +79,7 @@ func (e *Log) emitSignings(old, next *policy.State) {
 		if was.State == is.State && was.Step == is.Step && was.Action == is.Action {
 			continue
 		}
-		zone := policy.NameOfKey(key).String()
+		zone := dnszone.NameOfKey(key).String()
 		text := "zone " + zone + " is " + is.State
 		if is.Step != "" {
 			text += " (step " + string(is.Step) + ")"

@@ -14,7 +14,9 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/probes"
 )
 
@@ -26,9 +28,9 @@ type Service struct {
 	Peers         *rpc.Client
 	Vantage       *vantage.Vantage
 	Store         *history.Store
-	Snapshot      func() *snapshot.Snapshot               // returns the served snapshot, or nil
-	Local         func() snapshot.Local                   // returns the node's local inputs
-	RecentChanges func(check string) []policy.VerdictEdge // returns a check's latest verdict changes
+	Snapshot      func() *snapshot.Snapshot                // returns the served snapshot, or nil
+	Local         func() snapshot.Local                    // returns the node's local inputs
+	RecentChanges func(check string) []policy.VerdictEvent // returns a check's latest verdict changes
 }
 
 // evidenceTimeout is how long another vantage has to return its samples.
@@ -54,11 +56,11 @@ func (svc *Service) Health(match func(*policy.EndpointHealth) bool) []policy.End
 type healthView struct {
 	state    *policy.State
 	snap     *snapshot.Snapshot // may be nil
-	forces   policy.Forces
+	forces   policy.ActiveControls
 	checks   *vantage.CheckList
 	prober   *probes.Prober // may be nil
 	now      int64
-	opinions func() []health.Heard // lazy, because no endpoint may match
+	opinions func() []health.VantageReport // lazy, because no endpoint may match
 }
 
 // view captures the current inputs.
@@ -67,9 +69,9 @@ func (svc *Service) view() *healthView {
 	checks := svc.Vantage.Checks(s)
 	local := svc.Local()
 	return &healthView{
-		state: s, snap: svc.Snapshot(), forces: s.WithControls(local.Controls).Forces(""), checks: checks, prober: svc.Vantage.Prober, now: max(s.Clock, time.Now().UnixNano()),
-		opinions: sync.OnceValue(func() []health.Heard {
-			return slices.DeleteFunc(svc.Vantage.Reports.Opinions(s, checks), func(v health.Heard) bool { m, _ := s.Members.Get(v.Vantage); return m.Absent })
+		state: s, snap: svc.Snapshot(), forces: s.WithControls(local.Controls).ActiveControls(""), checks: checks, prober: svc.Vantage.Prober, now: max(s.Clock, time.Now().UnixNano()),
+		opinions: sync.OnceValue(func() []health.VantageReport {
+			return slices.DeleteFunc(svc.Vantage.Reports.Opinions(s, checks), func(v health.VantageReport) bool { m, _ := s.Members.Get(v.Vantage); return m.Absent })
 		}),
 	}
 }
@@ -87,26 +89,26 @@ func (v *healthView) endpointHealth(pool *policy.Pool, e *policy.Endpoint) polic
 	for _, at := range v.checks.ByEndpoint[h.Endpoint] {
 		h.Checks = append(h.Checks, v.state.HealthOf(&v.checks.Checks[at], v.now))
 		if c := &v.checks.Checks[at]; h.Warning == "" && vantage.FollowsRedirects(*c) && v.prober != nil {
-			h.Warning = v.prober.Warning(c.ID)
+			h.Warning = v.prober.RedirectWarning(c.ID)
 		}
 	}
 	if r, ok := v.state.ResolutionOf(e); ok {
-		h.Resolved = r.Show()
+		h.Resolved = r.View()
 	}
 	if v.snap != nil {
 		if status, why, ok := v.snap.Effective(pool.Name, e.Name); ok {
 			h.Effective, h.Why = status.String(), why
 		}
 	}
-	if st := v.state.Standing(pool, e); st != nil {
+	if st := v.state.ReplicationStatusOf(pool, e); st != nil {
 		primary, _ := v.state.Primaries.Get(pool.Name)
 		h.Role, h.Lagging, h.Writers = st.Role, st.Lagging, primary.Endpoint == e.Name
 	}
-	f := v.forces.On(pool, e)
+	f := v.forces.EffectOn(pool, e)
 	if h.Controls = f.IDs(); f.Drained != "" {
 		h.Effective = "drained"
 	}
-	h.Judge()
+	h.SetState()
 	if v.isHealthyStandby(&h) {
 		h.State = policy.Up.String()
 	}
@@ -116,9 +118,9 @@ func (v *healthView) endpointHealth(pool *policy.Pool, e *policy.Endpoint) polic
 // isHealthyStandby reports whether an endpoint is a healthy standby, which is down only because a monitor requires the
 // primary.
 func (v *healthView) isHealthyStandby(h *policy.EndpointHealth) bool {
-	return h.State == policy.Down.String() && h.Role == policy.RoleReplica && h.Measured == policy.Down && !slices.ContainsFunc(h.Checks, func(c policy.CheckHealth) bool {
+	return h.State == policy.Down.String() && h.Role == monitor.RoleReplica && h.Measured == policy.Down && !slices.ContainsFunc(h.Checks, func(c policy.CheckHealth) bool {
 		m, ok := v.state.Monitors.Get(c.Monitor)
-		return c.Verdict.Status == policy.Down && !(ok && m.Spec.WantsPrimary())
+		return c.Verdict.Status == policy.Down && !(ok && m.Spec.RequiresPrimary())
 	})
 }
 
@@ -131,8 +133,8 @@ func (v *healthView) addReports(h *policy.EndpointHealth) {
 }
 
 // medianLag returns the median replication lag in the fresh reports, or nil if there is none.
-func medianLag(checks []policy.CheckHealth) *policy.Duration {
-	var lags []policy.Duration
+func medianLag(checks []policy.CheckHealth) *units.Duration {
+	var lags []units.Duration
 	for _, c := range checks {
 		for _, r := range c.Reports {
 			if r.Fresh && r.Lag != nil {
@@ -148,23 +150,23 @@ func medianLag(checks []policy.CheckHealth) *policy.Duration {
 }
 
 // opinionsOn returns the vantages' opinions of the check at a position in the check list, sorted by vantage.
-func opinionsOn(opinions []health.Heard, check int) []policy.HealthVoice {
-	var list []policy.HealthVoice
+func opinionsOn(opinions []health.VantageReport, check int) []policy.VantageOpinion {
+	var list []policy.VantageOpinion
 	for _, v := range opinions {
 		o := &v.Opinions[check]
 		if *o == (policy.Opinion{}) {
 			continue
 		}
-		voice := policy.HealthVoice{
+		voice := policy.VantageOpinion{
 			Vantage: v.Node, Status: o.Status, Fresh: v.Age <= health.DefaultFreshFor, Abstaining: v.Abstaining, Against: o.Against,
 			Cause: o.Cause, Error: o.Cause.Text(o.Detail), Latency: o.Took(), Age: v.Age, Role: o.Standing.Role, Term: o.Standing.Term,
 		}
-		if o.Standing.Role == policy.RoleReplica && o.Lag >= 0 {
+		if o.Standing.Role == monitor.RoleReplica && o.Lag >= 0 {
 			voice.Lag = &o.Lag
 		}
 		list = append(list, voice)
 	}
-	slices.SortFunc(list, func(a, b policy.HealthVoice) int { return strings.Compare(a.Vantage, b.Vantage) })
+	slices.SortFunc(list, func(a, b policy.VantageOpinion) int { return strings.Compare(a.Vantage, b.Vantage) })
 	return list
 }
 
@@ -195,12 +197,12 @@ func (svc *Service) Evidence(ctx context.Context, id string) (policy.EndpointHea
 			continue
 		}
 		for _, r := range answers {
-			seen := policy.VantageEvidence{Vantage: r.Node, Samples: r.Value[c.Check]}
+			seen := policy.VantageSamples{Vantage: r.Node, Samples: r.Value[c.Check]}
 			if r.Err != nil {
 				seen.Error = unreachableText(r.Err)
 			}
 			if seen.Samples == nil {
-				seen.Samples = []policy.Evidence{}
+				seen.Samples = []policy.SampleView{}
 			}
 			c.Samples = append(c.Samples, seen)
 		}
@@ -220,4 +222,4 @@ func (svc *Service) gatherSamples(ctx context.Context, s *policy.State, req vant
 }
 
 // unreachableText returns a short message for a vantage that did not answer.
-func unreachableText(err error) string { return health.Clip("unreachable: " + err.Error()) }
+func unreachableText(err error) string { return health.TruncateError("unreachable: " + err.Error()) }

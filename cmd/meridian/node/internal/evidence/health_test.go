@@ -14,7 +14,10 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/probes"
 )
 
@@ -32,7 +35,7 @@ func newTestService(t *testing.T, s *policy.State) *Service {
 		Node: "ns1", ID: id, State: func() *policy.State { return s },
 		Peers: &rpc.Client{Self: id, Silence: reports.Silence}, Vantage: &vantage.Vantage{Reports: reports, Prober: p},
 		Snapshot: func() *snapshot.Snapshot { return nil }, Local: func() snapshot.Local { return snapshot.Local{} },
-		RecentChanges: func(string) []policy.VerdictEdge { return nil },
+		RecentChanges: func(string) []policy.VerdictEvent { return nil },
 	}
 }
 
@@ -56,14 +59,14 @@ func TestHealthUsesLocalDataOnly(t *testing.T) {
 // A standby is down for answers if a monitor requires the primary, but its state is up unless another check fails.
 func TestHealthyStandbyIsUp(t *testing.T) {
 	s := nodetest.State(1)
-	s.Monitors.Set("db", policy.Object[policy.Monitor]{Rev: 1, Spec: policy.Monitor{Name: "db", Postgres: &policy.DatabaseCheck{User: "u", Role: policy.RolePrimary}}})
+	s.Monitors.Set("db", policy.Object[monitor.Monitor]{Rev: 1, Spec: monitor.Monitor{Name: "db", Postgres: &monitor.DatabaseCheck{User: "u", Role: monitor.RolePrimary}}})
 	pool, _ := s.Pools.Get("web")
-	pool.Spec.Monitor, pool.Spec.Monitors = "", &policy.MonitorSet{All: []string{"db", "tcp"}}
+	pool.Spec.Monitor, pool.Spec.Monitors = "", &monitor.Set{All: []string{"db", "tcp"}}
 	s.Pools.Set("web", pool)
 	s = nodetest.WithVerdicts(s, map[string]policy.Status{"web/a@db": policy.Up, "web/a@tcp": policy.Up, "web/b@db": policy.Down, "web/b@tcp": policy.Up, "web/c@db": policy.Down, "web/c@tcp": policy.Down})
-	for id, role := range map[string]string{"web/a@db": policy.RolePrimary, "web/b@db": policy.RoleReplica, "web/c@db": policy.RoleReplica} {
+	for id, role := range map[string]string{"web/a@db": monitor.RolePrimary, "web/b@db": monitor.RoleReplica, "web/c@db": monitor.RoleReplica} {
 		v, _ := s.Verdicts.Get(id)
-		v.Standing = &policy.Standing{Role: role}
+		v.Standing = &policy.ReplicationStatus{Role: role}
 		s.Verdicts.Set(id, v)
 	}
 	var got []string
@@ -104,23 +107,23 @@ func TestProbeIsRefused(t *testing.T) {
 	n := newTestService(t, s)
 	for name, c := range map[string]struct {
 		endpoint, vantage, monitor string
-		kind                       policy.Kind
+		kind                       apierr.Kind
 		says                       string
 	}{
-		"no such pool":        {"x/a", "", "", policy.NotFound, "listed by meridian get health"},
-		"no such endpoint":    {"endpoint/web/x", "", "", policy.NotFound, "web/x"},
-		"not monitored":       {"loose/a", "", "", policy.Conflict, "no monitor checks endpoint/loose/a"},
-		"another monitor":     {"web/a", "", "http", policy.Invalid, "it is checked by tcp"},
-		"no such vantage":     {"web/a", "ns9", "", policy.Invalid, "there are ns1, ns2"},
-		"asked twice at once": {"web/b", "ns1", "", policy.TooMany, "less than 1s ago"},
+		"no such pool":        {"x/a", "", "", apierr.NotFound, "listed by meridian get health"},
+		"no such endpoint":    {"endpoint/web/x", "", "", apierr.NotFound, "web/x"},
+		"not monitored":       {"loose/a", "", "", apierr.Conflict, "no monitor checks endpoint/loose/a"},
+		"another monitor":     {"web/a", "", "http", apierr.Invalid, "it is checked by tcp"},
+		"no such vantage":     {"web/a", "ns9", "", apierr.Invalid, "there are ns1, ns2"},
+		"asked twice at once": {"web/b", "ns1", "", apierr.TooMany, "less than 1s ago"},
 	} {
-		if c.kind == policy.TooMany {
+		if c.kind == apierr.TooMany {
 			r, err := n.Probe(t.Context(), c.endpoint, c.vantage, c.monitor)
 			if err != nil || !r.Evidence.OK || r.Vantage != "ns1" || r.Check != "web/b@tcp" {
 				t.Errorf("the first: %+v, %v", r, err)
 			}
 		}
-		if _, err := n.Probe(t.Context(), c.endpoint, c.vantage, c.monitor); policy.KindOf(err) != c.kind || !strings.Contains(err.Error(), c.says) {
+		if _, err := n.Probe(t.Context(), c.endpoint, c.vantage, c.monitor); apierr.KindOf(err) != c.kind || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -138,10 +141,10 @@ func TestHandleProbe(t *testing.T) {
 		}
 		return vantage.HandleProbe(t.Context(), n.Vantage.Prober, n.Vantage.Checks(s).Get, body)
 	}
-	if _, err := req(vantage.ProbeRequest{Check: c.ID, Key: c.Key + 1}); policy.KindOf(err) != policy.Conflict {
+	if _, err := req(vantage.ProbeRequest{Check: c.ID, Key: c.Key + 1}); apierr.KindOf(err) != apierr.Conflict {
 		t.Errorf("at another revision: %v", err)
 	}
-	if _, err := req(vantage.ProbeRequest{Check: "web/x@tcp", Key: c.Key}); policy.KindOf(err) != policy.Conflict {
+	if _, err := req(vantage.ProbeRequest{Check: "web/x@tcp", Key: c.Key}); apierr.KindOf(err) != apierr.Conflict {
 		t.Errorf("of no check: %v", err)
 	}
 	answer, err := req(vantage.ProbeRequest{Check: c.ID, Key: c.Key})
@@ -154,7 +157,7 @@ func TestHandleProbe(t *testing.T) {
 func TestSignalInEvidence(t *testing.T) {
 	s := nodetest.StateWithSignal(1)
 	n := newTestService(t, s)
-	if _, err := n.Probe(t.Context(), "web/a", "", "billing"); policy.KindOf(err) != policy.Conflict || !strings.Contains(err.Error(), "monitor billing follows the signal ok, so there is nothing to probe") {
+	if _, err := n.Probe(t.Context(), "web/a", "", "billing"); apierr.KindOf(err) != apierr.Conflict || !strings.Contains(err.Error(), "monitor billing follows the signal ok, so there is nothing to probe") {
 		t.Errorf("probe: %v", err)
 	}
 	h, err := n.Evidence(t.Context(), "web/a")
@@ -169,7 +172,7 @@ func TestSignalInEvidence(t *testing.T) {
 		t.Errorf("the check beside it: %+v", h.Checks[1])
 	}
 	s = s.Clone()
-	s.Signals.Set("ok", policy.Signal{Name: "ok", Status: policy.Up, Reason: "paid", At: time.Now().UnixNano(), MaxAge: policy.Duration(time.Hour)})
+	s.Signals.Set("ok", policy.Signal{Name: "ok", Status: policy.Up, Reason: "paid", At: time.Now().UnixNano(), MaxAge: units.Duration(time.Hour)})
 	n.State = func() *policy.State { return s }
 	if h, err = n.Evidence(t.Context(), "web/a"); err != nil || h.Checks[0].Reports[0].Status != policy.Up || !h.Checks[0].Reports[0].Fresh || h.Checks[0].Reports[0].Error != "paid" {
 		t.Errorf("%+v, %v", h.Checks[0], err)

@@ -12,6 +12,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -29,7 +31,7 @@ type historyReply map[string]checkHistory
 // checkHistory is one node's history of one check.
 type checkHistory struct {
 	Points []policy.HistoryPoint `json:"points"`
-	Edges  []policy.VerdictEdge  `json:"edges"`
+	Edges  []policy.VerdictEvent `json:"edges"`
 }
 
 // RunHistory records the health history until ctx is done.
@@ -53,7 +55,7 @@ func (svc *Service) RunHistory(ctx context.Context) error {
 // RecordSample adds one of this vantage's samples to the history, unless it says nothing about the target.
 func (svc *Service) RecordSample(check string, s policy.Sample) {
 	if !s.Refused && !s.Blind {
-		svc.Store.Sample(check, s.OK, time.Duration(s.Took))
+		svc.Store.AddSample(check, s.OK, time.Duration(s.Took))
 	}
 }
 
@@ -67,14 +69,14 @@ func (svc *Service) localHistory(req historyRequest) (historyReply, error) {
 		if err != nil {
 			return nil, err
 		}
-		edges, err := svc.Store.Edges(check, from.UnixNano(), to.UnixNano())
+		edges, err := svc.Store.VerdictChanges(check, from.UnixNano(), to.UnixNano())
 		if err != nil {
 			return nil, err
 		}
 		h := checkHistory{Edges: edges, Points: []policy.HistoryPoint{}}
 		for _, p := range points {
 			h.Points = append(h.Points, policy.HistoryPoint{
-				At: p.At, Judged: p.Judged, Status: p.Status(), Down: p.Down, Probed: p.Probed, Latency: policy.Duration(p.Latency), Max: policy.Duration(p.Max), Loss: p.Loss,
+				At: p.At, Judged: p.Judged, Status: p.Status(), Down: p.Down, Probed: p.Probed, Latency: units.Duration(p.Latency), Max: units.Duration(p.Max), Loss: p.Loss,
 			})
 		}
 		answer[check] = h
@@ -92,7 +94,7 @@ func (svc *Service) History(ctx context.Context, q policy.HistoryQuery) (policy.
 	now := time.Now()
 	step := history.Step(now.Sub(q.From), q.To.Sub(q.From), time.Duration(q.Step))
 	h := policy.EndpointHistory{
-		Endpoint: policy.EndpointID(pool.Name, e.Name), From: q.From.UTC(), To: q.To.UTC(), Step: policy.Duration(step), Checks: []policy.CheckHistory{}, Missing: []string{},
+		Endpoint: policy.EndpointID(pool.Name, e.Name), From: q.From.UTC(), To: q.To.UTC(), Step: units.Duration(step), Checks: []policy.CheckHistory{}, Missing: []string{},
 	}
 	req := historyRequest{From: now.Sub(q.From), To: now.Sub(q.To), Step: step}
 	checks := svc.Vantage.Checks(s)
@@ -154,16 +156,16 @@ func mergeHistory(c *policy.CheckHistory, replies []rpc.Reply[historyReply]) {
 	}
 	slices.SortFunc(c.Timeline, func(a, b policy.TimelinePoint) int { return a.At.Compare(b.At) })
 	slices.SortFunc(c.Vantages, func(a, b policy.VantageHistory) int { return strings.Compare(a.Vantage, b.Vantage) })
-	slices.SortStableFunc(c.Changes, func(a, b policy.VerdictEdge) int { return b.At.Compare(a.At) })
-	c.Changes = append([]policy.VerdictEdge{}, c.Changes[:min(len(c.Changes), policy.MaxChanges)]...)
+	slices.SortStableFunc(c.Changes, func(a, b policy.VerdictEvent) int { return b.At.Compare(a.At) })
+	c.Changes = append([]policy.VerdictEvent{}, c.Changes[:min(len(c.Changes), policy.MaxVerdictChanges)]...)
 }
 
 // RegisterHandlers registers the call by which other nodes read this node's history.
 func (svc *Service) RegisterHandlers(port *peer.Port) {
 	port.Handle("history", func(_ context.Context, _ string, body []byte) ([]byte, error) {
 		var req historyRequest
-		if err := json.Unmarshal(body, &req); err != nil || req.Step < history.Finest || req.From < req.To || req.From > history.Span+time.Hour || int64((req.From-req.To)/req.Step) > history.MaxPoints+1 {
-			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
+		if err := json.Unmarshal(body, &req); err != nil || req.Step < history.Resolution || req.From < req.To || req.From > history.Retention+time.Hour || int64((req.From-req.To)/req.Step) > history.MaxPoints+1 {
+			return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
 		}
 		answer, err := svc.localHistory(req)
 		if err != nil {

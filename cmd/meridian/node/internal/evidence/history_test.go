@@ -9,6 +9,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // The history omits samples that say nothing about the target, and picks a step that suits the period.
@@ -16,9 +18,9 @@ func TestHistoryOfOneNode(t *testing.T) {
 	s := nodetest.WithVerdicts(nodetest.State(1), map[string]policy.Status{"web/a@tcp": policy.Down})
 	n := newTestService(t, s)
 	n.Store = history.Open(t.TempDir(), nodetest.DiscardLog())
-	end := time.Now().Truncate(history.Finest)
+	end := time.Now().Truncate(history.Resolution)
 	n.Store.SetChecks([]string{"web/a@tcp"})
-	n.RecordSample("web/a@tcp", policy.Sample{OK: true, Took: policy.Duration(20 * time.Millisecond)})
+	n.RecordSample("web/a@tcp", policy.Sample{OK: true, Took: units.Duration(20 * time.Millisecond)})
 	n.RecordSample("web/a@tcp", policy.Sample{OK: false})
 	n.RecordSample("web/a@tcp", policy.Sample{Refused: true})
 	n.RecordSample("web/a@tcp", policy.Sample{Blind: true})
@@ -26,20 +28,20 @@ func TestHistoryOfOneNode(t *testing.T) {
 		v, ok := s.Verdicts.Get(check)
 		return v.Status, ok
 	})
-	h, err := n.History(t.Context(), policy.HistoryQuery{Endpoint: "web/a", From: end.Add(-time.Minute), To: time.Now(), Step: policy.Duration(10 * time.Second)})
-	if err != nil || len(h.Checks) != 1 || h.Step != policy.HistoryFinest || len(h.Checks[0].Timeline) != 1 || len(h.Checks[0].Vantages) != 1 {
+	h, err := n.History(t.Context(), policy.HistoryQuery{Endpoint: "web/a", From: end.Add(-time.Minute), To: time.Now(), Step: units.Duration(10 * time.Second)})
+	if err != nil || len(h.Checks) != 1 || h.Step != policy.HistoryResolution || len(h.Checks[0].Timeline) != 1 || len(h.Checks[0].Vantages) != 1 {
 		t.Fatalf("%+v %v", h, err)
 	}
-	if p := h.Checks[0].Vantages[0].Points[0]; p.Loss != 0.5 || p.Latency < policy.Duration(19*time.Millisecond) || p.Latency > policy.Duration(21*time.Millisecond) {
+	if p := h.Checks[0].Vantages[0].Points[0]; p.Loss != 0.5 || p.Latency < units.Duration(19*time.Millisecond) || p.Latency > units.Duration(21*time.Millisecond) {
 		t.Errorf("%+v", p)
 	}
-	if p := h.Checks[0].Timeline[0]; p.Status != policy.Down || p.Down != 1 || !p.At.Equal(end.Add(-history.Finest)) {
+	if p := h.Checks[0].Timeline[0]; p.Status != policy.Down || p.Down != 1 || !p.At.Equal(end.Add(-history.Resolution)) {
 		t.Errorf("%+v", p)
 	}
-	if _, err := n.History(t.Context(), policy.HistoryQuery{Endpoint: "web/none", From: end, To: end.Add(1)}); policy.KindOf(err) != policy.NotFound {
+	if _, err := n.History(t.Context(), policy.HistoryQuery{Endpoint: "web/none", From: end, To: end.Add(1)}); apierr.KindOf(err) != apierr.NotFound {
 		t.Error(err)
 	}
-	if h, err := n.History(t.Context(), policy.HistoryQuery{Endpoint: "web/a", From: end.Add(-90 * 24 * time.Hour), To: end}); err != nil || h.Step != policy.Duration(3*time.Hour) {
+	if h, err := n.History(t.Context(), policy.HistoryQuery{Endpoint: "web/a", From: end.Add(-90 * 24 * time.Hour), To: end}); err != nil || h.Step != units.Duration(3*time.Hour) {
 		t.Errorf("90 days are told in steps of %v, %v", h.Step, err)
 	}
 }
@@ -48,12 +50,12 @@ func TestHistoryOfOneNode(t *testing.T) {
 func TestHistoriesAreJoined(t *testing.T) {
 	base := time.Date(2026, 1, 2, 3, 4, 0, 0, time.UTC)
 	at := func(i int) time.Time { return base.Add(time.Duration(i) * time.Minute) }
-	edge := func(index uint64) policy.VerdictEdge { return policy.VerdictEdge{Index: index, At: at(int(index))} }
+	edge := func(index uint64) policy.VerdictEvent { return policy.VerdictEvent{Index: index, At: at(int(index))} }
 	replies := []rpc.Reply[historyReply]{
-		{Member: policy.Member{Node: "ns2"}, Value: historyReply{"c": {Points: []policy.HistoryPoint{{At: at(0), Judged: true, Status: policy.Down, Down: 1}, {At: at(3), Judged: true, Status: policy.Up}}, Edges: []policy.VerdictEdge{edge(2)}}}},
+		{Member: policy.Member{Node: "ns2"}, Value: historyReply{"c": {Points: []policy.HistoryPoint{{At: at(0), Judged: true, Status: policy.Down, Down: 1}, {At: at(3), Judged: true, Status: policy.Up}}, Edges: []policy.VerdictEvent{edge(2)}}}},
 		{Member: policy.Member{Node: "ns1"}, Value: historyReply{"c": {
 			Points: []policy.HistoryPoint{{At: at(0), Judged: true, Status: policy.Up, Probed: true, Loss: 1}, {At: at(1), Judged: true, Status: policy.Up, Probed: true}, {At: at(2), Probed: true}},
-			Edges:  []policy.VerdictEdge{edge(3), edge(2)},
+			Edges:  []policy.VerdictEvent{edge(3), edge(2)},
 		}}},
 	}
 	c := policy.CheckHistory{Check: "c"}

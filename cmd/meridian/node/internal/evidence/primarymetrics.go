@@ -5,7 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // primaryMetrics is the Prometheus collector for the primaries and replicas of database pools.
@@ -49,7 +49,7 @@ func (m primaryMetrics) Collect(ch chan<- prometheus.Metric) {
 		}
 		for i := range o.Spec.Endpoints {
 			h := v.endpointHealth(&o.Spec, &o.Spec.Endpoints[i])
-			if v.addReports(&h); h.Role == policy.RoleReplica && h.Lag != nil {
+			if v.addReports(&h); h.Role == monitor.RoleReplica && h.Lag != nil {
 				gauge(lagDesc, time.Duration(*h.Lag).Seconds(), pool, o.Spec.Endpoints[i].Name)
 			}
 		}

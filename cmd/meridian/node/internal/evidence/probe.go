@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -25,7 +26,7 @@ func (svc *Service) Probe(ctx context.Context, id, label, monitor string) (polic
 		return policy.ProbeResult{}, err
 	}
 	if c.Monitor.Signal != nil {
-		return policy.ProbeResult{}, policy.Errorf(policy.Conflict, "monitor %s follows the signal %s, so there is nothing to probe; see meridian get signals", c.Monitor.Name, c.Monitor.Signal.Name)
+		return policy.ProbeResult{}, apierr.Errorf(apierr.Conflict, "monitor %s follows the signal %s, so there is nothing to probe; see meridian get signals", c.Monitor.Name, c.Monitor.Signal.Name)
 	}
 	m, err := find.Member(s, label, svc.ID())
 	if err != nil {
@@ -33,13 +34,13 @@ func (svc *Service) Probe(ctx context.Context, id, label, monitor string) (polic
 	}
 	var r policy.ProbeResult
 	if m.ID == svc.ID() {
-		r, err = svc.Vantage.Prober.Now(ctx, *c)
+		r, err = svc.Vantage.Prober.ProbeNow(ctx, *c)
 	} else {
 		limit, cancel := context.WithTimeout(ctx, time.Duration(c.Monitor.Timeout)+evidenceTimeout)
 		defer cancel()
 		err = svc.Peers.Call(limit, m.Cluster, "probe", vantage.ProbeRequest{Check: c.ID, Key: c.Key}, &r)
 		if lost := new(peer.CallError); errors.As(err, &lost) {
-			err = policy.Errorf(policy.Unavailable, "vantage %s %s", m.Node, unreachableText(lost.Err))
+			err = apierr.Errorf(apierr.Unavailable, "vantage %s %s", m.Node, unreachableText(lost.Err))
 		}
 	}
 	r.Vantage = m.Node
@@ -58,9 +59,9 @@ func selectCheck(list *vantage.CheckList, endpoint, monitor string) (*policy.Che
 	}
 	switch {
 	case len(names) == 0:
-		return nil, policy.Errorf(policy.Conflict, "no monitor checks %s; give its pool a monitor", endpoint)
+		return nil, apierr.Errorf(apierr.Conflict, "no monitor checks %s; give its pool a monitor", endpoint)
 	case monitor == "":
-		return nil, policy.Errorf(policy.Invalid, "%s has several monitors; name one of %s", endpoint, strings.Join(names, ", "))
+		return nil, apierr.Errorf(apierr.Invalid, "%s has several monitors; name one of %s", endpoint, strings.Join(names, ", "))
 	}
-	return nil, policy.Errorf(policy.Invalid, "monitor %q does not check %s; it is checked by %s", monitor, endpoint, strings.Join(names, ", "))
+	return nil, apierr.Errorf(apierr.Invalid, "monitor %q does not check %s; it is checked by %s", monitor, endpoint, strings.Join(names, ", "))
 }

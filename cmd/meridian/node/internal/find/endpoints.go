@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // Endpoint returns an endpoint and its pool by ID, which is "endpoint/POOL/NAME" or "POOL/NAME".
@@ -16,7 +17,7 @@ func Endpoint(s *policy.State, id string) (*policy.Pool, *policy.Endpoint, error
 			}
 		}
 	}
-	return nil, nil, policy.Errorf(policy.NotFound, "there is no endpoint %q; use POOL/ENDPOINT, as listed by meridian get health", id)
+	return nil, nil, apierr.Errorf(apierr.NotFound, "there is no endpoint %q; use POOL/ENDPOINT, as listed by meridian get health", id)
 }
 
 // PoolEndpoint returns the endpoint of p with the given name, or nil.

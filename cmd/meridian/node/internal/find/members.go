@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // Nodes returns the members that are nodes, not agents, leaving out the one with the ID except.
@@ -38,9 +39,9 @@ func Member(s *policy.State, label, own string) (policy.Member, error) {
 	}
 	slices.Sort(labels)
 	if label == "" {
-		return policy.Member{}, policy.Errorf(policy.Unavailable, "this node has not joined its cluster yet")
+		return policy.Member{}, apierr.Errorf(apierr.Unavailable, "this node has not joined its cluster yet")
 	}
-	return policy.Member{}, policy.Errorf(policy.Invalid, "there is no vantage %q; there are %s", label, strings.Join(labels, ", "))
+	return policy.Member{}, apierr.Errorf(apierr.Invalid, "there is no vantage %q; there are %s", label, strings.Join(labels, ", "))
 }
 
 // IsRemoved reports whether a member was removed, so that its connections are refused.
@@ -49,7 +50,7 @@ func IsRemoved(s *policy.State, id string) bool { return s.Removed.Has(id) }
 // IsLeftBehind reports whether the cluster was recovered without a member. Unlike a removed member, it may rejoin.
 func IsLeftBehind(s *policy.State, id string) bool {
 	at, ok := s.Removed.Get(id)
-	return ok && at == policy.LeftBehind
+	return ok && at == policy.RemovedByRecovery
 }
 
 // IsAgentAddr reports whether a cluster address belongs to an agent and to no node.

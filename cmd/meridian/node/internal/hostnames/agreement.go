@@ -10,7 +10,9 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/leader"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
@@ -31,7 +33,7 @@ type Service struct {
 // Only the leader calls it.
 func (svc *Service) CommitResolutions(ctx context.Context, d *leader.Term) {
 	s := d.State()
-	names := change.Resolvable(s)
+	names := change.ExternalHostnames(s)
 	if len(names) == 0 && len(change.UnusedResolutions(s)) == 0 {
 		return
 	}
@@ -42,14 +44,14 @@ func (svc *Service) CommitResolutions(ctx context.Context, d *leader.Term) {
 }
 
 // changedResolutions asks all vantages to resolve names, and returns the resolutions that differ from the state.
-func (svc *Service) changedResolutions(ctx context.Context, s *policy.State, names []policy.Name, now int64) (list []policy.Resolution) {
+func (svc *Service) changedResolutions(ctx context.Context, s *policy.State, names []dnszone.Name, now int64) (list []policy.Resolution) {
 	if len(names) == 0 {
 		return nil
 	}
 	vantages := slices.DeleteFunc(find.Vantages(s), func(m policy.Member) bool { return m.Absent })
 	local := func(ctx context.Context) ([]health.Lookup, error) { return svc.Resolver.results(ctx, names), nil }
 	replies := rpc.Broadcast(ctx, svc.Peers, vantages, firstLookupWait, "resolve", names, local)
-	var owners []policy.Name
+	var owners []dnszone.Name
 	for _, r := range replies {
 		for _, l := range r.Value {
 			owners = append(owners, l.Owner)
@@ -57,7 +59,7 @@ func (svc *Service) changedResolutions(ctx context.Context, s *policy.State, nam
 	}
 	steered := s.SteeredBy(owners...)
 	for i, name := range names {
-		results := make([]health.Said, len(replies))
+		results := make([]health.VantageLookup, len(replies))
 		for j, r := range replies {
 			if results[j].Vantage = r.Node; i < len(r.Value) {
 				results[j].Lookup = r.Value[i]
@@ -84,10 +86,10 @@ func (svc *Service) ResolveNewNames(ctx context.Context, c change.Change, propos
 		return nil
 	}
 	if len(names) > maxResolved {
-		return policy.Errorf(policy.Invalid, "this adds %d hostnames to resolve, but the limit is %d per change: add them in batches", len(names), maxResolved)
+		return apierr.Errorf(apierr.Invalid, "this adds %d hostnames to resolve, but the limit is %d per change: add them in batches", len(names), maxResolved)
 	}
 	list := svc.changedResolutions(ctx, s, names, max(s.Clock, time.Now().UnixNano()))
-	var p policy.Problems
+	var p apierr.Problems
 	for _, name := range names {
 		i := slices.IndexFunc(list, func(r policy.Resolution) bool { return r.Name == name })
 		switch {
@@ -109,7 +111,7 @@ func (svc *Service) ResolveNewNames(ctx context.Context, c change.Change, propos
 
 // WithResolutions returns a hypothetical state with the addresses of its new hostnames filled in.
 func (svc *Service) WithResolutions(s *policy.State) *policy.State {
-	names := slices.DeleteFunc(s.OutsideNames(), func(name policy.Name) bool { return s.Resolutions.Has(name.Key()) })
+	names := slices.DeleteFunc(s.ExternalNames(), func(name dnszone.Name) bool { return s.Resolutions.Has(name.Key()) })
 	if len(names) == 0 {
 		return s
 	}

@@ -18,6 +18,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnsquery"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
@@ -40,7 +42,7 @@ type Resolver struct {
 	Failures prometheus.Counter // also counts the node's other queries to resolvers and parents
 
 	mu      sync.Mutex
-	names   map[policy.Name]*cacheEntry
+	names   map[dnszone.Name]*cacheEntry
 	running int
 }
 
@@ -61,7 +63,7 @@ func NewResolver(resolvers []string) *Resolver {
 		Name: "meridian_lookup_failures_total", Help: "Queries for host names, delegations and DNSSEC records that got no usable response.",
 	})
 	d := dnsquery.Client{Resolvers: resolvers, OnFailure: failures.Inc}
-	return &Resolver{Failures: failures, names: map[policy.Name]*cacheEntry{}, query: func(ctx context.Context, name string, typ uint16) (*dns.Msg, error) {
+	return &Resolver{Failures: failures, names: map[dnszone.Name]*cacheEntry{}, query: func(ctx context.Context, name string, typ uint16) (*dns.Msg, error) {
 		via := d.Resolvers
 		if len(via) == 0 {
 			via = dnsquery.SystemResolvers()
@@ -83,7 +85,7 @@ func (r *Resolver) Run(ctx context.Context) error {
 
 // takeDue marks the names that are due as busy and returns them, longest waiting first. It also drops names that no
 // node asks for.
-func (r *Resolver) takeDue(now time.Time) (names []policy.Name) {
+func (r *Resolver) takeDue(now time.Time) (names []dnszone.Name) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for n, v := range r.names {
@@ -95,7 +97,7 @@ func (r *Resolver) takeDue(now time.Time) (names []policy.Name) {
 			names = append(names, n)
 		}
 	}
-	slices.SortFunc(names, func(a, b policy.Name) int { return r.names[a].due.Compare(r.names[b].due) })
+	slices.SortFunc(names, func(a, b dnszone.Name) int { return r.names[a].due.Compare(r.names[b].due) })
 	names = names[:min(len(names), maxLookups-r.running)]
 	for _, n := range names {
 		r.names[n].busy = true
@@ -105,7 +107,7 @@ func (r *Resolver) takeDue(now time.Time) (names []policy.Name) {
 }
 
 // refresh resolves both address families of a name and stores the result.
-func (r *Resolver) refresh(ctx context.Context, n policy.Name) {
+func (r *Resolver) refresh(ctx context.Context, n dnszone.Name) {
 	limited, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	var of [2]health.Lookup
@@ -124,7 +126,7 @@ func (r *Resolver) refresh(ctx context.Context, n policy.Name) {
 }
 
 // lookupFamily resolves a name's addresses of one family.
-func lookupFamily(ctx context.Context, req func(context.Context, string, uint16) (*dns.Msg, error), n policy.Name, typ uint16) (v health.Lookup, err error) {
+func lookupFamily(ctx context.Context, req func(context.Context, string, uint16) (*dns.Msg, error), n dnszone.Name, typ uint16) (v health.Lookup, err error) {
 	m, err := req(ctx, n.FQDN(), typ)
 	if err != nil {
 		return v, fmt.Errorf("no resolver answers (%w)", err)
@@ -147,13 +149,13 @@ func lookupFamily(ctx context.Context, req func(context.Context, string, uint16)
 			continue // blocking resolvers return 0.0.0.0
 		}
 		v.Addresses = append(v.Addresses, a)
-		if owner, err := policy.ParseName(rr.Header().Name); err == nil {
+		if owner, err := dnszone.ParseName(rr.Header().Name); err == nil {
 			v.Owner = owner
 		}
 	}
 	slices.SortFunc(v.Addresses, netip.Addr.Compare)
 	v.Addresses = slices.Compact(v.Addresses)
-	v.Addresses = v.Addresses[:min(len(v.Addresses), policy.MaxResolved)]
+	v.Addresses = v.Addresses[:min(len(v.Addresses), policy.MaxResolvedAddresses)]
 	return v, nil
 }
 
@@ -185,7 +187,7 @@ func (v *cacheEntry) store(of [2]health.Lookup, errs [2]error, now time.Time) {
 			v.failingSince = now
 		}
 		if v.due = now.Add(retryInterval); len(v.result.Addresses) == 0 || now.Sub(v.failingSince) >= keepFailingFor {
-			v.result = health.Lookup{Error: health.Clip(strings.ReplaceAll(err.Error(), "\n", "; "))}
+			v.result = health.Lookup{Error: health.TruncateError(strings.ReplaceAll(err.Error(), "\n", "; "))}
 		}
 	} else {
 		v.failingSince, v.due = time.Time{}, now.Add(max(minRefresh, time.Duration(next.TTL+1)*time.Second))
@@ -203,7 +205,7 @@ func (v *cacheEntry) store(of [2]health.Lookup, errs [2]error, now time.Time) {
 
 // results returns the current results for names, and keeps them resolved. It waits for the first result of a new name
 // as long as ctx allows.
-func (r *Resolver) results(ctx context.Context, names []policy.Name) []health.Lookup {
+func (r *Resolver) results(ctx context.Context, names []dnszone.Name) []health.Lookup {
 	results := make([]health.Lookup, len(names))
 	now := time.Now()
 	wait := make([]<-chan struct{}, len(names))
@@ -239,9 +241,9 @@ func (r *Resolver) results(ctx context.Context, names []policy.Name) []health.Lo
 
 // HandleResolve serves another node's request to resolve names.
 func (r *Resolver) HandleResolve(ctx context.Context, body []byte) ([]byte, error) {
-	var names []policy.Name
+	var names []dnszone.Name
 	if err := json.Unmarshal(body, &names); err != nil {
-		return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
+		return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, firstLookupWait)
 	defer cancel()

@@ -14,6 +14,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // fakeResolver returns a query function that gives the records or response code listed for each type. An entry that
@@ -53,7 +54,7 @@ func TestLookups(t *testing.T) {
 		}
 		done := make(chan error)
 		go func() { done <- l.Run(ctx) }()
-		names := []policy.Name{policy.MustName("db.example.net")}
+		names := []dnszone.Name{dnszone.MustName("db.example.net")}
 		for i, c := range []struct {
 			after   time.Duration
 			answers map[uint16]string
@@ -114,9 +115,9 @@ func TestLookupsArePaced(t *testing.T) {
 		}
 		done := make(chan error)
 		go func() { done <- l.Run(ctx) }()
-		var names []policy.Name
+		var names []dnszone.Name
 		for i := range 3 * policy.MaxResolutions {
-			names = append(names, policy.MustName(fmt.Sprintf("n%d.example.net", i)))
+			names = append(names, dnszone.MustName(fmt.Sprintf("n%d.example.net", i)))
 		}
 		limited, stop := context.WithTimeout(t.Context(), firstLookupWait)
 		defer stop()

@@ -7,6 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // countdownInterval is how often the countdown is updated. TTLs are whole seconds.
@@ -14,7 +15,7 @@ const countdownInterval = time.Second
 
 // countdown estimates how soon each verdict may change, so that services with a TTL range can lower their TTL in time.
 type countdown struct {
-	remaining map[string]policy.Duration
+	remaining map[string]units.Duration
 	next      time.Time
 }
 
@@ -25,9 +26,9 @@ func (c *countdown) step(s *policy.State, list *vantage.CheckList, h *vantage.Re
 		return false
 	}
 	c.next = now.Add(countdownInterval)
-	var near map[string]policy.Duration
+	var near map[string]units.Duration
 	if list.AnyTTLRange && hasLeader {
-		near = health.Near(s, list.Checks, list.HasTTLRange, h.Opinions(s, list), list.Rule(true))
+		near = health.TimeToChange(s, list.Checks, list.HasTTLRange, h.Opinions(s, list), list.Rule(true))
 	}
 	if maps.Equal(near, c.remaining) {
 		return false

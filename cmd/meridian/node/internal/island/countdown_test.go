@@ -8,6 +8,9 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Samples that contradict a verdict start a countdown within a second, but only for services with a TTL range, and only
@@ -16,9 +19,9 @@ func TestCountdown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := nodetest.State(1)
 		s.ConfigRevision++
-		s.Monitors.Set("m", policy.Object[policy.Monitor]{Rev: 1, Spec: policy.Monitor{Name: "m", TCP: &policy.TCPCheck{Port: 1}, Interval: policy.Duration(10 * time.Second), Fall: 3}})
+		s.Monitors.Set("m", policy.Object[monitor.Monitor]{Rev: 1, Spec: monitor.Monitor{Name: "m", TCP: &monitor.TCPCheck{Port: 1}, Interval: units.Duration(10 * time.Second), Fall: 3}})
 		s.Pools.Set("web", policy.Object[policy.Pool]{Rev: 1, Spec: policy.Pool{Name: "web", Monitor: "m", Endpoints: []policy.Endpoint{{Name: "a"}}}})
-		service := policy.Service{Name: policy.MustName("www.example.com"), Steer: policy.Steering{Pool: "web"}, TTL: &policy.TTL{Min: 30, Max: 30}}
+		service := policy.Service{Name: dnszone.MustName("www.example.com"), Steer: policy.Steering{Pool: "web"}, TTL: &policy.TTL{Min: 30, Max: 30}}
 		s.Services.Set("www.example.com", policy.Object[policy.Service]{Rev: 1, Spec: service})
 		check := s.Checks()[0]
 		s.Verdicts.Set(check.ID, policy.Verdict{Check: check.ID, Status: policy.Up})
@@ -32,7 +35,7 @@ func TestCountdown(t *testing.T) {
 		step := func(hasLeader, changed bool, want time.Duration) {
 			t.Helper()
 			time.Sleep(countdownInterval)
-			if got := c.step(s, vantage.NewCheckList(s), h, hasLeader, time.Now()); got != changed || c.remaining[check.ID] != policy.Duration(want) {
+			if got := c.step(s, vantage.NewCheckList(s), h, hasLeader, time.Now()); got != changed || c.remaining[check.ID] != units.Duration(want) {
 				t.Errorf("changed: %v, %v to go; want %v and %v", got, c.remaining[check.ID], changed, want)
 			}
 		}

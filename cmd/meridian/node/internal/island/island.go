@@ -30,7 +30,7 @@ const LeaderReturnGrace = time.Duration(health.DefaultFreshFor) + 2*time.Second
 
 // step updates the island's verdicts. It returns the checks that only this node considers down, and whether that set
 // changed.
-func (i *island) step(s *policy.State, list *vantage.CheckList, opinions []health.Heard, leaderless time.Duration, abstaining bool, now time.Time) (down map[string]bool, changed bool) {
+func (i *island) step(s *policy.State, list *vantage.CheckList, opinions []health.VantageReport, leaderless time.Duration, abstaining bool, now time.Time) (down map[string]bool, changed bool) {
 	if leaderless < i.grace {
 		return i.leave(s, list, opinions, now)
 	}
@@ -73,7 +73,7 @@ func (i *island) step(s *policy.State, list *vantage.CheckList, opinions []healt
 
 // leave ends island mode once a leader has been back for long enough. Until then, a removal ends as soon as the
 // leader agrees with it or this node's own probes pass.
-func (i *island) leave(s *policy.State, list *vantage.CheckList, opinions []health.Heard, now time.Time) (map[string]bool, bool) {
+func (i *island) leave(s *policy.State, list *vantage.CheckList, opinions []health.VantageReport, now time.Time) (map[string]bool, bool) {
 	if i.until.IsZero() {
 		i.until = now.Add(LeaderReturnGrace)
 	}
@@ -92,7 +92,7 @@ func (i *island) leave(s *policy.State, list *vantage.CheckList, opinions []heal
 		}
 		// The others may have been cut off too, or their reports may not reach this node: the verdict stands unless all
 		// contradict it.
-		if v.Status == policy.Up && (others == policy.Unknown || slices.ContainsFunc(opinions, func(h health.Heard) bool {
+		if v.Status == policy.Up && (others == policy.Unknown || slices.ContainsFunc(opinions, func(h health.VantageReport) bool {
 			return h.Age <= health.DefaultFreshFor && at < len(h.Opinions) && h.Opinions[at].Status == policy.Up
 		})) {
 			others = policy.Up
@@ -105,7 +105,7 @@ func (i *island) leave(s *policy.State, list *vantage.CheckList, opinions []heal
 }
 
 // opinions returns this node's opinion of a check, and the majority opinion of the other vantages with fresh reports.
-func (i *island) opinions(opinions []health.Heard, check int) (own, others policy.Status) {
+func (i *island) opinions(opinions []health.VantageReport, check int) (own, others policy.Status) {
 	var votes [policy.Down + 1]int
 	for _, v := range opinions {
 		switch {

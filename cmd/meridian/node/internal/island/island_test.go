@@ -24,34 +24,34 @@ func sortedKeys(m map[string]bool) string {
 
 func TestIsland(t *testing.T) {
 	allUp := map[string]policy.Status{"web/a@tcp": policy.Up, "web/b@tcp": policy.Up, "web/c@tcp": policy.Up}
-	stale := func(h health.Heard) health.Heard { h.Age = health.DefaultFreshFor + 1; return h }
-	abstains := func(h health.Heard) health.Heard { h.Abstaining = true; return h }
+	stale := func(h health.VantageReport) health.VantageReport { h.Age = health.DefaultFreshFor + 1; return h }
+	abstains := func(h health.VantageReport) health.VantageReport { h.Abstaining = true; return h }
 	s := nodetest.WithVerdicts(nodetest.State(3), allUp)
 	for name, c := range map[string]struct {
 		verdicts   map[string]policy.Status
-		voices     []health.Heard
+		voices     []health.VantageReport
 		leaderless time.Duration
 		blind      bool
 		want       string
 	}{
-		"with a leader nothing": {allUp, []health.Heard{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up)}, 0, false, ""},
-		"within the grace time": {allUp, []health.Heard{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up)}, grace - 1, false, ""},
-		"quite alone":           {allUp, []health.Heard{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up)}, grace, false, "web/a@tcp"},
-		"blind":                 {allUp, []health.Heard{nodetest.Opinions(s, "m1", policy.Down, policy.Down, policy.Down)}, grace, true, ""},
-		"two heard, both agree": {allUp, []health.Heard{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up), nodetest.Opinions(s, "m2", policy.Down, policy.Up, policy.Up)}, grace, false, "web/a@tcp"},
-		"two heard, one agrees": {allUp, []health.Heard{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up), nodetest.Opinions(s, "m2", policy.Up, policy.Up, policy.Up)}, grace, false, ""},
+		"with a leader nothing": {allUp, []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up)}, 0, false, ""},
+		"within the grace time": {allUp, []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up)}, grace - 1, false, ""},
+		"quite alone":           {allUp, []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up)}, grace, false, "web/a@tcp"},
+		"blind":                 {allUp, []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Down, policy.Down)}, grace, true, ""},
+		"two heard, both agree": {allUp, []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up), nodetest.Opinions(s, "m2", policy.Down, policy.Up, policy.Up)}, grace, false, "web/a@tcp"},
+		"two heard, one agrees": {allUp, []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up), nodetest.Opinions(s, "m2", policy.Up, policy.Up, policy.Up)}, grace, false, ""},
 		"a stale one does not count against": {allUp,
-			[]health.Heard{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up), stale(nodetest.Opinions(s, "m2", policy.Up, policy.Up, policy.Up)), stale(nodetest.Opinions(s, "m3", policy.Up, policy.Up, policy.Up))}, grace, false, "web/a@tcp"},
+			[]health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up), stale(nodetest.Opinions(s, "m2", policy.Up, policy.Up, policy.Up)), stale(nodetest.Opinions(s, "m3", policy.Up, policy.Up, policy.Up))}, grace, false, "web/a@tcp"},
 		"an abstaining one counts as silent": {allUp,
-			[]health.Heard{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up), abstains(nodetest.Opinions(s, "m2", policy.Up, policy.Up, policy.Up))}, grace, false, ""},
+			[]health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up), abstains(nodetest.Opinions(s, "m2", policy.Up, policy.Up, policy.Up))}, grace, false, ""},
 		"two of three agree": {allUp,
-			[]health.Heard{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up), nodetest.Opinions(s, "m2", policy.Down, policy.Up, policy.Up), nodetest.Opinions(s, "m3", policy.Up, policy.Up, policy.Up)}, grace, false, "web/a@tcp"},
+			[]health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up), nodetest.Opinions(s, "m2", policy.Down, policy.Up, policy.Up), nodetest.Opinions(s, "m3", policy.Up, policy.Up, policy.Up)}, grace, false, "web/a@tcp"},
 		"who is no member has no vote": {allUp,
-			[]health.Heard{nodetest.Opinions(s, "m1", policy.Up, policy.Up, policy.Up), nodetest.Opinions(s, "x1", policy.Down, policy.Up, policy.Up), nodetest.Opinions(s, "x2", policy.Down, policy.Up, policy.Up)}, grace, false, ""},
+			[]health.VantageReport{nodetest.Opinions(s, "m1", policy.Up, policy.Up, policy.Up), nodetest.Opinions(s, "x1", policy.Down, policy.Up, policy.Up), nodetest.Opinions(s, "x2", policy.Down, policy.Up, policy.Up)}, grace, false, ""},
 		"nobody heard": {allUp, nil, grace, false, ""},
 		"it never brings back": {map[string]policy.Status{"web/a@tcp": policy.Down, "web/b@tcp": policy.Up, "web/c@tcp": policy.Up},
-			[]health.Heard{nodetest.Opinions(s, "m1", policy.Up, policy.Down, policy.Up)}, time.Hour, false, "web/b@tcp"},
-		"what was never judged goes too": {nil, []health.Heard{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Unknown)}, grace, false, "web/a@tcp"},
+			[]health.VantageReport{nodetest.Opinions(s, "m1", policy.Up, policy.Down, policy.Up)}, time.Hour, false, "web/b@tcp"},
+		"what was never judged goes too": {nil, []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Unknown)}, grace, false, "web/a@tcp"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := nodetest.WithVerdicts(nodetest.State(3), c.verdicts)
@@ -75,7 +75,7 @@ func TestIsland(t *testing.T) {
 type islandStep struct {
 	after      time.Duration // since the previous step
 	state      *policy.State
-	voices     []health.Heard
+	voices     []health.VantageReport
 	leaderless time.Duration
 	blind      bool
 	want       string
@@ -98,8 +98,8 @@ func runIsland(t *testing.T, i *island, count []islandStep) {
 // leader has had time to decide.
 func TestIslandLife(t *testing.T) {
 	s := nodetest.WithVerdicts(nodetest.State(3), map[string]policy.Status{"web/a@tcp": policy.Up, "web/b@tcp": policy.Up, "web/c@tcp": policy.Up})
-	both := []health.Heard{nodetest.Opinions(s, "m1", policy.Down, policy.Down, policy.Up)}
-	well := []health.Heard{nodetest.Opinions(s, "m1", policy.Up, policy.Up, policy.Up)}
+	both := []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Down, policy.Up)}
+	well := []health.VantageReport{nodetest.Opinions(s, "m1", policy.Up, policy.Up, policy.Up)}
 	agreed := nodetest.WithVerdicts(nodetest.AtIndex(s, 11), map[string]policy.Status{"web/a@tcp": policy.Down})
 	const second = time.Second
 	t.Run("recovers", func(t *testing.T) {
@@ -147,7 +147,7 @@ func TestIslandLife(t *testing.T) {
 func TestIslandSignals(t *testing.T) {
 	s := nodetest.WithVerdicts(nodetest.StateWithSignal(3), map[string]policy.Status{"web/a@billing": policy.Up, "web/a@tcp": policy.Up})
 	i := island{grace: grace}
-	if down, changed := i.step(s, vantage.NewCheckList(s), []health.Heard{}, time.Hour, false, time.Now()); changed || len(down) > 0 {
+	if down, changed := i.step(s, vantage.NewCheckList(s), []health.VantageReport{}, time.Hour, false, time.Now()); changed || len(down) > 0 {
 		t.Errorf("it takes out %v", down)
 	}
 }

@@ -27,7 +27,7 @@ func newLocalView(grace time.Duration) *localView {
 }
 
 // step updates the view of the node with the given member ID, and reports whether it changed.
-func (v *localView) step(s *policy.State, list *vantage.CheckList, self string, opinions []health.Heard, leaderless time.Duration, abstaining bool, now time.Time) bool {
+func (v *localView) step(s *policy.State, list *vantage.CheckList, self string, opinions []health.VantageReport, leaderless time.Duration, abstaining bool, now time.Time) bool {
 	v.island.self, v.writers.self = self, self
 	down, removed := v.island.step(s, list, opinions, leaderless, abstaining, now)
 	moved := v.writers.step(s, list, opinions, leaderless, now)

@@ -20,7 +20,7 @@ func servedBy(t *testing.T, s *policy.State, v *localView) string {
 		t.Fatal(err)
 	}
 	served := map[string]bool{}
-	snap.Services.At(0).Handed(func(e string, _ uint32) { served[strings.TrimPrefix(e, "endpoint/web/")] = true })
+	snap.Services.At(0).EachServedEndpoint(func(e string, _ uint32) { served[strings.TrimPrefix(e, "endpoint/web/")] = true })
 	return strings.ReplaceAll(sortedKeys(served), " ", "")
 }
 
@@ -31,14 +31,14 @@ func TestLeaderlessNodePrefersItsOwnProbes(t *testing.T) {
 	s := state(policy.Up, policy.Up, policy.Up)
 	for name, c := range map[string]struct {
 		state  *policy.State
-		voices []health.Heard
+		voices []health.VantageReport
 		want   string
 	}{
-		"what was down passes":   {state(policy.Up, policy.Down, policy.Up), []health.Heard{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Down)}, "b"},
-		"but is only a fallback": {state(policy.Up, policy.Down, policy.Up), []health.Heard{nodetest.Opinions(s, "m1", policy.Up, policy.Up, policy.Down)}, "a"},
-		"a tie":                  {s, []health.Heard{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Down), nodetest.Opinions(s, "m2", policy.Up, policy.Up, policy.Up)}, "b"},
-		"outvoted":               {s, []health.Heard{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Down), nodetest.Opinions(s, "m2", policy.Up, policy.Down, policy.Down), nodetest.Opinions(s, "m3", policy.Up, policy.Down, policy.Down)}, "b"},
-		"only others reach one":  {s, []health.Heard{nodetest.Opinions(s, "m1", policy.Down, policy.Down, policy.Down), nodetest.Opinions(s, "m2", policy.Down, policy.Down, policy.Up)}, "c"},
+		"what was down passes":   {state(policy.Up, policy.Down, policy.Up), []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Down)}, "b"},
+		"but is only a fallback": {state(policy.Up, policy.Down, policy.Up), []health.VantageReport{nodetest.Opinions(s, "m1", policy.Up, policy.Up, policy.Down)}, "a"},
+		"a tie":                  {s, []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Down), nodetest.Opinions(s, "m2", policy.Up, policy.Up, policy.Up)}, "b"},
+		"outvoted":               {s, []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Down), nodetest.Opinions(s, "m2", policy.Up, policy.Down, policy.Down), nodetest.Opinions(s, "m3", policy.Up, policy.Down, policy.Down)}, "b"},
+		"only others reach one":  {s, []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Down, policy.Down), nodetest.Opinions(s, "m2", policy.Down, policy.Down, policy.Up)}, "c"},
 	} {
 		v := newLocalView(grace)
 		v.step(c.state, vantage.NewCheckList(c.state), "m1", c.voices, grace, false, time.Now())
@@ -53,14 +53,14 @@ func TestLeaderlessNodePrefersItsOwnProbes(t *testing.T) {
 func TestReturningNodeAvoidsItsDeadRegion(t *testing.T) {
 	s := nodetest.WithVerdicts(nodetest.State(3), map[string]policy.Status{"web/a@tcp": policy.Up, "web/b@tcp": policy.Up, "web/c@tcp": policy.Up})
 	v, now := newLocalView(grace), time.Now()
-	v.step(s, vantage.NewCheckList(s), "m1", []health.Heard{nodetest.Opinions(s, "m1", policy.Up, policy.Down, policy.Down)}, grace, false, now)
+	v.step(s, vantage.NewCheckList(s), "m1", []health.VantageReport{nodetest.Opinions(s, "m1", policy.Up, policy.Down, policy.Down)}, grace, false, now)
 	s = nodetest.WithVerdicts(nodetest.AtIndex(s, 11), map[string]policy.Status{"web/a@tcp": policy.Down})
 	other := nodetest.Opinions(s, "m2", policy.Down, policy.Up, policy.Up)
-	v.step(s, vantage.NewCheckList(s), "m1", []health.Heard{nodetest.Opinions(s, "m1", policy.Down, policy.Down, policy.Down), other}, 0, false, now)
+	v.step(s, vantage.NewCheckList(s), "m1", []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Down, policy.Down), other}, 0, false, now)
 	if got := servedBy(t, s, v); got != "bc" {
 		t.Errorf("before its own probes pass, it serves %q", got)
 	}
-	v.step(s, vantage.NewCheckList(s), "m1", []health.Heard{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Down), other}, 0, false, now)
+	v.step(s, vantage.NewCheckList(s), "m1", []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Down), other}, 0, false, now)
 	if got := sortedKeys(v.local.Down); got != "web/c@tcp" {
 		t.Errorf("after b has passed, it removes %q", got)
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Watcher derives a node's local inputs from probe results: island verdicts, database writers and TTL countdowns.
@@ -31,7 +32,7 @@ type Deps struct {
 // Publisher publishes a node's local inputs.
 type Publisher interface {
 	UpdateLocal(set func(*snapshot.Local))
-	SetCountdowns(near map[string]policy.Duration)
+	SetCountdowns(near map[string]units.Duration)
 }
 
 // NewWatcher returns a Watcher that starts by following the cluster's verdicts.

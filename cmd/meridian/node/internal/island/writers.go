@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
@@ -51,7 +52,7 @@ func (c primaryClaim) sameCluster(other primaryClaim) bool {
 }
 
 // step recomputes the writers of each pool, and reports whether they changed.
-func (g *writerGuard) step(s *policy.State, list *vantage.CheckList, opinions []health.Heard, leaderless time.Duration, now time.Time) bool {
+func (g *writerGuard) step(s *policy.State, list *vantage.CheckList, opinions []health.VantageReport, leaderless time.Duration, now time.Time) bool {
 	if leaderless > 0 {
 		g.until = now.Add(LeaderReturnGrace)
 	}
@@ -84,7 +85,7 @@ func (g *writerGuard) indexPools(list *vantage.CheckList) {
 	}
 	g.list, g.pools = list, nil
 	for at := range list.Checks {
-		if !list.Checks[at].Monitor.SeesRoles() {
+		if !list.Checks[at].Monitor.ObservesRoles() {
 			continue
 		}
 		name, _, _ := strings.Cut(list.Checks[at].ID, "/")
@@ -97,13 +98,13 @@ func (g *writerGuard) indexPools(list *vantage.CheckList) {
 }
 
 // decide returns where this node sends the writers of a pool.
-func (g *writerGuard) decide(s *policy.State, p *rolePool, opinions []health.Heard, leaderless time.Duration, now time.Time) steer.Writers {
+func (g *writerGuard) decide(s *policy.State, p *rolePool, opinions []health.VantageReport, leaderless time.Duration, now time.Time) steer.Writers {
 	spec := s.Pools.Ref(p.name)
 	if spec == nil || s.HasRouters(&spec.Spec) {
 		return steer.Writers{}
 	}
 	known, _ := s.Primaries.Get(p.name)
-	agreed := primaryClaim{known.Endpoint, policy.Standing{Term: known.Term, Cluster: known.Cluster}}
+	agreed := primaryClaim{known.Endpoint, policy.ReplicationStatus{Term: known.Term, Cluster: known.Cluster}}
 	newer := func(c primaryClaim) bool { return c.sameCluster(agreed) && c.Term > agreed.Term }
 	alone := !now.After(g.until) // it has no leader, or may not have caught up with one yet
 	if f := p.followed; f.endpoint == agreed.endpoint || find.PoolEndpoint(&spec.Spec, f.endpoint) == nil || !alone && !newer(f) {
@@ -142,7 +143,7 @@ type poolObservation struct {
 }
 
 // observe collects the fresh opinions of a pool's endpoints.
-func (g *writerGuard) observe(p *rolePool, opinions []health.Heard) poolObservation {
+func (g *writerGuard) observe(p *rolePool, opinions []health.VantageReport) poolObservation {
 	seen := poolObservation{gone: map[string]bool{}}
 	for _, v := range opinions {
 		if v.Age > health.DefaultFreshFor {
@@ -156,7 +157,7 @@ func (g *writerGuard) observe(p *rolePool, opinions []health.Heard) poolObservat
 			o := &v.Opinions[at]
 			name := strings.TrimPrefix(g.list.Checks[at].Endpoint, "endpoint/"+p.name+"/")
 			seen.add(name, o)
-			waiting = waiting || o.Status == policy.Unknown && o.Cause == policy.CauseNone && g.assigned(at)
+			waiting = waiting || o.Status == policy.Unknown && o.Cause == monitor.CauseNone && g.assigned(at)
 		}
 		seen.probed = seen.probed || v.Vantage == g.self && !waiting
 	}
@@ -168,8 +169,8 @@ func (g *writerGuard) assigned(check int) bool { return g.list.AssignedTo(check,
 
 // add merges in one opinion of an endpoint.
 func (s *poolObservation) add(endpoint string, o *policy.Opinion) {
-	if o.Standing.Role != policy.RolePrimary {
-		s.gone[endpoint] = s.gone[endpoint] || o.Standing.Role == policy.RoleReplica || o.Status == policy.Down
+	if o.Standing.Role != monitor.RolePrimary {
+		s.gone[endpoint] = s.gone[endpoint] || o.Standing.Role == monitor.RoleReplica || o.Status == policy.Down
 		return
 	}
 	if !slices.Contains(s.claimants, endpoint) {
@@ -189,13 +190,13 @@ func (s *poolObservation) add(endpoint string, o *policy.Opinion) {
 // promotion is stale, unless the promotion is seen to have failed.
 func (s *poolObservation) managerPrimary(last primaryClaim) (named primaryClaim, ok bool) {
 	var claims []primaryClaim
-	var standings []policy.Standing
+	var standings []policy.ReplicationStatus
 	for _, c := range s.decided {
 		if c.endpoint == last.endpoint || !c.sameCluster(last) || c.Term >= last.Term || s.gone[last.endpoint] {
 			claims, standings = append(claims, c), append(standings, c.Standing)
 		}
 	}
-	at, _ := policy.Foremost(standings, -1)
+	at, _ := policy.ChoosePrimary(standings, -1)
 	if at < 0 {
 		return primaryClaim{}, false
 	}
@@ -221,11 +222,11 @@ func describeWriters(s *policy.State, pool string, w steer.Writers) string {
 
 // AddWriterAlarms raises an alarm for each pool whose primary is unconfirmed, and warns of those that follow the
 // manager.
-func AddWriterAlarms(a *policy.Amiss, s *policy.State, of map[string]steer.Writers) {
+func AddWriterAlarms(a *policy.Alarms, s *policy.State, of map[string]steer.Writers) {
 	for _, pool := range slices.Sorted(maps.Keys(of)) {
-		add := a.Warn
+		add := a.AddWarning
 		if of[pool].Unconfirmed {
-			add = a.Alarm
+			add = a.AddCritical
 		}
 		add("%s", describeWriters(s, pool, of[pool]))
 	}

@@ -8,20 +8,21 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
 func TestWriterGuard(t *testing.T) {
 	s := nodetest.State(3)
-	s.Monitors.Set("tcp", policy.Object[policy.Monitor]{Rev: 1, Spec: policy.Monitor{Name: "tcp", Redis: &policy.RedisCheck{Role: policy.RoleObserve}}})
+	s.Monitors.Set("tcp", policy.Object[monitor.Monitor]{Rev: 1, Spec: monitor.Monitor{Name: "tcp", Redis: &monitor.RedisCheck{Role: monitor.RoleObserve}}})
 	s.Primaries.Set("web", policy.Primary{Endpoint: "a", Decided: true, Term: 1, Cluster: 9})
 	named := func(term uint64) policy.Opinion {
-		return policy.Opinion{Status: policy.Up, Standing: policy.Standing{Role: policy.RolePrimary, Decided: true, Term: term, Cluster: 9}}
+		return policy.Opinion{Status: policy.Up, Standing: policy.ReplicationStatus{Role: monitor.RolePrimary, Decided: true, Term: term, Cluster: 9}}
 	}
 	var (
-		claims  = policy.Opinion{Status: policy.Up, Standing: policy.Standing{Role: policy.RolePrimary}}
-		replica = policy.Opinion{Status: policy.Up, Standing: policy.Standing{Role: policy.RoleReplica}}
-		lost    = policy.Opinion{Cause: policy.CauseTimeout}
+		claims  = policy.Opinion{Status: policy.Up, Standing: policy.ReplicationStatus{Role: monitor.RolePrimary}}
+		replica = policy.Opinion{Status: policy.Up, Standing: policy.ReplicationStatus{Role: monitor.RoleReplica}}
+		lost    = policy.Opinion{Cause: monitor.CauseTimeout}
 		none    policy.Opinion
 	)
 	type moment struct {
@@ -44,8 +45,8 @@ func TestWriterGuard(t *testing.T) {
 		g, list, now := writerGuard{grace: grace, self: "m1"}, vantage.NewCheckList(s), time.Now()
 		for i, m := range moments {
 			now = now.Add(m.after)
-			g.step(s, list, []health.Heard{{Vantage: "m1", Opinions: []policy.Opinion{m.a, m.b, lost}}}, m.leaderless, now)
-			var amiss policy.Amiss
+			g.step(s, list, []health.VantageReport{{Vantage: "m1", Opinions: []policy.Opinion{m.a, m.b, lost}}}, m.leaderless, now)
+			var amiss policy.Alarms
 			AddWriterAlarms(&amiss, s, g.byPool)
 			if g.byPool["web"] != m.want || (len(amiss.Critical) > 0) != m.want.Unconfirmed {
 				t.Errorf("%s, step %d: %+v with alarms %q, want %+v", name, i+1, g.byPool["web"], amiss.Critical, m.want)

@@ -4,9 +4,10 @@ import (
 	"context"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // absentAfter is how long an agent must be silent before verdicts stop waiting for its vote.
@@ -17,14 +18,14 @@ const absentAfter = health.AbsentAfter
 // start of the leader's term at the earliest.
 func (d *Duties) MarkAbsentAgents(ctx context.Context) {
 	s := d.State()
-	if s.Feature < policy.FeatureRestore {
+	if s.Feature < feature.Restore {
 		return
 	}
-	ages := map[string]policy.Duration{}
+	ages := map[string]units.Duration{}
 	for _, v := range d.Reports.Opinions(s, d.Checks(s)) {
 		ages[v.Vantage] = v.Age
 	}
-	inOffice := policy.Duration(time.Since(d.startTime))
+	inOffice := units.Duration(time.Since(d.startTime))
 	for id, m := range s.Members.All {
 		age, heard := ages[id]
 		if !heard {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // Three agents among six vantages die. After a minute they are absent and verdicts resume. One that reports again is
@@ -14,9 +15,9 @@ import (
 func TestSilentAgentsBecomeAbsent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := nodetest.State(3)
-		s.Feature = policy.FeatureLevel
+		s.Feature = feature.Latest
 		for _, id := range []string{"a1", "a2", "a3"} {
-			s.Members.Set(id, policy.Member{ID: id, Node: id, Cluster: id + ":7300", Feature: policy.FeatureLevel, Agent: true})
+			s.Members.Set(id, policy.Member{ID: id, Node: id, Cluster: id + ":7300", Feature: feature.Latest, Agent: true})
 		}
 		l := newTestLeader(t, s)
 		began := time.Now()
@@ -77,14 +78,14 @@ func TestNewLeaderWaitsBeforeMarkingAbsent(t *testing.T) {
 			after   time.Duration
 			absent  bool
 		}{
-			"just begun":     {policy.FeatureLevel, time.Duration(absentAfter) - time.Second, false},
-			"a minute later": {policy.FeatureLevel, time.Duration(absentAfter) + time.Second, true},
-			"an older node":  {policy.FeatureRestore - 1, time.Hour, false},
+			"just begun":     {feature.Latest, time.Duration(absentAfter) - time.Second, false},
+			"a minute later": {feature.Latest, time.Duration(absentAfter) + time.Second, true},
+			"an older node":  {feature.Restore - 1, time.Hour, false},
 		} {
 			s := nodetest.State(1)
 			s.Feature = c.feature
-			s.Members.Set("a1", policy.Member{ID: "a1", Node: "a1", Cluster: "a1:7300", Feature: policy.FeatureLevel, Agent: true})
-			s.Members.Set("a2", policy.Member{ID: "a2", Node: "a2", Cluster: "a2:7300", Feature: policy.FeatureLevel, Agent: true, Absent: true})
+			s.Members.Set("a1", policy.Member{ID: "a1", Node: "a1", Cluster: "a1:7300", Feature: feature.Latest, Agent: true})
+			s.Members.Set("a2", policy.Member{ID: "a2", Node: "a2", Cluster: "a2:7300", Feature: feature.Latest, Agent: true, Absent: true})
 			l := newTestLeader(t, s)
 			l.Reports.Add(nodetest.Report(s, "a1", 1, policy.Up, policy.Up, policy.Up))
 			time.Sleep(time.Hour) // the node was a follower then

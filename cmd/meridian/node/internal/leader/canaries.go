@@ -11,13 +11,13 @@ import (
 func (d *Duties) advanceCanaries(ctx context.Context) {
 	s, now := d.State(), d.Clock()
 	before := d.trials
-	d.trials = map[string]*change.Trial{}
+	d.trials = map[string]*change.CanaryCache{}
 	for _, v := range s.Drafts.All {
 		t := before[v.ID]
 		if t == nil {
-			t = &change.Trial{}
+			t = &change.CanaryCache{}
 		}
-		body := t.Canary(s, v, now)
+		body := t.NextCanaryChange(s, v, now)
 		if v.Canary != nil && v.Canary.State == policy.CanaryRunning {
 			d.trials[v.ID] = t
 		}

@@ -38,8 +38,8 @@ type Duties struct {
 	startTime     time.Time
 	auditHead     string // the audit head that was logged last
 	auditHeadAt   int64
-	trials        map[string]*change.Trial // compiled canaries, by draft ID
-	lastRampCheck int64                    // the state's clock when gradual controls were last checked
+	trials        map[string]*change.CanaryCache // compiled canaries, by draft ID
+	lastRampCheck int64                          // the state's clock when gradual controls were last checked
 }
 
 // Begin marks the start of the term. Run calls it, and so must a caller that performs the duties one by one.
@@ -98,14 +98,14 @@ func (d *Duties) ExpireControls(ctx context.Context) {
 	if insp {
 		d.lastRampCheck = now
 	}
-	if change.Overdue(s, now) || insp && change.Unsteady(s, now) {
+	if change.ControlsDue(s, now) || insp && change.RampStepsDue(s, now) {
 		d.TryCommit(ctx, change.ExpireControls{})
 	}
 }
 
 // expireMeasurements removes outdated latencies and loads, and marks outdated signals as stale.
 func (d *Duties) expireMeasurements(ctx context.Context) {
-	if change.Outdated(d.State(), d.Clock()) {
+	if change.MeasurementsExpired(d.State(), d.Clock()) {
 		d.TryCommit(ctx, change.ExpireMeasured{})
 	}
 }

@@ -15,6 +15,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // testLeader runs a leader's duties on a fake log.
@@ -112,7 +114,7 @@ func TestDutiesWriteOncePerSlot(t *testing.T) {
 
 // However many ballots the verdict changes carry, an entry stays small enough not to be split.
 func TestVerdictChangesFitOneEntry(t *testing.T) {
-	edges := make([]policy.Edge, maxVerdictChanges)
+	edges := make([]policy.VerdictChange, maxVerdictChanges)
 	for i := range edges {
 		e := &edges[i]
 		e.Verdict = policy.Verdict{Check: fmt.Sprintf("%s/%03d@%s", strings.Repeat("p", 60), i, strings.Repeat("m", 60)), Status: policy.Down, Since: math.MaxInt64, Revision: math.MaxUint64, Penalty: math.MaxInt64, PenaltyAt: math.MaxInt64, Waits: policy.WaitsForOperator}
@@ -210,7 +212,7 @@ func TestDecideVerdicts(t *testing.T) {
 func TestDutiesExpireAndRaise(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := nodetest.State(2)
-		s.Feature, s.Cluster.ID = policy.FeatureLevel, "c"
+		s.Feature, s.Cluster.ID = feature.Latest, "c"
 		s.Cluster.Cookies = &policy.Cookies{Due: math.MaxInt64} // nothing else is due
 		s.Controls.Set("c1", policy.Control{ID: "c1", Target: "pool/web", Action: policy.Drain, ExpiresAt: s.Clock + int64(90*time.Second)})
 		s.Controls.Set("c2", policy.Control{ID: "c2", Target: "pool/web", Action: policy.Drain})
@@ -237,18 +239,18 @@ func TestDutiesExpireAndRaise(t *testing.T) {
 		cluster         string
 		want            int
 	}{
-		"at the level":          {policy.FeatureLevel, policy.FeatureLevel, "c", 0},
-		"all can":               {policy.FeatureLevel - 1, policy.FeatureLevel, "c", 1},
-		"one cannot":            {policy.FeatureLevel - 1, policy.FeatureLevel - 1, "c", 0},
-		"no cluster yet":        {policy.FeatureLevel - 1, policy.FeatureLevel, "", 0},
-		"one can do still more": {policy.FeatureLevel - 1, policy.FeatureLevel + 1, "c", 1},
+		"at the level":          {feature.Latest, feature.Latest, "c", 0},
+		"all can":               {feature.Latest - 1, feature.Latest, "c", 1},
+		"one cannot":            {feature.Latest - 1, feature.Latest - 1, "c", 0},
+		"no cluster yet":        {feature.Latest - 1, feature.Latest, "", 0},
+		"one can do still more": {feature.Latest - 1, feature.Latest + 1, "c", 1},
 	} {
 		s := nodetest.State(2)
 		s.Feature, s.Cluster.ID = c.feature, c.cluster
 		s.Members.Set("m2", policy.Member{ID: "m2", Node: "ns2", Feature: c.member})
 		l := newTestLeader(t, s)
 		l.raiseFeatureLevel(t.Context())
-		if len(l.Proposals()) != c.want || c.want == 1 && l.Latest().Feature != policy.FeatureLevel {
+		if len(l.Proposals()) != c.want || c.want == 1 && l.Latest().Feature != feature.Latest {
 			t.Errorf("%s: proposed %s", name, l.Summary())
 		}
 	}
@@ -258,7 +260,7 @@ func TestDutiesExpireAndRaise(t *testing.T) {
 func TestFeatureLevelIsRaisedAfterDelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := nodetest.State(2)
-		s.Feature, s.Cluster.ID = policy.FeatureLevel-1, "c"
+		s.Feature, s.Cluster.ID = feature.Latest-1, "c"
 		s.Cluster.Cookies = &policy.Cookies{Due: math.MaxInt64} // nothing else is due
 		l := newTestLeader(t, s)
 		l.Upgrade = &UpgradeTimer{Delay: 24 * time.Hour}
@@ -270,7 +272,7 @@ func TestFeatureLevelIsRaisedAfterDelay(t *testing.T) {
 			m.Feature = level
 			l.Current.Members.Set(m.ID, m)
 		}
-		at := func(now time.Duration, what string, level int, in *policy.Duration) {
+		at := func(now time.Duration, what string, level int, in *units.Duration) {
 			t.Helper()
 			time.Sleep(now)
 			l.raiseFeatureLevel(t.Context())
@@ -278,17 +280,17 @@ func TestFeatureLevelIsRaisedAfterDelay(t *testing.T) {
 				t.Errorf("%s: feature level %d, raised in %v", what, l.Latest().Feature, got)
 			}
 		}
-		hours := func(n int) *policy.Duration { return new(policy.Duration(time.Duration(n) * time.Hour)) }
-		can(policy.FeatureLevel - 1)
-		at(0, "one cannot", policy.FeatureLevel-1, nil)
-		can(policy.FeatureLevel)
-		at(30*time.Hour, "it was upgraded just now", policy.FeatureLevel-1, hours(24))
-		at(23*time.Hour, "an hour before", policy.FeatureLevel-1, hours(1))
-		can(policy.FeatureLevel - 1)
-		at(0, "it has gone back", policy.FeatureLevel-1, nil)
-		can(policy.FeatureLevel)
-		at(0, "it is upgraded again", policy.FeatureLevel-1, hours(24))
-		at(24*time.Hour, "a day later", policy.FeatureLevel, nil)
+		hours := func(n int) *units.Duration { return new(units.Duration(time.Duration(n) * time.Hour)) }
+		can(feature.Latest - 1)
+		at(0, "one cannot", feature.Latest-1, nil)
+		can(feature.Latest)
+		at(30*time.Hour, "it was upgraded just now", feature.Latest-1, hours(24))
+		at(23*time.Hour, "an hour before", feature.Latest-1, hours(1))
+		can(feature.Latest - 1)
+		at(0, "it has gone back", feature.Latest-1, nil)
+		can(feature.Latest)
+		at(0, "it is upgraded again", feature.Latest-1, hours(24))
+		at(24*time.Hour, "a day later", feature.Latest, nil)
 	})
 }
 
@@ -296,10 +298,10 @@ func TestFeatureLevelIsRaisedAfterDelay(t *testing.T) {
 func TestMeasurementsExpire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := nodetest.State(1)
-		s.Feature = policy.FeatureLevel
-		s.Loads.Set("pool/web", policy.Load{Target: "pool/web", At: s.Clock, MaxAge: policy.Duration(30 * time.Second)})
+		s.Feature = feature.Latest
+		s.Loads.Set("pool/web", policy.Load{Target: "pool/web", At: s.Clock, MaxAge: units.Duration(30 * time.Second)})
 		s.Latencies.Set("asn/1", policy.Latency{Subject: "asn/1", Regions: []policy.RTT{
-			{Region: "eu", Ms: 1, At: s.Clock, MaxAge: policy.Duration(40 * time.Second)}, {Region: "us", Ms: 1, At: s.Clock - int64(23*time.Hour+55*time.Minute)}}})
+			{Region: "eu", Ms: 1, At: s.Clock, MaxAge: units.Duration(40 * time.Second)}, {Region: "us", Ms: 1, At: s.Clock - int64(23*time.Hour+55*time.Minute)}}})
 		l := newTestLeader(t, s)
 		defer l.start(t)()
 		for _, step := range []struct {
@@ -325,7 +327,7 @@ func TestDutiesSignals(t *testing.T) {
 		defer l.start(t)()
 		l.Mu.Lock()
 		l.Current = l.Current.Clone()
-		l.Current.Signals.Set("ok", policy.Signal{Name: "ok", Status: policy.Up, At: l.Clock(), MaxAge: policy.Duration(10 * time.Second)})
+		l.Current.Signals.Set("ok", policy.Signal{Name: "ok", Status: policy.Up, At: l.Clock(), MaxAge: units.Duration(10 * time.Second)})
 		l.Mu.Unlock()
 		for _, step := range []struct {
 			until  time.Duration
@@ -350,7 +352,7 @@ func TestDutiesSignals(t *testing.T) {
 func TestNewLeaderWaitsForStaleSignals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := nodetest.WithVerdicts(nodetest.StateWithSignal(1), map[string]policy.Status{"web/a@billing": policy.Up})
-		s.Signals.Set("ok", policy.Signal{Name: "ok", Status: policy.Up, At: s.Clock - int64(time.Hour), MaxAge: policy.Duration(time.Minute)})
+		s.Signals.Set("ok", policy.Signal{Name: "ok", Status: policy.Up, At: s.Clock - int64(time.Hour), MaxAge: units.Duration(time.Minute)})
 		l := newTestLeader(t, s)
 		defer l.start(t)()
 		for _, step := range []struct {

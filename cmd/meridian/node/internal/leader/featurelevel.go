@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // UpgradeTimer tracks how long every member has supported a feature level. The cluster stays at the old level for a
@@ -23,7 +24,7 @@ type UpgradeTimer struct {
 // Update updates the timer. It returns the highest level that every member supports, and the time until that level is
 // due.
 func (u *UpgradeTimer) Update(s *policy.State, now time.Time) (level int, in time.Duration) {
-	level, _ = s.Able()
+	level, _ = s.SupportedFeatureLevel()
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if level != u.supported {
@@ -33,9 +34,9 @@ func (u *UpgradeTimer) Update(s *policy.State, now time.Time) (level int, in tim
 }
 
 // RaisedIn returns the time until the feature level is raised, or nil if there is nothing to raise.
-func (u *UpgradeTimer) RaisedIn(s *policy.State, now time.Time) *policy.Duration {
+func (u *UpgradeTimer) RaisedIn(s *policy.State, now time.Time) *units.Duration {
 	if level, in := u.Update(s, now); s.Cluster.ID != "" && level > s.Feature {
-		return new(policy.Duration(in))
+		return new(units.Duration(in))
 	}
 	return nil
 }
@@ -44,7 +45,7 @@ func (u *UpgradeTimer) RaisedIn(s *policy.State, now time.Time) *policy.Duration
 func (d *Duties) raiseFeatureLevel(ctx context.Context) {
 	s := d.State()
 	if in := d.Upgrade.RaisedIn(s, time.Now()); in != nil && *in == 0 {
-		level, _ := s.Able()
+		level, _ := s.SupportedFeatureLevel()
 		d.Log.Info("raised the cluster's feature level: every member has supported it for long enough", "from", s.Feature, "to", level)
 		d.TryCommit(ctx, change.RaiseFeature{Level: level})
 	}

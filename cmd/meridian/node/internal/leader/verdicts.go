@@ -27,7 +27,7 @@ func (d *Duties) DecideVerdicts(ctx context.Context) bool {
 }
 
 // limitToOneEntry returns as many verdict changes as fit in one log entry, failures first.
-func limitToOneEntry(edges []policy.Edge) []policy.Edge {
+func limitToOneEntry(edges []policy.VerdictChange) []policy.VerdictChange {
 	size := 0
 	for i := range edges {
 		size += encodedSize(&edges[i])
@@ -35,7 +35,7 @@ func limitToOneEntry(edges []policy.Edge) []policy.Edge {
 	if len(edges) <= maxVerdictChanges && size <= maxEntryBytes {
 		return edges
 	}
-	slices.SortStableFunc(edges, func(a, b policy.Edge) int { return cmp.Compare(b.Status, a.Status) })
+	slices.SortStableFunc(edges, func(a, b policy.VerdictChange) int { return cmp.Compare(b.Status, a.Status) })
 	size = 0
 	for i := range edges {
 		if size += encodedSize(&edges[i]); i > 0 && (i == maxVerdictChanges || size > maxEntryBytes) {
@@ -46,7 +46,7 @@ func limitToOneEntry(edges []policy.Edge) []policy.Edge {
 }
 
 // encodedSize estimates the encoded size of a verdict change in bytes.
-func encodedSize(e *policy.Edge) int {
+func encodedSize(e *policy.VerdictChange) int {
 	n := 240 + len(e.Check)
 	for i := range e.Ballots {
 		b := &e.Ballots[i]

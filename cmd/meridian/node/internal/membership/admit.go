@@ -5,7 +5,9 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -15,7 +17,7 @@ func (m *Manager) joinKeys() [][]byte {
 	s := m.State()
 	now := max(s.Clock, time.Now().UnixNano())
 	for id, sealed := range s.Cluster.JoinKeys {
-		if t, ok := s.Tokens.Get(id); !ok || t.Expired(now) || !t.Joins() {
+		if t, ok := s.Tokens.Get(id); !ok || t.Expired(now) || !t.AllowsJoin() {
 			continue
 		}
 		if key, err := m.Dir.Unseal("join/"+id, sealed); err == nil {
@@ -35,44 +37,44 @@ func (m *Manager) handleJoin(ctx context.Context, r peer.JoinRequest) (peer.Join
 func (m *Manager) admit(ctx context.Context, r peer.JoinRequest, from string) (peer.JoinReply, error) {
 	store := m.store.Load()
 	if store == nil {
-		return peer.JoinReply{}, policy.Errorf(policy.Unavailable, "this node cannot accept joins right now")
+		return peer.JoinReply{}, apierr.Errorf(apierr.Unavailable, "this node cannot accept joins right now")
 	}
 	s := store.State()
-	if err := policy.CheckLabel(r.NodeLabel); err != nil {
-		return peer.JoinReply{}, policy.Errorf(policy.Invalid, "%v", err)
+	if err := apierr.CheckLabel(r.NodeLabel); err != nil {
+		return peer.JoinReply{}, apierr.Errorf(apierr.Invalid, "%v", err)
 	}
 	actor := "node/" + m.Config.Node
 	next := policy.Member{
 		ID: r.NodeID, Node: r.NodeLabel, Region: r.Region, Cluster: r.ClusterAddr, API: r.APIAddr, DNS: r.DNS, Feature: r.Feature, Agent: r.Agent, Budget: r.Budget,
 	}
-	if !next.Agent && s.Feature < policy.FeatureHealth {
+	if !next.Agent && s.Feature < feature.Health {
 		next.Budget = 0 // announced later
 	}
 	body := change.PutMember{Member: next}
 	if err := next.Check(); err != nil {
 		return peer.JoinReply{}, err
 	}
-	if err := change.Proposable(s, body); err != nil { // the joiner retries, as the feature level may soon be raised
+	if err := change.CheckProposal(s, body); err != nil { // the joiner retries, as the feature level may soon be raised
 		return peer.JoinReply{}, err
 	}
 	if r.Feature < s.Feature {
-		return peer.JoinReply{}, policy.Errorf(policy.Conflict, "%s supports feature level %d, but the cluster is at %d: run the same version as the other nodes", r.NodeLabel, r.Feature, s.Feature)
+		return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, "%s supports feature level %d, but the cluster is at %d: run the same version as the other nodes", r.NodeLabel, r.Feature, s.Feature)
 	}
 	if was, ok := s.Members.Get(r.NodeID); ok && (was.Agent != r.Agent || was.Node != r.NodeLabel || m.ReportedRecently(was.ID)) {
-		return peer.JoinReply{}, policy.Errorf(policy.Conflict, "another member has the id %s; start with an empty data directory", r.NodeID)
+		return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, "another member has the id %s; start with an empty data directory", r.NodeID)
 	}
 	for id, member := range s.Members.All {
 		if id == r.NodeID || id == from || member.Node != r.NodeLabel && member.Node != replacedLabelPrefix+r.NodeID {
 			continue
 		}
 		if member.Agent != r.Agent {
-			return peer.JoinReply{}, policy.Errorf(policy.Conflict, "a member with another role has the label %q; choose another label, or remove that member (meridian cluster remove %s)", member.Node, member.Node)
+			return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, "a member with another role has the label %q; choose another label, or remove that member (meridian cluster remove %s)", member.Node, member.Node)
 		}
 		if member.Agent && m.mayBeRunning(id) {
-			return peer.JoinReply{}, policy.Errorf(policy.Conflict, "an agent %q is in the cluster and alive at %s; start this one with another label", member.Node, member.Cluster)
+			return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, "an agent %q is in the cluster and alive at %s; start this one with another label", member.Node, member.Cluster)
 		}
 		if id != r.Replaces && m.mayBeRunning(id) {
-			return peer.JoinReply{}, policy.Errorf(policy.Conflict, "a node %q is in the cluster and alive at %s; start this one with another label", member.Node, member.Cluster)
+			return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, "a node %q is in the cluster and alive at %s; start this one with another label", member.Node, member.Cluster)
 		}
 		m.Log.Warn("a node is rejoining with an empty data directory; removing its old membership", "member", member.Node, "old", id, "new", r.NodeID)
 		if _, err := m.ForceRemove(ctx, member, change.Change{Actor: actor}); err != nil {

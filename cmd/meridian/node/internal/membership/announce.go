@@ -9,7 +9,9 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -28,7 +30,7 @@ func (m *Manager) RunMaintenance(ctx context.Context) error {
 			m.Log.Warn("could not send this node's details to the cluster; retrying", "error", err)
 		}
 		if store := m.store.Load(); store != nil {
-			if err := store.KeepClock(ctx); err != nil {
+			if err := store.SyncClock(ctx); err != nil {
 				m.Log.Debug("could not save the cluster clock; retrying", "error", err)
 			}
 		}
@@ -48,7 +50,7 @@ func (m *Manager) announce(ctx context.Context) error {
 	record, ok := m.State().Members.Get(m.ID.Get())
 	next := m.ownRecord()
 	next.Voter = record.Voter
-	if m.State().Feature < policy.FeatureHealth {
+	if m.State().Feature < feature.Health {
 		next.Budget = 0 // an older node could not decode it
 	}
 	if m.store.Load() == nil || !ok || reflect.DeepEqual(record, next) {
@@ -73,17 +75,17 @@ func (m *Manager) announce(ctx context.Context) error {
 func (m *Manager) HandleAnnounce(ctx context.Context, from string, body []byte) ([]byte, error) {
 	var member policy.Member
 	if len(body) > maxAnnouncement {
-		return nil, policy.Errorf(policy.Invalid, "the member record has %d bytes; the limit is %d", len(body), maxAnnouncement)
+		return nil, apierr.Errorf(apierr.Invalid, "the member record has %d bytes; the limit is %d", len(body), maxAnnouncement)
 	}
 	if err := json.Unmarshal(body, &member); err != nil {
-		return nil, policy.Errorf(policy.Invalid, "cannot read the member record: %v", err)
+		return nil, apierr.Errorf(apierr.Invalid, "cannot read the member record: %v", err)
 	}
 	record, ok := m.State().Members.Get(from)
 	if ok && member.ID == from && !record.Agent && m.Leaders.Leaderless() > 0 {
 		m.discovery.noteAddress(record, member.Cluster) // so that a leader can be elected
 	}
 	if !ok || member.ID != from || m.Leaders.Leaderless() > 0 {
-		return nil, policy.Errorf(policy.Unavailable, "node %s cannot be recorded here now", from)
+		return nil, apierr.Errorf(apierr.Unavailable, "node %s cannot be recorded here now", from)
 	}
 	member.Voter, member.Agent, member.Absent = record.Voter, record.Agent, record.Absent // members may not set these themselves
 	if member.Agent {
@@ -93,7 +95,7 @@ func (m *Manager) HandleAnnounce(ctx context.Context, from string, body []byte) 
 		return nil, nil
 	}
 	if !m.announceThrottle.allow(from, time.Now()) {
-		return nil, policy.Errorf(policy.TooMany, "a member may announce itself once in %v", MaintenanceInterval)
+		return nil, apierr.Errorf(apierr.TooMany, "a member may announce itself once in %v", MaintenanceInterval)
 	}
 	return nil, m.commitRecord(ctx, member)
 }
@@ -125,7 +127,7 @@ func (s *memberThrottle) allow(id string, now time.Time) bool {
 func (m *Manager) commitRecord(ctx context.Context, member policy.Member) error {
 	store := m.store.Load()
 	if store == nil {
-		return policy.Errorf(policy.Unavailable, "Raft is not running here")
+		return apierr.Errorf(apierr.Unavailable, "Raft is not running here")
 	}
 	_, err := store.Propose(ctx, change.Change{Actor: "node/" + member.Node, Body: change.PutMember{Member: member}})
 	if err == nil {

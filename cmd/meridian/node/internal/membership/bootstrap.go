@@ -16,7 +16,9 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -38,18 +40,18 @@ func (m *Manager) shouldJoinExisting(ctx context.Context) (bool, error) {
 	}
 	limit, cancel := context.WithTimeout(ctx, bootstrapDelay)
 	defer cancel()
-	met := make(chan peer.Visitor, len(m.Config.Cluster.Join)+1)
+	met := make(chan peer.DiscoveredCluster, len(m.Config.Cluster.Join)+1)
 	var looking sync.WaitGroup
 	for _, addr := range m.Config.Cluster.Join {
 		looking.Go(func() {
-			if v, err := peer.Visit(limit, addr); err == nil {
+			if v, err := peer.DiscoverCluster(limit, addr); err == nil {
 				met <- v
 			}
 		})
 	}
-	if ip, _ := nodeconfig.ValidateAddress(new(policy.Problems), "", m.Config.Cluster.Advertise); !ip.IsLoopback() {
+	if ip, _ := nodeconfig.ValidateAddress(new(apierr.Problems), "", m.Config.Cluster.Advertise); !ip.IsLoopback() {
 		looking.Go(func() {
-			if v, ok := m.Port.Visitor(limit); ok {
+			if v, ok := m.Port.AwaitCluster(limit); ok {
 				met <- v
 			}
 		})
@@ -63,7 +65,7 @@ func (m *Manager) shouldJoinExisting(ctx context.Context) (bool, error) {
 	case !ok:
 		return false, ctx.Err()
 	case len(m.Config.Cluster.Join) == 0:
-		return false, policy.Errorf(policy.Conflict, "ignoring bootstrap: true: a node of cluster %s is calling from %s, so this node was a member and has lost its data. To rejoin, "+
+		return false, apierr.Errorf(apierr.Conflict, "ignoring bootstrap: true: a node of cluster %s is calling from %s, so this node was a member and has lost its data. To rejoin, "+
 			"list the cluster ports of running nodes in cluster.join, remove bootstrap, and start it with MERIDIAN_TOKEN. To create a new cluster anyway, choose another port in cluster.listen", v.Cluster, v.From)
 	}
 	m.Log.Warn("ignoring bootstrap: true: joining the existing cluster", "cluster", v.Cluster, "node", v.From)
@@ -126,7 +128,7 @@ func (m *Manager) bootstrapCluster() (*change.Change, error) {
 		Request: "init-" + clusterID, Actor: "node/" + m.Config.Node, Clock: time.Now().UnixNano(),
 		Body: change.InitCluster{
 			Cluster: policy.Cluster{ID: clusterID, CA: authority.Certificate, CAKey: sealedCA, JoinKeys: map[string][]byte{record.ID: joinKey}},
-			Member:  member, Token: record, Feature: policy.FeatureLevel,
+			Member:  member, Token: record, Feature: feature.Latest,
 		},
 	}, nil
 }
@@ -139,7 +141,7 @@ func (m *Manager) checkDataDirEmpty() error {
 	}
 	for _, f := range list {
 		if !slices.Contains([]string{datadir.JournalDir, datadir.HistoryDir, datadir.WindowFile, datadir.BreakGlassTokenFile, datadir.AuditFile, datadir.TemporaryCertFile, crashloop.File, policy.SocketName, "lost+found"}, f.Name()) { // every start may create these
-			return policy.Errorf(policy.Conflict, "bootstrap: true needs an empty data directory, but %s contains %s; move it away to start a new cluster, or restore the whole directory to keep the old one", m.Config.DataDir, f.Name())
+			return apierr.Errorf(apierr.Conflict, "bootstrap: true needs an empty data directory, but %s contains %s; move it away to start a new cluster, or restore the whole directory to keep the old one", m.Config.DataDir, f.Name())
 		}
 	}
 	return nil
@@ -153,10 +155,10 @@ func (m *Manager) awaitPeers(ctx context.Context) (exists bool, err error) {
 	for {
 		var unknown []string
 		for _, addr := range m.Config.Cluster.Join {
-			if addr == m.Config.Cluster.Advertise || peer.Vacant(ctx, addr) {
+			if addr == m.Config.Cluster.Advertise || peer.IsVacant(ctx, addr) {
 				continue
 			}
-			if v, err := peer.Visit(ctx, addr); err == nil {
+			if v, err := peer.DiscoverCluster(ctx, addr); err == nil {
 				m.Log.Info("joining the existing cluster", "cluster", v.Cluster, "node", addr)
 				return true, nil
 			}

@@ -161,7 +161,7 @@ func (m *Manager) RunCatchUp(ctx context.Context) error {
 		HasLeader: func() bool { return m.Leaders.Leaderless() == 0 },
 		Position: func() policy.Position {
 			if store := m.store.Load(); store != nil {
-				return m.Journal.RecoveredPosition(store.Reached())
+				return m.Journal.RecoveredPosition(store.ReplicatedPosition())
 			}
 			return m.Journal.RecoveredPosition(m.State().Position())
 		},

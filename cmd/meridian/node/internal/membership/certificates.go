@@ -9,6 +9,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -58,7 +60,7 @@ func (m *Manager) RenewCertificate(ctx context.Context, now time.Time) error {
 func (m *Manager) HandleRenewAgent(ctx context.Context, from string, csr []byte) ([]byte, error) {
 	s := m.State()
 	if member, ok := s.Members.Get(from); !ok || !member.Agent {
-		return nil, policy.Errorf(policy.Conflict, "%s is not an agent of this cluster", from)
+		return nil, apierr.Errorf(apierr.Conflict, "%s is not an agent of this cluster", from)
 	}
 	if _, err := m.CheckClock(ctx); err != nil {
 		return nil, err
@@ -89,7 +91,7 @@ func (m *Manager) CheckClock(ctx context.Context) (checked bool, err error) {
 	}
 	slices.Sort(off)
 	if by := off[(len(off)-1)/2]; by > maxClockError {
-		return true, policy.Errorf(policy.Conflict, "the clock of %s is off by %s compared with most reachable nodes; check NTP", m.Config.Node, policy.Duration(by).Brief())
+		return true, apierr.Errorf(apierr.Conflict, "the clock of %s is off by %s compared with most reachable nodes; check NTP", m.Config.Node, units.Duration(by).Brief())
 	}
 	return true, nil
 }

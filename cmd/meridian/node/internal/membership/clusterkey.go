@@ -7,7 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // callKey is the call that asks a node for the cluster key.
@@ -20,7 +20,7 @@ func (m *Manager) serveClusterKey() {
 		if key := m.Dir.Key(); m.isClusterKey(key) {
 			return key, nil
 		}
-		return nil, policy.Errorf(policy.Unavailable, "this node does not have the cluster's key either")
+		return nil, apierr.Errorf(apierr.Unavailable, "this node does not have the cluster's key either")
 	})
 }
 

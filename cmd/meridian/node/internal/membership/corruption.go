@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // Disk or memory corruption can make replicas diverge. Such a node answers wrongly, and passes its state on to nodes
@@ -32,11 +33,11 @@ func (m *Manager) StateHashAt(at policy.Position) *rpc.StateHash {
 	if store == nil || at.Index == 0 {
 		return nil
 	}
-	sum, ok := store.Sum(at)
+	sum, ok := store.HashAt(at)
 	if !ok {
 		return nil
 	}
-	return &rpc.StateHash{At: at, Hash: fmt.Sprintf("%016x", sum), Level: policy.FeatureLevel, Build: buildID(), Leader: store.Status().Leader}
+	return &rpc.StateHash{At: at, Hash: fmt.Sprintf("%016x", sum), Level: feature.Latest, Build: buildID(), Leader: store.Status().Leader}
 }
 
 // findOpposingMajority looks for a majority of all voters that run this node's build and agree on a hash other than
@@ -109,7 +110,7 @@ func (m *Manager) RunHashChecks(ctx context.Context) error {
 			a.mismatches = 0
 			return
 		}
-		sum, ok := store.Settled()
+		sum, ok := store.StableHash()
 		if !ok {
 			return
 		}
@@ -134,7 +135,7 @@ func (m *Manager) RunHashChecks(ctx context.Context) error {
 		switch what := a.nextAction(by, leader, m.ID.Get(), time.Now()); what {
 		case actionTransferLeader:
 			m.Log.Error("this leader's state differs from the majority's; transferring leadership", "index", sum.At.Index, "voters", by)
-			store.Yield()
+			store.TransferLeadership()
 		case actionRejoin:
 			m.diverged.Store(true)
 			m.Rejoin(fmt.Sprintf("its state at index %d differs from that of %d of %d voters", sum.At.Index, by, len(voters)))

@@ -82,12 +82,12 @@ func (d *peerDiscovery) forgetRecorded(s *policy.State, servers []raftstore.Serv
 }
 
 // addAlarms raises an alarm for each node that belongs to a diverged copy of this cluster.
-func (d *peerDiscovery) addAlarms(a *policy.Amiss) {
+func (d *peerDiscovery) addAlarms(a *policy.Alarms) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, at := range slices.Sorted(maps.Keys(d.rival)) {
 		if d.rival[at] {
-			a.Alarm("%s is in another cluster that was recovered from the same original, and the two have diverged. Keep one. "+
+			a.AddCritical("%s is in another cluster that was recovered from the same original, and the two have diverged. Keep one. "+
 				"Stop the other's nodes, and start each with an empty data directory, cluster.join and MERIDIAN_TOKEN", at)
 		}
 	}
@@ -157,4 +157,4 @@ func (m *Manager) pollAddress(ctx context.Context, addr string, hasLeader bool, 
 }
 
 // AddSplitAlarms raises an alarm for each node that belongs to a diverged copy of this cluster.
-func (m *Manager) AddSplitAlarms(a *policy.Amiss) { m.discovery.addAlarms(a) }
+func (m *Manager) AddSplitAlarms(a *policy.Alarms) { m.discovery.addAlarms(a) }

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/raftstore"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
@@ -27,12 +27,12 @@ func (m *Manager) joinCluster(ctx context.Context, id string) error {
 	known, proof := m.State().Index > 0, m.Token != "" || m.Port.Identity() != nil
 	switch {
 	case len(addrs) == 0 && !known:
-		return policy.Errorf(policy.Invalid, "this node is not in a cluster: set cluster.bootstrap: true to start one, or list the cluster ports of existing nodes in cluster.join")
+		return apierr.Errorf(apierr.Invalid, "this node is not in a cluster: set cluster.bootstrap: true to start one, or list the cluster ports of existing nodes in cluster.join")
 	case !proof && !known:
 		if p := m.problemText.Load(); p != nil { // it was a member before
-			return policy.Errorf(policy.Invalid, "%s", *p)
+			return apierr.Errorf(apierr.Invalid, "%s", *p)
 		}
-		return policy.Errorf(policy.Invalid, "joining %s needs the cluster's token in MERIDIAN_TOKEN; it is in admin.token of the first node's data directory", strings.Join(addrs, ", "))
+		return apierr.Errorf(apierr.Invalid, "joining %s needs the cluster's token in MERIDIAN_TOKEN; it is in admin.token of the first node's data directory", strings.Join(addrs, ", "))
 	case len(addrs) == 0 || !proof:
 		<-ctx.Done() // keep serving the journal; the remedy has been logged
 		return ctx.Err()
@@ -101,7 +101,7 @@ func (m *Manager) joinAt(ctx context.Context, addr, id string) error {
 		return err
 	}
 	if was := m.State().Cluster.ID; was != "" && was != reply.ClusterID {
-		return policy.Errorf(policy.Conflict, "%s is in cluster %s, but this node's journal belongs to cluster %s; empty its data directory to change clusters", addr, reply.ClusterID, was)
+		return apierr.Errorf(apierr.Conflict, "%s is in cluster %s, but this node's journal belongs to cluster %s; empty its data directory to change clusters", addr, reply.ClusterID, was)
 	}
 	if err := m.Dir.SaveIdentity(id, reply.ClusterID, reply.CA, reply.Certificate, key, reply.ClusterKey); err != nil {
 		return err
@@ -109,7 +109,7 @@ func (m *Manager) joinAt(ctx context.Context, addr, id string) error {
 	if err := errors.Join(m.Dir.Remove(datadir.RemovedFile), m.Dir.Remove(datadir.NextIDFile)); err != nil { // first, so that no ID is used twice
 		return err
 	}
-	if !raftstore.Remembers(m.Dir.Path(datadir.RaftDir)) {
+	if !raftstore.HasRaftState(m.Dir.Path(datadir.RaftDir)) {
 		if err := m.Dir.SetAside(datadir.RaftDir, datadir.AsideSuffix); err != nil { // remains of the previous ID
 			return err
 		}
@@ -137,8 +137,8 @@ func (m *Manager) requestJoin(ctx context.Context, addr string, r peer.JoinReque
 			return reply, err
 		case m.Token != "":
 			m.Log.Info("could not rejoin with this node's certificate; trying its token", "at", addr, "error", err)
-		case policy.KindOf(err) == policy.NotFound:
-			return reply, policy.Errorf(policy.NotFound, "it is starting, or runs an older version that needs a token to rejoin: upgrade it, or start this node with MERIDIAN_TOKEN")
+		case apierr.KindOf(err) == apierr.NotFound:
+			return reply, apierr.Errorf(apierr.NotFound, "it is starting, or runs an older version that needs a token to rejoin: upgrade it, or start this node with MERIDIAN_TOKEN")
 		default:
 			m.CheckRemoved(err, addr)
 			return reply, err
@@ -158,6 +158,6 @@ func (m *Manager) ShouldStopJoining(err error, began time.Time) bool {
 
 // JoinFailedPermanently reports whether a join error is permanent, given when the attempts began.
 func JoinFailedPermanently(err error, began time.Time) bool {
-	kind := policy.KindOf(err)
-	return kind == policy.Invalid || kind == policy.Conflict && time.Since(began) > LabelConflictTimeout
+	kind := apierr.KindOf(err)
+	return kind == apierr.Invalid || kind == apierr.Conflict && time.Since(began) > LabelConflictTimeout
 }

@@ -15,6 +15,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/raftstore"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
@@ -44,7 +46,7 @@ type Publisher interface {
 
 // Reports knows when each member last sent a report.
 type Reports interface {
-	Ages() map[string]policy.Duration
+	Ages() map[string]units.Duration
 	Silence(id string) time.Duration
 }
 
@@ -203,7 +205,9 @@ func (m *Manager) runStore(outer context.Context) error {
 	done := make(chan error, 1)
 	go func() { done <- store.Run(ctx) }()
 	hasLeader := make(chan error, 1)
-	go func() { hasLeader <- store.Lead(ctx, func(ctx context.Context, _ uint64) { m.Lead(ctx, store) }) }()
+	go func() {
+		hasLeader <- store.RunAsLeader(ctx, func(ctx context.Context, _ uint64) { m.Lead(ctx, store) })
+	}()
 	var background sync.WaitGroup
 	defer background.Wait()
 	defer cancel()
@@ -244,7 +248,7 @@ func (m *Manager) ownRecord() policy.Member { return MemberRecord(m.Config, m.ID
 func MemberRecord(c nodeconfig.Config, id string) policy.Member {
 	return policy.Member{
 		ID: id, Node: c.Node, Region: c.Region, Cluster: c.Cluster.Advertise, API: c.API.Listen,
-		DNS: c.DNS.Listen, Feature: policy.FeatureLevel, Budget: c.Probing.Budget,
+		DNS: c.DNS.Listen, Feature: feature.Latest, Budget: c.Probing.Budget,
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
@@ -34,7 +35,7 @@ func (m *Manager) abandonID(ctx context.Context, why string) error {
 	m.Leaders.forget()
 	if m.diverged.Swap(false) {
 		m.Publisher.MarkCorrupt()
-		m.Journal.Forget()
+		m.Journal.Discard()
 	}
 	m.Log.Warn("this node is rejoining the cluster with a new id", "id", m.ID.Get(), "why", why)
 	for {
@@ -59,17 +60,17 @@ const replacedLabelPrefix = "left-for-"
 func (m *Manager) HandleRejoin(ctx context.Context, from string, r peer.JoinRequest) (peer.JoinReply, error) {
 	store := m.store.Load()
 	if store == nil {
-		return peer.JoinReply{}, policy.Errorf(policy.Unavailable, "this node cannot accept joins right now")
+		return peer.JoinReply{}, apierr.Errorf(apierr.Unavailable, "this node cannot accept joins right now")
 	}
 	was, ok := store.State().Members.Get(from)
 	if find.IsLeftBehind(m.State(), from) {
 		if member, err := find.Member(store.State(), r.NodeLabel, ""); err == nil && member.ID != r.NodeID && m.ReportedRecently(member.ID) {
-			return peer.JoinReply{}, peer.NotMember(from) // another node has taken its label
+			return peer.JoinReply{}, peer.NotMemberError(from) // another node has taken its label
 		}
 		ok = true
 	}
 	if !ok || was.Agent || from == r.NodeID {
-		return peer.JoinReply{}, policy.Errorf(policy.Unavailable, "this node knows no member %s that could rejoin as %s", from, r.NodeID)
+		return peer.JoinReply{}, apierr.Errorf(apierr.Unavailable, "this node knows no member %s that could rejoin as %s", from, r.NodeID)
 	}
 	r.Agent, r.Key = false, nil
 	return m.admit(ctx, r, from)
@@ -79,7 +80,7 @@ func (m *Manager) HandleRejoin(ctx context.Context, from string, r peer.JoinRequ
 func (m *Manager) demoteVoter(ctx context.Context, was policy.Member, next string) error {
 	store := m.store.Load()
 	if store == nil {
-		return policy.Errorf(policy.Unavailable, "this node cannot accept joins right now")
+		return apierr.Errorf(apierr.Unavailable, "this node cannot accept joins right now")
 	}
 	if err := store.Remove(ctx, was.ID); err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/raftstore"
@@ -24,13 +25,13 @@ func (m *Manager) RemoveMember(ctx context.Context, label string, c change.Chang
 	}
 	switch {
 	case member.ID == "":
-		return policy.Outcome{}, policy.Errorf(policy.NotFound, "there is no member %q; meridian cluster status lists them", label)
+		return policy.Outcome{}, apierr.Errorf(apierr.NotFound, "there is no member %q; meridian cluster status lists them", label)
 	case member.ID == m.ID.Get():
-		return policy.Outcome{}, policy.Errorf(policy.Conflict, "%s cannot remove itself; stop it, and send the request to another node", label)
+		return policy.Outcome{}, apierr.Errorf(apierr.Conflict, "%s cannot remove itself; stop it, and send the request to another node", label)
 	case !member.Agent && m.ReportedRecently(member.ID): // an agent neither votes nor serves DNS, so it may be running
-		return policy.Outcome{}, policy.Errorf(policy.Conflict, "%s was still running within the last %v: stop it first, wait that long, and try again", label, 2*health.DefaultFreshFor)
+		return policy.Outcome{}, apierr.Errorf(apierr.Conflict, "%s was still running within the last %v: stop it first, wait that long, and try again", label, 2*health.DefaultFreshFor)
 	case !member.Agent && m.mayBeRunning(member.ID):
-		return policy.Outcome{}, policy.Errorf(policy.Conflict, "%s has not been up long enough to know whether %s is running: try again in a few seconds", m.Config.Node, label)
+		return policy.Outcome{}, apierr.Errorf(apierr.Conflict, "%s has not been up long enough to know whether %s is running: try again in a few seconds", m.Config.Node, label)
 	}
 	out, err := m.ForceRemove(ctx, member, c)
 	if err == nil {
@@ -47,7 +48,7 @@ func (m *Manager) RemoveMember(ctx context.Context, label string, c change.Chang
 func (m *Manager) ForceRemove(ctx context.Context, member policy.Member, c change.Change) (policy.Outcome, error) {
 	store := m.store.Load()
 	if store == nil {
-		return policy.Outcome{}, policy.Errorf(policy.Unavailable, "this node cannot take writes: %s", m.Problem())
+		return policy.Outcome{}, apierr.Errorf(apierr.Unavailable, "this node cannot take writes: %s", m.Problem())
 	}
 	if !member.Agent {
 		if err := store.Remove(ctx, member.ID); err != nil {
@@ -73,12 +74,12 @@ func (m *Manager) mayBeRunning(id string) bool {
 // it gets no more updates, so it stops serving permanently. If the cluster was recovered without it, it rejoins.
 func (m *Manager) CheckRemoved(err error, by string) {
 	id := m.ID.Get()
-	if peer.LeftBehind(err, id) {
+	if peer.IsLeftBehind(err, id) {
 		m.recoveredPeer.Store(&by)
 		m.Rejoin("the node at " + by + " reports that the cluster was recovered without it")
 		return
 	}
-	if err == nil || m.joining.Load() || !peer.Removed(err, id) || m.IsRemoved() {
+	if err == nil || m.joining.Load() || !peer.IsRemoved(err, id) || m.IsRemoved() {
 		return
 	}
 	m.recordRemovalOnce.Do(func() { // several peers may report it at once
@@ -94,7 +95,7 @@ func (m *Manager) CheckRemoved(err error, by string) {
 // joins afresh instead.
 func (m *Manager) RemovalRecorded() bool {
 	_, err := os.Lstat(m.Dir.Path(datadir.RemovedFile))
-	return err == nil && (m.Token == "" || raftstore.Remembers(m.Dir.Path(datadir.RaftDir)))
+	return err == nil && (m.Token == "" || raftstore.HasRaftState(m.Dir.Path(datadir.RaftDir)))
 }
 
 // Withdraw stops this node from serving DNS and taking part in the cluster, for the rest of the process.

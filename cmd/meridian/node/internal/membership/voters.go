@@ -17,7 +17,7 @@ func (m *Manager) ReconcileVoters(ctx context.Context) error {
 	}
 	store := m.store.Load()
 	s := store.State()
-	for _, server := range store.PromoteReady(ctx) {
+	for _, server := range store.PromotableNonvoters(ctx) {
 		member, ok := s.Members.Get(server.ID)
 		if !ok {
 			continue

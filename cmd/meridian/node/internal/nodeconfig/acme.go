@@ -4,7 +4,7 @@ import (
 	"crypto/tls"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/acme"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // ACMEForAPI reports whether the API uses the ACME certificate. Certificate files take precedence.
@@ -28,7 +28,7 @@ func (c *Config) validateDNS() error {
 	return dns.Validate()
 }
 
-func (c *Config) validateACME(p *policy.Problems) {
+func (c *Config) validateACME(p *apierr.Problems) {
 	switch {
 	case c.ACME == nil:
 		return

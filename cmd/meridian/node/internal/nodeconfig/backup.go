@@ -3,15 +3,16 @@ package nodeconfig
 import (
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Backup configures the node's scheduled backups of the state.
 type Backup struct {
-	Dir     string          `json:"dir"`
-	Every   policy.Duration `json:"every,omitempty"`   // default 24h; 1m to 720h
-	Keep    int             `json:"keep,omitempty"`    // how many of this node's backups to keep; default 7, 1 to 1000
-	History bool            `json:"history,omitempty"` // include the audit log
+	Dir     string         `json:"dir"`
+	Every   units.Duration `json:"every,omitempty"`   // default 24h; 1m to 720h
+	Keep    int            `json:"keep,omitempty"`    // how many of this node's backups to keep; default 7, 1 to 1000
+	History bool           `json:"history,omitempty"` // include the audit log
 	// PassphraseFile holds the passphrase that seals the credentials in a backup. Without it, only the cluster key
 	// unseals them.
 	PassphraseFile string `json:"passphraseFile,omitempty"`
@@ -22,14 +23,14 @@ func (b *Backup) setDefaults() {
 		return
 	}
 	if b.Every == 0 {
-		b.Every = policy.Duration(24 * time.Hour)
+		b.Every = units.Duration(24 * time.Hour)
 	}
 	if b.Keep == 0 {
 		b.Keep = 7
 	}
 }
 
-func (b *Backup) validate(p *policy.Problems) {
+func (b *Backup) validate(p *apierr.Problems) {
 	if *b == (Backup{}) {
 		return
 	}

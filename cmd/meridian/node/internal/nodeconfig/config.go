@@ -15,8 +15,9 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/acme"
 	"github.com/meridian-gtm/meridian/dnsserver"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Config is a node's own configuration file. It is not replicated.
@@ -66,11 +67,11 @@ type TLS struct {
 
 // Cluster configures the cluster port, and how the node finds the others.
 type Cluster struct {
-	Listen    string          `json:"listen"`              // default 0.0.0.0:7300
-	Advertise string          `json:"advertise,omitempty"` // the address that others dial; defaults to Listen, which must then name a host
-	Bootstrap bool            `json:"bootstrap,omitempty"` // create a one-node cluster, if the data directory is empty and no cluster is found
-	Join      []string        `json:"join,omitempty"`      // cluster ports of nodes to join
-	Grace     policy.Duration `json:"grace,omitempty"`     // time without a leader before island mode; 1s to 1h, default 10s
+	Listen    string         `json:"listen"`              // default 0.0.0.0:7300
+	Advertise string         `json:"advertise,omitempty"` // the address that others dial; defaults to Listen, which must then name a host
+	Bootstrap bool           `json:"bootstrap,omitempty"` // create a one-node cluster, if the data directory is empty and no cluster is found
+	Join      []string       `json:"join,omitempty"`      // cluster ports of nodes to join
+	Grace     units.Duration `json:"grace,omitempty"`     // time without a leader before island mode; 1s to 1h, default 10s
 	// WaitForPeers delays Bootstrap until every node in Join is up and has an empty data directory.
 	WaitForPeers bool `json:"waitForPeers,omitempty"`
 	// RaftMultiplier scales Raft's timeouts for slow links: 1 (the default) suits round trips up to 50 ms, 3 suits 150
@@ -78,7 +79,7 @@ type Cluster struct {
 	RaftMultiplier float64 `json:"raftMultiplier,omitempty"`
 	// UpgradeAfter is how long every member must have supported a higher feature level before this node, as leader,
 	// enables it. It ranges from 1s to 8760h, and defaults to 24h.
-	UpgradeAfter policy.Duration `json:"upgradeAfter,omitempty"`
+	UpgradeAfter units.Duration `json:"upgradeAfter,omitempty"`
 }
 
 // Geo names the databases that locate clients. Both are reloaded when they change.
@@ -145,10 +146,10 @@ func (c *Config) setDefaults() {
 		c.Cluster.Advertise = c.Cluster.Listen
 	}
 	if c.Cluster.Grace == 0 {
-		c.Cluster.Grace = policy.Duration(10 * time.Second)
+		c.Cluster.Grace = units.Duration(10 * time.Second)
 	}
 	if c.Cluster.UpgradeAfter == 0 {
-		c.Cluster.UpgradeAfter = policy.Duration(24 * time.Hour)
+		c.Cluster.UpgradeAfter = units.Duration(24 * time.Hour)
 	}
 	if c.Cluster.RaftMultiplier == 0 {
 		c.Cluster.RaftMultiplier = 1
@@ -158,12 +159,12 @@ func (c *Config) setDefaults() {
 
 // Validate returns an error that lists every problem in c, or nil.
 func (c *Config) Validate() error {
-	var p policy.Problems
-	if err := policy.CheckLabel(c.Node); err != nil {
+	var p apierr.Problems
+	if err := apierr.CheckLabel(c.Node); err != nil {
 		p.Add("/node", "%v", err)
 	}
 	if c.Region != "" {
-		if err := policy.CheckLabel(c.Region); err != nil {
+		if err := apierr.CheckLabel(c.Region); err != nil {
 			p.Add("/region", "%v", err)
 		}
 	}
@@ -172,7 +173,7 @@ func (c *Config) Validate() error {
 	}
 	switch c.Role {
 	case RoleNode:
-		var dns *policy.Error
+		var dns *apierr.Error
 		if errors.As(c.validateDNS(), &dns) {
 			p = append(p, dns.Problems...)
 		}
@@ -233,7 +234,7 @@ func (c *Config) Validate() error {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Probing.Exec)) {
-		if err := policy.CheckLabel(name); err != nil {
+		if err := apierr.CheckLabel(name); err != nil {
 			p.Add("/probing/exec", "%v", err)
 		}
 		if path := c.Probing.Exec[name]; !filepath.IsAbs(path) {
@@ -247,7 +248,7 @@ func (c *Config) Validate() error {
 }
 
 // validateExposure rejects an unencrypted API on an address other than loopback, unless api.insecure allows it.
-func (c *Config) validateExposure(p *policy.Problems, why string) {
+func (c *Config) validateExposure(p *apierr.Problems, why string) {
 	if ip, ok := ValidateAddress(p, "/api/listen", c.API.Listen); ok && !ip.IsLoopback() && !c.HTTPS() && !c.API.Insecure {
 		p.Add("/api/listen", "%s is not loopback, and %s", c.API.Listen, why)
 	}
@@ -257,7 +258,7 @@ func (c *Config) validateExposure(p *policy.Problems, why string) {
 const maxBudget = 1_000_000
 
 // validateAgent rejects settings that do not apply to an agent.
-func (c *Config) validateAgent(p *policy.Problems) {
+func (c *Config) validateAgent(p *apierr.Problems) {
 	if c.API.Listen != "" {
 		c.validateExposure(p, "an agent serves /metrics without authentication; listen on loopback, or set api.insecure: true on a trusted network")
 	}
@@ -289,7 +290,7 @@ func (c *Config) validateAgent(p *policy.Problems) {
 
 // ValidateAddress validates "HOST:PORT", adding any problem to p at the given JSON pointer. It returns HOST as an IP
 // address, which is the zero Addr for a name other than localhost.
-func ValidateAddress(p *policy.Problems, at, s string) (ip netip.Addr, ok bool) {
+func ValidateAddress(p *apierr.Problems, at, s string) (ip netip.Addr, ok bool) {
 	host, port, err := net.SplitHostPort(s)
 	if err != nil {
 		p.Add(at, "%q is not an address and port (127.0.0.1:5300, [::1]:5300)", s)

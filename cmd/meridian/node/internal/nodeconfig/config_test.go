@@ -12,7 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 func TestConfigDefaults(t *testing.T) {
@@ -22,13 +23,13 @@ func TestConfigDefaults(t *testing.T) {
 	}
 	want := Config{
 		Node: "ns1", Role: RoleNode, DataDir: "/d", DNS: DNS{}.WithDefaults(), API: API{Listen: "127.0.0.1:8080"},
-		Cluster: Cluster{Listen: "0.0.0.0:7300", Advertise: "192.0.2.1:7300", Grace: policy.Duration(10 * time.Second), RaftMultiplier: 1, UpgradeAfter: policy.Duration(24 * time.Hour)},
+		Cluster: Cluster{Listen: "0.0.0.0:7300", Advertise: "192.0.2.1:7300", Grace: units.Duration(10 * time.Second), RaftMultiplier: 1, UpgradeAfter: units.Duration(24 * time.Hour)},
 	}
 	if !reflect.DeepEqual(*c, want) {
 		t.Errorf("%+v\nwant %+v", *c, want)
 	}
 	c, err = Parse([]byte("node: ns1\ndataDir: /d\ncluster: {listen: \"127.0.0.1:1\", bootstrap: true, grace: 2s}\n"), "node.yaml")
-	if err != nil || c.Cluster.Advertise != "127.0.0.1:1" || c.Cluster.Grace != policy.Duration(2*time.Second) {
+	if err != nil || c.Cluster.Advertise != "127.0.0.1:1" || c.Cluster.Grace != units.Duration(2*time.Second) {
 		t.Errorf("%+v, %v", c, err)
 	}
 }
@@ -74,8 +75,8 @@ probing:
 // problemsOf returns the problems in err as "line:column pointer".
 func problemsOf(t *testing.T, err error) []string {
 	t.Helper()
-	var e *policy.Error
-	if !errors.As(err, &e) || e.Kind != policy.Invalid {
+	var e *apierr.Error
+	if !errors.As(err, &e) || e.Kind != apierr.Invalid {
 		t.Fatalf("%v is not of kind invalid", err)
 	}
 	var list []string
@@ -190,7 +191,7 @@ dns:
 		t.Fatal(err)
 	}
 	d := c.DNS
-	if d.NSID != "ns1.us-east" || d.TCP.IdleTimeout != policy.Duration(20*time.Second) || d.TCP.MaxConnsPerClient != 10 || *d.RateLimit.ResponsesPerSecond != 0 ||
+	if d.NSID != "ns1.us-east" || d.TCP.IdleTimeout != units.Duration(20*time.Second) || d.TCP.MaxConnsPerClient != 10 || *d.RateLimit.ResponsesPerSecond != 0 ||
 		*d.RateLimit.Slip != 1 || *d.RateLimit.Amplification != 10 || d.RateLimit.Exempt == nil || len(d.RateLimit.Exempt) != 0 || d.Chaos.Version != "Meridian" || d.Chaos.ID != "ns1" {
 		t.Errorf("read as %+v", d)
 	}

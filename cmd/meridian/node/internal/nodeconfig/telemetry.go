@@ -3,7 +3,7 @@ package nodeconfig
 import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/dnstap"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/metrics"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // Metrics configures which objects have metrics of their own, and who may read them.
@@ -12,7 +12,7 @@ type Metrics = metrics.Config
 // Dnstap configures where sampled queries are sent.
 type Dnstap = dnstap.Config
 
-func (c *Config) validateTelemetry(p *policy.Problems) {
+func (c *Config) validateTelemetry(p *apierr.Problems) {
 	if c.Role == RoleAgent && !c.Metrics.IsZero() {
 		p.Add("/metrics", "an agent has no tokens, and its metrics name no services or endpoints; remove metrics")
 	}

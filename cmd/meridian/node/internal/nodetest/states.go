@@ -8,7 +8,11 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -19,15 +23,15 @@ func State(members int) *policy.State {
 	s.Index, s.Clock, s.ConfigRevision = 10, int64(time.Hour), 1
 	for i := range members {
 		id := string(rune('1' + i))
-		s.Members.Set("m"+id, policy.Member{ID: "m" + id, Node: "ns" + id, Cluster: "192.0.2." + id + ":7300", Feature: policy.FeatureLevel, Voter: true})
+		s.Members.Set("m"+id, policy.Member{ID: "m" + id, Node: "ns" + id, Cluster: "192.0.2." + id + ":7300", Feature: feature.Latest, Voter: true})
 	}
-	s.Monitors.Set("tcp", policy.Object[policy.Monitor]{Rev: 1, Spec: policy.Monitor{Name: "tcp", TCP: &policy.TCPCheck{Port: 80}}})
+	s.Monitors.Set("tcp", policy.Object[monitor.Monitor]{Rev: 1, Spec: monitor.Monitor{Name: "tcp", TCP: &monitor.TCPCheck{Port: 80}}})
 	p := policy.Pool{Name: "web", Monitor: "tcp"}
 	for i, name := range []string{"a", "b", "c"} {
 		p.Endpoints = append(p.Endpoints, policy.Endpoint{Name: name, Address: netip.AddrFrom4([4]byte{203, 0, 113, byte(i + 1)})})
 	}
 	s.Pools.Set("web", policy.Object[policy.Pool]{Rev: 1, Spec: p})
-	svc := policy.Service{Name: policy.MustName("www.example.com"), Steer: policy.Steering{Pool: "web"}}
+	svc := policy.Service{Name: dnszone.MustName("www.example.com"), Steer: policy.Steering{Pool: "web"}}
 	s.Services.Set(svc.ID(), policy.Object[policy.Service]{Rev: 1, Spec: svc})
 	return s
 }
@@ -52,15 +56,15 @@ func AtIndex(s *policy.State, index uint64) *policy.State {
 }
 
 // Opinions returns a vantage's fresh opinions, with one status for each of the state's checks.
-func Opinions(s *policy.State, vantage string, statuses ...policy.Status) health.Heard {
-	return health.Heard{Vantage: vantage, Opinions: Report(s, vantage, 1, statuses...).Opinions}
+func Opinions(s *policy.State, vantage string, statuses ...policy.Status) health.VantageReport {
+	return health.VantageReport{Vantage: vantage, Opinions: Report(s, vantage, 1, statuses...).Opinions}
 }
 
 // Report returns a vantage's report, with one status for each of the state's checks.
 func Report(s *policy.State, vantage string, seq uint64, statuses ...policy.Status) policy.Report {
 	r := policy.Report{Vantage: vantage, Boot: 1, Seq: seq}
 	for i, c := range s.Checks() {
-		r.Opinions = append(r.Opinions, policy.Opinion{Key: c.Key, Status: statuses[i], Cause: policy.CauseRefused})
+		r.Opinions = append(r.Opinions, policy.Opinion{Key: c.Key, Status: statuses[i], Cause: monitor.CauseRefused})
 	}
 	return r
 }
@@ -68,10 +72,10 @@ func Report(s *policy.State, vantage string, seq uint64, statuses ...policy.Stat
 // StateWithSignal is like State, but a signal also checks the pool, and means down when it is stale.
 func StateWithSignal(members int) *policy.State {
 	s := State(members).Clone()
-	s.Feature = policy.FeatureLevel
-	s.Monitors.Set("billing", policy.Object[policy.Monitor]{Spec: policy.Monitor{Name: "billing", Signal: &policy.SignalCheck{Name: "ok", WhenStale: policy.StaleDown}}})
+	s.Feature = feature.Latest
+	s.Monitors.Set("billing", policy.Object[monitor.Monitor]{Spec: monitor.Monitor{Name: "billing", Signal: &monitor.SignalCheck{Name: "ok", WhenStale: monitor.StaleDown}}})
 	o, _ := s.Pools.Get("web")
-	o.Spec.Monitor, o.Spec.Monitors = "", &policy.MonitorSet{All: []string{"tcp", "billing"}}
+	o.Spec.Monitor, o.Spec.Monitors = "", &monitor.Set{All: []string{"tcp", "billing"}}
 	s.Pools.Set("web", o)
 	s.ConfigRevision++
 	return s
@@ -81,9 +85,9 @@ func StateWithSignal(members int) *policy.State {
 func StateWithCanary(t *testing.T, hold bool, abort ...string) (s *policy.State, draft string) {
 	t.Helper()
 	s = policy.NewState()
-	s.Feature, s.Cluster.ID = policy.FeatureLevel, "c"
-	s.Members.Set("1", policy.Member{ID: "1", Node: "ns1", Feature: policy.FeatureLevel})
-	s.Members.Set("2", policy.Member{ID: "2", Node: "ns2", Feature: policy.FeatureLevel})
+	s.Feature, s.Cluster.ID = feature.Latest, "c"
+	s.Members.Set("1", policy.Member{ID: "1", Node: "ns1", Feature: feature.Latest})
+	s.Members.Set("2", policy.Member{ID: "2", Node: "ns2", Feature: feature.Latest})
 	s.Tokens.Set("anna", policy.Token{ID: "anna", Role: policy.RoleEditor})
 	body, err := change.EncodeBody(change.Batch{Parts: []change.Part{{Body: change.PutObject{Config: policy.Config{Regions: []policy.Region{{Name: "sa"}}}}}}})
 	if err != nil {
@@ -98,9 +102,9 @@ func StateWithCanary(t *testing.T, hold bool, abort ...string) (s *policy.State,
 		s = next
 		return out
 	}
-	do(change.PutSignal{Name: "slo", Status: policy.Up, MaxAge: policy.Duration(30 * time.Second)})
+	do(change.PutSignal{Name: "slo", Status: policy.Up, MaxAge: units.Duration(30 * time.Second)})
 	draft = do(change.PutDraft{Title: "a region", Body: body}).Made
-	do(change.StartCanary{ID: draft, Nodes: []string{"ns1"}, For: policy.Duration(time.Minute), Hold: hold, AbortWhen: abort})
+	do(change.StartCanary{ID: draft, Nodes: []string{"ns1"}, For: units.Duration(time.Minute), Hold: hold, AbortWhen: abort})
 	return s, draft
 }
 
@@ -108,7 +112,7 @@ func StateWithCanary(t *testing.T, hold bool, abort ...string) (s *policy.State,
 func StateWithZone(t *testing.T, index uint64) *policy.State {
 	t.Helper()
 	const zone = "$TTL 300\n@ IN SOA ns1 h 7 3600 600 86400 60\n@ IN NS ns1\nns1 IN A 192.0.2.53\n$GENERATE 1-500 huge IN TXT \"record number $ of many that fill the buffers of a connection\"\n"
-	z, _, err := zonefile.Parse(strings.NewReader(zone), policy.MustName("example.test"), "example.test", zonefile.Limits{})
+	z, _, err := zonefile.Parse(strings.NewReader(zone), dnszone.MustName("example.test"), "example.test", zonefile.Limits{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // Confirmer waits until nodes have published a change and written it to their journals.
@@ -59,7 +60,7 @@ func (c *Confirmer) SettleLocal(ctx context.Context, index uint64) policy.Public
 func (c *Confirmer) HandleSettle(ctx context.Context, _ string, body []byte) ([]byte, error) {
 	var req rpc.SettleRequest
 	if err := json.Unmarshal(body, &req); err != nil {
-		return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
+		return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, rpc.SettleTimeout-100*time.Millisecond)
 	defer cancel()

@@ -7,6 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/cowtree"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
@@ -16,7 +17,7 @@ const LargeZone = 50_000
 // zoneIndexer indexes large transferred zones in the background. Until that is done, the publisher goes on with their
 // previous versions, so verdicts and writes do not wait. Only the publisher's goroutine uses it.
 type zoneIndexer struct {
-	prepared chan *answer.Prepared // nil unless something is being indexed
+	prepared chan *answer.PreparedView // nil unless something is being indexed
 	running  sync.WaitGroup
 }
 
@@ -53,10 +54,10 @@ func (l *zoneIndexer) compile(old *dnsserver.View, state *policy.State, local sn
 
 // prepare compiles and indexes state in the background, then calls done.
 func (l *zoneIndexer) prepare(old *dnsserver.View, state *policy.State, local snapshot.Local, done func()) {
-	result := make(chan *answer.Prepared, 1)
+	result := make(chan *answer.PreparedView, 1)
 	l.prepared = result
 	l.running.Go(func() {
-		var p *answer.Prepared
+		var p *answer.PreparedView
 		if s, err := snapshot.Compile(old.Snapshot(), state, local); err == nil { // the publisher reports an error itself
 			p = answer.Prepare(old, s)
 		}
@@ -92,7 +93,7 @@ func withZonesOf(s, other *policy.State, keys []string) *policy.State {
 }
 
 // withEntriesOf returns a copy of t in which the given keys are as in other.
-func withEntriesOf[V any](t, other *policy.Tree[V], keys []string) *policy.Tree[V] {
+func withEntriesOf[V any](t, other *cowtree.Tree[V], keys []string) *cowtree.Tree[V] {
 	t = t.Copy()
 	for _, key := range keys {
 		if v, ok := other.Get(key); ok {

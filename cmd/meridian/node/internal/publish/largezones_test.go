@@ -7,14 +7,15 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
 func TestPublishingDoesNotWaitForALargeTransfer(t *testing.T) {
 	var l zoneIndexer
 	var view *dnsserver.View
-	apex, ready := policy.MustName("example.test"), make(chan struct{}, 1)
-	publish := func(s *policy.State, want *policy.Zone) {
+	apex, ready := dnszone.MustName("example.test"), make(chan struct{}, 1)
+	publish := func(s *policy.State, want *dnszone.Zone) {
 		t.Helper()
 		var err error
 		if view, err = l.compile(view, s, snapshot.Local{}, func() { timing.Wake(ready) }); err != nil {
@@ -29,10 +30,10 @@ func TestPublishingDoesNotWaitForALargeTransfer(t *testing.T) {
 		z := s.ZoneFor(apex).Copy()
 		z.Records, z.Rev = LargeZone, index
 		s.Zones.Set(apex.Key(), z)
-		s.Fetched.Set(apex.Key(), policy.Fetched{Zone: apex})
+		s.Fetched.Set(apex.Key(), policy.SecondaryZoneState{Zone: apex})
 		return s
 	}
-	var served *policy.Zone
+	var served *dnszone.Zone
 	publish(policy.NewState(), served)
 	for _, s := range []*policy.State{transferred(1), transferred(2)} {
 		publish(s, served)
@@ -41,7 +42,7 @@ func TestPublishingDoesNotWaitForALargeTransfer(t *testing.T) {
 		publish(s, served)
 	}
 	s := transferred(3)
-	s.Editions.Set(apex.Key(), policy.Edition{Zone: apex, Serial: 8})
+	s.Editions.Set(apex.Key(), policy.ZoneVersion{Zone: apex, Serial: 8})
 	s.Signings.Set(apex.Key(), policy.Signing{Zone: apex, Denial: policy.DenialNSEC3})
 	publish(s, served)
 	if view.Snapshot().State.Editions.Has(apex.Key()) || view.Keys(apex) == nil {

@@ -11,20 +11,22 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Publisher compiles states into views and swaps them into the DNS server. States that arrive during a compilation are
 // coalesced, and one that cannot be compiled leaves the last good view in place (I-13). It also tracks when the last
 // worker has left the previous view, which a slow reader can delay.
 type Publisher struct {
-	node         string       // this node's label, which selects its canaries
-	canaryTimer  *time.Timer  // fires when a canary ends; owned by Run
-	trial        change.Trial // the compiled canary; owned by Run
-	drillTimer   *time.Timer  // fires when a drill ends; owned by Run
-	large        zoneIndexer  // owned by Run
+	node         string             // this node's label, which selects its canaries
+	canaryTimer  *time.Timer        // fires when a canary ends; owned by Run
+	trial        change.CanaryCache // the compiled canary; owned by Run
+	drillTimer   *time.Timer        // fires when a drill ends; owned by Run
+	large        zoneIndexer        // owned by Run
 	server       *dnsserver.Server
 	events       *events.Log
 	log          *slog.Logger
@@ -115,7 +117,7 @@ func (p *Publisher) SetGeo(t *geo.Table) {
 }
 
 // SetCountdowns replaces the estimates of how soon each check's verdict may change.
-func (p *Publisher) SetCountdowns(near map[string]policy.Duration) {
+func (p *Publisher) SetCountdowns(near map[string]units.Duration) {
 	p.UpdateLocal(func(l *snapshot.Local) { l.Near = near })
 }
 
@@ -135,7 +137,7 @@ func (p *Publisher) SetControls(ctx context.Context, list []policy.Control) erro
 		}
 		select {
 		case <-ctx.Done():
-			return policy.Errorf(policy.Unavailable, "the change is committed, but this node has not confirmed that it serves it: %v", ctx.Err())
+			return apierr.Errorf(apierr.Unavailable, "the change is committed, but this node has not confirmed that it serves it: %v", ctx.Err())
 		case <-advanced:
 		}
 	}
@@ -287,20 +289,20 @@ func (p *Publisher) compileView(old *dnsserver.View, state *policy.State, local 
 	if p.drillTimer != nil {
 		p.drillTimer.Stop()
 	}
-	if ends := change.CanaryEnds(state, p.node); ends > now.UnixNano() { // a node that is cut off must end it by itself
+	if ends := change.CanaryDeadline(state, p.node); ends > now.UnixNano() { // a node that is cut off must end it by itself
 		p.canaryTimer = time.AfterFunc(time.Duration(ends-now.UnixNano()), func() { p.UpdateLocal(func(*snapshot.Local) {}) })
 	}
-	if ends := change.DrillEnds(state, now.UnixNano()); ends != 0 { // likewise
+	if ends := change.NextDrillDeadline(state, now.UnixNano()); ends != 0 { // likewise
 		p.drillTimer = time.AfterFunc(time.Duration(ends-now.UnixNano()), func() { p.UpdateLocal(func(*snapshot.Local) {}) })
 	}
-	state, err := p.trial.Canaried(state, p.node, now.UnixNano())
+	state, err := p.trial.ServedState(state, p.node, now.UnixNano())
 	if err != nil { // the leader will end the canary
 		p.log.Warn("the canary draft on this node no longer applies; publishing the state without it", "index", state.Index, "error", err)
 	}
 	if !p.muted {
 		p.server.SetSilent(state.Silenced(p.node, now.UnixNano()))
 	}
-	state = change.Undrilled(state, now.UnixNano())
+	state = change.WithoutExpiredDrills(state, now.UnixNano())
 	next, err := p.large.compile(old, state, local, func() { p.UpdateLocal(func(*snapshot.Local) {}) })
 	if err != nil {
 		p.log.Error("the state cannot be compiled; serving the last good view", "index", state.Index, "error", err)

@@ -19,7 +19,10 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // newTestPublisher returns a publisher whose server has no sockets, so that no worker holds a view.
@@ -255,7 +258,7 @@ func (p *Publisher) setDown(down map[string]bool) {
 // A client that does not read its response delays only the confirmation of later views. They are served at once, and
 // confirmed in order.
 func TestPublisherPassesSlowReaders(t *testing.T) {
-	cfg := dnsserver.Config{Listen: []string{"127.0.0.1:0"}, TCP: dnsserver.TCPConfig{WriteTimeout: policy.Duration(time.Minute)}}
+	cfg := dnsserver.Config{Listen: []string{"127.0.0.1:0"}, TCP: dnsserver.TCPConfig{WriteTimeout: units.Duration(time.Minute)}}
 	sockets, err := dnsserver.Listen(cfg)
 	if err != nil {
 		t.Fatal(err)
@@ -365,7 +368,7 @@ func TestCorruptStateIsNotServed(t *testing.T) {
 		for i, name := range []string{"a", "b"} {
 			s.Pools.Set(name, policy.Object[policy.Pool]{Rev: 1, Spec: policy.Pool{Name: name, Endpoints: []policy.Endpoint{{Name: "x", Address: netip.AddrFrom4([4]byte{192, 0, 2, byte(i + 1)})}}}})
 		}
-		svc := policy.Service{Name: policy.MustName("www.example.test"), Steer: policy.Steering{Pool: pool}}
+		svc := policy.Service{Name: dnszone.MustName("www.example.test"), Steer: policy.Steering{Pool: pool}}
 		s.Services.Set(svc.ID(), policy.Object[policy.Service]{Rev: 1, Spec: svc})
 		return s
 	}
@@ -395,7 +398,7 @@ func TestVerdictReachesCanary(t *testing.T) {
 	v.Canary.EndsAt = time.Now().Add(time.Hour).UnixNano()
 	s.Drafts.Set(id, v)
 	s.Pools.Set("p", policy.Object[policy.Pool]{Spec: policy.Pool{Name: "p", Monitor: "web", Endpoints: []policy.Endpoint{{Name: "a", Region: "sa", Address: netip.MustParseAddr("192.0.2.1")}}}})
-	s.Monitors.Set("web", policy.Object[policy.Monitor]{Spec: policy.Monitor{Name: "web", TCP: &policy.TCPCheck{Port: 80}}})
+	s.Monitors.Set("web", policy.Object[monitor.Monitor]{Spec: monitor.Monitor{Name: "web", TCP: &monitor.TCPCheck{Port: 80}}})
 	cfg := dnsserver.Config{Listen: []string{"127.0.0.1:0"}}
 	sockets, err := dnsserver.Listen(cfg)
 	if err != nil {
@@ -423,7 +426,7 @@ func TestVerdictReachesCanary(t *testing.T) {
 	if !first.Regions.Has("sa") {
 		t.Fatal("the draft is not in use")
 	}
-	s, _, err = change.Apply(s, s.Index+1, change.Change{Body: change.RecordVerdicts{Edges: []policy.Edge{{Verdict: policy.Verdict{Check: "p/a@web", Status: policy.Down}}}}})
+	s, _, err = change.Apply(s, s.Index+1, change.Change{Body: change.RecordVerdicts{Edges: []policy.VerdictChange{{Verdict: policy.Verdict{Check: "p/a@web", Status: policy.Down}}}}})
 	if err != nil {
 		t.Fatal(err)
 	}

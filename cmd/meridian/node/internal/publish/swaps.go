@@ -78,7 +78,7 @@ func (p *Publisher) completeSwap(ctx context.Context, d pendingSwap) {
 	l := Swap{Next: d.next.Snapshot(), Applied: p.AppliedAt(d.at.Index), UnusedAt: time.Now()}
 	if d.old != nil {
 		l.Old = d.old.Snapshot()
-		l.LastAnswers = func(service int32, yield func(string, time.Time)) { p.server.LastGiven(d.old, service, yield) }
+		l.LastAnswers = func(service int32, yield func(string, time.Time)) { p.server.LastServed(d.old, service, yield) }
 	}
 	found, settled, before := make(chan struct{}), make(chan struct{}), p.processed
 	p.processed = settled

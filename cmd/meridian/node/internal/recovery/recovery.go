@@ -23,6 +23,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/journal"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/raftstore"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
@@ -34,7 +35,7 @@ type Recovery struct {
 	cfg     nodeconfig.Config
 	log     *slog.Logger
 	dir     *datadir.Dir
-	remains *raftstore.Remains
+	remains *raftstore.SalvagedLog
 
 	id        string // the node's new ID
 	cert, key []byte
@@ -61,10 +62,10 @@ func New(ctx context.Context, cfg nodeconfig.Config, log *slog.Logger) (_ *Recov
 		}
 	}()
 	if cfg.Role == nodeconfig.RoleAgent {
-		return nil, policy.Errorf(policy.Invalid, "%s is an agent and has no state to recover a cluster from", cfg.Node)
+		return nil, apierr.Errorf(apierr.Invalid, "%s is an agent and has no state to recover a cluster from", cfg.Node)
 	}
 	if _, err := os.Stat(r.dir.Path(datadir.RecoveredDir)); err == nil {
-		return nil, policy.Errorf(policy.Conflict, "%s is already recovered; start the node (meridian serve)", cfg.DataDir)
+		return nil, apierr.Errorf(apierr.Conflict, "%s is already recovered; start the node (meridian serve)", cfg.DataDir)
 	}
 	listener, err := net.Listen("tcp", cfg.Cluster.Listen) // fails if the node runs, and keeps it from starting
 	if err != nil {
@@ -80,7 +81,7 @@ func New(ctx context.Context, cfg nodeconfig.Config, log *slog.Logger) (_ *Recov
 	r.queryPeers(ctx)
 	if slices.ContainsFunc(r.others, func(m Peer) bool { return m.Led }) { // its leader may have died a moment ago
 		select {
-		case <-time.After(raftstore.LedFor):
+		case <-time.After(raftstore.LeaderContactTimeout):
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
@@ -105,7 +106,7 @@ func (r *Recovery) readState() error {
 		return err
 	}
 	if r.remains.State.Cluster.ID == "" {
-		return policy.Errorf(policy.NotFound, "%s contains no cluster state", r.cfg.DataDir)
+		return apierr.Errorf(apierr.NotFound, "%s contains no cluster state", r.cfg.DataDir)
 	}
 	return nil
 }
@@ -169,7 +170,7 @@ func (r *Recovery) queryPeers(ctx context.Context) {
 				return
 			}
 			at := Peer{Member: reply.Member, Answers: true, epoch: reply.Published.Epoch}
-			at.Standing, _ = raftstore.Ask(ctx, r.port, addr)
+			at.Standing, _ = raftstore.QueryStatus(ctx, r.port, addr)
 			at.Cluster = addr
 			mu.Lock()
 			defer mu.Unlock()
@@ -196,18 +197,18 @@ func (r *Recovery) checkNeeded() error {
 			living++
 		}
 		if m.epoch > s.Epoch {
-			return policy.Errorf(policy.Conflict, "%s at %s reports that the cluster is already recovered: start this node to join it", m.Node, m.Cluster)
+			return apierr.Errorf(apierr.Conflict, "%s at %s reports that the cluster is already recovered: start this node to join it", m.Node, m.Cluster)
 		}
 	}
 	if living > voters/2 && len(r.others) > 0 {
-		return policy.Errorf(policy.Conflict, "recovery is not needed: %d of %d nodes are available, which is a majority. Start this node, or replace it if its data is damaged", living, voters)
+		return apierr.Errorf(apierr.Conflict, "recovery is not needed: %d of %d nodes are available, which is a majority. Start this node, or replace it if its data is damaged", living, voters)
 	}
 	for _, m := range r.others {
 		if m.Led { // its majority may consist of nodes unknown here
-			return policy.Errorf(policy.Conflict, "the cluster is still running: %s at %s has a leader. Start this node, or replace it", m.Node, m.Cluster)
+			return apierr.Errorf(apierr.Conflict, "the cluster is still running: %s at %s has a leader. Start this node, or replace it", m.Node, m.Cluster)
 		}
 		if m.Last > r.remains.Last {
-			return policy.Errorf(policy.Conflict, "%s at %s has newer changes than this node: recover the cluster there, then start this node to join it", m.Node, m.Cluster)
+			return apierr.Errorf(apierr.Conflict, "%s at %s has newer changes than this node: recover the cluster there, then start this node to join it", m.Node, m.Cluster)
 		}
 	}
 	return nil
@@ -260,7 +261,7 @@ func (r *Recovery) Run() (err error) {
 	if err := made.Write(datadir.ServerIDFile, []byte(r.id)); err != nil {
 		return err
 	}
-	if err := raftstore.Found(made.Path(datadir.RaftDir), r.id, member.Cluster, next, r.log); err != nil {
+	if err := raftstore.BootstrapFromState(made.Path(datadir.RaftDir), r.id, member.Cluster, next, r.log); err != nil {
 		return err
 	}
 	if err := journal.Write(made.Path(datadir.JournalDir), next, r.log); err != nil {

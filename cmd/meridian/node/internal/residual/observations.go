@@ -32,7 +32,7 @@ type observationCell struct {
 }
 
 // observationStore stores which clients were seen at which endpoints. It is local to the node and kept only in memory.
-// The oldest entries are dropped beyond policy.MaxObservations, and after policy.ObservationsKept.
+// The oldest entries are dropped beyond policy.MaxObservations, and after policy.ObservationRetention.
 type observationStore struct {
 	mu    sync.Mutex
 	cells map[observationKey]*list.Element
@@ -71,18 +71,18 @@ func (o *observationStore) drop(e *list.Element) {
 
 // dropExpired drops the entries that are too old. The caller must hold o.mu.
 func (o *observationStore) dropExpired(now time.Time) {
-	for e := o.order.Front(); e != nil && now.Sub(e.Value.(*observationCell).receivedAt) > time.Duration(policy.ObservationsKept); e = o.order.Front() {
+	for e := o.order.Front(); e != nil && now.Sub(e.Value.(*observationCell).receivedAt) > time.Duration(policy.ObservationRetention); e = o.order.Front() {
 		o.drop(e)
 	}
 }
 
 // find returns the clients seen in a query's period, most frequent first. Of an entry that began before the period,
 // only the last observation is known to be in it.
-func (o *observationStore) find(q policy.ResidualQuery) []policy.Residual {
+func (o *observationStore) find(q policy.ResidualQuery) []policy.ResidualTraffic {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.dropExpired(time.Now())
-	found, named, used := map[observationKey]*policy.Residual{}, map[string]bool{}, map[string]bool{}
+	found, named, used := map[observationKey]*policy.ResidualTraffic{}, map[string]bool{}, map[string]bool{}
 	for _, n := range q.Names {
 		named[n] = true
 	}
@@ -107,7 +107,7 @@ func (o *observationStore) find(q policy.ResidualQuery) []policy.Residual {
 		k.slot = 0
 		r := found[k]
 		if r == nil {
-			r = &policy.Residual{Client: k.client, To: cmp.Or(k.to, "service/"+k.service), Source: k.source, First: first}
+			r = &policy.ResidualTraffic{Client: k.client, To: cmp.Or(k.to, "service/"+k.service), Source: k.source, First: first}
 			found[k] = r
 		}
 		r.Count += count
@@ -116,7 +116,7 @@ func (o *observationStore) find(q policy.ResidualQuery) []policy.Residual {
 			r.First = first
 		}
 	}
-	items := make([]policy.Residual, 0, len(found))
+	items := make([]policy.ResidualTraffic, 0, len(found))
 	for _, r := range found {
 		items = append(items, *r)
 	}
@@ -124,8 +124,8 @@ func (o *observationStore) find(q policy.ResidualQuery) []policy.Residual {
 }
 
 // sortResidual sorts items by descending count, and returns them.
-func sortResidual(items []policy.Residual) []policy.Residual {
-	slices.SortFunc(items, func(a, b policy.Residual) int {
+func sortResidual(items []policy.ResidualTraffic) []policy.ResidualTraffic {
+	slices.SortFunc(items, func(a, b policy.ResidualTraffic) int {
 		return cmp.Or(cmp.Compare(b.Count, a.Count), a.Client.Addr().Compare(b.Client.Addr()), cmp.Compare(a.To, b.To), cmp.Compare(a.Source, b.Source))
 	})
 	return items

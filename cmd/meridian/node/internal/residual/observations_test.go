@@ -39,7 +39,7 @@ func TestObservationsAreBoundedAndForgotten(t *testing.T) {
 		if got := o.find(q); len(got) != 0 {
 			t.Errorf("what was heard first is still there: %+v", got)
 		}
-		time.Sleep(time.Duration(policy.ObservationsKept) + time.Second)
+		time.Sleep(time.Duration(policy.ObservationRetention) + time.Second)
 		o.find(q)
 		if len(o.cells) != 0 {
 			t.Errorf("%d cells are kept after a day", len(o.cells))

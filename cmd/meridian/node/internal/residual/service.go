@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
@@ -28,14 +29,14 @@ func (svc *Service) RegisterHandlers(port *peer.Port) {
 	port.Handle("sources", func(_ context.Context, _ string, body []byte) ([]byte, error) {
 		var q policy.ResidualQuery
 		if err := json.Unmarshal(body, &q); err != nil {
-			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
+			return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
 		}
 		return json.Marshal(svc.observed.sources(q))
 	})
 	port.Handle("residual", func(_ context.Context, _ string, body []byte) ([]byte, error) {
 		var q policy.ResidualQuery
 		if err := json.Unmarshal(body, &q); err != nil {
-			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
+			return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
 		}
 		return json.Marshal(svc.observed.find(q))
 	})
@@ -46,8 +47,8 @@ func (svc *Service) Observe(batch []policy.Observation) { svc.observed.add(batch
 
 // Find asks every node which clients still came to drained targets in a period, and adds their locations.
 func (svc *Service) Find(ctx context.Context, q policy.ResidualQuery) (out policy.Residuals) {
-	replies := rpc.Broadcast(ctx, svc.Peers, find.Nodes(svc.State(), ""), time.Second, "residual", q, func(context.Context) ([]policy.Residual, error) { return svc.observed.find(q), nil })
-	sum := map[observationKey]*policy.Residual{}
+	replies := rpc.Broadcast(ctx, svc.Peers, find.Nodes(svc.State(), ""), time.Second, "residual", q, func(context.Context) ([]policy.ResidualTraffic, error) { return svc.observed.find(q), nil })
+	sum := map[observationKey]*policy.ResidualTraffic{}
 	for _, from := range replies {
 		if from.Err != nil {
 			out.Missing = append(out.Missing, from.Node)
@@ -70,7 +71,7 @@ func (svc *Service) Find(ctx context.Context, q policy.ResidualQuery) (out polic
 	snap := svc.Snapshot()
 	for _, r := range sum {
 		if snap != nil {
-			w := snap.Where(r.Client.Addr())
+			w := snap.Locate(r.Client.Addr())
 			r.Country, r.ASN = w.Country, w.ASN
 		}
 		out.Items = append(out.Items, *r)

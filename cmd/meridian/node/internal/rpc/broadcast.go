@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -49,7 +51,7 @@ func Broadcast[T any](ctx context.Context, c *Client, members []policy.Member, t
 			case m.ID == c.Self():
 				r.Value, r.Err = local(ctx)
 			case silence > 0 && name != "status":
-				r.Err = policy.Errorf(policy.Unavailable, "no contact for %s", policy.Duration(silence).Brief())
+				r.Err = apierr.Errorf(apierr.Unavailable, "no contact for %s", units.Duration(silence).Brief())
 			default:
 				r.Err = c.Call(ctx, m.Cluster, name, in, &r.Value)
 			}

@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -90,10 +91,10 @@ func TestBroadcastIsConcurrent(t *testing.T) {
 		if err := meet(ctx); err != nil {
 			return nil, err
 		}
-		return nil, policy.Errorf(policy.Conflict, "not now")
+		return nil, apierr.Errorf(apierr.Conflict, "not now")
 	})
 	replies := Broadcast(t.Context(), clientOn(p1), []policy.Member{m3, m1, m2}, nodetest.Patience/3, "name", 7, func(ctx context.Context) (string, error) { return "myself", meet(ctx) })
-	if r := replies[0]; r.Node != "ns3" || r.Value != "" || policy.KindOf(r.Err) != policy.Conflict {
+	if r := replies[0]; r.Node != "ns3" || r.Value != "" || apierr.KindOf(r.Err) != apierr.Conflict {
 		t.Errorf("who refuses: %+v", r)
 	}
 	if r := replies[1]; r.Node != "ns1" || r.Value != "myself" || r.Err != nil {
@@ -122,7 +123,7 @@ func TestBroadcastTimesOutHungMember(t *testing.T) {
 	if r := replies[0]; r.Value != "myself" || r.Err != nil {
 		t.Errorf("this node: %+v", r)
 	}
-	if r := replies[1]; policy.KindOf(r.Err) != policy.Unavailable || !strings.Contains(r.Err.Error(), "deadline") {
+	if r := replies[1]; apierr.KindOf(r.Err) != apierr.Unavailable || !strings.Contains(r.Err.Error(), "deadline") {
 		t.Errorf("who hangs: %+v", r)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // MaxClockDifference is the clock difference that causes a warning. A synchronized machine is well within it, and a
@@ -16,6 +17,6 @@ const MaxClockDifference = 500 * time.Millisecond
 func ClockDifference(began time.Time, took time.Duration, at time.Time) *policy.ClockDifference {
 	ahead := at.Sub(began.Add(took / 2).Round(0)) // Round strips the monotonic reading
 	return &policy.ClockDifference{
-		Difference: policy.Duration(ahead), Uncertainty: policy.Duration(took / 2), Off: ahead.Abs()-took/2 > MaxClockDifference,
+		Difference: units.Duration(ahead), Uncertainty: units.Duration(took / 2), Off: ahead.Abs()-took/2 > MaxClockDifference,
 	}
 }

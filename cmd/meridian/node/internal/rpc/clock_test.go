@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 func TestClockDifference(t *testing.T) {
@@ -19,7 +20,7 @@ func TestClockDifference(t *testing.T) {
 		"ahead, and it may be the line":      {took: time.Second, at: 1400 * time.Millisecond, ahead: 900 * time.Millisecond, open: 500 * time.Millisecond},
 		"ahead, whatever the line":           {took: time.Second, at: 1501 * time.Millisecond, ahead: 1001 * time.Millisecond, open: 500 * time.Millisecond, off: true},
 	} {
-		want := policy.ClockDifference{Difference: policy.Duration(c.ahead), Uncertainty: policy.Duration(c.open), Off: c.off}
+		want := policy.ClockDifference{Difference: units.Duration(c.ahead), Uncertainty: units.Duration(c.open), Off: c.off}
 		if got := ClockDifference(began, c.took, began.Add(c.at)); *got != want {
 			t.Errorf("%s: %+v, want %+v", name, *got, want)
 		}

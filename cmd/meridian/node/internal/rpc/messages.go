@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // StatusRequest asks a member for its status, and for its state hash at a position.
@@ -14,10 +15,10 @@ type StatusRequest struct {
 // StatusReply is a member's reply to a status request. Earlier releases send only the MemberStatus.
 type StatusReply struct {
 	policy.MemberStatus
-	At       time.Time        `json:"at"`                 // the member's wall clock
-	Sum      *StateHash       `json:"sum,omitempty"`      // its state hash at the requested position; nil if unknown
-	Able     int              `json:"able"`               // the highest feature level that it supports
-	RaisedIn *policy.Duration `json:"raisedIn,omitempty"` // when it would raise the feature level, if it were the leader
+	At       time.Time       `json:"at"`                 // the member's wall clock
+	Sum      *StateHash      `json:"sum,omitempty"`      // its state hash at the requested position; nil if unknown
+	Able     int             `json:"able"`               // the highest feature level that it supports
+	RaisedIn *units.Duration `json:"raisedIn,omitempty"` // when it would raise the feature level, if it were the leader
 }
 
 // StateHash is the hash of a node's state at a position.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/probes"
 )
 
@@ -19,7 +20,7 @@ func (sw *Switcher) patroniCheck(s *policy.State, pool *policy.Pool, endpoint st
 	list := sw.Checks(s)
 	for _, at := range list.ByEndpoint[policy.EndpointID(pool.Name, endpoint)] {
 		c := list.Checks[at]
-		for _, h := range []**policy.HTTPCheck{&c.Monitor.HTTP, &c.Monitor.HTTPS} {
+		for _, h := range []**monitor.HTTPCheck{&c.Monitor.HTTP, &c.Monitor.HTTPS} {
 			if *h == nil {
 				continue
 			}

@@ -17,6 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/probes"
 )
 
@@ -32,10 +33,10 @@ func RunHandovers(ctx context.Context, term *leader.Term, switchover func(ctx co
 	made := map[string]string{}                  // the last call made, by pool
 	_ = timing.Every(ctx, handoverTick, func() {
 		s := term.State()
-		if s.Feature < policy.FeatureRoles {
+		if s.Feature < feature.Roles {
 			return
 		}
-		if pools := s.Restless(term.Clock()); len(pools) > 0 {
+		if pools := s.PoolsDueForUpdate(term.Clock()); len(pools) > 0 {
 			if err := term.Commit(ctx, change.StepPrimaries{Pools: pools, Call: mine + strconv.FormatInt(term.Clock(), 10)}); err != nil && ctx.Err() == nil {
 				term.Log.Debug("could not advance a handover; retrying", "error", err)
 			}
@@ -48,7 +49,7 @@ func RunHandovers(ctx context.Context, term *leader.Term, switchover func(ctx co
 			}
 			made[name] = h.Call
 			all.Go(func() {
-				limit, cancel := context.WithTimeout(ctx, time.Duration(o.Spec.Switchover.Lasts()))
+				limit, cancel := context.WithTimeout(ctx, time.Duration(o.Spec.Switchover.TimeoutOrDefault()))
 				defer cancel()
 				if err := switchover(limit, s, &o.Spec, h); err != nil && ctx.Err() == nil {
 					term.Log.Warn("a switchover was requested but may have failed", "pool", name, "from", h.From, "to", h.To, "error", err)

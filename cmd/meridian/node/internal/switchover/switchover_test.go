@@ -12,20 +12,22 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // drainedPrimary returns a state with a pool whose primary a is drained, and whose replica b can take over.
 func drainedPrimary() *policy.State {
 	s := policy.NewState()
-	s.Feature = policy.FeatureRoles
-	s.Monitors.Set("db", policy.Object[policy.Monitor]{Spec: policy.Monitor{Name: "db", Postgres: &policy.DatabaseCheck{User: "u", Role: policy.RoleObserve}}})
+	s.Feature = feature.Roles
+	s.Monitors.Set("db", policy.Object[monitor.Monitor]{Spec: monitor.Monitor{Name: "db", Postgres: &monitor.DatabaseCheck{User: "u", Role: monitor.RoleObserve}}})
 	s.Pools.Set("db", policy.Object[policy.Pool]{Spec: policy.Pool{
 		Name: "db", Monitor: "db", Endpoints: []policy.Endpoint{{Name: "a"}, {Name: "b"}}, OnDrain: policy.DrainSwitchover,
 		Switchover: &policy.Switchover{Webhook: &policy.DrillWebhook{URL: "https://ops.example.com/promote"}},
 	}})
-	for endpoint, role := range map[string]string{"a": policy.RolePrimary, "b": policy.RoleReplica} {
+	for endpoint, role := range map[string]string{"a": monitor.RolePrimary, "b": monitor.RoleReplica} {
 		check := "db/" + endpoint + "@db"
-		s.Verdicts.Set(check, policy.Verdict{Check: check, Status: policy.Up, Standing: &policy.Standing{Role: role}})
+		s.Verdicts.Set(check, policy.Verdict{Check: check, Status: policy.Up, Standing: &policy.ReplicationStatus{Role: role}})
 	}
 	s.Primaries.Set("db", policy.Primary{Endpoint: "a"})
 	s.Controls.Set("c1", policy.Control{ID: "c1", Target: "endpoint/db/a", Action: policy.Drain, Phase: policy.InForce})
@@ -63,13 +65,13 @@ func TestSwitchoverIsAskedForOnce(t *testing.T) {
 // The reasons against ineligible endpoints do not mention the eligible ones.
 func TestSuccessors(t *testing.T) {
 	s := policy.NewState()
-	s.Monitors.Set("db", policy.Object[policy.Monitor]{Rev: 1, Spec: policy.Monitor{Name: "db", HTTP: &policy.HTTPCheck{Roles: &policy.HTTPRoles{Primary: "/primary", Replica: "/replica"}}}})
+	s.Monitors.Set("db", policy.Object[monitor.Monitor]{Rev: 1, Spec: monitor.Monitor{Name: "db", HTTP: &monitor.HTTPCheck{Roles: &monitor.HTTPRoles{Primary: "/primary", Replica: "/replica"}}}})
 	pool := policy.Pool{Name: "db", Monitor: "db", Endpoints: []policy.Endpoint{{Name: "a"}, {Name: "b"}, {Name: "c"}, {Name: "d"}}}
 	s.Pools.Set("db", policy.Object[policy.Pool]{Rev: 1, Spec: pool})
 	s.Primaries.Set("db", policy.Primary{Endpoint: "a"})
 	for i := range pool.Endpoints {
 		e := &pool.Endpoints[i]
-		s.Verdicts.Set(policy.CheckID(&pool, e, "db"), policy.Verdict{Status: policy.Up, Standing: &policy.Standing{Role: policy.RoleReplica, Lagging: e.Name == "d"}})
+		s.Verdicts.Set(policy.CheckID(&pool, e, "db"), policy.Verdict{Status: policy.Up, Standing: &policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: e.Name == "d"}})
 	}
 	names, why := successors(s, &pool, nil)
 	if got := strings.Join(names, ",") + ": " + strings.Join(why, ","); got != "b,c: d lags behind" {

@@ -11,8 +11,9 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/dnsserver"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/querystats"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 const (
@@ -61,25 +62,25 @@ func (h *rateHistory) read(now time.Time) {
 }
 
 // stats returns the current query rates and their history.
-func (h *rateHistory) stats(now time.Time) policy.NodeStats {
+func (h *rateHistory) stats(now time.Time) querystats.NodeStats {
 	h.mu.Lock()
 	samples := slices.Clone(h.samples)
 	h.mu.Unlock()
-	s := policy.NodeStats{Uptime: policy.Duration(now.Sub(h.began)), History: []policy.TrafficInterval{}}
+	s := querystats.NodeStats{Uptime: units.Duration(now.Sub(h.began)), History: []querystats.TrafficInterval{}}
 	last := samples[len(samples)-1]
-	s.Age = policy.Duration(now.Sub(last.at))
+	s.Age = units.Duration(now.Sub(last.at))
 	from := samples[max(0, len(samples)-1-rateInterval)]
 	rate := func(a, b uint64) float64 { return perSecond(from, last, a, b) }
 	s.Queries = rate(from.Queries(), last.Queries())
-	s.ByTransport = policy.TransportRates{UDP: rate(from.UDP, last.UDP), TCP: rate(from.TCP, last.TCP), DoT: rate(from.DoT, last.DoT)}
-	s.Answers = policy.AnswerRates{
+	s.ByTransport = querystats.TransportRates{UDP: rate(from.UDP, last.UDP), TCP: rate(from.TCP, last.TCP), DoT: rate(from.DoT, last.DoT)}
+	s.Answers = querystats.AnswerRates{
 		NoError: rate(from.NoError, last.NoError), NXDomain: rate(from.NXDomain, last.NXDomain), Refused: rate(from.Refused, last.Refused),
 		ServFail: rate(from.ServFail, last.ServFail), Other: rate(from.Other, last.Other),
 	}
 	s.Dropped = rate(from.Dropped, last.Dropped)
 	for i := 1; i < len(samples); i++ {
 		a, b := samples[i-1], samples[i]
-		s.History = append(s.History, policy.TrafficInterval{
+		s.History = append(s.History, querystats.TrafficInterval{
 			Until:   b.at.Round(0).UTC(),
 			Queries: perSecond(a, b, a.Queries(), b.Queries()), NXDomain: perSecond(a, b, a.NXDomain, b.NXDomain), Refused: perSecond(a, b, a.Refused, b.Refused),
 		})
@@ -99,11 +100,11 @@ func perSecond(from, to counterReading, a, b uint64) float64 {
 type countCache struct {
 	mu        sync.Mutex
 	snapshot  *snapshot.Snapshot
-	endpoints policy.EndpointCount
-	services  policy.ServiceCount
+	endpoints querystats.EndpointCount
+	services  querystats.ServiceCount
 }
 
-func (c *countCache) get(s *snapshot.Snapshot) (policy.EndpointCount, policy.ServiceCount) {
+func (c *countCache) get(s *snapshot.Snapshot) (querystats.EndpointCount, querystats.ServiceCount) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.snapshot != s {
@@ -114,17 +115,17 @@ func (c *countCache) get(s *snapshot.Snapshot) (policy.EndpointCount, policy.Ser
 }
 
 // localStats returns this node's query rates.
-func (svc *Service) localStats() policy.NodeStats {
+func (svc *Service) localStats() querystats.NodeStats {
 	s := svc.Rates.stats(time.Now())
 	s.Node, s.ID = svc.Node, svc.ID()
 	return s
 }
 
 // Stats returns the query rates of every node, waiting at most a second, and counts of endpoints and services.
-func (svc *Service) Stats(ctx context.Context) policy.Stats {
+func (svc *Service) Stats(ctx context.Context) querystats.Summary {
 	state := svc.State()
-	replies := rpc.Broadcast(ctx, svc.Peers, find.Nodes(state, ""), time.Second, "stats", struct{}{}, func(context.Context) (policy.NodeStats, error) { return svc.localStats(), nil })
-	out := policy.Stats{Nodes: []policy.NodeStats{}, Missing: []string{}, Index: state.Index, Services: policy.ServiceCount{Items: []policy.ServiceShort{}}}
+	replies := rpc.Broadcast(ctx, svc.Peers, find.Nodes(state, ""), time.Second, "stats", struct{}{}, func(context.Context) (querystats.NodeStats, error) { return svc.localStats(), nil })
+	out := querystats.Summary{Nodes: []querystats.NodeStats{}, Missing: []string{}, Index: state.Index, Services: querystats.ServiceCount{Items: []querystats.DegradedService{}}}
 	for _, r := range replies {
 		if r.Err != nil {
 			out.Missing = append(out.Missing, r.Node)
@@ -136,7 +137,7 @@ func (svc *Service) Stats(ctx context.Context) policy.Stats {
 		out.Queries += r.Value.Queries
 		out.Nodes = append(out.Nodes, r.Value)
 	}
-	slices.SortFunc(out.Nodes, func(a, b policy.NodeStats) int { return strings.Compare(a.Node+a.ID, b.Node+b.ID) })
+	slices.SortFunc(out.Nodes, func(a, b querystats.NodeStats) int { return strings.Compare(a.Node+a.ID, b.Node+b.ID) })
 	slices.Sort(out.Missing)
 	if snap := svc.Snapshot(); snap != nil {
 		out.Index = snap.State.Index
@@ -147,7 +148,7 @@ func (svc *Service) Stats(ctx context.Context) policy.Stats {
 
 // toLocalClock converts the times in another node's statistics to this node's clock, so that the other's wall clock has
 // no effect (I-21).
-func toLocalClock(s *policy.NodeStats, now time.Time) {
+func toLocalClock(s *querystats.NodeStats, now time.Time) {
 	if len(s.History) == 0 {
 		return
 	}

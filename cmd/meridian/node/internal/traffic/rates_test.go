@@ -6,7 +6,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/dnsserver"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/querystats"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Current rates cover ten seconds, and the history ten minutes and no more.
@@ -14,7 +15,7 @@ func TestTrafficRates(t *testing.T) {
 	var totals dnsserver.Totals
 	now := time.Now()
 	tr := newRateHistory(func() dnsserver.Totals { return totals }, now)
-	if s := tr.stats(now.Add(time.Second)); s.Queries != 0 || len(s.History) != 0 || s.Uptime != policy.Duration(time.Second) || s.Age != policy.Duration(time.Second) {
+	if s := tr.stats(now.Add(time.Second)); s.Queries != 0 || len(s.History) != 0 || s.Uptime != units.Duration(time.Second) || s.Age != units.Duration(time.Second) {
 		t.Errorf("at first: %+v", s)
 	}
 	for range 200 { // 100 queries a second, of which 10 are refused
@@ -43,7 +44,7 @@ func TestTrafficOfANodeWithAnotherClock(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var s policy.NodeStats
+	var s querystats.NodeStats
 	if err := json.Unmarshal(text, &s); err != nil {
 		t.Fatal(err)
 	}

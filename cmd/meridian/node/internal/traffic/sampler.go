@@ -15,7 +15,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/dnsserver"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/querystats"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 const (
@@ -38,12 +39,12 @@ type querySampler struct {
 	until   time.Time
 	sampled uint64
 	dropped uint64
-	items   []policy.SampledQuery // oldest first
-	top     [3]topSketch          // names, countries, answers
+	items   []querystats.SampledQuery // oldest first
+	top     [3]topSketch              // names, countries, answers
 }
 
 // configure starts a new sample, or stops sampling if r.Every is 0.
-func (t *querySampler) configure(r policy.SampleRequest, now time.Time) {
+func (t *querySampler) configure(r querystats.SampleRequest, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.set(r.Every)
@@ -82,10 +83,10 @@ func (t *querySampler) collect(now time.Time) {
 }
 
 // add stores a query and counts it in the top lists. The caller must hold the lock.
-func (t *querySampler) add(q policy.SampledQuery) {
+func (t *querySampler) add(q querystats.SampledQuery) {
 	t.sampled++
-	if t.items = append(t.items, q); len(t.items) >= 2*policy.MaxSampled {
-		t.items = append(t.items[:0:0], t.items[policy.MaxSampled:]...)
+	if t.items = append(t.items, q); len(t.items) >= 2*querystats.MaxSampledQueries {
+		t.items = append(t.items[:0:0], t.items[querystats.MaxSampledQueries:]...)
 	}
 	t.top[0].add(q.Name)
 	if q.Country != "" {
@@ -97,7 +98,7 @@ func (t *querySampler) add(q policy.SampledQuery) {
 }
 
 // decodeSample decodes a sampled query and its response. ok is false if it is not a valid query.
-func decodeSample(s dnsserver.Sample, country func(netip.Addr) string) (q policy.SampledQuery, ok bool) {
+func decodeSample(s dnsserver.Sample, country func(netip.Addr) string) (q querystats.SampledQuery, ok bool) {
 	var query, reply dns.Msg
 	if query.Unpack(s.Query) != nil || len(query.Question) != 1 {
 		return q, false
@@ -120,8 +121,8 @@ func decodeSample(s dnsserver.Sample, country func(netip.Addr) string) (q policy
 		}
 	}
 	name := query.Question[0]
-	q = policy.SampledQuery{
-		At: s.At, Name: strings.ToLower(strings.TrimSuffix(name.Name, ".")), Type: dns.Type(name.Qtype).String(), Client: policy.SampledClient(client),
+	q = querystats.SampledQuery{
+		At: s.At, Name: strings.ToLower(strings.TrimSuffix(name.Name, ".")), Type: dns.Type(name.Qtype).String(), Client: querystats.SampledClient(client),
 		Country: country(client), Rcode: dns.RcodeToString[reply.Rcode], Answers: []string{},
 	}
 	q.Name = cmp.Or(q.Name, ".")
@@ -135,35 +136,35 @@ func decodeSample(s dnsserver.Sample, country func(netip.Addr) string) (q policy
 }
 
 // result returns up to limit sampled queries, newest first, and the top lists. Times are given as ages.
-func (t *querySampler) result(limit int, now time.Time) policy.QuerySample {
+func (t *querySampler) result(limit int, now time.Time) querystats.QuerySample {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	out := policy.QuerySample{Every: t.every, Sampled: t.sampled, Dropped: t.dropped, Items: []policy.SampledQuery{}}
+	out := querystats.QuerySample{Every: t.every, Sampled: t.sampled, Dropped: t.dropped, Items: []querystats.SampledQuery{}}
 	if t.every > 0 {
-		out.ToGo = policy.Duration(t.until.Sub(now))
+		out.ToGo = units.Duration(t.until.Sub(now))
 	}
-	last := t.items[max(0, len(t.items)-min(limit, policy.MaxSampled)):]
+	last := t.items[max(0, len(t.items)-min(limit, querystats.MaxSampledQueries)):]
 	out.Items = append(out.Items, last...)
 	slices.Reverse(out.Items)
 	if len(out.Items) > 0 {
-		out.Ago = policy.Duration(now.Sub(out.Items[0].At))
+		out.Ago = units.Duration(now.Sub(out.Items[0].At))
 	}
 	out.Names, out.Countries, out.Answers = t.top[0].list(), t.top[1].list(), t.top[2].list()
 	return out
 }
 
 // topSketch finds the most frequent keys with 100 counters (Metwally, Agrawal and El Abbadi 2005: Space-Saving).
-type topSketch struct{ counters map[string]*policy.Tally }
+type topSketch struct{ counters map[string]*querystats.Tally }
 
 func (s *topSketch) add(key string) {
 	if s.counters == nil {
-		s.counters = make(map[string]*policy.Tally, sketchSlots)
+		s.counters = make(map[string]*querystats.Tally, sketchSlots)
 	}
 	c := s.counters[key]
 	if c == nil {
-		c = &policy.Tally{Key: key}
+		c = &querystats.Tally{Key: key}
 		if len(s.counters) >= sketchSlots {
-			least := (*policy.Tally)(nil)
+			least := (*querystats.Tally)(nil)
 			for _, x := range s.counters {
 				if least == nil || x.Count < least.Count || x.Count == least.Count && x.Key < least.Key {
 					least = x
@@ -177,8 +178,8 @@ func (s *topSketch) add(key string) {
 	c.Count++
 }
 
-func (s *topSketch) list() []policy.Tally {
-	list := make([]policy.Tally, 0, len(s.counters))
+func (s *topSketch) list() []querystats.Tally {
+	list := make([]querystats.Tally, 0, len(s.counters))
 	for _, c := range s.counters {
 		list = append(list, *c)
 	}
@@ -186,8 +187,8 @@ func (s *topSketch) list() []policy.Tally {
 }
 
 // sortTallies sorts list by descending count, and returns it.
-func sortTallies(list []policy.Tally) []policy.Tally {
-	slices.SortFunc(list, func(a, b policy.Tally) int {
+func sortTallies(list []querystats.Tally) []querystats.Tally {
+	slices.SortFunc(list, func(a, b querystats.Tally) int {
 		return cmp.Or(cmp.Compare(b.Count, a.Count), strings.Compare(a.Key, b.Key))
 	})
 	return list
@@ -199,26 +200,26 @@ type queriesRequest struct {
 }
 
 // Sample turns query sampling on or off on every node, waiting at most a second, and returns the resulting status.
-func (svc *Service) Sample(ctx context.Context, r policy.SampleRequest) policy.QuerySample {
+func (svc *Service) Sample(ctx context.Context, r querystats.SampleRequest) querystats.QuerySample {
 	svc.Log.Info("query sampling changed", "oneOf", r.Every, "for", time.Duration(r.For))
-	return svc.gatherSamples(ctx, "sample", r, func() policy.QuerySample { return svc.configureLocal(r) }, 0)
+	return svc.gatherSamples(ctx, "sample", r, func() querystats.QuerySample { return svc.configureLocal(r) }, 0)
 }
 
 // Queries returns the latest sampled queries of all nodes, newest first. It waits at most a second.
-func (svc *Service) Queries(ctx context.Context, limit int) policy.QuerySample {
-	return svc.gatherSamples(ctx, "queries", queriesRequest{limit}, func() policy.QuerySample { return svc.Sampler.result(limit, time.Now()) }, limit)
+func (svc *Service) Queries(ctx context.Context, limit int) querystats.QuerySample {
+	return svc.gatherSamples(ctx, "queries", queriesRequest{limit}, func() querystats.QuerySample { return svc.Sampler.result(limit, time.Now()) }, limit)
 }
 
 // configureLocal turns sampling on or off on this node, and returns its status.
-func (svc *Service) configureLocal(r policy.SampleRequest) policy.QuerySample {
+func (svc *Service) configureLocal(r querystats.SampleRequest) querystats.QuerySample {
 	svc.Sampler.configure(r, time.Now())
 	return svc.Sampler.result(0, time.Now())
 }
 
 // gatherSamples makes a sampling call to every node, and merges the replies.
-func (svc *Service) gatherSamples(ctx context.Context, call string, req any, local func() policy.QuerySample, limit int) policy.QuerySample {
-	replies := rpc.Broadcast(ctx, svc.Peers, find.Nodes(svc.State(), ""), time.Second, call, req, func(context.Context) (policy.QuerySample, error) { return local(), nil })
-	out := policy.QuerySample{Items: []policy.SampledQuery{}, Missing: []string{}}
+func (svc *Service) gatherSamples(ctx context.Context, call string, req any, local func() querystats.QuerySample, limit int) querystats.QuerySample {
+	replies := rpc.Broadcast(ctx, svc.Peers, find.Nodes(svc.State(), ""), time.Second, call, req, func(context.Context) (querystats.QuerySample, error) { return local(), nil })
+	out := querystats.QuerySample{Items: []querystats.SampledQuery{}, Missing: []string{}}
 	for _, r := range replies {
 		if r.Err != nil {
 			out.Missing = append(out.Missing, r.Node)
@@ -226,17 +227,17 @@ func (svc *Service) gatherSamples(ctx context.Context, call string, req any, loc
 		}
 		mergeSample(&out, r.Value, r.ReceivedAt)
 	}
-	slices.SortStableFunc(out.Items, func(a, b policy.SampledQuery) int { return b.At.Compare(a.At) })
+	slices.SortStableFunc(out.Items, func(a, b querystats.SampledQuery) int { return b.At.Compare(a.At) })
 	out.Items = out.Items[:min(len(out.Items), limit)]
-	for _, list := range []*[]policy.Tally{&out.Names, &out.Countries, &out.Answers} {
+	for _, list := range []*[]querystats.Tally{&out.Names, &out.Countries, &out.Answers} {
 		*list = sortTallies(*list)
-		*list = append([]policy.Tally{}, (*list)[:min(len(*list), policy.MaxTop)]...)
+		*list = append([]querystats.Tally{}, (*list)[:min(len(*list), querystats.MaxTallies)]...)
 	}
 	return out
 }
 
 // mergeSample merges one node's sample into out, converting its times to this node's clock.
-func mergeSample(out *policy.QuerySample, reply policy.QuerySample, now time.Time) {
+func mergeSample(out *querystats.QuerySample, reply querystats.QuerySample, now time.Time) {
 	out.Sampled, out.Dropped = out.Sampled+reply.Sampled, out.Dropped+reply.Dropped
 	if reply.Every > 0 {
 		out.Every = reply.Every
@@ -248,11 +249,11 @@ func mergeSample(out *policy.QuerySample, reply policy.QuerySample, now time.Tim
 		out.Items = append(out.Items, q)
 	}
 	for _, pair := range []struct {
-		to   *[]policy.Tally
-		from []policy.Tally
+		to   *[]querystats.Tally
+		from []querystats.Tally
 	}{{&out.Names, reply.Names}, {&out.Countries, reply.Countries}, {&out.Answers, reply.Answers}} {
 		for _, t := range pair.from {
-			if i := slices.IndexFunc(*pair.to, func(x policy.Tally) bool { return x.Key == t.Key }); i >= 0 {
+			if i := slices.IndexFunc(*pair.to, func(x querystats.Tally) bool { return x.Key == t.Key }); i >= 0 {
 				(*pair.to)[i].Count += t.Count
 				(*pair.to)[i].Over += t.Over
 			} else {
@@ -265,7 +266,7 @@ func mergeSample(out *policy.QuerySample, reply policy.QuerySample, now time.Tim
 // countryOf returns the country in which this node locates an address, or "".
 func (svc *Service) countryOf(a netip.Addr) string {
 	if snap := svc.Snapshot(); snap != nil {
-		return snap.Where(a).Country
+		return snap.Locate(a).Country
 	}
 	return ""
 }

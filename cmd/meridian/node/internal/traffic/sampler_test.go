@@ -10,7 +10,8 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/dnsserver"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/querystats"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // sampleOf returns a sampled query that a resolver sent for a client subnet, with its response.
@@ -59,7 +60,7 @@ func TestQuerySampler(t *testing.T) {
 	if tp.collect(now); tp.sampled != 0 || every != -1 {
 		t.Error("it samples though nobody has asked for it")
 	}
-	tp.configure(policy.SampleRequest{Every: 100, For: policy.Duration(time.Minute)}, now)
+	tp.configure(querystats.SampleRequest{Every: 100, For: units.Duration(time.Minute)}, now)
 	waiting = []dnsserver.Sample{sampleOf(t, "WWW.example.com.", "91.10.3.77", "198.51.100.1", "198.51.100.2"), {Query: []byte("nonsense")}}
 	tp.collect(now)
 	got := tp.result(10, now)
@@ -70,7 +71,7 @@ func TestQuerySampler(t *testing.T) {
 		q.Rcode != "NOERROR" || q.Scope != 16 || q.Node != "ns1" {
 		t.Errorf("%+v", q)
 	}
-	for i := range 3 * policy.MaxSampled {
+	for i := range 3 * querystats.MaxSampledQueries {
 		s := sampleOf(t, fmt.Sprintf("n%d.example.com.", i), "91.10.3.77")
 		if i%3 == 0 {
 			s = sampleOf(t, "often.example.com.", "91.10.3.77")
@@ -78,10 +79,10 @@ func TestQuerySampler(t *testing.T) {
 		waiting = append(waiting, s)
 	}
 	tp.collect(now)
-	if got = tp.result(1<<20, now); len(got.Items) != policy.MaxSampled || len(got.Names) != sketchSlots || got.Names[0].Key != "often.example.com" || got.Names[0].Count-got.Names[0].Over > policy.MaxSampled || got.Names[0].Count < policy.MaxSampled {
+	if got = tp.result(1<<20, now); len(got.Items) != querystats.MaxSampledQueries || len(got.Names) != sketchSlots || got.Names[0].Key != "often.example.com" || got.Names[0].Count-got.Names[0].Over > querystats.MaxSampledQueries || got.Names[0].Count < querystats.MaxSampledQueries {
 		t.Errorf("%d items, %d names, %+v", len(got.Items), len(got.Names), got.Names[0])
 	}
-	if len(tp.items) > 2*policy.MaxSampled {
+	if len(tp.items) > 2*querystats.MaxSampledQueries {
 		t.Errorf("%d are kept", len(tp.items))
 	}
 	if tp.collect(now.Add(time.Minute)); every != 0 || tp.result(1, now).Every != 0 || len(tp.result(1, now).Items) != 1 {
@@ -95,14 +96,14 @@ func TestQuerySampler(t *testing.T) {
 // Counts are summed, and times are converted to the asking node's clock.
 func TestQueriesAreJoined(t *testing.T) {
 	now, wrong := time.Now(), time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC)
-	var out policy.QuerySample
+	var out querystats.QuerySample
 	for range 2 {
-		mergeSample(&out, policy.QuerySample{
-			Every: 5, Sampled: 2, Dropped: 1, ToGo: policy.Duration(time.Minute), Ago: policy.Duration(time.Second),
-			Items: []policy.SampledQuery{{At: wrong}, {At: wrong.Add(-time.Second)}}, Names: []policy.Tally{{Key: "a", Count: 2, Over: 1}},
+		mergeSample(&out, querystats.QuerySample{
+			Every: 5, Sampled: 2, Dropped: 1, ToGo: units.Duration(time.Minute), Ago: units.Duration(time.Second),
+			Items: []querystats.SampledQuery{{At: wrong}, {At: wrong.Add(-time.Second)}}, Names: []querystats.Tally{{Key: "a", Count: 2, Over: 1}},
 		}, now)
 	}
-	if out.Every != 5 || out.Sampled != 4 || out.Dropped != 2 || len(out.Names) != 1 || out.Names[0] != (policy.Tally{Key: "a", Count: 4, Over: 2}) || !out.Until.Equal(now.Add(time.Minute)) ||
+	if out.Every != 5 || out.Sampled != 4 || out.Dropped != 2 || len(out.Names) != 1 || out.Names[0] != (querystats.Tally{Key: "a", Count: 4, Over: 2}) || !out.Until.Equal(now.Add(time.Minute)) ||
 		!out.Items[0].At.Equal(now.Add(-time.Second)) || !out.Items[3].At.Equal(now.Add(-2*time.Second)) {
 		t.Errorf("%+v", out)
 	}

@@ -9,6 +9,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/querystats"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
@@ -35,7 +37,7 @@ type Service struct {
 // New returns a Service for a process that started at the given time.
 func New(cfg Deps, started time.Time) *Service {
 	s := &Service{Deps: cfg, Rates: newRateHistory(cfg.DNS.Totals, started)}
-	s.Sampler = &querySampler{set: cfg.DNS.SetSampling, samples: cfg.DNS.Samples, country: s.countryOf, node: cfg.Node}
+	s.Sampler = &querySampler{set: cfg.DNS.SetSampling, samples: cfg.DNS.DrainSamples, country: s.countryOf, node: cfg.Node}
 	return s
 }
 
@@ -43,16 +45,16 @@ func New(cfg Deps, started time.Time) *Service {
 func (svc *Service) RegisterHandlers(port *peer.Port) {
 	port.Handle("stats", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(svc.localStats()) })
 	port.Handle("sample", func(_ context.Context, _ string, body []byte) ([]byte, error) {
-		var r policy.SampleRequest
-		if err := json.Unmarshal(body, &r); err != nil || r.Every < 0 || r.For > policy.MaxSampling {
-			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
+		var r querystats.SampleRequest
+		if err := json.Unmarshal(body, &r); err != nil || r.Every < 0 || r.For > querystats.MaxSamplingPeriod {
+			return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
 		}
 		return json.Marshal(svc.configureLocal(r))
 	})
 	port.Handle("queries", func(_ context.Context, _ string, body []byte) ([]byte, error) {
 		var r queriesRequest
 		if err := json.Unmarshal(body, &r); err != nil || r.Limit < 0 {
-			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
+			return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
 		}
 		return json.Marshal(svc.Sampler.result(r.Limit, time.Now()))
 	})

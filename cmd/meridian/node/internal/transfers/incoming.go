@@ -19,7 +19,9 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/probes"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
@@ -41,7 +43,7 @@ type Incoming struct {
 	AddressOf func(id, addr string) string    // returns a member's current address
 	SetLocal  func(set func(*snapshot.Local)) // modifies the node's local inputs
 	Wall      func() time.Time                // reads the wall clock
-	TSIGKey   func(policy.Name) *tsig.Key
+	TSIGKey   func(dnszone.Name) *tsig.Key
 	Secret    func(name string) (string, error)
 	Guard     probes.Guard // the node's rules for probes
 	Crashes   *crashloop.Guard
@@ -60,8 +62,8 @@ type Leaders interface {
 
 // zoneNotice is a NOTIFY that is being relayed to the leader.
 type zoneNotice struct {
-	Zone policy.Name `json:"zone"`
-	From netip.Addr  `json:"from"`
+	Zone dnszone.Name `json:"zone"`
+	From netip.Addr   `json:"from"`
 }
 
 // Register registers the metrics and the call that relays NOTIFY. It must be called before any other method.
@@ -70,7 +72,7 @@ func (in *Incoming) Register(port *peer.Port, registry prometheus.Registerer) {
 	port.Handle(callZoneNotify, func(_ context.Context, _ string, body []byte) ([]byte, error) {
 		var list []zoneNotice
 		if err := json.Unmarshal(body, &list); err != nil {
-			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
+			return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
 		}
 		for _, notice := range list {
 			in.inbox.Add(secondary.Notices{notice.Zone: notice.From})
@@ -100,7 +102,7 @@ func (in *Incoming) HandleNotify(_ context.Context, r *dnsserver.Request) {
 	s, from, result := in.State(), r.Client.Unmap(), "refused"
 	var source *policy.SecondaryZone
 	if zone := s.Fetched.Ref(r.Name.Key()); zone != nil {
-		source = s.SourceOf(zone)
+		source = s.SecondarySettings(zone)
 	}
 	switch {
 	case r.Msg.Question[0].Qtype != dns.TypeSOA:
@@ -156,7 +158,7 @@ func (in *Incoming) RunExpiry(ctx context.Context) error {
 		var expired []string
 		if now := clock + int64(time.Since(seenAt)); in.Leaders.Leaderless() > 0 {
 			for key, zone := range s.Fetched.Refs {
-				if !zone.Expired && s.Lapsed(zone, now) {
+				if !zone.Expired && s.SecondaryZoneExpired(zone, now) {
 					expired = append(expired, key)
 				}
 			}

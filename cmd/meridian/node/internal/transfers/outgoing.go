@@ -18,6 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/dnsserver/xfrout"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/probes"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
@@ -31,7 +32,7 @@ type OutgoingDeps struct {
 	Peers          *rpc.Client
 	DNS            *dnsserver.Server
 	Unseal         func(name string, sealed []byte) ([]byte, error)
-	TSIGKey        func(policy.Name) *tsig.Key
+	TSIGKey        func(dnszone.Name) *tsig.Key
 	Guard          probes.Guard // restricts the secondaries that may be contacted
 	Log            *slog.Logger
 }
@@ -57,7 +58,7 @@ func NewOutgoing(cfg OutgoingDeps, port *peer.Port, registry prometheus.Register
 	})
 	registry.MustRegister(o.Server)
 	port.Handle("transfers", func(_ context.Context, _ string, body []byte) ([]byte, error) {
-		var zones []policy.Name
+		var zones []dnszone.Name
 		if err := json.Unmarshal(body, &zones); err != nil {
 			return nil, err
 		}
@@ -79,7 +80,7 @@ func (o *Outgoing) servedState(ctx context.Context) *policy.State {
 }
 
 // Transfers returns the transfer status of some zones' secondaries, merged from all nodes.
-func (o *Outgoing) Transfers(ctx context.Context, s *policy.State, zones []policy.Name) []policy.TransferStatus {
+func (o *Outgoing) Transfers(ctx context.Context, s *policy.State, zones []dnszone.Name) []policy.TransferStatus {
 	local := func(context.Context) ([]xfrout.Report, error) { return o.Server.Reports(zones), nil }
 	replies := rpc.Broadcast(ctx, o.Peers, find.Nodes(s, ""), 2*time.Second, "transfers", zones, local)
 	list := make([]policy.TransferStatus, len(zones))
@@ -96,17 +97,17 @@ func (o *Outgoing) Transfers(ctx context.Context, s *policy.State, zones []polic
 }
 
 // SecondariesBehind asks a zone's secondaries, and lists those that do not serve its version in s or a later one.
-func (o *Outgoing) SecondariesBehind(ctx context.Context, s *policy.State, zone policy.Name) []string {
+func (o *Outgoing) SecondariesBehind(ctx context.Context, s *policy.State, zone dnszone.Name) []string {
 	secondaries := s.Secondaries(zone)
 	want, _ := s.Editions.Get(zone.Key())
 	behind := make([]string, len(secondaries))
 	var asked sync.WaitGroup
 	for i, secondary := range secondaries {
 		asked.Go(func() {
-			serial, err := o.Server.Serial(ctx, secondary, zone)
+			serial, err := o.Server.QuerySerial(ctx, secondary, zone)
 			newest, _ := o.State().Editions.Get(zone.Key())
-			foreign := serial != want.Serial && policy.SerialAfter(serial, newest.Serial) // it has a copy from elsewhere
-			if err != nil || policy.SerialAfter(want.Serial, serial) || foreign {
+			foreign := serial != want.Serial && dnszone.SerialAfter(serial, newest.Serial) // it has a copy from elsewhere
+			if err != nil || dnszone.SerialAfter(want.Serial, serial) || foreign {
 				behind[i] = secondary.Address.String()
 			}
 		})
@@ -116,7 +117,7 @@ func (o *Outgoing) SecondariesBehind(ctx context.Context, s *policy.State, zone 
 }
 
 // awaitIndexed holds an outgoing transfer of a large zone until queries get the serial that it has in s.
-func (o *Outgoing) awaitIndexed(ctx context.Context, s *policy.State, zone policy.Name) {
+func (o *Outgoing) awaitIndexed(ctx context.Context, s *policy.State, zone dnszone.Name) {
 	z, ok := s.Zones.Get(zone.Key())
 	if !ok || z.Records < publish.LargeZone {
 		return
@@ -125,7 +126,7 @@ func (o *Outgoing) awaitIndexed(ctx context.Context, s *policy.State, zone polic
 	defer done()
 	for tick := time.Tick(20 * time.Millisecond); ctx.Err() == nil; <-tick {
 		served := o.DNS.View().Snapshot().State.Editions.Ref(zone.Key())
-		if served != nil && !policy.SerialAfter(s.ServedSerial(z), served.Serial) {
+		if served != nil && !dnszone.SerialAfter(s.ServedSerial(z), served.Serial) {
 			return
 		}
 	}

@@ -23,12 +23,12 @@ func RaiseSerials(ctx context.Context, term *leader.Term, signingTime func() tim
 		s, now := term.State(), signingTime().Unix()
 		var raise change.RaiseSerials
 		if s != checked {
-			raise.Services = edition.Stale(checked, s)
+			raise.Services = edition.StaleServices(checked, s)
 		}
 		if len(raise.Services) > maxStaleListed {
 			raise = change.RaiseSerials{All: true}
 		}
-		if now != renewed && len(edition.Renewable(s, now)) > 0 {
+		if now != renewed && len(edition.DueForRenewal(s, now)) > 0 {
 			raise.SignAt = now
 		}
 		checked, renewed = s, now

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/cowtree"
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
@@ -19,7 +20,7 @@ type CheckList struct {
 	HasTTLRange []bool // by position: a service with a TTL range depends on the check
 	AnyTTLRange bool
 
-	Vantages []health.Assigned
+	Vantages []health.Vantage
 	Assigned [][]int32 // by position: indexes of the vantages that probe it; nil for all
 
 	notesOnce sync.Once
@@ -114,8 +115,8 @@ func (l *CheckList) Get(id string) *policy.Check {
 type CheckCache struct {
 	mu       sync.Mutex
 	sums     [4]uint64
-	pools    *policy.Tree[policy.Object[policy.Pool]]
-	services *policy.Tree[policy.Object[policy.Service]]
+	pools    *cowtree.Tree[policy.Object[policy.Pool]]
+	services *cowtree.Tree[policy.Object[policy.Service]]
 	list     *CheckList
 }
 

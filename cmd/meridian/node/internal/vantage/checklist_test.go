@@ -5,7 +5,9 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 func TestCheckCacheFollowsServices(t *testing.T) {
@@ -23,7 +25,7 @@ func TestCheckCacheFollowsServices(t *testing.T) {
 	} {
 		before := c.Get(s)
 		s = s.Clone()
-		spec := policy.Service{Name: policy.MustName("a.example.com"), TTL: &step.ttl, Steer: policy.Steering{Pool: step.pool}}
+		spec := policy.Service{Name: dnszone.MustName("a.example.com"), TTL: &step.ttl, Steer: policy.Steering{Pool: step.pool}}
 		s.Services.Set(spec.ID(), policy.Object[policy.Service]{Spec: spec})
 		if kept := c.Get(s) == before; kept != step.kept {
 			t.Errorf("%s: the list was kept: %v, want %v", step.what, kept, step.kept)
@@ -60,8 +62,8 @@ func TestAbsentAgentKeepsItsChecks(t *testing.T) {
 	if n := len(list.ChecksOf("a1")); n != 3 {
 		t.Errorf("%d checks of 3", n)
 	}
-	opinions := []health.Heard{nodetest.Opinions(s, "m1", policy.Up, policy.Up, policy.Up), nodetest.Opinions(s, "m2", policy.Up, policy.Up, policy.Up)}
-	if n := health.Spare(list.Checks, opinions, list.Rule(true)); n != 0 {
+	opinions := []health.VantageReport{nodetest.Opinions(s, "m1", policy.Up, policy.Up, policy.Up), nodetest.Opinions(s, "m2", policy.Up, policy.Up, policy.Up)}
+	if n := health.FailureTolerance(list.Checks, opinions, list.Rule(true)); n != 0 {
 		t.Errorf("%d vantages of two may go", n)
 	}
 }
@@ -94,8 +96,8 @@ func TestForbiddenProbesAreReportedUntilThereIsAVerdict(t *testing.T) {
 	check := list.Checks[0]
 	for status, warned := range map[policy.Status]bool{policy.Unknown: true, policy.Up: false} {
 		s.Verdicts.Set(check.ID, policy.Verdict{Check: check.ID, Status: status})
-		var a policy.Amiss
-		AddUnprobedWarning(&a, s, list, []policy.Opinion{{Key: check.Key, Cause: policy.CauseNotSent}})
+		var a policy.Alarms
+		AddUnprobedWarning(&a, s, list, []policy.Opinion{{Key: check.Key, Cause: monitor.CauseNotSent}})
 		if got := len(a.Warnings) > 0; got != warned {
 			t.Errorf("verdict %v: warned is %v, want %v", status, got, warned)
 		}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/probes"
 )
 
@@ -14,7 +15,7 @@ type EvidenceRequest struct {
 }
 
 // EvidenceReply holds a vantage's recent samples by check ID.
-type EvidenceReply map[string][]policy.Evidence
+type EvidenceReply map[string][]policy.SampleView
 
 // CollectEvidence returns a prober's recent samples of the requested checks.
 func CollectEvidence(p *probes.Prober, req EvidenceRequest) EvidenceReply {
@@ -29,7 +30,7 @@ func CollectEvidence(p *probes.Prober, req EvidenceRequest) EvidenceReply {
 func HandleEvidence(p *probes.Prober, body []byte) ([]byte, error) {
 	var req EvidenceRequest
 	if err := json.Unmarshal(body, &req); err != nil {
-		return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
+		return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
 	}
 	return json.Marshal(CollectEvidence(p, req))
 }
@@ -45,13 +46,13 @@ type ProbeRequest struct {
 func HandleProbe(ctx context.Context, p *probes.Prober, find func(check string) *policy.Check, body []byte) ([]byte, error) {
 	var req ProbeRequest
 	if err := json.Unmarshal(body, &req); err != nil {
-		return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
+		return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
 	}
 	c := find(req.Check)
 	if c == nil || c.Key != req.Key {
-		return nil, policy.Errorf(policy.Conflict, "the vantage has not received the latest version of this check; try again in a moment")
+		return nil, apierr.Errorf(apierr.Conflict, "the vantage has not received the latest version of this check; try again in a moment")
 	}
-	r, err := p.Now(ctx, *c)
+	r, err := p.ProbeNow(ctx, *c)
 	if err != nil {
 		return nil, err
 	}

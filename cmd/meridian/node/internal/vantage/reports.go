@@ -8,6 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // ReportTable holds the latest report of every vantage, including this node.
@@ -81,10 +82,10 @@ func sameOpinions(a, b policy.Report) bool {
 }
 
 // Opinions returns each member's opinions in the order of checks, with the age of its report.
-func (t *ReportTable) Opinions(s *policy.State, checks *CheckList) []health.Heard {
+func (t *ReportTable) Opinions(s *policy.State, checks *CheckList) []health.VantageReport {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	list := make([]health.Heard, 0, len(t.last))
+	list := make([]health.VantageReport, 0, len(t.last))
 	var ignored []string
 	if s.Drills.Len() > 0 {
 		ignored = s.IgnoredVantages(time.Now().UnixNano())
@@ -101,20 +102,20 @@ func (t *ReportTable) Opinions(s *policy.State, checks *CheckList) []health.Hear
 		if v.list != checks {
 			v.list, v.opinions = checks, checks.align(v.report.Opinions)
 		}
-		list = append(list, health.Heard{
-			Vantage: id, Node: m.Node, Age: policy.Duration(time.Since(v.at)), Abstaining: v.report.Abstaining, Opinions: v.opinions,
+		list = append(list, health.VantageReport{
+			Vantage: id, Node: m.Node, Age: units.Duration(time.Since(v.at)), Abstaining: v.report.Abstaining, Opinions: v.opinions,
 		})
 	}
 	return list
 }
 
 // Ages returns the age of each vantage's latest report, by member ID.
-func (t *ReportTable) Ages() map[string]policy.Duration {
+func (t *ReportTable) Ages() map[string]units.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	ages := make(map[string]policy.Duration, len(t.last))
+	ages := make(map[string]units.Duration, len(t.last))
 	for id, v := range t.last {
-		ages[id] = policy.Duration(time.Since(v.at))
+		ages[id] = units.Duration(time.Since(v.at))
 	}
 	return ages
 }
@@ -130,7 +131,7 @@ func (t *ReportTable) Silence(id string) time.Duration {
 }
 
 // present lists, without opinions, the members that reported within health.StandInAfter or have not had the time yet.
-func (t *ReportTable) present(s *policy.State) (list []health.Heard) {
+func (t *ReportTable) present(s *policy.State) (list []health.VantageReport) {
 	var ignored []string
 	if s.Drills.Len() > 0 {
 		ignored = s.IgnoredVantages(time.Now().UnixNano())
@@ -138,8 +139,8 @@ func (t *ReportTable) present(s *policy.State) (list []health.Heard) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for id, m := range s.Members.All {
-		if policy.Duration(t.sinceLastReport(id)) <= health.StandInAfter && !slices.Contains(ignored, m.Node) {
-			list = append(list, health.Heard{Vantage: id, Abstaining: t.last[id] != nil && t.last[id].report.Abstaining})
+		if units.Duration(t.sinceLastReport(id)) <= health.StandInAfter && !slices.Contains(ignored, m.Node) {
+			list = append(list, health.VantageReport{Vantage: id, Abstaining: t.last[id] != nil && t.last[id].report.Abstaining})
 		}
 	}
 	return list
@@ -159,7 +160,7 @@ func (t *ReportTable) sinceLastReport(id string) time.Duration {
 }
 
 // FreshVantages reports for each assigned vantage whether it has a fresh report.
-func FreshVantages(list []health.Assigned, opinions []health.Heard) []bool {
+func FreshVantages(list []health.Vantage, opinions []health.VantageReport) []bool {
 	heard := make([]bool, len(list))
 	for i, a := range list {
 		for _, v := range opinions {

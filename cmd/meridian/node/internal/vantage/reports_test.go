@@ -10,7 +10,10 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // newReport returns a report with one opinion for each status, for the check keys 1, 2 and so on.
@@ -44,7 +47,7 @@ func TestReportTable(t *testing.T) {
 		"later, the same":        {[]policy.Report{newReport("m1", 1, 1, policy.Up), newReport("m1", 1, 2, policy.Up)}, 2, 1, false},
 		"later, another opinion": {[]policy.Report{newReport("m1", 1, 1, policy.Up), newReport("m1", 1, 2, policy.Down)}, 2, 1, true},
 		"later, more checks":     {[]policy.Report{newReport("m1", 1, 1, policy.Up), newReport("m1", 1, 2, policy.Up, policy.Up)}, 2, 1, true},
-		"later, of other causes": {[]policy.Report{newReport("m1", 1, 1, policy.Down), {Vantage: "m1", Boot: 1, Seq: 2, Opinions: []policy.Opinion{{Key: 1, Status: policy.Down, Cause: policy.CauseDNS, Against: 2}}}}, 2, 1, false},
+		"later, of other causes": {[]policy.Report{newReport("m1", 1, 1, policy.Down), {Vantage: "m1", Boot: 1, Seq: 2, Opinions: []policy.Opinion{{Key: 1, Status: policy.Down, Cause: monitor.CauseDNS, Against: 2}}}}, 2, 1, false},
 		"out of order":           {[]policy.Report{newReport("m1", 1, 5, policy.Up), newReport("m1", 1, 4, policy.Down)}, 5, 1, false},
 		"twice":                  {[]policy.Report{newReport("m1", 1, 5, policy.Up), newReport("m1", 1, 5, policy.Down)}, 5, 1, false},
 		"after a restart":        {[]policy.Report{newReport("m1", 1, 5, policy.Up), newReport("m1", 2, 1, policy.Down)}, 1, 2, true},
@@ -99,7 +102,7 @@ func TestReportAges(t *testing.T) {
 			t.Errorf("when the first is too old: %v", list)
 		}
 		for _, v := range h.Opinions(s, none) {
-			if want := policy.Duration(time.Second + 1); v.Vantage == "m2" && v.Age != want {
+			if want := units.Duration(time.Second + 1); v.Vantage == "m2" && v.Age != want {
 				t.Errorf("m2 was heard %v ago, want %v", v.Age, want)
 			}
 		}
@@ -160,11 +163,11 @@ func TestReportOfAnotherVersion(t *testing.T) {
 	if _, err := n.decodeReport("m1", body); err != nil || len(n.Reports.Ages()) != 1 {
 		t.Errorf("a good report: %v", err)
 	}
-	if _, err := n.decodeReport("m2", body); policy.KindOf(err) != policy.Invalid {
+	if _, err := n.decodeReport("m2", body); apierr.KindOf(err) != apierr.Invalid {
 		t.Errorf("a report in another's name: %v", err)
 	}
 	body[0] = 9
-	if _, err := n.decodeReport("m1", body); policy.KindOf(err) != policy.Invalid || !strings.Contains(err.Error(), "version 9") {
+	if _, err := n.decodeReport("m1", body); apierr.KindOf(err) != apierr.Invalid || !strings.Contains(err.Error(), "version 9") {
 		t.Errorf("a report of version 9: %v", err)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/probes"
 )
 
@@ -17,7 +18,7 @@ func TestSuspicionReachesAgents(t *testing.T) {
 		s := nodetest.State(2)
 		s.Members.Set("a1", policy.Member{ID: "a1", Node: "a1", Agent: true})
 		m, _ := s.Monitors.Get("tcp")
-		m.Spec.Confirm = policy.Duration(time.Second)
+		m.Spec.Confirm = units.Duration(time.Second)
 		s.Monitors.Set("tcp", m)
 		prober, err := probes.New(probes.Config{})
 		if err != nil {

@@ -7,7 +7,7 @@ import (
 
 // FailureTolerance returns how many more voters and vantages the cluster can lose. present reports whether a voter is
 // available.
-func (v *Vantage) FailureTolerance(present func(id string) bool) *policy.Spare {
+func (v *Vantage) FailureTolerance(present func(id string) bool) *policy.FailureTolerance {
 	s := v.State()
 	voters, up := 0, 0
 	for id, m := range s.Members.All {
@@ -19,14 +19,14 @@ func (v *Vantage) FailureTolerance(present func(id string) bool) *policy.Spare {
 		}
 	}
 	list := v.cache.Get(s)
-	return &policy.Spare{Voters: up - health.Quorum(voters), Vantages: health.Spare(list.Checks, v.Reports.Opinions(s, list), list.Rule(true))}
+	return &policy.FailureTolerance{Voters: up - health.Quorum(voters), Vantages: health.FailureTolerance(list.Checks, v.Reports.Opinions(s, list), list.Rule(true))}
 }
 
 // AddStalledAlarms raises an alarm for each monitor whose quorum the remaining vantages cannot meet.
-func (v *Vantage) AddStalledAlarms(s *policy.State, a *policy.Amiss) {
+func (v *Vantage) AddStalledAlarms(s *policy.State, a *policy.Alarms) {
 	list := v.cache.Get(s)
-	for _, name := range health.Stalled(list.Checks, v.Reports.Opinions(s, list), list.Rule(true)) {
-		a.Alarm("monitor %s cannot mark endpoints down: the vantages that are left do not meet its quorum; bring the others back, or relax its quorum", name)
+	for _, name := range health.StalledMonitors(list.Checks, v.Reports.Opinions(s, list), list.Rule(true)) {
+		a.AddCritical("monitor %s cannot mark endpoints down: the vantages that are left do not meet its quorum; bring the others back, or relax its quorum", name)
 	}
 }
 

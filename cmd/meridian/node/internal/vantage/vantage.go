@@ -14,6 +14,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/probes"
 )
 
@@ -87,7 +89,7 @@ func (v *Vantage) decodeReport(from string, body []byte) ([]byte, error) {
 		return nil, err
 	}
 	if r.Vantage != from {
-		return nil, policy.Errorf(policy.Invalid, "a report of vantage %s from node %s", r.Vantage, from)
+		return nil, apierr.Errorf(apierr.Invalid, "a report of vantage %s from node %s", r.Vantage, from)
 	}
 	v.AddReport(r)
 	return nil, nil
@@ -105,7 +107,7 @@ func NewProber(cfg nodeconfig.Config, crashes *crashloop.Guard, secret func(name
 		return 0
 	}))
 	references, err = probes.NewReferences(probes.ReferencesConfig{
-		Targets: cfg.Probing.Reference, Log: log, Answers: func() (int, int) { return prober.Answers() },
+		Targets: cfg.Probing.Reference, Log: log, Answers: func() (int, int) { return prober.ReplyCounts() },
 		Standbys: func(ctx context.Context) bool { return standbys != nil && prober.AnyReplies(ctx, standbys()) },
 	})
 	if err != nil {
@@ -132,15 +134,15 @@ func proberResolver(resolvers []string) *net.Resolver {
 }
 
 // AddUnprobedWarning warns if a check has no verdict and this node is not allowed or not able to probe it.
-func AddUnprobedWarning(a *policy.Amiss, s *policy.State, list *CheckList, opinions []policy.Opinion) {
+func AddUnprobedWarning(a *policy.Alarms, s *policy.State, list *CheckList, opinions []policy.Opinion) {
 	for _, o := range opinions {
 		at, ok := list.byKey[o.Key]
-		if !ok || o.Cause != policy.CauseNotSent {
+		if !ok || o.Cause != monitor.CauseNotSent {
 			continue
 		}
 		if v, _ := s.Verdicts.Get(list.Checks[at].ID); v.Status == policy.Unknown {
 			endpoint := strings.TrimPrefix(list.Checks[at].Endpoint, "endpoint/")
-			a.Warn("cannot probe %s, so its health is unknown; to see why, run: meridian get health %s", endpoint, endpoint)
+			a.AddWarning("cannot probe %s, so its health is unknown; to see why, run: meridian get health %s", endpoint, endpoint)
 			return // one example is enough
 		}
 	}

@@ -13,7 +13,7 @@ type workload struct {
 	mu      sync.Mutex
 	list    *CheckList
 	id      string
-	present []health.Heard
+	present []health.VantageReport
 	standIn []int
 
 	standbys   []policy.Check
@@ -21,14 +21,14 @@ type workload struct {
 }
 
 // update calls set with the checks to probe if they have changed. present lists the vantages that are reporting.
-func (w *workload) update(list *CheckList, id string, present []health.Heard, set func([]policy.Check)) {
+func (w *workload) update(list *CheckList, id string, present []health.VantageReport, set func([]policy.Check)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	same := list == w.list && id == w.id
-	if same && slices.EqualFunc(present, w.present, func(a, b health.Heard) bool { return a.Vantage == b.Vantage && a.Abstaining == b.Abstaining }) {
+	if same && slices.EqualFunc(present, w.present, func(a, b health.VantageReport) bool { return a.Vantage == b.Vantage && a.Abstaining == b.Abstaining }) {
 		return
 	}
-	standIn := health.StandIn(list.Checks, present, list.Rule(true), id)
+	standIn := health.StandInChecks(list.Checks, present, list.Rule(true), id)
 	if !same || !slices.Equal(standIn, w.standIn) {
 		set(health.Workload(list.Checks, list.Rule(true), id, standIn))
 	}

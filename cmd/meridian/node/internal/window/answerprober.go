@@ -47,13 +47,13 @@ type answerProber struct {
 
 // answerWatch holds the answers observed for one departure or drill.
 type answerWatch struct {
-	policy.Outlook // describes the decision; Node and the counts are not set
-	before         *snapshot.Snapshot
-	names          []string // the addresses and hostnames by which answers may name the endpoint
-	until          time.Time
+	policy.AnswerObservation // describes the decision; Node and the counts are not set
+	before                   *snapshot.Snapshot
+	names                    []string // the addresses and hostnames by which answers may name the endpoint
+	until                    time.Time
 
 	mu     sync.Mutex
-	byNode map[string]*policy.Outlook // by node
+	byNode map[string]*policy.AnswerObservation // by node
 }
 
 // NewAnswerProber returns a prober for the node with the given label.
@@ -66,15 +66,15 @@ func NewAnswerProber(node string, state func() *policy.State) *answerProber {
 func (p *answerProber) watchDepartures(l publish.Swap, gone []Departure) {
 	seen := map[string]bool{}
 	for _, e := range gone {
-		if key := e.cause + " " + e.by; e.cause != policy.LeftIsland && !seen[key] {
+		if key := e.cause + " " + e.by; e.cause != policy.DepartureIsland && !seen[key] {
 			seen[key] = true
-			names := p.state().NamesOf(e.endpoint)[1:] // skip the endpoint's ID, which no answer contains
-			if len(names) == 0 {                       // the endpoint was deleted
+			names := p.state().ObservableNames(e.endpoint)[1:] // skip the endpoint's ID, which no answer contains
+			if len(names) == 0 {                               // the endpoint was deleted
 				continue
 			}
 			p.enqueue(&answerWatch{
-				Outlook: policy.Outlook{Service: e.service, Endpoint: e.endpoint, Cause: e.cause, By: e.by, Decided: e.decided},
-				before:  l.Old, names: names, until: e.until.Add(watchAfterWindow),
+				AnswerObservation: policy.AnswerObservation{Service: e.service, Endpoint: e.endpoint, Cause: e.cause, By: e.by, Decided: e.decided},
+				before:            l.Old, names: names, until: e.until.Add(watchAfterWindow),
 			})
 		}
 	}
@@ -85,11 +85,11 @@ func (p *answerProber) watchDrills() {
 	s := p.state()
 	for _, r := range s.Drills.All {
 		by := "drill/" + r.ID
-		if len(r.Silent) == 0 || r.Over() || p.isWatching(by) {
+		if len(r.Silent) == 0 || r.Ended() || p.isWatching(by) {
 			continue
 		}
 		for id := range s.Services.All { // any service shows whether a node answers
-			p.enqueue(&answerWatch{Outlook: policy.Outlook{Service: id, By: by}, until: time.Unix(0, r.ExpiresAt)})
+			p.enqueue(&answerWatch{AnswerObservation: policy.AnswerObservation{Service: id, By: by}, until: time.Unix(0, r.ExpiresAt)})
 			break
 		}
 	}
@@ -104,7 +104,7 @@ func (p *answerProber) isWatching(by string) bool {
 
 // enqueue queues a watch, unless too many are running.
 func (p *answerProber) enqueue(l *answerWatch) {
-	l.Observer, l.byNode = p.node, map[string]*policy.Outlook{}
+	l.Observer, l.byNode = p.node, map[string]*policy.AnswerObservation{}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.busy == maxAnswerWatches {
@@ -177,7 +177,7 @@ func (p *answerProber) stillNeeded(l *answerWatch) bool {
 		return true
 	}
 	r, ok := p.state().Drills.Get(id)
-	return ok && !r.Over() && len(r.Silent) > 0
+	return ok && !r.Ended() && len(r.Silent) > 0
 }
 
 // client returns a client, and its address family, that used to get the departed endpoint. With the zero Client,
@@ -212,7 +212,7 @@ func (l *answerWatch) queryNode(ctx context.Context, node, addr string, client s
 	defer l.mu.Unlock()
 	v := l.byNode[node]
 	if v == nil {
-		v = &policy.Outlook{}
+		v = &policy.AnswerObservation{}
 		l.byNode[node] = v
 	}
 	v.Asked++
@@ -278,7 +278,7 @@ func (p *answerProber) results() []observedReply {
 	for _, l := range count {
 		l.mu.Lock()
 		for node, v := range l.byNode {
-			t := observedReply{Outlook: l.Outlook, NamedAgo: age(v.Named), WithoutAgo: age(v.Without)}
+			t := observedReply{AnswerObservation: l.AnswerObservation, NamedAgo: age(v.Named), WithoutAgo: age(v.Without)}
 			t.Node, t.Asked, t.Answered = node, v.Asked, v.Answered
 			list = append(list, t)
 		}
@@ -289,14 +289,14 @@ func (p *answerProber) results() []observedReply {
 
 // observedReply is one node's observed answers as sent to a peer.
 type observedReply struct {
-	policy.Outlook
+	policy.AnswerObservation
 	NamedAgo   *time.Duration `json:"namedAgo,omitempty"`
 	WithoutAgo *time.Duration `json:"withoutAgo,omitempty"`
 }
 
 // atTime converts the ages to times, given when the message arrived.
-func (t observedReply) atTime(now time.Time) policy.Outlook {
-	v := t.Outlook
+func (t observedReply) atTime(now time.Time) policy.AnswerObservation {
+	v := t.AnswerObservation
 	v.Named, v.Without = time.Time{}, time.Time{}
 	if t.NamedAgo != nil {
 		v.Named = now.Add(-*t.NamedAgo)

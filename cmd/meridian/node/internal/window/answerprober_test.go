@@ -63,16 +63,16 @@ func TestAnswerProber(t *testing.T) {
 	defer func() { cancel(); <-done }()
 
 	o.enqueue(&answerWatch{
-		Outlook: policy.Outlook{Service: "www.example.com", Endpoint: epA, Cause: policy.LeftVerdict, By: "x", Decided: 7},
-		names:   []string{"192.0.2.1", "a.example.net"}, until: time.Now().Add(time.Hour),
+		AnswerObservation: policy.AnswerObservation{Service: "www.example.com", Endpoint: epA, Cause: policy.DepartureVerdict, By: "x", Decided: 7},
+		names:             []string{"192.0.2.1", "a.example.net"}, until: time.Now().Add(time.Hour),
 	})
-	saw := func(node string) policy.Outlook {
+	saw := func(node string) policy.AnswerObservation {
 		for _, v := range o.results() {
 			if v.Node == node {
 				return v.atTime(time.Now())
 			}
 		}
-		return policy.Outlook{}
+		return policy.AnswerObservation{}
 	}
 	nodetest.Eventually(t, "slow and host are seen", func() bool { return saw("slow").Answered > 1 && saw("host").Answered > 1 && saw("mute").Asked > 0 })
 	if v := saw("slow"); v.Named.IsZero() || !v.Without.IsZero() || v.Observer != "slow" || v.Decided != 7 {

@@ -18,22 +18,22 @@ func departureCause(old, next *snapshot.Snapshot, service, endpoint string) (cau
 	e := find.PoolEndpoint(&o.Spec, name)
 	svc, there := is.Services.Get(service)
 	if !ok || e == nil || !there {
-		return policy.LeftConfiguration, "", is.Clock
+		return policy.DepartureConfiguration, "", is.Clock
 	}
 	if p, _ := was.Primaries.Get(pool); p.Endpoint == name {
 		if now, _ := is.Primaries.Get(pool); now.Endpoint != name && now.Endpoint != "" {
 			if h, ok := was.Handovers.Get(pool); ok && h.From == name {
 				return string(policy.Drain), "control/" + h.Control, now.Since
 			}
-			return policy.LeftPromotion, "pool/" + pool, now.Since
+			return policy.DeparturePromotion, "pool/" + pool, now.Since
 		}
 	}
 	var newest policy.Control
 	for id, c := range is.Controls.All {
-		if !c.Acts() || c.Action == policy.ForceUp || c.CreatedAt < newest.CreatedAt {
+		if !c.Active() || c.Action == policy.ForceUp || c.CreatedAt < newest.CreatedAt {
 			continue
 		}
-		if before, known := was.Controls.Get(id); known && before.Acts() && before.Kept() == c.Kept() {
+		if before, known := was.Controls.Get(id); known && before.Active() && before.KeptPercent() == c.KeptPercent() {
 			continue
 		}
 		t, err := policy.ParseTarget(c.Target)
@@ -47,20 +47,20 @@ func departureCause(old, next *snapshot.Snapshot, service, endpoint string) (cau
 	before, _, _ := old.Effective(pool, name)
 	now, _, _ := next.Effective(pool, name)
 	// A node in island mode may have kept it as a last resort until the verdict arrived.
-	overdue := old.Islanded(pool, name) && is.Health(&o.Spec, e, nil).Status == policy.Down
+	overdue := old.DownInIslandMode(pool, name) && is.Health(&o.Spec, e, nil).Status == policy.Down
 	if now != before && now != policy.Up || overdue {
-		if next.Islanded(pool, name) && !old.Islanded(pool, name) {
-			return policy.LeftIsland, "", 0
+		if next.DownInIslandMode(pool, name) && !old.DownInIslandMode(pool, name) {
+			return policy.DepartureIsland, "", 0
 		}
-		if v, ok := is.Telling(&o.Spec, e, nil); ok && v.Since > 0 {
-			return policy.LeftVerdict, "check/" + v.Check, v.Since
+		if v, ok := is.DecisiveVerdict(&o.Spec, e, nil); ok && v.Since > 0 {
+			return policy.DepartureVerdict, "check/" + v.Check, v.Since
 		}
-		return policy.LeftVerdict, "", is.Clock
+		return policy.DepartureVerdict, "", is.Clock
 	}
 	oldPool, _ := was.Pools.Get(pool)
 	oldService, _ := was.Services.Get(service)
 	if oldPool.Rev != o.Rev || oldService.Rev != svc.Rev {
-		return policy.LeftConfiguration, "", is.Clock
+		return policy.DepartureConfiguration, "", is.Clock
 	}
-	return policy.LeftSteering, "", is.Clock
+	return policy.DepartureSteering, "", is.Clock
 }

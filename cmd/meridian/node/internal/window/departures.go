@@ -150,7 +150,7 @@ func (m *departureMerger) list() []policy.Departure {
 // promoted, or the zero time. Drains count too, because the drain of a primary ends in a promotion.
 func (svc *Service) LastFailover() (newest time.Time) {
 	for e := range svc.Recorder.Tracker.newestFirst {
-		if e.cause == policy.LeftVerdict || e.cause == policy.LeftIsland || e.cause == policy.LeftPromotion || e.cause == string(policy.Drain) {
+		if e.cause == policy.DepartureVerdict || e.cause == policy.DepartureIsland || e.cause == policy.DeparturePromotion || e.cause == string(policy.Drain) {
 			newest = timing.Later(newest, e.leftAt)
 		}
 	}

@@ -13,12 +13,12 @@ func TestDeparturesOfOneDecisionAreJoined(t *testing.T) {
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	ms := func(n int) *time.Duration { d := time.Duration(n) * time.Millisecond; return &d }
 	j := departureMerger{byDecision: map[string]*policy.Departure{}}
-	verdict := departureReply{Service: www, Endpoint: epA, Cause: policy.LeftVerdict, Decided: 7, Index: 20, TTL: 30, Left: time.Second, ToGo: 30 * time.Second, Applied: ms(1500)}
+	verdict := departureReply{Service: www, Endpoint: epA, Cause: policy.DepartureVerdict, Decided: 7, Index: 20, TTL: 30, Left: time.Second, ToGo: 30 * time.Second, Applied: ms(1500)}
 	j.add("ns1", verdict, now)
 	verdict.Index, verdict.Left, verdict.ToGo, verdict.TTL, verdict.Applied, verdict.Last = 21, 800*time.Millisecond, 31*time.Second, 31, ms(1400), ms(900)
 	j.add("ns2", verdict, now)
-	j.add("ns1", departureReply{Service: www, Endpoint: epA, Cause: policy.LeftIsland, Index: 20, Left: time.Minute}, now)
-	j.add("ns2", departureReply{Service: www, Endpoint: epA, Cause: policy.LeftIsland, Index: 20, Left: time.Minute}, now)
+	j.add("ns1", departureReply{Service: www, Endpoint: epA, Cause: policy.DepartureIsland, Index: 20, Left: time.Minute}, now)
+	j.add("ns2", departureReply{Service: www, Endpoint: epA, Cause: policy.DepartureIsland, Index: 20, Left: time.Minute}, now)
 	list := j.list()
 	if len(list) != 3 {
 		t.Fatalf("%d departures", len(list))
@@ -32,7 +32,7 @@ func TestDeparturesOfOneDecisionAreJoined(t *testing.T) {
 
 func TestRestartIsNoTimeOfPublication(t *testing.T) {
 	started := time.Unix(1000, 0)
-	e := Departure{cause: policy.LeftVerdict, by: "check/us/a@web", decided: started.Add(-time.Minute).UnixNano(), leftAt: started.Add(time.Second)}
+	e := Departure{cause: policy.DepartureVerdict, by: "check/us/a@web", decided: started.Add(-time.Minute).UnixNano(), leftAt: started.Add(time.Second)}
 	if !e.predatesProcess(started) {
 		t.Error("the restart counts as the node's removal")
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -89,7 +90,7 @@ func (svc *Service) QueryNodes(ctx context.Context, list []policy.WindowQuery, w
 		if known := svc.cache.merge(q, nodes); !svc.mayServeAgain(q) {
 			nodes = known
 		}
-		windows[k] = policy.JoinWindow(q, nodes, time.Now())
+		windows[k] = policy.MergeNodeWindows(q, nodes, time.Now())
 	}
 	return windows
 }
@@ -175,12 +176,12 @@ func (svc *Service) localWindow(ctx context.Context, q policy.WindowQuery) (t Re
 	}
 	in, view := serviceFilter(q.Services), svc.DNS.View() // the current view may be newer than the tracker
 	h := svc.Recorder.Tracker.cachedUntilExcept(view.Snapshot(), endpoints, q.Services, q.Index)
-	view.Snapshot().Serving(endpoints, func(at int32, service, endpoint string, ttl uint32) {
+	view.Snapshot().EachServing(endpoints, func(at int32, service, endpoint string, ttl uint32) {
 		if !in(service) {
 			return
 		}
 		h.served[endpoint], h.ttl = true, max(h.ttl, ttl)
-		svc.DNS.LastGiven(view, at, func(e string, at time.Time) {
+		svc.DNS.LastServed(view, at, func(e string, at time.Time) {
 			if endpoints[e] {
 				h.last = timing.Later(h.last, at)
 			}
@@ -256,7 +257,7 @@ func (svc *Service) RegisterHandlers(port *peer.Port) {
 	port.Handle("window", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
 		var req Request
 		if err := json.Unmarshal(body, &req); err != nil {
-			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
+			return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
 		}
 		ctx, cancel := context.WithTimeout(ctx, rpc.SettleTimeout-100*time.Millisecond)
 		defer cancel()

@@ -35,7 +35,7 @@ type Departure struct {
 	lastAnswer        time.Time // the last answer that named it; zero if none is known
 	stillServed       bool      // it is still served, but with a lower TTL
 	// moreServices lists further services that it left, if there are too many to track one by one.
-	moreServices []snapshot.Place
+	moreServices []snapshot.ServiceRef
 }
 
 // tracker records which endpoints left this node's answers, and until when resolvers may cache them. Its cost is
@@ -79,7 +79,7 @@ func (t *tracker) Record(l publish.Swap) (gone []Departure) {
 	if l.Old == nil {
 		return nil
 	}
-	list := l.Next.Left(l.Old)
+	list := l.Next.DeparturesSince(l.Old)
 	before, space := t.longestCached(list), maxDepartures
 	for _, d := range list {
 		e := Departure{
@@ -199,7 +199,7 @@ func (t *tracker) assumeAllServed(s *policy.State, now *snapshot.Snapshot) {
 	served := map[[2]string]bool{}
 	if now != nil {
 		for _, svc := range now.Services.All() {
-			svc.Handed(func(endpoint string, _ uint32) { served[[2]string{svc.ID, endpoint}] = true })
+			svc.EachServedEndpoint(func(endpoint string, _ uint32) { served[[2]string{svc.ID, endpoint}] = true })
 		}
 	}
 	for id, o := range s.Services.All {
@@ -214,7 +214,7 @@ func (t *tracker) assumeAllServed(s *policy.State, now *snapshot.Snapshot) {
 				if !served[[2]string{id, e}] {
 					served[[2]string{id, e}] = true // a service may use a pool twice
 					t.list = append(t.list, Departure{
-						service: id, endpoint: e, cause: policy.LeftRestart, index: s.Index, leftAt: at, ttl: ttl, until: at.Add(time.Duration(ttl) * time.Second),
+						service: id, endpoint: e, cause: policy.DepartureRestart, index: s.Index, leftAt: at, ttl: ttl, until: at.Add(time.Duration(ttl) * time.Second),
 					})
 				}
 			}
@@ -267,7 +267,7 @@ func (t *tracker) cachedUntilExcept(seen *snapshot.Snapshot, endpoints map[strin
 	now, of := t.now(), serviceFilter(services)
 	h.served = map[string]bool{}
 	if t.settled != nil && t.settled != seen {
-		t.settled.Serving(endpoints, func(_ int32, service, endpoint string, ttl uint32) {
+		t.settled.EachServing(endpoints, func(_ int32, service, endpoint string, ttl uint32) {
 			if of(service) {
 				h.served[endpoint] = true
 				h.ttl = max(h.ttl, ttl)
@@ -340,7 +340,7 @@ func (t *tracker) newestFirst(yield func(Departure) bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for i, n := len(t.list)-1, 0; i >= 0 && n < keepDepartures; i-- {
-		if e := &t.list[i]; !e.stillServed && e.cause != policy.LeftRestart {
+		if e := &t.list[i]; !e.stillServed && e.cause != policy.DepartureRestart {
 			if n++; !yield(*e) {
 				return
 			}

@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 const (
@@ -92,7 +93,7 @@ func withoutControl(s *policy.State, id string) *policy.State {
 func withTTL(s *policy.State, n uint32) *policy.State {
 	s = s.Clone()
 	o, _ := s.Services.Get(www)
-	o.Spec.TTL, o.Rev = &policy.TTL{Min: policy.Seconds(n), Max: policy.Seconds(n)}, o.Rev+1
+	o.Spec.TTL, o.Rev = &policy.TTL{Min: units.Seconds(n), Max: units.Seconds(n)}, o.Rev+1
 	s.Services.Set(www, o)
 	return s
 }
@@ -138,8 +139,8 @@ func TestDepartureCauses(t *testing.T) {
 		cause   string
 		decided int64
 	}{
-		{"a verdict", down, policy.LeftVerdict, 77},
-		{"the document", spec, policy.LeftConfiguration, up.Clock},
+		{"a verdict", down, policy.DepartureVerdict, 77},
+		{"the document", spec, policy.DepartureConfiguration, up.Clock},
 		{"a drain of what is down too", withDrain(down, "c9", epA), "drain", up.Clock + 5},
 	} {
 		w := newTrackerFixture(t)

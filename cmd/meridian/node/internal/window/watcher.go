@@ -50,7 +50,7 @@ func GroupByDecision(gone []Departure) (list []decisionGroup) {
 		name  string
 	}
 	endpoints, services := map[named]bool{}, map[named]bool{}
-	many := map[*snapshot.Place]int{} // one more than the group that each long list of services was last added to
+	many := map[*snapshot.ServiceRef]int{} // one more than the group that each long list of services was last added to
 	add := func(seen map[named]bool, group int, name string, to *[]string) {
 		if key := (named{group, name}); !seen[key] {
 			seen[key] = true
@@ -88,7 +88,7 @@ func GroupByDecision(gone []Departure) (list []decisionGroup) {
 
 // follow starts following a group's window, unless too many are being followed. It does not block.
 func (w *Watcher) follow(g decisionGroup) {
-	if g.cause == policy.LeftIsland {
+	if g.cause == policy.DepartureIsland {
 		return // a local decision has no cluster-wide window
 	}
 	w.mu.Lock()
@@ -177,11 +177,11 @@ func (g *decisionGroup) names() string {
 // event returns the event for the group's window v.
 func (g *decisionGroup) event(v policy.Window, text string) policy.Event {
 	object := g.by
-	if object == "" || g.cause == policy.LeftVerdict {
+	if object == "" || g.cause == policy.DepartureVerdict {
 		object = g.query.Endpoints[0]
 	}
 	return policy.Event{Type: "window", Index: g.query.Index, Object: object, Text: text, Data: Event{
-		State: v.State, Cause: cmp.Or(g.cause, policy.LeftSteering), Endpoints: g.query.Endpoints, Services: g.query.Services,
+		State: v.State, Cause: cmp.Or(g.cause, policy.DepartureSteering), Endpoints: g.query.Endpoints, Services: g.query.Services,
 		PublishedAt: v.PublishedAt, ClosesAt: v.ClosesAt, MaxTTL: v.MaxTTL,
 	}}
 }

@@ -85,12 +85,12 @@ func TestWindowEvents(t *testing.T) {
 
 func TestOnlyFailuresAreFailovers(t *testing.T) {
 	got := failovers(GroupByDecision([]Departure{
-		{service: "www", endpoint: "a", cause: policy.LeftVerdict, by: "check/a"},
-		{service: "www", endpoint: "b", cause: policy.LeftVerdict, by: "check/b"},
+		{service: "www", endpoint: "a", cause: policy.DepartureVerdict, by: "check/a"},
+		{service: "www", endpoint: "b", cause: policy.DepartureVerdict, by: "check/b"},
 		{service: "api", endpoint: "c", cause: string(policy.Drain)},
-		{service: "api", endpoint: "d", cause: policy.LeftSteering},
+		{service: "api", endpoint: "d", cause: policy.DepartureSteering},
 	}))
-	if want := (map[metrics.Failover]bool{{Service: "www", Cause: policy.LeftVerdict}: true}); !maps.Equal(got, want) {
+	if want := (map[metrics.Failover]bool{{Service: "www", Cause: policy.DepartureVerdict}: true}); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
