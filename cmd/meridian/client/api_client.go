@@ -26,6 +26,7 @@ type globalFlags struct {
 	socket   string   // a node's Unix socket, tried before addr
 	reason   string   // --reason, for the audit log
 	override []string // safety rules that the change may break
+	dryRun   bool     // --dry-run, in the commands that have it
 
 	conn *apiClient // cached by connect
 }
@@ -64,7 +65,7 @@ func (g *globalFlags) connect() (*apiClient, error) {
 	if strings.ContainsFunc(g.reason, unicode.IsControl) {
 		return nil, errors.New("--reason must be a single line")
 	}
-	transport := &failoverTransport{token: s.token, reason: g.reason, override: strings.Join(g.override, ","), headerTimeout: 10 * time.Second, textOutput: g.output == "table"}
+	transport := &failoverTransport{token: s.token, dryRun: g.dryRun, reason: g.reason, override: strings.Join(g.override, ","), headerTimeout: 10 * time.Second, textOutput: g.output == "table"}
 	if transport.token == "" {
 		return nil, errors.New("no API token: set MERIDIAN_TOKEN, pass --token, or save one in a context (meridian context add --help)." + s.tokenHint +
 			"\nThe first admin token is in admin.token in the first node's data directory. meridian demo prints its token at startup")

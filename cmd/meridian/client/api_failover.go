@@ -33,6 +33,7 @@ type failoverTransport struct {
 	clients []*http.Client // one per address
 	last    atomic.Int32   // index of the address that served the last request
 
+	dryRun        bool // the command has --dry-run, so nothing that writes may be sent
 	captureWrites bool // for --dry-run: record writes instead of sending them
 	captured      *capturedRequest
 }
@@ -56,6 +57,9 @@ func (f *failoverTransport) Do(req *http.Request) (*http.Response, error) {
 		}
 		f.captured.Reason = f.reason
 		return nil, errRequestCaptured
+	}
+	if f.dryRun && mayWrite(req) {
+		return nil, fmt.Errorf("--dry-run cannot preview %s %s, so it was not sent", req.Method, req.URL.Path)
 	}
 	f.once.Do(func() {
 		dialer := &net.Dialer{Timeout: 2 * time.Second}

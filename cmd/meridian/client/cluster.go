@@ -109,6 +109,8 @@ the node you are connected to. Agents can be removed while they run.`,
 				if err := Confirm(cmd, yes, "This is permanent: "+impact+"."); err != nil {
 					return err
 				}
+			} else if dryRun.enabled {
+				return fmt.Errorf("there is no member %q; see meridian cluster status", args[0])
 			}
 			return sendWrite(cmd, g, call, "Removed "+args[0]+" from the cluster.", func(out io.Writer) {
 				printNoUndo(out, "to rejoin as a new member, empty its data directory and start it with MERIDIAN_TOKEN")

@@ -25,6 +25,11 @@ func addDryRunFlag(c *cobra.Command) *dryRunner {
 	return d
 }
 
+// mayWrite reports whether a request can change the cluster.
+func mayWrite(req *http.Request) bool {
+	return req.Method != http.MethodGet && req.URL.Query().Get("dryRun") != "true" && req.URL.Path != "/api/v1/changes/plan"
+}
+
 // capturedRequest is a write that --dry-run prints instead of sending.
 type capturedRequest struct {
 	Method string          `json:"method"`

@@ -89,6 +89,9 @@ meridian cluster check uses monitoring plugin codes instead.`,
 		SilenceUsage: true, SilenceErrors: true,
 	}
 	g := &globalFlags{}
+	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) {
+		g.dryRun, _ = cmd.Flags().GetBool("dry-run") // false if the command has no such flag
+	}
 	f := root.PersistentFlags()
 	f.StringVar(&g.addr, "addr", "", "API addresses, comma-separated (MERIDIAN_ADDR; default "+defaultAddr+")")
 	f.StringVar(&g.token, "token", "", "API token (MERIDIAN_TOKEN)")

@@ -143,6 +143,9 @@ func tokenRevokeCommand(g *globalFlags) *cobra.Command {
 			}
 			call := func() (*http.Response, error) { return conn.RevokeToken(cmd.Context(), args[0], nil) }
 			i := slices.IndexFunc(list.Items, func(t api.Token) bool { return t.Id == args[0] })
+			if i < 0 && dryRun.enabled {
+				return fmt.Errorf("there is no token %q; see meridian token list", args[0])
+			}
 			if i < 0 { // let the API report the unknown token
 				_, err := readResponse(call())
 				return err
