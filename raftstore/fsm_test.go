@@ -150,6 +150,8 @@ func FuzzApply(f *testing.F) {
 	f.Add(encoded(change.Change{Body: &change.StageChunk{ID: "s", Data: []byte("x")}}))
 	f.Add(encoded(change.Change{Body: &change.PutZone{Zone: zoneOfSize("z.example.", 300)}}))
 	f.Add([]byte{})
+	f.Add([]byte("\x01\x1c{\"kind\":\"stage.chunk\",\"v\":1}\x00\x01\x95")) // its ID is not UTF-8
+	f.Add(encoded(change.Change{Request: "\x95", Actor: "\x95", Body: &change.PutZone{Zone: zoneOfSize(`\149\000.example.`, 300)}}))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		m := newFSM(newTestHolder(t))
 		before := m.state

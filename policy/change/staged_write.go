@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"time"
+	"unicode/utf8"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
@@ -48,6 +49,9 @@ func (b *StageChunk) UnmarshalBinary(in []byte) error {
 }
 
 func (b StageChunk) apply(tx *txn) error {
+	if !utf8.ValidString(b.ID) { // no node makes such an ID, and the state could not be read back with it
+		return apierr.Errorf(apierr.Invalid, "the ID %q of a staged write is not UTF-8 text", b.ID)
+	}
 	total, stale := 0, ""
 	for id, s := range tx.Staged.All {
 		switch {
