@@ -1,6 +1,7 @@
 package change
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -9,11 +10,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/impact"
+	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
 // checkRecordOverrides rejects records that change the answers of a service outside the caller's scopes, and otherwise
-// warns of them. Dynamic updates have no scopes and get no warnings, so they may never change the records that hide a
-// service.
+// warns of them. Dynamic updates have no scopes and get no warnings, so they may never change the records that hide or
+// bypass a service.
 func (tx *txn) checkRecordOverrides(before *policy.State) error {
 	if tx.Feature < feature.Grants || tx.isTransfer {
 		return nil
@@ -24,17 +26,68 @@ func (tx *txn) checkRecordOverrides(before *policy.State) error {
 		switch scope := "service/" + o.Name.String(); {
 		case update && o.Cut():
 			return refused.errorf("NS and DNAME records at %s decide whether service %s answers; change them through the API", o.At, o.Service)
+		case update:
+			return refused.errorf("%s records at %s bypass service %s; change them through the API, or add an endpoint to the service", zonefile.TypeString(o.Type), o.At, o.Service)
 		case !tx.change.Scopes.Allow(before, scope):
 			return apierr.Errorf(apierr.Forbidden, "this needs the scope %s, because after it %s; ask an admin to grant it or to make the change", scope, o)
 		}
 	}
-	tx.outcome.Warnings = append(tx.outcome.Warnings, overrideWarnings(before, tx.State, list)...)
+	diversions := impact.Diversions(before, tx.State)
+	for _, d := range diversions {
+		if err := tx.checkDiversion(before, d); err != nil {
+			return err
+		}
+	}
+	tx.outcome.Warnings = slices.Concat(tx.outcome.Warnings, overrideWarnings(before, tx.State, list), diversionWarnings(diversions))
 	return nil
+}
+
+// checkDiversion rejects a diversion that the caller's scopes do not permit. A dynamic update needs grants that single
+// out its names: a grant for the whole zone, or for everything that the wildcard matches, is like a zone scope.
+func (tx *txn) checkDiversion(before *policy.State, d impact.Diversion) error {
+	if b, ok := asUpdate(*tx.effectiveBody); ok {
+		key, _ := tx.TSIGKeys.Get(b.Key.Key())
+		whole := cmp.Or(d.Wildcard.Parent(), b.Zone)
+		key.Grants = slices.DeleteFunc(slices.Clone(key.Grants), func(g policy.UpdateGrant) bool {
+			return g.Match != policy.GrantName && g.Match != policy.GrantACME && whole.Under(g.Name)
+		})
+		if slices.ContainsFunc(b.Updates, func(r UpdateRecord) bool { return r.Name.Under(whole) && !key.Allows(r.Name, r.Type) }) {
+			return refused.errorf("%s; to allow that, give key %s a grant for the updated names alone", d, b.Key)
+		}
+		return nil
+	}
+	scopes := tx.change.Scopes
+	i := slices.IndexFunc(d.Steered, func(n dnszone.Name) bool { return !scopes.Allow(before, "service/"+n.String()) })
+	if i < 0 || scopes.Allow(before, d.Scope()) {
+		return nil
+	}
+	return apierr.Errorf(apierr.Forbidden, "this needs the scope service/%s or %s, because %s; ask an admin to grant it or to make the change", d.Steered[i], d.Scope(), d)
+}
+
+// asUpdate returns the body if it is a dynamic update.
+func asUpdate(body Body) (UpdateZone, bool) {
+	if decoded, ok := body.(*UpdateZone); ok {
+		return *decoded, true
+	}
+	b, ok := body.(UpdateZone)
+	return b, ok
+}
+
+// diversionWarnings returns a warning for each of the first diversions, and one that counts the rest.
+func diversionWarnings(list []impact.Diversion) (warnings []string) {
+	const listed = 10
+	for _, d := range list[:min(len(list), listed)] {
+		warnings = append(warnings, d.String())
+	}
+	if more := len(list) - listed; more > 0 {
+		warnings = append(warnings, fmt.Sprintf("records at %d more names also change the answers of services", more))
+	}
+	return warnings
 }
 
 // OverrideWarnings returns warnings about records that override or hide services in after and did not in before.
 func OverrideWarnings(before, after *policy.State) []string {
-	return overrideWarnings(before, after, impact.Overrides(before, after))
+	return append(overrideWarnings(before, after, impact.Overrides(before, after)), diversionWarnings(impact.Diversions(before, after))...)
 }
 
 // overrideWarnings implements OverrideWarnings, given the result of impact.Overrides.
