@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net/http"
 	"sync"
 	"time"
 
@@ -17,9 +18,10 @@ const (
 	budgetKey  = "budget" // gin context key of the requestBudget
 	budgetWait = 20 * time.Second
 
-	bodyCopies = 6       // copies of each byte of JSON or YAML: read, converted, decoded, encoded, staged and logged
-	objectCost = 1 << 10 // bytes needed to list or compare one configuration object
-	draftCost  = 32      // bytes needed to dry-run one byte of a draft
+	recordCopies = 8       // copies of each byte of a zone's records
+	bodyCopies   = 6       // copies of each byte of JSON or YAML: read, converted, decoded, encoded, staged and logged
+	objectCost   = 1 << 10 // bytes needed to list or compare one configuration object
+	draftCost    = 32      // bytes needed to dry-run one byte of a draft
 
 	maxAnonymousBody = 16 << 10
 	// Requests that are too small for the memory budget are limited by their number.
@@ -36,9 +38,12 @@ var configCopyingRoutes = map[string]bool{
 
 // requestBudget is one request's share of the node's memory budget.
 type requestBudget struct {
-	ctx   context.Context
-	lease *budget.Lease
-	err   error // the first refusal; reported instead of any parse error it causes
+	ctx     context.Context
+	lease   *budget.Lease
+	waiting *waitingRequests
+	arrived time.Time
+	waited  time.Duration
+	err     error // the first refusal; reported instead of any parse error it causes
 }
 
 func budgetOf(c *gin.Context) *requestBudget { return c.MustGet(budgetKey).(*requestBudget) }
@@ -49,6 +54,25 @@ func budgetError(c *gin.Context) error {
 		return b.(*requestBudget).err
 	}
 	return nil
+}
+
+// await calls wait with a context that ends when the request has waited too long, and reports whether wait succeeded.
+func (b *requestBudget) await(wait func(context.Context) error) bool {
+	start := time.Now()
+	ctx, leave := b.waiting.join(b.ctx, b.arrived)
+	defer leave()
+	err := wait(ctx)
+	b.waited += time.Since(start)
+	return err == nil
+}
+
+// noteRefusal tells the waiting requests if a large one is refused for its content.
+func noteRefusal(c *gin.Context, status int) {
+	v, _ := c.Get(budgetKey)
+	b, ok := v.(*requestBudget)
+	if ok && b.lease.Size() > budget.Small && (status == http.StatusRequestEntityTooLarge || status == http.StatusUnprocessableEntity) {
+		b.waiting.shed(time.Since(b.arrived) - b.waited)
+	}
 }
 
 // charge adds to the memory that the request uses. It waits if other requests hold the budget.
@@ -62,9 +86,7 @@ func (b *requestBudget) grow(grow func(int64) error, n int64) error {
 	}
 	err := grow(n)
 	if errors.Is(err, budget.ErrBusy) {
-		ctx, cancel := context.WithTimeout(b.ctx, budgetWait)
-		defer cancel()
-		if b.lease.Wait(ctx) != nil {
+		if !b.await(b.lease.Wait) {
 			b.err = apierr.Errorf(apierr.TooMany, "this node is busy with other large requests; retry or use another node")
 			return b.err
 		}
@@ -92,9 +114,10 @@ func (b chargedBody) Read(p []byte) (int, error) {
 
 // limitMemory is middleware that gives a request its budget, and holds it until the response has been written.
 func (s *server) limitMemory(c *gin.Context) {
-	b := &requestBudget{ctx: c.Request.Context(), lease: s.memory.Lease()}
+	b := &requestBudget{ctx: c.Request.Context(), lease: s.memory.Lease(), waiting: &s.waiting, arrived: time.Now()}
 	defer b.lease.Release()
 	c.Set(budgetKey, b)
+	paceRequest(c, b.lease)
 	if route := routeOf(c); configCopyingRoutes[route] {
 		state := s.cfg.Node.State()
 		cost := state.IDs.Len() * objectCost

@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/http"
 	"slices"
-	"time"
 
 	"github.com/gin-gonic/gin"
 
@@ -21,18 +20,21 @@ import (
 // maxPlans limits the plans (dry runs) that are computed at once.
 const maxPlans = 2
 
-// acquirePlanSlot waits up to 20 seconds for a slot in s.planSlots and reports whether it got one. If it did, the
+// acquirePlanSlot waits up to budgetWait for a slot in s.planSlots and reports whether it got one. If it did, the
 // caller must release the slot; if not, it has responded with 429.
 func (s *server) acquirePlanSlot(c *gin.Context) bool {
-	wait, cancel := context.WithTimeout(c.Request.Context(), 20*time.Second)
-	defer cancel()
-	select {
-	case s.planSlots <- struct{}{}:
-		return true
-	case <-wait.Done():
+	acquired := budgetOf(c).await(func(ctx context.Context) error {
+		select {
+		case s.planSlots <- struct{}{}:
+			return nil
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	})
+	if !acquired {
 		s.writeError(c, apierr.Errorf(apierr.TooMany, "this node is already computing %d plans, which is its limit; retry or use another node", maxPlans))
-		return false
 	}
+	return acquired
 }
 
 // planResponse is the result of a dry run: an api.ConfigResult that encodes empty changes and effects instead of

@@ -62,6 +62,7 @@ func (s *server) writeError(c *gin.Context, err error) {
 	if request := c.GetString(idempotencyKeyKey); request != "" && p.Status == http.StatusServiceUnavailable {
 		p.Request = request
 	}
+	noteRefusal(c, p.Status)
 	s.displayProblem(c, &p)
 	writeProblem(c, p)
 	c.Abort()

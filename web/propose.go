@@ -111,6 +111,7 @@ func (s *server) propose(c *gin.Context, ch change.Change, size int) (policy.Out
 			return policy.Outcome{}, err
 		}
 	}
+	size = max(size, int(budgetOf(c).lease.Size()/recordCopies))         // $GENERATE makes a change larger than its request
 	limit := 4500*time.Millisecond + time.Duration(size)*time.Second>>19 // two seconds for each MiB
 	// A client that disconnects does not cancel its write.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Request.Context()), limit)

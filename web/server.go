@@ -60,6 +60,7 @@ type server struct {
 	planSlots       chan struct{} // semaphore for dry runs, each of which uses memory in proportion to its document
 	memory          *budget.Pool
 	inProgress      requestCounter
+	waiting         waitingRequests
 }
 
 var _ routes.ServerInterface = (*server)(nil)

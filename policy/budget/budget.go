@@ -139,6 +139,9 @@ func (l *Lease) takeTurn() {
 	l.shared, l.hasTurn = 0, true
 }
 
+// Size returns the bytes that the lease holds.
+func (l *Lease) Size() int64 { return l.size }
+
 // Blocking reports whether other jobs are waiting for this one.
 func (l *Lease) Blocking() bool { return l.hasTurn && l.pool.waiting.Load() > 0 }
 

@@ -67,7 +67,7 @@ A replaced zone is saved in your cache directory so you can undo the import.`,
 // parsing text locally.
 func importZone(cmd *cobra.Command, g *globalFlags, conn *apiClient, parsed *dnszone.Zone, file string, text []byte, warnings []apierr.Problem, dryRun bool) error {
 	zone := parsed.Name.String()
-	conn.extendTimeout(cmd.Context(), 3*time.Minute)
+	conn.extendTimeout(cmd.Context(), 10*time.Minute)
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	params := &api.PutZoneParams{IfMatch: `"0"`}
 	before, err := readResponse(conn.GetZone(ctx, zone, withHeader("Accept", mediaZone)))
