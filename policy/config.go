@@ -63,6 +63,11 @@ func (c *Config) ValidateAt(level int) error {
 	return p.Err("the configuration is not valid")
 }
 
+// ValidateWithoutSyntax is like ValidateAt, but accepts all regular expressions, URLs and cron schedules.
+func (c *Config) ValidateWithoutSyntax(level int) error {
+	return apierr.CollectWithoutSyntax(func(p *apierr.Problems) { c.validate(level, p) }).Err("the configuration is not valid")
+}
+
 func (c *Config) validate(level int, p *apierr.Problems) {
 	regions := validate.UniqueNames(p, "/regions", c.Regions, func(r Region) string { return r.Name }, apierr.CheckLabel)
 	monitors := validate.UniqueNames(p, "/monitors", c.Monitors, func(m monitor.Monitor) string { return m.Name }, apierr.CheckLabel)

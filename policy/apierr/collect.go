@@ -3,6 +3,8 @@ package apierr
 import (
 	"strings"
 	"sync"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // Limits of Collect.
@@ -12,8 +14,14 @@ const (
 	maxProblemsText = 1 << 20 // bytes of all messages, before they are shortened
 )
 
-// collecting holds the lists that Collect is filling, each with the total size of its messages.
-var collecting sync.Map // *Problems -> *int
+// collecting holds the lists that Collect is filling.
+var collecting sync.Map // *Problems -> *collection
+
+// A collection is the state of one call to Collect.
+type collection struct {
+	text       int // total size of the messages
+	skipSyntax bool
+}
 
 // truncationNotice is the last problem of a list that Collect cut short.
 var truncationNotice = Problem{Message: "there are more errors; fix these to see the rest"}
@@ -23,8 +31,16 @@ type stopCollecting struct{}
 
 // Collect returns the problems that check adds. It stops check once there are too many to list, and then ends the list
 // with a problem that says so. An invalid input therefore takes little time and memory, however large it is.
-func Collect(check func(p *Problems)) (found Problems) {
-	collecting.Store(&found, new(int))
+func Collect(check func(p *Problems)) Problems { return new(collection).run(check) }
+
+// CollectWithoutSyntax is like Collect, but discards the problems that libraries find as they are added. They can
+// neither fill the list nor keep check from looking further.
+func CollectWithoutSyntax(check func(p *Problems)) Problems {
+	return (&collection{skipSyntax: true}).run(check)
+}
+
+func (c *collection) run(check func(p *Problems)) (found Problems) {
+	collecting.Store(&found, c)
 	defer func() {
 		collecting.Delete(&found)
 		switch r := recover(); r {
@@ -50,11 +66,14 @@ func shorten(text string) string {
 // Append adds a problem. Within Collect, it does not return if the list is full.
 func (p *Problems) Append(problem Problem) {
 	if v, ok := collecting.Load(p); ok {
-		text := v.(*int)
-		if len(*p) >= MaxProblems || *text > maxProblemsText {
+		c := v.(*collection)
+		if c.skipSyntax && problem.Code == message.Syntax {
+			return
+		}
+		if len(*p) >= MaxProblems || c.text > maxProblemsText {
 			panic(stopCollecting{})
 		}
-		*text += len(problem.Message)
+		c.text += len(problem.Message)
 		problem.Pointer, problem.Message = shorten(problem.Pointer), shorten(problem.Message)
 	}
 	*p = append(*p, problem)

@@ -175,6 +175,11 @@ func ReadBackup(in io.Reader, level int) (*policy.State, backup.Header, error) {
 // ReadBackupWithin is like ReadBackup, but first passes charge, if set, an estimate of the memory that each part will
 // take. It stops at the first error from charge, and returns it.
 func ReadBackupWithin(in io.Reader, level int, charge func(bytes int64) error) (*policy.State, backup.Header, error) {
+	return readBackup(in, level, charge, true)
+}
+
+// readBackup implements ReadBackupWithin. Unless checkSyntax is set, it accepts any URL.
+func readBackup(in io.Reader, level int, charge func(bytes int64) error, checkSyntax bool) (*policy.State, backup.Header, error) {
 	r, err := backup.NewReader(in)
 	if err != nil {
 		return nil, backup.Header{}, err
@@ -193,7 +198,7 @@ func ReadBackupWithin(in io.Reader, level int, charge func(bytes int64) error) (
 		return nil, r.Header, end
 	}
 	if err == nil {
-		err = validateBackupState(s, r.Feature)
+		err = validateBackupState(s, r.Feature, checkSyntax)
 	}
 	if err != nil {
 		return nil, r.Header, apierr.Errorf(apierr.Invalid, "the backup is intact, but its content cannot be read: %v", err)
@@ -203,7 +208,7 @@ func ReadBackupWithin(in io.Reader, level int, charge func(bytes int64) error) (
 
 // validateBackupState rejects a backup's state that no cluster could have written. The rules for the configuration and
 // the zones are checked later, by the restore.
-func validateBackupState(s *policy.State, level int) error {
+func validateBackupState(s *policy.State, level int, checkSyntax bool) error {
 	if s.Feature != level {
 		return fmt.Errorf("it is at feature level %d, and the backup says %d", s.Feature, level)
 	}
@@ -252,7 +257,11 @@ func validateBackupState(s *policy.State, level int) error {
 		errs = append(errs, check("control", key, c.ID, err == nil && slices.Contains(controlActions, c.Action) && ramp))
 	}
 	if o := s.Cluster.OIDC; o != nil {
-		errs = append(errs, o.CheckAt(level))
+		err := o.CheckAt(level)
+		if !checkSyntax {
+			err = apierr.WithoutSyntax(err)
+		}
+		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
 }

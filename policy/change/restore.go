@@ -59,7 +59,7 @@ func (b Restore) apply(tx *txn) error {
 	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err
 	}
-	from, _, err := ReadBackup(bytes.NewReader(b.Data), tx.Feature)
+	from, _, err := readBackup(bytes.NewReader(b.Data), tx.Feature, nil, tx.proposerSyntax() != SyntaxValid)
 	if err != nil { // no details: all versions must agree on the text, and the proposer has already read it
 		return apierr.Errorf(apierr.Invalid, "the backup cannot be read")
 	}

@@ -47,7 +47,7 @@ func (tx *txn) checkBinding(secret string, b *secrets.Binding) error {
 	if b == nil {
 		return nil
 	}
-	if err := impact.CheckBinding(b); err != nil {
+	if err := tx.dropSyntaxProblems(impact.CheckBinding(b)); err != nil {
 		return err
 	}
 	var p apierr.Problems

@@ -45,7 +45,7 @@ func FuzzReadState(f *testing.F) {
 		if err != nil {
 			return
 		}
-		_ = validateBackupState(s, s.Feature) // must not panic either: it is the first to see a backup's state
+		_ = validateBackupState(s, s.Feature, true) // must not panic either: it is the first to see a backup's state
 		var b bytes.Buffer
 		if err := WriteState(&b, s); err != nil {
 			t.Fatal(err)

@@ -3,6 +3,7 @@ package change
 import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/impact"
 )
 
 // Syntax records whether the proposing node's libraries accept the regular expressions, URLs and cron schedules in a
@@ -36,6 +37,12 @@ func (b PutObject) validSyntax() bool { return b.Config.ValidSyntax() }
 func (b PutOIDC) validSyntax() bool {
 	return b.OIDC == nil || len(apierr.SyntaxProblems(b.OIDC.Check())) == 0
 }
+
+func (b BindSecret) validSyntax() bool {
+	return b.Binding == nil || len(apierr.SyntaxProblems(impact.CheckBinding(b.Binding))) == 0
+}
+
+func (b PutSecret) validSyntax() bool { return BindSecret{Binding: b.Binding}.validSyntax() }
 
 func (b PutDraft) validSyntax() bool {
 	body, err := decodeDraft(b.Body)

@@ -32,8 +32,8 @@ func CheckBinding(b *secrets.Binding) error {
 		p.Add("/destinations", "%d destinations exceed the limit of %d; use networks or wildcards", n, MaxDestinations)
 	}
 	for i, text := range b.Destinations {
-		if _, ok := parsePattern(text); !ok {
-			p.Add(fmt.Sprintf("/destinations/%d", i), "%q is not a destination; write 10.0.0.0/24, 10.0.0.5:5432, db.example.com, *.example.com or https://example.com/hook", text)
+		if pattern, ok := parsePattern(text); !ok || pattern.url != "" && policy.CheckReceiverURL(text) != nil {
+			p.AddSyntax(fmt.Sprintf("/destinations/%d", i), "%q is not a destination; write 10.0.0.0/24, 10.0.0.5:5432, db.example.com, *.example.com or https://example.com/hook", text)
 		}
 	}
 	return p.Err("the binding is not valid")
@@ -65,7 +65,7 @@ type pattern struct {
 
 func parsePattern(text string) (p pattern, ok bool) {
 	if strings.Contains(text, "://") {
-		return pattern{url: text}, policy.CheckReceiverURL(text) == nil
+		return pattern{url: text}, true
 	}
 	if host, port, err := net.SplitHostPort(text); err == nil {
 		n, err := strconv.ParseUint(port, 10, 16)

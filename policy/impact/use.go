@@ -160,16 +160,36 @@ func (c *useCollector) addHost(u Use, host string, port int) {
 
 func (c *useCollector) addURL(u Use, address string) {
 	u.URL = address
-	parsed, err := url.Parse(address)
-	if err != nil || address == "" { // a Slack receiver's secret is its own destination
+	if address == "" { // a Slack receiver's secret is its own destination
 		c.add(u)
 		return
 	}
-	port, err := strconv.Atoi(parsed.Port())
-	if err != nil {
-		port = map[string]int{"http": 80, "https": 443}[parsed.Scheme]
+	host, port := hostOfURL(address)
+	c.addHost(u, host, port)
+}
+
+// hostOfURL returns the host and port of a URL that the proposing node has accepted. Unlike url.Parse, which has become
+// stricter over time, it rejects nothing, so every node finds the same destination.
+func hostOfURL(address string) (host string, port int) {
+	scheme, host, _ := strings.Cut(address, "://")
+	if end := strings.IndexAny(host, "/?#"); end >= 0 {
+		host = host[:end]
 	}
-	c.addHost(u, parsed.Hostname(), port)
+	host = host[strings.LastIndexByte(host, '@')+1:]
+	port = map[string]int{"http": 80, "https": 443}[strings.ToLower(scheme)]
+	if colon := strings.LastIndexByte(host, ':'); colon > strings.LastIndexByte(host, ']') {
+		if n, err := strconv.Atoi(host[colon+1:]); err == nil {
+			port = n
+		}
+		host = host[:colon]
+	}
+	if strings.HasPrefix(host, "[") && strings.HasSuffix(host, "]") {
+		host = host[1 : len(host)-1]
+	}
+	if plain, err := url.PathUnescape(host); err == nil {
+		host = plain
+	}
+	return host, port
 }
 
 func (c *useCollector) addWebhook(object, purpose string, w *policy.DrillWebhook) {
