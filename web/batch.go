@@ -41,31 +41,39 @@ type changeItem struct {
 
 // configPut is a batch item that replaces or merges into the configuration.
 type configPut struct {
-	Document policy.Config `json:"document"`
-	Merge    bool          `json:"merge"`
-	Force    bool          `json:"force"`
+	Document       policy.Config `json:"document"`
+	Merge          bool          `json:"merge"`
+	Force          bool          `json:"force"`
+	ReplaceRecords bool          `json:"replaceRecords"`
+	KeepRecords    bool          `json:"keepRecords"`
 }
 
 // objectPut is a batch item that puts one object, keyed by the name of its kind. It decodes an api.ObjectPut into
 // policy types.
 type objectPut struct {
 	force   bool
+	records change.RecordOptions
 	kinds   []policy.ObjectKind
 	objects []any
 }
 
-// Keys returns the keys that the decoder accepts: the names of all object kinds, and "force".
+// Keys returns the keys that the decoder accepts: the names of all object kinds, and the options.
 func (o *objectPut) Keys() (keys []string) {
 	for _, k := range policy.ObjectKinds {
 		keys = append(keys, k.Name)
 	}
-	return append(keys, "force")
+	return append(keys, "force", "replaceRecords", "keepRecords")
 }
 
 // Under returns the value into which the decoder stores the given key.
 func (o *objectPut) Under(key string) any {
-	if key == "force" {
+	switch key {
+	case "force":
 		return &o.force
+	case "replaceRecords":
+		return &o.records.ReplaceRecords
+	case "keepRecords":
+		return &o.records.KeepRecords
 	}
 	kind, _ := policy.FindObjectKind(key)
 	o.kinds, o.objects = append(o.kinds, kind), append(o.objects, kind.New())
@@ -219,7 +227,8 @@ func (r *changesReader) batch(in changesRequest) (b change.Batch) {
 		case item.PutObject != nil:
 			part.Body = r.putObject(at, item.PutObject)
 		case item.DeleteObject != nil:
-			part.Body = change.DeleteObject{Object: item.DeleteObject.Object, Force: item.DeleteObject.Force}
+			v := item.DeleteObject
+			part.Body = change.DeleteObject{Object: v.Object, Force: v.Force, RecordOptions: change.RecordOptions{KeepRecords: v.KeepRecords}}
 		case item.PutControl != nil:
 			v := item.PutControl
 			part.Reason = strings.TrimSpace(v.Reason)
@@ -397,7 +406,7 @@ func (r *changesReader) putObject(at string, in *objectPut) change.Body {
 			r.problems.Append(m)
 		}
 	}
-	return change.PutObject{Config: c, Force: in.force}
+	return change.PutObject{Config: c, Force: in.force, RecordOptions: in.records}
 }
 
 // putConfig converts and validates an item that replaces or merges into the configuration.
@@ -416,5 +425,6 @@ func (r *changesReader) putConfig(at string, in *configPut) change.Body {
 			}
 		}
 	}
-	return change.PutConfig{Config: in.Document, Merge: in.Merge, Force: in.Force}
+	records := change.RecordOptions{ReplaceRecords: in.ReplaceRecords, KeepRecords: in.KeepRecords}
+	return change.PutConfig{Config: in.Document, Merge: in.Merge, Force: in.Force, RecordOptions: records}
 }

@@ -60,7 +60,10 @@ func (s *server) PutConfig(c *gin.Context, params api.PutConfigParams) {
 		s.writeError(c, err)
 		return
 	}
-	ch.Body = change.PutConfig{Config: *doc, Merge: params.Merge, Force: params.Force}
+	ch.Body = change.PutConfig{Config: *doc, Merge: params.Merge, Force: params.Force, RecordOptions: change.RecordOptions{
+		ReplaceRecords: params.ReplaceRecords != nil && *params.ReplaceRecords,
+		KeepRecords:    params.KeepRecords != nil && *params.KeepRecords,
+	}}
 	if params.DryRun {
 		s.planConfig(c, ch, doc, params.Merge, data)
 		return

@@ -132,7 +132,7 @@ func (o objectRoutes) put(c *gin.Context) {
 	if _, _, found := o.kind.Get(o.s.cfg.Node.State(), name); !found {
 		status = http.StatusCreated
 	}
-	ch.Body = change.PutObject{Config: doc, Force: on.force}
+	ch.Body = change.PutObject{Config: doc, Force: on.force, RecordOptions: on.records}
 	out, err := o.s.propose(c, ch, len(data))
 	if err != nil {
 		o.s.writeError(c, document.Locate(data, "", err))
@@ -170,7 +170,7 @@ func (o objectRoutes) delete(c *gin.Context) {
 		o.s.writeError(c, err)
 		return
 	}
-	ch.Body = change.DeleteObject{Object: o.kind.Name + "/" + o.kind.Plain(c.Param("name")), Force: on.force}
+	ch.Body = change.DeleteObject{Object: o.kind.Name + "/" + o.kind.Plain(c.Param("name")), Force: on.force, RecordOptions: on.records}
 	o.s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }
 
@@ -178,6 +178,7 @@ func (o objectRoutes) delete(c *gin.Context) {
 type objectParams struct {
 	ifMatch, ifNoneMatch, key string
 	force                     bool
+	records                   change.RecordOptions
 }
 
 func readObjectParams(c *gin.Context) (on objectParams, err error) {
@@ -190,9 +191,14 @@ func readObjectParams(c *gin.Context) (on objectParams, err error) {
 	if on.key, err = singleHeader(c, "Idempotency-Key"); err != nil {
 		return on, err
 	}
-	if text, ok := c.GetQuery("force"); ok {
-		if on.force, err = strconv.ParseBool(text); err != nil {
-			return on, apierr.Errorf(badRequest, "force must be true or false, not %q", text)
+	for _, flag := range []struct {
+		name  string
+		value *bool
+	}{{"force", &on.force}, {"replaceRecords", &on.records.ReplaceRecords}, {"keepRecords", &on.records.KeepRecords}} {
+		if text, ok := c.GetQuery(flag.name); ok {
+			if *flag.value, err = strconv.ParseBool(text); err != nil {
+				return on, apierr.Errorf(badRequest, "%s must be true or false, not %q", flag.name, text)
+			}
 		}
 	}
 	return on, nil

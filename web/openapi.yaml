@@ -402,6 +402,8 @@ paths:
           in: query
           description: Allow deleting more than 10 objects or 20% of a kind, whichever is larger.
           schema: {type: boolean, default: false}
+        - {$ref: '#/components/parameters/ReplaceRecords'}
+        - {$ref: '#/components/parameters/KeepRecords'}
         - {$ref: '#/components/parameters/If-Match'}
         - {$ref: '#/components/parameters/Idempotency-Key'}
         - {$ref: '#/components/parameters/X-Reason'}
@@ -654,6 +656,7 @@ paths:
         Use `If-None-Match: *` or `If-Match: "0"` to create only.
       parameters:
         - {$ref: '#/components/parameters/Force'}
+        - {$ref: '#/components/parameters/ReplaceRecords'}
         - {$ref: '#/components/parameters/If-Match'}
         - {$ref: '#/components/parameters/If-None-Match'}
         - {$ref: '#/components/parameters/Idempotency-Key'}
@@ -720,6 +723,7 @@ paths:
         Use `If-None-Match: *` or `If-Match: "0"` to create only.
       parameters:
         - {$ref: '#/components/parameters/Force'}
+        - {$ref: '#/components/parameters/ReplaceRecords'}
         - {$ref: '#/components/parameters/If-Match'}
         - {$ref: '#/components/parameters/If-None-Match'}
         - {$ref: '#/components/parameters/Idempotency-Key'}
@@ -786,6 +790,8 @@ paths:
         Use `If-None-Match: *` or `If-Match: "0"` to create only.
       parameters:
         - {$ref: '#/components/parameters/Force'}
+        - {$ref: '#/components/parameters/ReplaceRecords'}
+        - {$ref: '#/components/parameters/KeepRecords'}
         - {$ref: '#/components/parameters/If-Match'}
         - {$ref: '#/components/parameters/If-None-Match'}
         - {$ref: '#/components/parameters/Idempotency-Key'}
@@ -806,6 +812,7 @@ paths:
       description: Returns `conflict` if other objects refer to it, and names them.
       parameters:
         - {$ref: '#/components/parameters/Force'}
+        - {$ref: '#/components/parameters/KeepRecords'}
         - {$ref: '#/components/parameters/If-Match'}
         - {$ref: '#/components/parameters/Idempotency-Key'}
         - {$ref: '#/components/parameters/X-Reason'}
@@ -3012,6 +3019,8 @@ components:
     If-Match: {name: If-Match, in: header, description: The revision that the change is based on. It is checked atomically with the write., schema: {type: string}, example: '"17"'}
     If-None-Match: {name: If-None-Match, in: header, description: 'Set to `*` to create the object only if it does not exist.', schema: {type: string}, example: '*'}
     Force: {name: force, in: query, description: 'Allow deleting more than 10 endpoints or 20% of all endpoints, whichever is larger.', schema: {type: boolean, default: false}, example: false}
+    ReplaceRecords: {name: replaceRecords, in: query, description: 'Delete the records that a service answers in place of (a CNAME, and the types that its endpoints have) in the same revision. Needs the zone''s scope.', schema: {type: boolean, default: false, x-go-type-skip-optional-pointer: false}, example: false}
+    KeepRecords: {name: keepRecords, in: query, description: 'Write the current answers of each name that loses its service into its zone, in the same revision. Needs the zone''s scope.', schema: {type: boolean, default: false, x-go-type-skip-optional-pointer: false}, example: false}
     Wait:
       name: wait
       in: query
@@ -3476,10 +3485,12 @@ components:
         document: {$ref: '#/components/schemas/Config'}
         merge: {type: boolean, description: Keep objects that are not in the document.}
         force: {type: boolean, description: 'Allow deleting more than 10 objects or 20% of a kind, whichever is larger.'}
+        replaceRecords: {type: boolean, description: 'Delete the records that a service answers in place of (a CNAME, and the types that its endpoints have) in the same revision. Needs the zone''s scope.'}
+        keepRecords: {type: boolean, description: 'Write the current answers of each name that loses its service into its zone, in the same revision. Needs the zone''s scope.'}
       examples: [{"document": {"regions": [{"name": "us-east", "place": {"iata": "IAD"}, "provider": "aws", "azs": ["a", "b"]}]}, "merge": true}]
     ObjectPut:
       type: object
-      description: One configuration object to create or replace. Set exactly one key, plus the optional force.
+      description: One configuration object to create or replace. Set exactly one key, plus any of force, replaceRecords and keepRecords.
       additionalProperties: false
       properties:
         region: {$ref: '#/components/schemas/Region', x-go-type: '*Region'}
@@ -3497,6 +3508,8 @@ components:
         place: {$ref: '#/components/schemas/PlaceOverride', x-go-type: '*PlaceOverride'}
         notification: {$ref: '#/components/schemas/Receiver', x-go-type: '*Receiver'}
         force: {type: boolean, description: 'Allow deleting more than 10 endpoints or 20% of all endpoints, whichever is larger.'}
+        replaceRecords: {type: boolean, description: 'Delete the records that a service answers in place of (a CNAME, and the types that its endpoints have) in the same revision. Needs the zone''s scope.'}
+        keepRecords: {type: boolean, description: 'Write the current answers of each name that loses its service into its zone, in the same revision. Needs the zone''s scope.'}
       examples: [{"pool": {"name": "web-us-east", "region": "us-east", "monitor": "web", "endpoints": [{"name": "a", "address": "192.0.2.1", "az": "a"}]}}]
     ObjectRef:
       type: object
@@ -3506,6 +3519,7 @@ components:
       properties:
         object: {type: string, description: 'region/NAME, provider/NAME, monitor/NAME, pool/NAME, template/NAME, service/NAME, safetyRule/NAME, place/NAME or notification/NAME.', examples: [pool/web-eu]}
         force: {type: boolean, description: 'Allow deleting more than 10 endpoints or 20% of all endpoints, whichever is larger.'}
+        keepRecords: {type: boolean, description: 'Write the current answers of each name that loses its service into its zone, in the same revision. Needs the zone''s scope.'}
       examples: [{"object": "pool/web-eu"}]
     ControlPut:
       description: A control to create.

@@ -58,10 +58,15 @@ func allowedParameters(route string) []string {
 // queryParameters lists the query parameters of each route that has any. A test compares it with openapi.yaml. Unknown
 // parameters are rejected, because a misspelled dryRun would otherwise cause a write.
 var queryParameters = map[string][]string{
-	"PUT /config":    {"dryRun", "merge", "force"},
+	"PUT /config":    {"dryRun", "merge", "force", "replaceRecords", "keepRecords"},
 	"POST /controls": {"dryRun"},
 	"GET /explain":   {"name", "type", "client", "assume"},
 	"POST /explain":  {"name", "type", "client", "assume"},
+
+	"PUT /pools/:name":       {"replaceRecords"},
+	"PUT /templates/:name":   {"replaceRecords"},
+	"PUT /services/:name":    {"replaceRecords", "keepRecords"},
+	"DELETE /services/:name": {"keepRecords"},
 
 	"GET /answers":                  {"service", "type", "assume", "draft"},
 	"GET /health":                   {"state", "pool", "region", "monitor", "q", "after", "limit"},

@@ -34,7 +34,7 @@ var scopeRules = map[string]scopeRule{
 	"zone.edit":  typedScopeRule(func(_ *policy.State, b *EditZone) []string { return []string{"zone/" + b.Zone.String()} }),
 	"zone.fetch": unscopedOnly, "secondary.refresh": unscopedOnly, "secondary.remove": unscopedOnly, "catalog.approve": unscopedOnly,
 	"catalog.admit": unscopedOnly, "backup.create": unscopedOnly, "secret.bind": unscopedOnly,
-	"config.put":    func(before, after *policy.State, _ Body) []string { return changedObjects(before, after) },
+	"config.put":    configScopeRule,
 	"object.put":    objectScopeRule,
 	"object.delete": objectScopeRule,
 	"revision.rollback": func(before, after *policy.State, _ Body) []string {
@@ -86,6 +86,11 @@ var scopeRules = map[string]scopeRule{
 // scopedByDiff lists the kinds whose scope rule compares the states before and after the change.
 var scopedByDiff = map[string]bool{"config.put": true, "revision.rollback": true}
 
+// configScopeRule returns the configuration objects that a change modified, and the zones that it edited with them.
+func configScopeRule(before, after *policy.State, b Body) []string {
+	return append(changedObjects(before, after), recordOptionsOf(b).zoneScopes(before, after)...)
+}
+
 // objectScopeRule returns the object that a change names, and any other configuration objects that it changed.
 func objectScopeRule(before, after *policy.State, b Body) []string {
 	switch v := b.(type) { // subject expects pointers, as decoded from the log
@@ -98,7 +103,7 @@ func objectScopeRule(before, after *policy.State, b Body) []string {
 	if named == "" {
 		named = KindOf(b)
 	}
-	return append(changedObjects(before, after), named)
+	return append(configScopeRule(before, after, b), named)
 }
 
 // changedZones returns the IDs of the zones whose records differ between two states.

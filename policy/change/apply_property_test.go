@@ -67,7 +67,7 @@ func drawBody(t *rapid.T, s *policy.State, staging bool) Body {
 	case "delete zone":
 		return DeleteZone{name(pick(zones...))}
 	case "config":
-		return PutConfig{drawConfig(t), rapid.Bool().Draw(t, "merge"), rapid.Bool().Draw(t, "force")}
+		return PutConfig{Config: drawConfig(t), Merge: rapid.Bool().Draw(t, "merge"), Force: rapid.Bool().Draw(t, "force")}
 	case "drain":
 		return PutControl{Target: pick(targets...), Action: policy.Drain, ExpiresIn: units.Duration(rapid.Int64Range(0, 50).Draw(t, "expires") * 1e9)}
 	case "undrain":

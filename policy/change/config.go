@@ -18,6 +18,7 @@ type PutConfig struct {
 	Merge  bool          `json:"merge,omitempty"` // keep the objects that Config does not name
 	// Force lets one change delete more than DeleteLimit allows (I-04).
 	Force bool `json:"force,omitempty"`
+	RecordOptions
 }
 
 // DeleteLimit returns how many of n objects of a kind one change may delete without force: the larger of 10 and 20%.
@@ -33,6 +34,9 @@ func checkDeleteLimit(gone, n int, what string, force bool) error {
 
 func (b PutConfig) apply(tx *txn) error {
 	if err := tx.checkIfMatch("the configuration", tx.base.ConfigRevision); err != nil {
+		return err
+	}
+	if err := tx.useRecordOptions(b); err != nil {
 		return err
 	}
 	before, changed := tx.Clone(), 0
@@ -54,7 +58,10 @@ func (tx *txn) finishConfig(before *policy.State, changed int, force bool) error
 		return nil
 	}
 	tx.bumpRevision()
-	return tx.validateConfig(before, true, force)
+	if err := tx.validateConfig(before, true, force); err != nil {
+		return err
+	}
+	return tx.keepRecords(before)
 }
 
 // putObjects sets the objects of one kind to those in c, and returns how many changed. An unchanged object keeps its
@@ -242,6 +249,9 @@ func (tx *txn) validateConfig(before *policy.State, objects, force bool) error {
 	}
 	whole := tx.Config()
 	if err := tx.dropSyntaxProblems(whole.ValidateAt(tx.Feature)); err != nil {
+		return err
+	}
+	if err := tx.replaceRecords(whole.Services); err != nil {
 		return err
 	}
 	if err := tx.checkServices(whole.Services); err != nil {

@@ -19,12 +19,14 @@ type PutObject struct {
 	Config policy.Config `json:"config"` // must hold exactly one object
 	// Force lets a pool lose more endpoints than DeleteLimit allows.
 	Force bool `json:"force,omitempty"`
+	RecordOptions
 }
 
 // DeleteObject deletes one object from the configuration document. It is rejected if other objects refer to it (I-04).
 type DeleteObject struct {
 	Object string `json:"object"`          // "pool/web-eu"
 	Force  bool   `json:"force,omitempty"` // as in PutObject
+	RecordOptions
 }
 
 // soleObject returns the kind and name of the only object in c, or an error if c does not hold exactly one.
@@ -45,7 +47,7 @@ func soleObject(c *policy.Config) (kind policy.ObjectKind, name string, err erro
 // level returns FeatureReview unless the object needs FeatureFailover or later, to agree with the logs of running
 // clusters.
 func (b PutObject) level() int {
-	if level := b.Config.Feature(); level >= feature.Failover {
+	if level := max(b.Config.Feature(), b.minLevel()); level >= feature.Failover {
 		return level
 	}
 	return feature.Review
@@ -58,6 +60,9 @@ func (b PutObject) apply(tx *txn) error {
 	}
 	_, rev, _ := kind.Get(tx.base, name)
 	if err := tx.checkIfMatch(kind.Name+" "+strconv.Quote(name), rev); err != nil {
+		return err
+	}
+	if err := tx.useRecordOptions(b); err != nil {
 		return err
 	}
 	before := tx.Clone()
@@ -98,6 +103,8 @@ func (tx *txn) relativizeProblems(kind policy.ObjectKind, name string, err error
 	return &moved
 }
 
+func (b DeleteObject) level() int { return max(feature.Review, b.minLevel()) }
+
 func (b DeleteObject) apply(tx *txn) error {
 	id, name, _ := strings.Cut(b.Object, "/")
 	kind, ok := policy.FindObjectKind(id)
@@ -110,6 +117,9 @@ func (b DeleteObject) apply(tx *txn) error {
 	}
 	if _, _, ok := kind.Get(tx.State, name); !ok {
 		return apierr.Errorf(apierr.NotFound, "there is no %s %q", kind.Name, name)
+	}
+	if err := tx.useRecordOptions(b); err != nil {
+		return err
 	}
 	before := tx.Clone()
 	kind.Delete(tx.State, name)

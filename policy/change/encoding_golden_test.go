@@ -91,7 +91,7 @@ func sampleChanges(t testingT) []Change {
 			{RRsetAbsent, name("example.com"), dnszone.TypeMX, nil}, {NameInUse, name("example.com"), 0, nil}, {NameNotInUse, name(`\000.example.com`), 0, nil}},
 			[]Update{{Add, name("*.example.com"), dnszone.TypeTXT, 60, [][]byte{{0}, []byte("\x01x")}}, {Replace, name("static.example.com"), dnszone.TypeA, dnszone.MaxTTL, [][]byte{{192, 0, 2, 98}}},
 				{DeleteRRset, name("example.com"), 257, 0, nil}, {DeleteName, name("gone.example.com"), 0, 0, nil}, {DeleteRecords, name("static.example.com"), dnszone.TypeA, 0, [][]byte{{192, 0, 2, 97}}}}}),
-		with(&PutConfig{conf, true, true}),
+		with(&PutConfig{Config: conf, Merge: true, Force: true}),
 		with(&PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: units.Duration(2 * time.Hour)}),
 		with(&DeleteControl{ID: "c17"}),
 		{Body: &ExpireControls{}},
@@ -125,8 +125,8 @@ func sampleChanges(t testingT) []Change {
 		with(&ClaimCertificate{"c1", "https://ca.example/dir", []string{"example.com"}, "ns1", 1, []byte{1}, []policy.ACMEChallenge{{Name: name("_acme-challenge.example.com"), Text: "x"}}}),
 		with(&FinishCertificate{"c1", "ns1", [][]byte{{1}}, []byte{2}, 3}),
 		with(&Rollback{17, true}),
-		with(&PutObject{policy.Config{Pools: conf.Pools[:1]}, true}),
-		with(&DeleteObject{"pool/us", true}),
+		with(&PutObject{Config: policy.Config{Pools: conf.Pools[:1]}, Force: true}),
+		with(&DeleteObject{Object: "pool/us", Force: true}),
 		with(&PutUser{policy.User{Name: "anna", Password: []byte{1, 0}, Role: policy.RoleEditor, Scopes: policy.Scopes{"zone/example.com"}, Disabled: true}}),
 		with(&UpdateUser{"anna", policy.RoleOperator, policy.Scopes{"pool/us"}, ptr(false), []byte{2, 0}, "5e55"}),
 		with(&DeleteUser{"anna"}),
@@ -272,7 +272,7 @@ func fullState(t testingT) *policy.State {
 	cl.accept(StageChunk{"s-1", 0, []byte("abc")})
 	for _, c := range sampleChanges(t) {
 		if p, ok := c.Body.(*PutConfig); ok {
-			cl.accept(PutConfig{p.Config, true, true})
+			cl.accept(PutConfig{Config: p.Config, Merge: true, Force: true})
 		}
 	}
 	cl.apply(Change{Request: "refused", Body: DeleteZone{name("gone.example")}})

@@ -71,7 +71,7 @@ func CheckProposal(s *policy.State, b Body) error {
 	}
 	if d, ok := b.(PutDraft); ok && s.Feature < feature.Failover { // an older node could not read its keys
 		if c, err := decodeKinds(d.Body, draftable); err == nil {
-			level = max(level, requiredLevel(c.Body))
+			level = max(level, requiredLevel(bodyValue(c.Body)))
 		}
 	}
 	if s.Feature >= level {
@@ -123,7 +123,7 @@ func requiredLevel(b Body) (level int) {
 		return requiredLevel(*b)
 	case DeleteToken, *DeleteToken:
 		return feature.Access
-	case Rollback, *Rollback, DeleteObject, *DeleteObject, PutNotified, *PutNotified,
+	case Rollback, *Rollback, PutNotified, *PutNotified,
 		ReviewDraft, *ReviewDraft, PublishDraft, *PublishDraft, CloseDraft, *CloseDraft, EndCanary, *EndCanary:
 		return feature.Review
 	case PutSwitch, *PutSwitch, DeleteSwitch, *DeleteSwitch:
@@ -147,9 +147,9 @@ func requiredLevel(b Body) (level int) {
 	case *PutMember:
 		return memberLevel(b.Member)
 	case PutConfig:
-		return b.Config.Feature()
+		return max(b.Config.Feature(), b.minLevel())
 	case *PutConfig:
-		return b.Config.Feature()
+		return requiredLevel(*b)
 	case PutControl:
 		return b.requiredLevel()
 	case *PutControl:

@@ -65,7 +65,7 @@ func TestUnresolved(t *testing.T) {
 	count(1, Batch{Parts: []Part{{Body: one}}})
 	count(0, Batch{Parts: []Part{{Body: z}, {Body: one}}})
 	rev := cl.accept(one).Revision
-	cl.accept(DeleteObject{"pool/p", false})
+	cl.accept(DeleteObject{Object: "pool/p"})
 	count(1, Rollback{rev, true})
 }
 

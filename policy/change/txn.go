@@ -25,6 +25,8 @@ type txn struct {
 	auditBase *policy.State
 	// usedOverrides holds the overridden safety rules that some part of the change needed.
 	usedOverrides map[string]bool
+	// records holds the options of the change to the configuration that is being applied.
+	records RecordOptions
 	// skipReview exempts the change from review rules.
 	skipReview bool
 	// emptyChecked identifies the last transition that is known to leave every service an undrained endpoint. See

@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/edition"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // PutZone creates a zone, or replaces all its records.
@@ -84,7 +85,7 @@ func (tx *txn) findServiceConflict(z *dnszone.Zone, only map[dnszone.Name]int) (
 			if _, ok := only[n]; only != nil && !ok || !n.Under(z.Name) || tx.enclosingZone(n, z) != z {
 				continue
 			}
-			if err := tx.checkServiceConflict(&o.Spec, n, z); err != nil {
+			if err := tx.checkRecordConflict(&o.Spec, n, z); err != nil {
 				return n, err
 			}
 		}
@@ -100,6 +101,15 @@ func (tx *txn) enclosingZone(n dnszone.Name, z *dnszone.Zone) *dnszone.Zone {
 	return z
 }
 
+// checkRecordConflict is like checkServiceConflict, but advises someone who is changing the zone.
+func (tx *txn) checkRecordConflict(s *policy.Service, n dnszone.Name, z *dnszone.Zone) error {
+	err := tx.checkServiceConflict(s, n, z)
+	if err == nil || len(tx.replaceableTypes(s, n, z)) == 0 {
+		return err
+	}
+	return apierr.Errorf(apierr.Conflict, "%v; leave the records out, or first turn the service into records: meridian delete service/%s --keep-records", err, s.ID())
+}
+
 // checkServiceConflict rejects a steered name that cannot coexist with the zone's records at that name.
 func (tx *txn) checkServiceConflict(s *policy.Service, n dnszone.Name, z *dnszone.Zone) error {
 	o := z.Owner(n)
@@ -110,11 +120,11 @@ func (tx *txn) checkServiceConflict(s *policy.Service, n dnszone.Name, z *dnszon
 		return nil
 	}
 	if o.Find(dnszone.TypeCNAME) != nil {
-		return apierr.Errorf(apierr.Conflict, "%s is a CNAME in zone %s and is also steered by service %s; a CNAME cannot coexist with other records (RFC 2181 section 10.1), so remove one of them", n, z.Name, s.ID())
+		return apierr.Errorf(apierr.Conflict, "%s is a CNAME in zone %s and is also steered by service %s; a CNAME cannot coexist with other records (RFC 2181 section 10.1)", n, z.Name, s.ID())
 	}
 	for k := range policy.AnswerKinds {
-		if o.Find(k.Type()) != nil && tx.AnyEndpoint(s, func(e *policy.Endpoint) bool { return e.Has(k) || e.Flattens() && k.IsAddress() }) {
-			return apierr.Errorf(apierr.Conflict, "%s has %s records in zone %s and is also steered by service %s, which has %s endpoints; remove the records or the service", n, k.TypeName(), z.Name, s.ID(), k)
+		if o.Find(k.Type()) != nil && tx.answersKind(s, k) {
+			return apierr.Errorf(apierr.Conflict, "%s has %s records in zone %s and is also steered by service %s, which has %s endpoints", n, k.TypeName(), z.Name, s.ID(), k)
 		}
 	}
 	switch {
@@ -152,7 +162,7 @@ func (b DeleteZone) apply(tx *txn) error {
 			if parent == nil {
 				return apierr.Errorf(apierr.Conflict, "service %s steers %s in zone %s; delete the service first", o.Spec.ID(), n, b.Name)
 			}
-			if err := tx.checkServiceConflict(&o.Spec, n, parent); err != nil {
+			if err := tx.checkRecordConflict(&o.Spec, n, parent); err != nil {
 				return err
 			}
 		}
@@ -171,7 +181,9 @@ func (tx *txn) checkServices(services []policy.Service) error {
 			z := tx.zoneOrExpected(n)
 			if z == nil {
 				p.Add(fmt.Sprintf("/services/%d", i), "%s is not in any hosted zone; import its zone first (meridian zone import FILE)", n)
-			} else if err := tx.checkServiceConflict(s, n, z); err != nil {
+			} else if err := tx.checkServiceConflict(s, n, z); err != nil && len(tx.replaceableTypes(s, n, z)) > 0 {
+				p.AddCoded(message.NeedsReplace, fmt.Sprintf("/services/%d", i), "%v; to replace the records with the service in one step, use --replace-records (or ?replaceRecords=true)", err)
+			} else if err != nil {
 				p.Add(fmt.Sprintf("/services/%d", i), "%v", err)
 			}
 		}

@@ -20,6 +20,7 @@ const (
 	Codes    = 12 // the state hash covers decisions and reason codes, not their wording
 	Grants   = 12 // using a secret or hiding a service needs permission
 	Failover = 12 // new settings for monitors, pools and drains
+	Records  = 12 // one change can turn records into a service, or back
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.

@@ -4,6 +4,7 @@ package message
 const (
 	NeedsForce     = "needs-force"     // the change deletes so much that it needs force
 	NeedsReview    = "needs-review"    // a review rule requires a draft
+	NeedsReplace   = "needs-replace"   // records are in a service's way, and replaceRecords would delete them
 	Syntax         = "syntax"          // a regular expression, URL or cron schedule cannot be used
 	Unreadable     = "unreadable"      // the document cannot be parsed
 	BadAddress     = "bad-address"     // a value is not an IP address

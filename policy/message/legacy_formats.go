@@ -60,7 +60,7 @@ var legacyFormats = map[string]string{
 	"%s has %d %s records; only one is allowed per name":                                                                                   "%s has %d %s records; a name has one at most",
 	"%s has %d branches; the allowed range is 1 to %d":                                                                                     "%s has %d branches; 1 to %d may be",
 	"%s has %d bytes; the limit is %d":                                                                                                     "%s has %d octets; %d are the most",
-	"%s has %s records in zone %s and is also steered by service %s, which has %s endpoints; remove the records or the service":            "%s has %s records in the zone %s and is steered by service %s, which has %s endpoints; take one of them out",
+	"%s has %s records in zone %s and is also steered by service %s, which has %s endpoints":                                               "%s has %s records in the zone %s and is steered by service %s, which has %s endpoints; take one of them out",
 	"%s has a CNAME and also %s; a CNAME cannot coexist with other records (RFC 2181 section 10.1)":                                        "%s has a CNAME and also %s; a CNAME stands alone (RFC 2181 section 10.1)",
 	"%s has a DS record, which belongs in the parent zone (RFC 4035 section 2.4)":                                                          "%s has a DS record; DS is asked of the parent zone (RFC 4035 section 2.4)",
 	"%s has a TTL of %d; the limit is %d (RFC 2181 section 8)":                                                                             "%s has a TTL of %d; %d is the most (RFC 2181 section 8)",
@@ -74,7 +74,7 @@ var legacyFormats = map[string]string{
 	"%s has no endpoints, so there is nothing to control":                                                                                  "%s has no endpoint in it, so there is nothing to control",
 	"%s has records in zone %s, but service %s has a hostname endpoint that returns a CNAME, which cannot coexist with them (RFC 2181 section 10.1); give the endpoint addresses, or set resolve: flatten%s": "%s has records in the zone %s and is steered by service %s, which has an endpoint with a hostname; it is answered as a CNAME, which stands alone (RFC 2181 section 10.1): give the endpoint addresses, or resolve: flatten%s",
 	"%s is a %s and can only be lifted immediately; only drains and shares can be lifted gradually":                                                                                                          "%s is a %s, which is lifted at once; drains and shares go back over a time",
-	"%s is a CNAME in zone %s and is also steered by service %s; a CNAME cannot coexist with other records (RFC 2181 section 10.1), so remove one of them":                                                   "%s is a CNAME in the zone %s and steered by service %s; a CNAME stands alone (RFC 2181 section 10.1): take one of them out",
+	"%s is a CNAME in zone %s and is also steered by service %s; a CNAME cannot coexist with other records (RFC 2181 section 10.1)":                                                                          "%s is a CNAME in the zone %s and steered by service %s; a CNAME stands alone (RFC 2181 section 10.1): take one of them out",
 	"%s is a zone apex and cannot be a CNAME (RFC 1034 section 3.6.2), but service %s has an endpoint with a hostname; give it addresses, or set resolve: flatten%s":                                         "%s is the apex of its zone, where no CNAME may stand (RFC 1034 section 3.6.2), but a pool of service %s has an endpoint with a hostname; give it addresses, or resolve: flatten%s",
 	"%s is already matched at %s":                                                       "%s is matched at %s already",
 	"%s is delegated to other servers at %s":                                            "%s is delegated away at %s",
@@ -499,4 +499,7 @@ var legacyFormats = map[string]string{
 	"with roles, each role has its own path and the status decides; remove %s":                                                               "roles have paths of their own, and the statuses tell the role; leave %s out",
 	"with this endpoint, each vantage would probe %s more than %d times a second; use a longer interval or fewer monitors":                   "with this endpoint each vantage would probe %s more than %d times a second; probe less often, or by fewer monitors",
 	"zone %s does not meet the prerequisites; nothing was changed":                                                                           "zone %s is not as the change requires; nothing is changed",
+
+	"%v; to replace the records with the service in one step, use --replace-records (or ?replaceRecords=true)":     "%v",
+	"%v; leave the records out, or first turn the service into records: meridian delete service/%s --keep-records": "%[1]v",
 }

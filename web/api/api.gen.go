@@ -1130,7 +1130,7 @@ type ChangeItem struct {
 	// Examples: {"action":"drain","expiresIn":"2h","target":"region/us-east"}
 	PutControl *ControlPut `json:"putControl,omitempty,omitzero"`
 
-	// PutObject One configuration object to create or replace. Set exactly one key, plus the optional force.
+	// PutObject One configuration object to create or replace. Set exactly one key, plus any of force, replaceRecords and keepRecords.
 	//
 	// Examples: {"pool":{"endpoints":[{"address":"192.0.2.1","az":"a","name":"a"}],"monitor":"web","name":"web-us-east","region":"us-east"}}
 	PutObject *ObjectPut `json:"putObject,omitempty,omitzero"`
@@ -1425,8 +1425,14 @@ type ConfigPut struct {
 	// Force Allow deleting more than 10 objects or 20% of a kind, whichever is larger.
 	Force bool `json:"force,omitempty,omitzero"`
 
+	// KeepRecords Write the current answers of each name that loses its service into its zone, in the same revision. Needs the zone's scope.
+	KeepRecords bool `json:"keepRecords,omitempty,omitzero"`
+
 	// Merge Keep objects that are not in the document.
 	Merge bool `json:"merge,omitempty,omitzero"`
+
+	// ReplaceRecords Delete the records that a service answers in place of (a CNAME, and the types that its endpoints have) in the same revision. Needs the zone's scope.
+	ReplaceRecords bool `json:"replaceRecords,omitempty,omitzero"`
 }
 
 // ConfigResult A WriteResult, or a Plan for a dry run.
@@ -4493,7 +4499,7 @@ type OIDCRole struct {
 	Role Role `json:"role"`
 }
 
-// ObjectPut One configuration object to create or replace. Set exactly one key, plus the optional force.
+// ObjectPut One configuration object to create or replace. Set exactly one key, plus any of force, replaceRecords and keepRecords.
 //
 // Examples: {"pool":{"endpoints":[{"address":"192.0.2.1","az":"a","name":"a"}],"monitor":"web","name":"web-us-east","region":"us-east"}}
 type ObjectPut struct {
@@ -4504,6 +4510,9 @@ type ObjectPut struct {
 
 	// Force Allow deleting more than 10 endpoints or 20% of all endpoints, whichever is larger.
 	Force bool `json:"force,omitempty,omitzero"`
+
+	// KeepRecords Write the current answers of each name that loses its service into its zone, in the same revision. Needs the zone's scope.
+	KeepRecords bool `json:"keepRecords,omitempty,omitzero"`
 
 	// Monitor A health check for endpoints. Set exactly one kind of check, such as http or tcp.
 	//
@@ -4534,6 +4543,9 @@ type ObjectPut struct {
 	//
 	// Examples: {"azs":["a","b"],"name":"us-east","place":{"iata":"IAD"},"provider":"aws"}
 	Region *Region `json:"region,omitempty,omitzero"`
+
+	// ReplaceRecords Delete the records that a service answers in place of (a CNAME, and the types that its endpoints have) in the same revision. Needs the zone's scope.
+	ReplaceRecords bool `json:"replaceRecords,omitempty,omitzero"`
 
 	// ReviewRule Requires approval for changes to some kinds of object. Changing or deleting the rule needs the same approval. Controls never need approval.
 	//
@@ -4577,6 +4589,9 @@ type ObjectPut struct {
 type ObjectRef struct {
 	// Force Allow deleting more than 10 endpoints or 20% of all endpoints, whichever is larger.
 	Force bool `json:"force,omitempty,omitzero"`
+
+	// KeepRecords Write the current answers of each name that loses its service into its zone, in the same revision. Needs the zone's scope.
+	KeepRecords bool `json:"keepRecords,omitempty,omitzero"`
 
 	// Object region/NAME, provider/NAME, monitor/NAME, pool/NAME, template/NAME, service/NAME, safetyRule/NAME, place/NAME or notification/NAME.
 	//
@@ -8239,8 +8254,14 @@ type IfNoneMatch = string
 // Index defines model for Index.
 type Index = uint64
 
+// KeepRecords defines model for KeepRecords.
+type KeepRecords = bool
+
 // Name defines model for Name.
 type Name = string
+
+// ReplaceRecords defines model for ReplaceRecords.
+type ReplaceRecords = bool
 
 // RevisionPath defines model for RevisionPath.
 type RevisionPath = uint64
@@ -8433,6 +8454,12 @@ type PutConfigParams struct {
 
 	// Force Allow deleting more than 10 objects or 20% of a kind, whichever is larger.
 	Force bool `form:"force,omitempty" json:"force,omitempty,omitzero"`
+
+	// ReplaceRecords Delete the records that a service answers in place of (a CNAME, and the types that its endpoints have) in the same revision. Needs the zone's scope.
+	ReplaceRecords *ReplaceRecords `form:"replaceRecords,omitempty" json:"replaceRecords,omitempty"`
+
+	// KeepRecords Write the current answers of each name that loses its service into its zone, in the same revision. Needs the zone's scope.
+	KeepRecords *KeepRecords `form:"keepRecords,omitempty" json:"keepRecords,omitempty"`
 
 	// IfMatch The revision that the change is based on. It is checked atomically with the write.
 	IfMatch IfMatch `json:"If-Match,omitempty,omitzero"`
@@ -8957,6 +8984,9 @@ type PutPoolParams struct {
 	// Force Allow deleting more than 10 endpoints or 20% of all endpoints, whichever is larger.
 	Force Force `form:"force,omitempty" json:"force,omitempty,omitzero"`
 
+	// ReplaceRecords Delete the records that a service answers in place of (a CNAME, and the types that its endpoints have) in the same revision. Needs the zone's scope.
+	ReplaceRecords *ReplaceRecords `form:"replaceRecords,omitempty" json:"replaceRecords,omitempty"`
+
 	// IfMatch The revision that the change is based on. It is checked atomically with the write.
 	IfMatch IfMatch `json:"If-Match,omitempty,omitzero"`
 
@@ -9398,6 +9428,9 @@ type DeleteServiceParams struct {
 	// Force Allow deleting more than 10 endpoints or 20% of all endpoints, whichever is larger.
 	Force Force `form:"force,omitempty" json:"force,omitempty,omitzero"`
 
+	// KeepRecords Write the current answers of each name that loses its service into its zone, in the same revision. Needs the zone's scope.
+	KeepRecords *KeepRecords `form:"keepRecords,omitempty" json:"keepRecords,omitempty"`
+
 	// IfMatch The revision that the change is based on. It is checked atomically with the write.
 	IfMatch IfMatch `json:"If-Match,omitempty,omitzero"`
 
@@ -9417,6 +9450,12 @@ type DeleteServiceParams struct {
 type PutServiceParams struct {
 	// Force Allow deleting more than 10 endpoints or 20% of all endpoints, whichever is larger.
 	Force Force `form:"force,omitempty" json:"force,omitempty,omitzero"`
+
+	// ReplaceRecords Delete the records that a service answers in place of (a CNAME, and the types that its endpoints have) in the same revision. Needs the zone's scope.
+	ReplaceRecords *ReplaceRecords `form:"replaceRecords,omitempty" json:"replaceRecords,omitempty"`
+
+	// KeepRecords Write the current answers of each name that loses its service into its zone, in the same revision. Needs the zone's scope.
+	KeepRecords *KeepRecords `form:"keepRecords,omitempty" json:"keepRecords,omitempty"`
 
 	// IfMatch The revision that the change is based on. It is checked atomically with the write.
 	IfMatch IfMatch `json:"If-Match,omitempty,omitzero"`
@@ -9553,6 +9592,9 @@ type DeleteTemplateParams struct {
 type PutTemplateParams struct {
 	// Force Allow deleting more than 10 endpoints or 20% of all endpoints, whichever is larger.
 	Force Force `form:"force,omitempty" json:"force,omitempty,omitzero"`
+
+	// ReplaceRecords Delete the records that a service answers in place of (a CNAME, and the types that its endpoints have) in the same revision. Needs the zone's scope.
+	ReplaceRecords *ReplaceRecords `form:"replaceRecords,omitempty" json:"replaceRecords,omitempty"`
 
 	// IfMatch The revision that the change is based on. It is checked atomically with the write.
 	IfMatch IfMatch `json:"If-Match,omitempty,omitzero"`
@@ -17759,6 +17801,30 @@ func NewPutConfigRequestWithBody(server string, params *PutConfigParams, content
 			}
 		}
 
+		if params.ReplaceRecords != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "replaceRecords", *params.ReplaceRecords, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.KeepRecords != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keepRecords", *params.KeepRecords, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -21334,6 +21400,18 @@ func NewPutPoolRequestWithBody(server string, name string, params *PutPoolParams
 			}
 		}
 
+		if params.ReplaceRecords != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "replaceRecords", *params.ReplaceRecords, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -24214,6 +24292,18 @@ func NewDeleteServiceRequest(server string, name string, params *DeleteServicePa
 			}
 		}
 
+		if params.KeepRecords != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keepRecords", *params.KeepRecords, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -24354,6 +24444,30 @@ func NewPutServiceRequestWithBody(server string, name string, params *PutService
 			for _, qp := range strings.Split(queryFrag, "&") {
 				rawQueryFragments = append(rawQueryFragments, qp)
 			}
+		}
+
+		if params.ReplaceRecords != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "replaceRecords", *params.ReplaceRecords, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.KeepRecords != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keepRecords", *params.KeepRecords, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
 		}
 
 		if encoded := queryValues.Encode(); encoded != "" {
@@ -25465,6 +25579,18 @@ func NewPutTemplateRequestWithBody(server string, name string, params *PutTempla
 			for _, qp := range strings.Split(queryFrag, "&") {
 				rawQueryFragments = append(rawQueryFragments, qp)
 			}
+		}
+
+		if params.ReplaceRecords != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "replaceRecords", *params.ReplaceRecords, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
 		}
 
 		if encoded := queryValues.Encode(); encoded != "" {

@@ -1108,6 +1108,22 @@ func (siw *ServerInterfaceWrapper) PutConfig(c *gin.Context) {
 		return
 	}
 
+	// ------------- Optional query parameter "replaceRecords" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "replaceRecords", c.Request.URL.Query(), &params.ReplaceRecords, runtime.BindQueryParameterOptions{Type: "boolean", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter replaceRecords: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	// ------------- Optional query parameter "keepRecords" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "keepRecords", c.Request.URL.Query(), &params.KeepRecords, runtime.BindQueryParameterOptions{Type: "boolean", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter keepRecords: %w", err), http.StatusBadRequest)
+		return
+	}
+
 	headers := c.Request.Header
 
 	// ------------- Optional header parameter "If-Match" -------------

@@ -20,6 +20,7 @@ const mediaYAML = "application/yaml" // also used for JSON documents, since JSON
 type applyOptions struct {
 	file         string
 	prune, force bool
+	records      recordFlags
 	revision     uint64
 	hasRevision  bool // --if-revision was passed
 }
@@ -28,15 +29,22 @@ func (o *applyOptions) addFlags(c *cobra.Command) {
 	c.Flags().StringVarP(&o.file, "file", "f", "", "configuration document in YAML or JSON (- for standard input)")
 	c.Flags().BoolVar(&o.prune, "prune", false, "delete objects that are not in the document")
 	c.Flags().BoolVar(&o.force, "force", false, forceUsage)
+	o.records.add(c)
 	c.Flags().Uint64Var(&o.revision, "if-revision", 0, "fail unless the configuration is at this revision")
 	_ = c.MarkFlagFilename("file", "yaml", "yml", "json") // fails only for an unknown flag
+}
+
+// params returns the parameters that the dry run and the write share.
+func (o *applyOptions) params() *api.PutConfigParams {
+	return &api.PutConfigParams{Merge: !o.prune, Force: o.force, ReplaceRecords: trueOrNil(o.records.replace), KeepRecords: trueOrNil(o.records.keep)}
 }
 
 // plan sends the document as a dry run and returns the changes that it would make. The response carries the revision
 // that the plan is based on, for If-Match.
 func (o *applyOptions) plan(ctx context.Context, c *apiClient, text []byte) (api.ConfigResult, *apiResponse, error) {
 	c.extendTimeout(ctx, time.Minute) // computing the effect on answers is slow
-	params := &api.PutConfigParams{DryRun: true, Merge: !o.prune, Force: o.force}
+	params := o.params()
+	params.DryRun = true
 	if o.hasRevision {
 		params.IfMatch = strconv.Quote(strconv.FormatUint(o.revision, 10))
 	}
@@ -55,11 +63,15 @@ func applyCommand(g *globalFlags) *cobra.Command {
 Objects are matched by name. An object in the document replaces the existing one. Other
 objects are kept, unless you pass --prune, which asks before deleting them.
 
+A service cannot share its name with a CNAME, or with records of a type that it answers.
+--replace-records deletes those in the same revision, so the name never stops resolving.
+
 If someone else changes the configuration while apply runs, it fails instead of
 overwriting their work. The previous document is saved in your cache directory, and apply
 prints the command that restores it.`,
 		Example: `  meridian apply -f meridian.yaml
   meridian apply -f meridian.yaml --prune          # also delete objects not in the file
+  meridian apply -f www.yaml --replace-records     # turn live records into a service
   meridian get config | sed s/30/20/ | meridian apply -f - --if-revision 17`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -134,7 +146,8 @@ func (o *applyOptions) applyDocument(cmd *cobra.Command, g *globalFlags, conn *a
 	if err != nil {
 		return err
 	}
-	params := &api.PutConfigParams{Merge: !o.prune, Force: o.force, IfMatch: planned.revision()}
+	params := o.params()
+	params.IfMatch = planned.revision()
 	r, err := readResponse(conn.PutConfigWithBody(ctx, params, mediaYAML, bytes.NewReader(text)))
 	result, r, err := decode[api.ConfigResult](r, withFileName(o.file, err))
 	if err != nil {
@@ -151,7 +164,9 @@ func (o *applyOptions) applyDocument(cmd *cobra.Command, g *globalFlags, conn *a
 	printChanges(out, plan.Changes)
 	fmt.Fprintf(out, "Applied %s as revision %d.\n", changeCountText(plan), result.Revision)
 	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
-	if before.revision() == planned.revision() {
+	if o.records != (recordFlags{}) { // the saved document would not bring the records back
+		printUndo(out, "undo", strconv.FormatUint(result.Revision, 10))
+	} else if before.revision() == planned.revision() {
 		if saved := saveForUndo("config-r"+unquoteETag(before.revision())+".yaml", before.body); saved != "" {
 			printUndo(out, "apply", "--prune", "-f", saved, "--if-revision", strconv.FormatUint(result.Revision, 10))
 		}

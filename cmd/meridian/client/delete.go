@@ -25,7 +25,8 @@ func objectKindIDs() (list []string) {
 }
 
 func deleteCommand(g *globalFlags) *cobra.Command {
-	var dryRun, yes, force bool
+	var dryRun, yes bool
+	o := &applyOptions{prune: true, hasRevision: true}
 	kinds := objectKindIDs()
 	c := &cobra.Command{
 		Use:   "delete KIND/NAME...",
@@ -36,16 +37,21 @@ Identify a place by its network or AS number.
 
 ` + strings.Join(wrapText("KIND is one of "+strings.Join(kinds, ", "), 90), "\n") + `.
 
+--keep-records turns a service back into plain records in the same revision, so its names
+never stop resolving. They get what a client without a location gets now.
+
 The previous document is saved in your cache directory so you can undo the change. For
 zones use meridian zone delete, and for records meridian zone unset.`,
 		Example: `  meridian delete service/api.example.com pool/api-us-east pool/api-eu-central
+  meridian delete service/www.example.com --keep-records
   meridian delete drill-plan/weekly --reason "replaced by monthly"
   meridian delete place/198.51.100.0/24 --yes`,
 		Args: cobra.MinimumNArgs(1), ValidArgsFunction: completeDelete(g, kinds),
-		RunE: func(cmd *cobra.Command, args []string) error { return deleteObjects(cmd, g, args, force, dryRun, yes) },
+		RunE: func(cmd *cobra.Command, args []string) error { return deleteObjects(cmd, g, args, o, dryRun, yes) },
 	}
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "preview the changes and exit with 0")
-	c.Flags().BoolVar(&force, "force", false, forceUsage)
+	c.Flags().BoolVar(&o.force, "force", false, forceUsage)
+	o.records.addKeep(c)
 	addYesFlag(c, &yes)
 	addReasonFlag(c, g)
 	addOverrideFlag(c, g)
@@ -53,7 +59,7 @@ zones use meridian zone delete, and for records meridian zone unset.`,
 }
 
 // deleteObjects removes objects from the current configuration and applies the result.
-func deleteObjects(cmd *cobra.Command, g *globalFlags, objects []string, force, dryRun, yes bool) error {
+func deleteObjects(cmd *cobra.Command, g *globalFlags, objects []string, o *applyOptions, dryRun, yes bool) error {
 	conn, err := g.connect()
 	if err != nil {
 		return err
@@ -87,7 +93,7 @@ func deleteObjects(cmd *cobra.Command, g *globalFlags, objects []string, force, 
 		return err
 	}
 	// Apply the reduced document at the revision that was read, so that concurrent additions are not pruned.
-	o := &applyOptions{prune: true, force: force, revision: revision, hasRevision: true}
+	o.revision = revision
 	if dryRun {
 		return explainStillInUse(o.previewDocument(cmd, g, conn, text), text)
 	}

@@ -177,6 +177,7 @@ func printDraftHealth(out io.Writer, v api.DraftShown) {
 func draftCreateCommand(g *globalFlags) *cobra.Command {
 	var file, title, into string
 	var prune, force bool
+	var records recordFlags
 	var rollbackTo, undone uint64
 	var dryRun *dryRunner
 	c := &cobra.Command{
@@ -190,6 +191,9 @@ Use --into to replace the content of an existing draft; this clears its reviews.
 			rollsBack, undoes := cmd.Flags().Changed("rollback"), cmd.Flags().Changed("undo")
 			if (file != "") == (rollsBack || undoes) || rollsBack && undoes {
 				return fmt.Errorf("use exactly one of -f FILE, --rollback REVISION and --undo REVISION")
+			}
+			if file == "" && records != (recordFlags{}) {
+				return fmt.Errorf("--replace-records and --keep-records apply only to -f FILE")
 			}
 			body := map[string]any{"title": title}
 			if file != "" {
@@ -205,7 +209,11 @@ Use --into to replace the content of an existing draft; this clears its reviews.
 				if err != nil {
 					return err
 				}
-				body["changes"] = []any{map[string]any{"config": map[string]any{"document": json.RawMessage(plain), "merge": !prune, "force": force}}}
+				config := map[string]any{"document": json.RawMessage(plain), "merge": !prune, "force": force}
+				if records != (recordFlags{}) {
+					config["replaceRecords"], config["keepRecords"] = records.replace, records.keep
+				}
+				body["changes"] = []any{map[string]any{"config": config}}
 			} else if undoes {
 				body["undo"], body["force"] = undone, force
 			} else {
@@ -220,6 +228,7 @@ Use --into to replace the content of an existing draft; this clears its reviews.
 	c.Flags().StringVar(&into, "into", "", "ID of an existing draft to replace")
 	c.Flags().BoolVar(&prune, "prune", false, "delete objects that are not in the document")
 	c.Flags().BoolVar(&force, "force", false, forceUsage)
+	records.add(c)
 	c.Flags().Uint64Var(&undone, "undo", 0, "propose undoing this one revision")
 	c.Flags().Uint64Var(&rollbackTo, "rollback", 0, "propose rolling back to this revision")
 	_ = c.MarkFlagFilename("file", "yaml", "yml", "json")

@@ -1,5 +1,6 @@
-import { Text } from '@mantine/core'
+import { Checkbox, Text } from '@mantine/core'
 import { useNavigate } from '@tanstack/react-router'
+import { useState } from 'react'
 
 import { write } from '../../api/client'
 import { useWrite } from '../../api/queries'
@@ -11,14 +12,15 @@ import { configPaths } from './useEditor'
 
 /** Deletes the edited object, or proposes that in a draft if a review rule covers it. */
 export function DeleteObject({ kind, name, revision, next, done }: { kind: Kind; name: string; revision: number; next: string; done: () => void }) {
-  const rule = reviewRule(useForm().config, [kind.name])
+  const [keepRecords, setKeepRecords] = useState<true>()
+  const rule = reviewRule(useForm().config, keepRecords ? [kind.name, 'zone'] : [kind.name])
   const navigate = useNavigate()
   const title = `Delete ${nounOf(kind)} ${name}`
   const service = kind.name === 'service'
   const remove = useWrite(async (reason: string) => {
-    const changes = [{ ifMatch: revision, deleteObject: { object: `${kind.name}/${name}` } }]
+    const changes = [{ ifMatch: revision, deleteObject: { object: `${kind.name}/${name}`, keepRecords } }]
     const draft = rule ? await write('post', '/drafts', { body: { title, changes } }, { reason }) : undefined
-    if (!draft) await write('delete', `${kind.path}/{name}` as '/pools/{name}', { params: { path: { name } } }, { etag: `"${revision}"`, reason })
+    if (!draft) await write('delete', `${kind.path}/{name}` as '/services/{name}', { params: { path: { name }, query: { keepRecords } } }, { etag: `"${revision}"`, reason })
     done()
     await navigate({ href: draft ? `/changes/drafts/${draft.body.id}` : next })
   }, configPaths)
@@ -28,6 +30,12 @@ export function DeleteObject({ kind, name, revision, next, done }: { kind: Kind;
         {service ? 'Meridian stops steering this hostname. Its pools are kept.' : `You can delete a ${nounOf(kind)} only if nothing uses it, so no clients move.`}
         {rule && ` Review rule ${rule} requires approval, so this creates a draft.`}
       </Text>
+      {service && (
+        <Checkbox
+          label="Keep its current answers as records" description="The name keeps resolving, without health checks or steering."
+          checked={!!keepRecords} onChange={(e) => setKeepRecords(e.currentTarget.checked || undefined)}
+        />
+      )}
     </ConfirmAction>
   )
 }

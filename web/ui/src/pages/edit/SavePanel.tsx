@@ -34,6 +34,12 @@ export function SavePanel({ editor, label, proposal }: { editor: EditorState; la
       {(force || plan.code === 'needs-force') && (
         <Checkbox label="Delete this many endpoints anyway" checked={!!force} onChange={(e) => editor.setForce(e.currentTarget.checked || undefined)} />
       )}
+      {(editor.replaceRecords || editor.recordsInWay) && (
+        <Checkbox
+          label="Replace the existing records" description="They are deleted in the same revision, so the name keeps resolving. Undo brings them back."
+          checked={!!editor.replaceRecords} onChange={(e) => editor.setReplaceRecords(e.currentTarget.checked)}
+        />
+      )}
       {denied && <p className="edit-note" role="status">{denied}</p>}
       <Group gap="xs" justify="flex-end">
         <Button px="sm" variant="default" mr="auto" onClick={editor.dirty ? () => setConfirming(true) : editor.cancel}>Cancel</Button>

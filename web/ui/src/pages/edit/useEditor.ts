@@ -44,6 +44,8 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, { config
   const { doc, base, text = '' } = work
   const [submitted, setSubmitted] = useState(false)
   const [force, setForce] = useState<true>()
+  const [replaceRecords, setReplaceRecords] = useState<true>()
+  const options = { force, replaceRecords }
   const [saving, setSaving] = useState<'apply' | 'draft'>()
   const [failure, setFailure] = useState<{ request: string; doc: Json; key?: string; issues: Issue[] }>()
   const queries = useQueryClient()
@@ -54,20 +56,20 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, { config
   const zone = kind?.list === 'services' && !base ? zoneFor(doc, zones, work.zone) : undefined
   const syntax = useMemo(() => (work.unreadable ? readText(text, kind?.list).issues : []), [work.unreadable, text, kind])
   const local = [...syntax, ...(kind && !saving && !work.unreadable ? nameIssues(doc, config, base) : [])]
-  const plan = usePlan(asMerge(doc, zone, force), dirty && !work.unreadable && !outdated && !saving)
+  const plan = usePlan(asMerge(doc, zone, options), dirty && !work.unreadable && !outdated && !saving)
   const rejected = failure?.doc === doc && !outdated && local.length === 0 ? failure.issues : []
   const found = [...local, ...(plan.issues.length ? plan.issues : rejected)]
   const { register, issues, missing } = useSlots(work.asText ? locate(text, found, kind?.list) : found, submitted)
 
   const name = kind ? nameOf(valueAt(doc, `/${kind.list}/0`)) : ''
   const changed = objectsIn(doc).filter((o) => !same(o.object, valueAt(base?.doc, o.at)))
-  const rule = reviewRule(config, [...changed.map((o) => o.kind.name), ...(zone ? ['zone'] : [])])
+  const rule = reviewRule(config, [...changed.map((o) => o.kind.name), ...(zone || replaceRecords ? ['zone'] : [])])
   const defaultTitle = kind ? `${base ? 'Edit' : 'Create'} ${nounOf(kind)} ${name}`.slice(0, 200) : 'Update the configuration'
   const outOfScope = plan.refusal === 'forbidden' && !plan.pending ? plan.issues[0]?.message : undefined
   const denied = useWhyNot('editor') ?? (deleted ? `Someone deleted ${name}. To create it again, copy the YAML into a new form.` : outOfScope)
   const untouched = !work.unreadable && (kind ? same(doc, base?.doc) : !dirty)
   const blocked = denied ?? (outdated ? 'Load the latest version first.' : untouched ? 'There are no changes to save.' : undefined)
-  const parts = kind ? asWrites(doc, base, zone, force) : asMerge(doc, zone, force)
+  const parts = kind ? asWrites(doc, base, zone, options) : asMerge(doc, zone, options)
 
   const leave = (href: string, saved?: HistoryState['saved']) => {
     input.forget()
@@ -78,7 +80,7 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, { config
   const single = kind && name && parts.length === 1 ? parts[0] : undefined
   function apply(reason: string | undefined, key: string) {
     if (!single) return write('post', '/changes', { body: { reason: reason || defaultTitle, changes: parts.map((p) => p.change) } }, { key })
-    const init = { params: { path: { name }, query: { force } }, body: valueAt(doc, single.at) as never }
+    const init = { params: { path: { name }, query: options }, body: valueAt(doc, single.at) as never }
     return write('put', `${kind?.path}/{name}` as '/pools/{name}', init, { etag: `"${single.change.ifMatch}"`, reason, key })
   }
 
@@ -122,6 +124,11 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, { config
   }
   return {
     ...input, form, plan, parts, missing, outdated, rule, defaultTitle, denied, blocked, saving, save, force, setForce,
+    replaceRecords, recordsInWay: found.some((issue) => issue.code === 'needs-replace'),
+    setReplaceRecords: (on: boolean) => {
+      setFailure(undefined)
+      setReplaceRecords(on || undefined)
+    },
     cancel: () => void leave(next()),
     discard: () => {
       setSubmitted(false)

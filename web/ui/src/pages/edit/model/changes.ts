@@ -5,12 +5,15 @@ import { type Json, listOf, objectOf, textOf, valueAt } from './json'
 import { kindOfList, nameOf, namesIn, nounOf, objectsIn } from './objects'
 
 /** A problem, with a pointer into the edited document. The pointer is empty if it concerns no single field. */
-export interface Issue { pointer: string; message: string; line?: number; column?: number }
+export interface Issue { pointer: string; message: string; code?: string; line?: number; column?: number }
 
 /** The stored object that an edit is based on, as a document. */
 export interface Base { doc: Json; revision: number }
 
 export interface NewZone { name: string; server: string }
+
+/** What the user has allowed a write to delete. An option that is not set is not sent. */
+export interface WriteOptions { force?: true; replaceRecords?: true }
 
 /** One change of a batch, with the pointer to its source in the document. */
 export interface Part { at: string; change: Schemas['ChangeItem'] }
@@ -43,20 +46,21 @@ function zoneParts(zone?: NewZone): Part[] {
 }
 
 /** The document as one merge. The API reports all of its problems at once. */
-export function asMerge(doc: Json, zone?: NewZone, force?: boolean): Part[] {
-  return [...zoneParts(zone), { at: '', change: { config: { document: doc, merge: true, force } } }]
+export function asMerge(doc: Json, zone?: NewZone, options?: WriteOptions): Part[] {
+  return [...zoneParts(zone), { at: '', change: { config: { document: doc, merge: true, ...options } } }]
 }
 
 /** The document as conditional writes: the edited object must be unchanged, and no other may exist yet. */
-export function asWrites(doc: Json, base?: Base, zone?: NewZone, force?: boolean): Part[] {
+export function asWrites(doc: Json, base?: Base, zone?: NewZone, options?: WriteOptions): Part[] {
   return [...zoneParts(zone), ...objectsIn(doc).map(({ kind, at, name, object }) => ({
-    at, change: { ifMatch: base && namesIn(base.doc, kind.list).includes(name) ? base.revision : 0, putObject: { [kind.name]: object, force } },
+    at, change: { ifMatch: base && namesIn(base.doc, kind.list).includes(name) ? base.revision : 0, putObject: { [kind.name]: object, ...options } },
   }))]
 }
 
 function forField(message: string, code?: string): string {
   const value = /".*?"/.exec(message)?.[0] ?? 'this'
   if (code === 'bad-address') return `${value} is not an IP address. Enter only the address, such as 192.0.2.1 or 2001:db8::1, with no port, brackets or http://.`
+  if (code === 'needs-replace') return 'The zone already has records at this name. To switch to the service without a gap, select “Replace the existing records”.'
   if (code === 'unknown-airport' && value.length > '"FRA"'.length) return `No location matches ${value}. Try the English name, a larger city nearby, an airport code (FRA) or coordinates (50.11, 8.68).`
   return message.replace(/^[a-z]+ /, (word) => word[0]!.toUpperCase() + word.slice(1))
 }
@@ -67,7 +71,7 @@ export function issuesOf(error: unknown, parts: readonly Part[], single?: Part):
   return (problems?.length ? problems : [{ message: detail }]).map(({ pointer = '', message, code }) => {
     const [, index, rest = pointer] = /^\/changes\/(\d+)\/\w+\/\w+(.*)$/.exec(pointer) ?? []
     const part = pointer && single ? single : parts[Number(index)]
-    return { pointer: part ? part.at + rest : '', message: forField(message, code) }
+    return { pointer: part ? part.at + rest : '', message: forField(message, code), code }
   })
 }
 

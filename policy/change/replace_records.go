@@ -1,0 +1,163 @@
+package change
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/edition"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/zonefile"
+)
+
+// RecordOptions lets a change to the configuration edit zones in the same revision. A name can then go from records to
+// a service, or back, without a moment in which resolvers cache that it does not exist.
+type RecordOptions struct {
+	// ReplaceRecords deletes the records that a service answers in place of. Without it, they are a conflict.
+	ReplaceRecords bool `json:"replaceRecords,omitempty"`
+	// KeepRecords writes the current answers of each name that loses its service into its zone.
+	KeepRecords bool `json:"keepRecords,omitempty"`
+}
+
+// minLevel returns the feature level that the options need.
+func (o RecordOptions) minLevel() int {
+	if o == (RecordOptions{}) {
+		return 0
+	}
+	return feature.Records
+}
+
+// zoneScopes returns the IDs of the zones that a change with these options has edited.
+func (o RecordOptions) zoneScopes(before, after *policy.State) []string {
+	if o == (RecordOptions{}) {
+		return nil
+	}
+	return changedZones(before, after)
+}
+
+// recordOptionsOf returns the options of a body, which may be a value or a pointer.
+func recordOptionsOf(b Body) RecordOptions {
+	switch b := bodyValue(b).(type) {
+	case PutConfig:
+		return b.RecordOptions
+	case PutObject:
+		return b.RecordOptions
+	case DeleteObject:
+		return b.RecordOptions
+	}
+	return RecordOptions{}
+}
+
+// useRecordOptions makes the options of b apply to the rest of the change.
+func (tx *txn) useRecordOptions(b Body) error {
+	if tx.records = recordOptionsOf(b); tx.records == (RecordOptions{}) {
+		return nil
+	}
+	return CheckProposal(tx.State, b)
+}
+
+// replaceableTypes returns the types of the records at n that service s would answer in place of.
+func (tx *txn) replaceableTypes(s *policy.Service, n dnszone.Name, z *dnszone.Zone) (types []uint16) {
+	o := z.Owner(n)
+	if o == nil || tx.isSecondary(z.Name) {
+		return nil
+	}
+	if o.Find(dnszone.TypeCNAME) != nil {
+		types = append(types, dnszone.TypeCNAME)
+	}
+	for k := range policy.AnswerKinds {
+		if o.Find(k.Type()) != nil && tx.answersKind(s, k) {
+			types = append(types, k.Type())
+		}
+	}
+	return types
+}
+
+// answersKind reports whether any endpoint of s can have an answer of kind k.
+func (tx *txn) answersKind(s *policy.Service, k policy.AnswerKind) bool {
+	return tx.AnyEndpoint(s, func(e *policy.Endpoint) bool { return e.Has(k) || e.Flattens() && k.IsAddress() })
+}
+
+// replaceRecords deletes the records that valid services would answer in place of, if the change asks for that. Other
+// records stay even if they conflict, such as MX beside a service that returns a CNAME.
+func (tx *txn) replaceRecords(services []policy.Service) error {
+	if !tx.records.ReplaceRecords {
+		return nil
+	}
+	updates := map[dnszone.Name][]Update{}
+	for i := range services {
+		for _, n := range services[i].Owners() {
+			z := tx.ZoneFor(n)
+			if z == nil {
+				continue
+			}
+			types := tx.replaceableTypes(&services[i], n, z)
+			for _, typ := range types {
+				updates[z.Name] = append(updates[z.Name], Update{Op: DeleteRRset, Name: n, Type: typ})
+			}
+			for k := policy.IPv4; k <= policy.IPv6 && len(types) > 0; k++ {
+				if z.Owner(n).Find(k.Type()) != nil && !slices.Contains(types, k.Type()) {
+					tx.warnLimited(fmt.Sprintf("service %s has no %s endpoint, so the %s records of %s stay, and their clients never fail over; give its endpoints %[2]s addresses, or delete the records", services[i].ID(), k, k.TypeName(), n))
+				}
+			}
+		}
+	}
+	return tx.updateZones(updates)
+}
+
+// keepRecords writes the answers of the names that are no longer steered into their zones, if the change asks for that.
+func (tx *txn) keepRecords(before *policy.State) error {
+	if !tx.records.KeepRecords {
+		return nil
+	}
+	var names []dnszone.Name
+	for _, id := range tx.Services.Touched(before.Services) {
+		if o := before.Services.Ref(id); o != nil {
+			names = append(names, o.Spec.Owners()...)
+		}
+	}
+	was, is := before.SteeredBy(names...), tx.SteeredBy(names...)
+	answers, updates := edition.CurrentRRsets(before), map[dnszone.Name][]Update{}
+	for _, n := range slices.Compact(slices.Sorted(slices.Values(names))) {
+		if is[n] != "" {
+			continue
+		}
+		z := tx.ZoneFor(n)
+		if z == nil || tx.isSecondary(z.Name) {
+			return apierr.Errorf(apierr.Conflict, "cannot keep the answers of %s as records, because its zone comes from another primary; add the records there, then delete the service without --keep-records", n)
+		}
+		sets := answers(&before.Services.Ref(was[n]).Spec)
+		if len(sets) == 0 {
+			return apierr.Errorf(apierr.Conflict, "cannot keep the answers of %s as records, because a client without a location gets none now; give the service a default branch with an available endpoint first", n)
+		}
+		for _, set := range sets {
+			updates[z.Name] = append(updates[z.Name], Update{Op: Replace, Name: n, Type: set.Type, TTL: set.TTL, Data: set.Data})
+		}
+	}
+	return tx.updateZones(updates)
+}
+
+// updateZones applies updates, which are listed by zone.
+func (tx *txn) updateZones(updates map[dnszone.Name][]Update) error {
+	for _, name := range slices.Sorted(maps.Keys(updates)) {
+		old, _ := tx.Zones.Get(name.Key())
+		z := old.Copy()
+		for _, u := range updates[name] {
+			if err := u.applyTo(z); err != nil {
+				return err
+			}
+		}
+		for _, u := range updates[name] {
+			if mistakes := zonefile.NameErrorTexts(z, u.Name); u.Op == Replace && len(mistakes) > 0 {
+				return apierr.Errorf(apierr.Conflict, "cannot keep the answers of %s as records: %s", u.Name, mistakes[0])
+			}
+		}
+		if err := tx.putZone(z); err != nil {
+			return err
+		}
+	}
+	return nil
+}
