@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -23,7 +24,7 @@ func importCommand() *cobra.Command {
 	o := &importOptions{}
 	c := &cobra.Command{
 		Use:   "import FORMAT FILE",
-		Short: "Convert a gdnsd, Route 53, octoDNS or PowerDNS configuration",
+		Short: "Convert a gdnsd, Route 53, Cloudflare, octoDNS or PowerDNS configuration",
 		Long: `Translate another DNS server's configuration into a document for meridian apply and zone
 files for meridian zone import. This works offline and does not change the cluster. For a
 plain zone file, use meridian zone import directly.
@@ -37,6 +38,7 @@ Read the messages on standard error before you apply. Each gives a file and line
 Exit codes: 0 fully translated, 2 partly translated, 1 error.`,
 		Example: `  meridian import gdnsd /etc/gdnsd -o meridian.yaml --zones zones
   meridian import route53 records.json --health-checks checks.json -o meridian.yaml
+  meridian import cloudflare balancers.json pools.json monitors.json -o meridian.yaml
   meridian import octodns example.com.yaml --zones zones > meridian.yaml
   meridian import pdns-lua example.com.zone -o meridian.yaml --zones zones
   meridian check -f meridian.yaml                # and then, with a node:
@@ -48,7 +50,7 @@ Exit codes: 0 fully translated, 2 partly translated, 1 error.`,
 	c.PersistentFlags().StringVarP(&o.output, "output", "o", "", "write the document to this file (default standard output)")
 	c.PersistentFlags().StringVar(&o.zones, "zones", "", "write zone files to this directory, creating it if needed")
 	_ = c.MarkPersistentFlagDirname("zones") // fails only for an unknown flag
-	c.AddCommand(o.gdnsdCommand(), o.route53Command(), o.octodnsCommand(), o.powerDNSCommand())
+	c.AddCommand(o.gdnsdCommand(), o.route53Command(), o.cloudflareCommand(), o.octodnsCommand(), o.powerDNSCommand())
 	return c
 }
 
@@ -104,6 +106,38 @@ and AAAA records become one service if they use the same routing.`,
 	c.Flags().StringVar(&checks, "health-checks", "", "output of aws route53 list-health-checks; without it, endpoints get no monitors")
 	c.Flags().StringVar(&blocks, "cidr-blocks", "", "output of aws route53 list-cidr-blocks, for IP-based routing")
 	return c
+}
+
+func (o *importOptions) cloudflareCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "cloudflare FILE...",
+		Short: "Convert Cloudflare load balancers, pools and monitors",
+		Long: `Translate the JSON that Cloudflare's API returns for these lists, in any order:
+
+  /zones/ZONE_ID/load_balancers
+  /accounts/ACCOUNT_ID/load_balancers/pools
+  /accounts/ACCOUNT_ID/load_balancers/monitors
+  /accounts/ACCOUNT_ID/load_balancers/regions    needed only for region_pools
+
+Each load balancer becomes a service. For the other records, export a zone file from
+Cloudflare and use meridian zone import.`,
+		Example: "  meridian import cloudflare balancers.json pools.json monitors.json regions.json -o meridian.yaml",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return errors.New("give the files with the load balancers, pools and monitors; see meridian import cloudflare --help")
+			}
+			var files []migrate.File
+			for _, name := range args {
+				text, err := readFile(cmd, name)
+				if err != nil {
+					return err
+				}
+				files = append(files, migrate.File{Name: name, Text: text})
+			}
+			r, err := migrate.Cloudflare(files...)
+			return o.writeResult(cmd, r, err)
+		},
+	}
 }
 
 // singleZoneCommand makes c an import command for a format whose file holds one zone, and adds --name.

@@ -10,12 +10,15 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // Result is an importer's output: a configuration, its zones, and notes on the translation.
 type Result struct {
 	Config *policy.Config
-	Zones  []*policy.Zone
+	Zones  []*dnszone.Zone
 	Notes  []Note
 }
 
@@ -33,7 +36,7 @@ func (n Note) String() string {
 	if n.Left {
 		what = "not translated: "
 	}
-	return policy.Problem{File: n.File, Line: n.Line, Message: what + n.Message}.String()
+	return apierr.Problem{File: n.File, Line: n.Line, Message: what + n.Message}.String()
 }
 
 // LeftOut reports whether any of the input could not be translated.
@@ -54,11 +57,13 @@ type builder struct {
 	// another zone or already in the cluster.
 	prefix   string
 	regions  []policy.Region
-	monitors []policy.Monitor
+	monitors []monitor.Monitor
 	pools    []policy.Pool
 	services []pendingService
-	zones    []*policy.Zone
+	zones    []*dnszone.Zone
 	notes    []Note
+	// poolBases maps each pool's name to the name that it was added under, before any numeric suffix.
+	poolBases map[string]string
 }
 
 // pendingService is a translated service that has not been validated yet.
@@ -88,7 +93,7 @@ func (b *builder) note(at position, format string, args ...any) {
 // objectName converts any text to an object name that passes [policy.CheckLabel].
 func objectName(text string) string {
 	name := strings.Map(func(r rune) rune {
-		if r < 0x80 && policy.CheckLabel("x"+string(r)) == nil {
+		if r < 0x80 && apierr.CheckLabel("x"+string(r)) == nil {
 			return r
 		}
 		return '-'
@@ -132,9 +137,9 @@ func (b *builder) prefixed(name string) string {
 }
 
 // addMonitor adds a monitor and returns its final name.
-func (b *builder) addMonitor(m policy.Monitor) string {
+func (b *builder) addMonitor(m monitor.Monitor) string {
 	m.Name = b.prefixed(m.Name)
-	return addUnique(&b.monitors, m, func(m *policy.Monitor) *string { return &m.Name })
+	return addUnique(&b.monitors, m, func(m *monitor.Monitor) *string { return &m.Name })
 }
 
 // addPool adds a pool and returns its final name. It makes the endpoints' names valid and unique.
@@ -150,7 +155,12 @@ func (b *builder) addPool(p policy.Pool) string {
 	if !strings.Contains(p.Name, b.prefix) { // a pool named after a name in the zone already contains the prefix
 		p.Name = b.prefixed(p.Name)
 	}
-	return addUnique(&b.pools, p, func(p *policy.Pool) *string { return &p.Name })
+	name := addUnique(&b.pools, p, func(p *policy.Pool) *string { return &p.Name })
+	if b.poolBases == nil {
+		b.poolBases = map[string]string{}
+	}
+	b.poolBases[name] = p.Name
+	return name
 }
 
 // addRegion adds a region unless it exists, and returns its final name. The first non-nil place is kept.
@@ -186,8 +196,11 @@ func (b *builder) addService(at position, s policy.Service) {
 // finish validates each service, and returns a configuration of the valid ones and the objects that they use.
 func (b *builder) finish() (*Result, error) {
 	c := &policy.Config{}
-	owners := map[policy.Name]bool{}
+	owners := map[dnszone.Name]bool{}
 	used := map[string]bool{}
+	for _, s := range b.services {
+		b.flattenIfNeeded(s)
+	}
 	for _, s := range b.services {
 		if !b.validateService(s, owners) {
 			continue
@@ -199,6 +212,7 @@ func (b *builder) finish() (*Result, error) {
 			used[pool] = true
 		}
 		if v4, v6 := b.addressFamilies(&s.spec); v4 && v6 {
+			b.noteSharedVerdicts(s)
 			s.spec.Families = "independent" // all source servers steer IPv4 and IPv6 independently
 		}
 		if len(s.spec.Names) == 1 {
@@ -207,11 +221,19 @@ func (b *builder) finish() (*Result, error) {
 		c.Services = append(c.Services, s.spec)
 	}
 	monitors, regions := map[string]bool{}, map[string]bool{}
+	renamed := map[string]string{} // so that unused pools leave no gaps among the suffixes
 	for _, p := range b.pools {
-		if used[p.Name] {
-			c.Pools = append(c.Pools, p)
+		if old := p.Name; used[old] {
+			p.Name = b.poolBases[old]
+			renamed[old] = addUnique(&c.Pools, p, func(p *policy.Pool) *string { return &p.Name })
 			monitors[p.Monitor], regions[p.Region] = true, true
+			for _, e := range p.Endpoints {
+				monitors[e.Monitor] = true
+			}
 		}
+	}
+	for i := range c.Services {
+		c.Services[i].Steer = replacePools(c.Services[i].Steer, func(name string) string { return renamed[name] })
 	}
 	for _, m := range b.monitors {
 		if monitors[m.Name] {
@@ -232,6 +254,16 @@ func (b *builder) finish() (*Result, error) {
 	return &Result{Config: c, Zones: b.zones, Notes: b.notes}, nil
 }
 
+// noteSharedVerdicts notes the monitored endpoints that were merged from an IPv4 and an IPv6 address.
+func (b *builder) noteSharedVerdicts(s pendingService) {
+	for pool := range poolsOf(&s.spec) {
+		p := b.findPool(pool)
+		if p.Monitor != "" && slices.ContainsFunc(p.Endpoints, func(e policy.Endpoint) bool { return !e.IsCNAME() && e.Has(policy.IPv4) && e.Has(policy.IPv6) }) {
+			b.note(s.at, "%s: each IPv4 address is paired with an IPv6 address as one endpoint, so they fail over together", s.spec.ID())
+		}
+	}
+}
+
 // addressFamilies reports whether a service has IPv4 endpoints and IPv6 endpoints.
 func (b *builder) addressFamilies(s *policy.Service) (v4, v6 bool) {
 	for pool := range poolsOf(s) {
@@ -245,7 +277,7 @@ func (b *builder) addressFamilies(s *policy.Service) (v4, v6 bool) {
 
 // validateService reports whether apply would accept a service and its pools, and notes the reasons if not. owners
 // holds the names that earlier services steer.
-func (b *builder) validateService(s pendingService, owners map[policy.Name]bool) bool {
+func (b *builder) validateService(s pendingService, owners map[dnszone.Name]bool) bool {
 	name := s.spec.ID()
 	for _, n := range s.spec.Owners() {
 		if owners[n] {
@@ -254,40 +286,20 @@ func (b *builder) validateService(s pendingService, owners map[policy.Name]bool)
 		}
 	}
 	trial := policy.Config{Regions: b.regions, Monitors: b.monitors, Services: []policy.Service{s.spec}}
-	alias := false
 	for pool := range poolsOf(&s.spec) {
 		if p := b.findPool(pool); p != nil && !slices.ContainsFunc(trial.Pools, func(o policy.Pool) bool { return o.Name == pool }) {
 			trial.Pools = append(trial.Pools, *p)
-			alias = alias || slices.ContainsFunc(p.Endpoints, func(e policy.Endpoint) bool { return e.IsCNAME() })
 		}
 	}
-	var e *policy.Error
+	var e *apierr.Error
 	if errors.As(trial.Validate(), &e) {
 		for _, p := range e.Problems {
 			b.noteSkipped(s.at, "service %s: %s", name, p.Message)
 		}
 		return false
 	}
-	for _, n := range s.spec.Owners() {
-		if what := b.cnameConflict(n); alias && what != "" {
-			b.noteSkipped(s.at, "%s would return a CNAME, which is not allowed %s (RFC 2181 section 10.1); give its endpoints addresses, or set resolve: flatten on each hostname", n, what)
-			return false
-		}
-	}
+	b.noteStaticRecords(s, trial.Pools)
 	return true
-}
-
-// cnameConflict returns the reason why a CNAME is not allowed at n, or "" if it is.
-func (b *builder) cnameConflict(n policy.Name) string {
-	for _, z := range b.zones {
-		if n == z.Name {
-			return "at the apex of a zone"
-		}
-		if o := z.Owner(n); o != nil && len(o.RRsets) > 0 {
-			return "alongside other records with the same name"
-		}
-	}
-	return ""
 }
 
 func ptr[T any](v T) *T { return &v }

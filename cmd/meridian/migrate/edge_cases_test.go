@@ -6,7 +6,9 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 func importOctodns(t *testing.T, zone, text string) *Result {
@@ -118,7 +120,7 @@ func TestOctodnsBackupValues(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		"  {type: A, value: nonsense., " + strings.Replace(dynamic, "ONE", "192.0.2.1", 1) + "}\n":                                       "last resort:",
-		"  {type: A, value: 192.0.2.1, colour: red}\n":                                                                                   "www.e.example A: colour",
+		"  {type: A, value: 192.0.2.1, colour: red}\n":                                                                                   `www.e.example A: unknown field "colour"`,
 		"  {type: A, value: 192.0.2.1, octodns: {cloudflare: {proxied: true}}}\n":                                                        "octodns.cloudflare is provider-specific",
 		"  {type: A, value: 192.0.2.1, octodns: {healthcheck: {timeout: 3}}, " + strings.Replace(dynamic, "ONE", "192.0.2.1", 1) + "}\n": "octodns.healthcheck.timeout",
 	} {
@@ -156,13 +158,13 @@ func TestGdnsdTTLs(t *testing.T) {
 		t.Fatal(err)
 	}
 	checkResult(t, r)
-	for i, want := range []policy.Seconds{100, 200, 300} {
+	for i, want := range []units.Seconds{100, 200, 300} {
 		if got := r.Config.Services[i].TTL.Max; got != want {
 			t.Errorf("%s has %d, want %d", r.Config.Services[i].Name, got, want)
 		}
 	}
 	for name, want := range map[string]uint32{"x.example.com": 100, "y.example.com": 300} {
-		if got := r.Zones[0].Owner(policy.MustName(name)).Find(policy.TypeA).TTL; got != want {
+		if got := r.Zones[0].Owner(dnszone.MustName(name)).Find(dnszone.TypeA).TTL; got != want {
 			t.Errorf("%s has %d, want %d", name, got, want)
 		}
 	}
@@ -181,7 +183,7 @@ func TestRoute53Details(t *testing.T) {
 			t.Errorf("%s: %s", name, notesText(r))
 		}
 		for owner, want := range map[string]string{"*.w.e": "\x03a@b\x01e\x00", "x.e": "\x07\xc3\xbc \\052"} {
-			o := r.Zones[0].Owner(policy.MustName(owner))
+			o := r.Zones[0].Owner(dnszone.MustName(owner))
 			if o == nil || string(o.RRsets[0].Data[0]) != want {
 				t.Errorf("%s: %s is %+v, want %q", name, owner, o, want)
 			}

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"unicode/utf16"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
@@ -88,13 +88,16 @@ func TestEncodingsReadTheSame(t *testing.T) {
 			return string(out), err
 		}},
 		"octodns": {string(readTestdata(t, "octodns/shop.example.yaml")), func(text []byte) (string, error) {
-			return result(Octodns(text, "f", policy.MustName("shop.example")))
+			return result(Octodns(text, "f", dnszone.MustName("shop.example")))
 		}},
 		"pdns-lua": {string(readTestdata(t, "pdns/shop.example.zone")), func(text []byte) (string, error) {
-			return result(PowerDNS(text, "f", policy.MustName("shop.example")))
+			return result(PowerDNS(text, "f", dnszone.MustName("shop.example")))
 		}},
 		"route53": {string(readTestdata(t, "route53/records.json")), func(text []byte) (string, error) {
 			return result(Route53(Route53Files{Records: text, RecordsName: "f"}))
+		}},
+		"cloudflare": {string(readTestdata(t, "cloudflare/balancers.json")), func(text []byte) (string, error) {
+			return result(Cloudflare(File{"f", text}, File{"pools", readTestdata(t, "cloudflare/pools.json")}))
 		}},
 		"gdnsd's config": {string(readTestdata(t, "gdnsd/config")), gdnsdWith("config")},
 		"gdnsd's zone":   {string(readTestdata(t, "gdnsd/zones/shop.example")), gdnsdWith("zones/shop.example")},

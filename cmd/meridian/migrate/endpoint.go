@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // setAddresses sets e.Address for one distinct address, or e.Addresses for several.
@@ -34,7 +35,7 @@ func parseEndpoint(name, text string) (policy.Endpoint, error) {
 		e.Address = a.Unmap()
 		return e, nil
 	}
-	n, err := policy.ParseName(text)
+	n, err := dnszone.ParseName(text)
 	e.Hostname = n
 	return e, err
 }

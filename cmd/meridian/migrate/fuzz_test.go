@@ -1,10 +1,11 @@
 package migrate
 
 import (
+	"bytes"
 	"os"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 func readSeedFile(f *testing.F, name string) []byte {
@@ -30,7 +31,10 @@ func FuzzRoute53(f *testing.F) {
 func FuzzOctodns(f *testing.F) {
 	f.Add(readSeedFile(f, "octodns/shop.example.yaml"))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		if r, err := Octodns(text, "f", policy.MustName("shop.example")); err == nil {
+		if bytes.Contains(text, []byte("include")) {
+			return // never read other files
+		}
+		if r, err := Octodns(text, "f", dnszone.MustName("shop.example")); err == nil {
 			checkResult(t, r)
 		}
 	})

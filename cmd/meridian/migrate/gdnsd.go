@@ -12,15 +12,20 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/textfile"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // gdnsdImporter holds the state of one gdnsd translation.
 type gdnsdImporter struct {
 	*builder
-	dir       string
-	types     *vscfValue // service_types
-	plugins   *vscfValue
-	resolving []string // resources being translated, outermost first, to detect loops
+	dir            string
+	types          *vscfValue // service_types
+	plugins        *vscfValue
+	minTTL, maxTTL units.Seconds
+	resolving      []string // resources being translated, outermost first, to detect loops
 }
 
 // gdnsdResource is a translated plugin resource, the target of a DYNA or DYNC record.
@@ -39,6 +44,7 @@ func Gdnsd(path string) (*Result, error) {
 		return nil, err
 	}
 	g := &gdnsdImporter{builder: &builder{}, dir: filepath.Dir(path), types: root.get("service_types"), plugins: root.get("plugins")}
+	g.readOptions(root)
 	if root.get("plugins") == nil {
 		g.note(position{file: path}, "the configuration has no plugins, so nothing is steered")
 	}
@@ -46,37 +52,44 @@ func Gdnsd(path string) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	zones = slices.DeleteFunc(zones, func(z string) bool { // gdnsd skips these too
+		info, err := os.Stat(z)
+		return strings.HasPrefix(filepath.Base(z), ".") || err == nil && info.IsDir()
+	})
 	if len(zones) == 0 {
 		g.noteSkipped(position{file: filepath.Join(g.dir, "zones")}, "no zone files found, so there are no DYNA or DYNC records to turn into services")
 	}
 	for _, z := range zones {
-		if n, err := zoneNameOfFile(z); err == nil && g.prefix == "" && !strings.HasPrefix(filepath.Base(z), ".") {
+		if n, err := zoneNameOfFile(z); err == nil && g.prefix == "" {
 			g.prefix = n.String() // use the first zone, so that shared resources are translated once
 		}
 	}
 	ttl := parseTTLOr(root.get("options").get("zones_default_ttl").str(), maxServiceTTL)
 	for _, z := range zones {
-		if strings.HasPrefix(filepath.Base(z), ".") {
-			continue
-		}
 		if err := g.importZoneFile(z, ttl); err != nil {
 			return nil, err
 		}
 	}
+	g.clampZoneTTLs()
 	return g.finish()
 }
 
 // gdnsdOriginShortcuts matches @Z and @F, gdnsd's shortcuts for the zone's and the file's origin.
 var gdnsdOriginShortcuts = regexp.MustCompile(`(?m)(^|[ \t.])@[ZF]([ \t\r]|$)`)
 
+// expandOriginShortcuts returns the plain text of a zone file, with apex in place of @Z and @F.
+func expandOriginShortcuts(text []byte, apex dnszone.Name) []byte {
+	return gdnsdOriginShortcuts.ReplaceAll(textfile.Normalize(text), []byte("${1}"+apex.FQDN()+"${2}"))
+}
+
 // zoneNameOfFile returns the zone name that a gdnsd zone file's name encodes.
-func zoneNameOfFile(file string) (policy.Name, error) {
-	return policy.ParseName(strings.ReplaceAll(filepath.Base(file), "@", "/"))
+func zoneNameOfFile(file string) (dnszone.Name, error) {
+	return dnszone.ParseName(strings.ReplaceAll(filepath.Base(file), "@", "/"))
 }
 
 // importZoneFile reads a zone file and turns its DYNA and DYNC records into services. Names with the same resource and
 // TTL share one service.
-func (g *gdnsdImporter) importZoneFile(file string, ttl policy.Seconds) error {
+func (g *gdnsdImporter) importZoneFile(file string, ttl units.Seconds) error {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return err
@@ -86,12 +99,14 @@ func (g *gdnsdImporter) importZoneFile(file string, ttl policy.Seconds) error {
 		g.noteSkipped(position{file: file}, "the file name is not a zone name: %v", err)
 		return nil
 	}
-	text = gdnsdOriginShortcuts.ReplaceAll(policy.PlainText(text), []byte("${1}"+apex.FQDN()+"${2}"))
+	text = expandOriginShortcuts(text, apex)
 	serviceIndex := map[string]int{}
 	for _, r := range g.extractSteeredRecords(text, apex, file, ttl, func(t string) bool { return t == "DYNA" || t == "DYNC" }) {
 		longest, least, _ := strings.Cut(r.ttl, "/")
 		t := policy.TTL{Max: parseTTLOr(longest, parseTTLOr(r.defaultTTL, ttl))}
-		t.Min = max(min(5, t.Max), parseTTLOr(least, t.Max/2))
+		g.checkTTL(r.at, longest, least)
+		t.Max = g.clampTTL(t.Max)
+		t.Min = g.clampTTL(parseTTLOr(least, t.Max/2))
 		if len(r.data) != 1 {
 			g.noteSkipped(r.at, "%s: a %s record needs one plugin!resource, not %d words", r.owner, r.typ, len(r.data))
 			continue
@@ -108,7 +123,7 @@ func (g *gdnsdImporter) importZoneFile(file string, ttl policy.Seconds) error {
 			continue
 		}
 		serviceIndex[key] = len(g.services)
-		g.addService(r.at, policy.Service{Names: []policy.Name{r.owner}, TTL: g.serviceTTL(r.at, t.Max, t.Min), Steer: res.steer, Answers: res.answers})
+		g.addService(r.at, policy.Service{Names: []dnszone.Name{r.owner}, TTL: g.serviceTTL(r.at, t.Max, t.Min), Steer: res.steer, Answers: res.answers})
 	}
 	return nil
 }
@@ -137,6 +152,7 @@ func (g *gdnsdImporter) translateReference(at position, ref string) (gdnsdResour
 		g.noteSkipped(at, "plugin %q is not configured", plugin)
 		return gdnsdResource{}, false
 	}
+	g.checkPlugin(plugin, conf)
 	if plugin == "metafo" || plugin == "geoip" {
 		name, dc, _ := strings.Cut(name, "/")
 		res := conf.get("resources").get(name)
@@ -157,6 +173,7 @@ func (g *gdnsdImporter) translateReference(at position, ref string) (gdnsdResour
 // translateAddressPlugin translates a resource of a plugin that lists addresses itself: simplefo, multifo, weighted or
 // static.
 func (g *gdnsdImporter) translateAddressPlugin(plugin, name string, s paramScope, region string) (gdnsdResource, bool) {
+	g.checkAddressResource(plugin, name, s)
 	switch plugin {
 	case "simplefo":
 		return g.translateSimplefo(name, s, region)
@@ -217,12 +234,13 @@ func (g *gdnsdImporter) monitorForScope(s paramScope) string {
 }
 
 // translateServiceType converts a gdnsd service type to a monitor. ok is false if there is no equivalent.
-func (g *gdnsdImporter) translateServiceType(name string, at position) (m policy.Monitor, ok bool) {
+func (g *gdnsdImporter) translateServiceType(name string, at position) (m monitor.Monitor, ok bool) {
 	t := g.types.get(name)
 	if t == nil {
 		g.noteSkipped(at, "there is no service type %q", name)
 		return m, false
 	}
+	g.checkServiceType(name, t)
 	number := func(key string, fallback, limit int) int {
 		v := t.get(key)
 		n := atoiOr(v.str(), fallback)
@@ -233,27 +251,27 @@ func (g *gdnsdImporter) translateServiceType(name string, at position) (m policy
 		return max(n, 1)
 	}
 	interval := number("interval", 10, 3600)
-	m = policy.Monitor{
-		Name: name, Interval: policy.Duration(time.Duration(interval) * time.Second),
-		Timeout: policy.Duration(time.Duration(interval) * time.Second / 2),
+	m = monitor.Monitor{
+		Name: name, Interval: units.Duration(time.Duration(interval) * time.Second),
+		Timeout: units.Duration(time.Duration(interval) * time.Second / 2),
 		Fall:    number("down_thresh", 10, 100), Rise: number("up_thresh", 20, 100),
 	}
-	m.Timeout = min(m.Timeout, policy.Duration(time.Minute))
+	m.Timeout = min(m.Timeout, units.Duration(time.Minute))
 	if v := t.get("timeout"); v != nil {
-		m.Timeout = policy.Duration(time.Duration(min(number("timeout", 5, 60), interval)) * time.Second)
+		m.Timeout = units.Duration(time.Duration(min(number("timeout", 5, 60), interval)) * time.Second)
 	}
 	if v := t.get("ok_thresh"); v != nil {
 		g.note(v.at, "ok_thresh: Meridian counts consecutive failures, so any success resets the count")
 	}
 	switch plugin := t.get("plugin").str(); plugin {
 	case "http_status":
-		c := &policy.HTTPCheck{Port: atoiOr(t.get("port").str(), 0), Path: t.get("url_path").str(), Host: t.get("vhost").str()}
+		c := &monitor.HTTPCheck{Port: atoiOr(t.get("port").str(), 0), Path: t.get("url_path").str(), Host: t.get("vhost").str(), Method: t.get("method").str()}
 		for _, code := range t.get("ok_codes").strs() {
-			c.Status = append(c.Status, policy.Statuses(atoiOr(code, 0))...)
+			c.Status = append(c.Status, monitor.HTTPStatuses(atoiOr(code, 0))...)
 		}
 		m.HTTP = c
 	case "tcp_connect":
-		m.TCP = &policy.TCPCheck{Port: atoiOr(t.get("port").str(), 0)}
+		m.TCP = &monitor.TCPCheck{Port: atoiOr(t.get("port").str(), 0)}
 	case "extmon", "extfile":
 		g.noteSkipped(t.at, "service type %s: %s depends on a local command or file. Its endpoints are unmonitored; add an http, https or tcp monitor", name, plugin)
 		return m, false

@@ -8,7 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/textfile"
 )
 
 // vscfValue is a value in vscf, gdnsd's configuration language: a string, an array or an ordered hash.
@@ -42,7 +43,7 @@ func readVSCF(file string, depth int) (*vscfValue, error) {
 	if err != nil {
 		return nil, err
 	}
-	return parseVSCF(bytes.ReplaceAll(policy.PlainText(text), []byte(noBreakSpace), []byte("  ")), file, func(path string) ([]*vscfValue, error) {
+	return parseVSCF(bytes.ReplaceAll(textfile.Normalize(text), []byte(noBreakSpace), []byte("  ")), file, func(path string) ([]*vscfValue, error) {
 		if depth >= maxIncludeDepth {
 			return nil, fmt.Errorf("$include is nested more than %d deep", maxIncludeDepth)
 		}
@@ -92,8 +93,8 @@ func parseVSCF(text []byte, file string, include func(string) ([]*vscfValue, err
 
 // errorf returns a validation error at the current line.
 func (r *vscfParser) errorf(format string, args ...any) error {
-	p := policy.Problem{File: r.file, Line: r.line, Message: fmt.Sprintf(format, args...)}
-	return &policy.Error{Kind: policy.Invalid, Problems: []policy.Problem{p}}
+	p := apierr.Problem{File: r.file, Line: r.line, Message: fmt.Sprintf(format, args...)}
+	return &apierr.Error{Kind: apierr.Invalid, Problems: []apierr.Problem{p}}
 }
 
 func (r *vscfParser) position() position { return position{r.file, r.line} }

@@ -27,6 +27,7 @@ func (g *gdnsdImporter) translateMetaResource(plugin, name, dc string, s paramSc
 	if plugin == "geoip" {
 		order = m.geoMap.get("datacenters").strs()
 	}
+	m.checkKeys(order)
 	for _, d := range order {
 		if v := dcmap.get(d); v != nil && (dc == "" || dc == d) {
 			if r, ok := m.translateDatacenter(d, v); ok {
@@ -110,9 +111,7 @@ func (m *metaResource) translateDatacenter(dc string, v *vscfValue) (gdnsdResour
 			return gdnsdResource{}, false
 		}
 		p := policy.Pool{Name: name, Region: g.addRegion(g.prefixed(dc), where), Endpoints: []policy.Endpoint{e}}
-		if e.Hostname == "" {
-			p.Monitor = g.monitorForScope(inner)
-		}
+		p.Monitor = g.monitorForScope(inner)
 		return gdnsdResource{steer: poolLeaf(g.addPool(p))}, true
 	case v.kind == '[':
 		plugin = "multifo"
@@ -204,6 +203,9 @@ func (m *metaResource) treeForChoice(v *vscfValue, order []string) (policy.Steer
 	for _, o := range order {
 		lat, lon, ok := parseCoordinates(coords.get(o))
 		r, known := m.datacenters[o]
+		if known && !ok {
+			m.g.note(coords.at, "geoip resource %s: datacenter %s has no coordinates, so it is never chosen by distance", m.name, o)
+		}
 		if ok && known {
 			near.Nearest = append(near.Nearest, policy.Branch{Steering: r.steer, Place: placeAt(lat, lon)})
 		}
@@ -271,13 +273,18 @@ func (m *metaResource) walkMap(level *vscfValue, path []string, add func(*vscfVa
 // addLocation calls add for the continent, country or subdivision at path. It notes cities as untranslatable.
 func (m *metaResource) addLocation(v *vscfValue, path []string, add func(*vscfValue, func(*policy.Match))) {
 	code := path[len(path)-1]
+	if len(path) <= 2 {
+		code = strings.ToUpper(code)
+	}
 	switch {
 	case len(path) == 1:
 		add(v, func(match *policy.Match) { match.Continents = append(match.Continents, code) })
 	case len(path) == 2:
 		add(v, func(match *policy.Match) { match.Countries = append(match.Countries, code) })
 	case subdivisionCode.MatchString(code):
-		add(v, func(match *policy.Match) { match.Subdivisions = append(match.Subdivisions, path[1]+"-"+code) })
+		add(v, func(match *policy.Match) {
+			match.Subdivisions = append(match.Subdivisions, strings.ToUpper(path[1])+"-"+code)
+		})
 	default:
 		m.g.noteSkipped(v.at, "cannot match the city %s; use a country, subdivision, network or AS number", strings.Join(path, " "))
 	}

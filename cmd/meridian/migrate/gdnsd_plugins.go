@@ -11,9 +11,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// parameterKeys lists the keys of a resource that are settings, not address labels.
-var parameterKeys = []string{"service_types", "up_thresh", "ignore_health", "multi", "plugin", "addrs_v4", "addrs_v6", "skip_first", "map", "dcmap", "datacenters"}
-
 // familyScopes returns a scope for each of a resource's addrs_v4 and addrs_v6 hashes, or s itself if it has neither.
 func familyScopes(s paramScope) (list []paramScope) {
 	for _, key := range []string{"addrs_v4", "addrs_v6"} {
@@ -67,7 +64,7 @@ func (g *gdnsdImporter) translateMultifo(name string, s paramScope, region strin
 	list := familyScopes(s)
 	pool := policy.Pool{Name: name, Region: region, Monitor: g.monitorForFamilies(list)}
 	for _, f := range list {
-		items, n := f[0].keysExcept(parameterKeys...), 0
+		items, n := f[0].keysExcept(resourceKeys["multifo"]...), 0
 		add := func(label string, v *vscfValue) {
 			if a, ok := g.parseAddress(v.at, v.str()); ok {
 				pool.Endpoints = append(pool.Endpoints, policy.Endpoint{Name: label, Address: a})
@@ -84,6 +81,9 @@ func (g *gdnsdImporter) translateMultifo(name string, s paramScope, region strin
 			add("1", f[0])
 		}
 		least := int(math.Ceil(fractionOr(f.get("up_thresh"), 0.5)*float64(n) - 1e-9))
+		if least > 1 {
+			g.note(f[0].at, "multifo resource %s: with fewer than %d healthy addresses and nothing to fail over to, gdnsd returns them all; Meridian returns the healthy ones", name, least)
+		}
 		switch {
 		case pool.MinAvailable.Count == 0:
 			pool.MinAvailable.Count = least
@@ -92,7 +92,7 @@ func (g *gdnsdImporter) translateMultifo(name string, s paramScope, region strin
 			pool.MinAvailable.Count = min(least, pool.MinAvailable.Count)
 		}
 	}
-	if v := s.get("ignore_health"); v.isTrue() {
+	if v := cmp.Or(list[len(list)-1][0].get("ignore_health"), list[0].get("ignore_health")); v.isTrue() {
 		g.noteSkipped(v.at, "ignore_health of %s: its endpoints are unmonitored, so it never triggers a failover", name)
 		pool.Monitor = ""
 	}
@@ -128,7 +128,7 @@ func (g *gdnsdImporter) translateWeighted(name string, s paramScope, region stri
 		return groups[group]
 	}
 	for _, f := range list {
-		for _, label := range f[0].keysExcept(parameterKeys...) {
+		for _, label := range f[0].keysExcept(resourceKeys["weighted"]...) {
 			switch v := f[0].items[label]; v.kind {
 			case '{':
 				for _, member := range v.keys {
@@ -146,6 +146,12 @@ func (g *gdnsdImporter) translateWeighted(name string, s paramScope, region stri
 	monitor := g.monitorForFamilies(list)
 	multi := list[0].get("multi").isTrue()
 	thresh := fractionOr(list[0].get("up_thresh"), 0.5)
+	if last := list[len(list)-1]; last.get("multi").isTrue() != multi || fractionOr(last.get("up_thresh"), 0.5) != thresh {
+		g.noteSkipped(last[0].at, "weighted resource %s: both address families use the multi and up_thresh of addrs_v4", name)
+	}
+	if order[0] != "" {
+		g.note(s[0].at, "weighted resource %s with groups: up_thresh does not apply; it is available while any address is", name)
+	}
 	var branches []policy.Branch
 	for _, o := range order {
 		w := groups[o]
@@ -201,6 +207,9 @@ func (g *gdnsdImporter) minAvailableFor(at position, name string, w *weightedGro
 	need, n := int(math.Ceil(thresh*float64(w.sum)-1e-9)), 0
 	for sum := 0; n < len(list) && sum < need; n++ {
 		sum += list[n]
+	}
+	if need > list[len(list)-1]*families {
+		g.note(at, "weighted resource %s: below up_thresh and with nothing to fail over to, gdnsd picks among all addresses; Meridian picks among the healthy ones", name)
 	}
 	if list[0] != list[len(list)-1] {
 		g.note(at, "weighted resource %s: up_thresh counts weights in gdnsd but endpoints in Meridian; %d must be available", name, max(1, n/families))

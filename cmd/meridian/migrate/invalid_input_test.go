@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 func notesText(r *Result) string {
@@ -20,9 +20,9 @@ func TestRoute53Errors(t *testing.T) {
 		"":                                  `f: expected a JSON object with "ResourceRecordSets"`,
 		"[]":                                `f: expected a JSON object with "ResourceRecordSets"`,
 		`{"HostedZones": []}`:               `f: no "ResourceRecordSets" list found`,
-		"{\n\"ResourceRecordSets\": [\n{]}": `f:3: in the entry that starts here: invalid character ']'`,
+		"{\n\"ResourceRecordSets\": [\n{]}": `f:3: invalid JSON: invalid character ']'`,
 		"{\"ResourceRecordSets\": [\n {\"Name\": \"a..b\"}]}": `f:2: name "a..b" has an empty label`,
-		`{"ResourceRecordSets": [{"TTL": "x"}]}`:              `f:1: in the entry that starts here: json: cannot unmarshal string`,
+		`{"ResourceRecordSets": [{"TTL": "x"}]}`:              `f:1: in the entry that starts here: TTL cannot be a JSON string`,
 	} {
 		_, err := Route53(Route53Files{Records: []byte(text), RecordsName: "f"})
 		if err == nil || !strings.HasPrefix(err.Error(), want) {
@@ -51,7 +51,7 @@ func TestRoute53UntranslatedRecords(t *testing.T) {
 	}
 	checkResult(t, r)
 	for _, want := range []string{
-		"f:4: not translated: e would return a CNAME, which is not allowed at the apex of a zone",
+		"f:4: note: e: a CNAME is not allowed at the apex of a zone",
 		"f:6: not translated: w.e: health check x: pass the output of aws route53 list-health-checks with --health-checks",
 		"f:6: not translated: the AAAA records of w.e are steered differently from the previous ones, but a name can have only one steering tree: ",
 		"leads back to itself",
@@ -89,7 +89,7 @@ e:
     pools: {x: {values: [{value: 192.0.2.1, status: down}, {value: 192.0.2.2}]}}
     rules: [{geos: [EUROPE, NA], pool: x}]
 `
-	r, err := Octodns([]byte(text), "f", policy.MustName("example.com"))
+	r, err := Octodns([]byte(text), "f", dnszone.MustName("example.com"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -107,7 +107,7 @@ e:
 		}
 	}
 	for in, want := range map[string]string{"- a": "f: expected a mapping of names", "a: [": "f:1: did not find expected node content", "a: {}\nb:\u00a0c\nd: {}": "f:2:3: found a no-break space"} {
-		if _, err := Octodns([]byte(in), "f", policy.MustName("example.com")); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Octodns([]byte(in), "f", dnszone.MustName("example.com")); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %s", in, err, want)
 		}
 	}
@@ -149,7 +149,7 @@ func FuzzLua(f *testing.F) {
 	f.Add("pickclosest({'8.8.8.8', '::'})")
 	f.Fuzz(func(t *testing.T, text string) {
 		quotable := strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", " ").Replace(text)
-		r, err := PowerDNS([]byte(apexRecords+"www 60 IN LUA A \""+quotable+"\"\n"), "f", policy.MustName("example.com"))
+		r, err := PowerDNS([]byte(apexRecords+"www 60 IN LUA A \""+quotable+"\"\n"), "f", dnszone.MustName("example.com"))
 		if err != nil {
 			t.Fatal(err)
 		}

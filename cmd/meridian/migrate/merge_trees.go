@@ -11,7 +11,8 @@ import (
 
 // mergeTrees adds the addresses and records of the second tree's endpoints to those of the first, for example to
 // combine A and AAAA records. The trees must have the same branches in the same order, over pools with the same size,
-// weights and monitors. Otherwise it changes nothing and returns the reason.
+// weights and monitors. Otherwise it changes nothing and returns the reason. The first tree gets new
+// pools, because other trees may share the original ones.
 func (b *builder) mergeTrees(first, second *policy.Steering) error {
 	pairs := map[string]string{} // pool of second to its counterpart in first
 	if err := pairPools(first, second, pairs); err != nil {
@@ -32,9 +33,14 @@ func (b *builder) mergeTrees(first, second *policy.Steering) error {
 		}
 		merged[own] = p
 	}
-	for name, p := range merged {
-		*b.findPool(name) = p
-	}
+	*first = replacePools(*first, func(name string) string {
+		p, ok := merged[name]
+		if !ok {
+			return name
+		}
+		p.Name = b.poolBases[name]
+		return b.addPool(p)
+	})
 	return nil
 }
 

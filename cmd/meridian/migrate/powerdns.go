@@ -4,14 +4,16 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/textfile"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // pdnsImporter holds the state of one PowerDNS translation.
@@ -30,10 +32,10 @@ type luaService struct {
 
 // PowerDNS translates a zone file with LUA records. name is the zone's name, and may be empty unless the file has
 // relative names without $ORIGIN.
-func PowerDNS(text []byte, file string, name policy.Name) (*Result, error) {
+func PowerDNS(text []byte, file string, name dnszone.Name) (*Result, error) {
 	p := &pdnsImporter{builder: &builder{}}
-	serviceIndex := map[policy.Name]int{}
-	list := p.extractSteeredRecords(policy.PlainText(text), name, file, 0, func(t string) bool { return t == "LUA" })
+	serviceIndex, seen := map[dnszone.Name]int{}, map[setKey]bool{}
+	list := p.extractSteeredRecords(textfile.Normalize(text), name, file, 0, func(t string) bool { return t == "LUA" || t == "ALIAS" })
 	switch {
 	case len(p.zones) > 0:
 		p.prefix = p.zones[0].Name.String()
@@ -44,6 +46,14 @@ func PowerDNS(text []byte, file string, name policy.Name) (*Result, error) {
 	}
 	for _, r := range list {
 		p.record = r
+		if _, ok := parseTTL(r.ttl); !ok && r.ttl != "" {
+			p.noteSkipped(r.at, "%s: %q is not a TTL; the default is used", r.owner, r.ttl)
+		}
+		ttl := parseTTLOr(r.ttl, p.defaultTTL(&r))
+		if r.typ == "ALIAS" {
+			p.addAlias(ttl)
+			continue
+		}
 		if len(r.data) < 2 {
 			p.noteSkipped(r.at, "%s: a LUA record needs a type and Lua code", r.owner)
 			continue
@@ -59,19 +69,39 @@ func PowerDNS(text []byte, file string, name policy.Name) (*Result, error) {
 			p.noteSkipped(r.at, "%s: LUA %s: %v", r.owner, typ, err)
 			continue
 		}
-		if i, ok := serviceIndex[r.owner]; ok {
-			p.mergeRecord(&p.services[i].spec, s, typ)
+		if seen[setKey{r.owner, typ}] {
+			p.noteSkipped(r.at, "%s: PowerDNS combines the answers of several LUA %s records; only the first is translated", r.owner, typ)
 			continue
 		}
-		ttl := parseTTLOr(r.ttl, p.defaultTTL(&r))
+		seen[setKey{r.owner, typ}] = true
+		if i, ok := serviceIndex[r.owner]; ok {
+			p.mergeRecord(&p.services[i].spec, s, typ)
+			p.mergeTTL(r.at, &p.services[i].spec, ttl)
+			continue
+		}
 		serviceIndex[r.owner] = len(p.services)
-		service := policy.Service{Names: []policy.Name{r.owner}, TTL: p.serviceTTL(r.at, ttl, ttl), Steer: s.steer, Answers: s.answers}
+		service := policy.Service{Names: []dnszone.Name{r.owner}, TTL: p.serviceTTL(r.at, ttl, ttl), Steer: s.steer, Answers: s.answers}
 		if s.sticky {
 			service.Sticky = &policy.Sticky{}
 		}
 		p.addService(r.at, service)
 	}
 	return p.finish()
+}
+
+// addAlias translates the current record, an ALIAS.
+func (p *pdnsImporter) addAlias(ttl units.Seconds) {
+	r := p.record
+	if len(r.data) != 1 {
+		p.noteSkipped(r.at, "%s: an ALIAS record needs one name, not %d words", r.owner, len(r.data))
+		return
+	}
+	target, err := absoluteName(r.data[0].text, r.origin)
+	if err != nil {
+		p.noteSkipped(r.at, "%s: ALIAS: %v", r.owner, err)
+		return
+	}
+	p.addService(r.at, policy.Service{Names: []dnszone.Name{r.owner}, TTL: p.serviceTTL(r.at, ttl, ttl), Steer: p.flattenedTree(r.owner, target)})
 }
 
 // mergeRecord merges a name's further LUA record, of another type, into the name's service.
@@ -87,13 +117,13 @@ func (p *pdnsImporter) mergeRecord(first *policy.Service, s luaService, typ stri
 
 // defaultTTL returns the TTL for a record that has none: from $TTL, else from the zone's SOA record, else
 // defaultRecordTTL.
-func (p *pdnsImporter) defaultTTL(r *steeredRecord) policy.Seconds {
+func (p *pdnsImporter) defaultTTL(r *steeredRecord) units.Seconds {
 	if r.defaultTTL != "" {
 		return parseTTLOr(r.defaultTTL, defaultRecordTTL)
 	}
 	for _, z := range p.zones {
 		if soa := z.SOA(); soa != nil && r.owner.Under(z.Name) {
-			return policy.Seconds(soa.TTL)
+			return units.Seconds(soa.TTL)
 		}
 	}
 	return defaultRecordTTL
@@ -123,10 +153,15 @@ func (p *pdnsImporter) translateProgram(prog *luaProgram, s *luaService) (policy
 	}
 	tree := policy.Steering{Geo: []policy.Branch{}}
 	for i, a := range prog.branches {
-		child, err := p.translateProgram(a.body, s)
+		var own luaService
+		child, err := p.translateProgram(a.body, &own)
 		if err != nil {
 			return tree, err
 		}
+		if (own.answers != s.answers || own.sticky != s.sticky) && i > 0 {
+			p.note(p.record.at, "%s: its branches select addresses differently, but answers and sticky apply to the whole service", p.record.owner)
+		}
+		s.answers, s.sticky = max(s.answers, own.answers), s.sticky || own.sticky
 		if a.condition == nil {
 			tree.Default = &child
 			continue
@@ -161,9 +196,9 @@ func translateCondition(e *luaExpr) (*policy.Match, error) {
 	for _, v := range list {
 		text := strings.ToUpper(v.text)
 		switch e.text {
-		case "country", "countryCode":
+		case "country":
 			m.Countries = append(m.Countries, text)
-		case "continent", "continentCode":
+		case "continent":
 			m.Continents = append(m.Continents, text)
 		case "asnum":
 			n, err := strconv.ParseUint(strings.TrimPrefix(text, "AS"), 10, 32)
@@ -201,6 +236,7 @@ func (p *pdnsImporter) translateExpr(e *luaExpr, s *luaService) (policy.Steering
 		}
 		return &luaExpr{}
 	}
+	p.noteUnusedArguments(e)
 	switch e.text {
 	case "pickrandom", "pickhashed":
 		s.sticky = s.sticky || e.text == "pickhashed"
@@ -226,7 +262,7 @@ func (p *pdnsImporter) translateExpr(e *luaExpr, s *luaService) (policy.Steering
 			return policy.Steering{}, fmt.Errorf("ifportup: %q is not a port", arg(0).text)
 		}
 		m := p.monitorTimings(arg(2))
-		m.Name, m.TCP = fmt.Sprintf("tcp-%d", port), &policy.TCPCheck{Port: port}
+		m.Name, m.TCP = fmt.Sprintf("tcp-%d", port), &monitor.TCPCheck{Port: port}
 		return p.monitoredTree(m, arg(1), arg(2), s)
 	case "ifurlup":
 		m, err := p.urlMonitor(arg(0).text, arg(2))
@@ -238,95 +274,32 @@ func (p *pdnsImporter) translateExpr(e *luaExpr, s *luaService) (policy.Steering
 	return policy.Steering{}, fmt.Errorf("the function %s is not supported", e.text)
 }
 
-// monitorTimings returns a monitor with the timings in options. The PowerDNS defaults are a 5 s interval, a 2 s timeout
-// and one failure.
-func (p *pdnsImporter) monitorTimings(options *luaExpr) policy.Monitor {
-	m := policy.Monitor{Interval: policy.Duration(5 * time.Second), Timeout: policy.Duration(2 * time.Second), Fall: 1, Rise: 1}
-	for key, to := range map[string]*policy.Duration{"interval": &m.Interval, "timeout": &m.Timeout} {
-		if n, err := strconv.Atoi(options.keys[key].text); err == nil && n > 0 {
-			*to = policy.Duration(time.Duration(min(n, 3600)) * time.Second)
-		}
-	}
-	m.Timeout = min(m.Timeout, m.Interval)
-	if n, err := strconv.Atoi(options.keys["minimumFailures"].text); err == nil && n > 0 {
-		m.Fall = min(n, 100)
-	}
-	return m
+// luaDataArguments holds the number of arguments of each supported function, apart from a table of options.
+var luaDataArguments = map[string]int{
+	"pickrandom": 1, "pickhashed": 1, "pickwrandom": 1, "pickwhashed": 1, "pickclosest": 1, "all": 1,
+	"pickrandomsample": 2, "ifportup": 2, "ifurlup": 2,
 }
 
-// urlMonitor returns the HTTP or HTTPS monitor for an ifurlup call.
-func (p *pdnsImporter) urlMonitor(text string, options *luaExpr) (m policy.Monitor, err error) {
-	u, err := url.Parse(text)
-	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return m, fmt.Errorf("ifurlup: %q is not an http or https URL", text)
+// noteUnusedArguments reports the surplus arguments of a call, and named fields in its tables of addresses.
+func (p *pdnsImporter) noteUnusedArguments(call *luaExpr) {
+	n, known := luaDataArguments[call.text]
+	if !known {
+		return
 	}
-	m = p.monitorTimings(options)
-	c := &policy.HTTPCheck{Path: u.RequestURI(), Host: u.Hostname()}
-	if u.Port() != "" {
-		c.Port, _ = strconv.Atoi(u.Port()) // url.Parse accepts only digits
-	}
-	m.Name = objectName(u.Scheme + "-" + u.Host)
-	if status, ok := options.keys["httpcode"]; ok {
-		c.Status = policy.Statuses(atoiOr(status.text, 200))
-	}
-	if u.Scheme == "http" {
-		m.HTTP = c
-	} else {
-		c.Insecure = true
-		p.note(p.record.at, "%s: the check of %s accepts any certificate, as in PowerDNS; remove insecure from the monitor to verify it", p.record.owner, text)
-		m.HTTPS = c
-	}
-	return m, nil
-}
-
-// luaOptions lists the options of ifportup and ifurlup that Meridian translates or can safely ignore.
-var luaOptions = []string{"selector", "interval", "timeout", "minimumFailures", "httpcode", "useragent", "backupSelector"}
-
-// monitoredTree translates the addresses of ifportup or ifurlup: one list becomes a monitored pool, and a list of lists
-// becomes a failover.
-func (p *pdnsImporter) monitoredTree(m policy.Monitor, addrs, options *luaExpr, s *luaService) (policy.Steering, error) {
-	for _, k := range slices.Sorted(maps.Keys(options.keys)) {
-		if !slices.Contains(luaOptions, k) {
-			p.noteSkipped(p.record.at, "%s: the option %s is not supported", p.record.owner, k)
+	var walk func([]luaExpr)
+	walk = func(list []luaExpr) {
+		for _, e := range list {
+			p.noteUnknown(p.record.at, p.record.owner.String()+": "+call.text, slices.Sorted(maps.Keys(e.keys))...)
+			walk(e.items)
 		}
 	}
-	selector := options.keys["selector"].text
-	switch selector {
-	case "", "random", "pickclosest":
-	case "all":
-		s.answers = policy.MaxAnswers
-	case "hashed":
-		s.sticky = true
-	default:
-		return policy.Steering{}, fmt.Errorf("the selector %q is not supported", selector)
+	walk(call.items[:min(n, len(call.items))])
+	if strings.HasPrefix(call.text, "if") {
+		n++
 	}
-	var resort *policy.LastResort
-	switch b := options.keys["backupSelector"].text; b {
-	case "", "random", "all":
-	case "empty":
-		resort = &policy.LastResort{Mode: policy.ResortNoData}
-	default:
-		p.noteSkipped(p.record.at, "%s: backupSelector %s: when all endpoints are down, Meridian answers as if all were up", p.record.owner, b)
+	if len(call.items) > n {
+		p.noteSkipped(p.record.at, "%s: %s has %d arguments; those after argument %d are skipped", p.record.owner, call.text, len(call.items), n)
 	}
-	monitor := p.addMonitor(m)
-	var trees []policy.Steering
-	groups := []luaExpr{*addrs}
-	if len(addrs.items) > 0 && addrs.items[0].kind == '{' {
-		groups = addrs.items
-	}
-	for i := range groups {
-		tree, err := p.addressPool(&groups[i], monitor, nil)
-		if selector == "pickclosest" {
-			tree, err = p.nearestTree(&groups[i], monitor)
-		}
-		if err != nil {
-			return tree, err
-		}
-		trees = append(trees, tree)
-	}
-	tree := failoverTree(trees)
-	tree.LastResort = resort
-	return tree, nil
 }
 
 // addressPool adds a pool for a string or a table of strings, and returns its tree. weights may be nil.

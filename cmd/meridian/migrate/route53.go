@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Route53Files holds the JSON output of the aws command, and the file names to use in messages. Only Records is
@@ -33,12 +35,14 @@ type recordSet struct {
 	ResourceRecords   []struct{ Value string }
 	AliasTarget       *struct {
 		DNSName              string
+		HostedZoneId         irrelevant // DNSName identifies the target
 		EvaluateTargetHealth bool
 	}
 	TrafficPolicyInstanceId string
 
-	at    position
-	owner policy.Name
+	origin
+	owner  dnszone.Name
+	copied bool // an alias that was replaced by its target's static records
 }
 
 // hasRoutingPolicy reports whether the set is one of several among which Route 53 chooses.
@@ -51,7 +55,15 @@ func (r *recordSet) routingPolicies() [6]bool {
 
 // needsService reports whether the set becomes part of a service instead of the zone: it has a routing policy or is an
 // alias.
-func (r *recordSet) needsService() bool { return r.hasRoutingPolicy() || r.AliasTarget != nil }
+func (r *recordSet) needsService() bool {
+	return r.hasRoutingPolicy() || r.AliasTarget != nil && !r.copied
+}
+
+// setKey identifies the records of one name and type.
+type setKey struct {
+	name dnszone.Name
+	typ  string
+}
 
 // steerableTypes lists the record types that a service can answer with.
 var steerableTypes = []string{"A", "AAAA", "CNAME", "MX", "TXT", "SRV", "HTTPS", "SVCB"}
@@ -59,12 +71,12 @@ var steerableTypes = []string{"A", "AAAA", "CNAME", "MX", "TXT", "SRV", "HTTPS",
 // route53Importer holds the state of one Route 53 translation.
 type route53Importer struct {
 	*builder
-	sets      map[policy.Name][]*recordSet
+	sets      map[dnszone.Name][]*recordSet
 	checks    map[string]*healthCheck
 	cidrs     map[string][]string // CIDR blocks by location name
 	files     Route53Files
-	trees     map[policy.Name]*route53Tree
-	resolving []policy.Name
+	trees     map[setKey]*route53Tree
+	resolving []setKey
 }
 
 // route53Tree is the translated steering tree of a name, with its answer count and TTL.
@@ -72,28 +84,28 @@ type route53Tree struct {
 	steer   policy.Steering
 	answers int
 	ttl     uint32
+	// evaluated lists the external aliases whose health Route 53 would pass on to a routing policy above this tree.
+	evaluated []*recordSet
 }
 
 // Route53 translates the record sets of a hosted zone.
 func Route53(f Route53Files) (*Result, error) {
-	r := &route53Importer{builder: &builder{prefix: "route53"}, sets: map[policy.Name][]*recordSet{}, files: f, trees: map[policy.Name]*route53Tree{}}
-	list, err := readAWSList(r.builder, f.Records, f.RecordsName, "ResourceRecordSets", func(s *recordSet, at position) { s.at = at })
+	r := &route53Importer{builder: &builder{prefix: "route53"}, sets: map[dnszone.Name][]*recordSet{}, files: f, trees: map[setKey]*route53Tree{}}
+	list, err := readAWSList[recordSet](r.builder, f.Records, f.RecordsName, "ResourceRecordSets")
 	if err != nil {
 		return nil, err
 	}
 	if err := r.readChecksAndCIDRs(); err != nil {
 		return nil, err
 	}
-	var order []policy.Name
+	var order []dnszone.Name
 	for i := range list {
 		s := &list[i]
 		s.Type = strings.ToUpper(strings.TrimSpace(s.Type))
 		if s.owner, err = parseRoute53Name(s.Name); err != nil {
 			return nil, fmt.Errorf("%s:%d: %w", s.at.file, s.at.line, err)
 		}
-		if s.TrafficPolicyInstanceId != "" {
-			r.noteSkipped(s.at, "%s comes from a traffic policy; only its record sets are translated", s.owner)
-		}
+		r.noteUnusedFields(s)
 		if r.sets[s.owner] == nil {
 			order = append(order, s.owner)
 		}
@@ -102,6 +114,7 @@ func Route53(f Route53Files) (*Result, error) {
 	if len(order) > 0 {
 		r.prefix = commonAncestor(order).String()
 	}
+	r.copyStaticTargets(list)
 	r.addStaticZone(list)
 	for _, n := range order {
 		i := slices.IndexFunc(r.sets[n], (*recordSet).needsService)
@@ -109,12 +122,42 @@ func Route53(f Route53Files) (*Result, error) {
 			continue
 		}
 		if t := r.treeForName(n); t != nil {
-			ttl := policy.Seconds(cmp.Or(t.ttl, policy.DefaultTTL))
+			ttl := units.Seconds(cmp.Or(t.ttl, policy.DefaultTTL))
 			first := r.sets[n][i]
 			r.addService(first.at, policy.Service{Name: n, TTL: r.serviceTTL(first.at, ttl, ttl), Steer: t.steer, Answers: t.answers})
 		}
 	}
 	return r.finish()
+}
+
+// noteUnusedFields reports the fields of a record set that are unknown, or that do not apply to its kind.
+func (r *route53Importer) noteUnusedFields(s *recordSet) {
+	r.noteUnknown(s.at, s.owner.String()+" "+s.Type, s.unknown...)
+	policies := 0
+	for _, set := range s.routingPolicies() {
+		if set {
+			policies++
+		}
+	}
+	if s.MultiValueAnswer {
+		policies++
+	}
+	for _, c := range []struct {
+		is   bool
+		text string
+	}{
+		{s.TrafficPolicyInstanceId != "", "comes from a traffic policy; only its record sets are translated"},
+		{policies > 1, "has several routing policies in one record set; only one is used"},
+		{policies > 0 && !s.hasRoutingPolicy(), "has a routing policy but no SetIdentifier; the policy is skipped"},
+		{s.Failover != "" && s.Failover != "PRIMARY" && s.Failover != "SECONDARY", "has a Failover value other than PRIMARY or SECONDARY"},
+		{s.AliasTarget != nil && len(s.ResourceRecords) > 0, "has both an alias and values; the values are skipped"},
+		{s.AliasTarget == nil && len(s.ResourceRecords) == 0, "has a record set without values"},
+		{s.HealthCheckId != "" && !s.needsService(), "has a health check but no routing policy; it stays a static record, unmonitored"},
+	} {
+		if c.is {
+			r.noteSkipped(s.at, "%s %s", s.owner, c.text)
+		}
+	}
 }
 
 // addStaticZone builds the zone from the record sets that do not need a service.
@@ -124,7 +167,7 @@ func (r *route53Importer) addStaticZone(list []recordSet) {
 		r.noteSkipped(position{file: r.files.RecordsName}, "there is no SOA record, so the zone is not written; export all record sets of the hosted zone")
 		return
 	}
-	zone := policy.NewZone(list[i].owner)
+	zone := dnszone.New(list[i].owner)
 	for _, s := range list {
 		if s.needsService() {
 			continue
@@ -137,8 +180,8 @@ func (r *route53Importer) addStaticZone(list []recordSet) {
 }
 
 // parseRoute53Name parses a DNS name with Route 53's octal escapes.
-func parseRoute53Name(text string) (policy.Name, error) {
-	return policy.ParseName(octalToDecimalEscapes(text))
+func parseRoute53Name(text string) (dnszone.Name, error) {
+	return dnszone.ParseName(octalToDecimalEscapes(text))
 }
 
 // octalToDecimalEscapes converts the octal escapes in Route 53's names and values to the decimal escapes of zone files.
@@ -164,14 +207,14 @@ func octalToDecimalEscapes(text string) string {
 
 // commonAncestor returns the closest name that all names are at or below. If that is the root, it returns the first
 // name.
-func commonAncestor(names []policy.Name) policy.Name {
+func commonAncestor(names []dnszone.Name) dnszone.Name {
 	zone := names[0]
 	for _, n := range names {
 		for !n.Under(zone) {
 			zone = zone.Parent()
 		}
 	}
-	if zone == policy.Root {
+	if zone == dnszone.Root {
 		return names[0]
 	}
 	return zone
@@ -186,28 +229,19 @@ func recordValues(s *recordSet) (list []string) {
 }
 
 // treeForName translates each record type of a name and merges the trees. It returns nil, after noting the reason, if
-// the name cannot be translated. Results are cached.
-func (r *route53Importer) treeForName(n policy.Name) *route53Tree {
-	if t, ok := r.trees[n]; ok {
-		return t
-	}
-	if i := slices.Index(r.resolving, n); i >= 0 {
-		r.noteSkipped(r.sets[n][0].at, "%s is an alias that leads back to itself", n)
-		return nil
-	}
-	r.resolving = append(r.resolving, n)
-	defer func() { r.resolving = r.resolving[:len(r.resolving)-1] }()
+// the name cannot be translated.
+func (r *route53Importer) treeForName(n dnszone.Name) *route53Tree {
 	var whole *route53Tree
 	for _, typ := range steerableTypes {
-		group := r.steeredSets(n, typ)
-		if len(group) == 0 {
+		group := r.setsOf(setKey{n, typ})
+		if !slices.ContainsFunc(group, (*recordSet).needsService) {
 			continue
 		}
-		t := r.treeForType(n, typ, group)
+		t := r.treeFor(setKey{n, typ})
 		switch {
 		case t == nil:
 		case whole == nil:
-			whole = t
+			whole = ptr(*t)
 		default:
 			if err := r.mergeTrees(&whole.steer, &t.steer); err != nil {
 				r.noteSkipped(group[0].at, "the %s records of %s are steered differently from the previous ones, but a name can have only one steering tree: %v", typ, n, err)
@@ -225,53 +259,56 @@ func (r *route53Importer) treeForName(n policy.Name) *route53Tree {
 			r.noteSkipped(s.at, "%s: %s records cannot be steered", n, s.Type)
 		}
 	}
-	r.trees[n] = whole
 	return whole
 }
 
-// steeredSets returns the sets of a name and type that form its tree: those that need a service or, if the name has
-// none, as for an alias target, its plain A, AAAA or CNAME sets.
-func (r *route53Importer) steeredSets(n policy.Name, typ string) (list []*recordSet) {
-	plain := !slices.ContainsFunc(r.sets[n], (*recordSet).needsService) && slices.Contains([]string{"A", "AAAA", "CNAME"}, typ)
-	for _, s := range r.sets[n] {
-		if s.Type == typ && (plain || s.needsService()) {
+// setsOf returns the record sets of one name and type.
+func (r *route53Importer) setsOf(key setKey) (list []*recordSet) {
+	for _, s := range r.sets[key.name] {
+		if s.Type == key.typ {
 			list = append(list, s)
 		}
 	}
 	return list
 }
 
-// multivalueTree translates multivalue routing: one pool of all endpoints if they share a monitor, or else a weighted
-// tree over the branches.
-func (r *route53Importer) multivalueTree(n policy.Name, branches []policy.Branch) policy.Steering {
-	pool := policy.Pool{Name: n.String()}
-	for i, b := range branches {
-		p := r.findPool(b.Pool)
-		if b.Pool == "" || i > 0 && p.Monitor != pool.Monitor || len(pool.Endpoints) == policy.MaxEndpoints {
-			return policy.Steering{Weighted: branches}
-		}
-		pool.Monitor = p.Monitor
-		pool.Endpoints = append(pool.Endpoints, p.Endpoints...)
+// treeFor is like treeForType, but detects loops of aliases and caches its results.
+func (r *route53Importer) treeFor(key setKey) *route53Tree {
+	if t, ok := r.trees[key]; ok {
+		return t
 	}
-	return poolLeaf(r.addPool(pool))
+	group := r.setsOf(key)
+	if slices.Contains(r.resolving, key) {
+		r.noteSkipped(group[0].at, "%s is an alias that leads back to itself", key.name)
+		return nil
+	}
+	r.resolving = append(r.resolving, key)
+	t := r.treeForType(key.name, key.typ, group)
+	r.resolving = r.resolving[:len(r.resolving)-1]
+	r.trees[key] = t
+	return t
 }
 
 // treeForType translates the record sets of one name and type according to their routing policy. It returns nil on
 // failure.
-func (r *route53Importer) treeForType(n policy.Name, typ string, group []*recordSet) *route53Tree {
+func (r *route53Importer) treeForType(n dnszone.Name, typ string, group []*recordSet) *route53Tree {
 	t := &route53Tree{}
 	var branches []policy.Branch
 	var from []*recordSet
 	for _, s := range group {
-		child, answers, ok := r.translateRecordSet(s)
-		if !ok {
+		child := r.translateRecordSet(s)
+		if child == nil {
 			continue
 		}
-		if s.TTL != 0 {
-			t.ttl = min(cmp.Or(t.ttl, s.TTL), s.TTL)
+		if child.ttl != 0 {
+			if t.ttl != 0 && t.ttl != child.ttl {
+				r.note(s.at, "%s: has TTLs of %d and %d s; using the smaller", n, t.ttl, child.ttl)
+			}
+			t.ttl = min(cmp.Or(t.ttl, child.ttl), child.ttl)
 		}
-		t.answers = max(t.answers, answers)
-		branches = append(branches, policy.Branch{Steering: child})
+		t.answers = max(t.answers, child.answers)
+		t.evaluated = append(t.evaluated, child.evaluated...)
+		branches = append(branches, policy.Branch{Steering: child.steer})
 		from = append(from, s)
 	}
 	if len(branches) == 0 {
@@ -279,8 +316,14 @@ func (r *route53Importer) treeForType(n policy.Name, typ string, group []*record
 		return nil
 	}
 	first := from[0]
+	if first.hasRoutingPolicy() {
+		r.noteTargetHealth(t.evaluated)
+	}
 	switch {
 	case !first.hasRoutingPolicy():
+		for _, s := range from[1:] {
+			r.noteSkipped(s.at, "%s %s: an earlier record set of this type has no routing policy, so this one is skipped", n, typ)
+		}
 		t.steer = branches[0].Steering
 	case slices.ContainsFunc(from, func(s *recordSet) bool { return s.routingPolicies() != first.routingPolicies() }):
 		r.noteSkipped(first.at, "%s %s: its record sets have different routing policies, which Route 53 does not allow; export them again", n, typ)
@@ -314,22 +357,4 @@ func (r *route53Importer) treeForType(n policy.Name, typ string, group []*record
 		return nil
 	}
 	return t
-}
-
-// primaryFirst returns a failover tree with the PRIMARY branches before the SECONDARY ones.
-func primaryFirst(branches []policy.Branch, from []*recordSet) policy.Steering {
-	s := policy.Steering{Failover: []policy.Branch{}}
-	for _, role := range []string{"PRIMARY", "SECONDARY"} {
-		for i, f := range from {
-			if f.Failover == role {
-				s.Failover = append(s.Failover, branches[i])
-			}
-		}
-	}
-	return s
-}
-
-func parseFloat(text string) (float64, bool) {
-	f, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
-	return f, err == nil
 }

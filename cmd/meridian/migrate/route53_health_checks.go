@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -8,6 +9,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // healthyStatuses lists the assigned 2xx and 3xx status codes, all of which Route 53 treats as healthy.
@@ -27,6 +30,7 @@ func (r *route53Importer) attachHealthCheck(s *recordSet, pool *policy.Pool) {
 		r.noteSkipped(s.at, "%s: health check %s: %s. The endpoint is unmonitored", s.owner, s.HealthCheckId, how)
 		return
 	}
+	r.noteUnknown(h.at, "health check "+h.Id, h.unknown...)
 	c := &h.HealthCheckConfig
 	m, ok := r.monitorFor(h)
 	if !ok {
@@ -37,39 +41,39 @@ func (r *route53Importer) attachHealthCheck(s *recordSet, pool *policy.Pool) {
 	probed, err := netip.ParseAddr(c.IPAddress)
 	switch {
 	case err == nil && !slices.Contains(e.Addrs(), probed):
-		e.Probe = &policy.ProbeTarget{Address: probed}
+		e.Probe = &monitor.ProbeTarget{Address: probed}
 		r.note(s.at, "%s: health check %s targets %s, so Meridian also probes that address for %s", s.owner, h.Id, probed, e.Name)
 	case err == nil && len(e.Addrs()) > 1:
-		e.Probe = &policy.ProbeTarget{Address: probed}
+		e.Probe = &monitor.ProbeTarget{Address: probed}
 	case err != nil && c.FullyQualifiedDomainName != "" && len(e.Records) == 0:
 		r.note(h.at, "health check %s targets the host %s; Meridian probes each endpoint at its own address instead", h.Id, c.FullyQualifiedDomainName)
 	}
 }
 
 // monitorFor converts a health check to a monitor. ok is false if the check is disabled or has no equivalent.
-func (r *route53Importer) monitorFor(h *healthCheck) (m policy.Monitor, ok bool) {
+func (r *route53Importer) monitorFor(h *healthCheck) (m monitor.Monitor, ok bool) {
 	c := &h.HealthCheckConfig
-	interval := max(c.RequestInterval, 10)
-	n := max(c.FailureThreshold, 1)
-	m = policy.Monitor{
-		Interval: policy.Duration(time.Duration(interval) * time.Second), Timeout: policy.Duration(4 * time.Second), Fall: n, Rise: n,
+	interval := cmp.Or(c.RequestInterval, 30)
+	n := cmp.Or(c.FailureThreshold, 3)
+	m = monitor.Monitor{
+		Interval: units.Duration(time.Duration(interval) * time.Second), Timeout: units.Duration(4 * time.Second), Fall: n, Rise: n, Invert: c.Inverted,
 	}
-	switch {
-	case c.Disabled:
-		r.note(h.at, "health check %s is disabled; its endpoints are unmonitored", h.Id)
+	if c.Disabled && c.Inverted {
+		r.noteSkipped(h.at, "health check %s is disabled and inverted, so Route 53 holds its endpoints down; drain them after you apply the document", h.Id)
 		return m, false
-	case c.Inverted:
-		r.noteSkipped(h.at, "health check %s is inverted; its endpoints are unmonitored", h.Id)
+	}
+	if c.Disabled {
+		r.note(h.at, "health check %s is disabled; its endpoints are unmonitored", h.Id)
 		return m, false
 	}
 	kind, match, _ := strings.Cut(c.Type, "_")
-	web := &policy.HTTPCheck{Port: c.Port, Path: c.ResourcePath, Host: c.FullyQualifiedDomainName, Status: policy.Statuses(healthyStatuses...)}
+	web := &monitor.HTTPCheck{Port: c.Port, Path: c.ResourcePath, Host: c.FullyQualifiedDomainName, Status: monitor.HTTPStatuses(healthyStatuses...)}
 	if web.Path != "" && !strings.HasPrefix(web.Path, "/") {
 		web.Path = "/" + web.Path
 	}
 	switch kind {
 	case "TCP":
-		m.TCP = &policy.TCPCheck{Port: c.Port}
+		m.TCP = &monitor.TCPCheck{Port: c.Port}
 	case "HTTP":
 		m.HTTP = web
 	case "HTTPS":
@@ -84,7 +88,10 @@ func (r *route53Importer) monitorFor(h *healthCheck) (m policy.Monitor, ok bool)
 		return m, false
 	}
 	if match != "" {
-		r.noteSkipped(h.at, "health check %s expects %q in the body; the imported monitor checks only the status", h.Id, c.SearchString)
+		web.Body = &monitor.BodyCheck{Contains: c.SearchString}
+	}
+	if len(c.Regions) > 0 {
+		r.note(h.at, "health check %s runs from %s; in Meridian all nodes probe, unless you set the monitor's vantages", h.Id, strings.Join(c.Regions, ", "))
 	}
 	m.Name = fmt.Sprintf("%s-%d", strings.ToLower(kind), c.Port)
 	if c.Port == 0 {
@@ -101,16 +108,21 @@ type healthCheck struct {
 		Port, RequestInterval, FailureThreshold                               int
 		Inverted, Disabled                                                    bool
 		EnableSNI                                                             *bool
+		Regions                                                               []string
+		MeasureLatency                                                        irrelevant
+		// These belong to types of checks that are reported as a whole.
+		HealthThreshold, ChildHealthChecks, AlarmIdentifier, InsufficientDataHealthStatus, RoutingControlArn irrelevant
 	}
+	CallerReference, HealthCheckVersion, LinkedService, CloudWatchAlarmConfiguration irrelevant
 
-	at position
+	origin
 }
 
 // readChecksAndCIDRs parses the optional health check and CIDR block files.
 func (r *route53Importer) readChecksAndCIDRs() error {
 	r.checks, r.cidrs = map[string]*healthCheck{}, map[string][]string{}
 	if r.files.HealthChecks != nil {
-		list, err := readAWSList(r.builder, r.files.HealthChecks, r.files.ChecksName, "HealthChecks", func(h *healthCheck, at position) { h.at = at })
+		list, err := readAWSList[healthCheck](r.builder, r.files.HealthChecks, r.files.ChecksName, "HealthChecks")
 		if err != nil {
 			return err
 		}
@@ -121,9 +133,13 @@ func (r *route53Importer) readChecksAndCIDRs() error {
 	if r.files.CIDRBlocks == nil {
 		return nil
 	}
-	type block struct{ CidrBlock, LocationName string }
-	list, err := readAWSList(r.builder, r.files.CIDRBlocks, r.files.CIDRName, "CidrBlocks", func(*block, position) {})
+	type block struct {
+		CidrBlock, LocationName string
+		origin
+	}
+	list, err := readAWSList[block](r.builder, r.files.CIDRBlocks, r.files.CIDRName, "CidrBlocks")
 	for _, b := range list {
+		r.noteUnknown(b.at, "CIDR block "+b.CidrBlock, b.unknown...)
 		if !slices.Contains(r.cidrs[b.LocationName], b.CidrBlock) {
 			r.cidrs[b.LocationName] = append(r.cidrs[b.LocationName], b.CidrBlock)
 		}

@@ -3,15 +3,18 @@ package migrate
 import (
 	"cmp"
 	"net/netip"
+	"strconv"
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
 // translateRecordSet returns the tree for one record set: a pool whose single endpoint has all the values or, for an
-// alias within the zone, the target's tree.
-func (r *route53Importer) translateRecordSet(s *recordSet) (tree policy.Steering, answers int, ok bool) {
+// alias within the zone, the target's tree. It returns nil on failure.
+func (r *route53Importer) translateRecordSet(s *recordSet) *route53Tree {
+	t := &route53Tree{ttl: s.TTL}
 	name := s.owner.String()
 	if s.hasRoutingPolicy() {
 		name += "-" + s.SetIdentifier
@@ -26,13 +29,17 @@ func (r *route53Importer) translateRecordSet(s *recordSet) (tree policy.Steering
 		target, err := parseRoute53Name(s.AliasTarget.DNSName)
 		if err != nil {
 			r.noteSkipped(s.at, "%s: %v", s.owner, err)
-			return tree, 0, false
-		}
-		if !s.AliasTarget.EvaluateTargetHealth && s.hasRoutingPolicy() {
-			r.note(s.at, "%s: EvaluateTargetHealth is false, but Meridian always skips unavailable branches", s.owner)
+			return nil
 		}
 		if len(r.sets[target]) > 0 {
 			return r.aliasTree(s, target)
+		}
+		if s.Type != "A" && s.Type != "AAAA" && s.Type != "CNAME" {
+			r.noteSkipped(s.at, "%s %s: only addresses can follow the external name %s; copy its %s records into the zone", s.owner, s.Type, target, s.Type)
+			return nil
+		}
+		if s.AliasTarget.EvaluateTargetHealth {
+			t.evaluated = []*recordSet{s}
 		}
 		e.Hostname = target
 	case s.Type == "A" || s.Type == "AAAA":
@@ -41,16 +48,16 @@ func (r *route53Importer) translateRecordSet(s *recordSet) (tree policy.Steering
 			a, err := netip.ParseAddr(v)
 			if err != nil {
 				r.noteSkipped(s.at, "%s %s: %q is not an address", s.owner, s.Type, v)
-				return tree, 0, false
+				return nil
 			}
 			addrs = append(addrs, a)
 		}
 		setAddresses(e, addrs...)
 	case s.Type == "CNAME":
-		target, err := policy.ParseName(strings.Join(recordValues(s), " "))
+		target, err := dnszone.ParseName(strings.Join(recordValues(s), " "))
 		if err != nil {
 			r.noteSkipped(s.at, "%s CNAME: %v", s.owner, err)
-			return tree, 0, false
+			return nil
 		}
 		e.Hostname = target
 	default:
@@ -58,7 +65,7 @@ func (r *route53Importer) translateRecordSet(s *recordSet) (tree policy.Steering
 		var list []string
 		for _, v := range recordValues(s) {
 			var data []byte
-			if data, err = zonefile.ParseRData(typ, v, policy.Root); err != nil { // Route 53 treats names without a final dot as absolute
+			if data, err = zonefile.ParseRData(typ, v, dnszone.Root); err != nil { // Route 53 treats names without a final dot as absolute
 				break
 			}
 			text, _ := zonefile.FormatRData(typ, data) // cannot fail for data that was just parsed
@@ -66,25 +73,46 @@ func (r *route53Importer) translateRecordSet(s *recordSet) (tree policy.Steering
 		}
 		if err != nil {
 			r.noteSkipped(s.at, "%s %s: %v", s.owner, s.Type, err)
-			return tree, 0, false
+			return nil
 		}
 		e.Records = map[string][]string{s.Type: list}
 	}
 	r.attachHealthCheck(s, &pool)
-	return poolLeaf(r.addPool(pool)), 0, true
+	t.steer = poolLeaf(r.addPool(pool))
+	return t
 }
 
-// aliasTree returns the tree of an alias's target within the hosted zone.
-func (r *route53Importer) aliasTree(s *recordSet, target policy.Name) (policy.Steering, int, bool) {
-	if s.HealthCheckId != "" {
-		r.noteSkipped(s.at, "%s: the alias's health check is skipped; its target's own checks apply", s.owner)
+// multivalueTree translates multivalue routing: one pool of all endpoints if they share a monitor, or else a weighted
+// tree over the branches.
+func (r *route53Importer) multivalueTree(n dnszone.Name, branches []policy.Branch) policy.Steering {
+	pool := policy.Pool{Name: n.String()}
+	for i, b := range branches {
+		p := r.findPool(b.Pool)
+		if b.Pool == "" || i > 0 && p.Monitor != pool.Monitor || len(pool.Endpoints) == policy.MaxEndpoints {
+			return policy.Steering{Weighted: branches}
+		}
+		pool.Monitor = p.Monitor
+		pool.Endpoints = append(pool.Endpoints, p.Endpoints...)
 	}
-	t := r.treeForName(target)
-	if t == nil {
-		r.noteSkipped(s.at, "%s: its target %s is not translated", s.owner, target)
-		return policy.Steering{}, 0, false
+	return poolLeaf(r.addPool(pool))
+}
+
+// primaryFirst returns a failover tree with the PRIMARY branches before the SECONDARY ones.
+func primaryFirst(branches []policy.Branch, from []*recordSet) policy.Steering {
+	s := policy.Steering{Failover: []policy.Branch{}}
+	for _, role := range []string{"PRIMARY", "SECONDARY"} {
+		for i, f := range from {
+			if f.Failover == role {
+				s.Failover = append(s.Failover, branches[i])
+			}
+		}
 	}
-	return t.steer, t.answers, true
+	return s
+}
+
+func parseFloat(text string) (float64, bool) {
+	f, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
+	return f, err == nil
 }
 
 // awsRegionPlace returns the place of an AWS region, or nil if it is unknown.

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -34,6 +35,7 @@ var sampleImports = map[string]func(t *testing.T) (*Result, error){
 			RecordsName: "records.json", ChecksName: "health-checks.json", CIDRName: "cidr-blocks.json",
 		})
 	},
+	"cloudflare": func(t *testing.T) (*Result, error) { return importCloudflare(t, "", "") },
 	"octodns": func(t *testing.T) (*Result, error) {
 		return Octodns(readTestdata(t, "octodns/shop.example.yaml"), "shop.example.yaml", "")
 	},
@@ -87,7 +89,7 @@ func TestSampleResultsAreValid(t *testing.T) {
 		t.Run(format, func(t *testing.T) {
 			r := importSample(t, format)
 			checkResult(t, r)
-			if len(r.Config.Services) < 2 || len(r.Zones) != 1 {
+			if len(r.Config.Services) < 2 || len(r.Zones) != 1 && format != "cloudflare" {
 				t.Errorf("%d services and %d zones", len(r.Config.Services), len(r.Zones))
 			}
 		})
@@ -104,12 +106,15 @@ func TestNotes(t *testing.T) {
 			"testdata/gdnsd/zones/shop.example:18: not translated: where.shop.example: its resource could not be translated",
 		},
 		"route53": {
-			`health-checks.json:35: not translated: health check 33333333-cccc expects "OK" in the body`,
 			"health-checks.json:49: not translated: health check 44444444-dddd of type CALCULATED",
 		},
-		"octodns": {"shop.example.yaml:19: not translated: alias.shop.example ALIAS"},
+		"octodns": nil,
+		"cloudflare": {
+			"balancers.json:12: not translated: api.shop.example is proxied",
+			"balancers.json:12: not translated: api.shop.example: session_affinity cookie",
+			"balancers.json:12: not translated: api.shop.example: rule 1 (beta)",
+		},
 		"pdns-lua": {
-			"shop.example.zone:10: not translated: api.shop.example: the option stringmatch",
 			"shop.example.zone:14: not translated: near.shop.example: cannot locate 192.0.2.9",
 			"shop.example.zone:18: not translated: ext.shop.example: LUA A: ifurlextup",
 			"shop.example.zone:19: not translated: loop.shop.example: LUA A: only if and return statements",
@@ -145,6 +150,10 @@ func compileSnapshot(t *testing.T, r *Result) *snapshot.Snapshot {
 	}
 	for _, o := range r.Config.Pools {
 		o.Monitor = "" // unmonitored endpoints count as up
+		o.Endpoints = slices.Clone(o.Endpoints)
+		for i := range o.Endpoints {
+			o.Endpoints[i].Monitor = ""
+		}
 		s.Pools.Set(o.Name, policy.Object[policy.Pool]{Rev: 1, Spec: o})
 	}
 	for _, o := range r.Config.Services {
@@ -159,6 +168,24 @@ func compileSnapshot(t *testing.T, r *Result) *snapshot.Snapshot {
 		t.Fatal(err)
 	}
 	return c
+}
+
+// possibleAnswers returns the distinct answers that a client can get, in sorted order.
+func possibleAnswers(t *testing.T, s *snapshot.Snapshot, name, typ, client string, assume []string) (list []string) {
+	t.Helper()
+	number, err := zonefile.ParseType(typ)
+	if err != nil {
+		t.Fatal(err)
+	}
+	x, err := s.Explain(snapshot.ExplainQuery{Name: dnszone.MustName(name), Type: number, Client: netip.MustParsePrefix(client), Assume: assume})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, d := range x.Distribution {
+		list = append(list, strings.Join(slices.Sorted(slices.Values(d.Answers)), " "))
+	}
+	slices.Sort(list)
+	return slices.Compact(list)
 }
 
 // TestAnswersMatchSourceServer checks that clients get the answers that the original server would give.
@@ -196,6 +223,14 @@ func TestAnswersMatchSourceServer(t *testing.T) {
 			{"multi.shop.example", "A", american, "", "192.0.2.15 192.0.2.16"},
 			{"x.apps.shop.example", "CNAME", american, "", "www.shop.example."},
 		},
+		"cloudflare": {
+			{"www.shop.example", "A", german, "", "198.51.100.1"},
+			{"www.shop.example", "A", american, "", "192.0.2.1|192.0.2.2"},
+			{"www.shop.example", "A", american, "down:pool/www.shop.example-us", "198.51.100.1"},
+			{"www.shop.example", "A", german, "down:pool/www.shop.example-eu", "203.0.113.9"}, // the fallback pool, not the default pools
+			{"near.shop.example", "A", german, "", "198.51.100.1"},
+			{"shop.example", "A", german, "", "198.51.100.1"},
+		},
 		"octodns": {
 			{"www.shop.example", "A", office, "", "203.0.113.1"},
 			{"www.shop.example", "A", office, "down:pool/www.shop.example-office", "192.0.2.1|192.0.2.2"},
@@ -210,13 +245,17 @@ func TestAnswersMatchSourceServer(t *testing.T) {
 			{"law.shop.example", "A", office, "", "192.0.2.11"},
 		},
 	} {
-		s := compileSnapshot(t, importSample(t, format))
+		r := importSample(t, format)
+		if len(r.Zones) == 0 {
+			r.Zones = importSample(t, "route53").Zones
+		}
+		s := compileSnapshot(t, r)
 		for _, q := range list {
 			typ, err := zonefile.ParseType(q.typ)
 			if err != nil {
 				t.Fatal(err)
 			}
-			query := snapshot.ExplainQuery{Name: policy.MustName(q.name), Type: typ, Client: netip.PrefixFrom(netip.MustParseAddr(q.client), 32)}
+			query := snapshot.ExplainQuery{Name: dnszone.MustName(q.name), Type: typ, Client: netip.PrefixFrom(netip.MustParseAddr(q.client), 32)}
 			if q.assume != "" {
 				query.Assume = []string{q.assume}
 			}

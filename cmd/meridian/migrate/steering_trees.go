@@ -1,6 +1,8 @@
 package migrate
 
 import (
+	"slices"
+
 	"github.com/meridian-gtm/meridian/policy"
 )
 
@@ -37,6 +39,26 @@ func eachPool(s *policy.Steering, yield func(string) bool) bool {
 		}
 	}
 	return true
+}
+
+// replacePools returns a deep copy of a steering tree in which each pool's name has been passed through replace.
+func replacePools(s policy.Steering, replace func(string) string) policy.Steering {
+	if s.Pool != "" {
+		s.Pool = replace(s.Pool)
+	}
+	for _, children := range []*[]policy.Branch{&s.Failover, &s.Weighted, &s.Nearest, &s.Latency, &s.Geo} {
+		*children = slices.Clone(*children)
+		for i, c := range *children {
+			(*children)[i].Steering = replacePools(c.Steering, replace)
+		}
+	}
+	if s.Default != nil {
+		s.Default = ptr(replacePools(*s.Default, replace))
+	}
+	if r := lastResortTree(s.LastResort); r != nil {
+		s.LastResort = &policy.LastResort{Steering: replacePools(*r, replace)}
+	}
+	return s
 }
 
 // poolLeaf returns a steering tree that consists of one pool.

@@ -4,10 +4,12 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // parseTTL parses a TTL in zone file syntax: 300, 30M, 1h30m.
-func parseTTL(text string) (policy.Seconds, bool) {
+func parseTTL(text string) (units.Seconds, bool) {
 	total, n, digits := uint64(0), uint64(0), false
 	for _, c := range strings.ToLower(text) {
 		unit := map[rune]uint64{'s': 1, 'm': 60, 'h': 3600, 'd': 86400, 'w': 604800}[c]
@@ -19,19 +21,19 @@ func parseTTL(text string) (policy.Seconds, bool) {
 		default:
 			return 0, false
 		}
-		if n > policy.MaxTTL || total > policy.MaxTTL {
+		if n > dnszone.MaxTTL || total > dnszone.MaxTTL {
 			return 0, false
 		}
 	}
 	total += n
-	return policy.Seconds(total), text != "" && total <= policy.MaxTTL
+	return units.Seconds(total), text != "" && total <= dnszone.MaxTTL
 }
 
 // maxServiceTTL is the largest TTL of a service, in seconds.
 const maxServiceTTL = 86400
 
 // serviceTTL returns a TTL range clamped to the limits of a service, and notes a reduction.
-func (b *builder) serviceTTL(at position, longest, least policy.Seconds) *policy.TTL {
+func (b *builder) serviceTTL(at position, longest, least units.Seconds) *policy.TTL {
 	if longest > maxServiceTTL {
 		b.note(at, "TTL reduced from %d s to %d s, the maximum for a service", longest, maxServiceTTL)
 	}
@@ -43,8 +45,16 @@ func (b *builder) serviceTTL(at position, longest, least policy.Seconds) *policy
 	return &policy.TTL{Max: longest, Min: least}
 }
 
+// mergeTTL lowers a service's fixed TTL to that of a further record of its name, and notes if they differ.
+func (b *builder) mergeTTL(at position, s *policy.Service, ttl units.Seconds) {
+	if ttl = min(ttl, maxServiceTTL); ttl != s.TTL.Max {
+		b.note(at, "%s: has TTLs of %d and %d s; using the smaller", s.ID(), s.TTL.Max, ttl)
+		s.TTL = b.serviceTTL(at, min(ttl, s.TTL.Max), ttl)
+	}
+}
+
 // parseTTLOr is like parseTTL, but returns fallback for invalid text.
-func parseTTLOr(text string, fallback policy.Seconds) policy.Seconds {
+func parseTTLOr(text string, fallback units.Seconds) units.Seconds {
 	if s, ok := parseTTL(text); ok {
 		return s
 	}

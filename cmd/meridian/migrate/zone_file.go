@@ -7,17 +7,21 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
 // steeredRecord is a zone file record, such as DYNA or LUA, that becomes a service instead of staying in the zone.
 type steeredRecord struct {
 	at         position
-	owner      policy.Name
-	ttl        string // as written; "" if omitted
-	defaultTTL string // the $TTL in effect; "" if there is none
+	owner      dnszone.Name
+	origin     dnszone.Name // the $ORIGIN in effect
+	ttl        string       // as written; "" if omitted
+	defaultTTL string       // the $TTL in effect; "" if there is none
 	typ        string
 	data       []zoneToken
 }
@@ -25,6 +29,7 @@ type steeredRecord struct {
 // zoneToken is a word or quoted string in a zone file.
 type zoneToken struct {
 	text   string
+	raw    []byte // as written
 	quoted bool
 }
 
@@ -77,6 +82,7 @@ func scanEntry(text []byte) (e zoneEntry, n int) {
 			depth, n = max(0, depth-1), n+1
 		default:
 			w, size := scanToken(text[n:])
+			w.raw = text[n : n+size]
 			e.tokens = append(e.tokens, w)
 			n += size
 		}
@@ -122,9 +128,9 @@ var (
 
 // extractSteeredRecords returns the records of a zone file whose types satisfy steered, and adds the remainder as a
 // zone. Line numbers are preserved. If the remainder has errors, it notes them and adds no zone.
-func (b *builder) extractSteeredRecords(text []byte, apex policy.Name, file string, ttl policy.Seconds, steered func(typ string) bool) []steeredRecord {
+func (b *builder) extractSteeredRecords(text []byte, apex dnszone.Name, file string, ttl units.Seconds, steered func(typ string) bool) []steeredRecord {
 	origin := apex
-	var owner policy.Name
+	var owner dnszone.Name
 	var list []steeredRecord
 	var rest bytes.Buffer
 	defaultTTL := ""
@@ -157,7 +163,7 @@ func (b *builder) extractSteeredRecords(text []byte, apex policy.Name, file stri
 			owner, _ = absoluteName(words[0].text, origin) // errors are reported when the zone is parsed or the owner is used
 			words = words[1:]
 		}
-		r := steeredRecord{at: at, owner: owner, defaultTTL: defaultTTL}
+		r := steeredRecord{at: at, owner: owner, origin: origin, defaultTTL: defaultTTL}
 		for len(words) > 0 && !words[0].quoted && (ttlWord.MatchString(words[0].text) || classWord.MatchString(words[0].text)) {
 			if !classWord.MatchString(words[0].text) {
 				r.ttl = words[0].text
@@ -179,21 +185,76 @@ func (b *builder) extractSteeredRecords(text []byte, apex policy.Name, file stri
 			rest.WriteString(owner.FQDN())
 		}
 		ownerRemoved = ownerRemoved && e.inheritsOwner
+		if len(words) > 0 && (strings.EqualFold(words[0].text, "TXT") || strings.EqualFold(words[0].text, "SPF")) {
+			for _, w := range words[1:] {
+				e.raw = bytes.Replace(e.raw, w.raw, splitLongString(w), 1)
+			}
+		}
 		rest.Write(e.raw)
 	}
 	b.parseZone(rest.Bytes(), apex, file, ttl)
 	return list
 }
 
+// stringByte matches the text of one byte or character of a character string.
+var stringByte = regexp.MustCompile(`(?s)\\[0-9]{3}|\\.|.`)
+
+// splitLongString splits a character string into strings of at most 255 bytes, as gdnsd and PowerDNS do.
+func splitLongString(w zoneToken) []byte {
+	if len(w.raw) <= 255 || w.quoted && !bytes.HasSuffix(w.raw, []byte(`"`)) {
+		return w.raw
+	}
+	text := w.raw
+	if w.quoted {
+		text = text[1 : len(text)-1]
+	}
+	out, n := []byte{'"'}, 0
+	add := func(format string, arg any) {
+		if n++; n > 255 {
+			out, n = append(out, `" "`...), 1
+		}
+		out = fmt.Appendf(out, format, arg)
+	}
+	for _, unit := range stringByte.FindAll(text, -1) {
+		if unit[0] < utf8.RuneSelf {
+			add("%s", unit)
+			continue
+		}
+		for _, c := range unit { // escaped, because a character may straddle two strings
+			add(`\%03d`, c)
+		}
+	}
+	return append(out, '"')
+}
+
+// ReadZone parses another server's zone file. It returns the static records, and the owners of the records that gdnsd
+// and PowerDNS compute for each query: DYNA, DYNC, LUA and ALIAS.
+func ReadZone(text []byte, file string, apex dnszone.Name) (zone *dnszone.Zone, dynamic []dnszone.Name, err error) {
+	b := &builder{}
+	isDynamic := func(typ string) bool { return slices.Contains([]string{"DYNA", "DYNC", "LUA", "ALIAS"}, typ) }
+	for _, r := range b.extractSteeredRecords(expandOriginShortcuts(text, apex), apex, file, defaultRecordTTL, isDynamic) {
+		dynamic = append(dynamic, r.owner)
+	}
+	for _, n := range b.notes {
+		if n.Left {
+			return nil, nil, errors.New(apierr.Problem{File: n.File, Line: n.Line, Message: strings.TrimPrefix(n.Message, zoneNotWritten)}.String())
+		}
+	}
+	return b.zones[0], dynamic, nil
+}
+
+// zoneNotWritten starts the notes about errors in a zone file.
+const zoneNotWritten = "the zone is not written: "
+
 // parseZone parses a zone file and adds the zone, or notes its errors. A nonzero ttl is the default before the first
 // $TTL.
-func (b *builder) parseZone(text []byte, apex policy.Name, file string, ttl policy.Seconds) {
+func (b *builder) parseZone(text []byte, apex dnszone.Name, file string, ttl units.Seconds) {
 	before := 0
 	if ttl > 0 {
 		text, before = append(fmt.Appendf(nil, "$TTL %d\n", ttl), text...), 1
 	}
 	zone, warnings, err := zonefile.Parse(bytes.NewReader(text), apex, file, zonefile.Limits{})
-	var e *policy.Error
+	var e *apierr.Error
 	switch {
 	case err == nil:
 		b.zones = append(b.zones, zone)
@@ -204,28 +265,28 @@ func (b *builder) parseZone(text []byte, apex policy.Name, file string, ttl poli
 		}
 	case errors.As(err, &e) && len(e.Problems) > 0:
 		for _, p := range e.Problems {
-			b.noteSkipped(position{p.File, max(0, p.Line-before)}, "the zone is not written: %s", p.Message)
+			b.noteSkipped(position{p.File, max(0, p.Line-before)}, zoneNotWritten+"%s", p.Message)
 		}
 	default:
-		b.noteSkipped(position{file: file}, "the zone is not written: %v", err)
+		b.noteSkipped(position{file: file}, zoneNotWritten+"%v", err)
 	}
 }
 
 // absoluteName resolves a zone file name, which may be relative or "@", against origin.
-func absoluteName(text string, origin policy.Name) (policy.Name, error) {
+func absoluteName(text string, origin dnszone.Name) (dnszone.Name, error) {
 	switch {
 	case text == "@" && origin != "":
 		return origin, nil
-	case strings.HasSuffix(text, ".") || origin == policy.Root:
-		return policy.ParseName(text)
+	case strings.HasSuffix(text, ".") || origin == dnszone.Root:
+		return dnszone.ParseName(text)
 	case origin == "":
 		return "", errors.New("a relative name before any $ORIGIN")
 	}
-	return policy.ParseName(text + "." + origin.FQDN())
+	return dnszone.ParseName(text + "." + origin.FQDN())
 }
 
 // addRecords parses records in zone file syntax and stores them in zone as one RRset.
-func addRecords(zone *policy.Zone, owner policy.Name, typ string, ttl uint32, data []string) error {
+func addRecords(zone *dnszone.Zone, owner dnszone.Name, typ string, ttl uint32, data []string) error {
 	t, err := zonefile.ParseType(typ)
 	if err == nil {
 		err = zonefile.CheckStorable(t)
@@ -233,9 +294,12 @@ func addRecords(zone *policy.Zone, owner policy.Name, typ string, ttl uint32, da
 	if err != nil {
 		return err
 	}
-	set := policy.RRset{Type: t, TTL: ttl}
+	if o := zone.Owner(owner); o != nil && o.Find(t) != nil {
+		return errors.New("an earlier entry has the same name and type")
+	}
+	set := dnszone.RRset{Type: t, TTL: ttl}
 	for _, text := range data {
-		rdata, err := zonefile.ParseRData(t, text, policy.Root)
+		rdata, err := zonefile.ParseRData(t, text, dnszone.Root)
 		if err != nil {
 			return err
 		}
@@ -248,7 +312,7 @@ func addRecords(zone *policy.Zone, owner policy.Name, typ string, ttl uint32, da
 
 // addZone adds a zone to the result and notes its errors. An invalid zone is still written, so that the user can repair
 // it.
-func (b *builder) addZone(at position, zone *policy.Zone) {
+func (b *builder) addZone(at position, zone *dnszone.Zone) {
 	problems, _ := zonefile.Check(zone)
 	for _, p := range problems {
 		b.noteSkipped(at, "zone %s must be repaired before it can be imported: %s", zone.Name, p.Message)

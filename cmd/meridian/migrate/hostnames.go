@@ -1,0 +1,74 @@
+package migrate
+
+import (
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/zonefile"
+)
+
+// flatten is the value of Endpoint.Resolve that serves a hostname's addresses.
+const flatten = "flatten"
+
+// flattenedTree returns a tree that serves the addresses of target at owner, as an ALIAS record does.
+func (b *builder) flattenedTree(owner, target dnszone.Name) policy.Steering {
+	return poolLeaf(b.addPool(policy.Pool{Name: owner.String(), Endpoints: []policy.Endpoint{{Name: "alias", Hostname: target, Resolve: flatten}}}))
+}
+
+// flattenIfNeeded sets resolve: flatten on a service's hostnames if the service cannot answer with a CNAME (RFC 2181
+// section 10.1).
+func (b *builder) flattenIfNeeded(s pendingService) {
+	for _, n := range s.spec.Owners() {
+		where := b.cnameConflict(n)
+		for pool := range poolsOf(&s.spec) {
+			if slices.ContainsFunc(b.findPool(pool).Endpoints, func(e policy.Endpoint) bool { return len(e.Records) > 0 }) {
+				where = besideRecords
+			}
+		}
+		for pool := range poolsOf(&s.spec) {
+			endpoints := b.findPool(pool).Endpoints
+			for i := range endpoints {
+				if e := &endpoints[i]; where != "" && e.IsCNAME() {
+					e.Resolve = flatten
+					b.note(s.at, "%s: a CNAME is not allowed %s, so the IPv4 and IPv6 addresses of %s are served instead", n, where, e.Hostname)
+				}
+			}
+		}
+	}
+}
+
+const besideRecords = "alongside other records with the same name"
+
+// cnameConflict returns the reason why a CNAME is not allowed at n, or "" if it is.
+func (b *builder) cnameConflict(n dnszone.Name) string {
+	for _, z := range b.zones {
+		if n == z.Name {
+			return "at the apex of a zone"
+		}
+		if o := z.Owner(n); o != nil && len(o.RRsets) > 0 {
+			return besideRecords
+		}
+	}
+	return ""
+}
+
+// noteStaticRecords reports the zones' records that apply refuses beside a service with the given pools.
+func (b *builder) noteStaticRecords(s pendingService, pools []policy.Pool) {
+	types := []uint16{dnszone.TypeCNAME}
+	for k := range policy.AnswerKinds {
+		answers := func(e policy.Endpoint) bool { return e.Has(k) || e.Flattens() && k.IsAddress() }
+		if slices.ContainsFunc(pools, func(p policy.Pool) bool { return slices.ContainsFunc(p.Endpoints, answers) }) {
+			types = append(types, k.Type())
+		}
+	}
+	for _, n := range s.spec.Owners() {
+		for _, z := range b.zones {
+			for _, typ := range types {
+				if o := z.Owner(n); o != nil && o.Find(typ) != nil {
+					b.noteSkipped(s.at, "%s is steered but also has static %s records, which apply refuses; move them from the zone file to the service's endpoints", n, zonefile.TypeString(typ))
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,62 @@
+package migrate
+
+import (
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+)
+
+// copyStaticTargets gives a copy of its target's records to each alias that needs no service: one that is not for
+// addresses, and that leads to a static record set of the zone without passing a routing policy.
+func (r *route53Importer) copyStaticTargets(list []recordSet) {
+	for changed := true; changed; { // an alias can lead to another
+		changed = false
+		for i := range list {
+			s := &list[i]
+			if !s.needsService() || s.hasRoutingPolicy() || s.Type == "A" || s.Type == "AAAA" {
+				continue
+			}
+			name, _ := parseRoute53Name(s.AliasTarget.DNSName) // translateRecordSet reports an invalid name
+			if target := r.setsOf(setKey{name, s.Type}); len(target) == 1 && !target[0].needsService() {
+				s.ResourceRecords, s.TTL, s.copied, changed = target[0].ResourceRecords, target[0].TTL, true, true
+				r.note(s.at, "%s %s: the alias became a copy of the records of %s, and will not follow changes to them", s.owner, s.Type, name)
+			}
+		}
+	}
+}
+
+// aliasTree returns the tree of an alias's target within the hosted zone, or nil. An alias stands only for the target's
+// records of its own type.
+func (r *route53Importer) aliasTree(s *recordSet, target dnszone.Name) *route53Tree {
+	key := setKey{target, s.Type}
+	if len(r.setsOf(key)) == 0 {
+		r.noteSkipped(s.at, "%s: its target %s has no %s records", s.owner, target, s.Type)
+		return nil
+	}
+	if s.HealthCheckId != "" {
+		r.noteSkipped(s.at, "%s: the alias's health check is skipped; its target's own checks apply", s.owner)
+	}
+	t := r.treeFor(key)
+	if t == nil {
+		r.noteSkipped(s.at, "%s: its target %s is not translated", s.owner, target)
+		return nil
+	}
+	if s.AliasTarget.EvaluateTargetHealth {
+		return t
+	}
+	if s.hasRoutingPolicy() {
+		r.note(s.at, "%s: EvaluateTargetHealth is false, but Meridian always skips unavailable branches", s.owner)
+	}
+	return &route53Tree{steer: t.steer, answers: t.answers, ttl: t.ttl}
+}
+
+// noteTargetHealth reports external aliases whose health a routing policy depends on. Route 53 learns it from inside
+// AWS, and the export names no port or path. A guessed monitor could fail a healthy target, so none is added.
+func (r *route53Importer) noteTargetHealth(aliases []*recordSet) {
+	for _, s := range aliases {
+		if s.HealthCheckId != "" {
+			r.noteSkipped(s.at, "%s: EvaluateTargetHealth: only AWS knows the health of %s; only health check %s applies", s.owner, s.AliasTarget.DNSName, s.HealthCheckId)
+			continue
+		}
+		r.noteSkipped(s.at, "%s: EvaluateTargetHealth: only AWS knows the health of %s, so it is unmonitored and never fails over. "+
+			"Give its pool a monitor, such as {name: web, https: {host: %s, path: /healthz}}", s.owner, s.AliasTarget.DNSName, s.owner)
+	}
+}
