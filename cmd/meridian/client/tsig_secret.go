@@ -201,22 +201,31 @@ func readTSIGSecret(cmd *cobra.Command, file string) (string, error) {
 // keyLine matches ALGORITHM:NAME:SECRET, the key file of knsupdate and kdig.
 var keyLine = regexp.MustCompile(`(?im)^\s*(hmac-[^:\s]+):([^:\s]+):(\S+)`)
 
-// keyFileWord matches a field of a key with its value, or text to skip. A secret may contain //, so it comes first.
-var keyFileWord = regexp.MustCompile(`(?s)\b(key\s|id:|name:|algorithm:?|secret:?)\s*("[^"]*"|[^\s;{]+)|"[^"]*"|/\*.*?\*/|(?:#|//)[^\n]*`)
+// keyFileWord matches a field of a key with its value, the heading "key:" of NSD and Knot DNS, or text to skip. A
+// secret may contain //, so fields come first.
+var keyFileWord = regexp.MustCompile(`(?s)\b(key\s|id:|name:|algorithm:?|secret:?)\s*("[^"]*"|[^\s;{]+)|\b(key):|"[^"]*"|/\*.*?\*/|(?:#|//)[^\n]*`)
 
 // parseTSIGKeyFile fills in key from a nameserver's configuration. It picks the key with key.Name, or the only key if
 // the name is empty.
 func parseTSIGKeyFile(text string, key *api.TSIGKeyWrite) error {
 	found := []api.TSIGKeyWrite{{}}
 	text = keyLine.ReplaceAllString(text, "\nid: $2 algorithm: $1 secret: $3")
+	unnamed := false // the last key began with a heading, and its name may come after its other fields
 	for _, m := range keyFileWord.FindAllStringSubmatch(text, -1) {
 		if strings.Count(m[2], `"`) == 1 {
 			return errors.New("the file has an unclosed quote; check that it was copied whole")
 		}
 		last, value := &found[len(found)-1], strings.Trim(m[2], `"'`)
 		switch strings.TrimRight(m[1], ": \t\r\n") {
+		case "":
+			if m[3] == "key" {
+				found, unnamed = append(found, api.TSIGKeyWrite{}), true
+			}
 		case "key", "id", "name":
-			found = append(found, api.TSIGKeyWrite{Name: strings.TrimSuffix(value, ".")})
+			if !unnamed {
+				found = append(found, api.TSIGKeyWrite{})
+			}
+			found[len(found)-1].Name, unnamed = strings.TrimSuffix(value, "."), false
 		case "algorithm":
 			last.Algorithm = value
 		case "secret":
@@ -224,7 +233,7 @@ func parseTSIGKeyFile(text string, key *api.TSIGKeyWrite) error {
 		}
 	}
 	found = slices.DeleteFunc(found[1:], func(k api.TSIGKeyWrite) bool {
-		return k.Secret == "" || key.Name != "" && !strings.EqualFold(k.Name, strings.TrimSuffix(key.Name, "."))
+		return k.Secret == "" || k.Name == "" || key.Name != "" && !strings.EqualFold(k.Name, strings.TrimSuffix(key.Name, "."))
 	})
 	switch {
 	case len(found) > 1:
