@@ -39,7 +39,11 @@ func (s *server) GetSecondaryStatus(c *gin.Context, _ string) {
 		return
 	}
 	setVersionHeaders(c, state, state.Revision)
-	s.writeJSON(c, http.StatusOK, s.newSecondaryView(state).status(f))
+	status := s.newSecondaryView(state).status(f)
+	if z, ok := state.Zones.Get(name.Key()); ok {
+		status.Unanswered = computedRecordWarnings(state, z)
+	}
+	s.writeJSON(c, http.StatusOK, status)
 }
 
 // RefreshSecondaryZone asks the leader to check the primaries now.

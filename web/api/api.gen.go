@@ -6422,6 +6422,9 @@ type SecondaryStatus struct {
 
 	// TransferredAt The time of the last transfer.
 	TransferredAt time.Time `json:"transferredAt,omitempty,omitzero"`
+
+	// Unanswered Warnings about PowerDNS's LUA and ALIAS records at names that no service steers. Only in the status of a single zone.
+	Unanswered []string `json:"unanswered,omitempty,omitzero"`
 }
 
 // SecondaryStatusList The status of all secondary zones.

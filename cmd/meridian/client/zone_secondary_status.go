@@ -75,6 +75,7 @@ func printSecondarySummary(w io.Writer, z api.SecondaryStatus) {
 		warnings = append(warnings, "skipped members that already exist here: "+shortList(z.Skipped))
 	}
 	warnings = append(warnings, z.Overridden...)
+	warnings = append(warnings, z.Unanswered...)
 	printWarnings(w, warnings)
 	if len(z.Awaiting) > 0 {
 		fmt.Fprintf(w, "Held for approval, because they would take names from other zones: %s\n", awaitingMembersText(z))
