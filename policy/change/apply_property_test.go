@@ -399,6 +399,7 @@ func FuzzApply(f *testing.F) {
 			}
 			return
 		}
+		accepted := false
 		for _, s := range []*policy.State{staged, policy.NewState()} {
 			before := s.Hash()
 			next, o, err := Apply(s, s.Index+1, c)
@@ -415,12 +416,14 @@ func FuzzApply(f *testing.F) {
 				t.Fatalf("index %d", next.Index)
 			}
 			roundTrip(t, next)
+			accepted = accepted || o.Refused == nil && !o.Replayed
 		}
 		if staged.Hash() != hash {
 			t.Fatal("the state changed over many changes")
 		}
-		if _, err := Encode(c); err != nil {
-			t.Fatalf("what was read cannot be written: %v", err)
+		// Encode refuses a body that lacks a required name, and so must Apply.
+		if _, err := Encode(c); err != nil && accepted {
+			t.Fatalf("an accepted change cannot be encoded: %v", err)
 		}
 	})
 }

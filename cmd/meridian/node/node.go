@@ -40,6 +40,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/notify"
 	"github.com/meridian-gtm/meridian/dnsserver"
+	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
@@ -94,6 +95,7 @@ type Node struct {
 	members      *membership.Manager
 	leaders      *membership.LeaderTracker
 	upgradeTimer leader.UpgradeTimer
+	validated    change.ValidationCache // shared by the log, dry runs and canaries
 
 	// Serving.
 	dns        *dnsserver.Server
@@ -165,6 +167,7 @@ func New(cfg Config, opts Options) (_ *Node, err error) {
 	}
 	n.cookieKeys = cookies.Loader{Unseal: n.dir.Unseal, SetKeys: n.dns.SetCookieKeys, Log: n.log}
 	n.publisher = publish.New(cfg.Node, n.dns, n.events, n.log)
+	n.publisher.UseValidationCache(&n.validated)
 	n.openRecorder()
 	n.publisher.Resume(n.journal.Initial, n.oldProcess)
 	n.publisher.OnSwap(n.recorder.RecordSwap)

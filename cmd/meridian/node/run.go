@@ -173,7 +173,10 @@ func (n *Node) runReporter(ctx context.Context) error {
 func (n *Node) lead(ctx context.Context, store *raftstore.Store) {
 	term := &leader.Term{Actor: n.actor(), State: store.State, Clock: store.Clock, Propose: store.Propose, Log: n.log}
 	roller := &cookies.Roller{Term: term, Seal: n.dir.Seal}
-	d := leader.Duties{Term: term, Reports: n.vantage.Reports, Checks: n.vantage.Checks, Promote: n.members.ReconcileVoters, Upgrade: &n.upgradeTimer, RollCookies: roller.Roll}
+	d := leader.Duties{
+		Term: term, Reports: n.vantage.Reports, Checks: n.vantage.Checks, Promote: n.members.ReconcileVoters,
+		Upgrade: &n.upgradeTimer, RollCookies: roller.Roll, Validated: &n.validated,
+	}
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
 	tasks.Go(func() { n.incoming.RunRefresh(ctx, term) })

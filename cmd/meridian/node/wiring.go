@@ -82,7 +82,7 @@ func (n *Node) connectCluster() {
 	n.members = membership.New(membership.Deps{
 		Config: n.cfg, Token: n.opts.Token, Notify: n.opts.Notify, Terminal: n.opts.Terminal,
 		ID: &n.id, State: n.State, Dir: n.dir, Journal: n.journal, Port: n.port, Peers: n.peers,
-		Publisher: n.publisher, Reports: n.vantage.Reports, Leaders: n.leaders, Log: n.log, Registry: n.registry,
+		Publisher: n.publisher, Reports: n.vantage.Reports, Leaders: n.leaders, Log: n.log, Registry: n.registry, Validated: &n.validated,
 		OnState: n.applyState, OnCommit: func(s *policy.State) { n.outgoing.RecordState(s) }, OnRemoved: n.vantage.UpdateProbes, Lead: n.lead,
 	})
 	n.confirmer = &publish.Confirmer{State: n.State, Peers: n.peers, Publisher: n.publisher, Journal: n.journal, CatchingUp: n.members.CatchingUp}

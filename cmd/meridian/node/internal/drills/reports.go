@@ -34,8 +34,8 @@ func (d *Runner) reportDrill(ctx context.Context, id string) {
 // ReportFailovers writes the reports of failovers that have ended. It queries the nodes only while there may be an
 // unreported one, which includes the start of a term: a new leader does not know what the others removed without it.
 func (d *Runner) ReportFailovers(ctx context.Context) {
-	s := d.State()
 	newest := d.env.LastFailover()
+	s := d.State() // read second, so that it includes the decision behind newest
 	if s.Feature < feature.Drill || d.idle && !newest.After(d.reportedUpTo) {
 		return
 	}

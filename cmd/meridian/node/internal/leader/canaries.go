@@ -15,7 +15,7 @@ func (d *Duties) advanceCanaries(ctx context.Context) {
 	for _, v := range s.Drafts.All {
 		t := before[v.ID]
 		if t == nil {
-			t = &change.CanaryCache{}
+			t = &change.CanaryCache{Validated: d.Validated}
 		}
 		body := t.NextCanaryChange(s, v, now)
 		if v.Canary != nil && v.Canary.State == policy.CanaryRunning {

@@ -32,7 +32,8 @@ type Duties struct {
 	Checks      func(*policy.State) *vantage.CheckList
 	Promote     func(context.Context) error // maintains Raft's configuration
 	Upgrade     *UpgradeTimer
-	RollCookies func(context.Context) // advances the cookie key rollover
+	RollCookies func(context.Context)   // advances the cookie key rollover
+	Validated   *change.ValidationCache // may be nil
 
 	startClock    int64 // the state's clock at the start of the term
 	startTime     time.Time

@@ -15,6 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/raftstore"
@@ -56,6 +57,8 @@ type Deps struct {
 	Token    string            // the admin token at bootstrap, or the join token; may be empty
 	Notify   func(line string) // shows the operator a new admin token; may be nil
 	Terminal bool              // the token itself may be shown, not only its path
+
+	Validated *change.ValidationCache // passed to the Raft store; may be nil
 
 	ID        *ID // set by the Manager
 	State     func() *policy.State
@@ -189,6 +192,7 @@ func (m *Manager) runStore(outer context.Context) error {
 		OnRestore: m.Journal.Replace,
 		OnLost:    m.handleLostLog,
 		Where:     m.AddressOf,
+		Validated: m.Validated,
 	})
 	if err != nil {
 		return err

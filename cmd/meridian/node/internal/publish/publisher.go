@@ -74,6 +74,9 @@ func New(node string, server *dnsserver.Server, ev *events.Log, log *slog.Logger
 	}
 }
 
+// UseValidationCache speeds up the compilation of canaries. It must be called before Run.
+func (p *Publisher) UseValidationCache(c *change.ValidationCache) { p.trial.Validated = c }
+
 // Resume prepares the publisher to continue from an earlier process, and holds back serving until Release. base is
 // the journal's state, or nil, and old serves DNS until this process does. It must be called before Run.
 func (p *Publisher) Resume(base *policy.State, old *restart.OldProcess) {

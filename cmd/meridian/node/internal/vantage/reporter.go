@@ -121,7 +121,7 @@ func (r *Reporter) sendTo(ctx context.Context, addr string) {
 	}
 	r.sending[addr] = false
 	r.running.Go(func() {
-		for again := true; again && ctx.Err() == nil; {
+		for again := true; again; {
 			r.mu.Lock()
 			body := r.latest
 			r.mu.Unlock()
@@ -130,15 +130,12 @@ func (r *Reporter) sendTo(ctx context.Context, addr string) {
 			_ = r.Send(limit, addr, body) // silence shows in the status, and the next report follows within a second
 			cancel()
 			r.mu.Lock()
-			if again = r.sending[addr]; again {
+			if again = r.sending[addr] && ctx.Err() == nil; again {
 				r.sending[addr] = false
 			} else {
 				delete(r.sending, addr)
 			}
 			r.mu.Unlock()
 		}
-		r.mu.Lock()
-		delete(r.sending, addr)
-		r.mu.Unlock()
 	})
 }

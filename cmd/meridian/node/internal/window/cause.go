@@ -1,8 +1,6 @@
 package window
 
 import (
-	"strings"
-
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -13,20 +11,15 @@ import (
 // other endpoints.
 func departureCause(old, next *snapshot.Snapshot, service, endpoint string) (cause, by string, decided int64) {
 	was, is := old.State, next.State
-	pool, name, _ := strings.Cut(strings.TrimPrefix(endpoint, "endpoint/"), "/")
+	pool, name := splitEndpoint(endpoint)
 	o, ok := is.Pools.Get(pool)
 	e := find.PoolEndpoint(&o.Spec, name)
 	svc, there := is.Services.Get(service)
 	if !ok || e == nil || !there {
 		return policy.DepartureConfiguration, "", is.Clock
 	}
-	if p, _ := was.Primaries.Get(pool); p.Endpoint == name {
-		if now, _ := is.Primaries.Get(pool); now.Endpoint != name && now.Endpoint != "" {
-			if h, ok := was.Handovers.Get(pool); ok && h.From == name {
-				return string(policy.Drain), "control/" + h.Control, now.Since
-			}
-			return policy.DeparturePromotion, "pool/" + pool, now.Since
-		}
+	if cause, by, decided, ok := promotionCause(was, is, endpoint); ok {
+		return cause, by, decided
 	}
 	var newest policy.Control
 	for id, c := range is.Controls.All {
@@ -46,8 +39,9 @@ func departureCause(old, next *snapshot.Snapshot, service, endpoint string) (cau
 	}
 	before, _, _ := old.Effective(pool, name)
 	now, _, _ := next.Effective(pool, name)
-	// A node in island mode may have kept it as a last resort until the verdict arrived.
-	overdue := old.DownInIslandMode(pool, name) && is.Health(&o.Spec, e, nil).Status == policy.Down
+	// A node in island mode may have kept it as a last resort until the verdict arrived, or until its island verdicts on
+	// the other endpoints ended.
+	overdue := (old.DownInIslandMode(pool, name) || !old.SameIsland(next)) && is.Health(&o.Spec, e, nil).Status == policy.Down
 	if now != before && now != policy.Up || overdue {
 		if next.DownInIslandMode(pool, name) && !old.DownInIslandMode(pool, name) {
 			return policy.DepartureIsland, "", 0

@@ -53,6 +53,8 @@ type tracker struct {
 	changes  int                // counts changes to list, so that the file knows when to sync
 	pruned   time.Time
 	onChange func()
+
+	unconfirmed []Departure // old primaries whose successors are not yet committed
 }
 
 // NewTracker returns an empty tracker that reads the time from now.
@@ -79,6 +81,10 @@ func (t *tracker) Record(l publish.Swap) (gone []Departure) {
 	if l.Old == nil {
 		return nil
 	}
+	gone = t.confirmPromotions(l.Old, l.Next, Departure{index: l.Next.Position.Index, applied: l.Applied, leftAt: left})
+	for _, e := range gone {
+		t.add(e, nil)
+	}
 	list := l.Next.DeparturesSince(l.Old)
 	before, space := t.longestCached(list), maxDepartures
 	for _, d := range list {
@@ -89,6 +95,7 @@ func (t *tracker) Record(l publish.Swap) (gone []Departure) {
 		if !d.Stays {
 			e.cause, e.by, e.decided = departureCause(l.Old, l.Next, d.Services[0].ID, d.Endpoint)
 		}
+		early := !d.Stays && aheadOfPromotion(l.Next, d.Endpoint) && l.Next.WritersChanged(l.Old)
 		n := min(len(d.Services), space)
 		space -= n
 		if !d.Stays {
@@ -102,6 +109,9 @@ func (t *tracker) Record(l publish.Swap) (gone []Departure) {
 			t.add(e, before)
 			if !d.Stays {
 				gone = append(gone, t.list[len(t.list)-1])
+			}
+			if early {
+				t.unconfirmed = append(t.unconfirmed, t.list[len(t.list)-1])
 			}
 		}
 		if n == len(d.Services) {

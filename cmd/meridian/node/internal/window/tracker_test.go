@@ -35,6 +35,7 @@ type trackerFixture struct {
 	tracker *tracker
 	snap    *snapshot.Snapshot
 	state   *policy.State
+	local   snapshot.Local
 	given   time.Time // time of the last answer that named endpoint a
 }
 
@@ -50,7 +51,7 @@ func (w *trackerFixture) publish(s *policy.State) []Departure {
 	if w.state != nil && s.Index <= w.state.Index {
 		s = nodetest.AtIndex(s, w.state.Index+1)
 	}
-	next, err := snapshot.Compile(w.snap, s, snapshot.Local{})
+	next, err := snapshot.Compile(w.snap, s, w.local)
 	if err != nil {
 		w.t.Fatal(err)
 	}

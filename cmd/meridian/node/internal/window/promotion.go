@@ -1,0 +1,55 @@
+package window
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+)
+
+// aheadOfPromotion reports whether an endpoint is its pool's replicated primary, but this node has already stopped
+// sending writers to it.
+func aheadOfPromotion(s *snapshot.Snapshot, endpoint string) bool {
+	pool, name := splitEndpoint(endpoint)
+	p, _ := s.State.Primaries.Get(pool)
+	return p.Endpoint == name && s.OverridesPrimary(pool)
+}
+
+// confirmPromotions returns the departures of old primaries that left this node's answers before their successors
+// were committed. Nothing leaves the answers at such a commit, but the promotion's window and report need a departure.
+// swap holds the index and times of the swap from old to next.
+func (t *tracker) confirmPromotions(old, next *snapshot.Snapshot, swap Departure) (confirmed []Departure) {
+	t.unconfirmed = slices.DeleteFunc(t.unconfirmed, func(e Departure) bool {
+		var promoted bool
+		if e.cause, e.by, e.decided, promoted = promotionCause(old.State, next.State, e.endpoint); promoted {
+			e.index, e.applied, e.leftAt = swap.index, swap.applied, swap.leftAt
+			if e.until.Before(e.leftAt) {
+				e.until = e.leftAt
+			}
+			confirmed = append(confirmed, e)
+		}
+		return !aheadOfPromotion(next, e.endpoint)
+	})
+	return confirmed
+}
+
+// promotionCause is like departureCause, but reports only whether another primary replaced the endpoint.
+func promotionCause(was, is *policy.State, endpoint string) (cause, by string, decided int64, ok bool) {
+	pool, name := splitEndpoint(endpoint)
+	before, _ := was.Primaries.Get(pool)
+	now, _ := is.Primaries.Get(pool)
+	if before.Endpoint != name || now.Endpoint == name || now.Endpoint == "" {
+		return "", "", 0, false
+	}
+	if h, ok := was.Handovers.Get(pool); ok && h.From == name {
+		return string(policy.Drain), "control/" + h.Control, now.Since, true
+	}
+	return policy.DeparturePromotion, "pool/" + pool, now.Since, true
+}
+
+// splitEndpoint returns the pool and the name in an ID such as "endpoint/web/a".
+func splitEndpoint(id string) (pool, name string) {
+	pool, name, _ = strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
+	return pool, name
+}

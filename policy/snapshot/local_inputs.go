@@ -1,0 +1,23 @@
+package snapshot
+
+import (
+	"maps"
+
+	"github.com/meridian-gtm/meridian/policy/steer"
+)
+
+// SameIsland reports whether two snapshots were compiled with the same island verdicts.
+func (s *Snapshot) SameIsland(other *Snapshot) bool {
+	return maps.Equal(s.local.Down, other.local.Down) && maps.Equal(s.local.Passing, other.local.Passing)
+}
+
+// WritersChanged reports whether this node's own view of any pool's primary differs between two snapshots.
+func (s *Snapshot) WritersChanged(other *Snapshot) bool {
+	return !maps.Equal(s.local.Writers, other.local.Writers)
+}
+
+// OverridesPrimary reports whether this node departs from the replicated primary of a pool, because the cluster manager
+// names another server or confirms none.
+func (s *Snapshot) OverridesPrimary(pool string) bool {
+	return s.local.Writers[pool] != steer.Writers{}
+}
