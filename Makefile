@@ -37,7 +37,7 @@ test: peers ## every test, with the race detector
 	$(GO) test $(RACE) -timeout 40m ./...
 
 # These packages behave differently without root: thread priorities, raw sockets, low ports and file owners.
-PRIVILEGED = ./dnsserver ./probes ./web ./cmd/meridian/node ./cmd/meridian/node/internal/...
+PRIVILEGED = ./dnsserver ./probes ./web ./cmd/meridian/node ./cmd/meridian/node/internal/datadir ./cmd/meridian/node/internal/recovery
 
 test-unprivileged: ## as root: the tests that depend on privileges again, as the user nobody
 	$(GO) test $(RACE) -count 1 -skip TestSimulation -timeout 20m -exec '$(CURDIR)/.ci/unprivileged' $(PRIVILEGED)
