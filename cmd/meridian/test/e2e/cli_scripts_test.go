@@ -59,6 +59,7 @@ func TestScripts(t *testing.T) {
 			e.Setenv("XDG_CONFIG_HOME", filepath.Join(e.WorkDir, ".config"))
 			for i, p := range c.Nodes {
 				e.Setenv(fmt.Sprintf("NODE%d", i+1), "http://"+p.APIAddr)
+				e.Setenv(fmt.Sprintf("DNS%d", i+1), p.DNSAddr)
 			}
 			return nil
 		},
