@@ -19,7 +19,7 @@ import (
 // client reaches with the loaded geolocation data, missing kinds of answer that move traffic away from a region, and
 // records that bypass steering.
 func (s *Snapshot) Warnings() []string {
-	list := s.warningsOf(s.Services.indexes)
+	list := append(s.warningsOf(s.Services.indexes), s.failoverWarnings("", s.allServices)...)
 	for _, o := range s.State.Pools.Refs {
 		list = append(list, s.answerWarnings(&o.Spec)...)
 	}
@@ -35,6 +35,15 @@ func (s *Snapshot) PoolWarnings(name string) []string {
 	}
 	pool, indexes := &s.State.Pools.Ref(name).Spec, s.dependents.At(at).appendTo(nil)
 	list := append(s.warningsOf(slices.Values(indexes)), s.answerWarnings(pool)...)
+	if firstUnmonitored(pool) >= 0 {
+		list = append(list, s.failoverWarnings(name, func(yield func(*policy.Service) bool) {
+			for _, i := range indexes {
+				if !yield(s.Services.Last(i).Spec()) {
+					return
+				}
+			}
+		})...)
+	}
 	if pool.Monitored() {
 		list = append(list, s.monitorWarnings()...)
 	}
@@ -112,7 +121,8 @@ func (s *Snapshot) otherWarnings() []string {
 // ServiceWarnings returns the subset of [Snapshot.Warnings] about one service.
 func (s *Snapshot) ServiceWarnings(id string) []string {
 	if svc := s.serviceByID(id); svc != nil {
-		return slices.Concat(s.treeWarnings(svc, s.fullTree(svc)), svc.sizeWarnings(), HiddenWarnings(s.State.HiddenBy(svc.Spec())))
+		failovers := s.failoverWarnings("", slices.Values([]*policy.Service{svc.Spec()}))
+		return slices.Concat(s.treeWarnings(svc, s.fullTree(svc)), svc.sizeWarnings(), failovers, HiddenWarnings(s.State.HiddenBy(svc.Spec())))
 	}
 	return nil
 }
