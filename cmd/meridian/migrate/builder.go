@@ -291,6 +291,10 @@ func (b *builder) validateService(s pendingService, owners map[dnszone.Name]bool
 			trial.Pools = append(trial.Pools, *p)
 		}
 	}
+	if target := b.steeredTarget(trial.Pools); target != "" {
+		b.noteSkipped(s.at, "service %s would flatten %s, which is steered itself; give both names the same tree, or use a template", name, target)
+		return false
+	}
 	var e *apierr.Error
 	if errors.As(trial.Validate(), &e) {
 		for _, p := range e.Problems {

@@ -181,7 +181,7 @@ func (c *cloudflareImporter) httpCheck(from *cfMonitor, o cfOrigin) *monitor.HTT
 	}
 	for _, header := range []map[string][]string{from.Header, o.Header} {
 		for _, name := range slices.Sorted(maps.Keys(header)) {
-			switch value := strings.Join(header[name], ", "); {
+			switch value := strings.TrimSpace(strings.Join(header[name], ", ")); {
 			case strings.EqualFold(name, "Host"):
 				web.Host = cmp.Or(value, web.Host)
 			case credentialHeader.MatchString(name):

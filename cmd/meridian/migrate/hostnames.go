@@ -38,6 +38,20 @@ func (b *builder) flattenIfNeeded(s pendingService) {
 	}
 }
 
+// steeredTarget returns a hostname that the pools flatten and that a service steers, or "".
+func (b *builder) steeredTarget(pools []policy.Pool) dnszone.Name {
+	for _, p := range pools {
+		for _, e := range p.Endpoints {
+			if e.Flattens() && slices.ContainsFunc(b.services, func(s pendingService) bool {
+				return s.spec.Name == e.Hostname || slices.Contains(s.spec.Names, e.Hostname)
+			}) {
+				return e.Hostname
+			}
+		}
+	}
+	return ""
+}
+
 const besideRecords = "alongside other records with the same name"
 
 // cnameConflict returns the reason why a CNAME is not allowed at n, or "" if it is.

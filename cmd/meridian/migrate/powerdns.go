@@ -44,6 +44,7 @@ func PowerDNS(text []byte, file string, name dnszone.Name) (*Result, error) {
 	case len(list) > 0:
 		p.prefix = list[0].owner.String()
 	}
+	var aliases []steeredRecord
 	for _, r := range list {
 		p.record = r
 		if _, ok := parseTTL(r.ttl); !ok && r.ttl != "" {
@@ -51,7 +52,7 @@ func PowerDNS(text []byte, file string, name dnszone.Name) (*Result, error) {
 		}
 		ttl := parseTTLOr(r.ttl, p.defaultTTL(&r))
 		if r.typ == "ALIAS" {
-			p.addAlias(ttl)
+			aliases = append(aliases, r)
 			continue
 		}
 		if len(r.data) < 2 {
@@ -86,12 +87,15 @@ func PowerDNS(text []byte, file string, name dnszone.Name) (*Result, error) {
 		}
 		p.addService(r.at, service)
 	}
+	for _, r := range aliases {
+		p.addAlias(r, serviceIndex)
+	}
 	return p.finish()
 }
 
-// addAlias translates the current record, an ALIAS.
-func (p *pdnsImporter) addAlias(ttl units.Seconds) {
-	r := p.record
+// addAlias translates an ALIAS record. If its target has a LUA record, it gets that name's steering, because a steered
+// name cannot be flattened.
+func (p *pdnsImporter) addAlias(r steeredRecord, serviceIndex map[dnszone.Name]int) {
 	if len(r.data) != 1 {
 		p.noteSkipped(r.at, "%s: an ALIAS record needs one name, not %d words", r.owner, len(r.data))
 		return
@@ -101,7 +105,13 @@ func (p *pdnsImporter) addAlias(ttl units.Seconds) {
 		p.noteSkipped(r.at, "%s: ALIAS: %v", r.owner, err)
 		return
 	}
-	p.addService(r.at, policy.Service{Names: []dnszone.Name{r.owner}, TTL: p.serviceTTL(r.at, ttl, ttl), Steer: p.flattenedTree(r.owner, target)})
+	ttl := parseTTLOr(r.ttl, p.defaultTTL(&r))
+	s := policy.Service{TTL: p.serviceTTL(r.at, ttl, ttl), Steer: p.flattenedTree(r.owner, target)}
+	if i, ok := serviceIndex[target]; ok {
+		s = p.services[i].spec
+	}
+	s.Names = []dnszone.Name{r.owner}
+	p.addService(r.at, s)
 }
 
 // mergeRecord merges a name's further LUA record, of another type, into the name's service.

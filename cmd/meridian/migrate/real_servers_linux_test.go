@@ -1,7 +1,6 @@
 package migrate
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"maps"
@@ -19,6 +18,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
 // The tests in this file run the old server and compare its answers with those of the imported configuration. One run
@@ -27,96 +27,34 @@ import (
 // backends lists the monitored addresses, which the configurations call $1 to $4.
 var backends = []string{"127.77.0.1", "127.77.0.2", "127.77.0.3", "127.77.0.4"}
 
-// outage is a port at which all backends but one serve HTTP.
-type outage struct{ down, port string }
-
-// startOutages returns an outage in which no backend is down, and one for each backend.
-func startOutages(t *testing.T) (list []outage) {
+// startOutages returns a port at which all backends serve HTTP, and for each backend a port at which only the others do.
+func startOutages(t *testing.T) (list []string) {
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "ready") })}
 	t.Cleanup(func() { _ = server.Close() })
 	for _, down := range append([]string{"none"}, backends...) {
-		for attempt, port := 0, ""; port == ""; attempt++ {
-			port = "0"
-			for _, host := range append([]string{"127.77.0.99"}, backends...) {
-				if host == down {
-					continue
-				}
-				l, err := net.Listen("tcp", net.JoinHostPort(host, port))
-				if err != nil && attempt > 20 {
-					t.Fatal(err)
-				} else if err != nil {
-					port = ""
-					break
-				}
-				port = strconv.Itoa(l.Addr().(*net.TCPAddr).Port)
-				go func() { _ = server.Serve(l) }()
+		port := strconv.Itoa(peertest.CommonPort(t, backends))
+		for _, host := range backends {
+			if host == down {
+				continue
 			}
-			if port != "" {
-				list = append(list, outage{down, port})
+			l, err := net.Listen("tcp", net.JoinHostPort(host, port))
+			if err != nil {
+				t.Fatal(err)
 			}
+			go func() { _ = server.Serve(l) }()
 		}
+		list = append(list, port)
 	}
 	return list
 }
 
 // perOutage repeats text for each outage, with its port for $P and the backends for $1 to $4.
-func perOutage(outages []outage, text string) string {
+func perOutage(outages []string, text string) string {
 	var b strings.Builder
-	for _, o := range outages {
-		b.WriteString(strings.NewReplacer("$P", o.port, "$1", backends[0], "$2", backends[1], "$3", backends[2], "$4", backends[3]).Replace(text))
+	for _, port := range outages {
+		b.WriteString(strings.NewReplacer("$P", port, "$1", backends[0], "$2", backends[1], "$3", backends[2], "$4", backends[3]).Replace(text))
 	}
 	return b.String()
-}
-
-// dnsAddress returns an address on host whose port is free for TCP and UDP.
-func dnsAddress(t *testing.T, host string) string {
-	for range 20 {
-		l, err := net.Listen("tcp", host+":0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		u, err := net.ListenPacket("udp", l.Addr().String())
-		_ = l.Close()
-		if err == nil {
-			_ = u.Close()
-			return l.Addr().String()
-		}
-	}
-	t.Fatal("no free port")
-	return ""
-}
-
-// startServer runs a program until the test ends, or skips the test if it is not installed.
-func startServer(t *testing.T, program string, args ...string) {
-	path, err := exec.LookPath(program)
-	if err != nil {
-		if path, err = exec.LookPath("/usr/sbin/" + program); err != nil {
-			t.Skipf("%s is not installed", program)
-		}
-	}
-	var log bytes.Buffer
-	cmd := exec.Command(path, args...)
-	cmd.Stdout, cmd.Stderr = &log, &log
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait()
-		if t.Failed() {
-			t.Logf("%s:\n%s", program, &log)
-		}
-	})
-}
-
-// socketDir returns a temporary directory whose path is short enough for a Unix socket.
-func socketDir(t *testing.T) string {
-	dir, err := os.MkdirTemp("", "old")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	return dir
 }
 
 // failingEndpoints connects to each monitored endpoint at its monitor's port, and returns those that refuse as
@@ -197,7 +135,7 @@ func compareWithServer(t *testing.T, r *Result, server string, services int) {
 
 func TestAnswersMatchRealGdnsd(t *testing.T) {
 	t.Parallel()
-	outages, server, run := startOutages(t), dnsAddress(t, "127.77.1.1"), socketDir(t)
+	outages, server, run := startOutages(t), peertest.Addr(t, "127.77.1.1"), peertest.Dir(t, "")
 	each := func(text string) string { return perOutage(outages, text+"\n") }
 	const timing = "port = $P, interval = 3, timeout = 2, up_thresh = 1, ok_thresh = 1, down_thresh = 1"
 	dir := writeFiles(t, map[string]string{
@@ -211,7 +149,7 @@ func TestAnswersMatchRealGdnsd(t *testing.T) {
 			"resources = {" + each("g$P = { map = m, service_types = t$P, dcmap = { a = %simplefo!s$P, b = $4 } }") + "} }\n}\n",
 		"zones/example.com": apexRecords + each("s$P DYNA simplefo!s$P\nm$P DYNA multifo!m$P\nw$P DYNA weighted!w$P\nf$P DYNA metafo!f$P\ng$P DYNA geoip!g$P"),
 	})
-	startServer(t, "gdnsd", "-c", dir, "start")
+	peertest.Start(t, exec.Command(peertest.Program(t, "gdnsd"), "-c", dir, "start"), os.Kill)
 	r, err := Gdnsd(dir)
 	if err != nil {
 		t.Fatal(err)
@@ -221,7 +159,7 @@ func TestAnswersMatchRealGdnsd(t *testing.T) {
 
 func TestAnswersMatchRealPowerDNS(t *testing.T) {
 	t.Parallel()
-	outages, server, dir := startOutages(t), dnsAddress(t, "127.77.1.2"), socketDir(t)
+	outages, server, dir := startOutages(t), peertest.Addr(t, "127.77.1.2"), peertest.Dir(t, "")
 	zone := "$ORIGIN example.com.\n" + apexRecords + perOutage(outages, `
 p$P 60 IN LUA A "ifportup($P, {'$1', '$2', '$3'})"
 a$P 60 IN LUA A "ifportup($P, {'$1', '$2', '$3'}, {selector='all'})"
@@ -238,7 +176,7 @@ g$P 60 IN LUA A ";if netmask({'203.0.113.0/24'}) then return ifportup($P, {'$3',
 			t.Fatal(err)
 		}
 	}
-	startServer(t, "pdns_server", "--config-dir="+dir)
+	peertest.Start(t, exec.Command(peertest.Program(t, "pdns_server"), "--config-dir="+dir), os.Kill)
 	r, err := PowerDNS([]byte(zone), "zone", "")
 	if err != nil {
 		t.Fatal(err)

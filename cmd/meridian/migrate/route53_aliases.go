@@ -39,6 +39,11 @@ func (r *route53Importer) aliasTree(s *recordSet, target dnszone.Name) *route53T
 		r.noteSkipped(s.at, "%s: its target %s is not translated", s.owner, target)
 		return nil
 	}
+	for _, other := range r.sets[target] {
+		if other.needsService() && len(r.setsOf(setKey{s.owner, other.Type})) == 0 {
+			r.note(s.at, "%s has no alias for the %s records of %s, so it gets its own copies of that name's pools; drain both", s.owner, other.Type, target)
+		}
+	}
 	if s.AliasTarget.EvaluateTargetHealth {
 		return t
 	}
