@@ -53,7 +53,7 @@ func (s *Server) StartTap(every int) *Tap {
 	return t
 }
 
-// observe passes the query that was just answered to the service meter and the tap.
+// observe passes the query that was just answered to the service meter, the census and the tap.
 func (w *worker) observe(v *View, response []byte) {
 	if w.meter != nil {
 		for _, p := range w.responder.Picks() {
@@ -62,6 +62,9 @@ func (w *worker) observe(v *View, response []byte) {
 			}
 			w.meter.count(p, w.stripe)
 		}
+	}
+	if w.census != nil && len(w.responder.Picks()) > 0 && !w.responder.Outcome.Truncated {
+		w.census.sample(w)
 	}
 	// Request.Rand chose the endpoint, so sampling by it would favor some.
 	if w.tap != nil && len(response) > 0 && w.random.Uint64() <= w.tap.threshold {

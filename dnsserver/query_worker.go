@@ -29,11 +29,12 @@ type worker struct {
 	mustWait bool // the last query must wait for signing, and has no response yet
 	waited   bool // the next query has already waited for the signing budget
 
-	samples       *sampleBuffer // nil while sampling is off
-	sampleCounter uint32        // counts queries, to sample every n-th
-	meter         *serviceMeter // nil if no service is counted
-	stripe        uint32        // selects the meter's counter for this worker
-	tap           *Tap          // nil without dnstap
+	samples       *sampleBuffer  // nil while sampling is off
+	sampleCounter uint32         // counts queries, to sample every n-th
+	meter         *serviceMeter  // nil if no service is counted
+	stripe        uint32         // selects the meter's counter for this worker
+	tap           *Tap           // nil without dnstap
+	census        *CensusSampler // nil without a census
 }
 
 func (s *Server) newWorker(transport transport) *worker {
@@ -65,7 +66,7 @@ func (w *worker) refresh() {
 	w.silent = w.server.silent.Load()
 	w.handoff.enabled = w.server.handoff.enabled.Load()
 	w.samples = w.server.samples.Load()
-	w.meter, w.tap = w.server.meter.Load(), w.server.tap.Load()
+	w.meter, w.tap, w.census = w.server.meter.Load(), w.server.tap.Load(), w.server.census.Load()
 }
 
 // respond appends the response to a query to dst, after applying rate limits, and counts it. It returns dst unchanged

@@ -48,6 +48,7 @@ type Server struct {
 	samples     atomic.Pointer[sampleBuffer] // nil while sampling is off
 	meter       atomic.Pointer[serviceMeter]
 	tap         atomic.Pointer[Tap]
+	census      atomic.Pointer[CensusSampler]
 	workerCount atomic.Uint32 // number created so far
 
 	signing signingState

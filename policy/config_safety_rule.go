@@ -49,6 +49,9 @@ type SafetyRule struct {
 	// default they cover all controls, or those that share an endpoint with Service.
 	Targets   []string `json:"targets,omitempty"`
 	AppliesTo []string `json:"appliesTo,omitempty"` // default ForOperator and ForDrill
+	// MaxLoad is the share of its capacity up to which a control may raise the predicted load of a region or pool. It
+	// needs feature.Forecasts.
+	MaxLoad units.Percent `json:"maxLoad,omitempty"`
 }
 
 // AtLeast is the minimum that a service must keep undrained.
@@ -170,6 +173,9 @@ func (r *SafetyRule) Requirements() []string {
 	if a := r.AtMost; a != nil {
 		add("at most %s drained", plural(a.Drained, a.OfOrRegion()))
 	}
+	if r.MaxLoad != 0 {
+		add("a predicted load of at most %v of each capacity", r.MaxLoad)
+	}
 	if len(r.NeverTogether) > 0 {
 		add("never %s drained together", strings.Join(r.NeverTogether, " and "))
 	}
@@ -224,10 +230,13 @@ func (r *SafetyRule) validate(at string, c *Config, owners map[dnszone.Name]stri
 	if r.Service != "" && owners[r.Service] == "" {
 		p.Add(at+"/service", "there is no service %s", r.Service)
 	}
-	if r.AtLeast == nil && r.AtMost == nil && len(r.NeverTogether) == 0 && r.Gate == "" && r.MinBetween == 0 && len(r.Freeze) == 0 {
+	if r.AtLeast == nil && r.AtMost == nil && len(r.NeverTogether) == 0 && r.Gate == "" && r.MinBetween == 0 && len(r.Freeze) == 0 && r.MaxLoad == 0 {
 		p.Add(at+"/atLeast", "a safety rule needs at least one of atLeast (such as {regions: 1}), atMost, neverTogether, gate, minBetween or freeze")
 	}
 	r.validateAtLeast(at, p)
+	if r.MaxLoad != 0 {
+		r.MaxLoad.Validate(at+"/maxLoad", "maxLoad", p)
+	}
 	if a := r.AtMost; a != nil {
 		if a.Drained < 1 {
 			p.Add(at+"/atMost/drained", "the number drained at once must be at least 1, not %d; to block all drains, use a gate", a.Drained)
@@ -298,7 +307,7 @@ func (r *SafetyRule) validateAppliesTo(at string, p *apierr.Problems) {
 			p.Add(pointer, "only atLeast applies to automation, where it decides what lastResort serves; failover never waits for a switch or a window, so apply this rule to operator and drill")
 		case r.Overall:
 			p.Add(pointer, "overall cannot apply to automation, because each service has its own lastResort")
-		case r.AtMost != nil || len(r.NeverTogether) > 0 || r.Gate != "" || r.MinBetween != 0 || len(r.Freeze) > 0:
+		case r.AtMost != nil || len(r.NeverTogether) > 0 || r.Gate != "" || r.MinBetween != 0 || len(r.Freeze) > 0 || r.MaxLoad != 0:
 			p.Add(pointer, "only atLeast applies to automation, but this rule has other settings too; split it into two rules")
 		}
 	}

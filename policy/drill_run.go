@@ -117,6 +117,8 @@ type DrillCheck struct {
 	Result string  `json:"result"` // CheckOK, CheckWarn or CheckFail
 	Text   string  `json:"text"`
 	Why    *Reason `json:"why,omitempty"` // from feature.Codes
+
+	Forecast *LoadForecast `json:"forecast,omitempty"` // of the capacity check; from feature.Forecasts
 }
 
 // The values of DrillCheck.Result.

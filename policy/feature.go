@@ -36,6 +36,9 @@ func (c *Config) Feature() int {
 	if slices.ContainsFunc(c.SafetyRules, func(r SafetyRule) bool { return r.CountsHealth() }) {
 		level = max(level, feature.Failover)
 	}
+	if slices.ContainsFunc(c.SafetyRules, func(r SafetyRule) bool { return r.MaxLoad != 0 }) {
+		level = max(level, feature.Forecasts)
+	}
 	for i := range c.Monitors {
 		level = max(level, c.Monitors[i].Feature())
 	}

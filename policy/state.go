@@ -98,6 +98,8 @@ type State struct {
 	Resolutions *cowtree.Tree[Resolution]         // by Name.Key; empty below feature.Roles
 	Handovers   *cowtree.Tree[Handover]           // by pool with a drained primary; empty below feature.Roles
 
+	Weights *cowtree.Tree[ClientWeights] // by ClientWeights.Key; empty below feature.Forecasts
+
 	// These are empty below feature.Zones.
 	SecondaryZones *cowtree.Tree[Object[SecondaryZone]] // by SecondaryZone.ID
 	Arrivals       *cowtree.Tree[PendingTransfer]       // by Name.Key

@@ -67,6 +67,7 @@ var Tables = func() (list []Table) {
 		table[SecondaryZoneState]{'F', 43, func(s *State) **cowtree.Tree[SecondaryZoneState] { return &s.Fetched }},
 		table[PendingTransfer]{'2', 47, func(s *State) **cowtree.Tree[PendingTransfer] { return &s.Arrivals }},
 		table[dnszone.Name]{'3', 48, func(s *State) **cowtree.Tree[dnszone.Name] { return &s.Released }},
+		table[ClientWeights]{'9', 59, func(s *State) **cowtree.Tree[ClientWeights] { return &s.Weights }},
 	)
 }()
 

@@ -9,6 +9,7 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
@@ -27,20 +28,21 @@ type answerMap struct {
 	Difference *snapshot.Effect `json:"difference,omitempty"`
 }
 
-// answerMapCache caches the responses of GetAnswers for the current snapshot, because everyone who views the UI's map
-// asks for the same ones. It computes one response at a time.
+// answerMapCache caches the responses of GetAnswers for the current snapshot and demand, because everyone who views the
+// UI's map asks for the same ones. It computes one response at a time.
 type answerMapCache struct {
 	mu      sync.Mutex
 	snap    *snapshot.Snapshot
+	demand  *capacity.Demand
 	entries map[string]*answerMap
 }
 
 // get returns the cached response for key, or calls compute and caches its result.
-func (m *answerMapCache) get(snap *snapshot.Snapshot, key string, compute func() (*answerMap, error)) (*answerMap, error) {
+func (m *answerMapCache) get(snap *snapshot.Snapshot, demand *capacity.Demand, key string, compute func() (*answerMap, error)) (*answerMap, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.snap != snap || len(m.entries) >= maxAnswerMaps {
-		m.snap, m.entries = snap, map[string]*answerMap{}
+	if m.snap != snap || m.demand != demand || len(m.entries) >= maxAnswerMaps {
+		m.snap, m.demand, m.entries = snap, demand, map[string]*answerMap{}
 	}
 	if v := m.entries[key]; v != nil {
 		return v, nil
@@ -96,9 +98,10 @@ func (s *server) GetAnswers(c *gin.Context, params api.GetAnswersParams) {
 		return
 	}
 	key := fmt.Sprintf("%q %d %q %q %d", service, typ, params.Assume, params.Draft, draft.Version)
-	resp, err := s.answerMaps.get(snap, key, func() (*answerMap, error) {
+	demand := s.demand(c.Request.Context(), false)
+	resp, err := s.answerMaps.get(snap, demand, key, func() (*answerMap, error) {
 		if params.Draft == "" {
-			return buildAnswerMap(snap, snap, service, typ, params)
+			return buildAnswerMap(snap, snap, demand, service, typ, params)
 		}
 		next, err := s.cfg.Validated.ApplyDraft(state, draft)
 		if next == nil {
@@ -112,7 +115,7 @@ func (s *server) GetAnswers(c *gin.Context, params api.GetAnswersParams) {
 		if err != nil {
 			return nil, err
 		}
-		return buildAnswerMap(now, from, service, typ, params)
+		return buildAnswerMap(now, from, demand, service, typ, params)
 	})
 	if err != nil {
 		s.writeError(c, err)
@@ -124,19 +127,19 @@ func (s *server) GetAnswers(c *gin.Context, params api.GetAnswersParams) {
 
 // buildAnswerMap computes the answers of the snapshot from. For one service, it also compares them with those of the
 // snapshot now, if a draft or an assumption can make them differ.
-func buildAnswerMap(now, from *snapshot.Snapshot, service string, typ uint16, params api.GetAnswersParams) (*answerMap, error) {
-	resp := &answerMap{Draft: params.Draft}
+func buildAnswerMap(now, from *snapshot.Snapshot, demand *capacity.Demand, service string, typ uint16, params api.GetAnswersParams) (*answerMap, error) {
+	resp, comparison := &answerMap{Draft: params.Draft}, from.Compare(now, demand)
 	if service == "" {
-		resp.Reach = from.WorldReach()
+		resp.Reach = comparison.WorldReach()
 		return resp, nil
 	}
-	reach, svc, err := from.Reach(service, typ, params.Assume)
+	reach, svc, err := comparison.Reach(service, typ, params.Assume)
 	if err != nil {
 		return nil, err
 	}
 	resp.Reach = reach
 	if from != now || len(params.Assume) > 0 {
-		e := from.ReachFrom(now, svc, typ)
+		e := comparison.Difference(svc, typ)
 		resp.Difference = &e
 	}
 	return resp, nil

@@ -65,7 +65,7 @@ func TestBreakGlassOnEveryRoute(t *testing.T) {
 		r.Header.Set("Authorization", "Bearer glass")
 		w := serve(s, r.WithContext(ctx))
 		cancel()
-		reads := route.Method == http.MethodGet || call == "POST /explain" || call == "POST /changes/plan" || call == "DELETE /session" || call == "PUT /session/password" // it has no session
+		reads := route.Method == http.MethodGet || call == "POST /explain" || call == "POST /capacity" || call == "POST /changes/plan" || call == "DELETE /session" || call == "PUT /session/password" // it has no session
 		allowed := reads || call == "POST /controls"
 		if (w.Code == http.StatusForbidden) == allowed {
 			t.Errorf("%s: %d %s", call, w.Code, w.Body)

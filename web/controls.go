@@ -83,10 +83,12 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 	go func() {
 		recordWarnings <- append(staticWarnings(state, control), secondaryWarnings(state, control.ID)...)
 	}()
-	var outages []string
+	var outages, overloads []string
 	var gaveWay bool
 	var wg sync.WaitGroup
 	wg.Go(func() { outages, gaveWay = s.outageWarnings(state, control.ID) })
+	ctx := c.Request.Context()
+	wg.Go(func() { overloads = s.controlLoadWarnings(ctx, state, control.ID) })
 	overlap := make(chan policy.ControlOverlap, 1)
 	go func() { overlap <- state.ControlOverlaps()[control.ID] }()
 	w := s.controlWindow(context.WithoutCancel(c.Request.Context()), state, control)
@@ -95,7 +97,7 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 		nodes = append(nodes, w.Nodes[i].Publication)
 	}
 	wg.Wait()
-	out.Warnings = slices.Concat(outages, out.Warnings, <-recordWarnings, state.WriterWarnings(control.ID))
+	out.Warnings = slices.Concat(outages, overloads, out.Warnings, <-recordWarnings, state.WriterWarnings(control.ID))
 	r := newWriteResult(c, out, nodes)
 	v := s.renderControl(control, w)
 	addOverlap(&v, <-overlap)

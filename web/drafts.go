@@ -1,6 +1,7 @@
 package web
 
 import (
+	"context"
 	"net/http"
 	"slices"
 
@@ -164,7 +165,7 @@ func (s *server) GetDraft(c *gin.Context, id api.DraftPath) {
 			next, _ = s.cfg.Validated.ApplyDraft(state, v) // preview it as if it had been approved
 		}
 		if next != nil {
-			err = s.addDraftPreview(&resp, state, next)
+			err = s.addDraftPreview(c.Request.Context(), &resp, state, next)
 			if err != nil {
 				s.writeError(c, err)
 				return
@@ -177,7 +178,7 @@ func (s *server) GetDraft(c *gin.Context, id api.DraftPath) {
 
 // addDraftPreview adds to resp the differences between state and next, the state after the draft, and their effects on
 // answers and health.
-func (s *server) addDraftPreview(resp *draftResponse, state, next *policy.State) error {
+func (s *server) addDraftPreview(ctx context.Context, resp *draftResponse, state, next *policy.State) error {
 	d := diffStates(state, next)
 	resp.Changes, resp.More, resp.Records = append(d.edits, signingEdits(state, next)...), d.more, d.records
 	draft, err := s.cfg.Node.Draft(next)
@@ -188,7 +189,9 @@ func (s *server) addDraftPreview(resp *draftResponse, state, next *policy.State)
 	if err != nil {
 		return err
 	}
-	effects, more := draft.EffectsFrom(now)
+	comparison := draft.Compare(now, s.demand(ctx, false))
+	effects, more := comparison.Effects()
+	resp.Warnings = append(resp.Warnings, loadWarnings(next, s.changeForecast(comparison, next))...)
 	resp.Warnings = append(resp.Warnings, truncationWarnings(d.more, more)...)
 	resp.Effects = append(resp.Effects, effects...)
 	resp.Warnings = append(resp.Warnings, change.OverrideWarnings(state, next)...)

@@ -110,7 +110,7 @@ func renderOutage(o drill.Outage) *api.ReportOutage {
 func (s *server) renderChecks(checks []policy.DrillCheck) []api.DrillCheck {
 	list := []api.DrillCheck{}
 	for _, k := range checks {
-		list = append(list, api.DrillCheck{Name: k.Name, Result: api.DrillCheckResult(k.Result), Text: s.display(k.Text), Code: k.Why.GetCode()})
+		list = append(list, api.DrillCheck{Name: k.Name, Result: api.DrillCheckResult(k.Result), Text: s.display(k.Text), Code: k.Why.GetCode(), Forecast: renderForecast(k.Forecast)})
 	}
 	return list
 }

@@ -44,6 +44,21 @@ func (s *server) ExplainDraft(c *gin.Context, params api.ExplainDraftParams) {
 		return
 	}
 	defer func() { <-s.planSlots }()
+	next, err := s.mergeRequestDocument(c)
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+	snap, err := s.cfg.Node.Draft(next)
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+	s.writeExplanation(c, media, snap, params.Name, params.Type, params.Client, params.Assume)
+}
+
+// mergeRequestDocument returns the state as it would be with the request's document merged into the configuration.
+func (s *server) mergeRequestDocument(c *gin.Context) (*policy.State, error) {
 	doc, data, err := readDocument(c)
 	if err == nil {
 		err = document.Locate(data, "", validateDocument(doc, true))
@@ -55,20 +70,13 @@ func (s *server) ExplainDraft(c *gin.Context, params api.ExplainDraftParams) {
 		err = document.Locate(data, "", precheckMerge(doc, s.cfg.Node.State().Config))
 	}
 	if err != nil {
-		s.writeError(c, err)
-		return
+		return nil, err
 	}
 	next, _, err := s.dryRun(change.Change{Body: change.PutConfig{Config: *doc, Merge: true, Force: true}})
 	if err != nil {
-		s.writeError(c, locateProblems(err, data, doc, s.cfg.Node.State(), true))
-		return
+		return nil, locateProblems(err, data, doc, s.cfg.Node.State(), true)
 	}
-	snap, err := s.cfg.Node.Draft(next)
-	if err != nil {
-		s.writeError(c, err)
-		return
-	}
-	s.writeExplanation(c, media, snap, params.Name, params.Type, params.Client, params.Assume)
+	return next, nil
 }
 
 // writeExplanation explains a query against snap and responds with JSON or plain text.

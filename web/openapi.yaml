@@ -1734,9 +1734,8 @@ paths:
       description: |
         Uses this node's state and geographic data.
         With `service`, returns the endpoints that serve each country.
-        Without it, returns regions across all services; each service counts equally, because query volume per service is unknown.
-        Countries are weighted by their share of geolocated IPv4 addresses.
-        Results are cached until something changes.
+        Without it, returns regions across all services; each service counts by its measured demand.
+        Clients are weighted by request counts, else by DNS queries, else by population; `sources` says which.
       parameters:
         - {name: service, in: query, description: The service's first name. Omit it to combine all services., schema: {type: string}, example: www.example.com}
         - {name: type, in: query, description: 'The record type. Requires `service`.', schema: {type: string, default: A}, example: AAAA}
@@ -1751,6 +1750,45 @@ paths:
           description: Every country located in the data, largest weight first.
           headers: {X-Index: {$ref: '#/components/headers/X-Index'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/Answers'}}}
+        default: {$ref: '#/components/responses/Refused'}
+  /capacity:
+    get:
+      operationId: getCapacity
+      tags: [seeing]
+      summary: Predict the loads after losing a region or provider
+      description: |
+        Scales the clients' weights to the reported loads. A prediction that needs a load that was not reported is unknown.
+        Asks every node for its census, and waits at most a second for them.
+      parameters:
+        - {name: lose, in: query, description: 'Up to 32 targets to lose, one at a time. By default, every region and provider.', schema: {type: array, items: {type: string}}, example: [region/us-east]}
+        - {name: at, in: query, description: 'The loads to use: `now`, or `peak` for the hour of the last seven days that leaves the least headroom.', schema: {type: string, default: now}, example: peak}
+        - {name: assume, in: query, description: 'Up to 32 what-if assumptions, as in /explain.', schema: {type: array, items: {type: string}}, example: ['drain:region/eu-central']}
+        - {name: draft, in: query, description: Simulate publishing this open draft., schema: {type: string}, example: d17}
+      responses:
+        '200':
+          description: A forecast for each loss.
+          headers: {X-Index: {$ref: '#/components/headers/X-Index'}}
+          content: {application/json: {schema: {$ref: '#/components/schemas/CapacityReport'}}}
+        default: {$ref: '#/components/responses/Refused'}
+    post:
+      operationId: planCapacity
+      tags: [seeing]
+      summary: Predict the loads after a loss, with a draft document
+      description: Like GET, but as if the document in the body were merged into the configuration. Changes nothing.
+      parameters:
+        - {name: lose, in: query, description: 'Up to 32 targets to lose, one at a time. By default, every region and provider.', schema: {type: array, items: {type: string}}, example: [region/us-east]}
+        - {name: at, in: query, description: 'The loads to use: `now`, or `peak` for the hour of the last seven days that leaves the least headroom.', schema: {type: string, default: now}, example: peak}
+        - {name: assume, in: query, description: 'Up to 32 what-if assumptions, as in /explain.', schema: {type: array, items: {type: string}}, example: ['drain:region/eu-central']}
+      requestBody:
+        required: true
+        content:
+          application/json: {schema: {$ref: '#/components/schemas/Config'}}
+          application/yaml: {schema: {type: string}}
+      responses:
+        '200':
+          description: A forecast for each loss.
+          headers: {X-Index: {$ref: '#/components/headers/X-Index'}}
+          content: {application/json: {schema: {$ref: '#/components/schemas/CapacityReport'}}}
         default: {$ref: '#/components/responses/Refused'}
   /geo/lookup:
     get:
@@ -3581,6 +3619,7 @@ components:
         changes: {type: array, description: 'Dry run only: up to 1,000 differences. If there are more, deletions come first.', items: {$ref: '#/components/schemas/Edit'}}
         more: {type: integer, description: 'Dry run only: the number of differences not listed in `changes`.'}
         deletes: {$ref: '#/components/schemas/Deletions'}
+        capacity: {$ref: '#/components/schemas/Forecast', description: 'Dry run only: the loads after the change. Absent if no capacity is configured, or no region or pool gains clients.'}
         effects: {type: array, description: 'Dry run only: the effect on answers for up to 100 services, largest first.', items: {$ref: '#/components/schemas/Effect'}}
         records: {type: integer, description: 'Dry run only: the number of static records that would change. These affect all clients.'}
       examples: [{"dryRun": true, "revision": 17, "index": 42, "warnings": [], "changes": [{"op": "change", "object": "pool/web-eu", "field": "endpoints[a].weight", "old": "1", "new": "2"}]}]
@@ -3597,12 +3636,13 @@ components:
       type: object
       description: |-
         The effect of a change on the answers for one name.
-        Clients are estimated from geolocated IPv4 space, sampling one address per /18.
+        Clients are weighted by request counts, else by DNS queries, else by population.
       required: [service, type, moved, moves]
       properties:
         service: {type: string, examples: [www.example.com], description: The service name.}
         type: {type: string, description: 'The record type compared: A, if the service has it.', examples: [A]}
         moved: {type: number, format: double, minimum: 0, maximum: 1, description: The share of all clients that get a different answer.}
+        source: {type: string, description: 'The source of the clients'' weights: `requests`, `queries` or `population`.', examples: [requests]}
         moves: {type: array, description: 'Up to 30 moves, largest first.', items: {$ref: '#/components/schemas/Move'}}
         more: {type: integer, description: The number of moves not listed.}
       examples: [{"service": "www.example.com", "type": "A", "moved": 0.25, "moves": [{"country": "DE", "from": "eu-central", "to": "us-east", "share": 0.25, "ofCountry": 1}]}]
@@ -4234,7 +4274,7 @@ components:
       type: object
       description: >-
         A limit that operator changes and drills must respect.
-        Set one or more of atLeast, atMost, neverTogether, gate, minBetween and freeze.
+        Set one or more of atLeast, atMost, maxLoad, neverTogether, gate, minBetween and freeze.
         All that you set must hold.
       additionalProperties: false
       required: [name]
@@ -4266,6 +4306,7 @@ components:
           properties:
             drained: {type: integer, minimum: 1, description: The maximum number., examples: [1]}
             of: {type: string, enum: [region, provider, az, pool], default: region, description: The kind of target to count.}
+        maxLoad: {type: string, pattern: '^[0-9]+%$', description: 'Refuses a control that would take the predicted load of a region or pool above this share of its capacity, 1% to 100%. An unknown load or capacity refuses it too.', examples: ['90%']}
         neverTogether: {type: array, minItems: 2, items: {type: string}, description: At most one of these targets can be drained at a time., examples: [[region/us-east, region/us-west]]}
         gate: {type: string, description: 'A switch (PUT /switches/{name}) that must be on to start or lift the controls that this rule covers.', examples: [change-window]}
         twoPeople: {type: boolean, default: false, description: 'With gate: the switch and the control must be changed by different people.'}
@@ -4691,6 +4732,7 @@ components:
         result: {type: string, enum: [ok, warn, fail], description: The result. fail ends the run.}
         text: {type: string, description: A readable explanation.}
         code: {type: string, description: 'A stable code for `text`. Absent if that was stored below feature level 12.', examples: [passed]}
+        forecast: {$ref: '#/components/schemas/DrillForecast', description: The loads that the capacity check predicted.}
       examples: [{"name": "quorum", "result": "ok", "text": "3 of 3 voters are reachable"}]
     Preflight:
       type: object
@@ -5409,6 +5451,84 @@ components:
       allOf:
         - {$ref: '#/components/schemas/Control'}
         - {$ref: '#/components/schemas/WriteResult'}
+    CapacityReport:
+      type: object
+      description: The predicted loads after each loss.
+      required: [peak, losses, index]
+      properties:
+        peak: {type: boolean, description: Each forecast is for the worst hour of the last seven days.}
+        change: {$ref: '#/components/schemas/Forecast', description: The forecast for the assumptions or the draft alone.}
+        losses: {type: array, items: {$ref: '#/components/schemas/Forecast'}, description: 'One forecast for each lost target, regions first.'}
+        assumed: {type: array, items: {type: string}, description: The assumptions applied.}
+        draft: {type: string, description: The draft that was simulated.}
+        missing: {type: array, items: {type: string}, description: The nodes whose census is missing from the weights.}
+        index: {type: integer, format: uint64, description: The Raft index of the state used for this response.}
+      examples: [{"peak": false, "losses": [{"lost": "region/us-east", "result": "overloaded", "headroom": -0.4, "moved": 0.5, "stranded": 0, "addedKm": 6200, "targets": [{"target": "region/eu-central", "result": "overloaded", "affected": true, "gain": 0.5, "limit": 1000, "now": 700, "predicted": 1400, "atLeast": 1400}], "moves": [{"country": "US", "from": "us-east", "to": "eu-central", "share": 0.5, "load": 700, "addedKm": 6200}], "sources": ["requests"]}], "index": 42}]
+    Forecast:
+      type: object
+      x-go-type-skip-optional-pointer: false
+      description: Who moves in a change, and the loads that result before any shedding. Shares range from 0 to 1.
+      required: [result, moved, stranded, targets, moves, sources]
+      properties:
+        lost: {type: string, description: The target that is lost., examples: [region/us-east]}
+        at: {type: string, format: date-time, description: When the loads were reported. Absent for the current loads.}
+        result: {type: string, description: 'The worst result among the affected targets: `ok`, `tight`, `unknown`, `stranded` (some clients have nowhere to go) or `overloaded`.', examples: [overloaded]}
+        headroom: {type: number, format: double, x-go-type-skip-optional-pointer: false, description: 'The smallest unused share of a capacity; negative for an overload. Absent if unknown.'}
+        moved: {type: number, format: double, description: 'The share of all clients that move.'}
+        stranded: {type: number, format: double, description: 'The share of all clients that have nowhere to go.'}
+        addedKm: {type: number, format: double, x-go-type-skip-optional-pointer: false, description: 'How much farther the clients that move travel on average, in kilometres. Absent if unknown.'}
+        targets: {type: array, items: {$ref: '#/components/schemas/ForecastLoad'}, description: 'Up to 50 surviving regions and pools: the affected ones first, and then the worst.'}
+        more: {type: integer, description: The number of targets not listed.}
+        moves: {type: array, items: {$ref: '#/components/schemas/ForecastMove'}, description: 'Up to 300 moves between regions, largest first.'}
+        sources: {type: array, items: {type: string}, description: 'The sources of the clients'' weights, best first: `requests`, `queries` or `population`.'}
+        unreported: {type: array, items: {type: string}, description: Up to 50 regions and pools whose load is needed but was not reported.}
+      examples: [{"lost": "region/us-east", "result": "overloaded", "headroom": -0.4, "moved": 0.5, "stranded": 0, "addedKm": 6200, "targets": [{"target": "region/eu-central", "result": "overloaded", "affected": true, "gain": 0.5, "limit": 1000, "now": 700, "predicted": 1400, "atLeast": 1400}], "moves": [{"country": "US", "from": "us-east", "to": "eu-central", "share": 0.5, "load": 700, "addedKm": 6200}], "sources": ["requests"]}]
+    ForecastLoad:
+      type: object
+      description: The load of a region or pool before and after a change, in the unit of its capacity.
+      required: [target, result, affected, gain, atLeast]
+      properties:
+        target: {type: string, description: The region or pool., examples: [region/eu-central]}
+        result: {type: string, description: '`ok` up to the low watermark, `tight` above it, `overloaded` above the high one, or `unknown`.', examples: [overloaded]}
+        affected: {type: boolean, description: 'It gains clients, or its capacity falls below its load.'}
+        gain: {type: number, format: double, description: 'The share of all clients that it gains; negative for a loss.'}
+        limit: {type: number, format: double, description: 'Its capacity. Absent if it has none.'}
+        now: {type: number, format: double, x-go-type-skip-optional-pointer: false, description: 'Its load before the change. Absent if unknown.'}
+        predicted: {type: number, format: double, x-go-type-skip-optional-pointer: false, description: 'Its load after the change. Absent if unknown.'}
+        atLeast: {type: number, format: double, description: 'The part of the predicted load that is known.'}
+      examples: [{"target": "region/eu-central", "result": "overloaded", "affected": true, "gain": 0.5, "limit": 1000, "now": 700, "predicted": 1400, "atLeast": 1400}]
+    ForecastMove:
+      type: object
+      description: The clients of one country that go from one region to another.
+      required: [country, from, to, share]
+      properties:
+        country: {type: string, description: The ISO 3166-1 code; empty if unknown., examples: [US]}
+        from: {type: string, description: The region that they leave., examples: [us-east]}
+        to: {type: string, description: The region that they go to., examples: [eu-central]}
+        share: {type: number, format: double, description: 'Their share of all clients.'}
+        load: {type: number, format: double, x-go-type-skip-optional-pointer: false, description: 'The load that they bring. Absent if unknown.'}
+        addedKm: {type: number, format: double, x-go-type-skip-optional-pointer: false, description: 'How much farther they travel, in kilometres. Absent if unknown.'}
+      examples: [{"country": "US", "from": "us-east", "to": "eu-central", "share": 0.5, "load": 700, "addedKm": 6200}]
+    DrillForecast:
+      type: object
+      x-go-type-skip-optional-pointer: false
+      description: The loads that a drill's preflight predicted.
+      required: [sources, loads]
+      properties:
+        sources: {type: array, items: {type: string}, description: 'The sources of the clients'' weights, best first: `requests`, `queries` or `population`.'}
+        loads: {type: array, items: {$ref: '#/components/schemas/PredictedLoad'}, description: The regions and pools that gain clients.}
+      examples: [{"sources": ["requests"], "loads": [{"target": "region/eu-central", "limit": 2000, "before": 700, "predicted": 1400, "observed": 1380}]}]
+    PredictedLoad:
+      type: object
+      description: The load of a region or pool before and during an evacuation.
+      required: [target]
+      properties:
+        target: {type: string, description: The region or pool., examples: [region/eu-central]}
+        limit: {type: number, format: double, description: 'Its capacity. Absent if it has none.'}
+        before: {type: number, format: double, x-go-type-skip-optional-pointer: false, description: 'Its load at preflight. Absent if unknown.'}
+        predicted: {type: number, format: double, x-go-type-skip-optional-pointer: false, description: 'Its predicted load. Absent if unknown.'}
+        observed: {type: number, format: double, x-go-type-skip-optional-pointer: false, description: 'In a report, the highest load reported during the evacuation. Absent if not measured.'}
+      examples: [{"target": "region/eu-central", "limit": 2000, "before": 700, "predicted": 1400, "observed": 1380}]
     ControlRehearsal:
       type: object
       description: The result of a successful dry run of a control.
@@ -5418,6 +5538,7 @@ components:
         action: {type: string, description: The action., examples: [drain]}
         allowed: {type: boolean, description: Always true. A control that is not allowed returns an error.}
         warnings: {type: array, items: {type: string}, description: Warnings about the control.}
+        capacity: {$ref: '#/components/schemas/Forecast', description: The loads once the control has its full effect.}
         outages: {type: array, items: {type: string}, description: 'The warnings about services that would have no working, undrained endpoint.'}
       examples: [{"target": "region/us-east", "action": "drain", "allowed": true, "warnings": []}]
     SafetyReport:
@@ -5456,6 +5577,7 @@ components:
         allowed: {type: boolean, description: The drain is allowed.}
         rules: {type: array, items: {type: string}, description: The safety rules that block the drain., examples: [[keep-two]]}
         problems: {type: array, items: {type: string}, description: 'All reasons that block the drain, including those other than rules.'}
+        warnings: {type: array, items: {type: string}, description: 'The regions and pools that an allowed drain would overload, or whose load would be unknown.'}
       examples: [{"target": "region/us-east", "allowed": true, "rules": [], "problems": []}]
     SwitchList: {description: All switches., type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/Switch'}}}, examples: [{"items": [{"name": "change-window", "on": true, "reason": "CHG-4711", "actor": "0a1b2c3d", "at": "2026-01-02T03:04:05Z", "rules": ["gated"]}]}]}
     Switch:
@@ -5913,6 +6035,7 @@ components:
         endpoints: {type: array, items: {$ref: '#/components/schemas/AnswerShare'}, description: 'Each endpoint''s share of all clients, for up to 200 endpoints. Requires service.'}
         more: {type: integer, description: The number of entries not listed.}
         nothing: {type: number, format: double, minimum: 0, maximum: 1, description: The share of clients that get no answer.}
+        sources: {type: array, items: {type: string}, description: 'The sources of the clients'' weights, best first: `requests`, `queries` or `population`.'}
         assumed: {type: array, items: {type: string}, description: The assumptions applied.}
         draft: {type: string, description: The draft that was simulated.}
         difference: {$ref: '#/components/schemas/Effect', description: 'How the answers differ from the current ones. Requires service, plus assume or draft.'}
@@ -5924,7 +6047,7 @@ components:
       required: [country, weight, distribution]
       properties:
         country: {type: string, description: 'ISO 3166-1 alpha-2; empty where it is not known.', examples: [DE]}
-        weight: {type: number, format: double, minimum: 0, maximum: 1, description: The country's share of IPv4 addresses.}
+        weight: {type: number, format: double, minimum: 0, maximum: 1, description: The country's share of all clients.}
         distribution: {type: array, items: {$ref: '#/components/schemas/AnswerShare'}, description: 'Up to 32 destinations, largest first. Any remaining share gets no answer or is not listed.'}
         more: {type: integer, description: The number of entries not listed.}
       examples: [{"country": "DE", "weight": 0.03, "distribution": [{"endpoint": "endpoint/web-eu/a", "region": "eu-central", "probability": 1}]}]

@@ -11,6 +11,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -41,8 +42,9 @@ func (s *server) acquirePlanSlot(c *gin.Context) bool {
 // omitting them.
 type planResponse struct {
 	api.ConfigResult
-	Changes []api.Edit        `json:"changes"`
-	Effects []snapshot.Effect `json:"effects"`
+	Changes  []api.Edit         `json:"changes"`
+	Effects  []snapshot.Effect  `json:"effects"`
+	Capacity *capacity.Forecast `json:"capacity,omitempty"`
 }
 
 // dryRun applies ch to a copy of the current state and returns the result.
@@ -81,7 +83,7 @@ func needsForceWarning(refusal *apierr.Error) message.Text {
 
 // writePlan responds with the preview of a change that turns state into next. rev is the response's revision and ETag.
 func (s *server) writePlan(c *gin.Context, state, next *policy.State, out policy.Outcome, rev uint64) {
-	r, err := s.buildPlan(state, next, out, rev)
+	r, err := s.buildPlan(c.Request.Context(), state, next, out, rev)
 	if err != nil {
 		s.writeError(c, err)
 		return
@@ -91,7 +93,7 @@ func (s *server) writePlan(c *gin.Context, state, next *policy.State, out policy
 }
 
 // buildPlan returns the differences, effects on answers and warnings of a change that turns state into next.
-func (s *server) buildPlan(state, next *policy.State, out policy.Outcome, rev uint64) (planResponse, error) {
+func (s *server) buildPlan(ctx context.Context, state, next *policy.State, out policy.Outcome, rev uint64) (planResponse, error) {
 	draft, err := s.cfg.Node.Draft(next)
 	if err != nil {
 		return planResponse{}, err
@@ -104,7 +106,10 @@ func (s *server) buildPlan(state, next *policy.State, out policy.Outcome, rev ui
 	if err != nil {
 		return planResponse{}, err
 	}
-	effects, more := draft.EffectsFrom(now)
+	comparison := draft.Compare(now, s.demand(ctx, false))
+	effects, more := comparison.Effects()
+	r.Capacity = s.changeForecast(comparison, next)
+	r.Warnings = append(r.Warnings, loadWarnings(next, r.Capacity)...)
 	r.Effects = append(r.Effects, effects...)
 	d := diffStates(state, next)
 	r.Changes, r.More, r.Records, r.Deletes = d.edits, d.more, d.records, &d.deletes

@@ -68,6 +68,8 @@ var queryParameters = map[string][]string{
 	"PUT /services/:name":    {"replaceRecords", "keepRecords"},
 	"DELETE /services/:name": {"keepRecords"},
 
+	"GET /capacity":                 {"lose", "at", "assume", "draft"},
+	"POST /capacity":                {"lose", "at", "assume"},
 	"GET /answers":                  {"service", "type", "assume", "draft"},
 	"GET /health":                   {"state", "pool", "region", "monitor", "q", "after", "limit"},
 	"GET /certificates":             {"limit"},

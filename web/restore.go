@@ -67,7 +67,7 @@ func (s *server) planRestore(c *gin.Context, state *policy.State, ch change.Chan
 	next, out, err := s.dryRunForced(ch, forced)
 	var r planResponse
 	if err == nil {
-		r, err = s.buildPlan(state, next, out, state.Revision)
+		r, err = s.buildPlan(c.Request.Context(), state, next, out, state.Revision)
 	}
 	if err != nil {
 		s.writeError(c, err)

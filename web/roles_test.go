@@ -55,7 +55,7 @@ func TestEveryRouteRequiresItsRole(t *testing.T) {
 			continue
 		}
 		seen[call] = true
-		if read := route.Method == http.MethodGet; read != (least == policy.RoleViewer) && call != "POST /explain" && call != "POST /changes/plan" && !accessRoutes[call] {
+		if read := route.Method == http.MethodGet; read != (least == policy.RoleViewer) && call != "POST /explain" && call != "POST /capacity" && call != "POST /changes/plan" && !accessRoutes[call] {
 			t.Errorf("%s needs %s", call, least)
 		}
 		for _, role := range policy.Roles {

@@ -97,6 +97,8 @@ var examples = map[string]example{
 	"putNotification":    {path: "/notifications/ops", body: `{"name":"ops","webhook":{"url":"https://alerts.example.com/x"},"route":{"severities":["critical"]}}`, status: 201},
 	"explain":            {path: "/explain?name=www.example.com&client=192.0.2.1"},
 	"explainDraft":       {path: "/explain?name=www.example.com&client=192.0.2.1", body: `{"regions":[{"name":"sa"}]}`},
+	"getCapacity":        {path: "/capacity?at=peak&assume=down:region/us-east"},
+	"planCapacity":       {path: "/capacity", body: `{"regions":[{"name":"sa"}]}`},
 	"getAnswers":         {path: "/answers?service=www.example.com&assume=down:region/us-east"},
 	"lookupPlace":        {path: "/geo/lookup?address=91.10.0.1"},
 	"listCities":         {path: "/geo/cities?q=portland"},
@@ -444,7 +446,7 @@ func TestEveryRouteRefuses(t *testing.T) {
 			r.call(method, ex.path, ex.body, "Content-Type", "image/png").wantProblem(415, "unsupported-media")
 			r.call(method, ex.path, ex.body, "Content-Type", ex.media, "Content-Encoding", "gzip").wantProblem(415, "unsupported-media")
 			switch op.OperationID {
-			case "postChanges", "planChanges", "explainDraft", "createDraft", "putDraft", "restore": // these have large limits, like putConfig; testing one is enough
+			case "postChanges", "planChanges", "explainDraft", "planCapacity", "createDraft", "putDraft", "restore": // these have large limits, like putConfig; testing one is enough
 			case "putConfig":
 				r.call(method, ex.path, `{"a":"`+strings.Repeat("x", document.MaxSize)+`"}`, "Content-Type", ex.media).wantProblem(413, "too-large")
 			default:

@@ -10,6 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/safety"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -41,7 +42,13 @@ func checkOverride(c *gin.Context, rules []string) error {
 	return nil
 }
 
-// previewControl responds with the outages and warnings that a control would cause, without creating it.
+// controlPreview is the result of a control's dry run. It encodes as an api.ControlRehearsal.
+type controlPreview struct {
+	api.ControlRehearsal
+	Capacity *capacity.Forecast `json:"capacity,omitempty"`
+}
+
+// previewControl responds with the outages, loads and warnings that a control would cause, without creating it.
 func (s *server) previewControl(c *gin.Context, ch change.Change, in controlRequest) {
 	err := change.CheckProposal(s.cfg.Node.State(), ch.Body)
 	var next *policy.State
@@ -56,8 +63,9 @@ func (s *server) previewControl(c *gin.Context, ch change.Change, in controlRequ
 	state := s.cfg.Node.State()
 	setVersionHeaders(c, state, state.Revision)
 	outages, _ := s.outageWarnings(next, out.Made)
-	out.Warnings = slices.Concat(outages, secondaryWarnings(next, out.Made), out.Warnings)
-	s.writeJSON(c, http.StatusOK, api.ControlRehearsal{Target: in.Target, Action: string(in.Action), Allowed: true, Outages: outages, Warnings: append(append([]string{}, out.Warnings...), next.WriterWarnings(out.Made)...)})
+	forecast := s.controlForecast(c.Request.Context(), next, out.Made)
+	out.Warnings = slices.Concat(outages, loadWarnings(next, forecast), secondaryWarnings(next, out.Made), out.Warnings)
+	s.writeJSON(c, http.StatusOK, controlPreview{Capacity: forecast, ControlRehearsal: api.ControlRehearsal{Target: in.Target, Action: string(in.Action), Allowed: true, Outages: outages, Warnings: append(append([]string{}, out.Warnings...), next.WriterWarnings(out.Made)...)}})
 }
 
 // GetSafety responds with the status of each safety rule, and with the regions and providers that could be drained now.
@@ -108,11 +116,12 @@ func drainTargets(s *policy.State) (list []string) {
 // previewDrain returns whether the caller could drain target now, and otherwise the rules that forbid it.
 func (s *server) previewDrain(c *gin.Context, target string, now int64) api.DrainOutlook {
 	v := api.DrainOutlook{Target: target, Allowed: true, Rules: []string{}, Problems: []string{}}
-	_, _, err := s.dryRun(change.Change{
+	next, out, err := s.dryRun(change.Change{
 		Actor: callerOf(c).actor, Scopes: callerOf(c).scopes, Clock: now, Reason: "what if",
 		Body: change.PutControl{Target: target, Action: policy.Drain},
 	})
 	if err == nil {
+		v.Warnings = s.controlLoadWarnings(c.Request.Context(), next, out.Made)
 		return v
 	}
 	v.Allowed = false

@@ -78,7 +78,7 @@ var scopeRules = map[string]scopeRule{
 	"user.put": unscopedOnly, "user.update": unscopedOnly, "user.delete": unscopedOnly, "session.put": unscopedOnly, "session.touch": unscopedOnly, "session.delete": unscopedOnly,
 	"oidc.put": unscopedOnly, "notified.put": unscopedOnly, "switch.put": unscopedOnly, "switch.delete": unscopedOnly,
 	"drill.start": unscopedOnly, "drill.step": unscopedOnly, "drill.result": unscopedOnly, "drill.approve": unscopedOnly, "drill.abort": unscopedOnly,
-	"drill.schedule": unscopedOnly, "report.put": unscopedOnly,
+	"drill.schedule": unscopedOnly, "report.put": unscopedOnly, "weights.record": unscopedOnly,
 	"draft.put": unscopedOnly, "draft.review": unscopedOnly, "draft.publish": unscopedOnly, "draft.close": unscopedOnly, "canary.start": unscopedOnly, "canary.end": unscopedOnly,
 	"state.restore": unscopedOnly, "incidents.put": unscopedOnly, "resolutions.record": unscopedOnly, "primaries.step": unscopedOnly, "switchover.failed": unscopedOnly,
 }

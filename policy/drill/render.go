@@ -62,6 +62,7 @@ func summaryRows(v *policy.EvacuationReport) [][2]string {
 	if v.WithoutPrimary > 0 {
 		list = append(list, [2]string{"Without a primary", time.Duration(v.WithoutPrimary).Round(time.Millisecond).String()})
 	}
+	list = append(list, forecastRows(v)...)
 	if r := ResidualOf(v); r != nil {
 		text := "no traffic to the targets appears in the submitted observations"
 		if r.Clients > 0 {

@@ -187,13 +187,15 @@ func Webhook(r *policy.Drill, step int) policy.WebhookCall {
 	w := st.Webhook
 	call := policy.WebhookCall{URL: w.URL, Secret: w.Secret, Key: r.ID + "/" + st.Name, Body: []byte(w.Body)}
 	if w.Body == "" {
-		call.Body, _ = json.Marshal(struct { // plain strings always encode
+		call.Body, _ = json.Marshal(struct { // strings and finite numbers always encode
 			Drill  string `json:"drill"`
 			Plan   string `json:"plan"`
 			Step   string `json:"step"`
 			Actor  string `json:"actor"`
 			Reason string `json:"reason,omitempty"`
-		}{r.ID, r.Plan.Name, st.Name, r.Actor, r.Reason})
+
+			Forecast *policy.LoadForecast `json:"forecast,omitempty"`
+		}{r.ID, r.Plan.Name, st.Name, r.Actor, r.Reason, policy.ForecastOf(r.Checks)})
 	}
 	return call
 }

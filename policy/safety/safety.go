@@ -30,7 +30,8 @@ type Options struct {
 	Planned int64
 	// Served skips the check for emptied services, which the caller has already made.
 	Served bool
-	// Alone skips gates, minBetween and freezes, as for a node that is cut off. Only what remains in service counts.
+	// Alone skips gates, minBetween, freezes and maxLoad, as for a node that is cut off. Only what remains in service
+	// counts.
 	Alone bool
 }
 
@@ -58,7 +59,7 @@ type Findings struct {
 
 // Evaluate returns all safety problems of a change, ignoring its overrides.
 func Evaluate(before, after *policy.State, by Options) Findings {
-	ck := checker{before: newStateView(before), after: newStateView(after), by: by, controls: diffControls(before, after), deleted: deletedServices(before, after)}
+	ck := checker{before: newStateView(before), after: newStateView(after), by: by, controls: diffControls(before, after), deleted: deletedServices(before, after), forecast: new(loadForecast)}
 	// An edit may reset verdicts, so only a control has to wait for them.
 	ck.before.needsVerdict = !configChanged(before, after)
 	ck.after.needsVerdict = ck.before.needsVerdict
@@ -80,7 +81,7 @@ func Evaluate(before, after *policy.State, by Options) Findings {
 			texts = ck.limitBreaches(rule)
 		}
 		if !by.Alone {
-			texts = append(texts, ck.timingBreaches(rule)...)
+			texts = slices.Concat(texts, ck.loadBreaches(rule), ck.timingBreaches(rule))
 		}
 		if len(texts) > 0 {
 			t := message.Sprintf("safety rule %q %s", name, message.Join(texts, "; it "))
@@ -140,6 +141,7 @@ type checker struct {
 	by            Options
 	controls      controlChanges
 	deleted       map[dnszone.Name]string
+	forecast      *loadForecast
 }
 
 // stateView is a state with cached results about it.

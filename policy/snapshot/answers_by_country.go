@@ -8,14 +8,14 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/capacity"
 )
 
-// Reach describes which regions and endpoints currently answer each country. Countries are weighted by their share of
-// the located IPv4 addresses.
+// Reach describes which regions and endpoints currently answer each country.
 type Reach struct {
 	Service   string         `json:"service,omitempty"`
 	Type      string         `json:"type,omitempty"` // the RR type of the answers
-	Services  int            `json:"services"`       // number of services included, with equal weight
+	Services  int            `json:"services"`       // number of services included, weighted by their demand
 	LeftOut   int            `json:"leftOut"`        // number of services omitted to limit the work
 	Countries []CountryReach `json:"countries"`      // by descending weight
 	Regions   []ReachShare   `json:"regions"`        // largest first
@@ -24,6 +24,7 @@ type Reach struct {
 	Nothing   float64        `json:"nothing"`        // share of the world that gets no answer
 	Assumed   []string       `json:"assumed,omitempty"`
 	Index     uint64         `json:"index"`
+	Sources   []string       `json:"sources"` // of the clients' weights; see package capacity
 }
 
 // CountryReach is the distribution of answers for the clients of one country.
@@ -49,9 +50,23 @@ const (
 	maxReachWork      = 4_000_000 // answers examined, about 0.2 s
 )
 
-// Reach returns the distribution of one service's answers by country, under optional assumptions as in [ExplainQuery].
-// It also returns the service as evaluated, for [Snapshot.ReachFrom].
+// Reach is like [Comparison.Reach], with clients weighted by population.
 func (s *Snapshot) Reach(service string, typ uint16, assume []string) (*Reach, *Service, error) {
+	return s.Compare(s, nil).Reach(service, typ, assume)
+}
+
+// ReachFrom is like [Comparison.Difference], with clients weighted by population.
+func (s *Snapshot) ReachFrom(before *Snapshot, svc *Service, typ uint16) Effect {
+	return s.Compare(before, nil).Difference(svc, typ)
+}
+
+// WorldReach is like [Comparison.WorldReach], with clients weighted by population.
+func (s *Snapshot) WorldReach() *Reach { return s.Compare(s, nil).WorldReach() }
+
+// Reach returns the distribution of one service's answers by country, under optional assumptions as in [ExplainQuery].
+// It also returns the service as evaluated, for [Comparison.Difference].
+func (c *Comparison) Reach(service string, typ uint16, assume []string) (*Reach, *Service, error) {
+	s := c.after
 	svc := s.serviceByID(service)
 	if svc == nil {
 		return nil, nil, apierr.Errorf(apierr.NotFound, "there is no service %q", service)
@@ -72,27 +87,35 @@ func (s *Snapshot) Reach(service string, typ uint16, assume []string) (*Reach, *
 		return nil, nil, apierr.Errorf(apierr.Invalid, "service %s has no endpoints with records of that type", service)
 	}
 	r.Type = k.TypeName()
-	w := newReachTally()
-	s.tallyReach(w, svc.classifier, []serviceKind{{svc, k}}, true)
-	w.fill(r, s.census.total)
+	w, b := newReachTally(), c.blendOf(cmp.Or(c.before.serviceByID(service), s.serviceByID(service)))
+	for _, p := range b.parts {
+		w.add(c.countryBlocks(p.origin, svc), []serviceKind{{svc, k, p.share}}, true)
+	}
+	r.Sources = []string{b.source()}
+	w.fill(r, 1)
 	return r, svc, nil
 }
 
-// ReachFrom returns how the answers of svc for an RR type differ from those of the service with the same ID in before,
+// Difference returns how the answers of svc for an RR type differ from those of the earlier service with the same ID,
 // as a plan would report it.
-func (s *Snapshot) ReachFrom(before *Snapshot, svc *Service, typ uint16) Effect {
+func (c *Comparison) Difference(svc *Service, typ uint16) Effect {
 	k, _ := svc.Kind(typ)
-	return effectForKind(svc.ID, before.serviceByID(svc.ID), svc, k, s.newAddressSample())
+	before := c.before.serviceByID(svc.ID)
+	return c.effectForKind(svc.ID, before, svc, k, c.blendOf(cmp.Or(before, svc)))
 }
 
-// WorldReach returns the distribution of answers by country and region, averaged over all services. It does not list
-// endpoints.
-func (s *Snapshot) WorldReach() *Reach {
-	r := &Reach{Index: s.State.Index}
-	groups := map[*classifier][]serviceKind{}
-	var order []*classifier
-	work := 0
-	for _, svc := range s.Services.All() {
+// WorldReach returns the distribution of answers by country and region, over all services. It does not list endpoints.
+func (c *Comparison) WorldReach() *Reach {
+	type group struct {
+		*classifier
+		origin
+	}
+	r := &Reach{Index: c.after.State.Index}
+	blends, volumes := c.blends()
+	groups, sources := map[group][]serviceKind{}, map[string]float64{}
+	var order []group
+	work, total := 0, 0.0
+	for _, svc := range c.after.Services.All() {
 		k := svc.firstKind()
 		if k == policy.AnswerKinds {
 			continue
@@ -104,17 +127,27 @@ func (s *Snapshot) WorldReach() *Reach {
 			r.LeftOut++
 			continue
 		}
-		if groups[svc.classifier] == nil {
-			order = append(order, svc.classifier)
+		b, ok := blends[svc.ID]
+		if !ok { // the change adds it
+			b, volumes[svc.ID] = c.blendOf(svc), 1
 		}
-		groups[svc.classifier] = append(groups[svc.classifier], serviceKind{svc, k})
+		for _, p := range b.parts {
+			g := group{svc.classifier, p.origin}
+			if groups[g] == nil {
+				order = append(order, g)
+			}
+			groups[g] = append(groups[g], serviceKind{svc, k, volumes[svc.ID] * p.share})
+			sources[p.source] += volumes[svc.ID] * p.share
+		}
+		total += volumes[svc.ID]
 		r.Services++
 	}
 	w := newReachTally()
 	for _, g := range order {
-		s.tallyReach(w, g, groups[g], false)
+		w.add(c.countryBlocks(g.origin, groups[g][0].svc), groups[g], false)
 	}
-	w.fill(r, s.census.load(s.geo).total*float64(max(1, r.Services)))
+	r.Sources = capacity.MainSources(sources)
+	w.fill(r, cmp.Or(total, 1))
 	return r
 }
 
@@ -126,13 +159,14 @@ func (svc *Service) firstKind() (k policy.AnswerKind) {
 	return k
 }
 
-// serviceKind is a service and the kind of answer to count for it.
+// serviceKind is a service with the kind of answer to count for it, and its weight.
 type serviceKind struct {
-	svc  *Service
-	kind policy.AnswerKind
+	svc    *Service
+	kind   policy.AnswerKind
+	weight float64
 }
 
-// reachTally sums addresses by country and by the endpoint or region that answers them.
+// reachTally sums clients by country and by the endpoint or region that answers them.
 type reachTally struct {
 	countries map[string]map[ReachShare]float64 // Probability is 0 in the keys
 	weight    map[string]float64
@@ -142,46 +176,47 @@ func newReachTally() *reachTally {
 	return &reachTally{countries: map[string]map[ReachShare]float64{}, weight: map[string]float64{}}
 }
 
-// tallyReach adds services that share the classifier g to w. It counts by endpoint if endpoints is set, and otherwise
-// by region.
-func (s *Snapshot) tallyReach(w *reachTally, g *classifier, services []serviceKind, endpoints bool) {
-	blocks, _ := s.countryBlocksIn(g)
+// add counts services that share a classifier, whose clients are in blocks. It counts by endpoint if endpoints is set,
+// and otherwise by region.
+func (w *reachTally) add(blocks []countryBlock, services []serviceKind, endpoints bool) {
 	for i := 0; i < len(blocks); {
 		class, from := blocks[i].class, i
 		for i < len(blocks) && blocks[i].class == class {
 			i++
 		}
-		sum := map[ReachShare]float64{}
+		sum, weight := map[ReachShare]float64{}, 0.0
 		for _, r := range services {
-			r.svc.addShares(r.kind, class, endpoints, sum)
+			r.svc.addShares(r.kind, class, r.weight, endpoints, sum)
+			weight += r.weight
 		}
+		keys := slices.SortedFunc(maps.Keys(sum), compareShares) // floating-point sums depend on their order
 		for _, p := range blocks[from:i] {
 			into := w.countries[p.country]
 			if into == nil {
 				into = map[ReachShare]float64{}
 				w.countries[p.country] = into
 			}
-			for _, key := range slices.SortedFunc(maps.Keys(sum), compareShares) { // floating-point sums depend on their order
+			for _, key := range keys {
 				into[key] += sum[key] * p.addresses
 			}
-			w.weight[p.country] += p.addresses * float64(len(services))
+			w.weight[p.country] += p.addresses * weight
 		}
 	}
 }
 
-// addShares adds the answer probabilities of one client class to sum.
-func (svc *Service) addShares(k policy.AnswerKind, class uint16, endpoints bool, sum map[ReachShare]float64) {
+// addShares adds the answer probabilities of one client class, times weight, to sum.
+func (svc *Service) addShares(k policy.AnswerKind, class uint16, weight float64, endpoints bool, sum map[ReachShare]float64) {
 	o := &svc.outcomes[k][class]
 	for i, at := range o.sets {
 		set := &svc.Sets[at]
 		if !endpoints {
 			for _, region := range set.Regions {
-				sum[ReachShare{Region: region}] += o.probs[i] / float64(len(set.Regions))
+				sum[ReachShare{Region: region}] += weight * o.probs[i] / float64(len(set.Regions))
 			}
 			continue
 		}
 		for _, e := range set.Endpoints {
-			sum[ReachShare{Endpoint: e, Region: svc.regionOf(e)}] += o.probs[i] / float64(len(set.Endpoints))
+			sum[ReachShare{Endpoint: e, Region: svc.regionOf(e)}] += weight * o.probs[i] / float64(len(set.Endpoints))
 		}
 	}
 }

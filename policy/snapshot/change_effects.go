@@ -9,17 +9,18 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// Effect describes how a change alters one service's answers for clients worldwide. Each located part of the IPv4
-// address space is weighted by its size.
+// Effect describes how a change alters one service's answers for its clients.
 type Effect struct {
 	Service string  `json:"service"`
-	Type    string  `json:"type"`           // the RR type that was compared, "A" where the service has it
-	Moved   float64 `json:"moved"`          // share of all clients whose answer changes, 0 to 1
-	Moves   []Move  `json:"moves"`          // largest first
-	More    int     `json:"more,omitempty"` // number of moves omitted from Moves
+	Type    string  `json:"type"`             // the RR type that was compared, "A" where the service has it
+	Moved   float64 `json:"moved"`            // share of all clients whose answer changes, 0 to 1
+	Moves   []Move  `json:"moves"`            // largest first
+	More    int     `json:"more,omitempty"`   // number of moves omitted from Moves
+	Source  string  `json:"source,omitempty"` // of the clients' weights; see package capacity
 
 	unlisted []Move
 }
@@ -41,72 +42,6 @@ const (
 	maxEffects = 100 // services listed
 	maxMoves   = 30  // moves listed per service
 )
-
-// addressSample is a sample of the IPv4 address space: one address from each /18, if it has a place.
-type addressSample struct {
-	addresses   []netip.Addr
-	countries   []string
-	perCountry  map[string]float64 // number of samples in each country
-	cohortCache map[[2]*classifier][]cohort
-}
-
-// A cohort counts the samples of one country that share a class before a change and a class after it.
-type cohort struct {
-	country  string
-	was, now uint16
-	samples  float64
-}
-
-// maxCachedCohorts limits the pairs of classifiers whose cohorts are cached.
-const maxCachedCohorts = 256
-
-// cohorts groups the sample by its classes in two versions of a service, either of which may be nil. The order is
-// fixed, because floating-point sums depend on it.
-func (w *addressSample) cohorts(before, after *Service) []cohort {
-	var key [2]*classifier
-	for i, svc := range []*Service{before, after} {
-		if svc != nil {
-			key[i] = svc.classifier
-		}
-	}
-	list, ok := w.cohortCache[key]
-	if ok {
-		return list
-	}
-	count := map[cohort]float64{}
-	for i, a := range w.addresses {
-		c := cohort{country: w.countries[i]}
-		if before != nil {
-			c.was, _ = before.classifier.lookup(a, 32)
-		}
-		if after != nil {
-			c.now, _ = after.classifier.lookup(a, 32)
-		}
-		count[c]++
-	}
-	for c, n := range count {
-		c.samples = n
-		list = append(list, c)
-	}
-	slices.SortFunc(list, func(a, b cohort) int {
-		return cmp.Or(strings.Compare(a.country, b.country), cmp.Compare(a.was, b.was), cmp.Compare(a.now, b.now))
-	})
-	if len(w.cohortCache) < maxCachedCohorts {
-		w.cohortCache[key] = list
-	}
-	return list
-}
-
-// sampleAddresses iterates over the addresses of the sample, each with the index of its place.
-func (s *Snapshot) sampleAddresses(yield func(addr netip.Addr, place int) bool) {
-	for i := range uint32(1 << 18) {
-		a := i<<14 | uint32(mix(uint64(i)))>>18 // a fixed pseudo-random address in the /18
-		addr := netip.AddrFrom4([4]byte{byte(a >> 24), byte(a >> 16), byte(a >> 8), byte(a)})
-		if at, _ := s.geo.Lookup(addr); at != 0 && !yield(addr, int(at)) {
-			return
-		}
-	}
-}
 
 // Client is a sample client address and the kind of answer that it asks for.
 type Client struct {
@@ -144,55 +79,39 @@ func (s *Snapshot) ClientOf(service, endpoint string) (c Client, ok bool) {
 	return c, false
 }
 
-// newAddressSample collects the sample for the snapshot's geolocation table.
-func (s *Snapshot) newAddressSample() *addressSample {
-	w := &addressSample{perCountry: map[string]float64{}, cohortCache: map[[2]*classifier][]cohort{}}
-	indexes := s.geo.Places()
-	for addr, at := range s.sampleAddresses {
-		w.addresses = append(w.addresses, addr)
-		w.countries = append(w.countries, indexes[at].Country)
-		w.perCountry[indexes[at].Country]++
-	}
-	if len(w.addresses) == 0 { // without data, one address stands for all clients
-		w.addresses, w.countries = []netip.Addr{netip.AddrFrom4([4]byte{})}, []string{""}
-		w.perCountry[""] = 1
-	}
-	return w
-}
-
-// EffectsFrom returns the effect on each service whose answers differ from those in before, largest first. It lists at
-// most 100 services. more is the number of further changed services, which were not compared.
+// EffectsFrom is like [Comparison.Effects], with clients weighted by population.
 func (s *Snapshot) EffectsFrom(before *Snapshot) (list []Effect, more int) {
-	return s.effectsFrom(before, maxEffects)
+	return s.Compare(before, nil).Effects()
 }
 
 // AllEffectsFrom is like EffectsFrom, but compares every service. Checks must use it, because a limit on what is
 // listed must not limit what is checked.
 func (s *Snapshot) AllEffectsFrom(before *Snapshot) []Effect {
-	list, _ := s.effectsFrom(before, math.MaxInt)
+	list, _ := s.Compare(before, nil).effects(math.MaxInt)
 	return list
 }
 
-// effectsFrom implements EffectsFrom with a limit on the number of effects.
-func (s *Snapshot) effectsFrom(before *Snapshot, limit int) (list []Effect, more int) {
-	var w *addressSample
-	known := map[[2]*steer.Tree]Effect{} // services that share a tree have the same effect
-	for _, id := range s.ChangedServices(before) {
+// Effects returns the effect on each service whose answers differ, largest first. It lists at most 100 services. more
+// is the number of further changed services, which were not compared.
+func (c *Comparison) Effects() (list []Effect, more int) { return c.effects(maxEffects) }
+
+// effects implements Effects with a limit on the number of effects.
+func (c *Comparison) effects(limit int) (list []Effect, more int) {
+	known := map[[2]*steer.Tree]Effect{} // unmeasured services that share a tree have the same effect
+	for _, id := range c.after.ChangedServices(c.before) {
 		if len(list) == limit {
 			more++
 			continue
 		}
-		if w == nil {
-			w = s.newAddressSample()
-		}
-		oldSvc, newSvc := before.serviceByID(id), s.serviceByID(id)
+		oldSvc, newSvc := c.before.serviceByID(id), c.after.serviceByID(id)
+		b := c.blendOf(cmp.Or(oldSvc, newSvc))
 		var e Effect
-		if oldSvc == nil || newSvc == nil {
-			e = serviceEffect(id, oldSvc, newSvc, w)
+		if oldSvc == nil || newSvc == nil || b.source() != capacity.Population {
+			e = c.serviceEffect(id, oldSvc, newSvc, b)
 		} else {
 			trees, ok := [2]*steer.Tree{oldSvc.tree, newSvc.tree}, false
 			if e, ok = known[trees]; !ok {
-				e = serviceEffect(id, oldSvc, newSvc, w)
+				e = c.serviceEffect(id, oldSvc, newSvc, b)
 				known[trees] = e
 			}
 		}
@@ -223,7 +142,7 @@ func (s *Snapshot) ChangedServices(before *Snapshot) (list []string) {
 
 // serviceEffect compares two versions of a service, either of which may be nil, for the first kind of answer that one
 // of them has.
-func serviceEffect(id string, before, after *Service, w *addressSample) Effect {
+func (c *Comparison) serviceEffect(id string, before, after *Service, b blend) Effect {
 	k := policy.IPv4
 	for k < policy.AnswerKinds && (before == nil || !before.tree.Serves[k]) && (after == nil || !after.tree.Serves[k]) {
 		k++
@@ -231,32 +150,43 @@ func serviceEffect(id string, before, after *Service, w *addressSample) Effect {
 	if k == policy.AnswerKinds {
 		return Effect{Service: id}
 	}
-	return effectForKind(id, before, after, k, w)
+	return c.effectForKind(id, before, after, k, b)
 }
 
 // effectForKind compares two versions of a service for one kind of answer.
-func effectForKind(id string, before, after *Service, k policy.AnswerKind, w *addressSample) Effect {
-	e := Effect{Service: id, Type: k.TypeName(), Moves: []Move{}}
-	flows := map[Move]float64{}
+func (c *Comparison) effectForKind(id string, before, after *Service, k policy.AnswerKind, b blend) Effect {
+	e := Effect{Service: id, Type: k.TypeName(), Moves: []Move{}, Source: b.source()}
+	flows, perCountry, places := map[Move]float64{}, map[string]float64{}, c.after.geo.Places()
 	type classes struct{ was, now uint16 }
 	known := map[classes]map[[2]string]float64{}
-	for _, p := range w.cohorts(before, after) {
-		c := classes{p.was, p.now}
-		if known[c] == nil {
-			known[c] = minimalMoves(before.distribution(k, p.was), after.distribution(k, p.now))
-		}
-		for move, part := range known[c] { // keys are distinct, so map order does not affect the sums
-			flows[Move{Country: p.country, From: move[0], To: move[1]}] += part * p.samples
+	for _, part := range b.parts {
+		for _, p := range c.cohorts(part.origin, before, after) {
+			pair, country, share := classes{p.was, p.now}, places[p.place].Country, part.share*p.share
+			if known[pair] == nil {
+				known[pair] = minimalMoves(before.distribution(k, p.was), after.distribution(k, p.now))
+			}
+			perCountry[country] += share
+			for move, moved := range known[pair] { // keys are distinct, so map order does not affect the sums
+				flows[Move{Country: country, From: move[0], To: move[1]}] += moved * share
+			}
 		}
 	}
-	for m, n := range flows {
-		m.Share, m.OfCountry = min(n/float64(len(w.addresses)), 1), min(n/w.perCountry[m.Country], 1)
-		e.Moved = min(e.Moved+m.Share, 1) // clamp rounding errors
+	for m, share := range flows {
+		m.Share, m.OfCountry = min(share, 1), min(share/perCountry[m.Country], 1)
 		e.Moves = append(e.Moves, m)
 	}
 	slices.SortFunc(e.Moves, func(a, b Move) int {
 		return cmp.Or(cmp.Compare(b.Share, a.Share), strings.Compare(a.Country, b.Country), strings.Compare(a.From+a.To, b.From+b.To))
 	})
+	for _, m := range e.Moves {
+		e.Moved += m.Share
+	}
+	if e.Moved > 1-1e-9 { // rounding errors
+		e.Moved = 1
+	}
+	if e.Source != capacity.Population && e.Moved > 2*fallbackShare { // leave out the countries in which no client was counted
+		e.Moves = slices.DeleteFunc(e.Moves, func(m Move) bool { return m.Share < fallbackShare })
+	}
 	if len(e.Moves) > maxMoves {
 		e.More = len(e.Moves) - maxMoves
 		e.Moves, e.unlisted = slices.Clip(e.Moves[:maxMoves]), e.Moves[maxMoves:]

@@ -35,6 +35,13 @@ func (svc *Service) clientSource(q *Query) (src clientSource) {
 	return src
 }
 
+// SteeredBy returns the network that q is steered by: the client's subnet, or else the resolver's address. It does not
+// allocate.
+func (svc *Service) SteeredBy(q *Query) netip.Prefix {
+	src := svc.clientSource(q)
+	return netip.PrefixFrom(src.addr, src.bits)
+}
+
 // scope converts the scope found for the address to the scope for the response.
 func (src *clientSource) scope(found uint8) uint8 {
 	switch {

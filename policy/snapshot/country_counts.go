@@ -9,8 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
-// countryBlock counts the IPv4 addresses of one country in one client class. As in effects, only addresses with a place
-// count.
+// countryBlock counts the IPv4 addresses of one country in one client class. Only addresses with a place count.
 type countryBlock struct {
 	country   string
 	class     uint16
@@ -43,7 +42,8 @@ type census struct {
 	once      sync.Once
 	parts     []geo.Part     // by place
 	countries []countryBlock // all with class 0
-	total     float64
+
+	population population
 }
 
 // load computes the census for t on the first call, and returns c.
@@ -52,9 +52,6 @@ func (c *census) load(t *geo.Table) *census {
 		_, c.parts = t.Divide(nil, nil, func(uint32, uint32, int) uint16 { return 0 })
 		if c.countries = countryBlocksOf(t.Places(), c.parts); len(c.countries) == 0 {
 			c.countries = []countryBlock{{addresses: 1}} // without data, all clients form one block
-		}
-		for _, p := range c.countries {
-			c.total += p.addresses
 		}
 	})
 	return c

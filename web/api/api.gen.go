@@ -628,7 +628,7 @@ type Answers struct {
 	Countries []CountryAnswers `json:"countries"`
 
 	// Difference The effect of a change on the answers for one name.
-	// Clients are estimated from geolocated IPv4 space, sampling one address per /18.
+	// Clients are weighted by request counts, else by DNS queries, else by population.
 	//
 	// Examples: {"moved":0.25,"moves":[{"country":"DE","from":"eu-central","ofCountry":1,"share":0.25,"to":"us-east"}],"service":"www.example.com","type":"A"}
 	Difference Effect `json:"difference,omitempty,omitzero"`
@@ -661,6 +661,9 @@ type Answers struct {
 
 	// Services The number of services included.
 	Services int `json:"services"`
+
+	// Sources The sources of the clients' weights, best first: `requests`, `queries` or `population`.
+	Sources []string `json:"sources,omitempty,omitzero"`
 
 	// Type The record type. When services are combined, each uses its first type, A before AAAA.
 	//
@@ -1027,6 +1030,34 @@ type CanaryWrite struct {
 //
 // Examples: 1000
 type Capacity = any
+
+// CapacityReport The predicted loads after each loss.
+//
+// Examples: {"index":42,"losses":[{"addedKm":6200,"headroom":-0.4,"lost":"region/us-east","moved":0.5,"moves":[{"addedKm":6200,"country":"US","from":"us-east","load":700,"share":0.5,"to":"eu-central"}],"result":"overloaded","sources":["requests"],"stranded":0,"targets":[{"affected":true,"atLeast":1400,"gain":0.5,"limit":1000,"now":700,"predicted":1400,"result":"overloaded","target":"region/eu-central"}]}],"peak":false}
+type CapacityReport struct {
+	// Assumed The assumptions applied.
+	Assumed []string `json:"assumed,omitempty,omitzero"`
+
+	// Change Who moves in a change, and the loads that result before any shedding. Shares range from 0 to 1.
+	//
+	// Examples: {"addedKm":6200,"headroom":-0.4,"lost":"region/us-east","moved":0.5,"moves":[{"addedKm":6200,"country":"US","from":"us-east","load":700,"share":0.5,"to":"eu-central"}],"result":"overloaded","sources":["requests"],"stranded":0,"targets":[{"affected":true,"atLeast":1400,"gain":0.5,"limit":1000,"now":700,"predicted":1400,"result":"overloaded","target":"region/eu-central"}]}
+	Change *Forecast `json:"change,omitempty"`
+
+	// Draft The draft that was simulated.
+	Draft string `json:"draft,omitempty,omitzero"`
+
+	// Index The Raft index of the state used for this response.
+	Index uint64 `json:"index"`
+
+	// Losses One forecast for each lost target, regions first.
+	Losses []Forecast `json:"losses"`
+
+	// Missing The nodes whose census is missing from the weights.
+	Missing []string `json:"missing,omitempty,omitzero"`
+
+	// Peak Each forecast is for the worst hour of the last seven days.
+	Peak bool `json:"peak"`
+}
 
 // CassandraCheck Runs a query on an Apache Cassandra or ScyllaDB node.
 //
@@ -1439,6 +1470,11 @@ type ConfigPut struct {
 //
 // Examples: {"changes":[{"field":"endpoints[a].weight","new":"2","object":"pool/web-eu","old":"1","op":"change"}],"dryRun":true,"index":42,"revision":17,"warnings":[]}
 type ConfigResult struct {
+	// Capacity Who moves in a change, and the loads that result before any shedding. Shares range from 0 to 1.
+	//
+	// Examples: {"addedKm":6200,"headroom":-0.4,"lost":"region/us-east","moved":0.5,"moves":[{"addedKm":6200,"country":"US","from":"us-east","load":700,"share":0.5,"to":"eu-central"}],"result":"overloaded","sources":["requests"],"stranded":0,"targets":[{"affected":true,"atLeast":1400,"gain":0.5,"limit":1000,"now":700,"predicted":1400,"result":"overloaded","target":"region/eu-central"}]}
+	Capacity *Forecast `json:"capacity,omitempty"`
+
 	// Changes Dry run only: up to 1,000 differences. If there are more, deletions come first.
 	Changes []Edit `json:"changes,omitempty,omitzero"`
 
@@ -1785,6 +1821,11 @@ type ControlRehearsal struct {
 	// Allowed Always true. A control that is not allowed returns an error.
 	Allowed bool `json:"allowed"`
 
+	// Capacity Who moves in a change, and the loads that result before any shedding. Shares range from 0 to 1.
+	//
+	// Examples: {"addedKm":6200,"headroom":-0.4,"lost":"region/us-east","moved":0.5,"moves":[{"addedKm":6200,"country":"US","from":"us-east","load":700,"share":0.5,"to":"eu-central"}],"result":"overloaded","sources":["requests"],"stranded":0,"targets":[{"affected":true,"atLeast":1400,"gain":0.5,"limit":1000,"now":700,"predicted":1400,"result":"overloaded","target":"region/eu-central"}]}
+	Capacity *Forecast `json:"capacity,omitempty"`
+
 	// Outages The warnings about services that would have no working, undrained endpoint.
 	Outages []string `json:"outages,omitempty,omitzero"`
 
@@ -1858,7 +1899,7 @@ type CountryAnswers struct {
 	// More The number of entries not listed.
 	More int `json:"more,omitempty,omitzero"`
 
-	// Weight The country's share of IPv4 addresses.
+	// Weight The country's share of all clients.
 	Weight float64 `json:"weight"`
 }
 
@@ -2517,6 +2558,9 @@ type DrainOutlook struct {
 	//
 	// Examples: region/us-east
 	Target string `json:"target"`
+
+	// Warnings The regions and pools that an allowed drain would overload, or whose load would be unknown.
+	Warnings []string `json:"warnings,omitempty,omitzero"`
 }
 
 // Drill A run of a plan.
@@ -2594,6 +2638,11 @@ type DrillCheck struct {
 	// Examples: passed
 	Code string `json:"code,omitempty,omitzero"`
 
+	// Forecast The loads that a drill's preflight predicted.
+	//
+	// Examples: {"loads":[{"before":700,"limit":2000,"observed":1380,"predicted":1400,"target":"region/eu-central"}],"sources":["requests"]}
+	Forecast *DrillForecast `json:"forecast,omitempty"`
+
 	// Name The check name. If the check fails, this becomes the run's `code`.
 	//
 	// Examples: capacity
@@ -2608,6 +2657,17 @@ type DrillCheck struct {
 
 // DrillCheckResult The result. fail ends the run.
 type DrillCheckResult string
+
+// DrillForecast The loads that a drill's preflight predicted.
+//
+// Examples: {"loads":[{"before":700,"limit":2000,"observed":1380,"predicted":1400,"target":"region/eu-central"}],"sources":["requests"]}
+type DrillForecast struct {
+	// Loads The regions and pools that gain clients.
+	Loads []PredictedLoad `json:"loads"`
+
+	// Sources The sources of the clients' weights, best first: `requests`, `queries` or `population`.
+	Sources []string `json:"sources"`
+}
 
 // DrillList A list of drill runs.
 //
@@ -2957,7 +3017,7 @@ type Edit struct {
 type EditOp string
 
 // Effect The effect of a change on the answers for one name.
-// Clients are estimated from geolocated IPv4 space, sampling one address per /18.
+// Clients are weighted by request counts, else by DNS queries, else by population.
 //
 // Examples: {"moved":0.25,"moves":[{"country":"DE","from":"eu-central","ofCountry":1,"share":0.25,"to":"us-east"}],"service":"www.example.com","type":"A"}
 type Effect struct {
@@ -2974,6 +3034,11 @@ type Effect struct {
 	//
 	// Examples: www.example.com
 	Service string `json:"service"`
+
+	// Source The source of the clients' weights: `requests`, `queries` or `population`.
+	//
+	// Examples: requests
+	Source string `json:"source,omitempty,omitzero"`
 
 	// Type The record type compared: A, if the service has it.
 	//
@@ -3338,6 +3403,113 @@ type FeatureStatus struct {
 	//
 	// Examples: 30s
 	RaisedIn Duration `json:"raisedIn,omitempty,omitzero"`
+}
+
+// Forecast Who moves in a change, and the loads that result before any shedding. Shares range from 0 to 1.
+//
+// Examples: {"addedKm":6200,"headroom":-0.4,"lost":"region/us-east","moved":0.5,"moves":[{"addedKm":6200,"country":"US","from":"us-east","load":700,"share":0.5,"to":"eu-central"}],"result":"overloaded","sources":["requests"],"stranded":0,"targets":[{"affected":true,"atLeast":1400,"gain":0.5,"limit":1000,"now":700,"predicted":1400,"result":"overloaded","target":"region/eu-central"}]}
+type Forecast struct {
+	// AddedKm How much farther the clients that move travel on average, in kilometres. Absent if unknown.
+	AddedKm *float64 `json:"addedKm,omitempty"`
+
+	// At When the loads were reported. Absent for the current loads.
+	At time.Time `json:"at,omitempty,omitzero"`
+
+	// Headroom The smallest unused share of a capacity; negative for an overload. Absent if unknown.
+	Headroom *float64 `json:"headroom,omitempty"`
+
+	// Lost The target that is lost.
+	//
+	// Examples: region/us-east
+	Lost string `json:"lost,omitempty,omitzero"`
+
+	// More The number of targets not listed.
+	More int `json:"more,omitempty,omitzero"`
+
+	// Moved The share of all clients that move.
+	Moved float64 `json:"moved"`
+
+	// Moves Up to 300 moves between regions, largest first.
+	Moves []ForecastMove `json:"moves"`
+
+	// Result The worst result among the affected targets: `ok`, `tight`, `unknown`, `stranded` (some clients have nowhere to go) or `overloaded`.
+	//
+	// Examples: overloaded
+	Result string `json:"result"`
+
+	// Sources The sources of the clients' weights, best first: `requests`, `queries` or `population`.
+	Sources []string `json:"sources"`
+
+	// Stranded The share of all clients that have nowhere to go.
+	Stranded float64 `json:"stranded"`
+
+	// Targets Up to 50 surviving regions and pools: the affected ones first, and then the worst.
+	Targets []ForecastLoad `json:"targets"`
+
+	// Unreported Up to 50 regions and pools whose load is needed but was not reported.
+	Unreported []string `json:"unreported,omitempty,omitzero"`
+}
+
+// ForecastLoad The load of a region or pool before and after a change, in the unit of its capacity.
+//
+// Examples: {"affected":true,"atLeast":1400,"gain":0.5,"limit":1000,"now":700,"predicted":1400,"result":"overloaded","target":"region/eu-central"}
+type ForecastLoad struct {
+	// Affected It gains clients, or its capacity falls below its load.
+	Affected bool `json:"affected"`
+
+	// AtLeast The part of the predicted load that is known.
+	AtLeast float64 `json:"atLeast"`
+
+	// Gain The share of all clients that it gains; negative for a loss.
+	Gain float64 `json:"gain"`
+
+	// Limit Its capacity. Absent if it has none.
+	Limit float64 `json:"limit,omitempty,omitzero"`
+
+	// Now Its load before the change. Absent if unknown.
+	Now *float64 `json:"now,omitempty"`
+
+	// Predicted Its load after the change. Absent if unknown.
+	Predicted *float64 `json:"predicted,omitempty"`
+
+	// Result `ok` up to the low watermark, `tight` above it, `overloaded` above the high one, or `unknown`.
+	//
+	// Examples: overloaded
+	Result string `json:"result"`
+
+	// Target The region or pool.
+	//
+	// Examples: region/eu-central
+	Target string `json:"target"`
+}
+
+// ForecastMove The clients of one country that go from one region to another.
+//
+// Examples: {"addedKm":6200,"country":"US","from":"us-east","load":700,"share":0.5,"to":"eu-central"}
+type ForecastMove struct {
+	// AddedKm How much farther they travel, in kilometres. Absent if unknown.
+	AddedKm *float64 `json:"addedKm,omitempty"`
+
+	// Country The ISO 3166-1 code; empty if unknown.
+	//
+	// Examples: US
+	Country string `json:"country"`
+
+	// From The region that they leave.
+	//
+	// Examples: us-east
+	From string `json:"from"`
+
+	// Load The load that they bring. Absent if unknown.
+	Load *float64 `json:"load,omitempty"`
+
+	// Share Their share of all clients.
+	Share float64 `json:"share"`
+
+	// To The region that they go to.
+	//
+	// Examples: eu-central
+	To string `json:"to"`
 }
 
 // ForeignKey A record of another signer.
@@ -4552,7 +4724,7 @@ type ObjectPut struct {
 	// Examples: {"approvals":1,"kinds":["zone","service"],"name":"four-eyes"}
 	ReviewRule *ReviewRule `json:"reviewRule,omitempty,omitzero"`
 
-	// SafetyRule A limit that operator changes and drills must respect. Set one or more of atLeast, atMost, neverTogether, gate, minBetween and freeze. All that you set must hold.
+	// SafetyRule A limit that operator changes and drills must respect. Set one or more of atLeast, atMost, maxLoad, neverTogether, gate, minBetween and freeze. All that you set must hold.
 	//
 	// Examples: {"atLeast":{"regions":1},"name":"keep-one","service":"www.example.com"}
 	SafetyRule *SafetyRule `json:"safetyRule,omitempty,omitzero"`
@@ -4943,6 +5115,28 @@ type Position struct {
 
 	// Index Raft index of the state.
 	Index uint64 `json:"index"`
+}
+
+// PredictedLoad The load of a region or pool before and during an evacuation.
+//
+// Examples: {"before":700,"limit":2000,"observed":1380,"predicted":1400,"target":"region/eu-central"}
+type PredictedLoad struct {
+	// Before Its load at preflight. Absent if unknown.
+	Before *float64 `json:"before,omitempty"`
+
+	// Limit Its capacity. Absent if it has none.
+	Limit float64 `json:"limit,omitempty,omitzero"`
+
+	// Observed In a report, the highest load reported during the evacuation. Absent if not measured.
+	Observed *float64 `json:"observed,omitempty"`
+
+	// Predicted Its predicted load. Absent if unknown.
+	Predicted *float64 `json:"predicted,omitempty"`
+
+	// Target The region or pool.
+	//
+	// Examples: region/eu-central
+	Target string `json:"target"`
 }
 
 // Preflight Whether a drill could run now.
@@ -6148,7 +6342,7 @@ type SafetyReport struct {
 	Targets []DrainOutlook `json:"targets"`
 }
 
-// SafetyRule A limit that operator changes and drills must respect. Set one or more of atLeast, atMost, neverTogether, gate, minBetween and freeze. All that you set must hold.
+// SafetyRule A limit that operator changes and drills must respect. Set one or more of atLeast, atMost, maxLoad, neverTogether, gate, minBetween and freeze. All that you set must hold.
 //
 // Examples: {"atLeast":{"regions":1},"name":"keep-one","service":"www.example.com"}
 type SafetyRule struct {
@@ -6209,6 +6403,11 @@ type SafetyRule struct {
 	//
 	// Examples: change-window
 	Gate string `json:"gate,omitempty,omitzero"`
+
+	// MaxLoad Refuses a control that would take the predicted load of a region or pool above this share of its capacity, 1% to 100%. An unknown load or capacity refuses it too.
+	//
+	// Examples: 90%
+	MaxLoad string `json:"maxLoad,omitempty,omitzero"`
 
 	// MinBetween A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
@@ -8388,6 +8587,33 @@ type CreateBackupParams struct {
 	XPassphrase XPassphrase `json:"X-Passphrase,omitempty,omitzero"`
 }
 
+// GetCapacityParams defines parameters for GetCapacity.
+type GetCapacityParams struct {
+	// Lose Up to 32 targets to lose, one at a time. By default, every region and provider.
+	Lose []string `form:"lose,omitempty" json:"lose,omitempty,omitzero"`
+
+	// At The loads to use: `now`, or `peak` for the hour of the last seven days that leaves the least headroom.
+	At string `form:"at,omitempty" json:"at,omitempty,omitzero"`
+
+	// Assume Up to 32 what-if assumptions, as in /explain.
+	Assume []string `form:"assume,omitempty" json:"assume,omitempty,omitzero"`
+
+	// Draft Simulate publishing this open draft.
+	Draft string `form:"draft,omitempty" json:"draft,omitempty,omitzero"`
+}
+
+// PlanCapacityParams defines parameters for PlanCapacity.
+type PlanCapacityParams struct {
+	// Lose Up to 32 targets to lose, one at a time. By default, every region and provider.
+	Lose []string `form:"lose,omitempty" json:"lose,omitempty,omitzero"`
+
+	// At The loads to use: `now`, or `peak` for the hour of the last seven days that leaves the least headroom.
+	At string `form:"at,omitempty" json:"at,omitempty,omitzero"`
+
+	// Assume Up to 32 what-if assumptions, as in /explain.
+	Assume []string `form:"assume,omitempty" json:"assume,omitempty,omitzero"`
+}
+
 // ListCertificatesParams defines parameters for ListCertificates.
 type ListCertificatesParams struct {
 	// Limit The maximum number of results, 1 to 1,000.
@@ -9938,6 +10164,9 @@ type PutOIDCJSONRequestBody = OIDC
 // PostBeaconJSONRequestBody defines body for PostBeacon for application/json ContentType.
 type PostBeaconJSONRequestBody = Beacon
 
+// PlanCapacityJSONRequestBody defines body for PlanCapacity for application/json ContentType.
+type PlanCapacityJSONRequestBody = Config
+
 // PostChangesJSONRequestBody defines body for PostChanges for application/json ContentType.
 type PostChangesJSONRequestBody = Changes
 
@@ -10200,9 +10429,8 @@ type ClientInterface interface {
 	//
 	// Uses this node's state and geographic data.
 	// With `service`, returns the endpoints that serve each country.
-	// Without it, returns regions across all services; each service counts equally, because query volume per service is unknown.
-	// Countries are weighted by their share of geolocated IPv4 addresses.
-	// Results are cached until something changes.
+	// Without it, returns regions across all services; each service counts by its measured demand.
+	// Clients are weighted by request counts, else by DNS queries, else by population; `sources` says which.
 	//
 	// Corresponds with GET /answers (the `GetAnswers` operationId).
 	GetAnswers(ctx context.Context, params *GetAnswersParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -10292,6 +10520,32 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /beacons (the `PostBeacon` operationId).
 	PostBeacon(ctx context.Context, body PostBeaconJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetCapacity Predict the loads after losing a region or provider
+	//
+	// Scales the clients' weights to the reported loads. A prediction that needs a load that was not reported is unknown.
+	// Asks every node for its census, and waits at most a second for them.
+	//
+	// Corresponds with GET /capacity (the `GetCapacity` operationId).
+	GetCapacity(ctx context.Context, params *GetCapacityParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PlanCapacityWithBody Predict the loads after a loss, with a draft document
+	//
+	// Like GET, but as if the document in the body were merged into the configuration. Changes nothing.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /capacity (the `PlanCapacity` operationId).
+	PlanCapacityWithBody(ctx context.Context, params *PlanCapacityParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PlanCapacity Predict the loads after a loss, with a draft document
+	//
+	// Like GET, but as if the document in the body were merged into the configuration. Changes nothing.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /capacity (the `PlanCapacity` operationId).
+	PlanCapacity(ctx context.Context, params *PlanCapacityParams, body PlanCapacityJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListCertificates List endpoint certificates
 	//
@@ -12364,9 +12618,8 @@ func (c *Client) PutOIDC(ctx context.Context, params *PutOIDCParams, body PutOID
 //
 // Uses this node's state and geographic data.
 // With `service`, returns the endpoints that serve each country.
-// Without it, returns regions across all services; each service counts equally, because query volume per service is unknown.
-// Countries are weighted by their share of geolocated IPv4 addresses.
-// Results are cached until something changes.
+// Without it, returns regions across all services; each service counts by its measured demand.
+// Clients are weighted by request counts, else by DNS queries, else by population; `sources` says which.
 //
 // Corresponds with GET /answers (the `GetAnswers` operationId).
 func (c *Client) GetAnswers(ctx context.Context, params *GetAnswersParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -12537,6 +12790,62 @@ func (c *Client) PostBeaconWithBody(ctx context.Context, contentType string, bod
 // Corresponds with POST /beacons (the `PostBeacon` operationId).
 func (c *Client) PostBeacon(ctx context.Context, body PostBeaconJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewPostBeaconRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetCapacity Predict the loads after losing a region or provider
+//
+// Scales the clients' weights to the reported loads. A prediction that needs a load that was not reported is unknown.
+// Asks every node for its census, and waits at most a second for them.
+//
+// Corresponds with GET /capacity (the `GetCapacity` operationId).
+func (c *Client) GetCapacity(ctx context.Context, params *GetCapacityParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetCapacityRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PlanCapacityWithBody Predict the loads after a loss, with a draft document
+//
+// Like GET, but as if the document in the body were merged into the configuration. Changes nothing.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /capacity (the `PlanCapacity` operationId).
+func (c *Client) PlanCapacityWithBody(ctx context.Context, params *PlanCapacityParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPlanCapacityRequestWithBody(c.Server, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PlanCapacity Predict the loads after a loss, with a draft document
+//
+// Like GET, but as if the document in the body were merged into the configuration. Changes nothing.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /capacity (the `PlanCapacity` operationId).
+func (c *Client) PlanCapacity(ctx context.Context, params *PlanCapacityParams, body PlanCapacityJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPlanCapacityRequest(c.Server, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -17369,6 +17678,175 @@ func NewPostBeaconRequestWithBody(server string, contentType string, body io.Rea
 	queryURL, err := serverURL.Parse(operationPath)
 	if err != nil {
 		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewGetCapacityRequest constructs an http.Request for the GetCapacity method
+func NewGetCapacityRequest(server string, params *GetCapacityParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/capacity")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Lose != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "lose", params.Lose, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "at", params.At, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if params.Assume != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "assume", params.Assume, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "draft", params.Draft, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewPlanCapacityRequest calls the generic PlanCapacity builder with application/json body
+func NewPlanCapacityRequest(server string, params *PlanCapacityParams, body PlanCapacityJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPlanCapacityRequestWithBody(server, params, "application/json", bodyReader)
+}
+
+// NewPlanCapacityRequestWithBody constructs an http.Request for the PlanCapacity method, with any body, and a specified content type
+func NewPlanCapacityRequestWithBody(server string, params *PlanCapacityParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/capacity")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Lose != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "lose", params.Lose, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "at", params.At, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if params.Assume != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "assume", params.Assume, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
 	}
 
 	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)

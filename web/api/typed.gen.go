@@ -1146,9 +1146,8 @@ type ClientWithResponsesInterface interface {
 	//
 	// Uses this node's state and geographic data.
 	// With `service`, returns the endpoints that serve each country.
-	// Without it, returns regions across all services; each service counts equally, because query volume per service is unknown.
-	// Countries are weighted by their share of geolocated IPv4 addresses.
-	// Results are cached until something changes.
+	// Without it, returns regions across all services; each service counts by its measured demand.
+	// Clients are weighted by request counts, else by DNS queries, else by population; `sources` says which.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -1252,6 +1251,34 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /beacons (the `PostBeacon` operationId).
 	PostBeaconWithResponse(ctx context.Context, body PostBeaconJSONRequestBody, reqEditors ...RequestEditorFn) (*PostBeaconResponse, error)
+
+	// GetCapacityWithResponse Predict the loads after losing a region or provider
+	//
+	// Scales the clients' weights to the reported loads. A prediction that needs a load that was not reported is unknown.
+	// Asks every node for its census, and waits at most a second for them.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /capacity (the `GetCapacity` operationId).
+	GetCapacityWithResponse(ctx context.Context, params *GetCapacityParams, reqEditors ...RequestEditorFn) (*GetCapacityResponse, error)
+
+	// PlanCapacityWithBodyWithResponse Predict the loads after a loss, with a draft document
+	//
+	// Like GET, but as if the document in the body were merged into the configuration. Changes nothing.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /capacity (the `PlanCapacity` operationId).
+	PlanCapacityWithBodyWithResponse(ctx context.Context, params *PlanCapacityParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PlanCapacityResponse, error)
+
+	// PlanCapacityWithResponse Predict the loads after a loss, with a draft document
+	//
+	// Like GET, but as if the document in the body were merged into the configuration. Changes nothing.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /capacity (the `PlanCapacity` operationId).
+	PlanCapacityWithResponse(ctx context.Context, params *PlanCapacityParams, body PlanCapacityJSONRequestBody, reqEditors ...RequestEditorFn) (*PlanCapacityResponse, error)
 
 	// ListCertificatesWithResponse List endpoint certificates
 	//
@@ -4052,6 +4079,116 @@ func (r PostBeaconResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r PostBeaconResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// GetCapacityResponse200Headers the declared response headers of an HTTP 200 response for GetCapacity
+type GetCapacityResponse200Headers struct {
+	XIndex uint64
+}
+
+type GetCapacityResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *CapacityReport
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *GetCapacityResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetCapacityResponse) GetJSON200() *CapacityReport {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetCapacityResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetCapacityResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetCapacityResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetCapacityResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetCapacityResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// PlanCapacityResponse200Headers the declared response headers of an HTTP 200 response for PlanCapacity
+type PlanCapacityResponse200Headers struct {
+	XIndex uint64
+}
+
+type PlanCapacityResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *CapacityReport
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *PlanCapacityResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r PlanCapacityResponse) GetJSON200() *CapacityReport {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r PlanCapacityResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r PlanCapacityResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r PlanCapacityResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PlanCapacityResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r PlanCapacityResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -13873,9 +14010,8 @@ func (c *ClientWithResponses) PutOIDCWithResponse(ctx context.Context, params *P
 //
 // Uses this node's state and geographic data.
 // With `service`, returns the endpoints that serve each country.
-// Without it, returns regions across all services; each service counts equally, because query volume per service is unknown.
-// Countries are weighted by their share of geolocated IPv4 addresses.
-// Results are cached until something changes.
+// Without it, returns regions across all services; each service counts by its measured demand.
+// Clients are weighted by request counts, else by DNS queries, else by population; `sources` says which.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14032,6 +14168,52 @@ func (c *ClientWithResponses) PostBeaconWithResponse(ctx context.Context, body P
 		return nil, err
 	}
 	return ParsePostBeaconResponse(rsp)
+}
+
+// GetCapacityWithResponse Predict the loads after losing a region or provider
+//
+// Scales the clients' weights to the reported loads. A prediction that needs a load that was not reported is unknown.
+// Asks every node for its census, and waits at most a second for them.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /capacity (the `GetCapacity` operationId).
+func (c *ClientWithResponses) GetCapacityWithResponse(ctx context.Context, params *GetCapacityParams, reqEditors ...RequestEditorFn) (*GetCapacityResponse, error) {
+	rsp, err := c.GetCapacity(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetCapacityResponse(rsp)
+}
+
+// PlanCapacityWithBodyWithResponse Predict the loads after a loss, with a draft document
+//
+// Like GET, but as if the document in the body were merged into the configuration. Changes nothing.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /capacity (the `PlanCapacity` operationId).
+func (c *ClientWithResponses) PlanCapacityWithBodyWithResponse(ctx context.Context, params *PlanCapacityParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PlanCapacityResponse, error) {
+	rsp, err := c.PlanCapacityWithBody(ctx, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePlanCapacityResponse(rsp)
+}
+
+// PlanCapacityWithResponse Predict the loads after a loss, with a draft document
+//
+// Like GET, but as if the document in the body were merged into the configuration. Changes nothing.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /capacity (the `PlanCapacity` operationId).
+func (c *ClientWithResponses) PlanCapacityWithResponse(ctx context.Context, params *PlanCapacityParams, body PlanCapacityJSONRequestBody, reqEditors ...RequestEditorFn) (*PlanCapacityResponse, error) {
+	rsp, err := c.PlanCapacity(ctx, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePlanCapacityResponse(rsp)
 }
 
 // ListCertificatesWithResponse List endpoint certificates
@@ -18087,6 +18269,98 @@ func ParsePostBeaconResponse(rsp *http.Response) (*PostBeaconResponse, error) {
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
+	}
+
+	return response, nil
+}
+
+// ParseGetCapacityResponse parses an HTTP response from a GetCapacityWithResponse call
+func ParseGetCapacityResponse(rsp *http.Response) (*GetCapacityResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetCapacityResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest CapacityReport
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers GetCapacityResponse200Headers
+		if values := rsp.Header.Values("X-Index"); len(values) > 0 {
+			var value uint64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "uint64"}); err != nil {
+				return nil, err
+			}
+			headers.XIndex = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParsePlanCapacityResponse parses an HTTP response from a PlanCapacityWithResponse call
+func ParsePlanCapacityResponse(rsp *http.Response) (*PlanCapacityResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PlanCapacityResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest CapacityReport
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers PlanCapacityResponse200Headers
+		if values := rsp.Header.Values("X-Index"); len(values) > 0 {
+			var value uint64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "uint64"}); err != nil {
+				return nil, err
+			}
+			headers.XIndex = value
+		}
+		response.Headers200 = &headers
 	}
 
 	return response, nil

@@ -47,6 +47,12 @@ type ServerInterface interface {
 	// PostBeacon Submit one client's latency measurements
 	// (POST /beacons)
 	PostBeacon(c *gin.Context)
+	// GetCapacity Predict the loads after losing a region or provider
+	// (GET /capacity)
+	GetCapacity(c *gin.Context, params GetCapacityParams)
+	// PlanCapacity Predict the loads after a loss, with a draft document
+	// (POST /capacity)
+	PlanCapacity(c *gin.Context, params PlanCapacityParams)
 	// ListCertificates List endpoint certificates
 	// (GET /certificates)
 	ListCertificates(c *gin.Context, params ListCertificatesParams)
@@ -832,6 +838,100 @@ func (siw *ServerInterfaceWrapper) PostBeacon(c *gin.Context) {
 	}
 
 	siw.Handler.PostBeacon(c)
+}
+
+// GetCapacity operation middleware
+func (siw *ServerInterfaceWrapper) GetCapacity(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params GetCapacityParams
+
+	// ------------- Optional query parameter "lose" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "lose", c.Request.URL.Query(), &params.Lose, runtime.BindQueryParameterOptions{Type: "array", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter lose: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	// ------------- Optional query parameter "at" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "at", c.Request.URL.Query(), &params.At, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter at: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	// ------------- Optional query parameter "assume" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "assume", c.Request.URL.Query(), &params.Assume, runtime.BindQueryParameterOptions{Type: "array", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter assume: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	// ------------- Optional query parameter "draft" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "draft", c.Request.URL.Query(), &params.Draft, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter draft: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.GetCapacity(c, params)
+}
+
+// PlanCapacity operation middleware
+func (siw *ServerInterfaceWrapper) PlanCapacity(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params PlanCapacityParams
+
+	// ------------- Optional query parameter "lose" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "lose", c.Request.URL.Query(), &params.Lose, runtime.BindQueryParameterOptions{Type: "array", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter lose: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	// ------------- Optional query parameter "at" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "at", c.Request.URL.Query(), &params.At, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter at: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	// ------------- Optional query parameter "assume" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "assume", c.Request.URL.Query(), &params.Assume, runtime.BindQueryParameterOptions{Type: "array", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter assume: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.PlanCapacity(c, params)
 }
 
 // ListCertificates operation middleware
@@ -5687,6 +5787,8 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.GET(options.BaseURL+"/auth/oidc/login", wrapper.BeginOIDC)
 	router.POST(options.BaseURL+"/backup", wrapper.CreateBackup)
 	router.POST(options.BaseURL+"/beacons", wrapper.PostBeacon)
+	router.GET(options.BaseURL+"/capacity", wrapper.GetCapacity)
+	router.POST(options.BaseURL+"/capacity", wrapper.PlanCapacity)
 	router.GET(options.BaseURL+"/certificates", wrapper.ListCertificates)
 	router.POST(options.BaseURL+"/changes", wrapper.PostChanges)
 	router.POST(options.BaseURL+"/changes/plan", wrapper.PlanChanges)

@@ -119,9 +119,12 @@ func createControl(cmd *cobra.Command, g *globalFlags, body api.ControlRequest, 
 		dryRun.validate = func() error {
 			preview, _, err := decode[api.ControlRehearsal](readResponse(conn.CreateControl(cmd.Context(), &api.CreateControlParams{DryRun: true}, body)))
 			if g.output == "table" {
+				if preview.Capacity != nil {
+					printForecast(cmd.OutOrStdout(), "Capacity", preview.Capacity, false)
+				}
 				printWarnings(cmd.OutOrStdout(), preview.Warnings)
 			} else {
-				printWarnings(cmd.ErrOrStderr(), preview.Outages)
+				printWarnings(cmd.ErrOrStderr(), preview.Warnings)
 			}
 			return err
 		}

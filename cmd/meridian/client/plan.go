@@ -101,6 +101,10 @@ func printPlan(w io.Writer, plan api.ConfigResult) {
 	} else {
 		printChanges(w, plan.Changes)
 		printEffects(w, plan.Effects, plan.Records)
+		if plan.Capacity != nil {
+			printForecast(w, "Capacity", plan.Capacity, false)
+			fmt.Fprintln(w)
+		}
 		fmt.Fprintf(w, "%s planned against config revision %d. Nothing was changed.\n", changeCountText(plan), plan.Revision)
 	}
 	printWarnings(w, plan.Warnings)
@@ -118,14 +122,14 @@ func recordChangesText(records int) string {
 	return fmt.Sprintf("No steered answer changes; %d DNS records change", records)
 }
 
-// printEffects prints the share of each service's clients that would get a different answer, measured in IPv4 address
-// space. Changed zone records affect all clients.
+// printEffects prints the share of each service's clients that would get a different answer. Changed zone
+// records affect all clients.
 func printEffects(w io.Writer, effects []api.Effect, records int) {
 	if len(effects) == 0 {
 		fmt.Fprintf(w, "\n%s.\n", recordChangesText(records))
 		return
 	}
-	fmt.Fprintln(w, "\nEffect on answers (as a share of the world's IPv4 addresses):")
+	fmt.Fprintf(w, "\nEffect on answers (%s):\n", effectSources(effects))
 	for i, e := range effects {
 		if i == 10 {
 			fmt.Fprintf(w, "  and %s more (-o json lists them)\n", countText(len(effects)-10, "service"))

@@ -17,7 +17,8 @@ func safetyCommand(g *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "safety",
 		Short: "Show safety rules and what you can drain now",
-		Long: `Show whether each region and provider can be drained now, and the state of each rule:
+		Long: `Show whether each region and provider can be drained now. A risky drain is allowed, but
+would overload a region or pool, or has an unknown effect on it. Each rule has a state:
 
   satisfied  the rule is met, with room to drain more
   at-limit   the rule is met, but nothing else it covers can be taken out
@@ -56,8 +57,10 @@ func printSafety(out io.Writer, v api.SafetyReport) {
 		now := "possible"
 		if !t.Allowed {
 			now = "refused"
+		} else if len(t.Warnings) > 0 {
+			now = "risky"
 		}
-		rows = append(rows, []string{t.Target, now, orDash(cmp.Or(strings.Join(t.Rules, ", "), cmp.Or(t.Problems...)))})
+		rows = append(rows, []string{t.Target, now, orDash(cmp.Or(strings.Join(t.Rules, ", "), cmp.Or(t.Problems...), cmp.Or(t.Warnings...)))})
 	}
 	fmt.Fprintln(out)
 	printTable(out, []string{"DRAIN OF", "NOW", "AGAINST IT"}, rows)

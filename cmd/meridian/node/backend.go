@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/querystats"
@@ -140,6 +141,12 @@ func (n *Node) Departures(ctx context.Context) policy.Departures {
 // Observe records which clients were seen at endpoints, as reported by access logs.
 func (n *Node) Observe(batch []policy.Observation) {
 	n.residual.Observe(batch)
+	n.telemetry.demand.Observe(batch)
+}
+
+// Demand implements [web.DemandSource].
+func (n *Node) Demand(ctx context.Context, week bool) *capacity.Demand {
+	return n.telemetry.demand.Merged(ctx, week)
 }
 
 // Residual asks every node which clients still came to drained targets in a period, and adds their locations.

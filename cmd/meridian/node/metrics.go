@@ -2,16 +2,19 @@ package node
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/dnstap"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/demand"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnssec"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/reload"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/metrics"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
 )
 
 // registerMetrics registers the node's own metrics. Each is computed when it is scraped.
@@ -80,10 +83,11 @@ func (n *Node) Gather() ([]*dto.MetricFamily, error) {
 	return n.cfg.Metrics.LimitZones(n.registry).Gather()
 }
 
-// telemetry holds the exporters for steering metrics and dnstap.
+// telemetry holds the exporters for steering metrics and dnstap, and the census.
 type telemetry struct {
 	metrics *metrics.Collector
 	dnstap  *dnstap.Sender // nil without a collector
+	demand  *demand.Service
 }
 
 // openTelemetry creates the exporters and registers their metrics.
@@ -94,14 +98,28 @@ func (n *Node) openTelemetry() {
 		Name: "meridian_node_info", Help: "Always 1. Its labels describe this node.",
 		ConstLabels: prometheus.Labels{"node": n.cfg.Node, "region": n.cfg.Region, "version": n.opts.Version},
 	}, func() float64 { return 1 }))
+	t.demand = &demand.Service{
+		Disabled: n.cfg.Census.Disabled, State: n.State, Compile: n.Draft, Peers: n.peers, DNS: n.dns, Dir: n.dir, Log: n.log,
+		Leading: func() bool { return n.leaders.LeaderID() == n.id.Get() },
+		Commit: func(ctx context.Context, b change.Body) error {
+			_, err := n.Propose(ctx, change.Change{Actor: n.actor(), Body: b})
+			return err
+		},
+	}
+	t.demand.RegisterHandlers(n.port)
+	n.registry.MustRegister(t.demand)
+	n.drillEnv.Demand, n.drillEnv.WithObserved = t.demand.Merged, t.demand.WithObserved
 	if n.cfg.Dnstap != nil {
 		t.dnstap = dnstap.New(*n.cfg.Dnstap, n.dns, n.cfg.Node, n.opts.Version, n.log)
 		n.registry.MustRegister(t.dnstap)
 	}
 }
 
-// Run sends dnstap samples until ctx is done.
+// Run keeps the census and sends dnstap samples until ctx is done.
 func (t *telemetry) Run(ctx context.Context) error {
+	var census sync.WaitGroup
+	defer census.Wait()
+	census.Go(func() { t.demand.Run(ctx) })
 	if t.dnstap != nil {
 		t.dnstap.Run(ctx)
 	}

@@ -4,6 +4,7 @@ import { cache } from './app/cache'
 import { appRoute, rootRoute } from './app/routes'
 import { Lost } from './app/Lost'
 import { routes as access } from './pages/access/route'
+import { routes as capacity } from './pages/capacity/route'
 import { routes as changes } from './pages/changes/route'
 import { routes as cluster } from './pages/cluster/route'
 import { routes as drills } from './pages/drills/route'
@@ -22,7 +23,7 @@ const lost = createRoute({ getParentRoute: () => appRoute, path: '$', component:
 // Each page has its routes in its own directory; nothing here changes when one gets another.
 const tree = rootRoute.addChildren([
   ...login,
-  appRoute.addChildren([...overview, ...services, ...edit, ...health, ...whatIf, ...queries, ...drills, ...zones, ...changes, ...cluster, ...access, lost]),
+  appRoute.addChildren([...overview, ...services, ...edit, ...health, ...whatIf, ...capacity, ...queries, ...drills, ...zones, ...changes, ...cluster, ...access, lost]),
 ])
 
 export const router = createRouter({ routeTree: tree, context: { queries: cache }, defaultPreload: 'intent', defaultPreloadStaleTime: 0, scrollRestoration: true, defaultNotFoundComponent: Lost, defaultErrorComponent: Lost })

@@ -88,8 +88,9 @@ var allowedImports = map[string][]string{
 	"policy/budget":             {},
 	"policy/geo/gen":            {"policy/geo"},
 	"policy/steer":              {"policy", "policy/geo"},
-	"policy/safety":             {"policy", "policy/health", "policy/steer"},
-	"policy/drill":              {"policy", "policy/safety"},
+	"policy/capacity":           {"policy", "policy/edition", "policy/geo", "policy/health", "policy/steer"},
+	"policy/safety":             {"policy/capacity", "policy", "policy/health", "policy/steer"},
+	"policy/drill":              {"policy/capacity", "policy", "policy/safety"},
 	"policy/rollover":           {"policy", "policy/dnskey"},
 	"policy/impact":             {"policy", "policy/zonefile"},
 	"policy/zonefile":           {"policy"},
@@ -99,7 +100,7 @@ var allowedImports = map[string][]string{
 	"policy/dnskey":             {"policy"},
 	"policy/keyfile":            {"policy", "policy/dnskey", "policy/zonefile"},
 	"policy/change":             {"policy", "policy/impact", "policy/backup", "policy/edition", "policy/safety", "policy/drill", "policy/health", "policy/steer", "policy/document", "policy/zonefile", "policy/rollover", "policy/dnskey"},
-	"policy/snapshot":           {"policy", "policy/prefetch", "policy/edition", "policy/geo", "policy/steer", "policy/health", "policy/zonefile"}, // records are text in State and are converted to wire format here
+	"policy/snapshot":           {"policy/capacity", "policy", "policy/prefetch", "policy/edition", "policy/geo", "policy/steer", "policy/health", "policy/zonefile"}, // records are text in State and are converted to wire format here
 	"dnsserver":                 {"policy", "policy/snapshot", "policy/geo", "dnsserver/answer", "dnsserver/tsig", "dnsserver/wire", "dnsserver/cookie", "dnsserver/limit", "dnsserver/sigcache"},
 	"dnsserver/answer":          {"policy", "policy/prefetch", "policy/snapshot", "policy/geo", "dnsserver/wire", "dnsserver/cookie", "dnsserver/limit", "dnsserver/sign", "dnsserver/sigcache"},
 	"dnsserver/sigcache":        {"policy", "policy/prefetch", "policy/dnskey", "dnsserver/sign", "dnsserver/wire"},
@@ -117,11 +118,11 @@ var allowedImports = map[string][]string{
 	"web/api":                   {},
 	"web/api/gen":               {},
 	"web/routes":                {"web/api"},
-	"web":                       {"policy", "policy/budget", "policy/impact", "policy/backup", "policy/change", "policy/drill", "policy/edition", "policy/safety", "policy/snapshot", "policy/document", "policy/zonefile", "policy/geo", "policy/health", "web/api", "web/routes", "policy/rollover", "policy/dnskey", "policy/keyfile"},
+	"web":                       {"policy/capacity", "policy", "policy/budget", "policy/impact", "policy/backup", "policy/change", "policy/drill", "policy/edition", "policy/safety", "policy/snapshot", "policy/document", "policy/zonefile", "policy/geo", "policy/health", "web/api", "web/routes", "policy/rollover", "policy/dnskey", "policy/keyfile"},
 	"web/webtest":               {"policy", "policy/change", "policy/drill", "policy/snapshot", "policy/document", "policy/zonefile", "policy/geo", "web", "dnsserver/sign"},
 	"cmd/meridian":              {"cmd/meridian/node", "cmd/meridian/client"},
 	"cmd/meridian/externaldns":  {"web/api", "policy", "policy/zonefile"},
-	"cmd/meridian/client":       {"cmd/meridian/migrate", "cmd/meridian/zonecompare", "cmd/meridian/dnscheck", "cmd/meridian/externaldns", "web/api", "policy", "policy/backup", "policy/document", "policy/zonefile", "policy/geo", "policy/keyfile", "cmd/meridian/internal/atomicfile", "cmd/meridian/internal/dnsclient"},
+	"cmd/meridian/client":       {"policy/capacity", "cmd/meridian/migrate", "cmd/meridian/zonecompare", "cmd/meridian/dnscheck", "cmd/meridian/externaldns", "web/api", "policy", "policy/backup", "policy/document", "policy/zonefile", "policy/geo", "policy/keyfile", "cmd/meridian/internal/atomicfile", "cmd/meridian/internal/dnsclient"},
 	"cmd/meridian/dnscheck":     {"policy", "policy/dnskey", "policy/zonefile", "cmd/meridian/internal/dnsclient"},
 	"cmd/meridian/migrate":      {"policy", "policy/document", "policy/zonefile", "policy/geo"},
 	"cmd/meridian/node":         nil, // wires all the other packages together
@@ -152,7 +153,8 @@ var allowedImports = map[string][]string{
 	component + "delegation": {"policy", "policy/rollover", "probes", component + "dnsquery", component + "find"},
 	component + "dnsquery":   {"policy", "policy/zonefile", "probes", "cmd/meridian/internal/dnsclient"},
 	component + "dnssec":     {"dnsserver/sign", "policy", "policy/change", "policy/rollover", "policy/zonefile", "probes", component + "datadir", component + "dnsquery", component + "find", component + "leader", component + "nodeconfig", component + "rpc", component + "timing"},
-	component + "drills":     {"policy", "policy/change", "policy/drill", "policy/snapshot", component + "leader", component + "timing"},
+	component + "demand":     {"dnsserver", "policy", "policy/capacity", "policy/change", "policy/snapshot", "raftstore/peer", component + "datadir", component + "find", component + "rpc", component + "timing"},
+	component + "drills":     {"policy/capacity", "policy", "policy/change", "policy/drill", "policy/snapshot", component + "leader", component + "timing"},
 	component + "events":     {"policy", "policy/impact", "policy/rollover", "policy/snapshot", "policy/wording", "cmd/meridian/node/notify", component + "alarms", component + "find"},
 	component + "evidence":   {"policy", "policy/health", "policy/snapshot", "probes", "raftstore/peer", "cmd/meridian/node/history", component + "find", component + "rpc", component + "vantage"},
 	component + "find":       {"policy"},
@@ -183,7 +185,7 @@ var bannedImports = []struct {
 	why      string
 }{
 	{`^(` + policyModel + `)$`, `^(net|net/http|os|log/slog|math/rand.*|crypto/rand|github.com/miekg/dns|github.com/hashicorp/.*|github.com/gin-gonic/.*)$`, "the data model does no I/O"},
-	{`^policy/(health|steer|safety|drill|edition|backup|change|snapshot)$`, `^(net|net/http|os|log/slog|math/rand.*|crypto/rand)$`, "rules are pure: every node must come to the same result"},
+	{`^policy/(health|steer|capacity|safety|drill|edition|backup|change|snapshot)$`, `^(net|net/http|os|log/slog|math/rand.*|crypto/rand)$`, "rules are pure: every node must come to the same result"},
 	{`^policy/(health|steer|safety|geo|change|snapshot|document)$`, `^github.com/miekg/dns$`, "zonefile is the only package of policy that knows miekg/dns"},
 	{`^policy/geo$`, `^(os|net)$`, "geo takes bytes and opens no files"},
 	{`^(policy.*|dnsserver.*|probes|web.*|cmd/.*)$`, `^github.com/hashicorp/raft.*$`, "raftstore is the only package with hashicorp/raft"},

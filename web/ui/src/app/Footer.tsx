@@ -17,7 +17,7 @@ export function Footer() {
           Geographic data: {d.name} ({d.built.slice(0, 10)}). <Anchor href={d.link} target="_blank" rel="noreferrer" size="xs" underline="always" c="inherit">{d.attribution}</Anchor>
         </Text>
       ))}
-      <Text size="xs" c="dimmed">Map: Natural Earth. Locations: <Anchor href="https://www.geonames.org" target="_blank" rel="noreferrer" size="xs" underline="always" c="inherit">GeoNames</Anchor> (CC BY 4.0)</Text>
+      <Text size="xs" c="dimmed">Map: Natural Earth. Locations: <Anchor href="https://www.geonames.org" target="_blank" rel="noreferrer" size="xs" underline="always" c="inherit">GeoNames</Anchor> (CC BY 4.0). Population: World Bank, via Gapminder (CC BY 4.0)</Text>
       <Anchor href={import.meta.env.LICENSES} size="xs" underline="always" c="dimmed">Licenses</Anchor>
     </Group>
   )

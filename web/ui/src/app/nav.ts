@@ -1,4 +1,5 @@
 import IconActivity from '@tabler/icons-react/dist/esm/icons/IconActivityHeartbeat.mjs'
+import IconCapacity from '@tabler/icons-react/dist/esm/icons/IconGauge.mjs'
 import IconChange from '@tabler/icons-react/dist/esm/icons/IconGitPullRequest.mjs'
 import IconCluster from '@tabler/icons-react/dist/esm/icons/IconServer2.mjs'
 import IconDrill from '@tabler/icons-react/dist/esm/icons/IconFlame.mjs'
@@ -21,6 +22,7 @@ export const pages = [
   { to: '/regions', label: 'Regions', key: 'r', icon: IconRegions, about: 'Where your endpoints run' },
   { to: '/health', label: 'Health', key: 'h', icon: IconActivity, about: 'Endpoint status from each vantage' },
   { to: '/what-if', label: 'What-if', key: 'w', icon: IconWhatIf, about: 'Which answer a client gets, and why' },
+  { to: '/capacity', label: 'Capacity', key: 'l', icon: IconCapacity, about: 'Loads after losing a region or provider' },
   { to: '/queries', label: 'Queries', key: 'q', icon: IconQueries, about: 'A live sample of DNS queries' },
   { to: '/drills', label: 'Drills', key: 'd', icon: IconDrill, about: 'Failover rehearsals and reports' },
   { to: '/zones', label: 'Zones', key: 'z', icon: IconZones, about: 'Zones and their records' },

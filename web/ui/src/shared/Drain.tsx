@@ -2,7 +2,7 @@ import { type ButtonProps, Stack, Text } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 
-import { read, write } from '../api/client'
+import { type Schemas, read, write } from '../api/client'
 import { get, useWrite } from '../api/queries'
 import { ConfirmAction } from './ConfirmAction'
 import { because, shell } from './CopyAs'
@@ -27,12 +27,12 @@ export function DrainAction({ target, services, button }: { target: string; serv
   const make = useWrite((reason: string) => write('post', '/controls', { body: { target, action: 'drain', reason, ...(giveWay ? { giveWay } : {}), ...(expires ? { expiresIn: expires } : {}) } } as never, { etag: controls?.etag }), touches)
   const there = controls?.body.items.find((c) => c.target === target && c.action === 'drain')
   const refused = there ? `Control ${there.id} already drains this target.` : outlook && !outlook.allowed ? outlook.problems.join('; ') : rehearsal.error ? rehearsal.error.message : undefined
-  const rehearsed = rehearsal.data?.body as { warnings?: string[]; outages?: string[] } | undefined
+  const rehearsed = rehearsal.data?.body as { warnings?: string[]; outages?: string[]; capacity?: Schemas['Forecast'] } | undefined
   const outages = rehearsed?.outages ?? []
   const warnings = (rehearsed?.warnings ?? []).filter((w) => !outages.includes(w))
   return (
     <ConfirmAction label="Drain" title={`Drain ${targetText(target)}?`} does={(why) => ({ curl: { method: 'POST', path: '/controls', body: { target, action: 'drain', reason: why, ...(giveWay ? { giveWay } : {}), ...(expires ? { expiresIn: expires } : {}) } }, cli: `drain ${shell(target)}${expires ? ` --for ${expires}` : ''}${giveWay ? ' --give-way' : ''}${because(why)}` })} needs="operator" refused={refused} onOpen={() => setOpened(true)} button={button} run={(reason) => make.mutateAsync(reason)}>
-      <Outlook {...{ services, target, warnings, outages, expires, setExpires, giveWay, setGiveWay }} error={rehearsal.error} />
+      <Outlook {...{ services, target, warnings, outages, expires, setExpires, giveWay, setGiveWay }} forecast={rehearsed?.capacity} error={rehearsal.error} />
     </ConfirmAction>
   )
 }

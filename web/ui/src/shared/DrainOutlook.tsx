@@ -3,10 +3,12 @@ import { useMediaQuery } from '@mantine/hooks'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 
+import type { Schemas } from '../api/client'
 import { get } from '../api/queries'
 import { groupBy } from '../api/standing'
 import { EffectOf } from './Effect'
 import { ErrorBox } from './ErrorBox'
+import { LoadBars } from './LoadBars'
 import { count } from './number'
 
 const times = [['1h', 'in 1 hour'], ['2h', 'in 2 hours'], ['8h', 'in 8 hours'], ['24h', 'in 24 hours'], ['', 'never']] as const
@@ -16,6 +18,7 @@ interface Props {
   services: string[]
   warnings: string[]
   outages: string[]
+  forecast?: Schemas['Forecast']
   giveWay: boolean
   setGiveWay: (to: boolean) => void
   error: unknown
@@ -24,7 +27,7 @@ interface Props {
 }
 
 /** Whom a drain would move, what is remarkable about it, and when it lifts itself. */
-export default function DrainOutlook({ target, services, warnings, outages, error, expires, setExpires, giveWay, setGiveWay }: Props) {
+export default function DrainOutlook({ target, services, warnings, outages, forecast, error, expires, setExpires, giveWay, setGiveWay }: Props) {
   const narrow = useMediaQuery('(max-width: 48em)', false, { getInitialValueInEffect: false })
   const [unfolded, setUnfolded] = useState(false)
   const regions = groupBy(useQuery(get('/pool-health')).data?.body.items ?? [], (g) => g.region)
@@ -44,6 +47,7 @@ export default function DrainOutlook({ target, services, warnings, outages, erro
         </details>
       ) : others}
       {services.length === 0 && <Text size="sm" c="dimmed">No service uses these endpoints.</Text>}
+      {forecast && <LoadBars forecast={forecast} onlyAffected />}
       {warnings.length > 0 && <Alert color="yellow" variant="light" title="Warnings"><List size="sm">{warnings.map((w) => <List.Item key={w}>{w}</List.Item>)}</List></Alert>}
       <ErrorBox error={error} />
       <Group><Select label="Lift automatically" size="sm" data={times.map(([value, label]) => ({ value, label }))} value={expires} onChange={(v) => setExpires(v ?? '')} allowDeselect={false} /></Group>

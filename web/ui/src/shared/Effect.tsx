@@ -6,6 +6,7 @@ import { get } from '../api/queries'
 import { ErrorBox } from './ErrorBox'
 import { count } from './number'
 import { percent } from './Share'
+import { weightedBy } from './sources'
 
 const listed = 100 // services, at most, of which a node tells whose answers change
 
@@ -27,7 +28,7 @@ export function EffectTable({ effect, rows = 6, down }: { effect: Schemas['Effec
   const shown = effect.moves.slice(0, rows)
   return (
     <Stack gap={4}>
-      <Text size="sm"><b className="mono">{effect.service}</b>: <b>{percent(effect.moved)}</b> of all clients get a different answer.</Text>
+      <Text size="sm"><b className="mono">{effect.service}</b>: <b>{percent(effect.moved)}</b> of all clients get a different answer. <Text span size="xs" c="dimmed">Clients are {weightedBy(effect.source ? [effect.source] : [])}.</Text></Text>
       <Table verticalSpacing={3} fz="sm" className="num moves">
         <Table.Thead><Table.Tr><Table.Th>Clients in</Table.Th><Table.Th>From</Table.Th><Table.Th>To</Table.Th><Table.Th ta="right" className="nowrap">Of all clients</Table.Th></Table.Tr></Table.Thead>
         <Table.Tbody>

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
@@ -15,10 +16,13 @@ import (
 // ClusterEnv is the [Env] of a real cluster.
 type ClusterEnv struct {
 	Windows
-	State         func() *policy.State
-	Snapshot      func() *snapshot.Snapshot // returns the served snapshot, or nil
-	Status        func(context.Context) policy.ClusterStatus
-	Compile       func(*policy.State) (*snapshot.Snapshot, error) // compiles a hypothetical state
+	State    func() *policy.State
+	Snapshot func() *snapshot.Snapshot // returns the served snapshot, or nil
+	Status   func(context.Context) policy.ClusterStatus
+	Compile  func(*policy.State) (*snapshot.Snapshot, error) // compiles a hypothetical state
+	Demand   func(ctx context.Context, week bool) *capacity.Demand
+	// WithObserved adds the loads that were reported during a drill to the forecast in its checks.
+	WithObserved  func(drill string, checks []policy.DrillCheck) []policy.DrillCheck
 	Settle        func(ctx context.Context, index uint64) []policy.Publication
 	Evidence      func(ctx context.Context, endpoint string) (policy.EndpointHealth, error)
 	FindResidual  func(context.Context, policy.ResidualQuery) policy.Residuals

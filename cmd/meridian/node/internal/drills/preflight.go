@@ -3,13 +3,13 @@ package drills
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/policy/drill"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
@@ -27,7 +27,7 @@ func (env *ClusterEnv) CheckCluster(ctx context.Context, s *policy.State, plan *
 	if err == nil {
 		var after *snapshot.Snapshot
 		if after, err = env.Compile(drill.Evacuated(s, plan)); err == nil {
-			return append(list, checkCapacity(s, plan, after.AllEffectsFrom(before), env.State().Clock))
+			return append(list, checkCapacity(s, after.Compare(before, env.Demand(ctx, false)).Forecast(time.Now().UnixNano())))
 		}
 	}
 	return append(list, policy.DrillCheck{Name: drill.CheckCapacity, Result: policy.CheckFail, Text: "cannot calculate where clients would move: " + err.Error()})
@@ -88,69 +88,11 @@ func checkNameservers(c policy.ClusterStatus, plan *policy.DrillPlan) policy.Dri
 	return out
 }
 
-// checkCapacity compares the load that the remaining regions would carry with their capacity. An evacuated region's
-// load is divided in proportion to where its clients go.
-func checkCapacity(s *policy.State, plan *policy.DrillPlan, effects []snapshot.Effect, now int64) policy.DrillCheck {
-	gone := map[string]float64{}             // load by evacuated region
-	moves := map[string]map[string]float64{} // share of clients by source and destination, summed over services
-	total := map[string]float64{}            // share by source
-	gains := map[string]float64{}            // mean share by destination
-	for _, e := range effects {
-		for _, m := range e.AllMoves() {
-			if moves[m.From] == nil {
-				moves[m.From] = map[string]float64{}
-			}
-			moves[m.From][m.To] += m.Share
-			total[m.From] += m.Share
-			gains[m.To] += m.Share / float64(len(effects))
-		}
-	}
-	load := func(region string) (float64, bool) {
-		l, ok := s.Loads.Get("region/" + region)
-		return l.Value, ok && l.ExpiresAt() > now
-	}
-	for from := range moves {
-		gone[from], _ = load(from)
-	}
-	out := policy.DrillCheck{Name: drill.CheckCapacity, Result: policy.CheckOK}
-	var texts []string
-	for _, to := range slices.Sorted(maps.Keys(gains)) {
-		text := fmt.Sprintf("%s gains %.0f %% of all clients", to, 100*gains[to])
-		if gains[to] < 0.01 {
-			text = to + " gains less than 1 % of all clients"
-		}
-		region := s.Region(to)
-		now, known := load(to)
-		if region == nil || region.Capacity == nil || !known {
-			out.Result = worse(out.Result, policy.CheckWarn)
-			texts = append(texts, text+" (load or capacity unknown)")
-			continue
-		}
-		then := now
-		for from, share := range moves {
-			if total[from] > 0 {
-				then += gone[from] * share[to] / total[from]
-			}
-		}
-		limits := region.Capacity.WithDefaults()
-		switch {
-		case then > limits.Limit*limits.High:
-			out.Result = policy.CheckFail
-		case then > limits.Limit*limits.Low:
-			out.Result = worse(out.Result, policy.CheckWarn)
-		}
-		texts = append(texts, fmt.Sprintf("%s, bringing its load to %.4g of %.4g (now %.4g)", text, then, limits.Limit, now))
-	}
-	if out.Text = strings.Join(texts, "; "); out.Text == "" {
-		out.Text = "no clients would move"
+// checkCapacity compares the loads that the remaining regions and pools would carry with their capacities.
+func checkCapacity(s *policy.State, f *capacity.Forecast) policy.DrillCheck {
+	out := policy.DrillCheck{Name: drill.CheckCapacity}
+	if out.Result, out.Text, out.Forecast = f.Check(); s.Feature < feature.Forecasts { // older nodes would drop it from the state
+		out.Forecast = nil
 	}
 	return out
-}
-
-// worse returns b, unless a is already a failure.
-func worse(a, b string) string {
-	if a == policy.CheckFail {
-		return a
-	}
-	return b
 }

@@ -33,10 +33,16 @@ type Config struct {
 	Probing Probing `json:"probing,omitempty"`
 	Metrics Metrics `json:"metrics,omitzero"`
 	Dnstap  *Dnstap `json:"dnstap,omitempty"`
+	Census  Census  `json:"census,omitzero"`
 
 	Notifications Notifications `json:"notifications,omitempty"`
 	Backup        Backup        `json:"backup,omitempty"`
 	ACME          *acme.Config  `json:"acme,omitempty"`
+}
+
+// Census configures the counts of queries and requests by client network.
+type Census struct {
+	Disabled bool `json:"disabled,omitempty"` // count nothing, and delete the saved counts
 }
 
 // Notifications restricts where notifications may be sent.

@@ -10,6 +10,7 @@ import { CopyAs } from '../../shared/CopyAs'
 import { Go } from '../../shared/Go'
 import { Loaded, Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
+import { PredictedLoads } from './PredictedLoads'
 import { StatusBadge } from '../../shared/Status'
 import { Time } from '../../shared/Time'
 import css from './Drills.module.css'
@@ -75,6 +76,7 @@ function Shown({ report }: { report: Report }) {
           {report.nodes?.length ? <Panel title="Nodes" note="when each node stopped returning the old answer"><Nodes nodes={report.nodes} at={report.at} /></Panel> : null}
           {report.residual && <Panel title="Traffic after the TTL window" note={report.residual.clients ? `${report.residual.clients} network${report.residual.clients === 1 ? '' : 's'}, ${report.residual.count} requests` : undefined}><Residual of={report.residual} /></Panel>}
           {!report.residual && report.at.closed && <Panel title="Traffic after the TTL window"><Text size="sm">Not measured: no logs were sent that cover the targets in this period.</Text></Panel>}
+          <PredictedLoads checks={report.checks} />
           {of.length > 1 && <Panel title="Recovery over time" note={`${of.length} runs of this plan`}><Trend reports={of} /></Panel>}
           {report.checks?.length ? <Panel title={report.kind === 'drill' ? 'Preflight' : 'Safety rules'}><Checks checks={report.checks} /></Panel> : null}
         </div>

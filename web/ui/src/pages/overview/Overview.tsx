@@ -15,6 +15,7 @@ import { ErrorBox } from '../../shared/ErrorBox'
 import { later } from '../../shared/later'
 import { Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
+import { weightedBy } from '../../shared/sources'
 import { colors } from '../../shared/map/colors'
 import { count } from '../../shared/number'
 import { ShareBar } from '../../shared/Share'
@@ -110,9 +111,9 @@ export default function Overview() {
   )
 }
 
-function mapNote({ services, leftOut }: Schemas['Answers']): string {
+function mapNote({ services, leftOut, sources }: Schemas['Answers']): string {
   const covered = leftOut ? `${count(services)} of ${count(services + leftOut)} services` : `${count(services)} service${services === 1 ? '' : 's'}`
-  return `Estimated for ${covered} from each country's IP addresses. Click a place to see its answer.`
+  return `Estimated for ${covered}, with clients ${weightedBy(sources)}. Click a place to see its answer.`
 }
 
 const Counters = memo(function Counters({ groups, services }: { groups?: Parameters<typeof standing>[0]; services?: number }) {

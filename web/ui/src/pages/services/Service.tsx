@@ -13,6 +13,7 @@ import { countryName } from '../../shared/Effect'
 import { ErrorBox } from '../../shared/ErrorBox'
 import { Loaded, Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
+import { weightedBy } from '../../shared/sources'
 import { Pipeline } from '../../shared/Pipeline'
 import { count } from '../../shared/number'
 import { told } from '../../shared/reasons'
@@ -138,7 +139,7 @@ function Live({ name, answers }: { name: string; answers: ReturnType<typeof useA
   const [unanswered, ...regionTexts] = topPercents([body?.nothing ?? 0, ...shares.values()], 11)
   const countryTexts = topPercents(body?.countries.map((c) => c.weight) ?? [], 8)
   return (
-    <Panel title="Traffic by region" note={body && `Estimated from each country’s IP addresses, for ${body.type} queries. Click a country to see its answer.`}>
+    <Panel title="Traffic by region" note={body && `Answers to ${body.type} queries, with clients ${weightedBy(body.sources)}. Click a country to see its answer.`}>
       {answers.error && !body && <ErrorBox error={answers.error} retry={() => void answers.refetch()} />}
       {!body && !answers.error && <Skeleton height={200} />}
       {body && (

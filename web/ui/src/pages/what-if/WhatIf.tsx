@@ -15,6 +15,7 @@ import { ErrorBox } from '../../shared/ErrorBox'
 import { Go } from '../../shared/Go'
 import { Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
+import { weightedBy } from '../../shared/sources'
 import { Pipeline } from '../../shared/Pipeline'
 import { ShareBar } from '../../shared/Share'
 import { shift } from '../../shared/shares'
@@ -141,7 +142,7 @@ function World({ q, name, explained, set }: { q: Question; name: string; explain
   const textsBefore = worldShares(now.data?.body)
   const pick = (country: string, at: [number, number]) => void clientAt(country, at).then((client) => { if (client) set({ client }) })
   return (
-    <Panel title="Traffic by region" note="Estimated from each country's IP addresses. Click a place to see its answer."
+    <Panel title="Traffic by region" note={body && `Clients are ${weightedBy(body.sources)}. Click a place to see its answer.`}
       actions={changed && <SegmentedControl size="xs" aria-label="What the map shows" value={show} onChange={(v) => set({ show: v === 'then' ? undefined : v as Show })} data={[{ value: 'now', label: 'Now' }, { value: 'then', label: 'Simulated' }, { value: 'moved', label: 'Changes only' }]} />}>
       {!body && <Skeleton height={260} />}
       {body && (

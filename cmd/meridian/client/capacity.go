@@ -1,0 +1,197 @@
+package client
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"math"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/policy/capacity"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// draftIDPattern matches the ID of a stored draft.
+var draftIDPattern = regexp.MustCompile(`^d\d+$`)
+
+func capacityCommand(g *globalFlags) *cobra.Command {
+	var params api.GetCapacityParams
+	var draft string
+	c := &cobra.Command{
+		Use:   "capacity [TARGET...]",
+		Short: "Predict the loads after losing a region or provider",
+		Long: `For each region and provider, or each TARGET, show what happens if it is lost: who moves
+where, how much farther they travel, and the load of each survivor against its capacity.
+
+  ok          at most at the low watermark
+  tight       above the low watermark
+  overloaded  above the high watermark
+  stranded    some clients have nowhere to go
+  unknown     a load or a capacity is missing; see meridian load set
+
+Clients are weighted by your request counts, else by DNS queries, else by population.
+Exits with 2 if any result is overloaded, stranded or unknown.`,
+		Example: `  meridian capacity
+  meridian capacity region/us-east --at peak
+  meridian capacity --assume drain:region/eu-central
+  meridian capacity --draft new-region.yaml`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			params.Lose = args
+			call := func(ctx context.Context, c *apiClient) (*http.Response, error) { return c.GetCapacity(ctx, &params) }
+			if draftIDPattern.MatchString(draft) {
+				params.Draft = draft
+			} else if draft != "" {
+				text, err := readText(cmd, draft)
+				if err != nil {
+					return err
+				}
+				call = func(ctx context.Context, c *apiClient) (*http.Response, error) {
+					return c.PlanCapacityWithBody(ctx, &api.PlanCapacityParams{Lose: args, At: params.At, Assume: params.Assume}, "application/yaml", bytes.NewReader(text))
+				}
+			}
+			conn, err := g.connect()
+			if err != nil {
+				return err
+			}
+			report, r, err := decode[api.CapacityReport](readResponse(call(cmd.Context(), conn)))
+			if err != nil {
+				return err
+			}
+			if done, err := g.printStructured(cmd.OutOrStdout(), r.body); err != nil {
+				return err
+			} else if !done {
+				printCapacity(cmd.OutOrStdout(), report)
+			}
+			troubled := func(f api.Forecast) bool { return f.Result != capacity.OK && f.Result != capacity.Tight }
+			if slices.ContainsFunc(report.Losses, troubled) || report.Change != nil && troubled(*report.Change) {
+				return errFound
+			}
+			return nil
+		},
+	}
+	c.Flags().StringVar(&params.At, "at", "now", "loads to use: now, or peak for the week's worst hour")
+	c.Flags().StringVar(&draft, "draft", "", "predict as if this document (- for standard input) or draft (d17) were applied")
+	c.Flags().StringArrayVar(&params.Assume, "assume", nil, "simulate down:TARGET, up:TARGET or drain:TARGET (repeatable)")
+	_ = c.RegisterFlagCompletionFunc("assume", completeAssume(g)) // fails only for an unknown flag
+	_ = c.RegisterFlagCompletionFunc("at", cobra.FixedCompletions([]string{"now", "peak"}, cobra.ShellCompDirectiveNoFileComp))
+	_ = c.MarkFlagFilename("draft", "yaml", "yml", "json")
+	return c
+}
+
+func printCapacity(w io.Writer, r api.CapacityReport) {
+	if len(r.Losses) == 0 {
+		fmt.Fprintln(w, "No region has an endpoint. To add one, see meridian explain region.")
+	}
+	if r.Change != nil {
+		printForecast(w, "Before any loss", r.Change, true)
+	}
+	for i := range r.Losses {
+		f, title := &r.Losses[i], "If "+r.Losses[i].Lost+" is lost"
+		if i > 0 || r.Change != nil {
+			fmt.Fprintln(w)
+		}
+		if !f.At.IsZero() {
+			title += " at the peak of " + formatTime(f.At)
+		} else if r.Peak {
+			title += " now, as no recorded hour is worse"
+		}
+		printForecast(w, title, f, true)
+	}
+	if len(r.Missing) > 0 {
+		fmt.Fprintf(w, "\nThe counts of %s are missing.\n", shortList(r.Missing))
+	}
+}
+
+// printForecast prints the predicted loads under a title. With details, it adds unaffected targets and who moves where.
+func printForecast(w io.Writer, title string, f *api.Forecast, details bool) {
+	if f.Headroom != nil {
+		title += fmt.Sprintf(": %s, headroom %.0f%%", f.Result, 100**f.Headroom)
+	} else {
+		title += ": " + f.Result
+	}
+	moved := formatPercent(f.Moved) + " of clients move"
+	if f.AddedKm != nil {
+		moved += ", " + distanceText(*f.AddedKm) + " on average"
+	}
+	fmt.Fprintf(w, "%s\n  %s (%s).\n", title, moved, capacity.DescribeSources(f.Sources))
+	if f.Result == capacity.Stranded || f.Stranded > 0 {
+		fmt.Fprintf(w, "  %s of clients have nowhere to go.\n", formatPercent(f.Stranded))
+	}
+	var rows [][]string
+	for _, t := range f.Targets {
+		if !details && !t.Affected {
+			continue
+		}
+		predicted, limit := loadText(t.Predicted), "unknown"
+		if t.Predicted == nil && t.Result == capacity.Overloaded {
+			predicted = "over " + capacity.FormatLoad(t.AtLeast)
+		}
+		if t.Limit > 0 {
+			limit = capacity.FormatLoad(t.Limit)
+		}
+		rows = append(rows, []string{"  " + t.Target, loadText(t.Now), predicted, limit, t.Result})
+	}
+	if len(rows) > 0 {
+		printTable(w, []string{"  TARGET", "LOAD", "PREDICTED", "CAPACITY", "RESULT"}, rows)
+	}
+	if f.More > 0 && details {
+		fmt.Fprintf(w, "  and %d more regions and pools\n", f.More)
+	}
+	if len(f.Unreported) > 0 {
+		fmt.Fprintf(w, "  No load is reported for %s (meridian load set).\n", shortList(f.Unreported))
+	}
+	if details {
+		printRoutes(w, f.Moves)
+	}
+}
+
+// printRoutes prints the share of clients that moves between each pair of regions, with its largest countries.
+func printRoutes(w io.Writer, moves []api.ForecastMove) {
+	var routes []string
+	shares, countries := map[string]float64{}, map[string][]string{}
+	for _, m := range moves {
+		route := cmp.Or(m.From, "no region") + " -> " + cmp.Or(m.To, "no region")
+		if countries[route] == nil {
+			routes = append(routes, route)
+		}
+		shares[route], countries[route] = shares[route]+m.Share, append(countries[route], cmp.Or(m.Country, "?"))
+	}
+	for _, route := range routes {
+		list := countries[route]
+		fmt.Fprintf(w, "  %s: %s of clients, most from %s\n", route, formatPercent(shares[route]), strings.Join(list[:min(len(list), 5)], ", "))
+	}
+}
+
+// loadText formats a load that may be unknown.
+func loadText(load *float64) string {
+	if load == nil {
+		return "unknown"
+	}
+	return capacity.FormatLoad(*load)
+}
+
+// distanceText describes an added distance, which may be negative.
+func distanceText(km float64) string {
+	if km < 0 {
+		return fmt.Sprintf("%.0f km nearer", math.Abs(km))
+	}
+	return fmt.Sprintf("%.0f km farther", km)
+}
+
+// effectSources describes the weights behind effects. Nodes of earlier releases name none, and count addresses.
+func effectSources(effects []api.Effect) string {
+	sources := slices.DeleteFunc(slices.Clone(capacity.Sources), func(source string) bool {
+		return !slices.ContainsFunc(effects, func(e api.Effect) bool { return e.Source == source })
+	})
+	if len(sources) == 0 {
+		return "as a share of the world's IPv4 addresses"
+	}
+	return "clients " + capacity.DescribeSources(sources)
+}

@@ -1,0 +1,281 @@
+package capacity
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// The results of a forecast, and of each of its targets.
+const (
+	OK         = "ok"         // at most at the low watermark
+	Tight      = "tight"      // above the low watermark
+	Unknown    = "unknown"    // a load or a capacity is missing
+	Stranded   = "stranded"   // some clients have nowhere to go; never the result of a target
+	Overloaded = "overloaded" // above the high watermark
+)
+
+// severity orders results, the worst last.
+func severity(result string) int {
+	return slices.Index([]string{OK, Tight, Unknown, Stranded, Overloaded}, result)
+}
+
+// Forecast says who moves in a change, and which loads result.
+type Forecast struct {
+	Lost   string    `json:"lost,omitempty"` // the region or provider that is lost
+	At     time.Time `json:"at,omitzero"`    // when the loads were reported, if they are those of a peak
+	Result string    `json:"result"`         // the worst result among the affected targets
+	// Headroom is the smallest unused share of a limit, negative if one is exceeded. It is nil if it is unknown.
+	Headroom *float64     `json:"headroom,omitempty"`
+	Moved    float64      `json:"moved"`             // share of all clients that move
+	Stranded float64      `json:"stranded"`          // share of all clients that have nowhere to go
+	AddedKm  *float64     `json:"addedKm,omitempty"` // mean added distance of the located clients that move
+	Targets  []TargetLoad `json:"targets"`           // affected ones first, and then the worst
+	Moves    []Move       `json:"moves"`             // largest first
+	Sources  []string     `json:"sources"`           // of the weights of the clients that move
+	// Unreported lists the regions and pools whose unknown load the forecast needs.
+	Unreported []string `json:"unreported,omitempty"`
+	More       int      `json:"more,omitempty"` // number of targets omitted by Trim
+}
+
+// TargetLoad is the load of a region or pool before and after a change.
+type TargetLoad struct {
+	Target    string   `json:"target"`
+	Result    string   `json:"result"`
+	Affected  bool     `json:"affected"`            // it gains clients, or its capacity shrinks
+	Gain      float64  `json:"gain"`                // share of all clients; negative for a loss
+	Limit     float64  `json:"limit,omitempty"`     // 0 without a capacity
+	Now       *float64 `json:"now,omitempty"`       // nil if unknown
+	Predicted *float64 `json:"predicted,omitempty"` // nil if unknown
+	AtLeast   float64  `json:"atLeast"`             // Predicted, or the part of it that is known
+
+	pools []string
+}
+
+// forecast summarizes transfers for one set of loads. Targets that have only lost endpoints are left out.
+func (m *Model) forecast(transfers []transfer, lost map[string]policy.Status, loads siteLoads) *Forecast {
+	f := &Forecast{Result: OK, Targets: []TargetLoad{}}
+	changes := m.changes(transfers, loads)
+	needed := make([]bool, len(m.sites)) // the site's load matters
+	for _, l := range m.limits() {
+		if t, ok := m.targetLoad(&l, lost, loads, changes); ok {
+			f.Targets = append(f.Targets, t)
+			for _, i := range l.sites {
+				needed[i] = needed[i] || t.Affected
+			}
+		}
+	}
+	for i := range m.sites {
+		if s := &m.sites[i]; !loads[i].known && !loads[i].idle && (needed[i] || s.flow > 0 && changes[i].stays < 1-negligible) {
+			f.Unreported = append(f.Unreported, s.reporter(m.after.state))
+		}
+	}
+	f.Unreported = slices.Compact(slices.Sorted(slices.Values(f.Unreported)))
+	if stranded := changes[len(m.sites)]; stranded.gained > negligible {
+		f.Result, f.Stranded = Stranded, min(1, stranded.volume/m.volume)
+	}
+	headroom, unknown := math.Inf(1), false
+	for _, t := range f.Targets {
+		if t.Affected && severity(t.Result) > severity(f.Result) {
+			f.Result = t.Result
+		}
+		if t.Limit > 0 && (t.Predicted != nil || t.Result == Overloaded) {
+			headroom = min(headroom, 1-t.AtLeast/t.Limit)
+		}
+		unknown = unknown || t.Affected && t.Result == Unknown
+	}
+	if headroom < 0 || !unknown && headroom <= 1 {
+		f.Headroom = new(round(headroom))
+	}
+	slices.SortFunc(f.Targets, func(a, b TargetLoad) int { return cmp.Or(b.rank()-a.rank(), strings.Compare(a.Target, b.Target)) })
+	m.addMoves(f, transfers, loads)
+	return f
+}
+
+// reporter returns the target that is best placed to report a site's load.
+func (s *site) reporter(state *policy.State) string {
+	if s.region == "" || capacityOf(state, s.pool, false) != nil {
+		return "pool/" + s.pool
+	}
+	return "region/" + s.region
+}
+
+// rank is higher for targets that need more attention.
+func (t *TargetLoad) rank() int {
+	if t.Affected {
+		return 1 + severity(t.Result)
+	}
+	return 0
+}
+
+// targetLoad returns the forecast for one region or pool. ok is false if it is not worth listing.
+func (m *Model) targetLoad(l *limit, lost map[string]policy.Status, loads siteLoads, changes []siteChange) (t TargetLoad, ok bool) {
+	t = TargetLoad{Target: l.target, Result: Unknown}
+	knownNow, knownThen, survives, unlimited := true, true, false, false
+	for _, i := range l.sites {
+		s, c, known := &m.sites[i], changes[i], loads[i].known || loads[i].idle
+		knownNow, knownThen = knownNow && known, knownThen && (known || c.stays < negligible) && c.unknown < negligible
+		survives = survives || len(s.endpoints) == 0 || slices.ContainsFunc(s.endpoints, func(id string) bool { _, gone := lost[id]; return !gone })
+		t.Gain += c.volume / m.volume
+		if gains := c.gained > negligible; l.capacity != nil {
+			t.Affected = t.Affected || gains
+		} else if l.region || s.region == "" {
+			// Without any capacity for the site, its region or else its pool stands for it.
+			bounded := capacityOf(m.after.state, s.pool, false) != nil
+			t.Affected, unlimited = t.Affected || gains && !bounded, unlimited || l.region && !bounded
+		}
+		if c.gained > negligible {
+			t.pools = append(t.pools, s.pool)
+		}
+	}
+	now, then := l.sum(loads, changes)
+	if l.capacity != nil && knownNow && knownThen && then <= now*(1+1e-9) && t.Gain < 1e-12 {
+		t.Affected = false // clients only move within it
+	}
+	if was := capacityOf(m.before.state, l.name, l.region); l.capacity != nil && (was == nil || l.capacity.Limit < was.Limit) && then > l.capacity.Limit {
+		t.Affected = true
+	}
+	if m.volume == 0 || !survives || !t.Affected && !unlimited && !(l.region && l.capacity != nil) && (l.capacity == nil || now+then == 0) {
+		return t, false
+	}
+	if t.AtLeast, t.Gain = round(then), round(t.Gain); knownNow {
+		t.Now = new(round(now))
+	}
+	if knownThen {
+		t.Predicted = new(t.AtLeast)
+	}
+	if l.capacity != nil {
+		c := l.capacity.WithDefaults()
+		switch t.Limit = c.Limit; {
+		case t.Exceeds(c.High):
+			t.Result = Overloaded
+		case !knownThen:
+		case t.Exceeds(c.Low):
+			t.Result = Tight
+		default:
+			t.Result = OK
+		}
+	}
+	return t, true
+}
+
+// Exceeds reports whether the load is certain to exceed a share of the target's limit.
+func (t *TargetLoad) Exceeds(share float64) bool {
+	return t.Limit > 0 && t.AtLeast > t.Limit*share*(1+1e-7)
+}
+
+// ReceivesIn reports whether the target gains clients in any of the pools.
+func (t *TargetLoad) ReceivesIn(pools []string) bool {
+	return slices.ContainsFunc(t.pools, func(p string) bool { return slices.Contains(pools, p) })
+}
+
+// round removes the rounding errors of long sums by keeping nine significant digits.
+func round(v float64) float64 {
+	if math.Abs(v) < 1e-9 {
+		return 0
+	}
+	v, _ = strconv.ParseFloat(strconv.FormatFloat(v, 'g', 9, 64), 64)
+	return v
+}
+
+// maxTargets is the number of targets that Trim keeps.
+const maxTargets = 50
+
+// Trim shortens the forecast's lists for display, and returns f.
+func (f *Forecast) Trim() *Forecast {
+	if n := len(f.Targets); n > maxTargets {
+		f.Targets, f.More = f.Targets[:maxTargets], n-maxTargets
+	}
+	f.Unreported = f.Unreported[:min(len(f.Unreported), maxTargets)]
+	return f
+}
+
+// FormatLoad formats a load with about four significant digits, and without an exponent.
+func FormatLoad(v float64) string {
+	if v < 1000 {
+		v, _ = strconv.ParseFloat(strconv.FormatFloat(v, 'g', 4, 64), 64)
+		return strconv.FormatFloat(v, 'f', -1, 64)
+	}
+	return strconv.FormatFloat(v, 'f', 0, 64)
+}
+
+// Describe states the predicted load of one of the forecast's targets, or what is missing to predict it.
+func (f *Forecast) Describe(t *TargetLoad) string {
+	load := FormatLoad(t.AtLeast)
+	switch {
+	case t.Predicted == nil && t.Result != Overloaded:
+		missing := f.Unreported[:min(len(f.Unreported), 3)]
+		return fmt.Sprintf("the load of %s would be unknown, because none is reported for %s", t.Target, strings.Join(missing, ", "))
+	case t.Limit == 0:
+		return fmt.Sprintf("%s would carry %s, but its capacity is unknown", t.Target, load)
+	case t.Predicted == nil:
+		load = "at least " + load
+	}
+	text := fmt.Sprintf("%s would carry %s of %s", t.Target, load, FormatLoad(t.Limit))
+	if t.Now != nil {
+		text += " (now " + FormatLoad(*t.Now) + ")"
+	}
+	return text
+}
+
+// maxDescribed is the number of targets that a list of texts describes.
+const maxDescribed = 5
+
+// Warnings describes the affected targets that would be overloaded, or whose load is unknown.
+func (f *Forecast) Warnings() (list []string) {
+	for i := range f.Targets {
+		switch t := &f.Targets[i]; {
+		case !t.Affected || severity(t.Result) < severity(Unknown):
+		case len(list) == maxDescribed:
+			return append(list, "more regions or pools would be overloaded or have an unknown load; see meridian capacity")
+		case t.Result == Overloaded:
+			list = append(list, "overload: "+f.Describe(t)+", "+DescribeSources(f.Sources))
+		default:
+			list = append(list, f.Describe(t))
+		}
+	}
+	return list
+}
+
+// Check returns the forecast as the result and text of a drill's preflight check, with the loads to keep for its
+// webhooks and report.
+func (f *Forecast) Check() (result, text string, loads *policy.LoadForecast) {
+	var texts []string
+	loads = &policy.LoadForecast{Sources: f.Sources}
+	for i := range f.Targets {
+		t := &f.Targets[i]
+		if !t.Affected || len(loads.Loads) == maxTargets {
+			break
+		}
+		loads.Loads = append(loads.Loads, policy.PredictedLoad{Target: t.Target, Limit: t.Limit, Before: t.Now, Predicted: t.Predicted})
+		if len(texts) < maxDescribed {
+			texts = append(texts, f.Describe(t))
+		}
+	}
+	if f.Result == Stranded {
+		texts = append(texts, "some clients would get no answer")
+	}
+	if len(texts) == 0 {
+		return policy.CheckOK, "no other region or pool would gain clients", nil
+	}
+	result = cmp.Or(map[string]string{OK: policy.CheckOK, Overloaded: policy.CheckFail}[f.Result], policy.CheckWarn)
+	return result, strings.Join(texts, "; ") + "; " + DescribeSources(f.Sources), loads
+}
+
+// Report holds the forecasts for the loss of each region and provider.
+type Report struct {
+	Peak bool `json:"peak"` // the loads are those of the week's worst hour for each loss
+	// Change is the forecast for the assumptions or the draft alone, or nil if there are none.
+	Change  *Forecast   `json:"change,omitempty"`
+	Losses  []*Forecast `json:"losses"`
+	Assumed []string    `json:"assumed,omitempty"`
+	Draft   string      `json:"draft,omitempty"`
+	Missing []string    `json:"missing,omitempty"` // the nodes whose counts are missing
+	Index   uint64      `json:"index"`
+}

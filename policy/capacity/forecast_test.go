@@ -1,0 +1,260 @@
+package capacity_test
+
+import (
+	"fmt"
+	"math"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/capacity"
+	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/safety"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/units"
+)
+
+const threeRegions = `
+regions:
+  - {name: us, place: {iata: IAD}, provider: one, capacity: 1000}
+  - {name: eu, place: {iata: FRA}, provider: one, capacity: 1000}
+  - {name: ap, place: {iata: SIN}, provider: two, capacity: 1000}
+pools:
+  - {name: us, region: us, endpoints: [{name: a, address: 192.0.2.1}, {name: b, address: 192.0.2.2}]}
+  - {name: eu, region: eu, endpoints: [{name: a, address: 198.51.100.1}]}
+  - {name: ap, region: ap, endpoints: [{name: a, address: 203.0.113.1}]}
+services:
+  - {name: www.example.com, ttl: 30, steer: {nearest: [{pool: us}, {pool: eu}, {pool: ap}]}}
+`
+
+// stateOf returns a state with a document and with loads such as "region/us=700".
+func stateOf(t testing.TB, text, loads string) *policy.State {
+	t.Helper()
+	c, err := document.Decode([]byte(text), "test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := policy.NewState()
+	s.Feature = feature.Latest
+	for _, v := range c.Regions {
+		s.Regions.Set(v.Name, policy.Object[policy.Region]{Spec: v})
+	}
+	for _, v := range c.Pools {
+		s.Pools.Set(v.Name, policy.Object[policy.Pool]{Spec: v})
+	}
+	for _, v := range c.Services {
+		s.Services.Set(v.ID(), policy.Object[policy.Service]{Spec: v})
+	}
+	for _, v := range c.SafetyRules {
+		s.SafetyRules.Set(v.Name, policy.Object[policy.SafetyRule]{Spec: v})
+	}
+	for l := range strings.FieldsSeq(loads) {
+		target, text, _ := strings.Cut(l, "=")
+		v, _ := strconv.ParseFloat(text, 64)
+		s.Loads.Set(target, policy.Load{Target: target, Value: v, MaxAge: units.Duration(time.Minute)})
+	}
+	return s
+}
+
+func compile(t testing.TB, prev *snapshot.Snapshot, s *policy.State) *snapshot.Snapshot {
+	t.Helper()
+	table, err := geo.Embedded()
+	if err != nil {
+		t.Fatal(err)
+	}
+	snap, err := snapshot.Compile(prev, s, snapshot.Local{Geo: table})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return snap
+}
+
+func drained(s *policy.State, target string) *policy.State {
+	return s.WithControls([]policy.Control{{ID: target, Target: target, Action: policy.Drain}})
+}
+
+// counts returns the demand for the service, from entries such as "91.10.0.0/24=900".
+func counts(list ...string) map[string][]capacity.NetworkCount {
+	var all []capacity.NetworkCount
+	for _, c := range list {
+		prefix, text, _ := strings.Cut(c, "=")
+		n, _ := strconv.ParseFloat(text, 64)
+		all = append(all, capacity.NetworkCount{Network: netip.MustParsePrefix(prefix), Count: n})
+	}
+	return map[string][]capacity.NetworkCount{"service/www.example.com": all}
+}
+
+// These networks use eu, ap and us. The second choice of the last two is eu.
+const germany, japan, america = "91.10.0.0/24", "126.1.0.0/24", "73.1.0.0/24"
+
+func loadOf(f *capacity.Forecast, target string) string {
+	for _, l := range f.Targets {
+		if l.Target == target && l.Predicted != nil {
+			return capacity.FormatLoad(*l.Predicted)
+		}
+	}
+	return "unknown"
+}
+
+func TestDrainForecast(t *testing.T) {
+	demand := &capacity.Demand{Requests: counts(germany+"=500", japan+"=500", america+"=500")}
+	var prev *snapshot.Snapshot
+	for _, c := range []struct{ loads, earlier, drain, result, eu string }{
+		{"region/us=700 region/eu=700", "", "region/us", capacity.Overloaded, "1400"},
+		{"pool/us=700 region/eu=700", "", "region/us", capacity.Overloaded, "1400"},
+		{"pool/us=700 pool/eu=700", "", "pool/us", capacity.Overloaded, "1400"},
+		{"endpoint/us/a=100 endpoint/us/b=100 pool/eu=700", "", "region/us", capacity.Tight, "900"},
+		{"service/www.example.com=900", "", "region/us", capacity.OK, "600"},
+		{"region/eu=700", "", "region/us", capacity.Unknown, "unknown"},
+		{"region/us=100", "", "region/us", capacity.Unknown, "unknown"},
+		{"endpoint/us/a=100 pool/eu=100", "", "region/us", capacity.Unknown, "unknown"},
+		{"region/us=1100", "", "region/us", capacity.Overloaded, "unknown"},
+		{"region/us=900 region/eu=700", "", "endpoint/us/a", capacity.OK, "700"},
+		{"region/us=400 region/eu=400 region/ap=400", "region/ap", "region/us", capacity.Overloaded, "1200"}, // ap's load has yet to move
+	} {
+		s := stateOf(t, threeRegions, c.loads)
+		if c.earlier != "" {
+			s = drained(s, c.earlier)
+		}
+		prev = compile(t, prev, s)
+		f := compile(t, prev, drained(s, c.drain)).Compare(prev, demand).Forecast(0)
+		if f.Result != c.result || loadOf(f, "region/eu") != c.eu {
+			t.Errorf("%+v: got %s with %s: %v", c, f.Result, loadOf(f, "region/eu"), f.Warnings())
+		}
+	}
+	expired := compile(t, prev, drained(prev.State, "region/us")).Compare(prev, demand).Forecast(int64(time.Hour))
+	if expired.Result != capacity.Unknown || expired.Headroom != nil {
+		t.Errorf("expired loads give %+v", expired)
+	}
+}
+
+func TestSourcesInOrderOfPreference(t *testing.T) {
+	s := compile(t, nil, stateOf(t, threeRegions, ""))
+	everywhere := counts(germany+"=100", japan+"=100", america+"=200")
+	for _, c := range []struct {
+		demand *capacity.Demand
+		source string
+		us     float64
+	}{
+		{nil, capacity.Population, 0.16},
+		{&capacity.Demand{Queries: counts(america + "=99")}, capacity.Population, 0.16},
+		{&capacity.Demand{Queries: counts("127.0.0.0/24=5000")}, capacity.Population, 0.16},
+		{&capacity.Demand{Queries: everywhere}, capacity.Queries, 0.5},
+		{&capacity.Demand{Queries: everywhere, Requests: counts(germany+"=50", japan+"=50", america+"=900")}, capacity.Requests, 0.9},
+		{&capacity.Demand{Queries: everywhere, Requests: counts(america + "=900")}, capacity.Queries, 0.5}, // one region's logs
+	} {
+		r, err := s.Compare(s, c.demand).Losses(snapshot.LossQuery{Targets: []string{"region/us"}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if f := r.Losses[0]; !slices.Equal(f.Sources, []string{c.source}) || math.Abs(f.Moved-c.us) > 0.02 || *f.AddedKm < 1000 {
+			t.Errorf("want %s and %v, got %v and %v", c.source, c.us, f.Sources, f.Moved)
+		}
+		world := s.Compare(s, c.demand).WorldReach()
+		us := world.Regions[slices.IndexFunc(world.Regions, func(r snapshot.ReachShare) bool { return r.Region == "us" })]
+		effects, _ := compile(t, s, drained(s.State, "region/us")).Compare(s, c.demand).Effects()
+		if world.Sources[0] != c.source || effects[0].Source != c.source || math.Abs(us.Probability-c.us) > 0.02 || math.Abs(effects[0].Moved-c.us) > 0.02 {
+			t.Errorf("want %s and %v, got %v %v on the map and %s %v in a plan", c.source, c.us, world.Sources, us, effects[0].Source, effects[0].Moved)
+		}
+	}
+}
+
+func TestLosses(t *testing.T) {
+	s := compile(t, nil, stateOf(t, threeRegions, "region/us=100 region/eu=200 region/ap=300"))
+	busy := time.Unix(7200, 0)
+	demand := &capacity.Demand{Requests: counts(germany+"=500", japan+"=500", america+"=500"), Peaks: []capacity.Peak{
+		{At: time.Unix(3600, 0), Loads: capacity.Loads{"region/us": 0, "region/eu": 100, "region/ap": 990}},
+		{At: busy, Loads: capacity.Loads{"region/us": 600, "region/eu": 450, "region/ap": 0}},
+	}}
+	lose := func(q snapshot.LossQuery) []*capacity.Forecast {
+		t.Helper()
+		r, err := s.Compare(s, demand).Losses(q)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return r.Losses
+	}
+	if all := lose(snapshot.LossQuery{}); len(all) != 5 || all[3].Lost != "provider/one" || loadOf(all[3], "region/ap") != "600" || *all[3].Headroom != 0.4 {
+		t.Errorf("the loss of a provider: %+v", all[3])
+	}
+	us := []string{"region/us"}
+	if f := lose(snapshot.LossQuery{Targets: us, Peak: true})[0]; !f.At.Equal(busy) || loadOf(f, "region/eu") != "1050" {
+		t.Errorf("at the peak: %+v", f)
+	}
+	if f := lose(snapshot.LossQuery{Targets: us, Assume: []string{"drain:region/eu"}})[0]; loadOf(f, "region/ap") != "600" {
+		t.Errorf("with eu drained: %+v", f)
+	}
+	if f := lose(snapshot.LossQuery{Targets: []string{"service/www.example.com"}})[0]; f.Result != capacity.Stranded || f.Stranded < 0.999 {
+		t.Errorf("with everything lost: %+v", f)
+	}
+	if _, err := s.Compare(s, demand).Losses(snapshot.LossQuery{Assume: []string{"down:region/typo"}}); err == nil {
+		t.Error("an assumption about no region was accepted")
+	}
+}
+
+func TestMaxLoadRule(t *testing.T) {
+	const rule = "safetyRules: [{name: room, maxLoad: 90%}]\n"
+	var snap *snapshot.Snapshot
+	for _, c := range []struct {
+		rules, loads string
+		weights      bool
+		refusal      string
+	}{
+		{rule, "region/us=450 region/eu=450 region/ap=0", true, ""},
+		{rule, "region/us=460 region/eu=450 region/ap=0", true, "region/eu would carry 910 of 1000"},
+		{rule, "region/eu=1 region/ap=1", true, "none is reported for region/us"},
+		{rule, "region/us=1 region/eu=1 region/ap=1", false, "needs the weights"},
+		{"", "region/us=700 region/eu=700", false, ""},
+	} {
+		s := stateOf(t, threeRegions+c.rules, c.loads)
+		if snap = compile(t, snap, s); c.weights {
+			s = s.Clone()
+			for _, w := range snap.Compare(snap, &capacity.Demand{Requests: counts(germany+"=500", america+"=500")}).CoarseWeights() {
+				s.Weights.Set(w.Key, w)
+			}
+		}
+		err := safety.Check(s, drained(s, "region/us"), safety.Options{})
+		if (err == nil) != (c.refusal == "") || !strings.Contains(fmt.Sprint(err), c.refusal) {
+			t.Errorf("%+v: %v", c, err)
+		}
+		if err := safety.Check(drained(s, "region/us"), s, safety.Options{}); err != nil {
+			t.Errorf("%+v: lifting the drain: %v", c, err)
+		}
+	}
+}
+
+// BenchmarkLosses predicts five losses for 10,000 services with three pools each, and 50,000 networks.
+func BenchmarkLosses(b *testing.B) {
+	s := stateOf(b, threeRegions, "region/us=700 region/eu=700 region/ap=700")
+	pools, demand := s.Pools.Copy(), &capacity.Demand{Queries: map[string][]capacity.NetworkCount{}}
+	for i := range 10_000 {
+		text := fmt.Sprintf("services: [{name: s%d.example.com, steer: {nearest: [{pool: us%[1]d}, {pool: eu%[1]d}, {pool: ap%[1]d}]}}]", i)
+		c, err := document.Decode([]byte(text), "test")
+		if err != nil {
+			b.Fatal(err)
+		}
+		s.Services.Set(c.Services[0].ID(), policy.Object[policy.Service]{Spec: c.Services[0]})
+		for name, o := range pools.All {
+			o.Spec.Name = name + strconv.Itoa(i)
+			s.Pools.Set(o.Spec.Name, o)
+		}
+		for n := 5 * i; n < 5*i+5; n++ {
+			subject, addr := "service/"+c.Services[0].ID(), netip.AddrFrom4([4]byte{byte(1 + n%223), byte(n / 223), 0, 0})
+			demand.Queries[subject] = append(demand.Queries[subject], capacity.NetworkCount{Network: netip.PrefixFrom(addr, 24), Count: 100})
+		}
+	}
+	s.Regions = stateOf(b, strings.ReplaceAll(threeRegions, ", capacity: 1000", ""), "").Regions // so that setting up is quick
+	snap := compile(b, nil, s)
+	snap.Finish(func() bool { return true })
+	for b.Loop() {
+		if _, err := snap.Compare(snap, demand).Losses(snapshot.LossQuery{}); err != nil {
+			b.Fatal(err)
+		}
+	}
+}

@@ -1,0 +1,360 @@
+package capacity
+
+import (
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/steer"
+)
+
+// A Model knows where clients go now, and predicts where they go in a changed world. It is not safe for concurrent use.
+type Model struct {
+	before, after *World
+	units         []*unit
+	sites         []site
+	siteIndex     map[siteKey]int
+	pools         []siteSet
+	regions       []siteSet
+	volume        float64 // of all services
+}
+
+// A site is the part of a pool that is in one region. Loads move between sites.
+type site struct {
+	siteKey
+	endpoints []string
+	serving   []bool  // by endpoint: it may get clients now
+	flow      float64 // the volume that it gets now
+	// former is the volume that a site without flow would get if nothing were drained or down. Load that it still
+	// reports is on its way elsewhere.
+	former float64
+}
+
+type siteKey struct{ pool, region string }
+
+// nowhere stands for the site of clients that get no answer, or only a lost endpoint.
+const nowhere = -1
+
+// siteSet is a pool or a region, with the indexes of its sites.
+type siteSet struct {
+	name, target string
+	sites        []int
+}
+
+// A unit is a group of services that steer alike, and are therefore evaluated once.
+type unit struct {
+	services  []string // as targets
+	id        string   // of the first
+	classes   []Class
+	audiences []WeightedAudience // with volumes for shares
+	weights   []float64          // volume by class
+	volume    float64
+	tree      *steer.Tree
+	now       [][]siteShare // by class
+	former    [][]siteShare // by class, in the undisturbed world; nil if all the unit's sites have flow
+	flows     []siteShare   // share of the unit's volume by site
+}
+
+// siteShare is the share of some clients that a site gets.
+type siteShare struct {
+	site  int
+	share float64
+}
+
+// New returns a model of the change from before to after, which may be the same world. clients returns the demand for
+// each service of before.
+func New(before, after *World, clients func(service string) Clients) *Model {
+	m := &Model{before: before, after: after, siteIndex: map[siteKey]int{}}
+	m.addSites()
+	m.addUnits(clients)
+	for _, u := range m.units {
+		u.tree = before.Tree(u.id)
+		u.now = m.evaluate(u, before, u.tree, false, nil)
+		for class, shares := range u.now {
+			for _, s := range shares {
+				u.flows = addShare(u.flows, s.site, u.weights[class]*s.share/u.volume)
+			}
+		}
+		for _, s := range u.flows {
+			if s.site != nowhere {
+				m.sites[s.site].flow += u.volume * s.share
+			}
+		}
+	}
+	m.addFormerFlows()
+	return m
+}
+
+// addSites lists the sites of both worlds, and groups them by pool and by region.
+func (m *Model) addSites() {
+	pools, regions := map[string]int{}, map[string]int{}
+	join := func(sets *[]siteSet, index map[string]int, kind, name string, site int) {
+		i, ok := index[name]
+		if !ok {
+			i, index[name] = len(*sets), len(*sets)
+			*sets = append(*sets, siteSet{name: name, target: kind + name})
+		}
+		(*sets)[i].sites = append((*sets)[i].sites, site)
+	}
+	for n, w := range []*World{m.before, m.after} {
+		if n == 1 && w.state.Pools.Sum() == m.before.state.Pools.Sum() {
+			break
+		}
+		for name := range w.state.Pools.Refs {
+			for _, member := range w.pool(poolKey{pool: name}).Members {
+				key := siteKey{name, member.Region}
+				i, ok := m.siteIndex[key]
+				if !ok {
+					i, m.siteIndex[key] = len(m.sites), len(m.sites)
+					m.sites = append(m.sites, site{siteKey: key})
+					join(&m.pools, pools, "pool/", name, i)
+					if key.region != "" {
+						join(&m.regions, regions, "region/", key.region, i)
+					}
+				}
+				if s := &m.sites[i]; n == 0 {
+					s.endpoints = append(s.endpoints, member.ID)
+					s.serving = append(s.serving, member.Drained == "" && member.Status != policy.Down && member.Weight > 0)
+				}
+			}
+		}
+	}
+}
+
+// addUnits groups the services, and sums their demand by class.
+func (m *Model) addUnits(clients func(service string) Clients) {
+	type audienceKey struct {
+		*unit
+		*Audience
+	}
+	byKey, audiences := map[any]*unit{}, map[audienceKey]int{}
+	for id := range m.before.state.Services.Refs {
+		c := clients(id)
+		if m.before.ownControls[id] || m.after.ownControls[id] {
+			c.Key = nil
+		}
+		u := byKey[c.Key]
+		if u == nil {
+			u = &unit{id: id, classes: c.Classes, weights: make([]float64, len(c.Classes))}
+			if m.units = append(m.units, u); c.Key != nil {
+				byKey[c.Key] = u
+			}
+		}
+		if len(c.Classes) > len(u.classes) { // the caller may have found more classes since
+			u.classes, u.weights = c.Classes, append(u.weights, make([]float64, len(c.Classes)-len(u.weights))...)
+		}
+		u.services = append(u.services, "service/"+id)
+		u.volume += c.Volume
+		m.volume += c.Volume
+		for _, a := range c.Audiences {
+			i, ok := audiences[audienceKey{u, a.Audience}]
+			if !ok {
+				i, audiences[audienceKey{u, a.Audience}] = len(u.audiences), len(u.audiences)
+				u.audiences = append(u.audiences, WeightedAudience{Audience: a.Audience})
+			}
+			u.audiences[i].Share += c.Volume * a.Share
+		}
+	}
+	for _, u := range m.units {
+		for _, a := range u.audiences {
+			for _, g := range a.Groups {
+				u.weights[g.Class] += a.Share * g.Share
+			}
+		}
+	}
+}
+
+// addFormerFlows finds the clients of the sites that get none now, because they are drained or down.
+func (m *Model) addFormerFlows() {
+	var undisturbed *World
+	idle := func(p *steer.Pool) bool {
+		return slices.ContainsFunc(p.Members, func(member steer.Member) bool {
+			return (member.Drained != "" || member.Status == policy.Down || member.Share == 0) && m.sites[m.siteIndex[siteKey{p.Name, member.Region}]].flow == 0
+		})
+	}
+	for _, u := range m.units {
+		if u.tree == nil || !slices.ContainsFunc(u.tree.Pools, idle) {
+			continue
+		}
+		if undisturbed == nil {
+			undisturbed = m.before.undisturbed()
+		}
+		u.former = m.evaluate(u, undisturbed, undisturbed.Tree(u.id), false, nil)
+		for class, shares := range u.former {
+			for _, s := range shares {
+				if s.site != nowhere && m.sites[s.site].flow == 0 {
+					m.sites[s.site].former += u.weights[class] * s.share
+				}
+			}
+		}
+	}
+}
+
+// evaluate returns the sites that each class of a unit goes to in w, for the first kind of answer that the tree has.
+// Clients of lost endpoints go nowhere.
+func (m *Model) evaluate(u *unit, w *World, tree *steer.Tree, after bool, lost map[string]policy.Status) [][]siteShare {
+	byClass := make([][]siteShare, len(u.classes))
+	kind, spec := -1, w.state.Services.Ref(u.id)
+	if tree != nil {
+		kind = slices.Index(tree.Serves[:], true)
+	}
+	for class, c := range u.classes {
+		if u.weights[class] == 0 {
+			continue
+		}
+		orders, left := c.Before, 1.0
+		if after {
+			orders = c.After
+		}
+		if kind >= 0 {
+			r := tree.Evaluate(policy.AnswerKind(kind), steer.Class{Orders: orders}, spec.Spec.Families != "independent", nil)
+			for _, p := range spread(r.Picks, spec.Spec.Answers) {
+				member := &p.Pool.Members[p.Member]
+				if _, ok := lost[member.ID]; !ok {
+					byClass[class] = addShare(byClass[class], m.siteIndex[siteKey{p.Pool.Name, member.Region}], p.Probability)
+					left -= p.Probability
+				}
+			}
+		}
+		if left > 1e-9 {
+			byClass[class] = append(byClass[class], siteShare{nowhere, left})
+		}
+	}
+	return byClass
+}
+
+// spread returns the endpoints' shares of the clients if each answer lists n of them. None can then have more than 1/n,
+// and the others get the excess. It modifies picks.
+func spread(picks []steer.Pick, n int) []steer.Pick {
+	n = min(n, len(picks))
+	for range n - 1 {
+		most, excess, rest := 1/float64(n), 0.0, 0.0
+		for i := range picks {
+			if p := picks[i].Probability; p >= most {
+				excess, picks[i].Probability = excess+p-most, most
+			} else {
+				rest += p
+			}
+		}
+		for i := range picks {
+			if p := &picks[i].Probability; *p < most && rest > 0 {
+				*p += excess * *p / rest
+			}
+		}
+	}
+	return picks
+}
+
+func addShare(list []siteShare, site int, share float64) []siteShare {
+	for i := range list {
+		if list[i].site == site {
+			list[i].share += share
+			return list
+		}
+	}
+	return append(list, siteShare{site, share})
+}
+
+func shareOf(list []siteShare, site int) float64 {
+	for _, s := range list {
+		if s.site == site {
+			return s.share
+		}
+	}
+	return 0
+}
+
+// A transfer is a part of one class of a unit that goes from one site to another.
+type transfer struct {
+	unit            *unit
+	class, from, to int
+	part            float64 // share of the class
+	fraction        float64 // share of the load at from
+	pending         bool    // from has no clients any more, so this is load that is still leaving
+}
+
+// transfers returns who moves if the world becomes w, in which the endpoints in lost are unreachable.
+func (m *Model) transfers(w *World, lost map[string]policy.Status) (list []transfer) {
+	for _, u := range m.units {
+		if u.former == nil && m.unchanged(u, w, lost) || !w.state.Services.Has(u.id) {
+			continue
+		}
+		for class, then := range m.evaluate(u, w, w.Tree(u.id), true, lost) {
+			list = m.appendTransfers(list, u, class, u.now[class], then, false)
+			if u.former != nil {
+				list = m.appendTransfers(list, u, class, u.former[class], then, true)
+			}
+		}
+	}
+	return list
+}
+
+// unchanged reports whether a unit's clients certainly stay where they are in w.
+func (m *Model) unchanged(u *unit, w *World, lost map[string]policy.Status) bool {
+	if u.tree == nil {
+		return true
+	}
+	pool := w.poolsOf(u.id)
+	return w.state == m.before.state && !slices.ContainsFunc(u.tree.Pools, func(p *steer.Pool) bool {
+		return pool(p.Name) != p || slices.ContainsFunc(p.Members, func(member steer.Member) bool { _, ok := lost[member.ID]; return ok })
+	})
+}
+
+// appendTransfers appends the fewest moves that turn one distribution of a class into another.
+func (m *Model) appendTransfers(list []transfer, u *unit, class int, was, then []siteShare, pending bool) []transfer {
+	total := 0.0
+	for _, to := range then {
+		total += max(0, to.share-shareOf(was, to.site))
+	}
+	for _, from := range was {
+		loses := from.share - shareOf(then, from.site)
+		if from.site == nowhere || loses < 1e-9 || pending != (m.sites[from.site].flow == 0) {
+			continue
+		}
+		s := &m.sites[from.site]
+		for _, to := range then {
+			if gains := to.share - shareOf(was, to.site); gains > 1e-9 {
+				part := loses * gains / total
+				list = append(list, transfer{u, class, from.site, to.site, part, u.weights[class] * part / (s.flow + s.former), pending})
+			}
+		}
+	}
+	return list
+}
+
+// Predict returns the forecast for the model's change.
+func (m *Model) Predict(loads Loads) *Forecast {
+	return m.forecast(m.transfers(m.after, nil), nil, m.siteLoads(loads))
+}
+
+// Lose returns a forecast for the loss of each target, in addition to the model's change. Each forecast is for the
+// loads, among the candidates, that leave the least headroom.
+func (m *Model) Lose(targets []string, candidates []Peak) []*Forecast {
+	type loss struct {
+		transfers []transfer
+		endpoints map[string]policy.Status
+		worst     siteLoads
+		at        int
+		use       float64
+	}
+	losses, limits := make([]loss, len(targets)), m.limits()
+	for i, target := range targets {
+		l := &losses[i]
+		l.endpoints = m.after.endpointsOf(target)
+		l.transfers, l.use = m.transfers(m.after.Assuming(l.endpoints), l.endpoints), -1
+	}
+	for at, c := range candidates {
+		loads := m.siteLoads(c.Loads)
+		for i := range losses {
+			l := &losses[i]
+			if use := m.highestUse(limits, l.transfers, loads); use > l.use {
+				l.worst, l.at, l.use = loads, at, use
+			}
+		}
+	}
+	list := make([]*Forecast, len(targets))
+	for i, l := range losses {
+		list[i] = m.forecast(l.transfers, l.endpoints, l.worst)
+		list[i].Lost, list[i].At = targets[i], candidates[l.at].At
+	}
+	return list
+}

@@ -1,0 +1,181 @@
+package capacity
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/edition"
+	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/steer"
+)
+
+// A World is a state in which steering trees can be evaluated. It is not safe for concurrent use.
+type World struct {
+	state       *policy.State
+	inputs      steer.PoolInputs
+	ownControls map[string]bool // the services that a control targets directly
+	resolve     func(key poolKey) *steer.Pool
+	pools       map[poolKey]*steer.Pool
+	assumed     map[string]policy.Status // by endpoint ID
+}
+
+// poolKey identifies a pool as one service sees it. service is "" for all services without controls of their own.
+type poolKey struct{ service, pool string }
+
+// NewWorld returns the world of a state. compiled, if not nil, returns pools that are already resolved against s and
+// inputs.
+func NewWorld(s *policy.State, inputs steer.PoolInputs, compiled func(name string) *steer.Pool) *World {
+	w := &World{state: s, inputs: inputs, ownControls: map[string]bool{}, pools: map[poolKey]*steer.Pool{}}
+	for _, c := range s.Controls.All {
+		if t, err := policy.ParseTarget(c.Target); err == nil && t.Kind == "service" {
+			w.ownControls[t.Name] = true
+		}
+	}
+	unbounded := withoutRegionCapacities(s)
+	w.resolve = func(key poolKey) *steer.Pool {
+		o := s.Pools.Ref(key.pool)
+		switch {
+		case o == nil:
+			return nil
+		case compiled != nil && key.service == "":
+			return compiled(key.pool)
+		}
+		answers := make([]steer.Answers, len(o.Spec.Endpoints))
+		for i := range answers {
+			answers[i] = edition.Answers(s, &o.Spec.Endpoints[i])
+		}
+		by := inputs
+		by.Service = key.service
+		return steer.NewPool(unbounded, &o.Spec, answers, by)
+	}
+	return w
+}
+
+// WorldOf returns the world of a state, without any node's local inputs.
+func WorldOf(s *policy.State) *World {
+	return NewWorld(s, steer.PoolInputs{Domains: health.DownDomains(s, nil)}, nil)
+}
+
+// withoutRegionCapacities returns a copy of s in which pools resolve faster. Only shedding needs those capacities.
+func withoutRegionCapacities(s *policy.State) *policy.State {
+	c := *s
+	c.Regions = s.Regions.Copy()
+	for name, o := range s.Regions.All {
+		if o.Spec.Capacity != nil {
+			o.Spec.Capacity = nil
+			c.Regions.Set(name, o)
+		}
+	}
+	return &c
+}
+
+// Assuming returns the world in which endpoints have the given statuses, unless a control forces theirs. Failure
+// domains that then count as down take their other endpoints with them.
+func (w *World) Assuming(statuses map[string]policy.Status) *World {
+	if len(statuses) == 0 {
+		return w
+	}
+	next := *w
+	next.pools, next.assumed = map[poolKey]*steer.Pool{}, maps.Clone(statuses)
+	for id, status := range w.assumed {
+		if _, ok := statuses[id]; !ok {
+			next.assumed[id] = status
+		}
+	}
+	for domain := range health.DownDomainsAssuming(w.state, w.inputs.Down, next.assumed) {
+		for id := range w.endpointsOf(domain) {
+			if _, ok := next.assumed[id]; !ok {
+				next.assumed[id] = policy.Down
+			}
+		}
+	}
+	next.resolve = func(key poolKey) *steer.Pool {
+		p := w.pool(key)
+		if p == nil || !slices.ContainsFunc(p.Members, func(m steer.Member) bool { _, ok := next.assumed[m.ID]; return ok }) {
+			return p
+		}
+		own := *p
+		own.Members = slices.Clone(p.Members)
+		for i := range own.Members {
+			m := &own.Members[i]
+			if status, ok := next.assumed[m.ID]; ok && m.Forced == "" {
+				m.Assume(status)
+				m.Pending = false
+			}
+		}
+		own.UpdatePanic()
+		return &own
+	}
+	return &next
+}
+
+// endpointsOf returns the endpoints of a target, each with the status down.
+func (w *World) endpointsOf(target string) map[string]policy.Status {
+	down := map[string]policy.Status{}
+	if t, err := policy.ParseTarget(target); err == nil {
+		for pool, e := range w.state.CoveredEndpoints(t) {
+			down[policy.EndpointID(pool.Name, e.Name)] = policy.Down
+		}
+	}
+	return down
+}
+
+// undisturbed returns the world in which every endpoint is up and there are no controls.
+func (w *World) undisturbed() *World {
+	s := *w.state
+	s.Controls = policy.NewState().Controls
+	up := map[string]policy.Status{}
+	for name, o := range s.Pools.Refs {
+		for i := range o.Spec.Endpoints {
+			up[policy.EndpointID(name, o.Spec.Endpoints[i].Name)] = policy.Up
+		}
+	}
+	return NewWorld(&s, steer.PoolInputs{}, nil).Assuming(up)
+}
+
+func (w *World) pool(key poolKey) *steer.Pool {
+	p, ok := w.pools[key]
+	if !ok {
+		p = w.resolve(key)
+		w.pools[key] = p
+	}
+	return p
+}
+
+// poolsOf returns a lookup function for the pools of a service.
+func (w *World) poolsOf(service string) func(name string) *steer.Pool {
+	if !w.ownControls[service] {
+		service = ""
+	}
+	return func(name string) *steer.Pool { return w.pool(poolKey{service, name}) }
+}
+
+// Tree returns the steering tree of a service, or nil if there is no such service.
+func (w *World) Tree(service string) *steer.Tree {
+	o := w.state.Services.Ref(service)
+	if o == nil {
+		return nil
+	}
+	tree, err := steer.Build(&o.Spec, w.poolsOf(service), w.state.Template)
+	if err != nil { // a state holds only valid trees
+		return nil
+	}
+	tree.ApplySafetyRules(w.state, &o.Spec)
+	return tree
+}
+
+// LossTargets returns the sorted targets of the regions, and then of the providers, that have an endpoint.
+func LossTargets(s *policy.State) []string {
+	regions, providers := map[string]bool{}, map[string]bool{}
+	for _, o := range s.Pools.Refs {
+		for i := range o.Spec.Endpoints {
+			if r := s.Region(o.Spec.Endpoints[i].RegionOr(&o.Spec)); r != nil {
+				if regions["region/"+r.Name] = true; r.Provider != "" {
+					providers["provider/"+r.Provider] = true
+				}
+			}
+		}
+	}
+	return append(slices.Sorted(maps.Keys(regions)), slices.Sorted(maps.Keys(providers))...)
+}

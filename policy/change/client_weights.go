@@ -1,0 +1,31 @@
+package change
+
+import (
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
+)
+
+// RecordWeights updates the weights of clients that safety rules read. Only the leader proposes it.
+type RecordWeights struct {
+	Put    []policy.ClientWeights `json:"put,omitempty"`
+	Delete []string               `json:"delete,omitempty"` // keys
+}
+
+func (RecordWeights) level() int { return feature.Forecasts }
+
+func (b RecordWeights) apply(tx *txn) error {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
+		return err
+	}
+	for _, key := range b.Delete {
+		tx.Weights.Delete(key)
+	}
+	for _, w := range b.Put {
+		tx.Weights.Set(w.Key, w)
+	}
+	if n := tx.Weights.Len(); n > policy.MaxClientWeights {
+		return apierr.Errorf(apierr.Invalid, "there would be %d sets of weights; the limit is %d", n, policy.MaxClientWeights)
+	}
+	return nil
+}

@@ -1,0 +1,164 @@
+package web
+
+import (
+	"context"
+	"net/http"
+	"strconv"
+
+	"github.com/gin-gonic/gin"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/capacity"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// DemandSource is implemented by a [Node] that counts clients. Without it, they are weighted by population.
+type DemandSource interface {
+	// Demand returns all nodes' counts: those for the present, or else the week's with its peak loads. It waits at most
+	// a second for other nodes.
+	Demand(ctx context.Context, week bool) *capacity.Demand
+}
+
+// demand returns the counts of all nodes, for the present or the week. It returns nil if the node keeps none.
+func (s *server) demand(ctx context.Context, week bool) *capacity.Demand {
+	if source, ok := s.cfg.Node.(DemandSource); ok {
+		return source.Demand(ctx, week)
+	}
+	return nil
+}
+
+// compare compiles two states, which may be the same, and weighs their clients by the measured demand.
+func (s *server) compare(ctx context.Context, state, next *policy.State, week bool) (*snapshot.Comparison, error) {
+	before, err := s.cfg.Node.Draft(state) // not Snapshot, which may include a canary
+	after := before
+	if err == nil && next != state {
+		after, err = s.cfg.Node.Draft(next)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return after.Compare(before, s.demand(ctx, week)), nil
+}
+
+// GetCapacity responds with the predicted loads after the loss of each region and provider.
+func (s *server) GetCapacity(c *gin.Context, params api.GetCapacityParams) {
+	if !s.acquirePlanSlot(c) {
+		return
+	}
+	defer func() { <-s.planSlots }()
+	state := s.cfg.Node.State()
+	next := state
+	var err error
+	switch draft, ok := state.Drafts.Get(params.Draft); {
+	case params.Draft == "":
+	case !ok:
+		next, err = nil, apierr.Errorf(apierr.NotFound, "there is no draft %q", params.Draft)
+	case draft.Closed != "":
+		next, err = nil, apierr.Errorf(apierr.Conflict, "draft %s is %s; choose an open draft", draft.ID, draft.Closed)
+	default:
+		next, err = s.cfg.Validated.ApplyDraft(state, draft)
+	}
+	if next == nil { // other errors only mean that the draft cannot be published yet
+		s.writeError(c, err)
+		return
+	}
+	s.writeCapacity(c, state, next, params)
+}
+
+// PlanCapacity is like GetCapacity, but as if the document in the body were merged into the configuration.
+func (s *server) PlanCapacity(c *gin.Context, params api.PlanCapacityParams) {
+	if !s.acquirePlanSlot(c) {
+		return
+	}
+	defer func() { <-s.planSlots }()
+	state := s.cfg.Node.State()
+	next, err := s.mergeRequestDocument(c)
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+	s.writeCapacity(c, state, next, api.GetCapacityParams{Lose: params.Lose, At: params.At, Assume: params.Assume})
+}
+
+// writeCapacity responds with the losses in next, scaled to the loads in state.
+func (s *server) writeCapacity(c *gin.Context, state, next *policy.State, params api.GetCapacityParams) {
+	q := snapshot.LossQuery{Targets: params.Lose, Assume: params.Assume, Peak: params.At == "peak", Now: s.cfg.Now().UnixNano()}
+	var comparison *snapshot.Comparison
+	var report *capacity.Report
+	var err error
+	switch {
+	case params.At != "" && params.At != "now" && !q.Peak:
+		err = apierr.Errorf(badRequest, "at must be now or peak, not %q", params.At)
+	case len(q.Assume) > maxAssumed || len(q.Targets) > maxAssumed:
+		err = apierr.Errorf(badRequest, "too many assumptions or targets; the limit is %d of each", maxAssumed)
+	default:
+		comparison, err = s.compare(c.Request.Context(), state, next, q.Peak)
+	}
+	if err == nil {
+		report, err = comparison.Losses(q)
+	}
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+	report.Draft = params.Draft
+	c.Header("X-Index", strconv.FormatUint(report.Index, 10))
+	s.writeJSON(c, http.StatusOK, report)
+}
+
+// controlForecast predicts the loads once the control with the given ID in next has its full effect. It returns nil if
+// the states cannot be compiled.
+func (s *server) controlForecast(ctx context.Context, next *policy.State, id string) *capacity.Forecast {
+	control, _ := next.Controls.Get(id)
+	control.Phase, control.Ramp = policy.InForce, nil
+	before := *next
+	before.Controls = next.Controls.Copy()
+	before.Controls.Delete(id)
+	comparison, err := s.compare(ctx, &before, next.WithControls([]policy.Control{control}), false)
+	if err != nil {
+		return nil
+	}
+	return comparison.Forecast(s.cfg.Now().UnixNano())
+}
+
+// loadWarnings returns the warnings of a forecast, which may be nil. A configuration without any capacity gets none.
+func loadWarnings(state *policy.State, f *capacity.Forecast) []string {
+	if f == nil || !capacity.Declared(state) {
+		return nil
+	}
+	return f.Warnings()
+}
+
+// controlLoadWarnings returns the warnings about the loads that a control in state leads to.
+func (s *server) controlLoadWarnings(ctx context.Context, state *policy.State, id string) []string {
+	if !capacity.Declared(state) {
+		return nil
+	}
+	return loadWarnings(state, s.controlForecast(ctx, state, id))
+}
+
+// changeForecast predicts the loads after a change that leads to next. It returns nil if there is no capacity, or the
+// change affects no region or pool.
+func (s *server) changeForecast(comparison *snapshot.Comparison, next *policy.State) *capacity.Forecast {
+	if !capacity.Declared(next) {
+		return nil
+	}
+	if f := comparison.Forecast(s.cfg.Now().UnixNano()); len(f.Targets) > 0 && f.Targets[0].Affected {
+		return f
+	}
+	return nil
+}
+
+// renderForecast converts the loads that a drill's preflight predicted. f may be nil.
+func renderForecast(f *policy.LoadForecast) *api.DrillForecast {
+	if f == nil {
+		return nil
+	}
+	v := &api.DrillForecast{Sources: f.Sources}
+	for _, l := range f.Loads {
+		v.Loads = append(v.Loads, api.PredictedLoad{Target: l.Target, Limit: l.Limit, Before: l.Before, Predicted: l.Predicted, Observed: l.Observed})
+	}
+	return v
+}

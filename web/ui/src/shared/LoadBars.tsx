@@ -1,0 +1,55 @@
+import { Group, Stack, Text } from '@mantine/core'
+
+import type { Schemas } from '../api/client'
+import css from './LoadBars.module.css'
+import { count } from './number'
+import { weightedBy } from './sources'
+import { type State, StatusBadge, stateColor } from './Status'
+
+const states: Record<string, State> = { ok: 'up', tight: 'degraded', overloaded: 'down', stranded: 'down' }
+
+/** Shows the result of a forecast, or of one of its targets. */
+export function ResultBadge({ result }: { result: string }) {
+  return <StatusBadge state={states[result] ?? 'unknown'} word={result} />
+}
+
+/** Formats a load that may be unknown. */
+export function loadText(load: number | undefined): string {
+  if (load === undefined) return 'unknown'
+  return count(load < 100 ? Number(load.toPrecision(3)) : Math.round(load))
+}
+
+function LoadBar({ load }: { load: Schemas['ForecastLoad'] }) {
+  const scale = Math.max(load.limit ?? 0, load.atLeast, load.now ?? 0) * 1.05 || 1
+  const width = (value: number) => `${(100 * value) / scale}%`
+  const color = stateColor[states[load.result] ?? 'unknown']
+  const predicted = load.predicted === undefined && load.result === 'overloaded' ? `over ${loadText(load.atLeast)}` : loadText(load.predicted)
+  return (
+    <Stack gap={4}>
+      <Group justify="space-between" gap="xs">
+        <Group gap="xs"><Text size="sm" className="mono">{load.target}</Text><ResultBadge result={load.result} /></Group>
+        <Text size="sm" className="num">{loadText(load.now)} → <b>{predicted}</b>{load.limit ? ` of ${loadText(load.limit)}` : ', no capacity set'}</Text>
+      </Group>
+      <div className={css.bar} aria-hidden>
+        <i style={{ width: width(load.atLeast), background: color, opacity: 0.5 }} />
+        <i style={{ width: width(Math.min(load.now ?? 0, load.atLeast)), background: color }} />
+        {load.limit ? <b style={{ left: width(load.limit) }} /> : null}
+      </div>
+    </Stack>
+  )
+}
+
+/** Draws the current and predicted loads of a forecast against their limits. */
+export function LoadBars({ forecast, onlyAffected }: { forecast: Schemas['Forecast']; onlyAffected?: boolean }) {
+  const loads = forecast.targets.filter((t) => t.affected || !onlyAffected)
+  if (loads.length === 0) return null
+  return (
+    <Stack gap="sm">
+      {loads.slice(0, onlyAffected ? 4 : undefined).map((load) => <LoadBar key={load.target} load={load} />)}
+      <Text size="xs" c="dimmed">
+        Predicted loads, with clients {weightedBy(forecast.sources)}.
+        {forecast.unreported?.length ? ` No load is reported for ${forecast.unreported.slice(0, 5).join(', ')}.` : ''}
+      </Text>
+    </Stack>
+  )
+}
