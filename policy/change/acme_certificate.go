@@ -12,9 +12,12 @@ import (
 const (
 	// CertificateLease is how long a claim lasts unless it is repeated.
 	CertificateLease = 30 * time.Second
-	// After a failed order, all nodes wait for firstRetry, which doubles up to maxDoublings times.
-	firstRetry   = 15 * time.Second
-	maxDoublings = 7
+	// After a failed order, all nodes wait for firstRetry, which doubles up to longestRetry.
+	firstRetry         = 15 * time.Second
+	longestRetry       = 24 * time.Hour
+	legacyLongestRetry = 32 * time.Minute // below feature.Backoff
+	// MaxRetryAfter limits the wait that a CA can ask for. Let's Encrypt's longest rate limits last a week.
+	MaxRetryAfter = 7 * 24 * time.Hour
 	// keepUnused is how long an expired certificate is kept when no node tries to renew it.
 	keepUnused = 30 * 24 * time.Hour
 	proofTTL   = 1
@@ -64,6 +67,17 @@ type FinishCertificate struct {
 	Chain   [][]byte `json:"chain,omitempty"`
 	Sealed  []byte   `json:"sealed,omitempty"`
 	Expires int64    `json:"expires,omitempty"`
+	// RetryAfter is how long the CA asked to wait after a failure. It needs feature.Backoff.
+	RetryAfter time.Duration `json:"retryAfter,omitempty"`
+}
+
+// wait returns how long all nodes wait after an order fails, given the number of failures before it.
+func (b FinishCertificate) wait(level, failures int) time.Duration {
+	doubled := firstRetry << min(failures, 16)
+	if level < feature.Backoff {
+		return min(doubled, legacyLongestRetry)
+	}
+	return max(min(doubled, longestRetry), min(b.RetryAfter, MaxRetryAfter))
 }
 
 func (FinishCertificate) level() int        { return feature.Zones }
@@ -79,7 +93,7 @@ func (b FinishCertificate) apply(tx *txn) error {
 		// Even a node whose clock is far ahead does not renew at once.
 		c.Until = tx.Clock + max(b.Expires-tx.Clock, int64(firstRetry))/2
 	} else {
-		c.Until = tx.Clock + int64(firstRetry)<<min(c.Failures, maxDoublings)
+		c.Until = tx.Clock + int64(b.wait(tx.Feature, c.Failures))
 		c.Failures++
 	}
 	c.Holder = ""

@@ -123,7 +123,7 @@ func sampleChanges(t testingT) []Change {
 		with(&DeleteTSIGKey{name("acme")}),
 		with(&UpdateZone{"01", 1_900_000_000, name("acme"), name("example.com"), []UpdateRecord{{name("example.com"), classAny, 6, 0, nil}}, []UpdateRecord{{name("a.example.com"), classIN, 1, 60, []byte{192, 0, 2, 1}}}}),
 		with(&ClaimCertificate{"c1", "https://ca.example/dir", []string{"example.com"}, "ns1", 1, []byte{1}, []policy.ACMEChallenge{{Name: name("_acme-challenge.example.com"), Text: "x"}}}),
-		with(&FinishCertificate{"c1", "ns1", [][]byte{{1}}, []byte{2}, 3}),
+		with(&FinishCertificate{ID: "c1", Holder: "ns1", Chain: [][]byte{{1}}, Sealed: []byte{2}, Expires: 3}),
 		with(&Rollback{17, true}),
 		with(&PutObject{Config: policy.Config{Pools: conf.Pools[:1]}, Force: true}),
 		with(&DeleteObject{Object: "pool/us", Force: true}),

@@ -17,10 +17,12 @@ const (
 	Guards   = 11 // DNSSEC heeds canaries and delegations; rollovers can be drafted or interrupted
 
 	// Level 12 has a name for each of its subjects.
-	Codes    = 12 // the state hash covers decisions and reason codes, not their wording
-	Grants   = 12 // using a secret or hiding a service needs permission
-	Failover = 12 // new settings for monitors, pools and drains
-	Records  = 12 // one change can turn records into a service, or back
+	Codes     = 12 // the state hash covers decisions and reason codes, not their wording
+	Grants    = 12 // using a secret or hiding a service needs permission
+	Failover  = 12 // new settings for monitors, pools and drains
+	Records   = 12 // one change can turn records into a service, or back
+	Wildcards = 12 // transfers copy a wildcard service to the names that challenges would take from it
+	Backoff   = 12 // failed ACME orders wait for Retry-After, and for up to a day
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.

@@ -48,6 +48,8 @@ type Manager struct {
 	want    policy.Certificate
 	account acme.Account
 	http    *http.Client
+	// notBefore is the end of the CA's last Retry-After, for when the state cannot hold it. Only Run uses it.
+	notBefore time.Time
 
 	mu      sync.Mutex
 	leaf    *x509.Certificate // in use; nil before the first
@@ -152,7 +154,7 @@ func (m *Manager) Run(ctx context.Context) {
 // renewalDue reports whether the certificate is missing or has less than a third of its lifetime left, and an order may
 // start.
 func (m *Manager) renewalDue(stored policy.Certificate, now int64) bool {
-	if now < stored.Until && stored.Holder != m.node.Label {
+	if now < stored.Until && stored.Holder != m.node.Label || time.Unix(0, now).Before(m.notBefore) {
 		return false
 	}
 	m.mu.Lock()

@@ -6,7 +6,6 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"net/http"
 	"runtime/debug"
 	"slices"
 	"time"
@@ -24,7 +23,6 @@ const (
 	// not block the order.
 	propagationTimeout = 2 * time.Minute
 	maxAliases         = 8
-	maxRetries         = 8
 )
 
 // order runs one ACME order, and stores the certificate and its sealed key in result.
@@ -83,15 +81,6 @@ func (m *Manager) login(ctx context.Context) (*acme.Client, error) {
 		_, err = client.Register(ctx, &m.account, acme.AcceptTOS)
 	}
 	return client, err
-}
-
-// retryBackoff returns the delay before retrying a request, or 0 to give up. A rate limit ends the order at once, so
-// that operators see it.
-func retryBackoff(attempt int, _ *http.Request, res *http.Response) time.Duration {
-	if attempt > maxRetries || res != nil && res.StatusCode == http.StatusTooManyRequests {
-		return 0
-	}
-	return 50 * time.Millisecond << attempt
 }
 
 // solveChallenges completes an order's dns-01 challenges. It publishes all proofs first, because a name and its

@@ -4,12 +4,14 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"sync"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 const orderTimeout = 10 * time.Minute
@@ -44,6 +46,13 @@ func (m *Manager) renew(ctx context.Context, replaces int64) error {
 	}
 	finish := change.FinishCertificate{ID: m.want.ID, Holder: m.node.Label}
 	failure := c.hold(ctx, func(ctx context.Context) error { return m.order(ctx, c, &finish) })
+	if wait := retryAfter(failure); wait > 0 {
+		m.notBefore = time.Now().Add(wait)
+		failure = fmt.Errorf("the CA asks to wait until %s: %w", m.notBefore.UTC().Format(time.RFC3339), failure)
+		if m.node.State().Feature >= feature.Backoff {
+			finish.RetryAfter = wait
+		}
+	}
 	_, err = m.propose(ctx, finish)
 	return errors.Join(failure, err)
 }
