@@ -502,4 +502,5 @@ var legacyFormats = map[string]string{
 
 	"%v; to replace the records with the service in one step, use --replace-records (or ?replaceRecords=true)":     "%v",
 	"%v; leave the records out, or first turn the service into records: meridian delete service/%s --keep-records": "%[1]v",
+	"%s is not in any hosted zone: %s": "no zone holds %[1]s; import its zone first (meridian zone import FILE)",
 }

@@ -36,7 +36,11 @@ Exits with 2 if the document has errors.`,
 			if err != nil && found == nil {
 				return err
 			}
-			if done, err := g.printCheckResult(cmd.OutOrStdout(), file, found, nil); done || err != nil {
+			var warnings []string
+			if doc != nil {
+				warnings = doc.NameWarnings()
+			}
+			if done, err := g.printCheckResult(cmd.OutOrStdout(), file, found, warnings); done || err != nil {
 				return err
 			}
 			fmt.Fprintf(cmd.OutOrStdout(), "%s is valid: %s, %s, %s, %s, %s.\n", file, countText(len(doc.Regions), "region"), countText(len(doc.Monitors), "monitor"),
