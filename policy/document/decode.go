@@ -15,18 +15,18 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-const noAnchors = "anchors (&), aliases (*) and merge keys (<<) are not supported; write the value out"
-
 var (
-	textType   = reflect.TypeFor[encoding.TextUnmarshaler]()
-	keyedType  = reflect.TypeFor[Keyed]()
-	branchType = reflect.TypeFor[policy.Branch]()
-	nameType   = reflect.TypeFor[dnszone.Name]()
-	secretType = reflect.TypeFor[secrets.Ref]()
+	textType      = reflect.TypeFor[encoding.TextUnmarshaler]()
+	keyedType     = reflect.TypeFor[Keyed]()
+	branchType    = reflect.TypeFor[policy.Branch]()
+	nameType      = reflect.TypeFor[dnszone.Name]()
+	jsonCheckType = reflect.TypeFor[monitor.JSONCheck]()
+	secretType    = reflect.TypeFor[secrets.Ref]()
 )
 
 // decoder walks a parsed tree and a Go value side by side, and collects problems.
@@ -177,13 +177,9 @@ func (d *decoder) hasMappingForm(t reflect.Type) bool {
 	return t.Kind() == reflect.Struct && len(d.fields(t)) > 0
 }
 
-// checkPlain rejects aliases, anchors, tags and too deep nesting, and reports whether n is acceptable.
+// checkPlain rejects tags and too deep nesting, and reports whether n is acceptable.
 func (d *decoder) checkPlain(n *yaml.Node, at string, depth int) bool {
 	switch {
-	case n.Kind == yaml.AliasNode:
-		d.addProblem(n, at, "alias *%s: %s", n.Value, noAnchors)
-	case n.Anchor != "":
-		d.addProblem(n, at, "anchor &%s: %s", n.Anchor, noAnchors)
 	case n.Style&yaml.TaggedStyle != 0:
 		d.addProblem(n, at, "tag %s: tags are not supported; remove it", n.Tag)
 	case depth > MaxDepth:
@@ -209,6 +205,9 @@ func (d *decoder) decodeStruct(n *yaml.Node, at string, v reflect.Value, depth i
 	if v.Type() == secretType && n.Kind != yaml.MappingNode { // the value may be the credential itself, so it is not shown
 		d.addProblem(n, at, "credentials do not belong in the document: use {secret: NAME}, and store the value with: meridian secret set NAME")
 		return
+	}
+	if v.Type() == jsonCheckType {
+		n = withLiteralAsText(n, "equals")
 	}
 	fields := d.fields(v.Type())
 	d.decodeFields(n, at, fields, depth, func(i int) reflect.Value { return fields[i].in(v) })
@@ -241,7 +240,10 @@ func (d *decoder) decodeFields(n *yaml.Node, at string, fields []field, depth in
 	d.forEachMember(n, at, func(key, value *yaml.Node) {
 		at := at + "/" + escapePointerToken(key.Value)
 		i := slices.IndexFunc(fields, func(f field) bool { return f.name == key.Value })
-		if i < 0 {
+		if i < 0 && depth == 1 && d.json.joins && value.Anchor != "" {
+			d.addProblem(key, at, "unknown key %q; if it only holds an anchor, start it with %s", key.Value, extensionPrefix)
+			return
+		} else if i < 0 {
 			d.addProblem(key, at, "unknown key %q; %s", key.Value, suggestKey(key.Value, fields))
 			return
 		}
@@ -323,9 +325,6 @@ func (d *decoder) forEachMember(n *yaml.Node, at string, each func(key, value *y
 	for i := 0; i+1 < len(n.Content) && d.json.err == nil; i += 2 {
 		key, value := n.Content[i], n.Content[i+1]
 		switch {
-		case key.Tag == "!!merge":
-			d.addProblem(key, at, "%s", noAnchors)
-			continue
 		case key.Kind == yaml.MappingNode || key.Kind == yaml.SequenceNode:
 			d.addProblem(key, at, "a key must be text, not %s", describeNode(key))
 			continue

@@ -6,11 +6,13 @@ import (
 	"net/netip"
 	"reflect"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
@@ -24,7 +26,7 @@ var (
 func (d *decoder) decodeText(n *yaml.Node, at string, v reflect.Value) {
 	switch {
 	case n.Kind != yaml.ScalarNode:
-		d.addProblem(n, at, "expected a single value, not %s", describeNode(n))
+		d.addProblem(n, at, "expected a single value, not %s%s", describeNode(n), listAdvice(n, at))
 		return
 	case n.Tag == "!!bool", v.Kind() == reflect.String && isNumber(n):
 		d.addProblem(n, at, "%s is not text; put it in quotes: %q", describeNode(n), n.Value)
@@ -37,11 +39,55 @@ func (d *decoder) decodeText(n *yaml.Node, at string, v reflect.Value) {
 		return
 	}
 	if err := v.Addr().Interface().(encoding.TextUnmarshaler).UnmarshalText([]byte(n.Value)); err != nil {
+		if v.Type() != reflect.TypeFor[netip.Addr]() {
+			d.addProblem(n, at, "%v", err)
+			return
+		}
 		before := len(d.problems)
-		if d.addProblem(n, at, "%v", err); len(d.problems) > before && v.Type() == reflect.TypeFor[netip.Addr]() {
+		if d.addProblem(n, at, "%s", policy.AddressMistake(fmt.Sprintf("%.300s", n.Value), endpointAddress.MatchString(at))); len(d.problems) > before {
 			d.problems[before].Code = message.BadAddress
 		}
 	}
+}
+
+// These match the pointers of values in a document, and in a request for one object.
+var (
+	endpointAddress = regexp.MustCompile(`/endpoints/\d+/address(es/\d+)?$`)
+	serviceName     = regexp.MustCompile(`/(services/\d+|service)/name$`)
+)
+
+// listAdvice names the key that takes a list, if n is a list under a key that takes one value.
+func listAdvice(n *yaml.Node, at string) string {
+	switch {
+	case n.Kind != yaml.SequenceNode:
+	case serviceName.MatchString(at):
+		return "; for several, use names"
+	case endpointAddress.MatchString(at) && strings.HasSuffix(at, "/address"):
+		return "; for several, use addresses"
+	}
+	return ""
+}
+
+// withLiteralAsText returns a mapping in which the value of key is text, if it is a JSON number, boolean or null.
+func withLiteralAsText(n *yaml.Node, key string) *yaml.Node {
+	for i := 0; n.Kind == yaml.MappingNode && i < len(n.Content); i += 2 {
+		value := *n.Content[i+1]
+		switch {
+		case n.Content[i].Value != key:
+			continue
+		case value.Tag == "!!bool":
+			value.Value = strings.ToLower(value.Value)
+		case isNull(&value) && value.Value != "":
+			value.Value = "null"
+		case !isNumber(&value) || !jsonNumber.MatchString(value.Value):
+			continue
+		}
+		mapping := *n // an alias may share n
+		mapping.Content = slices.Clone(n.Content)
+		value.Tag, mapping.Content[i+1] = "!!str", &value
+		return &mapping
+	}
+	return n
 }
 
 func isNumber(n *yaml.Node) bool { return n.Tag == "!!int" || n.Tag == "!!float" }

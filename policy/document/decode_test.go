@@ -156,7 +156,7 @@ func TestDecodeReportsEveryProblem(t *testing.T) {
 			`f:2:12: /monitors/0: expected a mapping (with keys name, http, https, tcp, tls, icmp, dns, grpc, udp, postgres, mysql, redis, cassandra, mongodb, exec, signal, interval, timeout, fall, confirm, rise, quorum, holdDown, ramp, vantages, target, invert, exclusive, resume), not the text "http"`,
 			`f:3:30: /pools/0/endpoints: expected a list, not the text "a"; write [a]`,
 			`f:3:41: /pools/0/region: expected text, not a list`,
-			`f:4:19: /services/0/name: expected a single value, not a list`,
+			`f:4:19: /services/0/name: expected a single value, not a list; for several, use names`,
 			`f:4:31: /services/0/steer: expected a mapping (with keys pool, role, template, failover, weighted, nearest, latency, geo, default, fence, minAvailable, lastResort), not the text "web"`,
 			`f:4:41: /services/0/ttl: expected a single value, not a list`,
 		}},
@@ -168,7 +168,7 @@ func TestDecodeReportsEveryProblem(t *testing.T) {
 			`f:1:1: expected a mapping (with keys regions, providers, monitors, pools, templates, services, safetyRules, reviewRules, places, secondaryZones, signingPolicies, drillPlans, zoneTransfers, notifications), not a list`,
 		}},
 		{"values that do not parse", "pools: [{name: p, endpoints: [{name: a, address: 1.2.3, hostname: a..b}, {name: b, address: \"\"}]}]\nmonitors: [{name: m, interval: 5 parsecs, timeout: 0x10}]\nservices: [{names: [a], ttl: 1.5}]\n", []string{
-			`f:1:50: /pools/0/endpoints/0/address: ParseAddr("1.2.3"): IPv4 address too short`,
+			`f:1:50: /pools/0/endpoints/0/address: "1.2.3" is not an IP address, such as 192.0.2.1 or 2001:db8::1`,
 			`f:1:67: /pools/0/endpoints/0/hostname: name "a..b" has an empty label`,
 			`f:1:93: /pools/0/endpoints/1/address: the text is empty; give a value or remove the key`,
 			`f:2:32: /monitors/0/interval: "5 parsecs" is not a duration; write seconds (30) or a number with a unit (500ms, 30s, 2h)`,
@@ -185,14 +185,8 @@ func TestDecodeReportsEveryProblem(t *testing.T) {
 		{"to beside keys", "services:\n  - name: a\n    steer:\n      nearest:\n        - pool: x\n          to: {pool: y}\n          minAvailable: 1\n", []string{
 			`f:6:11: /services/0/steer/nearest/0/to: a branch can use "to" or inline keys, not both; this one has "to" and "pool", "minAvailable"`,
 		}},
-		{"anchors", "regions:\n  - &a {name: x}\n  - *a\npools:\n  - <<: *a\n    name: &n p\n    endpoints: []\n", []string{
-			`f:2:5: /regions/0: anchor &a: anchors (&), aliases (*) and merge keys (<<) are not supported; write the value out`,
-			`f:3:5: /regions/1: alias *a: anchors (&), aliases (*) and merge keys (<<) are not supported; write the value out`,
-			`f:5:5: /pools/0: anchors (&), aliases (*) and merge keys (<<) are not supported; write the value out`,
-			`f:6:11: /pools/0/name: anchor &n: anchors (&), aliases (*) and merge keys (<<) are not supported; write the value out`,
-		}},
 		{"unknown alias", "regions:\n  - {name: ä, provider: *b}\n", []string{
-			`f:2:25: alias *b: anchors (&), aliases (*) and merge keys (<<) are not supported; write the value out`,
+			`f:2:25: alias *b has no anchor before it; define &b first, or put the value in quotes`,
 		}},
 		{"tags", "regions:\n  - {name: !!str 1}\n  - !region {name: a}\n", []string{
 			`f:2:12: /regions/0/name: tag !!str: tags are not supported; remove it`,
@@ -203,7 +197,6 @@ func TestDecodeReportsEveryProblem(t *testing.T) {
 			`f:3:1: a key must be text, not the number 1; put it in quotes`,
 			`f:4:1: a key must be text, not nothing; put it in quotes`,
 		}},
-		{"two documents", "regions: []\n---\nregions: []\n", []string{`f:2:1: a second document begins here; put everything into one`}},
 		{"nothing", "", []string{`f: the document is empty: there is nothing to apply`}},
 		{"comments", "# regions:\n", []string{`f: the document is empty: there is nothing to apply`}},
 		{"null", "---\n~\n", []string{`f: the document is empty: there is nothing to apply`}},

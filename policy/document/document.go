@@ -2,9 +2,9 @@
 // operator writes and `meridian get config` prints. Start with [Decode], [Encode] and [Diff].
 //
 // Decoding is strict, because a misread value would steer traffic. An unknown or repeated key, a value of the wrong
-// type, an anchor or a second document is an error with a line and a column, and all errors are reported at once. Only
-// plain YAML is accepted: no, on and yes are strings, whole numbers are decimal, and there are no aliases, merge keys
-// or tags. Encoding is canonical: the same configuration always gives the same bytes.
+// type or a tag is an error with a line and a column, and all errors are reported at once. No, on and yes are strings,
+// and whole numbers are decimal. Aliases and merge keys are expanded, up to a limit.
+// Encoding is canonical: the same configuration always gives the same bytes.
 //
 // The package must not know the cluster's state or what a configuration means. policy.Config.Validate checks that, and
 // [Locate] then finds the lines of its problems. Only the data of endpoints' records is parsed here already, with
@@ -35,7 +35,7 @@ const (
 
 // Decode parses a configuration document in YAML or JSON. The file name is used only in errors. It rejects a document
 // that is empty or whose keys all lack values, because a template that produced nothing would otherwise delete
-// everything. An explicit {} is an empty configuration.
+// everything. An explicit {} is an empty configuration. The lists of several YAML documents are joined.
 //
 // The keys under a branch's "to" are moved beside the branch's other keys, as policy.Branch describes. Empty lists stay
 // as written. Services may share their branches.
@@ -47,7 +47,7 @@ func Decode(data []byte, file string) (*policy.Config, error) { return DecodeWit
 // error from charge stops the reading, and becomes the last problem.
 func DecodeWithin(data []byte, file string, charge func(bytes int64) error) (*policy.Config, error) {
 	d := newDecoder(file)
-	d.json.charge = charge
+	d.json.charge, d.json.joins = charge, true
 	c := new(policy.Config)
 	root, ok := d.parse(data)
 	switch {

@@ -19,6 +19,9 @@ type jsonParser struct {
 	spare        []yaml.Node  // allocated together, so that they leave no holes between the objects that stay
 	free         []*yaml.Node // nodes of decoded values, for reuse
 
+	// joins says that a YAML text is a configuration, which may have several documents.
+	joins bool
+
 	// unparsed holds the lists and mappings whose Content has not been parsed yet. If it is nil, all are parsed at
 	// once.
 	unparsed map[*yaml.Node]span

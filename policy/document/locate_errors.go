@@ -35,7 +35,7 @@ func Locate(data []byte, file string, err error) error {
 		}
 	}
 	if len(wanted) > 0 {
-		tree := &jsonParser{unparsed: map[*yaml.Node]span{}}
+		tree := &jsonParser{joins: true, unparsed: map[*yaml.Node]span{}}
 		if root, _ := parseWith(data, tree); root != nil {
 			tree.locate(root, wanted)
 		}

@@ -14,6 +14,8 @@ const (
 	itemCost    = 128                                    // per item of a list or mapping, for indexes and errors
 	mapSlots    = 4                                      // items that even the smallest map costs
 	valueCopies = 4                                      // decoded here and from the log, merged, and compiled
+
+	aliasTextCopies = 6 // of the text that aliases add, as for a request's own bytes
 )
 
 // maxYAMLNodes bounds countYAML. A valid document of MaxSize stays below it.

@@ -94,8 +94,9 @@ func FuzzCountYAML(f *testing.F) {
 		if checkText([]byte(text)) != nil {
 			return
 		}
-		if root, _ := parseYAML([]byte(text)); root != nil && count(root) > 2*countYAML([]byte(text))+4 {
-			t.Errorf("%d nodes, estimated as %d", count(root), countYAML([]byte(text)))
+		docs, _ := parseYAML([]byte(text))
+		if nodes := count(&yaml.Node{Content: docs}) - 1; nodes > 2*countYAML([]byte(text))+4 {
+			t.Errorf("%d nodes, estimated as %d", nodes, countYAML([]byte(text)))
 		}
 	})
 }

@@ -34,9 +34,26 @@ func parseWith(data []byte, tree *jsonParser) (*yaml.Node, *apierr.Problem) {
 	} else if p := checkText(data); p != nil {
 		return nil, p
 	} else if tree.reserveYAML(data) {
-		return parseYAML(data)
+		return tree.readYAML(data)
 	}
 	return nil, &apierr.Problem{Message: tree.err.Error()}
+}
+
+// readYAML parses a YAML text into one tree without aliases, which is nil if the text is empty.
+func (p *jsonParser) readYAML(data []byte) (*yaml.Node, *apierr.Problem) {
+	docs, problem := parseYAML(data)
+	if problem == nil {
+		problem = expandAliases(docs, &p.meter)
+	}
+	switch {
+	case problem != nil || len(docs) == 0:
+		return nil, problem
+	case p.joins:
+		return joinDocuments(docs)
+	case len(docs) > 1:
+		return nil, problemAt(docs[1], "a second document begins here; put everything into one")
+	}
+	return docs[0], nil
 }
 
 // checkText finds characters that YAML does not allow (YAML 1.2 section 5.1). The YAML scanner would reject them too,
@@ -63,7 +80,7 @@ func checkText(data []byte) *apierr.Problem {
 	return nil
 }
 
-// Tree parses YAML or JSON into a tree without interpreting it. The tree is nil if the text is empty. The error is a
+// Tree parses YAML or JSON into a tree, with aliases expanded. The tree is nil if the text is empty. The error is a
 // *apierr.Error of kind Invalid with the line.
 func Tree(data []byte, file string) (*yaml.Node, error) {
 	root, p := parseText(data)
@@ -78,10 +95,10 @@ func Tree(data []byte, file string) (*yaml.Node, error) {
 const noBreakSpace = "\u00a0"
 
 // parseYAML is like scanYAML, but blames a syntax error on a no-break space if there is one near or after it.
-func parseYAML(data []byte) (*yaml.Node, *apierr.Problem) {
-	root, p := scanYAML(data)
+func parseYAML(data []byte) ([]*yaml.Node, *apierr.Problem) {
+	docs, p := scanYAML(data)
 	if p == nil || p.Line == 0 || !bytes.Contains(data, []byte(noBreakSpace)) {
-		return root, p
+		return docs, p
 	}
 	i := -1
 	for line := range bytes.Lines(data) {
@@ -90,32 +107,31 @@ func parseYAML(data []byte) (*yaml.Node, *apierr.Problem) {
 			return nil, &apierr.Problem{Line: i + 1, Column: 1 + utf8.RuneCount(line[:at]), Message: "found a no-break space (U+00A0), probably pasted from a web page; replace it with a normal space"}
 		}
 	}
-	return root, p
+	return docs, p
 }
 
-// scanYAML parses a text that must hold at most one YAML document.
-func scanYAML(data []byte) (*yaml.Node, *apierr.Problem) {
+// scanYAML parses a text into its YAML documents, and omits the empty ones.
+func scanYAML(data []byte) (docs []*yaml.Node, p *apierr.Problem) {
 	lines := &lineReader{rest: data}
-	dec := yaml.NewDecoder(lines)
-	var doc, next yaml.Node
-	if err := dec.Decode(&doc); errors.Is(err, io.EOF) {
-		return nil, nil
-	} else if err != nil {
-		return nil, syntaxProblem(err, lines.linesRead, data)
+	for dec := yaml.NewDecoder(lines); ; {
+		var doc yaml.Node
+		if err := dec.Decode(&doc); errors.Is(err, io.EOF) {
+			return docs, nil
+		} else if err != nil {
+			return nil, syntaxProblem(err, lines.linesRead, data)
+		}
+		if root := doc.Content[0]; !isNull(root) {
+			docs = append(docs, root)
+		}
 	}
-	if err := dec.Decode(&next); err == nil {
-		return nil, &apierr.Problem{Line: next.Line, Column: next.Column, Message: "a second document begins here; put everything into one"}
-	} else if !errors.Is(err, io.EOF) {
-		return nil, syntaxProblem(err, lines.linesRead, data)
-	}
-	return doc.Content[0], nil
 }
 
 // lineReader returns one line at a time, so that the scanner's position is known after a syntax error. The scanner
 // itself reports only the line where the block began, which may be hundreds of lines earlier.
 type lineReader struct {
-	rest      []byte
-	linesRead int
+	rest       []byte
+	linesRead  int
+	inDocument bool // no directive can come here
 }
 
 func (d *lineReader) Read(p []byte) (int, error) {
@@ -127,6 +143,14 @@ func (d *lineReader) Read(p []byte) (int, error) {
 		line = line[:i+1]
 	}
 	n := copy(p, line)
+	// The library reads YAML 1.2 but rejects its directive.
+	const directive = "%YAML 1.2"
+	switch text := bytes.TrimSpace(p[:n]); {
+	case !d.inDocument && bytes.HasPrefix(p[:n], []byte(directive)):
+		p[len(directive)-1] = '1'
+	case len(text) > 0 && text[0] != '#' && text[0] != '%':
+		d.inDocument = !bytes.HasPrefix(line, []byte("..."))
+	}
 	if n == len(line) {
 		d.linesRead++
 	}
@@ -149,7 +173,7 @@ func syntaxProblem(err error, reached int, data []byte) *apierr.Problem {
 	line, _ := strconv.Atoi(m[1]) // absent on the first line
 	msg := m[2]
 	if a := unknownAnchor.FindStringSubmatch(msg); a != nil {
-		p := &apierr.Problem{Message: fmt.Sprintf("alias *%s: %s", a[1], noAnchors)}
+		p := &apierr.Problem{Message: fmt.Sprintf("alias *%s has no anchor before it; define &%[1]s first, or put the value in quotes", a[1])}
 		if i := bytes.Index(data, []byte("*"+a[1])); i >= 0 {
 			p.Line = 1 + bytes.Count(data[:i], []byte("\n"))
 			p.Column = 1 + utf8.RuneCount(data[bytes.LastIndexByte(data[:i], '\n')+1:i])
@@ -168,6 +192,8 @@ func syntaxProblem(err error, reached int, data []byte) *apierr.Problem {
 		return &apierr.Problem{Line: begun, Message: "a bracket that opens here is not closed, or a comma is missing in it: " + msg + " by line " + strconv.Itoa(reached)}
 	case strings.HasPrefix(msg, "did not find expected key"), strings.HasPrefix(msg, "did not find expected '-'"):
 		return &apierr.Problem{Line: reached, Message: fmt.Sprintf("%s: this line does not fit the block that starts on or before line %d; check the indentation", msg, begun)}
+	case strings.HasPrefix(msg, "did not find expected alphabetic or numeric character"):
+		return &apierr.Problem{Line: min(max(line, 1), reached), Message: "a value that starts with * or & is an alias or an anchor; put a wildcard name in quotes, as in \"*.example.com\""}
 	case strings.Contains(msg, "cannot start any token"):
 		return &apierr.Problem{Line: begun, Message: msg + ": put the value in quotes, and indent with spaces, not tabs"}
 	case strings.HasPrefix(msg, "mapping values are not allowed"):
