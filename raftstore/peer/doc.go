@@ -1,5 +1,5 @@
 // Package peer implements the cluster port, over which the members of a cluster communicate. It must not know what
-// Raft's streams or the calls contain. Start reading at [Port.Run] in port.go.
+// Raft's streams or the calls contain. Start reading at [Port.Run] in cluster_port.go.
 //
 // The port accepts only TLS 1.3, and routes connections by ALPN:
 //   - "meridian-raft/1": streams for Raft ([Streams]), with mutual TLS;

@@ -6,5 +6,5 @@ actions:
   - {target: "$.paths[*][*].parameters[?(@['$ref'] == '#/components/parameters/Index')]", remove: true}
   - {target: "$.paths[*][*].parameters[?(@['$ref'] == '#/components/parameters/X-Reason')]", remove: true}
   - {target: "$.paths[*][*].parameters[?(@['$ref'] == '#/components/parameters/X-Override')]", remove: true}
-  # web/objects.go serves the configuration objects of every kind.
+  # web/config_objects.go serves the configuration objects of every kind.
   - {target: "$.paths[*][?(@['x-object'])]", remove: true}

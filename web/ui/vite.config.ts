@@ -15,7 +15,7 @@ const licenses = `assets/licenses-${lock}.txt`
 // `npm run dev` and `npx vite preview` speak to a running node: MERIDIAN_ADDR, by default that of `meridian demo`.
 const proxy = { '/api': process.env.MERIDIAN_ADDR ?? 'http://127.0.0.1:8080' }
 
-// The policy of ../ui.go, so that a preview breaks where the binary would. There the nonce is another one for each load.
+// The policy of ../ui_assets.go, so that a preview breaks where the binary would. There the nonce is another one for each load.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self' 'nonce-__NONCE__'; connect-src 'self'; img-src 'self'; font-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'self'"
 
 export default defineConfig({

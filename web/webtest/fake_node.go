@@ -1,7 +1,7 @@
 // Package webtest provides an in-memory [Node] for tests of the API and its
 // clients. It applies real changes to a real state and compiles real snapshots,
 // but has no Raft, DNS server or probes. Only tests may import it. Start at
-// node.go; fixtures.go has the sample data.
+// fake_node.go; state_fixtures.go has the sample data.
 package webtest
 
 import (

@@ -3,22 +3,22 @@
 // command does.
 //
 // Start reading at [Command], which builds the command tree, and [Run], which executes a
-// command line. resume.go is a short example of a command. Each command is in the file of
-// its name, except that undrain is in lift.go and undo in rollback.go. The shared code is in:
+// command line. resume_endpoint.go is a short example of a command. Each command is in the file of
+// its name, except that undrain is in lift_controls.go and undo in rollback.go. The shared code is in:
 //
-//	api_client.go           the API client and global flags
-//	api_failover.go         retrying a request at the next node
-//	api_response.go         decoding responses and API errors
-//	connection_settings.go  the address and token, from flags, environment or context
-//	arguments.go            validating arguments and flag values
-//	input.go                reading files and passwords
-//	completion.go           shell completion
-//	write_commands.go       --reason, --override, --yes, and sending a write
-//	dry_run.go              --dry-run
-//	undo_hints.go           printing how to undo a change
-//	target_coverage.go      the endpoints and services that a target covers
-//	output.go               tables, JSON, YAML and colours
-//	output_escaping.go      escaping control characters in untrusted text
-//	format.go               numbers, times and lists as text
-//	watch.go                --watch
+//	api_client.go                    the API client and global flags
+//	api_failover.go                  retrying a request at the next node
+//	api_response.go                  decoding responses and API errors
+//	connection_settings.go           the address and token, from flags, environment or context
+//	argument_parsing.go              validating arguments and flag values
+//	read_files_and_passwords.go      reading files and passwords
+//	completion.go                    shell completion
+//	write_flags_and_confirmation.go  --reason, --override, --yes, and sending a write
+//	dry_run_capture.go               --dry-run
+//	undo_hints.go                    printing how to undo a change
+//	target_coverage.go               the endpoints and services that a target covers
+//	output.go                        tables, JSON, YAML and colours
+//	output_escaping.go               escaping control characters in untrusted text
+//	format_values.go                 numbers, times and lists as text
+//	watch.go                         --watch
 package client

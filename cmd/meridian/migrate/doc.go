@@ -9,5 +9,5 @@
 // of all input that was not translated. Each field is translated, declared irrelevant or
 // reported, and so is a field that the importer does not know.
 //
-// Start reading at builder.go, then at [Gdnsd], [Route53], [Cloudflare], [Octodns] or [PowerDNS].
+// Start reading at result_builder.go, then at [Gdnsd], [Route53], [Cloudflare], [Octodns] or [PowerDNS].
 package migrate

@@ -1,6 +1,6 @@
 // Package history stores a node's probe results and verdicts on its own disk for up to 90 days. Nothing else depends on
 // it: if it cannot be written or read, only history is lost. It knows nothing of probing or Raft. Start reading at
-// store.go; page.go has the file format.
+// store.go; ring_pages.go has the file format.
 //
 // A check has one 8-byte cell for each 10 seconds of the last 2 hours, each minute of the last 2 days, and each hour of
 // the last 90 days:
