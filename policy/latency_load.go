@@ -43,7 +43,12 @@ type RTT struct {
 	At      int64          `json:"at"`      // state clock when it was recorded
 	Samples int            `json:"samples"` // number of measurements; 1 if an operator set it
 	MaxAge  units.Duration `json:"maxAge,omitempty"`
+	Beacon  bool           `json:"beacon,omitempty"` // clients measured it; never set below feature.Beacons
 }
+
+// FromBeacons reports whether clients measured the time, and no operator set it. For times that were stored below
+// feature.Beacons, only the number of samples tells.
+func (r RTT) FromBeacons() bool { return r.Beacon || r.Samples > 1 }
 
 // ExpiresAt returns the state clock at which the measurement expires.
 func (r RTT) ExpiresAt() int64 {
@@ -84,6 +89,9 @@ func hashLatency(key string, l Latency) uint64 {
 		b = append(b, 0)
 		for _, v := range [...]uint64{math.Float64bits(r.Ms), uint64(r.At), uint64(r.Samples), uint64(r.MaxAge)} {
 			b = binary.LittleEndian.AppendUint64(b, v)
+		}
+		if r.Beacon {
+			b = append(b, 1)
 		}
 	}
 	return statehash.Bytes(key, b)

@@ -121,6 +121,8 @@ type State struct {
 	TSIGKeys *cowtree.Tree[TSIGKey]
 	Editions *cowtree.Tree[ZoneVersion]
 	Fetched  *cowtree.Tree[SecondaryZoneState]
+
+	Sheds *cowtree.Tree[Shedding] // by target; empty below feature.Shedding
 }
 
 // RemovedByRecovery is the value in State.Removed for a node that was left out of a quorum recovery. It may rejoin under a new

@@ -41,6 +41,7 @@ var Tables = func() (list []Table) {
 		table[int64]{'x', 16, func(s *State) **cowtree.Tree[int64] { return &s.Removed }},
 		table[Latency]{'y', 17, func(s *State) **cowtree.Tree[Latency] { return &s.Latencies }},
 		table[Load]{'o', 18, func(s *State) **cowtree.Tree[Load] { return &s.Loads }},
+		table[Shedding]{'8', 58, func(s *State) **cowtree.Tree[Shedding] { return &s.Sheds }},
 		table[Signal]{'S', 22, func(s *State) **cowtree.Tree[Signal] { return &s.Signals }},
 		table[User]{'u', 23, func(s *State) **cowtree.Tree[User] { return &s.Users }},
 		table[Session]{'e', 24, func(s *State) **cowtree.Tree[Session] { return &s.Sessions }},

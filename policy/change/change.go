@@ -114,6 +114,8 @@ var kinds = []kind{
 	{"resolutions.record", 1, func() Body { return new(RecordResolutions) }}, // from feature.Roles
 	{"primaries.step", 1, func() Body { return new(StepPrimaries) }},         // likewise
 	{"switchover.failed", 1, func() Body { return new(FailSwitchover) }},     // likewise
+	{"shedding.step", 1, func() Body { return new(StepShedding) }},           // from feature.Shedding
+	{"beacons.record", 1, func() Body { return new(RecordBeacons) }},         // from feature.Beacons
 	{"weights.record", 1, func() Body { return new(RecordWeights) }},         // from feature.Forecasts
 	{"cluster.recover", 1, func() Body { return new(RecoverCluster) }},       // never in a log
 	{"batch", 1, func() Body { return new(Batch) }},

@@ -104,6 +104,8 @@ func sampleChanges(t testingT) []Change {
 		with(&PutLatency{[]Measurement{{"192.0.2.0/24", "us", 12.5, 0}, {"country/DE", "eu", 0.25, 7}, {"asn/64500", "", 0, 0}}, units.Duration(time.Hour)}),
 		with(&PutLoad{[]TargetLoad{{"pool/us", ptr(850.0), units.Duration(time.Minute)}, {"service/www.example.com", ptr(0.0), 0}}}),
 		{Body: &ExpireMeasured{}},
+		with(&RecordBeacons{[]Measurement{{"192.0.2.0/24", "us", 12.5, 3}}}),
+		with(&StepShedding{[]policy.Shedding{sampleShedding}, []string{"region/eu"}}),
 		with(&ResumeEndpoint{"endpoint/us/a"}),
 		with(&PutSignal{"billing-ok", policy.Down, units.Duration(5 * time.Minute)}),
 		with(&DeleteSignal{"billing-ok"}),
@@ -246,7 +248,7 @@ func TestGolden(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, e := range entries {
-		if k := strings.TrimSuffix(filepath.Base(e), ".golden"); !seen[k] && k != "state" && k != "state-zones" {
+		if k := strings.TrimSuffix(filepath.Base(e), ".golden"); !seen[k] && k != "state" && k != "state-zones" && k != "state-shedding" {
 			t.Errorf("%s is of a kind that is gone; logs may still hold it", e)
 		}
 	}
@@ -334,7 +336,7 @@ func zonesState(t *testing.T) *policy.State {
 // TestStateGolden pins the bytes and the hash of a whole state. Nodes compare hashes with nodes of the previous version
 // (I-15), and start from its journals.
 func TestStateGolden(t *testing.T) {
-	states := map[string]*policy.State{"state": fullState(t), "state-zones": zonesState(t)}
+	states := map[string]*policy.State{"state": fullState(t), "state-zones": zonesState(t), "state-shedding": sheddingState()}
 	seen := map[byte]bool{}
 	for _, table := range tables {
 		empty := true

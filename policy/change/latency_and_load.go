@@ -8,6 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
@@ -40,6 +41,26 @@ func (b PutLatency) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+	return b.store(tx, false)
+}
+
+// RecordBeacons is like [PutLatency] for the times that clients measured. They steer only together with those of other
+// networks, and never replace a time that an operator set.
+type RecordBeacons struct {
+	Measurements []Measurement `json:"measurements"`
+}
+
+func (RecordBeacons) level() int { return feature.Beacons }
+
+func (b RecordBeacons) apply(tx *txn) error {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
+		return err
+	}
+	return PutLatency{Measurements: b.Measurements}.store(tx, true)
+}
+
+// store validates and stores the measurements.
+func (b PutLatency) store(tx *txn, beacon bool) error {
 	var p apierr.Problems
 	checkCount(&p, "/measurements", len(b.Measurements))
 	if b.MaxAge != 0 {
@@ -75,8 +96,11 @@ func (b PutLatency) apply(tx *txn) error {
 			continue
 		}
 		l, _ := tx.Latencies.Get(key)
+		if old, ok := l.Region(m.Region); ok && beacon && !old.FromBeacons() {
+			continue
+		}
 		l.Subject = key
-		l = l.With(policy.RTT{Region: m.Region, Ms: m.Ms, At: tx.Clock, Samples: max(1, m.Samples), MaxAge: b.MaxAge})
+		l = l.With(policy.RTT{Region: m.Region, Ms: m.Ms, At: tx.Clock, Samples: max(1, m.Samples), MaxAge: b.MaxAge, Beacon: beacon})
 		if len(l.Regions) > policy.MaxLatencyRegions {
 			p.Add(at, "%s would have %d regions; the limit is %d", key, len(l.Regions), policy.MaxLatencyRegions)
 			continue

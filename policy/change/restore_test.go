@@ -322,7 +322,8 @@ func TestEveryTableIsBackedUp(t *testing.T) {
 		full.Drills.Set(id, r)
 	}
 	zones := zonesState(t)
-	leave := strings.Fields(`IDs Members Removed Staged Requests RequestLog Latencies Loads Weights Signals Handovers Sessions Notified Incidents Drafts
+	zones.Sheds = sheddingState().Sheds
+	leave := strings.Fields(`IDs Members Removed Staged Requests RequestLog Latencies Loads Sheds Weights Signals Handovers Sessions Notified Incidents Drafts
 		Switches Paces Schedules Flats Resolutions Arrivals Released Certificates Updates Lingering`)
 	for _, f := range reflect.VisibleFields(reflect.TypeFor[policy.State]()) {
 		if !strings.HasPrefix(f.Type.String(), "*cowtree.Tree[") {

@@ -23,6 +23,8 @@ const (
 	Records   = 12 // one change can turn records into a service, or back
 	Wildcards = 12 // transfers copy a wildcard service to the names that challenges would take from it
 	Backoff   = 12 // failed ACME orders wait for Retry-After, and for up to a day
+	Shedding  = 12 // the leader commits the share that overloaded pools shed
+	Beacons   = 12 // beacons steer by AS and country, and only with enough networks
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.
