@@ -179,7 +179,7 @@ func TestRateLimitSettings(t *testing.T) {
 		change      func(r *RateLimit)
 		least, most int
 	}{
-		{"loopback is exempt unless told otherwise", func(r *RateLimit) { r.Exempt = nil }, 100, 100},
+		{"loopback is exempt by default", func(r *RateLimit) { r.Exempt = nil }, 100, 100},
 		{"exempt", func(r *RateLimit) { r.Exempt = []netip.Prefix{netip.MustParsePrefix("127.1.0.0/16")} }, 100, 100},
 		{"another is exempt", func(r *RateLimit) { r.Exempt = []netip.Prefix{netip.MustParsePrefix("127.2.0.0/16")} }, 40, 80},
 		{"no limit", func(r *RateLimit) { r.ResponsesPerSecond = new(0) }, 100, 100},

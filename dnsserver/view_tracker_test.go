@@ -71,12 +71,12 @@ func TestPublishWaitsForWorkers(t *testing.T) {
 	vs.enter(b) // enters the second view
 	left3, _ := vs.publish(emptyView(policy.Position{Index: 3}))
 	if isClosed(left2) || isClosed(left3) {
-		t.Fatal("a worker is in the first view, and both publications are said to be through")
+		t.Fatal("a worker is in the first view, and both publications are reported complete")
 	}
 	vs.leave(a)
 	<-left2
 	if isClosed(left3) {
-		t.Error("a worker is in the second view, and the third is said to be through")
+		t.Error("a worker is in the second view, and the third is reported complete")
 	}
 	if v := vs.enter(a); v.Position().Index != 3 {
 		t.Errorf("entered %v", v.Position())
@@ -123,7 +123,7 @@ func TestPublishUnderLoad(t *testing.T) {
 		}
 		<-left
 		if n := users[i-1].Load() + users[i-2].Load(); n != 0 {
-			t.Fatalf("%d workers are in a view before %d, which all are said to have left", n, i)
+			t.Fatalf("%d workers are in a view before %d, which is reported unused", n, i)
 		}
 	}
 	close(stop)
@@ -154,7 +154,7 @@ func TestPublishWaitsForQueuedTCP(t *testing.T) {
 	})
 	left, ok := s.Publish(viewAt(t, exampleZone, 2))
 	if !ok || isClosed(left) {
-		t.Fatalf("published: %v, and said to be left with answers of the old view queued", ok)
+		t.Fatalf("published: %v, and reported unused with answers of the old view queued", ok)
 	}
 	go io.Copy(io.Discard, conn)
 	select {

@@ -30,7 +30,7 @@ func TestReportEncoding(t *testing.T) {
 			t.Fatal(err)
 		}
 		if n := 23 + len(want.Vantage) + 17*len(want.Opinions); len(b) != n || cap(b) != n {
-			t.Errorf("%d octets (room for %d), want %d", len(b), cap(b), n)
+			t.Errorf("%d bytes (capacity %d), want %d", len(b), cap(b), n)
 		}
 		var got Report
 		if err := got.UnmarshalBinary(b); err != nil || !slices.Equal(got.Opinions, want.Opinions) {
@@ -68,8 +68,8 @@ func TestMalformedReportIsRejected(t *testing.T) {
 		"JSON":                 {[]byte(`{"vantage":"m1"}`), "version 123"},
 		"an unknown flag":      {with(1, 2), "flags 0x2"},
 		"a vantage past end":   {with(2, 255), "cut short"},
-		"one octet missing":    {good[:len(good)-1], "does not hold the 3 opinions"},
-		"one octet too many":   {append(bytes.Clone(good), 0), "does not hold the 3 opinions"},
+		"one byte missing":    {good[:len(good)-1], "does not hold the 3 opinions"},
+		"one byte too many":   {append(bytes.Clone(good), 0), "does not hold the 3 opinions"},
 		"more than it holds":   {with(21, 4), "does not hold the 4 opinions"},
 		"more than allowed":    {with(21, 0xff, 0xff, 0xff, 0xff), "4294967295 opinions"},
 		"a status of no name":  {with(33, 3), "status 3"},
@@ -153,6 +153,6 @@ func TestReportWithRoles(t *testing.T) {
 	}
 	r.Roles = false // the format for older nodes
 	if b, _ = r.MarshalBinary(); got.UnmarshalBinary(b) != nil || b[0] != reportVersion || got.Opinions[0].Roles {
-		t.Error("roles are told to who cannot read them")
+		t.Error("roles are sent to nodes that cannot read them")
 	}
 }

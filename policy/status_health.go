@@ -32,7 +32,7 @@ type EndpointHealth struct {
 	Region    string        `json:"region"`
 	Measured  Status        `json:"measured"`       // from the verdicts alone
 	Effective string        `json:"effective"`      // "up", "down", "unknown" or "drained"
-	State     string        `json:"state"`          // Effective, or "degraded"; see Judge
+	State     string        `json:"state"`          // Effective, or "degraded"; see SetState
 	Why       string        `json:"why,omitempty"`  // set if Effective does not follow from the verdicts alone
 	Since     time.Time     `json:"since,omitzero"` // of the measured status
 	Controls  []string      `json:"controls,omitempty"`

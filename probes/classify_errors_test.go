@@ -57,6 +57,6 @@ func TestExplainError(t *testing.T) {
 		}
 	}
 	if got := explainError(errors.New(strings.Repeat("x", 500)), to); len(got.text) != health.MaxError {
-		t.Errorf("a text of %d octets", len(got.text))
+		t.Errorf("a text of %d bytes", len(got.text))
 	}
 }

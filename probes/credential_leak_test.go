@@ -142,7 +142,7 @@ func TestNoPasswordWithoutAValidCertificate(t *testing.T) {
 				t.Errorf("%+v", s)
 			}
 			if text := l.received(); strings.Contains(text, peertest.Password) {
-				t.Errorf("it was told: %q", text)
+				t.Errorf("the server received: %q", text)
 			}
 			if !c.sent {
 				return
@@ -152,7 +152,7 @@ func TestNoPasswordWithoutAValidCertificate(t *testing.T) {
 				t.Errorf("the certificate is valid: %+v", s)
 			}
 			if text := l.received(); !strings.Contains(text, peertest.Password) {
-				t.Errorf("it was not told: %q", text)
+				t.Errorf("the server did not receive it: %q", text)
 			}
 		})
 	}

@@ -433,7 +433,7 @@ func TestChangeDuringAProbe(t *testing.T) {
 			t.Errorf("the old probe's result went to the new check: %+v", got)
 		}
 		if len(w.samples) != 0 {
-			t.Errorf("OnSample heard of it: %q", w.samples)
+			t.Errorf("OnSample was called for it: %q", w.samples)
 		}
 	})
 }
@@ -683,7 +683,7 @@ func TestReportSizeIsConstant(t *testing.T) {
 				t.Errorf("%s: %d down, want %s", what, n, want)
 			}
 			if n := size(); n != fresh {
-				t.Errorf("%s: %d octets, and %d before anything was known", what, n, fresh)
+				t.Errorf("%s: %d bytes, and %d before anything was known", what, n, fresh)
 			}
 		}
 		check("all up", "0")

@@ -155,7 +155,7 @@ func TestOpenIsRetried(t *testing.T) {
 	nd.faults.set(failOps("LastIndex"))
 	nd.cfg.Initial = nd.store.State()
 	nd.start()
-	eventually(t, "the failure to be told", func() bool { return strings.Contains(nd.store.Status().Problem, "input/output") })
+	eventually(t, "the failure to be reported", func() bool { return strings.Contains(nd.store.Status().Problem, "input/output") })
 	if _, err := nd.store.Propose(t.Context(), putMember("r", "x")); apierr.KindOf(err) != apierr.Unavailable || !strings.Contains(err.Error(), "input/output") {
 		t.Errorf("a write while Raft is down: %v", err)
 	}
@@ -212,7 +212,7 @@ func TestDamagedFiles(t *testing.T) {
 	nd.cfg.Initial = nd.store.State()
 	damage(filepath.Join(nd.cfg.Dir, "raft.db"))
 	nd.start()
-	eventually(t, "the damage to be told", func() bool {
+	eventually(t, "the damage to be reported", func() bool {
 		return strings.Contains(nd.store.Status().Problem, "raft.db") || strings.Contains(nd.store.Status().Problem, "log in")
 	})
 }

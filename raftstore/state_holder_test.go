@@ -32,7 +32,7 @@ func TestHold(t *testing.T) {
 			entry(f, i+1)
 		}
 		if b.state.Load().Index != 3 || len(hookCalls) > 0 || b.newest().Index != 7 || !b.isHeld() {
-			t.Fatalf("held at 3, it shows %d, has reached %d, and has told %v", b.state.Load().Index, b.newest().Index, hookCalls)
+			t.Fatalf("held at 3, it shows %d, has reached %d, and has called the hook with %v", b.state.Load().Index, b.newest().Index, hookCalls)
 		}
 	}
 	ch, stop := b.watch()
@@ -43,7 +43,7 @@ func TestHold(t *testing.T) {
 	f.holder, f.state = b, b.state.Load()
 	entry(f, 8)
 	if b.isHeld() || b.state.Load().Index != 8 || !slices.Equal(hookCalls, []string{"restore 7", "commit 8"}) {
-		t.Errorf("released, it is at %d and has told %v", b.state.Load().Index, hookCalls)
+		t.Errorf("released, it is at %d and has called the hook with %v", b.state.Load().Index, hookCalls)
 	}
 }
 

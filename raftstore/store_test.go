@@ -208,7 +208,7 @@ func TestLostLogIsNotReplacedByAnEmptyOne(t *testing.T) {
 		t.Fatal(err)
 	}
 	nd.start()
-	eventually(t, "the problem to be told", func() bool { return strings.Contains(nd.store.Status().Problem, "log is lost") })
+	eventually(t, "the problem to be reported", func() bool { return strings.Contains(nd.store.Status().Problem, "log is lost") })
 	if !nd.store.State().Members.Has("a") || nd.store.Status().Role != "none" {
 		t.Errorf("the node is %v", nd.store.Status())
 	}
@@ -241,7 +241,7 @@ func TestWatchAndWait(t *testing.T) {
 	}
 	<-changed
 	if !nd.store.State().Members.Has("a") {
-		t.Error("Watch told before State had it")
+		t.Error("Watch fired before State had it")
 	}
 }
 

@@ -100,7 +100,7 @@ func TestManyEventStreams(t *testing.T) {
 			received = lines.Text() == "event: leader"
 		}
 		if !received {
-			t.Fatalf("listener %d was not told: %v", i, lines.Err())
+			t.Fatalf("listener %d got no event: %v", i, lines.Err())
 		}
 	}
 }

@@ -80,7 +80,7 @@ func mutations(body string) (list []mutation) {
 		list = append(list, mutation{"cut off", body[:len(body)*n/10]})
 	}
 	for what, text := range map[string]string{
-		"a second document": body + body, "octets that are not UTF-8": strings.Replace(body, `":`, "\xff\":", 1), "a byte order mark": "\xef\xbb\xbf" + body,
+		"a second document": body + body, "bytes that are not UTF-8": strings.Replace(body, `":`, "\xff\":", 1), "a byte order mark": "\xef\xbb\xbf" + body,
 		"objects 10,000 deep": strings.Repeat(`{"a":`, 10_000) + `1` + strings.Repeat(`}`, 10_000), "lists 10,000 deep": strings.Repeat(`[`, 10_000) + strings.Repeat(`]`, 10_000),
 		"NaN": `{"a":NaN}`, "a lone surrogate": `{"\ud800":1}`, "a comment": "// x\n" + body, "nothing but blanks": "  \n ",
 	} {

@@ -87,7 +87,7 @@ func TestEveryKindOfRefusalHasItsStatus(t *testing.T) {
 	}
 	r.node.FailWrites(fmt.Errorf("disk 0x2f is on fire"))
 	if p := r.drain(drainUSEast).wantProblem(500, "internal"); strings.Contains(p.Detail, "fire") {
-		t.Errorf("an internal error was told: %+v", p)
+		t.Errorf("an internal error was disclosed: %+v", p)
 	}
 	if !strings.Contains(r.logs.String(), "on fire") {
 		t.Error("an internal error is not in the log")

@@ -90,7 +90,7 @@ func TestUIAssetsAreCachedAndCompressed(t *testing.T) {
 		}
 		again := serveUI(t, "GET", "/assets/a-1.js", "Accept-Encoding", accepted, "If-None-Match", h.Get("ETag"))
 		if h.Get("ETag") == "" || again.Code != http.StatusNotModified || again.Body.Len() != 0 {
-			t.Errorf("Accept-Encoding %q with the ETag %q: %d, %d octets", accepted, h.Get("ETag"), again.Code, again.Body.Len())
+			t.Errorf("Accept-Encoding %q with the ETag %q: %d, %d bytes", accepted, h.Get("ETag"), again.Code, again.Body.Len())
 		}
 	}
 	if w := serveUI(t, "GET", "/assets/style-2.css", "Accept-Encoding", "br"); w.Body.String() != "style" || w.Header().Get("Content-Encoding") != "" {

@@ -152,7 +152,7 @@ func TestNameIndexMatchesTreeWalk(t *testing.T) {
 		}
 	})
 	if !t.Failed() && (rebuilt == 0 || updated == 0) {
-		t.Errorf("%d tables were made anew, %d kept", rebuilt, updated)
+		t.Errorf("%d tables were rebuilt, %d kept", rebuilt, updated)
 	}
 }
 

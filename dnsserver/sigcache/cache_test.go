@@ -43,7 +43,7 @@ func TestOrderOfRecordsDoesNotMatter(t *testing.T) {
 	a, b := []byte{192, 0, 2, 1}, []byte{192, 0, 2, 2}
 	mustSign(t, c, newSubject(keys, 1, b, a), now)
 	if !c.Has(newSubject(keys, 1, a, b), now) || c.Has(newSubject(keys, 1, a), now) {
-		t.Error("sets are not told apart by their records alone")
+		t.Error("sets are not distinguished by their records alone")
 	}
 }
 

@@ -45,7 +45,7 @@ func TestBackupRoundTrip(t *testing.T) {
 		file := writeBackup(t, want)
 		for _, in := range []io.Reader{bytes.NewReader(file), iotest.OneByteReader(bytes.NewReader(file)), iotest.DataErrReader(bytes.NewReader(file))} {
 			if got, err := readBackup(in); err != nil || got != want {
-				t.Errorf("%d octets came back as %d: %v", len(want), len(got), err)
+				t.Errorf("%d bytes came back as %d: %v", len(want), len(got), err)
 			}
 		}
 		if h, err := Check(bytes.NewReader(file)); err != nil || h != testHeader {

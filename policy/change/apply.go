@@ -14,7 +14,7 @@ import (
 // outcome and is not applied again.
 const MaxRequests = 8192
 
-// Apply returns the state after a change. The outcome says whether the change was accepted or rejected. A rejection
+// Apply returns the state after a change. The outcome records its acceptance or rejection. A rejection
 // changes only the index, the clock and the records of the request. An error means that this version cannot apply the
 // change at all, and must not apply any later entry.
 //

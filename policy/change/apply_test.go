@@ -125,7 +125,7 @@ func TestStoredRejectionIsTruncated(t *testing.T) {
 	}
 	bad := Change{Request: "r", Body: PutConfig{Config: c}}
 	o := cl.rejectChange(apierr.Invalid, "no good", bad)
-	mustEqual(t, "the number of mistakes told at once", len(o.Refused.Problems), 100)
+	mustEqual(t, "the number of errors reported at once", len(o.Refused.Problems), 100)
 	kept := cl.apply(bad).Refused
 	mustEqual(t, "the number of mistakes kept", len(kept.Problems), maxProblems)
 	mustEqual(t, "the last of them", kept.Problems[maxProblems-1].Message, "and 81 more")

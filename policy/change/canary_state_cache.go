@@ -37,7 +37,7 @@ type CanaryCache struct {
 	stale *error         // the result of checkDraftConflicts; nil until it is needed
 }
 
-// trialKey identifies everything that a Trial depends on.
+// trialKey identifies everything that the result in a CanaryCache depends on.
 type trialKey struct {
 	draft                           string
 	version, epoch, revision, since uint64

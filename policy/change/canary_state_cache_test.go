@@ -39,7 +39,7 @@ func TestTrialCacheMatchesFreshApply(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got.Hash() != want.Hash() || !got.Regions.Has("sa") {
-			t.Fatalf("after %s the draft makes another state than it would anew", what)
+			t.Fatalf("after %s the draft gives a different state from the cache than when applied again", what)
 		}
 		if before != nil && (trial.after == before) != kept {
 			t.Fatalf("after %s: the trial is kept: %v", what, !kept)

@@ -44,8 +44,8 @@ func soleObject(c *policy.Config) (kind policy.ObjectKind, name string, err erro
 	return kind, name, nil
 }
 
-// level returns FeatureReview unless the object needs FeatureFailover or later, to agree with the logs of running
-// clusters.
+// level returns [feature.Review] unless the object needs [feature.Failover] or later, to agree with the logs of
+// running clusters.
 func (b PutObject) level() int {
 	if level := max(b.Config.Feature(), b.minLevel()); level >= feature.Failover {
 		return level

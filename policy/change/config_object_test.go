@@ -132,7 +132,7 @@ func TestNotified(t *testing.T) {
 	rev := cl.s.Revision
 	cl.accept(PutNotified{map[string]uint64{"ops": 20, "nobody": 7}})
 	cl.accept(PutNotified{map[string]uint64{"ops": 19}}) // a former leader cannot move it back
-	mustList(t, "who was told", keys(cl.s.Notified), "ops")
+	mustList(t, "the notified receivers", keys(cl.s.Notified), "ops")
 	upto, _ := cl.s.Notified.Get("ops")
 	mustEqual(t, "up to", upto, 20)
 	mustEqual(t, "the revision", cl.s.Revision, rev)

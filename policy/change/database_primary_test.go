@@ -101,7 +101,7 @@ func TestSwitchoverThatFails(t *testing.T) {
 	mustEqual(t, "what becomes of it", h.Phase+": "+h.Problem, "waiting: status 503")
 	h = cl.stepPrimaries(t, 5*time.Minute, "two")
 	if !h.Told {
-		t.Error("nobody is told that it waits")
+		t.Error("no alarm is raised for the wait")
 	}
 	cl.accept(DeleteControl{ID: h.Control})
 	mustEqual(t, "handovers after the drain", cl.s.Handovers.Len(), 0)
@@ -116,8 +116,8 @@ func TestDrainOfAPrimary(t *testing.T) {
 	cl.accept(PutControl{Target: "region/us", Action: policy.Drain})
 	h := cl.stepPrimaries(t, 0, "one")
 	mustEqual(t, "what becomes of it", h.Phase, policy.HandoverWaiting)
-	mustEqual(t, "what the operator is told", strings.Join(cl.s.WriterWarnings(h.Control), ", "), "writes to pool db keep going to its primary a until you promote another server")
-	mustEqual(t, "what is said of another control", len(cl.s.WriterWarnings("c0")), 0)
+	mustEqual(t, "the warnings", strings.Join(cl.s.WriterWarnings(h.Control), ", "), "writes to pool db keep going to its primary a until you promote another server")
+	mustEqual(t, "the warnings of another control", len(cl.s.WriterWarnings("c0")), 0)
 }
 
 // Two primaries raise an alarm at once if nothing shows which is right, and otherwise only if the conflict lasts.
@@ -130,7 +130,7 @@ func TestAlarmOfTwoPrimaries(t *testing.T) {
 		if !is.Alarmed {
 			cl.stepPrimaries(t, 29*time.Second, "one")
 			if is, _ = cl.s.Primaries.Get("db"); is.Alarmed {
-				t.Error("it is told too early")
+				t.Error("the alarm is raised too early")
 			}
 			cl.stepPrimaries(t, 30*time.Second, "one")
 			if is, _ = cl.s.Primaries.Get("db"); is.Alarmed {
@@ -138,7 +138,7 @@ func TestAlarmOfTwoPrimaries(t *testing.T) {
 			}
 		}
 		if got != want || !strings.Contains("ab", is.Endpoint) {
-			t.Errorf("a rival of term %d is told %s, want %s", term, got, want)
+			t.Errorf("a rival of term %d gives %s, want %s", term, got, want)
 		}
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
-// Before FeatureFailover, routers were stored as competing primaries.
+// Before feature.Failover, routers were stored as competing primaries.
 func TestRoutersHaveNoPrimary(t *testing.T) {
 	cl := databaseCluster(t, "")
 	var edges []policy.VerdictChange

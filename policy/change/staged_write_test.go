@@ -115,7 +115,7 @@ func TestStagingBound(t *testing.T) {
 	cl.reject(apierr.Invalid, "over the limit", StageChunk{"a", 1, make([]byte, 1)})
 	cl.accept(StageChunk{"a", 0, make([]byte, 100)}) // restarts the write, and frees its old chunks
 	s, _ := cl.s.Staged.Get("a")
-	mustEqual(t, "the size of what started anew", s.Size, 100)
+	mustEqual(t, "the size of the restarted write", s.Size, 100)
 
 	// Each chunk drops one stale write, and the others count in full.
 	cl = startCluster(t)

@@ -57,7 +57,7 @@ func reworded(t *testing.T, s *policy.State) (_ *policy.State, n int) {
 	return other, n
 }
 
-// The recorded changes are applied at FeatureCodes, to a state and to its copy in other words. Both must reach the same hash.
+// The recorded changes are applied at feature.Codes, to a state and to its copy in other words. Both must reach the same hash.
 func TestWordingDoesNotAffectHash(t *testing.T) {
 	lines := readRecorded(t, "2cb4030")
 	states, differed := make([]*policy.State, len(lines)+1), 0

@@ -108,7 +108,7 @@ func (b EditZone) Check() apierr.Problems {
 }
 
 // checkFields validates the fields that prerequisites and updates share. typ is nil if no type is expected, and
-// wantData says whether records are.
+// wantData is true if records are expected.
 func (b EditZone) checkFields(p *apierr.Problems, at string, name dnszone.Name, typ *uint16, data [][]byte, wantData bool) {
 	if !name.Valid() || !name.Under(b.Zone) {
 		p.Add(at+"/name", "%s is not in the zone %s", name, b.Zone)

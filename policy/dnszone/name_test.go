@@ -101,7 +101,7 @@ func TestParseNameForms(t *testing.T) {
 	for _, in := range []string{long + strings.Repeat("b", 61), strings.Repeat("a.", 127)} {
 		n, err := ParseName(in)
 		if err != nil || len(n) != MaxNameLength {
-			t.Errorf("ParseName of a name of 255 octets: %d octets, %v", len(n), err)
+			t.Errorf("ParseName of a name of 255 bytes: %d bytes, %v", len(n), err)
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
-var update = flag.Bool("update", false, "write testdata/* anew")
+var update = flag.Bool("update", false, "rewrite testdata/*")
 
 // at returns second s of the test's clock, in Unix nanoseconds.
 func at(s int) int64 { return time.Date(2026, 1, 6, 9, 0, s, 0, time.UTC).UnixNano() }
@@ -43,7 +43,7 @@ func TestReport(t *testing.T) {
 		t.Errorf("the times are %+v, not %+v", v.At, want)
 	}
 	if v.Reached != units.Duration(31*time.Second) || v.Met == nil || *v.Met {
-		t.Errorf("it achieved %v, and it is said to be met: %v", v.Reached, v.Met)
+		t.Errorf("it achieved %v, and it is reported as met: %v", v.Reached, v.Met)
 	}
 	page, err := HTML(&v)
 	if err != nil {

@@ -107,8 +107,8 @@ func (p probeBudgets) assign(c *policy.Check, order []int32, vantages []Vantage)
 // probeRate returns the probes per second that a check costs each of its vantages.
 func probeRate(c *policy.Check) float64 { return 1 / time.Duration(c.Monitor.Interval).Seconds() }
 
-// ProbeRates returns the probes per second assigned to each vantage. of is the result of [Assign]. Rates ignores that checks
-// with the same target share their probes.
+// ProbeRates returns the probes per second assigned to each vantage. of is the result of [Assign]. It ignores that
+// checks with the same target share their probes.
 func ProbeRates(checks []policy.Check, of [][]int32, vantages []Vantage) []float64 {
 	rates := make([]float64, len(vantages))
 	for i := range checks {

@@ -133,7 +133,7 @@ func TestClip(t *testing.T) {
 		case len(text) <= MaxError && got != text:
 			t.Fatalf("a short text was changed to %q", got)
 		case len(got) > MaxError:
-			t.Fatalf("%d octets", len(got))
+			t.Fatalf("%d bytes", len(got))
 		case utf8.ValidString(text) && !utf8.ValidString(got):
 			t.Fatalf("cut inside a character: %q", got)
 		case len(text) > MaxError && !strings.HasPrefix(text, strings.TrimSuffix(got, "...")):

@@ -28,7 +28,7 @@ func TestTimeToChange(t *testing.T) {
 		{"one alone does not count", up, "", []vantage{{up, 5}, {up, 0}, {up, 0}}, 0},
 		{"the second of three decides", up, "", []vantage{{up, 5}, {up, 2}, {up, 0}}, 4},
 		{"those who have settled count", up, "", []vantage{{down, 0}, {up, 4}, {up, 0}}, 2},
-		{"a quorum that has settled is about to be told", up, "", []vantage{{down, 0}, {down, 0}, {up, 0}}, 1},
+		{"a quorum has agreed and is about to be committed", up, "", []vantage{{down, 0}, {down, 0}, {up, 0}}, 1},
 		{"any", up, "any", []vantage{{up, 5}, {up, 0}, {up, 0}}, 1},
 		{"all", up, "all", []vantage{{up, 5}, {up, 5}, {up, 1}}, 5},
 		{"on the way back", down, "", []vantage{{down, 2}, {down, 1}, {down, 0}}, 2},

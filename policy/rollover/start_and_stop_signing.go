@@ -109,7 +109,7 @@ func BeginUnsign(was *policy.Signing, moved bool, now LogPosition) *policy.Signi
 // HandingOver reports whether a zone is being unsigned because it has moved to another provider.
 func HandingOver(s *policy.Signing) bool { return s.Leaving == stepHandOver }
 
-// CancelUnsign cancels Leave, and resumes the step that it interrupted.
+// CancelUnsign cancels [BeginUnsign], and resumes the step that it interrupted.
 func CancelUnsign(was *policy.Signing, now LogPosition) *policy.Signing {
 	return setLeaving(was, "", now)
 }

@@ -31,7 +31,7 @@ type Outage struct {
 	GaveWay  bool              // drains have given way, so the clients get a working endpoint after all
 }
 
-// Due reports whether operators should be told of the outage at the time now on the state's clock.
+// Due reports whether operators should be notified of the outage at the time now on the state's clock.
 func (o *Outage) Due(now int64) bool { return o.Pool == "" || now-o.Since >= int64(PrimaryGrace) }
 
 // Summary describes the outage in one clause.

@@ -85,7 +85,7 @@ func TestWorldIsTheMeanOfServices(t *testing.T) {
 		}
 	}
 	if next, err := Compile(s, flipVerdict(state, "own7"), Local{Geo: embedded(t)}); err != nil || next.census != s.census {
-		t.Errorf("a verdict has the addresses counted anew: %v", err)
+		t.Errorf("a verdict causes the addresses to be counted again: %v", err)
 	}
 }
 

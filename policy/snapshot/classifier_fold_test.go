@@ -48,7 +48,7 @@ func TestManyClassifiersAreFolded(t *testing.T) {
 		return n / len(s.classifiers)
 	}
 	if a, b := size(few), size(many); b*50 > a {
-		t.Errorf("a geography takes %d octets folded and %d divided", b, a)
+		t.Errorf("a geography takes %d bytes folded and %d divided", b, a)
 	}
 	same := func(what string, a, b *Snapshot) {
 		t.Helper()

@@ -76,7 +76,7 @@ func TestShed(t *testing.T) {
 			got = append(got, math.Round(crowds[i].Shed["us"]*1000)/1000)
 		}
 		if !equalFloats(got, c.want) {
-			t.Errorf("%s, told of the service: %v, want %v", c.name, got, c.want)
+			t.Errorf("%s, reported for the service: %v, want %v", c.name, got, c.want)
 		}
 	}
 }

@@ -55,7 +55,7 @@ func (c *checker) dependencies(name dnszone.Name) []dnszone.Name {
 }
 
 // CycleWarning returns a warning if a zone is in, or depends on, a cycle of zones whose name servers all lie in one another. A
-// resolver that knows none of their addresses cannot find any. Otherwise Ring returns "". zoneFor returns the hosted
+// resolver that knows none of their addresses cannot find any. Otherwise it returns "". zoneFor returns the hosted
 // zone that contains a name, or nil.
 func CycleWarning(zone *dnszone.Zone, zoneFor func(dnszone.Name) *dnszone.Zone) string {
 	needs := map[dnszone.Name][]dnszone.Name{}

@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
-var update = flag.Bool("update", false, "write the golden files anew")
+var update = flag.Bool("update", false, "rewrite the golden files")
 
 const headText = `$TTL 3600
 @ SOA ns1 host 1 2 3 4 5
@@ -104,7 +104,7 @@ func TestParseGood(t *testing.T) {
 			"\\@.example.com 3600 A 192.0.2.8|a\\.b.example.com 3600 A 192.0.2.9|c\\032d.example.com 3600 A 192.0.2.7|w.example.com 3600 CNAME \\@.example.com."},
 		{"strings", `w TXT "a;b(c)d" e\;f\(g\) "\"\\" \065\195 "" ; c` + "\n", `w.example.com 3600 TXT "a;b(c)d" "e;f(g)" "\"\\" "A\195" ""`},
 		{"strings that touch", `w TXT "a""b"c` + "\n", `w.example.com 3600 TXT "a" "b" "c"`},
-		{"octets beyond ASCII", "w TXT é\n", `w.example.com 3600 TXT "\195\169"`},
+		{"bytes beyond ASCII", "w TXT é\n", `w.example.com 3600 TXT "\195\169"`},
 		{"duplicates are merged, case of names apart", "w A 192.0.2.9\nw A 192.0.2.9\nw CAA 0 issue \"x\"\nv CNAME a.\nv CNAME A.\n",
 			"v.example.com 3600 CNAME a.|w.example.com 3600 A 192.0.2.9|w.example.com 3600 CAA 0 issue \"x\""},
 		{"unknown types in pieces", "w TYPE65280 \\# 3 01 0203\n  TYPE65281 \\# ( 2 0a\n 0B )\n TYPE65282 \\# 0\n", `w.example.com 3600 TYPE65280 \# 3 010203|w.example.com 3600 TYPE65281 \# 2 0a0b|w.example.com 3600 TYPE65282 \# 0`},

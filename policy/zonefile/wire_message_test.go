@@ -24,7 +24,7 @@ func FuzzReadAnswers(f *testing.F) {
 	}
 	for i := range msg {
 		if _, err := ReadAnswers(msg[:i]); err == nil {
-			f.Errorf("a message that ends after %d octets was accepted", i)
+			f.Errorf("a message that ends after %d bytes was accepted", i)
 		}
 		f.Add(slices.Concat(msg[:i], []byte{0xc0, byte(i)}, msg[i:])) // a pointer to itself
 		f.Add(slices.Concat(msg[:i], []byte{msg[i] - 4}, msg[i+1:]))

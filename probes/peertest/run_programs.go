@@ -129,7 +129,7 @@ func Start(t testing.TB, cmd *exec.Cmd, signal os.Signal) (stop func()) {
 	t.Cleanup(func() {
 		stop()
 		if text, err := os.ReadFile(log.Name()); err == nil && t.Failed() {
-			t.Logf("%v said at last:\n%s", cmd.Args, text[max(0, len(text)-8000):])
+			t.Logf("last output of %v:\n%s", cmd.Args, text[max(0, len(text)-8000):])
 		}
 		log.Close()
 		os.Remove(log.Name())

@@ -281,7 +281,7 @@ func TestRefusedAndUnexpectedNodes(t *testing.T) {
 	gone := startPort(t, newTestIdentity(t, a, "gone"))
 	for range 2 { // on one connection
 		if _, err := gone.Call(t.Context(), server.Addr().String(), "echo", nil); !IsRemoved(err, "gone") || IsRemoved(err, "n2") {
-			t.Errorf("a removed node is told %v", err)
+			t.Errorf("a removed node gets %v", err)
 		}
 	}
 	if conn, err := gone.Streams().Dial("", server.Addr().String(), time.Second); err == nil {

@@ -3,8 +3,9 @@
 // command does.
 //
 // Start reading at [Command], which builds the command tree, and [Run], which executes a
-// command line. resume_endpoint.go is a short example of a command. Each command is in the file of
-// its name, except that undrain is in lift_controls.go and undo in rollback.go. The shared code is in:
+// command line. resume_endpoint.go is a short example of a command. Each command is in a file
+// named after it, except that undrain is in lift_controls.go and undo in rollback.go. The shared
+// code is in:
 //
 //	api_client.go                    the API client and global flags
 //	api_failover.go                  retrying a request at the next node

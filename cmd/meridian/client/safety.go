@@ -34,6 +34,7 @@ would overload a region or pool, or has an unknown effect on it. Each rule has a
 	}
 }
 
+// printSafety prints the safety report, starting with each rule's state, requirements and findings.
 func printSafety(out io.Writer, v api.SafetyReport) {
 	if len(v.Items) == 0 {
 		fmt.Fprintln(out, "There are no safety rules. To write one, see meridian explain safetyRule.")

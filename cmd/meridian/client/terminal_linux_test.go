@@ -79,12 +79,12 @@ func TestColoursOnlyOnTerminals(t *testing.T) {
 	}
 	t.Setenv("NO_COLOR", "1")
 	if got := runOnTTY(t, addr, "get", "health"); got != uncoloured {
-		t.Errorf("NO_COLOR is not heard: %q", got)
+		t.Errorf("NO_COLOR is ignored: %q", got)
 	}
 	t.Setenv("NO_COLOR", "")
 	t.Setenv("TERM", "dumb")
 	if got := runOnTTY(t, addr, "get", "health"); got != uncoloured {
-		t.Errorf("TERM=dumb is not heard: %q", got)
+		t.Errorf("TERM=dumb is ignored: %q", got)
 	}
 }
 

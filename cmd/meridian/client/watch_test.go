@@ -138,7 +138,7 @@ func TestWatchPrintsOnlyChanges(t *testing.T) {
 	node.AddEvent(policy.Event{Type: "control", Text: "something happened"})
 	out.await(t, "reason: woken", 1)
 	if code := stop(); code != 0 || strings.Count(out.String(), "---\n") < 2 {
-		t.Errorf("exit code %d: documents are not told apart:\n%s", code, out)
+		t.Errorf("exit code %d: documents are not separated:\n%s", code, out)
 	}
 }
 

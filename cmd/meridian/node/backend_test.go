@@ -54,6 +54,6 @@ func TestSettleNamesUnreachableNodes(t *testing.T) {
 		}
 	}
 	if len(found) != 2 {
-		t.Errorf("told of %v", found)
+		t.Errorf("reported %v", found)
 	}
 }

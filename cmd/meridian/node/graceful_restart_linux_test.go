@@ -85,7 +85,7 @@ func TestGracefulRestart(t *testing.T) {
 		return mine, nil
 	})
 	<-took
-	nodetest.Eventually(t, "the node has started anew in its process", ready)
+	nodetest.Eventually(t, "the node has restarted in its process", ready)
 
 	succeedBy(func(sockets []*os.File) (io.ReadWriteCloser, error) {
 		mine, theirs := net.Pipe()

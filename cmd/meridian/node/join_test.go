@@ -161,7 +161,7 @@ func TestALostFirstNodeMakesNoSecondCluster(t *testing.T) {
 			t.Errorf("%v", err)
 		}
 	})
-	t.Run("it joins where it is told to", func(t *testing.T) {
+	t.Run("it joins the configured cluster", func(t *testing.T) {
 		first.DataDir, first.Cluster.Join = t.TempDir(), []string{second.Cluster.Listen}
 		n1, _ := startNode(t, first)
 		nodetest.Eventually(t, "it is ready", func() bool { return n1.Ready() == nil })

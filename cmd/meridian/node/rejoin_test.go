@@ -85,7 +85,7 @@ func TestARunningNodeJoinsAgain(t *testing.T) {
 func TestRejoinIsRefused(t *testing.T) {
 	nodes, cfgs, stops := startThreeNodes(t)
 	n1, n2 := nodes[0], nodes[1]
-	nodetest.Eventually(t, "the third is heard", func() bool { m, _ := nodetest.MemberOf(n1, "ns3"); return n1.members.ReportedRecently(m.ID) })
+	nodetest.Eventually(t, "the third has reported", func() bool { m, _ := nodetest.MemberOf(n1, "ns3"); return n1.members.ReportedRecently(m.ID) })
 	old := n2.id.Get()
 	_, csr, err := datadir.NewKeyAndRequest("x1")
 	if err != nil {
@@ -109,7 +109,7 @@ func TestRejoinIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	n2, _ = restartNode(t, cfgs[1])
-	nodetest.Eventually(t, "it is told that it was removed", n2.members.IsRemoved)
+	nodetest.Eventually(t, "it learns that it was removed", n2.members.IsRemoved)
 	if _, ok := nodetest.MemberOf(n1, "ns2"); ok {
 		t.Error("it was taken back")
 	}

@@ -26,7 +26,7 @@ func TestARemovedNodeStops(t *testing.T) {
 	if out, err := n1.members.ForceRemove(t.Context(), m, change.Change{Actor: "test"}); err != nil || out.Refused != nil {
 		t.Fatal(err, out.Refused)
 	}
-	nodetest.Eventually(t, "the third has heard of it", func() bool { _, ok := nodetest.MemberOf(third, "ns2"); return !ok })
+	nodetest.Eventually(t, "the third has applied the removal", func() bool { _, ok := nodetest.MemberOf(third, "ns2"); return !ok })
 	for _, when := range []string{"told", "after another start, alone"} {
 		n2, stop = startNode(t, second)
 		nodetest.Eventually(t, when+": it knows that it was removed", n2.members.IsRemoved)

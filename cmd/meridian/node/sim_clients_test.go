@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
-// simLedger records what clients were told, and checks these guarantees:
+// simLedger records the answers that clients received, and checks these guarantees:
 //   - No node serves an empty state, or one older than its machine has served.
 //   - Each log index has only one state.
 //   - The state's clock is not ahead.

@@ -25,7 +25,7 @@ import (
 )
 
 // TestSimulationOfClients is the judge of docs/guarantee.md. It draws a configuration and a schedule of faults from
-// each seed, and compares what clients get, and what operators are told, with the truth. It takes the same environment
+// each seed, and compares clients' answers and operators' notifications with the truth. It takes the same environment
 // variables as TestSimulation.
 func TestSimulationOfClients(t *testing.T) {
 	first := simSetting("MERIDIAN_SIM_SEED", 1)

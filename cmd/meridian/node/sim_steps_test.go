@@ -175,7 +175,7 @@ func (m *simMachine) flipFile(r *rand.Rand) string {
 func simFlipIn(b []byte, r *rand.Rand) string {
 	i := r.IntN(len(b))
 	b[i] ^= 1 << r.IntN(8)
-	return fmt.Sprintf("octet %d of %d", i, len(b))
+	return fmt.Sprintf("byte %d of %d", i, len(b))
 }
 
 // simExpel removes a machine from the cluster, and then starts it again.

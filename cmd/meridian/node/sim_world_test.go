@@ -18,7 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 
-// simWorld holds five machines, their network, and the record of what clients were told.
+// simWorld holds five machines, their network, and the record of the answers that clients received.
 type simWorld struct {
 	t          *testing.T
 	dir        string

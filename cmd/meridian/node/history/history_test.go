@@ -189,7 +189,7 @@ func TestUnwritableDirectory(t *testing.T) {
 	fill(s, start, start.Add(time.Minute), constantStatus(policy.Up))
 	s.writeVerdictChange(policy.VerdictEvent{})
 	if n := strings.Count(log.String(), "cannot save the health history"); n != 1 {
-		t.Errorf("it was said %d times: %s", n, &log)
+		t.Errorf("it was logged %d times: %s", n, &log)
 	}
 	if err := os.Remove(dir); err != nil {
 		t.Fatal(err)

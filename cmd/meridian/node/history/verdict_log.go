@@ -16,7 +16,7 @@ import (
 
 const (
 	maxVerdictLogBytes = 16 << 20
-	maxVerdictChanges  = 1000 // the most that Edges returns
+	maxVerdictChanges  = 1000 // the most that VerdictChanges returns
 	maxQueue           = 1 << 14
 )
 

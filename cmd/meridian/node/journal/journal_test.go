@@ -247,7 +247,7 @@ func TestHighestIndexAfterDamage(t *testing.T) {
 			t.Fatal(err)
 		}
 		if j, s := mustOpen(t, dir); s == nil || j.HighestIndex() <= s.Index || at < len(whole)/2 && j.HighestIndex() != states[5].Index { // the second half includes the last entry
-			t.Fatalf("with octet %d damaged it reached %d, and gives %+v", at, j.HighestIndex(), s)
+			t.Fatalf("with byte %d damaged it reached %d, and gives %+v", at, j.HighestIndex(), s)
 		}
 	}
 	if err := errors.Join(os.WriteFile(log, whole, 0o600), os.Truncate(base, 100)); err != nil {

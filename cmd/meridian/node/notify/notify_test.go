@@ -239,7 +239,7 @@ func TestAMassFailureIsOneMessage(t *testing.T) {
 		all = append(all, fmt.Sprintf("us%d/e%d@web", i/200, i))
 	}
 	w.setVerdicts(policy.Down, all...)
-	eventually(t, "both are told", func() bool {
+	eventually(t, "both are notified", func() bool {
 		return strings.Contains(allBodies(hook), "endpoint/us") && strings.Contains(allBodies(duty), "/many")
 	})
 	var body webhookBody
@@ -311,7 +311,7 @@ func TestAlertmanagerAlertsAreResent(t *testing.T) {
 	n := w.addNotifier()
 	w.lead(n)
 	w.setVerdicts(policy.Down, "eu/a@web")
-	eventually(t, "it is told again", func() bool { return len(p.received()) >= 3 })
+	eventually(t, "it is sent again", func() bool { return len(p.received()) >= 3 })
 	type alert struct {
 		Labels           map[string]string
 		StartsAt, EndsAt string
@@ -324,7 +324,7 @@ func TestAlertmanagerAlertsAreResent(t *testing.T) {
 		t.Errorf("%+v", list[0])
 	}
 	w.setVerdicts(policy.Up, "eu/a@web")
-	eventually(t, "the end is told", func() bool {
+	eventually(t, "the resolution is sent", func() bool {
 		got := p.received()
 		return !strings.Contains(got[len(got)-1], "startsAt")
 	})
@@ -338,14 +338,14 @@ func TestNewLeaderResumesDelivery(t *testing.T) {
 	w.setVerdicts(policy.Up, "us0/e0@web", "us0/e1@web", "eu/a@web")
 	stop := w.lead(first)
 	w.setVerdicts(policy.Down, "eu/a@web")
-	eventually(t, "it is told and noted", func() bool {
+	eventually(t, "it is sent and recorded", func() bool {
 		upto, _ := w.State().Notified.Get("ops")
 		return len(p.received()) == 1 && upto >= w.State().Index-2
 	})
 	stop()
 	w.setVerdicts(policy.Up, "eu/a@web") // while there is no leader
 	w.leadWithoutWaiting(second)
-	eventually(t, "what happened in between is told", func() bool { return len(p.received()) == 2 })
+	eventually(t, "the missed notices are sent", func() bool { return len(p.received()) == 2 })
 	if a, b := p.received()[0], p.received()[1]; !strings.Contains(a, `"down"`) || strings.Contains(b, `"down"`) || !strings.Contains(b, `"up"`) {
 		t.Errorf("%s\n%s", a, b)
 	}
@@ -381,7 +381,7 @@ func TestNotificationAddressRestrictions(t *testing.T) {
 		t.Errorf("%+v %v", d, err)
 	}
 	if len(p.received()) != 0 {
-		t.Errorf("it was told: %s", allBodies(p))
+		t.Errorf("it received: %s", allBodies(p))
 	}
 }
 
@@ -406,6 +406,6 @@ func TestNonHealthEvents(t *testing.T) {
 		eventually(t, want, func() bool { return strings.Contains(allBodies(p), want) })
 	}
 	if strings.Contains(allBodies(p), "for 13s") {
-		t.Error("a lost member is told twice")
+		t.Error("a lost member is reported twice")
 	}
 }

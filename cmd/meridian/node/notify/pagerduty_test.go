@@ -136,7 +136,7 @@ func TestLongNamesGetSeparateIncidents(t *testing.T) {
 				Text: strings.Repeat("é", 1024), Services: []string{long}, At: time.Unix(1, 0)})
 		}
 		if !n.deliver(t.Context(), &r.Spec, list, open) {
-			t.Fatal("not told")
+			t.Fatal("not notified")
 		}
 	}
 	post(false)

@@ -114,7 +114,7 @@ func TestZonemaster(t *testing.T) {
 	}
 	for _, m := range []string{"ADDRESS", "BASIC", "CONSISTENCY", "DELEGATION", "DNSSEC", "NAMESERVER", "SYNTAX", "ZONE"} {
 		if !modules[m] {
-			t.Errorf("nothing was said of %s: %d findings", m, len(report))
+			t.Errorf("no finding mentions %s: %d findings", m, len(report))
 		}
 	}
 }

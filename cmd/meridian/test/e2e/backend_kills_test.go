@@ -284,7 +284,7 @@ func TestE2ERegionKills(t *testing.T) {
 		c.Nodes[dead].Kill()
 		took = append(took, timeDeparture(t, others, k, began))
 		c.Start(dead)
-		harness.Eventually(t, 60*time.Second, "the killed node follows and all three vantages are heard", func() error {
+		harness.Eventually(t, 60*time.Second, "the killed node follows and all three vantages report", func() error {
 			for j := range c.Nodes {
 				st, err := c.Status(j)
 				if err != nil || st.Leader == "" || len(st.Members) != 3 {

@@ -103,7 +103,7 @@ func TestE2ETwoEditors(t *testing.T) {
 	if refused.Load() == 0 {
 		t.Error("no write was refused, so the editors were never in each other's way")
 	}
-	t.Logf("%d writes were refused with 412 and made anew", refused.Load())
+	t.Logf("%d writes were refused with 412 and retried", refused.Load())
 	for i := range c.Nodes {
 		for name, want := range map[string][2]int{"shared": {rounds, rounds}, "own-0": {rounds, 0}, "own-1": {0, rounds}} {
 			var p struct{ Endpoints []struct{ Address string } }

@@ -156,7 +156,7 @@ func TestE2EFlattenedHostname(t *testing.T) {
 		}
 		return everywhere(9, second, "::1")()
 	})
-	t.Logf("that it cannot be resolved is told after %v", time.Since(began))
+	t.Logf("the resolution failure is reported after %v", time.Since(began))
 	if !strings.Contains(problem, "SERVFAIL; its last addresses stay") {
 		t.Errorf("the problem is %q", problem)
 	}

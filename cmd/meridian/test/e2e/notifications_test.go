@@ -119,7 +119,7 @@ func TestE2ENotifications(t *testing.T) {
 	})
 	awaitNotices := func(key, what string, want int) {
 		t.Helper()
-		harness.Eventually(t, 60*time.Second, fmt.Sprintf("told that %s is %s", key, what), func() error {
+		harness.Eventually(t, 60*time.Second, fmt.Sprintf("notified that %s is %s", key, what), func() error {
 			if n := h.count(key, what); n != want {
 				return fmt.Errorf("%d times", n)
 			}
@@ -181,7 +181,7 @@ func TestE2ENotifications(t *testing.T) {
 	}
 	for what, n := range twice {
 		if n != 1 {
-			t.Errorf("%s: told with %d ids", what, n)
+			t.Errorf("%s: sent with %d ids", what, n)
 		}
 	}
 	t.Logf("%d messages with %d notices, %d came again", len(h.bodies), len(h.notices), h.duplicates)

@@ -77,7 +77,7 @@ func TestFaultRestarts(t *testing.T) {
 		f.Must(p.Cmd.Process.Signal(syscall.SIGUSR2))
 		f.adoptSuccessor(i)
 		took := time.Since(began)
-		harness.Eventually(t, 30*time.Second, "the node that has started anew is ready", func() error { return f.checkReady(i) })
+		harness.Eventually(t, 30*time.Second, "the node that has restarted is ready", func() error { return f.checkReady(i) })
 		t.Logf("%s: another process answers after %v", p.Name, took.Round(time.Millisecond))
 	}
 	p := f.Nodes[1]

@@ -126,7 +126,7 @@ func TestFaultDeadAgents(t *testing.T) {
 		f.Nodes[i].Kill()
 	}
 	began := time.Now()
-	harness.Eventually(t, 30*time.Second, "it is said that nothing fails over", func() error { return f.checkClusterCheck(1, 2, "critical: too few vantages vote on health") })
+	harness.Eventually(t, 30*time.Second, "an alarm reports that nothing fails over", func() error { return f.checkClusterCheck(1, 2, "critical: too few vantages vote on health") })
 	endpoints[0].Close()
 	for i := range harness.TestRegions {
 		harness.Eventually(t, 100*time.Second, "the region leaves the answers", func() error { return f.checkLocalAnswer(i, 0, endpointOf(1)) })
@@ -148,7 +148,7 @@ func TestFaultCutOff(t *testing.T) {
 	acceptAndClose(t, f.net.AddHost("outside1", outside1), outside1+":443")
 	acceptAndClose(t, f.net.AddHost("outside2", outside2), outside2+":443")
 	f.startRegions(fmt.Sprintf("probing: {reference: [%q, %q]}\n", "tcp://"+outside1+":443", "tcp://"+outside2+":443"))
-	harness.Eventually(t, 30*time.Second, "nothing is amiss", func() error { return f.checkClusterCheck(2, 0, "No problems found") })
+	harness.Eventually(t, 30*time.Second, "no problems are reported", func() error { return f.checkClusterCheck(2, 0, "No problems found") })
 
 	line := func(state string) { f.net.Hub.MustRun("ip", "link", "set", f.Nodes[2].Name, state) }
 	line("down")

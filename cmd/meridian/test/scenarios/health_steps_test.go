@@ -131,7 +131,7 @@ func (s *scenario) changeLeader(next string) {
 	s.reported = map[string]bool{}
 	index := s.state.Index
 	if s.evaluate(); s.state.Index != index {
-		s.Fatalf("%s has heard nothing, and changes verdicts", next)
+		s.Fatalf("%s has no reports, and changes verdicts", next)
 	}
 	for _, v := range vantages {
 		s.reported[v] = true

@@ -25,7 +25,7 @@ func TestClockCertificateAndVersionAlarms(t *testing.T) {
 		return ForCluster(policy.ClusterStatus{Node: "ns1", Leader: "ns1", Members: members, Authority: authority}, now)
 	}
 	if got := of(nil, member("ns1", "v1"), member("ns2", "v1"), old).Warnings; got != nil {
-		t.Errorf("nothing is amiss: %q", got)
+		t.Errorf("unexpected alarms: %q", got)
 	}
 	off, ending := member("ns2", "v1"), member("ns3", "v2")
 	off.Clock = &policy.ClockDifference{Difference: units.Duration(-3210 * time.Millisecond), Uncertainty: units.Duration(40 * time.Millisecond), Off: true}

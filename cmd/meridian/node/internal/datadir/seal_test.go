@@ -19,7 +19,7 @@ func TestSealAndOpen(t *testing.T) {
 			t.Error("the value is in clear")
 		}
 		if got, err := k.Unseal("probe-token", sealed); err != nil || !bytes.Equal(got, value) {
-			t.Errorf("opened %d octets, %v", len(got), err)
+			t.Errorf("opened %d bytes, %v", len(got), err)
 		}
 		if again, _ := k.Seal("probe-token", value); bytes.Equal(again, sealed) {
 			t.Error("sealed twice alike: the nonce is not random")
@@ -42,7 +42,7 @@ func TestSealAndOpen(t *testing.T) {
 			bad := bytes.Clone(sealed)
 			bad[i] ^= 1
 			if _, err := k.Unseal("probe-token", bad); err == nil {
-				t.Fatalf("opened with octet %d damaged", i)
+				t.Fatalf("opened with byte %d damaged", i)
 			}
 			if i > 64 {
 				break

@@ -67,7 +67,7 @@ func TestEventsWatch(t *testing.T) {
 		synctest.Wait()
 		select {
 		case ev := <-ch:
-			t.Errorf("told twice: %+v", ev)
+			t.Errorf("emitted twice: %+v", ev)
 		default:
 		}
 		e.Emit(policy.Event{Index: 3})

@@ -42,7 +42,7 @@ func TestHistoryOfOneNode(t *testing.T) {
 		t.Error(err)
 	}
 	if h, err := n.History(t.Context(), policy.HistoryQuery{Endpoint: "web/a", From: end.Add(-90 * 24 * time.Hour), To: end}); err != nil || h.Step != units.Duration(3*time.Hour) {
-		t.Errorf("90 days are told in steps of %v, %v", h.Step, err)
+		t.Errorf("90 days are returned in steps of %v, %v", h.Step, err)
 	}
 }
 

@@ -60,7 +60,7 @@ func TestSilentAgentsBecomeAbsent(t *testing.T) {
 		}
 		emit(202*time.Second, policy.Down, "m1", "m2", "a2")
 		if absent() != "a1a3" {
-			t.Errorf("after a2 was heard %q are absent", absent())
+			t.Errorf("after a2 reported, %q are absent", absent())
 		}
 		proposed := len(l.Proposals())
 		emit(250*time.Second, policy.Down, "m1", "m2", "a2")
@@ -96,7 +96,7 @@ func TestNewLeaderWaitsBeforeMarkingAbsent(t *testing.T) {
 				t.Errorf("%s: absent is %v", name, m.Absent)
 			}
 			if m, _ := l.Latest().Members.Get("a2"); !m.Absent {
-				t.Errorf("%s: an agent is back that nobody has heard", name)
+				t.Errorf("%s: an agent is back without having reported", name)
 			}
 		}
 	})

@@ -72,7 +72,7 @@ func TestDutiesWriteOncePerSlot(t *testing.T) {
 		defer l.start(t)()
 		synctest.Wait()
 		if len(l.Proposals()) != 0 {
-			t.Fatalf("nothing was heard, and it proposed %s", l.Summary())
+			t.Fatalf("without any input, it proposed %s", l.Summary())
 		}
 		time.Sleep(10*VerdictSlot + 30*time.Millisecond)
 		synctest.Wait()
@@ -125,7 +125,7 @@ func TestVerdictChangesFitOneEntry(t *testing.T) {
 	part := limitToOneEntry(edges)
 	body, err := change.EncodeBody(change.RecordVerdicts{Edges: part})
 	if err != nil || len(body) > 256<<10 || len(part) == 0 || len(part) == len(edges) {
-		t.Errorf("%d of %d edges are %d octets, %v", len(part), len(edges), len(body), err)
+		t.Errorf("%d of %d edges are %d bytes, %v", len(part), len(edges), len(body), err)
 	}
 	if few := limitToOneEntry(edges[:3]); len(few) != 3 {
 		t.Errorf("%d of 3 edges", len(few))

@@ -76,8 +76,8 @@ const (
 	actionAlarm          // only log: no leader could admit the node, or rejoining did not help
 )
 
-// nextAction records the result of one check, as outvoted returns it, and returns the action to take. self is this
-// node's ID.
+// nextAction records the result of one check, as findOpposingMajority returns it, and returns the action to take.
+// self is this node's ID.
 func (c *corruptionChecker) nextAction(by int, leader, self string, now time.Time) int {
 	if by == 0 {
 		c.mismatches = 0

@@ -206,7 +206,7 @@ dns:
 `), "node.yaml")
 	for _, want := range []string{"node.yaml:4:", "node.yaml:5:", "node.yaml:7:", "node.yaml:8:", "write 10.0.0.0/8", "11 must be between 1 and 10"} {
 		if err == nil || !bytes.Contains([]byte(err.Error()), []byte(want)) {
-			t.Errorf("the mistakes are told as %v, without %q", err, want)
+			t.Errorf("the errors are %v, without %q", err, want)
 		}
 	}
 }

@@ -240,12 +240,12 @@ func TestPublisherEmitsEvents(t *testing.T) {
 		p.SetState(bad)
 		synctest.Wait()
 		if list, _ = p.events.Since(seen); len(list) != 0 {
-			t.Errorf("told of what is not served: %v", list)
+			t.Errorf("events for a state that is not served: %v", list)
 		}
 		p.SetState(nodetest.WithVerdicts(nodetest.AtIndex(s, 7), map[string]policy.Status{"web/b@tcp": policy.Up}))
 		synctest.Wait()
 		if list, _ = p.events.Since(seen); len(list) != 1 || list[0].Object != "endpoint/web/b" || list[0].Index != 7 {
-			t.Errorf("told %v", list)
+			t.Errorf("emitted %v", list)
 		}
 	})
 }
@@ -306,7 +306,7 @@ func TestPublisherPassesSlowReaders(t *testing.T) {
 		t.Errorf("index %d counts as published with answers of the first on their way", n)
 	}
 	if list, _ := ev.Since(0); len(list) != 2 { // the first view's zone and configuration
-		t.Errorf("%d events are told too early", len(list)-2)
+		t.Errorf("%d events are emitted too early", len(list)-2)
 	}
 	wait, stop := context.WithTimeout(ctx, 10*time.Millisecond)
 	defer stop()
@@ -327,7 +327,7 @@ func TestPublisherPassesSlowReaders(t *testing.T) {
 		t.Errorf("published in the order %v", order)
 	}
 	var reply []uint64
-	nodetest.Eventually(t, "everything is told", func() bool {
+	nodetest.Eventually(t, "all events are emitted", func() bool {
 		reply = nil
 		list, _ := ev.Since(0)
 		for _, e := range list {
@@ -339,7 +339,7 @@ func TestPublisherPassesSlowReaders(t *testing.T) {
 	})
 	for i, index := range reply {
 		if index != uint64(i+1) {
-			t.Errorf("told in the order %v", reply)
+			t.Errorf("emitted in the order %v", reply)
 			break
 		}
 	}
@@ -432,7 +432,7 @@ func TestVerdictReachesCanary(t *testing.T) {
 	}
 	second := served()
 	if v, _ := second.Verdicts.Get("p/a@web"); v.Status != policy.Down || second.Regions != first.Regions {
-		t.Fatalf("the verdict is %+v, and the draft was made anew: %v", v, second.Regions != first.Regions)
+		t.Fatalf("the verdict is %+v, and the draft was applied again: %v", v, second.Regions != first.Regions)
 	}
 	s, _, err = change.Apply(s, s.Index+1, change.Change{Body: change.EndCanary{ID: id}})
 	if err != nil {

@@ -34,7 +34,7 @@ func TestTheJournalIsPublishedFirst(t *testing.T) {
 			t.Errorf("seen: %s", got)
 		}
 		if !p.AppliedAt(10).IsZero() || p.AppliedAt(15).IsZero() || !p.PredatesProcess(10) || p.PredatesProcess(11) {
-			t.Error("what came with the process is not told from what came to it")
+			t.Error("the initial state is not distinguished from later changes")
 		}
 	})
 }
@@ -59,7 +59,7 @@ func TestSwapsWaitForOldProcess(t *testing.T) {
 		mine.Close()
 		synctest.Wait()
 		if len(seen) != 2 || seen[0] != 3*time.Second {
-			t.Errorf("told of what left after %v", seen)
+			t.Errorf("departures were reported after %v", seen)
 		}
 	})
 }

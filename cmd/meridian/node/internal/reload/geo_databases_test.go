@@ -130,7 +130,7 @@ func TestGeodataFollowsItsFile(t *testing.T) {
 		c.do()
 		w.poll()
 		if got := w.errors(); w.country() != c.country || w.sets != c.sets || got != c.errors {
-			t.Fatalf("step %d: in %s after %d sets with %d errors told; want %s, %d, %d", i, w.country(), w.sets, got, c.country, c.sets, c.errors)
+			t.Fatalf("step %d: in %s after %d sets with %d errors logged; want %s, %d, %d", i, w.country(), w.sets, got, c.country, c.sets, c.errors)
 		}
 	}
 }

@@ -37,7 +37,7 @@ func TestObservationsAreBoundedAndForgotten(t *testing.T) {
 			t.Errorf("%d cells are kept", len(o.cells))
 		}
 		if got := o.find(q); len(got) != 0 {
-			t.Errorf("what was heard first is still there: %+v", got)
+			t.Errorf("the oldest observation is still there: %+v", got)
 		}
 		time.Sleep(time.Duration(policy.ObservationRetention) + time.Second)
 		o.find(q)

@@ -82,7 +82,7 @@ func (v *Vantage) HandleReport(_ context.Context, from string, body []byte) ([]b
 	return v.TakeSuspicions(from), nil
 }
 
-// decodeReport decodes and records a report, which must be the sender's own.
+// recordReport decodes and records a report, which must be the sender's own.
 func (v *Vantage) decodeReport(from string, body []byte) ([]byte, error) {
 	var r policy.Report
 	if err := r.UnmarshalBinary(body); err != nil {
@@ -95,7 +95,7 @@ func (v *Vantage) decodeReport(from string, body []byte) ([]byte, error) {
 	return nil, nil
 }
 
-// NewProber creates the prober and the reference-target checker of a node or agent. standbys and the sample callback
+// NewProber creates the prober and the reference-target checker of a node or agent. standbys and onSample
 // may be nil.
 func NewProber(cfg nodeconfig.Config, crashes *crashloop.Guard, secret func(name string) (string, error), steered func() *policy.SteeredNames, standbys func() []policy.Check, reply func(check string, s policy.Sample, before, after policy.Opinion), log *slog.Logger, registry *prometheus.Registry) (prober *probes.Prober, references *probes.References, err error) {
 	registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{

@@ -65,7 +65,7 @@ func TestReportTable(t *testing.T) {
 		for _, v := range h.Opinions(nodetest.State(1), NewCheckList(policy.NewState())) {
 			got = h.last[v.Vantage].report
 			if v.Node != "ns1" {
-				t.Errorf("%s: heard as %q", name, v.Node)
+				t.Errorf("%s: recorded as %q", name, v.Node)
 			}
 		}
 		if got.Seq != c.seq || got.Boot != c.boot || woke != c.woke {
@@ -103,7 +103,7 @@ func TestReportAges(t *testing.T) {
 		}
 		for _, v := range h.Opinions(s, none) {
 			if want := units.Duration(time.Second + 1); v.Vantage == "m2" && v.Age != want {
-				t.Errorf("m2 was heard %v ago, want %v", v.Age, want)
+				t.Errorf("m2 reported %v ago, want %v", v.Age, want)
 			}
 		}
 	})

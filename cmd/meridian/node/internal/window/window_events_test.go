@@ -69,11 +69,11 @@ func TestWindowEvents(t *testing.T) {
 				t.Errorf("%s: asked for %+v", c.what, asked)
 			}
 			if len(reply) != len(c.want) {
-				t.Fatalf("%s: told of %q", c.what, reply)
+				t.Fatalf("%s: emitted %q", c.what, reply)
 			}
 			for i := range reply {
 				if !strings.HasPrefix(reply[i], c.want[i]) {
-					t.Errorf("%s: told of %q, not %q", c.what, reply[i], c.want[i])
+					t.Errorf("%s: emitted %q, not %q", c.what, reply[i], c.want[i])
 				}
 			}
 			if w.busy != 0 {
