@@ -60,16 +60,16 @@ func TestMalformedReportIsRejected(t *testing.T) {
 		return b
 	}
 	for name, c := range map[string]struct {
-		octets []byte
-		says   string
+		encoded []byte
+		says    string
 	}{
 		"nothing":              {nil, "empty"},
 		"a later version":      {with(0, 3), "version 3"},
 		"JSON":                 {[]byte(`{"vantage":"m1"}`), "version 123"},
 		"an unknown flag":      {with(1, 2), "flags 0x2"},
 		"a vantage past end":   {with(2, 255), "cut short"},
-		"one byte missing":    {good[:len(good)-1], "does not hold the 3 opinions"},
-		"one byte too many":   {append(bytes.Clone(good), 0), "does not hold the 3 opinions"},
+		"one byte missing":     {good[:len(good)-1], "does not hold the 3 opinions"},
+		"one byte too many":    {append(bytes.Clone(good), 0), "does not hold the 3 opinions"},
 		"more than it holds":   {with(21, 4), "does not hold the 4 opinions"},
 		"more than allowed":    {with(21, 0xff, 0xff, 0xff, 0xff), "4294967295 opinions"},
 		"a status of no name":  {with(33, 3), "status 3"},
@@ -78,7 +78,7 @@ func TestMalformedReportIsRejected(t *testing.T) {
 		"a head without count": {good[:22], "cut short"},
 	} {
 		kept := fullReport()
-		err := kept.UnmarshalBinary(c.octets)
+		err := kept.UnmarshalBinary(c.encoded)
 		if apierr.KindOf(err) != apierr.Invalid || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%s: %v, want %q", name, err, c.says)
 		}

@@ -307,16 +307,16 @@ func TestOIDCUserInfoClaims(t *testing.T) {
 		want         int
 		says         string
 	}{
-		"all is there":                       {claims: bare, info: anna(nil), want: 302},
-		"groups only":                        {claims: map[string]any{"groups": nil}, info: map[string]any{"sub": "1234", "groups": "dns-team"}, want: 302},
-		"verified, in a string":              {claims: bare, info: anna(map[string]any{"email_verified": "true"}), want: 302},
-		"unverified":                         {claims: bare, info: anna(map[string]any{"email_verified": false}), trust: true, want: 403, says: "only verified"},
-		"verified is absent":               {claims: bare, info: anna(map[string]any{"email_verified": nil}), want: 403, says: "trustEmail: true"},
+		"all is there":          {claims: bare, info: anna(nil), want: 302},
+		"groups only":           {claims: map[string]any{"groups": nil}, info: map[string]any{"sub": "1234", "groups": "dns-team"}, want: 302},
+		"verified, in a string": {claims: bare, info: anna(map[string]any{"email_verified": "true"}), want: 302},
+		"unverified":            {claims: bare, info: anna(map[string]any{"email_verified": false}), trust: true, want: 403, says: "only verified"},
+		"verified is absent":    {claims: bare, info: anna(map[string]any{"email_verified": nil}), want: 403, says: "trustEmail: true"},
 		"verified is absent, and the email is trusted": {claims: bare, info: anna(map[string]any{"email_verified": nil}), trust: true, want: 302},
-		"somebody else's":                    {claims: bare, info: anna(map[string]any{"sub": "5"}), want: 403, says: "a different user"},
-		"the ID token knows better":          {claims: map[string]any{"email": "anna@evil.example", "groups": nil}, info: anna(nil), want: 403, says: "example.com can log in"},
-		"it fails, and is not needed":        {claims: map[string]any{"email": "boss@example.com", "groups": nil}, info: map[string]any{"sub": 5}, want: 302},
-		"it fails, and is":                   {claims: bare, info: map[string]any{"sub": 5}, want: 403, says: "for more claims failed"},
+		"somebody else's":             {claims: bare, info: anna(map[string]any{"sub": "5"}), want: 403, says: "a different user"},
+		"the ID token knows better":   {claims: map[string]any{"email": "anna@evil.example", "groups": nil}, info: anna(nil), want: 403, says: "example.com can log in"},
+		"it fails, and is not needed": {claims: map[string]any{"email": "boss@example.com", "groups": nil}, info: map[string]any{"sub": 5}, want: 302},
+		"it fails, and is":            {claims: bare, info: map[string]any{"sub": 5}, want: 403, says: "for more claims failed"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := newMockProvider(t)

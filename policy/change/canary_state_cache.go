@@ -30,15 +30,15 @@ func (cache *ValidationCache) ApplyDraft(s *policy.State, v policy.Draft) (*poli
 type CanaryCache struct {
 	Validated *ValidationCache // speeds up applying the draft; may be nil
 
-	key   trialKey
+	key   canaryCacheKey
 	after *policy.State
 	err   error
 	ds    []dnszone.Name // the result of changedDS
 	stale *error         // the result of checkDraftConflicts; nil until it is needed
 }
 
-// trialKey identifies everything that the result in a CanaryCache depends on.
-type trialKey struct {
+// canaryCacheKey identifies everything that the result in a CanaryCache depends on.
+type canaryCacheKey struct {
 	draft                           string
 	version, epoch, revision, since uint64
 	zones                           uint64 // transfers change them without a revision
@@ -47,7 +47,7 @@ type trialKey struct {
 
 // refresh applies the draft again if the cached result is out of date.
 func (t *CanaryCache) refresh(s *policy.State, v policy.Draft) {
-	key := trialKey{draft: v.ID, version: v.Version, epoch: s.Epoch, revision: s.Revision, zones: s.Zones.Sum(), feature: s.Feature}
+	key := canaryCacheKey{draft: v.ID, version: v.Version, epoch: s.Epoch, revision: s.Revision, zones: s.Zones.Sum(), feature: s.Feature}
 	if s.AuditHead != nil {
 		key.since = s.AuditHead.Since // limits how far back a rollback can go
 	}

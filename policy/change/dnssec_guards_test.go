@@ -106,8 +106,8 @@ func TestBlockedUnsigningChangesNothing(t *testing.T) {
 }
 
 func TestSigningRejectsNSEC3ForLongZoneName(t *testing.T) {
-	withLength := func(octets int) SignZone {
-		b := signWith(strings.Repeat("a", octets-202)+strings.Repeat(".abc", 50), 1)
+	withLength := func(length int) SignZone {
+		b := signWith(strings.Repeat("a", length-202)+strings.Repeat(".abc", 50), 1)
 		b.Policy.Denial = policy.DenialNSEC3
 		return b
 	}

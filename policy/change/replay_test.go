@@ -23,7 +23,7 @@ type recordedLine struct {
 	Change latin1 `json:"change"` // from Encode
 	Hash   string `json:"hash"`   // of the resulting state
 	Audit  string `json:"audit"`  // start of the resulting audit head
-	Said   string `json:"said"`   // the refusal, or the warnings
+	Text   string `json:"said"`   // the refusal, or the warnings
 }
 
 // latin1 is bytes written as a JSON string with one character per byte. Unlike base64, it is readable and compresses well.
@@ -114,7 +114,7 @@ func TestReplayReleasedLogs(t *testing.T) {
 				}
 				if hash != r.Hash || head != r.Audit {
 					t.Errorf("line %d (%s, level %d): hash %s and audit head %s, want %s and %s\nchange: %.400q\n   got: %s\n  want: %s",
-						i+1, r.Test, s.Feature, hash, head, r.Hash, r.Audit, r.Change, outcomeText(o), r.Said)
+						i+1, r.Test, s.Feature, hash, head, r.Hash, r.Audit, r.Change, outcomeText(o), r.Text)
 					continue
 				}
 				states[i+1] = s

@@ -48,7 +48,7 @@ func formatResolution(r policy.Resolution) string {
 
 // TestResolve checks how the vantages' lookups of a hostname are combined.
 func TestResolve(t *testing.T) {
-	for _, c := range []struct{ was, said, want string }{
+	for _, c := range []struct{ was, lookups, want string }{
 		{"", "1.1.1.1 1.1.1.1 -", "1.1.1.1"},
 		{"", "1.1.1.1 - -", ""},
 		{"1.1.1.1", "2.2.2.2 1.1.1.1 1.1.1.1", "1.1.1.1"},
@@ -69,9 +69,9 @@ func TestResolve(t *testing.T) {
 		if c.was != "" {
 			was.Addresses = parseLookups(c.was)[0].Addresses
 		}
-		next, changed := Resolve(was, parseLookups(c.said), int64(time.Hour))
+		next, changed := Resolve(was, parseLookups(c.lookups), int64(time.Hour))
 		if got := formatResolution(next); got != c.want || changed != (formatResolution(was) != c.want) {
-			t.Errorf("%q, then %s: %q (changed: %v), want %q", c.was, c.said, got, changed, c.want)
+			t.Errorf("%q, then %s: %q (changed: %v), want %q", c.was, c.lookups, got, changed, c.want)
 		}
 	}
 }

@@ -21,7 +21,7 @@ func TestTimeToChange(t *testing.T) {
 		name    string
 		verdict policy.Status
 		quorum  string
-		heard   []vantage
+		reports []vantage
 		want    int // samples; 0 if the check is omitted
 	}{
 		{"calm", up, "", []vantage{{up, 0}, {up, 0}, {up, 0}}, 0},
@@ -43,7 +43,7 @@ func TestTimeToChange(t *testing.T) {
 		s.Verdicts.Set("p/a@m", policy.Verdict{Check: "p/a@m", Status: c.verdict})
 		rule := Rule{Reachable: true}
 		var reports []VantageReport
-		for i, v := range c.heard {
+		for i, v := range c.reports {
 			id := fmt.Sprint("v", i)
 			rule.Assigned = append(rule.Assigned, Vantage{ID: id})
 			reports = append(reports, VantageReport{Vantage: id, Opinions: []policy.Opinion{{Status: v.says, Against: v.against}}})

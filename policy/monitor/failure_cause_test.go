@@ -14,8 +14,8 @@ func TestCause(t *testing.T) {
 			t.Errorf("cause %d is %q and reads as %d", c, text, back)
 		}
 		seen[string(text)] = true
-		if said := c.Text(math.MaxUint16); (said == "") != (c == CauseNone) || len(said) > 60 {
-			t.Errorf("%s: %q", c, said)
+		if text := c.Text(math.MaxUint16); (text == "") != (c == CauseNone) || len(text) > 60 {
+			t.Errorf("%s: %q", c, text)
 		}
 	}
 	for _, c := range []struct {

@@ -157,11 +157,11 @@ func TestJoinThroughRelayFails(t *testing.T) {
 		var down strings.Builder
 		back := make(chan struct{})
 		go func() { _, _ = io.Copy(io.MultiWriter(victim, &down), up); _ = victim.Close(); close(back) }()
-		var heard strings.Builder
-		_, _ = io.Copy(io.MultiWriter(up, &heard), victim)
+		var captured strings.Builder
+		_, _ = io.Copy(io.MultiWriter(up, &captured), victim)
 		_ = up.Close()
 		<-back
-		seen <- heard.String() + "|" + down.String()
+		seen <- captured.String() + "|" + down.String()
 	}()
 	if _, err := Join(t.Context(), l.Addr().String(), testToken, JoinRequest{NodeID: "n2", NodeLabel: "secret-label"}); err == nil {
 		t.Error("the join went through the relay")

@@ -64,12 +64,12 @@ const restartRetryDelay = 5 * time.Second
 // restartInProcess starts a new Node in this process, which takes over as a new process would. ended receives its
 // result.
 func (n *Node) restartInProcess(ctx context.Context) (conn io.ReadWriteCloser, ended <-chan error) {
-	mine, theirs := net.Pipe()
+	localEnd, successorEnd := net.Pipe()
 	done := make(chan error, 1)
 	go func() {
-		defer theirs.Close()
+		defer successorEnd.Close()
 		opts, err := n.opts, error(nil)
-		opts.Before = theirs
+		opts.Before = successorEnd
 		if opts.Sockets, err = n.sockets.Files(); err != nil {
 			done <- err
 			return
@@ -80,6 +80,6 @@ func (n *Node) restartInProcess(ctx context.Context) (conn io.ReadWriteCloser, e
 		}
 		done <- err
 	}()
-	_ = restart.AwaitStep(mine) // its request to take over; a failure shows in the handover
-	return mine, done
+	_ = restart.AwaitStep(localEnd) // its request to take over; a failure shows in the handover
+	return localEnd, done
 }

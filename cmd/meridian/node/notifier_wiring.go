@@ -26,8 +26,8 @@ func (n *Node) newNotifier() *notify.Notifier {
 	return notify.New(notify.Config{
 		Failed: failures.Inc,
 		Node:   n.cfg.Node, State: n.State, Secret: n.secret, Log: n.log, Allow: allow, Check: probes.Guard{Allow: allow, Own: nodeconfig.OwnPorts(n.cfg)}.Check,
-		Note: func(ctx context.Context, upto map[string]uint64) error {
-			_, err := n.Propose(ctx, change.Change{Actor: "node/" + n.cfg.Node, Body: change.PutNotified{Upto: upto}})
+		Note: func(ctx context.Context, delivered map[string]uint64) error {
+			_, err := n.Propose(ctx, change.Change{Actor: "node/" + n.cfg.Node, Body: change.PutNotified{Upto: delivered}})
 			return err
 		},
 		Incidents: func(ctx context.Context, receiver string, keys []string) error {
@@ -47,10 +47,10 @@ func (n *Node) reportLostMembers(s *policy.State) {
 	if s.Receivers.Len() == 0 || n.leaders.Leaderless() > 0 {
 		return
 	}
-	leads := n.leaders.LeaderID() == n.id.Get()
+	isLeader := n.leaders.LeaderID() == n.id.Get()
 	for id, age := range n.vantage.Reports.Ages() {
 		if m, ok := s.Members.Get(id); ok && id != n.id.Get() {
-			n.notifier.SetMemberLost(m.Node, time.Duration(age) > alarms.MemberLostAfter, leads, time.Duration(age), func() policy.FailureTolerance { return *n.vantage.FailureTolerance(n.vantage.FreshMembers()) })
+			n.notifier.SetMemberLost(m.Node, time.Duration(age) > alarms.MemberLostAfter, isLeader, time.Duration(age), func() policy.FailureTolerance { return *n.vantage.FailureTolerance(n.vantage.FreshMembers()) })
 		}
 	}
 }

@@ -55,8 +55,8 @@ func (e *encoder) write(w pb.Writer, t *dnsserver.TapSample) error {
 }
 
 func (e *encoder) writeFrame(w pb.Writer, m *pb.Message, extra []byte) (err error) {
-	whole := &pb.Dnstap{Type: pb.Dnstap_MESSAGE.Enum(), Identity: e.identity, Version: e.version, Message: m, Extra: extra}
-	if e.frame, err = (proto.MarshalOptions{}).MarshalAppend(e.frame[:0], whole); err == nil {
+	frame := &pb.Dnstap{Type: pb.Dnstap_MESSAGE.Enum(), Identity: e.identity, Version: e.version, Message: m, Extra: extra}
+	if e.frame, err = (proto.MarshalOptions{}).MarshalAppend(e.frame[:0], frame); err == nil {
 		_, err = w.WriteFrame(e.frame)
 	}
 	return err

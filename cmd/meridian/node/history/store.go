@@ -75,9 +75,9 @@ func (s *Store) openNextPage() bool {
 	i := len(s.pages)
 	p, err := openPage(s.path(i))
 	if errors.Is(err, errDamaged) {
-		aside := s.path(i) + ".damaged"
-		s.log.Error("a health history page is damaged; moved it aside and started a new history for its checks", "page", s.path(i), "aside", aside, "error", err)
-		if err = os.Rename(s.path(i), aside); err == nil {
+		damagedPath := s.path(i) + ".damaged"
+		s.log.Error("a health history page is damaged; moved it aside and started a new history for its checks", "page", s.path(i), "aside", damagedPath, "error", err)
+		if err = os.Rename(s.path(i), damagedPath); err == nil {
 			p, err = openPage(s.path(i))
 		}
 	}

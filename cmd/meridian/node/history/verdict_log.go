@@ -29,7 +29,7 @@ type verdictLog struct {
 	size int64
 }
 
-func (l *verdictLog) path(which string) string { return filepath.Join(l.dir, "edges-"+which) }
+func (l *verdictLog) path(generation string) string { return filepath.Join(l.dir, "edges-"+generation) }
 
 // close closes the file. A later append opens it again.
 func (l *verdictLog) close() {
@@ -75,8 +75,8 @@ func (l *verdictLog) append(line []byte) error {
 func (l *verdictLog) grep(text []byte, yield func(line []byte)) error {
 	l.mu.Lock()
 	var files []*os.File
-	for _, which := range []string{"old", "new"} {
-		if f, err := os.Open(l.path(which)); err == nil {
+	for _, generation := range []string{"old", "new"} {
+		if f, err := os.Open(l.path(generation)); err == nil {
 			files = append(files, f)
 		} else if !errors.Is(err, os.ErrNotExist) {
 			l.mu.Unlock()

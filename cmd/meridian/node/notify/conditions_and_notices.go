@@ -155,18 +155,18 @@ func evaluate(s *policy.State) conditions {
 
 // describeDownVotes returns how many vantages voted a check down, with one of their errors.
 func describeDownVotes(v policy.Verdict) string {
-	agreed, saw := 0, ""
+	agreed, observed := 0, ""
 	for _, b := range v.Ballots {
 		if b.Absent == "" && b.Status == policy.Down {
 			agreed++
-			if saw == "" {
-				saw = b.Error
+			if observed == "" {
+				observed = b.Error
 			}
 		}
 	}
 	text := fmt.Sprintf("%d of %d vantages", agreed, len(v.Ballots))
-	if saw != "" {
-		text += ": " + saw
+	if observed != "" {
+		text += ": " + observed
 	}
 	return text
 }
@@ -258,11 +258,11 @@ func diffNotices(old, next *policy.State, oldConds, nextConds conditions) (list 
 		case c.Phase == policy.Refused && before.Phase != policy.Refused:
 			add("safety", "refused", "control/"+id, policy.Warning, fmt.Sprintf("the planned %s of %s was refused: %s", c.Action, c.Target, wording.WithTokenNames(next, c.Problem)), 0)
 		case c.Phase == policy.Paused && before.Phase != policy.Paused && ok, c.Phase == policy.Returning && c.Problem != "" && before.Phase != policy.Returning:
-			what, word := "paused", "paused"
+			what, phrase := "paused", "paused"
 			if c.Phase == policy.Returning {
-				what, word = "returning", "rolling back"
+				what, phrase = "returning", "rolling back"
 			}
-			add("control", what, "control/"+id, policy.Warning, fmt.Sprintf("the %s of %s is %s at %d %% of its traffic: %s", c.Action, c.Target, word, c.KeptPercent(), wording.WithTokenNames(next, c.Problem)), 0)
+			add("control", what, "control/"+id, policy.Warning, fmt.Sprintf("the %s of %s is %s at %d %% of its traffic: %s", c.Action, c.Target, phrase, c.KeptPercent(), wording.WithTokenNames(next, c.Problem)), 0)
 		case !ok:
 			add("control", "put", "control/"+id, policy.Info, wording.Control(next, c), c.CreatedAt)
 		case c.Active() && !before.Active():

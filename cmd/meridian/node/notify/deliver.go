@@ -73,19 +73,19 @@ func (n *Notifier) RunDelivery(ctx context.Context, changed func() <-chan struct
 				continue
 			}
 			n.mu.Lock()
-			upto, known := s.Notified.Get(name)
-			if mine := n.delivered[name]; mine > upto {
-				upto, known = mine, true
+			lastIndex, known := s.Notified.Get(name)
+			if local := n.delivered[name]; local > lastIndex {
+				lastIndex, known = local, true
 			}
 			if !known {
 				n.delivered[name] = s.Index // a new receiver gets only later notices
-				upto = s.Index
+				lastIndex = s.Index
 			}
 			n.mu.Unlock()
 			inner, stop := context.WithCancel(ctx)
 			workers[name] = running{o.Spec, stop}
 			r := o.Spec
-			all.Go(func() { n.runReceiver(inner, &r, upto) })
+			all.Go(func() { n.runReceiver(inner, &r, lastIndex) })
 		}
 		select {
 		case <-ctx.Done():
@@ -106,28 +106,28 @@ func (n *Notifier) replicateProgress(ctx context.Context) {
 		case <-tick.C:
 		}
 		s := n.cfg.State()
-		upto := map[string]uint64{}
+		progress := map[string]uint64{}
 		n.mu.Lock()
 		for name, index := range n.delivered {
 			if !s.Receivers.Has(name) {
 				delete(n.delivered, name)
 			} else if was, _ := s.Notified.Get(name); index > was {
-				upto[name] = index
+				progress[name] = index
 			}
 		}
 		n.mu.Unlock()
-		if len(upto) == 0 {
+		if len(progress) == 0 {
 			continue
 		}
-		if err := n.cfg.Note(ctx, upto); err != nil && ctx.Err() == nil {
+		if err := n.cfg.Note(ctx, progress); err != nil && ctx.Err() == nil {
 			n.cfg.Log.Debug("could not replicate notification progress; retrying", "error", err)
 		}
 	}
 }
 
 // runReceiver delivers the notices after index upto to one receiver, until ctx ends.
-func (n *Notifier) runReceiver(ctx context.Context, r *policy.Receiver, upto uint64) {
-	seq := n.seqAfterIndex(upto)
+func (n *Notifier) runReceiver(ctx context.Context, r *policy.Receiver, lastIndex uint64) {
+	seq := n.seqAfterIndex(lastIndex)
 	open := incidents{}
 	if keys, ok := n.cfg.State().Incidents.Get(r.Name); ok {
 		for _, key := range keys {

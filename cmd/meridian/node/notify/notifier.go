@@ -22,8 +22,8 @@ type Config struct {
 	Node   string
 	State  func() *policy.State
 	Secret func(name string) (string, error)
-	Note   func(ctx context.Context, upto map[string]uint64) error // replicates the last index delivered to each receiver
-	Check  func(netip.AddrPort) error                              // returns nil if the address may be contacted
+	Note   func(ctx context.Context, delivered map[string]uint64) error // replicates the last index delivered to each receiver
+	Check  func(netip.AddrPort) error                                   // returns nil if the address may be contacted
 	// Incidents replicates the keys of a receiver's open incidents.
 	Incidents func(ctx context.Context, receiver string, keys []string) error
 	Allow     []netip.Prefix // hosts to which plain HTTP may go
@@ -105,7 +105,7 @@ func (n *Notifier) appendLocked(list []policy.Notice) {
 
 // SetMemberLost records that a member has become unreachable or reachable again, and adds a notice if this node leads. spare
 // returns the cluster's remaining failure tolerance.
-func (n *Notifier) SetMemberLost(node string, lost, leads bool, silent time.Duration, spare func() policy.FailureTolerance) {
+func (n *Notifier) SetMemberLost(node string, lost, isLeader bool, silent time.Duration, tolerance func() policy.FailureTolerance) {
 	s := n.cfg.State()
 	key := "member/" + node
 	n.mu.Lock()
@@ -116,7 +116,7 @@ func (n *Notifier) SetMemberLost(node string, lost, leads bool, silent time.Dura
 	}
 	v := policy.Notice{Event: "member", What: "lost", Firing: true, Severity: policy.Critical, Key: key}
 	if lost {
-		v.Text = fmt.Sprintf("%s has not responded for %v; %s", node, silent.Round(time.Second), spare())
+		v.Text = fmt.Sprintf("%s has not responded for %v; %s", node, silent.Round(time.Second), tolerance())
 	}
 	if !lost {
 		v.What, v.Firing, v.Resolves, v.Text = "back", false, true, node+" is responding again"
@@ -129,7 +129,7 @@ func (n *Notifier) SetMemberLost(node string, lost, leads bool, silent time.Dura
 		delete(n.lost, key)
 	}
 	n.mu.Unlock()
-	if leads {
+	if isLeader {
 		n.add(v)
 	}
 }

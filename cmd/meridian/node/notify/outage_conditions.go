@@ -54,9 +54,9 @@ func leaderlessFailures(old, next *policy.State) (list []policy.Notice) {
 			continue
 		}
 		n := policy.Notice{Event: "endpoint", What: "was-down", Severity: policy.Warning, Key: "report/" + id}
-		what, whole := strings.Join(v.Targets[:min(len(v.Targets), 4)], ", "), true
+		subject, wholeRegion := strings.Join(v.Targets[:min(len(v.Targets), 4)], ", "), true
 		if more := len(v.Targets) - 4; more > 0 {
-			what += fmt.Sprintf(" and %d more", more)
+			subject += fmt.Sprintf(" and %d more", more)
 		}
 		regions, pools := map[string]bool{}, map[string]bool{}
 		for _, target := range v.Targets {
@@ -68,13 +68,13 @@ func leaderlessFailures(old, next *policy.State) (list []policy.Notice) {
 		}
 		for name := range pools { // only endpoints that were in answers can have left them
 			pool := &next.Pools.Ref(name).Spec
-			whole = whole && (v.Cut || !slices.ContainsFunc(pool.Endpoints, func(e policy.Endpoint) bool {
+			wholeRegion = wholeRegion && (v.Cut || !slices.ContainsFunc(pool.Endpoints, func(e policy.Endpoint) bool {
 				return regions[e.RegionOr(pool)] && e.WeightOr1() > 0 && !slices.Contains(v.Targets, policy.EndpointID(name, e.Name))
 			}))
 		}
 		delete(regions, "")
-		if n.Regions = slices.Sorted(maps.Keys(regions)); whole && len(regions) > 0 {
-			n.Event, n.Severity, what = "region", policy.Critical, fmt.Sprintf("region %s (%s)", strings.Join(n.Regions, ", "), what)
+		if n.Regions = slices.Sorted(maps.Keys(regions)); wholeRegion && len(regions) > 0 {
+			n.Event, n.Severity, subject = "region", policy.Critical, fmt.Sprintf("region %s (%s)", strings.Join(n.Regions, ", "), subject)
 		}
 		for service, o := range next.Services.Refs {
 			if slices.ContainsFunc(slices.Collect(next.PoolsOf(&o.Spec)), func(pool string) bool { return pools[pool] }) {
@@ -82,7 +82,7 @@ func leaderlessFailures(old, next *policy.State) (list []policy.Notice) {
 			}
 		}
 		n.Text = fmt.Sprintf("%s was found down at %s, while the cluster had no leader, and is up now; see meridian drill report %s",
-			what, time.Unix(0, v.At.Decided).UTC().Format(time.RFC3339), id)
+			subject, time.Unix(0, v.At.Decided).UTC().Format(time.RFC3339), id)
 		list = append(list, stampNotice(next, n, v.At.Decided))
 	}
 	return list

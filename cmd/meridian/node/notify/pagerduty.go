@@ -29,12 +29,12 @@ func (n *Notifier) overflowFiring(r *policy.Receiver, open incidents) bool {
 // resolveStale returns resolving notices for open incidents whose problem has ended unnoticed. A new leader, or a
 // receiver whose route has changed, can miss a resolution. seq is the sequence number of the next notice.
 func (n *Notifier) resolveStale(r *policy.Receiver, open incidents, seq int) (list []policy.Notice) {
-	fires, known := n.firing()
+	firing, known := n.firing()
 	active := map[string]bool{overflowKey: open[overflowKey] && n.overflowFiring(r, open)}
 	if _, next, _, _ := n.noticesSince(seq); !known || next != seq { // newer notices take precedence
 		return nil
 	}
-	for _, v := range fires {
+	for _, v := range firing {
 		active[v.Key] = active[v.Key] || r.Wants(&v)
 	}
 	s := n.cfg.State()
@@ -75,20 +75,20 @@ func (n *Notifier) pagerDutyMessages(r *policy.Receiver, key string, list []poli
 		}
 		messages = append(messages, m)
 	}
-	begun, strays := 0, 0
+	opened, unrecorded := 0, 0
 	var rest []policy.Notice
 	for _, v := range sortedByPriority(list) {
 		switch {
 		case v.Resolves && open[v.Key]:
 			delete(open, v.Key)
 			event("resolve", v, []policy.Notice{v})
-		case v.Resolves && !open[overflowKey] && strays < maxIncidentsPerBatch: // an older version may have opened it without a record
-			strays++
+		case v.Resolves && !open[overflowKey] && unrecorded < maxIncidentsPerBatch: // an older version may have opened it without a record
+			unrecorded++
 			event("resolve", v, []policy.Notice{v})
 		case v.Firing && open[v.Key]:
 			event("trigger", v, []policy.Notice{v})
-		case v.Firing && begun < maxIncidentsPerBatch && len(open) < policy.MaxIncidents-1:
-			begun++
+		case v.Firing && opened < maxIncidentsPerBatch && len(open) < policy.MaxIncidents-1:
+			opened++
 			open[v.Key] = true
 			event("trigger", v, []policy.Notice{v})
 		case v.Firing:

@@ -86,8 +86,8 @@ func signaturesExpire(z *dnszone.Zone) (first int64) {
 // validateNames returns an error for the first zone rule that any of the names breaks.
 func validateNames(z *dnszone.Zone, names []dnszone.Name) error {
 	for _, name := range names {
-		if mistakes := zonefile.NameErrors(z, name); len(mistakes) > 0 {
-			return fmt.Errorf("the zone is not valid: %s", mistakes[0])
+		if problems := zonefile.NameErrors(z, name); len(problems) > 0 {
+			return fmt.Errorf("the zone is not valid: %s", problems[0])
 		}
 	}
 	return nil

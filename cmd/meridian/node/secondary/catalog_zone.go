@@ -29,7 +29,7 @@ func readCatalog(z *dnszone.Zone) (map[dnszone.Name]change.CatalogMember, error)
 		if len(set.Data) > 1 || len(moves) > 1 {
 			return nil, fmt.Errorf("the catalog is broken: %s has more than one PTR record", name)
 		}
-		if _, twice := members[m.Zone]; twice {
+		if _, duplicate := members[m.Zone]; duplicate {
 			return nil, fmt.Errorf("the catalog is broken: it lists %s twice", m.Zone)
 		}
 		if len(moves) == 1 {

@@ -203,19 +203,19 @@ func (r *refresh) worthRecording(last change.Fetch) bool {
 
 // reschedule sets the next refresh by the SOA's refresh timer after a success, or by exponential backoff after a
 // failure.
-func (p *schedule) reschedule(z policy.SecondaryZoneState, err error, now int64) {
+func (sch *schedule) reschedule(z policy.SecondaryZoneState, err error, now int64) {
 	if z.Last != nil && z.Problem == "" && err == nil {
 		// Rounding down lets many zones share one log entry.
 		interval := seconds(z.Last.Refresh)
-		p.backoff, p.due = 0, int64((time.Duration(z.Refreshed) + interval).Truncate(min(interval/10, time.Minute)))
+		sch.backoff, sch.due = 0, int64((time.Duration(z.Refreshed) + interval).Truncate(min(interval/10, time.Minute)))
 		return
 	}
 	longest := longRetry
 	if z.Last != nil {
 		longest = seconds(z.Last.Retry)
 	}
-	p.backoff = min(max(2*p.backoff, firstRetry), longest)
-	p.due = now + int64(p.backoff)
+	sch.backoff = min(max(2*sch.backoff, firstRetry), longest)
+	sch.due = now + int64(sch.backoff)
 }
 
 func seconds(n uint32) time.Duration { return time.Duration(n) * time.Second }

@@ -399,7 +399,7 @@ func (a *Agent) maintainMembership(ctx context.Context) {
 }
 
 // tryEachNode calls do for one node after another until it succeeds. what describes the action in the log.
-func (a *Agent) tryEachNode(ctx context.Context, what string, do func(ctx context.Context, addr string) error) {
+func (a *Agent) tryEachNode(ctx context.Context, operation string, do func(ctx context.Context, addr string) error) {
 	var err error
 	for _, addr := range a.nodeAddrs() {
 		limit, cancel := context.WithTimeout(ctx, 5*time.Second)
@@ -409,7 +409,7 @@ func (a *Agent) tryEachNode(ctx context.Context, what string, do func(ctx contex
 			return
 		}
 	}
-	a.log.Warn(what+"; retrying", "error", err)
+	a.log.Warn(operation+"; retrying", "error", err)
 }
 
 // renewCertificate has the node at addr issue a new certificate, and starts using it.

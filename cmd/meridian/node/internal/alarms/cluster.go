@@ -23,12 +23,12 @@ func ForCluster(c policy.ClusterStatus, now time.Time) (a policy.Alarms) {
 	for _, m := range c.Members {
 		if m.Clock != nil && m.Clock.Off {
 			d := time.Duration(m.Clock.Difference)
-			way := "ahead of"
+			direction := "ahead of"
 			if d < 0 {
-				way = "behind"
+				direction = "behind"
 			}
 			a.AddWarning("the clock of %s is %s %s that of %s (±%s): check NTP on both. Events may appear out of order, and a node that is off by over an hour cannot renew certificates",
-				m.Node, units.Duration(d.Abs()).Brief(), way, c.Node, m.Clock.Uncertainty.Brief())
+				m.Node, units.Duration(d.Abs()).Brief(), direction, c.Node, m.Clock.Uncertainty.Brief())
 		}
 		switch {
 		case m.Certificate == nil || !m.Certificate.Soon:
@@ -48,10 +48,10 @@ func ForCluster(c policy.ClusterStatus, now time.Time) (a policy.Alarms) {
 // PrependOutages inserts the services that have no working endpoint before all other problems.
 func PrependOutages(a *policy.Alarms, outages []safety.Outage, now int64) {
 	const most = 10
-	var down, yielding []string
+	var down, usingDrained []string
 	for i := range outages {
 		if o := &outages[i]; o.GaveWay {
-			yielding = append(yielding, o.String())
+			usingDrained = append(usingDrained, o.String())
 		} else if o.Due(now) {
 			down = append(down, o.String())
 		}
@@ -59,10 +59,10 @@ func PrependOutages(a *policy.Alarms, outages []safety.Outage, now int64) {
 	if n := len(down) - most; n > 0 {
 		down = append(down[:most], fmt.Sprintf("services with no working endpoint that are not listed here: %d", n))
 	}
-	if n := len(yielding) - most; n > 0 {
-		yielding = append(yielding[:most], fmt.Sprintf("services that use a drained target and are not listed here: %d", n))
+	if n := len(usingDrained) - most; n > 0 {
+		usingDrained = append(usingDrained[:most], fmt.Sprintf("services that use a drained target and are not listed here: %d", n))
 	}
-	a.Warnings = slices.Concat(down, a.Warnings[:len(a.Critical)], yielding, a.Warnings[len(a.Critical):])
+	a.Warnings = slices.Concat(down, a.Warnings[:len(a.Critical)], usingDrained, a.Warnings[len(a.Critical):])
 	a.Critical = slices.Concat(down, a.Critical)
 }
 
@@ -87,20 +87,20 @@ func addMissingMembers(c policy.ClusterStatus, a *policy.Alarms) {
 			a.AddWarning("node %s cannot be reached from %s", m.Node, c.Node)
 		}
 	}
-	var spare policy.FailureTolerance
+	var tolerance policy.FailureTolerance
 	if c.Spare != nil {
-		spare = *c.Spare
+		tolerance = *c.Spare
 	}
 	switch {
 	case c.Leader == "":
 		a.AddCritical("the cluster has no leader: DNS is still served, but changes are blocked and verdicts are frozen; %d of %d voters can be reached from %s, and %d are needed", reached, voters, c.Node, voters/2+1)
-	case spare.Vantages < 0:
-		a.AddCritical("too few vantages vote on health, so failover cannot happen: %s", spare.DescribeVerdicts())
-	case spare.Vantages == 0 && (gone || len(silent) > 0):
-		a.AddWarning("%s", spare.DescribeVerdicts())
+	case tolerance.Vantages < 0:
+		a.AddCritical("too few vantages vote on health, so failover cannot happen: %s", tolerance.DescribeVerdicts())
+	case tolerance.Vantages == 0 && (gone || len(silent) > 0):
+		a.AddWarning("%s", tolerance.DescribeVerdicts())
 	}
-	if c.Leader != "" && reached < voters && spare.Voters <= 0 {
-		a.AddWarning("%s", spare.DescribeChanges())
+	if c.Leader != "" && reached < voters && tolerance.Voters <= 0 {
+		a.AddWarning("%s", tolerance.DescribeChanges())
 	}
 	if len(silent) > 0 {
 		a.AddWarning("%s silent: other vantages take over after a minute without a report", describeAgents(silent))

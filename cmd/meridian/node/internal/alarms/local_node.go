@@ -55,9 +55,9 @@ func AddCrashLoop(a *policy.Alarms, crashes *crashloop.Guard) {
 
 // AddAbstention warns that a vantage abstains because it reaches no reference target. This is an alarm if it is the
 // only node.
-func AddAbstention(a *policy.Alarms, abstains, alone bool) {
+func AddAbstention(a *policy.Alarms, abstains, onlyNode bool) {
 	switch {
-	case abstains && alone:
+	case abstains && onlyNode:
 		a.AddCritical("cannot reach any reference target, so it cannot tell failed endpoints from its own network failing, and keeps its answers; check its network, and list two reachable targets outside your regions in probing.reference")
 	case abstains:
 		a.AddWarning("cannot reach any reference target, so it does not vote on health: check its network")

@@ -50,8 +50,8 @@ func AddHashMismatches(all []MemberHash, a *policy.Alarms) {
 		if len(of) < 2 {
 			continue
 		}
-		var groups, wrong []string
-		right, builds := false, map[string]bool{}
+		var groups, diverged []string
+		hasMajority, builds := false, map[string]bool{}
 		for _, group := range of {
 			var nodes []string
 			votes := 0
@@ -64,19 +64,19 @@ func AddHashMismatches(all []MemberHash, a *policy.Alarms) {
 			}
 			groups = append(groups, strings.Join(nodes, ", "))
 			if 2*votes > voters {
-				right = true
+				hasMajority = true
 			} else {
-				wrong = append(wrong, nodes...)
+				diverged = append(diverged, nodes...)
 			}
 		}
 		slices.Sort(groups)
-		slices.Sort(wrong)
+		slices.Sort(diverged)
 		text := fmt.Sprintf("nodes hold different states at index %d: %s; ", index, strings.Join(groups, " versus "))
 		switch {
 		case len(builds) > 1:
 			a.AddWarning("%s", text+"they run different builds, which may be the cause, so no node repairs itself: upgrade all nodes to the same binary and check again")
-		case right:
-			a.AddCritical("%s", text+"wrong: "+strings.Join(wrong, ", ")+". A diverged node rejoins automatically. If this warning lasts over a minute, stop the node, move its data directory away, and start it with cluster.join and MERIDIAN_TOKEN")
+		case hasMajority:
+			a.AddCritical("%s", text+"wrong: "+strings.Join(diverged, ", ")+". A diverged node rejoins automatically. If this warning lasts over a minute, stop the node, move its data directory away, and start it with cluster.join and MERIDIAN_TOKEN")
 		default:
 			a.AddCritical("%s", text+"no state has a majority: make no changes, and compare the nodes (meridian get config, meridian audit)")
 		}

@@ -91,8 +91,8 @@ func (s *Scheduler) path(at time.Time) string {
 func (s *Scheduler) listBackups(now time.Time) (list []time.Time, err error) {
 	files, err := os.ReadDir(s.Config.Dir)
 	for _, f := range files {
-		name, mine := strings.CutPrefix(f.Name(), s.Node+"-")
-		if at, err := time.Parse(fileTimeLayout+fileSuffix, name); mine && err == nil {
+		name, isOwn := strings.CutPrefix(f.Name(), s.Node+"-")
+		if at, err := time.Parse(fileTimeLayout+fileSuffix, name); isOwn && err == nil {
 			list = append(list, at)
 		}
 	}
@@ -107,23 +107,23 @@ func (s *Scheduler) listBackups(now time.Time) (list []time.Time, err error) {
 
 // write writes a backup of state to a temporary file, and renames it once it is on disk.
 func (s *Scheduler) write(state *policy.State, now time.Time) error {
-	how := change.Backup{Node: s.Node, Version: s.Version, TakenAt: now, History: s.Config.History, Open: s.Unseal}
+	backupSpec := change.Backup{Node: s.Node, Version: s.Version, TakenAt: now, History: s.Config.History, Open: s.Unseal}
 	if file := s.Config.PassphraseFile; file != "" {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			return fmt.Errorf("backup.passphraseFile: %w", err)
 		}
-		how.Passphrase, how.Salt = strings.TrimRight(string(text), "\r\n"), datadir.RandomBytes(backup.SaltSize)
-		if err := backup.CheckPassphrase(how.Passphrase); err != nil {
+		backupSpec.Passphrase, backupSpec.Salt = strings.TrimRight(string(text), "\r\n"), datadir.RandomBytes(backup.SaltSize)
+		if err := backup.CheckPassphrase(backupSpec.Passphrase); err != nil {
 			return fmt.Errorf("backup.passphraseFile: %w", err)
 		}
 	}
-	act := policy.LocalAuditEntry{At: now.UTC(), Kind: policy.LocalAuditBackup, Actor: "node/" + s.Node, Call: "schedule", Text: how.Describe(s.path(now))}
+	act := policy.LocalAuditEntry{At: now.UTC(), Kind: policy.LocalAuditBackup, Actor: "node/" + s.Node, Call: "schedule", Text: backupSpec.Describe(s.path(now))}
 	if err := s.Audit(act); err != nil {
 		s.Log.Error("a backup is in no audit log", "file", s.path(now), "error", err)
 	}
 	return atomicfile.Write(s.path(now), atomicfile.Options{Temp: s.Node + ".new", Durable: true}, func(f *os.File) error {
-		_, err := how.Write(f, state)
+		_, err := backupSpec.Write(f, state)
 		return err
 	})
 }

@@ -51,35 +51,35 @@ type Controller struct {
 
 // Load reads the token, creating it on the first start, and the saved drains. Damage to either never stops the node
 // from starting.
-func (g *Controller) Load() {
-	text, err := g.Dir.Read(datadir.BreakGlassTokenFile)
+func (ctl *Controller) Load() {
+	text, err := ctl.Dir.Read(datadir.BreakGlassTokenFile)
 	token := strings.TrimSpace(string(text))
 	if len(token) != tokenLength {
 		if err != nil || token != "" {
-			g.Log.Error("the break-glass token was damaged and has been replaced", "file", g.Dir.Path(datadir.BreakGlassTokenFile), "error", err)
+			ctl.Log.Error("the break-glass token was damaged and has been replaced", "file", ctl.Dir.Path(datadir.BreakGlassTokenFile), "error", err)
 		}
 		token = tokenPrefix + base64.RawURLEncoding.EncodeToString(datadir.RandomBytes(32))
-		if err := g.Dir.ReplaceDamaged(datadir.BreakGlassTokenFile, []byte(token+"\n")); err != nil {
-			g.Log.Error("could not save the break-glass token, so it is unavailable until the next start", "error", err)
+		if err := ctl.Dir.ReplaceDamaged(datadir.BreakGlassTokenFile, []byte(token+"\n")); err != nil {
+			ctl.Log.Error("could not save the break-glass token, so it is unavailable until the next start", "error", err)
 		}
 	}
-	g.tokenHash = sha256.Sum256([]byte(token))
-	data, err := g.Dir.Read(datadir.BreakGlassDrainsFile)
+	ctl.tokenHash = sha256.Sum256([]byte(token))
+	data, err := ctl.Dir.Read(datadir.BreakGlassDrainsFile)
 	if err == nil && data == nil {
 		return
 	}
 	if err == nil {
-		g.controls, err = decodeControls(data)
+		ctl.controls, err = decodeControls(data)
 	}
 	if err == nil {
 		return
 	}
-	g.Log.Error("this node's local drains are damaged and not in effect; create them again", "kept in", g.Dir.Path(datadir.BreakGlassDrainsFile+datadir.DamagedSuffix), "error", err)
-	if data, err = encodeControls(g.controls); err == nil {
-		err = g.Dir.ReplaceDamaged(datadir.BreakGlassDrainsFile, data)
+	ctl.Log.Error("this node's local drains are damaged and not in effect; create them again", "kept in", ctl.Dir.Path(datadir.BreakGlassDrainsFile+datadir.DamagedSuffix), "error", err)
+	if data, err = encodeControls(ctl.controls); err == nil {
+		err = ctl.Dir.ReplaceDamaged(datadir.BreakGlassDrainsFile, data)
 	}
 	if err != nil {
-		g.Log.Error("could not save this node's local drains; a restart will end them", "error", err)
+		ctl.Log.Error("could not save this node's local drains; a restart will end them", "error", err)
 	}
 }
 
@@ -121,18 +121,18 @@ func decodeControls(data []byte) (list []policy.Control, err error) {
 }
 
 // Node returns the node's label.
-func (g *Controller) Node() string { return g.Label }
+func (ctl *Controller) Node() string { return ctl.Label }
 
 // Is reports whether token is this node's break-glass token.
-func (g *Controller) Is(token string) bool {
+func (ctl *Controller) Is(token string) bool {
 	sum := sha256.Sum256([]byte(token))
-	return subtle.ConstantTimeCompare(sum[:], g.tokenHash[:]) == 1
+	return subtle.ConstantTimeCompare(sum[:], ctl.tokenHash[:]) == 1
 }
 
 // Controls returns the local drains that are in force.
-func (g *Controller) Controls() (list []policy.Control) {
-	now := g.Now().UnixNano()
-	for _, c := range g.all() {
+func (ctl *Controller) Controls() (list []policy.Control) {
+	now := ctl.Now().UnixNano()
+	for _, c := range ctl.all() {
 		if c.ExpiresAt > now {
 			list = append(list, c)
 		}
@@ -141,47 +141,47 @@ func (g *Controller) Controls() (list []policy.Control) {
 }
 
 // all returns the local drains, including expired ones that have not been removed yet.
-func (g *Controller) all() []policy.Control {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return g.controls
+func (ctl *Controller) all() []policy.Control {
+	ctl.mu.Lock()
+	defer ctl.mu.Unlock()
+	return ctl.controls
 }
 
 // Drain puts a drain in force on this node alone, and returns once the node serves it.
-func (g *Controller) Drain(ctx context.Context, c policy.Control, lasts units.Duration) (policy.Control, error) {
-	if leader := g.Leader(); leader != "" {
+func (ctl *Controller) Drain(ctx context.Context, c policy.Control, duration units.Duration) (policy.Control, error) {
+	if leader := ctl.Leader(); leader != "" {
 		return c, apierr.Errorf(apierr.Conflict, "the cluster has a leader (%s), so a local drain is not needed: drain with an operator token (meridian drain %s)", leader, c.Target)
 	}
-	if lasts == 0 {
-		lasts = policy.LocalDrainLife
+	if duration == 0 {
+		duration = policy.LocalDrainLife
 	}
 	switch {
-	case lasts < 0 || lasts > policy.MaxLocalDrainLife:
-		return c, apierr.Errorf(apierr.Invalid, "a local drain can last up to %v, not %v", policy.MaxLocalDrainLife, lasts)
+	case duration < 0 || duration > policy.MaxLocalDrainLife:
+		return c, apierr.Errorf(apierr.Invalid, "a local drain can last up to %v, not %v", policy.MaxLocalDrainLife, duration)
 	case strings.TrimSpace(c.Reason) == "":
 		return c, apierr.Errorf(apierr.Invalid, `a drain needs a reason (--reason, or "reason") for the next person on call`)
 	}
 	if _, err := policy.ParseTarget(c.Target); err != nil {
 		return c, err
 	}
-	g.changeMu.Lock()
-	defer g.changeMu.Unlock()
-	list := g.Controls()
+	ctl.changeMu.Lock()
+	defer ctl.changeMu.Unlock()
+	list := ctl.Controls()
 	if len(list) >= maxLocalControls {
 		return c, apierr.Errorf(apierr.Conflict, "this node has reached the limit of %d local drains; lift some", len(list))
 	}
 	c.ID, c.Action = policy.LocalID(rand.Text()[:8]), policy.Drain
-	c.CreatedAt, c.ExpiresAt = g.Now().UnixNano(), g.Now().Add(time.Duration(lasts)).UnixNano()
-	before := g.State().WithControls(list)
+	c.CreatedAt, c.ExpiresAt = ctl.Now().UnixNano(), ctl.Now().Add(time.Duration(duration)).UnixNano()
+	before := ctl.State().WithControls(list)
 	next := append(list, c)
-	after := g.State().WithControls(next)
+	after := ctl.State().WithControls(next)
 	if !hasEndpoints(after, c.Target) {
 		return c, apierr.Errorf(apierr.NotFound, "there is no endpoint in %s; list them with meridian get pools", c.Target)
 	}
 	if err := safety.Check(before, after, safety.Options{Alone: true}); err != nil {
 		return c, err
 	}
-	return c, g.set(ctx, next)
+	return c, ctl.set(ctx, next)
 }
 
 // hasEndpoints reports whether a target contains any endpoint.
@@ -197,11 +197,11 @@ func hasEndpoints(s *policy.State, target string) bool {
 }
 
 // Lift ends a local drain.
-func (g *Controller) Lift(ctx context.Context, id string) error {
-	g.changeMu.Lock()
-	defer g.changeMu.Unlock()
+func (ctl *Controller) Lift(ctx context.Context, id string) error {
+	ctl.changeMu.Lock()
+	defer ctl.changeMu.Unlock()
 	var left []policy.Control
-	list := g.Controls()
+	list := ctl.Controls()
 	for _, c := range list {
 		if c.ID != id {
 			left = append(left, c)
@@ -210,22 +210,22 @@ func (g *Controller) Lift(ctx context.Context, id string) error {
 	if len(left) == len(list) {
 		return apierr.Errorf(apierr.NotFound, "there is no control %q on this node; it may have expired or been lifted", id)
 	}
-	return g.set(ctx, left)
+	return ctl.set(ctx, left)
 }
 
 // set replaces the local drains, publishes them and saves them. A full or hung disk does not prevent publication.
-func (g *Controller) set(ctx context.Context, list []policy.Control) error {
-	g.mu.Lock()
-	g.controls = list
-	g.mu.Unlock()
+func (ctl *Controller) set(ctx context.Context, list []policy.Control) error {
+	ctl.mu.Lock()
+	ctl.controls = list
+	ctl.mu.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	kept := make(chan struct{})
 	go func() {
 		defer close(kept)
-		g.save()
+		ctl.save()
 	}()
-	err := g.Publish(ctx, list)
+	err := ctl.Publish(ctx, list)
 	select {
 	case <-kept:
 	case <-ctx.Done():
@@ -234,41 +234,41 @@ func (g *Controller) set(ctx context.Context, list []policy.Control) error {
 }
 
 // save writes the drains to disk, as they are once any earlier write has finished.
-func (g *Controller) save() {
-	g.diskMu.Lock()
-	defer g.diskMu.Unlock()
-	data, err := encodeControls(g.all())
+func (ctl *Controller) save() {
+	ctl.diskMu.Lock()
+	defer ctl.diskMu.Unlock()
+	data, err := encodeControls(ctl.all())
 	if err == nil {
-		err = g.Dir.Write(datadir.BreakGlassDrainsFile, data)
+		err = ctl.Dir.Write(datadir.BreakGlassDrainsFile, data)
 	}
 	if err != nil {
-		g.Log.Error("could not save this node's local drains; a restart will end them", "error", err)
+		ctl.Log.Error("could not save this node's local drains; a restart will end them", "error", err)
 	}
 }
 
 // RemoveExpired removes expired drains. It never blocks, because the node's tick calls it.
-func (g *Controller) RemoveExpired(ctx context.Context) {
-	if !g.changeMu.TryLock() { // a change is in progress; the next tick tries again
+func (ctl *Controller) RemoveExpired(ctx context.Context) {
+	if !ctl.changeMu.TryLock() { // a change is in progress; the next tick tries again
 		return
 	}
-	defer g.changeMu.Unlock()
-	list, all := g.Controls(), g.all()
+	defer ctl.changeMu.Unlock()
+	list, all := ctl.Controls(), ctl.all()
 	if len(list) == len(all) {
 		return
 	}
 	for _, c := range all {
-		if c.ExpiresAt <= g.Now().UnixNano() {
-			g.Log.Warn("a local drain has expired", "id", c.ID, "target", c.Target)
+		if c.ExpiresAt <= ctl.Now().UnixNano() {
+			ctl.Log.Warn("a local drain has expired", "id", c.ID, "target", c.Target)
 		}
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	cancel() // do not wait for publication or the disk
-	_ = g.set(ctx, list)
+	_ = ctl.set(ctx, list)
 }
 
 // Warnings describes each local drain for the cluster status.
-func (g *Controller) Warnings() (list []string) {
-	for _, c := range g.Controls() {
+func (ctl *Controller) Warnings() (list []string) {
+	for _, c := range ctl.Controls() {
 		list = append(list, fmt.Sprintf("only this node drains %s (%s, by %s) until %s: %s; lift it here (meridian undrain %s), or drain it cluster-wide",
 			c.Target, c.ID, c.Actor, time.Unix(0, c.ExpiresAt).UTC().Format(time.RFC3339), c.Reason, c.ID))
 	}

@@ -17,23 +17,23 @@ const (
 // ApplyRecovery swaps in the data that a recovery has written, if any, and keeps the old data aside. If it is
 // interrupted, the next call continues.
 func (d *Dir) ApplyRecovery() error {
-	made := New(d.Path(RecoveredDir))
-	if _, err := os.Stat(made.rootPath); errors.Is(err, os.ErrNotExist) {
+	recovered := New(d.Path(RecoveredDir))
+	if _, err := os.Stat(recovered.rootPath); errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
 	for _, part := range []string{RaftDir, TLSDir, JournalDir} {
-		if _, err := os.Stat(made.Path(part)); errors.Is(err, os.ErrNotExist) {
+		if _, err := os.Stat(recovered.Path(part)); errors.Is(err, os.ErrNotExist) {
 			continue // already moved
 		}
-		if err := os.Rename(d.Path(part), made.Path(part+".before")); err != nil && !errors.Is(err, os.ErrNotExist) {
+		if err := os.Rename(d.Path(part), recovered.Path(part+".before")); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return err
 		}
-		if err := os.Rename(made.Path(part), d.Path(part)); err != nil {
+		if err := os.Rename(recovered.Path(part), d.Path(part)); err != nil {
 			return err
 		}
 	}
-	if err := errors.Join(atomicfile.SyncDir(made.rootPath), atomicfile.SyncDir(d.rootPath)); err != nil {
+	if err := errors.Join(atomicfile.SyncDir(recovered.rootPath), atomicfile.SyncDir(d.rootPath)); err != nil {
 		return err
 	}
-	return os.Rename(made.rootPath, d.Path("before-recovery-"+time.Now().UTC().Format("20060102T150405.000")))
+	return os.Rename(recovered.rootPath, d.Path("before-recovery-"+time.Now().UTC().Format("20060102T150405.000")))
 }

@@ -66,16 +66,16 @@ type zoneCheck struct {
 
 // run compares the parent's delegation with the zone's own records. If resolver is valid, it replaces the system's
 // resolvers.
-func (d *zoneCheck) run(ctx context.Context, z *dnszone.Zone, resolver netip.Addr) policy.Delegation {
+func (zc *zoneCheck) run(ctx context.Context, z *dnszone.Zone, resolver netip.Addr) policy.Delegation {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	out := policy.Delegation{Zone: z.Name.String(), Wanted: dnsquery.ApexNameservers(z), Parents: []policy.ParentServer{}, Servers: []policy.DelegatedServer{}, Warnings: []string{}}
-	via := d.Resolvers
+	via := zc.Resolvers
 	check := false // the system's resolvers may have loopback or private addresses
 	if resolver.IsValid() {
-		via, check = d.WithPort([]string{resolver.String()}), true
+		via, check = zc.WithPort([]string{resolver.String()}), true
 	}
-	req := func(name string, typ uint16) (*dns.Msg, error) { return d.Query(ctx, via, check, true, name, typ) }
+	req := func(name string, typ uint16) (*dns.Msg, error) { return zc.Query(ctx, via, check, true, name, typ) }
 	labels := dns.SplitDomainName(z.Name.FQDN())
 	parent, hosts := "", []string(nil)
 	for i := 1; i <= len(labels); i++ { // find the closest enclosing zone
@@ -99,14 +99,14 @@ func (d *zoneCheck) run(ctx context.Context, z *dnszone.Zone, resolver netip.Add
 		return out
 	}
 	slices.Sort(hosts)
-	d.queryParents(ctx, &out, z.Name.FQDN(), hosts[:min(len(hosts), maxParents)], req)
-	d.queryServers(ctx, &out, z.Name.FQDN(), req)
-	evaluate(&out, d.signed)
+	zc.queryParents(ctx, &out, z.Name.FQDN(), hosts[:min(len(hosts), maxParents)], req)
+	zc.queryServers(ctx, &out, z.Name.FQDN(), req)
+	evaluate(&out, zc.signed)
 	return out
 }
 
 // queryParents asks each of the parent's servers for the zone's NS records, glue and DS records.
-func (d *zoneCheck) queryParents(ctx context.Context, out *policy.Delegation, zone string, hosts []string, req func(string, uint16) (*dns.Msg, error)) {
+func (zc *zoneCheck) queryParents(ctx context.Context, out *policy.Delegation, zone string, hosts []string, req func(string, uint16) (*dns.Msg, error)) {
 	out.Parents = make([]policy.ParentServer, len(hosts))
 	var all sync.WaitGroup
 	for i, host := range hosts {
@@ -114,7 +114,7 @@ func (d *zoneCheck) queryParents(ctx context.Context, out *policy.Delegation, zo
 			p := &out.Parents[i]
 			*p = policy.ParentServer{Name: dnsquery.NormalizeName(host), NS: []string{}, DS: []string{}, Glue: map[string][]string{}}
 			to := dnsquery.ResolveHost(req, host)
-			m, err := d.Query(ctx, d.WithPort(to), true, false, zone, dns.TypeNS)
+			m, err := zc.Query(ctx, zc.WithPort(to), true, false, zone, dns.TypeNS)
 			if err != nil {
 				p.Error = err.Error()
 				return
@@ -135,7 +135,7 @@ func (d *zoneCheck) queryParents(ctx context.Context, out *policy.Delegation, zo
 					p.Glue[name] = append(p.Glue[name], rr.AAAA.String())
 				}
 			}
-			if m, err := d.Query(ctx, d.WithPort(to), true, false, zone, dns.TypeDS); err == nil {
+			if m, err := zc.Query(ctx, zc.WithPort(to), true, false, zone, dns.TypeDS); err == nil {
 				for _, rr := range m.Answer {
 					if ds, ok := rr.(*dns.DS); ok {
 						p.DS = append(p.DS, fmt.Sprintf("%d %d %d %s", ds.KeyTag, ds.Algorithm, ds.DigestType, strings.ToUpper(ds.Digest)))
@@ -148,7 +148,7 @@ func (d *zoneCheck) queryParents(ctx context.Context, out *policy.Delegation, zo
 }
 
 // queryServers asks each delegated server for the zone's SOA record, to see whether it is authoritative.
-func (d *zoneCheck) queryServers(ctx context.Context, out *policy.Delegation, zone string, req func(string, uint16) (*dns.Msg, error)) {
+func (zc *zoneCheck) queryServers(ctx context.Context, out *policy.Delegation, zone string, req func(string, uint16) (*dns.Msg, error)) {
 	glue := map[string][]string{}
 	var names []string
 	for _, p := range out.Parents {
@@ -172,7 +172,7 @@ func (d *zoneCheck) queryServers(ctx context.Context, out *policy.Delegation, zo
 				s.Addresses = dnsquery.ResolveHost(req, dns.Fqdn(names[i]))
 			}
 			s.Addresses = append([]string{}, s.Addresses...)
-			m, err := d.Query(ctx, d.WithPort(s.Addresses), true, false, zone, dns.TypeSOA)
+			m, err := zc.Query(ctx, zc.WithPort(s.Addresses), true, false, zone, dns.TypeSOA)
 			switch {
 			case err != nil:
 				s.Error = err.Error()

@@ -58,85 +58,85 @@ func (svc *Service) RunRollovers(ctx context.Context, d *leader.Term) {
 }
 
 // schedule has a zone inspected no later than at.
-func (d *rolloverScheduler) schedule(key string, at int64) {
-	if old, ok := d.due[key]; !ok || at < old {
-		d.due[key], d.earliest = at, min(d.earliest, at)
+func (rs *rolloverScheduler) schedule(key string, at int64) {
+	if old, ok := rs.due[key]; !ok || at < old {
+		rs.due[key], rs.earliest = at, min(rs.earliest, at)
 	}
 }
 
 // scheduleChanged schedules the zones that are affected by the changes in s.
-func (d *rolloverScheduler) scheduleChanged(s *policy.State) {
-	was := d.seen
-	d.seen = s
+func (rs *rolloverScheduler) scheduleChanged(s *policy.State) {
+	was := rs.seen
+	rs.seen = s
 	if s == was || s.SigningPolicies.Len()+s.Signings.Len()+s.Takeovers.Len() == 0 {
 		return
 	}
 	for _, name := range s.SigningPolicies.Touched(was.SigningPolicies) {
-		d.schedule(dnszone.MustName(name).Key(), 0)
+		rs.schedule(dnszone.MustName(name).Key(), 0)
 	}
 	for _, key := range s.SigningsTouched(was) {
 		if old, now := was.SigningOf(key), s.SigningOf(key); old == nil || now == nil || old.Changed != now.Changed {
-			d.schedule(key, 0)
+			rs.schedule(key, 0)
 		}
 	}
 	for _, key := range s.Zones.Touched(was.Zones) {
 		if !s.Signings.Has(key) { // it may be ready for its policy, or for a takeover
-			d.schedule(key, 0)
+			rs.schedule(key, 0)
 		}
 		old, _ := was.Zones.Get(key)
 		if now, _ := s.Zones.Get(key); old != nil && now != nil {
 			for _, child := range rollover.ChangedChildren(s, old, now, dnszone.TypeDS) {
-				d.schedule(child.Name.Key(), 0)
+				rs.schedule(child.Name.Key(), 0)
 			}
 		}
 	}
 }
 
 // launch starts the inspections that are due.
-func (d *rolloverScheduler) launch(ctx context.Context, count *sync.WaitGroup) {
-	s, now := d.seen, d.Clock()
-	if now < d.earliest {
+func (rs *rolloverScheduler) launch(ctx context.Context, count *sync.WaitGroup) {
+	s, now := rs.seen, rs.Clock()
+	if now < rs.earliest {
 		return
 	}
-	d.earliest = math.MaxInt64
-	for key, at := range d.due {
-		if at > now || d.inspecting[key] || len(d.inspecting) == maxInspections {
-			d.earliest = min(d.earliest, at)
+	rs.earliest = math.MaxInt64
+	for key, at := range rs.due {
+		if at > now || rs.inspecting[key] || len(rs.inspecting) == maxInspections {
+			rs.earliest = min(rs.earliest, at)
 			continue
 		}
-		delete(d.due, key)
+		delete(rs.due, key)
 		if zone := dnszone.NameOfKey(key); s.Zones.Has(key) && (s.SigningOf(key) != nil || s.SigningPolicies.Has(zone.String())) {
-			d.inspecting[key] = true
-			count.Go(func() { d.done <- inspection{d.inspect(ctx, s, zone), now} })
+			rs.inspecting[key] = true
+			count.Go(func() { rs.done <- inspection{rs.inspect(ctx, s, zone), now} })
 		}
 	}
 }
 
 // commitFindings proposes the findings of finished inspections, and schedules the next ones.
-func (d *rolloverScheduler) commitFindings(ctx context.Context) {
+func (rs *rolloverScheduler) commitFindings(ctx context.Context) {
 	var finished []inspection
 	var changed []change.ZoneFindings
-	s := d.State()
-	for range len(d.done) {
-		insp := <-d.done
+	s := rs.State()
+	for range len(rs.done) {
+		insp := <-rs.done
 		finished = append(finished, insp)
-		if next := insp.Next(s, rollover.LogPosition{Index: s.Index + 1, Clock: d.Clock()}); !reflect.DeepEqual(next, s.SigningOf(insp.Zone.Key())) {
+		if next := insp.Next(s, rollover.LogPosition{Index: s.Index + 1, Clock: rs.Clock()}); !reflect.DeepEqual(next, s.SigningOf(insp.Zone.Key())) {
 			changed = append(changed, insp.ZoneFindings)
 		}
 	}
 	if len(changed) > 0 {
-		d.TryCommit(ctx, change.StepSignings{Zones: changed})
+		rs.TryCommit(ctx, change.StepSignings{Zones: changed})
 	}
 	for _, insp := range finished {
 		key := insp.Zone.Key()
-		delete(d.inspecting, key)
-		signing := d.State().SigningOf(key)
+		delete(rs.inspecting, key)
+		signing := rs.State().SigningOf(key)
 		if signing != nil {
-			d.schedule(key, rollover.NextCheck(signing, insp.began))
+			rs.schedule(key, rollover.NextCheck(signing, insp.began))
 		}
 		proposed := slices.ContainsFunc(changed, func(f change.ZoneFindings) bool { return f.Zone == insp.Zone })
 		if signing == nil || proposed && signing == s.SigningOf(key) {
-			d.schedule(key, d.Clock()+int64(signingRetry))
+			rs.schedule(key, rs.Clock()+int64(signingRetry))
 		}
 	}
 }

@@ -41,7 +41,7 @@ func (env *ClusterEnv) Preflight(ctx context.Context, plan *policy.DrillPlan) []
 
 // checkQuorum fails without a majority of reachable voters, and warns if any voter is unreachable.
 func checkQuorum(c policy.ClusterStatus) policy.DrillCheck {
-	voters, there := 0, 0
+	voters, reachable := 0, 0
 	var lost []string
 	for _, m := range c.Members {
 		if !m.Voter {
@@ -49,17 +49,17 @@ func checkQuorum(c policy.ClusterStatus) policy.DrillCheck {
 		}
 		voters++
 		if m.Reachable {
-			there++
+			reachable++
 		} else {
 			lost = append(lost, m.Node)
 		}
 	}
-	out := policy.DrillCheck{Name: drill.CheckQuorum, Result: policy.CheckOK, Text: fmt.Sprintf("%d of %d voters are reachable", there, voters)}
+	out := policy.DrillCheck{Name: drill.CheckQuorum, Result: policy.CheckOK, Text: fmt.Sprintf("%d of %d voters are reachable", reachable, voters)}
 	if len(lost) > 0 {
 		out.Text += "; unreachable: " + strings.Join(lost, ", ")
 	}
 	switch {
-	case there < voters/2+1:
+	case reachable < voters/2+1:
 		out.Result = policy.CheckFail
 	case len(lost) > 0:
 		out.Result = policy.CheckWarn

@@ -68,18 +68,18 @@ func describeBallots(v policy.Verdict) string {
 	if b, ok := policy.SignalBallot(v.Ballots); ok {
 		return b.Vantage + reasonSuffix(b.Error)
 	}
-	agreed, saw := 0, ""
+	agreed, observed := 0, ""
 	for _, b := range v.Ballots {
 		if b.Absent == "" && b.Status == v.Status {
 			agreed++
-			if saw == "" && v.Status == policy.Down {
-				saw = b.Error
+			if observed == "" && v.Status == policy.Down {
+				observed = b.Error
 			}
 		}
 	}
 	text := fmt.Sprintf("%d of %d vantages", agreed, len(v.Ballots))
-	if saw != "" {
-		text += ": " + saw
+	if observed != "" {
+		text += ": " + observed
 	}
 	return text
 }

@@ -157,14 +157,14 @@ func opinionsOn(opinions []health.VantageReport, check int) []policy.VantageOpin
 		if *o == (policy.Opinion{}) {
 			continue
 		}
-		voice := policy.VantageOpinion{
+		opinion := policy.VantageOpinion{
 			Vantage: v.Node, Status: o.Status, Fresh: v.Age <= health.DefaultFreshFor, Abstaining: v.Abstaining, Against: o.Against,
 			Cause: o.Cause, Error: o.Cause.Text(o.Detail), Latency: o.Took(), Age: v.Age, Role: o.Standing.Role, Term: o.Standing.Term,
 		}
 		if o.Standing.Role == monitor.RoleReplica && o.Lag >= 0 {
-			voice.Lag = &o.Lag
+			opinion.Lag = &o.Lag
 		}
-		list = append(list, voice)
+		list = append(list, opinion)
 	}
 	slices.SortFunc(list, func(a, b policy.VantageOpinion) int { return strings.Compare(a.Vantage, b.Vantage) })
 	return list

@@ -160,12 +160,12 @@ func lookupFamily(ctx context.Context, req func(context.Context, string, uint16)
 }
 
 // store stores the results of the A and AAAA lookups. If one of them failed, that family keeps its addresses.
-func (v *cacheEntry) store(of [2]health.Lookup, errs [2]error, now time.Time) {
-	v.busy = false
+func (e *cacheEntry) store(of [2]health.Lookup, errs [2]error, now time.Time) {
+	e.busy = false
 	next := health.Lookup{TTL: policy.MaxResolvedTTL}
 	for i, o := range of {
 		if errs[i] != nil {
-			for _, a := range v.result.Addresses {
+			for _, a := range e.result.Addresses {
 				if a.Is4() == (i == 0) {
 					o.Addresses = append(o.Addresses, a)
 				}
@@ -183,23 +183,23 @@ func (v *cacheEntry) store(of [2]health.Lookup, errs [2]error, now time.Time) {
 		if err == nil {
 			err = errors.New("it has neither A nor AAAA records")
 		}
-		if v.failingSince.IsZero() {
-			v.failingSince = now
+		if e.failingSince.IsZero() {
+			e.failingSince = now
 		}
-		if v.due = now.Add(retryInterval); len(v.result.Addresses) == 0 || now.Sub(v.failingSince) >= keepFailingFor {
-			v.result = health.Lookup{Error: health.TruncateError(strings.ReplaceAll(err.Error(), "\n", "; "))}
+		if e.due = now.Add(retryInterval); len(e.result.Addresses) == 0 || now.Sub(e.failingSince) >= keepFailingFor {
+			e.result = health.Lookup{Error: health.TruncateError(strings.ReplaceAll(err.Error(), "\n", "; "))}
 		}
 	} else {
-		v.failingSince, v.due = time.Time{}, now.Add(max(minRefresh, time.Duration(next.TTL+1)*time.Second))
-		v.ttls = append(v.ttls, next.TTL)
-		v.ttls = v.ttls[max(0, len(v.ttls)-ttlHistory):]
-		next.TTL = slices.Max(v.ttls)
-		v.result = next
+		e.failingSince, e.due = time.Time{}, now.Add(max(minRefresh, time.Duration(next.TTL+1)*time.Second))
+		e.ttls = append(e.ttls, next.TTL)
+		e.ttls = e.ttls[max(0, len(e.ttls)-ttlHistory):]
+		next.TTL = slices.Max(e.ttls)
+		e.result = next
 	}
 	select {
-	case <-v.ready:
+	case <-e.ready:
 	default:
-		close(v.ready)
+		close(e.ready)
 	}
 }
 

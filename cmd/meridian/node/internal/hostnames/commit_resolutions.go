@@ -81,7 +81,7 @@ func (svc *Service) changedResolutions(ctx context.Context, s *policy.State, nam
 // addresses from the start.
 func (svc *Service) ResolveNewNames(ctx context.Context, c change.Change, propose func(context.Context, change.Change) (policy.Outcome, error)) error {
 	s := svc.State()
-	names, must := change.Unresolved(s, c)
+	names, required := change.Unresolved(s, c)
 	if len(names) == 0 {
 		return nil
 	}
@@ -99,7 +99,7 @@ func (svc *Service) ResolveNewNames(ctx context.Context, c change.Change, propos
 			p.Add("", "%s cannot be resolved: %s", name, list[i].Error)
 		}
 	}
-	if must && len(p) > 0 {
+	if required && len(p) > 0 {
 		return p.Err("the hostnames of some endpoints with resolve: flatten have no addresses; nothing was changed")
 	}
 	if len(list) == 0 {

@@ -106,8 +106,8 @@ func (g *writerGuard) decide(s *policy.State, p *rolePool, opinions []health.Van
 	known, _ := s.Primaries.Get(p.name)
 	agreed := primaryClaim{known.Endpoint, policy.ReplicationStatus{Term: known.Term, Cluster: known.Cluster}}
 	newer := func(c primaryClaim) bool { return c.sameCluster(agreed) && c.Term > agreed.Term }
-	alone := !now.After(g.until) // it has no leader, or may not have caught up with one yet
-	if f := p.followed; f.endpoint == agreed.endpoint || find.PoolEndpoint(&spec.Spec, f.endpoint) == nil || !alone && !newer(f) {
+	isolated := !now.After(g.until) // it has no leader, or may not have caught up with one yet
+	if f := p.followed; f.endpoint == agreed.endpoint || find.PoolEndpoint(&spec.Spec, f.endpoint) == nil || !isolated && !newer(f) {
 		p.followed = primaryClaim{}
 	}
 	seen := g.observe(p, opinions)
@@ -120,7 +120,7 @@ func (g *writerGuard) decide(s *policy.State, p *rolePool, opinions []health.Van
 	case !confirmed:
 	case named.endpoint == agreed.endpoint:
 		p.followed = primaryClaim{}
-	case leaderless > 0, missed && (alone || p.followed.endpoint != "" || now.Sub(p.behind) >= LeaderReturnGrace):
+	case leaderless > 0, missed && (isolated || p.followed.endpoint != "" || now.Sub(p.behind) >= LeaderReturnGrace):
 		p.followed = named
 	}
 	w := steer.Writers{Primary: p.followed.endpoint}
@@ -128,7 +128,7 @@ func (g *writerGuard) decide(s *policy.State, p *rolePool, opinions []health.Van
 	case confirmed || !seen.probed:
 	case leaderless >= g.grace:
 		w.Unconfirmed = true
-	case alone && g.byPool[p.name].Unconfirmed: // until the state is seen to be right
+	case isolated && g.byPool[p.name].Unconfirmed: // until the state is seen to be right
 		w.Unconfirmed = !slices.Equal(seen.claimants, []string{agreed.endpoint})
 	}
 	return w
@@ -168,31 +168,31 @@ func (g *writerGuard) observe(p *rolePool, opinions []health.VantageReport) pool
 func (g *writerGuard) assigned(check int) bool { return g.list.AssignedTo(check, g.self) }
 
 // add merges in one opinion of an endpoint.
-func (s *poolObservation) add(endpoint string, o *policy.Opinion) {
+func (obs *poolObservation) add(endpoint string, o *policy.Opinion) {
 	if o.Standing.Role != monitor.RolePrimary {
-		s.gone[endpoint] = s.gone[endpoint] || o.Standing.Role == monitor.RoleReplica || o.Status == policy.Down
+		obs.gone[endpoint] = obs.gone[endpoint] || o.Standing.Role == monitor.RoleReplica || o.Status == policy.Down
 		return
 	}
-	if !slices.Contains(s.claimants, endpoint) {
-		s.claimants = append(s.claimants, endpoint)
+	if !slices.Contains(obs.claimants, endpoint) {
+		obs.claimants = append(obs.claimants, endpoint)
 	}
-	at := slices.IndexFunc(s.decided, func(c primaryClaim) bool { return c.endpoint == endpoint })
+	at := slices.IndexFunc(obs.decided, func(c primaryClaim) bool { return c.endpoint == endpoint })
 	switch {
 	case !o.Standing.Decided:
 	case at < 0:
-		s.decided = append(s.decided, primaryClaim{endpoint, o.Standing})
-	case o.Standing.Term > s.decided[at].Term:
-		s.decided[at].Standing = o.Standing
+		obs.decided = append(obs.decided, primaryClaim{endpoint, o.Standing})
+	case o.Standing.Term > obs.decided[at].Term:
+		obs.decided[at].Standing = o.Standing
 	}
 }
 
 // managerPrimary returns the primary that the manager names, given the last one. A claim from before that one's
 // promotion is stale, unless the promotion is seen to have failed.
-func (s *poolObservation) managerPrimary(last primaryClaim) (named primaryClaim, ok bool) {
+func (obs *poolObservation) managerPrimary(last primaryClaim) (named primaryClaim, ok bool) {
 	var claims []primaryClaim
 	var standings []policy.ReplicationStatus
-	for _, c := range s.decided {
-		if c.endpoint == last.endpoint || !c.sameCluster(last) || c.Term >= last.Term || s.gone[last.endpoint] {
+	for _, c := range obs.decided {
+		if c.endpoint == last.endpoint || !c.sameCluster(last) || c.Term >= last.Term || obs.gone[last.endpoint] {
 			claims, standings = append(claims, c), append(standings, c.Standing)
 		}
 	}

@@ -46,10 +46,10 @@ func TestWriterGuard(t *testing.T) {
 		for i, m := range moments {
 			now = now.Add(m.after)
 			g.step(s, list, []health.VantageReport{{Vantage: "m1", Opinions: []policy.Opinion{m.a, m.b, lost}}}, m.leaderless, now)
-			var amiss policy.Alarms
-			AddWriterAlarms(&amiss, s, g.byPool)
-			if g.byPool["web"] != m.want || (len(amiss.Critical) > 0) != m.want.Unconfirmed {
-				t.Errorf("%s, step %d: %+v with alarms %q, want %+v", name, i+1, g.byPool["web"], amiss.Critical, m.want)
+			var alarms policy.Alarms
+			AddWriterAlarms(&alarms, s, g.byPool)
+			if g.byPool["web"] != m.want || (len(alarms.Critical) > 0) != m.want.Unconfirmed {
+				t.Errorf("%s, step %d: %+v with alarms %q, want %+v", name, i+1, g.byPool["web"], alarms.Critical, m.want)
 			}
 		}
 	}

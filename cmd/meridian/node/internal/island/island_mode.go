@@ -15,13 +15,13 @@ import (
 // still receives. It removes endpoints, and brings one back only where nothing else is available. It is never
 // persisted, and freezes while the node abstains (docs/design.md, "Island mode").
 type island struct {
-	grace   time.Duration
-	self    string        // this node's member ID
-	state   *policy.State // a copy of the state with the island's own verdicts
-	base    uint64        // index that state was cloned from
-	down    map[string]bool
-	passing map[string]steer.Fallback // as in snapshot.Local; replaced, never changed
-	until   time.Time                 // after a leader returns: when its verdicts alone apply again
+	grace     time.Duration
+	self      string        // this node's member ID
+	state     *policy.State // a copy of the state with the island's own verdicts
+	base      uint64        // index that state was cloned from
+	down      map[string]bool
+	fallbacks map[string]steer.Fallback // as in snapshot.Local; replaced, never changed
+	until     time.Time                 // after a leader returns: when its verdicts alone apply again
 }
 
 // LeaderReturnGrace is how long the island's verdicts outlast the return of a leader, so that the leader can decide on
@@ -52,7 +52,7 @@ func (i *island) step(s *policy.State, list *vantage.CheckList, opinions []healt
 		}
 		i.state = next
 	}
-	down, i.passing = map[string]bool{}, map[string]steer.Fallback{}
+	down, i.fallbacks = map[string]bool{}, map[string]steer.Fallback{}
 	for at := range list.Checks {
 		c := &list.Checks[at]
 		agreed, _ := s.Verdicts.Get(c.ID)
@@ -77,12 +77,12 @@ func (i *island) leave(s *policy.State, list *vantage.CheckList, opinions []heal
 	if i.until.IsZero() {
 		i.until = now.Add(LeaderReturnGrace)
 	}
-	if len(i.down)+len(i.passing) == 0 || now.After(i.until) {
-		i.state, i.passing = nil, nil
+	if len(i.down)+len(i.fallbacks) == 0 || now.After(i.until) {
+		i.state, i.fallbacks = nil, nil
 		return i.setDown(nil)
 	}
 	left := map[string]bool{}
-	i.passing = map[string]steer.Fallback{}
+	i.fallbacks = map[string]steer.Fallback{}
 	for at := range list.Checks {
 		c := &list.Checks[at]
 		v, _ := s.Verdicts.Get(c.ID)
@@ -132,13 +132,13 @@ func (i *island) rankFallback(c *policy.Check, v policy.Verdict, own, others pol
 	switch {
 	case own == policy.Unknown && others == policy.Unknown:
 	case fenced || health.Held(v, c.Monitor, clock):
-		i.passing[c.ID] = steer.NoFallback
+		i.fallbacks[c.ID] = steer.NoFallback
 	case own == policy.Up || own == policy.Unknown && others == policy.Up:
-		i.passing[c.ID] = steer.Passing
+		i.fallbacks[c.ID] = steer.Passing
 	case others == policy.Up:
-		i.passing[c.ID] = steer.PassingElsewhere
+		i.fallbacks[c.ID] = steer.PassingElsewhere
 	default:
-		i.passing[c.ID] = steer.NoFallback
+		i.fallbacks[c.ID] = steer.NoFallback
 	}
 }
 

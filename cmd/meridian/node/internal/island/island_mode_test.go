@@ -34,10 +34,10 @@ func TestIsland(t *testing.T) {
 		blind      bool
 		want       string
 	}{
-		"with a leader nothing": {allUp, []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up)}, 0, false, ""},
-		"within the grace time": {allUp, []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up)}, grace - 1, false, ""},
-		"quite alone":           {allUp, []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up)}, grace, false, "web/a@tcp"},
-		"blind":                 {allUp, []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Down, policy.Down)}, grace, true, ""},
+		"with a leader nothing":   {allUp, []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up)}, 0, false, ""},
+		"within the grace time":   {allUp, []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up)}, grace - 1, false, ""},
+		"quite alone":             {allUp, []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up)}, grace, false, "web/a@tcp"},
+		"blind":                   {allUp, []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Down, policy.Down)}, grace, true, ""},
 		"two reports, both agree": {allUp, []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up), nodetest.Opinions(s, "m2", policy.Down, policy.Up, policy.Up)}, grace, false, "web/a@tcp"},
 		"two reports, one agrees": {allUp, []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up), nodetest.Opinions(s, "m2", policy.Up, policy.Up, policy.Up)}, grace, false, ""},
 		"a stale one does not count against": {allUp,

@@ -31,10 +31,10 @@ func (v *localView) step(s *policy.State, list *vantage.CheckList, self string, 
 	v.island.self, v.writers.self = self, self
 	down, removed := v.island.step(s, list, opinions, leaderless, abstaining, now)
 	moved := v.writers.step(s, list, opinions, leaderless, now)
-	if !removed && !moved && maps.Equal(v.island.passing, v.local.Passing) {
+	if !removed && !moved && maps.Equal(v.island.fallbacks, v.local.Passing) {
 		return false
 	}
-	v.local = snapshot.Local{Down: down, Passing: v.island.passing, Writers: v.writers.byPool}
+	v.local = snapshot.Local{Down: down, Passing: v.island.fallbacks, Writers: v.writers.byPool}
 	return true
 }
 

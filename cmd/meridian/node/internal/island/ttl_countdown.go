@@ -26,13 +26,13 @@ func (c *countdown) step(s *policy.State, list *vantage.CheckList, h *vantage.Re
 		return false
 	}
 	c.next = now.Add(countdownInterval)
-	var near map[string]units.Duration
+	var countdowns map[string]units.Duration
 	if list.AnyTTLRange && hasLeader {
-		near = health.TimeToChange(s, list.Checks, list.HasTTLRange, h.Opinions(s, list), list.Rule(true))
+		countdowns = health.TimeToChange(s, list.Checks, list.HasTTLRange, h.Opinions(s, list), list.Rule(true))
 	}
-	if maps.Equal(near, c.remaining) {
+	if maps.Equal(countdowns, c.remaining) {
 		return false
 	}
-	c.remaining = near
+	c.remaining = countdowns
 	return true
 }

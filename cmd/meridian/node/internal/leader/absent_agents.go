@@ -27,14 +27,14 @@ func (d *Duties) MarkAbsentAgents(ctx context.Context) {
 	}
 	inOffice := units.Duration(time.Since(d.startTime))
 	for id, m := range s.Members.All {
-		age, heard := ages[id]
-		if !heard {
+		age, reported := ages[id]
+		if !reported {
 			age = inOffice
 		}
 		switch {
 		case !m.Agent:
 			continue
-		case m.Absent && heard && age <= health.DefaultFreshFor:
+		case m.Absent && reported && age <= health.DefaultFreshFor:
 			d.Log.Info("an agent is reporting again; its votes count", "agent", m.Node)
 		case !m.Absent && min(age, inOffice) >= absentAfter:
 			d.Log.Warn("an agent stopped reporting and is marked absent; other vantages take over its probes", "agent", m.Node, "for", time.Duration(age))

@@ -110,16 +110,16 @@ type memberThrottle struct {
 }
 
 // allow reports whether the member may act now, and if so counts the action.
-func (s *memberThrottle) allow(id string, now time.Time) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if now.Sub(s.last[id]) < MaintenanceInterval*9/10 {
+func (t *memberThrottle) allow(id string, now time.Time) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if now.Sub(t.last[id]) < MaintenanceInterval*9/10 {
 		return false
 	}
-	if s.last == nil || len(s.last) > 10_000 {
-		s.last = map[string]time.Time{}
+	if t.last == nil || len(t.last) > 10_000 {
+		t.last = map[string]time.Time{}
 	}
-	s.last[id] = now
+	t.last[id] = now
 	return true
 }
 

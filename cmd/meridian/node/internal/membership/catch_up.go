@@ -53,16 +53,16 @@ type Progress struct {
 func (c *CatchUp) Run(ctx context.Context) {
 	var outdated atomic.Bool
 	if c.HasStoredState {
-		soon := time.AfterFunc(serveStoredAfter, func() {
+		serveStoredTimer := time.AfterFunc(serveStoredAfter, func() {
 			if !outdated.Load() {
 				c.StartServing()
 			}
 		})
 		late := time.AfterFunc(serveStaleAfter, c.StartServing)
-		defer soon.Stop()
+		defer serveStoredTimer.Stop()
 		defer late.Stop()
 	}
-	last, lastHeard, pause := time.Duration(math.MaxInt64), time.Now(), progressPoll
+	last, lastReply, pause := time.Duration(math.MaxInt64), time.Now(), progressPoll
 	for !c.Finished() && ctx.Err() == nil {
 		newest, ok := c.furthestPeer(ctx)
 		switch {
@@ -70,9 +70,9 @@ func (c *CatchUp) Run(ctx context.Context) {
 			if newest.AheadFor >= serveStaleAfter {
 				outdated.Store(true)
 			}
-			lastHeard = time.Now()
-			took, there := c.waitFor(ctx, newest.At)
-			if !there {
+			lastReply = time.Now()
+			took, reached := c.waitFor(ctx, newest.At)
+			if !reached {
 				continue
 			}
 			if took > maxCaughtUpLag && took < last { // more changes came in meanwhile, but the gap is shrinking
@@ -80,7 +80,7 @@ func (c *CatchUp) Run(ctx context.Context) {
 				continue
 			}
 			c.Finish()
-		case c.HasLeader() && time.Since(lastHeard) > serveStaleAfter && c.Position().Index > 0: // the leader reaches this node, but its own calls fail
+		case c.HasLeader() && time.Since(lastReply) > serveStaleAfter && c.Position().Index > 0: // the leader reaches this node, but its own calls fail
 			c.Finish()
 		}
 		select {
@@ -93,7 +93,7 @@ func (c *CatchUp) Run(ctx context.Context) {
 
 // furthestPeer returns the furthest progress among the other nodes, and whether any answered. It waits for a majority,
 // counting this node, or for serveStoredAfter.
-func (c *CatchUp) furthestPeer(ctx context.Context) (newest Progress, heard bool) {
+func (c *CatchUp) furthestPeer(ctx context.Context) (newest Progress, anyReplied bool) {
 	type reply struct {
 		Progress
 		err error
@@ -113,27 +113,27 @@ func (c *CatchUp) furthestPeer(ctx context.Context) (newest Progress, heard bool
 			answers <- reply{p, err}
 		})
 	}
-	enough := (len(addrs) + 1) / 2
+	needed := (len(addrs) + 1) / 2
 	for range addrs {
 		t := <-answers
 		if t.err != nil {
 			continue
 		}
-		heard = true
+		anyReplied = true
 		newest.AheadFor = max(newest.AheadFor, t.AheadFor)
 		if newest.At.Before(t.At) {
 			newest.At = t.At
 		}
-		if enough--; enough == 0 {
+		if needed--; needed == 0 {
 			break
 		}
 	}
-	return newest, heard
+	return newest, anyReplied
 }
 
 // waitFor waits until this node has reached a position, and returns how long that took. It gives up if the node stops
 // advancing.
-func (c *CatchUp) waitFor(ctx context.Context, newest policy.Position) (took time.Duration, there bool) {
+func (c *CatchUp) waitFor(ctx context.Context, newest policy.Position) (took time.Duration, reached bool) {
 	began := time.Now()
 	at, moved := c.Position(), began
 	tick := time.NewTicker(progressPoll)

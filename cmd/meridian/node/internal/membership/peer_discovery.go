@@ -23,9 +23,9 @@ const (
 
 // peerDiscovery holds the results of polling cluster.join.
 type peerDiscovery struct {
-	mu    sync.Mutex
-	moved map[string]move // by member ID
-	rival map[string]bool // nodes of a diverged cluster; true after two polls, as a new member is not known everywhere at once
+	mu       sync.Mutex
+	moved    map[string]move // by member ID
+	diverged map[string]bool // nodes of a diverged cluster; true after two polls, as a new member is not known everywhere at once
 }
 
 // move is a member's recorded address, and the one at which it responds.
@@ -85,8 +85,8 @@ func (d *peerDiscovery) forgetRecorded(s *policy.State, servers []raftstore.Serv
 func (d *peerDiscovery) addAlarms(a *policy.Alarms) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for _, at := range slices.Sorted(maps.Keys(d.rival)) {
-		if d.rival[at] {
+	for _, at := range slices.Sorted(maps.Keys(d.diverged)) {
+		if d.diverged[at] {
 			a.AddCritical("%s is in another cluster that was recovered from the same original, and the two have diverged. Keep one. "+
 				"Stop the other's nodes, and start each with an empty data directory, cluster.join and MERIDIAN_TOKEN", at)
 		}
@@ -112,10 +112,10 @@ func (m *Manager) RunDiscovery(ctx context.Context) error {
 		}
 		limit, cancel := context.WithTimeout(ctx, discoveryInterval)
 		defer cancel()
-		rival := map[string]bool{}
+		diverged := map[string]bool{}
 		var requests sync.WaitGroup
 		for _, addr := range m.Config.Cluster.Join {
-			requests.Go(func() { m.pollAddress(limit, addr, hasLeader, rival) })
+			requests.Go(func() { m.pollAddress(limit, addr, hasLeader, diverged) })
 		}
 		requests.Wait()
 		if !hasLeader {
@@ -123,13 +123,13 @@ func (m *Manager) RunDiscovery(ctx context.Context) error {
 			return
 		}
 		m.discovery.mu.Lock()
-		m.discovery.rival = rival
+		m.discovery.diverged = diverged
 		m.discovery.mu.Unlock()
 	})
 }
 
 // pollAddress asks the node at addr for its status, and records whether it has moved or belongs to a diverged cluster.
-func (m *Manager) pollAddress(ctx context.Context, addr string, hasLeader bool, rival map[string]bool) {
+func (m *Manager) pollAddress(ctx context.Context, addr string, hasLeader bool, diverged map[string]bool) {
 	var reply rpc.StatusReply
 	if err := m.Peers.Call(ctx, addr, "status", struct{}{}, &reply); err != nil {
 		m.CheckRemoved(err, addr)
@@ -151,8 +151,8 @@ func (m *Manager) pollAddress(ctx context.Context, addr string, hasLeader bool, 
 		at := reply.Node + " at " + addr
 		m.discovery.mu.Lock()
 		defer m.discovery.mu.Unlock()
-		_, again := m.discovery.rival[at]
-		rival[at] = again
+		_, again := m.discovery.diverged[at]
+		diverged[at] = again
 	}
 }
 

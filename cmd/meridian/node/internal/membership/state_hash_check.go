@@ -43,21 +43,21 @@ func (m *Manager) StateHashAt(at policy.Position) *rpc.StateHash {
 // findOpposingMajority looks for a majority of all voters that run this node's build and agree on a hash other than
 // mine. It returns their number, or 0 if there is no such majority. leader is set only if they and this node all follow
 // the same one.
-func findOpposingMajority(mine rpc.StateHash, voters []string, results map[string]rpc.StateHash) (by int, leader string) {
-	against := map[string][]rpc.StateHash{}
+func findOpposingMajority(own rpc.StateHash, voters []string, results map[string]rpc.StateHash) (by int, leader string) {
+	opposing := map[string][]rpc.StateHash{}
 	for _, id := range voters {
-		if h, ok := results[id]; ok && h.At == mine.At && h.Build == mine.Build && h.Build != "" && h.Hash != mine.Hash {
-			against[h.Hash] = append(against[h.Hash], h)
+		if h, ok := results[id]; ok && h.At == own.At && h.Build == own.Build && h.Build != "" && h.Hash != own.Hash {
+			opposing[h.Hash] = append(opposing[h.Hash], h)
 		}
 	}
-	for _, list := range against {
+	for _, list := range opposing {
 		if 2*len(list) <= len(voters) {
 			continue
 		}
-		if slices.ContainsFunc(list, func(h rpc.StateHash) bool { return h.Leader != mine.Leader }) {
+		if slices.ContainsFunc(list, func(h rpc.StateHash) bool { return h.Leader != own.Leader }) {
 			return len(list), ""
 		}
-		return len(list), mine.Leader
+		return len(list), own.Leader
 	}
 	return 0, ""
 }
@@ -120,8 +120,8 @@ func (m *Manager) RunHashChecks(ctx context.Context) error {
 				voters = append(voters, server.ID)
 			}
 		}
-		mine := m.StateHashAt(sum.At)
-		if mine == nil || !slices.Contains(voters, m.ID.Get()) {
+		own := m.StateHashAt(sum.At)
+		if own == nil || !slices.Contains(voters, m.ID.Get()) {
 			a.mismatches = 0
 			return
 		}
@@ -131,8 +131,8 @@ func (m *Manager) RunHashChecks(ctx context.Context) error {
 				results[r.ID] = *r.Value.Sum
 			}
 		}
-		by, leader := findOpposingMajority(*mine, voters, results)
-		switch what := a.nextAction(by, leader, m.ID.Get(), time.Now()); what {
+		by, leader := findOpposingMajority(*own, voters, results)
+		switch action := a.nextAction(by, leader, m.ID.Get(), time.Now()); action {
 		case actionTransferLeader:
 			m.Log.Error("this leader's state differs from the majority's; transferring leadership", "index", sum.At.Index, "voters", by)
 			store.TransferLeadership()

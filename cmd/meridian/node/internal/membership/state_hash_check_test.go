@@ -19,7 +19,7 @@ func TestFindOpposingMajority(t *testing.T) {
 	behind := with(func(h *rpc.StateHash) { h.At.Index = 41 })
 	for name, c := range map[string]struct {
 		voters int
-		said   map[string]rpc.StateHash
+		hashes map[string]rpc.StateHash
 		by     int
 		leader string
 	}{
@@ -49,7 +49,7 @@ func TestFindOpposingMajority(t *testing.T) {
 		for i := range c.voters {
 			voters = append(voters, fmt.Sprintf("m%d", i+1))
 		}
-		if by, leader := findOpposingMajority(mine, voters, c.said); by != c.by || leader != c.leader {
+		if by, leader := findOpposingMajority(mine, voters, c.hashes); by != c.by || leader != c.leader {
 			t.Errorf("%s: by %d under %q, want %d under %q", name, by, leader, c.by, c.leader)
 		}
 	}

@@ -23,7 +23,7 @@ type zoneIndexer struct {
 
 // compile builds the view that follows old, which may be nil. If it leaves a large transfer out, it calls again once
 // that is indexed.
-func (l *zoneIndexer) compile(old *dnsserver.View, state *policy.State, local snapshot.Local, again func()) (*dnsserver.View, error) {
+func (ix *zoneIndexer) compile(old *dnsserver.View, state *policy.State, local snapshot.Local, again func()) (*dnsserver.View, error) {
 	var prev *snapshot.Snapshot
 	var large []string
 	if old != nil {
@@ -33,15 +33,15 @@ func (l *zoneIndexer) compile(old *dnsserver.View, state *policy.State, local sn
 	view := dnsserver.NewView
 	switch {
 	case len(large) == 0:
-		l.prepared = nil
-	case len(l.prepared) > 0:
-		if p := <-l.prepared; p != nil {
+		ix.prepared = nil
+	case len(ix.prepared) > 0:
+		if p := <-ix.prepared; p != nil {
 			prev, view = p.Snapshot, p.View
 		}
-		l.prepared = nil
+		ix.prepared = nil
 	default:
-		if l.prepared == nil {
-			l.prepare(old, state, local, again)
+		if ix.prepared == nil {
+			ix.prepare(old, state, local, again)
 		}
 		state = withZonesOf(state, prev.State, large)
 	}
@@ -53,10 +53,10 @@ func (l *zoneIndexer) compile(old *dnsserver.View, state *policy.State, local sn
 }
 
 // prepare compiles and indexes state in the background, then calls done.
-func (l *zoneIndexer) prepare(old *dnsserver.View, state *policy.State, local snapshot.Local, done func()) {
+func (ix *zoneIndexer) prepare(old *dnsserver.View, state *policy.State, local snapshot.Local, done func()) {
 	result := make(chan *answer.PreparedView, 1)
-	l.prepared = result
-	l.running.Go(func() {
+	ix.prepared = result
+	ix.running.Go(func() {
 		var p *answer.PreparedView
 		if s, err := snapshot.Compile(old.Snapshot(), state, local); err == nil { // the publisher reports an error itself
 			p = answer.Prepare(old, s)

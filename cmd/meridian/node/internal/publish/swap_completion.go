@@ -22,8 +22,8 @@ type Swap struct {
 }
 
 // LastAnswer returns when the old snapshot last served an endpoint for a service, or the zero time.
-func (l *Swap) LastAnswer(service int32, endpoint string) (last time.Time) {
-	l.LastAnswers(service, func(given string, at time.Time) {
+func (sw *Swap) LastAnswer(service int32, endpoint string) (last time.Time) {
+	sw.LastAnswers(service, func(given string, at time.Time) {
 		if given == endpoint {
 			last = timing.Later(last, at)
 		}
@@ -87,11 +87,11 @@ func (p *Publisher) completeSwap(ctx context.Context, d pendingSwap) {
 		<-before // keep swaps in order
 		p.processSwap(ctx, l, found)
 	})
-	soon := time.NewTimer(departureWait)
-	defer soon.Stop()
+	timeout := time.NewTimer(departureWait)
+	defer timeout.Stop()
 	select {
 	case <-found:
-	case <-soon.C:
+	case <-timeout.C:
 	}
 	if !d.byOldProcess {
 		p.mu.Lock()

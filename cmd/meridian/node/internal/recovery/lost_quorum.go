@@ -183,9 +183,9 @@ func (r *Recovery) queryPeers(ctx context.Context) {
 
 // checkNeeded returns an error if the cluster is still alive or already recovered, or if another node has newer data.
 func (r *Recovery) checkNeeded() error {
-	s, voters, living := r.remains.State, 0, 0
+	s, voters, liveVoters := r.remains.State, 0, 0
 	if r.remains.Short == nil { // a node with incomplete data cannot vote
-		living++
+		liveVoters++
 	}
 	for _, m := range find.Nodes(s, "") {
 		if m.Voter {
@@ -194,14 +194,14 @@ func (r *Recovery) checkNeeded() error {
 	}
 	for _, m := range r.others {
 		if was, _ := s.Members.Get(m.ID); m.Answers && was.Voter {
-			living++
+			liveVoters++
 		}
 		if m.epoch > s.Epoch {
 			return apierr.Errorf(apierr.Conflict, "%s at %s reports that the cluster is already recovered: start this node to join it", m.Node, m.Cluster)
 		}
 	}
-	if living > voters/2 && len(r.others) > 0 {
-		return apierr.Errorf(apierr.Conflict, "recovery is not needed: %d of %d nodes are available, which is a majority. Start this node, or replace it if its data is damaged", living, voters)
+	if liveVoters > voters/2 && len(r.others) > 0 {
+		return apierr.Errorf(apierr.Conflict, "recovery is not needed: %d of %d nodes are available, which is a majority. Start this node, or replace it if its data is damaged", liveVoters, voters)
 	}
 	for _, m := range r.others {
 		if m.Led { // its majority may consist of nodes unknown here
@@ -246,34 +246,34 @@ func (r *Recovery) Run() (err error) {
 	if err != nil {
 		return err
 	}
-	made := datadir.New(r.dir.Path(datadir.RecoveringDir))
-	if err := os.RemoveAll(made.Root()); err != nil { // left by an interrupted run
+	staging := datadir.New(r.dir.Path(datadir.RecoveringDir))
+	if err := os.RemoveAll(staging.Root()); err != nil { // left by an interrupted run
 		return err
 	}
 	defer func() {
 		if err != nil {
-			err = errors.Join(fmt.Errorf("nothing has been changed: %w", err), os.RemoveAll(made.Root()))
+			err = errors.Join(fmt.Errorf("nothing has been changed: %w", err), os.RemoveAll(staging.Root()))
 		}
 	}()
-	if err := made.SaveIdentity(r.id, s.Cluster.ID, s.Cluster.CA, r.cert, r.key, nil); err != nil {
+	if err := staging.SaveIdentity(r.id, s.Cluster.ID, s.Cluster.CA, r.cert, r.key, nil); err != nil {
 		return err
 	}
-	if err := made.Write(datadir.ServerIDFile, []byte(r.id)); err != nil {
+	if err := staging.Write(datadir.ServerIDFile, []byte(r.id)); err != nil {
 		return err
 	}
-	if err := raftstore.BootstrapFromState(made.Path(datadir.RaftDir), r.id, member.Cluster, next, r.log); err != nil {
+	if err := raftstore.BootstrapFromState(staging.Path(datadir.RaftDir), r.id, member.Cluster, next, r.log); err != nil {
 		return err
 	}
-	if err := journal.Write(made.Path(datadir.JournalDir), next, r.log); err != nil {
+	if err := journal.Write(staging.Path(datadir.JournalDir), next, r.log); err != nil {
 		return err
 	}
-	if err := chownLike(made.Root(), r.cfg.DataDir); err != nil {
+	if err := chownLike(staging.Root(), r.cfg.DataDir); err != nil {
 		return err
 	}
-	if err := atomicfile.SyncDir(made.Root()); err != nil {
+	if err := atomicfile.SyncDir(staging.Root()); err != nil {
 		return err
 	}
-	if err := os.Rename(made.Root(), r.dir.Path(datadir.RecoveredDir)); err != nil {
+	if err := os.Rename(staging.Root(), r.dir.Path(datadir.RecoveredDir)); err != nil {
 		return err
 	}
 	return atomicfile.SyncDir(r.cfg.DataDir)

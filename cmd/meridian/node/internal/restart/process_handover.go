@@ -124,14 +124,14 @@ func AwaitNewProcess(ctx context.Context, s Config, before *OldProcess, sockets 
 
 // HandOver tells the new process to start, and calls end to stop serving DNS once that process serves. It reports
 // whether the handover completed.
-func HandOver(ctx context.Context, successor io.ReadWriteCloser, end func()) (relieved bool) {
+func HandOver(ctx context.Context, successor io.ReadWriteCloser, stopDNS func()) (completed bool) {
 	defer successor.Close()
 	stop := context.AfterFunc(ctx, func() { successor.Close() })
 	defer stop()
 	if signalStep(successor) != nil || AwaitStep(successor) != nil {
 		return false
 	}
-	end()
+	stopDNS()
 	return true
 }
 

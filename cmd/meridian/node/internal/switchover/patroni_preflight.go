@@ -58,8 +58,8 @@ func (sw *Switcher) PreflightPatroni(ctx context.Context, s *policy.State, pool 
 		add(policy.CheckWarn, "cannot query Patroni: %v", err)
 		return list
 	}
-	among, why := successors(s, pool, out)
-	to, others := c.Successor(among)
+	candidates, why := successors(s, pool, out)
+	to, others := c.Successor(candidates)
 	switch {
 	case c.Scheduled != nil:
 		add(policy.CheckFail, "a switchover is scheduled (%s); wait for it, or cancel it", c.Scheduled.At)

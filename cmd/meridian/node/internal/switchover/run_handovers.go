@@ -29,25 +29,25 @@ const handoverTick = 250 * time.Millisecond
 func RunHandovers(ctx context.Context, term *leader.Term, switchover func(ctx context.Context, s *policy.State, pool *policy.Pool, h policy.Handover) error) {
 	var all sync.WaitGroup
 	defer all.Wait()
-	mine := term.Actor + "/" + rand.Text() + "/" // unique to this term: earlier leaders may already have made their calls
-	made := map[string]string{}                  // the last call made, by pool
+	callPrefix := term.Actor + "/" + rand.Text() + "/" // unique to this term: earlier leaders may already have made their calls
+	lastCall := map[string]string{}                    // the last call made, by pool
 	_ = timing.Every(ctx, handoverTick, func() {
 		s := term.State()
 		if s.Feature < feature.Roles {
 			return
 		}
 		if pools := s.PoolsDueForUpdate(term.Clock()); len(pools) > 0 {
-			if err := term.Commit(ctx, change.StepPrimaries{Pools: pools, Call: mine + strconv.FormatInt(term.Clock(), 10)}); err != nil && ctx.Err() == nil {
+			if err := term.Commit(ctx, change.StepPrimaries{Pools: pools, Call: callPrefix + strconv.FormatInt(term.Clock(), 10)}); err != nil && ctx.Err() == nil {
 				term.Log.Debug("could not advance a handover; retrying", "error", err)
 			}
 			s = term.State()
 		}
 		for name, h := range s.Handovers.All { // a proposal that returned an error may still have been committed
 			o, ok := s.Pools.Get(name)
-			if !ok || o.Spec.Switchover == nil || !strings.HasPrefix(h.Call, mine) || made[name] == h.Call {
+			if !ok || o.Spec.Switchover == nil || !strings.HasPrefix(h.Call, callPrefix) || lastCall[name] == h.Call {
 				continue
 			}
-			made[name] = h.Call
+			lastCall[name] = h.Call
 			all.Go(func() {
 				limit, cancel := context.WithTimeout(ctx, time.Duration(o.Spec.Switchover.TimeoutOrDefault()))
 				defer cancel()
@@ -79,8 +79,8 @@ func (sw *Switcher) Switchover(ctx context.Context, s *policy.State, pool *polic
 	}
 	to := h.To
 	if c, err := sw.Prober.PatroniCluster(ctx, check); err == nil {
-		among, _ := successors(s, pool, nil)
-		name, why := c.Successor(among)
+		candidates, _ := successors(s, pool, nil)
+		name, why := c.Successor(candidates)
 		if name == "" {
 			return fmt.Errorf("no replica can take over: %s", strings.Join(why, ", "))
 		}

@@ -32,9 +32,9 @@ func Sleep(ctx context.Context, d time.Duration) {
 }
 
 // Wake signals a channel with a buffer of one, without blocking.
-func Wake(bell chan struct{}) {
+func Wake(wakeup chan struct{}) {
 	select {
-	case bell <- struct{}{}:
+	case wakeup <- struct{}{}:
 	default: // already signalled
 	}
 }

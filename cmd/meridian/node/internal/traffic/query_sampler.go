@@ -44,56 +44,56 @@ type querySampler struct {
 }
 
 // configure starts a new sample, or stops sampling if r.Every is 0.
-func (t *querySampler) configure(r querystats.SampleRequest, now time.Time) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.set(r.Every)
-	if t.every = r.Every; r.Every == 0 {
-		t.until = now
+func (qs *querySampler) configure(r querystats.SampleRequest, now time.Time) {
+	qs.mu.Lock()
+	defer qs.mu.Unlock()
+	qs.set(r.Every)
+	if qs.every = r.Every; r.Every == 0 {
+		qs.until = now
 		return
 	}
-	t.until, t.sampled, t.dropped, t.items, t.top = now.Add(time.Duration(r.For)), 0, 0, nil, [3]topSketch{}
+	qs.until, qs.sampled, qs.dropped, qs.items, qs.top = now.Add(time.Duration(r.For)), 0, 0, nil, [3]topSketch{}
 }
 
 // Run collects samples from the DNS server until ctx is done.
-func (t *querySampler) Run(ctx context.Context) error {
-	return timing.Every(ctx, collectInterval, func() { t.collect(time.Now()) })
+func (qs *querySampler) Run(ctx context.Context) error {
+	return timing.Every(ctx, collectInterval, func() { qs.collect(time.Now()) })
 }
 
 // collect collects the pending samples, stops sampling when its time is up, and drops old results.
-func (t *querySampler) collect(now time.Time) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.every == 0 {
-		if len(t.items) > 0 && now.Sub(t.until) > sampleRetention {
-			t.items, t.top = nil, [3]topSketch{}
+func (qs *querySampler) collect(now time.Time) {
+	qs.mu.Lock()
+	defer qs.mu.Unlock()
+	if qs.every == 0 {
+		if len(qs.items) > 0 && now.Sub(qs.until) > sampleRetention {
+			qs.items, qs.top = nil, [3]topSketch{}
 		}
 		return
 	}
-	t.dropped = t.samples(func(s dnsserver.Sample) {
-		if q, ok := decodeSample(s, t.country); ok {
-			q.Node = t.node
-			t.add(q)
+	qs.dropped = qs.samples(func(s dnsserver.Sample) {
+		if q, ok := decodeSample(s, qs.country); ok {
+			q.Node = qs.node
+			qs.add(q)
 		}
 	})
-	if !now.Before(t.until) {
-		t.every = 0
-		t.set(0)
+	if !now.Before(qs.until) {
+		qs.every = 0
+		qs.set(0)
 	}
 }
 
 // add stores a query and counts it in the top lists. The caller must hold the lock.
-func (t *querySampler) add(q querystats.SampledQuery) {
-	t.sampled++
-	if t.items = append(t.items, q); len(t.items) >= 2*querystats.MaxSampledQueries {
-		t.items = append(t.items[:0:0], t.items[querystats.MaxSampledQueries:]...)
+func (qs *querySampler) add(q querystats.SampledQuery) {
+	qs.sampled++
+	if qs.items = append(qs.items, q); len(qs.items) >= 2*querystats.MaxSampledQueries {
+		qs.items = append(qs.items[:0:0], qs.items[querystats.MaxSampledQueries:]...)
 	}
-	t.top[0].add(q.Name)
+	qs.top[0].add(q.Name)
 	if q.Country != "" {
-		t.top[1].add(q.Country)
+		qs.top[1].add(q.Country)
 	}
 	if len(q.Answers) > 0 {
-		t.top[2].add(strings.Join(q.Answers, ", "))
+		qs.top[2].add(strings.Join(q.Answers, ", "))
 	}
 }
 
@@ -136,20 +136,20 @@ func decodeSample(s dnsserver.Sample, country func(netip.Addr) string) (q querys
 }
 
 // result returns up to limit sampled queries, newest first, and the top lists. Times are given as ages.
-func (t *querySampler) result(limit int, now time.Time) querystats.QuerySample {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	out := querystats.QuerySample{Every: t.every, Sampled: t.sampled, Dropped: t.dropped, Items: []querystats.SampledQuery{}}
-	if t.every > 0 {
-		out.ToGo = units.Duration(t.until.Sub(now))
+func (qs *querySampler) result(limit int, now time.Time) querystats.QuerySample {
+	qs.mu.Lock()
+	defer qs.mu.Unlock()
+	out := querystats.QuerySample{Every: qs.every, Sampled: qs.sampled, Dropped: qs.dropped, Items: []querystats.SampledQuery{}}
+	if qs.every > 0 {
+		out.ToGo = units.Duration(qs.until.Sub(now))
 	}
-	last := t.items[max(0, len(t.items)-min(limit, querystats.MaxSampledQueries)):]
+	last := qs.items[max(0, len(qs.items)-min(limit, querystats.MaxSampledQueries)):]
 	out.Items = append(out.Items, last...)
 	slices.Reverse(out.Items)
 	if len(out.Items) > 0 {
 		out.Ago = units.Duration(now.Sub(out.Items[0].At))
 	}
-	out.Names, out.Countries, out.Answers = t.top[0].list(), t.top[1].list(), t.top[2].list()
+	out.Names, out.Countries, out.Answers = qs.top[0].list(), qs.top[1].list(), qs.top[2].list()
 	return out
 }
 

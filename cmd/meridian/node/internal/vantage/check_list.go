@@ -154,8 +154,8 @@ func monitoredPools(s *policy.State, o *policy.Object[policy.Service]) map[strin
 
 // AssignedTo reports whether the member id is one of a check's own vantages, as opposed to a stand-in.
 func (l *CheckList) AssignedTo(check int, id string) bool {
-	who := l.Assigned[check]
-	return who == nil || slices.ContainsFunc(who, func(i int32) bool { return l.Vantages[i].ID == id })
+	vantages := l.Assigned[check]
+	return vantages == nil || slices.ContainsFunc(vantages, func(i int32) bool { return l.Vantages[i].ID == id })
 }
 
 // FollowsRedirects reports whether a check follows HTTP redirects.

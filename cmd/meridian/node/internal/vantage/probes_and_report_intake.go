@@ -73,7 +73,7 @@ func (v *Vantage) AddReport(r policy.Report) {
 
 // HandleReport serves a report from another member. The reply to an agent holds the other vantages' suspicions.
 func (v *Vantage) HandleReport(_ context.Context, from string, body []byte) ([]byte, error) {
-	if _, err := v.decodeReport(from, body); err != nil {
+	if _, err := v.recordReport(from, body); err != nil {
 		return nil, err
 	}
 	if m, _ := v.State().Members.Get(from); !m.Agent {
@@ -83,7 +83,7 @@ func (v *Vantage) HandleReport(_ context.Context, from string, body []byte) ([]b
 }
 
 // recordReport decodes and records a report, which must be the sender's own.
-func (v *Vantage) decodeReport(from string, body []byte) ([]byte, error) {
+func (v *Vantage) recordReport(from string, body []byte) ([]byte, error) {
 	var r policy.Report
 	if err := r.UnmarshalBinary(body); err != nil {
 		return nil, err
@@ -97,7 +97,7 @@ func (v *Vantage) decodeReport(from string, body []byte) ([]byte, error) {
 
 // NewProber creates the prober and the reference-target checker of a node or agent. standbys and onSample
 // may be nil.
-func NewProber(cfg nodeconfig.Config, crashes *crashloop.Guard, secret func(name string) (string, error), steered func() *policy.SteeredNames, standbys func() []policy.Check, reply func(check string, s policy.Sample, before, after policy.Opinion), log *slog.Logger, registry *prometheus.Registry) (prober *probes.Prober, references *probes.References, err error) {
+func NewProber(cfg nodeconfig.Config, crashes *crashloop.Guard, secret func(name string) (string, error), steered func() *policy.SteeredNames, standbys func() []policy.Check, onSample func(check string, s policy.Sample, before, after policy.Opinion), log *slog.Logger, registry *prometheus.Registry) (prober *probes.Prober, references *probes.References, err error) {
 	registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "meridian_node_crash_loop", Help: "1 while probes and incoming transfers are paused because the process kept crashing soon after it started.",
 	}, func() float64 {
@@ -114,7 +114,7 @@ func NewProber(cfg nodeconfig.Config, crashes *crashloop.Guard, secret func(name
 		return nil, nil, err
 	}
 	prober, err = probes.New(probes.Config{
-		Vantage: cfg.Node, Guard: probes.Guard{Allow: cfg.Probing.Allow, Own: nodeconfig.OwnPorts(cfg)}, Exec: cfg.Probing.Exec, Secret: secret, Steered: steered, OnSample: reply, Paused: crashes.Err,
+		Vantage: cfg.Node, Guard: probes.Guard{Allow: cfg.Probing.Allow, Own: nodeconfig.OwnPorts(cfg)}, Exec: cfg.Probing.Exec, Secret: secret, Steered: steered, OnSample: onSample, Paused: crashes.Err,
 		Abstaining: references.Abstaining, Unanswered: references.TryStandbys, ExtraRate: cfg.Probing.Budget,
 		Resolver: proberResolver(cfg.Probing.Resolvers), Log: log, Registry: registry,
 	})

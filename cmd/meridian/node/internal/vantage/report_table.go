@@ -161,11 +161,11 @@ func (t *ReportTable) sinceLastReport(id string) time.Duration {
 
 // FreshVantages reports for each assigned vantage whether it has a fresh report.
 func FreshVantages(list []health.Vantage, opinions []health.VantageReport) []bool {
-	heard := make([]bool, len(list))
+	fresh := make([]bool, len(list))
 	for i, a := range list {
 		for _, v := range opinions {
-			heard[i] = heard[i] || v.Vantage == a.ID && v.Age <= health.DefaultFreshFor
+			fresh[i] = fresh[i] || v.Vantage == a.ID && v.Age <= health.DefaultFreshFor
 		}
 	}
-	return heard
+	return fresh
 }

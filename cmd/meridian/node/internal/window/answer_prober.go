@@ -182,22 +182,22 @@ func (p *answerProber) stillNeeded(l *answerWatch) bool {
 
 // client returns a client, and its address family, that used to get the departed endpoint. With the zero Client,
 // queries carry no client subnet.
-func (l *answerWatch) client() (c snapshot.Client) {
-	if l.before != nil {
-		c, _ = l.before.ClientOf(l.Service, l.Endpoint)
+func (w *answerWatch) client() (c snapshot.Client) {
+	if w.before != nil {
+		c, _ = w.before.ClientOf(w.Service, w.Endpoint)
 	}
 	return c
 }
 
 // queryNode sends one query to a node and records the result.
-func (l *answerWatch) queryNode(ctx context.Context, node, addr string, client snapshot.Client) {
+func (w *answerWatch) queryNode(ctx context.Context, node, addr string, client snapshot.Client) {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
 	kind := dns.TypeA
 	if client.Kind == policy.IPv6 {
 		kind = dns.TypeAAAA
 	}
-	q := new(dns.Msg).SetQuestion(dns.Fqdn(l.Service), kind)
+	q := new(dns.Msg).SetQuestion(dns.Fqdn(w.Service), kind)
 	q.RecursionDesired = false
 	q.SetEdns0(1232, false)
 	if client.Address.IsValid() {
@@ -208,19 +208,19 @@ func (l *answerWatch) queryNode(ctx context.Context, node, addr string, client s
 		return
 	}
 	at := time.Now()
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	v := l.byNode[node]
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	v := w.byNode[node]
 	if v == nil {
 		v = &policy.AnswerObservation{}
-		l.byNode[node] = v
+		w.byNode[node] = v
 	}
 	v.Asked++
 	if err != nil || r.Rcode != dns.RcodeSuccess {
 		return
 	}
 	v.Answered++
-	if slices.ContainsFunc(r.Answer, l.namesEndpoint) {
+	if slices.ContainsFunc(r.Answer, w.namesEndpoint) {
 		v.Named, v.Without = at, time.Time{}
 	} else if v.Without.IsZero() {
 		v.Without = at
@@ -228,7 +228,7 @@ func (l *answerWatch) queryNode(ctx context.Context, node, addr string, client s
 }
 
 // namesEndpoint reports whether a record names the departed endpoint.
-func (l *answerWatch) namesEndpoint(rr dns.RR) bool {
+func (w *answerWatch) namesEndpoint(rr dns.RR) bool {
 	name := ""
 	switch v := rr.(type) {
 	case *dns.A:
@@ -238,7 +238,7 @@ func (l *answerWatch) namesEndpoint(rr dns.RR) bool {
 	case *dns.CNAME:
 		name = v.Target
 	}
-	return slices.ContainsFunc(l.names, func(n string) bool {
+	return slices.ContainsFunc(w.names, func(n string) bool {
 		return strings.EqualFold(strings.TrimSuffix(n, "."), strings.TrimSuffix(name, "."))
 	})
 }
@@ -295,14 +295,14 @@ type observedReply struct {
 }
 
 // atTime converts the ages to times, given when the message arrived.
-func (t observedReply) atTime(now time.Time) policy.AnswerObservation {
-	v := t.AnswerObservation
+func (r observedReply) atTime(now time.Time) policy.AnswerObservation {
+	v := r.AnswerObservation
 	v.Named, v.Without = time.Time{}, time.Time{}
-	if t.NamedAgo != nil {
-		v.Named = now.Add(-*t.NamedAgo)
+	if r.NamedAgo != nil {
+		v.Named = now.Add(-*r.NamedAgo)
 	}
-	if t.WithoutAgo != nil {
-		v.Without = now.Add(-*t.WithoutAgo)
+	if r.WithoutAgo != nil {
+		v.Without = now.Add(-*r.WithoutAgo)
 	}
 	return v
 }

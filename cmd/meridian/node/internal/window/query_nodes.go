@@ -119,20 +119,20 @@ func nodeWindow(r *rpc.Reply[[]Reply], k, n int) (w policy.NodeWindow) {
 }
 
 // atTime converts the durations to times, given when the reply arrived.
-func (t *Reply) atTime(now time.Time) policy.NodeWindow {
+func (r *Reply) atTime(now time.Time) policy.NodeWindow {
 	ago := func(age *time.Duration) time.Time {
 		if age == nil {
 			return time.Time{}
 		}
 		return now.Add(-*age)
 	}
-	w := policy.NodeWindow{MaxTTL: t.TTL, StillServed: t.Served, AppliedAt: ago(t.Applied), LastAnswer: ago(t.Last)}
-	w.Reachable, w.PublishedAt, w.JournalledAt, w.Error = true, ago(t.Published), ago(t.Journalled), t.Error
-	if t.Out != nil {
-		w.PublishedAt, w.Pending = ago(t.Out), true
+	w := policy.NodeWindow{MaxTTL: r.TTL, StillServed: r.Served, AppliedAt: ago(r.Applied), LastAnswer: ago(r.Last)}
+	w.Reachable, w.PublishedAt, w.JournalledAt, w.Error = true, ago(r.Published), ago(r.Journalled), r.Error
+	if r.Out != nil {
+		w.PublishedAt, w.Pending = ago(r.Out), true
 	}
-	if t.ToGo != nil {
-		w.ClosesAt = now.Add(*t.ToGo)
+	if r.ToGo != nil {
+		w.ClosesAt = now.Add(*r.ToGo)
 	}
 	return w
 }
@@ -223,7 +223,7 @@ type replyCache struct {
 }
 
 // merge stores the nodes' replies to q, and returns them with cached ones in place of those of unreachable nodes.
-func (c *replyCache) merge(q policy.WindowQuery, heard []policy.NodeWindow) []policy.NodeWindow {
+func (c *replyCache) merge(q policy.WindowQuery, replies []policy.NodeWindow) []policy.NodeWindow {
 	sum := sha256.New() // the lists of names may be long
 	fmt.Fprint(sum, q.Index, "/", strings.Join(q.Services, ","), "/", strings.Join(q.Endpoints, ","), "/", strings.Join(q.By, ","))
 	key := string(sum.Sum(nil))
@@ -239,7 +239,7 @@ func (c *replyCache) merge(q policy.WindowQuery, heard []policy.NodeWindow) []po
 			c.order = c.order[1:]
 		}
 	}
-	nodes := slices.Clone(heard)
+	nodes := slices.Clone(replies)
 	for i := range nodes {
 		for _, o := range old {
 			if o.ID == nodes[i].ID && o.Done() && !o.Pending && !nodes[i].Reachable && len(o.StillServed) == 0 {
