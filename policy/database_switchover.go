@@ -268,7 +268,7 @@ func (s *State) nextHandover(f ActiveControls, ttls func() map[string]units.Seco
 	return &h, !exists || h != was
 }
 
-// WriterWarnings returns a warning for each pool whose primary the control drains. It says where writes keep going, and
+// WriterWarnings returns a warning for each pool whose primary the control drains. It states where writes keep going, and
 // until when.
 func (s *State) WriterWarnings(control string) (list []string) {
 	f := s.ActiveControls("")

@@ -19,7 +19,7 @@ type cnameChain struct {
 	name     dnszone.Name
 	ttl      uint32         // the smallest along the chain
 	owner    *dnszone.Owner // the records at the end of the chain
-	external error          // set instead of owner if the chain leaves the hosted zones; it says where
+	external error          // set instead of owner if the chain leaves the hosted zones; it names the place
 
 	fetched bool // only with an error: the chain passed through a secondary zone
 }

@@ -155,6 +155,6 @@ func TestRestoreReportsInvalidZones(t *testing.T) {
 		got = append(got, p.Message)
 	}
 	if text := strings.Join(got, "\n"); len(got) != 3 || !strings.Contains(text, "example.com has no NS record") || !strings.Contains(text, "short.example.com has a record that cannot be read") || !strings.Contains(text, "both.example.com has a CNAME and also A") {
-		t.Errorf("it tells of %d mistakes:\n%s", len(got), text)
+		t.Errorf("it lists %d mistakes:\n%s", len(got), text)
 	}
 }

@@ -223,7 +223,7 @@ func TestAuditOmitsOversizedChange(t *testing.T) {
 		t.Fatalf("%v", err)
 	}
 	if o := cl.accept(PutZone{big(2)}); len(o.Warnings) == 0 {
-		t.Error("nobody is told that there is no way back")
+		t.Error("no warning that the change cannot be undone")
 	}
 	cut := cl.s.Revision
 	cl.reject(apierr.NotFound, "the oldest available is", Rollback{Revision: rev})

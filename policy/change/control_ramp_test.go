@@ -74,7 +74,7 @@ func TestRampWaitsForSafety(t *testing.T) {
 	cl.acceptAt(1060, ExpireControls{})
 	mustEqual(t, "refused", cl.controlStatus(id), "paused 50")
 	if c, _ := cl.s.Controls.Get(id); c.Problem == "" {
-		t.Error("nobody says why")
+		t.Error("no reason is given")
 	}
 	mustEqual(t, "it is tried all the time", RampStepsDue(cl.s, seconds(1061)), false)
 	cl.acceptAt(1100, DeleteControl{ID: other})

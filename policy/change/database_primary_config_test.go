@@ -36,7 +36,7 @@ func TestPrimaryAfterRolesAreBack(t *testing.T) {
 	mustEqual(t, "primaries without roles", cl.s.Primaries.Len(), 0)
 	cl.accept(PutObject{Config: policy.Config{Monitors: []monitor.Monitor{o.Spec}}})
 	if v, _ := cl.s.Verdicts.Get("db/a@db"); v.Standing != nil {
-		t.Error("no look makes a difference to the verdict, and the primary stays unknown")
+		t.Error("no evaluation changes the verdict, and the primary stays unknown")
 	}
 }
 

@@ -39,7 +39,7 @@ func TestPrimaryFollowsVerdicts(t *testing.T) {
 	cl.accept(RecordVerdicts{[]policy.VerdictChange{roleVerdict("b", "", 0)}})
 	mustEqual(t, "the primary while an obsolete one alone claims to be it", primary().Endpoint, "b")
 	if primary().Lost == 0 {
-		t.Error("nobody says that there is none")
+		t.Error("no warning that there is none")
 	}
 	cl.accept(DeleteObject{Object: "pool/db"})
 	mustEqual(t, "primaries of pools that are gone", cl.s.Primaries.Len(), 0)

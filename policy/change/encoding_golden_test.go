@@ -21,7 +21,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
-var update = flag.Bool("update", false, "write testdata/*.golden anew: only before a release, or beside a raised version")
+var update = flag.Bool("update", false, "rewrite testdata/*.golden: only before a release, or beside a raised version")
 
 // fullDrillPlan returns a plan that sets every field, except those that are alternatives to Steps.
 func fullDrillPlan() policy.DrillPlan {

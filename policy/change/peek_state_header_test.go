@@ -24,7 +24,7 @@ func TestPeekHeader(t *testing.T) {
 		t.Errorf("%+v, %v", h, ok)
 	}
 	if got, err := ReadState(r); err != nil || got.Hash() != s.Hash() {
-		t.Errorf("the state after a look at its header: %v", err)
+		t.Errorf("the state after peeking at its header: %v", err)
 	}
 	for _, cut := range []int{0, 5, len(stateMagic), len(stateMagic) + 20} {
 		if h, ok := PeekHeader(bufio.NewReader(bytes.NewReader(whole[:cut]))); ok {

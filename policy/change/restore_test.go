@@ -140,7 +140,7 @@ func TestRestoreRebuildsOnlyChangedNames(t *testing.T) {
 		}
 	}
 	if touched, ok := is.Owners.Since(old.Owners); !ok || len(touched) > 20 {
-		t.Errorf("of %d names %d were made anew (%v)", is.Owners.Len(), len(touched), ok)
+		t.Errorf("of %d names %d were rebuilt (%v)", is.Owners.Len(), len(touched), ok)
 	}
 }
 

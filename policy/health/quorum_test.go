@@ -104,7 +104,7 @@ func TestExclusive(t *testing.T) {
 			t.Fatalf("after %s: %s, want %s", votes, got, want)
 		}
 		if more := Step(s, checks, []VantageReport{{Vantage: "1", Node: "ns1", Opinions: o}}, rule, now); len(more) != 0 {
-			t.Fatalf("after %s: the same look again changes %+v", votes, more)
+			t.Fatalf("after %s: repeating the evaluation changes %+v", votes, more)
 		}
 	}
 	step("uddu", "u d d u") // another pool is no rival
@@ -124,7 +124,7 @@ func TestExclusive(t *testing.T) {
 	ballots := slices.Clone(before.Ballots)
 	step("uudu", "d! u! d u")
 	if !slices.Equal(ballots, before.Ballots) {
-		t.Error("a look has changed ballots that the state holds")
+		t.Error("an evaluation has changed ballots that the state holds")
 	}
 	if edges := Step(s, checks, []VantageReport{{Vantage: "1", Node: "ns1", Opinions: make([]policy.Opinion, 4)}}, Rule{Assigned: rule.Assigned}, now); len(edges) != 0 {
 		t.Errorf("a judge that is blind changes %+v", edges)

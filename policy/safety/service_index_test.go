@@ -69,6 +69,6 @@ func TestIndexFindsEveryAffectedService(t *testing.T) {
 		}
 	}
 	if found < 1000 || spared < 1000 {
-		t.Errorf("%d services were empty and %d were spared a look; the test needs plenty of both", found, spared)
+		t.Errorf("%d services were empty and %d were skipped; the test needs plenty of both", found, spared)
 	}
 }

@@ -83,7 +83,7 @@ func TestVerdictRecompilesOnlyDependents(t *testing.T) {
 			t.Errorf("%s: %d services were compiled, not %d", pool, n, want)
 		}
 		if next.index != s.index {
-			t.Errorf("%s: everything was looked at", pool)
+			t.Errorf("%s: everything was recompiled", pool)
 		}
 		s = next
 	}

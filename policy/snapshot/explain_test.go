@@ -225,7 +225,7 @@ func TestSignalsCompileNothing(t *testing.T) {
 	s.Signals.Set("ok", policy.Signal{Name: "ok", Status: policy.Down, MaxAge: policy.DefaultSignalAge})
 	next := compile(t, prev, s, snapshot.Local{})
 	if n := next.Reused(prev); n == 0 || n != next.Services.Len() || !next.Updated() {
-		t.Errorf("%d of %d services were taken over, and only pools looked at: %v", n, next.Services.Len(), next.Updated())
+		t.Errorf("%d of %d services were taken over, and only pools updated: %v", n, next.Services.Len(), next.Updated())
 	}
 }
 

@@ -162,7 +162,7 @@ func TestDecideMatchesExplain(t *testing.T) {
 			for _, f := range families {
 				x := explain(t, s, svc, f, client)
 				if isSplit(x) {
-					continue // see TestSplitHoldsOverClients
+					continue
 				}
 				sum := 0.0
 				left := map[string]float64{}

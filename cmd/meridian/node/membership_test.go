@@ -142,7 +142,7 @@ func TestAllHaveMoved(t *testing.T) {
 		})
 		commitChanges(t, nodes[i], 1)
 	}
-	nodetest.Eventually(t, "the moves are settled", func() bool {
+	nodetest.Eventually(t, "the new addresses are recorded", func() bool {
 		for _, n := range nodes {
 			for id := range n.State().Members.All {
 				if n.members.AddressOf(id, "") != "" { // it still overrides the address

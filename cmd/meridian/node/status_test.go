@@ -55,7 +55,7 @@ func TestStatusIncludesPeersAlarms(t *testing.T) {
 	_, port, _ := net.SplitHostPort(second.Cluster.Listen)
 	second.Cluster.Listen, second.Cluster.Advertise = "127.0.0.1:"+port, "localhost:"+port // a hostname does not count as loopback
 	startNode(t, second)
-	nodetest.Eventually(t, "ns2 has joined, and tells that it may be cut off", func() bool {
+	nodetest.Eventually(t, "ns2 has joined, and reports that it may be cut off", func() bool {
 		c := n1.Cluster(t.Context())
 		return len(c.Warnings) == 1 && strings.HasPrefix(c.Warnings[0], "ns2: probing.reference needs 2 targets") && *c.Spare == (policy.FailureTolerance{})
 	})

@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
-// Service says how to ask for a steered name.
+// Service describes the queries to send for a steered name.
 type Service struct {
 	Types   []uint16       // the types that it can answer with
 	Clients []netip.Prefix // the subnets to ask from

@@ -123,7 +123,7 @@ func TestE2EAccess(t *testing.T) {
 		return nil
 	}))
 	if searched < 15 {
-		t.Errorf("only %d files were looked at", searched)
+		t.Errorf("only %d files were searched", searched)
 	}
 	if text, err := c.RunCLI(0, "user", "remove", "anna", "--yes"); err != nil {
 		t.Fatal(text)

@@ -124,7 +124,7 @@ func assertOnlyLeaderChanges(c *harness.Cluster, events <-chan harness.Event, be
 			moved = moved || e.Type == "leader"
 		case <-limit:
 			if !moved {
-				c.T.Error("the events do not tell that the leader changed")
+				c.T.Error("the events do not report that the leader changed")
 			}
 			return
 		}

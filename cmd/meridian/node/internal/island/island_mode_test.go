@@ -65,7 +65,7 @@ func TestIsland(t *testing.T) {
 				t.Error("the replicated state has changed")
 			}
 			if again, changed := i.step(s, vantage.NewCheckList(s), c.voices, c.leaderless, c.blind, time.Now()); changed || sortedKeys(again) != c.want {
-				t.Errorf("the same look again gives %q (changed: %v)", sortedKeys(again), changed)
+				t.Errorf("repeating the evaluation gives %q (changed: %v)", sortedKeys(again), changed)
 			}
 		})
 	}
@@ -89,7 +89,7 @@ func runIsland(t *testing.T, i *island, count []islandStep) {
 		now = now.Add(l.after)
 		down, changed := i.step(l.state, vantage.NewCheckList(l.state), l.voices, l.leaderless, l.blind, now)
 		if sortedKeys(down) != l.want || changed != l.changed {
-			t.Fatalf("look %d leaves out %q (changed: %v), want %q (changed: %v)", n+1, sortedKeys(down), changed, l.want, l.changed)
+			t.Fatalf("step %d leaves out %q (changed: %v), want %q (changed: %v)", n+1, sortedKeys(down), changed, l.want, l.changed)
 		}
 	}
 }

@@ -47,7 +47,7 @@ func TestCountdown(t *testing.T) {
 		step(true, true, 10*time.Second)
 		step(true, false, 10*time.Second)
 		if c.step(s, vantage.NewCheckList(s), vantage.NewReportTable(), true, time.Now()) {
-			t.Error("looked twice within a second")
+			t.Error("evaluated twice within a second")
 		}
 		step(false, true, 0) // no leader
 		step(true, true, 10*time.Second)

@@ -231,7 +231,7 @@ func TestDutiesExpireAndRaise(t *testing.T) {
 		l.Mu.Lock()
 		defer l.Mu.Unlock()
 		if l.promotions < 80 {
-			t.Errorf("nodes were looked at for promotion %d times in 90 s", l.promotions)
+			t.Errorf("nodes were considered for promotion %d times in 90 s", l.promotions)
 		}
 	})
 	for name, c := range map[string]struct {

@@ -55,7 +55,7 @@ func TestWindowsOutliveTheProcess(t *testing.T) {
 			t.Errorf("the window is open for %v, not 15 s", left)
 		}
 		if l := r.tracker.latest(); len(l) != 1 || l[0].cause != "drain" || !l[0].leftAt.Equal(w.now.Add(-5*time.Second)) {
-			t.Errorf("it tells of %+v", l)
+			t.Errorf("it lists %+v", l)
 		}
 	})
 	t.Run("after another boot nobody knows how long it took", func(t *testing.T) {
@@ -113,7 +113,7 @@ func TestWindowsOutliveTheProcess(t *testing.T) {
 				t.Error("b is not answered")
 			}
 			if l := r.tracker.latest(); len(l) != 0 {
-				t.Errorf("it tells of %+v, which nobody saw leave", l)
+				t.Errorf("it lists %+v, whose departure was not observed", l)
 			}
 		})
 	}
