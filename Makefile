@@ -18,7 +18,7 @@ BUILD = CGO_ENABLED=0 $(GO) build -trimpath
 # Node.js is needed only to change or check the UI. The binary embeds the committed web/ui/dist.zip.
 NPM := $(shell node -e 'process.exit(parseInt(process.versions.node) >= 20 ? 0 : 1)' 2>/dev/null && command -v npm 2>/dev/null)
 
-.PHONY: build ui run test test-unprivileged fuzz sim check ui-stories bench e2e faults roles current dnssec geo packages packages-test clean peers
+.PHONY: build ui run test test-unprivileged fuzz sim check ui-stories bench e2e faults traffic roles current dnssec geo packages packages-test clean peers
 
 build: ## build bin/meridian
 	$(BUILD) -ldflags '-s -w -X main.version=$(VERSION)' -o bin/meridian ./cmd/meridian
@@ -80,6 +80,9 @@ e2e: build peers $(if $(NPM),web/ui/node_modules/.installed) ## the end-to-end t
 
 faults: ## check clients' answers while machines die, lose their disks and come back (as root, with iproute2 and nftables)
 	MERIDIAN_FAULTS=1 $(GO) test -count 1 -v -run TestFault -timeout 60m ./cmd/meridian/test/faults
+
+traffic: ## drains with keep-alive clients in Go and Node.js, behind unbound, nginx, HAProxy and Prometheus
+	MERIDIAN_TRAFFIC=1 $(GO) test -count 1 -v -run TestTrafficLeaves -timeout 15m ./cmd/meridian/test/e2e
 
 roles: ## how long answers take to follow the primary of a PostgreSQL cluster, over 20 switchovers by Patroni
 	MERIDIAN_ROLES=$${MERIDIAN_ROLES:-20} $(GO) test -count 1 -v -run TestRolesFollowed -timeout 30m ./cmd/meridian/test/e2e

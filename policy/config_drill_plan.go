@@ -74,10 +74,11 @@ type DrillStep struct {
 	ForceDown       []string       `json:"forceDown,omitempty"`
 	IgnoreVantage   string         `json:"ignoreVantage,omitempty"`
 	SilenceNode     string         `json:"silenceNode,omitempty"`
-	Window          bool           `json:"window,omitempty"`  // wait until the TTL window has closed
-	Restore         string         `json:"restore,omitempty"` // the name of a step to undo, or "all"
-	Ramp            *RampPlan      `json:"ramp,omitempty"`    // with drain: drain gradually; nil for at once
-	Over            units.Duration `json:"over,omitempty"`    // with restore: restore gradually over this time; 0 for at once
+	Window          bool           `json:"window,omitempty"`     // wait until the TTL window has closed
+	UntilBelow      string         `json:"untilBelow,omitempty"` // also wait until less than this share of the traffic remains: "1%"
+	Restore         string         `json:"restore,omitempty"`    // the name of a step to undo, or "all"
+	Ramp            *RampPlan      `json:"ramp,omitempty"`       // with drain: drain gradually; nil for at once
+	Over            units.Duration `json:"over,omitempty"`       // with restore: restore gradually over this time; 0 for at once
 	Webhook         *DrillWebhook  `json:"webhook,omitempty"`
 	ApprovalsNeeded int            `json:"approvals,omitempty"` // wait for this many approvals
 	WaitFor         string         `json:"waitFor,omitempty"`   // "up:pool/web", "signal:NAME"
@@ -245,6 +246,7 @@ func (st *DrillStep) kind() (kind string) {
 		StepApproval: st.ApprovalsNeeded != 0, StepPreflight: st.preflight, StepLowerTTL: len(st.LowerTTL) > 0, StepDrain: len(st.Drain) > 0,
 		StepForceDown: len(st.ForceDown) > 0, StepVantage: st.IgnoreVantage != "", StepSilence: st.SilenceNode != "", StepWindow: st.Window,
 		StepRestore: st.Restore != "", StepWebhook: st.Webhook != nil, StepWaitFor: st.WaitFor != "", StepWait: st.Wait != 0,
+		StepUntilBelow: st.UntilBelow != "",
 	} {
 		switch {
 		case is && kind != "":
@@ -263,7 +265,7 @@ const RestoreAll = "all"
 var phaseOfStep = map[string]string{
 	StepApproval: DrillApproval, StepPreflight: DrillPreflight, StepLowerTTL: DrillLowering, StepDrain: DrillDraining, StepForceDown: DrillDraining,
 	StepVantage: DrillDraining, StepSilence: DrillDraining, StepWindow: DrillWindow, StepRestore: DrillRestoring,
-	StepWebhook: DrillRunning, StepWaitFor: DrillRunning, StepWait: DrillHolding,
+	StepWebhook: DrillRunning, StepWaitFor: DrillRunning, StepWait: DrillHolding, StepUntilBelow: DrillWindow,
 }
 
 // Next returns the first scheduled time after the given one, without jitter. The result is false if there is none
@@ -314,6 +316,7 @@ type planValidator struct {
 	p     *apierr.Problems
 	at    string
 	names map[string]bool // the step names seen so far
+	out   []string        // the steps that have taken out targets and are not restored yet
 }
 
 func (v *planValidator) validatePlan(d *DrillPlan) {
@@ -523,7 +526,7 @@ func (v *planValidator) validateStep(at string, st *DrillStep) {
 		p.Add(at+"/name", "the step name %q is already used or reserved", st.Name)
 	}
 	if st.kind() == "" {
-		p.Add(at, "a step needs exactly one of lowerTTL, drain, forceDown, ignoreVantage, silenceNode, window, restore, webhook, approvals, waitFor, wait or parallel")
+		p.Add(at, "a step needs exactly one of lowerTTL, drain, forceDown, ignoreVantage, silenceNode, window, untilBelow, restore, webhook, approvals, waitFor, wait or parallel")
 	}
 	v.validateTargets(at+"/lowerTTL", st.LowerTTL)
 	v.validateTargets(at+"/drain", st.Drain)
@@ -545,6 +548,7 @@ func (v *planValidator) validateStep(at string, st *DrillStep) {
 	if st.ApprovalsNeeded < 0 || st.ApprovalsNeeded > MaxApprovals {
 		p.Add(at+"/approvals", "the number of approvals must be between 1 and %d, not %d", MaxApprovals, st.ApprovalsNeeded)
 	}
+	v.validateUntilBelow(at+"/untilBelow", st)
 	if st.WaitFor != "" {
 		if err := CheckWaitFor(st.WaitFor); err != nil {
 			p.Add(at+"/waitFor", "%v", err)

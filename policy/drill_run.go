@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/meridian-gtm/meridian/policy/tail"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -103,6 +104,8 @@ const (
 	StepWebhook   = "webhook"
 	StepWaitFor   = "wait-for"
 	StepWait      = "wait"
+
+	StepUntilBelow = "until-below" // from feature.Tail
 )
 
 // StepApprover records one approval of a drill step.
@@ -205,6 +208,7 @@ type EvacuationReport struct {
 	Nodes    []EvacuationNode    `json:"nodes,omitempty"`
 	Missing  []string            `json:"missing,omitempty"` // nodes that did not confirm the removal; with any, the times Published and Closed are unknown
 	Residual *EvacuationResidual `json:"residual,omitempty"`
+	Tail     *tail.Curve         `json:"tail,omitempty"`   // from feature.Tail
 	Checks   []DrillCheck        `json:"checks,omitempty"` // results of preflight and the safety rules
 	Steps    []DrillStepRun      `json:"steps,omitempty"`
 	Timeline []DrillNote         `json:"timeline,omitempty"`

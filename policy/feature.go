@@ -48,6 +48,9 @@ func (c *Config) Feature() int {
 	if slices.ContainsFunc(c.Pools, func(o Pool) bool { return o.Unconfirmed != "" }) {
 		level = max(level, feature.Failover)
 	}
+	if slices.ContainsFunc(c.DrillPlans, func(p DrillPlan) bool { return p.waitsForTraffic() }) {
+		level = max(level, feature.Tail)
+	}
 	if c.usesRolesLevel() {
 		level = max(level, feature.Roles)
 	}

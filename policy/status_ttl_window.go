@@ -269,6 +269,8 @@ type Observation struct {
 	Service  string       // "www.example.com"
 	Count    int
 	Source   string // the name of the log
+	// Heartbeat, if not zero, says that the log is complete for this long before At. Client and Count are then unset.
+	Heartbeat time.Duration
 }
 
 // ClientPrefix truncates a client's prefix to at most /24 for IPv4 or /56 for IPv6.

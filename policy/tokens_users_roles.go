@@ -22,10 +22,16 @@ const (
 	RoleEditor   = "editor"   // changes the document and zones
 	RoleAdmin    = "admin"    // manages tokens, secrets and members; its token lets nodes and agents join
 	RoleNode     = "node"     // lets nodes and agents join, and nothing else
+
+	// RoleDrainStatus lets a server ask whether it is drained, and nothing else. It needs feature.Tail.
+	RoleDrainStatus = "drain-status"
 )
 
-// Roles lists all roles, the least privileged first.
+// Roles lists the roles other than RoleDrainStatus, the least privileged first.
 var Roles = []string{RoleNode, RoleViewer, RoleOperator, RoleEditor, RoleAdmin}
+
+// TokenRoles lists the roles that a token can have.
+var TokenRoles = append(slices.Clip(Roles), RoleDrainStatus)
 
 // Limits on tokens.
 const (
@@ -58,8 +64,12 @@ func (t Token) Forgotten(clock int64) bool {
 // AllowsJoin reports whether nodes and agents may join the cluster with the token.
 func (t Token) AllowsJoin() bool { return t.Role == RoleAdmin || t.Role == RoleNode }
 
-// RolePermits reports whether role has the permissions of the role least. RoleNode matches only itself.
+// RolePermits reports whether role has the permissions of the role least. RoleNode matches only itself, and
+// viewers have the permissions of RoleDrainStatus.
 func RolePermits(role, least string) bool {
+	if least == RoleDrainStatus {
+		return role == least || RolePermits(role, RoleViewer)
+	}
 	has, needs := slices.Index(Roles, role), slices.Index(Roles, least)
 	return has >= 0 && needs >= 0 && has >= needs && (role == RoleNode) == (least == RoleNode)
 }
@@ -68,6 +78,17 @@ func RolePermits(role, least string) bool {
 func CheckRole(role string) error {
 	if !slices.Contains(Roles, role) {
 		return apierr.Errorf(apierr.Invalid, "%q is not a role; use one of %s", role, strings.Join(Roles, ", "))
+	}
+	return nil
+}
+
+// CheckTokenRole returns an error unless a token can have the role at a feature level.
+func CheckTokenRole(level int, role string) error {
+	switch {
+	case level < feature.Tail:
+		return CheckRole(role)
+	case !slices.Contains(TokenRoles, role):
+		return apierr.Errorf(apierr.Invalid, "%q is not a role; use one of %s", role, strings.Join(TokenRoles, ", "))
 	}
 	return nil
 }
@@ -130,7 +151,7 @@ func (s *State) CheckSession(x Session) error {
 			return apierr.Errorf(apierr.NotFound, "there is no user %q, or it is disabled", x.User)
 		}
 	case x.Token != "":
-		if t, ok := s.Tokens.Get(x.Token); !ok || t.Expired(s.Clock) || t.Role == RoleNode {
+		if t, ok := s.Tokens.Get(x.Token); !ok || t.Expired(s.Clock) || t.Role == RoleNode || t.Role == RoleDrainStatus {
 			return apierr.Errorf(apierr.NotFound, "token %q does not exist, has expired or cannot be used to log in", x.Token)
 		}
 	case x.Subject != "":

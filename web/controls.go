@@ -126,11 +126,13 @@ func (s *server) ListControls(c *gin.Context) {
 	list, overlaps := api.ControlList{Items: []api.Control{}}, s.controlOverlaps(state)
 	windows := s.controlWindows(c.Request.Context(), state, controls)
 	shared := sharedAddresses(state, controls...)
+	tails := s.controlTails(c.Request.Context(), state, controls...)
 	for i, v := range controls {
 		a := s.renderControl(v, windows[i])
 		a.Handovers = s.controlHandovers(state, v.ID)
 		addOverlap(&a, overlaps[v.ID])
 		a.Covers.SharedWith = shared[v.ID]
+		a.Tail = tails[v.ID]
 		s.addOutages(&a, state)
 		list.Items = append(list.Items, a)
 	}
@@ -161,6 +163,7 @@ func (s *server) GetControl(c *gin.Context, _ string) {
 	a.Handovers = s.controlHandovers(state, v.ID)
 	addOverlap(&a, s.controlOverlaps(state)[id])
 	a.Covers.SharedWith = sharedAddresses(state, v)[id]
+	a.Tail = s.controlTails(c.Request.Context(), state, v)[id]
 	s.addOutages(&a, state)
 	s.writeJSON(c, http.StatusOK, a)
 }

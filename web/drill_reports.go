@@ -28,7 +28,7 @@ func (s *server) ListReports(c *gin.Context) {
 	list := api.ReportList{Items: []api.Report{}}
 	for i := range all {
 		practice := isPractice(state, &all[i])
-		all[i].Checks, all[i].Steps, all[i].Timeline = nil, nil, nil
+		all[i].Checks, all[i].Steps, all[i].Timeline, all[i].Tail = nil, nil, nil, nil
 		list.Items = append(list.Items, s.renderReport(&all[i], practice))
 	}
 	setVersionHeaders(c, state, state.Revision)
@@ -77,6 +77,7 @@ func (s *server) renderReport(v *policy.EvacuationReport, practice bool) api.Rep
 			Asked: n.Asked, Answered: n.Answered, LastSeenAt: clockTime(n.LastSeen),
 		})
 	}
+	out.Tail = renderTail(v.Tail)
 	if v.Kind == "failover" {
 		out.Outage = renderOutage(drill.OutageOf(v))
 	}

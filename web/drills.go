@@ -181,6 +181,8 @@ func stepText(st *policy.DrillStepRun) string {
 		return withDuration(st.Restore, st.Over)
 	case policy.StepWebhook:
 		return st.Webhook.URL
+	case policy.StepUntilBelow:
+		return st.UntilBelow
 	case policy.StepWaitFor:
 		return st.WaitFor
 	case policy.StepWait:

@@ -151,6 +151,8 @@ func (s *server) BeginTokenSession(c *gin.Context) {
 		s.denyAccess(c, apierr.Errorf(unauthenticated, "the token is unknown or has expired"))
 	case token.Role == policy.RoleNode:
 		s.denyAccess(c, apierr.Errorf(forbidden, "token %s is only for joining nodes; log in with another token", token.Name))
+	case token.Role == policy.RoleDrainStatus:
+		s.denyAccess(c, apierr.Errorf(forbidden, "token %s can only ask whether an endpoint is drained; log in with another token", token.Name))
 	default:
 		s.completeLogin(c, policy.Session{Token: token.ID})
 	}

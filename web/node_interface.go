@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/querystats"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/tail"
 )
 
 // Node is the API's only access to the node that serves it. Its methods must be safe for concurrent use.
@@ -47,6 +48,10 @@ type Node interface {
 	// Residual asks every node which clients still connected to some endpoints after a given time. It waits at most a
 	// second.
 	Residual(ctx context.Context, q policy.ResidualQuery) policy.Residuals
+
+	// Tails asks every node for its traffic data, and returns a curve for each query, or nil if there is no data. It waits
+	// at most a second.
+	Tails(ctx context.Context, list []tail.Query) []*tail.Curve
 
 	// Snapshot returns the snapshot from which this node is answering queries.
 	Snapshot() (*snapshot.Snapshot, error)

@@ -2008,6 +2008,21 @@ paths:
           description: This node stored the observations. You can query them through any node.
           content: {application/json: {schema: {$ref: '#/components/schemas/ObservationsTaken'}}}
         default: {$ref: '#/components/responses/Refused'}
+  /drained:
+    get:
+      operationId: getDrained
+      tags: [controls]
+      summary: Tell a server whether it is drained
+      description: |
+        A server polls this to learn when to close its clients' connections. A token with the drain-status role can call nothing else.
+        Treat every error as not drained, and never let the answer affect a health check.
+      parameters:
+        - {name: endpoint, in: query, required: true, description: 'The endpoint''s ID, address or host name. If several endpoints share it, all must be drained.', schema: {type: string}, example: endpoint/web-us-east/a}
+      responses:
+        '200':
+          description: Whether the server should send its clients away.
+          content: {application/json: {schema: {$ref: '#/components/schemas/DrainStatus'}}}
+        default: {$ref: '#/components/responses/Refused'}
   /residual:
     get:
       operationId: getResidual
@@ -4635,6 +4650,7 @@ components:
         ignoreVantage: {type: string, description: A node whose health reports are ignored.}
         silenceNode: {type: string, description: A node that stops answering DNS queries.}
         window: {type: boolean, default: false, description: Wait for the TTL window to close.}
+        untilBelow: {type: string, description: 'Wait for the TTL window to close, and until fresh measurements show less than this share of the drained traffic.', examples: ['1%']}
         restore: {type: string, description: 'Reverse an earlier step, given by name, or all.', examples: [drain-a]}
         over: {$ref: '#/components/schemas/Duration', description: 'With restore: bring drained targets back in equal steps over this time, 9s to 168h; immediate by default.'}
         webhook: {$ref: '#/components/schemas/DrillWebhook', x-go-type: '*DrillWebhook'}
@@ -4642,7 +4658,7 @@ components:
         waitFor: {type: string, description: 'Wait for a condition: up:pool/NAME (more than half is up) or signal:NAME (the signal is up).', examples: ['up:pool/web-eu']}
         wait: {type: string, description: 'Wait this long, 1s to 24h.', examples: [5m]}
         parallel: {type: array, items: {$ref: '#/components/schemas/DrillStep'}, description: Steps to run at the same time. They cannot be nested.}
-        timeout: {type: string, description: 'The time limit, 1s to 24h. Defaults to 15m for webhook and waitFor, and no limit otherwise.', examples: [10m]}
+        timeout: {type: string, description: 'The time limit, 1s to 24h. Defaults to 15m for webhook, waitFor and untilBelow, and no limit otherwise.', examples: [10m]}
         onFailure: {type: string, enum: [abort, continue], default: abort, description: 'Whether a failure aborts the run and restores everything, or lets it continue.'}
       examples: [{"name": "drain-a", "drain": ["region/us-east"]}]
     Switchover:
@@ -4760,7 +4776,7 @@ components:
       required: [name, kind, group, phase, state]
       properties:
         name: {type: string, description: The name.}
-        kind: {type: string, enum: [approval, preflight, lower-ttl, drain, force-down, ignore-vantage, silence-node, window, restore, webhook, wait-for, wait], description: The action.}
+        kind: {type: string, enum: [approval, preflight, lower-ttl, drain, force-down, ignore-vantage, silence-node, window, restore, webhook, wait-for, wait, until-below], description: The action.}
         text: {type: string, description: 'The step''s targets, duration or condition.'}
         group: {type: integer, minimum: 0, description: Steps in a group run at the same time. Groups run in order.}
         phase: {type: string, description: The run's phase during this step.}
@@ -4849,6 +4865,7 @@ components:
         checks: {type: array, items: {$ref: '#/components/schemas/DrillCheck'}, description: 'The preflight results. For a failover, the actions of safety rules that apply to automation.'}
         steps: {type: array, items: {$ref: '#/components/schemas/DrillStepRun'}, description: 'The steps, in order.'}
         nodes: {type: array, items: {$ref: '#/components/schemas/ReportNode'}, description: 'When each node published the change, sorted by name.'}
+        tail: {$ref: '#/components/schemas/Tail', x-go-type: '*Tail'}
         residual: {$ref: '#/components/schemas/ReportResidual', x-go-type: '*ReportResidual'}
         timeline: {type: array, items: {$ref: '#/components/schemas/DrillNote'}, description: 'The events, oldest first.'}
         cut: {type: boolean, description: The report was truncated to fit 64 KiB.}
@@ -5269,6 +5286,7 @@ components:
         giveWay: {type: boolean, description: The drain gives way when nothing else works.}
         outages: {type: array, items: {type: string}, description: 'Services that use the target and have no working, undrained endpoint, a sentence for each of the first 10. While there are any, it is not safe to power off.'}
         gaveWay: {type: boolean, description: 'The drain has given way, so the target gets clients.'}
+        tail: {$ref: '#/components/schemas/Tail', x-go-type: '*Tail'}
         window: {$ref: '#/components/schemas/Window'}
         handovers: {type: array, items: {$ref: '#/components/schemas/Handover'}, description: Drained primaries that have not been replaced yet.}
       examples: [{"id": "c17", "target": "region/us-east", "action": "drain", "reason": "maintenance", "actor": "0a1b2c3d", "createdAt": "2026-01-02T03:04:05Z", "phase": "in-force", "window": {"state": "drained", "publishedAt": "2026-01-02T03:04:06Z", "nodes": [{"node": "ns1", "id": "6f1c", "reachable": true, "publishedAt": "2026-01-02T03:04:05Z"}]}}]
@@ -5397,14 +5415,14 @@ components:
       type: object
       additionalProperties: false
       description: A record of clients connecting to an endpoint or querying a service.
-      required: [client]
       properties:
         at: {type: string, format: date-time, description: 'The time, from 24 hours ago to 5 minutes ahead. Defaults to now.'}
-        client: {type: string, description: An IP address or prefix. Truncated to a /24 or /56., examples: [91.10.3.77]}
+        client: {type: string, description: 'An IP address or prefix, truncated to a /24 or /56. Required unless this is a heartbeat.', examples: [91.10.3.77]}
         endpoint: {type: string, description: 'The endpoint''s address, host name or ID.', examples: [192.0.2.10]}
         service: {type: string, description: 'The queried name, from a query log. Either endpoint or service is required.', examples: [www.example.com]}
         count: {type: integer, minimum: 1, maximum: 1000000000, default: 1, description: The number of occurrences.}
         source: {type: string, maxLength: 64, description: The log that the observation came from., examples: [nginx]}
+        heartbeat: {type: string, description: 'In place of client and count: the source has sent all of the endpoint''s requests for this long before `at`, 1s to 2m. Only this shows that an endpoint is idle.', examples: [1s]}
       examples: [{"client": "91.10.3.77", "endpoint": "192.0.2.10", "count": 3, "source": "nginx"}]
     Observations:
       type: object
@@ -5413,6 +5431,49 @@ components:
       required: [observations]
       properties: {observations: {type: array, minItems: 1, maxItems: 10000, items: {$ref: '#/components/schemas/Observation'}, description: '1 to 10,000 observations.'}}
       examples: [{"observations": [{"client": "91.10.3.77", "endpoint": "192.0.2.10", "count": 3}]}]
+    DrainStatus:
+      type: object
+      description: Whether a server should close its clients' connections.
+      required: [drained, state]
+      properties:
+        drained: {type: boolean, description: 'The endpoint is drained, the TTL window has closed, and its clients have somewhere else to go.'}
+        state:
+          type: string
+          examples: [drained]
+          description: >-
+            serving: not drained.
+            draining: DNS may still send clients here.
+            needed: drained, but a service has nothing else that works.
+            drained: close connections.
+      examples: [{"drained": true, "state": "drained"}]
+    Tail:
+      type: object
+      description: The traffic at a drained target over time, from observations or loads. It is absent if neither covers the target.
+      required: [state, text, source, startAt, throughAt, points]
+      properties:
+        state: {type: string, examples: [flowing], description: 'flowing: 1% or more remains. gone: fresh data for every endpoint shows less. unknown: data is missing or old.'}
+        text: {type: string, description: The current traffic in words.}
+        source: {type: string, examples: [requests], description: 'requests (per second, from observations) or load.'}
+        startAt: {type: string, format: date-time, description: When the drain began.}
+        throughAt: {type: string, format: date-time, description: The end of the data.}
+        before: {type: number, format: double, x-go-type: '*float64', description: The average rate in the minute before the drain. Absent if unknown.}
+        rate: {type: number, format: double, x-go-type: '*float64', description: The current rate at the endpoints that have fresh data. Absent if unknown.}
+        share: {type: number, format: double, x-go-type: '*float64', description: '`rate` divided by `before`, or 0 if there is no traffic. Absent if unknown.'}
+        problem: {type: string, description: Why there may be more traffic than `rate`.}
+        gone50: {type: integer, format: int64, x-go-type: '*int64', description: The seconds until half of the traffic had gone for good. Absent until then.}
+        gone90: {type: integer, format: int64, x-go-type: '*int64', description: The same for 90%.}
+        gone99: {type: integer, format: int64, x-go-type: '*int64', description: The same for 99%.}
+        points: {type: array, items: {$ref: '#/components/schemas/TailPoint'}, description: 'Up to 120 points, oldest first. Periods without data have none.'}
+      examples: [{"state": "flowing", "text": "traffic is at 5% of its rate before the drain (10 requests/s, was 200)", "source": "requests", "startAt": "2026-01-02T03:04:05Z", "throughAt": "2026-01-02T03:04:35Z", "before": 200, "rate": 10, "share": 0.05, "gone50": 10, "points": []}]
+    TailPoint:
+      type: object
+      description: The average traffic in one period.
+      required: [from, to, share]
+      properties:
+        from: {type: integer, format: int64, description: 'The start of the period, in seconds since the drain began.'}
+        to: {type: integer, format: int64, description: Its end.}
+        share: {type: number, format: double, description: The rate as a share of the rate before the drain.}
+      examples: [{"from": 10, "to": 11, "share": 0.4}]
     ObservationsTaken:
       type: object
       description: The result of submitting observations.
@@ -5755,13 +5816,14 @@ components:
         hash: {type: string, description: The hash of the newest entry.}
     Role:
       type: string
-      enum: [node, viewer, operator, editor, admin]
+      enum: [node, viewer, operator, editor, admin, drain-status]
       description: >-
         viewer: read everything except tokens, and preview changes.
         operator: also drain, resume, probe, and report latency, load and signals.
         editor: also change the configuration and zones.
         admin: also manage tokens, secrets and members.
         node: only join the cluster.
+        drain-status: only ask whether an endpoint is drained.
     Scopes:
       type: array
       minItems: 1

@@ -85,6 +85,7 @@ var queryParameters = map[string][]string{
 
 	"GET /geo/cities": {"q", "near", "limit"},
 	"GET /geo/lookup": {"address"},
+	"GET /drained":    {"endpoint"},
 	"GET /residual":   {"control", "target", "since"},
 
 	"DELETE /zones/:zone/dnssec": {"moved"},

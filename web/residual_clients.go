@@ -16,6 +16,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/tail"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -36,6 +38,8 @@ type observation struct {
 	Service  string    `json:"service"`
 	Count    *int      `json:"count"`
 	Source   string    `json:"source"`
+
+	Heartbeat *units.Duration `json:"heartbeat"`
 }
 
 // PutObservations accepts observations of clients connecting to endpoints. It returns at once, because they are kept on
@@ -108,7 +112,7 @@ func readObservations(c *gin.Context, data []byte, media string) (list []observa
 
 // validate checks and normalizes o, and adds any errors to p under the JSON pointer at.
 func (o *observation) validate(at string, now time.Time, p *apierr.Problems) policy.Observation {
-	out := policy.Observation{At: cmp.Or(o.At, now), Endpoint: o.Endpoint, Count: 1, Source: o.Source}
+	out := policy.Observation{At: cmp.Or(o.At, now), Endpoint: policy.ObservableName(o.Endpoint), Count: 1, Source: o.Source}
 	if out.At.Before(now.Add(-time.Duration(policy.ObservationRetention))) || out.At.After(now.Add(maxObservationSkew)) {
 		p.Add(at+"/at", "%s is more than 24 hours old or more than 5 minutes in the future", out.At.UTC().Format(time.RFC3339))
 	}
@@ -119,17 +123,21 @@ func (o *observation) validate(at string, now time.Time, p *apierr.Problems) pol
 			prefix = netip.PrefixFrom(a.WithZone(""), a.BitLen())
 		}
 	}
-	if err != nil {
+	if o.Heartbeat != nil {
+		out.Count, out.Heartbeat = 0, time.Duration(*o.Heartbeat)
+		if out.Heartbeat < time.Second || out.Heartbeat > tail.MaxSilence*time.Second {
+			p.Add(at+"/heartbeat", "%v is not between 1s and 2m", *o.Heartbeat)
+		}
+		if o.Client != "" || o.Count != nil || o.Endpoint == "" {
+			p.Add(at, "a heartbeat needs an endpoint, and takes no client or count")
+		}
+	} else if err != nil {
 		p.Add(at+"/client", "%q is not an IP address or prefix, such as 192.0.2.7 or 192.0.2.0/24", o.Client)
 	} else {
 		out.Client = policy.ClientPrefix(prefix)
 	}
-	if a, err := netip.ParseAddr(o.Endpoint); err == nil {
-		out.Endpoint = a.Unmap().String() // canonical form
-	} else if len(o.Endpoint) > maxObservedName {
+	if len(o.Endpoint) > maxObservedName {
 		p.Add(at+"/endpoint", "the value is too long (%d bytes); the limit is %d", len(o.Endpoint), maxObservedName)
-	} else if name, err := dnszone.ParseName(o.Endpoint); err == nil && o.Endpoint != "" && !strings.HasPrefix(o.Endpoint, "endpoint/") {
-		out.Endpoint = name.String()
 	}
 	if o.Service != "" {
 		name, err := dnszone.ParseName(o.Service)
@@ -143,7 +151,7 @@ func (o *observation) validate(at string, now time.Time, p *apierr.Problems) pol
 	}
 	if o.Count != nil {
 		if out.Count = *o.Count; out.Count < 1 || out.Count > maxObservationCount {
-			p.Add(at+"/count", "%d is not between 1 and 1,000,000,000", out.Count)
+			p.Add(at+"/count", "%d is not between 1 and 1,000,000,000; to report no traffic, send a heartbeat", out.Count)
 		}
 	}
 	if len(o.Source) > maxSourceName {

@@ -15,6 +15,7 @@ import (
 var requiredRoles = func() map[string]string {
 	rules := map[string]string{}
 	for role, calls := range map[string][]string{
+		policy.RoleDrainStatus: {"GET /drained"},
 		policy.RoleViewer: {
 			"GET /zones", "GET /zones/:zone", "GET /zones/:zone/signed", "GET /zones/:zone/delegation", "GET /zones/:zone/rrsets", "GET /zones/:zone/rrsets/:name/:type",
 			"GET /config", "GET /explain", "POST /explain", "GET /answers", "GET /capacity", "POST /capacity", "GET /stats", "GET /queries", "GET /geo/lookup", "GET /controls", "GET /controls/:id", "GET /safety", "GET /windows", "GET /residual", "GET /switches", "GET /primaries", "GET /latency", "GET /load",
@@ -85,7 +86,7 @@ func checkPermission(c *gin.Context, who caller) *apierr.Error {
 		return apierr.Errorf(forbidden, "no role may call %s; this is a bug", call)
 	case !policy.RolePermits(who.role, required):
 		return apierr.Errorf(forbidden, "%s has the role %s; this needs %s (%s)", who.name, who.role, required, who.roleAdvice(required))
-	case len(who.scopes) > 0 && required != policy.RoleViewer && !scopedRoutes[call]:
+	case len(who.scopes) > 0 && !policy.RolePermits(policy.RoleViewer, required) && !scopedRoutes[call]:
 		return apierr.Errorf(forbidden, "%s is limited to scopes (%s), so it cannot call %s", who.name, strings.Join(who.scopes, ", "), call)
 	}
 	return nil

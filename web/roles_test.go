@@ -55,10 +55,10 @@ func TestEveryRouteRequiresItsRole(t *testing.T) {
 			continue
 		}
 		seen[call] = true
-		if read := route.Method == http.MethodGet; read != (least == policy.RoleViewer) && call != "POST /explain" && call != "POST /capacity" && call != "POST /changes/plan" && !accessRoutes[call] {
+		if read := route.Method == http.MethodGet; read != policy.RolePermits(policy.RoleViewer, least) && call != "POST /explain" && call != "POST /capacity" && call != "POST /changes/plan" && !accessRoutes[call] {
 			t.Errorf("%s needs %s", call, least)
 		}
-		for _, role := range policy.Roles {
+		for _, role := range policy.TokenRoles {
 			s := newTestServer()
 			grantToken(t, s, "tok-"+role, role, 0)
 			r := httptest.NewRequest(route.Method, pathParameter.ReplaceAllString(route.Path, "x"), strings.NewReader("{}"))
@@ -85,6 +85,7 @@ func TestPermits(t *testing.T) {
 	}{
 		{"viewer", "viewer", true}, {"viewer", "operator", false}, {"operator", "viewer", true}, {"editor", "operator", true}, {"editor", "admin", false},
 		{"admin", "viewer", true}, {"node", "viewer", false}, {"admin", "node", false}, {"", "viewer", false}, {"root", "viewer", false}, {"admin", "", false},
+		{"drain-status", "drain-status", true}, {"viewer", "drain-status", true}, {"drain-status", "viewer", false}, {"node", "drain-status", false},
 	} {
 		if got := policy.RolePermits(c.role, c.least); got != c.want {
 			t.Errorf("%q where %q is needed: %v", c.role, c.least, got)

@@ -110,6 +110,7 @@ var examples = map[string]example{
 	"listPrimaries":      {path: "/primaries"},
 	"listWindows":        {path: "/windows", before: sendStep("POST", "/controls", drainUSEast)},
 	"putObservations":    {path: "/observations", body: `{"observations":[{"client":"91.10.3.77","endpoint":"192.0.2.10","count":3,"source":"nginx"}]}`, status: 202},
+	"getDrained":         {path: "/drained?endpoint=192.0.2.11", before: sendStep("POST", "/controls", drainUSEast)},
 	"getResidual":        {path: "/residual?control=c6", before: sendStep("POST", "/controls", drainUSEast)},
 	"listLatency":        {path: "/latency?limit=1"},
 	"putLatency":         {path: "/latency", body: `{"measurements":[{"client":"192.0.2.0/24","region":"us-east","ms":12.5},{"country":"DE","region":"eu-central","ms":9}],"maxAge":"1h"}`},

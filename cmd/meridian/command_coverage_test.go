@@ -49,7 +49,7 @@ func TestEveryCommandIsScripted(t *testing.T) {
 			walk(sub)
 		}
 		path := c.CommandPath()
-		if c.HasSubCommands() || !c.Runnable() || slices.Contains([]string{"meridian serve", "meridian demo", "meridian externaldns"}, path) || strings.HasPrefix(path, "meridian import ") {
+		if c.HasSubCommands() || !c.Runnable() || slices.Contains([]string{"meridian serve", "meridian demo", "meridian externaldns", "meridian observe", "meridian load pull"}, path) || strings.HasPrefix(path, "meridian import ") {
 			return // long-running commands and importers have tests of their own
 		}
 		found := false

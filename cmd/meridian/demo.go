@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/netip"
 	"os"
@@ -18,7 +17,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/miekg/dns"
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
@@ -52,6 +50,7 @@ func demoCommand() *cobra.Command {
 		Short: "Try a three-region cluster on this machine",
 		Long: `Run a real three-node cluster (us-east, eu-central, ap-southeast) on loopback. Each region
 has an HTTP backend that you can break, and www.example.com steers clients to the nearest.
+Simulated clients resolve that name, and their traffic is reported as observations and loads.
 
   Web UI and API  http://127.0.0.1:8080 (the other nodes use 8081 and 8082)
   DNS             127.0.0.1, ports 5301, 5302 and 5303, UDP and TCP
@@ -161,7 +160,7 @@ func retry(ctx context.Context, try func() error) error {
 }
 
 // configure loads the zone and configuration through the API, as an operator would, unless an earlier run has done so.
-// It prints the welcome text once the cluster is ready.
+// Once the cluster is ready, it prints the welcome text and runs the simulated clients until ctx is done.
 func (d *demo) configure(ctx context.Context) error {
 	token, err := d.adminToken(ctx)
 	if err != nil {
@@ -184,7 +183,10 @@ func (d *demo) configure(ctx context.Context) error {
 	if err := retry(ctx, func() error { return d.checkReady(ctx, token) }); err != nil {
 		return err
 	}
+	clients := &demoClients{demo: d, token: token, region: map[[2]int]int{}}
+	_ = clients.report(ctx, time.Now().Truncate(time.Second), time.Second) // so that even the first drain has a rate before it
 	d.printWelcome(token)
+	clients.run(ctx)
 	return nil
 }
 
@@ -241,16 +243,11 @@ func (d *demo) checkReady(ctx context.Context, token string) error {
 	}
 	for _, server := range demoRegions {
 		for _, r := range demoRegions {
-			q := new(dns.Msg).SetQuestion("www.example.com.", dns.TypeA)
-			q.SetEdns0(1232, false)
-			q.IsEdns0().Option = append(q.IsEdns0().Option, &dns.EDNS0_SUBNET{
-				Code: dns.EDNS0SUBNET, Family: 1, SourceNetmask: 24, Address: net.ParseIP(r.client).Mask(net.CIDRMask(24, 32)),
-			})
-			a, _, err := new(dns.Client).ExchangeContext(ctx, q, server.dns)
+			address, err := demoResolve(ctx, server.dns, r.client)
 			if err != nil {
 				return err
 			}
-			if len(a.Answer) != 1 || !strings.HasSuffix(a.Answer[0].String(), "\t"+r.backend) {
+			if address != r.backend {
 				return fmt.Errorf("%s does not answer %s for %s yet", server.name, r.backend, r.city)
 			}
 		}

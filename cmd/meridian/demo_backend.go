@@ -17,6 +17,13 @@ type demoBackend struct {
 	server *http.Server // nil while broken
 }
 
+// serving reports whether the backend accepts connections.
+func (b *demoBackend) serving() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.server != nil
+}
+
 // runBackend runs region i's HTTP server on its own address until ctx is done.
 func (d *demo) runBackend(ctx context.Context, i int) error {
 	if err := d.healBackend(i); err != nil {

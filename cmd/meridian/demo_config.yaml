@@ -1,7 +1,7 @@
 regions:
-  - {name: us-east, place: {iata: IAD}, provider: aws, azs: [a, b]}
-  - {name: eu-central, place: {iata: FRA}, provider: gcp}
-  - {name: ap-southeast, place: {iata: SIN}, provider: azure}
+  - {name: us-east, place: {iata: IAD}, provider: aws, azs: [a, b], capacity: 1500}
+  - {name: eu-central, place: {iata: FRA}, provider: gcp, capacity: 1300}
+  - {name: ap-southeast, place: {iata: SIN}, provider: azure, capacity: 1200}
 monitors:
   - {name: web, http: {port: 8000, path: /healthz, host: "{service}"}, interval: 1s, timeout: 500ms, fall: 3, confirm: 500ms, rise: 2}
 pools:

@@ -31,8 +31,8 @@ Break a region (it leaves the answers within seconds), then heal it:
   curl -X POST http://{faults}/break/us-east
   curl -X POST http://{faults}/heal/us-east
 
-Drain a region for maintenance, then bring it back:
-  {meridian} drain region/us-east --reason "maintenance"
+Drain a region, watch its simulated clients leave, then bring it back:
+  {meridian} drain region/us-east --reason "maintenance" --until-below 1% --timeout 5m
   {meridian} undrain region/us-east
 
 Inspect the cluster and follow its events:

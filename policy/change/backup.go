@@ -246,7 +246,7 @@ func validateBackupState(s *policy.State, level int, checkSyntax bool) error {
 		errs = append(errs, check("user", key, u.Name, apierr.CheckLabel(key) == nil && checkUserRole(level, u.Role, u.Scopes) == nil))
 	}
 	for key, t := range s.Tokens.All {
-		errs = append(errs, check("token", key, t.ID, policy.CheckRole(t.Role) == nil && policy.CheckScopesAt(level, t.Role, t.Scopes) == nil))
+		errs = append(errs, check("token", key, t.ID, policy.CheckTokenRole(level, t.Role) == nil && policy.CheckScopesAt(level, t.Role, t.Scopes) == nil))
 	}
 	for key, v := range s.Verdicts.All {
 		errs = append(errs, check("verdict", key, v.Check, v.Status <= policy.Down && v.Ramp >= 0 && v.Ramp <= 100))

@@ -66,6 +66,9 @@ func CheckProposal(s *policy.State, b Body) error {
 	if granted := needsGrants(b); granted != "" {
 		what, level = granted, feature.Grants
 	}
+	if t, ok := bodyValue(b).(PutToken); ok && t.Role == policy.RoleDrainStatus {
+		what, level = "the role "+t.Role, feature.Tail
+	}
 	if s.Feature < feature.Failover && objectLevel(s, b) >= feature.Failover {
 		level = feature.Failover
 	}

@@ -21,7 +21,7 @@ func (b PutToken) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
-	if err := policy.CheckRole(b.Role); err != nil {
+	if err := policy.CheckTokenRole(tx.Feature, b.Role); err != nil {
 		return err
 	}
 	if err := policy.CheckScopesAt(tx.Feature, b.Role, b.Scopes); err != nil {

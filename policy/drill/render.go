@@ -63,6 +63,7 @@ func summaryRows(v *policy.EvacuationReport) [][2]string {
 		list = append(list, [2]string{"Without a primary", time.Duration(v.WithoutPrimary).Round(time.Millisecond).String()})
 	}
 	list = append(list, forecastRows(v)...)
+	list = append(list, tailRows(v)...)
 	if r := ResidualOf(v); r != nil {
 		text := "no traffic to the targets appears in the submitted observations"
 		if r.Clients > 0 {
@@ -122,6 +123,9 @@ func Markdown(v *policy.EvacuationReport) string {
 	fmt.Fprintf(&b, "# %s (%s)\n\n| | |\n|---|---|\n", escape(v.Title), escape(v.ID))
 	for _, f := range summaryRows(v) {
 		fmt.Fprintf(&b, "| %s | %s |\n", f[0], escape(f[1]))
+	}
+	if c := v.Tail; c != nil && len(c.Points) > 1 {
+		fmt.Fprintf(&b, "\n## Traffic at the targets\n\n`0s %s %s`\n", c.Sparkline(60), tailLength(c))
 	}
 	if len(v.Checks) > 0 {
 		b.WriteString("\n## Checks\n\n| result | check | |\n|---|---|---|\n")
@@ -243,7 +247,12 @@ svg{width:100%;height:auto}svg text{font:12px system-ui,sans-serif;fill:#1a1d21}
 <svg viewBox="0 0 800 {{number .Height}}" role="img" aria-label="The steps over time">{{range .Bars}}
 <text x="0" y="{{number (add .Y 15)}}">{{.Name}}</text><rect class="{{.Class}}" x="{{number .X}}" y="{{number (add .Y 4)}}" width="{{number .Width}}" height="14"><title>{{.Title}}</title></rect>{{end}}
 </svg>{{end}}
-{{if .V.Checks}}<h2>Checks</h2><table>{{range .V.Checks}}<tr><th class="{{.Result}}">{{.Result}}</th><td>{{.Name}}</td><td>{{.Text}}</td></tr>{{end}}</table>{{end}}
+{{with .Tail}}<h2>Traffic at the targets</h2>
+<svg viewBox="0 0 800 160" role="img" aria-label="Traffic as a share of its rate before, over time">
+<text x="0" y="14">{{.Top}}</text><text x="0" y="140">0%</text><text x="50" y="156">0s</text><text x="790" y="156" text-anchor="end">{{.Length}}</text>
+<path d="M50 10V140H790" fill="none" stroke="#9aa2ab"/><path d="{{.Path}}" fill="none" stroke="#2b6cb0" stroke-width="2"/>
+</svg>
+{{end}}{{if .V.Checks}}<h2>Checks</h2><table>{{range .V.Checks}}<tr><th class="{{.Result}}">{{.Result}}</th><td>{{.Name}}</td><td>{{.Text}}</td></tr>{{end}}</table>{{end}}
 {{if .V.Nodes}}<h2>Nodes (UTC)</h2><table><tr><th>node</th><th>published</th><th>largest TTL</th><th>window closed</th><th>last answer with a target</th><th>test queries answered</th><th>last test answer with a target</th></tr>{{range .V.Nodes}}<tr><th>{{.Node}}</th>{{range cells .}}<td>{{.}}</td>{{end}}</tr>{{end}}</table>{{end}}
 {{if .V.Timeline}}<h2>Timeline (UTC)</h2><table>{{range .V.Timeline}}<tr><th>{{moment .At}}</th><td>{{.Phase}}</td><td>{{.Text}}</td></tr>{{end}}</table>{{end}}
 {{if .V.Cut}}<p>Some details were omitted to keep this report within its size limit.</p>{{end}}
@@ -255,6 +264,6 @@ func HTML(v *policy.EvacuationReport) (string, error) {
 	v = displayCopy(v)
 	list := chartBars(v)
 	var b strings.Builder
-	err := reportTemplate.Execute(&b, map[string]any{"V": v, "Facts": summaryRows(v), "Bars": list, "Height": float64(len(list)*rowHeight + 4)})
+	err := reportTemplate.Execute(&b, map[string]any{"V": v, "Facts": summaryRows(v), "Bars": list, "Tail": drawTail(v.Tail), "Height": float64(len(list)*rowHeight + 4)})
 	return b.String(), err
 }

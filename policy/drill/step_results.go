@@ -16,7 +16,7 @@ import (
 // PendingStep identifies a running step that waits for a result from outside the state.
 type PendingStep struct {
 	Step int
-	Kind string // policy.StepPreflight, StepWindow or StepWebhook
+	Kind string // policy.StepPreflight, StepWindow, StepUntilBelow or StepWebhook
 }
 
 // PendingSteps returns the steps of a run that wait for a result from outside the state.
@@ -30,7 +30,7 @@ func PendingSteps(r *policy.Drill) (list []PendingStep) {
 			continue
 		}
 		switch st.Kind {
-		case policy.StepPreflight, policy.StepWebhook:
+		case policy.StepPreflight, policy.StepWebhook, policy.StepUntilBelow:
 			list = append(list, PendingStep{i, st.Kind})
 		case policy.StepWindow:
 			if st.Until == 0 {
@@ -63,6 +63,8 @@ func RecordResult(s *policy.State, r policy.Drill, now int64, step int, res Resu
 		m.finishPreflight(step, res)
 	case res.Problem != "":
 		m.failStep(step, CodeStep, message.Coded("reported", "%s", res.Problem))
+	case st.Kind == policy.StepUntilBelow:
+		m.finishStep(step, message.Coded("traffic-left", "the TTL window has closed, and traffic is below %s", st.UntilBelow))
 	case st.Kind == policy.StepWindow:
 		st.Until = max(res.Until, now)
 		if left := time.Duration(st.Until - now).Round(time.Second); len(res.Nodes) > 0 {
@@ -119,7 +121,7 @@ func (rn *runner) simulateSteps() {
 		switch st.Kind {
 		case policy.StepLowerTTL:
 			takes = int64(ttlLeadTime(rn.s, &r.Plan))
-		case policy.StepWindow:
+		case policy.StepWindow, policy.StepUntilBelow:
 			takes = int64(Window(rn.s, &r.Plan))
 		}
 		st.State, st.StartedAt, st.EndedAt = policy.StepPracticed, at, at+takes

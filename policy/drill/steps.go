@@ -60,6 +60,8 @@ func (rn *runner) startStep(i int) {
 		rn.note("waiting", "%s for %v", st.Name, st.Wait)
 	case policy.StepWaitFor:
 		rn.note("awaiting-condition", "%s waits for %s", st.Name, st.WaitFor)
+	case policy.StepUntilBelow:
+		rn.note("awaiting-traffic", "%s waits for traffic to fall below %s", st.Name, st.UntilBelow)
 	case policy.StepPreflight, policy.StepWindow, policy.StepWebhook:
 		rn.note("step-started", "%s", st.Name)
 	}
@@ -84,7 +86,7 @@ func stepTimeout(st *policy.DrillStepRun) units.Duration {
 		return units.Duration(2 * time.Minute)
 	case st.Kind == policy.StepWindow:
 		return 0 // the leader's result sets the deadline
-	case st.Kind == policy.StepWebhook, st.Kind == policy.StepWaitFor:
+	case st.Kind == policy.StepWebhook, st.Kind == policy.StepWaitFor, st.Kind == policy.StepUntilBelow:
 		return units.Duration(15 * time.Minute)
 	}
 	return 0

@@ -210,6 +210,7 @@ const (
 	DrillStepRunKindPreflight     DrillStepRunKind = "preflight"
 	DrillStepRunKindRestore       DrillStepRunKind = "restore"
 	DrillStepRunKindSilenceNode   DrillStepRunKind = "silence-node"
+	DrillStepRunKindUntilBelow    DrillStepRunKind = "until-below"
 	DrillStepRunKindWait          DrillStepRunKind = "wait"
 	DrillStepRunKindWaitFor       DrillStepRunKind = "wait-for"
 	DrillStepRunKindWebhook       DrillStepRunKind = "webhook"
@@ -433,11 +434,12 @@ const (
 
 // Defines values for Role.
 const (
-	RoleAdmin    Role = "admin"
-	RoleEditor   Role = "editor"
-	RoleNode     Role = "node"
-	RoleOperator Role = "operator"
-	RoleViewer   Role = "viewer"
+	RoleAdmin       Role = "admin"
+	RoleDrainStatus Role = "drain-status"
+	RoleEditor      Role = "editor"
+	RoleNode        Role = "node"
+	RoleOperator    Role = "operator"
+	RoleViewer      Role = "viewer"
 )
 
 // Defines values for RouteEvents.
@@ -1608,6 +1610,11 @@ type Control struct {
 	// StartsAt The scheduled start, by the cluster's clock. Absent if not scheduled.
 	StartsAt time.Time `json:"startsAt,omitempty,omitzero"`
 
+	// Tail The traffic at a drained target over time, from observations or loads. It is absent if neither covers the target.
+	//
+	// Examples: {"before":200,"gone50":10,"points":[],"rate":10,"share":0.05,"source":"requests","startAt":"2026-01-02T03:04:05Z","state":"flowing","text":"traffic is at 5% of its rate before the drain (10 requests/s, was 200)","throughAt":"2026-01-02T03:04:35Z"}
+	Tail *Tail `json:"tail,omitempty,omitzero"`
+
 	// Target The target of the control.
 	Target string `json:"target"`
 
@@ -1723,6 +1730,11 @@ type ControlCreated struct {
 
 	// StartsAt The scheduled start, by the cluster's clock. Absent if not scheduled.
 	StartsAt time.Time `json:"startsAt,omitempty,omitzero"`
+
+	// Tail The traffic at a drained target over time, from observations or loads. It is absent if neither covers the target.
+	//
+	// Examples: {"before":200,"gone50":10,"points":[],"rate":10,"share":0.05,"source":"requests","startAt":"2026-01-02T03:04:05Z","state":"flowing","text":"traffic is at 5% of its rate before the drain (10 requests/s, was 200)","throughAt":"2026-01-02T03:04:35Z"}
+	Tail *Tail `json:"tail,omitempty,omitzero"`
 
 	// Target The target of the control.
 	Target string `json:"target"`
@@ -2563,6 +2575,19 @@ type DrainOutlook struct {
 	Warnings []string `json:"warnings,omitempty,omitzero"`
 }
 
+// DrainStatus Whether a server should close its clients' connections.
+//
+// Examples: {"drained":true,"state":"drained"}
+type DrainStatus struct {
+	// Drained The endpoint is drained, the TTL window has closed, and its clients have somewhere else to go.
+	Drained bool `json:"drained"`
+
+	// State serving: not drained. draining: DNS may still send clients here. needed: drained, but a service has nothing else that works. drained: close connections.
+	//
+	// Examples: drained
+	State string `json:"state"`
+}
+
 // Drill A run of a plan.
 //
 // Examples: {"actor":"t3","checks":[],"createdAt":"2026-01-02T03:04:05Z","expiresAt":"2026-01-02T04:04:05Z","id":"d17","over":false,"phase":"holding","plan":{"evacuate":["region/us-east"],"name":"weekly"},"practice":false,"steps":[],"timeline":[]}
@@ -2875,10 +2900,15 @@ type DrillStep struct {
 	// SilenceNode A node that stops answering DNS queries.
 	SilenceNode string `json:"silenceNode,omitempty,omitzero"`
 
-	// Timeout The time limit, 1s to 24h. Defaults to 15m for webhook and waitFor, and no limit otherwise.
+	// Timeout The time limit, 1s to 24h. Defaults to 15m for webhook, waitFor and untilBelow, and no limit otherwise.
 	//
 	// Examples: 10m
 	Timeout string `json:"timeout,omitempty,omitzero"`
+
+	// UntilBelow Wait for the TTL window to close, and until fresh measurements show less than this share of the drained traffic.
+	//
+	// Examples: 1%
+	UntilBelow string `json:"untilBelow,omitempty,omitzero"`
 
 	// Wait Wait this long, 1s to 24h.
 	//
@@ -4667,7 +4697,7 @@ type OIDCRole struct {
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Limits Scopes `json:"limits,omitempty,omitzero"`
 
-	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster.
+	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained.
 	Role Role `json:"role"`
 }
 
@@ -4778,10 +4808,10 @@ type Observation struct {
 	// At The time, from 24 hours ago to 5 minutes ahead. Defaults to now.
 	At time.Time `json:"at,omitempty,omitzero"`
 
-	// Client An IP address or prefix. Truncated to a /24 or /56.
+	// Client An IP address or prefix, truncated to a /24 or /56. Required unless this is a heartbeat.
 	//
 	// Examples: 91.10.3.77
-	Client string `json:"client"`
+	Client string `json:"client,omitempty,omitzero"`
 
 	// Count The number of occurrences.
 	Count int `json:"count,omitempty,omitzero"`
@@ -4790,6 +4820,11 @@ type Observation struct {
 	//
 	// Examples: 192.0.2.10
 	Endpoint string `json:"endpoint,omitempty,omitzero"`
+
+	// Heartbeat In place of client and count: the source has sent all of the endpoint's requests for this long before `at`, 1s to 2m. Only this shows that an endpoint is idle.
+	//
+	// Examples: 1s
+	Heartbeat string `json:"heartbeat,omitempty,omitzero"`
 
 	// Service The queried name, from a query log. Either endpoint or service is required.
 	//
@@ -5842,6 +5877,11 @@ type Report struct {
 	// Steps The steps, in order.
 	Steps []DrillStepRun `json:"steps,omitempty,omitzero"`
 
+	// Tail The traffic at a drained target over time, from observations or loads. It is absent if neither covers the target.
+	//
+	// Examples: {"before":200,"gone50":10,"points":[],"rate":10,"share":0.05,"source":"requests","startAt":"2026-01-02T03:04:05Z","state":"flowing","text":"traffic is at 5% of its rate before the drain (10 requests/s, was 200)","throughAt":"2026-01-02T03:04:35Z"}
+	Tail *Tail `json:"tail,omitempty,omitzero"`
+
 	// Targets The targets that were evacuated, simulated as down, or failed.
 	Targets []string `json:"targets"`
 
@@ -6261,7 +6301,7 @@ type RevisionPage struct {
 	Oldest uint64 `json:"oldest"`
 }
 
-// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster.
+// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained.
 type Role string
 
 // RolloverRequest Which keys to replace. An empty object replaces all of them.
@@ -6971,7 +7011,7 @@ type Session struct {
 	// IdleUntil When the session expires if it stays idle. Absent for a token.
 	IdleUntil time.Time `json:"idleUntil,omitempty,omitzero"`
 
-	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster.
+	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained.
 	Role Role `json:"role"`
 
 	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
@@ -7506,6 +7546,68 @@ type TSIGKeyWrite struct {
 	UpdatesPerMinute int `json:"updatesPerMinute,omitempty,omitzero"`
 }
 
+// Tail The traffic at a drained target over time, from observations or loads. It is absent if neither covers the target.
+//
+// Examples: {"before":200,"gone50":10,"points":[],"rate":10,"share":0.05,"source":"requests","startAt":"2026-01-02T03:04:05Z","state":"flowing","text":"traffic is at 5% of its rate before the drain (10 requests/s, was 200)","throughAt":"2026-01-02T03:04:35Z"}
+type Tail struct {
+	// Before The average rate in the minute before the drain. Absent if unknown.
+	Before *float64 `json:"before,omitempty,omitzero"`
+
+	// Gone50 The seconds until half of the traffic had gone for good. Absent until then.
+	Gone50 *int64 `json:"gone50,omitempty,omitzero"`
+
+	// Gone90 The same for 90%.
+	Gone90 *int64 `json:"gone90,omitempty,omitzero"`
+
+	// Gone99 The same for 99%.
+	Gone99 *int64 `json:"gone99,omitempty,omitzero"`
+
+	// Points Up to 120 points, oldest first. Periods without data have none.
+	Points []TailPoint `json:"points"`
+
+	// Problem Why there may be more traffic than `rate`.
+	Problem string `json:"problem,omitempty,omitzero"`
+
+	// Rate The current rate at the endpoints that have fresh data. Absent if unknown.
+	Rate *float64 `json:"rate,omitempty,omitzero"`
+
+	// Share `rate` divided by `before`, or 0 if there is no traffic. Absent if unknown.
+	Share *float64 `json:"share,omitempty,omitzero"`
+
+	// Source requests (per second, from observations) or load.
+	//
+	// Examples: requests
+	Source string `json:"source"`
+
+	// StartAt When the drain began.
+	StartAt time.Time `json:"startAt"`
+
+	// State flowing: 1% or more remains. gone: fresh data for every endpoint shows less. unknown: data is missing or old.
+	//
+	// Examples: flowing
+	State string `json:"state"`
+
+	// Text The current traffic in words.
+	Text string `json:"text"`
+
+	// ThroughAt The end of the data.
+	ThroughAt time.Time `json:"throughAt"`
+}
+
+// TailPoint The average traffic in one period.
+//
+// Examples: {"from":10,"share":0.4,"to":11}
+type TailPoint struct {
+	// From The start of the period, in seconds since the drain began.
+	From int64 `json:"from"`
+
+	// Share The rate as a share of the rate before the drain.
+	Share float64 `json:"share"`
+
+	// To Its end.
+	To int64 `json:"to"`
+}
+
 // Tally How often a value appeared in the samples.
 //
 // Examples: {"count":17,"key":"www.example.com"}
@@ -7609,7 +7711,7 @@ type Token struct {
 	// Examples: ci
 	Name string `json:"name"`
 
-	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster.
+	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained.
 	Role Role `json:"role"`
 
 	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
@@ -7661,7 +7763,7 @@ type TokenWrite struct {
 	// Examples: ci
 	Name string `json:"name"`
 
-	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster.
+	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained.
 	Role Role `json:"role"`
 
 	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
@@ -7841,7 +7943,7 @@ type User struct {
 	// PasswordAt When the password was last set.
 	PasswordAt time.Time `json:"passwordAt,omitempty,omitzero"`
 
-	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster.
+	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained.
 	Role Role `json:"role"`
 
 	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
@@ -7880,7 +7982,7 @@ type UserUpdate struct {
 	// Examples: correct horse battery
 	Password Password `json:"password,omitempty,omitzero"`
 
-	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster.
+	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained.
 	Role Role `json:"role,omitempty,omitzero"`
 
 	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
@@ -7906,7 +8008,7 @@ type UserWrite struct {
 	// Examples: correct horse battery
 	Password Password `json:"password"`
 
-	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster.
+	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained.
 	Role Role `json:"role"`
 
 	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
@@ -8841,6 +8943,12 @@ type ReviewDraftParams struct {
 	// A reason in the body takes precedence.
 	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
 	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+}
+
+// GetDrainedParams defines parameters for GetDrained.
+type GetDrainedParams struct {
+	// Endpoint The endpoint's ID, address or host name. If several endpoints share it, all must be drained.
+	Endpoint string `form:"endpoint" json:"endpoint"`
 }
 
 // DeleteDrillPlanParams defines parameters for DeleteDrillPlan.
@@ -10848,6 +10956,14 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /drafts/{id}/reviews (the `ReviewDraft` operationId).
 	ReviewDraft(ctx context.Context, id DraftPath, params *ReviewDraftParams, body ReviewDraftJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetDrained Tell a server whether it is drained
+	//
+	// A server polls this to learn when to close its clients' connections. A token with the drain-status role can call nothing else.
+	// Treat every error as not drained, and never let the answer affect a health check.
+	//
+	// Corresponds with GET /drained (the `GetDrained` operationId).
+	GetDrained(ctx context.Context, params *GetDrainedParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListDrillPlans List drill plans
 	//
@@ -13458,6 +13574,24 @@ func (c *Client) ReviewDraftWithBody(ctx context.Context, id DraftPath, params *
 // Corresponds with POST /drafts/{id}/reviews (the `ReviewDraft` operationId).
 func (c *Client) ReviewDraft(ctx context.Context, id DraftPath, params *ReviewDraftParams, body ReviewDraftJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewReviewDraftRequest(c.Server, id, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetDrained Tell a server whether it is drained
+//
+// A server polls this to learn when to close its clients' connections. A token with the drain-status role can call nothing else.
+// Treat every error as not drained, and never let the answer affect a health check.
+//
+// Corresponds with GET /drained (the `GetDrained` operationId).
+func (c *Client) GetDrained(ctx context.Context, params *GetDrainedParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetDrainedRequest(c.Server, params)
 	if err != nil {
 		return nil, err
 	}
@@ -19233,6 +19367,56 @@ func NewReviewDraftRequestWithBody(server string, id DraftPath, params *ReviewDr
 
 		setOptionalHeader(req, "X-Reason", headerParam2)
 
+	}
+
+	return req, nil
+}
+
+// NewGetDrainedRequest constructs an http.Request for the GetDrained method
+func NewGetDrainedRequest(server string, params *GetDrainedParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/drained")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "endpoint", params.Endpoint, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
 	}
 
 	return req, nil

@@ -380,6 +380,8 @@ func (e DrillStepRunKind) Valid() bool {
 		return true
 	case DrillStepRunKindSilenceNode:
 		return true
+	case DrillStepRunKindUntilBelow:
+		return true
 	case DrillStepRunKindWait:
 		return true
 	case DrillStepRunKindWaitFor:
@@ -800,6 +802,8 @@ func (e ReviewWriteVerdict) Valid() bool {
 func (e Role) Valid() bool {
 	switch e {
 	case RoleAdmin:
+		return true
+	case RoleDrainStatus:
 		return true
 	case RoleEditor:
 		return true
@@ -1611,6 +1615,16 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /drafts/{id}/reviews (the `ReviewDraft` operationId).
 	ReviewDraftWithResponse(ctx context.Context, id DraftPath, params *ReviewDraftParams, body ReviewDraftJSONRequestBody, reqEditors ...RequestEditorFn) (*ReviewDraftResponse, error)
+
+	// GetDrainedWithResponse Tell a server whether it is drained
+	//
+	// A server polls this to learn when to close its clients' connections. A token with the drain-status role can call nothing else.
+	// Treat every error as not drained, and never let the answer affect a health check.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /drained (the `GetDrained` operationId).
+	GetDrainedWithResponse(ctx context.Context, params *GetDrainedParams, reqEditors ...RequestEditorFn) (*GetDrainedResponse, error)
 
 	// ListDrillPlansWithResponse List drill plans
 	//
@@ -5459,6 +5473,54 @@ func (r ReviewDraftResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r ReviewDraftResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type GetDrainedResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *DrainStatus
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetDrainedResponse) GetJSON200() *DrainStatus {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetDrainedResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetDrainedResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetDrainedResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetDrainedResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetDrainedResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -14734,6 +14796,22 @@ func (c *ClientWithResponses) ReviewDraftWithResponse(ctx context.Context, id Dr
 	return ParseReviewDraftResponse(rsp)
 }
 
+// GetDrainedWithResponse Tell a server whether it is drained
+//
+// A server polls this to learn when to close its clients' connections. A token with the drain-status role can call nothing else.
+// Treat every error as not drained, and never let the answer affect a health check.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /drained (the `GetDrained` operationId).
+func (c *ClientWithResponses) GetDrainedWithResponse(ctx context.Context, params *GetDrainedParams, reqEditors ...RequestEditorFn) (*GetDrainedResponse, error) {
+	rsp, err := c.GetDrained(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetDrainedResponse(rsp)
+}
+
 // ListDrillPlansWithResponse List drill plans
 //
 // Returns a wrapper object for the known response body format(s).
@@ -19523,6 +19601,39 @@ func ParseReviewDraftResponse(rsp *http.Response) (*ReviewDraftResponse, error) 
 			headers.XIndex = value
 		}
 		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseGetDrainedResponse parses an HTTP response from a GetDrainedWithResponse call
+func ParseGetDrainedResponse(rsp *http.Response) (*GetDrainedResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetDrainedResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest DrainStatus
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
 	}
 
 	return response, nil

@@ -122,6 +122,9 @@ type ServerInterface interface {
 	// ReviewDraft Approve or reject a draft
 	// (POST /drafts/{id}/reviews)
 	ReviewDraft(c *gin.Context, id DraftPath, params ReviewDraftParams)
+	// GetDrained Tell a server whether it is drained
+	// (GET /drained)
+	GetDrained(c *gin.Context, params GetDrainedParams)
 	// PreflightDrill Run a drill's preflight checks and preview which clients would move
 	// (GET /drill-plans/{name}/preflight)
 	PreflightDrill(c *gin.Context, name string)
@@ -1927,6 +1930,33 @@ func (siw *ServerInterfaceWrapper) ReviewDraft(c *gin.Context) {
 	}
 
 	siw.Handler.ReviewDraft(c, id, params)
+}
+
+// GetDrained operation middleware
+func (siw *ServerInterfaceWrapper) GetDrained(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params GetDrainedParams
+
+	// ------------- Required query parameter "endpoint" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, true, "endpoint", c.Request.URL.Query(), &params.Endpoint, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter endpoint: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.GetDrained(c, params)
 }
 
 // PreflightDrill operation middleware
@@ -5812,6 +5842,7 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.POST(options.BaseURL+"/drafts/:id/canary", wrapper.StartCanary)
 	router.POST(options.BaseURL+"/drafts/:id/publish", wrapper.PublishDraft)
 	router.POST(options.BaseURL+"/drafts/:id/reviews", wrapper.ReviewDraft)
+	router.GET(options.BaseURL+"/drained", wrapper.GetDrained)
 	router.GET(options.BaseURL+"/drill-plans/:name/preflight", wrapper.PreflightDrill)
 	router.GET(options.BaseURL+"/drills", wrapper.ListDrills)
 	router.POST(options.BaseURL+"/drills", wrapper.StartDrill)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/tail"
 )
 
 // SetTime sets the time against which TTL windows are judged. By default that is the real time, at which windows from
@@ -101,7 +102,7 @@ func (n *Node) Residual(_ context.Context, q policy.ResidualQuery) (out policy.R
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, o := range n.observed {
-		if o.At.After(q.Since) && (slices.Contains(q.Names, o.Endpoint) || o.Endpoint == "" && slices.Contains(q.Services, o.Service)) {
+		if o.Count > 0 && o.At.After(q.Since) && (slices.Contains(q.Names, o.Endpoint) || o.Endpoint == "" && slices.Contains(q.Services, o.Service)) {
 			out.Items = append(out.Items, policy.ResidualTraffic{
 				Client: policy.ClientPrefix(o.Client), To: o.Endpoint, Source: o.Source, Count: o.Count, First: o.At, Last: o.At, Country: "DE",
 			})
@@ -109,4 +110,22 @@ func (n *Node) Residual(_ context.Context, q policy.ResidualQuery) (out policy.R
 	}
 	out.Measured = len(out.Items) > 0
 	return out
+}
+
+// Tails measures the stored observations at the time set by SetTime.
+func (n *Node) Tails(_ context.Context, list []tail.Query) (curves []*tail.Curve) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	var all []tail.Series
+	for _, o := range n.observed {
+		i := slices.IndexFunc(all, func(s tail.Series) bool { return s.Name == o.Endpoint && s.Source == o.Source })
+		if i < 0 {
+			i, all = len(all), append(all, tail.Series{Name: o.Endpoint, Source: o.Source})
+		}
+		o.AddTo(&all[i])
+	}
+	for _, q := range list {
+		curves = append(curves, tail.Measure(q, all, n.now().Unix()))
+	}
+	return curves
 }

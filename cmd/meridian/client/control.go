@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/tail"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -23,6 +24,7 @@ type controlFlags struct {
 	pauseWhen, backWhen []string
 	breakGlass          breakGlassFlags
 	wait, yes           bool
+	untilBelow, timeout string
 	dryRun              *dryRunner
 }
 
@@ -71,13 +73,36 @@ func (f *controlFlags) run(cmd *cobra.Command, g *globalFlags, target string) er
 	if err == nil {
 		err = f.breakGlass.apply(g)
 	}
-	if err == nil && f.wait && (f.delay != "" || f.breakGlass.enabled || body.Ramp != nil) {
+	var wait *drainWait
+	if err == nil {
+		wait, err = f.waitPlan()
+	}
+	if err == nil && wait != nil && (f.delay != "" || f.breakGlass.enabled || body.Ramp != nil) {
 		err = errors.New("--wait cannot be used with --in, --over, --steps or --break-glass; watch the drain with meridian get control ID -w")
 	}
 	if err != nil {
 		return err
 	}
-	return createControl(cmd, g, body, f.dryRun, f.wait, !f.yes && !f.breakGlass.enabled && body.Action != "force-up")
+	return createControl(cmd, g, body, f.dryRun, wait, !f.yes && !f.breakGlass.enabled && body.Action != "force-up")
+}
+
+// waitPlan returns what the flags say to wait for, or nil.
+func (f *controlFlags) waitPlan() (*drainWait, error) {
+	if !f.wait && f.untilBelow == "" {
+		if f.timeout != "" {
+			return nil, errors.New("--timeout needs --wait or --until-below")
+		}
+		return nil, nil
+	}
+	var w drainWait
+	var ok bool
+	if w.below, ok = tail.ParseShare(f.untilBelow); !ok && f.untilBelow != "" {
+		return nil, fmt.Errorf("--until-below %q is not a percentage above 0 and below 100, such as 1%%", f.untilBelow)
+	}
+	if f.timeout != "" && (w.timeout.UnmarshalText([]byte(f.timeout)) != nil || w.timeout <= 0) {
+		return nil, fmt.Errorf("--timeout %q is not a positive duration, such as 15m", f.timeout)
+	}
+	return &w, nil
 }
 
 // rampPlan returns the ramp that the flags describe, or nil if the change is not gradual.
@@ -100,8 +125,8 @@ func (f *controlFlags) rampPlan() (*api.RampPlan, error) {
 }
 
 // createControl creates a control and prints the result. If ask is set, it first confirms any outage that the control
-// would cause. If wait is set, it waits for the TTL window to close.
-func createControl(cmd *cobra.Command, g *globalFlags, body api.ControlRequest, dryRun *dryRunner, wait, ask bool) error {
+// would cause. If wait is not nil, it waits for the clients to leave.
+func createControl(cmd *cobra.Command, g *globalFlags, body api.ControlRequest, dryRun *dryRunner, wait *drainWait, ask bool) error {
 	conn, err := g.connect()
 	if err != nil {
 		return err
@@ -142,8 +167,8 @@ func createControl(cmd *cobra.Command, g *globalFlags, body api.ControlRequest, 
 	}
 	out := cmd.OutOrStdout()
 	if done, err := g.printStructured(out, r.body); done || err != nil {
-		if err == nil && wait { // wait as with text output, but silently
-			return awaitWindowQuietly(cmd, conn, created.Id)
+		if err == nil && wait != nil { // wait as with text output, but silently
+			return awaitWindowQuietly(cmd, conn, created.Id, wait)
 		}
 		return err
 	}
@@ -174,8 +199,8 @@ func createControl(cmd *cobra.Command, g *globalFlags, body api.ControlRequest, 
 	}
 	printWriteStatus(out, created.Nodes, created.Unpublished, created.Warnings)
 	printUndo(out, undoArgs...)
-	if wait {
-		return awaitWindow(cmd, conn, created.Id)
+	if wait != nil {
+		return awaitWindow(cmd, conn, created.Id, wait)
 	}
 	if created.Phase == "planned" || created.Phase == "near" || created.Action == "force-up" || created.Ramp != nil {
 		return nil

@@ -31,6 +31,10 @@ still serve cached answers for one TTL, called the TTL window. Use --wait before
 anything off: it counts down and exits with 0 when the window closes. If nodes are
 unreachable, or a service is left with no working endpoint, it says so and exits with 1.
 
+Clients with open connections can stay after that. Add --until-below to also wait until
+measurements show that they have left (see meridian observe and meridian load pull).
+Without fresh measurements it keeps waiting, and exits with 1 at --timeout.
+
 A drain holds even if everything else is down. On a terminal, the command asks before it
 takes a service's last working endpoints. With --give-way, TARGET serves clients again
 whenever nothing else works for them; do not power it off then.
@@ -39,7 +43,7 @@ Use --over or --steps to move clients gradually. --pause-when pauses the steps a
 --back-when rolls them back. Both take one of these conditions:
 ` + conditionFormsHelp + `.`,
 		Example: `  meridian drain region/us-east --reason "power maintenance" --for 2h
-  meridian drain endpoint/web-us-east/a --reason "disk is failing" --wait
+  meridian drain endpoint/web-us-east/a --reason "disk is failing" --wait --until-below 1%
   meridian drain provider/aws --in 2h --for 1h --reason "rehearsal"
   meridian drain region/us-east --over 10m --pause-when 'load:region/eu-central>90' --reason "moving out"`,
 		Args: exactlyOneArg("TARGET", targetForms), ValidArgsFunction: completeArgs(g, targetNames),
@@ -50,6 +54,8 @@ Use --over or --steps to move clients gradually. --pause-when pauses the steps a
 	f.breakGlass.addFlags(c)
 	c.Flags().BoolVar(&f.body.GiveWay, "give-way", false, "serve TARGET anyway while nothing else works")
 	c.Flags().BoolVar(&f.wait, "wait", false, "wait until the TTL window closes")
+	c.Flags().StringVar(&f.untilBelow, "until-below", "", "also wait until less than this share of the traffic remains, such as 1% (implies --wait)")
+	c.Flags().StringVar(&f.timeout, "timeout", "", "stop waiting after this long, such as 15m, and exit with 1 (default: never)")
 	return c
 }
 

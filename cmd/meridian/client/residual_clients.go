@@ -20,7 +20,7 @@ func residualCommand(g *globalFlags) *cobra.Command {
 		Short: "Show clients that still reach drained endpoints",
 		Long: `List client networks seen at drained endpoints after the TTL window closed. These usually
 sit behind resolvers that extend TTLs, or run programs that never resolve the name again.
-The data comes from access logs you upload with PUT /api/v1/observations.
+The data comes from access logs that you send with meridian observe or PUT /api/v1/observations.
 
 Give a control's ID, or a TARGET with --since. TARGET is one of
 ` + targetFormsHelp + `.`,

@@ -36,11 +36,12 @@ func tokenCreateCommand(g *globalFlags) *cobra.Command {
 		Short: "Create an API token",
 		Long: `Create an API token. It is printed only once; the cluster stores just its hash.
 
-  viewer    can read everything except tokens, and preview changes
-  operator  can also drain, resume, probe, and report latency, load and signals
-  editor    can also change the configuration and zones
-  admin     can also manage tokens, secrets and members
-  node      can only join nodes and agents to the cluster
+  viewer        can read everything except tokens, and preview changes
+  operator      can also drain, resume, probe, and report latency, load and signals
+  editor        can also change the configuration and zones
+  admin         can also manage tokens, secrets and members
+  node          can only join nodes and agents to the cluster
+  drain-status  can only ask whether an endpoint is drained
 
 Scopes limit what an operator or editor can change. They do not limit reading. A scope is
 zone/NAME, service/NAME, region/NAME (including its availability zones and endpoints) or
@@ -51,10 +52,10 @@ attach that secret to a pool, or to change where a pool sends it.`,
 		Args:    exactlyOneArg("NAME", "such as ci"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if role == "" {
-				return fmt.Errorf("--role is required; choose one of %s", strings.Join(policy.Roles, ", "))
+				return fmt.Errorf("--role is required; choose one of %s", strings.Join(policy.TokenRoles, ", "))
 			}
-			if !slices.Contains(policy.Roles, role) {
-				return fmt.Errorf("--role %q is not one of %s", role, strings.Join(policy.Roles, ", "))
+			if !slices.Contains(policy.TokenRoles, role) {
+				return fmt.Errorf("--role %q is not one of %s", role, strings.Join(policy.TokenRoles, ", "))
 			}
 			body := api.TokenWrite{Name: args[0], Role: api.Role(role), Scopes: scopes}
 			if lifetime != "" {
@@ -92,10 +93,10 @@ attach that secret to a pool, or to change where a pool sends it.`,
 	}
 	dryRun = addDryRunFlag(c)
 	addReasonFlag(c, g)
-	c.Flags().StringVar(&role, "role", "", "viewer, operator, editor, admin or node")
+	c.Flags().StringVar(&role, "role", "", "viewer, operator, editor, admin, node or drain-status")
 	c.Flags().StringArrayVar(&scopes, "scope", nil, "limit changes to this scope, such as zone/example.com (repeatable; default: no limit)")
 	c.Flags().StringVar(&lifetime, "expires-in", "", "lifetime, 1m to 87600h (default: never expires)")
-	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(policy.Roles, cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
+	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(policy.TokenRoles, cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
 	return c
 }
 

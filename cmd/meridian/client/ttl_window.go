@@ -17,6 +17,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/policy/tail"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -31,9 +33,15 @@ var unreachableTimeout = func(w api.Window) time.Duration {
 	return max(minUnreachableWait, time.Duration(w.MaxTTL+1)*time.Second)
 }
 
-// awaitWindow prints the state of a control's TTL window until it closes. It fails if nodes stay unreachable past
-// unreachableTimeout, the control is lifted, or a service has no other working endpoint.
-func awaitWindow(cmd *cobra.Command, conn *apiClient, id string) error {
+// drainWait says what to wait for besides the TTL window.
+type drainWait struct {
+	below   float64        // the share of the traffic that may remain; 0 if it does not matter
+	timeout units.Duration // 0 for none
+}
+
+// awaitWindow prints the state of a control's TTL window until it closes, and until traffic is low enough. It fails if
+// nodes stay unreachable past unreachableTimeout, the control is lifted, or a service has no other working endpoint.
+func awaitWindow(cmd *cobra.Command, conn *apiClient, id string, wait *drainWait) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
 	out := cmd.OutOrStdout()
@@ -51,6 +59,10 @@ func awaitWindow(cmd *cobra.Command, conn *apiClient, id string) error {
 		}
 		w := v.Window
 		text := windowText(w, live)
+		done := w.State == api.WindowStateDrained || v.GaveWay
+		if done && wait.below > 0 && len(v.Outages) == 0 && !curveOf(v.Tail).Below(wait.below) {
+			done, text = false, trafficWaitText(v.Tail, live)
+		}
 		handovers, late := handoverProgress(v, time.Now())
 		text = cmp.Or(handovers, text)
 		if live {
@@ -65,11 +77,23 @@ func awaitWindow(cmd *cobra.Command, conn *apiClient, id string) error {
 				fmt.Fprintln(out)
 			}
 			return late
-		case w.State == api.WindowStateDrained || v.GaveWay:
+		case done:
 			if live {
 				fmt.Fprintln(out)
 			}
+			printTail(out, v)
+			if out == io.Discard && wait.below == 0 && v.Tail != nil && v.Tail.State != tail.Gone {
+				fmt.Fprintln(cmd.ErrOrStderr(), "warning: not safe to power off:", v.Tail.Text)
+			}
 			return checkSafeToPowerOff(v)
+		case wait.timeout > 0 && time.Since(began) >= time.Duration(wait.timeout):
+			if live {
+				fmt.Fprintln(out)
+			}
+			if w.State == api.WindowStateDrained {
+				text = curveOf(v.Tail).String()
+			}
+			return fmt.Errorf("stopped waiting after %v: %s. The drain is still active (meridian get control %s)", wait.timeout, text, id)
 		case w.State == api.WindowStateIncomplete && time.Since(began) > unreachableTimeout(w):
 			if live {
 				fmt.Fprintln(out)
@@ -88,11 +112,11 @@ func awaitWindow(cmd *cobra.Command, conn *apiClient, id string) error {
 }
 
 // awaitWindowQuietly is like awaitWindow but prints nothing, to keep JSON and YAML output valid.
-func awaitWindowQuietly(cmd *cobra.Command, conn *apiClient, id string) error {
+func awaitWindowQuietly(cmd *cobra.Command, conn *apiClient, id string, wait *drainWait) error {
 	out := cmd.OutOrStdout()
 	defer cmd.SetOut(out)
 	cmd.SetOut(io.Discard)
-	return awaitWindow(cmd, conn, id)
+	return awaitWindow(cmd, conn, id, wait)
 }
 
 // windowText describes a TTL window's state on one line. If live is set, it shows a countdown instead of the closing
@@ -159,6 +183,7 @@ func printWindow(w io.Writer, v api.Control) {
 	}
 	handovers, _ := handoverProgress(v, time.Now())
 	fmt.Fprintln(w, cmp.Or(handovers, windowText(v.Window, false)))
+	printTail(w, v)
 }
 
 // windowsKind defines get windows, which lists the endpoints that left the answers and when cached answers expire.

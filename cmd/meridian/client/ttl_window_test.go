@@ -21,7 +21,7 @@ func TestDrainWaits(t *testing.T) {
 	unreachableTimeout = func(api.Window) time.Duration { return 0 }
 
 	out, code := runLine(t, s.URL, "drain region/us-east --reason x --wait", "")
-	if code != 0 || !strings.HasSuffix(out, "drained: cached answers have expired at every resolver that honours TTLs\n") {
+	if code != 0 || !strings.HasSuffix(out, "drained: cached answers have expired at every resolver that honours TTLs\nDNS caches have expired; traffic not measured\n") {
 		t.Errorf("%d: %s", code, out)
 	}
 	runLine(t, s.URL, "undrain region/us-east", "")

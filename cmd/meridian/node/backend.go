@@ -17,6 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/querystats"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/tail"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -152,6 +153,11 @@ func (n *Node) Demand(ctx context.Context, week bool) *capacity.Demand {
 // Residual asks every node which clients still came to drained targets in a period, and adds their locations.
 func (n *Node) Residual(ctx context.Context, q policy.ResidualQuery) policy.Residuals {
 	return n.residual.Find(ctx, q)
+}
+
+// Tails asks every node for its traffic data, and returns a curve for each query, or nil if there is no data.
+func (n *Node) Tails(ctx context.Context, list []tail.Query) []*tail.Curve {
+	return n.residual.Tails(ctx, list)
 }
 
 // Health returns the health of the endpoints that match accepts, ordered by pool. match sees everything but the

@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/demand"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnssec"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/reload"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/residual"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/metrics"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
@@ -88,6 +89,7 @@ type telemetry struct {
 	metrics *metrics.Collector
 	dnstap  *dnstap.Sender // nil without a collector
 	demand  *demand.Service
+	loads   *residual.Service // keeps the history of loads
 }
 
 // openTelemetry creates the exporters and registers their metrics.
@@ -109,17 +111,19 @@ func (n *Node) openTelemetry() {
 	t.demand.RegisterHandlers(n.port)
 	n.registry.MustRegister(t.demand)
 	n.drillEnv.Demand, n.drillEnv.WithObserved = t.demand.Merged, t.demand.WithObserved
+	t.loads, n.residual.Started, n.drillEnv.Tails = n.residual, n.started, n.Tails
 	if n.cfg.Dnstap != nil {
 		t.dnstap = dnstap.New(*n.cfg.Dnstap, n.dns, n.cfg.Node, n.opts.Version, n.log)
 		n.registry.MustRegister(t.dnstap)
 	}
 }
 
-// Run keeps the census and sends dnstap samples until ctx is done.
+// Run keeps the census and the history of loads, and sends dnstap samples until ctx is done.
 func (t *telemetry) Run(ctx context.Context) error {
 	var census sync.WaitGroup
 	defer census.Wait()
 	census.Go(func() { t.demand.Run(ctx) })
+	census.Go(func() { _ = t.loads.Run(ctx) }) // it never fails
 	if t.dnstap != nil {
 		t.dnstap.Run(ctx)
 	}

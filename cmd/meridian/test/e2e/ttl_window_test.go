@@ -24,7 +24,7 @@ func TestE2EWindow(t *testing.T) {
 	r := c.Regions[0]
 	out, err := c.RunCLI(1, "drain", "region/"+r.Name, "--reason", "rehearsal", "--wait")
 	done := time.Now()
-	if err != nil || !strings.Contains(out, "\ndraining: the TTL window closes at ") || !strings.HasSuffix(out, "\ndrained: cached answers have expired at every resolver that honours TTLs\n") {
+	if err != nil || !strings.Contains(out, "\ndraining: the TTL window closes at ") || !strings.HasSuffix(out, "\ndrained: cached answers have expired at every resolver that honours TTLs\nDNS caches have expired; traffic not measured\n") {
 		t.Fatalf("%v: %s", err, out)
 	}
 	loads := stop()

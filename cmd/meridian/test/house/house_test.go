@@ -55,7 +55,7 @@ const testTree = "cmd/meridian/test/"
 // policyLeaves are the packages below policy. A package that may import policy may import them too.
 var policyLeaves = []string{
 	"policy/apierr", "policy/cowtree", "policy/dnszone", "policy/feature", "policy/monitor", "policy/querystats", "policy/secrets",
-	"policy/textfile", "policy/units",
+	"policy/tail", "policy/textfile", "policy/units",
 }
 
 // policyModel is a regular expression for policy, its leaves and their internal helpers.
@@ -73,6 +73,7 @@ var allowedImports = map[string][]string{
 	"policy/apierr":             {},
 	"policy/feature":            {},
 	"policy/secrets":            {},
+	"policy/tail":               {},
 	"policy/textfile":           {},
 	"policy/cowtree":            {},
 	"policy/dnszone":            {"policy/cowtree", "policy/internal/statehash"},
@@ -122,7 +123,8 @@ var allowedImports = map[string][]string{
 	"web/webtest":               {"policy", "policy/change", "policy/drill", "policy/snapshot", "policy/document", "policy/zonefile", "policy/geo", "web", "dnsserver/sign"},
 	"cmd/meridian":              {"cmd/meridian/node", "cmd/meridian/client"},
 	"cmd/meridian/externaldns":  {"web/api", "policy", "policy/zonefile"},
-	"cmd/meridian/client":       {"policy/capacity", "cmd/meridian/migrate", "cmd/meridian/zonecompare", "cmd/meridian/dnscheck", "cmd/meridian/externaldns", "web/api", "policy", "policy/backup", "policy/document", "policy/zonefile", "policy/geo", "policy/keyfile", "cmd/meridian/internal/atomicfile", "cmd/meridian/internal/dnsclient"},
+	"cmd/meridian/client":       {"cmd/meridian/accesslog", "policy/capacity", "cmd/meridian/migrate", "cmd/meridian/zonecompare", "cmd/meridian/dnscheck", "cmd/meridian/externaldns", "web/api", "policy", "policy/backup", "policy/document", "policy/zonefile", "policy/geo", "policy/keyfile", "cmd/meridian/internal/atomicfile", "cmd/meridian/internal/dnsclient"},
+	"cmd/meridian/accesslog":    {},
 	"cmd/meridian/dnscheck":     {"policy", "policy/dnskey", "policy/zonefile", "cmd/meridian/internal/dnsclient"},
 	"cmd/meridian/migrate":      {"policy", "policy/document", "policy/zonefile", "policy/geo"},
 	"cmd/meridian/node":         nil, // wires all the other packages together

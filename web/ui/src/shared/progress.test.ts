@@ -12,11 +12,15 @@ const drain: Control = {
   window: { ...open, closesAt: at(52) },
 }
 const ramp = { steps: [75, 50, 25, 0], every: '2m', done: 2, nextAt: at(10) }
+const tail = (state: string) => ({ state, text: '', source: 'requests', startAt: at(0), throughAt: at(60), points: [] })
 
 test.each<[Partial<Control>, string]>([
   [{}, 'Safe to power off in 0:52'],
   [{ action: 'share', share: 0 }, 'Safe to power off in 0:52'],
   [{ window: closed }, 'Safe to power off'],
+  [{ window: closed, tail: tail('gone') }, 'Safe to power off'],
+  [{ window: closed, tail: tail('flowing') }, 'Not safe to power off'],
+  [{ window: closed, tail: tail('unknown') }, 'Not safe to power off'],
   [{ window: { ...open, closesAt: at(-5) } }, 'Confirming with every node…'],
   [{ target: 'service/www.example.com', window: closed }, 'Drained for this service'],
   [{ covers: { count: 1, endpoints: [], sharedWith: ['endpoint api/a'] } }, 'Drained in 0:52'],

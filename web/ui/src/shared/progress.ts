@@ -59,13 +59,21 @@ function drainProgress(c: Control, now: number, goal: string): Progress {
   const blocked = blocker(c)
   if (blocked) return notYet(blocked)
   const ramping = c.phase === 'ramping'
-  if (!ramping && c.window.state === 'drained') return { state: 'up', text: goal, detail: `DNS caches have expired; traffic not measured.${c.giveWay ? ' Clients return if nothing else works.' : ''}` }
+  if (!ramping && c.window.state === 'drained') return afterWindow(c, goal)
   const end = ramping ? rampEnd(c, now) : Date.parse(c.window.closesAt ?? '')
   if (Number.isNaN(end)) return notYet('Waiting for every node to apply the drain.', 'drained')
   if (c.expiresAt && !c.problem && Date.parse(c.expiresAt) <= end) return notYet('The drain ends before cached answers expire.')
   if (ramping) return { state: 'drained', text: `${goal} in about ${timeLeft(end - now)}`, detail: `Ramping down. It still gets ${keeps(c)}.` }
   if (end <= now) return { state: 'drained', text: 'Confirming with every node…' }
-  return { state: 'drained', text: `${goal} in ${timeLeft(end - now)}`, detail: 'Waiting for cached DNS answers to expire.' }
+  const detail = `Waiting for cached DNS answers to expire${c.tail ? ', and then for measured traffic to leave' : ''}.`
+  return { state: 'drained', text: `${goal} in ${timeLeft(end - now)}`, detail }
+}
+
+/** Once DNS caches have expired, measurements decide. Missing or old data is never taken for quiet. */
+function afterWindow({ tail, giveWay }: Control, goal: string): Progress {
+  const detail = `DNS caches have expired; ${tail?.text ?? 'traffic not measured'}.${giveWay ? ' Clients return if nothing else works.' : ''}`
+  if (!tail || tail.state === 'gone') return { state: 'up', text: goal, detail }
+  return { state: tail.state === 'flowing' ? 'drained' : 'degraded', text: `Not ${goal.toLowerCase()}`, detail }
 }
 
 /** Whether every node has dropped the endpoints that are still served. */

@@ -165,6 +165,9 @@ func (svc *Service) Observe(batch []policy.Observation) {
 	c := svc.census.at(time.Now())
 	defer c.mu.Unlock()
 	for _, o := range batch {
+		if o.Client.Bits() <= 0 { // a heartbeat, or a log without clients
+			continue
+		}
 		subjects := pools[o.Endpoint]
 		if s.Services.Has(o.Service) {
 			subjects = []string{"service/" + o.Service}

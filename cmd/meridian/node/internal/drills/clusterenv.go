@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/tail"
 )
 
 // ClusterEnv is the [Env] of a real cluster.
@@ -26,6 +27,7 @@ type ClusterEnv struct {
 	Settle        func(ctx context.Context, index uint64) []policy.Publication
 	Evidence      func(ctx context.Context, endpoint string) (policy.EndpointHealth, error)
 	FindResidual  func(context.Context, policy.ResidualQuery) policy.Residuals
+	Tails         func(context.Context, []tail.Query) []*tail.Curve
 	CallWebhook   func(context.Context, policy.WebhookCall) (code int, err error)
 	PatroniChecks func(ctx context.Context, s *policy.State, pool *policy.Pool, out func(*policy.Endpoint) bool) []policy.DrillCheck
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/tail"
 )
 
 const (
@@ -36,6 +37,8 @@ type Env interface {
 	Departures(ctx context.Context) policy.Departures
 	// residual returns the clients that were observed at the endpoints between two times.
 	residual(ctx context.Context, endpoints []string, from, to int64) policy.Residuals
+	// tail returns the traffic that a query selects, or nil if there is no data.
+	tail(ctx context.Context, q tail.Query) *tail.Curve
 	// failureOnset returns when the first probe failed in the failure that led to a verdict, or 0 if that is unknown.
 	failureOnset(ctx context.Context, endpoint string, decided int64) int64
 	// activeRules describes the safety rules for automation that are taking effect.
@@ -161,7 +164,7 @@ func (d *Runner) startRequest(ctx context.Context, s *policy.State, r policy.Dri
 	})
 }
 
-// runRequest runs a step's preflight, window or webhook request. ok is false if there is no result yet.
+// runRequest runs a step's preflight, window, traffic or webhook request. ok is false if there is no result yet.
 func (d *Runner) runRequest(ctx context.Context, s *policy.State, r *policy.Drill, a drill.PendingStep) (out change.SettleDrill, ok bool) {
 	out = change.SettleDrill{ID: r.ID, Step: a.Step}
 	switch a.Kind {
@@ -174,6 +177,9 @@ func (d *Runner) runRequest(ctx context.Context, s *policy.State, r *policy.Dril
 			return out, false
 		}
 		out.Until, out.Nodes = until.UnixNano(), nodes
+	case policy.StepUntilBelow:
+		out.Problem, ok = d.awaitTraffic(ctx, r, a.Step)
+		return out, ok
 	case policy.StepWebhook:
 		code, err := d.env.callStepWebhook(ctx, r, a.Step)
 		if out.Code = code; err != nil {
@@ -186,7 +192,7 @@ func (d *Runner) runRequest(ctx context.Context, s *policy.State, r *policy.Dril
 // lastChangeIndex returns the log index of the last change to the answers made by the steps before step.
 func lastChangeIndex(r *policy.Drill, step int) (index uint64) {
 	for i := range r.Steps {
-		if st := &r.Steps[i]; st.Group < r.Steps[step].Group && st.State == policy.StepDone && st.Kind != policy.StepWindow {
+		if st := &r.Steps[i]; st.Group < r.Steps[step].Group && st.State == policy.StepDone && st.Kind != policy.StepWindow && st.Kind != policy.StepUntilBelow {
 			index = max(index, st.Index)
 		}
 	}

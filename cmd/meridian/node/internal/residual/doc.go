@@ -1,3 +1,4 @@
-// Package residual finds the clients that still reach drained endpoints, from the access logs sent to the nodes. Its
-// data is never replicated or saved. Start with [Service].
+// Package residual measures the traffic that still reaches drained endpoints: its clients from the access logs sent to
+// the nodes, and its rate from those logs or from reported loads. Its data is never replicated or saved. Start with
+// [Service].
 package residual

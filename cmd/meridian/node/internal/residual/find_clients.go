@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
@@ -20,18 +21,21 @@ type Service struct {
 	State    func() *policy.State
 	Peers    *rpc.Client
 	Snapshot func() *snapshot.Snapshot // returns the served snapshot, or nil
+	Started  time.Time                 // when this node began to record loads
 
 	observed observationStore
+	rates    rateStore
 }
 
 // RegisterHandlers registers the calls by which other nodes read this node's observations.
 func (svc *Service) RegisterHandlers(port *peer.Port) {
+	port.Handle("series", svc.handleSeries)
 	port.Handle("sources", func(_ context.Context, _ string, body []byte) ([]byte, error) {
 		var q policy.ResidualQuery
 		if err := json.Unmarshal(body, &q); err != nil {
 			return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
 		}
-		return json.Marshal(svc.observed.sources(q))
+		return json.Marshal(svc.sources(q))
 	})
 	port.Handle("residual", func(_ context.Context, _ string, body []byte) ([]byte, error) {
 		var q policy.ResidualQuery
@@ -43,7 +47,17 @@ func (svc *Service) RegisterHandlers(port *peer.Port) {
 }
 
 // Observe records which clients were seen at endpoints, as reported by access logs.
-func (svc *Service) Observe(batch []policy.Observation) { svc.observed.add(batch, time.Now()) }
+func (svc *Service) Observe(batch []policy.Observation) {
+	svc.rates.addObservations(batch)
+	svc.observed.add(slices.DeleteFunc(slices.Clone(batch), func(o policy.Observation) bool { return o.Heartbeat > 0 }), time.Now())
+}
+
+// sources returns the logs that bear on q, among those that reported to this node.
+func (svc *Service) sources(q policy.ResidualQuery) logSources {
+	found := svc.observed.sources(q)
+	svc.rates.addSources(found, q)
+	return found
+}
 
 // Find asks every node which clients still came to drained targets in a period, and adds their locations.
 func (svc *Service) Find(ctx context.Context, q policy.ResidualQuery) (out policy.Residuals) {
@@ -85,7 +99,7 @@ func (svc *Service) Find(ctx context.Context, q policy.ResidualQuery) (out polic
 // period. A log that merely ends may no longer be sent.
 func (svc *Service) logsCover(ctx context.Context, q policy.ResidualQuery) bool {
 	naming, current := map[string]bool{}, map[string]bool{}
-	for _, r := range rpc.Broadcast(ctx, svc.Peers, find.Nodes(svc.State(), ""), time.Second, "sources", q, func(context.Context) (logSources, error) { return svc.observed.sources(q), nil }) {
+	for _, r := range rpc.Broadcast(ctx, svc.Peers, find.Nodes(svc.State(), ""), time.Second, "sources", q, func(context.Context) (logSources, error) { return svc.sources(q), nil }) {
 		if r.Err != nil {
 			return false
 		}

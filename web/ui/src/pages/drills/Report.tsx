@@ -12,6 +12,7 @@ import { Loaded, Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { PredictedLoads } from './PredictedLoads'
 import { StatusBadge } from '../../shared/Status'
+import { TailPanel } from '../../shared/Tail'
 import { Time } from '../../shared/Time'
 import css from './Drills.module.css'
 import { EditPlan } from './EditPlan'
@@ -74,6 +75,7 @@ function Shown({ report }: { report: Report }) {
         <div>
           {report.steps?.length ? <Panel title="Steps" note={report.practice && 'when each step would run'}><Steps steps={report.steps} /></Panel> : null}
           {report.nodes?.length ? <Panel title="Nodes" note="when each node stopped returning the old answer"><Nodes nodes={report.nodes} at={report.at} /></Panel> : null}
+          {report.tail && <TailPanel tail={report.tail} />}
           {report.residual && <Panel title="Traffic after the TTL window" note={report.residual.clients ? `${report.residual.clients} network${report.residual.clients === 1 ? '' : 's'}, ${report.residual.count} requests` : undefined}><Residual of={report.residual} /></Panel>}
           {!report.residual && report.at.closed && <Panel title="Traffic after the TTL window"><Text size="sm">Not measured: no logs were sent that cover the targets in this period.</Text></Panel>}
           <PredictedLoads checks={report.checks} />

@@ -50,6 +50,7 @@ export function recoveryText(duration: string, target?: string): string {
 const kinds: Record<StepRun['kind'], string> = {
   approval: 'approval', preflight: 'preflight', 'lower-ttl': 'lower TTLs', drain: 'drain', 'force-down': 'simulate outage', 'ignore-vantage': 'ignore vantage',
   'silence-node': 'silence node', window: 'TTL window', restore: 'restore', webhook: 'webhook', 'wait-for': 'wait for', wait: 'wait',
+  'until-below': 'wait for traffic below',
 }
 export const kindWord = (k: string) => kinds[k as StepRun['kind']] ?? k
 

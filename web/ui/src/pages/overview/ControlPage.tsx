@@ -15,6 +15,7 @@ import { targetText } from '../../shared/kinds'
 import { Loaded, Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { StatusBadge } from '../../shared/Status'
+import { TailPanel } from '../../shared/Tail'
 import { Time, parseDuration, span } from '../../shared/Time'
 
 const route = getRouteApi('/app/controls/$id')
@@ -52,9 +53,10 @@ export default function ControlPage() {
     <Page title={`${controlName(c)}: ${targetText(c.target)}`} lead={<span className="anywhere">{c.reason}</span>} actions={actions}>
       <Panel>
         <Countdown control={c} large />
-        {drains(c) && <Text size="xs" c="dimmed" mt="xs">This covers resolvers that respect TTLs. Open connections and clients that pin an address can stay longer.</Text>}
+        {drains(c) && !c.tail && <Text size="xs" c="dimmed" mt="xs">This covers resolvers that respect TTLs. Open connections and clients that pin an address can stay longer.</Text>}
       </Panel>
       {c.problem && <Alert color="yellow" variant="light">{c.problem}</Alert>}
+      {c.tail && <TailPanel tail={c.tail} />}
       <Facts control={c} />
       {c.window.nodes.length > 0 && <DataTable label="Nodes" rows={c.window.nodes} columns={nodeColumns} id={(n) => n.id} />}
       <DataTable label="Endpoints" rows={covered} columns={endpointColumns} id={(e) => e.endpoint} none="This control covers no endpoints." />

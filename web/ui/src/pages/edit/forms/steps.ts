@@ -55,6 +55,10 @@ export const stepKinds = (c: Choices, restorable: string[] = []): StepKind[] => 
   { key: 'silenceNode', label: 'Silence a name server', help: 'The node stops answering DNS queries.', start: '', fields: [node('silenceNode', c)] },
   { key: 'window', label: 'TTL window', help: 'Waits until cached answers expire.', start: true },
   {
+    key: 'untilBelow', label: 'Traffic has left', help: 'Waits for the TTL window, then for measured traffic to fall.', start: '1%',
+    fields: [{ key: 'untilBelow', label: 'Share that may remain', options: ['0.1%', '1%', '5%', '10%'], custom: /^[\d.]+%$/, required: true }],
+  },
+  {
     key: 'restore', label: 'Restore', help: 'Undoes one earlier step, or all of them.', start: 'all',
     fields: [{ key: 'restore', label: 'Step to undo', type: 'choice', options: [...new Set(['all', ...restorable])], required: true }, returnOver('over')],
   },

@@ -1,0 +1,142 @@
+package accesslog
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"time"
+)
+
+const (
+	maxLine     = 64 << 10    // bytes kept of one line
+	maxRotated  = 4           // files kept open after their rotation
+	rotatedIdle = time.Minute // how long one stays open after the server has moved on
+	markSize    = 256         // bytes compared to notice that a file was truncated
+)
+
+// Follower reads the lines that are appended to a log, across rotations by renaming or truncating.
+type Follower struct {
+	path  string
+	files []*logFile // oldest first; a server writes to a renamed file until it is told to reopen its log
+}
+
+type logFile struct {
+	*os.File
+	info   os.FileInfo
+	offset int64
+	mark   []byte // the bytes before offset
+	line   []byte // the incomplete last line
+	readAt time.Time
+}
+
+// Open starts to follow a log at its current end.
+func Open(path string) (*Follower, error) {
+	file, err := openLog(path)
+	if err != nil {
+		return nil, err
+	}
+	f := &Follower{path: path, files: []*logFile{file}}
+	file.offset = max(file.info.Size()-maxLine, 0) // far enough back to find the start of an incomplete line
+	if err := file.read(func(string) {}); err != nil {
+		f.Close()
+		return nil, err
+	}
+	return f, nil
+}
+
+func openLog(path string) (*logFile, error) {
+	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
+		return nil, fmt.Errorf("%s is not a regular file; to read a pipe, give - and redirect standard input", path)
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	info, err := file.Stat()
+	if err != nil {
+		file.Close()
+		return nil, err
+	}
+	return &logFile{File: file, info: info, readAt: time.Now()}, nil
+}
+
+// Poll calls yield for each new line. After an error, such as a missing file, lines may have been missed; a later call
+// can succeed again.
+func (f *Follower) Poll(yield func(line string)) error {
+	info, err := os.Stat(f.path)
+	if err == nil && !slices.ContainsFunc(f.files, func(file *logFile) bool { return os.SameFile(file.info, info) }) {
+		var file *logFile
+		if file, err = openLog(f.path); err == nil {
+			f.files = append(f.files, file)
+		}
+	}
+	for _, file := range f.files {
+		err = errors.Join(err, file.read(yield))
+	}
+	newest := f.files[len(f.files)-1]
+	idlest := slices.MinFunc(f.files, func(a, b *logFile) int { return a.readAt.Compare(b.readAt) })
+	if idlest != newest && (len(f.files) > maxRotated+1 || newest.offset > 0 && time.Since(idlest.readAt) > rotatedIdle) {
+		idlest.Close()
+		f.files = slices.DeleteFunc(f.files, func(file *logFile) bool { return file == idlest })
+	}
+	return err
+}
+
+// Close closes the files.
+func (f *Follower) Close() {
+	for _, file := range f.files {
+		file.Close()
+	}
+}
+
+// read yields the complete lines between the offset and the file's current size.
+func (f *logFile) read(yield func(string)) error {
+	found := make([]byte, len(f.mark))
+	if n, _ := f.ReadAt(found, f.offset-int64(len(found))); !bytes.Equal(found[:n], f.mark) {
+		f.offset, f.mark, f.line = 0, nil, nil
+	}
+	info, err := f.Stat()
+	if err != nil || info.Size() <= f.offset {
+		return err
+	}
+	f.readAt = time.Now()
+	r := bufio.NewReaderSize(io.NewSectionReader(f, f.offset, info.Size()-f.offset), maxLine)
+	for {
+		part, err := r.ReadSlice('\n')
+		f.offset += int64(len(part))
+		f.mark = append(f.mark, part[max(len(part)-markSize, 0):]...)
+		f.mark = f.mark[max(len(f.mark)-markSize, 0):]
+		part = bytes.TrimLeft(part, "\x00")
+		f.line = append(f.line, part[:min(len(part), maxLine-len(f.line))]...)
+		switch {
+		case err == nil:
+			yield(string(f.line))
+			f.line = f.line[:0]
+		case errors.Is(err, io.EOF):
+			return nil
+		case !errors.Is(err, bufio.ErrBufferFull):
+			return err
+		}
+	}
+}
+
+// ReadLines calls yield for each line of a stream, until it ends.
+func ReadLines(stream io.Reader, yield func(line string)) error {
+	r := bufio.NewReaderSize(stream, maxLine)
+	for continued := false; ; {
+		part, more, err := r.ReadLine()
+		if errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		if !continued {
+			yield(string(part))
+		}
+		continued = more
+	}
+}

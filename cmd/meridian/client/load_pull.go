@@ -1,0 +1,236 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"os/signal"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+const (
+	prometheusTimeout  = 10 * time.Second
+	maxPrometheusReply = 16 << 20 // bytes
+)
+
+// labelPlaceholder matches a label's name in braces.
+var labelPlaceholder = regexp.MustCompile(`\{[^{}]*\}`)
+
+// loadPull is one run of meridian load pull.
+type loadPull struct {
+	server, query, target, tokenFile string
+	every                            time.Duration
+	once                             bool
+}
+
+func loadPullCommand(g *globalFlags) *cobra.Command {
+	p := &loadPull{}
+	c := &cobra.Command{
+		Use:   "pull --prometheus URL --query PROMQL --target TARGET",
+		Short: "Keep loads up to date from a Prometheus query",
+		Long: `Run a PromQL query at an interval and report each result as a load, until stopped.
+
+TARGET is endpoint/POOL/NAME, pool/NAME, region/NAME or service/NAME. In it, {LABEL} stands
+for the value of that label, so one query can serve many targets.
+
+A load expires after three intervals, or 15s if that is longer. A failed query, a missing
+series and NaN report nothing, so the load becomes unknown and not zero. The command fails
+if the first query reports no load. After that it warns and keeps trying.`,
+		Example: `  meridian load pull --prometheus http://prometheus:9090 --target 'region/{region}' \
+    --query 'sum by (region) (rate(haproxy_frontend_http_requests_total[1m]))'`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := p.validate(); err != nil {
+				return err
+			}
+			conn, err := g.connect()
+			if err != nil {
+				return err
+			}
+			return p.run(cmd, g, conn)
+		},
+	}
+	c.Flags().StringVar(&p.server, "prometheus", "", "URL of Prometheus or a compatible server (required)")
+	c.Flags().StringVar(&p.query, "query", "", "PromQL query, in the unit of the targets' capacity (required)")
+	c.Flags().StringVar(&p.target, "target", "", "target of each result, such as region/{region} (required)")
+	c.Flags().StringVar(&p.tokenFile, "bearer-file", "", "file with a bearer token for Prometheus")
+	c.Flags().DurationVar(&p.every, "every", 5*time.Second, "time between queries, 1s to 1h")
+	c.Flags().BoolVar(&p.once, "once", false, "report once and exit")
+	return c
+}
+
+func (p *loadPull) validate() error {
+	if p.server == "" || p.query == "" || p.target == "" {
+		return errors.New("--prometheus, --query and --target are required; see meridian load pull --help")
+	}
+	if u, err := url.Parse(p.server); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+		return errors.New("--prometheus must be a URL, such as http://prometheus:9090")
+	}
+	if p.every < time.Second || p.every > time.Hour {
+		return fmt.Errorf("--every must be between 1s and 1h, not %v", p.every)
+	}
+	return policy.CheckLoadTarget(p.target)
+}
+
+func (p *loadPull) run(cmd *cobra.Command, g *globalFlags, conn *apiClient) error {
+	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
+	defer stop()
+	tick := time.NewTicker(p.every)
+	defer tick.Stop()
+	loads, err := p.pull(ctx, conn)
+	if len(loads) == 0 {
+		return err
+	}
+	body, _ := json.Marshal(api.LoadPut{Loads: loads}) // the values are finite
+	if done, err := g.printStructured(cmd.OutOrStdout(), body); err != nil {
+		return err
+	} else if !done {
+		for _, l := range loads {
+			fmt.Fprintf(cmd.OutOrStdout(), "Set %s=%s.\n", l.Target, formatFloat(l.Value))
+		}
+	}
+	if p.once {
+		return err
+	}
+	for warnings := (warnOnce{out: cmd.ErrOrStderr()}); ctx.Err() == nil; {
+		warnings.set("pull", err)
+		select {
+		case <-ctx.Done():
+		case <-tick.C:
+			_, err = p.pull(ctx, conn)
+		}
+	}
+	return nil
+}
+
+// pull runs the query once and reports its results. It returns the loads that were stored, and why others were not: one
+// stray series must not hold back the rest.
+func (p *loadPull) pull(ctx context.Context, conn *apiClient) (stored []api.LoadValue, _ error) {
+	samples, err := p.fetch(ctx)
+	if err != nil {
+		return nil, err
+	}
+	loads, skipped := p.loads(samples)
+	for len(loads) > 0 {
+		_, err := readResponse(conn.PutLoad(ctx, nil, api.LoadPut{Loads: loads}))
+		if err == nil {
+			break
+		}
+		sent := slices.Clone(loads)
+		if refused, ok := errors.AsType[*apiError](err); ok {
+			for _, problem := range refused.Problems {
+				var i int
+				if _, err := fmt.Sscanf(problem.Pointer, "/loads/%d/", &i); err == nil && i >= 0 && i < len(sent) {
+					skipped = append(skipped, sent[i].Target+": "+problem.Message)
+					loads = slices.DeleteFunc(loads, func(l api.LoadValue) bool { return l.Target == sent[i].Target })
+				}
+			}
+		}
+		if len(loads) == len(sent) {
+			return nil, err
+		}
+	}
+	if len(skipped) > 0 {
+		return loads, fmt.Errorf("skipped %s, such as %s", countText(len(skipped), "result"), skipped[0])
+	}
+	return loads, nil
+}
+
+// loads converts the results of the query, and describes those that it cannot use.
+func (p *loadPull) loads(samples []promSample) (loads []api.LoadValue, skipped []string) {
+	results := map[string]int{}
+	for _, s := range samples {
+		var err error
+		target := labelPlaceholder.ReplaceAllStringFunc(p.target, func(name string) string {
+			value := s.Metric[name[1:len(name)-1]]
+			if value == "" {
+				err = fmt.Errorf("the series has no label %s", name)
+			}
+			return cmp.Or(value, name)
+		})
+		text, _ := s.Value[1].(string)
+		value, invalid := strconv.ParseFloat(text, 64)
+		if err = cmp.Or(err, invalid, policy.CheckLoad(value)); err != nil {
+			skipped = append(skipped, target+": "+err.Error())
+		} else {
+			loads = append(loads, api.LoadValue{Target: target, Value: value, MaxAge: max(3*p.every, 15*time.Second).String()})
+		}
+		if results[target]++; results[target] == 2 {
+			skipped = append(skipped, target+": several series have this target; combine them with sum by (LABEL)")
+		}
+	}
+	slices.SortFunc(loads, func(a, b api.LoadValue) int { return strings.Compare(a.Target, b.Target) })
+	return slices.DeleteFunc(loads, func(l api.LoadValue) bool { return results[l.Target] > 1 }), skipped
+}
+
+// promSample is one result of an instant query.
+type promSample struct {
+	Metric map[string]string `json:"metric"`
+	Value  [2]any            `json:"value"` // the time, and the value as a string
+}
+
+// fetch runs the query. It returns an error if there are no results.
+func (p *loadPull) fetch(ctx context.Context) (samples []promSample, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, prometheusTimeout)
+	defer cancel()
+	u, _ := url.Parse(p.server) // validated
+	u = u.JoinPath("api/v1/query")
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, u.String(), strings.NewReader(url.Values{"query": {p.query}}.Encode()))
+	if err != nil {
+		return nil, err
+	}
+	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	if p.tokenFile != "" { // read each time, because it may be rotated
+		token, err := os.ReadFile(p.tokenFile)
+		if err != nil {
+			return nil, fmt.Errorf("cannot read --bearer-file: %w", err)
+		}
+		req.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(token)))
+	}
+	res, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return nil, fmt.Errorf("cannot reach Prometheus (check --prometheus): %w", err)
+	}
+	defer res.Body.Close()
+	var reply struct {
+		Status, Error string
+		Data          struct {
+			ResultType string
+			Result     json.RawMessage
+		}
+	}
+	if json.NewDecoder(io.LimitReader(res.Body, maxPrometheusReply)).Decode(&reply) != nil || reply.Status == "" {
+		return nil, fmt.Errorf("%s returned %s, which is not a query result; check --prometheus and its credentials", u.Redacted(), res.Status)
+	}
+	switch {
+	case reply.Status != "success":
+		return nil, fmt.Errorf("the query failed: %s", reply.Error)
+	case reply.Data.ResultType == "vector":
+		err = json.Unmarshal(reply.Data.Result, &samples)
+	case reply.Data.ResultType == "scalar":
+		samples = make([]promSample, 1)
+		err = json.Unmarshal(reply.Data.Result, &samples[0].Value)
+	default:
+		return nil, fmt.Errorf("the query returns a %s, and not one number per series; wrap a range in a function such as rate()", reply.Data.ResultType)
+	}
+	if err == nil && len(samples) == 0 {
+		err = errors.New("the query returns no series; try it in Prometheus")
+	}
+	return samples, err
+}

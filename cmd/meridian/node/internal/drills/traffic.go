@@ -1,0 +1,61 @@
+package drills
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/drill"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/tail"
+)
+
+// trafficInterval is the time between measurements while a step waits for traffic to leave.
+const trafficInterval = time.Second
+
+// tail returns the traffic that a query selects, or nil if there is no data.
+func (env *ClusterEnv) tail(ctx context.Context, q tail.Query) *tail.Curve {
+	if env.Tails == nil {
+		return nil
+	}
+	return env.Tails(ctx, []tail.Query{q})[0]
+}
+
+// awaitTraffic waits until the TTL window has closed and traffic is below the step's limit. Just before the step would
+// time out, it gives up and returns what is in the way. ok is false if ctx ended first.
+func (d *Runner) awaitTraffic(ctx context.Context, r *policy.Drill, step int) (problem string, ok bool) {
+	st := &r.Steps[step]
+	limit, _ := tail.ParseShare(st.UntilBelow) // the plan has been validated
+	for {
+		s := d.State()
+		endpoints, since := drill.OutNow(s, r)
+		closes, lost, err := d.env.windowEnd(ctx, s, r, lastChangeIndex(r, step), false)
+		switch c := d.env.tail(ctx, s.TailQuery(endpoints, since, 0)); {
+		case ctx.Err() != nil:
+			return "", false
+		case err != nil || len(lost) > 0 || time.Now().Before(closes):
+			problem = "the TTL window has not closed on every node"
+		case !c.Below(limit):
+			problem = c.String()
+		default:
+			return "", true
+		}
+		if st.Until-d.Clock() < int64(2*trafficInterval) {
+			return fmt.Sprintf("timed out after %v: %s", time.Duration(st.Until-st.StartedAt), problem), true
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(trafficInterval):
+		}
+	}
+}
+
+// addTail adds to a report how the traffic at its endpoints left.
+func (d *Runner) addTail(ctx context.Context, v policy.EvacuationReport, endpoints []string) policy.EvacuationReport {
+	s := d.State()
+	if s.Feature < feature.Tail || v.At.Decided == 0 || len(endpoints) == 0 {
+		return v
+	}
+	return drill.AddTail(v, d.env.tail(ctx, drill.ReportTailQuery(s, &v, endpoints)))
+}

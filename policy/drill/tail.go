@@ -1,0 +1,83 @@
+package drill
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/tail"
+)
+
+// OutNow returns the endpoints that a run's steps have taken out and not restored, and when the first of those steps
+// began.
+func OutNow(s *policy.State, r *policy.Drill) (endpoints []string, since int64) {
+	var out policy.DrillPlan
+	for i := range r.Steps {
+		if st := &r.Steps[i]; len(st.Drain)+len(st.ForceDown) > 0 && len(st.Controls) > 0 && !st.Restored {
+			if out.Evacuate = slices.Concat(out.Evacuate, st.Drain, st.ForceDown); since == 0 {
+				since = st.StartedAt
+			}
+		}
+	}
+	return Endpoints(s, &out), since
+}
+
+// ReportTailQuery returns the query for the traffic at a report's endpoints, from the decision until they began to
+// come back.
+func ReportTailQuery(s *policy.State, v *policy.EvacuationReport, endpoints []string) tail.Query {
+	end := v.At.Restored
+	for i := range v.Steps {
+		if st := &v.Steps[i]; st.Kind == policy.StepRestore && st.StartedAt > v.At.Decided {
+			end = min(end, st.StartedAt)
+		}
+	}
+	return s.TailQuery(endpoints, v.At.Decided, end)
+}
+
+// AddTail returns v with the curve of the traffic at its targets, which may be nil.
+func AddTail(v policy.EvacuationReport, c *tail.Curve) policy.EvacuationReport {
+	v.Tail = c
+	return shrinkReport(v)
+}
+
+// tailRows returns the summary rows about a report's tail, if it has one.
+func tailRows(v *policy.EvacuationReport) [][2]string {
+	if v.Tail == nil {
+		return nil
+	}
+	return [][2]string{{"Traffic leaving", v.Tail.Milestones()}, {"Last measurement", v.Tail.String()}}
+}
+
+// tailLength returns the time that a curve's points span. It must have some.
+func tailLength(c *tail.Curve) time.Duration {
+	return time.Duration(c.Points[len(c.Points)-1].To) * time.Second
+}
+
+// tailChart is a curve in the SVG units of the report's template.
+type tailChart struct {
+	Path, Top string
+	Length    time.Duration
+}
+
+// drawTail lays out a curve as a line with gaps where there is no data. It returns nil if there is nothing to draw.
+func drawTail(c *tail.Curve) *tailChart {
+	if c == nil || len(c.Points) < 2 {
+		return nil
+	}
+	const left, width, bottom, height = 50, 740, 140, 130
+	top, length := 1.0, tailLength(c)
+	for _, p := range c.Points {
+		top = max(top, p.Share)
+	}
+	var path strings.Builder
+	for i, p := range c.Points {
+		command := "L"
+		if i == 0 || p.From > c.Points[i-1].To {
+			command = "M"
+		}
+		fmt.Fprintf(&path, "%s%.1f %.1f", command, left+width*float64(p.To)/length.Seconds(), bottom-height*p.Share/top)
+	}
+	return &tailChart{Path: path.String(), Top: fmt.Sprintf("%.0f%%", 100*top), Length: length}
+}

@@ -1,0 +1,161 @@
+package tail
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// The values of Curve.Source.
+const (
+	Requests = "requests" // observations, in requests per second
+	Load     = "load"     // reported loads, in the operator's unit
+)
+
+// The states of a tail.
+const (
+	Flowing = "flowing" // traffic is at SafeShare or above
+	Gone    = "gone"    // fresh data for every endpoint shows less
+	Unknown = "unknown" // some data is missing or old
+)
+
+// SafeShare is the share of its traffic below which a target is safe to power off.
+const SafeShare = 0.01
+
+// Curve is the traffic at a drained target over time. Times are Unix seconds, and nil means unknown.
+type Curve struct {
+	Source  string   `json:"source"`
+	Start   int64    `json:"start"`
+	Through int64    `json:"through"`           // the end of the data
+	Before  *float64 `json:"before,omitempty"`  // the rate before Start
+	Rate    *float64 `json:"rate,omitempty"`    // the current rate, at the endpoints that have fresh data
+	Problem string   `json:"problem,omitempty"` // why there may be more traffic than Rate
+	// The seconds from Start until 50, 90 and 99% of the traffic had gone for good.
+	Gone50 *int64  `json:"gone50,omitempty"`
+	Gone90 *int64  `json:"gone90,omitempty"`
+	Gone99 *int64  `json:"gone99,omitempty"`
+	Points []Point `json:"points,omitempty"`
+}
+
+// Point is the average traffic in a period, as a share of the rate before. Times are seconds since the start.
+type Point struct {
+	From  int64   `json:"from"`
+	To    int64   `json:"to"`
+	Share float64 `json:"share"`
+}
+
+// Share returns the current rate as a share of the rate before. No traffic is a share of 0, whatever came before.
+func (c *Curve) Share() (share float64, known bool) {
+	switch {
+	case c == nil || c.Rate == nil:
+		return 0, false
+	case *c.Rate == 0:
+		return 0, true
+	case c.Before == nil || *c.Before == 0:
+		return 0, false
+	}
+	return min(*c.Rate / *c.Before, math.MaxFloat32), true
+}
+
+// Below reports whether fresh data for every endpoint shows less than the given share. It is false for a nil curve.
+func (c *Curve) Below(limit float64) bool {
+	share, known := c.Share()
+	return known && c.Problem == "" && share < limit
+}
+
+// State returns Flowing, Gone or Unknown.
+func (c *Curve) State() string {
+	switch share, known := c.Share(); {
+	case c.Below(SafeShare):
+		return Gone
+	case c != nil && c.Rate != nil && (!known || share >= SafeShare):
+		return Flowing
+	}
+	return Unknown
+}
+
+// String describes the current traffic on one line.
+func (c *Curve) String() string {
+	if c == nil {
+		return "traffic not measured"
+	}
+	if c.State() == Unknown {
+		return "traffic unknown: " + c.Problem
+	}
+	rate := "%s requests/s"
+	if c.Source == Load {
+		rate = "a load of %s"
+	}
+	var text string
+	switch share, known := c.Share(); {
+	case c.Before != nil && *c.Before > 0 && known:
+		text = fmt.Sprintf("traffic is at %s%% of its rate before the drain ("+rate+", was %s)", brief(100*share), brief(*c.Rate), brief(*c.Before))
+	case known:
+		text = "no traffic arrives"
+	default:
+		text = fmt.Sprintf("traffic still arrives ("+rate+"), and none was measured before the drain", brief(*c.Rate))
+	}
+	if c.Problem != "" {
+		text += "; " + c.Problem
+	}
+	return text
+}
+
+// Milestones describes the times until 50, 90 and 99% of the traffic had gone.
+func (c *Curve) Milestones() string {
+	var parts []string
+	for i, after := range []*int64{c.Gone50, c.Gone90, c.Gone99} {
+		text := "not reached"
+		if after != nil {
+			text = "after " + (time.Duration(*after) * time.Second).String()
+		} else if c.Problem != "" || len(c.Points) == 0 {
+			text = "unknown"
+		}
+		parts = append(parts, fmt.Sprintf("%d%% gone: %s", []int{50, 90, 99}[i], text))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// Sparkline draws the curve with up to width block characters. Each shows the highest share in its period. Only zero is
+// an underscore, and a question mark means no data.
+func (c *Curve) Sparkline(width int) string {
+	if len(c.Points) < 2 {
+		return ""
+	}
+	bars, length := []rune("_▁▂▃▄▅▆▇█"), c.Points[len(c.Points)-1].To
+	columns := min(int64(width), length)
+	line := make([]rune, columns)
+	for i := range columns {
+		from, to, share := i*length/columns, (i+1)*length/columns, -1.0
+		for _, p := range c.Points {
+			if p.From < to && p.To > from {
+				share = max(share, p.Share)
+			}
+		}
+		if line[i] = '?'; share >= 0 {
+			line[i] = bars[int(math.Ceil(min(share, 1)*8))]
+		}
+	}
+	return string(line)
+}
+
+// brief formats a number with three significant digits, or as a whole number if it has more.
+func brief(v float64) string {
+	if v >= 100 {
+		return strconv.FormatFloat(v, 'f', 0, 64)
+	}
+	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(v, 'g', 3, 64), 64)
+	return strconv.FormatFloat(rounded, 'f', -1, 64)
+}
+
+// ParseShare parses a percentage above 0 and below 100, such as "1%" or "0.5%", and returns it as a fraction.
+func ParseShare(text string) (share float64, ok bool) {
+	number, ok := strings.CutSuffix(text, "%")
+	if !ok || strings.Trim(number, "0123456789.") != "" {
+		return 0, false
+	}
+	percent, err := strconv.ParseFloat(number, 64)
+	return percent / 100, err == nil && percent > 0 && percent < 100
+}

@@ -1,0 +1,232 @@
+package tail
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Lookback is how many seconds of data from before a drain [Measure] may use.
+const Lookback = 600
+
+const (
+	baselinePeriod = 60 // seconds before the drain that give its usual rate
+
+	// Requests are averaged over a period in which the target used to get minRequests, so that a pause between two
+	// requests does not look like their end.
+	minRequests = 20
+	minPeriod   = 5  // seconds
+	idlePeriod  = 30 // seconds, if the usual rate is zero or unknown
+
+	maxPoints = 120  // in a curve
+	maxBins   = 3600 // for finding milestones
+)
+
+// Query asks for the tail of some endpoints. Times are Unix seconds.
+type Query struct {
+	Start     int64      `json:"start"`         // when traffic began to move
+	End       int64      `json:"end,omitempty"` // when the endpoints came back; 0 if they have not
+	Endpoints []Endpoint `json:"endpoints"`
+}
+
+// Endpoint says which series measure one drained endpoint.
+type Endpoint struct {
+	ID    string   `json:"id"`
+	Names []string `json:"names,omitempty"` // its names in logs
+	Loads []string `json:"loads,omitempty"` // the load targets that contain it and are drained as a whole, widest first
+}
+
+// Measure computes a tail at the time now, from the series that belong to the query. It prefers requests to loads, unless
+// only the loads are complete or show that traffic remains. It returns nil if there is no data at all.
+func Measure(q Query, all []Series, now int64) *Curve {
+	if q.End != 0 {
+		now = min(now, q.End)
+	}
+	logs, loads := map[string][]*Series{}, map[string][]*Series{}
+	for _, s := range all {
+		s.Samples = spread(s.Samples)
+		if q.End != 0 { // the sample that spans the end includes returning traffic
+			s.Samples = s.Samples[:s.search(q.End)]
+			s.Expires = min(s.Expires, s.End()+MaxSilence)
+		}
+		switch {
+		case s.End() <= q.Start-baselinePeriod && s.Expires < q.Start || len(s.Samples) == 0: // it had stopped by then
+		case s.Load:
+			loads[s.Name] = append(loads[s.Name], &s)
+		default:
+			logs[s.Name] = append(logs[s.Name], &s)
+		}
+	}
+	requests := measure(q, now, Requests, func(e Endpoint) (found []*Series) {
+		for _, name := range e.Names {
+			found = append(found, logs[name]...)
+		}
+		return found
+	})
+	if requests != nil && requests.Problem == "" {
+		return requests
+	}
+	load := measure(q, now, Load, func(e Endpoint) (found []*Series) {
+		for _, name := range slices.Backward(e.Loads) {
+			if s := loads[name]; s != nil && (found == nil || s[0].Expires >= now) {
+				found = s
+			}
+		}
+		return found
+	})
+	if requests == nil || load != nil && requests.State() != Flowing && load.State() != Unknown {
+		return load
+	}
+	return requests
+}
+
+// measure computes a tail from one kind of data. sources returns the series of an endpoint.
+func measure(q Query, now int64, kind string, sources func(Endpoint) []*Series) *Curve {
+	var fresh, stale group
+	var lacking []string
+	seen := map[*Series]bool{}
+	for _, e := range q.Endpoints {
+		found := sources(e)
+		complete := len(found) > 0
+		for _, s := range found {
+			current := s.Expires >= now && s.End() > q.Start+1
+			complete = complete && current
+			switch {
+			case seen[s]:
+			case current:
+				fresh = append(fresh, s)
+			default:
+				stale = append(stale, s)
+			}
+			seen[s] = true
+		}
+		if !complete {
+			lacking = append(lacking, e.ID)
+		}
+	}
+	if len(seen) == 0 {
+		return nil
+	}
+	c := &Curve{Source: kind, Start: q.Start}
+	if len(lacking) > 0 {
+		c.Problem = "no fresh data for " + strings.Join(lacking[:min(len(lacking), 3)], ", ")
+		if len(lacking) > 3 {
+			c.Problem += fmt.Sprintf(" and %d more", len(lacking)-3)
+		}
+	}
+	g := fresh
+	if len(g) == 0 {
+		g = stale
+	}
+	c.Through, c.Before = min(g.end(), now), g.baseline(q.Start)
+	bin, period := int64(1), int64(1)
+	if kind == Requests {
+		bin = g.binWidth(q.Start, c.Before)
+		period = max(bin, minPeriod)
+	}
+	if rate, ok := g.mean(c.Through-period, c.Through); ok && len(fresh) > 0 {
+		c.Rate = &rate
+	} else if c.Problem == "" {
+		c.Problem = fmt.Sprintf("the data does not cover the last %v yet", time.Duration(period)*time.Second)
+	}
+	if c.Before != nil && *c.Before > 0 {
+		c.Points = g.points(c, bin, maxPoints)
+		if len(lacking) == 0 || len(fresh) == 0 {
+			fine := g.points(c, bin, maxBins)
+			c.Gone50, c.Gone90, c.Gone99 = c.milestone(fine, 0.5), c.milestone(fine, 0.1), c.milestone(fine, 0.01)
+		}
+	}
+	return c
+}
+
+// group is a list of series whose rates add up.
+type group []*Series
+
+// end returns the time up to which every series has data.
+func (g group) end() int64 {
+	end := g[0].End()
+	for _, s := range g {
+		end = min(end, s.End())
+	}
+	return end
+}
+
+// mean returns the total rate between two times, or false if a series lacks more than a fifth of them.
+func (g group) mean(from, to int64) (total float64, ok bool) {
+	for _, s := range g {
+		rate, known := s.mean(from, to)
+		if 5*known < 4*(to-from) {
+			return 0, false
+		}
+		total += rate
+	}
+	return total, true
+}
+
+// baseline returns the total rate before start, or nil if a series has no data from then.
+func (g group) baseline(start int64) *float64 {
+	total := 0.0
+	for _, s := range g {
+		before := Series{Samples: s.Samples[:s.search(start)]}
+		rate, known := before.mean(start-baselinePeriod, start)
+		if known == 0 {
+			rate, known = s.mean(start-Lookback, start)
+		}
+		if known == 0 {
+			return nil
+		}
+		total += rate
+	}
+	return &total
+}
+
+// binWidth returns the shortest period, in seconds, over which a rate of requests is meaningful. A log that arrives in
+// bursts needs twice its longest pause.
+func (g group) binWidth(start int64, before *float64) int64 {
+	if before == nil || *before == 0 {
+		return idlePeriod
+	}
+	var pause, longest int64
+	busy := false
+	for t := start - baselinePeriod; t < start; t++ {
+		if rate, ok := g.mean(t, t+1); !ok {
+			pause = 0
+		} else if rate > 0 {
+			longest, pause, busy = max(longest, pause), 0, true
+		} else if busy {
+			pause++
+		}
+	}
+	return int64(min(max(math.Ceil(minRequests / *before), float64(2*longest)), MaxSilence))
+}
+
+// points returns up to limit points from the start of c to its end, at least width seconds apart. Periods without data
+// have none.
+func (g group) points(c *Curve, width, limit int64) (list []Point) {
+	width = max(width, (c.Through-c.Start+limit-2)/(limit-1))
+	list = []Point{{Share: 1}}
+	for to := c.Start + width; to < c.Through+width && c.Start+width <= c.Through; to += width {
+		end := min(to, c.Through) // the last bin overlaps its predecessor
+		if rate, ok := g.mean(end-width, end); ok {
+			list = append(list, Point{From: end - width - c.Start, To: end - c.Start, Share: rate / *c.Before})
+		}
+	}
+	return list
+}
+
+// milestone returns the seconds after which the share stayed at or below level, or nil if it has not yet.
+func (c *Curve) milestone(points []Point, level float64) *int64 {
+	if share, known := c.Share(); known && share > level {
+		return nil
+	}
+	var since *int64
+	for i, p := range slices.Backward(points) {
+		if p.Share > level {
+			break
+		}
+		since = new(max(p.From, points[i-1].To)) // the first point is above every level
+	}
+	return since
+}

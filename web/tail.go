@@ -1,0 +1,93 @@
+package web
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/gin-gonic/gin"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/tail"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// controlTails returns, by control ID, the traffic at the targets that are drained and measured.
+func (s *server) controlTails(ctx context.Context, state *policy.State, controls ...policy.Control) map[string]*api.Tail {
+	var ids []string
+	var queries []tail.Query
+	for _, v := range controls {
+		if q, ok := state.TailOf(v); ok && !v.Local() {
+			ids, queries = append(ids, v.ID), append(queries, q)
+		}
+	}
+	if len(queries) == 0 {
+		return nil
+	}
+	tails := map[string]*api.Tail{}
+	for i, c := range s.cfg.Node.Tails(ctx, queries) {
+		tails[ids[i]] = renderTail(c)
+	}
+	return tails
+}
+
+func renderTail(c *tail.Curve) *api.Tail {
+	if c == nil {
+		return nil
+	}
+	out := &api.Tail{
+		State: c.State(), Text: c.String(), Source: c.Source, StartAt: time.Unix(c.Start, 0).UTC(), ThroughAt: time.Unix(c.Through, 0).UTC(),
+		Before: c.Before, Rate: c.Rate, Problem: c.Problem, Gone50: c.Gone50, Gone90: c.Gone90, Gone99: c.Gone99, Points: []api.TailPoint{},
+	}
+	if share, known := c.Share(); known {
+		out.Share = &share
+	}
+	for _, p := range c.Points {
+		out.Points = append(out.Points, api.TailPoint{From: p.From, To: p.To, Share: p.Share})
+	}
+	return out
+}
+
+// GetDrained tells a server whether to close its clients' connections.
+func (s *server) GetDrained(c *gin.Context, params api.GetDrainedParams) {
+	state := s.cfg.Node.State()
+	name, effects := policy.ObservableName(params.Endpoint), state.ActiveControls("")
+	var drains []string // one for each endpoint with that name; "" if it is not drained
+	for pool, e := range state.EndpointsNamed(name) {
+		drains = append(drains, effects.EffectOn(pool, e).Drained)
+	}
+	if len(drains) == 0 {
+		s.writeError(c, apierr.Errorf(apierr.NotFound, "no endpoint has the ID, address or host name %q; an ID looks like endpoint/POOL/NAME", params.Endpoint))
+		return
+	}
+	slices.Sort(drains)
+	status := s.drainStatus(c.Request.Context(), state, slices.Compact(drains))
+	s.writeJSON(c, http.StatusOK, api.DrainStatus{Drained: status == "drained", State: status})
+}
+
+// drainStatus returns the DrainStatus.State of a server whose endpoints have the given drains. Closing connections
+// before the TTL window ends would bring the clients straight back, and during an outage would leave them with nothing.
+func (s *server) drainStatus(ctx context.Context, state *policy.State, ids []string) string {
+	var controls []policy.Control
+	for _, id := range ids {
+		v, ok := state.Controls.Get(id)
+		if !ok {
+			return "serving"
+		}
+		controls = append(controls, v)
+	}
+	for _, w := range s.controlWindows(ctx, state, controls) {
+		if w.State != policy.WindowDrained {
+			return "draining"
+		}
+	}
+	for _, id := range ids {
+		v := api.Control{Id: id}
+		if s.addOutages(&v, state); len(v.Outages) > 0 {
+			return "needed"
+		}
+	}
+	return "drained"
+}

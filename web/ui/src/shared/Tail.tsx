@@ -1,0 +1,49 @@
+import { Text } from '@mantine/core'
+
+import type { Schemas } from '../api/client'
+import { Chart } from './chart'
+import { Panel } from './Panel'
+import { span } from './Time'
+
+type Tail = Schemas['Tail']
+
+const percent = (v: number) => `${Number(v.toPrecision(3))}\u00a0%`
+
+/** The curve's times in Unix seconds and its values in percent, with a gap wherever data is missing. */
+function curve({ startAt, points }: Tail) {
+  const start = Date.parse(startAt) / 1000
+  const times: number[] = []
+  const values: (number | null)[] = []
+  let end = 0
+  for (const p of points) {
+    if (p.from > end) {
+      times.push(start + p.from)
+      values.push(null)
+    }
+    times.push(start + p.to)
+    values.push(100 * p.share)
+    end = p.to
+  }
+  return { times, values }
+}
+
+/** How traffic leaves a drained target, as a share of its rate before. */
+export function TailPanel({ tail }: { tail: Tail }) {
+  const { times, values } = curve(tail)
+  const pending = tail.problem || times.length === 0 ? 'unknown' : 'not reached'
+  const milestones = [[50, tail.gone50], [90, tail.gone90], [99, tail.gone99]] as const
+  return (
+    <Panel title="Traffic leaving" note={tail.source === 'load' ? 'from reported loads' : 'from access logs'}>
+      {times.length > 1 && (
+        <Chart label="Traffic as a share of its rate before" times={times} format={percent}
+          lines={[{ label: 'traffic', color: 'var(--m-accent)', values, fill: true }]} />
+      )}
+      <dl className="facts">
+        {milestones.map(([share, seconds]) => (
+          <div key={share}><dt>{share}&nbsp;% gone</dt><dd className="num">{seconds === undefined ? pending : `after ${span(seconds * 1000)}`}</dd></div>
+        ))}
+      </dl>
+      <Text size="sm" mt="xs">Last measurement: {tail.text}.</Text>
+    </Panel>
+  )
+}
