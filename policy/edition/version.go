@@ -9,28 +9,40 @@ import (
 )
 
 // TransferZone returns a zone as secondaries get it, before signing: with the served apex, and with steered names as plain
-// records. Its cost grows with the number of steered names, not of records.
+// records. Its cost grows with the number of steered names, and of the records beside a wildcard service.
 func TransferZone(s *policy.State, z *dnszone.Zone) *dnszone.Zone {
-	flat := z.Copy()
+	flat, steered := withSteeredNames(s, z)
+	for name, sets := range wildcardCopies(s, flat, steered) {
+		replaceOwner(flat, name, sets)
+	}
+	return flat
+}
+
+// withSteeredNames returns a copy of z with the served apex and the steered names' records, and those names.
+func withSteeredNames(s *policy.State, z *dnszone.Zone) (flat *dnszone.Zone, steered []dnszone.Name) {
+	flat = z.Copy()
 	replaceOwner(flat, z.Name, s.ServedApex(z))
 	if apex := z.Name.Key(); s.Editions.Ref(apex).Transferred() {
 		s.Flats.Ascend(apex, func(key string, f policy.TransferRRsets) bool {
 			if f.Zone == z.Name {
-				overlay(flat, dnszone.NameOfKey(key), f)
+				name := dnszone.NameOfKey(key)
+				overlay(flat, name, f)
+				steered = append(steered, name)
 			}
 			return strings.HasPrefix(key, apex)
 		})
-		return flat
+		return flat, steered
 	}
 	e := newEvaluator(s)
 	for _, o := range s.Services.Refs {
 		for _, name := range o.Spec.Owners() {
 			if in := s.ZoneFor(name); in != nil && in.Name == z.Name {
 				overlay(flat, name, e.flat(z.Name, &o.Spec, false))
+				steered = append(steered, name)
 			}
 		}
 	}
-	return flat
+	return flat, steered
 }
 
 // overlay replaces the records of z that conflict with a steered name's records, unless a delegation or DNAME hides the
@@ -124,13 +136,20 @@ func (v Version) ChangedKeys(earlier Version) (keys []string, ok bool) {
 	}
 	apex := v.Zone.Key()
 	keys = append(v.static().Owners.Touched(earlier.static().Owners), apex)
-	for _, s := range []*policy.State{earlier.state, v.state} { // all steered names, because a delegation may hide any
-		s.Flats.Ascend(apex, func(key string, f policy.TransferRRsets) bool {
+	for _, version := range []Version{earlier, v} { // all steered names, because a delegation may hide any
+		wildcard := false
+		version.state.Flats.Ascend(apex, func(key string, f policy.TransferRRsets) bool {
 			if f.Zone == v.Zone {
-				keys = append(keys, key)
+				keys, wildcard = append(keys, key), wildcard || strings.HasSuffix(key, "\x00*\x00")
 			}
 			return strings.HasPrefix(key, apex)
 		})
+		if wildcard {
+			flat, steered := withSteeredNames(version.state, version.static())
+			for name := range wildcardCopies(version.state, flat, steered) {
+				keys = append(keys, name.Key())
+			}
+		}
 	}
 	slices.Sort(keys)
 	return slices.Compact(keys), true

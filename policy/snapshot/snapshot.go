@@ -64,6 +64,7 @@ type Zone struct {
 	overlaid       []overlay // the steered names overlaid on static
 	overlaysEdited bool      // steered names have been edited since overlaid was set
 	managed        bool      // its apex has a serial or keys that static lacks
+	wildcards      wildcardState
 }
 
 // Effective returns an endpoint's effective status, ignoring drains. why gives the reason if verdicts alone do not

@@ -99,6 +99,7 @@ func (s *Snapshot) editZones(edited []string, steered []overlay) {
 		if own[key] == nil {
 			z := *s.zones[key]
 			z.Owners = z.Owners.Copy()
+			z.dropWildcardCopies()
 			own[key] = &z
 		}
 		return own[key]
@@ -131,6 +132,7 @@ func (s *Snapshot) editZones(edited []string, steered []overlay) {
 
 // applyOverlay points a name at its service, or clears the service.
 func (z *Zone) applyOverlay(over overlay) {
+	z.wildcards.steered = z.wildcards.steered || over.name.Wildcard()
 	z.edit(over.name, func(o *dnszone.Owner) { o.Service = over.index })
 }
 
