@@ -2,6 +2,8 @@ package geo
 
 import (
 	"errors"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -15,7 +17,8 @@ const KindASN = "asn"
 
 // ASNs maps every address to its autonomous system number, or to 0 if that is unknown. It is immutable.
 type ASNs struct {
-	source Source
+	source  Source
+	numbers []uint32 // sorted; those that have a network
 	addrMap[uint32]
 }
 
@@ -46,7 +49,8 @@ func LoadASN(name string, data []byte) (*ASNs, error) {
 	if err != nil {
 		return nil, apierr.Errorf(apierr.Invalid, "ASN database %s (%s): %v", name, reader.Metadata.DatabaseType, err)
 	}
-	return &ASNs{source: w.source(name, KindASN), addrMap: newAddrMap(w.v4, w.v6)}, nil
+	numbers := slices.Clone(slices.Compact(slices.Sorted(maps.Values(w.records))))
+	return &ASNs{source: w.source(name, KindASN), numbers: numbers, addrMap: newAddrMap(w.v4, w.v6)}, nil
 }
 
 // readASN returns the AS number in a record, or 0 if it has none.

@@ -86,7 +86,7 @@ func TestOverrides(t *testing.T) {
 	for client, want := range map[string]Finding{
 		"192.0.3.1":        {countryPlace(t, "JP"), 64500, 24, "AS64500", netip.MustParsePrefix("192.0.0.0/16")},
 		"192.0.2.1":        {countryPlace(t, "FR"), 64500, 25, "192.0.2.0/24", netip.MustParsePrefix("192.0.0.0/16")},
-		"192.0.2.200":      {Place{"DE", "EU", "", "Frankfurt", Point{50.11, 8.68}, true}, 64500, 25, "2002:c000:280::/41", netip.MustParsePrefix("192.0.0.0/16")},
+		"192.0.2.200":      {Place{"DE", "EU", "", "Frankfurt", Point{50.11, 8.68}, true, ""}, 64500, 25, "2002:c000:280::/41", netip.MustParsePrefix("192.0.0.0/16")},
 		"2002:c000:201::1": {countryPlace(t, "FR"), 64500, 41, "192.0.2.0/24", netip.MustParsePrefix("2002:c000::/32")},
 		"192.0.4.1":        {countryPlace(t, "US"), 0, 22, "", netip.MustParsePrefix("192.0.0.0/16")},
 		"2a02::1":          {countryPlace(t, "JP"), 64500, 32, "AS64500", netip.MustParsePrefix("2a02::/16")},

@@ -2,6 +2,7 @@ package geo
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -26,7 +27,7 @@ func Load(mmdb []byte, name string) (*Table, error) {
 	if err != nil {
 		return nil, apierr.Errorf(apierr.Invalid, "geo database %s: %v", name, err)
 	}
-	l := placeSet{indexOf: map[Place]uint32{{}: 0}, list: []Place{{}}, strings: map[string]string{}}
+	l := placeSet{indexOf: map[Place]uint32{{}: 0}, list: []Place{{}}, strings: map[string]string{}, codes: map[[2]string]string{}}
 	w := walker{reader: reader, value: l.add}
 	if l.read, err = recordReader(mmdb, reader.Metadata.DatabaseType); err == nil {
 		err = w.run()
@@ -85,9 +86,9 @@ func recordReader(mmdb []byte, databaseType string) (func(maxminddb.Result) (rec
 
 // record holds the location fields of a database record, before its country's defaults are applied.
 type record struct {
-	country, continent, subdivision, city string
-	lat, lon                              float64
-	located                               bool
+	country, continent, subdivision, inner, city string
+	lat, lon                                     float64
+	located                                      bool
 }
 
 // readCity decodes a record in MaxMind's City or Country layout.
@@ -101,9 +102,11 @@ func readCity(result maxminddb.Result) (record, error) {
 		// If the vendor does not know where the network is used, the country of registration is the best guess.
 		r.country = c.RegisteredCountry.ISOCode
 	}
-	if len(c.Subdivisions) > 0 {
-		if r.subdivision = c.Subdivisions[0].ISOCode; r.subdivision == "" {
-			r.subdivision = c.Subdivisions[0].Names.English
+	for i, s := range c.Subdivisions { // from the largest to the smallest
+		if text := cmp.Or(s.ISOCode, s.Names.English); i == 0 {
+			r.subdivision = text
+		} else {
+			r.inner = text
 		}
 	}
 	if c.Location.Latitude != nil && c.Location.Longitude != nil {
@@ -127,6 +130,10 @@ func readGeneric(result maxminddb.Result) (record, error) {
 		continent:   stringField(m, "continent.code", "continent_code", "continent"),
 		subdivision: stringField(m, "subdivisions.iso_code", "subdivisions.names.en", "region_code", "state1", "region"),
 		city:        stringField(m, "city.names.en", "city"),
+	}
+	if list, _ := m["subdivisions"].([]any); len(list) > 1 {
+		last, _ := list[len(list)-1].(map[string]any)
+		r.inner = stringField(last, "iso_code", "names.en")
 	}
 	if len(r.country) != 2 { // some vendors put a name in "country"
 		r.country = ""
@@ -193,9 +200,10 @@ type placeSet struct {
 	read           func(maxminddb.Result) (record, error)
 	indexOf        map[Place]uint32
 	list           []Place
-	strings        map[string]string // interned copies, which do not alias the file's bytes
-	hasCoordinates bool              // some record has its own coordinates
-	hasLocation    bool              // some record has a country or coordinates
+	strings        map[string]string    // interned copies, which do not alias the file's bytes
+	codes          map[[2]string]string // of subdivisions, by country and text
+	hasCoordinates bool                 // some record has its own coordinates
+	hasLocation    bool                 // some record has a country or coordinates
 }
 
 // add decodes a record and returns the index of its place, adding the place if it is new.
@@ -205,11 +213,11 @@ func (set *placeSet) add(result maxminddb.Result) (uint32, error) {
 		return 0, err
 	}
 	p := Place{
-		Country:     set.intern(strings.ToUpper(r.country)),
-		Continent:   set.intern(strings.ToUpper(r.continent)),
-		Subdivision: set.intern(r.subdivision),
-		City:        set.intern(r.city),
+		Country:   set.intern(strings.ToUpper(r.country)),
+		Continent: set.intern(strings.ToUpper(r.continent)),
+		City:      set.intern(r.city),
 	}
+	p.Subdivision, p.InnerSubdivision = set.subdivision(p.Country, r.subdivision), set.subdivision(p.Country, r.inner)
 	if r.located && math.Abs(r.lat) <= 90 && math.Abs(r.lon) <= 180 { // false for NaN too
 		p.Point, p.Located = Point{r.lat, r.lon}, true
 		set.hasCoordinates = true
@@ -223,6 +231,16 @@ func (set *placeSet) add(result maxminddb.Result) (uint32, error) {
 		set.list = append(set.list, p)
 	}
 	return i, nil
+}
+
+// subdivision is like subdivisionCode, but caches the result.
+func (set *placeSet) subdivision(country, text string) string {
+	code, ok := set.codes[[2]string{country, text}]
+	if !ok {
+		code = set.intern(subdivisionCode(country, text))
+		set.codes[[2]string{country, set.intern(text)}] = code
+	}
+	return code
 }
 
 func (set *placeSet) intern(s string) string {

@@ -54,9 +54,9 @@ func TestLoadCity(t *testing.T) {
 	germany, _ := CountryPlace("DE")
 	australia, _ := CountryPlace("AU")
 	for client, want := range map[string]Place{
-		"192.0.2.1":    {"US", "NA", "VA", "Ashburn", Point{39.04, -77.49}, true},
-		"192.0.2.129":  {"US", "NA", "CA", "San Jose", Point{37.34, -121.89}, true},
-		"2001:db8::1":  {"US", "NA", "VA", "Ashburn", Point{39.04, -77.49}, true},
+		"192.0.2.1":    {"US", "NA", "VA", "Ashburn", Point{39.04, -77.49}, true, ""},
+		"192.0.2.129":  {"US", "NA", "CA", "San Jose", Point{37.34, -121.89}, true, ""},
+		"2001:db8::1":  {"US", "NA", "VA", "Ashburn", Point{39.04, -77.49}, true, ""},
 		"198.51.100.1": germany,
 		"203.0.113.1":  australia,
 		"100.64.0.1":   {Continent: "EU"},
@@ -76,7 +76,7 @@ func TestLoadCity(t *testing.T) {
 // TestLoadOtherVendors reads the record layouts of other vendors.
 func TestLoadOtherVendors(t *testing.T) {
 	japan, _ := CountryPlace("JP")
-	osaka := Place{"JP", "AS", "Osaka", "Osaka", Point{34.5, 135.5}, true}
+	osaka := Place{"JP", "AS", "27", "Osaka", Point{34.5, 135.5}, true, ""}
 	for name, c := range map[string]struct {
 		record mmdbtype.DataType
 		want   Place

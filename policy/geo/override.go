@@ -34,6 +34,11 @@ func (t *Table) Override(list []Override) *Table {
 	o := &Table{source: data.source, asns: data.asns, base: data, overrides: list}
 	var placeOf []uint32
 	o.places, placeOf = data.placesWith(list)
+	own := make([]Place, len(list))
+	for i, place := range placeOf {
+		own[i] = o.places[place]
+	}
+	o.areas = areasOf(own)
 	at := func(place, by uint32) uint32 {
 		if by == 0 {
 			return place

@@ -19,6 +19,8 @@ type Place struct {
 	City        string `json:"city,omitempty"`        // name in English
 	Point       Point  `json:"point"`                 // of the city, or the population-weighted centroid of the country
 	Located     bool   `json:"located"`               // whether Point is set
+
+	InnerSubdivision string `json:"innerSubdivision,omitempty"` // like Subdivision, for the smallest one inside it
 }
 
 // Source describes the database behind a Table, for display.
@@ -43,6 +45,7 @@ const (
 type Table struct {
 	source Source
 	places []Place
+	areas  map[area]bool // of the places; with overrides, of theirs only
 	addrMap[uint32]
 	asns *ASNs // nil without an ASN database
 
@@ -56,7 +59,7 @@ const MaxClasses = 1<<16 - 1
 
 // newTable returns a table without overrides. v4 and v6 must each cover their whole address family.
 func newTable(source Source, places []Place, v4 runs4[uint32], v6 runs6[uint32]) *Table {
-	return &Table{source: source, places: places, addrMap: newAddrMap(v4, v6)}
+	return &Table{source: source, places: places, areas: areasOf(places), addrMap: newAddrMap(v4, v6)}
 }
 
 // EmptyTable returns a table for nodes without a database: no address has a place unless an override gives it one.

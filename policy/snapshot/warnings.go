@@ -1,7 +1,6 @@
 package snapshot
 
 import (
-	"cmp"
 	"fmt"
 	"iter"
 	"slices"
@@ -10,7 +9,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/steer"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
@@ -20,6 +18,9 @@ import (
 // records that bypass steering.
 func (s *Snapshot) Warnings() []string {
 	list := append(s.warningsOf(s.Services.indexes), s.failoverWarnings("", s.allServices)...)
+	for _, o := range s.State.Services.Refs {
+		list = append(list, o.Spec.Warnings()...)
+	}
 	for _, o := range s.State.Pools.Refs {
 		list = append(list, s.answerWarnings(&o.Spec)...)
 	}
@@ -108,9 +109,7 @@ func (s *Snapshot) otherWarnings() []string {
 		list = append(list, o.Spec.Warnings()...)
 	}
 	for key, o := range s.State.Places.All {
-		if o.Spec.ASN == 0 && !geo.CanMatchClient(o.Spec.CIDR) {
-			list = append(list, fmt.Sprintf("place %s matches no client: %s", key, unmatchableReason))
-		}
+		list = append(list, s.placeWarnings(key, &o.Spec)...)
 	}
 	for _, z := range s.State.Zones.All {
 		list = append(list, HintWarnings(s.State, z)...)
@@ -122,7 +121,7 @@ func (s *Snapshot) otherWarnings() []string {
 func (s *Snapshot) ServiceWarnings(id string) []string {
 	if svc := s.serviceByID(id); svc != nil {
 		failovers := s.failoverWarnings("", slices.Values([]*policy.Service{svc.Spec()}))
-		return slices.Concat(s.treeWarnings(svc, s.fullTree(svc)), svc.sizeWarnings(), failovers, HiddenWarnings(s.State.HiddenBy(svc.Spec())))
+		return slices.Concat(svc.Spec().Warnings(), s.treeWarnings(svc, s.fullTree(svc)), svc.sizeWarnings(), failovers, HiddenWarnings(s.State.HiddenBy(svc.Spec())))
 	}
 	return nil
 }
@@ -163,27 +162,12 @@ func (s *Snapshot) geoWarnings(n *steer.Node, add func(format string, args ...an
 	if n.Fence && !n.Default {
 		add("%s has a fence and no default: clients that match no branch get an empty answer", n.Path)
 	}
-	_, asns := s.geo.ASNSource()
-	source := s.geo.Source()
 	for _, c := range n.Children {
 		if c.Match == nil {
 			continue
 		}
-		for _, cidr := range c.Match.CIDRs {
-			if !geo.CanMatchClient(cidr) {
-				add("%s matches %s, which contains no clients: %s", c.Path, cidr, unmatchableReason)
-			}
-		}
-		if len(c.Match.ASNs) > 0 && !asns {
-			add("%s matches AS numbers, but no ASN database is loaded: set geo.asn in the node's configuration", c.Path)
-		}
-		if len(c.Match.Subdivisions) > 0 && source.Kind != geo.KindCity {
-			add("%s matches subdivisions, but %s has only countries: load a City database (geo.database in the node's configuration)", c.Path, cmp.Or(source.Name, "no geographic data"))
-		}
-		for _, country := range c.Match.Countries {
-			if _, known := geo.CountryPlace(country); !known {
-				add("%s matches the country %s, which is not in the geographic data", c.Path, country)
-			}
+		for _, entry := range s.unmatchable(c.Match) {
+			add("%s matches %s", c.Path, entry)
 		}
 	}
 }
@@ -253,8 +237,9 @@ func (svc *Service) familyWarnings(tree *steer.Tree) []string {
 	return list
 }
 
-// answerWarnings warns of endpoints whose records cannot be parsed or whose hostname cannot be flattened.
+// answerWarnings warns of endpoints whose records cannot be parsed or whose hostname is unusable.
 func (s *Snapshot) answerWarnings(pool *policy.Pool) (list []string) {
+	list = pool.Warnings()
 	for i := range pool.Endpoints {
 		if e := &pool.Endpoints[i]; len(e.Records) > 0 || e.Flattens() {
 			id := policy.EndpointID(pool.Name, e.Name)
