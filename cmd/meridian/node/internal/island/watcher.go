@@ -32,7 +32,7 @@ type Deps struct {
 // Publisher publishes a node's local inputs.
 type Publisher interface {
 	UpdateLocal(set func(*snapshot.Local))
-	SetCountdowns(near map[string]units.Duration)
+	SetCountdowns(countdowns map[string]units.Duration)
 }
 
 // NewWatcher returns a Watcher that starts by following the cluster's verdicts.
