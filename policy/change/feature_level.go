@@ -8,8 +8,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
-// objectLevel returns the feature level that the objects in a change need, also within a batch or a draft. Admit checks
-// only whole documents, and cannot be extended because its rejections are part of the state.
+// objectLevel returns the feature level that the objects in a change need, also within a batch or a draft.
+// [CheckFeatureLevel] checks only whole documents, and cannot be extended because its rejections are part of the state.
 func objectLevel(s *policy.State, b Body) (level int) {
 	var draft policy.Draft
 	switch b := bodyValue(b).(type) {
@@ -57,7 +57,7 @@ func CheckFeatureLevel(s *policy.State, b Body) error {
 }
 
 // CheckProposal is like [CheckFeatureLevel] for the proposing node, but checks more cases and tells the operator how to upgrade.
-// Admit's results and wording cannot change, because they are in the states of running clusters.
+// The results and wording of CheckFeatureLevel cannot change, because they are in the states of running clusters.
 func CheckProposal(s *policy.State, b Body) error {
 	what, level := KindOf(b), requiredLevel(b)
 	if outside := needsResolution(s, b); outside != "" {

@@ -8,5 +8,5 @@
 //
 // All of this runs inside change.Apply, so its results are part of the data format: changing them needs a feature
 // level. The package must not depend on node-local state, a clock or the network. Start reading at update.go, then
-// version.go.
+// zone_version.go.
 package edition

@@ -52,7 +52,7 @@ func TestE2EWindow(t *testing.T) {
 				announced[strings.SplitN(e.Text, "; ", 2)[0]] = true
 			}
 		case <-time.After(20 * time.Second):
-			t.Fatalf("events tell of %v", announced)
+			t.Fatalf("events report %v", announced)
 		}
 	}
 
