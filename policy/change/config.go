@@ -248,7 +248,7 @@ func (tx *txn) validateConfig(before *policy.State, objects, force bool) error {
 		return nil
 	}
 	whole := tx.Config()
-	if err := tx.dropSyntaxProblems(whole.ValidateAt(tx.Feature)); err != nil {
+	if err := tx.validate(whole); err != nil {
 		return err
 	}
 	if err := tx.replaceRecords(whole.Services); err != nil {

@@ -1,13 +1,14 @@
 package change
 
 import (
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/impact"
 )
 
 // Syntax records whether the proposing node's libraries accept the regular expressions, URLs and cron schedules in a
-// change. From feature.Codes, every node follows it, so that a stricter or laxer library cannot split the cluster
+// change. From policy.FeatureCodes, every node follows it, so that a stricter or laxer library cannot split the cluster
 // or alter a replay. Without it, as in a dry run, each node uses its own libraries.
 type Syntax string
 
@@ -72,6 +73,14 @@ func (tx *txn) dropSyntaxProblems(err error) error {
 		return apierr.WithoutSyntax(err)
 	}
 	return err
+}
+
+// validate validates a configuration. It does not check the syntax again if the proposer found it valid.
+func (tx *txn) validate(c *policy.Config) error {
+	if tx.proposerSyntax() == SyntaxValid {
+		return c.ValidateWithoutSyntax(tx.Feature)
+	}
+	return c.ValidateAt(tx.Feature)
 }
 
 // enforceProposerSyntax makes a change invalid if the proposer found a syntax problem, whatever this node has found.

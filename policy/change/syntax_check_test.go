@@ -1,6 +1,7 @@
 package change
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
@@ -40,4 +41,14 @@ func TestTheProposerDecidesTheURLsOfABackup(t *testing.T) {
 	}
 	cl.reject(apierr.Invalid, "cannot be read", restore)
 	cl.acceptChange(Change{Syntax: SyntaxValid, Body: restore})
+}
+
+func TestDroppedSyntaxProblemsDoNotFillTheList(t *testing.T) {
+	put := PutConfig{Merge: true}
+	m := monitorMatching("(").Config.Monitors[0]
+	for i := range apierr.MaxProblems + 1 {
+		m.Name = fmt.Sprint("m", i)
+		put.Config.Monitors = append(put.Config.Monitors, m)
+	}
+	startCluster(t).withLevel(feature.Codes).acceptChange(Change{Syntax: SyntaxValid, Body: put})
 }
