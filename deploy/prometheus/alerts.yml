@@ -347,6 +347,14 @@ groups:
           summary: "Catalog {{ $labels.zone }} dropped zones, and their removal needs approval"
           description: "The zones are still served. Repair the catalog on its primary, or run `meridian zone secondary approve CATALOG`."
 
+      - alert: MeridianCatalogMembersHeld
+        expr: max by (job, zone) (meridian_secondary_catalog_held_members) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Catalog {{ $labels.zone }} has new members that need approval"
+          description: "They would take names from other zones, and are not served. See `meridian zone secondary status CATALOG`."
+
       - alert: MeridianSecondaryRefreshFailing
         expr: max by (job, zone) (meridian_secondary_zone_refresh_failing) == 1
         for: 30m

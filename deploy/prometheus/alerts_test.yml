@@ -689,6 +689,22 @@ tests:
               description: "The zones are still served. Repair the catalog on its primary, or run `meridian zone secondary approve CATALOG`."
       - {alertname: MeridianCatalogHeld, eval_time: 130m}
 
+  - name: MeridianCatalogMembersHeld
+    interval: 1m
+    input_series:
+      - series: meridian_secondary_catalog_held_members{job="meridian", instance="ns1", zone="example.com"}
+        values: 0x49 2x49 0x49
+    alert_rule_test:
+      - {alertname: MeridianCatalogMembersHeld, eval_time: 45m}
+      - alertname: MeridianCatalogMembersHeld
+        eval_time: 95m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: meridian, zone: example.com}
+            exp_annotations:
+              summary: "Catalog example.com has new members that need approval"
+              description: "They would take names from other zones, and are not served. See `meridian zone secondary status CATALOG`."
+      - {alertname: MeridianCatalogMembersHeld, eval_time: 130m}
+
   - name: MeridianSecondaryRefreshFailing
     interval: 1m
     input_series:

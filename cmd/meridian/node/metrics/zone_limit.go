@@ -81,6 +81,7 @@ func urgency(name string, value float64, now time.Time) int {
 		name == "meridian_secondary_catalog_held" && value == 1:
 		return zoneFailing
 	case name == "meridian_dnssec_key_without_ds" && value == 1,
+		name == "meridian_secondary_catalog_held_members" && value > 0,
 		name == "meridian_transfer_secondary_lag_seconds" && value > 60:
 		return zoneWaiting
 	case name == "meridian_secondary_zone_expiry_timestamp_seconds" && left < 24*time.Hour:

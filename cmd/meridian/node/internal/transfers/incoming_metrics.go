@@ -24,6 +24,7 @@ var (
 	fetchSerial     = fetchDesc("zone_serial", "The primary's serial at the last transfer.")
 	fetchSignatures = fetchDesc("zone_signature_expiry_timestamp_seconds", "When the first of the primary's signatures expires.")
 	fetchHeld       = fetchDesc("catalog_held", "1 if zones that a catalog dropped are waiting for approval.")
+	fetchAwaiting   = fetchDesc("catalog_held_members", "New members of a catalog that are waiting for approval.")
 )
 
 func newFetchMetrics(state func() *policy.State, registry prometheus.Registerer) *fetchMetrics {
@@ -59,7 +60,7 @@ func (m *fetchMetrics) count(incremental bool, err error) {
 }
 
 func (m *fetchMetrics) Describe(ch chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{fetchExpiry, fetchFailing, fetchSerial, fetchSignatures, fetchHeld} {
+	for _, d := range []*prometheus.Desc{fetchExpiry, fetchFailing, fetchSerial, fetchSignatures, fetchHeld, fetchAwaiting} {
 		ch <- d
 	}
 }
@@ -73,6 +74,7 @@ func (m *fetchMetrics) Collect(ch chan<- prometheus.Metric) {
 		gauge(fetchFailing, one[f.Problem != ""])
 		if s.IsCatalog(f.Zone) {
 			gauge(fetchHeld, one[f.Hold != ""])
+			gauge(fetchAwaiting, int64(len(f.Awaiting)+f.MoreAwaiting))
 		} else {
 			gauge(fetchExpiry, f.Expires()/int64(time.Second))
 		}
