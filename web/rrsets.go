@@ -53,14 +53,14 @@ func parseRData(at string, typ uint16, texts []string, p *apierr.Problems) (data
 	return data
 }
 
-// checkLengths checks the RDATA lengths of the records that an update adds. Invalid records that a zone already has can
+// checkLengths checks the lengths and content of the records that an update adds. Invalid records that a zone already has can
 // still be deleted.
 func checkLengths(at string, u change.Update, p *apierr.Problems) {
 	if u.Op != change.Add && u.Op != change.Replace {
 		return
 	}
 	for i, data := range u.Data {
-		if err := zonefile.CheckLength(u.Type, data); err != nil && data != nil { // nil: parseRData has reported it
+		if err := zonefile.CheckRData(u.Type, data); err != nil && data != nil { // nil: parseRData has reported it
 			p.Add(fmt.Sprintf("%s/records/%d", at, i), "bad %s record: %v", zonefile.TypeString(u.Type), err)
 		}
 	}

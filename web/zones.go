@@ -217,6 +217,11 @@ func buildZone(at string, apex dnszone.Name, sets []api.RRset, tally *zonefile.T
 		if !chargeRecords(at, tally, name, set.Data, p) {
 			return z, nil
 		}
+		for j, data := range set.Data {
+			if err := zonefile.CheckContent(set.Type, data); err != nil && data != nil { // nil: parseRRset has reported it
+				p.Add(fmt.Sprintf("%s/records/%d", at, j), "bad %s record: %v", rr.Type, err)
+			}
+		}
 		key := fmt.Sprintf("%s %d", name, set.Type)
 		if seen[key] {
 			p.Add(at, "the %s records of %s appear twice; combine them into one RRset", rr.Type, rr.Name)

@@ -197,6 +197,9 @@ func (p *parser) record(owner dnszone.Name, tokens []token) *diagnostic {
 	if f != nil {
 		return f
 	}
+	if err := CheckContent(h.typ, rdata); err != nil {
+		return h.rest[0].errorf("bad %s record: %v", TypeString(h.typ), err)
+	}
 	ttl, f := p.ttlOf(h, rdata, tokens[0])
 	if f != nil {
 		return f

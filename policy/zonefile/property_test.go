@@ -80,7 +80,8 @@ func drawData(t *rapid.T, typ uint16) []byte {
 	case dns.TypeCAA:
 		return join(drawBytes(1, 1), []byte("\x05issue"), drawBytes(0, 300))
 	case dns.TypeNAPTR:
-		return join(u16(), u16(), str(), str(), str(), name())
+		substitution := fmt.Sprintf("!.*!%s!", bytes.Map(func(r rune) rune { return max(r, 'a') }, drawBytes(0, 40)))
+		return join(u16(), u16(), str(), str(), []byte{byte(len(substitution))}, []byte(substitution), name())
 	case dns.TypeURI:
 		return join(u16(), u16(), drawBytes(1, 300))
 	case dns.TypeTLSA, dns.TypeDNSKEY:
@@ -114,7 +115,7 @@ func drawZone(t *rapid.T) *dnszone.Zone {
 		}
 		set := drawSet(t)
 		for _, d := range set.Data {
-			if validate(set.Type, d) != nil {
+			if validate(set.Type, d) != nil || CheckContent(set.Type, d) != nil {
 				t.Skip("data that its type forbids")
 			}
 		}

@@ -19,5 +19,5 @@ func checkLength(typ uint16, sent, expanded []byte) error {
 	if padded {
 		return errors.New("the data is incomplete")
 	}
-	return zonefile.CheckLength(typ, sent)
+	return zonefile.CheckRData(typ, sent)
 }
