@@ -1,6 +1,7 @@
 package web
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnskey"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/edition"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -61,8 +63,24 @@ func (s *server) GetDnssec(c *gin.Context, _ string) {
 	if warning := change.NegativeTTLWarning(state, z.Name); warning != "" {
 		out.Warnings = append(out.Warnings, warning)
 	}
+	out.Warnings = append(out.Warnings, s.validationWarnings(c.Request.Context(), state, z)...)
 	setVersionHeaders(c, state, declared.Rev)
 	s.writeJSON(c, http.StatusOK, out)
+}
+
+// validationWarnings returns the faults outside this cluster that resolvers can meet in a zone: at its parent, its primary
+// and its secondaries.
+func (s *server) validationWarnings(ctx context.Context, state *policy.State, z *dnszone.Zone) []string {
+	list := rollover.StrayDS(state.SigningOf(z.Name.Key()))
+	if text := edition.ExpiredSignatures(state, state.Fetched.Ref(z.Name.Key()), s.cfg.SigningTime()); text != "" {
+		list = append(list, text)
+	}
+	if len(state.Secondaries(z.Name)) > 0 {
+		for _, status := range s.cfg.Node.Transfers(ctx, state, []dnszone.Name{z.Name}) {
+			list = append(list, edition.SecondaryProblems(status, s.cfg.Now())...)
+		}
+	}
+	return list
 }
 
 // addSigning fills in the settings, keys and parent's view from a zone's signing record.

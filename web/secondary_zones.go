@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/edition"
 	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -103,10 +104,11 @@ type secondaryView struct {
 	members map[dnszone.Name]int
 	held    map[dnszone.Name][]string
 	cuts    map[dnszone.Name][]impact.Override
+	now     time.Time
 }
 
 func (s *server) newSecondaryView(state *policy.State) secondaryView {
-	v := secondaryView{state, state, map[dnszone.Name][]api.HiddenRRset{}, map[dnszone.Name]int{}, map[dnszone.Name][]string{}, impact.HiddenByPrimaries(state)}
+	v := secondaryView{state, state, map[dnszone.Name][]api.HiddenRRset{}, map[dnszone.Name]int{}, map[dnszone.Name][]string{}, impact.HiddenByPrimaries(state), s.cfg.SigningTime()}
 	if snap, err := s.cfg.Node.Snapshot(); err == nil {
 		v.served = snap.State
 	}
@@ -155,11 +157,13 @@ func (v secondaryView) status(f *policy.SecondaryZoneState) api.SecondaryStatus 
 	return out
 }
 
-// stateName returns "expired", "held", "failing", "loading" or "current" for a secondary zone.
+// stateName returns "expired", "bogus", "held", "failing", "loading" or "current" for a secondary zone.
 func (v secondaryView) stateName(f *policy.SecondaryZoneState) string {
 	switch served, _ := v.served.Fetched.Get(f.Zone.Key()); {
 	case served.Expired:
 		return "expired"
+	case edition.ExpiredSignatures(v.state, f, v.now) != "":
+		return "bogus"
 	case f.Held || f.Hold != "" || len(f.Awaiting) > 0 && f.Problem == "":
 		return "held"
 	case f.Problem != "":

@@ -56,6 +56,7 @@ type testPrimary struct {
 	addr, tlsAddr string
 	certificate   string       // PEM, for ns.example.com
 	notifies      atomic.Int64 // received, and refused
+	rolled        atomic.Bool  // the TSIG key has a newer secret too
 
 	lock    sync.Mutex
 	state   *policy.State
@@ -78,6 +79,9 @@ func newTestPrimary(t *testing.T) *testPrimary {
 	r.dns = must(dnsserver.New(cfg, must(dnsserver.Listen(cfg)), log, prometheus.NewRegistry()))
 	r.addr, r.tlsAddr = r.dns.Addrs()[0].String(), r.dns.TLSAddrs()[0].String()
 	keys := func(name dnszone.Name) *tsig.Key {
+		if r.rolled.Load() {
+			return &tsig.Key{Name: name, Algorithm: "hmac-sha256", Secrets: [][]byte{[]byte("a new secret"), secret}}
+		}
 		return &tsig.Key{Name: name, Algorithm: "hmac-sha256", Secrets: [][]byte{secret}}
 	}
 	r.Server = New(Config{

@@ -30,6 +30,9 @@ func (s *Server) notify(ctx context.Context, to policy.Secondary, zone dnszone.N
 	response, err := s.exchange(ctx, to, m)
 	if err == nil && response.Rcode != dns.RcodeSuccess {
 		err = fmt.Errorf("it answers %s; check that it has the zone and accepts NOTIFY from node %s", dns.RcodeToString[response.Rcode], s.cfg.Node)
+		if to.Key != "" && response.IsTsig() == nil {
+			err = fmt.Errorf("%w, and that it has the secret of key %s", err, to.Key)
+		}
 	}
 	if err != nil {
 		s.failures.WithLabelValues("notify").Inc()
@@ -85,7 +88,8 @@ func (s *Server) exchange(ctx context.Context, to policy.Secondary, m *dns.Msg) 
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	for _, secret := range key.PerSecret() {
-		if response, err = roundTrip(conn, m, secret); !errors.Is(err, tsig.BadSig) {
+		// Any failure may be about the secret: PowerDNS sends NOTAUTH without BADSIG.
+		if response, err = roundTrip(conn, m, secret); err == nil && (response.Rcode == dns.RcodeSuccess || response.IsTsig() != nil) {
 			break
 		}
 	}

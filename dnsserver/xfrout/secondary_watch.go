@@ -48,6 +48,7 @@ type zoneWatch struct {
 	notifiedAt    time.Time
 	retryDelay    time.Duration
 	status        policy.TransferPeer
+	refusal       string // why this node last refused it a transfer, since it last made progress
 }
 
 // Run notifies secondaries and checks their serials until ctx is done.
@@ -273,6 +274,9 @@ func (w *zoneWatch) recordPoll(serial uint32, err, notifyErr error) {
 	seen.CheckedAt, seen.Serial, seen.Problem = time.Now().UTC(), nil, ""
 	if err == nil {
 		seen.Serial = &serial
+	}
+	if advanced || err == nil && serial == w.wantSerial {
+		w.refusal = ""
 	}
 	if problem := cmp.Or(err, notifyErr); problem != nil {
 		seen.Problem = problem.Error()

@@ -108,6 +108,7 @@ func (s *Server) refuse(r *dnsserver.Request, rcode int, why string) {
 	if now := time.Now().Unix(); s.refusedAt.Swap(now) != now {
 		s.cfg.Log.Info("refused a zone transfer", "zone", r.Name.String(), "client", r.Client, "reason", why)
 	}
+	s.recordRefusal(r, why)
 	if r.Key == "" {
 		why = ""
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/edition"
 )
 
 // maxClients is how many client addresses per zone have their last transfer recorded.
@@ -35,10 +36,37 @@ func (s *Server) recordTransfer(r *dnsserver.Request, t policy.SentTransfer) {
 	}
 }
 
+// recordRefusal remembers why a listed secondary was refused a transfer. It ignores UDP, where the address may be forged.
+func (s *Server) recordRefusal(r *dnsserver.Request, why string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, w := range s.watches[r.Name] {
+		if r.TCP && w.Address.Addr() == r.Client {
+			w.refusal = why
+		}
+	}
+}
+
+// Lagging returns the sorted zones with a secondary that this node has seen out of step for [edition.LagGrace].
+func (s *Server) Lagging() (zones []dnszone.Name) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := time.Now()
+	for zone, watches := range s.watches {
+		if slices.ContainsFunc(watches, func(w *zoneWatch) bool { return edition.Lags(w.status, now) }) {
+			zones = append(zones, zone)
+		}
+	}
+	slices.Sort(zones)
+	return zones
+}
+
 // Report holds one node's observations of a zone's secondaries, and the last transfer that it sent to each client.
 type Report struct {
 	Seen []policy.TransferPeer              `json:"seen,omitempty"`
 	Sent map[netip.Addr]policy.SentTransfer `json:"sent,omitempty"`
+
+	Refused map[string]string `json:"refused,omitempty"` // the reason for the last refused transfer, by secondary
 }
 
 // Reports returns this node's report for each of the zones.
@@ -50,6 +78,12 @@ func (s *Server) Reports(zones []dnszone.Name) []Report {
 		reports[i].Sent = maps.Clone(s.sent[zone])
 		for _, w := range s.watches[zone] {
 			reports[i].Seen = append(reports[i].Seen, w.status)
+			if w.refusal != "" {
+				if reports[i].Refused == nil {
+					reports[i].Refused = map[string]string{}
+				}
+				reports[i].Refused[w.status.Address] = w.refusal
+			}
 		}
 	}
 	return reports
@@ -58,7 +92,9 @@ func (s *Server) Reports(zones []dnszone.Name) []Report {
 // Status combines the reports of all nodes on a zone, using the latest check and transfer of each secondary.
 func Status(state *policy.State, zone dnszone.Name, reports []Report) policy.TransferStatus {
 	seen, sent := map[string]policy.TransferPeer{}, map[netip.Addr]*policy.SentTransfer{}
+	refused := map[string]string{}
 	for _, r := range reports {
+		maps.Copy(refused, r.Refused)
 		for _, p := range r.Seen {
 			if p.CheckedAt.After(seen[p.Address].CheckedAt) {
 				seen[p.Address] = p
@@ -78,7 +114,7 @@ func Status(state *policy.State, zone dnszone.Name, reports []Report) policy.Tra
 	for _, secondary := range state.Secondaries(zone) {
 		p := seen[secondary.Address.String()]
 		p.Address, p.LastTransfer = secondary.Address.String(), sent[secondary.Address.Addr()]
-		status.Secondaries = append(status.Secondaries, withPeerState(p, e.Serial))
+		status.Secondaries = append(status.Secondaries, withCause(withPeerState(p, e.Serial), state, zone, refused[p.Address]))
 		delete(unlisted, secondary.Address.Addr())
 	}
 	for _, client := range slices.SortedFunc(maps.Keys(unlisted), netip.Addr.Compare) {
@@ -107,5 +143,35 @@ func withPeerState(p policy.TransferPeer, serial uint32) policy.TransferPeer {
 	default:
 		p.State = policy.PeerBehind
 	}
+	return p
+}
+
+// withCause returns p with the most likely reason that it lags in its Problem. refusal is why a node refused it a
+// transfer, or "".
+func withCause(p policy.TransferPeer, state *policy.State, zone dnszone.Name, refusal string) policy.TransferPeer {
+	z, _ := state.Zones.Get(zone.Key()) // nil for a catalog
+	if p.State == policy.PeerAhead && z != nil && state.Fetched.Has(zone.Key()) {
+		p.Problem = fmt.Sprintf("it ignores changes until the serial passes %d; raise the serial at the zone's primary", *p.Serial)
+	}
+	if p.State == policy.PeerAhead || !edition.Lags(p, time.Now()) {
+		return p
+	}
+	var cause string
+	if z != nil && (p.State == policy.PeerBehind || p.LastTransfer != nil) {
+		cause = edition.Obstacle(z)
+	}
+	switch sent := p.LastTransfer; {
+	case refusal != "":
+		cause = "its transfer was refused, because " + refusal
+	case cause != "", p.State != policy.PeerBehind:
+	case sent != nil && dnszone.SerialAfter(sent.Serial, *p.Serial):
+		cause = fmt.Sprintf("it was sent serial %d but has not loaded it; see its log", sent.Serial)
+	case p.Problem == "":
+		cause = "it has not transferred the new serial; check that it lists the nodes as its primaries, reaches them over TCP and has any TSIG key"
+	}
+	if cause != "" && p.Problem != "" {
+		cause = "; " + cause
+	}
+	p.Problem += cause
 	return p
 }

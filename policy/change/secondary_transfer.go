@@ -167,6 +167,11 @@ func (tx *txn) finishTransfer(f *policy.SecondaryZoneState, step Fetch, steered 
 			f.Problem, f.Why = tx.Explain(blockedText(z.Serial(), name))
 			return
 		}
+		if text, falls := fallingSerialText(tx.State, f.Zone, z.Serial()); falls {
+			f.Blocked = true
+			f.Problem, f.Why = tx.Explain(text)
+			return
+		}
 	}
 	if z.ID, z.Rev = tx.assignID("zone/"+z.Name.String()), tx.Revision; existed {
 		z.Rev = max(z.Rev, old.Rev+1)
@@ -182,12 +187,25 @@ func StillBlocked(s *policy.State, f *policy.SecondaryZoneState, serial uint32) 
 	}
 	name := (&txn{State: s, base: s}).steeredNameLookup()(f.Zone)
 	if name == "" {
-		return false
+		text, falls := fallingSerialText(s, f.Zone, serial)
+		return falls && reflect.DeepEqual(f.Why, text.Reason())
 	}
 	if f.Why == nil {
 		return message.LegacySame(f.Problem, blockedText(serial, name))
 	}
 	return reflect.DeepEqual(f.Why, blockedText(serial, name).Reason())
+}
+
+// fallingSerialText explains that the first signed version of a zone is not served, if its serial does not pass the one
+// that the zone's own secondaries have. The signature fixes the serial, so they would keep the unsigned version. A full
+// refresh accepts it anyway.
+func fallingSerialText(s *policy.State, zone dnszone.Name, serial uint32) (_ message.Text, falls bool) {
+	e, f := s.Editions.Ref(zone.Key()), s.Fetched.Ref(zone.Key())
+	if s.Feature < feature.Records || !e.Transferred() || f.Full || dnszone.SerialAfter(serial, e.Serial) {
+		return message.Text{}, false
+	}
+	return message.Coded("signed-serial-falls", "serial %d is signed, and Meridian's secondaries already have %d and would ignore it, so it is not served; "+
+		"raise the serial at the primary past that before you publish a DS record, or accept it with meridian zone secondary refresh --full", serial, e.Serial), true
 }
 
 // blockedText explains that a signed version of a zone is not served because the zone has a steered name.

@@ -12,6 +12,6 @@ import (
 func CurrentRRsets(s *policy.State) func(*policy.Service) []dnszone.RRset {
 	e := newEvaluator(s)
 	return func(svc *policy.Service) []dnszone.RRset {
-		return slices.DeleteFunc(e.rrsets(svc, true), func(set dnszone.RRset) bool { return len(set.Data) == 0 })
+		return slices.DeleteFunc(e.rrsets(svc, true, false), isEmpty)
 	}
 }

@@ -43,12 +43,16 @@ func newEvaluator(s *policy.State) *evaluator {
 
 // flat returns the State.Flats entry for a name of svc in the given zone.
 func (e *evaluator) flat(zone dnszone.Name, svc *policy.Service, followHealth bool) policy.TransferRRsets {
-	return policy.TransferRRsets{Zone: zone, Sets: e.rrsets(svc, followHealth), Alone: e.state.AnyEndpoint(svc, (*policy.Endpoint).IsCNAME)}
+	sets := e.rrsets(svc, followHealth, false)
+	if e.state.Feature >= feature.Records {
+		sets = e.loadable(svc, sets, followHealth, e.state.Signings.Has(zone.Key()))
+	}
+	return policy.TransferRRsets{Zone: zone, Sets: sets, Alone: e.state.AnyEndpoint(svc, (*policy.Endpoint).IsCNAME)}
 }
 
 // rrsets returns every record that a client without a location may get from svc. Unless followHealth is set, all
 // endpoints count as available.
-func (e *evaluator) rrsets(svc *policy.Service, followHealth bool) (sets []dnszone.RRset) {
+func (e *evaluator) rrsets(svc *policy.Service, followHealth, ignoreFences bool) (sets []dnszone.RRset) {
 	serviceID := ""
 	if id := svc.ID(); followHealth && e.controlled["service/"+id] {
 		serviceID = id
@@ -59,7 +63,7 @@ func (e *evaluator) rrsets(svc *policy.Service, followHealth bool) (sets []dnszo
 	}
 	tree.PerFamily = e.state.Feature < feature.Failover
 	tree.ApplySafetyRules(e.state, svc)
-	class, ttl := unlocatedClass(tree), uint32(svc.TTLRange().Max)
+	class, ttl := unlocatedClass(tree, ignoreFences), uint32(svc.TTLRange().Max)
 	var alias dnszone.Name
 	for kind := range policy.AnswerKinds {
 		if !tree.Serves[kind] && !(kind.IsAddress() && e.state.AnyEndpoint(svc, (*policy.Endpoint).Flattens)) {
@@ -78,7 +82,7 @@ func (e *evaluator) rrsets(svc *policy.Service, followHealth bool) (sets []dnszo
 		set.Data = slices.CompactFunc(set.Data, bytes.Equal)
 		sets = append(sets, set)
 	}
-	if alias != "" && !slices.ContainsFunc(sets, func(set dnszone.RRset) bool { return len(set.Data) > 0 }) {
+	if alias != "" && !slices.ContainsFunc(sets, hasData) {
 		return []dnszone.RRset{{Type: dnszone.TypeCNAME, TTL: ttl, Data: [][]byte{[]byte(alias)}}} // a CNAME cannot coexist with other records
 	}
 	return sets
@@ -130,7 +134,7 @@ func asHealthy(m *steer.Member) steer.Member {
 
 // unlocatedClass returns the class of clients without a location: a geo branch tries its default first, and all other
 // children keep their configured order.
-func unlocatedClass(tree *steer.Tree) (class steer.Class) {
+func unlocatedClass(tree *steer.Tree, ignoreFences bool) (class steer.Class) {
 	for _, n := range tree.Ordered {
 		mergeRoundedGroups(n)
 		order, rest := []uint8{}, len(n.Children)
@@ -138,7 +142,7 @@ func unlocatedClass(tree *steer.Tree) (class steer.Class) {
 			rest--
 			order = append(order, uint8(rest))
 		}
-		for i := 0; i < rest && !n.Fence; i++ {
+		for i := 0; i < rest && (!n.Fence || ignoreFences); i++ {
 			order = append(order, uint8(i))
 		}
 		class.Orders = append(class.Orders, order)

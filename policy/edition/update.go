@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // An updater derives the new zone versions and serials from the states before and after one change.
@@ -139,6 +140,14 @@ func (u *updater) updateFlats() {
 	}
 	c := affectedByConfig(u.oldState, u.newState)
 	c.zones = u.reevaluate
+	if u.newState.Feature >= feature.Records {
+		c.all = c.all || u.oldState.Feature < feature.Records
+		for _, key := range u.newState.Signings.Touched(u.oldState.Signings) {
+			if u.oldState.Signings.Has(key) != u.newState.Signings.Has(key) {
+				c.zones[dnszone.NameOfKey(key)] = true
+			}
+		}
+	}
 	for _, id := range c.services {
 		if o := u.oldState.Services.Ref(id); o != nil {
 			for _, name := range o.Spec.Owners() {

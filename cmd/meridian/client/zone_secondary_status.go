@@ -22,6 +22,7 @@ func secondaryStatusCommand(g *globalFlags) *cobra.Command {
   current  a primary confirmed the serial at the last refresh
   failing  the last refresh failed; the previous records are still served
   expired  no refresh succeeded within the SOA's expire time; queries get SERVFAIL
+  bogus    the primary's signatures have expired; validating resolvers reject the zone
   held     dropped zones or new members of a catalog wait for meridian zone secondary approve`,
 		Example: "  meridian zone secondary status\n  meridian zone secondary status example.com",
 		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: completeArgs(g, kindNames("secondary-zones")),
@@ -68,6 +69,9 @@ func printSecondarySummary(w io.Writer, z api.SecondaryStatus) {
 		fmt.Fprintf(w, "%s is %s: serial %d, %s.\n", z.Name, z.State, z.Serial, secondarySizeText(z))
 	}
 	var warnings []string
+	if z.State == "bogus" {
+		warnings = append(warnings, "the primary's signatures expired at "+formatTime(z.SignaturesExpireAt)+", so validating resolvers reject those records; sign the zone again there, and raise its serial")
+	}
 	for _, h := range z.Hidden {
 		warnings = append(warnings, fmt.Sprintf("the primary's %s record at %s is hidden by service %s", h.Type, h.Name, h.Service))
 	}

@@ -7,9 +7,11 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/alarms"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnssec"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/island"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/transfers"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
@@ -39,6 +41,8 @@ func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus {
 		sum, _ := store.StableHash()
 		req.Sum = sum.At
 	}
+	secondaries := make(chan []string, 1)
+	go func() { secondaries <- n.outgoing.SecondaryProblems(ctx, s) }()
 	var hashes []alarms.MemberHash
 	localStatus := func(context.Context) (rpc.StatusReply, error) {
 		reply := n.statusReply(req)
@@ -77,6 +81,11 @@ func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus {
 	alarms.AddHashMismatches(hashes, &c.Amiss)
 	n.members.AddSplitAlarms(&c.Amiss)
 	alarms.AddSecondaryZones(s, &c.Amiss)
+	transfers.AddExpiredSignatures(s, n.dns.SigningTime(), &c.Amiss)
+	dnssec.AddAlarms(s, &c.Amiss)
+	for _, text := range <-secondaries {
+		c.Amiss.AddWarning("%s", text)
+	}
 	alarms.AddUnresolvedHostnames(s, &c.Amiss)
 	return c
 }

@@ -10,7 +10,7 @@ import { Panel } from '../../shared/Panel'
 import { type State, StatusBadge } from '../../shared/Status'
 import { Time } from '../../shared/Time'
 
-const looks: Record<string, State> = { current: 'up', behind: 'degraded', ahead: 'degraded', held: 'degraded', failing: 'down', expired: 'down' }
+const looks: Record<string, State> = { current: 'up', behind: 'degraded', ahead: 'degraded', held: 'degraded', failing: 'down', expired: 'down', bogus: 'down' }
 const badge = (state: string) => <StatusBadge state={looks[state] ?? 'unknown'} word={state} />
 const refetchInterval = 10_000
 const listed = 10
@@ -35,6 +35,9 @@ export function Source({ zone }: { zone: string }) {
             Serial {s.serial} from <span className="mono">{s.primary}</span>, confirmed <Time at={s.refreshedAt} />.
             {s.expiresAt && <> Expiry: <Time at={s.expiresAt} />.</>} Edit its records on the primary.
           </Text>
+        )}
+        {s.state === 'bogus' && (
+          <Text size="sm" c="var(--m-down-text)">Signatures expired <Time at={s.signaturesExpireAt} />. Sign the zone again on the primary.</Text>
         )}
         {s.problem && <Text size="sm" c="var(--m-down-text)">{s.problem}</Text>}
         {s.unanswered?.map((text) => <Text key={text} size="sm" c="var(--m-down-text)">{text}</Text>)}
