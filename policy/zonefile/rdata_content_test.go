@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
@@ -62,5 +63,12 @@ func TestContentRulesAgreeWithBIND(t *testing.T) {
 		if rejected := strings.Contains(string(out), fmt.Sprintf("%s:%d:", file, i+4)); rejected == cases[record] {
 			t.Errorf("%s: BIND rejects it: %v", record, rejected)
 		}
+	}
+}
+
+func TestEndpointRecordsFollowTheContentRules(t *testing.T) {
+	e := &policy.Endpoint{Records: map[string][]string{"HTTPS": {"1 . alpn=h2", "2 . no-default-alpn"}}}
+	if sets, _ := Records(e); len(sets) != 1 || len(CheckEndpointRecords(e)) != 1 {
+		t.Errorf("%v has the problems %v", sets, CheckEndpointRecords(e))
 	}
 }
