@@ -14,7 +14,7 @@ func areasOf(places []Place) map[area]bool {
 	for i := range places {
 		p := &places[i]
 		areas[area{continent: p.Continent}] = true
-		for _, subdivision := range []string{"", p.Subdivision} {
+		for _, subdivision := range []string{"", p.Subdivision, p.InnerSubdivision} {
 			areas[area{country: p.Country, subdivision: subdivision}] = true
 		}
 	}

@@ -79,8 +79,10 @@ func (r *ranker) geoMatches(c *client) (children []int, by []string) {
 	if c.asn != 0 {
 		try(asnText(c.asn))
 	}
-	if c.place.Subdivision != "" {
-		try(c.place.Country + "-" + c.place.Subdivision)
+	for _, subdivision := range []string{c.place.InnerSubdivision, c.place.Subdivision} {
+		if subdivision != "" {
+			try(c.place.Country + "-" + subdivision)
+		}
 	}
 	if c.place.Country != "" {
 		try(c.place.Country)

@@ -39,6 +39,7 @@ func Compile(prev *Snapshot, state *policy.State, local Local) (*Snapshot, error
 	}
 	if err == nil {
 		s.hideConflicts(prev)
+		s.copyWildcards(prev)
 	}
 	return s, err
 }

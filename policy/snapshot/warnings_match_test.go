@@ -54,7 +54,7 @@ func TestSubdivisionsMatchByNameAndLevel(t *testing.T) {
 		branch.Children = append(branch.Children, &steer.Node{Match: &policy.Match{Subdivisions: []string{code}}})
 	}
 	r := newRanker(branch)
-	for address, want := range map[string]string{"8.8.8.8": "US-CA", "9.9.9.9": "GB-ENG"} {
+	for address, want := range map[string]string{"8.8.8.8": "US-CA", "9.9.9.9": "GB-WBK GB-ENG"} {
 		if _, by := r.geoMatches(&client{place: table.Find(netip.MustParseAddr(address)).Place}); strings.Join(by, " ") != want {
 			t.Errorf("%s matches %q, want %s", address, by, want)
 		}
@@ -64,7 +64,7 @@ func TestSubdivisionsMatchByNameAndLevel(t *testing.T) {
 func TestUnmatchableEntries(t *testing.T) {
 	office := geo.Override{Prefix: netip.MustParsePrefix("10.0.0.0/8"), Place: geo.Place{Country: "DE", Subdivision: "BY"}}
 	s := &Snapshot{geo: subdivisionTable(t).Override([]geo.Override{office})}
-	met := policy.Match{ASNs: []uint32{64500}, Subdivisions: []string{"US-CA", "GB-ENG", "DE-BY"}, Countries: []string{"GB", "DE"}, Continents: []string{"NA"}}
+	met := policy.Match{ASNs: []uint32{64500}, Subdivisions: []string{"US-CA", "GB-WBK", "DE-BY"}, Countries: []string{"GB", "DE"}, Continents: []string{"NA"}}
 	if got := s.unmatchable(&met); got != nil {
 		t.Errorf("%q", got)
 	}

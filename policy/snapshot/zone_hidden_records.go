@@ -19,7 +19,6 @@ type hider struct {
 // hideConflicts hides the records of secondary zones that conflict with services. It runs after zones and services are
 // compiled, and costs nothing when only health has changed.
 func (s *Snapshot) hideConflicts(prev *Snapshot) {
-	defer s.copyWildcards(prev) // the copies must hold only visible records
 	oldState, newState := prev.State, s.State
 	if newState.Fetched.Len()+oldState.Fetched.Len() == 0 {
 		return
