@@ -201,7 +201,7 @@ func StillBlocked(s *policy.State, f *policy.SecondaryZoneState, serial uint32) 
 // refresh accepts it anyway.
 func fallingSerialText(s *policy.State, zone dnszone.Name, serial uint32) (_ message.Text, falls bool) {
 	e, f := s.Editions.Ref(zone.Key()), s.Fetched.Ref(zone.Key())
-	if s.Feature < feature.Records || !e.Transferred() || f.Full || dnszone.SerialAfter(serial, e.Serial) {
+	if s.Feature < feature.Secondaries || !e.Transferred() || f.Full || dnszone.SerialAfter(serial, e.Serial) {
 		return message.Text{}, false
 	}
 	return message.Coded("signed-serial-falls", "serial %d is signed, and Meridian's secondaries already have %d and would ignore it, so it is not served; "+

@@ -41,7 +41,7 @@ func (tx *txn) updateSerials(was *policy.State) error {
 		tx.mergeSerials(was, true)
 	}
 	edition.UpdateSerials(was, tx.State)
-	if tx.Feature >= feature.Records && tx.Editions.Len() > 0 && !tx.isTransfer && KindOf(*tx.effectiveBody) != "serials.raise" { // nobody reads the leader's warnings
+	if tx.Feature >= feature.Secondaries && tx.Editions.Len() > 0 && !tx.isTransfer && KindOf(*tx.effectiveBody) != "serials.raise" { // nobody reads the leader's warnings
 		tx.outcome.Warnings = append(tx.outcome.Warnings, edition.Warnings(was, tx.State)...)
 	}
 	return nil

@@ -44,7 +44,7 @@ func newEvaluator(s *policy.State) *evaluator {
 // flat returns the State.Flats entry for a name of svc in the given zone.
 func (e *evaluator) flat(zone dnszone.Name, svc *policy.Service, followHealth bool) policy.TransferRRsets {
 	sets := e.rrsets(svc, followHealth, false)
-	if e.state.Feature >= feature.Records {
+	if e.state.Feature >= feature.Secondaries {
 		sets = e.loadable(svc, sets, followHealth, e.state.Signings.Has(zone.Key()))
 	}
 	return policy.TransferRRsets{Zone: zone, Sets: sets, Alone: e.state.AnyEndpoint(svc, (*policy.Endpoint).IsCNAME)}

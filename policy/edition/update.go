@@ -140,8 +140,8 @@ func (u *updater) updateFlats() {
 	}
 	c := affectedByConfig(u.oldState, u.newState)
 	c.zones = u.reevaluate
-	if u.newState.Feature >= feature.Records {
-		c.all = c.all || u.oldState.Feature < feature.Records
+	if u.newState.Feature >= feature.Secondaries {
+		c.all = c.all || u.oldState.Feature < feature.Secondaries
 		for _, key := range u.newState.Signings.Touched(u.oldState.Signings) {
 			if u.oldState.Signings.Has(key) != u.newState.Signings.Has(key) {
 				c.zones[dnszone.NameOfKey(key)] = true
