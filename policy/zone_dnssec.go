@@ -179,17 +179,18 @@ type Signing struct {
 	Foreign  []ForeignRecord `json:"foreign,omitempty"`
 
 	// Changed is the log index at which the served records, or the keys that sign them, last changed.
-	Changed      uint64        `json:"changed,omitempty"`
-	Policy       SigningPolicy `json:"policy,omitzero"` // stays in force if the document's policy is deleted
-	Steps        []SigningStep `json:"steps,omitempty"` // the current step, and those that follow it
-	Wait         SigningWait   `json:"wait,omitzero"`
-	Parent       ParentView    `json:"parent,omitzero"`
-	Leaving      SigningStep   `json:"leaving,omitempty"`      // how signing ends; it suspends Steps
-	Standby      bool          `json:"standby,omitempty"`      // the primary's signatures are still served; see State.Takeovers
-	Imported     bool          `json:"imported,omitempty"`     // the keys were in use elsewhere, so the parent may have their DS
-	Trusted      bool          `json:"trusted,omitempty"`      // the parent has been seen with a DS record for one of the keys
-	FormerKeyTTL uint32        `json:"formerKeyTTL,omitempty"` // a higher KeyTTL that a lagging server may still give out
-	KeysLinger   int64         `json:"keysLinger,omitempty"`   // until when a DNSKEY set with an earlier TTL may be cached
+	Changed      uint64         `json:"changed,omitempty"`
+	Policy       SigningPolicy  `json:"policy,omitzero"` // stays in force if the document's policy is deleted
+	Steps        []SigningStep  `json:"steps,omitempty"` // the current step, and those that follow it
+	Wait         SigningWait    `json:"wait,omitzero"`
+	Parent       ParentView     `json:"parent,omitzero"`
+	Delegation   DelegationView `json:"delegation,omitzero"`    // from feature.Moves
+	Leaving      SigningStep    `json:"leaving,omitempty"`      // how signing ends; it suspends Steps
+	Standby      bool           `json:"standby,omitempty"`      // the primary's signatures are still served; see State.Takeovers
+	Imported     bool           `json:"imported,omitempty"`     // the keys were in use elsewhere, so the parent may have their DS
+	Trusted      bool           `json:"trusted,omitempty"`      // the parent has been seen with a DS record for one of the keys
+	FormerKeyTTL uint32         `json:"formerKeyTTL,omitempty"` // a higher KeyTTL that a lagging server may still give out
+	KeysLinger   int64          `json:"keysLinger,omitempty"`   // until when a DNSKEY set with an earlier TTL may be cached
 }
 
 // ZoneKey is one of Meridian's own DNSSEC keys for a zone, with its current uses.
@@ -249,6 +250,27 @@ type ParentAnswer struct {
 	DS     [][]byte `json:"ds,omitempty"` // RDATA, sorted
 	TTL    uint32   `json:"ttl,omitempty"`
 	Error  string   `json:"error,omitempty"`
+}
+
+// DelegationView holds what the leader last saw of the servers that a zone's parent delegates it to. Times are by the
+// state clock.
+type DelegationView struct {
+	Servers    []ServerCheck `json:"servers,omitempty"`
+	Problem    string        `json:"problem,omitempty"`    // why Servers may be incomplete
+	TTL        uint32        `json:"ttl,omitempty"`        // of the NS records and glue: the larger of the parent's and the zone's
+	Lingers    int64         `json:"lingers,omitempty"`    // until when records with an earlier, higher TTL may be cached
+	Settles    int64         `json:"settles,omitempty"`    // until when former servers may affect resolvers; 0 once that has passed
+	Withheld   bool          `json:"withheld,omitempty"`   // DS records that were offered are not given out for now
+	Overridden []ServerCheck `json:"overridden,omitempty"` // an admin has ended the wait for these
+}
+
+// ServerCheck is the result of checking one nameserver of a zone. With Error set, Fault is from its last answer.
+type ServerCheck struct {
+	Server    string   `json:"server"`
+	Addresses []string `json:"addresses,omitempty"`
+	TTL       uint32   `json:"ttl,omitempty"`   // of the NS records that it serves
+	Fault     string   `json:"fault,omitempty"` // why its answers would fail validation after the current step
+	Error     string   `json:"error,omitempty"` // why it could not be checked
 }
 
 // SigningOf returns the Signing of the zone with the given Name.Key, whether in use or on standby, or nil. The caller

@@ -18,6 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/keyfile"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/textfile"
@@ -41,7 +42,7 @@ func (in *keyImport) unlockCost() int64 {
 	return int64(file.Lock.Memory) << 10
 }
 
-// ImportZoneKeys signs a zone with existing keys from BIND, Knot DNS or a key backup.
+// ImportZoneKeys signs a zone with existing keys from another signer, or from a key backup.
 func (s *server) ImportZoneKeys(c *gin.Context, _ string, params api.ImportZoneKeysParams) {
 	var in keyImport
 	s.proposeSigningWithWarnings(c, params.IfMatch, params.IdempotencyKey, &in, func(state *policy.State, z *dnszone.Zone) (change.Body, []string, error) {
@@ -57,12 +58,17 @@ func (s *server) ImportZoneKeys(c *gin.Context, _ string, params api.ImportZoneK
 		if err := im.selectKeys(p); err != nil {
 			return nil, nil, err
 		}
+		role, err := im.loneRole(state)
+		if err != nil {
+			return nil, nil, err
+		}
 		body := change.SignZone{Policy: p, Imported: true}
 		for _, k := range im.keys {
 			key, err := rollover.Seal(k.Pair, s.cfg.Node)
 			if err != nil {
 				return nil, nil, err
 			}
+			key.Role = role
 			body.Keys = append(body.Keys, key)
 		}
 		return body, im.warnings, nil
@@ -87,6 +93,8 @@ func withOtherRole(record []byte) []byte {
 func hasFlags(record []byte, flags uint16) bool {
 	return bytes.HasPrefix(record, []byte{byte(flags >> 8), byte(flags)})
 }
+
+func isKSKRecord(record []byte) bool { return hasFlags(record, dnskey.FlagsKSK) }
 
 // uploadedKey is a key pair with the file that it came from.
 type uploadedKey struct {
@@ -175,6 +183,27 @@ func (im *keyImporter) selectKeys(p policy.SigningPolicy) error {
 	return nil
 }
 
+// loneRole returns KeyCombined if the keys lack the SEP flag and yet sign the zone alone, as CoreDNS's do (RFC 4034
+// section 2.1.1). Otherwise it returns "", and the flags decide the roles.
+func (im *keyImporter) loneRole(state *policy.State) (policy.KeyRole, error) {
+	given := im.records()
+	switch {
+	case len(given) == 0 || slices.ContainsFunc(given, isKSKRecord) || slices.ContainsFunc(given, im.own.has):
+		return "", nil
+	case im.isBackup:
+	case slices.ContainsFunc(im.copied, isKSKRecord):
+		return "", nil
+	case len(im.copied) == 0 && im.keys[0].file.Role != string(policy.KeyKSK):
+		return "", apierr.Errorf(apierr.Invalid, "%s is a ZSK, and its KSK is missing; import all of the zone's keys together, "+
+			"or if the parent's DS record is for this key, as with CoreDNS, give its .key or .private file with --ksk", im.keys[0])
+	}
+	if state.Feature < feature.Moves {
+		return "", apierr.Errorf(apierr.Conflict, "%s has flags 256 and no KSK, which needs feature level %d, but the cluster is at %d; upgrade every node, then run meridian cluster upgrade",
+			im.keys[0], feature.Moves, state.Feature)
+	}
+	return policy.KeyCombined, nil
+}
+
 // checkRepair checks an import into a signed zone that keeps its current keys. It rejects a key that is in use in the
 // other role, and warns of unknown keys.
 func (im *keyImporter) checkRepair() error {
@@ -253,11 +282,13 @@ func (im *keyImporter) readFile(file api.KeyFile) ([]dnskey.Pair, error) {
 		im.isBackup = true
 		return backup.UnlockZoneKeys(im.zone.Name, text, im.Passphrase)
 	case bytes.Contains(text, []byte("-----BEGIN")):
-		pair, err := im.readPEM(text, file)
+		pair, err := im.readWithoutFlags(keyfile.ReadPEM, text, file)
 		return []dnskey.Pair{pair}, err
-	case extension == ".private": // read together with its .key file
-		_, err := im.companionFile(strings.TrimSuffix(file.Name, extension) + ".key")
-		return nil, err
+	case extension == ".private" || keyfile.IsPrivate(text):
+		if _, err := im.companionFile(strings.TrimSuffix(file.Name, extension) + ".key"); err == nil && extension == ".private" {
+			return nil, nil // it is read together with its .key file
+		}
+		return im.readPrivate(text, file)
 	case extension == ".key":
 		private, err := im.companionFile(strings.TrimSuffix(file.Name, extension) + ".private")
 		if err != nil {
@@ -269,7 +300,7 @@ func (im *keyImporter) readFile(file api.KeyFile) ([]dnskey.Pair, error) {
 		}
 		return []dnskey.Pair{pair}, err
 	}
-	return nil, errors.New("expected a .key or .private file from BIND, a PEM file from Knot DNS, or a key backup")
+	return nil, errors.New("expected a .key or .private file from BIND or CoreDNS, a PEM file from Knot DNS, the output of pdnsutil export-zone-key, or a key backup")
 }
 
 // companionFile returns the content of the named file, the other half of a BIND key pair.
@@ -281,22 +312,39 @@ func (in *keyImport) companionFile(name string) ([]byte, error) {
 	return []byte(in.Files[i].Content), nil
 }
 
-// readPEM reads a key pair from a PEM file, which lacks the DNSKEY flags. It takes them from the other provider's
+// readPrivate reads a .private file that comes without its .key file.
+func (im *keyImporter) readPrivate(text []byte, file api.KeyFile) ([]dnskey.Pair, error) {
+	pair, err := im.readWithoutFlags(keyfile.ReadPrivate, text, file)
+	known := slices.Concat(im.others, im.own)
+	switch {
+	case pair.DNSKEY == nil:
+		return nil, err
+	case known.has(pair.DNSKEY):
+	case len(known) > 0 && keyfile.OutOfUse(text, time.Now()):
+		return nil, nil
+	case len(im.copied) == 0 && file.Role == "":
+		return nil, errors.New("its other half, the .key file, is missing, and the zone has no DNSKEY record for it; " +
+			"add either, or give its role: --ksk FILE for flags 257, --zsk FILE for flags 256")
+	}
+	return []dnskey.Pair{pair}, err
+}
+
+// readWithoutFlags reads a key pair from a file that lacks the DNSKEY flags. It takes them from the other provider's
 // records, else from the given role, else from Meridian's own keys. Those come last because they may stem from an
 // import with the wrong roles.
-func (im *keyImporter) readPEM(text []byte, file api.KeyFile) (dnskey.Pair, error) {
+func (im *keyImporter) readWithoutFlags(read func([]byte, uint16) (dnskey.Pair, error), text []byte, file api.KeyFile) (dnskey.Pair, error) {
 	flags := uint16(dnskey.FlagsKSK)
 	if file.Role == string(policy.KeyZSK) {
 		flags = dnskey.FlagsZSK
 	}
-	pair, err := keyfile.ReadPEM(text, flags)
+	pair, err := read(text, flags)
 	if err != nil || im.others.has(pair.DNSKEY) {
 		return pair, err
 	}
 	other := dnskey.Pair{DNSKEY: withOtherRole(pair.DNSKEY), PKCS8: pair.PKCS8}
 	switch {
 	case im.others.has(other.DNSKEY):
-		if file.Role != "" {
+		if file.Role == string(policy.KeyZSK) || file.Role != "" && slices.ContainsFunc(im.others, isKSKRecord) {
 			im.warn("%s is not a %s; its role is taken from the zone's DNSKEY records", uploadedKey{other, file}, strings.ToUpper(file.Role))
 		}
 		return other, nil

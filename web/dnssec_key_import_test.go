@@ -203,3 +203,45 @@ func TestASecondSignerImportsKeysThatThePrimaryLacks(t *testing.T) {
 		t.Errorf("the keys do not wait for the primary: %+v", signing)
 	}
 }
+
+// powerDNS returns the key as pdnsutil export-zone-key writes it, saved under the given name.
+func (k signerKey) powerDNS(name, role string) []api.KeyFile {
+	_, _, private, _ := keyfile.WriteBIND(exampleCom, dnskey.Pair(k), time.Time{})
+	return []api.KeyFile{{Name: name, Role: role, Content: strings.Replace(string(private), "v1.3", "v1.2", 1)}}
+}
+
+func TestKeyImportTakesTheFormsOfCoreDNSAndPowerDNS(t *testing.T) {
+	ksk, zsk := newSignerKey(t, 257), newSignerKey(t, 256)
+	asKSK := zsk.bind()
+	asKSK[0].Role, asKSK[1].Role = "ksk", "ksk"
+	for name, c := range map[string]struct {
+		copied, want []signerKey
+		files        []api.KeyFile
+		refusal      string
+	}{
+		"flags 256":                {copied: []signerKey{zsk}, files: zsk.bind(), want: []signerKey{zsk}},
+		"flags 256, private half":  {copied: []signerKey{zsk}, files: zsk.powerDNS("1.private", ""), want: []signerKey{zsk}},
+		"flags 256, no DNSKEY":     {files: zsk.bind(), refusal: "--ksk"},
+		"flags 256, given as KSK":  {files: asKSK, want: []signerKey{zsk}},
+		"a ZSK that has a KSK":     {copied: []signerKey{ksk, zsk}, files: asKSK, refusal: "its KSK is missing"},
+		"private halves":           {copied: []signerKey{ksk, zsk}, files: slices.Concat(ksk.powerDNS("1.private", ""), zsk.powerDNS("2.key", "")), want: []signerKey{ksk, zsk}},
+		"private half, no DNSKEY":  {files: ksk.powerDNS("1", ""), refusal: "--ksk FILE"},
+		"private half with a role": {files: ksk.powerDNS("1", "ksk"), want: []signerKey{ksk}},
+		"another zone's key":       {copied: []signerKey{zsk}, files: ksk.powerDNS("1", ""), refusal: "not among the DNSKEY records"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newLoadedRig(t)
+			r.copyZone(c.copied...)
+			if c.refusal != "" {
+				r.importKeys(c.files).wantStatus(422).contains(c.refusal)
+				return
+			}
+			r.importKeys(c.files).wantStatus(200)
+			r.checkSigningKeys(c.want...)
+			r.recordParentDS(c.want[0])
+			if key := r.dnssec().Keys[0]; !key.SignsKeys || !key.DsAtParent || key.SignsZone != (len(c.want) == 1) {
+				t.Errorf("the first key is %+v", key)
+			}
+		})
+	}
+}

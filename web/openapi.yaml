@@ -183,7 +183,7 @@ paths:
       description: |
         Deletes the signing policy and asks the parent to remove the DS records.
         The zone stays signed until they are gone from every server of the parent and from caches.
-      parameters: [{$ref: '#/components/parameters/If-Match'}, {$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}, {name: moved, in: query, description: 'The zone has moved to another provider. Leave its DS records alone, keep signing, and allow deleting the zone one largest TTL after the parent has stopped delegating to Meridian.', schema: {type: boolean}}]
+      parameters: [{$ref: '#/components/parameters/If-Match'}, {$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}, {name: moved, in: query, description: 'The zone has moved to another provider. Leave its DS records alone, keep signing, and allow deleting the zone one NS TTL and one largest TTL after the parent has stopped delegating to Meridian.', schema: {type: boolean}}]
       responses:
         '200': {$ref: '#/components/responses/Written'}
         default: {$ref: '#/components/responses/Refused'}
@@ -202,6 +202,19 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/Written'}
         default: {$ref: '#/components/responses/Refused'}
+  /zones/{zone}/dnssec/override:
+    parameters: [{$ref: '#/components/parameters/ZonePath'}]
+    post:
+      operationId: overrideSigningWait
+      tags: [zones]
+      summary: Stop waiting for the delegated servers
+      description: |
+        DS records and rollovers wait while a delegated server would fail validation or cannot be checked, and until former servers have expired from caches.
+        This ends that wait, for the servers that the status names now, until the zone is next secure. Rejected if there is no such wait.
+      parameters: [{$ref: '#/components/parameters/If-Match'}, {$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
+      responses:
+        '200': {$ref: '#/components/responses/Written'}
+        default: {$ref: '#/components/responses/Refused'}
   /zones/{zone}/dnssec/import:
     parameters: [{$ref: '#/components/parameters/ZonePath'}]
     post:
@@ -209,7 +222,7 @@ paths:
       tags: [zones]
       summary: Import private keys
       description: |
-        Signs an unsigned zone with key files from BIND or Knot DNS, or with a key backup.
+        Signs an unsigned zone with key files from BIND, CoreDNS, Knot DNS or PowerDNS, or with a key backup.
         For a signed zone, it only restores the private halves of keys that are in use.
       parameters: [{$ref: '#/components/parameters/If-Match'}, {$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
       requestBody:
@@ -3332,7 +3345,7 @@ components:
       properties:
         name: {type: string, description: The file name. It pairs a .key file with its .private file.}
         content: {type: string, description: The text of the file.}
-        role: {type: string, x-go-type: string, enum: [ksk, zsk], description: 'For a PEM file, unless it is the only file or the zone has its DNSKEY record.'}
+        role: {type: string, x-go-type: string, enum: [ksk, zsk], description: 'For a PEM file or a private key without its .key file, unless the zone has its DNSKEY record. A lone PEM file is a KSK. ksk also marks a lone key with flags 256 as a combined key.'}
       examples: [{"name": "zsk.pem", "content": "...", "role": "zsk"}]
     KeyExport:
       type: object

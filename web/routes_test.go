@@ -164,6 +164,7 @@ var examples = map[string]example{
 	"signZone":            {path: dnssecPath, body: sampleSigningPolicy},
 	"unsignZone":          {path: dnssecPath, before: signZone},
 	"rollZoneKeys":        {path: dnssecPath + "/rollovers", body: `{"role":"zsk"}`, before: signZoneAndAdvance},
+	"overrideSigningWait": {path: dnssecPath + "/override", before: signZoneBehindUnsignedServer},
 	"importZoneKeys":      {path: dnssecPath + "/import", body: bindKeyImport},
 	"exportZoneKeys":      {path: dnssecPath + "/export", body: passphraseBody, before: signZone},
 	"editForeignKeys":     {path: dnssecPath + "/foreign", body: `{"add":"` + rfc8080Key + `"}`, before: signZone},

@@ -69,7 +69,7 @@ var scopeRules = map[string]scopeRule{
 	"signal.delete": typedScopeRule(func(s *policy.State, b *DeleteSignal) []string { return signalScopes(s, b.Name) }),
 	"batch":         checkedInside, "stage.commit": checkedInside, "stage.chunk": checkedInside,
 
-	"dnssec.sign": signingScopeRule, "dnssec.roll": signingScopeRule, "dnssec.unsign": signingScopeRule, "dnssec.export": unscopedOnly, "dnssec.foreign": unscopedOnly, "dnssec.step": unscopedOnly,
+	"dnssec.sign": signingScopeRule, "dnssec.roll": signingScopeRule, "dnssec.unsign": signingScopeRule, "dnssec.export": unscopedOnly, "dnssec.foreign": unscopedOnly, "dnssec.override": unscopedOnly, "dnssec.step": unscopedOnly,
 
 	"cluster.init": unscopedOnly, "cluster.recover": unscopedOnly, "feature.raise": unscopedOnly, "member.put": unscopedOnly, "member.delete": unscopedOnly,
 	"control.expire": unscopedOnly, "verdicts.record": unscopedOnly, "measured.expire": unscopedOnly, "cookies.roll": unscopedOnly, "serials.raise": unscopedOnly,

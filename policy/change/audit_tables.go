@@ -242,8 +242,12 @@ var signingTable = auditTable{
 			k.Sealed = nil
 			keys[dnskey.Tag(k.DNSKEY)] = k
 		}
-		return mustJSON(map[string]any{
+		value := map[string]any{
 			"state": rollover.StateOf(s), "step": rollover.Step(s), "keys": keys, "foreign": append([]policy.ForeignRecord{}, s.Foreign...),
-		})
+		}
+		if len(s.Delegation.Overridden) > 0 {
+			value["overridden"] = s.Delegation.Overridden
+		}
+		return mustJSON(value)
 	},
 }

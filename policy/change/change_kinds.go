@@ -57,6 +57,7 @@ var kinds = []kind{
 	{"dnssec.foreign", 1, func() Body { return new(EditForeignKeys) }},
 	{"dnssec.unsign", 1, func() Body { return new(UnsignZone) }},
 	{"dnssec.export", 1, func() Body { return new(NoteKeyExport) }},
+	{"dnssec.override", 1, func() Body { return new(OverrideSigningWait) }},
 	{"dnssec.step", 1, func() Body { return new(StepSignings) }},
 	{"config.put", 1, func() Body { return new(PutConfig) }},
 	{"control.put", 1, func() Body { return new(PutControl) }},

@@ -2,6 +2,7 @@ package change
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -44,6 +45,11 @@ type UnsignZone struct {
 	Moved bool         `json:"moved,omitempty"` // to another provider, so the DS records stay
 }
 
+// OverrideSigningWait lets a zone's DNSSEC steps go on despite the delegated servers that hold them up.
+type OverrideSigningWait struct {
+	Zone dnszone.Name `json:"zone"`
+}
+
 // StepSignings advances the DNSSEC state of zones from the leader's findings. Findings that are out of date when it is
 // applied are skipped.
 type StepSignings struct {
@@ -57,18 +63,20 @@ type ZoneFindings struct {
 	Keys []policy.ZoneKey `json:"keys,omitempty"` // the zone's first keys, or those for a rollover that is due
 }
 
-func (SignZone) level() int        { return feature.Zones }
-func (RollKeys) level() int        { return feature.Zones }
-func (EditForeignKeys) level() int { return feature.Zones }
-func (UnsignZone) level() int      { return feature.Zones }
-func (NoteKeyExport) level() int   { return feature.Guards }
-func (StepSignings) level() int    { return feature.Zones }
+func (SignZone) level() int            { return feature.Zones }
+func (RollKeys) level() int            { return feature.Zones }
+func (EditForeignKeys) level() int     { return feature.Zones }
+func (UnsignZone) level() int          { return feature.Zones }
+func (NoteKeyExport) level() int       { return feature.Guards }
+func (OverrideSigningWait) level() int { return feature.Moves }
+func (StepSignings) level() int        { return feature.Zones }
 
-func (b SignZone) subject() string        { return "zone/" + b.Policy.Name.String() }
-func (b RollKeys) subject() string        { return "zone/" + b.Zone.String() }
-func (b EditForeignKeys) subject() string { return "zone/" + b.Zone.String() }
-func (b NoteKeyExport) subject() string   { return "zone/" + b.Zone.String() }
-func (b UnsignZone) subject() string      { return "zone/" + b.Zone.String() }
+func (b SignZone) subject() string            { return "zone/" + b.Policy.Name.String() }
+func (b RollKeys) subject() string            { return "zone/" + b.Zone.String() }
+func (b EditForeignKeys) subject() string     { return "zone/" + b.Zone.String() }
+func (b NoteKeyExport) subject() string       { return "zone/" + b.Zone.String() }
+func (b OverrideSigningWait) subject() string { return "zone/" + b.Zone.String() }
+func (b UnsignZone) subject() string          { return "zone/" + b.Zone.String() }
 
 // signingScopeRule is the scope rule of a change to one zone's signing.
 func signingScopeRule(_, _ *policy.State, b Body) []string { return []string{subject(b)} }
@@ -90,7 +98,7 @@ func (b SignZone) apply(tx *txn) error {
 	first := s == nil || b.Imported && rollover.Supersedes(s, b.Keys)
 	switch {
 	case first && b.Imported:
-		s, err = rollover.Import(z, tx.Fetched.Has(key), b.Policy, b.Keys, tx.signingNow())
+		s, err = rollover.Import(z, tx.Fetched.Has(key), b.Policy, b.importedKeys(tx.Feature), tx.signingNow())
 	case first:
 		s, err = rollover.Start(z, tx.Fetched.Has(key), b.Policy, b.Keys, tx.signingNow())
 	case b.Imported:
@@ -108,6 +116,32 @@ func (b SignZone) apply(tx *txn) error {
 	}
 	if ttl := tx.largestTTL(z); ttl > time.Duration(s.Validity)/2 {
 		tx.warnSigning(z.Name, fmt.Sprintf("its largest TTL (%v) is over half the signature validity, so signatures can expire in caches; lower it, or raise validity", ttl))
+	}
+	tx.reviseSigning(s)
+	return nil
+}
+
+// importedKeys returns the keys, without their roles at a feature level that ignores those.
+func (b SignZone) importedKeys(level int) []policy.ZoneKey {
+	keys := slices.Clone(b.Keys)
+	if level < feature.Moves {
+		for i := range keys {
+			keys[i].Role = ""
+		}
+	}
+	return keys
+}
+
+func (b OverrideSigningWait) apply(tx *txn) error {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
+		return err
+	}
+	s, err := tx.signingIfMatch(b.Zone)
+	if err != nil {
+		return err
+	}
+	if s, err = rollover.OverrideDelegation(s, tx.signingNow()); err != nil {
+		return err
 	}
 	tx.reviseSigning(s)
 	return nil
@@ -242,6 +276,9 @@ func (f ZoneFindings) Next(state *policy.State, now rollover.LogPosition) *polic
 		if next, err := rollover.Roll(s, request, f.Keys, now); err == nil {
 			return next
 		}
+	}
+	if state.Feature < feature.Moves {
+		f.Delegation = nil
 	}
 	lingering, _ := state.Lingering.Get(key)
 	f.LargestTTL = max(f.LargestTTL, canaryTTL(state, f.Zone))

@@ -16,6 +16,9 @@ func (tx *txn) followSigning(before *policy.State) error {
 	if tx.Feature < feature.Zones {
 		return nil
 	}
+	if err := tx.dropCopiedSignatures(before); err != nil {
+		return err
+	}
 	for _, key := range tx.Zones.Touched(before.Zones) {
 		if err := tx.followSignedZone(before, key); err != nil {
 			return err
@@ -95,7 +98,11 @@ func (tx *txn) followSignedZone(before *policy.State, key string) error {
 // instead.
 func (tx *txn) checkChildDS(was, is *dnszone.Zone) error {
 	for _, child := range rollover.ChangedChildren(tx.State, was, is, dnszone.TypeDS) {
-		err := rollover.CheckChild(tx.State, child, rollover.DSIn(is, child.Name).Data)
+		set := rollover.DSIn(is, child.Name).Data
+		if tx.Feature >= feature.Moves && len(set) == 0 && rollover.ReliesOnDS(tx.State, child.Name, rollover.DSIn(was, child.Name).Data) {
+			tx.warnSigning(child.Name, "it is signed, but its DS records were removed, so resolvers no longer validate it; to add them again, see meridian zone ds")
+		}
+		err := rollover.CheckChild(tx.State, child, set)
 		if err != nil && tx.isRestore {
 			is = is.Copy()
 			err = is.Set(child.Name, rollover.DSIn(was, child.Name))

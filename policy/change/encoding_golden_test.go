@@ -111,6 +111,7 @@ func sampleChanges(t testingT) []Change {
 		with(&DeleteSignal{"billing-ok"}),
 		with(&SignZone{fullSigningPolicy(), zoneKeys(1), true}),
 		with(&RollKeys{name("example.com"), rollover.Request{Role: policy.KeyKSK, Algorithm: 15, Emergency: true}, zoneKeys(2), nil}),
+		with(&OverrideSigningWait{name("example.com")}),
 		with(&NoteKeyExport{name("example.com")}),
 		with(&NoteBackup{"ns1"}),
 		with(&AdmitMember{name("catalog.example"), name("shop.example.com")}),

@@ -13,7 +13,7 @@ import (
 
 // undraftableKeyChanges lists the DNSSEC key changes that no draft can hold. Key-rollover review rules skip them, or
 // they would be forbidden for good.
-var undraftableKeyChanges = map[string]bool{"dnssec.sign": true, "dnssec.foreign": true}
+var undraftableKeyChanges = map[string]bool{"dnssec.sign": true, "dnssec.foreign": true, "dnssec.override": true}
 
 // otherPeople returns "1 other person" or "n other people".
 func otherPeople(n int) message.Text {

@@ -166,6 +166,12 @@ func (tx *txn) copyZones(at *policy.State, force bool, rev uint64) (bool, error)
 			tx.IDs.Delete("zone/" + was.Name.String())
 		default:
 			z := is.Copy()
+			if err := tx.adaptReplacement(was, z); err != nil {
+				return false, err
+			}
+			if was != nil && z.Owners.Sum() == was.Owners.Sum() {
+				continue
+			}
 			z.Rev, z.ID = rev, tx.assignID("zone/"+is.Name.String())
 			tx.Zones.Set(key, z)
 		}

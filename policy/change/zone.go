@@ -44,6 +44,9 @@ func (b PutZone) apply(tx *txn) error {
 	if soa == nil || len(soa.Data) != 1 {
 		return apierr.Errorf(apierr.Invalid, "zone %s needs exactly one SOA record at its apex", z.Name)
 	}
+	if err := tx.adaptReplacement(old, z); err != nil {
+		return err
+	}
 	if sum := z.Owners.Sum(); existed && (old.Owners.Sum() == sum || edition.WithServedSerial(tx.State, old).Owners.Sum() == sum) {
 		tx.outcome.Revision = old.Rev // the same content: nothing to do
 		return nil

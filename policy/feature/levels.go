@@ -25,6 +25,7 @@ const (
 	Backoff   = 12 // failed ACME orders wait for Retry-After, and for up to a day
 	Shedding  = 12 // the leader commits the share that overloaded pools shed
 	Beacons   = 12 // beacons steer by AS and country, and only with enough networks
+	Moves     = 12 // DNSSEC steps heed the delegated servers; signing drops copied signatures; imports keep DS records
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.

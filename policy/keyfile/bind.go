@@ -1,6 +1,7 @@
 package keyfile
 
 import (
+	"bytes"
 	"crypto"
 	"crypto/ecdsa"
 	"crypto/ed25519"
@@ -11,6 +12,7 @@ import (
 	"fmt"
 	"math/big"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -52,6 +54,31 @@ func ReadBIND(zone dnszone.Name, keyText, privateText []byte) (dnskey.Pair, erro
 		return dnskey.Pair{}, fmt.Errorf("the .key file holds key %d, but the .private file holds another key", dnskey.Tag(record))
 	}
 	return pair, err
+}
+
+// IsPrivate reports whether text is in the format of a .private file.
+func IsPrivate(text []byte) bool { return readFields(text)["Private-key-format"] != "" }
+
+// ReadPrivate reads a key from a .private file alone, as pdnsutil export-zone-key writes it. The file does not hold the
+// DNSKEY flags.
+func ReadPrivate(text []byte, flags uint16) (dnskey.Pair, error) {
+	f := readFields(text)
+	number, _, _ := strings.Cut(f["Algorithm"], " ")
+	algorithm, err := strconv.ParseUint(number, 10, 8)
+	if err != nil {
+		return dnskey.Pair{}, errors.New(`the private key has no valid Algorithm line, such as "Algorithm: 13 (ECDSAP256SHA256)"`)
+	}
+	if algorithmNames[uint8(algorithm)] == "" {
+		return dnskey.Pair{}, fmt.Errorf("the key has algorithm %d, an %w", algorithm, dnskey.ErrAlgorithm)
+	}
+	if n := bytes.Count(text, []byte("Private-key-format")); n > 1 {
+		return dnskey.Pair{}, fmt.Errorf("the file holds %d private keys; give each its own file", n)
+	}
+	private, err := f.key(uint8(algorithm))
+	if err != nil {
+		return dnskey.Pair{}, err
+	}
+	return dnskey.PairOf(private, flags)
 }
 
 // OutOfUse reports whether the dates in a .private file keep its key out of the zone at the time now.

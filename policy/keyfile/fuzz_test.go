@@ -45,6 +45,9 @@ func FuzzReadBIND(f *testing.F) {
 		if pair, err := ReadBIND(zone, key, private); err == nil {
 			checkRoundTrip(t, pair)
 		}
+		if pair, err := ReadPrivate(private, dnskey.FlagsKSK); err == nil {
+			checkRoundTrip(t, pair)
+		}
 	})
 }
 

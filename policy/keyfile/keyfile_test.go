@@ -56,6 +56,22 @@ func TestFileEncodings(t *testing.T) {
 		if again, err := ReadPEM([]byte(save(string(writePEM(pair)))), dnskey.FlagsKSK); !reflect.DeepEqual(again, pair) {
 			t.Errorf("%s: PEM gave another key: %v", name, err)
 		}
+		private := []byte(save(examplePrivate))
+		if again, err := ReadPrivate(private, dnskey.FlagsKSK); !IsPrivate(private) || !reflect.DeepEqual(again, pair) {
+			t.Errorf("%s: the private half gave another key: %v", name, err)
+		}
+	}
+}
+
+func TestBadPrivateHalves(t *testing.T) {
+	for text, want := range map[string]string{
+		strings.Replace(examplePrivate, "13 (", "14 (", 1):    "algorithm 14",
+		strings.Replace(examplePrivate, "Algorithm", "Al", 1): "no valid Algorithm line",
+		examplePrivate + examplePrivate:                       "2 private keys",
+	} {
+		if _, err := ReadPrivate([]byte(text), dnskey.FlagsKSK); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
 	}
 }
 

@@ -1,4 +1,4 @@
-// Package keyfile parses and formats the DNSSEC key files of BIND and Knot DNS. It works on their contents and opens no
+// Package keyfile parses and formats the DNSSEC key files of BIND, Knot DNS and PowerDNS. It works on their contents and opens no
 // files, and its errors never quote private keys. Start reading at [ReadBIND].
 package keyfile
 

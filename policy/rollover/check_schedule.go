@@ -26,7 +26,7 @@ func NextCheck(s *policy.Signing, clock int64) int64 {
 		interval = every
 	}
 	_, due := Due(s)
-	deadlines := []int64{due, s.Wait.Until, parentCacheExpiry(s)}
+	deadlines := []int64{due, s.Wait.Until, parentCacheExpiry(s), s.Delegation.Settles}
 	for _, r := range s.Foreign {
 		deadlines = append(deadlines, r.DropAt)
 	}

@@ -126,6 +126,16 @@ func CheckChild(s *policy.State, child *dnszone.Zone, set [][]byte) error {
 	return nil
 }
 
+// ReliesOnDS reports whether a DS RRset is what makes a hosted zone secure, and the zone is meant to stay so.
+func ReliesOnDS(s *policy.State, zone dnszone.Name, set [][]byte) bool {
+	z, hosted := s.Zones.Get(zone.Key())
+	signing := s.Signings.Ref(zone.Key())
+	if signing == nil {
+		return hosted && s.Presigned(z)
+	}
+	return len(set) > 0 && signing.Leaving != stepRemoveDS && CheckDS(signing, set) == nil
+}
+
 // CheckDS rejects a DS RRset that would break a signed zone.
 func CheckDS(s *policy.Signing, set [][]byte) error {
 	if len(set) == 0 || s.Leaving == stepHandOver || isMultiSigner(s) {

@@ -159,6 +159,7 @@ func RemoveForeign(was *policy.Signing, records []policy.ForeignRecord, cached i
 	if s.Changed != was.Changed && anyDS(s, matchesForeign(s, isRemoved)) && !anyDS(s, matchesForeign(s, isKept)) && (s.Standby || !allParentsHave(s, isAnchor)) {
 		return nil, apierr.Errorf(apierr.Unsafe, "resolvers trust zone %[1]s only through these foreign keys; publish its own DS record first: see meridian zone status %[1]s", s.Zone)
 	}
+	reviseWithheld(s, now)
 	return s, nil
 }
 
@@ -182,7 +183,7 @@ func WithdrawnTags(was *policy.Signing, records []policy.ForeignRecord) (tags []
 
 // dropForeign deletes the removed foreign records that no resolver needs any longer.
 func dropForeign(s *policy.Signing, now LogPosition) {
-	if !parentKnown(s) || anyDS(s, matchesForeign(s, isRemoved)) || now.Clock < s.Parent.Settles {
+	if !parentKnown(s) || anyDS(s, matchesForeign(s, isRemoved)) || now.Clock < max(s.Parent.Settles, s.Delegation.Settles) {
 		return
 	}
 	expired := func(r policy.ForeignRecord) bool { return isRemoved(r) && now.Clock >= r.DropAt }

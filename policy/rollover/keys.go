@@ -132,13 +132,14 @@ func FirstKeys(z *dnszone.Zone, p policy.SigningPolicy) (KeySpec, error) {
 }
 
 // assignRoles gives imported keys their roles. Keys are split if their algorithm has keys with and without the SEP flag.
+// A key without that flag signs alone only if it comes with the role KeyCombined, because its KSK may have been forgotten.
 func assignRoles(keys []policy.ZoneKey) error {
 	for i, k := range keys {
 		split := slices.ContainsFunc(keys, func(o policy.ZoneKey) bool {
 			return AlgorithmOf(o.DNSKEY) == AlgorithmOf(k.DNSKEY) && hasSEPFlag(o.DNSKEY) != hasSEPFlag(k.DNSKEY)
 		})
 		switch {
-		case !split && !hasSEPFlag(k.DNSKEY):
+		case !split && !hasSEPFlag(k.DNSKEY) && k.Role != policy.KeyCombined:
 			return apierr.Errorf(apierr.Invalid, "key %d is a ZSK, and its KSK is missing; import all of the zone's keys together", dnskey.Tag(k.DNSKEY))
 		case !split:
 			keys[i].Role = policy.KeyCombined

@@ -158,7 +158,7 @@ func wantedDS(s *policy.Signing) (ds, keys [][]byte) {
 			keys = append(keys, k.DNSKEY)
 		}
 	}
-	if len(keys) == 0 || s.Leaving != "" || Step(s) == stepSign && !anyParentHas(s, isAnchor) {
+	if len(keys) == 0 || s.Leaving != "" || s.Delegation.Withheld || Step(s) == stepSign && !anyParentHas(s, isAnchor) {
 		return nil, nil
 	}
 	for _, r := range s.Foreign {

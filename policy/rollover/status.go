@@ -94,6 +94,8 @@ func waitingFor(s *policy.Signing) (what string, until int64) {
 	switch {
 	case len(s.Wait.Behind) > 0:
 		return strings.Join(s.Wait.Behind, ", ") + " to answer with " + step.description, 0
+	case waitsForDelegation(s) && (s.Delegation.Withheld || len(blockingServers(s)) > 0 || !needsParent && !Propagating(s)):
+		return delegationWait(s)
 	case needsParent && !parentKnown(s):
 		return "an answer from every server of the parent", 0
 	case needsParent && s.Leaving != "":
@@ -131,6 +133,10 @@ func operatorAction(s *policy.Signing, status Status) string {
 			"correct or remove the DS records, or add the keys of the provider they belong to with meridian zone key add-foreign"
 	case step != stepAddDS && Propagating(s) && len(KeysToShare(s)) > 0:
 		text = "add Meridian's keys to the other signer's DNSKEY set: meridian zone key list %s --dnskey"
+	case delegationAction(s) != "":
+		text = delegationAction(s)
+	case s.Delegation.Withheld:
+		return ""
 	case status.KeyWithoutDS && (step == stepAddDS || isMultiSigner(s)):
 		text = "add the new DS record at the parent, and keep the existing ones: meridian zone ds %s"
 	case step == stepSwitchDS && hasDS(s) && (parentKnown(s) && !dsSwitched(s) || anyParentHas(s, isRetiring)):
@@ -166,6 +172,7 @@ func Warnings(state *policy.State, z *dnszone.Zone) (list []string) {
 	if s.Parent.Since != 0 && !parentKnown(s) {
 		warn("not every server of the parent answers; if the leader cannot find them, run meridian zone sign %s with --parent or --resolver", z.Name)
 	}
+	list = append(list, delegationWarnings(s)...)
 	if Step(s) == stepSign && !s.Imported && len(s.Foreign) == 0 && anyParentHas(s, isAnchor) {
 		warn("the DS record was published too early: resolvers that hold unsigned answers may fail until those expire")
 	}

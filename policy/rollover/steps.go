@@ -78,8 +78,10 @@ type Findings struct {
 	Changed    uint64             `json:"changed,omitempty"`    // Signing.Changed at the time of the check
 	Served     bool               `json:"served,omitempty"`     // every server answers with that change
 	Behind     []string           `json:"behind,omitempty"`     // otherwise, those that do not
-	LargestTTL uint32             `json:"largestTTL,omitempty"` // in the zone, if Served
+	LargestTTL uint32             `json:"largestTTL,omitempty"` // in the zone, if Served or with Delegation
 	Parent     *policy.ParentView `json:"parent,omitempty"`     // nil unless the parent was just asked
+	// Delegation holds the Servers, Problem and TTL of a check of the delegated servers. It is nil without one.
+	Delegation *policy.DelegationView `json:"delegation,omitempty"`
 }
 
 // Step returns the current step, or "" for a zone at rest.
@@ -97,12 +99,17 @@ func Advance(was *policy.Signing, f Findings, lingering int64, now LogPosition) 
 		return was
 	}
 	s := clone(was)
+	if f.Delegation != nil {
+		s.Delegation = mergeDelegation(s, *f.Delegation, f.LargestTTL, now.Clock)
+	}
 	asked := f.Parent != nil
 	if asked {
 		s.Parent = mergeParentView(s, *f.Parent, now.Clock)
 		s.Trusted = s.Trusted || anyParentHas(s, isAnchor)
 		dropForeign(s, now)
 	}
+	expireOverride(s)
+	reviseWithheld(s, now)
 	if Step(s) == "" {
 		return s
 	}
@@ -114,17 +121,22 @@ func Advance(was *policy.Signing, f Findings, lingering int64, now LogPosition) 
 	}
 	s.Wait.Over = s.Wait.Until != 0 && now.Clock >= s.Wait.Until
 	switch {
-	case !stepFinished(s, asked, now.Clock):
+	case !stepFinished(s, asked, now.Clock) || stepHeld(s):
 	case s.Leaving != "":
 		return nil
 	default:
-		if Step(s) == stepSign {
-			offerFirstDS(s)
-		}
-		s.Steps = s.Steps[1:]
-		beginStep(s, now)
+		nextStep(s, now)
 	}
 	return s
+}
+
+// nextStep ends the current step, and begins the one that follows.
+func nextStep(s *policy.Signing, now LogPosition) {
+	if Step(s) == stepSign {
+		offerFirstDS(s)
+	}
+	s.Steps = s.Steps[1:]
+	beginStep(s, now)
 }
 
 // Propagating reports whether the current step is still waiting for all servers to answer with its records.
@@ -189,6 +201,9 @@ func cacheTime(s *policy.Signing, largestTTL uint32, lingering, clock int64) int
 	wait := KeysExpire(s, clock) - clock
 	if steps[Step(s)].waitsForZoneTTL {
 		wait = max(wait, ttlNanos(largestTTL), lingering-s.Wait.Began)
+	}
+	if Step(s) == stepHandOver { // resolvers keep asking these servers for as long as they cache the delegation
+		wait += delegationExpiry(s.Delegation, clock) - clock
 	}
 	return withMargin(s, wait)
 }

@@ -3909,7 +3909,7 @@ type KeyFile struct {
 	// Name The file name. It pairs a .key file with its .private file.
 	Name string `json:"name"`
 
-	// Role For a PEM file, unless it is the only file or the zone has its DNSKEY record.
+	// Role For a PEM file or a private key without its .key file, unless the zone has its DNSKEY record. A lone PEM file is a KSK. ksk also marks a lone key with flags 256 as a combined key.
 	Role string `json:"role,omitempty,omitzero"`
 }
 
@@ -10152,7 +10152,7 @@ type GetDelegationParams struct {
 
 // UnsignZoneParams defines parameters for UnsignZone.
 type UnsignZoneParams struct {
-	// Moved The zone has moved to another provider. Leave its DS records alone, keep signing, and allow deleting the zone one largest TTL after the parent has stopped delegating to Meridian.
+	// Moved The zone has moved to another provider. Leave its DS records alone, keep signing, and allow deleting the zone one NS TTL and one largest TTL after the parent has stopped delegating to Meridian.
 	Moved bool `form:"moved,omitempty" json:"moved,omitempty,omitzero"`
 
 	// IfMatch The revision that the change is based on. It is checked atomically with the write.
@@ -10197,6 +10197,20 @@ type EditForeignKeysParams struct {
 
 // ImportZoneKeysParams defines parameters for ImportZoneKeys.
 type ImportZoneKeysParams struct {
+	// IfMatch The revision that the change is based on. It is checked atomically with the write.
+	IfMatch IfMatch `json:"If-Match,omitempty,omitzero"`
+
+	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
+	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+}
+
+// OverrideSigningWaitParams defines parameters for OverrideSigningWait.
+type OverrideSigningWaitParams struct {
 	// IfMatch The revision that the change is based on. It is checked atomically with the write.
 	IfMatch IfMatch `json:"If-Match,omitempty,omitzero"`
 
@@ -12562,7 +12576,7 @@ type ClientInterface interface {
 
 	// ImportZoneKeysWithBody Import private keys
 	//
-	// Signs an unsigned zone with key files from BIND or Knot DNS, or with a key backup.
+	// Signs an unsigned zone with key files from BIND, CoreDNS, Knot DNS or PowerDNS, or with a key backup.
 	// For a signed zone, it only restores the private halves of keys that are in use.
 	//
 	// Takes any type of body and a specified content type.
@@ -12572,13 +12586,21 @@ type ClientInterface interface {
 
 	// ImportZoneKeys Import private keys
 	//
-	// Signs an unsigned zone with key files from BIND or Knot DNS, or with a key backup.
+	// Signs an unsigned zone with key files from BIND, CoreDNS, Knot DNS or PowerDNS, or with a key backup.
 	// For a signed zone, it only restores the private halves of keys that are in use.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /zones/{zone}/dnssec/import (the `ImportZoneKeys` operationId).
 	ImportZoneKeys(ctx context.Context, zone ZonePath, params *ImportZoneKeysParams, body ImportZoneKeysJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// OverrideSigningWait Stop waiting for the delegated servers
+	//
+	// DS records and rollovers wait while a delegated server would fail validation or cannot be checked, and until former servers have expired from caches.
+	// This ends that wait, for the servers that the status names now, until the zone is next secure. Rejected if there is no such wait.
+	//
+	// Corresponds with POST /zones/{zone}/dnssec/override (the `OverrideSigningWait` operationId).
+	OverrideSigningWait(ctx context.Context, zone ZonePath, params *OverrideSigningWaitParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// RollZoneKeysWithBody Start a key rollover
 	//
@@ -17029,7 +17051,7 @@ func (c *Client) EditForeignKeys(ctx context.Context, zone ZonePath, params *Edi
 
 // ImportZoneKeysWithBody Import private keys
 //
-// Signs an unsigned zone with key files from BIND or Knot DNS, or with a key backup.
+// Signs an unsigned zone with key files from BIND, CoreDNS, Knot DNS or PowerDNS, or with a key backup.
 // For a signed zone, it only restores the private halves of keys that are in use.
 //
 // Takes any type of body and a specified content type.
@@ -17049,7 +17071,7 @@ func (c *Client) ImportZoneKeysWithBody(ctx context.Context, zone ZonePath, para
 
 // ImportZoneKeys Import private keys
 //
-// Signs an unsigned zone with key files from BIND or Knot DNS, or with a key backup.
+// Signs an unsigned zone with key files from BIND, CoreDNS, Knot DNS or PowerDNS, or with a key backup.
 // For a signed zone, it only restores the private halves of keys that are in use.
 //
 // Takes a body of the `application/json` content type.
@@ -17057,6 +17079,24 @@ func (c *Client) ImportZoneKeysWithBody(ctx context.Context, zone ZonePath, para
 // Corresponds with POST /zones/{zone}/dnssec/import (the `ImportZoneKeys` operationId).
 func (c *Client) ImportZoneKeys(ctx context.Context, zone ZonePath, params *ImportZoneKeysParams, body ImportZoneKeysJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewImportZoneKeysRequest(c.Server, zone, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// OverrideSigningWait Stop waiting for the delegated servers
+//
+// DS records and rollovers wait while a delegated server would fail validation or cannot be checked, and until former servers have expired from caches.
+// This ends that wait, for the servers that the status names now, until the zone is next secure. Rejected if there is no such wait.
+//
+// Corresponds with POST /zones/{zone}/dnssec/override (the `OverrideSigningWait` operationId).
+func (c *Client) OverrideSigningWait(ctx context.Context, zone ZonePath, params *OverrideSigningWaitParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewOverrideSigningWaitRequest(c.Server, zone, params)
 	if err != nil {
 		return nil, err
 	}
@@ -28020,6 +28060,71 @@ func NewImportZoneKeysRequestWithBody(server string, zone ZonePath, params *Impo
 	}
 
 	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		var headerParam0 string
+
+		headerParam0, err = runtime.StyleParamWithOptions("simple", false, "If-Match", params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		req.Header.Set("If-Match", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		req.Header.Set("Idempotency-Key", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
+	}
+
+	return req, nil
+}
+
+// NewOverrideSigningWaitRequest constructs an http.Request for the OverrideSigningWait method
+func NewOverrideSigningWaitRequest(server string, zone ZonePath, params *OverrideSigningWaitParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "zone", zone, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/zones/%s/dnssec/override", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
 
 	if params != nil {
 

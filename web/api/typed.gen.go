@@ -3431,7 +3431,7 @@ type ClientWithResponsesInterface interface {
 
 	// ImportZoneKeysWithBodyWithResponse Import private keys
 	//
-	// Signs an unsigned zone with key files from BIND or Knot DNS, or with a key backup.
+	// Signs an unsigned zone with key files from BIND, CoreDNS, Knot DNS or PowerDNS, or with a key backup.
 	// For a signed zone, it only restores the private halves of keys that are in use.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -3441,13 +3441,23 @@ type ClientWithResponsesInterface interface {
 
 	// ImportZoneKeysWithResponse Import private keys
 	//
-	// Signs an unsigned zone with key files from BIND or Knot DNS, or with a key backup.
+	// Signs an unsigned zone with key files from BIND, CoreDNS, Knot DNS or PowerDNS, or with a key backup.
 	// For a signed zone, it only restores the private halves of keys that are in use.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /zones/{zone}/dnssec/import (the `ImportZoneKeys` operationId).
 	ImportZoneKeysWithResponse(ctx context.Context, zone ZonePath, params *ImportZoneKeysParams, body ImportZoneKeysJSONRequestBody, reqEditors ...RequestEditorFn) (*ImportZoneKeysResponse, error)
+
+	// OverrideSigningWaitWithResponse Stop waiting for the delegated servers
+	//
+	// DS records and rollovers wait while a delegated server would fail validation or cannot be checked, and until former servers have expired from caches.
+	// This ends that wait, for the servers that the status names now, until the zone is next secure. Rejected if there is no such wait.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /zones/{zone}/dnssec/override (the `OverrideSigningWait` operationId).
+	OverrideSigningWaitWithResponse(ctx context.Context, zone ZonePath, params *OverrideSigningWaitParams, reqEditors ...RequestEditorFn) (*OverrideSigningWaitResponse, error)
 
 	// RollZoneKeysWithBodyWithResponse Start a key rollover
 	//
@@ -13663,6 +13673,62 @@ func (r ImportZoneKeysResponse) ContentType() string {
 	return ""
 }
 
+// OverrideSigningWaitResponse200Headers the declared response headers of an HTTP 200 response for OverrideSigningWait
+type OverrideSigningWaitResponse200Headers struct {
+	ETag   string
+	XIndex uint64
+}
+
+type OverrideSigningWaitResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Written
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *OverrideSigningWaitResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r OverrideSigningWaitResponse) GetJSON200() *Written {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r OverrideSigningWaitResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r OverrideSigningWaitResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r OverrideSigningWaitResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r OverrideSigningWaitResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r OverrideSigningWaitResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // RollZoneKeysResponse200Headers the declared response headers of an HTTP 200 response for RollZoneKeys
 type RollZoneKeysResponse200Headers struct {
 	ETag   string
@@ -17715,7 +17781,7 @@ func (c *ClientWithResponses) EditForeignKeysWithResponse(ctx context.Context, z
 
 // ImportZoneKeysWithBodyWithResponse Import private keys
 //
-// Signs an unsigned zone with key files from BIND or Knot DNS, or with a key backup.
+// Signs an unsigned zone with key files from BIND, CoreDNS, Knot DNS or PowerDNS, or with a key backup.
 // For a signed zone, it only restores the private halves of keys that are in use.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -17731,7 +17797,7 @@ func (c *ClientWithResponses) ImportZoneKeysWithBodyWithResponse(ctx context.Con
 
 // ImportZoneKeysWithResponse Import private keys
 //
-// Signs an unsigned zone with key files from BIND or Knot DNS, or with a key backup.
+// Signs an unsigned zone with key files from BIND, CoreDNS, Knot DNS or PowerDNS, or with a key backup.
 // For a signed zone, it only restores the private halves of keys that are in use.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
@@ -17743,6 +17809,22 @@ func (c *ClientWithResponses) ImportZoneKeysWithResponse(ctx context.Context, zo
 		return nil, err
 	}
 	return ParseImportZoneKeysResponse(rsp)
+}
+
+// OverrideSigningWaitWithResponse Stop waiting for the delegated servers
+//
+// DS records and rollovers wait while a delegated server would fail validation or cannot be checked, and until former servers have expired from caches.
+// This ends that wait, for the servers that the status names now, until the zone is next secure. Rejected if there is no such wait.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /zones/{zone}/dnssec/override (the `OverrideSigningWait` operationId).
+func (c *ClientWithResponses) OverrideSigningWaitWithResponse(ctx context.Context, zone ZonePath, params *OverrideSigningWaitParams, reqEditors ...RequestEditorFn) (*OverrideSigningWaitResponse, error) {
+	rsp, err := c.OverrideSigningWait(ctx, zone, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseOverrideSigningWaitResponse(rsp)
 }
 
 // RollZoneKeysWithBodyWithResponse Start a key rollover
@@ -27068,6 +27150,59 @@ func ParseImportZoneKeysResponse(rsp *http.Response) (*ImportZoneKeysResponse, e
 	switch {
 	case rsp.StatusCode == 200:
 		var headers ImportZoneKeysResponse200Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = value
+		}
+		if values := rsp.Header.Values("X-Index"); len(values) > 0 {
+			var value uint64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "uint64"}); err != nil {
+				return nil, err
+			}
+			headers.XIndex = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseOverrideSigningWaitResponse parses an HTTP response from a OverrideSigningWaitWithResponse call
+func ParseOverrideSigningWaitResponse(rsp *http.Response) (*OverrideSigningWaitResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &OverrideSigningWaitResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Written
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers OverrideSigningWaitResponse200Headers
 		if values := rsp.Header.Values("ETag"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {

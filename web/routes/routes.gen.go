@@ -398,6 +398,9 @@ type ServerInterface interface {
 	// ImportZoneKeys Import private keys
 	// (POST /zones/{zone}/dnssec/import)
 	ImportZoneKeys(c *gin.Context, zone ZonePath, params ImportZoneKeysParams)
+	// OverrideSigningWait Stop waiting for the delegated servers
+	// (POST /zones/{zone}/dnssec/override)
+	OverrideSigningWait(c *gin.Context, zone ZonePath, params OverrideSigningWaitParams)
 	// RollZoneKeys Start a key rollover
 	// (POST /zones/{zone}/dnssec/rollovers)
 	RollZoneKeys(c *gin.Context, zone ZonePath, params RollZoneKeysParams)
@@ -5411,6 +5414,74 @@ func (siw *ServerInterfaceWrapper) ImportZoneKeys(c *gin.Context) {
 	siw.Handler.ImportZoneKeys(c, zone, params)
 }
 
+// OverrideSigningWait operation middleware
+func (siw *ServerInterfaceWrapper) OverrideSigningWait(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "zone" -------------
+	var zone ZonePath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "zone", c.Param("zone"), &zone, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter zone: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params OverrideSigningWaitParams
+
+	headers := c.Request.Header
+
+	// ------------- Optional header parameter "If-Match" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("If-Match")]; found {
+		var IfMatch IfMatch
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandler(c, fmt.Errorf("Expected one value for If-Match, got %d", n), http.StatusBadRequest)
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "If-Match", valueList[0], &IfMatch, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter If-Match: %w", err), http.StatusBadRequest)
+			return
+		}
+
+		params.IfMatch = IfMatch
+
+	}
+
+	// ------------- Optional header parameter "Idempotency-Key" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Idempotency-Key")]; found {
+		var IdempotencyKey IdempotencyKey
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandler(c, fmt.Errorf("Expected one value for Idempotency-Key, got %d", n), http.StatusBadRequest)
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Idempotency-Key", valueList[0], &IdempotencyKey, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter Idempotency-Key: %w", err), http.StatusBadRequest)
+			return
+		}
+
+		params.IdempotencyKey = IdempotencyKey
+
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.OverrideSigningWait(c, zone, params)
+}
+
 // RollZoneKeys operation middleware
 func (siw *ServerInterfaceWrapper) RollZoneKeys(c *gin.Context) {
 
@@ -5934,6 +6005,7 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.POST(options.BaseURL+"/zones/:zone/dnssec/export", wrapper.ExportZoneKeys)
 	router.POST(options.BaseURL+"/zones/:zone/dnssec/foreign", wrapper.EditForeignKeys)
 	router.POST(options.BaseURL+"/zones/:zone/dnssec/import", wrapper.ImportZoneKeys)
+	router.POST(options.BaseURL+"/zones/:zone/dnssec/override", wrapper.OverrideSigningWait)
 	router.POST(options.BaseURL+"/zones/:zone/dnssec/rollovers", wrapper.RollZoneKeys)
 	router.GET(options.BaseURL+"/zones/:zone/rrsets", wrapper.ListRRsets)
 	router.DELETE(options.BaseURL+"/zones/:zone/rrsets/:name/:type", wrapper.DeleteRRset)

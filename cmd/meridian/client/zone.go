@@ -24,7 +24,7 @@ func zoneCommand(g *globalFlags) *cobra.Command {
 	}
 	c.AddCommand(zoneSecondaryCommand(g), zoneTransferCommand(g))
 	c.AddCommand(zoneImportCommand(g), zoneExportCommand(g), zoneListCommand(g), zoneDeleteCommand(g), zoneCheckCommand(g), zoneCompareCommand(g), zoneSetCommand(g), zoneUnsetCommand(g))
-	c.AddCommand(zoneSignCommand(g), zoneStatusCommand(g), zoneDSCommand(g), zoneUnsignCommand(g), zoneKeyCommand(g))
+	c.AddCommand(zoneSignCommand(g), zoneStatusCommand(g), zoneDSCommand(g), zoneUnsignCommand(g), zoneOverrideWaitCommand(g), zoneKeyCommand(g))
 	return c
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/policy/keyfile"
@@ -31,8 +32,9 @@ func zoneKeyImportCommand(g *globalFlags) *cobra.Command {
 		Use:   "import ZONE FILE...",
 		Short: "Sign a zone with its existing private keys",
 		Long: `Sign an unsigned zone with the keys it already has, so that its DS record stays valid.
-Import all keys in use together: BIND's .key and .private files, Knot DNS's PEM files, or a
-backup from meridian zone key export. Stop rollovers at the old signer first.
+Import all keys in use together: the .key and .private files of BIND or CoreDNS, Knot DNS's
+PEM files, the output of PowerDNS's pdnsutil export-zone-key, or a backup from meridian zone
+key export. Stop rollovers at the old signer first.
 If the zone has DNSKEY records, the key files must be among them.
 
 For a zone that Meridian already signs, this only restores keys that are still in use.`,
@@ -70,8 +72,8 @@ For a zone that Meridian already signs, this only restores keys that are still i
 	settings.addFlags(c)
 	secret.addFileFlag(c)
 	c.Flags().BoolVar(&secret.prompt, "passphrase", false, "prompt for the backup's passphrase")
-	c.Flags().StringArrayVar(&ksks, "ksk", nil, "PEM file of a KSK or combined key")
-	c.Flags().StringArrayVar(&zsks, "zsk", nil, "PEM file of a ZSK")
+	c.Flags().StringArrayVar(&ksks, "ksk", nil, "file of a KSK or combined key, if the zone has no DNSKEY record for it")
+	c.Flags().StringArrayVar(&zsks, "zsk", nil, "file of a ZSK, if the zone has no DNSKEY record for it")
 	return w.addFlags(c)
 }
 
@@ -95,17 +97,20 @@ func readKeyFiles(cmd *cobra.Command, byRole map[string][]string) (files []api.K
 	return files, nil
 }
 
-// expandBINDKeyFiles replaces any file of a BIND key, or its base name, with its .key and .private files.
+// expandBINDKeyFiles replaces any file of a BIND key, or its base name, with its .private file and any .key file.
 func expandBINDKeyFiles(names []string) (list []string) {
 	for _, name := range names {
 		base := name
 		if extension := filepath.Ext(name); slices.Contains([]string{".key", ".private", ".state"}, extension) {
 			base = strings.TrimSuffix(name, extension)
 		}
-		if _, err := os.Stat(base + ".private"); err == nil {
-			list = append(list, base+".key", base+".private")
-		} else {
+		if _, err := os.Stat(base + ".private"); err != nil {
 			list = append(list, name)
+			continue
+		}
+		list = append(list, base+".private")
+		if _, err := os.Stat(base + ".key"); !errors.Is(err, fs.ErrNotExist) {
+			list = append(list, base+".key")
 		}
 	}
 	slices.Sort(list)
@@ -122,7 +127,9 @@ func zoneKeyExportCommand(g *globalFlags) *cobra.Command {
 Restore them with meridian zone key import, and export again after each rollover.
 
 --format bind writes unencrypted .key and .private files into DIRECTORY. BIND reads them
-as they are, and Knot DNS with keymgr import-bind. Existing files are never overwritten.`,
+as they are, and Knot DNS with keymgr import-bind. A combined key also gets a .state file,
+which BIND needs, and Knot DNS needs keymgr ZONE set TAG zsk=yes for it.
+Existing files are never overwritten.`,
 		Example: `  meridian zone key export example.com example.com.keys --passphrase-file passphrase
   meridian zone key export example.com keys --format bind`,
 		Args: zoneAndOneArg("a FILE or DIRECTORY"), ValidArgsFunction: completeArgs(g, zoneNames),
@@ -200,6 +207,11 @@ func (c *apiClient) exportBINDKeys(ctx context.Context, zone, dir string) (map[s
 			return nil, err
 		}
 		files[filepath.Join(dir, base+".key")], files[filepath.Join(dir, base+".private")] = public, private
+		if status.Keys[i].Role == string(policy.KeyCombined) {
+			if files[filepath.Join(dir, base+".state")], err = keyfile.WriteCombinedState(pair, status.Keys[i].CreatedAt); err != nil {
+				return nil, err
+			}
+		}
 	}
 	return files, os.MkdirAll(dir, 0o700)
 }

@@ -156,7 +156,8 @@ func zoneSignCommand(g *globalFlags) *cobra.Command {
 		Use:   "sign ZONE",
 		Short: "Turn DNSSEC on for a zone, or change its settings",
 		Long: `Generate keys and sign every answer of a zone. Once unsigned answers have expired from
-caches, meridian zone ds prints the DS record to give to your registrar.
+caches, and every server that the parent delegates to answers signed, meridian zone ds
+prints the DS record to give to your registrar.
 
 On a signed zone, this changes the settings you name and cancels an unfinished unsign.
 An empty value restores a default. A new algorithm or key scheme starts a rollover.
@@ -189,8 +190,8 @@ them at your registrar. The zone stays signed until they are gone from every ser
 parent and from caches. Then its keys are destroyed. Until then, meridian zone sign cancels.
 
 Use --moved once the parent delegates the zone to another provider. The DS records stay,
-and answers stay signed. You can delete the zone one largest TTL after the parent has
-stopped delegating to Meridian.`,
+and answers stay signed. Once the parent has stopped delegating to Meridian, you can delete
+the zone after the NS TTL and then the zone's largest TTL have passed.`,
 		Example: "  meridian zone unsign example.com\n  meridian zone unsign example.com --moved",
 		Args:    exactlyOneArg("ZONE", "from meridian zone list"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -209,5 +210,34 @@ stopped delegating to Meridian.`,
 	c.Flags().BoolVar(&moved, "moved", false, "another provider serves the zone now; leave its DS records alone")
 	addYesFlag(c, &yes)
 	w.addDraftFlag(c)
+	return w.addFlags(c)
+}
+
+func zoneOverrideWaitCommand(g *globalFlags) *cobra.Command {
+	var yes bool
+	w := &signingWrite{g: g}
+	c := &cobra.Command{
+		Use:   "override-wait ZONE",
+		Short: "Let DNSSEC steps go on despite a delegated server",
+		Long: `DS records and rollovers wait while a server that the parent delegates to would fail
+validation or cannot be reached, and until former servers have expired from caches.
+This ends that wait, for the servers that meridian zone status names now, until the zone
+is next secure. Other waits stay. It needs the admin role.
+
+Use it when you know that a server is fine, for example when a firewall hides it from the
+leader. If you are wrong, validating resolvers will reject the zone.`,
+		Example: "  meridian zone override-wait example.com --reason 'ns3 is firewalled; checked by hand'",
+		Args:    exactlyOneArg("ZONE", "from meridian zone list"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			question := "Validating resolvers will reject " + args[0] + " if a server that it waits for does not sign with its keys."
+			if err := Confirm(cmd, yes || w.dryRun.enabled, question); err != nil {
+				return err
+			}
+			return w.send(cmd, args[0], func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+				return conn.OverrideSigningWait(ctx, args[0], &api.OverrideSigningWaitParams{})
+			})
+		},
+	}
+	addYesFlag(c, &yes)
 	return w.addFlags(c)
 }

@@ -1,6 +1,7 @@
 package dnssec
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"net/http"
@@ -43,6 +44,7 @@ type lab struct {
 	parents    []*exec.Cmd
 	parentKey  string
 	serial     uint32
+	nsTTL      int                 // of the delegations in com; by default labTTL
 	servers    map[string][]string // by zone: where com delegates it
 	ds         map[string]string   // by zone: its DS records in com
 }
@@ -231,7 +233,7 @@ func (l *lab) parentZone() harness.ZoneText {
 	text := labApex("com", l.serial, 3600, labParents...) + fmt.Sprintln("$TTL", labTTL) +
 		labAddresses(slices.Concat(labNodes, labParents, []string{labRoot, labChildren, labProvider})...)
 	for _, zone := range slices.Sorted(maps.Keys(l.servers)) {
-		text += labNS(zone+".", l.servers[zone]...)
+		text += labNS(fmt.Sprint(zone, ". ", cmp.Or(l.nsTTL, labTTL)), l.servers[zone]...)
 		for line := range strings.Lines(l.ds[zone]) {
 			fields := strings.Fields(line)
 			text += fmt.Sprintln(zone+".", labTTL, "IN", strings.Join(fields[slices.Index(fields, "DS"):], " "))

@@ -17,11 +17,13 @@ import (
 const (
 	migrationPage = "dnssec-migration.md"
 	movedZone     = "example.com"
+	movedWWW      = "45.33.5.80" // the address of www at the other provider
 )
 
 var movedQuestions = []labQuestion{
 	{"", dns.TypeSOA, labData}, {"", dns.TypeNS, labData}, {"", dns.TypeDNSKEY, labData},
 	{"mail", dns.TypeA, labData}, {"mail", dns.TypeAAAA, labNoData}, {"b.deep", dns.TypeA, labNoData},
+	{"www", dns.TypeA, labData}, {"www", dns.TypeTXT, labData}, {"alias", dns.TypeA, labData},
 	{"#.wild", dns.TypeA, labData}, {"#.old", dns.TypeA, labData}, {"n#", dns.TypeA, labNoName},
 }
 
@@ -75,6 +77,11 @@ type migration struct {
 // forEachProvider runs test with BIND and with Knot DNS as the other provider, each signing with its entry in
 // algorithms.
 func forEachProvider(t *testing.T, algorithms [2]string, test func(*migration)) {
+	forEachOf(t, providers, algorithms, test)
+}
+
+// forEachOf is like forEachProvider, for other configurations of the two.
+func forEachOf(t *testing.T, providers []provider, algorithms [2]string, test func(*migration)) {
 	requireFullLab(t)
 	for _, tool := range []string{"knotd", "keymgr", "dnssec-keygen", "nsupdate"} {
 		peertest.Program(t, tool)
@@ -85,7 +92,7 @@ func forEachProvider(t *testing.T, algorithms [2]string, test func(*migration)) 
 			m := &migration{validatorWatch: &validatorWatch{lab: newLab(t)}, provider: p, algorithm: algorithms[i]}
 			m.install()
 			m.sh("mkdir old-keys; %s", m.fill(p.keygen))
-			harness.WriteFile(t, m.path("example.com.zone"), labApex(movedZone, 1, labTTL, labProvider)+labRecords)
+			harness.WriteFile(t, m.path("example.com.zone"), labApex(movedZone, 1, labTTL, labProvider)+labRecords+"www A "+movedWWW+"\n")
 			m.startProvider()
 			m.servers[movedZone] = []string{labProvider}
 			m.ds[movedZone] = m.sh("dig @%s example.com DNSKEY | dnssec-dsfromkey -2 -f - example.com", labProvider)
@@ -116,7 +123,7 @@ func (m *migration) startProvider() {
 	m.sh("cp example.com.zone %s", m.home)
 	_, m.stopProvider = m.startDaemon(m.program, strings.Fields(m.fill(m.args))...)
 	harness.Eventually(m.T, labTimeout, m.name+" has signed the zone", func() error {
-		_, err := m.trySh(m.fill("dig @HOST example.com AXFR +onesoa > axfr && dnssec-verify -o example.com axfr"))
+		_, err := m.trySh(m.fill("dig @HOST example.com AXFR +onesoa > axfr && dnssec-verify -z -o example.com axfr"))
 		return err
 	})
 }
@@ -149,8 +156,16 @@ func (m *migration) runSection(heading string) {
 	}
 }
 
-// delegate changes the NS records at both providers and at the parent.
+// delegate changes the delegation, and waits until resolvers have followed.
 func (m *migration) delegate(hosts ...string) {
+	m.setNS(hosts...)
+	m.awaitRounds(time.Duration(m.nsTTL) * time.Second)
+	m.outlastCaches()
+	m.runSection("Change the delegation")
+}
+
+// setNS changes the NS records at both providers and at the parent.
+func (m *migration) setNS(hosts ...string) {
 	var names []string
 	update := "server HOST\nzone example.com\n"
 	for _, host := range hosts {
@@ -174,8 +189,6 @@ func (m *migration) delegate(hosts ...string) {
 	}
 	m.servers[movedZone] = hosts
 	m.publishParent(labParents...)
-	m.outlastCaches()
-	m.runSection("Change the delegation")
 }
 
 // publishDS publishes the DS records that Meridian asks for, of which there must be want.
@@ -204,9 +217,17 @@ func (m *migration) addSecondSigner() {
 // Meridian keeps waiting for the parent.
 func (l *lab) assertWaitsForDelegation(zone string) {
 	l.sh("meridian zone unsign %s --moved", zone)
-	harness.Eventually(l.T, labTimeout, "the zone waits for its delegation", func() error {
-		_, err := l.trySh("meridian zone status " + zone + " | grep 'the parent to stop delegating to'")
-		return err
+	l.awaitWaiting(zone, "the parent to stop delegating to")
+}
+
+// awaitWaiting waits until a zone's status says that it is waiting for something.
+func (l *lab) awaitWaiting(zone, what string) {
+	l.T.Helper()
+	harness.Eventually(l.T, labTimeout, "the zone waits for "+what, func() error {
+		if s := l.signingStatusOf(zone); !strings.Contains(s.Waiting, what) {
+			return fmt.Errorf("%+v", s)
+		}
+		return nil
 	})
 }
 

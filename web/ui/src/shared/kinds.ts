@@ -8,7 +8,7 @@ const phrases: Record<string, string> = {
   'zone.update': 'sent a dynamic update for %', 'secondary.refresh': 'transferred % again', 'secondary.remove': 'removed secondary zone %',
   'catalog.approve': 'approved the changes of catalog %', 'tsig.put': 'created TSIG key %', 'tsig.edit': 'updated TSIG key %', 'tsig.delete': 'deleted TSIG key %',
   'catalog.admit': 'approved catalog member %', 'backup.create': 'downloaded a backup from %', 'secret.bind': 'changed the binding of secret %',
-  'dnssec.export': 'exported the private keys of %',
+  'dnssec.export': 'exported the private keys of %', 'dnssec.override': 'stopped waiting for the nameservers of %',
   'dnssec.sign': 'signed zone %', 'dnssec.roll': 'started a key rollover for %', 'dnssec.foreign': 'changed the other signers of %',
   'dnssec.unsign': 'started unsigning %', 'dnssec.step': 'DNSSEC advanced for %',
   'certificate.claim': 'ordered a certificate', 'certificate.finish': 'finished a certificate order',

@@ -40,6 +40,8 @@ type apexAnswer struct {
 	data    [][]byte
 	ttl     uint32
 	failure string
+
+	additional []dns.RR // of a referral
 }
 
 // newApexClient returns a client for the zone of a signing policy.
@@ -177,44 +179,62 @@ func (c *apexClient) queryHost(ctx context.Context, host string, typ uint16) (li
 	return slices.CompactFunc(list, func(a, b apexAnswer) bool { return reflect.DeepEqual(a, b) })
 }
 
-// queryAddress queries one address. Its failure messages omit ports and times, so that a lasting failure is committed
-// only once.
-func (c *apexClient) queryAddress(ctx context.Context, server string, addr netip.AddrPort, typ uint16) apexAnswer {
-	failed := func(why string) apexAnswer { return apexAnswer{server: server, failure: why} }
+// exchange asks one address for records at the zone's apex. Its failure messages omit ports and times, so that a
+// lasting failure is committed only once.
+func (c *apexClient) exchange(ctx context.Context, addr netip.AddrPort, typ uint16) (_ *dns.Msg, failure string) {
 	if err := c.Guard.Check(addr); err != nil {
-		return failed(err.Error())
+		return nil, err.Error()
 	}
-	zone := c.policy.Name
-	m, err := c.Query(ctx, []string{addr.String(), addr.String()}, true, false, zone.FQDN(), typ) // twice, if a packet is lost
-	ownSOA := func(rr dns.RR) bool { return rr.Header().Rrtype == dns.TypeSOA && ownedBy(rr, zone) }
+	m, err := c.Query(ctx, []string{addr.String(), addr.String()}, true, false, c.policy.Name.FQDN(), typ) // twice, if a packet is lost
 	switch {
 	case err != nil || m.Truncated:
-		return failed("no response")
+		return nil, "no response"
 	case m.Rcode != dns.RcodeSuccess && m.Rcode != dns.RcodeNameError:
-		return failed("it returns " + dns.RcodeToString[m.Rcode])
-	case typ == dns.TypeNS: // a parent gives them in a referral
-		m.Answer = append(m.Answer, m.Ns...)
+		return nil, "it returns " + dns.RcodeToString[m.Rcode]
+	}
+	return m, ""
+}
+
+// queryAddress queries one address.
+func (c *apexClient) queryAddress(ctx context.Context, server string, addr netip.AddrPort, typ uint16) apexAnswer {
+	failed := func(why string) apexAnswer { return apexAnswer{server: server, failure: why} }
+	answer := apexAnswer{server: server}
+	m, failure := c.exchange(ctx, addr, typ)
+	own := func(typ uint16) func(dns.RR) bool {
+		return func(rr dns.RR) bool { return rr.Header().Rrtype == typ && ownedBy(rr, c.policy.Name) }
+	}
+	switch {
+	case failure != "":
+		return failed(failure)
+	case typ == dns.TypeNS && slices.ContainsFunc(m.Ns, own(dns.TypeNS)): // a parent gives them in a referral
+		m.Answer, answer.additional = append(m.Answer, m.Ns...), m.Extra
 	case !m.Authoritative:
 		return failed("its answer is not authoritative")
-	case typ == dns.TypeDS && slices.ContainsFunc(m.Ns, ownSOA):
+	case typ == dns.TypeDS && slices.ContainsFunc(m.Ns, own(dns.TypeSOA)):
 		return failed("it serves the zone itself, not its parent")
 	}
 	if c.WantSignatures {
 		typ = dns.TypeRRSIG
 	}
-	answer, space := apexAnswer{server: server}, make([]byte, maxKeyRecordBytes)
-	for _, rr := range m.Answer {
-		if header := rr.Header(); header.Rrtype == typ && ownedBy(rr, zone) {
+	answer.data, answer.ttl, answer.failure = c.recordsOf(m.Answer, typ)
+	return answer
+}
+
+// recordsOf returns the sorted RDATA and the TTL of the records of one type at the zone's apex.
+func (c *apexClient) recordsOf(section []dns.RR, typ uint16) (data [][]byte, ttl uint32, failure string) {
+	space := make([]byte, maxKeyRecordBytes)
+	for _, rr := range section {
+		if header := rr.Header(); header.Rrtype == typ && ownedBy(rr, c.policy.Name) {
 			end, err := dns.PackRR(rr, space, 0, nil, false)
 			if err != nil {
-				return failed("its answer is malformed or too large")
+				return nil, 0, "its answer is malformed or too large"
 			}
-			answer.data = append(answer.data, bytes.Clone(space[end-int(header.Rdlength):end]))
-			answer.ttl, space = max(answer.ttl, min(header.Ttl, dnszone.MaxTTL)), space[end:]
+			data = append(data, bytes.Clone(space[end-int(header.Rdlength):end]))
+			ttl, space = max(ttl, min(header.Ttl, dnszone.MaxTTL)), space[end:]
 		}
 	}
-	slices.SortFunc(answer.data, bytes.Compare)
-	return answer
+	slices.SortFunc(data, bytes.Compare)
+	return data, ttl, ""
 }
 
 // ownedBy reports whether name is the owner of rr.

@@ -2,6 +2,7 @@ package dnssec
 
 import (
 	"context"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -13,6 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 )
 
@@ -35,8 +37,8 @@ type signingInspector struct {
 	steeredOf [2]uint64
 }
 
-// inspect generates any keys that are due, and finds out which servers serve the zone's current keys and what its
-// parent publishes.
+// inspect generates any keys that are due, and finds out which servers serve the zone's current keys, what its
+// parent publishes, and whether the delegated servers are ready for the next step.
 func (i *signingInspector) inspect(ctx context.Context, state *policy.State, zone dnszone.Name) change.ZoneFindings {
 	f := change.ZoneFindings{Zone: zone}
 	z, _ := state.Zones.Get(zone.Key())
@@ -63,7 +65,16 @@ func (i *signingInspector) inspect(ctx context.Context, state *policy.State, zon
 			f.Behind = behind
 		}
 	}
+	var delegation sync.WaitGroup
+	if state.Feature >= feature.Moves {
+		judge := f.Served || !rollover.Propagating(s) // until then, this cluster's own servers may fail
+		delegation.Go(func() { f.Delegation = i.checkDelegation(ctx, state, z, s, judge) })
+	}
 	f.Parent = i.parentDS(ctx, state, s)
+	delegation.Wait()
+	if f.Delegation != nil && !f.Served && !reflect.DeepEqual(f.Delegation.Servers, s.Delegation.Servers) {
+		f.LargestTTL = rollover.LargestTTL(z, i.steeredTTLs(state)) // for the answers of a server that has left
+	}
 	return f
 }
 

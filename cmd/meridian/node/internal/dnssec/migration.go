@@ -14,7 +14,6 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
 const (
@@ -43,11 +42,7 @@ func (c *apexClient) delegatedSignatures(ctx context.Context, types ...uint16) (
 	var hosts []string
 	for _, a := range round(parents, dns.TypeNS) {
 		ok = ok || a.failure == ""
-		for _, data := range a.data {
-			if name, err := zonefile.FormatRData(dns.TypeNS, data); err == nil {
-				hosts = append(hosts, dnsquery.NormalizeName(name))
-			}
-		}
+		hosts = append(hosts, nameserverNames(a.data)...)
 	}
 	slices.Sort(hosts)
 	hosts = slices.Compact(hosts)
