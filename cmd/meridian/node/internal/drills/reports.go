@@ -26,6 +26,7 @@ func (d *Runner) reportDrill(ctx context.Context, id string) {
 			return
 		}
 		v = d.addResidualTraffic(ctx, drill.AddNodeReports(v, &r, reply), drill.Endpoints(s, &r.Plan))
+		v = d.addTail(ctx, v, drill.Endpoints(s, &r.Plan))
 	}
 	v.WithoutPrimary = drill.WithoutPrimary(s, &r)
 	d.TryCommit(ctx, change.PutReport{Report: v})
@@ -51,7 +52,7 @@ func (d *Runner) ReportFailovers(ctx context.Context) {
 		if len(all.Missing) > 0 && v.Result == "recovered" && d.Clock()-v.At.Ended < int64(missingNodeWait) {
 			continue
 		}
-		d.TryCommit(ctx, change.PutReport{Report: d.addResidualTraffic(ctx, v, v.Targets)})
+		d.TryCommit(ctx, change.PutReport{Report: d.addTail(ctx, d.addResidualTraffic(ctx, v, v.Targets), v.Targets)})
 	}
 	if d.idle = len(due) == 0 && !pending; d.idle {
 		d.reportedUpTo, d.noted = newest, drill.FailureNotes{}
