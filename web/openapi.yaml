@@ -4501,7 +4501,7 @@ components:
       required: [name, state, pending, serial, records]
       properties:
         name: {type: string, description: The name of the zone.}
-        state: {type: string, description: 'One of loading, current, failing, expired or held.'}
+        state: {type: string, description: 'One of loading, current, failing, expired, bogus (its signatures have expired) or held.'}
         pending: {type: boolean, description: A requested refresh has not finished.}
         serial: {type: integer, format: uint32, description: 'The serial of the primary at the last transfer, or 0 before the first.'}
         records: {type: integer, description: The number of records.}

@@ -144,3 +144,13 @@ func TestStrayDS(t *testing.T) {
 	s.Parent.Servers, s.Foreign = []policy.ParentAnswer{{DS: [][]byte{own, other}}}, foreignKey(2)
 	mustList(t, "with another signer", rollover.StrayDS(&s))
 }
+
+func TestFailingServersCountOnceTheParentHasADS(t *testing.T) {
+	s := &policy.Signing{Zone: name("example.com"), Keys: zoneKeys(1)}
+	s.Delegation.Servers = []policy.ServerCheck{{Server: "good.example"}, {Server: "stale.example", Fault: "lacks a key"}}
+	mustEqual(t, "without a DS record", rollover.FailingServers(s), "")
+	s.Parent = *parentWith("example.com", 1)
+	if got := rollover.FailingServers(s); !strings.Contains(got, "keys: stale.example lacks a key; see") {
+		t.Errorf("with a DS record: %q", got)
+	}
+}

@@ -6656,7 +6656,7 @@ type SecondaryStatus struct {
 	// Skipped Up to 20 members that were skipped because they already exist.
 	Skipped []string `json:"skipped,omitempty,omitzero"`
 
-	// State One of loading, current, failing, expired or held.
+	// State One of loading, current, failing, expired, bogus (its signatures have expired) or held.
 	State string `json:"state"`
 
 	// TransferredAt The time of the last transfer.

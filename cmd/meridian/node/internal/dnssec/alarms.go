@@ -8,7 +8,7 @@ import (
 // maxAlarms is how many problems of signed zones are listed. One fault at a registrar can affect thousands.
 const maxAlarms = 10
 
-// AddAlarms adds the faults that the leader has seen at the parents of signed zones.
+// AddAlarms adds the faults that the leader has seen at the parents and delegated servers of signed zones.
 func AddAlarms(s *policy.State, a *policy.Alarms) {
 	var critical, warnings []string
 	for _, signing := range s.AllSignings {
@@ -20,6 +20,9 @@ func AddAlarms(s *policy.State, a *policy.Alarms) {
 			}
 		}
 		warnings = append(warnings, rollover.StrayDS(signing)...)
+		if text := rollover.FailingServers(signing); text != "" {
+			warnings = append(warnings, text)
+		}
 	}
 	for _, text := range critical[:min(len(critical), maxAlarms)] {
 		a.AddCritical("%s", text)
