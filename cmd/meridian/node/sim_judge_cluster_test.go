@@ -223,7 +223,7 @@ func (j *simJudge) handleCall(ctx context.Context, from *simVantage, addr, name 
 		reply = to.windows.LocalLeaderPeriods()
 	case "evidence":
 		reply = vantage.CollectEvidence(to.vantage.Prober, in.(vantage.EvidenceRequest))
-	case "outside", "residual", "sources": // the simulation has no answer prober and no access logs
+	case "outside", "residual", "series", "sources": // the simulation has no answer prober and no access logs
 		return nil
 	default:
 		j.t.Errorf("the simulation does not know the call %q", name)

@@ -102,11 +102,11 @@ func (n *Node) connectReporting() {
 		State: n.State, Peers: n.peers, Recorder: n.recorder, DNS: n.dns, Publisher: n.publisher,
 		SettleLocal: n.confirmer.SettleLocal, Leaderless: n.leaders.Leaderless, Started: n.started,
 	}
-	n.residual = &residual.Service{State: n.State, Peers: n.peers, Snapshot: served}
+	n.residual = &residual.Service{State: n.State, Peers: n.peers, Snapshot: served, Started: n.started}
 	n.traffic = traffic.New(traffic.Deps{Node: n.cfg.Node, ID: n.id.Get, State: n.State, Peers: n.peers, DNS: n.dns, Snapshot: served, Log: n.log}, n.started)
 	n.drillEnv = &drills.ClusterEnv{
 		Windows: n.windows, State: n.State, Snapshot: served, Status: n.Cluster, Compile: n.Draft, Settle: n.Settle,
-		Evidence: n.Evidence, FindResidual: n.Residual, CallWebhook: n.notifier.Call, PatroniChecks: n.switcher.PreflightPatroni,
+		Evidence: n.Evidence, FindResidual: n.Residual, Tails: n.Tails, CallWebhook: n.notifier.Call, PatroniChecks: n.switcher.PreflightPatroni,
 	}
 	n.backups = &backups.Scheduler{
 		Config: n.cfg.Backup, Node: n.cfg.Node, Version: n.opts.Version, State: n.State, Unseal: n.dir.Unseal, Log: n.log,
