@@ -55,7 +55,7 @@ func (n *Node) Propose(ctx context.Context, c change.Change) (policy.Outcome, er
 // awaitIndex waits until State has reached index. Another goroutine copies states from the store, so State can lag a
 // proposal that has returned.
 func (n *Node) awaitIndex(ctx context.Context, index uint64) {
-	ctx, cancel := context.WithTimeout(ctx, rpc.SettleTimeout)
+	ctx, cancel := context.WithTimeout(ctx, rpc.ConfirmTimeout)
 	defer cancel()
 	for moved := n.Changed(); n.State().Index < index; moved = n.Changed() {
 		select {
@@ -130,7 +130,7 @@ func (n *Node) Expel(ctx context.Context, label string, c change.Change) (policy
 // Settle waits up to two seconds for every reachable node to publish and journal the change at index, and returns each
 // node's result.
 func (n *Node) Settle(ctx context.Context, index uint64) []policy.Publication {
-	return n.confirmer.Settle(ctx, index)
+	return n.confirmer.Confirm(ctx, index)
 }
 
 // Departures asks every node which endpoints recently left its answers, and merges the entries that stem from one

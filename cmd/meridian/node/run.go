@@ -26,36 +26,36 @@ import (
 // Run serves until ctx is done or a new process has replaced this one. It stops the API and Raft first, then the
 // journal and publisher, and DNS last.
 func (n *Node) Run(ctx context.Context) error {
-	answering, stopAnswers := context.WithCancel(context.WithoutCancel(ctx))
-	var answers sync.WaitGroup
-	answers.Go(func() { _ = n.dns.Run(answering) }) // it never fails
-	endAnswers := func() {
-		stopAnswers()
-		answers.Wait()
+	dnsCtx, cancelDNS := context.WithCancel(context.WithoutCancel(ctx))
+	var dnsDone sync.WaitGroup
+	dnsDone.Go(func() { _ = n.dns.Run(dnsCtx) }) // it never fails
+	stopDNS := func() {
+		cancelDNS()
+		dnsDone.Wait()
 	}
-	defer endAnswers()
+	defer stopDNS()
 	outer, stopOuter := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopOuter()
 	// The journal outlives everything that may still change the state.
-	lasting, lastingCtx := errgroup.WithContext(outer)
-	lasting.Go(func() error { return n.journal.Run(lastingCtx) })
-	lasting.Go(func() error { return n.publisher.Run(lastingCtx) })
-	lasting.Go(func() error { return n.recorder.Store.Run(lastingCtx) })
-	lasting.Go(func() error { return n.traffic.Rates.Run(lastingCtx) })
-	lasting.Go(func() error { return n.traffic.Sampler.Run(lastingCtx) })
-	lasting.Go(func() error { return n.telemetry.Run(lastingCtx) })
+	longLived, longLivedCtx := errgroup.WithContext(outer)
+	longLived.Go(func() error { return n.journal.Run(longLivedCtx) })
+	longLived.Go(func() error { return n.publisher.Run(longLivedCtx) })
+	longLived.Go(func() error { return n.recorder.Store.Run(longLivedCtx) })
+	longLived.Go(func() error { return n.traffic.Rates.Run(longLivedCtx) })
+	longLived.Go(func() error { return n.traffic.Sampler.Run(longLivedCtx) })
+	longLived.Go(func() error { return n.telemetry.Run(longLivedCtx) })
 	if n.journal.Initial != nil {
 		n.applyState(n.journal.Initial)
 	}
 	work, workCtx := errgroup.WithContext(ctx)
-	reachable, unreachable := context.WithCancel(outer)
-	defer unreachable()
-	parted := make(chan struct{})
+	portCtx, closePort := context.WithCancel(outer)
+	defer closePort()
+	raftStopped := make(chan struct{})
 	context.AfterFunc(workCtx, func() {
-		<-parted // transferring leadership needs the cluster port
-		unreachable()
+		<-raftStopped // transferring leadership needs the cluster port
+		closePort()
 	})
-	work.Go(func() error { return n.port.Run(reachable) })
+	work.Go(func() error { return n.port.Run(portCtx) })
 	work.Go(func() error { return n.serveAPI(workCtx) })
 	work.Go(func() error { return n.runACME(workCtx) })
 	for _, w := range n.watchers {
@@ -79,7 +79,7 @@ func (n *Node) Run(ctx context.Context) error {
 	work.Go(func() error { return n.evidence.RunHistory(workCtx) })
 	work.Go(func() error { return n.backups.Run(workCtx) })
 	work.Go(func() error {
-		defer close(parted)
+		defer close(raftStopped)
 		return n.members.Run(workCtx)
 	})
 	work.Go(func() error { return n.members.RunCatchUp(workCtx) })
@@ -87,23 +87,23 @@ func (n *Node) Run(ctx context.Context) error {
 	work.Go(func() error { return n.awaitRestart(workCtx) })
 	work.Go(func() error { // the long-lived group ends early only on failure, which stops the node
 		select {
-		case <-lastingCtx.Done():
+		case <-longLivedCtx.Done():
 			return errors.New("the journal or the publisher has stopped")
 		case <-workCtx.Done():
 			return nil
 		}
 	})
 	err := work.Wait()
-	succeeded := errors.Is(err, restart.ErrReplaced)
-	if ctx.Err() != nil || succeeded {
+	replaced := errors.Is(err, restart.ErrReplaced)
+	if ctx.Err() != nil || replaced {
 		err = nil
 	}
 	stopOuter()
-	if e := lasting.Wait(); e != nil && err == nil && ctx.Err() == nil {
+	if e := longLived.Wait(); e != nil && err == nil && ctx.Err() == nil {
 		err = e
 	}
-	if succeeded {
-		return n.lameDuck(ctx, endAnswers)
+	if replaced {
+		return n.lameDuck(ctx, stopDNS)
 	}
 	return err
 }
@@ -177,16 +177,16 @@ func (n *Node) lead(ctx context.Context, store *raftstore.Store) {
 		Term: term, Reports: n.vantage.Reports, Checks: n.vantage.Checks, Promote: n.members.ReconcileVoters,
 		Upgrade: &n.upgradeTimer, RollCookies: roller.Roll, Validated: &n.validated,
 	}
-	var tasks sync.WaitGroup
-	defer tasks.Wait()
-	tasks.Go(func() { n.incoming.RunRefresh(ctx, term) })
-	tasks.Go(func() { drills.NewRunner(term, n.drillEnv).Run(ctx) })
-	tasks.Go(func() { transfers.RaiseSerials(ctx, term, n.dns.SigningTime) })
-	tasks.Go(func() { n.signing.RunRollovers(ctx, term) })
-	tasks.Go(func() {
+	var duties sync.WaitGroup
+	defer duties.Wait()
+	duties.Go(func() { n.incoming.RunRefresh(ctx, term) })
+	duties.Go(func() { drills.NewRunner(term, n.drillEnv).Run(ctx) })
+	duties.Go(func() { transfers.RaiseSerials(ctx, term, n.dns.SigningTime) })
+	duties.Go(func() { n.signing.RunRollovers(ctx, term) })
+	duties.Go(func() {
 		_ = timing.Every(ctx, hostnames.ResolveInterval, func() { n.hostnames.CommitResolutions(ctx, term) })
 	})
-	tasks.Go(func() { switchover.RunHandovers(ctx, term, n.switcher.Switchover) })
-	tasks.Go(func() { n.notifier.RunDelivery(ctx, n.Changed) })
+	duties.Go(func() { switchover.RunHandovers(ctx, term, n.switcher.Switchover) })
+	duties.Go(func() { n.notifier.RunDelivery(ctx, n.Changed) })
 	d.Run(ctx)
 }

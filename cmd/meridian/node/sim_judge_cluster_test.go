@@ -216,7 +216,7 @@ func (j *simJudge) handleCall(ctx context.Context, from *simVantage, addr, name 
 	case "window":
 		reply = to.windows.LocalWindows(ctx, in.(window.Request))
 	case "settle":
-		reply = to.confirmer.SettleLocal(ctx, in.(rpc.SettleRequest).Index)
+		reply = to.confirmer.ConfirmLocal(ctx, in.(rpc.ConfirmRequest).Index)
 	case "departures":
 		reply = to.windows.LocalDepartures()
 	case "led":

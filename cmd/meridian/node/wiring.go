@@ -61,7 +61,7 @@ func newNode(cfg Config, opts Options) *Node {
 	return n
 }
 
-// openRecorder creates the parts that track TTL windows, and loads the saved windows.
+// openRecorder creates the parts that track TTL windows, and loads the saved windows. It needs the journal.
 func (n *Node) openRecorder() {
 	n.started = time.Now()
 	tracker := window.NewTracker(time.Now)
@@ -77,7 +77,9 @@ func (n *Node) openRecorder() {
 	}
 }
 
-// connectCluster creates the components that take part in Raft or propose changes.
+// connectCluster creates the components that take part in Raft or propose changes. It needs the journal, the
+// publisher, the cluster port, the prober and the notifier. The connect functions copy pointers and bind methods, so a
+// component that is created too late stays nil in its users.
 func (n *Node) connectCluster() {
 	n.members = membership.New(membership.Deps{
 		Config: n.cfg, Token: n.opts.Token, Notify: n.opts.Notify, Terminal: n.opts.Terminal,
@@ -91,7 +93,8 @@ func (n *Node) connectCluster() {
 	n.switcher = &switchover.Switcher{Checks: n.vantage.Checks, Prober: n.vantage.Prober, CallOnce: n.notifier.CallOnce}
 }
 
-// connectReporting creates the components that answer operators' questions. It must follow connectCluster.
+// connectReporting creates the components that answer operators' questions. It needs the DNS server, the publisher, the
+// recorder and the notifier, and the confirmer and switcher from connectCluster.
 func (n *Node) connectReporting() {
 	served := n.publisher.Snapshot
 	n.evidence = &evidence.Service{
@@ -100,7 +103,7 @@ func (n *Node) connectReporting() {
 	}
 	n.windows = &window.Service{
 		State: n.State, Peers: n.peers, Recorder: n.recorder, DNS: n.dns, Publisher: n.publisher,
-		SettleLocal: n.confirmer.SettleLocal, Leaderless: n.leaders.Leaderless, Started: n.started,
+		ConfirmLocal: n.confirmer.ConfirmLocal, Leaderless: n.leaders.Leaderless, Started: n.started,
 	}
 	n.residual = &residual.Service{State: n.State, Peers: n.peers, Snapshot: served, Started: n.started}
 	n.traffic = traffic.New(traffic.Deps{Node: n.cfg.Node, ID: n.id.Get, State: n.State, Peers: n.peers, DNS: n.dns, Snapshot: served, Log: n.log}, n.started)
@@ -114,7 +117,8 @@ func (n *Node) connectReporting() {
 	}
 }
 
-// connectZones creates the components that deal with other nameservers. It must follow connectCluster.
+// connectZones creates the components that deal with other nameservers. It needs the DNS server, the publisher, the
+// cluster port and the crash guard, and the membership manager from connectCluster.
 func (n *Node) connectZones() {
 	guard := probes.Guard{Allow: n.cfg.Probing.Allow, Own: nodeconfig.OwnPorts(n.cfg)}
 	wall := func() time.Time { return n.wall() }
@@ -145,7 +149,8 @@ func (n *Node) newHealthWatcher() *island.Watcher {
 	})
 }
 
-// registerPeerHandlers registers the handlers for calls from other members.
+// registerPeerHandlers registers the handlers for calls from other members. It must follow connectCluster and
+// connectReporting.
 func (n *Node) registerPeerHandlers() {
 	// Agents may make these calls too.
 	assignments := &agent.Assigner{State: n.State, Vantage: n.vantage, Secret: n.secret, Log: n.log}
@@ -154,7 +159,7 @@ func (n *Node) registerPeerHandlers() {
 	n.port.HandleForAgents("assignment", assignments.HandleAssignment)
 	n.port.HandleForAgents("renew", n.members.HandleRenewAgent)
 
-	n.port.Handle("settle", n.confirmer.HandleSettle)
+	n.port.Handle("settle", n.confirmer.HandleConfirm)
 	n.port.Handle("can-sign", func(context.Context, string, []byte) ([]byte, error) {
 		return json.Marshal(n.dns.CheckSigning() == nil)
 	})
@@ -181,7 +186,7 @@ func (n *Node) registerPeerHandlers() {
 	n.traffic.RegisterHandlers(n.port)
 }
 
-// registerDNSHandlers gives the DNS server its handlers for updates, NOTIFY and transfers.
+// registerDNSHandlers gives the DNS server its handlers for updates, NOTIFY and transfers. It must follow connectZones.
 func (n *Node) registerDNSHandlers() {
 	updates := update.New(n, n.log, n.registry)
 	n.dns.Handle(dnsserver.Handlers{

@@ -10,61 +10,61 @@ import (
 )
 
 // EmitChanges emits events for the differences between two consecutively published states.
-func (e *Log) EmitChanges(old, next *policy.State) {
+func (log *Log) EmitChanges(old, next *policy.State) {
 	if old.Verdicts.Sum() != next.Verdicts.Sum() {
-		e.emitVerdicts(old, next)
+		log.emitVerdicts(old, next)
 	}
 	if old.Primaries.Sum() != next.Primaries.Sum() || old.Handovers.Sum() != next.Handovers.Sum() {
-		e.emitPrimaries(old, next)
+		log.emitPrimaries(old, next)
 	}
 	if old.Controls.Sum() != next.Controls.Sum() {
-		e.emitControls(old, next)
+		log.emitControls(old, next)
 	}
 	if old.Drills.Sum() != next.Drills.Sum() {
-		e.emitDrills(old, next)
+		log.emitDrills(old, next)
 	}
 	if old.Signals.Sum() != next.Signals.Sum() {
-		e.emitSignals(old, next)
+		log.emitSignals(old, next)
 	}
 	if old.Resolutions.Sum() != next.Resolutions.Sum() {
-		e.emitResolutions(old, next)
+		log.emitResolutions(old, next)
 	}
 	if old.ConfigRevision != next.ConfigRevision {
-		e.Emit(policy.Event{Type: "config", Index: next.Index, Text: fmt.Sprintf("configuration changed (revision %d)", next.ConfigRevision)})
+		log.Emit(policy.Event{Type: "config", Index: next.Index, Text: fmt.Sprintf("configuration changed (revision %d)", next.ConfigRevision)})
 	}
-	e.emitSecondaryZones(old, next)
-	e.emitSignings(old, next)
+	log.emitSecondaryZones(old, next)
+	log.emitSignings(old, next)
 	if old.Zones.Sum() != next.Zones.Sum() {
-		e.emitZones(old, next)
+		log.emitZones(old, next)
 	}
 	if old.Members.Sum() != next.Members.Sum() {
 		for id, m := range next.Members.All {
 			if was, ok := old.Members.Get(id); !ok {
-				e.Emit(policy.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf("node %s has joined", m.Node)})
+				log.Emit(policy.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf("node %s has joined", m.Node)})
 			} else if was.Voter != m.Voter {
 				text := "node %s is no longer a voter"
 				if m.Voter {
 					text = "node %s is now a voter"
 				}
-				e.Emit(policy.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf(text, m.Node)})
+				log.Emit(policy.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf(text, m.Node)})
 			} else if was.Absent != m.Absent {
 				text := "agent %s is reporting again, and its votes count"
 				if m.Absent {
 					text = "agent %s is absent: other vantages take over its probes"
 				}
-				e.Emit(policy.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf(text, m.Node)})
+				log.Emit(policy.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf(text, m.Node)})
 			}
 		}
 		for id, m := range old.Members.All {
 			if !next.Members.Has(id) {
-				e.Emit(policy.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf("node %s was removed", m.Node)})
+				log.Emit(policy.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf("node %s was removed", m.Node)})
 			}
 		}
 	}
 }
 
 // emitDrills emits events for drills that are new, have changed phase or have new timeline entries.
-func (e *Log) emitDrills(old, next *policy.State) {
+func (log *Log) emitDrills(old, next *policy.State) {
 	for id, r := range next.Drills.All {
 		was, _ := old.Drills.Get(id)
 		if was.Seq == r.Seq && was.Phase == r.Phase {
@@ -80,14 +80,14 @@ func (e *Log) emitDrills(old, next *policy.State) {
 				text += ": " + results
 			}
 		}
-		e.Emit(policy.Event{Type: "drill", Index: next.Index, Object: "drill/" + id, Text: text})
+		log.Emit(policy.Event{Type: "drill", Index: next.Index, Object: "drill/" + id, Text: text})
 	}
 }
 
 // emitSignals emits events for signals that changed status, became stale or fresh, or were deleted.
-func (e *Log) emitSignals(old, next *policy.State) {
+func (log *Log) emitSignals(old, next *policy.State) {
 	emit := func(v policy.Signal, format string, args ...any) {
-		e.Emit(policy.Event{Type: "signal", Index: next.Index, Object: policy.SignalVantagePrefix + v.Name, Data: v, Text: fmt.Sprintf("signal "+v.Name+" "+format, args...)})
+		log.Emit(policy.Event{Type: "signal", Index: next.Index, Object: policy.SignalVantagePrefix + v.Name, Data: v, Text: fmt.Sprintf("signal "+v.Name+" "+format, args...)})
 	}
 	for name, v := range next.Signals.All {
 		was, ok := old.Signals.Get(name)

@@ -10,7 +10,7 @@ import (
 )
 
 // emitControls emits events for controls that were created, have advanced or have ended.
-func (e *Log) emitControls(old, next *policy.State) {
+func (log *Log) emitControls(old, next *policy.State) {
 	for id, c := range next.Controls.All {
 		was, ok := old.Controls.Get(id)
 		text := ""
@@ -23,7 +23,7 @@ func (e *Log) emitControls(old, next *policy.State) {
 			text = fmt.Sprintf("%s of %s: %s", c.Action, c.Target, wording.WithTokenNames(next, c.Problem))
 		}
 		if text != "" {
-			e.Emit(policy.Event{Type: "control", Index: next.Index, Object: "control/" + id, Data: c, Text: text})
+			log.Emit(policy.Event{Type: "control", Index: next.Index, Object: "control/" + id, Data: c, Text: text})
 		}
 	}
 	for id, c := range old.Controls.All {
@@ -37,7 +37,7 @@ func (e *Log) emitControls(old, next *policy.State) {
 		if c.Phase == policy.Returning && c.Problem != "" {
 			why = "rolled back: " + wording.WithTokenNames(next, c.Problem)
 		}
-		e.Emit(policy.Event{Type: "control", Index: next.Index, Object: "control/" + id, Data: c,
+		log.Emit(policy.Event{Type: "control", Index: next.Index, Object: "control/" + id, Data: c,
 			Text: fmt.Sprintf("%s of %s %s", c.Action, c.Target, why)})
 	}
 }

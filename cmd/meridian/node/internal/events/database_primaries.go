@@ -7,9 +7,9 @@ import (
 )
 
 // emitPrimaries emits events for pools whose primary changed, was lost or is contested, and for handovers.
-func (e *Log) emitPrimaries(old, next *policy.State) {
+func (log *Log) emitPrimaries(old, next *policy.State) {
 	emit := func(pool string, data any, format string, args ...any) {
-		e.Emit(policy.Event{Type: "primary", Index: next.Index, Object: "pool/" + pool, Data: data, Text: "pool " + pool + ": " + fmt.Sprintf(format, args...)})
+		log.Emit(policy.Event{Type: "primary", Index: next.Index, Object: "pool/" + pool, Data: data, Text: "pool " + pool + ": " + fmt.Sprintf(format, args...)})
 	}
 	for name, is := range next.Primaries.All {
 		was, known := old.Primaries.Get(name)

@@ -34,36 +34,36 @@ func New(node string) *Log {
 }
 
 // Emit adds an event, setting its sequence number, time and node.
-func (e *Log) Emit(ev policy.Event) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.seq++
-	ev.Seq, ev.At, ev.Node = e.seq, time.Now(), e.node
-	if e.ring = append(e.ring, ev); len(e.ring) >= 2*maxEvents { // trim rarely, so that a storm of verdicts does not copy it each time
-		e.ring = append(e.ring[:0:0], e.ring[len(e.ring)-maxEvents:]...)
+func (log *Log) Emit(ev policy.Event) {
+	log.mu.Lock()
+	defer log.mu.Unlock()
+	log.seq++
+	ev.Seq, ev.At, ev.Node = log.seq, time.Now(), log.node
+	if log.ring = append(log.ring, ev); len(log.ring) >= 2*maxEvents { // trim rarely, so that a storm of verdicts does not copy it each time
+		log.ring = append(log.ring[:0:0], log.ring[len(log.ring)-maxEvents:]...)
 	}
-	close(e.added)
-	e.added = make(chan struct{})
+	close(log.added)
+	log.added = make(chan struct{})
 }
 
 // Since returns the events after seq, and a channel that is closed when there are more.
-func (e *Log) Since(seq uint64) ([]policy.Event, <-chan struct{}) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	i, first := len(e.ring), max(0, len(e.ring)-maxEvents)
-	for i > first && e.ring[i-1].Seq > seq {
+func (log *Log) Since(seq uint64) ([]policy.Event, <-chan struct{}) {
+	log.mu.Lock()
+	defer log.mu.Unlock()
+	i, first := len(log.ring), max(0, len(log.ring)-maxEvents)
+	for i > first && log.ring[i-1].Seq > seq {
 		i--
 	}
-	return append([]policy.Event(nil), e.ring[i:]...), e.added
+	return append([]policy.Event(nil), log.ring[i:]...), log.added
 }
 
 // Subscribe returns a channel of the events after seq, followed by new ones, until ctx is done.
-func (e *Log) Subscribe(ctx context.Context, seq uint64) <-chan policy.Event {
+func (log *Log) Subscribe(ctx context.Context, seq uint64) <-chan policy.Event {
 	out := make(chan policy.Event)
 	go func() {
 		defer close(out)
 		for {
-			list, more := e.Since(seq)
+			list, more := log.Since(seq)
 			for _, ev := range list {
 				select {
 				case out <- ev:

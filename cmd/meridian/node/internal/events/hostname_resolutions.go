@@ -10,7 +10,7 @@ import (
 )
 
 // emitResolutions emits events for hostnames whose addresses changed, or that stopped or resumed resolving.
-func (e *Log) emitResolutions(old, next *policy.State) {
+func (log *Log) emitResolutions(old, next *policy.State) {
 	for _, key := range next.Resolutions.Touched(old.Resolutions) {
 		r, ok := next.Resolutions.Get(key)
 		if !ok {
@@ -30,7 +30,7 @@ func (e *Log) emitResolutions(old, next *policy.State) {
 			text = fmt.Sprintf("%s resolves again, to the same addresses", r.Name)
 		}
 		if text != "" {
-			e.Emit(policy.Event{Type: "hostname", Index: next.Index, Object: "hostname/" + r.Name.String(), Data: r, Text: text})
+			log.Emit(policy.Event{Type: "hostname", Index: next.Index, Object: "hostname/" + r.Name.String(), Data: r, Text: text})
 		}
 	}
 }

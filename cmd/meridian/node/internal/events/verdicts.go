@@ -10,11 +10,11 @@ import (
 )
 
 // emitVerdicts emits events for verdicts that changed status or circuit state. The steps of a ramp produce none.
-func (e *Log) emitVerdicts(old, next *policy.State) {
+func (log *Log) emitVerdicts(old, next *policy.State) {
 	for id, v := range next.Verdicts.All {
 		was, _ := old.Verdicts.Get(id)
 		if v.Resumed && !was.Resumed {
-			e.Emit(policy.Event{Type: "verdict", Index: next.Index, Object: find.EndpointOfCheck(id), Data: v,
+			log.Emit(policy.Event{Type: "verdict", Index: next.Index, Object: find.EndpointOfCheck(id), Data: v,
 				Text: fmt.Sprintf("%s was resumed: it comes up when the vantages agree", find.EndpointOfCheck(id))})
 		}
 		if was.Status == v.Status && was.Circuit() == v.Circuit() {
@@ -27,13 +27,13 @@ func (e *Log) emitVerdicts(old, next *policy.State) {
 			edge.At = time.Unix(0, v.Since).UTC()
 			text = fmt.Sprintf("%s is %s, was %s: circuit %s (%s)", endpoint, v.Status, was.Status, orUnknown(v.Circuit()), describeBallots(v))
 		}
-		e.recordVerdictChange(edge)
-		e.Emit(policy.Event{Type: "verdict", Index: next.Index, Object: endpoint, Data: edge, Text: text})
+		log.recordVerdictChange(edge)
+		log.Emit(policy.Event{Type: "verdict", Index: next.Index, Object: endpoint, Data: edge, Text: text})
 	}
 	if old.Verdicts.Len() > next.Verdicts.Len() {
-		e.mu.Lock()
-		maps.DeleteFunc(e.verdictChanges, func(id string, _ []policy.VerdictEvent) bool { return !next.Verdicts.Has(id) })
-		e.mu.Unlock()
+		log.mu.Lock()
+		maps.DeleteFunc(log.verdictChanges, func(id string, _ []policy.VerdictEvent) bool { return !next.Verdicts.Has(id) })
+		log.mu.Unlock()
 	}
 }
 
@@ -45,21 +45,21 @@ func orUnknown(circuit string) string {
 }
 
 // recordVerdictChange adds a verdict change to its check's recent history, and passes it on to be saved.
-func (e *Log) recordVerdictChange(edge policy.VerdictEvent) {
-	if e.SaveVerdictChange != nil {
-		e.SaveVerdictChange(edge)
+func (log *Log) recordVerdictChange(edge policy.VerdictEvent) {
+	if log.SaveVerdictChange != nil {
+		log.SaveVerdictChange(edge)
 	}
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	kept := e.verdictChanges[edge.Check]
-	e.verdictChanges[edge.Check] = append([]policy.VerdictEvent{edge}, kept[:min(len(kept), maxChangesPerCheck-1)]...)
+	log.mu.Lock()
+	defer log.mu.Unlock()
+	kept := log.verdictChanges[edge.Check]
+	log.verdictChanges[edge.Check] = append([]policy.VerdictEvent{edge}, kept[:min(len(kept), maxChangesPerCheck-1)]...)
 }
 
 // RecentChanges returns the latest changes of a check's verdict since this process started, newest first.
-func (e *Log) RecentChanges(check string) []policy.VerdictEvent {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return e.verdictChanges[check] // the slice is replaced, never modified
+func (log *Log) RecentChanges(check string) []policy.VerdictEvent {
+	log.mu.Lock()
+	defer log.mu.Unlock()
+	return log.verdictChanges[check] // the slice is replaced, never modified
 }
 
 // describeBallots summarizes the votes behind a verdict: how many vantages agreed and one error that they saw, or the

@@ -12,27 +12,27 @@ import (
 )
 
 // emitZones emits events for zones that were created, changed or deleted.
-func (e *Log) emitZones(old, next *policy.State) {
+func (log *Log) emitZones(old, next *policy.State) {
 	for key, z := range next.Zones.All {
 		if was, ok := old.Zones.Get(key); !ok || was.Rev != z.Rev {
-			e.Emit(policy.Event{Type: "zone", Index: next.Index, Object: "zone/" + z.Name.String(),
+			log.Emit(policy.Event{Type: "zone", Index: next.Index, Object: "zone/" + z.Name.String(),
 				Text: fmt.Sprintf("zone %s is at revision %d with %d records", z.Name, z.Rev, z.Records)})
 		}
 	}
 	for key, z := range old.Zones.All {
 		if !next.Zones.Has(key) {
-			e.Emit(policy.Event{Type: "zone", Index: next.Index, Object: "zone/" + z.Name.String(), Text: fmt.Sprintf("zone %s was deleted", z.Name)})
+			log.Emit(policy.Event{Type: "zone", Index: next.Index, Object: "zone/" + z.Name.String(), Text: fmt.Sprintf("zone %s was deleted", z.Name)})
 		}
 	}
 }
 
 // emitSecondaryZones emits events for secondary zones whose problem began, changed or ended, and for records that
 // became hidden.
-func (e *Log) emitSecondaryZones(old, next *policy.State) {
+func (log *Log) emitSecondaryZones(old, next *policy.State) {
 	reply, transferred := 0, false
 	emit := func(zone dnszone.Name, text string) {
 		if reply++; reply <= alarms.MaxZonesListed {
-			e.Emit(policy.Event{Type: "zone", Index: next.Index, Object: "zone/" + zone.String(), Text: text})
+			log.Emit(policy.Event{Type: "zone", Index: next.Index, Object: "zone/" + zone.String(), Text: text})
 		}
 	}
 	for _, key := range next.Fetched.Touched(old.Fetched) {
@@ -58,7 +58,7 @@ func (e *Log) emitSecondaryZones(old, next *policy.State) {
 		}
 	}
 	if more := reply - alarms.MaxZonesListed; more > 0 {
-		e.Emit(policy.Event{Type: "zone", Index: next.Index, Text: fmt.Sprintf("%d more changes in secondary zones; see meridian zone secondary status", more)})
+		log.Emit(policy.Event{Type: "zone", Index: next.Index, Text: fmt.Sprintf("%d more changes in secondary zones; see meridian zone secondary status", more)})
 	}
 }
 
@@ -73,7 +73,7 @@ func newlyHidden(old, next *policy.State) (list []policy.HiddenSet) {
 }
 
 // emitSignings emits events for zones whose DNSSEC state, step or required action has changed.
-func (e *Log) emitSignings(old, next *policy.State) {
+func (log *Log) emitSignings(old, next *policy.State) {
 	for _, key := range next.SigningsTouched(old) {
 		was, is := rollover.Describe(old.SigningOf(key)), rollover.Describe(next.SigningOf(key))
 		if was.State == is.State && was.Step == is.Step && was.Action == is.Action {
@@ -87,6 +87,6 @@ func (e *Log) emitSignings(old, next *policy.State) {
 		if is.Action != "" {
 			text += "; " + is.Action
 		}
-		e.Emit(policy.Event{Type: "dnssec", Index: next.Index, Object: "zone/" + zone, Text: text})
+		log.Emit(policy.Event{Type: "dnssec", Index: next.Index, Object: "zone/" + zone, Text: text})
 	}
 }

@@ -122,7 +122,7 @@ func (svc *Service) gatherHistory(ctx context.Context, s *policy.State, req hist
 	members := find.Nodes(s, svc.ID())
 	slices.SortFunc(members, func(a, b policy.Member) int { return strings.Compare(a.Node+a.ID, b.Node+b.ID) })
 	members = append([]policy.Member{{ID: svc.ID(), Node: svc.Node}}, members...)
-	return rpc.Broadcast(ctx, svc.Peers, members, rpc.SettleTimeout, "history", req, func(context.Context) (historyReply, error) { return svc.localHistory(req) })
+	return rpc.Broadcast(ctx, svc.Peers, members, rpc.ConfirmTimeout, "history", req, func(context.Context) (historyReply, error) { return svc.localHistory(req) })
 }
 
 // mergeHistory merges the nodes' histories of a check. Samples stay separate by vantage. Each point of the verdict

@@ -242,7 +242,7 @@ func (m *Manager) fetchProgress(ctx context.Context, addr string) (p Progress, e
 	}
 	if local.Index > 0 && local.Before(p.At) {
 		var next policy.Publication
-		if err := m.Peers.Call(ctx, addr, "settle", rpc.SettleRequest{Index: local.Index + 1}, &next); err != nil {
+		if err := m.Peers.Call(ctx, addr, "settle", rpc.ConfirmRequest{Index: local.Index + 1}, &next); err != nil {
 			return p, err
 		}
 		p.AheadFor = 1

@@ -208,9 +208,9 @@ func (m *Manager) runStore(outer context.Context) error {
 	m.store.Store(store)
 	done := make(chan error, 1)
 	go func() { done <- store.Run(ctx) }()
-	hasLeader := make(chan error, 1)
+	leadDone := make(chan error, 1)
 	go func() {
-		hasLeader <- store.RunAsLeader(ctx, func(ctx context.Context, _ uint64) { m.Lead(ctx, store) })
+		leadDone <- store.RunAsLeader(ctx, func(ctx context.Context, _ uint64) { m.Lead(ctx, store) })
 	}()
 	var background sync.WaitGroup
 	defer background.Wait()
@@ -234,10 +234,10 @@ func (m *Manager) runStore(outer context.Context) error {
 		case <-changed:
 		case err := <-done:
 			cancel()
-			return errors.Join(err, <-hasLeader)
+			return errors.Join(err, <-leadDone)
 		case why := <-m.rejoinReason:
 			cancel()
-			if err := errors.Join(<-done, <-hasLeader); err != nil {
+			if err := errors.Join(<-done, <-leadDone); err != nil {
 				m.Log.Error("stopping Raft", "error", err)
 			}
 			return m.abandonID(outer, why)

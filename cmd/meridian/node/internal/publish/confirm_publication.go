@@ -23,11 +23,11 @@ type Confirmer struct {
 	CatchingUp func() bool // reports whether this node is not following the log
 }
 
-// Settle waits up to two seconds for every reachable node to publish and journal the change at index, and returns each
+// Confirm waits up to two seconds for every reachable node to publish and journal the change at index, and returns each
 // node's result.
-func (c *Confirmer) Settle(ctx context.Context, index uint64) []policy.Publication {
-	local := func(ctx context.Context) (policy.Publication, error) { return c.SettleLocal(ctx, index), nil }
-	replies := rpc.Broadcast(ctx, c.Peers, find.Nodes(c.State(), ""), rpc.SettleTimeout, "settle", rpc.SettleRequest{Index: index}, local)
+func (c *Confirmer) Confirm(ctx context.Context, index uint64) []policy.Publication {
+	local := func(ctx context.Context) (policy.Publication, error) { return c.ConfirmLocal(ctx, index), nil }
+	replies := rpc.Broadcast(ctx, c.Peers, find.Nodes(c.State(), ""), rpc.ConfirmTimeout, "settle", rpc.ConfirmRequest{Index: index}, local)
 	list := make([]policy.Publication, len(replies))
 	for i, r := range replies {
 		if list[i] = r.Value; r.Err != nil {
@@ -38,8 +38,8 @@ func (c *Confirmer) Settle(ctx context.Context, index uint64) []policy.Publicati
 	return list
 }
 
-// SettleLocal waits until this node has published and journalled the change at index.
-func (c *Confirmer) SettleLocal(ctx context.Context, index uint64) policy.Publication {
+// ConfirmLocal waits until this node has published and journalled the change at index.
+func (c *Confirmer) ConfirmLocal(ctx context.Context, index uint64) policy.Publication {
 	p := policy.Publication{Reachable: true}
 	if c.CatchingUp() { // writes do not wait for such a node
 		p.Error = "it is behind the others and catching up"
@@ -56,13 +56,13 @@ func (c *Confirmer) SettleLocal(ctx context.Context, index uint64) policy.Public
 	return p
 }
 
-// HandleSettle serves another node's request to confirm a change.
-func (c *Confirmer) HandleSettle(ctx context.Context, _ string, body []byte) ([]byte, error) {
-	var req rpc.SettleRequest
+// HandleConfirm serves another node's request to confirm a change.
+func (c *Confirmer) HandleConfirm(ctx context.Context, _ string, body []byte) ([]byte, error) {
+	var req rpc.ConfirmRequest
 	if err := json.Unmarshal(body, &req); err != nil {
 		return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, rpc.SettleTimeout-100*time.Millisecond)
+	ctx, cancel := context.WithTimeout(ctx, rpc.ConfirmTimeout-100*time.Millisecond)
 	defer cancel()
-	return json.Marshal(c.SettleLocal(ctx, req.Index))
+	return json.Marshal(c.ConfirmLocal(ctx, req.Index))
 }

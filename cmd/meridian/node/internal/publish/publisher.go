@@ -120,8 +120,8 @@ func (p *Publisher) SetGeo(t *geo.Table) {
 }
 
 // SetCountdowns replaces the estimates of how soon each check's verdict may change.
-func (p *Publisher) SetCountdowns(near map[string]units.Duration) {
-	p.UpdateLocal(func(l *snapshot.Local) { l.Near = near })
+func (p *Publisher) SetCountdowns(countdowns map[string]units.Duration) {
+	p.UpdateLocal(func(l *snapshot.Local) { l.Near = countdowns })
 }
 
 // SetControls replaces the local drains, and waits until they are published.
@@ -214,14 +214,14 @@ func (p *Publisher) Run(ctx context.Context) error {
 		p.mu.Lock()
 		state, local, changed, held, stopped := p.state, p.local, p.dirty, p.held, p.stopped
 		p.dirty = changed && held
-		wrong := p.isCorruptLocked()
+		corrupt := p.isCorruptLocked()
 		p.mu.Unlock()
 		if stopped {
 			p.server.SetSilent(true)
 			p.old.Dismiss()
 			continue
 		}
-		if wrong {
+		if corrupt {
 			p.muted = true
 			p.server.SetSilent(true)
 			p.old.Dismiss()
@@ -240,14 +240,14 @@ func (p *Publisher) Run(ctx context.Context) error {
 // process served and may still be serving.
 func (p *Publisher) publish(state *policy.State, local snapshot.Local) {
 	old, view := p.server.View(), (*dnsserver.View)(nil)
-	var leaving []pendingSwap
+	var inheritedSwaps []pendingSwap
 	if old == nil && p.baseView != nil {
 		at := policy.Position{Epoch: state.Epoch, Index: state.Index, Generation: local.Generation}
 		if p.baseView.Position() == at {
 			view = p.baseView
 		} else {
 			old = p.baseView
-			leaving = append(leaving, pendingSwap{oldViewUnused: closedChan, at: old.Position(), next: old, byOldProcess: true})
+			inheritedSwaps = append(inheritedSwaps, pendingSwap{oldViewUnused: closedChan, at: old.Position(), next: old, byOldProcess: true})
 		}
 	}
 	if p.muted {
@@ -258,7 +258,7 @@ func (p *Publisher) publish(state *policy.State, local snapshot.Local) {
 	if view == nil {
 		return
 	}
-	left, ok := p.server.Publish(view)
+	oldViewUnused, ok := p.server.Publish(view)
 	if !ok {
 		return
 	}
@@ -270,7 +270,7 @@ func (p *Publisher) publish(state *policy.State, local snapshot.Local) {
 	}
 	p.mu.Lock()
 	p.current, p.err = view.Snapshot(), nil
-	p.pending = append(append(p.pending, leaving...), pendingSwap{oldViewUnused: left, at: view.Position(), old: old, next: view})
+	p.pending = append(append(p.pending, inheritedSwaps...), pendingSwap{oldViewUnused: oldViewUnused, at: view.Position(), old: old, next: view})
 	p.mu.Unlock()
 	timing.Wake(p.swapQueued)
 }

@@ -30,10 +30,10 @@ type StateHash struct {
 	Leader string          `json:"leader,omitempty"` // ID of the node's current leader
 }
 
-// SettleRequest asks a node to confirm that it has published and journalled the change at Index.
-type SettleRequest struct {
+// ConfirmRequest asks a node to confirm that it has published and journalled the change at Index.
+type ConfirmRequest struct {
 	Index uint64 `json:"index"`
 }
 
-// SettleTimeout is how long a write waits for the reachable nodes to publish it.
-const SettleTimeout = 2 * time.Second
+// ConfirmTimeout is how long a write waits for the reachable nodes to publish it.
+const ConfirmTimeout = 2 * time.Second

@@ -14,8 +14,8 @@ func departureCause(old, next *snapshot.Snapshot, service, endpoint string) (cau
 	pool, name := splitEndpoint(endpoint)
 	o, ok := is.Pools.Get(pool)
 	e := find.PoolEndpoint(&o.Spec, name)
-	svc, there := is.Services.Get(service)
-	if !ok || e == nil || !there {
+	svc, exists := is.Services.Get(service)
+	if !ok || e == nil || !exists {
 		return policy.DepartureConfiguration, "", is.Clock
 	}
 	if cause, by, decided, ok := promotionCause(was, is, endpoint); ok {

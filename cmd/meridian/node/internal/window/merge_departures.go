@@ -63,9 +63,9 @@ func (svc *Service) LocalLeaderPeriods() leaderPeriodsReply {
 // predatesProcess reports whether a removal was decided well before this process started, and this process never
 // returned the endpoint. The time of the departure then only bounds when the process before stopped, which may have
 // been long ago.
-func (e *Departure) predatesProcess(started time.Time) bool {
+func (dep *Departure) predatesProcess(started time.Time) bool {
 	const restart = 5 * time.Second // the bound is close enough within it
-	return e.by != "" && e.decided != 0 && e.lastAnswer.IsZero() && e.leftAt.After(started) && started.Sub(time.Unix(0, e.decided)) > restart
+	return dep.by != "" && dep.decided != 0 && dep.lastAnswer.IsZero() && dep.leftAt.After(started) && started.Sub(time.Unix(0, dep.decided)) > restart
 }
 
 // Departures asks every node which endpoints recently left its answers, and merges the entries that stem from one

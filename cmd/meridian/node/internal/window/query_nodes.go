@@ -53,10 +53,10 @@ type Service struct {
 	Recorder  *Recorder
 	DNS       *dnsserver.Server
 	Publisher Publications
-	// SettleLocal waits until this node has published and journalled a change.
-	SettleLocal func(ctx context.Context, index uint64) policy.Publication
-	Leaderless  func() time.Duration // returns how long the node has had no leader
-	Started     time.Time            // when this process started
+	// ConfirmLocal waits until this node has published and journalled a change.
+	ConfirmLocal func(ctx context.Context, index uint64) policy.Publication
+	Leaderless   func() time.Duration // returns how long the node has had no leader
+	Started      time.Time            // when this process started
 
 	cache replyCache
 }
@@ -75,7 +75,7 @@ func (svc *Service) AcrossNodes(ctx context.Context, q policy.WindowQuery) polic
 
 // QueryNodes asks every node about several windows, and merges the replies. If wait is set, nodes wait for publication.
 func (svc *Service) QueryNodes(ctx context.Context, list []policy.WindowQuery, wait bool) []policy.Window {
-	limit := rpc.SettleTimeout
+	limit := rpc.ConfirmTimeout
 	if !wait {
 		limit = noWaitTimeout
 	}
@@ -153,7 +153,7 @@ func (svc *Service) LocalWindows(ctx context.Context, req Request) []Reply {
 
 // localWindow returns this node's part of one window.
 func (svc *Service) localWindow(ctx context.Context, q policy.WindowQuery) (t Reply) {
-	p := svc.SettleLocal(ctx, q.Index)
+	p := svc.ConfirmLocal(ctx, q.Index)
 	t.Error = p.Error
 	if p.PublishedAt.IsZero() {
 		return t
@@ -259,7 +259,7 @@ func (svc *Service) RegisterHandlers(port *peer.Port) {
 		if err := json.Unmarshal(body, &req); err != nil {
 			return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
 		}
-		ctx, cancel := context.WithTimeout(ctx, rpc.SettleTimeout-100*time.Millisecond)
+		ctx, cancel := context.WithTimeout(ctx, rpc.ConfirmTimeout-100*time.Millisecond)
 		defer cancel()
 		return json.Marshal(svc.LocalWindows(ctx, req))
 	})

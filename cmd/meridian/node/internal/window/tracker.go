@@ -132,12 +132,12 @@ func (t *tracker) Record(l publish.Swap) (gone []Departure) {
 
 // longestCached returns, by service and endpoint, the position of the entry that resolvers may cache longest. It
 // considers only the endpoints in leaving.
-func (t *tracker) longestCached(leaving []snapshot.Departure) map[[2]string]int {
-	if len(leaving) == 0 {
+func (t *tracker) longestCached(departures []snapshot.Departure) map[[2]string]int {
+	if len(departures) == 0 {
 		return nil
 	}
 	endpoints, by := map[string]bool{}, map[[2]string]int{}
-	for _, d := range leaving {
+	for _, d := range departures {
 		endpoints[d.Endpoint] = true
 	}
 	for i := range t.entriesOf(endpoints) {
@@ -250,13 +250,13 @@ func (t *tracker) AwaitIndex(ctx context.Context, index uint64) bool {
 	defer cancel()
 	for {
 		t.mu.Lock()
-		at, knew := t.at.Index, t.advanced
+		at, advanced := t.at.Index, t.advanced
 		t.mu.Unlock()
 		if at >= index {
 			return true
 		}
 		select {
-		case <-knew:
+		case <-advanced:
 		case <-ctx.Done():
 			return false
 		}
