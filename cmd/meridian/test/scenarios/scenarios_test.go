@@ -119,11 +119,11 @@ func TestScenarioFiles(t *testing.T) {
 		}
 	}
 	if len(inapplicable) > 5 {
-		t.Errorf("%d ids are said not to apply; 5 are the most", len(inapplicable))
+		t.Errorf("%d ids are marked inapplicable; at most 5 may be", len(inapplicable))
 	}
 	for id := range inapplicable {
 		if haveScript(id) || !slices.Contains(ids, id) {
-			t.Errorf("%s is said not to apply; it has a script or is no id", id)
+			t.Errorf("%s is marked inapplicable, but it has a script or is no id", id)
 		}
 	}
 }

@@ -103,7 +103,7 @@ func TestBeaconsOncePerMinute(t *testing.T) {
 		minute := func() { time.Sleep(flushInterval); synctest.Wait() }
 		minute()
 		if len(g.Proposals()) != 0 {
-			t.Fatalf("nothing was heard, and it proposed %s", g.Summary())
+			t.Fatalf("without any input, it proposed %s", g.Summary())
 		}
 		for range 100 {
 			g.from("91.10.3.77", "us", 40, 50, 42)

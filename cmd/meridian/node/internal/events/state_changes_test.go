@@ -232,7 +232,7 @@ func TestEventsOfPrimaries(t *testing.T) {
 		e := New("ns1")
 		e.emitPrimaries(old, next)
 		if list, _ := e.Since(0); len(list) != 1 || list[0].Text != want {
-			t.Errorf("told: %+v, want %q", list, want)
+			t.Errorf("emitted %+v, want %q", list, want)
 		}
 	}
 }

@@ -194,7 +194,7 @@ func TestEndpointServedAgainHasNoWindow(t *testing.T) {
 	all.Controls.Set("c14", policy.Control{ID: "c14", Target: "pool/web", Action: policy.Drain, CreatedAt: 9})
 	w.publish(all)
 	if h := w.tracker.cachedUntil(map[string]bool{epA: true}, nil, 14); !h.served[epA] {
-		t.Error("nobody says that a drained endpoint is answered because nothing else is left")
+		t.Error("no warning that a drained endpoint is answered because nothing else is left")
 	}
 }
 
