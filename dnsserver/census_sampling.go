@@ -1,8 +1,11 @@
 package dnsserver
 
 import (
+	"encoding/binary"
 	"net/netip"
 	"sync/atomic"
+
+	"github.com/meridian-gtm/meridian/dnsserver/wire"
 )
 
 const (
@@ -42,10 +45,11 @@ func (s *Server) StartCensus() *CensusSampler {
 	return c
 }
 
-// sample may record the query that w has just answered, which must have reached a service.
+// sample may record the query that w has just answered, which must have reached a service. It skips queries with
+// the AA bit, which resolvers never set and with which nodes mark their own test queries.
 func (c *CensusSampler) sample(w *worker) {
 	mask := c.mask.Load()
-	if w.random.Uint64()&mask != 0 {
+	if w.random.Uint64()&mask != 0 || binary.BigEndian.Uint16(w.request.Packet[2:])&wire.FlagAA != 0 {
 		return
 	}
 	_, asked := w.responder.SteeringInput()

@@ -231,7 +231,7 @@ func (r *SafetyRule) validate(at string, c *Config, owners map[dnszone.Name]stri
 		p.Add(at+"/service", "there is no service %s", r.Service)
 	}
 	if r.AtLeast == nil && r.AtMost == nil && len(r.NeverTogether) == 0 && r.Gate == "" && r.MinBetween == 0 && len(r.Freeze) == 0 && r.MaxLoad == 0 {
-		p.Add(at+"/atLeast", "a safety rule needs at least one of atLeast (such as {regions: 1}), atMost, neverTogether, gate, minBetween or freeze")
+		p.Add(at+"/atLeast", "a safety rule needs at least one of atLeast (such as {regions: 1}), atMost, maxLoad, neverTogether, gate, minBetween or freeze")
 	}
 	r.validateAtLeast(at, p)
 	if r.MaxLoad != 0 {

@@ -19,6 +19,9 @@ import (
 // maxDrainPreviewCost limits services times targets. Above it, GetSafety does not preview the drain of each target.
 const maxDrainPreviewCost = 100_000
 
+// maxPredictedServices is the number of services up to which GetSafety also predicts the loads after each drain.
+const maxPredictedServices = 1000
+
 // parseOverrides returns the safety rules named in the X-Override header. It rejects them unless the caller is an
 // admin, which keeps them out of the log; change.Apply checks again.
 func parseOverrides(c *gin.Context) (rules []string, err error) {
@@ -121,7 +124,11 @@ func (s *server) previewDrain(c *gin.Context, target string, now int64) api.Drai
 		Body: change.PutControl{Target: target, Action: policy.Drain},
 	})
 	if err == nil {
-		v.Warnings = s.controlLoadWarnings(c.Request.Context(), next, out.Made)
+		if next.Services.Len() <= maxPredictedServices {
+			v.Warnings = s.controlLoadWarnings(c.Request.Context(), next, out.Made)
+		} else if capacity.Declared(next) {
+			v.Warnings = []string{"there are too many services to predict the loads here; run meridian capacity " + target}
+		}
 		return v
 	}
 	v.Allowed = false

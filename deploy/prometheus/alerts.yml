@@ -112,6 +112,22 @@ groups:
           summary: "A signal is no longer refreshed"
           description: "Find it with `meridian get signals`, and restart its sender."
 
+      - alert: MeridianCapacityShort
+        expr: min by (job) (meridian_capacity_headroom_ratio) < 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Losing one region or provider would overload another"
+          description: "Run `meridian capacity`, and add capacity where it is short."
+
+      - alert: MeridianCapacityUnknown
+        expr: min by (job) (meridian_capacity_unknown_losses) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The loads after losing a region or provider cannot be predicted"
+          description: "Run `meridian capacity`, and report the loads or set the capacities that it misses."
+
       - alert: MeridianDatabaseWithoutPrimary
         expr: max by (job, pool) (meridian_database_without_primary_seconds) > 60
         labels: {severity: critical}

@@ -215,6 +215,38 @@ tests:
               description: "Find it with `meridian get signals`, and restart its sender."
       - {alertname: MeridianSignalStale, eval_time: 130m}
 
+  - name: MeridianCapacityShort
+    interval: 1m
+    input_series:
+      - series: meridian_capacity_headroom_ratio{job="meridian", instance="ns1"}
+        values: 0.2x49 -0.4x49 0.2x49
+    alert_rule_test:
+      - {alertname: MeridianCapacityShort, eval_time: 45m}
+      - alertname: MeridianCapacityShort
+        eval_time: 95m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: meridian}
+            exp_annotations:
+              summary: "Losing one region or provider would overload another"
+              description: "Run `meridian capacity`, and add capacity where it is short."
+      - {alertname: MeridianCapacityShort, eval_time: 130m}
+
+  - name: MeridianCapacityUnknown
+    interval: 1m
+    input_series:
+      - series: meridian_capacity_unknown_losses{job="meridian", instance="ns1"}
+        values: 0x49 1x49 0x49
+    alert_rule_test:
+      - {alertname: MeridianCapacityUnknown, eval_time: 45m}
+      - alertname: MeridianCapacityUnknown
+        eval_time: 95m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: meridian}
+            exp_annotations:
+              summary: "The loads after losing a region or provider cannot be predicted"
+              description: "Run `meridian capacity`, and report the loads or set the capacities that it misses."
+      - {alertname: MeridianCapacityUnknown, eval_time: 130m}
+
   - name: MeridianDatabaseWithoutPrimary
     interval: 1m
     input_series:

@@ -63,7 +63,7 @@ func (m *Model) forecast(transfers []transfer, lost map[string]policy.Status, lo
 	f := &Forecast{Result: OK, Targets: []TargetLoad{}}
 	changes := m.changes(transfers, loads)
 	needed := make([]bool, len(m.sites)) // the site's load matters
-	for _, l := range m.limits() {
+	for _, l := range m.limits {
 		if t, ok := m.targetLoad(&l, lost, loads, changes); ok {
 			f.Targets = append(f.Targets, t)
 			for _, i := range l.sites {
@@ -73,7 +73,7 @@ func (m *Model) forecast(transfers []transfer, lost map[string]policy.Status, lo
 	}
 	for i := range m.sites {
 		if s := &m.sites[i]; !loads[i].known && !loads[i].idle && (needed[i] || s.flow > 0 && changes[i].stays < 1-negligible) {
-			f.Unreported = append(f.Unreported, s.reporter(m.after.state))
+			f.Unreported = append(f.Unreported, s.reporter())
 		}
 	}
 	f.Unreported = slices.Compact(slices.Sorted(slices.Values(f.Unreported)))
@@ -99,8 +99,8 @@ func (m *Model) forecast(transfers []transfer, lost map[string]policy.Status, lo
 }
 
 // reporter returns the target that is best placed to report a site's load.
-func (s *site) reporter(state *policy.State) string {
-	if s.region == "" || capacityOf(state, s.pool, false) != nil {
+func (s *site) reporter() string {
+	if s.region == "" || s.bounded {
 		return "pool/" + s.pool
 	}
 	return "region/" + s.region
@@ -127,8 +127,7 @@ func (m *Model) targetLoad(l *limit, lost map[string]policy.Status, loads siteLo
 			t.Affected = t.Affected || gains
 		} else if l.region || s.region == "" {
 			// Without any capacity for the site, its region or else its pool stands for it.
-			bounded := capacityOf(m.after.state, s.pool, false) != nil
-			t.Affected, unlimited = t.Affected || gains && !bounded, unlimited || l.region && !bounded
+			t.Affected, unlimited = t.Affected || gains && !s.bounded, unlimited || l.region && !s.bounded
 		}
 		if c.gained > negligible {
 			t.pools = append(t.pools, s.pool)
@@ -138,7 +137,7 @@ func (m *Model) targetLoad(l *limit, lost map[string]policy.Status, loads siteLo
 	if l.capacity != nil && knownNow && knownThen && then <= now*(1+1e-9) && t.Gain < 1e-12 {
 		t.Affected = false // clients only move within it
 	}
-	if was := capacityOf(m.before.state, l.name, l.region); l.capacity != nil && (was == nil || l.capacity.Limit < was.Limit) && then > l.capacity.Limit {
+	if was := l.former; l.capacity != nil && (was == nil || l.capacity.Limit < was.Limit) && then > l.capacity.Limit {
 		t.Affected = true
 	}
 	if m.volume == 0 || !survives || !t.Affected && !unlimited && !(l.region && l.capacity != nil) && (l.capacity == nil || now+then == 0) {

@@ -166,22 +166,27 @@ func (m *Model) changes(transfers []transfer, loads siteLoads) []siteChange {
 	return list
 }
 
-// A limit is a region or pool, with its capacity after the change, which may be nil.
+// A limit is a region or pool, with its capacities after and before the change. Either may be nil.
 type limit struct {
 	siteSet
-	region   bool
-	capacity *policy.Capacity
+	region           bool
+	capacity, former *policy.Capacity
 }
 
-// limits returns all regions and then all pools.
-func (m *Model) limits() (list []limit) {
+// addLimits lists all regions, and the pools that have a capacity or no region.
+func (m *Model) addLimits() {
 	for _, r := range m.regions {
-		list = append(list, limit{r, true, capacityOf(m.after.state, r.name, true)})
+		m.limits = append(m.limits, limit{r, true, capacityOf(m.after.state, r.name, true), capacityOf(m.before.state, r.name, true)})
 	}
 	for _, p := range m.pools {
-		list = append(list, limit{p, false, capacityOf(m.after.state, p.name, false)})
+		c, listed := capacityOf(m.after.state, p.name, false), false
+		for _, i := range p.sites {
+			m.sites[i].bounded, listed = c != nil, listed || c != nil || m.sites[i].region == ""
+		}
+		if listed {
+			m.limits = append(m.limits, limit{p, false, c, capacityOf(m.before.state, p.name, false)})
+		}
 	}
-	return list
 }
 
 // capacityOf returns the capacity of a region or pool, or nil.
@@ -209,12 +214,13 @@ func (l *limit) sum(loads siteLoads, changes []siteChange) (now, then float64) {
 
 // highestUse returns the highest share of a capacity that is used after transfers. Without capacities, it returns a
 // small number that grows with the total load.
-func (m *Model) highestUse(limits []limit, transfers []transfer, loads siteLoads) (use float64) {
+func (m *Model) highestUse(transfers []transfer, loads siteLoads) (use float64) {
 	changes, total := m.changes(transfers, loads), 0.0
-	for i := range limits {
-		_, then := limits[i].sum(loads, changes)
-		if total += then; limits[i].capacity != nil {
-			use = max(use, then/limits[i].capacity.Limit)
+	for i := range m.limits {
+		l := &m.limits[i]
+		_, then := l.sum(loads, changes)
+		if total += then; l.capacity != nil {
+			use = max(use, then/l.capacity.Limit)
 		}
 	}
 	if use == 0 {

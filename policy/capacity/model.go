@@ -15,12 +15,14 @@ type Model struct {
 	siteIndex     map[siteKey]int
 	pools         []siteSet
 	regions       []siteSet
+	limits        []limit
 	volume        float64 // of all services
 }
 
 // A site is the part of a pool that is in one region. Loads move between sites.
 type site struct {
 	siteKey
+	bounded   bool // its pool has a capacity after the change
 	endpoints []string
 	serving   []bool  // by endpoint: it may get clients now
 	flow      float64 // the volume that it gets now
@@ -65,6 +67,7 @@ type siteShare struct {
 func New(before, after *World, clients func(service string) Clients) *Model {
 	m := &Model{before: before, after: after, siteIndex: map[siteKey]int{}}
 	m.addSites()
+	m.addLimits()
 	m.addUnits(clients)
 	for _, u := range m.units {
 		u.tree = before.Tree(u.id)
@@ -295,7 +298,7 @@ func (m *Model) unchanged(u *unit, w *World, lost map[string]policy.Status) bool
 	}
 	pool := w.poolsOf(u.id)
 	return w.state == m.before.state && !slices.ContainsFunc(u.tree.Pools, func(p *steer.Pool) bool {
-		return pool(p.Name) != p || slices.ContainsFunc(p.Members, func(member steer.Member) bool { _, ok := lost[member.ID]; return ok })
+		return slices.ContainsFunc(p.Members, func(member steer.Member) bool { _, ok := lost[member.ID]; return ok }) || pool(p.Name) != p
 	})
 }
 
@@ -336,7 +339,7 @@ func (m *Model) Lose(targets []string, candidates []Peak) []*Forecast {
 		at        int
 		use       float64
 	}
-	losses, limits := make([]loss, len(targets)), m.limits()
+	losses := make([]loss, len(targets))
 	for i, target := range targets {
 		l := &losses[i]
 		l.endpoints = m.after.endpointsOf(target)
@@ -346,7 +349,7 @@ func (m *Model) Lose(targets []string, candidates []Peak) []*Forecast {
 		loads := m.siteLoads(c.Loads)
 		for i := range losses {
 			l := &losses[i]
-			if use := m.highestUse(limits, l.transfers, loads); use > l.use {
+			if use := m.highestUse(l.transfers, loads); use > l.use {
 				l.worst, l.at, l.use = loads, at, use
 			}
 		}

@@ -26,6 +26,7 @@ const (
 	Shedding  = 12 // the leader commits the share that overloaded pools shed
 	Beacons   = 12 // beacons steer by AS and country, and only with enough networks
 	Moves     = 12 // DNSSEC steps heed the delegated servers; signing drops copied signatures; imports keep DS records
+	Forecasts = 12 // committed weights of clients, the safety rule maxLoad, and predicted loads in drills
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.

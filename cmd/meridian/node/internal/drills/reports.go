@@ -19,6 +19,9 @@ func (d *Runner) reportDrill(ctx context.Context, id string) {
 	if !ok || r.Reported {
 		return
 	}
+	if env, ok := d.env.(*ClusterEnv); ok {
+		r.Checks = env.WithObserved(id, r.Checks)
+	}
 	v := drill.Report(&r)
 	if v.At.Decided != 0 {
 		reply := d.env.Departures(ctx)

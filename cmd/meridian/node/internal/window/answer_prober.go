@@ -198,7 +198,7 @@ func (w *answerWatch) queryNode(ctx context.Context, node, addr string, client s
 		kind = dns.TypeAAAA
 	}
 	q := new(dns.Msg).SetQuestion(dns.Fqdn(w.Service), kind)
-	q.RecursionDesired = false
+	q.RecursionDesired, q.Authoritative = false, true // AA keeps the query out of the census
 	q.SetEdns0(1232, false)
 	if client.Address.IsValid() {
 		q.IsEdns0().Option = append(q.IsEdns0().Option, &dns.EDNS0_SUBNET{Code: dns.EDNS0SUBNET, Family: 1, SourceNetmask: 24, Address: net.IP(client.Address.AsSlice()).Mask(net.CIDRMask(24, 32))})
