@@ -111,7 +111,7 @@ func (n *Node) openTelemetry() {
 	t.demand.RegisterHandlers(n.port)
 	n.registry.MustRegister(t.demand)
 	n.drillEnv.Demand, n.drillEnv.WithObserved = t.demand.Merged, t.demand.WithObserved
-	t.loads, n.residual.Started, n.drillEnv.Tails = n.residual, n.started, n.Tails
+	t.loads = n.residual
 	if n.cfg.Dnstap != nil {
 		t.dnstap = dnstap.New(*n.cfg.Dnstap, n.dns, n.cfg.Node, n.opts.Version, n.log)
 		n.registry.MustRegister(t.dnstap)

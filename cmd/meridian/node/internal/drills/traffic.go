@@ -16,9 +16,6 @@ const trafficInterval = time.Second
 
 // tail returns the traffic that a query selects, or nil if there is no data.
 func (env *ClusterEnv) tail(ctx context.Context, q tail.Query) *tail.Curve {
-	if env.Tails == nil {
-		return nil
-	}
 	return env.Tails(ctx, []tail.Query{q})[0]
 }
 
