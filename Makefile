@@ -55,6 +55,7 @@ fuzz: ## every fuzz target whose name matches FUZZ, for FUZZTIME each; `make tes
 sim: ## 1,000 random schedules of faults over five simulated machines, of which `make test` runs 50
 	MERIDIAN_SIM=$${MERIDIAN_SIM:-1000} $(GO) test -count 1 -run TestSimulation -timeout 60m ./cmd/meridian/node
 	MERIDIAN_SIM=1 $(GO) test -count 1 -run TestConfirmSurvivesPacketLoss ./probes
+	MERIDIAN_SIM=1 $(GO) test -count 1 -v -run TestSimulation ./policy/shed
 
 e2e: PEERS += $(E2E_PEERS)
 

@@ -105,12 +105,12 @@ func (o *Provider) validate(at string, regions []Region, p *apierr.Problems) {
 	}
 }
 
-// Capacity is the load that a region or pool can carry, in the unit in which its load is reported. Between the low and
-// high watermarks, it sheds clients gradually.
+// Capacity is the load that a region or pool can carry, in the unit in which its load is reported. It sheds clients to
+// keep its load between the low and high watermarks.
 type Capacity struct {
 	Limit float64 `json:"limit"`
-	Low   float64 `json:"low,omitempty"`  // fraction of Limit at which shedding starts; default 0.8
-	High  float64 `json:"high,omitempty"` // fraction of Limit at which shedding is at its maximum; default 1
+	Low   float64 `json:"low,omitempty"`  // fraction of Limit below which shed clients return; default 0.8
+	High  float64 `json:"high,omitempty"` // fraction of Limit that shedding keeps the load below; default 1
 }
 
 // WithDefaults returns c with the default for each unset watermark.

@@ -2192,6 +2192,7 @@ paths:
         The node groups them by region and network (/24 for IPv4, /48 for IPv6; embedded IPv4 counts as IPv4), up to 50,000 groups.
         Once a minute, it stores the median of each group's last 16 values, if that moved by more than 10% and more than 2 ms.
         The median is blended with the old value, whose weight halves every hour.
+        Beacons steer by AS and country, once 10 networks have measured both of two regions. They never replace a time set with PUT.
         Values not yet stored are lost when the node stops.
         Example:
         `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"client":"91.10.3.77","measurements":[{"region":"us-east","ms":43.2}]}' http://127.0.0.1:8080/api/v1/beacons`
@@ -4135,7 +4136,7 @@ components:
       x-go-type: any
       description: |-
         The capacity of a region or pool, in the same unit as its load (PUT /load).
-        Give just the limit, or add watermarks between which clients are shed gradually.
+        Give just the limit, or add watermarks between which shedding keeps the load.
       oneOf:
         - {type: number, exclusiveMinimum: 0}
         - type: object
@@ -4143,8 +4144,8 @@ components:
           required: [limit]
           properties:
             limit: {type: number, exclusiveMinimum: 0, description: 'The capacity, in the same unit as the load.'}
-            low: {type: number, default: 0.8, description: The share of the limit at which shedding starts.}
-            high: {type: number, default: 1, description: The share of the limit at which it sheds as much as other locations can take.}
+            low: {type: number, default: 0.8, description: The share of the limit below which shed clients return.}
+            high: {type: number, default: 1, description: The share of the limit that shedding keeps the load below.}
       examples: [1000]
     Endpoint:
       type: object
@@ -6783,7 +6784,7 @@ components:
       required: [seq, type, at, node, text]
       properties:
         seq: {type: integer, format: uint64, description: 'A sequence number, counted per node.'}
-        type: {type: string, description: 'verdict, primary, control, signal, config, zone, dnssec, hostname, window, member, leader, island or drill.'}
+        type: {type: string, description: 'verdict, primary, control, signal, shedding, config, zone, dnssec, hostname, window, member, leader, island or drill.'}
         at: {type: string, format: date-time, description: 'The time, by the node''s clock.'}
         node: {type: string, description: The node that reported the event.}
         index: {type: integer, format: uint64, description: The Raft index of the change.}

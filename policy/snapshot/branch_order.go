@@ -27,10 +27,11 @@ type ranker struct {
 	fence      bool            // for geo
 	fallback   int             // for geo: index of the default child, or -1
 	match      map[string]int  // for geo: child index by the text of a match entry
+	tallies    *tallies        // for latency
 }
 
 func newRanker(n *steer.Node) ranker {
-	a := ranker{kind: n.Kind, fence: n.Fence, fallback: -1}
+	a := ranker{kind: n.Kind, fence: n.Fence, fallback: -1, tallies: new(tallies)}
 	for i, c := range n.Children {
 		a.candidates = append(a.candidates, c.Place)
 		a.regions = append(a.regions, c.Regions)
@@ -161,7 +162,23 @@ func (r *ranker) costs(c *client, rtt *latencies) []childCost {
 			l.cost = geo.Biased(l.km, bias)
 		}
 	}
+	if measured && rtt.strict {
+		r.keepEstimatesBehind(costs)
+	}
 	return costs
+}
+
+// keepEstimatesBehind raises the cost of each unmeasured child above that of the measured ones that are nearer. A slow
+// measurement says nothing in favor of a child that is farther away.
+func (r *ranker) keepEstimatesBehind(costs []childCost) {
+	for i := range costs {
+		l := &costs[i]
+		for j, m := range costs {
+			if l.subject == "" && m.subject != "" && geo.Biased(m.km, r.candidates[j].Bias) < geo.Biased(l.km, r.candidates[i].Bias) {
+				l.cost = max(l.cost, m.cost+2*sameLatency)
+			}
+		}
+	}
 }
 
 // order returns the order in which a client tries the branch's children, and their costs. A geo branch has no costs.
@@ -170,6 +187,13 @@ func (r *ranker) order(c *client, rtt *latencies) ([]uint8, []childCost) {
 		return r.geoOrder(c), nil
 	}
 	costs := r.costs(c, rtt)
+	order := rank(costs)
+	promote(order, costs, r.talliesFor(c, rtt), nil)
+	return order, costs
+}
+
+// rank orders children by their costs.
+func rank(costs []childCost) []uint8 {
 	cost := make([]float64, len(costs))
 	same := geo.SameDistance
 	for i, l := range costs {
@@ -178,13 +202,16 @@ func (r *ranker) order(c *client, rtt *latencies) ([]uint8, []childCost) {
 			same = sameLatency
 		}
 	}
-	return geo.Rank(cost, geo.DefaultNearest, same), costs
+	return geo.Rank(cost, geo.DefaultNearest, same)
 }
 
 // latencies holds the measured round-trip times by subject (a prefix, AS number or country).
 type latencies struct {
-	sum       uint64 // hash of State.Latencies
+	sum       uint64 // see latenciesSum
 	bySubject map[string][]policy.RTT
+	// From feature.Beacons, strict is true, and the times from beacons are in audiences instead of bySubject.
+	strict    bool
+	audiences map[audience][]sampledNetwork
 }
 
 // lowest stores in l the lowest round-trip time from a client to any of the regions. It uses the longest prefix that

@@ -127,6 +127,7 @@ func newClassifier(key string, t *steer.Tree, table *geo.Table, rtt *latencies) 
 			}
 		}
 		if n.Kind == "latency" {
+			g.asns = append(g.asns, rtt.sampledASNs()...)
 			for subject := range rtt.bySubject {
 				s, _ := policy.ParseLatencySubject(subject)
 				if s.Prefix.IsValid() {

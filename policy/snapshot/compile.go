@@ -199,11 +199,8 @@ func (s *Snapshot) loadClientData(prev *Snapshot) {
 		}
 		s.census = new(census)
 	}
-	if s.rtt = prev.rtt; s.rtt == nil || s.rtt.sum != s.State.Latencies.Sum() {
-		s.rtt = &latencies{sum: s.State.Latencies.Sum(), bySubject: make(map[string][]policy.RTT, s.State.Latencies.Len())}
-		for subject, l := range s.State.Latencies.All {
-			s.rtt.bySubject[subject] = l.Regions
-		}
+	if s.rtt = prev.rtt; s.rtt == nil || s.rtt.sum != latenciesSum(s.State) || s.geo != prev.geo {
+		s.rtt = newLatencies(s.State, s.geo)
 	}
 }
 

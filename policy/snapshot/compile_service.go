@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
@@ -148,7 +149,8 @@ func (s *Snapshot) evaluate(svc *Service) {
 	for k := range policy.AnswerKinds {
 		list := w.table[k][:0]
 		for i := 0; i < len(w.classes) && svc.tree.Serves[k]; i++ {
-			list = append(list, b.outcome(svc.tree.Evaluate(k, w.classes[i].Class, svc.familiesTogether(), nil), k))
+			o := b.outcome(svc.tree.Evaluate(k, w.classes[i].Class, svc.familiesTogether(), nil), k)
+			list = append(list, b.withOverflows(o, w.classes[i].Overflows, svc.tree, k))
 		}
 		w.table[k] = list
 	}
@@ -179,13 +181,12 @@ func (s *Snapshot) appendWeightedClasses(list []steer.WeightedClass, svc *Servic
 	for i := range g.orders {
 		list = append(list, steer.WeightedClass{Class: steer.Class{Orders: g.orders[i]}, Weight: g.weight[i], Extra: g.extraCost[i]})
 	}
-	if svc.tree.HasCapacity() {
-		for k := range policy.AnswerKinds {
-			if svc.tree.Serves[k] { // one kind decides for all, so that they stay together
-				svc.tree.Shed(list, k, svc.familiesTogether(), s.demand(svc.ID))
-				break
-			}
-		}
+	switch {
+	case !svc.tree.HasCapacity():
+	case s.State.Feature >= feature.Shedding:
+		svc.tree.AddOverflows(s.State, list, firstKind(svc.tree), svc.familiesTogether())
+	default:
+		svc.tree.Shed(list, firstKind(svc.tree), svc.familiesTogether(), s.demand(svc.ID))
 	}
 	return list
 }
@@ -196,9 +197,10 @@ func (s *Snapshot) demand(service string) steer.Demand {
 	return steer.Demand{Load: l.Value, Known: l.Target != "", Sharers: s.dependentCount}
 }
 
-// sameDemand reports whether a service of prev still has the same share of its pools' load.
+// sameDemand reports whether a service of prev still has the same share of its pools' load, and they shed the same.
 func (s *Snapshot) sameDemand(prev *Snapshot, svc *Service) bool {
-	return prev.serviceLoad(svc.ID) == s.serviceLoad(svc.ID) &&
+	return prev.serviceLoad(svc.ID) == s.serviceLoad(svc.ID) && prev.State.Feature == s.State.Feature && prev.State.Sheds.Sum() == s.State.Sheds.Sum() &&
+		(s.State.Sheds.Len() == 0 || prev.State.Pools.Sum() == s.State.Pools.Sum() && prev.State.Regions.Sum() == s.State.Regions.Sum()) &&
 		!slices.ContainsFunc(svc.tree.Pools, func(p *steer.Pool) bool { return prev.dependentCount(p.Name) != s.dependentCount(p.Name) })
 }
 

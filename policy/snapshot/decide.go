@@ -54,6 +54,10 @@ func (svc *Service) Decide(q *Query) Decision {
 	src.init(svc, q)
 	class, scope := svc.classifier.lookup(src.addr, src.bits)
 	o := &svc.outcomes[q.Kind][class]
+	if d := o.division; d != nil {
+		i, length := svc.shedChoice(d.choices, &src)
+		o, scope = &d.outcomes[i], max(scope, length)
+	}
 	var client uint64
 	if svc.sticky != nil {
 		var length uint8

@@ -19,15 +19,23 @@ func (svc *Service) EachServedEndpoint(yield func(endpoint string, ttl uint32)) 
 // servedTTLs returns the largest TTL of each endpoint that the service may answer with.
 func (svc *Service) servedTTLs() map[string]uint32 {
 	most := append(make([]uint32, 0, fewSets), make([]uint32, len(svc.Sets))...) // TTL+1 of each set that some class gets
+	add := func(o *outcome) {
+		for _, set := range o.sets {
+			most[set] = max(most[set], min(o.ttl, svc.Sets[set].TTL)+1)
+		}
+		for _, c := range o.choices {
+			if c.set >= 0 {
+				most[c.set] = max(most[c.set], min(o.ttl, svc.Sets[c.set].TTL)+1)
+			}
+		}
+	}
 	for k := range svc.outcomes {
 		for i := range svc.outcomes[k] {
-			o := &svc.outcomes[k][i]
-			for _, set := range o.sets {
-				most[set] = max(most[set], min(o.ttl, svc.Sets[set].TTL)+1)
-			}
-			for _, c := range o.choices {
-				if c.set >= 0 {
-					most[c.set] = max(most[c.set], min(o.ttl, svc.Sets[c.set].TTL)+1)
+			if o := &svc.outcomes[k][i]; o.division == nil {
+				add(o)
+			} else {
+				for j := range o.division.outcomes {
+					add(&o.division.outcomes[j])
 				}
 			}
 		}

@@ -3,7 +3,6 @@ package snapshot
 import (
 	"fmt"
 	"net/netip"
-	"slices"
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -95,6 +94,9 @@ type BranchDistance struct {
 	Ms     float64 `json:"ms,omitempty"`     // for latency: the measured round-trip time, if any
 	Biased float64 `json:"biased"`           // the value ranked by, in km or ms, with the branch's bias applied
 	Source string  `json:"source,omitempty"` // for latency: where Ms comes from, or why distance is used
+	// Samples and Networks count the beacons behind Ms, and the client networks that sent them.
+	Samples  int `json:"samples,omitempty"`
+	Networks int `json:"networks,omitempty"`
 }
 
 // EndpointStatus describes an endpoint's health and controls as the decision used them.
@@ -211,19 +213,10 @@ func formatRData(typ uint16, data [][]byte) []string {
 // explainSteered fills in x for a query that a service answers, by evaluating tree with a trace.
 func (s *Snapshot) explainSteered(x *Explanation, svc *Service, tree *steer.Tree, k policy.AnswerKind, q ExplainQuery) {
 	cl := s.explainClient(x, svc, q)
-	orders, _ := svc.classifier.orderOf(&cl)
 	for i, n := range tree.Ordered {
 		s.explainOrder(x, svc, n, &svc.classifier.rankers[i], &cl)
 	}
-	class := steer.Class{Orders: orders}
-	if at := slices.IndexFunc(svc.classifier.orders, func(o [][]uint8) bool { return slices.EqualFunc(o, orders, slices.Equal[[]uint8]) }); at >= 0 && tree.HasCapacity() {
-		if w := svc.clientSource(q.query()); q.Somebody == (policy.LatencySubject{}) && w.addr.IsValid() {
-			c, _ := svc.classifier.lookup(w.addr, w.bits)
-			at = int(c)
-		}
-		classes := s.weightedClasses(&Service{compiled: compiled{ID: svc.ID, spec: svc.spec, classifier: svc.classifier, tree: tree}})
-		class = classes[at].Class
-	}
+	class, overflows := s.explainShedding(x, svc, tree, &cl, q)
 	r := tree.Evaluate(k, class, svc.familiesTogether(), &x.Branches)
 	x.Result, x.Tier = "answer", r.Text()
 	if r.Tier >= steer.Nothing {
@@ -234,7 +227,7 @@ func (s *Snapshot) explainSteered(x *Explanation, svc *Service, tree *steer.Tree
 	}
 	tmp := &Service{compiled: compiled{TTL: svc.TTL, minTTL: svc.minTTL, spec: svc.spec}}
 	b := outcomeBuilder{svc: tmp, known: map[setKey]int32{}}
-	o := b.outcome(r, k)
+	o := b.withOverflows(b.outcome(r, k), overflows, tree, k)
 	x.TTL = o.ttl
 	for i, at := range o.sets {
 		set := tmp.Sets[at]

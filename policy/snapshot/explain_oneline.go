@@ -24,6 +24,7 @@ type reasonKey struct {
 	tree  *steer.Tree
 	kind  policy.AnswerKind
 	class uint16
+	part  int32 // of a class that is partly shed: 0 if the client stays, or else its overflow's index + 1
 }
 
 // For returns a one-line reason for the answer that svc, a service of s, gives to a query for an RR type.
@@ -37,19 +38,26 @@ func (r *Reasons) For(s *Snapshot, svc *Service, typ uint16, q Query) string {
 	}
 	src := svc.clientSource(&q)
 	class, _ := svc.classifier.lookup(src.addr, src.bits)
-	key := reasonKey{svc.tree, kind, class}
+	key := reasonKey{tree: svc.tree, kind: kind, class: class}
+	if d := svc.outcomes[kind][class].division; d != nil {
+		key.part, _ = svc.shedChoice(d.choices, &src)
+	}
 	if r.known[key] == "" {
-		r.known[key] = s.reason(svc, kind, class)
+		r.known[key] = s.reason(svc, kind, class, key.part)
 	}
 	return r.known[key]
 }
 
-// reason evaluates a service's tree for one class with a trace, and summarizes it in one line.
-func (s *Snapshot) reason(svc *Service, kind policy.AnswerKind, class uint16) string {
+// reason evaluates a service's tree for one part of a class with a trace, and summarizes it in one line.
+func (s *Snapshot) reason(svc *Service, kind policy.AnswerKind, class uint16, part int32) string {
 	whole := svc.cloneAs(svc.ID, svc.spec)
 	whole.tree = s.fullTree(svc)
 	var x Explanation
-	result := whole.tree.Evaluate(kind, s.weightedClasses(whole)[class].Class, svc.familiesTogether(), &x.Branches)
+	c := s.weightedClasses(whole)[class]
+	if part > 0 {
+		c.Class = c.Overflows[part-1].Class
+	}
+	result := whole.tree.Evaluate(kind, c.Class, svc.familiesTogether(), &x.Branches)
 	x.addPanicReasons(whole.tree, kind)
 	x.addBranchReasons()
 	if more := len(x.Reasons) - maxReasonSteps; more > 0 {

@@ -87,12 +87,18 @@ func (s *Snapshot) explainOrder(x *Explanation, svc *Service, n *steer.Node, a *
 			measured++
 		}
 	}
+	tallies, paths := a.talliesFor(cl, svc.classifier.rtt), make([]string, len(costs))
 	for i, l := range costs {
+		paths[i] = n.Children[i].Path
+		beacons, of := childBeacons(tallies, i)
 		to := BranchDistance{Branch: n.Children[i].Path, Km: l.km, Ms: l.ms, Biased: l.cost}
 		switch {
 		case l.subject != "":
 			age := time.Duration(max(0, s.State.Clock-l.at)).Round(time.Second)
 			to.Source = fmt.Sprintf("measured for %s to %s %s ago", l.subject, l.region, age)
+		case beacons.networks > 0:
+			to.Ms, to.Samples, to.Networks = beacons.ms, beacons.samples, beacons.networks
+			to.Source = "median of " + samplesText(beacons.samples, beacons.networks, of)
 		case math.IsInf(l.km, 1):
 			continue
 		case a.kind == "latency" && measured > 0:
@@ -105,7 +111,9 @@ func (s *Snapshot) explainOrder(x *Explanation, svc *Service, n *steer.Node, a *
 		}
 		x.Distances = append(x.Distances, to)
 	}
-	if a.kind == "latency" && measured < len(costs) {
+	if len(tallies) > 0 && measured < len(costs) {
+		x.explainBeacons(n.Path, paths, costs, tallies)
+	} else if a.kind == "latency" && measured < len(costs) {
 		add("%s: round-trip times are known for %d of %d branches; the others are estimated from distance", n.Path, measured, len(costs))
 	}
 }

@@ -95,7 +95,7 @@ func perMille(shares []Share) []float64 {
 // milliseconds instead of kilometres.
 func (l BranchDistance) note() string {
 	switch {
-	case l.Ms > 0 && l.Biased != l.Ms:
+	case l.Ms > 0 && l.Biased != l.Ms && l.Networks == 0:
 		return fmt.Sprintf("  (%.1f ms, %s; %.1f ms with bias)", l.Ms, l.Source, l.Biased)
 	case l.Ms > 0:
 		return fmt.Sprintf("  (%.1f ms, %s)", l.Ms, l.Source)

@@ -41,6 +41,7 @@ func (s *Snapshot) deltaSince(prev *Snapshot) (d delta, ok bool) {
 		{oldState.Regions.Sum(), newState.Regions.Sum()}, {oldState.Monitors.Sum(), newState.Monitors.Sum()},
 		{oldState.Templates.Sum(), newState.Templates.Sum()}, {oldState.SafetyRules.Sum(), newState.SafetyRules.Sum()},
 		{oldState.Providers.Sum(), newState.Providers.Sum()}, {oldState.Places.Sum(), newState.Places.Sum()}, {oldState.Latencies.Sum(), newState.Latencies.Sum()}, {oldState.Loads.Sum(), newState.Loads.Sum()},
+		{oldState.Sheds.Sum(), newState.Sheds.Sum()}, {uint64(oldState.Feature), uint64(newState.Feature)},
 	} {
 		if sums[0] != sums[1] {
 			return d, false

@@ -19,6 +19,8 @@ type outcome struct {
 	only    int32  // index + 1 of the set that all clients get; 0 if there are several or none; Declined+1 if the query is refused
 	onlyTTL uint32 // the TTL of that set
 
+	division *division // if the class is partly shed, the outcomes that Decide uses instead of this one
+
 	sets       []int32
 	thresholds []uint64 // sets[i] is picked if Query.Rand < thresholds[i]; the last is MaxUint64
 	probs      []float64
@@ -30,7 +32,7 @@ type outcome struct {
 }
 
 func sameOutcome(a, b outcome) bool {
-	return a.only == b.only && a.onlyTTL == b.onlyTTL && a.topLevel == b.topLevel && a.ttl == b.ttl && a.tier == b.tier && a.split == b.split &&
+	return a.only == b.only && a.onlyTTL == b.onlyTTL && a.topLevel == b.topLevel && a.ttl == b.ttl && a.tier == b.tier && a.split == b.split && sameDivision(a.division, b.division) &&
 		slices.Equal(a.sets, b.sets) && slices.Equal(a.thresholds, b.thresholds) && slices.Equal(a.probs, b.probs) && slices.Equal(a.choices, b.choices)
 }
 

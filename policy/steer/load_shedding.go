@@ -13,7 +13,7 @@ type Pressure struct {
 	Bounded bool    // the pool or its region has a capacity
 	Known   bool    // a load was reported for the pool or its region
 	Load    float64 // in the unit of the capacity
-	Shed    float64 // share of its clients to send elsewhere: 0 below the low watermark, 1 from the high one
+	Shed    float64 // share of its clients that [Tree.Shed] moves: 0 below the low watermark, 1 from the high one
 	Room    float64 // load it can add before the low watermark; infinite without a capacity
 	// Low and High are the watermarks of the tighter of the pool's and the region's capacity. A service's own load is
 	// compared with them.
@@ -92,6 +92,8 @@ type WeightedClass struct {
 	Class
 	Weight float64
 	Extra  float64
+
+	Overflows []Overflow // set by [Tree.AddOverflows]
 }
 
 // Demand describes a service's share in the load of its pools.
@@ -118,6 +120,9 @@ func (d Demand) pressureOn(p *Pool, clients float64) Pressure {
 
 // Shed decides what share of each class the overloaded pools send elsewhere, and stores it in the classes. Classes with
 // the cheapest alternative move first, and only as far as the destination has spare capacity.
+//
+// Shed reacts to the latest load alone, and so oscillates. It is used only below feature.Shedding, where all nodes must
+// answer as earlier releases do. See [Tree.AddOverflows].
 func (t *Tree) Shed(classes []WeightedClass, k policy.AnswerKind, together bool, d Demand) {
 	if !d.Known && !slices.ContainsFunc(t.Pools, func(p *Pool) bool { return p.Pressure.Shed > 0 }) {
 		return

@@ -1028,7 +1028,7 @@ type CanaryWrite struct {
 }
 
 // Capacity The capacity of a region or pool, in the same unit as its load (PUT /load).
-// Give just the limit, or add watermarks between which clients are shed gradually.
+// Give just the limit, or add watermarks between which shedding keeps the load.
 //
 // Examples: 1000
 type Capacity = any
@@ -3273,7 +3273,7 @@ type Event struct {
 	// Text A readable one-line summary.
 	Text string `json:"text"`
 
-	// Type verdict, primary, control, signal, config, zone, dnssec, hostname, window, member, leader, island or drill.
+	// Type verdict, primary, control, signal, shedding, config, zone, dnssec, hostname, window, member, leader, island or drill.
 	Type string `json:"type"`
 }
 
@@ -5038,7 +5038,7 @@ type PointList struct {
 // Examples: {"endpoints":[{"address":"192.0.2.1","az":"a","name":"a"}],"monitor":"web","name":"web-us-east","region":"us-east"}
 type Pool struct {
 	// Capacity The capacity of a region or pool, in the same unit as its load (PUT /load).
-	// Give just the limit, or add watermarks between which clients are shed gradually.
+	// Give just the limit, or add watermarks between which shedding keeps the load.
 	//
 	// Examples: 1000
 	Capacity Capacity `json:"capacity,omitempty,omitzero"`
@@ -5725,7 +5725,7 @@ type Region struct {
 	Azs []string `json:"azs,omitempty,omitzero"`
 
 	// Capacity The capacity of a region or pool, in the same unit as its load (PUT /load).
-	// Give just the limit, or add watermarks between which clients are shed gradually.
+	// Give just the limit, or add watermarks between which shedding keeps the load.
 	//
 	// Examples: 1000
 	Capacity Capacity `json:"capacity,omitempty,omitzero"`
@@ -10619,6 +10619,7 @@ type ClientInterface interface {
 	// The node groups them by region and network (/24 for IPv4, /48 for IPv6; embedded IPv4 counts as IPv4), up to 50,000 groups.
 	// Once a minute, it stores the median of each group's last 16 values, if that moved by more than 10% and more than 2 ms.
 	// The median is blended with the old value, whose weight halves every hour.
+	// Beacons steer by AS and country, once 10 networks have measured both of two regions. They never replace a time set with PUT.
 	// Values not yet stored are lost when the node stops.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"client":"91.10.3.77","measurements":[{"region":"us-east","ms":43.2}]}' http://127.0.0.1:8080/api/v1/beacons`
@@ -10634,6 +10635,7 @@ type ClientInterface interface {
 	// The node groups them by region and network (/24 for IPv4, /48 for IPv6; embedded IPv4 counts as IPv4), up to 50,000 groups.
 	// Once a minute, it stores the median of each group's last 16 values, if that moved by more than 10% and more than 2 ms.
 	// The median is blended with the old value, whose weight halves every hour.
+	// Beacons steer by AS and country, once 10 networks have measured both of two regions. They never replace a time set with PUT.
 	// Values not yet stored are lost when the node stops.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"client":"91.10.3.77","measurements":[{"region":"us-east","ms":43.2}]}' http://127.0.0.1:8080/api/v1/beacons`
@@ -12894,6 +12896,7 @@ func (c *Client) CreateBackup(ctx context.Context, params *CreateBackupParams, r
 // The node groups them by region and network (/24 for IPv4, /48 for IPv6; embedded IPv4 counts as IPv4), up to 50,000 groups.
 // Once a minute, it stores the median of each group's last 16 values, if that moved by more than 10% and more than 2 ms.
 // The median is blended with the old value, whose weight halves every hour.
+// Beacons steer by AS and country, once 10 networks have measured both of two regions. They never replace a time set with PUT.
 // Values not yet stored are lost when the node stops.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"client":"91.10.3.77","measurements":[{"region":"us-east","ms":43.2}]}' http://127.0.0.1:8080/api/v1/beacons`
@@ -12919,6 +12922,7 @@ func (c *Client) PostBeaconWithBody(ctx context.Context, contentType string, bod
 // The node groups them by region and network (/24 for IPv4, /48 for IPv6; embedded IPv4 counts as IPv4), up to 50,000 groups.
 // Once a minute, it stores the median of each group's last 16 values, if that moved by more than 10% and more than 2 ms.
 // The median is blended with the old value, whose weight halves every hour.
+// Beacons steer by AS and country, once 10 networks have measured both of two regions. They never replace a time set with PUT.
 // Values not yet stored are lost when the node stops.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"client":"91.10.3.77","measurements":[{"region":"us-east","ms":43.2}]}' http://127.0.0.1:8080/api/v1/beacons`

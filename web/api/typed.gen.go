@@ -1232,6 +1232,7 @@ type ClientWithResponsesInterface interface {
 	// The node groups them by region and network (/24 for IPv4, /48 for IPv6; embedded IPv4 counts as IPv4), up to 50,000 groups.
 	// Once a minute, it stores the median of each group's last 16 values, if that moved by more than 10% and more than 2 ms.
 	// The median is blended with the old value, whose weight halves every hour.
+	// Beacons steer by AS and country, once 10 networks have measured both of two regions. They never replace a time set with PUT.
 	// Values not yet stored are lost when the node stops.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"client":"91.10.3.77","measurements":[{"region":"us-east","ms":43.2}]}' http://127.0.0.1:8080/api/v1/beacons`
@@ -1247,6 +1248,7 @@ type ClientWithResponsesInterface interface {
 	// The node groups them by region and network (/24 for IPv4, /48 for IPv6; embedded IPv4 counts as IPv4), up to 50,000 groups.
 	// Once a minute, it stores the median of each group's last 16 values, if that moved by more than 10% and more than 2 ms.
 	// The median is blended with the old value, whose weight halves every hour.
+	// Beacons steer by AS and country, once 10 networks have measured both of two regions. They never replace a time set with PUT.
 	// Values not yet stored are lost when the node stops.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"client":"91.10.3.77","measurements":[{"region":"us-east","ms":43.2}]}' http://127.0.0.1:8080/api/v1/beacons`
@@ -14262,6 +14264,7 @@ func (c *ClientWithResponses) CreateBackupWithResponse(ctx context.Context, para
 // The node groups them by region and network (/24 for IPv4, /48 for IPv6; embedded IPv4 counts as IPv4), up to 50,000 groups.
 // Once a minute, it stores the median of each group's last 16 values, if that moved by more than 10% and more than 2 ms.
 // The median is blended with the old value, whose weight halves every hour.
+// Beacons steer by AS and country, once 10 networks have measured both of two regions. They never replace a time set with PUT.
 // Values not yet stored are lost when the node stops.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"client":"91.10.3.77","measurements":[{"region":"us-east","ms":43.2}]}' http://127.0.0.1:8080/api/v1/beacons`
@@ -14283,6 +14286,7 @@ func (c *ClientWithResponses) PostBeaconWithBodyWithResponse(ctx context.Context
 // The node groups them by region and network (/24 for IPv4, /48 for IPv6; embedded IPv4 counts as IPv4), up to 50,000 groups.
 // Once a minute, it stores the median of each group's last 16 values, if that moved by more than 10% and more than 2 ms.
 // The median is blended with the old value, whose weight halves every hour.
+// Beacons steer by AS and country, once 10 networks have measured both of two regions. They never replace a time set with PUT.
 // Values not yet stored are lost when the node stops.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"client":"91.10.3.77","measurements":[{"region":"us-east","ms":43.2}]}' http://127.0.0.1:8080/api/v1/beacons`

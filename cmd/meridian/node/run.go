@@ -183,6 +183,7 @@ func (n *Node) lead(ctx context.Context, store *raftstore.Store) {
 	duties.Go(func() { drills.NewRunner(term, n.drillEnv).Run(ctx) })
 	duties.Go(func() { transfers.RaiseSerials(ctx, term, n.dns.SigningTime) })
 	duties.Go(func() { n.signing.RunRollovers(ctx, term) })
+	duties.Go(func() { leader.RunShedding(ctx, term, n.publisher.Snapshot) })
 	duties.Go(func() {
 		_ = timing.Every(ctx, hostnames.ResolveInterval, func() { n.hostnames.CommitResolutions(ctx, term) })
 	})

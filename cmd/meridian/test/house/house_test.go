@@ -102,6 +102,7 @@ var allowedImports = map[string][]string{
 	"policy/keyfile":            {"policy", "policy/dnskey", "policy/zonefile"},
 	"policy/change":             {"policy", "policy/impact", "policy/backup", "policy/edition", "policy/safety", "policy/drill", "policy/health", "policy/steer", "policy/document", "policy/zonefile", "policy/rollover", "policy/dnskey"},
 	"policy/snapshot":           {"policy/capacity", "policy", "policy/prefetch", "policy/edition", "policy/geo", "policy/steer", "policy/health", "policy/zonefile"}, // records are text in State and are converted to wire format here
+	"policy/shed":               {"policy", "policy/change", "policy/snapshot"},
 	"dnsserver":                 {"policy", "policy/snapshot", "policy/geo", "dnsserver/answer", "dnsserver/tsig", "dnsserver/wire", "dnsserver/cookie", "dnsserver/limit", "dnsserver/sigcache"},
 	"dnsserver/answer":          {"policy", "policy/prefetch", "policy/snapshot", "policy/geo", "dnsserver/wire", "dnsserver/cookie", "dnsserver/limit", "dnsserver/sign", "dnsserver/sigcache"},
 	"dnsserver/sigcache":        {"policy", "policy/prefetch", "policy/dnskey", "dnsserver/sign", "dnsserver/wire"},
@@ -162,7 +163,7 @@ var allowedImports = map[string][]string{
 	component + "find":       {"policy"},
 	component + "hostnames":  {"policy", "policy/change", "policy/health", component + "dnsquery", component + "find", component + "leader", component + "rpc", component + "timing"},
 	component + "island":     {"policy", "policy/health", "policy/snapshot", "policy/steer", component + "find", component + "vantage"},
-	component + "leader":     {"policy", "policy/change", "policy/health", "cmd/meridian/node/cadence", component + "timing", component + "vantage"},
+	component + "leader":     {"policy", "policy/change", "policy/health", "policy/shed", "policy/snapshot", "cmd/meridian/node/cadence", component + "timing", component + "vantage"},
 	component + "membership": {"policy", "policy/change", "policy/health", "raftstore", "raftstore/peer", "cmd/meridian/node/cadence", "cmd/meridian/node/crashloop", component + "datadir", component + "find", component + "nodeconfig", component + "rpc", component + "timing"},
 	component + "nodeconfig": {"dnsserver", "policy", "policy/document", "cmd/meridian/node/acme", "cmd/meridian/node/dnstap", "cmd/meridian/node/metrics"},
 	component + "nodetest":   {"policy", "policy/change", "policy/health", "policy/zonefile", "probes/peertest", component + "nodeconfig"},

@@ -24,7 +24,8 @@
 //	batch STEP ; STEP                  apply drains and lifts as one change
 //	switch NAME on|off
 //	config FILE | replace FILE | zone FILE    config merges by name
-//	latency SUBJECT us=12 eu=80 | load TARGET 95
+//	latency SUBJECT us=12 eu=80 | load TARGET 95    the leader adjusts shedding after each load, at and wait
+//	beacons PLACE 0-49 us=12 eu=80     record three beacons from each of these /24s of the place
 //	signal NAME up|down [for 30s] | signal NAME deleted
 //	refused "text"                     check that the previous step was rejected with this text
 //	ask NAME TYPE [from PLACE|PREFIX] [assuming down:TARGET]    query; without from, no EDNS Client Subnet

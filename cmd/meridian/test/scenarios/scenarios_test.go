@@ -28,6 +28,7 @@ var scenarioGroups = []struct {
 	{"better", "Where others are known to hurt", 12}, {"domain", "Failure domains and panic", 3},
 	{"health", "Health: losses, cuts, flapping, recovery", 11},
 	{"signal", "External signals", 1}, {"safety", "Safety rules", 4}, {"control", "Controls of every kind", 2},
+	{"beacon", "Latency from beacons", 2},
 }
 
 // inapplicable lists the IDs that have no script, each with the reason.

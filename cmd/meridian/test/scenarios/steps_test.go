@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"fmt"
 	"maps"
 	"regexp"
 	"strconv"
@@ -16,6 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/shed"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
@@ -142,6 +144,8 @@ func (s *scenario) step(line string) {
 		}
 	case "latency", "load":
 		s.measurementStep(verb, args)
+	case "beacons":
+		s.beacons(args)
 	case "signal":
 		s.signal(args)
 	case "refused":
@@ -228,6 +232,35 @@ func (s *scenario) expire() {
 	if s.state.Loads.Len()+s.state.Latencies.Len()+s.state.Signals.Len() > 0 {
 		s.apply("", change.ExpireMeasured{})
 	}
+	s.shed()
+}
+
+// shed takes the leader's next step of shedding, if one is due.
+func (s *scenario) shed() {
+	if b, ok := shed.Step(s.state, s.snap, s.now); ok {
+		s.apply("", b)
+	}
+}
+
+// beacons runs the step "beacons frankfurt 0-49 us=90 eu=140": these /24s of the place each send three beacons.
+func (s *scenario) beacons(args []string) {
+	var first, last int
+	if _, err := fmt.Sscanf(args[1], "%d-%d", &first, &last); err != nil {
+		s.Fatal(err)
+	}
+	var b change.RecordBeacons
+	block := s.places[args[0]].net.Addr().As4()
+	for _, a := range args[2:] {
+		region, text, _ := strings.Cut(a, "=")
+		ms, err := strconv.ParseFloat(text, 64)
+		if err != nil {
+			s.Fatal(err)
+		}
+		for i := first; i <= last; i++ {
+			b.Measurements = append(b.Measurements, change.Measurement{Subject: fmt.Sprintf("%d.%d.%d.0/24", block[0], block[1], i), Region: region, Ms: ms, Samples: 3})
+		}
+	}
+	s.apply("", b)
 }
 
 func (s *scenario) applyConfig(file string, merge bool) {
@@ -314,6 +347,7 @@ func (s *scenario) measurementStep(verb string, args []string) {
 	if verb == "load" {
 		v := number(args[1])
 		s.apply("", change.PutLoad{Loads: []change.TargetLoad{{Target: args[0], Value: &v}}})
+		s.shed()
 		return
 	}
 	var b change.PutLatency

@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
@@ -151,7 +152,11 @@ func (a *Aggregator) flush(ctx context.Context) {
 	}
 	limit, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	_, err := a.Propose(limit, change.Change{Actor: a.Actor, Body: change.PutLatency{Measurements: m.put}})
+	var body change.Body = change.RecordBeacons{Measurements: m.put}
+	if s.Feature < feature.Beacons {
+		body = change.PutLatency{Measurements: m.put}
+	}
+	_, err := a.Propose(limit, change.Change{Actor: a.Actor, Body: body})
 	if err != nil && ctx.Err() == nil {
 		a.requeue(m.sources)
 		a.Log.Warn("could not save beacon measurements; retrying in a minute", "measurements", len(m.put), "error", err)
@@ -179,6 +184,9 @@ func changedLatencies(s *policy.State, now int64, cells []*pathSamples) (m laten
 		key := c.path.network.String()
 		l, known := s.Latencies.Get(key)
 		old, ok := l.Region(c.path.region)
+		if ok && !old.FromBeacons() && s.Feature >= feature.Beacons {
+			continue // an operator set it
+		}
 		median := c.median()
 		if ok && math.Abs(median-old.Ms) <= max(minChangeMs, old.Ms/10) && old.ExpiresAt()-now > int64(renewBefore) {
 			continue

@@ -168,6 +168,22 @@ func TestBeaconsBlendByAge(t *testing.T) {
 	})
 }
 
+// From feature.Beacons, even a single sample is marked as a beacon, and an operator's time is left alone.
+func TestBeaconsAreMarked(t *testing.T) {
+	g := newTestAggregator(t)
+	g.Current.Feature = feature.Beacons
+	g.from("91.10.3.77", "eu", 140)
+	g.flush(t.Context())
+	if r := g.rtt(t, "91.10.3.0/24", "eu"); !r.FromBeacons() {
+		t.Errorf("got %+v", r)
+	}
+	g.Current.Latencies.Set("91.10.4.0/24", policy.Latency{Subject: "91.10.4.0/24", Regions: []policy.RTT{{Region: "eu", Ms: 9, Samples: 1}}})
+	g.from("91.10.4.77", "eu", 140)
+	if g.flush(t.Context()); len(g.Proposals()) != 1 {
+		t.Errorf("it proposed %s", g.Summary())
+	}
+}
+
 // Samples that could not be committed wait for the next flush, unless newer ones arrive.
 func TestBeaconsWaitForALeader(t *testing.T) {
 	g := newTestAggregator(t)

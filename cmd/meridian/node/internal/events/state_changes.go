@@ -26,6 +26,9 @@ func (log *Log) EmitChanges(old, next *policy.State) {
 	if old.Signals.Sum() != next.Signals.Sum() {
 		log.emitSignals(old, next)
 	}
+	if old.Sheds.Sum() != next.Sheds.Sum() {
+		log.emitShedding(old, next)
+	}
 	if old.Resolutions.Sum() != next.Resolutions.Sum() {
 		log.emitResolutions(old, next)
 	}

@@ -39,6 +39,24 @@ func TestEventTexts(t *testing.T) {
 		"a verdict by a signal": {nil, func(s *policy.State) {
 			s.Verdicts.Set("web/a@billing", policy.Verdict{Status: policy.Down, Ballots: []policy.Ballot{{Vantage: "signal/ok", Status: policy.Down, Error: "spent"}}})
 		}, []string{"verdict endpoint/web/a: endpoint/web/a is down, was unknown: circuit open (signal/ok: spent)"}},
+		"shedding": {
+			func(s *policy.State) {
+				for _, target := range []string{"pool/a", "pool/b", "pool/c"} {
+					s.Sheds.Set(target, policy.Shedding{Target: target, Share: 0.22})
+				}
+			},
+			func(s *policy.State) {
+				s.Sheds.Set("pool/a", policy.Shedding{Target: "pool/a", Share: 0.24}) // a small step is no event
+				s.Sheds.Set("pool/b", policy.Shedding{Target: "pool/b", Share: 0.21, Stale: true})
+				s.Sheds.Delete("pool/c")
+				s.Sheds.Set("region/us", policy.Shedding{Target: "region/us", Share: 0.15, Demand: 1200, Low: 800, High: 1000})
+			},
+			[]string{
+				"shedding pool/b: pool/b has no current load report, so the 21% of its clients that it sheds return gradually",
+				"shedding region/us: region/us sheds up to 15% of its clients: its load without shedding is about 1200, and its watermarks are 800 and 1000",
+				"shedding pool/c: pool/c no longer sheds clients",
+			},
+		},
 		"a signal": {nil, func(s *policy.State) {
 			s.Signals.Set("ok", policy.Signal{Name: "ok", Status: policy.Up, Actor: "anna"})
 		}, []string{"signal signal/ok: signal ok is up, first set by anna"}},

@@ -12,8 +12,8 @@ const watermark = { type: 'number', short: 'limit', when: has('capacity'), help:
 
 export const capacity: FieldSpec[] = [
   { key: 'capacity/limit', short: 'limit', label: 'Capacity', type: 'number', hint: 'Unlimited', help: 'In the unit of the load you report' },
-  { ...watermark, key: 'capacity/low', label: 'Start shedding at', hint: '0.8' },
-  { ...watermark, key: 'capacity/high', label: 'Shed fully at', hint: '1' },
+  { ...watermark, key: 'capacity/low', label: 'Take clients back below', hint: '0.8' },
+  { ...watermark, key: 'capacity/high', label: 'Keep the load below', hint: '1' },
 ]
 
 const options: Spec[] = [
