@@ -13,6 +13,8 @@ import (
 // exist.
 const reusePortBalances = false
 
+// setUDPOptions does nothing on this platform.
 func setUDPOptions(any, netip.Addr, int) error { return nil }
 
+// socketFile always fails, because only Linux passes sockets to another process.
 func socketFile(syscall.Conn) (*os.File, error) { return nil, errors.ErrUnsupported }

@@ -12,6 +12,7 @@ import (
 // UDPSocket is a UDP socket. On this platform it uses Go's network poller.
 type UDPSocket struct{ *net.UDPConn }
 
+// detachUDP wraps c. On this platform the socket stays in Go's network poller.
 func detachUDP(c *net.UDPConn) (*UDPSocket, error) { return &UDPSocket{c}, nil }
 
 // Control calls f with the socket's descriptor.
@@ -23,6 +24,7 @@ func (s *UDPSocket) Control(f func(fd uintptr)) error {
 	return raw.Control(f)
 }
 
+// file always fails, because only Linux passes sockets to another process.
 func (s *UDPSocket) file() (*os.File, error) { return nil, syscall.ENOTSUP }
 
 // stopReading makes the socket's workers stop reading.

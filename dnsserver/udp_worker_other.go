@@ -97,6 +97,7 @@ func (s *Server) serveUDP(socket *UDPSocket) {
 	wg.Wait()
 }
 
+// serveUDPWorker answers queries from conn, one at a time, until the server shuts down.
 func (s *Server) serveUDPWorker(conn packetConn) {
 	w, slot, counters := s.newWorker(udp), s.views.register(), s.metrics.newUDPCounters()
 	defer s.views.unregister(slot)

@@ -179,6 +179,7 @@ func (s *State) AppendAudit(e AuditEntry) {
 	s.AuditHead = &head
 }
 
+// hashAudit returns an audit record's contribution to the state hash. It is not the hash of the audit chain.
 func hashAudit(key string, r AuditRecord) uint64 {
 	return statehash.Bytes(key, []byte(AuditKey(r.Seq)), []byte(r.Hash), r.Entry)
 }

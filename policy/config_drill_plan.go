@@ -279,6 +279,7 @@ func (d DrillSchedule) Next(after time.Time) (time.Time, bool) {
 	return next, !next.IsZero()
 }
 
+// parse parses the five-field cron expression. It rejects time zones and descriptors such as @daily.
 func (d DrillSchedule) parse() (cron.Schedule, error) {
 	if strings.ContainsAny(d.Cron, "=@") || len(strings.Fields(d.Cron)) != 5 || len(d.Cron) > 200 {
 		return nil, message.Errorf(`%q needs five fields: minute, hour, day of month, month and day of week in UTC, as in "0 9 * * 2"`, d.Cron)

@@ -68,6 +68,7 @@ var (
 // EventDNSSEC is the event of a signed zone that needs an operator. Routes may name it from feature.Zones.
 const EventDNSSEC = "dnssec"
 
+// routesDNSSEC reports whether the receiver's route lists DNSSEC events explicitly.
 func (r Receiver) routesDNSSEC() bool {
 	return r.Route != nil && slices.Contains(r.Route.Events, EventDNSSEC)
 }

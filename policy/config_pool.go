@@ -163,6 +163,7 @@ const (
 	AnswerKinds // the number of kinds
 )
 
+// answerKinds holds the display name and record type of each kind of answer.
 var answerKinds = [AnswerKinds]struct {
 	name string
 	typ  uint16

@@ -77,6 +77,8 @@ func (s *State) Template(name string) *Steering {
 	return nil
 }
 
+// poolsOf iterates over the pool names in a service's steering tree and last resort. template looks up templates by
+// name.
 func poolsOf(svc *Service, template func(string) *Steering) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		if !svc.Steer.walkPools(template, 1, yield) {
@@ -126,6 +128,7 @@ func (s *Steering) walkPools(template func(string) *Steering, depth int, yield f
 // HasFence reports whether any branch of a tree or of its templates sets Fence.
 func (s *State) HasFence(t *Steering) bool { return t.hasFence(s.Template, 1) }
 
+// hasFence reports whether s or a branch below it sets Fence. A tree deeper than MaxDepth counts as fenced.
 func (s *Steering) hasFence(template func(string) *Steering, depth int) bool {
 	if s.Fence || depth > MaxDepth {
 		return true

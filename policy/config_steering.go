@@ -65,6 +65,7 @@ func (b *Branch) WeightOr1() int {
 	return *b.Weight
 }
 
+// branchKind is the name of a kind of branch, and whether a Steering sets it.
 type branchKind struct {
 	name string
 	set  bool
@@ -146,6 +147,7 @@ func (s *Service) SteeringID() SteeringID {
 	return id
 }
 
+// id returns a comparable identity for r: its mode if that is all it sets, and otherwise its address.
 func (r *LastResort) id() lastResortID {
 	if r != nil && r.Mode != "" && reflect.ValueOf(r.Steering).IsZero() {
 		return lastResortID{mode: r.Mode}

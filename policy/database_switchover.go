@@ -222,6 +222,8 @@ func (s *State) NextHandovers(now int64, call string) func(*Pool) (next *Handove
 	return func(pool *Pool) (*Handover, bool) { return s.nextHandover(f, ttls, pool, now, call) }
 }
 
+// nextHandover returns the handover that a pool should now have, or nil if its primary is not drained, and whether that
+// is a change.
 func (s *State) nextHandover(f ActiveControls, ttls func() map[string]units.Seconds, pool *Pool, now int64, call string) (next *Handover, changed bool) {
 	was, exists := s.Handovers.Get(pool.Name)
 	primary, _ := s.Primaries.Get(pool.Name)

@@ -127,6 +127,7 @@ func (r *SignalReading) Opinion() VantageOpinion {
 	return VantageOpinion{Vantage: r.Vantage(), Status: r.Told, Fresh: r.Fresh, Error: r.Text(), Age: r.age()}
 }
 
+// age returns the time since the signal was last set, or 0 if it has not been set.
 func (r *SignalReading) age() units.Duration {
 	if !r.Given {
 		return 0

@@ -123,6 +123,7 @@ type Resolution struct {
 // name resolves.
 func (r *Resolution) Problem() string { return r.failureText().String() }
 
+// failureText describes since when and why the name fails to resolve. It is empty if the name resolves.
 func (r *Resolution) failureText() (text message.Text) {
 	if r.Failing == 0 {
 		return text

@@ -104,8 +104,11 @@ func (c *Config) usesSteeringLevel() bool {
 	return false
 }
 
+// usesSteeringLevel reports whether r needs the steering feature level, as any last resort but [ResortAll] does.
 func (r *LastResort) usesSteeringLevel() bool { return r != nil && r.Mode != ResortAll }
 
+// usesSteeringLevel reports whether the tree has a template, latency or geo branch or a last resort, which need the
+// steering feature level.
 func (s *Steering) usesSteeringLevel() bool {
 	if s.Template != "" || s.Latency != nil || s.Geo != nil || s.LastResort != nil {
 		return true
@@ -129,6 +132,8 @@ func (c *Config) usesRolesLevel() bool {
 		slices.ContainsFunc(c.Pools, func(o Pool) bool { return o.OnDrain != "" || o.Switchover != nil })
 }
 
+// usesRolesLevel reports whether any branch or last resort selects a database role, which needs the roles feature
+// level.
 func (s *Steering) usesRolesLevel() bool {
 	if s.Role != "" || s.LastResort != nil && s.LastResort.usesRolesLevel() {
 		return true

@@ -49,6 +49,7 @@ func (s StagedWrite) Append(chunk []byte, clock int64) StagedWrite {
 	return s
 }
 
+// hashStaged returns a staged write's contribution to the state hash.
 func hashStaged(key string, s StagedWrite) uint64 {
 	return statehash.Bytes(key, fmt.Appendf(nil, "%d %d %d", s.Size, s.Clock, s.Sum))
 }

@@ -104,6 +104,8 @@ type ExactNumbers struct {
 	PenaltySetAt time.Time `json:"penaltySetAt,omitzero"`
 }
 
+// exactNumbersOf returns a verdict's revision as text and its timestamps as times, which JSON clients read without
+// losing precision.
 func exactNumbersOf(v Verdict) ExactNumbers {
 	e := ExactNumbers{RevisionText: strconv.FormatUint(v.Revision, 10)}
 	if v.Since != 0 {

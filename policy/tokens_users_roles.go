@@ -227,6 +227,7 @@ type scope struct {
 	prefix   bool         // label is a prefix
 }
 
+// parseScope parses a scope of the form KIND/PATTERN, accepting the kinds that the feature level allows.
 func parseScope(level int, text string) (s scope, err error) {
 	kind, pattern, _ := strings.Cut(text, "/")
 	s.kind = kind
@@ -259,6 +260,7 @@ func parseScope(level int, text string) (s scope, err error) {
 	return s, nil
 }
 
+// matches reports whether the scope covers the object of the given kind and name.
 func (s scope) matches(kind, object string) bool {
 	switch {
 	case kind != s.kind || object == "":
@@ -307,6 +309,7 @@ func (l Scopes) Allow(s *State, object string) bool {
 	return l.matches(kind, name)
 }
 
+// matches reports whether any scope in l covers the named object. It ignores malformed scopes.
 func (l Scopes) matches(kind, name string) bool {
 	for _, text := range l {
 		if s, err := parseScope(feature.Latest, text); err == nil && s.matches(kind, name) {

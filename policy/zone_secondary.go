@@ -243,6 +243,7 @@ func (a *PendingTransfer) UnmarshalJSON(text []byte) (err error) {
 	return err
 }
 
+// hashArrival returns a pending zone transfer's contribution to the state hash.
 func hashArrival(key string, a PendingTransfer) uint64 {
 	return statehash.Mix(statehash.Bytes(key) + a.Zone.Owners.Sum())
 }

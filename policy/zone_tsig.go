@@ -62,6 +62,7 @@ type UpdateGrant struct {
 	Types []uint16     `json:"types,omitempty"` // empty for all types
 }
 
+// covers reports whether the grant applies to name, regardless of record type.
 func (g UpdateGrant) covers(name dnszone.Name) bool {
 	switch g.Match {
 	case GrantName:
@@ -76,6 +77,8 @@ func (g UpdateGrant) covers(name dnszone.Name) bool {
 	return false
 }
 
+// hasType reports whether the grant permits a record type. ANY always passes, and an ACME grant otherwise permits only
+// TXT.
 func (g UpdateGrant) hasType(typ uint16) bool {
 	if g.Match == GrantACME {
 		return typ == dnszone.TypeANY || typ == dnszone.TypeTXT

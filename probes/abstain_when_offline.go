@@ -128,6 +128,7 @@ func (r *References) shouldAbstain() bool {
 	return !r.hasStandbys() || r.standbys.failed
 }
 
+// hasStandbys reports whether standby endpoints serve as references, which they do only if no targets are configured.
 func (r *References) hasStandbys() bool { return r.cfg.Standbys != nil && len(r.cfg.Targets) == 0 }
 
 // TryStandbys consults the standbys if nothing else replies, at most once per ReferenceInterval. When it returns, Abstaining

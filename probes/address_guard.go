@@ -84,6 +84,8 @@ func (g Guard) Check(to netip.AddrPort) error {
 	return nil
 }
 
+// isOwnListener reports whether to is one of this node's listeners, counting loopback addresses for a wildcard
+// listener.
 func (g Guard) isOwnListener(to netip.AddrPort) bool {
 	return slices.ContainsFunc(g.Own, func(o netip.AddrPort) bool {
 		a := o.Addr().Unmap()

@@ -64,6 +64,7 @@ type frameFilter struct {
 	left   int    // unread bytes of the payload
 }
 
+// Read passes on standard HTTP/2 frames, discards extension frames, and fails on an oversized frame.
 func (c *frameFilter) Read(b []byte) (int, error) {
 	const lastStandardType = 0x9 // CONTINUATION
 	for len(c.unread) == 0 && c.left == 0 {

@@ -163,6 +163,7 @@ func decompress(body io.Reader, encoding string) (io.Reader, error) {
 // read the request, such as a script under xinetd, closes with a reset.
 type closeDelimitedBody struct{ io.Reader }
 
+// Read treats a connection reset as the end of the body.
 func (r closeDelimitedBody) Read(b []byte) (int, error) {
 	n, err := r.Reader.Read(b)
 	if errors.Is(err, syscall.ECONNRESET) {

@@ -79,6 +79,7 @@ func (m *metrics) register(r prometheus.Registerer) error {
 	return nil
 }
 
+// observe counts a probe by kind and result, and records its duration unless it was refused.
 func (m *metrics) observe(kind string, s policy.Sample) {
 	result := "failed"
 	switch {

@@ -66,6 +66,7 @@ func (m *PatroniMember) UnmarshalJSON(b []byte) error {
 // truthy reports whether Python treats a JSON scalar as true.
 func truthy(v any) bool { return v != nil && v != false && v != "" && v != 0.0 }
 
+// synchronous reports whether the member is a synchronous or quorum standby.
 func (m PatroniMember) synchronous() bool {
 	return m.Role == "sync_standby" || m.Role == "quorum_standby"
 }

@@ -202,6 +202,7 @@ func (c *redisConn) callMap(words ...string) (map[string]string, error) {
 	return fields, nil
 }
 
+// send writes one command as a RESP array.
 func (c *redisConn) send(words ...string) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "*%d\r\n", len(words))

@@ -123,6 +123,7 @@ func (t *Target) port(monitorPort int) int {
 	return monitorPort
 }
 
+// resolver returns t.Resolver, or Go's own resolver if that is nil.
 func (t *Target) resolver() *net.Resolver {
 	if t.Resolver == nil {
 		return &net.Resolver{PreferGo: true}

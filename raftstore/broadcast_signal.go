@@ -18,6 +18,7 @@ func (s *signal) wait() <-chan struct{} {
 	return s.ch
 }
 
+// fire wakes all current waiters.
 func (s *signal) fire() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -81,6 +81,7 @@ func (k *Timekeeper) Observe(clock int64, now ClockReading) {
 	k.observeLocked(clock, now)
 }
 
+// observeLocked advances the estimate to clock if that is later. The caller must hold the lock.
 func (k *Timekeeper) observeLocked(clock int64, now ClockReading) {
 	if clock > k.estimate(now) {
 		k.clock, k.at = clock, now.Mono

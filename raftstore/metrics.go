@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
+// metrics holds the Prometheus metrics that the Store updates itself.
 type metrics struct {
 	reopens   prometheus.Counter
 	proposals *prometheus.CounterVec

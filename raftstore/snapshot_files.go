@@ -27,7 +27,10 @@ func openSnapshots(dir string, log *raftLogger) (snapshotFiles, error) {
 	return snapshotFiles{files, filepath.Join(dir, "snapshots"), log}, err
 }
 
+// metaPath returns the path of a raft snapshot's metadata.
 func (f snapshotFiles) metaPath(id string) string { return filepath.Join(f.dir, id, "meta.json") }
+
+// copyPath returns the path of the backup copy of a raft snapshot's metadata.
 func (f snapshotFiles) copyPath(id string) string { return filepath.Join(f.dir, id, "meta.copy") }
 
 // List repairs any damaged metadata from its copy, and returns the raft snapshots, newest first.

@@ -95,6 +95,7 @@ func (h *stateHolder) release() {
 	h.notifyWatchers()
 }
 
+// isHeld reports whether a call to hold is in effect.
 func (h *stateHolder) isHeld() bool {
 	h.publishMu.Lock()
 	defer h.publishMu.Unlock()

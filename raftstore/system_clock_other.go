@@ -10,6 +10,8 @@ func BootID() string { return "" }
 // Uptime returns 0, because the uptime is unknown on this platform.
 func Uptime() time.Duration { return 0 }
 
+// canCallAdjtimex returns false, because only Linux has adjtimex.
 func canCallAdjtimex() bool { return false }
 
+// wallClockUnsynced returns false, because the clock's synchronization is unknown on this platform.
 func wallClockUnsynced() bool { return false }

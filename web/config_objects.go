@@ -53,6 +53,7 @@ func isObjectPath(path string) bool {
 	return false
 }
 
+// list responds with all objects of the kind.
 func (o objectRoutes) list(c *gin.Context) {
 	state := o.s.cfg.Node.State()
 	items := make([]any, 0, o.kind.Len(state))
@@ -63,6 +64,7 @@ func (o objectRoutes) list(c *gin.Context) {
 	o.respond(c, state, state.ConfigRevision, map[string]any{"items": items})
 }
 
+// get responds with the object that the path names.
 func (o objectRoutes) get(c *gin.Context) {
 	state := o.s.cfg.Node.State()
 	v, rev, ok := o.kind.Get(state, o.kind.Plain(c.Param("name")))
@@ -84,6 +86,7 @@ func (o objectRoutes) respond(c *gin.Context, state *policy.State, rev uint64, v
 	c.Data(http.StatusOK, mediaJSON, text)
 }
 
+// put creates or replaces an object. The name in the body must match the path.
 func (o objectRoutes) put(c *gin.Context) {
 	on, err := readObjectParams(c)
 	if err != nil {
@@ -160,6 +163,7 @@ func (o objectRoutes) trimPointers(err error) error {
 	return err
 }
 
+// delete deletes the object that the path names.
 func (o objectRoutes) delete(c *gin.Context) {
 	on, err := readObjectParams(c)
 	var ch change.Change

@@ -141,6 +141,7 @@ func (l *connLimiter) onStateChange(c net.Conn, state http.ConnState) {
 	}
 }
 
+// remove forgets a connection, and its client if that has no others.
 func (l *connLimiter) remove(c net.Conn) {
 	t := l.conns[c]
 	delete(l.conns, c)

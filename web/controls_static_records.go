@@ -53,6 +53,7 @@ func staticWarnings(s *policy.State, c policy.Control) []string {
 	return []string{text}
 }
 
+// addressTypes maps the record types that can hold IP addresses to their names.
 var addressTypes = map[uint16]string{dnszone.TypeA: "A", dnszone.TypeAAAA: "AAAA", dnszone.TypeSVCB: "SVCB", dnszone.TypeHTTPS: "HTTPS"}
 
 // containsAddress reports whether an RRset has one of the addresses, as A or AAAA data or as an SVCB or HTTPS hint.

@@ -116,6 +116,7 @@ type flushWriter struct {
 	rc *http.ResponseController
 }
 
+// write writes text and flushes it, within streamWriteTimeout.
 func (f flushWriter) write(text string) error {
 	_ = f.rc.SetWriteDeadline(time.Now().Add(streamWriteTimeout)) // fails only for a test's ResponseRecorder
 	if _, err := io.WriteString(f.w, text); err != nil {

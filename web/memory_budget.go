@@ -104,6 +104,7 @@ type chargedBody struct {
 	budget *requestBudget
 }
 
+// Read charges the request's memory budget for the bytes read, and fails if the budget refuses.
 func (b chargedBody) Read(p []byte) (int, error) {
 	n, err := b.Reader.Read(p)
 	if refusal := b.budget.charge(bodyCopies * int64(n)); refusal != nil {

@@ -60,6 +60,7 @@ type pacedBody struct {
 	err error // once the body has ended, the connection's deadline belongs to the server again
 }
 
+// Read reads under the rolling deadline. After an error, every later call returns it too.
 func (b *pacedBody) Read(p []byte) (n int, _ error) {
 	if b.err == nil {
 		n, b.err = b.move(b.ReadCloser.Read, p)
@@ -76,6 +77,7 @@ type pacedWriter struct {
 	pace
 }
 
+// Write writes in pieces under the rolling deadline, unless the request holds little memory.
 func (w *pacedWriter) Write(p []byte) (written int, err error) {
 	if w.lease.Size() <= budget.Small {
 		return w.ResponseWriter.Write(p)
@@ -114,6 +116,7 @@ type waitingRequests struct {
 	all map[*waitingRequest]bool
 }
 
+// waitingRequest holds a waiting request's time of arrival, and the function that cancels it.
 type waitingRequest struct {
 	arrived time.Time
 	cancel  context.CancelFunc

@@ -21,6 +21,7 @@ type revokedTokens struct {
 	byID  map[string]revokedToken
 }
 
+// revokedToken is the name of a revoked token, and the audit entry that records it.
 type revokedToken struct {
 	name string
 	seq  uint64 // of the entry that revoked it

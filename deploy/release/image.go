@@ -118,6 +118,7 @@ func imageIndex(manifests ...jsonObject) []byte {
 	return encodeJSON(jsonObject{"schemaVersion": 2, "mediaType": mediaPrefix + "index.v1+json", "manifests": manifests})
 }
 
+// digest returns the OCI digest of data: "sha256:" and the hash in hex.
 func digest(data []byte) string { return fmt.Sprintf("sha256:%x", sha256.Sum256(data)) }
 
 func encodeJSON(o jsonObject) []byte {

@@ -48,6 +48,7 @@ func main() {
 	}
 }
 
+// run builds the binaries, packages, image and checksums into the output directory.
 func (r *release) run() (err error) {
 	if r.work, err = os.MkdirTemp("", "meridian-release-"); err != nil {
 		return err
@@ -96,6 +97,7 @@ func (r *release) buildProgram(arch string) (program, error) {
 	return p, os.WriteFile(filepath.Join(r.out, "meridian_"+r.version+"_"+arch+".cdx.json"), p.sbom, 0o644)
 }
 
+// compile cross-compiles a static meridian binary and returns its path.
 func (r *release) compile(system, arch string) (file string, err error) {
 	file = filepath.Join(r.work, system+"-"+arch, "meridian")
 	cmd := exec.Command("go", "build", "-trimpath", "-ldflags", "-s -w -X main.version="+r.version, "-o", file, "./cmd/meridian")

@@ -84,6 +84,7 @@ func uiComponents() (list []component, err error) {
 	return list, nil
 }
 
+// licenseFile matches the names of files that hold a licence or notice.
 var licenseFile = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice)`)
 
 // licenses concatenates the license and notice files of Go modules.

@@ -92,6 +92,7 @@ func newHashTable(n int) *hashTable {
 	return &hashTable{slots: make([]hashSlot, size)}
 }
 
+// put inserts id by linear probing. The table must have a free slot.
 func (t *hashTable) put(hash uint64, id uint32) {
 	mask := uint32(len(t.slots) - 1)
 	at := uint32(hash>>32) & mask

@@ -41,6 +41,7 @@ func nsec3ParamsOf(z *snapshot.Zone) nsec3Params {
 
 func (p nsec3Params) iterations() int { return int(binary.BigEndian.Uint16(p[2:])) }
 
+// hash returns the NSEC3 hash of a wire-format name, with the salt and iterations of p.
 func (p nsec3Params) hash(name []byte) sign.Hash { return sign.HashWith(name, p[5:], p.iterations()) }
 
 // matches reports whether an NSEC3 record has these parameters, ignoring its flags.

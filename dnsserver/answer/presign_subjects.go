@@ -67,6 +67,7 @@ type subjectLister struct {
 	subject sigcache.Subject
 }
 
+// yieldSets yields each RRset of owner as a subject to sign, and reports whether to continue.
 func (l *subjectLister) yieldSets(keys *sigcache.Keys, owner dnszone.Name, sets []dnszone.RRset) bool {
 	for _, set := range sets {
 		if l.subject.Set(keys, []byte(owner), set); !l.yield(&l.subject) {
@@ -76,6 +77,7 @@ func (l *subjectLister) yieldSets(keys *sigcache.Keys, owner dnszone.Name, sets 
 	return true
 }
 
+// yieldApexes yields the RRsets at each zone's apex, and reports whether to continue.
 func (l *subjectLister) yieldApexes(zones []*zoneSecurity) bool {
 	for _, s := range zones {
 		if !l.yieldSets(s.keys, s.zone.Name, s.zone.Apex.RRsets) {
@@ -85,6 +87,7 @@ func (l *subjectLister) yieldApexes(zones []*zoneSecurity) bool {
 	return true
 }
 
+// yieldServices yields the likely answers of the given services in signed zones, and reports whether to continue.
 func (l *subjectLister) yieldServices(indexes []int32) bool {
 	for _, i := range indexes {
 		service := l.view.snapshot.Services.At(i)

@@ -59,6 +59,7 @@ type packedSet struct {
 	cname   []byte
 }
 
+// rrset returns the answer set as an RRset with the given TTL. It shares the record data.
 func (s *packedSet) rrset(ttl uint32) dnszone.RRset {
 	return dnszone.RRset{Type: s.typ, TTL: ttl, Data: s.data}
 }

@@ -55,6 +55,7 @@ type Key struct {
 	Class  Class
 }
 
+// numCells is the fixed size of a Limiter's table.
 const numCells = 1 << 17
 
 // Limiter limits the rate of responses per Key. It is safe for concurrent use.

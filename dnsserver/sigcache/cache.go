@@ -70,6 +70,7 @@ func (s *Subject) Cost() time.Duration { return s.keys.cost }
 // Signatures holds RRSIG records as wire.AppendPacked writes them. Callers must not modify it.
 type Signatures []byte
 
+// tableOf returns the table for s. Invented subjects have their own, so they cannot evict the signatures of zone data.
 func (c *Cache) tableOf(s *Subject) *table {
 	if s.Invented {
 		return &c.invented

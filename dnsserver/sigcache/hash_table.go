@@ -42,9 +42,12 @@ func newEntry(content []byte, signatures Signatures) *entry {
 	return &e.entry
 }
 
+// content returns the part of the entry's data that precedes the signatures and identifies what they cover.
 func (e *entry) content() []byte        { return e.data[:e.split:e.split] }
 func (e *entry) signatures() Signatures { return e.data[e.split:] }
-func (e *entry) size() int              { return cap(e.data) + entryOverhead }
+
+// size returns the entry's memory use in bytes, including overhead.
+func (e *entry) size() int { return cap(e.data) + entryOverhead }
 
 // validFor reports whether the entry's signatures were made with equivalent keys and are to be served at the given
 // time.

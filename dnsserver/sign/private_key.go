@@ -50,6 +50,7 @@ type signingKey struct {
 	algorithm uint8
 }
 
+// openKey unseals and parses a zone's private key.
 func openKey(k *policy.ZoneKey, unseal Unseal) (signingKey, error) {
 	pkcs8, err := unseal(k.SealName(), k.Sealed)
 	if err != nil {

@@ -126,6 +126,7 @@ type emitter struct {
 	yield func(Entry) bool
 }
 
+// emit yields one denial record, and reports whether to continue.
 func (e emitter) emit(owner dnszone.Name, typ uint16, data []byte) bool {
 	return e.yield(Entry{owner, dnszone.RRset{Type: typ, TTL: e.ttl, Data: [][]byte{data}}, true})
 }
@@ -137,12 +138,14 @@ type nsecChain struct {
 	types []uint16
 }
 
+// add emits the previous name's NSEC record, which points to name, and reports whether to continue.
 func (c *nsecChain) add(name dnszone.Name, types []uint16) bool {
 	more := c.last == "" || c.emit(c.last, dnszone.TypeNSEC, AppendNSEC(nil, []byte(name), c.types))
 	c.last, c.types = name, types
 	return more
 }
 
+// finish emits the last NSEC record, which points back to the apex.
 func (c *nsecChain) finish() { c.add(c.zone, nil) }
 
 // nsec3Chain is a denialChain that collects all hashes, and emits the NSEC3 records in finish.
@@ -158,6 +161,7 @@ type nsec3Link struct {
 	types []uint16
 }
 
+// add collects the hashes of name and its new empty non-terminals. Nothing is emitted until finish.
 func (c *nsec3Chain) add(name dnszone.Name, types []uint16) bool {
 	c.links = append(c.links, nsec3Link{HashName(name), types})
 	// Ancestors that the previous name does not share are empty non-terminals (RFC 5155 section 7.1).
@@ -168,6 +172,7 @@ func (c *nsec3Chain) add(name dnszone.Name, types []uint16) bool {
 	return true
 }
 
+// finish sorts the hashes and emits the NSEC3 records that link them in a ring.
 func (c *nsec3Chain) finish() {
 	slices.SortFunc(c.links, func(a, b nsec3Link) int { return bytes.Compare(a.hash[:], b.hash[:]) })
 	for i, link := range c.links {

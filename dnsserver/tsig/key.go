@@ -35,6 +35,7 @@ func (k *Key) PerSecret() []*Key {
 	return keys
 }
 
+// algorithms maps each supported TSIG algorithm to its name in messages and its hash function.
 var algorithms = map[string]struct {
 	name dnszone.Name
 	hash func() hash.Hash

@@ -119,6 +119,7 @@ func (r *record) variables() []byte {
 	return appendLengthPrefixed(be.AppendUint16(b, r.code), r.other)
 }
 
+// pack returns the whole TSIG record in wire format.
 func (r *record) pack() []byte {
 	data := appendLengthPrefixed(r.appendTimers([]byte(r.algorithm)), r.mac)
 	data = appendLengthPrefixed(be.AppendUint16(be.AppendUint16(data, r.id), r.code), r.other)

@@ -98,6 +98,7 @@ func (m *matcher) result() []rrsetChange {
 	return changes
 }
 
+// sameSet reports whether two RRsets have the same type, TTL and records, in the same order.
 func sameSet(a, b dnszone.RRset) bool {
 	return a.Type == b.Type && a.TTL == b.TTL && slices.EqualFunc(a.Data, b.Data, bytes.Equal)
 }

@@ -82,6 +82,7 @@ func New(cfg Config) *Server {
 // queries.
 type cpuSlots chan struct{}
 
+// acquire blocks until a slot is free, and takes it.
 func (c cpuSlots) acquire() { c <- struct{}{} }
 func (c cpuSlots) release() { <-c }
 

@@ -39,6 +39,7 @@ func CollectWithoutSyntax(check func(p *Problems)) Problems {
 	return (&collection{skipSyntax: true}).run(check)
 }
 
+// run calls check and returns its problems. If Append stopped it early, they end with the truncation notice.
 func (c *collection) run(check func(p *Problems)) (found Problems) {
 	collecting.Store(&found, c)
 	defer func() {

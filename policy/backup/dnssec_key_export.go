@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
+// zoneKeysFormat identifies the format and version of a key export.
 const zoneKeysFormat = "meridian-zone-keys-1"
 
 // ZoneKeys is a backup of one zone's DNSSEC keys. It is saved as JSON.
@@ -19,6 +20,7 @@ type ZoneKeys struct {
 	Keys   []lockedKey  `json:"keys"`
 }
 
+// lockedKey is one exported key: its DNSKEY record and its encrypted private key.
 type lockedKey struct {
 	DNSKEY  []byte `json:"dnskey"`
 	Private []byte `json:"private"` // PKCS #8, encrypted

@@ -98,6 +98,7 @@ type checksumReader struct {
 	sum hash.Hash
 }
 
+// Read withholds the trailing SHA-256 checksum, and returns errDamaged instead of io.EOF if it does not match.
 func (r *checksumReader) Read(p []byte) (int, error) {
 	ahead, err := r.in.Peek(r.in.Size())
 	n := min(len(p), len(ahead)-sha256.Size)

@@ -29,6 +29,7 @@ type moveSum struct {
 	located, km  float64 // the volume that has a distance, and its sum of added distances
 }
 
+// addedKm returns the average distance that the move adds, in kilometres, or nil if no client has a location.
 func (s *moveSum) addedKm() *float64 {
 	if s.located == 0 {
 		return nil

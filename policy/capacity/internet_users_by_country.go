@@ -13,6 +13,7 @@ import (
 //go:embed users.gen.tsv
 var usersTable string
 
+// users returns the number of internet users by country code, parsing usersTable on the first call.
 var users = sync.OnceValue(func() map[string]float64 {
 	m := map[string]float64{}
 	for line := range strings.Lines(usersTable) {

@@ -247,6 +247,7 @@ func spread(picks []steer.Pick, n int) []steer.Pick {
 	return picks
 }
 
+// addShare adds share to the site's entry in list, appending an entry if there is none.
 func addShare(list []siteShare, site int, share float64) []siteShare {
 	for i := range list {
 		if list[i].site == site {
@@ -257,6 +258,7 @@ func addShare(list []siteShare, site int, share float64) []siteShare {
 	return append(list, siteShare{site, share})
 }
 
+// shareOf returns the site's share in list, or 0.
 func shareOf(list []siteShare, site int) float64 {
 	for _, s := range list {
 		if s.site == site {

@@ -134,6 +134,7 @@ func (w *World) undisturbed() *World {
 	return NewWorld(&s, steer.PoolInputs{}, nil).Assuming(up)
 }
 
+// pool returns the resolved pool for key, which is cached.
 func (w *World) pool(key poolKey) *steer.Pool {
 	p, ok := w.pools[key]
 	if !ok {

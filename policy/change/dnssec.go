@@ -311,6 +311,7 @@ func (tx *txn) checkSigningPolicyIfMatch(zone dnszone.Name) error {
 	return tx.checkIfMatch("the signing policy of "+zone.String(), p.Rev)
 }
 
+// signingNow returns the log index and clock of the current change.
 func (tx *txn) signingNow() rollover.LogPosition {
 	return rollover.LogPosition{Index: tx.Index, Clock: tx.Clock}
 }
@@ -346,11 +347,13 @@ func (tx *txn) putSigning(s *policy.Signing) bool {
 	return true
 }
 
+// dropSigning deletes a zone's signing state and its takeover record.
 func (tx *txn) dropSigning(key string) {
 	tx.Signings.Delete(key)
 	tx.Takeovers.Delete(key)
 }
 
+// warnSigning adds a warning that names the zone, unless there are already maxProblems warnings.
 func (tx *txn) warnSigning(zone dnszone.Name, text string) {
 	if len(tx.outcome.Warnings) < maxProblems {
 		tx.outcome.Warnings = append(tx.outcome.Warnings, "zone "+zone.String()+": "+text)

@@ -114,6 +114,7 @@ func (b PutLatency) store(tx *txn, beacon bool) error {
 	return p.Err("the latencies are not valid; nothing was changed")
 }
 
+// checkMeasurement adds a problem to p for an unknown region, or a round-trip time or sample count out of range.
 func (tx *txn) checkMeasurement(p *apierr.Problems, at string, m Measurement) {
 	if !tx.Regions.Has(m.Region) {
 		p.Add(at+"/region", "%s", NoRegion(tx.State, m.Region))

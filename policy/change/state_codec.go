@@ -130,12 +130,14 @@ type frameWriter struct {
 	crc uint32
 }
 
+// bytes writes b unchanged, unless an earlier write has failed.
 func (w *frameWriter) bytes(b []byte) {
 	if w.err == nil {
 		_, w.err = w.w.Write(b)
 	}
 }
 
+// frame writes a tag and a length-prefixed key and value, and adds them to the checksum.
 func (w *frameWriter) frame(tag byte, key string, value []byte) {
 	w.crc = checksum(w.crc, tag, key, value)
 	h := append(make([]byte, 0, 32+len(key)), tag)
@@ -145,6 +147,7 @@ func (w *frameWriter) frame(tag byte, key string, value []byte) {
 	w.bytes(value)
 }
 
+// json writes a frame whose value is v encoded as JSON.
 func (w *frameWriter) json(tag byte, key string, v any) {
 	b, err := json.Marshal(v)
 	if err != nil && w.err == nil {

@@ -43,6 +43,7 @@ func CheckPublic(record []byte) (err error) {
 
 var errNotOnCurve = errors.New("it is not a point on the curve")
 
+// checkECDSA returns errNotOnCurve unless key is a point on curve.
 func checkECDSA(curve elliptic.Curve, key []byte) error {
 	const uncompressed = 4
 	if _, err := ecdsa.ParseUncompressedPublicKey(curve, append([]byte{uncompressed}, key...)); err != nil {

@@ -70,6 +70,7 @@ type zoneReader struct {
 	err error
 }
 
+// take consumes n bytes. If fewer remain, it sets r.err and returns nil.
 func (r *zoneReader) take(n uint64) []byte {
 	if r.err != nil || n > uint64(len(r.b)) {
 		if r.err == nil {
@@ -82,6 +83,7 @@ func (r *zoneReader) take(n uint64) []byte {
 	return v
 }
 
+// name consumes a wire-format name. If it is malformed, it sets r.err and returns "".
 func (r *zoneReader) name() Name {
 	for i := 0; i < len(r.b) && i < MaxNameLength; i += 1 + int(r.b[i]) {
 		if r.b[i] == 0 {
@@ -106,6 +108,7 @@ func (r *zoneReader) uvarint() uint64 {
 	return v
 }
 
+// rrset consumes an RRset in the form that [AppendRRset] writes.
 func (r *zoneReader) rrset() RRset {
 	h := r.take(6)
 	if h == nil {

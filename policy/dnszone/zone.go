@@ -68,6 +68,7 @@ func (z *Zone) Copy() *Zone {
 	return &c
 }
 
+// hashOwner returns an owner's contribution to the zone's hash, which is 0 for an empty non-terminal.
 func hashOwner(key string, o *Owner) uint64 {
 	if len(o.RRsets) == 0 {
 		return 0

@@ -219,6 +219,7 @@ func nameOf(item json.RawMessage) string {
 	return ""
 }
 
+// plainKey matches keys that consist only of letters, digits, underscores and dashes.
 var plainKey = regexp.MustCompile(`^[A-Za-z0-9_-]+$`)
 
 // fieldPath returns the path of a key within field.

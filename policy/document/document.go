@@ -74,6 +74,8 @@ func CheckObjects(c *policy.Config) error {
 	return unreadable(apierr.Collect(func(p *apierr.Problems) { checkObjects(c, p) }))
 }
 
+// checkObjects adds problems for regions with too many availability zones and for invalid endpoint records. It
+// normalizes those records in place.
 func checkObjects(c *policy.Config, p *apierr.Problems) {
 	for i, region := range c.Regions {
 		if len(region.AZs) > maxAZs {

@@ -103,6 +103,7 @@ func canonicalSteering(s policy.Steering) policy.Steering {
 	return s
 }
 
+// canonicalResort returns a last resort with its steering tree in canonical form.
 func canonicalResort(d *policy.LastResort) *policy.LastResort {
 	if d == nil || d.Mode != "" {
 		return d

@@ -49,6 +49,7 @@ type lookup struct {
 	tokens  []string
 }
 
+// unescape decodes a token of a JSON pointer (RFC 6901).
 var unescape = strings.NewReplacer("~1", "/", "~0", "~")
 
 // locate follows pointers from n as far as the text has them. A problem is placed at its value if that is a scalar or a

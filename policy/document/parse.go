@@ -134,6 +134,7 @@ type lineReader struct {
 	inDocument bool // no directive can come here
 }
 
+// Read returns at most one line and counts the lines read. It rewrites a %YAML 1.2 directive as 1.1.
 func (d *lineReader) Read(p []byte) (int, error) {
 	if len(d.rest) == 0 {
 		return 0, io.EOF

@@ -54,4 +54,5 @@ func (s *addrMap[V]) lookup(a netip.Addr) (v V, bits int) {
 	return v, bits
 }
 
+// bytes returns the map's memory use in bytes.
 func (s *addrMap[V]) bytes() int { return s.v4.bytes() + s.v6.bytes() }

@@ -75,6 +75,7 @@ func (x *runIndex) bounds(key uint64) (low, high int) {
 	return int(x.fine[entry]), int(x.fine[entry+1])
 }
 
+// bytes returns the index's memory use in bytes.
 func (x *runIndex) bytes() int { return 4 * (len(x.offset) + len(x.fine)) }
 
 // runs4 stores the IPv4 address space as runs: run i has values[i] from starts[i] up to the address before starts[i+1].
@@ -126,6 +127,7 @@ func (r *runs4[V]) prefixLen(i int, x uint32) int {
 	return widestPrefix(x, r.starts[i], next)
 }
 
+// bytes returns the memory use of the runs and their index, in bytes.
 func (r *runs4[V]) bytes() int {
 	var v V
 	return 4*len(r.starts) + bits.Len64(uint64(^v))/8*len(r.values) + r.index.bytes()
@@ -150,10 +152,12 @@ func zip[A any](less func(a, b A) bool, aStarts []A, a []uint32, bStarts []A, b 
 	}
 }
 
+// zip4 walks two sets of IPv4 runs together, and calls visit with both values wherever a run of either starts.
 func zip4(a, b *runs4[uint32], visit func(start, a, b uint32)) {
 	zip(func(a, b uint32) bool { return a < b }, a.starts, a.values, b.starts, b.values, visit)
 }
 
+// zip6 is like zip4, for IPv6.
 func zip6(a, b *runs6[uint32], visit func(start uint128, a, b uint32)) {
 	zip(uint128.less, a.starts, a.values, b.starts, b.values, visit)
 }
@@ -165,8 +169,10 @@ type runs6[V uint16 | uint32] struct {
 	index  runIndex
 }
 
+// reserve empties r and allocates capacity for n runs.
 func (r *runs6[V]) reserve(n int) { r.starts, r.values = make([]uint128, 0, n), make([]V, 0, n) }
 
+// append starts a run at start, unless the previous run has the same value.
 func (r *runs6[V]) append(start uint128, v V) {
 	if n := len(r.values); n == 0 || r.values[n-1] != v {
 		r.starts = append(r.starts, start)
@@ -174,6 +180,7 @@ func (r *runs6[V]) append(start uint128, v V) {
 	}
 }
 
+// finish builds the index. Call it after the last append and before lookup.
 func (r *runs6[V]) finish() {
 	r.starts, r.values = slices.Clone(r.starts), slices.Clone(r.values) // release spare capacity
 	r.index = newIndex(len(r.starts), func(i int) uint64 {
@@ -185,6 +192,7 @@ func (r *runs6[V]) finish() {
 	})
 }
 
+// lookup returns the value for address x, and the length of the shortest prefix of x that lies within its run.
 func (r *runs6[V]) lookup(x uint128) (v V, length int) {
 	low, high := r.index.bounds(x.hi)
 	for low < high {
@@ -204,6 +212,7 @@ func (r *runs6[V]) lookup(x uint128) (v V, length int) {
 	return r.values[low], length
 }
 
+// bytes returns the memory use of the runs and their index, in bytes.
 func (r *runs6[V]) bytes() int {
 	var v V
 	return 16*len(r.starts) + bits.Len64(uint64(^v))/8*len(r.values) + r.index.bytes()

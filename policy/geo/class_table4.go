@@ -93,4 +93,5 @@ func widestPrefix(x, start, next uint32) (length int) {
 	return length
 }
 
+// bytes returns the table's memory use in bytes.
 func (t *classTable4) bytes() int { return 4*len(t.nets) + 4*len(t.cells) + 8*len(t.runs) }

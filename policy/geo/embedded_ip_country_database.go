@@ -26,6 +26,7 @@ const (
 //go:embed country.bin.gz
 var countryData []byte
 
+// embedded returns the built-in country table, decoding it on the first call.
 var embedded = sync.OnceValues(func() (*Table, error) { return decodeCountries(countryData, countryDataSum) })
 
 // Embedded returns the DB-IP country data (CC BY 4.0) built into the binary, which makes geo-proximity work without a

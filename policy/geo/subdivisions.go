@@ -37,6 +37,7 @@ const otherSubdivisionNames = "US\tDC\tDistrict of Columbia\nMX\tCMX\tMexico Cit
 // kindWords are the words in a name that say what kind of subdivision it is.
 var kindWords = []string{"autonomous", "community", "county", "department", "governorate", "oblast", "of", "prefecture", "province", "region", "state"}
 
+// withoutKind removes the words in kindWords from a subdivision's name.
 func withoutKind(name string) string {
 	return strings.Join(slices.DeleteFunc(strings.Fields(name), func(word string) bool { return slices.Contains(kindWords, word) }), " ")
 }

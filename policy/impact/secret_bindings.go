@@ -89,6 +89,7 @@ func parsePattern(text string) (p pattern, ok bool) {
 	return p, err == nil && !mistyped && !strings.ContainsAny(rest, "*/:[] ,")
 }
 
+// matches reports whether the destination of u matches the pattern's URL, or its port and its network or host name.
 func (p pattern) matches(u Use) bool {
 	switch {
 	case p.url != "":

@@ -132,6 +132,7 @@ type useCollector struct {
 	targets map[string][]string // results of resolve
 }
 
+// add records u, unless it is a duplicate.
 func (c *useCollector) add(u Use) {
 	if !c.seen[u] {
 		c.seen[u] = true
@@ -158,6 +159,7 @@ func (c *useCollector) addHost(u Use, host string, port int) {
 	}
 }
 
+// addURL records u as a use that sends its secret to the URL address.
 func (c *useCollector) addURL(u Use, address string) {
 	u.URL = address
 	if address == "" { // a Slack receiver's secret is its own destination
@@ -192,12 +194,14 @@ func hostOfURL(address string) (host string, port int) {
 	return host, port
 }
 
+// addWebhook records the use of a webhook's secret, if it has one. w may be nil.
 func (c *useCollector) addWebhook(object, purpose string, w *policy.DrillWebhook) {
 	if w != nil && w.Secret != nil {
 		c.addURL(Use{Secret: w.Secret.Secret, Object: object, Purpose: purpose, body: w.Body}, w.URL)
 	}
 }
 
+// addDrill records the secrets that the webhooks of a drill plan use.
 func (c *useCollector) addDrill(object string, plan *policy.DrillPlan) {
 	for _, step := range plan.Steps {
 		c.addWebhook(object, Drill, step.Webhook)
@@ -207,6 +211,7 @@ func (c *useCollector) addDrill(object string, plan *policy.DrillPlan) {
 	}
 }
 
+// addPool records the secrets that a pool's monitors and switchover settings use.
 func (c *useCollector) addPool(p *policy.Pool, monitors map[string]*monitor.Monitor) {
 	object := "pool/" + p.Name
 	if p.Switchover != nil {

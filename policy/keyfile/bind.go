@@ -113,6 +113,7 @@ func readRecord(zone dnszone.Name, text []byte) ([]byte, error) {
 // privateFields holds the "Name: value" lines of a .private file.
 type privateFields map[string]string
 
+// readFields parses the "Name: value" lines of a BIND .private file.
 func readFields(text []byte) privateFields {
 	f := privateFields{}
 	for line := range strings.Lines(string(textfile.Normalize(text))) {

@@ -19,6 +19,7 @@ func LegacyCode(text string) string {
 	return ""
 }
 
+// legacyCodes holds the patterns by which [LegacyCode] recognizes the messages of older nodes.
 var legacyCodes = []struct {
 	code  string
 	words *regexp.Regexp
@@ -34,6 +35,7 @@ var legacyCodes = []struct {
 	{SignedImport, regexp.MustCompile(` is signed \(DNSSEC\), (and its signatures are not served|but Meridian does not serve imported signatures)`)},
 }
 
+// legacyBatch matches the prefix that older nodes put before the cause of a rejected batch.
 var legacyBatch = regexp.MustCompile(`^change \d+ of \d+ \(\S+\) is refused, so none is made: `)
 
 // LegacyCause returns the refusal of a batch without the number of the change.

@@ -100,6 +100,7 @@ func validateRole(p *apierr.Problems, at, role string, lag units.Duration) {
 	}
 }
 
+// cqlSelect matches a CQL statement that begins with SELECT.
 var cqlSelect = regexp.MustCompile(`(?i)^\s*SELECT\s`)
 
 func (c *CassandraCheck) validate(at, _ string, p *apierr.Problems) {

@@ -30,6 +30,7 @@ const (
 	numCauses // the number of causes
 )
 
+// causeTexts holds each Cause's encoded name and its description.
 var causeTexts = [numCauses]struct{ name, text string }{
 	CauseNone:        {"none", ""},
 	CauseTimeout:     {"timeout", "timeout"},

@@ -95,6 +95,7 @@ func (c *HTTPCheck) validateRoles(at string, p *apierr.Problems) {
 	}
 }
 
+// headerName matches a valid HTTP header name of up to 100 characters.
 var headerName = regexp.MustCompile("^[A-Za-z0-9!#$%&'*+.^_`|~-]{1,100}$")
 
 // forbiddenHeaders lists the request headers that a monitor may not set, each with the reason. The names are in lower

@@ -22,6 +22,7 @@ type TLSTrust struct {
 // IsZero reports whether neither field is set.
 func (t TLSTrust) IsZero() bool { return t == TLSTrust{} }
 
+// trust returns t, so that an interface can reach it in the checks that embed it.
 func (t TLSTrust) trust() TLSTrust { return t }
 
 func (t TLSTrust) secretFields() []secretField {
@@ -62,6 +63,7 @@ type TLSCompat struct {
 	LegacyTLS bool `json:"legacyTLS,omitempty"`
 }
 
+// compat returns c, so that an interface can reach it in the checks that embed it.
 func (c TLSCompat) compat() TLSCompat { return c }
 
 // LegacyTLS reports whether the monitor allows old TLS servers.

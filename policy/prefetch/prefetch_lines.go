@@ -8,6 +8,7 @@ package prefetch
 
 import "unsafe"
 
+// lineSize is the assumed size of a CPU cache line in bytes.
 const lineSize = 64
 
 // Line prefetches the cache line that contains *p. p may be nil.

@@ -33,6 +33,7 @@ type stepSpec struct {
 	description     string                     // describes, for the status, what servers must answer with
 }
 
+// steps defines each step of signing a zone and rolling its keys.
 var steps = map[policy.SigningStep]stepSpec{
 	stepSign: {waitsForZoneTTL: true, description: "signatures", change: func(k *policy.ZoneKey) {
 		k.Published, k.SignsKeys, k.SignsZone = true, isAnchor(*k), k.Role != policy.KeyKSK
@@ -224,6 +225,7 @@ func withMargin(s *policy.Signing, wait int64) int64 {
 // ttlNanos converts a TTL to nanoseconds.
 func ttlNanos(ttl uint32) int64 { return int64(ttl) * int64(time.Second) }
 
+// clone returns a copy of s with its own Keys and Foreign slices. Everything else is shared.
 func clone(s *policy.Signing) *policy.Signing {
 	c := *s
 	c.Keys, c.Foreign = slices.Clone(s.Keys), slices.Clone(s.Foreign)

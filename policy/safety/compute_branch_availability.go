@@ -35,6 +35,7 @@ func (a *availability) add(b availability) {
 	}
 }
 
+// union returns list with the controls of more that it lacks. It never modifies list's array.
 func union(list, more []*policy.Control) []*policy.Control {
 	for _, c := range more {
 		if !slices.Contains(list, c) {

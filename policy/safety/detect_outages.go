@@ -79,6 +79,7 @@ func Remedy(c *policy.Control) string {
 // outageCache is the last result of Outages. The UI asks every few seconds, and little changes in between.
 var outageCache atomic.Pointer[cachedOutages]
 
+// cachedOutages is a list of outages, with the checksums and down checks for which it was computed.
 type cachedOutages struct {
 	sums [10]uint64
 	down map[string]bool

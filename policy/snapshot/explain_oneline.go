@@ -20,6 +20,7 @@ type Reasons struct {
 	known map[reasonKey]string
 }
 
+// reasonKey identifies the queries that share a cached reason.
 type reasonKey struct {
 	tree  *steer.Tree
 	kind  policy.AnswerKind

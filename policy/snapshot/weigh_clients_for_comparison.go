@@ -63,6 +63,7 @@ type cohort struct {
 	share    float64
 }
 
+// cohortKey identifies a cohort by the origin of its clients and their classifiers before and after a change.
 type cohortKey struct {
 	origin
 	was, now *classifier
@@ -121,6 +122,7 @@ type blend struct {
 	requests, queries float64     // 0 if there are too few to count
 }
 
+// blendPart is one origin's share in a blend of client weights.
 type blendPart struct {
 	origin
 	share float64

@@ -20,6 +20,7 @@ type Sample struct {
 	Exact bool `json:"exact,omitempty"`
 }
 
+// rate returns the sample's average traffic per second.
 func (s Sample) rate() float64 { return s.Total / float64(s.To-s.From) }
 
 // Series is the traffic that one source reported for one destination. Time without a sample is unknown, not idle.

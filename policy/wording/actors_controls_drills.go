@@ -14,6 +14,7 @@ func Actor(s *policy.State, actor string) string {
 	return cmp.Or(token.Name, actor)
 }
 
+// word matches a word of a message, including the dots, slashes and dashes of an ID.
 var word = regexp.MustCompile(`[\w./-]+`)
 
 // WithTokenNames returns a message with token names in place of token IDs.

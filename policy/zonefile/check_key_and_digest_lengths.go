@@ -13,6 +13,7 @@ var fixedLengths = map[uint16]int{
 	dns.TypeDNSKEY: 4, dns.TypeCDNSKEY: 4, dns.TypeHIP: 4, dns.TypeCERT: 5, dns.TypeZONEMD: 6,
 }
 
+// dsDigests maps each DS digest type to its length in bytes.
 var dsDigests = map[byte]int{dns.SHA1: 20, dns.SHA256: 32, dns.SHA384: 48}
 
 // digestLengths gives the size of that digest, by RR type and by the digest type just before it.

@@ -110,6 +110,7 @@ func Warnings(z *dnszone.Zone, names ...dnszone.Name) []string {
 	return messages(c.warnings)
 }
 
+// messages returns the text of each finding.
 func messages(list []finding) []string {
 	var out []string
 	for _, f := range list {
@@ -154,6 +155,7 @@ type checker struct {
 	errs, warnings []finding
 }
 
+// errorf records f as an error with the formatted message, unless there are already more than maxProblems.
 func (c *checker) errorf(f finding, format string, args ...any) {
 	if len(c.errs) <= maxProblems {
 		f.msg = message.Sprintf(format, args...)
@@ -161,6 +163,7 @@ func (c *checker) errorf(f finding, format string, args ...any) {
 	}
 }
 
+// warnf is like errorf, but records a warning.
 func (c *checker) warnf(f finding, format string, args ...any) {
 	if len(c.warnings) <= maxProblems {
 		f.msg = message.Sprintf(format, args...)

@@ -8,6 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
+// problem converts d to a problem in the named file.
 func (d *diagnostic) problem(file string) apierr.Problem {
 	return apierr.Problem{File: file, Line: d.line, Column: d.col, Message: d.msg}
 }
@@ -23,6 +24,7 @@ type problemList struct {
 	more bool // at least one problem was dropped
 }
 
+// add appends p, or only notes that there are more if the list is full.
 func (l *problemList) add(p apierr.Problem) {
 	if len(l.list) >= maxProblems {
 		l.more = true

@@ -46,6 +46,7 @@ func CheckStorable(t uint16) error {
 // nameLayout locates the case-insensitive names in a type's RDATA: count consecutive names follow the first skip bytes.
 type nameLayout struct{ skip, count int }
 
+// nameLayouts locates the domain names in the RDATA of each listed type.
 var nameLayouts = map[uint16]nameLayout{
 	dnszone.TypeNS: {0, 1}, dns.TypeMD: {0, 1}, dns.TypeMF: {0, 1}, dnszone.TypeCNAME: {0, 1},
 	dnszone.TypeSOA: {0, 2}, dns.TypeMB: {0, 1}, dns.TypeMG: {0, 1}, dns.TypeMR: {0, 1},

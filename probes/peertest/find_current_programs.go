@@ -10,6 +10,7 @@ import (
 // Setting it also enables the tests that are too slow for every run.
 const CurrentEnv = "MERIDIAN_CURRENT"
 
+// currentDirs returns the directories listed in the environment variable CurrentEnv.
 func currentDirs() []string { return filepath.SplitList(os.Getenv(CurrentEnv)) }
 
 // CurrentProgram is like Program, but looks only in CurrentEnv. If that is set, the program must be there.

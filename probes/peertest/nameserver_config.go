@@ -181,6 +181,7 @@ allow-axfr-ips={{if not .Key}}127.0.0.0/8{{end}}
 
 const powerDNSSchema = "/usr/share/pdns-backend-sqlite3/schema/schema.sqlite3.sql"
 
+// addressTemplateFuncs lets templates format host:port as its host, its port, or host@port.
 var addressTemplateFuncs = template.FuncMap{
 	"host": func(addr string) (string, error) { host, _, err := net.SplitHostPort(addr); return host, err },
 	"port": func(addr string) (string, error) { _, port, err := net.SplitHostPort(addr); return port, err },

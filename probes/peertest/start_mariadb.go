@@ -55,6 +55,7 @@ func StartMariaDB(t testing.TB) []*MariaDB {
 	return group
 }
 
+// run starts the server process without waiting for it to be ready.
 func (m *MariaDB) run(t testing.TB) {
 	t.Helper()
 	server := Command(t, "mysql", m.dir, Program(t, "mariadbd"), "--no-defaults", "--datadir="+m.dir+"/data", "--bind-address="+m.Host, "--port="+strconv.Itoa(m.Port),
@@ -63,6 +64,7 @@ func (m *MariaDB) run(t testing.TB) {
 	m.stop = Start(t, server, syscall.SIGKILL)
 }
 
+// socket returns the path of the server's Unix socket.
 func (m *MariaDB) socket() string { return filepath.Join(m.dir, "s") }
 
 // Query runs SQL as root and returns its output. An error fails the test.

@@ -99,8 +99,10 @@ postgresql:
   parameters: {unix_socket_directories: %[10]s, fsync: "off", full_page_writes: "off", shared_buffers: 16MB, max_connections: 50}
 `
 
+// config returns the path of the member's patroni.yaml.
 func (m *Member) config() string { return filepath.Join(filepath.Dir(m.dir), "patroni.yaml") }
 
+// run starts the member's Patroni process without waiting for it to be ready.
 func (m *Member) run(t testing.TB, program string) {
 	t.Helper()
 	m.patroni = Command(t, "postgres", filepath.Dir(m.dir), program, m.config())
@@ -130,6 +132,7 @@ func (m *Member) Freeze() { signalAll(m.processes(), syscall.SIGSTOP) }
 // Thaw resumes the processes that Freeze suspended.
 func (m *Member) Thaw() { signalAll(m.processes(), syscall.SIGCONT) }
 
+// processes returns the IDs of the member's Patroni and PostgreSQL processes and their descendants.
 func (m *Member) processes() []int {
 	return append(processTree(m.patroni.Process.Pid), processTree(postmasterPID(m.dir))...)
 }
@@ -162,6 +165,7 @@ func (m *Member) Status(path string) int {
 	return res.StatusCode
 }
 
+// url returns the URL of path in the member's Patroni API.
 func (m *Member) url(path string) string {
 	return fmt.Sprintf("http://%s:%d%s", m.Host, m.cluster.API, path)
 }

@@ -94,6 +94,7 @@ func (p *PG) Write(t testing.TB, file, text string) {
 // Restart starts a stopped server with its old port and role.
 func (p *PG) Restart(t testing.TB) { p.start(t) }
 
+// start starts the server, on a free port if it has none, and waits until it is ready.
 func (p *PG) start(t testing.TB) {
 	t.Helper()
 	if p.Port == 0 {
@@ -108,6 +109,7 @@ func (p *PG) start(t testing.TB) {
 	})
 }
 
+// command returns a command that runs one of PostgreSQL's programs as the user postgres.
 func (p *PG) command(t testing.TB, program string, args ...string) *exec.Cmd {
 	cmd := Command(t, "postgres", filepath.Dir(p.dir), filepath.Join(p.bin, program), args...)
 	cmd.Env = []string{"PATH=/usr/bin:/bin", "LC_ALL=C", "PGPASSWORD=" + Password, "HOME=" + filepath.Dir(p.dir), "PGCONNECT_TIMEOUT=3"}

@@ -43,6 +43,7 @@ func (p *Port) ServeJoin(fn func(context.Context, JoinRequest) (JoinReply, error
 	p.join.fn, p.join.keys = fn, keys
 }
 
+// handler returns the function that admits joiners, and the one that lists the join keys.
 func (j *joinServer) handler() (func(context.Context, JoinRequest) (JoinReply, error), func() [][]byte) {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -24,6 +24,7 @@ const MaxBody = 16 << 20
 // idleTimeout is how long an unused connection for calls stays open.
 const idleTimeout = 30 * time.Second
 
+// callPath is the URL path prefix of calls between members.
 const callPath = "/call/"
 
 // Handler serves a call. from is the ID of the calling node, taken from its certificate.

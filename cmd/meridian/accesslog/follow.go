@@ -24,6 +24,7 @@ type Follower struct {
 	files []*logFile // oldest first; a server writes to a renamed file until it is told to reopen its log
 }
 
+// logFile is an open log file and the position up to which it has been read.
 type logFile struct {
 	*os.File
 	info   os.FileInfo
@@ -48,6 +49,7 @@ func Open(path string) (*Follower, error) {
 	return f, nil
 }
 
+// openLog opens a log at its start. It rejects anything but a regular file.
 func openLog(path string) (*logFile, error) {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s is not a regular file; to read a pipe, give - and redirect standard input", path)

@@ -126,6 +126,7 @@ func explainStillInUse(err error, text []byte) error {
 	return err
 }
 
+// completeDelete returns the completion of delete's arguments: first KIND/, then the names of that kind.
 func completeDelete(g *globalFlags, kinds []string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		kind, _, ok := strings.Cut(prefix, "/")

@@ -18,6 +18,7 @@ func formatAnswerShares(answers []countryAnswer) (texts []string) {
 	return texts
 }
 
+// sameQuery reports whether two answers are for the same service, record type and clients.
 func (a countryAnswer) sameQuery(b countryAnswer) bool {
 	return a.Service == b.Service && a.Type == b.Type && a.Clients == b.Clients
 }

@@ -58,6 +58,7 @@ func draftListCommand(g *globalFlags) *cobra.Command {
 	}
 }
 
+// draftStateText formats a draft's state, with the state of its canary or the revision that published it.
 func draftStateText(v api.Draft) string {
 	if v.Canary != nil && v.State == "open" {
 		return "canary " + string(v.Canary.State)

@@ -82,6 +82,7 @@ func serveHTTP(ctx context.Context, flag, addr string, h http.Handler, log *slog
 // webhookCluster implements [externaldns.Cluster] with an API client.
 type webhookCluster struct{ conn *apiClient }
 
+// call sends a JSON request to the API and reads the response, within two minutes.
 func (w webhookCluster) call(ctx context.Context, method, path string, body []byte) (*apiResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
@@ -105,6 +106,7 @@ func (w webhookCluster) Get(ctx context.Context, path string, into any) (uint64,
 	return strconv.ParseUint(unquoteETag(strings.TrimPrefix(r.revision(), "W/")), 10, 64)
 }
 
+// Post sends body as JSON. If the API rejects it and a retry cannot help, the error wraps [externaldns.ErrRejected].
 func (w webhookCluster) Post(ctx context.Context, path string, body any) error {
 	data, err := json.Marshal(body)
 	if err != nil {

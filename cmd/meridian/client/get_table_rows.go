@@ -218,6 +218,7 @@ var statusKinds = []resourceKind{
 
 var controlHeading = []string{"ID", "ACTION", "TARGET", "STATE", "BY", "SINCE", "UNTIL", "REASON"} // times are UTC, by the cluster's clock
 
+// controlRow returns a control's table row, with its phase, TTL window and handovers condensed into one state.
 func controlRow(v api.Control) []string {
 	until := "lifted"
 	if !v.ExpiresAt.IsZero() {

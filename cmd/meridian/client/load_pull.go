@@ -88,6 +88,7 @@ func (p *loadPull) validate() error {
 	return policy.CheckLoadTarget(p.target)
 }
 
+// run pulls the loads and prints them, then repeats at each interval until interrupted, unless p.once is set.
 func (p *loadPull) run(cmd *cobra.Command, g *globalFlags, conn *apiClient) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
 	defer stop()

@@ -220,6 +220,7 @@ func holderText(h api.SecretHolder) string {
 	return text
 }
 
+// bindingText formats a secret's binding as "USES to DESTINATIONS", or "none" for nil.
 func bindingText(b *api.SecretBinding) string {
 	if b == nil {
 		return "none"

@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
+// mediaZone is the media type of a zone file.
 const mediaZone = "text/dns"
 
 func zoneCommand(g *globalFlags) *cobra.Command {

@@ -61,6 +61,7 @@ completed.`,
 	return c
 }
 
+// run validates the flags, compares the zone with the old provider's, and prints the result.
 func (f *compareFlags) run(cmd *cobra.Command, g *globalFlags, zone string) error {
 	apex, err := dnszone.ParseName(zone)
 	switch {

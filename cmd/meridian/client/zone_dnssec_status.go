@@ -16,6 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
+// signingStates lists the names of the DNSSEC states that a zone can be in.
 var signingStates = []string{"unsigned", "signing", "waiting-for-ds", "secure", "rolling", "leaving"}
 
 // signingPollInterval is the initial interval at which zone status --wait polls.

@@ -82,6 +82,7 @@ func (b *batchBuilder) validateRecord(r record) error {
 	return errors.New("it is in no zone that this provider manages; import the zone, and check --zone")
 }
 
+// remove validates r and adds its removal to the batch.
 func (b *batchBuilder) remove(r record) error {
 	switch err := b.validateRecord(r); {
 	case err != nil:
@@ -94,6 +95,7 @@ func (b *batchBuilder) remove(r record) error {
 	return nil
 }
 
+// add validates r and adds its creation to the batch, as a steered or a plain record.
 func (b *batchBuilder) add(r record) error {
 	switch err := b.validateRecord(r); {
 	case err != nil:

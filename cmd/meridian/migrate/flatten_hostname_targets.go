@@ -52,6 +52,7 @@ func (b *builder) steeredTarget(pools []policy.Pool) dnszone.Name {
 	return ""
 }
 
+// besideRecords is the phrase that notes use for a name that also has other records.
 const besideRecords = "alongside other records with the same name"
 
 // cnameConflict returns the reason why a CNAME is not allowed at n, or "" if it is.

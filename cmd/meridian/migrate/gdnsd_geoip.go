@@ -245,6 +245,7 @@ func (m *metaResource) addNets(add func(*vscfValue, func(*policy.Match))) {
 	}
 }
 
+// subdivisionCode matches an ISO 3166-2 code without its country.
 var subdivisionCode = regexp.MustCompile(`^[A-Z0-9]{1,3}$`)
 
 // walkMap calls add for each location at or below one level of a geoip map. path holds the codes that lead to that

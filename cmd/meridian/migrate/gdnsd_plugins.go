@@ -109,6 +109,7 @@ type weightedGroup struct {
 	sum, largest int
 }
 
+// add appends e with the given weight, and updates the group's total and largest weights.
 func (w *weightedGroup) add(e policy.Endpoint, weight int) {
 	e.Weight = &weight
 	w.endpoints = append(w.endpoints, e)

@@ -114,6 +114,7 @@ func (o *octodnsImporter) translateRules(r *octoRecord) (policy.Steering, bool) 
 	return policy.Steering{}, false
 }
 
+// octoGeoCode matches CONTINENT[-COUNTRY[-SUBDIVISION]], as in NA-US-OR.
 var octoGeoCode = regexp.MustCompile(`^([A-Z]{2})(?:-([A-Z]{2})(?:-([A-Z0-9]{1,3}))?)?$`)
 
 // addGeoCode adds a location such as "EU", "EU-DE" or "NA-US-CA" to a match.

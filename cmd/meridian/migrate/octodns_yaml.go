@@ -32,6 +32,7 @@ type yamlValue struct {
 	depth    int
 }
 
+// child returns n as a value in the same file as v, one level deeper.
 func (v yamlValue) child(n *yaml.Node) yamlValue {
 	return yamlValue{n, v.file, v.indirect, v.depth + 1}
 }

@@ -77,6 +77,7 @@ type findings struct {
 	warnings    []string
 }
 
+// warn adds a warning, unless the same one is already present.
 func (f *findings) warn(format string, args ...any) {
 	if text := fmt.Sprintf(format, args...); !slices.Contains(f.warnings, text) {
 		f.warnings = append(f.warnings, text)

@@ -90,6 +90,7 @@ func appendMatched(list []netip.Prefix, tree *policy.Steering, templates map[str
 	return list
 }
 
+// appendClient appends p to list, unless it is invalid or already present.
 func appendClient(list []netip.Prefix, p netip.Prefix) []netip.Prefix {
 	if !p.IsValid() || slices.Contains(list, p) {
 		return list

@@ -98,6 +98,7 @@ func protoField(b []byte) (number int, value uint64, data, rest []byte, err erro
 // the antimeridian does not end up on the other side of the globe.
 type centroid struct{ x, y, z, weight float64 }
 
+// add adds a weighted point, given in degrees.
 func (c *centroid) add(lat, lon, weight float64) {
 	sinLat, cosLat := math.Sincos(lat * math.Pi / 180)
 	sinLon, cosLon := math.Sincos(lon * math.Pi / 180)
@@ -107,6 +108,7 @@ func (c *centroid) add(lat, lon, weight float64) {
 	c.weight += weight
 }
 
+// point returns the weighted centre of the added points, in degrees.
 func (c *centroid) point() (lat, lon float64) {
 	return math.Atan2(c.z, math.Hypot(c.x, c.y)) * 180 / math.Pi, math.Atan2(c.y, c.x) * 180 / math.Pi
 }

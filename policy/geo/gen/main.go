@@ -28,6 +28,7 @@ func main() {
 	}
 }
 
+// run reads the source data sets, and writes the generated files under the directory policy.
 func run(dbip, cityFile, airportDir, policy string) error {
 	cities, err := readCities(cityFile)
 	if err != nil {

@@ -27,6 +27,7 @@ func main() {
 	}
 }
 
+// makeHeadersOptional rewrites the generated client in file to set X-Reason and X-Override through setOptionalHeader.
 func makeHeadersOptional(file string) {
 	code, err := os.ReadFile(file)
 	if err != nil {
@@ -38,6 +39,7 @@ func makeHeadersOptional(file string) {
 	}
 }
 
+// convertToJSON converts the YAML file from to the JSON file to.
 func convertToJSON(from, to string) {
 	data, err := os.ReadFile(from)
 	if err != nil {

@@ -30,6 +30,7 @@ func (c Client) Exchange(ctx context.Context, query *dns.Msg, server string) (*d
 	return c.exchange(ctx, "tcp", query, server)
 }
 
+// exchange sends query once over the given network, within c.Timeout.
 func (c Client) exchange(ctx context.Context, network string, query *dns.Msg, server string) (*dns.Msg, time.Duration, error) {
 	if c.Dialer != nil { // dns.Client does not apply its timeout to a dialer that it is given
 		var cancel context.CancelFunc

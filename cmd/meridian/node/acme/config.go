@@ -82,6 +82,7 @@ func (c *Config) Validate(p *apierr.Problems) {
 	}
 }
 
+// directory returns the URL of the ACME directory, which defaults to Let's Encrypt's.
 func (c *Config) directory() string { return cmp.Or(c.Directory, acme.LetsEncryptURL) }
 
 // wantedCertificate returns the ID, directory and names of the configured certificate. The order and case of the names

@@ -113,6 +113,7 @@ func (s *Sender) drain(stream *framestream.Writer) (err error) {
 	return nil
 }
 
+// sleep waits for d, or until ctx is done.
 func sleep(ctx context.Context, d time.Duration) {
 	select {
 	case <-ctx.Done():

@@ -74,6 +74,7 @@ type openBlock struct {
 	dirty bool
 }
 
+// pageHeader is the JSON header of a page. It holds the check ID of each column.
 type pageHeader struct {
 	Names []string `json:"names"`
 }

@@ -91,6 +91,7 @@ type cellMerger struct {
 	sum                     time.Duration
 }
 
+// add includes c in the merged cell.
 func (m *cellMerger) add(c Cell) {
 	if c.Judged {
 		m.judged++
@@ -109,6 +110,7 @@ func (m *cellMerger) add(c Cell) {
 	}
 }
 
+// result returns the merged cell, in which downtime, loss and latency are averages.
 func (m *cellMerger) result() Cell {
 	c := m.cell
 	if m.judged > 0 {

@@ -68,6 +68,7 @@ func Open(dir string, log *slog.Logger) *Store {
 	return s
 }
 
+// path returns the file name of page i.
 func (s *Store) path(i int) string { return filepath.Join(s.dir, fmt.Sprintf("page-%03d", i)) }
 
 // openNextPage opens or creates the next page, and reports whether it succeeded.

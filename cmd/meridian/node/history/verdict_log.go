@@ -29,6 +29,7 @@ type verdictLog struct {
 	size int64
 }
 
+// path returns the file name of one generation of the log.
 func (l *verdictLog) path(generation string) string { return filepath.Join(l.dir, "edges-"+generation) }
 
 // close closes the file. A later append opens it again.

@@ -105,6 +105,7 @@ func (j *Journal) generations() ([]uint64, error) {
 	return list, nil
 }
 
+// path returns the name of the journal file of the given kind at a log index.
 func (j *Journal) path(kind string, index uint64) string {
 	return filepath.Join(j.dir, fmt.Sprintf("%s-%016x", kind, index))
 }

@@ -84,6 +84,7 @@ func (j *Journal) highestLoggedIndex(base uint64) uint64 {
 	return highestIntactIndex(b)
 }
 
+// readBase reads the full state that was saved at index.
 func (j *Journal) readBase(index uint64) (*policy.State, error) {
 	f, err := os.Open(j.path("base", index))
 	if err != nil {

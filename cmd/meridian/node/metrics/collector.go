@@ -103,6 +103,7 @@ func (p *published) exports(service string) bool {
 	return ok
 }
 
+// latest returns the data of the most recently observed snapshot.
 func (c *Collector) latest() *published {
 	c.mu.Lock()
 	defer c.mu.Unlock()

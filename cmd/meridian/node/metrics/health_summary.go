@@ -44,12 +44,14 @@ type summary struct {
 	endpoints []endpointRow
 }
 
+// serviceRow holds the values that are exported for one service.
 type serviceRow struct {
 	id     string
 	state  healthState
 	shares map[string]float64 // by region, for every region where it has endpoints
 }
 
+// poolRow holds the values that are exported for one pool.
 type poolRow struct {
 	name      string
 	state     healthState
@@ -57,11 +59,13 @@ type poolRow struct {
 	endpoints stateCounts
 }
 
+// endpointRow holds the values that are exported for one endpoint.
 type endpointRow struct {
 	id, region string
 	state      healthState
 }
 
+// summarize counts the health states in a snapshot, and builds rows for the objects that have their own series.
 func summarize(p *published, c *Config) *summary {
 	s := &summary{regions: map[string]*stateCounts{}}
 	failing := s.addPools(p.snap, c)

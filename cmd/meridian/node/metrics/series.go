@@ -48,10 +48,12 @@ var (
 // sink receives the series of one scrape.
 type sink chan<- prometheus.Metric
 
+// gauge sends one gauge value.
 func (s sink) gauge(d *prometheus.Desc, value float64, labels ...string) {
 	s <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
 }
 
+// counter sends one counter value.
 func (s sink) counter(d *prometheus.Desc, value uint64, labels ...string) {
 	s <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(value), labels...)
 }
@@ -94,6 +96,7 @@ func (s sink) sendTotals(found *summary, w Windows) {
 	s.gauge(windowDesc, longest.Seconds())
 }
 
+// sendService sends a service's series: state, queries, failovers, TTL window, and answers and shares by region.
 func (s sink) sendService(row serviceRow, dns *dnsserver.Server, failovers uint64, w Windows) {
 	queries, answers := dns.ServiceCounts(row.id)
 	s.sendByState(serviceStateDesc, oneHot(row.state)[:stateUnknown], row.id)
@@ -106,12 +109,14 @@ func (s sink) sendService(row serviceRow, dns *dnsserver.Server, failovers uint6
 	}
 }
 
+// sendPool sends a pool's series: state, endpoints by state, and panic mode.
 func (s sink) sendPool(row poolRow) {
 	s.sendByState(poolStateDesc, oneHot(row.state)[:stateUnknown], row.name)
 	s.sendByState(poolEndpointsDesc, row.endpoints[:], row.name)
 	s.gauge(panicDesc, boolToFloat(row.panics), row.name)
 }
 
+// sendEndpoint sends an endpoint's series: state and remaining TTL window.
 func (s sink) sendEndpoint(row endpointRow, w Windows) {
 	pool, name := splitEndpoint(row.id)
 	s.sendByState(endpointStateDesc, oneHot(row.state), pool, name, row.region)

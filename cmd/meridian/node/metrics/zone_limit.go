@@ -90,6 +90,7 @@ func urgency(name string, value float64, now time.Time) int {
 	return 0
 }
 
+// zoneOf returns the value of a metric's zone label, or "".
 func zoneOf(m *dto.Metric) string {
 	for _, label := range m.Label {
 		if label.GetName() == "zone" {

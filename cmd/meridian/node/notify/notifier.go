@@ -83,6 +83,7 @@ func (n *Notifier) ObserveState(old, next *policy.State) {
 	n.appendLocked(list) // under the same lock, so conditions and notices stay consistent
 }
 
+// add queues one notice, taking the lock.
 func (n *Notifier) add(v policy.Notice) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -78,6 +78,7 @@ type webhookBody struct {
 	More    int             `json:"more,omitempty"` // how many are not listed
 }
 
+// webhookMessages encodes the notices as one webhook request, truncated to the maxWebhookNotices of highest priority.
 func (n *Notifier) webhookMessages(r *policy.Receiver, list []policy.Notice, cluster string) ([]message, error) {
 	all := sortedByPriority(list)
 	body := webhookBody{ID: messageID(r.Name, list), Cluster: cluster, Node: n.cfg.Node, Text: summary(list), Notices: all[:min(len(all), maxWebhookNotices)], More: max(0, len(all)-maxWebhookNotices)}
@@ -95,6 +96,7 @@ func Sign(secret string, at time.Time, body []byte) string {
 	return "t=" + t + ",v1=" + hex.EncodeToString(h.Sum(nil))
 }
 
+// slackMessages encodes the notices as one Slack message, truncated to the maxSlackLines of highest priority.
 func slackMessages(r *policy.Receiver, url string, list []policy.Notice) ([]message, error) {
 	all := sortedByPriority(list)
 	var lines []string
@@ -136,6 +138,7 @@ func slackText(text string, n int) string {
 	return b.String()
 }
 
+// slackMarkup escapes the characters that Slack treats as markup.
 var slackMarkup = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 
 // truncate cuts s after n bytes, keeping it valid UTF-8, and then adds an ellipsis.

@@ -76,10 +76,12 @@ func (t *transfer) run(have *dnszone.Zone) (*dnszone.Zone, error) {
 	return z, t.conn.session.Done()
 }
 
+// isSOA reports whether rr is the SOA record at the apex of the transferred zone.
 func (t *transfer) isSOA(rr zonefile.WireRecord) bool {
 	return rr.Type == dnszone.TypeSOA && rr.Name == t.zone
 }
 
+// tooLarge returns the error for a zone that exceeds the record or size limit.
 func (t *transfer) tooLarge() error {
 	return fmt.Errorf("the zone is over the limit of %d records (maxRecords) or %d MiB", t.limit, zonefile.DefaultBytes>>20)
 }

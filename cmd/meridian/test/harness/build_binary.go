@@ -31,6 +31,7 @@ func Main(m *testing.M) {
 // Binary returns the path of the meridian binary under test, which it builds on the first call.
 func Binary() (string, error) { return buildOnce() }
 
+// buildOnce builds the binary on the first call, and returns the same result afterwards.
 var buildOnce = sync.OnceValues(build)
 
 // build updates bin/test/meridian, which all test processes share, and returns a hard link to it.

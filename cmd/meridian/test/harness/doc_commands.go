@@ -148,6 +148,7 @@ var sampleMasks = []Replacement{
 	{regexp.MustCompile(`\b(draining|drained)\b`), "DRAIN"}, // a TTL window may close before the next command
 }
 
+// maskSample replaces the parts of an output line that vary between runs, so that lines can be compared.
 func maskSample(line string) string {
 	for _, m := range sampleMasks {
 		line = m.Pattern.ReplaceAllString(line, m.With)

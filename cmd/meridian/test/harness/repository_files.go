@@ -32,6 +32,7 @@ func findRoot() string {
 	panic("the tests must run inside the repository")
 }
 
+// mustRead returns the contents of a file, given its path from the repository root. It panics on failure.
 func mustRead(path string) []byte {
 	b, err := os.ReadFile(filepath.Join(Root, path))
 	if err != nil {

@@ -82,6 +82,7 @@ func (s *Scheduler) writeIfDue(now time.Time) {
 	}
 }
 
+// path returns the file name of this node's backup taken at the given time.
 func (s *Scheduler) path(at time.Time) string {
 	return filepath.Join(s.Config.Dir, s.Node+"-"+at.UTC().Format(fileTimeLayout)+fileSuffix)
 }

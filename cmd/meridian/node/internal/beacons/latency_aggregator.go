@@ -40,6 +40,7 @@ type pathSamples struct {
 	count  int                     // samples received in total
 }
 
+// add records a round-trip time, overwriting the oldest if the buffer is full.
 func (c *pathSamples) add(ms float64) {
 	c.latest[c.count%samplesPerPath] = ms
 	c.count++

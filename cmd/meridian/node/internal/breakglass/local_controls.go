@@ -90,6 +90,7 @@ type storedControl struct {
 	Sum uint32 `json:"sum,omitempty"`
 }
 
+// sum returns a CRC-32 of the control's ID, target, action and expiry.
 func (c *storedControl) sum() uint32 {
 	return crc32.ChecksumIEEE(fmt.Appendf(nil, "%s %s %s %d", c.ID, c.Target, c.Action, c.ExpiresAt))
 }

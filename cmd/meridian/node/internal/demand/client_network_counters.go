@@ -13,8 +13,10 @@ import (
 // A network is a truncated client prefix in 64 bits: the first 56 of its address, then a bit for IPv6 and its length.
 type network uint64
 
+// ipv6Bit marks a network as IPv6.
 const ipv6Bit = 0x80
 
+// networkOf truncates a client prefix and packs it into a network.
 func networkOf(p netip.Prefix) network {
 	p = policy.ClientPrefix(p)
 	var b [16]byte
@@ -25,6 +27,7 @@ func networkOf(p netip.Prefix) network {
 	return n | network(binary.BigEndian.Uint64(b[:]))
 }
 
+// prefix unpacks n into an IP prefix.
 func (n network) prefix() netip.Prefix {
 	var b [16]byte
 	binary.BigEndian.PutUint64(b[:], uint64(n&^0xff))
@@ -49,12 +52,14 @@ type row struct {
 // tally sums counts by key.
 type tally map[key]float64
 
+// add adds each row's count to the total for its key.
 func (t tally) add(rows []row) {
 	for _, r := range rows {
 		t[r.key] += r.count
 	}
 }
 
+// rows returns the totals as rows, in no particular order.
 func (t tally) rows() []row {
 	list := make([]row, 0, len(t))
 	for k, n := range t {
@@ -126,6 +131,7 @@ func (c *counter) advance(hour int64) {
 	}
 }
 
+// add adds count for a subject and client network. It first thins the open rows if there are too many.
 func (c *counter) add(subject string, client netip.Prefix, count float64) {
 	if !client.IsValid() || count <= 0 {
 		return

@@ -140,6 +140,7 @@ func (svc *Service) load() {
 	svc.census.restore(time.Now(), r)
 }
 
+// save writes the census to the data directory, or removes the file if it is empty. It only logs a failure.
 func (svc *Service) save() {
 	r := svc.census.all(time.Now())
 	var err error

@@ -17,6 +17,7 @@ type drillLoads struct {
 	highest map[string]capacity.Loads // by drill
 }
 
+// record updates the highest loads of the drills that are evacuating, and forgets drills that have their report.
 func (d *drillLoads) record(s *policy.State, now time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -17,6 +17,7 @@ const maxPeakTargets = 1000
 // separate peaks of two regions would count the clients that moved between them twice.
 type peaks map[int64]capacity.Peak
 
+// hourOf returns the number of whole hours from the Unix epoch to t.
 func hourOf(t time.Time) int64 { return t.Unix() / 3600 }
 
 func totalOf(loads capacity.Loads) (total float64) {

@@ -43,11 +43,13 @@ type record struct {
 // columns holds rows by subject.
 type columns map[string]*column
 
+// column holds one subject's networks and their counts, as parallel slices.
 type column struct {
 	Networks []network
 	Counts   []float32
 }
 
+// columnsOf groups rows by subject.
 func columnsOf(rows []row) columns {
 	all := columns{}
 	for _, r := range rows {
@@ -61,6 +63,7 @@ func columnsOf(rows []row) columns {
 	return all
 }
 
+// rows is the inverse of columnsOf.
 func (all columns) rows() (list []row) {
 	for subject, c := range all {
 		h := unique.Make(subject)
@@ -133,6 +136,7 @@ func (r *record) encode() ([]byte, error) {
 // maxRecordSize limits an uncompressed record.
 const maxRecordSize = 256 << 20
 
+// decode reads a record from gzipped gob data, decompressing at most maxRecordSize bytes.
 func decode(data []byte) (*record, error) {
 	z, err := gzip.NewReader(bytes.NewReader(data))
 	if err == nil {

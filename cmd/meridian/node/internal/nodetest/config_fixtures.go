@@ -8,6 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
+// Token is a fixed API token for tests.
 const Token = "upkeep-token-0123456789"
 
 // FreeAddr returns a loopback address that stays reserved for the test, also while its node restarts.

@@ -156,6 +156,7 @@ func (p *Publisher) UpdateLocal(set func(*snapshot.Local)) {
 	p.schedule()
 }
 
+// schedule wakes the publisher's loop without blocking.
 func (p *Publisher) schedule() { timing.Wake(p.wake) }
 
 // LatestState returns the newest state, whether or not it is published. It returns an empty state before the first.

@@ -32,6 +32,7 @@ func (w *Watcher) loadFirst() error {
 	return err
 }
 
+// stat returns the metadata of each watched file, with nil where that is unavailable.
 func (w *Watcher) stat() []os.FileInfo {
 	list := make([]os.FileInfo, len(w.files))
 	for i, f := range w.files {

@@ -65,6 +65,7 @@ func (o *observationStore) add(batch []policy.Observation, now time.Time) {
 	}
 }
 
+// drop removes the cell in e from both the ordered list and the map.
 func (o *observationStore) drop(e *list.Element) {
 	delete(o.cells, o.order.Remove(e).(*observationCell).key)
 }

@@ -16,6 +16,7 @@ const (
 	maxSeriesSamples = 1024
 )
 
+// seriesKey identifies a series by destination, source, and whether it holds reported loads.
 type seriesKey struct {
 	name, source string
 	load         bool
@@ -46,6 +47,7 @@ func (r *rateStore) update(k seriesKey, change func(*tail.Series)) {
 	s.Compact(r.samplesEach())
 }
 
+// samplesEach returns how many samples each series may keep. There must be at least one series.
 func (r *rateStore) samplesEach() int { return min(maxSamples/len(r.series), maxSeriesSamples) }
 
 // addObservations records the observations that name an endpoint.

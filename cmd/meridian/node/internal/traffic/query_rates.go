@@ -104,6 +104,7 @@ type countCache struct {
 	services  querystats.ServiceCount
 }
 
+// get returns the endpoint and service counts of s, recounting only if the snapshot has changed.
 func (c *countCache) get(s *snapshot.Snapshot) (querystats.EndpointCount, querystats.ServiceCount) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

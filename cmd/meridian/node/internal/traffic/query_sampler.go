@@ -156,6 +156,8 @@ func (qs *querySampler) result(limit int, now time.Time) querystats.QuerySample 
 // topSketch finds the most frequent keys with 100 counters (Metwally, Agrawal and El Abbadi 2005: Space-Saving).
 type topSketch struct{ counters map[string]*querystats.Tally }
 
+// add counts key. If the sketch is full, a new key replaces the rarest one and inherits its count as the possible
+// error.
 func (s *topSketch) add(key string) {
 	if s.counters == nil {
 		s.counters = make(map[string]*querystats.Tally, sketchSlots)
@@ -178,6 +180,7 @@ func (s *topSketch) add(key string) {
 	c.Count++
 }
 
+// list returns sorted copies of the sketch's tallies.
 func (s *topSketch) list() []querystats.Tally {
 	list := make([]querystats.Tally, 0, len(s.counters))
 	for _, c := range s.counters {

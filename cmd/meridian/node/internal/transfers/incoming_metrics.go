@@ -14,6 +14,7 @@ type fetchMetrics struct {
 	transfers, notifies *prometheus.CounterVec
 }
 
+// fetchDesc returns the descriptor of a per-zone metric whose name begins with meridian_secondary_.
 func fetchDesc(name, help string) *prometheus.Desc {
 	return prometheus.NewDesc("meridian_secondary_"+name, help, []string{"zone"}, nil)
 }
