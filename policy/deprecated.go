@@ -10,7 +10,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/cowtree"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
-	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/querystats"
 	"github.com/meridian-gtm/meridian/policy/secrets"
@@ -19,9 +18,6 @@ import (
 )
 
 // This file keeps released names that have since been renamed or moved.
-
-// Deprecated: Use [apierr.MaxProblems].
-const MaxProblems = apierr.MaxProblems
 
 // Deprecated: Use [apierr.Collect].
 func Collect(check func(p *apierr.Problems)) (found apierr.Problems) { return apierr.Collect(check) }
@@ -75,17 +71,6 @@ func KindOf(err error) apierr.Kind { return apierr.KindOf(err) }
 
 // Deprecated: Use [apierr.Problems].
 type Problems = apierr.Problems
-
-// Deprecated: Use [apierr.New].
-func NewError(kind apierr.Kind, t message.Text, problems ...apierr.Problem) *apierr.Error {
-	return apierr.New(kind, t, problems...)
-}
-
-// Deprecated: Use [apierr.SyntaxProblems].
-func SyntaxProblems(err error) apierr.Problems { return apierr.SyntaxProblems(err) }
-
-// Deprecated: Use [apierr.WithoutSyntax].
-func WithoutSyntax(err error) error { return apierr.WithoutSyntax(err) }
 
 // Deprecated: Use [apierr.CheckLabel].
 func CheckLabel(s string) error { return apierr.CheckLabel(s) }
@@ -282,15 +267,6 @@ const FeatureZones = feature.Zones
 // Deprecated: Use [feature.Guards].
 const FeatureGuards = feature.Guards
 
-// Deprecated: Use [feature.Codes].
-const FeatureCodes = feature.Codes
-
-// Deprecated: Use [feature.Grants].
-const FeatureGrants = feature.Grants
-
-// Deprecated: Use [feature.Failover].
-const FeatureFailover = feature.Failover
-
 // Deprecated: Use [feature.Latest].
 const FeatureLevel = feature.Latest
 
@@ -459,12 +435,6 @@ var Consistencies = monitor.CassandraConsistencies
 // Deprecated: Use [monitor.MongoDBCheck].
 type MongoDBCheck = monitor.MongoDBCheck
 
-// Deprecated: Use [monitor.Sharing].
-type Sharing = monitor.Sharing
-
-// Deprecated: Use [monitor.TLSCompat].
-type TLSCompat = monitor.TLSCompat
-
 // Deprecated: Use [monitor.TLSTrust].
 type TLSTrust = monitor.TLSTrust
 
@@ -573,9 +543,6 @@ type SecretRef = secrets.Ref
 // Deprecated: Use [secrets.Secret].
 type Secret = secrets.Secret
 
-// Deprecated: Use [secrets.Binding].
-type SecretBinding = secrets.Binding
-
 // Deprecated: Use [textfile.NewReader].
 func ReadText(r io.Reader) io.Reader { return textfile.NewReader(r) }
 
@@ -663,9 +630,6 @@ const ActRefused = LocalAuditRefused
 
 // Deprecated: Use [LocalAuditBreakGlass].
 const ActBreakGlass = LocalAuditBreakGlass
-
-// Deprecated: Use [LocalAuditBackup].
-const ActBackup = LocalAuditBackup
 
 // Deprecated: Use [ControlOverlap].
 type Rivals = ControlOverlap
@@ -1002,6 +966,3 @@ func (s Session) Ends(seen int64) int64 { return s.ExpiresAt(seen) }
 
 // Deprecated: Use [Token.AllowsJoin].
 func (t Token) Joins() bool { return t.AllowsJoin() }
-
-// Deprecated: Use [Outcome.AddWarningsFrom].
-func (o *Outcome) WarnOf(other *Outcome) { o.AddWarningsFrom(other) }

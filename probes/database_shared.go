@@ -14,17 +14,17 @@ import (
 
 // replicationState is the role and lag that a database server reports.
 type replicationState struct {
-	policy.Standing        // without Lagging, which checkRole derives
-	reason          string // why a non-replica is read-only, a replica's lag is unknown, or a primary is unconfirmed
-	stopped         error  // set if a replica is not replicating
-	lag             time.Duration
-	lagKnown        bool
+	policy.ReplicationStatus        // without Lagging, which checkRole derives
+	reason                   string // why a non-replica is read-only, a replica's lag is unknown, or a primary is unconfirmed
+	stopped                  error  // set if a replica is not replicating
+	lag                      time.Duration
+	lagKnown                 bool
 }
 
 // checkRole records a server's replication state in the trace, and returns an error unless it meets the monitor's role
 // and lag limit.
 func (t *Target) checkRole(s replicationState, role string, maxLag units.Duration) error {
-	t.Trace.Standing, t.Trace.Status = s.Standing, s.Role
+	t.Trace.Standing, t.Trace.Status = s.ReplicationStatus, s.Role
 	switch s.Role {
 	case "":
 		t.Trace.Status = s.reason

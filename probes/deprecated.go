@@ -21,6 +21,3 @@ func (p *Prober) Now(ctx context.Context, check policy.Check) (policy.ProbeResul
 
 // Deprecated: Use [Prober.ReplyCounts].
 func (p *Prober) Answers() (sampled, ok int) { return p.ReplyCounts() }
-
-// Deprecated: Use [Prober.RedirectWarning].
-func (p *Prober) Warning(check string) string { return p.RedirectWarning(check) }

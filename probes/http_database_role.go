@@ -27,7 +27,7 @@ func (t *Target) detectHTTPRole(ctx context.Context, scheme string, c *monitor.H
 		s.Decided = accepted
 		return t.checkRole(s, monitor.RoleObserve, 0)
 	case !ok && accepted:
-		return t.checkRole(replicationState{Standing: policy.ReplicationStatus{Role: monitor.RolePrimary}}, monitor.RoleObserve, 0)
+		return t.checkRole(replicationState{ReplicationStatus: policy.ReplicationStatus{Role: monitor.RolePrimary}}, monitor.RoleObserve, 0)
 	}
 	accepted, second, _, err := t.getRolePath(ctx, scheme, c, c.Roles.Replica)
 	if err != nil {
@@ -36,7 +36,7 @@ func (t *Target) detectHTTPRole(ctx context.Context, scheme string, c *monitor.H
 	if !ok && !accepted {
 		return fail(monitor.CauseStatus, uint16(second), "status %d from %s and %d from %s: neither primary nor replica", first, c.Roles.Primary, second, c.Roles.Replica)
 	}
-	s := replicationState{Standing: policy.ReplicationStatus{Role: monitor.RoleReplica}}
+	s := replicationState{ReplicationStatus: policy.ReplicationStatus{Role: monitor.RoleReplica}}
 	if ok {
 		s = agent.replication()
 	}
@@ -98,7 +98,7 @@ func (p patroniStatus) isPrimary() bool { return slices.Contains(patroniPrimaryR
 
 // replication converts Patroni's status to a replicationState.
 func (p patroniStatus) replication() replicationState {
-	s := replicationState{Standing: policy.ReplicationStatus{Role: monitor.RolePrimary, Term: p.Timeline, Cluster: clusterID(p.System)}}
+	s := replicationState{ReplicationStatus: policy.ReplicationStatus{Role: monitor.RolePrimary, Term: p.Timeline, Cluster: clusterID(p.System)}}
 	if p.isPrimary() {
 		return s
 	}

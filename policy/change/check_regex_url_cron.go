@@ -8,7 +8,7 @@ import (
 )
 
 // Syntax records whether the proposing node's libraries accept the regular expressions, URLs and cron schedules in a
-// change. From policy.FeatureCodes, every node follows it, so that a stricter or laxer library cannot split the cluster
+// change. From feature.Codes, every node follows it, so that a stricter or laxer library cannot split the cluster
 // or alter a replay. Without it, as in a dry run, each node uses its own libraries.
 type Syntax string
 

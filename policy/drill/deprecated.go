@@ -4,7 +4,6 @@ import (
 	"iter"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // This file keeps released names that have since been renamed or moved.
@@ -15,29 +14,11 @@ type Move = Transition
 // Deprecated: Use [Move.SetLeader].
 func (m *Move) Led(label, before string, now int64) { m.SetLeader(label, before, now) }
 
-// Deprecated: Use [AbortWithMessage].
-func AbortFor(s *policy.State, r policy.Drill, now int64, problem message.Text) Move {
-	return AbortWithMessage(s, r, now, problem)
-}
-
-// Deprecated: Use [RejectStep].
-func RefusedFor(s *policy.State, r policy.Drill, now int64, step int, problem message.Text) Move {
-	return RejectStep(s, r, now, step, problem)
-}
-
-// Deprecated: Use [SkipWithMessage].
-func SkipFor(s *policy.State, r policy.Drill, now int64, code string, problem message.Text) policy.Drill {
-	return SkipWithMessage(s, r, now, code, problem)
-}
-
 // Deprecated: Use [DueTimes].
 func Due(plan *policy.DrillPlan, from, now int64) (list []int64) { return DueTimes(plan, from, now) }
 
 // Deprecated: Use [FailureNotes].
 type Noted = FailureNotes
-
-// Deprecated: Use [Noted.AddFirstFailure].
-func (n *Noted) AddFirst(v *policy.EvacuationReport) { n.AddFirstFailure(v) }
 
 // Deprecated: Use [AffectedServices].
 func Concerned(s *policy.State, p *policy.DrillPlan) (ids []string) { return AffectedServices(s, p) }

@@ -82,6 +82,7 @@ func put(z *dnszone.Zone, name dnszone.Name, set dnszone.RRset) {
 
 // Version is a transferred zone or catalog at one serial.
 type Version struct {
+	//lint:ignore SA1019 The alias keeps the released name of the field.
 	policy.Edition
 	state *policy.State
 }

@@ -41,16 +41,3 @@ func DomainsAssuming(s *policy.State, down map[string]bool, assumed map[string]p
 func Rates(checks []policy.Check, of [][]int32, vantages []Assigned) []float64 {
 	return ProbeRates(checks, of, vantages)
 }
-
-// Deprecated: Use [StalledMonitors].
-func Stalled(checks []policy.Check, reports []Heard, rule Rule) (monitors []string) {
-	return StalledMonitors(checks, reports, rule)
-}
-
-// Deprecated: Use [StandInChecks].
-func StandIn(checks []policy.Check, reports []Heard, rule Rule, node string) (list []int) {
-	return StandInChecks(checks, reports, rule, node)
-}
-
-// Deprecated: Use [StartedFailing].
-func Suspects(before, after *policy.Opinion) bool { return StartedFailing(before, after) }

@@ -63,9 +63,6 @@ func (s *Snapshot) Serving(endpoints map[string]bool, yield func(at int32, servi
 // Deprecated: Use [Snapshot.DownInIslandMode].
 func (s *Snapshot) Islanded(pool, endpoint string) bool { return s.DownInIslandMode(pool, endpoint) }
 
-// Deprecated: Use [Snapshot.LocallyDown].
-func (s *Snapshot) OwnDown() map[string]bool { return s.LocallyDown() }
-
 // Deprecated: Use [Snapshot.AutomationRuleStatus].
 func (s *Snapshot) Kept() map[string][]steer.Kept { return s.AutomationRuleStatus() }
 

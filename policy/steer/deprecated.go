@@ -33,9 +33,6 @@ func (p *Pool) Settle() { p.UpdatePanic() }
 // Deprecated: Use [Pool.ServesInPanic].
 func (p *Pool) Spares(m *Member, k policy.AnswerKind) bool { return p.ServesInPanic(m, k) }
 
-// Deprecated: Use [Tree.SplitPath].
-func (t *Tree) Divides() string { return t.SplitPath() }
-
 // Deprecated: Use [Tree.HasCapacity].
 func (t *Tree) Bounded() bool { return t.HasCapacity() }
 

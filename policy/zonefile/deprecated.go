@@ -2,7 +2,6 @@ package zonefile
 
 import (
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // ParseRR parses one record in presentation form, such as "www 300 IN A 192.0.2.1". Relative names are completed with
@@ -43,11 +42,6 @@ func ParseRR(text string, origin policy.Name, ttl uint32) (policy.Name, policy.R
 
 // Deprecated: Use [NameErrors].
 func Mistakes(z *policy.Zone, name policy.Name) []string { return NameErrors(z, name) }
-
-// Deprecated: Use [NameErrorTexts].
-func MistakeTexts(z *policy.Zone, name policy.Name) (list []message.Text) {
-	return NameErrorTexts(z, name)
-}
 
 // Deprecated: Use [CycleWarning].
 func Ring(zone *policy.Zone, zoneFor func(policy.Name) *policy.Zone) string {

@@ -7,9 +7,6 @@ import "testing"
 // Deprecated: Use [PrivateFile].
 func OwnFile(t testing.TB, owner, text string) string { return PrivateFile(t, owner, text) }
 
-// Deprecated: Use [CurrentProgram].
-func Current(t testing.TB, name string) string { return CurrentProgram(t, name) }
-
 // Deprecated: Use [Patroni.AwaitNewPrimary].
 func (p *Patroni) AwaitOther(t testing.TB, old *Member) *Member { return p.AwaitNewPrimary(t, old) }
 

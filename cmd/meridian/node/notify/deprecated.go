@@ -32,8 +32,3 @@ func (n *Notifier) Once(ctx context.Context, call policy.WebhookCall) (code int,
 func (n *Notifier) Lead(ctx context.Context, changed func() <-chan struct{}) {
 	n.RunDelivery(ctx, changed)
 }
-
-// Deprecated: Use [DescribeControlEnd].
-func ControlEnd(s *policy.State, c policy.Control) (text string, ok bool) {
-	return DescribeControlEnd(s, c)
-}

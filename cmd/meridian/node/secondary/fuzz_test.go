@@ -69,8 +69,8 @@ func fuzzRefresh(f *testing.F, catalog bool, first string) {
 	}
 	fetch := func(t testing.TB, s *policy.State, incremental bool, messages ...[]byte) *policy.State {
 		r := &refresh{
-			Fetcher: &Fetcher{State: func() *policy.State { return s }, Count: func(bool, error) {}},
-			Fetched: *s.Fetched.Ref(zoneName.Key()), source: &source, catalog: catalog, lease: pool.Lease(),
+			Fetcher:            &Fetcher{State: func() *policy.State { return s }, Count: func(bool, error) {}},
+			SecondaryZoneState: *s.Fetched.Ref(zoneName.Key()), source: &source, catalog: catalog, lease: pool.Lease(),
 		}
 		defer r.lease.Release()
 		r.have, _ = s.Zones.Get(zoneName.Key())

@@ -142,7 +142,7 @@ func (f *Fetcher) startRefresh(ctx context.Context, s *policy.State, z *policy.S
 	if l.zones >= maxLaneZones && !plan.notifier.IsValid() {
 		return
 	}
-	r := &refresh{Fetcher: f, Fetched: *z, source: source, catalog: s.IsCatalog(z.Zone), notifier: plan.notifier}
+	r := &refresh{Fetcher: f, SecondaryZoneState: *z, source: source, catalog: s.IsCatalog(z.Zone), notifier: plan.notifier}
 	r.have, _ = s.Zones.Get(z.Zone.Key())
 	l.zones++
 	plan.busy, plan.asked, plan.notifier = true, z.Asked, netip.Addr{}

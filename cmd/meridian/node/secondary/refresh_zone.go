@@ -22,7 +22,7 @@ const skipAfterTimeout = 15 * time.Second
 // refresh is one attempt to bring a zone up to date.
 type refresh struct {
 	*Fetcher
-	policy.Fetched
+	policy.SecondaryZoneState
 	source   *policy.SecondaryZone
 	catalog  bool
 	have     *dnszone.Zone // nil if nothing is served yet
@@ -87,7 +87,7 @@ func (r *refresh) tryPrimary(ctx context.Context, primary netip.AddrPort) (steps
 	if wanted, err := r.wantsSerial(serial); !wanted {
 		return nil, err
 	}
-	if change.StillBlocked(r.State(), &r.Fetched, serial) {
+	if change.StillBlocked(r.State(), &r.SecondaryZoneState, serial) {
 		return []change.Fetch{{Zone: r.Zone, Asked: r.Asked, Done: true, Blocked: true, Problem: r.Problem}}, nil
 	}
 	var since *dnszone.Zone

@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -57,19 +56,18 @@ func TestFaultFlippedBitInTheLog(t *testing.T) {
 	w := f.watchBank(damaged)
 	f.Start(damaged)
 	f.awaitReady(damaged)
-	for range 9 {
+	for range 20 {
 		l := f.Leader()
 		if l == damaged {
 			break
 		}
-		_ = f.Nodes[l].Cmd.Process.Signal(syscall.SIGTERM) // transfers leadership
-		<-f.Nodes[l].Exited
+		f.Nodes[l].Kill() // an election is random, but a transfer of leadership may always choose the same node
 		f.Leader()
 		f.Start(l)
 		f.awaitReady(l)
 	}
 	if f.Leader() != damaged {
-		t.Fatal("the node does not come to lead")
+		t.Fatal("the damaged node never became the leader")
 	}
 	fresh := (damaged + 1) % 3
 	f.Nodes[fresh].Kill()

@@ -43,7 +43,7 @@ type rolePool struct {
 // primaryClaim is an endpoint, by name, that is seen as the primary.
 type primaryClaim struct {
 	endpoint string
-	policy.Standing
+	policy.ReplicationStatus
 }
 
 // sameCluster reports whether the terms of two claims tell which is newer.
@@ -182,7 +182,7 @@ func (obs *poolObservation) add(endpoint string, o *policy.Opinion) {
 	case at < 0:
 		obs.decided = append(obs.decided, primaryClaim{endpoint, o.Standing})
 	case o.Standing.Term > obs.decided[at].Term:
-		obs.decided[at].Standing = o.Standing
+		obs.decided[at].ReplicationStatus = o.Standing
 	}
 }
 
@@ -193,7 +193,7 @@ func (obs *poolObservation) managerPrimary(last primaryClaim) (named primaryClai
 	var standings []policy.ReplicationStatus
 	for _, c := range obs.decided {
 		if c.endpoint == last.endpoint || !c.sameCluster(last) || c.Term >= last.Term || obs.gone[last.endpoint] {
-			claims, standings = append(claims, c), append(standings, c.Standing)
+			claims, standings = append(claims, c), append(standings, c.ReplicationStatus)
 		}
 	}
 	at, _ := policy.ChoosePrimary(standings, -1)
