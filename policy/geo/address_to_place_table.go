@@ -20,7 +20,7 @@ type Place struct {
 	Point       Point  `json:"point"`                 // of the city, or the population-weighted centroid of the country
 	Located     bool   `json:"located"`               // whether Point is set
 
-	InnerSubdivision string `json:"innerSubdivision,omitempty"` // like Subdivision, for the smallest one inside it
+	InnerSubdivision string `json:"innerSubdivision,omitempty"` // the code of the smallest subdivision inside Subdivision, if it has one
 }
 
 // Source describes the database behind a Table, for display.

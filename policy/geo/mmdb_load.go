@@ -103,10 +103,10 @@ func readCity(result maxminddb.Result) (record, error) {
 		r.country = c.RegisteredCountry.ISOCode
 	}
 	for i, s := range c.Subdivisions { // from the largest to the smallest
-		if text := cmp.Or(s.ISOCode, s.Names.English); i == 0 {
-			r.subdivision = text
+		if i == 0 {
+			r.subdivision = cmp.Or(s.ISOCode, s.Names.English)
 		} else {
-			r.inner = text
+			r.inner = s.ISOCode // not the name: Washington County would match the state of Washington
 		}
 	}
 	if c.Location.Latitude != nil && c.Location.Longitude != nil {
@@ -133,7 +133,7 @@ func readGeneric(result maxminddb.Result) (record, error) {
 	}
 	if list, _ := m["subdivisions"].([]any); len(list) > 1 {
 		last, _ := list[len(list)-1].(map[string]any)
-		r.inner = stringField(last, "iso_code", "names.en")
+		r.inner = stringField(last, "iso_code")
 	}
 	if len(r.country) != 2 { // some vendors put a name in "country"
 		r.country = ""

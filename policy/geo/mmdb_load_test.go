@@ -109,6 +109,22 @@ func TestLoadOtherVendors(t *testing.T) {
 	}
 }
 
+func TestLoadIgnoresNamesOfInnerSubdivisions(t *testing.T) {
+	county := mmdbtype.Map{"country": mmdbtype.Map{"iso_code": str("US")}, "subdivisions": mmdbtype.Slice{
+		mmdbtype.Map{"iso_code": str("OR")}, mmdbtype.Map{"names": mmdbtype.Map{"en": str("Washington County")}}}}
+	for _, typ := range []string{"GeoLite2-City", "homemade"} {
+		table, err := Load(writeMMDB(t, mmdbwriter.Options{DatabaseType: typ}, map[netip.Prefix]mmdbtype.DataType{
+			netip.MustParsePrefix("192.0.2.0/24"): county}), "city.mmdb")
+		if err != nil {
+			t.Fatal(err)
+		}
+		place, _ := table.Lookup(netip.MustParseAddr("192.0.2.1"))
+		if got := table.Places()[place]; got.Subdivision != "OR" || got.InnerSubdivision != "" {
+			t.Errorf("%s: %+v, want OR and no inner subdivision", typ, got)
+		}
+	}
+}
+
 func TestLoadIPv4Only(t *testing.T) {
 	table, err := Load(writeMMDB(t, mmdbwriter.Options{DatabaseType: "GeoIP2-Country", IPVersion: 4}, map[netip.Prefix]mmdbtype.DataType{
 		netip.MustParsePrefix("0.0.0.0/1"):        countryRecord("FR"),
