@@ -28,6 +28,20 @@ func newMove(t *testing.T, keys string) *move {
 	return m
 }
 
+func TestFirstDSActionNamesTheNSTTL(t *testing.T) {
+	m := newMove(t, "combined")
+	m.nsTTL = 7200
+	for range 5000 {
+		if status := m.run(1); status.KeyWithoutDS {
+			if !strings.Contains(status.Action, "no sooner than 2h0m0s (the NS TTL)") {
+				t.Errorf("the action is %q", status.Action)
+			}
+			return
+		}
+	}
+	t.Fatal("no DS record was asked for")
+}
+
 // servedBy returns what a server shows that signs as s does.
 func servedBy(s *policy.Signing) *ServedKeys {
 	v := &ServedKeys{Published: s.Apex()[0].Data}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // The DNSSEC states of a zone.
@@ -141,6 +142,9 @@ func operatorAction(s *policy.Signing, status Status) string {
 		text = "add the new DS record at the parent, and keep the existing ones: meridian zone ds %s"
 	case step == stepSwitchDS && hasDS(s) && (parentKnown(s) && !dsSwitched(s) || anyParentHas(s, isRetiring)):
 		text = "replace the old DS record at the parent with the new one: meridian zone ds %s"
+	case status.KeyWithoutDS && !hasDS(s) && s.Delegation.TTL > 0: // the leader cannot see a delegation that ended before signing began
+		text = fmt.Sprintf("publish the DS record at the parent, but no sooner than %v (the NS TTL) after the last change of nameservers: meridian zone ds %%s",
+			units.Duration(ttlNanos(s.Delegation.TTL)))
 	case status.KeyWithoutDS:
 		text = "publish the DS record at the parent: meridian zone ds %s"
 	case anyDS(s, matchesForeign(s, isRemoved)):
