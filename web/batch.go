@@ -398,7 +398,7 @@ func (r *changesReader) putObject(at string, in *objectPut) change.Body {
 		r.problems.Add(at, "putObject needs exactly one object, keyed by its kind (pool: {...}); found %d", len(in.kinds))
 	}
 	var refusal *apierr.Error
-	if errors.As(cmp.Or(document.CheckObjects(&c), r.precheckMerge(&c)), &refusal) {
+	if errors.As(cmp.Or(document.CheckObjects(&c), document.CheckNewRecords(&c, r.state), r.precheckMerge(&c)), &refusal) {
 		for _, m := range refusal.Problems {
 			if len(in.kinds) == 1 { // rewrite "/pools/0/x", which points into the one-object document
 				m.Pointer = at + "/" + in.kinds[0].Name + strings.TrimPrefix(m.Pointer, "/"+in.kinds[0].List+"/0")
@@ -416,7 +416,7 @@ func (r *changesReader) putConfig(at string, in *configPut) change.Body {
 	if alone == nil && in.Merge {
 		alone = r.precheckMerge(&in.Document)
 	}
-	for _, err := range []error{alone, document.CheckObjects(&in.Document)} {
+	for _, err := range []error{alone, document.CheckObjects(&in.Document), document.CheckNewRecords(&in.Document, r.state)} {
 		var refusal *apierr.Error
 		if errors.As(err, &refusal) {
 			for _, m := range refusal.Problems {

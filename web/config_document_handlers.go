@@ -42,7 +42,7 @@ func (s *server) PutConfig(c *gin.Context, params api.PutConfigParams) {
 		}
 		defer func() { <-s.planSlots }()
 	}
-	doc, data, err := readDocument(c)
+	doc, data, err := s.readDocument(c)
 	if err == nil {
 		err = document.Locate(data, "", validateDocument(doc, params.Merge))
 	}
@@ -80,13 +80,16 @@ func (s *server) PutConfig(c *gin.Context, params api.PutConfigParams) {
 }
 
 // readDocument parses the body as a configuration document. It also returns the body's text.
-func readDocument(c *gin.Context) (doc *policy.Config, data []byte, err error) {
+func (s *server) readDocument(c *gin.Context) (doc *policy.Config, data []byte, err error) {
 	data, media, err := readBody(c, document.MaxSize, mediaYAML, mediaJSON)
 	if err == nil && media == mediaJSON {
 		err = checkJSON(data)
 	}
 	if err == nil {
 		doc, err = document.DecodeWithin(data, "", budgetOf(c).charge)
+	}
+	if err == nil {
+		err = document.Locate(data, "", document.CheckNewRecords(doc, s.cfg.Node.State()))
 	}
 	return doc, data, err
 }

@@ -107,6 +107,9 @@ func (o objectRoutes) put(c *gin.Context) {
 		err = o.trimPointers(document.CheckObjects(&doc))
 	}
 	if err == nil {
+		err = o.trimPointers(document.CheckNewRecords(&doc, o.s.cfg.Node.State()))
+	}
+	if err == nil {
 		err = checkExpansion(o.s.cfg.Node.State(), &doc)
 	}
 	if err == nil {

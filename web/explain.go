@@ -59,7 +59,7 @@ func (s *server) ExplainDraft(c *gin.Context, params api.ExplainDraftParams) {
 
 // mergeRequestDocument returns the state as it would be with the request's document merged into the configuration.
 func (s *server) mergeRequestDocument(c *gin.Context) (*policy.State, error) {
-	doc, data, err := readDocument(c)
+	doc, data, err := s.readDocument(c)
 	if err == nil {
 		err = document.Locate(data, "", validateDocument(doc, true))
 	}

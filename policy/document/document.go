@@ -95,7 +95,7 @@ func checkObjects(c *policy.Config, p *apierr.Problems) {
 				zonefile.NormalizeValues(typ, few.Records[typ])
 			}
 			_, problems := zonefile.Records(&few)
-			for _, found := range append(problems, zonefile.CheckEndpointRecords(&few)...) {
+			for _, found := range problems {
 				p.Add(fmt.Sprintf("/pools/%d/endpoints/%d%s", i, j, found.Pointer), "%s", found.Message)
 			}
 		}

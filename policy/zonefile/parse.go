@@ -55,6 +55,12 @@ func Parse(r io.Reader, apex dnszone.Name, file string, limits Limits) (*dnszone
 	return zone, warnings, nil
 }
 
+// ParseExport is like [Parse] for a zone that Meridian has exported. It accepts stored records that [CheckContent] rejects.
+func ParseExport(r io.Reader, apex dnszone.Name, file string) (*dnszone.Zone, error) {
+	zone, _, err := Parse(r, apex, file, Limits{stored: true})
+	return zone, err
+}
+
 // parser holds the state for reading one file.
 type parser struct {
 	file            string
@@ -197,7 +203,7 @@ func (p *parser) record(owner dnszone.Name, tokens []token) *diagnostic {
 	if f != nil {
 		return f
 	}
-	if err := CheckContent(h.typ, rdata); err != nil {
+	if err := CheckContent(h.typ, rdata); err != nil && !p.limits.stored {
 		return h.rest[0].errorf("bad %s record: %v", TypeString(h.typ), err)
 	}
 	ttl, f := p.ttlOf(h, rdata, tokens[0])

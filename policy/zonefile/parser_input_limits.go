@@ -25,6 +25,8 @@ type Limits struct {
 
 	// Tally, if set, counts records and generated text across all the files that are parsed with it.
 	Tally *Tally
+
+	stored bool // the records are already stored, so CheckContent does not apply
 }
 
 func (l Limits) withDefaults() Limits {

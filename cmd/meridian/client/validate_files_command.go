@@ -30,6 +30,9 @@ Exits with 2 if the document has errors.`,
 			}
 			doc, err := document.Decode(text, file)
 			if err == nil {
+				err = document.Locate(text, file, document.CheckNewRecords(doc, nil))
+			}
+			if err == nil {
 				err = document.Locate(text, file, doc.Validate())
 			}
 			found := validationProblems(err)

@@ -129,7 +129,7 @@ func loadMeridianSide(ctx context.Context, g *globalFlags, apex dnszone.Name, c 
 	if err != nil {
 		return err
 	}
-	if c.Zone, _, err = zonefile.Parse(bytes.NewReader(r.body), apex, apex.String(), zonefile.Limits{}); err != nil {
+	if c.Zone, err = zonefile.ParseExport(bytes.NewReader(r.body), apex, apex.String()); err != nil {
 		return err
 	}
 	config, err := conn.config(ctx)

@@ -130,7 +130,7 @@ func previewZoneImport(cmd *cobra.Command, g *globalFlags, zone string, before *
 	d := zoneImportDiff{DryRun: true, Zone: zone, Exists: before != nil, Adds: []string{}, Removes: []string{}}
 	var old []string
 	if before != nil {
-		z, _, err := zonefile.Parse(bytes.NewReader(before.body), "", zone, zonefile.Limits{})
+		z, err := zonefile.ParseExport(bytes.NewReader(before.body), "", zone)
 		if err != nil {
 			return err
 		}
