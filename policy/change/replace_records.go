@@ -121,6 +121,7 @@ func (tx *txn) keepRecords(before *policy.State) error {
 	}
 	was, is := before.SteeredBy(names...), tx.SteeredBy(names...)
 	answers, updates := edition.CurrentRRsets(before), map[dnszone.Name][]Update{}
+	copyNames := map[dnszone.Name]func(dnszone.Name) []dnszone.Name{} // by zone
 	for _, n := range slices.Compact(slices.Sorted(slices.Values(names))) {
 		if is[n] != "" {
 			continue
@@ -133,8 +134,19 @@ func (tx *txn) keepRecords(before *policy.State) error {
 		if len(sets) == 0 {
 			return apierr.Errorf(apierr.Conflict, "cannot keep the answers of %s as records, because a client without a location gets none now; give the service a default branch with an available endpoint first", n)
 		}
-		for _, set := range sets {
-			updates[z.Name] = append(updates[z.Name], Update{Op: Replace, Name: n, Type: set.Type, TTL: set.TTL, Data: set.Data})
+		owners := []dnszone.Name{n}
+		if n.Wildcard() { // a wildcard record does not answer the names that attribute leaves take from it
+			if copyNames[z.Name] == nil {
+				copyNames[z.Name] = edition.WildcardCopyNames(before, z)
+			}
+			copies := copyNames[z.Name](n)
+			steered := tx.SteeredBy(copies...)
+			owners = append(owners, slices.DeleteFunc(copies, func(c dnszone.Name) bool { return steered[c] != "" })...)
+		}
+		for _, owner := range owners {
+			for _, set := range sets {
+				updates[z.Name] = append(updates[z.Name], Update{Op: Replace, Name: owner, Type: set.Type, TTL: set.TTL, Data: set.Data})
+			}
 		}
 	}
 	return tx.updateZones(updates)

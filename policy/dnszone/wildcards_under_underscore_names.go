@@ -6,17 +6,40 @@ import (
 	"github.com/meridian-gtm/meridian/policy/cowtree"
 )
 
-// DisplacedWildcard reports whether name exists only because of attribute leaves below it, such as _acme-challenge (RFC
-// 8552). If so, it returns the wildcard that would answer name without them. That wildcard may not exist.
-func DisplacedWildcard(owners *cowtree.Tree[*Owner], apex, name Name) (wildcard Name, ok bool) {
-	if name == apex || name[1] == '_' || name.Wildcard() || !onlyAttributeLeaves(owners, name) {
+// AttributeLeaves finds the names that exist only because of attribute leaves below them, such as _acme-challenge (RFC
+// 8552). It scans each subtree once, so the zone must not change while it is in use.
+type AttributeLeaves struct {
+	owners    *cowtree.Tree[*Owner]
+	apex      Name
+	enclosers map[Name]bool // the results of onlyAttributeLeaves
+}
+
+// NewAttributeLeaves returns an AttributeLeaves for the owners of the zone at apex.
+func NewAttributeLeaves(owners *cowtree.Tree[*Owner], apex Name) *AttributeLeaves {
+	return &AttributeLeaves{owners, apex, map[Name]bool{}}
+}
+
+// DisplacedWildcard reports whether name exists only because of attribute leaves. If so, it returns the wildcard that
+// would answer name without them. That wildcard may not exist.
+func (a *AttributeLeaves) DisplacedWildcard(name Name) (wildcard Name, ok bool) {
+	if name == a.apex || name[1] == '_' || name.Wildcard() || !onlyAttributeLeaves(a.owners, name) {
 		return "", false
 	}
 	encloser := name.Parent()
-	for encloser != apex && onlyAttributeLeaves(owners, encloser) {
+	for encloser != a.apex && a.enclosesOnlyLeaves(encloser) {
 		encloser = encloser.Parent()
 	}
 	return encloser.WildcardChild(), true
+}
+
+// enclosesOnlyLeaves is like onlyAttributeLeaves, but caches the result.
+func (a *AttributeLeaves) enclosesOnlyLeaves(name Name) bool {
+	only, ok := a.enclosers[name]
+	if !ok {
+		only = onlyAttributeLeaves(a.owners, name)
+		a.enclosers[name] = only
+	}
+	return only
 }
 
 // WildcardChild returns the wildcard directly below n, which must leave room for another label.

@@ -156,6 +156,13 @@ func (u *updater) updateFlats() {
 		}
 	}
 	c.refresh(u.newState)
+	if u.oldState.Feature < feature.Wildcards && u.newState.Feature >= feature.Wildcards { // wildcardCopies takes effect
+		for key, flat := range u.newState.Flats.Refs {
+			if dnszone.NameOfKey(key).Wildcard() {
+				u.changed[flat.Zone.Key()] = true
+			}
+		}
+	}
 	for _, key := range u.newState.Flats.Touched(u.oldState.Flats) {
 		before, after := u.oldState.Flats.Ref(key), u.newState.Flats.Ref(key)
 		for _, flat := range []*policy.TransferRRsets{before, after} {

@@ -137,20 +137,17 @@ func (v Version) ChangedKeys(earlier Version) (keys []string, ok bool) {
 	}
 	apex := v.Zone.Key()
 	keys = append(v.static().Owners.Touched(earlier.static().Owners), apex)
+	wildcard := false
 	for _, version := range []Version{earlier, v} { // all steered names, because a delegation may hide any
-		wildcard := false
 		version.state.Flats.Ascend(apex, func(key string, f policy.TransferRRsets) bool {
 			if f.Zone == v.Zone {
 				keys, wildcard = append(keys, key), wildcard || strings.HasSuffix(key, "\x00*\x00")
 			}
 			return strings.HasPrefix(key, apex)
 		})
-		if wildcard {
-			flat, steered := withSteeredNames(version.state, version.static())
-			for name := range wildcardCopies(version.state, flat, steered) {
-				keys = append(keys, name.Key())
-			}
-		}
+	}
+	if wildcard {
+		keys = append(keys, changedCopyKeys(earlier, v)...)
 	}
 	slices.Sort(keys)
 	return slices.Compact(keys), true

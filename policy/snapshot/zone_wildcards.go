@@ -59,9 +59,10 @@ func (w *wildcardState) scan(static *dnszone.Zone) {
 // addWildcardCopies copies each wildcard service to the names that attribute leaves take from it.
 func (z *Zone) addWildcardCopies() {
 	var sources []*dnszone.Owner
+	leaves := dnszone.NewAttributeLeaves(z.Owners, z.Name)
 	for _, key := range z.wildcards.empty {
 		name := dnszone.NameOfKey(key)
-		if wildcard, ok := dnszone.DisplacedWildcard(z.Owners, z.Name, name); ok {
+		if wildcard, ok := leaves.DisplacedWildcard(name); ok {
 			if o, _ := z.Owners.Get(wildcard.Key()); o != nil && o.Service > 0 && !z.Owners.Has(name.WildcardChild().Key()) {
 				z.wildcards.copies, sources = append(z.wildcards.copies, name.WildcardChild(), name), append(sources, o, o)
 			}
