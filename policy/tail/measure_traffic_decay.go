@@ -65,9 +65,6 @@ func Measure(q Query, all []Series, now int64) *Curve {
 		}
 		return found
 	})
-	if requests != nil && requests.Problem == "" {
-		return requests
-	}
 	load := measure(q, now, Load, func(e Endpoint) (found []*Series) {
 		for _, name := range slices.Backward(e.Loads) {
 			if s := loads[name]; s != nil && (found == nil || s[0].Expires >= now) {
@@ -76,7 +73,8 @@ func Measure(q Query, all []Series, now int64) *Curve {
 		}
 		return found
 	})
-	if requests == nil || load != nil && requests.State() != Flowing && load.State() != Unknown {
+	// Logs miss open connections, so a quiet log does not outweigh a load that remains.
+	if requests == nil || requests.State() == Gone && load.State() == Flowing || requests.State() == Unknown && load.State() != Unknown {
 		return load
 	}
 	return requests

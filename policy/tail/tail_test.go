@@ -89,6 +89,9 @@ func TestMeasure(t *testing.T) {
 		{"a load counts once", 2, []Series{loads("pool/web", -60, 60, steady), loads("endpoint/web/a", -60, 60, steady)}, 60, Flowing, "was 200)"},
 		{"loads stop", 2, []Series{loads("pool/web", -60, 60, steps)}, 90, Unknown, "no fresh data"},
 		{"a zero from before the drain", 1, []Series{loads("pool/web", -60, 0, func(int64) float64 { return 0 })}, 5, Unknown, "no fresh data"},
+		{"a quiet log, but the load remains", 1, []Series{followed("192.0.2.1", -60, 60, steps), loads("pool/web", -60, 60, steady)}, 60, Flowing, "a load of 200"},
+		{"a quiet log and a load from before", 1, []Series{followed("192.0.2.1", -60, 60, steps), loads("pool/web", -60, 0, steady)}, 60, Gone, "0 requests/s"},
+		{"a quiet log and no load left", 1, []Series{followed("192.0.2.1", -60, 60, steps), loads("pool/web", -60, 60, steps)}, 60, Gone, "0 requests/s"},
 		{"loads replace a log that ended", 1, []Series{followed("192.0.2.1", -60, 5, steady), loads("pool/web", -60, 60, steps)}, 60, Gone, "a load of 0"},
 	} {
 		curve := Measure(Query{Start: start, Endpoints: twoEndpoints[:c.endpoints]}, c.series, start+c.now)

@@ -91,11 +91,15 @@ func TestObserveCountsClientsOnly(t *testing.T) {
 }
 
 func TestObserveVouchesOnlyForWhatItRead(t *testing.T) {
-	o := &observer{counts: map[netip.Prefix]int{}}
+	o := &observer{files: 2, counts: map[netip.Prefix]int{netip.MustParsePrefix("192.0.2.0/24"): 1}}
 	from := time.Unix(100, 0)
 	o.count("some other format")
 	if o.closePeriod(from, from.Add(time.Second), nil) == nil || o.closePeriod(from, from.Add(time.Second), errors.New("no file")) == nil || len(o.backlog) > 0 {
 		t.Errorf("backlog: %+v", o.backlog)
+	}
+	o.counts[netip.MustParsePrefix("192.0.2.0/24")] = 1 // from the file that can be read
+	if o.closePeriod(from, from.Add(time.Second), errors.New("no file")) == nil || len(o.backlog) > 0 {
+		t.Errorf("with one file unread, the backlog is %+v", o.backlog)
 	}
 	if err := o.closePeriod(from, from.Add(time.Second), nil); err != nil || len(o.backlog) != 1 || o.backlog[0][0].Heartbeat != "1s" {
 		t.Errorf("%v, backlog: %+v", err, o.backlog)

@@ -72,6 +72,7 @@ type observer struct {
 	ignoredPaths              []string
 
 	conn       *apiClient
+	files      int          // how many logs it follows
 	probePaths []string     // of the HTTP monitors
 	probers    []netip.Addr // the cluster's members
 	warnings   warnOnce
@@ -139,6 +140,7 @@ func (o *observer) run(ctx context.Context, cmd *cobra.Command, paths []string) 
 		defer log.Close()
 		logs = append(logs, log)
 	}
+	o.files = len(logs)
 	fmt.Fprintf(cmd.ErrOrStderr(), "Sending the requests at %s as source %s. Press Ctrl-C to stop.\n", o.endpoint, o.source)
 	// The first second is incomplete, so no heartbeat covers it.
 	for from := time.Now().Truncate(time.Second).Add(time.Second); ; {
@@ -189,10 +191,14 @@ func (o *observer) count(line string) {
 }
 
 // closePeriod moves the counts to the backlog. It adds a heartbeat only if every line of the period was read and
-// understood, and otherwise returns the reason.
+// understood, and otherwise returns the reason. If a file could not be read, or one of several not understood, it drops
+// the counts, because a node would take them for all of the traffic.
 func (o *observer) closePeriod(from, to time.Time, unread error) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	if unread != nil || o.unreadable != nil && o.files > 1 {
+		clear(o.counts)
+	}
 	var period []api.Observation
 	for client, n := range o.counts {
 		period = append(period, api.Observation{At: to.Add(-time.Millisecond), Client: client.String(), Count: n, Endpoint: o.endpoint, Service: o.service, Source: o.source})
