@@ -54,7 +54,7 @@ func (m *Model) addMoves(f *Forecast, transfers []transfer, loads siteLoads) {
 			if g == nil {
 				continue
 			}
-			volume, l := a.Share*g.Share*t.part, loads[t.from]
+			volume, l := float64(a.Share*g.Share*t.part), loads[t.from]
 			sources[a.Source] += volume
 			if t.to == nowhere {
 				continue

@@ -134,10 +134,10 @@ func (m *Model) targetLoad(l *limit, lost map[string]policy.Status, loads siteLo
 		}
 	}
 	now, then := l.sum(loads, changes)
-	if l.capacity != nil && knownNow && knownThen && then <= now*(1+1e-9) && t.Gain < 1e-12 {
+	if l.capacity != nil && knownNow && knownThen && then <= now*margin && t.Gain < 1e-12 {
 		t.Affected = false // clients only move within it
 	}
-	if was := l.former; l.capacity != nil && (was == nil || l.capacity.Limit < was.Limit) && then > l.capacity.Limit {
+	if was := l.former; l.capacity != nil && (was == nil || l.capacity.Limit < was.Limit) && then > l.capacity.Limit*margin {
 		t.Affected = true
 	}
 	if m.volume == 0 || !survives || !t.Affected && !unlimited && !(l.region && l.capacity != nil) && (l.capacity == nil || now+then == 0) {
@@ -164,9 +164,12 @@ func (m *Model) targetLoad(l *limit, lost map[string]policy.Status, loads siteLo
 	return t, true
 }
 
+// margin is the factor by which a load must exceed another to count as larger. Like negligible, it is not round.
+const margin = 1 + 3e-7/math.Pi
+
 // Exceeds reports whether the load is certain to exceed a share of the target's limit.
 func (t *TargetLoad) Exceeds(share float64) bool {
-	return t.Limit > 0 && t.AtLeast > t.Limit*share*(1+1e-7)
+	return t.Limit > 0 && t.AtLeast > t.Limit*share*margin
 }
 
 // ReceivesIn reports whether the target gains clients in any of the pools.

@@ -229,6 +229,40 @@ func TestMaxLoadRule(t *testing.T) {
 	}
 }
 
+func TestShedClientsCount(t *testing.T) {
+	config := strings.Replace(threeRegions, "nearest: [{pool: us}, {pool: eu}, {pool: ap}]", "failover: [{pool: us}, {pool: eu}]", 1)
+	s := stateOf(t, config+"safetyRules: [{name: room, maxLoad: 100%}]\n", "region/us=900 region/eu=300")
+	s.Sheds.Set("region/us", policy.Shedding{Target: "region/us", Share: 0.25, Demand: 1200, Limits: []policy.ShedLimit{{Target: "region/eu", Share: 0.25}}})
+	snap := compile(t, nil, s)
+	for lost, survivor := range map[string]string{"region/eu": "region/us", "region/us": "region/eu"} {
+		r, err := snap.Compare(snap, nil).Losses(snapshot.LossQuery{Targets: []string{lost}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if f := r.Losses[0]; f.Result != capacity.Overloaded || loadOf(f, survivor) != "1200" {
+			t.Errorf("losing %s: %s with %s", lost, f.Result, loadOf(f, survivor))
+		}
+		if err := safety.Check(s, drained(s, lost), safety.Options{}); !strings.Contains(fmt.Sprint(err), survivor+" would carry 1200 of 1000") {
+			t.Errorf("draining %s: %v", lost, err)
+		}
+	}
+}
+
+// Rounding errors around a round share of the clients must not change whether a target is affected.
+func TestRoundSharesAreOffTheThreshold(t *testing.T) {
+	for _, share := range []float64{1e-4 * (1 - 1e-10), 1e-4 * (1 + 1e-10)} {
+		s := stateOf(t, strings.Replace(threeRegions, "nearest", "failover", 1), "region/us=1 region/eu=1 region/ap=1")
+		s.Sheds.Set("region/us", policy.Shedding{Target: "region/us", Share: 0.5, Limits: []policy.ShedLimit{{Target: "region/eu", Share: 0.5}}})
+		next := s.Clone()
+		next.Sheds = s.Sheds.Copy()
+		more := 0.5 + share/2
+		next.Sheds.Set("region/us", policy.Shedding{Target: "region/us", Share: more, Limits: []policy.ShedLimit{{Target: "region/eu", Share: more}}})
+		if f, _ := capacity.Committed(s, next); !f.Targets[0].Affected {
+			t.Errorf("moving %v of a region's clients affects nothing", share)
+		}
+	}
+}
+
 // BenchmarkLosses predicts five losses for 10,000 services with three pools each, and 50,000 networks.
 func BenchmarkLosses(b *testing.B) {
 	s := stateOf(b, threeRegions, "region/us=700 region/eu=700 region/ap=700")

@@ -1,6 +1,10 @@
 package capacity
 
-import "github.com/meridian-gtm/meridian/policy"
+import (
+	"math"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
 
 // siteLoads holds the load of each site.
 type siteLoads []siteLoad
@@ -67,7 +71,7 @@ func (m *Model) divide(sites []int, load float64, set func(site int, part float6
 		}
 		if total > 0 {
 			for _, i := range sites {
-				set(i, load*(weight(&m.sites[i])/total))
+				set(i, float64(load*(weight(&m.sites[i])/total)))
 			}
 			return
 		}
@@ -112,7 +116,7 @@ func (m *Model) addServiceLoads(loads Loads, list siteLoads) {
 		for _, s := range u.flows {
 			if s.site != nowhere {
 				e := &estimates[s.site]
-				e.load, e.missing = e.load+load*s.share, e.missing || missing
+				e.load, e.missing = e.load+float64(load*s.share), e.missing || missing
 				e.some = true
 			}
 		}
@@ -132,8 +136,10 @@ func (m *Model) addServiceLoads(loads Loads, list siteLoads) {
 	}
 }
 
-// negligible is the share of a site's clients below which a move is ignored.
-const negligible = 1e-4
+// negligible is the share of a site's clients below which a move is ignored. Every node must decide the same for
+// a safety rule, although processors may differ in the last bits of a share. So it is about 1e-4, but no value that
+// round weights can add up to. For the same reason, float64 conversions keep products from being fused with sums.
+const negligible = 3e-4 / math.Pi
 
 // siteChange is what transfers do to one site.
 type siteChange struct {
@@ -153,11 +159,11 @@ func (m *Model) changes(transfers []transfer, loads siteLoads) []siteChange {
 	for _, t := range transfers {
 		from, to, l := &list[t.from], &list[(t.to+len(list))%len(list)], loads[t.from]
 		from.stays -= t.fraction
-		to.arrives += t.fraction * (l.own + l.extra)
+		to.arrives += float64(t.fraction * (l.own + l.extra))
 		if t.pending {
 			continue
 		}
-		volume := t.unit.weights[t.class] * t.part
+		volume := float64(t.unit.weights[t.class] * t.part)
 		from.volume, to.volume, to.gained = from.volume-volume, to.volume+volume, to.gained+t.fraction
 		if !l.known {
 			to.unknown += t.fraction
@@ -207,7 +213,7 @@ func (l *limit) sum(loads siteLoads, changes []siteChange) (now, then float64) {
 		if l.region {
 			load += loads[i].extra
 		}
-		now, then = now+load, then+load*max(0, changes[i].stays)+changes[i].arrives
+		now, then = now+load, then+float64(load*max(0, changes[i].stays))+changes[i].arrives
 	}
 	return now, then
 }

@@ -79,7 +79,7 @@ func New(before, after *World, clients func(service string) Clients) *Model {
 		}
 		for _, s := range u.flows {
 			if s.site != nowhere {
-				m.sites[s.site].flow += u.volume * s.share
+				m.sites[s.site].flow += float64(u.volume * s.share)
 			}
 		}
 	}
@@ -154,13 +154,13 @@ func (m *Model) addUnits(clients func(service string) Clients) {
 				i, audiences[audienceKey{u, a.Audience}] = len(u.audiences), len(u.audiences)
 				u.audiences = append(u.audiences, WeightedAudience{Audience: a.Audience})
 			}
-			u.audiences[i].Share += c.Volume * a.Share
+			u.audiences[i].Share += float64(c.Volume * a.Share)
 		}
 	}
 	for _, u := range m.units {
 		for _, a := range u.audiences {
 			for _, g := range a.Groups {
-				u.weights[g.Class] += a.Share * g.Share
+				u.weights[g.Class] += float64(a.Share * g.Share)
 			}
 		}
 	}
@@ -185,7 +185,7 @@ func (m *Model) addFormerFlows() {
 		for class, shares := range u.former {
 			for _, s := range shares {
 				if s.site != nowhere && m.sites[s.site].flow == 0 {
-					m.sites[s.site].former += u.weights[class] * s.share
+					m.sites[s.site].former += float64(u.weights[class] * s.share)
 				}
 			}
 		}
@@ -209,12 +209,15 @@ func (m *Model) evaluate(u *unit, w *World, tree *steer.Tree, after bool, lost m
 			orders = c.After
 		}
 		if kind >= 0 {
-			r := tree.Evaluate(policy.AnswerKind(kind), steer.Class{Orders: orders}, spec.Spec.Families != "independent", nil)
-			for _, p := range spread(r.Picks, spec.Spec.Answers) {
-				member := &p.Pool.Members[p.Member]
-				if _, ok := lost[member.ID]; !ok {
-					byClass[class] = addShare(byClass[class], m.siteIndex[siteKey{p.Pool.Name, member.Region}], p.Probability)
-					left -= p.Probability
+			k, together := policy.AnswerKind(kind), spec.Spec.Families != "independent"
+			for _, part := range shedParts(w.state, tree, orders, k, together) {
+				for _, p := range spread(tree.Evaluate(k, part.Class, together, nil).Picks, spec.Spec.Answers) {
+					member := &p.Pool.Members[p.Member]
+					if _, ok := lost[member.ID]; !ok {
+						share := float64(part.Part * p.Probability)
+						byClass[class] = addShare(byClass[class], m.siteIndex[siteKey{p.Pool.Name, member.Region}], share)
+						left -= share
+					}
 				}
 			}
 		}
@@ -223,6 +226,19 @@ func (m *Model) evaluate(u *unit, w *World, tree *steer.Tree, after bool, lost m
 		}
 	}
 	return byClass
+}
+
+// shedParts divides a class into the parts that s sheds now, and the rest. Reported loads include shed clients, so the
+// model must place them where they are.
+func shedParts(s *policy.State, tree *steer.Tree, orders [][]uint8, k policy.AnswerKind, together bool) []steer.Overflow {
+	var class [1]steer.WeightedClass
+	class[0].Orders = orders
+	tree.AddOverflows(s, class[:], k, together)
+	rest := steer.Overflow{Part: 1, Class: steer.Class{Orders: orders}}
+	for _, o := range class[0].Overflows {
+		rest.Part -= o.Part
+	}
+	return append(class[0].Overflows, rest)
 }
 
 // spread returns the endpoints' shares of the clients if each answer lists n of them. None can then have more than 1/n,

@@ -16,7 +16,7 @@ import (
 func Layout(t *steer.Tree) string {
 	h := fnv.New64a()
 	// Centroids may differ in their last bits between processors. The odd grid keeps round coordinates off its edges.
-	coarse := func(degrees float64) int { return int(math.Floor(degrees*math.Pi + 1/math.E)) }
+	coarse := func(degrees float64) int { return int(math.Floor(float64(degrees*math.Pi) + 1/math.E)) }
 	for _, n := range t.Ordered {
 		fmt.Fprint(h, n.Kind, n.Fence, n.Default, "(")
 		for _, c := range n.Children {
@@ -130,7 +130,7 @@ func ScaleVolumes(s *policy.State, volumes map[string]float64, loads Loads) {
 		if v, ok := loads["service/"+id]; ok {
 			volumes[id] = max(v, load*1e-9)
 		} else {
-			volumes[id] *= load / volume
+			volumes[id] = float64(volumes[id] * (load / volume))
 		}
 	}
 }
