@@ -1,6 +1,7 @@
 package shed
 
 import (
+	"slices"
 	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -21,12 +22,13 @@ func (g *gauge) at(fraction float64) float64 { return g.low + fraction*(g.high-g
 type reading struct {
 	load     float64
 	known    bool
+	partial  bool  // an endpoint that serves has no load, so this is a lower bound
 	reported int64 // state clock of the reports, averaged by their loads; 0 if the load is only estimated
 }
 
 // add adds another reading to r.
 func (r *reading) add(o reading) {
-	r.load, r.known = r.load+o.load, r.known || o.known
+	r.load, r.known, r.partial = r.load+o.load, r.known || o.known, r.partial || o.partial
 	switch {
 	case r.reported == 0:
 		r.reported = o.reported
@@ -37,45 +39,93 @@ func (r *reading) add(o reading) {
 
 // readGauges returns the gauge of every pool and region that has a capacity, by target.
 func readGauges(s *policy.State, snap *snapshot.Snapshot) map[string]*gauge {
-	report := func(target string) reading {
-		l, ok := s.Loads.Get(target)
-		return reading{l.Value, ok, l.At}
-	}
-	estimates := sync.OnceValue(snap.EstimatePoolLoads)
 	gauges := map[string]*gauge{}
-	add := func(target string, c *policy.Capacity, pool string, r reading) {
+	add := func(target string, c *policy.Capacity, pool string) {
 		if gauges[target] == nil {
 			d := c.WithDefaults()
 			gauges[target] = &gauge{low: d.Low * d.Limit, high: d.High * d.Limit}
 		}
 		gauges[target].pools = append(gauges[target].pools, pool)
-		gauges[target].add(r)
 	}
 	for name, o := range s.Pools.Refs {
-		region := s.Region(o.Spec.Region)
-		if o.Spec.Capacity == nil && (region == nil || region.Capacity == nil) {
-			continue
-		}
-		r := report("pool/" + name)
-		if !r.known {
-			for i := range o.Spec.Endpoints {
-				r.add(report(policy.EndpointID(name, o.Spec.Endpoints[i].Name)))
-			}
-		}
-		if !r.known {
-			r.load, r.known = estimates()[name]
-		}
 		if o.Spec.Capacity != nil {
-			add("pool/"+name, o.Spec.Capacity, name, r)
+			add("pool/"+name, o.Spec.Capacity, name)
 		}
-		if region != nil && region.Capacity != nil {
-			add("region/"+region.Name, region.Capacity, name, r)
+		if region := s.Region(o.Spec.Region); region != nil && region.Capacity != nil {
+			add("region/"+region.Name, region.Capacity, name)
+		}
+	}
+	m := meter{s, snap, sync.OnceValue(snap.EstimatePoolLoads)}
+	for name, o := range s.Pools.Refs {
+		if g := gauges["pool/"+name]; g != nil {
+			g.add(m.pool(name, ""))
+		}
+		var regions []string
+		for i := range o.Spec.Endpoints {
+			region := o.Spec.Endpoints[i].RegionOr(&o.Spec)
+			if g := gauges["region/"+region]; g != nil && !slices.Contains(regions, region) {
+				regions = append(regions, region)
+				if !s.Loads.Has("region/" + region) {
+					g.add(m.pool(name, region))
+				}
+			}
 		}
 	}
 	for target, g := range gauges {
-		if r := report(target); r.known { // a region's own load replaces the sum of its pools'
+		if r := m.report(target); r.known { // a region's own load replaces the sum of its pools'
 			g.reading = r
 		}
+		// A lower bound can show that a target is full, but not that it has room.
+		g.known = g.known && (!g.partial || g.load >= g.at(releaseBelow))
 	}
 	return gauges
+}
+
+// A meter reads the loads in a state.
+type meter struct {
+	state     *policy.State
+	snap      *snapshot.Snapshot
+	estimates func() map[string]float64 // by pool, from the loads of services
+}
+
+// report returns the load that was reported for a target itself.
+func (m meter) report(target string) reading {
+	l, ok := m.state.Loads.Get(target)
+	return reading{load: l.Value, known: ok, reported: l.At}
+}
+
+// pool returns the load of a pool's endpoints in a region, or of all if region is "". The load of a whole pool is divided
+// among its regions by the weights of the endpoints that serve.
+func (m meter) pool(name, region string) reading {
+	var sum reading
+	var inside, outside float64
+	for _, member := range m.snap.PoolMembers(name) {
+		weight := 0.0
+		if member.Drained == "" && member.Status != policy.Down {
+			weight = float64(member.Weight)
+		}
+		if region != "" && member.Region != region {
+			outside += weight
+			continue
+		}
+		r := m.report(member.ID)
+		r.partial = !r.known && weight > 0
+		sum.add(r)
+		inside += weight
+	}
+	part := 1.0
+	if outside > 0 {
+		part = inside / (inside + outside)
+	}
+	if r := m.report("pool/" + name); r.known {
+		r.load *= part
+		return r
+	}
+	if sum.known && !sum.partial {
+		return sum
+	}
+	if load, ok := m.estimates()[name]; ok && load*part >= sum.load {
+		return reading{load: load * part, known: true}
+	}
+	return sum
 }

@@ -181,7 +181,7 @@ func (c *controller) stepLimit(src *source, target string, demand, ttls float64)
 	case !g.known && l.Reported != 0: // its reports have stopped, so it gets no more
 		l.Goal = min(l.Goal, l.Share)
 	case !g.known: // it may have any load, but shedding alone must not fill it
-		l.Goal = g.low / whole
+		l.Goal = max(0, g.low-g.load) / whole
 	case g.reported == 0 || g.reported != l.Reported:
 		load := g.load
 		if own := c.state.Sheds.Ref(target); own != nil { // its own clients come first

@@ -141,6 +141,39 @@ func TestReleaseWhenReportsStop(t *testing.T) {
 	}
 }
 
+func TestPartialLoads(t *testing.T) {
+	const two = "pools: [{name: us, region: us, capacity: 1000, endpoints: [{name: a, address: 192.0.2.1}, {name: b, address: 192.0.2.2}]}]"
+	for _, c := range []struct {
+		load           float64 // of one of two endpoints
+		drained, stale bool
+	}{{load: 400, stale: true}, {load: 400, drained: true}, {load: 1500}} {
+		w := newWorld(t, feature.Shedding, two)
+		if c.drained {
+			w.apply(change.PutControl{Target: "endpoint/us/b", Action: policy.Drain})
+		}
+		w.apply(change.StepShedding{Set: []policy.Shedding{{Target: "pool/us", Share: 0.3, Cached: 0.3, At: w.now}}})
+		w.report(map[string]float64{"endpoint/us/a": c.load, "pool/eu": 0})
+		w.tick(ttl)
+		if got := w.shedding("pool/us"); got.Target == "" || got.Stale != c.stale {
+			t.Errorf("%+v: %+v", c, got)
+		}
+	}
+}
+
+func TestLoadCountsInTheEndpointsRegion(t *testing.T) {
+	const config = `
+regions: [{name: us, place: {iata: IAD}, capacity: 1000}, {name: ap, place: {iata: SIN}, capacity: 1000}]
+pools: [{name: us, region: us, endpoints: [{name: a, address: 192.0.2.1}, {name: b, address: 192.0.2.2, region: ap}]}]
+services: [{name: www.example.com, ttl: 60, steer: {failover: [{weighted: [{pool: us}, {pool: ap}]}, {pool: eu}]}}]
+`
+	w := newWorld(t, feature.Shedding, config)
+	w.report(map[string]float64{"endpoint/us/a": 600, "endpoint/us/b": 600, "pool/ap": 600})
+	w.tick(ttl)
+	if w.state.Sheds.Has("region/us") || w.shedding("region/ap").Demand != 1200 {
+		t.Errorf("us: %+v, ap: %+v", w.shedding("region/us"), w.shedding("region/ap"))
+	}
+}
+
 func TestNowhereToGo(t *testing.T) {
 	w := newWorld(t, feature.Shedding, "")
 	w.run(5, 1500, nil, "pool/")

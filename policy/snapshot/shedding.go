@@ -170,6 +170,15 @@ func (s *Snapshot) Spill(pools []string) (spill Spill) {
 	return spill
 }
 
+// PoolMembers returns the endpoints of a pool as steering sees them, or nil if there is no such pool. The caller must
+// not modify them.
+func (s *Snapshot) PoolMembers(name string) []steer.Member {
+	if p := s.pool(name); p != nil {
+		return p.Members
+	}
+	return nil
+}
+
 // EstimatePoolLoads divides the loads reported for services among their pools, by the address space that the current
 // answers send to each. A service without a load counts as the average of the pool's other services.
 func (s *Snapshot) EstimatePoolLoads() map[string]float64 {
