@@ -17,7 +17,7 @@ const tail = (state: string) => ({ state, text: '', source: 'requests', startAt:
 test.each<[Partial<Control>, string]>([
   [{}, 'Safe to power off in 0:52'],
   [{ action: 'share', share: 0 }, 'Safe to power off in 0:52'],
-  [{ window: closed }, 'Safe to power off'],
+  [{ window: closed }, 'DNS caches have expired; traffic not measured'],
   [{ window: closed, tail: tail('gone') }, 'Safe to power off'],
   [{ window: closed, tail: tail('flowing') }, 'Not safe to power off'],
   [{ window: closed, tail: tail('unknown') }, 'Not safe to power off'],
@@ -48,6 +48,11 @@ test.each<[Partial<Control>, string]>([
   [{ expiresAt: at(30) }, 'ends before'],
 ])('%j is not safe: %s', (change, why) => {
   expect(progress({ ...drain, ...change }, 0)).toMatchObject({ text: 'Not safe to power off', detail: expect.stringContaining(why) })
+})
+
+test('only measurements turn a drain green', () => {
+  expect(progress({ ...drain, window: closed }, 0).state).toBe('drained')
+  expect(progress({ ...drain, window: closed, tail: tail('gone') }, 0).state).toBe('up')
 })
 
 test('time left is rounded up', () => {

@@ -6,6 +6,7 @@ import { parseDuration, span } from './Time'
 /** Where a control stands: a headline, and a sentence that explains it. */
 export interface Progress { state: State; text: string; detail?: string }
 
+const safe = 'Safe to power off'
 const windowSlack = 1000 // the node adds this to each TTL window, because resolvers count whole seconds
 
 /** Time left, rounded up: 0:52, 1:02:03, 2 d 4 h. */
@@ -48,7 +49,7 @@ function outage(c: Control, [first = '', ...others]: string[]): Progress {
 function withSharing(c: Control, now: number): Progress {
   if (c.target.startsWith('service/')) return drainProgress(c, now, 'Drained for this service')
   const shared = c.covers?.sharedWith
-  if (!shared?.length || blocker(c)) return drainProgress(c, now, 'Safe to power off')
+  if (!shared?.length || blocker(c)) return drainProgress(c, now, safe)
   const { text } = drainProgress(c, now, 'Drained')
   return { state: 'degraded', text, detail: `Check before you power off: the same address is also in ${some(shared)}.` }
 }
@@ -71,7 +72,10 @@ function drainProgress(c: Control, now: number, goal: string): Progress {
 
 /** Once DNS caches have expired, measurements decide. Missing or old data is never taken for quiet. */
 function afterWindow({ tail, giveWay }: Control, goal: string): Progress {
-  const detail = `DNS caches have expired; ${tail?.text ?? 'traffic not measured'}.${giveWay ? ' Clients return if nothing else works.' : ''}`
+  const found = `DNS caches have expired; ${tail?.text ?? 'traffic not measured'}`
+  const returns = giveWay ? 'Clients return if nothing else works.' : undefined
+  if (!tail && goal === safe) return { state: 'drained', text: found, detail: returns }
+  const detail = returns ? `${found}. ${returns}` : `${found}.`
   if (!tail || tail.state === 'gone') return { state: 'up', text: goal, detail }
   return { state: tail.state === 'flowing' ? 'drained' : 'degraded', text: `Not ${goal.toLowerCase()}`, detail }
 }
