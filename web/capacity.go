@@ -29,8 +29,8 @@ func (s *server) demand(ctx context.Context, week bool) *capacity.Demand {
 	return nil
 }
 
-// compare compiles two states, which may be the same, and weighs their clients by the measured demand.
-func (s *server) compare(ctx context.Context, state, next *policy.State, week bool) (*snapshot.Comparison, error) {
+// compare compiles two states, which may be the same, and weighs their clients by a demand.
+func (s *server) compare(state, next *policy.State, demand *capacity.Demand) (*snapshot.Comparison, error) {
 	before, err := s.cfg.Node.Draft(state) // not Snapshot, which may include a canary
 	after := before
 	if err == nil && next != state {
@@ -39,7 +39,7 @@ func (s *server) compare(ctx context.Context, state, next *policy.State, week bo
 	if err != nil {
 		return nil, err
 	}
-	return after.Compare(before, s.demand(ctx, week)), nil
+	return after.Compare(before, demand), nil
 }
 
 // GetCapacity responds with the predicted loads after the loss of each region and provider.
@@ -94,7 +94,7 @@ func (s *server) writeCapacity(c *gin.Context, state, next *policy.State, params
 	case len(q.Assume) > maxAssumed || len(q.Targets) > maxAssumed:
 		err = apierr.Errorf(badRequest, "too many assumptions or targets; the limit is %d of each", maxAssumed)
 	default:
-		comparison, err = s.compare(c.Request.Context(), state, next, q.Peak)
+		comparison, err = s.compare(state, next, s.demand(c.Request.Context(), q.Peak))
 	}
 	if err == nil {
 		report, err = comparison.Losses(q)
@@ -110,13 +110,13 @@ func (s *server) writeCapacity(c *gin.Context, state, next *policy.State, params
 
 // controlForecast predicts the loads once the control with the given ID in next has its full effect. It returns nil if
 // the states cannot be compiled.
-func (s *server) controlForecast(ctx context.Context, next *policy.State, id string) *capacity.Forecast {
+func (s *server) controlForecast(next *policy.State, id string, demand *capacity.Demand) *capacity.Forecast {
 	control, _ := next.Controls.Get(id)
 	control.Phase, control.Ramp = policy.InForce, nil
 	before := *next
 	before.Controls = next.Controls.Copy()
 	before.Controls.Delete(id)
-	comparison, err := s.compare(ctx, &before, next.WithControls([]policy.Control{control}), false)
+	comparison, err := s.compare(&before, next.WithControls([]policy.Control{control}), demand)
 	if err != nil {
 		return nil
 	}
@@ -136,7 +136,7 @@ func (s *server) controlLoadWarnings(ctx context.Context, state *policy.State, i
 	if !capacity.Declared(state) {
 		return nil
 	}
-	return loadWarnings(state, s.controlForecast(ctx, state, id))
+	return loadWarnings(state, s.controlForecast(state, id, s.demand(ctx, false)))
 }
 
 // changeForecast predicts the loads after a change that leads to next. It returns nil if there is no capacity, or the

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/gin-gonic/gin"
 
@@ -66,7 +67,7 @@ func (s *server) previewControl(c *gin.Context, ch change.Change, in controlRequ
 	state := s.cfg.Node.State()
 	setVersionHeaders(c, state, state.Revision)
 	outages, _ := s.outageWarnings(next, out.Made)
-	forecast := s.controlForecast(c.Request.Context(), next, out.Made)
+	forecast := s.controlForecast(next, out.Made, s.demand(c.Request.Context(), false))
 	out.Warnings = slices.Concat(outages, loadWarnings(next, forecast), secondaryWarnings(next, out.Made), out.Warnings)
 	s.writeJSON(c, http.StatusOK, controlPreview{Capacity: forecast, ControlRehearsal: api.ControlRehearsal{Target: in.Target, Action: string(in.Action), Allowed: true, Outages: outages, Warnings: append(append([]string{}, out.Warnings...), next.WriterWarnings(out.Made)...)}})
 }
@@ -90,8 +91,9 @@ func (s *server) GetSafety(c *gin.Context) {
 	}
 	targets := drainTargets(state)
 	if len(targets)*state.Services.Len() <= maxDrainPreviewCost {
+		demand := sync.OnceValue(func() *capacity.Demand { return s.demand(c.Request.Context(), false) })
 		for _, t := range targets {
-			r.Targets = append(r.Targets, s.previewDrain(c, t, now))
+			r.Targets = append(r.Targets, s.previewDrain(c, t, now, demand))
 		}
 	}
 	setVersionHeaders(c, state, state.Revision)
@@ -117,16 +119,18 @@ func drainTargets(s *policy.State) (list []string) {
 }
 
 // previewDrain returns whether the caller could drain target now, and otherwise the rules that forbid it.
-func (s *server) previewDrain(c *gin.Context, target string, now int64) api.DrainOutlook {
+func (s *server) previewDrain(c *gin.Context, target string, now int64, demand func() *capacity.Demand) api.DrainOutlook {
 	v := api.DrainOutlook{Target: target, Allowed: true, Rules: []string{}, Problems: []string{}}
 	next, out, err := s.dryRun(change.Change{
 		Actor: callerOf(c).actor, Scopes: callerOf(c).scopes, Clock: now, Reason: "what if",
 		Body: change.PutControl{Target: target, Action: policy.Drain},
 	})
 	if err == nil {
-		if next.Services.Len() <= maxPredictedServices {
-			v.Warnings = s.controlLoadWarnings(c.Request.Context(), next, out.Made)
-		} else if capacity.Declared(next) {
+		switch {
+		case !capacity.Declared(next):
+		case next.Services.Len() <= maxPredictedServices:
+			v.Warnings = loadWarnings(next, s.controlForecast(next, out.Made, demand()))
+		default:
 			v.Warnings = []string{"there are too many services to predict the loads here; run meridian capacity " + target}
 		}
 		return v

@@ -117,7 +117,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "Losing one region or provider would overload another"
+          summary: "Losing one region or provider would overload another, or strand clients"
           description: "Run `meridian capacity`, and add capacity where it is short."
 
       - alert: MeridianCapacityUnknown

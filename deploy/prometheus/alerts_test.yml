@@ -227,7 +227,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: meridian}
             exp_annotations:
-              summary: "Losing one region or provider would overload another"
+              summary: "Losing one region or provider would overload another, or strand clients"
               description: "Run `meridian capacity`, and add capacity where it is short."
       - {alertname: MeridianCapacityShort, eval_time: 130m}
 

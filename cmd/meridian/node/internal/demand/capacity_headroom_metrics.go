@@ -44,7 +44,7 @@ func layoutKey(s *policy.State) [6]uint64 {
 // watchHeadroom keeps the forecasts behind the metrics up to date until ctx is done.
 func (svc *Service) watchHeadroom(ctx context.Context) {
 	key := func(s *policy.State) [2][6]uint64 {
-		return [2][6]uint64{layoutKey(s), {s.Loads.Sum(), s.Controls.Sum(), s.Verdicts.Sum()}}
+		return [2][6]uint64{layoutKey(s), {s.Loads.Sum(), s.Controls.Sum(), s.Verdicts.Sum(), s.Sheds.Sum()}}
 	}
 	var demand *capacity.Demand
 	var merged time.Time
@@ -68,7 +68,7 @@ func (svc *Service) watchHeadroom(ctx context.Context) {
 
 var (
 	headroomDesc = prometheus.NewDesc("meridian_capacity_headroom_ratio",
-		"The smallest unused share of any capacity after the loss of any one region or provider; negative for an overload. Absent if no loss can be predicted.", nil, nil)
+		"The smallest unused share of any capacity after the loss of any one region or provider; negative for an overload, or if clients would have nowhere to go. Absent if no loss can be predicted.", nil, nil)
 	unknownDesc = prometheus.NewDesc("meridian_capacity_unknown_losses",
 		"Regions and providers whose loss cannot be predicted, because a load or capacity is missing. Absent if no capacity is configured.", nil, nil)
 )
@@ -88,8 +88,12 @@ func (svc *Service) Collect(ch chan<- prometheus.Metric) {
 	var worst *float64
 	unknown := 0.0
 	for _, f := range report.Losses {
-		if f.Headroom != nil && (worst == nil || *f.Headroom < *worst) {
-			worst = f.Headroom
+		headroom := f.Headroom
+		if f.Stranded > 0 && (headroom == nil || *headroom > -f.Stranded) {
+			headroom = new(-f.Stranded)
+		}
+		if headroom != nil && (worst == nil || *headroom < *worst) {
+			worst = headroom
 		}
 		if f.Headroom == nil && f.Moved > 0 {
 			unknown++

@@ -45,7 +45,7 @@ type Service struct {
 	Log      *slog.Logger
 
 	census   census
-	observed atomic.Uint64 // counts the calls of Observe
+	observed atomic.Bool // a request has been counted; the first one outdates earlier merges
 	drills   drillLoads
 	headroom atomic.Pointer[capacity.Report]
 
@@ -61,7 +61,7 @@ type Service struct {
 type merge struct {
 	*capacity.Demand
 	at       time.Time
-	observed uint64
+	observed bool
 }
 
 // RegisterHandlers registers the call by which other nodes read this node's census.
@@ -175,9 +175,9 @@ func (svc *Service) Observe(batch []policy.Observation) {
 		}
 		for _, subject := range subjects {
 			c.requests.add(subject, o.Client, float64(o.Count)/float64(len(subjects)))
+			svc.observed.Store(true)
 		}
 	}
-	svc.observed.Add(1)
 }
 
 // poolsByName returns the subjects of the pools, by each ID, address and hostname of their endpoints.

@@ -21,7 +21,7 @@ func (svc *Service) commitWeights(ctx context.Context) {
 		layout   [6]uint64
 		observed bool // the first request counts are worth committing at once
 	}
-	keyOf := func(s *policy.State) key { return key{layoutKey(s), svc.observed.Load() > 0} }
+	keyOf := func(s *policy.State) key { return key{layoutKey(s), svc.observed.Load()} }
 	repeat(ctx, svc.State, keyOf, func(s *policy.State) bool {
 		if !svc.Leading() {
 			return false
