@@ -218,7 +218,8 @@ func (s *State) ConditionText(text string, now int64) (problem message.Text, err
 	return problem, apierr.Errorf(apierr.Invalid, "%q is not a valid condition; use %s", text, conditionForms)
 }
 
-// Condition is like ConditionText, but returns a string.
+// Condition evaluates the condition of a ramp, canary or drill, and describes the problem if it holds. It is like
+// ConditionText, but returns a string.
 func (s *State) Condition(text string, now int64) (problem string, err error) {
 	t, err := s.ConditionText(text, now)
 	return t.String(), err

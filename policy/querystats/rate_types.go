@@ -65,7 +65,7 @@ type EndpointCount struct {
 	Unknown  int `json:"unknown"`
 }
 
-// ServiceCount counts all services, and in Short those that have endpoints that are not up.
+// ServiceCount counts all services and, in Short, those with endpoints that are not up. Items lists the worst.
 type ServiceCount struct {
 	All   int               `json:"all"`
 	Short int               `json:"short"`

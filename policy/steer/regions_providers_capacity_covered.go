@@ -16,7 +16,8 @@ type Coverage struct {
 	Declared bool
 }
 
-// CoverageOf returns the [Coverage] of the endpoints of pools for which in returns true. Each pool counts once. A pool's
+// CoverageOf returns the regions, providers and capacity covered by the endpoints for which in returns true.
+// Each pool counts once. A pool's
 // capacity is divided among its endpoints by weight, and a region's among its endpoints whose pools declare none.
 func CoverageOf(s *policy.State, pools []string, in func(*policy.Pool, *policy.Endpoint) bool) Coverage {
 	type part struct {
