@@ -1,4 +1,4 @@
-# make build | ui | run | test | test-unprivileged | fuzz | sim | check | ui-stories | bench | e2e | faults | roles | current | dnssec | geo | packages | packages-test
+# make build | ui | run | test | test-unprivileged | fuzz | sim | check | ui-stories | bench | e2e | faults | traffic | roles | current | dnssec | geo | packages | packages-test
 GO ?= go
 # The race detector needs a C compiler on Linux.
 RACE := $(if $(shell command -v $${CC:-cc} 2>/dev/null),-race)
@@ -63,7 +63,7 @@ peers:
 	@missing=; for p in $(PEERS); do PATH=$$PATH:/usr/sbin command -v $$p >/dev/null 2>&1 || missing="$$missing $$p"; done; \
 	if [ -n "$$missing" ]; then echo "Not installed:$$missing. The tests that need them are skipped. .ci/run lists the Debian packages (make e2e also needs knot-resolver and nftables), and make bin/tools/NAME builds $(TOOLS)."; fi
 
-check: $(if $(NPM),web/ui/node_modules/.installed) ## formatting, vet, staticcheck, that generated files are up to date, and with npm the UI's types and unit tests
+check: $(if $(NPM),web/ui/node_modules/.installed) ## formatting, vet, staticcheck, go.mod, and with npm the UI's types and unit tests
 	@out=$$(gofmt -l $$(git ls-files '*.go')); [ -z "$$out" ] || { echo "gofmt would change:"; echo "$$out"; exit 1; }
 	$(GO) vet ./...
 	$(GO) tool staticcheck ./...
@@ -116,7 +116,7 @@ $(TOOLS:%=bin/tools/%):
 	GOBIN="$(CURDIR)/bin/tools" CGO_ENABLED=0 $(GO) install -gcflags 'all=-N -l -dwarf=false' -ldflags '-s -w' $(TOOL_$(@F))
 
 geo: ## rebuild the embedded country data (needs npm)
-	$(GO) generate ./policy/geo
+	policy/geo/gen/rebuild.sh
 
 clean:
 	rm -rf bin web/ui/node_modules web/ui/dist

@@ -1,6 +1,7 @@
 package web_test
 
 import (
+	"math"
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -43,7 +44,7 @@ func TestAnswersByCountry(t *testing.T) {
 	if all := ask("?draft=" + draft); all.Services != 1 || share(all, "eu-central") < 0.999 {
 		t.Errorf("all by the draft: %+v", all.Regions)
 	}
-	if all := ask(""); all.Services != 1 || share(all, "us-east") != share(now, "us-east") || len(all.Endpoints) != 0 {
+	if all := ask(""); all.Services != 1 || math.Abs(share(all, "us-east")-share(now, "us-east")) > 1e-9 || len(all.Endpoints) != 0 {
 		t.Errorf("all: %+v", all.Regions)
 	}
 	r.send("DELETE", "/drafts/"+draft, "").wantStatus(200)

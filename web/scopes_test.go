@@ -90,7 +90,7 @@ func TestScopesOnEveryRoute(t *testing.T) {
 	for _, route := range newTestServer().newRouter().Routes() {
 		call := route.Method + " " + strings.TrimPrefix(route.Path, basePath)
 		least, ok := requiredRoles[call]
-		if !ok || least == policy.RoleViewer {
+		if !ok || least == policy.RoleViewer || least == policy.RoleDrainStatus { // scopes limit only writes
 			continue
 		}
 		if !scopedRoutes[call] {
