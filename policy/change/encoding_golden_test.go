@@ -335,10 +335,19 @@ func zonesState(t *testing.T) *policy.State {
 	return s
 }
 
+// weightsState returns a state with one row of client weights.
+func weightsState() *policy.State {
+	s := policy.NewState()
+	s.Weights.Set("layout/1f", policy.ClientWeights{
+		Key: "layout/1f", Layout: "1f", Source: "population", Volume: 1, Classes: []policy.ClassWeight{{Orders: [][]uint8{{1, 0}}, Share: 1}},
+	})
+	return s
+}
+
 // TestStateGolden pins the bytes and the hash of a whole state. Nodes compare hashes with nodes of the previous version
 // (I-15), and start from its journals.
 func TestStateGolden(t *testing.T) {
-	states := map[string]*policy.State{"state": fullState(t), "state-zones": zonesState(t), "state-shedding": sheddingState()}
+	states := map[string]*policy.State{"state": fullState(t), "state-zones": zonesState(t), "state-shedding": sheddingState(), "state-weights": weightsState()}
 	seen := map[byte]bool{}
 	for _, table := range tables {
 		empty := true

@@ -322,7 +322,7 @@ func TestEveryTableIsBackedUp(t *testing.T) {
 		full.Drills.Set(id, r)
 	}
 	zones := zonesState(t)
-	zones.Sheds = sheddingState().Sheds
+	zones.Sheds, zones.Weights = sheddingState().Sheds, weightsState().Weights
 	leave := strings.Fields(`IDs Members Removed Staged Requests RequestLog Latencies Loads Sheds Weights Signals Handovers Sessions Notified Incidents Drafts
 		Switches Paces Schedules Flats Resolutions Arrivals Released Certificates Updates Lingering`)
 	for _, f := range reflect.VisibleFields(reflect.TypeFor[policy.State]()) {
