@@ -36,7 +36,7 @@ func (s *server) checkRequest(c *gin.Context) {
 		case !slices.Contains(allowed, name):
 			s.writeError(c, apierr.Errorf(badRequest, "unknown parameter %q%s", name, parameterHint(allowed)))
 			return
-		case len(values) > 1 && name != "assume":
+		case len(values) > 1 && name != "assume" && name != "lose":
 			s.writeError(c, apierr.Errorf(badRequest, "parameter %q appears %d times; send it once", name, len(values)))
 			return
 		}

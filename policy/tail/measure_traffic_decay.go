@@ -225,6 +225,9 @@ func (c *Curve) milestone(points []Point, level float64) *int64 {
 			break
 		}
 		since = new(max(p.From, points[i-1].To)) // the first point is above every level
+		if p.To-p.From > minPeriod {             // a long period's average says only that the traffic had fallen by its end
+			since = &p.To
+		}
 	}
 	return since
 }

@@ -43,7 +43,9 @@ Exits with 2 if any result is overloaded, stranded or unknown.`,
   meridian capacity --assume drain:region/eu-central
   meridian capacity --draft new-region.yaml`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			params.Lose = args
+			if len(args) > 0 { // an empty list would be sent as one empty target
+				params.Lose = args
+			}
 			call := func(ctx context.Context, c *apiClient) (*http.Response, error) { return c.GetCapacity(ctx, &params) }
 			if draftIDPattern.MatchString(draft) {
 				params.Draft = draft
@@ -53,7 +55,7 @@ Exits with 2 if any result is overloaded, stranded or unknown.`,
 					return err
 				}
 				call = func(ctx context.Context, c *apiClient) (*http.Response, error) {
-					return c.PlanCapacityWithBody(ctx, &api.PlanCapacityParams{Lose: args, At: params.At, Assume: params.Assume}, "application/yaml", bytes.NewReader(text))
+					return c.PlanCapacityWithBody(ctx, &api.PlanCapacityParams{Lose: params.Lose, At: params.At, Assume: params.Assume}, "application/yaml", bytes.NewReader(text))
 				}
 			}
 			conn, err := g.connect()
@@ -111,7 +113,7 @@ func printCapacity(w io.Writer, r api.CapacityReport) {
 
 // printForecast prints the predicted loads under a title. With details, it adds unaffected targets and who moves where.
 func printForecast(w io.Writer, title string, f *api.Forecast, details bool) {
-	if f.Headroom != nil {
+	if f.Headroom != nil && f.Result != capacity.Stranded {
 		title += fmt.Sprintf(": %s, headroom %.0f%%", f.Result, 100**f.Headroom)
 	} else {
 		title += ": " + f.Result
