@@ -344,7 +344,8 @@ func (c *checker) checkOccluded(name dnszone.Name, o *dnszone.Owner) {
 	}
 }
 
-// checkTargets warns of NS, MX and SRV records whose in-zone target is an alias or lacks an address.
+// checkTargets warns of NS, MX and SRV records whose in-zone target is an alias, and of NS and MX targets
+// without an address.
 func (c *checker) checkTargets(name dnszone.Name, set dnszone.RRset) {
 	seen := map[dnszone.Name]bool{}
 	for _, d := range set.Data {
