@@ -37,6 +37,7 @@ type worker struct {
 	census        *CensusSampler // nil without a census
 }
 
+// newWorker returns a worker that answers queries on one transport, with the rate limit and signing budget for it.
 func (s *Server) newWorker(transport transport) *worker {
 	w := &worker{server: s, random: *rand.NewPCG(rand.Uint64(), rand.Uint64())}
 	if transport == udp && s.limiter != nil {

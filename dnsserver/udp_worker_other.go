@@ -29,6 +29,7 @@ type packetConn interface {
 // conn4 is the packetConn for IPv4.
 type conn4 struct{ *ipv4.PacketConn }
 
+// read receives a datagram into b, and returns its length, the local address it was sent to, and its sender.
 func (c conn4) read(b []byte) (int, net.IP, *net.UDPAddr, error) {
 	n, cm, from, err := c.ReadFrom(b)
 	if err != nil || cm == nil {
@@ -37,6 +38,7 @@ func (c conn4) read(b []byte) (int, net.IP, *net.UDPAddr, error) {
 	return n, cm.Dst, udpAddr(from), nil
 }
 
+// write sends b, from the address local if that is not nil.
 func (c conn4) write(b []byte, local net.IP, to *net.UDPAddr) error {
 	var cm *ipv4.ControlMessage
 	if local != nil {
@@ -49,6 +51,7 @@ func (c conn4) write(b []byte, local net.IP, to *net.UDPAddr) error {
 // conn6 is the packetConn for IPv6.
 type conn6 struct{ *ipv6.PacketConn }
 
+// read receives a datagram into b, and returns its length, the local address it was sent to, and its sender.
 func (c conn6) read(b []byte) (int, net.IP, *net.UDPAddr, error) {
 	n, cm, from, err := c.ReadFrom(b)
 	if err != nil || cm == nil {
@@ -57,6 +60,7 @@ func (c conn6) read(b []byte) (int, net.IP, *net.UDPAddr, error) {
 	return n, cm.Dst, udpAddr(from), nil
 }
 
+// write sends b, from the address local if that is not nil.
 func (c conn6) write(b []byte, local net.IP, to *net.UDPAddr) error {
 	var cm *ipv6.ControlMessage
 	if local != nil {

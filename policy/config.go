@@ -68,6 +68,7 @@ func (c *Config) ValidateWithoutSyntax(level int) error {
 	return apierr.CollectWithoutSyntax(func(p *apierr.Problems) { c.validate(level, p) }).Err("the configuration is not valid")
 }
 
+// validate adds to p the problems of all objects in the document, and of the references between them.
 func (c *Config) validate(level int, p *apierr.Problems) {
 	regions := validate.UniqueNames(p, "/regions", c.Regions, func(r Region) string { return r.Name }, apierr.CheckLabel)
 	monitors := validate.UniqueNames(p, "/monitors", c.Monitors, func(m monitor.Monitor) string { return m.Name }, apierr.CheckLabel)

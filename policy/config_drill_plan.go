@@ -451,6 +451,7 @@ func (v *planValidator) validateNodeLabel(at, label string) {
 	}
 }
 
+// validateTargets checks that each target is well formed, listed once, not a service, and contains an endpoint.
 func (v *planValidator) validateTargets(at string, list []string) {
 	if len(list) > MaxDrillTargets {
 		v.p.Add(at, "there are %d targets; the limit is %d", len(list), MaxDrillTargets)

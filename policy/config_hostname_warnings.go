@@ -119,6 +119,7 @@ func unescaped(n dnszone.Name) string {
 
 const listSeparators = ",;| \t\n"
 
+// splitList splits text at any of listSeparators and drops empty items.
 func splitList(text string) []string {
 	return strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(listSeparators, r) })
 }

@@ -196,10 +196,12 @@ func camelCase(words string) string {
 	return strings.Join(list, "")
 }
 
+// New returns a pointer to an empty object of this kind.
 func (o typedOps[T]) New() any { return new(T) }
 
 func (o typedOps[T]) NameOf(object any) string { return o.name(object.(*T)) }
 
+// Plain returns the canonical form of an object's name.
 func (o typedOps[T]) Plain(name string) string {
 	if o.canonical == nil {
 		return name
@@ -207,6 +209,7 @@ func (o typedOps[T]) Plain(name string) string {
 	return o.canonical(name)
 }
 
+// In iterates over the names and objects of this kind in c.
 func (o typedOps[T]) In(c *Config) iter.Seq2[string, any] {
 	return func(yield func(string, any) bool) {
 		list := *o.list(c)
@@ -239,8 +242,10 @@ func (o typedOps[T]) Sort(c *Config) {
 	slices.SortStableFunc(*o.list(c), func(a, b T) int { return cmp.Compare(o.name(&a), o.name(&b)) })
 }
 
+// tree returns the tree in s that stores the objects of this kind.
 func (o typedOps[T]) tree(s *State) *cowtree.Tree[Object[T]] { return *o.stateTable.tree(s) }
 
+// Get returns the named object in s and its revision, and reports whether it exists.
 func (o typedOps[T]) Get(s *State, name string) (any, uint64, bool) {
 	v, ok := o.tree(s).Get(name)
 	if !ok {
@@ -253,6 +258,7 @@ func (o typedOps[T]) Set(s *State, name string, object any, revision uint64) {
 	o.tree(s).Set(name, Object[T]{Rev: revision, Spec: *object.(*T)})
 }
 
+// Create stores an object in s unless its name is taken or it cannot be encoded, and reports whether it did.
 func (o typedOps[T]) Create(s *State, name string, object any, revision uint64) bool {
 	if o.tree(s).Has(name) {
 		return false
@@ -265,6 +271,7 @@ func (o typedOps[T]) Create(s *State, name string, object any, revision uint64) 
 	return err == nil
 }
 
+// JSON returns the named object in s as JSON, or nil if there is none.
 func (o typedOps[T]) JSON(s *State, name string) json.RawMessage {
 	v := o.tree(s).Ref(name)
 	if v == nil {
@@ -276,6 +283,7 @@ func (o typedOps[T]) JSON(s *State, name string) json.RawMessage {
 
 func (o typedOps[T]) Delete(s *State, name string) { o.tree(s).Delete(name) }
 
+// Keys iterates over the names of the objects of this kind in s.
 func (o typedOps[T]) Keys(s *State) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		o.tree(s).All(func(key string, _ Object[T]) bool { return yield(key) })
@@ -284,12 +292,15 @@ func (o typedOps[T]) Keys(s *State) iter.Seq[string] {
 
 func (o typedOps[T]) Len(s *State) int { return o.tree(s).Len() }
 
+// Touched returns the names of the objects of this kind that may differ between two states.
 func (o typedOps[T]) Touched(before, after *State) []string {
 	return o.tree(after).Touched(o.tree(before))
 }
 
+// Take makes to share from's tree of the objects of this kind.
 func (o typedOps[T]) Take(to, from *State) { *o.stateTable.tree(to) = o.tree(from) }
 
+// table returns the state table that stores the objects of this kind.
 func (o typedOps[T]) table() Table { return o.stateTable }
 
 // copyToConfig sets the configuration's list to the state's objects, sorted by name.

@@ -269,6 +269,7 @@ func (r *SafetyRule) validate(at string, c *Config, owners map[dnszone.Name]stri
 	r.validateAppliesTo(at, p)
 }
 
+// validateAtLeast checks the rule's atLeast and overall settings.
 func (r *SafetyRule) validateAtLeast(at string, p *apierr.Problems) {
 	a := r.AtLeast
 	if r.Overall && (a == nil || r.Service != "") {
@@ -294,6 +295,7 @@ func (r *SafetyRule) validateAtLeast(at string, p *apierr.Problems) {
 	}
 }
 
+// validateAppliesTo checks the rule's appliesTo list. Only a rule with nothing but atLeast may apply to automation.
 func (r *SafetyRule) validateAppliesTo(at string, p *apierr.Problems) {
 	for i, who := range r.AppliesTo {
 		pointer := fmt.Sprintf("%s/appliesTo/%d", at, i)

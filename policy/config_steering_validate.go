@@ -102,6 +102,7 @@ func (v *treeValidator) measure(at string, s *Steering) treeSize {
 	return e
 }
 
+// validateService checks a service's names, TTL and other settings, and its steering tree.
 func (v *treeValidator) validateService(at string, s *Service) {
 	p := v.p
 	if len(s.Owners()) == 0 {
@@ -150,6 +151,7 @@ func (v *treeValidator) validateService(at string, s *Service) {
 	}
 }
 
+// validateLastResort checks the steering tree of a last resort that has one instead of a mode.
 func (v *treeValidator) validateLastResort(at string, r *LastResort, depth int) {
 	if r != nil && r.Mode == "" {
 		v.validateBranch(at, &r.Steering, depth+1)

@@ -86,14 +86,17 @@ type table[V any] struct {
 	tree   func(*State) **cowtree.Tree[V]
 }
 
+// Tag returns the byte that marks the table's entries in an encoded state.
 func (t table[V]) Tag() byte { return t.tag }
 
+// Each calls entry for each key and value of the table in s.
 func (t table[V]) Each(s *State, entry func(key string, value any)) {
 	for key, v := range (*t.tree(s)).All {
 		entry(key, v)
 	}
 }
 
+// Read decodes a JSON value and stores it under key in the table in s.
 func (t table[V]) Read(s *State, key string, value []byte) error {
 	var v V
 	if err := json.Unmarshal(value, &v); err != nil {
@@ -103,14 +106,17 @@ func (t table[V]) Read(s *State, key string, value []byte) error {
 	return nil
 }
 
+// initTree creates the table's tree in s, unless it exists.
 func (t table[V]) initTree(s *State) {
 	if *t.tree(s) == nil { // NewState has already created the trees with custom hash functions
 		*t.tree(s) = newJSONTree[V]()
 	}
 }
 
+// copy gives to a copy of from's tree for this table.
 func (t table[V]) copy(from, to *State) { *t.tree(to) = (*t.tree(from)).Copy() }
 
+// sum returns the table's contribution to the state hash.
 func (t table[V]) sum(s *State) uint64 { return tableSum(t.number, *t.tree(s)) }
 
 // tableSum returns a table's contribution to the state hash. A table that was added with a later feature level

@@ -72,6 +72,7 @@ func probeExec(ctx context.Context, t *Target) error {
 // replaced.
 type firstLineWriter struct{ b []byte }
 
+// Write keeps the first 256 bytes of the output and discards the rest.
 func (f *firstLineWriter) Write(b []byte) (int, error) {
 	if free := 256 - len(f.b); free > 0 {
 		f.b = append(f.b, b[:min(len(b), free)]...)

@@ -111,10 +111,12 @@ func urlPort(u *url.URL) int {
 	return int(port)
 }
 
+// sameHost reports whether two URLs have the same host name, ignoring case and a trailing dot.
 func sameHost(a, b *url.URL) bool {
 	return strings.EqualFold(strings.TrimSuffix(a.Hostname(), "."), strings.TrimSuffix(b.Hostname(), "."))
 }
 
+// sameOrigin reports whether two URLs have the same scheme, host and port.
 func sameOrigin(a, b *url.URL) bool {
 	return a.Scheme == b.Scheme && sameHost(a, b) && urlPort(a) == urlPort(b)
 }

@@ -22,6 +22,7 @@ type limitedConn struct {
 	read atomic.Int64 // drivers also read from their own goroutines
 }
 
+// Read fails with errSessionLimit once maxSessionBytes have been read.
 func (c *limitedConn) Read(b []byte) (int, error) {
 	left := maxSessionBytes - c.read.Load()
 	if left <= 0 {

@@ -70,6 +70,7 @@ var (
 	errKeyNotPinned              = notSent("not probed: the server's RSA key is not pinned, so the password was not sent; add its public_key.pem to pin")
 )
 
+// Read passes on the server's packets after readPacket has accepted them.
 func (c *mysqlFilter) Read(b []byte) (int, error) {
 	for len(c.unread) == 0 {
 		if err := c.readPacket(); err != nil {

@@ -45,6 +45,7 @@ func (l *onDemandLimiter) acquire(endpoint string, now time.Time) error {
 	return nil
 }
 
+// release records that an on-demand probe has finished.
 func (l *onDemandLimiter) release() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

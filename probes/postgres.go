@@ -247,6 +247,7 @@ type postgresFilter struct {
 	err        error
 }
 
+// Read passes on the server's messages after readMessage has accepted them.
 func (f *postgresFilter) Read(b []byte) (int, error) {
 	if len(f.unread) == 0 && f.err == nil {
 		f.unread, f.err = f.readMessage()

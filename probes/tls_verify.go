@@ -37,6 +37,7 @@ func (t *Target) verifyChain(chain []*x509.Certificate, name string) error {
 	return err
 }
 
+// isPinned reports whether key is one of the target's pinned public keys.
 func (t *Target) isPinned(key crypto.PublicKey) bool {
 	return slices.ContainsFunc(t.pins, func(pin publicKey) bool { return pin.Equal(key) })
 }

@@ -25,6 +25,8 @@ type fsm struct {
 	validated *change.ValidationCache
 }
 
+// newFSM returns a Raft state machine that starts from h's state if that has applied no entries, else from an empty
+// one.
 func newFSM(h *stateHolder) *fsm {
 	if s := h.state.Load(); s.Index == 0 {
 		return &fsm{holder: h, state: s}

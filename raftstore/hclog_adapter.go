@@ -88,6 +88,7 @@ func (l *raftLogger) IsInfo() bool  { return l.enabled(slog.LevelDebug) }
 func (l *raftLogger) IsWarn() bool  { return l.enabled(slog.LevelWarn) }
 func (l *raftLogger) IsError() bool { return l.enabled(slog.LevelError) }
 
+// ImpliedArgs returns the arguments that With has added to the logger.
 func (l *raftLogger) ImpliedArgs() []any { return l.args }
 
 func (l *raftLogger) With(args ...any) hclog.Logger {

@@ -188,6 +188,7 @@ type objectParams struct {
 	records                   change.RecordOptions
 }
 
+// readObjectParams reads the conditional headers, idempotency key and query flags of a request for one object.
 func readObjectParams(c *gin.Context) (on objectParams, err error) {
 	if on.ifMatch, err = singleHeader(c, "If-Match"); err != nil {
 		return on, err

@@ -44,6 +44,7 @@ func (s *server) controlHandovers(state *policy.State, control string) (list []a
 	return list
 }
 
+// renderHandover converts the handover of a pool's database primary to its API form.
 func (s *server) renderHandover(pool string, h policy.Handover) api.Handover {
 	v := api.Handover{Pool: pool, From: h.From, To: h.To, Control: h.Control, Phase: api.HandoverPhase(h.Phase), At: time.Unix(0, h.At).UTC(), Problem: s.display(h.Problem), Code: h.Why.GetCode()}
 	if h.Until != 0 {

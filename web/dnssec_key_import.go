@@ -260,6 +260,7 @@ func (im *keyImporter) coversAllRoles() bool {
 	return slices.ContainsFunc(given, im.others.has)
 }
 
+// warnOfMissingZSK warns if the zone publishes a ZSK but the import includes none.
 func (im *keyImporter) warnOfMissingZSK() {
 	isZSK := func(record []byte) bool { return hasFlags(record, dnskey.FlagsZSK) }
 	if i := slices.IndexFunc(im.copied, isZSK); i >= 0 && !im.isBackup && !im.isSecondary && !slices.ContainsFunc(im.records(), isZSK) {

@@ -109,6 +109,7 @@ func (out *signingStatus) addSigning(s *policy.Signing) {
 	}
 }
 
+// renderParentView converts the DS records seen at a zone's parent servers to their API form.
 func renderParentView(view policy.ParentView) api.DnssecParent {
 	out := api.DnssecParent{Since: clockTime(view.Since), Problem: view.Problem, Servers: []api.DnssecParentServer{}}
 	if view.Zone != "" {

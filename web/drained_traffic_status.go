@@ -33,6 +33,7 @@ func (s *server) controlTails(ctx context.Context, state *policy.State, controls
 	return tails
 }
 
+// renderTail converts the curve of the traffic that still reaches a drained target to its API form.
 func renderTail(c *tail.Curve) *api.Tail {
 	if c == nil {
 		return nil

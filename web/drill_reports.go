@@ -63,6 +63,7 @@ func (s *server) GetReport(c *gin.Context, id string) {
 	}
 }
 
+// renderReport converts the report of a drill or failover to its API form.
 func (s *server) renderReport(v *policy.EvacuationReport, practice bool) api.Report {
 	out := api.Report{
 		Id: v.ID, Kind: api.ReportKind(v.Kind), Title: v.Title, Drill: v.Drill, Plan: v.Plan, Targets: v.Targets, Result: v.Result, Code: v.Code, Problem: s.display(v.Problem), Actor: v.Actor, ActorName: s.actorName(v.Actor),
@@ -96,6 +97,7 @@ func (s *server) renderReport(v *policy.EvacuationReport, practice bool) api.Rep
 	return out
 }
 
+// renderOutage converts the timings of a failover's outage to their API form.
 func renderOutage(o drill.Outage) *api.ReportOutage {
 	text := func(d *time.Duration) string {
 		if d == nil {
@@ -108,6 +110,7 @@ func renderOutage(o drill.Outage) *api.ReportOutage {
 	}
 }
 
+// renderChecks converts a drill's preflight checks to their API form.
 func (s *server) renderChecks(checks []policy.DrillCheck) []api.DrillCheck {
 	list := []api.DrillCheck{}
 	for _, k := range checks {
@@ -116,6 +119,7 @@ func (s *server) renderChecks(checks []policy.DrillCheck) []api.DrillCheck {
 	return list
 }
 
+// renderNotes converts a drill's timeline to its API form.
 func (s *server) renderNotes(notes []policy.DrillNote) []api.DrillNote {
 	list := []api.DrillNote{}
 	for _, n := range notes {

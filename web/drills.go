@@ -133,6 +133,7 @@ func (s *server) renderDrill(r *policy.Drill) drillResponse {
 	return v
 }
 
+// renderSteps converts the steps of a drill run to their API form.
 func (s *server) renderSteps(steps []policy.DrillStepRun) []api.DrillStepRun {
 	list := []api.DrillStepRun{}
 	for i := range steps {

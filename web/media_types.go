@@ -25,6 +25,7 @@ const (
 // mediaAliases maps other names of a media type to its canonical name.
 var mediaAliases = map[string]string{"application/x-yaml": mediaYAML, "text/yaml": mediaYAML, "text/x-yaml": mediaYAML}
 
+// canonicalMedia returns the media type for which t is an alias, or t itself.
 func canonicalMedia(t string) string {
 	if c, ok := mediaAliases[t]; ok {
 		return c

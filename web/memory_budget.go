@@ -46,6 +46,7 @@ type requestBudget struct {
 	err     error // the first refusal; reported instead of any parse error it causes
 }
 
+// budgetOf returns the request's memory budget.
 func budgetOf(c *gin.Context) *requestBudget { return c.MustGet(budgetKey).(*requestBudget) }
 
 // budgetError returns the reason that a request ran out of budget, or nil.
@@ -182,6 +183,7 @@ func (p *requestCounter) acquire(key string, limit int) bool {
 	return true
 }
 
+// release records that one of key's requests has finished.
 func (p *requestCounter) release(key string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

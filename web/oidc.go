@@ -80,6 +80,7 @@ type oidcCache struct {
 // limitedTransport fails responses that exceed maxProviderResponse after decompression.
 type limitedTransport struct{ http.RoundTripper }
 
+// RoundTrip reads the whole response into memory, and fails if the body exceeds maxProviderResponse.
 func (t limitedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	res, err := t.RoundTripper.RoundTrip(r)
 	if err == nil {

@@ -63,6 +63,7 @@ func (h *passwordHasher) acquire(ctx context.Context) error {
 	}
 }
 
+// release frees a slot for hashing.
 func (h *passwordHasher) release() { <-h.slots }
 
 // hash returns the hash of password with a new salt, as a PHC string.

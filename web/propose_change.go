@@ -150,6 +150,7 @@ func newWriteResult(c *gin.Context, out policy.Outcome, nodes []policy.Publicati
 	return r
 }
 
+// renderPublications converts each node's progress in publishing a change to its API form.
 func renderPublications(nodes []policy.Publication) []api.Publication {
 	list := make([]api.Publication, 0, len(nodes))
 	for _, n := range nodes {

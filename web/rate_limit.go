@@ -24,6 +24,7 @@ type rateLimiter struct {
 	buckets map[string]tokenBucket
 }
 
+// tokenBucket holds the remaining allowance of one key of a rateLimiter.
 type tokenBucket struct {
 	tokens float64 // tokens available at the time at
 	at     time.Time

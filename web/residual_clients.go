@@ -176,6 +176,7 @@ func (s *server) GetResidual(c *gin.Context, params api.GetResidualParams) {
 	s.writeJSON(c, http.StatusOK, out)
 }
 
+// renderResiduals converts the traffic that still reaches drained endpoints to its API form.
 func renderResiduals(list []policy.ResidualTraffic, since time.Time) []api.Residual {
 	items := []api.Residual{}
 	for _, r := range list {

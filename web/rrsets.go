@@ -66,6 +66,7 @@ func checkLengths(at string, u change.Update, p *apierr.Problems) {
 	}
 }
 
+// checkTTL adds a problem to p if ttl exceeds dnszone.MaxTTL.
 func checkTTL(at string, ttl uint32, p *apierr.Problems) {
 	if ttl > dnszone.MaxTTL {
 		p.Add(at+"/ttl", "TTL %d is over the limit of %d", ttl, dnszone.MaxTTL)

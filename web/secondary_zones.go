@@ -107,6 +107,7 @@ type secondaryView struct {
 	now     time.Time
 }
 
+// newSecondaryView indexes the hidden RRsets and the catalog members of state by zone.
 func (s *server) newSecondaryView(state *policy.State) secondaryView {
 	v := secondaryView{state, state, map[dnszone.Name][]api.HiddenRRset{}, map[dnszone.Name]int{}, map[dnszone.Name][]string{}, impact.HiddenByPrimaries(state), s.cfg.SigningTime()}
 	if snap, err := s.cfg.Node.Snapshot(); err == nil {

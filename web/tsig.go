@@ -203,6 +203,7 @@ func tsigNameFromPath(c *gin.Context) (dnszone.Name, error) {
 	return name, nil
 }
 
+// parseGrants parses the update grants of a TSIG key, and adds any errors to p.
 func parseGrants(p *apierr.Problems, texts []string) []policy.UpdateGrant {
 	grants := []policy.UpdateGrant{}
 	if len(texts) > policy.MaxGrants {

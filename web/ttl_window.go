@@ -46,6 +46,7 @@ func (s *server) controlWindows(ctx context.Context, state *policy.State, contro
 	return list
 }
 
+// renderWindow converts a TTL window, with each node's part in it, to its API form.
 func renderWindow(w policy.Window) api.Window {
 	out := api.Window{
 		State: api.WindowState(w.State), DecidedAt: apiTime(w.DecidedAt), CommittedAt: apiTime(w.CommittedAt), PublishedAt: apiTime(w.PublishedAt),

@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 )
 
+// recoverCommand returns meridian recover, which rebuilds a cluster from one node after the majority is lost.
 func recoverCommand() *cobra.Command {
 	var file string
 	var yes, dryRun bool

@@ -33,6 +33,7 @@ type smallEntry struct {
 	inline [192]byte
 }
 
+// newEntry copies content and signatures into an entry, with a single allocation if they are small.
 func newEntry(content []byte, signatures Signatures) *entry {
 	if len(content)+len(signatures) > len(smallEntry{}.inline) {
 		return &entry{data: slices.Concat(content, signatures), split: int32(len(content))}

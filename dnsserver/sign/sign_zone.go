@@ -85,6 +85,7 @@ type node struct {
 	occluded bool // it lies below a delegation or DNAME
 }
 
+// types returns the types of the node's RRsets.
 func (n node) types() []uint16 {
 	types := make([]uint16, len(n.sets))
 	for i, set := range n.sets {

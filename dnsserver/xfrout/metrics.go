@@ -11,6 +11,7 @@ import (
 var lagDesc = prometheus.NewDesc("meridian_transfer_secondary_lag_seconds",
 	"How long a secondary has been without the zone's current serial; 0 while it has it.", []string{"zone", "secondary"}, nil)
 
+// newRequestCounter returns the counter of transfer requests, by type and result.
 func newRequestCounter() *prometheus.CounterVec {
 	requests := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "meridian_transfer_requests_total", Help: "Requests for outgoing zone transfers.",
@@ -22,6 +23,7 @@ func newRequestCounter() *prometheus.CounterVec {
 	return requests
 }
 
+// newFailureCounter returns the counter of failed NOTIFY messages and SOA queries to secondaries.
 func newFailureCounter() *prometheus.CounterVec {
 	failures := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "meridian_transfer_query_failures_total", Help: "NOTIFY messages and SOA queries to secondaries that failed.",

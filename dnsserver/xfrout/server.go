@@ -84,6 +84,8 @@ type cpuSlots chan struct{}
 
 // acquire blocks until a slot is free, and takes it.
 func (c cpuSlots) acquire() { c <- struct{}{} }
+
+// release frees one slot.
 func (c cpuSlots) release() { <-c }
 
 // RecordState adds a state to the history that IXFR starts from. It is fast, and should be called for every commit.

@@ -31,6 +31,7 @@ type site struct {
 	former float64
 }
 
+// siteKey identifies a site: the part of a pool that is in one region.
 type siteKey struct{ pool, region string }
 
 // nowhere stands for the site of clients that get no answer, or only a lost endpoint.

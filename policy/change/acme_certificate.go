@@ -35,7 +35,10 @@ type ClaimCertificate struct {
 	Proofs    []policy.ACMEChallenge `json:"proofs,omitempty"`
 }
 
-func (ClaimCertificate) level() int        { return feature.Zones }
+// level returns the feature level that the change needs.
+func (ClaimCertificate) level() int { return feature.Zones }
+
+// subject returns the ID of the object that the change is about.
 func (b ClaimCertificate) subject() string { return "certificate/" + b.ID }
 
 func (b ClaimCertificate) apply(tx *txn) error {
@@ -80,7 +83,10 @@ func (b FinishCertificate) wait(level, failures int) time.Duration {
 	return max(min(doubled, longestRetry), min(b.RetryAfter, MaxRetryAfter))
 }
 
-func (FinishCertificate) level() int        { return feature.Zones }
+// level returns the feature level that the change needs.
+func (FinishCertificate) level() int { return feature.Zones }
+
+// subject returns the ID of the object that the change is about.
 func (b FinishCertificate) subject() string { return "certificate/" + b.ID }
 
 func (b FinishCertificate) apply(tx *txn) error {

@@ -29,12 +29,14 @@ type meteredState struct {
 	trees  map[uint64]bool
 }
 
+// newMeteredState wraps a reader of an encoded state, and calls charge with the memory cost of each frame.
 func newMeteredState(in io.Reader, charge func(int64) error) io.Reader {
 	m := &meteredState{in: bufio.NewReader(in), charge: charge, seed: maphash.MakeSeed(), trees: map[uint64]bool{}}
 	m.frames.w = bufio.NewWriter(&m.out)
 	return io.MultiReader(io.LimitReader(m.in, int64(len(stateMagic))), m)
 }
 
+// Read charges for each frame before it passes the frame on.
 func (m *meteredState) Read(p []byte) (int, error) {
 	if m.out.Len() == 0 {
 		tag, key, value, err := readFrame(m.in)
@@ -81,6 +83,7 @@ func (r *chargedReader) take(n int64) error {
 	return r.err
 }
 
+// Read charges for the bytes that it reads, and fails if the charge is refused.
 func (r *chargedReader) Read(p []byte) (int, error) {
 	n, err := r.in.Read(p)
 	if r.take(frameCopies*int64(n)) != nil {

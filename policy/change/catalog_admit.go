@@ -63,7 +63,10 @@ type AdmitMember struct {
 	Zone    dnszone.Name `json:"zone"`
 }
 
-func (AdmitMember) level() int        { return feature.Grants }
+// level returns the feature level that the change needs.
+func (AdmitMember) level() int { return feature.Grants }
+
+// subject returns the ID of the object that the change is about.
 func (b AdmitMember) subject() string { return secondaryPrefix + b.Zone.String() }
 
 func (b AdmitMember) apply(tx *txn) error {

@@ -146,7 +146,10 @@ type ApproveCatalog struct {
 	Keep    bool         `json:"keep,omitempty"` // they become ordinary zones instead of being deleted
 }
 
-func (ApproveCatalog) level() int        { return feature.Zones }
+// level returns the feature level that the change needs.
+func (ApproveCatalog) level() int { return feature.Zones }
+
+// subject returns the ID of the object that the change is about.
 func (b ApproveCatalog) subject() string { return secondaryPrefix + b.Catalog.String() }
 
 func (b ApproveCatalog) apply(tx *txn) error {

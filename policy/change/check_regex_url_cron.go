@@ -27,29 +27,38 @@ func CheckSyntax(b Body) Syntax {
 	return SyntaxInvalid
 }
 
+// validSyntax reports whether the regular expressions, URLs and cron schedules in b, if any, can be parsed.
 func validSyntax(b Body) bool {
 	v, ok := b.(interface{ validSyntax() bool })
 	return !ok || v.validSyntax()
 }
 
+// validSyntax reports whether the change's regular expressions, URLs and cron schedules can be parsed.
 func (b PutConfig) validSyntax() bool { return b.Config.ValidSyntax() }
+
+// validSyntax reports whether the change's regular expressions, URLs and cron schedules can be parsed.
 func (b PutObject) validSyntax() bool { return b.Config.ValidSyntax() }
 
+// validSyntax reports whether the change's regular expressions, URLs and cron schedules can be parsed.
 func (b PutOIDC) validSyntax() bool {
 	return b.OIDC == nil || len(apierr.SyntaxProblems(b.OIDC.Check())) == 0
 }
 
+// validSyntax reports whether the change's regular expressions, URLs and cron schedules can be parsed.
 func (b BindSecret) validSyntax() bool {
 	return b.Binding == nil || len(apierr.SyntaxProblems(impact.CheckBinding(b.Binding))) == 0
 }
 
+// validSyntax reports whether the change's regular expressions, URLs and cron schedules can be parsed.
 func (b PutSecret) validSyntax() bool { return BindSecret{Binding: b.Binding}.validSyntax() }
 
+// validSyntax reports whether the change's regular expressions, URLs and cron schedules can be parsed.
 func (b PutDraft) validSyntax() bool {
 	body, err := decodeDraft(b.Body)
 	return err != nil || validSyntax(body)
 }
 
+// validSyntax reports whether the change's regular expressions, URLs and cron schedules can be parsed.
 func (b Batch) validSyntax() bool {
 	for _, p := range b.Parts {
 		if !validSyntax(p.Body) {

@@ -12,6 +12,7 @@ type RecordWeights struct {
 	Delete []string               `json:"delete,omitempty"` // keys
 }
 
+// level returns the feature level that the change needs.
 func (RecordWeights) level() int { return feature.Forecasts }
 
 func (b RecordWeights) apply(tx *txn) error {

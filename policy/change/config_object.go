@@ -103,6 +103,7 @@ func (tx *txn) relativizeProblems(kind policy.ObjectKind, name string, err error
 	return &moved
 }
 
+// level returns the feature level that the change needs.
 func (b DeleteObject) level() int { return max(feature.Review, b.minLevel()) }
 
 func (b DeleteObject) apply(tx *txn) error {

@@ -63,20 +63,44 @@ type ZoneFindings struct {
 	Keys []policy.ZoneKey `json:"keys,omitempty"` // the zone's first keys, or those for a rollover that is due
 }
 
-func (SignZone) level() int            { return feature.Zones }
-func (RollKeys) level() int            { return feature.Zones }
-func (EditForeignKeys) level() int     { return feature.Zones }
-func (UnsignZone) level() int          { return feature.Zones }
-func (NoteKeyExport) level() int       { return feature.Guards }
-func (OverrideSigningWait) level() int { return feature.Moves }
-func (StepSignings) level() int        { return feature.Zones }
+// level returns the feature level that the change needs.
+func (SignZone) level() int { return feature.Zones }
 
-func (b SignZone) subject() string            { return "zone/" + b.Policy.Name.String() }
-func (b RollKeys) subject() string            { return "zone/" + b.Zone.String() }
-func (b EditForeignKeys) subject() string     { return "zone/" + b.Zone.String() }
-func (b NoteKeyExport) subject() string       { return "zone/" + b.Zone.String() }
+// level returns the feature level that the change needs.
+func (RollKeys) level() int { return feature.Zones }
+
+// level returns the feature level that the change needs.
+func (EditForeignKeys) level() int { return feature.Zones }
+
+// level returns the feature level that the change needs.
+func (UnsignZone) level() int { return feature.Zones }
+
+// level returns the feature level that the change needs.
+func (NoteKeyExport) level() int { return feature.Guards }
+
+// level returns the feature level that the change needs.
+func (OverrideSigningWait) level() int { return feature.Moves }
+
+// level returns the feature level that the change needs.
+func (StepSignings) level() int { return feature.Zones }
+
+// subject returns the ID of the object that the change is about.
+func (b SignZone) subject() string { return "zone/" + b.Policy.Name.String() }
+
+// subject returns the ID of the object that the change is about.
+func (b RollKeys) subject() string { return "zone/" + b.Zone.String() }
+
+// subject returns the ID of the object that the change is about.
+func (b EditForeignKeys) subject() string { return "zone/" + b.Zone.String() }
+
+// subject returns the ID of the object that the change is about.
+func (b NoteKeyExport) subject() string { return "zone/" + b.Zone.String() }
+
+// subject returns the ID of the object that the change is about.
 func (b OverrideSigningWait) subject() string { return "zone/" + b.Zone.String() }
-func (b UnsignZone) subject() string          { return "zone/" + b.Zone.String() }
+
+// subject returns the ID of the object that the change is about.
+func (b UnsignZone) subject() string { return "zone/" + b.Zone.String() }
 
 // signingScopeRule is the scope rule of a change to one zone's signing.
 func signingScopeRule(_, _ *policy.State, b Body) []string { return []string{subject(b)} }
@@ -147,6 +171,7 @@ func (b OverrideSigningWait) apply(tx *txn) error {
 	return nil
 }
 
+// apply only checks the feature level: the change exists for its audit entry.
 func (b NoteKeyExport) apply(tx *txn) error { return CheckFeatureLevel(tx.State, b) }
 
 // isEmergency reports whether the rollover goes through rollover.Emergency.

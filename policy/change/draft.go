@@ -68,6 +68,7 @@ func (tx *txn) openDraft(id string) (policy.Draft, error) {
 	return v, nil
 }
 
+// level returns the feature level that the change needs.
 func (b PutDraft) level() int {
 	if isDNSSECDraft(b.Body) {
 		return feature.Guards

@@ -118,7 +118,10 @@ func recordUpdateAnswer(s *policy.State, body Body, o policy.Outcome) {
 	s.Updates.Set(b.ID, AnswerTo(o))
 }
 
-func (UpdateZone) level() int        { return feature.Zones }
+// level returns the feature level that the change needs.
+func (UpdateZone) level() int { return feature.Zones }
+
+// subject returns the ID of the object that the change is about.
 func (b UpdateZone) subject() string { return "zone/" + b.Zone.String() }
 
 func (b UpdateZone) apply(tx *txn) error {

@@ -50,6 +50,7 @@ type RecordBeacons struct {
 	Measurements []Measurement `json:"measurements"`
 }
 
+// level returns the feature level that the change needs.
 func (RecordBeacons) level() int { return feature.Beacons }
 
 func (b RecordBeacons) apply(tx *txn) error {

@@ -25,7 +25,10 @@ type RefreshZone struct {
 	Full bool         `json:"full,omitempty"` // transfer all of it, even if the primary's serial is older
 }
 
-func (RefreshZone) level() int        { return feature.Zones }
+// level returns the feature level that the change needs.
+func (RefreshZone) level() int { return feature.Zones }
+
+// subject returns the ID of the object that the change is about.
 func (b RefreshZone) subject() string { return secondaryPrefix + b.Zone.String() }
 
 func (b RefreshZone) apply(tx *txn) error {
@@ -53,7 +56,10 @@ type RemoveSecondary struct {
 	Zone dnszone.Name `json:"zone"`
 }
 
-func (RemoveSecondary) level() int        { return feature.Zones }
+// level returns the feature level that the change needs.
+func (RemoveSecondary) level() int { return feature.Zones }
+
+// subject returns the ID of the object that the change is about.
 func (b RemoveSecondary) subject() string { return secondaryPrefix + b.Zone.String() }
 
 func (b RemoveSecondary) apply(tx *txn) error {

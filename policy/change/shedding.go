@@ -13,6 +13,7 @@ type StepShedding struct {
 	Released []string          `json:"released,omitempty"` // targets that no longer shed
 }
 
+// level returns the feature level that the change needs.
 func (StepShedding) level() int { return feature.Shedding }
 
 func (b StepShedding) apply(tx *txn) error {

@@ -15,7 +15,10 @@ type PutTSIGKey struct {
 	Key policy.TSIGKey `json:"key"`
 }
 
-func (PutTSIGKey) level() int        { return feature.Zones }
+// level returns the feature level that the change needs.
+func (PutTSIGKey) level() int { return feature.Zones }
+
+// subject returns the ID of the object that the change is about.
 func (b PutTSIGKey) subject() string { return tsigPrefix + b.Key.Name.String() }
 
 func (b PutTSIGKey) apply(tx *txn) error {
@@ -43,7 +46,10 @@ type EditTSIGKey struct {
 	Retire     bool                  `json:"retire,omitempty"` // ends a roll
 }
 
-func (EditTSIGKey) level() int        { return feature.Zones }
+// level returns the feature level that the change needs.
+func (EditTSIGKey) level() int { return feature.Zones }
+
+// subject returns the ID of the object that the change is about.
 func (b EditTSIGKey) subject() string { return tsigPrefix + b.Name.String() }
 
 func (b EditTSIGKey) apply(tx *txn) error {
@@ -77,7 +83,10 @@ type DeleteTSIGKey struct {
 	Name dnszone.Name `json:"name"`
 }
 
-func (DeleteTSIGKey) level() int        { return feature.Zones }
+// level returns the feature level that the change needs.
+func (DeleteTSIGKey) level() int { return feature.Zones }
+
+// subject returns the ID of the object that the change is about.
 func (b DeleteTSIGKey) subject() string { return tsigPrefix + b.Name.String() }
 
 func (b DeleteTSIGKey) apply(tx *txn) error {

@@ -280,8 +280,13 @@ type NoteBackup struct {
 	Node string `json:"node"` // the label of the node that wrote it
 }
 
-func (NoteBackup) level() int            { return feature.Grants }
-func (b NoteBackup) subject() string     { return "backup/" + b.Node }
+// level returns the feature level that the change needs.
+func (NoteBackup) level() int { return feature.Grants }
+
+// subject returns the ID of the object that the change is about.
+func (b NoteBackup) subject() string { return "backup/" + b.Node }
+
+// apply only checks the feature level: the change exists for its audit entry.
 func (b NoteBackup) apply(tx *txn) error { return CheckFeatureLevel(tx.State, b) }
 
 // Describe returns the audit text for a backup download: the caller's reason, if any, and how the backup protects its

@@ -99,6 +99,7 @@ func (r *zoneReader) name() Name {
 	return ""
 }
 
+// uvarint consumes and returns an unsigned varint.
 func (r *zoneReader) uvarint() uint64 {
 	v, n := binary.Uvarint(r.b)
 	if n <= 0 {

@@ -44,6 +44,7 @@ type decoder struct {
 // typeTraits records whether a type implements encoding.TextUnmarshaler and Keyed.
 type typeTraits struct{ text, keyed bool }
 
+// traitsOf reports which custom decodings t implements, and caches the result.
 func (d *decoder) traitsOf(t reflect.Type) typeTraits {
 	m, ok := d.traits[t]
 	if !ok {
@@ -223,6 +224,7 @@ type Keyed interface {
 	Under(key string) any
 }
 
+// decodeKeyed decodes a mapping into a value that lists its own keys.
 func (d *decoder) decodeKeyed(n *yaml.Node, at string, v Keyed, depth int) {
 	var fields []field
 	for _, key := range v.Keys() {

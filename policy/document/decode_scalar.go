@@ -90,6 +90,7 @@ func withLiteralAsText(n *yaml.Node, key string) *yaml.Node {
 	return n
 }
 
+// isNumber reports whether n is a YAML integer or float.
 func isNumber(n *yaml.Node) bool { return n.Tag == "!!int" || n.Tag == "!!float" }
 
 // decodeScalar decodes a bool, a number or a string.

@@ -19,6 +19,7 @@ const (
 	placeholderData = "\x07steered\x00"
 )
 
+// hasData reports whether set has any records.
 func hasData(set dnszone.RRset) bool { return len(set.Data) > 0 }
 func isEmpty(set dnszone.RRset) bool { return len(set.Data) == 0 }
 

@@ -179,6 +179,7 @@ func (d *decoder) take(n int) []byte {
 	return taken
 }
 
+// uvarint consumes and returns an unsigned varint. If there is none, it marks the input as bad.
 func (d *decoder) uvarint() uint64 {
 	v, n := binary.Uvarint(d.b)
 	if n <= 0 {

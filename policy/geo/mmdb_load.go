@@ -243,6 +243,7 @@ func (set *placeSet) subdivision(country, text string) string {
 	return code
 }
 
+// intern returns the set's one shared copy of s.
 func (set *placeSet) intern(s string) string {
 	if one, ok := set.strings[s]; ok {
 		return one

@@ -29,8 +29,10 @@ func (w uint128) minus(x uint128) uint128 {
 	return uint128{w.hi - x.hi - borrow, lo}
 }
 
+// next returns w+1.
 func (w uint128) next() uint128 { return w.plus(uint128{0, 1}) }
 
+// previous returns w-1.
 func (w uint128) previous() uint128 { return w.minus(uint128{0, 1}) }
 
 // commonPrefixLen returns the length of the longest prefix that two addresses share.

@@ -63,6 +63,7 @@ type pattern struct {
 	port    int // 0 for any
 }
 
+// parsePattern parses a binding's destination: a URL, or an address, network or host name with an optional port.
 func parsePattern(text string) (p pattern, ok bool) {
 	if strings.Contains(text, "://") {
 		return pattern{url: text}, true

@@ -154,6 +154,7 @@ func (f privateFields) key(algorithm uint8) (crypto.PrivateKey, error) {
 	return ecdsa.ParseRawPrivateKey(elliptic.P256(), scalar)
 }
 
+// rsaKey builds an RSA private key from the fields of a BIND private key file.
 func (f privateFields) rsaKey() (_ *rsa.PrivateKey, err error) {
 	var n [5]*big.Int
 	for i, maxBits := range [...]int{4096, 31, 4096, 4096, 4096} {

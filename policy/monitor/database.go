@@ -64,12 +64,15 @@ func (c *DatabaseCheck) withDefaults(port int, database string) *DatabaseCheck {
 	return &d
 }
 
+// summary describes the probe on one line, without the name of its kind.
 func (c *DatabaseCheck) summary() string {
 	return strings.TrimSpace(portText(c.Port) + " " + c.Role)
 }
 
+// feature returns the feature level that the check's settings need.
 func (c *DatabaseCheck) feature() int { return c.featureAtLeast(roleFeature(c.Role)) }
 
+// secretFields returns the settings that can refer to a secret.
 func (c *DatabaseCheck) secretFields() []secretField {
 	return append(c.TLSTrust.secretFields(), secretField{"password", c.Password}, secretField{"pin", c.Pin})
 }
@@ -156,10 +159,12 @@ func (c *RedisCheck) withDefaults() *RedisCheck {
 	return &d
 }
 
+// summary describes the probe on one line, without the name of its kind.
 func (c *RedisCheck) summary() string {
 	return strings.TrimSpace(portText(c.Port) + " " + c.Role)
 }
 
+// feature returns the feature level that the check's settings need.
 func (c *RedisCheck) feature() int {
 	if c.Sentinels != nil {
 		return feature.Roles
@@ -167,6 +172,7 @@ func (c *RedisCheck) feature() int {
 	return c.featureAtLeast(roleFeature(c.Role))
 }
 
+// secretFields returns the settings that can refer to a secret.
 func (c *RedisCheck) secretFields() []secretField {
 	list := append(c.TLSTrust.secretFields(), secretField{"password", c.Password})
 	if c.Sentinels != nil {
@@ -218,10 +224,12 @@ func (c *CassandraCheck) withDefaults() *CassandraCheck {
 	return &d
 }
 
+// summary describes the probe on one line, without the name of its kind.
 func (c *CassandraCheck) summary() string {
 	return strings.TrimSpace(portText(c.Port) + " " + c.Query)
 }
 
+// secretFields returns the settings that can refer to a secret.
 func (c *CassandraCheck) secretFields() []secretField {
 	return append(c.TLSTrust.secretFields(), secretField{"password", c.Password})
 }
@@ -254,6 +262,7 @@ func (c *MongoDBCheck) withDefaults() *MongoDBCheck {
 	return &d
 }
 
+// summary describes the probe on one line, without the name of its kind.
 func (c *MongoDBCheck) summary() string {
 	return strings.TrimSpace(portText(c.Port) + " " + c.Role)
 }

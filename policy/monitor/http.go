@@ -115,6 +115,7 @@ func (r *StatusRange) UnmarshalJSON(b []byte) error {
 	return jsonform.TextOrNumber(b, r.UnmarshalText)
 }
 
+// feature returns the feature level that the check's settings need.
 func (c *HTTPCheck) feature() int {
 	switch {
 	case c.Roles != nil || !c.TLSTrust.IsZero():
@@ -147,6 +148,7 @@ func (c *HTTPCheck) withDefaults(port int) *HTTPCheck {
 	return &d
 }
 
+// summary describes the probe on one line, without the name of its kind.
 func (c *HTTPCheck) summary() string {
 	if c.Roles != nil {
 		return portText(c.Port) + c.Roles.Primary
@@ -154,6 +156,7 @@ func (c *HTTPCheck) summary() string {
 	return portText(c.Port) + c.Path
 }
 
+// secretFields returns the settings that can refer to a secret.
 func (c *HTTPCheck) secretFields() []secretField {
 	return append(c.TLSTrust.secretFields(), secretField{"authorization", c.Authorization})
 }

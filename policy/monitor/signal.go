@@ -28,6 +28,7 @@ func (c *SignalCheck) withDefaults() *SignalCheck {
 	return &d
 }
 
+// summary describes the probe on one line, without the name of its kind.
 func (c *SignalCheck) summary() string { return c.Name }
 
 func (c *SignalCheck) validate(at, _ string, p *apierr.Problems) {

@@ -79,6 +79,7 @@ type ExecCheck struct {
 	Command []string `json:"command"`
 }
 
+// summary describes the probe on one line, without the name of its kind.
 func (c *TCPCheck) summary() string { return portText(c.Port) }
 
 func (c *TCPCheck) validate(at, _ string, p *apierr.Problems) {
@@ -94,8 +95,10 @@ func (c *TLSCheck) withDefaults() *TLSCheck {
 	return &d
 }
 
+// feature returns the feature level that the check's settings need.
 func (c *TLSCheck) feature() int { return c.featureAtLeast(1) }
 
+// summary describes the probe on one line, without the name of its kind.
 func (c *TLSCheck) summary() string {
 	return strings.TrimSpace(portText(c.Port) + " " + c.SNI)
 }
@@ -116,6 +119,7 @@ func (c *TLSCheck) validate(at, _ string, p *apierr.Problems) {
 	}
 }
 
+// summary describes the probe on one line, without the name of its kind.
 func (c *ICMPCheck) summary() string { return "" }
 
 func (c *ICMPCheck) validate(string, string, *apierr.Problems) {}
@@ -140,6 +144,7 @@ func (c *DNSCheck) withDefaults() *DNSCheck {
 	return &d
 }
 
+// summary describes the probe on one line, without the name of its kind.
 func (c *DNSCheck) summary() string {
 	return strings.TrimSpace(portText(c.Port) + " " + c.Name + " " + c.Type)
 }
@@ -171,8 +176,10 @@ func (c *DNSCheck) validate(at, _ string, p *apierr.Problems) {
 	}
 }
 
+// feature returns the feature level that the check's settings need.
 func (c *GRPCCheck) feature() int { return c.featureAtLeast(1) }
 
+// summary describes the probe on one line, without the name of its kind.
 func (c *GRPCCheck) summary() string {
 	return strings.TrimSpace(portText(c.Port) + " " + c.Service)
 }
@@ -189,6 +196,7 @@ func (c *GRPCCheck) validate(at, _ string, p *apierr.Problems) {
 	}
 }
 
+// summary describes the probe on one line, without the name of its kind.
 func (c *UDPCheck) summary() string { return portText(c.Port) }
 
 func (c *UDPCheck) validate(at, _ string, p *apierr.Problems) {
@@ -227,6 +235,7 @@ func validatePayload(p *apierr.Problems, at, s string, isHex bool) {
 	}
 }
 
+// summary describes the probe on one line, without the name of its kind.
 func (c *ExecCheck) summary() string { return strings.Join(c.Command, " ") }
 
 func (c *ExecCheck) validate(at, _ string, p *apierr.Problems) {

@@ -25,6 +25,7 @@ func (t TLSTrust) IsZero() bool { return t == TLSTrust{} }
 // trust returns t, so that an interface can reach it in the checks that embed it.
 func (t TLSTrust) trust() TLSTrust { return t }
 
+// secretFields returns the settings that can refer to a secret.
 func (t TLSTrust) secretFields() []secretField {
 	return []secretField{{"ca", t.CA}, {"clientCertificate", t.ClientCertificate}}
 }

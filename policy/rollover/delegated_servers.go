@@ -71,6 +71,7 @@ func blockingServers(s *policy.Signing) []policy.ServerCheck {
 	})
 }
 
+// isFaulty reports whether the check of a delegated server found a fault.
 func isFaulty(d policy.ServerCheck) bool { return d.Fault != "" }
 
 // stepNeedsDelegation reports whether what follows the current step could break the answers of a delegated server.

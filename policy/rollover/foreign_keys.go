@@ -221,6 +221,7 @@ func keysOnlyIn(z, other *dnszone.Zone) []policy.ForeignRecord {
 	return slices.DeleteFunc(existingKeys(z), func(r policy.ForeignRecord) bool { return hasKey(existingKeys(other), r.Data) })
 }
 
+// hasKey reports whether any of the records has key as its data.
 func hasKey(records []policy.ForeignRecord, key []byte) bool {
 	return slices.ContainsFunc(records, func(r policy.ForeignRecord) bool { return bytes.Equal(r.Data, key) })
 }

@@ -23,6 +23,7 @@ func isCurrentAnchor(k policy.ZoneKey) bool { return isAnchor(k) && !k.Retiring 
 
 func isRetiring(k policy.ZoneKey) bool { return k.Retiring }
 
+// isOffered reports whether k is offered to the parent zone for a DS record.
 func isOffered(k policy.ZoneKey) bool { return k.Offered }
 
 // AlgorithmOf returns the algorithm in DNSKEY RDATA.

@@ -42,6 +42,7 @@ func (s Status) WaitText() string {
 	return s.Waiting + ", until " + timeText(s.Until)
 }
 
+// timeText formats a time in Unix nanoseconds as UTC.
 func timeText(clock int64) string { return time.Unix(0, clock).UTC().Format("2006-01-02 15:04:05Z") }
 
 // StateOf returns the DNSSEC state of a zone. Its Signing may be nil.

@@ -47,6 +47,7 @@ type poolUse struct {
 	tree int32
 }
 
+// byPool orders uses by pool name.
 func byPool(a, b poolUse) int { return cmp.Compare(a.pool, b.pool) }
 
 var poolSeed = maphash.MakeSeed()
@@ -77,6 +78,7 @@ func indexOf(s *policy.State) *index {
 // maxRecentTrees bounds the memory for finding equal trees. A tree that is forgotten is only listed twice.
 const maxRecentTrees = 1 << 14
 
+// newIndex groups the services of s by steering tree, and records the pools that each tree uses.
 func newIndex(s *policy.State) *index {
 	x := &index{services: s.Services.Copy(), pools: s.Pools.Copy(), templates: s.Templates.Sum()} // copied, because s may still be modified
 	trees, sites, shapes := map[policy.SteeringID]int32{}, map[[3]string]int32{}, map[string]int{}

@@ -103,6 +103,7 @@ type source struct {
 	receivers []string   // those targets, sorted
 }
 
+// newSource returns the source for a target that sheds, with the targets that can receive its clients.
 func (c *controller) newSource(target string, spill snapshot.Spill) *source {
 	src := &source{gauge: c.gauges[target], served: spill.Served, ttl: float64(max(spill.TTL, time.Second))}
 	src.last, _ = c.state.Sheds.Get(target)

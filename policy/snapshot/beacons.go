@@ -290,6 +290,7 @@ func childBeacons(list []*tally, child int) (found childSamples, of audience) {
 	return found, of
 }
 
+// samplesText describes how many samples and networks a measurement rests on.
 func samplesText(samples, networks int, of audience) string {
 	count := func(n int, noun string) string {
 		if n == 1 {

@@ -30,6 +30,7 @@ type ranker struct {
 	tallies    *tallies        // for latency
 }
 
+// newRanker returns a ranker for the children of n, with their match rules indexed.
 func newRanker(n *steer.Node) ranker {
 	a := ranker{kind: n.Kind, fence: n.Fence, fallback: -1, tallies: new(tallies)}
 	for i, c := range n.Children {

@@ -31,6 +31,7 @@ type outcome struct {
 	tier       steer.Tier
 }
 
+// sameOutcome reports whether a and b give the same answers, with the same TTLs and probabilities.
 func sameOutcome(a, b outcome) bool {
 	return a.only == b.only && a.onlyTTL == b.onlyTTL && a.topLevel == b.topLevel && a.ttl == b.ttl && a.tier == b.tier && a.split == b.split && sameDivision(a.division, b.division) &&
 		slices.Equal(a.sets, b.sets) && slices.Equal(a.thresholds, b.thresholds) && slices.Equal(a.probs, b.probs) && slices.Equal(a.choices, b.choices)

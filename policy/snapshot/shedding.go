@@ -21,6 +21,7 @@ type division struct {
 	outcomes []outcome // none has a division
 }
 
+// sameDivision reports whether a and b assign networks to the same outcomes. Either may be nil.
 func sameDivision(a, b *division) bool {
 	return a == b || a != nil && b != nil && slices.Equal(a.choices, b.choices) && slices.EqualFunc(a.outcomes, b.outcomes, sameOutcome)
 }

@@ -223,6 +223,7 @@ func childPath(path, kind string, i int, s *policy.Steering) string {
 	return path + "[" + strconv.Itoa(i) + "]"
 }
 
+// joinPath appends s to a dot-separated path.
 func joinPath(path, s string) string {
 	if path == "" {
 		return s

@@ -92,6 +92,7 @@ type route struct {
 	home     map[string]float64 // its distribution by pool when it skips none
 }
 
+// route returns the route of the client class that ranks branches by orders.
 func (t *Tree) route(orders [][]uint8, k policy.AnswerKind, together bool) route {
 	return route{t, orders, k, together, sharesByPool(t.Evaluate(k, Class{Orders: orders}, together, nil))}
 }

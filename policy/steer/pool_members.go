@@ -74,6 +74,7 @@ func (m *Member) Assume(status policy.Status) {
 	m.Status, m.Why, m.Fallback = status, "assumed", NoFallback
 }
 
+// sameMember reports whether a and b are equal, comparing their remarks by value.
 func sameMember(a, b Member) bool {
 	if *a.Remarks == *b.Remarks {
 		a.Remarks = b.Remarks

@@ -100,6 +100,7 @@ func unquote(tokens []token) ([]token, *diagnostic) {
 // intRange is the sequence start, start+step, ... up to stop.
 type intRange struct{ start, stop, step int64 }
 
+// count returns the number of values in the range.
 func (r intRange) count() int64 { return (r.stop-r.start)/r.step + 1 }
 
 // parseRange parses the start-stop[/step] argument of $GENERATE.

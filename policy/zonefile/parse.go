@@ -108,6 +108,7 @@ func (p *parser) read() {
 	}
 }
 
+// isDirective reports whether e starts with an unquoted $, as $ORIGIN and $TTL do.
 func isDirective(e entry) bool {
 	t := e.tokens[0]
 	return !t.quoted && t.text[0] == '$'

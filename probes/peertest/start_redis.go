@@ -79,6 +79,7 @@ func StartRedis(t testing.TB, name string) *Sentinels {
 	return s
 }
 
+// redisCLI runs redis-cli against the server at address and returns its output.
 func redisCLI(t testing.TB, address string, args ...string) (string, error) {
 	host, port, _ := net.SplitHostPort(address)
 	out, err := exec.Command(Program(t, "redis-cli"), append([]string{"-e", "--no-auth-warning", "-a", Password, "-h", host, "-p", port}, args...)...).CombinedOutput()

@@ -147,6 +147,7 @@ func NewRequest(key []byte, nodeID string) ([]byte, error) {
 	return csr, nil
 }
 
+// parseKey parses an ECDSA private key in PKCS #8 form.
 func parseKey(pkcs8 []byte) (*ecdsa.PrivateKey, error) {
 	key, err := x509.ParsePKCS8PrivateKey(pkcs8)
 	if err != nil {
@@ -159,6 +160,7 @@ func parseKey(pkcs8 []byte) (*ecdsa.PrivateKey, error) {
 	return ec, nil
 }
 
+// newSerial returns a random 127-bit serial number for a certificate.
 func newSerial() (*big.Int, error) {
 	n, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127))
 	if err != nil {

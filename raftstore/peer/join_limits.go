@@ -71,6 +71,7 @@ func (j *joinServer) acquire() bool {
 	return true
 }
 
+// release frees the slot of a join attempt that has ended.
 func (j *joinServer) release() {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -67,6 +67,7 @@ func New() *Node {
 	return n
 }
 
+// newMember returns voter number i, from 1 to 3, of the fake cluster.
 func newMember(i int) policy.Member {
 	return policy.Member{
 		ID: fmt.Sprintf("id-%d", i), Node: fmt.Sprintf("ns%d", i), Region: []string{"", "us-east", "eu-central", "ap-southeast"}[i],

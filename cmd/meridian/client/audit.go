@@ -347,6 +347,7 @@ func verifyAuditLine(l policy.AuditLine, text []byte, last policy.AuditLine, fir
 	return nil
 }
 
+// auditNodeCommand returns meridian audit node, which shows one node's local, unreplicated audit log.
 func auditNodeCommand(g *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "node",

@@ -21,6 +21,7 @@ import (
 // draftIDPattern matches the ID of a stored draft.
 var draftIDPattern = regexp.MustCompile(`^d\d+$`)
 
+// capacityCommand returns meridian capacity, which predicts the loads after the loss of a region or provider.
 func capacityCommand(g *globalFlags) *cobra.Command {
 	var params api.GetCapacityParams
 	var draft string

@@ -98,6 +98,7 @@ func splitAlarms(s api.ClusterStatus) (critical, warnings []string) {
 	return critical, warnings
 }
 
+// printAlarms prints the critical problems and then the warnings, one per line.
 func printAlarms(w io.Writer, critical, warnings []string) {
 	for _, text := range critical {
 		fmt.Fprintln(w, "critical:", text)

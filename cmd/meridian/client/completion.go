@@ -113,12 +113,15 @@ func kindNames(name string) completionSource {
 // endpointNames lists all endpoints as POOL/NAME, for completion.
 func endpointNames(ctx context.Context, c *apiClient) []string { return kindNames("health")(ctx, c) }
 
+// zoneNames returns the names of the cluster's zones, for shell completion.
 func zoneNames(ctx context.Context, c *apiClient) []string { return kindNames("zones")(ctx, c) }
 
+// tokenNames returns the cluster's tokens, for shell completion.
 func tokenNames(ctx context.Context, c *apiClient) []string {
 	return listedNames(resourceKind{list: (*apiClient).listTokens})(ctx, c)
 }
 
+// memberNames returns the sorted names of the cluster's members, for shell completion.
 func memberNames(ctx context.Context, c *apiClient) []string {
 	s, _, err := decode[api.ClusterStatus](readResponse(c.GetCluster(ctx)))
 	if err != nil {

@@ -341,6 +341,7 @@ func (d *objectDescription) loadAnswers(ctx context.Context, c *apiClient, servi
 	return nil
 }
 
+// completeDescribe completes the one argument of meridian describe.
 func completeDescribe(g *globalFlags) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		if len(args) > 0 {

@@ -43,6 +43,7 @@ func detectionTimeOf(cfg *policy.Config, object string, endpoints []api.Endpoint
 	return d
 }
 
+// print writes the "Detection time" section of meridian describe, or nothing if d is nil.
 func (d *detectionTime) print(w io.Writer) {
 	if d == nil {
 		return

@@ -15,6 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
+// print writes the description as text, section by section.
 func (d *objectDescription) print(cmd *cobra.Command) error {
 	w := cmd.OutOrStdout()
 	fmt.Fprintf(w, "%s, revision %d\n\nSpec\n", d.Object, d.Revision)

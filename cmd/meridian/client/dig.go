@@ -258,6 +258,7 @@ func printDigAnswers(w io.Writer, list []digAnswer) {
 	}
 }
 
+// countErrors returns the number of answers that report an error.
 func countErrors(list []digAnswer) (n int) {
 	for _, a := range list {
 		if a.Error != "" {

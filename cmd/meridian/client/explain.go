@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
+// explainCommand returns meridian explain, which explains a DNS answer or a configuration field.
 func explainCommand(g *globalFlags) *cobra.Command {
 	var from, draft string
 	var assume []string

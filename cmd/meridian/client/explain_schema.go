@@ -45,6 +45,7 @@ type schema struct {
 // typeNames is a schema's type keyword, which holds one name or a list.
 type typeNames []string
 
+// UnmarshalYAML accepts one type name or a list of them.
 func (t *typeNames) UnmarshalYAML(n *yaml.Node) error {
 	if n.Kind == yaml.ScalarNode {
 		*t = typeNames{n.Value}
@@ -62,6 +63,7 @@ type property struct {
 	*schema
 }
 
+// UnmarshalYAML decodes a mapping of properties and keeps their order.
 func (p *properties) UnmarshalYAML(n *yaml.Node) error {
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		s := &schema{}

@@ -95,6 +95,7 @@ func (w webhookCluster) call(ctx context.Context, method, path string, body []by
 	return readResponse(w.conn.transport.Do(req))
 }
 
+// Get decodes the API resource at path into into, if that is not nil, and returns the resource's revision.
 func (w webhookCluster) Get(ctx context.Context, path string, into any) (uint64, error) {
 	r, err := w.call(ctx, http.MethodGet, path, nil)
 	if err == nil && into != nil {

@@ -6,6 +6,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
+// forceCommand returns meridian force, which marks a target up or down regardless of its health checks.
 func forceCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "force",

@@ -64,6 +64,7 @@ func lookupPlaces(cmd *cobra.Command, g *globalFlags, addresses []string) error 
 	return nil
 }
 
+// printPlaces prints a table of the addresses' locations, followed by the credits for the data.
 func printPlaces(w io.Writer, places []api.Where) {
 	var rows [][]string
 	var credits []string

@@ -15,6 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
+// signalCommand returns meridian signal, which reports up or down from an external system.
 func signalCommand(g *globalFlags) *cobra.Command {
 	var age, reason string
 	var forget, yes bool

@@ -25,6 +25,7 @@ With --over, clients return gradually and the drain is lifted at the end.`,
 	}, "drain", "drained")
 }
 
+// liftCommand returns meridian lift, which ends a drain, a share or a forced state.
 func liftCommand(g *globalFlags) *cobra.Command {
 	return liftControlsCommand(g, &cobra.Command{
 		Use:   "lift TARGET|ID",

@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
+// shareCommand returns meridian share, which limits a target to a percentage of its usual clients.
 func shareCommand(g *globalFlags) *cobra.Command {
 	f := &controlFlags{body: api.ControlRequest{Action: "share"}}
 	c := &cobra.Command{

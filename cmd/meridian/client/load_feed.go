@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
+// loadCommand returns meridian load, which reports the load on regions, pools, endpoints and services.
 func loadCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "load",

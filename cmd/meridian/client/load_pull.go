@@ -39,6 +39,7 @@ type loadPull struct {
 	once                             bool
 }
 
+// loadPullCommand returns meridian load pull, which reports the results of a Prometheus query as loads.
 func loadPullCommand(g *globalFlags) *cobra.Command {
 	p := &loadPull{}
 	c := &cobra.Command{
@@ -75,6 +76,7 @@ if the first query reports no load. After that it warns and keeps trying.`,
 	return c
 }
 
+// validate checks the flags of meridian load pull.
 func (p *loadPull) validate() error {
 	if p.server == "" || p.query == "" || p.target == "" {
 		return errors.New("--prometheus, --query and --target are required; see meridian load pull --help")

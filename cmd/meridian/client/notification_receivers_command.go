@@ -49,6 +49,7 @@ func notifyListCommand(g *globalFlags) *cobra.Command {
 
 var receiverHeading = []string{"NAME", "KIND", "LAST TOLD", "LAST FAILED", "FAILING"} // times are UTC, by the cluster's clock
 
+// receiverRow returns a receiver's row in the table of meridian notify list.
 func receiverRow(v api.ReceiverStatus) []string {
 	return []string{v.Name, string(v.Kind), formatTimeOrDash(v.LastSuccess), formatTimeOrDash(v.LastFailure), orDash(v.Failing)}
 }

@@ -29,6 +29,7 @@ const (
 	maxObserveSource  = 64      // bytes in the name of a source
 )
 
+// observeCommand returns meridian observe, which follows access logs and uploads their request counts.
 func observeCommand(g *globalFlags) *cobra.Command {
 	o := &observer{counts: map[netip.Prefix]int{}}
 	c := &cobra.Command{

@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
+// residualCommand returns meridian residual, which lists the clients that still reach drained endpoints.
 func residualCommand(g *globalFlags) *cobra.Command {
 	var since string
 	c := &cobra.Command{

@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
+// resumeCommand returns meridian resume, which lets an endpoint recover that a monitor with resume: manual holds down.
 func resumeCommand(g *globalFlags) *cobra.Command {
 	var reason string
 	var dryRun *dryRunner

@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
+// safetyCommand returns meridian safety, which shows the safety rules and the targets that can be drained now.
 func safetyCommand(g *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "safety",

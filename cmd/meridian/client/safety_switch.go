@@ -15,6 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
+// switchCommand returns meridian switch, which manages the switches that gate safety rules.
 func switchCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "switch",

@@ -30,6 +30,7 @@ func bindingOrNil(b *api.SecretBinding) *api.SecretBinding {
 	return b
 }
 
+// secretBindCommand returns meridian secret bind, which limits a secret to some uses and destinations.
 func secretBindCommand(g *globalFlags) *cobra.Command {
 	var binding *api.SecretBinding
 	var current bool
@@ -158,6 +159,8 @@ func fetchSecretAccess(ctx context.Context, conn *apiClient, name string) (api.S
 	return list.Items[i], nil
 }
 
+// secretAccessCommand returns meridian secret access, which lists each secret with the identities that could redirect
+// it.
 func secretAccessCommand(g *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "access",

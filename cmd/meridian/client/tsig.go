@@ -35,6 +35,7 @@ func tsigCommand(g *globalFlags) *cobra.Command {
 	return c
 }
 
+// tsigNames returns the names of the cluster's TSIG keys, for shell completion.
 func tsigNames(ctx context.Context, c *apiClient) []string {
 	return listedNames(resourceKind{list: func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListTSIGKeys(ctx) }})(ctx, c)
 }
@@ -152,6 +153,7 @@ func tsigUndoCommand(old api.TSIGKey, edit api.TSIGKeyEdit) []string {
 	return words
 }
 
+// tsigRetireCommand returns meridian tsig retire, which stops accepting a rolled key's old secret.
 func tsigRetireCommand(g *globalFlags) *cobra.Command {
 	return tsigRemovalCommand(g, &cobra.Command{
 		Use:     "retire NAME",

@@ -34,6 +34,7 @@ type tsigWrite struct {
 	format string
 }
 
+// newTSIGWrite adds the reason and dry-run flags to c and returns a tsigWrite that uses them.
 func newTSIGWrite(c *cobra.Command, g *globalFlags) *tsigWrite {
 	addReasonFlag(c, g)
 	return &tsigWrite{g: g, dryRun: addDryRunFlag(c), format: "bind"}

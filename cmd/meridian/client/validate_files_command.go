@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/document"
 )
 
+// checkCommand returns meridian check, which validates a configuration document offline.
 func checkCommand(g *globalFlags) *cobra.Command {
 	var file string
 	c := &cobra.Command{

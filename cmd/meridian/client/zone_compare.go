@@ -192,6 +192,7 @@ func progressBar(done, total int) string {
 	return fmt.Sprintf("[%s%s] %d of %d names", strings.Repeat("#", filled), strings.Repeat("-", width-filled), done, total)
 }
 
+// printComparison prints the differences between the old provider's answers and Meridian's, and a summary.
 func printComparison(w io.Writer, r *zonecompare.Report) {
 	for _, d := range r.Differences {
 		from := ""

@@ -22,6 +22,7 @@ var signingStates = []string{"unsigned", "signing", "waiting-for-ds", "secure", 
 // signingPollInterval is the initial interval at which zone status --wait polls.
 const signingPollInterval = 250 * time.Millisecond
 
+// signingStateText returns a zone's DNSSEC state as it reads in a sentence.
 func signingStateText(state string) string {
 	return strings.Replace(state, "waiting-for-ds", "waiting for DS", 1)
 }
@@ -132,6 +133,7 @@ func signingWaitText(s api.Dnssec) string {
 	return s.Waiting + ", until " + formatTime(s.Until)
 }
 
+// printSigningState prints a zone's DNSSEC state and step, and any wait or action that is due.
 func printSigningState(w io.Writer, s api.Dnssec) {
 	fmt.Fprintf(w, "Zone %s is %s.\n", withUnicodeName(s.Zone), signingStateText(s.State))
 	if len(s.NextSteps) > 0 {
@@ -150,6 +152,7 @@ func printSigningState(w io.Writer, s api.Dnssec) {
 	printWarnings(w, s.Warnings)
 }
 
+// printSigningStatus prints a zone's DNSSEC state, followed by its keys and the DS records at its parent.
 func printSigningStatus(w io.Writer, s api.Dnssec) {
 	printSigningState(w, s)
 	if len(s.Keys) == 0 {

@@ -211,6 +211,7 @@ func printRRset(ctx context.Context, out io.Writer, conn *apiClient, zone string
 
 var recordHeading = []string{"NAME", "TTL", "TYPE", "DATA"}
 
+// recordRows returns one table row for each record: name, TTL, type and data.
 func recordRows(sets []api.RRset) (rows [][]string) {
 	for _, rr := range sets {
 		for _, d := range rr.Records {

@@ -230,6 +230,8 @@ restored from a backup, or changed records without raising the serial.`,
 	return c
 }
 
+// secondaryApproveCommand returns meridian zone secondary approve, which approves a catalog's dropped zones or held
+// member.
 func secondaryApproveCommand(g *globalFlags) *cobra.Command {
 	w, params := &secondaryWrite{g: g}, new(api.ApproveCatalogParams)
 	var member string

@@ -213,6 +213,8 @@ the zone after the NS TTL and then the zone's largest TTL have passed.`,
 	return w.addFlags(c)
 }
 
+// zoneOverrideWaitCommand returns meridian zone override-wait, which lets DNSSEC steps go on despite a delegated
+// server.
 func zoneOverrideWaitCommand(g *globalFlags) *cobra.Command {
 	var yes bool
 	w := &signingWrite{g: g}

@@ -253,6 +253,7 @@ Nodes forget past transfers when they restart.`,
 	}
 }
 
+// printTransfers prints a table of each zone's secondaries, with their serials and last transfers.
 func printTransfers(out io.Writer, zones []policy.TransferStatus) {
 	if len(zones) == 0 {
 		fmt.Fprintln(out, "Transfers are not enabled. See meridian zone transfer enable --help.")

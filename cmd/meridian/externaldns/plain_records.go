@@ -21,6 +21,7 @@ const setMarker = ` "set-identifier=`
 // rrsetKey is a name without the final dot, and a type.
 type rrsetKey struct{ name, typ string }
 
+// compare orders keys by name and then by type.
 func (k rrsetKey) compare(other rrsetKey) int {
 	return cmp.Or(cmp.Compare(k.name, other.name), cmp.Compare(k.typ, other.typ))
 }

@@ -97,6 +97,7 @@ func (r *vscfParser) errorf(format string, args ...any) error {
 	return &apierr.Error{Kind: apierr.Invalid, Problems: []apierr.Problem{p}}
 }
 
+// position returns the file and line that the parser has reached.
 func (r *vscfParser) position() position { return position{r.file, r.line} }
 
 // peek returns the next byte, or 0 at the end.

@@ -37,6 +37,7 @@ func (v yamlValue) child(n *yaml.Node) yamlValue {
 	return yamlValue{n, v.file, v.indirect, v.depth + 1}
 }
 
+// position returns the file and line of the value.
 func (v yamlValue) position() position { return position{v.file, v.Line} }
 
 // resolve follows aliases and includes until it reaches a plain node.

@@ -67,6 +67,7 @@ type Difference struct {
 	Meridian []string `json:"meridian"`
 }
 
+// hasCNAME reports whether either side answered with a CNAME.
 func (d Difference) hasCNAME() bool {
 	return slices.ContainsFunc(d.Old, isCNAME) || slices.ContainsFunc(d.Meridian, isCNAME)
 }
@@ -237,6 +238,7 @@ func (c *Comparison) compareStatic(ctx context.Context, name dnszone.Name, typ u
 	return nil
 }
 
+// isSteered reports whether a service answers for name.
 func (c *Comparison) isSteered(name dnszone.Name) bool {
 	_, ok := c.Services[name]
 	return ok
@@ -248,6 +250,7 @@ func isSubset(part, whole []string) bool {
 
 func isCNAME(record string) bool { return strings.HasPrefix(record, "CNAME ") }
 
+// newDifference describes two replies that differ. A reply without records is shown by its status.
 func newDifference(name dnszone.Name, typ uint16, old, own reply) Difference {
 	side := func(r reply) []string {
 		if len(r.records) == 0 {

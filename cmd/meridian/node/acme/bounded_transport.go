@@ -16,6 +16,7 @@ const (
 // boundedTransport fails a response whose body is too long.
 type boundedTransport struct{ *http.Transport }
 
+// RoundTrip reads the whole response into memory, and fails if the body exceeds maxBodyBytes.
 func (t boundedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	res, err := t.Transport.RoundTrip(req)
 	if err != nil {

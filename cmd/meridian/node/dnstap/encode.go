@@ -54,6 +54,7 @@ func (e *encoder) write(w pb.Writer, t *dnsserver.TapSample) error {
 	return e.writeFrame(w, m, decision)
 }
 
+// writeFrame wraps m in a dnstap frame and writes it to w.
 func (e *encoder) writeFrame(w pb.Writer, m *pb.Message, extra []byte) (err error) {
 	frame := &pb.Dnstap{Type: pb.Dnstap_MESSAGE.Enum(), Identity: e.identity, Version: e.version, Message: m, Extra: extra}
 	if e.frame, err = (proto.MarshalOptions{}).MarshalAppend(e.frame[:0], frame); err == nil {

@@ -68,6 +68,7 @@ func encodeLatency(d time.Duration) uint16 {
 	return uint16(min(math.Round(2048*math.Log2(1+max(0, float64(d)/1000))), math.MaxUint16))
 }
 
+// decodeLatency converts a stored latency, which is on a logarithmic scale, to a duration.
 func decodeLatency(v uint16) time.Duration {
 	return time.Duration(math.Round((math.Exp2(float64(v)/2048) - 1) * 1000))
 }

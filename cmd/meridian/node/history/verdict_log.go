@@ -113,6 +113,7 @@ func (s *Store) AddVerdictChange(e policy.VerdictEvent) {
 	}
 }
 
+// writeVerdictChange appends e to the verdict log as a line of JSON. It logs a failure instead of returning it.
 func (s *Store) writeVerdictChange(e policy.VerdictEvent) {
 	line, err := json.Marshal(e)
 	if err == nil {

@@ -45,6 +45,7 @@ func (c *Config) IsZero() bool {
 	return c.MaxServices == nil && c.MaxEndpoints == nil && c.MaxZones == nil && len(c.Services) == 0 && !c.RequireToken
 }
 
+// limitOrDefault returns *value, or defaultLimit if value is nil.
 func limitOrDefault(value *int) int {
 	if value == nil {
 		return defaultLimit

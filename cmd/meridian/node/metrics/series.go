@@ -136,6 +136,7 @@ func (s sink) sendCertificates(list []policy.SeenCertificate, limit int) {
 	}
 }
 
+// splitEndpoint returns the two parts of an ID of the form endpoint/POOL/NAME.
 func splitEndpoint(id string) (pool, name string) {
 	pool, name, _ = strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
 	return pool, name

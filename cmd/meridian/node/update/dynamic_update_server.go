@@ -97,6 +97,7 @@ func (s *Server) Handle(ctx context.Context, r *dnsserver.Request) {
 	_ = r.Fail(answer.Rcode, answer.Reason)
 }
 
+// errorAnswer returns the answer to a failed update, with a response code and a formatted reason.
 func errorAnswer(rcode int, format string, args ...any) policy.UpdateAnswer {
 	return policy.UpdateAnswer{Rcode: rcode, Reason: fmt.Sprintf(format, args...)}
 }

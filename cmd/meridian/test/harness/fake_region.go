@@ -72,6 +72,7 @@ func (r *Region) Fail(t *testing.T) {
 	}()
 }
 
+// stop closes the region's server and its resetting listener, if it has them.
 func (r *Region) stop() {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -37,6 +37,7 @@ func (log *Log) emitVerdicts(old, next *policy.State) {
 	}
 }
 
+// orUnknown returns circuit, or "unknown" if it is empty.
 func orUnknown(circuit string) string {
 	if circuit == "" {
 		return "unknown"

@@ -28,6 +28,7 @@ var (
 	fetchAwaiting   = fetchDesc("catalog_held_members", "New members of a catalog that are waiting for approval.")
 )
 
+// newFetchMetrics creates and registers the metrics of incoming zone transfers.
 func newFetchMetrics(state func() *policy.State, registry prometheus.Registerer) *fetchMetrics {
 	m := &fetchMetrics{
 		state: state,
