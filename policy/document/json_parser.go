@@ -12,6 +12,8 @@ import (
 // jsonParser parses JSON that is known to be valid into a tree of yaml.Nodes. It finds the tokens itself, because
 // json.Decoder.Token is several times slower.
 type jsonParser struct {
+	keepAliases bool // YAML aliases and merge keys are not expanded
+
 	meter        // once it has an error, the tree is incomplete
 	data         []byte
 	at           int // offset of line and column in data

@@ -42,7 +42,7 @@ func parseWith(data []byte, tree *jsonParser) (*yaml.Node, *apierr.Problem) {
 // readYAML parses a YAML text into one tree without aliases, which is nil if the text is empty.
 func (p *jsonParser) readYAML(data []byte) (*yaml.Node, *apierr.Problem) {
 	docs, problem := parseYAML(data)
-	if problem == nil {
+	if problem == nil && !p.keepAliases {
 		problem = expandAliases(docs, &p.meter)
 	}
 	switch {
@@ -83,7 +83,16 @@ func checkText(data []byte) *apierr.Problem {
 // Tree parses YAML or JSON into a tree, with aliases expanded. The tree is nil if the text is empty. The error is a
 // *apierr.Error of kind Invalid with the line.
 func Tree(data []byte, file string) (*yaml.Node, error) {
-	root, p := parseText(data)
+	return parseFile(data, file, new(jsonParser))
+}
+
+// RawTree is like Tree, but leaves aliases and merge keys to the caller, who must bound their expansion.
+func RawTree(data []byte, file string) (*yaml.Node, error) {
+	return parseFile(data, file, &jsonParser{keepAliases: true})
+}
+
+func parseFile(data []byte, file string, parser *jsonParser) (*yaml.Node, error) {
+	root, p := parseWith(data, parser)
 	if p == nil {
 		return root, nil
 	}

@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"strconv"
 	"sync"
+	"syscall"
 	"testing"
 )
 
@@ -62,6 +63,11 @@ func reserve(t testing.TB, port int) bool {
 
 // tryPort binds port on each host and releases it again.
 func tryPort(hosts []string, port int) error {
+	if runtime.GOOS == "linux" { // elsewhere, package net takes this lock itself
+		// A child that another test forks now would hold these sockets until it calls exec.
+		syscall.ForkLock.RLock()
+		defer syscall.ForkLock.RUnlock()
+	}
 	for _, host := range hosts {
 		addr := net.JoinHostPort(host, strconv.Itoa(port))
 		tcp, err := net.Listen("tcp", addr)

@@ -107,7 +107,7 @@ func Octodns(text []byte, file string, name dnszone.Name) (*Result, error) {
 		}
 		name = n
 	}
-	root, err := document.Tree(text, file)
+	root, err := document.RawTree(text, file)
 	if err != nil {
 		return nil, err
 	}

@@ -80,7 +80,7 @@ func (x *yamlExpander) include(file string) (*yaml.Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	root, err := document.Tree(text, file)
+	root, err := document.RawTree(text, file)
 	if err == nil && root == nil {
 		err = errors.New("the file is empty")
 	}
