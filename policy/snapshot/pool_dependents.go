@@ -142,8 +142,11 @@ func (s *Snapshot) dependentsOfMany(pools []int32) (list []int32) {
 	return list
 }
 
-// dependentCount returns the number of services that use a pool.
+// dependentCount returns the number of services that use a pool, or 0 if the snapshot has no such pool.
 func (s *Snapshot) dependentCount(pool string) int {
-	i, _ := s.poolIndex(pool)
+	i, ok := s.poolIndex(pool)
+	if !ok {
+		return 0
+	}
 	return s.dependents.At(i).len()
 }
