@@ -21,7 +21,7 @@ func FuzzJSONTree(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if !json.Valid(data) || !utf8.Valid(data) {
-			return // parseText passes only valid JSON
+			return // parseWith passes only valid JSON
 		}
 		var want []string
 		dec := json.NewDecoder(bytes.NewReader(data))

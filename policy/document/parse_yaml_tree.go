@@ -17,11 +17,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy/textfile"
 )
 
-// parseText parses a text into a tree, which is nil if the text is empty. JSON has its own parser: nearly every JSON
+// parseWith parses a text into a tree, which is nil if the text is empty. JSON has its own parser: nearly every JSON
 // text is YAML too, but not one with escaped characters outside the basic plane, or with very long keys.
-func parseText(data []byte) (*yaml.Node, *apierr.Problem) { return parseWith(data, new(jsonParser)) }
-
-// parseWith is like parseText, but uses the given parser and its memory budget.
+// tree holds the options and the memory budget.
 func parseWith(data []byte, tree *jsonParser) (*yaml.Node, *apierr.Problem) {
 	if len(data) > MaxSize {
 		return nil, &apierr.Problem{Message: fmt.Sprintf("the document is %d bytes long; the limit is %d: apply it in parts, which are merged by name", len(data), MaxSize)}

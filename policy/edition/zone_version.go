@@ -82,7 +82,6 @@ func put(z *dnszone.Zone, name dnszone.Name, set dnszone.RRset) {
 
 // Version is a transferred zone or catalog at one serial.
 type Version struct {
-	//lint:ignore SA1019 The alias keeps the released name of the field.
 	policy.Edition
 	state *policy.State
 }

@@ -225,7 +225,8 @@ func (c *Curve) milestone(points []Point, level float64) *int64 {
 			break
 		}
 		since = new(max(p.From, points[i-1].To)) // the first point is above every level
-		if p.To-p.From > minPeriod {             // a long period's average says only that the traffic had fallen by its end
+		if p.To-p.From > minPeriod {
+			// The average over a long period shows only that the traffic had fallen by its end.
 			since = &p.To
 		}
 	}

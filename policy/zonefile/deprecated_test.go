@@ -3,12 +3,12 @@ package zonefile
 import (
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 func TestParseRR(t *testing.T) {
 	name, set, err := ParseRR("www 300 IN MX 10 Mail", example, 60)
-	if err != nil || name != policy.MustName("www.example.com") || set.Type != policy.TypeMX || set.TTL != 300 {
+	if err != nil || name != dnszone.MustName("www.example.com") || set.Type != dnszone.TypeMX || set.TTL != 300 {
 		t.Fatalf("%v %v %v", name, set, err)
 	}
 	if got, _ := FormatRData(set.Type, set.Data[0]); got != "10 Mail.example.com." {

@@ -15,7 +15,7 @@ type coverage struct {
 	services  []string // services that use one of those pools
 }
 
-// coverageOf returns the coverage of a target such as region/us-east.
+// coverageOf returns the endpoints under a target such as region/us-east, and the pools and services that use them.
 func coverageOf(cfg *policy.Config, target string) (r coverage, err error) {
 	t, err := policy.ParseTarget(target)
 	if err != nil {
