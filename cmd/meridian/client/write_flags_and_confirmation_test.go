@@ -105,7 +105,8 @@ func TestDryRunSendsNoWrites(t *testing.T) {
 		lines = append(lines[:len(lines):len(lines)], struct{ line, input string }{line, ""})
 	}
 	for _, line := range []string{
-		"zone sign example.com", "zone unsign example.com", "zone key roll example.com", "zone key add-foreign example.com -", "zone key remove-foreign example.com -",
+		"zone sign example.com", "zone unsign example.com", "zone override-wait example.com",
+		"zone key roll example.com", "zone key add-foreign example.com -", "zone key remove-foreign example.com -",
 		"zone transfer enable example.net --follow-health", "zone transfer disable example.net",
 		"tsig create other", "tsig set ipam --grant acme:example.com", "tsig roll ipam", "tsig retire rolling", "tsig delete ipam",
 	} {
