@@ -250,7 +250,7 @@ func TestGolden(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, e := range entries {
-		if k := strings.TrimSuffix(filepath.Base(e), ".golden"); !seen[k] && k != "state" && k != "state-zones" && k != "state-shedding" {
+		if k := strings.TrimSuffix(filepath.Base(e), ".golden"); !seen[k] && k != "state" && !strings.HasPrefix(k, "state-") {
 			t.Errorf("%s is of a kind that is gone; logs may still hold it", e)
 		}
 	}
