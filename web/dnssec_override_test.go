@@ -24,7 +24,7 @@ func TestOverrideEndsTheWaitForADelegatedServer(t *testing.T) {
 	r := newLoadedRig(t)
 	signZoneBehindUnsignedServer(r)
 	r.advanceSigning()
-	if s := r.dnssec(); len(s.Ds) != 0 || !strings.Contains(s.Waiting, "ns.old.example answers unsigned") {
+	if s := r.dnssec(); len(s.Ds) != 0 || !s.Overridable || !strings.Contains(s.Waiting, "ns.old.example answers unsigned") {
 		t.Fatalf("before the override: %+v", s)
 	}
 	r.node.SetFeature(feature.Guards)
@@ -33,7 +33,7 @@ func TestOverrideEndsTheWaitForADelegatedServer(t *testing.T) {
 	r.call("POST", dnssecPath+"/override", "").wantStatus(200)
 	r.checkGetContains("/audit", "dnssec.override")
 	r.advanceSigning()
-	if s := r.dnssec(); len(s.Ds) != 1 || !strings.Contains(strings.Join(s.Warnings, " "), "ns.old.example") {
+	if s := r.dnssec(); len(s.Ds) != 1 || s.Overridable || !strings.Contains(strings.Join(s.Warnings, " "), "ns.old.example") {
 		t.Errorf("after the override: %+v", s)
 	}
 	r.call("POST", dnssecPath+"/override", "").wantStatus(409).contains("not waiting for its delegation")

@@ -42,7 +42,7 @@ func (s *server) GetDnssec(c *gin.Context, _ string) {
 	out := signingStatus{Policy: declared.Spec, Dnssec: api.Dnssec{
 		Zone: z.Name.String(), State: status.State, Step: string(status.Step),
 		Waiting: status.Waiting, Until: clockTime(status.Until), Action: status.Action,
-		DsWithoutKey: status.DSWithoutKey, KeyWithoutDs: status.KeyWithoutDS,
+		DsWithoutKey: status.DSWithoutKey, KeyWithoutDs: status.KeyWithoutDS, Overridable: status.Overridable,
 		Ds: []string{}, Keys: []api.ZoneKey{}, Foreign: []api.ForeignKey{}, Warnings: append([]string{}, rollover.Warnings(state, z)...),
 	}}
 	for _, ds := range status.DS {

@@ -3262,6 +3262,7 @@ components:
         ds: {type: array, items: {type: string}, description: 'All DS records that the parent should have, as master-file lines. Empty while publishing one would be unsafe.'}
         dsWithoutKey: {type: boolean, description: 'The parent has DS records and none matches a key in use, so validation fails.'}
         keyWithoutDs: {type: boolean, description: 'A DS record is ready, but not every server of the parent has it.'}
+        overridable: {type: boolean, description: 'The zone is waiting for its delegated servers. An admin can end that wait with `POST /zones/{zone}/dnssec/override`.'}
         denial: {type: string, description: The kind of denial in use.}
         validity: {$ref: '#/components/schemas/Duration', description: How long signatures are valid.}
         keyTTL: {type: integer, format: uint32, description: The TTL of the DNSKEY records.}

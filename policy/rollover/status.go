@@ -32,6 +32,7 @@ type Status struct {
 
 	DSWithoutKey bool // a server of the parent has DS records, and none leads to a key: the zone is bogus
 	KeyWithoutDS bool // a DS record is offered, and some server of the parent lacks it
+	Overridable  bool // the zone waits for its delegated servers, and OverrideDelegation would end that wait
 }
 
 // WaitText returns Waiting, followed by its end time if that is known.
@@ -69,7 +70,7 @@ func Describe(s *policy.Signing) Status {
 	if s == nil {
 		return Status{State: Unsigned}
 	}
-	status := Status{State: StateOf(s), Step: Step(s), DSWithoutKey: isBogus(s)}
+	status := Status{State: StateOf(s), Step: Step(s), DSWithoutKey: isBogus(s), Overridable: waitsForDelegation(s)}
 	status.DS, _ = wantedDS(s)
 	awaited := func(k policy.ZoneKey) bool { return isCurrentAnchor(k) && k.Offered }
 	status.KeyWithoutDS = len(status.DS) > 0 && slices.ContainsFunc(s.Keys, awaited) && !allParentsHave(s, awaited) && !parentless(s)

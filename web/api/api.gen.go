@@ -2264,6 +2264,9 @@ type Dnssec struct {
 	// NextSteps The steps that follow.
 	NextSteps []string `json:"nextSteps,omitempty,omitzero"`
 
+	// Overridable The zone is waiting for its delegated servers. An admin can end that wait with `POST /zones/{zone}/dnssec/override`.
+	Overridable bool `json:"overridable,omitempty,omitzero"`
+
 	// Parent What the parent said at the leader's last check. Absent before the first.
 	//
 	// Examples: {"servers":[{"ds":[],"server":"a.gtld-servers.net"}],"zone":"com"}
