@@ -141,6 +141,9 @@ var allowedImports = map[string][]string{
 	"cmd/meridian/node/crashloop": {},
 	"cmd/meridian/node/secondary": {"cmd/meridian/node/cadence", "policy", "policy/budget", "policy/change", "policy/zonefile", "dnsserver/tsig"},
 
+	"cmd/terraform-provider-meridian": {"cmd/meridian/tfconfig", "web/api", "policy", "policy/zonefile"},
+	"cmd/meridian/tfconfig":           {"web/api", "policy", "policy/document", "policy/zonefile"},
+
 	"cmd/meridian/zonecompare": {"policy", "policy/geo", "policy/zonefile"},
 
 	"cmd/meridian/internal/atomicfile": {},
@@ -247,6 +250,22 @@ func TestHouseDependencies(t *testing.T) {
 			if own, ok := strings.CutPrefix(dep, module); ok && regexp.MustCompile(a.others).MatchString(own) {
 				t.Errorf("%s must not depend on %s: %s", a.pkg, own, a.why)
 			}
+		}
+	}
+}
+
+// The provider shares go.mod with the meridian binary, which must not link any of its libraries.
+func TestHouseProviderLibraries(t *testing.T) {
+	library := regexp.MustCompile(`(?m)^github.com/(hashicorp/(terraform-|go-plugin|yamux)|vmihailenco/|oklog/run).*`)
+	for program, want := range map[string]bool{"./cmd/meridian": false, "./cmd/terraform-provider-meridian": true} {
+		cmd := exec.Command("go", "list", "-deps", program)
+		cmd.Dir = root
+		out, err := cmd.Output()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if found := library.FindAllString(string(out), -1); len(found) > 0 != want {
+			t.Errorf("%s links these libraries of the provider: %q", program, found)
 		}
 	}
 }
