@@ -1,0 +1,102 @@
+package policy
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
+)
+
+// The roles of tokens and users. From RoleViewer to RoleAdmin, each role includes the permissions of those before it.
+const (
+	RoleViewer   = "viewer"   // reads everything but tokens
+	RoleOperator = "operator" // drains, resumes, probes on demand, and submits loads, latencies and signals
+	RoleEditor   = "editor"   // changes the document and zones
+	RoleAdmin    = "admin"    // manages tokens, secrets and members; its token lets nodes and agents join
+	RoleNode     = "node"     // lets nodes and agents join, and nothing else
+
+	// RoleDrainStatus lets a server ask whether it is drained, and nothing else. It needs feature.Tail.
+	RoleDrainStatus = "drain-status"
+)
+
+// Roles lists the roles other than RoleDrainStatus, the least privileged first.
+var Roles = []string{RoleNode, RoleViewer, RoleOperator, RoleEditor, RoleAdmin}
+
+// TokenRoles lists the roles that a token can have.
+var TokenRoles = append(slices.Clip(Roles), RoleDrainStatus)
+
+// RolePermits reports whether role has the permissions of the role least. RoleNode matches only itself, and
+// viewers have the permissions of RoleDrainStatus.
+func RolePermits(role, least string) bool {
+	if least == RoleDrainStatus {
+		return role == least || RolePermits(role, RoleViewer)
+	}
+	has, needs := slices.Index(Roles, role), slices.Index(Roles, least)
+	return has >= 0 && needs >= 0 && has >= needs && (role == RoleNode) == (least == RoleNode)
+}
+
+// CheckRole returns an error unless role is one of Roles.
+func CheckRole(role string) error {
+	if !slices.Contains(Roles, role) {
+		return apierr.Errorf(apierr.Invalid, "%q is not a role; use one of %s", role, strings.Join(Roles, ", "))
+	}
+	return nil
+}
+
+// CheckTokenRole returns an error unless a token can have the role at a feature level.
+func CheckTokenRole(level int, role string) error {
+	switch {
+	case level < feature.Tail:
+		return CheckRole(role)
+	case !slices.Contains(TokenRoles, role):
+		return apierr.Errorf(apierr.Invalid, "%q is not a role; use one of %s", role, strings.Join(TokenRoles, ", "))
+	}
+	return nil
+}
+
+// MayEdit reports whether an actor (a token, a user or an OIDC identity) may still change the configuration.
+func (s *State) MayEdit(actor string) bool {
+	if strings.HasPrefix(actor, "oidc/") { // the role is known only at login
+		return s.Cluster.OIDC != nil
+	}
+	return s.hasRole(actor, RoleEditor)
+}
+
+// hasRole reports whether an actor has at least the given role at the state clock. An OIDC identity needs a valid
+// session.
+func (s *State) hasRole(actor, role string) bool {
+	if name, ok := strings.CutPrefix(actor, "user/"); ok {
+		u, ok := s.Users.Get(name)
+		return ok && !u.Disabled && RolePermits(u.Role, role)
+	}
+	if strings.HasPrefix(actor, "oidc/") {
+		for _, x := range s.Sessions.All {
+			if x.Actor() == actor && s.CheckSession(x) == nil && x.ExpiresAt(0) > s.Clock && RolePermits(x.Role, role) {
+				return true
+			}
+		}
+		return false
+	}
+	t, ok := s.Tokens.Get(actor)
+	return ok && !t.Expired(s.Clock) && RolePermits(t.Role, role)
+}
+
+// Editors counts the users and tokens that may change the configuration. known is false if OIDC is configured, because
+// those editors cannot be counted.
+func (s *State) Editors() (n int, known bool) {
+	for name := range s.Users.All {
+		if s.MayEdit("user/" + name) {
+			n++
+		}
+	}
+	for id := range s.Tokens.All {
+		if s.MayEdit(id) {
+			n++
+		}
+	}
+	return n, s.Cluster.OIDC == nil
+}
+
+// MayOverride reports whether an actor may still override safety rules, which needs the admin role.
+func (s *State) MayOverride(actor string) bool { return s.hasRole(actor, RoleAdmin) }

@@ -1,0 +1,86 @@
+package policy
+
+import (
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/units"
+)
+
+// User is an account that logs in with a password.
+type User struct {
+	Name     string `json:"name"`
+	Password []byte `json:"password"` // the argon2id hash as a PHC string, sealed like a Secret named "user/NAME"
+	Role     string `json:"role"`
+	Scopes   Scopes `json:"scopes,omitempty"`
+	Disabled bool   `json:"disabled,omitempty"`
+	// Times are by the state clock. CreatedBy is an actor.
+	CreatedAt  int64  `json:"createdAt,omitempty"`
+	CreatedBy  string `json:"createdBy,omitempty"`
+	PasswordAt int64  `json:"passwordAt,omitempty"` // when the password was last set
+}
+
+// Limits on users and sessions.
+const (
+	MaxUsers        = 1000
+	MinPassword     = 12   // characters
+	MaxPassword     = 1024 // bytes
+	MaxSessions     = 10_000
+	MaxSessionsEach = 10 // per user or token; the longest idle one is evicted
+	SessionIdle     = units.Duration(time.Hour)
+	SessionLife     = units.Duration(12 * time.Hour)
+)
+
+// Session is a browser login. Only a hash of its 256 random bits is stored.
+type Session struct {
+	ID    string `json:"id"` // the hash, in hex
+	User  string `json:"user,omitempty"`
+	Token string `json:"token,omitempty"` // ID of the token used to log in
+	// For an OIDC login: the identity, and the role and scopes that it was mapped to.
+	Subject string `json:"subject,omitempty"`
+	Role    string `json:"role,omitempty"`
+	Scopes  Scopes `json:"scopes,omitempty"`
+	// Times are by the state clock.
+	CreatedAt int64 `json:"createdAt,omitempty"`
+	SeenAt    int64 `json:"seenAt,omitempty"` // approximately when it was last used
+}
+
+// Actor returns the actor to which the session's changes are attributed.
+func (s Session) Actor() string {
+	switch {
+	case s.User != "":
+		return "user/" + s.User
+	case s.Subject != "":
+		return "oidc/" + s.Subject
+	}
+	return s.Token
+}
+
+// CheckSession returns an error if the session's user, token or OIDC login is no longer valid. It does not check the
+// session's own expiry.
+func (s *State) CheckSession(x Session) error {
+	switch {
+	case x.User != "":
+		if u, ok := s.Users.Get(x.User); !ok || u.Disabled {
+			return apierr.Errorf(apierr.NotFound, "there is no user %q, or it is disabled", x.User)
+		}
+	case x.Token != "":
+		if t, ok := s.Tokens.Get(x.Token); !ok || t.Expired(s.Clock) || t.Role == RoleNode || t.Role == RoleDrainStatus {
+			return apierr.Errorf(apierr.NotFound, "token %q does not exist, has expired or cannot be used to log in", x.Token)
+		}
+	case x.Subject != "":
+		if s.Cluster.OIDC == nil {
+			return apierr.Errorf(apierr.NotFound, "OIDC login is no longer configured")
+		}
+		return CheckScopesAt(s.Feature, x.Role, x.Scopes)
+	default:
+		return apierr.Errorf(apierr.Invalid, "the session has no owner")
+	}
+	return nil
+}
+
+// ExpiresAt returns the state clock at which the session expires if it is not used again. seen is a use that may be later
+// than SeenAt, or 0.
+func (s Session) ExpiresAt(seen int64) int64 {
+	return min(s.CreatedAt+int64(SessionLife), max(s.SeenAt, seen)+int64(SessionIdle))
+}
