@@ -257,7 +257,7 @@ func (p Publication) Done() bool { return !p.PublishedAt.IsZero() && !p.Journall
 // Limits on the observations of client traffic. Each node keeps its own for a short time, outside State.
 const (
 	ObservationRetention = units.Duration(24 * time.Hour)
-	MaxObservations      = 100_000 // aggregated entries on one node: about 25 MiB
+	MaxObservations      = 100_000 // aggregated entries on one node: about 30 MiB
 	MaxObserveBatch      = 10_000  // observations in one request
 )
 

@@ -35,7 +35,7 @@ func (s *server) ListReports(c *gin.Context) {
 	s.writeJSON(c, http.StatusOK, list)
 }
 
-// GetReport responds with a report as JSON, Markdown or HTML.
+// GetReport responds with a report as JSON, Markdown, HTML or JUnit XML.
 func (s *server) GetReport(c *gin.Context, id string) {
 	state := s.cfg.Node.State()
 	v, ok := state.Reports.Get(id)
@@ -43,7 +43,7 @@ func (s *server) GetReport(c *gin.Context, id string) {
 		s.writeError(c, apierr.Errorf(apierr.NotFound, "there is no report %q; a report appears shortly after its run ends", id))
 		return
 	}
-	media, ok := s.negotiate(c, mediaJSON, mediaMarkdown, mediaHTML)
+	media, ok := s.negotiate(c, mediaJSON, mediaMarkdown, mediaHTML, mediaXML)
 	if !ok {
 		return
 	}
@@ -51,13 +51,17 @@ func (s *server) GetReport(c *gin.Context, id string) {
 	switch media {
 	case mediaMarkdown:
 		c.Data(http.StatusOK, mediaMarkdown+"; charset=utf-8", []byte(drill.Markdown(s.reportForDisplay(state, v))))
-	case mediaHTML:
-		text, err := drill.HTML(s.reportForDisplay(state, v))
+	case mediaHTML, mediaXML:
+		render := drill.HTML
+		if media == mediaXML {
+			render = drill.JUnit
+		}
+		text, err := render(s.reportForDisplay(state, v))
 		if err != nil {
 			s.writeError(c, err)
 			return
 		}
-		c.Data(http.StatusOK, mediaHTML+"; charset=utf-8", []byte(text))
+		c.Data(http.StatusOK, media+"; charset=utf-8", []byte(text))
 	default:
 		s.writeJSON(c, http.StatusOK, s.renderReport(&v, isPractice(state, &v)))
 	}

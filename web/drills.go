@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -25,7 +26,8 @@ func (s *server) StartDrill(c *gin.Context, params api.StartDrillParams) {
 		ch, err = s.newChange(c, "", params.IdempotencyKey, sha256Sum(data))
 	}
 	if err == nil {
-		err = validateDrillReason(ch.Reason)
+		ch.Reason = cmp.Or(strings.TrimSpace(in.Reason), ch.Reason)
+		err = validateReason(ch.Reason)
 	}
 	if err != nil {
 		s.writeError(c, err)
@@ -53,23 +55,12 @@ func (s *server) ApproveDrill(c *gin.Context, id api.DrillPath, params api.Appro
 // proposeDrillChange proposes an action on a running drill and responds.
 func (s *server) proposeDrillChange(c *gin.Context, key string, body change.Body) {
 	ch, err := s.newChange(c, "", key, nil)
-	if err == nil {
-		err = validateDrillReason(ch.Reason)
-	}
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
 	ch.Body = body
 	s.proposeAndRespond(c, http.StatusOK, ch, 0)
-}
-
-// validateDrillReason returns an error if the optional reason is too long.
-func validateDrillReason(reason string) error {
-	if len(reason) > maxReason {
-		return apierr.Errorf(apierr.Invalid, "the reason is too long (%d bytes); the limit is %d", len(reason), maxReason)
-	}
-	return nil
 }
 
 // drillResponse is one run of a drill. It encodes as an api.Drill.
@@ -92,7 +83,7 @@ func (s *server) ListDrills(c *gin.Context) {
 		Items []drillResponse `json:"items"`
 	}{[]drillResponse{}}
 	for i := range all {
-		list.Items = append(list.Items, s.renderDrill(&all[i]))
+		list.Items = append(list.Items, s.renderDrill(state, &all[i]))
 	}
 	setVersionHeaders(c, state, state.Revision)
 	s.writeJSON(c, http.StatusOK, list)
@@ -107,7 +98,7 @@ func (s *server) GetDrill(c *gin.Context, id api.DrillPath) {
 		return
 	}
 	setVersionHeaders(c, state, r.Seq)
-	s.writeJSON(c, http.StatusOK, s.renderDrill(&r))
+	s.writeJSON(c, http.StatusOK, s.renderDrill(state, &r))
 }
 
 // PreflightDrill runs a drill plan's preflight checks without starting it.
@@ -124,12 +115,26 @@ func (s *server) PreflightDrill(c *gin.Context, name string) {
 	s.writeJSON(c, http.StatusOK, out)
 }
 
-func (s *server) renderDrill(r *policy.Drill) drillResponse {
+// renderDrill converts a run to its API form. Once the run has finished, that includes the result from its report.
+func (s *server) renderDrill(state *policy.State, r *policy.Drill) drillResponse {
 	v := drillResponse{Plan: r.Plan, Drill: api.Drill{
 		Id: r.ID, Actor: r.Actor, ActorName: s.actorName(r.Actor), Reason: r.Reason, Due: clockTime(r.Due), Practice: r.Practice,
 		Phase: api.DrillPhase(r.Phase), Over: r.Ended(), Code: r.Code, Problem: s.display(r.Problem), CreatedAt: clockTime(r.CreatedAt), StartedAt: clockTime(r.StartedAt),
 		EndedAt: clockTime(r.EndedAt), ExpiresAt: clockTime(r.ExpiresAt), Steps: s.renderSteps(r.Steps), Checks: s.renderChecks(r.Checks), Timeline: s.renderNotes(r.Timeline),
 	}}
+	if v.Finished = drill.Finished(r); !v.Finished {
+		return v
+	}
+	report, ok := state.Reports.Get(r.ID)
+	if !ok { // the run was skipped, or newer reports have replaced its own
+		report = policy.EvacuationReport{Result: r.Phase, RTO: r.Plan.RTO}
+	}
+	if v.TargetResult = drill.TargetResult(&report); v.TargetResult != drill.TargetNone {
+		v.Met = new(v.TargetResult == drill.TargetMet)
+	}
+	if report.Reached > 0 {
+		v.Achieved = drill.RecoveryText(report.Reached, report.RTO)
+	}
 	return v
 }
 

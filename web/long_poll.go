@@ -2,6 +2,7 @@ package web
 
 import (
 	"net/http"
+	"net/url"
 	"strconv"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -53,20 +55,21 @@ var pollFingerprints = func() map[string]func(*policy.State) uint64 {
 }()
 
 // longPoll is middleware that holds a request with wait and index parameters until its resource changes or the wait
-// ends. It then authenticates again, in case the token was revoked.
+// ends. With until, it holds a request for a drill until that has finished. It then authenticates again, in case the
+// token was revoked.
 func (s *server) longPoll(c *gin.Context) {
 	resp := pollFingerprints[routeOf(c)]
-	if resp == nil || !c.Request.URL.Query().Has("wait") && !c.Request.URL.Query().Has("index") {
+	if resp == nil {
 		return
 	}
-	var wait units.Duration
-	index, err := strconv.ParseUint(c.Query("index"), 10, 64)
+	query := c.Request.URL.Query()
+	until := query.Has("until") // checkRequest allows it on only one of these routes
+	if !until && !query.Has("wait") && !query.Has("index") {
+		return
+	}
+	index, wait, err := parseLongPoll(query)
 	if err != nil {
-		s.writeError(c, apierr.Errorf(badRequest, "wait needs index, the X-Index of the previous response (wait=30s&index=17); got index=%q", c.Query("index")))
-		return
-	}
-	if err := wait.UnmarshalText([]byte(c.Query("wait"))); err != nil || wait < 0 || time.Duration(wait) > maxPollWait {
-		s.writeError(c, apierr.Errorf(badRequest, "wait must be a duration of at most %v, such as 30s, not %q", maxPollWait, c.Query("wait")))
+		s.writeError(c, err)
 		return
 	}
 	if s.longPolls.Add(1) > maxLongPolls {
@@ -74,26 +77,66 @@ func (s *server) longPoll(c *gin.Context) {
 		s.writeError(c, apierr.Errorf(apierr.Unavailable, "this node has reached its limit of %d long-poll requests; use another node", maxLongPolls))
 		return
 	}
-	_ = http.NewResponseController(c.Writer).SetWriteDeadline(time.Now().Add(time.Duration(wait) + time.Minute)) // extend the server's WriteTimeout
-	s.waitForChange(c, index, time.Duration(wait), resp)
+	_ = http.NewResponseController(c.Writer).SetWriteDeadline(time.Now().Add(wait + time.Minute)) // extend the server's WriteTimeout
+	if until {
+		s.waitForDrill(c, index, wait)
+	} else {
+		s.waitForChange(c, index, wait, resp)
+	}
 	s.longPolls.Add(-1)
 	s.authenticate(c)
+}
+
+// parseLongPoll returns the index and wait parameters of a long poll. With until, both are optional.
+func parseLongPoll(query url.Values) (index uint64, wait time.Duration, err error) {
+	until := query.Has("until")
+	if until && query.Get("until") != "finished" {
+		return 0, 0, apierr.Errorf(badRequest, "until must be finished, not %q", query.Get("until"))
+	}
+	if !until || query.Has("index") {
+		if index, err = strconv.ParseUint(query.Get("index"), 10, 64); err != nil {
+			return 0, 0, apierr.Errorf(badRequest, "wait needs index, the X-Index of the previous response (wait=30s&index=17); got index=%q", query.Get("index"))
+		}
+	}
+	if until && !query.Has("wait") {
+		return index, maxPollWait, nil
+	}
+	var d units.Duration
+	if err := d.UnmarshalText([]byte(query.Get("wait"))); err != nil || d < 0 || time.Duration(d) > maxPollWait {
+		return 0, 0, apierr.Errorf(badRequest, "wait must be a duration of at most %v, such as 30s, not %q", maxPollWait, query.Get("wait"))
+	}
+	return index, time.Duration(d), nil
 }
 
 // waitForChange waits up to wait until the state is past index and its fingerprint has changed. If the state is already
 // past index, it returns at once, because the client may have missed a change.
 func (s *server) waitForChange(c *gin.Context, index uint64, wait time.Duration, resp func(*policy.State) uint64) {
+	first := s.cfg.Node.State()
+	s.waitForState(c, wait, func(state *policy.State) bool {
+		return first.Index > index || state.Index > index && resp(state) != resp(first)
+	})
+}
+
+// waitForDrill waits up to wait until the state has reached index, and the requested drill has finished or does not
+// exist.
+func (s *server) waitForDrill(c *gin.Context, index uint64, wait time.Duration) {
+	s.waitForState(c, wait, func(state *policy.State) bool {
+		r, ok := state.Drills.Get(c.Param("id"))
+		return state.Index >= index && (!ok || drill.Finished(&r))
+	})
+}
+
+// waitForState waits up to wait until done returns true for the node's state, or the request is canceled.
+func (s *server) waitForState(c *gin.Context, wait time.Duration, done func(*policy.State) bool) {
 	timeout := time.NewTimer(wait)
 	defer timeout.Stop()
-	changed := s.cfg.Node.Changed() // before reading the state, so that no change is missed
-	first := s.cfg.Node.State()
-	for state := first; state.Index <= index || resp(state) == resp(first); state = s.cfg.Node.State() {
-		if first.Index > index {
+	for {
+		changed := s.cfg.Node.Changed() // before reading the state, so that no change is missed
+		if done(s.cfg.Node.State()) {
 			return
 		}
 		select {
 		case <-changed:
-			changed = s.cfg.Node.Changed()
 		case <-timeout.C:
 			return
 		case <-c.Request.Context().Done():

@@ -20,10 +20,11 @@ const (
 	mediaText     = "text/plain"
 	mediaMarkdown = "text/markdown"
 	mediaHTML     = "text/html"
+	mediaXML      = "application/xml"
 )
 
 // mediaAliases maps other names of a media type to its canonical name.
-var mediaAliases = map[string]string{"application/x-yaml": mediaYAML, "text/yaml": mediaYAML, "text/x-yaml": mediaYAML}
+var mediaAliases = map[string]string{"application/x-yaml": mediaYAML, "text/yaml": mediaYAML, "text/x-yaml": mediaYAML, "text/xml": mediaXML}
 
 // canonicalMedia returns the media type for which t is an alias, or t itself.
 func canonicalMedia(t string) string {

@@ -36,6 +36,9 @@ info:
     - `internal` (500): a bug in Meridian; see the node's log.
 
     Unknown query parameters and body keys are rejected. A `null` list or mapping, or an empty string, counts as omitted.
+
+    **Generated clients.** `x-default` is the value that the server assumes for an omitted field. It is not written as `default`, because generators would then require or send the field.
+    `x-other-content` lists the formats that `Accept` can ask for instead of JSON, so that a generated client has one type for each response.
 servers:
   - url: /api/v1
 security:
@@ -81,6 +84,7 @@ paths:
           headers: {ETag: {$ref: '#/components/headers/ETag'}, X-Index: {$ref: '#/components/headers/X-Index'}}
           content:
             application/json: {schema: {$ref: '#/components/schemas/Zone'}}
+          x-other-content:
             text/dns: {schema: {type: string, description: 'A master file (RFC 1035 section 5).'}}
         default: {$ref: '#/components/responses/Refused'}
     put:
@@ -391,6 +395,7 @@ paths:
           headers: {ETag: {$ref: '#/components/headers/ETag'}, X-Index: {$ref: '#/components/headers/X-Index'}}
           content:
             application/json: {schema: {$ref: '#/components/schemas/Config'}}
+          x-other-content:
             application/yaml: {schema: {type: string}}
         default: {$ref: '#/components/responses/Refused'}
     put:
@@ -1320,7 +1325,7 @@ paths:
         A failed check ends it.
         A `practice` run does the preflight and schedules the steps, but changes nothing else.
         The run survives a change of leader.
-        Follow it with `GET /drills/{id}?wait=`.
+        Wait for its result with `GET /drills/{id}?until=finished`.
       parameters: [{$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
       requestBody:
         required: true
@@ -1349,7 +1354,7 @@ paths:
       operationId: getDrill
       tags: [drills]
       summary: Read a run, with its steps and timeline
-      parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
+      parameters: [{$ref: '#/components/parameters/Until'}, {$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
         '200':
           description: The run.
@@ -1396,15 +1401,17 @@ paths:
       operationId: getReport
       tags: [drills]
       summary: Read a report
-      description: 'Returns JSON, Markdown (`Accept: text/markdown`), or a self-contained page with a chart of the steps (`Accept: text/html`).'
+      description: 'Returns JSON, Markdown (`Accept: text/markdown`), a self-contained page with a chart of the steps (`Accept: text/html`), or JUnit XML for a CI system (`Accept: application/xml`).'
       responses:
         '200':
           description: The report.
           headers: {ETag: {$ref: '#/components/headers/ETag'}, X-Index: {$ref: '#/components/headers/X-Index'}}
           content:
             application/json: {schema: {$ref: '#/components/schemas/Report'}}
+          x-other-content:
             text/markdown: {schema: {type: string}}
             text/html: {schema: {type: string}}
+            application/xml: {schema: {type: string, description: JUnit XML.}}
         default: {$ref: '#/components/responses/Refused'}
   /drafts:
     get:
@@ -1704,6 +1711,7 @@ paths:
           headers: {X-Index: {$ref: '#/components/headers/X-Index'}}
           content:
             application/json: {schema: {$ref: '#/components/schemas/Explanation'}}
+          x-other-content:
             text/plain: {schema: {type: string, description: The explanation as readable text.}}
         default: {$ref: '#/components/responses/Refused'}
     post:
@@ -1737,6 +1745,7 @@ paths:
           headers: {X-Index: {$ref: '#/components/headers/X-Index'}}
           content:
             application/json: {schema: {$ref: '#/components/schemas/Explanation'}}
+          x-other-content:
             text/plain: {schema: {type: string, description: The explanation as readable text.}}
         default: {$ref: '#/components/responses/Refused'}
   /answers:
@@ -2007,7 +2016,7 @@ paths:
         Submit samples from query logs or endpoint access logs, as JSON or as one Observation per line (`application/x-ndjson`).
         A request holds up to 10,000 observations and is all or nothing.
         The node truncates clients to a /24 (IPv4) or /56 (IPv6).
-        It keeps up to 100,000 ten-second buckets (about 25 MiB) for 24 hours and drops the oldest first.
+        It keeps up to 100,000 ten-second buckets (about 30 MiB) for 24 hours and drops the oldest first.
         Observations stay in memory: they are not replicated and are lost when the node stops.
         Example:
         `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"observations":[{"client":"91.10.3.77","endpoint":"192.0.2.10","count":3,"source":"nginx"}]}' http://127.0.0.1:8080/api/v1/observations`
@@ -2700,6 +2709,7 @@ paths:
           headers: {X-Index: {$ref: '#/components/headers/X-Index'}}
           content:
             application/json: {schema: {$ref: '#/components/schemas/Config'}}
+          x-other-content:
             application/yaml: {schema: {type: string}}
         default: {$ref: '#/components/responses/Refused'}
   /revisions/{revision}/rollback:
@@ -2782,6 +2792,7 @@ paths:
           headers: {X-Index: {$ref: '#/components/headers/X-Index'}}
           content:
             application/json: {schema: {$ref: '#/components/schemas/AuditPage'}}
+          x-other-content:
             application/x-ndjson: {schema: {type: string}}
         default: {$ref: '#/components/responses/Refused'}
   /backup:
@@ -2855,7 +2866,11 @@ paths:
       operationId: getDocs
       tags: [seeing]
       summary: Read this reference as a web page
-      description: Needs no token. The page has no scripts.
+      description: Needs no token. The page has no scripts. Without parameters, it is an overview that links to every operation and schema.
+      parameters:
+        - {name: q, in: query, description: Search for the operations and schemas that contain all of these words., schema: {type: string, maxLength: 200}, example: drill report}
+        - {name: operation, in: query, description: Show the operation with this ID., schema: {type: string}, example: startDrill}
+        - {name: schema, in: query, description: Show the schema with this name., schema: {type: string}, example: DrillPlan}
       security: []
       responses:
         '200': {description: The page., content: {text/html: {schema: {type: string, description: HTML.}}}}
@@ -3093,11 +3108,20 @@ components:
       in: query
       description: |
         Long-poll timeout, as a duration or whole seconds, up to 5m.
-        Requires `index`.
+        Requires `index`, except with `until`.
         The request returns when this node's index exceeds `index`, or at the timeout.
         Either way, it returns the current data and its `X-Index`.
       schema: {type: string, maxLength: 20}
       example: 30s
+    Until:
+      name: until
+      in: query
+      description: |
+        Hold the request until the run has finished, or for `wait` (5m by default), whichever comes first.
+        Either way, the response is the run, so repeat the request while `finished` is false.
+        `index` is optional here. If it is set, a node that is behind also waits until it has reached that index.
+      schema: {type: string, enum: [finished]}
+      example: finished
     Index:
       name: index
       in: query
@@ -3221,7 +3245,7 @@ components:
         name: {type: string, description: The zone., examples: [example.com]}
         algorithm: {$ref: '#/components/schemas/SigningAlgorithm', description: 'ecdsap256sha256 (13), ed25519 (15) or rsasha256 (8). Defaults to that of the existing keys, or 13. Changing it starts a rollover.'}
         keys: {type: string, x-go-type: string, enum: [combined, split], description: 'One combined key, or a KSK and a ZSK. Defaults to the existing scheme, or combined. Changing it starts a rollover.'}
-        denial: {type: string, x-go-type: string, enum: [nsec, compact, nsec3], default: nsec, description: How the zone proves that a name or type does not exist.}
+        denial: {type: string, x-go-type: string, enum: [nsec, compact, nsec3], x-default: nsec, description: How the zone proves that a name or type does not exist.}
         validity: {$ref: '#/components/schemas/Duration', description: 'How long signatures are valid, 4s to 8760h. They are renewed when half is left. Defaults to 336h.'}
         keyTTL: {type: [integer, string], x-go-type: uint32, description: 'The TTL of DNSKEY, CDS and CDNSKEY records. Defaults to the TTL of the SOA record, up to an hour and a quarter of the validity.', examples: [3600]}
         kskLifetime: {$ref: '#/components/schemas/Duration', description: Roll the KSK or combined key at this age. Unlimited by default.}
@@ -3794,23 +3818,23 @@ components:
         signal: {$ref: '#/components/schemas/SignalCheck'}
         interval: {$ref: '#/components/schemas/Duration', description: 'The time between probe starts: 200ms to 1h, 10s by default.'}
         timeout: {$ref: '#/components/schemas/Duration', description: 'The timeout for one probe. Defaults to half the interval, up to 5s.'}
-        fall: {type: integer, minimum: 1, maximum: 100, default: 3, description: Consecutive failures before a vantage reports down.}
+        fall: {type: integer, minimum: 1, maximum: 100, x-default: 3, description: Consecutive failures before a vantage reports down.}
         confirm: {$ref: '#/components/schemas/Duration', description: 'After a first failure, every vantage takes its remaining `fall` samples this far apart, also for the other endpoints in the region: 10ms to the interval, off by default.'}
-        rise: {type: integer, minimum: 1, maximum: 100, default: 2, description: Consecutive successes before a vantage reports up again.}
+        rise: {type: integer, minimum: 1, maximum: 100, x-default: 2, description: Consecutive successes before a vantage reports up again.}
         quorum: {$ref: '#/components/schemas/Quorum'}
         holdDown: {$ref: '#/components/schemas/Duration', description: 'The minimum time an endpoint stays down: 0 to 24h, 0 by default.'}
         ramp: {$ref: '#/components/schemas/Duration', description: 'The time to restore full weight after recovery: 0 to 24h, 0 by default.'}
         target: {$ref: '#/components/schemas/ProbeTarget', description: Probe this target instead of the endpoint.}
         vantages: {$ref: '#/components/schemas/VantageRule'}
-        invert: {type: boolean, default: false, description: 'Treat a failed probe as a success, and the reverse.'}
+        invert: {type: boolean, x-default: false, description: 'Treat a failed probe as a success, and the reverse.'}
         exclusive:
           type: boolean
-          default: false
+          x-default: false
           description: >-
             Allow at most one endpoint per pool to be up.
             The current one stays up while it passes; others wait (`waits: rival`), and each lists its `rivals`.
             If several pass while none is up, all stay down.
-        resume: {type: string, enum: [auto, manual], default: auto, description: 'With manual, a failed endpoint stays down until an operator resumes it.'}
+        resume: {type: string, enum: [auto, manual], x-default: auto, description: 'With manual, a failed endpoint stays down until an operator resumes it.'}
       examples: [{"name": "web", "https": {"port": 443, "host": "{service}", "path": "/healthz"}, "interval": "5s"}]
     Quorum:
       x-go-type: any
@@ -3860,20 +3884,20 @@ components:
       additionalProperties: false
       properties:
         port: {type: integer, minimum: 1, maximum: 65535, description: '80 by default, 443 for https.'}
-        path: {type: string, default: /, description: 'The path and query string, starting with a slash.'}
+        path: {type: string, x-default: /, description: 'The path and query string, starting with a slash.'}
         host: {type: string, description: 'The Host header. {service} expands to the service name. Defaults to the address.'}
         sni: {type: string, description: 'For https: the server name to send and verify. Defaults to the host.'}
-        status: {type: array, maxItems: 64, items: {$ref: '#/components/schemas/StatusRange'}, default: [200], description: 'The status codes that count as success, 100 to 599.'}
+        status: {type: array, maxItems: 64, items: {$ref: '#/components/schemas/StatusRange'}, x-default: [200], description: 'The status codes that count as success, 100 to 599.'}
         insecure: {type: boolean, description: 'For https: skip certificate verification.'}
         authorization: {$ref: '#/components/schemas/SecretRef', description: Value of the Authorization header.}
-        version: {type: string, enum: ['1.1', '2'], default: '1.1', description: The HTTP version. HTTP/2 uses ALPN for https and prior knowledge for http.}
-        method: {type: string, enum: [GET, HEAD, POST, OPTIONS], default: GET, description: 'The method of the request.'}
+        version: {type: string, enum: ['1.1', '2'], x-default: '1.1', description: The HTTP version. HTTP/2 uses ALPN for https and prior knowledge for http.}
+        method: {type: string, enum: [GET, HEAD, POST, OPTIONS], x-default: GET, description: 'The method of the request.'}
         requestBody: {type: string, maxLength: 4096, description: 'The request body, for POST.'}
         requestHeaders: {type: object, maxProperties: 32, additionalProperties: {type: string, maxLength: 1024}, description: Request headers. They are not sent to redirect targets.}
         headers: {type: object, maxProperties: 32, additionalProperties: {type: string, maxLength: 512}, description: Regular expressions that response headers must match.}
         body: {$ref: '#/components/schemas/BodyCheck'}
         maxLatency: {$ref: '#/components/schemas/Duration', description: The maximum time for the full response. Cannot exceed the timeout.}
-        followRedirects: {type: integer, minimum: 0, maximum: 5, default: 0, description: The number of redirects to follow. Each target is subject to the same rules as the first.}
+        followRedirects: {type: integer, minimum: 0, maximum: 5, x-default: 0, description: The number of redirects to follow. Each target is subject to the same rules as the first.}
         ca: {$ref: '#/components/schemas/SecretRef', description: Trusted CA certificates in PEM. Defaults to the system's.}
         clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'The client certificate, its intermediates and its unencrypted key, all in PEM.'}
         legacyTLS: {type: boolean, description: 'Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.'}
@@ -3912,10 +3936,10 @@ components:
       description: A TLS handshake. The certificate must match the name and not expire too soon.
       additionalProperties: false
       properties:
-        port: {type: integer, minimum: 1, maximum: 65535, default: 443, description: The port to probe.}
+        port: {type: integer, minimum: 1, maximum: 65535, x-default: 443, description: The port to probe.}
         sni: {type: string, maxLength: 255, description: 'The server name to send and verify. {service} expands to the service name.'}
         insecure: {type: boolean, description: Do not verify the certificate's name and chain.}
-        minDaysLeft: {type: integer, minimum: 0, maximum: 3650, default: 0, description: Fail if the certificate expires in fewer days than this.}
+        minDaysLeft: {type: integer, minimum: 0, maximum: 3650, x-default: 0, description: Fail if the certificate expires in fewer days than this.}
         alpn: {type: array, maxItems: 8, items: {type: string, minLength: 1, maxLength: 32}, description: The ALPN protocols to offer. The server must select one.}
         ca: {$ref: '#/components/schemas/SecretRef', description: Trusted CA certificates in PEM. Defaults to the system's.}
         clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'The client certificate, its intermediates and its unencrypted key, all in PEM.'}
@@ -3932,13 +3956,13 @@ components:
       additionalProperties: false
       required: [name]
       properties:
-        port: {type: integer, minimum: 1, maximum: 65535, default: 53, description: The port to probe.}
-        protocol: {type: string, enum: [udp, tcp], default: udp, description: The transport protocol.}
+        port: {type: integer, minimum: 1, maximum: 65535, x-default: 53, description: The port to probe.}
+        protocol: {type: string, enum: [udp, tcp], x-default: udp, description: The transport protocol.}
         name: {type: string, description: 'The name to query. {service} expands to the service name.'}
-        type: {type: string, enum: [A, AAAA, CAA, CNAME, DNSKEY, DS, HTTPS, MX, NAPTR, NS, PTR, SOA, SRV, SVCB, TLSA, TXT], default: A, description: The record type to query.}
-        rcode: {type: array, items: {type: string, enum: [NOERROR, FORMERR, SERVFAIL, NXDOMAIN, NOTIMP, REFUSED]}, default: [NOERROR], description: The response codes that count as success.}
+        type: {type: string, enum: [A, AAAA, CAA, CNAME, DNSKEY, DS, HTTPS, MX, NAPTR, NS, PTR, SOA, SRV, SVCB, TLSA, TXT], x-default: A, description: The record type to query.}
+        rcode: {type: array, items: {type: string, enum: [NOERROR, FORMERR, SERVFAIL, NXDOMAIN, NOTIMP, REFUSED]}, x-default: [NOERROR], description: The response codes that count as success.}
         answers: {type: array, maxItems: 32, items: {type: string, maxLength: 1024}, description: 'Expected record data in master file format, with fully qualified names.'}
-        recursion: {type: boolean, default: false, description: Request recursion.}
+        recursion: {type: boolean, x-default: false, description: Request recursion.}
       examples: [{"name": "example.com", "type": "SOA"}]
     GRPCCheck:
       type: object
@@ -3949,7 +3973,7 @@ components:
         host: {type: string, maxLength: 255, description: 'The authority to request, by which an ingress routes. Defaults to sni, or the address. {service} expands to the service name.'}
         port: {type: integer, minimum: 1, maximum: 65535, description: The port to probe.}
         service: {type: string, maxLength: 255, description: The gRPC service to check. Defaults to the whole server.}
-        tls: {type: boolean, default: false, description: 'Connect with TLS.'}
+        tls: {type: boolean, x-default: false, description: 'Connect with TLS.'}
         sni: {type: string, maxLength: 255, description: 'With tls: the server name to send and verify.'}
         insecure: {type: boolean, description: 'With tls: do not verify the certificate.'}
         ca: {$ref: '#/components/schemas/SecretRef', description: Trusted CA certificates in PEM. Defaults to the system's.}
@@ -3979,7 +4003,7 @@ components:
         database: {type: string, maxLength: 255, description: 'The database to open.'}
         user: {type: string, maxLength: 255, description: The user to log in as.}
         password: {$ref: '#/components/schemas/SecretRef'}
-        tls: {type: string, enum: [verify, require, disable], default: verify, description: 'verify: use TLS and verify the certificate. require: use TLS with any certificate. disable: no TLS.'}
+        tls: {type: string, enum: [verify, require, disable], x-default: verify, description: 'verify: use TLS and verify the certificate. require: use TLS with any certificate. disable: no TLS.'}
         sni: {type: string, maxLength: 255, description: The server name to send and verify.}
         role: {type: string, enum: [primary, replica, observe], description: 'The required role. With observe, any role passes and the role is reported. Not checked by default.'}
         maxLag: {$ref: '#/components/schemas/Duration', description: 'The maximum replica lag, 100ms to 24h. With role observe, a replica beyond it is reported as lagging but stays up.'}
@@ -3993,10 +4017,10 @@ components:
       description: Sends PING to a Redis server and checks its role.
       additionalProperties: false
       properties:
-        port: {type: integer, minimum: 1, maximum: 65535, default: 6379, description: The port to probe.}
+        port: {type: integer, minimum: 1, maximum: 65535, x-default: 6379, description: The port to probe.}
         user: {type: string, maxLength: 255, description: The user to log in as. Defaults to the Redis default user.}
         password: {$ref: '#/components/schemas/SecretRef'}
-        tls: {type: string, enum: [verify, require, disable], default: verify, description: 'verify: use TLS and verify the certificate. require: use TLS with any certificate. disable: no TLS.'}
+        tls: {type: string, enum: [verify, require, disable], x-default: verify, description: 'verify: use TLS and verify the certificate. require: use TLS with any certificate. disable: no TLS.'}
         sni: {type: string, maxLength: 255, description: The server name to send and verify.}
         role: {type: string, enum: [primary, replica, observe], description: 'The required role. With observe, any role passes and the role is reported. Not checked by default.'}
         maxLag: {$ref: '#/components/schemas/Duration', description: 'The maximum time since a replica last heard from its primary, 100ms to 24h.'}
@@ -4024,26 +4048,26 @@ components:
       description: Runs a query on an Apache Cassandra or ScyllaDB node.
       additionalProperties: false
       properties:
-        port: {type: integer, minimum: 1, maximum: 65535, default: 9042, description: The port to probe.}
+        port: {type: integer, minimum: 1, maximum: 65535, x-default: 9042, description: The port to probe.}
         user: {type: string, maxLength: 255, description: The user to log in as.}
         password: {$ref: '#/components/schemas/SecretRef'}
-        tls: {type: string, enum: [verify, require, disable], default: verify, description: 'verify: use TLS and verify the certificate. require: use TLS with any certificate. disable: no TLS.'}
+        tls: {type: string, enum: [verify, require, disable], x-default: verify, description: 'verify: use TLS and verify the certificate. require: use TLS with any certificate. disable: no TLS.'}
         sni: {type: string, maxLength: 255, description: The server name to send and verify.}
         ca: {$ref: '#/components/schemas/SecretRef', description: Trusted CA certificates in PEM. Defaults to the system's.}
         clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'The client certificate, its intermediates and its unencrypted key, all in PEM.'}
         legacyTLS: {type: boolean, description: 'Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.'}
         query: {type: string, maxLength: 4096, description: A SELECT statement. The default query reads only the node's own status.}
-        consistency: {type: string, enum: [ONE, TWO, THREE, QUORUM, ALL, LOCAL_QUORUM, EACH_QUORUM, LOCAL_ONE], default: LOCAL_QUORUM, description: 'With query: how many replicas must answer.'}
+        consistency: {type: string, enum: [ONE, TWO, THREE, QUORUM, ALL, LOCAL_QUORUM, EACH_QUORUM, LOCAL_ONE], x-default: LOCAL_QUORUM, description: 'With query: how many replicas must answer.'}
       examples: [{"user": "probe", "password": {"secret": "ring"}, "query": "SELECT id FROM shop.alive WHERE id = 1"}]
     MongoDBCheck:
       type: object
       description: Checks that a MongoDB server is a primary, secondary or router, and has the required role.
       additionalProperties: false
       properties:
-        port: {type: integer, minimum: 1, maximum: 65535, default: 27017, description: The port to probe.}
-        tls: {type: string, enum: [verify, require, disable], default: verify, description: 'verify: use TLS and verify the certificate. require: use TLS with any certificate. disable: no TLS.'}
+        port: {type: integer, minimum: 1, maximum: 65535, x-default: 27017, description: The port to probe.}
+        tls: {type: string, enum: [verify, require, disable], x-default: verify, description: 'verify: use TLS and verify the certificate. require: use TLS with any certificate. disable: no TLS.'}
         sni: {type: string, maxLength: 255, description: The server name to send and verify.}
-        role: {type: string, enum: [primary, replica, observe], default: observe, description: 'The required role. With observe, any role passes and the role is reported. Not checked by default.'}
+        role: {type: string, enum: [primary, replica, observe], x-default: observe, description: 'The required role. With observe, any role passes and the role is reported. Not checked by default.'}
         maxLag: {$ref: '#/components/schemas/Duration', description: 'The maximum replica lag, 15s to 24h.'}
         ca: {$ref: '#/components/schemas/SecretRef', description: Trusted CA certificates in PEM. Defaults to the system's.}
         clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'The client certificate, its intermediates and its unencrypted key, all in PEM.'}
@@ -4069,7 +4093,7 @@ components:
         whenStale:
           type: string
           enum: [keep, up, down, unknown]
-          default: keep
+          x-default: keep
           description: |-
             The verdict when the signal is stale or was never set.
             keep: leave it unchanged.
@@ -4145,8 +4169,8 @@ components:
           required: [limit]
           properties:
             limit: {type: number, exclusiveMinimum: 0, description: 'The capacity, in the same unit as the load.'}
-            low: {type: number, default: 0.8, description: The share of the limit below which shed clients return.}
-            high: {type: number, default: 1, description: The share of the limit that shedding keeps the load below.}
+            low: {type: number, x-default: 0.8, description: The share of the limit below which shed clients return.}
+            high: {type: number, x-default: 1, description: The share of the limit that shedding keeps the load below.}
       examples: [1000]
     Endpoint:
       type: object
@@ -4204,7 +4228,7 @@ components:
           examples: [30]
         steer: {$ref: '#/components/schemas/Steering'}
         lastResort: {$ref: '#/components/schemas/LastResort'}
-        families: {type: string, default: together, description: Whether IPv4 and IPv6 are steered as one (together) or separately (independent).}
+        families: {type: string, x-default: together, description: Whether IPv4 and IPv6 are steered as one (together) or separately (independent).}
         sticky:
           x-go-type: any
           description: Give each client the same answer while it is available. Use client, or set the prefix lengths that identify a client.
@@ -4213,9 +4237,9 @@ components:
             - type: object
               additionalProperties: false
               properties:
-                ipv4: {type: integer, minimum: 1, maximum: 32, default: 24, description: The IPv4 prefix length.}
-                ipv6: {type: integer, minimum: 1, maximum: 128, default: 56, description: The IPv6 prefix length.}
-        answers: {type: integer, minimum: 1, maximum: 64, default: 1, description: 'The number of distinct endpoints per answer, chosen by weight.'}
+                ipv4: {type: integer, minimum: 1, maximum: 32, x-default: 24, description: The IPv4 prefix length.}
+                ipv6: {type: integer, minimum: 1, maximum: 128, x-default: 56, description: The IPv6 prefix length.}
+        answers: {type: integer, minimum: 1, maximum: 64, x-default: 1, description: 'The number of distinct endpoints per answer, chosen by weight.'}
       examples: [{"name": "www.example.com", "ttl": 30, "steer": {"nearest": [{"pool": "web-us-east"}, {"pool": "web-eu"}]}}]
     LastResort:
       x-go-type: any
@@ -4273,7 +4297,7 @@ components:
         latency: {type: array, description: Use the branch with the lowest measured round-trip time. Falls back to distance., items: {$ref: '#/components/schemas/Branch'}}
         geo: {type: array, description: 'Choose by client location: the best match first, then weaker matches, then default, then the rest.', items: {$ref: '#/components/schemas/Branch'}}
         default: {allOf: [{$ref: '#/components/schemas/Steering'}], x-go-type: any, description: 'For geo: the branch to use when no branch matches, or no matching branch is available.'}
-        fence: {type: boolean, default: false, description: 'For geo: keep clients in their best match, even if it is unhealthy.'}
+        fence: {type: boolean, x-default: false, description: 'For geo: keep clients in their best match, even if it is unhealthy.'}
         minAvailable: {type: integer, minimum: 0, description: 'How many children must be available for this branch to be available, 1 by default.'}
         lastResort: {$ref: '#/components/schemas/LastResort'}
       examples: [{"failover": [{"pool": "web-eu"}, {"pool": "web-us-east"}]}]
@@ -4291,7 +4315,7 @@ components:
         latency: {type: array, description: Use the branch with the lowest measured round-trip time. Falls back to distance., items: {$ref: '#/components/schemas/Branch'}}
         geo: {type: array, description: 'Choose by client location: the best match first, then weaker matches, then default.', items: {$ref: '#/components/schemas/Branch'}}
         default: {allOf: [{$ref: '#/components/schemas/Steering'}], x-go-type: any, description: 'For geo: the branch to use when no branch matches, or no matching branch is available.'}
-        fence: {type: boolean, default: false, description: 'For geo: keep clients in their best match, even if it is unhealthy.'}
+        fence: {type: boolean, x-default: false, description: 'For geo: keep clients in their best match, even if it is unhealthy.'}
         minAvailable: {type: integer, minimum: 0, description: 'How many children must be available for this branch to be available, 1 by default.'}
         lastResort: {$ref: '#/components/schemas/LastResort'}
         to: {$ref: '#/components/schemas/Steering'}
@@ -4311,7 +4335,7 @@ components:
       properties:
         name: {type: string, examples: [keep-one], description: 'A unique name: 1 to 63 letters, digits, dots, dashes and underscores.'}
         service: {type: string, description: 'The service to protect. By default, the rule applies to each service separately.', examples: [www.example.com]}
-        overall: {type: boolean, default: false, description: Count atLeast across all services combined. Cannot be used with service.}
+        overall: {type: boolean, x-default: false, description: Count atLeast across all services combined. Cannot be used with service.}
         atLeast:
           description: The minimum that must stay undrained. Health counts only if healthy is set.
           type: object
@@ -4319,7 +4343,7 @@ components:
           properties:
             regions: {type: integer, minimum: 0, description: The number of regions with an undrained endpoint., examples: [2]}
             providers: {type: integer, minimum: 0, description: The number of providers with an undrained endpoint., examples: [2]}
-            healthy: {type: boolean, default: false, description: Do not count endpoints that are down or await their first verdict. Needs feature level 12.}
+            healthy: {type: boolean, x-default: false, description: Do not count endpoints that are down or await their first verdict. Needs feature level 12.}
             capacity:
               type: string
               pattern: '^(100|[1-9][0-9]?)%$'
@@ -4335,11 +4359,11 @@ components:
           required: [drained]
           properties:
             drained: {type: integer, minimum: 1, description: The maximum number., examples: [1]}
-            of: {type: string, enum: [region, provider, az, pool], default: region, description: The kind of target to count.}
+            of: {type: string, enum: [region, provider, az, pool], x-default: region, description: The kind of target to count.}
         maxLoad: {type: string, pattern: '^[0-9]+%$', description: 'Refuses a control that would take the predicted load of a region or pool above this share of its capacity, 1% to 100%. An unknown load or capacity refuses it too.', examples: ['90%']}
         neverTogether: {type: array, minItems: 2, items: {type: string}, description: At most one of these targets can be drained at a time., examples: [[region/us-east, region/us-west]]}
         gate: {type: string, description: 'A switch (PUT /switches/{name}) that must be on to start or lift the controls that this rule covers.', examples: [change-window]}
-        twoPeople: {type: boolean, default: false, description: 'With gate: the switch and the control must be changed by different people.'}
+        twoPeople: {type: boolean, x-default: false, description: 'With gate: the switch and the control must be changed by different people.'}
         minBetween:
           $ref: '#/components/schemas/Duration'
           description: The minimum time between changes to the covered controls, 1s to 24h.
@@ -4358,7 +4382,7 @@ components:
         appliesTo:
           type: array
           items: {type: string, enum: [operator, drill, automation]}
-          default: [operator, drill]
+          x-default: [operator, drill]
           description: >-
             Who the rule applies to.
             automation works only with atLeast: if nothing is available and lastResort would serve less than the minimum, all undrained endpoints are served.
@@ -4393,7 +4417,7 @@ components:
           required: [routingKey]
           properties:
             routingKey: {$ref: '#/components/schemas/SecretRef', description: The integration key.}
-            url: {type: string, maxLength: 2048, default: 'https://events.pagerduty.com/v2/enqueue', description: The events URL. Change it for the EU service region., examples: ['https://events.eu.pagerduty.com/v2/enqueue']}
+            url: {type: string, maxLength: 2048, x-default: 'https://events.pagerduty.com/v2/enqueue', description: The events URL. Change it for the EU service region., examples: ['https://events.eu.pagerduty.com/v2/enqueue']}
         alertmanager:
           type: object
           description: A Prometheus Alertmanager. Firing alerts are resent every minute.
@@ -4468,7 +4492,7 @@ components:
       properties:
         name: {type: string, description: The name., examples: [four-eyes]}
         kinds: {type: array, minItems: 1, description: The kinds of object that need approval., items: {type: string, enum: [region, provider, monitor, pool, template, service, safety-rule, place, zone, secondary-zone, signing-policy, review-rule, drill-plan, zone-transfer, notification, key-rollover]}}
-        approvals: {type: integer, minimum: 0, maximum: 10, default: 1, description: 'The number of approvals required, excluding the author. 0 means 1.'}
+        approvals: {type: integer, minimum: 0, maximum: 10, x-default: 1, description: 'The number of approvals required, excluding the author. 0 means 1.'}
     ReviewRuleList: {description: 'All review rules.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/ReviewRule'}}}, examples: [{"items": [{"name": "four-eyes", "kinds": ["zone"]}]}]}
     SecondaryZoneList: {description: 'All secondary zones.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/SecondaryZone'}}}, examples: [{"items": [{"name": "example.org", "primaries": ["192.0.2.1"]}]}]}
     SecondaryZone:
@@ -4482,10 +4506,10 @@ components:
         primaries: {type: array, minItems: 1, maxItems: 16, items: {type: string}, description: 'The primaries as IP or IP:PORT, in order of preference. The port defaults to 53, or 853 with tls.'}
         key: {type: string, description: The name of the TSIG key that signs requests and verifies responses.}
         tls: {$ref: '#/components/schemas/PrimaryTLS', x-go-type: '*PrimaryTLS'}
-        catalog: {type: boolean, default: false, description: 'The zone is a catalog (RFC 9432). It is not served, and its members are transferred with these settings.'}
-        serveExpired: {type: boolean, default: false, description: Keep answering after the expire time in the SOA record.}
+        catalog: {type: boolean, x-default: false, description: 'The zone is a catalog (RFC 9432). It is not served, and its members are transferred with these settings.'}
+        serveExpired: {type: boolean, x-default: false, description: Keep answering after the expire time in the SOA record.}
         allowNotify: {type: array, items: {type: string}, description: 'Networks that may send NOTIFY, besides the primaries and holders of the key.', examples: [["192.0.2.0/24"]]}
-        maxRecords: {type: integer, minimum: 0, maximum: 2000000, default: 2000000, description: A transfer with more records is rejected.}
+        maxRecords: {type: integer, minimum: 0, maximum: 2000000, x-default: 2000000, description: A transfer with more records is rejected.}
     PrimaryTLS:
       type: object
       description: Transfer over TLS 1.3 (RFC 9103). The certificate of the primary is always verified.
@@ -4549,18 +4573,18 @@ components:
         evacuate: {type: array, maxItems: 50, items: {type: string}, description: 'The targets to drain: region/NAME, provider/NAME, az/REGION/AZ, pool/NAME, endpoint/POOL/NAME or label/KEY=VALUE. You cannot evacuate a service, because its clients would have nowhere to go.', examples: [["region/us-east"]]}
         simulate: {$ref: '#/components/schemas/DrillSimulation', x-go-type: '*DrillSimulation'}
         steps: {type: array, maxItems: 64, items: {$ref: '#/components/schemas/DrillStep'}, description: 'A runbook of steps, run in order. Anything that a step does not restore is restored at the end.'}
-        hold: {type: string, default: 15m, description: 'How long the targets stay out after the TTL window closes, 0 to 24h. Cannot be used with steps.', examples: [15m]}
-        lowerTTL: {type: boolean, default: true, description: 'Before the drain, switch services with a TTL range to their minimum TTL and wait out their maximum. For evacuate only.', x-go-type: '*bool'}
+        hold: {type: string, x-default: 15m, description: 'How long the targets stay out after the TTL window closes, 0 to 24h. Cannot be used with steps.', examples: [15m]}
+        lowerTTL: {type: boolean, x-default: true, description: 'Before the drain, switch services with a TTL range to their minimum TTL and wait out their maximum. For evacuate only.', x-go-type: '*bool'}
         ramp: {$ref: '#/components/schemas/RampPlan', x-go-type: '*RampPlan', description: 'Drain gradually; immediate by default. For evacuate only. backWhen is not allowed: use abortWhen, which ends the run.'}
         returnOver: {$ref: '#/components/schemas/Duration', description: 'Restore drained targets in equal steps over this time, 9s to 168h; immediate by default. For evacuate only.'}
         expires: {type: string, description: 'The hard time limit from the first step, 1m to 24h. Each node enforces it by its own clock, even without a leader. Defaults to twice the total wait time plus 30 minutes, up to 24h.', examples: [1h]}
         abortWhen: {type: array, maxItems: 50, items: {type: string}, description: 'Conditions that abort the run and restore everything: down:pool/NAME (more than half of a region, provider, az, pool or endpoint is down), signal:NAME (down or stale), load:region/NAME>90 or load:pool/NAME>90 (percent of capacity), or latency:region/NAME>250ms. A condition that cannot be evaluated also aborts the run.', examples: [["signal:slo"]]}
         allowed: {type: array, maxItems: 50, items: {$ref: '#/components/schemas/TimeWindow'}, description: Windows in which a run can start. Any time by default.}
         blocked: {type: array, maxItems: 50, items: {$ref: '#/components/schemas/TimeWindow'}, description: Windows in which a run cannot start.}
-        approvals: {type: integer, minimum: 0, maximum: 10, default: 0, description: 'The number of approvals required first, excluding the person who starts the run.'}
+        approvals: {type: integer, minimum: 0, maximum: 10, x-default: 0, description: 'The number of approvals required first, excluding the person who starts the run.'}
         rto: {type: string, description: 'The recovery time objective, 1s to 24h: from the start of the evacuation until its TTL window closes. The report compares the result with it.', examples: [90s]}
         schedule: {$ref: '#/components/schemas/DrillSchedule', x-go-type: '*DrillSchedule'}
-        practice: {type: boolean, default: false, description: 'Make every run a practice run, which does the preflight and changes nothing.'}
+        practice: {type: boolean, x-default: false, description: 'Make every run a practice run, which does the preflight and changes nothing.'}
     ZoneTransferList: {description: 'All zone transfer settings.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/ZoneTransfer'}}}, examples: [{"items": [{"name": "provider", "zones": ["example.com"], "secondaries": ["192.0.2.53"]}]}]}
     ZoneTransfer:
       type: object
@@ -4574,8 +4598,8 @@ components:
         secondaries: {type: array, maxItems: 32, items: {type: string}, description: 'The servers to notify, monitor and allow, as IP or IP:PORT. Private addresses must be in probing.allow.', examples: [["192.0.2.53"]]}
         allow: {type: array, maxItems: 256, items: {type: string}, description: More addresses or networks that may transfer., examples: [["198.51.100.0/24"]]}
         key: {type: string, description: 'The TSIG key that requests must be signed with. It also signs NOTIFY. Without secondaries and allow, it works from any address.', examples: [provider]}
-        requireTLS: {type: boolean, default: false, description: Refuse transfers without TLS (RFC 9103).}
-        followHealth: {type: boolean, default: false, description: 'Pass failovers and drains on to all secondaries of these zones. Otherwise every endpoint counts as available.'}
+        requireTLS: {type: boolean, x-default: false, description: Refuse transfers without TLS (RFC 9103).}
+        followHealth: {type: boolean, x-default: false, description: 'Pass failovers and drains on to all secondaries of these zones. Otherwise every endpoint counts as available.'}
         catalog: {type: string, description: The name of a catalog zone that lists these zones (RFC 9432)., examples: [catalog.invalid]}
     TransferStatusList:
       type: object
@@ -4637,7 +4661,7 @@ components:
       required: [cron]
       properties:
         cron: {type: string, description: 'A five-field cron expression in UTC: minute, hour, day of month, month, day of week.', examples: ['0 9 * * 2']}
-        jitter: {type: string, default: 0s, description: 'Delay each run by up to this long, 0 to 24h. The delay depends only on the scheduled time and the plan name.', examples: [30m]}
+        jitter: {type: string, x-default: 0s, description: 'Delay each run by up to this long, 0 to 24h. The delay depends only on the scheduled time and the plan name.', examples: [30m]}
       examples: [{"cron": "0 9 * * 2", "jitter": "30m"}]
     TimeWindow:
       type: object
@@ -4664,17 +4688,17 @@ components:
         forceDown: {type: array, maxItems: 50, items: {type: string}, description: The targets to treat as down.}
         ignoreVantage: {type: string, description: A node whose health reports are ignored.}
         silenceNode: {type: string, description: A node that stops answering DNS queries.}
-        window: {type: boolean, default: false, description: Wait for the TTL window to close.}
+        window: {type: boolean, x-default: false, description: Wait for the TTL window to close.}
         untilBelow: {type: string, description: 'Wait for the TTL window to close, and until fresh measurements show less than this share of the drained traffic.', examples: ['1%']}
         restore: {type: string, description: 'Reverse an earlier step, given by name, or all.', examples: [drain-a]}
         over: {$ref: '#/components/schemas/Duration', description: 'With restore: bring drained targets back in equal steps over this time, 9s to 168h; immediate by default.'}
         webhook: {$ref: '#/components/schemas/DrillWebhook', x-go-type: '*DrillWebhook'}
-        approvals: {type: integer, minimum: 0, maximum: 10, default: 0, description: 'Wait for this many approvals, excluding the person who started the run.'}
+        approvals: {type: integer, minimum: 0, maximum: 10, x-default: 0, description: 'Wait for this many approvals, excluding the person who started the run.'}
         waitFor: {type: string, description: 'Wait for a condition: up:pool/NAME (more than half is up) or signal:NAME (the signal is up).', examples: ['up:pool/web-eu']}
         wait: {type: string, description: 'Wait this long, 1s to 24h.', examples: [5m]}
         parallel: {type: array, items: {$ref: '#/components/schemas/DrillStep'}, description: Steps to run at the same time. They cannot be nested.}
         timeout: {type: string, description: 'The time limit, 1s to 24h. Defaults to 15m for webhook, waitFor and untilBelow, and no limit otherwise.', examples: [10m]}
-        onFailure: {type: string, enum: [abort, continue], default: abort, description: 'Whether a failure aborts the run and restores everything, or lets it continue.'}
+        onFailure: {type: string, enum: [abort, continue], x-default: abort, description: 'Whether a failure aborts the run and restores everything, or lets it continue.'}
       examples: [{"name": "drain-a", "drain": ["region/us-east"]}]
     Switchover:
       type: object
@@ -4752,7 +4776,8 @@ components:
       required: [plan]
       properties:
         plan: {type: string, description: The name of the plan., examples: [weekly]}
-        practice: {type: boolean, default: false, description: 'Do the preflight and schedule the steps, but change nothing.'}
+        practice: {type: boolean, x-default: false, description: 'Do the preflight and schedule the steps, but change nothing.'}
+        reason: {type: string, description: 'Why the drill is run, for its report and the audit log. Takes precedence over `X-Reason`.', examples: [weekly CI job]}
       examples: [{"plan": "weekly"}]
     DrillCheck:
       type: object
@@ -4822,6 +4847,10 @@ components:
         practice: {type: boolean, description: 'This is a practice run, which changes nothing.'}
         phase: {type: string, enum: [waiting-approval, preflight, lowering, draining, window, holding, running, restoring, recovering, done, aborted, failed, skipped, expired], description: 'The current phase. In done and the phases listed after it, the run has ended and all its effects are lifted.'}
         over: {type: boolean, description: The run has ended.}
+        finished: {type: boolean, x-omitempty: false, x-omitzero: false, description: 'The run has ended and its result is known, which can take some seconds longer. Its report can now be read, unless the run was skipped.'}
+        met: {type: boolean, x-go-type: '*bool', description: 'Whether the run completed and its measured recovery time was within the plan''s `rto`. Absent until the run has finished, and if the plan has no `rto`.'}
+        targetResult: {type: string, x-go-type: string, enum: [met, missed, not-measured, not-completed, no-target], description: 'Why `met` has its value. not-completed means that the run ended early. Absent until the run has finished.'}
+        achieved: {type: string, description: 'The measured recovery time, rounded for reading. The report has the exact value.', examples: [31.2s]}
         code: {type: string, description: 'Why the run did not succeed: the name of the failed check, or operator, abort-condition, real-failure, operator-control, control-lifted, expired, step-failed, timeout, another-drill, blocked-window, outside-window, missed or refused.'}
         problem: {type: string, description: 'A readable explanation of `code`.'}
         createdAt: {type: string, format: date-time, description: The creation time.}
@@ -5297,7 +5326,7 @@ components:
         problem: {type: string, description: 'Why the control was rejected, paused or reversed, or why it is still active after expiring.'}
         code: {type: string, description: 'A stable code for `problem`. Absent if that was stored below feature level 12.', examples: [step-refused]}
         override: {type: array, items: {type: string}, description: The safety rules that were overridden., examples: [[keep-two]]}
-        local: {type: boolean, description: 'This is a break-glass drain, active only on this node.', default: false}
+        local: {type: boolean, description: 'This is a break-glass drain, active only on this node.', x-default: false}
         giveWay: {type: boolean, description: The drain gives way when nothing else works.}
         outages: {type: array, items: {type: string}, description: 'Services that use the target and have no working, undrained endpoint, a sentence for each of the first 10. While there are any, it is not safe to power off.'}
         gaveWay: {type: boolean, description: 'The drain has given way, so the target gets clients.'}
@@ -5435,7 +5464,7 @@ components:
         client: {type: string, description: 'An IP address or prefix, truncated to a /24 or /56. Required unless this is a heartbeat.', examples: [91.10.3.77]}
         endpoint: {type: string, description: 'The endpoint''s address, host name or ID.', examples: [192.0.2.10]}
         service: {type: string, description: 'The queried name, from a query log. Either endpoint or service is required.', examples: [www.example.com]}
-        count: {type: integer, minimum: 1, maximum: 1000000000, default: 1, description: The number of occurrences.}
+        count: {type: integer, minimum: 1, maximum: 1000000000, x-default: 1, description: The number of occurrences.}
         source: {type: string, maxLength: 64, description: The log that the observation came from., examples: [nginx]}
         heartbeat: {type: string, description: 'In place of client and count: the source has sent all of the endpoint''s requests for this long before `at`, 1s to 2m. Only this shows that an endpoint is idle.', examples: [1s]}
       examples: [{"client": "91.10.3.77", "endpoint": "192.0.2.10", "count": 3, "source": "nginx"}]
@@ -5505,7 +5534,7 @@ components:
         country: {type: string, description: 'The ISO 3166-1 alpha-2 code, if known.', examples: [DE]}
         to: {type: string, description: 'The destination, as observed.', examples: [192.0.2.10]}
         source: {type: string, description: The log that the observation came from.}
-        count: {type: integer, description: A lower bound on the number of requests. The 10-second bucket in which the window closed counts as one.}
+        count: {type: integer, description: The number of requests. It is exact except for those in the second in which the window closed.}
         firstAt: {type: string, format: date-time, description: When the clients were first seen.}
         lastAt: {type: string, format: date-time, description: When the clients were last seen.}
         after: {$ref: '#/components/schemas/Duration', description: The time from the window's close to the last request.}
@@ -5808,7 +5837,7 @@ components:
         edits: {type: array, description: 'Up to 100 edits, field by field.', items: {$ref: '#/components/schemas/Edit'}}
         more: {type: integer, description: The number of entries not listed.}
         omitted: {type: integer, description: The number of changed objects left out because the change was too large.}
-        missed: {type: integer, description: 'The number of rejections before this entry that were not logged. The log keeps at most 2,000 rejections, so that they cannot crowd out applied changes.', default: 0}
+        missed: {type: integer, description: 'The number of rejections before this entry that were not logged. The log keeps at most 2,000 rejections, so that they cannot crowd out applied changes.', x-default: 0}
         hash: {type: string, description: The hex SHA-256 of the previous hash and this entry.}
     AuditPage:
       type: object
@@ -5866,7 +5895,7 @@ components:
         call: {type: string, description: Method and path., examples: [POST /api/v1/controls]}
         peer: {type: string, description: The request's source address., examples: ['127.0.0.1:40112']}
         text: {type: string, description: 'The action, or the kind of error.', examples: [forbidden]}
-        missed: {type: integer, description: The number of earlier rejections dropped because there were too many., default: 0}
+        missed: {type: integer, description: The number of earlier rejections dropped because there were too many., x-default: 0}
       examples: [{"at": "2026-01-02T03:04:05Z", "kind": "refused", "actor": "0a1b2c3d", "call": "POST /api/v1/controls", "peer": "192.0.2.7:40112", "text": "forbidden"}]
     NodeAudit:
       description: The node's local audit log.
@@ -5882,7 +5911,7 @@ components:
         name: {type: string, description: The log-in name., examples: [anna]}
         role: {$ref: '#/components/schemas/Role'}
         scopes: {$ref: '#/components/schemas/Scopes'}
-        disabled: {type: boolean, description: The user is blocked from logging in., default: false}
+        disabled: {type: boolean, description: The user is blocked from logging in., x-default: false}
         sessions: {type: integer, description: 'The number of open sessions, 0 to 10.', examples: [1]}
         createdAt: {type: string, format: date-time, description: When the user was created.}
         createdBy: {type: string, description: Who created the user., examples: [0a1b2c3d]}
@@ -5905,7 +5934,7 @@ components:
         name: {type: string, description: 'Letters, digits, dots, dashes and underscores.', examples: [anna]}
         role: {$ref: '#/components/schemas/Role', description: Any role except node.}
         scopes: {$ref: '#/components/schemas/Scopes'}
-        disabled: {type: boolean, description: The user is blocked from logging in., default: false}
+        disabled: {type: boolean, description: The user is blocked from logging in., x-default: false}
         password: {$ref: '#/components/schemas/Password'}
       examples: [{"name": "anna", "role": "editor", "scopes": ["zone/example.com"], "password": "correct horse battery"}]
     UserUpdate:
@@ -5978,7 +6007,7 @@ components:
         scopes: {type: array, items: {type: string}, description: 'The OAuth scopes to request. Defaults to openid, email and profile.', examples: [[openid, email, groups]]}
         groupsClaim: {type: string, description: 'The claim that holds the groups, as a string or list. Defaults to groups.', examples: [groups]}
         domains: {type: array, items: {type: string}, description: Allow only verified email addresses in these domains. By default there is no restriction., examples: [[example.com]]}
-        trustEmail: {type: boolean, default: false, description: Treat an email address as verified if email_verified is missing. Addresses marked unverified are never trusted.}
+        trustEmail: {type: boolean, x-default: false, description: Treat an email address as verified if email_verified is missing. Addresses marked unverified are never trusted.}
         roles: {type: array, minItems: 1, maxItems: 100, items: {$ref: '#/components/schemas/OIDCRole'}, description: 'Role mappings. The first match wins, and users without a match are rejected.'}
       examples: [{"issuer": "https://id.example.com", "clientID": "meridian", "clientSecret": {"secret": "oidc"}, "redirectURL": "https://gtm.example.com/api/v1/auth/oidc/callback", "roles": [{"group": "dns-team", "role": "editor", "limits": ["zone/example.com"]}]}]
     CredentialRef:

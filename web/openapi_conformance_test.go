@@ -23,7 +23,7 @@ var loadContract = sync.OnceValues(func() (*openapi3.T, error) {
 		b, err := io.ReadAll(r)
 		return string(b), err
 	}
-	for _, t := range []string{"text/dns", "application/yaml", "text/event-stream", "application/x-ndjson", "text/html", "text/css"} {
+	for _, t := range []string{"text/dns", "application/yaml", "text/event-stream", "application/x-ndjson", "text/html", "text/css", "text/markdown", "application/xml"} {
 		openapi3filter.RegisterBodyDecoder(t, plain)
 	}
 	data, err := os.ReadFile("openapi.yaml")
@@ -34,8 +34,23 @@ var loadContract = sync.OnceValues(func() (*openapi3.T, error) {
 	if err != nil {
 		return nil, err
 	}
+	addOtherContent(doc)
 	return doc, doc.Validate(context.Background())
 })
+
+// addOtherContent adds the text formats that responses list under x-other-content to their content.
+func addOtherContent(doc *openapi3.T) {
+	for _, item := range doc.Paths.Map() {
+		for _, op := range item.Operations() {
+			for _, r := range op.Responses.Map() {
+				other, _ := r.Value.Extensions["x-other-content"].(map[string]any)
+				for media := range other {
+					r.Value.Content[media] = openapi3.NewMediaType().WithSchema(openapi3.NewStringSchema())
+				}
+			}
+		}
+	}
+}
 
 // contractRouter finds the operation in openapi.yaml for a request.
 var contractRouter = sync.OnceValues(func() (routers.Router, error) {

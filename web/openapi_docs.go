@@ -183,7 +183,7 @@ func readOperation(doc, path, method specNode) docsOperation {
 	}
 	for _, status := range method.at("responses").members() {
 		r := resolveRef(doc, status)
-		for _, m := range r.at("content").members() {
+		for _, m := range append(r.at("content").members(), r.at("x-other-content").members()...) {
 			f := readField(status.Key+" "+m.Key, m.at("schema"))
 			f.Description = r.at("description").Value
 			call.Answers = append(call.Answers, f)
@@ -236,9 +236,9 @@ func readField(name string, s specNode) docsField {
 		f.Type = strings.Join(parts, " or ")
 	}
 	var limits []string
-	for _, key := range []string{"enum", "default", "minimum", "exclusiveMinimum", "maximum", "minLength", "maxLength", "minItems", "maxItems", "pattern", "format"} {
+	for _, key := range []string{"enum", "default", "x-default", "minimum", "exclusiveMinimum", "maximum", "minLength", "maxLength", "minItems", "maxItems", "pattern", "format"} {
 		if v := s.at(key); v.Kind != 0 {
-			limits = append(limits, key+" "+v.text())
+			limits = append(limits, strings.TrimPrefix(key, "x-")+" "+v.text())
 		}
 	}
 	f.Limits = strings.Join(limits, ", ")

@@ -81,6 +81,9 @@ var queryParameters = map[string][]string{
 	"POST /secondary-zones/:name/refresh": {"full"},
 	"POST /secondary-zones/:name/approve": {"serial", "keep"},
 
+	"GET /drills/:id": {"until"},
+	"GET /docs":       {"q", "operation", "schema"},
+
 	"GET /queries": {"limit", "wait"},
 
 	"GET /geo/cities": {"q", "near", "limit"},

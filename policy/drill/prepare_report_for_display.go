@@ -12,10 +12,15 @@ const KindPractice = "practice"
 // displayCopy returns a copy of a report for people to read, marked if it was a practice run.
 func displayCopy(stored *policy.EvacuationReport) *policy.EvacuationReport {
 	v := *stored
-	if v.Kind == KindPractice || slices.ContainsFunc(v.Steps, func(st policy.DrillStepRun) bool { return st.State == policy.StepPracticed }) {
+	if practiced(&v) {
 		v.Kind, v.Title = "practice run: no traffic was moved, and step times are estimates", "Practice run: "+v.Title
 	}
 	return &v
+}
+
+// practiced reports whether v is the report of a practice run.
+func practiced(v *policy.EvacuationReport) bool {
+	return v.Kind == KindPractice || slices.ContainsFunc(v.Steps, func(st policy.DrillStepRun) bool { return st.State == policy.StepPracticed })
 }
 
 // missedRTO reports whether recovery took longer than the plan's target.

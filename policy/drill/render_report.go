@@ -5,7 +5,6 @@ import (
 	"html/template"
 	"slices"
 	"strings"
-	"time"
 	"unicode"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -53,14 +52,14 @@ func summaryRows(v *policy.EvacuationReport) [][2]string {
 	if v.Reached == 0 && v.At.Decided != 0 && v.Kind == "drill" {
 		list = append(list, [2]string{recovery, notMeasured})
 	} else if v.Reached > 0 {
-		reached := time.Duration(v.Reached).Round(time.Millisecond).String()
+		reached := RecoveryText(v.Reached, v.RTO)
 		if v.Met != nil {
 			reached += map[bool]string{true: " (target met)", false: " (target missed)"}[*v.Met]
 		}
 		list = append(list, [2]string{recovery, reached})
 	}
 	if v.WithoutPrimary > 0 {
-		list = append(list, [2]string{"Without a primary", time.Duration(v.WithoutPrimary).Round(time.Millisecond).String()})
+		list = append(list, [2]string{"Without a primary", v.WithoutPrimary.Brief()})
 	}
 	list = append(list, forecastRows(v)...)
 	list = append(list, tailRows(v)...)

@@ -581,6 +581,11 @@ const (
 	WindowStatePublishing WindowState = "publishing"
 )
 
+// Defines values for Until.
+const (
+	Finished Until = "finished"
+)
+
 // AnswerRates Responses per second, by response code.
 //
 // Examples: {"noError":48,"nxDomain":1,"other":0,"refused":1,"servFail":0}
@@ -2595,6 +2600,11 @@ type DrainStatus struct {
 //
 // Examples: {"actor":"t3","checks":[],"createdAt":"2026-01-02T03:04:05Z","expiresAt":"2026-01-02T04:04:05Z","id":"d17","over":false,"phase":"holding","plan":{"evacuate":["region/us-east"],"name":"weekly"},"practice":false,"steps":[],"timeline":[]}
 type Drill struct {
+	// Achieved The measured recovery time, rounded for reading. The report has the exact value.
+	//
+	// Examples: 31.2s
+	Achieved string `json:"achieved,omitempty,omitzero"`
+
 	// Actor Who started the run, or node/NAME for a scheduled run.
 	Actor string `json:"actor"`
 
@@ -2619,10 +2629,16 @@ type Drill struct {
 	// ExpiresAt The hard deadline.
 	ExpiresAt time.Time `json:"expiresAt"`
 
+	// Finished The run has ended and its result is known, which can take some seconds longer. Its report can now be read, unless the run was skipped.
+	Finished bool `json:"finished"`
+
 	// Id The ID.
 	//
 	// Examples: d17
 	Id string `json:"id"`
+
+	// Met Whether the run completed and its measured recovery time was within the plan's `rto`. Absent until the run has finished, and if the plan has no `rto`.
+	Met *bool `json:"met,omitempty,omitzero"`
 
 	// Over The run has ended.
 	Over bool `json:"over"`
@@ -2649,6 +2665,9 @@ type Drill struct {
 
 	// Steps The steps, in order.
 	Steps []DrillStepRun `json:"steps"`
+
+	// TargetResult Why `met` has its value. not-completed means that the run ended early. Absent until the run has finished.
+	TargetResult string `json:"targetResult,omitempty,omitzero"`
 
 	// Timeline Up to 300 events, oldest first.
 	Timeline []DrillNote `json:"timeline"`
@@ -2850,6 +2869,11 @@ type DrillStart struct {
 
 	// Practice Do the preflight and schedule the steps, but change nothing.
 	Practice bool `json:"practice,omitempty,omitzero"`
+
+	// Reason Why the drill is run, for its report and the audit log. Takes precedence over `X-Reason`.
+	//
+	// Examples: weekly CI job
+	Reason string `json:"reason,omitempty,omitzero"`
 }
 
 // DrillStep One step of a plan.
@@ -6040,7 +6064,7 @@ type Residual struct {
 	// Examples: 91.10.3.0/24
 	Client string `json:"client"`
 
-	// Count A lower bound on the number of requests. The 10-second bucket in which the window closed counts as one.
+	// Count The number of requests. It is exact except for those in the second in which the window closed.
 	Count int `json:"count"`
 
 	// Country The ISO 3166-1 alpha-2 code, if known.
@@ -8573,6 +8597,9 @@ type ReplaceRecords = bool
 // RevisionPath defines model for RevisionPath.
 type RevisionPath = uint64
 
+// Until defines model for Until.
+type Until string
+
 // Wait defines model for Wait.
 type Wait = string
 
@@ -10846,7 +10873,7 @@ type ClientInterface interface {
 
 	// GetDocs Read this reference as a web page
 	//
-	// Needs no token. The page has no scripts.
+	// Needs no token. The page has no scripts. Without parameters, it is an overview that links to every operation and schema.
 	//
 	// Corresponds with GET /docs (the `GetDocs` operationId).
 	GetDocs(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -11046,7 +11073,7 @@ type ClientInterface interface {
 	// A failed check ends it.
 	// A `practice` run does the preflight and schedules the steps, but changes nothing else.
 	// The run survives a change of leader.
-	// Follow it with `GET /drills/{id}?wait=`.
+	// Wait for its result with `GET /drills/{id}?until=finished`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -11060,7 +11087,7 @@ type ClientInterface interface {
 	// A failed check ends it.
 	// A `practice` run does the preflight and schedules the steps, but changes nothing else.
 	// The run survives a change of leader.
-	// Follow it with `GET /drills/{id}?wait=`.
+	// Wait for its result with `GET /drills/{id}?until=finished`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -11393,7 +11420,7 @@ type ClientInterface interface {
 	// Submit samples from query logs or endpoint access logs, as JSON or as one Observation per line (`application/x-ndjson`).
 	// A request holds up to 10,000 observations and is all or nothing.
 	// The node truncates clients to a /24 (IPv4) or /56 (IPv6).
-	// It keeps up to 100,000 ten-second buckets (about 25 MiB) for 24 hours and drops the oldest first.
+	// It keeps up to 100,000 ten-second buckets (about 30 MiB) for 24 hours and drops the oldest first.
 	// Observations stay in memory: they are not replicated and are lost when the node stops.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"observations":[{"client":"91.10.3.77","endpoint":"192.0.2.10","count":3,"source":"nginx"}]}' http://127.0.0.1:8080/api/v1/observations`
@@ -11408,7 +11435,7 @@ type ClientInterface interface {
 	// Submit samples from query logs or endpoint access logs, as JSON or as one Observation per line (`application/x-ndjson`).
 	// A request holds up to 10,000 observations and is all or nothing.
 	// The node truncates clients to a /24 (IPv4) or /56 (IPv6).
-	// It keeps up to 100,000 ten-second buckets (about 25 MiB) for 24 hours and drops the oldest first.
+	// It keeps up to 100,000 ten-second buckets (about 30 MiB) for 24 hours and drops the oldest first.
 	// Observations stay in memory: they are not replicated and are lost when the node stops.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"observations":[{"client":"91.10.3.77","endpoint":"192.0.2.10","count":3,"source":"nginx"}]}' http://127.0.0.1:8080/api/v1/observations`
@@ -11640,7 +11667,7 @@ type ClientInterface interface {
 
 	// GetReport Read a report
 	//
-	// Returns JSON, Markdown (`Accept: text/markdown`), or a self-contained page with a chart of the steps (`Accept: text/html`).
+	// Returns JSON, Markdown (`Accept: text/markdown`), a self-contained page with a chart of the steps (`Accept: text/html`), or JUnit XML for a CI system (`Accept: application/xml`).
 	//
 	// Corresponds with GET /reports/{id} (the `GetReport` operationId).
 	GetReport(ctx context.Context, id string, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -13333,7 +13360,7 @@ func (c *Client) GetControl(ctx context.Context, id string, reqEditors ...Reques
 
 // GetDocs Read this reference as a web page
 //
-// Needs no token. The page has no scripts.
+// Needs no token. The page has no scripts. Without parameters, it is an overview that links to every operation and schema.
 //
 // Corresponds with GET /docs (the `GetDocs` operationId).
 func (c *Client) GetDocs(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13763,7 +13790,7 @@ func (c *Client) ListDrills(ctx context.Context, reqEditors ...RequestEditorFn) 
 // A failed check ends it.
 // A `practice` run does the preflight and schedules the steps, but changes nothing else.
 // The run survives a change of leader.
-// Follow it with `GET /drills/{id}?wait=`.
+// Wait for its result with `GET /drills/{id}?until=finished`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -13787,7 +13814,7 @@ func (c *Client) StartDrillWithBody(ctx context.Context, params *StartDrillParam
 // A failed check ends it.
 // A `practice` run does the preflight and schedules the steps, but changes nothing else.
 // The run survives a change of leader.
-// Follow it with `GET /drills/{id}?wait=`.
+// Wait for its result with `GET /drills/{id}?until=finished`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -14480,7 +14507,7 @@ func (c *Client) TestNotification(ctx context.Context, name string, reqEditors .
 // Submit samples from query logs or endpoint access logs, as JSON or as one Observation per line (`application/x-ndjson`).
 // A request holds up to 10,000 observations and is all or nothing.
 // The node truncates clients to a /24 (IPv4) or /56 (IPv6).
-// It keeps up to 100,000 ten-second buckets (about 25 MiB) for 24 hours and drops the oldest first.
+// It keeps up to 100,000 ten-second buckets (about 30 MiB) for 24 hours and drops the oldest first.
 // Observations stay in memory: they are not replicated and are lost when the node stops.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"observations":[{"client":"91.10.3.77","endpoint":"192.0.2.10","count":3,"source":"nginx"}]}' http://127.0.0.1:8080/api/v1/observations`
@@ -14505,7 +14532,7 @@ func (c *Client) PutObservationsWithBody(ctx context.Context, contentType string
 // Submit samples from query logs or endpoint access logs, as JSON or as one Observation per line (`application/x-ndjson`).
 // A request holds up to 10,000 observations and is all or nothing.
 // The node truncates clients to a /24 (IPv4) or /56 (IPv6).
-// It keeps up to 100,000 ten-second buckets (about 25 MiB) for 24 hours and drops the oldest first.
+// It keeps up to 100,000 ten-second buckets (about 30 MiB) for 24 hours and drops the oldest first.
 // Observations stay in memory: they are not replicated and are lost when the node stops.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"observations":[{"client":"91.10.3.77","endpoint":"192.0.2.10","count":3,"source":"nginx"}]}' http://127.0.0.1:8080/api/v1/observations`
@@ -15017,7 +15044,7 @@ func (c *Client) ListReports(ctx context.Context, reqEditors ...RequestEditorFn)
 
 // GetReport Read a report
 //
-// Returns JSON, Markdown (`Accept: text/markdown`), or a self-contained page with a chart of the steps (`Accept: text/html`).
+// Returns JSON, Markdown (`Accept: text/markdown`), a self-contained page with a chart of the steps (`Accept: text/html`), or JUnit XML for a CI system (`Accept: application/xml`).
 //
 // Corresponds with GET /reports/{id} (the `GetReport` operationId).
 func (c *Client) GetReport(ctx context.Context, id string, reqEditors ...RequestEditorFn) (*http.Response, error) {

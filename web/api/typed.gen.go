@@ -1078,6 +1078,15 @@ func (e WindowState) Valid() bool {
 	return false
 }
 
+// Valid reports whether e is one of the defined Until values.
+func (e Until) Valid() bool {
+	switch e {
+	case Finished:
+		return true
+	}
+	return false
+}
+
 // ClientWithResponses builds on ClientInterface to offer response payloads
 type ClientWithResponses struct {
 	ClientInterface
@@ -1474,7 +1483,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetDocsWithResponse Read this reference as a web page
 	//
-	// Needs no token. The page has no scripts.
+	// Needs no token. The page has no scripts. Without parameters, it is an overview that links to every operation and schema.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -1700,7 +1709,7 @@ type ClientWithResponsesInterface interface {
 	// A failed check ends it.
 	// A `practice` run does the preflight and schedules the steps, but changes nothing else.
 	// The run survives a change of leader.
-	// Follow it with `GET /drills/{id}?wait=`.
+	// Wait for its result with `GET /drills/{id}?until=finished`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -1714,7 +1723,7 @@ type ClientWithResponsesInterface interface {
 	// A failed check ends it.
 	// A `practice` run does the preflight and schedules the steps, but changes nothing else.
 	// The run survives a change of leader.
-	// Follow it with `GET /drills/{id}?wait=`.
+	// Wait for its result with `GET /drills/{id}?until=finished`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -2089,7 +2098,7 @@ type ClientWithResponsesInterface interface {
 	// Submit samples from query logs or endpoint access logs, as JSON or as one Observation per line (`application/x-ndjson`).
 	// A request holds up to 10,000 observations and is all or nothing.
 	// The node truncates clients to a /24 (IPv4) or /56 (IPv6).
-	// It keeps up to 100,000 ten-second buckets (about 25 MiB) for 24 hours and drops the oldest first.
+	// It keeps up to 100,000 ten-second buckets (about 30 MiB) for 24 hours and drops the oldest first.
 	// Observations stay in memory: they are not replicated and are lost when the node stops.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"observations":[{"client":"91.10.3.77","endpoint":"192.0.2.10","count":3,"source":"nginx"}]}' http://127.0.0.1:8080/api/v1/observations`
@@ -2104,7 +2113,7 @@ type ClientWithResponsesInterface interface {
 	// Submit samples from query logs or endpoint access logs, as JSON or as one Observation per line (`application/x-ndjson`).
 	// A request holds up to 10,000 observations and is all or nothing.
 	// The node truncates clients to a /24 (IPv4) or /56 (IPv6).
-	// It keeps up to 100,000 ten-second buckets (about 25 MiB) for 24 hours and drops the oldest first.
+	// It keeps up to 100,000 ten-second buckets (about 30 MiB) for 24 hours and drops the oldest first.
 	// Observations stay in memory: they are not replicated and are lost when the node stops.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"observations":[{"client":"91.10.3.77","endpoint":"192.0.2.10","count":3,"source":"nginx"}]}' http://127.0.0.1:8080/api/v1/observations`
@@ -2370,7 +2379,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetReportWithResponse Read a report
 	//
-	// Returns JSON, Markdown (`Accept: text/markdown`), or a self-contained page with a chart of the steps (`Accept: text/html`).
+	// Returns JSON, Markdown (`Accept: text/markdown`), a self-contained page with a chart of the steps (`Accept: text/html`), or JUnit XML for a CI system (`Accept: application/xml`).
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -14632,7 +14641,7 @@ func (c *ClientWithResponses) GetControlWithResponse(ctx context.Context, id str
 
 // GetDocsWithResponse Read this reference as a web page
 //
-// Needs no token. The page has no scripts.
+// Needs no token. The page has no scripts. Without parameters, it is an overview that links to every operation and schema.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14996,7 +15005,7 @@ func (c *ClientWithResponses) ListDrillsWithResponse(ctx context.Context, reqEdi
 // A failed check ends it.
 // A `practice` run does the preflight and schedules the steps, but changes nothing else.
 // The run survives a change of leader.
-// Follow it with `GET /drills/{id}?wait=`.
+// Wait for its result with `GET /drills/{id}?until=finished`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -15016,7 +15025,7 @@ func (c *ClientWithResponses) StartDrillWithBodyWithResponse(ctx context.Context
 // A failed check ends it.
 // A `practice` run does the preflight and schedules the steps, but changes nothing else.
 // The run survives a change of leader.
-// Follow it with `GET /drills/{id}?wait=`.
+// Wait for its result with `GET /drills/{id}?until=finished`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -15607,7 +15616,7 @@ func (c *ClientWithResponses) TestNotificationWithResponse(ctx context.Context, 
 // Submit samples from query logs or endpoint access logs, as JSON or as one Observation per line (`application/x-ndjson`).
 // A request holds up to 10,000 observations and is all or nothing.
 // The node truncates clients to a /24 (IPv4) or /56 (IPv6).
-// It keeps up to 100,000 ten-second buckets (about 25 MiB) for 24 hours and drops the oldest first.
+// It keeps up to 100,000 ten-second buckets (about 30 MiB) for 24 hours and drops the oldest first.
 // Observations stay in memory: they are not replicated and are lost when the node stops.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"observations":[{"client":"91.10.3.77","endpoint":"192.0.2.10","count":3,"source":"nginx"}]}' http://127.0.0.1:8080/api/v1/observations`
@@ -15628,7 +15637,7 @@ func (c *ClientWithResponses) PutObservationsWithBodyWithResponse(ctx context.Co
 // Submit samples from query logs or endpoint access logs, as JSON or as one Observation per line (`application/x-ndjson`).
 // A request holds up to 10,000 observations and is all or nothing.
 // The node truncates clients to a /24 (IPv4) or /56 (IPv6).
-// It keeps up to 100,000 ten-second buckets (about 25 MiB) for 24 hours and drops the oldest first.
+// It keeps up to 100,000 ten-second buckets (about 30 MiB) for 24 hours and drops the oldest first.
 // Observations stay in memory: they are not replicated and are lost when the node stops.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"observations":[{"client":"91.10.3.77","endpoint":"192.0.2.10","count":3,"source":"nginx"}]}' http://127.0.0.1:8080/api/v1/observations`
@@ -16062,7 +16071,7 @@ func (c *ClientWithResponses) ListReportsWithResponse(ctx context.Context, reqEd
 
 // GetReportWithResponse Read a report
 //
-// Returns JSON, Markdown (`Accept: text/markdown`), or a self-contained page with a chart of the steps (`Accept: text/html`).
+// Returns JSON, Markdown (`Accept: text/markdown`), a self-contained page with a chart of the steps (`Accept: text/html`), or JUnit XML for a CI system (`Accept: application/xml`).
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -18195,9 +18204,6 @@ func ParseListAuditResponse(rsp *http.Response) (*ListAuditResponse, error) {
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	case rsp.StatusCode == 200:
-		// Content-type (application/x-ndjson) unsupported
-
 	}
 
 	switch {
@@ -20306,9 +20312,6 @@ func ParseExplainResponse(rsp *http.Response) (*ExplainResponse, error) {
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	case rsp.StatusCode == 200:
-		// Content-type (text/plain) unsupported
-
 	}
 
 	switch {
@@ -20354,9 +20357,6 @@ func ParseExplainDraftResponse(rsp *http.Response) (*ExplainDraftResponse, error
 			return nil, err
 		}
 		response.ApplicationproblemJSONDefault = &dest
-
-	case rsp.StatusCode == 200:
-		// Content-type (text/plain) unsupported
 
 	}
 
@@ -22650,9 +22650,6 @@ func ParseGetReportResponse(rsp *http.Response) (*GetReportResponse, error) {
 			return nil, err
 		}
 		response.ApplicationproblemJSONDefault = &dest
-
-	case rsp.StatusCode == 200:
-		// Content-type (text/markdown) unsupported
 
 	}
 
@@ -26717,9 +26714,6 @@ func ParseGetZoneResponse(rsp *http.Response) (*GetZoneResponse, error) {
 			return nil, err
 		}
 		response.ApplicationproblemJSONDefault = &dest
-
-	case rsp.StatusCode == 200:
-		// Content-type (text/dns) unsupported
 
 	}
 

@@ -4,6 +4,8 @@ actions:
   # Package web reads these parameters in one place each, so the handlers have no arguments for them.
   - {target: "$.paths[*][*].parameters[?(@['$ref'] == '#/components/parameters/Wait')]", remove: true}
   - {target: "$.paths[*][*].parameters[?(@['$ref'] == '#/components/parameters/Index')]", remove: true}
+  - {target: "$.paths[*][*].parameters[?(@['$ref'] == '#/components/parameters/Until')]", remove: true}
+  - {target: "$.paths['/docs'].get.parameters", remove: true}
   - {target: "$.paths[*][*].parameters[?(@['$ref'] == '#/components/parameters/X-Reason')]", remove: true}
   - {target: "$.paths[*][*].parameters[?(@['$ref'] == '#/components/parameters/X-Override')]", remove: true}
   # web/config_objects.go serves the configuration objects of every kind.

@@ -21,7 +21,7 @@ type schema struct {
 	Format      string      `yaml:"format"`
 	Pattern     string      `yaml:"pattern"`
 	Enum        []any       `yaml:"enum"`
-	Default     any         `yaml:"default"`
+	Default     any         `yaml:"x-default"`
 	Examples    []yaml.Node `yaml:"examples"`
 	Required    []string    `yaml:"required"`
 	Properties  properties  `yaml:"properties"`
