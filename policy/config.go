@@ -130,6 +130,7 @@ func (c *Config) validate(level int, p *apierr.Problems) {
 		c.Notifications[i].validate(fmt.Sprintf("/notifications/%d", i), regions, owners, p)
 	}
 	c.validateDrills(p)
+	c.validateOwners(p)
 }
 
 // ValidSyntax reports whether Validate would find no syntax problem. c may be part of a configuration.

@@ -26,6 +26,7 @@ const (
 // DrillPlan configures a drill. Exactly one of Evacuate, Simulate and Steps is set.
 type DrillPlan struct {
 	Name      string           `json:"name"`
+	Owner     *string          `json:"owner,omitempty"` // who manages it; see OwnerName
 	Title     string           `json:"title,omitempty"`
 	Evacuate  []string         `json:"evacuate,omitempty"` // targets to drain
 	Simulate  *DrillSimulation `json:"simulate,omitempty"`

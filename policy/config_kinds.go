@@ -35,75 +35,89 @@ var ObjectKinds = []ObjectKind{
 		stateTable: table[Object[Region]]{'r', 3, func(s *State) **cowtree.Tree[Object[Region]] { return &s.Regions }},
 		list:       func(c *Config) *[]Region { return &c.Regions },
 		name:       func(o *Region) string { return o.Name },
+		owner:      func(o *Region) **string { return &o.Owner },
 	}.kind("region", "regions", 1),
 	typedOps[Provider]{
 		stateTable: table[Object[Provider]]{'V', 21, func(s *State) **cowtree.Tree[Object[Provider]] { return &s.Providers }},
 		list:       func(c *Config) *[]Provider { return &c.Providers },
 		name:       func(o *Provider) string { return o.Name },
+		owner:      func(o *Provider) **string { return &o.Owner },
 	}.kind("provider", "providers", feature.Health),
 	typedOps[monitor.Monitor]{
 		stateTable: table[Object[monitor.Monitor]]{'m', 4, func(s *State) **cowtree.Tree[Object[monitor.Monitor]] { return &s.Monitors }},
 		list:       func(c *Config) *[]monitor.Monitor { return &c.Monitors },
 		name:       func(o *monitor.Monitor) string { return o.Name },
+		owner:      func(o *monitor.Monitor) **string { return &o.Owner },
 	}.kind("monitor", "monitors", 1),
 	typedOps[Pool]{
 		stateTable: table[Object[Pool]]{'p', 5, func(s *State) **cowtree.Tree[Object[Pool]] { return &s.Pools }},
 		list:       func(c *Config) *[]Pool { return &c.Pools },
 		name:       func(o *Pool) string { return o.Name },
+		owner:      func(o *Pool) **string { return &o.Owner },
 	}.kind("pool", "pools", 1),
 	typedOps[Template]{
 		stateTable: table[Object[Template]]{'T', 19, func(s *State) **cowtree.Tree[Object[Template]] { return &s.Templates }},
 		list:       func(c *Config) *[]Template { return &c.Templates },
 		name:       func(o *Template) string { return o.Name },
+		owner:      func(o *Template) **string { return &o.Owner },
 	}.kind("template", "templates", feature.Steering),
 	typedOps[Service]{
 		stateTable: table[Object[Service]]{'s', 6, func(s *State) **cowtree.Tree[Object[Service]] { return &s.Services }},
 		list:       func(c *Config) *[]Service { return &c.Services },
 		name:       (*Service).ID,
+		owner:      func(o *Service) **string { return &o.Owner },
 		canonical:  canonicalDNSName,
 	}.kind("service", "services", 1),
 	typedOps[SafetyRule]{
 		stateTable: table[Object[SafetyRule]]{'f', 7, func(s *State) **cowtree.Tree[Object[SafetyRule]] { return &s.SafetyRules }},
 		list:       func(c *Config) *[]SafetyRule { return &c.SafetyRules },
 		name:       func(o *SafetyRule) string { return o.Name },
+		owner:      func(o *SafetyRule) **string { return &o.Owner },
 	}.kind("safety rule", "safety rules", 1),
 	typedOps[PlaceOverride]{
 		stateTable: table[Object[PlaceOverride]]{'P', 20, func(s *State) **cowtree.Tree[Object[PlaceOverride]] { return &s.Places }},
 		list:       func(c *Config) *[]PlaceOverride { return &c.Places },
 		name:       (*PlaceOverride).ID,
+		owner:      func(o *PlaceOverride) **string { return &o.Owner },
 		canonical:  canonicalPlaceID,
 	}.kind("place", "places", feature.Steering),
 	typedOps[SecondaryZone]{
 		stateTable: table[Object[SecondaryZone]]{'M', 46, func(s *State) **cowtree.Tree[Object[SecondaryZone]] { return &s.SecondaryZones }},
 		list:       func(c *Config) *[]SecondaryZone { return &c.SecondaryZones },
 		name:       (*SecondaryZone).ID,
+		owner:      func(o *SecondaryZone) **string { return &o.Owner },
 		canonical:  canonicalDNSName,
 	}.kind("secondary zone", "secondary zones", feature.Zones),
 	typedOps[SigningPolicy]{
 		stateTable: table[Object[SigningPolicy]]{'B', 44, func(s *State) **cowtree.Tree[Object[SigningPolicy]] { return &s.SigningPolicies }},
 		list:       func(c *Config) *[]SigningPolicy { return &c.SigningPolicies },
 		name:       func(o *SigningPolicy) string { return o.Name.String() },
+		owner:      func(o *SigningPolicy) **string { return &o.Owner },
 		canonical:  canonicalDNSName,
 	}.kind("signing policy", "signing policies", feature.Zones),
 	typedOps[ReviewRule]{
 		stateTable: table[Object[ReviewRule]]{'a', 28, func(s *State) **cowtree.Tree[Object[ReviewRule]] { return &s.ReviewRules }},
 		list:       func(c *Config) *[]ReviewRule { return &c.ReviewRules },
 		name:       func(o *ReviewRule) string { return o.Name },
+		owner:      func(o *ReviewRule) **string { return &o.Owner },
 	}.kind("review rule", "review rules", feature.Review),
 	typedOps[DrillPlan]{
 		stateTable: table[Object[DrillPlan]]{'D', 32, func(s *State) **cowtree.Tree[Object[DrillPlan]] { return &s.DrillPlans }},
 		list:       func(c *Config) *[]DrillPlan { return &c.DrillPlans },
 		name:       func(o *DrillPlan) string { return o.Name },
+		owner:      func(o *DrillPlan) **string { return &o.Owner },
 	}.kind("drill plan", "drill plans", feature.Drill),
 	typedOps[ZoneTransfer]{
 		stateTable: table[Object[ZoneTransfer]]{'Q', 49, func(s *State) **cowtree.Tree[Object[ZoneTransfer]] { return &s.ZoneTransfers }},
 		list:       func(c *Config) *[]ZoneTransfer { return &c.ZoneTransfers },
 		name:       func(o *ZoneTransfer) string { return o.Name },
+		owner:      func(o *ZoneTransfer) **string { return &o.Owner },
 	}.kind("zone transfer", "zone transfers", feature.Zones),
 	typedOps[Receiver]{
 		stateTable: table[Object[Receiver]]{'w', 26, func(s *State) **cowtree.Tree[Object[Receiver]] { return &s.Receivers }},
 		list:       func(c *Config) *[]Receiver { return &c.Notifications },
 		name:       func(o *Receiver) string { return o.Name },
+		owner:      func(o *Receiver) **string { return &o.Owner },
 	}.kind("notification", "notifications", feature.Review),
 }
 
@@ -139,6 +153,11 @@ type objectOps interface {
 	New() any
 	// NameOf returns the object's name.
 	NameOf(object any) string
+	// OwnerOf returns the object's owner field. See [OwnerName].
+	OwnerOf(object any) *string
+	// Inherit returns the object as a write to s stores it: with the stored owner if it names none, and for a pool,
+	// with the stored endpoints of other owners. It does not modify the object.
+	Inherit(s *State, name string, object any) any
 	// Plain converts a name as typed by a user to its canonical form in State.
 	Plain(name string) string
 
@@ -168,6 +187,7 @@ type objectOps interface {
 	Take(to, from *State)
 
 	table() Table
+	owners(c *Config) iter.Seq2[int, string]
 	copyToConfig(s *State, c *Config)
 }
 
@@ -176,6 +196,7 @@ type typedOps[T any] struct {
 	stateTable table[Object[T]]
 	list       func(*Config) *[]T
 	name       func(*T) string
+	owner      func(*T) **string
 	canonical  func(string) string // nil if names need no normalization
 }
 

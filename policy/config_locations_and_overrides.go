@@ -76,6 +76,7 @@ func (p *Place) validate(at string, problems *apierr.Problems) {
 type PlaceOverride struct {
 	CIDR        netip.Prefix `json:"cidr,omitzero"`
 	ASN         uint32       `json:"asn,omitempty"`
+	Owner       *string      `json:"owner,omitempty"` // who manages it; see OwnerName
 	Place       *Place       `json:"place,omitempty"` // default the center of the country
 	Country     string       `json:"country,omitempty"`
 	Continent   string       `json:"continent,omitempty"` // default the country's

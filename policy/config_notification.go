@@ -17,6 +17,7 @@ import (
 // Receiver is a destination for notifications. Exactly one of Webhook, Slack, PagerDuty and Alertmanager is set.
 type Receiver struct {
 	Name         string                `json:"name"`
+	Owner        *string               `json:"owner,omitempty"` // who manages it; see OwnerName
 	Webhook      *WebhookReceiver      `json:"webhook,omitempty"`
 	Slack        *SlackReceiver        `json:"slack,omitempty"`
 	PagerDuty    *PagerDutyReceiver    `json:"pagerduty,omitempty"`

@@ -17,6 +17,7 @@ import (
 // Pool is a group of interchangeable endpoints.
 type Pool struct {
 	Name         string       `json:"name"`
+	Owner        *string      `json:"owner,omitempty"` // who manages it; see OwnerName
 	Region       string       `json:"region,omitempty"`
 	Monitor      string       `json:"monitor,omitempty"`
 	Monitors     *monitor.Set `json:"monitors,omitempty"`    // several, instead of Monitor
@@ -55,6 +56,7 @@ func (p *Pool) Monitored() bool {
 // syntax with absolute names.
 type Endpoint struct {
 	Name      string               `json:"name"`
+	Owner     *string              `json:"owner,omitempty"` // who manages it; see OwnerName
 	Address   netip.Addr           `json:"address,omitzero"`
 	Addresses []netip.Addr         `json:"addresses,omitempty"`
 	Hostname  dnszone.Name         `json:"hostname,omitempty"`
@@ -239,16 +241,19 @@ func (o *Pool) validate(at string, regions, monitors map[string]int, list []Regi
 			p.Add(at+"/region", "there is no region %q", o.Region)
 		}
 	}
-	if len(o.Endpoints) == 0 {
+	shared := OwnerName(o.Owner) != "" // others add and remove its endpoints, in any order
+	if len(o.Endpoints) == 0 && !shared {
 		p.Add(at+"/endpoints", "pool %q needs at least one endpoint", o.Name)
 	}
 	if len(o.Endpoints) > MaxEndpoints {
 		p.Add(at+"/endpoints", "pool %q has %d endpoints; the limit is %d", o.Name, len(o.Endpoints), MaxEndpoints)
 	}
-	o.MinAvailable.Validate(at+"/minAvailable", "minAvailable", len(o.Endpoints), p)
+	if n := o.MinAvailable.Count; !shared || n <= len(o.Endpoints) || n > MaxEndpoints {
+		o.MinAvailable.Validate(at+"/minAvailable", "minAvailable", len(o.Endpoints), p)
+	}
 	if o.PanicThreshold != 0 {
 		o.PanicThreshold.Validate(at+"/panicThreshold", "panicThreshold", p)
-		if !slices.ContainsFunc(o.Endpoints, func(e Endpoint) bool { return o.MonitorsOf(&e) != nil }) {
+		if !o.Monitored() && (!shared || len(o.Endpoints) > 0) {
 			p.Add(at+"/panicThreshold", "panicThreshold has no effect because pool %q has no monitor; add a monitor, or remove panicThreshold", o.Name)
 		}
 	}

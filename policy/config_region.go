@@ -15,6 +15,7 @@ import (
 // Region is a failure domain with a place, a provider and availability zones.
 type Region struct {
 	Name      string    `json:"name"`
+	Owner     *string   `json:"owner,omitempty"` // who manages it; see OwnerName
 	Place     *Place    `json:"place,omitempty"`
 	Provider  string    `json:"provider,omitempty"`
 	Continent string    `json:"continent,omitempty"` // for quorums that span continents: AF, AN, AS, EU, NA, OC or SA
@@ -54,6 +55,7 @@ type DownWhen struct {
 // Provider holds the settings of a hosting provider that regions refer to.
 type Provider struct {
 	Name     string        `json:"name"`
+	Owner    *string       `json:"owner,omitempty"`    // who manages it; see OwnerName
 	DownWhen units.Percent `json:"downWhen,omitempty"` // percentage of the endpoints in all its regions
 }
 

@@ -30,6 +30,7 @@ const (
 // them apply. All but AtLeast.Regions need feature.Drill.
 type SafetyRule struct {
 	Name    string       `json:"name"`
+	Owner   *string      `json:"owner,omitempty"`   // who manages it; see OwnerName
 	Service dnszone.Name `json:"service,omitempty"` // default every service
 	// Overall makes AtLeast count across all services, instead of for each service.
 	Overall bool     `json:"overall,omitempty"`

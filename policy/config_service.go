@@ -16,7 +16,8 @@ import (
 type Service struct {
 	Name       dnszone.Name   `json:"name,omitempty"`
 	Names      []dnszone.Name `json:"names,omitempty"`
-	TTL        *TTL           `json:"ttl,omitempty"` // default 60
+	Owner      *string        `json:"owner,omitempty"` // who manages it; see OwnerName
+	TTL        *TTL           `json:"ttl,omitempty"`   // default 60
 	Steer      Steering       `json:"steer"`
 	LastResort *LastResort    `json:"lastResort,omitempty"` // of the whole tree; default all
 	Families   string         `json:"families,omitempty"`   // "together" (default) or "independent"

@@ -54,6 +54,7 @@ type Match struct {
 // Template is a named steering tree that services share.
 type Template struct {
 	Name  string   `json:"name"`
+	Owner *string  `json:"owner,omitempty"` // who manages it; see OwnerName
 	Steer Steering `json:"steer"`
 }
 

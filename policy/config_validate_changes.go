@@ -30,6 +30,7 @@ func (s *State) ValidSince(before *State) (part *Config, ok bool) {
 	if part.Pools, ok = t.validateChangedPools(before, s); ok {
 		part.Services, ok = t.validateChangedServices(before, s)
 	}
+	part.validateOwners(t.p)
 	return part, ok && len(*t.p) == 0
 }
 

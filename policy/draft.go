@@ -100,7 +100,8 @@ func (s *State) Approvers(d Draft) (approve, reject []string) {
 
 // ReviewRule requires approval by others before objects of some kinds can change.
 type ReviewRule struct {
-	Name string `json:"name"`
+	Name  string  `json:"name"`
+	Owner *string `json:"owner,omitempty"` // who manages it; see OwnerName
 	// Kinds are the kinds of object covered, from ReviewKinds and LaterReviewKinds. A rule also covers itself.
 	Kinds     []string `json:"kinds"`
 	Approvals int      `json:"approvals,omitempty"` // not counting the author; default 1

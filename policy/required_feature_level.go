@@ -51,6 +51,9 @@ func (c *Config) Feature() int {
 	if slices.ContainsFunc(c.DrillPlans, func(p DrillPlan) bool { return p.waitsForTraffic() }) {
 		level = max(level, feature.Tail)
 	}
+	if c.NamesOwners() {
+		level = max(level, feature.Owners)
+	}
 	if c.usesRolesLevel() {
 		level = max(level, feature.Roles)
 	}

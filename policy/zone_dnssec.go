@@ -19,6 +19,7 @@ import (
 // SigningPolicy turns DNSSEC on for a zone. Deleting it never unsigns the zone.
 type SigningPolicy struct {
 	Name        dnszone.Name    `json:"name"`                  // of the zone
+	Owner       *string         `json:"owner,omitempty"`       // who manages it; see OwnerName
 	Algorithm   Algorithm       `json:"algorithm,omitempty"`   // default that of the zone's keys, or ECDSA P-256
 	Keys        string          `json:"keys,omitempty"`        // default as the zone's keys are, or KeysCombined
 	Denial      Denial          `json:"denial,omitempty"`      // default DenialNSEC

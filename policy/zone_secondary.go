@@ -27,8 +27,9 @@ const (
 // SecondaryZone configures a zone, or a catalog of zones, that is transferred from other nameservers.
 type SecondaryZone struct {
 	Name         dnszone.Name   `json:"name"`
-	Primaries    []string       `json:"primaries"`     // IP or IP:PORT, in order of preference
-	Key          dnszone.Name   `json:"key,omitempty"` // a TSIG key
+	Owner        *string        `json:"owner,omitempty"` // who manages it; see OwnerName
+	Primaries    []string       `json:"primaries"`       // IP or IP:PORT, in order of preference
+	Key          dnszone.Name   `json:"key,omitempty"`   // a TSIG key
 	TLS          *PrimaryTLS    `json:"tls,omitempty"`
 	Catalog      bool           `json:"catalog,omitempty"` // its members inherit these settings (RFC 9432)
 	ServeExpired bool           `json:"serveExpired,omitempty"`

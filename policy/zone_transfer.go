@@ -22,7 +22,8 @@ const (
 // ZoneTransfer lets other nameservers transfer zones. A request needs to satisfy only one of the ZoneTransfers that
 // cover its zone.
 type ZoneTransfer struct {
-	Name string `json:"name"`
+	Name  string  `json:"name"`
+	Owner *string `json:"owner,omitempty"` // who manages it; see OwnerName
 	// Zones are names, or wildcards for all zones below a name: "*.example.com" or "*". They need not exist yet.
 	Zones        []dnszone.Name `json:"zones"`
 	Secondaries  []string       `json:"secondaries,omitempty"`  // IP or IP:PORT; notified, monitored and allowed

@@ -28,15 +28,17 @@ type changesRequest struct {
 
 // changeItem is one change of a batch. Exactly one field besides IfMatch must be set.
 type changeItem struct {
-	IfMatch       *uint64         `json:"ifMatch"`
-	EditZone      *api.ZoneEdit   `json:"editZone"`
-	PutZone       *api.ZonePut    `json:"putZone"`
-	DeleteZone    *api.ZoneRef    `json:"deleteZone"`
-	Config        *configPut      `json:"config"`
-	PutObject     *objectPut      `json:"putObject"`
-	DeleteObject  *api.ObjectRef  `json:"deleteObject"`
-	PutControl    *controlRequest `json:"putControl"`
-	DeleteControl *api.ControlRef `json:"deleteControl"`
+	IfMatch        *uint64          `json:"ifMatch"`
+	EditZone       *api.ZoneEdit    `json:"editZone"`
+	PutZone        *api.ZonePut     `json:"putZone"`
+	DeleteZone     *api.ZoneRef     `json:"deleteZone"`
+	Config         *configPut       `json:"config"`
+	PutObject      *objectPut       `json:"putObject"`
+	DeleteObject   *api.ObjectRef   `json:"deleteObject"`
+	PutEndpoint    *endpointPut     `json:"putEndpoint"`
+	DeleteEndpoint *api.EndpointRef `json:"deleteEndpoint"`
+	PutControl     *controlRequest  `json:"putControl"`
+	DeleteControl  *api.ControlRef  `json:"deleteControl"`
 }
 
 // configPut is a batch item that replaces or merges into the configuration.
@@ -154,7 +156,7 @@ func (s *server) PostChanges(c *gin.Context, params api.PostChangesParams) {
 			result.Warnings = append(result.Warnings, s.nameserverCycleWarnings(b.Zone.Name)...)
 		}
 	}
-	if slices.ContainsFunc(in.Changes, func(i changeItem) bool { return i.Config != nil || i.PutObject != nil || i.DeleteObject != nil }) {
+	if slices.ContainsFunc(in.Changes, changeItem.changesConfig) {
 		result.Warnings = append(result.Warnings, s.snapshotWarnings()...)
 	}
 	s.writeJSON(c, http.StatusOK, result)
@@ -210,7 +212,7 @@ func (r *changesReader) batch(in changesRequest) (b change.Batch) {
 		at := fmt.Sprintf("/changes/%d", i)
 		keys := item.keys()
 		if len(keys) != 1 {
-			p.Add(at, "a change needs exactly one of editZone, putZone, deleteZone, config, putObject, deleteObject, putControl or deleteControl; found %d", len(keys))
+			p.Add(at, "a change needs exactly one of editZone, putZone, deleteZone, config, putObject, deleteObject, putEndpoint, deleteEndpoint, putControl or deleteControl; found %d", len(keys))
 			continue
 		}
 		part := change.Part{IfMatch: item.IfMatch}
@@ -229,6 +231,10 @@ func (r *changesReader) batch(in changesRequest) (b change.Batch) {
 		case item.DeleteObject != nil:
 			v := item.DeleteObject
 			part.Body = change.DeleteObject{Object: v.Object, Force: v.Force, RecordOptions: change.RecordOptions{KeepRecords: v.KeepRecords}}
+		case item.PutEndpoint != nil:
+			part.Body = r.putEndpoint(at, item.PutEndpoint)
+		case item.DeleteEndpoint != nil:
+			part.Body = change.DeleteEndpoint{Pool: item.DeleteEndpoint.Pool, Name: item.DeleteEndpoint.Name}
 		case item.PutControl != nil:
 			v := item.PutControl
 			part.Reason = strings.TrimSpace(v.Reason)
@@ -256,11 +262,16 @@ const maxValidatedObjects = 1_000_000
 // configChanges returns the number of items that cause the whole configuration to be validated.
 func (in changesRequest) configChanges() (n int) {
 	for _, i := range in.Changes {
-		if i.Config != nil || i.PutObject != nil || i.DeleteObject != nil {
+		if i.changesConfig() {
 			n++
 		}
 	}
 	return n
+}
+
+// changesConfig reports whether the item writes to the configuration document.
+func (i changeItem) changesConfig() bool {
+	return i.Config != nil || i.PutObject != nil || i.DeleteObject != nil || i.PutEndpoint != nil || i.DeleteEndpoint != nil
 }
 
 // keys returns the JSON keys of the fields that are set, other than ifMatch.
@@ -271,6 +282,7 @@ func (i changeItem) keys() (list []string) {
 	}{
 		{"editZone", i.EditZone != nil}, {"putZone", i.PutZone != nil}, {"deleteZone", i.DeleteZone != nil},
 		{"config", i.Config != nil}, {"putObject", i.PutObject != nil}, {"deleteObject", i.DeleteObject != nil},
+		{"putEndpoint", i.PutEndpoint != nil}, {"deleteEndpoint", i.DeleteEndpoint != nil},
 		{"putControl", i.PutControl != nil}, {"deleteControl", i.DeleteControl != nil},
 	} {
 		if k.has {
@@ -412,7 +424,7 @@ func (r *changesReader) putObject(at string, in *objectPut) change.Body {
 // putConfig converts and validates an item that replaces or merges into the configuration.
 func (r *changesReader) putConfig(at string, in *configPut) change.Body {
 	r.documents = append(r.documents, &in.Document)
-	alone := validateDocument(&in.Document, in.Merge)
+	alone := validateDocument(&in.Document, r.state, in.Merge)
 	if alone == nil && in.Merge {
 		alone = r.precheckMerge(&in.Document)
 	}

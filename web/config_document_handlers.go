@@ -1,6 +1,7 @@
 package web
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 
@@ -44,7 +45,7 @@ func (s *server) PutConfig(c *gin.Context, params api.PutConfigParams) {
 	}
 	doc, data, err := s.readDocument(c)
 	if err == nil {
-		err = document.Locate(data, "", validateDocument(doc, params.Merge))
+		err = document.Locate(data, "", validateDocument(doc, s.cfg.Node.State(), params.Merge))
 	}
 	if err == nil {
 		err = checkExpansion(s.cfg.Node.State(), doc)
@@ -114,11 +115,19 @@ func (s *server) planConfig(c *gin.Context, ch change.Change, doc *policy.Config
 	s.writePlan(c, state, next, out, state.ConfigRevision)
 }
 
-// validateDocument finds the errors that do not depend on the state. It fully validates a complete document, but only
-// looks for duplicate names in one that is to be merged.
-func validateDocument(doc *policy.Config, merge bool) error {
+// validateDocument finds errors before a document is proposed. It fully validates a complete document, with what it
+// leaves to owners in state, but only looks for duplicate names in one that is to be merged.
+func validateDocument(doc *policy.Config, state *policy.State, merge bool) error {
 	if !merge {
-		return doc.Validate()
+		err := doc.Validate()
+		if err == nil || !state.Config().NamesOwners() {
+			return err
+		}
+		whole := state.WithOwned(doc)
+		if refusal, ok := errors.AsType[*apierr.Error](whole.Validate()); ok {
+			return remapProblems(refusal, whole, doc)
+		}
+		return nil
 	}
 	return apierr.Collect(func(p *apierr.Problems) { checkUniqueNames(doc, p) }).Err("the configuration is not valid")
 }

@@ -115,16 +115,10 @@ func (o objectRoutes) put(c *gin.Context) {
 	if err == nil {
 		err = o.trimPointers(precheckMerge(&doc, o.s.cfg.Node.State().Config))
 	}
-	switch on.ifNoneMatch {
-	case "", "*":
-	default:
-		err = apierr.Errorf(badRequest, "If-None-Match must be * (create only), not %s", on.ifNoneMatch)
-	}
-	if err == nil && on.ifNoneMatch != "" {
-		if on.ifMatch != "" {
-			err = apierr.Errorf(badRequest, "use If-Match or If-None-Match, not both")
-		}
-		on.ifMatch = "0"
+	if ifMatch, bad := putCondition(on.ifMatch, on.ifNoneMatch); bad != nil {
+		err = bad
+	} else {
+		on.ifMatch = ifMatch
 	}
 	var ch change.Change
 	if err == nil {
@@ -153,6 +147,19 @@ func (o objectRoutes) put(c *gin.Context) {
 		r.Warnings = append(r.Warnings, o.s.snapshotWarnings()...)
 	}
 	o.s.writeJSON(c, status, r)
+}
+
+// putCondition returns the If-Match value that stands for both conditional headers of a PUT.
+func putCondition(ifMatch, ifNoneMatch string) (string, error) {
+	switch {
+	case ifNoneMatch == "":
+		return ifMatch, nil
+	case ifNoneMatch != "*":
+		return "", apierr.Errorf(badRequest, "If-None-Match must be * (create only), not %s", ifNoneMatch)
+	case ifMatch != "":
+		return "", apierr.Errorf(badRequest, "use If-Match or If-None-Match, not both")
+	}
+	return "0", nil
 }
 
 // trimPointers rewrites pointers into a one-object document as pointers into that object.

@@ -61,7 +61,7 @@ func (s *server) ExplainDraft(c *gin.Context, params api.ExplainDraftParams) {
 func (s *server) mergeRequestDocument(c *gin.Context) (*policy.State, error) {
 	doc, data, err := s.readDocument(c)
 	if err == nil {
-		err = document.Locate(data, "", validateDocument(doc, true))
+		err = document.Locate(data, "", validateDocument(doc, s.cfg.Node.State(), true))
 	}
 	if err == nil {
 		err = checkExpansion(s.cfg.Node.State(), doc)

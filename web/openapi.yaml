@@ -343,14 +343,14 @@ paths:
       description: |
         Creates one log entry and one revision.
         Changes apply in order, and each sees the result of the previous ones.
-        Each change is one of `editZone`, `putZone`, `deleteZone`, `config`, `putObject`, `deleteObject`, `putControl` or `deleteControl`.
+        Each change is one of `editZone`, `putZone`, `deleteZone`, `config`, `putObject`, `deleteObject`, `putEndpoint`, `deleteEndpoint`, `putControl` or `deleteControl`.
         The first rejected change fails the batch; the response has a pointer to each error.
 
         A change's `ifMatch` refers to the state before the batch.
         The `If-Match` header refers to the revision of the whole state, as returned by `GET /zones`.
 
         The limits are 10,000 changes and 32 MiB.
-        Each `config`, `putObject` and `deleteObject` validates the whole configuration, so their count times the number of objects (including endpoints) must not exceed 1,000,000.
+        Each change to the configuration validates the whole configuration, so their count times the number of objects (including endpoints) must not exceed 1,000,000.
         To write many objects, send one `config` with `merge`.
         Example:
         `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"changes":[{"editZone":{"zone":"example.com","prerequisites":[{"require":"rrsetAbsent","name":"new.example.com","type":"A"}],"updates":[{"op":"add","name":"new.example.com","type":"A","ttl":300,"records":["192.0.2.7"]}]}}]}' http://127.0.0.1:8080/api/v1/changes`
@@ -405,6 +405,7 @@ paths:
       description: |
         Accepts up to 32 MiB of JSON or YAML, parsed strictly.
         With `dryRun=true`, returns the plan and changes nothing.
+        Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
         Example:
         `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/yaml' --data-binary @meridian.yaml -X PUT 'http://127.0.0.1:8080/api/v1/config?dryRun=true'`
       parameters:
@@ -668,6 +669,8 @@ paths:
       tags: [config]
       summary: Create or replace a pool
       description: |
+        Stored endpoints that the body omits are kept if they have an owner other than the pool's (warning `owned-kept`).
+        A write that takes the last endpoint from a service is refused (`needs-force`) unless `force` is set.
         The body can be up to 4 MiB, and its name must match the path.
         Other objects stay unchanged, and the resulting configuration must be valid.
         `If-Match` takes this object's revision, so writes to different objects do not conflict.
@@ -692,9 +695,66 @@ paths:
       x-object: pool
       tags: [config]
       summary: Delete a pool
-      description: Returns `conflict` if other objects refer to it, and names them.
+      description: Returns `conflict` if other objects refer to it, and names them. A pool that holds endpoints of other owners needs `force` (`needs-force`).
       parameters:
         - {$ref: '#/components/parameters/Force'}
+        - {$ref: '#/components/parameters/If-Match'}
+        - {$ref: '#/components/parameters/Idempotency-Key'}
+        - {$ref: '#/components/parameters/X-Reason'}
+        - {$ref: '#/components/parameters/X-Override'}
+      responses:
+        '200': {$ref: '#/components/responses/Written'}
+        default: {$ref: '#/components/responses/Refused'}
+  /pools/{name}/endpoints/{endpoint}:
+    parameters:
+      - {name: name, in: path, required: true, description: 'The name of the pool.', schema: {type: string}, example: web-eu}
+      - {name: endpoint, in: path, required: true, description: 'The name of the endpoint.', schema: {type: string}, example: a}
+    get:
+      operationId: getPoolEndpoint
+      tags: [config]
+      summary: Read one endpoint of a pool
+      parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
+      responses:
+        '200':
+          description: The endpoint. Its ETag is the revision that last changed the pool.
+          headers: {ETag: {$ref: '#/components/headers/ETag'}, X-Index: {$ref: '#/components/headers/X-Index'}}
+          content: {application/json: {schema: {$ref: '#/components/schemas/Endpoint'}}}
+        default: {$ref: '#/components/responses/Refused'}
+    put:
+      operationId: putPoolEndpoint
+      tags: [config]
+      summary: Create or replace one endpoint of a pool
+      description: |
+        The pool must exist, and the name in the body must match the path. Needs feature level 12.
+        The rest of the pool stays as it is, so parallel writers need no `If-Match`; that header takes the pool's revision.
+        Use `If-None-Match: *` to create only. Scopes and review rules treat this as a change to the pool.
+
+        Give the endpoint an owner other than the pool's. Otherwise the next write of the pool that omits it deletes it.
+      parameters:
+        - {$ref: '#/components/parameters/ReplaceRecords'}
+        - {$ref: '#/components/parameters/If-Match'}
+        - {$ref: '#/components/parameters/If-None-Match'}
+        - {$ref: '#/components/parameters/Idempotency-Key'}
+        - {$ref: '#/components/parameters/X-Reason'}
+        - {$ref: '#/components/parameters/X-Override'}
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/Endpoint'}}}
+      responses:
+        '200': {$ref: '#/components/responses/Written'}
+        '201': {$ref: '#/components/responses/Written'}
+        default: {$ref: '#/components/responses/Refused'}
+    delete:
+      operationId: deletePoolEndpoint
+      tags: [config]
+      summary: Delete one endpoint of a pool
+      description: |
+        Returns `not-found` if the pool or the endpoint does not exist. Needs feature level 12.
+        A pool with an owner may lose its last endpoint, so that its users can be removed in any order. Services then
+        use their other pools. A service without any endpoint answers with no records (NODATA), and every write or preview
+        that leaves or creates one warns of it (`service-empty`). Show that warning to the user.
+        Safety rules still apply, and a service is never left with drained endpoints only.
+      parameters:
         - {$ref: '#/components/parameters/If-Match'}
         - {$ref: '#/components/parameters/Idempotency-Key'}
         - {$ref: '#/components/parameters/X-Reason'}
@@ -3203,7 +3263,7 @@ components:
       description: A warning that programs can act on.
       required: [code, message]
       properties:
-        code: {type: string, description: 'A stable code: `needs-force`, `needs-review`, `no-rollback` or `control-back`.'}
+        code: {type: string, description: 'A stable code: `needs-force`, `needs-review`, `no-rollback`, `control-back`, `owner-changed`, `owned-changed`, `owned-kept` or `service-empty`.'}
         message: {type: string, description: 'The text, as in `warnings`.'}
       examples: [{"code": "control-back", "message": "the drain of region/eu (anna: repairs) comes back, as control/c42: lift it if it is over"}]
     Publication:
@@ -3243,6 +3303,7 @@ components:
       required: [name]
       properties:
         name: {type: string, description: The zone., examples: [example.com]}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
         algorithm: {$ref: '#/components/schemas/SigningAlgorithm', description: 'ecdsap256sha256 (13), ed25519 (15) or rsasha256 (8). Defaults to that of the existing keys, or 13. Changing it starts a rollover.'}
         keys: {type: string, x-go-type: string, enum: [combined, split], description: 'One combined key, or a KSK and a ZSK. Defaults to the existing scheme, or combined. Changing it starts a rollover.'}
         denial: {type: string, x-go-type: string, enum: [nsec, compact, nsec3], x-default: nsec, description: How the zone proves that a name or type does not exist.}
@@ -3497,13 +3558,15 @@ components:
       description: One change. Set exactly one key, plus the optional ifMatch.
       additionalProperties: false
       properties:
-        ifMatch: {type: integer, format: uint64, description: 'The revision that this change is based on: of the zone, configuration or object, or of the whole state for controls. Use 0 for a zone or object that must not exist.', x-go-type: '*uint64'}
+        ifMatch: {type: integer, format: uint64, description: 'The revision that this change is based on: of the zone, configuration or object, of the pool for an endpoint, or of the whole state for controls. Use 0 for a zone, object or endpoint that must not exist.', x-go-type: '*uint64'}
         editZone: {$ref: '#/components/schemas/ZoneEdit', x-go-type: '*ZoneEdit'}
         putZone: {$ref: '#/components/schemas/ZonePut', x-go-type: '*ZonePut'}
         deleteZone: {$ref: '#/components/schemas/ZoneRef', x-go-type: '*ZoneRef'}
         config: {$ref: '#/components/schemas/ConfigPut', x-go-type: '*ConfigPut'}
         putObject: {$ref: '#/components/schemas/ObjectPut', x-go-type: '*ObjectPut'}
         deleteObject: {$ref: '#/components/schemas/ObjectRef', x-go-type: '*ObjectRef'}
+        putEndpoint: {$ref: '#/components/schemas/EndpointPut', x-go-type: '*EndpointPut'}
+        deleteEndpoint: {$ref: '#/components/schemas/EndpointRef', x-go-type: '*EndpointRef'}
         putControl: {$ref: '#/components/schemas/ControlPut', x-go-type: '*ControlPut'}
         deleteControl: {$ref: '#/components/schemas/ControlRef', x-go-type: '*ControlRef'}
       examples: [{"ifMatch": 17, "deleteObject": {"object": "pool/web-eu"}}]
@@ -3603,6 +3666,25 @@ components:
         replaceRecords: {type: boolean, description: 'Delete the records that a service answers in place of (a CNAME, and the types that its endpoints have) in the same revision. Needs the zone''s scope.'}
         keepRecords: {type: boolean, description: 'Write the current answers of each name that loses its service into its zone, in the same revision. Needs the zone''s scope.'}
       examples: [{"pool": {"name": "web-us-east", "region": "us-east", "monitor": "web", "endpoints": [{"name": "a", "address": "192.0.2.1", "az": "a"}]}}]
+    EndpointPut:
+      type: object
+      description: One endpoint to create or replace in a pool that exists.
+      additionalProperties: false
+      required: [pool, endpoint]
+      properties:
+        pool: {type: string, description: The name of the pool., examples: [web-eu]}
+        endpoint: {$ref: '#/components/schemas/Endpoint'}
+        replaceRecords: {type: boolean, description: 'Delete the records that a service answers in place of (a CNAME, and the types that its endpoints have) in the same revision. Needs the zone''s scope.'}
+      examples: [{"pool": "web-eu", "endpoint": {"name": "c", "owner": "terraform:eu", "address": "192.0.2.3"}}]
+    EndpointRef:
+      type: object
+      description: One endpoint to delete from its pool.
+      additionalProperties: false
+      required: [pool, name]
+      properties:
+        pool: {type: string, description: The name of the pool., examples: [web-eu]}
+        name: {type: string, description: The name of the endpoint., examples: [c]}
+      examples: [{"pool": "web-eu", "name": "c"}]
     ObjectRef:
       type: object
       description: One configuration object to delete. Rejected if other objects refer to it.
@@ -3757,6 +3839,16 @@ components:
         lat: {type: number, format: double, minimum: -90, maximum: 90, description: Degrees north.}
         lon: {type: number, format: double, minimum: -180, maximum: 180, description: Degrees east.}
       examples: [{"lat": 50.11, "lon": 8.68}]
+    Owner:
+      type: string
+      maxLength: 100
+      description: |-
+        Who manages the object or endpoint, in printable characters. Needs feature level 12.
+        A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
+        An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
+        A document that replaces the configuration never deletes what has an owner (`owned-kept`).
+        Reads omit the field if there is no owner.
+      examples: [terraform]
     Region:
       type: object
       description: A failure domain.
@@ -3764,6 +3856,7 @@ components:
       required: [name]
       properties:
         name: {type: string, examples: [us-east], description: 'A unique name: 1 to 63 letters, digits, dots, dashes and underscores.'}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
         place: {$ref: '#/components/schemas/Place'}
         provider: {type: string, examples: [aws], description: The hosting provider. Regions can share one.}
         continent: {type: string, enum: [AF, AN, AS, EU, NA, OC, SA], description: 'The continent, for quorums that require several.'}
@@ -3787,6 +3880,7 @@ components:
       required: [name, downWhen]
       properties:
         name: {type: string, examples: [aws], description: 'The name that regions use in `provider`.'}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
         downWhen: {$ref: '#/components/schemas/Percent', description: Treat all of the provider's endpoints as down once this share of them is down.}
       examples: [{"name": "aws", "downWhen": "60%"}]
     Percent:
@@ -3801,6 +3895,7 @@ components:
       required: [name]
       properties:
         name: {type: string, examples: [web], description: 'A unique name: 1 to 63 letters, digits, dots, dashes and underscores.'}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
         http: {$ref: '#/components/schemas/HTTPCheck'}
         https: {$ref: '#/components/schemas/HTTPCheck'}
         tcp: {$ref: '#/components/schemas/TCPCheck'}
@@ -4122,6 +4217,7 @@ components:
       required: [name, endpoints]
       properties:
         name: {type: string, examples: [web-eu], description: 'A unique name: 1 to 63 letters, digits, dots, dashes and underscores.'}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
         region: {type: string, description: The region of the pool's endpoints.}
         monitor: {type: string, description: 'The monitor for the endpoints. Without one, their status is unknown, which counts as available while no sibling is up.'}
         monitors: {$ref: '#/components/schemas/MonitorSet', description: 'Several monitors, instead of one.'}
@@ -4155,7 +4251,7 @@ components:
             What writers get from a node that has no leader and sees no manager name a primary.
             keep (default): the last primary, at the smallest TTL.
             refuse: SERVFAIL, so that resolvers ask another node. If no node has a leader, writers may get no answer at all.
-        endpoints: {type: array, items: {$ref: '#/components/schemas/Endpoint'}, description: 'The pool''s endpoints, 1 to 256.'}
+        endpoints: {type: array, items: {$ref: '#/components/schemas/Endpoint'}, description: 'The pool''s endpoints, at most 256. Only a pool with an owner may have none, or fewer than minAvailable. A write keeps the stored endpoints that it omits if they have an owner other than the pool''s.'}
       examples: [{"name": "web-us-east", "region": "us-east", "monitor": "web", "endpoints": [{"name": "a", "address": "192.0.2.1", "az": "a"}]}]
     Capacity:
       x-go-type: any
@@ -4179,6 +4275,7 @@ components:
       required: [name]
       properties:
         name: {type: string, examples: [a], description: 'A name unique within the pool: 1 to 63 letters, digits, dots, dashes and underscores.'}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
         address: {type: string, description: One IPv4 or IPv6 address., examples: [192.0.2.1]}
         addresses: {type: array, items: {type: string}, description: 'Several IPv4 and IPv6 addresses, instead of address.'}
         hostname: {type: string, description: 'A host name, returned as a CNAME for every query type.', examples: [x.elb.example.net]}
@@ -4215,6 +4312,7 @@ components:
       properties:
         name: {type: string, examples: [www.example.com], description: The DNS name to steer. It can be a wildcard.}
         names: {type: array, items: {type: string}, description: More names to steer the same way.}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
         ttl:
           x-go-type: any
           description: The TTL of answers in whole seconds, 60 by default. With a range, the TTL drops as a monitor gets closer to changing a verdict.
@@ -4255,6 +4353,7 @@ components:
       required: [name, steer]
       properties:
         name: {type: string, examples: [worldwide], description: 'A unique name: 1 to 63 letters, digits, dots, dashes and underscores.'}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
         steer: {$ref: '#/components/schemas/Steering'}
       examples: [{"name": "worldwide", "steer": {"nearest": [{"pool": "web-us-east"}, {"pool": "web-eu"}]}}]
     PlaceOverride:
@@ -4264,6 +4363,7 @@ components:
       properties:
         cidr: {type: string, examples: [192.0.2.0/24], description: The network. Set either cidr or asn.}
         asn: {type: integer, format: uint32, minimum: 1, description: 'The autonomous system.'}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
         place: {$ref: '#/components/schemas/Place'}
         country: {type: string, description: 'The ISO 3166-1 alpha-2 code. Without place, the center of the country is used.', examples: [DE]}
         continent: {type: string, enum: [AF, AN, AS, EU, NA, OC, SA], description: Defaults to the country's continent.}
@@ -4334,6 +4434,7 @@ components:
       required: [name]
       properties:
         name: {type: string, examples: [keep-one], description: 'A unique name: 1 to 63 letters, digits, dots, dashes and underscores.'}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
         service: {type: string, description: 'The service to protect. By default, the rule applies to each service separately.', examples: [www.example.com]}
         overall: {type: boolean, x-default: false, description: Count atLeast across all services combined. Cannot be used with service.}
         atLeast:
@@ -4395,6 +4496,7 @@ components:
       required: [name]
       properties:
         name: {type: string, description: 'A unique name: 1 to 63 letters, digits, dots, dashes and underscores.', examples: [oncall]}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
         webhook:
           type: object
           description: Posts JSON to a URL.
@@ -4491,6 +4593,7 @@ components:
       required: [name, kinds]
       properties:
         name: {type: string, description: The name., examples: [four-eyes]}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
         kinds: {type: array, minItems: 1, description: The kinds of object that need approval., items: {type: string, enum: [region, provider, monitor, pool, template, service, safety-rule, place, zone, secondary-zone, signing-policy, review-rule, drill-plan, zone-transfer, notification, key-rollover]}}
         approvals: {type: integer, minimum: 0, maximum: 10, x-default: 1, description: 'The number of approvals required, excluding the author. 0 means 1.'}
     ReviewRuleList: {description: 'All review rules.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/ReviewRule'}}}, examples: [{"items": [{"name": "four-eyes", "kinds": ["zone"]}]}]}
@@ -4503,6 +4606,7 @@ components:
       required: [name, primaries]
       properties:
         name: {type: string, description: The name of the zone., examples: [example.org]}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
         primaries: {type: array, minItems: 1, maxItems: 16, items: {type: string}, description: 'The primaries as IP or IP:PORT, in order of preference. The port defaults to 53, or 853 with tls.'}
         key: {type: string, description: The name of the TSIG key that signs requests and verifies responses.}
         tls: {$ref: '#/components/schemas/PrimaryTLS', x-go-type: '*PrimaryTLS'}
@@ -4569,6 +4673,7 @@ components:
       required: [name]
       properties:
         name: {type: string, description: The name., examples: [weekly]}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
         title: {type: string, maxLength: 1000, description: A one-line title.}
         evacuate: {type: array, maxItems: 50, items: {type: string}, description: 'The targets to drain: region/NAME, provider/NAME, az/REGION/AZ, pool/NAME, endpoint/POOL/NAME or label/KEY=VALUE. You cannot evacuate a service, because its clients would have nowhere to go.', examples: [["region/us-east"]]}
         simulate: {$ref: '#/components/schemas/DrillSimulation', x-go-type: '*DrillSimulation'}
@@ -4594,6 +4699,7 @@ components:
       required: [name, zones]
       properties:
         name: {type: string, description: The name., examples: [provider]}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
         zones: {type: array, minItems: 1, items: {type: string}, description: 'Zone names, "*.example.com" for all zones below a name, or "*" for all zones. Zones that are created later count too.', examples: [["example.com"]]}
         secondaries: {type: array, maxItems: 32, items: {type: string}, description: 'The servers to notify, monitor and allow, as IP or IP:PORT. Private addresses must be in probing.allow.', examples: [["192.0.2.53"]]}
         allow: {type: array, maxItems: 256, items: {type: string}, description: More addresses or networks that may transfer., examples: [["198.51.100.0/24"]]}

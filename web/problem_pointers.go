@@ -42,7 +42,7 @@ func remapProblems(refusal *apierr.Error, from, to *policy.Config) *apierr.Error
 // copy, and can be large.
 func resultingConfig(before *policy.State, doc *policy.Config, merge bool) *policy.Config {
 	if !merge {
-		return document.Merge(nil, doc)
+		return document.Merge(nil, before.WithOwned(doc))
 	}
 	return document.Merge(before.Config(), doc)
 }
@@ -123,6 +123,8 @@ func (in changesRequest) relocateProblems(err error, before *policy.State) error
 		switch {
 		case item.PutObject != nil:
 			at += "/" + item.PutObject.kinds[0].Name
+		case item.PutEndpoint != nil && rest != "":
+			at += "/endpoint"
 		case item.Config != nil && rest != "":
 			if moves[n] == nil {
 				moves[n] = pointerMapper(resultingConfig(before, &item.Config.Document, item.Config.Merge), &item.Config.Document)

@@ -68,6 +68,8 @@ var queryParameters = map[string][]string{
 	"PUT /services/:name":    {"replaceRecords", "keepRecords"},
 	"DELETE /services/:name": {"keepRecords"},
 
+	"PUT /pools/:name/endpoints/:endpoint": {"replaceRecords"},
+
 	"GET /capacity":                 {"lose", "at", "assume", "draft"},
 	"POST /capacity":                {"lose", "at", "assume"},
 	"GET /answers":                  {"service", "type", "assume", "draft"},

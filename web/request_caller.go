@@ -55,6 +55,7 @@ var scopedRoutes = map[string]bool{
 	"POST /revisions/:revision/undo": true, "PUT /config": true, "POST /changes": true, "PUT /zones/:zone": true, "DELETE /zones/:zone": true,
 	"PUT /zones/:zone/rrsets/:name/:type": true, "DELETE /zones/:zone/rrsets/:name/:type": true,
 	"PUT /regions/:name": true, "DELETE /regions/:name": true, "PUT /pools/:name": true, "DELETE /pools/:name": true,
+	"PUT /pools/:name/endpoints/:endpoint": true, "DELETE /pools/:name/endpoints/:endpoint": true,
 	"PUT /services/:name": true, "DELETE /services/:name": true,
 	"PUT /zones/:zone/dnssec": true, "DELETE /zones/:zone/dnssec": true, "POST /zones/:zone/dnssec/rollovers": true,
 	"POST /controls": true, "DELETE /controls/:id": true, "POST /health/:endpoint/resume": true, "POST /health/:endpoint/probe": true,

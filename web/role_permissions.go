@@ -21,6 +21,7 @@ var requiredRoles = func() map[string]string {
 			"GET /config", "GET /explain", "POST /explain", "GET /answers", "GET /capacity", "POST /capacity", "GET /stats", "GET /queries", "GET /geo/lookup", "GET /controls", "GET /controls/:id", "GET /safety", "GET /windows", "GET /residual", "GET /switches", "GET /primaries", "GET /latency", "GET /load",
 			"GET /signals", "GET /signals/:name", "GET /health", "GET /pool-health", "GET /certificates", "GET /health/:endpoint", "GET /health/:endpoint/history", "GET /cluster", "GET /events", "GET /secrets",
 			"GET /revisions", "GET /revisions/:revision", "GET /revisions/:revision/config", "GET /audit", "GET /tsig-keys",
+			"GET /pools/:name/endpoints/:endpoint",
 			"GET /drafts", "GET /drafts/:id",
 			"GET /secondary-status", "GET /secondary-zones/:name/status",
 			"GET /drill-plans/:name/preflight", "GET /drills", "GET /drills/:id", "GET /reports", "GET /reports/:id", "GET /transfers",
@@ -34,6 +35,7 @@ var requiredRoles = func() map[string]string {
 		},
 		policy.RoleEditor: {
 			"PUT /config", "PUT /zones/:zone", "DELETE /zones/:zone", "PUT /zones/:zone/rrsets/:name/:type", "DELETE /zones/:zone/rrsets/:name/:type", "POST /changes",
+			"PUT /pools/:name/endpoints/:endpoint", "DELETE /pools/:name/endpoints/:endpoint",
 			"POST /revisions/:revision/rollback", "POST /revisions/:revision/undo",
 			"POST /secondary-zones/:name/refresh", "POST /secondary-zones/:name/approve", "POST /secondary-zones/:name/members/:member/approve", "POST /secondary-zones/:name/remove",
 			"PUT /switches/:name", "DELETE /switches/:name", // an operator who may drain must not also be able to open the gate

@@ -34,9 +34,11 @@ var scopeRules = map[string]scopeRule{
 	"zone.edit":  typedScopeRule(func(_ *policy.State, b *EditZone) []string { return []string{"zone/" + b.Zone.String()} }),
 	"zone.fetch": unscopedOnly, "secondary.refresh": unscopedOnly, "secondary.remove": unscopedOnly, "catalog.approve": unscopedOnly,
 	"catalog.admit": unscopedOnly, "backup.create": unscopedOnly, "secret.bind": unscopedOnly,
-	"config.put":    configScopeRule,
-	"object.put":    objectScopeRule,
-	"object.delete": objectScopeRule,
+	"config.put":      configScopeRule,
+	"object.put":      objectScopeRule,
+	"object.delete":   objectScopeRule,
+	"endpoint.put":    endpointScopeRule,
+	"endpoint.delete": endpointScopeRule,
 	"revision.rollback": func(before, after *policy.State, _ Body) []string {
 		return append(changedObjects(before, after), changedZones(before, after)...)
 	},

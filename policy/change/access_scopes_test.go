@@ -71,6 +71,8 @@ func TestEveryKindHasScopeRule(t *testing.T) {
 			}},
 		"object.put":        {[]Body{PutObject{Config: policy.Config{Pools: []policy.Pool{*poolAt(&usPool, "us")}}}}, []Body{PutObject{Config: policy.Config{Regions: []policy.Region{{Name: "new"}}}}}},
 		"object.delete":     {nil, []Body{DeleteObject{Object: "service/api.example.com"}}},
+		"endpoint.put":      {[]Body{PutEndpoint{Pool: "us", Endpoint: policy.Endpoint{Name: "c", Hostname: name("c.example.net")}}}, []Body{PutEndpoint{Pool: "eu", Endpoint: policy.Endpoint{Name: "c", Hostname: name("c.example.net")}}}},
+		"endpoint.delete":   {[]Body{DeleteEndpoint{Pool: "us", Name: "a"}}, []Body{DeleteEndpoint{Pool: "eu", Name: "a"}}},
 		"revision.rollback": {[]Body{Rollback{Revision: cl.s.Revision - 1}}, []Body{Rollback{Revision: first}}},
 		"control.put":       {[]Body{PutControl{Target: "endpoint/us/b", Action: policy.Drain}, PutControl{Target: "pool/us", Action: policy.Drain}}, []Body{PutControl{Target: "region/eu", Action: policy.Drain}, PutControl{Target: "provider/aws", Action: policy.Drain, StartsIn: 1}, PutControl{Target: "endpoint/eu/a", Action: policy.Drain}}},
 		"control.delete":    {[]Body{DeleteControl{ID: mine}}, []Body{DeleteControl{ID: drained}}},

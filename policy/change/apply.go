@@ -141,6 +141,7 @@ func (tx *txn) applyChecked(b Body) error {
 		return err
 	}
 	tx.refreshAwaitingCatalogs(before)
+	tx.warnOfEmptyServices(before)
 	err := tx.checkSafety(before)
 	tx.recordPacedRules(before)
 	return err

@@ -33,7 +33,7 @@ type Part struct {
 // batchable lists the kinds of change that a batch can hold: operators' changes that carry no credential.
 var batchable = map[string]bool{
 	"zone.put": true, "zone.delete": true, "zone.edit": true, "config.put": true, "control.put": true, "control.delete": true,
-	"object.put": true, "object.delete": true,
+	"object.put": true, "object.delete": true, "endpoint.put": true, "endpoint.delete": true,
 }
 
 func (b Batch) apply(tx *txn) error {

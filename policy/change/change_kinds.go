@@ -118,6 +118,8 @@ var kinds = []kind{
 	{"shedding.step", 1, func() Body { return new(StepShedding) }},           // from feature.Shedding
 	{"beacons.record", 1, func() Body { return new(RecordBeacons) }},         // from feature.Beacons
 	{"weights.record", 1, func() Body { return new(RecordWeights) }},         // from feature.Forecasts
+	{"endpoint.put", 1, func() Body { return new(PutEndpoint) }},             // from feature.Owners
+	{"endpoint.delete", 1, func() Body { return new(DeleteEndpoint) }},       // likewise
 	{"cluster.recover", 1, func() Body { return new(RecoverCluster) }},       // never in a log
 	{"batch", 1, func() Body { return new(Batch) }},
 }

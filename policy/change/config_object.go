@@ -19,13 +19,15 @@ type PutObject struct {
 	Config policy.Config `json:"config"` // must hold exactly one object
 	// Force lets a pool lose more endpoints than DeleteLimit allows.
 	Force bool `json:"force,omitempty"`
+	Exact bool `json:"exact,omitempty"` // as in PutConfig
 	RecordOptions
 }
 
 // DeleteObject deletes one object from the configuration document. It is rejected if other objects refer to it (I-04).
 type DeleteObject struct {
 	Object string `json:"object"`          // "pool/web-eu"
-	Force  bool   `json:"force,omitempty"` // as in PutObject
+	Force  bool   `json:"force,omitempty"` // as in PutObject; also lets a pool go with the endpoints of other owners
+	Exact  bool   `json:"exact,omitempty"` // as in PutConfig
 	RecordOptions
 }
 
@@ -66,7 +68,7 @@ func (b PutObject) apply(tx *txn) error {
 		return err
 	}
 	before := tx.Clone()
-	changed, err := tx.putObjects(kind, &b.Config, true, b.Force)
+	changed, err := tx.putObjects(kind, PutConfig{Config: b.Config, Merge: true, Force: b.Force, Exact: b.Exact})
 	if err != nil {
 		return err
 	}
@@ -76,7 +78,7 @@ func (b PutObject) apply(tx *txn) error {
 	if changed == 0 {
 		tx.outcome.Revision = rev
 	}
-	return nil
+	return tx.checkEmptied(before, b.Force || b.Exact)
 }
 
 // relativizeProblems rewrites a rejection's pointers, which are relative to the whole configuration, to be relative to
@@ -127,6 +129,9 @@ func (b DeleteObject) apply(tx *txn) error {
 	tx.IDs.Delete(b.Object)
 	if err := tx.finishConfig(before, 1, b.Force); err != nil {
 		return tx.inUseError(b.Object, err)
+	}
+	if kind.Name == "pool" && !b.Exact {
+		return tx.checkForeignEndpoints(&before.Pools.Ref(name).Spec, b.Force)
 	}
 	return nil
 }

@@ -64,7 +64,12 @@ type ZoneFindings struct {
 }
 
 // level returns the feature level that the change needs.
-func (SignZone) level() int { return feature.Zones }
+func (b SignZone) level() int {
+	if b.Policy.Owner != nil {
+		return feature.Owners
+	}
+	return feature.Zones
+}
 
 // level returns the feature level that the change needs.
 func (RollKeys) level() int { return feature.Zones }
@@ -118,6 +123,7 @@ func (b SignZone) apply(tx *txn) error {
 	if err != nil {
 		return err
 	}
+	b.Policy.Owner = tx.SigningPolicies.Ref(b.Policy.Name.String()).Spec.Owner
 	s := tx.SigningOf(key)
 	first := s == nil || b.Imported && rollover.Supersedes(s, b.Keys)
 	switch {
@@ -201,7 +207,7 @@ func (b RollKeys) apply(tx *txn) error {
 		return err
 	}
 	if p := s.Policy; p.Algorithm != 0 && b.Request.Algorithm != 0 { // or the policy would roll it back
-		p.Algorithm = b.Request.Algorithm
+		p.Algorithm, p.Owner = b.Request.Algorithm, nil // the stored policy keeps its owner
 		if err := tx.putSigningPolicy(p); err != nil {
 			return err
 		}

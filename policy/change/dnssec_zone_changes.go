@@ -164,6 +164,12 @@ func (tx *txn) followSigningPolicy(zone dnszone.Name) error {
 		if s.Leaving != "" {
 			tx.warnSigning(zone, "unsigning continues, and this policy then signs it with new keys; to keep the current keys, run meridian zone sign")
 		}
+		if policy.OwnerName(s.Policy.Owner) != policy.OwnerName(p.Spec.Owner) { // no setting, so it must not restart a wait
+			renamed := *s
+			renamed.Policy.Owner = p.Spec.Owner
+			s = &renamed
+			tx.putSigning(s)
+		}
 		if !sameJSON(s.Policy, p.Spec) {
 			s = rollover.Configure(s, z, p.Spec, tx.signingNow())
 			tx.putSigning(s)

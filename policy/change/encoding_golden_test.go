@@ -162,6 +162,8 @@ func sampleChanges(t testingT) []Change {
 		with(&RecordResolutions{[]policy.Resolution{{Name: name("db.example.net"), Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.7"), netip.MustParseAddr("2001:db8::7")}, TTL: 60,
 			At: 1_750_000_000_000_000_000, Quick: 2, Failing: 1_750_000_000_000_000_001, Error: "2 of 3 vantages get no answer; ns1: NXDOMAIN"}}}),
 		with(&RecordWeights{[]policy.ClientWeights{{Key: "layout/1f", Layout: "1f", Source: "population", Volume: 1, Classes: []policy.ClassWeight{{Orders: [][]uint8{{1, 0}}, Share: 1}}}}, []string{"service/www.example.com"}}),
+		with(&PutEndpoint{Pool: "us", Endpoint: policy.Endpoint{Name: "c", Owner: ptr("terraform:us"), Address: netip.MustParseAddr("192.0.2.3")}, ReplaceRecords: true}),
+		with(&DeleteEndpoint{Pool: "us", Name: "a"}),
 		with(&StepPrimaries{[]string{"db"}, "node/ns1/17"}),
 		with(&FailSwitchover{"db", "node/ns1/17", "the webhook answers 503"}),
 		with(&Batch{[]Part{{ptr(uint64(3)), "part", &DeleteZone{name("example.org")}}, {nil, "", &PutControl{Target: "region/us", Action: policy.Drain}}}}),

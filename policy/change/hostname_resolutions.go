@@ -120,6 +120,8 @@ func hostnameInputsOf(s *policy.State, b Body) (all hostnameInputs) {
 		all.pools = b.Config.Pools
 	case PutObject:
 		all.pools = b.Config.Pools
+	case PutEndpoint:
+		all.pools = []policy.Pool{{Name: b.Pool, Endpoints: []policy.Endpoint{b.Endpoint}}}
 	case PutZone:
 		if b.Zone != nil {
 			all.zones = append(all.zones, b.Zone.Name)

@@ -18,6 +18,9 @@ type PutConfig struct {
 	Merge  bool          `json:"merge,omitempty"` // keep the objects that Config does not name
 	// Force lets one change delete more than DeleteLimit allows (I-04).
 	Force bool `json:"force,omitempty"`
+	// Exact stores the objects as they are given, without keeping owners or what has one. An undo needs that. From
+	// feature.Owners.
+	Exact bool `json:"exact,omitempty"`
 	RecordOptions
 }
 
@@ -41,13 +44,16 @@ func (b PutConfig) apply(tx *txn) error {
 	}
 	before, changed := tx.Clone(), 0
 	for _, k := range policy.ObjectKinds {
-		n, err := tx.putObjects(k, &b.Config, b.Merge, b.Force)
+		n, err := tx.putObjects(k, b)
 		if err != nil {
 			return err
 		}
 		changed += n
 	}
-	return tx.finishConfig(before, changed, b.Force)
+	if err := tx.finishConfig(before, changed, b.Force); err != nil {
+		return err
+	}
+	return tx.checkEmptied(before, b.Force || b.Exact)
 }
 
 // finishConfig bumps the revision and validates the configuration after a change to it. changed is the number of
@@ -64,12 +70,16 @@ func (tx *txn) finishConfig(before *policy.State, changed int, force bool) error
 	return tx.keepRecords(before)
 }
 
-// putObjects sets the objects of one kind to those in c, and returns how many changed. An unchanged object keeps its
+// putObjects sets the objects of one kind to those in b, and returns how many changed. An unchanged object keeps its
 // revision.
-func (tx *txn) putObjects(kind policy.ObjectKind, c *policy.Config, merge, force bool) (int, error) {
+func (tx *txn) putObjects(kind policy.ObjectKind, b PutConfig) (int, error) {
 	changed, before := 0, kind.Len(tx.State)
 	keep := map[string]bool{}
-	for n, v := range kind.In(c) {
+	for n, given := range kind.In(&b.Config) {
+		v := given
+		if !b.Exact {
+			v = kind.Inherit(tx.State, n, given)
+		}
 		if kind.Create(tx.State, n, v, tx.nextRevision()) {
 			keep[n] = true
 			changed++
@@ -85,13 +95,16 @@ func (tx *txn) putObjects(kind policy.ObjectKind, c *policy.Config, merge, force
 		}
 		keep[n] = true
 		old, _, ok := kind.Get(tx.State, n)
+		if ok && !b.Exact {
+			tx.warnOfOwners(kind, n, old, given, v)
+		}
 		if ok && sameJSON(old, v) {
 			continue
 		}
 		kind.Set(tx.State, n, v, tx.nextRevision())
 		changed++
 	}
-	if merge {
+	if b.Merge {
 		return changed, nil
 	}
 	var gone []string
@@ -100,7 +113,10 @@ func (tx *txn) putObjects(kind policy.ObjectKind, c *policy.Config, merge, force
 			gone = append(gone, n)
 		}
 	}
-	if err := checkDeleteLimit(len(gone), before, kind.Name, force); err != nil {
+	if !b.Exact {
+		gone = tx.withoutOwned(kind, gone)
+	}
+	if err := checkDeleteLimit(len(gone), before, kind.Name, b.Force); err != nil {
 		return 0, err
 	}
 	for _, n := range gone {

@@ -45,6 +45,8 @@ func recordOptionsOf(b Body) RecordOptions {
 		return b.RecordOptions
 	case PutObject:
 		return b.RecordOptions
+	case PutEndpoint:
+		return RecordOptions{ReplaceRecords: b.ReplaceRecords}
 	case DeleteObject:
 		return b.RecordOptions
 	}

@@ -175,7 +175,7 @@ func configParts(s, target *policy.State, force bool) []Part {
 	var put policy.Config
 	var deleted string
 	var rev uint64
-	count := 0
+	count, exact := 0, false // only a cluster with owners knows Exact
 	for _, kind := range policy.ObjectKinds {
 		for _, name := range kind.Touched(s, target) {
 			now, at, exists := kind.Get(s, name)
@@ -189,19 +189,20 @@ func configParts(s, target *policy.State, force bool) []Part {
 				continue
 			}
 			count, rev = count+1, at
+			exact = exact || exists && len(kind.OwnersIn(now)) > 0
 		}
 	}
 	switch configRev := s.ConfigRevision; {
 	case count == 0:
 		return nil
 	case count == 1 && deleted == "":
-		return []Part{{IfMatch: &rev, Body: PutObject{Config: put, Force: force}}}
+		return []Part{{IfMatch: &rev, Body: PutObject{Config: put, Force: force, Exact: exact}}}
 	case count == 1:
-		return []Part{{IfMatch: &rev, Body: DeleteObject{Object: deleted, Force: force}}}
+		return []Part{{IfMatch: &rev, Body: DeleteObject{Object: deleted, Force: force, Exact: exact}}}
 	case deleted == "":
-		return []Part{{IfMatch: &configRev, Body: PutConfig{Config: put, Merge: true, Force: force}}}
+		return []Part{{IfMatch: &configRev, Body: PutConfig{Config: put, Merge: true, Force: force, Exact: exact}}}
 	default:
-		return []Part{{IfMatch: &configRev, Body: PutConfig{Config: *target.Config(), Force: force}}}
+		return []Part{{IfMatch: &configRev, Body: PutConfig{Config: *target.Config(), Force: force, Exact: exact}}}
 	}
 }
 

@@ -14,5 +14,9 @@ const (
 	ControlBack    = "control-back"    // a restore brought a control back
 	NotMember      = "not-a-member"    // the calling node was removed from the cluster
 	LeftBehind     = "left-behind"     // the cluster was recovered without the calling node
+	OwnerChanged   = "owner-changed"   // a write took an object or endpoint from its owner
+	OwnedChanged   = "owned-changed"   // a write that names no owner changed something that has one
+	OwnedKept      = "owned-kept"      // objects or endpoints that a write omits were kept, because they have an owner
+	ServiceEmpty   = "service-empty"   // a service has no endpoint for some or all of its clients
 	SignedImport   = "signed-import"   // a zone's own signatures are not served
 )

@@ -21,6 +21,7 @@ import (
 // Signal is set.
 type Monitor struct {
 	Name      string          `json:"name"`
+	Owner     *string         `json:"owner,omitempty"` // who manages it; see policy.OwnerName
 	HTTP      *HTTPCheck      `json:"http,omitempty"`
 	HTTPS     *HTTPCheck      `json:"https,omitempty"`
 	TCP       *TCPCheck       `json:"tcp,omitempty"`

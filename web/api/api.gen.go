@@ -1142,6 +1142,11 @@ type ChangeItem struct {
 	// Examples: {"id":"c17"}
 	DeleteControl *ControlRef `json:"deleteControl,omitempty,omitzero"`
 
+	// DeleteEndpoint One endpoint to delete from its pool.
+	//
+	// Examples: {"name":"c","pool":"web-eu"}
+	DeleteEndpoint *EndpointRef `json:"deleteEndpoint,omitempty,omitzero"`
+
 	// DeleteObject One configuration object to delete. Rejected if other objects refer to it.
 	//
 	// Examples: {"object":"pool/web-eu"}
@@ -1160,13 +1165,18 @@ type ChangeItem struct {
 	// Examples: {"prerequisites":[{"name":"new.example.com","require":"rrsetAbsent","type":"A"}],"updates":[{"name":"new.example.com","op":"add","records":["192.0.2.7"],"ttl":300,"type":"A"}],"zone":"example.com"}
 	EditZone *ZoneEdit `json:"editZone,omitempty,omitzero"`
 
-	// IfMatch The revision that this change is based on: of the zone, configuration or object, or of the whole state for controls. Use 0 for a zone or object that must not exist.
+	// IfMatch The revision that this change is based on: of the zone, configuration or object, of the pool for an endpoint, or of the whole state for controls. Use 0 for a zone, object or endpoint that must not exist.
 	IfMatch *uint64 `json:"ifMatch,omitempty,omitzero"`
 
 	// PutControl A control to create.
 	//
 	// Examples: {"action":"drain","expiresIn":"2h","target":"region/us-east"}
 	PutControl *ControlPut `json:"putControl,omitempty,omitzero"`
+
+	// PutEndpoint One endpoint to create or replace in a pool that exists.
+	//
+	// Examples: {"endpoint":{"address":"192.0.2.3","name":"c","owner":"terraform:eu"},"pool":"web-eu"}
+	PutEndpoint *EndpointPut `json:"putEndpoint,omitempty,omitzero"`
 
 	// PutObject One configuration object to create or replace. Set exactly one key, plus any of force, replaceRecords and keepRecords.
 	//
@@ -2784,6 +2794,15 @@ type DrillPlan struct {
 	// Examples: weekly
 	Name string `json:"name"`
 
+	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
+	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
+	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
+	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
+	// Reads omit the field if there is no owner.
+	//
+	// Examples: terraform
+	Owner *Owner `json:"owner,omitempty,omitzero"`
+
 	// Practice Make every run a practice run, which does the preflight and changes nothing.
 	Practice bool `json:"practice,omitempty,omitzero"`
 
@@ -3139,6 +3158,15 @@ type Endpoint struct {
 	// Examples: a
 	Name string `json:"name"`
 
+	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
+	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
+	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
+	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
+	// Reads omit the field if there is no owner.
+	//
+	// Examples: terraform
+	Owner *Owner `json:"owner,omitempty,omitzero"`
+
 	// Probe Overrides the address and port to probe.
 	//
 	// Examples: {"address":"10.0.0.5","port":9000}
@@ -3268,6 +3296,39 @@ type EndpointHistory struct {
 
 	// To The end time.
 	To time.Time `json:"to"`
+}
+
+// EndpointPut One endpoint to create or replace in a pool that exists.
+//
+// Examples: {"endpoint":{"address":"192.0.2.3","name":"c","owner":"terraform:eu"},"pool":"web-eu"}
+type EndpointPut struct {
+	// Endpoint A server, given as IP addresses or as a host name returned in a CNAME.
+	//
+	// Examples: {"address":"192.0.2.1","az":"a","name":"a"}
+	Endpoint Endpoint `json:"endpoint"`
+
+	// Pool The name of the pool.
+	//
+	// Examples: web-eu
+	Pool string `json:"pool"`
+
+	// ReplaceRecords Delete the records that a service answers in place of (a CNAME, and the types that its endpoints have) in the same revision. Needs the zone's scope.
+	ReplaceRecords bool `json:"replaceRecords,omitempty,omitzero"`
+}
+
+// EndpointRef One endpoint to delete from its pool.
+//
+// Examples: {"name":"c","pool":"web-eu"}
+type EndpointRef struct {
+	// Name The name of the endpoint.
+	//
+	// Examples: c
+	Name string `json:"name"`
+
+	// Pool The name of the pool.
+	//
+	// Examples: web-eu
+	Pool string `json:"pool"`
 }
 
 // EndpointState A more detailed form of `effective`. degraded means up with reduced weight or with a failing monitor. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
@@ -4383,6 +4444,15 @@ type Monitor struct {
 	// Examples: web
 	Name string `json:"name"`
 
+	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
+	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
+	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
+	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
+	// Reads omit the field if there is no owner.
+	//
+	// Examples: terraform
+	Owner *Owner `json:"owner,omitempty,omitzero"`
+
 	// Postgres Logs in to PostgreSQL or MySQL, runs a query and checks the server's role.
 	//
 	// Examples: {"password":{"secret":"db"},"role":"primary","user":"probe"}
@@ -4880,6 +4950,15 @@ type ObservationsTaken struct {
 	Observations int `json:"observations"`
 }
 
+// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
+// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
+// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
+// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
+// Reads omit the field if there is no owner.
+//
+// Examples: terraform
+type Owner = string
+
 // ParentServer The delegation as returned by one parent server.
 //
 // Examples: {"ds":[],"glue":{"ns1.example.com":["192.0.2.1"]},"name":"a.gtld-servers.net","ns":["ns1.example.com"]}
@@ -5030,6 +5109,15 @@ type PlaceOverride struct {
 	// Examples: DE
 	Country string `json:"country,omitempty,omitzero"`
 
+	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
+	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
+	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
+	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
+	// Reads omit the field if there is no owner.
+	//
+	// Examples: terraform
+	Owner *Owner `json:"owner,omitempty,omitzero"`
+
 	// Place A location. Set iata, cloud, or both lat and lon.
 	//
 	// Examples: {"lat":50.11,"lon":8.68}
@@ -5070,7 +5158,7 @@ type Pool struct {
 	// Examples: 1000
 	Capacity Capacity `json:"capacity,omitempty,omitzero"`
 
-	// Endpoints The pool's endpoints, 1 to 256.
+	// Endpoints The pool's endpoints, at most 256. Only a pool with an owner may have none, or fewer than minAvailable. A write keeps the stored endpoints that it omits if they have an owner other than the pool's.
 	Endpoints []Endpoint `json:"endpoints"`
 
 	// MinAvailable How many endpoints must be available for the pool to be available: a number (1 by default) or a percentage, rounded up.
@@ -5095,6 +5183,15 @@ type Pool struct {
 	// switchover: Meridian requests a promotion.
 	// refuse: reject the drain.
 	OnDrain PoolOnDrain `json:"onDrain,omitempty,omitzero"`
+
+	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
+	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
+	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
+	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
+	// Reads omit the field if there is no owner.
+	//
+	// Examples: terraform
+	Owner *Owner `json:"owner,omitempty,omitzero"`
 
 	// PanicThreshold A whole percentage, 1% to 100%.
 	//
@@ -5414,6 +5511,15 @@ type Provider struct {
 	//
 	// Examples: aws
 	Name string `json:"name"`
+
+	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
+	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
+	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
+	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
+	// Reads omit the field if there is no owner.
+	//
+	// Examples: terraform
+	Owner *Owner `json:"owner,omitempty,omitzero"`
 }
 
 // ProviderList All providers.
@@ -5616,6 +5722,15 @@ type Receiver struct {
 	// Examples: oncall
 	Name string `json:"name"`
 
+	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
+	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
+	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
+	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
+	// Reads omit the field if there is no owner.
+	//
+	// Examples: terraform
+	Owner *Owner `json:"owner,omitempty,omitzero"`
+
 	// Pagerduty The PagerDuty Events API v2.
 	Pagerduty struct {
 		// RoutingKey A reference to a secret, which you set with PUT /secrets/{name}.
@@ -5779,6 +5894,15 @@ type Region struct {
 	//
 	// Examples: us-east
 	Name string `json:"name"`
+
+	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
+	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
+	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
+	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
+	// Reads omit the field if there is no owner.
+	//
+	// Examples: terraform
+	Owner *Owner `json:"owner,omitempty,omitzero"`
 
 	// Place A location. Set iata, cloud, or both lat and lon.
 	//
@@ -6183,6 +6307,15 @@ type ReviewRule struct {
 	//
 	// Examples: four-eyes
 	Name string `json:"name"`
+
+	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
+	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
+	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
+	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
+	// Reads omit the field if there is no owner.
+	//
+	// Examples: terraform
+	Owner *Owner `json:"owner,omitempty,omitzero"`
 }
 
 // ReviewRuleKinds defines model for ReviewRule.Kinds.
@@ -6494,6 +6627,15 @@ type SafetyRule struct {
 	// Overall Count atLeast across all services combined. Cannot be used with service.
 	Overall bool `json:"overall,omitempty,omitzero"`
 
+	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
+	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
+	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
+	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
+	// Reads omit the field if there is no owner.
+	//
+	// Examples: terraform
+	Owner *Owner `json:"owner,omitempty,omitzero"`
+
 	// Service The service to protect. By default, the rule applies to each service separately.
 	//
 	// Examples: www.example.com
@@ -6723,6 +6865,15 @@ type SecondaryZone struct {
 	//
 	// Examples: example.org
 	Name string `json:"name"`
+
+	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
+	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
+	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
+	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
+	// Reads omit the field if there is no owner.
+	//
+	// Examples: terraform
+	Owner *Owner `json:"owner,omitempty,omitzero"`
 
 	// Primaries The primaries as IP or IP:PORT, in order of preference. The port defaults to 53, or 853 with tls.
 	Primaries []string `json:"primaries"`
@@ -6965,6 +7116,15 @@ type Service struct {
 
 	// Names More names to steer the same way.
 	Names []string `json:"names,omitempty,omitzero"`
+
+	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
+	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
+	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
+	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
+	// Reads omit the field if there is no owner.
+	//
+	// Examples: terraform
+	Owner *Owner `json:"owner,omitempty,omitzero"`
 
 	// Steer A branch of the steering tree: one of pool, template, failover, weighted, nearest, latency and geo.
 	//
@@ -7212,6 +7372,15 @@ type SigningPolicy struct {
 
 	// OtherSigners While the zone has foreign keys: the servers (ADDRESS or ADDRESS:PORT) that must publish a new key before it signs. Defaults to the nameservers of the zone.
 	OtherSigners []string `json:"otherSigners,omitempty,omitzero"`
+
+	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
+	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
+	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
+	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
+	// Reads omit the field if there is no owner.
+	//
+	// Examples: terraform
+	Owner *Owner `json:"owner,omitempty,omitzero"`
 
 	// Parent Where the leader looks for DS records. Private addresses must be in `probing.allow`.
 	//
@@ -7657,6 +7826,15 @@ type Template struct {
 	//
 	// Examples: worldwide
 	Name string `json:"name"`
+
+	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
+	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
+	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
+	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
+	// Reads omit the field if there is no owner.
+	//
+	// Examples: terraform
+	Owner *Owner `json:"owner,omitempty,omitzero"`
 
 	// Steer A branch of the steering tree: one of pool, template, failover, weighted, nearest, latency and geo.
 	//
@@ -8229,7 +8407,7 @@ type VerdictEdgeWaits string
 //
 // Examples: {"code":"control-back","message":"the drain of region/eu (anna: repairs) comes back, as control/c42: lift it if it is over"}
 type WarningCode struct {
-	// Code A stable code: `needs-force`, `needs-review`, `no-rollback` or `control-back`.
+	// Code A stable code: `needs-force`, `needs-review`, `no-rollback`, `control-back`, `owner-changed`, `owned-changed`, `owned-kept` or `service-empty`.
 	Code string `json:"code"`
 
 	// Message The text, as in `warnings`.
@@ -8524,6 +8702,15 @@ type ZoneTransfer struct {
 	//
 	// Examples: provider
 	Name string `json:"name"`
+
+	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
+	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
+	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
+	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
+	// Reads omit the field if there is no owner.
+	//
+	// Examples: terraform
+	Owner *Owner `json:"owner,omitempty,omitzero"`
 
 	// RequireTLS Refuse transfers without TLS (RFC 9103).
 	RequireTLS bool `json:"requireTLS,omitempty,omitzero"`
@@ -9351,6 +9538,46 @@ type PutPoolParams struct {
 	// Force Allow deleting more than 10 endpoints or 20% of all endpoints, whichever is larger.
 	Force Force `form:"force,omitempty" json:"force,omitempty,omitzero"`
 
+	// ReplaceRecords Delete the records that a service answers in place of (a CNAME, and the types that its endpoints have) in the same revision. Needs the zone's scope.
+	ReplaceRecords *ReplaceRecords `form:"replaceRecords,omitempty" json:"replaceRecords,omitempty"`
+
+	// IfMatch The revision that the change is based on. It is checked atomically with the write.
+	IfMatch IfMatch `json:"If-Match,omitempty,omitzero"`
+
+	// IfNoneMatch Set to `*` to create the object only if it does not exist.
+	IfNoneMatch IfNoneMatch `json:"If-None-Match,omitempty,omitzero"`
+
+	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
+	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
+}
+
+// DeletePoolEndpointParams defines parameters for DeletePoolEndpoint.
+type DeletePoolEndpointParams struct {
+	// IfMatch The revision that the change is based on. It is checked atomically with the write.
+	IfMatch IfMatch `json:"If-Match,omitempty,omitzero"`
+
+	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
+	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
+}
+
+// PutPoolEndpointParams defines parameters for PutPoolEndpoint.
+type PutPoolEndpointParams struct {
 	// ReplaceRecords Delete the records that a service answers in place of (a CNAME, and the types that its endpoints have) in the same revision. Needs the zone's scope.
 	ReplaceRecords *ReplaceRecords `form:"replaceRecords,omitempty" json:"replaceRecords,omitempty"`
 
@@ -10379,6 +10606,9 @@ type PutPlaceJSONRequestBody = PlaceOverride
 // PutPoolJSONRequestBody defines body for PutPool for application/json ContentType.
 type PutPoolJSONRequestBody = Pool
 
+// PutPoolEndpointJSONRequestBody defines body for PutPoolEndpoint for application/json ContentType.
+type PutPoolEndpointJSONRequestBody = Endpoint
+
 // PutProviderJSONRequestBody defines body for PutProvider for application/json ContentType.
 type PutProviderJSONRequestBody = Provider
 
@@ -10712,14 +10942,14 @@ type ClientInterface interface {
 	//
 	// Creates one log entry and one revision.
 	// Changes apply in order, and each sees the result of the previous ones.
-	// Each change is one of `editZone`, `putZone`, `deleteZone`, `config`, `putObject`, `deleteObject`, `putControl` or `deleteControl`.
+	// Each change is one of `editZone`, `putZone`, `deleteZone`, `config`, `putObject`, `deleteObject`, `putEndpoint`, `deleteEndpoint`, `putControl` or `deleteControl`.
 	// The first rejected change fails the batch; the response has a pointer to each error.
 	//
 	// A change's `ifMatch` refers to the state before the batch.
 	// The `If-Match` header refers to the revision of the whole state, as returned by `GET /zones`.
 	//
 	// The limits are 10,000 changes and 32 MiB.
-	// Each `config`, `putObject` and `deleteObject` validates the whole configuration, so their count times the number of objects (including endpoints) must not exceed 1,000,000.
+	// Each change to the configuration validates the whole configuration, so their count times the number of objects (including endpoints) must not exceed 1,000,000.
 	// To write many objects, send one `config` with `merge`.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"changes":[{"editZone":{"zone":"example.com","prerequisites":[{"require":"rrsetAbsent","name":"new.example.com","type":"A"}],"updates":[{"op":"add","name":"new.example.com","type":"A","ttl":300,"records":["192.0.2.7"]}]}}]}' http://127.0.0.1:8080/api/v1/changes`
@@ -10733,14 +10963,14 @@ type ClientInterface interface {
 	//
 	// Creates one log entry and one revision.
 	// Changes apply in order, and each sees the result of the previous ones.
-	// Each change is one of `editZone`, `putZone`, `deleteZone`, `config`, `putObject`, `deleteObject`, `putControl` or `deleteControl`.
+	// Each change is one of `editZone`, `putZone`, `deleteZone`, `config`, `putObject`, `deleteObject`, `putEndpoint`, `deleteEndpoint`, `putControl` or `deleteControl`.
 	// The first rejected change fails the batch; the response has a pointer to each error.
 	//
 	// A change's `ifMatch` refers to the state before the batch.
 	// The `If-Match` header refers to the revision of the whole state, as returned by `GET /zones`.
 	//
 	// The limits are 10,000 changes and 32 MiB.
-	// Each `config`, `putObject` and `deleteObject` validates the whole configuration, so their count times the number of objects (including endpoints) must not exceed 1,000,000.
+	// Each change to the configuration validates the whole configuration, so their count times the number of objects (including endpoints) must not exceed 1,000,000.
 	// To write many objects, send one `config` with `merge`.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"changes":[{"editZone":{"zone":"example.com","prerequisites":[{"require":"rrsetAbsent","name":"new.example.com","type":"A"}],"updates":[{"op":"add","name":"new.example.com","type":"A","ttl":300,"records":["192.0.2.7"]}]}}]}' http://127.0.0.1:8080/api/v1/changes`
@@ -10807,6 +11037,7 @@ type ClientInterface interface {
 	//
 	// Accepts up to 32 MiB of JSON or YAML, parsed strictly.
 	// With `dryRun=true`, returns the plan and changes nothing.
+	// Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/yaml' --data-binary @meridian.yaml -X PUT 'http://127.0.0.1:8080/api/v1/config?dryRun=true'`
 	//
@@ -10819,6 +11050,7 @@ type ClientInterface interface {
 	//
 	// Accepts up to 32 MiB of JSON or YAML, parsed strictly.
 	// With `dryRun=true`, returns the plan and changes nothing.
+	// Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/yaml' --data-binary @meridian.yaml -X PUT 'http://127.0.0.1:8080/api/v1/config?dryRun=true'`
 	//
@@ -11507,7 +11739,7 @@ type ClientInterface interface {
 
 	// DeletePool Delete a pool
 	//
-	// Returns `conflict` if other objects refer to it, and names them.
+	// Returns `conflict` if other objects refer to it, and names them. A pool that holds endpoints of other owners needs `force` (`needs-force`).
 	//
 	// Corresponds with DELETE /pools/{name} (the `DeletePool` operationId).
 	DeletePool(ctx context.Context, name string, params *DeletePoolParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -11519,6 +11751,8 @@ type ClientInterface interface {
 
 	// PutPoolWithBody Create or replace a pool
 	//
+	// Stored endpoints that the body omits are kept if they have an owner other than the pool's (warning `owned-kept`).
+	// A write that takes the last endpoint from a service is refused (`needs-force`) unless `force` is set.
 	// The body can be up to 4 MiB, and its name must match the path.
 	// Other objects stay unchanged, and the resulting configuration must be valid.
 	// `If-Match` takes this object's revision, so writes to different objects do not conflict.
@@ -11531,6 +11765,8 @@ type ClientInterface interface {
 
 	// PutPool Create or replace a pool
 	//
+	// Stored endpoints that the body omits are kept if they have an owner other than the pool's (warning `owned-kept`).
+	// A write that takes the last endpoint from a service is refused (`needs-force`) unless `force` is set.
 	// The body can be up to 4 MiB, and its name must match the path.
 	// Other objects stay unchanged, and the resulting configuration must be valid.
 	// `If-Match` takes this object's revision, so writes to different objects do not conflict.
@@ -11540,6 +11776,48 @@ type ClientInterface interface {
 	//
 	// Corresponds with PUT /pools/{name} (the `PutPool` operationId).
 	PutPool(ctx context.Context, name string, params *PutPoolParams, body PutPoolJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// DeletePoolEndpoint Delete one endpoint of a pool
+	//
+	// Returns `not-found` if the pool or the endpoint does not exist. Needs feature level 12.
+	// A pool with an owner may lose its last endpoint, so that its users can be removed in any order. Services then
+	// use their other pools. A service without any endpoint answers with no records (NODATA), and every write or preview
+	// that leaves or creates one warns of it (`service-empty`). Show that warning to the user.
+	// Safety rules still apply, and a service is never left with drained endpoints only.
+	//
+	// Corresponds with DELETE /pools/{name}/endpoints/{endpoint} (the `DeletePoolEndpoint` operationId).
+	DeletePoolEndpoint(ctx context.Context, name string, endpoint string, params *DeletePoolEndpointParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetPoolEndpoint Read one endpoint of a pool
+	//
+	// Corresponds with GET /pools/{name}/endpoints/{endpoint} (the `GetPoolEndpoint` operationId).
+	GetPoolEndpoint(ctx context.Context, name string, endpoint string, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PutPoolEndpointWithBody Create or replace one endpoint of a pool
+	//
+	// The pool must exist, and the name in the body must match the path. Needs feature level 12.
+	// The rest of the pool stays as it is, so parallel writers need no `If-Match`; that header takes the pool's revision.
+	// Use `If-None-Match: *` to create only. Scopes and review rules treat this as a change to the pool.
+	//
+	// Give the endpoint an owner other than the pool's. Otherwise the next write of the pool that omits it deletes it.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with PUT /pools/{name}/endpoints/{endpoint} (the `PutPoolEndpoint` operationId).
+	PutPoolEndpointWithBody(ctx context.Context, name string, endpoint string, params *PutPoolEndpointParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PutPoolEndpoint Create or replace one endpoint of a pool
+	//
+	// The pool must exist, and the name in the body must match the path. Needs feature level 12.
+	// The rest of the pool stays as it is, so parallel writers need no `If-Match`; that header takes the pool's revision.
+	// Use `If-None-Match: *` to create only. Scopes and review rules treat this as a change to the pool.
+	//
+	// Give the endpoint an owner other than the pool's. Otherwise the next write of the pool that omits it deletes it.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with PUT /pools/{name}/endpoints/{endpoint} (the `PutPoolEndpoint` operationId).
+	PutPoolEndpoint(ctx context.Context, name string, endpoint string, params *PutPoolEndpointParams, body PutPoolEndpointJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListPrimaries List the primary of each database pool
 	//
@@ -13049,14 +13327,14 @@ func (c *Client) ListCertificates(ctx context.Context, params *ListCertificatesP
 //
 // Creates one log entry and one revision.
 // Changes apply in order, and each sees the result of the previous ones.
-// Each change is one of `editZone`, `putZone`, `deleteZone`, `config`, `putObject`, `deleteObject`, `putControl` or `deleteControl`.
+// Each change is one of `editZone`, `putZone`, `deleteZone`, `config`, `putObject`, `deleteObject`, `putEndpoint`, `deleteEndpoint`, `putControl` or `deleteControl`.
 // The first rejected change fails the batch; the response has a pointer to each error.
 //
 // A change's `ifMatch` refers to the state before the batch.
 // The `If-Match` header refers to the revision of the whole state, as returned by `GET /zones`.
 //
 // The limits are 10,000 changes and 32 MiB.
-// Each `config`, `putObject` and `deleteObject` validates the whole configuration, so their count times the number of objects (including endpoints) must not exceed 1,000,000.
+// Each change to the configuration validates the whole configuration, so their count times the number of objects (including endpoints) must not exceed 1,000,000.
 // To write many objects, send one `config` with `merge`.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"changes":[{"editZone":{"zone":"example.com","prerequisites":[{"require":"rrsetAbsent","name":"new.example.com","type":"A"}],"updates":[{"op":"add","name":"new.example.com","type":"A","ttl":300,"records":["192.0.2.7"]}]}}]}' http://127.0.0.1:8080/api/v1/changes`
@@ -13080,14 +13358,14 @@ func (c *Client) PostChangesWithBody(ctx context.Context, params *PostChangesPar
 //
 // Creates one log entry and one revision.
 // Changes apply in order, and each sees the result of the previous ones.
-// Each change is one of `editZone`, `putZone`, `deleteZone`, `config`, `putObject`, `deleteObject`, `putControl` or `deleteControl`.
+// Each change is one of `editZone`, `putZone`, `deleteZone`, `config`, `putObject`, `deleteObject`, `putEndpoint`, `deleteEndpoint`, `putControl` or `deleteControl`.
 // The first rejected change fails the batch; the response has a pointer to each error.
 //
 // A change's `ifMatch` refers to the state before the batch.
 // The `If-Match` header refers to the revision of the whole state, as returned by `GET /zones`.
 //
 // The limits are 10,000 changes and 32 MiB.
-// Each `config`, `putObject` and `deleteObject` validates the whole configuration, so their count times the number of objects (including endpoints) must not exceed 1,000,000.
+// Each change to the configuration validates the whole configuration, so their count times the number of objects (including endpoints) must not exceed 1,000,000.
 // To write many objects, send one `config` with `merge`.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"changes":[{"editZone":{"zone":"example.com","prerequisites":[{"require":"rrsetAbsent","name":"new.example.com","type":"A"}],"updates":[{"op":"add","name":"new.example.com","type":"A","ttl":300,"records":["192.0.2.7"]}]}}]}' http://127.0.0.1:8080/api/v1/changes`
@@ -13224,6 +13502,7 @@ func (c *Client) GetConfig(ctx context.Context, reqEditors ...RequestEditorFn) (
 //
 // Accepts up to 32 MiB of JSON or YAML, parsed strictly.
 // With `dryRun=true`, returns the plan and changes nothing.
+// Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/yaml' --data-binary @meridian.yaml -X PUT 'http://127.0.0.1:8080/api/v1/config?dryRun=true'`
 //
@@ -13246,6 +13525,7 @@ func (c *Client) PutConfigWithBody(ctx context.Context, params *PutConfigParams,
 //
 // Accepts up to 32 MiB of JSON or YAML, parsed strictly.
 // With `dryRun=true`, returns the plan and changes nothing.
+// Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/yaml' --data-binary @meridian.yaml -X PUT 'http://127.0.0.1:8080/api/v1/config?dryRun=true'`
 //
@@ -14694,7 +14974,7 @@ func (c *Client) ListPools(ctx context.Context, reqEditors ...RequestEditorFn) (
 
 // DeletePool Delete a pool
 //
-// Returns `conflict` if other objects refer to it, and names them.
+// Returns `conflict` if other objects refer to it, and names them. A pool that holds endpoints of other owners needs `force` (`needs-force`).
 //
 // Corresponds with DELETE /pools/{name} (the `DeletePool` operationId).
 func (c *Client) DeletePool(ctx context.Context, name string, params *DeletePoolParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14726,6 +15006,8 @@ func (c *Client) GetPool(ctx context.Context, name string, reqEditors ...Request
 
 // PutPoolWithBody Create or replace a pool
 //
+// Stored endpoints that the body omits are kept if they have an owner other than the pool's (warning `owned-kept`).
+// A write that takes the last endpoint from a service is refused (`needs-force`) unless `force` is set.
 // The body can be up to 4 MiB, and its name must match the path.
 // Other objects stay unchanged, and the resulting configuration must be valid.
 // `If-Match` takes this object's revision, so writes to different objects do not conflict.
@@ -14748,6 +15030,8 @@ func (c *Client) PutPoolWithBody(ctx context.Context, name string, params *PutPo
 
 // PutPool Create or replace a pool
 //
+// Stored endpoints that the body omits are kept if they have an owner other than the pool's (warning `owned-kept`).
+// A write that takes the last endpoint from a service is refused (`needs-force`) unless `force` is set.
 // The body can be up to 4 MiB, and its name must match the path.
 // Other objects stay unchanged, and the resulting configuration must be valid.
 // `If-Match` takes this object's revision, so writes to different objects do not conflict.
@@ -14758,6 +15042,88 @@ func (c *Client) PutPoolWithBody(ctx context.Context, name string, params *PutPo
 // Corresponds with PUT /pools/{name} (the `PutPool` operationId).
 func (c *Client) PutPool(ctx context.Context, name string, params *PutPoolParams, body PutPoolJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewPutPoolRequest(c.Server, name, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// DeletePoolEndpoint Delete one endpoint of a pool
+//
+// Returns `not-found` if the pool or the endpoint does not exist. Needs feature level 12.
+// A pool with an owner may lose its last endpoint, so that its users can be removed in any order. Services then
+// use their other pools. A service without any endpoint answers with no records (NODATA), and every write or preview
+// that leaves or creates one warns of it (`service-empty`). Show that warning to the user.
+// Safety rules still apply, and a service is never left with drained endpoints only.
+//
+// Corresponds with DELETE /pools/{name}/endpoints/{endpoint} (the `DeletePoolEndpoint` operationId).
+func (c *Client) DeletePoolEndpoint(ctx context.Context, name string, endpoint string, params *DeletePoolEndpointParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewDeletePoolEndpointRequest(c.Server, name, endpoint, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetPoolEndpoint Read one endpoint of a pool
+//
+// Corresponds with GET /pools/{name}/endpoints/{endpoint} (the `GetPoolEndpoint` operationId).
+func (c *Client) GetPoolEndpoint(ctx context.Context, name string, endpoint string, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetPoolEndpointRequest(c.Server, name, endpoint)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PutPoolEndpointWithBody Create or replace one endpoint of a pool
+//
+// The pool must exist, and the name in the body must match the path. Needs feature level 12.
+// The rest of the pool stays as it is, so parallel writers need no `If-Match`; that header takes the pool's revision.
+// Use `If-None-Match: *` to create only. Scopes and review rules treat this as a change to the pool.
+//
+// Give the endpoint an owner other than the pool's. Otherwise the next write of the pool that omits it deletes it.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with PUT /pools/{name}/endpoints/{endpoint} (the `PutPoolEndpoint` operationId).
+func (c *Client) PutPoolEndpointWithBody(ctx context.Context, name string, endpoint string, params *PutPoolEndpointParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPutPoolEndpointRequestWithBody(c.Server, name, endpoint, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PutPoolEndpoint Create or replace one endpoint of a pool
+//
+// The pool must exist, and the name in the body must match the path. Needs feature level 12.
+// The rest of the pool stays as it is, so parallel writers need no `If-Match`; that header takes the pool's revision.
+// Use `If-None-Match: *` to create only. Scopes and review rules treat this as a change to the pool.
+//
+// Give the endpoint an owner other than the pool's. Otherwise the next write of the pool that omits it deletes it.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with PUT /pools/{name}/endpoints/{endpoint} (the `PutPoolEndpoint` operationId).
+func (c *Client) PutPoolEndpoint(ctx context.Context, name string, endpoint string, params *PutPoolEndpointParams, body PutPoolEndpointJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPutPoolEndpointRequest(c.Server, name, endpoint, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -22138,6 +22504,258 @@ func NewPutPoolRequestWithBody(server string, name string, params *PutPoolParams
 				rawQueryFragments = append(rawQueryFragments, qp)
 			}
 		}
+
+		if params.ReplaceRecords != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "replaceRecords", *params.ReplaceRecords, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPut, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		var headerParam0 string
+
+		headerParam0, err = runtime.StyleParamWithOptions("simple", false, "If-Match", params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		req.Header.Set("If-Match", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		req.Header.Set("If-None-Match", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		req.Header.Set("Idempotency-Key", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam3)
+
+		var headerParam4 string
+
+		headerParam4, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam4)
+
+	}
+
+	return req, nil
+}
+
+// NewDeletePoolEndpointRequest constructs an http.Request for the DeletePoolEndpoint method
+func NewDeletePoolEndpointRequest(server string, name string, endpoint string, params *DeletePoolEndpointParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "endpoint", endpoint, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/pools/%s/endpoints/%s", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodDelete, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		var headerParam0 string
+
+		headerParam0, err = runtime.StyleParamWithOptions("simple", false, "If-Match", params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		req.Header.Set("If-Match", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		req.Header.Set("Idempotency-Key", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam3)
+
+	}
+
+	return req, nil
+}
+
+// NewGetPoolEndpointRequest constructs an http.Request for the GetPoolEndpoint method
+func NewGetPoolEndpointRequest(server string, name string, endpoint string) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "endpoint", endpoint, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/pools/%s/endpoints/%s", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewPutPoolEndpointRequest calls the generic PutPoolEndpoint builder with application/json body
+func NewPutPoolEndpointRequest(server string, name string, endpoint string, params *PutPoolEndpointParams, body PutPoolEndpointJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPutPoolEndpointRequestWithBody(server, name, endpoint, params, "application/json", bodyReader)
+}
+
+// NewPutPoolEndpointRequestWithBody constructs an http.Request for the PutPoolEndpoint method, with any body, and a specified content type
+func NewPutPoolEndpointRequestWithBody(server string, name string, endpoint string, params *PutPoolEndpointParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "endpoint", endpoint, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/pools/%s/endpoints/%s", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
 
 		if params.ReplaceRecords != nil {
 

@@ -1308,14 +1308,14 @@ type ClientWithResponsesInterface interface {
 	//
 	// Creates one log entry and one revision.
 	// Changes apply in order, and each sees the result of the previous ones.
-	// Each change is one of `editZone`, `putZone`, `deleteZone`, `config`, `putObject`, `deleteObject`, `putControl` or `deleteControl`.
+	// Each change is one of `editZone`, `putZone`, `deleteZone`, `config`, `putObject`, `deleteObject`, `putEndpoint`, `deleteEndpoint`, `putControl` or `deleteControl`.
 	// The first rejected change fails the batch; the response has a pointer to each error.
 	//
 	// A change's `ifMatch` refers to the state before the batch.
 	// The `If-Match` header refers to the revision of the whole state, as returned by `GET /zones`.
 	//
 	// The limits are 10,000 changes and 32 MiB.
-	// Each `config`, `putObject` and `deleteObject` validates the whole configuration, so their count times the number of objects (including endpoints) must not exceed 1,000,000.
+	// Each change to the configuration validates the whole configuration, so their count times the number of objects (including endpoints) must not exceed 1,000,000.
 	// To write many objects, send one `config` with `merge`.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"changes":[{"editZone":{"zone":"example.com","prerequisites":[{"require":"rrsetAbsent","name":"new.example.com","type":"A"}],"updates":[{"op":"add","name":"new.example.com","type":"A","ttl":300,"records":["192.0.2.7"]}]}}]}' http://127.0.0.1:8080/api/v1/changes`
@@ -1329,14 +1329,14 @@ type ClientWithResponsesInterface interface {
 	//
 	// Creates one log entry and one revision.
 	// Changes apply in order, and each sees the result of the previous ones.
-	// Each change is one of `editZone`, `putZone`, `deleteZone`, `config`, `putObject`, `deleteObject`, `putControl` or `deleteControl`.
+	// Each change is one of `editZone`, `putZone`, `deleteZone`, `config`, `putObject`, `deleteObject`, `putEndpoint`, `deleteEndpoint`, `putControl` or `deleteControl`.
 	// The first rejected change fails the batch; the response has a pointer to each error.
 	//
 	// A change's `ifMatch` refers to the state before the batch.
 	// The `If-Match` header refers to the revision of the whole state, as returned by `GET /zones`.
 	//
 	// The limits are 10,000 changes and 32 MiB.
-	// Each `config`, `putObject` and `deleteObject` validates the whole configuration, so their count times the number of objects (including endpoints) must not exceed 1,000,000.
+	// Each change to the configuration validates the whole configuration, so their count times the number of objects (including endpoints) must not exceed 1,000,000.
 	// To write many objects, send one `config` with `merge`.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"changes":[{"editZone":{"zone":"example.com","prerequisites":[{"require":"rrsetAbsent","name":"new.example.com","type":"A"}],"updates":[{"op":"add","name":"new.example.com","type":"A","ttl":300,"records":["192.0.2.7"]}]}}]}' http://127.0.0.1:8080/api/v1/changes`
@@ -1411,6 +1411,7 @@ type ClientWithResponsesInterface interface {
 	//
 	// Accepts up to 32 MiB of JSON or YAML, parsed strictly.
 	// With `dryRun=true`, returns the plan and changes nothing.
+	// Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/yaml' --data-binary @meridian.yaml -X PUT 'http://127.0.0.1:8080/api/v1/config?dryRun=true'`
 	//
@@ -1423,6 +1424,7 @@ type ClientWithResponsesInterface interface {
 	//
 	// Accepts up to 32 MiB of JSON or YAML, parsed strictly.
 	// With `dryRun=true`, returns the plan and changes nothing.
+	// Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/yaml' --data-binary @meridian.yaml -X PUT 'http://127.0.0.1:8080/api/v1/config?dryRun=true'`
 	//
@@ -2197,7 +2199,7 @@ type ClientWithResponsesInterface interface {
 
 	// DeletePoolWithResponse Delete a pool
 	//
-	// Returns `conflict` if other objects refer to it, and names them.
+	// Returns `conflict` if other objects refer to it, and names them. A pool that holds endpoints of other owners needs `force` (`needs-force`).
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -2213,6 +2215,8 @@ type ClientWithResponsesInterface interface {
 
 	// PutPoolWithBodyWithResponse Create or replace a pool
 	//
+	// Stored endpoints that the body omits are kept if they have an owner other than the pool's (warning `owned-kept`).
+	// A write that takes the last endpoint from a service is refused (`needs-force`) unless `force` is set.
 	// The body can be up to 4 MiB, and its name must match the path.
 	// Other objects stay unchanged, and the resulting configuration must be valid.
 	// `If-Match` takes this object's revision, so writes to different objects do not conflict.
@@ -2225,6 +2229,8 @@ type ClientWithResponsesInterface interface {
 
 	// PutPoolWithResponse Create or replace a pool
 	//
+	// Stored endpoints that the body omits are kept if they have an owner other than the pool's (warning `owned-kept`).
+	// A write that takes the last endpoint from a service is refused (`needs-force`) unless `force` is set.
 	// The body can be up to 4 MiB, and its name must match the path.
 	// Other objects stay unchanged, and the resulting configuration must be valid.
 	// `If-Match` takes this object's revision, so writes to different objects do not conflict.
@@ -2234,6 +2240,52 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with PUT /pools/{name} (the `PutPool` operationId).
 	PutPoolWithResponse(ctx context.Context, name string, params *PutPoolParams, body PutPoolJSONRequestBody, reqEditors ...RequestEditorFn) (*PutPoolResponse, error)
+
+	// DeletePoolEndpointWithResponse Delete one endpoint of a pool
+	//
+	// Returns `not-found` if the pool or the endpoint does not exist. Needs feature level 12.
+	// A pool with an owner may lose its last endpoint, so that its users can be removed in any order. Services then
+	// use their other pools. A service without any endpoint answers with no records (NODATA), and every write or preview
+	// that leaves or creates one warns of it (`service-empty`). Show that warning to the user.
+	// Safety rules still apply, and a service is never left with drained endpoints only.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with DELETE /pools/{name}/endpoints/{endpoint} (the `DeletePoolEndpoint` operationId).
+	DeletePoolEndpointWithResponse(ctx context.Context, name string, endpoint string, params *DeletePoolEndpointParams, reqEditors ...RequestEditorFn) (*DeletePoolEndpointResponse, error)
+
+	// GetPoolEndpointWithResponse Read one endpoint of a pool
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /pools/{name}/endpoints/{endpoint} (the `GetPoolEndpoint` operationId).
+	GetPoolEndpointWithResponse(ctx context.Context, name string, endpoint string, reqEditors ...RequestEditorFn) (*GetPoolEndpointResponse, error)
+
+	// PutPoolEndpointWithBodyWithResponse Create or replace one endpoint of a pool
+	//
+	// The pool must exist, and the name in the body must match the path. Needs feature level 12.
+	// The rest of the pool stays as it is, so parallel writers need no `If-Match`; that header takes the pool's revision.
+	// Use `If-None-Match: *` to create only. Scopes and review rules treat this as a change to the pool.
+	//
+	// Give the endpoint an owner other than the pool's. Otherwise the next write of the pool that omits it deletes it.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PUT /pools/{name}/endpoints/{endpoint} (the `PutPoolEndpoint` operationId).
+	PutPoolEndpointWithBodyWithResponse(ctx context.Context, name string, endpoint string, params *PutPoolEndpointParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutPoolEndpointResponse, error)
+
+	// PutPoolEndpointWithResponse Create or replace one endpoint of a pool
+	//
+	// The pool must exist, and the name in the body must match the path. Needs feature level 12.
+	// The rest of the pool stays as it is, so parallel writers need no `If-Match`; that header takes the pool's revision.
+	// Use `If-None-Match: *` to create only. Scopes and review rules treat this as a change to the pool.
+	//
+	// Give the endpoint an owner other than the pool's. Otherwise the next write of the pool that omits it deletes it.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PUT /pools/{name}/endpoints/{endpoint} (the `PutPoolEndpoint` operationId).
+	PutPoolEndpointWithResponse(ctx context.Context, name string, endpoint string, params *PutPoolEndpointParams, body PutPoolEndpointJSONRequestBody, reqEditors ...RequestEditorFn) (*PutPoolEndpointResponse, error)
 
 	// ListPrimariesWithResponse List the primary of each database pool
 	//
@@ -8089,6 +8141,189 @@ func (r PutPoolResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r PutPoolResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// DeletePoolEndpointResponse200Headers the declared response headers of an HTTP 200 response for DeletePoolEndpoint
+type DeletePoolEndpointResponse200Headers struct {
+	ETag   string
+	XIndex uint64
+}
+
+type DeletePoolEndpointResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Written
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *DeletePoolEndpointResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r DeletePoolEndpointResponse) GetJSON200() *Written {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r DeletePoolEndpointResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r DeletePoolEndpointResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r DeletePoolEndpointResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r DeletePoolEndpointResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r DeletePoolEndpointResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// GetPoolEndpointResponse200Headers the declared response headers of an HTTP 200 response for GetPoolEndpoint
+type GetPoolEndpointResponse200Headers struct {
+	ETag   string
+	XIndex uint64
+}
+
+type GetPoolEndpointResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Endpoint
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *GetPoolEndpointResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetPoolEndpointResponse) GetJSON200() *Endpoint {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetPoolEndpointResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetPoolEndpointResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetPoolEndpointResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetPoolEndpointResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetPoolEndpointResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// PutPoolEndpointResponse200Headers the declared response headers of an HTTP 200 response for PutPoolEndpoint
+type PutPoolEndpointResponse200Headers struct {
+	ETag   string
+	XIndex uint64
+}
+
+// PutPoolEndpointResponse201Headers the declared response headers of an HTTP 201 response for PutPoolEndpoint
+type PutPoolEndpointResponse201Headers struct {
+	ETag   string
+	XIndex uint64
+}
+
+type PutPoolEndpointResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Written
+	// JSON201 the response for an HTTP 201 `application/json` response
+	JSON201 *Written
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *PutPoolEndpointResponse200Headers
+	// Headers201 the parsed response headers for an HTTP 201 response
+	Headers201 *PutPoolEndpointResponse201Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r PutPoolEndpointResponse) GetJSON200() *Written {
+	return r.JSON200
+}
+
+// GetJSON201 returns the response for an HTTP 201 `application/json` response
+func (r PutPoolEndpointResponse) GetJSON201() *Written {
+	return r.JSON201
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r PutPoolEndpointResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r PutPoolEndpointResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r PutPoolEndpointResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PutPoolEndpointResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r PutPoolEndpointResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -14376,14 +14611,14 @@ func (c *ClientWithResponses) ListCertificatesWithResponse(ctx context.Context, 
 //
 // Creates one log entry and one revision.
 // Changes apply in order, and each sees the result of the previous ones.
-// Each change is one of `editZone`, `putZone`, `deleteZone`, `config`, `putObject`, `deleteObject`, `putControl` or `deleteControl`.
+// Each change is one of `editZone`, `putZone`, `deleteZone`, `config`, `putObject`, `deleteObject`, `putEndpoint`, `deleteEndpoint`, `putControl` or `deleteControl`.
 // The first rejected change fails the batch; the response has a pointer to each error.
 //
 // A change's `ifMatch` refers to the state before the batch.
 // The `If-Match` header refers to the revision of the whole state, as returned by `GET /zones`.
 //
 // The limits are 10,000 changes and 32 MiB.
-// Each `config`, `putObject` and `deleteObject` validates the whole configuration, so their count times the number of objects (including endpoints) must not exceed 1,000,000.
+// Each change to the configuration validates the whole configuration, so their count times the number of objects (including endpoints) must not exceed 1,000,000.
 // To write many objects, send one `config` with `merge`.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"changes":[{"editZone":{"zone":"example.com","prerequisites":[{"require":"rrsetAbsent","name":"new.example.com","type":"A"}],"updates":[{"op":"add","name":"new.example.com","type":"A","ttl":300,"records":["192.0.2.7"]}]}}]}' http://127.0.0.1:8080/api/v1/changes`
@@ -14403,14 +14638,14 @@ func (c *ClientWithResponses) PostChangesWithBodyWithResponse(ctx context.Contex
 //
 // Creates one log entry and one revision.
 // Changes apply in order, and each sees the result of the previous ones.
-// Each change is one of `editZone`, `putZone`, `deleteZone`, `config`, `putObject`, `deleteObject`, `putControl` or `deleteControl`.
+// Each change is one of `editZone`, `putZone`, `deleteZone`, `config`, `putObject`, `deleteObject`, `putEndpoint`, `deleteEndpoint`, `putControl` or `deleteControl`.
 // The first rejected change fails the batch; the response has a pointer to each error.
 //
 // A change's `ifMatch` refers to the state before the batch.
 // The `If-Match` header refers to the revision of the whole state, as returned by `GET /zones`.
 //
 // The limits are 10,000 changes and 32 MiB.
-// Each `config`, `putObject` and `deleteObject` validates the whole configuration, so their count times the number of objects (including endpoints) must not exceed 1,000,000.
+// Each change to the configuration validates the whole configuration, so their count times the number of objects (including endpoints) must not exceed 1,000,000.
 // To write many objects, send one `config` with `merge`.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"changes":[{"editZone":{"zone":"example.com","prerequisites":[{"require":"rrsetAbsent","name":"new.example.com","type":"A"}],"updates":[{"op":"add","name":"new.example.com","type":"A","ttl":300,"records":["192.0.2.7"]}]}}]}' http://127.0.0.1:8080/api/v1/changes`
@@ -14527,6 +14762,7 @@ func (c *ClientWithResponses) GetConfigWithResponse(ctx context.Context, reqEdit
 //
 // Accepts up to 32 MiB of JSON or YAML, parsed strictly.
 // With `dryRun=true`, returns the plan and changes nothing.
+// Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/yaml' --data-binary @meridian.yaml -X PUT 'http://127.0.0.1:8080/api/v1/config?dryRun=true'`
 //
@@ -14545,6 +14781,7 @@ func (c *ClientWithResponses) PutConfigWithBodyWithResponse(ctx context.Context,
 //
 // Accepts up to 32 MiB of JSON or YAML, parsed strictly.
 // With `dryRun=true`, returns the plan and changes nothing.
+// Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/yaml' --data-binary @meridian.yaml -X PUT 'http://127.0.0.1:8080/api/v1/config?dryRun=true'`
 //
@@ -15775,7 +16012,7 @@ func (c *ClientWithResponses) ListPoolsWithResponse(ctx context.Context, reqEdit
 
 // DeletePoolWithResponse Delete a pool
 //
-// Returns `conflict` if other objects refer to it, and names them.
+// Returns `conflict` if other objects refer to it, and names them. A pool that holds endpoints of other owners needs `force` (`needs-force`).
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15803,6 +16040,8 @@ func (c *ClientWithResponses) GetPoolWithResponse(ctx context.Context, name stri
 
 // PutPoolWithBodyWithResponse Create or replace a pool
 //
+// Stored endpoints that the body omits are kept if they have an owner other than the pool's (warning `owned-kept`).
+// A write that takes the last endpoint from a service is refused (`needs-force`) unless `force` is set.
 // The body can be up to 4 MiB, and its name must match the path.
 // Other objects stay unchanged, and the resulting configuration must be valid.
 // `If-Match` takes this object's revision, so writes to different objects do not conflict.
@@ -15821,6 +16060,8 @@ func (c *ClientWithResponses) PutPoolWithBodyWithResponse(ctx context.Context, n
 
 // PutPoolWithResponse Create or replace a pool
 //
+// Stored endpoints that the body omits are kept if they have an owner other than the pool's (warning `owned-kept`).
+// A write that takes the last endpoint from a service is refused (`needs-force`) unless `force` is set.
 // The body can be up to 4 MiB, and its name must match the path.
 // Other objects stay unchanged, and the resulting configuration must be valid.
 // `If-Match` takes this object's revision, so writes to different objects do not conflict.
@@ -15835,6 +16076,76 @@ func (c *ClientWithResponses) PutPoolWithResponse(ctx context.Context, name stri
 		return nil, err
 	}
 	return ParsePutPoolResponse(rsp)
+}
+
+// DeletePoolEndpointWithResponse Delete one endpoint of a pool
+//
+// Returns `not-found` if the pool or the endpoint does not exist. Needs feature level 12.
+// A pool with an owner may lose its last endpoint, so that its users can be removed in any order. Services then
+// use their other pools. A service without any endpoint answers with no records (NODATA), and every write or preview
+// that leaves or creates one warns of it (`service-empty`). Show that warning to the user.
+// Safety rules still apply, and a service is never left with drained endpoints only.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with DELETE /pools/{name}/endpoints/{endpoint} (the `DeletePoolEndpoint` operationId).
+func (c *ClientWithResponses) DeletePoolEndpointWithResponse(ctx context.Context, name string, endpoint string, params *DeletePoolEndpointParams, reqEditors ...RequestEditorFn) (*DeletePoolEndpointResponse, error) {
+	rsp, err := c.DeletePoolEndpoint(ctx, name, endpoint, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseDeletePoolEndpointResponse(rsp)
+}
+
+// GetPoolEndpointWithResponse Read one endpoint of a pool
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /pools/{name}/endpoints/{endpoint} (the `GetPoolEndpoint` operationId).
+func (c *ClientWithResponses) GetPoolEndpointWithResponse(ctx context.Context, name string, endpoint string, reqEditors ...RequestEditorFn) (*GetPoolEndpointResponse, error) {
+	rsp, err := c.GetPoolEndpoint(ctx, name, endpoint, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetPoolEndpointResponse(rsp)
+}
+
+// PutPoolEndpointWithBodyWithResponse Create or replace one endpoint of a pool
+//
+// The pool must exist, and the name in the body must match the path. Needs feature level 12.
+// The rest of the pool stays as it is, so parallel writers need no `If-Match`; that header takes the pool's revision.
+// Use `If-None-Match: *` to create only. Scopes and review rules treat this as a change to the pool.
+//
+// Give the endpoint an owner other than the pool's. Otherwise the next write of the pool that omits it deletes it.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PUT /pools/{name}/endpoints/{endpoint} (the `PutPoolEndpoint` operationId).
+func (c *ClientWithResponses) PutPoolEndpointWithBodyWithResponse(ctx context.Context, name string, endpoint string, params *PutPoolEndpointParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutPoolEndpointResponse, error) {
+	rsp, err := c.PutPoolEndpointWithBody(ctx, name, endpoint, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePutPoolEndpointResponse(rsp)
+}
+
+// PutPoolEndpointWithResponse Create or replace one endpoint of a pool
+//
+// The pool must exist, and the name in the body must match the path. Needs feature level 12.
+// The rest of the pool stays as it is, so parallel writers need no `If-Match`; that header takes the pool's revision.
+// Use `If-None-Match: *` to create only. Scopes and review rules treat this as a change to the pool.
+//
+// Give the endpoint an owner other than the pool's. Otherwise the next write of the pool that omits it deletes it.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PUT /pools/{name}/endpoints/{endpoint} (the `PutPoolEndpoint` operationId).
+func (c *ClientWithResponses) PutPoolEndpointWithResponse(ctx context.Context, name string, endpoint string, params *PutPoolEndpointParams, body PutPoolEndpointJSONRequestBody, reqEditors ...RequestEditorFn) (*PutPoolEndpointResponse, error) {
+	rsp, err := c.PutPoolEndpoint(ctx, name, endpoint, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePutPoolEndpointResponse(rsp)
 }
 
 // ListPrimariesWithResponse List the primary of each database pool
@@ -21979,6 +22290,189 @@ func ParsePutPoolResponse(rsp *http.Response) (*PutPoolResponse, error) {
 		response.Headers200 = &headers
 	case rsp.StatusCode == 201:
 		var headers PutPoolResponse201Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = value
+		}
+		if values := rsp.Header.Values("X-Index"); len(values) > 0 {
+			var value uint64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "uint64"}); err != nil {
+				return nil, err
+			}
+			headers.XIndex = value
+		}
+		response.Headers201 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseDeletePoolEndpointResponse parses an HTTP response from a DeletePoolEndpointWithResponse call
+func ParseDeletePoolEndpointResponse(rsp *http.Response) (*DeletePoolEndpointResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &DeletePoolEndpointResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Written
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers DeletePoolEndpointResponse200Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = value
+		}
+		if values := rsp.Header.Values("X-Index"); len(values) > 0 {
+			var value uint64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "uint64"}); err != nil {
+				return nil, err
+			}
+			headers.XIndex = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseGetPoolEndpointResponse parses an HTTP response from a GetPoolEndpointWithResponse call
+func ParseGetPoolEndpointResponse(rsp *http.Response) (*GetPoolEndpointResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetPoolEndpointResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Endpoint
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers GetPoolEndpointResponse200Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = value
+		}
+		if values := rsp.Header.Values("X-Index"); len(values) > 0 {
+			var value uint64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "uint64"}); err != nil {
+				return nil, err
+			}
+			headers.XIndex = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParsePutPoolEndpointResponse parses an HTTP response from a PutPoolEndpointWithResponse call
+func ParsePutPoolEndpointResponse(rsp *http.Response) (*PutPoolEndpointResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PutPoolEndpointResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Written
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 201:
+		var dest Written
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON201 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers PutPoolEndpointResponse200Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = value
+		}
+		if values := rsp.Header.Values("X-Index"); len(values) > 0 {
+			var value uint64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "uint64"}); err != nil {
+				return nil, err
+			}
+			headers.XIndex = value
+		}
+		response.Headers200 = &headers
+	case rsp.StatusCode == 201:
+		var headers PutPoolEndpointResponse201Headers
 		if values := rsp.Header.Values("ETag"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {

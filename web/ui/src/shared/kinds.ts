@@ -4,6 +4,7 @@ export interface Change { kind: string; object?: string; objectName?: string; ac
 // `%` stands for the object's name, `@` for its kind and name.
 const phrases: Record<string, string> = {
   'config.put': 'applied a configuration', 'object.put': 'saved @', 'object.delete': 'deleted @', 'batch': 'changed @',
+  'endpoint.put': 'saved an endpoint of @', 'endpoint.delete': 'deleted an endpoint of @',
   'zone.put': 'imported zone %', 'zone.edit': 'edited records in %', 'zone.delete': 'deleted zone %',
   'zone.update': 'sent a dynamic update for %', 'secondary.refresh': 'transferred % again', 'secondary.remove': 'removed secondary zone %',
   'catalog.approve': 'approved the changes of catalog %', 'tsig.put': 'created TSIG key %', 'tsig.edit': 'updated TSIG key %', 'tsig.delete': 'deleted TSIG key %',

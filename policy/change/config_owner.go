@@ -1,0 +1,149 @@
+package change
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/safety"
+)
+
+// warnCoded adds a warning with a code, unless the outcome has maxProblems warnings with that code already.
+func (tx *txn) warnCoded(code, format string, args ...any) {
+	n := 0
+	for _, w := range tx.outcome.Codes {
+		if w.Code == code {
+			n++
+		}
+	}
+	if n < maxProblems {
+		tx.outcome.Warn(message.Coded(code, format, args...))
+	}
+}
+
+// warnOfOwners warns of what a write does to an object, or to endpoints, that have an owner. given is the object in the
+// write, and next is what replaces old.
+func (tx *txn) warnOfOwners(kind policy.ObjectKind, name string, old, given, next any) {
+	if len(kind.OwnersIn(old)) == 0 {
+		return
+	}
+	tx.warnOfOwner(kind.Text+" "+name, kind.OwnerOf(old), kind.OwnerOf(given), !sameJSON(old, next))
+	was, ok := old.(*policy.Pool)
+	if !ok {
+		return
+	}
+	listed, is := given.(*policy.Pool), next.(*policy.Pool)
+	kept := map[string][]string{}
+	for i := range was.Endpoints {
+		e := &was.Endpoints[i]
+		switch j, k := listed.EndpointIndex(e.Name), is.EndpointIndex(e.Name); {
+		case e.Owner == nil:
+		case j >= 0:
+			tx.warnOfOwner("endpoint "+name+"/"+e.Name, e.Owner, listed.Endpoints[j].Owner, !sameJSON(e, &is.Endpoints[k]))
+		case k >= 0:
+			kept[*e.Owner] = append(kept[*e.Owner], name+"/"+e.Name)
+		}
+	}
+	tx.warnOfKept("endpoint", kept)
+}
+
+// warnOfOwner warns if a write takes something from its owner, or changes it without naming an owner.
+func (tx *txn) warnOfOwner(what string, stored, given *string, changed bool) {
+	switch {
+	case stored == nil:
+	case given == nil && changed:
+		tx.warnCoded(message.OwnedChanged, "%s is managed by %s, which may undo this change; make the change there too", what, *stored)
+	case given == nil || *given == *stored:
+	case *given == "":
+		tx.warnCoded(message.OwnerChanged, "%s was managed by %s, and now has no owner", what, *stored)
+	default:
+		tx.warnCoded(message.OwnerChanged, "%s was managed by %s, and is now managed by %s", what, *stored, *given)
+	}
+}
+
+// warnOfKept warns of objects or endpoints that a write omits but does not delete. kept holds their names by owner.
+func (tx *txn) warnOfKept(what string, kept map[string][]string) {
+	for _, owner := range slices.Sorted(maps.Keys(kept)) {
+		tx.warnCoded(message.OwnedKept, "left alone, because managed by %s: %s %s", owner, what, listNames(kept[owner]))
+	}
+}
+
+// listNames joins the first few names and counts the rest.
+func listNames(names []string) string {
+	const most = 10
+	if len(names) > most {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	}
+	return strings.Join(names, ", ")
+}
+
+// withoutOwned returns the names of the objects that a document may delete by omitting them, and warns of the others.
+func (tx *txn) withoutOwned(kind policy.ObjectKind, names []string) []string {
+	kept := map[string][]string{}
+	names = slices.DeleteFunc(names, func(name string) bool {
+		object, _, _ := kind.Get(tx.State, name)
+		owners := kind.OwnersIn(object)
+		if owner := kind.OwnerOf(object); owner != nil {
+			kept[*owner] = append(kept[*owner], name)
+		} else if len(owners) > 0 {
+			tx.warnCoded(message.OwnedKept, "left alone, because it has endpoints managed by %s: pool %s", listNames(owners), name)
+		}
+		return len(owners) > 0
+	})
+	tx.warnOfKept(kind.Text, kept)
+	return names
+}
+
+// checkForeignEndpoints rejects deleting a pool that holds endpoints of other owners, unless force is set.
+func (tx *txn) checkForeignEndpoints(pool *policy.Pool, force bool) error {
+	var foreign []string
+	for i := range pool.Endpoints {
+		if e := &pool.Endpoints[i]; pool.IsForeign(e) {
+			foreign = append(foreign, fmt.Sprintf("%s (%s)", e.Name, *e.Owner))
+		}
+	}
+	switch {
+	case len(foreign) == 0:
+	case force:
+		tx.warnCoded(message.OwnedChanged, "pool %s is deleted with endpoints that others manage: %s", pool.Name, listNames(foreign))
+	default:
+		return apierr.Errorf(apierr.Unsafe, "pool %s holds endpoints that others manage: %s; have their owners remove them first, or use force (--force, or ?force=true)", pool.Name, listNames(foreign)).WithCode(message.NeedsForce)
+	}
+	return nil
+}
+
+// checkEmptied rejects a write of objects that takes the last endpoint from a service, unless force is set.
+func (tx *txn) checkEmptied(before *policy.State, force bool) error {
+	if force || tx.Feature < feature.Owners {
+		return nil
+	}
+	for _, e := range safety.NewlyEmpty(before, tx.State) {
+		if e.Live {
+			return apierr.Errorf(apierr.Unsafe, "service %s would have no endpoint left%s, so its clients would get empty answers; add an endpoint first, or use force (--force, or ?force=true)", e.ID, inBranch(e)).WithCode(message.NeedsForce)
+		}
+	}
+	return nil
+}
+
+// warnOfEmptyServices warns of the services that the change creates or leaves without endpoints.
+func (tx *txn) warnOfEmptyServices(before *policy.State) {
+	if tx.Feature < feature.Owners {
+		return
+	}
+	for _, e := range safety.NewlyEmpty(before, tx.State) {
+		tx.warnCoded(message.ServiceEmpty, "service %s has no endpoint%s, so its clients get empty answers until one is added", e.ID, inBranch(e))
+	}
+}
+
+// inBranch returns the words that name the empty part of a service, if it is not the whole.
+func inBranch(e safety.EmptyService) string {
+	if e.Branch == "" {
+		return ""
+	}
+	return " in the fenced branch " + e.Branch
+}

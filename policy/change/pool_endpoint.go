@@ -1,0 +1,127 @@
+package change
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/message"
+)
+
+// PutEndpoint creates or replaces one endpoint of a pool, and leaves the rest of the pool as it is. IfMatch refers to
+// the pool's revision, or is 0 if the endpoint must not exist. The pointers in a rejection are relative to the endpoint.
+type PutEndpoint struct {
+	Pool           string          `json:"pool"`
+	Endpoint       policy.Endpoint `json:"endpoint"`
+	ReplaceRecords bool            `json:"replaceRecords,omitempty"` // as in RecordOptions
+}
+
+// DeleteEndpoint deletes one endpoint of a pool. IfMatch is as in PutEndpoint. It may take the last endpoint from a
+// service, with a warning, because those who share a pool must be able to leave it in any order.
+type DeleteEndpoint struct {
+	Pool string `json:"pool"`
+	Name string `json:"name"`
+}
+
+// level returns the feature level that the change needs.
+func (PutEndpoint) level() int { return feature.Owners }
+
+// level returns the feature level that the change needs.
+func (DeleteEndpoint) level() int { return feature.Owners }
+
+// subject returns the ID of the object that the change is about.
+func (b PutEndpoint) subject() string { return "pool/" + b.Pool }
+
+// subject returns the ID of the object that the change is about.
+func (b DeleteEndpoint) subject() string { return "pool/" + b.Pool }
+
+// endpointScopeRule returns the pool of the endpoint that a change names, and the zones that it edited. The scope of a
+// region lets a caller drain its endpoints, but not configure them.
+func endpointScopeRule(before, after *policy.State, b Body) []string {
+	return append(recordOptionsOf(b).zoneScopes(before, after), subject(b))
+}
+
+func (b PutEndpoint) apply(tx *txn) error {
+	stored, err := tx.poolOfEndpoint(b, b.Pool, b.Endpoint.Name)
+	if err != nil {
+		return err
+	}
+	next := stored.Spec.WithEndpoint(b.Endpoint)
+	changed := !sameJSON(&stored.Spec, next)
+	if i := stored.Spec.EndpointIndex(b.Endpoint.Name); i >= 0 {
+		tx.warnOfOwner("endpoint "+b.Pool+"/"+b.Endpoint.Name, stored.Spec.Endpoints[i].Owner, b.Endpoint.Owner, changed)
+	}
+	if !changed {
+		tx.outcome.Revision = stored.Rev
+		return nil
+	}
+	i := next.EndpointIndex(b.Endpoint.Name)
+	if next.Owner != nil && next.Endpoints[i].Owner == nil {
+		tx.warnOfOwner("pool "+b.Pool, next.Owner, nil, true)
+	}
+	return tx.replacePool(next, fmt.Sprintf("/endpoints/%d", i))
+}
+
+func (b DeleteEndpoint) apply(tx *txn) error {
+	stored, err := tx.poolOfEndpoint(b, b.Pool, b.Name)
+	if err != nil {
+		return err
+	}
+	next := stored.Spec
+	i := next.EndpointIndex(b.Name)
+	switch {
+	case i < 0:
+		return apierr.Errorf(apierr.NotFound, "pool %q has no endpoint %q", b.Pool, b.Name)
+	case len(next.Endpoints) == 1 && next.Owner == nil:
+		return apierr.Errorf(apierr.Conflict, "%s is the last endpoint of pool %s, and only a pool with an owner may be empty; delete the pool, or give it an owner", b.Name, b.Pool)
+	}
+	next.Endpoints = slices.Delete(slices.Clone(next.Endpoints), i, i+1)
+	return tx.replacePool(&next, "")
+}
+
+// poolOfEndpoint checks the preconditions of a change to one endpoint, and returns the endpoint's pool.
+func (tx *txn) poolOfEndpoint(b Body, pool, endpoint string) (stored policy.Object[policy.Pool], err error) {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
+		return stored, err
+	}
+	stored, ok := tx.Pools.Get(pool)
+	if !ok {
+		return stored, apierr.Errorf(apierr.NotFound, "there is no pool %q", pool)
+	}
+	var rev uint64
+	if was := tx.base.Pools.Ref(pool); was != nil && was.Spec.EndpointIndex(endpoint) >= 0 {
+		rev = was.Rev
+	}
+	if m := tx.change.IfMatch; m != nil && *m == 0 && rev != 0 {
+		return stored, apierr.Errorf(apierr.Stale, "pool %q already has an endpoint %q", pool, endpoint)
+	}
+	if err := tx.checkIfMatch(fmt.Sprintf("endpoint %q of pool %q", endpoint, pool), rev); err != nil {
+		return stored, err
+	}
+	return stored, tx.useRecordOptions(b)
+}
+
+// replacePool stores a changed pool and validates the configuration. The pointers in a rejection are relative to at,
+// which points to an endpoint within the pool. If at is empty, there are none.
+func (tx *txn) replacePool(pool *policy.Pool, at string) error {
+	kind, _ := policy.FindObjectKind("pool")
+	before := tx.Clone()
+	kind.Set(tx.State, pool.Name, pool, tx.nextRevision())
+	err := tx.relativizeProblems(kind, pool.Name, tx.finishConfig(before, 1, false))
+	if refusal, ok := errors.AsType[*apierr.Error](err); ok { // relativizeProblems has copied it
+		for i := range refusal.Problems {
+			p := &refusal.Problems[i]
+			if rest, ok := strings.CutPrefix(p.Pointer, at); ok && at != "" && (rest == "" || rest[0] == '/') {
+				p.Pointer = rest
+			} else if p.Pointer != "" {
+				*p = p.WithText(message.Sprintf("pool/%s: %s", pool.Name, p.Text()))
+				p.Pointer = ""
+			}
+		}
+	}
+	return err
+}
