@@ -16,13 +16,12 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
 )
 
-// upgradeCommands returns the upgrade commands in docs/install.md: for a node that can reload, for one that must
+// upgradeCommands returns the upgrade commands in docs/upgrade.md: for a node that can reload, for one that must
 // restart, and for the cluster at the end.
 func upgradeCommands(t *testing.T) (reload, restart, finish []string) {
 	t.Helper()
-	page := harness.DocFiles(t)[filepath.Join(harness.Root, "docs", "install.md")]
-	_, section, _ := strings.Cut(page, "\n## Upgrade\n")
-	section, _, _ = strings.Cut(section, "\n## ")
+	page := harness.DocFiles(t)[filepath.Join(harness.Root, "docs", "upgrade.md")]
+	_, section, _ := strings.Cut(page, "\n## Upgrade each node\n")
 	var fences [][]string
 	for _, m := range regexp.MustCompile("(?ms)^```\n(.*?)^```").FindAllStringSubmatch(section, -1) {
 		fences = append(fences, strings.Split(strings.TrimSpace(m[1]), "\n"))
