@@ -6,14 +6,16 @@ RACE := $(if $(shell command -v $${CC:-cc} 2>/dev/null),-race)
 PEERS = unbound gdnsd knotd named nsd pdns_server sqlite3 dnsperf kdig nsupdate knsupdate
 PEERS += zonemaster-cli dnsviz delv ldns-verify-zone certbot lego pebble
 PEERS += pgbouncer redis-server redis-sentinel mariadbd patroni etcd nginx haproxy caddy apache2 curl
-PEERS += prometheus promtool prometheus-alertmanager fstrm_capture dnstap-read skopeo helm
+PEERS += prometheus promtool prometheus-alertmanager fstrm_capture dnstap-read skopeo helm tofu
 # Further programs for `make e2e` and `make faults`, which run resolvers and nodes in network namespaces, as root.
 E2E_PEERS = kresd ip nft external-dns
 export PATH := $(CURDIR)/bin/tools:$(PATH)
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 # Leave out gin's msgpack support, which is unused and adds a fifth to the compile time.
 export GOFLAGS := $(filter-out -tags=nomsgpack,$(shell $(GO) env GOFLAGS)) -tags=nomsgpack
-BUILD = CGO_ENABLED=0 $(GO) build -trimpath
+# Every step but the race detector's compiles with these settings, so that the steps share Go's build cache.
+STATIC = CGO_ENABLED=0 GOFLAGS='$(GOFLAGS) -trimpath'
+BUILD = $(STATIC) $(GO) build
 
 # Node.js is needed only to change or check the UI. The binary embeds the committed web/ui/dist.zip.
 NPM := $(shell node -e 'process.exit(parseInt(process.versions.node) >= 20 ? 0 : 1)' 2>/dev/null && command -v npm 2>/dev/null)
@@ -34,13 +36,13 @@ run: build ## the three-region demo on loopback
 
 test: peers ## every test, with the race detector
 	@$(if $(RACE),,echo 'No C compiler: running without the race detector.')
-	$(GO) test $(RACE) -timeout 40m ./...
+	$(GO) test $(RACE) -vet off -gcflags all=-dwarf=false -timeout 40m ./...
 
 # These packages behave differently without root: thread priorities, raw sockets, low ports and file owners.
 PRIVILEGED = ./dnsserver ./probes ./web ./cmd/meridian/node ./cmd/meridian/node/internal/datadir ./cmd/meridian/node/internal/recovery
 
 test-unprivileged: ## as root: the tests that depend on privileges again, as the user nobody
-	$(GO) test $(RACE) -count 1 -skip TestSimulation -timeout 20m -exec '$(CURDIR)/.ci/unprivileged' $(PRIVILEGED)
+	$(STATIC) $(GO) test -vet off -count 1 -skip TestSimulation -timeout 20m -exec '$(CURDIR)/.ci/unprivileged' $(PRIVILEGED)
 
 FUZZTIME ?= 5m
 FUZZ ?= Fuzz
@@ -65,8 +67,8 @@ peers:
 
 check: $(if $(NPM),web/ui/node_modules/.installed) ## formatting, vet, staticcheck, go.mod, and with npm the UI's types and unit tests
 	@out=$$(gofmt -l $$(git ls-files '*.go')); [ -z "$$out" ] || { echo "gofmt would change:"; echo "$$out"; exit 1; }
-	$(GO) vet ./...
-	$(GO) tool staticcheck ./...
+	$(STATIC) $(GO) vet ./...
+	$(STATIC) $(GO) tool staticcheck ./...
 	$(GO) mod tidy -diff
 	$(if $(NPM),cd web/ui && npm run --silent types && npm run --silent check && npm run --silent build -- --check,@echo 'No npm: the UI is not checked.')
 
@@ -113,7 +115,7 @@ TOOL_nfpm = github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.47.0
 TOOL_pebble = github.com/letsencrypt/pebble/v2/cmd/pebble@v2.10.3
 TOOL_external-dns = sigs.k8s.io/external-dns@v0.21.0
 $(TOOLS:%=bin/tools/%):
-	GOBIN="$(CURDIR)/bin/tools" CGO_ENABLED=0 $(GO) install -gcflags 'all=-N -l -dwarf=false' -ldflags '-s -w' $(TOOL_$(@F))
+	GOBIN="$(CURDIR)/bin/tools" $(STATIC) $(GO) install -gcflags 'all=-N -l -dwarf=false' -gcflags std= -ldflags '-s -w' $(TOOL_$(@F))
 
 geo: ## rebuild the embedded country data (needs npm)
 	policy/geo/gen/rebuild.sh
