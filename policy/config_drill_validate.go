@@ -180,7 +180,7 @@ func (v *planValidator) validateTargets(at string, list []string) {
 		case t.Kind == "service":
 			v.p.Add(where, "a drill cannot take out a whole service (%s), because its clients would have nowhere to go; target a part of it, such as pool/NAME", id)
 		case !v.c.hasEndpointIn(t):
-			v.p.Add(where, "there is no endpoint in %s", id)
+			v.p.AddMissing(id, where, "there is no endpoint in %s", id)
 		}
 		seen[id] = true
 	}

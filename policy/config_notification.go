@@ -166,12 +166,12 @@ func (r *Receiver) validate(at string, regions map[string]int, owners map[dnszon
 	}
 	for i, name := range r.Route.Regions {
 		if _, ok := regions[name]; !ok {
-			p.Add(fmt.Sprintf("%s/route/regions/%d", at, i), "there is no region %q", name)
+			p.AddMissing("region/"+name, fmt.Sprintf("%s/route/regions/%d", at, i), "there is no region %q", name)
 		}
 	}
 	for i, name := range r.Route.Services {
 		if _, ok := owners[name]; !ok {
-			p.Add(fmt.Sprintf("%s/route/services/%d", at, i), "there is no service %s", name)
+			p.AddMissing("service/"+name.String(), fmt.Sprintf("%s/route/services/%d", at, i), "there is no service %s", name)
 		}
 	}
 	validateEachOneOf(p, at+"/route/severities", "severity", r.Route.Severities, Severities)

@@ -219,7 +219,7 @@ func recordKind(key string) (AnswerKind, bool) {
 func (o *Pool) validate(at string, regions, monitors map[string]int, list []Region, all []monitor.Monitor, p *apierr.Problems) {
 	if o.Monitor != "" {
 		if _, ok := monitors[o.Monitor]; !ok {
-			p.Add(at+"/monitor", "there is no monitor %q", o.Monitor)
+			p.AddMissing("monitor/"+o.Monitor, at+"/monitor", "there is no monitor %q", o.Monitor)
 		}
 	}
 	if o.Monitor != "" && o.Monitors != nil {
@@ -229,7 +229,7 @@ func (o *Pool) validate(at string, regions, monitors map[string]int, list []Regi
 	for i := range o.Endpoints {
 		e, at := &o.Endpoints[i], fmt.Sprintf("%s/endpoints/%d", at, i)
 		if _, ok := monitors[e.Monitor]; e.Monitor != "" && !ok {
-			p.Add(at+"/monitor", "there is no monitor %q", e.Monitor)
+			p.AddMissing("monitor/"+e.Monitor, at+"/monitor", "there is no monitor %q", e.Monitor)
 		}
 		if e.Monitor != "" && e.Monitors != nil {
 			p.Add(at+"/monitors", "endpoint %q has both monitor (%s) and monitors; use only one", e.Name, e.Monitor)
@@ -238,7 +238,7 @@ func (o *Pool) validate(at string, regions, monitors map[string]int, list []Regi
 	}
 	if o.Region != "" {
 		if _, ok := regions[o.Region]; !ok {
-			p.Add(at+"/region", "there is no region %q", o.Region)
+			p.AddMissing("region/"+o.Region, at+"/region", "there is no region %q", o.Region)
 		}
 	}
 	shared := OwnerName(o.Owner) != "" // others add and remove its endpoints, in any order
@@ -318,7 +318,7 @@ func (e *Endpoint) validate(at string, pool *Pool, regions map[string]int, list 
 	name := e.RegionOr(pool)
 	i, ok := regions[name]
 	if e.Region != "" && !ok {
-		p.Add(at+"/region", "there is no region %q", e.Region)
+		p.AddMissing("region/"+e.Region, at+"/region", "there is no region %q", e.Region)
 	}
 	if e.AZ != "" && !ok && e.Region == "" && pool.Region == "" {
 		p.Add(at+"/az", "endpoint %q has an availability zone but no region", e.Name)

@@ -229,7 +229,7 @@ func (s *State) RulesGatedBy(name string) (rules []string) {
 
 func (r *SafetyRule) validate(at string, c *Config, owners map[dnszone.Name]string, p *apierr.Problems) {
 	if r.Service != "" && owners[r.Service] == "" {
-		p.Add(at+"/service", "there is no service %s", r.Service)
+		p.AddMissing("service/"+r.Service.String(), at+"/service", "there is no service %s", r.Service)
 	}
 	if r.AtLeast == nil && r.AtMost == nil && len(r.NeverTogether) == 0 && r.Gate == "" && r.MinBetween == 0 && len(r.Freeze) == 0 && r.MaxLoad == 0 {
 		p.Add(at+"/atLeast", "a safety rule needs at least one of atLeast (such as {regions: 1}), atMost, maxLoad, neverTogether, gate, minBetween or freeze")
@@ -358,7 +358,7 @@ func (c *Config) validateTargets(at string, list []string, p *apierr.Problems) {
 		case seen[id]:
 			p.Add(pointer, "%s is listed more than once", id)
 		case !c.coversEndpoint(t):
-			p.Add(pointer, "there is no endpoint in %s", strings.TrimSpace(id))
+			p.AddMissing(id, pointer, "there is no endpoint in %s", strings.TrimSpace(id))
 		}
 		seen[id] = true
 	}

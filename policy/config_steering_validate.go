@@ -186,7 +186,7 @@ func (v *treeValidator) validateBranch(at string, s *Steering, depth int) {
 	switch kind {
 	case "pool":
 		if i, ok := v.pools[s.Pool]; !ok {
-			p.Add(at+"/pool", "there is no pool %q", s.Pool)
+			p.AddMissing("pool/"+s.Pool, at+"/pool", "there is no pool %q", s.Pool)
 		} else if s.Role != "" {
 			v.validateRole(at+"/role", s.Role, &v.c.Pools[i])
 		}
@@ -196,7 +196,7 @@ func (v *treeValidator) validateBranch(at string, s *Steering, depth int) {
 		return
 	case "template":
 		if _, ok := v.templates[s.Template]; !ok {
-			p.Add(at+"/template", "there is no template %q", s.Template)
+			p.AddMissing("template/"+s.Template, at+"/template", "there is no template %q", s.Template)
 		}
 		if s.MinAvailable != 0 {
 			p.Add(at+"/minAvailable", "set minAvailable on the branches inside the template")

@@ -18,12 +18,13 @@ import (
 // Reason records why an object is in its state, as a code with arguments.
 type Reason = message.Reason
 
-// Explain returns the explanation and the reason that an object stores for a message.
+// Explain returns the explanation and the reason that an object stores for a message. From feature.Codes, the
+// explanation is one line, because it is shown in tables and timelines.
 func (s *State) Explain(t message.Text) (string, *Reason) {
 	if s.Feature < feature.Codes || t.Empty() {
 		return t.Legacy(), nil
 	}
-	return t.String(), cmp.Or(t.Reason(), &Reason{Code: "other"})
+	return t.OneLine(), cmp.Or(t.Reason(), &Reason{Code: "other"})
 }
 
 // hashedText returns the part of an explanation that the state hash covers: none of it if there is a reason.

@@ -121,10 +121,10 @@ func validateDocument(doc *policy.Config, state *policy.State, merge bool) error
 	if !merge {
 		err := doc.Validate()
 		if err == nil || !state.Config().NamesOwners() {
-			return err
+			return change.ExplainDeletions(err, state, doc)
 		}
 		whole := state.WithOwned(doc)
-		if refusal, ok := errors.AsType[*apierr.Error](whole.Validate()); ok {
+		if refusal, ok := errors.AsType[*apierr.Error](change.ExplainDeletions(whole.Validate(), state, whole)); ok {
 			return remapProblems(refusal, whole, doc)
 		}
 		return nil

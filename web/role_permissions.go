@@ -86,6 +86,8 @@ func checkPermission(c *gin.Context, who caller) *apierr.Error {
 		return nil
 	case !ok:
 		return apierr.Errorf(forbidden, "no role may call %s; this is a bug", call)
+	case who.role == policy.RoleDrainStatus && required != policy.RoleDrainStatus:
+		return apierr.Errorf(forbidden, "%s has the role %s, which can only call GET %s/drained; for this request, use another token with the role %s", who.name, who.role, basePath, required)
 	case !policy.RolePermits(who.role, required):
 		return apierr.Errorf(forbidden, "%s has the role %s; this needs %s (%s)", who.name, who.role, required, who.roleAdvice(required))
 	case len(who.scopes) > 0 && !policy.RolePermits(policy.RoleViewer, required) && !scopedRoutes[call]:

@@ -95,7 +95,7 @@ func (e *Error) WithSummary(t message.Text) *Error {
 func (e *Error) WithLegacyText() *Error {
 	legacy := &Error{Kind: e.Kind, Message: e.Summary().Legacy(), Problems: slices.Clone(e.Problems)}
 	for i, p := range e.Problems {
-		p.Message, p.Code, p.text = p.Text().Legacy(), "", message.Text{}
+		p.Message, p.Code, p.text, p.missing = p.Text().Legacy(), "", message.Text{}, ""
 		legacy.Problems[i] = p
 	}
 	return legacy

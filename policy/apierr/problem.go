@@ -22,7 +22,8 @@ type Problem struct {
 	// Code identifies a problem that programs act on. Most have none.
 	Code string `json:"code,omitempty"`
 
-	text message.Text // Message with its legacy wording, if it has one
+	text    message.Text // Message with its legacy wording, if it has one
+	missing string
 }
 
 // String formats the problem as "file:line:column: pointer: message".
@@ -75,3 +76,11 @@ func (p Problems) Err(summary string) error {
 func (p *Problems) AddCoded(code, pointer, format string, args ...any) {
 	p.Append(Problem{Pointer: pointer, Code: code}.WithText(message.Sprintf(format, args...)))
 }
+
+// AddMissing is like Add, for a reference to an object that does not exist. id names that object, as in "pool/web".
+func (p *Problems) AddMissing(id, pointer, format string, args ...any) {
+	p.Append(Problem{Pointer: pointer, missing: id}.WithText(message.Sprintf(format, args...)))
+}
+
+// Missing returns the ID that was passed to [Problems.AddMissing], or "". It does not survive encoding.
+func (p Problem) Missing() string { return p.missing }

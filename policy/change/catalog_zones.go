@@ -130,6 +130,9 @@ func (tx *txn) dropFetched(zone dnszone.Name) {
 // dropUnused deletes fetched zones, unless one of them is in use. The error then suggests the option instead.
 func (tx *txn) dropUnused(zones []policy.SecondaryZoneState, instead string) error {
 	if use := tx.whyInUse(zones, tx.steeredNameLookup()); use != "" {
+		if users := servicesInZones(tx.State, zones); len(users) > 1 && tx.Feature >= feature.Codes {
+			use = listUsers(users) + " steer names there"
+		}
 		return apierr.Errorf(apierr.Conflict, "nothing was deleted, because %s; remove that first, or keep the records with %s", use, instead)
 	}
 	for _, f := range zones {

@@ -697,3 +697,13 @@ func TestReportsAreKept(t *testing.T) {
 		t.Errorf("%d reports are kept", dc.s.Reports.Len())
 	}
 }
+
+func TestPreflightRefusalIsOneLine(t *testing.T) {
+	cl := startCluster(t).withLevel(feature.Codes)
+	cl.accept(PutConfig{Merge: true, Config: policy.Config{SafetyRules: []policy.SafetyRule{{Name: "apart", NeverTogether: []string{"region/us", "region/eu"}}}}})
+	for _, c := range drill.Preflight(cl.s, &policy.DrillPlan{Name: "out", Evacuate: []string{"region/us", "region/eu"}}, "", cl.s.Clock) {
+		if c.Name == drill.CheckSafety && (!strings.Contains(c.Text, " is refused: ") || strings.Contains(c.Text, "\n")) {
+			t.Errorf("the safety check says %q", c.Text)
+		}
+	}
+}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 )
@@ -51,6 +52,9 @@ func (b PutConfig) apply(tx *txn) error {
 		changed += n
 	}
 	if err := tx.finishConfig(before, changed, b.Force); err != nil {
+		if !b.Merge && tx.Feature >= feature.Codes {
+			return ExplainDeletions(err, before, tx.Config())
+		}
 		return err
 	}
 	return tx.checkEmptied(before, b.Force || b.Exact)

@@ -58,6 +58,13 @@ func (b DeleteSwitch) apply(tx *txn) error {
 		return err
 	}
 	if rules := tx.RulesGatedBy(b.Name); len(rules) > 0 {
+		var users []string
+		for _, rule := range rules {
+			users = append(users, "safety-rule/"+rule)
+		}
+		if err := tx.checkUsers("switch/"+b.Name, users); err != nil {
+			return err
+		}
 		return apierr.Errorf(apierr.Conflict, "switch/%s is in use by safety-rule/%s; change those rules first", b.Name, strings.Join(rules, ", safety-rule/"))
 	}
 	tx.bumpRevision()

@@ -41,6 +41,9 @@ func (b DeleteSecret) apply(tx *txn) error {
 	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err
 	}
+	if err := tx.checkUsers("secret "+b.Name, secretUsers(tx.State, b.Name)); err != nil {
+		return err
+	}
 	for _, m := range tx.Monitors.All {
 		for _, ref := range m.Spec.Secrets() {
 			if ref.Secret == b.Name {

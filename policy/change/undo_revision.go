@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -66,7 +67,7 @@ func dependencyError(revision uint64, target *policy.State, refusal *apierr.Erro
 	e := apierr.Errorf(apierr.Conflict, "cannot undo revision %d on its own: the result would be invalid; undo the later changes that depend on it first", revision)
 	config := target.Config()
 	for _, p := range refusal.Problems {
-		if parts := strings.SplitN(p.Pointer, "/", 4); len(parts) == 4 { // "/changes/0/pools/3/region"
+		if parts := strings.SplitN(p.Pointer, "/", 4); len(parts) == 4 && p.Code != message.InUse { // "/changes/0/pools/3/region"
 			if object := objectAt(config, "/"+parts[3]); !strings.HasPrefix(object, "/") {
 				p.Message = object + ": " + p.Message
 			}

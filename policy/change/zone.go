@@ -156,6 +156,10 @@ func (b DeleteZone) apply(tx *txn) error {
 		return err
 	}
 	tx.Zones.Delete(b.Name.Key())
+	orphaned := func(n dnszone.Name) bool { return n.Under(b.Name) && tx.ZoneFor(n) == nil }
+	if err := tx.checkUsers("zone "+b.Name.String(), servicesSteering(tx.State, orphaned)); err != nil {
+		return err
+	}
 	for _, o := range tx.Services.All {
 		for _, n := range o.Spec.Owners() {
 			if !n.Under(b.Name) {

@@ -197,7 +197,7 @@ func operatorConflict(s *policy.State, p *policy.DrillPlan) message.Text {
 // Preflight runs the checks that need only the state, for a run of the plan at the time now. id is the run's ID, or ""
 // if the run does not exist yet.
 func Preflight(s *policy.State, p *policy.DrillPlan, id string, now int64) []policy.DrillCheck {
-	return preflight(s, p, id, now, func(t message.Text) (string, *policy.Reason) { return t.String(), t.Reason() })
+	return preflight(s, p, id, now, func(t message.Text) (string, *policy.Reason) { return t.OneLine(), t.Reason() })
 }
 
 // preflight is like [Preflight], but renders the messages with explain.

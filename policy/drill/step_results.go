@@ -3,6 +3,7 @@ package drill
 import (
 	"cmp"
 	"encoding/json"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -187,7 +188,7 @@ func Approve(s *policy.State, r policy.Drill, now int64, actor string) (Transiti
 func Webhook(r *policy.Drill, step int) policy.WebhookCall {
 	st := &r.Steps[step]
 	w := st.Webhook
-	call := policy.WebhookCall{URL: w.URL, Secret: w.Secret, Key: r.ID + "/" + st.Name, Body: []byte(w.Body)}
+	call := policy.WebhookCall{URL: w.URL, Secret: w.Secret, Key: r.ID + "/" + st.Name, Body: withForecast(w.Body, policy.ForecastOf(r.Checks))}
 	if w.Body == "" {
 		call.Body, _ = json.Marshal(struct { // strings and finite numbers always encode
 			Drill  string `json:"drill"`
@@ -200,4 +201,21 @@ func Webhook(r *policy.Drill, step int) policy.WebhookCall {
 		}{r.ID, r.Plan.Name, st.Name, r.Actor, r.Reason, policy.ForecastOf(r.Checks)})
 	}
 	return call
+}
+
+// forecastPlaceholder is the JSON value that stands for the predicted loads in a webhook's own body.
+const forecastPlaceholder = `"{{forecast}}"`
+
+// jsonString matches a string in valid JSON. It includes the colon after a key, so that a key is never a placeholder.
+var jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"(?:\s*:)?`)
+
+// withForecast returns a JSON body with each placeholder replaced by f, which may be nil. Nothing is added to a body
+// without one, because its receiver may reject fields that it does not know.
+func withForecast(body string, f *policy.LoadForecast) []byte {
+	return jsonString.ReplaceAllFunc([]byte(body), func(value []byte) []byte {
+		if string(value) == forecastPlaceholder {
+			value, _ = json.Marshal(f) // strings and finite numbers always encode
+		}
+		return value
+	})
 }

@@ -5,6 +5,7 @@ const (
 	NeedsForce     = "needs-force"     // the change deletes so much that it needs force
 	NeedsReview    = "needs-review"    // a review rule requires a draft
 	NeedsReplace   = "needs-replace"   // records are in a service's way, and replaceRecords would delete them
+	InUse          = "in-use"          // the change deletes an object that others refer to
 	Syntax         = "syntax"          // a regular expression, URL or cron schedule cannot be used
 	Unreadable     = "unreadable"      // the document cannot be parsed
 	BadAddress     = "bad-address"     // a value is not an IP address

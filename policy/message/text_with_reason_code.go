@@ -42,6 +42,15 @@ type Text struct {
 // String returns the wording in the source.
 func (t Text) String() string { return t.plain }
 
+// OneLine is like String, but puts a refusal and its problems on one line: "summary: first; second".
+func (t Text) OneLine() string {
+	summary, problems, ok := strings.Cut(t.plain, "\n")
+	if !ok {
+		return summary
+	}
+	return summary + ": " + strings.ReplaceAll(problems, "\n", "; ")
+}
+
 // Legacy returns the wording that feature levels below 12 store.
 func (t Text) Legacy() string { return cmp.Or(t.legacy, t.plain) }
 

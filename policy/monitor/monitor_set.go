@@ -58,7 +58,7 @@ func (m *Set) Validate(at string, monitors map[string]int, p *apierr.Problems) {
 	for i, n := range names {
 		at := fmt.Sprintf("%s/%s/%d", at, key, i)
 		if _, ok := monitors[n]; !ok {
-			p.Add(at, "there is no monitor %q", n)
+			p.AddMissing("monitor/"+n, at, "there is no monitor %q", n)
 		} else if seen[n] {
 			p.Add(at, "monitor %q is listed twice", n)
 		}

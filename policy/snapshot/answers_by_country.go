@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/capacity"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // Reach describes which regions and endpoints currently answer each country.
@@ -94,6 +95,29 @@ func (c *Comparison) Reach(service string, typ uint16, assume []string) (*Reach,
 	r.Sources = []string{b.source()}
 	w.fill(r, 1)
 	return r, svc, nil
+}
+
+// RegionShares returns each region's share of the answers of one of the later snapshot's services. It uses A records
+// where there are any. An answer with several regions is split evenly between them.
+func (c *Comparison) RegionShares(svc *Service) map[string]float64 {
+	kind, _ := svc.Kind(dnszone.TypeANY)
+	weights := make([]float64, len(svc.outcomes[kind])) // by class
+	if len(weights) > 0 {
+		for _, p := range c.blendOf(svc).parts {
+			for _, k := range c.cohorts(p.origin, svc, svc) {
+				weights[k.now] += p.share * k.share
+			}
+		}
+	}
+	sum := map[ReachShare]float64{}
+	for class, weight := range weights {
+		svc.addShares(kind, uint16(class), weight, false, sum)
+	}
+	shares := make(map[string]float64, len(sum))
+	for key, share := range sum {
+		shares[key.Region] = share
+	}
+	return shares
 }
 
 // Difference returns how the answers of svc for an RR type differ from those of the earlier service with the same ID,

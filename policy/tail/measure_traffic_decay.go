@@ -38,8 +38,8 @@ type Endpoint struct {
 	Loads []string `json:"loads,omitempty"` // the load targets that contain it and are drained as a whole, widest first
 }
 
-// Measure computes a tail at the time now, from the series that belong to the query. It prefers requests to loads, unless
-// only the loads are complete or show that traffic remains. It returns nil if there is no data at all.
+// Measure computes a tail at the time now, from the series that belong to the query. If there are both requests and
+// loads, it returns the one that shows more traffic. It returns nil if there is no data at all.
 func Measure(q Query, all []Series, now int64) *Curve {
 	if q.End != 0 {
 		now = min(now, q.End)
@@ -73,11 +73,42 @@ func Measure(q Query, all []Series, now int64) *Curve {
 		}
 		return found
 	})
-	// Logs miss open connections, so a quiet log does not outweigh a load that remains.
-	if requests == nil || requests.State() == Gone && load.State() == Flowing || requests.State() == Unknown && load.State() != Unknown {
+	return slower(requests, load)
+}
+
+// slower returns the curve in which more traffic remains, with the later of each milestone. Logs miss open connections,
+// and a load may miss requests, so traffic has left only when both say so. A curve in the state Unknown has no say.
+func slower(requests, load *Curve) *Curve {
+	switch {
+	case requests == nil, requests.State() == Unknown && load.State() != Unknown:
 		return load
+	case load.State() == Unknown:
+		return requests
 	}
-	return requests
+	c, other := requests, load
+	if load.remaining() > requests.remaining() {
+		c, other = load, requests
+	}
+	if other.Problem == "" && len(other.Points) > 0 {
+		c.Gone50, c.Gone90, c.Gone99 = later(c.Gone50, other.Gone50), later(c.Gone90, other.Gone90), later(c.Gone99, other.Gone99)
+	}
+	return c
+}
+
+// remaining returns the share of the traffic that remains. Traffic without an earlier rate is above every share.
+func (c *Curve) remaining() float64 {
+	if share, known := c.Share(); known {
+		return share
+	}
+	return math.Inf(1)
+}
+
+// later returns the later of two milestones, or nil if either has not been reached.
+func later(a, b *int64) *int64 {
+	if a == nil || b == nil {
+		return nil
+	}
+	return new(max(*a, *b))
 }
 
 // measure computes a tail from one kind of data. sources returns the series of an endpoint.

@@ -108,6 +108,27 @@ func TestMeasure(t *testing.T) {
 	}
 }
 
+func TestTrafficHasLeftOnlyWhenAllSourcesSaySo(t *testing.T) {
+	late := func(t int64) float64 { return steps(t - 20) }
+	for name, series := range map[string][]Series{
+		Load:     {followed("192.0.2.1", -60, 90, steps), loads("pool/web", -60, 90, late)},
+		Requests: {followed("192.0.2.1", -60, 90, late), loads("pool/web", -60, 90, steps)},
+	} {
+		at := func(second int64) *Curve {
+			return Measure(Query{Start: start, Endpoints: twoEndpoints[:1]}, series, start+second)
+		}
+		if c := at(35); c.Below(0.1) || c.Source != name { // one source is at 5%, and the other at 40%
+			t.Errorf("the %s lag, but: %v", name, c)
+		}
+		if c := at(55); !c.Below(0.1) || c.Below(0.01) {
+			t.Errorf("the %s are at 5%%, but: %v", name, c)
+		}
+		if got, want := at(90).Milestones(), "50% gone: after 30s, 90% gone: after 40s, 99% gone: after 1m0s"; got != want {
+			t.Errorf("the %s lag: %s, want %s", name, got, want)
+		}
+	}
+}
+
 func TestMeasureStopsAtTheEnd(t *testing.T) {
 	log := followed("192.0.2.1", -60, 90, func(t int64) float64 { return steps(t % 60) })
 	c := Measure(Query{Start: start, End: start + 60, Endpoints: twoEndpoints[:1]}, []Series{log}, start+90)
