@@ -54,6 +54,9 @@ func (c *CensusSampler) sample(w *worker) {
 	}
 	_, asked := w.responder.SteeringInput()
 	for _, p := range w.responder.Picks() {
+		if p.Service.For(asked.Resolver) != p.Service { // forecasts cover only the outside tree
+			continue
+		}
 		if slot := &c.slots[c.next.Add(1)%censusSlots]; slot.state.CompareAndSwap(slotEmpty, slotWriting) {
 			slot.CensusSample = CensusSample{p.Service.ID, p.Service.SteeredBy(&asked), mask + 1}
 			slot.state.Store(slotFull)

@@ -23,6 +23,7 @@ type Service struct {
 	Families   string         `json:"families,omitempty"`   // "together" (default) or "independent"
 	Sticky     *Sticky        `json:"sticky,omitempty"`     // keeps a client on one endpoint; by default each query draws at random
 	Answers    int            `json:"answers,omitempty"`    // endpoints in one answer; 1 to MaxAnswers, default 1
+	Inside     *Inside        `json:"inside,omitempty"`     // replaces Steer and LastResort for queries from some networks
 }
 
 // DefaultTTL is the TTL of a service that sets none, in seconds (A-12).
@@ -52,8 +53,8 @@ func (s *Service) TTLRange() TTL {
 	return *s.TTL
 }
 
-// PoolsOf iterates depth first over the pools in a service's tree, including those in templates and last resorts. A
-// pool may appear more than once.
+// PoolsOf iterates depth first over the pools in a service's tree, including those in templates, last resorts and its
+// inside. A pool may appear more than once.
 func (s *State) PoolsOf(svc *Service) iter.Seq[string] {
 	return poolsOf(svc, s.Template)
 }
@@ -78,15 +79,15 @@ func (s *State) Template(name string) *Steering {
 	return nil
 }
 
-// poolsOf iterates over the pool names in a service's steering tree and last resort. template looks up templates by
+// poolsOf iterates over the pool names in a service's steering trees and last resorts. template looks up templates by
 // name.
 func poolsOf(svc *Service, template func(string) *Steering) iter.Seq[string] {
 	return func(yield func(string) bool) {
-		if !svc.Steer.walkPools(template, 1, yield) {
-			return
+		walk := func(tree *Steering, r *LastResort) bool {
+			return tree.walkPools(template, 1, yield) && (r == nil || r.Mode != "" || r.Steering.walkPools(template, 1, yield))
 		}
-		if r := svc.LastResort; r != nil && r.Mode == "" {
-			r.Steering.walkPools(template, 1, yield)
+		if walk(&svc.Steer, svc.LastResort) && svc.Inside != nil {
+			walk(&svc.Inside.Steer, svc.Inside.LastResort)
 		}
 	}
 }

@@ -127,6 +127,7 @@ type SteeringID struct {
 	fence                bool
 	minAvailable         int
 	lastResorts          [2]lastResortID
+	inside               *Inside
 }
 
 // lastResortID identifies a LastResort by its mode if it has only that, and otherwise by its address.
@@ -135,11 +136,12 @@ type lastResortID struct {
 	ptr  *LastResort
 }
 
-// SteeringID returns the fingerprint of the service's steering tree and last resort.
+// SteeringID returns the fingerprint of the service's steering tree, last resort and inside.
 func (s *Service) SteeringID() SteeringID {
 	t := &s.Steer
 	id := SteeringID{pool: t.Pool, role: t.Role, template: t.Template, fallback: t.Default, fence: t.Fence, minAvailable: t.MinAvailable, lastResorts: [2]lastResortID{t.LastResort.id(), s.LastResort.id()}}
 	id.kind, _ = t.Kind()
+	id.inside = s.Inside
 	for _, list := range t.childLists() {
 		if len(*list) > 0 {
 			id.first, id.children = &(*list)[0], len(*list)

@@ -137,12 +137,25 @@ func (v *treeValidator) validateService(at string, s *Service) {
 	if s.Answers < 0 || s.Answers > MaxAnswers {
 		p.Add(at+"/answers", "answers must be between 1 and %d, not %d", MaxAnswers, s.Answers)
 	}
-	v.validateBranch(at+"/steer", &s.Steer, 1)
-	v.validateLastResort(at+"/lastResort", s.LastResort, 1)
-	if s.LastResort != nil && s.Steer.LastResort != nil {
+	if !s.InsideOnly() {
+		v.validateTree(at, &s.Steer, s.LastResort)
+	} else if s.LastResort != nil {
+		p.Add(at+"/lastResort", "this lastResort is for outside sources, but the service has no steer for them; add steer, or move lastResort under inside")
+	}
+	if s.Inside != nil {
+		v.validateInside(at+"/inside", s.Inside)
+	}
+}
+
+// validateTree checks the steer and lastResort keys of the object at a JSON pointer.
+func (v *treeValidator) validateTree(at string, tree *Steering, resort *LastResort) {
+	p := v.p
+	v.validateBranch(at+"/steer", tree, 1)
+	v.validateLastResort(at+"/lastResort", resort, 1)
+	if resort != nil && tree.LastResort != nil {
 		p.Add(at+"/lastResort", "lastResort is set on both the service and its top branch; remove one")
 	}
-	e := v.measure(at+"/steer", &s.Steer)
+	e := v.measure(at+"/steer", tree)
 	if e.depth > MaxDepth {
 		p.Add(at+"/steer", "the steering tree is more than %d branches deep", MaxDepth)
 	}

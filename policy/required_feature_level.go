@@ -54,6 +54,9 @@ func (c *Config) Feature() int {
 	if c.NamesOwners() {
 		level = max(level, feature.Owners)
 	}
+	if slices.ContainsFunc(c.Services, func(s Service) bool { return s.Inside != nil }) {
+		level = max(level, feature.Inside)
+	}
 	if c.usesRolesLevel() {
 		level = max(level, feature.Roles)
 	}

@@ -73,6 +73,9 @@ func (s *server) GetAnswers(c *gin.Context, params api.GetAnswersParams) {
 			return
 		}
 		service = name.String()
+	case params.Inside:
+		s.writeError(c, apierr.Errorf(badRequest, "inside needs the service parameter, because each service has its own inside sources"))
+		return
 	case len(params.Assume) > 0 || params.Type != "":
 		s.writeError(c, apierr.Errorf(badRequest, "assume and type need the service parameter; without it, the response covers all services"))
 		return
@@ -97,7 +100,7 @@ func (s *server) GetAnswers(c *gin.Context, params api.GetAnswersParams) {
 		s.writeError(c, apierr.Errorf(apierr.Conflict, "draft %s is %s; choose an open draft", draft.ID, draft.Closed))
 		return
 	}
-	key := fmt.Sprintf("%q %d %q %q %d", service, typ, params.Assume, params.Draft, draft.Version)
+	key := fmt.Sprintf("%q %t %d %q %q %d", service, params.Inside, typ, params.Assume, params.Draft, draft.Version)
 	demand := s.demand(c.Request.Context(), false)
 	resp, err := s.answerMaps.get(snap, demand, key, func() (*answerMap, error) {
 		if params.Draft == "" {
@@ -133,7 +136,11 @@ func buildAnswerMap(now, from *snapshot.Snapshot, demand *capacity.Demand, servi
 		resp.Reach = comparison.WorldReach()
 		return resp, nil
 	}
-	reach, svc, err := comparison.Reach(service, typ, params.Assume)
+	reachOf := comparison.Reach
+	if params.Inside {
+		reachOf = comparison.InsideReach
+	}
+	reach, svc, err := reachOf(service, typ, params.Assume)
 	if err != nil {
 		return nil, err
 	}

@@ -31,7 +31,7 @@ func (s *server) Explain(c *gin.Context, params api.ExplainParams) {
 		s.writeError(c, err)
 		return
 	}
-	s.writeExplanation(c, media, snap, params.Name, params.Type, params.Client, params.Assume)
+	s.writeExplanation(c, media, snap, params.Name, params.Type, params.Client, params.Source, params.Assume)
 }
 
 // ExplainDraft is like Explain, but as if the document in the body were merged into the configuration.
@@ -54,7 +54,7 @@ func (s *server) ExplainDraft(c *gin.Context, params api.ExplainDraftParams) {
 		s.writeError(c, err)
 		return
 	}
-	s.writeExplanation(c, media, snap, params.Name, params.Type, params.Client, params.Assume)
+	s.writeExplanation(c, media, snap, params.Name, params.Type, params.Client, params.Source, params.Assume)
 }
 
 // mergeRequestDocument returns the state as it would be with the request's document merged into the configuration.
@@ -80,7 +80,7 @@ func (s *server) mergeRequestDocument(c *gin.Context) (*policy.State, error) {
 }
 
 // writeExplanation explains a query against snap and responds with JSON or plain text.
-func (s *server) writeExplanation(c *gin.Context, media string, snap *snapshot.Snapshot, name, typ, clientText string, assume []string) {
+func (s *server) writeExplanation(c *gin.Context, media string, snap *snapshot.Snapshot, name, typ, clientText, source string, assume []string) {
 	q := snapshot.ExplainQuery{Type: dnszone.TypeA, Assume: assume}
 	var err error
 	if q.Name, err = dnszone.ParseName(name); err != nil {
@@ -93,7 +93,11 @@ func (s *server) writeExplanation(c *gin.Context, media string, snap *snapshot.S
 			return
 		}
 	}
-	if err := setClient(&q, clientText, c.Request); err != nil {
+	err = setClient(&q, clientText, c.Request)
+	if err == nil && source != "" {
+		err = setSource(&q, source, clientText != "")
+	}
+	if err != nil {
 		s.writeError(c, err)
 		return
 	}
@@ -135,6 +139,19 @@ func setClient(q *snapshot.ExplainQuery, text string, r *http.Request) (err erro
 		}
 	}
 	return err
+}
+
+// setSource parses the source parameter into q. A client that was given too becomes the query's client subnet.
+func setSource(q *snapshot.ExplainQuery, text string, hasClient bool) error {
+	a, err := netip.ParseAddr(text)
+	if err != nil || a.Zone() != "" {
+		return apierr.Errorf(badRequest, "%q is not a valid source; use the IP address that the query comes from, such as 10.0.0.53", text)
+	}
+	a = a.Unmap()
+	if q.Source, q.Resolver, q.Told = a, a, hasClient; !hasClient {
+		q.Client = netip.PrefixFrom(a, a.BitLen())
+	}
+	return nil
 }
 
 var asNumberPattern = regexp.MustCompile(`^(?i:AS) ?(\d+)$`)

@@ -64,15 +64,20 @@ func newExpansionCounter(find func(string) *policy.Steering) *expansionCounter {
 
 // add adds the template branches of s to the total, unless an identical service has been counted.
 func (e *expansionCounter) add(s *policy.Service) {
-	n := e.countBranches(&s.Steer, 0)
-	if s.LastResort != nil {
-		n += e.countBranches(&s.LastResort.Steering, 0)
+	var n int64
+	for side := range s.Sides {
+		n += e.countBranches(&side.Steer, 0)
+		if side.LastResort != nil {
+			n += e.countBranches(&side.LastResort.Steering, 0)
+		}
 	}
 	if n == 0 {
 		return
 	}
 	nameless := *s
-	nameless.Name, nameless.Names = "", nil
+	if s.Inside == nil { // services with an inside are compiled one by one
+		nameless.Name, nameless.Names = "", nil
+	}
 	if key, _ := json.Marshal(nameless); !e.seen[string(key)] {
 		e.seen[string(key)] = true
 		e.total += n

@@ -1760,6 +1760,13 @@ paths:
             (`city/Berlin`, `city/CA/London`, `city/US-MA/Springfield`). Defaults to the caller's address.
           schema: {type: string}
           example: 91.10.0.0/24
+        - name: source
+          in: query
+          description: |-
+            The IP address that the query comes from, which decides whether a service gives its `inside` answer. `client` is then the query's client subnet.
+            By default, a `client` that is an address sends the query itself, the caller sends a prefix, and a place or an AS is outside.
+          schema: {type: string}
+          example: 10.0.0.53
         - name: assume
           in: query
           description: 'A what-if assumption; repeat for more. Verdicts: `down:TARGET`, `up:TARGET`. Controls, which take precedence over all others: `drain:TARGET`, `force-up:TARGET`, `force-down:TARGET`, `share:TARGET=PERCENT`. An assumed verdict does not override a control.'
@@ -1789,6 +1796,13 @@ paths:
             (`city/Berlin`, `city/CA/London`, `city/US-MA/Springfield`). Defaults to the caller's address.
           schema: {type: string}
           example: 91.10.0.0/24
+        - name: source
+          in: query
+          description: |-
+            The IP address that the query comes from, which decides whether a service gives its `inside` answer. `client` is then the query's client subnet.
+            By default, a `client` that is an address sends the query itself, the caller sends a prefix, and a place or an AS is outside.
+          schema: {type: string}
+          example: 10.0.0.53
         - name: assume
           in: query
           description: 'A what-if assumption; repeat for more. Verdicts: `down:TARGET`, `up:TARGET`. Controls, which take precedence over all others: `drain:TARGET`, `force-up:TARGET`, `force-down:TARGET`, `share:TARGET=PERCENT`. An assumed verdict does not override a control.'
@@ -1821,6 +1835,7 @@ paths:
       parameters:
         - {name: service, in: query, description: The service's first name. Omit it to combine all services., schema: {type: string}, example: www.example.com}
         - {name: type, in: query, description: 'The record type. Requires `service`.', schema: {type: string, default: A}, example: AAAA}
+        - {name: inside, in: query, description: 'Show the answers for the service''s inside sources instead of the outside ones. Requires a `service` that has `inside`.', schema: {type: boolean, default: false}, example: false}
         - name: assume
           in: query
           description: Up to 32 what-if assumptions, as in /explain. Requires `service`.
@@ -3776,6 +3791,7 @@ components:
       required: [service, type, moved, moves]
       properties:
         service: {type: string, examples: [www.example.com], description: The service name.}
+        inside: {type: boolean, description: 'Whether this is the effect on the service''s inside sources. They are weighted by population, because their demand is not measured.'}
         type: {type: string, description: 'The record type compared: A, if the service has it.', examples: [A]}
         moved: {type: number, format: double, minimum: 0, maximum: 1, description: The share of all clients that get a different answer.}
         source: {type: string, description: 'The source of the clients'' weights: `requests`, `queries` or `population`.', examples: [requests]}
@@ -4338,7 +4354,20 @@ components:
                 ipv4: {type: integer, minimum: 1, maximum: 32, x-default: 24, description: The IPv4 prefix length.}
                 ipv6: {type: integer, minimum: 1, maximum: 128, x-default: 56, description: The IPv6 prefix length.}
         answers: {type: integer, minimum: 1, maximum: 64, x-default: 1, description: 'The number of distinct endpoints per answer, chosen by weight.'}
+        inside: {$ref: '#/components/schemas/Inside'}
       examples: [{"name": "www.example.com", "ttl": 30, "steer": {"nearest": [{"pool": "web-us-east"}, {"pool": "web-eu"}]}}]
+    Inside:
+      type: object
+      description: |-
+        Separate answers for queries from your own networks (a split horizon). Other sources and zone transfers never get them, even as a last resort.
+        If the service's own `steer` is empty (`{}`), other sources get no records. The service's other settings apply to both sides.
+      additionalProperties: false
+      required: [sources, steer]
+      properties:
+        sources: {type: array, minItems: 1, maxItems: 256, items: {type: string}, examples: [[10.0.0.0/8]], description: 'The networks that are inside, in CIDR notation. They are compared with the address that the query comes from, never with a client subnet.'}
+        steer: {$ref: '#/components/schemas/Steering'}
+        lastResort: {$ref: '#/components/schemas/LastResort'}
+      examples: [{"sources": ["10.0.0.0/8"], "steer": {"pool": "web-private"}}]
     LastResort:
       x-go-type: any
       description: |-
@@ -6240,6 +6269,7 @@ components:
       properties:
         service: {type: string, examples: [www.example.com], description: The requested service.}
         type: {type: string, examples: [A], description: 'The record type. When services are combined, each uses its first type, A before AAAA.'}
+        inside: {type: boolean, description: Whether these are the answers for the service's inside sources.}
         services: {type: integer, description: The number of services included.}
         leftOut: {type: integer, description: 'The number of services left out. One request evaluates at most 4,000,000 answers across client classes.'}
         countries: {type: array, items: {$ref: '#/components/schemas/CountryAnswers'}, description: 'The countries, largest weight first.'}
@@ -6290,6 +6320,7 @@ components:
               endpoints: {type: array, items: {type: string}, description: The endpoints in the answer.}
               regions: {type: array, items: {type: string}, description: The regions of those endpoints.}
         dnssec: {$ref: '#/components/schemas/ExplainedDnssec', description: Absent if the zone is unsigned.}
+        side: {type: string, examples: [inside], description: 'Which tree answers: `inside` or `outside`. Absent if the service has no `inside`.'}
         sticky: {type: string, description: The endpoints assigned to this sticky client.}
         ttl: {type: integer, format: uint32, description: Seconds.}
         scope: {type: integer, description: 'SCOPE PREFIX-LENGTH of the answer (RFC 7871), in bits.'}

@@ -60,8 +60,8 @@ func allowedParameters(route string) []string {
 var queryParameters = map[string][]string{
 	"PUT /config":    {"dryRun", "merge", "force", "replaceRecords", "keepRecords"},
 	"POST /controls": {"dryRun"},
-	"GET /explain":   {"name", "type", "client", "assume"},
-	"POST /explain":  {"name", "type", "client", "assume"},
+	"GET /explain":   {"name", "type", "client", "source", "assume"},
+	"POST /explain":  {"name", "type", "client", "source", "assume"},
 
 	"PUT /pools/:name":       {"replaceRecords"},
 	"PUT /templates/:name":   {"replaceRecords"},
@@ -72,7 +72,7 @@ var queryParameters = map[string][]string{
 
 	"GET /capacity":                 {"lose", "at", "assume", "draft"},
 	"POST /capacity":                {"lose", "at", "assume"},
-	"GET /answers":                  {"service", "type", "assume", "draft"},
+	"GET /answers":                  {"service", "type", "inside", "assume", "draft"},
 	"GET /health":                   {"state", "pool", "region", "monitor", "q", "after", "limit"},
 	"GET /certificates":             {"limit"},
 	"GET /health/:endpoint/history": {"from", "to", "step"},

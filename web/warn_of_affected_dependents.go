@@ -44,8 +44,11 @@ func dependentWarnings(before, after *policy.State) (list []string) {
 	for _, name := range slices.Sorted(maps.Keys(changedObjects(before.Templates, after.Templates))) {
 		var services []string
 		for id, o := range before.Services.All {
-			if usesTemplate(before, &o.Spec.Steer, name, 0) || o.Spec.LastResort != nil && usesTemplate(before, &o.Spec.LastResort.Steering, name, 0) {
-				services = append(services, id)
+			for side := range o.Spec.Sides {
+				if usesTemplate(before, &side.Steer, name, 0) || side.LastResort != nil && usesTemplate(before, &side.LastResort.Steering, name, 0) {
+					services = append(services, id)
+					break
+				}
 			}
 		}
 		if len(services) > 0 {

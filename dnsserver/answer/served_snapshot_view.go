@@ -35,7 +35,7 @@ type setUsage struct {
 	signatures sigcache.Bookmark
 }
 
-// kind is like [snapshot.Service.Kind], but does not read the service for A and AAAA, the most common types.
+// kind is like [snapshot.Service.EitherKind], but does not read the service for A and AAAA, the most common types.
 func (p *packedService) kind(typ uint16) (k policy.AnswerKind, ok bool) {
 	switch typ {
 	case dnszone.TypeA:
@@ -43,7 +43,7 @@ func (p *packedService) kind(typ uint16) (k policy.AnswerKind, ok bool) {
 	case dnszone.TypeAAAA:
 		k = p.addressKinds[1]
 	default:
-		return p.service.Kind(typ)
+		return p.service.EitherKind(typ)
 	}
 	return k, k < policy.AnswerKinds
 }
@@ -131,7 +131,7 @@ func packService(service *snapshot.Service) *packedService {
 	sets := service.Common.Load().([]packedSet)
 	p := &packedService{service: service, sets: sets, usage: make([]setUsage, len(sets)), addressKinds: [2]policy.AnswerKind{policy.AnswerKinds, policy.AnswerKinds}}
 	for i, typ := range [...]uint16{dnszone.TypeA, dnszone.TypeAAAA} {
-		if k, ok := service.Kind(typ); ok {
+		if k, ok := service.EitherKind(typ); ok {
 			p.addressKinds[i] = k
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"net/netip"
 	"regexp"
 	"slices"
 	"strings"
@@ -79,6 +80,9 @@ func canonical(c *policy.Config) *policy.Config {
 	for i := range d.Services {
 		d.Services[i].Steer = canonicalSteering(d.Services[i].Steer)
 		d.Services[i].LastResort = canonicalResort(d.Services[i].LastResort)
+		if in := d.Services[i].Inside; in != nil {
+			d.Services[i].Inside = &policy.Inside{Sources: append([]netip.Prefix{}, in.Sources...), Steer: canonicalSteering(in.Steer), LastResort: canonicalResort(in.LastResort)}
+		}
 	}
 	return &d
 }

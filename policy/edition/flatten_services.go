@@ -50,8 +50,8 @@ func (e *evaluator) flat(zone dnszone.Name, svc *policy.Service, followHealth bo
 	return policy.TransferRRsets{Zone: zone, Sets: sets, Alone: e.state.AnyEndpoint(svc, (*policy.Endpoint).IsCNAME)}
 }
 
-// rrsets returns every record that a client without a location may get from svc. Unless followHealth is set, all
-// endpoints count as available.
+// rrsets returns every record that an outside client without a location may get from svc. Unless followHealth is set,
+// all endpoints count as available.
 func (e *evaluator) rrsets(svc *policy.Service, followHealth, ignoreFences bool) (sets []dnszone.RRset) {
 	serviceID := ""
 	if id := svc.ID(); followHealth && e.controlled["service/"+id] {
@@ -66,7 +66,7 @@ func (e *evaluator) rrsets(svc *policy.Service, followHealth, ignoreFences bool)
 	class, ttl := unlocatedClass(tree, ignoreFences), uint32(svc.TTLRange().Max)
 	var alias dnszone.Name
 	for kind := range policy.AnswerKinds {
-		if !tree.Serves[kind] && !(kind.IsAddress() && e.state.AnyEndpoint(svc, (*policy.Endpoint).Flattens)) {
+		if !tree.Serves[kind] && !(kind.IsAddress() && e.state.AnyEndpoint(svc.OutsideService(), (*policy.Endpoint).Flattens)) {
 			continue
 		}
 		set := dnszone.RRset{Type: kind.Type()}

@@ -38,10 +38,10 @@ func TransferredNames(s *policy.State, q policy.WindowQuery) iter.Seq[Transferre
 	}
 }
 
-// splitEndpoints sorts the service's endpoints into c.Leaving and c.Others.
+// splitEndpoints sorts the service's outside endpoints into c.Leaving and c.Others.
 func (c *TransferredName) splitEndpoints(s *policy.State, leaving map[string]bool) {
 	c.Leaving = map[string]*policy.Endpoint{}
-	for pool := range s.PoolsOf(c.Service) {
+	for pool := range s.PoolsOf(c.Service.OutsideService()) {
 		o, _ := s.Pools.Get(pool)
 		for i := range o.Spec.Endpoints {
 			e := &o.Spec.Endpoints[i]

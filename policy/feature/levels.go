@@ -27,6 +27,7 @@ const (
 	Beacons   = 12 // beacons steer by AS and country, and only with enough networks
 	Moves     = 12 // DNSSEC steps heed the delegated servers; signing drops copied signatures; imports keep DS records
 	Owners    = 12 // objects and endpoints have owners, and endpoints can be written one at a time
+	Inside    = 12 // a service can answer inside sources from a tree of their own
 	Forecasts = 12 // committed weights of clients, the safety rule maxLoad, and predicted loads in drills
 )
 

@@ -20,6 +20,7 @@ type Outage struct {
 	Service string
 	Kind    string // such as "IPv6", if other kinds of answer still work
 	Fenced  bool   // it affects only the clients of a fenced branch
+	Inside  bool   // it affects only inside sources
 	Resort  bool   // the clients get a working last resort
 
 	// Pool is set if the service is for database writers and its pool has had no primary since Since.
@@ -46,6 +47,9 @@ func (o *Outage) Summary() string {
 	text += "endpoint"
 	if len(o.Holding) > 0 {
 		text += " in service"
+	}
+	if o.Inside {
+		text += " inside"
 	}
 	if o.Fenced {
 		text += " for the clients of a fenced branch"
@@ -143,9 +147,12 @@ func findOutages(s *policy.State, down map[string]bool) (list []Outage) {
 		if own[id] {
 			v = &outageFinder{healthView: view, forces: s.ActiveControls(id).WithoutServiceForceDowns(), pools: map[string]availability{}}
 		}
-		if outage, ok := v.service(&o.Spec); ok {
-			outage.Service = id
-			list = append(list, outage)
+		for side, inside := range o.Spec.Sides {
+			if outage, ok := v.service(side); ok {
+				outage.Service, outage.Inside = id, inside
+				list = append(list, outage)
+				break
+			}
 		}
 	}
 	return list

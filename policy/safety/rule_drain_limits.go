@@ -101,7 +101,9 @@ func (s stateView) measures(rule *policy.SafetyRule, of serviceSeq) (list []meas
 	} else if a != nil {
 		for id, o := range of {
 			if rule.CoversService(&o.Spec) {
-				list = append(list, atLeastMeasures(a, steer.UndrainedCoverage(s.State, &o.Spec), "service "+id, &o.Spec)...)
+				for side, inside := range o.Spec.Sides {
+					list = append(list, atLeastMeasures(a, steer.UndrainedCoverage(s.State, side), sideName(id, inside), &o.Spec)...)
+				}
 			}
 		}
 	}
@@ -129,6 +131,14 @@ func (s stateView) measures(rule *policy.SafetyRule, of serviceSeq) (list []meas
 			message.Sprintf("does not allow %s to be drained together%s; %s would be drained", strings.Join(rule.NeverTogether, " and "), ofService(svc), strings.Join(out, " and ")), svc})
 	}
 	return list
+}
+
+// sideName names one side of a service in a message.
+func sideName(id string, inside bool) string {
+	if inside {
+		return "the inside of service " + id
+	}
+	return "service " + id
 }
 
 // guardedService returns the one service that a rule names, or nil.
@@ -202,8 +212,15 @@ func (s stateView) domainOf(kind string, p *policy.Pool, e *policy.Endpoint) str
 }
 
 // fullyDrained returns the sorted IDs of the groups in which every endpoint is drained. in returns an endpoint's
-// groups. If svc is not nil, only its endpoints count.
+// groups. If svc is not nil, only its endpoints count, and those of one side are enough.
 func (s stateView) fullyDrained(svc *policy.Service, in func(*policy.Pool, *policy.Endpoint) []string) (list []string) {
+	if svc != nil && svc.Inside != nil {
+		for side := range svc.Sides {
+			list = append(list, s.fullyDrained(side, in)...)
+		}
+		slices.Sort(list)
+		return slices.Compact(list)
+	}
 	whole := map[string]bool{} // false if some endpoint of the group is not drained
 	service := ""
 	if svc != nil {

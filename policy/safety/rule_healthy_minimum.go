@@ -75,7 +75,9 @@ func (s stateView) healthyMeasures(rule *policy.SafetyRule, of serviceSeq) (list
 	}
 	for id, o := range of {
 		if rule.CoversService(&o.Spec) {
-			add(slices.Collect(s.PoolsOf(&o.Spec)), id, "service "+id, &o.Spec)
+			for side, inside := range o.Spec.Sides {
+				add(slices.Collect(s.PoolsOf(side)), id, sideName(id, inside), &o.Spec)
+			}
 		}
 	}
 	return list

@@ -32,7 +32,7 @@ type index struct {
 type shape struct {
 	trees  []int32
 	sites  []siteEndpoints
-	fences bool // a fenced branch keeps its clients
+	fences bool // a fenced branch or an inside keeps its clients
 }
 
 // siteEndpoints summarizes the endpoints that a pool has at one site.
@@ -110,8 +110,8 @@ func newIndex(s *policy.State) *index {
 
 // shapeOf returns a service's shape and a key that identifies it. It adds any new sites to the index.
 func (x *index) shapeOf(s *policy.State, svc *policy.Service, sites map[[3]string]int32) (sh shape, text []byte) {
-	sh.fences = s.HasFence(&svc.Steer)
-	text = fmt.Append(text, sh.fences)
+	sh.fences = svc.Inside != nil || s.HasFence(&svc.Steer)
+	text = fmt.Append(text, sh.fences, svc.Inside != nil)
 	for pool, e := range endpointsOf(s, svc) {
 		key := [3]string{e.RegionOr(pool), e.AZ}
 		if len(e.Labels) > 0 {
@@ -193,7 +193,7 @@ func (x *index) possiblyEmpty(s *policy.State) []string {
 		for pool, e := range endpointsOf(s, svc) {
 			count(isOut(pool, e), kindsOf(s, e))
 		}
-		return out&^left != 0 || out != 0 && s.HasFence(&svc.Steer)
+		return out&^left != 0 || out != 0 && (svc.Inside != nil || s.HasFence(&svc.Steer))
 	})
 }
 
@@ -201,7 +201,11 @@ func (x *index) possiblyEmpty(s *policy.State) []string {
 func (x *index) possiblyBelow(s *policy.State, floor *policy.AtLeast) []string {
 	isOut := steer.ExcludedFunc(s, "")
 	return x.matching(s, func(id string, _ *shape) bool {
-		pools := slices.Collect(s.PoolsOf(&x.services.Ref(id).Spec))
+		svc := &x.services.Ref(id).Spec
+		if svc.Inside != nil { // each side must meet the minimum by itself
+			return true
+		}
+		pools := slices.Collect(s.PoolsOf(svc))
 		reach := steer.CoverageOf(s, pools, func(p *policy.Pool, e *policy.Endpoint) bool { return !isOut(p, e) })
 		return slices.ContainsFunc(atLeastMeasures(floor, reach, "", nil), func(m measure) bool { return m.shortfall > 0 })
 	})

@@ -8,7 +8,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// AppendTypes appends every RR type that some endpoint of the service can answer with, regardless of health.
+// AppendTypes appends every RR type that some endpoint of the service can answer with, regardless of health and on
+// either side. A type may appear twice.
 func (s *Service) AppendTypes(types []uint16) []uint16 {
 	if s.aliases {
 		types = append(types, dnszone.TypeCNAME)
@@ -17,6 +18,9 @@ func (s *Service) AppendTypes(types []uint16) []uint16 {
 		if s.tree.Serves[k] && (!s.aliases || s.hasRecords(k)) {
 			types = append(types, k.Type())
 		}
+	}
+	if s.inside != nil {
+		return s.inside.AppendTypes(types)
 	}
 	return types
 }
@@ -31,7 +35,7 @@ func (s *Service) hasRecords(k policy.AnswerKind) bool {
 // Standbys returns the answers that a failover is likely to need: those of each pool by itself. For answers with
 // several endpoints it assumes equal weights, and includes a small pool's answers with any one endpoint missing.
 func (s *Service) Standbys() (sets []AnswerSet) {
-	for _, p := range s.tree.Pools {
+	for _, p := range s.Pools() {
 		for k := range policy.AnswerKinds {
 			var picks []steer.Pick
 			for i := range p.Members {

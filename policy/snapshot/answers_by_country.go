@@ -15,11 +15,12 @@ import (
 // Reach describes which regions and endpoints currently answer each country.
 type Reach struct {
 	Service   string         `json:"service,omitempty"`
-	Type      string         `json:"type,omitempty"` // the RR type of the answers
-	Services  int            `json:"services"`       // number of services included, weighted by their demand
-	LeftOut   int            `json:"leftOut"`        // number of services omitted to limit the work
-	Countries []CountryReach `json:"countries"`      // by descending weight
-	Regions   []ReachShare   `json:"regions"`        // largest first
+	Inside    bool           `json:"inside,omitempty"` // these are the answers for inside sources
+	Type      string         `json:"type,omitempty"`   // the RR type of the answers
+	Services  int            `json:"services"`         // number of services included, weighted by their demand
+	LeftOut   int            `json:"leftOut"`          // number of services omitted to limit the work
+	Countries []CountryReach `json:"countries"`        // by descending weight
+	Regions   []ReachShare   `json:"regions"`          // largest first
 	Endpoints []ReachShare   `json:"endpoints,omitempty"`
 	More      int            `json:"more,omitempty"` // number of endpoints omitted
 	Nothing   float64        `json:"nothing"`        // share of the world that gets no answer
@@ -67,10 +68,27 @@ func (s *Snapshot) WorldReach() *Reach { return s.Compare(s, nil).WorldReach() }
 // Reach returns the distribution of one service's answers by country, under optional assumptions as in [ExplainQuery].
 // It also returns the service as evaluated, for [Comparison.Difference].
 func (c *Comparison) Reach(service string, typ uint16, assume []string) (*Reach, *Service, error) {
+	return c.reach(service, false, typ, assume)
+}
+
+// InsideReach is like [Comparison.Reach] for queries from the service's inside sources.
+func (c *Comparison) InsideReach(service string, typ uint16, assume []string) (*Reach, *Service, error) {
+	return c.reach(service, true, typ, assume)
+}
+
+// reach implements Reach and InsideReach.
+func (c *Comparison) reach(service string, inside bool, typ uint16, assume []string) (*Reach, *Service, error) {
 	s := c.after
 	svc := s.serviceByID(service)
-	if svc == nil {
+	switch {
+	case svc == nil:
 		return nil, nil, apierr.Errorf(apierr.NotFound, "there is no service %q", service)
+	case inside && svc.inside == nil:
+		return nil, nil, apierr.Errorf(apierr.Invalid, "service %s has no inside, so every source gets the same answers; leave out the inside parameter", service)
+	case inside:
+		svc = svc.inside
+	case svc.Spec().InsideOnly():
+		return nil, nil, apierr.Errorf(apierr.Invalid, "service %s answers only inside sources; add inside=true to see its answers", service)
 	}
 	if len(assume) > 0 {
 		tree, err := s.treeAssuming(svc, assume)
@@ -78,17 +96,20 @@ func (c *Comparison) Reach(service string, typ uint16, assume []string) (*Reach,
 			return nil, nil, err
 		}
 		other := &Service{compiled: svc.compiled}
-		other.tree = tree
+		other.tree, other.inside = tree, nil
 		s.evaluate(other)
 		svc = other
 	}
-	r := &Reach{Service: service, Services: 1, Assumed: assume, Index: s.State.Index}
+	r := &Reach{Service: service, Inside: inside, Services: 1, Assumed: assume, Index: s.State.Index}
 	k, ok := svc.Kind(typ)
 	if !ok {
 		return nil, nil, apierr.Errorf(apierr.Invalid, "service %s has no endpoints with records of that type", service)
 	}
 	r.Type = k.TypeName()
 	w, b := newReachTally(), c.blendOf(cmp.Or(c.before.serviceByID(service), s.serviceByID(service)))
+	if inside {
+		b = c.blendOf(svc)
+	}
 	for _, p := range b.parts {
 		w.add(c.countryBlocks(p.origin, svc), []serviceKind{{svc, k, p.share}}, true)
 	}
@@ -125,6 +146,11 @@ func (c *Comparison) RegionShares(svc *Service) map[string]float64 {
 func (c *Comparison) Difference(svc *Service, typ uint16) Effect {
 	k, _ := svc.Kind(typ)
 	before := c.before.serviceByID(svc.ID)
+	if svc.isInside {
+		e := c.effectForKind(svc.ID, cmp.Or(insideOf(before), before), svc, k, c.blendOf(svc))
+		e.Inside = true
+		return e
+	}
 	return c.effectForKind(svc.ID, before, svc, k, c.blendOf(cmp.Or(before, svc)))
 }
 

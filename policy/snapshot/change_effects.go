@@ -16,6 +16,7 @@ import (
 // Effect describes how a change alters one service's answers for its clients.
 type Effect struct {
 	Service string  `json:"service"`
+	Inside  bool    `json:"inside,omitempty"` // the effect is on the inside sources
 	Type    string  `json:"type"`             // the RR type that was compared, "A" where the service has it
 	Moved   float64 `json:"moved"`            // share of all clients whose answer changes, 0 to 1
 	Moves   []Move  `json:"moves"`            // largest first
@@ -99,7 +100,7 @@ func (c *Comparison) Effects() (list []Effect, more int) { return c.effects(maxE
 func (c *Comparison) effects(limit int) (list []Effect, more int) {
 	known := map[[2]*steer.Tree]Effect{} // unmeasured services that share a tree have the same effect
 	for _, id := range c.after.ChangedServices(c.before) {
-		if len(list) == limit {
+		if len(list) >= limit {
 			more++
 			continue
 		}
@@ -117,6 +118,13 @@ func (c *Comparison) effects(limit int) (list []Effect, more int) {
 		}
 		if e.Service = id; e.Moved > 0 {
 			list = append(list, e)
+		}
+		if was, is := insideOf(oldSvc), insideOf(newSvc); was != nil || is != nil {
+			// Without an inside, those sources get the outside answers.
+			e = c.serviceEffect(id, cmp.Or(was, oldSvc), cmp.Or(is, newSvc), c.blendOf(cmp.Or(is, was)))
+			if e.Inside = true; e.Moved > 0 {
+				list = append(list, e)
+			}
 		}
 	}
 	slices.SortStableFunc(list, func(a, b Effect) int { return cmp.Compare(b.Moved, a.Moved) })

@@ -134,8 +134,8 @@ func (s *Snapshot) poolsOf(old *Service, id string, spec *policy.Service) func(n
 		by.Service = id
 		p := steer.NewPool(s.State, &o.Spec, s.pool(name).Answers, by)
 		if old != nil {
-			if i := slices.IndexFunc(old.tree.Pools, p.Equal); i >= 0 {
-				p = old.tree.Pools[i]
+			if i := slices.IndexFunc(old.Pools(), p.Equal); i >= 0 {
+				p = old.Pools()[i]
 			}
 		}
 		pools[name] = p

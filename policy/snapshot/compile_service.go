@@ -16,14 +16,31 @@ import (
 func (s *Snapshot) compileService(prev *Snapshot, old *Service, id string, o *policy.Object[policy.Service]) (*Service, error) {
 	pool := s.poolsOf(old, id, &o.Spec)
 	if old != nil && !s.hasAutomationRule(&o.Spec) && old.spec == o && s.canReuseClassifiers(prev) && (prev.rtt == s.rtt || !old.usesLatency) &&
-		prev.State.Templates.Sum() == s.State.Templates.Sum() && (!old.tree.HasCapacity() || s.sameDemand(prev, old)) && old.usesPools(pool) {
-		s.addClassifier(old.classifier)
+		prev.State.Templates.Sum() == s.State.Templates.Sum() && (!old.hasCapacity() || s.sameDemand(prev, old)) && old.usesPools(pool) {
+		for side := range old.sides {
+			s.addClassifier(side.classifier)
+		}
 		return old, nil
 	}
-	key, shares := serviceKeyOf(&o.Spec), !s.hasOwnControls[id] && !s.hasAutomationRule(&o.Spec)
+	key, shares := serviceKeyOf(&o.Spec), !s.hasOwnControls[id] && !s.hasAutomationRule(&o.Spec) && o.Spec.Inside == nil
 	if like := s.interned[key]; like != nil && shares {
 		return like.cloneAs(id, o), nil
 	}
+	svc, err := s.compileSide(prev, id, o, pool)
+	if err == nil && o.Spec.Inside != nil {
+		err = s.compileInside(prev, svc, pool)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if shares && !svc.hasCapacity() { // with a capacity, the service's own load affects its answers
+		s.interned[key] = svc
+	}
+	return svc, nil
+}
+
+// compileSide compiles the tree in a service's steer key.
+func (s *Snapshot) compileSide(prev *Snapshot, id string, o *policy.Object[policy.Service], pool func(name string) *steer.Pool) (*Service, error) {
 	tree, err := steer.Build(&o.Spec, pool, s.State.Template)
 	if err != nil {
 		return nil, err
@@ -39,15 +56,12 @@ func (s *Snapshot) compileService(prev *Snapshot, old *Service, id string, o *po
 	for _, p := range tree.Pools {
 		svc.aliases = svc.aliases || slices.ContainsFunc(p.Answers, func(a steer.Answers) bool { return a.CNAME != "" })
 	}
-	if shares && !tree.HasCapacity() { // with a capacity, the service's own load affects its answers
-		s.interned[key] = svc
-	}
 	return svc, nil
 }
 
 // usesPools reports whether the service was compiled with exactly the pools that pool returns.
 func (svc *Service) usesPools(pool func(name string) *steer.Pool) bool {
-	return !slices.ContainsFunc(svc.tree.Pools, func(p *steer.Pool) bool { return pool(p.Name) != p })
+	return !slices.ContainsFunc(svc.Pools(), func(p *steer.Pool) bool { return pool(p.Name) != p })
 }
 
 // cloneAs returns a service that shares the compiled form of svc but has another ID and configuration.
@@ -81,6 +95,21 @@ func (s *Snapshot) evaluatedCopy(last *Service, pool func(name string) *steer.Po
 	if like, ok := s.evaluatedByTree.Load(last.tree); ok && !s.hasOwnControls[last.ID] {
 		return like.(*Service).cloneAs(last.ID, last.spec)
 	}
+	svc := s.evaluatedSide(last, pool, nil)
+	if last.inside != nil {
+		svc.inside = s.evaluatedSide(last.inside, pool, svc.Sets)
+		svc.Sets = svc.inside.Sets
+	}
+	if !s.hasOwnControls[last.ID] {
+		if like, ok := s.evaluatedByTree.LoadOrStore(last.tree, svc); ok {
+			return like.(*Service).cloneAs(last.ID, last.spec)
+		}
+	}
+	return svc
+}
+
+// evaluatedSide is like evaluatedCopy for one side of a service. Its answer sets are appended to a copy of earlier.
+func (s *Snapshot) evaluatedSide(last *Service, pool func(name string) *steer.Pool, earlier []AnswerSet) *Service {
 	svc := last.cloneAs(last.ID, last.spec)
 	svc.Common = new(atomic.Value)
 	bare := last.tree
@@ -91,13 +120,8 @@ func (s *Snapshot) evaluatedCopy(last *Service, pool func(name string) *steer.Po
 		svc.tree.ApplySafetyRules(s.State, last.Spec())
 		bare = svc.tree.Bare()
 	}
-	s.evaluate(svc)
+	s.evaluate(svc, earlier...)
 	svc.tree = bare
-	if !s.hasOwnControls[last.ID] {
-		if like, ok := s.evaluatedByTree.LoadOrStore(last.tree, svc); ok {
-			return like.(*Service).cloneAs(last.ID, last.spec)
-		}
-	}
 	return svc
 }
 
@@ -140,12 +164,13 @@ type evalScratch struct {
 
 var evalScratchPool = sync.Pool{New: func() any { return &evalScratch{known: map[setKey]int32{}} }}
 
-// evaluate computes a service's answer sets, and the outcome for each kind of answer and client class.
-func (s *Snapshot) evaluate(svc *Service) {
+// evaluate computes a service's answer sets, and the outcome for each kind of answer and client class. The sets
+// start with earlier, which no outcome uses.
+func (s *Snapshot) evaluate(svc *Service, earlier ...AnswerSet) {
 	w := evalScratchPool.Get().(*evalScratch)
 	clear(w.known)
 	b := outcomeBuilder{svc: svc, known: w.known}
-	svc.Sets, w.classes = w.sets[:0], s.appendWeightedClasses(w.classes[:0], svc)
+	svc.Sets, w.classes = append(w.sets[:0], earlier...), s.appendWeightedClasses(w.classes[:0], svc)
 	for k := range policy.AnswerKinds {
 		list := w.table[k][:0]
 		for i := 0; i < len(w.classes) && svc.tree.Serves[k]; i++ {
@@ -201,7 +226,7 @@ func (s *Snapshot) demand(service string) steer.Demand {
 func (s *Snapshot) sameDemand(prev *Snapshot, svc *Service) bool {
 	return prev.serviceLoad(svc.ID) == s.serviceLoad(svc.ID) && prev.State.Feature == s.State.Feature && prev.State.Sheds.Sum() == s.State.Sheds.Sum() &&
 		(s.State.Sheds.Len() == 0 || prev.State.Pools.Sum() == s.State.Pools.Sum() && prev.State.Regions.Sum() == s.State.Regions.Sum()) &&
-		!slices.ContainsFunc(svc.tree.Pools, func(p *steer.Pool) bool { return prev.dependentCount(p.Name) != s.dependentCount(p.Name) })
+		!slices.ContainsFunc(svc.Pools(), func(p *steer.Pool) bool { return prev.dependentCount(p.Name) != s.dependentCount(p.Name) })
 }
 
 // serviceLoad returns the load reported for a service, or the zero Load if there is none.
@@ -217,11 +242,13 @@ func (svc *Service) familiesTogether() bool { return svc.spec.Spec.Families != "
 // Regions returns the sorted regions of the service's current answers, over all classes and kinds.
 func (svc *Service) Regions() []string {
 	seen := map[string]bool{}
-	for k := range svc.outcomes {
-		for _, o := range svc.outcomes[k] {
-			for _, i := range o.sets {
-				for _, r := range svc.Sets[i].Regions {
-					seen[r] = true
+	for side := range svc.sides {
+		for k := range side.outcomes {
+			for _, o := range side.outcomes[k] {
+				for _, i := range o.sets {
+					for _, r := range svc.Sets[i].Regions {
+						seen[r] = true
+					}
 				}
 			}
 		}

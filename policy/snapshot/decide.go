@@ -47,6 +47,9 @@ func (svc *Service) decideSplit(q *Query, src *clientSource, o *outcome, scope u
 
 // Decide is like [Snapshot.Decide] for a service that the caller has already looked up. It ignores q.Service.
 func (svc *Service) Decide(q *Query) Decision {
+	if svc.inside != nil {
+		svc = svc.For(q.Resolver)
+	}
 	if len(svc.outcomes[q.Kind]) == 0 {
 		return Decision{Set: -1, TTL: svc.TTL}
 	}

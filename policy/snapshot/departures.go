@@ -29,13 +29,15 @@ func (svc *Service) servedTTLs() map[string]uint32 {
 			}
 		}
 	}
-	for k := range svc.outcomes {
-		for i := range svc.outcomes[k] {
-			if o := &svc.outcomes[k][i]; o.division == nil {
-				add(o)
-			} else {
-				for j := range o.division.outcomes {
-					add(&o.division.outcomes[j])
+	for side := range svc.sides {
+		for k := range side.outcomes {
+			for i := range side.outcomes[k] {
+				if o := &side.outcomes[k][i]; o.division == nil {
+					add(o)
+				} else {
+					for j := range o.division.outcomes {
+						add(&o.division.outcomes[j])
+					}
 				}
 			}
 		}

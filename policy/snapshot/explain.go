@@ -23,6 +23,9 @@ type ExplainQuery struct {
 	// configuration does not name.
 	Told     bool
 	Resolver netip.Addr
+	// Source, if valid, is the address that the query comes from, which selects the inside of a service. The default is
+	// Resolver if Client is a subnet, and Client if it is an address. Somebody is outside.
+	Source netip.Addr
 	// Somebody, if set, replaces Client with an arbitrary client in a country or an autonomous system.
 	Somebody policy.LatencySubject
 	// City narrows Somebody, which must be its country, to one city.
@@ -49,6 +52,7 @@ type Explanation struct {
 	Zone         dnszone.Name     `json:"zone,omitempty"`
 	Owner        dnszone.Name     `json:"-"` // Name, or the wildcard, delegation or DNAME that answers for it
 	Service      string           `json:"service,omitempty"`
+	Side         string           `json:"side,omitempty"` // "inside" or "outside", if the service has an inside
 	Place        *ExplainedPlace  `json:"place,omitempty"`
 	Distribution []Share          `json:"distribution"`
 	TTL          uint32           `json:"ttl"`
@@ -157,7 +161,7 @@ func (s *Snapshot) Explain(q ExplainQuery) (*Explanation, error) {
 		s.explainStatic(x, z, owner, q.Type)
 		return x, nil
 	}
-	svc := s.Services.At(owner.Service - 1)
+	svc := x.explainSide(s.Services.At(owner.Service-1), &q)
 	kind, ok := svc.Kind(q.Type)
 	if !ok {
 		s.explainStatic(x, z, owner, q.Type)

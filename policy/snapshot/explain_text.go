@@ -18,6 +18,9 @@ func (x *Explanation) Text(sections ...string) string {
 		fmt.Fprintf(&b, ", assuming %s", strings.Join(x.Assumed, ", "))
 	}
 	fmt.Fprintf(&b, "\n\n  result    %s\n", x.Result)
+	if x.Side != "" {
+		fmt.Fprintf(&b, "  side      %s\n", x.Side)
+	}
 	if x.Place != nil {
 		where := "not known"
 		if x.Place.Located {

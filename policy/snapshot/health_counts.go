@@ -72,7 +72,7 @@ func (s *Snapshot) Unhealthy(service string) (down, unknown int) {
 	if svc == nil {
 		return 0, 0
 	}
-	for _, p := range svc.tree.Pools {
+	for _, p := range svc.Pools() {
 		for i := range p.Members {
 			switch m := &p.Members[i]; {
 			case m.Drained != "" || m.Status == policy.Up:
@@ -92,7 +92,7 @@ func (s *Snapshot) Healthy(service string) (up, all int) {
 	if svc == nil {
 		return 0, 0
 	}
-	for _, p := range svc.tree.Pools {
+	for _, p := range svc.Pools() {
 		all += len(p.Members)
 		for i := range p.Members {
 			if m := &p.Members[i]; m.Status == policy.Up && m.Drained == "" {

@@ -183,7 +183,9 @@ func (s *Snapshot) update(prev *Snapshot, d delta) error {
 	var unused []*classifier // classifiers that may have lost their last service
 	for _, id := range d.deleted {
 		i, _ := s.serviceIndex(id)
-		unused = append(unused, s.Services.Last(i).classifier)
+		for side := range s.Services.Last(i).sides {
+			unused = append(unused, side.classifier)
+		}
 		steered = append(steered, s.removeService(i)...)
 	}
 	s.addPools(prev, d.newPools)
@@ -319,6 +321,9 @@ func (s *Snapshot) recompileServices(prev *Snapshot, indexes []int32, edited map
 		if last != nil && svc.classifier != last.classifier && !slices.Contains(unused, last.classifier) { // a pool's centroid moved, or the tree uses other places
 			unused = append(unused, last.classifier)
 		}
+		if last != nil && last.inside != nil && (svc.inside == nil || svc.inside.classifier != last.inside.classifier) {
+			unused = append(unused, last.inside.classifier)
+		}
 	}
 	s.Services = s.Services.Grow(added).Invalidate(indexes, func(i int32) *Service {
 		at, _ := slices.BinarySearch(indexes, i)
@@ -339,7 +344,9 @@ func (s *Snapshot) dropUnusedClassifiers(candidates []*classifier) {
 		unused[g] = true
 	}
 	for i := 0; i < s.Services.Len() && len(unused) > 0; i++ {
-		delete(unused, s.Services.Last(int32(i)).classifier)
+		for side := range s.Services.Last(int32(i)).sides {
+			delete(unused, side.classifier)
+		}
 	}
 	if len(unused) > 0 {
 		s.classifiers, s.sharesClassifiers = maps.Clone(s.classifiers), false

@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"iter"
+	"slices"
 
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/steer"
@@ -13,8 +14,19 @@ func (s *Snapshot) Pools() iter.Seq2[int, *steer.Pool] { return s.pools.All() }
 // ServiceIndex returns the index of a service in s.Services.
 func (s *Snapshot) ServiceIndex(id string) (at int32, ok bool) { return s.serviceIndex(id) }
 
-// Pools returns the service's pools, with its own controls applied. The caller must not modify them.
-func (svc *Service) Pools() []*steer.Pool { return svc.tree.Pools }
+// Pools returns the pools of both sides of the service, with its own controls applied. The caller must not modify them.
+func (svc *Service) Pools() []*steer.Pool {
+	pools := svc.tree.Pools
+	if svc.inside != nil {
+		pools = slices.Clip(pools)
+		for _, p := range svc.inside.tree.Pools {
+			if !slices.Contains(pools, p) {
+				pools = append(pools, p)
+			}
+		}
+	}
+	return pools
+}
 
 // Tiers is a set of tiers.
 type Tiers uint16
@@ -27,18 +39,20 @@ func (s *Snapshot) Tiers(yield func(*Service, Tiers) bool) {
 	known := map[*outcome]Tiers{} // many services share one list of outcomes
 	for _, svc := range s.Services.All() {
 		var all Tiers
-		for _, list := range svc.outcomes {
-			if len(list) == 0 {
-				continue
-			}
-			tiers, ok := known[&list[0]]
-			if !ok {
-				for i := range list {
-					tiers |= 1 << list[i].tier
+		for side := range svc.sides {
+			for _, list := range side.outcomes {
+				if len(list) == 0 {
+					continue
 				}
-				known[&list[0]] = tiers
+				tiers, ok := known[&list[0]]
+				if !ok {
+					for i := range list {
+						tiers |= 1 << list[i].tier
+					}
+					known[&list[0]] = tiers
+				}
+				all |= tiers
 			}
-			all |= tiers
 		}
 		if !yield(svc, all) {
 			return

@@ -12,15 +12,21 @@ import (
 func (s *Snapshot) AutomationRuleStatus() map[string][]steer.RuleStatus {
 	all := map[string][]steer.RuleStatus{}
 	for _, svc := range s.Services.All() {
-		for k := range policy.AnswerKinds {
-			for _, kept := range svc.tree.Kept[k] {
-				if kept.Text == "" {
-					continue
-				}
-				kept.Acts = kept.Acts && slices.ContainsFunc(svc.outcomes[k], func(o outcome) bool { return o.tier == steer.LastResort })
-				kept.Text = "service " + svc.ID + ": " + kept.Text
-				if !slices.Contains(all[kept.Rule], kept) {
-					all[kept.Rule] = append(all[kept.Rule], kept)
+		for side := range svc.sides {
+			name := svc.ID
+			if side.isInside {
+				name += " (inside)"
+			}
+			for k := range policy.AnswerKinds {
+				for _, kept := range side.tree.Kept[k] {
+					if kept.Text == "" {
+						continue
+					}
+					kept.Acts = kept.Acts && slices.ContainsFunc(side.outcomes[k], func(o outcome) bool { return o.tier == steer.LastResort })
+					kept.Text = "service " + name + ": " + kept.Text
+					if !slices.Contains(all[kept.Rule], kept) {
+						all[kept.Rule] = append(all[kept.Rule], kept)
+					}
 				}
 			}
 		}

@@ -149,21 +149,26 @@ func (s *Snapshot) Spill(pools []string) (spill Spill) {
 		svc := s.Services.At(i)
 		spill.TTL = max(spill.TTL, time.Duration(svc.TTL)*time.Second)
 		done := func() bool {
-			return spill.Served && !slices.ContainsFunc(svc.tree.Pools, func(p *steer.Pool) bool { return !found[p.Name] && !slices.Contains(pools, p.Name) })
+			return spill.Served && !slices.ContainsFunc(svc.Pools(), func(p *steer.Pool) bool { return !found[p.Name] && !slices.Contains(pools, p.Name) })
 		}
 		key := serviceKeyOf(svc.Spec())
 		if done() || seen[key] && !s.hasOwnControls[svc.ID] {
 			continue
 		}
 		seen[key] = seen[key] || !s.hasOwnControls[svc.ID]
-		tree := s.fullTree(svc)
-		for _, orders := range svc.classifier.orders {
-			others, served := tree.Alternatives(orders, firstKind(tree), svc.familiesTogether(), pools)
-			for _, name := range others {
-				found[name] = true
+		for side := range svc.sides {
+			tree := s.fullTree(side)
+			if len(tree.Pools) == 0 {
+				continue
 			}
-			if spill.Served = spill.Served || served; done() {
-				break
+			for _, orders := range side.classifier.orders {
+				others, served := tree.Alternatives(orders, firstKind(tree), svc.familiesTogether(), pools)
+				for _, name := range others {
+					found[name] = true
+				}
+				if spill.Served = spill.Served || served; done() {
+					break
+				}
 			}
 		}
 	}

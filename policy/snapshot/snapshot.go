@@ -112,6 +112,7 @@ type compiled struct {
 	// The fields that every query reads come first.
 	TTL        uint32 // the maximum TTL
 	minTTL     uint32
+	inside     *Service // answers inside sources; nil if the service has no inside
 	classifier *classifier
 	sticky     *policy.Sticky // with defaults applied; nil if each query draws at random
 	outcomes   *outcomeTable  // shared; must not be modified
@@ -125,6 +126,7 @@ type compiled struct {
 	tree        *steer.Tree // bare (see steer.Tree.Bare), except during evaluation
 	ready       bool        // Sets and outcomes have been evaluated
 	usesLatency bool        // the tree has a latency branch
+	isInside    bool        // this is the inside of a service
 	aliases     bool        // some endpoint is answered as a CNAME
 }
 
@@ -168,8 +170,8 @@ type Query struct {
 	// Told is true if Client comes from an EDNS Client Subnet option. Resolver is then the resolver's address, which
 	// replaces a private subnet that the configuration does not name.
 	Told     bool
-	Resolver netip.Addr
-	Rand     uint64 // a uniformly random number that picks from the distribution
+	Resolver netip.Addr // the source of the packet, which alone selects the inside of a service
+	Rand     uint64     // a uniformly random number that picks from the distribution
 }
 
 // Decision is the answer set chosen for a query, with its TTL and scope.

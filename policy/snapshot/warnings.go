@@ -24,7 +24,7 @@ func (s *Snapshot) Warnings() []string {
 	for _, o := range s.State.Pools.Refs {
 		list = append(list, s.answerWarnings(&o.Spec)...)
 	}
-	return append(list, s.otherWarnings()...)
+	return slices.Concat(list, s.allSharedPoolWarnings(), s.otherWarnings())
 }
 
 // PoolWarnings returns the subset of [Snapshot.Warnings] about one pool and the services that use it, and about
@@ -36,6 +36,7 @@ func (s *Snapshot) PoolWarnings(name string) []string {
 	}
 	pool, indexes := &s.State.Pools.Ref(name).Spec, s.dependents.At(at).appendTo(nil)
 	list := append(s.warningsOf(slices.Values(indexes)), s.answerWarnings(pool)...)
+	list = append(list, s.sharedPoolWarnings(name)...)
 	if firstUnmonitored(pool) >= 0 {
 		list = append(list, s.failoverWarnings(name, func(yield func(*policy.Service) bool) {
 			for _, i := range indexes {
@@ -121,14 +122,18 @@ func (s *Snapshot) otherWarnings() []string {
 func (s *Snapshot) ServiceWarnings(id string) []string {
 	if svc := s.serviceByID(id); svc != nil {
 		failovers := s.failoverWarnings("", slices.Values([]*policy.Service{svc.Spec()}))
-		return slices.Concat(svc.Spec().Warnings(), s.treeWarnings(svc, s.fullTree(svc)), svc.sizeWarnings(), failovers, HiddenWarnings(s.State.HiddenBy(svc.Spec())))
+		var shared []string
+		for _, p := range svc.Pools() {
+			shared = append(shared, s.sharedPoolWarnings(p.Name)...)
+		}
+		return slices.Concat(shared, svc.Spec().Warnings(), s.treeWarnings(svc, s.fullTree(svc)), svc.sizeWarnings(), failovers, HiddenWarnings(s.State.HiddenBy(svc.Spec())))
 	}
 	return nil
 }
 
 // treeWarnings returns the warnings that apply equally to all services with the same tree.
 func (s *Snapshot) treeWarnings(svc *Service, tree *steer.Tree) []string {
-	return slices.Concat(s.orderWarnings(svc, tree), svc.familyWarnings(tree), svc.aliasWarnings(tree), s.ttlWarnings(svc))
+	return slices.Concat(s.orderWarnings(svc, tree), svc.familyWarnings(tree), svc.aliasWarnings(tree), svc.splitHorizonWarnings(tree), s.ttlWarnings(svc), s.insideWarnings(svc))
 }
 
 // unmatchableReason explains why no client can match certain IPv6 prefixes.
@@ -322,10 +327,10 @@ const (
 
 // ttlWarnings warns of a health-checked service with an unusually short or long TTL.
 func (s *Snapshot) ttlWarnings(svc *Service) []string {
-	if svc.TTL >= shortTTL && svc.TTL <= longTTL {
+	if svc.isInside || svc.TTL >= shortTTL && svc.TTL <= longTTL { // both sides have the same TTL
 		return nil
 	}
-	checked := slices.ContainsFunc(svc.tree.Pools, func(p *steer.Pool) bool {
+	checked := slices.ContainsFunc(svc.Pools(), func(p *steer.Pool) bool {
 		o := s.State.Pools.Ref(p.Name)
 		return o != nil && o.Spec.Monitored()
 	})

@@ -16,9 +16,12 @@ const maxFailoverWarnings = 20
 func (s *Snapshot) failoverWarnings(only string, services iter.Seq[*policy.Service]) (list []string) {
 	more := 0
 	for spec := range services {
-		pools := s.appendUnmonitored(nil, &spec.Steer, false)
-		if r := spec.LastResort; r != nil {
-			pools = s.appendUnmonitored(pools, &r.Steering, false)
+		var pools []*policy.Pool
+		for side := range spec.Sides {
+			pools = s.appendUnmonitored(pools, &side.Steer, false)
+			if r := side.LastResort; r != nil {
+				pools = s.appendUnmonitored(pools, &r.Steering, false)
+			}
 		}
 		for _, p := range pools {
 			switch {

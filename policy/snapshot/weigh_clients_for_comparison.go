@@ -139,7 +139,7 @@ const fallbackShare = 1e-6
 func (c *Comparison) blendOf(svc *Service) (b blend) {
 	own := "service/" + svc.ID
 	var requests, queries []blendPart
-	if len(c.demand.Requests) > 0 {
+	if len(c.demand.Requests) > 0 && !svc.isInside { // demand is measured for the outside
 		evidence := 0.0
 		add := func(subject string, sharers int) {
 			o := origin{capacity.Requests, subject}
@@ -159,7 +159,7 @@ func (c *Comparison) blendOf(svc *Service) (b blend) {
 			requests, b.requests = nil, 0
 		}
 	}
-	if o := (origin{capacity.Queries, own}); c.samplesOf(o).total >= capacity.MinCount {
+	if o := (origin{capacity.Queries, own}); !svc.isInside && c.samplesOf(o).total >= capacity.MinCount {
 		queries, b.queries = []blendPart{{o, 1}}, c.samplesOf(o).total
 	}
 	if requests != nil && queries != nil && !c.covers(svc, requests, queries) {

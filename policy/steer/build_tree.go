@@ -73,8 +73,12 @@ type builder struct {
 	templates func(name string) *policy.Steering
 }
 
-// Build compiles a service's steering tree. pools and templates look up resolved pools and template trees by name.
+// Build compiles a service's steering tree for outside sources; for the inside, pass [policy.Service.InsideService].
+// pools and templates look up resolved pools and template trees by name.
 func Build(s *policy.Service, pools func(name string) *Pool, templates func(name string) *policy.Steering) (*Tree, error) {
+	if s.InsideOnly() {
+		return &Tree{Root: &Node{Kind: "failover", Min: 1, ordered: -1}}, nil
+	}
 	t := &Tree{}
 	b := builder{t, pools, templates}
 	root, err := b.node(&s.Steer, "", 1)

@@ -13,6 +13,7 @@ type EndpointCounts struct {
 	Endpoints [policy.AnswerKinds]int
 	Out       [policy.AnswerKinds]int // endpoints that a control takes out; Endpoints counts the others
 	Fenced    []FencedCounts          // the same counts for each geo branch that clients cannot leave
+	Inside    *EndpointCounts         // the counts of the inside, which the others leave out; nil without one
 }
 
 // FencedCounts holds the counts of [EndpointCounts] for one child of a fenced geo branch.
@@ -25,14 +26,17 @@ type FencedCounts struct {
 // Drained reports whether a control takes out any endpoint.
 func (l *EndpointCounts) Drained() bool {
 	none := [policy.AnswerKinds]int{}
-	return l.Out != none || slices.ContainsFunc(l.Fenced, func(f FencedCounts) bool { return f.Out != none })
+	return l.Out != none || slices.ContainsFunc(l.Fenced, func(f FencedCounts) bool { return f.Out != none }) || l.Inside != nil && l.Inside.Drained()
 }
 
 // CountUndrained counts the endpoints of a service that controls take out, and those that remain. It ignores health.
 func CountUndrained(s *policy.State, svc *policy.Service) EndpointCounts {
 	c := endpointCounter{s: s, out: ExcludedFunc(s, svc.ID()), seen: map[string]bool{}}
 	var l EndpointCounts
-	for name := range s.PoolsOf(svc) {
+	if svc.Inside != nil {
+		l.Inside = new(CountUndrained(s, svc.InsideService()))
+	}
+	for name := range s.PoolsOf(svc.OutsideService()) {
 		c.add(name, &l.Endpoints, &l.Out)
 	}
 	c.countFenced(&svc.Steer, "", 1, &l.Fenced)

@@ -649,6 +649,9 @@ type Answers struct {
 	// Index The Raft index of the state used for this response.
 	Index uint64 `json:"index"`
 
+	// Inside Whether these are the answers for the service's inside sources.
+	Inside bool `json:"inside,omitempty,omitzero"`
+
 	// LeftOut The number of services left out. One request evaluates at most 4,000,000 answers across client classes.
 	LeftOut int `json:"leftOut"`
 
@@ -3097,6 +3100,9 @@ type EditOp string
 //
 // Examples: {"moved":0.25,"moves":[{"country":"DE","from":"eu-central","ofCountry":1,"share":0.25,"to":"us-east"}],"service":"www.example.com","type":"A"}
 type Effect struct {
+	// Inside Whether this is the effect on the service's inside sources. They are weighted by population, because their demand is not measured.
+	Inside bool `json:"inside,omitempty,omitzero"`
+
 	// More The number of moves not listed.
 	More int `json:"more,omitempty,omitzero"`
 
@@ -3493,6 +3499,11 @@ type Explanation struct {
 
 	// Scope SCOPE PREFIX-LENGTH of the answer (RFC 7871), in bits.
 	Scope int `json:"scope"`
+
+	// Side Which tree answers: `inside` or `outside`. Absent if the service has no `inside`.
+	//
+	// Examples: inside
+	Side string `json:"side,omitempty,omitzero"`
 
 	// Sticky The endpoints assigned to this sticky client.
 	Sticky string `json:"sticky,omitempty,omitzero"`
@@ -3961,6 +3972,25 @@ type HiddenRRset struct {
 //
 // Examples: {}
 type ICMPCheck = map[string]interface{}
+
+// Inside Separate answers for queries from your own networks (a split horizon). Other sources and zone transfers never get them, even as a last resort.
+// If the service's own `steer` is empty (`{}`), other sources get no records. The service's other settings apply to both sides.
+//
+// Examples: {"sources":["10.0.0.0/8"],"steer":{"pool":"web-private"}}
+type Inside struct {
+	// LastResort The fallback when nothing in the tree is available: all (every endpoint, as if healthy), lastGood (the last available endpoints), nodata, or another branch.
+	LastResort LastResort `json:"lastResort,omitempty,omitzero"`
+
+	// Sources The networks that are inside, in CIDR notation. They are compared with the address that the query comes from, never with a client subnet.
+	//
+	// Examples: ["10.0.0.0/8"]
+	Sources []string `json:"sources"`
+
+	// Steer A branch of the steering tree: one of pool, template, failover, weighted, nearest, latency and geo.
+	//
+	// Examples: {"failover":[{"pool":"web-eu"},{"pool":"web-us-east"}]}
+	Steer Steering `json:"steer"`
+}
 
 // KeyBackup A zone's keys, encrypted under a passphrase. Save it as it is.
 //
@@ -7106,6 +7136,12 @@ type Service struct {
 	// Families Whether IPv4 and IPv6 are steered as one (together) or separately (independent).
 	Families string `json:"families,omitempty,omitzero"`
 
+	// Inside Separate answers for queries from your own networks (a split horizon). Other sources and zone transfers never get them, even as a last resort.
+	// If the service's own `steer` is empty (`{}`), other sources get no records. The service's other settings apply to both sides.
+	//
+	// Examples: {"sources":["10.0.0.0/8"],"steer":{"pool":"web-private"}}
+	Inside Inside `json:"inside,omitempty,omitzero"`
+
 	// LastResort The fallback when nothing in the tree is available: all (every endpoint, as if healthy), lastGood (the last available endpoints), nodata, or another branch.
 	LastResort LastResort `json:"lastResort,omitempty,omitzero"`
 
@@ -8848,6 +8884,9 @@ type GetAnswersParams struct {
 	// Type The record type. Requires `service`.
 	Type string `form:"type,omitempty" json:"type,omitempty,omitzero"`
 
+	// Inside Show the answers for the service's inside sources instead of the outside ones. Requires a `service` that has `inside`.
+	Inside bool `form:"inside,omitempty" json:"inside,omitempty,omitzero"`
+
 	// Assume Up to 32 what-if assumptions, as in /explain. Requires `service`.
 	Assume []string `form:"assume,omitempty" json:"assume,omitempty,omitzero"`
 
@@ -9262,6 +9301,10 @@ type ExplainParams struct {
 	// (`city/Berlin`, `city/CA/London`, `city/US-MA/Springfield`). Defaults to the caller's address.
 	Client string `form:"client,omitempty" json:"client,omitempty,omitzero"`
 
+	// Source The IP address that the query comes from, which decides whether a service gives its `inside` answer. `client` is then the query's client subnet.
+	// By default, a `client` that is an address sends the query itself, the caller sends a prefix, and a place or an AS is outside.
+	Source string `form:"source,omitempty" json:"source,omitempty,omitzero"`
+
 	// Assume A what-if assumption; repeat for more. Verdicts: `down:TARGET`, `up:TARGET`. Controls, which take precedence over all others: `drain:TARGET`, `force-up:TARGET`, `force-down:TARGET`, `share:TARGET=PERCENT`. An assumed verdict does not override a control.
 	Assume []string `form:"assume,omitempty" json:"assume,omitempty,omitzero"`
 }
@@ -9277,6 +9320,10 @@ type ExplainDraftParams struct {
 	// Client An IP address, an EDNS Client Subnet prefix, a country (`country/DE`), an AS number (`asn/64500` or `AS64500`), or a city
 	// (`city/Berlin`, `city/CA/London`, `city/US-MA/Springfield`). Defaults to the caller's address.
 	Client string `form:"client,omitempty" json:"client,omitempty,omitzero"`
+
+	// Source The IP address that the query comes from, which decides whether a service gives its `inside` answer. `client` is then the query's client subnet.
+	// By default, a `client` that is an address sends the query itself, the caller sends a prefix, and a place or an AS is outside.
+	Source string `form:"source,omitempty" json:"source,omitempty,omitzero"`
 
 	// Assume A what-if assumption; repeat for more. Verdicts: `down:TARGET`, `up:TARGET`. Controls, which take precedence over all others: `drain:TARGET`, `force-up:TARGET`, `force-down:TARGET`, `share:TARGET=PERCENT`. An assumed verdict does not override a control.
 	Assume []string `form:"assume,omitempty" json:"assume,omitempty,omitzero"`
@@ -17862,6 +17909,14 @@ func NewGetAnswersRequest(server string, params *GetAnswersParams) (*http.Reques
 			}
 		}
 
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "inside", params.Inside, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
 		if params.Assume != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "assume", params.Assume, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
@@ -20500,6 +20555,14 @@ func NewExplainRequest(server string, params *ExplainParams) (*http.Request, err
 			}
 		}
 
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "source", params.Source, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
 		if params.Assume != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "assume", params.Assume, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
@@ -20582,6 +20645,14 @@ func NewExplainDraftRequestWithBody(server string, params *ExplainDraftParams, c
 		}
 
 		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "client", params.Client, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "source", params.Source, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 			return nil, err
 		} else {
 			for _, qp := range strings.Split(queryFrag, "&") {

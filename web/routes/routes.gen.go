@@ -595,6 +595,14 @@ func (siw *ServerInterfaceWrapper) GetAnswers(c *gin.Context) {
 		return
 	}
 
+	// ------------- Optional query parameter "inside" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "inside", c.Request.URL.Query(), &params.Inside, runtime.BindQueryParameterOptions{Type: "boolean", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter inside: %w", err), http.StatusBadRequest)
+		return
+	}
+
 	// ------------- Optional query parameter "assume" -------------
 
 	err = runtime.BindQueryParameterWithOptions("form", true, false, "assume", c.Request.URL.Query(), &params.Assume, runtime.BindQueryParameterOptions{Type: "array", Format: ""})
@@ -2245,6 +2253,14 @@ func (siw *ServerInterfaceWrapper) Explain(c *gin.Context) {
 		return
 	}
 
+	// ------------- Optional query parameter "source" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "source", c.Request.URL.Query(), &params.Source, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter source: %w", err), http.StatusBadRequest)
+		return
+	}
+
 	// ------------- Optional query parameter "assume" -------------
 
 	err = runtime.BindQueryParameterWithOptions("form", true, false, "assume", c.Request.URL.Query(), &params.Assume, runtime.BindQueryParameterOptions{Type: "array", Format: ""})
@@ -2293,6 +2309,14 @@ func (siw *ServerInterfaceWrapper) ExplainDraft(c *gin.Context) {
 	err = runtime.BindQueryParameterWithOptions("form", true, false, "client", c.Request.URL.Query(), &params.Client, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
 	if err != nil {
 		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter client: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	// ------------- Optional query parameter "source" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "source", c.Request.URL.Query(), &params.Source, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter source: %w", err), http.StatusBadRequest)
 		return
 	}
 

@@ -13,7 +13,7 @@ import (
 
 // explainCommand returns meridian explain, which explains a DNS answer or a configuration field.
 func explainCommand(g *globalFlags) *cobra.Command {
-	var from, draft string
+	var from, source, draft string
 	var assume []string
 	var w *watcher
 	c := &cobra.Command{
@@ -28,6 +28,9 @@ share of each answer and the steering decisions.
   country/DE                 a country
   AS64500, asn/64500         an AS number
 
+A service with the key inside answers by the address that the query comes from. Give that
+address as --source; --client is then the client subnet that it sends.
+
 To ask "what if", use --assume to simulate an outage, a recovery or a drain, or --draft to
 try a document. Neither changes anything.
 
@@ -38,10 +41,11 @@ trailing dot (pool.), a record type, --client, --assume or --draft.`,
   meridian explain www.example.com AAAA --client 2001:db8::/48
   meridian explain www.example.com --client 91.10.0.1 --assume down:region/eu-central
   meridian explain www.example.com --client country/DE --draft new.yaml
+  meridian explain www.example.com --source 10.0.0.53
   meridian explain pool.endpoints.weight`,
 		Args: nameAndTypeArgs, ValidArgsFunction: completeExplain(g),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) == 1 && from == "" && draft == "" && len(assume) == 0 {
+			if len(args) == 1 && from == "" && source == "" && draft == "" && len(assume) == 0 {
 				if s, isRequired, ok, err := lookupField(args[0]); ok || err != nil {
 					if err == nil {
 						err = printFieldDoc(g, cmd.OutOrStdout(), args[0], s, isRequired)
@@ -55,11 +59,12 @@ trailing dot (pool.), a record type, --client, --assume or --draft.`,
 			if draft == "-" && w.every != "" {
 				return errors.New("--watch cannot reread a draft from standard input; save it to a file")
 			}
-			return w.run(cmd, g, func() error { return explainAnswer(cmd, g, args, from, draft, assume) })
+			return w.run(cmd, g, func() error { return explainAnswer(cmd, g, args, from, source, draft, assume) })
 		},
 	}
 	w = addWatchFlag(c)
 	c.Flags().StringVar(&from, "client", "", "address, prefix, city/Paris, country/DE or AS64500 (default: your address as the node sees it)")
+	c.Flags().StringVar(&source, "source", "", "address that the query comes from, which selects a service's inside or outside answer")
 	c.Flags().StringVar(&draft, "draft", "", "answer as if this YAML or JSON document were applied (- for standard input)")
 	c.Flags().StringArrayVar(&assume, "assume", nil, "simulate down:TARGET, up:TARGET or drain:TARGET (repeatable)")
 	_ = c.RegisterFlagCompletionFunc("assume", completeAssume(g)) // fails only for an unknown flag
@@ -69,12 +74,12 @@ trailing dot (pool.), a record type, --client, --assume or --draft.`,
 
 // explainAnswer asks the API to explain the answer to a query, optionally under a draft document, and prints the
 // explanation.
-func explainAnswer(cmd *cobra.Command, g *globalFlags, args []string, from, draft string, assume []string) error {
+func explainAnswer(cmd *cobra.Command, g *globalFlags, args []string, from, source, draft string, assume []string) error {
 	conn, err := g.connect()
 	if err != nil {
 		return err
 	}
-	params := &api.ExplainParams{Name: args[0], Type: "A", Client: from, Assume: assume}
+	params := &api.ExplainParams{Name: args[0], Type: "A", Client: from, Source: source, Assume: assume}
 	if len(args) > 1 {
 		params.Type = args[1]
 	}

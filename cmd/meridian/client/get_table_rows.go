@@ -68,7 +68,7 @@ var objectColumns = map[string]resourceKind{
 			if n := len(s.Owners()) - 1; n > 0 {
 				name += fmt.Sprintf(" +%d", n)
 			}
-			return []string{name, ttlText(s.TTLRange()), steeringText(&s.Steer)}
+			return []string{name, ttlText(s.TTLRange()), serviceSteeringText(&s)}
 		}),
 	},
 	"providers": {
@@ -263,6 +263,19 @@ func placeText(p *policy.Place) string {
 		return fmt.Sprintf("%g,%g", *p.Lat, *p.Lon)
 	}
 	return ""
+}
+
+// serviceSteeringText formats the trees of both sides of a service on one line.
+func serviceSteeringText(s *policy.Service) string {
+	var parts []string
+	for side, inside := range s.Sides {
+		text := steeringText(&side.Steer)
+		if inside {
+			text = "inside: " + text
+		}
+		parts = append(parts, text)
+	}
+	return strings.Join(parts, "; ")
 }
 
 // steeringText formats a steering tree on one line: nearest(web-us-east, failover(web-eu, web-us-east)).

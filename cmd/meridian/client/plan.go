@@ -87,6 +87,10 @@ func deletionSummary(plan api.ConfigResult) string {
 	text := countText(total, "object") + ": " + shortListOf(gone, total)
 	var moved []string
 	for _, e := range plan.Effects {
+		if e.Inside {
+			moved = append(moved, fmt.Sprintf("%s %s (inside)", e.Service, e.Type))
+			continue
+		}
 		moved = append(moved, fmt.Sprintf("%s %s (%s of all clients)", e.Service, e.Type, formatPercent(e.Moved)))
 	}
 	if len(moved) == 0 {
@@ -134,6 +138,10 @@ func printEffects(w io.Writer, effects []api.Effect, records int) {
 		if i == 10 {
 			fmt.Fprintf(w, "  and %s more (-o json lists them)\n", countText(len(effects)-10, "service"))
 			break
+		}
+		if e.Inside { // countries say nothing about the operator's own networks
+			fmt.Fprintf(w, "  %s %s: inside sources get a different answer\n", e.Service, e.Type)
+			continue
 		}
 		fmt.Fprintf(w, "  %s %s: %s of clients get a different answer\n", e.Service, e.Type, formatPercent(e.Moved))
 		for j, m := range e.Moves {

@@ -66,6 +66,9 @@ func NewAnswerProber(node string, state func() *policy.State) *answerProber {
 func (p *answerProber) watchDepartures(l publish.Swap, gone []Departure) {
 	seen := map[string]bool{}
 	for _, e := range gone {
+		if o := l.Old.State.Services.Ref(e.service); o != nil && o.Spec.Inside != nil {
+			continue // this node's queries reach only one side, which need not be the one that the endpoint leaves
+		}
 		if key := e.cause + " " + e.by; e.cause != policy.DepartureIsland && !seen[key] {
 			seen[key] = true
 			names := p.state().ObservableNames(e.endpoint)[1:] // skip the endpoint's ID, which no answer contains
