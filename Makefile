@@ -84,6 +84,10 @@ e2e: build peers $(if $(NPM),web/ui/node_modules/.installed) ## the end-to-end t
 faults: ## check clients' answers while machines die, lose their disks and come back (as root, with iproute2 and nftables)
 	MERIDIAN_FAULTS=1 $(GO) test -count 1 -v -run TestFault -timeout 60m ./cmd/meridian/test/faults
 
+.PHONY: anycast
+anycast: ## the recipe in deploy/anycast against a real router (as root, with bird2, iproute2 and dig)
+	MERIDIAN_ANYCAST=1 $(GO) test -count 1 -v -run TestAnycast -timeout 15m ./cmd/meridian/test/faults
+
 traffic: ## drains with keep-alive clients in Go and Node.js, behind unbound, nginx, HAProxy and Prometheus
 	MERIDIAN_TRAFFIC=1 $(GO) test -count 1 -v -run TestTrafficLeaves -timeout 15m ./cmd/meridian/test/e2e
 

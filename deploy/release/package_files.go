@@ -23,6 +23,7 @@ var packagedFiles = map[string]string{
 	"deploy/examples/*/*.zone":         "share/",
 	"deploy/prometheus/alerts.yml":     "share/prometheus/",
 	"deploy/prometheus/prometheus.yml": "share/prometheus/",
+	"deploy/anycast/*":                 "share/anycast/",
 	"deploy/grafana/*":                 "share/grafana/",
 	"*.md":                             "doc/",
 	"docs/*.md":                        "doc/docs/",

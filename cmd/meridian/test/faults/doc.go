@@ -1,6 +1,6 @@
 // Package faults checks what clients are answered while machines die, lose their disks, are partitioned or are
 // upgraded. Each node runs in its own network namespace, and nothing touches the host's network.
 //
-// Everything is skipped unless MERIDIAN_FAULTS is set, as by `make faults`, which needs root. Start with
-// cluster_linux_test.go.
+// Everything is skipped unless MERIDIAN_FAULTS is set, as by `make faults`, which needs root. The anycast
+// recipe runs under `make anycast` instead. Start with cluster_linux_test.go.
 package faults
