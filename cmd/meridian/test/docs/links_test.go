@@ -13,7 +13,7 @@ import (
 // TestDocsLinks checks that every link between files of the repository has a target, including its section.
 func TestDocsLinks(t *testing.T) {
 	pages := harness.DocFiles(t)
-	for _, name := range []string{"CHANGELOG.md", exampleReadme} {
+	for _, name := range []string{"CHANGELOG.md", "SECURITY.md", exampleReadme} {
 		pages[filepath.Join(harness.Root, name)] = harness.ReadRepoFile(t, name)
 	}
 	for file, text := range pages {
