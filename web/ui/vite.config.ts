@@ -5,6 +5,7 @@ import react from '@vitejs/plugin-react'
 import { defineConfig } from 'vitest/config'
 
 import { chunkOf, early, first } from './chunks.ts'
+import { clouds } from './clouds.ts'
 import { mantine, themeCss } from './mantine.ts'
 import { world } from './world.ts'
 
@@ -19,7 +20,7 @@ const proxy = { '/api': process.env.MERIDIAN_ADDR ?? 'http://127.0.0.1:8080' }
 const policy = "default-src 'none'; script-src 'self'; style-src 'self' 'nonce-__NONCE__'; connect-src 'self'; img-src 'self'; font-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'self'"
 
 export default defineConfig({
-  plugins: [react(), world(), mantine(), themeCss(), early()],
+  plugins: [react(), world(), clouds(), mantine(), themeCss(), early()],
   define: { 'import.meta.env.LICENSES': JSON.stringify('/' + licenses) },
   build: {
     target: 'es2022',

@@ -20,7 +20,7 @@ export const touched: Record<string, readonly string[]> = {
   config: [...config, ...seen, '/controls', '/revisions', '/audit', '/drafts'],
   hostname: seen,
   dnssec: ['/zones', '/audit'],
-  zone: ['/zones', '/secondary-zones', '/transfers', '/revisions', '/audit', '/drafts'],
+  zone: ['/zones', '/secondary-zones', '/secondary-status', '/transfers', '/revisions', '/audit', '/drafts'],
   member: ['/cluster'],
   leader: ['/cluster'],
   island: ['/cluster', ...seen],

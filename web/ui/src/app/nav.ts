@@ -2,13 +2,16 @@ import IconActivity from '@tabler/icons-react/dist/esm/icons/IconActivityHeartbe
 import IconCapacity from '@tabler/icons-react/dist/esm/icons/IconGauge.mjs'
 import IconChange from '@tabler/icons-react/dist/esm/icons/IconGitPullRequest.mjs'
 import IconCluster from '@tabler/icons-react/dist/esm/icons/IconServer2.mjs'
+import IconControls from '@tabler/icons-react/dist/esm/icons/IconHandStop.mjs'
 import IconDrill from '@tabler/icons-react/dist/esm/icons/IconFlame.mjs'
 import IconKey from '@tabler/icons-react/dist/esm/icons/IconKey.mjs'
 import IconMonitors from '@tabler/icons-react/dist/esm/icons/IconRadar2.mjs'
 import IconPools from '@tabler/icons-react/dist/esm/icons/IconStack2.mjs'
 import IconQueries from '@tabler/icons-react/dist/esm/icons/IconListSearch.mjs'
 import IconRegions from '@tabler/icons-react/dist/esm/icons/IconMapPin.mjs'
+import IconSafety from '@tabler/icons-react/dist/esm/icons/IconShieldCheck.mjs'
 import IconServices from '@tabler/icons-react/dist/esm/icons/IconRoute.mjs'
+import IconTemplates from '@tabler/icons-react/dist/esm/icons/IconTemplate.mjs'
 import IconWhatIf from '@tabler/icons-react/dist/esm/icons/IconHelpHexagon.mjs'
 import IconWorld from '@tabler/icons-react/dist/esm/icons/IconWorld.mjs'
 import IconZones from '@tabler/icons-react/dist/esm/icons/IconDatabase.mjs'
@@ -17,15 +20,18 @@ import IconZones from '@tabler/icons-react/dist/esm/icons/IconDatabase.mjs'
 export const pages = [
   { to: '/', label: 'Overview', key: 'o', icon: IconWorld, about: 'Traffic, problems and planned work' },
   { to: '/services', label: 'Services', key: 's', icon: IconServices, about: 'Hostnames and their steering' },
+  { to: '/templates', label: 'Templates', key: 't', icon: IconTemplates, about: 'Steering trees that services share' },
   { to: '/pools', label: 'Pools', key: 'p', icon: IconPools, about: 'Groups of endpoints' },
   { to: '/monitors', label: 'Monitors', key: 'm', icon: IconMonitors, about: 'Health checks' },
   { to: '/regions', label: 'Regions', key: 'r', icon: IconRegions, about: 'Where your endpoints run' },
   { to: '/health', label: 'Health', key: 'h', icon: IconActivity, about: 'Endpoint status from each vantage' },
+  { to: '/controls', label: 'Controls', key: 'x', icon: IconControls, about: 'Drain, limit or force any target' },
+  { to: '/safety-rules', label: 'Safety rules', key: 'f', icon: IconSafety, about: 'Limits on drains, freezes and switches' },
   { to: '/what-if', label: 'What-if', key: 'w', icon: IconWhatIf, about: 'Which answer a client gets, and why' },
   { to: '/capacity', label: 'Capacity', key: 'l', icon: IconCapacity, about: 'Loads after losing a region or provider' },
   { to: '/queries', label: 'Queries', key: 'q', icon: IconQueries, about: 'A live sample of DNS queries' },
   { to: '/drills', label: 'Drills', key: 'd', icon: IconDrill, about: 'Failover rehearsals and reports' },
-  { to: '/zones', label: 'Zones', key: 'z', icon: IconZones, about: 'Zones and their records' },
+  { to: '/zones', label: 'Zones', key: 'z', icon: IconZones, about: 'Records, secondary zones, transfers and TSIG keys' },
   { to: '/changes', label: 'Changes', key: 'c', icon: IconChange, about: 'Drafts, history, rollback and audit log' },
   { to: '/cluster', label: 'Cluster', key: 'n', icon: IconCluster, about: 'Nodes, leader, lag and vantages' },
   { to: '/access', label: 'Access', key: 'a', icon: IconKey, about: 'Users, tokens, notifications, geographic data' },
@@ -35,4 +41,8 @@ export const pages = [
 export const creators: readonly { label: string; to: string; search?: Record<string, string> }[] = [
   ...['service', 'pool', 'endpoint', 'monitor', 'region'].map((kind) => ({ label: `New ${kind}`, to: `/new/${kind}` })),
   { label: 'New drill', to: '/drills/new' },
+  { label: 'New template', to: '/new/template' },
+  { label: 'New safety rule', to: '/new/safety-rule' },
+  { label: 'New secondary zone', to: '/new/secondary-zone' },
+  { label: 'New outgoing transfer', to: '/new/zone-transfer' },
 ]

@@ -12,6 +12,8 @@ export interface ConfirmProps {
   label: string // of the button that opens it
   title: string // a question that names the thing: "Drain region/us-east?"
   needs: Rank
+  submit?: string // of the button that confirms it, if that is not `label`
+  incomplete?: boolean // the box cannot be confirmed yet, and its children say why
   children?: ReactNode // what it moves: clients, services, shares
   refused?: string // why a dry run or a safety rule forbids it: the button is disabled and says so
   reason?: 'required' | 'optional' | 'none'

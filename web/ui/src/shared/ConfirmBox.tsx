@@ -14,11 +14,11 @@ interface Props extends Omit<ConfirmProps, 'onOpen' | 'button' | 'needs'> {
 }
 
 /** What a ConfirmAction asks. */
-export default function ConfirmBox({ label, title, children, reason = 'required', type, does, run, danger = true, opened, close, forbidden }: Props) {
+export default function ConfirmBox({ label, submit = label, incomplete, title, children, reason = 'required', type, does, run, danger = true, opened, close, forbidden }: Props) {
   const { why, setWhy, error, setError, busy, go } = useRun(run, close)
   const [typed, setTyped] = useState('')
   useEffect(() => { if (opened) { setTyped(''); setError(undefined) } }, [opened, setError])
-  const missing = (reason === 'required' && !why.trim()) || (type !== undefined && typed !== type)
+  const missing = incomplete || (reason === 'required' && !why.trim()) || (type !== undefined && typed !== type)
   return (
     <Modal opened={opened} onClose={close} title={title} size="lg" centered closeButtonProps={{ 'aria-label': 'Close' }}>
       <form onSubmit={(e) => { e.preventDefault(); if (!missing && !forbidden) void go() }}>
@@ -32,7 +32,7 @@ export default function ConfirmBox({ label, title, children, reason = 'required'
             {does ? <CopyAs {...does(why)} /> : <span />}
             <Group>
               <Button variant="default" onClick={close}>Cancel</Button>
-              <Button type="submit" color={danger ? 'red' : undefined} loading={busy} disabled={missing || !!forbidden}>{label}</Button>
+              <Button type="submit" color={danger ? 'red' : undefined} loading={busy} disabled={missing || !!forbidden}>{submit}</Button>
             </Group>
           </Group>
         </Stack>

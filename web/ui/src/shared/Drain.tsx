@@ -1,50 +1,79 @@
-import { type ButtonProps, Stack, Text } from '@mantine/core'
+import { type ButtonProps, Text } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
-import { useState } from 'react'
+import { type ReactNode, useState } from 'react'
 
-import { type Schemas, read, write } from '../api/client'
+import { read, write } from '../api/client'
+import { serverTime } from '../api/clock'
 import { get, useWrite } from '../api/queries'
 import { ConfirmAction } from './ConfirmAction'
+import { canRamp, commandOf, durationOf, flags, plainDrain, question, requestOf, verbs } from './controlPlan'
 import { because, shell } from './CopyAs'
 import { targetText } from './kinds'
 import { later } from './later'
+import type { LiftPlan } from './LiftOptions'
 
 const Outlook = later(() => import('./DrainOutlook'))
+const LiftOptions = later(() => import('./LiftOptions'))
 
 const touches = ['/controls', '/health', '/pool-health', '/safety', '/windows', '/answers', '/explain'] as const
 
 /** Takes a part of the world out of answers: shows whom it moves, and is disabled with the reason when a safety rule forbids it. */
 export function DrainAction({ target, services, button }: { target: string; services: string[]; button?: ButtonProps }) {
-  const [expires, setExpires] = useState('2h')
-  const [giveWay, setGiveWay] = useState(false)
-  const [opened, setOpened] = useState(false)
   const outlook = useQuery(get('/safety')).data?.body.targets.find((t) => t.target === target)
+  const there = useQuery(get('/controls')).data?.body.items.find((c) => c.target === target && c.action === 'drain')
+  const unsafe = outlook && !outlook.allowed ? outlook.problems.join('; ') + (outlook.rules.length > 0 ? '. An admin can override a rule on the Controls page.' : '') : undefined
+  return <ControlAction label="Drain" target={target} services={services} button={button} refused={there ? `Control ${there.id} already drains this target.` : unsafe} />
+}
+
+interface ControlProps {
+  label: string
+  target: string // empty until `children` have chosen one
+  services: string[]
+  button?: ButtonProps
+  refused?: string
+  onOpen?: () => void
+  children?: ReactNode
+}
+
+/** Sets a control. The dialog starts as a plain drain, so a reason and Enter are all that it needs. */
+export function ControlAction({ label, target, services, button, refused, onOpen, children }: ControlProps) {
+  const [plan, setPlan] = useState(plainDrain)
+  const [rejected, setRejected] = useState(false)
   const controls = useQuery(get('/controls')).data
-  const rehearsal = useQuery({
-    queryKey: ['/controls', 'rehearsal', target, giveWay], enabled: opened, retry: false, staleTime: 5_000,
-    queryFn: () => write('post', '/controls', { params: { query: { dryRun: true } }, body: { target, action: 'drain', reason: 'rehearsal', ...(giveWay ? { giveWay } : {}) } }),
-  })
-  const make = useWrite((reason: string) => write('post', '/controls', { body: { target, action: 'drain', reason, ...(giveWay ? { giveWay } : {}), ...(expires ? { expiresIn: expires } : {}) } } as never, { etag: controls?.etag }), touches)
-  const there = controls?.body.items.find((c) => c.target === target && c.action === 'drain')
-  const refused = there ? `Control ${there.id} already drains this target.` : outlook && !outlook.allowed ? outlook.problems.join('; ') : rehearsal.error ? rehearsal.error.message : undefined
-  const rehearsed = rehearsal.data?.body as { warnings?: string[]; outages?: string[]; capacity?: Schemas['Forecast'] } | undefined
-  const outages = rehearsed?.outages ?? []
-  const warnings = (rehearsed?.warnings ?? []).filter((w) => !outages.includes(w))
+  const current = () => requestOf(target, plan, serverTime(Date.now()))
+  const make = useWrite((reason: string) => write('post', '/controls', { body: { ...current().request, reason } }, { etag: controls?.etag }), touches)
+  const { mistakes } = current()
   return (
-    <ConfirmAction label="Drain" title={`Drain ${targetText(target)}?`} does={(why) => ({ curl: { method: 'POST', path: '/controls', body: { target, action: 'drain', reason: why, ...(giveWay ? { giveWay } : {}), ...(expires ? { expiresIn: expires } : {}) } }, cli: `drain ${shell(target)}${expires ? ` --for ${expires}` : ''}${giveWay ? ' --give-way' : ''}${because(why)}` })} needs="operator" refused={refused} onOpen={() => setOpened(true)} button={button} run={(reason) => make.mutateAsync(reason)}>
-      <Outlook {...{ services, target, warnings, outages, expires, setExpires, giveWay, setGiveWay }} forecast={rehearsed?.capacity} error={rehearsal.error} />
+    <ConfirmAction label={label} title={target ? question(plan.action, target) : label} submit={plan.start === 'now' ? verbs[plan.action] : 'Schedule'} needs="operator" button={button}
+      refused={refused} incomplete={!target || rejected || Object.keys(mistakes).length > 0} run={(reason) => make.mutateAsync(reason)}
+      does={(reason) => ({ curl: { method: 'POST', path: '/controls', body: { ...current().request, reason } }, cli: commandOf(current().request, reason) })}
+      onOpen={() => { setPlan(plainDrain); setRejected(false); onOpen?.() }}>
+      {children}
+      {target && <Outlook {...{ target, services, plan, mistakes, setRejected }} change={(next) => setPlan((old) => ({ ...old, ...next }))} />}
     </ConfirmAction>
   )
 }
 
 /** Lifts a control, as it is on the screen: if it has changed since, nothing happens. */
 export function LiftAction({ id, what, button }: { id: string; what: string; button?: ButtonProps }) {
-  const [etag, setEtag] = useState<string>()
-  const lift = useWrite((reason: string) => write('delete', '/controls/{id}', { params: { path: { id } } } as never, { etag, reason }), touches)
+  const [seen, setSeen] = useState<{ etag?: string; gradual: boolean }>()
+  const [plan, setPlan] = useState<LiftPlan>({ override: [] })
+  const over = durationOf(plan.over ?? '')
+  const lift = useWrite((reason: string) => write('delete', '/controls/{id}', { params: { path: { id }, query: { over } } } as never, { etag: seen?.etag, reason, override: plan.override }), touches)
+  const open = () => {
+    setPlan({ override: [] })
+    lift.reset()
+    read('/controls/{id}', { params: { path: { id } } }).then(({ etag, body }) => setSeen({ etag, gradual: canRamp(body.action) && body.kept !== undefined }), () => undefined)
+  }
   return (
-    <ConfirmAction label="Lift" title={`Lift ${id}?`} does={(why) => ({ curl: { method: 'DELETE', path: `/controls/${id}`, reason: why }, cli: `lift ${shell(id)}${because(why)}` })} needs="operator" reason="optional" danger={false} button={button}
-      onOpen={() => void read('/controls/{id}', { params: { path: { id } } }).then((c) => setEtag(c.etag), () => undefined)} run={(reason) => lift.mutateAsync(reason)}>
-      <Stack gap="xs"><Text size="sm">This removes the control on <b>{targetText(what)}</b> immediately. Health checks and any other controls then decide whether it gets traffic.</Text></Stack>
+    <ConfirmAction label="Lift" title={`Lift ${id}?`} needs="operator" reason="optional" danger={false} button={button} incomplete={plan.over !== undefined && !over}
+      does={(why) => ({
+        curl: plan.override.length > 0 ? undefined : { method: 'DELETE', path: `/controls/${id}${over ? `?over=${over}` : ''}`, reason: why },
+        cli: `lift ${shell(id)}${flags('over', over)}${flags('override', ...plan.override)}${because(why)}`,
+      })}
+      onOpen={open} run={(reason) => lift.mutateAsync(reason)}>
+      <Text size="sm">This removes the control on <b>{targetText(what)}</b> {plan.over === undefined ? 'immediately' : 'in ten even steps'}. Health checks and any other controls then decide whether it gets traffic.</Text>
+      <LiftOptions plan={plan} set={setPlan} gradual={!!seen?.gradual} error={lift.error} />
     </ConfirmAction>
   )
 }

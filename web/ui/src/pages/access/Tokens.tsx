@@ -26,7 +26,7 @@ export default function Tokens() {
   const columns = useMemo<Column<Token>[]>(() => [
     { key: 'name', title: 'Name', width: 'minmax(150px, 1.3fr)', sort: (t) => t.name, text: (t) => `${t.name} ${t.id}`, cell: (t) => <b>{t.name}</b> },
     { key: 'id', title: 'ID', width: '110px', cell: (t) => <span className="mono">{t.id}</span> },
-    { key: 'role', title: 'Role', width: '90px', sort: (t) => t.role, text: (t) => t.role, cell: (t) => t.role },
+    { key: 'role', title: 'Role', width: '110px', sort: (t) => t.role, text: (t) => t.role, cell: (t) => t.role },
     { key: 'scopes', title: 'Limited to', long: true, width: 'minmax(120px, 1.2fr)', text: (t) => (t.scopes ?? []).join(' '), cell: (t) => t.scopes?.length ? <span className="mono" title={t.scopes.join('\n')}>{t.scopes.join(', ')}</span> : <Text span size="sm" c="dimmed">not limited</Text> },
     { key: 'made', title: 'Created', width: '130px', sort: (t) => t.createdAt ?? '', cell: (t) => t.createdAt ? <Time at={t.createdAt} /> : <Text span size="xs" c="dimmed">at cluster setup</Text> },
     { key: 'expires', title: 'Expires', width: '130px', sort: (t) => t.expiresAt ?? 'z', cell: (t) => t.expired ? <StatusBadge state="unknown" word="expired" /> : <Time at={t.expiresAt} /> },
@@ -56,7 +56,8 @@ function Make() {
     <>
       <FormButton label="New token" title="New token" button={{ variant: 'filled' }} action="Create" missing={!name.trim()} save={(reason) => make.mutateAsync(reason)} onOpen={() => setName('')}>
         <TextInput label="Name" placeholder="ci, terraform, grafana" value={name} onChange={(e) => setName(e.currentTarget.value)} required data-autofocus autoComplete="off" />
-        <RoleFields {...{ role, setRole, scopes, setScopes }} />
+        <RoleFields {...{ role, setRole, scopes, setScopes }} more={['drain-status']} />
+        {role === 'drain-status' && <Text size="sm" c="dimmed">This token can only ask whether an endpoint is drained. Give it to your servers, so that they can close their connections after a drain.</Text>}
         <Select label="Expires" data={lives} value={life} onChange={(v) => setLife(v ?? '')} allowDeselect={false} w={180} />
       </FormButton>
       <Modal opened={!!made} onClose={() => setMade(undefined)} title="Copy your new token" centered closeOnClickOutside={false} closeOnEscape={false} closeButtonProps={{ 'aria-label': 'Close' }}>

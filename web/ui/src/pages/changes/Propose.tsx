@@ -18,7 +18,7 @@ const example = {
   pools: [{ name: 'POOL', region: 'REGION', monitor: 'MONITOR', endpoints: [{ name: 'a', address: '192.0.2.1' }] }],
 }
 
-const withForm = ['services', 'pools', 'monitors', 'regions', 'drillPlans'].map(kindOfList)
+const withForm = ['services', 'pools', 'monitors', 'regions', 'templates', 'safetyRules', 'secondaryZones', 'zoneTransfers', 'drillPlans'].map(kindOfList)
 
 export default function Propose() {
   const { object = '' } = route.useSearch()

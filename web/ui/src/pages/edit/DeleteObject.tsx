@@ -7,18 +7,24 @@ import { useWrite } from '../../api/queries'
 import { ConfirmAction } from '../../shared/ConfirmAction'
 import { useForm } from './fields/context'
 import { reviewRule } from './model/changes'
-import { type Kind, nounOf } from './model/objects'
+import { type Kind, idOf, nounOf } from './model/objects'
 import { configPaths } from './useEditor'
+
+const consequences: Record<string, string> = {
+  service: 'Meridian stops steering this hostname. Its pools are kept.',
+  safetyRule: 'Meridian no longer refuses the changes that this rule forbids. No clients move.',
+  zoneTransfer: 'Its secondaries get no more changes, and keep serving old answers until their copy expires. Remove their NS records first.',
+}
 
 /** Deletes the edited object, or proposes that in a draft if a review rule covers it. */
 export function DeleteObject({ kind, name, revision, next, done }: { kind: Kind; name: string; revision: number; next: string; done: () => void }) {
   const [keepRecords, setKeepRecords] = useState<true>()
-  const rule = reviewRule(useForm().config, keepRecords ? [kind.name, 'zone'] : [kind.name])
+  const rule = reviewRule(useForm().config, keepRecords ? [idOf(kind), 'zone'] : [idOf(kind)])
   const navigate = useNavigate()
   const title = `Delete ${nounOf(kind)} ${name}`
   const service = kind.name === 'service'
   const remove = useWrite(async (reason: string) => {
-    const changes = [{ ifMatch: revision, deleteObject: { object: `${kind.name}/${name}`, keepRecords } }]
+    const changes = [{ ifMatch: revision, deleteObject: { object: `${idOf(kind)}/${name}`, keepRecords } }]
     const draft = rule ? await write('post', '/drafts', { body: { title, changes } }, { reason }) : undefined
     if (!draft) await write('delete', `${kind.path}/{name}` as '/services/{name}', { params: { path: { name }, query: { keepRecords } } }, { etag: `"${revision}"`, reason })
     done()
@@ -27,7 +33,7 @@ export function DeleteObject({ kind, name, revision, next, done }: { kind: Kind;
   return (
     <ConfirmAction label="Delete" title={`${title}?`} needs="editor" reason="optional" type={service && !rule ? name : undefined} run={remove.mutateAsync}>
       <Text size="sm">
-        {service ? 'Meridian stops steering this hostname. Its pools are kept.' : `You can delete a ${nounOf(kind)} only if nothing uses it, so no clients move.`}
+        {consequences[kind.name] ?? `You can delete a ${nounOf(kind)} only if nothing uses it, so no clients move.`}
         {rule && ` Review rule ${rule} requires approval, so this creates a draft.`}
       </Text>
       {service && (

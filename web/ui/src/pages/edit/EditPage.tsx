@@ -15,13 +15,26 @@ import { MonitorFields } from './forms/Monitor'
 import { PoolFields } from './forms/Pool'
 import { RegionFields } from './forms/Region'
 import { Related } from './forms/Related'
+import { SafetyRuleForm } from './forms/SafetyRule'
 import { ServiceForm, newService } from './forms/Service'
+import { TemplateForm } from './forms/Template'
+import { SecondaryZoneForm, ZoneTransferForm } from './forms/Transfers'
 import { type Json, listOf, same, valueAt } from './model/json'
-import { kindOfList, nameOf, newMonitor } from './model/objects'
+import { idOf, kindOfList, nameOf, newMonitor, nounOf } from './model/objects'
+import { OwnerNotice } from './OwnerNotice'
 
 const poolForm = <Section title="Pool" at="/pools/0"><PoolFields at="/pools/0" /></Section>
 
-const forms: { list: string; lead: string; start: (config: Json) => Json; fields: ReactNode }[] = [
+interface Form {
+  list: string
+  lead: string
+  start: (config: Json) => Json
+  fields: ReactNode
+  home?: string // the page that lists these objects, if that is not their API path
+  undeletable?: boolean // deleting the object is not what it seems, so its list offers that with an explanation
+}
+
+const forms: Form[] = [
   { list: 'services', lead: 'A service is a hostname that Meridian steers to healthy endpoints.', start: newService, fields: <ServiceForm /> },
   {
     list: 'pools', lead: 'A pool is a group of endpoints that serve the same content.',
@@ -35,6 +48,22 @@ const forms: { list: string; lead: string; start: (config: Json) => Json; fields
     list: 'regions', lead: 'A region is a location whose endpoints can fail or be drained together.',
     start: () => ({ regions: [{ name: '' }] }), fields: <Section title="Region" at="/regions/0"><RegionFields at="/regions/0" /></Section>,
   },
+  {
+    list: 'templates', lead: 'A template is a steering tree that services share. When you change it, all of them follow.',
+    start: () => ({ templates: [{ name: '', steer: { failover: [{ pool: '' }, { pool: '' }] } }] }), fields: <TemplateForm />,
+  },
+  {
+    list: 'safetyRules', lead: 'A safety rule refuses drains and other changes that would put your services at risk.',
+    start: () => ({ safetyRules: [{ name: '' }] }), fields: <SafetyRuleForm />,
+  },
+  {
+    list: 'secondaryZones', lead: 'Meridian copies a secondary zone from your other name servers, called its primaries.',
+    start: () => ({ secondaryZones: [{ name: '', primaries: [] }] }), fields: <SecondaryZoneForm />, home: '/zones?tab=secondary', undeletable: true,
+  },
+  {
+    list: 'zoneTransfers', lead: 'An outgoing transfer lets other name servers, called secondaries, copy zones from Meridian.',
+    start: () => ({ zoneTransfers: [{ name: '', zones: [] }] }), fields: <ZoneTransferForm />, home: '/zones?tab=transfers',
+  },
 ]
 
 export default function EditPage() {
@@ -43,15 +72,16 @@ export default function EditPage() {
   if (kind === 'drill-plan') return <Navigate to="/drills/new" search={{ from: name }} replace />
   if (kind === 'endpoint' && !name) return pool ? <EndpointPage pool={pool} /> : <ChoosePool />
   if (kind === 'pool' && name && endpoint) return <EndpointPage pool={name} endpoint={endpoint} />
-  const form = forms.find((f) => f.list === `${kind}s`)
+  const form = forms.find((f) => idOf(kindOfList(f.list)) === kind)
   if (!form) return <Lost />
-  const list = `/${form.list}`
+  const of = kindOfList(form.list)
+  const list = form.home ?? of.path
   const next = (saved = name) => (kind === 'service' && saved ? `${list}/${encodeURIComponent(saved)}` : list)
   return (
-    <Page title={name ? `Edit ${kind} ${name}` : `New ${kind}`} lead={form.lead}>
-      <Editor id={`${kind}/${name ?? ''}`} kind={kindOfList(form.list)} name={name} start={name ? undefined : form.start} next={next} afterDelete={list}>
+    <Page title={name ? `Edit ${nounOf(of)} ${name}` : `New ${nounOf(of)}`} lead={form.lead}>
+      <Editor id={`${kind}/${name ?? ''}`} kind={of} name={name} start={name ? undefined : form.start} next={next} afterDelete={form.undeletable ? undefined : list}>
         {form.fields}
-        <Related subject={`${list}/0`} />
+        <Related subject={`/${form.list}/0`} />
       </Editor>
     </Page>
   )
@@ -92,5 +122,5 @@ function OneEndpoint({ name }: { name?: string }) {
   const edited = listOf(valueAt(doc, '/pools/0/endpoints'))
   const index = name ? stored.map(nameOf).indexOf(name) : stored.length
   if (!edited[index] || !same(stored.toSpliced(index, 1), edited.toSpliced(index, 1))) return poolForm
-  return <Section title="Endpoint" at="/pools/0"><EndpointFields pool="/pools/0" index={index} /></Section>
+  return <Section title="Endpoint" at="/pools/0"><OwnerNotice of={stored[index]} noun="endpoint" /><EndpointFields pool="/pools/0" index={index} /></Section>
 }

@@ -10,7 +10,9 @@ import { Waiting } from '../../shared/Waiting'
 import { DeleteObject } from './DeleteObject'
 import './edit.css'
 import { FormContext } from './fields/context'
+import { valueAt } from './model/json'
 import { nounOf } from './model/objects'
+import { OwnerNotice } from './OwnerNotice'
 import { PlanPreview } from './PlanPreview'
 import { SavePanel, focusFirstError } from './SavePanel'
 import { TextEditor } from './TextEditor'
@@ -66,6 +68,7 @@ function Ready({ current, children, preview, saveLabel, afterDelete, ...subject 
         </Group>
         <div className="edit-main" inert={!!editor.saving}>
           <Notice editor={editor} noun={noun} />
+          {kind && <OwnerNotice of={valueAt(work.base?.doc, `/${kind.list}/0`)} noun={noun} />}
           {work.asText ? <TextEditor text={work.text ?? ''} set={editor.setText} issues={form.issues} /> : children}
         </div>
         <div className="edit-side">

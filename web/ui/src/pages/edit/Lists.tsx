@@ -9,10 +9,13 @@ import { CopyAs } from '../../shared/CopyAs'
 import { type Column, DataTable } from '../../shared/DataTable'
 import { EmptyState } from '../../shared/EmptyState'
 import { Go } from '../../shared/Go'
+import { ownerOf, withOwners } from '../../shared/ManagedBy'
 import { Loaded, Page } from '../../shared/Page'
 import { StatusBadge, urgency } from '../../shared/Status'
+import { summary } from '../../shared/steering'
 import { usePoolHealth, useServices } from '../services/uses'
 import { EditLink } from './EditLink'
+import { usePlaceText } from './fields/usePlaceText'
 import { checks } from './forms/checks'
 import { placeText } from './model/cities'
 import { textOf, valueAt } from './model/json'
@@ -25,11 +28,12 @@ interface ListProps<T> {
   kind: string
   title: string
   lead: string
+  empty?: string
   query: { data?: { body: { items: T[] } }; error: unknown; isPending: boolean; refetch: () => unknown }
   columns: Column<T>[]
 }
 
-function List<T extends Named>({ kind, title, lead, query, columns }: ListProps<T>) {
+function List<T extends Named>({ kind, title, lead, empty, query, columns }: ListProps<T>) {
   const { q = '' } = useSearch({ strict: false })
   const navigate = useNavigate()
   const create = <EditLink to={`/new/${kind}`}>New {kind}</EditLink>
@@ -50,8 +54,8 @@ function List<T extends Named>({ kind, title, lead, query, columns }: ListProps<
       <Saved />
       <Loaded of={query} lines={8}>
         {({ body: { items } }) => (items.length === 0
-          ? <EmptyState title={`No ${kind}s yet`} action={create}>Create a {kind} here, or as part of a new service.</EmptyState>
-          : <DataTable label={title} rows={items} columns={all} id={(r) => r.name} sortBy={{ key: 'Name' }}
+          ? <EmptyState title={`No ${kind}s yet`} action={create}>{empty ?? `Create a ${kind} here, or as part of a new service.`}</EmptyState>
+          : <DataTable label={title} rows={items} columns={withOwners(all, items)} id={(r) => r.name} sortBy={{ key: 'Name' }}
               open={({ name }) => void navigate({ to: '/edit/$kind/$name', params: { kind, name } })}
               filter={{ value: q, placeholder: `Filter ${kind}s`, set: (v) => void navigate({ to: '.', search: { q: v || undefined }, replace: true }) }} />
         )}
@@ -98,7 +102,7 @@ export function Pools() {
   const columns: Column<Pool>[] = [
     useHealth('pool'),
     text('Region', (p) => regionsOf(p).join(', ')),
-    names('Endpoints', (p) => p.endpoints.flatMap((e) => e.address ?? e.addresses ?? e.hostname ?? e.name)),
+    names('Endpoints', (p) => p.endpoints.flatMap((e) => [e.address ?? e.addresses ?? e.hostname ?? e.name].flat().map((a) => (ownerOf(e) ? `${a} (managed by ${ownerOf(e)})` : a)))),
     text('Monitor', (p) => monitorsOf(p).join(', ')),
     names('Services', useUsers(useServices().rows, poolsOf)),
   ]
@@ -117,12 +121,36 @@ export function Monitors() {
   return <List kind="monitor" title="Monitors" lead="Health checks for your endpoints" query={useQuery(get('/monitors'))} columns={columns} />
 }
 
+const Place = ({ of }: { of: unknown }) => usePlaceText(of)
+
 export function Regions() {
   const columns: Column<Schemas['Region']>[] = [
     useHealth('region'),
-    text('Location', (r) => placeText(r.place)),
+    { ...text<Schemas['Region']>('Location', (r) => placeText(r.place)), cell: (r) => <Place of={r.place} /> },
     text('Provider', (r) => r.provider),
     names('Pools', useUsers(useQuery(get('/pools')).data?.body.items, regionsOf)),
   ]
   return <List kind="region" title="Regions" lead="The locations where your endpoints run" query={useQuery(get('/regions'))} columns={columns} />
+}
+
+/** The templates that a steering tree names directly. */
+function templatesIn(node: unknown): string[] {
+  if (typeof node !== 'object' || node === null) return []
+  return [...new Set(Object.entries(node).flatMap(([key, child]) => (key === 'template' ? [textOf(child)] : templatesIn(child))))]
+}
+
+const templatesOf = (user: Named & { service?: unknown; steer?: unknown }) => templatesIn(user.service ?? user.steer)
+
+export function Templates() {
+  const query = useQuery(get('/templates'))
+  const services = useUsers(useServices().rows, templatesOf)
+  const templates = useUsers(query.data?.body.items, templatesOf)
+  const columns: Column<Schemas['Template']>[] = [
+    text('Steering', (t) => summary(t.steer)),
+    names('Used by', (t) => [...services(t) ?? [], ...(templates(t) ?? []).map((name) => `template ${name}`)]),
+  ]
+  return (
+    <List kind="template" title="Templates" lead="Steering trees that several services share" query={query} columns={columns}
+      empty="If many services steer in the same way, put their steering tree in a template. You then change it in one place." />
+  )
 }

@@ -15,7 +15,7 @@ export function TextEditor({ text, set, issues }: { text: string; set: (text: st
   }
   return (
     <section className="panel edit-section">
-      <p className="edit-note">Enter YAML or JSON, in the same format as for <span className="mono">meridian apply</span>.</p>
+      <p className="edit-note">Enter YAML or JSON, in the same format as for <span className="mono">meridian apply</span>. Separate several documents with a line of three dashes.</p>
       <div className="edit-code">
         <pre aria-hidden>{lines.map((_, i) => i + 1).join('\n')}</pre>
         <textarea ref={area} aria-label="YAML or JSON" aria-invalid={located.length > 0} aria-describedby={id} rows={Math.max(14, lines.length + 1)}

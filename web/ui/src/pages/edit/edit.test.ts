@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { typedPlace } from './fields/Location'
 import { type FieldSpec, codecs, writeField } from './fields/spec'
 import { asWrites, nameIssues, zoneFor } from './model/changes'
+import { cloudRegions, placeText } from './model/cities'
 import { rebase, withValue } from './model/json'
 import { dropOrphans } from './model/objects'
 import { locate, readText, writeText } from './model/text'
@@ -77,4 +78,20 @@ test.each([
 test('free text may contain curly quotes and no-break spaces', () => {
   const doc = { title: '“Paris”:\u00a0away', body: 'a\n\u00a0b' }
   expect(readText(writeText(doc)).doc).toEqual(doc)
+})
+
+test('several documents are joined, and an error is located in its own document', () => {
+  const text = '---\nx-eu: &eu {region: eu}\npools:\n  - name: a\n---\n---\nregions:\npools:\n  - <<: *eu\n    name: b\n---\n'
+  const doc = { pools: [{ name: 'a' }, { name: 'b', region: 'eu' }] }
+  expect(readText(text).doc).toEqual(doc)
+  expect(locate(text, [{ pointer: '/pools/1/name', message: '' }])).toMatchObject([{ line: 10, column: 11 }])
+  expect(readText(writeText({ pools: [{ name: 'c' }] }, text)).doc).toEqual({ pools: [{ name: 'c' }] })
+  expect(readText('pools: []\n---\n- name: a').issues).toMatchObject([{ line: 3 }])
+  expect(readText('pools: 1\n---\npools: []').doc).toEqual({ pools: 1 })
+})
+
+test('a cloud region is found without its provider, and shows its city', () => {
+  expect(cloudRegions('US-East-1')[0]).toEqual({ cloud: 'aws/us-east-1', name: 'us-east-1', exact: true })
+  expect(cloudRegions('eastus2')[0]?.cloud).toBe('azure/eastus2')
+  expect(placeText({ cloud: 'aws/us-east-1' })).toBe('aws/us-east-1 (Ashburn)')
 })

@@ -18,6 +18,7 @@ export const routes = [
   createRoute({ ...list, path: '/pools', component: lazyRouteComponent(lists, 'Pools') }),
   createRoute({ ...list, path: '/monitors', component: lazyRouteComponent(lists, 'Monitors') }),
   createRoute({ ...list, path: '/regions', component: lazyRouteComponent(lists, 'Regions') }),
+  createRoute({ ...list, path: '/templates', component: lazyRouteComponent(lists, 'Templates') }),
   createRoute({ ...form, path: '/new/$kind', component: lazyRouteComponent(editPage) }),
   createRoute({ ...form, path: '/edit/$kind/$name', component: lazyRouteComponent(editPage) }),
 ] as const

@@ -10,7 +10,7 @@ import { stale } from '../../api/queries'
 import type { FormState } from './fields/context'
 import { type Base, type Issue, asMerge, asWrites, issuesOf, nameIssues, plain, reviewRule, zoneFor } from './model/changes'
 import { type Json, objectOf, rebase, same, valueAt } from './model/json'
-import { type Kind, dropOrphans, nameOf, nounOf, objectsIn } from './model/objects'
+import { type Kind, dropOrphans, nameOf, nounOf, objectsIn, reviewedAs } from './model/objects'
 import { locate, readText, writeText } from './model/text'
 import { usePlan } from './usePlan'
 import { useSlots } from './useSlots'
@@ -29,7 +29,7 @@ export interface Subject {
 /** The cluster's current state. */
 export interface Current { config: Json; zones: string[]; stored?: Base; deleted: boolean }
 
-export const configPaths = ['/config', '/zones', '/drafts', '/revisions', '/answers', '/explain', '/health', '/pool-health', ...kinds.map((k) => k.path)]
+export const configPaths = ['/config', '/zones', '/drafts', '/revisions', '/answers', '/explain', '/health', '/pool-health', '/safety', '/secondary-status', '/transfers', '/tsig-keys', ...kinds.map((k) => k.path)]
 
 export type EditorState = ReturnType<typeof useEditor>
 
@@ -63,7 +63,7 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, { config
 
   const name = kind ? nameOf(valueAt(doc, `/${kind.list}/0`)) : ''
   const changed = objectsIn(doc).filter((o) => !same(o.object, valueAt(base?.doc, o.at)))
-  const rule = reviewRule(config, [...changed.map((o) => o.kind.name), ...(zone || replaceRecords ? ['zone'] : [])])
+  const rule = reviewRule(config, [...changed.flatMap((o) => reviewedAs(o.kind)), ...(zone || replaceRecords ? ['zone'] : [])])
   const defaultTitle = kind ? `${base ? 'Edit' : 'Create'} ${nounOf(kind)} ${name}`.slice(0, 200) : 'Update the configuration'
   const outOfScope = plan.refusal === 'forbidden' && !plan.pending ? plan.issues[0]?.message : undefined
   const denied = useWhyNot('editor') ?? (deleted ? `Someone deleted ${name}. To create it again, copy the YAML into a new form.` : outOfScope)

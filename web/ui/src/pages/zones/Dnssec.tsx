@@ -8,11 +8,12 @@ import { CopyAs, shell } from '../../shared/CopyAs'
 import { type Column, DataTable } from '../../shared/DataTable'
 import { Command, EmptyState } from '../../shared/EmptyState'
 import { Go } from '../../shared/Go'
+import { ManagedBy } from '../../shared/ManagedBy'
 import { Loaded, Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { type State, StateIcon } from '../../shared/Status'
 import { Time, parseDuration, span } from '../../shared/Time'
-import { Roll, Sign, Unsign } from './SigningActions'
+import { OverrideWait, Roll, Sign, Unsign } from './SigningActions'
 import { type Dnssec, SigningBadge, algorithms, denials } from './signing'
 
 type Key = Schemas['ZoneKey']
@@ -29,9 +30,10 @@ export default function DnssecPage() {
   const signed = status && status.state !== 'unsigned'
   return (
     <Page title={`DNSSEC for ${zone}`} status={status && <SigningBadge state={status.state} size="md" />}
-      lead={<>The keys and chain of trust of <Go to="/zones/$zone" params={{ zone }} className="mono">{zone}</Go></>}
+      lead={<>The keys and chain of trust of <Go to="/zones/$zone" params={{ zone }} className="mono">{zone}</Go> <ManagedBy of={status?.policy} /></>}
       actions={(
         <>
+          {status?.overridable && <OverrideWait status={status} etag={etag} />}
           {signed && <Sign status={status} etag={etag} />}
           {signed && status.state !== 'leaving' && <><Roll status={status} etag={etag} /><Unsign status={status} etag={etag} /></>}
           <CopyAs curl={{ path: `/zones/${zone}/dnssec` }} cli={`zone status ${shell(zone)}`} json={status} />

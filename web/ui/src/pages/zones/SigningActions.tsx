@@ -64,6 +64,21 @@ export function Roll({ status, etag }: Props) {
   )
 }
 
+/** Ends the wait for delegated servers that fail or cannot be checked. */
+export function OverrideWait({ status: { zone, waiting }, etag }: Props) {
+  const override = useWrite((reason: string) => write('post', '/zones/{zone}/dnssec/override', { params: { path: { zone } } }, { etag, reason }), touched)
+  return (
+    <ConfirmAction label="Stop waiting" title={`Stop waiting for the nameservers of ${zone}?`} needs="admin" type={zone} run={override.mutateAsync}
+      does={(reason) => ({ curl: { method: 'POST', path: `/zones/${zone}/dnssec/override`, reason }, cli: `zone override-wait ${shell(zone)}${because(reason)}` })}>
+      {waiting && <Text size="sm" className="anywhere">Meridian is waiting for {waiting}.</Text>}
+      <Text size="sm">
+        Go on only if you know that these nameservers are fine, for example because a firewall hides one from Meridian. If one of them does not sign with the
+        zone’s keys, validating resolvers will reject the zone.
+      </Text>
+    </ConfirmAction>
+  )
+}
+
 export function Unsign({ status: { zone }, etag }: Props) {
   const unsign = useWrite((reason: string) => write('delete', '/zones/{zone}/dnssec', { params: { path: { zone } } }, { etag, reason }), touched)
   return (

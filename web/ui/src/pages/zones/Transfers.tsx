@@ -1,17 +1,18 @@
 import { Stack, Text } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 
-import { type Schemas, write } from '../../api/client'
-import { get, useWrite } from '../../api/queries'
-import { ConfirmAction } from '../../shared/ConfirmAction'
-import { shell } from '../../shared/CopyAs'
+import type { Schemas } from '../../api/client'
+import { get } from '../../api/queries'
 import { type Column, DataTable } from '../../shared/DataTable'
+import { Go } from '../../shared/Go'
+import { ManagedBy } from '../../shared/ManagedBy'
 import { Panel } from '../../shared/Panel'
 import { type State, StatusBadge } from '../../shared/Status'
 import { Time } from '../../shared/Time'
+import { SecondaryActions } from './SecondaryActions'
 
 const looks: Record<string, State> = { current: 'up', behind: 'degraded', ahead: 'degraded', held: 'degraded', failing: 'down', expired: 'down', bogus: 'down' }
-const badge = (state: string) => <StatusBadge state={looks[state] ?? 'unknown'} word={state} />
+export const TransferBadge = ({ state }: { state: string }) => <StatusBadge state={looks[state] ?? 'unknown'} word={state} />
 const refetchInterval = 10_000
 const listed = 10
 
@@ -19,17 +20,13 @@ const listed = 10
 export function Source({ zone }: { zone: string }) {
   const params = { path: { name: zone } }
   const s = useQuery({ ...get('/secondary-zones/{name}/status', { params }), refetchInterval }).data?.body
-  const refresh = useWrite(() => write('post', '/secondary-zones/{name}/refresh', { params }), ['/secondary-zones', '/zones'])
+  const settings = useQuery(get('/secondary-zones')).data?.body.items.find((z) => z.name === s?.name)
   if (!s) return null
   const hidden = (s.hidden ?? []).map((h) => `${h.name} ${h.type}`)
   return (
-    <Panel title="Secondary zone" note={s.memberOf && `from catalog ${s.memberOf}`}
-      actions={(
-        <ConfirmAction label="Refresh" title={`Check the primaries of ${zone} now?`} needs="editor" reason="none" danger={false} run={refresh.mutateAsync}
-          does={() => ({ cli: `zone secondary refresh ${shell(zone)}` })} />
-      )}>
+    <Panel title="Secondary zone" note={s.memberOf ? `from catalog ${s.memberOf}` : <ManagedBy of={settings} />} actions={<SecondaryActions status={s} />}>
       <Stack gap={6} align="flex-start">
-        {badge(s.state)}
+        <TransferBadge state={s.state} />
         {s.primary && (
           <Text size="sm">
             Serial {s.serial} from <span className="mono">{s.primary}</span>, confirmed <Time at={s.refreshedAt} />.
@@ -47,9 +44,9 @@ export function Source({ zone }: { zone: string }) {
   )
 }
 
-const columns: Column<Schemas['TransferPeer']>[] = [
+export const peerColumns: Column<Schemas['TransferPeer']>[] = [
   { key: 'address', title: 'Secondary', width: 'minmax(160px, 1fr)', cell: (p) => <span className="mono">{p.address}</span> },
-  { key: 'state', title: 'State', width: 'minmax(160px, 2fr)', wrap: true, cell: (p) => <>{badge(p.state)}{p.problem && <Text size="xs" c="dimmed">{p.problem}</Text>}</> },
+  { key: 'state', title: 'State', width: 'minmax(160px, 2fr)', wrap: true, cell: (p) => <div><TransferBadge state={p.state} />{p.problem && <Text size="xs" c="dimmed">{p.problem}</Text>}</div> },
   { key: 'serial', title: 'Serial', width: '120px', align: 'right', cell: (p) => <span className="num">{p.serial}</span> },
   { key: 'checked', title: 'Checked', width: '130px', cell: (p) => <Time at={p.checkedAt} /> },
 ]
@@ -59,8 +56,9 @@ export function Secondaries({ zone }: { zone: string }) {
   const status = useQuery({ ...get('/transfers', { params: { query: { zone } } }), refetchInterval }).data?.body.items[0]
   if (!status) return null
   return (
-    <Panel title="Secondaries" note={`serial ${status.serial}; they ${status.followHealth ? 'follow' : 'do not follow'} failovers and drains`}>
-      <DataTable label="Secondaries" rows={status.secondaries} columns={columns} id={(p) => p.address} none="No server has transferred this zone yet." />
+    <Panel title="Secondaries" note={`serial ${status.serial}; they ${status.followHealth ? 'follow' : 'do not follow'} failovers and drains`}
+      actions={<Go to="/zones" search={{ tab: 'transfers' }}>Outgoing transfers</Go>}>
+      <DataTable label="Secondaries" rows={status.secondaries} columns={peerColumns} id={(p) => p.address} none="No server has transferred this zone yet." />
     </Panel>
   )
 }

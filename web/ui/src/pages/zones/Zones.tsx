@@ -11,17 +11,29 @@ import { EmptyState } from '../../shared/EmptyState'
 import { Go } from '../../shared/Go'
 import { readable } from '../../shared/idn'
 import { count } from '../../shared/number'
-import { Loaded, Page } from '../../shared/Page'
+import { Loaded } from '../../shared/Page'
 import { Readable } from '../../shared/Readable'
+import { Keys } from './Keys'
+import { Outgoing } from './Outgoing'
 import { PutZone } from './PutZone'
+import { SecondaryZones } from './SecondaryZones'
 import { SigningBadge } from './signing'
+import { ZonesPage } from './ZonesPage'
 
 const route = getRouteApi('/app/zones')
 const bareName = (n: string) => n.replace(/\.$/, '')
 
 interface Row { z: Schemas['ZoneSummary']; services: number }
 
-export default function Zones() {
+const lists = { secondary: SecondaryZones, transfers: Outgoing, keys: Keys }
+
+export default function ZoneLists() {
+  const { tab } = route.useSearch()
+  const List = tab ? lists[tab] : Zones
+  return <List />
+}
+
+function Zones() {
   const { q } = route.useSearch()
   const navigate = route.useNavigate()
   const zones = useQuery(get('/zones'))
@@ -47,13 +59,13 @@ export default function Zones() {
   ], [])
   const open = (zone: string) => void navigate({ to: '/zones/$zone', params: { zone: bareName(zone) } })
   return (
-    <Page title="Zones" lead="The DNS zones that Meridian serves." actions={<>{zones.data?.body.items.length !== 0 && <PutZone done={open} />}<CopyAs curl={{ path: '/zones' }} cli="zone list" json={zones.data?.body} /></>}>
+    <ZonesPage lead="The DNS zones that Meridian serves." actions={<>{zones.data?.body.items.length !== 0 && <PutZone done={open} />}<CopyAs curl={{ path: '/zones' }} cli="zone list" json={zones.data?.body} /></>}>
       <Loaded of={zones}>
         {({ body }) => body.items.length === 0
           ? <EmptyState title="No zones yet" command="meridian zone import example.com.zone" action={<PutZone done={open} />}>A zone holds the DNS records of a domain. Import a zone file or start with an empty zone, then add services to steer its names.</EmptyState>
           : <DataTable label="Zones" rows={rows} columns={columns} id={(r) => r.z.name} sortBy={{ key: 'name' }} open={(r) => open(r.z.name)}
               filter={{ value: q ?? '', set: (v) => void navigate({ search: { q: v || undefined }, replace: true }), placeholder: 'Zone' }} />}
       </Loaded>
-    </Page>
+    </ZonesPage>
   )
 }

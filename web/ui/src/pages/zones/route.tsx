@@ -6,8 +6,11 @@ const text = (v: unknown) => (typeof v === 'string' && v ? v : typeof v === 'num
 
 export interface Browse { name?: string; type?: string; after?: string }
 
+const tabs = ['secondary', 'transfers', 'keys'] as const
+export type Tab = (typeof tabs)[number]
+
 const index = createRoute({
-  getParentRoute: () => appRoute, path: '/zones', validateSearch: (s: Record<string, unknown>): { q?: string } => ({ q: text(s.q) }),
+  getParentRoute: () => appRoute, path: '/zones', validateSearch: (s: Record<string, unknown>): { q?: string; tab?: Tab } => ({ q: text(s.q), tab: tabs.find((t) => t === s.tab) }),
   component: lazyRouteComponent(() => import('./Zones')),
 })
 const zone = createRoute({

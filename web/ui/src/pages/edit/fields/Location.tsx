@@ -3,9 +3,10 @@ import { useQuery } from '@tanstack/react-query'
 
 import { get } from '../../../api/queries'
 import { countryName } from '../../../shared/Effect'
-import { cities, placeText } from '../model/cities'
+import { cities, cloudRegions, placeText } from '../model/cities'
 import type { Json } from '../model/json'
 import { type Common, Picker, matching } from './inputs'
+import { usePlaceText } from './usePlaceText'
 
 /** Suggests common data centre locations, and other cities that the node knows for the text passed to `search`. */
 export function usePlaces(): { places: { name: string; label: string; place: Json }[]; search: (typed: string) => void } {
@@ -29,11 +30,15 @@ export function typedPlace(text: string): { note: string; place: Json }[] {
 /** One input for every form of a place. */
 export function Location({ value, set, ...common }: Common & { value: unknown; set: (place?: Json) => void }) {
   const { places, search } = usePlaces()
+  const text = usePlaceText(value)
   const offers = (typed: string) => {
-    const known = matching(places.map(({ label, place }) => ({ label, pick: () => set(place) })), typed)
+    const known = [
+      ...matching(places.map(({ label, place }) => ({ label, pick: () => set(place) })), typed),
+      ...cloudRegions(typed).map(({ cloud }) => ({ label: placeText({ cloud }), note: 'cloud region', pick: () => set({ cloud }) })),
+    ]
     const literal = typedPlace(typed).map(({ note, place }) => ({ label: placeText(place), note, pick: () => set(place) }))
     if (/^[A-Z]{3}$/.test(typed) || known.length === 0) return literal
     return typed.length === 3 ? [...known, ...literal] : known
   }
-  return <Picker {...common} value={placeText(value)} offers={offers} search={search} clear={() => set()} />
+  return <Picker {...common} value={text} offers={offers} search={search} clear={() => set()} />
 }

@@ -1,6 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 
 import { get } from '../../../api/queries'
+import { cloudRegions, placeText } from '../model/cities'
 import { type Json, listOf, objectOf, textOf } from '../model/json'
 import { type Related, kindOfList, nameOf, namesIn, withRelated } from '../model/objects'
 import { useForm } from './context'
@@ -23,8 +24,11 @@ export function Reference({ list, at, set, ...props }: Props & { list: Related |
     const places = matching((list === 'regions' ? cities.places : []).map(({ name, label, place }) => ({
       label, note: 'new region', pick: create({ name: folded(name).match(/\w+/g)?.join('-'), place }),
     })), typed)
+    const clouds = (exact: boolean) => (list === 'regions' ? cloudRegions(typed) : []).filter((c) => c.exact === exact).map(({ cloud, name }) => (
+      { label: placeText({ cloud }), note: 'new region', pick: create({ name, place: { cloud } }) }
+    ))
     const label = `New ${kindOfList(list).name}`
-    if (typed) return [...known, ...places, { label: `${label} “${typed}”`, pick: create({ name: typed }) }]
+    if (typed) return [...known, ...places, ...clouds(true), { label: `${label} “${typed}”`, pick: create({ name: typed }) }, ...clouds(false)]
     const none = props.value && !props.required ? [{ label: 'None', pick: () => set('') }] : []
     return [{ label: `${label}…`, pick: create({}) }, ...none, ...known, ...places]
   }

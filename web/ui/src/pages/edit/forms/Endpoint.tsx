@@ -1,6 +1,7 @@
 import { Button, Group } from '@mantine/core'
 import { useState } from 'react'
 
+import { ManagedBy } from '../../../shared/ManagedBy'
 import { type FormState, useForm } from '../fields/context'
 import { Fields } from '../fields/Fields'
 import { Add, Errors, Grid, More, OptionsButton, RemoveButton, useDisclosure } from '../fields/layout'
@@ -89,12 +90,14 @@ function Row({ pool, index }: { pool: string; index: number }) {
   const { at, main, options } = useSpecs(pool, index)
   const more = useDisclosure(at, [...options, ...records])
   const name = `endpoint ${index + 1}`
+  const endpoint = valueAt(useForm().doc, at)
   return (
     <li aria-label={`Endpoint ${index + 1}`}>
       <div className="edit-endpoint">
         <Fields at={at} specs={main} />
         <div className="edit-tools"><OptionsButton name={name} of={more} /><RemoveButton name={name} at={at} /></div>
       </div>
+      <ManagedBy of={endpoint} />
       <Errors at={at} />
       {more.open && <div className="edit-inset"><Grid at={at} specs={options} /><More label="Other records" at={at} specs={records} /></div>}
     </li>

@@ -4,8 +4,8 @@ import { type FieldSpec, type Spec, has } from '../fields/spec'
 import { continents } from '../model/cities'
 
 export const place: FieldSpec = {
-  key: 'place', label: 'Location', type: 'place', hint: 'Type a city', wide: true,
-  help: 'A city, airport code (FRA), cloud region (aws/us-east-1) or latitude, longitude',
+  key: 'place', label: 'Location', type: 'place', hint: 'Type a city or a cloud region', wide: true,
+  help: 'A city, airport code (FRA), cloud region (us-east-1) or latitude, longitude',
 }
 
 const watermark = { type: 'number', short: 'limit', when: has('capacity'), help: 'As a fraction of the capacity' } as const

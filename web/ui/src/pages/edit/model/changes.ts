@@ -87,7 +87,7 @@ export function nameIssues(doc: Json, config: Json, base?: Base): Issue[] {
       return [{ pointer, message: 'Enter one hostname, such as www.example.com, with no spaces, symbols, port or https://.' }]
     }
     const taken = namesIn(config, kind.list).includes(kind.list === 'services' ? plain(name) : name)
-    return taken ? [{ pointer, message: `A ${nounOf(kind)} named ${name} already exists. Choose another name.` }] : []
+    return taken ? [{ pointer, message: `${/^[aeiou]/.test(nounOf(kind)) ? 'An' : 'A'} ${nounOf(kind)} named ${name} already exists. Choose another name.` }] : []
   })
 }
 

@@ -1,3 +1,5 @@
+import clouds from 'virtual:clouds'
+
 import { objectOf, textOf } from './json'
 
 /** Common data centre locations, by airport. They are suggestions: a region can be anywhere. */
@@ -12,8 +14,19 @@ export const cities = Object.entries({
 
 export function placeText(place: unknown): string {
   const { iata, cloud, lat, lon } = objectOf(place)
+  if (typeof cloud === 'string' && Object.hasOwn(clouds, cloud)) return `${cloud} (${clouds[cloud]})`
   const city = cities.find((c) => c.iata === iata)
   return city ? `${city.name} (${city.iata})` : [iata, cloud, lat, lon].map(textOf).filter(Boolean).join(', ')
+}
+
+/** The cloud regions whose name contains the text. `exact` ones, such as aws/us-east-1 for "us-east-1", come first. */
+export function cloudRegions(text: string): { cloud: string; name: string; exact: boolean }[] {
+  const typed = text.toLowerCase().replace(/\s+/, '/')
+  const found = typed.length < 3 ? [] : Object.keys(clouds).filter((cloud) => cloud.includes(typed))
+  return found.map((cloud) => {
+    const name = cloud.slice(cloud.indexOf('/') + 1)
+    return { cloud, name, exact: typed === cloud || typed === name }
+  }).sort((a, b) => Number(b.exact) - Number(a.exact))
 }
 
 export const continents = { AF: 'Africa', AN: 'Antarctica', AS: 'Asia', EU: 'Europe', NA: 'North America', OC: 'Oceania', SA: 'South America' }

@@ -8,8 +8,14 @@ export type Related = 'pools' | 'regions' | 'monitors'
 
 export const kindOfList = (list: string): Kind => kinds.find((k) => k.list === list)!
 
+/** "drill-plan" for drillPlan, as object IDs and review rules name the kind. */
+export const idOf = (kind: Kind): string => kind.name.replace(/[A-Z]/g, (c) => `-${c.toLowerCase()}`)
+
 /** "drill plan" for drillPlan. */
-export const nounOf = (kind: Kind): string => kind.name.replace(/[A-Z]/g, (c) => ` ${c.toLowerCase()}`)
+export const nounOf = (kind: Kind): string => (kind.name === 'zoneTransfer' ? 'outgoing transfer' : idOf(kind).replaceAll('-', ' '))
+
+/** The kinds of which a review rule must name one to cover this kind. */
+export const reviewedAs = (kind: Kind): string[] => [idOf(kind), ...(kind.name === 'secondaryZone' ? ['zone'] : [])]
 
 /** An object's name. A service may have only `names`, and a place is named after its network. */
 export function nameOf(object: unknown): string {

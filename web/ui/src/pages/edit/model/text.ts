@@ -1,16 +1,36 @@
-import { Document, LineCounter, isCollection, isMap, isNode, isScalar, isSeq, parseDocument, visit } from 'yaml'
+import { Document, LineCounter, YAMLSeq, isCollection, isMap, isNode, isScalar, isSeq, parseAllDocuments, visit } from 'yaml'
 
 import type { Issue } from './changes'
-import { type Json, isObject, keysOf, same, valueAt } from './json'
+import { type Json, isObject, keysOf, listOf, same, valueAt } from './json'
 
 /** A single object may stand for a document that holds only that object. "Copy as YAML" gives that form. */
 const isBare = (value: unknown, list?: string) => !!list && isObject(value) && !(list in value) && ('name' in value || 'names' in value)
 
+/** Parses the documents of a text, which "---" separates. */
 function parse(text: string) {
   const lineCounter = new LineCounter()
-  const tree = parseDocument(text, { lineCounter, prettyErrors: false, merge: true, logLevel: 'error', compat: 'yaml-1.1' })
+  const trees: Document[] = [...parseAllDocuments(text, { lineCounter, prettyErrors: false, merge: true, logLevel: 'error', compat: 'yaml-1.1' })]
   const position = (offset: number) => ({ line: lineCounter.linePos(offset).line, column: lineCounter.linePos(offset).col })
-  return { tree, position }
+  return { trees, position }
+}
+
+/** The value of each document. They are read together, so that an alias can refer to an anchor in an earlier one. */
+function valuesOf(trees: Document[], list?: string): unknown[] {
+  const all = new Document(undefined, { merge: true })
+  all.contents = Object.assign(new YAMLSeq(), { items: trees.map((tree) => tree.contents) })
+  return (JSON.parse(JSON.stringify(all.toJS())) as unknown[]).map((value) => (list && isBare(value, list) ? { [list]: [value] } : value))
+}
+
+/** Joins the lists of several documents, as `meridian apply` does. Keys that start with "x-" only hold anchors. */
+function join(values: Json[]): Json {
+  const joined = new Map<string, unknown>()
+  for (const [key, value] of values.flatMap((v) => Object.entries(v))) {
+    if (key.startsWith('x-') || value === null) continue
+    const earlier = joined.get(key) ?? []
+    // A value that is not a list is kept, so that it is reported.
+    if (Array.isArray(earlier)) joined.set(key, Array.isArray(value) ? [...earlier, ...value] : value)
+  }
+  return Object.fromEntries(joined)
 }
 
 const lookalikes = [
@@ -37,23 +57,26 @@ function findLookalike(text: string, tree: Document): { message: string; offset:
 
 /** Reads YAML or JSON. With `list`, the document must hold an object in that list. */
 export function readText(text: string, list?: string): { doc?: Json; issues: Issue[] } {
-  const { tree, position } = parse(text)
+  const { trees, position } = parse(text)
   const fail = (message: string, offset = 0) => ({ issues: [{ pointer: '', message, ...position(offset) }] })
-  const lookalike = findLookalike(text, tree)
-  if (lookalike) return fail(lookalike.message, lookalike.offset)
-  const [error] = tree.errors
-  if (error) return fail(error.code === 'MULTIPLE_DOCS' ? 'Enter one document only. Remove the "---".' : error.message, error.pos[0])
-  let value: unknown
+  for (const tree of trees) {
+    const lookalike = findLookalike(text, tree)
+    if (lookalike) return fail(lookalike.message, lookalike.offset)
+    const [error] = tree.errors
+    if (error) return fail(error.message, error.pos[0])
+  }
+  let values: unknown[]
   try {
-    value = JSON.parse(JSON.stringify(tree.toJS()))
+    values = valuesOf(trees, list)
   } catch {
     return fail('An alias (*name) has no anchor, refers to itself or is used too often.')
   }
-  if (list && isBare(value, list)) value = { [list]: [value] }
-  if (!isObject(value) || (list && !(Array.isArray(value[list]) && isObject(valueAt(value, `/${list}/0`))))) {
-    return fail(list ? `The document needs a "${list}" list with one entry.` : 'Start with a list of objects, such as "pools:".')
-  }
-  return { doc: value, issues: [] }
+  const expected = list ? `The document needs a "${list}" list with one entry.` : 'Start with a list of objects, such as "pools:".'
+  const odd = trees.find((_, i) => values[i] !== null && !isObject(values[i]))?.contents
+  if (odd) return fail(expected, odd.range?.[0])
+  const doc = join(values.filter(isObject))
+  if (!values.some(isObject) || (list && !(Array.isArray(doc[list]) && isObject(valueAt(doc, `/${list}/0`))))) return fail(expected)
+  return { doc, issues: [] }
 }
 
 function patch(tree: Document, path: (string | number)[], old: unknown, value: unknown) {
@@ -67,12 +90,12 @@ function patch(tree: Document, path: (string | number)[], old: unknown, value: u
   } else tree.setIn(path, isScalar(node) && typeof value !== 'object' ? value : tree.createNode(value))
 }
 
-/** Writes a document as YAML. It keeps the comments and layout of an earlier text, unless that has aliases. */
+/** Writes a document as YAML. It keeps the comments and layout of an earlier text, unless that has aliases or several documents. */
 export function writeText(doc: Json, earlier = ''): string {
   const old = readText(earlier).doc
   if (same(old, doc)) return earlier
-  const { tree } = parse(earlier)
-  let reusable = !!old
+  const [tree = new Document(), ...more] = parse(earlier).trees
+  let reusable = !!old && more.length === 0
   visit(tree, { Alias: () => { reusable = false } })
   if (reusable) patch(tree, [], old, doc)
   return (reusable ? tree : new Document(doc, { compat: 'yaml-1.1', aliasDuplicateObjects: false })).toString({ lineWidth: 0 })
@@ -81,14 +104,28 @@ export function writeText(doc: Json, earlier = ''): string {
 /** Adds the line and column of each issue's value, or of its nearest parent in the text. */
 export function locate(text: string, issues: readonly Issue[], list?: string): Issue[] {
   if (issues.length === 0) return []
-  const { tree, position } = parse(text)
+  const { trees, position } = parse(text)
+  const values = readText(text, list).doc ? valuesOf(trees, list) : []
   return issues.map((issue) => {
-    let node: unknown = tree.contents
+    const { tree, keys } = origin(trees, values, keysOf(issue.pointer))
+    let node: unknown = tree?.contents
     let offset: number | undefined
-    for (const key of keysOf(issue.pointer).slice(list && !tree.has(list) ? 2 : 0)) {
+    for (const key of keys.slice(list && keys[0] === list && !tree?.has(list) ? 2 : 0)) {
       node = isCollection(node) ? node.get(key, true) : undefined
       if (isNode(node)) offset = node.range?.[0]
     }
     return offset === undefined ? issue : { ...issue, ...position(offset) }
   })
+}
+
+/** The document that an entry of a joined list came from, and the path to it there. */
+function origin(trees: Document[], values: unknown[], keys: string[]): { tree?: Document; keys: string[] } {
+  const [list = '', entry, ...rest] = keys
+  let index = Number(entry)
+  for (const [i, value] of values.entries()) {
+    const { length } = listOf(valueAt(value, `/${list}`))
+    if (index < length) return { tree: trees[i], keys: [list, String(index), ...rest] }
+    index -= length
+  }
+  return { tree: trees.findLast((tree) => tree.has(list)) ?? trees[0], keys }
 }

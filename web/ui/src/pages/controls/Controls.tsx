@@ -1,0 +1,57 @@
+import { Select } from '@mantine/core'
+import { useQuery } from '@tanstack/react-query'
+import { useMemo, useState } from 'react'
+
+import { type Control, controlName, useControls } from '../../api/controls'
+import { get } from '../../api/queries'
+import { Actor } from '../../shared/Actor'
+import { CopyAs } from '../../shared/CopyAs'
+import { Countdown } from '../../shared/Countdown'
+import { type Column, DataTable } from '../../shared/DataTable'
+import { ControlAction, LiftAction } from '../../shared/Drain'
+import { EmptyState } from '../../shared/EmptyState'
+import { Go } from '../../shared/Go'
+import { Loaded, Page } from '../../shared/Page'
+import { Time } from '../../shared/Time'
+import { servicesAt, targetsOf } from './targets'
+
+const columns: Column<Control>[] = [
+  { key: 'id', title: 'Control', width: '170px', cell: (c) => <Go to="/controls/$id" params={{ id: c.id }} fw={600}>{controlName(c)}</Go> },
+  { key: 'target', title: 'Target', width: 'minmax(150px, 1fr)', wrap: true, sort: (c) => c.target, cell: (c) => <span className="mono">{c.target}</span> },
+  { key: 'state', title: 'State', width: 'minmax(200px, 1.6fr)', wrap: true, cell: (c) => <Countdown control={c} /> },
+  { key: 'reason', title: 'Reason', width: 'minmax(140px, 1.2fr)', wrap: true, cell: (c) => <span>{c.reason} · <Actor id={c.actor} name={c.actorName} /></span> },
+  { key: 'ends', title: 'Ends', width: '120px', cell: (c) => (c.expiresAt ? <Time at={c.expiresAt} /> : c.drill ? 'with the drill' : 'when lifted') },
+  { key: 'act', title: '', width: '70px', align: 'right', cell: (c) => !c.local && <LiftAction id={c.id} what={c.target} button={{ size: 'compact-xs' }} /> },
+]
+
+/** Every drain, share and forced state, and the way to set one on any target. */
+export default function Controls() {
+  const controls = useControls()
+  return (
+    <Page title="Controls" lead="A control moves traffic by hand, without changing the configuration."
+      actions={<><NewControl /><CopyAs curl={{ path: '/controls' }} cli="get controls" json={controls.data?.body} /></>}>
+      <Loaded of={controls}>
+        {({ body: { items } }) => (items.length > 0 ? <DataTable label="Controls" rows={items} columns={columns} id={(c) => c.id} /> : (
+          <EmptyState title="No controls are set" command='meridian drain region/NAME --reason "maintenance"'>
+            Health checks and steering decide where all traffic goes. Choose New control to drain a region, provider, pool or endpoint, to limit its share of
+            the traffic, or to force it up or down.
+          </EmptyState>
+        ))}
+      </Loaded>
+    </Page>
+  )
+}
+
+function NewControl() {
+  const config = useQuery(get('/config')).data?.body
+  const [target, setTarget] = useState('')
+  const targets = useMemo(() => targetsOf(config ?? {}), [config])
+  const services = useMemo(() => servicesAt(config ?? {}, target), [config, target])
+  return (
+    <ControlAction label="New control" target={target} services={services} button={{ variant: 'filled' }} onOpen={() => setTarget('')}>
+      <Select label="Target" placeholder="Type the name of a region, provider, pool, service or endpoint" nothingFoundMessage="No target has this name."
+        data={targets} value={target || null} onChange={(chosen) => setTarget(chosen ?? '')} searchable selectFirstOptionOnChange openOnFocus={false}
+        allowDeselect={false} limit={80} required data-autofocus />
+    </ControlAction>
+  )
+}

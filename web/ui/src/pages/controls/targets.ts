@@ -1,0 +1,39 @@
+import type { Schemas } from '../../api/client'
+import { serviceName } from '../../api/names'
+import { poolsOf } from '../../api/standing'
+
+type Config = Schemas['Config']
+
+/** Every target that covers an endpoint, with the pools of those endpoints. */
+function poolsByTarget({ regions = [], pools = [] }: Config): Map<string, Set<string>> {
+  const providers = new Map(regions.map((r) => [r.name, r.provider]))
+  const found = new Map<string, Set<string>>()
+  for (const pool of pools) {
+    for (const e of pool.endpoints ?? []) {
+      const region = e.region ?? pool.region ?? ''
+      const provider = providers.get(region)
+      const targets = [
+        region && `region/${region}`, provider && `provider/${provider}`, e.az && `az/${region}/${e.az}`, `pool/${pool.name}`, `endpoint/${pool.name}/${e.name}`,
+        ...Object.entries(e.labels ?? {}).map(([key, value]) => `label/${key}=${value}`),
+      ]
+      for (const target of targets) if (target) found.set(target, (found.get(target) ?? new Set<string>()).add(pool.name))
+    }
+  }
+  return found
+}
+
+const order = ['region', 'provider', 'az', 'pool', 'service', 'label', 'endpoint']
+
+/** Everything that a control can be set on, the widest kinds first. */
+export function targetsOf(config: Config): string[] {
+  const all = [...poolsByTarget(config).keys(), ...(config.services ?? []).map((s) => `service/${serviceName(s)}`)]
+  return order.flatMap((kind) => all.filter((t) => t.startsWith(`${kind}/`)).sort())
+}
+
+/** The services whose answers a control on the target can change. */
+export function servicesAt(config: Config, target: string): string[] {
+  const pools = poolsByTarget(config).get(target)
+  const templates = new Map(config.templates?.map((t) => [t.name, t.steer]))
+  const uses = (s: Schemas['Service']) => [...poolsOf({ ...s.steer, lastResort: s.lastResort }, templates)].some((p) => pools?.has(p))
+  return (config.services ?? []).filter((s) => target === `service/${serviceName(s)}` || uses(s)).map(serviceName)
+}

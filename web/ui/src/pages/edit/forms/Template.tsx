@@ -1,0 +1,17 @@
+import { useForm } from '../fields/context'
+import { Grid, Section } from '../fields/layout'
+import { Branch } from './Steering'
+
+const at = '/templates/0'
+
+export function TemplateForm() {
+  const { base } = useForm()
+  return (
+    <>
+      <Section title="Template" at={at}><Grid at={at} specs={[{ key: 'name', label: 'Name', hint: 'worldwide', required: true, fixed: !!base }]} /></Section>
+      <Section title="Steering" about="To use this tree in a service, give one of the service’s branches the type Template.">
+        <Branch at={`${at}/steer`} name="steering" />
+      </Section>
+    </>
+  )
+}

@@ -1,0 +1,51 @@
+import { Text } from '@mantine/core'
+import { useQuery } from '@tanstack/react-query'
+
+import { type Schemas, write } from '../../api/client'
+import { get, useWrite } from '../../api/queries'
+import { Actor } from '../../shared/Actor'
+import { ConfirmAction } from '../../shared/ConfirmAction'
+import { because, shell } from '../../shared/CopyAs'
+import { type Column, DataTable } from '../../shared/DataTable'
+import { Panel } from '../../shared/Panel'
+import { StatusBadge } from '../../shared/Status'
+import { Time } from '../../shared/Time'
+
+interface Row { name: string; rules: string[]; set?: Schemas['Switch'] }
+
+const columns: Column<Row>[] = [
+  { key: 'name', title: 'Switch', width: 'minmax(140px, 1fr)', cell: (r) => <b className="mono">{r.name}</b> },
+  { key: 'state', title: 'State', width: '120px', cell: (r) => <StatusBadge state={r.set?.on ? 'up' : 'unknown'} word={r.set?.on ? 'on' : 'off'} /> },
+  { key: 'rules', title: 'Used by', wrap: true, cell: (r) => r.rules.join(', ') || 'No rule' },
+  {
+    key: 'last', title: 'Last change', width: 'minmax(200px, 2fr)', wrap: true,
+    cell: ({ set }) => (set ? <span>{set.reason} · <Actor id={set.actor} name={set.actorName} /> · <Time at={set.at} /></span> : 'It has never been turned on.'),
+  },
+  { key: 'act', title: '', width: '96px', align: 'right', cell: (r) => <Turn name={r.name} on={!r.set?.on} /> },
+]
+
+/** The switches that have been set, and those that a rule names, which start off. */
+export function Switches({ rules }: { rules: Schemas['SafetyRule'][] }) {
+  const stored = useQuery({ ...get('/switches'), refetchInterval: 10_000 }).data?.body.items
+  if (!stored) return null
+  const names = [...new Set([...stored.map((s) => s.name), ...rules.flatMap((r) => r.gate ?? [])])].sort()
+  const rows = names.map((name): Row => ({ name, rules: rules.filter((r) => r.gate === name).map((r) => r.name), set: stored.find((s) => s.name === name) }))
+  return rows.length > 0 && (
+    <Panel title="Switches" note="A rule that names a switch allows drains only while that switch is on.">
+      <DataTable label="Switches" rows={rows} columns={columns} id={(r) => r.name} />
+    </Panel>
+  )
+}
+
+function Turn({ name, on }: { name: string; on: boolean }) {
+  const word = on ? 'on' : 'off'
+  const turn = useWrite((reason: string) => write('put', '/switches/{name}', { params: { path: { name } }, body: { on, reason } }), ['/switches', '/safety'])
+  return (
+    <ConfirmAction label={`Turn ${word}`} title={`Turn ${word} the switch ${name}?`} needs="editor" danger={false} button={{ size: 'compact-xs' }} run={turn.mutateAsync}
+      does={(reason) => ({ curl: { method: 'PUT', path: `/switches/${name}`, body: { on, reason } }, cli: `switch ${word} ${shell(name)}${because(reason)}` })}>
+      <Text size="sm">
+        {on ? 'Operators can then set and lift the controls that this switch guards.' : 'Nobody can then set or lift the controls that this switch guards. Existing controls stay in force.'}
+      </Text>
+    </ConfirmAction>
+  )
+}
