@@ -12,6 +12,7 @@ import { countryName } from '../../shared/Effect'
 import { EmptyState } from '../../shared/EmptyState'
 import { ErrorBox } from '../../shared/ErrorBox'
 import { Go } from '../../shared/Go'
+import { withOwners } from '../../shared/ManagedBy'
 import { Loaded } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { Time } from '../../shared/Time'
@@ -89,7 +90,7 @@ function Overrides() {
     <Loaded of={places}>
       {({ body }) => body.items.length === 0
         ? <EmptyState title="No overrides" command="meridian apply -f meridian.yaml" action={<Make />}>An override sets the location of a network. Use one for private networks or to correct the database. The longest prefix wins, and any prefix wins over an AS number. In YAML, overrides are listed under <span className="mono">places</span>.</EmptyState>
-        : <DataTable label="Overrides" rows={body.items} columns={columns} id={nameOf} tools={<><Text size="sm" fw={600}>Overrides</Text><Make /><CopyAs curl={{ path: '/places' }} cli="get places" json={body} /></>} />}
+        : <DataTable label="Overrides" rows={body.items} columns={withOwners(columns, body.items)} id={nameOf} tools={<><Text size="sm" fw={600}>Overrides</Text><Make /><CopyAs curl={{ path: '/places' }} cli="get places" json={body} /></>} />}
     </Loaded>
   )
 }

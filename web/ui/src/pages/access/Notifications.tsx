@@ -15,6 +15,7 @@ import { Loaded } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { type State, StatusBadge } from '../../shared/Status'
 import { Time } from '../../shared/Time'
+import { OwnerNotice } from '../edit/OwnerNotice'
 import { FormButton } from './Form'
 
 type Receiver = Schemas['Receiver']
@@ -109,6 +110,7 @@ function Edit({ name }: { name?: string }) {
   return (
     <FormButton label={name ? 'Edit' : 'New receiver'} title={name ? <>Edit <span className="mono">{name}</span></> : 'New receiver'} needs="editor" button={name ? small : { variant: 'filled' }} missing={missing} save={(reason) => save.mutateAsync(reason)} onOpen={load}>
       <ErrorBox error={error} />
+      <OwnerNotice of={was?.body} noun="receiver" />
       <Group grow align="flex-start">
         <TextInput label="Name" value={d.name} disabled={!!name} onChange={(e) => set({ name: e.currentTarget.value.trim() })} required spellCheck={false} />
         <Select label="Kind" data={[...kinds]} value={d.kind} onChange={(k) => set({ kind: k as Draft['kind'], url: '', secret: null })} allowDeselect={false} />

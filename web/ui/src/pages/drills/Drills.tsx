@@ -9,6 +9,7 @@ import { CopyAs } from '../../shared/CopyAs'
 import { type Column, DataTable } from '../../shared/DataTable'
 import { EmptyState } from '../../shared/EmptyState'
 import { Go } from '../../shared/Go'
+import { withOwners } from '../../shared/ManagedBy'
 import { Loaded, Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { Time, parseDuration } from '../../shared/Time'
@@ -79,7 +80,7 @@ export default function Drills() {
             A drill removes a region, provider or pool from DNS answers, waits for the TTL window to close, holds, then restores it.
             The report compares the recovery time with your target. A drill stops automatically if something really fails.
           </EmptyState>
-        ) : <Panel title="Plans" note={String(body.items.length)}><DataTable label="Drill plans" rows={rows} columns={plans} id={(r) => r.plan.name} sortBy={{ key: 'name' }} height="420px" open={(r) => void navigate({ to: '/drills/plans/$name', params: { name: r.plan.name } })} /></Panel>}
+        ) : <Panel title="Plans" note={String(body.items.length)}><DataTable label="Drill plans" rows={rows} columns={withOwners(plans, rows, (r) => r.plan)} id={(r) => r.plan.name} sortBy={{ key: 'name' }} height="420px" open={(r) => void navigate({ to: '/drills/plans/$name', params: { name: r.plan.name } })} /></Panel>}
       </Loaded>
       {points.length > 1 && shown && (
         <Panel title="Recovery over time" note={`${points.length} runs`} actions={named.length > 1 || plan ? <Select size="xs" aria-label="Plan" data={named} value={shown} onChange={(v) => set({ plan: v ?? undefined })} allowDeselect={false} /> : <Text size="xs" className="mono">{shown}</Text>}>

@@ -10,6 +10,7 @@ import { ConfirmAction } from '../../shared/ConfirmAction'
 import { applies, because, CopyAs, shell } from '../../shared/CopyAs'
 import { ErrorBox } from '../../shared/ErrorBox'
 import { Go } from '../../shared/Go'
+import { ManagedBy } from '../../shared/ManagedBy'
 import { Loaded, Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { StatusBadge } from '../../shared/Status'
@@ -51,7 +52,7 @@ function Shown({ got }: { got: Got<Plan> }) {
   const failing = check?.checks.filter((c) => c.result === 'fail') ?? []
   const busy = going && going.plan.name !== plan.name ? `Drill ${going.id} (${going.plan.name}) is running. Only one drill can run at a time.` : going ? `This plan is already running as ${going.id}.` : undefined
   return (
-    <Page title={plan.title || plan.name} lead={<>{planText(plan)} · <span className="mono">{plan.name}</span>{plan.practice && ' · Practice only: no traffic moves'}</>}
+    <Page title={plan.title || plan.name} lead={<>{planText(plan)} · <span className="mono">{plan.name}</span>{plan.practice && ' · Practice only: no traffic moves'} <ManagedBy of={plan} /></>}
       status={going?.plan.name === plan.name ? <StatusBadge {...phaseOf(going.phase)} /> : check && <StatusBadge state={!check.ok ? 'down' : check.checks.some((c) => c.result === 'warn') ? 'degraded' : 'up'} word={!check.ok ? 'cannot run now' : 'ready to run'} />}
       actions={<>
         <Start plan={plan} refused={busy ?? (failing.length > 0 ? `Preflight failed: ${failing.map((c) => c.text).join('; ')}` : undefined)} assume={assume} />

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 
 import { typedPlace } from './fields/Location'
 import { type FieldSpec, codecs, writeField } from './fields/spec'
-import { asWrites, nameIssues, zoneFor } from './model/changes'
+import { asRemovals, asWrites, nameIssues, zoneFor } from './model/changes'
 import { cloudRegions, placeText } from './model/cities'
 import { rebase, withValue } from './model/json'
 import { dropOrphans } from './model/objects'
@@ -94,4 +94,10 @@ test('a cloud region is found without its provider, and shows its city', () => {
   expect(cloudRegions('US-East-1')[0]).toEqual({ cloud: 'aws/us-east-1', name: 'us-east-1', exact: true })
   expect(cloudRegions('eastus2')[0]?.cloud).toBe('azure/eastus2')
   expect(placeText({ cloud: 'aws/us-east-1' })).toBe('aws/us-east-1 (Ashburn)')
+})
+
+test('only a removed endpoint that another tool owns needs a deletion of its own', () => {
+  const endpoints = [{ name: 'plain' }, { name: 'ours', owner: 'us' }, { name: 'theirs', owner: 'them' }, { name: 'kept', owner: 'them' }]
+  const base = { doc: { pools: [{ name: 'p', owner: 'us', endpoints }] }, revision: 7 }
+  expect(asRemovals({ pools: [{ name: 'p', endpoints: endpoints.slice(3) }] }, base).map((p) => p.change)).toEqual([{ deleteEndpoint: { pool: 'p', name: 'theirs' } }])
 })

@@ -8,7 +8,7 @@ import { kinds } from '../../api/kinds.gen'
 import { problemOf } from '../../api/problem'
 import { stale } from '../../api/queries'
 import type { FormState } from './fields/context'
-import { type Base, type Issue, asMerge, asWrites, issuesOf, nameIssues, plain, reviewRule, zoneFor } from './model/changes'
+import { type Base, type Issue, asMerge, asRemovals, asWrites, issuesOf, nameIssues, plain, reviewRule, zoneFor } from './model/changes'
 import { type Json, objectOf, rebase, same, valueAt } from './model/json'
 import { type Kind, dropOrphans, nameOf, nounOf, objectsIn, reviewedAs } from './model/objects'
 import { locate, readText, writeText } from './model/text'
@@ -56,7 +56,8 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, { config
   const zone = kind?.list === 'services' && !base ? zoneFor(doc, zones, work.zone) : undefined
   const syntax = useMemo(() => (work.unreadable ? readText(text, kind?.list).issues : []), [work.unreadable, text, kind])
   const local = [...syntax, ...(kind && !saving && !work.unreadable ? nameIssues(doc, config, base) : [])]
-  const plan = usePlan(asMerge(doc, zone, options), dirty && !work.unreadable && !outdated && !saving)
+  const removals = asRemovals(doc, base)
+  const plan = usePlan([...asMerge(doc, zone, options), ...removals], dirty && !work.unreadable && !outdated && !saving)
   const rejected = failure?.doc === doc && !outdated && local.length === 0 ? failure.issues : []
   const found = [...local, ...(plan.issues.length ? plan.issues : rejected)]
   const { register, issues, missing } = useSlots(work.asText ? locate(text, found, kind?.list) : found, submitted)
@@ -69,7 +70,7 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, { config
   const denied = useWhyNot('editor') ?? (deleted ? `Someone deleted ${name}. To create it again, copy the YAML into a new form.` : outOfScope)
   const untouched = !work.unreadable && (kind ? same(doc, base?.doc) : !dirty)
   const blocked = denied ?? (outdated ? 'Load the latest version first.' : untouched ? 'There are no changes to save.' : undefined)
-  const parts = kind ? asWrites(doc, base, zone, options) : asMerge(doc, zone, options)
+  const parts = kind ? [...asWrites(doc, base, zone, options), ...removals] : asMerge(doc, zone, options)
 
   const leave = (href: string, saved?: HistoryState['saved']) => {
     input.forget()

@@ -11,6 +11,7 @@ import { ConfirmAction } from '../../shared/ConfirmAction'
 import { because, CopyAs, shell } from '../../shared/CopyAs'
 import { DrainAction, LiftAction } from '../../shared/Drain'
 import { Go } from '../../shared/Go'
+import { useOwnedEndpoints } from '../../shared/ManagedBy'
 import { Loaded, Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { StatusBadge } from '../../shared/Status'
@@ -32,6 +33,7 @@ export default function Endpoint() {
   const target = `endpoint/${id}`
   const health = useQuery({ ...get('/health/{endpoint}', { params: { path: { endpoint: id } } }), refetchInterval: 5_000 })
   const services = useQuery(get('/services')).data?.body.items
+  const owner = useOwnedEndpoints().get(target)?.owner
   const templates = useTemplates()
   const used = useMemo(() => (services ?? []).filter((s) => poolsOf({ ...s.steer, lastResort: s.lastResort }, templates).has(pool)).map(serviceName), [services, templates, pool])
   const resume = useWrite((reason: string) => write('post', '/health/{endpoint}/resume', { params: { path: { endpoint: id } }, body: { reason } } as never, { reason }), ['/health', '/revisions'])
@@ -57,6 +59,7 @@ export default function Endpoint() {
       <Facts rows={[
         ['Effective status', <StatusBadge key="s" state={e.effective} />],
         ['Measured status', <StatusBadge key="m" state={e.measured} />],
+        ...(owner ? [['Managed by', owner] as [string, ReactNode]] : []),
         ...(roleText(e) ? [['Role', roleText(e)] as [string, ReactNode]] : []),
         ['Since', e.since ? <Time at={e.since} /> : 'no verdict yet'],
         ['Region', <Go key="r" to="/health" search={{ q: e.region }} className="mono">{e.region || 'none'}</Go>],

@@ -5,6 +5,7 @@ import { bare } from '../../api/names'
 import { type EndpointHealth, reason } from '../../api/standing'
 import { type Column, DataTable } from '../../shared/DataTable'
 import { DrainAction, LiftAction } from '../../shared/Drain'
+import { useOwnedEndpoints, withOwners } from '../../shared/ManagedBy'
 import { percentsBy } from '../../shared/shares'
 import { StatusBadge, urgency } from '../../shared/Status'
 import { Time, parseDuration } from '../../shared/Time'
@@ -31,6 +32,7 @@ export function Endpoints({ endpoints, shares, service }: { endpoints: readonly 
     const percents = percentsBy([...shares].map(([id, share]) => [id, share / total] as const))
     return endpoints.map((e) => ({ e, share: shares.get(e.endpoint) ?? 0, percent: percents.get(e.endpoint) ?? '0 %' }))
   }, [endpoints, shares])
+  const owned = useOwnedEndpoints()
   const [q, setQ] = useState('')
   const columns = useMemo<Column<Row>[]>(() => [
     { key: 'endpoint', title: 'Endpoint', width: 'minmax(150px, 1.5fr)', sort: (r) => r.e.endpoint, text: (r) => `${r.e.endpoint} ${r.e.region}`, cell: (r) => <Go to="/health" search={{ q: bare(r.e.endpoint) }} size="sm" fw={600} className="mono">{bare(r.e.endpoint)}</Go> },
@@ -50,6 +52,6 @@ export function Endpoints({ endpoints, shares, service }: { endpoints: readonly 
       </Group>
     ) },
   ], [service])
-  return <DataTable label="Endpoints" rows={rows} columns={columns} id={(r) => r.e.endpoint} none="No endpoints to show." height="460px"
+  return <DataTable label="Endpoints" rows={rows} columns={withOwners(columns, rows, (r) => owned.get(r.e.endpoint))} id={(r) => r.e.endpoint} none="No endpoints to show." height="460px"
     {...(endpoints.length > 12 ? { sortBy: { key: 'state' }, filter: { value: q, set: setQ, placeholder: 'Endpoint, region' } } : {})} />
 }

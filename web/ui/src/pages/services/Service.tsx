@@ -11,6 +11,7 @@ import { ClientSelect, clientText } from '../../shared/ClientSelect'
 import { CopyAs, shell } from '../../shared/CopyAs'
 import { countryName } from '../../shared/Effect'
 import { ErrorBox } from '../../shared/ErrorBox'
+import { ownerOf } from '../../shared/ManagedBy'
 import { Loaded, Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { weightedBy } from '../../shared/sources'
@@ -123,6 +124,7 @@ function Facts({ service, ttl, s }: { service: Schemas['Service']; ttl?: number;
     ['Last resort', typeof last === 'object' ? 'a separate branch' : { all: 'all endpoints', lastGood: 'last good answer', nodata: 'no records' }[last ?? 'all']],
     ['Endpoints', s ? `${count(s.all)} in ${s.regions.length} region${s.regions.length === 1 ? '' : 's'}` : '–'],
   ]
+  if (ownerOf(service)) facts.push(['Managed by', ownerOf(service)])
   return <dl className="facts">{facts.map(([k, v]) => <div key={k}><dt>{k}</dt><dd>{v}</dd></div>)}</dl>
 }
 

@@ -6,6 +6,7 @@ import { type Column, DataTable } from '../../shared/DataTable'
 import { EmptyState } from '../../shared/EmptyState'
 import { CopyAs } from '../../shared/CopyAs'
 import { readable } from '../../shared/idn'
+import { withOwners } from '../../shared/ManagedBy'
 import { Loaded, Page } from '../../shared/Page'
 import { count } from '../../shared/number'
 import { Readable } from '../../shared/Readable'
@@ -45,7 +46,7 @@ export default function Services() {
             A service is a hostname that Meridian steers to healthy endpoints by priority, weight, distance, latency or client location.
           </EmptyState>
         ) : (
-          <DataTable label="Services" rows={shown ?? []} columns={columns} id={(r) => r.name} sortBy={{ key: 'name' }}
+          <DataTable label="Services" rows={shown ?? []} columns={withOwners(columns, rows, (r) => r.service)} id={(r) => r.name} sortBy={{ key: 'name' }}
             open={(r) => void navigate({ to: '/services/$name', params: { name: r.name } })}
             filter={{ value: q ?? '', set: (v) => void navigate({ search: { q: v || undefined, only }, replace: true }), placeholder: 'Name, pool, region' }}
             tools={<SegmentedControl size="xs" value={only ?? 'all'} onChange={(v) => void navigate({ search: { q, only: v === 'all' ? undefined : v }, replace: true })} data={[{ value: 'all', label: 'All' }, { value: 'trouble', label: `Not healthy (${count(troubled)})` }]} />} />

@@ -57,6 +57,15 @@ export function asWrites(doc: Json, base?: Base, zone?: NewZone, options?: Write
   }))]
 }
 
+/** A write of a pool keeps the endpoints that other tools own, so those that the user removed are deleted one by one. */
+export function asRemovals(doc: Json, base?: Base): Part[] {
+  const stored = objectOf(valueAt(base?.doc, '/pools/0'))
+  const edited = objectOf(valueAt(doc, '/pools/0'))
+  const foreign = listOf(stored.endpoints).map(objectOf).filter((e) => e.owner && e.owner !== (edited.owner ?? stored.owner)).map(nameOf)
+  return foreign.filter((name) => !namesIn(edited, 'endpoints').includes(name))
+    .map((name) => ({ at: '/pools/0/endpoints', change: { deleteEndpoint: { pool: nameOf(stored), name } } }))
+}
+
 function forField(message: string, code?: string): string {
   const value = /".*?"/.exec(message)?.[0] ?? 'this'
   if (code === 'bad-address') return `${value} is not an IP address. Enter only the address, such as 192.0.2.1 or 2001:db8::1, with no port, brackets or http://.`

@@ -15,7 +15,7 @@ export const idOf = (kind: Kind): string => kind.name.replace(/[A-Z]/g, (c) => `
 export const nounOf = (kind: Kind): string => (kind.name === 'zoneTransfer' ? 'outgoing transfer' : idOf(kind).replaceAll('-', ' '))
 
 /** The kinds of which a review rule must name one to cover this kind. */
-export const reviewedAs = (kind: Kind): string[] => [idOf(kind), ...(kind.name === 'secondaryZone' ? ['zone'] : [])]
+export const reviewedAs = (kind: Kind): string[] => [idOf(kind), ...(['secondaryZone', 'zoneTransfer', 'signingPolicy'].includes(kind.name) ? ['zone'] : [])]
 
 /** An object's name. A service may have only `names`, and a place is named after its network. */
 export function nameOf(object: unknown): string {
