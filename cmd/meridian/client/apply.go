@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -67,8 +68,8 @@ A service cannot share its name with a CNAME, or with records of a type that it 
 --replace-records deletes those in the same revision, so the name never stops resolving.
 
 If someone else changes the configuration while apply runs, it fails instead of
-overwriting their work. The previous document is saved in your cache directory, and apply
-prints the command that restores it.`,
+overwriting their work. Afterwards, it prints the meridian undo command that reverts the
+change.`,
 		Example: `  meridian apply -f meridian.yaml
   meridian apply -f meridian.yaml --prune          # also delete objects not in the file
   meridian apply -f www.yaml --replace-records     # turn live records into a service
@@ -130,7 +131,7 @@ func (o *applyOptions) apply(cmd *cobra.Command, g *globalFlags, yes bool) error
 }
 
 // applyDocument plans a document, asks for confirmation if it deletes objects, and applies it at the planned revision.
-// It saves the previous document so that the change can be undone.
+// If meridian undo cannot revert the change, it saves the previous document instead.
 func (o *applyOptions) applyDocument(cmd *cobra.Command, g *globalFlags, conn *apiClient, text []byte, yes bool) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	plan, planned, err := o.plan(ctx, conn, text)
@@ -164,12 +165,18 @@ func (o *applyOptions) applyDocument(cmd *cobra.Command, g *globalFlags, conn *a
 	printChanges(out, plan.Changes)
 	fmt.Fprintf(out, "Applied %s as revision %d.\n", changeCountText(plan), result.Revision)
 	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
-	if o.records != (recordFlags{}) { // the saved document would not bring the records back
-		printUndo(out, "undo", strconv.FormatUint(result.Revision, 10))
-	} else if before.revision() == planned.revision() {
+	revision := strconv.FormatUint(result.Revision, 10)
+	inHistory := len(warningsWithCode(message.NoRollback, result)) == 0
+	if inHistory && plan.Deletes != nil { // older nodes send no totals, and may lack undo
+		printUndo(out, "undo", revision)
+		return nil
+	}
+	if o.records == (recordFlags{}) && before.revision() == planned.revision() { // the document has no records
 		if saved := saveForUndo("config-r"+unquoteETag(before.revision())+".yaml", before.body); saved != "" {
-			printUndo(out, "apply", "--prune", "-f", saved, "--if-revision", strconv.FormatUint(result.Revision, 10))
+			printUndo(out, "apply", "--prune", "-f", saved, "--if-revision", revision)
+			return nil
 		}
 	}
+	printNoUndo(out, "apply your own copy of the previous document, or restore a backup")
 	return nil
 }

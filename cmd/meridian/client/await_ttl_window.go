@@ -85,6 +85,9 @@ func awaitWindow(cmd *cobra.Command, conn *apiClient, id string, wait *drainWait
 			if out == io.Discard && wait.below == 0 && v.Tail != nil && v.Tail.State != tail.Gone {
 				fmt.Fprintln(cmd.ErrOrStderr(), "warning: not safe to power off:", v.Tail.Text)
 			}
+			if v.GiveWay && len(v.Outages) == 0 {
+				fmt.Fprintf(cmd.ErrOrStderr(), "warning: this drain gives way, so clients return to %s if nothing else works for them. Before you power it off, drain it without --give-way.\n", v.Target)
+			}
 			return checkSafeToPowerOff(v)
 		case wait.timeout > 0 && time.Since(began) >= time.Duration(wait.timeout):
 			if live {

@@ -35,6 +35,11 @@ func TestDrainOfLastHealthyRegion(t *testing.T) {
 		t.Errorf("the drain still gives way:\n%s", out)
 	}
 	run("undrain region/us-east", "", 0, "--give-way")
+	for _, format := range []string{"table", "json"} {
+		run("drain region/us-east --reason x --give-way --wait -o "+format, "", 0, "Before you power it off, drain it without --give-way")
+		run("drain region/us-east --reason x --wait", "", 0, "drained:")
+		run("undrain region/us-east", "", 0, "")
+	}
 
 	node.SetVerdict("web-eu/a@web", policy.Down)
 	node.SetVerdict("web-us-east/a@web", policy.Up)

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -32,7 +33,7 @@ func deleteCommand(g *globalFlags) *cobra.Command {
 		Use:   "delete KIND/NAME...",
 		Short: "Delete configuration objects",
 		Long: `Delete configuration objects as one atomic change. The command shows which answers would
-change and asks you to confirm. It fails if a remaining object refers to a deleted one.
+change and asks you to confirm. If other objects still use one, it names them and fails.
 Identify a place by its network or AS number.
 
 ` + strings.Join(wrapText("KIND is one of "+strings.Join(kinds, ", "), 90), "\n") + `.
@@ -40,8 +41,8 @@ Identify a place by its network or AS number.
 --keep-records turns a service back into plain records in the same revision, so its names
 never stop resolving. They get what a client without a location gets now.
 
-The previous document is saved in your cache directory so you can undo the change. For
-zones use meridian zone delete, and for records meridian zone unset.`,
+To bring the objects back, run the meridian undo command that this one prints. For zones
+use meridian zone delete, and for records meridian zone unset.`,
 		Example: `  meridian delete service/api.example.com pool/api-us-east pool/api-eu-central
   meridian delete service/www.example.com --keep-records
   meridian delete drill-plan/weekly --reason "replaced by monthly"
@@ -103,6 +104,7 @@ func deleteObjects(cmd *cobra.Command, g *globalFlags, objects []string, o *appl
 // explainStillInUse rewrites an API error to name the objects that still refer to a deleted one. The original error
 // points into text, a generated document that the user has not seen.
 func explainStillInUse(err error, text []byte) error {
+	const maxProblems = 10
 	var r *apiError
 	var doc map[string][]struct {
 		Name, CIDR string
@@ -112,6 +114,10 @@ func explainStillInUse(err error, text []byte) error {
 		return err
 	}
 	for i, p := range r.Problems {
+		if p.Code == message.InUse { // the node has named them
+			r.Problems[i] = api.Mistake{Message: p.Message}
+			continue
+		}
 		parts := strings.SplitN(p.Pointer, "/", 4) // "", list name, index, remainder
 		if len(parts) < 3 {
 			continue
@@ -122,6 +128,9 @@ func explainStillInUse(err error, text []byte) error {
 			r.Detail = "cannot delete objects that are still in use"
 			r.Problems[i] = api.Mistake{Message: fmt.Sprintf("%s, in %s: %s", name, parts[1], p.Message)}
 		}
+	}
+	if more := len(r.Problems) - maxProblems; more > 0 && r.Kind == "invalid" && r.Code != message.InUse { // older nodes list every reference
+		r.Problems = append(r.Problems[:maxProblems], api.Mistake{Message: fmt.Sprintf("and %d more", more)})
 	}
 	return err
 }

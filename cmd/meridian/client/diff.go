@@ -63,7 +63,7 @@ func printDiff(out io.Writer, diff api.RevisionDiff) {
 		}
 		fmt.Fprintln(out)
 	}
-	printChanges(out, diff.Changes)
+	printChangesInFull(out, diff.Changes)
 	if diff.More > 0 {
 		fmt.Fprintf(out, "and %s\n", countText(diff.More, "more difference"))
 	}

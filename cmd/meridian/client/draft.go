@@ -138,7 +138,7 @@ func draftShowCommand(g *globalFlags) *cobra.Command {
 					return
 				}
 				fmt.Fprintln(out)
-				printChanges(out, v.Changes)
+				printChangesInFull(out, v.Changes)
 				if v.Effects != nil && (len(v.Effects)+v.Records > 0 || !slices.ContainsFunc(v.Changes, startsDNSSECSteps)) {
 					printEffects(out, v.Effects, v.Records)
 				}

@@ -2,12 +2,14 @@ package client
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"io"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -16,8 +18,8 @@ func planCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "plan -f FILE",
 		Short: "Preview the changes that apply would make",
-		Long: `Preview a configuration document without applying it. The plan lists each changed field,
-the clients that would get a different answer, and any warnings.
+		Long: `Preview a configuration document without applying it. The plan shows each new object in
+full, each changed field, the clients that would get a different answer, and any warnings.
 
 Exits with 2 if there are changes and 0 if there are none.`,
 		Example: "  meridian plan -f meridian.yaml\n  meridian plan -f meridian.yaml --prune -o json",
@@ -103,7 +105,7 @@ func printPlan(w io.Writer, plan api.ConfigResult) {
 	if len(plan.Changes) == 0 {
 		fmt.Fprintf(w, "No changes: the configuration already matches the document (revision %d).\n", plan.Revision)
 	} else {
-		printChanges(w, plan.Changes)
+		printChangesInFull(w, plan.Changes)
 		printEffects(w, plan.Effects, plan.Records)
 		if plan.Capacity != nil {
 			printForecast(w, "Capacity", plan.Capacity, false)
@@ -158,30 +160,50 @@ func printEffects(w io.Writer, effects []api.Effect, records int) {
 	fmt.Fprintln(w)
 }
 
-// printChanges prints one line per edit, marked with +, - or ~.
+// printChanges prints one line per edit, shortened to fit. It is for changes that have been made.
 func printChanges(w io.Writer, changes []api.Edit) {
 	for _, e := range changes {
-		sign := map[api.EditOp]string{"add": "+", "remove": "-"}[e.Op]
-		if sign == "" {
-			sign = "~"
-		}
-		line := sign + " " + e.Object
-		if e.Field != "" {
-			line += "  " + e.Field
-		}
-		switch {
-		case e.Op == "change":
-			line += ": " + e.Old + " → " + e.New
-		case e.New != "":
-			line += "  " + e.New
-		case e.Field != "":
-			line += "  " + e.Old
-		}
+		line := editLine(e)
 		if !startsDNSSECSteps(e) {
 			line = truncateLine(line)
 		}
 		fmt.Fprintln(w, line)
 	}
+}
+
+// printChangesInFull prints edits for review, so it shortens nothing. A new object follows its name as YAML, and so does
+// a new field that is too long for one line.
+func printChangesInFull(w io.Writer, changes []api.Edit) {
+	for _, e := range changes {
+		line, block := editLine(e), []byte(nil)
+		if e.Op == "add" && strings.IndexAny(e.New, "{[") == 0 && (e.Field == "" || len(line) > maxLineWidth) {
+			block, _ = document.EncodeValue(json.RawMessage(escapeJSON([]byte(e.New))), document.YAML) // other text stays on its line
+		}
+		if block != nil {
+			line = strings.TrimSuffix(line, "  "+e.New)
+		}
+		fmt.Fprintln(w, line)
+		for l := range strings.Lines(string(block)) {
+			fmt.Fprint(w, "    ", l)
+		}
+	}
+}
+
+// editLine describes an edit on one line, marked with +, - or ~.
+func editLine(e api.Edit) string {
+	line := cmp.Or(map[api.EditOp]string{"add": "+", "remove": "-"}[e.Op], "~") + " " + e.Object
+	if e.Field != "" {
+		line += "  " + e.Field
+	}
+	switch {
+	case e.Op == "change":
+		line += ": " + e.Old + " → " + e.New
+	case e.New != "":
+		line += "  " + e.New
+	case e.Field != "":
+		line += "  " + e.Old
+	}
+	return line
 }
 
 // startsDNSSECSteps reports whether an edit starts DNSSEC steps, such as a rollover.

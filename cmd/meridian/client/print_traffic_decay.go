@@ -62,7 +62,7 @@ func printTail(w io.Writer, v api.Control) {
 	case !closed:
 	case v.Tail.State != tail.Gone:
 		verdict = "not safe to power off: "
-	case len(v.Outages) == 0 && v.Covers != nil && len(v.Covers.SharedWith) == 0 && !strings.HasPrefix(v.Target, "service/"):
+	case len(v.Outages) == 0 && !v.GiveWay && v.Covers != nil && len(v.Covers.SharedWith) == 0 && !strings.HasPrefix(v.Target, "service/"):
 		verdict = "safe to power off: "
 	}
 	fmt.Fprintln(w, verdict+v.Tail.Text)

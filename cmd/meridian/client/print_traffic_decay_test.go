@@ -61,7 +61,7 @@ func TestServersLearnOfDrains(t *testing.T) {
 	expect("drained")
 	node.SetTime(time.Unix(0, node.State().Clock))
 	expect("draining")
-	if _, err := conn.config(t.Context()); !isErrorKind(err, "forbidden") {
+	if _, err := conn.config(t.Context()); !isErrorKind(err, "forbidden") || !strings.Contains(err.Error(), "can only call GET /api/v1/drained") {
 		t.Errorf("reading the configuration: %v", err)
 	}
 }

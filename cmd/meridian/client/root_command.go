@@ -91,6 +91,7 @@ meridian cluster check uses monitoring plugin codes instead.`,
 	g := &globalFlags{}
 	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) {
 		g.dryRun, _ = cmd.Flags().GetBool("dry-run") // false if the command has no such flag
+		noteBareDurations(cmd)
 	}
 	f := root.PersistentFlags()
 	f.StringVar(&g.addr, "addr", "", "API addresses, comma-separated (MERIDIAN_ADDR; default "+defaultAddr+")")
@@ -116,5 +117,15 @@ meridian cluster check uses monitoring plugin codes instead.`,
 	add("history", "History and backups:", historyCommand(g), diffCommand(g), undoCommand(g), rollbackCommand(g), auditCommand(g), backupCommand(g), restoreCommand(g))
 	add("access", "Access:", tokenCommand(g), tsigCommand(g), userCommand(g), oidcCommand(g), contextCommand(g))
 	root.AddCommand(checkCommand(g), importCommand(), versionCommand(g, version, commit))
+	eachCommand(root, acceptYes)
+	eachCommand(root, wrapDurationFlags)
 	return root
+}
+
+// eachCommand calls visit for c and every command below it.
+func eachCommand(c *cobra.Command, visit func(*cobra.Command)) {
+	visit(c)
+	for _, sub := range c.Commands() {
+		eachCommand(sub, visit)
+	}
 }

@@ -42,7 +42,7 @@ func joinWatchArgs(args []string) []string {
 	var list []string
 	for i := 0; i < len(args); i++ {
 		if (args[i] == "-w" || args[i] == "--watch") && i+1 < len(args) {
-			if _, err := time.ParseDuration(args[i+1]); err == nil {
+			if _, err := time.ParseDuration(args[i+1]); err == nil || bareSeconds(args[i+1]) > 0 {
 				list = append(list, "--watch="+args[i+1])
 				i++
 				continue

@@ -44,6 +44,15 @@ func addYesFlag(c *cobra.Command, yes *bool) {
 	c.Flags().BoolVarP(yes, "yes", "y", false, "skip the confirmation prompt")
 }
 
+// acceptYes adds --yes to a command that never asks, so that a script can pass it without knowing which commands do. Help
+// lists it only for commands that change the cluster, which are those with --dry-run.
+func acceptYes(c *cobra.Command) {
+	if f := c.Flags(); c.Runnable() && f.Lookup("yes") == nil {
+		f.BoolP("yes", "y", false, "accepted for scripts; this command never asks for confirmation")
+		f.Lookup("yes").Hidden = f.Lookup("dry-run") == nil
+	}
+}
+
 // Confirm prints a warning and asks the user whether to continue. It returns nil if yes is set or the user agrees.
 // Without a terminal, it fails unless yes is set.
 func Confirm(cmd *cobra.Command, yes bool, impact string) error {

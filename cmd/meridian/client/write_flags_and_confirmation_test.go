@@ -208,11 +208,8 @@ func TestPrintedUndoRestoresState(t *testing.T) {
 				continue
 			}
 			args := shellWords(undoing)
-			if i := slices.Index(args, "--yes"); i < 0 && asksConfirmation(args) {
-				args = append(args, "--yes")
-			}
 			var b bytes.Buffer
-			if code := execute(t.Context(), append(args, "--addr", addr, "--token", webtest.Token), strings.NewReader(""), &b, &b); code != 0 {
+			if code := execute(t.Context(), append(args, "--yes", "--addr", addr, "--token", webtest.Token), strings.NewReader(""), &b, &b); code != 0 {
 				t.Errorf("meridian %s is undone by %s which fails: %s", line, undoing, b.String())
 			}
 			undone = true
@@ -277,8 +274,15 @@ func shellWords(line string) []string {
 	return list
 }
 
-// asksConfirmation reports whether the command in args has a --yes flag.
-func asksConfirmation(args []string) bool {
-	c, _, err := rootCommand().Find(args)
-	return err == nil && c.Flags().Lookup("yes") != nil
+func TestEveryCommandAcceptsYes(t *testing.T) {
+	eachCommand(rootCommand(), func(c *cobra.Command) {
+		if !c.Runnable() {
+			return
+		}
+		if err := c.ParseFlags([]string{"--yes", "-y"}); err != nil {
+			t.Errorf("%s: %v", c.CommandPath(), err)
+		} else if c.Flags().Lookup("dry-run") != nil && c.Flags().Lookup("yes").Hidden {
+			t.Errorf("%s changes the cluster, but its help leaves out --yes", c.CommandPath())
+		}
+	})
 }

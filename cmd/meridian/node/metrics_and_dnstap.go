@@ -15,6 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/residual"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/metrics"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
@@ -95,7 +96,10 @@ type telemetry struct {
 // openTelemetry creates the exporters and registers their metrics.
 func (n *Node) openTelemetry() {
 	t := &n.telemetry
-	t.metrics = metrics.New(n.cfg.Metrics, metrics.Sources{DNS: n.dns, Windows: n.recorder.Tracker.OpenWindows, Certificates: n.Certificates})
+	t.metrics = metrics.New(n.cfg.Metrics, metrics.Sources{
+		DNS: n.dns, Windows: n.recorder.Tracker.OpenWindows, Certificates: n.Certificates,
+		Demand: func() *capacity.Demand { return t.demand.Recent() },
+	})
 	n.registry.MustRegister(t.metrics, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "meridian_node_info", Help: "Always 1. Its labels describe this node.",
 		ConstLabels: prometheus.Labels{"node": n.cfg.Node, "region": n.cfg.Region, "version": n.opts.Version},

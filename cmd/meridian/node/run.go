@@ -61,7 +61,8 @@ func (n *Node) Run(ctx context.Context) error {
 	for _, w := range n.watchers {
 		work.Go(func() error { return w.Run(workCtx) })
 	}
-	work.Go(func() error { n.crashes.Run(workCtx); return nil })
+	cleanStop := func() bool { return ctx.Err() != nil || errors.Is(context.Cause(workCtx), restart.ErrReplaced) }
+	work.Go(func() error { n.crashes.Run(workCtx, cleanStop); return nil })
 	work.Go(func() error { return n.crashes.Do(workCtx, n.vantage.Prober.Run) })
 	work.Go(func() error { return n.vantage.References.Run(workCtx) })
 	work.Go(func() error { return n.resolver.Run(workCtx) })

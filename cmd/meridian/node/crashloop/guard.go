@@ -3,7 +3,7 @@
 // and its API while an operator removes the cause.
 //
 // A process cannot record its own out-of-memory kill. Each start therefore records itself as a crash in advance, and
-// withdraws that record when it stops cleanly or has run for long enough.
+// withdraws that record when it stops by itself or has run for long enough.
 //
 // The package knows nothing of the work that it delays. Start reading at [Guard.Run].
 package crashloop
@@ -65,10 +65,13 @@ func pauseDuration(crashes int) time.Duration {
 }
 
 // Run records this start and releases the work, after a pause if there is a crash loop. It clears the counter and
-// returns when the work has run for long enough, or when ctx ends, which must mean a clean stop.
-func (g *Guard) Run(ctx context.Context) {
-	// No fsync: the page cache outlives a crashed process, and a power cut need not count.
-	if err := os.WriteFile(g.path, fmt.Appendln(nil, g.crashes+1), 0o600); err != nil {
+// returns when the work has run for long enough, or when ctx ends and clean reports that the stop was asked for.
+//
+// A stop for an error leaves the counter as it was before this start. Clearing it would hide a loop in which crashes and
+// errors alternate. Counting the error would pause probes for a cause that has nothing to do with them, such as a
+// refused join.
+func (g *Guard) Run(ctx context.Context, clean func() bool) {
+	if err := g.record(g.crashes + 1); err != nil {
 		g.log.Warn("cannot record this start, so a crash loop would go unnoticed", "error", err)
 	}
 	if until := g.pausedUntil.Load(); until != nil {
@@ -78,13 +81,29 @@ func (g *Guard) Run(ctx context.Context) {
 			g.log.Warn("resuming probes and incoming transfers after a crash loop")
 		}
 	}
+	stable := false
 	if ctx.Err() == nil {
 		close(g.released)
-		sleep(ctx, stableAfter)
+		stable = sleep(ctx, stableAfter)
 	}
-	if err := os.Remove(g.path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		g.log.Warn("cannot clear the crash counter", "error", err)
+	crashes := g.crashes
+	if stable || clean() {
+		crashes = 0
 	}
+	if err := g.record(crashes); err != nil {
+		g.log.Warn("cannot reset the crash counter", "error", err)
+	}
+}
+
+// record stores the counter. It does not sync: the page cache outlives a crashed process, and a power cut need not count.
+func (g *Guard) record(crashes int) error {
+	if crashes > 0 {
+		return os.WriteFile(g.path, fmt.Appendln(nil, crashes), 0o600)
+	}
+	if err := os.Remove(g.path); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
 }
 
 // Do calls work once it is released, and returns its result. It returns nil if ctx ends first.

@@ -14,6 +14,7 @@ import (
 type processRun struct {
 	lasts, wait time.Duration
 	clean       bool
+	fails       bool // it exits with an error
 }
 
 const never = -1
@@ -26,7 +27,7 @@ func (r processRun) simulate(t *testing.T, dir string) time.Duration {
 	if paused := r.wait != 0; g.Paused() != paused || (g.Err() != nil) != paused {
 		t.Errorf("at the start, Paused = %v and Err = %v", g.Paused(), g.Err())
 	}
-	go g.Run(ctx)
+	go g.Run(ctx, func() bool { return !r.fails })
 	go g.Do(ctx, func(context.Context) error {
 		waited <- time.Since(start)
 		return g.Err()
@@ -39,7 +40,7 @@ func (r processRun) simulate(t *testing.T, dir string) time.Duration {
 	onDisk, err := os.ReadFile(g.path)
 	stop()
 	synctest.Wait()
-	if !r.clean && err == nil { // a crash leaves the directory as it was
+	if !r.clean && !r.fails && err == nil { // a crash leaves the directory as it was
 		if err := os.WriteFile(g.path, onDisk, 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -52,7 +53,7 @@ func (r processRun) simulate(t *testing.T, dir string) time.Duration {
 
 func TestGuard(t *testing.T) {
 	const s, m = time.Second, time.Minute
-	crash := processRun{lasts: 10 * s}
+	crash, failure := processRun{lasts: 10 * s}, processRun{lasts: 10 * s, fails: true}
 	for name, c := range map[string]struct {
 		counter string
 		lives   []processRun
@@ -65,6 +66,8 @@ func TestGuard(t *testing.T) {
 		"a pause does not count as stable": {counter: "7\n", lives: []processRun{{lasts: 9 * m, wait: 8 * m}, {lasts: 16 * m, wait: 15 * m}}},
 		"stable work ends the loop":        {counter: "3\n", lives: []processRun{{lasts: 6 * m, wait: 30 * s}, crash}},
 		"a clean stop ends the loop":       {counter: "3\n", lives: []processRun{{lasts: s, wait: never, clean: true}, crash}},
+		"an error does not hide a loop":    {lives: []processRun{crash, crash, failure, crash, {lasts: m, wait: 30 * s}}},
+		"errors are no loop":               {lives: []processRun{failure, failure, failure, failure}},
 		"the pause has a limit":            {counter: "1000000\n", lives: []processRun{{lasts: 16 * m, wait: 15 * m}}},
 		"a damaged counter is zero":        {counter: "\x00\x00", lives: []processRun{crash}},
 	} {

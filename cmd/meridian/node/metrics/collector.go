@@ -12,6 +12,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
@@ -20,6 +21,7 @@ type Sources struct {
 	DNS          *dnsserver.Server
 	Windows      func() Windows
 	Certificates func() []policy.SeenCertificate
+	Demand       func() *capacity.Demand // optional; without it, clients are weighted by population
 }
 
 // Windows holds the remaining TTL windows: how much longer resolvers may cache answers that the node has withdrawn.
@@ -43,6 +45,7 @@ type Collector struct {
 	sources   Sources
 	verdicts  *verdictTimer
 	failovers *prometheus.CounterVec
+	shares    shareCache
 
 	mu      sync.Mutex
 	current *published // nil before the first snapshot
@@ -129,8 +132,9 @@ func (c *Collector) Collect(ch chan<- prometheus.Metric) {
 	}
 	out, found, windows := sink(ch), p.summary(), c.sources.Windows()
 	out.sendTotals(found, windows)
-	for _, service := range found.services {
-		out.sendService(service, c.sources.DNS, p.failovers[service.id], windows)
+	shares := c.shares.get(p, c.sources.Demand)
+	for i, service := range found.services {
+		out.sendService(service, shares[i], c.sources.DNS, p.failovers[service.id], windows)
 	}
 	for _, pool := range found.pools {
 		out.sendPool(pool)

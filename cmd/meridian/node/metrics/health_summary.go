@@ -46,9 +46,9 @@ type summary struct {
 
 // serviceRow holds the values that are exported for one service.
 type serviceRow struct {
-	id     string
-	state  healthState
-	shares map[string]float64 // by region, for every region where it has endpoints
+	id      string
+	state   healthState
+	service *snapshot.Service
 }
 
 // poolRow holds the values that are exported for one pool.
@@ -73,7 +73,7 @@ func summarize(p *published, c *Config) *summary {
 		state := serviceState(service, tiers, failing)
 		s.allServices[state]++
 		if p.exports(service.ID) {
-			s.services = append(s.services, serviceRow{service.ID, state, regionShares(service)})
+			s.services = append(s.services, serviceRow{service.ID, state, service})
 		}
 	}
 	return s
@@ -179,18 +179,4 @@ func serviceState(service *snapshot.Service, tiers snapshot.Tiers, failing map[s
 		return stateDegraded
 	}
 	return stateUp
-}
-
-// regionShares returns each region's share of a service's answers. It includes regions without traffic, so that their
-// series drop to 0 instead of ending.
-func regionShares(service *snapshot.Service) map[string]float64 {
-	shares := service.RegionShares()
-	for _, pool := range service.Pools() {
-		for i := range pool.Members {
-			if region := pool.Members[i].Region; i == 0 || region != pool.Members[i-1].Region {
-				shares[region] = min(shares[region], 1) // sums of fractions can overshoot
-			}
-		}
-	}
-	return shares
 }

@@ -15,7 +15,9 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
@@ -26,6 +28,7 @@ type fixture struct {
 	testing.TB
 	*Collector
 	state *policy.State
+	geo   *geo.Table
 }
 
 func newFixture(t testing.TB, config Config, services int) *fixture {
@@ -42,7 +45,7 @@ func newFixture(t testing.TB, config Config, services int) *fixture {
 		Certificates: func() []policy.SeenCertificate {
 			return []policy.SeenCertificate{{Endpoint: "endpoint/p0/a", Expires: time.Unix(9, 0)}, {Endpoint: "endpoint/p0/a", Expires: time.Unix(7, 0)}}
 		},
-	}), s}
+	}), s, nil}
 	for i := range services {
 		pool, name := fmt.Sprint("p", i), fmt.Sprintf("s%d.test", i)
 		s.Pools.Set(pool, policy.Object[policy.Pool]{Spec: policy.Pool{Name: pool, Monitor: "m", Endpoints: []policy.Endpoint{
@@ -62,7 +65,7 @@ func (f *fixture) setVerdict(endpoint string, status policy.Status, ramp int) {
 
 // publish compiles the state and publishes it at Unix time 100.
 func (f *fixture) publish(failovers map[Failover]bool) {
-	snap, err := snapshot.Compile(nil, f.state, snapshot.Local{})
+	snap, err := snapshot.Compile(nil, f.state, snapshot.Local{Geo: f.geo})
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -123,6 +126,26 @@ func TestStates(t *testing.T) {
 				`service_share_ratio{region="us",service="s0.test"} `+c.share,
 			)
 		})
+	}
+}
+
+func TestSharesFollowTheDemand(t *testing.T) {
+	w := newFixture(t, Config{}, 2)
+	var err error
+	if w.geo, err = geo.Embedded(); err != nil {
+		t.Fatal(err)
+	}
+	for region, airport := range map[string]string{"us": "IAD", "eu": "FRA"} {
+		w.state.Regions.Set(region, policy.Object[policy.Region]{Spec: policy.Region{Name: region, Place: &policy.Place{IATA: airport}}})
+		w.state.Pools.Set(region, policy.Object[policy.Pool]{Spec: policy.Pool{Name: region, Region: region, Endpoints: []policy.Endpoint{{Name: "a", Address: netip.MustParseAddr("192.0.2.1")}}}})
+	}
+	nearest := policy.Steering{Nearest: []policy.Branch{{Steering: policy.Steering{Pool: "us"}}, {Steering: policy.Steering{Pool: "eu"}}}}
+	w.state.Services.Set("s0.test", policy.Object[policy.Service]{Spec: policy.Service{Name: dnszone.MustName("s0.test"), Steer: nearest}})
+	w.publish(nil)
+	for network, region := range map[string]string{"91.10.0.0/24": "eu", "12.0.0.0/24": "us"} {
+		demand := &capacity.Demand{Requests: map[string][]capacity.NetworkCount{"service/s0.test": {{Network: netip.MustParsePrefix(network), Count: 1e6}}}}
+		w.sources.Demand = func() *capacity.Demand { return demand }
+		w.expect(`service_share_ratio{region="` + region + `",service="s0.test"} 1`)
 	}
 }
 

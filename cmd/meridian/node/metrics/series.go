@@ -32,7 +32,7 @@ var (
 	serviceStateDesc  = newDesc("meridian_service_state", "1 for the state of a service, 0 for the other states.", "service", "state")
 	queriesDesc       = newDesc("meridian_service_queries_total", "Queries that reached a service, directly or through a CNAME.", "service")
 	answersDesc       = newDesc("meridian_service_answers_total", "Answers of a service that named an endpoint in a region.", "service", "region")
-	shareDesc         = newDesc("meridian_service_share_ratio", "A region's share of a service's answers if all addresses asked equally often.", "service", "region")
+	shareDesc         = newDesc("meridian_service_share_ratio", "A region's share of a service's answers, with clients weighted by request counts, DNS queries or population.", "service", "region")
 	failoversDesc     = newDesc("meridian_service_failovers_total", "Times a service withdrew endpoints because of a failure or a database promotion.", "service")
 	serviceWindowDesc = newDesc("meridian_service_ttl_window_remaining_seconds", "How much longer resolvers may cache withdrawn answers of a service.", "service")
 
@@ -97,13 +97,13 @@ func (s sink) sendTotals(found *summary, w Windows) {
 }
 
 // sendService sends a service's series: state, queries, failovers, TTL window, and answers and shares by region.
-func (s sink) sendService(row serviceRow, dns *dnsserver.Server, failovers uint64, w Windows) {
+func (s sink) sendService(row serviceRow, shares map[string]float64, dns *dnsserver.Server, failovers uint64, w Windows) {
 	queries, answers := dns.ServiceCounts(row.id)
 	s.sendByState(serviceStateDesc, oneHot(row.state)[:stateUnknown], row.id)
 	s.counter(queriesDesc, queries, row.id)
 	s.counter(failoversDesc, failovers, row.id)
 	s.gauge(serviceWindowDesc, max(w.Services[row.id], w.Untracked).Seconds(), row.id)
-	for region, share := range row.shares {
+	for region, share := range shares {
 		s.counter(answersDesc, answers[region], row.id, region)
 		s.gauge(shareDesc, share, row.id, region)
 	}

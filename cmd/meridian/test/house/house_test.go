@@ -132,7 +132,7 @@ var allowedImports = map[string][]string{
 	"cmd/meridian/node/update":  {"policy", "policy/change", "policy/zonefile", "dnsserver", "dnsserver/tsig", "dnsserver/wire"},
 	"cmd/meridian/node/acme":    {"policy", "policy/change", "policy/zonefile"},
 	"cmd/meridian/node/notify":  {"policy", "policy/drill", "policy/health", "policy/safety", "policy/wording", "policy/rollover"},
-	"cmd/meridian/node/metrics": {"policy", "policy/snapshot", "policy/steer", "dnsserver"},
+	"cmd/meridian/node/metrics": {"policy", "policy/capacity", "policy/snapshot", "policy/steer", "dnsserver"},
 	"cmd/meridian/node/dnstap":  {"policy", "policy/snapshot", "dnsserver", "dnsserver/wire"},
 	"cmd/meridian/node/journal": {"policy", "policy/change", "cmd/meridian/internal/atomicfile"},
 	"cmd/meridian/node/history": {"policy"},

@@ -169,7 +169,8 @@ func (a *Agent) Run(outer context.Context) error {
 			}
 			return err
 		}
-		work.Go(func() error { a.crashes.Run(ctx); return nil })
+		cleanStop := func() bool { return outer.Err() != nil || errors.Is(context.Cause(ctx), restart.ErrReplaced) }
+		work.Go(func() error { a.crashes.Run(ctx, cleanStop); return nil })
 		work.Go(func() error { return a.crashes.Do(ctx, a.prober.Run) })
 		work.Go(func() error { return a.references.Run(ctx) })
 		work.Go(func() error { return a.lookups.Run(ctx) })

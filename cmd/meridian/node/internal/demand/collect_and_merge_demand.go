@@ -55,6 +55,8 @@ type Service struct {
 
 	mergeMu sync.Mutex
 	merges  map[bool]merge // by whether it is of the week
+	recent  atomic.Pointer[merge]
+	wanted  atomic.Bool // Recent has asked for a newer merge
 }
 
 // merge is the cached sum of all nodes' counts.
@@ -114,6 +116,13 @@ func (svc *Service) Run(ctx context.Context) {
 		}
 	})
 	tasks.Go(func() { svc.commitWeights(ctx) })
+	tasks.Go(func() {
+		_ = timing.Every(ctx, collectInterval, func() {
+			if svc.wanted.Swap(false) {
+				svc.Merged(ctx, false)
+			}
+		})
+	})
 	_ = timing.Every(ctx, collectInterval, collect)
 	tasks.Wait()
 	collect()
@@ -230,7 +239,23 @@ func (svc *Service) Merged(ctx context.Context, week bool) *capacity.Demand {
 		svc.merges = map[bool]merge{}
 	}
 	svc.merges[week] = merge{d, time.Now(), observed}
+	if !week {
+		svc.recent.Store(new(svc.merges[week]))
+	}
 	return d
+}
+
+// Recent returns the last result of Merged for the present, or nil if there is none yet. It never waits, so that a hung
+// peer cannot delay a scrape. If that result is old, the next call gets a newer one.
+func (svc *Service) Recent() *capacity.Demand {
+	m := svc.recent.Load()
+	if m == nil || time.Since(m.at) >= refreshInterval {
+		svc.wanted.Store(true)
+	}
+	if m == nil {
+		return nil
+	}
+	return m.Demand
 }
 
 // bySubject converts a tally, with each subject's networks in a fixed order.
