@@ -54,7 +54,7 @@ export default {
     })
     await s.step('a gradual drain that pauses', async () => {
       const box = await begin('region/eu-central')
-      await f.select('Move clients', 'In custom steps', box)
+      await f.select('Move clients', 'In steps', box)
       await f.fill({ 'Time between steps': '10' }, box)
       await f.error('Time between steps', /a number and a unit/, box)
       await f.fill({ 'Time between steps': '10 min', 'Pause when': 'down:region/us-east' }, box)
@@ -70,9 +70,9 @@ export default {
     await s.step('a drain at a set time, for two hours', async () => {
       const box = await begin('pool/web-us-east')
       const start = new Date(Date.now() + 86_400_000).toISOString().slice(0, 16)
-      await f.select('Start', 'At a set time', box)
+      await f.select('Start', 'At a time', box)
       await f.fill({ 'Start time (UTC)': start }, box)
-      await f.select('Lift automatically', 'After 2 hours', box)
+      await f.select('Lift automatically', 'After 2 h', box)
       await s.look(page, 'scheduled drain')
       const { phase, startsAt, expiresAt } = await finish(box)
       assert.equal(phase, 'planned')
@@ -82,7 +82,7 @@ export default {
     })
     await s.step('a share and a forced state', async () => {
       let box = await begin('region/us-east')
-      await f.select('Action', 'Limit to a share', box)
+      await f.select('Action', 'Limit share', box)
       await f.fill({ 'Percent to keep': '20' }, box)
       await s.sees(box.getByText('Limit the traffic to us-east?'))
       await s.look(page, 'share')

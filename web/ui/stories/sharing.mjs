@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { forms } from './lib/forms.mjs'
 
 export default {
-  title: 'templates, cloud regions, several YAML documents, owners and a token for servers', fresh: true, variants: true,
+  title: 'templates, inside answers, cloud regions, several YAML documents, owners and a token for servers', fresh: true, variants: true,
   async run(s) {
     const page = await s.login()
     const f = forms(s, page)
@@ -21,6 +21,26 @@ export default {
       await s.put('PUT', '/services/shop.example.com', { name: 'shop.example.com', owner: 'terraform', steer: { template: 'europe-first' } })
       await s.sees(page.getByRole('row', { name: 'europe-first' }).getByText('shop.example.com'))
       await s.look(page, 'templates')
+    })
+    await s.step('a service gets inside answers, and then only those', async () => {
+      const service = '/services/shop.example.com'
+      const inside = { sources: ['10.0.0.0/8'], steer: { pool: 'web-ap-southeast' } }
+      await s.go(page, '/edit/service/shop.example.com', 'Edit service')
+      await page.getByLabel('Give my own networks different answers').check()
+      await f.fill({ 'Inside networks': '10.0.0.0/8' })
+      await f.pick('Pool', 'web-ap', f.group('inside steering'))
+      await s.sees(f.preview.getByText('(inside)'))
+      await s.look(page, 'inside form')
+      await f.save('Save changes')
+      assert.deepEqual(await f.stored(service), { name: 'shop.example.com', owner: 'terraform', steer: { template: 'europe-first' }, inside })
+      await s.go(page, '/edit/service/shop.example.com', 'Edit service')
+      await page.getByLabel('Give all other sources no records').check()
+      await f.save('Save changes')
+      assert.deepEqual((await f.stored(service)).inside, inside)
+      await s.go(page, `${service}?client=10.0.0.1`)
+      await s.sees(page.getByText('Sources outside your networks get no records.'))
+      await s.sees(page.getByRole('region', { name: 'The inside steering tree' }).locator('[data-kept=true]').getByText('web-ap-southeast'))
+      await s.look(page, 'inside tree')
     })
     await s.step('a cloud region is found by its name, and a city keeps its name', async () => {
       await s.go(page, '/new/region', 'New region')

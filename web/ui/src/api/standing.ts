@@ -51,7 +51,7 @@ export function roleText(e: EndpointHealth): string {
   return e.writers ? [now, 'last primary'].filter(Boolean).join(', ') : now
 }
 
-/** The pools that a steering tree may answer from. */
+/** The pools that a service or a steering tree may answer from. */
 export function poolsOf(tree: unknown, templates: Map<string, unknown>, into = new Set<string>(), seen = new Set<string>()): Set<string> {
   if (!tree || typeof tree !== 'object') return into
   const t = tree as Record<string, unknown>
@@ -63,6 +63,6 @@ export function poolsOf(tree: unknown, templates: Map<string, unknown>, into = n
   for (const key of ['failover', 'weighted', 'nearest', 'latency', 'geo']) {
     if (Array.isArray(t[key])) for (const branch of t[key] as unknown[]) poolsOf(branch, templates, into, seen)
   }
-  for (const key of ['to', 'default', 'lastResort']) poolsOf(t[key], templates, into, seen)
+  for (const key of ['to', 'default', 'lastResort', 'steer', 'inside']) poolsOf(t[key], templates, into, seen)
   return into
 }

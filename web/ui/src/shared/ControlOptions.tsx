@@ -8,10 +8,10 @@ import { useZone } from './prefs'
 export interface OptionProps { plan: ControlPlan; change: (next: Partial<ControlPlan>) => void; mistakes: Mistakes }
 
 const options = (labels: Record<string, string>) => Object.entries(labels).map(([value, label]) => ({ value, label }))
-const actions = options({ drain: 'Drain', share: 'Limit to a share', 'force-up': 'Force up', 'force-down': 'Force down' })
-const paces = options({ once: 'All at once', even: 'Gradually', steps: 'In custom steps' })
-const starts = options({ now: 'Now', delay: 'After a delay', time: 'At a set time' })
-const ends = options({ '': 'Never', '1h': 'After 1 hour', '2h': 'After 2 hours', '8h': 'After 8 hours', '24h': 'After 24 hours', other: 'Custom' })
+const actions = options({ drain: 'Drain', share: 'Limit share', 'force-up': 'Force up', 'force-down': 'Force down' })
+const paces = options({ once: 'All at once', even: 'Gradually', steps: 'In steps' })
+const starts = options({ now: 'Now', delay: 'Delayed', time: 'At a time' })
+const ends = options({ '': 'Never', '1h': 'After 1 h', '2h': 'After 2 h', '8h': 'After 8 h', '24h': 'After 24 h', other: 'Custom' })
 const helpBelow = ['label', 'input', 'error', 'description'] as const
 
 /** What a control does, how fast, and when it starts and ends. */

@@ -24,11 +24,11 @@ export function countryName(code: string): string {
 
 /** Whose answers change, and to what: the share of all clients, then the largest moves. */
 export function EffectTable({ effect, rows = 6, down }: { effect: Schemas['Effect']; rows?: number; down?: ReadonlySet<string> }) {
-  if (effect.moved === 0) return <Text size="sm"><b className="mono">{effect.service}</b>: no clients move.</Text>
+  if (effect.moved === 0) return <Text size="sm"><b className="mono">{effect.service}</b>{effect.inside && ' (inside)'}: no clients move.</Text>
   const shown = effect.moves.slice(0, rows)
   return (
     <Stack gap={4}>
-      <Text size="sm"><b className="mono">{effect.service}</b>: <b>{percent(effect.moved)}</b> of all clients get a different answer. <Text span size="xs" c="dimmed">Clients are {weightedBy(effect.source ? [effect.source] : [])}.</Text></Text>
+      <Text size="sm"><b className="mono">{effect.service}</b>{effect.inside && ' (inside)'}: <b>{percent(effect.moved)}</b> of all clients get a different answer. <Text span size="xs" c="dimmed">Clients are {weightedBy(effect.source ? [effect.source] : [])}.</Text></Text>
       <Table verticalSpacing={3} fz="sm" className="num moves">
         <Table.Thead><Table.Tr><Table.Th>Clients in</Table.Th><Table.Th>From</Table.Th><Table.Th>To</Table.Th><Table.Th ta="right" className="nowrap">Of all clients</Table.Th></Table.Tr></Table.Thead>
         <Table.Tbody>
@@ -70,7 +70,7 @@ export function Effects({ list, records = 0, edits, most = 3, rows = 4 }: { list
   if (list?.length) {
     return (
       <>
-        {list.slice(0, most).map((e) => <EffectTable key={e.service + e.type} effect={e} rows={rows} />)}
+        {list.slice(0, most).map((e) => <EffectTable key={e.service + e.type + e.inside} effect={e} rows={rows} />)}
         {list.length > most && <Text size="xs" c="dimmed">and {list.length >= listed && 'at least '}{count(list.length - most)} more services</Text>}
         {others && <Text size="sm">{others}</Text>}
       </>

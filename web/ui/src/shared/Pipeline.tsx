@@ -36,6 +36,7 @@ function read(x: Explained | undefined): Told | undefined {
 }
 
 export interface PipelineProps {
+  label?: string
   tree: SteerNode
   explained?: Explained // of one client; without it only the tree is drawn
   endpoints: Map<string, EndpointHealth[]> // by pool
@@ -43,10 +44,11 @@ export interface PipelineProps {
 }
 
 /** A steering tree from the client to the endpoints, with what each branch keeps and drops for a client, and why. */
-export function Pipeline({ tree, explained, endpoints, action }: PipelineProps) {
+export function Pipeline({ label = 'The steering tree', tree, explained, endpoints, action }: PipelineProps) {
   const told = useMemo(() => read(explained), [explained])
+  if (!tree.kind) return <p className={css.note}>Sources outside your networks get no records.</p>
   return (
-    <div className={css.scroll} tabIndex={0} role="region" aria-label="The steering tree">
+    <div className={css.scroll} tabIndex={0} role="region" aria-label={label}>
       <div className={css.flow}><Node node={tree} told={told} kept={told && true} endpoints={endpoints} action={action} /></div>
     </div>
   )

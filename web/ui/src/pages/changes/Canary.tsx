@@ -67,7 +67,7 @@ export function StartCanary({ draft, etag, fits, problem, effects }: { draft: Dr
         <Switch label="Do not publish automatically" checked={hold} onChange={(e) => setHold(e.currentTarget.checked)} mb={8} />
       </Group>
       <TagsInput label="Abort when" description="Use down: for a region, provider, pool or endpoint, or signal: for an external signal." value={when} onChange={setWhen} placeholder={when.length ? '' : 'signal:slo'} limit={80} data={[...signals.map((s) => `signal:${s.name}`), ...pools.map((p) => `down:pool/${p.name}`)]} clearButtonProps={{ 'aria-label': 'Clear' }} />
-      {effects.slice(0, 2).map((e) => <EffectTable key={e.service + e.type} effect={e} rows={3} />)}
+      {effects.slice(0, 2).map((e) => <EffectTable key={e.service + e.type + e.inside} effect={e} rows={3} />)}
     </ConfirmAction>
   )
 }

@@ -34,6 +34,6 @@ export function targetsOf(config: Config): string[] {
 export function servicesAt(config: Config, target: string): string[] {
   const pools = poolsByTarget(config).get(target)
   const templates = new Map(config.templates?.map((t) => [t.name, t.steer]))
-  const uses = (s: Schemas['Service']) => [...poolsOf({ ...s.steer, lastResort: s.lastResort }, templates)].some((p) => pools?.has(p))
+  const uses = (s: Schemas['Service']) => [...poolsOf(s, templates)].some((p) => pools?.has(p))
   return (config.services ?? []).filter((s) => target === `service/${serviceName(s)}` || uses(s)).map(serviceName)
 }

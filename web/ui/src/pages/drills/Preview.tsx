@@ -52,7 +52,7 @@ export function Preview({ assume, service, set }: { assume: string[]; service?: 
       const [kind, name] = a.slice(a.indexOf(':') + 1).split('/')
       return kind === 'region' ? regionsOf.get(pool)?.some((g) => g.region === name) : (kind === 'pool' || kind === 'endpoint') && name === pool
     })
-    return (services ?? []).filter((s) => [...poolsOf({ ...s.steer, lastResort: s.lastResort }, templates)].some(hit)).map(serviceName).sort()
+    return (services ?? []).filter((s) => [...poolsOf(s, templates)].some(hit)).map(serviceName).sort()
   }, [services, templates, groups, assume])
   const shown = service ?? (groups ? touched[0] ?? names[0] : undefined)
   const answers = useQuery({ ...get('/answers', { params: { query: { service: shown, assume } } }), enabled: !!shown && assume.length > 0, retry: false, placeholderData: (old) => old })

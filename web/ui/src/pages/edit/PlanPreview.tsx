@@ -10,7 +10,7 @@ import { Diff } from '../changes/Diff'
 function FirstAnswers({ effect }: { effect: Schemas['Effect'] }) {
   return (
     <div>
-      <Text size="sm">Where <b className="mono">{effect.service}</b> will send the largest groups of clients:</Text>
+      <Text size="sm">Where <b className="mono">{effect.service}</b> will send the largest groups of {effect.inside && 'inside '}clients:</Text>
       <Table verticalSpacing={3} fz="sm" className="num moves">
         <Table.Thead><Table.Tr><Table.Th>Clients in</Table.Th><Table.Th>Go to</Table.Th><Table.Th ta="right">Of all clients</Table.Th></Table.Tr></Table.Thead>
         <Table.Tbody>
@@ -42,7 +42,7 @@ export function PlanPreview({ result, effects: showEffects }: { result: Schemas[
   if (changes.length === 0) return <Text size="sm">This matches the current configuration.</Text>
   return (
     <Stack gap="sm">
-      {first.slice(0, 3).map((e) => <FirstAnswers key={e.service} effect={e} />)}
+      {first.slice(0, 3).map((e) => <FirstAnswers key={e.service + e.inside} effect={e} />)}
       {readdressed && <Text size="sm">Clients of the changed endpoints get the new address or records as their cached answers expire.</Text>}
       {showEffects && (moving.length > 0 || (first.length === 0 && !readdressed)) && <Effects list={moving} edits={edits.length ? [] : changes} rows={6} />}
       {rechecked && <p className="edit-note">Clients can still move later if the changed health check gives different results.</p>}

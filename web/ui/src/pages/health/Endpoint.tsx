@@ -35,7 +35,7 @@ export default function Endpoint() {
   const services = useQuery(get('/services')).data?.body.items
   const owner = useOwnedEndpoints().get(target)?.owner
   const templates = useTemplates()
-  const used = useMemo(() => (services ?? []).filter((s) => poolsOf({ ...s.steer, lastResort: s.lastResort }, templates).has(pool)).map(serviceName), [services, templates, pool])
+  const used = useMemo(() => (services ?? []).filter((s) => poolsOf(s, templates).has(pool)).map(serviceName), [services, templates, pool])
   const resume = useWrite((reason: string) => write('post', '/health/{endpoint}/resume', { params: { path: { endpoint: id } }, body: { reason } } as never, { reason }), ['/health', '/revisions'])
   const e = health.data?.body
   if (!e) return <Page title={id}><Loaded of={health} lines={8}>{() => null}</Loaded></Page>

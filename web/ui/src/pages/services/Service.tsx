@@ -29,6 +29,7 @@ import { markers, mostly, useAnswers, useRegionColors, useShade } from '../overv
 import { Controls } from './Controls'
 import { Endpoints } from './Endpoints'
 import { History } from './History'
+import { Inside } from './Inside'
 import { WeightsButton, weighable } from './Weights'
 import { ttlText, useEndpoints, usePoolHealth, useTemplates } from './uses'
 import { Go } from '../../shared/Go'
@@ -52,7 +53,7 @@ function Service({ service, name }: { service: Schemas['Service']; name: string 
   const templates = useTemplates()
   const answers = useAnswers(name)
   const body = answers.data?.body
-  const pools = useMemo(() => [...poolsOf({ ...service.steer, lastResort: service.lastResort }, templates)], [service, templates])
+  const pools = useMemo(() => [...poolsOf(service, templates)], [service, templates])
   const s = useMemo(() => standing((groups ?? []).filter((g) => pools.includes(g.pool))), [pools, groups])
   const { list, byPool } = useEndpoints(pools)
   const tree = useMemo(() => readTree(service.steer, templates), [service, templates])
@@ -72,13 +73,14 @@ function Service({ service, name }: { service: Schemas['Service']; name: string 
       <Panel title="Steering" actions={<ClientSelect value={client} set={(c) => void navigate({ search: { ...search, client: c }, replace: true })} label="" />}>
         {explain.error && !x ? <ErrorBox error={explain.error} /> : null}
         <div className="how">
-        <Pipeline tree={tree} explained={x} endpoints={byPool} action={(node) => {
+        <Pipeline tree={tree} explained={x?.side === 'inside' ? undefined : x} endpoints={byPool} action={(node) => {
           const subject = weighable(name, node, node.pool ? byPool.get(node.pool)?.length ?? 0 : node.children.length)
           return subject && <WeightsButton subject={subject} />
         }} />
         {x && <Outcome x={x} client={client} name={asked} />}
         </div>
       </Panel>
+      {service.inside && <Inside inside={service.inside} explained={x?.side === 'inside' ? x : undefined} endpoints={byPool} />}
       <Live name={name} answers={answers} />
       {list.length > 0 && <History endpoints={list} all={s.all} over={search.over ?? '24h'} set={(over) => void navigate({ search: { ...search, over }, replace: true })} />}
       {s.all > list.length && list.length > 0 && <Text size="sm" c="dimmed">Showing the first {count(list.length)} of {count(s.all)} endpoints. The Health page lists all of them.</Text>}

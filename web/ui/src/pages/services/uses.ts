@@ -45,7 +45,7 @@ export function useServices() {
   const rows = useMemo(() => {
     const byPool = Map.groupBy(groups ?? [], (g) => g.pool)
     return services.data?.body.items.map((service): ServiceRow => {
-      const pools = [...poolsOf({ ...service.steer, lastResort: service.lastResort }, templates)]
+      const pools = [...poolsOf(service, templates)]
       return { service, name: serviceName(service), pools, standing: standing(pools.flatMap((p) => byPool.get(p) ?? [])) }
     })
   }, [services.data, groups, templates])

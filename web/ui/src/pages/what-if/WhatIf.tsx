@@ -69,7 +69,7 @@ type Service = NonNullable<ReturnType<typeof serviceOf>>
 
 function Told({ q, name, client, service, set }: { q: Question; name: string; client: string; service?: Service; set: (q: Partial<Question>) => void }) {
   const templates = useTemplates()
-  const pools = useMemo(() => (service ? [...poolsOf({ ...service.steer, lastResort: service.lastResort }, templates)] : []), [service, templates])
+  const pools = useMemo(() => (service ? [...poolsOf(service, templates)] : []), [service, templates])
   const { byPool } = useEndpoints(pools)
   const assume = q.assume ?? []
   const ask = (assumed: string[]) => ({ ...get('/explain', { params: { query: { name, client, ...(q.type ? { type: q.type } : {}), ...(assumed.length ? { assume: assumed } : {}) } } }), retry: false as const })
@@ -78,7 +78,8 @@ function Told({ q, name, client, service, set }: { q: Question; name: string; cl
   const x = now.data?.body as Explained | undefined
   const y = assume.length > 0 ? then.data?.body as Explained | undefined : undefined
   const shown = y ?? x
-  const tree = useMemo(() => service && readTree(service.steer, templates), [service, templates])
+  const steer = (shown?.side === 'inside' ? service?.inside : service)?.steer
+  const tree = useMemo(() => steer && readTree(steer, templates), [steer, templates])
   const error = now.error ?? (assume.length > 0 ? then.error : null)
   if (error) return <ErrorBox error={error} title="Cannot answer this query" />
   return (

@@ -61,7 +61,7 @@ export function SafetyRuleForm() {
     { key: 'overall', label: 'Count what stays in service across all services together', type: 'flag', when: lacks('service') },
   ]
   const maximum: Spec[] = [
-    { key: 'atMost/drained', label: 'Most drained at once', type: 'number', hint: 'No limit' },
+    { key: 'atMost/drained', label: 'Most drained at once', type: 'number', hint: 'No limit', help: 'A number of regions, providers, availability zones or pools' },
     { key: 'atMost/of', label: 'Counted in', type: 'choice', hint: 'Regions', options: { provider: 'Providers', az: 'Availability zones', pool: 'Pools' }, when: has('atMost') },
     { key: 'maxLoad', label: 'Highest predicted load', type: 'percent', hint: 'No limit', help: 'A percentage of the capacity of each region and pool' },
     targets('neverTogether', 'Never drained together', 'Choose two or more targets', 'Only one of these can be drained at a time.'),

@@ -9,6 +9,7 @@ import { type Spec, lacks } from '../fields/spec'
 import { type NewZone, zoneChoices } from '../model/changes'
 import { type Json, isObject, listOf, valueAt } from '../model/json'
 import { followHostname, nameOf, newMonitor, withRelated } from '../model/objects'
+import { InsideSection, isInsideOnly } from './Inside'
 import { Branch, LastResort, lastResort } from './Steering'
 
 const at = '/services/0'
@@ -76,9 +77,10 @@ export function ServiceForm() {
         <More label="Service options" at={at} specs={options} />
       </Section>
       <Section title="Steering" about="Choose how clients are sent to pools. To nest rules, change a branch’s type.">
-        <Branch at={`${at}/steer`} name="steering" />
+        {isInsideOnly(doc, at) ? <p className="edit-note">Sources outside your networks get no records.</p> : <Branch at={`${at}/steer`} name="steering" />}
         <LastResort at={at} name="the service" />
       </Section>
+      <InsideSection at={at} />
     </>
   )
 }

@@ -49,7 +49,7 @@ const childOptions: Partial<Record<BranchKind, Spec[]>> = {
   geo: under('match', [
     { key: 'subdivisions', label: 'States or provinces', type: 'words', help: 'ISO 3166-2 codes, such as US-CA' },
     { key: 'asns', label: 'AS numbers', type: 'numbers', help: 'Separate with commas' },
-    { key: 'cidrs', label: 'Networks', type: 'words', help: 'For example 192.0.2.0/24' },
+    { key: 'cidrs', label: 'Networks', type: 'words', help: 'For example 192.0.2.0/24. Any client can claim to be in a network, so use inside answers for private addresses.' },
   ]),
 }
 
