@@ -99,7 +99,7 @@ export default {
       await s.sees(page.getByText('No secondary zones yet'))
     })
     await s.step('a key is rolled and retired, and cannot be deleted while it is used', async () => {
-      await link('TSIG keys')
+      await link('Keys')
       await submit(await s.open(page, inRow('move', 'Roll')))
       assert.notEqual(await secret(), key)
       await s.sees(page.getByText('rolling', { exact: true }))
@@ -113,7 +113,7 @@ export default {
       await link('bind')
       await s.confirm(page, 'Delete')
       await s.sees(page.getByText('No outgoing transfers yet'))
-      await link('TSIG keys')
+      await link('Keys')
       await s.confirm(page, inRow('move', 'Delete'), { type: 'move' })
       await s.sees(page.getByText('No TSIG keys yet'))
     })

@@ -10,7 +10,7 @@ const tabs: { tab?: Tab; label: string; title: string }[] = [
   { label: 'Zones', title: 'Zones' },
   { tab: 'secondary', label: 'Secondary', title: 'Secondary zones' },
   { tab: 'transfers', label: 'Outgoing', title: 'Outgoing transfers' },
-  { tab: 'keys', label: 'TSIG keys', title: 'TSIG keys' },
+  { tab: 'keys', label: 'Keys', title: 'TSIG keys' },
 ]
 
 /** The frame of the four lists under Zones. */
