@@ -139,10 +139,10 @@ func typedScopeRule[T any](rule func(*policy.State, *T) []string) scopeRule {
 func (tx *txn) applyScoped(b Body) error {
 	scopes := tx.change.Scopes
 	if len(scopes) == 0 {
-		return b.apply(tx)
+		return tx.applyBody(b)
 	}
 	before := tx.Clone()
-	err := b.apply(tx)
+	err := tx.applyBody(b)
 	rule, ok := scopeRules[KindOf(b)]
 	switch {
 	case !ok:

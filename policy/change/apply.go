@@ -1,12 +1,14 @@
 package change
 
 import (
+	"encoding"
 	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
@@ -116,6 +118,23 @@ func recordOutcome(s *policy.State, o policy.Outcome) {
 			break
 		}
 	}
+}
+
+// applyBody applies a body, and from feature.Codes rejects it if no node could have proposed it. JSON that omits a
+// required name decodes without an error, but cannot be encoded again.
+func (tx *txn) applyBody(b Body) error {
+	if err := b.apply(tx); err != nil || tx.base.Feature < feature.Codes {
+		return err
+	}
+	switch v := bodyValue(b).(type) {
+	case encoding.BinaryMarshaler: // its decoder requires every field, or its parts come here themselves
+		return nil
+	case PutConfig: // validation has seen the names in these lists, which can be very long
+		v.Config.Pools, v.Config.Services = nil, nil
+		b = v
+	}
+	_, err := NewEntry(Change{Body: b})
+	return err
 }
 
 // applyChecked applies b as the whole change, updates the state that depends on it, and runs the checks that cover

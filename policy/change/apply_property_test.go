@@ -391,6 +391,15 @@ func FuzzApply(f *testing.F) {
 	}
 	f.Add([]byte{})
 	f.Add([]byte{entryFormat, 2, '{', '}'})
+	for _, forged := range []struct{ kind, body string }{ // each lacks a required name
+		{"dnssec.step", `{"zones":[{}]}`},
+		{"dnssec.export", `{}`},
+		{"config.put", `{"config":{"zoneTransfers":[{"name":"x","zones":[null],"allow":["192.0.2.1"]}]},"merge":true}`},
+	} {
+		f.Add(Entry{entryHeader{Kind: forged.kind, Version: 1}, []byte(forged.body)}.Bytes())
+	}
+	latest := staged.Clone()
+	latest.Feature = feature.Latest
 	f.Fuzz(func(t *testing.T, in []byte) {
 		c, err := Decode(in)
 		if err != nil {
@@ -399,8 +408,8 @@ func FuzzApply(f *testing.F) {
 			}
 			return
 		}
-		accepted := false
-		for _, s := range []*policy.State{staged, policy.NewState()} {
+		_, unencodable := Encode(c)
+		for _, s := range []*policy.State{staged, latest, policy.NewState()} {
 			before := s.Hash()
 			next, o, err := Apply(s, s.Index+1, c)
 			if s.Hash() != before {
@@ -416,14 +425,14 @@ func FuzzApply(f *testing.F) {
 				t.Fatalf("index %d", next.Index)
 			}
 			roundTrip(t, next)
-			accepted = accepted || o.Refused == nil && !o.Replayed
+			// Encode refuses a body that lacks a required name, and so must Apply. Below feature.Codes it has to decide
+			// as released versions do.
+			if unencodable != nil && s.Feature >= feature.Codes && o.Refused == nil && !o.Replayed {
+				t.Fatalf("an accepted change cannot be encoded: %v", unencodable)
+			}
 		}
 		if staged.Hash() != hash {
 			t.Fatal("the state changed over many changes")
-		}
-		// Encode refuses a body that lacks a required name, and so must Apply.
-		if _, err := Encode(c); err != nil && accepted {
-			t.Fatalf("an accepted change cannot be encoded: %v", err)
 		}
 	})
 }
