@@ -101,7 +101,7 @@ func (w webhookCluster) Get(ctx context.Context, path string, into any) (uint64,
 	if err == nil && into != nil {
 		err = json.Unmarshal(r.body, into)
 	}
-	if err != nil || path == "/session" { // a session has no revision
+	if err != nil || path == "/session" || path == "/cluster" { // these have no revision
 		return 0, err
 	}
 	return strconv.ParseUint(unquoteETag(strings.TrimPrefix(r.revision(), "W/")), 10, 64)

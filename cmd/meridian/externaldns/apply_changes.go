@@ -50,6 +50,9 @@ func (p *Provider) apply(ctx context.Context, changes []*nameChange, in planInte
 	if err := p.mirror.refresh(ctx); err != nil || len(changes) == 0 {
 		return err
 	}
+	if err := p.mirror.refreshOwner(ctx); err != nil {
+		return err
+	}
 	b, err := p.mirror.batchFor(changes, in)
 	if err == nil {
 		if err = p.mirror.cluster.Post(ctx, "/changes/plan", b); err != nil && !errors.Is(err, ErrRejected) {

@@ -20,12 +20,13 @@ type batch struct {
 	warnings []string // for the log
 }
 
-// batchItem is one change in a batch. Exactly one of EditZone, Config and DeleteObject is set.
+// batchItem is one change in a batch. Exactly one field besides IfMatch is set.
 type batchItem struct {
-	IfMatch      *uint64        `json:"ifMatch,omitempty"`
-	EditZone     *api.ZoneEdit  `json:"editZone,omitempty"`
-	Config       *configWrite   `json:"config,omitempty"`
-	DeleteObject *api.ObjectRef `json:"deleteObject,omitempty"`
+	IfMatch        *uint64          `json:"ifMatch,omitempty"`
+	EditZone       *api.ZoneEdit    `json:"editZone,omitempty"`
+	Config         *configWrite     `json:"config,omitempty"`
+	DeleteObject   *api.ObjectRef   `json:"deleteObject,omitempty"`
+	DeleteEndpoint *api.EndpointRef `json:"deleteEndpoint,omitempty"`
 }
 
 // configWrite is a batch item's configuration document, which is merged into the cluster's.
@@ -63,7 +64,8 @@ func (m *mirror) batchFor(changes []*nameChange, in planIntent) (batch, error) {
 		}
 	}
 	// A name cannot have a service and records at once, so records leave first and arrive last.
-	return batch{"ExternalDNS", slices.Concat(b.zoneItems(true), b.configItems(), b.zoneItems(false)), b.warnings}, nil
+	items := slices.Concat(b.zoneItems(true), b.configItems(), b.zoneItems(false))
+	return batch{"ExternalDNS", items, b.warnings}, nil
 }
 
 // validateRecord checks that a record has a valid name and a managed type, and is in a managed zone.
@@ -139,17 +141,43 @@ func (b *batchBuilder) configItems() []batchItem {
 	for _, name := range slices.Sorted(maps.Keys(b.steered)) {
 		switch {
 		case !b.mirror.ownsService(name):
+			b.warnOfForeign("service "+name, b.mirror.services[name].Owner)
 		case len(members[name]) > 0:
-			put.Document.Services = append(put.Document.Services, serviceFor(name, members[name]))
+			service := serviceFor(name, members[name])
+			service.Owner = b.mirror.owner
+			put.Document.Services = append(put.Document.Services, service)
 		case b.mirror.services[name] != nil:
 			drop("service/" + name)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(b.pools)) {
-		if pool := b.pools[name]; len(pool.Endpoints) > 0 {
+		switch pool, old := b.pools[name], b.mirror.pools[name]; {
+		case len(pool.Endpoints) > 0:
 			put.Document.Pools = append(put.Document.Pools, *pool)
-		} else if b.mirror.pools[name] != nil {
+			if old != nil { // the write of a pool keeps the omitted endpoints whose owner is not the pool's
+				items = append(items, deleteEndpoints(old, func(e *policy.Endpoint) bool { return old.IsForeign(e) && pool.EndpointIndex(e.Name) < 0 })...)
+			}
+		case old == nil:
+		case isForeign(old.Owner):
+			b.warnOfForeign("pool "+name+", which now has no endpoints,", old.Owner)
+			items = append(items, deleteEndpoints(old, func(*policy.Endpoint) bool { return true })...)
+		default:
+			if old.Owner == nil && b.mirror.owner != nil { // or its endpoints would count as another owner's
+				adopted := *old
+				adopted.Owner = b.mirror.owner
+				put.Document.Pools = append(put.Document.Pools, adopted)
+			}
 			drop("pool/" + name)
+		}
+	}
+	return items
+}
+
+// deleteEndpoints returns the batch items that delete the matching endpoints of a pool.
+func deleteEndpoints(pool *policy.Pool, match func(*policy.Endpoint) bool) (items []batchItem) {
+	for i := range pool.Endpoints {
+		if e := &pool.Endpoints[i]; match(e) {
+			items = append(items, batchItem{DeleteEndpoint: &api.EndpointRef{Pool: pool.Name, Name: e.Name}})
 		}
 	}
 	return items

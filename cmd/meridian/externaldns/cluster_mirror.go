@@ -18,6 +18,7 @@ type mirror struct {
 	zoneFilter  []string      // zones to manage; empty for all
 	sharedPools []string      // pools that any name may add to
 	scopes      policy.Scopes // scopes of the provider's token
+	owner       *string       // for what the provider creates; nil until the cluster has feature.Owners
 
 	revision       uint64
 	laterRevisions []uint64                 // revisions at which records were read while their zone was changing

@@ -37,9 +37,13 @@ func serviceFor(name string, members []member) policy.Service {
 }
 
 // ownsService reports whether the provider may write a name's service: there is none, or the provider created it and
-// nobody has edited it since.
+// nobody has edited it or taken it over since.
 func (m *mirror) ownsService(name string) bool {
 	service, members := m.services[name], m.members[name]
-	return service == nil ||
-		slices.ContainsFunc(members, func(m member) bool { return m.ownService }) && reflect.DeepEqual(*service, serviceFor(name, members))
+	if service == nil {
+		return true
+	}
+	want := serviceFor(name, members)
+	want.Owner = service.Owner // an earlier version set none
+	return !isForeign(service.Owner) && slices.ContainsFunc(members, func(m member) bool { return m.ownService }) && reflect.DeepEqual(*service, want)
 }

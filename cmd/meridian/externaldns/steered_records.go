@@ -48,14 +48,15 @@ type member struct {
 	endpoint *policy.Endpoint
 }
 
-// membersOf lists the members of each name, in the order of their pools.
+// membersOf lists the members of each name, in the order of their pools. An endpoint that another owner has taken over
+// is no member.
 func membersOf(pools map[string]*policy.Pool) map[string][]member {
 	all := map[string][]member{}
 	for _, key := range slices.Sorted(maps.Keys(pools)) {
 		pool := pools[key]
 		for i := range pool.Endpoints {
 			for label, value := range pool.Endpoints[i].Labels {
-				if name, ok := strings.CutPrefix(label, claimPrefix); ok {
+				if name, ok := strings.CutPrefix(label, claimPrefix); ok && !isForeign(pool.Endpoints[i].Owner) {
 					all[name] = append(all[name], member{parseClaim(value), pool, &pool.Endpoints[i]})
 				}
 			}
@@ -100,7 +101,7 @@ func (b *batchBuilder) editablePool(r record) *policy.Pool {
 	name := r.property(poolProperty)
 	b.steered[r.Name] = true
 	if b.pools[name] == nil {
-		pool := policy.Pool{Name: name}
+		pool := policy.Pool{Name: name, Owner: b.mirror.owner}
 		if old := b.mirror.pools[name]; old != nil {
 			pool = *old
 			pool.Endpoints = slices.Clone(old.Endpoints)
@@ -131,6 +132,10 @@ func (b *batchBuilder) removeSteered(r record) {
 		if typ, _ := answerOf(&endpoint); !ok || typ != r.Type || parseClaim(label).set != r.Set {
 			return false
 		}
+		if isForeign(endpoint.Owner) {
+			b.warnOfForeign("endpoint "+pool.Name+"/"+endpoint.Name, endpoint.Owner)
+			return false
+		}
 		delete(endpoint.Labels, claimPrefix+r.Name)
 		return !isClaimed(&endpoint)
 	})
@@ -149,11 +154,15 @@ func (b *batchBuilder) addSteered(r record) error {
 			return err
 		}
 		i := slices.IndexFunc(pool.Endpoints, func(old policy.Endpoint) bool { return old.Name == want.Name })
-		if i < 0 {
+		switch {
+		case i < 0:
 			i, pool.Endpoints = len(pool.Endpoints), append(pool.Endpoints, want)
-		} else if !canShareEndpoint(pool.Endpoints[i], want, r) {
+		case isForeign(pool.Endpoints[i].Owner):
+			return fmt.Errorf("endpoint %s/%s is managed by %s, so it is left alone; use another pool", pool.Name, want.Name, *pool.Endpoints[i].Owner)
+		case !canShareEndpoint(pool.Endpoints[i], want, r):
 			return fmt.Errorf("pool %s already has %s for another owner or with other annotations; use another pool", pool.Name, target)
 		}
+		pool.Endpoints[i].Owner = b.mirror.owner
 		pool.Endpoints[i].Labels[claimPrefix+r.Name] = claim{r.Set, r.TTL, b.mirror.ownsService(r.Name), guest}.String()
 	}
 	return nil
@@ -162,8 +171,8 @@ func (b *batchBuilder) addSteered(r record) error {
 // canShareEndpoint reports whether an existing endpoint can stand for the one that a record wants.
 func canShareEndpoint(old, want policy.Endpoint, r record) bool {
 	label, taken := old.Labels[claimPrefix+r.Name]
-	want.Labels = old.Labels
-	return isClaimed(&old) && reflect.DeepEqual(old, want) && (!taken || parseClaim(label).set == r.Set)
+	want.Labels, want.Owner = old.Labels, old.Owner
+	return !isForeign(old.Owner) && isClaimed(&old) && reflect.DeepEqual(old, want) && (!taken || parseClaim(label).set == r.Set)
 }
 
 // newEndpoint returns the endpoint for one target of a record. It is named after the target, so it keeps its health and
