@@ -68,7 +68,7 @@ func (b PutObject) apply(tx *txn) error {
 		return err
 	}
 	before := tx.Clone()
-	changed, err := tx.putObjects(kind, PutConfig{Config: b.Config, Merge: true, Force: b.Force, Exact: b.Exact})
+	changed, err := tx.putObjects(kind, PutConfig{Config: b.Config, Merge: true, Force: b.Force, Exact: b.Exact}, false)
 	if err != nil {
 		return err
 	}

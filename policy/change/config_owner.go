@@ -27,12 +27,16 @@ func (tx *txn) warnCoded(code, format string, args ...any) {
 }
 
 // warnOfOwners warns of what a write does to an object, or to endpoints, that have an owner. given is the object in the
-// write, and next is what replaces old.
-func (tx *txn) warnOfOwners(kind policy.ObjectKind, name string, old, given, next any) {
+// write, and next is what replaces old. inDocument reports that the write is a document, not one object.
+func (tx *txn) warnOfOwners(kind policy.ObjectKind, name string, old, given, next any, inDocument bool) {
 	if len(kind.OwnersIn(old)) == 0 {
 		return
 	}
-	tx.warnOfOwner(kind.Text+" "+name, kind.OwnerOf(old), kind.OwnerOf(given), !sameJSON(old, next))
+	stored, named, changed := kind.OwnerOf(old), kind.OwnerOf(given), !sameJSON(old, next)
+	tx.warnOfOwner(kind.Text+" "+name, stored, named, changed)
+	if inDocument && changed && stored != nil && *stored == policy.OwnerName(named) { // an edited export names the owner too
+		tx.warnCoded(message.OwnedChanged, "%s %s is managed by %s, which may undo this change unless it comes from there", kind.Text, name, *stored)
+	}
 	was, ok := old.(*policy.Pool)
 	if !ok {
 		return

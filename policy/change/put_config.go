@@ -45,7 +45,7 @@ func (b PutConfig) apply(tx *txn) error {
 	}
 	before, changed := tx.Clone(), 0
 	for _, k := range policy.ObjectKinds {
-		n, err := tx.putObjects(k, b)
+		n, err := tx.putObjects(k, b, true)
 		if err != nil {
 			return err
 		}
@@ -76,7 +76,7 @@ func (tx *txn) finishConfig(before *policy.State, changed int, force bool) error
 
 // putObjects sets the objects of one kind to those in b, and returns how many changed. An unchanged object keeps its
 // revision.
-func (tx *txn) putObjects(kind policy.ObjectKind, b PutConfig) (int, error) {
+func (tx *txn) putObjects(kind policy.ObjectKind, b PutConfig, isDocument bool) (int, error) {
 	changed, before := 0, kind.Len(tx.State)
 	keep := map[string]bool{}
 	for n, given := range kind.In(&b.Config) {
@@ -100,7 +100,7 @@ func (tx *txn) putObjects(kind policy.ObjectKind, b PutConfig) (int, error) {
 		keep[n] = true
 		old, _, ok := kind.Get(tx.State, n)
 		if ok && !b.Exact {
-			tx.warnOfOwners(kind, n, old, given, v)
+			tx.warnOfOwners(kind, n, old, given, v, isDocument)
 		}
 		if ok && sameJSON(old, v) {
 			continue

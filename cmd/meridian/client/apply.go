@@ -62,7 +62,8 @@ func applyCommand(g *globalFlags) *cobra.Command {
 		Long: `Apply a configuration document as one atomic change.
 
 Objects are matched by name. An object in the document replaces the existing one. Other
-objects are kept, unless you pass --prune, which asks before deleting them.
+objects are kept, unless you pass --prune, which asks before deleting them. Objects and
+endpoints that have an owner, such as terraform, are never pruned.
 
 A service cannot share its name with a CNAME, or with records of a type that it answers.
 --replace-records deletes those in the same revision, so the name never stops resolving.

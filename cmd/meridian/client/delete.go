@@ -34,7 +34,8 @@ func deleteCommand(g *globalFlags) *cobra.Command {
 		Short: "Delete configuration objects",
 		Long: `Delete configuration objects as one atomic change. The command shows which answers would
 change and asks you to confirm. If other objects still use one, it names them and fails.
-Identify a place by its network or AS number.
+Identify a place by its network or AS number, and one endpoint as endpoint/POOL/NAME.
+Deleting a pool that holds the endpoints of other owners needs --force.
 
 ` + strings.Join(wrapText("KIND is one of "+strings.Join(kinds, ", "), 90), "\n") + `.
 
@@ -73,10 +74,12 @@ func deleteObjects(cmd *cobra.Command, g *globalFlags, objects []string, o *appl
 	if err := json.Unmarshal(r.body, &cfg); err != nil {
 		return err
 	}
+	owned := ownedAmong(&cfg, objects)
 	for _, object := range objects {
 		kind, name, ok := strings.Cut(object, "/")
 		dropped, known := policy.FindObjectKind(kind)
 		switch {
+		case kind == "endpoint" && strings.Contains(name, "/"):
 		case kind == "zone" && ok:
 			return fmt.Errorf("to delete a zone, run meridian zone delete %s", name)
 		case !ok || !known || kind != dropped.ID || name == "": // the API also accepts safetyRule, but this command only safety-rule
@@ -84,6 +87,9 @@ func deleteObjects(cmd *cobra.Command, g *globalFlags, objects []string, o *appl
 		case !dropped.Remove(&cfg, dropped.Plain(name)):
 			return fmt.Errorf("there is no %s", object)
 		}
+	}
+	if len(owned) > 0 || slices.ContainsFunc(objects, isEndpointID) {
+		return deleteByName(cmd, g, conn, deletionBatch(objects, o), owned, dryRun, yes)
 	}
 	text, err := json.Marshal(cfg)
 	if err != nil {

@@ -18,7 +18,11 @@ import (
 // print writes the description as text, section by section.
 func (d *objectDescription) print(cmd *cobra.Command) error {
 	w := cmd.OutOrStdout()
-	fmt.Fprintf(w, "%s, revision %d\n\nSpec\n", d.Object, d.Revision)
+	fmt.Fprintf(w, "%s, revision %d", d.Object, d.Revision)
+	if owner := ownerIn(d.Spec); owner != "" {
+		fmt.Fprintf(w, ", managed by %s", owner)
+	}
+	fmt.Fprint(w, "\n\nSpec\n")
 	text, err := document.EncodeValue(d.Spec, document.YAML)
 	if err != nil {
 		return err

@@ -192,7 +192,7 @@ func (k resourceKind) fetchAndPrint(cmd *cobra.Command, g *globalFlags, conn *ap
 			rows[i] = rows[i][:last]
 		}
 	}
-	printTable(out, k.heading, rows)
+	printTable(out, addOwnerColumn(k.heading, rows, ownersOf(items)), rows)
 	switch {
 	case len(names) > 0 && k.detail != nil:
 		return k.detail(out, r.displayBody())
@@ -236,8 +236,10 @@ func printPoolEndpoints(w io.Writer, body []byte) error {
 		return err
 	}
 	var rows [][]string
+	var owners []string
 	for i := range p.Endpoints {
 		e := &p.Endpoints[i]
+		owners = append(owners, policy.OwnerName(e.Owner))
 		var addresses []string
 		for _, a := range e.Addrs() {
 			addresses = append(addresses, a.String())
@@ -249,7 +251,7 @@ func printPoolEndpoints(w io.Writer, body []byte) error {
 		rows = append(rows, []string{e.Name, strings.Join(addresses, ","), orDash(e.RegionOr(&p)), orDash(e.AZ), strconv.Itoa(e.WeightOr1())})
 	}
 	fmt.Fprintln(w)
-	printTable(w, []string{"ENDPOINT", "ADDRESS", "REGION", "AZ", "WEIGHT"}, rows)
+	printTable(w, addOwnerColumn([]string{"ENDPOINT", "ADDRESS", "REGION", "AZ", "WEIGHT"}, rows, owners), rows)
 	return nil
 }
 

@@ -115,6 +115,7 @@ func genericRows(o policy.ObjectKind) func([]json.RawMessage) ([][]string, error
 				return nil, err
 			}
 			delete(fields, "name")
+			delete(fields, "owner") // has its own column
 			text, err := json.Marshal(fields)
 			if err != nil {
 				return nil, err

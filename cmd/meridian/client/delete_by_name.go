@@ -1,0 +1,108 @@
+package client
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// isEndpointID reports whether an argument of delete names an endpoint.
+func isEndpointID(object string) bool { return strings.HasPrefix(object, "endpoint/") }
+
+// ownedAmong returns a sentence for each of the objects and endpoints that has an owner, or holds endpoints that do.
+func ownedAmong(cfg *policy.Config, objects []string) (notes []string) {
+	for _, object := range objects {
+		id, name, _ := strings.Cut(object, "/")
+		if kind, ok := policy.FindObjectKind(id); ok {
+			name = kind.Plain(name)
+			for found, v := range kind.In(cfg) {
+				if found != name {
+					continue
+				}
+				if owner := kind.OwnerOf(v); owner != nil {
+					notes = append(notes, fmt.Sprintf("%s is managed by %s, which may create it again", object, *owner))
+				} else if owners := kind.OwnersIn(v); len(owners) > 0 {
+					notes = append(notes, fmt.Sprintf("%s has endpoints that are managed by %s", object, strings.Join(owners, ", ")))
+				}
+			}
+		} else if pool, endpoint, _ := strings.Cut(name, "/"); isEndpointID(object) {
+			for i := range cfg.Pools {
+				p := &cfg.Pools[i]
+				if j := p.EndpointIndex(endpoint); p.Name == pool && j >= 0 && p.Endpoints[j].Owner != nil {
+					notes = append(notes, fmt.Sprintf("%s is managed by %s, which may create it again", object, *p.Endpoints[j].Owner))
+				}
+			}
+		}
+	}
+	return notes
+}
+
+// deletionBatch returns the changes that delete objects and endpoints. Each change must leave a valid configuration, so
+// kinds that refer to others go first, and endpoints go just before pools.
+func deletionBatch(objects []string, o *applyOptions) (batch api.Changes) {
+	rank := func(object string) int {
+		if isEndpointID(object) {
+			return 2*slices.IndexFunc(policy.ObjectKinds, func(k policy.ObjectKind) bool { return k.ID == "pool" }) + 1
+		}
+		return 2 * slices.IndexFunc(policy.ObjectKinds, func(k policy.ObjectKind) bool { return strings.HasPrefix(object, k.ID+"/") })
+	}
+	for _, object := range slices.SortedStableFunc(slices.Values(objects), func(a, b string) int { return cmp.Compare(rank(b), rank(a)) }) {
+		var item api.ChangeItem
+		id, name, _ := strings.Cut(object, "/")
+		if kind, ok := policy.FindObjectKind(id); ok {
+			item.DeleteObject = &api.ObjectRef{Object: kind.Name + "/" + kind.Plain(name), Force: o.force, KeepRecords: o.records.keep}
+		} else {
+			pool, endpoint, _ := strings.Cut(name, "/")
+			item.DeleteEndpoint = &api.EndpointRef{Pool: pool, Name: endpoint}
+		}
+		batch.Changes = append(batch.Changes, item)
+	}
+	return batch
+}
+
+// deleteByName previews a batch of deletions, asks for confirmation, and applies it. A document that omits an endpoint
+// or an object would not delete it if it has an owner. owned holds the sentences from ownedAmong.
+func deleteByName(cmd *cobra.Command, g *globalFlags, conn *apiClient, batch api.Changes, owned []string, dryRun, yes bool) error {
+	ctx, out := cmd.Context(), cmd.OutOrStdout()
+	conn.extendTimeout(ctx, time.Minute) // computing the effect on answers is slow
+	plan, planned, err := decode[api.ConfigResult](readResponse(conn.PlanChanges(ctx, nil, batch)))
+	if err != nil {
+		return withoutPositions(err)
+	}
+	plan.Warnings = slices.Concat(owned, plan.Warnings)
+	if dryRun {
+		done, err := g.printStructured(out, planned.body)
+		if !done && err == nil {
+			printPlan(out, plan)
+		}
+		return err
+	}
+	question := "This deletes " + cmp.Or(deletionSummary(plan), countText(len(batch.Changes), "endpoint"))
+	for _, note := range slices.Concat(owned, warningsWithCode(message.ServiceEmpty, plan)) {
+		question += "; " + note
+	}
+	if err := Confirm(cmd, yes, question+"."); err != nil {
+		return err
+	}
+	result, r, err := decode[api.ChangesResult](readResponse(conn.PostChanges(ctx, &api.PostChangesParams{IfMatch: planned.revision()}, batch)))
+	if err != nil {
+		return withoutPositions(err)
+	}
+	if done, err := g.printStructured(out, r.body); done || err != nil {
+		return err
+	}
+	printChanges(out, plan.Changes)
+	fmt.Fprintf(out, "Applied %s as revision %d.\n", changeCountText(plan), result.Revision)
+	printWriteStatus(out, result.Nodes, result.Unpublished, slices.Concat(owned, result.Warnings))
+	printUndo(out, "undo", strconv.FormatUint(result.Revision, 10))
+	return nil
+}
