@@ -130,9 +130,11 @@ func findToken(state *policy.State, presented string) (found policy.Token, ok bo
 }
 
 // denyAccess logs a failed authentication and responds with refusal, or with 429 if the client's address has failed too
-// often.
+// often. It does not log a browser that only asks whether it is logged in, as every visit to the login page does.
 func (s *server) denyAccess(c *gin.Context, refusal *apierr.Error) {
-	s.refusals.record(c.Request, c.GetString(actorKey), refusal)
+	if routeOf(c) != "GET /session" || c.GetHeader("Authorization") != "" {
+		s.refusals.record(c.Request, c.GetString(actorKey), refusal)
+	}
 	if !s.failures.allow(rateLimitKey(c.Request)) {
 		refusal = apierr.Errorf(apierr.TooMany, "too many requests without a valid token from this address; wait, then retry with a valid token")
 	}

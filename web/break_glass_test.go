@@ -138,3 +138,21 @@ func TestBreakGlassDrains(t *testing.T) {
 		t.Errorf("a token is on record: %s", text)
 	}
 }
+
+func TestAskingWhetherOneIsLoggedInIsNotAudited(t *testing.T) {
+	local := &fakeLocal{}
+	s := newTestServer()
+	s.cfg.Local = local
+	for _, ended := range []bool{false, true} {
+		r := httptest.NewRequest("GET", basePath+"/session", nil)
+		if name, _ := sessionCookieName(r); ended {
+			r.AddCookie(&http.Cookie{Name: name, Value: "ended"})
+		}
+		if w := serve(s, r); w.Code != http.StatusUnauthorized || len(local.acts) != 0 {
+			t.Errorf("with an ended session (%v): %d, recorded %+v", ended, w.Code, local.acts)
+		}
+	}
+	if w := callAs(s, "wrong", "GET", "/session", ""); w.Code != http.StatusUnauthorized || len(local.acts) != 1 {
+		t.Errorf("with a wrong token: %d, recorded %+v", w.Code, local.acts)
+	}
+}

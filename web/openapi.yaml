@@ -6842,7 +6842,18 @@ components:
         all: {type: integer, description: The total number of services.}
         short: {type: integer, description: The number of services with endpoints that are drained or not up.}
         items: {type: array, items: {$ref: '#/components/schemas/ServiceShort'}, description: 'Up to 100 of those services, worst first.'}
+        down: {type: integer, description: 'The number of services that are down: some or all of their clients get the last resort.'}
+        drained: {type: integer, description: 'The number of services that send clients to drained endpoints, because they have no others.'}
+        failing: {type: array, items: {$ref: '#/components/schemas/FailingService'}, description: 'Up to 100 services that are down or drained, those that are down first. Absent if there are none.'}
       examples: [{"all": 1, "short": 1, "items": [{"service": "www.example.com", "up": 4, "endpoints": 5}]}]
+    FailingService:
+      type: object
+      description: A service that has no available endpoint for some or all of its clients.
+      required: [service, serves]
+      properties:
+        service: {type: string, examples: [www.example.com], description: The service's first name.}
+        serves: {type: string, examples: [last-resort], description: 'What its worst-served clients get: `last-resort`, `nothing` (the last resort is `nodata`), `drained` (drained endpoints that work) or `drained-down` (drained endpoints that are down).'}
+      examples: [{"service": "www.example.com", "serves": "last-resort"}]
     ServiceShort:
       type: object
       description: A service with unavailable endpoints.

@@ -70,7 +70,27 @@ type ServiceCount struct {
 	All   int               `json:"all"`
 	Short int               `json:"short"`
 	Items []DegradedService `json:"items"` // at most MaxDegradedServices, those with the least left first
+
+	// Down and Drained count the services in those states, as the metrics define them. Failing lists at most
+	// MaxDegradedServices of them, those that are down first.
+	Down    int              `json:"down"`
+	Drained int              `json:"drained"`
+	Failing []FailingService `json:"failing,omitempty"`
 }
+
+// FailingService is a service that has no available endpoint for some or all of its clients.
+type FailingService struct {
+	Service string `json:"service"`
+	Serves  string `json:"serves"` // what its worst-served clients get
+}
+
+// The values of FailingService.Serves.
+const (
+	ServesNothing     = "nothing"      // an empty answer, because lastResort is nodata
+	ServesDrainedDown = "drained-down" // endpoints that are both drained and down
+	ServesLastResort  = "last-resort"  // whatever lastResort says
+	ServesDrained     = "drained"      // endpoints that are drained but not down
+)
 
 // MaxDegradedServices is the maximum number of services that a ServiceCount lists.
 const MaxDegradedServices = 100

@@ -40,7 +40,30 @@ func (s *Snapshot) Count() (e querystats.EndpointCount, list querystats.ServiceC
 		return cmp.Or(cmp.Compare(a.Up*b.Endpoints, b.Up*a.Endpoints), strings.Compare(a.Service, b.Service))
 	})
 	list.Items = list.Items[:min(len(list.Items), querystats.MaxDegradedServices)]
+	s.countFailing(&list)
 	return e, list
+}
+
+// countFailing adds the services that have no available endpoint for some of their clients.
+func (s *Snapshot) countFailing(list *querystats.ServiceCount) {
+	var down, drained []querystats.FailingService
+	for svc, tiers := range s.Tiers {
+		switch {
+		case tiers.Has(steer.Withheld):
+			down = append(down, querystats.FailingService{Service: svc.ID, Serves: querystats.ServesNothing})
+		case tiers.Has(steer.DrainedDown):
+			down = append(down, querystats.FailingService{Service: svc.ID, Serves: querystats.ServesDrainedDown})
+		case tiers.Has(steer.LastResort):
+			down = append(down, querystats.FailingService{Service: svc.ID, Serves: querystats.ServesLastResort})
+		case tiers.Has(steer.Drained):
+			drained = append(drained, querystats.FailingService{Service: svc.ID, Serves: querystats.ServesDrained})
+		}
+	}
+	byName := func(a, b querystats.FailingService) int { return strings.Compare(a.Service, b.Service) }
+	slices.SortFunc(down, byName)
+	slices.SortFunc(drained, byName)
+	list.Down, list.Drained = len(down), len(drained)
+	list.Failing = slices.Concat(down, drained)[:min(len(down)+len(drained), querystats.MaxDegradedServices)]
 }
 
 // servedByPanic reports whether a member is down but served because its pool is in panic mode.

@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -31,5 +32,24 @@ func TestCount(t *testing.T) {
 	// s1 lacks own1/b, shared0-eu/a and shared0-ap/a; s0 own0/a and the shared ones.
 	if services.All != 2 || services.Short != 2 || len(services.Items) != 2 || services.Items[0].Up >= services.Items[0].Endpoints || services.Items[0].Endpoints != 6 {
 		t.Errorf("%+v", services)
+	}
+}
+
+func TestCountFailingServices(t *testing.T) {
+	state := manyServices(4, func(b ...policy.Branch) policy.Steering { return b[0].Steering }) // each has only its own pool
+	for _, check := range []string{"own1/a@m", "own1/b@m", "own2/a@m"} {
+		state.Verdicts.Set(check, policy.Verdict{Check: check, Status: policy.Down, Ramp: 100})
+	}
+	state.Controls.Set("c1", policy.Control{ID: "c1", Target: "pool/own0", Action: policy.Drain})
+	s, err := Compile(nil, state, Local{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []querystats.FailingService{
+		{Service: "s1.example.com", Serves: querystats.ServesLastResort},
+		{Service: "s0.example.com", Serves: querystats.ServesDrained},
+	}
+	if _, got := s.Count(); got.Down != 1 || got.Drained != 1 || !slices.Equal(got.Failing, want) {
+		t.Errorf("%+v, want %+v", got, want)
 	}
 }

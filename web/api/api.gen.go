@@ -3515,6 +3515,21 @@ type Explanation struct {
 // ExplanationResult answer: a steered answer. nodata: no records of that type. static: records from the zone. nxdomain: no such name. refused: not in any zone on this node. servfail: writers are declined (`unconfirmed: refuse`).
 type ExplanationResult string
 
+// FailingService A service that has no available endpoint for some or all of its clients.
+//
+// Examples: {"serves":"last-resort","service":"www.example.com"}
+type FailingService struct {
+	// Serves What its worst-served clients get: `last-resort`, `nothing` (the last resort is `nodata`), `drained` (drained endpoints that work) or `drained-down` (drained endpoints that are down).
+	//
+	// Examples: last-resort
+	Serves string `json:"serves"`
+
+	// Service The service's first name.
+	//
+	// Examples: www.example.com
+	Service string `json:"service"`
+}
+
 // FeatureStatus The active feature level and any pending upgrade. Changes that need a higher level are rejected.
 //
 // Examples: {"able":8,"level":7,"raisedIn":"23h59m"}
@@ -7182,6 +7197,15 @@ type Service struct {
 type ServiceCount struct {
 	// All The total number of services.
 	All int `json:"all"`
+
+	// Down The number of services that are down: some or all of their clients get the last resort.
+	Down int `json:"down,omitempty,omitzero"`
+
+	// Drained The number of services that send clients to drained endpoints, because they have no others.
+	Drained int `json:"drained,omitempty,omitzero"`
+
+	// Failing Up to 100 services that are down or drained, those that are down first. Absent if there are none.
+	Failing []FailingService `json:"failing,omitempty,omitzero"`
 
 	// Items Up to 100 of those services, worst first.
 	Items []ServiceShort `json:"items"`
