@@ -6,7 +6,7 @@ export default {
     const us = page.locator('svg [role="link"][aria-label^="us-east"]')
     const down = page.locator('.counter', { hasText: /^\d+down$/ }).or(page.locator('.counter').filter({ has: page.locator('small', { hasText: 'down' }) }))
     await s.go(page, '/', 'Overview')
-    await s.sees(page.locator('svg [aria-label^="us-east"][aria-label$="healthy"]'))
+    await s.sees(page.locator('svg [aria-label^="us-east"][aria-label$=": up"]'))
     await s.step('an endpoint that was never probed is grey, not red', async () => {
       await s.put('PUT', '/pools/unprobed', { name: 'unprobed', region: 'eu-central', endpoints: [{ name: 'a', address: '127.0.2.9' }] })
       await s.sees(page.locator('.trouble', { hasText: 'unprobed/a in eu-central is not monitored' }).locator('path[fill="var(--m-unknown)"]'))
@@ -49,7 +49,7 @@ export default {
     await s.step('healed, it comes back', async () => {
       await s.world.faults('heal', 'us-east')
       await s.go(page, '/', 'Overview')
-      await s.sees(page.locator('svg [aria-label^="us-east"][aria-label$="healthy"]'), 60_000)
+      await s.sees(page.locator('svg [aria-label^="us-east"][aria-label$=": up"]'), 60_000)
       await s.sees(page.getByText('No problems.'))
       if (await us.count() !== 1) throw new Error('the marker of us-east is not alone')
     })

@@ -25,7 +25,7 @@ export default {
     await s.step('the dialog shows who moves and needs a reason', async () => {
       const box = await s.open(page, row.getByRole('button', { name: 'Drain' }))
       await s.sees(box.getByText('Drain eu-central?'))
-      await s.sees(box.getByText(/www\.example\.com: \d+ % of all clients/))
+      await s.sees(box.getByText(/www\.example\.com: [\d.]+ % of all clients/))
       assert.equal(await box.getByRole('button', { name: 'Drain' }).isEnabled(), false)
       await s.look(page, 'dialog')
       await box.getByLabel('Reason').fill('CHG-1, kernel upgrade')
@@ -55,7 +55,7 @@ export default {
       await s.look(page, 'control')
       await s.confirm(page, 'Lift', { reason: 'it’s done, 完了', fill: () => s.look(page, 'lift') })
       await page.getByRole('link', { name: 'Go to the overview' }).click()
-      await s.sees(page.locator('svg [aria-label^="eu-central"][aria-label$="healthy"]'))
+      await s.sees(page.locator('svg [aria-label^="eu-central"][aria-label$=": up"]'))
       await s.sees(page.getByText('it’s done, 完了'))
       await s.gone(planned)
     })

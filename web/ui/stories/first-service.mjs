@@ -43,7 +43,7 @@ export default {
       await f.save('Create service')
       assert.equal(await revision(), before + 1)
       assert.deepEqual((await f.stored('/services/app.example.org')).steer, { nearest: [{ pool: 'app-1' }, { pool: 'app-eu' }] })
-      await s.sees(page.getByText('2/2 healthy'), 90_000)
+      await s.sees(page.getByText('2/2 up'), 90_000)
       assert.deepEqual((await f.stored('/explain?name=app.example.org&client=country/DE')).distribution[0].answers, ['127.0.2.1'])
       await s.look(page, 'service')
     })

@@ -87,7 +87,7 @@ export default {
       await f.select('Type of branch 1', 'Weighted')
       await f.pick('Pool', 'web-eu', f.group('branch 1.2'))
       await f.fill({ Weight: '2' }, f.group('branch 1.2'))
-      await s.sees(f.group('branch 1.2').getByText('67 %'))
+      await s.sees(f.group('branch 1.2').getByText('66.7 %'))
       await f.select('Type of default of steering', 'Failover')
       await f.pick('Pool', 'web-ap', f.group('default of steering.2'))
       await f.save('Create service')

@@ -24,7 +24,7 @@ export default {
       if (s.phone) await page.getByRole('button', { name: 'Open the menu' }).click()
       await page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name: 'Overview' }).click()
       await s.sees(page.getByText('No problems.'))
-      for (const r of ['us-east', 'eu-central', 'ap-southeast']) await s.sees(page.locator(`svg [aria-label^="${r}"][aria-label$="healthy"]`))
+      for (const r of ['us-east', 'eu-central', 'ap-southeast']) await s.sees(page.locator(`svg [aria-label^="${r}"][aria-label$=": up"]`))
       await s.look(page, 'overview')
     })
     await s.step('theme and clock are switched, and stay after a reload', async () => {

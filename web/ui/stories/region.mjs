@@ -29,7 +29,7 @@ export default {
       await s.confirm(page, 'Publish', { reason: 'CHG-6' })
       await s.sees(page.getByText('Published as revision'))
       await s.go(page, '/', 'Overview')
-      await s.sees(page.locator('svg [aria-label^="sa-east"][aria-label$="healthy"]'), 60_000)
+      await s.sees(page.locator('svg [aria-label^="sa-east"][aria-label$=": up"]'), 60_000)
       await s.until('it answers a part of the world', async () => {
         const row = await page.getByRole('table', { name: 'Regions' }).getByRole('row', { name: /sa-east/ }).innerText()
         if (!/[1-9]\d*(\.\d+)? ?%/.test(row)) throw new Error(row)

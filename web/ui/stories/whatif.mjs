@@ -15,7 +15,7 @@ export default {
       await s.go(page, '/', 'Overview')
       for (const cells of ['.legend .num', '.sharecell']) {
         await s.sees(page.locator(cells))
-        assert.equal((await page.locator(cells).allInnerTexts()).reduce((sum, text) => sum + parseFloat(text), 0), 100)
+        assert.equal((await page.locator(cells).allInnerTexts()).reduce((sum, text) => sum + Math.round(parseFloat(text) * 10), 0), 1000)
       }
     })
     await s.step('a click on the map opens What-if at that place', async () => {

@@ -7,7 +7,7 @@ export type PoolHealth = Schemas['PoolHealth']
 
 export interface Standing {
   state: State
-  up: number // healthy and degraded ones
+  up: number // including the degraded ones
   all: number
   count: Record<State, number>
   unchecked: number // of the unknown, those that nothing checks
@@ -26,6 +26,11 @@ export function standing(groups: readonly PoolHealth[]): Standing {
   const since = groups.map((g) => g.since ?? '').sort().at(-1)
   const regions = [...new Set(groups.map((g) => g.region).filter(Boolean))].sort()
   return { state: stateOf(count), up: count.up + count.degraded, all: total(count), count, unchecked, regions, since: since || undefined }
+}
+
+/** The word for a standing where its state would mislead: nothing checks these endpoints. */
+export function unmonitoredWord(s: Standing): string | undefined {
+  return s.all > 0 && s.unchecked === s.all ? 'not monitored' : undefined
 }
 
 /** How many there are in all states. */

@@ -23,7 +23,8 @@ export function useKeys({ help, goTo }: { help: () => void; goTo: () => void }) 
     else if (e.key === '?') help()
     else if (e.key === '/') {
       const filter = document.querySelector<HTMLInputElement>('input[data-filter]')
-      if (filter) { e.preventDefault(); filter.focus(); filter.select() }
+      const target = filter ?? document.querySelector<HTMLElement>('[role="row"][data-index="0"]') // a short list has no filter
+      if (target) { e.preventDefault(); target.focus(); filter?.select() }
     }
     return 0
   })

@@ -34,7 +34,7 @@ export function Palette({ close }: { close: () => void }) {
       <label>
         <IconSearch size={17} />
         <input role="combobox" aria-label="Search" aria-expanded={!!active} aria-controls="palette-results" aria-activedescendant={active}
-          placeholder="Search pages, services, countries…" autoComplete="off" autoCapitalize="none" spellCheck={false} data-mantine-stop-propagation
+          placeholder="Search, or type “drain” and a region…" autoComplete="off" autoCapitalize="none" spellCheck={false} data-mantine-stop-propagation
           value={typed.text} onChange={(e) => setTyped({ text: e.currentTarget.value, moves: 0, entered: false })} onKeyDown={press} />
       </label>
       <Results {...typed} close={close} setActive={setActive} />

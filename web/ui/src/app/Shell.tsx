@@ -1,5 +1,5 @@
 import { Link, Outlet } from '@tanstack/react-router'
-import { useCallback, useEffect, useState } from 'react'
+import { useCallback, useEffect, useRef, useState } from 'react'
 import { flushSync } from 'react-dom'
 
 import { Box } from '../shared/ConfirmAction'
@@ -19,6 +19,7 @@ const next = [Opened, Box]
 
 /** The frame around each page. It is plain HTML: what is seen first should not wait for what is pressed later. */
 export function Shell() {
+  const main = useRef<HTMLElement>(null)
   const [menu, setMenu] = useState(false)
   const [help, setHelp] = useState<boolean>() // undefined: not yet asked for, nor loaded
   const [palette, setPalette] = useState(false)
@@ -33,6 +34,7 @@ export function Shell() {
   }, [])
   return (
     <div className="shell" data-menu={menu || undefined}>
+      <a className="skip" href="#content" onClick={(e) => { e.preventDefault(); main.current?.focus() }}>Skip to the content</a>
       <header className="header"><Header menu={menu} toggle={() => setMenu(!menu)} help={() => setHelp(true)} goTo={goTo} /></header>
       <nav className="navbar" aria-label="Pages">
         {pages.map((p) => (
@@ -40,7 +42,7 @@ export function Shell() {
         ))}
         <p className="keyhint">Press <kbd>?</kbd> for shortcuts</p>
       </nav>
-      <main className="main">
+      <main className="main" id="content" ref={main} tabIndex={-1}>
         <StaleBanner />
         <Outlet />
         <Footer />

@@ -24,7 +24,7 @@ export const pages = [
   { to: '/pools', label: 'Pools', key: 'p', icon: IconPools, about: 'Groups of endpoints' },
   { to: '/monitors', label: 'Monitors', key: 'm', icon: IconMonitors, about: 'Health checks' },
   { to: '/regions', label: 'Regions', key: 'r', icon: IconRegions, about: 'Where your endpoints run' },
-  { to: '/health', label: 'Health', key: 'h', icon: IconActivity, about: 'Endpoint status from each vantage' },
+  { to: '/health', label: 'Health', key: 'h', icon: IconActivity, about: 'Which endpoints are up or down' },
   { to: '/controls', label: 'Controls', key: 'x', icon: IconControls, about: 'Drain, limit or force any target' },
   { to: '/safety-rules', label: 'Safety rules', key: 'f', icon: IconSafety, about: 'Limits on drains, freezes and switches' },
   { to: '/what-if', label: 'What-if', key: 'w', icon: IconWhatIf, about: 'Which answer a client gets, and why' },

@@ -1,10 +1,12 @@
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 
+import { controlName } from '../api/controls'
 import { serviceName } from '../api/names'
 import { get } from '../api/queries'
 import { clientText, countries, fold, mayBeCity, readClient } from '../shared/clients'
 import { readable } from '../shared/idn'
+import { targetText } from '../shared/kinds'
 import { hostIn } from '../shared/pasted'
 import { creators, pages } from './nav'
 
@@ -16,6 +18,7 @@ const part = encodeURIComponent
 const spellings = (name: string) => [name, readable(name) ?? name].map(fold)
 const entry = (kind: string, label: string, href: string, more?: Partial<Match>): Match => ({ kind, label, href, keys: spellings(label), ...more })
 const whatIf = (kind: string, client: string) => entry(kind, clientText(client), `/what-if?client=${part(client)}`, { about: 'Open in What-if' })
+const drain = (kind: string, name: string) => entry('Action', `Drain ${name}`, `/?drain=${part(`${kind}/${name}`)}`, { about: `Take this ${kind} out of DNS answers` })
 
 const fixed = [
   ...pages.map((p) => entry('Page', p.label, p.to, { about: p.about })),
@@ -44,6 +47,12 @@ export function useMatches(text: string): { matches: Match[]; loading: boolean }
   const pools = useQuery(get('/pools'))
   const monitors = useQuery(get('/monitors'))
   const zones = useQuery(get('/zones'))
+  const controls = useQuery(get('/controls'))
+  const actions = useMemo(() => [
+    ...(regions.data?.body.items ?? []).map((r) => drain('region', r.name)),
+    ...(pools.data?.body.items ?? []).map((p) => drain('pool', p.name)),
+    ...(controls.data?.body.items ?? []).filter((c) => !c.local).map((c) => entry('Action', `Lift ${targetText(c.target)}`, `/?lift=${part(c.id)}`, { about: controlName(c) })),
+  ], [regions.data, pools.data, controls.data])
   const objects = useMemo(() => [
     ...(services.data?.body.items ?? []).map((s) => {
       const name = serviceName(s)
@@ -55,12 +64,12 @@ export function useMatches(text: string): { matches: Match[]; loading: boolean }
     ...(zones.data?.body.items ?? []).map((z) => z.name.replace(/\.$/, '')).map((name) => entry('Zone', name, `/zones/${part(name)}`)),
   ], [services.data, regions.data, pools.data, monitors.data, zones.data])
   const q = fold(hostIn(text))
-  const found = rank([...fixed, ...objects, ...(q ? places : [])], q)
+  const found = rank([...fixed, ...objects, ...(q ? [...places, ...actions] : [])], q)
   const client = readClient(text)
   if (client && !client.startsWith('country/')) found.push(whatIf('Client', client))
   const cities = useQuery({ ...get('/geo/cities', { params: { query: { q, limit: 5 } } }), enabled: q.length > 2 && mayBeCity(q) && found.length === 0 })
   return {
     matches: found.length > 0 ? found : (cities.data?.body.items ?? []).map((c) => whatIf('City', c.client)),
-    loading: [services, regions, pools, monitors, zones, cities].some((query) => query.isLoading),
+    loading: [services, regions, pools, monitors, zones, controls, cities].some((query) => query.isLoading),
   }
 }

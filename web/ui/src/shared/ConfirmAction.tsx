@@ -1,12 +1,16 @@
 import { Button, type ButtonProps } from '@mantine/core'
-import { type ReactNode, useState } from 'react'
+import { type ReactNode, createContext, useContext, useEffect, useEffectEvent, useState } from 'react'
 
 import { type Rank, useWhyNot } from '../api/guard'
 import type { Copyable } from './CopyAs'
 import { Guarded } from './Guarded'
 import { later } from './later'
+import { RowName } from './rowName'
 
 export const Box = later(() => import('./ConfirmBox'))
+
+/** Inside this, a ConfirmAction has no button and opens its dialog at once. The value is called when the dialog closes. */
+export const OpenAtOnce = createContext<(() => void) | undefined>(undefined)
 
 export interface ConfirmProps {
   label: string // of the button that opens it
@@ -30,13 +34,18 @@ export function ConfirmAction({ onOpen, button, ...asked }: ConfirmProps) {
   const [opened, setOpened] = useState<boolean>() // undefined: it never was, and its box is not loaded
   const whyNot = useWhyNot(asked.needs)
   const forbidden = whyNot ?? asked.refused
+  const inRow = useContext(RowName) !== undefined
+  const closed = useContext(OpenAtOnce)
+  const begin = useEffectEvent(() => { if (closed) onOpen?.() })
+  useEffect(() => { begin() }, [])
+  if (closed) return <OpenAtOnce value={undefined}><Box {...asked} opened close={closed} forbidden={forbidden} /></OpenAtOnce>
   return (
     <>
       <Guarded why={forbidden}>
-        <Button size="compact-sm" variant="default" {...button} data-disabled={forbidden ? true : undefined} aria-disabled={!!forbidden}
+        <Button size="compact-sm" variant="default" aria-label={inRow ? asked.title.replace(/\?$/, '') : undefined} {...button} data-disabled={forbidden ? true : undefined} aria-disabled={!!forbidden}
           onClick={(e) => { if (forbidden) e.preventDefault(); else { onOpen?.(); setOpened(true) } }}>{asked.label}</Button>
       </Guarded>
-      {opened !== undefined && <Box {...asked} opened={opened} close={() => setOpened(false)} forbidden={forbidden} />}
+      {opened !== undefined && <RowName value={undefined}><Box {...asked} opened={opened} close={() => setOpened(false)} forbidden={forbidden} /></RowName>}
     </>
   )
 }

@@ -35,12 +35,12 @@ export const applies = (kind: string, object: unknown) => `apply -f - <<< ${quot
 export const yamlOf = async (v: unknown) => (await import('yaml')).stringify(v, { version: '1.1', lineWidth: 0 })
 
 /** Copies what is shown as the call, the command or the document that gives it. */
-export function CopyAs({ curl: call, cli, yaml, json }: Copyable) {
+export function CopyAs({ curl: call, cli, yaml, json, what }: Copyable & { what?: string /* tells it from another on the page */ }) {
   const clip = useClipboard({ timeout: 1200 })
   const items: Item[] = []
   if (call) items.push({ label: 'curl', do: () => clip.copy(curl(call)) })
   if (cli) items.push({ label: 'command line', do: () => clip.copy(`meridian ${cli}`) })
   if (yaml || json !== undefined) items.push({ label: 'YAML', do: () => void Promise.resolve(yaml ? yaml() : yamlOf(json)).then(clip.copy) })
   if (json !== undefined) items.push({ label: 'JSON', do: () => clip.copy(JSON.stringify(json, null, 2)) })
-  return <MenuButton items={items}><Button size="compact-sm" variant="default" leftSection={<IconCopy size={14} />}>{clip.copied ? 'Copied' : 'Copy as'}</Button></MenuButton>
+  return <MenuButton items={items}><Button size="compact-sm" variant="default" aria-label={what && `Copy as: ${what}`} leftSection={<IconCopy size={14} />}>{clip.copied ? 'Copied' : 'Copy as'}</Button></MenuButton>
 }

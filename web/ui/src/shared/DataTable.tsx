@@ -8,6 +8,7 @@ import { type KeyboardEvent, type ReactNode, type RefObject, memo, useCallback, 
 
 import css from './DataTable.module.css'
 import { count } from './number'
+import { RowName } from './rowName'
 
 export interface Column<T> {
   key: string
@@ -73,25 +74,43 @@ export function DataTable<T>({ label, rows, columns, id, open, filter, tools, no
   const grid = columns.map((c) => c.width ?? 'minmax(90px, 1fr)').join(' ')
   const now = useRef({ shown, open, box }) // rows that are not drawn again go by it too
   now.current = { shown, open, box }
+  const field = useRef<HTMLInputElement>(null)
+  const focusRow = useCallback((i: number) => {
+    const find = () => now.current.box?.querySelector<HTMLElement>(`[role="row"][data-index="${i}"]`)
+    scrollTo.current?.(i)
+    if (find()) find()?.focus()
+    else requestAnimationFrame(() => find()?.focus())
+  }, [])
+  const [leaving, setLeaving] = useState(false) // the filter, once the rows have caught up with it
+  useEffect(() => {
+    if (!leaving || words !== filter?.value) return
+    setLeaving(false)
+    focusRow(0)
+  }, [leaving, words, filter?.value, focusRow])
+  const leaveFilter = (e: KeyboardEvent) => {
+    if ((e.key !== 'ArrowDown' && e.key !== 'Enter') || e.nativeEvent.isComposing) return
+    e.preventDefault()
+    setLeaving(true)
+  }
   const keys = useCallback((e: KeyboardEvent<HTMLDivElement>, i: number) => {
     const { shown, open } = now.current
     if (e.target !== e.currentTarget) return
     const to = { ArrowDown: i + 1, ArrowUp: i - 1, Home: 0, End: shown.length - 1, PageDown: i + 15, PageUp: i - 15 }[e.key]
     if (e.key === 'Enter' && open) open(shown[i]!)
+    else if (e.key === 'Enter') e.currentTarget.querySelector('a')?.click()
     else if (to !== undefined) {
       e.preventDefault()
-      const at = Math.min(Math.max(to, 0), shown.length - 1)
-      scrollTo.current?.(at)
-      requestAnimationFrame(() => now.current.box?.querySelector<HTMLElement>(`[role="row"][data-index="${at}"]`)?.focus())
+      if (to === -1 && e.key === 'ArrowUp') field.current?.focus()
+      else focusRow(Math.min(Math.max(to, 0), shown.length - 1))
     }
-  }, [])
-  const one = (row: T, i: number) => <Row key={id(row)} {...{ row, i, columns, grid, open, keys }} />
+  }, [focusRow])
+  const one = (row: T, i: number) => <Row key={id(row)} name={id(row)} {...{ row, i, columns, grid, open, keys }} />
   return (
     <div className={css.frame}>
       {(filter || tools) && (
         <div className={css.bar}>
           {filter && <TextInput className={css.filter} size="xs" w="min(280px, calc(100% - 44px))" leftSection={<IconSearch size={14} />} aria-label={filter.placeholder ?? 'Filter'} placeholder={filter.placeholder ?? 'Filter'}
-            value={filter.value} onChange={(e) => filter.set(e.currentTarget.value)} data-filter />}
+            value={filter.value} onChange={(e) => filter.set(e.currentTarget.value)} onKeyDown={leaveFilter} ref={field} data-filter />}
           {tools}
           <span className={css.count} role="status">{shown.length === total ? count(total) : `${count(shown.length)} of ${count(total)}`}</span>
         </div>
@@ -151,6 +170,7 @@ function Long<T>({ rows, id, one, narrow, box, scrollTo }: LongProps<T>) {
 
 interface RowProps<T> {
   row: T
+  name: string
   i: number
   columns: readonly Column<T>[]
   grid: string
@@ -158,12 +178,12 @@ interface RowProps<T> {
   keys: (e: KeyboardEvent<HTMLDivElement>, i: number) => void
 }
 
-function PlainRow<T>({ row, i, columns, grid, open, keys }: RowProps<T>) {
+function PlainRow<T>({ row, name, i, columns, grid, open, keys }: RowProps<T>) {
   return (
     <div role="row" aria-rowindex={i + 2} data-index={i} data-link={open ? true : undefined} className={css.row} tabIndex={i === 0 ? 0 : -1}
       style={{ gridTemplateColumns: grid }} onKeyDown={(e) => keys(e, i)}
       onClick={(e) => { if (open && !(e.target as HTMLElement).closest('a,button,input,label')) open(row) }}>
-      {columns.map((c) => <div key={c.key} role="cell" className={css.cell} data-label={c.title} data-align={c.align} data-wrap={c.wrap ? true : undefined} data-long={c.long || c.wrap ? true : undefined}>{c.cell(row)}</div>)}
+      <RowName value={name}>{columns.map((c) => <div key={c.key} role="cell" className={css.cell} data-label={c.title} data-align={c.align} data-wrap={c.wrap ? true : undefined} data-long={c.long || c.wrap ? true : undefined}>{c.cell(row)}</div>)}</RowName>
     </div>
   )
 }

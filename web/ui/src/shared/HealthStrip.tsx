@@ -60,7 +60,7 @@ export function HealthStrip({ endpoint, over }: { endpoint: string; over: Span }
       <div className="strip" role="img" aria-label={`${bare(endpoint)} over ${over}: ${up === undefined ? 'no data' : `up ${percent(up)} of the time`}, went down ${failures} time${failures === 1 ? '' : 's'}`}>
         {list.map((b) => <i key={b.from} data-status={b.status} title={`${fullTime(new Date(b.from), zone)}: ${b.status === 'none' ? 'no data' : b.down > 0 ? `down for ${percent(b.down)} of this period` : b.status}`} />)}
       </div>
-      <span className="num stripsum">{up === undefined ? '–' : up === 1 ? '100 %' : `${(up * 100).toFixed(up > 0.99 ? 2 : 1)} %`}</span>
+      <span className="num stripsum">{up === undefined ? '–' : up === 1 ? '100 %' : `${(up * 100).toFixed(2)} %`}</span>
     </div>
   )
 }

@@ -16,7 +16,7 @@ export function ResultBadge({ result }: { result: string }) {
 /** Formats a load that may be unknown. */
 export function loadText(load: number | undefined): string {
   if (load === undefined) return 'unknown'
-  return count(load < 100 ? Number(load.toPrecision(3)) : Math.round(load))
+  return count(load < 1000 ? Number(load.toPrecision(4)) : Math.round(load))
 }
 
 function LoadBar({ load }: { load: Schemas['ForecastLoad'] }) {
@@ -28,7 +28,7 @@ function LoadBar({ load }: { load: Schemas['ForecastLoad'] }) {
     <Stack gap={4}>
       <Group justify="space-between" gap="xs">
         <Group gap="xs"><Text size="sm" className="mono">{load.target}</Text><ResultBadge result={load.result} /></Group>
-        <Text size="sm" className="num">{loadText(load.now)} → <b>{predicted}</b>{load.limit ? ` of ${loadText(load.limit)}` : ', no capacity set'}</Text>
+        <Text size="sm" className="num">{loadText(load.now)} now, <b>{predicted}</b> predicted, {load.limit ? `capacity ${loadText(load.limit)}` : 'no capacity set'}</Text>
       </Group>
       <div className={css.bar} aria-hidden>
         <i style={{ width: width(load.atLeast), background: color, opacity: 0.5 }} />
@@ -47,7 +47,7 @@ export function LoadBars({ forecast, onlyAffected }: { forecast: Schemas['Foreca
     <Stack gap="sm">
       {loads.slice(0, onlyAffected ? 4 : undefined).map((load) => <LoadBar key={load.target} load={load} />)}
       <Text size="xs" c="dimmed">
-        Predicted loads, with clients {weightedBy(forecast.sources)}.
+        Each bar shows the load now and, paler, the load that would be added. The line marks the capacity. Clients are {weightedBy(forecast.sources)}.
         {forecast.unreported?.length ? ` No load is reported for ${forecast.unreported.slice(0, 5).join(', ')}.` : ''}
       </Text>
     </Stack>

@@ -80,7 +80,7 @@ function Node({ node, told, kept, reason, endpoints, action }: NodeProps) {
                 </li>
               )
             })}
-            {members.length > shown.length && <li>and {members.length - shown.length} more{hidden === members.length - shown.length ? ', none healthy' : hidden > 0 && `, ${hidden} not healthy`}</li>}
+            {members.length > shown.length && <li>and {members.length - shown.length} more{hidden === members.length - shown.length ? ', none of them up' : hidden > 0 && `, ${hidden} of them not up`}</li>}
           </ul>
         )}
       </div>

@@ -14,7 +14,7 @@ export const stateColor: Record<State, string> = {
   up: 'var(--m-up)', degraded: 'var(--m-degraded)', down: 'var(--m-down)', drained: 'var(--m-drained)', unknown: 'var(--m-unknown)',
 }
 
-export const stateWord: Record<State, string> = { up: 'healthy', degraded: 'degraded', down: 'down', drained: 'drained', unknown: 'unknown' }
+export const stateWord: Record<State, string> = { up: 'up', degraded: 'degraded', down: 'down', drained: 'drained', unknown: 'unknown' }
 
 /** The shape of a state within a box of -5 to 5, for a marker on a map too. */
 export const stateShape: Record<State, string> = {
@@ -43,12 +43,13 @@ export function StatusBadge({ state, word, size = 'sm' }: { state: State; word?:
   )
 }
 
-/** The state of a whole, by how many of its parts are in each: degraded when some are down. */
+/** The state of a whole, by how many of its parts are in each: degraded when some are down. A part without a verdict is no fault. */
 export function stateOf(count: Record<State, number>): State {
   const there = states.filter((s) => count[s] > 0)
   if (there.length <= 1) return there[0] ?? 'unknown'
-  if (count.up + count.degraded > 0) return there.every((s) => s === 'up' || s === 'drained') ? 'up' : 'degraded'
-  return count.down > 0 ? 'down' : 'unknown'
+  if (count.down > 0) return count.up + count.degraded + count.unknown > 0 ? 'degraded' : 'down'
+  if (count.degraded > 0) return 'degraded'
+  return count.up > 0 ? 'up' : 'unknown'
 }
 
 /** "4/5", with its state. */

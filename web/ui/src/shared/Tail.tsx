@@ -33,17 +33,17 @@ export function TailPanel({ tail }: { tail: Tail }) {
   const pending = tail.problem || times.length === 0 ? 'unknown' : 'not reached'
   const milestones = [[50, tail.gone50], [90, tail.gone90], [99, tail.gone99]] as const
   return (
-    <Panel title="Traffic leaving" note={tail.source === 'load' ? 'from reported loads' : 'from access logs'}>
+    <Panel title="Traffic leaving" note={tail.source === 'load' ? 'Measured from the loads that your servers report.' : 'Measured from your access logs.'}>
       {times.length > 1 && (
         <Chart label="Traffic as a share of its rate before" times={times} format={percent}
-          lines={[{ label: 'traffic', color: 'var(--m-accent)', values, fill: true }]} />
+          lines={[{ label: 'Traffic, as a share of its rate before the drain', color: 'var(--m-accent)', values, fill: true }]} />
       )}
       <dl className="facts">
         {milestones.map(([share, seconds]) => (
           <div key={share}><dt>{share}&nbsp;% gone</dt><dd className="num">{seconds === undefined ? pending : `after ${span(seconds * 1000)}`}</dd></div>
         ))}
       </dl>
-      <Text size="sm" mt="xs">Last measurement: {tail.text}.</Text>
+      <Text size="sm" mt="xs">The last measurement says: {tail.text}.</Text>
     </Panel>
   )
 }

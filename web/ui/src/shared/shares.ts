@@ -7,14 +7,19 @@ export function apportion(shares: readonly number[], units = 100): number[] {
   return exact.map((v, i) => Math.floor(v) + (up.has(i) ? 1 : 0))
 }
 
-/** Formats the shares of one whole so that they add up to 100 %. Uses one decimal if a share is under 1 %. */
+/** Formats a single share as the CLI's formatPercent does: 47 %, 4.0 %, under 0.1 %. For the parts of one whole, use `percents`. */
+export function percent(share: number): string {
+  const p = share * 100
+  if (p === 0) return '0 %'
+  if (p >= 99.95) return '100 %'
+  // Go rounds an exact tie to the even digit, and toFixed rounds it up.
+  if (p >= 10) return `${p % 2 === 0.5 ? Math.floor(p) : p.toFixed(0)} %`
+  return p >= 0.1 ? `${(p % 1 === 0.25 ? p - 0.05 : p).toFixed(1)} %` : 'under 0.1 %'
+}
+
+/** Formats the shares of one whole in tenths that add up to 100 %, as the CLI's roundPercentages does. */
 export function percents(shares: readonly number[]): string[] {
-  const perPercent = shares.some((share) => share > 0 && share < 0.01) ? 10 : 1
-  const several = shares.filter((share) => share > 0).length > 1
-  return apportion(shares, 100 * perPercent).map((units, i) => {
-    if (units === 0 && shares[i]! > 0) return '< 0.1 %'
-    return several && units === 100 * perPercent && shares[i]! < 1 ? '> 99.9 %' : `${units / perPercent} %`
-  })
+  return apportion(shares, 1000).map((tenths, i) => (tenths === 0 ? percent(shares[i]!) : `${tenths / 10} %`))
 }
 
 /** Like `percents`, for shares that are looked up by key. */
@@ -26,7 +31,7 @@ export function percentsBy<K>(shares: Iterable<readonly [K, number]>): Map<K, st
 
 /** The difference between two shares as `percents` shows them: "+12 %", or "" if there is none. */
 export function shift(before = '0 %', after = '0 %'): string {
-  const value = (text: string) => (text.startsWith('>') ? 100 : parseFloat(text) || 0)
+  const value = (text: string) => parseFloat(text) || 0
   const by = Math.round((value(after) - value(before)) * 10) / 10
   return by === 0 ? '' : `${by > 0 ? '+' : '−'}${Math.abs(by)} %`
 }

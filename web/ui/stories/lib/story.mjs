@@ -110,7 +110,7 @@ export class Story {
   }
 
   async open(page, button) {
-    const b = typeof button === 'string' ? page.getByRole('button', { name: button, exact: true }).first() : button
+    const b = typeof button === 'string' ? page.getByRole('button', { name: button, exact: true }).or(page.getByRole('button').filter({ has: page.getByText(button, { exact: true }) })).first() : button // in a row, its name is longer than its text
     await b.click()
     const box = page.getByRole('dialog').last()
     await this.sees(box)

@@ -6,6 +6,7 @@ import { type Rank, useWhyNot } from '../../api/guard'
 import { Guarded } from '../../shared/Guarded'
 import { ErrorBox } from '../../shared/ErrorBox'
 import { ReasonInput } from '../../shared/ReasonInput'
+import { useRowLabel } from '../../shared/rowName'
 import { useRun } from '../../shared/useRun'
 
 export const roles = ['viewer', 'operator', 'editor', 'admin'] as const
@@ -25,11 +26,12 @@ interface Props {
 /** A button that opens a form in a box, which stays open with what went wrong until it is saved. */
 export function FormButton({ label, title, needs = 'admin', button, missing, save, onOpen, action = 'Save', children }: Props) {
   const [opened, { open, close }] = useDisclosure(false)
+  const name = useRowLabel(label)
   const whyNot = useWhyNot(needs)
   const { why, setWhy, error, setError, busy, go } = useRun(save, close)
   return (
     <>
-      <Guarded why={whyNot}><Button size="compact-sm" variant="default" {...button} data-disabled={whyNot ? true : undefined} aria-disabled={!!whyNot} onClick={() => { if (!whyNot) { setError(undefined); onOpen?.(); open() } }}>{label}</Button></Guarded>
+      <Guarded why={whyNot}><Button size="compact-sm" variant="default" aria-label={name} {...button} data-disabled={whyNot ? true : undefined} aria-disabled={!!whyNot} onClick={() => { if (!whyNot) { setError(undefined); onOpen?.(); open() } }}>{label}</Button></Guarded>
       <Modal opened={opened} onClose={close} title={title} size="lg" centered closeButtonProps={{ 'aria-label': 'Close' }}>
         <form onSubmit={(e) => { e.preventDefault(); e.stopPropagation(); if (!missing && !whyNot) void go() }}>
           <Stack gap="md">

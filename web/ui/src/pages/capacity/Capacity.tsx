@@ -1,6 +1,7 @@
 import { Alert, Button, Group, MultiSelect, SegmentedControl, Select, SimpleGrid, Stack, Text } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { getRouteApi } from '@tanstack/react-router'
+import { useRef } from 'react'
 
 import type { Schemas } from '../../api/client'
 import { get } from '../../api/queries'
@@ -21,9 +22,10 @@ function Loss({ forecast, show }: { forecast: Schemas['Forecast']; show?: () => 
     <Panel title={forecast.lost ? `If ${forecast.lost} is lost` : 'Before any loss'} actions={<Group gap="xs">{button}<ResultBadge result={forecast.result} /></Group>}>
       <Stack gap="sm">
         <Text size="sm">
-          {percent(forecast.moved)} of clients move{forecast.addedKm !== undefined && `, ${distanceText(forecast.addedKm)} on average`}.
-          {forecast.stranded > 0 && ` ${percent(forecast.stranded)} have nowhere to go.`}
-          {forecast.at && <> The loads are those of <Time at={forecast.at} full />.</>}
+          {forecast.moved > 0 ? `${percent(forecast.moved)} of clients move to another region.` : 'No clients move.'}
+          {forecast.moved > 0 && forecast.addedKm !== undefined && ` On average, it is ${distanceText(forecast.addedKm)}.`}
+          {forecast.stranded > 0 && ` ${percent(forecast.stranded)} of clients have nowhere to go.`}
+          {forecast.at && <> These loads were reported at <Time at={forecast.at} full />.</>}
         </Text>
         <LoadBars forecast={forecast} />
       </Stack>
@@ -32,15 +34,16 @@ function Loss({ forecast, show }: { forecast: Schemas['Forecast']; show?: () => 
 }
 
 function Report({ report, lose, show }: { report: Schemas['CapacityReport']; lose?: string; show: (lose?: string) => void }) {
+  const map = useRef<HTMLDivElement>(null)
   const shown = report.losses.find((f) => f.lost === lose) ?? report.losses.find((f) => f.result === 'overloaded') ?? report.losses.at(0)
   if (!shown) return <EmptyState title="No regions yet" command="meridian explain region">Put your pools in regions, give each a capacity, and report their loads.</EmptyState>
   return (
     <SimpleGrid cols={{ base: 1, lg: 2 }} style={{ alignItems: 'start' }}>
-      <Panel title={`Who moves if ${shown.lost ?? ''} is lost`}><Moves moves={shown.moves} /></Panel>
+      <div ref={map} className="beside"><Panel title={`Who moves if ${shown.lost ?? ''} is lost`}><Moves moves={shown.moves} /></Panel></div>
       <Stack>
-        {report.missing?.length ? <Alert color="yellow" variant="light">The counts of {report.missing.join(', ')} are missing.</Alert> : null}
+        {report.missing?.length ? <Alert color="yellow" variant="light">The query counts from {report.missing.join(', ')} are missing, so this forecast may be less accurate.</Alert> : null}
         {report.change && <Loss forecast={report.change} />}
-        {report.losses.map((f) => <Loss key={f.lost} forecast={f} show={f === shown ? undefined : () => { show(f.lost) }} />)}
+        {report.losses.map((f) => <Loss key={f.lost} forecast={f} show={f === shown ? undefined : () => { show(f.lost); map.current?.scrollIntoView({ block: 'nearest' }) }} />)}
       </Stack>
     </SimpleGrid>
   )
@@ -49,17 +52,17 @@ function Report({ report, lose, show }: { report: Schemas['CapacityReport']; los
 export default function Capacity() {
   const { lose, at, assume, draft } = route.useSearch()
   const navigate = route.useNavigate()
-  const set = (change: CapacitySearch) => void navigate({ search: (old) => ({ ...old, ...change }), replace: true })
+  const set = (change: CapacitySearch) => void navigate({ search: (old) => ({ ...old, ...change }), replace: true, resetScroll: false })
   const report = useQuery({ ...get('/capacity', { params: { query: { at, assume, draft } } }), retry: false, refetchInterval: 10_000 })
   const regions = useQuery(get('/regions')).data?.body.items ?? []
   const drafts = useQuery(get('/drafts')).data?.body.items.filter((d) => d.state === 'open').map((d) => d.id) ?? []
   const assumptions = new Set([...(assume ?? []), ...regions.flatMap((r) => ['down', 'drain', 'up'].map((verb) => `${verb}:region/${r.name}`))])
   return (
-    <Page title="Capacity" lead="See whether the other regions hold if one region or provider is lost.">
+    <Page title="Capacity" lead="See whether the other regions can take the traffic if one region or provider is lost.">
       <Group align="flex-end">
         <SegmentedControl aria-label="Loads" value={at ?? 'now'} onChange={(v) => { set({ at: v === 'peak' ? 'peak' : undefined }) }}
           data={[{ value: 'now', label: 'Now' }, { value: 'peak', label: 'The week’s peak' }]} />
-        <MultiSelect label="Assume" searchable data={[...assumptions]} value={assume ?? []} onChange={(v) => { set({ assume: v.length > 0 ? v : undefined }) }} />
+        <MultiSelect label="Assume" placeholder={assume ? undefined : 'A region is down or drained'} w={300} maw="100%" searchable data={[...assumptions]} value={assume ?? []} onChange={(v) => { set({ assume: v.length > 0 ? v : undefined }) }} />
         {(drafts.length > 0 || draft) && <Select label="Draft" data={[...new Set([...drafts, ...(draft ? [draft] : [])])]} value={draft ?? null} onChange={(v) => { set({ draft: v ?? undefined }) }} />}
       </Group>
       <Loaded of={report}>{({ body }) => <Report report={body} lose={lose} show={(target) => { set({ lose: target }) }} />}</Loaded>

@@ -74,7 +74,7 @@ function Shown({ got }: { got: Got<Schemas['DraftShown']> }) {
               <Effects list={effects} records={records} edits={changes} most={8} rows={5} />
             </Stack>
           </Panel>}
-          {open && health && health.length > 0 && <Panel title="Healthy endpoints" note="now → with this draft"><HealthOf list={health} /></Panel>}
+          {open && health && health.length > 0 && <Panel title="Endpoints that are up" note="now → with this draft"><HealthOf list={health} /></Panel>}
           {warnings.length > 0 && <Alert color="yellow" variant="light" title="Warnings"><List size="sm">{warnings.map((w) => <List.Item key={w}>{w}</List.Item>)}</List></Alert>}
           <Panel title="Reviews" note={draft.reviews.length ? String(draft.reviews.length) : undefined}>
             {draft.reviews.length === 0 ? <Text size="sm" c="dimmed">No reviews yet. Authors cannot approve their own drafts.</Text> : (

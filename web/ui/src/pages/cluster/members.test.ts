@@ -15,7 +15,7 @@ describe('a cluster', () => {
   })
   it('is not healthy with a lost voter, a lagging node or a critical warning', () => {
     const good = member({}), lost = member({ reachable: false })
-    expect(clusterState(cluster([good, good, good])).word).toBe('healthy')
+    expect(clusterState(cluster([good, good, good])).word).toBe('up')
     expect(clusterState(cluster([good, good, lost])).word).toBe('1 voter unreachable')
     expect(clusterState(cluster([good, lost, lost])).word).toBe('no quorum')
     expect(clusterState(cluster([good, good, member({ applied: 10 })])).state).toBe('degraded')

@@ -48,12 +48,12 @@ export function toleranceText(spare: number): string {
   return `Can lose ${spare} more node${spare === 1 ? '' : 's'}`
 }
 
-/** The cluster's worst problem. It is healthy only when every member is, and nothing is critical. */
+/** The cluster's worst problem. It is up only when every member is, and nothing is critical. */
 export function clusterState(c: Cluster): { state: State; word: string } {
   const { voters, up, spare } = quorum(c)
   if (!c.leader) return { state: 'down', word: 'no leader' }
   if (spare < 0) return { state: 'down', word: 'no quorum' }
   if (up < voters) return { state: 'degraded', word: `${voters - up} voter${voters - up === 1 ? '' : 's'} unreachable` }
   if (c.critical?.length || c.members.some((m) => memberState(m, c) !== 'up')) return { state: 'degraded', word: 'needs attention' }
-  return { state: 'up', word: 'healthy' }
+  return { state: 'up', word: 'up' }
 }

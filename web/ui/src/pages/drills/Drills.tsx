@@ -71,7 +71,7 @@ export default function Drills() {
   const points = told && shown ? trend(told, shown) : []
   const set = (next: { q?: string; plan?: string }) => void navigate({ search: { q, plan, ...next }, replace: true })
   return (
-    <Page title="Drills" lead="Rehearse an outage and measure how quickly clients move to healthy endpoints."
+    <Page title="Drills" lead="Rehearse an outage and measure how quickly clients move to other endpoints."
       actions={<>{rows.length > 0 && <EditLink to="/drills/new">New drill</EditLink>}<CopyAs curl={{ path: '/drills' }} cli="drill list" json={drills.data?.body} /></>}>
       {going.map((d) => <RunningNow key={d.id} drill={d} />)}
       <Loaded of={planned}>

@@ -35,7 +35,7 @@ interface Form {
 }
 
 const forms: Form[] = [
-  { list: 'services', lead: 'A service is a hostname that Meridian steers to healthy endpoints.', start: newService, fields: <ServiceForm /> },
+  { list: 'services', lead: 'A service is a hostname that Meridian steers to endpoints that are up.', start: newService, fields: <ServiceForm /> },
   {
     list: 'pools', lead: 'A pool is a group of endpoints that serve the same content.',
     start: () => withEndpoint({ pools: [{ name: '' }] }, '/pools/0'), fields: poolForm,

@@ -89,7 +89,7 @@ function useHealth(by: 'pool' | 'region'): Column<Named> {
   const health = useMemo(() => groupBy(groups ?? [], (g) => g[by]), [groups, by])
   const cell = ({ name }: Named) => {
     const s = health.get(name)
-    return s && <StatusBadge state={s.state} word={s.unchecked === s.all ? 'not monitored' : ['up', 'degraded'].includes(s.state) ? `${s.up}/${s.all} healthy` : undefined} />
+    return s && <StatusBadge state={s.state} word={s.unchecked === s.all ? 'not monitored' : ['up', 'degraded'].includes(s.state) ? `${s.up}/${s.all} up` : undefined} />
   }
   return { key: 'health', title: 'Health', width: '150px', sort: (r) => urgency[health.get(r.name)?.state ?? 'unknown'], cell }
 }

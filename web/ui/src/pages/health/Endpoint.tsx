@@ -20,6 +20,7 @@ import { count } from '../../shared/number'
 import { EditLink } from '../edit/EditLink'
 import { useTemplates } from '../services/uses'
 import { Check } from './Check'
+import { endpointWord } from './matrix'
 import { Probe } from './Probe'
 import { Timeline, ranges } from './Timeline'
 
@@ -43,11 +44,11 @@ export default function Endpoint() {
   const resumable = waits ? undefined : 'This endpoint is not waiting for a manual resume.'
   const range = ranges.find((r) => r.value === search.range) ?? ranges[2]!
   return (
-    <Page title={id} status={<StatusBadge state={e.state} />} lead={e.why}
+    <Page title={id} status={<StatusBadge state={e.state} word={endpointWord(e)} />} lead={e.why}
       actions={(
         <>
           <ConfirmAction label="Resume" title={`Resume ${target}?`} does={(why) => ({ curl: { method: 'POST', path: `/health/${id}/resume`, body: { reason: why } }, cli: `resume ${shell(id)}${because(why)}` })} needs="operator" refused={resumable} danger={false} run={(reason) => resume.mutateAsync(reason)}>
-            <Text size="sm">Once the vantages agree that this endpoint is healthy, it can receive traffic for {used.length > 0 ? used.slice(0, 5).join(', ') : 'the services that use it'} again.</Text>
+            <Text size="sm">Once the vantages agree that this endpoint is up, it can receive traffic for {used.length > 0 ? used.slice(0, 5).join(', ') : 'the services that use it'} again.</Text>
           </ConfirmAction>
           {e.controls?.[0] ? <Lift id={e.controls[0]} /> : <DrainAction target={target} services={used} />}
           <EditLink variant="default" to={`/edit/pool/${pool}?endpoint=${encodeURIComponent(name)}`}>Edit endpoint</EditLink>

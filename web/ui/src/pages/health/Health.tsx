@@ -19,7 +19,7 @@ import { type State, StateIcon, StatusBadge, stateWord, states } from '../../sha
 import { Time } from '../../shared/Time'
 import { EditLink } from '../edit/EditLink'
 import css from './Health.module.css'
-import { type Cell, type Row, msText, rowsOf, vantages } from './matrix'
+import { type Cell, type Row, endpointUrgency, endpointWord, failuresFirst, msText, rowsOf, vantages } from './matrix'
 
 const route = getRouteApi('/app/health')
 const most = 24 // vantages that have a column of their own
@@ -35,14 +35,20 @@ export default function Health() {
     ...(q ? { q } : {}), ...(search.after ? { after: search.after } : {}), limit: pageSize,
   }
   const health = useQuery({ ...get('/health', { params: { query: asked } }), refetchInterval: 5_000, placeholderData: (old) => old })
+  // The node pages by name, so the first of several pages asks for the failures as well.
+  const paged = !!health.data?.body.next && !search.after && (!search.state || search.state === 'wrong')
+  const failures = (state: 'down' | 'degraded') => ({ ...get('/health', { params: { query: { ...asked, state } } }), refetchInterval: 5_000, enabled: paged })
+  const down = useQuery(failures('down')).data?.body.items
+  const degraded = useQuery(failures('degraded')).data?.body.items
+  const items = useMemo(() => failuresFirst(...(paged ? [down, degraded] : []), health.data?.body.items), [paged, down, degraded, health.data])
   const query = new URLSearchParams(Object.entries(asked).map(([k, v]) => [k, String(v)]))
   return (
-    <Page title="Health" lead="The status and latest probe latency of every endpoint, from each vantage."
+    <Page title="Health" lead="Endpoints that are down come first. Each node that probes endpoints is called a vantage, and has a column with its latest result."
       actions={<>{!!health.data?.body.items.length && <EditLink to="/new/endpoint" variant="default">New endpoint</EditLink>}<CopyAs curl={{ path: `/health?${query}` }} cli={`get health${asked.state ? ` --state ${asked.state}` : ''}`} json={health.data?.body} /></>}>
       <Loaded of={health} lines={8}>
         {({ body }) => body.items.length === 0 && total(body.counts) === 0 && !q && !search.monitor
-          ? <EmptyState title="No endpoints yet" command="meridian apply -f meridian.yaml" action={<EditLink to="/new/pool">New pool</EditLink>}>Create a pool with endpoints and a monitor. The nodes probe each endpoint and vote on its health. DNS answers follow that verdict.</EmptyState>
-          : <Matrix list={body} waits={health.isPlaceholderData} />}
+          ? <EmptyState title="No endpoints yet" command="meridian apply -f meridian.yaml" action={<EditLink to="/new/pool">New pool</EditLink>}>Create a pool with endpoints and a monitor. The nodes probe each endpoint and vote on its health. DNS answers then leave out the endpoints that are down.</EmptyState>
+          : <Matrix list={{ ...body, items }} waits={health.isPlaceholderData} />}
       </Loaded>
     </Page>
   )
@@ -66,26 +72,26 @@ function Matrix({ list, waits }: { list: Schemas['HealthList']; waits: boolean }
   const columns = useMemo(() => ([
     { key: 'endpoint', title: 'Endpoint', width: 'minmax(170px, 1.6fr)', sort: (r) => r.id, text: (r) => `${r.id} ${r.e.region}`,
       cell: (r) => { const [pool, name] = r.id.split('/'); return <Go to="/health/$pool/$name" params={{ pool: pool!, name: name! }} fw={600} className="mono">{r.id}</Go> } },
-    { key: 'state', title: 'State', width: '118px', sort: (r) => r.e.state, text: (r) => `${r.e.state} ${stateWord[r.e.state]}`, cell: (r) => <StatusBadge state={r.e.state} /> },
+    { key: 'state', title: 'State', width: '144px', sort: (r) => endpointUrgency(r.e), text: (r) => r.e.state, cell: (r) => <StatusBadge state={r.e.state} word={endpointWord(r.e)} /> },
     ...(roles ? [{ key: 'role', title: 'Role', width: 'minmax(120px, 0.8fr)', sort: (r) => roleText(r.e), cell: (r) => <Text span size="xs" title={roleText(r.e)}>{roleText(r.e)}</Text> } satisfies Column<Row>] : []),
     { key: 'region', title: 'Region', width: 'minmax(100px, 0.8fr)', sort: (r) => r.e.region, cell: (r) => <span className="mono">{r.e.region}</span> },
-    { key: 'since', title: 'Since', width: '128px', sort: (r) => r.e.since ?? '', cell: (r) => r.e.since && <Time at={r.e.since} /> },
+    { key: 'since', title: 'Since', width: '132px', sort: (r) => r.e.since ?? '', cell: (r) => r.e.since && <Time at={r.e.since} /> },
     ...names.split('\n').filter(Boolean).map((v): Column<Row> => ({
-      key: `v ${v}`, title: v, width: 'minmax(92px, 0.6fr)', sort: (r) => r.cells.get(v)?.ms ?? -1, cell: (r) => <View cell={r.cells.get(v)} vantage={v} />,
+      key: `v ${v}`, title: v, width: 'minmax(92px, 0.6fr)', sort: (r) => r.cells.get(v)?.ms ?? -1, cell: (r) => <View cell={r.cells.get(v)} vantage={v} endpoint={r.id} />,
     })),
     { key: 'why', title: 'Reason', long: true, width: 'minmax(120px, 1.2fr)', text: (r) => reason(r.e), cell: (r) => { const why = reason(r.e); return why && <Text span size="xs" c="dimmed" title={why}>{why}</Text> } },
   ] satisfies Column<Row>[]).map((c: Column<Row>) => (whole ? c : { ...c, sort: undefined })), [names, whole, roles])
   return (
     <>
       {all.length > most && <Text size="sm" c="dimmed">Showing {most} of {all.length} vantages. Open an endpoint to see them all.</Text>}
-      <Hints><DataTable label="Endpoints by vantage" rows={rows} total={matching} columns={columns} id={(r) => r.id} sortBy={whole ? { key: 'endpoint' } : undefined} height={whole ? undefined : 'calc(100dvh - 300px)'}
+      <Hints><DataTable label="Endpoints by vantage" rows={rows} total={matching} columns={columns} id={(r) => r.id} sortBy={whole ? { key: 'state' } : undefined} height={whole ? undefined : 'calc(100dvh - 300px)'}
         open={(r) => { const [pool, name] = r.id.split('/'); void navigate({ to: '/health/$pool/$name', params: { pool: pool!, name: name! } }) }}
         filter={{ value: search.q ?? '', set: (q) => set({ q: q || undefined }), placeholder: 'Endpoint, pool, region, reason' }}
-        none={waits ? 'Loading…' : search.state === 'wrong' && !search.q ? 'All endpoints are healthy.' : 'No endpoints match these filters.'}
+        none={waits ? 'Loading…' : search.state === 'wrong' && !search.q ? 'All endpoints are up.' : 'No endpoints match these filters.'}
         tools={(
           <Group gap="xs">
             <SegmentedControl size="xs" aria-label="Filter by state" value={search.state ?? ''} onChange={(v) => set({ state: v || undefined })}
-              data={[{ value: '', label: 'All' }, { value: 'wrong', label: `Not healthy (${wrong})` }, { value: 'down', label: `Down (${counts.down})` }, { value: 'drained', label: `Drained (${counts.drained})` }]} />
+              data={[{ value: '', label: 'All' }, { value: 'wrong', label: `Not up (${wrong})` }, { value: 'down', label: `Down (${counts.down})` }, { value: 'drained', label: `Drained (${counts.drained})` }]} />
             {monitors.length > 1 && <Select size="xs" w={150} aria-label="Monitor" placeholder="Any monitor" clearable searchable limit={80} data={monitors} value={search.monitor ?? null} onChange={(v) => set({ monitor: v ?? undefined })} clearButtonProps={{ 'aria-label': 'Any monitor' }} />}
             {(search.q || search.state || search.monitor) && <Button size="compact-xs" variant="subtle" onClick={() => set({ q: undefined, state: undefined, monitor: undefined })}>Clear</Button>}
           </Group>
@@ -104,10 +110,10 @@ function Matrix({ list, waits }: { list: Schemas['HealthList']; waits: boolean }
   )
 }
 
-function View({ cell, vantage }: { cell?: Cell; vantage: string }) {
+function View({ cell, vantage, endpoint }: { cell?: Cell; vantage: string; endpoint: string }) {
   if (!cell) return <Text span size="xs" c="dimmed" title={`${vantage} does not probe this endpoint`}>–</Text>
   return (
-    <button type="button" className={css.cell} aria-label={`${vantage}: ${stateWord[cell.state]}. ${cell.text}`} data-hint={`${vantage}\n${cell.text}`}>
+    <button type="button" className={css.cell} aria-label={`${endpoint} from ${vantage}: ${stateWord[cell.state]}. ${cell.text}`} data-hint={`${vantage}\n${cell.text}`}>
       <StateIcon state={cell.state} size={11} /><span className="num">{cell.state === 'down' || cell.ms === undefined ? stateWord[cell.state] : msText(cell.ms)}</span>
     </button>
   )

@@ -47,7 +47,7 @@ function Of({ check, from, to, step, many }: { check: History['checks'][number];
   const { times, lines } = series(check.vantages)
   return (
     <div>
-      <Text size="xs" c="dimmed" mb={4}>{many && <><span className="mono">{check.monitor}</span>: </>}{known > 0 ? `Up ${Math.floor(100_000 * (1 - down / known)) / 1000} % of the monitored time` : 'No data yet'} · resolution {span(step).replaceAll(' ', '\u00a0')}</Text>
+      <Text size="xs" c="dimmed" mb={4}>{many && <><span className="mono">{check.monitor}</span>: </>}{known > 0 ? `Up ${(100 * (1 - down / known)).toFixed(2)} % of the monitored time` : 'No data yet'} · resolution {span(step).replaceAll(' ', '\u00a0')}</Text>
       <div className={css.strip} role="img" aria-label={`Verdicts from ${from} to ${to}: ${check.changes.length} changes`}>
         {check.timeline.map((p) => {
           const at = (new Date(p.at).getTime() - begin) / (end - begin)

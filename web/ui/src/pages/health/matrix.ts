@@ -1,7 +1,7 @@
 import type { Schemas } from '../../api/client'
 import { bare } from '../../api/names'
 import type { EndpointHealth } from '../../api/standing'
-import type { State } from '../../shared/Status'
+import { type State, urgency } from '../../shared/Status'
 import { age, parseDuration } from '../../shared/Time'
 
 type Voice = Schemas['HealthVoice']
@@ -55,6 +55,20 @@ export function cells(e: EndpointHealth): Map<string, Cell> {
     }
   }
   return row
+}
+
+const unmonitored = (e: EndpointHealth) => e.state === 'unknown' && e.checks.length === 0
+
+/** The word for an endpoint whose state is unknown only because nothing checks it. */
+export const endpointWord = (e: EndpointHealth) => (unmonitored(e) ? 'not monitored' : undefined)
+
+/** Orders endpoints with failures first. Having no monitor is not a failure. */
+export const endpointUrgency = (e: EndpointHealth) => (unmonitored(e) ? urgency.drained + 0.5 : urgency[e.state])
+
+/** A page of endpoints together with failures from other pages, each once and the most urgent first. */
+export function failuresFirst(...lists: (readonly EndpointHealth[] | undefined)[]): EndpointHealth[] {
+  const byId = new Map(lists.flatMap((list) => list ?? []).map((e) => [e.endpoint, e]))
+  return [...byId.values()].sort((a, b) => endpointUrgency(a) - endpointUrgency(b))
 }
 
 export interface Row { e: EndpointHealth; cells: Map<string, Cell>; id: string }

@@ -24,7 +24,7 @@ const nodeColumns: Column<Schemas['NodeWindow']>[] = [
   { key: 'node', title: 'Node', cell: (n) => <Go to="/cluster" search={{ node: n.node }} className="mono">{n.node}</Go> },
   { key: 'status', title: 'Status', cell: (n) => <NodeStatus node={n} /> },
   { key: 'last', title: 'Last sent a client here', cell: (n) => (n.lastAnswerAt ? <Time at={n.lastAnswerAt} /> : '–') },
-  { key: 'closes', title: 'End of TTL window', cell: (n) => (n.closesAt ? <Time at={n.closesAt} /> : '–') },
+  { key: 'closes', title: 'Cached answers expire', cell: (n) => (n.closesAt ? <Time at={n.closesAt} /> : '–') },
 ]
 
 const endpointColumns: Column<Schemas['CoveredEndpoint']>[] = [
@@ -53,7 +53,7 @@ export default function ControlPage() {
     <Page title={`${controlName(c)}: ${targetText(c.target)}`} lead={<span className="anywhere">{c.reason}</span>} actions={actions}>
       <Panel>
         <Countdown control={c} large />
-        {drains(c) && !c.tail && <Text size="xs" c="dimmed" mt="xs">This covers resolvers that respect TTLs. Open connections and clients that pin an address can stay longer.</Text>}
+        {drains(c) && !c.tail && <Text size="xs" c="dimmed" mt="xs">The countdown applies to resolvers that respect TTLs. Clients that keep a connection open, or that remember an address, can stay longer.</Text>}
       </Panel>
       {c.problem && <Alert color="yellow" variant="light">{c.problem}</Alert>}
       {c.tail && <TailPanel tail={c.tail} />}
@@ -73,7 +73,7 @@ function Facts({ control: c }: { control: Control }) {
       <div><dt>Start</dt><dd><Time at={c.startsAt ?? c.createdAt} /></dd></div>
       <div><dt>End</dt><dd>{c.expiresAt ? <Time at={c.expiresAt} /> : 'when lifted'}</dd></div>
       {!!c.window.maxTTL && <div><dt>Longest TTL</dt><dd>{c.window.maxTTL} s</dd></div>}
-      {c.ramp && <div><dt>Ramp</dt><dd>step {c.ramp.done} of {c.ramp.steps.length}, one every {span(parseDuration(c.ramp.every))}</dd></div>}
+      {c.ramp && <div><dt>Ramp</dt><dd>step {c.ramp.done} of {c.ramp.steps.length}, with a step every {span(parseDuration(c.ramp.every))}</dd></div>}
       {!!c.override?.length && <div><dt>Overrides safety rules</dt><dd>{c.override.join(', ')}</dd></div>}
     </dl>
   )

@@ -5,8 +5,9 @@ import { memo, useCallback, useMemo } from 'react'
 
 import type { Schemas } from '../../api/client'
 import { useControls } from '../../api/controls'
+import { statsQuery } from '../../api/failing'
 import { useCluster } from '../../api/guard'
-import { serviceName } from '../../api/names'
+import { bare, serviceName } from '../../api/names'
 import { get } from '../../api/queries'
 import { groupBy, poolsOf, standing } from '../../api/standing'
 import { Sparkline } from '../../shared/chart'
@@ -23,10 +24,12 @@ import { type State, StateIcon, stateWord } from '../../shared/Status'
 import { parseDuration, span } from '../../shared/Time'
 import { total } from '../../shared/traffic'
 import WorldMap from '../../shared/map/WorldMap'
+import { Asked } from './Asked'
 import { Changes, Happenings } from './Latest'
 import { Planned } from './Planned'
 import { Problems } from './Problems'
 import { type RegionRow, Regions } from './Regions'
+import { Users } from './Users'
 import { markers, movingRegions, useAnswers, useArcs, useRegionColors, useShade, worldShares } from './world'
 
 const RunningNow = later<{ drill: Schemas['Drill'] }>(() => import('../drills/Clock').then((m) => ({ default: m.RunningNow })))
@@ -51,19 +54,30 @@ export default function Overview() {
   const regionOf = useMemo(() => new Map(pools.data?.body.items.flatMap((p) => p.endpoints.map((e) => [`endpoint/${p.name}/${e.name}`, e.region || p.region || '']))), [pools.data])
   const standings = useMemo(() => groupBy(groups ?? [], (g) => g.region), [groups])
   const partly = useMemo(() => movingRegions(controls.data?.body.items ?? []), [controls.data])
-  const shade = useShade(answers.data?.body, color)
+  const shade = useShade(answers.data?.body, color, groups)
   const arcs = useArcs(answers.data?.body, points, regionOf)
-  const rows = useMemo<RegionRow[]>(() => {
+  const uses = useMemo(() => {
     const trees = new Map<string, unknown>(templates.data?.body.items.map((t) => [t.name, t.steer]))
     const regionsOfPool = new Map(pools.data?.body.items.map((p) => [p.name, new Set([p.region, ...p.endpoints.map((e) => e.region)].filter(Boolean))]))
-    const uses = (services.data?.body.items ?? []).map((s) => ({ name: serviceName(s), regions: new Set([...poolsOf(s.steer, trees)].flatMap((p) => [...(regionsOfPool.get(p) ?? [])])) }))
+    return (services.data?.body.items ?? []).map((s) => {
+      const pools = [...poolsOf(s.steer, trees)]
+      return { name: serviceName(s), pools, regions: new Set(pools.flatMap((p) => [...(regionsOfPool.get(p) ?? [])])) }
+    })
+  }, [services.data, pools.data, templates.data])
+  const specs = useMemo(() => new Map(services.data?.body.items.map((s) => [serviceName(s), s])), [services.data])
+  const unmeasured = useMemo(() => {
+    const measured = new Set(groups?.filter((g) => g.counts.up + g.counts.degraded > 0).map((g) => g.pool))
+    return uses.filter((u) => !u.pools.some((p) => measured.has(p))).length
+  }, [uses, groups])
+  const servicesOf = (target: string) => uses.filter((u) => (target.startsWith('pool/') ? u.pools.includes(bare(target)) : u.regions.has(bare(target)))).map((u) => u.name)
+  const rows = useMemo<RegionRow[]>(() => {
     return (regions.data?.body.items ?? []).map((region) => ({
       region, standing: standings.get(region.name), share: shares.get(region.name) ?? 0, color: color(region.name),
       shareText: texts.get(region.name) ?? '0 %', moving: partly.get(region.name),
       control: controls.data?.body.items.find((c) => c.target === `region/${region.name}`),
       services: uses.filter((u) => u.regions.has(region.name)).map((u) => u.name),
     }))
-  }, [regions.data, services.data, pools.data, templates.data, standings, shares, texts, color, controls.data, partly])
+  }, [regions.data, uses, standings, shares, texts, color, controls.data, partly])
   const marks = useMemo(() => markers(points, standings, shares, color, partly), [points, standings, shares, color, partly])
   const navigate = useNavigate()
   const open = useCallback((region: string) => void navigate({ to: '/health', search: { q: region } }), [navigate])
@@ -79,8 +93,10 @@ export default function Overview() {
   const many = top.length > 2 * colors // a bar of that many says nothing, nor do colours that many have
   const body = answers.data?.body
   return (
-    <Page title="Overview" lead={arcs.length > 0 ? 'Traffic is moving. The arcs on the map stay until cached DNS answers expire.' : 'Where your traffic goes right now, and what needs attention.'}
+    <Page title="Overview" lead={arcs.length > 0 ? 'Traffic is moving between regions. The map shows this with arcs until cached DNS answers have expired.' : 'See whether your services are up, where their traffic goes, and what needs attention.'}
       actions={<CopyAs curl={{ path: '/answers' }} cli="get health" json={body} />}>
+      <Users services={specs} unmeasured={unmeasured} />
+      <Asked controls={controls.data.body.items} servicesOf={servicesOf} />
       {running.map((d) => <RunningNow key={d.id} drill={d} />)}
       <div className="overview">
         <Counters groups={groups} services={services.data?.body.items.length} />
@@ -113,23 +129,23 @@ export default function Overview() {
 
 function mapNote({ services, leftOut, sources }: Schemas['Answers']): string {
   const covered = leftOut ? `${count(services)} of ${count(services + leftOut)} services` : `${count(services)} service${services === 1 ? '' : 's'}`
-  return `Estimated for ${covered}, with clients ${weightedBy(sources)}. Click a place to see its answer.`
+  return `This is an estimate for ${covered}. Clients are ${weightedBy(sources)}. Click a place to see the answer that it gets.`
 }
 
 const Counters = memo(function Counters({ groups, services }: { groups?: Parameters<typeof standing>[0]; services?: number }) {
   const cluster = useCluster().data?.body
   const s = groups && standing(groups)
-  const word = (state: State) => (state === 'up' ? `healthy endpoint${s?.count.up === 1 ? '' : 's'}` : stateWord[state])
+  const word = (state: State) => (state === 'up' ? `endpoint${s?.count.up === 1 ? '' : 's'} up` : stateWord[state])
   const counter = (state: State) => <Counter key={state} value={s?.count[state]} label={<><StateIcon state={state} size={11} />{word(state)}</>} />
-  const stats = useQuery({ ...get('/stats'), refetchInterval: 5_000 }).data?.body
+  const stats = useQuery(statsQuery).data?.body
   const voters = cluster?.members.filter((m) => m.voter) ?? []
   return (
     <div className="counters">
       <div className="counter" data-wide><b>{stats ? rate(stats.queries) : '–'}</b><small>queries per second</small>{stats && <Sparkline values={total(stats)} label="Queries per second in the last 10 minutes" width={100} height={24} />}</div>
       {(['up', 'degraded', 'down', 'drained', 'unknown'] as const).map(counter)}
-      <Counter value={services} label={`service${services === 1 ? '' : 's'}${stats?.services.short ? `, ${count(stats.services.short)} not fully up` : ''}`} />
+      <Counter value={services} label={`service${services === 1 ? '' : 's'}`} />
       <Counter value={cluster && `${voters.filter((m) => m.reachable).length}/${voters.length}`} label={cluster?.leader ? <>nodes, leader <span className="mono">{cluster.leader}</span></> : 'nodes, no leader'} />
-      <Counter value={cluster && span(parseDuration(cluster.stateAge))} label="since last sync" plain />
+      <Counter value={cluster && span(parseDuration(cluster.stateAge))} label="since the last sync" plain />
     </div>
   )
 })

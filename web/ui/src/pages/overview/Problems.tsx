@@ -1,5 +1,6 @@
 import { Group, Skeleton, Stack, Text } from '@mantine/core'
 
+import { useFailingStates } from '../../api/failing'
 import { useStale } from '../../api/guard'
 import { Countdown } from '../../shared/Countdown'
 import { Go } from '../../shared/Go'
@@ -14,11 +15,12 @@ const most = 12
 /** Every fault with its cause, its age and a link to the details. */
 export function Problems({ planned }: { planned: boolean }) {
   const troubles = useTroubles()
+  const failing = useFailingStates().size > 0
   const old = useStale() !== undefined
   const note = [troubles?.length && count(troubles.length), old && 'may be out of date'].filter(Boolean).join(', ')
   return (
     <Panel className="panel first" title="Problems" note={note} aria-label="Problems">
-      {troubles ? <List troubles={troubles} old={old} planned={planned} /> : <Skeleton height={60} />}
+      {troubles?.length === 0 && failing ? <Text size="sm">There are no problems apart from the services listed above.</Text> : troubles ? <List troubles={troubles} old={old} planned={planned} /> : <Skeleton height={60} />}
     </Panel>
   )
 }
@@ -26,7 +28,7 @@ export function Problems({ planned }: { planned: boolean }) {
 function List({ troubles, old, planned }: { troubles: Trouble[]; old: boolean; planned: boolean }) {
   if (troubles.length === 0) {
     const fine = planned ? 'No problems, only planned work.' : 'No problems.'
-    return <Group gap={8}><StateIcon state={old ? 'unknown' : 'up'} size={13} /><Text size="sm">{old ? 'No problems at the last update.' : fine}</Text></Group>
+    return <Group gap={8}><StateIcon state={old ? 'unknown' : 'up'} size={13} /><Text size="sm">{old ? 'There were no problems at the last update.' : fine}</Text></Group>
   }
   return (
     <ul className="plainlist">
@@ -44,7 +46,7 @@ function List({ troubles, old, planned }: { troubles: Trouble[]; old: boolean; p
           </Stack>
         </li>
       ))}
-      {troubles.length > most && <li><Go to="/health" search={{ state: 'wrong' }}>and {count(troubles.length - most)} more</Go></li>}
+      {troubles.length > most && <li><Go to="/health" search={{ state: 'wrong' }}>Show {count(troubles.length - most)} more on the Health page</Go></li>}
     </ul>
   )
 }

@@ -7,10 +7,12 @@ import { appRoute } from '../../app/routes'
 import { answersQuery, latestQuery, wrongQuery } from './ask'
 import { paths } from './reads'
 
+const text = (v: unknown) => (typeof v === 'string' && v ? v : undefined)
+
 const index = createRoute({
   getParentRoute: () => appRoute,
   path: '/',
-  validateSearch: (s: Record<string, unknown>): { q?: string } => ({ q: typeof s.q === 'string' && s.q ? s.q : undefined }),
+  validateSearch: (s: Record<string, unknown>): { q?: string; drain?: string; lift?: string } => ({ q: text(s.q), drain: text(s.drain), lift: text(s.lift) }),
   loader: ready(clusterQuery, ...paths.map((p) => get(p)), answersQuery(), latestQuery, wrongQuery),
   component: lazyRouteComponent(() => import('./Overview')),
 })

@@ -18,7 +18,7 @@ import { primaryTroubles } from './primaries'
 export interface Trouble { key: string; rank: number; state: State; what: ReactNode; why?: string; since?: string; to?: ReactNode; control?: Control }
 
 const few = 5 // up to this many endpoints of a region get a line each
-const ruleWords: Record<string, string> = { broken: 'is violated', unhealthy: 'is not met because endpoints are down', acting: 'is keeping unhealthy endpoints in DNS' }
+const ruleWords: Record<string, string> = { broken: 'is violated', unhealthy: 'is not met because endpoints are down', acting: 'is keeping endpoints in DNS answers although they are down' }
 
 const health = (search: { q?: string; state?: 'wrong' | 'unknown' }) => <Go to="/health" search={search}>Health</Go>
 const name = (text: string) => <b className="mono">{text}</b>
@@ -52,7 +52,7 @@ function controlTroubles(controls: readonly Control[]): Trouble[] {
     const automatic = c.source === 'automation'
     return {
       key: c.id, rank: 2, state: 'degraded', since: c.createdAt, why: c.problem || c.reason, to: <ControlLink control={c} />,
-      what: automatic ? <>Automation set a control on {target}</> : <>Planned work on {target} needs attention</>,
+      what: automatic ? <>An automatic rule changed the traffic of {target}</> : <>Planned work on {target} needs attention</>,
       control: automatic ? c : undefined,
     }
   })
@@ -64,7 +64,7 @@ function endpointTroubles(groups: readonly PoolHealth[], bad: readonly EndpointH
   const manyUnchecked = unchecked > 3
   if (manyUnchecked) {
     list.push({
-      key: 'unchecked', rank: 4, state: 'unknown', to: health({ state: 'unknown' }),
+      key: 'unchecked', rank: 5, state: 'unknown', to: health({ state: 'unknown' }),
       what: `${count(unchecked)} endpoints are not monitored`, why: 'Add a monitor to their pools so that Meridian can detect failures.',
     })
   }
@@ -74,8 +74,8 @@ function endpointTroubles(groups: readonly PoolHealth[], bad: readonly EndpointH
   if (manySilent) {
     list.push({
       key: 'unknown', rank: 3, state: 'unknown', to: health({ state: 'unknown' }), since: silent.map((s) => s.since ?? '').sort().at(-1),
-      what: `${count(silent.reduce((sum, s) => sum + s.count.unknown, 0))} endpoints in ${silent.length} regions have no verdict yet`,
-      why: 'They have not been probed, or too few vantages have reported.',
+      what: `${count(silent.reduce((sum, s) => sum + s.count.unknown, 0))} endpoints in ${silent.length} regions have not been checked yet`,
+      why: 'They have not been probed yet, or too few of the nodes that probe them have reported.',
     })
   }
   const forcing = new Set(controls.filter((c) => c.action === 'force-down').map((c) => c.id))
@@ -105,12 +105,12 @@ function regionTroubles(region: string, s: Standing, faulty: EndpointHealth[], m
     return [{ ...summary, rank: s.count.down > 0 ? 3 : 4, to: health({ q: region || undefined, state: 'wrong' }), what }]
   }
   return faulty.map((e) => ({
-    key: e.endpoint, rank: e.state === 'down' ? 3 : 4, state: e.state, why: reason(e), since: e.since, to: health({ q: bare(e.endpoint) }),
+    key: e.endpoint, rank: e.state === 'down' ? 3 : e.checks.length > 0 ? 4 : 5, state: e.state, why: reason(e), since: e.since, to: health({ q: bare(e.endpoint) }),
     what: <>{name(bare(e.endpoint))}{region && ` in ${region}`} {endpointText(e)}</>,
   }))
 }
 
 function endpointText(e: EndpointHealth): string {
   if (e.state !== 'unknown') return `is ${e.state}`
-  return e.checks.length === 0 ? 'is not monitored' : 'has no verdict yet'
+  return e.checks.length === 0 ? 'is not monitored' : 'has not been checked yet'
 }

@@ -7,9 +7,8 @@ import type { Arc, Marker, Shade } from '../../shared/map'
 import { useRegionColors } from '../../shared/map/colors'
 import { percent } from '../../shared/Share'
 import { percents, percentsBy } from '../../shared/shares'
-import { stateWord } from '../../shared/Status'
 import { useTick } from '../../shared/Time'
-import { type Standing } from '../../api/standing'
+import { type PoolHealth, type Standing, groupBy } from '../../api/standing'
 import { answersQuery } from './ask'
 
 export type Answers = Schemas['Answers']
@@ -32,20 +31,25 @@ export function mostly(list: readonly Schemas['AnswerShare'][]): string {
   return first ? `${first[0]}${first[1] < 0.995 ? ` ${percent(first[1])}` : ''}` : 'no answer'
 }
 
-/** What the map shows of answers: each country in the colour of the region that answers most of it, the paler the less it has. */
-export function useShade(answers: Answers | undefined, color: (region: string) => string) {
+/** What the map shows of answers: each country in the colour of the region that answers most of it, the paler the less it has.
+    A country is broken as far as its clients are sent to endpoints that are down. */
+export function useShade(answers: Answers | undefined, color: (region: string) => string, groups: readonly PoolHealth[] | undefined) {
   return useMemo(() => {
     if (!answers?.services) return undefined
     const of = new Map<string, Shade>()
+    const regions = groupBy(groups ?? [], (g) => g.region), pools = groupBy(groups ?? [], (g) => `${g.pool} ${g.region}`)
+    const dead = (s: Schemas['AnswerShare']) => ((s.endpoint ? pools.get(`${s.endpoint.split('/')[1]} ${s.region}`) : undefined) ?? regions.get(s.region))?.state === 'down'
     for (const c of answers.countries) {
       const list = parts(c.distribution)
       const first = list[0]
       const texts = percents(list.map(([, share]) => share))
       const title = list.slice(0, 5).map(([r], i) => `${r} ${texts[i]}`).join('\n') + (list.length > 5 ? `\nand ${list.length - 5} more` : '')
-      of.set(c.country, first ? { fill: color(first[0]), opacity: 0.35 + 0.6 * first[1], title } : { fill: 'var(--m-down)', title: 'no answer' })
+      const broken = c.distribution.filter(dead).reduce((sum, s) => sum + s.probability, 0)
+      const warning = broken > 0 ? `\n${percent(broken)} of its clients are sent to endpoints that are down.` : ''
+      of.set(c.country, first ? { fill: color(first[0]), opacity: 0.35 + 0.6 * first[1], title: title + warning, broken } : { fill: 'var(--m-down)', title: 'Its clients get no answer.', broken: 1 })
     }
     return (country: string) => of.get(country)
-  }, [answers, color])
+  }, [answers, color, groups])
 }
 
 /** Regions as markers, in the state of what stands there. */
@@ -57,7 +61,7 @@ export function markers(points: readonly Schemas['RegionPoint'][], standings: Ma
     const going = moving?.get(p.region)
     return {
       id: p.region, lat: p.lat, lon: p.lon, label: p.region, state: going && s?.state === 'up' ? 'drained' : s?.state ?? 'unknown', color: share > 0 ? color(p.region) : undefined,
-      title: `${p.region}\n${s ? `${s.up}/${s.all} endpoints, ${stateWord[s.state]}` : 'no endpoints'}${going ? `\n${movingText(going)}` : ''}\nserves ${texts.get(p.region) ?? '0 %'} of clients`,
+      title: `${p.region}\n${s ? `${s.up} of ${s.all} endpoints are up` : 'It has no endpoints'}${going ? `\n${movingText(going)}` : ''}\nIt serves ${texts.get(p.region) ?? '0 %'} of clients`,
     }
   })
 }

@@ -8,6 +8,7 @@ import { DrainAction, LiftAction } from '../../shared/Drain'
 import { Go } from '../../shared/Go'
 import { targetText } from '../../shared/kinds'
 import { Panel } from '../../shared/Panel'
+import { RowName } from '../../shared/rowName'
 import { Time } from '../../shared/Time'
 
 /** The drains and other controls that affect a service. */
@@ -24,7 +25,7 @@ export function Controls({ endpoints, service }: { endpoints: readonly EndpointH
           <li key={c.id} className="work">
             <div>
               <span><Go to="/controls/$id" params={{ id: c.id }} fw={600} className="mono">{targetText(c.target)}</Go></span>
-              <LiftAction id={c.id} what={c.target} />
+              <RowName value={c.id}><LiftAction id={c.id} what={c.target} /></RowName>
             </div>
             <Countdown control={c} />
             <small>
@@ -37,7 +38,7 @@ export function Controls({ endpoints, service }: { endpoints: readonly EndpointH
       {regions.length > 0 && regions.length <= 12 && (
         <Group gap="sm" mt="sm">
           <Text size="xs" c="dimmed">Drain a region:</Text>
-          {regions.map((r) => <Group key={r} gap={6}><Text size="sm" className="mono">{r}</Text><DrainAction target={`region/${r}`} services={[service]} /></Group>)}
+          {regions.map((r) => <Group key={r} gap={6}><Text size="sm" className="mono">{r}</Text><RowName value={r}><DrainAction target={`region/${r}`} services={[service]} /></RowName></Group>)}
         </Group>
       )}
     </Panel>

@@ -19,7 +19,7 @@ export function History({ endpoints, all, over, set }: { endpoints: readonly End
       <div className="strips">
         {shown.map((e) => <div key={e.endpoint} className="stripline"><Go to="/health" search={{ q: bare(e.endpoint) }} className="mono">{bare(e.endpoint)}</Go><HealthStrip endpoint={e.endpoint} over={over} /></div>)}
       </div>
-      {all > most && <Text size="xs" c="dimmed" mt={6}>Showing {shown.length} of {count(all)} endpoints, unhealthy ones first. The Health page lists all of them.</Text>}
+      {all > most && <Text size="xs" c="dimmed" mt={6}>Showing {shown.length} of {count(all)} endpoints, beginning with those that are not up. The Health page lists all of them.</Text>}
     </Panel>
   )
 }

@@ -5,6 +5,8 @@ import { type ReactNode, useMemo } from 'react'
 
 import type { Schemas } from '../../api/client'
 import type { Explained } from '../../api/explain'
+import { useFailingStates } from '../../api/failing'
+import { serviceName } from '../../api/names'
 import { get } from '../../api/queries'
 import { groupBy, poolsOf, standing } from '../../api/standing'
 import { ClientSelect, clientText } from '../../shared/ClientSelect'
@@ -55,6 +57,7 @@ function Service({ service, name }: { service: Schemas['Service']; name: string 
   const body = answers.data?.body
   const pools = useMemo(() => [...poolsOf(service, templates)], [service, templates])
   const s = useMemo(() => standing((groups ?? []).filter((g) => pools.includes(g.pool))), [pools, groups])
+  const failing = useFailingStates().get(serviceName(service))
   const { list, byPool } = useEndpoints(pools)
   const tree = useMemo(() => readTree(service.steer, templates), [service, templates])
   const client = search.client ?? `country/${body?.countries[0]?.country || 'US'}`
@@ -62,7 +65,7 @@ function Service({ service, name }: { service: Schemas['Service']; name: string 
   const explain = useQuery({ ...get('/explain', { params: { query: { name: asked, client } } }), placeholderData: (old) => old })
   const x = explain.data?.body as Explained | undefined
   return (
-    <Page title={name} status={s.all > 0 && <StatusBadge state={s.state} word={s.count.unknown < s.all ? `${count(s.up)}/${count(s.all)} healthy` : s.unchecked === s.all ? 'not monitored' : 'not checked yet'} />}
+    <Page title={name} status={s.all > 0 && <StatusBadge state={failing ?? s.state} word={failing ? `${failing}, on its last resort` : s.count.unknown < s.all ? `${count(s.up)}/${count(s.all)} up` : s.unchecked === s.all ? 'not monitored' : 'not checked yet'} />}
       lead={service.names && service.names.length > 0 ? `Also serves ${service.names.filter((n) => n !== name).slice(0, 8).join(', ')}` : undefined}
       actions={<>
         <EditLink to={`/edit/service/${encodeURIComponent(name)}`}>Edit</EditLink>
@@ -109,7 +112,7 @@ function Outcome({ x, client, name }: { x: Explained; client: string; name: stri
       <Text size="xs" c="dimmed" mt={8}>TTL {x.ttl} s. {/^(country|city)\//.test(client) ? '' : x.place?.located ? `Client location: ${countryName(x.place.country ?? '')}${x.place.city ? `, ${x.place.city}` : ''} (source: ${x.place.source}).` : 'The client’s location is unknown.'} {x.tier && `Chosen from ${x.tier}.`}</Text>
       <details className="reasons"><summary>Why this answer?</summary><ol>{told(x.reasons).map((r, i) => <li key={i}>{r.text}</li>)}</ol></details>
       <Group gap="sm" mt={8}>
-        <CopyAs curl={{ path: `/explain?name=${encodeURIComponent(name)}&client=${encodeURIComponent(client)}` }} cli={`explain ${shell(name)} A --client ${shell(client)}`} json={x} />
+        <CopyAs curl={{ path: `/explain?name=${encodeURIComponent(name)}&client=${encodeURIComponent(client)}` }} cli={`explain ${shell(name)} A --client ${shell(client)}`} json={x} what="this answer" />
         <Go to="/what-if" search={{ name, client } as never} size="sm">What if…</Go>
       </Group>
     </div>
@@ -136,7 +139,7 @@ function Live({ name, answers }: { name: string; answers: ReturnType<typeof useA
   const groups = usePoolHealth()
   const body = answers.data?.body
   const color = useRegionColors(regions.map((r) => r.name), body?.regions.map((r) => r.region))
-  const shade = useShade(body, color)
+  const shade = useShade(body, color, groups)
   const shares = useMemo(() => new Map(body?.regions.map((r) => [r.region, r.probability])), [body])
   const standings = useMemo(() => groupBy(groups ?? [], (g) => g.region), [groups])
   const navigate = route.useNavigate()

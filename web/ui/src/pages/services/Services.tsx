@@ -2,6 +2,7 @@ import { SegmentedControl, Text } from '@mantine/core'
 import { getRouteApi } from '@tanstack/react-router'
 import { useMemo } from 'react'
 
+import { unmonitoredWord } from '../../api/standing'
 import { type Column, DataTable } from '../../shared/DataTable'
 import { EmptyState } from '../../shared/EmptyState'
 import { CopyAs } from '../../shared/CopyAs'
@@ -10,7 +11,7 @@ import { withOwners } from '../../shared/ManagedBy'
 import { Loaded, Page } from '../../shared/Page'
 import { count } from '../../shared/number'
 import { Readable } from '../../shared/Readable'
-import { Ratio, StatusBadge, states } from '../../shared/Status'
+import { Ratio, StatusBadge, urgency } from '../../shared/Status'
 import { Time } from '../../shared/Time'
 import { summary } from '../../shared/steering'
 import { EditLink } from '../edit/EditLink'
@@ -22,20 +23,22 @@ const route = getRouteApi('/app/services')
 const columns: Column<ServiceRow>[] = [
   { key: 'name', title: 'Service', width: 'minmax(180px, 2fr)', sort: (r) => r.name, text: (r) => [r.name, readable(r.name), ...(r.service.names ?? [])].join(' '),
     cell: (r) => <><Go to="/services/$name" params={{ name: r.name }} size="sm" fw={600} className="mono">{r.name}</Go><Readable name={r.name} />{(r.service.names?.length ?? 0) > 1 && <Text span size="xs" c="dimmed"> and {r.service.names!.length - (r.service.name ? 0 : 1)} more names</Text>}</> },
-  { key: 'state', title: 'State', width: '118px', sort: (r) => states.indexOf(r.standing.state) * -1, cell: (r) => <StatusBadge state={r.standing.state} /> },
-  { key: 'health', title: 'Healthy', width: '116px', align: 'right', sort: (r) => (r.standing.all ? r.standing.up / r.standing.all : -1), cell: (r) => <Ratio good={r.standing.up} all={r.standing.all} state={r.standing.state} /> },
+  { key: 'state', title: 'State', width: '144px', sort: (r) => urgency[r.standing.state], cell: (r) => <StatusBadge state={r.standing.state} word={unmonitoredWord(r.standing)} /> },
+  { key: 'health', title: 'Endpoints up', width: '116px', align: 'right', sort: (r) => (r.standing.all ? r.standing.up / r.standing.all : -1), cell: (r) => !unmonitoredWord(r.standing) && <Ratio good={r.standing.up} all={r.standing.all} state={r.standing.state} /> },
   { key: 'since', title: 'Since', width: '128px', cell: (r) => r.standing.since ? <Time at={r.standing.since} /> : '' },
   { key: 'steer', title: 'Steering', width: 'minmax(120px, 1fr)', sort: (r) => summary(r.service.steer), text: (r) => `${summary(r.service.steer)} ${r.pools.join(' ')}`, cell: (r) => [summary(r.service.steer), r.service.inside && `inside: ${summary(r.service.inside.steer)}`].filter(Boolean).join('; ') },
   { key: 'regions', title: 'Regions', width: 'minmax(120px, 1.4fr)', text: (r) => r.standing.regions.join(' '), sort: (r) => r.standing.regions.length, cell: (r) => <span style={{ color: 'var(--m-dim)' }} title={r.standing.regions.join(', ')}>{r.standing.regions.length > 3 ? `${r.standing.regions.length} regions` : r.standing.regions.join(', ')}</span> },
   { key: 'ttl', title: 'TTL', width: '110px', align: 'right', cell: (r) => <span className="num">{ttlText(r.service.ttl)}</span> },
 ]
 
+const needsAttention = (r: ServiceRow) => r.standing.state !== 'up' && !unmonitoredWord(r.standing)
+
 export default function Services() {
   const { q, only } = route.useSearch()
   const navigate = route.useNavigate()
   const { services, rows } = useServices()
-  const shown = useMemo(() => (only === 'trouble' ? rows?.filter((r) => r.standing.state !== 'up') : rows), [rows, only])
-  const troubled = useMemo(() => rows?.filter((r) => r.standing.state !== 'up').length ?? 0, [rows])
+  const shown = useMemo(() => (only === 'trouble' ? rows?.filter(needsAttention) : rows), [rows, only])
+  const troubled = useMemo(() => rows?.filter(needsAttention).length ?? 0, [rows])
   const create = <EditLink to="/new/service">New service</EditLink>
   return (
     <Page title="Services" lead="The hostnames that Meridian steers, and the health of their endpoints"
@@ -43,13 +46,13 @@ export default function Services() {
       <Loaded of={services} lines={10}>
         {() => rows?.length === 0 ? (
           <EmptyState title="No services yet" command="meridian apply -f service.yaml" action={create}>
-            A service is a hostname that Meridian steers to healthy endpoints by priority, weight, distance, latency or client location.
+            A service is a hostname that Meridian steers to endpoints that are up. It chooses among them by priority, weight, distance, latency or client location.
           </EmptyState>
         ) : (
           <DataTable label="Services" rows={shown ?? []} columns={withOwners(columns, rows, (r) => r.service)} id={(r) => r.name} sortBy={{ key: 'name' }}
             open={(r) => void navigate({ to: '/services/$name', params: { name: r.name } })}
             filter={{ value: q ?? '', set: (v) => void navigate({ search: { q: v || undefined, only }, replace: true }), placeholder: 'Name, pool, region' }}
-            tools={<SegmentedControl size="xs" value={only ?? 'all'} onChange={(v) => void navigate({ search: { q, only: v === 'all' ? undefined : v }, replace: true })} data={[{ value: 'all', label: 'All' }, { value: 'trouble', label: `Not healthy (${count(troubled)})` }]} />} />
+            tools={<SegmentedControl size="xs" value={only ?? 'all'} onChange={(v) => void navigate({ search: { q, only: v === 'all' ? undefined : v }, replace: true })} data={[{ value: 'all', label: 'All' }, { value: 'trouble', label: `Not up (${count(troubled)})` }]} />} />
         )}
       </Loaded>
     </Page>

@@ -2,6 +2,7 @@ import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 
 import type { Schemas } from '../../api/client'
+import { useFailingStates } from '../../api/failing'
 import { serviceName } from '../../api/names'
 import { get } from '../../api/queries'
 import { type EndpointHealth, type PoolHealth, type Standing, poolsOf, standing } from '../../api/standing'
@@ -42,13 +43,16 @@ export function useServices() {
   const services = useQuery(get('/services'))
   const groups = usePoolHealth()
   const templates = useTemplates()
+  const failing = useFailingStates()
   const rows = useMemo(() => {
     const byPool = Map.groupBy(groups ?? [], (g) => g.pool)
     return services.data?.body.items.map((service): ServiceRow => {
       const pools = [...poolsOf(service, templates)]
-      return { service, name: serviceName(service), pools, standing: standing(pools.flatMap((p) => byPool.get(p) ?? [])) }
+      const name = serviceName(service)
+      const s = standing(pools.flatMap((p) => byPool.get(p) ?? []))
+      return { service, name, pools, standing: { ...s, state: failing.get(name) ?? s.state } }
     })
-  }, [services.data, groups, templates])
+  }, [services.data, groups, templates, failing])
   return { services, rows }
 }
 

@@ -129,13 +129,14 @@ function World({ q, name, explained, set }: { q: Question; name: string; explain
   const body = show === 'now' ? now.data?.body : then.data?.body
   const used = [...new Set([...(now.data?.body.regions ?? []), ...(changed ? then.data?.body.regions ?? [] : [])].map((r) => r.region))] // so that a region keeps its colour
   const color = useRegionColors(regions.map((r) => r.name), used)
-  const all = useShade(body, color)
+  const health = useMemo(() => (show !== 'now' && explained?.assumed?.length ? assumedHealth(explained) : groups), [show, explained, groups])
+  const all = useShade(body, color, health)
   const effect = changed ? then.data?.body.difference : undefined
   const moved = useMemo(() => movedCountries(now.data?.body, then.data?.body), [now.data, then.data])
   const shade = useMemo(() => (show === 'moved' ? (c: string) => (moved.has(c) ? all?.(c) : undefined) : all), [show, moved, all])
   const shares = useMemo(() => new Map(body?.regions.map((r) => [r.region, r.probability])), [body])
   const before = new Map(now.data?.body.regions.map((r) => [r.region, r.probability]))
-  const standings = groupBy(show !== 'now' && explained?.assumed?.length ? assumedHealth(explained) : groups ?? [], (g) => g.region)
+  const standings = groupBy(health ?? [], (g) => g.region)
   const names = [...new Set([...shares.keys(), ...(changed ? before.keys() : [])])].sort((a, b) => (shares.get(b) ?? 0) - (shares.get(a) ?? 0))
   const error = changed ? then.error ?? now.error : now.error
   if (error) return <Panel title="Traffic by region"><ErrorBox error={error} /></Panel>

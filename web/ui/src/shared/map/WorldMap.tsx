@@ -1,12 +1,13 @@
 import { useElementSize, useMergedRef } from '@mantine/hooks'
-import { memo, useRef, useState } from 'react'
+import { memo, useId, useRef, useState } from 'react'
 import world from 'virtual:world'
 
 import { type State, stateColor, stateShape, stateWord, urgency } from '../Status'
+import { labelLength, placeLabels } from './labels'
 import { height, projection, width } from './projection'
 import css from './WorldMap.module.css'
 
-export interface Shade { fill: string; title: string; opacity?: number }
+export interface Shade { fill: string; title: string; opacity?: number; broken?: number /* the share of its clients that get nothing that works */ }
 export interface Marker { id: string; lat: number; lon: number; state: State; label: string; title: string; color?: string }
 export interface Arc { from: [lat: number, lon: number]; to: [lat: number, lon: number]; color: string; id: string }
 
@@ -26,12 +27,16 @@ export default memo(function WorldMap({ label, shade, markers = [], arcs = [], p
   const size = useElementSize<HTMLDivElement>()
   const ref = useMergedRef(frame, size.ref)
   const dense = markers.length > 60
-  const scale = (size.width ? Math.min(Math.max(width / size.width, 1), 2.2) : 1) * (dense ? 0.62 : 1) // so that markers are no smaller on a phone
+  const scale = (size.width ? Math.min(Math.max(width / size.width, 1), markers.length > 8 ? 2.2 : 2.6) : 1) * (dense ? 0.62 : 1) // so that markers are no smaller on a phone
   const [tip, setTip] = useState<{ x: number; y: number; text: string }>()
   const at = (e: { clientX: number; clientY: number }, text: string) => {
     const r = frame.current!.getBoundingClientRect()
     setTip({ x: Math.min(Math.max(e.clientX - r.left, 90), r.width - 90), y: e.clientY - r.top, text })
   }
+  const stripes = useId()
+  const spots = placed(markers, scale, dense)
+  const labels = markers.length > 30 ? [] : placeLabels(spots.map(({ m, x, y }) => ({ x, y, length: labelLength(m.label) })), scale)
+  const broken = world.countries.flatMap((c) => { const share = c.code ? shade?.(c.code)?.broken : 0; return share ? [{ ...c, share }] : [] })
   const pinned = pin && projection([pin.lon, pin.lat])
   const click = pick && ((e: React.MouseEvent<SVGSVGElement>) => {
     const svg = e.currentTarget
@@ -45,23 +50,31 @@ export default memo(function WorldMap({ label, shade, markers = [], arcs = [], p
         <path d={world.sphere} className={css.sphere} />
         <path d={world.grid} className={css.grid} />
         <Land shade={shade} tell={at} hide={() => setTip(undefined)} />
+        <pattern id={stripes} width="6" height="6" patternUnits="userSpaceOnUse" patternTransform={`rotate(45) scale(${Math.max(scale, 1)})`}><rect width="2.5" height="6" className={css.stripe} /></pattern>
+        {broken.map((c) => (
+          <g key={c.code} className={css.broken} data-broken={c.code}>
+            {c.share >= 0.5 && <path d={c.d} className={css.lost} />}
+            <path d={c.d} fill={`url(#${stripes})`} />
+          </g>
+        ))}
         {arcs.map((a) => (
           <g key={a.id} className={css.arc}>
             <path d={arc(a)} style={{ strokeWidth: 4.5 * scale }} className={css.casing} />
             <path d={arc(a)} style={{ stroke: a.color, strokeWidth: 2 * scale }} className={css.flow} />
           </g>
         ))}
-        {placed(markers, scale, dense).map(({ m, x, y, left }) => (
+        {spots.map(({ m, x, y }, i) => (
           <g key={m.id} className={css.marker} transform={`translate(${x} ${y}) scale(${dense && m.state !== 'up' ? scale * 1.3 : scale})`} tabIndex={open ? 0 : -1} role={open ? 'link' : 'img'} aria-label={`${m.title}: ${stateWord[m.state]}`}
             onClick={open && ((e) => { e.stopPropagation(); open(m.id) })} onKeyDown={(e) => { if (e.key === 'Enter') open?.(m.id) }}
             onMouseMove={(e) => at(e, m.title)} onMouseLeave={() => setTip(undefined)}>
             {dense ? <circle r={radius(m)} className={css.halo} /> : <circle r="9" className={css.halo} style={m.color ? { stroke: m.color, strokeWidth: 2.5 } : undefined} />}
             <path d={stateShape[m.state]} fill={stateColor[m.state]} transform={dense && m.state === 'up' ? 'scale(.75)' : undefined} />
-            {scale < 2 && <text x={left ? -13 : 13} y="4" textAnchor={left ? 'end' : 'start'} className={css.label}>{m.label}</text>}
+            {labels[i] && <text x={labels[i].dx} y={labels[i].dy} className={css.label}>{m.label}</text>}
           </g>
         ))}
         {pinned && <path d="M0 0L-5-9A6 6 0 1 1 5-9Z" className={css.pin} transform={`translate(${pinned}) scale(${scale})`} />}
       </svg>
+      {broken.length > 0 && <p className={css.key}><i />In the striped countries, some or all clients get no answer or are sent to endpoints that are down.</p>}
       {tip && <div className={css.tip} style={{ left: tip.x, top: tip.y }} role="presentation">{tip.text}</div>}
     </div>
   )
@@ -89,7 +102,7 @@ const radius = (m: Marker) => (m.state === 'up' ? 4.5 : 7)
 function placed(markers: readonly Marker[], scale: number, dense: boolean) {
   const taken: [x: number, y: number, r: number][] = []
   const list = (dense ? markers.toSorted((a, b) => urgency[a.state] - urgency[b.state]) : markers).flatMap((m) => {
-    const r = (dense ? (m.state === 'up' ? 4.5 : 9) : 6.5) * scale
+    const r = (dense ? (m.state === 'up' ? 4.5 : 9) : markers.length > 30 ? 6.5 : 9) * scale
     const p = projection([m.lon, m.lat])
     if (!p) return []
     let [x, y] = p
@@ -99,7 +112,7 @@ function placed(markers: readonly Marker[], scale: number, dense: boolean) {
       y = p[1] + away * Math.sin((turn * Math.PI) / 4)
     }
     taken.push([x, y, r])
-    return [{ m: markers.length > 30 ? { ...m, label: '' } : m, x, y, left: x > width - 130 }]
+    return [{ m, x, y }]
   })
   return dense ? list.reverse() : list
 }
