@@ -16,6 +16,7 @@ export default {
       await s.go(page, '/capacity', 'Capacity')
       const loss = panel('If region/us-east is lost')
       await s.sees(loss.getByText(bar), 90_000)
+      await s.sees(page.getByText('The other regions can take the traffic of any single loss.'))
       await s.until('the shares agree', async () => {
         const cli = spawnSync(bin, ['capacity', 'region/us-east'], { encoding: 'utf8', env: { ...process.env, MERIDIAN_ADDR: s.addr, MERIDIAN_TOKEN: s.token } })
         const share = /[\d.]+ % of clients move/.exec(cli.stdout)
@@ -53,6 +54,10 @@ export default {
       await s.put('DELETE', `/controls/${id}`)
     })
     await s.step('a report sets the predicted loads beside those that were seen', async () => {
+      await s.until('the clients are back', async () => {
+        const [loss] = (await s.put('GET', '/capacity?lose=region/ap-southeast')).body.losses
+        assert.equal(loss.targets.find((t) => t.target === 'region/eu-central').now, 350)
+      }, 90_000)
       await s.put('PUT', '/drill-plans/singapore', { name: 'singapore', evacuate: ['region/ap-southeast'], hold: '15s' })
       const drill = (await s.put('POST', '/drills', { plan: 'singapore' }, { headers: { 'X-Reason': 'a story' } })).body
       await s.go(page, `/drills/${drill.id}`)

@@ -39,17 +39,17 @@ function LoadBar({ load }: { load: Schemas['ForecastLoad'] }) {
   )
 }
 
-/** Draws the current and predicted loads of a forecast against their limits. */
-export function LoadBars({ forecast, onlyAffected }: { forecast: Schemas['Forecast']; onlyAffected?: boolean }) {
+export const barKey = 'The solid part of a bar is the load now, and the faint part is the load that would be added. The line marks the capacity.'
+
+/** Draws the current and predicted loads of a forecast against their limits. With `explained`, the page says how to read them. */
+export function LoadBars({ forecast, onlyAffected, explained }: { forecast: Schemas['Forecast']; onlyAffected?: boolean; explained?: boolean }) {
   const loads = forecast.targets.filter((t) => t.affected || !onlyAffected)
   if (loads.length === 0) return null
   return (
     <Stack gap="sm">
       {loads.slice(0, onlyAffected ? 4 : undefined).map((load) => <LoadBar key={load.target} load={load} />)}
-      <Text size="xs" c="dimmed">
-        Each bar shows the load now and, paler, the load that would be added. The line marks the capacity. Clients are {weightedBy(forecast.sources)}.
-        {forecast.unreported?.length ? ` No load is reported for ${forecast.unreported.slice(0, 5).join(', ')}.` : ''}
-      </Text>
+      {!explained && <Text size="xs" c="dimmed">{barKey} Clients are {weightedBy(forecast.sources)}.</Text>}
+      {!!forecast.unreported?.length && <Text size="xs" c="dimmed">No load is reported for {forecast.unreported.slice(0, 5).join(', ')}.</Text>}
     </Stack>
   )
 }

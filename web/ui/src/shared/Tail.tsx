@@ -9,7 +9,10 @@ type Tail = Schemas['Tail']
 
 const percent = (v: number) => `${Number(v.toPrecision(3))}\u00a0%`
 
-/** The curve's times in Unix seconds and its values in percent, with a gap wherever data is missing. */
+/**
+ * The curve's times in Unix seconds and its values in percent, with a gap wherever data is missing.
+ * Each point is the average of a period, so it is drawn as a step, which falls where the milestones say.
+ */
 function curve({ startAt, points }: Tail) {
   const start = Date.parse(startAt) / 1000
   const times: number[] = []
@@ -20,8 +23,8 @@ function curve({ startAt, points }: Tail) {
       times.push(start + p.from)
       values.push(null)
     }
-    times.push(start + p.to)
-    values.push(100 * p.share)
+    times.push(start + p.from + 0.001, start + p.to)
+    values.push(100 * p.share, 100 * p.share)
     end = p.to
   }
   return { times, values }
@@ -36,14 +39,14 @@ export function TailPanel({ tail }: { tail: Tail }) {
     <Panel title="Traffic leaving" note={tail.source === 'load' ? 'Measured from the loads that your servers report.' : 'Measured from your access logs.'}>
       {times.length > 1 && (
         <Chart label="Traffic as a share of its rate before" times={times} format={percent}
-          lines={[{ label: 'Traffic, as a share of its rate before the drain', color: 'var(--m-accent)', values, fill: true }]} />
+          lines={[{ label: 'Share of the traffic before the drain', color: 'var(--m-accent)', values, fill: true }]} />
       )}
       <dl className="facts">
         {milestones.map(([share, seconds]) => (
           <div key={share}><dt>{share}&nbsp;% gone</dt><dd className="num">{seconds === undefined ? pending : `after ${span(seconds * 1000)}`}</dd></div>
         ))}
       </dl>
-      <Text size="sm" mt="xs">The last measurement says: {tail.text}.</Text>
+      <Text size="sm" mt="xs">{tail.text.replace(/^./, (c) => c.toUpperCase())}.</Text>
     </Panel>
   )
 }

@@ -68,7 +68,7 @@ function Test({ name }: { name: string }) {
   const d = test.data?.body as Delivery | undefined
   return (
     <Guarded why={whyNot ?? (d ? `${how[d.status][1]}${d.error ? `: ${d.error}` : ''}` : test.error?.message)}>
-      <Button size="compact-xs" variant="default" color={d?.status === 'delivered' ? 'green' : undefined} loading={test.isPending} aria-disabled={!!whyNot} data-disabled={whyNot ? true : undefined}
+      <Button size="compact-xs" variant="default" aria-label={d || test.error ? undefined : `Test ${name}`} color={d?.status === 'delivered' ? 'green' : undefined} loading={test.isPending} aria-disabled={!!whyNot} data-disabled={whyNot ? true : undefined}
         onClick={() => { if (!whyNot) test.mutate(undefined) }}>{d ? (d.status === 'delivered' ? 'Delivered' : 'Failed') : test.error ? 'Refused' : 'Test'}</Button>
     </Guarded>
   )

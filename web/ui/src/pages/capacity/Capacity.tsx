@@ -6,10 +6,11 @@ import { useRef } from 'react'
 import type { Schemas } from '../../api/client'
 import { get } from '../../api/queries'
 import { EmptyState } from '../../shared/EmptyState'
-import { LoadBars, ResultBadge } from '../../shared/LoadBars'
+import { LoadBars, ResultBadge, barKey } from '../../shared/LoadBars'
 import { Loaded, Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { percent } from '../../shared/Share'
+import { weightedBy } from '../../shared/sources'
 import { Time } from '../../shared/Time'
 import { Moves, distanceText } from './Moves'
 import type { CapacitySearch } from './route'
@@ -23,27 +24,42 @@ function Loss({ forecast, show }: { forecast: Schemas['Forecast']; show?: () => 
       <Stack gap="sm">
         <Text size="sm">
           {forecast.moved > 0 ? `${percent(forecast.moved)} of clients move to another region.` : 'No clients move.'}
-          {forecast.moved > 0 && forecast.addedKm !== undefined && ` On average, it is ${distanceText(forecast.addedKm)}.`}
+          {forecast.moved > 0 && forecast.addedKm !== undefined && ` On average, their new region is ${distanceText(forecast.addedKm)}.`}
           {forecast.stranded > 0 && ` ${percent(forecast.stranded)} of clients have nowhere to go.`}
           {forecast.at && <> These loads were reported at <Time at={forecast.at} full />.</>}
         </Text>
-        <LoadBars forecast={forecast} />
+        <LoadBars forecast={forecast} explained />
       </Stack>
     </Panel>
   )
 }
 
+// The results of a forecast, worst first, each with what it means for the whole page.
+const summaries = {
+  overloaded: 'Some regions would get more load than they can take.',
+  stranded: 'Some clients would have nowhere to go.',
+  unknown: 'Meridian cannot predict every loss, because a load or a capacity is missing.',
+  tight: 'The other regions can take the traffic of any single loss, but some would be close to their capacity.',
+  ok: 'The other regions can take the traffic of any single loss.',
+}
+const rank = (f: Schemas['Forecast']) => Object.keys(summaries).indexOf(f.result)
+
 function Report({ report, lose, show }: { report: Schemas['CapacityReport']; lose?: string; show: (lose?: string) => void }) {
   const map = useRef<HTMLDivElement>(null)
-  const shown = report.losses.find((f) => f.lost === lose) ?? report.losses.find((f) => f.result === 'overloaded') ?? report.losses.at(0)
-  if (!shown) return <EmptyState title="No regions yet" command="meridian explain region">Put your pools in regions, give each a capacity, and report their loads.</EmptyState>
+  const losses = report.losses.toSorted((a, b) => rank(a) - rank(b))
+  const worst = losses.at(0)
+  if (!worst) return <EmptyState title="No regions yet" command="meridian explain region">Put your pools in regions, give each a capacity, and report their loads.</EmptyState>
+  const shown = losses.find((f) => f.lost === lose) ?? worst
   return (
     <SimpleGrid cols={{ base: 1, lg: 2 }} style={{ alignItems: 'start' }}>
+      <Panel title={summaries[worst.result as keyof typeof summaries]} actions={<ResultBadge result={worst.result} />} style={{ gridColumn: '1 / -1' }}>
+        <Text size="sm" c="dimmed">The worst losses come first. {barKey} Clients are {weightedBy(worst.sources)}.</Text>
+      </Panel>
       <div ref={map} className="beside"><Panel title={`Who moves if ${shown.lost ?? ''} is lost`}><Moves moves={shown.moves} /></Panel></div>
       <Stack>
         {report.missing?.length ? <Alert color="yellow" variant="light">The query counts from {report.missing.join(', ')} are missing, so this forecast may be less accurate.</Alert> : null}
         {report.change && <Loss forecast={report.change} />}
-        {report.losses.map((f) => <Loss key={f.lost} forecast={f} show={f === shown ? undefined : () => { show(f.lost); map.current?.scrollIntoView({ block: 'nearest' }) }} />)}
+        {losses.map((f) => <Loss key={f.lost} forecast={f} show={f === shown ? undefined : () => { show(f.lost); map.current?.scrollIntoView({ block: 'nearest' }) }} />)}
       </Stack>
     </SimpleGrid>
   )

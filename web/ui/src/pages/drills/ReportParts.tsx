@@ -77,10 +77,10 @@ function Picture({ nodes, start }: { nodes: Node[]; start: number }) {
 export function Residual({ of }: { of: Schemas['ReportResidual'] }) {
   const columns = useMemo<Column<Schemas['Residual']>[]>(() => [
     { key: 'client', title: 'Network', width: 'minmax(140px, 1fr)', cell: (r) => <span className="mono">{r.client}</span> },
-    { key: 'where', title: 'Location', width: 'minmax(140px, 1fr)', cell: (r) => [r.country ? countryName(r.country) : '', r.asn ? `AS${r.asn}` : ''].filter(Boolean).join(', ') || 'unknown' },
-    { key: 'to', title: 'Destination', width: 'minmax(130px, 1fr)', cell: (r) => <span className="mono">{r.to}</span> },
+    { key: 'where', title: 'Location', width: 'minmax(110px, 1fr)', cell: (r) => [r.country ? countryName(r.country) : '', r.asn ? `AS${r.asn}` : ''].filter(Boolean).join(', ') || 'unknown' },
+    { key: 'to', title: 'Destination', width: 'minmax(110px, 1fr)', cell: (r) => <span className="mono">{r.to}</span> },
     ...(of.top.some((r) => r.source) ? [{ key: 'source', title: 'Source', width: '120px', cell: (r: Schemas['Residual']) => r.source ?? '' }] : []),
-    { key: 'first', title: 'First seen', width: '150px', align: 'right', cell: (r) => <Time at={r.firstAt} full /> },
+    { key: 'first', title: 'First seen', width: '204px', align: 'right', cell: (r) => <Time at={r.firstAt} full /> },
     { key: 'count', title: 'Requests', width: '88px', align: 'right', cell: (r) => <span className="num">{r.count}</span> },
     { key: 'after', title: 'Last seen', width: '150px', align: 'right', cell: (r) => <span className="num" title={r.lastAt}>{span(parseDuration(r.after))} late</span> },
   ], [of])

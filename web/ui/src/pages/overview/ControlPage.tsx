@@ -24,7 +24,7 @@ const nodeColumns: Column<Schemas['NodeWindow']>[] = [
   { key: 'node', title: 'Node', cell: (n) => <Go to="/cluster" search={{ node: n.node }} className="mono">{n.node}</Go> },
   { key: 'status', title: 'Status', cell: (n) => <NodeStatus node={n} /> },
   { key: 'last', title: 'Last sent a client here', cell: (n) => (n.lastAnswerAt ? <Time at={n.lastAnswerAt} /> : '–') },
-  { key: 'closes', title: 'Cached answers expire', cell: (n) => (n.closesAt ? <Time at={n.closesAt} /> : '–') },
+  { key: 'closes', title: 'Expiry of cached answers', cell: (n) => (n.closesAt ? <Time at={n.closesAt} /> : '–') },
 ]
 
 const endpointColumns: Column<Schemas['CoveredEndpoint']>[] = [

@@ -60,14 +60,14 @@ export default function Overview() {
     const trees = new Map<string, unknown>(templates.data?.body.items.map((t) => [t.name, t.steer]))
     const regionsOfPool = new Map(pools.data?.body.items.map((p) => [p.name, new Set([p.region, ...p.endpoints.map((e) => e.region)].filter(Boolean))]))
     return (services.data?.body.items ?? []).map((s) => {
-      const pools = [...poolsOf(s.steer, trees)]
-      return { name: serviceName(s), pools, regions: new Set(pools.flatMap((p) => [...(regionsOfPool.get(p) ?? [])])) }
+      const pools = [...poolsOf(s, trees)]
+      return { name: serviceName(s), pools, usual: [...poolsOf(s.steer, trees)], regions: new Set(pools.flatMap((p) => [...(regionsOfPool.get(p) ?? [])])) }
     })
   }, [services.data, pools.data, templates.data])
   const specs = useMemo(() => new Map(services.data?.body.items.map((s) => [serviceName(s), s])), [services.data])
   const unmeasured = useMemo(() => {
     const measured = new Set(groups?.filter((g) => g.counts.up + g.counts.degraded > 0).map((g) => g.pool))
-    return uses.filter((u) => !u.pools.some((p) => measured.has(p))).length
+    return uses.filter((u) => !u.usual.some((p) => measured.has(p))).length
   }, [uses, groups])
   const servicesOf = (target: string) => uses.filter((u) => (target.startsWith('pool/') ? u.pools.includes(bare(target)) : u.regions.has(bare(target)))).map((u) => u.name)
   const rows = useMemo<RegionRow[]>(() => {

@@ -2,6 +2,7 @@ import { useQuery } from '@tanstack/react-query'
 import type { ReactNode } from 'react'
 
 import type { Control } from '../../api/controls'
+import { useFailingStates } from '../../api/failing'
 import { useCluster } from '../../api/guard'
 import { bare } from '../../api/names'
 import { get } from '../../api/queries'
@@ -31,18 +32,21 @@ export function useTroubles(): Trouble[] | undefined {
   const safety = useQuery(get('/safety')).data?.body.items
   const primaries = useQuery(get('/primaries')).data?.body.items
   const cluster = useCluster().data?.body
+  const failing = [...useFailingStates().keys()]
   if (!groups || !bad || !primaries || !controls || !safety || !cluster) return undefined
   const rules = safety.filter((s) => ruleWords[s.state]).map((s): Trouble => ({
     key: `rule/${s.rule}`, rank: 2, state: 'degraded', what: <>Safety rule {name(s.rule)} {ruleWords[s.state]}</>, why: s.says.join('; '),
   }))
-  return [...primaryTroubles(primaries), ...clusterTroubles(cluster), ...endpointTroubles(groups, bad, controls), ...rules, ...controlTroubles(controls)]
+  return [...primaryTroubles(primaries), ...clusterTroubles(cluster, failing), ...endpointTroubles(groups, bad, controls), ...rules, ...controlTroubles(controls)]
     .sort((a, b) => a.rank - b.rank || (b.since ?? '').localeCompare(a.since ?? ''))
 }
 
-function clusterTroubles({ warnings = [], critical = [] }: { warnings?: string[]; critical?: string[] }): Trouble[] {
+function clusterTroubles({ warnings = [], critical = [] }: { warnings?: string[]; critical?: string[] }, failing: string[]): Trouble[] {
   return warnings.map((what) => {
     const urgent = critical.includes(what)
-    return { key: what, rank: urgent ? 0 : 1, state: urgent ? 'down' : 'degraded', what: what.replace(/^[a-z]/, (c) => c.toUpperCase()), to: <Go to="/cluster">Cluster</Go> }
+    const service = failing.find((s) => what.split(/[ ,]+/).includes(s))
+    const to = service ? <Go to="/services/$name" params={{ name: service }}>Service</Go> : <Go to="/cluster">Cluster</Go>
+    return { key: what, rank: urgent ? 0 : 1, state: urgent ? 'down' : 'degraded', what: what.replace(/^[a-z]/, (c) => c.toUpperCase()), to }
   })
 }
 

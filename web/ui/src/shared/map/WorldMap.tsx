@@ -54,7 +54,7 @@ export default memo(function WorldMap({ label, shade, markers = [], arcs = [], p
         {broken.map((c) => (
           <g key={c.code} className={css.broken} data-broken={c.code}>
             {c.share >= 0.5 && <path d={c.d} className={css.lost} />}
-            <path d={c.d} fill={`url(#${stripes})`} />
+            <path d={c.d} fill={`url(#${stripes})`} opacity={Math.min(0.5 + c.share, 1)} />
           </g>
         ))}
         {arcs.map((a) => (
