@@ -81,7 +81,7 @@ export default {
       await s.go(page, '/health', 'Health')
       await s.sees(page.getByRole('button', { name: 'Next 200' }))
       await s.sees(first.getByText('web-us-east/a'))
-      await s.put('DELETE', '/pools/many')
+      await s.put('DELETE', '/pools/many?force=true')
     })
     await s.step('labels of regions that are close together do not overlap, and no figure is cut off', async () => {
       for (const [name, iata] of Object.entries({ 'eu-west-london': 'LHR', 'eu-west-paris': 'CDG', 'eu-amsterdam': 'AMS', 'us-new-york': 'JFK', 'ap-new-zealand': 'AKL' })) {
