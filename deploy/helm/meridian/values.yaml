@@ -19,7 +19,7 @@ config: {}
 tokenSecret: ""
 
 dns:
-  # The Service always listens on 53.
+  # The Service always listens on 53. With another port here, the container is named meridian-PORT.
   containerPort: 5353
   service:
     type: LoadBalancer

@@ -24,6 +24,9 @@ import (
 
 const chartDir = "deploy/helm/meridian"
 
+// kubeVersion is the flag to render with. Some builds of Helm 3 assume 1.20, which the chart refuses.
+const kubeVersion = "--kube-version=1.33.0"
+
 // manifest has the fields that the tests read, of any kind of Kubernetes object.
 type manifest struct {
 	Kind     string
@@ -101,7 +104,7 @@ func helm(t *testing.T, args ...string) *exec.Cmd {
 
 func renderChart(t *testing.T, args ...string) manifests {
 	t.Helper()
-	out := mustOutput(t, helm(t, append([]string{"template", "--kube-version=1.33.0"}, args...)...))
+	out := mustOutput(t, helm(t, append([]string{"template", kubeVersion}, args...)...))
 	all := manifests{}
 	for d := yaml.NewDecoder(strings.NewReader(out)); ; {
 		var m manifest

@@ -69,7 +69,7 @@ func TestChartFollowsTLSSettings(t *testing.T) {
 		{"config.api.tls.cert=/c,config.api.tls.key=/k", true, nil},
 		{acme + ",config.acme.for={dns},config.dns.tls.listen={:8853}", false, []string{"port: 853,", "{port: 8853,", "containerPort: 8853"}},
 	} {
-		out, err := helm(t, "template", "meridian", chartDir, "--set", c.set).CombinedOutput()
+		out, err := helm(t, "template", "meridian", chartDir, kubeVersion, "--set", c.set).CombinedOutput()
 		text := string(out)
 		if err != nil || strings.Contains(text, "scheme: HTTPS") != c.https || strings.Contains(text, "insecure: true") == c.https {
 			t.Fatalf("--set %s: %v, want HTTPS %t in:\n%s", c.set, err, c.https, text)
@@ -90,10 +90,17 @@ func TestChartRefusesMistakes(t *testing.T) {
 		"cluster.expose[0].address=a:1": "add it to cluster.peers",
 		"replicas=1,cluster.peers={a:1},cluster.expose[0].address=a:1": "needs tokenSecret",
 	} {
-		out, err := helm(t, "template", "meridian", chartDir, "--set", set).CombinedOutput()
+		out, err := helm(t, "template", "meridian", chartDir, kubeVersion, "--set", set).CombinedOutput()
 		if err == nil || !strings.Contains(string(out), want) {
 			t.Errorf("--set %s: %v, want %q in:\n%.500s", set, err, want, out)
 		}
+	}
+}
+
+func TestChartNeedsKubernetes126(t *testing.T) {
+	mustOutput(t, helm(t, "template", "meridian", chartDir, "--kube-version=1.26.0-eks-1"))
+	if out, err := helm(t, "template", "meridian", chartDir, "--kube-version=1.25.16").CombinedOutput(); err == nil || !strings.Contains(string(out), "kubeVersion") {
+		t.Errorf("Kubernetes 1.25: %v, want a refusal in:\n%.500s", err, out)
 	}
 }
 

@@ -17,6 +17,9 @@ spec:
     - ports:
         - {port: {{ .Values.dns.containerPort }}, protocol: UDP}
         - {port: {{ .Values.dns.containerPort }}, protocol: TCP}
+        # While a new dns.containerPort rolls out, the names admit queries to the pods that still have the old one.
+        - {port: dns-udp, protocol: UDP}
+        - {port: dns-tcp, protocol: TCP}
         {{- with include "meridian.dnsTLSPort" . }}
         - {port: {{ . }}, protocol: TCP}
         {{- end }}

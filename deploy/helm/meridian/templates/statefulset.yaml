@@ -40,7 +40,11 @@ spec:
               {{- include "meridian.selector" $ | nindent 14 }}
         {{- end }}
       containers:
-        - name: meridian
+        {{- /*
+        A client-side patch tells ports apart by number alone, so it would merge the UDP and TCP ports when that number
+        changes. A new name makes it replace the whole container instead.
+        */}}
+        - name: meridian{{ if ne (int .Values.dns.containerPort) 5353 }}-{{ .Values.dns.containerPort }}{{ end }}
           {{- include "meridian.container" . | nindent 10 }}
           args: [serve, --config, "/etc/meridian/$(POD_NAME).yaml", --log-level, {{ .Values.logLevel }}]
           env:
