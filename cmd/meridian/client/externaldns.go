@@ -21,7 +21,7 @@ import (
 
 func externalDNSCommand(g *globalFlags) *cobra.Command {
 	var listen, health string
-	var zones, shared []string
+	var zones, shared, removable []string
 	c := &cobra.Command{
 		Use:   "externaldns",
 		Short: "Run a webhook provider for Kubernetes ExternalDNS",
@@ -29,9 +29,13 @@ func externalDNSCommand(g *globalFlags) *cobra.Command {
 an editor's token, and start ExternalDNS with --provider=webhook.
 
 Hostnames become plain records. To steer one, annotate its Service or Ingress with
-external-dns.alpha.kubernetes.io/webhook-pool, and optionally webhook-weight,
+external-dns.kubernetes.io/webhook-pool, and optionally webhook-weight,
 webhook-region and webhook-monitor. Its addresses then become endpoints of that pool.
 A hostname cannot add endpoints to a pool that answers for others, except a --shared-pool.
+
+Before version 0.22, ExternalDNS reads the prefix external-dns.alpha.kubernetes.io/ instead.
+With the wrong prefix it would remove your names, so the provider keeps a steered name that
+ExternalDNS has not asked for since the provider started, unless --allow-removal lists it.
 
 The webhook protocol has no authentication: whoever reaches --listen acts with your token.`,
 		Example: "  meridian externaldns --zone example.com\n  meridian externaldns --health-listen :8080",
@@ -47,6 +51,7 @@ The webhook protocol has no authentication: whoever reaches --listen acts with y
 				return err
 			}
 			provider.SharePools(trimEach(shared))
+			provider.AllowRemoval(trimEach(removable))
 			group, ctx := errgroup.WithContext(cmd.Context())
 			group.Go(func() error { return serveHTTP(ctx, "--listen", listen, provider.Handler(), log) })
 			if health != "" {
@@ -61,6 +66,7 @@ The webhook protocol has no authentication: whoever reaches --listen acts with y
 	c.Flags().StringVar(&health, "health-listen", "", "another address that only answers health probes")
 	c.Flags().StringSliceVar(&zones, "zone", nil, "zone to manage; repeat for more (default: all)")
 	c.Flags().StringSliceVar(&shared, "shared-pool", nil, "pool to which any hostname may add endpoints; repeat for more")
+	c.Flags().StringSliceVar(&removable, "allow-removal", nil, "name that ExternalDNS may remove without having asked for it first, or * for all; repeat for more")
 	return c
 }
 

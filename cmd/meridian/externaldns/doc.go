@@ -3,7 +3,7 @@
 //
 // ExternalDNS asks for all records every minute. A mirror answers from memory, and reads from the cluster only what
 // changed since its revision. A plain record becomes an RRset. A record with steering annotations becomes endpoints of
-// a pool, which carry a label for each name that claims them, so the provider keeps no state of its own.
+// a pool, which carry a label for each name that claims them, so the provider stores no state of its own.
 //
 // Start reading at [Provider.Handler], then apply_changes.go.
 package externaldns

@@ -31,7 +31,7 @@ type property struct {
 }
 
 // The steering properties. ExternalDNS derives webhook/pool from the annotation
-// external-dns.alpha.kubernetes.io/webhook-pool.
+// webhook-pool under its annotation prefix.
 const (
 	poolProperty    = "webhook/pool"
 	weightProperty  = "webhook/weight"

@@ -35,6 +35,7 @@ type Provider struct {
 	log    *slog.Logger
 	mu     sync.Mutex
 	mirror mirror
+	guard  removalGuard
 }
 
 // New returns a provider that manages the named zones, or all zones if there are none. It reads them from the cluster
@@ -55,6 +56,7 @@ func New(ctx context.Context, cluster Cluster, zones []string, log *slog.Logger)
 			return nil, fmt.Errorf("there is no zone %s that takes edits; see meridian zone list", name)
 		}
 	}
+	p.guard = newRemovalGuard(p.mirror.records())
 	return p, nil
 }
 
@@ -106,6 +108,7 @@ func (p *Provider) handleAdjustEndpoints(w http.ResponseWriter, r *http.Request)
 			adjusted = append(adjusted, r)
 		}
 	}
+	p.guard.noteWanted(adjusted)
 	p.writeJSON(w, adjusted)
 }
 
@@ -116,8 +119,8 @@ func (p *Provider) handleApplyChanges(w http.ResponseWriter, r *http.Request) {
 	if !decodeRequest(w, r, &changes) {
 		return
 	}
-	list := changes.groupByName()
-	if err := p.apply(context.WithoutCancel(r.Context()), list, intentOf(list)); err != nil {
+	list, held := p.guard.filter(changes.groupByName())
+	if err := errors.Join(held, p.apply(context.WithoutCancel(r.Context()), list, intentOf(list))); err != nil {
 		p.writeError(w, err)
 		return
 	}
