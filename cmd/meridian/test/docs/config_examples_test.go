@@ -78,6 +78,9 @@ func loadExample(e example) error {
 	if strings.HasPrefix(e.text, "apiVersion:") || strings.HasPrefix(e.text, "# external-dns-values.yaml") { // for Kubernetes
 		return nil
 	}
+	if strings.HasPrefix(e.text, "# octodns.yaml") {
+		return nil
+	}
 	if e.kind == "dns" {
 		_, _, err := zonefile.Parse(strings.NewReader(e.text), "", "example", zonefile.Limits{})
 		return err
