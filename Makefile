@@ -1,4 +1,4 @@
-# make build | ui | run | test | test-unprivileged | fuzz | sim | check | ui-stories | bench | e2e | faults | traffic | roles | current | dnssec | geo | packages | packages-test
+# make build | ui | run | test | test-unprivileged | fuzz | sim | check | ui-stories | bench | e2e | faults | traffic | roles | current | dnssec | kubernetes | geo | packages | packages-test
 GO ?= go
 # The race detector needs a C compiler on Linux.
 RACE := $(if $(shell command -v $${CC:-cc} 2>/dev/null),-race)
@@ -101,6 +101,10 @@ current: ## the probes against current servers, whose bin directories MERIDIAN_C
 dnssec: ## rollovers, outages and moves of signed zones, watched by three validating resolvers (as root, with knot-resolver)
 	MERIDIAN_E2E_RUNS=1 $(GO) test -count 1 -v -run 'TestLab$$|TestE2ELab' -timeout 60m ./cmd/meridian/test/dnssec
 
+.PHONY: kubernetes
+kubernetes: bin/tools/external-dns-0.21 bin/tools/external-dns-0.22 ## two versions of ExternalDNS, and the Helm chart, against real API servers (needs kube-apiserver, etcd and helm)
+	MERIDIAN_KUBERNETES=1 $(GO) test -count 1 -v -timeout 30m ./cmd/meridian/test/kubernetes
+
 ui-stories: build web/ui/node_modules/.installed ## a short set of stories of the UI, with a real browser against a real demo (needs npm and chromium)
 	cd web/ui && node stories/run.mjs --short
 
@@ -120,6 +124,11 @@ TOOL_pebble = github.com/letsencrypt/pebble/v2/cmd/pebble@v2.10.3
 TOOL_external-dns = sigs.k8s.io/external-dns@v0.21.0
 $(TOOLS:%=bin/tools/%):
 	GOBIN="$(CURDIR)/bin/tools" $(STATIC) $(GO) install -gcflags 'all=-N -l -dwarf=false' -gcflags std= -ldflags '-s -w' $(TOOL_$(@F))
+
+# ExternalDNS changed its annotation prefix between these two versions.
+bin/tools/external-dns-0.21 bin/tools/external-dns-0.22: bin/tools/external-dns-%:
+	GOBIN="$(CURDIR)/$@.tmp" CGO_ENABLED=0 $(GO) install -gcflags 'all=-N -l -dwarf=false' -ldflags '-s -w' sigs.k8s.io/external-dns@v$*.0
+	mv $@.tmp/external-dns $@ && rmdir $@.tmp
 
 geo: ## rebuild the embedded country data (needs npm)
 	policy/geo/gen/rebuild.sh
