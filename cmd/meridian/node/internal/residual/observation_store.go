@@ -3,6 +3,7 @@ package residual
 import (
 	"cmp"
 	"container/list"
+	"math"
 	"net/netip"
 	"slices"
 	"sync"
@@ -12,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// timeSlot is the time resolution of stored observations.
+// timeSlot is the period whose observations share a cell.
 const timeSlot = 10 * time.Second
 
 // observationKey identifies the observations that are counted together.
@@ -23,12 +24,59 @@ type observationKey struct {
 	slot        int64 // number of timeSlot periods since 1970
 }
 
-// observationCell counts the observations with one key.
+// observationCell counts the observations with one key. It counts each second apart, because a query's period can begin
+// or end within the slot.
 type observationCell struct {
-	key         observationKey
-	count       int
-	first, last time.Time // by the observer's clock
-	receivedAt  time.Time // by this node's monotonic clock
+	key        observationKey
+	seconds    [timeSlot / time.Second]secondCount
+	receivedAt time.Time // by this node's monotonic clock
+}
+
+// secondCount counts the observations in one second.
+type secondCount struct {
+	count       uint32
+	first, last int32 // nanoseconds into the second, by the observer's clock
+}
+
+// add counts an observation that is in the cell's slot.
+func (c *observationCell) add(b *policy.Observation) {
+	s, ns := &c.seconds[b.At.Sub(c.start())/time.Second], int32(b.At.Nanosecond())
+	if s.count == 0 {
+		s.first, s.last = ns, ns
+	}
+	s.first, s.last = min(s.first, ns), max(s.last, ns)
+	s.count = uint32(min(int64(s.count)+int64(b.Count), math.MaxUint32))
+}
+
+// start returns the time at which the cell's slot begins.
+func (c *observationCell) start() time.Time {
+	return time.Unix(c.key.slot*int64(timeSlot/time.Second), 0).UTC()
+}
+
+// within counts the cell's observations in a query's period, and returns the times of the first and the last. Of a
+// second that is only partly in the period, it counts the one observation that is known to be in it.
+func (c *observationCell) within(q *policy.ResidualQuery) (count int, first, last time.Time) {
+	in := func(at time.Time) bool { return at.After(q.Since) && (q.Until.IsZero() || at.Before(q.Until)) }
+	for i, s := range c.seconds {
+		if s.count == 0 {
+			continue
+		}
+		second := c.start().Add(time.Duration(i) * time.Second)
+		from, to, n := second.Add(time.Duration(s.first)), second.Add(time.Duration(s.last)), int(s.count)
+		switch {
+		case !in(from) && !in(to):
+			continue
+		case !in(from):
+			from, n = to, 1
+		case !in(to):
+			to, n = from, 1
+		}
+		if count == 0 {
+			first = from
+		}
+		count, last = count+n, to
+	}
+	return count, first, last
 }
 
 // observationStore stores which clients were seen at which endpoints. It is local to the node and kept only in memory.
@@ -48,20 +96,15 @@ func (o *observationStore) add(batch []policy.Observation, now time.Time) {
 	}
 	o.dropExpired(now)
 	for _, b := range batch {
-		k := observationKey{policy.ClientPrefix(b.Client), b.Endpoint, b.Service, b.Source, b.At.UnixNano() / int64(timeSlot)}
-		if e, ok := o.cells[k]; ok {
-			c := e.Value.(*observationCell)
-			c.count += b.Count
-			c.last = timing.Later(c.last, b.At)
-			if b.At.Before(c.first) {
-				c.first = b.At
+		slot := b.At.Truncate(timeSlot).Unix() / int64(timeSlot/time.Second)
+		k := observationKey{policy.ClientPrefix(b.Client), b.Endpoint, b.Service, b.Source, slot}
+		if o.cells[k] == nil {
+			if len(o.cells) >= policy.MaxObservations {
+				o.drop(o.order.Front())
 			}
-			continue
+			o.cells[k] = o.order.PushBack(&observationCell{key: k, receivedAt: now})
 		}
-		if len(o.cells) >= policy.MaxObservations {
-			o.drop(o.order.Front())
-		}
-		o.cells[k] = o.order.PushBack(&observationCell{key: k, count: b.Count, first: b.At, last: b.At, receivedAt: now})
+		o.cells[k].Value.(*observationCell).add(&b)
 	}
 }
 
@@ -77,8 +120,7 @@ func (o *observationStore) dropExpired(now time.Time) {
 	}
 }
 
-// find returns the clients seen in a query's period, most frequent first. Of an entry that began before the period,
-// only the last observation is known to be in it.
+// find returns the clients seen in a query's period, most frequent first.
 func (o *observationStore) find(q policy.ResidualQuery) []policy.ResidualTraffic {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -93,17 +135,12 @@ func (o *observationStore) find(q policy.ResidualQuery) []policy.ResidualTraffic
 	for e := o.order.Front(); e != nil; e = e.Next() {
 		c := e.Value.(*observationCell)
 		k := c.key
-		if !c.last.After(q.Since) || !named[k.to] && (k.to != "" || !used[k.service]) {
+		if !named[k.to] && (k.to != "" || !used[k.service]) {
 			continue
 		}
-		first, last, count := c.first, c.last, c.count
-		if !q.Until.IsZero() && !last.Before(q.Until) { // only the first is known to be before Until
-			if last, count = first, 1; !last.Before(q.Until) || !last.After(q.Since) {
-				continue
-			}
-		}
-		if !first.After(q.Since) {
-			first, count = last, 1
+		count, first, last := c.within(&q)
+		if count == 0 {
+			continue
 		}
 		k.slot = 0
 		r := found[k]
@@ -154,7 +191,10 @@ func (o *observationStore) sources(q policy.ResidualQuery) logSources {
 		if named[c.key.to] || c.key.to == "" && used[c.key.service] {
 			found.Naming[c.key.source] = true
 		}
-		if c.last.After(q.Since) && (q.Until.IsZero() || c.first.Before(q.Until)) {
+		if found.Current[c.key.source] {
+			continue
+		}
+		if count, _, _ := c.within(&q); count > 0 {
 			found.Current[c.key.source] = true
 		}
 	}
