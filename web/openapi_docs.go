@@ -2,6 +2,7 @@ package web
 
 import (
 	"bytes"
+	"cmp"
 	_ "embed" // the page and its style
 	"html/template"
 	"net/http"
@@ -27,16 +28,22 @@ func (s *server) GetContract(c *gin.Context) {
 	c.Data(http.StatusOK, mediaJSON, api.Document())
 }
 
-// GetDocs serves the API reference as an HTML page.
+// GetDocs serves a page of the API reference: the overview, one operation, one schema, or the results of a search.
 func (s *server) GetDocs(c *gin.Context) {
-	page, err := renderedDocs()
+	ref, err := loadReference()
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
+	view, status := ref.view(c.Query("operation"), c.Query("schema"), c.Query("q"))
+	var page bytes.Buffer
+	if err := ref.template.Execute(&page, view); err != nil {
+		s.writeError(c, err)
+		return
+	}
 	c.Header("Cache-Control", "no-cache")
-	c.Header("Content-Security-Policy", "default-src 'none'; style-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'")
-	c.Data(http.StatusOK, "text/html; charset=utf-8", page)
+	c.Header("Content-Security-Policy", "default-src 'none'; style-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'self'")
+	c.Data(status, "text/html; charset=utf-8", page.Bytes())
 }
 
 // GetDocsStyle serves the API reference's style sheet.
@@ -45,8 +52,15 @@ func (s *server) GetDocsStyle(c *gin.Context) {
 	c.Data(http.StatusOK, "text/css; charset=utf-8", docsStyle)
 }
 
-// renderedDocs returns the HTML of the API reference, which it renders on first use.
-var renderedDocs = sync.OnceValues(func() ([]byte, error) {
+// docsReference holds what the pages of the API reference are made from.
+type docsReference struct {
+	docsContract
+	template *template.Template
+	index    []docsEntry
+}
+
+// loadReference reads the OpenAPI document and the template on first use.
+var loadReference = sync.OnceValues(func() (*docsReference, error) {
 	t, err := template.New("docs").Funcs(template.FuncMap{"prose": markdownToHTML}).Parse(docsPage)
 	if err != nil {
 		return nil, err
@@ -55,228 +69,63 @@ var renderedDocs = sync.OnceValues(func() ([]byte, error) {
 	if err := yaml.Unmarshal(api.Document(), &root); err != nil {
 		return nil, err
 	}
-	var b bytes.Buffer
-	err = t.Execute(&b, readContract(specNode{Node: root.Content[0]}))
-	return b.Bytes(), err
+	contract := readContract(specNode{Node: root.Content[0]})
+	return &docsReference{docsContract: contract, template: t, index: indexContract(&contract)}, nil
 })
 
-// specNode is a value in the OpenAPI document, with its key in the parent object.
-type specNode struct {
-	Key string
-	*yaml.Node
+// docsView is the data of one page. It is the overview unless it has a heading.
+type docsView struct {
+	Contract  *docsContract
+	Heading   string
+	Tag       *docsTag // of Operation
+	Operation *docsOperation
+	Schemas   []*docsSchema // those to show in full
+	Query     string
+	Results   []docsEntry
 }
 
-// at returns the value at a path of keys, or an empty node if there is none.
-func (e specNode) at(keys ...string) specNode {
-	for _, key := range keys {
-		i := slices.IndexFunc(e.members(), func(m specNode) bool { return m.Key == key })
-		if i < 0 {
-			return specNode{Node: &yaml.Node{}}
+// view returns the page that the query parameters select, and its HTTP status. For an unknown operation or schema, it
+// searches for that name.
+func (r *docsReference) view(operation, schema, query string) (docsView, int) {
+	v := docsView{Contract: &r.docsContract}
+	for i := range r.Tags {
+		for j := range r.Tags[i].Calls {
+			if call := &r.Tags[i].Calls[j]; call.ID == operation {
+				v.Heading, v.Tag, v.Operation, v.Schemas = call.Summary, &r.Tags[i], call, r.schemasOf(call)
+				return v, http.StatusOK
+			}
 		}
-		e = e.members()[i]
 	}
-	return e
+	if found := r.schema(schema); found != nil {
+		v.Heading, v.Schemas = found.Name, []*docsSchema{found}
+		return v, http.StatusOK
+	}
+	if v.Query = strings.TrimSpace(cmp.Or(operation, schema, query)); v.Query == "" {
+		return v, http.StatusOK
+	}
+	v.Query = strings.ToValidUTF8(v.Query[:min(len(v.Query), maxDocsQuery)], "")
+	v.Heading, v.Results = "Search", searchDocs(r.index, v.Query)
+	if operation != "" || schema != "" {
+		v.Heading = "Page not found"
+		return v, http.StatusNotFound
+	}
+	return v, http.StatusOK
 }
 
-// members returns the key-value pairs of an object, in order.
-func (e specNode) members() (list []specNode) {
-	if e.Kind == yaml.MappingNode {
-		for i := 0; i+1 < len(e.Content); i += 2 {
-			list = append(list, specNode{e.Content[i].Value, e.Content[i+1]})
+// schema returns the schema with a name, or nil.
+func (r *docsReference) schema(name string) *docsSchema {
+	if i := slices.IndexFunc(r.Schemas, func(s docsSchema) bool { return s.Name == name }); i >= 0 {
+		return &r.Schemas[i]
+	}
+	return nil
+}
+
+// schemasOf returns the schemas of an operation's body and of its successful responses.
+func (r *docsReference) schemasOf(call *docsOperation) (list []*docsSchema) {
+	for _, f := range slices.Concat(call.Body, call.Answers) {
+		if s := r.schema(f.Ref); s != nil && !strings.HasPrefix(f.Name, "default ") && !slices.Contains(list, s) {
+			list = append(list, s)
 		}
 	}
 	return list
-}
-
-// items returns the elements of an array.
-func (e specNode) items() (list []specNode) {
-	if e.Kind == yaml.SequenceNode {
-		for _, n := range e.Content {
-			list = append(list, specNode{Node: n})
-		}
-	}
-	return list
-}
-
-// text formats the value on one line, like JSON but without quotes around strings.
-func (e specNode) text() string {
-	switch e.Kind {
-	case yaml.MappingNode:
-		var parts []string
-		for _, m := range e.members() {
-			parts = append(parts, m.Key+": "+m.text())
-		}
-		return "{" + strings.Join(parts, ", ") + "}"
-	case yaml.SequenceNode:
-		var parts []string
-		for _, m := range e.items() {
-			parts = append(parts, m.text())
-		}
-		return "[" + strings.Join(parts, ", ") + "]"
-	}
-	return e.Value
-}
-
-// The data of the docs.html template.
-type (
-	docsContract struct {
-		Title, Summary, Description string
-		Tags                        []docsTag
-		Schemas                     []docsSchema
-	}
-	docsTag struct {
-		Name, Description string
-		Calls             []docsOperation
-	}
-	docsOperation struct {
-		ID, Method, Path, Summary, Description string
-		Parameters                             []docsField
-		Body, Answers                          []docsField
-	}
-	docsSchema struct {
-		Name, Description, Type string
-		Fields                  []docsField
-		Example                 string
-	}
-	docsField struct {
-		Name, Type, Ref, Limits, Description, Example string
-		Required                                      bool
-	}
-)
-
-// readContract converts the OpenAPI document to the template's data.
-func readContract(doc specNode) docsContract {
-	info := doc.at("info")
-	page := docsContract{Title: info.at("title").Value, Summary: info.at("summary").Value, Description: info.at("description").Value}
-	for _, t := range doc.at("tags").items() {
-		tag := docsTag{Name: t.at("name").Value, Description: t.at("description").Value}
-		for _, path := range doc.at("paths").members() {
-			for _, method := range path.members() {
-				if tags := method.at("tags").items(); len(tags) > 0 && tags[0].Value == tag.Name {
-					tag.Calls = append(tag.Calls, readOperation(doc, path, method))
-				}
-			}
-		}
-		page.Tags = append(page.Tags, tag)
-	}
-	for _, s := range doc.at("components", "schemas").members() {
-		page.Schemas = append(page.Schemas, readSchema(s))
-	}
-	return page
-}
-
-// readOperation converts one method of one path to the template's data.
-func readOperation(doc, path, method specNode) docsOperation {
-	call := docsOperation{
-		ID: method.at("operationId").Value, Method: strings.ToUpper(method.Key), Path: basePath + path.Key,
-		Summary: method.at("summary").Value, Description: method.at("description").Value,
-	}
-	for _, p := range append(path.at("parameters").items(), method.at("parameters").items()...) {
-		p = resolveRef(doc, p)
-		f := readField(p.at("name").Value, p.at("schema"))
-		f.Description, f.Example, f.Required = p.at("description").Value, p.at("example").text(), p.at("required").Value == "true"
-		f.Type += " in " + p.at("in").Value
-		call.Parameters = append(call.Parameters, f)
-	}
-	for _, m := range method.at("requestBody", "content").members() {
-		call.Body = append(call.Body, readField(m.Key, m.at("schema")))
-	}
-	for _, status := range method.at("responses").members() {
-		r := resolveRef(doc, status)
-		for _, m := range append(r.at("content").members(), r.at("x-other-content").members()...) {
-			f := readField(status.Key+" "+m.Key, m.at("schema"))
-			f.Description = r.at("description").Value
-			call.Answers = append(call.Answers, f)
-		}
-	}
-	return call
-}
-
-// readSchema converts a named schema and its fields to the template's data.
-func readSchema(s specNode) docsSchema {
-	out := docsSchema{Name: s.Key, Description: s.at("description").Value, Type: readField("", s).Type}
-	if list := s.at("examples").items(); len(list) > 0 {
-		out.Example = list[0].text()
-	}
-	for _, part := range append([]specNode{s}, s.at("allOf").items()...) {
-		if ref := refName(part); ref != "" {
-			out.Fields = append(out.Fields, docsField{Name: "…", Ref: ref, Type: ref, Description: "Includes all fields of this schema."})
-		}
-		var required []string
-		for _, r := range part.at("required").items() {
-			required = append(required, r.Value)
-		}
-		for _, p := range part.at("properties").members() {
-			f := readField(p.Key, p)
-			f.Required = slices.Contains(required, p.Key)
-			out.Fields = append(out.Fields, f)
-		}
-	}
-	return out
-}
-
-// readField describes the schema s as a table row with its type, limits and example.
-func readField(name string, s specNode) docsField {
-	f := docsField{Name: name, Ref: refName(s), Type: s.at("type").text(), Description: s.at("description").Value}
-	switch {
-	case f.Ref != "":
-		f.Type = f.Ref
-	case f.Type == "array":
-		item := readField("", s.at("items"))
-		f.Ref, f.Type = item.Ref, "list of "+item.Type
-	case s.at("oneOf").Kind != 0:
-		var parts []string
-		for _, o := range s.at("oneOf").items() {
-			part := readField("", o)
-			parts = append(parts, part.Type)
-			if part.Ref != "" {
-				f.Ref = part.Ref
-			}
-		}
-		f.Type = strings.Join(parts, " or ")
-	}
-	var limits []string
-	for _, key := range []string{"enum", "default", "x-default", "minimum", "exclusiveMinimum", "maximum", "minLength", "maxLength", "minItems", "maxItems", "pattern", "format"} {
-		if v := s.at(key); v.Kind != 0 {
-			limits = append(limits, strings.TrimPrefix(key, "x-")+" "+v.text())
-		}
-	}
-	f.Limits = strings.Join(limits, ", ")
-	if list := s.at("examples").items(); len(list) > 0 {
-		f.Example = list[0].text()
-	}
-	return f
-}
-
-// refName returns the name of the schema that s refers to with $ref, or "".
-func refName(s specNode) string {
-	ref := s.at("$ref").Value
-	return ref[strings.LastIndexByte(ref, '/')+1:]
-}
-
-// resolveRef returns the part of doc that e refers to with $ref, or else e.
-func resolveRef(doc, e specNode) specNode {
-	if ref := e.at("$ref").Value; ref != "" {
-		return doc.at(strings.Split(strings.TrimPrefix(ref, "#/"), "/")...)
-	}
-	return e
-}
-
-// markdownToHTML escapes a description and converts its `code` and **bold** spans to HTML.
-func markdownToHTML(text string) template.HTML {
-	var b strings.Builder
-	for i, part := range strings.Split(text, "`") {
-		part = template.HTMLEscapeString(part)
-		if i%2 == 1 {
-			b.WriteString("<code>" + part + "</code>")
-			continue
-		}
-		for j, word := range strings.Split(part, "**") {
-			if j%2 == 1 {
-				word = "<strong>" + word + "</strong>"
-			}
-			b.WriteString(word)
-		}
-	}
-	return template.HTML(b.String())
 }

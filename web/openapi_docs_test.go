@@ -2,6 +2,7 @@ package web_test
 
 import (
 	"encoding/json"
+	"net/url"
 	"os"
 	"regexp"
 	"strings"
@@ -34,7 +35,7 @@ func TestOpenAPINeedsNoToken(t *testing.T) {
 	r.call("POST", "/docs", "").wantProblem(405, "method-not-allowed")
 }
 
-// The reference page lists every operation and schema, has no broken links, and uses nothing that its CSP forbids.
+// The overview lists every operation and schema, links to a page for each, and uses nothing that its CSP forbids.
 func TestReferencePage(t *testing.T) {
 	r := newRig(t)
 	page := r.callRaw("GET", "/api/v1/docs", "").wantStatus(200)
@@ -84,6 +85,36 @@ func TestReferencePage(t *testing.T) {
 			t.Errorf("a link leads to #%s, which is not there", m[1])
 		}
 	}
+	for _, m := range regexp.MustCompile(` id="([^"]+)"><a href="(docs\?[^"]+)"`).FindAllStringSubmatch(html, -1) {
+		delete(ids, m[1])
+		r.callRaw("GET", "/api/v1/"+m[2], "").wantStatus(200).mentions(`<article id="` + m[1] + `"`)
+	}
+	if ids["startDrill"] || ids["schema-Drill"] {
+		t.Error("the overview does not link to the pages")
+	}
+}
+
+func TestReferenceSearch(t *testing.T) {
+	r := newRig(t)
+	search := func(query string) string {
+		_, results, _ := strings.Cut(string(r.callRaw("GET", "/api/v1/docs?q="+url.QueryEscape(query), "").wantStatus(200).body), "<main")
+		results, _, _ = strings.Cut(results, "</main>")
+		return results
+	}
+	for query, first := range map[string]string{
+		"Start  DRILL": "operation=startDrill", "junit": "operation=getReport", "DrillPlan": "schema=DrillPlan",
+		"targetResult": "schema=Drill", "POST /drills/{id}/abort": "operation=abortDrill",
+	} {
+		if m := regexp.MustCompile(`href="docs\?([^"]+)"`).FindStringSubmatch(search(query)); m == nil || m[1] != first {
+			t.Errorf("%q finds %q first, want %s", query, m, first)
+		}
+	}
+	if got := search(`"><script>nothing`); strings.Contains(got, "<script") || !strings.Contains(got, "Nothing contains") {
+		t.Errorf("a search without results shows %s", got)
+	}
+	r.callRaw("GET", "/api/v1/docs?schema=DrillSched", "").wantStatus(404).mentions("Page not found", "schema=DrillSchedule")
+	r.callRaw("GET", "/api/v1/docs?operation=getReport", "").wantStatus(200).mentions("200 application/xml", `id="schema-Report"`)
+	r.callRaw("GET", "/api/v1/docs?schema=DrillPlan", "").wantStatus(200).mentions("default 15m")
 }
 
 // operationsOnly returns the OpenAPI document without the parameters that paths share, so that paths hold only
