@@ -11,6 +11,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
@@ -86,6 +87,35 @@ func TestLongPollWaitsForChange(t *testing.T) {
 		expectResponse(t, "with a token that was revoked", waits, 401)
 		if n := s.longPolls.Load(); n != 0 {
 			t.Errorf("%d calls still wait", n)
+		}
+	})
+}
+
+func TestLongPollUntilDrillHasFinished(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newTestServer()
+		s.cfg.Registry = nil // each request builds a router, which would register its metrics again
+		plan := policy.DrillPlan{Name: "rest", Approvals: 1, Steps: []policy.DrillStep{{Name: "rest", Window: true}}}
+		mustApply(t, s, change.PutConfig{Config: policy.Config{DrillPlans: []policy.DrillPlan{plan}}, Merge: true})
+		next := s.cfg.Node.State().Index + 1
+		id := fmt.Sprint("d", next)
+		path := "/drills/" + id + "?until=finished"
+		expectResponse(t, "an unknown run", getAsync(s, path), 404)
+		ahead := getAsync(s, fmt.Sprint(path, "&index=", next))
+		expectResponse(t, "a run that another node knows", ahead, 0)
+
+		mustApply(t, s, change.StartDrill{Plan: "rest"})
+		if w := <-getAsync(s, path+"&wait=30s"); w.Code != 200 || !strings.Contains(w.Body.String(), `"finished": false`) || strings.Contains(w.Body.String(), "targetResult") {
+			t.Errorf("at the end of the wait: %d %s", w.Code, w.Body)
+		}
+		mustApply(t, s, change.AbortDrill{ID: id})
+		expectResponse(t, "before the report", ahead, 0)
+		run, _ := s.cfg.Node.State().Drills.Get(id)
+		mustApply(t, s, change.PutReport{Report: drill.Report(&run)})
+		expectResponse(t, "after the report", ahead, 200)
+		expectResponse(t, "a finished run", getAsync(s, path), 200)
+		for _, bad := range []string{"/drills/" + id + "?until=done", path + "&wait=6m", path + "&index=x", "/drills?until=finished"} {
+			expectResponse(t, bad, getAsync(s, bad), 400)
 		}
 	})
 }

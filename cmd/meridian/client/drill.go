@@ -7,7 +7,6 @@ import (
 	"io"
 	"math"
 	"net/http"
-	"strconv"
 	"strings"
 	"time"
 
@@ -140,7 +139,7 @@ func printPreflightChecks(out io.Writer, checks []api.DrillCheck) {
 
 func drillStartCommand(g *globalFlags) *cobra.Command {
 	var body api.DrillStart
-	var wait bool
+	var follow drillFollower
 	var dryRun *dryRunner
 	c := &cobra.Command{
 		Use:   "start PLAN",
@@ -151,13 +150,19 @@ checks before its first step.
 --practice runs the checks and shows when each step would happen, without moving traffic.
 
 --wait follows the drill and exits with 1 if it fails or is aborted. Ctrl-C only stops
-watching. To stop the drill, run meridian drill abort.`,
-		Example: "  meridian drill start weekly --reason \"game day\" --wait\n  meridian drill start weekly --practice",
+watching. To stop the drill, run meridian drill abort.
+
+--fail-on-missed-target waits too, and exits with 2 if the drill completes but its recovery
+time is over the plan's rto, or could not be measured. Use it in a CI job.`,
+		Example: "  meridian drill start weekly --reason \"game day\" --wait\n  meridian drill start weekly --practice\n  meridian drill start weekly --fail-on-missed-target",
 		Args:    exactlyOneArg("PLAN", "from meridian drill plans"), ValidArgsFunction: completeArgs(g, drillPlanNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body.Plan = args[0]
 			conn, err := g.connect()
 			if err != nil {
+				return err
+			}
+			if err := follow.checkPlan(cmd.Context(), conn, body); err != nil {
 				return err
 			}
 			send := func() (*http.Response, error) { return conn.StartDrill(cmd.Context(), nil, body) }
@@ -169,78 +174,28 @@ watching. To stop the drill, run meridian drill abort.`,
 				return err
 			}
 			out := cmd.OutOrStdout()
-			if done, err := g.printStructured(out, r.body); done || err != nil {
+			if done, err := g.printStructured(out, r.body); err != nil {
 				return err
+			} else if done {
+				out = cmd.ErrOrStderr() // standard output stays one document
+				if !follow.enabled() {
+					return nil
+				}
 			}
 			fmt.Fprintf(out, "Started drill %s from plan %s.\n", markPractice(created.Id, body.Practice), body.Plan)
-			if !wait {
+			if !follow.enabled() {
 				fmt.Fprintf(out, "Follow it: meridian drill show %s --wait\n", created.Id)
 				printUndo(out, "drill", "abort", created.Id)
 				return nil
 			}
-			return followDrill(cmd, conn, created.Id)
+			return follow.run(cmd.Context(), out, conn, created.Id)
 		},
 	}
 	dryRun = addDryRunFlag(c)
 	addReasonFlag(c, g)
 	c.Flags().BoolVar(&body.Practice, "practice", false, "run the checks and show the schedule without moving traffic")
-	c.Flags().BoolVar(&wait, "wait", false, "follow the drill until it ends")
+	follow.addFlags(c)
 	return c
-}
-
-// followDrill prints a run's timeline as it grows, until the run ends. It returns an error if the run fails or is
-// aborted.
-func followDrill(cmd *cobra.Command, conn *apiClient, id string) error {
-	out := cmd.OutOrStdout()
-	shown, index := 0, ""
-	last := time.Time{}
-	for {
-		query := func(_ context.Context, req *http.Request) error {
-			if index != "" {
-				q := req.URL.Query()
-				q.Set("wait", "5s") // well below the response timeout
-				q.Set("index", index)
-				req.URL.RawQuery = q.Encode()
-			}
-			return nil
-		}
-		r, res, err := decode[api.Drill](readResponse(conn.GetDrill(cmd.Context(), id, query)))
-		if err != nil {
-			return err
-		}
-		for i, n := range r.Timeline {
-			if i >= shown && !n.At.Before(last) {
-				printTimelineEntry(out, n.At, 10, string(n.Phase), n.Text)
-				last = n.At
-			}
-		}
-		shown = len(r.Timeline)
-		if r.Over {
-			report := awaitReport(cmd.Context(), conn, id)
-			if r.Phase != "done" {
-				return fmt.Errorf("drill %s ended as %s (%s): %s", id, r.Phase, r.Code, r.Problem)
-			}
-			if r.Practice {
-				printDrillSteps(out, r)
-				fmt.Fprintf(out, "Practice run %s is done. No traffic was moved.\n", id)
-				return nil
-			}
-			if report.Met != nil && !*report.Met {
-				fmt.Fprintf(out, "Drill %s is done but missed its recovery time: clients moved in %s, and the target was %s.\n", id, roundDuration(report.Achieved), report.Rto)
-				return nil
-			}
-			if len(report.Missing) > 0 {
-				fmt.Fprintf(out, "Drill %s is done. Its recovery time was not measured, because %s did not confirm the drain.\n", id, strings.Join(report.Missing, ", "))
-				return nil
-			}
-			fmt.Fprintf(out, "Drill %s is done.\n", id)
-			return nil
-		}
-		index = res.header.Get("X-Index")
-		if _, err := strconv.ParseUint(index, 10, 64); err != nil {
-			return fmt.Errorf("cannot follow the drill: the response has no X-Index header")
-		}
-	}
 }
 
 // markPractice appends " (practice)" to text if practice is set.
@@ -273,26 +228,26 @@ func drillListCommand(g *globalFlags) *cobra.Command {
 }
 
 func drillShowCommand(g *globalFlags) *cobra.Command {
-	var wait bool
+	var follow drillFollower
 	c := &cobra.Command{
 		Use:     "show ID",
 		Short:   "Show a drill's steps, checks and timeline",
 		Example: "  meridian drill show d17\n  meridian drill show d17 --wait",
 		Args:    exactlyOneArg("ID", "from meridian drill list"), ValidArgsFunction: completeArgs(g, activeDrillNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if wait {
+			if follow.enabled() {
 				conn, err := g.connect()
 				if err != nil {
 					return err
 				}
-				return followDrill(cmd, conn, args[0])
+				return follow.run(cmd.Context(), cmd.OutOrStdout(), conn, args[0])
 			}
 			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
 				return conn.GetDrill(ctx, args[0])
 			}, printDrill)
 		},
 	}
-	c.Flags().BoolVar(&wait, "wait", false, "follow the drill until it ends")
+	follow.addFlags(c)
 	return c
 }
 
@@ -304,6 +259,13 @@ func printDrill(out io.Writer, r api.Drill) {
 	fmt.Fprintln(out)
 	if r.Problem != "" {
 		fmt.Fprintf(out, "%s: %s\n", r.Code, r.Problem)
+	}
+	if r.Met != nil && !r.Practice {
+		fmt.Fprintf(out, "Recovery target of %s: %s", r.Plan.Rto, strings.ReplaceAll(r.TargetResult, "-", " "))
+		if r.Achieved != "" {
+			fmt.Fprintf(out, " (clients moved in %s)", r.Achieved)
+		}
+		fmt.Fprintln(out)
 	}
 	if !r.Over {
 		fmt.Fprintf(out, "Times out at %s.\n", formatTimeMillis(r.ExpiresAt))

@@ -5,10 +5,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/policy/drill"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -18,24 +19,24 @@ func drillReportCommand(g *globalFlags) *cobra.Command {
 		Use:   "report [ID]",
 		Short: "Show a finished drill's report, or list all reports",
 		Long: `Print a drill's report as Markdown. With --as html, print a self-contained page with a
-chart of the steps.
+chart of the steps. With --as junit, print JUnit XML, which CI systems show as test results.
 
 Without an ID, list all reports with their expected and achieved recovery times. Both
 forms support -o json.`,
-		Example: "  meridian drill report\n  meridian drill report d17\n  meridian drill report d17 --as html > report.html",
+		Example: "  meridian drill report\n  meridian drill report d17\n  meridian drill report d17 --as html > report.html\n  meridian drill report d17 --as junit > drill.xml",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) { return conn.ListReports(ctx) }, printDrillReports)
 			}
-			if as != "markdown" && as != "html" {
-				return fmt.Errorf("--as must be markdown or html, not %q", as)
+			media, ok := map[string]string{"markdown": "text/markdown", "html": "text/html", "junit": "application/xml"}[as]
+			if !ok {
+				return fmt.Errorf("--as must be markdown, html or junit, not %q", as)
 			}
 			conn, err := g.connect()
 			if err != nil {
 				return err
 			}
-			media := "text/" + as
 			if g.output == "json" || g.output == "yaml" {
 				media = "application/json"
 			}
@@ -53,7 +54,7 @@ forms support -o json.`,
 			return err
 		},
 	}
-	c.Flags().StringVar(&as, "as", "markdown", "report format: markdown or html")
+	c.Flags().StringVar(&as, "as", "markdown", "report format: markdown, html or junit")
 	return c
 }
 
@@ -64,7 +65,7 @@ func printDrillReports(out io.Writer, list api.ReportList) {
 		if v.Met != nil {
 			met = map[bool]string{true: "yes", false: "no"}[*v.Met]
 		}
-		achieved := orDash(roundDuration(v.Achieved))
+		achieved := orDash(recoveryText(&v))
 		if o := v.Outage; o != nil && o.Total != "" { // a failover is timed from its first failed probe
 			if achieved = roundDuration(o.Total); o.AtLeast {
 				achieved = "at least " + achieved
@@ -75,20 +76,12 @@ func printDrillReports(out io.Writer, list api.ReportList) {
 	printTable(out, []string{"ID", "PLAN", "ENDED", "RESULT", "CODE", "EXPECTED", "ACHIEVED", "MET"}, rows)
 }
 
-// awaitReport polls for the report of a finished run. It returns an empty report after 5 seconds.
-func awaitReport(ctx context.Context, conn *apiClient, id string) (report api.Report) {
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
-	defer cancel()
-	ticker := time.NewTicker(100 * time.Millisecond)
-	defer ticker.Stop()
-	for {
-		if report, _, err := decode[api.Report](readResponse(conn.GetReport(ctx, id))); err == nil {
-			return report
-		}
-		select {
-		case <-ctx.Done():
-			return report
-		case <-ticker.C:
-		}
+// recoveryText returns a report's recovery time rounded for reading, or "" if it was not measured.
+func recoveryText(v *api.Report) string {
+	var reached, target units.Duration
+	if reached.UnmarshalText([]byte(v.Achieved)) != nil {
+		return v.Achieved
 	}
+	_ = target.UnmarshalText([]byte(v.Rto)) // stays 0 if there is none
+	return drill.RecoveryText(reached, target)
 }

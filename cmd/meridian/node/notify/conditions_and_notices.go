@@ -11,6 +11,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
@@ -308,7 +309,7 @@ func diffNotices(old, next *policy.State, oldConds, nextConds conditions) (list 
 	}
 	for _, id := range next.Reports.Touched(old.Reports) { // only the report has the recovery time that the nodes measured
 		if v, _ := next.Reports.Get(id); v.Met != nil && !*v.Met && !old.Reports.Has(id) && next.Drills.Has(v.Drill) {
-			took := time.Duration(v.Reached).Round(time.Millisecond)
+			took := drill.RecoveryText(v.Reached, v.RTO)
 			text := fmt.Sprintf("drill %s (%s) missed its recovery target of %v: recovery took %v", v.Drill, v.Plan, v.RTO, took)
 			add("drill", "missed-rto", "drill/"+v.Drill, policy.Warning, text, v.At.Ended)
 		}

@@ -1,0 +1,148 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// reportWait is how long after the end of a run its report may take. The leader first waits for unreachable nodes.
+const reportWait = time.Minute
+
+// drillFollower holds the flags with which a command follows a drill to its end.
+type drillFollower struct {
+	wait, failOnMiss bool
+}
+
+func (f *drillFollower) addFlags(c *cobra.Command) {
+	c.Flags().BoolVar(&f.wait, "wait", false, "follow the drill until it ends")
+	c.Flags().BoolVar(&f.failOnMiss, "fail-on-missed-target", false, "wait, and exit with 2 unless the plan's rto was met")
+}
+
+func (f *drillFollower) enabled() bool { return f.wait || f.failOnMiss }
+
+// checkPlan returns an error if the drill has to meet a target but never could, so that it moves no traffic in vain.
+func (f *drillFollower) checkPlan(ctx context.Context, conn *apiClient, start api.DrillStart) error {
+	if !f.failOnMiss {
+		return nil
+	}
+	plan, _, err := decode[api.DrillPlan](readResponse(conn.GetDrillPlan(ctx, start.Plan)))
+	if err != nil {
+		return err
+	}
+	return checkHasTarget(&plan, start.Practice || plan.Practice)
+}
+
+// checkHasTarget returns an error unless a run of the plan is compared with a recovery target.
+func checkHasTarget(plan *api.DrillPlan, practice bool) error {
+	switch {
+	case practice:
+		return errors.New("a practice run moves no traffic, so it cannot meet a target; use --wait instead of --fail-on-missed-target")
+	case plan.Rto == "":
+		return fmt.Errorf("drill plan %s has no recovery target; set its rto, or use --wait instead of --fail-on-missed-target", plan.Name)
+	}
+	return nil
+}
+
+// run follows a run until it ends, and prints its result. It returns an error if the run fails or is aborted, and
+// errFound if it had to meet its target and did not.
+func (f *drillFollower) run(ctx context.Context, out io.Writer, conn *apiClient, id string) error {
+	r, err := followTimeline(ctx, out, conn, id)
+	if err != nil {
+		return err
+	}
+	var report api.Report
+	if r.Phase != "skipped" { // which has no report
+		report, err = awaitReport(ctx, conn, id)
+	}
+	if r.Phase != "done" {
+		return fmt.Errorf("drill %s ended as %s (%s): %s", id, r.Phase, r.Code, r.Problem)
+	}
+	switch {
+	case r.Practice:
+		printDrillSteps(out, r)
+		fmt.Fprintf(out, "Practice run %s is done. No traffic was moved.\n", id)
+	case err != nil:
+		fmt.Fprintf(out, "Drill %s is done, but its report could not be read: %v\n", id, err)
+	case report.Met != nil && !*report.Met:
+		fmt.Fprintf(out, "Drill %s is done but missed its recovery time: clients moved in %s, and the target was %s.\n", id, recoveryText(&report), report.Rto)
+	case len(report.Missing) > 0:
+		fmt.Fprintf(out, "Drill %s is done. Its recovery time was not measured, because %s did not confirm the drain.\n", id, strings.Join(report.Missing, ", "))
+	case report.Met == nil && report.Rto != "":
+		fmt.Fprintf(out, "Drill %s is done. Its recovery time was not measured, because no TTL window closed while its targets were out.\n", id)
+	case f.failOnMiss && report.Met != nil:
+		fmt.Fprintf(out, "Drill %s is done and met its recovery time: clients moved in %s, and the target was %s.\n", id, recoveryText(&report), report.Rto)
+	default:
+		fmt.Fprintf(out, "Drill %s is done.\n", id)
+	}
+	if !f.failOnMiss {
+		return nil
+	}
+	if err := checkHasTarget(&r.Plan, r.Practice); err != nil {
+		return err
+	}
+	if report.Met == nil || !*report.Met {
+		return errFound
+	}
+	return nil
+}
+
+// followTimeline prints a run's timeline as it grows, and returns the run once it has ended.
+func followTimeline(ctx context.Context, out io.Writer, conn *apiClient, id string) (api.Drill, error) {
+	shown, index := 0, ""
+	last := time.Time{}
+	for {
+		query := func(_ context.Context, req *http.Request) error {
+			if index != "" {
+				q := req.URL.Query()
+				q.Set("wait", "5s") // well below the response timeout
+				q.Set("index", index)
+				req.URL.RawQuery = q.Encode()
+			}
+			return nil
+		}
+		r, res, err := decode[api.Drill](readResponse(conn.GetDrill(ctx, id, query)))
+		if err != nil {
+			return r, err
+		}
+		for i, n := range r.Timeline {
+			if i >= shown && !n.At.Before(last) {
+				printTimelineEntry(out, n.At, 10, n.Phase, n.Text)
+				last = n.At
+			}
+		}
+		shown = len(r.Timeline)
+		if r.Over {
+			return r, nil
+		}
+		index = res.header.Get("X-Index")
+		if _, err := strconv.ParseUint(index, 10, 64); err != nil {
+			return r, errors.New("cannot follow the drill: the response has no X-Index header")
+		}
+	}
+}
+
+// awaitReport polls for the report of a run that has ended, for up to reportWait. It does not use until=finished, which
+// nodes of earlier releases reject.
+func awaitReport(ctx context.Context, conn *apiClient, id string) (api.Report, error) {
+	for deadline := time.Now().Add(reportWait); ; {
+		report, _, err := decode[api.Report](readResponse(conn.GetReport(ctx, id)))
+		if err == nil || time.Now().After(deadline) {
+			return report, err
+		}
+		select {
+		case <-ctx.Done():
+			return report, ctx.Err()
+		case <-time.After(100 * time.Millisecond):
+		}
+	}
+}
