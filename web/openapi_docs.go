@@ -35,7 +35,7 @@ func (s *server) GetDocs(c *gin.Context) {
 		s.writeError(c, err)
 		return
 	}
-	view, status := ref.view(c.Query("operation"), c.Query("schema"), c.Query("q"))
+	view := ref.view(c.Query("operation"), c.Query("schema"), c.Query("q"))
 	var page bytes.Buffer
 	if err := ref.template.Execute(&page, view); err != nil {
 		s.writeError(c, err)
@@ -43,7 +43,7 @@ func (s *server) GetDocs(c *gin.Context) {
 	}
 	c.Header("Cache-Control", "no-cache")
 	c.Header("Content-Security-Policy", "default-src 'none'; style-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'self'")
-	c.Data(status, "text/html; charset=utf-8", page.Bytes())
+	c.Data(http.StatusOK, "text/html; charset=utf-8", page.Bytes())
 }
 
 // GetDocsStyle serves the API reference's style sheet.
@@ -84,32 +84,31 @@ type docsView struct {
 	Results   []docsEntry
 }
 
-// view returns the page that the query parameters select, and its HTTP status. For an unknown operation or schema, it
-// searches for that name.
-func (r *docsReference) view(operation, schema, query string) (docsView, int) {
+// view returns the page that the query parameters select. For an unknown operation or schema, it searches for that
+// name.
+func (r *docsReference) view(operation, schema, query string) docsView {
 	v := docsView{Contract: &r.docsContract}
 	for i := range r.Tags {
 		for j := range r.Tags[i].Calls {
 			if call := &r.Tags[i].Calls[j]; call.ID == operation {
 				v.Heading, v.Tag, v.Operation, v.Schemas = call.Summary, &r.Tags[i], call, r.schemasOf(call)
-				return v, http.StatusOK
+				return v
 			}
 		}
 	}
 	if found := r.schema(schema); found != nil {
 		v.Heading, v.Schemas = found.Name, []*docsSchema{found}
-		return v, http.StatusOK
+		return v
 	}
 	if v.Query = strings.TrimSpace(cmp.Or(operation, schema, query)); v.Query == "" {
-		return v, http.StatusOK
+		return v
 	}
 	v.Query = strings.ToValidUTF8(v.Query[:min(len(v.Query), maxDocsQuery)], "")
 	v.Heading, v.Results = "Search", searchDocs(r.index, v.Query)
 	if operation != "" || schema != "" {
-		v.Heading = "Page not found"
-		return v, http.StatusNotFound
+		v.Heading = "No page has that name"
 	}
-	return v, http.StatusOK
+	return v
 }
 
 // schema returns the schema with a name, or nil.

@@ -112,7 +112,7 @@ func TestReferenceSearch(t *testing.T) {
 	if got := search(`"><script>nothing`); strings.Contains(got, "<script") || !strings.Contains(got, "Nothing contains") {
 		t.Errorf("a search without results shows %s", got)
 	}
-	r.callRaw("GET", "/api/v1/docs?schema=DrillSched", "").wantStatus(404).mentions("Page not found", "schema=DrillSchedule")
+	r.callRaw("GET", "/api/v1/docs?schema=DrillSched", "").wantStatus(200).mentions("No page has that name", "schema=DrillSchedule")
 	r.callRaw("GET", "/api/v1/docs?operation=getReport", "").wantStatus(200).mentions("200 application/xml", `id="schema-Report"`)
 	r.callRaw("GET", "/api/v1/docs?schema=DrillPlan", "").wantStatus(200).mentions("default 15m")
 }
