@@ -153,7 +153,7 @@ func TestDecodeReportsEveryProblem(t *testing.T) {
 		}},
 		{"wrong shapes", "regions: {name: a}\nmonitors: [http]\npools: [{name: p, endpoints: a, region: [x]}]\nservices: [{name: [a], steer: web, ttl: []}]\n", []string{
 			`f:1:10: /regions: expected a list, not a mapping`,
-			`f:2:12: /monitors/0: expected a mapping (with keys name, http, https, tcp, tls, icmp, dns, grpc, udp, postgres, mysql, redis, cassandra, mongodb, exec, signal, interval, timeout, fall, confirm, rise, quorum, holdDown, ramp, vantages, target, invert, exclusive, resume), not the text "http"`,
+			`f:2:12: /monitors/0: expected a mapping (with keys name, owner, http, https, tcp, tls, icmp, dns, grpc, udp, postgres, mysql, redis, cassandra, mongodb, exec, signal, interval, timeout, fall, confirm, rise, quorum, holdDown, ramp, vantages, target, invert, exclusive, resume), not the text "http"`,
 			`f:3:30: /pools/0/endpoints: expected a list, not the text "a"; write [a]`,
 			`f:3:41: /pools/0/region: expected text, not a list`,
 			`f:4:19: /services/0/name: expected a single value, not a list; for several, use names`,
