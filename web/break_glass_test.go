@@ -142,7 +142,7 @@ func TestBreakGlassDrains(t *testing.T) {
 func TestAskingWhetherOneIsLoggedInIsNotAudited(t *testing.T) {
 	local := &fakeLocal{}
 	s := newTestServer()
-	s.cfg.Registry, s.cfg.Local = nil, local
+	s.cfg.Registry, s.refusals.local = nil, local
 	for _, ended := range []bool{false, true} {
 		r := httptest.NewRequest("GET", basePath+"/session", nil)
 		if name, _ := sessionCookieName(r); ended {
