@@ -73,7 +73,7 @@ func TestCommandsRespectOwners(t *testing.T) {
 	// A complete document may omit what has an owner, and still refer to it.
 	w.wantOutput("apply --prune --yes -f -", webtest.Document, true, "No changes", "terraform: pool shared", "terraform: service app.example.com")
 	w.wantOutput("apply --prune --dry-run -f -", strings.ReplaceAll(webtest.Document, "pool: web-eu", "pool: shared"), true, "Nothing was changed")
-	w.wantOutput("plan --prune -f -", "services: [{name: x.example.com, steer: {pool: shared}}]", false, `pool "shared", which is not in this document: there is no monitor "web"`)
+	w.wantOutput("plan --prune -f -", "services: [{name: x.example.com, steer: {pool: shared}}]", false, "monitor/web is in use by pool/shared")
 	w.wantOutput("apply -f -", "pools: [{name: shared, monitor: web, minAvailable: 2, endpoints: []}]", true, "pool shared is managed by terraform", "terraform:eu: endpoint shared/")
 
 	w.wantOutput("delete --yes endpoint/shared/e0 endpoint/shared/e1", "", true, "endpoint/shared/e0 is managed by terraform:eu")
