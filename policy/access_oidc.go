@@ -83,7 +83,7 @@ func (o *OIDC) CheckAt(level int) error {
 			p.Add(at+"/limits", "%v", err)
 		}
 		if r.Limits != nil && len(r.Limits) == 0 {
-			p.Add(at+"/limits", "the list is empty; list the objects that may be changed, or omit limits to allow all")
+			p.Add(at+"/limits", "the list of limits is empty; list the objects that may be changed, or omit limits to allow all")
 		}
 		if r.Email != "" && !strings.Contains(r.Email, "@") {
 			p.Add(at+"/email", "%q is not an email address", r.Email)

@@ -48,10 +48,10 @@ func (v *planValidator) validatePlan(d *DrillPlan) {
 		v.validateSimulation(at+"/simulate", m)
 	}
 	if d.LowerTTL != nil && len(d.Evacuate) == 0 {
-		p.Add(at+"/lowerTTL", "lowerTTL applies only to evacuate; a simulated failure comes without warning, and steps use a lowerTTL step")
+		p.Add(at+"/lowerTTL", "lowerTTL applies only to evacuate; remove it from a plan with simulate, or add a lowerTTL step to a plan with steps")
 	}
 	if (d.Ramp != nil || d.BackOver != 0) && len(d.Evacuate) == 0 {
-		p.Add(at, "ramp and returnOver apply only to evacuate; a simulated failure is immediate, and steps use ramp (on drain) and over (on restore)")
+		p.Add(at, "ramp and returnOver apply only to evacuate; remove them from a plan with simulate; in a plan with steps, set ramp on the drain step and over on the restore step")
 	}
 	v.validateRamp(at+"/ramp", d.Ramp)
 	v.validateReturnTime(at+"/returnOver", d.BackOver)
@@ -109,7 +109,7 @@ func (v *planValidator) validateRamp(at string, r *RampPlan) {
 		}
 	}
 	if len(r.BackWhen) > 0 {
-		v.p.Add(at+"/backWhen", "a drill rolls back as a whole; move this to the plan's abortWhen")
+		v.p.Add(at+"/backWhen", "a drill rolls back as a whole, so one ramp cannot have its own backWhen; move this to the plan's abortWhen")
 	}
 }
 
@@ -249,7 +249,7 @@ func (v *planValidator) validateStep(at string, st *DrillStep) {
 		p.Add(at+"/ramp", "ramp applies only to drain")
 	}
 	if st.Over != 0 && st.Restore == "" {
-		p.Add(at+"/over", "over applies only to restore; use ramp for a gradual drain")
+		p.Add(at+"/over", "over applies only to restore steps; to drain gradually, set ramp on the drain step")
 	}
 	v.validateRamp(at+"/ramp", st.Ramp)
 	v.validateReturnTime(at+"/over", st.Over)

@@ -78,7 +78,7 @@ func (v *treeValidator) validateInside(at string, in *Inside) {
 			switch at := fmt.Sprintf("%s/sources/%d", at, i); {
 			case !checkCIDR(at, network, v.p):
 			case network.Bits() == 0:
-				v.p.Add(at, "%s would give the inside answers to everybody; list only your own networks", network)
+				v.p.Add(at, "%s would give the inside answers to everybody, because it covers every address; list only your own networks", network)
 			case slices.Index(in.Sources, network) < i:
 				v.p.Add(at, "%s is listed twice", network)
 			}

@@ -262,7 +262,7 @@ func (o *Pool) validate(at string, regions, monitors map[string]int, list []Regi
 	if o.Unconfirmed != "" {
 		validate.OneOf(p, at+"/unconfirmed", "unconfirmed", o.Unconfirmed, UnconfirmedKeep, UnconfirmedRefuse)
 		if !o.allMonitoredBy(monitors, all, (*monitor.Monitor).ObservesRoles) {
-			p.Add(at+"/unconfirmed", "unconfirmed applies to a database primary, but not every endpoint of pool %q has a monitor that observes roles; add role: observe to the monitor (roles for http and https), or remove unconfirmed", o.Name)
+			p.Add(at+"/unconfirmed", "unconfirmed applies to a database primary, but not every endpoint of pool %q has a monitor that observes roles; remove unconfirmed, or add role: observe to the monitor (on an http or https monitor, set roles)", o.Name)
 		}
 	}
 	names := map[string]bool{}

@@ -252,7 +252,7 @@ func (r *SafetyRule) validate(at string, c *Config, owners map[dnszone.Name]stri
 	c.validateTargets(at+"/neverTogether", r.NeverTogether, p)
 	c.validateTargets(at+"/targets", r.Targets, p)
 	if len(r.Targets) > 0 && r.Gate == "" && r.MinBetween == 0 && len(r.Freeze) == 0 {
-		p.Add(at+"/targets", "targets applies only to gate, minBetween and freeze, and this rule has none of them")
+		p.Add(at+"/targets", "targets applies only to gate, minBetween and freeze, and this rule has none of them; add one of those settings, or remove targets")
 	}
 	if r.Gate != "" {
 		if err := apierr.CheckLabel(r.Gate); err != nil {
@@ -274,7 +274,7 @@ func (r *SafetyRule) validate(at string, c *Config, owners map[dnszone.Name]stri
 func (r *SafetyRule) validateAtLeast(at string, p *apierr.Problems) {
 	a := r.AtLeast
 	if r.Overall && (a == nil || r.Service != "") {
-		p.Add(at+"/overall", "overall counts across all services; it requires atLeast and cannot be used with service")
+		p.Add(at+"/overall", "overall counts across all services; it requires atLeast and cannot be used with service, so add atLeast and remove service, or remove overall")
 	}
 	if a == nil {
 		return
@@ -307,11 +307,11 @@ func (r *SafetyRule) validateAppliesTo(at string, p *apierr.Problems) {
 			p.Add(pointer, "%q is listed twice", who)
 		case who != ForAutomation:
 		case r.AtLeast == nil:
-			p.Add(pointer, "only atLeast applies to automation, where it decides what lastResort serves; failover never waits for a switch or a window, so apply this rule to operator and drill")
+			p.Add(pointer, "only atLeast applies to automation (automatic failover), which never waits for a switch or a window; add atLeast, or apply this rule only to operator and drill")
 		case r.Overall:
-			p.Add(pointer, "overall cannot apply to automation, because each service has its own lastResort")
+			p.Add(pointer, "overall cannot apply to automation (automatic failover), because each service has its own lastResort; remove overall, or apply this rule only to operator and drill")
 		case r.AtMost != nil || len(r.NeverTogether) > 0 || r.Gate != "" || r.MinBetween != 0 || len(r.Freeze) > 0 || r.MaxLoad != 0:
-			p.Add(pointer, "only atLeast applies to automation, but this rule has other settings too; split it into two rules")
+			p.Add(pointer, "only atLeast applies to automation (automatic failover), but this rule has other settings too; split it into two rules")
 		}
 	}
 }

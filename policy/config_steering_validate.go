@@ -140,7 +140,7 @@ func (v *treeValidator) validateService(at string, s *Service) {
 	if !s.InsideOnly() {
 		v.validateTree(at, &s.Steer, s.LastResort)
 	} else if s.LastResort != nil {
-		p.Add(at+"/lastResort", "this lastResort is for outside sources, but the service has no steer for them; add steer, or move lastResort under inside")
+		p.Add(at+"/lastResort", "this lastResort is for outside sources (queries from outside your own networks), but the service has no steer for them; add steer, or move lastResort under inside")
 	}
 	if s.Inside != nil {
 		v.validateInside(at+"/inside", s.Inside)
@@ -190,7 +190,7 @@ func (v *treeValidator) validateBranch(at string, s *Steering, depth int) {
 	}
 	kind, children := s.Kind()
 	if kind != "geo" && (s.Default != nil || s.Fence) {
-		p.Add(at, "default and fence apply only to geo, not to %s", kind)
+		p.Add(at, "default and fence apply only to geo, not to %s; remove them from this branch", kind)
 	}
 	v.validateLastResort(at+"/lastResort", s.LastResort, depth)
 	if kind != "pool" && s.Role != "" {
@@ -282,7 +282,7 @@ func (v *treeValidator) validateOptions(at, parent string, c *Branch) {
 		p.Add(at+"/bias", "bias must be between -99 and 99, not %d", c.Bias)
 	}
 	if parent != "nearest" && parent != "latency" && (c.Bias != 0 || c.Place != nil) {
-		p.Add(at, "bias and place apply only under nearest and latency, not under %s", parent)
+		p.Add(at, "bias and place apply only under nearest and latency, not under %s; remove them from this branch", parent)
 	}
 	if parent != "geo" && c.Match != nil {
 		p.Add(at+"/match", "match applies only under geo, not under %s", parent)

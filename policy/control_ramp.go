@@ -64,11 +64,11 @@ func (p *RampPlan) Ramp(kept int) (*Ramp, error) {
 	var r Ramp
 	switch {
 	case kept >= 100:
-		return nil, apierr.Errorf(apierr.Invalid, "a ramp to 100 %% changes nothing; remove it")
+		return nil, apierr.Errorf(apierr.Invalid, "a ramp to 100 %% changes nothing; remove the ramp, or set a lower share of traffic for the target to keep")
 	case (p.Over != 0) == (len(p.Steps) > 0):
 		return nil, apierr.Errorf(apierr.Invalid, `a ramp is either {"over": "10m"} or {"steps": [75, 50, 25, 0], "every": "2m"}`)
 	case p.Over != 0 && p.Every != 0:
-		return nil, apierr.Errorf(apierr.Invalid, "every applies only to steps; with over, the interval is calculated")
+		return nil, apierr.Errorf(apierr.Invalid, "every applies only to steps; with over, the interval is calculated, so remove every")
 	case p.Over < 0 || p.Over > MaxRampOver:
 		return nil, apierr.Errorf(apierr.Invalid, "over must be between 0 and %v, not %v", MaxRampOver, p.Over)
 	case p.Over != 0:
@@ -81,7 +81,7 @@ func (p *RampPlan) Ramp(kept int) (*Ramp, error) {
 		was := 100
 		for _, step := range r.Steps {
 			if step >= was || step < kept {
-				return nil, apierr.Errorf(apierr.Invalid, "steps %v must start below 100 and decrease to %d; each is the percentage kept after that step", p.Steps, kept)
+				return nil, apierr.Errorf(apierr.Invalid, "steps %v must start below 100 and decrease to %d; each is the percentage of traffic that the target keeps after that step", p.Steps, kept)
 			}
 			was = step
 		}

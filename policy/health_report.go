@@ -80,10 +80,10 @@ var roleNumbers = []string{"", monitor.RolePrimary, monitor.RoleReplica}
 // AppendBinary appends the encoded report to b. It fails if the report exceeds a limit.
 func (r *Report) AppendBinary(b []byte) ([]byte, error) {
 	if len(r.Vantage) > math.MaxUint8 {
-		return nil, apierr.Errorf(apierr.Invalid, "a vantage's id of %d octets; %d are allowed", len(r.Vantage), math.MaxUint8)
+		return nil, apierr.Errorf(apierr.Invalid, "the ID of the probing node has %d bytes; a health report allows %d", len(r.Vantage), math.MaxUint8)
 	}
 	if len(r.Opinions) > MaxOpinions {
-		return nil, apierr.Errorf(apierr.Invalid, "a report of %d opinions; %d are allowed: monitor fewer endpoints", len(r.Opinions), MaxOpinions)
+		return nil, apierr.Errorf(apierr.Invalid, "a health report has results for %d checks; %d are allowed: monitor fewer endpoints", len(r.Opinions), MaxOpinions)
 	}
 	flags := byte(0)
 	if r.Abstaining {
@@ -148,7 +148,7 @@ func appendReplication(b []byte, o *Opinion) []byte {
 func readReplication(b []byte, o *Opinion) error {
 	order := binary.LittleEndian
 	if int(b[0]) >= len(roleNumbers) {
-		return apierr.Errorf(apierr.Invalid, "a report has the unknown role %d", b[0])
+		return apierr.Errorf(apierr.Invalid, "a health report has the unknown role %d for a database; check that all nodes and agents run the same release", b[0])
 	}
 	o.Roles, o.Lag = true, LagUnknown
 	o.Standing = ReplicationStatus{
@@ -177,10 +177,10 @@ func (r *Report) UnmarshalBinary(b []byte) error {
 		return apierr.Errorf(apierr.Invalid, "an empty report")
 	}
 	if b[0] != reportVersion && b[0] != reportRoles {
-		return apierr.Errorf(apierr.Invalid, "a report in version %d of its form; this node knows none beyond version %d: bring both nodes to the same release", b[0], reportRoles)
+		return apierr.Errorf(apierr.Invalid, "a health report is in version %d of its format, but this node knows none beyond version %d: bring both nodes to the same release", b[0], reportRoles)
 	}
 	if len(b) < 3 || len(b) < reportHeaderSize+int(b[2]) {
-		return apierr.Errorf(apierr.Invalid, "a report of %d octets is cut short", len(b))
+		return apierr.Errorf(apierr.Invalid, "a health report of %d bytes is cut short; check that all nodes and agents run the same release", len(b))
 	}
 	if b[1]&^flagAbstains != 0 {
 		return apierr.Errorf(apierr.Invalid, "a report with unknown flags %#x", b[1])
@@ -193,11 +193,11 @@ func (r *Report) UnmarshalBinary(b []byte) error {
 	n := int(order.Uint32(b[16:]))
 	b = b[20:]
 	if n > MaxOpinions {
-		return apierr.Errorf(apierr.Invalid, "a report of %d opinions; %d are allowed", n, MaxOpinions)
+		return apierr.Errorf(apierr.Invalid, "a health report has results for %d checks; %d are allowed", n, MaxOpinions)
 	}
 	roles := len(b) - n*opinionSize
 	if roles < 0 || !got.Roles && roles != 0 || roles%replicationSize != 0 || roles/replicationSize > min(n, MaxReplicationStatuses) {
-		return apierr.Errorf(apierr.Invalid, "a report of %d octets does not hold the %d opinions it speaks of", whole, n)
+		return apierr.Errorf(apierr.Invalid, "a health report of %d bytes does not hold the %d probe results that it announces; check that all nodes and agents run the same release", whole, n)
 	}
 	got.Opinions = make([]Opinion, n)
 	for i := range got.Opinions {
@@ -205,14 +205,14 @@ func (r *Report) UnmarshalBinary(b []byte) error {
 		o.Key, o.Status, o.Against, o.Cause = order.Uint64(b), Status(b[8]), b[9], monitor.Cause(b[10])
 		o.Detail, o.Latency = order.Uint16(b[11:]), order.Uint32(b[13:])
 		if o.Status > Down {
-			return apierr.Errorf(apierr.Invalid, "opinion %d of a report has the unknown status %d", i, b[8])
+			return apierr.Errorf(apierr.Invalid, "probe result %d of a health report has the unknown status %d; check that all nodes and agents run the same release", i, b[8])
 		}
 		b = b[opinionSize:]
 	}
 	for ; len(b) > 0; b = b[replicationSize:] {
 		i := int(order.Uint32(b))
 		if i >= n {
-			return apierr.Errorf(apierr.Invalid, "a report has the role of opinion %d, and there are %d", i, n)
+			return apierr.Errorf(apierr.Invalid, "a health report gives a database role for probe result %d, but has only %d results; check that all nodes and agents run the same release", i, n)
 		}
 		if err := readReplication(b[4:], &got.Opinions[i]); err != nil {
 			return err

@@ -63,7 +63,7 @@ func (s *server) auditBreakGlass(c *gin.Context, text string) {
 // drainLocally handles CreateControl for the break-glass token, by creating a drain on this node only.
 func (s *server) drainLocally(c *gin.Context, in controlRequest) {
 	if in.Action != policy.Drain || in.StartsIn != 0 || in.Share != nil || in.Ramp != nil {
-		s.writeError(c, apierr.Errorf(apierr.Invalid, "the break-glass token can only create immediate drains"))
+		s.writeError(c, apierr.Errorf(apierr.Invalid, "the break-glass token can only create immediate drains; use an operator token for anything else"))
 		return
 	}
 	s.auditBreakGlass(c, "drain of "+in.Target+": "+in.Reason)

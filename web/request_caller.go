@@ -68,7 +68,7 @@ func (s *server) requireScope(c *gin.Context, objects ...string) bool {
 	who, state := callerOf(c), s.cfg.Node.State()
 	for _, o := range objects {
 		if !who.scopes.Allow(state, o) {
-			s.writeError(c, apierr.Errorf(forbidden, "%s is out of scope: %s is limited to %s", o, who.name, strings.Join(who.scopes, ", ")))
+			s.writeError(c, apierr.Errorf(forbidden, "%s is out of scope: %s is limited to %s; use a token with that scope, or ask an admin for one", o, who.name, strings.Join(who.scopes, ", ")))
 			return false
 		}
 	}

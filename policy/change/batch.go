@@ -58,7 +58,7 @@ func (b Batch) apply(tx *txn) error {
 		part := *tx
 		part.change, part.outcome = &c, &policy.Outcome{}
 		if !batchable[KindOf(p.Body)] {
-			return partError(i, len(b.Parts), p.Body, apierr.Errorf(apierr.Invalid, "this change cannot be part of a batch"))
+			return partError(i, len(b.Parts), p.Body, apierr.Errorf(apierr.Invalid, "this change cannot be part of a batch; send it in a request of its own"))
 		}
 		if err := part.applyScoped(p.Body); err != nil {
 			return partError(i, len(b.Parts), p.Body, err)

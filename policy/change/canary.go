@@ -101,7 +101,7 @@ func (tx *txn) checkCanaryNodes(p *apierr.Problems, id string, nodes []string) {
 		}
 	}
 	if len(nodes) > 0 && len(nodes) >= len(serving) {
-		p.Add("/nodes", "a canary cannot run on every node; choose fewer nodes, or publish the draft")
+		p.Add("/nodes", "a canary cannot run on every node, because some must keep the current configuration; choose fewer nodes, or publish the draft")
 	}
 }
 

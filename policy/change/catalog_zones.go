@@ -161,7 +161,7 @@ func (b ApproveCatalog) apply(tx *txn) error {
 	case !ok:
 		return NoSecondary(b.Catalog)
 	case catalog.Hold == "":
-		return apierr.Errorf(apierr.Conflict, "%s has no dropped zones that wait for approval", b.Catalog)
+		return apierr.Errorf(apierr.Conflict, "%s has no dropped zones that wait for approval; see meridian zone secondary status", b.Catalog)
 	case catalog.Last.Serial != b.Serial:
 		return apierr.Errorf(apierr.Stale, "catalog %s is now at serial %d, not %d; review it again", b.Catalog, catalog.Last.Serial, b.Serial)
 	}

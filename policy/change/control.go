@@ -130,7 +130,7 @@ func (b *PutControl) validate(reason string) error {
 	case b.Action == policy.Share && t.Kind == "service":
 		return apierr.Errorf(apierr.Invalid, "cannot set a share on a whole service, because its clients have nowhere else to go; set it on a region, pool or endpoint")
 	case b.GiveWay && b.Action != policy.Drain:
-		return apierr.Errorf(apierr.Invalid, "only a drain can give way; remove giveWay from this %s", b.Action)
+		return apierr.Errorf(apierr.Invalid, "only a drain can give way (be ignored when nothing else is available); remove giveWay from this %s", b.Action)
 	case b.Ramp != nil && b.Action != policy.Drain && b.Action != policy.Share:
 		return apierr.Errorf(apierr.Invalid, "a %s takes effect immediately; only drains and shares can have a ramp", b.Action)
 	}

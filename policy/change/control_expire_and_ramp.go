@@ -43,7 +43,7 @@ type ExpireControls struct{}
 
 func (ExpireControls) apply(tx *txn) error {
 	if len(tx.change.Override) > 0 {
-		return apierr.Errorf(apierr.Invalid, "scheduled starts and expiries cannot override a safety rule")
+		return apierr.Errorf(apierr.Invalid, "scheduled starts and expiries cannot override a safety rule; send this change without an override")
 	}
 	tx.checkPerControl = true
 	var all []policy.Control

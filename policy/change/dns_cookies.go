@@ -24,7 +24,7 @@ func (b RollCookies) apply(tx *txn) error {
 	}
 	if b.Step == policy.CookieLearn {
 		if b.Key.ID == "" || b.Key.ID == signing || len(b.Key.Sealed) == 0 || len(b.Key.Sealed) > 1<<10 {
-			return apierr.Errorf(apierr.Invalid, "a cookie key needs an id of its own, and 1 to 1024 bytes; %q has %d", b.Key.ID, len(b.Key.Sealed))
+			return apierr.Errorf(apierr.Invalid, "a DNS cookie key needs an id of its own, and a secret of 1 to 1024 bytes; %q has %d bytes", b.Key.ID, len(b.Key.Sealed))
 		}
 	}
 	tx.Cluster.Cookies = c.Step(b.Key, b.Due)

@@ -28,7 +28,7 @@ func TestFlattenExternalHostnames(t *testing.T) {
 			t.Errorf("at level %d there are %v to resolve (%v)", level, names, must)
 		}
 		if level == feature.Restore {
-			cl.reject(apierr.Invalid, "flattens db.example.org, but db.example.org is not in any hosted zone; flatten uses addresses from hosted zones, so set", put.Body)
+			cl.reject(apierr.Invalid, "flattens db.example.org, but db.example.org is not in any hosted zone; give the endpoint addresses instead", put.Body)
 			if err := CheckProposal(cl.s, put.Body); err == nil || !strings.Contains(err.Error(), "to flatten db.example.net, which no zone here holds, needs feature level 9 on every node, but ns1 supports only level 8; upgrade") {
 				t.Error(err)
 			}

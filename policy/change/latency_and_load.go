@@ -88,7 +88,7 @@ func (b PutLatency) store(tx *txn, beacon bool) error {
 			continue
 		}
 		if j, ok := seen[place{key, m.Region}]; ok {
-			p.Add(at, "%s and region %q are in /measurements/%d already", key, m.Region, j)
+			p.Add(at, "%s and region %q are in /measurements/%d already; send one measurement for each client group and region", key, m.Region, j)
 			continue
 		}
 		seen[place{key, m.Region}] = i
@@ -218,7 +218,7 @@ func checkCount(p *apierr.Problems, at string, n int) {
 	case n == 0:
 		p.Add(at, "the list is empty")
 	case n > MaxMeasured:
-		p.Add(at, "there are %d; the limit is %d per request", n, MaxMeasured)
+		p.Add(at, "the list has %d items; the limit is %d per request, so send them in several requests", n, MaxMeasured)
 	}
 }
 

@@ -72,7 +72,7 @@ func TestPutLatencyRefused(t *testing.T) {
 		"/measurements/2/region", "/measurements/2/ms", "/measurements/2/samples", "/measurements/3", "/measurements/4", "/measurements/5/region")
 	mustList(t, "the subjects", keys(cl.s.Latencies), "asn/9")
 	cl.reject(apierr.Invalid, "the list is empty", PutLatency{})
-	cl.reject(apierr.Invalid, "10001; the limit is 10000 per request", PutLatency{Measurements: make([]Measurement, MaxMeasured+1)})
+	cl.reject(apierr.Invalid, "10001 items; the limit is 10000 per request", PutLatency{Measurements: make([]Measurement, MaxMeasured+1)})
 	cl.reject(apierr.Invalid, "a maximum age must be between 1s and 720h0m0s, not 720h0m1s", PutLatency{[]Measurement{{"asn/1", "us", 1, 0}}, policy.MaxLatencyAge + units.Duration(time.Second)})
 	cl.accept(PutLatency{[]Measurement{{"asn/1", "us", policy.MaxRTTMillis, MaxSamples}}, policy.MaxLatencyAge})
 }

@@ -134,7 +134,7 @@ func (tx *txn) keepRecords(before *policy.State) error {
 		}
 		sets := answers(&before.Services.Ref(was[n]).Spec)
 		if len(sets) == 0 {
-			return apierr.Errorf(apierr.Conflict, "cannot keep the answers of %s as records, because a client without a location gets none now; give the service a default branch with an available endpoint first", n)
+			return apierr.Errorf(apierr.Conflict, "cannot keep the answers of %s as records, because the service now has no answer for a client without a location; give the service a default branch with an available endpoint first", n)
 		}
 		owners := []dnszone.Name{n}
 		if n.Wildcard() { // a wildcard record does not answer the names that attribute leaves take from it

@@ -62,7 +62,7 @@ func (tx *txn) checkBinding(secret string, b *secrets.Binding) error {
 	if len(p) == 0 {
 		return nil
 	}
-	refusal := apierr.Errorf(apierr.Conflict, "the binding excludes current uses of secret %s; add them to it, or remove them first", secret)
+	refusal := apierr.Errorf(apierr.Conflict, "the binding excludes current uses of secret %s, which would stop working; add them to the binding, or remove those uses first", secret)
 	refusal.Problems = p
 	return refusal
 }

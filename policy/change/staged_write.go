@@ -66,7 +66,7 @@ func (b StageChunk) apply(tx *txn) error {
 		tx.Staged.Delete(stale)
 	}
 	if total+len(b.Data) > MaxStaged {
-		return apierr.Errorf(apierr.Invalid, "staged writes of %d bytes and %d more are over the limit of %d", total, len(b.Data), MaxStaged)
+		return apierr.Errorf(apierr.Invalid, "large changes in progress hold %d bytes; those and %d more are over the limit of %d, so try again when they have finished", total, len(b.Data), MaxStaged)
 	}
 	s, ok := tx.Staged.Get(b.ID)
 	if b.Seq == 0 {

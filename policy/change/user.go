@@ -50,7 +50,7 @@ func checkUserRole(level int, role string, scopes policy.Scopes) error {
 // checkSealedPassword validates the length of a sealed password.
 func checkSealedPassword(password []byte) error {
 	if len(password) == 0 || len(password) > 1024 {
-		return apierr.Errorf(apierr.Invalid, "a sealed password has 1 to 1024 bytes, not %d", len(password))
+		return apierr.Errorf(apierr.Invalid, "the encrypted password must have 1 to 1024 bytes, not %d; set the password again", len(password))
 	}
 	return nil
 }

@@ -135,7 +135,7 @@ func (b EditZone) checkFields(p *apierr.Problems, at string, name dnszone.Name, 
 // narrower.
 func checkNoType(p *apierr.Problems, at string, typ uint16) {
 	if typ != 0 {
-		p.Add(at+"/type", "a type is not allowed here: this applies to every type at the name")
+		p.Add(at+"/type", "a type is not allowed here, because this operation applies to every record type at the name; remove type")
 	}
 }
 

@@ -122,7 +122,7 @@ func TestFlattenedAddressesCannotBeRemoved(t *testing.T) {
 	cl := newTestCluster(t)
 	cl.accept(PutZone{zone(t, "example.com", "lb.example.com A", "note.example.com TXT", "www.example.com TXT")})
 	for target, fragment := range map[string]string{
-		"lb.example.org":   "/pools/0/endpoints/0/hostname: endpoint/p/lb flattens lb.example.org, but lb.example.org is not in any hosted zone; flatten uses addresses from hosted zones, so set the endpoint's addresses, or omit resolve to return a CNAME",
+		"lb.example.org":   "/pools/0/endpoints/0/hostname: endpoint/p/lb flattens lb.example.org, but lb.example.org is not in any hosted zone; give the endpoint addresses instead of a hostname, or remove resolve: flatten to answer with a CNAME",
 		"none.example.com": "the zone example.com has no none.example.com",
 		"note.example.com": "note.example.com has neither A nor AAAA records",
 		"example.com":      "endpoint/p/lb flattens example.com, which service example.com steers; let that service steer this name too",

@@ -90,7 +90,7 @@ func (c *HTTPCheck) validateRoles(at string, p *apierr.Problems) {
 		{"path", c.Path != ""}, {"method", c.Method != ""}, {"headers", c.Headers != nil}, {"body", c.Body != nil}, {"followRedirects", c.FollowRedirects != 0},
 	} {
 		if k.is {
-			p.Add(at+"/"+k.key, "with roles, each role has its own path and the status decides; remove %s", k.key)
+			p.Add(at+"/"+k.key, "with roles, each role has its own path and the HTTP status decides the result; remove %s", k.key)
 		}
 	}
 }

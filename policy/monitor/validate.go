@@ -71,7 +71,7 @@ func (m *Monitor) validateKind(at string, p *apierr.Problems) {
 		}
 	}
 	if m.Exclusive && m.acceptsAnyRole() {
-		p.Add(at+"/exclusive", "exclusive allows only one endpoint to be up, but this monitor accepts every role; use a branch with role: primary for writes")
+		p.Add(at+"/exclusive", "exclusive allows only one endpoint to be up, but this monitor accepts every role; remove exclusive, and use a branch with role: primary for writes")
 	}
 	for pointer, ref := range m.Secrets() {
 		if err := apierr.CheckLabel(ref.Secret); err != nil {

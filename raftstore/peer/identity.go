@@ -112,13 +112,13 @@ func (id *Identity) clientConfig(proto, expect string, agent bool) *tls.Config {
 		SessionTicketsDisabled: true,
 		VerifyConnection: func(cs tls.ConnectionState) error {
 			if cs.NegotiatedProtocol != proto {
-				return fmt.Errorf("the other end does not speak %s", proto)
+				return fmt.Errorf("the other end does not speak %s; check that the address is the cluster port of a Meridian node", proto)
 			}
 			if err := id.verify(cs, role, x509.ExtKeyUsageServerAuth); err != nil {
 				return err
 			}
 			if got, _, _ := memberOf(cs.PeerCertificates[0], id.ClusterID); expect != "" && got != expect {
-				return fmt.Errorf("node %s answers where node %s is expected", got, expect)
+				return fmt.Errorf("node %s answers where node %s is expected; check that each node has its own cluster.advertise address", got, expect)
 			}
 			return nil
 		},

@@ -103,7 +103,7 @@ func (p *Port) HandleForAgents(name string, fn Handler) {
 // request was never sent. Call returns when ctx is done, and takes at most 3 s to connect.
 func (p *Port) Call(ctx context.Context, addr, name string, body []byte) ([]byte, error) {
 	if len(body) > MaxBody {
-		return nil, apierr.Errorf(apierr.Invalid, "a call of %d bytes is over the limit of %d", len(body), MaxBody)
+		return nil, apierr.Errorf(apierr.Invalid, "a request to another node has %d bytes, which is over the limit of %d", len(body), MaxBody)
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+addr+callPath+name, bytes.NewReader(body))
 	if err != nil {

@@ -327,9 +327,9 @@ func verifyAuditLine(l policy.AuditLine, text []byte, last policy.AuditLine, fir
 	case !first && l.Prev != last.Hash:
 		return fmt.Errorf("entry %d does not follow entry %d: the hashes do not match", l.Seq, last.Seq)
 	case first && l.Seq == 1 && l.Prev != "":
-		return errors.New("entry 1 refers to an earlier entry, which cannot exist")
+		return errors.New("entry 1 refers to an earlier entry, which cannot exist; the file was altered, so export the audit log again")
 	case enc.Encode(l) != nil || !bytes.Equal(bytes.TrimSpace(encoded.Bytes()), bytes.TrimSpace(text)):
-		return fmt.Errorf("entry %d contains text that an export never writes", l.Seq) // another parser might read that text instead
+		return fmt.Errorf("entry %d contains text that an export never writes, so the file was edited; export the audit log again", l.Seq) // another parser might read that text instead
 	}
 	e, err := l.Check(l.Prev)
 	if err != nil {
@@ -341,7 +341,7 @@ func verifyAuditLine(l policy.AuditLine, text []byte, last policy.AuditLine, fir
 	}
 	for id, v := range l.After {
 		if want, ok := sums[id]; !ok || policy.AuditSum(v) != want {
-			return fmt.Errorf("entry %d: %s does not match the recorded change", l.Seq, id)
+			return fmt.Errorf("entry %d: %s does not match the recorded change, so the entry was altered; export the audit log again and compare", l.Seq, id)
 		}
 	}
 	return nil

@@ -116,7 +116,7 @@ func runGet(cmd *cobra.Command, g *globalFlags, args, names []string, records ap
 	k, ok := findKind(args[0])
 	if health != (api.ListHealthParams{}) {
 		if k.name != "health" || len(args) > 1 {
-			return fmt.Errorf("--state, --pool and --region only work with get health and no endpoint name")
+			return fmt.Errorf("--state, --pool and --region only work with get health and no endpoint name; they filter the list of all endpoints, as in meridian get health --pool NAME")
 		}
 		k.list = func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListHealth(ctx, &health) }
 	}

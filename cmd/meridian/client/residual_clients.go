@@ -40,7 +40,7 @@ Give a control's ID, or a TARGET with --since. TARGET is one of
 				}
 				params = api.GetResidualParams{Target: args[0], Since: at.UTC()}
 			} else if since != "" {
-				return errors.New("--since only works with a target; for a control, the list starts when its TTL window closed")
+				return errors.New("--since only works with a target, such as region/us-east; for a control (such as a drain), leave it out: the list of clients then starts when cached DNS answers expired")
 			}
 			conn, err := g.connect()
 			if err != nil {

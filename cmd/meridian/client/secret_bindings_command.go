@@ -83,7 +83,7 @@ that the name may have.`,
 // secret.
 func addCurrentUses(b *api.SecretBinding, secret api.SecretAccess) error {
 	if len(secret.Uses) == 0 {
-		return fmt.Errorf("nothing uses secret %s yet; give --use and --to instead", secret.Name)
+		return fmt.Errorf("nothing uses secret %s yet, so --current has nothing to copy; give --use and --to instead", secret.Name)
 	}
 	for _, u := range secret.Uses {
 		if !slices.Contains(b.Uses, u.Use) {
@@ -94,7 +94,7 @@ func addCurrentUses(b *api.SecretBinding, secret api.SecretAccess) error {
 		}
 	}
 	if len(b.Destinations) == 0 && slices.ContainsFunc(b.Uses, func(use string) bool { return use != "ca" && use != "oidc" }) {
-		return fmt.Errorf("secret %s has no destination yet, so the binding would allow all; add --to", secret.Name)
+		return fmt.Errorf("secret %s has no destination yet, so the binding would allow all destinations; add --to with the hosts or networks that the secret may be sent to", secret.Name)
 	}
 	return nil
 }

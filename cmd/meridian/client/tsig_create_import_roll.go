@@ -75,7 +75,7 @@ func (w *tsigWrite) run(cmd *cobra.Command, secret, done string, send func(conn 
 		fields := strings.NewReplacer(
 			"{name}", created.Name, "{algorithm}", created.Algorithm, "{ALGORITHM}", strings.ToUpper(created.Algorithm), "{secret}", created.Secret)
 		if _, err := fields.WriteString(out, tsigFormats[w.format]); err != nil {
-			return fmt.Errorf("the secret was stored but could not be written, so roll the key: %w", err)
+			return fmt.Errorf("the secret was stored but could not be written out, and cannot be shown again, so roll the key (meridian tsig roll) to get a new one: %w", err)
 		}
 		out, done = cmd.ErrOrStderr(), strings.Replace(done, "\n", " Save the secret now: it will not be shown again.\n", 1)
 	}

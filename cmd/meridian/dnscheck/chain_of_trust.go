@@ -65,7 +65,7 @@ func Check(ctx context.Context, zone dnszone.Name, options Options) (*Report, er
 	top := zone
 	for ; c.Anchors[top.FQDN()] == nil; top = top.Parent() {
 		if top == dnszone.Root {
-			return nil, fmt.Errorf("no trust anchor is at or above %s", zone)
+			return nil, fmt.Errorf("no trust anchor is at or above %s, so its signatures cannot be verified; give a DS or DNSKEY record of this zone or of a parent zone as the anchor", zone)
 		}
 		path = append(path, top)
 	}
@@ -130,7 +130,7 @@ func (c *checker) checkInsecureDelegation(zone dnszone.Name, response *dns.Msg) 
 	}
 	sets := denialRRsets(response)
 	if len(sets) == 0 || response.Rcode == dns.RcodeNameError {
-		c.addProblem(fmt.Errorf("the signed parent does not prove that %s is an unsigned delegation", zone))
+		c.addProblem(fmt.Errorf("the signed parent does not prove that %s is an unsigned delegation; resolvers that validate DNSSEC will reject it, so check its NS records in the parent zone", zone))
 	}
 	for _, set := range sets {
 		_, err := set.verify(c.keys)

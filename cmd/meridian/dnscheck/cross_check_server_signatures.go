@@ -81,7 +81,7 @@ func (c *checker) takeSample(ctx context.Context, server string) (s serverSample
 		case len(set.records) > 0:
 			s.sets = append(s.sets, set)
 		case !denialCovers(response, q.Name), response.Rcode == dns.RcodeNameError && !denialCovers(response, "*"+below):
-			c.addProblem(fmt.Errorf("%s denies %s without a complete NSEC or NSEC3 proof", server, set))
+			c.addProblem(fmt.Errorf("%s denies %s without a complete NSEC or NSEC3 proof; resolvers that validate DNSSEC will reject this negative answer", server, set))
 		}
 		s.sets = append(s.sets, denialRRsets(response)...)
 	}

@@ -53,7 +53,7 @@ func New(ctx context.Context, cluster Cluster, zones []string, log *slog.Logger)
 	}
 	for _, name := range p.mirror.zoneFilter {
 		if p.mirror.zones[name] == nil {
-			return nil, fmt.Errorf("there is no zone %s that takes edits; see meridian zone list", name)
+			return nil, fmt.Errorf("there is no zone %s that takes edits (a secondary zone is read-only); see meridian zone list", name)
 		}
 	}
 	p.guard = newRemovalGuard(p.mirror.records())

@@ -112,11 +112,11 @@ func (n *Node) Ready() error {
 	case n.publisher.IsCorrupt():
 		return errors.New("this node's state differed from the majority's; it will answer again after it rejoins and catches up")
 	case err != nil:
-		return fmt.Errorf("the newest state cannot be compiled: %w", err)
+		return fmt.Errorf("the newest state cannot be compiled into DNS answers: %w", err)
 	case at.Index > 0:
 		return n.dns.CheckSigning()
 	case store != nil && store.Held():
-		return fmt.Errorf("this node is catching up with the others, and is at change %d", store.ReplicatedPosition().Index)
+		return fmt.Errorf("this node is catching up with the others, and is at change %d; try again shortly, or use another node", store.ReplicatedPosition().Index)
 	}
 	return fmt.Errorf("no state is published yet: %s", n.members.Problem())
 }

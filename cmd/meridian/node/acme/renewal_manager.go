@@ -102,7 +102,7 @@ func (m *Manager) Problem() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.problem == nil && stored.Failures > 0 {
-		return errors.New("the last order failed; the node that placed it has logged the cause")
+		return errors.New("the last order failed; the node that placed it has logged the cause, so search the nodes' logs for the certificate error")
 	}
 	return m.problem
 }

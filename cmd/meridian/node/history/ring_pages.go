@@ -141,7 +141,7 @@ func (p *page) assignColumns(checks map[int]string) error {
 	}
 	body, err := json.Marshal(pageHeader{names[:]})
 	if err == nil && len(body) > headerSize-headerPrefixSize {
-		err = fmt.Errorf("the names of its checks take %d bytes", len(body))
+		err = fmt.Errorf("the names of its checks take %d bytes, which is more than a health history file can hold", len(body))
 	}
 	for col := range checks {
 		if err == nil {

@@ -90,7 +90,7 @@ func (t *transfer) tooLarge() error {
 // written to the log.
 func describeBudgetError(err error) error {
 	if e, ok := errors.AsType[*budget.LimitError](err); ok {
-		return fmt.Errorf("the zone is over the limit of what the leader can spare of its %d MiB of memory; give every node more", e.Memory>>20)
+		return fmt.Errorf("the zone is over the limit of what the leader can spare of its %d MiB of memory; give every node more memory", e.Memory>>20)
 	}
 	return err
 }
@@ -165,7 +165,7 @@ func (t *transfer) readIXFR(have *dnszone.Zone, final uint32, rr zonefile.WireRe
 			serial, adding = serialOf(rr), true
 			p.replace(rr)
 		case serialOf(rr) != serial:
-			return nil, fmt.Errorf("the changes continue from serial %d instead of %d", serialOf(rr), serial)
+			return nil, fmt.Errorf("the changes continue from serial %d instead of %d, so the incremental transfer (IXFR) does not fit this copy of the zone", serialOf(rr), serial)
 		case serial == final:
 			return p.finish()
 		default:

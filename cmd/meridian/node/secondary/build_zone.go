@@ -136,7 +136,7 @@ func (p ixfrPatch) apply(rr zonefile.WireRecord, add bool) error {
 		return nil
 	}
 	if _, ok := set.data[key]; !ok {
-		return fmt.Errorf("the changes delete a missing %s record of %s", zonefile.TypeString(rr.Type), rr.Name)
+		return fmt.Errorf("the changes delete a missing %s record of %s, so the incremental transfer (IXFR) does not fit this copy of the zone", zonefile.TypeString(rr.Type), rr.Name)
 	}
 	delete(set.data, key)
 	return nil

@@ -112,7 +112,7 @@ func (c *apexClient) findParent(ctx context.Context) (parent dnszone.Name, hosts
 			return parent, hosts, nil
 		}
 	}
-	return "", nil, errors.New("the resolver knows no zone above this one")
+	return "", nil, errors.New("the resolver knows no zone above this one, so the parent's nameservers cannot be found")
 }
 
 // resolve sends a recursive query to the policy's resolver, or else to the node's.

@@ -37,7 +37,7 @@ func (m *Manager) handleJoin(ctx context.Context, r peer.JoinRequest) (peer.Join
 func (m *Manager) admit(ctx context.Context, r peer.JoinRequest, from string) (peer.JoinReply, error) {
 	store := m.store.Load()
 	if store == nil {
-		return peer.JoinReply{}, apierr.Errorf(apierr.Unavailable, "this node cannot accept joins right now")
+		return peer.JoinReply{}, apierr.Errorf(apierr.Unavailable, "this node cannot accept joins right now, because it is still starting; try again, or join through another node")
 	}
 	s := store.State()
 	if err := apierr.CheckLabel(r.NodeLabel); err != nil {

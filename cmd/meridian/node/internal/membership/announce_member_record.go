@@ -85,7 +85,7 @@ func (m *Manager) HandleAnnounce(ctx context.Context, from string, body []byte) 
 		m.discovery.noteAddress(record, member.Cluster) // so that a leader can be elected
 	}
 	if !ok || member.ID != from || m.Leaders.Leaderless() > 0 {
-		return nil, apierr.Errorf(apierr.Unavailable, "node %s cannot be recorded here now", from)
+		return nil, apierr.Errorf(apierr.Unavailable, "node %s cannot be recorded here now: this node does not know it as a member, or has no leader; see meridian cluster status", from)
 	}
 	member.Voter, member.Agent, member.Absent = record.Voter, record.Agent, record.Absent // members may not set these themselves
 	if member.Agent {
@@ -95,7 +95,7 @@ func (m *Manager) HandleAnnounce(ctx context.Context, from string, body []byte) 
 		return nil, nil
 	}
 	if !m.announceThrottle.allow(from, time.Now()) {
-		return nil, apierr.Errorf(apierr.TooMany, "a member may announce itself once in %v", MaintenanceInterval)
+		return nil, apierr.Errorf(apierr.TooMany, "a member may announce itself once in %v, and this one did so too soon; it will retry by itself", MaintenanceInterval)
 	}
 	return nil, m.commitRecord(ctx, member)
 }

@@ -60,7 +60,7 @@ const replacedLabelPrefix = "left-for-"
 func (m *Manager) HandleRejoin(ctx context.Context, from string, r peer.JoinRequest) (peer.JoinReply, error) {
 	store := m.store.Load()
 	if store == nil {
-		return peer.JoinReply{}, apierr.Errorf(apierr.Unavailable, "this node cannot accept joins right now")
+		return peer.JoinReply{}, apierr.Errorf(apierr.Unavailable, "this node cannot accept joins right now, because it is still starting; try again, or join through another node")
 	}
 	was, ok := store.State().Members.Get(from)
 	if find.IsLeftBehind(m.State(), from) {
@@ -70,7 +70,7 @@ func (m *Manager) HandleRejoin(ctx context.Context, from string, r peer.JoinRequ
 		ok = true
 	}
 	if !ok || was.Agent || from == r.NodeID {
-		return peer.JoinReply{}, apierr.Errorf(apierr.Unavailable, "this node knows no member %s that could rejoin as %s", from, r.NodeID)
+		return peer.JoinReply{}, apierr.Errorf(apierr.Unavailable, "this node knows no member %s that could rejoin as %s; see meridian cluster status, or start the node with an empty data directory and MERIDIAN_TOKEN", from, r.NodeID)
 	}
 	r.Agent, r.Key = false, nil
 	return m.admit(ctx, r, from)
@@ -80,7 +80,7 @@ func (m *Manager) HandleRejoin(ctx context.Context, from string, r peer.JoinRequ
 func (m *Manager) demoteVoter(ctx context.Context, was policy.Member, next string) error {
 	store := m.store.Load()
 	if store == nil {
-		return apierr.Errorf(apierr.Unavailable, "this node cannot accept joins right now")
+		return apierr.Errorf(apierr.Unavailable, "this node cannot accept joins right now, because it is still starting; try again, or join through another node")
 	}
 	if err := store.Remove(ctx, was.ID); err != nil {
 		return err

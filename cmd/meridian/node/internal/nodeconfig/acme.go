@@ -35,9 +35,9 @@ func (c *Config) validateACME(p *apierr.Problems) {
 	case c.Role == RoleAgent:
 		p.Add("/acme", "an agent does not serve TLS; remove acme")
 	case !c.ACMEForAPI() && !c.ACMEForDNS():
-		p.Add("/acme", "no listener would use the certificate; check acme.for, remove the certificate files, or set dns.tls.listen")
+		p.Add("/acme", "no listener would use the certificate from acme; check acme.for, remove the certificate files from this configuration, or set dns.tls.listen")
 	case c.ACMEForAPI() && c.API.Insecure && len(c.ACME.For) == 0:
-		p.Add("/acme", "this turns on HTTPS for the API; remove api.insecure, or keep plain HTTP with for: [dns]")
+		p.Add("/acme", "acme turns on HTTPS for the API, but api.insecure asks for plain HTTP; remove api.insecure, or keep plain HTTP with for: [dns]")
 	}
 	c.ACME.Validate(p)
 }

@@ -14,7 +14,7 @@ type Dnstap = dnstap.Config
 
 func (c *Config) validateTelemetry(p *apierr.Problems) {
 	if c.Role == RoleAgent && !c.Metrics.IsZero() {
-		p.Add("/metrics", "an agent has no tokens, and its metrics name no services or endpoints; remove metrics")
+		p.Add("/metrics", "the metrics settings do not apply to an agent: an agent has no tokens, and its metrics name no services or endpoints; remove metrics")
 	}
 	c.Metrics.Validate(p)
 	switch {

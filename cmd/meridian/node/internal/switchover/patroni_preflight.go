@@ -37,7 +37,7 @@ func (sw *Switcher) patroniCheck(s *policy.State, pool *policy.Pool, endpoint st
 			return c, nil
 		}
 	}
-	return policy.Check{}, fmt.Errorf("calls to Patroni need an http or https monitor, but none checks %s/%s", pool.Name, endpoint)
+	return policy.Check{}, fmt.Errorf("calls to Patroni need an http or https monitor, but none checks %s/%s; add such a monitor to its pool", pool.Name, endpoint)
 }
 
 // PreflightPatroni asks Patroni whether a pool could switch over, as a preflight check for a drill that takes out its

@@ -110,7 +110,7 @@ func (in *Incoming) HandleNotify(_ context.Context, r *dnsserver.Request) {
 	case source == nil:
 		r.Fail(dns.RcodeNotAuth, "not a secondary for this zone")
 	case !source.AcceptsNotify(from, r.Key):
-		r.Fail(dns.RcodeRefused, "the sender is not in primaries or allowNotify")
+		r.Fail(dns.RcodeRefused, "the sender is not in primaries or allowNotify of this secondary zone")
 	default:
 		in.inbox.Add(secondary.Notices{r.Name: from})
 		response := r.Response(dns.RcodeSuccess)

@@ -89,7 +89,7 @@ func (v *Vantage) recordReport(from string, body []byte) ([]byte, error) {
 		return nil, err
 	}
 	if r.Vantage != from {
-		return nil, apierr.Errorf(apierr.Invalid, "a report of vantage %s from node %s", r.Vantage, from)
+		return nil, apierr.Errorf(apierr.Invalid, "a report of vantage %s came from node %s, but a node may send only its own probe results", r.Vantage, from)
 	}
 	v.AddReport(r)
 	return nil, nil
