@@ -5721,6 +5721,7 @@ components:
         more: {type: integer, description: The number of targets not listed.}
         moves: {type: array, items: {$ref: '#/components/schemas/ForecastMove'}, description: 'Up to 300 moves between regions, largest first.'}
         sources: {type: array, items: {type: string}, description: 'The sources of the clients'' weights, best first: `requests`, `queries` or `population`.'}
+        inside: {type: array, items: {type: string}, description: 'Up to 50 pools that the inside clients of a service would leave. Their load is not predicted, so the result is then `unknown` or worse.'}
         unreported: {type: array, items: {type: string}, description: Up to 50 regions and pools whose load is needed but was not reported.}
       examples: [{"lost": "region/us-east", "result": "overloaded", "headroom": -0.4, "moved": 0.5, "stranded": 0, "addedKm": 6200, "targets": [{"target": "region/eu-central", "result": "overloaded", "affected": true, "gain": 0.5, "limit": 1000, "now": 700, "predicted": 1400, "atLeast": 1400}], "moves": [{"country": "US", "from": "us-east", "to": "eu-central", "share": 0.5, "load": 700, "addedKm": 6200}], "sources": ["requests"]}]
     ForecastLoad:

@@ -41,7 +41,9 @@ type Forecast struct {
 	Sources  []string     `json:"sources"`           // of the weights of the clients that move
 	// Unreported lists the regions and pools whose unknown load the forecast needs.
 	Unreported []string `json:"unreported,omitempty"`
-	More       int      `json:"more,omitempty"` // number of targets omitted by Trim
+	// Inside lists the pools that inside clients would leave. Where they would go is not predicted.
+	Inside []string `json:"inside,omitempty"`
+	More   int      `json:"more,omitempty"` // number of targets omitted by Trim
 }
 
 // TargetLoad is the load of a region or pool before and after a change.
@@ -195,6 +197,7 @@ func (f *Forecast) Trim() *Forecast {
 		f.Targets, f.More = f.Targets[:maxTargets], n-maxTargets
 	}
 	f.Unreported = f.Unreported[:min(len(f.Unreported), maxTargets)]
+	f.Inside = f.Inside[:min(len(f.Inside), maxTargets)]
 	return f
 }
 
@@ -242,7 +245,15 @@ func (f *Forecast) Warnings() (list []string) {
 			list = append(list, f.Describe(t))
 		}
 	}
-	return list
+	return append(list, f.insideTexts()...)
+}
+
+// insideTexts says that inside clients would move, if any would.
+func (f *Forecast) insideTexts() []string {
+	if len(f.Inside) == 0 {
+		return nil
+	}
+	return []string{"inside clients would leave " + strings.Join(f.Inside[:min(len(f.Inside), maxDescribed)], ", ") + ", and the load that they move is not predicted"}
 }
 
 // Check returns the forecast as the result and text of a drill's preflight check, with the loads to keep for its
@@ -263,7 +274,7 @@ func (f *Forecast) Check() (result, text string, loads *policy.LoadForecast) {
 	if f.Result == Stranded {
 		texts = append(texts, "some clients would get no answer")
 	}
-	if len(texts) == 0 {
+	if texts = append(texts, f.insideTexts()...); len(texts) == 0 {
 		return policy.CheckOK, "no other region or pool would gain clients", nil
 	}
 	result = cmp.Or(map[string]string{OK: policy.CheckOK, Overloaded: policy.CheckFail}[f.Result], policy.CheckWarn)

@@ -345,7 +345,7 @@ func (m *Model) appendTransfers(list []transfer, u *unit, class int, was, then [
 
 // Predict returns the forecast for the model's change.
 func (m *Model) Predict(loads Loads) *Forecast {
-	return m.forecast(m.transfers(m.after, nil), nil, m.siteLoads(loads))
+	return m.noteInside(m.forecast(m.transfers(m.after, nil), nil, m.siteLoads(loads)), m.insidePools(), nil)
 }
 
 // Lose returns a forecast for the loss of each target, in addition to the model's change. Each forecast is for the
@@ -373,9 +373,9 @@ func (m *Model) Lose(targets []string, candidates []Peak) []*Forecast {
 			}
 		}
 	}
-	list := make([]*Forecast, len(targets))
+	list, inside := make([]*Forecast, len(targets)), m.insidePools()
 	for i, l := range losses {
-		list[i] = m.forecast(l.transfers, l.endpoints, l.worst)
+		list[i] = m.noteInside(m.forecast(l.transfers, l.endpoints, l.worst), inside, l.endpoints)
 		list[i].Lost, list[i].At = targets[i], candidates[l.at].At
 	}
 	return list

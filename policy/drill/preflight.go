@@ -317,26 +317,29 @@ func strandedServices(s *policy.State, p *policy.DrillPlan) message.Text {
 	affected := affectedEndpoints(s, p)
 	var bad []string
 	for id, o := range s.Services.All {
-		before, after := 0, 0
-		forces := s.ActiveControls(id)
-		for name := range s.PoolsOf(&o.Spec) {
-			pool, ok := s.Pools.Get(name)
-			if !ok {
-				continue
-			}
-			for i := range pool.Spec.Endpoints {
-				v := endpoint{&pool.Spec, &pool.Spec.Endpoints[i]}
-				if f := forces.EffectOn(v.pool, v.e); !v.up(s) || f.Drained != "" || f.Down != "" {
+		for side := range o.Spec.Sides {
+			before, after := 0, 0
+			forces := s.ActiveControls(id)
+			for name := range s.PoolsOf(side) {
+				pool, ok := s.Pools.Get(name)
+				if !ok {
 					continue
 				}
-				before++
-				if !affected[v.id()] {
-					after++
+				for i := range pool.Spec.Endpoints {
+					v := endpoint{&pool.Spec, &pool.Spec.Endpoints[i]}
+					if f := forces.EffectOn(v.pool, v.e); !v.up(s) || f.Drained != "" || f.Down != "" {
+						continue
+					}
+					before++
+					if !affected[v.id()] {
+						after++
+					}
 				}
 			}
-		}
-		if before > 0 && after == 0 {
-			bad = append(bad, id)
+			if before > 0 && after == 0 {
+				bad = append(bad, id)
+				break
+			}
 		}
 	}
 	if len(bad) == 0 {

@@ -3562,6 +3562,9 @@ type Forecast struct {
 	// Headroom The smallest unused share of a capacity; negative for an overload. Absent if unknown.
 	Headroom *float64 `json:"headroom,omitempty"`
 
+	// Inside Up to 50 pools that the inside clients of a service would leave. Their load is not predicted, so the result is then `unknown` or worse.
+	Inside []string `json:"inside,omitempty,omitzero"`
+
 	// Lost The target that is lost.
 	//
 	// Examples: region/us-east

@@ -147,6 +147,9 @@ func printForecast(w io.Writer, title string, f *api.Forecast, details bool) {
 	if f.More > 0 && details {
 		fmt.Fprintf(w, "  and %d more regions and pools\n", f.More)
 	}
+	if len(f.Inside) > 0 {
+		fmt.Fprintf(w, "  Inside clients would leave %s. The load that they move is not predicted.\n", shortList(f.Inside))
+	}
 	if len(f.Unreported) > 0 {
 		fmt.Fprintf(w, "  No load is reported for %s (meridian load set).\n", shortList(f.Unreported))
 	}

@@ -1,0 +1,57 @@
+package capacity
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/steer"
+)
+
+// insidePools returns the pools of the services' inside trees, each with whether the model's change takes clients from
+// one of its endpoints. The model does not follow inside clients.
+func (m *Model) insidePools() map[poolKey]bool {
+	pools := map[poolKey]bool{}
+	for id, o := range m.after.state.Services.Refs {
+		if o.Spec.Inside == nil {
+			continue
+		}
+		for name := range m.after.state.PoolsOf(o.Spec.InsideService()) {
+			was, is := m.before.poolsOf(id)(name), m.after.poolsOf(id)(name)
+			pools[poolKey{id, name}] = was != nil && slices.ContainsFunc(is.Members, func(now steer.Member) bool {
+				i := slices.IndexFunc(was.Members, func(old steer.Member) bool { return old.ID == now.ID })
+				return i >= 0 && servedShare(&now) < servedShare(&was.Members[i])
+			})
+		}
+	}
+	return pools
+}
+
+// servedShare returns the percentage of its usual clients that a member gets.
+func servedShare(m *steer.Member) int {
+	if m.Drained != "" || m.Status == policy.Down {
+		return 0
+	}
+	return m.Share
+}
+
+// noteInside makes f unknown at best if clients leave one of the pools, which are the result of insidePools.
+func (m *Model) noteInside(f *Forecast, pools map[poolKey]bool, lost map[string]policy.Status) *Forecast {
+	left := map[string]bool{}
+	for key, changes := range pools {
+		if changes || slices.ContainsFunc(m.after.poolsOf(key.service)(key.pool).Members, func(member steer.Member) bool {
+			_, gone := lost[member.ID]
+			return gone
+		}) {
+			left["pool/"+key.pool] = true
+		}
+	}
+	if len(left) == 0 {
+		return f
+	}
+	f.Inside = slices.Sorted(maps.Keys(left))
+	if severity(f.Result) < severity(Unknown) {
+		f.Result, f.Headroom = Unknown, nil
+	}
+	return f
+}
