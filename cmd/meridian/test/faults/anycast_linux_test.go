@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -34,6 +35,7 @@ type anycastSite struct {
 	t               *testing.T
 	machine, router *harness.Namespace
 	checker         *exec.Cmd
+	dir             string // holds the files of each BIRD, named after the last part of its address
 }
 
 // newAnycastSite connects the two namespaces, and starts BIRD in both.
@@ -45,7 +47,7 @@ func newAnycastSite(t *testing.T) *anycastSite {
 	if _, ok := harness.FindProgram("dig"); !ok {
 		t.Skip("dig is not installed (Debian: apt-get install bind9-dnsutils)")
 	}
-	s := &anycastSite{t: t, machine: harness.NewNamespace(t, "anycast"), router: harness.NewNamespace(t, "router")}
+	s := &anycastSite{t: t, dir: t.TempDir(), machine: harness.NewNamespace(t, "anycast"), router: harness.NewNamespace(t, "router")}
 	for addr := range anycastRoutes {
 		s.machine.AddAddress(addr, "lo")
 	}
@@ -57,9 +59,9 @@ func newAnycastSite(t *testing.T) *anycastSite {
 		end.ns.MustRun("ip", "address", "add", "198.51.100."+end.host+"/24", "dev", "eth0")
 		end.ns.MustRun("ip", "address", "add", "2001:db8:1::"+end.host+"/64", "dev", "eth0", "nodad")
 		end.ns.MustRun("ip", "link", "set", "eth0", "up")
-		file := filepath.Join(t.TempDir(), "bird.conf")
+		file := filepath.Join(s.dir, end.host)
 		harness.WriteFile(t, file, end.config)
-		end.ns.Start(nil, bird, "-f", "-c", file, "-s", file+".ctl")
+		end.ns.Start(nil, bird, "-f", "-c", file, "-s", file+".ctl", "-P", file+".pid")
 	}
 	t.Cleanup(s.killChecker)
 	return s
@@ -205,7 +207,12 @@ func TestAnycast(t *testing.T) {
 	s.startChecker()
 	s.await("they are back", s.served)
 
-	s.machine.MustRun("ip", "route", "add", "blackhole", "198.51.100.1")
-	s.machine.MustRun("ip", "route", "add", "blackhole", "2001:db8:1::1")
-	s.await("a silent machine's routes are gone", s.gone)
+	// To the router, a hung BIRD looks like a dead machine whose link is still up.
+	text, err := os.ReadFile(filepath.Join(s.dir, "53.pid"))
+	c.Must(err)
+	pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
+	c.Must(err)
+	c.Must(syscall.Kill(pid, syscall.SIGSTOP))
+	s.await("a hung BIRD's routes are gone", s.gone)
+	c.Must(syscall.Kill(pid, syscall.SIGCONT))
 }
