@@ -23,8 +23,10 @@ function curve({ startAt, points }: Tail) {
       times.push(start + p.from)
       values.push(null)
     }
-    times.push(start + p.from + 0.001, start + p.to)
-    values.push(100 * p.share, 100 * p.share)
+    for (const at of p.to > p.from ? [Math.max(p.from, end) + 0.001, p.to] : [p.to]) {
+      times.push(start + at)
+      values.push(100 * p.share)
+    }
     end = p.to
   }
   return { times, values }
@@ -33,13 +35,14 @@ function curve({ startAt, points }: Tail) {
 /** How traffic leaves a drained target, as a share of its rate before. */
 export function TailPanel({ tail }: { tail: Tail }) {
   const { times, values } = curve(tail)
+  const most = 25 * Math.ceil(Math.max(100, ...values.map((v) => v ?? 0)) / 25)
   const pending = tail.problem || times.length === 0 ? 'unknown' : 'not reached'
   const milestones = [[50, tail.gone50], [90, tail.gone90], [99, tail.gone99]] as const
   return (
     <Panel title="Traffic leaving" note={tail.source === 'load' ? 'Measured from the loads that your servers report.' : 'Measured from your access logs.'}>
       {times.length > 1 && (
-        <Chart label="Traffic as a share of its rate before" times={times} format={percent}
-          lines={[{ label: 'Share of the traffic before the drain', color: 'var(--m-accent)', values, fill: true }]} />
+        <Chart label="Traffic as a share of its rate before" times={times} format={percent} most={most}
+          lines={[{ label: 'Still arriving', color: 'var(--m-accent)', values, fill: true }]} />
       )}
       <dl className="facts">
         {milestones.map(([share, seconds]) => (
