@@ -23,7 +23,7 @@ func (s *State) ValidSince(before *State) (part *Config, ok bool) {
 			k.copyToConfig(s, c)
 		}
 	}
-	t := &treeValidator{c: c, p: new(apierr.Problems), pools: map[string]int{}, sizes: map[string]treeSize{}, validLists: map[branchListKey]bool{}}
+	t := &treeValidator{c: c, p: new(apierr.Problems), pools: map[string]int{}, sizes: map[string]treeSize{}, onPath: map[string]int{}, validLists: map[branchListKey]bool{}}
 	t.monitors = validate.UniqueNames(t.p, "", c.Monitors, func(m monitor.Monitor) string { return m.Name }, apierr.CheckLabel)
 	t.templates = validate.UniqueNames(t.p, "", c.Templates, func(o Template) string { return o.Name }, apierr.CheckLabel)
 	part = new(Config)
