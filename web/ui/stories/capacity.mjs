@@ -16,7 +16,7 @@ export default {
       await s.go(page, '/capacity', 'Capacity')
       const loss = panel('If region/us-east is lost')
       await s.sees(loss.getByText(bar), 90_000)
-      await s.sees(page.getByText('The other regions can take the traffic of any single loss.'))
+      await s.sees(page.getByText('If any one region or provider fails, the other regions can take the traffic.'))
       await s.until('the shares agree', async () => {
         const cli = spawnSync(bin, ['capacity', 'region/us-east'], { encoding: 'utf8', env: { ...process.env, MERIDIAN_ADDR: s.addr, MERIDIAN_TOKEN: s.token } })
         const share = /[\d.]+ % of clients move/.exec(cli.stdout)

@@ -38,7 +38,7 @@ export default {
       await f.save('Save changes')
       assert.deepEqual((await f.stored(service)).inside, inside)
       await s.go(page, `${service}?client=10.0.0.1`)
-      await s.sees(page.getByText('Sources outside your networks get no records.'))
+      await s.sees(page.getByText('Queries from outside your networks get no records.'))
       await s.sees(page.getByRole('region', { name: 'The inside steering tree' }).locator('[data-kept=true]').getByText('web-ap-southeast'))
       await s.look(page, 'inside tree')
     })

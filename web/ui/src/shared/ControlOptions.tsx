@@ -37,18 +37,18 @@ export function ControlOptions({ plan, change, mistakes }: OptionProps) {
       </SimpleGrid>
       {details && (
         <SimpleGrid cols={{ base: 1, sm: 2 }} spacing="xs">
-          {plan.action === 'share' && text('share', 'Percent to keep', 'The target keeps this share of its usual clients.')}
+          {plan.action === 'share' && text('share', 'Percent to keep', 'The target keeps this share of its usual clients, and the rest are sent elsewhere.')}
           {pace === 'even' && text('over', 'Spread over', 'Clients move in ten even steps during this time.')}
           {pace === 'steps' && text('steps', 'Percent kept after each step', `The list must end with ${last}.`)}
-          {pace === 'steps' && text('every', 'Time between steps', 'The first step is taken at the start.')}
+          {pace === 'steps' && text('every', 'Time between steps', 'The first step happens as soon as this change starts.')}
           {plan.start === 'delay' && text('delay', 'Delay', 'You can schedule up to 90 days ahead.')}
           {plan.start === 'time' && text('time', `Start time (${plan.utc ? 'UTC' : 'your local time'})`, 'You can schedule up to 90 days ahead.', 'datetime-local')}
-          {plan.end === 'other' && text('duration', 'Lift after', 'This time counts from the start.')}
+          {plan.end === 'other' && text('duration', 'Lift after', 'Meridian undoes this change automatically, this long after it starts.')}
         </SimpleGrid>
       )}
       {pace !== 'once' && <Conditions plan={plan} change={change} />}
       {plan.action === 'drain' && (
-        <Checkbox label="Give way if nothing else works" description="The drained endpoints then serve clients who have no other working endpoint."
+        <Checkbox label="Give way if nothing else works" description="If all other endpoints for a client are down, Meridian sends that client to the drained endpoints anyway. Leave this off if you will power them off."
           checked={plan.giveWay} onChange={(e) => change({ giveWay: e.currentTarget.checked })} />
       )}
     </>
@@ -65,8 +65,8 @@ function Conditions({ plan, change }: Omit<OptionProps, 'mistakes'>) {
   )
   return (
     <SimpleGrid cols={{ base: 1, sm: 2 }} spacing="xs">
-      {list('pauseWhen', 'Pause when', 'The steps wait while one of these is true.')}
-      {list('backWhen', 'Go back when', 'The steps are reversed if one of these is true.')}
+      {list('pauseWhen', 'Pause when', 'Meridian stops moving more traffic while any of these conditions is true.')}
+      {list('backWhen', 'Go back when', 'Meridian moves the traffic back if any of these conditions becomes true.')}
     </SimpleGrid>
   )
 }

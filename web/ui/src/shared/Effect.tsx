@@ -28,7 +28,7 @@ export function EffectTable({ effect, rows = 6, down }: { effect: Schemas['Effec
   const shown = effect.moves.slice(0, rows)
   return (
     <Stack gap={4}>
-      <Text size="sm"><b className="mono">{effect.service}</b>{effect.inside && ' (inside)'}: <b>{percent(effect.moved)}</b> of all clients get a different answer. <Text span size="xs" c="dimmed">Clients are {weightedBy(effect.source ? [effect.source] : [])}.</Text></Text>
+      <Text size="sm"><b className="mono">{effect.service}</b>{effect.inside && ' (inside)'}: <b>{percent(effect.moved)}</b> of all clients get a different answer. <Text span size="xs" c="dimmed">Shares of clients are {weightedBy(effect.source ? [effect.source] : [])}.</Text></Text>
       <Table verticalSpacing={3} fz="sm" className="num moves">
         <Table.Thead><Table.Tr><Table.Th>Clients in</Table.Th><Table.Th>From</Table.Th><Table.Th>To</Table.Th><Table.Th ta="right" className="nowrap">Of all clients</Table.Th></Table.Tr></Table.Thead>
         <Table.Tbody>
@@ -57,11 +57,11 @@ export function EffectOf({ service, assume, rows, down }: { service: string; ass
 
 /** What an object that is new does not do by itself, and what it takes. */
 const alone: Record<string, string> = {
-  region: 'A region gets traffic once a service uses a pool with endpoints there.',
-  pool: 'A pool gets traffic once a service uses it.',
-  monitor: 'A monitor starts probing once a pool uses it.',
-  provider: 'A provider gets traffic through its regions.',
-  template: 'A template takes effect once a service uses it.',
+  region: 'To send traffic to a new region, put a pool in the region and use that pool in a service.',
+  pool: 'To send traffic to a new pool, choose the pool in the steering of a service.',
+  monitor: 'To start the health checks of a new monitor, choose the monitor in a pool.',
+  provider: 'To send traffic to a new provider, name it in a region, put a pool in that region, and use the pool in a service.',
+  template: 'To put a new template to use, choose the template in the steering of a service.',
 }
 
 /** Whose answers a change gives to others, the largest services first; where there are none, what it takes that there are. Records of zones are answered to everybody alike. */
@@ -77,5 +77,5 @@ export function Effects({ list, records = 0, edits, most = 3, rows = 4 }: { list
     )
   }
   const made = new Set(edits.filter((e) => e.op === 'add' && !e.field).map((e) => e.object.slice(0, e.object.indexOf('/'))))
-  return <Text size="sm">{others ? `Steered answers stay the same. ${others}` : 'No clients move.'} {Object.entries(alone).filter(([kind]) => made.has(kind)).map(([, text]) => text).join(' ')}</Text>
+  return <Text size="sm">{others ? `The DNS answers of your services stay the same. ${others}` : 'No clients move.'} {Object.entries(alone).filter(([kind]) => made.has(kind)).map(([, text]) => text).join(' ')}</Text>
 }

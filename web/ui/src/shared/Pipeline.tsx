@@ -46,7 +46,7 @@ export interface PipelineProps {
 /** A steering tree from the client to the endpoints, with what each branch keeps and drops for a client, and why. */
 export function Pipeline({ label = 'The steering tree', tree, explained, endpoints, action }: PipelineProps) {
   const told = useMemo(() => read(explained), [explained])
-  if (!tree.kind) return <p className={css.note}>Sources outside your networks get no records.</p>
+  if (!tree.kind) return <p className={css.note}>Queries from outside your networks get no records.</p>
   return (
     <div className={css.scroll} tabIndex={0} role="region" aria-label={label}>
       <div className={css.flow}><Node node={tree} told={told} kept={told && true} endpoints={endpoints} action={action} /></div>

@@ -86,7 +86,7 @@ const onlySecondariesServe = ({ nodes }: Control['window']) => nodes.length > 0 
 /** Why a drain has no predictable end, if it has none. */
 function blocker(c: Control): string | undefined {
   const { state, nodes, stillServed } = c.window
-  if (c.local) return 'This break-glass drain applies to this node only.'
+  if (c.local) return 'This emergency (break-glass) drain applies to this node only. Other nodes may still send clients here.'
   if (c.covers?.count === 0) return 'This drain no longer covers any endpoint.'
   if (c.handovers?.length) {
     const waiting = c.handovers.some((h) => h.phase === 'waiting')
@@ -95,7 +95,7 @@ function blocker(c: Control): string | undefined {
   }
   if (state === 'incomplete') return `Cannot reach ${some(nodes.filter((n) => !n.reachable).map((n) => `node ${n.node}`))}, which may still send clients here.`
   if (state !== 'draining' || c.phase === 'ramping' || !stillServed?.length) return undefined
-  if (onlySecondariesServe(c.window)) return `Secondary nameservers may still return ${some(stillServed.map(bare))}. They are behind, or do not follow drains.`
+  if (onlySecondariesServe(c.window)) return `Secondary nameservers may still return ${some(stillServed.map(bare))}. Their copy of the zone is out of date, or the transfer is not set to pass drains on to them.`
   const cause = c.overriddenBy?.length ? `this drain is overridden by ${some(c.overriddenBy)}` : 'a service has no alternative'
   return `DNS still returns ${some(stillServed.map(bare))} because ${cause}.`
 }

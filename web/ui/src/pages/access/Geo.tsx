@@ -42,12 +42,12 @@ export default function Geo() {
         <Loaded of={where}>
           {({ body }) => (
             <>
-              {!body.database && !body.asnDatabase && <Text size="sm" c="dimmed">No data is loaded on this node.</Text>}
+              {!body.database && !body.asnDatabase && <Text size="sm" c="dimmed">No geolocation database is loaded on this node.</Text>}
               {[body.database, body.asnDatabase].map((d) => d && (
                 <Text key={d.name} size="sm"><b>{d.name}</b> ({d.type}, {d.kind}), built <Time at={d.built} />, {d.networks.toLocaleString('en')} networks. <Anchor href={d.link} target="_blank" rel="noreferrer" size="sm" underline="always">{d.attribution}</Anchor></Text>
               ))}
               <Text size="sm" mt={4}>Map: Natural Earth, in the public domain. Country and city locations: <Anchor href="https://www.geonames.org" target="_blank" rel="noreferrer" size="sm" underline="always">GeoNames</Anchor> (CC BY 4.0).</Text>
-              <Text size="xs" c="dimmed" mt={6}>Each node has its own data (<span className="mono">geo.database</span> and <span className="mono">geo.asn</span> in its settings).</Text>
+              <Text size="xs" c="dimmed" mt={6}>Each node loads its own geolocation databases (<span className="mono">geo.database</span> and <span className="mono">geo.asn</span> in its settings).</Text>
             </>
           )}
         </Loaded>
@@ -89,7 +89,7 @@ function Overrides() {
   return (
     <Loaded of={places}>
       {({ body }) => body.items.length === 0
-        ? <EmptyState title="No overrides" command="meridian apply -f meridian.yaml" action={<Make />}>An override sets the location of a network. Use one for private networks or to correct the database. The longest prefix wins, and any prefix wins over an AS number. In YAML, overrides are listed under <span className="mono">places</span>.</EmptyState>
+        ? <EmptyState title="No overrides" command="meridian apply -f meridian.yaml" action={<Make />}>An override sets the location of a network. Use one for private networks or to correct the database. If several overrides match a client, the most specific network applies. An override for an AS number applies only if no network matches. In YAML, overrides are listed under <span className="mono">places</span>.</EmptyState>
         : <DataTable label="Overrides" rows={body.items} columns={withOwners(columns, body.items)} id={nameOf} tools={<><Text size="sm" fw={600}>Overrides</Text><Make /><CopyAs curl={{ path: '/places' }} cli="get places" json={body} /></>} />}
     </Loaded>
   )
@@ -129,7 +129,7 @@ function Remove({ name, place }: { name: string; place: string }) {
   return (
     <ConfirmAction label="Delete" title={`Delete the override for ${name}?`} does={(why) => ({ curl: { method: 'DELETE', path: `/places/${encodeURIComponent(name)}`, reason: why }, cli: `delete ${shell(`place/${name}`)}${because(why)}` })} needs="editor" button={{ size: 'compact-xs' }} run={(reason) => remove.mutateAsync(reason)}
       onOpen={() => void read('/places/{name}', { params: { path: { name } } }).then((r) => setEtag(r.etag), () => undefined)}>
-      <Text size="sm">Clients in {name} will no longer be placed in {place}. Their location falls back to the geographic data, so their answers may change immediately.</Text>
+      <Text size="sm">Clients in {name} will no longer be placed in {place}. Meridian will look them up in its geolocation database instead, so their DNS answers may change immediately.</Text>
     </ConfirmAction>
   )
 }

@@ -41,7 +41,7 @@ export default function Notifications() {
     <Stack gap="md">
       <Loaded of={list}>
         {({ body }) => body.items.length === 0
-          ? <EmptyState title="No receivers yet" command="meridian apply -f meridian.yaml" action={<Edit />}>Send alerts about health, controls, safety rules and leader changes to a webhook, Slack, PagerDuty or Alertmanager. Each receiver has its own filters. In YAML, receivers are listed under <span className="mono">notifications</span>.</EmptyState>
+          ? <EmptyState title="No receivers yet" command="meridian apply -f meridian.yaml" action={<Edit />}>Send alerts about health, drains, safety rules and leader changes to a webhook, Slack, PagerDuty or Alertmanager. Each destination is called a receiver, and you choose which alerts it gets. In YAML, receivers are listed under <span className="mono">notifications</span>.</EmptyState>
           : <DataTable label="Receivers" rows={body.items} columns={columns} id={(r) => r.name} sortBy={{ key: 'name' }} tools={<><Edit /><CopyAs curl={{ path: '/notifications' }} cli="notify list" json={body} /></>} />}
       </Loaded>
       <Panel title="Deliveries" note="the last 500 from the current leader, newest first"><Loaded of={deliveries}>{({ body }) => <Deliveries items={body.items} />}</Loaded></Panel>
@@ -58,7 +58,7 @@ function Deliveries({ items }: { items: Delivery[] }) {
     { key: 'at', title: 'Last attempt', width: '128px', sort: (d) => d.at, cell: (d) => <Time at={d.at} /> },
     { key: 'error', title: 'Response', long: true, width: 'minmax(120px, 1.4fr)', text: (d) => d.error ?? '', cell: (d) => (d.error || d.code) && <Text span size="xs" c="dimmed" title={d.error}>{[d.code && `HTTP ${d.code}`, d.error].filter(Boolean).join(' ')}</Text> },
   ], [])
-  if (items.length === 0) return <Text size="sm" c="dimmed">No deliveries since the current leader was elected.</Text>
+  if (items.length === 0) return <Text size="sm" c="dimmed">No notifications have been sent since the cluster elected its current leader.</Text>
   return <DataTable label="Deliveries" rows={items} columns={columns} id={(d) => `${d.id} ${d.receiver} ${d.at}`} height="420px" />
 }
 
@@ -121,7 +121,7 @@ function Edit({ name }: { name?: string }) {
         <MultiSelect label="Severities" placeholder={d.severities.length ? '' : 'all'} data={['info', 'warning', 'critical']} value={d.severities} onChange={(severities) => set({ severities })} />
         <MultiSelect label="Events" placeholder={d.events.length ? '' : 'all'} data={['endpoint', 'pool', 'region', 'service', 'control', 'safety', 'member', 'leader', 'config', 'drill']} value={d.events} onChange={(events) => set({ events })} />
       </Group>
-      {was?.body.route?.regions || was?.body.route?.services ? <Alert variant="light" color="gray" p="xs"><Text size="sm">This receiver also filters by region or service. Saving keeps those filters.</Text></Alert> : null}
+      {was?.body.route?.regions || was?.body.route?.services ? <Alert variant="light" color="gray" p="xs"><Text size="sm">This receiver also filters by region or service. This form does not show those filters, but saving keeps them.</Text></Alert> : null}
     </FormButton>
   )
 }

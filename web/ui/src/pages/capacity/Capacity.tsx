@@ -38,9 +38,9 @@ function Loss({ forecast, show }: { forecast: Schemas['Forecast']; show?: () => 
 const summaries = {
   overloaded: 'Some regions would get more load than they can take.',
   stranded: 'Some clients would have nowhere to go.',
-  unknown: 'Meridian cannot predict every loss, because a load or a capacity is missing.',
-  tight: 'The other regions can take the traffic of any single loss, but some would be close to their capacity.',
-  ok: 'The other regions can take the traffic of any single loss.',
+  unknown: 'Meridian cannot predict every outage, because some regions have no capacity set or report no load.',
+  tight: 'If any one region or provider fails, the other regions can take the traffic, but some would be close to their capacity.',
+  ok: 'If any one region or provider fails, the other regions can take the traffic.',
 }
 const rank = (f: Schemas['Forecast']) => Object.keys(summaries).indexOf(f.result)
 
@@ -48,12 +48,12 @@ function Report({ report, lose, show }: { report: Schemas['CapacityReport']; los
   const map = useRef<HTMLDivElement>(null)
   const losses = report.losses.toSorted((a, b) => rank(a) - rank(b))
   const worst = losses.at(0)
-  if (!worst) return <EmptyState title="No regions yet" command="meridian explain region">Put your pools in regions, give each a capacity, and report their loads.</EmptyState>
+  if (!worst) return <EmptyState title="No regions yet" command="meridian explain region">To get a forecast, put your pools in regions, set a capacity for each region, and have your monitoring send each region’s load to Meridian.</EmptyState>
   const shown = losses.find((f) => f.lost === lose) ?? worst
   return (
     <SimpleGrid cols={{ base: 1, lg: 2 }} style={{ alignItems: 'start' }}>
       <Panel title={summaries[worst.result as keyof typeof summaries]} actions={<ResultBadge result={worst.result} />} style={{ gridColumn: '1 / -1' }}>
-        <Text size="sm" c="dimmed">The worst losses come first. {barKey} Clients are {weightedBy(worst.sources)}.</Text>
+        <Text size="sm" c="dimmed">The outages with the worst effect are listed first. {barKey} Shares of clients are {weightedBy(worst.sources)}.</Text>
       </Panel>
       <div ref={map} className="beside"><Panel title={`Who moves if ${shown.lost ?? ''} is lost`}><Moves moves={shown.moves} /></Panel></div>
       <Stack>

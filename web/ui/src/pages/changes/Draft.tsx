@@ -144,7 +144,7 @@ function Review({ got, etag }: { got: Got<Schemas['DraftShown']>; etag: string }
     <ConfirmAction label="Review" title={`Review ${draft.id}, ${draft.title}`} does={() => ({ curl: { method: 'POST', path: `/drafts/${draft.id}/reviews`, body: { verdict, comment: comment.trim() || undefined } }, cli: `draft ${verdict} ${draft.id}${comment.trim() ? ` --comment ${shell(comment.trim())}` : ''}` })} needs="editor" reason="none" danger={false} button={{ variant: 'default' }}
       refused={own ? 'You cannot review your own draft.' : undefined} run={() => review.mutateAsync(undefined)}>
       <SegmentedControl aria-label="Verdict" value={verdict} onChange={(v) => setVerdict(v as 'approve' | 'reject')} data={[{ value: 'approve', label: 'Approve' }, { value: 'reject', label: 'Reject' }]} />
-      <Text size="sm">{verdict === 'approve' ? 'The draft can be published once it has enough approvals. Your approval applies only to this version.' : 'The draft cannot be published until you approve it or its content changes.'}</Text>
+      <Text size="sm">{verdict === 'approve' ? 'The draft can be published once it has enough approvals. If the draft is edited later, your approval no longer counts.' : 'The draft cannot be published until you approve it or its content changes.'}</Text>
       <TextInput label="Comment" required={verdict === 'reject'} value={comment} onChange={(e) => setComment(e.currentTarget.value)} maxLength={1000} />
     </ConfirmAction>
   )
@@ -167,7 +167,7 @@ function Withdraw({ id, title, canary }: { id: string; title: string; canary?: b
   const withdraw = useWrite((reason: string) => write('delete', '/drafts/{id}', { params: { path: { id } } }, { reason }), touches)
   return (
     <ConfirmAction label="Withdraw" title={`Withdraw ${id}, ${title}?`} does={(why) => ({ curl: { method: 'DELETE', path: `/drafts/${id}`, reason: why }, cli: `draft withdraw ${id}` })} needs="editor" reason="optional" run={(r) => withdraw.mutateAsync(r)}>
-      <Text size="sm">The draft stays in the list but can no longer be published.{canary ? ' Its canary nodes return to the published configuration.' : ' No clients move.'}</Text>
+      <Text size="sm">The draft stays in the list but can no longer be published.{canary ? ' The nodes that are trying it as a canary return to the published configuration.' : ' No clients move.'}</Text>
     </ConfirmAction>
   )
 }

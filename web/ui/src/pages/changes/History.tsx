@@ -24,7 +24,7 @@ const columns: Column<Revision>[] = [
   { key: 'what', title: 'Change', long: true, width: 'minmax(180px, 1.6fr)', text: (r) => `${r.kind} ${changeText(r)} ${r.object ?? ''}`, cell: (r) => <span title={r.kind}>{changeText(r)}{r.practice && <> <Practice /></>}{!r.object && r.objects ? <Text span size="xs" c="dimmed"> {count(r.objects)} object{r.objects === 1 ? '' : 's'}</Text> : null}</span> },
   { key: 'reason', title: 'Reason', long: true, width: 'minmax(160px, 2fr)', text: (r) => r.reason ?? '', cell: (r) => r.reason ? <span title={r.reason}>{r.reason}</span> : <Text span size="sm" c="dimmed">none given</Text> },
   { key: 'who', title: 'By', width: 'minmax(100px, .9fr)', sort: (r) => actorText(r.actor, r.actorName), text: (r) => `${r.actor} ${r.actorName ?? ''}`, cell: (r) => <Actor id={r.actor} name={r.actorName} /> },
-  { key: 'back', title: '', width: '104px', cell: (r) => !r.rollback && <Text span size="xs" c="dimmed" title="This change was too large to keep, so you cannot roll back past it.">no rollback</Text> },
+  { key: 'back', title: '', width: '104px', cell: (r) => !r.rollback && <Text span size="xs" c="dimmed" title="This change was too large to store in the history, so you cannot roll back to any revision before it.">no rollback</Text> },
   { key: 'at', title: 'When', width: '124px', align: 'right', cell: (r) => <Time at={r.at} /> },
 ]
 
@@ -34,11 +34,11 @@ export default function History() {
   const page = useQuery({ ...get('/revisions', { params: { query: { limit: 200, ...(before ? { before: Number(before) } : {}) } } }), placeholderData: (old) => old })
   const body = page.data?.body
   return (
-    <Page title="Changes" lead="Every change creates a revision. Open one to see its diff, undo it or roll back." actions={<CopyAs curl={{ path: '/revisions' }} cli="history" json={body} />}>
+    <Page title="Changes" lead="Every change creates a revision. Open a revision to see its diff, to undo that change alone, or to roll everything back to that point." actions={<CopyAs curl={{ path: '/revisions' }} cli="history" json={body} />}>
       <Tabs />
       <Loaded of={page}>
         {({ body: b }) => b.items.length === 0 && !before ? (
-          <EmptyState title="No changes yet" command="meridian apply -f meridian.yaml">Every change to the configuration, a zone or a control appears here with its author and reason.</EmptyState>
+          <EmptyState title="No changes yet" command="meridian apply -f meridian.yaml">Every change to the configuration, a zone or a control (such as a drain) appears here with its author and reason.</EmptyState>
         ) : (
           <Stack gap="xs">
             <DataTable label="Revisions" rows={b.items} columns={columns} id={(r) => String(r.revision)} open={(r) => void navigate({ to: '/changes/history/$revision', params: { revision: String(r.revision) } })}

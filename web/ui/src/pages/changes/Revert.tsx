@@ -85,7 +85,7 @@ export function Undo({ revision, current }: { revision: Schemas['Revision']; cur
   if (needsReview(undo.error) || needsReview(undo.apply.error)) {
     return (
       <ConfirmAction {...common} label="Propose undo" run={propose.mutateAsync} does={(reason) => ({ curl: { method: 'POST', path: '/drafts', body: draft, reason } })}>
-        <Text size="sm">A review rule covers this change, so the undo is saved as a draft. Nothing changes until the draft is approved and published.</Text>
+        <Text size="sm">A review rule requires approval for this change, so the undo is saved as a draft. Nothing changes until the draft is approved and published.</Text>
         {(undo.force || problemOf(propose.error).code === 'needs-force') && <Force of={undo} />}
       </ConfirmAction>
     )
@@ -110,7 +110,7 @@ export function Rollback({ to, label, current, oldest = 0 }: { to: number; label
       run={rollback.apply.mutateAsync} does={rollback.does} onOpen={rollback.open}>
       <Text size="sm">
         This reverts <b>every change after revision {to}</b> to the configuration and zones. The rollback is checked like any
-        other change and creates a new revision. Controls, tokens, secrets and cluster members are not affected.
+        other change and creates a new revision. Controls (such as drains), tokens, secrets and cluster members are not affected.
       </Text>
       <Preview of={rollback} />
     </ConfirmAction>

@@ -37,7 +37,7 @@ export default function ClusterPage() {
       <Loaded of={cluster} lines={8}>
         {({ body }) => <>
           <Warnings c={body} />
-          {stats.data?.body.missing.length ? <Alert color="yellow" variant="light" p="xs"><Text size="sm">Query rates exclude unreachable nodes: {stats.data.body.missing.join(', ')}.</Text></Alert> : null}
+          {stats.data?.body.missing.length ? <Alert color="yellow" variant="light" p="xs"><Text size="sm">The query rates leave out these nodes, which cannot be reached: {stats.data.body.missing.join(', ')}.</Text></Alert> : null}
           <Facts c={body} stats={stats.data?.body} />
           {stats.data && <Traffic stats={stats.data.body} />}
           <Members c={body} stats={stats.data?.body} q={q} node={node} />

@@ -60,8 +60,8 @@ function Remove({ c, m }: { c: Cluster; m: Member }) {
   const after = votes.voters - (m.voter ? 1 : 0)
   return (
     <ConfirmAction label="Remove" title={`Permanently remove ${m.node} from the cluster?`} does={(why) => ({ curl: { method: 'DELETE', path: `/cluster/members/${m.id}`, reason: why }, cli: `cluster remove ${m.id}${because(why)}` })} needs="admin" type={m.node} refused={refused} run={(reason) => remove.mutateAsync(reason)}>
-      <Text size="sm">{m.voter ? `This leaves ${after} of ${votes.voters} voters, with a quorum of ${Math.floor(after / 2) + 1}.` : 'This node is not a Raft voter.'} The node stops voting on health{m.dns?.length ? ` and stops serving DNS at ${m.dns.join(', ')}. Remove it from your delegation too` : ''}.</Text>
-      <Text size="sm">Its ID cannot be reused. The machine can rejoin with an empty data directory.</Text>
+      <Text size="sm">{m.voter ? `This leaves ${after} of ${votes.voters} voters, with a quorum of ${Math.floor(after / 2) + 1}.` : 'This node is not a Raft voter.'} The node’s health checks no longer count{m.dns?.length ? `, and it stops serving DNS at ${m.dns.join(', ')}. Remove it from your NS records and at your registrar too` : ''}.</Text>
+      <Text size="sm">The removed node’s ID cannot be used again. To add the same machine back later, empty its data directory first.</Text>
     </ConfirmAction>
   )
 }

@@ -28,12 +28,12 @@ const columns: Column<Control>[] = [
 export default function Controls() {
   const controls = useControls()
   return (
-    <Page title="Controls" lead="A control moves traffic by hand, without changing the configuration."
+    <Page title="Controls" lead="A control is a manual override that leaves the configuration unchanged. For example, a drain takes a region out of DNS answers until you lift (end) it."
       actions={<><NewControl /><CopyAs curl={{ path: '/controls' }} cli="get controls" json={controls.data?.body} /></>}>
       <Loaded of={controls}>
         {({ body: { items } }) => (items.length > 0 ? <DataTable label="Controls" rows={items} columns={columns} id={(c) => c.id} /> : (
           <EmptyState title="No controls are set" command='meridian drain region/NAME --reason "maintenance"'>
-            Health checks and steering decide where all traffic goes. Choose New control to drain a region, provider, pool or endpoint, to limit its share of
+            Only health checks and your configuration decide where traffic goes right now. Choose New control to drain a region, provider, pool or endpoint, to limit its share of
             the traffic, or to force it up or down.
           </EmptyState>
         ))}

@@ -83,10 +83,10 @@ function Shown({ got }: { got: Got<Plan> }) {
         </div>
       </div>
       {assume.length > 0 ? <Preview assume={assume} service={service} set={(s) => void navigate({ search: { service: s }, replace: true })} />
-        : <Panel title="Who moves"><Text size="sm">{plan.simulate?.vantage ? `The drill ignores probe results from ${plan.simulate.vantage}. Answers change only where it has the deciding vote.` : plan.simulate?.nameserver ? `Resolvers get no response from ${plan.simulate.nameserver} and retry with another name server. Answers stay the same.` : 'No clients move. This plan has no drain or simulated outage.'}</Text></Panel>}
+        : <Panel title="Who moves"><Text size="sm">{plan.simulate?.vantage ? `The drill ignores probe results from ${plan.simulate.vantage}. DNS answers change only if those results were deciding whether an endpoint counts as up or down.` : plan.simulate?.nameserver ? `Resolvers get no response from ${plan.simulate.nameserver} and retry with another name server. Answers stay the same.` : 'No clients move. This plan has no drain or simulated outage.'}</Text></Panel>}
       <div className={css.two}>
         <div><Panel title="Runs" note={String(mine.length)}>
-          {mine.length === 0 ? <Text size="sm" c="dimmed">No runs yet. Try a practice run: it runs preflight and shows the timing of each step without changing anything.</Text> : (
+          {mine.length === 0 ? <Text size="sm" c="dimmed">No runs yet. Try a practice run: it makes the preflight safety checks and shows the timing of each step without changing anything.</Text> : (
             <ul className="plainlist">{mine.slice(0, 12).map((d) => (
               <li key={d.id} className="change"><Go to="/drills/$id" params={{ id: d.id }} className="mono">{d.id}</Go><Group gap="xs"><Result phase={d.phase} practice={d.practice} met={reports?.find((r) => r.drill === d.id)?.met} /><Text size="xs" c="dimmed">{[d.code, d.reason || (d.due && 'scheduled'), actorText(d.actor, d.actorName)].filter(Boolean).join(' · ')}</Text></Group><Text size="xs" c="dimmed"><Time at={d.startedAt ?? d.createdAt} /></Text></li>
             ))}</ul>
@@ -105,7 +105,7 @@ function Start({ plan, refused, assume }: { plan: Plan; refused?: string; assume
   return (
     <ConfirmAction label="Start" title={`Start ${plan.title || plan.name}?`} does={(why) => ({ curl: { method: 'POST', path: '/drills', body: { plan: plan.name, practice: practice || undefined }, reason: why }, cli: `drill start ${shell(plan.name)}${practice ? ' --practice' : ''}${because(why)}` })} needs="operator" refused={refused} danger={!practice && !plan.practice} button={{ variant: 'filled' }}
       run={async (reason) => { const made = await start.mutateAsync(reason); void navigate({ to: '/drills/$id', params: { id: (made.body as { id: string }).id } }) }}>
-      <Text size="sm">{planText(plan)}{plan.steps?.length ? '' : <>, hold for {length(plan.hold ?? '15m')} after the TTL window closes, then restore</>}. {plan.approvals ? `The drill starts after ${plan.approvals} other ${plan.approvals === 1 ? 'person approves' : 'people approve'} it.` : 'The drill starts immediately.'}</Text>
+      <Text size="sm">{planText(plan)}{plan.steps?.length ? '' : <>, hold for {length(plan.hold ?? '15m')} after cached DNS answers expire, then restore</>}. {plan.approvals ? `The drill starts after ${plan.approvals} other ${plan.approvals === 1 ? 'person approves' : 'people approve'} it.` : 'The drill starts immediately.'}</Text>
       {assume.length > 0 && !practice && !plan.practice && <Alert color="yellow" variant="light" title="This moves real traffic"><Text size="sm">The drill removes <b className="mono">{assume.map((a) => a.slice(a.indexOf(':') + 1)).join(', ')}</b> from DNS answers. You can abort at any time. Clients return as their cached answers expire.</Text></Alert>}
       <Switch checked={practice || !!plan.practice} disabled={plan.practice} onChange={(e) => setPractice(e.currentTarget.checked)} label="Practice: run preflight and show the timing without changing anything" />
     </ConfirmAction>
@@ -117,7 +117,7 @@ function Remove({ got }: { got: Got<Plan> }) {
   const remove = useWrite((reason: string) => write('delete', '/drill-plans/{name}', { params: { path: { name: got.body.name } } }, { etag: got.etag, reason }), ['/drill-plans', '/config', '/revisions'])
   return (
     <ConfirmAction label="Delete" title={`Delete the plan ${got.body.name}?`} does={(why) => ({ curl: { method: 'DELETE', path: `/drill-plans/${got.body.name}`, reason: why }, cli: `delete ${shell(`drill-plan/${got.body.name}`)}${because(why)}` })} needs="editor" run={async (reason) => { await remove.mutateAsync(reason); void navigate({ to: '/drills' }) }}>
-      <Stack gap={4}><Text size="sm">{got.body.schedule && `Scheduled runs (${scheduleText(got.body.schedule.cron)}) stop. `}A run in progress continues, and reports are kept. No clients move.</Text></Stack>
+      <Stack gap={4}><Text size="sm">{got.body.schedule && `Scheduled runs (${scheduleText(got.body.schedule.cron)}) stop. `}If this drill is running now, that run continues. Past reports are kept. No clients move.</Text></Stack>
     </ConfirmAction>
   )
 }

@@ -81,7 +81,7 @@ function Outcome({ drill, phase, report }: { drill: Drill; phase: string; report
       <Stack gap="xs">
         {drill.problem && <Text size="sm">{drill.problem}</Text>}
         {report?.achieved && <Text size="sm">Clients moved within <b>{recoveryText(report.achieved, report.rto)}</b>.{report.rto && <> The target was <span className="nowrap">{recoveryText(report.rto)}</span>.</>}</Text>}
-        <Text size="sm">{drill.practice ? 'No traffic moved.' : 'No controls from this drill remain active.'}</Text>
+        <Text size="sm">{drill.practice ? 'No traffic moved.' : 'None of this drill’s drains or simulated outages is still active.'}</Text>
         {report && <Group><Button component={Link} to={`/drills/reports/${drill.id}`} size="compact-sm" variant="default">View report</Button></Group>}
       </Stack>
     </Alert>
@@ -97,7 +97,7 @@ function Abort({ drill }: { drill: Drill }) {
   return (
     <ConfirmAction label="Abort" title={`Abort ${drill.id}, ${drill.plan.title || drill.plan.name}?`} does={(why) => ({ curl: { method: 'POST', path: `/drills/${drill.id}/abort`, reason: why }, cli: `drill abort ${drill.id}${because(why)}` })} needs="operator" reason="optional" button={{ color: 'red', variant: 'light' }} run={(r) => abort.mutateAsync(r)}>
       <Text size="sm">{out.length > 0 ? <>Aborting immediately restores <b className="mono">{out.join(', ')}</b>. Clients return as their cached answers expire.</> : 'The drill has not moved any traffic yet, so no clients are affected.'}</Text>
-      {drill.steps.some((s) => s.kind === 'webhook' && s.state === 'done') && <Text size="sm">Webhook calls are not undone.</Text>}
+      {drill.steps.some((s) => s.kind === 'webhook' && s.state === 'done') && <Text size="sm">Aborting does not undo what the drill’s webhooks did in other systems, so check those yourself.</Text>}
     </ConfirmAction>
   )
 }

@@ -35,9 +35,9 @@ interface Form {
 }
 
 const forms: Form[] = [
-  { list: 'services', lead: 'A service is a hostname that Meridian steers to endpoints that are up.', start: newService, fields: <ServiceForm /> },
+  { list: 'services', lead: 'A service is a hostname that Meridian answers with the addresses of your healthy servers, called endpoints.', start: newService, fields: <ServiceForm /> },
   {
-    list: 'pools', lead: 'A pool is a group of endpoints that serve the same content.',
+    list: 'pools', lead: 'A pool is a group of endpoints (servers or load balancers) that serve the same content.',
     start: () => withEndpoint({ pools: [{ name: '' }] }, '/pools/0'), fields: poolForm,
   },
   {
@@ -49,11 +49,11 @@ const forms: Form[] = [
     start: () => ({ regions: [{ name: '' }] }), fields: <Section title="Region" at="/regions/0"><RegionFields at="/regions/0" /></Section>,
   },
   {
-    list: 'templates', lead: 'A template is a steering tree that services share. When you change it, all of them follow.',
+    list: 'templates', lead: 'A template is a reusable set of rules for choosing which pool a client is sent to. Changing a template changes every service that uses it.',
     start: () => ({ templates: [{ name: '', steer: { failover: [{ pool: '' }, { pool: '' }] } }] }), fields: <TemplateForm />,
   },
   {
-    list: 'safetyRules', lead: 'A safety rule refuses drains and other changes that would put your services at risk.',
+    list: 'safetyRules', lead: 'A safety rule makes Meridian refuse risky changes, such as draining (taking out of DNS answers) too many regions at once.',
     start: () => ({ safetyRules: [{ name: '' }] }), fields: <SafetyRuleForm />,
   },
   {

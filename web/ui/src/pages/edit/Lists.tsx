@@ -150,7 +150,7 @@ export function Templates() {
     names('Used by', (t) => [...services(t) ?? [], ...(templates(t) ?? []).map((name) => `template ${name}`)]),
   ]
   return (
-    <List kind="template" title="Templates" lead="Steering trees that several services share" query={query} columns={columns}
-      empty="If many services steer in the same way, put their steering tree in a template. You then change it in one place." />
+    <List kind="template" title="Templates" lead="Reusable rules for choosing which pool a client is sent to" query={query} columns={columns}
+      empty="If several services choose their pools by the same rules, put those rules in a template. You can then change the rules for all of these services in one place." />
   )
 }

@@ -36,7 +36,7 @@ export function SavePanel({ editor, label, proposal }: { editor: EditorState; la
       )}
       {(editor.replaceRecords || editor.recordsInWay) && (
         <Checkbox
-          label="Replace the existing records" description="They are deleted in the same revision, so the name keeps resolving. Undo brings them back."
+          label="Replace the existing records" description="The old records are deleted at the moment the service takes over, so the name keeps resolving. Undoing this change brings the records back."
           checked={!!editor.replaceRecords} onChange={(e) => editor.setReplaceRecords(e.currentTarget.checked)}
         />
       )}

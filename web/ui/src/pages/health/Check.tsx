@@ -31,7 +31,7 @@ export function Check({ check }: { check: Schemas['CheckHealth'] }) {
         </div>
         <div>
           <Text size="xs" fw={600} c="dimmed" mb={4}>Past verdicts and votes</Text>
-          <Edges list={check.history ?? []} none="None since this node started." />
+          <Edges list={check.history ?? []} none="The health of this endpoint has not changed since this node started." />
         </div>
       </div>
     </Panel>

@@ -59,7 +59,7 @@ export default function ControlPage() {
       {c.tail && <TailPanel tail={c.tail} />}
       <Facts control={c} />
       {c.window.nodes.length > 0 && <DataTable label="Nodes" rows={c.window.nodes} columns={nodeColumns} id={(n) => n.id} />}
-      <DataTable label="Endpoints" rows={covered} columns={endpointColumns} id={(e) => e.endpoint} none="This control covers no endpoints." />
+      <DataTable label="Endpoints" rows={covered} columns={endpointColumns} id={(e) => e.endpoint} none="The target of this control has no endpoints, so no traffic is affected." />
       {c.covers && c.covers.count > covered.length && <Text size="xs" c="dimmed">Showing {covered.length} of {c.covers.count} endpoints.</Text>}
     </Page>
   )
@@ -89,7 +89,7 @@ function NodeStatus({ node }: { node: Schemas['NodeWindow'] }) {
 function Ended() {
   return (
     <EmptyState title="This control is not active" action={<><Go to="/">Go to the overview</Go><Go to="/changes/history">View the history</Go></>}>
-      It was lifted, it expired, or the ID is wrong.
+      Someone ended (lifted) this drain or override, or it expired, or the ID in the link is wrong.
     </EmptyState>
   )
 }

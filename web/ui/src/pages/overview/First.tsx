@@ -23,13 +23,13 @@ export function First() {
   return (
     <Stack gap="md" maw={860}>
       <EmptyState title="Create your first service" action={<EditLink to="/new/service" size="sm">New service</EditLink>}>
-        Enter a hostname and the addresses of your servers. Meridian creates the zone, pools and health check with it, and sends clients to the servers that are up.
+        Enter a hostname and the addresses of your servers. Meridian then sets up the DNS zone, the server pools and a health check for you, and sends clients to the servers that are up.
       </EmptyState>
       <Panel title="Or use the command line">
         <Stack gap="sm">
           <Text size="sm"><Go to="/zones" className="underlined">Create or import a zone</Go>. Then save this as meridian.yaml, with your own names and addresses:</Text>
           <Command text={document} />
-          <Text size="sm">Apply it, then check which answer a client gets and why:</Text>
+          <Text size="sm">Apply the file, then check which answer a client gets and why:</Text>
           <Command text="meridian apply -f meridian.yaml" />
           <Command text="meridian explain www.example.com --client 91.10.0.1" />
         </Stack>

@@ -39,7 +39,7 @@ export const Changes = memo(function Changes() {
   return (
     <Loaded of={revisions}>
       {({ body }) => body.items.length === 0
-        ? <EmptyState title="No changes yet" command="meridian apply -f meridian.yaml">Every change to the configuration, a zone or a control creates a revision that records who made it and why.</EmptyState>
+        ? <EmptyState title="No changes yet" command="meridian apply -f meridian.yaml">Every change to the configuration, a zone or a control (such as a drain) creates a revision that records who made it and why.</EmptyState>
         : (
           <Stack gap={0} component="ul" className="plainlist">
             {alike(body.items).slice(0, 8).map(({ first: r, oldest, count: times }) => (

@@ -129,7 +129,7 @@ export default function Overview() {
 
 function mapNote({ services, leftOut, sources }: Schemas['Answers']): string {
   const covered = leftOut ? `${count(services)} of ${count(services + leftOut)} services` : `${count(services)} service${services === 1 ? '' : 's'}`
-  return `This is an estimate for ${covered}. Clients are ${weightedBy(sources)}. Click a place to see the answer that it gets.`
+  return `This is an estimate for ${covered}. Shares of clients are ${weightedBy(sources)}. Click a place to see the DNS answer that clients there get.`
 }
 
 const Counters = memo(function Counters({ groups, services }: { groups?: Parameters<typeof standing>[0]; services?: number }) {

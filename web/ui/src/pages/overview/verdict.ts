@@ -23,7 +23,7 @@ export function usersVerdict(counts: Schemas['ServiceCount'] | undefined, unmeas
       detail: `Meridian cannot tell whether ${services(unmeasured)} ${are(unmeasured)} up, because the endpoints in use have no monitor or have not been checked yet.`,
     }
   }
-  return { state: 'up', headline: all === 1 ? 'Your service is up' : `All ${services(all)} are up`, detail: 'Meridian has an available endpoint for every client that it steers.' }
+  return { state: 'up', headline: all === 1 ? 'Your service is up' : `All ${services(all)} are up`, detail: 'Meridian has an available endpoint for every client.' }
 }
 
 /** Completes a sentence that begins with a failing service's name. */
@@ -33,6 +33,6 @@ export function servesText({ serves }: Failing, spec?: Schemas['Service']): stri
   if (serves === 'nothing') return 'is down. No endpoint is available for some or all clients, so they get an empty answer.'
   const separate = typeof (spec?.lastResort ?? spec?.steer.lastResort) === 'object'
   return separate
-    ? 'is running on its last resort, because none of its usual endpoints is available for some or all clients.'
-    : 'is down. No endpoint is available for some or all clients, so Meridian answers them with its last resort.'
+    ? 'is running on its last resort (the fallback that you configured), because none of its usual endpoints is available for some or all clients.'
+    : 'is down. No endpoint is available for some or all clients, so Meridian answers them with its last resort: a fallback that may include endpoints that are down.'
 }

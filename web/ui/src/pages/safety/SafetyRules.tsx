@@ -37,13 +37,13 @@ export default function SafetyRules() {
   const rows = (rules.data?.body.items ?? []).map((rule): Row => ({ rule, standing: standings.get(rule.name) }))
   const create = <EditLink to="/new/safety-rule">New safety rule</EditLink>
   return (
-    <Page title="Safety rules" lead="A safety rule refuses drains and other changes that would put your services at risk."
+    <Page title="Safety rules" lead="A safety rule makes Meridian refuse risky changes, such as draining (taking out of DNS answers) too many regions at once."
       actions={rows.length > 0 && <>{create}<CopyAs curl={{ path: '/safety' }} cli="safety" json={rules.data?.body} /></>}>
       <Saved />
       <Loaded of={rules}>
         {() => (rows.length > 0 ? <DataTable label="Safety rules" rows={rows} columns={withOwners(columns, rows, (r) => r.rule)} id={(r) => r.rule.name} /> : (
           <EmptyState title="No safety rules yet" action={create}>
-            Meridian always refuses to drain the last endpoint of a service. Add a rule to ask for more, such as two regions that stay in service, or no
+            Meridian always refuses to drain the last endpoint of a service. Add a rule for stricter limits, such as keeping two regions in service or allowing no
             drains at night.
           </EmptyState>
         ))}

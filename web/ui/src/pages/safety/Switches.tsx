@@ -19,7 +19,7 @@ const columns: Column<Row>[] = [
   { key: 'rules', title: 'Used by', wrap: true, cell: (r) => r.rules.join(', ') || 'No rule' },
   {
     key: 'last', title: 'Last change', width: 'minmax(200px, 2fr)', wrap: true,
-    cell: ({ set }) => (set ? <span>{set.reason} · <Actor id={set.actor} name={set.actorName} /> · <Time at={set.at} /></span> : 'It has never been turned on.'),
+    cell: ({ set }) => (set ? <span>{set.reason} · <Actor id={set.actor} name={set.actorName} /> · <Time at={set.at} /></span> : 'This switch has never been turned on.'),
   },
   { key: 'act', title: '', width: '96px', align: 'right', cell: (r) => <Turn name={r.name} on={!r.set?.on} /> },
 ]
@@ -31,7 +31,7 @@ export function Switches({ rules }: { rules: Schemas['SafetyRule'][] }) {
   const names = [...new Set([...stored.map((s) => s.name), ...rules.flatMap((r) => r.gate ?? [])])].sort()
   const rows = names.map((name): Row => ({ name, rules: rules.filter((r) => r.gate === name).map((r) => r.name), set: stored.find((s) => s.name === name) }))
   return rows.length > 0 && (
-    <Panel title="Switches" note="A rule that names a switch allows drains only while that switch is on.">
+    <Panel title="Switches" note="A switch works like a change window that you open and close by hand. A safety rule that uses a switch allows drains and other manual traffic changes only while the switch is on.">
       <DataTable label="Switches" rows={rows} columns={columns} id={(r) => r.name} />
     </Panel>
   )
@@ -44,7 +44,7 @@ function Turn({ name, on }: { name: string; on: boolean }) {
     <ConfirmAction label={`Turn ${word}`} title={`Turn ${word} the switch ${name}?`} needs="editor" danger={false} button={{ size: 'compact-xs' }} run={turn.mutateAsync}
       does={(reason) => ({ curl: { method: 'PUT', path: `/switches/${name}`, body: { on, reason } }, cli: `switch ${word} ${shell(name)}${because(reason)}` })}>
       <Text size="sm">
-        {on ? 'Operators can then set and lift the controls that this switch guards.' : 'Nobody can then set or lift the controls that this switch guards. Existing controls stay in force.'}
+        {on ? 'While this switch is on, the safety rules that use it let operators start and end drains, traffic limits and forced up or down states. Turn the switch off again when the work is done.' : 'While this switch is off, the safety rules that use it refuse to start or end any drain, traffic limit or forced up or down state on their targets. Those already in place stay until they expire, and automatic failover keeps working.'}
       </Text>
     </ConfirmAction>
   )

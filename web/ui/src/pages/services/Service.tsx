@@ -146,7 +146,7 @@ function Live({ name, answers }: { name: string; answers: ReturnType<typeof useA
   const [unanswered, ...regionTexts] = topPercents([body?.nothing ?? 0, ...shares.values()], 11)
   const countryTexts = topPercents(body?.countries.map((c) => c.weight) ?? [], 8)
   return (
-    <Panel title="Traffic by region" note={body && `Answers to ${body.type} queries, with clients ${weightedBy(body.sources)}. Click a country to see its answer.`}>
+    <Panel title="Traffic by region" note={body && `Answers to ${body.type} queries. Shares of clients are ${weightedBy(body.sources)}. Click a country to see the DNS answer that clients there get.`}>
       {answers.error && !body && <ErrorBox error={answers.error} retry={() => void answers.refetch()} />}
       {!body && !answers.error && <Skeleton height={200} />}
       {body && (

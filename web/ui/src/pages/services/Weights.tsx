@@ -117,7 +117,7 @@ function Form({ subject, now, close }: { subject: Subject; now: Got<unknown>; cl
             ))}
           </Table.Tbody>
         </Table>
-        {total === 0 && <Text size="sm" c="dimmed">A weight of 0 marks a reserve. If all weights are 0, traffic is split evenly.</Text>}
+        {total === 0 && <Text size="sm" c="dimmed">An entry with weight 0 gets traffic only when no other entry is available. If all weights are 0, traffic is split evenly.</Text>}
         <div aria-live="polite">
           {!changed ? <Text size="sm" c="dimmed">Change a weight to preview which clients move.</Text>
             : plan.error ? <ErrorBox error={plan.error} /> : !body ? <Skeleton height={60} /> : (

@@ -22,7 +22,7 @@ function notes({ place, tier, sticky, scope }: Explained): string {
     place && `Client location: ${where || (place.located ? `${place.lat}, ${place.lon}` : 'unknown')}.`,
     tier && `Served from ${tier}.`,
     sticky && `Sticky: ${sticky}.`,
-    scope > 0 && `Applies to the client's /${scope}.`,
+    scope > 0 && `Resolvers may reuse this answer for every client in the same /${scope} network.`,
   ].filter(Boolean).join(' ')
 }
 

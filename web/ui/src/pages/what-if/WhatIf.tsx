@@ -33,7 +33,7 @@ import { assumedHealth, movedCountries } from './simulated'
 import css from './WhatIf.module.css'
 
 const route = getRouteApi('/app/what-if')
-const lead = 'See which answer a client gets, why, and what an outage would change.'
+const lead = 'See which DNS answer a client gets and why, and how an outage would change that answer.'
 
 export default function WhatIf() {
   const search = route.useSearch()
@@ -86,7 +86,7 @@ function Told({ q, name, client, service, set }: { q: Question; name: string; cl
     <>
       {q.draft && (
         <Alert color="blue" variant="light" p="xs">
-          <Text size="sm">The map and table show the effect of draft <b className="mono">{q.draft}</b>. The client's answer uses the live configuration{assume.length > 0 ? ' and your assumptions' : ''}.</Text>
+          <Text size="sm">The map and table show the effect of draft <b className="mono">{q.draft}</b>. The answer shown for the single client ignores the draft and uses the live configuration{assume.length > 0 ? ' and your assumptions' : ''}.</Text>
         </Alert>
       )}
       <Panel title={<>Answer for {clientText(client)}: <span className="mono">{name}</span> {q.type ?? 'A'}</>}
@@ -98,7 +98,7 @@ function Told({ q, name, client, service, set }: { q: Question; name: string; cl
         {shown && client.startsWith('city/') && <CityNote x={shown} assume={y ? assume : []} />}
       </Panel>
       {shown && (
-        <Panel title="Why" note={y ? 'Highlighted steps result from your assumptions.' : undefined}>
+        <Panel title="Why" note={y ? 'The highlighted steps happen only because of the outages or drains that you assumed.' : undefined}>
           <div className={css.why}>
             {tree && <Pipeline tree={tree} explained={shown} endpoints={byPool} />}
             <div className={css.told}>
@@ -111,7 +111,7 @@ function Told({ q, name, client, service, set }: { q: Question; name: string; cl
       {shown && <Signature x={shown} />}
       {service
         ? <World q={q} name={serviceName(service)} explained={shown} set={set} />
-        : <Panel title="Traffic by region"><Text size="sm" c="dimmed">No service steers this name, so every client gets the same answer.</Text></Panel>}
+        : <Panel title="Traffic by region"><Text size="sm" c="dimmed">This name is not a Meridian service, so every client gets the same answer.</Text></Panel>}
     </>
   )
 }
@@ -144,7 +144,7 @@ function World({ q, name, explained, set }: { q: Question; name: string; explain
   const textsBefore = worldShares(now.data?.body)
   const pick = (country: string, at: [number, number]) => void clientAt(country, at).then((client) => { if (client) set({ client }) })
   return (
-    <Panel title="Traffic by region" note={body && `Clients are ${weightedBy(body.sources)}. Click a place to see its answer.`}
+    <Panel title="Traffic by region" note={body && `Shares of clients are ${weightedBy(body.sources)}. Click a place to see the DNS answer that clients there get.`}
       actions={changed && <SegmentedControl size="xs" aria-label="What the map shows" value={show} onChange={(v) => set({ show: v === 'then' ? undefined : v as Show })} data={[{ value: 'now', label: 'Now' }, { value: 'then', label: 'Simulated' }, { value: 'moved', label: 'Changes only' }]} />}>
       {!body && <Skeleton height={260} />}
       {body && (

@@ -38,7 +38,7 @@ export default function DelegationPage() {
 function Shown({ d }: { d: Delegation }) {
   return (
     <>
-      {d.state === 'ok' && <Alert color="green" variant="light" title="The delegation is correct"><Text size="sm">Every parent server checked delegates to {d.wanted.join(', ')}. Each of these serves the zone.</Text></Alert>}
+      {d.state === 'ok' && <Alert color="green" variant="light" title="The delegation is correct"><Text size="sm">Every server of the parent zone that Meridian checked delegates to {d.wanted.join(', ')}. Each of these name servers answers for the zone.</Text></Alert>}
       {d.state === 'unknown' && <Alert color="gray" variant="light" title="This node could not check the delegation"><Text size="sm">{d.problem}</Text></Alert>}
       {d.warnings.length > 0 && <Alert color="yellow" variant="light" title={d.warnings.length === 1 ? '1 problem to fix' : `${d.warnings.length} problems to fix`}><List size="sm" spacing={4}>{d.warnings.map((w) => <List.Item key={w}>{w}</List.Item>)}</List></Alert>}
       <Registrar d={d} />
@@ -66,7 +66,7 @@ function Registrar({ d }: { d: Delegation }) {
         <Stack gap="sm">
           <Text size="sm" c="dimmed">Nameservers{own.length > 0 && ', with glue addresses for those inside the zone'}:</Text>
           <Command text={registrarText(d.zone, d.wanted, known)} />
-          <Text size="sm" c="dimmed">Add only the DS records that the <Go to="/zones/$zone/dnssec" params={{ zone: d.zone }}>DNSSEC page</Go> shows. Any other makes validating resolvers reject the zone.</Text>
+          <Text size="sm" c="dimmed">Add only the DS records that the <Go to="/zones/$zone/dnssec" params={{ zone: d.zone }}>DNSSEC page</Go> shows. Any other DS record can make resolvers that validate DNSSEC reject the zone.</Text>
           {none.length > 0 && <Text size="sm" c="var(--m-down-text)">The zone has no address for {none.join(', ')}. Add A or AAAA records so resolvers can find it.</Text>}
           <details className="reasons"><summary>Show as records for the parent zone</summary><Stack mt={6}><Command text={parentText(d.zone, d.wanted, known)} /></Stack></details>
         </Stack>

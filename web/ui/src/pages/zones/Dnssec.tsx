@@ -45,7 +45,7 @@ export default function DnssecPage() {
             <Notices status={body} />
             {signed ? <Signed status={body} /> : (
               <EmptyState title="Meridian does not sign this zone" command={`meridian zone sign ${shell(zone)}`} action={<Sign status={body} etag={etag} />}>
-                Signatures let resolvers verify every answer, including steered ones.
+                DNSSEC signatures let resolvers verify every answer, including those that depend on health or on the client’s location.
               </EmptyState>
             )}
           </>
@@ -61,7 +61,7 @@ function Notices({ status }: { status: Dnssec }) {
       {status.dsWithoutKey && <Alert color="red" variant="light" title="Validating resolvers reject this zone">None of the parent's DS records matches a key in use.</Alert>}
       {status.action && <Alert color="yellow" variant="light" title="Your next step">{sentence(status.action)}</Alert>}
       {status.state === 'waiting-for-ds' && status.policy?.parent?.none && !status.waiting && !status.action && (
-        <Alert variant="light" title="Nothing is left to do">The zone is signed and has no parent, so it stays in this state.</Alert>
+        <Alert variant="light" title="Nothing is left to do">The zone is signed. It has no parent zone, so there is no DS record to publish.</Alert>
       )}
       {status.warnings.length > 0 && (
         <Alert color="yellow" variant="light" title="Warnings"><List size="sm">{status.warnings.map((w) => <List.Item key={w}>{w}</List.Item>)}</List></Alert>

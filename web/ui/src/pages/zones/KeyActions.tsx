@@ -24,7 +24,7 @@ export function ShownOnce({ made, close }: { made?: KeySecret; close: () => void
   return (
     <Modal opened={!!made} onClose={close} title="Copy the new secret" size="lg" centered closeOnClickOutside={false} closeOnEscape={false} closeButtonProps={{ 'aria-label': 'Close' }}>
       <Stack gap="md">
-        <Alert color="yellow" variant="light">You will not see this secret again. Give it to the server or client on the other side now.</Alert>
+        <Alert color="yellow" variant="light">You will not see this secret again. Copy it now to the name server or client that will use this key.</Alert>
         <NativeSelect label="Format" data={Object.keys(keyFormats)} value={format} onChange={(e) => setFormat(e.currentTarget.value)} data-autofocus />
         <Code block className="command">{text}</Code>
         <Group justify="flex-end">
@@ -38,7 +38,7 @@ export function ShownOnce({ made, close }: { made?: KeySecret; close: () => void
 
 function SecretInput({ value, set }: { value: string; set: (secret: string) => void }) {
   return (
-    <TextInput {...literal} label="Existing secret" description="If the other side already has a secret, paste it here in base64. Leave this empty to generate one."
+    <TextInput {...literal} label="Existing secret" description="If the other name server or client already has a secret, paste it here in base64. Leave this empty to generate one."
       classNames={{ input: 'mono' }} value={value} onChange={(e) => set(e.currentTarget.value.trim())} />
   )
 }
@@ -54,13 +54,13 @@ function UpdateFields({ value, set }: { value: Updates; set: (next: Updates) => 
   return (
     <>
       <Textarea {...literal} label="Names it may update" placeholder={'*.dyn.example.com A,AAAA\nacme:example.com'} autosize minRows={2} maxRows={8}
-        description="Enter one name per line, optionally followed by record types. A key that only signs zone transfers needs none."
+        description="Enter one name per line, optionally followed by record types. Leave this empty if the key is only for zone transfers."
         value={value.grants} onChange={(e) => set({ ...value, grants: e.currentTarget.value })} />
       {value.grants.trim() && (
         <>
           <TextInput {...literal} label="Updates per minute" placeholder="6000" inputMode="numeric" maw={220} error={badRate(value) && 'Enter a whole number.'}
             value={value.rate} onChange={(e) => set({ ...value, rate: e.currentTarget.value.trim() })} />
-          <Checkbox label="Exempt its updates from review rules" description="Otherwise a review rule for zones refuses them, because an update cannot wait for approval."
+          <Checkbox label="Exempt its updates from review rules" description="If a review rule requires approval for zone changes, Meridian refuses this key’s dynamic updates unless you select this, because they cannot wait for approval."
             checked={value.skipReview} onChange={(e) => set({ ...value, skipReview: e.currentTarget.checked })} />
         </>
       )}
@@ -83,7 +83,7 @@ export function NewKey({ button, done }: { button?: ButtonProps; done?: (name: s
     <>
       <FormButton label="New TSIG key" title="New TSIG key" action={key.secret ? 'Import' : 'Create'} button={button} missing={!key.name || badRate(updates)}
         save={create.mutateAsync} onOpen={() => { setKey(blank); setUpdates(noUpdates) }}>
-        <Text size="sm">The name, algorithm and secret must be the same on both sides.</Text>
+        <Text size="sm">The name, algorithm and secret must be the same in Meridian and on the server or client that uses the key.</Text>
         <SimpleGrid cols={2} spacing="xs">
           <TextInput {...literal} label="Key name" placeholder="transfer" required data-autofocus value={key.name} onChange={(e) => setKey({ ...key, name: e.currentTarget.value.trim() })} />
           <NativeSelect label="Algorithm" data={algorithms} value={key.algorithm} onChange={(e) => setKey({ ...key, algorithm: e.currentTarget.value })} />

@@ -51,7 +51,7 @@ export function Outgoing() {
 function Peers() {
   const status = useQuery({ ...get('/transfers', { params: { query: { limit: most } } }), staleTime: 0, refetchInterval: 5_000 })
   return (
-    <Panel title="Secondaries" note="Add the NS record of a secondary once it is current.">
+    <Panel title="Secondaries" note="Wait until a secondary has a current copy of the zone before you list it in the zone’s NS records.">
       <Loaded of={status}>
         {({ body: { items } }) => (
           <>

@@ -88,7 +88,7 @@ export function Held({ status }: Props) {
         <Group key={member} justify="space-between" gap="xs" py={4}>
           <Text size="sm">The new zone <b className="mono">{member}</b> lies below another zone that Meridian serves.</Text>
           <ConfirmAction label="Approve" title={`Start copying ${member}?`} needs="editor" reason="optional" run={(reason) => admit.mutateAsync({ member, reason })}>
-            <Text size="sm">The catalog’s primary then decides the answers for {member} and every name below it.</Text>
+            <Text size="sm">If you approve, the name server that publishes the catalog decides the answers for {member} and every name below it.</Text>
           </ConfirmAction>
         </Group>
       ))}

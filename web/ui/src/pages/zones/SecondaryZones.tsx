@@ -48,7 +48,7 @@ export function SecondaryZones() {
   const rows = (status.data?.body.items ?? []).map((s): Row => ({ ...s, settings: settings.get(s.name) }))
   const create = <EditLink to="/new/secondary-zone">New secondary zone</EditLink>
   return (
-    <ZonesPage tab="secondary" lead="Meridian copies these zones from your other name servers, and can steer names in them."
+    <ZonesPage tab="secondary" lead="Meridian copies these zones from your other name servers, and can add health checks and failover to hostnames in them."
       actions={rows.length > 0 && <>{create}<CopyAs curl={{ path: '/secondary-status' }} cli="zone secondary status" json={status.data?.body} /></>}>
       {rows.filter((s) => s.catalog).map((s) => <Held key={s.name} status={s} />)}
       <Loaded of={status}>
@@ -57,7 +57,7 @@ export function SecondaryZones() {
             filter={{ value: q, placeholder: 'Zone, state', set: (v) => void navigate({ search: { tab: 'secondary', q: v || undefined }, replace: true }) }} />
         ) : (
           <EmptyState title="No secondary zones yet" command="meridian zone secondary add example.org --primary 192.0.2.53" action={create}>
-            Add a secondary zone to try Meridian while your current name server, the primary, stays in charge of the records. You can promote the zone later to finish the move.
+            Add a secondary zone to try Meridian while your current name server, the primary, stays in charge of the records. To finish the migration later, promote the zone, which makes Meridian its primary.
           </EmptyState>
         ))}
       </Loaded>

@@ -30,13 +30,13 @@ export function Sign({ status, etag }: Props) {
       button={fresh ? { variant: 'filled' } : undefined} run={sign.mutateAsync} onOpen={() => setChosen({})}
       does={(reason) => ({ curl: { method: 'PUT', path: `/zones/${zone}/dnssec`, body, reason }, cli: `zone sign ${shell(zone)}${flags}${because(reason)}` })}>
       <Text size="sm">
-        {fresh ? 'Nodes start signing at once. This page shows the DS record when it is safe to give to your registrar.' : 'A different algorithm or key scheme starts a rollover.'}
+        {fresh ? 'Nodes start signing at once. This page shows the DS record when it is safe to give to your registrar.' : 'If you change the algorithm or the kind of keys, Meridian replaces the zone’s keys step by step (a rollover).'}
       </Text>
       <Choice label="Algorithm" options={algorithms} value={String(body.algorithm ?? status.keys.at(-1)?.algorithm ?? 'ecdsap256sha256')}
         set={(algorithm) => setChosen({ ...chosen, algorithm })} />
       <Choice label="Keys" options={{ combined: 'One combined key', split: 'A KSK and a ZSK' }} value={body.keys ?? (isSplit(status) ? 'split' : 'combined')}
         set={(keys) => setChosen({ ...chosen, keys })} />
-      <Choice label="Denial of existence" hint="NSEC costs least, but lets anyone list the zone's names." options={denials} value={body.denial ?? 'nsec'}
+      <Choice label="Denial of existence" hint="This is how Meridian proves that a name does not exist. NSEC is the cheapest method, but lets anyone list the zone's names." options={denials} value={body.denial ?? 'nsec'}
         set={(denial) => setChosen({ ...chosen, denial })} />
     </ConfirmAction>
   )

@@ -38,7 +38,7 @@ export function Source({ zone }: { zone: string }) {
         )}
         {s.problem && <Text size="sm" c="var(--m-down-text)">{s.problem}</Text>}
         {s.unanswered?.map((text) => <Text key={text} size="sm" c="var(--m-down-text)">{text}</Text>)}
-        {hidden.length > 0 && <Text size="sm">Services hide these records: {hidden.slice(0, listed).join(', ')}{hidden.length > listed && ` and ${hidden.length - listed} more`}.</Text>}
+        {hidden.length > 0 && <Text size="sm">Meridian answers with a service instead of these copied records: {hidden.slice(0, listed).join(', ')}{hidden.length > listed && ` and ${hidden.length - listed} more`}.</Text>}
       </Stack>
     </Panel>
   )

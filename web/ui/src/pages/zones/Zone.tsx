@@ -37,7 +37,7 @@ export default function Zone() {
   const records = useQuery({ queryKey: ['/zones/{zone}/rrsets', zone, search], queryFn: ({ signal }) => page(zone, search, signal), placeholderData: keepPreviousData, retry: false })
   const [edit, setEdit] = useState<{ of?: RRset; etag?: string }>()
   const secondary = summary?.secondary
-  const whyNot = useWhyNot('editor') ?? (secondary ? 'Edit a secondary zone on its primary.' : undefined)
+  const whyNot = useWhyNot('editor') ?? (secondary ? 'This zone is a copy. Edit the records on its primary name server.' : undefined)
   const save = useMutation({ mutationFn: () => saveZone(zone) })
   const etag = records.data?.etag
   const steered = useMemo(() => (services ?? []).flatMap((s) => s.names ?? [serviceName(s)]).filter((n) => n.toLowerCase() === zone.toLowerCase() || n.toLowerCase().endsWith(`.${zone.toLowerCase()}`)), [services, zone])
@@ -70,7 +70,7 @@ export default function Zone() {
       <ErrorBox error={save.error} />
       {secondary && <Source zone={zone} />}
       <Secondaries zone={zone} />
-      {steered.length > 0 && <Text size="sm" c="dimmed">Services answer these names, so they are not listed below: {steered.slice(0, 6).map((n, i) => <span key={n}>{i > 0 && ', '}<Go to="/what-if" search={{ name: n.replace(/^\*/, 'any') }} className="mono">{n}</Go></span>)}{steered.length > 6 && ` and ${steered.length - 6} more`}</Text>}
+      {steered.length > 0 && <Text size="sm" c="dimmed">These hostnames are services, whose answers Meridian chooses for each client, so they are not listed below: {steered.slice(0, 6).map((n, i) => <span key={n}>{i > 0 && ', '}<Go to="/what-if" search={{ name: n.replace(/^\*/, 'any') }} className="mono">{n}</Go></span>)}{steered.length > 6 && ` and ${steered.length - 6} more`}</Text>}
       <Filters zone={zone} search={search} go={go} />
       <Loaded of={records} lines={8}>
         {({ items, next }) => (

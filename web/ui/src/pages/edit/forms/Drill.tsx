@@ -44,31 +44,31 @@ function scenario(c: Choices): VariantSpec {
     label: 'Scenario', keys: ['evacuate', 'simulate'], clears: ['steps', 'hold', 'lowerTTL', 'ramp', 'returnOver'],
     variants: [
       {
-        label: 'Evacuate', help: 'Drains the targets, as before maintenance.', fields: [targets('evacuate', c)],
+        label: 'Evacuate', help: 'Takes the targets out of DNS answers, as you would for planned maintenance.', fields: [targets('evacuate', c)],
         is: has('evacuate'), start: (o) => ({ evacuate: chosen(o), ...only(o, ['hold']) }),
       },
       {
-        label: 'Simulate an outage', help: 'Steering and alerts react as if the targets had failed.', fields: [targets('simulate/down', c)],
+        label: 'Simulate an outage', help: 'DNS answers and alerts change as if the targets had failed.', fields: [targets('simulate/down', c)],
         is: has('simulate/down'), start: (o) => simulate(o, { down: chosen(o) }),
       },
       {
-        label: 'Lose a vantage', help: 'Ignores one node’s probe results.', fields: [node('simulate/vantage', c)],
+        label: 'Lose a vantage', help: 'A vantage is a node that runs health checks. The drill ignores the results from one of them.', fields: [node('simulate/vantage', c)],
         is: has('simulate/vantage'), start: (o) => simulate(o, { vantage: '' }),
       },
       {
         label: 'Lose a name server', help: 'One node stops answering DNS queries.', fields: [node('simulate/nameserver', c)],
         is: has('simulate/nameserver'), start: (o) => simulate(o, { nameserver: '' }),
       },
-      { label: 'Runbook', help: 'Runs your own steps.', is: has('steps'), start: () => ({ steps: [] }) },
+      { label: 'Runbook', help: 'The drill runs a list of steps that you define below.', is: has('steps'), start: () => ({ steps: [] }) },
     ],
   }
 }
 
 const main: Spec[] = [
   { key: 'title', label: 'Title', hint: 'Evacuate Frankfurt', wide: true },
-  { key: 'hold', label: 'Hold for', type: 'duration', hint: '15m', help: 'Counted from the end of the TTL window', when: lacks('steps') },
-  { key: 'rto', label: 'Recovery target', type: 'duration', hint: 'No target', help: 'The report checks this time, such as 90s' },
-  { key: 'approvals', label: 'Approvals', type: 'number', hint: '0', help: 'From other people, before each run' },
+  { key: 'hold', label: 'Hold for', type: 'duration', hint: '15m', help: 'How long the drill continues after cached DNS answers have expired', when: lacks('steps') },
+  { key: 'rto', label: 'Recovery target', type: 'duration', hint: 'No target', help: 'The report shows whether clients moved within this time, such as 90s' },
+  { key: 'approvals', label: 'Approvals', type: 'number', hint: '0', help: 'How many other people must approve each run' },
 ]
 
 const timeWindow: Spec[] = [
@@ -96,12 +96,12 @@ export function DrillForm() {
   const pace: Spec[] = [ramp(choices), returnOver('returnOver'), { key: 'lowerTTL', label: 'Lower TTLs first, for services with a minimum TTL', type: 'flag', on: true }]
   const safeguards: Spec[] = [
     conditions('abortWhen', 'Abort when', choices),
-    { key: 'expires', label: 'Time limit', type: 'duration', hint: 'Automatic', help: 'Ends the run, even without a leader' },
+    { key: 'expires', label: 'Time limit', type: 'duration', hint: 'Automatic', help: 'Traffic is restored after this time, even if the cluster has lost its leader' },
     { key: 'practice', label: 'Practice only: runs change nothing', type: 'flag' },
   ]
   const schedule: Spec[] = [
     { key: 'schedule/cron', label: 'Cron schedule', hint: 'On demand', help: cron ? scheduleText(cron) : 'In UTC, such as 0 9 * * 2' },
-    { key: 'schedule/jitter', label: 'Jitter', type: 'duration', hint: '0s', help: 'Delays each run by up to this time', when: has('schedule') },
+    { key: 'schedule/jitter', label: 'Jitter', type: 'duration', hint: '0s', help: 'Delays each run by a random time, up to this long', when: has('schedule') },
   ]
   return (
     <>

@@ -8,7 +8,7 @@ import { Branch, LastResort, lastResort } from './Steering'
 
 const sources: Spec = {
   key: 'sources', label: 'Inside networks', type: 'words', hint: '10.0.0.0/8', required: true, wide: true,
-  help: 'Meridian compares these with the address that a query comes from, which is usually a resolver’s. Separate them with commas.',
+  help: 'Enter your networks, separated by commas. Include the addresses of your DNS resolvers, because queries usually reach Meridian from a resolver and not from the client itself.',
 }
 
 /** Whether the service at a pointer gives no records to sources outside. */
@@ -23,14 +23,14 @@ export function InsideSection({ at }: { at: string }) {
   const turn = (to: boolean) => edit((d) => withValue(isInsideOnly(d, at) ? answerOutside(d, true) : d, inside, to ? { sources: [], steer: { pool: '' } } : undefined))
   return (
     <Section title="Inside answers" at={inside}>
-      <Checkbox label="Give my own networks different answers" description="Other sources and zone transfers never get these answers, even as a last resort."
+      <Checkbox label="Give my own networks different answers" description="Use this for private addresses (split-horizon DNS). They are never sent to other networks or in zone transfers, even if every public endpoint is down."
         checked={on} onChange={(e) => turn(e.currentTarget.checked)} />
       {on && (
         <>
           <Grid at={inside} specs={[sources, lastResort]} />
           <Branch at={`${inside}/steer`} name="inside steering" />
           <LastResort at={inside} name="the inside" />
-          <Checkbox label="Give all other sources no records" description="This removes the steering above. The name itself is not hidden."
+          <Checkbox label="Give all other sources no records" description="Only your own networks then get addresses, and the steering that you set for everyone else is removed. Anyone outside gets an empty answer (NODATA), so they can still tell that the hostname exists."
             checked={isInsideOnly(doc, at)} onChange={({ currentTarget: { checked } }) => edit((d) => answerOutside(d, !checked))} />
         </>
       )}

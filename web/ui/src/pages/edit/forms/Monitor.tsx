@@ -16,7 +16,7 @@ const timing: Spec[] = [
   { key: 'interval', label: 'Interval', type: 'duration', hint: '10s', help: '200ms to 1h' },
   { key: 'timeout', label: 'Timeout', type: 'duration', hint: 'Half the interval, up to 5s' },
   { key: 'fall', label: 'Failures until down', type: 'number', hint: '3' },
-  { key: 'confirm', label: 'Confirm failures every', type: 'duration', hint: 'Off', help: 'After a first failure, all vantages probe this often. Keep it long enough to ride out a restart.' },
+  { key: 'confirm', label: 'Confirm failures every', type: 'duration', hint: 'Off', help: 'After one failed probe, all probing nodes (vantages) repeat the check at this interval. If it is too short, a quick restart of your server can cause a failover.' },
   { key: 'rise', label: 'Successes until up', type: 'number', hint: '2' },
 ]
 
@@ -43,7 +43,7 @@ const voting: Spec[] = [
       },
     ],
   },
-  { key: 'quorum/agree', short: 'agree', label: 'Votes to mark down', type: 'number', hint: 'majority', help: 'majority, all, any or a number' },
+  { key: 'quorum/agree', short: 'agree', label: 'Votes to mark down', type: 'number', hint: 'majority', help: 'How many probing nodes must see the failure: majority, all, any or a number' },
   ...['regions', 'providers', 'continents'].map((key): Spec => ({ key: `quorum/${key}`, short: 'agree', label: `Minimum ${key} that agree`, type: 'number', hint: '0' })),
   ...under('target', probeTarget),
   { key: 'exclusive', label: 'Allow only one endpoint per pool to be up', type: 'flag' },

@@ -19,12 +19,12 @@ const main: Spec[] = [
 ]
 
 const options: Spec[] = [
-  { key: 'minAvailable', label: 'Minimum available endpoints', type: 'number', hint: '1', help: 'A number or a percentage. Below it, the pool is skipped.' },
-  { key: 'panicThreshold', label: 'Panic threshold', type: 'percent', hint: 'Off', help: 'If some endpoints are up, but fewer than this percentage, all are served.' },
+  { key: 'minAvailable', label: 'Minimum available endpoints', type: 'number', hint: '1', help: 'Enter a number or a percentage. If fewer endpoints are available, clients are sent to another pool.' },
+  { key: 'panicThreshold', label: 'Panic threshold', type: 'percent', hint: 'Off', help: 'If some endpoints are up, but fewer than this percentage, DNS answers include the failed ones too, so that the rest are not overloaded.' },
   ...capacity,
   {
     key: 'unconfirmed', label: 'Unconfirmed database primary', type: 'choice', hint: 'Keep the last primary', options: { refuse: 'Refuse writers (SERVFAIL)' },
-    help: 'What a node does when it has no leader and sees no cluster manager name a primary.',
+    help: 'Choose what a Meridian node answers when it cannot confirm which database server is the primary, either with Meridian’s leader or with a manager such as Patroni.',
   },
   {
     label: 'Draining a database primary', keys: ['onDrain', 'switchover'],

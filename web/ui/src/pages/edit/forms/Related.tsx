@@ -6,9 +6,9 @@ import { PoolFields } from './Pool'
 import { RegionFields } from './Region'
 
 const sections = [
-  { list: 'pools', about: 'A pool is a group of endpoints that serve the same content.', fields: (at: string) => <PoolFields at={at} /> },
-  { list: 'monitors', about: 'Endpoints that fail this health check are removed from answers.', fields: (at: string) => <MonitorFields at={at} compact /> },
-  { list: 'regions', about: 'Meridian uses the location to find the nearest region.', fields: (at: string) => <RegionFields at={at} /> },
+  { list: 'pools', about: 'A pool is a group of endpoints (servers or load balancers) that serve the same content.', fields: (at: string) => <PoolFields at={at} /> },
+  { list: 'monitors', about: 'Endpoints that fail this health check are removed from DNS answers.', fields: (at: string) => <MonitorFields at={at} compact /> },
+  { list: 'regions', about: 'Meridian uses the location to find the region nearest to each client.', fields: (at: string) => <RegionFields at={at} /> },
 ]
 
 /** The objects that are created along with the form's own, which is at `subject`. */

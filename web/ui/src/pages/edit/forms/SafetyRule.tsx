@@ -12,7 +12,7 @@ const at = '/safetyRules/0'
 const minimum: Spec[] = under('atLeast', [
   { key: 'regions', label: 'Regions to keep', type: 'number', hint: 'No minimum' },
   { key: 'providers', label: 'Providers to keep', type: 'number', hint: 'No minimum' },
-  { key: 'capacity', label: 'Capacity to keep', type: 'percent', hint: 'No minimum', help: 'A percentage of the total' },
+  { key: 'capacity', label: 'Capacity to keep', type: 'percent', hint: 'No minimum', help: 'A percentage of the total capacity' },
   { key: 'healthy', label: 'Count only endpoints that are up', type: 'flag' },
 ])
 
@@ -33,7 +33,7 @@ function Freezes() {
       {listOf(valueAt(doc, list)).map((_, i, all) => (
         <div key={i} className="edit-card" role="group" aria-label={`Freeze ${i + 1}`}>
           <div className="edit-row">
-            <p className="edit-caption edit-grow">During this freeze, no control can start. Lifting one is still allowed.</p>
+            <p className="edit-caption edit-grow">During this freeze, nobody can start a drain, limit traffic, or force an endpoint up or down. Ending one of these is still allowed.</p>
             <div className="edit-tools"><RemoveButton name={`freeze ${i + 1}`} at={all.length > 1 ? `${list}/${i}` : list} /></div>
           </div>
           <Grid at={`${list}/${i}`} specs={period} />
@@ -56,7 +56,7 @@ export function SafetyRuleForm() {
   const scope: Spec[] = [
     {
       key: 'appliesTo', label: 'Applies to', type: 'choices', hint: 'Operators and drills', wide: true, options: { operator: 'Operators', drill: 'Drills', automation: 'Automation' },
-      help: 'For automation, the rule acts only when nothing is available. It never delays a failover.',
+      help: 'Choose whose actions the rule limits. With Automation, the rule also keeps traffic spread out when all of a client’s endpoints look down. It never delays a failover.',
     },
     { key: 'overall', label: 'Count what stays in service across all services together', type: 'flag', when: lacks('service') },
   ]
@@ -68,19 +68,19 @@ export function SafetyRuleForm() {
   ]
   const timing: Spec[] = [
     { key: 'minBetween', label: 'Time between controls', type: 'duration', hint: 'No minimum', help: 'From 1s to 24h' },
-    { key: 'gate', label: 'Switch that must be on', hint: 'None', help: 'Enter any name. An editor turns the switch on from the Safety rules page.', wide: true },
+    { key: 'gate', label: 'Switch that must be on', hint: 'None', help: 'A switch works like a change window: this rule allows controls only while the switch is on. Enter any name to create one. It starts off, and an editor turns it on from the Safety rules page.', wide: true },
     { key: 'twoPeople', label: 'The person who turns the switch on cannot also set the control', type: 'flag', when: has('gate') },
-    targets('targets', 'Only for controls on', 'All targets', 'This limits the settings of this section to some targets.'),
+    targets('targets', 'Only for controls on', 'All targets', 'Choose targets if the switch, the freezes and the time between controls should apply only to those targets.'),
   ]
   return (
     <>
-      <Section title="Safety rule" about="Fill in at least one of the limits below. A change must respect all that you fill in." at={at}>
+      <Section title="Safety rule" about="Fill in at least one of the limits below. Meridian refuses a change that would break any of them." at={at}>
         <Grid at={at} specs={rule} />
         <More label="Rule options" at={at} specs={scope} />
       </Section>
       <Section title="What must stay in service"><Grid at={at} specs={minimum} /></Section>
       <Section title="How much may be drained"><Grid at={at} specs={maximum} /></Section>
-      <Section title="When controls are allowed" about="A control is a drain, a traffic limit or a forced state."><Grid at={at} specs={timing} /><Freezes /></Section>
+      <Section title="When controls are allowed" about="A control is a manual override: draining a target, limiting its traffic, or forcing it up or down."><Grid at={at} specs={timing} /><Freezes /></Section>
     </>
   )
 }

@@ -17,7 +17,7 @@ const ttl: Spec = { key: 'ttl/max', short: 'max', label: 'TTL', type: 'duration'
 
 const options: Spec[] = [
   { key: 'names', label: 'Additional hostnames', type: 'words', help: 'Separate with commas', wide: true },
-  { key: 'ttl/min', short: 'max', label: 'Minimum TTL', type: 'duration', hint: 'Same as the TTL', help: 'Used while health is changing' },
+  { key: 'ttl/min', short: 'max', label: 'Minimum TTL', type: 'duration', hint: 'Same as the TTL', help: 'A shorter TTL that Meridian uses while endpoints are failing or recovering' },
   { key: 'answers', label: 'Endpoints per answer', type: 'number', hint: '1' },
   { key: 'families', label: 'IPv4 and IPv6', type: 'choice', hint: 'Steer together', options: { independent: 'Steer independently' } },
   lastResort,
@@ -25,7 +25,7 @@ const options: Spec[] = [
     label: 'Sticky answers', keys: ['sticky'],
     variants: [
       { label: 'Off', is: lacks('sticky'), start: () => ({}) },
-      { label: 'By client network', help: 'A /24 or /56 keeps its endpoint.', is: (o) => o.sticky === 'client', start: () => ({ sticky: 'client' }) },
+      { label: 'By client network', help: 'Clients in the same /24 (IPv4) or /56 (IPv6) network keep getting the same endpoint.', is: (o) => o.sticky === 'client', start: () => ({ sticky: 'client' }) },
       {
         label: 'By custom prefix', is: (o) => isObject(o.sticky), start: () => ({ sticky: { ipv4: 24, ipv6: 56 } }),
         fields: [
@@ -50,7 +50,7 @@ function Zone({ zone }: { zone: NewZone }) {
   const error = useError(['/zone'])
   return (
     <div className="edit-inset">
-      <p className="edit-note">This hostname needs a new zone. After saving, finish its delegation on the Zones page.</p>
+      <p className="edit-note">This hostname needs a new zone. After saving, open the zone on the Zones page to see which name servers to enter at your registrar.</p>
       <div className="edit-grid">
         <NativeSelect label="New zone" data={zoneChoices(nameOf(valueAt(doc, at)), zones)} value={zone.name}
           onChange={(e) => chooseZone({ ...chosenZone, name: e.currentTarget.value })} />
@@ -76,8 +76,8 @@ export function ServiceForm() {
         {zone && needsZone && <Zone zone={zone} />}
         <More label="Service options" at={at} specs={options} />
       </Section>
-      <Section title="Steering" about="Choose how clients are sent to pools. To nest rules, change a branch’s type.">
-        {isInsideOnly(doc, at) ? <p className="edit-note">Sources outside your networks get no records.</p> : <Branch at={`${at}/steer`} name="steering" />}
+      <Section title="Steering" about="Choose how clients are sent to pools. Each choice in a rule is called a branch. To put one rule inside another, change a branch’s type from Pool to a rule such as Failover.">
+        {isInsideOnly(doc, at) ? <p className="edit-note">Queries from outside your networks get no records.</p> : <Branch at={`${at}/steer`} name="steering" />}
         <LastResort at={at} name="the service" />
       </Section>
       <InsideSection at={at} />

@@ -16,7 +16,7 @@ import { place } from './Region'
 export const lastResort: VariantSpec = {
   label: 'If nothing is available', keys: ['lastResort'],
   variants: [
-    { label: 'Use the default', is: lacks('lastResort'), start: () => ({}), help: 'By default, all endpoints are served.' },
+    { label: 'Use the default', is: lacks('lastResort'), start: () => ({}), help: 'By default, if every endpoint is down, Meridian answers as if all of them were up.' },
     ...Object.entries({ all: 'Serve all endpoints', lastGood: 'Serve the last good answer', nodata: 'Return no records' }).map(([value, label]) => (
       { label, is: (o: Record<string, unknown>) => o.lastResort === value, start: () => ({ lastResort: value }) }
     )),
@@ -37,8 +37,8 @@ function places(): Spec[] {
 
 const weight: FieldSpec = { key: 'weight', label: 'Weight', type: 'number', hint: '1' }
 const distance: Spec[] = [
-  { key: 'bias', label: 'Bias', type: 'number', hint: '0', help: '-99 to 99. Higher attracts more clients.' },
-  { ...weight, help: 'Among branches at the same location' },
+  { key: 'bias', label: 'Bias', type: 'number', hint: '0', help: 'Enter -99 to 99. A higher value makes this branch seem closer, so it gets more clients.' },
+  { ...weight, help: 'Branches at the same location share their clients by this weight' },
   { ...place, hint: 'Same as its region' },
 ]
 
@@ -49,7 +49,7 @@ const childOptions: Partial<Record<BranchKind, Spec[]>> = {
   geo: under('match', [
     { key: 'subdivisions', label: 'States or provinces', type: 'words', help: 'ISO 3166-2 codes, such as US-CA' },
     { key: 'asns', label: 'AS numbers', type: 'numbers', help: 'Separate with commas' },
-    { key: 'cidrs', label: 'Networks', type: 'words', help: 'For example 192.0.2.0/24. Any client can claim to be in a network, so use inside answers for private addresses.' },
+    { key: 'cidrs', label: 'Networks', type: 'words', help: 'For example 192.0.2.0/24. A client can fake its network here, so to keep addresses private, use the service’s separate answers for your own networks instead.' },
   ]),
 }
 

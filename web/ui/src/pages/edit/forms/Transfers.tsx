@@ -62,9 +62,9 @@ export function SecondaryZoneForm() {
 }
 
 const transferOptions: Spec[] = [
-  { key: 'allow', label: 'Also allow transfers to', type: 'words', hint: '198.51.100.0/24', help: 'These addresses or networks may copy the zones, but are not notified or checked.', wide: true },
-  { key: 'catalog', label: 'Catalog zone', hint: 'None', help: 'Meridian lists the zones under this unused name, so that secondaries can add them by themselves.' },
-  { key: 'requireTLS', label: 'Accept transfers only over TLS', type: 'flag', help: 'Set dns.tls on every node first.' },
+  { key: 'allow', label: 'Also allow transfers to', type: 'words', hint: '198.51.100.0/24', help: 'These addresses or networks may copy the zones, but Meridian does not notify them of changes or check that their copies are current.', wide: true },
+  { key: 'catalog', label: 'Catalog zone', hint: 'None', help: 'Enter a zone name that you do not use yet. Meridian publishes the list of your zones under that name, so that secondaries can add new zones automatically.' },
+  { key: 'requireTLS', label: 'Accept transfers only over TLS', type: 'flag', help: 'First set dns.tls in the node.yaml of every node.' },
 ]
 
 export function ZoneTransferForm() {

@@ -42,8 +42,8 @@ const web = (label: string, standard: number, more: Check['more']): Check => ({
       { key: 'body/json/equals', label: 'JSON value', when: has('body/json') },
       { key: 'headers', label: 'Response headers', type: 'headers', help: 'One “Name: regular expression” per line', wide: true },
       { key: 'maxLatency', label: 'Maximum response time', type: 'duration', hint: 'The timeout' },
-      { key: 'roles/primary', label: 'Path for a database primary', help: 'Replaces Path. For Patroni: /primary' },
-      { key: 'roles/replica', label: 'Path for a database replica', help: 'Replaces Path. For Patroni: /replica' },
+      { key: 'roles/primary', label: 'Path for a database primary', help: 'Requested instead of Path to find the primary. For Patroni, enter /primary' },
+      { key: 'roles/replica', label: 'Path for a database replica', help: 'Requested instead of Path to find replicas. For Patroni, enter /replica' },
     ],
     ...more,
   },
@@ -61,7 +61,7 @@ export const checks: Record<string, Check> = {
   tls: {
     label: 'TLS', about: 'Checks the handshake and the certificate.',
     main: [port(443), { ...sni, help: serviceHelp }, { key: 'minDaysLeft', label: 'Minimum days until expiry', type: 'number', hint: '0' }],
-    more: { Certificates: [{ key: 'alpn', label: 'ALPN protocols', type: 'words', help: 'The server must choose one' }, ...trust, insecure] },
+    more: { Certificates: [{ key: 'alpn', label: 'ALPN protocols', type: 'words', help: 'The check fails unless the server accepts one of these' }, ...trust, insecure] },
   },
   icmp: { label: 'Ping (ICMP)', about: 'Sends an echo request.', main: [] },
   dns: {
@@ -129,15 +129,15 @@ export const checks: Record<string, Check> = {
     },
   },
   mongodb: {
-    label: 'MongoDB', about: 'Asks the server for its role.', more: certificates,
+    label: 'MongoDB', about: 'Asks the server whether it is the primary or a replica.', more: certificates,
     main: [port(27017), tlsMode, { ...role, hint: 'Detect the role', options: roles }, { ...maxLag, when: undefined }],
   },
   exec: {
     label: 'Command', about: 'Runs a program that must exit with 0.',
-    main: [{ key: 'command', label: 'Command', type: 'lines', required: true, wide: true, help: 'A name from probing.exec in node.yaml, then one argument per line' }],
+    main: [{ key: 'command', label: 'Command', type: 'lines', required: true, wide: true, help: 'On the first line, enter the name of a program listed under probing.exec in node.yaml. Then add one argument per line.' }],
   },
   signal: {
-    label: 'External signal', about: 'Uses a status that you send to the API.',
+    label: 'External signal', about: 'Meridian does not probe, but uses an up or down status that your own monitoring sends to its API.',
     main: [
       { key: 'name', label: 'Signal name', required: true },
       {

@@ -32,7 +32,7 @@ export function ramp(c: Choices): VariantSpec {
       {
         label: 'In custom steps', is: has('ramp/steps'), start: start({ steps: [75, 50, 25, 0], every: '2m' }),
         fields: [
-          { key: 'ramp/steps', label: 'Percent kept', type: 'numbers', help: 'After each step, ending with 0', required: true },
+          { key: 'ramp/steps', label: 'Percent kept', type: 'numbers', help: 'The percentage of traffic left after each step. The last must be 0.', required: true },
           { key: 'ramp/every', label: 'Time between steps', type: 'duration', help: '1s to 24h', required: true },
           pause,
         ],
@@ -47,15 +47,15 @@ export interface StepKind { key: string; label: string; help: string; start: unk
 export const stepKinds = (c: Choices, restorable: string[] = []): StepKind[] => [
   {
     key: 'lowerTTL', label: 'Lower TTLs', start: [], fields: [targets('lowerTTL', c)],
-    help: 'Switches services to their minimum TTL and waits for the old TTL to expire.',
+    help: 'Lowers each service’s TTL to its minimum, so that later steps move clients sooner, and waits until answers with the old TTL have expired.',
   },
-  { key: 'drain', label: 'Drain', help: 'Removes the targets from all answers.', start: [], fields: [targets('drain', c), ramp(c)] },
+  { key: 'drain', label: 'Drain', help: 'Removes the targets from all DNS answers.', start: [], fields: [targets('drain', c), ramp(c)] },
   { key: 'forceDown', label: 'Simulate an outage', help: 'Treats the targets as down.', start: [], fields: [targets('forceDown', c)] },
-  { key: 'ignoreVantage', label: 'Ignore a vantage', help: 'Ignores the node’s probe results.', start: '', fields: [node('ignoreVantage', c)] },
+  { key: 'ignoreVantage', label: 'Ignore a vantage', help: 'Ignores the health check results from one probing node (a vantage).', start: '', fields: [node('ignoreVantage', c)] },
   { key: 'silenceNode', label: 'Silence a name server', help: 'The node stops answering DNS queries.', start: '', fields: [node('silenceNode', c)] },
   { key: 'window', label: 'TTL window', help: 'Waits until cached answers expire.', start: true },
   {
-    key: 'untilBelow', label: 'Traffic has left', help: 'Waits for the TTL window, then for measured traffic to fall.', start: '1%',
+    key: 'untilBelow', label: 'Traffic has left', help: 'Waits until cached DNS answers expire, and then until measured traffic to the targets falls below the share that you choose.', start: '1%',
     fields: [{ key: 'untilBelow', label: 'Share that may remain', options: ['0.1%', '1%', '5%', '10%'], custom: /^[\d.]+%$/, required: true }],
   },
   {
@@ -68,7 +68,7 @@ export const stepKinds = (c: Choices, restorable: string[] = []): StepKind[] => 
     fields: [{ key: 'approvals', label: 'Approvals needed', type: 'number', required: true }],
   },
   {
-    key: 'waitFor', label: 'Wait for a condition', help: 'Waits until a target or signal is up.', start: '',
+    key: 'waitFor', label: 'Wait for a condition', help: 'Waits until a target is up, or until your monitoring reports a signal as up.', start: '',
     fields: [{ key: 'waitFor', label: 'Condition', options: c.waits, custom: /^(signal:|up:endpoint\/)./, required: true }],
   },
   { key: 'wait', label: 'Wait', help: 'Pauses for 1s to 24h.', start: '5m', fields: [{ key: 'wait', label: 'Duration', type: 'duration', required: true }] },

@@ -2,11 +2,11 @@ import { type Json, listOf, objectOf, only, without } from './json'
 
 export const branchKinds = {
   pool: { label: 'Pool', about: '' },
-  failover: { label: 'Failover', about: 'Clients go to the first available branch.' },
+  failover: { label: 'Failover', about: 'Clients go to the first available branch, in the order listed below.' },
   weighted: { label: 'Weighted', about: 'Available branches share the clients by weight.' },
   nearest: { label: 'Nearest', about: 'Clients go to the nearest available branch.' },
-  latency: { label: 'Lowest latency', about: 'Clients go to the fastest branch, or the nearest if nothing is measured.' },
-  geo: { label: 'By location', about: 'Clients go to the branch with the most specific match.' },
+  latency: { label: 'Lowest latency', about: 'Clients go to the branch with the lowest measured latency, or to the nearest branch if there are no measurements.' },
+  geo: { label: 'By location', about: 'Clients go to the branch that matches their location most exactly. For example, a country wins over a continent.' },
   template: { label: 'Template', about: '' },
 }
 
