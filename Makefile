@@ -1,4 +1,4 @@
-# make build | ui | run | test | test-unprivileged | fuzz | sim | check | ui-stories | bench | e2e | faults | traffic | roles | current | dnssec | kubernetes | geo | packages | packages-test
+# make build | ui | run | test | test-unprivileged | fuzz | sim | check | ui-stories | bench | e2e | faults | traffic | roles | current | dnssec | kubernetes | anycast | geo | packages | packages-test
 GO ?= go
 # The race detector needs a C compiler on Linux.
 RACE := $(if $(shell command -v $${CC:-cc} 2>/dev/null),-race)

@@ -83,6 +83,21 @@ func (tx *txn) answersKind(s *policy.Service, k policy.AnswerKind) bool {
 	return tx.AnyEndpoint(s, func(e *policy.Endpoint) bool { return e.Has(k) || e.Flattens() && k.IsAddress() })
 }
 
+// answersOutside reports whether outside sources can get an answer from s in place of records of a type.
+func (tx *txn) answersOutside(s *policy.Service, typ uint16) bool {
+	return !s.InsideOnly() && tx.AnyEndpoint(s.OutsideService(), func(e *policy.Endpoint) bool {
+		if typ == dnszone.TypeCNAME || e.Hostname != "" && !e.Flattens() {
+			return true
+		}
+		for k := range policy.AnswerKinds {
+			if k.Type() == typ && (e.Has(k) || e.Flattens() && k.IsAddress()) {
+				return true
+			}
+		}
+		return false
+	})
+}
+
 // replaceRecords deletes the records that valid services would answer in place of, if the change asks for that. Other
 // records stay even if they conflict, such as MX beside a service that returns a CNAME.
 func (tx *txn) replaceRecords(services []policy.Service) error {
@@ -98,6 +113,10 @@ func (tx *txn) replaceRecords(services []policy.Service) error {
 			}
 			types := tx.replaceableTypes(&services[i], n, z)
 			for _, typ := range types {
+				if services[i].Inside != nil && !tx.answersOutside(&services[i], typ) {
+					return apierr.Errorf(apierr.Invalid, "service %s has no outside answer to replace the %s records of %s, so outside clients would lose them; "+
+						"put their data in a pool, and use that pool under the service's steer", services[i].ID(), zonefile.TypeString(typ), n)
+				}
 				updates[z.Name] = append(updates[z.Name], Update{Op: DeleteRRset, Name: n, Type: typ})
 			}
 			for k := policy.IPv4; k <= policy.IPv6 && len(types) > 0; k++ {

@@ -13,10 +13,11 @@ import (
 // Lookup is the result of resolving a hostname with a vantage's own resolver. The zero Lookup means that the vantage
 // did not report.
 type Lookup struct {
-	Addresses []netip.Addr `json:"addresses,omitempty"` // sorted, IPv4 first
-	TTL       uint32       `json:"ttl,omitempty"`
-	Owner     dnszone.Name `json:"owner,omitempty"` // the name that has the addresses, after following CNAMEs
-	Error     string       `json:"error,omitempty"` // why there are no addresses
+	Addresses []netip.Addr   `json:"addresses,omitempty"` // sorted, IPv4 first
+	TTL       uint32         `json:"ttl,omitempty"`
+	Owner     dnszone.Name   `json:"owner,omitempty"`   // the name that has the addresses, after following CNAMEs
+	Aliases   []dnszone.Name `json:"aliases,omitempty"` // the names of those CNAMEs
+	Error     string         `json:"error,omitempty"`   // why there are no addresses
 }
 
 // VantageLookup is a Lookup with the label of the vantage that made it.

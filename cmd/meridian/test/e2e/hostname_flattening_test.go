@@ -61,7 +61,7 @@ func (f *fakeResolver) ServeDNS(w dns.ResponseWriter, q *dns.Msg) {
 		if !strings.Contains(text, ". ") { // otherwise it has its own owner name, as after a CNAME
 			text = q.Question[0].Name + " " + text
 		}
-		if rr, err := dns.NewRR(text); err == nil && rr != nil && rr.Header().Rrtype == q.Question[0].Qtype {
+		if rr, err := dns.NewRR(text); err == nil && rr != nil && (rr.Header().Rrtype == q.Question[0].Qtype || rr.Header().Rrtype == dns.TypeCNAME) {
 			r.Answer = append(r.Answer, rr)
 		}
 	}
@@ -132,6 +132,13 @@ func TestE2EFlattenedHostname(t *testing.T) {
 	external.set("back.example.net.", "www.example.com. 7 A "+first)
 	if err := c.CallAPI(1, http.MethodPut, "/pools/back", "application/json", []byte(`{"name":"back","endpoints":[{"name":"a","hostname":"back.example.net","resolve":"flatten"}]}`), nil); err == nil || !strings.Contains(err.Error(), "it points back to www.example.com, which service www.example.com steers") {
 		t.Errorf("a name that leads back here: %v", err)
+	}
+	const split = `{pools: [{name: office, endpoints: [{name: a, hostname: lb.corp.example}]}],
+services: [{name: "*.office.example.com", inside: {sources: [10.0.0.0/8], steer: {pool: office}}}]}`
+	c.Must(c.CallAPI(1, http.MethodPut, "/config?merge=true", "application/yaml", []byte(split), nil))
+	external.set("leak.example.net.", "7 CNAME app.office.example.com.", "app.office.example.com. 7 CNAME lb.corp.example.", "lb.corp.example. 7 A 10.0.0.1")
+	if err := c.CallAPI(1, http.MethodPut, "/pools/leak", "application/json", []byte(`{"name":"leak","endpoints":[{"name":"a","hostname":"leak.example.net","resolve":"flatten"}]}`), nil); err == nil || !strings.Contains(err.Error(), "inside answers must stay private") {
+		t.Errorf("a name that leads through a service with inside answers: %v", err)
 	}
 
 	events := c.Events(2)

@@ -125,6 +125,9 @@ func (r *Resolver) refresh(ctx context.Context, n dnszone.Name) {
 	}
 }
 
+// maxAliases is more CNAMEs than a resolver follows. It bounds the size of a result.
+const maxAliases = 32
+
 // lookupFamily resolves a name's addresses of one family.
 func lookupFamily(ctx context.Context, req func(context.Context, string, uint16) (*dns.Msg, error), n dnszone.Name, typ uint16) (v health.Lookup, err error) {
 	m, err := req(ctx, n.FQDN(), typ)
@@ -143,6 +146,10 @@ func lookupFamily(ctx context.Context, req func(context.Context, string, uint16)
 			ip = rr.A
 		case *dns.AAAA:
 			ip = rr.AAAA
+		case *dns.CNAME:
+			if alias, err := dnszone.ParseName(rr.Hdr.Name); err == nil && len(v.Aliases) < maxAliases {
+				v.Aliases = append(v.Aliases, alias)
+			}
 		}
 		a, ok := netip.AddrFromSlice(ip)
 		if a = a.Unmap(); !ok || a.Is4() != (typ == dns.TypeA) || a.IsUnspecified() || a.IsMulticast() {
@@ -172,7 +179,7 @@ func (e *cacheEntry) store(of [2]health.Lookup, errs [2]error, now time.Time) {
 			}
 		}
 		if next.Addresses = append(next.Addresses, o.Addresses...); len(o.Addresses) > 0 && errs[i] == nil {
-			next.TTL, next.Owner = min(next.TTL, o.TTL), o.Owner
+			next.TTL, next.Owner, next.Aliases = min(next.TTL, o.TTL), o.Owner, append(next.Aliases, o.Aliases...)
 		}
 	}
 	if next.Owner == "" { // neither lookup returned an address

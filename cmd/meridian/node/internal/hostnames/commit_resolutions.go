@@ -67,6 +67,9 @@ func (svc *Service) changedResolutions(ctx context.Context, s *policy.State, nam
 			if id, ok := steered[results[j].Owner]; ok { // a loop, in which the addresses would sustain themselves forever
 				results[j].Lookup = health.Lookup{Error: fmt.Sprintf("it points back to %s, which service %s steers", results[j].Owner, id)}
 			}
+			if inside, ok := nameWithInside(s, results[j].Lookup); ok { // the vantage's resolver may be an inside source
+				results[j].Lookup = health.Lookup{Error: fmt.Sprintf("it leads to %s, whose inside answers must stay private", inside)}
+			}
 		}
 		was, _ := s.Resolutions.Get(name.Key())
 		was.Name = name
@@ -75,6 +78,26 @@ func (svc *Service) changedResolutions(ctx context.Context, s *policy.State, nam
 		}
 	}
 	return list
+}
+
+// nameWithInside returns a name or wildcard in the lookup's chain of CNAMEs whose service has inside answers.
+func nameWithInside(s *policy.State, l health.Lookup) (dnszone.Name, bool) {
+	if l.Owner == "" {
+		return "", false
+	}
+	var names []dnszone.Name
+	for _, n := range append([]dnszone.Name{l.Owner}, l.Aliases...) {
+		for names = append(names, n); n.Labels() > 1; n = n.Parent() {
+			names = append(names, "\x01*"+n.Parent())
+		}
+	}
+	steered := s.SteeredBy(names...)
+	for _, n := range names {
+		if id, ok := steered[n]; ok && s.Services.Ref(id).Spec.Inside != nil {
+			return n, true
+		}
+	}
+	return "", false
 }
 
 // ResolveNewNames resolves and commits the new hostnames in a change before it is proposed, so that its endpoints have

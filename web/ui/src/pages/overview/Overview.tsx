@@ -61,13 +61,13 @@ export default function Overview() {
     const regionsOfPool = new Map(pools.data?.body.items.map((p) => [p.name, new Set([p.region, ...p.endpoints.map((e) => e.region)].filter(Boolean))]))
     return (services.data?.body.items ?? []).map((s) => {
       const pools = [...poolsOf(s, trees)]
-      return { name: serviceName(s), pools, usual: [...poolsOf(s.steer, trees)], regions: new Set(pools.flatMap((p) => [...(regionsOfPool.get(p) ?? [])])) }
+      return { name: serviceName(s), pools, usual: usualPools(s, trees), regions: new Set(pools.flatMap((p) => [...(regionsOfPool.get(p) ?? [])])) }
     })
   }, [services.data, pools.data, templates.data])
   const specs = useMemo(() => new Map(services.data?.body.items.map((s) => [serviceName(s), s])), [services.data])
   const unmeasured = useMemo(() => {
     const measured = new Set(groups?.filter((g) => g.counts.up + g.counts.degraded > 0).map((g) => g.pool))
-    return uses.filter((u) => !u.usual.some((p) => measured.has(p))).length
+    return uses.filter((u) => u.usual.some((side) => !side.some((p) => measured.has(p)))).length
   }, [uses, groups])
   const servicesOf = (target: string) => uses.filter((u) => (target.startsWith('pool/') ? u.pools.includes(bare(target)) : u.regions.has(bare(target)))).map((u) => u.name)
   const rows = useMemo<RegionRow[]>(() => {
@@ -151,6 +151,14 @@ const Counters = memo(function Counters({ groups, services }: { groups?: Paramet
 })
 
 /** A rate of a second with no more digits than mean something. */
+/** Lists the pools of each side of a service: the outside, unless it has no steering, and the inside if there is one. */
+function usualPools(s: Schemas['Service'], templates: Map<string, unknown>): string[][] {
+  const outside = [...poolsOf(s.steer, templates)]
+  if (!s.inside) return [outside]
+  const inside = [...poolsOf(s.inside.steer, templates)]
+  return outside.length ? [outside, inside] : [inside]
+}
+
 function rate(v: number): string {
   return v < 10 ? v.toFixed(1).replace(/\.0$/, '') : Math.round(v).toLocaleString('en')
 }

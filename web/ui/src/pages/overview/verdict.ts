@@ -31,7 +31,7 @@ export function servesText({ serves }: Failing, spec?: Schemas['Service']): stri
   if (serves === 'drained') return 'has only drained endpoints left for some or all clients, so Meridian still sends those clients there.'
   if (serves === 'drained-down') return 'is down. Some or all clients are sent to endpoints that are both drained and down, because there are no others.'
   if (serves === 'nothing') return 'is down. No endpoint is available for some or all clients, so they get an empty answer.'
-  const separate = typeof (spec?.lastResort ?? spec?.steer.lastResort) === 'object'
+  const separate = [spec, spec?.inside].some((side) => typeof (side?.lastResort ?? side?.steer?.lastResort) === 'object')
   return separate
     ? 'is running on its last resort (the fallback that you configured), because none of its usual endpoints is available for some or all clients.'
     : 'is down. No endpoint is available for some or all clients, so Meridian answers them with its last resort: a fallback that may include endpoints that are down.'
