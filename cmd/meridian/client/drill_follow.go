@@ -71,6 +71,8 @@ func (f *drillFollower) run(ctx context.Context, out io.Writer, conn *apiClient,
 	case r.Practice:
 		printDrillSteps(out, r)
 		fmt.Fprintf(out, "Practice run %s is done. No traffic was moved.\n", id)
+	case err != nil && f.failOnMiss:
+		return fmt.Errorf("drill %s is done, but its report could not be read: %w", id, err)
 	case err != nil:
 		fmt.Fprintf(out, "Drill %s is done, but its report could not be read: %v\n", id, err)
 	case report.Met != nil && !*report.Met:

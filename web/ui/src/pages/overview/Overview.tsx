@@ -150,7 +150,6 @@ const Counters = memo(function Counters({ groups, services }: { groups?: Paramet
   )
 })
 
-/** A rate of a second with no more digits than mean something. */
 /** Lists the pools of each side of a service: the outside, unless it has no steering, and the inside if there is one. */
 function usualPools(s: Schemas['Service'], templates: Map<string, unknown>): string[][] {
   const outside = [...poolsOf(s.steer, templates)]
@@ -159,6 +158,7 @@ function usualPools(s: Schemas['Service'], templates: Map<string, unknown>): str
   return outside.length ? [outside, inside] : [inside]
 }
 
+/** A rate of a second with no more digits than mean something. */
 function rate(v: number): string {
   return v < 10 ? v.toFixed(1).replace(/\.0$/, '') : Math.round(v).toLocaleString('en')
 }
