@@ -98,6 +98,8 @@ func (g *globalFlags) validateOutputFormat() error {
 	switch g.output {
 	case "table", "json", "yaml":
 		return nil
+	case "hcl":
+		return errors.New("-o hcl works only with get config; use table, json or yaml here")
 	}
 	return fmt.Errorf("-o %q is not table, json or yaml", g.output)
 }

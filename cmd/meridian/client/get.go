@@ -52,6 +52,7 @@ func getCommand(g *globalFlags) *cobra.Command {
 ` + strings.Join(names[2*len(names)/3:], ", ") + `.
 
   get config                the whole document, as YAML that apply accepts
+  get config -o hcl         the cluster as resources for OpenTofu and Terraform
   get records ZONE [NAME]   a zone's records
   get latency [SUBJECT]     measured latency between clients and regions
   get windows               endpoints that left the answers, and when caches expire
@@ -73,6 +74,7 @@ goes down, it reports that once and tries the next address or waits.`,
   meridian get health --state down,degraded
   meridian get latency country/DE
   meridian get config > meridian.yaml
+  meridian get config -o hcl > meridian.tf
   meridian get records example.com
   meridian get records example.com mail.example.com --type MX`,
 		ValidArgsFunction: completeGet(g, names),
@@ -99,6 +101,9 @@ goes down, it reports that once and tries the next address or waits.`,
 
 // runGet prints the resource that args name. names lists the valid kinds, for errors.
 func runGet(cmd *cobra.Command, g *globalFlags, args, names []string, records api.ListRRsetsParams, health api.ListHealthParams, limit int, period time.Duration) error {
+	if g.output == "hcl" && len(args) == 1 && args[0] == "config" {
+		return printConfigHCL(cmd, *g)
+	}
 	conn, err := g.connect()
 	if err != nil {
 		return err

@@ -124,7 +124,7 @@ var allowedImports = map[string][]string{
 	"web/webtest":               {"policy", "policy/change", "policy/drill", "policy/snapshot", "policy/document", "policy/zonefile", "policy/geo", "web", "dnsserver/sign"},
 	"cmd/meridian":              {"cmd/meridian/node", "cmd/meridian/client"},
 	"cmd/meridian/externaldns":  {"web/api", "policy", "policy/zonefile"},
-	"cmd/meridian/client":       {"cmd/meridian/accesslog", "policy/capacity", "cmd/meridian/migrate", "cmd/meridian/zonecompare", "cmd/meridian/dnscheck", "cmd/meridian/externaldns", "web/api", "policy", "policy/backup", "policy/document", "policy/drill", "policy/zonefile", "policy/geo", "policy/keyfile", "cmd/meridian/internal/atomicfile", "cmd/meridian/internal/dnsclient"},
+	"cmd/meridian/client":       {"cmd/meridian/tfconfig", "cmd/meridian/accesslog", "policy/capacity", "cmd/meridian/migrate", "cmd/meridian/zonecompare", "cmd/meridian/dnscheck", "cmd/meridian/externaldns", "web/api", "policy", "policy/backup", "policy/document", "policy/drill", "policy/zonefile", "policy/geo", "policy/keyfile", "cmd/meridian/internal/atomicfile", "cmd/meridian/internal/dnsclient"},
 	"cmd/meridian/accesslog":    {},
 	"cmd/meridian/dnscheck":     {"policy", "policy/dnskey", "policy/zonefile", "cmd/meridian/internal/dnsclient"},
 	"cmd/meridian/migrate":      {"policy", "policy/document", "policy/zonefile", "policy/geo"},
@@ -141,7 +141,7 @@ var allowedImports = map[string][]string{
 	"cmd/meridian/node/crashloop": {},
 	"cmd/meridian/node/secondary": {"cmd/meridian/node/cadence", "policy", "policy/budget", "policy/change", "policy/zonefile", "dnsserver/tsig"},
 
-	"cmd/terraform-provider-meridian": {"cmd/meridian/tfconfig", "web/api", "policy", "policy/zonefile"},
+	"cmd/terraform-provider-meridian": {"cmd/meridian/tfconfig", "web/api", "policy"},
 	"cmd/meridian/tfconfig":           {"web/api", "policy", "policy/document", "policy/zonefile"},
 
 	"cmd/meridian/zonecompare": {"policy", "policy/geo", "policy/zonefile"},

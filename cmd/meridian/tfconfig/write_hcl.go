@@ -1,0 +1,211 @@
+package tfconfig
+
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// Block is one resource block.
+type Block struct {
+	Resource *Resource
+	Object   Object // in the API's spelling
+	Import   bool   // the object exists, so an import block precedes the resource
+}
+
+// Preamble is the HCL that requires the provider.
+const Preamble = `terraform {
+  required_providers {
+    meridian = { source = "` + Source + `" }
+  }
+}
+`
+
+// Write returns the blocks as HCL, formatted as by `tofu fmt`. Where one names another, it writes a reference, so that
+// they are created and destroyed in a valid order.
+func Write(blocks []Block) string {
+	w := writer{addresses: map[Target]string{}, used: map[string]bool{}}
+	taken, addresses := map[string]bool{}, make([]string, len(blocks))
+	for i, b := range blocks {
+		id := b.Resource.ID(b.Object)
+		base := b.Resource.Type() + "." + label(b.Resource, id)
+		address := base
+		for n := 2; taken[address]; n++ {
+			address = fmt.Sprint(base, "_", n)
+		}
+		taken[address], addresses[i], w.addresses[Target{b.Resource.Name, id}] = true, address, address
+	}
+	bodies := make([]string, len(blocks))
+	for i, b := range blocks {
+		bodies[i] = w.body(b)
+	}
+	var out strings.Builder
+	for i, b := range blocks {
+		if b.Import {
+			fmt.Fprintf(&out, "\nimport {\n  to = %s\n  id = %s\n}\n", addresses[i], Quote(b.Resource.ID(b.Object)))
+		}
+		typ, name, _ := strings.Cut(addresses[i], ".")
+		fmt.Fprintf(&out, "\nresource %q %q {\n%s", typ, name, bodies[i])
+		if w.used[addresses[i]] && b.Resource.Name != "zone" { // so that its users let go of it before it is deleted
+			out.WriteString("\n  lifecycle {\n    create_before_destroy = true\n  }\n")
+		}
+		out.WriteString("}\n")
+	}
+	return out.String()
+}
+
+var (
+	notInLabel = regexp.MustCompile(`[^A-Za-z0-9_-]+`)
+	identifier = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_-]*$`)
+)
+
+// label returns a name for the block of the object with the given ID.
+func label(r *Resource, id string) string {
+	if r.Name == "record_set" {
+		_, name, typ, _ := SplitRecordSetID(id)
+		id = name + "_" + typ
+	}
+	name := notInLabel.ReplaceAllString(strings.ReplaceAll(id, "*", "wildcard"), "_")
+	if !identifier.MatchString(name) {
+		return "_" + name
+	}
+	return name
+}
+
+// writer writes the bodies of resource blocks.
+type writer struct {
+	addresses map[Target]string
+	used      map[string]bool // the addresses that other blocks refer to
+
+	resource *Resource       // of the current block
+	referred map[string]bool // the addresses that the current block refers to
+}
+
+// body returns the attributes of a block.
+func (w *writer) body(b Block) string {
+	w.resource, w.referred = b.Resource, map[string]bool{}
+	text := alignMembers(w.members(b.Resource.Shape, b.Object, "  "), "  ")
+	var others []string
+	for _, t := range b.Resource.Targets(b.Object) {
+		if address := w.addresses[t]; address != "" && !w.referred[address] {
+			others, w.referred[address] = append(others, address), true
+		}
+	}
+	maps.Copy(w.used, w.referred)
+	if slices.Sort(others); others != nil {
+		text += "\n  depends_on = [" + strings.Join(others, ", ") + "]\n"
+	}
+	return text
+}
+
+// member is one attribute of a block or an object.
+type member struct{ name, value string }
+
+// members returns the attributes of an object in the order of its shape, or the entries of a map in the order of their
+// keys. indent is that of their lines.
+func (w *writer) members(s *Shape, o Object, indent string) (list []member) {
+	for _, f := range s.Fields {
+		if v := o[f.Key]; v != nil {
+			list = append(list, member{f.Name, w.value(f.Shape, f.Key, v, indent)})
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(o)) {
+		if s.Field(key) == nil {
+			name, shape := s.member(key)
+			if !identifier.MatchString(name) || name == "for" {
+				name = Quote(name)
+			}
+			list = append(list, member{name, w.value(shape, "", o[key], indent)})
+		}
+	}
+	return list
+}
+
+// alignMembers returns one line for each member. It aligns the equal signs of neighbours that each fit on a line.
+func alignMembers(list []member, indent string) string {
+	var out strings.Builder
+	for len(list) > 0 {
+		n := slices.IndexFunc(list, func(m member) bool { return strings.Contains(m.value, "\n") })
+		if n < 0 {
+			n = len(list)
+		}
+		n = max(n, 1)
+		width := 0
+		for _, m := range list[:n] {
+			width = max(width, len([]rune(m.name)))
+		}
+		for _, m := range list[:n] {
+			fmt.Fprintf(&out, "%s%-*s = %s\n", indent, width, m.name, m.value)
+		}
+		list = list[n:]
+	}
+	return out.String()
+}
+
+// maxInline is the length up to which a list or an object is written on one line.
+const maxInline = 80
+
+// value returns v, which is under the given API key, as an expression that starts on a line with the given indent.
+func (w *writer) value(s *Shape, key string, v any, indent string) string {
+	inner := indent + "  "
+	fits := func(line string) bool { return len(line) <= maxInline && !strings.Contains(line, "\n") }
+	switch v := v.(type) {
+	case Object:
+		list := w.members(s, v, inner)
+		var parts []string
+		for _, m := range list {
+			parts = append(parts, m.name+" = "+m.value)
+		}
+		if len(list) == 0 {
+			return "{}"
+		} else if line := "{ " + strings.Join(parts, ", ") + " }"; fits(line) {
+			return line
+		}
+		return "{\n" + alignMembers(list, inner) + indent + "}"
+	case []any:
+		var parts []string
+		for _, item := range v {
+			parts = append(parts, w.value(s.item(), key, item, inner))
+		}
+		if line := "[" + strings.Join(parts, ", ") + "]"; fits(line) {
+			return line
+		}
+		return "[\n" + inner + strings.Join(parts, ",\n"+inner) + ",\n" + indent + "]"
+	case string:
+		if to := w.resource.Reference(key); to != nil && w.addresses[Target{to.Name, v}] != "" {
+			address := w.addresses[Target{to.Name, v}]
+			w.referred[address] = true
+			return address + ".id"
+		}
+		return Quote(v)
+	case nil:
+		return "null"
+	}
+	return fmt.Sprint(v)
+}
+
+// Quote returns text as an HCL string, in which nothing is interpolated.
+func Quote(text string) string {
+	var out strings.Builder
+	for i, c := range text {
+		template := (c == '$' || c == '%') && strings.HasPrefix(text[i+1:], "{")
+		switch {
+		case c == '"', c == '\\':
+			out.WriteString(`\` + string(c))
+		case c == '\n':
+			out.WriteString(`\n`)
+		case template && !strings.HasSuffix(text[:i], string(c)):
+			out.WriteString(string(c) + string(c))
+		case !unicode.IsPrint(c) && c > 0xffff:
+			fmt.Fprintf(&out, `\U%08x`, c)
+		case !unicode.IsPrint(c), template: // doubling is ambiguous in a run of these characters
+			fmt.Fprintf(&out, `\u%04x`, c)
+		default:
+			out.WriteRune(c)
+		}
+	}
+	return `"` + out.String() + `"`
+}

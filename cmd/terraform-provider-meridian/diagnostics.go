@@ -1,0 +1,100 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/hashicorp/terraform-plugin-framework/diag"
+	"github.com/hashicorp/terraform-plugin-framework/path"
+
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// attributeError is a mistake in an attribute that is not part of the resource's shape.
+type attributeError struct{ attribute, text string }
+
+func (e *attributeError) Error() string { return e.text }
+
+// report adds err to diags, unless it is nil. Each problem that names an attribute gets a diagnostic that points at it.
+func (r *managedResource) report(diags *diag.Diagnostics, severity diag.Severity, summary string, err error) {
+	if err == nil {
+		return
+	}
+	add := func(attribute, detail string) {
+		var d diag.Diagnostic = diag.NewErrorDiagnostic(summary, detail)
+		if severity == diag.SeverityWarning {
+			d = diag.NewWarningDiagnostic(summary, detail)
+		}
+		if attribute != "" {
+			d = diag.WithPath(path.Root(attribute), d)
+		}
+		diags.Append(d)
+	}
+	var problems []api.Mistake
+	var advice string
+	if e, ok := errors.AsType[*refusal](err); ok {
+		problems, advice = e.Problems, r.advice(e)
+	} else if e, ok := errors.AsType[*apierr.Error](err); ok {
+		for _, p := range e.Problems {
+			problems = append(problems, api.Mistake{Pointer: p.Pointer, Message: p.Message})
+		}
+	} else if e, ok := errors.AsType[*attributeError](err); ok {
+		add(e.attribute, e.text)
+		return
+	} else if errors.Is(err, errExists) {
+		advice = fmt.Sprintf("\n\nTo manage it from here, import it: add an import block with `to = %s.NAME` and its name as the id.", r.Type())
+	}
+	var general []string
+	for _, p := range problems {
+		if attribute, at := r.Shape.Locate(p.Pointer); attribute != "" {
+			add(attribute, at+": "+p.Message+advice)
+		} else {
+			general = append(general, "\n"+p.Message)
+		}
+	}
+	if len(general) > 0 || len(problems) == 0 {
+		add("", err.Error()+strings.Join(general, "")+advice)
+	}
+}
+
+// advice returns a paragraph with the next step after a refusal, or "". The API's own advice is for the CLI.
+func (r *managedResource) advice(e *refusal) string {
+	_, forces := r.store.attributes()["force"]
+	for _, p := range e.Problems {
+		switch {
+		case p.Code == message.NeedsReplace && r.Name == "service":
+			return "\n\nIn this provider, set replace_records = true."
+		case p.Rule != "" && e.Kind == "unsafe":
+			return "\n\nA safety check (" + p.Rule + ") refuses this change, and the provider never overrides one. `meridian safety` shows the rules and what they allow now."
+		}
+	}
+	switch {
+	case e.Code == message.NeedsReview:
+		return "\n\nThe provider cannot pass a review. Make this change in a draft (`meridian draft create`), have it approved and published, and apply again."
+	case e.Code == message.NeedsForce && forces:
+		return "\n\nIn this provider, set force = true on the resource. Before a deletion, apply that setting first."
+	case e.Kind == "conflict" && e.deletion:
+		return "\n\nIf this plan also removes what refers to the " + r.Text + ", the deletion came too early. " +
+			"Put the resource back with `lifecycle { create_before_destroy = true }`, apply, and then remove it again."
+	case e.Kind == "unauthenticated":
+		return "\n\nCheck token in the provider block, or MERIDIAN_TOKEN."
+	}
+	return ""
+}
+
+// showWarnings adds the cluster's warnings about a change. Many concern the whole configuration, so each is shown only
+// for the first resource that gets it.
+func (r *managedResource) showWarnings(diags *diag.Diagnostics, id string, warnings []string) {
+	var fresh []string
+	for _, text := range warnings {
+		if _, shown := r.session.warned.LoadOrStore(text, true); !shown {
+			fresh = append(fresh, text)
+		}
+	}
+	if fresh != nil { // Terraform hides all but one of the warnings that share a summary
+		diags.AddWarning(fmt.Sprintf("Meridian warns with the change to %s %s", r.Text, id), strings.Join(fresh, "\n\n"))
+	}
+}

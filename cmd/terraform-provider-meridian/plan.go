@@ -1,0 +1,213 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"strings"
+
+	"github.com/hashicorp/terraform-plugin-framework/diag"
+	"github.com/hashicorp/terraform-plugin-framework/path"
+	"github.com/hashicorp/terraform-plugin-framework/resource"
+	"github.com/hashicorp/terraform-plugin-go/tftypes"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/tfconfig"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// planner is a store with rules of its own for a plan.
+type planner interface {
+	// plan adjusts the computed attributes of a creation or an update, and returns the attributes whose change replaces
+	// the object.
+	plan(w *write) (replacedBy []string, err error)
+}
+
+// ModifyPlan decides what a resource's change is, and previews it.
+func (r *managedResource) ModifyPlan(ctx context.Context, req resource.ModifyPlanRequest, res *resource.ModifyPlanResponse) {
+	w := &write{prior: attributesOf(req.State.Raw), planned: attributesOf(req.Plan.Raw), config: attributesOf(req.Config.Raw), lastOwner: lastOwner(ctx, req.Private)}
+	w.object, _ = r.objectOf(w.planned) // ValidateConfig has reported any error
+	w.id = cmp.Or(w.prior.text("id"), r.ID(w.object))
+	if r.session == nil {
+		r.session = new(session)
+	}
+	var replacedBy []string
+	if !w.deletes() {
+		var err error
+		if replacedBy, err = r.planWrite(w); err != nil {
+			r.report(&res.Diagnostics, diag.SeverityError, "Invalid "+r.Text, err)
+			return
+		}
+		for _, name := range replacedBy {
+			res.RequiresReplace.Append(path.Root(name))
+		}
+		res.Plan.Raw = tftypes.NewValue(req.Plan.Raw.Type(), map[string]tftypes.Value(w.planned))
+	}
+	if r.session.Client == nil {
+		return
+	}
+	foreign := checkOwner(w.prior.text("owner"), r.owner(), w)
+	switch {
+	case !w.creates() && !w.deletes() && !w.changesAnything():
+		r.report(&res.Diagnostics, diag.SeverityWarning, fmt.Sprintf("Another owner manages %s %s", r.Text, w.id), foreign)
+	case foreign != nil:
+		r.report(&res.Diagnostics, diag.SeverityError, fmt.Sprintf("Cannot change %s %s", r.Text, w.id), foreign)
+	case replacedBy != nil: // Terraform asks again for the creation, but shows no warnings of that
+		r.warnOfDrains(ctx, &write{id: w.id, prior: w.prior}, &res.Diagnostics)
+	default:
+		if w.creates() {
+			r.session.pending.Store(objectKey{r.Name, w.id}, true)
+		}
+		r.warnOfDrains(ctx, w, &res.Diagnostics)
+		r.preview(ctx, w, &res.Diagnostics)
+	}
+}
+
+// owner returns the owner that the resource writes.
+func (r *managedResource) owner() string {
+	if r.Name == "endpoint" {
+		return r.session.owner + tfconfig.EndpointOwnerSuffix
+	}
+	return r.session.owner
+}
+
+// claims reports whether an existing object must be written for its owner's sake: the provider's owner was renamed,
+// someone removed it from the object, or claim_imported is set.
+func (r *managedResource) claims(w *write) bool {
+	_, owned := w.prior["owner"]
+	current := w.prior.text("owner")
+	return owned && r.session.Client != nil && current != r.owner() && (r.session.claim || w.lastOwner != "") && checkOwner(current, r.owner(), w) == nil
+}
+
+// planWrite completes w.planned for a creation or an update, and returns the attributes that force a replacement.
+func (r *managedResource) planWrite(w *write) (replacedBy []string, err error) {
+	id := r.ID(w.object)
+	if w.planned.setText("id", id); id == "" {
+		w.planned.setUnknown("id")
+	}
+	if !w.creates() {
+		for name, a := range r.store.attributes() {
+			if a.IsComputed() {
+				w.planned[name] = w.prior[name]
+			}
+		}
+		r.keepSpelling(w)
+		if id != w.id {
+			for _, key := range r.Identity {
+				replacedBy = append(replacedBy, r.Shape.Field(key).Name)
+			}
+		}
+	}
+	if _, owned := w.planned["owner"]; owned && (w.creates() || w.changesAnything() || r.claims(w)) {
+		if w.planned.setText("owner", r.owner()); r.session.Client == nil {
+			w.planned.setUnknown("owner")
+		}
+	}
+	if p, ok := r.store.(planner); ok {
+		more, err := p.plan(w)
+		return append(replacedBy, more...), err
+	}
+	return replacedBy, nil
+}
+
+// changesAnything reports whether an update differs from the prior state, if only in spelling or in type.
+func (w *write) changesAnything() bool {
+	for name, v := range w.planned {
+		if !v.Equal(w.prior[name]) {
+			return true
+		}
+	}
+	return false
+}
+
+// keepSpelling plans no change if the configuration only spells the prior object differently, as after an import.
+//
+// Terraform plans each change again during the apply, and both plans must agree. So this leaves alone any resource that
+// changes anyway, and does nothing in an apply, which it recognizes by the missing refresh.
+func (r *managedResource) keepSpelling(w *write) {
+	prior, _ := r.objectOf(w.prior)
+	if _, ok := r.session.refreshed.Load(objectKey{r.Name, w.id}); !ok || !tfconfig.IsKnown(w.object) || !r.Same(w.object, prior) {
+		return
+	}
+	kept := maps.Clone(w.planned)
+	for _, f := range r.Shape.Fields {
+		if kept[f.Name].IsNull() != w.prior[f.Name].IsNull() { // Terraform insists on that
+			return
+		}
+		kept[f.Name] = w.prior[f.Name]
+	}
+	if !(&write{prior: w.prior, planned: kept}).changesAnything() && !r.claims(w) {
+		w.planned = kept
+	}
+}
+
+// preview asks the cluster what a write would do on its own, and adds the result as warnings. It never fails the plan,
+// because the plan's other changes may remove the cause of a refusal.
+func (r *managedResource) preview(ctx context.Context, w *write, diags *diag.Diagnostics) {
+	store, ok := r.store.(batchStore)
+	if !ok || !tfconfig.IsKnown(w.object) || r.needsPending(w) {
+		return
+	}
+	if _, replaces := r.session.refreshed.Load(objectKey{r.Name, w.id}); replaces && w.creates() {
+		return
+	}
+	var result api.ConfigResult
+	err := store.send(ctx, r.session, w, true, &result)
+	_, refused := errors.AsType[*refusal](err)
+	switch {
+	case err == nil:
+		r.showWarnings(diags, w.id, result.Warnings)
+		if len(result.Effects) > 0 {
+			diags.AddWarning(fmt.Sprintf("Clients move with the change to %s %s", r.Text, w.id), effectsText(result.Effects))
+		}
+	case w.deletes() && !refusedAs(err, "unsafe"): // its users usually go in the same plan
+	case refusedAs(err, "forbidden"), refusedAs(err, "stale"), refusedAs(err, "not-found"): // a token that only plans, or a race
+	case refused || errors.Is(err, errExists) || errors.Is(err, errForeign):
+		r.report(diags, diag.SeverityWarning, fmt.Sprintf("As things stand, Meridian would refuse the change to %s %s", r.Text, w.id), err)
+	default:
+		r.report(diags, diag.SeverityWarning, "Cannot preview a change", err)
+	}
+}
+
+// needsPending reports whether a write refers to an object that the plan has yet to create. Terraform plans a resource
+// after those that it depends on.
+func (r *managedResource) needsPending(w *write) (found bool) {
+	check := func(resource, id string) {
+		_, pending := r.session.pending.Load(objectKey{resource, id})
+		found = found || pending
+	}
+	tfconfig.Walk(w.object, "", func(key string, leaf any) {
+		if to, text := r.Reference(key), fmt.Sprint(leaf); to != nil {
+			id, _ := to.ParseID(text)
+			check(to.Name, id)
+		}
+	})
+	for _, t := range r.Targets(w.object) {
+		check(t.Resource, t.ID)
+	}
+	return found
+}
+
+// effectsText describes which share of each service's clients gets another answer.
+func effectsText(effects []api.Effect) string {
+	const mostServices, mostMoves = 10, 3
+	var out strings.Builder
+	for _, e := range effects[:min(len(effects), mostServices)] {
+		fmt.Fprintf(&out, "%s %s: %s of clients get a different answer\n", e.Service, e.Type, percent(e.Moved))
+		for _, m := range e.Moves[:min(len(e.Moves), mostMoves)] {
+			fmt.Fprintf(&out, "  %s: %s -> %s (%s of all clients)\n", cmp.Or(m.Country, "unknown country"), m.From, m.To, percent(m.Share))
+		}
+	}
+	if len(effects) > mostServices {
+		fmt.Fprintf(&out, "and %d more\n", len(effects)-mostServices)
+	}
+	return out.String() + "\nThis is the effect of this resource alone, without the plan's other changes."
+}
+
+func percent(share float64) string {
+	if share > 0 && share < 0.001 {
+		return "under 0.1%"
+	}
+	return strings.TrimSuffix(fmt.Sprintf("%.1f", 100*share), ".0") + "%"
+}

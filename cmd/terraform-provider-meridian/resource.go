@@ -1,0 +1,220 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+
+	"github.com/hashicorp/terraform-plugin-framework/diag"
+	"github.com/hashicorp/terraform-plugin-framework/path"
+	"github.com/hashicorp/terraform-plugin-framework/resource"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
+	"github.com/hashicorp/terraform-plugin-go/tftypes"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/tfconfig"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+)
+
+// managedResource implements one type of resource.
+type managedResource struct {
+	*tfconfig.Resource
+	store   store
+	session *session
+}
+
+// store reads and writes the objects of one type.
+type store interface {
+	// attributes returns those that the type has besides its shape's fields and id.
+	attributes() map[string]schema.Attribute
+	// read returns the object with the given ID, or nil if there is none. It updates the computed attributes in state.
+	read(ctx context.Context, s *session, id string, state attributes) (tfconfig.Object, error)
+	// write creates, updates or deletes an object. It fills in the unknown attributes of w.planned.
+	write(ctx context.Context, s *session, w *write) error
+}
+
+// write is one creation, update or deletion.
+type write struct {
+	id     string
+	object tfconfig.Object // in the user's words and the API's spelling; nil for a deletion
+	// prior is nil for a creation, and the others for a deletion. Only config has write-only values.
+	prior, planned, config attributes
+
+	lastOwner string // the owner that this resource wrote last
+	warnings  []string
+}
+
+func (w *write) creates() bool { return w.prior == nil }
+func (w *write) deletes() bool { return w.planned == nil }
+
+// changes reports whether an update changes an attribute.
+func (w *write) changes(name string) bool {
+	return !reflect.DeepEqual(plain(w.prior[name]), plain(w.planned[name]))
+}
+
+// storeOf returns the store for a type of resource.
+func storeOf(r *tfconfig.Resource) store {
+	switch r.Name {
+	case "endpoint":
+		return batchStore{endpointChanges{}}
+	case "zone":
+		return batchStore{zoneChanges{}}
+	case "record_set":
+		return batchStore{recordSetChanges{}}
+	case "secret":
+		return secretStore{}
+	case "token":
+		return tokenStore{}
+	case "tsig_key":
+		return tsigStore{}
+	}
+	return batchStore{objectChanges{r.Kind}}
+}
+
+func (r *managedResource) Metadata(_ context.Context, _ resource.MetadataRequest, res *resource.MetadataResponse) {
+	res.TypeName = r.Type()
+}
+
+func (r *managedResource) Schema(_ context.Context, _ resource.SchemaRequest, res *resource.SchemaResponse) {
+	all := map[string]schema.Attribute{
+		"id": schema.StringAttribute{Computed: true, Description: "The name in canonical form, by which the " + r.Text + " is imported and referred to."},
+	}
+	for _, f := range r.Shape.Fields {
+		all[f.Name] = attributeFor(f)
+	}
+	maps.Copy(all, r.store.attributes())
+	res.Schema = schema.Schema{Description: r.Shape.Description, Attributes: all}
+}
+
+func (r *managedResource) Configure(_ context.Context, req resource.ConfigureRequest, _ *resource.ConfigureResponse) {
+	r.session, _ = req.ProviderData.(*session)
+}
+
+// objectOf returns the object that the attributes describe, in the API's spelling. It is nil if they are.
+func (r *managedResource) objectOf(a attributes) (tfconfig.Object, error) {
+	if a == nil {
+		return nil, nil
+	}
+	o := tfconfig.Object{}
+	for _, f := range r.Shape.Fields {
+		o[f.Name] = plain(a[f.Name])
+	}
+	var p apierr.Problems
+	o = r.Shape.ToAPI(o, "", &p).(tfconfig.Object)
+	return o, p.Err("the value is not valid")
+}
+
+// ValidateConfig finds the mistakes that do not depend on the cluster.
+func (r *managedResource) ValidateConfig(_ context.Context, req resource.ValidateConfigRequest, res *resource.ValidateConfigResponse) {
+	o, err := r.objectOf(attributesOf(req.Config.Raw))
+	if err == nil && tfconfig.IsKnown(o) {
+		if _, err = r.Canonical(o); err == nil && r.ID(o) == "" {
+			err = fmt.Errorf("the %s has no name; see the attributes %q", r.Text, r.Identity)
+		}
+	}
+	r.report(&res.Diagnostics, diag.SeverityError, "Invalid "+r.Text, err)
+}
+
+func (r *managedResource) ImportState(ctx context.Context, req resource.ImportStateRequest, res *resource.ImportStateResponse) {
+	id, err := r.ParseID(req.ID)
+	if r.report(&res.Diagnostics, diag.SeverityError, "Cannot import the "+r.Text, err); err == nil {
+		res.Diagnostics.Append(res.State.SetAttribute(ctx, path.Root("id"), id)...)
+	}
+}
+
+// Read updates the state where the cluster's object has another meaning, and keeps the user's spelling elsewhere.
+func (r *managedResource) Read(ctx context.Context, req resource.ReadRequest, res *resource.ReadResponse) {
+	state := attributesOf(req.State.Raw)
+	id := state.text("id")
+	current, err := r.read(ctx, id, state)
+	if err != nil {
+		r.report(&res.Diagnostics, diag.SeverityError, fmt.Sprintf("Cannot read %s %s", r.Text, id), err)
+		return
+	} else if current == nil {
+		res.State.RemoveResource(ctx)
+		return
+	}
+	r.session.refreshed.Store(objectKey{r.Name, id}, true)
+	earlier, _ := r.objectOf(state) // it was validated before it was stored
+	current = r.Respell(current, earlier)
+	t := req.State.Schema.Type().TerraformType(ctx).(tftypes.Object)
+	for _, f := range r.Shape.Fields {
+		if !reflect.DeepEqual(current[f.Key], earlier[f.Key]) {
+			state[f.Name] = typed(t.AttributeTypes[f.Name], f.Shape.FromAPI(current[f.Key]))
+		}
+	}
+	res.State.Raw = tftypes.NewValue(t, map[string]tftypes.Value(state))
+}
+
+// read returns an object in canonical form, or nil if there is none.
+func (r *managedResource) read(ctx context.Context, id string, state attributes) (tfconfig.Object, error) {
+	if r.session.Client == nil {
+		return nil, errNotConfigured
+	}
+	o, err := r.store.read(ctx, r.session, id, state)
+	if err != nil || o == nil {
+		return nil, err
+	}
+	if o, err = r.Canonical(o); err != nil { // a write would drop what this version does not know
+		return nil, errors.Join(errors.New("the cluster may be newer than the provider; upgrade the provider"), err)
+	}
+	return o, nil
+}
+
+func (r *managedResource) Create(ctx context.Context, req resource.CreateRequest, res *resource.CreateResponse) {
+	w := &write{planned: attributesOf(req.Plan.Raw), config: attributesOf(req.Config.Raw)}
+	if r.apply(ctx, "create", w, res.Private, &res.Diagnostics) {
+		res.State.Raw = tftypes.NewValue(req.Plan.Raw.Type(), map[string]tftypes.Value(w.planned))
+	}
+}
+
+func (r *managedResource) Update(ctx context.Context, req resource.UpdateRequest, res *resource.UpdateResponse) {
+	w := &write{prior: attributesOf(req.State.Raw), planned: attributesOf(req.Plan.Raw), config: attributesOf(req.Config.Raw)}
+	if r.apply(ctx, "update", w, res.Private, &res.Diagnostics) {
+		res.State.Raw = tftypes.NewValue(req.Plan.Raw.Type(), map[string]tftypes.Value(w.planned))
+	}
+}
+
+func (r *managedResource) Delete(ctx context.Context, req resource.DeleteRequest, res *resource.DeleteResponse) {
+	r.apply(ctx, "delete", &write{prior: attributesOf(req.State.Raw)}, req.Private, &res.Diagnostics)
+}
+
+// privateState is the part of a resource's state that only the provider sees.
+type privateState interface {
+	GetKey(ctx context.Context, key string) ([]byte, diag.Diagnostics)
+	SetKey(ctx context.Context, key string, value []byte) diag.Diagnostics
+}
+
+// lastOwner returns the owner that a resource wrote last, or "" if it was imported and has not written since.
+func lastOwner(ctx context.Context, private privateState) (owner string) {
+	text, _ := private.GetKey(ctx, "owner") // the key is valid
+	_ = json.Unmarshal(text, &owner)        // fails if it is absent
+	return owner
+}
+
+// apply carries out a write, and reports whether it succeeded.
+func (r *managedResource) apply(ctx context.Context, verb string, w *write, private privateState, diags *diag.Diagnostics) bool {
+	var err error
+	w.object, err = r.objectOf(w.planned)
+	if w.id, w.lastOwner = w.prior.text("id"), lastOwner(ctx, private); w.creates() {
+		w.id = r.ID(w.object)
+	}
+	if err == nil {
+		err = r.store.write(ctx, r.session, w)
+	}
+	r.showWarnings(diags, w.id, w.warnings)
+	if err != nil {
+		r.report(diags, diag.SeverityError, fmt.Sprintf("Cannot %s %s %s", verb, r.Text, w.id), err)
+		return false
+	}
+	if !w.deletes() {
+		w.planned.setText("id", w.id)
+	}
+	if owner := w.planned.text("owner"); owner != "" {
+		text, _ := json.Marshal(owner) // cannot fail for a string
+		diags.Append(private.SetKey(ctx, "owner", text)...)
+	}
+	return true
+}

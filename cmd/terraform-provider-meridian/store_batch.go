@@ -1,0 +1,111 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"regexp"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/tfconfig"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+var (
+	errExists  = errors.New("it already exists, and the provider does not adopt objects by itself")
+	errForeign = errors.New("the provider leaves the objects of other owners alone")
+)
+
+// changeSource is a type of object that is written through POST /changes, and can therefore be previewed.
+type changeSource interface {
+	attributes() map[string]schema.Attribute
+	read(ctx context.Context, s *session, id string, state attributes) (tfconfig.Object, error)
+	// change returns the batch item for a write. Whatever it checks against the cluster, the item's ifMatch or
+	// prerequisites must still guarantee when it is applied.
+	change(ctx context.Context, s *session, w *write) (tfconfig.Object, error)
+	// revisionKey names the revision that change relies on, so that writes under the same one take turns.
+	revisionKey(id string) objectKey
+}
+
+// batchStore is the store for a changeSource.
+type batchStore struct{ changeSource }
+
+// write repeats a change that another writer has overtaken.
+func (b batchStore) write(ctx context.Context, s *session, w *write) error {
+	if !w.creates() { // a creation relies on no revision
+		lock, _ := s.locks.LoadOrStore(b.revisionKey(w.id), new(sync.Mutex))
+		lock.(*sync.Mutex).Lock()
+		defer lock.(*sync.Mutex).Unlock()
+	}
+	deadline := time.Now().Add(s.timeout)
+	for round := 0; ; round++ {
+		var result api.ChangesResult
+		err := b.send(ctx, s, w, false, &result)
+		switch {
+		case w.deletes() && refusedAs(err, "not-found"):
+			return nil
+		case !refusedAs(err, "stale") || !pause(ctx, round, deadline):
+			w.warnings = result.Warnings
+			return err
+		}
+	}
+}
+
+// itemPointer matches the part of a JSON pointer that leads from a batch to the object in its only item.
+var itemPointer = regexp.MustCompile(`^/changes/0/(putObject/\w+|putEndpoint/endpoint|editZone/updates/\d+|\w+)`)
+
+// send applies or previews a write once, and decodes the result.
+func (b batchStore) send(ctx context.Context, s *session, w *write, preview bool, result any) error {
+	item, err := b.change(ctx, s, w)
+	if err != nil {
+		return err
+	}
+	body, err := json.Marshal(tfconfig.Object{"changes": []any{item}})
+	if err != nil {
+		return err
+	}
+	var res *http.Response
+	if preview {
+		res, err = s.PlanChangesWithBody(ctx, nil, "application/json", bytes.NewReader(body))
+	} else {
+		res, err = s.PostChangesWithBody(ctx, nil, "application/json", bytes.NewReader(body))
+	}
+	err = decode(res, err, result)
+	r, refused := errors.AsType[*refusal](err)
+	if !refused {
+		return err
+	}
+	r.deletion = w.deletes()
+	exists := r.Kind == "stale"
+	for i, p := range r.Problems {
+		exists = exists || p.Pointer == "/changes/0/editZone/prerequisites/0"
+		r.Problems[i].Pointer = itemPointer.ReplaceAllString(p.Pointer, "")
+	}
+	if exists && w.creates() {
+		return errExists
+	}
+	return r
+}
+
+// checkOwner returns an error unless a resource that writes the owner mine may change an object with the owner current.
+func checkOwner(current, mine string, w *write) error {
+	if current == "" || current == mine || current == w.lastOwner {
+		return nil
+	}
+	return fmt.Errorf("it is managed by %q, and this resource writes as %q: %w. To stop managing it from here, use a removed block or `tofu state rm`. "+
+		`To take it over, first remove its owner, by applying it with owner: "" through the CLI`, current, mine, errForeign)
+}
+
+// absentIfNotFound returns nil for a not-found refusal, and any other error unchanged.
+func absentIfNotFound(err error) error {
+	if refusedAs(err, "not-found") {
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,141 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/tfconfig"
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+var ownerAttribute = schema.StringAttribute{Computed: true, Description: "Who manages the object. The provider block sets the owner that this stack writes."}
+
+// objectChanges is the changeSource for one kind of the configuration document.
+type objectChanges struct{ kind *policy.ObjectKind }
+
+func (o objectChanges) attributes() map[string]schema.Attribute {
+	all := map[string]schema.Attribute{"owner": ownerAttribute}
+	switch o.kind.Name {
+	case "pool":
+		all["force"] = schema.BoolAttribute{Optional: true, Description: "Allows a change that deletes many endpoints at once, or a service's last one."}
+	case "service":
+		all["replace_records"] = schema.BoolAttribute{Optional: true, Description: "Deletes the zone's records that are in the service's way, in the same step."}
+		all["keep_records"] = schema.BoolAttribute{Optional: true, Description: "Leaves static records with the current answers behind when a name stops being steered."}
+	}
+	return all
+}
+
+func (o objectChanges) revisionKey(id string) objectKey { return objectKey{o.kind.Name, id} }
+
+// fetch returns an object and its revision. If there is none, the revision is 0 and the result is empty.
+func (o objectChanges) fetch(ctx context.Context, s *session, id string) (tfconfig.Owned, uint64, error) {
+	var stored tfconfig.Object
+	revision, err := s.get(ctx, &stored, o.kind.Path, id)
+	return tfconfig.SplitOwner(stored), revision, absentIfNotFound(err)
+}
+
+func (o objectChanges) read(ctx context.Context, s *session, id string, state attributes) (tfconfig.Object, error) {
+	current, _, err := o.fetch(ctx, s, id)
+	state.setText("owner", current.Owner)
+	return current.Object, err
+}
+
+func (o objectChanges) change(ctx context.Context, s *session, w *write) (tfconfig.Object, error) {
+	var current tfconfig.Owned
+	var revision uint64
+	if !w.creates() {
+		var err error
+		if current, revision, err = o.fetch(ctx, s, w.id); err != nil {
+			return nil, err
+		}
+		if err := checkOwner(current.Owner, s.owner, w); err != nil {
+			return nil, err
+		}
+	}
+	for _, e := range current.Foreign {
+		if w.deletes() || findEndpoint(w.object, e.Object["name"]) != nil {
+			return nil, fmt.Errorf("its endpoint %q is managed by %q: %w. Have that owner remove the endpoint first", e.Object["name"], e.Owner, errForeign)
+		}
+	}
+	if w.deletes() {
+		return tfconfig.Object{"ifMatch": revision, "deleteObject": tfconfig.Object{
+			"object": o.kind.Name + "/" + w.id, "force": w.prior.flag("force"), "keepRecords": w.prior.flag("keep_records"),
+		}}, nil
+	}
+	object := maps.Clone(w.object)
+	object["owner"] = s.owner
+	return tfconfig.Object{"ifMatch": revision, "putObject": tfconfig.Object{
+		o.kind.Name: object, "force": w.planned.flag("force"), "replaceRecords": w.planned.flag("replace_records"), "keepRecords": w.planned.flag("keep_records"),
+	}}, nil
+}
+
+// findEndpoint returns the endpoint with the given name that a pool lists, or nil.
+func findEndpoint(pool tfconfig.Object, name any) tfconfig.Object {
+	list, _ := pool["endpoints"].([]any)
+	for _, item := range list {
+		if e, _ := item.(tfconfig.Object); e["name"] == name {
+			return e
+		}
+	}
+	return nil
+}
+
+// endpointChanges is the changeSource for single endpoints.
+type endpointChanges struct{}
+
+func (endpointChanges) attributes() map[string]schema.Attribute {
+	return map[string]schema.Attribute{"owner": ownerAttribute}
+}
+
+func (endpointChanges) revisionKey(id string) objectKey {
+	pool, _, _ := strings.Cut(id, "/")
+	return objectKey{"pool", pool}
+}
+
+// fetch returns an endpoint and its pool's revision. An endpoint without an owner of its own has the pool's.
+func (endpointChanges) fetch(ctx context.Context, s *session, id string) (tfconfig.Owned, uint64, error) {
+	poolName, name, _ := strings.Cut(id, "/")
+	pool, revision, err := objectChanges{tfconfig.Find("pool").Kind}.fetch(ctx, s, poolName)
+	if i := slices.IndexFunc(pool.Foreign, func(e tfconfig.Owned) bool { return e.Object["name"] == name }); i >= 0 {
+		return pool.Foreign[i], revision, err
+	}
+	if e := findEndpoint(pool.Object, name); e != nil {
+		e["pool"] = poolName
+		return tfconfig.Owned{Object: e, Owner: pool.Owner}, revision, err
+	}
+	return tfconfig.Owned{}, 0, err
+}
+
+func (e endpointChanges) read(ctx context.Context, s *session, id string, state attributes) (tfconfig.Object, error) {
+	current, _, err := e.fetch(ctx, s, id)
+	state.setText("owner", current.Owner)
+	return current.Object, err
+}
+
+func (e endpointChanges) change(ctx context.Context, s *session, w *write) (tfconfig.Object, error) {
+	owner := s.owner + tfconfig.EndpointOwnerSuffix
+	var revision uint64
+	if !w.creates() {
+		var current tfconfig.Owned
+		var err error
+		if current, revision, err = e.fetch(ctx, s, w.id); err != nil {
+			return nil, err
+		}
+		if err := checkOwner(current.Owner, owner, w); err != nil {
+			return nil, err
+		}
+	}
+	pool, name, _ := strings.Cut(w.id, "/")
+	if w.deletes() {
+		return tfconfig.Object{"ifMatch": revision, "deleteEndpoint": tfconfig.Object{"pool": pool, "name": name}}, nil
+	}
+	endpoint := maps.Clone(w.object)
+	delete(endpoint, "pool")
+	endpoint["owner"] = owner
+	return tfconfig.Object{"ifMatch": revision, "putEndpoint": tfconfig.Object{"pool": pool, "endpoint": endpoint}}, nil
+}
