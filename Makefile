@@ -108,10 +108,15 @@ kubernetes: bin/tools/external-dns-0.21 bin/tools/external-dns-0.22 ## two versi
 ui-stories: build web/ui/node_modules/.installed ## a short set of stories of the UI, with a real browser against a real demo (needs npm and chromium)
 	cd web/ui && node stories/run.mjs --short
 
+.PHONY: terraform
+terraform: ## the provider under OpenTofu: every example in docs/ (as root), and 1,000 resources while the leader dies
+	MERIDIAN_TERRAFORM=1 $(GO) test -count 1 -v -timeout 30m ./cmd/meridian/test/terraform
+
 ARCHES ?= amd64 arm64
-packages: bin/tools/nfpm ## deb, rpm, container image, SBOMs and checksums in bin/packages
+PROVIDERS ?= $(ARCHES:%=linux_%) darwin_arm64
+packages: bin/tools/nfpm ## deb, rpm, container image, Terraform provider, SBOMs and checksums in bin/packages
 	rm -rf bin/packages
-	$(GO) run ./deploy/release -version '$(VERSION)' -arches '$(ARCHES)'
+	$(GO) run ./deploy/release -version '$(VERSION)' -arches '$(ARCHES)' -providers '$(PROVIDERS)'
 
 packages-test: bin/tools/nfpm bin/tools/helm ## install, upgrade and remove the packages, and run the image and chart (as root, with debootstrap, systemd-container, rpm, skopeo and umoci)
 	MERIDIAN_PACKAGES=1 $(GO) test -count 1 -v -run 'TestPackage|TestChart' -timeout 60m ./cmd/meridian/test/packaging

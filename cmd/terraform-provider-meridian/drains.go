@@ -22,7 +22,6 @@ type drainCheck struct {
 	err    error
 	drains []api.Control
 	state  *policy.State // the configuration; nil if there are no drains
-	clone  sync.Mutex    // cloning a state writes to it
 }
 
 // fetch reads the active drains and the configuration, once for the whole plan.
@@ -51,9 +50,7 @@ func (d *drainCheck) fetch(ctx context.Context, s *session) error {
 
 // after returns the configuration that a write leads to, or nil if that is not known.
 func (d *drainCheck) after(r *tfconfig.Resource, w *write) *policy.State {
-	d.clone.Lock()
 	next := d.state.Clone()
-	d.clone.Unlock()
 	if r.Name == "endpoint" {
 		poolName, name, _ := strings.Cut(w.id, "/")
 		pool, _ := next.Pools.Get(poolName)

@@ -1,5 +1,5 @@
-// Command release builds the deb and rpm packages, the container image, SBOMs and checksums. It needs neither root nor
-// a container engine. Run it from the repository root, through `make packages`.
+// Command release builds the deb and rpm packages, the container image, the Terraform provider, SBOMs and checksums. It
+// needs neither root nor a container engine. Run it from the repository root, through `make packages`.
 //
 // It imports no other package of Meridian, and learns about the commands by running the built binary. Start with
 // release.run.
@@ -25,12 +25,13 @@ import (
 
 // release is one run of the command.
 type release struct {
-	version string
-	date    time.Time // stamped on every file, so that a commit always gives the same bytes
-	arches  []string
-	formats []string
-	out     string
-	work    string // a temporary directory
+	version   string
+	date      time.Time // stamped on every file, so that a commit always gives the same bytes
+	arches    []string
+	formats   []string
+	providers []string // platforms such as linux_amd64
+	out       string
+	work      string // a temporary directory
 }
 
 func main() {
@@ -39,9 +40,11 @@ func main() {
 	version := flag.String("version", "dev", "a version such as v1.2.3, or the output of git describe")
 	arches := flag.String("arches", "amd64 arm64", "the architectures to build for")
 	formats := flag.String("formats", "deb rpm image", "what to build; deb and rpm need nfpm in PATH")
+	providers := flag.String("providers", "", "the platforms to build the Terraform provider for, such as linux_amd64")
 	flag.StringVar(&r.out, "out", "bin/packages", "the output directory")
 	flag.Parse()
 	r.arches, r.formats, r.date = strings.Fields(*arches), strings.Fields(*formats), sourceDate()
+	r.providers = strings.Fields(*providers)
 	r.version = packageVersion(*version, r.date)
 	if err := r.run(); err != nil {
 		log.Fatal(err)
@@ -68,7 +71,7 @@ func (r *release) run() (err error) {
 		}
 		programs = append(programs, p)
 	}
-	if err := errors.Join(r.buildPackages(programs), r.writeImage(programs)); err != nil {
+	if err := errors.Join(r.buildPackages(programs), r.writeImage(programs), r.buildProviders()); err != nil {
 		return err
 	}
 	return r.writeChecksums()
@@ -144,13 +147,17 @@ func (r *release) writeChecksums() error {
 	if err != nil {
 		return err
 	}
+	archives, err := filepath.Glob(filepath.Join(r.out, providerMirror, "*.zip"))
+	if err != nil {
+		return err
+	}
 	var sums []byte
-	for _, name := range names {
+	for _, name := range append(names, archives...) {
 		data, err := os.ReadFile(name)
 		if err != nil {
 			return err
 		}
-		sums = fmt.Appendf(sums, "%x  %s\n", sha256.Sum256(data), filepath.Base(name))
+		sums = fmt.Appendf(sums, "%x  %s\n", sha256.Sum256(data), strings.TrimPrefix(name, r.out+"/"))
 		log.Print(name)
 	}
 	return os.WriteFile(filepath.Join(r.out, "SHA256SUMS"), sums, 0o644)

@@ -92,3 +92,15 @@ func TestSkopeoReadsBothArchitectures(t *testing.T) {
 		assertContains(t, string(config), `"architecture": "`+p.arch+`"`, `"User": "65532:65532"`)
 	}
 }
+
+func TestProviderVersionIsSemantic(t *testing.T) {
+	date := time.Unix(1700000000, 0)
+	for name, want := range map[string]string{
+		"v1.2.3": "1.2.3", "v1.2": "1.2.0", "v1.2.3-rc.1": "1.2.3-rc.1", "v1.2.3-4-gabcdef0-dirty": "1.2.3", "abcdef0": "0.0.1700000000",
+	} {
+		r := release{version: packageVersion(name, date), date: date}
+		if got := r.providerVersion(); got != want {
+			t.Errorf("%s gives %s, want %s", name, got, want)
+		}
+	}
+}

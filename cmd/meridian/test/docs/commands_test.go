@@ -39,6 +39,9 @@ func TestDocsCommands(t *testing.T) {
 
 	shown, declared := harness.HTTPGet(t, "http://"+c.Nodes[0].APIAddr+"/metrics"), declaredMetrics(t)
 	for file, text := range harness.DocFiles(t) {
+		if filepath.Base(file) == "terraform.md" { // its resource types look like metrics
+			continue
+		}
 		for _, name := range metricPattern.FindAllString(text, -1) {
 			if !strings.Contains(shown, "# TYPE "+name+" ") && !declared[name] {
 				t.Errorf("%s: there is no metric %s", file, name)
