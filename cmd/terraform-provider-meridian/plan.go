@@ -114,7 +114,7 @@ func (r *managedResource) planWrite(w *write) (replacedBy []string, err error) {
 // changesAnything reports whether an update differs from the prior state, if only in spelling or in type.
 func (w *write) changesAnything() bool {
 	for name, v := range w.planned {
-		if !v.Equal(w.prior[name]) {
+		if prior := w.prior[name]; !v.Equal(prior) && !(v.IsNull() && prior.IsNull()) {
 			return true
 		}
 	}

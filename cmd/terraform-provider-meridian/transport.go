@@ -12,6 +12,7 @@ import (
 	mathrand "math/rand/v2"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"strings"
 	"sync"
@@ -37,7 +38,7 @@ type retryingTransport struct {
 
 	choose  sync.Once
 	current atomic.Int32 // the node that served the last request
-	reached atomic.Bool  // some node has responded
+	reached atomic.Bool  // some node has accepted a connection
 }
 
 func newHTTPClient(secure *tls.Config) *http.Client {
@@ -84,7 +85,7 @@ func (t *retryingTransport) Do(req *http.Request) (*http.Response, error) {
 			failures = append(failures, fmt.Errorf("%s: %v", t.nodes[node].Redacted(), err))
 		}
 		if !t.reached.Load() { // a mistake is likelier than an outage
-			return nil, fmt.Errorf("no node responds; check addresses in the provider block, or MERIDIAN_ADDR\n%w", errors.Join(failures...))
+			return nil, fmt.Errorf("no node can be reached; check addresses in the provider block, or MERIDIAN_ADDR\n%w", errors.Join(failures...))
 		}
 		if !pause(ctx, round, deadline) {
 			return nil, fmt.Errorf("no node served the request within %v; see `meridian cluster status`\n%w", t.timeout, errors.Join(failures...))
@@ -114,7 +115,8 @@ func (t *retryingTransport) send(req *http.Request, node int) (*http.Response, e
 	if req.GetBody != nil {
 		body, _ = req.GetBody() // it reads from memory
 	}
-	attempt, err := http.NewRequestWithContext(req.Context(), req.Method, t.nodes[node].String()+req.URL.RequestURI(), body)
+	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { t.reached.Store(true) }}
+	attempt, err := http.NewRequestWithContext(httptrace.WithClientTrace(req.Context(), trace), req.Method, t.nodes[node].String()+req.URL.RequestURI(), body)
 	if err != nil {
 		return nil, err
 	}
@@ -129,7 +131,6 @@ func (t *retryingTransport) send(req *http.Request, node int) (*http.Response, e
 		return nil, err
 	}
 	defer res.Body.Close()
-	t.reached.Store(true)
 	text, err := io.ReadAll(res.Body)
 	res.Body = io.NopCloser(bytes.NewReader(text))
 	return res, err

@@ -48,6 +48,7 @@ resource "meridian_pool" "p" {
 resource "meridian_service" "s" {
   names = ["WWW.${meridian_zone.z.name}"]
   ttl   = "60s"
+  sticky = false ? "client" : null
   steer = { failover = [
     { to = { weighted = tolist([{ pool = meridian_pool.p["a"].id, weight = 3 }, { pool = meridian_pool.p["b"].id, weight = 1 }]) } },
     { failover = [{ failover = [{ failover = [{ pool = "b", min_available = null }] }] }] },
@@ -141,7 +142,7 @@ func TestExportImportsWithoutChanges(t *testing.T) {
 	s.write(hcl)
 	s.must("fmt", "-check", "-diff")
 	before := call(c, http.MethodGet, "/config", "")
-	contains(t, s.apply(), "25 to import, 0 to add, 0 to change, 0 to destroy")
+	contains(t, s.apply(), "26 to import, 0 to add, 0 to change, 0 to destroy")
 	s.planIsEmpty()
 	if after := call(c, http.MethodGet, "/config", ""); after != before {
 		t.Errorf("the import changed the configuration from\n%s\nto\n%s", before, after)
