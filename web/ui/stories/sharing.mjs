@@ -40,6 +40,7 @@ export default {
       await s.go(page, `${service}?client=10.0.0.1`)
       await s.sees(page.getByText('Queries from outside your networks get no records.'))
       await s.sees(page.getByRole('region', { name: 'The inside steering tree' }).locator('[data-kept=true]').getByText('web-ap-southeast'))
+      await s.sees(page.getByText('Top countries'))
       await s.look(page, 'inside tree')
     })
     await s.step('a cloud region is found by its name, and a city keeps its name', async () => {

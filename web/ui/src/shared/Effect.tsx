@@ -2,11 +2,13 @@ import { Group, Skeleton, Stack, Table, Text } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 
 import type { Schemas } from '../api/client'
+import { serviceName } from '../api/names'
 import { get } from '../api/queries'
 import { ErrorBox } from './ErrorBox'
 import { count } from './number'
 import { percent } from './Share'
 import { weightedBy } from './sources'
+import { insideOnly } from './steering'
 
 const listed = 100 // services, at most, of which a node tells whose answers change
 
@@ -46,13 +48,20 @@ export function EffectTable({ effect, rows = 6, down }: { effect: Schemas['Effec
 }
 
 /** What assumptions do to a service's answers. */
-export function EffectOf({ service, assume, rows, down }: { service: string; assume: string[]; rows?: number; down?: ReadonlySet<string> }) {
-  const q = useQuery({ ...get('/answers', { params: { query: { service, assume } } }), retry: false })
+export function EffectOf(props: EffectProps) {
+  const spec = useQuery(get('/services')).data?.body.items.find((s) => serviceName(s) === props.service)
+  return <>{!(spec && insideOnly(spec)) && <SideEffect {...props} />}{spec?.inside && <SideEffect {...props} inside />}</>
+}
+
+interface EffectProps { service: string; assume: string[]; rows?: number; down?: ReadonlySet<string> }
+
+function SideEffect({ service, assume, rows, down, inside }: EffectProps & { inside?: true }) {
+  const q = useQuery({ ...get('/answers', { params: { query: { service, assume, inside } } }), retry: false })
   if (q.error) return <ErrorBox error={q.error} />
   const effect = q.data?.body.difference
-  if (q.data && !effect) return <Text size="sm"><b className="mono">{service}</b>: no clients move.</Text>
+  if (q.data && !effect) return <Text size="sm"><b className="mono">{service}</b>{inside && ' (inside)'}: no clients move.</Text>
   if (!effect) return <Group><Skeleton height={18} /></Group>
-  return <EffectTable effect={effect} rows={rows} down={down} />
+  return <EffectTable effect={{ ...effect, inside }} rows={rows} down={down} />
 }
 
 /** What an object that is new does not do by itself, and what it takes. */

@@ -62,6 +62,9 @@ export function readTree(tree: Branch, templates: Map<string, Branch>, path = ''
   return { ...base, path: own, kind, children }
 }
 
+/** Whether a service answers only its inside sources. */
+export const insideOnly = (service: Schemas['Service']): boolean => !!service.inside && !summary(service.steer ?? {})
+
 /** A word or two for a tree: "nearest of 3". */
 export function summary(tree: Branch): string {
   if (tree.to) return summary(tree.to as Branch)

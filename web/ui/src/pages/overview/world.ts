@@ -108,8 +108,8 @@ export function useArcs(answers: Answers | undefined, points: readonly Schemas['
 const none: Arc[] = []
 
 /** The answers of the world over all services, or of one; what was there stays until what is new has come. */
-export function useAnswers(service?: string) {
-  return useQuery({ ...answersQuery(service), placeholderData: (old) => old })
+export function useAnswers(service?: string, inside?: true) {
+  return useQuery({ ...answersQuery(service, inside), placeholderData: (old) => old })
 }
 
 export { useRegionColors }

@@ -24,7 +24,7 @@ import { ShareBar } from '../../shared/Share'
 import { percents } from '../../shared/shares'
 import { StatusBadge } from '../../shared/Status'
 import { WorldMap } from '../../shared/map'
-import { readTree } from '../../shared/steering'
+import { insideOnly, readTree } from '../../shared/steering'
 import { EditLink } from '../edit/EditLink'
 import { Saved } from '../edit/Saved'
 import { markers, mostly, useAnswers, useRegionColors, useShade } from '../overview/world'
@@ -53,7 +53,7 @@ function Service({ service, name }: { service: Schemas['Service']; name: string 
   const navigate = route.useNavigate()
   const groups = usePoolHealth()
   const templates = useTemplates()
-  const answers = useAnswers(name)
+  const answers = useAnswers(name, insideOnly(service) || undefined)
   const body = answers.data?.body
   const pools = useMemo(() => [...poolsOf(service, templates)], [service, templates])
   const s = useMemo(() => standing((groups ?? []).filter((g) => pools.includes(g.pool))), [pools, groups])

@@ -20,7 +20,7 @@ import { Pipeline } from '../../shared/Pipeline'
 import { ShareBar } from '../../shared/Share'
 import { shift } from '../../shared/shares'
 import { WorldMap } from '../../shared/map'
-import { readTree } from '../../shared/steering'
+import { insideOnly, readTree } from '../../shared/steering'
 import { markers, useRegionColors, useShade, worldShares } from '../overview/world'
 import { useEndpoints, usePoolHealth, useTemplates } from '../services/uses'
 import { Answer, Reasons, Standings } from './Answer'
@@ -110,16 +110,16 @@ function Told({ q, name, client, service, set }: { q: Question; name: string; cl
       )}
       {shown && <Signature x={shown} />}
       {service
-        ? <World q={q} name={serviceName(service)} explained={shown} set={set} />
+        ? <World q={q} inside={insideOnly(service) || shown?.side === 'inside' || undefined} name={serviceName(service)} explained={shown} set={set} />
         : <Panel title="Traffic by region"><Text size="sm" c="dimmed">This name is not a Meridian service, so every client gets the same answer.</Text></Panel>}
     </>
   )
 }
 
 /** The whole world by the region that answers it: now, then, or only where the two differ. */
-function World({ q, name, explained, set }: { q: Question; name: string; explained?: Explained; set: (q: Partial<Question>) => void }) {
+function World({ q, inside, name, explained, set }: { q: Question; inside?: true; name: string; explained?: Explained; set: (q: Partial<Question>) => void }) {
   const changed = (q.assume?.length ?? 0) > 0 || !!q.draft
-  const base = { service: name, ...(q.type ? { type: q.type } : {}) }
+  const base = { service: name, inside, ...(q.type ? { type: q.type } : {}) }
   const now = useQuery({ ...get('/answers', { params: { query: base } }), retry: false, placeholderData: (old) => old })
   const then = useQuery({ ...get('/answers', { params: { query: { ...base, ...(q.assume ? { assume: q.assume } : {}), ...(q.draft ? { draft: q.draft } : {}) } } }), retry: false, enabled: changed, placeholderData: (old) => old })
   const regions = useQuery(get('/regions')).data?.body.items ?? []
