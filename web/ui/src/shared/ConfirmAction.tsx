@@ -42,7 +42,7 @@ export function ConfirmAction({ onOpen, button, ...asked }: ConfirmProps) {
   return (
     <>
       <Guarded why={forbidden}>
-        <Button size="compact-sm" variant="default" aria-label={inRow ? asked.title.replace(/\?$/, '') : undefined} {...button} data-disabled={forbidden ? true : undefined} aria-disabled={!!forbidden}
+        <Button size="compact-sm" variant="default" aria-label={inRow ? (asked.title.startsWith(asked.label) ? '' : `${asked.label}: `) + asked.title.replace(/\?$/, '') : undefined} {...button} data-disabled={forbidden ? true : undefined} aria-disabled={!!forbidden}
           onClick={(e) => { if (forbidden) e.preventDefault(); else { onOpen?.(); setOpened(true) } }}>{asked.label}</Button>
       </Guarded>
       {opened !== undefined && <RowName value={undefined}><Box {...asked} opened={opened} close={() => setOpened(false)} forbidden={forbidden} /></RowName>}
