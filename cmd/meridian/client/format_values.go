@@ -59,6 +59,8 @@ func ShellQuote(word string) string {
 // formatPercent formats a share between 0 and 1 as a rounded percentage.
 func formatPercent(share float64) string {
 	switch p := share * 100; {
+	case p == 0:
+		return "0 %"
 	case p >= 99.95:
 		return "100 %"
 	case p >= 10:

@@ -133,16 +133,16 @@ func (w *Watcher) watch(ctx context.Context, g decisionGroup) {
 		switch {
 		case onlySecondariesServe(v):
 			if time.Since(began) > watchGiveUp {
-				w.emit(g.event(v, fmt.Sprintf("no node returns %s any more, but secondaries still may", g.names())))
+				w.emit(g.event(v, fmt.Sprintf("no node returns %s any more%s, but secondaries still may", g.names(), g.forServices())))
 				return
 			}
 		case v.State == policy.WindowDraining || v.State == policy.WindowDrained:
 			if !open {
 				open = true
-				w.emit(g.event(v, fmt.Sprintf("no node returns %s any more; the TTL window closes at %s", g.names(), v.ClosesAt.UTC().Format(time.RFC3339))))
+				w.emit(g.event(v, fmt.Sprintf("no node returns %s any more%s; the TTL window closes at %s", g.names(), g.forServices(), v.ClosesAt.UTC().Format(time.RFC3339))))
 			}
 			if v.State == policy.WindowDrained {
-				w.emit(g.event(v, fmt.Sprintf("the TTL window of %s is closed: resolvers that respect TTLs no longer return it", g.names())))
+				w.emit(g.event(v, fmt.Sprintf("the TTL window of %s is closed: resolvers that respect TTLs no longer return it%s", g.names(), g.forServices())))
 				return
 			}
 			pause = max(time.Millisecond, time.Until(v.ClosesAt))
@@ -172,6 +172,18 @@ func (g *decisionGroup) names() string {
 		return fmt.Sprintf("%s and %d more", g.query.Endpoints[0], n-1)
 	}
 	return g.query.Endpoints[0]
+}
+
+// forServices names the services that the endpoints have left. Others may still return them, as a last resort.
+func (g *decisionGroup) forServices() string {
+	switch n := len(g.query.Services); n {
+	case 0:
+		return ""
+	case 1:
+		return " for " + g.query.Services[0]
+	default:
+		return fmt.Sprintf(" for %s and %d more", g.query.Services[0], n-1)
+	}
 }
 
 // event returns the event for the group's window v.
