@@ -23,6 +23,10 @@ func TestWebhookDoubtsRemovalsAfterARestart(t *testing.T) {
 		fresh     = webhookRecord("fresh", "A", "192.0.2.3")
 	)
 	type list = []string
+	var eight list
+	for i := range 8 {
+		eight = append(eight, webhookRecord(fmt.Sprint("n", i), "A", "192.0.2.9"))
+	}
 	for name, c := range map[string]struct {
 		before  list // what exists when the provider starts
 		rounds  []list
@@ -36,6 +40,8 @@ func TestWebhookDoubtsRemovalsAfterARestart(t *testing.T) {
 		"plain names stay with steered ones":   {before: list{steered, one, two}, rounds: []list{{two, fresh}}, after: list{steered, one, two, fresh}, kept: "app.example.com, one.example.com"},
 		"all plain names are ignored":          {before: list{one, two}, rounds: []list{{}}, after: list{one, two}, kept: "one.example.com, two.example.com"},
 		"one plain name was deleted meanwhile": {before: list{one, two}, rounds: []list{{two}}, after: list{two}},
+		"three plain names were deleted":       {before: eight, rounds: []list{eight[3:]}, after: eight[3:]},
+		"four plain names are ignored":         {before: eight, rounds: []list{eight[4:]}, after: eight, kept: "n0.example.com, n1.example.com, n2.example.com, n3.example.com"},
 		"the pool was changed meanwhile":       {before: list{steered}, rounds: []list{{moved}}, after: list{moved}},
 		"the resources are deleted later":      {before: list{steered, one}, rounds: []list{{steered, one}, {}}},
 		"the steering is taken away later":     {before: list{steered}, rounds: []list{{steered}, {unsteered}}, after: list{unsteered}},
@@ -68,7 +74,7 @@ func TestWebhookDoubtsRemovalsAfterARestart(t *testing.T) {
 					t.Errorf("want %s to be kept, got: %s", c.kept, body)
 				}
 			}
-			for _, r := range (list{steered, unsteered, moved, canary, one, two, fresh}) {
+			for _, r := range append(list{steered, unsteered, moved, canary, one, two, fresh}, eight...) {
 				if want := slices.Contains(c.after, r); w.has(r) != want {
 					t.Errorf("exists: %t, want %t: %s", !want, want, r)
 				}

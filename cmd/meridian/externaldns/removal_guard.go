@@ -11,6 +11,9 @@ import (
 // But an upgrade replaces the pod, and with it the provider. So the provider trusts the removal of a record that
 // ExternalDNS has asked for since then, and doubts that of a record that it has never mentioned.
 
+// maxDoubted is how many names may lose doubted plain records at once.
+const maxDoubted = 3
+
 // removalGuard holds back removals that look like the work of an ExternalDNS that cannot see its annotations.
 type removalGuard struct {
 	unclaimed map[recordID]bool // records that predate the provider, and that ExternalDNS has not asked for since
@@ -74,7 +77,7 @@ func (g *removalGuard) filter(changes []*nameChange) ([]*nameChange, error) {
 			pass = append(pass, c)
 		}
 	}
-	if !anySteered && len(held) <= g.wanted {
+	if !anySteered && len(held) <= min(g.wanted, maxDoubted) {
 		return changes, nil
 	}
 	slices.Sort(held)
