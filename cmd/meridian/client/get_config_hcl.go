@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -12,7 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/externaldns"
 	"github.com/meridian-gtm/meridian/cmd/meridian/tfconfig"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -106,12 +109,18 @@ func (e *hclExport) addObjects(ctx context.Context) error {
 	if err := e.get(ctx, &config, "config"); err != nil {
 		return err
 	}
+	var typed policy.Config
+	if err := e.get(ctx, &typed, "config"); err != nil {
+		return err
+	}
+	implied := externaldns.ImpliedOwners(&typed)
 	for _, r := range tfconfig.Resources() {
 		if r.Kind == nil {
 			continue
 		}
 		for _, object := range config[r.Kind.List] {
 			o := tfconfig.SplitOwner(object)
+			o.Owner = cmp.Or(o.Owner, implied[r.Name+"/"+r.ID(o.Object)])
 			if err := e.add(r, o); err != nil {
 				return err
 			}

@@ -3,7 +3,9 @@ package externaldns
 import (
 	"context"
 	"fmt"
+	"slices"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
@@ -35,4 +37,33 @@ func (b *batchBuilder) warnOfForeign(what string, owner *string) {
 	if isForeign(owner) {
 		b.warnings = append(b.warnings, fmt.Sprintf("%s is managed by %s, so it is left alone", what, *owner))
 	}
+}
+
+// ImpliedOwners returns the provider's owner for each pool and service that has none, but that the claim labels show to
+// be the provider's. It created those before the cluster had owners. The keys are IDs such as "pool/web-eu".
+func ImpliedOwners(c *policy.Config) map[string]string {
+	owners, pools := map[string]string{}, map[string]*policy.Pool{}
+	for i := range c.Pools {
+		pool := &c.Pools[i]
+		pools[pool.Name] = pool
+		claimed, unmarked := 0, false
+		for _, e := range pool.Endpoints {
+			if isClaimed(&e) && !isForeign(e.Owner) {
+				claimed, unmarked = claimed+1, unmarked || e.Owner == nil
+			}
+		}
+		// Whoever writes a pool also writes its unmarked endpoints, so one of those is enough.
+		if pool.Owner == nil && (unmarked || claimed > 0 && claimed == len(pool.Endpoints)) {
+			owners["pool/"+pool.Name] = ownerName
+		}
+	}
+	members := membersOf(pools)
+	for _, service := range c.Services {
+		for _, name := range service.Owners() {
+			if service.Owner == nil && slices.ContainsFunc(members[name.String()], func(m member) bool { return m.ownService }) {
+				owners[fmt.Sprint("service/", service.ID())] = ownerName
+			}
+		}
+	}
+	return owners
 }

@@ -154,3 +154,24 @@ func TestExportImportsWithoutChanges(t *testing.T) {
 	s.destroy()
 	checkEmpty(t, c)
 }
+
+func TestExportLeavesOutUnmarkedObjectsOfExternalDNS(t *testing.T) {
+	t.Parallel()
+	const config = `
+pools:
+  - {name: k8s, endpoints: [{name: a, address: "2001:db8::1", labels: {external-dns/k8s.example.com: "service=true&set=&ttl=0"}}]}
+  - name: shared
+    endpoints:
+      - {name: a, address: "2001:db8::2"}
+      - {name: guest, address: "2001:db8::3", owner: external-dns, labels: {external-dns/mine.example.com: "service=false&set=&ttl=0"}}
+services: [{name: k8s.example.com, steer: {pool: k8s}}, {name: mine.example.com, steer: {pool: shared}}]
+`
+	c := startCluster(t, 1, nil)
+	c.Must(c.CallAPI(0, http.MethodPut, "/zones/example.com", "text/dns", harness.DemoZone, nil))
+	c.Must(c.CallAPI(0, http.MethodPut, "/config", "application/yaml", []byte(config), nil))
+	hcl, err := c.RunCLI(0, "get", "config", "-o", "hcl")
+	if err != nil {
+		t.Fatal(err, hcl)
+	}
+	contains(t, hcl, `Left out: 3 objects managed by "external-dns"`, "!k8s", "!guest", `"shared"`, "mine.example.com")
+}
