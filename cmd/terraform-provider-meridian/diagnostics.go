@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// attributeError is a mistake in an attribute that is not part of the resource's shape.
+// attributeError is a mistake in an attribute that the provider finds by itself.
 type attributeError struct{ attribute, text string }
 
 func (e *attributeError) Error() string { return e.text }
@@ -63,9 +63,10 @@ func (r *managedResource) report(diags *diag.Diagnostics, severity diag.Severity
 // advice returns a paragraph with the next step after a refusal, or "". The API's own advice is for the CLI.
 func (r *managedResource) advice(e *refusal) string {
 	_, forces := r.store.attributes()["force"]
+	_, replaces := r.store.attributes()["replace_records"]
 	for _, p := range e.Problems {
 		switch {
-		case p.Code == message.NeedsReplace && r.Name == "service":
+		case p.Code == message.NeedsReplace && replaces:
 			return "\n\nIn this provider, set replace_records = true."
 		case p.Rule != "" && e.Kind == "unsafe":
 			return "\n\nA safety check (" + p.Rule + ") refuses this change, and the provider never overrides one. `meridian safety` shows the rules and what they allow now."

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -84,7 +85,10 @@ func (d *drainCheck) after(r *tfconfig.Resource, w *write) *policy.State {
 	if tfconfig.Decode(object, v) != nil {
 		return nil
 	}
-	r.Kind.Set(next, w.id, v, 1)
+	if w.newID != "" {
+		r.Kind.Delete(next, w.id)
+	}
+	r.Kind.Set(next, cmp.Or(w.newID, w.id), v, 1)
 	return next
 }
 

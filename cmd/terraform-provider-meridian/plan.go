@@ -29,6 +29,7 @@ func (r *managedResource) ModifyPlan(ctx context.Context, req resource.ModifyPla
 	w := &write{prior: attributesOf(req.State.Raw), planned: attributesOf(req.Plan.Raw), config: attributesOf(req.Config.Raw), lastOwner: lastOwner(ctx, req.Private)}
 	w.object, _ = r.objectOf(w.planned) // ValidateConfig has reported any error
 	w.id = cmp.Or(w.prior.text("id"), r.ID(w.object))
+	w.newID = r.renamedID(w)
 	if r.session == nil {
 		r.session = new(session)
 	}
@@ -54,10 +55,12 @@ func (r *managedResource) ModifyPlan(ctx context.Context, req resource.ModifyPla
 	case foreign != nil:
 		r.report(&res.Diagnostics, diag.SeverityError, fmt.Sprintf("Cannot change %s %s", r.Text, w.id), foreign)
 	case replacedBy != nil: // Terraform asks again for the creation, but shows no warnings of that
-		r.warnOfDrains(ctx, &write{id: w.id, prior: w.prior}, &res.Diagnostics)
+		deletion := &write{id: w.id, prior: w.prior, lastOwner: w.lastOwner, replaces: true}
+		r.warnOfDrains(ctx, deletion, &res.Diagnostics)
+		r.preview(ctx, deletion, &res.Diagnostics)
 	default:
-		if w.creates() {
-			r.session.pending.Store(objectKey{r.Name, w.id}, true)
+		if w.creates() || w.newID != "" {
+			r.session.pending.Store(objectKey{r.Name, cmp.Or(w.newID, w.id)}, true)
 		}
 		r.warnOfDrains(ctx, w, &res.Diagnostics)
 		r.preview(ctx, w, &res.Diagnostics)
@@ -93,7 +96,7 @@ func (r *managedResource) planWrite(w *write) (replacedBy []string, err error) {
 			}
 		}
 		r.keepSpelling(w)
-		if id != w.id {
+		if id != w.id && !r.keepsName(w) {
 			for _, key := range r.Identity {
 				replacedBy = append(replacedBy, r.Shape.Field(key).Name)
 			}
@@ -159,7 +162,11 @@ func (r *managedResource) preview(ctx context.Context, w *write, diags *diag.Dia
 	case err == nil:
 		r.showWarnings(diags, w.id, result.Warnings)
 		if len(result.Effects) > 0 {
-			diags.AddWarning(fmt.Sprintf("Clients move with the change to %s %s", r.Text, w.id), effectsText(result.Effects))
+			text := effectsText(result.Effects)
+			if w.replaces {
+				text += " It lasts from the deletion of the old " + r.Text + " until its replacement is created. With create_before_destroy, the replacement comes first."
+			}
+			diags.AddWarning(fmt.Sprintf("Clients move with the change to %s %s", r.Text, w.id), text)
 		}
 	case w.deletes() && !refusedAs(err, "unsafe"): // its users usually go in the same plan
 	case refusedAs(err, "forbidden"), refusedAs(err, "stale"), refusedAs(err, "not-found"): // a token that only plans, or a race

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -38,11 +39,13 @@ type store interface {
 // write is one creation, update or deletion.
 type write struct {
 	id     string
+	newID  string          // set if an update changes the ID
 	object tfconfig.Object // in the user's words and the API's spelling; nil for a deletion
 	// prior is nil for a creation, and the others for a deletion. Only config has write-only values.
 	prior, planned, config attributes
 
 	lastOwner string // the owner that this resource wrote last
+	replaces  bool   // the deletion is one half of a replacement
 	warnings  []string
 }
 
@@ -202,6 +205,7 @@ func (r *managedResource) apply(ctx context.Context, verb string, w *write, priv
 		w.id = r.ID(w.object)
 	}
 	if err == nil {
+		w.newID = r.renamedID(w)
 		err = r.store.write(ctx, r.session, w)
 	}
 	r.showWarnings(diags, w.id, w.warnings)
@@ -210,7 +214,7 @@ func (r *managedResource) apply(ctx context.Context, verb string, w *write, priv
 		return false
 	}
 	if !w.deletes() {
-		w.planned.setText("id", w.id)
+		w.planned.setText("id", cmp.Or(w.newID, w.id))
 	}
 	if owner := w.planned.text("owner"); owner != "" {
 		text, _ := json.Marshal(owner) // cannot fail for a string

@@ -57,8 +57,8 @@ func (b batchStore) write(ctx context.Context, s *session, w *write) error {
 	}
 }
 
-// itemPointer matches the part of a JSON pointer that leads from a batch to the object in its only item.
-var itemPointer = regexp.MustCompile(`^/changes/0/(putObject/\w+|putEndpoint/endpoint|editZone/updates/\d+|\w+)`)
+// itemPointer matches the part of a JSON pointer that leads from a batch to the object in an item.
+var itemPointer = regexp.MustCompile(`^/changes/\d+/(putObject/\w+|putEndpoint/endpoint|editZone/updates/\d+|\w+)`)
 
 // send applies or previews a write once, and decodes the result.
 func (b batchStore) send(ctx context.Context, s *session, w *write, preview bool, result any) error {
@@ -66,7 +66,13 @@ func (b batchStore) send(ctx context.Context, s *session, w *write, preview bool
 	if err != nil {
 		return err
 	}
-	body, err := json.Marshal(tfconfig.Object{"changes": []any{item}})
+	items := []any{item}
+	if w.newID != "" {
+		if items, err = renameItems(ctx, s, w, item); err != nil {
+			return err
+		}
+	}
+	body, err := json.Marshal(tfconfig.Object{"changes": items})
 	if err != nil {
 		return err
 	}

@@ -15,16 +15,21 @@ import (
 
 var ownerAttribute = schema.StringAttribute{Computed: true, Description: "Who manages the object. The provider block sets the owner that this stack writes."}
 
+var replaceRecordsAttribute = schema.BoolAttribute{Optional: true, Description: "Deletes the records that the change would put in a service's way, in the same step."}
+
 // objectChanges is the changeSource for one kind of the configuration document.
 type objectChanges struct{ kind *policy.ObjectKind }
 
 func (o objectChanges) attributes() map[string]schema.Attribute {
 	all := map[string]schema.Attribute{"owner": ownerAttribute}
 	switch o.kind.Name {
+	case "template":
+		all["replace_records"] = replaceRecordsAttribute
 	case "pool":
+		all["replace_records"] = replaceRecordsAttribute
 		all["force"] = schema.BoolAttribute{Optional: true, Description: "Allows a change that deletes many endpoints at once, or a service's last one."}
 	case "service":
-		all["replace_records"] = schema.BoolAttribute{Optional: true, Description: "Deletes the zone's records that are in the service's way, in the same step."}
+		all["replace_records"] = replaceRecordsAttribute
 		all["keep_records"] = schema.BoolAttribute{Optional: true, Description: "Leaves static records with the current answers behind when a name stops being steered."}
 	}
 	return all
@@ -89,7 +94,7 @@ func findEndpoint(pool tfconfig.Object, name any) tfconfig.Object {
 type endpointChanges struct{}
 
 func (endpointChanges) attributes() map[string]schema.Attribute {
-	return map[string]schema.Attribute{"owner": ownerAttribute}
+	return map[string]schema.Attribute{"owner": ownerAttribute, "replace_records": replaceRecordsAttribute}
 }
 
 func (endpointChanges) revisionKey(id string) objectKey {
@@ -137,5 +142,5 @@ func (e endpointChanges) change(ctx context.Context, s *session, w *write) (tfco
 	endpoint := maps.Clone(w.object)
 	delete(endpoint, "pool")
 	endpoint["owner"] = owner
-	return tfconfig.Object{"ifMatch": revision, "putEndpoint": tfconfig.Object{"pool": pool, "endpoint": endpoint}}, nil
+	return tfconfig.Object{"ifMatch": revision, "putEndpoint": tfconfig.Object{"pool": pool, "endpoint": endpoint, "replaceRecords": w.planned.flag("replace_records")}}, nil
 }

@@ -23,17 +23,22 @@ func (tsigStore) attributes() map[string]schema.Attribute {
 	}
 }
 
-// setsSecret reports whether a write gives a TSIG key a new secret.
-func setsSecret(w *write) bool { return w.creates() || w.changes("secret_wo_version") }
+// setsSecret reports whether a write gives a TSIG key a new secret. Removing the version keeps the current one.
+func setsSecret(w *write) bool {
+	return w.creates() || w.changes("secret_wo_version") && !w.planned["secret_wo_version"].IsNull()
+}
 
-// plan replaces a key whose algorithm changes, because the API cannot edit that.
+// plan refuses a new algorithm under the same name. The API cannot edit it, and a replacement would cut off the peers.
 func (tsigStore) plan(w *write) ([]string, error) {
 	if setsSecret(w) {
 		w.planned.setUnknown("secret")
 	}
-	algorithm := func(a attributes) tfconfig.Object { return tfconfig.Object{"algorithm": a.text("algorithm")} }
-	if !w.creates() && (!w.planned["algorithm"].IsKnown() || !tfconfig.Find("tsig_key").Same(algorithm(w.prior), algorithm(w.planned))) {
-		return []string{"algorithm"}, nil
+	algorithm := func(a attributes) tfconfig.Object {
+		return tfconfig.Object{"name": w.id, "algorithm": a.text("algorithm")}
+	}
+	sameName := !w.creates() && w.planned.text("id") == w.id
+	if sameName && w.planned["algorithm"].IsKnown() && !tfconfig.Find("tsig_key").Same(algorithm(w.prior), algorithm(w.planned)) {
+		return nil, &attributeError{"algorithm", "A key's algorithm cannot change. Use a new key name for the new algorithm, and remove this key once its peers have moved."}
 	}
 	return nil, nil
 }

@@ -49,7 +49,9 @@ func Write(blocks []Block) string {
 		}
 		typ, name, _ := strings.Cut(addresses[i], ".")
 		fmt.Fprintf(&out, "\nresource %q %q {\n%s", typ, name, bodies[i])
-		if w.used[addresses[i]] && b.Resource.Name != "zone" { // so that its users let go of it before it is deleted
+		// Its users must let go of an object before it is deleted. But a CNAME cannot be created beside the records that
+		// it replaces.
+		if w.used[addresses[i]] && b.Resource.Name != "zone" && b.Resource.Name != "record_set" {
 			out.WriteString("\n  lifecycle {\n    create_before_destroy = true\n  }\n")
 		}
 		out.WriteString("}\n")
