@@ -50,26 +50,31 @@ resource "meridian_record_set" "r" {
   records = ["record ${count.index}"]
 }`, each))
 
-	// The leader dies when the provider has sent it a fixed number of writes, so the apply is certainly under way.
+	// The leader dies after a fixed number of writes, whichever nodes they go to, so the apply is certainly under way.
 	var mu sync.Mutex
 	writes := 0
-	front := proxy(t, dying.APIAddr, func(res *http.Response) bool {
+	deliver := func(res *http.Response) bool {
 		mu.Lock()
 		defer mu.Unlock()
 		if strings.HasSuffix(res.Request.URL.Path, "/changes") {
 			if writes++; writes == each {
 				dying.Kill()
+				return false
 			}
 		}
-		return writes < each
-	})
-	s.env = append(s.env, "MERIDIAN_ADDR="+front+","+c.Nodes[0].APIAddr+","+c.Nodes[1].APIAddr)
+		return true
+	}
+	fronts := []string{proxy(t, dying.APIAddr, deliver)}
+	for _, node := range c.Nodes {
+		fronts = append(fronts, proxy(t, node.APIAddr, deliver))
+	}
+	s.env = append(s.env, "MERIDIAN_ADDR="+strings.Join(fronts, ","))
 	start := time.Now()
 	contains(t, s.apply(), fmt.Sprintf("Resources: %d added", 3*each+1))
 	t.Logf("%d resources were applied in %v", 3*each+1, time.Since(start).Round(time.Second))
 	mu.Lock()
 	if writes < each {
-		t.Errorf("the leader got only %d writes, and did not die", writes)
+		t.Errorf("the nodes got only %d writes, so the leader did not die", writes)
 	}
 	mu.Unlock()
 	s.planIsEmpty()
