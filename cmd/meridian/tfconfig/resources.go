@@ -1,7 +1,6 @@
 package tfconfig
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,10 +14,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
-	"github.com/meridian-gtm/meridian/policy/secrets"
-	"github.com/meridian-gtm/meridian/policy/units"
-	"github.com/meridian-gtm/meridian/policy/zonefile"
-	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // Source is the provider's address in required_providers, and its path in a local mirror. The host is reserved for
@@ -160,47 +155,6 @@ func (r *Resource) ParseID(id string) (string, error) {
 	return id, nil
 }
 
-// Respell returns the canonical object current, keeping the spelling of earlier wherever the meaning is the same. A
-// plan then shows only what really differs.
-func (r *Resource) Respell(current, earlier Object) Object {
-	meaning, err := r.Canonical(earlier)
-	if err != nil {
-		return current
-	}
-	if mixed := respell(current, meaning, earlier).(Object); r.Same(mixed, current) {
-		return mixed
-	}
-	return current // a short form does not line up with its long form
-}
-
-// respell returns current, with every part that equals its counterpart in meaning replaced by that in spelling.
-func respell(current, meaning, spelling any) any {
-	if reflect.DeepEqual(current, meaning) {
-		return spelling
-	}
-	switch current := current.(type) {
-	case Object:
-		meaning, _ := meaning.(Object)
-		spelling, _ := spelling.(Object)
-		out := Object{}
-		for _, key := range slices.Concat(slices.Collect(maps.Keys(current)), slices.Collect(maps.Keys(spelling))) {
-			if v := respell(current[key], meaning[key], spelling[key]); v != nil {
-				out[key] = v
-			}
-		}
-		return out
-	case []any:
-		meaning, _ := meaning.([]any)
-		spelling, _ := spelling.([]any)
-		out := slices.Clone(current)
-		for i := range min(len(current), len(meaning), len(spelling)) {
-			out[i] = respell(current[i], meaning[i], spelling[i])
-		}
-		return out
-	}
-	return current
-}
-
 // Decode reads o into a Go value, as strictly as the server would.
 func Decode(o Object, into any) error {
 	text, err := json.Marshal(o)
@@ -258,109 +212,4 @@ func canonicalEndpoint(o Object) (Object, error) {
 	endpoint = pool["endpoints"].([]any)[0].(Object)
 	endpoint["pool"] = o["pool"]
 	return endpoint, nil
-}
-
-// TSIGKey holds the attributes of a tsig_key resource.
-type TSIGKey struct {
-	Name             dnszone.Name `json:"name"`
-	Algorithm        string       `json:"algorithm,omitempty"`
-	Grants           []string     `json:"grants,omitempty"`
-	UpdatesPerMinute int          `json:"updatesPerMinute,omitempty"`
-	SkipReview       bool         `json:"skipReview,omitempty"`
-}
-
-// TSIGKeyOf returns the attributes of a key that the API lists.
-func TSIGKeyOf(k api.TSIGKey) Object {
-	return ObjectOf(Object{"name": k.Name, "algorithm": k.Algorithm, "grants": k.Grants, "updatesPerMinute": k.UpdatesPerMinute, "skipReview": k.SkipReview})
-}
-
-func canonicalTSIGKey(o Object) (Object, error) {
-	var k TSIGKey
-	if err := Decode(o, &k); err != nil {
-		return nil, err
-	}
-	k.Algorithm = strings.TrimSuffix(strings.TrimSuffix(strings.ToLower(k.Algorithm), "."), ".sig-alg.reg.int")
-	if k.Algorithm == policy.DefaultTSIGAlgorithm {
-		k.Algorithm = ""
-	}
-	if k.UpdatesPerMinute == policy.DefaultUpdateRate {
-		k.UpdatesPerMinute = 0
-	}
-	var grants []policy.UpdateGrant
-	for i, text := range k.Grants {
-		g, err := zonefile.ParseGrant(text)
-		if err != nil {
-			return nil, invalid(fmt.Sprint("/grants/", i), "%v", err)
-		}
-		grants = append(grants, g)
-	}
-	k.Grants = zonefile.FormatGrants(grants)
-	return ObjectOf(k), nil
-}
-
-// Token holds the attributes of a token resource.
-type Token struct {
-	Name      string         `json:"name"`
-	Role      string         `json:"role"`
-	Scopes    []string       `json:"scopes,omitzero"` // an empty list is a mistake, and does not mean "no limit"
-	ExpiresIn units.Duration `json:"expiresIn,omitempty"`
-}
-
-func canonicalToken(o Object) (Object, error) {
-	var t Token
-	if err := Decode(o, &t); err != nil {
-		return nil, err
-	}
-	if t.Scopes != nil && len(t.Scopes) == 0 {
-		return nil, invalid("/scopes", "the list is empty; add at least one scope, or omit scopes for no limit")
-	}
-	return ObjectOf(t), nil
-}
-
-func canonicalSecret(o Object) (Object, error) {
-	var s struct {
-		Name    string           `json:"name"`
-		Binding *secrets.Binding `json:"binding,omitempty"`
-	}
-	err := Decode(o, &s)
-	return ObjectOf(s), err
-}
-
-// The owners that the provider writes unless it is configured otherwise. An endpoint resource adds EndpointOwnerSuffix,
-// because a write of a pool keeps only those endpoints whose owner differs from the pool's.
-const (
-	DefaultOwner        = "terraform"
-	EndpointOwnerSuffix = "/endpoint"
-)
-
-const ownerKey = "owner"
-
-// Owned is an object as the API returns it, with the owner set apart.
-type Owned struct {
-	Object Object
-	Owner  string
-	// Foreign holds the endpoints of a pool that have an owner of their own, as objects of the endpoint resource.
-	// Object does not list them.
-	Foreign []Owned
-}
-
-// SplitOwner removes the owners from an object of the configuration document, and from its endpoints.
-func SplitOwner(o Object) Owned {
-	out := Owned{Object: maps.Clone(o)}
-	out.Owner, _ = o[ownerKey].(string)
-	delete(out.Object, ownerKey)
-	if list, ok := o["endpoints"].([]any); ok {
-		own := []any{}
-		for _, item := range list {
-			item, _ := item.(Object)
-			if e := SplitOwner(item); cmp.Or(e.Owner, out.Owner) == out.Owner {
-				own = append(own, e.Object)
-			} else {
-				e.Object["pool"] = o["name"]
-				out.Foreign = append(out.Foreign, e)
-			}
-		}
-		out.Object["endpoints"] = own
-	}
-	return out
 }
