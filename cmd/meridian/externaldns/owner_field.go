@@ -61,7 +61,7 @@ func ImpliedOwners(c *policy.Config) map[string]string {
 	for _, service := range c.Services {
 		for _, name := range service.Owners() {
 			if service.Owner == nil && slices.ContainsFunc(members[name.String()], func(m member) bool { return m.ownService }) {
-				owners[fmt.Sprint("service/", service.ID())] = ownerName
+				owners["service/"+service.ID()] = ownerName
 			}
 		}
 	}
