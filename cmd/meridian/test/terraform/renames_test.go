@@ -45,7 +45,12 @@ func TestRenames(t *testing.T) {
 	t.Log("Only the name that leaves keeps records.")
 	s.edit(`["b.example.com", "c.example.com"]`, "[\"c.example.com\"]\n  keep_records = true")
 	contains(t, s.apply(), "0 added, 1 changed, 0 destroyed", `id = "c.example.com"`)
-	contains(t, call(c, http.MethodGet, "/zones/example.com", ""), `"name":"b.example.com`, `!"name":"c.example.com`)
+	contains(t, call(c, http.MethodGet, "/zones/example.com/rrsets", ""), `"name":"b.example.com`, `!"name":"c.example.com`)
+
+	t.Log("The plan for a replacement previews the deletion.")
+	s.edit(`"extra"`, `"renamed"`)
+	contains(t, s.planHasChanges(), "Clients move with the change to endpoint p/extra", "With create_before_destroy")
+	s.edit(`"renamed"`, `"extra"`)
 
 	t.Log("An endpoint replaces the records that it puts in the service's way, but only if asked.")
 	call(c, http.MethodPut, "/zones/example.com/rrsets/c.example.com/AAAA", `{"ttl":60,"records":["2001:db8::99"]}`)
@@ -53,11 +58,7 @@ func TestRenames(t *testing.T) {
 	contains(t, s.applyFails(), "set replace_records = true")
 	s.edit(`"2001:db8::2"`, "\"2001:db8::2\"\n  replace_records = true")
 	s.apply()
-	contains(t, call(c, http.MethodGet, "/zones/example.com", ""), "!2001:db8::99")
-
-	t.Log("The plan for a replacement previews the deletion.")
-	s.edit(`"extra"`, `"renamed"`)
-	contains(t, s.planHasChanges(), "Clients move with the change to endpoint p/extra", "With create_before_destroy")
+	contains(t, call(c, http.MethodGet, "/zones/example.com/rrsets", ""), "!2001:db8::99")
 }
 
 func TestExportDestroysRecordSetsFirst(t *testing.T) {
