@@ -43,12 +43,12 @@ export function ControlOptions({ plan, change, mistakes }: OptionProps) {
           {pace === 'steps' && text('every', 'Time between steps', 'The first step happens as soon as this change starts.')}
           {plan.start === 'delay' && text('delay', 'Delay', 'You can schedule up to 90 days ahead.')}
           {plan.start === 'time' && text('time', `Start time (${plan.utc ? 'UTC' : 'your local time'})`, 'You can schedule up to 90 days ahead.', 'datetime-local')}
-          {plan.end === 'other' && text('duration', 'Lift after', 'Meridian undoes this change automatically, this long after it starts.')}
+          {plan.end === 'other' && text('duration', 'Lift after', 'Enter how long the change should last. Meridian then undoes it automatically.')}
         </SimpleGrid>
       )}
       {pace !== 'once' && <Conditions plan={plan} change={change} />}
       {plan.action === 'drain' && (
-        <Checkbox label="Give way if nothing else works" description="If all other endpoints for a client are down, Meridian sends that client to the drained endpoints anyway. Leave this off if you will power them off."
+        <Checkbox label="Give way if nothing else works" description="If all other endpoints for a client are down, Meridian sends that client to the drained endpoints anyway. Do not select this option if you plan to shut down the drained servers."
           checked={plan.giveWay} onChange={(e) => change({ giveWay: e.currentTarget.checked })} />
       )}
     </>

@@ -72,7 +72,7 @@ export function LiftAction({ id, what, button }: { id: string; what: string; but
         cli: `lift ${shell(id)}${flags('over', over)}${flags('override', ...plan.override)}${because(why)}`,
       })}
       onOpen={open} run={(reason) => lift.mutateAsync(reason)}>
-      <Text size="sm">This ends the drain or other manual override (control) on <b>{targetText(what)}</b> {plan.over === undefined ? 'immediately' : 'in ten even steps'}. Health checks and any other controls then decide whether it gets traffic.</Text>
+      <Text size="sm">This ends the manual override on <b>{targetText(what)}</b> {plan.over === undefined ? 'immediately' : 'in ten even steps'}. Health checks and any remaining overrides then decide whether the target gets traffic.</Text>
       <LiftOptions plan={plan} set={setPlan} gradual={!!seen?.gradual} error={lift.error} />
     </ConfirmAction>
   )

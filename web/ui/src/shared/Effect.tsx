@@ -69,7 +69,7 @@ const alone: Record<string, string> = {
   region: 'To send traffic to a new region, put a pool in the region and use that pool in a service.',
   pool: 'To send traffic to a new pool, choose the pool in the steering of a service.',
   monitor: 'To start the health checks of a new monitor, choose the monitor in a pool.',
-  provider: 'To send traffic to a new provider, name it in a region, put a pool in that region, and use the pool in a service.',
+  provider: 'To send traffic to a new provider, first set it as the provider of a region. Then put a pool in that region and use the pool in a service.',
   template: 'To put a new template to use, choose the template in the steering of a service.',
 }
 

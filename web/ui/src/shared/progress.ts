@@ -95,7 +95,7 @@ function blocker(c: Control): string | undefined {
   }
   if (state === 'incomplete') return `Cannot reach ${some(nodes.filter((n) => !n.reachable).map((n) => `node ${n.node}`))}, which may still send clients here.`
   if (state !== 'draining' || c.phase === 'ramping' || !stillServed?.length) return undefined
-  if (onlySecondariesServe(c.window)) return `Secondary nameservers may still return ${some(stillServed.map(bare))}. Their copy of the zone is out of date, or the transfer is not set to pass drains on to them.`
+  if (onlySecondariesServe(c.window)) return `Secondary nameservers may still return ${some(stillServed.map(bare))}. Either their copy of the zone is out of date, or your zone transfer settings do not send them drains.`
   const cause = c.overriddenBy?.length ? `this drain is overridden by ${some(c.overriddenBy)}` : 'a service has no alternative'
   return `DNS still returns ${some(stillServed.map(bare))} because ${cause}.`
 }

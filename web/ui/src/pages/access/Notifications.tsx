@@ -41,7 +41,7 @@ export default function Notifications() {
     <Stack gap="md">
       <Loaded of={list}>
         {({ body }) => body.items.length === 0
-          ? <EmptyState title="No receivers yet" command="meridian apply -f meridian.yaml" action={<Edit />}>Send alerts about health, drains, safety rules and leader changes to a webhook, Slack, PagerDuty or Alertmanager. Each destination is called a receiver, and you choose which alerts it gets. In YAML, receivers are listed under <span className="mono">notifications</span>.</EmptyState>
+          ? <EmptyState title="No receivers yet" command="meridian apply -f meridian.yaml" action={<Edit />}>Meridian can alert you to events such as outages and drains. Alerts can go to a webhook, Slack, PagerDuty or Alertmanager. Each destination is called a receiver, and you choose which alerts it gets. In YAML, receivers are listed under <span className="mono">notifications</span>.</EmptyState>
           : <DataTable label="Receivers" rows={body.items} columns={columns} id={(r) => r.name} sortBy={{ key: 'name' }} tools={<><Edit /><CopyAs curl={{ path: '/notifications' }} cli="notify list" json={body} /></>} />}
       </Loaded>
       <Panel title="Deliveries" note="the last 500 from the current leader, newest first"><Loaded of={deliveries}>{({ body }) => <Deliveries items={body.items} />}</Loaded></Panel>

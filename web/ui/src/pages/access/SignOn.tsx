@@ -69,7 +69,7 @@ function Edit({ of, etag }: { of?: OIDC; etag?: string }) {
       <TextInput label="Issuer" placeholder="https://login.example.com" value={v.issuer} onChange={(e) => set({ issuer: e.currentTarget.value })} required spellCheck={false} data-autofocus />
       <Group grow align="flex-start">
         <TextInput label="Client ID" value={v.clientID} onChange={(e) => set({ clientID: e.currentTarget.value })} required spellCheck={false} />
-        <Select label="Client secret" description="Store the client secret with the command meridian secret set, then choose it here. It must not be used for anything else." data={names} value={v.clientSecret?.secret ?? null} onChange={(s) => set({ clientSecret: s ? { secret: s } : undefined })} clearable inputWrapperOrder={['label', 'input', 'description']} clearButtonProps={{ 'aria-label': 'No secret' }} />
+        <Select label="Client secret" description="Store the client secret with the command meridian secret set, then choose it here. Do not use this secret for anything else." data={names} value={v.clientSecret?.secret ?? null} onChange={(s) => set({ clientSecret: s ? { secret: s } : undefined })} clearable inputWrapperOrder={['label', 'input', 'description']} clearButtonProps={{ 'aria-label': 'No secret' }} />
       </Group>
       <ErrorBox error={secrets.error} title="Could not load secrets" />
       <TextInput label="Redirect URL" value={v.redirectURL} onChange={(e) => set({ redirectURL: e.currentTarget.value })} required spellCheck={false} />

@@ -48,7 +48,7 @@ function Report({ report, lose, show }: { report: Schemas['CapacityReport']; los
   const map = useRef<HTMLDivElement>(null)
   const losses = report.losses.toSorted((a, b) => rank(a) - rank(b))
   const worst = losses.at(0)
-  if (!worst) return <EmptyState title="No regions yet" command="meridian explain region">To get a forecast, put your pools in regions, set a capacity for each region, and have your monitoring send each region’s load to Meridian.</EmptyState>
+  if (!worst) return <EmptyState title="No regions yet" command="meridian explain region">To get a forecast, put your pools in regions and set a capacity for each region. Then have your monitoring send each region’s load to Meridian.</EmptyState>
   const shown = losses.find((f) => f.lost === lose) ?? worst
   return (
     <SimpleGrid cols={{ base: 1, lg: 2 }} style={{ alignItems: 'start' }}>

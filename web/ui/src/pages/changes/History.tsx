@@ -34,7 +34,7 @@ export default function History() {
   const page = useQuery({ ...get('/revisions', { params: { query: { limit: 200, ...(before ? { before: Number(before) } : {}) } } }), placeholderData: (old) => old })
   const body = page.data?.body
   return (
-    <Page title="Changes" lead="Every change creates a revision. Open a revision to see its diff, to undo that change alone, or to roll everything back to that point." actions={<CopyAs curl={{ path: '/revisions' }} cli="history" json={body} />}>
+    <Page title="Changes" lead="Every change creates a revision. Open a revision to see its diff. From there, you can undo that one change or roll back all later changes." actions={<CopyAs curl={{ path: '/revisions' }} cli="history" json={body} />}>
       <Tabs />
       <Loaded of={page}>
         {({ body: b }) => b.items.length === 0 && !before ? (

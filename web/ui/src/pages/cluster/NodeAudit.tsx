@@ -29,7 +29,7 @@ export function NodeAudit() {
   if (!admin) return null
   return (
     <Panel title="Local audit log" note="refused requests, break-glass actions and local backups on this node">
-      <Loaded of={q}>{({ body }) => body.items.length === 0 ? <Text size="sm" c="dimmed">This node has recorded no refused requests, and no emergency (break-glass) actions that bypassed the cluster.</Text>
+      <Loaded of={q}>{({ body }) => body.items.length === 0 ? <Text size="sm" c="dimmed">This node has recorded no refused requests and no emergency actions.</Text>
         : <DataTable label="Local audit log" rows={body.items.map((a, i) => ({ ...a, i }))} columns={columns} id={(a) => String(a.i)} height="360px" />}</Loaded>
     </Panel>
   )

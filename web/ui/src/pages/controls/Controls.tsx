@@ -33,8 +33,8 @@ export default function Controls() {
       <Loaded of={controls}>
         {({ body: { items } }) => (items.length > 0 ? <DataTable label="Controls" rows={items} columns={columns} id={(c) => c.id} /> : (
           <EmptyState title="No controls are set" command='meridian drain region/NAME --reason "maintenance"'>
-            Only health checks and your configuration decide where traffic goes right now. Choose New control to drain a region, provider, pool or endpoint, to limit its share of
-            the traffic, or to force it up or down.
+            Only health checks and your configuration decide where traffic goes right now. Choose New control to drain a target, such as a region or a pool. You can also limit the target’s share of
+            the traffic, or override its health checks.
           </EmptyState>
         ))}
       </Loaded>

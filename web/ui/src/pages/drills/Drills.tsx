@@ -77,8 +77,8 @@ export default function Drills() {
       <Loaded of={planned}>
         {({ body }) => body.items.length === 0 ? (
           <EmptyState title="No drill plans yet" action={<EditLink to="/drills/new">New drill</EditLink>} command="meridian apply -f drill.yaml">
-            A drill removes a region, provider or pool from DNS answers and waits until cached answers have expired (the TTL window). After a time that you choose, it brings the traffic back.
-            The report compares how long clients took to move with the goal that you set. A drill stops automatically if a real failure happens while it runs.
+            A drill removes a region, provider or pool from DNS answers. It then waits until cached answers have expired. After a time that you choose, the drill brings the traffic back.
+            The report shows whether clients moved as quickly as you wanted. A drill stops automatically if a real failure happens while it runs.
           </EmptyState>
         ) : <Panel title="Plans" note={String(body.items.length)}><DataTable label="Drill plans" rows={rows} columns={withOwners(plans, rows, (r) => r.plan)} id={(r) => r.plan.name} sortBy={{ key: 'name' }} height="420px" open={(r) => void navigate({ to: '/drills/plans/$name', params: { name: r.plan.name } })} /></Panel>}
       </Loaded>

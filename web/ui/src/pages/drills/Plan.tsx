@@ -83,10 +83,10 @@ function Shown({ got }: { got: Got<Plan> }) {
         </div>
       </div>
       {assume.length > 0 ? <Preview assume={assume} service={service} set={(s) => void navigate({ search: { service: s }, replace: true })} />
-        : <Panel title="Who moves"><Text size="sm">{plan.simulate?.vantage ? `The drill ignores probe results from ${plan.simulate.vantage}. DNS answers change only if those results were deciding whether an endpoint counts as up or down.` : plan.simulate?.nameserver ? `Resolvers get no response from ${plan.simulate.nameserver} and retry with another name server. Answers stay the same.` : 'No clients move. This plan has no drain or simulated outage.'}</Text></Panel>}
+        : <Panel title="Who moves"><Text size="sm">{plan.simulate?.vantage ? `The drill ignores probe results from ${plan.simulate.vantage}. DNS answers change only if the remaining nodes reach a different decision about the health of an endpoint.` : plan.simulate?.nameserver ? `Resolvers get no response from ${plan.simulate.nameserver} and retry with another name server. Answers stay the same.` : 'No clients move. This plan has no drain or simulated outage.'}</Text></Panel>}
       <div className={css.two}>
         <div><Panel title="Runs" note={String(mine.length)}>
-          {mine.length === 0 ? <Text size="sm" c="dimmed">No runs yet. Try a practice run: it makes the preflight safety checks and shows the timing of each step without changing anything.</Text> : (
+          {mine.length === 0 ? <Text size="sm" c="dimmed">No runs yet. Try a practice run: it runs the safety checks and shows the timing of each step. A practice run changes nothing.</Text> : (
             <ul className="plainlist">{mine.slice(0, 12).map((d) => (
               <li key={d.id} className="change"><Go to="/drills/$id" params={{ id: d.id }} className="mono">{d.id}</Go><Group gap="xs"><Result phase={d.phase} practice={d.practice} met={reports?.find((r) => r.drill === d.id)?.met} /><Text size="xs" c="dimmed">{[d.code, d.reason || (d.due && 'scheduled'), actorText(d.actor, d.actorName)].filter(Boolean).join(' · ')}</Text></Group><Text size="xs" c="dimmed"><Time at={d.startedAt ?? d.createdAt} /></Text></li>
             ))}</ul>

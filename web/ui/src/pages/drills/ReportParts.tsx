@@ -34,7 +34,7 @@ export function Nodes({ nodes, at }: { nodes: Node[]; at: Report['at'] }) {
     <Stack gap="md">
       {start !== undefined && nodes.length <= 24 && <Picture nodes={nodes} start={start} />}
       <DataTable label="Nodes" rows={nodes} columns={columns} id={(n) => n.node} height="400px" />
-      {asked && <Text size="xs" c="dimmed">“Last served” is when the node last put a removed endpoint in a DNS answer. The nodes also send test queries, 20 per second at first. “Answered” is how many of those this node answered, and “Last seen” is when one last got the old answer.</Text>}
+      {asked && <Text size="xs" c="dimmed">“Last served” is when the node last put a removed endpoint in a DNS answer. The nodes also send test queries, 20 per second at first. “Answered” counts the test queries that the node answered. “Last seen” is the last time that a test query got the old answer.</Text>}
     </Stack>
   )
 }

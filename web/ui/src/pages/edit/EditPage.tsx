@@ -35,7 +35,7 @@ interface Form {
 }
 
 const forms: Form[] = [
-  { list: 'services', lead: 'A service is a hostname that Meridian answers with the addresses of your healthy servers, called endpoints.', start: newService, fields: <ServiceForm /> },
+  { list: 'services', lead: 'A service is a hostname whose traffic Meridian directs. DNS queries for that hostname get the addresses of your healthy servers, called endpoints.', start: newService, fields: <ServiceForm /> },
   {
     list: 'pools', lead: 'A pool is a group of endpoints (servers or load balancers) that serve the same content.',
     start: () => withEndpoint({ pools: [{ name: '' }] }, '/pools/0'), fields: poolForm,
@@ -53,7 +53,7 @@ const forms: Form[] = [
     start: () => ({ templates: [{ name: '', steer: { failover: [{ pool: '' }, { pool: '' }] } }] }), fields: <TemplateForm />,
   },
   {
-    list: 'safetyRules', lead: 'A safety rule makes Meridian refuse risky changes, such as draining (taking out of DNS answers) too many regions at once.',
+    list: 'safetyRules', lead: 'A safety rule makes Meridian refuse risky changes, such as taking too many regions out of DNS answers at once.',
     start: () => ({ safetyRules: [{ name: '' }] }), fields: <SafetyRuleForm />,
   },
   {

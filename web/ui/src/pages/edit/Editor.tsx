@@ -94,7 +94,7 @@ function Notice({ editor, noun }: { editor: EditorState; noun: string }) {
   if (editor.outdated) {
     return (
       <Alert ref={reveal} color="yellow" title={`Someone else changed this ${noun}`}>
-        You can apply your changes to the latest version. If you both changed a field, your value wins, so check the preview before you save.
+        You can apply your changes to the latest version. If someone else changed the same field, your value replaces theirs. Check the preview before you save.
         <Group gap="xs" mt="xs">
           <Button size="compact-sm" disabled={editor.work.unreadable} onClick={editor.loadLatest}>Load latest and keep my changes</Button>{discard}
         </Group>

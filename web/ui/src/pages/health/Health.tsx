@@ -43,7 +43,7 @@ export default function Health() {
   const items = useMemo(() => failuresFirst(...(paged ? [down, degraded] : []), health.data?.body.items), [paged, down, degraded, health.data])
   const query = new URLSearchParams(Object.entries(asked).map(([k, v]) => [k, String(v)]))
   return (
-    <Page title="Health" lead="Endpoints that are down come first. Each Meridian node that probes endpoints is called a vantage, and has a column with its latest result. The vantages vote, and their decision (up or down) is called the verdict."
+    <Page title="Health" lead="Endpoints that are down come first. Each probing node has a column that shows its latest result. The probing nodes vote on whether an endpoint is up. The result of that vote is called the verdict."
       actions={<>{!!health.data?.body.items.length && <EditLink to="/new/endpoint" variant="default">New endpoint</EditLink>}<CopyAs curl={{ path: `/health?${query}` }} cli={`get health${asked.state ? ` --state ${asked.state}` : ''}`} json={health.data?.body} /></>}>
       <Loaded of={health} lines={8}>
         {({ body }) => body.items.length === 0 && total(body.counts) === 0 && !q && !search.monitor
@@ -83,7 +83,7 @@ function Matrix({ list, waits }: { list: Schemas['HealthList']; waits: boolean }
   ] satisfies Column<Row>[]).map((c: Column<Row>) => (whole ? c : { ...c, sort: undefined })), [names, whole, roles])
   return (
     <>
-      {all.length > most && <Text size="sm" c="dimmed">Showing {most} of {all.length} vantages (probing nodes). Open an endpoint to see the results from all of them.</Text>}
+      {all.length > most && <Text size="sm" c="dimmed">Showing {most} of {all.length} probing nodes. Open an endpoint to see the results from all of them.</Text>}
       <Hints><DataTable label="Endpoints by vantage" rows={rows} total={matching} columns={columns} id={(r) => r.id} sortBy={whole ? { key: 'state' } : undefined} height={whole ? undefined : 'calc(100dvh - 300px)'}
         open={(r) => { const [pool, name] = r.id.split('/'); void navigate({ to: '/health/$pool/$name', params: { pool: pool!, name: name! } }) }}
         filter={{ value: search.q ?? '', set: (q) => set({ q: q || undefined }), placeholder: 'Endpoint, pool, region, reason' }}

@@ -67,7 +67,7 @@ export default function Login() {
           </Tabs>
           {methods.data?.body.oidc && <><Divider label="or" /><Button component="a" href={provider} variant="default">Log in with single sign-on</Button></>}
           <ErrorBox error={error ?? (told ? new Error(told) : undefined)} title="Could not log in" />
-          {error !== undefined && <Text size="xs" c="dimmed">After five failed attempts, an account can try once a minute.</Text>}
+          {error !== undefined && <Text size="xs" c="dimmed">After five failed attempts, you can try to log in only once a minute.</Text>}
         </Stack>
       </Paper>
     </Center>

@@ -89,7 +89,7 @@ function NodeStatus({ node }: { node: Schemas['NodeWindow'] }) {
 function Ended() {
   return (
     <EmptyState title="This control is not active" action={<><Go to="/">Go to the overview</Go><Go to="/changes/history">View the history</Go></>}>
-      Someone ended (lifted) this drain or override, or it expired, or the ID in the link is wrong.
+      This manual override may have expired, or someone may have ended it. It is also possible that the ID in the link is wrong.
     </EmptyState>
   )
 }

@@ -23,7 +23,7 @@ export function First() {
   return (
     <Stack gap="md" maw={860}>
       <EmptyState title="Create your first service" action={<EditLink to="/new/service" size="sm">New service</EditLink>}>
-        Enter a hostname and the addresses of your servers. Meridian then sets up the DNS zone, the server pools and a health check for you, and sends clients to the servers that are up.
+        Enter a hostname and the addresses of your servers. Meridian then sets up the DNS zone, the server pools and a health check for you. Clients are sent to the servers that are up.
       </EmptyState>
       <Panel title="Or use the command line">
         <Stack gap="sm">

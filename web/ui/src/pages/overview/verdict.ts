@@ -33,6 +33,6 @@ export function servesText({ serves }: Failing, spec?: Schemas['Service']): stri
   if (serves === 'nothing') return 'is down. No endpoint is available for some or all clients, so they get an empty answer.'
   const separate = [spec, spec?.inside].some((side) => typeof (side?.lastResort ?? side?.steer?.lastResort) === 'object')
   return separate
-    ? 'is running on its last resort (the fallback that you configured), because none of its usual endpoints is available for some or all clients.'
-    : 'is down. No endpoint is available for some or all clients, so Meridian answers them with its last resort: a fallback that may include endpoints that are down.'
+    ? 'is running on its last resort, which is the fallback that you configured. None of its usual endpoints is available for some or all clients.'
+    : 'is down. No endpoint is available for some or all clients, so Meridian gives those clients its last resort answer. That answer may include endpoints that are down.'
 }

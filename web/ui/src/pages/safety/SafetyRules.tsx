@@ -37,7 +37,7 @@ export default function SafetyRules() {
   const rows = (rules.data?.body.items ?? []).map((rule): Row => ({ rule, standing: standings.get(rule.name) }))
   const create = <EditLink to="/new/safety-rule">New safety rule</EditLink>
   return (
-    <Page title="Safety rules" lead="A safety rule makes Meridian refuse risky changes, such as draining (taking out of DNS answers) too many regions at once."
+    <Page title="Safety rules" lead="A safety rule makes Meridian refuse risky changes, such as taking too many regions out of DNS answers at once."
       actions={rows.length > 0 && <>{create}<CopyAs curl={{ path: '/safety' }} cli="safety" json={rules.data?.body} /></>}>
       <Saved />
       <Loaded of={rules}>

@@ -44,7 +44,7 @@ function Turn({ name, on }: { name: string; on: boolean }) {
     <ConfirmAction label={`Turn ${word}`} title={`Turn ${word} the switch ${name}?`} needs="editor" danger={false} button={{ size: 'compact-xs' }} run={turn.mutateAsync}
       does={(reason) => ({ curl: { method: 'PUT', path: `/switches/${name}`, body: { on, reason } }, cli: `switch ${word} ${shell(name)}${because(reason)}` })}>
       <Text size="sm">
-        {on ? 'While this switch is on, the safety rules that use it let operators start and end drains, traffic limits and forced up or down states. Turn the switch off again when the work is done.' : 'While this switch is off, the safety rules that use it refuse to start or end any drain, traffic limit or forced up or down state on their targets. Those already in place stay until they expire, and automatic failover keeps working.'}
+        {on ? 'While this switch is on, operators can make manual traffic changes, such as drains. All other safety limits still apply. Turn the switch off again when the work is done.' : 'While this switch is off, its safety rules block manual traffic changes on the targets that they protect. For example, operators cannot start or end a drain there. Existing changes stay in place until they expire. Automatic failover keeps working.'}
       </Text>
     </ConfirmAction>
   )

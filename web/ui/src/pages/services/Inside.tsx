@@ -20,7 +20,7 @@ export function Inside({ inside, explained, endpoints }: { inside: Schemas['Insi
     <Panel title="Inside steering">
       <Text size="sm" mb="sm" className="anywhere">
         Queries that come from <span className="mono">{inside.sources.slice(0, listed).join(', ')}</span>{more > 0 && ` and ${more} more networks`} get these answers
-        instead. These answers are never sent to other networks or in zone transfers.
+        instead. These answers are never sent to other networks. Zone transfers leave them out too.
       </Text>
       <Pipeline label="The inside steering tree" tree={tree} explained={explained} endpoints={endpoints} />
     </Panel>

@@ -46,7 +46,7 @@ export default function Services() {
       <Loaded of={services} lines={10}>
         {() => rows?.length === 0 ? (
           <EmptyState title="No services yet" command="meridian apply -f service.yaml" action={create}>
-            A service is a hostname that Meridian answers with the addresses of your healthy servers, called endpoints. It chooses among them by priority, weight, distance, latency or client location.
+            A service is a hostname whose traffic Meridian directs. DNS queries for that hostname get the addresses of your healthy servers, called endpoints. Meridian chooses among the endpoints by priority, weight, distance, latency or client location.
           </EmptyState>
         ) : (
           <DataTable label="Services" rows={shown ?? []} columns={withOwners(columns, rows, (r) => r.service)} id={(r) => r.name} sortBy={{ key: 'name' }}

@@ -60,7 +60,7 @@ function UpdateFields({ value, set }: { value: Updates; set: (next: Updates) => 
         <>
           <TextInput {...literal} label="Updates per minute" placeholder="6000" inputMode="numeric" maw={220} error={badRate(value) && 'Enter a whole number.'}
             value={value.rate} onChange={(e) => set({ ...value, rate: e.currentTarget.value.trim() })} />
-          <Checkbox label="Exempt its updates from review rules" description="If a review rule requires approval for zone changes, Meridian refuses this key’s dynamic updates unless you select this, because they cannot wait for approval."
+          <Checkbox label="Exempt its updates from review rules" description="If a review rule requires approval for zone changes, Meridian refuses this key’s dynamic updates. Select this option to accept the updates without approval."
             checked={value.skipReview} onChange={(e) => set({ ...value, skipReview: e.currentTarget.checked })} />
         </>
       )}

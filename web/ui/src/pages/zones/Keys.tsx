@@ -36,7 +36,7 @@ export function Keys() {
       <Loaded of={keys}>
         {({ body: { items } }) => (items.length > 0 ? <DataTable label="TSIG keys" rows={items} columns={columns} id={(k) => k.name} /> : (
           <EmptyState title="No TSIG keys yet" command="meridian tsig create transfer">
-            Choose New TSIG key to create a key for another name server, a DHCP server or a certificate client, or to import a key that it already has.
+            Choose New TSIG key to create a key or to import an existing one. Other name servers, DHCP servers and certificate clients can then use the key.
           </EmptyState>
         ))}
       </Loaded>

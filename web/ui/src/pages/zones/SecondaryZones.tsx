@@ -57,7 +57,7 @@ export function SecondaryZones() {
             filter={{ value: q, placeholder: 'Zone, state', set: (v) => void navigate({ search: { tab: 'secondary', q: v || undefined }, replace: true }) }} />
         ) : (
           <EmptyState title="No secondary zones yet" command="meridian zone secondary add example.org --primary 192.0.2.53" action={create}>
-            Add a secondary zone to try Meridian while your current name server, the primary, stays in charge of the records. To finish the migration later, promote the zone, which makes Meridian its primary.
+            Add a secondary zone to try Meridian while your current name server stays in charge of the records. To finish the migration later, promote the zone. Meridian then becomes the primary name server.
           </EmptyState>
         ))}
       </Loaded>

@@ -70,7 +70,7 @@ export default function Zone() {
       <ErrorBox error={save.error} />
       {secondary && <Source zone={zone} />}
       <Secondaries zone={zone} />
-      {steered.length > 0 && <Text size="sm" c="dimmed">These hostnames are services, whose answers Meridian chooses for each client, so they are not listed below: {steered.slice(0, 6).map((n, i) => <span key={n}>{i > 0 && ', '}<Go to="/what-if" search={{ name: n.replace(/^\*/, 'any') }} className="mono">{n}</Go></span>)}{steered.length > 6 && ` and ${steered.length - 6} more`}</Text>}
+      {steered.length > 0 && <Text size="sm" c="dimmed">Meridian chooses the answers for services separately for each client. These services are therefore not listed below: {steered.slice(0, 6).map((n, i) => <span key={n}>{i > 0 && ', '}<Go to="/what-if" search={{ name: n.replace(/^\*/, 'any') }} className="mono">{n}</Go></span>)}{steered.length > 6 && ` and ${steered.length - 6} more`}</Text>}
       <Filters zone={zone} search={search} go={go} />
       <Loaded of={records} lines={8}>
         {({ items, next }) => (

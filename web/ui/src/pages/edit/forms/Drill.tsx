@@ -52,7 +52,7 @@ function scenario(c: Choices): VariantSpec {
         is: has('simulate/down'), start: (o) => simulate(o, { down: chosen(o) }),
       },
       {
-        label: 'Lose a vantage', help: 'A vantage is a node that runs health checks. The drill ignores the results from one of them.', fields: [node('simulate/vantage', c)],
+        label: 'Lose a vantage', help: 'A vantage is a node that runs health checks. The drill ignores the results from one such node.', fields: [node('simulate/vantage', c)],
         is: has('simulate/vantage'), start: (o) => simulate(o, { vantage: '' }),
       },
       {

@@ -23,14 +23,14 @@ export function InsideSection({ at }: { at: string }) {
   const turn = (to: boolean) => edit((d) => withValue(isInsideOnly(d, at) ? answerOutside(d, true) : d, inside, to ? { sources: [], steer: { pool: '' } } : undefined))
   return (
     <Section title="Inside answers" at={inside}>
-      <Checkbox label="Give my own networks different answers" description="Use this for private addresses (split-horizon DNS). They are never sent to other networks or in zone transfers, even if every public endpoint is down."
+      <Checkbox label="Give my own networks different answers" description="Use this for private addresses (split-horizon DNS). Other networks never get these addresses, even if every public endpoint is down. Zone transfers leave them out too."
         checked={on} onChange={(e) => turn(e.currentTarget.checked)} />
       {on && (
         <>
           <Grid at={inside} specs={[sources, lastResort]} />
           <Branch at={`${inside}/steer`} name="inside steering" />
           <LastResort at={inside} name="the inside" />
-          <Checkbox label="Give all other sources no records" description="Only your own networks then get addresses, and the steering that you set for everyone else is removed. Anyone outside gets an empty answer (NODATA), so they can still tell that the hostname exists."
+          <Checkbox label="Give all other sources no records" description="Only your own networks then get addresses. Your routing rules for other clients are removed. Anyone outside gets an empty answer (NODATA), so they can still tell that the hostname exists."
             checked={isInsideOnly(doc, at)} onChange={({ currentTarget: { checked } }) => edit((d) => answerOutside(d, !checked))} />
         </>
       )}

@@ -16,7 +16,7 @@ const timing: Spec[] = [
   { key: 'interval', label: 'Interval', type: 'duration', hint: '10s', help: '200ms to 1h' },
   { key: 'timeout', label: 'Timeout', type: 'duration', hint: 'Half the interval, up to 5s' },
   { key: 'fall', label: 'Failures until down', type: 'number', hint: '3' },
-  { key: 'confirm', label: 'Confirm failures every', type: 'duration', hint: 'Off', help: 'After one failed probe, all probing nodes (vantages) repeat the check at this interval. If it is too short, a quick restart of your server can cause a failover.' },
+  { key: 'confirm', label: 'Confirm failures every', type: 'duration', hint: 'Off', help: 'After one failed probe, all probing nodes repeat the check at this interval. If the interval is too short, a quick restart of your server can cause a failover.' },
   { key: 'rise', label: 'Successes until up', type: 'number', hint: '2' },
 ]
 

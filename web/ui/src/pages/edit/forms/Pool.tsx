@@ -20,11 +20,11 @@ const main: Spec[] = [
 
 const options: Spec[] = [
   { key: 'minAvailable', label: 'Minimum available endpoints', type: 'number', hint: '1', help: 'Enter a number or a percentage. If fewer endpoints are available, clients are sent to another pool.' },
-  { key: 'panicThreshold', label: 'Panic threshold', type: 'percent', hint: 'Off', help: 'If some endpoints are up, but fewer than this percentage, DNS answers include the failed ones too, so that the rest are not overloaded.' },
+  { key: 'panicThreshold', label: 'Panic threshold', type: 'percent', hint: 'Off', help: 'If the share of healthy endpoints falls below this percentage, DNS answers include the failed endpoints too. This protects the last healthy endpoints from overload.' },
   ...capacity,
   {
     key: 'unconfirmed', label: 'Unconfirmed database primary', type: 'choice', hint: 'Keep the last primary', options: { refuse: 'Refuse writers (SERVFAIL)' },
-    help: 'Choose what a Meridian node answers when it cannot confirm which database server is the primary, either with Meridian’s leader or with a manager such as Patroni.',
+    help: 'Each node confirms which database server is the primary by asking Meridian’s leader or a manager such as Patroni. Choose what the node answers when it gets no confirmation.',
   },
   {
     label: 'Draining a database primary', keys: ['onDrain', 'switchover'],

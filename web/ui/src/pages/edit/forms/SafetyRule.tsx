@@ -33,7 +33,7 @@ function Freezes() {
       {listOf(valueAt(doc, list)).map((_, i, all) => (
         <div key={i} className="edit-card" role="group" aria-label={`Freeze ${i + 1}`}>
           <div className="edit-row">
-            <p className="edit-caption edit-grow">During this freeze, nobody can start a drain, limit traffic, or force an endpoint up or down. Ending one of these is still allowed.</p>
+            <p className="edit-caption edit-grow">During this freeze, nobody can start a manual override, such as a drain. Ending an override is still allowed.</p>
             <div className="edit-tools"><RemoveButton name={`freeze ${i + 1}`} at={all.length > 1 ? `${list}/${i}` : list} /></div>
           </div>
           <Grid at={`${list}/${i}`} specs={period} />
@@ -56,7 +56,7 @@ export function SafetyRuleForm() {
   const scope: Spec[] = [
     {
       key: 'appliesTo', label: 'Applies to', type: 'choices', hint: 'Operators and drills', wide: true, options: { operator: 'Operators', drill: 'Drills', automation: 'Automation' },
-      help: 'Choose whose actions the rule limits. With Automation, the rule also keeps traffic spread out when all of a client’s endpoints look down. It never delays a failover.',
+      help: 'Choose whose actions the rule limits. If you choose Automation, the rule also keeps traffic spread out when every endpoint for a client seems to be down. The rule never delays a failover.',
     },
     { key: 'overall', label: 'Count what stays in service across all services together', type: 'flag', when: lacks('service') },
   ]
@@ -68,9 +68,9 @@ export function SafetyRuleForm() {
   ]
   const timing: Spec[] = [
     { key: 'minBetween', label: 'Time between controls', type: 'duration', hint: 'No minimum', help: 'From 1s to 24h' },
-    { key: 'gate', label: 'Switch that must be on', hint: 'None', help: 'A switch works like a change window: this rule allows controls only while the switch is on. Enter any name to create one. It starts off, and an editor turns it on from the Safety rules page.', wide: true },
+    { key: 'gate', label: 'Switch that must be on', hint: 'None', help: 'A switch works like a change window: this rule allows controls only while the switch is on. Enter any name to create a switch. A new switch is off until an editor turns it on from the Safety rules page.', wide: true },
     { key: 'twoPeople', label: 'The person who turns the switch on cannot also set the control', type: 'flag', when: has('gate') },
-    targets('targets', 'Only for controls on', 'All targets', 'Choose targets if the switch, the freezes and the time between controls should apply only to those targets.'),
+    targets('targets', 'Only for controls on', 'All targets', 'The other settings in this section apply only to the targets that you choose here.'),
   ]
   return (
     <>
@@ -80,7 +80,7 @@ export function SafetyRuleForm() {
       </Section>
       <Section title="What must stay in service"><Grid at={at} specs={minimum} /></Section>
       <Section title="How much may be drained"><Grid at={at} specs={maximum} /></Section>
-      <Section title="When controls are allowed" about="A control is a manual override: draining a target, limiting its traffic, or forcing it up or down."><Grid at={at} specs={timing} /><Freezes /></Section>
+      <Section title="When controls are allowed" about="A control is a manual override, such as a drain or a traffic limit."><Grid at={at} specs={timing} /><Freezes /></Section>
     </>
   )
 }

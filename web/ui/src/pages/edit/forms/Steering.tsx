@@ -38,7 +38,7 @@ function places(): Spec[] {
 const weight: FieldSpec = { key: 'weight', label: 'Weight', type: 'number', hint: '1' }
 const distance: Spec[] = [
   { key: 'bias', label: 'Bias', type: 'number', hint: '0', help: 'Enter -99 to 99. A higher value makes this branch seem closer, so it gets more clients.' },
-  { ...weight, help: 'Branches at the same location share their clients by this weight' },
+  { ...weight, help: 'If several branches have the same location, their weights decide how clients are split between them' },
   { ...place, hint: 'Same as its region' },
 ]
 
@@ -49,7 +49,7 @@ const childOptions: Partial<Record<BranchKind, Spec[]>> = {
   geo: under('match', [
     { key: 'subdivisions', label: 'States or provinces', type: 'words', help: 'ISO 3166-2 codes, such as US-CA' },
     { key: 'asns', label: 'AS numbers', type: 'numbers', help: 'Separate with commas' },
-    { key: 'cidrs', label: 'Networks', type: 'words', help: 'For example 192.0.2.0/24. A client can fake its network here, so to keep addresses private, use the service’s separate answers for your own networks instead.' },
+    { key: 'cidrs', label: 'Networks', type: 'words', help: 'For example 192.0.2.0/24. A client can pretend to be in one of these networks. To keep addresses private, use the option “Give my own networks different answers” instead.' },
   ]),
 }
 

@@ -35,7 +35,7 @@ const secondaryOptions: Spec[] = [
     label: 'Connection', keys: ['tls'],
     variants: [{ label: 'Plain TCP', is: lacks('tls'), start: () => ({}) }, { label: 'TLS', is: has('tls'), start: () => ({ tls: {} }), fields: tls }],
   },
-  { key: 'serveExpired', label: 'Keep answering after the zone expires', type: 'flag', help: 'A zone expires if no primary answers for the time that its SOA record sets.' },
+  { key: 'serveExpired', label: 'Keep answering after the zone expires', type: 'flag', help: 'A zone expires when its primaries have been unreachable for too long. The SOA record of the zone sets this time limit.' },
   { key: 'catalog', label: 'This is a catalog zone', type: 'flag', help: 'A catalog lists other zones. Meridian copies each of them with these settings.' },
 ]
 
@@ -62,7 +62,7 @@ export function SecondaryZoneForm() {
 }
 
 const transferOptions: Spec[] = [
-  { key: 'allow', label: 'Also allow transfers to', type: 'words', hint: '198.51.100.0/24', help: 'These addresses or networks may copy the zones, but Meridian does not notify them of changes or check that their copies are current.', wide: true },
+  { key: 'allow', label: 'Also allow transfers to', type: 'words', hint: '198.51.100.0/24', help: 'These addresses or networks may copy the zones. Meridian does not notify them of changes, and does not check their copies.', wide: true },
   { key: 'catalog', label: 'Catalog zone', hint: 'None', help: 'Enter a zone name that you do not use yet. Meridian publishes the list of your zones under that name, so that secondaries can add new zones automatically.' },
   { key: 'requireTLS', label: 'Accept transfers only over TLS', type: 'flag', help: 'First set dns.tls in the node.yaml of every node.' },
 ]

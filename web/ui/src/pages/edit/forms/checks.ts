@@ -42,8 +42,8 @@ const web = (label: string, standard: number, more: Check['more']): Check => ({
       { key: 'body/json/equals', label: 'JSON value', when: has('body/json') },
       { key: 'headers', label: 'Response headers', type: 'headers', help: 'One “Name: regular expression” per line', wide: true },
       { key: 'maxLatency', label: 'Maximum response time', type: 'duration', hint: 'The timeout' },
-      { key: 'roles/primary', label: 'Path for a database primary', help: 'Requested instead of Path to find the primary. For Patroni, enter /primary' },
-      { key: 'roles/replica', label: 'Path for a database replica', help: 'Requested instead of Path to find replicas. For Patroni, enter /replica' },
+      { key: 'roles/primary', label: 'Path for a database primary', help: 'Meridian requests this path to find the primary. For Patroni, enter /primary' },
+      { key: 'roles/replica', label: 'Path for a database replica', help: 'Meridian requests this path to find replicas. For Patroni, enter /replica' },
     ],
     ...more,
   },
@@ -137,7 +137,7 @@ export const checks: Record<string, Check> = {
     main: [{ key: 'command', label: 'Command', type: 'lines', required: true, wide: true, help: 'On the first line, enter the name of a program listed under probing.exec in node.yaml. Then add one argument per line.' }],
   },
   signal: {
-    label: 'External signal', about: 'Meridian does not probe, but uses an up or down status that your own monitoring sends to its API.',
+    label: 'External signal', about: 'Meridian sends no probes. Instead, your own monitoring tells the Meridian API whether the endpoint is up.',
     main: [
       { key: 'name', label: 'Signal name', required: true },
       {

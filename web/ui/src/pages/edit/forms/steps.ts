@@ -47,15 +47,15 @@ export interface StepKind { key: string; label: string; help: string; start: unk
 export const stepKinds = (c: Choices, restorable: string[] = []): StepKind[] => [
   {
     key: 'lowerTTL', label: 'Lower TTLs', start: [], fields: [targets('lowerTTL', c)],
-    help: 'Lowers each service’s TTL to its minimum, so that later steps move clients sooner, and waits until answers with the old TTL have expired.',
+    help: 'Lowers each service’s TTL to its minimum, so that later steps move clients sooner. The step then waits until answers with the old TTL have expired.',
   },
   { key: 'drain', label: 'Drain', help: 'Removes the targets from all DNS answers.', start: [], fields: [targets('drain', c), ramp(c)] },
   { key: 'forceDown', label: 'Simulate an outage', help: 'Treats the targets as down.', start: [], fields: [targets('forceDown', c)] },
-  { key: 'ignoreVantage', label: 'Ignore a vantage', help: 'Ignores the health check results from one probing node (a vantage).', start: '', fields: [node('ignoreVantage', c)] },
+  { key: 'ignoreVantage', label: 'Ignore a vantage', help: 'Ignores the health check results from one probing node.', start: '', fields: [node('ignoreVantage', c)] },
   { key: 'silenceNode', label: 'Silence a name server', help: 'The node stops answering DNS queries.', start: '', fields: [node('silenceNode', c)] },
   { key: 'window', label: 'TTL window', help: 'Waits until cached answers expire.', start: true },
   {
-    key: 'untilBelow', label: 'Traffic has left', help: 'Waits until cached DNS answers expire, and then until measured traffic to the targets falls below the share that you choose.', start: '1%',
+    key: 'untilBelow', label: 'Traffic has left', help: 'Waits until cached DNS answers expire. The step then waits until traffic to the targets falls below the share that you choose.', start: '1%',
     fields: [{ key: 'untilBelow', label: 'Share that may remain', options: ['0.1%', '1%', '5%', '10%'], custom: /^[\d.]+%$/, required: true }],
   },
   {
