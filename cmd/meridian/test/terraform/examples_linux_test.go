@@ -19,7 +19,7 @@ import (
 )
 
 // TestDocsExamples writes each example of the configuration in docs/ as HCL, in the example's own spelling. It must
-// apply, then plan empty, and be destroyed. The short form tries every tenth.
+// apply, then plan empty, and be destroyed. The short form tries a few pages.
 //
 // The examples name hosts and webhooks, so the cluster runs in a network namespace without a route.
 func TestDocsExamples(t *testing.T) {
@@ -37,6 +37,8 @@ func TestDocsExamples(t *testing.T) {
 				continue // a file of another kind; TestDocsExamplesLoad checks that
 			} else if strings.Contains(m[1], "reviewRules:") {
 				last = append(last, example{file, m[1]})
+			} else if strings.Contains(m[1], "signingPolicies:") {
+				last = slices.Insert(last, 0, example{file, m[1]})
 			} else {
 				examples = append(examples, example{file, m[1]})
 			}
@@ -45,8 +47,8 @@ func TestDocsExamples(t *testing.T) {
 	if len(examples) < 40 || len(last) == 0 {
 		t.Fatalf("only %d examples were found; is the search broken?", len(examples))
 	}
-	for i, e := range examples {
-		if !long && i%10 != 0 {
+	for _, e := range examples {
+		if !long && !slices.Contains([]string{"README.md", "object-stores.md", "start-small.md"}, filepath.Base(e.page)) {
 			continue
 		}
 		t.Run(filepath.Base(e.page), func(t *testing.T) {
@@ -84,17 +86,18 @@ output "ds" { value = join(",", [for r in data.meridian_ds_records.z.records : "
 		})
 		s.apply()
 		contains(t, call(c, http.MethodGet, "/zones/signed.example/dnssec", ""), " DS "+s.must("output", "-raw", "ds")+`"`)
-		s.destroy()
+		contains(t, s.exits(1, "destroy", "-auto-approve"), "Cannot delete zone signed.example", "zone unsign")
+		s.must("state", "rm", "meridian_zone.z")
 	})
 
-	var rules strings.Builder // they come last, because only a draft can remove them
+	var lasting strings.Builder // a signed zone and a review rule cannot simply be destroyed
 	for _, e := range last {
-		rules.WriteString(exampleHCL(t, e.text))
+		lasting.WriteString(exampleHCL(t, e.text))
+		s.write(lasting.String())
+		s.apply()
 	}
-	s.write(rules.String())
-	s.apply()
 	s.planIsEmpty()
-	s.write(rules.String() + `resource "meridian_pool" "p" { name = "p" }`)
+	s.write(lasting.String() + `resource "meridian_pool" "p" { name = "p" }`)
 	contains(t, s.applyFails(), "Meridian warns", "Cannot create pool p", "The provider cannot pass a review")
 }
 
