@@ -125,7 +125,7 @@ func (c Config) Validate() error {
 	validateRange(&problems, "/dns/tcp/maxConns", c.TCP.MaxConns, 1, 1_000_000)
 	validateRange(&problems, "/dns/tcp/maxConnsPerClient", c.TCP.MaxConnsPerClient, 1, 1_000_000)
 	if c.TCP.MaxConnsPerClient > c.TCP.MaxConns {
-		problems.Add("/dns/tcp/maxConnsPerClient", "the per-client limit of %d connections exceeds maxConns (%d)", c.TCP.MaxConnsPerClient, c.TCP.MaxConns)
+		problems.Add("/dns/tcp/maxConnsPerClient", "the per-client limit of %d connections exceeds maxConns (%d), the limit for all clients together; lower the first or raise the second", c.TCP.MaxConnsPerClient, c.TCP.MaxConns)
 	}
 	validateTextLength(&problems, "/dns/nsid", c.NSID)
 	c.RateLimit.validate(&problems)

@@ -149,7 +149,7 @@ func (s *Store) proposeAsLeader(ctx context.Context, e change.Entry) (policy.Out
 	case <-lt.ctx.Done():
 		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "this node is no longer the leader")
 	case <-ctx.Done():
-		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "this leader was not ready in time")
+		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "this leader was not ready in time to accept changes; try again")
 	}
 }
 

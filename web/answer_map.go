@@ -74,10 +74,10 @@ func (s *server) GetAnswers(c *gin.Context, params api.GetAnswersParams) {
 		}
 		service = name.String()
 	case params.Inside:
-		s.writeError(c, apierr.Errorf(badRequest, "inside needs the service parameter, because each service has its own inside sources (internal networks); add service=NAME"))
+		s.writeError(c, apierr.Errorf(badRequest, "the parameter \"inside\" needs the service parameter, because each service has its own inside sources (internal networks); add service=NAME"))
 		return
 	case len(params.Assume) > 0 || params.Type != "":
-		s.writeError(c, apierr.Errorf(badRequest, "assume and type need the service parameter; add service=NAME, or leave them out to get all services"))
+		s.writeError(c, apierr.Errorf(badRequest, "the parameters \"assume\" and \"type\" need the service parameter; add service=NAME, or leave them out to get all services"))
 		return
 	}
 	if len(params.Assume) > maxAssumed {

@@ -382,7 +382,7 @@ func (r *changesReader) putZone(at string, in *api.ZonePut) change.Body {
 	var z *dnszone.Zone
 	var warnings []apierr.Problem
 	if (in.Text == "") == (len(in.Rrsets) == 0) {
-		p.Add(at, "a zone needs exactly one of text or rrsets")
+		p.Add(at, "a zone needs exactly one of the fields \"text\" and \"rrsets\"")
 	} else if in.Text != "" {
 		var err error
 		z, warnings, err = zonefile.Parse(strings.NewReader(in.Text), apex, "", zonefile.Limits{Tally: r.tally})

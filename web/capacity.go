@@ -90,7 +90,7 @@ func (s *server) writeCapacity(c *gin.Context, state, next *policy.State, params
 	var err error
 	switch {
 	case params.At != "" && params.At != "now" && !q.Peak:
-		err = apierr.Errorf(badRequest, "at must be now or peak, not %q", params.At)
+		err = apierr.Errorf(badRequest, "the parameter \"at\" must be now or peak, not %q", params.At)
 	case len(q.Assume) > maxAssumed || len(q.Targets) > maxAssumed:
 		err = apierr.Errorf(badRequest, "too many assumptions or targets; the limit is %d of each", maxAssumed)
 	default:

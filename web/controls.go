@@ -192,7 +192,7 @@ func (s *server) DeleteControl(c *gin.Context, id string, params api.DeleteContr
 	b := change.DeleteControl{ID: c.Param("id")}
 	if params.Over != "" {
 		if err := b.Over.UnmarshalText([]byte(params.Over)); err != nil || b.Over <= 0 {
-			s.writeError(c, apierr.Errorf(apierr.Invalid, "over must be a positive duration, such as 10m or 600, not %q", params.Over))
+			s.writeError(c, apierr.Errorf(apierr.Invalid, "the parameter \"over\" must be a positive duration, such as 10m or 600, not %q", params.Over))
 			return
 		}
 	}

@@ -83,7 +83,7 @@ func chooseSigningPolicy(state *policy.State, zone dnszone.Name, given *policy.S
 			return *given, apierr.Errorf(apierr.Invalid, `the signing policy needs "name": "%s"; to keep the current settings, send no policy`, zone)
 		}
 		if given.Name != zone {
-			return *given, apierr.Errorf(apierr.Invalid, "the path names zone %s, but the body names %s", zone, given.Name)
+			return *given, apierr.Errorf(apierr.Invalid, "the path names zone %s, but the body names %s; use the same zone in both", zone, given.Name)
 		}
 		return *given, nil
 	}

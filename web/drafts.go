@@ -88,7 +88,7 @@ func (s *server) putDraft(c *gin.Context, id string, status int, ifMatch, key st
 func (s *server) encodeSigningDraft(in draftRequest) ([]byte, error) {
 	switch {
 	case in.Changes != nil || in.Rollback != nil || in.Undo != nil || in.Force || in.RollKeys != nil && in.Unsign != nil:
-		return nil, apierr.Errorf(apierr.Invalid, "a draft with rollKeys or unsign takes nothing else but a title; put other changes in a separate draft")
+		return nil, apierr.Errorf(apierr.Invalid, "a draft with \"rollKeys\" or \"unsign\" takes nothing else but a title; put other changes in a separate draft")
 	case in.Unsign != nil && in.Unsign.Zone != "":
 		return change.EncodeBody(in.Unsign)
 	case in.RollKeys == nil || in.RollKeys.Zone == "":
@@ -111,14 +111,14 @@ func (in *draftRequest) encodeBody(c *gin.Context, data []byte, state *policy.St
 		return change.EncodeBody(batch)
 	}
 	if in.Undo != nil || (in.Rollback == nil) == (in.Changes == nil) {
-		return nil, apierr.Errorf(apierr.Invalid, "a draft needs exactly one of changes, rollback or undo")
+		return nil, apierr.Errorf(apierr.Invalid, "a draft needs exactly one of the fields \"changes\", \"rollback\" and \"undo\"")
 	}
 	if in.Rollback != nil {
 		return change.EncodeBody(change.Rollback{Revision: *in.Rollback, Force: in.Force})
 	}
 	var p apierr.Problems
 	if in.Force {
-		p.Add("/force", "force applies only to rollback and undo; for changes, set force on each change")
+		p.Add("/force", "\"force\" applies only to \"rollback\" and \"undo\"; for \"changes\", set \"force\" on each change")
 	}
 	batch, found := newChangesReader(c, state).read(changesRequest{Changes: in.Changes})
 	p = append(p, found...)

@@ -77,7 +77,7 @@ func (s *server) ListHealth(c *gin.Context, params api.ListHealthParams) {
 	after := strings.TrimPrefix(params.After, "endpoint/")
 	pool, name, ok := strings.Cut(after, "/")
 	if err == nil && after != "" && !ok {
-		err = apierr.Errorf(badRequest, "after must be the next value from the previous page, such as endpoint/web-us-east/a, not %q", params.After)
+		err = apierr.Errorf(badRequest, "the parameter \"after\" must be the next value from the previous page, such as endpoint/web-us-east/a, not %q", params.After)
 	}
 	if err != nil {
 		s.writeError(c, err)
@@ -206,7 +206,7 @@ func (s *server) GetHealthHistory(c *gin.Context, _ string, params api.GetHealth
 	}
 	switch {
 	case !q.From.Before(q.To):
-		s.writeError(c, apierr.Errorf(badRequest, "from (%s) must be before to (%s)", q.From.UTC().Format(time.RFC3339), q.To.UTC().Format(time.RFC3339)))
+		s.writeError(c, apierr.Errorf(badRequest, "the parameter \"from\" (%s) must be before \"to\" (%s)", q.From.UTC().Format(time.RFC3339), q.To.UTC().Format(time.RFC3339)))
 		return
 	case q.From.Before(now.Add(-time.Duration(policy.HistorySpan))) || q.To.After(now.Add(time.Minute)):
 		s.writeError(c, apierr.Errorf(badRequest, "history covers the last 90 days; %s to %s is outside that range", q.From.UTC().Format(time.RFC3339), q.To.UTC().Format(time.RFC3339)))

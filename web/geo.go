@@ -54,7 +54,7 @@ func (s *server) ListCities(c *gin.Context, params api.ListCitiesParams) {
 	if params.Near != "" {
 		point, ok := parsePoint(params.Near)
 		if !ok {
-			s.writeError(c, apierr.Errorf(badRequest, "near must be a latitude and a longitude in degrees, such as 50.1,8.7, not %q", params.Near))
+			s.writeError(c, apierr.Errorf(badRequest, "the parameter \"near\" must be a latitude and a longitude in degrees, such as 50.1,8.7, not %q", params.Near))
 			return
 		}
 		geo.SortByDistance(found, point)

@@ -95,7 +95,7 @@ func parseLongPoll(query url.Values) (index uint64, wait time.Duration, err erro
 	}
 	if !until || query.Has("index") {
 		if index, err = strconv.ParseUint(query.Get("index"), 10, 64); err != nil {
-			return 0, 0, apierr.Errorf(badRequest, "wait needs index, the X-Index of the previous response (wait=30s&index=17); got index=%q", query.Get("index"))
+			return 0, 0, apierr.Errorf(badRequest, "the parameter \"wait\" needs index=N too, where N is the X-Index of the previous response (wait=30s&index=17); got index=%q", query.Get("index"))
 		}
 	}
 	if until && !query.Has("wait") {

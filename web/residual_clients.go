@@ -129,7 +129,7 @@ func (o *observation) validate(at string, now time.Time, p *apierr.Problems) pol
 			p.Add(at+"/heartbeat", "%v is not between 1s and 2m", *o.Heartbeat)
 		}
 		if o.Client != "" || o.Count != nil || o.Endpoint == "" {
-			p.Add(at, "a heartbeat needs an endpoint, and takes no client or count; it only says that the endpoint's traffic is still being reported")
+			p.Add(at, "a heartbeat needs an endpoint, and must not have the fields \"client\" or \"count\"; it only says that the endpoint's traffic is still being reported")
 		}
 	} else if err != nil {
 		p.Add(at+"/client", "%q is not an IP address or prefix, such as 192.0.2.7 or 192.0.2.0/24", o.Client)
@@ -197,16 +197,16 @@ func (s *server) residualQuery(c *gin.Context, state *policy.State, params api.G
 	case params.Control != "":
 		v, ok := state.Controls.Get(params.Control)
 		if !ok {
-			return q, nil, apierr.Errorf(apierr.NotFound, "there is no control %q; if it expired or was lifted, use target and since instead (see GET /windows)", params.Control)
+			return q, nil, apierr.Errorf(apierr.NotFound, "there is no control %q; if it expired or was lifted, use the parameters \"target\" and \"since\" instead (see GET /windows)", params.Control)
 		}
 		w := s.controlWindow(c.Request.Context(), state, v)
 		if w.ClosesAt.IsZero() {
-			return q, nil, apierr.Errorf(apierr.Conflict, "the TTL window of %s is %s and has no end time yet, so resolvers may still hold the old answer; use target and since instead of control", v.ID, w.State)
+			return q, nil, apierr.Errorf(apierr.Conflict, "the TTL window of %s is %s and has no end time yet, so resolvers may still hold the old answer; use the parameters \"target\" and \"since\" instead of control", v.ID, w.State)
 		}
 		q.Since, endpoints = w.ClosesAt.Round(0), state.WindowOf(v, 0).Endpoints
 	default:
 		if params.Since.IsZero() {
-			return q, nil, apierr.Errorf(badRequest, "target needs since, the time to start counting clients: since=2026-01-02T03:04:05Z")
+			return q, nil, apierr.Errorf(badRequest, "the parameter \"target\" needs \"since\", the time to start counting clients: since=2026-01-02T03:04:05Z")
 		}
 		q.Since = params.Since
 		if name, ok := strings.CutPrefix(policy.CanonicalTarget(params.Target), "service/"); ok {

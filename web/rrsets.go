@@ -164,10 +164,10 @@ func (s *server) PutRRset(c *gin.Context, _, _, _ string, params api.PutRRsetPar
 	}
 	var p apierr.Problems
 	if n, err := parseOwnerName(apex, in.Name); in.Name != "" && (err != nil || n != name) {
-		p.Add("/name", "the path names %s, but the body names %s", name.FQDN(), in.Name)
+		p.Add("/name", "the path names %s, but the body names %s; use the same name and type in both", name.FQDN(), in.Name)
 	}
 	if t, err := zonefile.ParseType(in.Type); in.Type != "" && (err != nil || t != typ) {
-		p.Add("/type", "the path names %s, but the body names %s", zonefile.TypeString(typ), in.Type)
+		p.Add("/type", "the path names %s, but the body names %s; use the same name and type in both", zonefile.TypeString(typ), in.Type)
 	}
 	u := change.Update{Op: change.Replace, Name: name, Type: typ}
 	if in.TTL == nil {

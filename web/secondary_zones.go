@@ -63,7 +63,7 @@ func (s *server) ApproveCatalog(c *gin.Context, _ string, params api.ApproveCata
 func (s *server) AdmitCatalogMember(c *gin.Context, _, _ string, params api.AdmitCatalogMemberParams) {
 	member, err := dnszone.ParseName(c.Param("member"))
 	if err != nil {
-		s.writeError(c, apierr.Errorf(apierr.Invalid, "member must be the name of a zone: %v", err))
+		s.writeError(c, apierr.Errorf(apierr.Invalid, "the parameter \"member\" must be the name of a zone: %v", err))
 		return
 	}
 	s.proposeSecondaryChange(c, params.IdempotencyKey, func(zone dnszone.Name) change.Body { return change.AdmitMember{Catalog: zone, Zone: member} })

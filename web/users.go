@@ -49,7 +49,7 @@ func (s *server) readUser(c *gin.Context, name, key string) (in userWrite, ch ch
 		return
 	}
 	if name != "" && in.Name != "" && in.Name != name {
-		err = apierr.Errorf(apierr.Invalid, "the path names %q, but the body names %q", name, in.Name)
+		err = apierr.Errorf(apierr.Invalid, "the path names %q, but the body names %q; use the same name in both", name, in.Name)
 		return
 	}
 	if name == "" {

@@ -38,7 +38,7 @@ func transferredZones(state *policy.State, params api.ListTransfersParams) (zone
 	name, err := dnszone.ParseName(cmp.Or(params.Zone, params.After, "."))
 	switch {
 	case err != nil:
-		return nil, "", apierr.Errorf(badRequest, "zone and after must be zone names: %v", err)
+		return nil, "", apierr.Errorf(badRequest, "the parameters \"zone\" and \"after\" must be zone names: %v", err)
 	case params.Zone == "":
 	case state.Editions.Ref(name.Key()).Transferred():
 		return []dnszone.Name{name}, "", nil

@@ -130,7 +130,7 @@ func (s *server) PutZone(c *gin.Context, _ string, params api.PutZoneParams) {
 		z, warnings, content, length, err = readZoneText(c, apex)
 	}
 	if err == nil && z.Name != apex {
-		err = apierr.Errorf(apierr.Invalid, "the path names zone %s, but the file contains %s", apex, z.Name)
+		err = apierr.Errorf(apierr.Invalid, "the path names zone %s, but the file contains %s; use the same zone in both", apex, z.Name)
 	}
 	if err != nil {
 		s.writeError(c, err)
@@ -183,7 +183,7 @@ func readZoneJSON(c *gin.Context, apex dnszone.Name) (*dnszone.Zone, []apierr.Pr
 	var warnings []apierr.Problem
 	p := apierr.Collect(func(p *apierr.Problems) {
 		if n, err := dnszone.ParseName(in.Name); in.Name != "" && (err != nil || n != apex) {
-			p.Add("/name", "the path names zone %s, but the body names %s", apex, in.Name)
+			p.Add("/name", "the path names zone %s, but the body names %s; use the same zone in both", apex, in.Name)
 		}
 		z, warnings = buildZone("", apex, in.Rrsets, newTally(c), p)
 	})

@@ -299,7 +299,7 @@ func readFrame(r io.Reader) ([]byte, error) {
 	}
 	n := binary.BigEndian.Uint32(size[:])
 	if n > maxJoinFrame {
-		return nil, fmt.Errorf("a message of %d bytes; %d are allowed", n, maxJoinFrame)
+		return nil, fmt.Errorf("a message of %d bytes is too large; %d are allowed", n, maxJoinFrame)
 	}
 	b := make([]byte, n)
 	_, err := io.ReadFull(r, b)

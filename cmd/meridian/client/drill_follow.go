@@ -48,7 +48,7 @@ func checkHasTarget(plan *api.DrillPlan, practice bool) error {
 	case practice:
 		return errors.New("a practice run moves no traffic, so it cannot meet a target; use --wait instead of --fail-on-missed-target")
 	case plan.Rto == "":
-		return fmt.Errorf("drill plan %s has no recovery target; set its rto, or use --wait instead of --fail-on-missed-target", plan.Name)
+		return fmt.Errorf("drill plan %s has no recovery target; set \"rto\" (the recovery time objective) in the plan, or use --wait instead of --fail-on-missed-target", plan.Name)
 	}
 	return nil
 }

@@ -58,7 +58,7 @@ func readPassword(cmd *cobra.Command, what string) (string, error) {
 		}
 	}
 	if got[0] != got[1] {
-		return "", errors.New("the entries do not match; nothing was changed")
+		return "", errors.New("the two values that you typed do not match; nothing was changed")
 	}
 	return got[0], nil
 }

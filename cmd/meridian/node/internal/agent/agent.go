@@ -105,11 +105,11 @@ func New(cfg nodeconfig.Config, opts Options) (_ *Agent, err error) {
 		}
 	}()
 	if a.cluster, err = net.Listen("tcp", cfg.Cluster.Listen); err != nil {
-		return nil, fmt.Errorf("the cluster port: %w; is another node running, or cluster.listen wrong?", err)
+		return nil, fmt.Errorf("the cluster port: %w; is another node running, or is cluster.listen wrong?", err)
 	}
 	if cfg.API.Listen != "" {
 		if a.statusListener, err = net.Listen("tcp", cfg.API.Listen); err != nil {
-			return nil, fmt.Errorf("the status pages: %w; is another node running, or api.listen wrong?", err)
+			return nil, fmt.Errorf("the status pages: %w; is another node running, or is api.listen wrong?", err)
 		}
 	}
 	if a.port, err = peer.New(peer.Config{Listener: a.cluster, Logger: a.log}); err != nil {
@@ -261,7 +261,7 @@ func (a *Agent) loadIdentity(id string) error {
 		return err
 	}
 	if identity == nil || !identity.Agent {
-		return apierr.Errorf(apierr.Conflict, "%s is not the data directory of an agent; give this one an empty directory, and MERIDIAN_TOKEN", a.cfg.DataDir)
+		return apierr.Errorf(apierr.Conflict, "%s is not the data directory of an agent; give this one an empty directory, and set MERIDIAN_TOKEN so that it can join", a.cfg.DataDir)
 	}
 	a.id.Store(&id)
 	a.port.SetIdentity(identity)

@@ -113,7 +113,7 @@ func decodeControls(data []byte) (list []policy.Control, err error) {
 	}
 	for _, c := range kept {
 		if c.Sum != 0 && c.Sum != c.sum() {
-			err = fmt.Errorf("the drain %s of %s fails its checksum", c.ID, c.Target)
+			err = fmt.Errorf("the drain %s of %s fails its checksum, so its record is damaged", c.ID, c.Target)
 			continue
 		}
 		list = append(list, c.Control)

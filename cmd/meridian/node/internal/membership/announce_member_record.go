@@ -95,7 +95,7 @@ func (m *Manager) HandleAnnounce(ctx context.Context, from string, body []byte) 
 		return nil, nil
 	}
 	if !m.announceThrottle.allow(from, time.Now()) {
-		return nil, apierr.Errorf(apierr.TooMany, "a member may announce itself once in %v, and this one did so too soon; it will retry by itself", MaintenanceInterval)
+		return nil, apierr.Errorf(apierr.TooMany, "a member may announce itself only once every %v, and this one did so too soon; it will retry by itself", MaintenanceInterval)
 	}
 	return nil, m.commitRecord(ctx, member)
 }

@@ -141,7 +141,7 @@ func (m *Manager) checkDataDirEmpty() error {
 	}
 	for _, f := range list {
 		if !slices.Contains([]string{datadir.JournalDir, datadir.HistoryDir, datadir.WindowFile, datadir.BreakGlassTokenFile, datadir.AuditFile, datadir.TemporaryCertFile, crashloop.File, policy.SocketName, "lost+found"}, f.Name()) { // every start may create these
-			return apierr.Errorf(apierr.Conflict, "bootstrap: true needs an empty data directory, but %s contains %s; move it away to start a new cluster, or restore the whole directory to keep the old one", m.Config.DataDir, f.Name())
+			return apierr.Errorf(apierr.Conflict, "the setting \"bootstrap: true\" needs an empty data directory, but %s contains %s; move it away to start a new cluster, or restore the whole directory to keep the old one", m.Config.DataDir, f.Name())
 		}
 	}
 	return nil

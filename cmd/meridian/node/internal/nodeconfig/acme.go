@@ -33,11 +33,11 @@ func (c *Config) validateACME(p *apierr.Problems) {
 	case c.ACME == nil:
 		return
 	case c.Role == RoleAgent:
-		p.Add("/acme", "an agent does not serve TLS; remove acme")
+		p.Add("/acme", "an agent does not serve TLS; remove the \"acme\" section")
 	case !c.ACMEForAPI() && !c.ACMEForDNS():
-		p.Add("/acme", "no listener would use the certificate from acme; check acme.for, remove the certificate files from this configuration, or set dns.tls.listen")
+		p.Add("/acme", "no listener would use the certificate from the \"acme\" section; check acme.for, remove the certificate files from this configuration, or set dns.tls.listen")
 	case c.ACMEForAPI() && c.API.Insecure && len(c.ACME.For) == 0:
-		p.Add("/acme", "acme turns on HTTPS for the API, but api.insecure asks for plain HTTP; remove api.insecure, or keep plain HTTP with for: [dns]")
+		p.Add("/acme", "the \"acme\" section turns on HTTPS for the API, but api.insecure asks for plain HTTP; remove api.insecure, or keep plain HTTP by setting acme.for to [dns]")
 	}
 	c.ACME.Validate(p)
 }

@@ -39,7 +39,7 @@ func (b *Backup) validate(p *apierr.Problems) {
 		return
 	}
 	if e := time.Duration(b.Every); e < time.Minute || e > 30*24*time.Hour {
-		p.Add("/backup/every", "every must be between 1m and 720h, not %v", b.Every)
+		p.Add("/backup/every", "the time between backups must be between 1m and 720h, not %v", b.Every)
 	}
 	if b.Keep < 1 || b.Keep > 1000 {
 		p.Add("/backup/keep", "the number of backups must be between 1 and 1000, not %d", b.Keep)

@@ -269,16 +269,16 @@ func (c *Config) validateAgent(p *apierr.Problems) {
 		c.validateExposure(p, "an agent serves /metrics without authentication; listen on loopback, or set api.insecure: true on a trusted network")
 	}
 	if len(c.DNS.Listen) > 0 || len(c.DNS.TLS.Listen) > 0 {
-		p.Add("/dns", "an agent does not serve DNS; remove dns, or set role: node")
+		p.Add("/dns", "an agent does not serve DNS; remove the \"dns\" section, or set \"role: node\"")
 	}
 	if len(c.Notifications.Allow) > 0 {
-		p.Add("/notifications", "an agent does not send notifications; remove notifications")
+		p.Add("/notifications", "an agent does not send notifications; remove the \"notifications\" section")
 	}
 	if c.Backup != (Backup{}) {
-		p.Add("/backup", "an agent has no state to back up; remove backup")
+		p.Add("/backup", "an agent has no state to back up; remove the \"backup\" section")
 	}
 	if c.Geo != (Geo{}) {
-		p.Add("/geo", "an agent does not use geographic data; remove geo")
+		p.Add("/geo", "an agent does not use geographic data; remove the \"geo\" section")
 	}
 	if c.API.TLS != nil {
 		p.Add("/api/tls", "an agent serves /healthz, /readyz and /metrics over plain HTTP; remove api.tls")

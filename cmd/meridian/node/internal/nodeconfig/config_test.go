@@ -224,8 +224,8 @@ func TestTelemetryConfig(t *testing.T) {
 		`metrics: {maxServices: 0, services: ["*.example.com"]}`:    "",
 		`metrics: {maxEndpoints: -1}`:                               "between 0",
 		`metrics: {services: [a.example.com, A.example.com.]}`:      "listed twice",
-		"role: agent\nmetrics: {requireToken: true}":                "remove metrics",
-		"role: agent\ndnstap: {address: \"unix:/s\"}":               "remove dnstap",
+		"role: agent\nmetrics: {requireToken: true}":                `remove the "metrics" section`,
+		"role: agent\ndnstap: {address: \"unix:/s\"}":               `remove the "dnstap" section`,
 	} {
 		_, err := Parse([]byte("node: ns1\ndataDir: /d\n"+section+"\n"), "node.yaml")
 		if want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {

@@ -14,13 +14,13 @@ type Dnstap = dnstap.Config
 
 func (c *Config) validateTelemetry(p *apierr.Problems) {
 	if c.Role == RoleAgent && !c.Metrics.IsZero() {
-		p.Add("/metrics", "the metrics settings do not apply to an agent: an agent has no tokens, and its metrics name no services or endpoints; remove metrics")
+		p.Add("/metrics", "the metrics settings do not apply to an agent: an agent has no tokens, and its metrics name no services or endpoints; remove the \"metrics\" section")
 	}
 	c.Metrics.Validate(p)
 	switch {
 	case c.Dnstap == nil:
 	case c.Role == RoleAgent:
-		p.Add("/dnstap", "an agent does not serve DNS; remove dnstap")
+		p.Add("/dnstap", "an agent does not serve DNS; remove the \"dnstap\" section")
 	default:
 		c.Dnstap.Validate(p)
 	}
