@@ -29,7 +29,7 @@ func TestDrillPlansAreChecked(t *testing.T) {
 		{DrillPlan{Evacuate: []string{"region/mars"}}, "/evacuate/0", "no endpoint in region/mars"},
 		{DrillPlan{Evacuate: []string{"service/www.example.com"}}, "/evacuate/0", "target a part of it, such"},
 		{DrillPlan{Evacuate: []string{"region/us", "region/us"}}, "/evacuate/1", "more than once"},
-		{DrillPlan{Simulate: &DrillSimulation{Down: away}, BackOver: 9 * s}, "", "ramp and returnOver apply only to evacuate"},
+		{DrillPlan{Simulate: &DrillSimulation{Down: away}, BackOver: 9 * s}, "", "the keys \"ramp\" and \"returnOver\" apply only to evacuate"},
 		{DrillPlan{Evacuate: away, BackOver: s}, "/returnOver", "must be between 9s and 168h0m0s; omit it to"},
 		{DrillPlan{Evacuate: away, Ramp: &RampPlan{}}, "/ramp", "a ramp is either"},
 		{DrillPlan{Evacuate: away, Ramp: &RampPlan{Over: 10 * s, PauseWhen: []string{"rain"}}}, "/ramp/pauseWhen/0", `"rain" is not a valid condition`},

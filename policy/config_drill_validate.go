@@ -48,15 +48,15 @@ func (v *planValidator) validatePlan(d *DrillPlan) {
 		v.validateSimulation(at+"/simulate", m)
 	}
 	if d.LowerTTL != nil && len(d.Evacuate) == 0 {
-		p.Add(at+"/lowerTTL", "lowerTTL applies only to evacuate; remove it from a plan with simulate, or add a lowerTTL step to a plan with steps")
+		p.Add(at+"/lowerTTL", "lowerTTL applies only to evacuate plans; remove it from a plan with \"simulate\", or add a lowerTTL step to a plan with \"steps\"")
 	}
 	if (d.Ramp != nil || d.BackOver != 0) && len(d.Evacuate) == 0 {
-		p.Add(at, "ramp and returnOver apply only to evacuate; remove them from a plan with simulate; in a plan with steps, set ramp on the drain step and over on the restore step")
+		p.Add(at, "the keys \"ramp\" and \"returnOver\" apply only to evacuate plans; remove them from a plan with \"simulate\"; in a plan with \"steps\", set \"ramp\" on the drain step and \"over\" on the restore step")
 	}
 	v.validateRamp(at+"/ramp", d.Ramp)
 	v.validateReturnTime(at+"/returnOver", d.BackOver)
 	if len(d.Steps) > 0 && d.Hold != 0 {
-		p.Add(at+"/hold", "hold applies only to evacuate and simulate; with steps, add a wait step")
+		p.Add(at+"/hold", "the key \"hold\" applies only to plans with \"evacuate\" or \"simulate\"; in a plan with \"steps\", remove it and add a wait step")
 	}
 	validateOptionalDuration(p, at+"/hold", "hold", d.Hold, 0, MaxDrillDuration)
 	validateOptionalDuration(p, at+"/expires", "expires", d.Expires, units.Duration(time.Minute), MaxDrillDuration)
@@ -147,7 +147,7 @@ func (v *planValidator) validateSimulation(at string, m *DrillSimulation) {
 		}
 	}
 	if n != 1 {
-		v.p.Add(at, "simulate needs exactly one of down, vantage or nameserver; found %d", n)
+		v.p.Add(at, "the key \"simulate\" needs exactly one of down, vantage or nameserver; found %d", n)
 	}
 	v.validateTargets(at+"/down", m.Down)
 	v.validateNodeLabel(at+"/vantage", m.Vantage)
@@ -249,7 +249,7 @@ func (v *planValidator) validateStep(at string, st *DrillStep) {
 		p.Add(at+"/ramp", "ramp applies only to drain")
 	}
 	if st.Over != 0 && st.Restore == "" {
-		p.Add(at+"/over", "over applies only to restore steps; to drain gradually, set ramp on the drain step")
+		p.Add(at+"/over", "the key \"over\" applies only to restore steps; to drain gradually, set ramp on the drain step")
 	}
 	v.validateRamp(at+"/ramp", st.Ramp)
 	v.validateReturnTime(at+"/over", st.Over)

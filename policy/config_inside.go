@@ -70,7 +70,7 @@ func (s *Service) Sides(yield func(side *Service, inside bool) bool) {
 func (v *treeValidator) validateInside(at string, in *Inside) {
 	switch n := len(in.Sources); {
 	case n == 0:
-		v.p.Add(at+"/sources", "inside needs the networks that your own resolvers send their queries from, such as sources: [10.0.0.0/8]")
+		v.p.Add(at+"/sources", "the \"inside\" section has no sources; list the networks that your own resolvers send their queries from, such as sources: [10.0.0.0/8]")
 	case n > MaxInsideSources:
 		v.p.Add(at+"/sources", "inside has %d sources, and the limit is %d; combine them into wider networks", n, MaxInsideSources)
 	default:

@@ -16,9 +16,9 @@ func TestInsideIsValidated(t *testing.T) {
 	for service, want := range map[string]string{
 		inside:                                                               "",
 		steer + "," + inside:                                                 "",
-		`"lastResort": "all",` + inside:                                      "the service has no steer",
+		`"lastResort": "all",` + inside:                                      "the service has no \"steer\" section",
 		`"steer": {"fence": true},` + inside:                                 "a branch needs exactly one",
-		`"inside": {` + steer + `}`:                                          "inside needs the networks",
+		`"inside": {` + steer + `}`:                                          "the \"inside\" section has no sources",
 		`"inside": {"sources": ["10.0.0.0/8"]}`:                              "a branch needs exactly one",
 		`"inside": {"sources": ["::/0"], ` + steer + `}`:                     "to everybody",
 		`"inside": {"sources": ["10.0.0.1/8"], ` + steer + `}`:               "has host bits set",

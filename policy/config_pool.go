@@ -262,7 +262,7 @@ func (o *Pool) validate(at string, regions, monitors map[string]int, list []Regi
 	if o.Unconfirmed != "" {
 		validate.OneOf(p, at+"/unconfirmed", "unconfirmed", o.Unconfirmed, UnconfirmedKeep, UnconfirmedRefuse)
 		if !o.allMonitoredBy(monitors, all, (*monitor.Monitor).ObservesRoles) {
-			p.Add(at+"/unconfirmed", "unconfirmed applies to a database primary, but not every endpoint of pool %q has a monitor that observes roles; remove unconfirmed, or add role: observe to the monitor (on an http or https monitor, set roles)", o.Name)
+			p.Add(at+"/unconfirmed", "the key \"unconfirmed\" applies to a database primary, but not every endpoint of pool %q has a monitor that observes roles; remove that key, or add role: observe to the monitor (on an http or https monitor, set roles)", o.Name)
 		}
 	}
 	names := map[string]bool{}
@@ -299,7 +299,7 @@ func (e *Endpoint) validate(at string, pool *Pool, regions map[string]int, list 
 	case e.Resolve != "" && e.Resolve != "flatten":
 		p.Add(at+"/resolve", "unknown resolve value %q; use flatten, or omit it to return the hostname as a CNAME", e.Resolve)
 	case e.Resolve != "" && e.Hostname == "":
-		p.Add(at+"/resolve", "resolve applies only to a hostname, and endpoint %q has none", e.Name)
+		p.Add(at+"/resolve", "the key \"resolve\" applies only to a hostname, and endpoint %q has none; remove the key", e.Name)
 	}
 	e.validateRecords(at+"/records", p)
 	for _, a := range addrs {
@@ -321,7 +321,7 @@ func (e *Endpoint) validate(at string, pool *Pool, regions map[string]int, list 
 		p.AddMissing("region/"+e.Region, at+"/region", "there is no region %q", e.Region)
 	}
 	if e.AZ != "" && !ok && e.Region == "" && pool.Region == "" {
-		p.Add(at+"/az", "endpoint %q has an availability zone but no region", e.Name)
+		p.Add(at+"/az", "endpoint %q has an availability zone but no region; set its region too", e.Name)
 	}
 	if e.AZ != "" && ok && len(list[i].AZs) > 0 && !slices.Contains(list[i].AZs, e.AZ) {
 		p.Add(at+"/az", "region %q has no availability zone %q; it has %s", name, e.AZ, strings.Join(list[i].AZs, ", "))

@@ -252,7 +252,7 @@ func (r *SafetyRule) validate(at string, c *Config, owners map[dnszone.Name]stri
 	c.validateTargets(at+"/neverTogether", r.NeverTogether, p)
 	c.validateTargets(at+"/targets", r.Targets, p)
 	if len(r.Targets) > 0 && r.Gate == "" && r.MinBetween == 0 && len(r.Freeze) == 0 {
-		p.Add(at+"/targets", "targets applies only to gate, minBetween and freeze, and this rule has none of them; add one of those settings, or remove targets")
+		p.Add(at+"/targets", "the key \"targets\" applies only to gate, minBetween and freeze, and this rule has none of them; add one of those settings, or remove \"targets\"")
 	}
 	if r.Gate != "" {
 		if err := apierr.CheckLabel(r.Gate); err != nil {
@@ -274,7 +274,7 @@ func (r *SafetyRule) validate(at string, c *Config, owners map[dnszone.Name]stri
 func (r *SafetyRule) validateAtLeast(at string, p *apierr.Problems) {
 	a := r.AtLeast
 	if r.Overall && (a == nil || r.Service != "") {
-		p.Add(at+"/overall", "overall counts across all services; it requires atLeast and cannot be used with service, so add atLeast and remove service, or remove overall")
+		p.Add(at+"/overall", "the key \"overall\" counts across all services; it requires \"atLeast\" and cannot be used with \"service\", so add \"atLeast\" and remove \"service\", or remove \"overall\"")
 	}
 	if a == nil {
 		return
@@ -289,7 +289,7 @@ func (r *SafetyRule) validateAtLeast(at string, p *apierr.Problems) {
 		a.Capacity.Validate(at+"/atLeast/capacity", "a share of the capacity", p)
 	}
 	if *a == (AtLeast{Healthy: true}) {
-		p.Add(at+"/atLeast", "healthy needs a minimum to count, as in atLeast: {regions: 1, healthy: true}")
+		p.Add(at+"/atLeast", "the key \"healthy\" needs a minimum to count, as in atLeast: {regions: 1, healthy: true}")
 	}
 	if *a == (AtLeast{}) {
 		p.Add(at+"/atLeast", "atLeast needs a minimum: set regions (1 or more), providers, or capacity (such as 50%%)")
@@ -309,7 +309,7 @@ func (r *SafetyRule) validateAppliesTo(at string, p *apierr.Problems) {
 		case r.AtLeast == nil:
 			p.Add(pointer, "only atLeast applies to automation (automatic failover), which never waits for a switch or a window; add atLeast, or apply this rule only to operator and drill")
 		case r.Overall:
-			p.Add(pointer, "overall cannot apply to automation (automatic failover), because each service has its own lastResort; remove overall, or apply this rule only to operator and drill")
+			p.Add(pointer, "the key \"overall\" cannot apply to automation (automatic failover), because each service has its own lastResort; remove that key, or apply this rule only to operator and drill")
 		case r.AtMost != nil || len(r.NeverTogether) > 0 || r.Gate != "" || r.MinBetween != 0 || len(r.Freeze) > 0 || r.MaxLoad != 0:
 			p.Add(pointer, "only atLeast applies to automation (automatic failover), but this rule has other settings too; split it into two rules")
 		}

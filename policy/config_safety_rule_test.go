@@ -35,7 +35,7 @@ func TestSafetyRulesAreChecked(t *testing.T) {
 		{SafetyRule{AtLeast: &AtLeast{Capacity: 101}}, "/atLeast/capacity", "a share of the capacity must be between 1% and 100%, not 101%"},
 		{SafetyRule{AtMost: &AtMost{}}, "/atMost/drained", "use a gate"},
 		{SafetyRule{AtMost: &AtMost{Drained: 1, Of: "city"}}, "/atMost/of", `"city"; use`},
-		{SafetyRule{Overall: true, Gate: "g"}, "/overall", "requires atLeast"},
+		{SafetyRule{Overall: true, Gate: "g"}, "/overall", `requires "atLeast"`},
 		{SafetyRule{NeverTogether: []string{"region/us"}}, "/neverTogether", "neverTogether needs at least two targets"},
 		{SafetyRule{NeverTogether: []string{"region/us", "region/mars"}}, "/neverTogether/1", "no endpoint in region/mars"},
 		{SafetyRule{NeverTogether: []string{"region/us", "mars"}}, "/neverTogether/1", "is not a target"},

@@ -106,7 +106,7 @@ func (v *treeValidator) measure(at string, s *Steering) treeSize {
 func (v *treeValidator) validateService(at string, s *Service) {
 	p := v.p
 	if len(s.Owners()) == 0 {
-		p.Add(at, "a service needs a name, or names")
+		p.Add(at, "a service needs a name to answer for; set the key \"name\" or \"names\"")
 	}
 	seen := map[dnszone.Name]bool{}
 	for _, n := range s.Owners() {
@@ -131,7 +131,7 @@ func (v *treeValidator) validateService(at string, s *Service) {
 			p.Add(at+"/sticky", "sticky prefixes must be 1 to 32 for IPv4 and 1 to 128 for IPv6, not /%d and /%d", d.IPv4, d.IPv6)
 		}
 		if s.Answers > 1 {
-			p.Add(at, "sticky keeps a client on one endpoint, but answers: %d returns several; remove one of the two settings", s.Answers)
+			p.Add(at, "\"sticky\" keeps a client on one endpoint, but \"answers: %d\" returns several; remove one of the two settings", s.Answers)
 		}
 	}
 	if s.Answers < 0 || s.Answers > MaxAnswers {
@@ -140,7 +140,7 @@ func (v *treeValidator) validateService(at string, s *Service) {
 	if !s.InsideOnly() {
 		v.validateTree(at, &s.Steer, s.LastResort)
 	} else if s.LastResort != nil {
-		p.Add(at+"/lastResort", "this lastResort is for outside sources (queries from outside your own networks), but the service has no steer for them; add steer, or move lastResort under inside")
+		p.Add(at+"/lastResort", "this lastResort is for outside sources (queries from outside your own networks), but the service has no \"steer\" section for them; add one, or move \"lastResort\" into the \"inside\" section")
 	}
 	if s.Inside != nil {
 		v.validateInside(at+"/inside", s.Inside)
@@ -190,11 +190,11 @@ func (v *treeValidator) validateBranch(at string, s *Steering, depth int) {
 	}
 	kind, children := s.Kind()
 	if kind != "geo" && (s.Default != nil || s.Fence) {
-		p.Add(at, "default and fence apply only to geo, not to %s; remove them from this branch", kind)
+		p.Add(at, "the keys \"default\" and \"fence\" apply only to geo, not to %s; remove them from this branch", kind)
 	}
 	v.validateLastResort(at+"/lastResort", s.LastResort, depth)
 	if kind != "pool" && s.Role != "" {
-		p.Add(at+"/role", "role applies only to a pool branch, not to %s", kind)
+		p.Add(at+"/role", "the key \"role\" applies only to a pool branch, not to %s; move it to a branch that names a pool", kind)
 	}
 	switch kind {
 	case "pool":
@@ -282,10 +282,10 @@ func (v *treeValidator) validateOptions(at, parent string, c *Branch) {
 		p.Add(at+"/bias", "bias must be between -99 and 99, not %d", c.Bias)
 	}
 	if parent != "nearest" && parent != "latency" && (c.Bias != 0 || c.Place != nil) {
-		p.Add(at, "bias and place apply only under nearest and latency, not under %s; remove them from this branch", parent)
+		p.Add(at, "the keys \"bias\" and \"place\" apply only under \"nearest\" and \"latency\", not under %s; remove them from this branch", parent)
 	}
 	if parent != "geo" && c.Match != nil {
-		p.Add(at+"/match", "match applies only under geo, not under %s", parent)
+		p.Add(at+"/match", "the key \"match\" applies only under geo, not under %s; remove it from this branch", parent)
 	}
 	c.Place.validate(at+"/place", p)
 }

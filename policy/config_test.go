@@ -111,11 +111,11 @@ func TestValidate(t *testing.T) {
 		{func(c *Config) { c.Monitors[0].Timeout = units.Duration(2 * time.Second) }, mon + "/timeout", "the timeout of 2s is longer than the interval of 1s"},
 		{func(c *Config) { c.Monitors[0].HoldDown = units.Duration(25 * time.Hour) }, mon + "/holdDown", "a hold-down must be between 0s and 24h0m0s, not 25h0m0s"},
 		{func(c *Config) { c.Monitors[0].Ramp = -1 }, mon + "/ramp", "a ramp must be between 0s and 24h0m0s, not -1ns"},
-		{func(c *Config) { c.Monitors[0].Fall = -1 }, mon + "/fall", "fall must be between 1 and 100, not -1"},
-		{func(c *Config) { c.Monitors[0].Rise = 101 }, mon + "/rise", "rise must be between 1 and 100, not 101"},
+		{func(c *Config) { c.Monitors[0].Fall = -1 }, mon + "/fall", "the key \"fall\" must be between 1 and 100, not -1"},
+		{func(c *Config) { c.Monitors[0].Rise = 101 }, mon + "/rise", "the key \"rise\" must be between 1 and 100, not 101"},
 		{func(c *Config) { c.Monitors[0].Quorum.Agree = "most" }, mon + "/quorum", `quorum "most"; use majority, all, any`},
 		{func(c *Config) { c.Monitors[0].Quorum.Providers = 21 }, mon + "/quorum/providers", "providers must be between 0 and 20, not 21"},
-		{func(c *Config) { c.Monitors[0].Vantages.Nearest = -1 }, mon + "/vantages/nearest", "nearest must be between 0 and 100, not -1"},
+		{func(c *Config) { c.Monitors[0].Vantages.Nearest = -1 }, mon + "/vantages/nearest", "the key \"nearest\" must be between 0 and 100, not -1"},
 		{func(c *Config) { c.Monitors[0].Resume = "never" }, mon + "/resume", `unknown resume value "never"; use auto or manual`},
 		{func(c *Config) { c.Pools[0].Monitors = &monitor.Set{All: []string{"web"}} }, "/pools/0/monitors", "has both monitor (web) and monitors"},
 		{func(c *Config) {
@@ -124,12 +124,12 @@ func TestValidate(t *testing.T) {
 		{func(c *Config) {
 			c.Pools[0].Monitor, c.Pools[0].Monitors = "", &monitor.Set{Any: []string{"web", "nope", "web"}}
 		}, "/pools/0/monitors/any/1", `there is no monitor "nope"`},
-		{func(c *Config) { c.Pools[0].Monitor, c.Pools[0].Monitors = "", &monitor.Set{} }, "/pools/0/monitors", "monitors needs exactly one of all: [...], any: [...]"},
+		{func(c *Config) { c.Pools[0].Monitor, c.Pools[0].Monitors = "", &monitor.Set{} }, "/pools/0/monitors", "the key \"monitors\" needs exactly one of all: [...], any: [...]"},
 		{func(c *Config) { c.Monitors[0].HTTP.Path = "healthz" }, mon + "/http/path", `path "healthz" must start with /`},
 		{func(c *Config) { c.Monitors[0].HTTP.Path = "/a b" }, mon + "/http/path", `path "/a b"`},
 		{func(c *Config) { c.Monitors[0].HTTP.Host = "a\r\nX: y" }, mon + "/http/host", `has white space or a slash in it`},
 		{func(c *Config) { c.Monitors[0].HTTP.Status = monitor.HTTPStatuses(200, 99) }, mon + "/http/status/1", "status must be between 100 and 599, not 99"},
-		{func(c *Config) { c.Monitors[0].HTTP.Insecure = true }, mon + "/http", "sni and insecure apply only to https"},
+		{func(c *Config) { c.Monitors[0].HTTP.Insecure = true }, mon + "/http", "the keys \"sni\" and \"insecure\" apply only to https; remove them, or use an https monitor"},
 		{func(c *Config) { c.Monitors[1].HTTPS.Authorization.Secret = "" }, "/monitors/1/https/authorization/secret", "a name is missing"},
 
 		{func(c *Config) { c.Pools[0].Monitor = "no" }, pool + "/monitor", `there is no monitor "no"`},
@@ -156,7 +156,7 @@ func TestValidate(t *testing.T) {
 		{func(c *Config) { records(c, "mx", "1 x.") }, ep + "/records/mx", `"mx" records cannot be steered; use MX, TXT, SRV, SVCB or HTTPS`},
 		{func(c *Config) { records(c, "MX") }, ep + "/records/MX", "there are 0 MX records; the allowed range is 1 to 32"},
 		{func(c *Config) { records(c, "MX", make([]string, 33)...) }, ep + "/records/MX", "there are 33 MX records"},
-		{func(c *Config) { c.Pools[0].Endpoints[0].Resolve = "flatten" }, ep + "/resolve", `resolve applies only to a hostname, and endpoint "a" has none`},
+		{func(c *Config) { c.Pools[0].Endpoints[0].Resolve = "flatten" }, ep + "/resolve", `the key "resolve" applies only to a hostname, and endpoint "a" has none; remove the key`},
 		{func(c *Config) { c.Pools[0].Endpoints[0].Resolve = "yes" }, ep + "/resolve", `resolve value "yes"; use flatten, or omit`},
 		{func(c *Config) {
 			records(c, "MX", "1 x.")
@@ -174,10 +174,10 @@ func TestValidate(t *testing.T) {
 		{func(c *Config) { c.Pools[0].Endpoints[0].Weight = ptrTo(1_000_001) }, ep + "/weight", "weight must be between 0 and 1000000, not 1000001"},
 		{func(c *Config) { c.Pools[0].Endpoints[0].Region = "no" }, ep + "/region", `there is no region "no"`},
 		{func(c *Config) { c.Pools[0].Endpoints[0].AZ = "z" }, ep + "/az", `region "us-east" has no availability zone "z"; it has a, b`},
-		{func(c *Config) { c.Pools[1].Region, c.Pools[1].Endpoints[0].AZ = "", "a" }, "/pools/1/endpoints/0/az", `endpoint "a" has an availability zone but no region`},
+		{func(c *Config) { c.Pools[1].Region, c.Pools[1].Endpoints[0].AZ = "", "a" }, "/pools/1/endpoints/0/az", `endpoint "a" has an availability zone but no region; set its region too`},
 		{func(c *Config) { c.Pools[0].Endpoints[1].Probe.Port = -1 }, "/pools/0/endpoints/1/probe/port", "port must be between 1 and 65535, not -1"},
 
-		{func(c *Config) { c.Services[0].Name = "" }, svc, "a service needs a name, or names"},
+		{func(c *Config) { c.Services[0].Name = "" }, svc, "a service needs a name to answer for; set the key \"name\" or \"names\""},
 		{func(c *Config) { c.Services[0].Names = []dnszone.Name{c.Services[0].Name} }, svc, "www.example.com is listed twice"},
 		{func(c *Config) {
 			c.Services = append(c.Services, Service{Names: []dnszone.Name{dnszone.MustName("o.example.com"), dnszone.MustName("www.example.com")}, Steer: Steering{Pool: "us"}})
@@ -198,7 +198,7 @@ func TestValidate(t *testing.T) {
 		{func(c *Config) { c.Services[0].Steer.Nearest[0].Weight = ptrTo(-5) }, svc + "/steer/nearest/0/weight", "weight must be between 0 and 1000000, not -5"},
 		{func(c *Config) { c.Services[0].Steer.Nearest[1].Failover[0].Weight = ptrTo(1) }, svc + "/steer/nearest/1/failover/0/weight", "branches of failover are chosen by order and cannot have a weight"},
 		{func(c *Config) { c.Services[0].Steer.Nearest[0].Bias = -100 }, svc + "/steer/nearest/0/bias", "bias must be between -99 and 99, not -100"},
-		{func(c *Config) { c.Services[0].Steer.Nearest[1].Failover[0].Bias = 1 }, svc + "/steer/nearest/1/failover/0", "bias and place apply only under nearest and latency, not under failover"},
+		{func(c *Config) { c.Services[0].Steer.Nearest[1].Failover[0].Bias = 1 }, svc + "/steer/nearest/1/failover/0", "the keys \"bias\" and \"place\" apply only under \"nearest\" and \"latency\", not under failover"},
 		{func(c *Config) { c.Services[0].Steer.Nearest[1].Place = &Place{IATA: "QQQ"} }, svc + "/steer/nearest/1/place/iata", `unknown airport code "QQQ"; use lat and lon instead`},
 		{func(c *Config) { c.Services[0].Steer.Nearest[0] = Branch{To: &Steering{Pool: "us"}} }, svc + "/steer/nearest/0/to", `"to" is allowed only in documents`},
 		{func(c *Config) { c.Services[0].Steer.Nearest[0].To = &Steering{Pool: "eu"} }, svc + "/steer/nearest/0/to", `"to" is allowed only in documents`},

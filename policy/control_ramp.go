@@ -68,7 +68,7 @@ func (p *RampPlan) Ramp(kept int) (*Ramp, error) {
 	case (p.Over != 0) == (len(p.Steps) > 0):
 		return nil, apierr.Errorf(apierr.Invalid, `a ramp is either {"over": "10m"} or {"steps": [75, 50, 25, 0], "every": "2m"}`)
 	case p.Over != 0 && p.Every != 0:
-		return nil, apierr.Errorf(apierr.Invalid, "every applies only to steps; with over, the interval is calculated, so remove every")
+		return nil, apierr.Errorf(apierr.Invalid, "the key \"every\" applies only to a ramp with \"steps\"; with \"over\", the interval is calculated, so remove \"every\"")
 	case p.Over < 0 || p.Over > MaxRampOver:
 		return nil, apierr.Errorf(apierr.Invalid, "over must be between 0 and %v, not %v", MaxRampOver, p.Over)
 	case p.Over != 0:
@@ -89,7 +89,7 @@ func (p *RampPlan) Ramp(kept int) (*Ramp, error) {
 			return nil, apierr.Errorf(apierr.Invalid, "steps %v end at %d; add the final value, %d", p.Steps, was, kept)
 		}
 		if r.Every < MinRampEvery || r.Every > MaxRampEvery {
-			return nil, apierr.Errorf(apierr.Invalid, "every must be between %v and %v, not %v", MinRampEvery, MaxRampEvery, r.Every)
+			return nil, apierr.Errorf(apierr.Invalid, "the time between steps (\"every\") must be between %v and %v, not %v", MinRampEvery, MaxRampEvery, r.Every)
 		}
 	}
 	if len(p.PauseWhen) > MaxConditions || len(p.BackWhen) > MaxConditions {

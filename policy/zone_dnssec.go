@@ -143,7 +143,7 @@ func (s *SigningPolicy) validate(at string, p *apierr.Problems) {
 		p.Add(at+"/parent/resolver", "%v", err)
 	}
 	if parent.None && len(parent.Servers) > 0 {
-		p.Add(at+"/parent", "set either none or servers, not both")
+		p.Add(at+"/parent", "set either the key \"none\" or the key \"servers\", not both")
 	}
 }
 

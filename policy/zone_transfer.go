@@ -102,7 +102,7 @@ func (t *ZoneTransfer) validate(at string, p *apierr.Problems) {
 		p.Add(at+"/zones", `list the zones to transfer, or "*" for all of them`)
 	}
 	if len(t.Secondaries)+len(t.Allow) == 0 && t.Key == "" {
-		p.Add(at, "set secondaries, allow or key to say who may transfer the zones")
+		p.Add(at, "set \"secondaries\", \"allow\" or \"key\" to say who may transfer the zones")
 	}
 	if n := len(t.Secondaries); n > MaxTransferSecondaries {
 		p.Add(at+"/secondaries", "%d secondaries exceed the limit of %d", n, MaxTransferSecondaries)

@@ -124,7 +124,7 @@ func (b *PutControl) validate(reason string) error {
 	case b.Action == policy.Share && b.Share == nil:
 		return apierr.Errorf(apierr.Invalid, `set the percentage of its usual clients that the target keeps (0 to 100), such as "share": 20`)
 	case b.Action != policy.Share && b.Share != nil:
-		return apierr.Errorf(apierr.Invalid, "share applies only to the share action, not to %s", b.Action)
+		return apierr.Errorf(apierr.Invalid, "the key \"share\" applies only to the share action, not to %s", b.Action)
 	case b.Share != nil && (*b.Share < 0 || *b.Share > 100):
 		return apierr.Errorf(apierr.Invalid, "share must be between 0 and 100 percent, not %d", *b.Share)
 	case b.Action == policy.Share && t.Kind == "service":

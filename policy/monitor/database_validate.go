@@ -119,7 +119,7 @@ func (c *CassandraCheck) validate(at, _ string, p *apierr.Problems) {
 	if c.Consistency != "" {
 		validate.OneOf(p, at+"/consistency", "consistency", c.Consistency, slices.Sorted(maps.Keys(CassandraConsistencies))...)
 		if c.Query == "" {
-			p.Add(at+"/consistency", "consistency applies only to a custom query; set query, or remove consistency")
+			p.Add(at+"/consistency", "the key \"consistency\" applies only to a custom query; set \"query\", or remove \"consistency\"")
 		}
 	}
 }

@@ -32,7 +32,7 @@ func (c *HTTPCheck) validate(at, key string, p *apierr.Problems) {
 		p.Add(at+"/status", "there are %d statuses; the limit is 64, so use ranges", len(c.Status))
 	}
 	if key == "http" && (c.SNI != "" || c.Insecure) {
-		p.Add(at, "sni and insecure apply only to https")
+		p.Add(at, "the keys \"sni\" and \"insecure\" apply only to https; remove them, or use an https monitor")
 	}
 	if key == "http" {
 		c.rejectWithoutTLS(at, "make it https", p)

@@ -40,7 +40,7 @@ func (m *Set) Validate(at string, monitors map[string]int, p *apierr.Problems) {
 		}
 	}
 	if ways != 1 {
-		p.Add(at, "monitors needs exactly one of all: [...], any: [...], or atLeast: N with of: [...]")
+		p.Add(at, "the key \"monitors\" needs exactly one of all: [...], any: [...], or atLeast: N with of: [...]")
 		return
 	}
 	names, need := m.Names()

@@ -146,9 +146,9 @@ func (v VantageRule) MarshalJSON() ([]byte, error) {
 
 func (v VantageRule) validate(at string, p *apierr.Problems) {
 	if v.Nearest < 0 || v.Nearest > 100 {
-		p.Add(at+"/nearest", "nearest must be between 0 and 100, not %d", v.Nearest)
+		p.Add(at+"/nearest", "the key \"nearest\" must be between 0 and 100, not %d", v.Nearest)
 	}
 	if v.Others < 0 || v.Others > 100 {
-		p.Add(at+"/others", "others must be between 0 and 100, not %d", v.Others)
+		p.Add(at+"/others", "the key \"others\" must be between 0 and 100, not %d", v.Others)
 	}
 }

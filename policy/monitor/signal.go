@@ -54,6 +54,6 @@ func (m *Monitor) validateSignal(at string, p *apierr.Problems) {
 		}
 	}
 	if m.Exclusive {
-		p.Add(at+"/exclusive", "exclusive cannot be used with signal: a signal gives every endpoint in a pool the same status, so they would all conflict; remove exclusive")
+		p.Add(at+"/exclusive", "the key \"exclusive\" cannot be used with signal: a signal gives every endpoint in a pool the same status, so they would all conflict; remove \"exclusive\"")
 	}
 }

@@ -110,10 +110,10 @@ func (m *Monitor) validateTLS(at string, p *apierr.Problems) {
 		p.Add(at+"/legacyTLS", "legacyTLS has no effect without TLS; remove it, or turn TLS on")
 	}
 	if m.Pin() != nil && m.Trust().CA != nil {
-		p.Add(at+"/pin", "pin replaces ca; set only one of them")
+		p.Add(at+"/pin", "the keys \"pin\" and \"ca\" are two ways to verify the certificate; set only one of them")
 	}
 	if m.Pin() != nil && m.Postgres != nil && m.cleartext() {
-		p.Add(at+"/pin", "pin has no effect with tls: disable; remove one of them")
+		p.Add(at+"/pin", "the key \"pin\" has no effect with tls: disable; remove one of them")
 	}
 	if m.GRPC != nil {
 		validateServerName(p, at+"/host", m.GRPC.Host)

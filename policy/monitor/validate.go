@@ -34,10 +34,10 @@ func (m *Monitor) validateProbes(at string, p *apierr.Problems) {
 		p.Add(at+"/timeout", "the timeout of %v is longer than the interval of %v", d.Timeout, d.Interval)
 	}
 	if d.Fall < 1 || d.Fall > 100 {
-		p.Add(at+"/fall", "fall must be between 1 and 100, not %d", m.Fall)
+		p.Add(at+"/fall", "the key \"fall\" must be between 1 and 100, not %d", m.Fall)
 	}
 	if d.Rise < 1 || d.Rise > 100 {
-		p.Add(at+"/rise", "rise must be between 1 and 100, not %d", m.Rise)
+		p.Add(at+"/rise", "the key \"rise\" must be between 1 and 100, not %d", m.Rise)
 	}
 	d.Quorum.validate(at+"/quorum", p)
 	d.Vantages.validate(at+"/vantages", p)
@@ -71,7 +71,7 @@ func (m *Monitor) validateKind(at string, p *apierr.Problems) {
 		}
 	}
 	if m.Exclusive && m.acceptsAnyRole() {
-		p.Add(at+"/exclusive", "exclusive allows only one endpoint to be up, but this monitor accepts every role; remove exclusive, and use a branch with role: primary for writes")
+		p.Add(at+"/exclusive", "the key \"exclusive\" allows only one endpoint to be up, but this monitor accepts every role; remove that key, and use a branch with role: primary for writes")
 	}
 	for pointer, ref := range m.Secrets() {
 		if err := apierr.CheckLabel(ref.Secret); err != nil {

@@ -84,7 +84,7 @@ func (c *Comparison) reach(service string, inside bool, typ uint16, assume []str
 	case svc == nil:
 		return nil, nil, apierr.Errorf(apierr.NotFound, "there is no service %q", service)
 	case inside && svc.inside == nil:
-		return nil, nil, apierr.Errorf(apierr.Invalid, "service %s has no inside section for internal networks, so every source gets the same answers; leave out the inside parameter", service)
+		return nil, nil, apierr.Errorf(apierr.Invalid, "service %s has no \"inside\" section for internal networks, so every source gets the same answers; leave out the \"inside\" parameter", service)
 	case inside:
 		svc = svc.inside
 	case svc.Spec().InsideOnly():

@@ -43,7 +43,7 @@ func TestDrainOfLastHealthyRegion(t *testing.T) {
 
 	node.SetVerdict("web-eu/a@web", policy.Down)
 	node.SetVerdict("web-us-east/a@web", policy.Up)
-	run("apply -f -", "safetyRules: [{name: keep, atLeast: {healthy: true}}]", 1, "healthy needs a minimum")
+	run("apply -f -", "safetyRules: [{name: keep, atLeast: {healthy: true}}]", 1, "needs a minimum to count")
 	run("apply -f -", "safetyRules: [{name: keep, atLeast: {regions: 1, healthy: true}}]", 0, "")
 	run("drain region/us-east --reason x", "", 1, "--override keep")
 	run("drain region/eu-central --reason x --wait", "", 0, "drained:")
