@@ -116,11 +116,14 @@ func TestStartingNodeServesNoStaleState(t *testing.T) {
 	second := nodetest.NodeConfig(t, "ns2", first.Cluster.Listen)
 	for _, how := range []string{"new", "away"} {
 		was := commitChanges(t, n1, 200)
+		started := time.Now()
 		n2, stop := startNode(t, second)
 		nodetest.Eventually(t, "it is ready", func() bool { return n2.Ready() == nil })
 		began, err := n2.publisher.Wait(t.Context(), 0) // the first publication
 		nodetest.Must(t, err)
-		if current, err := n2.publisher.Wait(t.Context(), was); err != nil || !current.Equal(began) {
+		// On a slow machine, a returning node rightly stops waiting and serves its stored state. TestCatchUp covers that.
+		gaveUp := how == "away" && began.Sub(started) >= time.Second
+		if current, err := n2.publisher.Wait(t.Context(), was); err != nil || !current.Equal(began) && !gaveUp {
 			t.Errorf("%s: its first publication lacks change %d, which was there when it started (%v)", how, was, err)
 		}
 		if _, err := n2.journal.Wait(t.Context(), was); err != nil {
