@@ -101,6 +101,8 @@ func (s *Server) Serve(ctx context.Context, r *dnsserver.Request) {
 	} else if err := s.transfer(ctx, state, r); err != nil {
 		result = "failed"
 		s.cfg.Log.Warn("an outgoing zone transfer failed", "zone", r.Name.String(), "client", r.Client, "error", err)
+	} else {
+		s.recordRefusal(r, "")
 	}
 	s.requests.WithLabelValues(strings.ToLower(dns.TypeToString[r.Msg.Question[0].Qtype]), result).Inc()
 }

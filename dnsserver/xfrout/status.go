@@ -36,7 +36,8 @@ func (s *Server) recordTransfer(r *dnsserver.Request, t policy.SentTransfer) {
 	}
 }
 
-// recordRefusal remembers why a listed secondary was refused a transfer. It ignores UDP, where the address may be forged.
+// recordRefusal remembers why a listed secondary was refused a transfer, or forgets that if why is empty. It ignores
+// UDP, where the address may be forged.
 func (s *Server) recordRefusal(r *dnsserver.Request, why string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -193,6 +193,9 @@ func TestLosses(t *testing.T) {
 	if f := lose(snapshot.LossQuery{Targets: []string{"service/www.example.com"}})[0]; f.Result != capacity.Stranded || f.Stranded < 0.999 {
 		t.Errorf("with everything lost: %+v", f)
 	}
+	if f := lose(snapshot.LossQuery{Targets: []string{"region/ap"}, Assume: []string{"drain:region/eu", "down:region/us"}})[0]; f.Result != capacity.Stranded || f.Stranded < 0.999 {
+		t.Errorf("with only a dead region left: %+v", f)
+	}
 	if _, err := s.Compare(s, demand).Losses(snapshot.LossQuery{Assume: []string{"down:region/typo"}}); err == nil {
 		t.Error("an assumption about no region was accepted")
 	}

@@ -34,7 +34,7 @@ type site struct {
 // siteKey identifies a site: the part of a pool that is in one region.
 type siteKey struct{ pool, region string }
 
-// nowhere stands for the site of clients that get no answer, or only a lost endpoint.
+// nowhere stands for the site of clients that get no answer, or only an endpoint that is lost or down.
 const nowhere = -1
 
 // siteSet is a pool or a region, with the indexes of its sites.
@@ -194,7 +194,7 @@ func (m *Model) addFormerFlows() {
 }
 
 // evaluate returns the sites that each class of a unit goes to in w, for the first kind of answer that the tree has.
-// Clients of lost endpoints go nowhere.
+// Clients go nowhere if they get a lost endpoint, or one that is down because nothing else is left.
 func (m *Model) evaluate(u *unit, w *World, tree *steer.Tree, after bool, lost map[string]policy.Status) [][]siteShare {
 	byClass := make([][]siteShare, len(u.classes))
 	kind, spec := -1, w.state.Services.Ref(u.id)
@@ -212,9 +212,11 @@ func (m *Model) evaluate(u *unit, w *World, tree *steer.Tree, after bool, lost m
 		if kind >= 0 {
 			k, together := policy.AnswerKind(kind), spec.Spec.Families != "independent"
 			for _, part := range shedParts(w.state, tree, orders, k, together) {
-				for _, p := range spread(tree.Evaluate(k, part.Class, together, nil).Picks, spec.Spec.Answers) {
+				result := tree.Evaluate(k, part.Class, together, nil)
+				lastResort := result.Tier == steer.LastResort || result.Tier == steer.DrainedDown
+				for _, p := range spread(result.Picks, spec.Spec.Answers) {
 					member := &p.Pool.Members[p.Member]
-					if _, ok := lost[member.ID]; !ok {
+					if _, gone := lost[member.ID]; !gone && !(lastResort && member.Status == policy.Down) {
 						share := float64(part.Part * p.Probability)
 						byClass[class] = addShare(byClass[class], m.siteIndex[siteKey{p.Pool.Name, member.Region}], share)
 						left -= share

@@ -1,7 +1,9 @@
 package safety
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -40,7 +42,9 @@ func RuleStatuses(s *policy.State, now int64, up func(pool, endpoint string) boo
 			}
 			v.Says = append(v.Says, fmt.Sprintf(format, args...))
 		}
-		for _, m := range at.measures(rule, s.Services.Refs) {
+		measures := at.measures(rule, s.Services.Refs)
+		slices.SortStableFunc(measures, func(a, b measure) int { return cmp.Compare(b.shortfall, a.shortfall) }) // violations first
+		for _, m := range measures {
 			switch {
 			case m.shortfall > 0 && rule.CountsHealth() && strings.HasPrefix(m.key, healthyPrefix):
 				report(Unhealthy, "it %s", m.text)

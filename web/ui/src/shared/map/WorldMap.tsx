@@ -50,11 +50,11 @@ export default memo(function WorldMap({ label, shade, markers = [], arcs = [], p
         <path d={world.sphere} className={css.sphere} />
         <path d={world.grid} className={css.grid} />
         <Land shade={shade} tell={at} hide={() => setTip(undefined)} />
-        <pattern id={stripes} width="6" height="6" patternUnits="userSpaceOnUse" patternTransform={`rotate(45) scale(${Math.max(scale, 1)})`}><rect width="2.5" height="6" className={css.stripe} /></pattern>
+        <pattern id={stripes} width="6" height="6" patternUnits="userSpaceOnUse" patternTransform={`rotate(45) scale(${Math.max(scale, 1)})`}><rect x="1" y="-1" width="2.5" height="8" className={css.stripe} /></pattern>
         {broken.map((c) => (
           <g key={c.code} className={css.broken} data-broken={c.code}>
             {c.share >= 0.5 && <path d={c.d} className={css.lost} />}
-            <path d={c.d} fill={`url(#${stripes})`} opacity={Math.min(0.5 + c.share, 1)} />
+            <path d={c.d} fill={`url(#${stripes})`} opacity={Math.min(0.7 + c.share, 1)} />
           </g>
         ))}
         {arcs.map((a) => (
