@@ -1,6 +1,8 @@
 package main
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -8,6 +10,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-framework/path"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/tfconfig"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -44,20 +47,27 @@ func (r *managedResource) report(diags *diag.Diagnostics, severity diag.Severity
 	} else if e, ok := errors.AsType[*attributeError](err); ok {
 		add(e.attribute, e.text)
 		return
-	} else if errors.Is(err, errExists) {
-		advice = fmt.Sprintf("\n\nTo manage it from here, import it: add an import block with `to = %s.NAME` and its name as the id.", r.Type())
 	}
-	var general []string
+	var general string
 	for _, p := range problems {
 		if attribute, at := r.Shape.Locate(p.Pointer); attribute != "" {
 			add(attribute, at+": "+p.Message+advice)
-		} else {
-			general = append(general, "\n"+p.Message)
+		} else if general = cmp.Or(general, err.Error()); !strings.Contains(general, p.Message) {
+			general += "\n" + p.Message
 		}
 	}
-	if len(general) > 0 || len(problems) == 0 {
-		add("", err.Error()+strings.Join(general, "")+advice)
+	if general != "" || len(problems) == 0 {
+		add("", cmp.Or(general, err.Error())+advice)
 	}
+}
+
+// withImportHint returns err, with the import block to write if the object of a write exists already.
+func (r *managedResource) withImportHint(err error, w *write) error {
+	if !errors.Is(err, errExists) {
+		return err
+	}
+	return fmt.Errorf("%w\n\nTo manage it from here, import it. Add this block, with the resource's own label in place of NAME:\n\n"+
+		"  import {\n    to = %s.NAME\n    id = %s\n  }", err, r.Type(), tfconfig.Quote(cmp.Or(w.newID, w.id)))
 }
 
 // advice returns a paragraph with the next step after a refusal, or "". The API's own advice is for the CLI.
@@ -77,6 +87,9 @@ func (r *managedResource) advice(e *refusal) string {
 		return "\n\nThe provider cannot pass a review. Make this change in a draft (`meridian draft create`), have it approved and published, and apply again."
 	case e.Code == message.NeedsForce && forces:
 		return "\n\nIn this provider, set force = true on the resource. Before a deletion, apply that setting first."
+	case e.Kind == "conflict" && e.deletion && r.Name == "region" && strings.Contains(e.Detail, "provider/"):
+		return "\n\nA meridian_provider needs a region, so it must be deleted before its last one. Write the region's provider_name as plain text, " +
+			"and list the region in the depends_on of the meridian_provider."
 	case e.Kind == "conflict" && e.deletion:
 		return "\n\nIf this plan also removes what refers to the " + r.Text + ", the deletion came too early. " +
 			"Put the resource back with `lifecycle { create_before_destroy = true }`, apply, and then remove it again."
@@ -84,6 +97,18 @@ func (r *managedResource) advice(e *refusal) string {
 		return "\n\nCheck token in the provider block, or MERIDIAN_TOKEN."
 	}
 	return ""
+}
+
+// ignoreExistingWarnings marks the warnings that the configuration has before any change as shown, because the cluster
+// repeats them in the result of every change. It gets them by previewing an empty change.
+func (s *session) ignoreExistingWarnings(ctx context.Context) {
+	const nothing = `{"changes":[{"config":{"document":{},"merge":true}}]}`
+	var result api.ConfigResult
+	res, err := s.PlanChangesWithBody(ctx, nil, "application/json", strings.NewReader(nothing))
+	_ = decode(res, err, &result) // without the list, every warning is shown
+	for _, text := range result.Warnings {
+		s.warned.Store(text, true)
+	}
 }
 
 // showWarnings adds the cluster's warnings about a change. Many concern the whole configuration, so each is shown only

@@ -54,6 +54,7 @@ func (r *managedResource) ModifyPlan(ctx context.Context, req resource.ModifyPla
 		r.report(&res.Diagnostics, diag.SeverityWarning, fmt.Sprintf("Another owner manages %s %s", r.Text, w.id), foreign)
 	case foreign != nil:
 		r.report(&res.Diagnostics, diag.SeverityError, fmt.Sprintf("Cannot change %s %s", r.Text, w.id), foreign)
+	case r.refusesSharedPool(ctx, w, replacedBy != nil, &res.Diagnostics):
 	case replacedBy != nil: // Terraform asks again for the creation, but shows no warnings of that
 		deletion := &write{id: w.id, prior: w.prior, lastOwner: w.lastOwner, replaces: true}
 		r.warnOfDrains(ctx, deletion, &res.Diagnostics)
@@ -62,9 +63,41 @@ func (r *managedResource) ModifyPlan(ctx context.Context, req resource.ModifyPla
 		if w.creates() || w.newID != "" {
 			r.session.pending.Store(objectKey{r.Name, cmp.Or(w.newID, w.id)}, true)
 		}
+		if name := w.planned.text("provider_name"); r.Name == "region" && name != w.prior.text("provider_name") {
+			r.session.pending.Store(objectKey{regionOfProvider, name}, true)
+		}
 		r.warnOfDrains(ctx, w, &res.Diagnostics)
 		r.preview(ctx, w, &res.Diagnostics)
 	}
+}
+
+// regionOfProvider stands for a resource in the key that marks a provider to which the plan adds a region.
+const regionOfProvider = "region of provider"
+
+// refusesSharedPool reports whether a write deletes a pool that holds the endpoints of another stack. That is a warning
+// for a deletion. For a replacement it is an error, since the apply would fail after it had moved the pool's services.
+func (r *managedResource) refusesSharedPool(ctx context.Context, w *write, replaces bool, diags *diag.Diagnostics) bool {
+	if _, read := r.session.refreshed.Load(objectKey{r.Name, w.id}); read && w.creates() { // as with -replace
+		replaces = true
+	}
+	if r.Name != "pool" || !replaces && !w.deletes() {
+		return false
+	}
+	pool, _, err := objectChanges{r.Kind}.fetch(ctx, r.session, w.id)
+	r.report(diags, diag.SeverityWarning, "Cannot check pool "+w.id+" for the endpoints of other stacks", err)
+	for _, e := range pool.Foreign {
+		if stack, ok := strings.CutSuffix(e.Owner, tfconfig.EndpointOwnerSuffix); ok && (stack == r.session.owner || stack == w.lastOwner) {
+			continue // it usually goes in the same plan
+		}
+		if replaces {
+			r.report(diags, diag.SeverityError, "Cannot replace pool "+w.id, fmt.Errorf(
+				"%w. To rename a shared pool, add the new pool as another resource, have every stack move its endpoints there, and then remove the old pool", foreignEndpointError(e)))
+		} else {
+			r.report(diags, diag.SeverityWarning, "The deletion of pool "+w.id+" will be refused", foreignEndpointError(e))
+		}
+		return true
+	}
+	return false
 }
 
 // owner returns the owner that the resource writes.
@@ -156,7 +189,7 @@ func (r *managedResource) preview(ctx context.Context, w *write, diags *diag.Dia
 		return
 	}
 	var result api.ConfigResult
-	err := store.send(ctx, r.session, w, true, &result)
+	err := r.withImportHint(store.send(ctx, r.session, w, true, &result), w)
 	_, refused := errors.AsType[*refusal](err)
 	switch {
 	case err == nil:
@@ -193,6 +226,9 @@ func (r *managedResource) needsPending(w *write) (found bool) {
 	for _, t := range r.Targets(w.object) {
 		check(t.Resource, t.ID)
 	}
+	if r.Name == "provider" && !w.deletes() {
+		check(regionOfProvider, w.id)
+	}
 	return found
 }
 
@@ -201,6 +237,10 @@ func effectsText(effects []api.Effect) string {
 	const mostServices, mostMoves = 10, 3
 	var out strings.Builder
 	for _, e := range effects[:min(len(effects), mostServices)] {
+		if e.Inside { // shares and countries say nothing about the operator's own networks
+			fmt.Fprintf(&out, "%s %s (inside): inside sources get a different answer\n", e.Service, e.Type)
+			continue
+		}
 		fmt.Fprintf(&out, "%s %s: %s of clients get a different answer\n", e.Service, e.Type, percent(e.Moved))
 		for _, m := range e.Moves[:min(len(e.Moves), mostMoves)] {
 			fmt.Fprintf(&out, "  %s: %s -> %s (%s of all clients)\n", cmp.Or(m.Country, "unknown country"), m.From, m.To, percent(m.Share))

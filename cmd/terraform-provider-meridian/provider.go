@@ -37,7 +37,10 @@ type session struct {
 	locks     sync.Map // a *sync.Mutex for each revision that several resources write under
 	refreshed sync.Map // the objectKey of everything that was read, which happens only during a plan
 	pending   sync.Map // the objectKey of everything that the plan creates
-	warned    sync.Map // the warnings of the cluster that were already shown
+	warned    sync.Map // the warnings of the cluster that were already shown, or that it had before this run
+	extended  sync.Map // the name of each pool that the apply has added an endpoint resource to
+	awaited   sync.Map // by pool, the time.Time until which writes wait for its verdicts
+	baseline  sync.Once
 	drains    drainCheck
 }
 

@@ -109,12 +109,14 @@ func (r *managedResource) objectOf(a attributes) (tfconfig.Object, error) {
 	return o, p.Err("the value is not valid")
 }
 
-// ValidateConfig finds the mistakes that do not depend on the cluster.
+// ValidateConfig finds unknown attributes and values that cannot be decoded. The cluster checks the rest.
 func (r *managedResource) ValidateConfig(_ context.Context, req resource.ValidateConfigRequest, res *resource.ValidateConfigResponse) {
 	o, err := r.objectOf(attributesOf(req.Config.Raw))
 	if err == nil && tfconfig.IsKnown(o) {
 		if _, err = r.Canonical(o); err == nil && r.ID(o) == "" {
 			err = fmt.Errorf("the %s has no name; see the attributes %q", r.Text, r.Identity)
+		} else if err == nil && r.Name == "service" && o["steer"] == nil && o["inside"] == nil {
+			err = errors.New("the service has no steering; set steer, inside or both")
 		}
 	}
 	r.report(&res.Diagnostics, diag.SeverityError, "Invalid "+r.Text, err)
@@ -206,7 +208,8 @@ func (r *managedResource) apply(ctx context.Context, verb string, w *write, priv
 	}
 	if err == nil {
 		w.newID = r.renamedID(w)
-		err = r.store.write(ctx, r.session, w)
+		r.awaitVerdicts(ctx, w, diags)
+		err = r.withImportHint(r.store.write(ctx, r.session, w), w)
 	}
 	r.showWarnings(diags, w.id, w.warnings)
 	if err != nil {

@@ -62,6 +62,7 @@ var itemPointer = regexp.MustCompile(`^/changes/\d+/(putObject/\w+|putEndpoint/e
 
 // send applies or previews a write once, and decodes the result.
 func (b batchStore) send(ctx context.Context, s *session, w *write, preview bool, result any) error {
+	s.baseline.Do(func() { s.ignoreExistingWarnings(ctx) })
 	item, err := b.change(ctx, s, w)
 	if err != nil {
 		return err

@@ -64,7 +64,7 @@ func (o objectChanges) change(ctx context.Context, s *session, w *write) (tfconf
 	}
 	for _, e := range current.Foreign {
 		if w.deletes() || findEndpoint(w.object, e.Object["name"]) != nil {
-			return nil, fmt.Errorf("its endpoint %q is managed by %q: %w. Have that owner remove the endpoint first", e.Object["name"], e.Owner, errForeign)
+			return nil, foreignEndpointError(e)
 		}
 	}
 	if w.deletes() {
@@ -77,6 +77,11 @@ func (o objectChanges) change(ctx context.Context, s *session, w *write) (tfconf
 	return tfconfig.Object{"ifMatch": revision, "putObject": tfconfig.Object{
 		o.kind.Name: object, "force": w.planned.flag("force"), "replaceRecords": w.planned.flag("replace_records"), "keepRecords": w.planned.flag("keep_records"),
 	}}, nil
+}
+
+// foreignEndpointError returns the error for a write of a pool that would change or delete another owner's endpoint.
+func foreignEndpointError(e tfconfig.Owned) error {
+	return fmt.Errorf("its endpoint %q is managed by %q: %w. Have that owner remove the endpoint first", e.Object["name"], e.Owner, errForeign)
 }
 
 // findEndpoint returns the endpoint with the given name that a pool lists, or nil.

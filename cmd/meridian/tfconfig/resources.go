@@ -62,6 +62,7 @@ var resources = sync.OnceValue(func() []*Resource {
 			r.Shape.Field("endpoints").Required = false // endpoint resources can supply them all
 		case "service":
 			r.Identity = []string{"name", "names"}
+			r.Shape.Field("steer").Required = false // a service can have only an inside
 		case "place":
 			r.Identity = []string{"cidr", "asn"}
 		}
@@ -197,6 +198,9 @@ func canonicalObject(kind policy.ObjectKind, o Object) (Object, error) {
 	}
 	if list, _ := o["endpoints"].([]any); len(list) == 0 {
 		delete(o, "endpoints")
+	}
+	if tree, _ := o["steer"].(Object); len(tree) == 0 { // as the API spells a service that has only an inside
+		delete(o, "steer")
 	}
 	return o, nil
 }

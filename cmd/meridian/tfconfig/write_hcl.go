@@ -27,7 +27,7 @@ const Preamble = `terraform {
 // Write returns the blocks as HCL, formatted as by `tofu fmt`. Where one names another, it writes a reference, so that
 // they are created and destroyed in a valid order.
 func Write(blocks []Block) string {
-	w := writer{addresses: map[Target]string{}, used: map[string]bool{}}
+	w := writer{addresses: map[Target]string{}, regions: map[string][]Target{}, used: map[string]bool{}}
 	taken, addresses := map[string]bool{}, make([]string, len(blocks))
 	for i, b := range blocks {
 		id := b.Resource.ID(b.Object)
@@ -37,6 +37,9 @@ func Write(blocks []Block) string {
 			address = fmt.Sprint(base, "_", n)
 		}
 		taken[address], addresses[i], w.addresses[Target{b.Resource.Name, id}] = true, address, address
+		if provider, ok := b.Object["provider"].(string); ok && b.Resource.Name == "region" {
+			w.regions[provider] = append(w.regions[provider], Target{"region", id})
+		}
 	}
 	bodies := make([]string, len(blocks))
 	for i, b := range blocks {
@@ -80,7 +83,8 @@ func label(r *Resource, id string) string {
 // writer writes the bodies of resource blocks.
 type writer struct {
 	addresses map[Target]string
-	used      map[string]bool // the addresses that other blocks refer to
+	regions   map[string][]Target // by provider
+	used      map[string]bool     // the addresses that other blocks refer to
 
 	resource *Resource       // of the current block
 	referred map[string]bool // the addresses that the current block refers to
@@ -91,7 +95,13 @@ func (w *writer) body(b Block) string {
 	w.resource, w.referred = b.Resource, map[string]bool{}
 	text := alignMembers(w.members(b.Resource.Shape, b.Object, "  "), "  ")
 	var others []string
-	for _, t := range b.Resource.Targets(b.Object) {
+	targets := b.Resource.Targets(b.Object)
+	for _, t := range append(slices.Clone(targets), Target{b.Resource.Name, b.Resource.ID(b.Object)}) {
+		if t.Resource == "provider" { // it exists only as long as a region names it
+			targets = append(targets, w.regions[t.ID]...)
+		}
+	}
+	for _, t := range targets {
 		if address := w.addresses[t]; address != "" && !w.referred[address] {
 			others, w.referred[address] = append(others, address), true
 		}

@@ -147,7 +147,7 @@ func TestOwners(t *testing.T) {
 resource "meridian_pool" "shared" { name = "web-eu-central" }
 resource "meridian_region" "theirs" { name = "theirs" }
 `)
-	contains(t, pool.applyFails(), "Cannot create region theirs", "already exists", "import it")
+	contains(t, pool.applyFails(), "Cannot create region theirs", "already exists", "import it", `id = "theirs"`)
 	pool.edit(`{ name = "theirs" }`, "{\n name = \"theirs\"\n continent = \"EU\"\n}\nimport {\n to = meridian_region.theirs\n id = \"theirs\"\n}")
 	contains(t, pool.applyFails(), "Cannot change region theirs", `managed by "platform"`)
 
@@ -178,7 +178,13 @@ resource "meridian_endpoint" "many" {
 	if n := len(regexp.MustCompile(`"weight":2`).FindAllString(call(c, http.MethodGet, "/pools/web-eu-central", ""), -1)); n != 13 {
 		t.Errorf("%d endpoints have the new weight, want 13", n)
 	}
-	contains(t, pool.exits(1, "destroy", "-auto-approve"), `is managed by "terraform:eu/endpoint"`)
+
+	t.Log("The plan refuses to replace the shared pool, and warns of its deletion.")
+	pool.edit(`name = "web-eu-central"`, `name = "renamed"`)
+	contains(t, pool.exits(1, "plan"), "Cannot replace pool web-eu-central", `is managed by "terraform:eu/endpoint"`)
+	pool.edit(`name = "renamed"`, `name = "web-eu-central"`)
+	contains(t, pool.exits(1, "plan", "-replace=meridian_pool.shared"), "Cannot replace pool web-eu-central")
+	contains(t, pool.exits(1, "destroy", "-auto-approve"), "The deletion of pool web-eu-central will be refused", "Cannot delete pool web-eu-central")
 
 	region.edit("terraform:eu", "terraform:emea")
 	contains(t, region.apply(), "7 changed")

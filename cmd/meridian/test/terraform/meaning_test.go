@@ -92,6 +92,7 @@ resource "meridian_service" "camel" {
   name  = "www.example.com"
   steer = { failover = [{ pool = "p", minAvailable = 2 }] }
 }
+resource "meridian_service" "empty" { name = "empty.example.com" }
 resource "meridian_monitor" "duration" {
   name     = "m"
   interval = "soon"
@@ -104,7 +105,7 @@ resource "meridian_record_set" "relative" {
   records = ["192.0.2.1"]
 }`)
 	contains(t, s.exits(1, "validate"), `endpoints[0]: there is no attribute "wieght"`, "write min_available", `interval = "soon"`,
-		`"soon" is not a duration`, "write the full name")
+		`"soon" is not a duration`, "write the full name", "set steer, inside or both")
 	s.write(`resource "meridian_region" "r" { name = "r" }`)
 	contains(t, s.exits(1, "plan"), "There is no address")
 }
@@ -119,7 +120,9 @@ pools:
   - {name: a, region: 1st, monitor: web, minAvailable: 1, endpoints: [{name: a, address: "2001:db8::1", labels: {camelCase: x}}, {name: b, owner: terraform/endpoint, address: "2001:db8::2"}]}
   - {name: b, endpoints: [{name: a, address: "2001:db8::3"}]}
 templates: [{name: t, steer: {weighted: [{pool: a, weight: 2}, {pool: b, weight: 0}]}}]
-services: [{names: [www.example.com, "*.app.example.com"], ttl: {max: 60, min: 5}, steer: {failover: [{template: t}, {pool: b}]}}]
+services:
+  - {names: [www.example.com, "*.app.example.com"], ttl: {max: 60, min: 5}, steer: {failover: [{template: t}, {pool: b}]}}
+  - {name: only.example.com, inside: {sources: [10.0.0.0/8], steer: {pool: b}}}
 places: [{cidr: 192.0.2.0/24, country: DE}, {asn: 64500, country: JP}]
 drillPlans: [{name: d, steps: [{name: out, drain: [pool/b]}, {name: p, parallel: [{name: w, wait: 10m}, {name: x, approvals: 1}]}, {name: back, restore: out}]}]
 zoneTransfers: [{name: x, zones: [example.com], allow: [127.0.0.1/32], key: transfer}]
@@ -137,19 +140,20 @@ func TestExportImportsWithoutChanges(t *testing.T) {
 	if err != nil {
 		t.Fatal(err, hcl)
 	}
-	contains(t, hcl, `Left out: 1 object managed by "platform"`, "!theirs", "meridian_endpoint")
+	contains(t, hcl, `Left out: 1 object managed by "platform"`, "!theirs", "meridian_endpoint",
+		`provider_name = "aws"`, "depends_on = [meridian_region._1st]", "!steer = {}")
 	s := newStack(t, c)
 	s.write(hcl)
 	s.must("fmt", "-check", "-diff")
 	before := call(c, http.MethodGet, "/config", "")
-	contains(t, s.apply(), "26 to import, 0 to add, 0 to change, 0 to destroy")
+	contains(t, s.apply(), "27 to import, 0 to add, 0 to change, 0 to destroy")
 	s.planIsEmpty()
 	if after := call(c, http.MethodGet, "/config", ""); after != before {
 		t.Errorf("the import changed the configuration from\n%s\nto\n%s", before, after)
 	}
 
 	s.write(hcl + `provider "meridian" { claim_imported = true }`)
-	contains(t, s.apply(), "0 added, 11 changed")
+	contains(t, s.apply(), "0 added, 12 changed")
 	call(c, http.MethodDelete, "/regions/theirs", "")
 	s.destroy()
 	checkEmpty(t, c)
