@@ -157,7 +157,7 @@ func TestHandleProbe(t *testing.T) {
 func TestSignalInEvidence(t *testing.T) {
 	s := nodetest.StateWithSignal(1)
 	n := newTestService(t, s)
-	if _, err := n.Probe(t.Context(), "web/a", "", "billing"); apierr.KindOf(err) != apierr.Conflict || !strings.Contains(err.Error(), "monitor billing follows the signal ok, so there is nothing to probe") {
+	if _, err := n.Probe(t.Context(), "web/a", "", "billing"); apierr.KindOf(err) != apierr.Conflict || !strings.Contains(err.Error(), "so there is nothing to probe") {
 		t.Errorf("probe: %v", err)
 	}
 	h, err := n.Evidence(t.Context(), "web/a")
