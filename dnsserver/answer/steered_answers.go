@@ -14,7 +14,7 @@ func (r *Responder) decide(p *match, typ uint16) (set *packedSet, ttl uint32, sc
 	pick := &r.picks.list[r.picks.n]
 	*pick = Pick{service.service, p.service - 1, -1}
 	kind, ok := service.kind(typ)
-	if typ != dnszone.TypeA && typ != dnszone.TypeAAAA { // one side may have the type, and the other a CNAME
+	if typ == dnszone.TypeANY { // the two sides may have different types
 		kind, ok = service.service.For(r.clientQuery.Resolver).Kind(typ)
 	}
 	if !ok {

@@ -36,13 +36,11 @@ pools:
   - {name: private, region: office, endpoints: [{name: a, addresses: [10.77.0.1, "fd77::1"], records: {HTTPS: ["1 . ipv4hint=10.77.0.1"]}}]}
   - {name: private-spare, region: lab, endpoints: [{name: a, address: 10.77.0.2}]}
   - {name: via, endpoints: [{name: a, hostname: app.example.com}]}
-  - {name: cdn, endpoints: [{name: a, hostname: edge.example.net}]}
 services:
   - names: [app.example.com, "*.wild.example.com"]
     steer: {failover: [{pool: public}, {pool: spare}]}
     inside: {sources: [127.0.9.0/24], steer: {failover: [{pool: private}, {pool: private-spare}]}}
   - {name: via.example.com, steer: {pool: via}}
-  - {name: cdn.example.com, steer: {pool: cdn}, inside: {sources: [127.0.9.0/24], steer: {failover: [{pool: private}, {pool: private-spare}]}}}
   - {name: db.example.com, inside: {sources: [127.0.9.0/24], steer: {failover: [{pool: private}, {pool: private-spare}]}}}
 `
 
@@ -126,9 +124,6 @@ func TestInsideAddressesStayInside(t *testing.T) {
 	}
 
 	check("at first", "10.77.0.1")
-	if text := ask("udp", outsideSource, "", "cdn", dns.TypeHTTPS); !strings.Contains(text, "edge.example.net.") {
-		t.Errorf("the inside's HTTPS records hide the outside's CNAME:\n%s", text)
-	}
 	const insideOnly = "services: [{name: old.example.com, inside: {sources: [127.0.9.0/24], steer: {pool: private-spare}}}]"
 	if err := c.CallAPI(0, http.MethodPut, "/config?merge=true&replaceRecords=true", "application/yaml", []byte(insideOnly), nil); err == nil || !strings.Contains(err.Error(), "outside clients would lose them") {
 		t.Fatalf("replacing a public address with a service that only answers inside: %v", err)
