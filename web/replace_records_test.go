@@ -101,7 +101,7 @@ services:
 		t.Errorf("after undo:\n%s\nwant\n%s", got, content)
 	}
 
-	r.call("DELETE", "/services/d.example.com?keepRecords=true", "").wantStatus(409).mentions("gets none now")
+	r.call("DELETE", "/services/d.example.com?keepRecords=true", "").wantStatus(409).mentions("has no answer for a client without a location")
 }
 
 func TestRecordOptionsNeedTheZonesScope(t *testing.T) {

@@ -17,6 +17,8 @@ func TestServiceKeyCoversAllFields(t *testing.T) {
 		switch {
 		case name == "Name" || name == "Names" || name == "Steer": // package policy tests each field of Steer
 			continue
+		case name == "Owner": // it has no effect on answers
+			continue
 		case f.Kind() == reflect.String:
 			f.SetString("other")
 		case f.Kind() == reflect.Int:
