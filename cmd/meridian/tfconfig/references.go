@@ -13,7 +13,8 @@ var referenceKeys = map[string]string{
 	"provider": "provider", "region": "region", "regions": "region", "pool": "pool", "template": "template",
 	"monitor": "monitor", "all": "monitor", "any": "monitor", "of": "monitor", "secret": "secret", "key": "tsig_key",
 	"zone": "zone", "zones": "zone", "services": "service", "safety_rule.service": "service", "signing_policy.name": "zone",
-	"safety_rule.of": "", "region.provider": "", // a provider needs a region, and not the reverse
+	"safety_rule.of": "", "region.region": "", // a kind and a threshold, not names
+	"region.provider": "", // a provider needs a region, and not the reverse
 }
 
 // Reference returns the resource that a string under the given API key in an object of r refers to, or nil.

@@ -27,7 +27,7 @@ const Preamble = `terraform {
 // Write returns the blocks as HCL, formatted as by `tofu fmt`. Where one names another, it writes a reference, so that
 // they are created and destroyed in a valid order.
 func Write(blocks []Block) string {
-	w := writer{addresses: map[Target]string{}, regions: map[string][]Target{}, used: map[string]bool{}}
+	w := writer{addresses: map[Target]string{}, regions: map[string][]Target{}, pools: map[string][]Target{}, used: map[string]bool{}}
 	taken, addresses := map[string]bool{}, make([]string, len(blocks))
 	for i, b := range blocks {
 		id := b.Resource.ID(b.Object)
@@ -39,6 +39,13 @@ func Write(blocks []Block) string {
 		taken[address], addresses[i], w.addresses[Target{b.Resource.Name, id}] = true, address, address
 		if provider, ok := b.Object["provider"].(string); ok && b.Resource.Name == "region" {
 			w.regions[provider] = append(w.regions[provider], Target{"region", id})
+		}
+		if b.Resource.Name == "pool" {
+			Walk(b.Object, "", func(key string, leaf any) {
+				if region, ok := leaf.(string); ok && key == "region" {
+					w.pools[region] = append(w.pools[region], Target{"pool", id})
+				}
+			})
 		}
 	}
 	bodies := make([]string, len(blocks))
@@ -84,6 +91,7 @@ func label(r *Resource, id string) string {
 type writer struct {
 	addresses map[Target]string
 	regions   map[string][]Target // by provider
+	pools     map[string][]Target // by region
 	used      map[string]bool     // the addresses that other blocks refer to
 
 	resource *Resource       // of the current block
@@ -99,6 +107,11 @@ func (w *writer) body(b Block) string {
 	for _, t := range append(slices.Clone(targets), Target{b.Resource.Name, b.Resource.ID(b.Object)}) {
 		if t.Resource == "provider" { // it exists only as long as a region names it
 			targets = append(targets, w.regions[t.ID]...)
+		}
+	}
+	for _, t := range slices.Clone(targets) {
+		if t.Resource == "region" && b.Resource.Name != "provider" { // the targets of drills and rules must have endpoints
+			targets = append(targets, w.pools[t.ID]...)
 		}
 	}
 	for _, t := range targets {

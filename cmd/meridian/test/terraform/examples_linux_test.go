@@ -1,6 +1,7 @@
 package terraform
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"net/http"
@@ -158,10 +159,19 @@ func exampleHCL(t *testing.T, text string) string {
 		tfconfig.Walk(b.Object, "", func(key string, leaf any) {
 			if name, ok := leaf.(string); ok && b.Resource.Reference(key) != nil {
 				need(b.Resource.Reference(key).Name, name)
+			} else if ok && key == "hostname" && strings.Contains(text, "resolve: flatten") { // there is no resolver to ask
+				labels := strings.Split(name, ".")
+				zone := strings.Join(labels[len(labels)-2:], ".")
+				need("zone", zone)
+				add(tfconfig.Find("record_set"), tfconfig.Object{"zone": zone, "name": name, "type": "A", "ttl": json.Number("60"), "records": []any{fmt.Sprint("198.18.1.", len(blocks))}})
 			}
 		})
 		for _, target := range b.Resource.Targets(b.Object) {
 			need(target.Resource, target.ID)
+			if target.Resource == "region" {
+				endpoint := tfconfig.Object{"name": "a", "address": fmt.Sprint("198.18.2.", len(blocks))}
+				add(tfconfig.Find("pool"), tfconfig.Object{"name": "in-" + target.ID, "region": target.ID, "endpoints": []any{endpoint}})
+			}
 		}
 	}
 	return regexp.MustCompile(`(?m)^resource "meridian_secret" .*\n`).ReplaceAllString(tfconfig.Write(blocks), "$0  value_wo = \"https://example.com/secret\"\n")
