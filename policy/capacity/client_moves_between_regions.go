@@ -61,10 +61,11 @@ func (m *Model) addMoves(f *Forecast, transfers []transfer, loads siteLoads) {
 			}
 			f.Moved += volume / m.volume
 			r := route{g, m.sites[t.from].region, m.sites[t.to].region}
-			if sums[r] == nil {
-				routes, sums[r] = append(routes, r), new(moveSum)
-			}
 			s := sums[r]
+			if s == nil {
+				s = new(moveSum)
+				routes, sums[r] = append(routes, r), s
+			}
 			s.volume, s.load, s.unknown = s.volume+volume, s.load+(l.own+l.extra)*volume/m.sites[t.from].flow, s.unknown || !l.known
 		}
 	}
@@ -85,13 +86,15 @@ func (m *Model) addMoves(f *Forecast, transfers []transfer, loads siteLoads) {
 		}
 		from, ok := pointOf(m.before.state, r.from)
 		to, ok2 := pointOf(m.after.state, r.to)
+		sum := sums[r]
 		for _, p := range r.group.Places {
 			key, part := Move{Country: p.Country, From: r.from, To: r.to}, p.Share/r.group.Share
-			if byCountry[key] == nil {
-				byCountry[key] = new(moveSum)
+			s, volume := byCountry[key], sum.volume*part
+			if s == nil {
+				s = new(moveSum)
+				byCountry[key] = s
 			}
-			s, volume := byCountry[key], sums[r].volume*part
-			s.volume, s.load, s.unknown = s.volume+volume, s.load+sums[r].load*part, s.unknown || sums[r].unknown
+			s.volume, s.load, s.unknown = s.volume+volume, s.load+sum.load*part, s.unknown || sum.unknown
 			if ok && ok2 && p.Located {
 				km := volume * (geo.Distance(p.Point, to) - geo.Distance(p.Point, from))
 				s.located, s.km, all.located, all.km = s.located+volume, s.km+km, all.located+volume, all.km+km

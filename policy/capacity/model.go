@@ -66,7 +66,7 @@ type siteShare struct {
 // New returns a model of the change from before to after, which may be the same world. clients returns the demand for
 // each service of before.
 func New(before, after *World, clients func(service string) Clients) *Model {
-	m := &Model{before: before, after: after, siteIndex: map[siteKey]int{}}
+	m := &Model{before: before, after: after, siteIndex: make(map[siteKey]int, before.state.Pools.Len())}
 	m.addSites()
 	m.addLimits()
 	m.addUnits(clients)
@@ -90,7 +90,7 @@ func New(before, after *World, clients func(service string) Clients) *Model {
 
 // addSites lists the sites of both worlds, and groups them by pool and by region.
 func (m *Model) addSites() {
-	pools, regions := map[string]int{}, map[string]int{}
+	pools, regions := make(map[string]int, m.before.state.Pools.Len()), map[string]int{}
 	join := func(sets *[]siteSet, index map[string]int, kind, name string, site int) {
 		i, ok := index[name]
 		if !ok {
@@ -299,10 +299,11 @@ type transfer struct {
 // transfers returns who moves if the world becomes w, in which the endpoints in lost are unreachable.
 func (m *Model) transfers(w *World, lost map[string]policy.Status) (list []transfer) {
 	for _, u := range m.units {
-		if u.former == nil && m.unchanged(u, w, lost) || !w.state.Services.Has(u.id) {
+		tree := m.treeIn(w, u)
+		if tree == nil || tree == u.tree && u.former == nil && !hasEndpoint(tree, lost) {
 			continue
 		}
-		for class, then := range m.evaluate(u, w, w.Tree(u.id), true, lost) {
+		for class, then := range m.evaluate(u, w, tree, true, lost) {
 			list = m.appendTransfers(list, u, class, u.now[class], then, false)
 			if u.former != nil {
 				list = m.appendTransfers(list, u, class, u.former[class], then, true)
@@ -312,14 +313,30 @@ func (m *Model) transfers(w *World, lost map[string]policy.Status) (list []trans
 	return list
 }
 
-// unchanged reports whether a unit's clients certainly stay where they are in w.
-func (m *Model) unchanged(u *unit, w *World, lost map[string]policy.Status) bool {
+// treeIn returns a unit's tree in w: u.tree itself if nothing in it differs, or nil if w lacks the service.
+func (m *Model) treeIn(w *World, u *unit) *steer.Tree {
 	if u.tree == nil {
-		return true
+		return nil
 	}
-	pool := w.poolsOf(u.id)
-	return w.state == m.before.state && !slices.ContainsFunc(u.tree.Pools, func(p *steer.Pool) bool {
-		return slices.ContainsFunc(p.Members, func(member steer.Member) bool { _, ok := lost[member.ID]; return ok }) || pool(p.Name) != p
+	if w.state != m.before.state {
+		return w.Tree(u.id)
+	}
+	pools, pool := make([]*steer.Pool, len(u.tree.Pools)), w.poolsOf(u.id)
+	for i, p := range u.tree.Pools {
+		pools[i] = pool(p.Name)
+	}
+	if slices.Equal(pools, u.tree.Pools) {
+		return u.tree
+	}
+	tree := u.tree.WithPools(pools) // in one state, worlds differ only in health
+	tree.ApplySafetyRules(w.state, &w.state.Services.Ref(u.id).Spec)
+	return tree
+}
+
+// hasEndpoint reports whether one of the endpoints is in a pool of the tree.
+func hasEndpoint(tree *steer.Tree, endpoints map[string]policy.Status) bool {
+	return slices.ContainsFunc(tree.Pools, func(p *steer.Pool) bool {
+		return slices.ContainsFunc(p.Members, func(member steer.Member) bool { _, ok := endpoints[member.ID]; return ok })
 	})
 }
 

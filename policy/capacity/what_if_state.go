@@ -26,7 +26,7 @@ type poolKey struct{ service, pool string }
 // NewWorld returns the world of a state. compiled, if not nil, returns pools that are already resolved against s and
 // inputs.
 func NewWorld(s *policy.State, inputs steer.PoolInputs, compiled func(name string) *steer.Pool) *World {
-	w := &World{state: s, inputs: inputs, ownControls: map[string]bool{}, pools: map[poolKey]*steer.Pool{}}
+	w := &World{state: s, inputs: inputs, ownControls: map[string]bool{}, pools: make(map[poolKey]*steer.Pool, s.Pools.Len())}
 	for _, c := range s.Controls.All {
 		if t, err := policy.ParseTarget(c.Target); err == nil && t.Kind == "service" {
 			w.ownControls[t.Name] = true
@@ -77,7 +77,7 @@ func (w *World) Assuming(statuses map[string]policy.Status) *World {
 		return w
 	}
 	next := *w
-	next.pools, next.assumed = map[poolKey]*steer.Pool{}, maps.Clone(statuses)
+	next.pools, next.assumed = make(map[poolKey]*steer.Pool, w.state.Pools.Len()), maps.Clone(statuses)
 	for id, status := range w.assumed {
 		if _, ok := statuses[id]; !ok {
 			next.assumed[id] = status

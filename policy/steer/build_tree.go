@@ -90,6 +90,12 @@ func Build(s *policy.Service, pools func(name string) *Pool, templates func(name
 			return nil, err
 		}
 	}
+	t.summarizeMembers()
+	return t, nil
+}
+
+// summarizeMembers sets the fields of t that describe the members of its pools.
+func (t *Tree) summarizeMembers() {
 	for _, p := range t.Pools {
 		for i := range p.Members {
 			m := &p.Members[i]
@@ -102,7 +108,6 @@ func Build(s *policy.Service, pools func(name string) *Pool, templates func(name
 			t.aliases, t.fallbacks = t.aliases || m.Alias, t.fallbacks || m.Fallback != NoFallback || m.GivesWay
 		}
 	}
-	return t, nil
 }
 
 // node compiles a branch and its descendants.
